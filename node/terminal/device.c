@@ -24,9 +24,11 @@ enum {
 
   RING_BYTES = 1 << 18,
   BURST_BYTES = 512, /* taken before the server is told */
-  IDLE_LOOKS = 300,  /* looks without input that end a burst; some milliseconds */
-  PAUSES_BETWEEN_LOOKS
-  = 1000, /* each look stops the emulator, which needs this time to fill the chip */
+  /* A burst ends after some milliseconds without input.  The processor's counter measures them,
+     because a pause takes thirty times as long in an emulator.  */
+  IDLE_CYCLES = 10000000,
+  /* Each look stops the emulator, which needs this time to fill the chip.  */
+  PAUSES_BETWEEN_LOOKS = 200,
   BUSY_LOOKS
   = 2000, /* looks at a line that cannot send; after that, wait for a tick between looks */
   TICK_MS = 10,
@@ -81,22 +83,22 @@ static size_t
 take_burst (void)
 {
   size_t count = 0;
-  for (int idle = 0; idle < IDLE_LOOKS && count < BURST_BYTES;)
+  uint64_t last_input = 0;
+  while (count < BURST_BYTES)
     {
       if (in (LINE_STATUS)&HAS_INPUT && input.written - input.taken < RING_BYTES)
         {
           input.bytes[input.written % RING_BYTES] = in (DATA);
           __atomic_store_n (&input.written, input.written + 1, __ATOMIC_SEQ_CST);
           count++;
-          idle = 0;
+          last_input = __builtin_ia32_rdtsc ();
         }
-      else if (count == 0)
+      else if (count == 0 || __builtin_ia32_rdtsc () - last_input > IDLE_CYCLES)
         {
           break;
         }
       else
         {
-          idle++;
           for (int i = 0; i < PAUSES_BETWEEN_LOOKS; i++)
             __builtin_ia32_pause ();
         }
