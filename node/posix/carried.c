@@ -7,7 +7,7 @@
 #include <string.h>
 
 void
-carried_put (int *ints)
+carried_put (int *ints, int nicer)
 {
   struct carried carried = {
     .usage = { usage_at_end (), usage_carried.children },
@@ -20,7 +20,7 @@ carried_put (int *ints)
   long priority = sys_getpriority (PRIO_PROCESS, 0);
 
   if (priority > 0)
-    carried.nice = PRIO_MAX - priority;
+    carried.nice = PRIO_MAX - priority + nicer;
 
   memcpy (carried.limits, resource_limits, sizeof carried.limits);
   for (int which = 0; which <= ITIMER_PROF; which++)

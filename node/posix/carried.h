@@ -25,8 +25,8 @@ struct carried
 enum { CARRIED_INT_MAX = INIT_INT_MAX + sizeof (struct carried) / sizeof (int) };
 
 /* Writes limits, times and timers for the next program to INTS, which has room for CARRIED_INT_MAX
-   numbers.  */
-void carried_put (int *ints);
+   numbers.  The program's nice value is higher than this one's by NICER.  */
+void carried_put (int *ints, int nicer);
 /* Reads them at the start of a program.  INTS has COUNT numbers.  Missing ones leave the
    defaults.  */
 void carried_take (const int *ints, unsigned count);

@@ -207,7 +207,7 @@ call_server (const struct seat *seat, mach_port_t file, const char *path, struct
   ints[INIT_SIGMASK] = mask_to_hurd (self->blocked_signals);
   ints[INIT_SIGIGN] = mask_to_hurd (signals_ignored ());
   ints[INIT_SIGPENDING] = mask_to_hurd (signal_state.pending | self->pending_signals);
-  carried_put (ints);
+  carried_put (ints, MACH_PORT_VALID (seat->slot) ? SPREAD_NICE : 0);
   task_get_special_port (mach_task_self (), TASK_BOOTSTRAP_PORT, &bootstrap);
   ports[INIT_PORT_CWDIR] = current_directory ();
   ports[INIT_PORT_CRDIR] = root_directory ();

@@ -38,4 +38,8 @@ void repeat_cancel (void);
    what it was before the exec, except that its close-on-exec descriptors are closed.  */
 void repeat_await (void);
 
+/* A program in a slot gets a nice value that is higher by this.  So the program that hands out the
+   work, such as make, runs at once when a job ends, and other nodes do not wait for it.  */
+enum { SPREAD_NICE = 19 };
+
 #endif
