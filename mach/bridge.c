@@ -17,9 +17,8 @@ read_clock (void)
   return (uint64_t)now.tv_sec * 1000000 + now.tv_nsec / 1000 + 1;
 }
 
-#ifdef __GLIBC__
-/* A GNU/Hurd's clock_gettime calls the kernel, whose clock steps by 10 ms.  So an answer serves for
-   less than a millisecond.  */
+/* One message asks for the time often, and a GNU/Hurd's clock_gettime calls the kernel.  So an
+   answer serves for less than a millisecond.  */
 uint64_t
 bridge_now (void)
 {
@@ -39,13 +38,6 @@ bridge_now (void)
   __atomic_store_n (&read_at, cycles, __ATOMIC_RELEASE);
   return known < now ? now : known;
 }
-#else
-uint64_t
-bridge_now (void)
-{
-  return read_clock ();
-}
-#endif
 
 void
 bridge_run (struct bridge *bridge)

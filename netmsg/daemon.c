@@ -79,7 +79,7 @@ create_link (struct service *service, uint64_t epoch, struct complaint *complain
     config.peers_max = service->peers.count;
   status = link_create (&config, &service->alloc, bridge_now (), &service->link);
   sodium_memzero (config.secret_key, sizeof config.secret_key);
-  service->output = malloc (DATAGRAM_BYTES_MAX);
+  service->output = malloc (DATAGRAM_BYTES_MAX + NET_DATAGRAM_BYTES_MOST);
   return (status == DR_OK && service->output != NULL)
          || complain (complaint,
                       "cannot set up the connections: %s; end some programs and try again",

@@ -181,16 +181,18 @@ collect_batch (struct service *service, struct batch *batch)
   while (service->batches && bytes >= NET_DATAGRAM_BYTES_FIRST && bytes == batch->segment
          && batch->bytes + bytes <= BATCH_BYTES)
     {
-      bytes = link_output (service->link, bridge_now (), service->kept, NET_DATAGRAM_BYTES_MOST,
+      uint8_t *next = service->output + batch->bytes;
+
+      bytes = link_output (service->link, bridge_now (), next, NET_DATAGRAM_BYTES_MOST,
                            &service->kept_to);
       if (bytes == 0)
         break;
       if (bytes > batch->segment || memcmp (&service->kept_to, &batch->to, sizeof batch->to) != 0)
         {
+          memcpy (service->kept, next, bytes);
           service->kept_bytes = bytes;
           break;
         }
-      memcpy (service->output + batch->bytes, service->kept, bytes);
       batch->bytes += bytes;
     }
   return batch->bytes > 0;

@@ -52,12 +52,12 @@ $(netmsg_objects): $(B)/node/netmsg/%.o: %.c $(netmsg_headers) $(B)/node/sysroot
 $(B)/node/netmsg/rights.o: $(filter $(B)/node/netmsg/core/rights/%,$(netmsg_objects))
 $(B)/node/netmsg/link.o: $(filter $(B)/node/netmsg/core/link/%,$(netmsg_objects))
 $(netmsg_engines): $(B)/node/netmsg/%.o:
-	$(B)/node/cc -r -nostdlib -O2 -flto -flinker-output=nolto-rel -mgeneral-regs-only -fno-strict-aliasing -o $@ $^
+	$(B)/node/cc -r -nostdlib -O2 -flto -flto-partition=one -flinker-output=nolto-rel -mgeneral-regs-only -fno-strict-aliasing -o $@ $^
 	objcopy -w --keep-global-symbol='$*_*' $@
 
 $(B)/node/root/bin/netmsg: $(netmsg_plain_objects) $(netmsg_engines) $(netmsg_stub_objects) $(B)/node/libsodium/libsodium.a
 	@mkdir -p $(@D)
-	$(B)/node/cc -o $@ $^
+	$(B)/node/cc -flto-partition=one -o $@ $^
 
 node_root_files += $(B)/node/root/bin/netmsg
 

@@ -96,7 +96,7 @@ struct service
   bool batches;         /* the socket can cut one buffer into many datagrams */
   bool joins;           /* ... and join received ones */
   int segment;          /* length of these datagrams */
-  uint8_t *output;
+  uint8_t *output;      /* has room for a batch and one more datagram */
   /* A datagram that did not fit into the last batch, and begins the next one.  */
   uint8_t kept[NET_DATAGRAM_BYTES_MOST];
   size_t kept_bytes;

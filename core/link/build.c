@@ -16,7 +16,7 @@ request_due (const struct session *s)
     n = LINK_ACK_REQUEST_MAX;
   if (n < LINK_ACK_REQUEST_MIN)
     n = LINK_ACK_REQUEST_MIN;
-  return s->since_request >= n && s->recovery.flight >= n - 1;
+  return s->since_request >= n && s->recovery.flight_bytes >= (n - 2) * s->congestion.datagram;
 }
 
 static void

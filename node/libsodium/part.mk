@@ -47,12 +47,15 @@ $(NODE_SODIUM_INCLUDE)/sodium.h: $(B)/src/.libsodium
 
 $(SODIUM_OBJECTS): $(SODIUM)/%.o: $(NODE_SODIUM_INCLUDE)/sodium.h $(B)/node/sysroot/lib/libc.a node/libsodium/part.mk
 	mkdir -p $(@D)
-	$(B)/node/cc $(SODIUM_FLAGS) $(SODIUM_ALIGN) -c -o $@ $(SODIUM_SOURCE)/$*.c
+	$(B)/node/cc $(SODIUM_FLAGS) $(SODIUM_ALIGN) $(SODIUM_LEVEL) -c -o $@ $(SODIUM_SOURCE)/$*.c
 
 # An emulator can chain blocks of code only within a page. A loop of these files that crosses a page
 # takes three times as long, so their functions begin at a page or in its middle.
 $(SODIUM)/crypto_stream/chacha20/ref/chacha20_ref.o $(SODIUM)/crypto_onetimeauth/poly1305/donna/poly1305_donna.o: \
 	SODIUM_ALIGN := -falign-functions=2048
+
+# Under emulation this file is faster by a third with -O1.
+$(SODIUM)/crypto_onetimeauth/poly1305/donna/poly1305_donna.o: SODIUM_LEVEL := -O1
 
 $(NODE_SODIUM_LIB): $(SODIUM_OBJECTS)
 	rm -f $@
