@@ -44,7 +44,7 @@
 
 /* Things that are kept for reuse.  */
 #define PROXIES_SPARE_MAX 64                     /* ports of finished send-once proxies */
-#define MEMORY_SPARES_MAX 8                      /* buffers of memory_new, */
+#define MEMORY_SPARES_MAX 12                     /* buffers of memory_new, */
 #define MEMORY_SPARE_BYTES_MAX (1048576 + 65536) /* none longer than this */
 
 /* Dead-name requests.  A request is delayed, so a death is noticed later by that time.  */

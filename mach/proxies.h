@@ -18,7 +18,7 @@ struct proxy_note
   /* Not 0: the driver wants to have the port when no task has a right to it any more.  */
   uint64_t since;
   int64_t position; /* in the file, as far as `since` is not 0 */
-  uint32_t length;  /* of the file when it was opened, if its contents may be kept; or 0 */
+  bool is_long;     /* the file was long when it was opened */
   uint16_t fetches; /* under way, for which a program waits */
 };
 

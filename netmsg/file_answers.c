@@ -393,8 +393,7 @@ make_status (const uint8_t *body, const struct wire_item *status, struct lookup_
 
   if (status->bytes >= sizeof file)
     memcpy (&file, body + status->data_offset, sizeof file);
-  reply->file_bytes
-      = S_ISREG (file.st_mode) && file.st_size > 0 && file.st_size < INT32_MAX ? file.st_size : 0;
+  reply->file_bytes = S_ISREG (file.st_mode) && file.st_size > 0 ? file.st_size : 0;
 
   memcpy (reply->status, &length, sizeof length);
   memcpy (reply->status + sizeof length, &success, sizeof success);

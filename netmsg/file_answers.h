@@ -73,7 +73,7 @@ struct lookup_reply
   bool whole; /* the contents are those of the whole file */
   const char *contents;
   uint32_t contents_length;
-  uint32_t file_bytes; /* length of a regular file; 0: it is another one, empty or very long */
+  uint64_t file_bytes; /* length of a regular file; 0: it is another one, or empty */
   /* The answer to io_stat, as keep_reply makes it.  */
   uint8_t status[FILE_ANSWER_BYTES];
   uint32_t status_length;

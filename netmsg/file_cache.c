@@ -20,6 +20,14 @@ file_cache_find (const struct file_caches *caches, uint32_t number)
   return cache;
 }
 
+bool
+file_cache_knows (struct file_cache *cache, const struct answers_question *question,
+                  struct answers_answer *answer)
+{
+  return cache != NULL && cache->holder != 0
+         && answers_find (cache->answers, bridge_now (), question, answer);
+}
+
 void
 file_cache_release (struct file_cache *cache)
 {

@@ -123,12 +123,12 @@ bool file_opens_may_leave (struct service *service, const mach_msg_header_t *mes
 
 /* Returns whether the contents came with a lookup, and are still here.  */
 bool file_contents_known (struct file_cache *cache, uint64_t view, uint64_t node);
-/* Keeps the contents in REPLY, which are those of the whole file.  */
+/* Keeps the contents in REPLY, if they are those of the whole file, or else its length.  */
 void file_contents_keep (struct file_cache *cache, const struct answers_begun *begun,
                          const struct lookup_reply *reply);
 /* Finds the length of a file that is promised.  CACHE may be NULL.  */
-bool file_contents_length (struct file_caches *caches, struct file_cache *cache,
-                           const struct proxy_note *note, uint64_t *length);
+bool file_contents_length (struct file_cache *cache, const struct proxy_note *note,
+                           uint64_t *length);
 /* Answers MESSAGE, a program's read of NOTE's file, at once or later.  CACHE may be NULL.  False:
    MESSAGE still waits, and the server must answer it.  */
 bool file_contents_read (struct file_caches *caches, struct file_cache *cache, uint32_t proxy,
@@ -144,7 +144,8 @@ void file_contents_finish (struct file_caches *caches, struct file_cache *cache,
    cache forgets that time.  */
 void file_cache_accessed (struct file_cache *cache, uint64_t view, uint64_t node);
 
-/* Only lookups prolong the lease.  So this looks the file of READ up if the lease ends soon.  */
+/* Only lookups prolong the lease.  So this looks the file of READ up if the lease ends soon, or
+   if the file is not promised.  */
 void file_cache_renew (struct file_caches *caches, struct file_cache *cache,
                        const struct pending *read);
 
@@ -152,6 +153,10 @@ void file_cache_renew (struct file_caches *caches, struct file_cache *cache,
 
 /* Returns the cache with this number, or NULL.  */
 struct file_cache *file_cache_find (const struct file_caches *caches, uint32_t number);
+
+/* Finds the ANSWER to QUESTION, as answers_find does.  CACHE may be NULL.  */
+bool file_cache_knows (struct file_cache *cache, const struct answers_question *question,
+                       struct answers_answer *answer);
 
 /* Gives back the ports that the cache has forgotten.  */
 void file_cache_release (struct file_cache *cache);

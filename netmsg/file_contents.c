@@ -2,11 +2,12 @@
 /* Contents of files that other machines serve.
 
    The contents of a short file come with the lookup that opens it.  A longer file gets a room in
-   memory, which is as long as the file, and is filled piece by piece as programs read.  When a
-   program reads on from where it has stopped, the next pieces are fetched before it asks.
+   memory, which is filled piece by piece as programs read.  When a program reads on from where it
+   has stopped, the next pieces are fetched before it asks.  A room holds the whole file, if that
+   fits into the memory.  Otherwise it holds a part, and moves on with the reader.
 
-   Contents are kept while the server promises the file (core/cache/answers.h).  So a room always
-   has the length of its file.  */
+   Contents are kept while the server promises the file (core/cache/answers.h).  So the length of
+   a file does not change while it has a room.  */
 #include "file_cache.h"
 
 #include "budget.h"
@@ -16,31 +17,48 @@
 
 #include <mach/notify.h>
 #include <string.h>
+#include <sys/param.h>
 
+/* All places are offsets in the file.  */
 struct file_room
 {
-  uint64_t order;   /* no other room of this program has it */
-  uint32_t length;  /* of the file */
-  uint32_t read_to; /* where the last read ended */
+  uint64_t order;      /* no other room of this program has it */
+  uint64_t length;     /* of the file */
+  uint64_t start, end; /* of the part that the room holds; a piece begins at START */
+  uint64_t read_to;    /* where the last read ended */
   uint32_t ahead_bytes;
   uint8_t has[]; /* for each piece; then, at the next page, the data */
 };
 
-/* The questions under which the cache keeps contents.  The second one's length is a multiple of 8,
-   so the room has the alignment of its fields.  */
+/* The questions under which the cache keeps contents.  The room's has a length that is a multiple
+   of 8, so the room has the alignment of its fields.  */
 static const int short_question[] = { IO_READ };
 static const int room_question[] = { IO_READ, 1 };
+static const int length_question[] = { IO_READ, 2 };
 
-static uint32_t
-pieces_of (uint32_t bytes)
+static uint64_t
+pieces_of (uint64_t bytes)
 {
   return bytes / FILE_PIECE_BYTES + (bytes % FILE_PIECE_BYTES != 0);
+}
+
+static uint64_t
+piece_start (uint64_t at)
+{
+  return at - at % FILE_PIECE_BYTES;
+}
+
+/* Returns where a read of AMOUNT bytes at FROM ends, in a file of LENGTH bytes.  */
+static uint64_t
+read_end (uint64_t from, uint64_t amount, uint64_t length)
+{
+  return from < length ? from + MIN (amount, length - from) : from;
 }
 
 static char *
 data_of (struct file_room *room)
 {
-  return (char *)round_page ((uintptr_t)(room->has + pieces_of (room->length)));
+  return (char *)round_page ((uintptr_t)(room->has + pieces_of (room->end - room->start)));
 }
 
 /* --- Short files --------------------------------------------------------------------- */
@@ -50,8 +68,7 @@ find_short (struct file_cache *cache, uint64_t view, uint64_t node, struct answe
 {
   struct answers_question question = { view, node, short_question, sizeof short_question };
 
-  return cache != NULL && cache->holder != 0
-         && answers_find (cache->answers, bridge_now (), &question, contents);
+  return file_cache_knows (cache, &question, contents);
 }
 
 bool
@@ -68,7 +85,14 @@ file_contents_keep (struct file_cache *cache, const struct answers_begun *begun,
   struct answers_question question = { reply->view, node, short_question, sizeof short_question };
   struct answers_answer answer = { reply->contents, reply->contents_length, 0 };
 
-  answers_keep (cache->answers, begun, &reply->promise, &node, 1, &question, &answer);
+  if (!reply->whole)
+    {
+      question.bytes = length_question;
+      question.length = sizeof length_question;
+      answer = (struct answers_answer){ &reply->file_bytes, sizeof reply->file_bytes, 0 };
+    }
+  if (reply->whole || reply->file_bytes > 0)
+    answers_keep (cache->answers, begun, &reply->promise, &node, 1, &question, &answer);
 }
 
 /* --- Rooms --------------------------------------------------------------------------- */
@@ -79,8 +103,7 @@ find_room (struct file_cache *cache, uint64_t view, uint64_t node)
   struct answers_question question = { view, node, room_question, sizeof room_question };
   struct answers_answer answer;
 
-  if (cache == NULL || cache->holder == 0
-      || !answers_find (cache->answers, bridge_now (), &question, &answer))
+  if (!file_cache_knows (cache, &question, &answer))
     return NULL;
   return (struct file_room *)(uintptr_t)answer.bytes;
 }
@@ -111,90 +134,124 @@ get_memory (struct file_caches *caches, struct file_cache *cache, size_t bytes)
   return true;
 }
 
-/* Makes a room for the file of NOTE.  NULL: it is too long, or not promised since it was
-   opened.  */
-static struct file_room *
-make_room (struct file_caches *caches, struct file_cache *cache, const struct proxy_note *note)
-{
-  uint32_t pieces = pieces_of (note->length);
-  size_t bytes = sizeof (struct file_room) + pieces + 2 * vm_page_size + (size_t)note->length;
-  struct answers_question question
-      = { note->view, note->node, room_question, sizeof room_question };
-  struct answers_begun begun = { .order = note->since };
-  struct file_room *room;
-
-  if (note->length == 0 || cache == NULL || cache->holder == 0
-      || !answers_may_keep (cache->answers, bridge_now (), &begun, &question)
-      || !get_memory (caches, cache, bytes)
-      || !answers_keep (cache->answers, &begun, NULL, &note->node, 1, &question,
-                        &(struct answers_answer){ NULL, bytes, 0 }))
-    return NULL;
-  room = find_room (cache, note->view, note->node);
-  if (room == NULL)
-    return NULL;
-  *room = (struct file_room){ .order = ++caches->last_room,
-                              .length = note->length,
-                              .read_to = UINT32_MAX,
-                              .ahead_bytes = FILE_PIECE_BYTES };
-  memset (room->has, false, pieces);
-  /* Programs see the whole last page.  */
-  memset (data_of (room) + room->length, 0, -(size_t)room->length & (vm_page_size - 1));
-  return room;
-}
-
-static struct file_room *
-room_of (struct file_caches *caches, struct file_cache *cache, const struct proxy_note *note)
-{
-  struct file_room *room = find_room (cache, note->view, note->node);
-
-  return room != NULL ? room : make_room (caches, cache, note);
-}
-
 bool
-file_contents_length (struct file_caches *caches, struct file_cache *cache,
-                      const struct proxy_note *note, uint64_t *length)
+file_contents_length (struct file_cache *cache, const struct proxy_note *note, uint64_t *length)
 {
-  struct answers_answer contents;
-  const struct file_room *room;
+  struct answers_question question
+      = { note->view, note->node, length_question, sizeof length_question };
+  struct answers_answer answer;
 
-  if (find_short (cache, note->view, note->node, &contents))
-    *length = contents.length;
-  else if ((room = room_of (caches, cache, note)) != NULL)
-    *length = room->length;
+  if (find_short (cache, note->view, note->node, &answer))
+    *length = answer.length;
+  else if (file_cache_knows (cache, &question, &answer))
+    memcpy (length, answer.bytes, sizeof *length);
   else
     return false;
   return true;
 }
 
-/* Returns the first byte from FROM on that is in a missing piece, at most END.  */
-static uint32_t
-first_missing (const struct file_room *room, uint32_t from, uint32_t end)
+static size_t
+room_bytes (uint64_t data_bytes)
 {
-  uint32_t piece = from / FILE_PIECE_BYTES;
-
-  while (from < end && room->has[piece])
-    from = ++piece * FILE_PIECE_BYTES;
-  return from < end ? from : end;
+  return sizeof (struct file_room) + pieces_of (data_bytes) + 2 * vm_page_size + data_bytes;
 }
 
-/* Stores the COUNT bytes at DATA, which are at FROM in the file.  Only whole pieces are kept.  */
+/* Makes a room that holds the byte AT of NOTE's file, in place of its old room.  NULL: the file is
+   not promised, or there is no memory.  */
+static struct file_room *
+make_room (struct file_caches *caches, struct file_cache *cache, const struct proxy_note *note,
+           uint64_t at)
+{
+  struct answers_question question
+      = { note->view, note->node, room_question, sizeof room_question };
+  struct file_room made = { .read_to = UINT64_MAX, .ahead_bytes = FILE_PIECE_BYTES }, *room;
+  struct answers_begun begun;
+  size_t bytes;
+
+  if (!file_contents_length (cache, note, &made.length))
+    return NULL;
+  made.order = ++caches->last_room;
+  made.end = made.length;
+  if (room_bytes (made.length) > budget_contents_bytes ())
+    {
+      made.start = piece_start (MIN (at, made.length));
+      made.end = read_end (made.start, FILE_PART_BYTES, made.length);
+    }
+  bytes = made.end - made.start;
+  begun = answers_begin (cache->answers, bridge_now ());
+  answers_forget (cache->answers, &question);
+  if (!get_memory (caches, cache, room_bytes (bytes))
+      || !answers_keep (cache->answers, &begun, NULL, &note->node, 1, &question,
+                        &(struct answers_answer){ NULL, room_bytes (bytes), 0 }))
+    return NULL;
+  room = find_room (cache, note->view, note->node);
+  if (room == NULL)
+    {
+      answers_forget (cache->answers, &question); /* the lease has just ended */
+      return NULL;
+    }
+  *room = made;
+  memset (room->has, false, pieces_of (bytes));
+  /* Programs see the whole last page.  */
+  memset (data_of (room) + bytes, 0, -bytes & (vm_page_size - 1));
+  return room;
+}
+
+/* Tells whether ROOM, which may be NULL, has the place for a read of AMOUNT bytes at FROM.  */
+static bool
+has_place (const struct file_room *room, uint64_t from, uint64_t amount)
+{
+  return room != NULL && from >= room->start
+         && (room->end == room->length || read_end (from, amount, room->length) <= room->end);
+}
+
+/* Returns the room for a read of AMOUNT bytes at FROM, or NULL.  A room moves only for a program
+   that reads in order.  */
+static struct file_room *
+room_for (struct file_caches *caches, struct file_cache *cache, const struct proxy_note *note,
+          uint64_t from, uint64_t amount)
+{
+  struct file_room *room = find_room (cache, note->view, note->node);
+
+  if (room == NULL || (!has_place (room, from, amount) && from == room->read_to))
+    room = make_room (caches, cache, note, from);
+  if (has_place (room, from, amount))
+    return room;
+  if (room != NULL)
+    room->read_to = read_end (from, amount, room->length);
+  return NULL;
+}
+
+/* Returns the first byte from FROM on that is in a missing piece, at most END.  */
+static uint64_t
+first_missing (const struct file_room *room, uint64_t from, uint64_t end)
+{
+  while (from < end && room->has[(from - room->start) / FILE_PIECE_BYTES])
+    from = piece_start (from) + FILE_PIECE_BYTES;
+  return MIN (from, end);
+}
+
+/* Copies BYTES to TO, the start of a page.  The kernel moves whole pages without copying them.  */
+static void
+copy_pages (char *to, const char *from, size_t bytes)
+{
+  size_t moved = (uintptr_t)from % vm_page_size == 0 ? trunc_page (bytes) : 0;
+
+  if (moved < FILE_PIECE_BYTES
+      || vm_copy (mach_task_self (), (vm_address_t)from, moved, (vm_address_t)to) != KERN_SUCCESS)
+    moved = 0;
+  memcpy (to + moved, from + moved, bytes - moved);
+}
+
+/* Stores the COUNT bytes at DATA.  They are at FROM in the file, where a piece begins.  Only whole
+   pieces are kept.  */
 static void
 fill (struct file_room *room, uint64_t from, const char *data, size_t count)
 {
-  uint64_t end = from + count < room->length ? from + count : room->length;
-  uint64_t at = (from + FILE_PIECE_BYTES - 1) / FILE_PIECE_BYTES * FILE_PIECE_BYTES;
+  size_t bytes = count < room->end - from ? piece_start (count) : room->end - from;
 
-  for (; at < end; at += FILE_PIECE_BYTES)
-    {
-      uint32_t piece = at / FILE_PIECE_BYTES;
-      size_t bytes = room->length - at < FILE_PIECE_BYTES ? room->length - at : FILE_PIECE_BYTES;
-
-      if (end - at < bytes)
-        return;
-      if (!room->has[piece])
-        memcpy (data_of (room) + at, data + (at - from), bytes);
-      room->has[piece] = true;
-    }
+  copy_pages (data_of (room) + (from - room->start), data, bytes);
+  memset (room->has + (from - room->start) / FILE_PIECE_BYTES, true, pieces_of (bytes));
 }
 
 /* --- Questions to the server ----------------------------------------------------------- */
@@ -246,59 +303,62 @@ fetch (struct file_caches *caches, struct file_cache *cache, const struct pendin
 /* Fetches what ROOM lacks between FROM and END, and some more.  */
 static bool
 fetch_pieces (struct file_caches *caches, struct file_cache *cache, const struct pending *read,
-              const struct file_room *room, uint32_t from, uint64_t end)
+              const struct file_room *room, uint64_t from, uint64_t end)
 {
-  uint64_t start = first_missing (room, from, end) / FILE_PIECE_BYTES * FILE_PIECE_BYTES;
+  uint64_t start = piece_start (first_missing (room, from, end));
 
-  if (room->length <= FILE_FETCH_WHOLE_BYTES)
-    end = room->length;
-  end = (end + FILE_PIECE_BYTES - 1) / FILE_PIECE_BYTES * FILE_PIECE_BYTES;
-  if (end > room->length)
-    end = room->length;
-  if (end > start + FILE_FETCH_BYTES_MAX)
-    end = start + FILE_FETCH_BYTES_MAX;
-  return fetch (caches, cache, read, room, start, end - start);
+  end = room->length <= FILE_FETCH_WHOLE_BYTES
+            ? room->end
+            : MIN (pieces_of (end) * FILE_PIECE_BYTES, room->end);
+  return fetch (caches, cache, read, room, start, MIN (end - start, FILE_FETCH_BYTES_MAX));
 }
 
-/* Returns the fetch for ROOM for which no program waits yet, or NULL.  */
+/* Returns the fetch that brings the byte AT of ROOM, if no program waits for it yet; or NULL.  */
 static struct pending *
-ahead_of (const struct file_caches *caches, const struct file_room *room)
+ahead_of (const struct file_caches *caches, const struct file_room *room, uint64_t at)
 {
   struct pending *pending = caches->ahead;
 
-  while (pending != NULL && pending->room != room->order)
+  while (pending != NULL && (pending->room != room->order || at - pending->from >= pending->bytes))
     pending = pending->next_ahead;
   return pending;
 }
 
-/* Fetches ahead what ROOM lacks soon after END, unless that is under way.  */
+/* Fetches ahead the pieces that ROOM lacks soon after AT, and that are not under way.  Several
+   short fetches keep both machines busy: one of them arrives while the server reads the next.  */
 static void
 fetch_ahead (struct file_caches *caches, struct file_cache *cache, const struct pending *read,
-             const struct file_room *room, uint32_t end)
+             const struct file_room *room, uint64_t at)
 {
+  uint64_t most = MIN (at + room->ahead_bytes, room->end), order = room->order;
   struct pending next = *read;
-  uint64_t most = (uint64_t)end + room->ahead_bytes;
-  uint32_t missing = first_missing (room, end, most < room->length ? most : room->length);
 
   next.asker.reply = MACH_PORT_NULL;
-  if (missing < room->length && missing < most && ahead_of (caches, room) == NULL)
-    fetch_pieces (caches, cache, &next, room, missing, (uint64_t)missing + room->ahead_bytes);
+  while (room != NULL && room->order == order && (at = first_missing (room, at, most)) < most)
+    {
+      const struct pending *ahead = ahead_of (caches, room, at);
+      uint64_t end
+          = ahead != NULL ? ahead->from + ahead->bytes : piece_start (at) + FILE_FETCH_AHEAD_BYTES;
+
+      if (ahead == NULL)
+        {
+          fetch_pieces (caches, cache, &next, room, at, end);
+          room = find_room (cache, read->view, read->node); /* the bridge may have been left */
+        }
+      at = end;
+    }
 }
 
 /* A program has read from FROM to END.  If it reads on, what comes next will be here.  */
 static void
 read_ahead (struct file_caches *caches, struct file_cache *cache, const struct pending *read,
-            struct file_room *room, uint32_t from, uint32_t end)
+            struct file_room *room, uint64_t from, uint64_t end)
 {
   bool goes_on = from == room->read_to;
 
   room->read_to = end;
-  if (!goes_on)
-    room->ahead_bytes = FILE_PIECE_BYTES;
-  else if (room->ahead_bytes < FILE_AHEAD_BYTES_MAX)
-    room->ahead_bytes *= 2;
-  if (room->ahead_bytes < end - from)
-    room->ahead_bytes = end - from < FILE_AHEAD_BYTES_MAX ? end - from : FILE_AHEAD_BYTES_MAX;
+  room->ahead_bytes = goes_on ? MIN (2 * MAX (room->ahead_bytes, end - from), FILE_AHEAD_BYTES_MAX)
+                              : FILE_PIECE_BYTES;
   if (goes_on)
     fetch_ahead (caches, cache, read, room, end);
   file_cache_renew (caches, cache, read); /* ROOM may be gone now */
@@ -331,16 +391,12 @@ static bool
 answer_from_room (struct file_caches *caches, struct file_cache *cache, struct proxy_note *note,
                   const struct pending *read, struct file_room *room)
 {
-  uint64_t from = start_of (note, read);
-  uint32_t left = from < room->length ? room->length - from : 0, end;
+  uint64_t from = start_of (note, read), end = read_end (from, read->amount, room->length);
 
-  if (left > read->amount)
-    left = read->amount;
-  end = from + left;
-  if (left > 0 && first_missing (room, from, end) < end)
+  if (first_missing (room, from, end) < end)
     return false;
-  answer_part (note, read, 0, data_of (room), room->length, true);
-  if (left > 0)
+  answer_part (note, read, room->start, data_of (room), room->end - room->start, true);
+  if (end > from)
     read_ahead (caches, cache, read, room, from, end);
   return true;
 }
@@ -351,13 +407,12 @@ wait_for_pieces (struct file_caches *caches, struct file_cache *cache,
                  const struct proxy_note *note, const struct pending *read,
                  const struct file_room *room)
 {
-  uint64_t from = start_of (note, read), end = from + read->amount;
-  struct pending *ahead = ahead_of (caches, room), **link = &caches->ahead;
+  uint64_t from = start_of (note, read), end = read_end (from, read->amount, room->length);
+  struct pending *ahead, **link = &caches->ahead;
 
-  if (end > room->length || end < from)
-    end = room->length;
   from = first_missing (room, from, end);
-  if (ahead == NULL || from < ahead->from || from >= ahead->from + ahead->bytes)
+  ahead = ahead_of (caches, room, from);
+  if (ahead == NULL)
     return fetch_pieces (caches, cache, read, room, from, end);
   while (*link != ahead)
     link = &(*link)->next_ahead;
@@ -369,6 +424,20 @@ wait_for_pieces (struct file_caches *caches, struct file_cache *cache,
   ahead->amount = read->amount;
   fetch_ahead (caches, cache, read, room, ahead->from + ahead->bytes);
   return true;
+}
+
+/* Asks the server for the bytes of READ.  ROOM may be NULL.  False: there is no memory, and READ's
+   asker still waits.  */
+static bool
+answer_later (struct file_caches *caches, struct file_cache *cache, struct proxy_note *note,
+              const struct pending *read, const struct file_room *room)
+{
+  note->fetches++;
+  if (room != NULL ? wait_for_pieces (caches, cache, note, read, room)
+                   : fetch (caches, cache, read, NULL, start_of (note, read), read->amount))
+    return true;
+  note->fetches--;
+  return false;
 }
 
 bool
@@ -389,21 +458,18 @@ file_contents_read (struct file_caches *caches, struct file_cache *cache, uint32
 
   if (find_short (cache, note->view, note->node, &contents))
     answer_part (note, &read, 0, contents.bytes, contents.length, false);
-  else
+  else if ((room = room_for (caches, cache, note, start_of (note, &read), read.amount)) != NULL)
     {
-      room = room_of (caches, cache, note);
-      if (room == NULL)
+      if (!answer_from_room (caches, cache, note, &read, room)
+          && !answer_later (caches, cache, note, &read, room))
         return false;
-      if (!answer_from_room (caches, cache, note, &read, room))
-        {
-          note->fetches++;
-          if (!wait_for_pieces (caches, cache, note, &read, room))
-            {
-              note->fetches--;
-              return false;
-            }
-        }
     }
+  /* A long file may get its promise back while the program reads.  So the position stays here.  */
+  else if (note->is_long && cache != NULL && cache->holder != 0
+           && answer_later (caches, cache, note, &read, NULL))
+    file_cache_renew (caches, cache, &read);
+  else
+    return false;
   message->msgh_remote_port = MACH_PORT_NULL;
   return true;
 }
@@ -413,24 +479,22 @@ file_contents_read (struct file_caches *caches, struct file_cache *cache, uint32
 static void
 answer_waiting (struct file_caches *caches, struct file_cache *cache, struct proxy_note *note,
                 const struct pending *pending, struct file_room *room, const char *data,
-                size_t count)
+                size_t count, bool out_of_line)
 {
   uint64_t from = start_of (note, pending);
 
+  if (!has_place (room, from, pending->amount))
+    room = NULL;
   if (room != NULL && answer_from_room (caches, cache, note, pending, room))
     return;
   if (from >= pending->from && from - pending->from <= count
       && (count < pending->bytes || from + pending->amount <= pending->from + count))
     {
-      answer_part (note, pending, pending->from, data, count, false);
+      answer_part (note, pending, pending->from, data, count, out_of_line);
       return;
     }
-  note->fetches++;
-  if (room != NULL ? wait_for_pieces (caches, cache, note, pending, room)
-                   : fetch (caches, cache, pending, NULL, from, pending->amount))
-    return;
-  note->fetches--;
-  answer_error (&pending->asker, WIRE_ENOMEM);
+  if (!answer_later (caches, cache, note, pending, room))
+    answer_error (&pending->asker, WIRE_ENOMEM);
 }
 
 static void
@@ -474,7 +538,8 @@ file_contents_finish (struct file_caches *caches, struct file_cache *cache,
   else if (error != 0 || note == NULL)
     answer_error (asker, error != 0 ? error : WIRE_EIO);
   else if (pending->offset != -1 || note->since != 0)
-    answer_waiting (caches, cache, note, pending, room, data, count);
+    answer_waiting (caches, cache, note, pending, room, data, count,
+                    (uintptr_t)data - (uintptr_t)message > message->msgh_size);
   else if (asker->disposition == MACH_MSG_TYPE_PORT_SEND_ONCE)
     ask (caches, pending, asker->reply, -1, pending->amount); /* the server has the position now */
   else

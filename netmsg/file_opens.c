@@ -56,6 +56,7 @@ file_open_begin (struct file_caches *caches, struct file_cache *cache,
       = { reply->view, reply->nodes[0], pending->question.bytes, pending->question.length };
   struct answers_answer answer = { &found, sizeof found, 0 };
   struct answers_begun begun = pending->begun;
+  uint64_t length;
   uint32_t proxy;
   struct proxy_note *note = bridge_note (caches->service->bridge, reply->port, &proxy);
 
@@ -65,14 +66,12 @@ file_open_begin (struct file_caches *caches, struct file_cache *cache,
     {
       answers_keep (cache->answers, &pending->begun, &reply->promise, reply->nodes + 1,
                     reply->node_count - 1, &question, &answer);
-      if (reply->whole)
-        file_contents_keep (cache, &pending->begun, reply);
       begun = answers_begin (cache->answers, bridge_now ());
     }
-  note->length = reply->promise.granted ? reply->file_bytes : 0;
+  note->is_long = reply->file_bytes > FILE_FETCH_WHOLE_BYTES;
   /* The file can be promised although this answer is not, because its directory has changed.  */
-  if ((pending->flags & WIRE_O_DIRECTORY) || note->length != 0
-      || file_contents_known (cache, note->view, node))
+  if ((pending->flags & WIRE_O_DIRECTORY) || note->is_long
+      || file_contents_length (cache, note, &length))
     {
       note->since = begun.order;
       note->position = 0;
@@ -162,8 +161,7 @@ read_here (struct file_caches *caches, struct file_cache *cache, uint32_t proxy,
 }
 
 static enum bridge_passing
-seek_here (struct file_caches *caches, struct file_cache *cache, struct proxy_note *note,
-           mach_msg_header_t *message)
+seek_here (struct file_cache *cache, struct proxy_note *note, mach_msg_header_t *message)
 {
   const struct seek_request *request = (const struct seek_request *)message;
   struct asker asker;
@@ -177,7 +175,7 @@ seek_here (struct file_caches *caches, struct file_cache *cache, struct proxy_no
     position = note->position;
   if (request->whence == SEEK_END)
     {
-      if (!file_contents_length (caches, cache, note, &length))
+      if (!file_contents_length (cache, note, &length))
         return leave_position (note);
       position = (int64_t)length;
     }
@@ -203,7 +201,7 @@ file_open_take (struct file_caches *caches, struct file_cache *cache, uint32_t p
                  ? read_here (caches, cache, proxy, note, message)
                  : leave_position (note);
     case IO_SEEK:
-      return MACH_PORT_VALID (message->msgh_remote_port) ? seek_here (caches, cache, note, message)
+      return MACH_PORT_VALID (message->msgh_remote_port) ? seek_here (cache, note, message)
                                                          : leave_position (note);
     /* The position does not matter to these, and they leave it as it is.  */
     case FILE_CHOWN:

@@ -300,7 +300,9 @@ file_cache_renew (struct file_caches *caches, struct file_cache *cache, const st
   struct pending *pending;
   mach_port_t reply;
 
-  if (now < cache->renew_at || !answers_expire (cache->answers, now + FILE_LEASE_RENEW_US)
+  if (now < cache->renew_at
+      || (answers_know (cache->answers, read->node)
+          && !answers_expire (cache->answers, now + FILE_LEASE_RENEW_US))
       || (pending = file_cache_pending (caches, cache, PENDING_LOOKUP, &reply)) == NULL)
     return;
   cache->renew_at = now + FILE_LEASE_RENEW_US / 4;
@@ -460,6 +462,8 @@ keep_lookup (struct file_cache *cache, const struct pending *pending,
       answer = (struct answers_answer){ reply->status, reply->status_length, 0 };
       answers_keep (cache->answers, &pending->begun, &reply->promise, &found, 1, &question,
                     &answer);
+      if ((pending->flags & WIRE_O_READ) || reply->file_bytes > FILE_FETCH_WHOLE_BYTES)
+        file_contents_keep (cache, &pending->begun, reply);
     }
   return kept && reply->port != MACH_PORT_NULL;
 }

@@ -79,10 +79,12 @@
    them.  */
 #define FILE_CONTENTS_SHARES 4
 #define FILE_PIECE_BYTES (64u << 10)
+#define FILE_PART_BYTES (16u << 20)         /* kept of a file that is too long for that memory */
 #define FILE_FETCH_WHOLE_BYTES (256u << 10) /* a file up to this length is fetched at once */
 #define FILE_FETCH_BYTES_MAX (4u << 20)     /* of one fetch */
 #define FILE_LEASE_RENEW_US 2500000         /* before its end, while a long file is read */
-#define FILE_AHEAD_BYTES_MAX (1u << 20)     /* fetched before a program asks */
+#define FILE_AHEAD_BYTES_MAX (2u << 20)     /* fetched before a program asks, */
+#define FILE_FETCH_AHEAD_BYTES (256u << 10) /* ... by fetches of this length */
 #define FILE_OPENS_SPARE_MAX 4      /* opens of one file that are kept for the next readers */
 #define FILE_CACHE_PORTS 8192u      /* files that it keeps open on the other machine */
 #define FILE_MEMORY_KEPT_MAX 65536u /* the longest answer of a directory */

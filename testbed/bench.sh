@@ -52,10 +52,10 @@ measure_rpc()
 	done
 }
 
-# Node 2 forgets the contents of a file that has changed.
+# Node 2 forgets the contents of a file that has changed. Node 1 promises it again after a second.
 read_first_time() # FILE
 {
-	on_bench 1 10 'touch /srv/big' && measure_once "$1" mib_s "$bench_limit_s" 'read /mnt/srv/big'
+	on_bench 1 10 'touch /srv/big; sleep 1' && measure_once "$1" mib_s "$bench_limit_s" 'read /mnt/srv/big'
 }
 
 measure_streams() # SUFFIX

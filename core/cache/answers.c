@@ -413,14 +413,6 @@ answers_expire (const struct answers *a, uint64_t at)
   return at >= a->lease_until;
 }
 
-bool
-answers_may_keep (const struct answers *a, uint64_t now, const struct answers_begun *begun,
-                  const struct answers_question *question)
-{
-  const struct node *node = find_node (a, question->node);
-  return now < a->lease_until && node && node->order <= begun->order && !find_answer (a, question);
-}
-
 static void
 depend (struct answer *answer, uint32_t index, struct node *node)
 {

@@ -78,10 +78,6 @@ void answers_limit (struct answers *answers, size_t bytes_max);
 
 /* Tells whether the lease ends by the time AT, unless a lookup prolongs it.  */
 bool answers_expire (const struct answers *answers, uint64_t at);
-/* Tells whether answers_keep would keep an answer to QUESTION that came without promises, if there
-   is memory.  */
-bool answers_may_keep (const struct answers *answers, uint64_t now,
-                       const struct answers_begun *begun, const struct answers_question *question);
 
 /* Looks for an answer that the server would give at this moment.  The port in it stays the
    cache's.  */
