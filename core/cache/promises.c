@@ -21,6 +21,7 @@ struct promise
   uint64_t stamp;       /* of the recall; 0: the promise stands */
   uint64_t recalled_us; /* when that was */
   enum recall_state state;
+  bool is_loan;
 };
 
 struct list
@@ -281,7 +282,7 @@ may_promise (const struct promises *p, uint64_t now, uint64_t node)
   if (now < p->calm_until[mix (node) & (CALM_SLOTS - 1)])
     return false;
   for (const struct promise *promise = *bucket_of (p, node); promise; promise = promise->next)
-    if (promise->node == node && promise->stamp)
+    if (promise->node == node && (promise->stamp || promise->is_loan))
       return false;
   return true;
 }
@@ -365,15 +366,22 @@ promises_change (struct promises *p, uint64_t now, uint64_t node)
   return CANARY (NO_WAIT) || !promises_held (p, node);
 }
 
+static void
+take_back (struct promises *p, struct promise *promise)
+{
+  struct holder *holder = holder_of (p, promise->holder);
+  forget (p, promise);
+  if (holder->silent)
+    holder->ending = holder->late = true;
+}
+
 void
 promises_returned (struct promises *p, uint64_t holder, uint64_t node, uint64_t stamp)
 {
   struct promise *promise = find (p, holder, node);
-  if (!promise || (stamp < promise->granted && !CANARY (OLD_RETURN)))
-    return;
-  forget (p, promise);
-  if (holder_of (p, holder)->silent)
-    holder_of (p, holder)->ending = holder_of (p, holder)->late = true;
+  if (promise && (stamp >= promise->granted || CANARY (OLD_RETURN))
+      && (!promise->is_loan || CANARY (EMPTY_RETURN)))
+    take_back (p, promise);
 }
 
 void
@@ -382,6 +390,40 @@ promises_unsent (struct promises *p, const struct promises_action *action)
   struct promise *promise = find (p, action->holder, action->node);
   if (promise && promise->stamp == action->stamp && promise->state == RECALL_SENT)
     promise->state = RECALL_FAILED;
+}
+
+/* --- Loans --- */
+
+uint64_t
+promises_lend (struct promises *p, uint64_t now, uint64_t holder, uint64_t node)
+{
+  bool granted;
+  if (promises_held (p, node) && !CANARY (SHARED_LOAN))
+    return 0;
+  uint64_t stamp = promises_grant (p, now, holder, &node, 1, &granted);
+  if (!granted)
+    return 0;
+  find (p, holder, node)->is_loan = true;
+  return stamp;
+}
+
+bool
+promises_lent (const struct promises *p, uint64_t node)
+{
+  for (const struct promise *promise = *bucket_of (p, node); promise; promise = promise->next)
+    if (promise->node == node && promise->is_loan)
+      return true;
+  return false;
+}
+
+bool
+promises_loan_back (struct promises *p, uint64_t holder, uint64_t node, uint64_t stamp)
+{
+  struct promise *promise = find (p, holder, node);
+  if (!promise || !promise->is_loan || promise->granted != stamp)
+    return false;
+  take_back (p, promise);
+  return true;
 }
 
 /* --- Time and actions --- */

@@ -25,6 +25,9 @@
    after it became silent is lost, too.  So a machine that never returns its promises, or always
    late, cannot delay one change after another.
 
+   A loan is a promise that no other holder shares (core/cache/loan.h).  Its holder may have bytes
+   that the file lacks.  So the server also recalls it before somebody only looks at the node.
+
    The engine has no clock and does no I/O.  Call promises_next until it returns false after
    every other call.  Nothing here is thread-safe.  Times are microseconds of one monotonic
    clock.  Nodes are numbers that the server never uses again.  */
@@ -94,6 +97,16 @@ bool promises_held (const struct promises *promises, uint64_t node);
    that is about to change the node can do so without a recall, and name the last stamp with
    which the node was promised.  */
 void promises_returned (struct promises *promises, uint64_t holder, uint64_t node, uint64_t stamp);
+
+/* Lends NODE to HOLDER.  Returns the stamp of the loan.  0: somebody has a promise on NODE, or
+   promises_grant would not promise it.  */
+uint64_t promises_lend (struct promises *promises, uint64_t now, uint64_t holder, uint64_t node);
+/* Tells whether NODE is lent.  Then call promises_change before anybody looks at it.  */
+bool promises_lent (const struct promises *promises, uint64_t node);
+/* Ends the loan STAMP, because its bytes have come; promises_returned does not.  False: HOLDER has
+   no such loan, or was lost.  */
+bool promises_loan_back (struct promises *promises, uint64_t holder, uint64_t node, uint64_t stamp);
+
 /* The PROMISES_RECALL in ACTION could not be sent.  The next promises_change or promises_tick
    repeats it.  */
 void promises_unsent (struct promises *promises, const struct promises_action *action);

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "sim/cache/explore.h"
 #include "sim/cache/world.h"
 #include "sim/options.h"
 
@@ -16,12 +17,13 @@ static const char usage[]
       "  --machines N  machines with a cache, 1 to 8 (default: by the seed)\n"
       "  --steps N     questions and changes of each world (default 2000)\n"
       "  --calm        nothing fails\n"
+      "  --explore     run small worlds in every order of events instead\n"
       "Exit status: 0 all held, 1 a promise was broken, 2 wrong usage.\n";
 
 struct settings
 {
   uint64_t seed, worlds, machines, steps;
-  bool calm;
+  bool calm, explore;
 };
 
 int
@@ -35,9 +37,12 @@ main (int argc, char **argv)
     { "machines", .number = &s.machines, .min = 1, .max = 8 },
     { "steps", .number = &s.steps, .min = 1, .max = 10000000 },
     { "calm", .flag = &s.calm },
+    { "explore", .flag = &s.explore },
     { NULL },
   };
   sim_options (argc, argv, usage, options);
+  if (s.explore)
+    return !cache_explore ();
   for (uint64_t i = 0; i < s.worlds; i++)
     {
       struct cache_world w

@@ -2,8 +2,9 @@
 #include "sim/explore/states.h"
 
 #include <string.h>
+#include <sys/mman.h>
 
-#include "sim/explore/arena.h"
+#include "core/base/status.h"
 
 enum { ROOM_FIRST = 1 << 16 };
 
@@ -51,12 +52,13 @@ grow (struct states *s)
 {
   struct states old = *s;
   s->room = old.room == 0 ? ROOM_FIRST : old.room * 2;
-  s->seen = outside_alloc (s->room * sizeof *s->seen);
-  memset (s->seen, 0, s->room * sizeof *s->seen);
+  s->seen = mmap (NULL, s->room * sizeof *s->seen, PROT_READ | PROT_WRITE,
+                  MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+  dr_assert (s->seen != MAP_FAILED);
   for (size_t i = 0; i < old.room; i++)
     if (old.seen[i] != 0)
       put (s, old.seen[i]);
-  outside_free (old.seen);
+  states_free (&old);
 }
 
 bool
@@ -72,6 +74,7 @@ states_add (struct states *s, uint64_t hash)
 void
 states_free (struct states *s)
 {
-  outside_free (s->seen);
+  if (s->seen)
+    munmap (s->seen, s->room * sizeof *s->seen);
   *s = (struct states){ 0 };
 }

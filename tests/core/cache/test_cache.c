@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Tests the two engines of the file cache: random worlds, single cases, and canaries.  */
+/* Tests the engines of the file cache: random worlds, small worlds, single cases, and canaries.  */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -11,6 +11,7 @@
 
 #include "core/base/heap.h"
 #include "core/cache/answers.h"
+#include "core/cache/canary.h"
 #include "core/cache/promises.h"
 #include "sim/cache/world.h"
 
@@ -175,18 +176,35 @@ half_a_liar (void **state)
   promises_free (promises);
 }
 
+/* Returns the exit status of the simulator with CANARY, which may be 0.  */
+static int
+simulate (int canary, const char *options)
+{
+  char program[50] = "bin/sim-cache", command[200];
+  if (canary)
+    snprintf (program, sizeof program, "canary/cache-%d", canary);
+  snprintf (command, sizeof command, "timeout 120 build/host/%s %s %s", program, options,
+            canary ? ">/dev/null 2>&1" : "");
+  int status = system (command);
+  return WIFEXITED (status) ? WEXITSTATUS (status) : -1;
+}
+
 static void
 canaries (void **state)
 {
-  for (int i = 1; i <= 9; i++)
-    {
-      char command[100];
-      snprintf (command, sizeof command,
-                "timeout 60 build/host/canary/cache-%d --worlds 2000 >/dev/null 2>&1", i);
-      int status = system (command);
-      if (!WIFEXITED (status) || WEXITSTATUS (status) != 1)
-        fail_msg ("the simulator does not catch canary %d", i);
-    }
+  for (int i = CANARY_NO_WAIT; i <= CANARY_REUSED; i++)
+    if (simulate (i, "--worlds 2000") != 1)
+      fail_msg ("the random worlds do not catch canary %d", i);
+}
+
+/* No machine of a small world begins anew, so the explorer does not see the pause.  */
+static void
+every_order (void **state)
+{
+  assert_int_equal (simulate (0, "--explore"), 0);
+  for (int i = CANARY_NO_WAIT; i <= CANARY_LATE_LOAN; i++)
+    if (i != CANARY_NO_PAUSE && simulate (i, "--explore") != 1)
+      fail_msg ("the explorer does not catch canary %d", i);
 }
 
 int
@@ -200,6 +218,7 @@ main (void)
     cmocka_unit_test (a_liar_begins_anew),
     cmocka_unit_test (one_machine),
     cmocka_unit_test (canaries),
+    cmocka_unit_test (every_order),
   };
   return cmocka_run_group_tests (tests, NULL, NULL);
 }
