@@ -17,6 +17,7 @@
 #include "node/tmpfs/filemap.h"
 #include "node/tmpfs/lookup.h"
 #include "promise_notify.h"
+#include <hurd/fs_notify.h>
 
 #undef exit
 
@@ -144,6 +145,19 @@ promise_recall (mach_port_t cache, mach_msg_option_t option, uint64_t node, uint
   return KERN_SUCCESS;
 }
 
+kern_return_t
+dir_changed (mach_port_t watcher, natural_t tick, dir_changed_type_t change, const_string_t name)
+{
+  return KERN_SUCCESS;
+}
+
+kern_return_t
+file_changed (mach_port_t watcher, natural_t tick, file_changed_type_t change, loff_t start,
+              loff_t end)
+{
+  return KERN_SUCCESS;
+}
+
 /* A program starts and reports at once, with one of the client's ports as its control port.  */
 kern_return_t
 fsys_forward (mach_port_t starter, mach_port_t bootstrap, mach_msg_type_name_t bootstrap_kind,
@@ -264,7 +278,7 @@ step (const struct client_order *order)
   static const mach_msg_id_t first[]
       = { 20000, 21000, 22000, 34000, ID_INTERRUPT, MACH_NOTIFY_FIRST };
   mach_msg_id_t id = order->subsystem >= PROMISES_FROM
-                         ? ID_PROMISES + order->routine % 3
+                         ? ID_PROMISES + order->routine % 6
                          : first[order->subsystem % 6] + order->routine % 64;
   bool received = true;
   /* A file whose translator is an open file of this server keeps that file open for ever.  */
@@ -316,6 +330,7 @@ now (void)
 static void
 dying (struct store *store, struct node *node)
 {
+  watchers_end (node);
   if (node->translator)
     translator_set (node, MACH_PORT_NULL);
   if (node->identity)
@@ -344,6 +359,7 @@ begin (void)
   server.notify_port = notices.port;
   server.control = &control;
   dr_assert (store_init (&server.store, &source, STORE_BYTES, now, dying) == 0);
+  server.store.tell = watchers_tell;
   client_begin (&client, kernel);
   client_give (&client, control.port, MK_MAKE_SEND);
   /* The root directory, opened by its owner.  */

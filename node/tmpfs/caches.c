@@ -153,6 +153,17 @@ cache_break_name (struct node *directory, const char *name, size_t length)
   return break_both (directory->number, promise_name_number (directory->number, name, length));
 }
 
+error_t
+cache_collect (struct node *node)
+{
+  if (!node->promised || !promises_lent (state.promises, node->number))
+    return 0;
+  node_ref (node);
+  error_t error = cache_break (node);
+  node_drop (&server.store, node);
+  return error;
+}
+
 void
 cache_died (mach_port_t port)
 {
@@ -186,7 +197,7 @@ S_promise_begin (open_t root, mach_port_t reply, mach_msg_type_name_t reply_type
 {
   unsigned slot = 0;
   mach_port_t previous;
-  if (!root)
+  if (!root || server.no_promises)
     return HURD_EOPNOTSUPP;
   if (!ids_are_root (root->ids))
     return HURD_EPERM;
@@ -337,5 +348,90 @@ S_promise_returned (open_t root, mach_port_t reply, mach_msg_type_name_t reply_t
     return HURD_EOPNOTSUPP;
   promises_returned (state.promises, number_of (number), node, stamp);
   pthread_cond_broadcast (&state.changed);
+  return 0;
+}
+
+kern_return_t
+S_promise_owns (open_t root, mach_port_t reply, mach_msg_type_name_t reply_type, open_t file)
+{
+  if (!root)
+    return HURD_EOPNOTSUPP;
+  if (!file)
+    return HURD_EXDEV;
+  mach_port_deallocate (mach_task_self (), file->object.port);
+  return 0;
+}
+
+/* --- Loans --- */
+
+static bool
+can_be_lent (open_t file)
+{
+  return S_ISREG (open_node (file)->mode)
+         && (file->description->flags & (HURD_O_WRITE | HURD_O_FSYNC)) == HURD_O_WRITE;
+}
+
+/* Lends FILE to the cache HOLDER, if a write cannot fail then.  HOLDER 0: to nobody.  The other
+   parameters are the results of promise_borrow.  */
+static void
+lend (open_t file, uint64_t holder, uint64_t *number, uint64_t *stamp, uint64_t *lease_us,
+      uint64_t *room_bytes, uint64_t *end)
+{
+  struct node *node = open_node (file);
+  *number = node->number;
+  *stamp = 0;
+  *lease_us = TMPFS_CACHE_LEASE_MS * 1000;
+  *room_bytes = PROMISE_CONTENTS_BYTES;
+  *end = node->size + *room_bytes;
+  uint64_t bytes = *room_bytes + TMPFS_LOAN_SPARE_BYTES + *end / TMPFS_INDEX_PART, now = now_us ();
+  if (!holder || !can_be_lent (file) || !is_steady (node) || node->text || node->conch
+      || file->loan_bytes || *end > TMPFS_FILE_BYTES_MAX
+      || (uint64_t)file->description->offset > node->size || !heap_claim (bytes))
+    return;
+  *stamp = promises_lend (state.promises, now, holder, node->number);
+  if (*stamp)
+    {
+      file->loan_bytes = bytes;
+      node->promised = true;
+    }
+  else
+    heap_release (bytes);
+  carry_out (now);
+}
+
+kern_return_t
+S_promise_borrow (open_t root, mach_port_t reply, mach_msg_type_name_t reply_type, uint64_t number,
+                  open_t file, uint64_t *node, uint64_t *stamp, uint64_t *lease_us,
+                  uint64_t *room_bytes, uint64_t *end)
+{
+  error_t error
+      = file && !can_be_lent (file) ? HURD_EINVAL : S_promise_owns (root, reply, reply_type, file);
+  if (!error)
+    lend (file, number_of (number), node, stamp, lease_us, room_bytes, end);
+  return error;
+}
+
+kern_return_t
+S_promise_write (open_t file, mach_port_t reply, mach_msg_type_name_t reply_type, uint64_t number,
+                 uint64_t old_stamp, loff_t offset, uint64_t again, const promise_contents_t data,
+                 mach_msg_type_number_t bytes, uint64_t *node, uint64_t *stamp, uint64_t *lease_us,
+                 uint64_t *room_bytes, uint64_t *end)
+{
+  vm_size_t written = 0;
+  if (!file || !state.promises)
+    return HURD_EOPNOTSUPP;
+  bool was_lent = promises_loan_back (state.promises, number_of (number), open_node (file)->number,
+                                      old_stamp);
+  /* Opens may have used the heap's reserve meanwhile.  The loan still gets what was kept for it.  */
+  uint64_t excess = was_lent && heap.used > heap.max ? heap.used - heap.max : 0;
+  heap_release (file->loan_bytes);
+  file->loan_bytes = 0;
+  pthread_cond_broadcast (&state.changed);
+  heap.max += excess;
+  error_t error = bytes ? S_io_write (file, reply, reply_type, data, bytes, offset, &written) : 0;
+  heap.max -= excess;
+  if (error || written < bytes)
+    return error ? error : HURD_ENOSPC;
+  lend (file, again ? number_of (number) : 0, node, stamp, lease_us, room_bytes, end);
   return 0;
 }

@@ -35,6 +35,10 @@ error_t cache_break (struct node *node);
    other names.  */
 error_t cache_break_name (struct node *directory, const char *name, size_t length);
 
+/* Makes sure that NODE has all bytes that were written to it: waits until no cache has borrowed it.
+   Each request to an open file calls this first.  Errors are those of cache_break.  */
+error_t cache_collect (struct node *node);
+
 /* Handles the death of PORT, which may be a cache's.  */
 void cache_died (mach_port_t port);
 

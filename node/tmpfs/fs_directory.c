@@ -358,10 +358,3 @@ S_dir_mkfile (open_t open, mach_port_t reply, mach_msg_type_name_t reply_type, i
   *port_type = MACH_MSG_TYPE_MAKE_SEND;
   return 0;
 }
-
-kern_return_t
-S_dir_notice_changes (open_t open, mach_port_t reply, mach_msg_type_name_t reply_type,
-                      mach_port_t port)
-{
-  return HURD_ENOTSUP;
-}

@@ -196,13 +196,6 @@ S_file_check_access (open_t open, mach_port_t reply, mach_msg_type_name_t reply_
 }
 
 kern_return_t
-S_file_notice_changes (open_t open, mach_port_t reply, mach_msg_type_name_t reply_type,
-                       mach_port_t port)
-{
-  return HURD_ENOTSUP;
-}
-
-kern_return_t
 S_file_getcontrol (open_t open, mach_port_t reply, mach_msg_type_name_t reply_type,
                    mach_port_t *control, mach_msg_type_name_t *control_type)
 {

@@ -21,6 +21,11 @@ option_take (const char *option)
       server.debug = true;
       return 0;
     }
+  if (!strcmp (option, "--no-promises"))
+    {
+      server.no_promises = true;
+      return 0;
+    }
   if (strncmp (option, max_bytes, sizeof (max_bytes) - 1))
     return HURD_EINVAL;
   const char *number = option + sizeof (max_bytes) - 1;
@@ -56,6 +61,8 @@ options_reply (data_t *data, mach_msg_type_number_t *count)
   used += (size_t)snprintf (text + used, sizeof (text) - used, "--max-bytes=%llu",
                             (unsigned long long)server.bytes_max)
           + 1;
+  if (server.no_promises)
+    used += (size_t)snprintf (text + used, sizeof (text) - used, "--no-promises") + 1;
   if (server.debug)
     {
       mach_port_array_t names;

@@ -38,6 +38,8 @@
 #define TMPFS_LOCK_CYCLE_STEPS_MAX 4096u /* examined when looking for a deadlock */
 #define TMPFS_LOCK_CYCLE_OWNERS_MAX 64u
 #define TMPFS_TRANSLATORS_MAX 4096u  /* active ones; one more is ENOSPC */
+#define TMPFS_WATCHERS_MAX 64u       /* of one node; one more is ENOSPC */
+#define TMPFS_WATCHER_BYTES 256u     /* roughly the kernel's record of its right */
 #define TMPFS_CACHES_MAX 64u         /* on other machines */
 #define TMPFS_MACHINE_CACHES_MAX 16u /* on one of them */
 #define TMPFS_PROMISES_MAX 100000u   /* to all of them; one needs some 80 bytes */
@@ -47,7 +49,11 @@
   1000u /* a file that a cache had to forget is not promised for so long */
 #define TMPFS_CACHE_PAUSE_MS 30000u /* a machine that was lost gets no promises for so long */
 #define TMPFS_CACHE_LOOK_MS 50u     /* a waiting change looks again after this time */
-#define TMPFS_START_MS 60000u       /* a passive translator that needs longer has failed */
+/* A loan needs memory for its bytes, for the pages that they fill in part, and for the file's index,
+   which may double.  The index takes less than this part of the file's size.  */
+#define TMPFS_LOAN_SPARE_BYTES (3 * TMPFS_PAGE_BYTES)
+#define TMPFS_INDEX_PART 16384u
+#define TMPFS_START_MS 60000u     /* a passive translator that needs longer has failed */
 #define TMPFS_CONCH_IDLE_MS 2000u /* a holder of the conch that does nothing for so long loses it */
 #define TMPFS_THREADS_MAX 256u
 #define TMPFS_THREADS_IDLE_MAX 4u

@@ -13,10 +13,11 @@
 #include "objects.h"
 
 static const char help[]
-    = "usage: settrans -ac NODE /hurd/tmpfs [--max-bytes=N[k|m|g]] [--debug]\n"
+    = "usage: settrans -ac NODE /hurd/tmpfs [--max-bytes=N[k|m|g]] [--no-promises] [--debug]\n"
       "A file system in memory.\n"
       "  --max-bytes=N   hold at most so many bytes of file data (default: half of the\n"
       "                  machine's memory, or less if a quarter would not stay free)\n"
+      "  --no-promises   let no change wait for the caches of other machines; see netmsg(8)\n"
       "  --debug         let fsys_get_options tell counts of opens, nodes, ports and paging\n"
       "As the first file system of a machine, started by its init:\n"
       "  --device-master-port=N RAMDISK...\n"
@@ -52,6 +53,7 @@ static void
 node_dying (struct store *store, struct node *node)
 {
   mach_port_t task = mach_task_self ();
+  watchers_end (node);
   if (node->translator)
     translator_set (node, MACH_PORT_NULL);
   if (node->identity)
@@ -93,6 +95,7 @@ prepare (void)
     error = filemap_start ();
   server.notify_port = notify.port;
   server.control = &control;
+  server.store.tell = watchers_tell;
   if (getrandom (&server.filesystem_id, sizeof (server.filesystem_id), 0) < 0)
     server.filesystem_id = (uint32_t)now ().tv_nsec;
   server.filesystem_id &= INT32_MAX;

@@ -60,6 +60,7 @@ struct open
   struct description *description;
   struct ids *ids;
   uint64_t view;        /* equal for opens with the same rights and surroundings; 0: not known */
+  uint64_t loan_bytes;  /* memory that is kept free for the writes that a cache gathers */
   bool told_translator; /* the translator got it from translator_parent */
 };
 typedef struct open *open_t;
@@ -76,7 +77,7 @@ struct server
   uint64_t objects;
   uint64_t bytes_max;
   uint32_t filesystem_id;
-  bool debug;
+  bool debug, no_promises;
 };
 extern struct server server;
 
@@ -183,6 +184,12 @@ void passive_ended (struct object *object);
 void record_locks_close (struct description *description);
 /* Removes the locks of the process that was identified by OWNER.  */
 void lock_owner_died (mach_port_t owner);
+
+/* ---- fs_notices.c */
+/* Sends notices of CHANGE to the watchers of NODE, and never waits.  */
+void watchers_tell (struct node *node, const struct change *change);
+/* Frees the watchers of NODE, and their rights.  */
+void watchers_end (struct node *node);
 
 /* ---- io_data.c */
 /* Reads all of OPEN's file into DATA, if it is a regular file that is open for reading, not mapped,

@@ -108,6 +108,7 @@ open_share (struct description *description, struct ids *ids, open_t *made)
   open->references = 1;
   open->told_translator = false;
   open->view = 0;
+  open->loan_bytes = 0;
   open->description = description;
   open->ids = ids_ref (ids);
   description->references++;
@@ -136,6 +137,7 @@ open_release (open_t open)
   if (--open->references)
     return;
   description_drop (open->description);
+  heap_release (open->loan_bytes);
   ids_drop (open->ids);
   free (open);
   if (--server.opens == 0)

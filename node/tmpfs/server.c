@@ -89,25 +89,37 @@ port_of (const mach_msg_header_t *request)
              : request->msgh_local_port;
 }
 
+/* Fetches the writes that a cache has gathered for the file of OBJECT, before request ID sees it.  */
+static error_t
+collect_writes (struct object *object, mach_msg_id_t id)
+{
+  if (!object || object->kind != OBJECT_OPEN || id == PROMISE_WRITE || id == PROMISE_RETURNED)
+    return 0;
+  server_asked_by (((open_t)object)->ids);
+  return cache_collect (open_node ((open_t)object));
+}
+
 /* Serves REQUEST.  Returns whether there is a REPLY; notifications have none.  */
 static bool
 demultiplex (mach_msg_header_t *request, mach_msg_header_t *reply)
 {
+  /* A port that a tracer has had for a while has no payload any more.  */
+  struct object *object
+      = MACH_MSGH_BITS_LOCAL (request->msgh_bits) == MACH_MSG_TYPE_PROTECTED_PAYLOAD
+            ? object_of_payload (request->msgh_protected_payload)
+            : object_of_port (request->msgh_local_port);
   if (request->msgh_id >= MACH_NOTIFY_FIRST && request->msgh_id <= MACH_NOTIFY_LAST)
     {
-      /* A port that a tracer has had for a while has no payload any more.  */
-      struct object *object
-          = MACH_MSGH_BITS_LOCAL (request->msgh_bits) == MACH_MSG_TYPE_PROTECTED_PAYLOAD
-                ? object_of_payload (request->msgh_protected_payload)
-                : object_of_port (request->msgh_local_port);
       if (object)
         notified (request, object);
       return false;
     }
-  if (!mach_msg_request_is_sound (request))
+  error_t error = mach_msg_request_is_sound (request) ? collect_writes (object, request->msgh_id)
+                                                      : MIG_BAD_ARGUMENTS;
+  if (error)
     {
       mig_reply_setup (request, reply);
-      ((mig_reply_header_t *)reply)->RetCode = MIG_BAD_ARGUMENTS;
+      ((mig_reply_header_t *)reply)->RetCode = error;
     }
   else if (!io_server (request, reply) && !fs_server (request, reply)
            && !fsys_server (request, reply) && !ifsock_server (request, reply)

@@ -61,9 +61,17 @@ node_ref (struct node *node)
   node->references++;
 }
 
+static void
+tell (struct store *store, struct node *node, struct change change)
+{
+  if (node->watchers)
+    store->tell (node, &change);
+}
+
 void
 node_changed (struct store *store, struct node *node)
 {
+  tell (store, node, (struct change){ CHANGE_ATTRIBUTES });
   node->changed = store->now ();
 }
 
@@ -185,6 +193,8 @@ node_set_size (struct store *store, struct node *node, uint64_t size)
     return EFBIG;
   if (size < node->size)
     file_pages_cut (&store->pool, &node->pages, size);
+  tell (store, node,
+        (struct change){ size > node->size ? CHANGE_LONGER : CHANGE_SHORTER, .end = size });
   node->size = size;
   node->modified = node->changed = store->now ();
   return 0;
@@ -210,7 +220,11 @@ write_or_reserve (struct store *store, struct node *node, uint64_t offset, const
   if (!*written)
     return ENOSPC;
   if (offset + *written > node->size)
-    node->size = offset + *written;
+    {
+      node->size = offset + *written;
+      tell (store, node, (struct change){ CHANGE_LONGER, .end = node->size });
+    }
+  tell (store, node, (struct change){ CHANGE_WRITTEN, .start = offset, .end = offset + *written });
   node->modified = node->changed = store->now ();
   return 0;
 }
@@ -280,10 +294,13 @@ attach (struct node *directory, struct node *node)
   directory->links++; /* its ".." */
 }
 
+/* Notes the CHANGE of a name of NODE in DIRECTORY.  */
 static void
-touch (struct store *store, struct node *directory, struct node *node)
+touch (struct store *store, struct node *directory, struct node *node, struct change change)
 {
-  directory->modified = directory->changed = node->changed = store->now ();
+  node_changed (store, node);
+  directory->modified = directory->changed = node->changed;
+  tell (store, directory, change);
 }
 
 int
@@ -304,7 +321,7 @@ store_make (struct store *store, struct node *directory, const char *name, size_
   if (!error)
     {
       attach (directory, *made);
-      touch (store, directory, *made);
+      touch (store, directory, *made, (struct change){ CHANGE_NEW_NAME, name, length });
     }
   node_drop (store, *made);
   return error;
@@ -327,7 +344,7 @@ store_link (struct store *store, struct node *directory, const char *name, size_
   if (error)
     return error;
   attach (directory, node);
-  touch (store, directory, node);
+  touch (store, directory, node, (struct change){ CHANGE_NEW_NAME, name, length });
   return 0;
 }
 
@@ -336,9 +353,10 @@ static void
 detach (struct store *store, struct node *directory, struct directory_entry *entry)
 {
   struct node *node = entry->node;
+  touch (store, directory, node,
+         (struct change){ CHANGE_NAME_REMOVED, entry->name, entry->length });
   directory_remove (&directory->names, entry);
   node_ref (node);
-  touch (store, directory, node);
   node->links--;
   if (S_ISDIR (node->mode))
     {
@@ -453,7 +471,7 @@ store_rename (struct store *store, struct node *from, const char *old_name, size
           victim->links--;
           to->links--;
         }
-      victim->changed = store->now ();
+      node_changed (store, victim);
       node_drop (store, victim);
     }
   else
@@ -468,7 +486,9 @@ store_rename (struct store *store, struct node *from, const char *old_name, size
   struct node *old_parent = node->parent;
   attach (to, node);
   detach (store, from, directory_find (&from->names, old_name, old_length));
-  touch (store, to, node);
+  touch (
+      store, to, node,
+      (struct change){ replaced ? CHANGE_NAME_REPLACED : CHANGE_NEW_NAME, new_name, new_length });
   node_drop (store, node);
   if (old_parent)
     node_drop (store, old_parent);
@@ -481,7 +501,8 @@ give_to_entry (struct store *store, struct node *directory, struct directory_ent
                struct node *node, struct node *from)
 {
   entry->node = node;
-  touch (store, directory, node);
+  touch (store, directory, node,
+         (struct change){ CHANGE_NAME_REPLACED, entry->name, entry->length });
   if (!S_ISDIR (node->mode) || directory == from)
     return;
   node->parent = directory;

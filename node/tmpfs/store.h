@@ -45,9 +45,27 @@ struct node
   struct record_locks *flocks; /* the server's: locks of file_lock, or NULL */
   struct user_pager_info *filemap; /* the server's: the pager, if the file is mapped, or NULL */
   struct user_pager_info
-      *text;          /* the server's: the pager for programs that run this file, or NULL */
-  bool promised;      /* the server's: a cache on another machine may know this node */
-  struct open *conch; /* the server's: the only port that may write now, or NULL */
+      *text;                /* the server's: the pager for programs that run this file, or NULL */
+  bool promised;            /* the server's: a cache on another machine may know this node */
+  struct open *conch;       /* the server's: the only port that may write now, or NULL */
+  struct watcher *watchers; /* the server's: they get notices of changes; or NULL */
+};
+
+/* A change of a node that has watchers.  */
+struct change
+{
+  enum {
+    CHANGE_NEW_NAME,
+    CHANGE_NAME_REMOVED,
+    CHANGE_NAME_REPLACED,
+    CHANGE_WRITTEN,
+    CHANGE_LONGER,
+    CHANGE_SHORTER,
+    CHANGE_ATTRIBUTES,
+  } kind;
+  const char *name; /* of the first three kinds, LENGTH bytes long; otherwise NULL */
+  size_t length;
+  uint64_t start, end; /* of the written bytes; or END is the new size */
 };
 
 struct store
@@ -59,6 +77,7 @@ struct store
   struct timespec (*now) (void);
   /* Called before a node is freed.  The server frees its own members of the node then.  */
   void (*dying) (struct store *store, struct node *node);
+  void (*tell) (struct node *node, const struct change *change); /* the server sets it */
 };
 
 /* Makes the root.  DYING may be NULL.  Returns 0 or ENOMEM.  */

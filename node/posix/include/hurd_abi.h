@@ -148,9 +148,9 @@ enum {
 /* io_stat's mode has the traditional bits, as in musl, and the three below.  */
 _Static_assert (sizeof (struct hurd_stat) == 176, "io_statbuf_t is 176 bytes on x86_64");
 
-#define HURD_S_IATRANS 0x01000000 /* has an active translator */
-#define HURD_S_IPTRANS 0x02000000 /* has a passive translator */
-#define HURD_S_IROOT 0x04000000   /* root of a filesystem */
+#define HURD_S_IATRANS 020000000 /* has an active translator */
+#define HURD_S_IPTRANS 010000000 /* has a passive translator */
+#define HURD_S_IROOT 040000000   /* root of a filesystem */
 #define HURD_S_TYPE_AND_PERMISSIONS 0x0000ffff
 
 _Static_assert (sizeof (struct hurd_statfs) == 112, "fsys_statfsbuf_t is 112 bytes on x86_64");

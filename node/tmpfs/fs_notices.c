@@ -1,0 +1,121 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* dir_notice_changes and file_notice_changes: tell programs of changes that have been made.  */
+#include <stdlib.h>
+#include <string.h>
+#include <hurd/fs_notify.h>
+#include <hurd_abi.h>
+
+#include "fs_S.h"
+#include "limits.h"
+#include "objects.h"
+
+struct watcher
+{
+  struct watcher *next;
+  mach_port_t port; /* a send right */
+  natural_t tick;   /* of the last notice */
+  bool of_names;    /* it gets dir_changed, not file_changed */
+};
+
+static void
+remove_watcher (struct watcher **link)
+{
+  struct watcher *watcher = *link;
+  *link = watcher->next;
+  mach_port_deallocate (mach_task_self (), watcher->port);
+  heap_release (TMPFS_WATCHER_BYTES);
+  free (watcher);
+}
+
+/* KIND is a dir_changed_type_t or a file_changed_type_t.  */
+static void
+tell (struct watcher *watcher, int kind, const struct change *change)
+{
+  string_t name = "";
+  if (change->name)
+    memcpy (name, change->name, change->length);
+  error_t error = watcher->of_names ? dir_changed (watcher->port, ++watcher->tick, kind, name)
+                                    : file_changed (watcher->port, ++watcher->tick, kind,
+                                                    change->start, change->end);
+  if (error == MACH_SEND_TIMED_OUT) /* the kernel has given the message's right back */
+    mach_port_deallocate (mach_task_self (), watcher->port);
+}
+
+void
+watchers_tell (struct node *node, const struct change *change)
+{
+  static const int kinds[] = {
+    [CHANGE_NEW_NAME] = DIR_CHANGED_NEW,           [CHANGE_NAME_REMOVED] = DIR_CHANGED_UNLINK,
+    [CHANGE_NAME_REPLACED] = DIR_CHANGED_RENUMBER, [CHANGE_WRITTEN] = FILE_CHANGED_WRITE,
+    [CHANGE_LONGER] = FILE_CHANGED_EXTEND,         [CHANGE_SHORTER] = FILE_CHANGED_TRUNCATE,
+    [CHANGE_ATTRIBUTES] = FILE_CHANGED_META,
+  };
+  for (struct watcher *watcher = node->watchers; watcher; watcher = watcher->next)
+    if (watcher->of_names == (change->name != NULL))
+      tell (watcher, kinds[change->kind], change);
+}
+
+void
+watchers_end (struct node *node)
+{
+  while (node->watchers)
+    remove_watcher (&node->watchers);
+}
+
+/* Removes the watchers of NODE whose ports have died, and returns how many are left.  */
+static unsigned
+count_living (struct node *node)
+{
+  unsigned count = 0;
+  mach_port_type_t type;
+  for (struct watcher **link = &node->watchers; *link;)
+    if (mach_port_type (mach_task_self (), (*link)->port, &type) || type & MACH_PORT_TYPE_DEAD_NAME)
+      remove_watcher (link);
+    else
+      {
+        link = &(*link)->next;
+        count++;
+      }
+  return count;
+}
+
+/* On success the watcher owns PORT.  */
+static error_t
+add_watcher (struct node *node, mach_port_t port, bool of_names)
+{
+  /* A right to an open file of this server would keep that file open for ever.  */
+  if (!MACH_PORT_VALID (port) || object_of_port (port))
+    return HURD_EINVAL;
+  if (count_living (node) >= TMPFS_WATCHERS_MAX || !heap_claim (TMPFS_WATCHER_BYTES))
+    return HURD_ENOSPC;
+  struct watcher *watcher = malloc (sizeof (*watcher));
+  if (!watcher)
+    {
+      heap_release (TMPFS_WATCHER_BYTES);
+      return HURD_ENOSPC;
+    }
+  *watcher = (struct watcher){ node->watchers, port, 0, of_names };
+  node->watchers = watcher;
+  tell (watcher, of_names ? (int)DIR_CHANGED_NULL : (int)FILE_CHANGED_NULL, &(struct change){ 0 });
+  return 0;
+}
+
+kern_return_t
+S_file_notice_changes (open_t open, mach_port_t reply, mach_msg_type_name_t reply_type,
+                       mach_port_t port)
+{
+  return open ? add_watcher (open_node (open), port, false) : HURD_EOPNOTSUPP;
+}
+
+/* The notices contain names, so the user must be allowed to read the directory.  */
+kern_return_t
+S_dir_notice_changes (open_t open, mach_port_t reply, mach_msg_type_name_t reply_type,
+                      mach_port_t port)
+{
+  if (!open)
+    return HURD_EOPNOTSUPP;
+  if (!S_ISDIR (open_node (open)->mode))
+    return HURD_ENOTDIR;
+  error_t error = hurd_from_errno (access_check (open_node (open), open->ids, MAY_READ));
+  return error ? error : add_watcher (open_node (open), port, true);
+}
