@@ -22,7 +22,7 @@ comma := ,
 MIGCOM ?= $(MIG) -cc cat - /dev/null
 SYSTEM_CPPFLAGS ?=
 
-netmsg_sources := $(wildcard core/base/*.c core/cache/answers.c core/wire/*.c core/rights/*.c core/link/*.c mach/*.c netmsg/*.c)
+netmsg_sources := $(wildcard core/base/*.c core/cache/answers.c core/cache/loan.c core/wire/*.c core/rights/*.c core/link/*.c mach/*.c netmsg/*.c)
 netmsg_stubs := netmsg_user netmsg_server fsys_server mach_debug/mach_debug
 netmsg_objects := $(netmsg_sources:%.c=$(B)/%.o) $(netmsg_stubs:%=$(B)/mig/%.o)
 rpctrace_sources := $(wildcard core/base/*.c core/wire/*.c core/trace/*.c interpose/*.c rpctrace/*.c) mach/map.c mach/receive.c \

@@ -146,6 +146,20 @@ bridge_note (struct bridge *bridge, mach_port_t port, uint32_t *number)
   return &proxy->note;
 }
 
+mach_port_t
+bridge_make_send (struct bridge *bridge, mach_port_t port)
+{
+  struct proxy *proxy = proxies_by_port (&bridge->proxies, port);
+
+  if (proxy == NULL || proxy->destroyed
+      || mach_port_insert_right (mach_task_self (), port, port, MACH_MSG_TYPE_MAKE_SEND)
+             != KERN_SUCCESS)
+    return MACH_PORT_NULL;
+  proxy->kept++;
+  rights_made (bridge->rights, proxy->number);
+  return port;
+}
+
 bool
 bridge_suspend (struct bridge *bridge, mach_port_t port, struct proxy **suspended)
 {

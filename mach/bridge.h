@@ -51,6 +51,9 @@ struct bridge_driver
      change NOTE, and may not touch out-of-line memory.  May be NULL.  */
   enum bridge_passing (*passing) (void *ctx, uint32_t number, struct proxy_note *note,
                                   mach_msg_header_t *message);
+  /* The last look at MESSAGE, once, after `passing` and `prepare`.  Its memory is resident now.
+     True: the driver owns its rights and memory, and it is not sent.  May be NULL.  */
+  bool (*leaving) (void *ctx, uint32_t number, struct proxy_note *note, mach_msg_header_t *message);
   /* Returns whether nobody waits for MESSAGE, so that it may travel with a later one.  May be
      NULL.  */
   bool (*patient) (const mach_msg_header_t *message);
@@ -58,7 +61,7 @@ struct bridge_driver
      the calling thread may wait.  Nothing else is received from the proxy meanwhile.  False: the
      message cannot be sent, and is destroyed.  */
   bool (*prepare) (void *ctx, uint32_t number, mach_msg_header_t *message);
-  /* No task has a right to the proxy PORT any more, and NOTE->since is not 0.  True: the driver
+  /* No task has a right to the proxy PORT any more, and NOTE asks for this call.  True: the driver
      keeps a send right to PORT, which the bridge has made.  */
   bool (*unused) (void *ctx, struct proxy_note *note, mach_port_t port);
   /* Returns the record of the peer KEY, or NULL if it is not known.  */
@@ -120,6 +123,10 @@ bool bridge_has_room (struct bridge *bridge, mach_port_t port);
 /* Returns the note of the proxy port PORT, a name of this task, and stores the proxy's number.  The
    note lives as long as the proxy, so do not keep it.  NULL: PORT is no proxy port.  */
 struct proxy_note *bridge_note (struct bridge *bridge, mach_port_t port, uint32_t *number);
+
+/* Makes a send right to the proxy PORT, which the caller owns.  MACH_PORT_NULL: PORT is no proxy
+   port, or the kernel has no room.  */
+mach_port_t bridge_make_send (struct bridge *bridge, mach_port_t port);
 
 /* Receive nothing from the proxy PORT until bridge_resume.  *SUSPENDED must stay there until then.
    False: nothing is received from PORT already, or it is no proxy port.  */

@@ -86,6 +86,8 @@ bool bridge_touch_first (struct bridge *bridge, struct proxy *proxy, mach_msg_he
 /* Asks the driver about MESSAGE, which came from PROXY.  */
 enum bridge_passing bridge_show (struct bridge *bridge, struct proxy *proxy,
                                  mach_msg_header_t *message);
+/* Gives the driver its last look at MESSAGE, of proxy NUMBER, and passes it on.  */
+void bridge_see_off (struct bridge *bridge, uint32_t number, mach_msg_header_t *message);
 
 /* Requests a no-senders notification for PROXY.  */
 void bridge_request_no_senders (struct bridge *bridge, struct proxy *proxy,

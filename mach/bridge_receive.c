@@ -83,22 +83,20 @@ take_marker (struct bridge *bridge, struct proxy *proxy, const struct marker *ma
 }
 
 /* No task has a right to PROXY, from which MAKES send rights were made.  Returns whether the driver
-   keeps it.  It does not if a message has brought the port more than once, because another program
-   may have it then.  */
+   keeps it.  An open file is not used again if a message has brought the port more than once,
+   because another program may have it then.  */
 static bool
 is_kept (struct bridge *bridge, struct proxy *proxy, mach_port_mscount_t makes)
 {
-  if (proxy->note.since == 0 || makes != 1 + proxy->kept
-      || mach_port_insert_right (mach_task_self (), proxy->port, proxy->port,
-                                 MACH_MSG_TYPE_MAKE_SEND)
-             != KERN_SUCCESS)
+  bool wanted = proxy->note.borrowed || (proxy->note.since != 0 && makes == 1 + proxy->kept);
+  mach_port_t port = wanted ? bridge_make_send (bridge, proxy->port) : MACH_PORT_NULL;
+
+  if (port == MACH_PORT_NULL)
     return false;
-  proxy->kept++;
-  rights_made (bridge->rights, proxy->number);
-  if (!bridge->driver.unused (bridge->driver.ctx, &proxy->note, proxy->port))
-    mach_port_deallocate (mach_task_self (), proxy->port);
-  /* If the driver did not keep it, the next notification comes at once.  */
+  /* If the driver does not keep it, the next notification comes at once.  */
   bridge_request_no_senders (bridge, proxy, makes + 1);
+  if (!bridge->driver.unused (bridge->driver.ctx, &proxy->note, port))
+    mach_port_deallocate (mach_task_self (), port);
   return true;
 }
 
@@ -154,6 +152,16 @@ bridge_show (struct bridge *bridge, struct proxy *proxy, mach_msg_header_t *mess
              : bridge->driver.passing (bridge->driver.ctx, proxy->number, &proxy->note, message);
 }
 
+void
+bridge_see_off (struct bridge *bridge, uint32_t number, mach_msg_header_t *message)
+{
+  struct proxy *proxy = proxies_by_number (&bridge->proxies, number);
+
+  if (proxy == NULL || bridge->driver.leaving == NULL
+      || !bridge->driver.leaving (bridge->driver.ctx, number, &proxy->note, message))
+    bridge_pass_on (bridge, number, message);
+}
+
 static bool
 show_and_pass_on (struct bridge *bridge, struct proxy *proxy, mach_msg_header_t *header)
 {
@@ -164,7 +172,7 @@ show_and_pass_on (struct bridge *bridge, struct proxy *proxy, mach_msg_header_t 
     return true;
   if (passing == BRIDGE_PREPARE || resident_needed (header))
     return bridge_touch_first (bridge, proxy, header, passing == BRIDGE_PREPARE);
-  bridge_pass_on (bridge, number, header);
+  bridge_see_off (bridge, number, header);
   return true;
 }
 

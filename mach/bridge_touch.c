@@ -44,7 +44,7 @@ touched (struct bridge *bridge, struct proxy *const *proxy, mach_msg_header_t *m
   if (*proxy == NULL)
     mach_msg_destroy (message);
   else if (good)
-    bridge_pass_on (bridge, (*proxy)->number, message);
+    bridge_see_off (bridge, (*proxy)->number, message);
   else
     lose (bridge, *proxy, message, "its memory, or the position of a file in it, cannot be had");
   if (*proxy != NULL)

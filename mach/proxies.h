@@ -20,6 +20,12 @@ struct proxy_note
   int64_t position; /* in the file, as far as `since` is not 0 */
   bool is_long;     /* the file was long when it was opened */
   uint16_t fetches; /* under way, for which a program waits */
+
+  uint32_t lender;      /* the cache that may gather writes to the file; 0: none */
+  bool borrowed;        /* it does so now; the driver wants the port, as for `since` */
+  int16_t small_writes; /* in a row, */
+  uint64_t written_at;  /* ... and the time of the last one */
+  int32_t write_error;  /* of gathered writes, which no program has heard of yet */
 };
 
 struct proxy

@@ -5,6 +5,7 @@
 #include "duplicate.h"
 #include "file_answers.h"
 #include "hurd_numbers.h"
+#include "peer_caches.h"
 #include "permission.h"
 #include "readonly.h"
 
@@ -61,11 +62,21 @@ border_refusal (void *argument, const struct rights_key *key, const mach_msg_hea
     case PERMISSION_FILES:
       break;
     }
-  if (request->msgh_id == PROMISE_BEGIN)
-    return BRIDGE_ASK_ME;
+  if (peer_caches_want (service, request))
+    return BRIDGE_ASK_UNORDERED;
   if (!member->peer->read_only || readonly_allows (request))
     return 0;
   return readonly_depends (request) ? BRIDGE_ASK_ME : WIRE_EROFS;
+}
+
+static bool
+refuse (mach_msg_header_t *message, int error)
+{
+  struct asker asker = asker_of (message);
+
+  answer_error (&asker, error);
+  mach_msg_destroy (message);
+  return true;
 }
 
 /* Refuses to link or move a file into another machine.  The request has a right to the file or to
@@ -74,15 +85,11 @@ static bool
 crosses (struct service *service, mach_msg_header_t *message, unsigned index)
 {
   mach_port_t other = message_send_right (message, index);
-  struct asker asker;
 
   if (!MACH_PORT_VALID (other)
       || sessions_by_port (service, other) == sessions_by_port (service, message->msgh_local_port))
     return false;
-  asker = asker_of (message);
-  answer_error (&asker, WIRE_EXDEV);
-  mach_msg_destroy (message);
-  return true;
+  return refuse (message, WIRE_EXDEV);
 }
 
 /* Takes the first right out of MESSAGE, for a file server of another machine: the directory above
@@ -112,6 +119,8 @@ border_take (struct service *service, mach_msg_header_t *message)
       return crosses (service, message, 0);
     case DIR_RENAME:
       return crosses (service, message, 1);
+    case PROMISE_BEGIN: /* the other machine would blame this one for a program's cache */
+      return refuse (message, WIRE_EPERM);
     case FSYS_GETROOT:
       member = sessions_by_port (service, message->msgh_local_port);
       if (member != NULL && !sees_parents (service, member))

@@ -3,6 +3,7 @@
 
 #include "budget.h"
 #include "file_cache.h"
+#include "notices.h"
 #include "programs.h"
 #include "reauth.h"
 #include "root.h"
@@ -108,8 +109,10 @@ create_bridge (struct service *service, struct complaint *complaint)
   service->root_workers = workers_create (ROOT_WORKERS_MAX);
   service->exec_workers = workers_create (EXEC_WORKERS_MAX);
   service->programs = programs_create ();
+  service->notices = notices_create ();
   return (service->bridge != NULL && service->root_workers != NULL && service->exec_workers != NULL
-          && service->programs != NULL && reauth_init (service) && file_cache_init (service))
+          && service->programs != NULL && service->notices != NULL && reauth_init (service)
+          && file_cache_init (service))
          || complain (complaint,
                       "there are no ports or threads left; end some programs and try again");
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "file_answers.h"
 
-#include "hurd_numbers.h"
+#include "file_messages.h"
 #include "netmsg/limits.h"
 
 #include <hurd/hurd_types.h>
@@ -11,24 +11,8 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#define REPLY_OFFSET 100
 #define STRING_BYTES 1024
 #define READ_BYTES_INLINE 2048 /* a longer answer to a read is out of line */
-
-#define ITEM(name, bits, count) \
-  ((mach_msg_type_t){           \
-      .msgt_name = (name), .msgt_size = (bits), .msgt_number = (count), .msgt_inline = TRUE })
-
-struct number_item
-{
-  mach_msg_type_t type;
-  int32_t number, pad;
-};
-
-static const struct number_item success = { .type = { .msgt_name = MACH_MSG_TYPE_INTEGER_32,
-                                                      .msgt_size = 32,
-                                                      .msgt_number = 1,
-                                                      .msgt_inline = TRUE } };
 
 struct asker
 asker_of (mach_msg_header_t *message)
@@ -53,8 +37,8 @@ try_answer (const struct asker *asker, mach_msg_header_t *reply, size_t bytes, b
                    MACH_PORT_NULL);
 }
 
-static void
-answer (const struct asker *asker, mach_msg_header_t *reply, size_t bytes, bool complex)
+void
+answer_with (const struct asker *asker, mach_msg_header_t *reply, size_t bytes, bool complex)
 {
   if (try_answer (asker, reply, bytes, complex) != MACH_MSG_SUCCESS)
     mach_msg_destroy (reply);
@@ -66,11 +50,10 @@ answer_error (const struct asker *asker, int error)
   struct
   {
     mach_msg_header_t header;
-    struct number_item result;
-  } reply = { .result = success };
+    struct int_item result;
+  } reply = { .result = int_item (error) };
 
-  reply.result.number = error;
-  answer (asker, &reply.header, sizeof reply, false);
+  answer_with (asker, &reply.header, sizeof reply, false);
 }
 
 void
@@ -79,12 +62,14 @@ answer_number (const struct asker *asker, int64_t number)
   struct
   {
     mach_msg_header_t header;
-    struct number_item result;
+    struct int_item result;
     mach_msg_type_t type;
     int64_t number;
-  } reply = { .result = success, .type = ITEM (MACH_MSG_TYPE_INTEGER_64, 64, 1), .number = number };
+  } reply = { .result = int_item (0),
+              .type = ITEM_TYPE (MACH_MSG_TYPE_INTEGER_64, 64, 1),
+              .number = number };
 
-  answer (asker, &reply.header, sizeof reply, false);
+  answer_with (asker, &reply.header, sizeof reply, false);
 }
 
 bool
@@ -93,14 +78,14 @@ answer_read (const struct asker *asker, const char *data, uint32_t bytes, bool s
   struct
   {
     mach_msg_header_t header;
-    struct number_item result;
+    struct int_item result;
     mach_msg_type_long_t type;
     union
     {
       char data[READ_BYTES_INLINE];
       void *memory;
     };
-  } reply = { .result = success,
+  } reply = { .result = int_item (0),
               .type = { .msgtl_header = { .msgt_name = MACH_MSG_TYPE_CHAR,
                                           .msgt_size = 8,
                                           .msgt_inline = TRUE,
@@ -113,7 +98,7 @@ answer_read (const struct asker *asker, const char *data, uint32_t bytes, bool s
   if (bytes <= sizeof reply.data)
     {
       memcpy (reply.data, data, bytes);
-      answer (asker, &reply.header, start + ((bytes + 7) & ~7u), false);
+      answer_with (asker, &reply.header, start + ((bytes + 7) & ~7u), false);
       return true;
     }
   reply.type.msgtl_header.msgt_inline = FALSE;
@@ -135,7 +120,7 @@ answer_read (const struct asker *asker, const char *data, uint32_t bytes, bool s
   memcpy ((void *)copy, data, bytes);
   reply.memory = (void *)copy;
   reply.type.msgtl_header.msgt_deallocate = TRUE;
-  answer (asker, &reply.header, start + sizeof reply.memory, true);
+  answer_with (asker, &reply.header, start + sizeof reply.memory, true);
   return true;
 }
 
@@ -146,20 +131,20 @@ answer_lookup (const struct asker *asker, uint32_t retry, const char *retry_name
   struct
   {
     mach_msg_header_t header;
-    struct number_item result, retry;
+    struct int_item result, retry;
     mach_msg_type_t name_type;
     char name[STRING_BYTES];
     mach_msg_type_t port_type;
     mach_port_name_inlined_t port;
-  } reply = { .result = success,
-              .retry = success,
-              .name_type = ITEM (MACH_MSG_TYPE_STRING_C, 8, STRING_BYTES),
-              .port_type = ITEM (disposition, 8 * sizeof reply.port, 1) };
+  } reply = { .result = int_item (0),
+              .retry = int_item (0),
+              .name_type = ITEM_TYPE (MACH_MSG_TYPE_STRING_C, 8, STRING_BYTES),
+              .port_type = ITEM_TYPE (disposition, 8 * sizeof reply.port, 1) };
 
   reply.retry.number = retry;
   strncpy (reply.name, retry_name, sizeof reply.name - 1);
   reply.port.name = result;
-  answer (asker, &reply.header, sizeof reply, true);
+  answer_with (asker, &reply.header, sizeof reply, true);
 }
 
 void
@@ -174,7 +159,7 @@ answer_received (const struct asker *asker, mach_msg_header_t *reply)
   while (complex && wire_next (&walk, &item))
     if (!item.is_inline) /* the memory is freed here when it is sent */
       wire_set_item (body, &item, item.name, item.bytes > 0);
-  answer (asker, reply, reply->msgh_size, complex);
+  answer_with (asker, reply, reply->msgh_size, complex);
 }
 
 /* --- Answers that are kept: the length of the body, the body, and the contents of its memory
@@ -186,6 +171,14 @@ is_success (const mach_msg_header_t *reply)
   const mig_reply_header_t *head = (const mig_reply_header_t *)reply;
 
   return reply->msgh_size >= sizeof *head && head->RetCode == KERN_SUCCESS;
+}
+
+int
+reply_error (const mach_msg_header_t *reply)
+{
+  const mig_reply_header_t *head = (const mig_reply_header_t *)reply;
+
+  return reply->msgh_size >= sizeof *head && head->RetCode != 0 ? head->RetCode : WIRE_EIO;
 }
 
 /* Finds the only item of a message that is not plain data: memory, or one send right.  SPECIAL has
@@ -271,7 +264,7 @@ answer_kept (const struct asker *asker, const struct answers_answer *kept)
       wire_set_address (body, &special, copy);
       wire_set_item (body, &special, special.name, true);
     }
-  answer (asker, &reply.header, WIRE_HEADER_BYTES + bytes, has_memory || kept->port != 0);
+  answer_with (asker, &reply.header, WIRE_HEADER_BYTES + bytes, has_memory || kept->port != 0);
   return true;
 }
 
@@ -284,9 +277,7 @@ read_data (const mach_msg_header_t *reply, const char **data, size_t *bytes)
   struct wire_needs needs;
 
   if (!is_success (reply))
-    return reply->msgh_size >= sizeof (mig_reply_header_t)
-               ? ((const mig_reply_header_t *)reply)->RetCode
-               : WIRE_EIO;
+    return reply_error (reply);
   wire_walk (&walk, body, reply->msgh_size - WIRE_HEADER_BYTES);
   /* The memory of a malformed reply has not been touched (mach/resident.h).  */
   if (wire_measure (body, reply->msgh_size - WIRE_HEADER_BYTES,
@@ -320,21 +311,6 @@ read_numbers (const mach_msg_header_t *message, bool is_reply, uint64_t *numbers
       memcpy (&numbers[i], body + item.data_offset, sizeof *numbers);
     }
   return true;
-}
-
-int
-introduce_cache (mach_msg_header_t *request, const uint8_t *key)
-{
-  uint8_t *body = (uint8_t *)request + WIRE_HEADER_BYTES;
-  struct wire_walk walk;
-  struct wire_item cache, machine;
-
-  wire_walk (&walk, body, request->msgh_size - WIRE_HEADER_BYTES);
-  if (!wire_next (&walk, &cache) || !wire_next (&walk, &machine) || machine.ports
-      || !machine.is_inline || machine.bytes != sizeof (uint64_t))
-    return MIG_BAD_ARGUMENTS;
-  memcpy (body + machine.data_offset, key, machine.bytes);
-  return 0;
 }
 
 /* The items of the reply, in the order of promise.defs.  */
@@ -388,6 +364,7 @@ static void
 make_status (const uint8_t *body, const struct wire_item *status, struct lookup_reply *reply)
 {
   size_t bytes = status->data_offset + status->bytes - status->offset;
+  const struct int_item success = int_item (0);
   uint32_t length = sizeof success + bytes;
   io_statbuf_t file = { 0 };
 

@@ -33,6 +33,8 @@ struct asker asker_of (mach_msg_header_t *message);
 
 /* Send an answer to ASKER, and consume its right.  */
 
+/* Sends the BYTES of REPLY, whose header is filled in here.  COMPLEX: it has rights or memory.  */
+void answer_with (const struct asker *asker, mach_msg_header_t *reply, size_t bytes, bool complex);
 /* Sends RESULT, the port that a lookup has found.  DISPOSITION: MACH_MSG_TYPE_COPY_SEND or
    ..._MOVE_SEND.  */
 void answer_lookup (const struct asker *asker, uint32_t retry, const char *retry_name,
@@ -84,9 +86,8 @@ struct lookup_reply
    MESSAGE is malformed.  */
 bool read_lookup_reply (const mach_msg_header_t *message, struct lookup_reply *reply);
 
-/* Writes into REQUEST, a promise_begin of a peer, which machine wants promises.  KEY is the peer's.
-   Returns 0, or the error code for the answer.  */
-int introduce_cache (mach_msg_header_t *request, const uint8_t *key);
+/* Returns the error code of REPLY, which has failed or is malformed.  Never 0.  */
+int reply_error (const mach_msg_header_t *reply);
 
 /* Reads the 64-bit numbers in MESSAGE's body.  False: there are others or fewer.  */
 bool read_numbers (const mach_msg_header_t *message, bool is_reply, uint64_t *numbers,

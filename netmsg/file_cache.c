@@ -3,6 +3,7 @@
 
 #include "file_cache_internal.h"
 #include "mach/resident.h"
+#include "mach/timed_wait.h"
 #include "service.h"
 
 #include <inttypes.h>
@@ -26,6 +27,16 @@ file_cache_knows (struct file_cache *cache, const struct answers_question *quest
 {
   return cache != NULL && cache->holder != 0
          && answers_find (cache->answers, bridge_now (), question, answer);
+}
+
+bool
+file_cache_is_home (struct file_caches *caches, const struct file_cache *cache, mach_port_t file)
+{
+  struct rights_key server, home;
+
+  return bridge_home (caches->service->bridge, cache->root, &server)
+         && bridge_home (caches->service->bridge, file, &home)
+         && memcmp (&server, &home, sizeof server) == 0;
 }
 
 void
@@ -114,17 +125,10 @@ file_cache_ask (struct file_caches *caches, uint32_t proxy, mach_port_t file, ma
 void
 file_cache_begin (struct file_caches *caches, struct file_cache *cache)
 {
-  struct
-  {
-    mach_msg_header_t header;
-    mach_msg_type_t type;
-    mach_port_name_inlined_t port;
-    struct number_item machine; /* its netmsg fills this in */
-  } request = { .machine = number_item (0),
-                .type = { .msgt_name = MACH_MSG_TYPE_PORT_SEND,
-                          .msgt_size = 8 * sizeof request.port,
-                          .msgt_number = 1,
-                          .msgt_inline = TRUE } };
+  /* The server's netmsg fills in the machine.  */
+  struct promise_begin_request request
+      = { .cache = port_item (cache->recalls, MACH_MSG_TYPE_PORT_SEND),
+          .machine = number_item (0) };
   mach_port_t reply;
   uint32_t proxy;
 
@@ -141,7 +145,7 @@ file_cache_begin (struct file_caches *caches, struct file_cache *cache)
       mach_port_deallocate (mach_task_self (), cache->recalls);
       return;
     }
-  request.port.name = cache->recalls;
+  cache->awaited_until = bridge_now () + FILE_PREPARE_US;
   file_cache_ask (caches, proxy, cache->root, reply, &request.header, PROMISE_BEGIN, sizeof request,
                   true);
 }
@@ -187,7 +191,12 @@ static void
 recall (struct file_caches *caches, struct file_cache *cache, uint64_t node, uint64_t stamp)
 {
   answers_recall (cache->answers, node, stamp);
+  if (node == PROMISE_EVERYTHING)
+    answers_clear (cache->answers);
   file_cache_release (cache);
+  file_writes_recall (caches, cache, node);
+  if (cache->by_notices)
+    return; /* the change has not waited */
   cache->owes = true;
   caches->owing++;
   cache->owed_node = node;
@@ -219,6 +228,18 @@ end_cache (struct file_caches *caches, struct file_cache *cache)
   cache->ended_at = bridge_now ();
   cache->next = caches->ended;
   caches->ended = cache;
+}
+
+/* The server ends all loans of a cache that has ended.  So their bytes must arrive first.  */
+static void
+end_due (struct file_caches *caches)
+{
+  for (struct file_cache *cache = caches->first, *next; cache != NULL; cache = next)
+    {
+      next = cache->next;
+      if (cache->ending && cache->borrowed == 0)
+        end_cache (caches, cache);
+    }
 }
 
 static void
@@ -256,7 +277,8 @@ take_recall (struct file_caches *caches, struct file_cache *cache, mach_msg_head
     {
       mach_port_deallocate (mach_task_self (),
                             ((mach_dead_name_notification_t *)message)->not_port);
-      end_cache (caches, cache);
+      cache->ending = true;
+      file_writes_recall (caches, cache, PROMISE_EVERYTHING);
       return;
     }
   mach_msg_destroy (message);
@@ -333,7 +355,7 @@ receive (void *argument)
   struct file_caches *caches = argument;
   struct receiver *receiver = &caches->receiver;
   mach_msg_return_t result = MACH_MSG_SUCCESS;
-  bool waits = false; /* a promise cannot be returned yet */
+  bool waits = false; /* a promise or a borrowed file must be returned later */
 
   while (result == MACH_MSG_SUCCESS || result == MACH_RCV_TIMED_OUT)
     {
@@ -342,10 +364,12 @@ receive (void *argument)
       bridge_enter (caches->service->bridge);
       if (result == MACH_MSG_SUCCESS)
         take_message (caches, receiver->buffer);
+      file_writes_tick (caches);
+      end_due (caches);
       free_ended (caches);
       if (caches->owing > 0)
         pay_all (caches);
-      waits = caches->owing > 0;
+      waits = caches->owing > 0 || caches->borrowed != NULL;
       bridge_leave (caches->service->bridge);
     }
   return NULL;
@@ -438,8 +462,29 @@ is_of (const struct file_cache *cache, const struct rights_key *home)
   return memcmp (home, &cache->home, sizeof *home) == 0;
 }
 
+bool
+file_caches_by_notices (const struct file_caches *caches, const struct rights_key *home)
+{
+  for (const struct file_cache *cache = caches->first; cache != NULL; cache = cache->next)
+    if (cache->by_notices && is_of (cache, home))
+      return true;
+  return false;
+}
+
+void
+file_caches_doubt (struct file_caches *caches, const struct rights_key *home)
+{
+  for (struct file_cache *cache = caches->first; cache != NULL; cache = cache->next)
+    if (cache->by_notices && is_of (cache, home))
+      {
+        answers_clear (cache->answers);
+        file_cache_release (cache);
+      }
+}
+
 /* Makes room for a cache of HOME's files.  Ends the one without a mount that no program has come
-   with for the longest time.  False: too many of HOME's ended caches still have their memory.  */
+   with for the longest time.  False: too many of HOME's ended caches still have their memory, or
+   all others have borrowed files.  */
 static bool
 limit_caches (struct file_caches *caches, const struct rights_key *home)
 {
@@ -455,13 +500,13 @@ limit_caches (struct file_caches *caches, const struct rights_key *home)
   for (struct file_cache *cache = caches->first; cache != NULL; cache = cache->next)
     if (cache->mount == MACH_PORT_NULL && is_of (cache, home))
       {
-        if (oldest == NULL || cache->used_at < oldest->used_at)
+        if (cache->borrowed == 0 && (oldest == NULL || cache->used_at < oldest->used_at))
           oldest = cache;
         count++;
       }
-  if (count >= FILE_CACHES_OF_PEER_MAX)
+  if (count >= FILE_CACHES_OF_PEER_MAX && oldest != NULL)
     end_cache (caches, oldest);
-  return true;
+  return count < FILE_CACHES_OF_PEER_MAX || oldest != NULL;
 }
 
 void
@@ -473,6 +518,7 @@ file_cache_serve_program (struct service *service, mach_port_t directory)
 
   if (!bridge_home (service->bridge, directory, &home))
     return;
+  file_caches_doubt (caches, &home); /* the program sees what its parent has done */
   if (find_root (caches, directory) == NULL && !limit_caches (caches, &home))
     return; /* the program runs without a cache */
   file_cache_serve (service, directory, directory, MACH_PORT_NULL);
@@ -492,10 +538,11 @@ file_cache_print (struct service *service, FILE *out)
       answers_count (cache->answers, &counts);
       fprintf (out,
                "cache of %s: %s%" PRIu64 " of %" PRIu64 " questions answered, %u files promised,"
-               " %u ports, %zu KiB\n",
+               " %u ports, %zu KiB, %" PRIu64 " writes gathered%s\n",
                member != NULL ? member->peer->name : "-",
                cache->holder != 0 ? "" : "the server makes no promises; ", counts.found,
-               counts.found + counts.missed, counts.nodes, counts.ports, counts.bytes / 1024);
+               counts.found + counts.missed, counts.nodes, counts.ports, counts.bytes / 1024,
+               cache->gathered, cache->by_notices ? "; by notices of changes" : "");
     }
 }
 
@@ -509,6 +556,7 @@ file_cache_init (struct service *service)
     return false;
   caches->service = service;
   service->file_caches = caches;
+  timed_condition_init (&caches->answered);
   if (!receiver_init (&caches->receiver)
       || mach_port_allocate (mach_task_self (), MACH_PORT_RIGHT_PORT_SET, &caches->set)
              != KERN_SUCCESS

@@ -32,19 +32,26 @@ void file_cache_serve (struct service *service, mach_port_t root, mach_port_t fi
    here.  Each directory has its own cache, because its server may not answer for other servers.  */
 void file_cache_serve_program (struct service *service, mach_port_t directory);
 
+/* Lets the cache of ROOT gather writes to the files that REQUEST, an exec request, gives to a
+   program.  All rights stay the caller's.  */
+void file_cache_serve_descriptors (struct service *service, mach_port_t root,
+                                   const mach_msg_header_t *request);
+
 /* Answers MESSAGE, or asks the server in another way.  MESSAGE came from proxy NUMBER, whose note
    is NOTE.  See bridge_driver.passing for the result.  */
 enum bridge_passing file_cache_take (struct service *service, uint32_t number,
                                      struct proxy_note *note, mach_msg_header_t *message);
 
-/* Tells the servers of all files that MESSAGE, of proxy NUMBER, is about or carries away, the
-   positions of these files.  False: a server does not answer.  This may take long, and the bridge
-   must not be entered.  */
-bool file_opens_prepare (struct service *service, uint32_t number,
+/* Does what MESSAGE must wait for; see bridge_driver.prepare.  The bridge must not be entered.  */
+bool file_cache_prepare (struct service *service, uint32_t number,
                          const mach_msg_header_t *message);
 
-/* No program has the file PORT any more.  True: the cache owns the send right to PORT, and gives it
-   to the next program that opens the file.  */
+/* Gathers MESSAGE, if it is a small write; see bridge_driver.leaving.  */
+bool file_cache_leaving (struct service *service, uint32_t number, struct proxy_note *note,
+                         mach_msg_header_t *message);
+
+/* No program has the file PORT any more.  True: the cache owns the send right to PORT, for its
+ gathered writes or for the next program that opens the file.  */
 bool file_open_unused (struct service *service, struct proxy_note *note, mach_port_t port);
 
 /* Writes one line for each cache.  */

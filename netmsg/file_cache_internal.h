@@ -6,6 +6,7 @@
 
 #include "core/cache/answers.h"
 #include "file_answers.h"
+#include "file_messages.h"
 #include "mach/map.h"
 #include "mach/receive.h"
 #include "netmsg/limits.h"
@@ -29,11 +30,24 @@ struct file_cache
      server.  Until then no other recall is received.  */
   bool owes;
   uint64_t owed_node, owed_stamp;
-  size_t contents_bytes; /* memory that it may use for long files */
-  uint64_t renew_at;     /* the lease is not renewed before this time */
+  size_t contents_bytes;  /* memory that it may use for long files */
+  uint64_t renew_at;      /* the lease is not renewed before this time */
+  uint64_t awaited_until; /* lookups wait for the answer to promise_begin until this time */
+  /* The server tells of changes only afterwards, and not of all.  So no contents are kept.  */
+  bool by_notices;
+  bool ending;       /* it ends when it has given back */
+  unsigned borrowed; /* ... these files */
+  uint64_t gathered; /* writes, since the start */
 };
 
-enum pending_kind { PENDING_BEGIN, PENDING_LOOKUP, PENDING_ORDINARY, PENDING_CONTENTS };
+enum pending_kind {
+  PENDING_BEGIN,
+  PENDING_LOOKUP,
+  PENDING_ORDINARY,
+  PENDING_CONTENTS,
+  PENDING_CHANGE, /* a program's own request; netmsg only looks at the answer */
+  PENDING_LOAN,
+};
 
 /* A question that the server has not answered yet.  */
 struct pending
@@ -47,6 +61,7 @@ struct pending
   uint64_t view, node;
   struct answers_begun begun;
   struct file_question question;
+  struct rights_key home; /* of PENDING_CHANGE: the machine of the file */
   /* Of PENDING_CONTENTS: what the program wants to read, and what the server is asked for.  Without
      an asker it is in the list of fetches ahead.  */
   int64_t offset;
@@ -65,28 +80,13 @@ struct file_caches
   mach_port_t spare[FILE_REPLIES_SPARE_MAX];
   unsigned spares;
   struct receiver receiver;
-  unsigned owing;        /* caches that owe a promise */
-  struct pending *ahead; /* contents that no program waits for yet */
-  uint64_t last_room;    /* the number of the newest room in all caches */
+  unsigned owing;            /* caches that owe a promise */
+  struct pending *ahead;     /* contents that no program waits for yet */
+  uint64_t last_room;        /* the number of the newest room in all caches */
+  uint64_t last_view;        /* of the caches that live by notices */
+  struct borrowed *borrowed; /* files whose writes are gathered */
+  pthread_cond_t answered;   /* a cache has begun, or a loan has begun or ended */
 };
-
-#define IO_READ 21001
-
-struct number_item
-{
-  mach_msg_type_t type;
-  uint64_t number;
-};
-
-static inline struct number_item
-number_item (uint64_t number)
-{
-  return (struct number_item){ .type = { .msgt_name = MACH_MSG_TYPE_INTEGER_64,
-                                         .msgt_size = 64,
-                                         .msgt_number = 1,
-                                         .msgt_inline = TRUE },
-                               .number = number };
-}
 
 struct read_request
 {
@@ -118,6 +118,41 @@ enum bridge_passing file_open_take (struct file_caches *caches, struct file_cach
                                     mach_msg_header_t *message);
 /* False: MESSAGE carries files to another machine, and file_opens_prepare must come first.  */
 bool file_opens_may_leave (struct service *service, const mach_msg_header_t *message);
+/* Tells the servers of all files that MESSAGE, of proxy NUMBER, is about or carries away, the
+   positions of these files.  The bridge is left meanwhile.  False: a server does not answer.  */
+bool file_opens_prepare (struct service *service, uint32_t number,
+                         const mach_msg_header_t *message);
+
+/* --- file_writes.c.  MESSAGE is a program's request to the file of proxy number PROXY.  --- */
+
+/* False: file_writes_prepare must come first.  */
+bool file_writes_ready (struct file_caches *caches, uint32_t proxy, const struct proxy_note *note,
+                        const mach_msg_header_t *message);
+/* Borrows a file or gives files back, as MESSAGE needs.  Leaves the bridge, at most until the time
+   DEADLINE.  */
+void file_writes_prepare (struct file_caches *caches, uint32_t proxy,
+                          const mach_msg_header_t *message, uint64_t deadline);
+/* Answers MESSAGE, whose memory is resident, and consumes it.  False: it must be passed on.  */
+bool file_writes_take (struct file_caches *caches, uint32_t proxy, struct proxy_note *note,
+                       mach_msg_header_t *message);
+/* No program has the borrowed FILE any more.  True: the send right is consumed.  */
+bool file_writes_close (struct file_caches *caches, mach_port_t file);
+/* The next file_writes_tick gives NODE back, which may be PROMISE_EVERYTHING.  */
+void file_writes_recall (struct file_caches *caches, const struct file_cache *cache, uint64_t node);
+/* Gives back the files that are due.  */
+void file_writes_tick (struct file_caches *caches);
+/* Consumes MESSAGE, the answer to PENDING or a notice that none will come.  */
+void file_writes_finish (struct file_caches *caches, const struct pending *pending,
+                         mach_msg_header_t *message);
+
+/* --- file_changes.c --- */
+
+/* Returns the promises that MESSAGE, a request to the file of NOTE, would make the server recall.  */
+void file_changes_announce (struct file_caches *caches, struct file_cache *cache, uint32_t proxy,
+                            const struct proxy_note *note, const mach_msg_header_t *message);
+/* Looks at MESSAGE, the answer to PENDING, and sends it on to the program.  */
+void file_changes_finish (struct file_caches *caches, const struct pending *pending,
+                          mach_msg_header_t *message);
 
 /* --- file_contents.c --- */
 
@@ -140,6 +175,11 @@ void file_contents_finish (struct file_caches *caches, struct file_cache *cache,
 
 /* --- file_requests.c --- */
 
+/* Returns the node that the directory in NOTE has under NAME, if lstat has just asked for it;
+   or 0.  */
+uint64_t file_cache_node_named (struct file_caches *caches, struct file_cache *cache,
+                                const struct proxy_note *note, const char *name);
+
 /* A read sets the time of the last access, and the server recalls no promise for that.  So the
    cache forgets that time.  */
 void file_cache_accessed (struct file_cache *cache, uint64_t view, uint64_t node);
@@ -157,6 +197,16 @@ struct file_cache *file_cache_find (const struct file_caches *caches, uint32_t n
 /* Finds the ANSWER to QUESTION, as answers_find does.  CACHE may be NULL.  */
 bool file_cache_knows (struct file_cache *cache, const struct answers_question *question,
                        struct answers_answer *answer);
+
+/* Tells whether messages to FILE go to the machine of CACHE's server.  A server may answer a lookup
+   with another machine's file, and must not speak for it.  */
+bool file_cache_is_home (struct file_caches *caches, const struct file_cache *cache,
+                         mach_port_t file);
+
+/* Tells whether a cache of HOME's files lives by notices.  */
+bool file_caches_by_notices (const struct file_caches *caches, const struct rights_key *home);
+/* Those caches forget everything, because a notice may be under way.  */
+void file_caches_doubt (struct file_caches *caches, const struct rights_key *home);
 
 /* Gives back the ports that the cache has forgotten.  */
 void file_cache_release (struct file_cache *cache);

@@ -10,26 +10,9 @@
 #include "file_cache.h"
 
 #include "file_cache_internal.h"
-#include "hurd_numbers.h"
-#include "readonly_requests.h"
 #include "service.h"
 
 #include <string.h>
-
-enum {
-  FILE_CHOWN = 20001,
-  FILE_CHMOD = 20003,
-  FILE_UTIMES = 20005,
-  FILE_STATFS = 20012,
-  DIR_READDIR = 20019,
-  DIR_RENAME = 20024,
-  FILE_UTIMENS = 20035,
-  IO_SEEK = 21002,
-  IO_GET_OPENMODES = 21005,
-  IO_STAT = 21013,
-  IO_MAP = 21018,
-  INTERRUPT_OPERATION = 33000,
-};
 
 /* The question under which the cache keeps an open file that nobody uses.  Several programs often
    read the same file at the same time, so there are some places for each file.  */
@@ -112,6 +95,8 @@ file_open_unused (struct service *service, struct proxy_note *note, mach_port_t 
   struct answers_begun begun = { .order = note->since };
   bool kept = false;
 
+  if (note->borrowed)
+    return file_writes_close (service->file_caches, port);
   note->since = 0;
   note->position = 0;
   if (cache == NULL || cache->holder == 0 || note->fetches > 0)
@@ -129,8 +114,7 @@ struct seek_request
 {
   mach_msg_header_t header;
   struct number_item offset;
-  mach_msg_type_t whence_type;
-  int32_t whence, pad;
+  struct int_item whence;
 };
 
 /* Lets the server keep the position from now on.  */
@@ -169,11 +153,11 @@ seek_here (struct file_cache *cache, struct proxy_note *note, mach_msg_header_t 
   int64_t position = 0;
 
   if (message->msgh_size != sizeof *request || (message->msgh_bits & MACH_MSGH_BITS_COMPLEX)
-      || (uint32_t)request->whence > SEEK_END)
+      || (uint32_t)request->whence.number > SEEK_END)
     return leave_position (note);
-  if (request->whence == SEEK_CUR)
+  if (request->whence.number == SEEK_CUR)
     position = note->position;
-  if (request->whence == SEEK_END)
+  if (request->whence.number == SEEK_END)
     {
       if (!file_contents_length (cache, note, &length))
         return leave_position (note);
@@ -273,12 +257,8 @@ file_opens_may_leave (struct service *service, const mach_msg_header_t *message)
 static bool
 send_position (struct service *service, uint32_t proxy, mach_port_t file, int64_t position)
 {
-  struct seek_request request = { .offset = number_item ((uint64_t)position),
-                                  .whence_type = { .msgt_name = MACH_MSG_TYPE_INTEGER_32,
-                                                   .msgt_size = 32,
-                                                   .msgt_number = 1,
-                                                   .msgt_inline = TRUE },
-                                  .whence = SEEK_SET };
+  struct seek_request request
+      = { .offset = number_item ((uint64_t)position), .whence = int_item (SEEK_SET) };
   union
   {
     mach_msg_header_t header;
@@ -333,10 +313,7 @@ file_opens_prepare (struct service *service, uint32_t number, const mach_msg_hea
   uint32_t proxy;
   bool good;
 
-  bridge_enter (service->bridge);
   good = bridge_note (service->bridge, message->msgh_local_port, &proxy) == NULL || proxy != number
          || give_position (service, message->msgh_local_port);
-  good = good && for_all_rights (service, message, give_position);
-  bridge_leave (service->bridge);
-  return good;
+  return good && for_all_rights (service, message, give_position);
 }

@@ -3,8 +3,6 @@
 #include "file_cache.h"
 
 #include "file_cache_internal.h"
-#include "hurd_numbers.h"
-#include "readonly_requests.h"
 #include "service.h"
 
 #include <hurd/hurd_types.h>
@@ -12,59 +10,19 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum {
-  FILE_CHOWN = 20001,
-  FILE_CHMOD = 20003,
-  FILE_UTIMES = 20005,
-  FILE_UTIMENS = 20035,
-  DIR_READDIR = 20019,
-  DIR_MKDIR = 20020,
-  DIR_RMDIR = 20021,
-  DIR_UNLINK = 20022,
-  DIR_LINK = 20023,
-  DIR_RENAME = 20024,
-  IO_STAT = 21013,
-  IO_MAP = 21018,
-};
-
-/* A file that was opened with these flags alone has no state, so everybody may have the same
-   port.  */
-#define FLAGS_WITHOUT_STATE (WIRE_O_NOLINK | WIRE_O_NOTRANS)
-/* Other flags may change something.  */
-#define FLAGS_ASKED \
-  (FLAGS_WITHOUT_STATE | WIRE_O_READ | WIRE_O_EXEC | WIRE_O_NOFOLLOW | WIRE_O_DIRECTORY)
-
 static void
 send_lookup (struct file_caches *caches, struct file_cache *cache, const struct pending *pending,
              const char *name, bool wants_contents, mach_port_t reply)
 {
-  const mach_msg_type_t integer = {
-    .msgt_name = MACH_MSG_TYPE_INTEGER_32, .msgt_size = 32, .msgt_number = 1, .msgt_inline = TRUE
-  };
-  struct
-  {
-    mach_msg_header_t header;
-    struct number_item holder;
-    mach_msg_type_t flags_type;
-    int32_t flags, flags_pad;
-    mach_msg_type_t contents_type;
-    int32_t wants_contents, contents_pad;
-    mach_msg_type_t name_type;
-    char name[PROMISE_NAME_BYTES];
-  } request = { .holder = number_item (cache->holder),
-                .flags_type = integer,
-                .flags = pending->flags,
-                .contents_type = integer,
-                .wants_contents = wants_contents,
-                .name_type = { .msgt_name = MACH_MSG_TYPE_STRING_C,
-                               .msgt_size = 8,
-                               .msgt_number = strlen (name) + 1,
-                               .msgt_inline = TRUE } };
+  struct promise_lookup_request request
+      = { .holder = number_item (cache->holder),
+          .flags = int_item (pending->flags),
+          .wants_contents = int_item (wants_contents),
+          .name_type = ITEM_TYPE (MACH_MSG_TYPE_STRING_C, 8, strlen (name) + 1) };
 
   strcpy (request.name, name);
   file_cache_ask (caches, pending->proxy, pending->file, reply, &request.header, PROMISE_LOOKUP,
-                  offsetof (__typeof__ (request), name) + ((strlen (name) + 1 + 7) & ~(size_t)7),
-                  false);
+                  offsetof (__typeof__ (request), name) + ITEM_PADDED (strlen (name) + 1), false);
 }
 
 /* --- Requests to files ------------------------------------------------------------- */
@@ -95,32 +53,9 @@ note_request (struct pending *pending, uint32_t proxy, const struct proxy_note *
   pending->asker = asker_of (message);
 }
 
-/* --- Requests that change a file.  The server need not recall what is returned before.
-   ------------  */
-
-static void
-give_back (struct file_caches *caches, struct file_cache *cache, uint32_t proxy, mach_port_t file,
-           uint64_t node)
-{
-  struct
-  {
-    mach_msg_header_t header;
-    struct number_item holder, node, stamp;
-  } returned = { .holder = number_item (cache->holder), .node = number_item (node) };
-
-  if (!answers_know (cache->answers, node))
-    return;
-  returned.stamp = number_item (answers_return (cache->answers, node));
-  file_cache_release (cache);
-  file_cache_ask (caches, proxy, file, MACH_PORT_NULL, &returned.header, PROMISE_RETURNED,
-                  sizeof returned, false);
-}
-
-/* Returns the node that the directory in NOTE has under NAME, if lstat has just asked for it;
-   or 0.  */
-static uint64_t
-node_named (struct file_caches *caches, struct file_cache *cache, const struct proxy_note *note,
-            const char *name)
+uint64_t
+file_cache_node_named (struct file_caches *caches, struct file_cache *cache,
+                       const struct proxy_note *note, const char *name)
 {
   const int start[] = { DIR_LOOKUP, WIRE_O_NOLINK };
   struct file_question question = { 0 };
@@ -136,45 +71,6 @@ node_named (struct file_caches *caches, struct file_cache *cache, const struct p
     return 0;
   found = bridge_note (caches->service->bridge, answer.port, &proxy);
   return found != NULL ? found->node : 0;
-}
-
-/* The start of the requests that name a file in a directory.  */
-struct name_start
-{
-  mach_msg_header_t header;
-  mach_msg_type_t name_type;
-  char name[NAME_BYTES];
-};
-
-/* NAME is about to appear in the directory of NOTE, or to disappear.  */
-static void
-give_name_back (struct file_caches *caches, struct file_cache *cache, uint32_t proxy,
-                const struct proxy_note *note, mach_port_t file, const char *name)
-{
-  uint64_t directory = note->node;
-
-  give_back (caches, cache, proxy, file, promise_name_number (directory, name, strlen (name)));
-  give_back (caches, cache, proxy, file, directory);
-}
-
-static void
-before_change (struct file_caches *caches, struct file_cache *cache, uint32_t proxy,
-               const struct proxy_note *note, const mach_msg_header_t *message)
-{
-  const struct name_start *start = (const struct name_start *)message;
-  mach_port_t file = message->msgh_local_port;
-  bool removes = message->msgh_id == DIR_RMDIR || message->msgh_id == DIR_UNLINK
-                 || message->msgh_id == DIR_RENAME;
-
-  if ((removes || message->msgh_id == DIR_MKDIR) && message->msgh_size >= sizeof *start
-      && memchr (start->name, 0, NAME_BYTES) != NULL)
-    {
-      if (removes)
-        give_back (caches, cache, proxy, file, node_named (caches, cache, note, start->name));
-      give_name_back (caches, cache, proxy, note, file, start->name);
-    }
-  else
-    give_back (caches, cache, proxy, file, note->node);
 }
 
 /* --- Requests that ask for something ------------------------------------------------ */
@@ -225,8 +121,6 @@ take_lookup (struct file_caches *caches, struct file_cache *cache, uint32_t prox
     return false;
   if ((length = strnlen (lookup->name, NAME_BYTES)) == NAME_BYTES)
     return false;
-  if ((lookup->flags & WIRE_O_CREAT) && memchr (lookup->name, '/', length) == NULL)
-    give_name_back (caches, cache, proxy, note, message->msgh_local_port, lookup->name);
   if (lookup->flags & ~FLAGS_ASKED)
     return false;
   append (&question, &message->msgh_id, sizeof message->msgh_id);
@@ -323,6 +217,7 @@ take_request (struct service *service, struct file_cache *cache, uint32_t number
 {
   if (cache == NULL || cache->holder == 0 || !MACH_PORT_VALID (message->msgh_remote_port))
     return false;
+  file_changes_announce (service->file_caches, cache, number, note, message);
   switch (message->msgh_id)
     {
     case DIR_LOOKUP:
@@ -332,19 +227,6 @@ take_request (struct service *service, struct file_cache *cache, uint32_t number
     case FILE_CHECK_ACCESS:
     case IDENTITY_STATUS:
       return take_ordinary (service->file_caches, cache, number, note, message);
-    case FILE_CHOWN:
-    case FILE_CHMOD:
-    case FILE_UTIMES:
-    case FILE_UTIMENS:
-    case FILE_SET_SIZE:
-    case IO_WRITE:
-    case DIR_MKDIR:
-    case DIR_RMDIR:
-    case DIR_UNLINK:
-    case DIR_LINK:
-    case DIR_RENAME:
-      before_change (service->file_caches, cache, number, note, message);
-      return false;
     case IO_MAP:
     case IO_READ:
       file_cache_accessed (cache, note->view, note->node);
@@ -352,6 +234,22 @@ take_request (struct service *service, struct file_cache *cache, uint32_t number
     default:
       return false;
     }
+}
+
+/* Tells whether MESSAGE is a lookup whose cache is about to begin.  If it went ahead, the file that
+   it finds would stay without a cache, and so would all files below it.  */
+static bool
+awaits_cache (struct service *service, const mach_msg_header_t *message)
+{
+  uint32_t proxy;
+  const struct proxy_note *note
+      = message->msgh_id == DIR_LOOKUP
+            ? bridge_note (service->bridge, message->msgh_local_port, &proxy)
+            : NULL;
+  const struct file_cache *cache
+      = note != NULL ? file_cache_find (service->file_caches, note->cache) : NULL;
+
+  return cache != NULL && bridge_now () < cache->awaited_until;
 }
 
 enum bridge_passing
@@ -370,7 +268,27 @@ file_cache_take (struct service *service, uint32_t number, struct proxy_note *no
     passing = file_open_take (service->file_caches, cache, number, note, message);
   if (passing != BRIDGE_PASS_ON)
     return passing;
-  return take_request (service, cache, number, note, message) ? BRIDGE_TAKEN : BRIDGE_PASS_ON;
+  if (take_request (service, cache, number, note, message))
+    return BRIDGE_TAKEN;
+  return awaits_cache (service, message)
+                 || !file_writes_ready (service->file_caches, number, note, message)
+             ? BRIDGE_PREPARE
+             : BRIDGE_PASS_ON;
+}
+
+bool
+file_cache_prepare (struct service *service, uint32_t number, const mach_msg_header_t *message)
+{
+  uint64_t deadline = bridge_now () + FILE_PREPARE_US;
+  bool good;
+
+  bridge_enter (service->bridge);
+  while (awaits_cache (service, message) && bridge_now () < deadline)
+    bridge_sleep (service->bridge, &service->file_caches->answered, deadline);
+  file_writes_prepare (service->file_caches, number, message, deadline);
+  good = file_opens_prepare (service, number, message);
+  bridge_leave (service->bridge);
+  return good;
 }
 
 /* --- Answers ----------------------------------------------------------------------- */
@@ -406,18 +324,6 @@ finish_ordinary (struct file_cache *cache, const struct pending *pending,
   answer_received (&pending->asker, message);
 }
 
-/* Tells whether messages to FILE go to the machine of CACHE's server.  A server may answer a lookup
-   with another machine's file, and must not speak for it.  */
-static bool
-is_of_server (struct file_caches *caches, const struct file_cache *cache, mach_port_t file)
-{
-  struct rights_key server, home;
-
-  return bridge_home (caches->service->bridge, cache->root, &server)
-         && bridge_home (caches->service->bridge, file, &home)
-         && memcmp (&server, &home, sizeof server) == 0;
-}
-
 /* Notes which nodes the two files of a lookup are.  */
 static void
 note_files (struct file_caches *caches, const struct file_cache *cache,
@@ -437,7 +343,7 @@ note_files (struct file_caches *caches, const struct file_cache *cache,
     }
   note = reply->error == 0 ? bridge_note (bridge, reply->port, &proxy) : NULL;
   if (note != NULL && (note->cache == 0 || note->cache == pending->cache)
-      && is_of_server (caches, cache, reply->port))
+      && file_cache_is_home (caches, cache, reply->port))
     *note = (struct proxy_note){ pending->cache, pending->flags, reply->view,
                                  reply->nodes[reply->node_count - 1] };
 }
@@ -487,6 +393,11 @@ finish_lookup (struct file_caches *caches, struct file_cache *cache, const struc
       mach_msg_destroy (message);
       return;
     }
+  if (cache != NULL && cache->by_notices)
+    {
+      reply.view = pending->view != 0 ? pending->view : ++caches->last_view;
+      reply.file_bytes = 0;
+    }
   note_files (caches, cache, pending, &reply);
   if (cache != NULL && reply.promise.stamp == UINT64_MAX)
     {
@@ -510,21 +421,34 @@ finish_lookup (struct file_caches *caches, struct file_cache *cache, const struc
                    kept ? MACH_MSG_TYPE_COPY_SEND : MACH_MSG_TYPE_MOVE_SEND);
 }
 
+static void
+finish_begin (struct file_caches *caches, struct file_cache *cache, mach_msg_header_t *message)
+{
+  enum { HOLDER, BY_NOTICES, NUMBERS };
+  uint64_t numbers[NUMBERS];
+
+  if (cache != NULL && read_numbers (message, true, numbers, NUMBERS))
+    {
+      cache->holder = numbers[HOLDER];
+      cache->by_notices = numbers[BY_NOTICES] != 0;
+    }
+  if (cache != NULL)
+    cache->awaited_until = 0;
+  pthread_cond_broadcast (&caches->answered);
+  mach_msg_destroy (message);
+}
+
 void
 file_cache_finish (struct file_caches *caches, struct pending *pending, mach_msg_header_t *message,
                    bool resident)
 {
   struct file_cache *cache = file_cache_find (caches, pending->cache);
-  uint64_t holder;
 
   message->msgh_local_port = MACH_PORT_NULL;
   if (pending->kind == PENDING_BEGIN)
-    {
-      if (cache != NULL && message->msgh_id == PROMISE_BEGIN + 100
-          && read_numbers (message, true, &holder, 1))
-        cache->holder = holder;
-      mach_msg_destroy (message);
-    }
+    finish_begin (caches, cache, message);
+  else if (pending->kind == PENDING_LOAN)
+    file_writes_finish (caches, pending, message);
   else if (pending->kind == PENDING_CONTENTS)
     file_contents_finish (caches, cache, pending, message, resident);
   else if (message->msgh_id == MACH_NOTIFY_SEND_ONCE)
@@ -533,6 +457,10 @@ file_cache_finish (struct file_caches *caches, struct pending *pending, mach_msg
           &pending->asker); /* the server has gone, and the asker hears it in the same way */
       mach_msg_destroy (message);
     }
+  else if (pending->kind == PENDING_CHANGE)
+    file_changes_finish (caches, pending, message);
+  else if (pending->kind == PENDING_LOOKUP && message->msgh_id == DIR_LOOKUP + REPLY_OFFSET)
+    answer_received (&pending->asker, message); /* the answer cannot be watched */
   else if (pending->kind == PENDING_LOOKUP)
     finish_lookup (caches, cache, pending, message);
   else

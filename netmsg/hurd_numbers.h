@@ -23,14 +23,20 @@
 #define WIRE_O_READ 0x0001
 #define WIRE_O_WRITE 0x0002
 #define WIRE_O_EXEC 0x0004
+#define WIRE_O_NONBLOCK 0x0008
 #define WIRE_O_CREAT 0x0010
 #define WIRE_O_EXCL 0x0020
 #define WIRE_O_NOLINK 0x0040
 #define WIRE_O_NOTRANS 0x0080
 #define WIRE_O_APPEND 0x0100
 #define WIRE_O_TRUNC 0x10000
+#define WIRE_O_IGNORE_CTTY 0x80000
 #define WIRE_O_NOFOLLOW 0x100000
 #define WIRE_O_DIRECTORY 0x200000
+#define WIRE_O_CLOEXEC 0x400000
+
+#define WIRE_S_IPTRANS 010000000 /* in st_mode: the file has a passive translator, */
+#define WIRE_S_IATRANS 020000000 /* ... an active one */
 
 #define WIRE_LOCK_EX 2 /* file_lock's flag */
 #define WIRE_F_WRLCK 2 /* file_record_lock's kind of lock */

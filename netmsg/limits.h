@@ -93,6 +93,21 @@
 #define FILE_RETURN_PAUSE_MS 20 /* a server that takes no messages is tried again after this time */
 #define FILE_POSITION_MS 10000  /* a server must take the position of a file in this time */
 #define FILE_REPLIES_SPARE_MAX 64 /* ports for answers that are kept for reuse */
+#define FILE_PREPARE_US 8000000   /* a request waits so long for a cache to begin, or for a loan */
+
+/* Gathered writes.  */
+#define FILE_SMALL_WRITE_BYTES 8192
+#define FILE_WRITES_BEFORE_LOAN 3    /* small ones in a row; fewer are not worth the round trip */
+#define FILE_WRITES_AFTER_REFUSAL 64 /* so many more, if the server did not lend the file */
+#define FILE_GATHER_US 100000        /* gathered bytes leave after this time at the latest */
+#define FILE_BORROWED_MAX 64         /* files of one cache, each with 24 KiB */
+
+/* The caches of peers, for a file server that only sends notices of changes.  */
+#define NOTICES_CACHES_OF_PEER_MAX 8
+#define NOTICES_WATCHES_MAX 4096    /* files of one cache; each is open, and has a port here */
+#define NOTICES_LEASE_US 5000000    /* a cache answers for so long without asking */
+#define NOTICES_REFRESH_US 29000000 /* a cache forgets everything after this time */
+#define NOTICES_TEND_MS 1000        /* between two looks at these times */
 
 #define GOODBYE_US 50000       /* time for the last datagrams to leave */
 #define GOODBYE_MAX_US 1000000 /* ... and for the peers' programs to end */

@@ -16,7 +16,7 @@ $(B)/host/tests/netmsg_config: tests/netmsg/config.c $(NETMSG_CONFIG_SOURCES) $(
 	$(CC) -std=gnu11 -O1 -g -fsanitize=address,undefined $(WARN) -I. -o $@ $(filter %.c,$^) -lcmocka -lsodium
 
 # ---- the node's netmsg: the engines, the layer over mach_msg, and the program
-netmsg_sources := $(wildcard core/base/*.c core/cache/answers.c core/wire/*.c core/rights/*.c core/link/*.c mach/*.c netmsg/*.c)
+netmsg_sources := $(wildcard core/base/*.c core/cache/answers.c core/cache/loan.c core/wire/*.c core/rights/*.c core/link/*.c mach/*.c netmsg/*.c)
 netmsg_objects := $(netmsg_sources:%.c=$(B)/node/netmsg/%.o)
 # Of an engine only the names with its prefix are visible, so engines cannot clash.
 netmsg_engines := $(B)/node/netmsg/rights.o $(B)/node/netmsg/link.o
@@ -69,7 +69,8 @@ $(B)/node/root/tests/cluster/box $(B)/node/root/tests/cluster/rights-test $(B)/n
 	@mkdir -p $(@D)
 	$(B)/node/cc -std=gnu11 -O2 -g -D_GNU_SOURCE $(WARN) -o $@ $(filter %.c,$^)
 
-$(B)/node/root/tests/cluster/same-files: tests/node/cache/same-files.c $(B)/node/sysroot/lib/libc.a
+cache_tests := $(patsubst tests/node/cache/%.c,$(B)/node/root/tests/cluster/%,$(wildcard tests/node/cache/*.c))
+$(cache_tests): $(B)/node/root/tests/cluster/%: tests/node/cache/%.c $(B)/node/sysroot/lib/libc.a
 	@mkdir -p $(@D)
 	$(B)/node/cc -std=gnu11 -O2 -g $(WARN) -o $@ $<
 
@@ -82,4 +83,4 @@ $(B)/node/root/tests/cluster/liar: $(liar_sources) $(wildcard core/*/*.h) $(NETM
 		$(B)/node/libsodium/libsodium.a
 
 node_root_files += $(B)/node/root/tests/cluster/box $(B)/node/root/tests/cluster/rights-test \
-	$(B)/node/root/tests/cluster/raw-lookup $(B)/node/root/tests/cluster/liar $(B)/node/root/tests/cluster/same-files
+	$(B)/node/root/tests/cluster/raw-lookup $(B)/node/root/tests/cluster/liar $(cache_tests)

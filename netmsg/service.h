@@ -81,6 +81,7 @@ struct service
   struct workers *reauth_workers;
   struct workers *exec_workers;
   struct file_caches *file_caches;
+  struct notices *notices; /* for the caches of peers */
   struct parents parents;
   mach_port_t clock;              /* /dev/time */
   struct forwards *forwards;      /* for reauthenticated rights; NULL: there is no auth server */

@@ -13,6 +13,7 @@
 #include "hurd_numbers.h"
 #include "mach/timed_wait.h"
 #include "netmsg/limits.h"
+#include "peer_caches.h"
 #include "permission.h"
 #include "programs.h"
 #include "readonly.h"
@@ -284,6 +285,7 @@ run_program (struct service *service, struct member *member, mach_msg_header_t *
   home_member = sessions_by_port (service, programs_port (request, PROGRAM_PROCESS));
   file_cache_serve_program (service, programs_port (request, PROGRAM_ROOT));
   file_cache_serve_program (service, programs_port (request, PROGRAM_DIRECTORY));
+  file_cache_serve_descriptors (service, programs_port (request, PROGRAM_ROOT), request);
   asking = session_of (member);
   home = session_of (home_member);
   bridge_leave (service->bridge);
@@ -308,8 +310,8 @@ driver_consent (void *argument, struct bridge_peer *peer, mach_msg_header_t *req
 
   if (permission_needed (request) == PERMISSION_RUN_ONE)
     return run_program (service, member, request);
-  if (request->msgh_id == PROMISE_BEGIN)
-    return introduce_cache (request, member->peer->key);
+  if (request->msgh_id == PROMISE_BEGIN || request->msgh_id == PROMISE_LOOKUP)
+    return peer_caches_answer (service, member, request);
   return readonly_consent (request);
 }
 
@@ -369,7 +371,14 @@ driver_patient (const mach_msg_header_t *message)
 static bool
 driver_prepare (void *argument, uint32_t number, mach_msg_header_t *message)
 {
-  return file_opens_prepare (argument, number, message);
+  return file_cache_prepare (argument, number, message);
+}
+
+static bool
+driver_leaving (void *argument, uint32_t number, struct proxy_note *note,
+                mach_msg_header_t *message)
+{
+  return file_cache_leaving (argument, number, note, message);
 }
 
 static bool
@@ -393,6 +402,7 @@ sessions_driver (struct service *service, struct bridge_driver *driver)
     .flush = net_flush,
     .log = service_log,
     .passing = driver_passing,
+    .leaving = driver_leaving,
     .patient = driver_patient,
     .prepare = driver_prepare,
     .unused = driver_unused,

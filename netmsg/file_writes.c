@@ -1,0 +1,400 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Gathers small writes to files of other machines.
+
+   When a program has made some small writes in a row, netmsg borrows the open file from its server
+   (core/cache/loan.h).  It answers the next writes itself, and sends their bytes as one write.
+   The position and O_APPEND stay the server's business.
+
+   The server makes every other request to the file wait until the file is back.  So no request
+   can overtake the gathered bytes, whatever way it takes.  */
+#include "file_cache.h"
+
+#include "core/cache/loan.h"
+#include "duplicate.h"
+#include "file_cache_internal.h"
+#include "service.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+/* A file that is borrowed, or is about to be.  */
+struct borrowed
+{
+  struct borrowed *next;
+  struct loan loan;
+  struct file_cache *cache; /* it does not end before its files are back */
+  uint64_t holder;
+  uint32_t proxy;
+  mach_port_t file;
+  bool closed;  /* no program has FILE any more, and this record owns a send right */
+  bool wanted;  /* the request under way asks for a loan */
+  bool unsaved; /* ... and carries bytes */
+  struct
+  {
+    mach_msg_header_t header;
+    struct number_item holder, stamp, offset, again;
+    mach_msg_type_t data_type;
+    char data[PROMISE_CONTENTS_BYTES];
+  } request;
+};
+
+struct small_write
+{
+  const void *data;
+  uint32_t bytes;
+  int64_t offset;
+};
+
+/* False: MESSAGE is no io_write that could be gathered.  */
+static bool
+read_small_write (const mach_msg_header_t *message, struct small_write *write)
+{
+  const uint8_t *body = (const uint8_t *)(message + 1);
+  struct wire_item data, offset;
+
+  if (message->msgh_id != IO_WRITE || !MACH_PORT_VALID (message->msgh_remote_port)
+      || !message_item (message, 0, &data) || data.ports || data.bytes == 0
+      || data.bytes > FILE_SMALL_WRITE_BYTES
+      || (!data.is_inline && !(message->msgh_bits & MACH_MSGH_BITS_COMPLEX))
+      || !message_item (message, 1, &offset) || offset.ports || !offset.is_inline
+      || offset.bytes != sizeof write->offset
+      || sizeof *message + offset.data_offset + offset.bytes != message->msgh_size)
+    return false;
+  write->data = data.is_inline ? body + data.data_offset
+                               : (const void *)(uintptr_t)wire_get_address (body, &data);
+  write->bytes = data.bytes;
+  memcpy (&write->offset, body + offset.data_offset, sizeof write->offset);
+  return true;
+}
+
+static struct borrowed *
+find_borrowed (const struct file_caches *caches, uint32_t proxy)
+{
+  struct borrowed *borrowed = caches->borrowed;
+
+  while (borrowed != NULL && borrowed->proxy != proxy)
+    borrowed = borrowed->next;
+  return borrowed;
+}
+
+/* NULL: the file has died.  */
+static struct proxy_note *
+note_of (struct file_caches *caches, const struct borrowed *borrowed)
+{
+  uint32_t proxy;
+  struct proxy_note *note = bridge_note (caches->service->bridge, borrowed->file, &proxy);
+
+  return note != NULL && proxy == borrowed->proxy ? note : NULL;
+}
+
+static void
+forget_borrowed (struct file_caches *caches, struct borrowed *borrowed)
+{
+  struct proxy_note *note = note_of (caches, borrowed);
+  struct borrowed **link = &caches->borrowed;
+
+  while (*link != borrowed)
+    link = &(*link)->next;
+  *link = borrowed->next;
+  if (note != NULL)
+    note->borrowed = false;
+  if (borrowed->closed)
+    mach_port_deallocate (mach_task_self (), borrowed->file);
+  borrowed->cache->borrowed--;
+  free (borrowed);
+  pthread_cond_broadcast (&caches->answered);
+}
+
+/* --- Requests to the server ------------------------------------------------------------ */
+
+/* Asks for a loan of FILE, which is proxy number PROXY.  Nothing happens if that is impossible.  */
+static void
+borrow (struct file_caches *caches, uint32_t proxy, mach_port_t file, struct proxy_note *note)
+{
+  struct file_cache *cache = file_cache_find (caches, note->lender);
+  struct bridge *bridge = caches->service->bridge;
+  struct
+  {
+    mach_msg_header_t header;
+    struct number_item holder;
+    struct port_item file;
+  } request;
+  struct borrowed *borrowed;
+  struct pending *pending;
+  mach_port_t reply;
+  uint32_t root;
+
+  if (cache == NULL || cache->holder == 0 || cache->by_notices || cache->ending
+      || cache->borrowed >= FILE_BORROWED_MAX || !file_cache_is_home (caches, cache, file)
+      || bridge_note (bridge, cache->root, &root) == NULL
+      || (borrowed = calloc (1, sizeof *borrowed)) == NULL)
+    return;
+  borrowed->next = caches->borrowed;
+  borrowed->cache = cache;
+  borrowed->holder = cache->holder;
+  borrowed->proxy = proxy;
+  borrowed->file = file;
+  borrowed->wanted = note->borrowed = true;
+  caches->borrowed = borrowed;
+  cache->borrowed++;
+  pending = file_cache_pending (caches, NULL, PENDING_LOAN, &reply);
+  if (pending == NULL)
+    {
+      forget_borrowed (caches, borrowed);
+      return;
+    }
+  pending->proxy = proxy;
+  request.holder = number_item (cache->holder);
+  request.file = port_item (bridge_make_send (bridge, file), MACH_MSG_TYPE_PORT_SEND);
+  loan_ask (&borrowed->loan, bridge_now ());
+  file_cache_ask (caches, root, cache->root, reply, &request.header, PROMISE_BORROW, sizeof request,
+                  true);
+}
+
+/* Sends the gathered bytes, which ends the loan.  AGAIN: asks for the next loan.  BORROWED may be
+   freed.  False: there is no memory, and the file is still held.  */
+static bool
+give_back (struct file_caches *caches, struct borrowed *borrowed, bool again)
+{
+  __typeof__ (borrowed->request) *request = &borrowed->request;
+  uint32_t bytes = borrowed->loan.bytes;
+  struct pending *pending;
+  mach_port_t reply;
+
+  if (note_of (caches, borrowed) == NULL)
+    {
+      forget_borrowed (caches, borrowed);
+      return true;
+    }
+  pending = file_cache_pending (caches, NULL, PENDING_LOAN, &reply);
+  if (pending == NULL)
+    return false;
+  pending->proxy = borrowed->proxy;
+  borrowed->wanted = again;
+  borrowed->unsaved = bytes > 0;
+  request->holder = number_item (borrowed->holder);
+  request->stamp = number_item (borrowed->loan.terms.stamp);
+  request->offset = number_item (borrowed->loan.offset);
+  request->again = number_item (again);
+  request->data_type = ITEM_TYPE (MACH_MSG_TYPE_CHAR, 8, bytes);
+  request->data_type.msgt_longform = TRUE;
+  loan_ask (&borrowed->loan, bridge_now ());
+  file_cache_ask (caches, borrowed->proxy, borrowed->file, reply, &request->header, PROMISE_WRITE,
+                  offsetof (__typeof__ (*request), data) + ITEM_PADDED (bytes), false);
+  return true;
+}
+
+void
+file_writes_tick (struct file_caches *caches)
+{
+  for (struct borrowed *each = caches->borrowed; each != NULL;)
+    if (loan_deadline (&each->loan) <= bridge_now () && give_back (caches, each, false))
+      each = caches->borrowed; /* the list may have changed */
+    else
+      each = each->next;
+}
+
+void
+file_writes_recall (struct file_caches *caches, const struct file_cache *cache, uint64_t node)
+{
+  /* The node of a first loan is not known before its answer, which a recall can overtake.  */
+  for (struct borrowed *each = caches->borrowed; each != NULL; each = each->next)
+    if (each->cache == cache
+        && (node == PROMISE_EVERYTHING || each->loan.terms.node == node
+            || each->loan.terms.stamp == 0))
+      loan_end (&each->loan);
+}
+
+void
+file_writes_finish (struct file_caches *caches, const struct pending *pending,
+                    mach_msg_header_t *message)
+{
+  enum { NODE, STAMP, LEASE, ROOM, END, NUMBERS };
+  struct borrowed *borrowed = find_borrowed (caches, pending->proxy);
+  struct proxy_note *note = note_of (caches, borrowed);
+  struct loan_terms terms = { 0 };
+  uint64_t numbers[NUMBERS];
+  bool good = read_numbers (message, true, numbers, NUMBERS);
+
+  if (good && borrowed->wanted && numbers[ROOM] <= PROMISE_CONTENTS_BYTES)
+    terms = (struct loan_terms){ numbers[NODE], numbers[STAMP], numbers[LEASE], numbers[ROOM],
+                                 numbers[END] };
+  if (note != NULL && !good)
+    {
+      note->lender = 0;
+      if (borrowed->unsaved)
+        note->write_error = reply_error (message);
+    }
+  if (note != NULL && borrowed->wanted && terms.stamp == 0)
+    note->small_writes = -FILE_WRITES_AFTER_REFUSAL;
+  borrowed->unsaved = false;
+  loan_answered (&borrowed->loan, bridge_now (), &terms, FILE_GATHER_US);
+  if (borrowed->loan.state == LOAN_NONE)
+    forget_borrowed (caches, borrowed);
+  pthread_cond_broadcast (&caches->answered);
+  mach_msg_destroy (message);
+}
+
+/* --- Requests of programs --------------------------------------------------------------- */
+
+static bool
+fits (const struct borrowed *borrowed, const struct small_write *write)
+{
+  return borrowed != NULL
+         && loan_fits (&borrowed->loan, bridge_now (), write->offset, write->bytes);
+}
+
+bool
+file_writes_ready (struct file_caches *caches, uint32_t proxy, const struct proxy_note *note,
+                   const mach_msg_header_t *message)
+{
+  struct small_write write;
+
+  if (message->msgh_id == PROC_MARK_EXIT)
+    return caches->borrowed == NULL;
+  if (note->lender == 0 || !read_small_write (message, &write))
+    return !note->borrowed || message->msgh_id != FILE_SYNC;
+  if (note->borrowed)
+    return fits (find_borrowed (caches, proxy), &write);
+  return note->small_writes < FILE_WRITES_BEFORE_LOAN
+         || bridge_now () - note->written_at > FILE_GATHER_US;
+}
+
+/* Tells whether a file that must go back has not arrived.  PROXY 0: any file.  */
+static bool
+is_on_way_back (const struct file_caches *caches, uint32_t proxy)
+{
+  for (const struct borrowed *each = caches->borrowed; each != NULL; each = each->next)
+    if (each->loan.ending && (proxy == 0 || each->proxy == proxy))
+      return true;
+  return false;
+}
+
+/* Gives the file of PROXY back without waiting.  PROXY 0: all files.  */
+static void
+end_loans (struct file_caches *caches, uint32_t proxy)
+{
+  for (struct borrowed *each = caches->borrowed; each != NULL; each = each->next)
+    if (proxy == 0 || each->proxy == proxy)
+      loan_end (&each->loan);
+  file_writes_tick (caches);
+}
+
+/* Waits until the server has answered about the file of PROXY.  Returns its record, or NULL.  */
+static struct borrowed *
+await_answer (struct file_caches *caches, uint32_t proxy, uint64_t deadline)
+{
+  struct borrowed *borrowed;
+
+  bridge_settle (caches->service->bridge);
+  while ((borrowed = find_borrowed (caches, proxy)) != NULL && borrowed->loan.state == LOAN_ASKED
+         && bridge_now () < deadline)
+    bridge_sleep (caches->service->bridge, &caches->answered, deadline);
+  return borrowed;
+}
+
+/* Gets a loan with room for WRITE, if the server gives one.  */
+static void
+make_room (struct file_caches *caches, uint32_t proxy, mach_port_t file,
+           const struct small_write *write, uint64_t deadline)
+{
+  struct borrowed *borrowed = await_answer (caches, proxy, deadline);
+  uint32_t number;
+  struct proxy_note *note = bridge_note (caches->service->bridge, file, &number);
+
+  if (note == NULL || number != proxy)
+    return;
+  if (borrowed == NULL)
+    {
+      note->small_writes = 0;
+      borrow (caches, proxy, file, note);
+    }
+  else if (borrowed->loan.state == LOAN_HELD && !fits (borrowed, write))
+    give_back (caches, borrowed, !borrowed->loan.ending);
+  await_answer (caches, proxy, deadline);
+}
+
+void
+file_writes_prepare (struct file_caches *caches, uint32_t proxy, const mach_msg_header_t *message,
+                     uint64_t deadline)
+{
+  struct small_write write;
+
+  if (read_small_write (message, &write))
+    make_room (caches, proxy, message->msgh_local_port, &write, deadline);
+  /* fsync reports an error of gathered bytes.  And the parent of a program relies on its output,
+     even if this machine fails right after the program's end.  */
+  else if (message->msgh_id == FILE_SYNC || message->msgh_id == PROC_MARK_EXIT)
+    {
+      uint32_t which = message->msgh_id == FILE_SYNC ? proxy : 0;
+
+      end_loans (caches, which);
+      bridge_settle (caches->service->bridge);
+      while (is_on_way_back (caches, which) && bridge_now () < deadline)
+        bridge_sleep (caches->service->bridge, &caches->answered, deadline);
+    }
+}
+
+/* Counts the small writes that follow each other closely.  */
+static void
+count_write (struct proxy_note *note, bool is_small)
+{
+  if (note->small_writes > 0 && (!is_small || bridge_now () - note->written_at > FILE_GATHER_US))
+    note->small_writes = 0;
+  if (!is_small)
+    return;
+  note->written_at = bridge_now ();
+  if (note->small_writes < FILE_WRITES_BEFORE_LOAN)
+    note->small_writes++;
+}
+
+bool
+file_writes_take (struct file_caches *caches, uint32_t proxy, struct proxy_note *note,
+                  mach_msg_header_t *message)
+{
+  struct borrowed *borrowed = note->borrowed ? find_borrowed (caches, proxy) : NULL;
+  struct small_write write;
+  bool is_small = note->lender != 0 && read_small_write (message, &write);
+  bool fails
+      = note->write_error != 0 && (message->msgh_id == IO_WRITE || message->msgh_id == FILE_SYNC);
+  struct asker asker;
+
+  count_write (note, is_small);
+  if (!fails && !(is_small && fits (borrowed, &write)))
+    {
+      if (borrowed != NULL)
+        end_loans (caches, proxy);
+      return false;
+    }
+  asker = asker_of (message);
+  if (fails)
+    answer_error (&asker, note->write_error);
+  else
+    {
+      memcpy (borrowed->request.data + loan_gather (&borrowed->loan, write.offset, write.bytes),
+              write.data, write.bytes);
+      borrowed->cache->gathered++;
+      answer_number (&asker, write.bytes);
+    }
+  note->write_error = 0;
+  message->msgh_local_port = MACH_PORT_NULL;
+  mach_msg_destroy (message);
+  return true;
+}
+
+bool
+file_writes_close (struct file_caches *caches, mach_port_t file)
+{
+  struct borrowed *borrowed = NULL;
+  uint32_t proxy;
+
+  if (bridge_note (caches->service->bridge, file, &proxy) != NULL)
+    borrowed = find_borrowed (caches, proxy);
+  if (borrowed == NULL || borrowed->closed)
+    return false;
+  borrowed->closed = true;
+  loan_end (&borrowed->loan);
+  if (borrowed->loan.state == LOAN_HELD)
+    give_back (caches, borrowed, false);
+  return true;
+}

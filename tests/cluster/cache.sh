@@ -1,0 +1,61 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+# The cache of a mount: gathered writes, files that two machines use at once, a server that restarts, and one that
+# only sends notices of changes.
+. "$(dirname "$0")/../../testbed/scenario.sh"
+boot 2 --join
+
+# Prints the sum of the numbers before TEXT in the lines of node 2's caches.
+counted() { on 2 'netmsg status' | grep -oE "[0-9]+ $1" | awk '{ sum += $1 } END { print sum + 0 }'; }
+lines='i=0; while [ $i -lt 500 ]; do i=$((i + 1)); echo $name $i; done'
+
+on 1 "echo 'name=\$1; $lines' >/tmp/lines" || bail_out "node 1 has a script"
+equal "a child on another node shares the position of its output" "$(echo first; seq -f 'far %g' 500; echo last)" \
+	"$(on 1 '(echo first; on node2 sh /tmp/lines far; echo last) >/tmp/out; cat /tmp/out')"
+passes "... and its writes were gathered" test "$(counted 'writes gathered')" -gt 250
+equal "two nodes append to one log" "$(seq -f 'far %g' 500; seq -f 'near %g' 500)" "$(on 1 60 '
+	on node2 sh /tmp/lines far >>/tmp/log & until [ -s /tmp/log ]; do :; done; sh /tmp/lines near >>/tmp/log; wait
+	grep far /tmp/log; grep -v far /tmp/log')"
+equal "two nodes write one database in WAL mode" 'wal ok 40' "$(on 1 120 'cd /tmp
+	sqlite3 db "pragma journal_mode = wal; create table t (n)"
+	(echo .timeout 60000; seq 20 | sed "s/.*/insert into t values (&);/") >inserts
+	on node2 sqlite3 db <inserts & sqlite3 db <inserts; wait
+	sqlite3 db "pragma integrity_check; select count(*) from t"' | xargs)"
+on 1 'for at in 0 16777213 4294967293 4311744509; do printf "<$at>" | dd of=/tmp/huge bs=1 seek=$at conv=notrunc; done 2>/dev/null'
+equal "a file that is longer than the cache" '<4294967293><4311744509>' \
+	"$(on 2 90 'dd if=/n/node1/tmp/huge bs=1000000 skip=4294 2>/dev/null | tr -d "\0"')"
+
+# Node 1 serves a new file system, and node 2 mounts it twice.
+serve_new() # TMPFS_OPTION
+{
+	on 1 "settrans -fg /s; settrans -ac /s /hurd/tmpfs $1 && mkdir -m 777 /s/d && netmsg -s /s" >/dev/null 2>&1 &&
+		on 2 'settrans -fg /m; settrans -fg /plain
+			settrans -ac /m netmsg node1 && settrans -ac /plain netmsg --no-cache node1' >/dev/null 2>&1 ||
+		bail_out "node 2 mounts a new file system"
+}
+
+on 1 "sed -i 's/ user=root/ user=1000/' /etc/netmsg/authorized_peers; netmsg stop" || bail_out "node 2 is not root"
+serve_new --max-bytes=2m
+equal "the server always shows the writes that have returned" 'gathered-writes: ok' \
+	"$(on 2 120 '/tests/cluster/gathered-writes /m/d /plain/d')"
+passes "... and they were gathered, for a peer that is not root" test "$(counted 'writes gathered')" -gt 500
+
+on 1 'echo old >/s/f' && on 2 'cat /m/f /m/f; test ! -e /m/g' >/dev/null || bail_out "node 2 caches a file"
+on 1 'settrans -fg /s; settrans -ac /s /hurd/tmpfs && echo new >/s/f && echo made >/s/g'
+equal "a server that restarts has promised nothing" 'new made' "$(on 2 'cat /m/f /m/g' | xargs)"
+
+serve_new --no-promises
+equal "without promises, a machine sees its own changes at once" 'same-files: ok' \
+	"$(on 2 90 '/tests/cluster/same-files 2 25 /m/d /plain/d')"
+on 1 'mkdir -p /s/a/b && echo 1 >/s/a/b/f && ln -s b /s/a/link'
+look='cd $root; ls a/b; stat -c "%n %s %a" a/b/f a/b/new a/link/f; cat a/b/f'
+for change in 'echo 22 >>a/b/f' 'echo >a/b/new' 'chmod 604 a/b/f' 'mv a/b/new a/b/f' 'chmod 700 a' 'chmod 755 a; mv a/b a/c'; do
+	on 2 "(root=/m; $look) >/dev/null 2>&1"
+	on 1 "cd /s; $change; sleep 0.3"
+	equal "a notice tells of: $change" "$(on 2 "(root=/plain; $look) 2>&1")" "$(on 2 "(root=/m; $look) 2>&1")"
+done
+before=$(counted 'of [0-9]+ questions')
+on 2 'for i in $(seq 50); do test -s /m/a/c/f; done'
+passes "... and unchanged files are answered from memory" test $(($(counted 'of [0-9]+ questions') - before)) -gt 80
+contains "netmsg status tells of the notices" 'by notices of changes' "$(on 2 'netmsg status')"
+finish
