@@ -28,7 +28,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#define SERVER_THREADS 16 /* one of them never waits for the host, so the mount can be removed */
+#define THREADS_READY 16  /* started at once; more follow when all of them wait for the host */
+#define THREADS_MAX 1024  /* one of them never waits for the host, so the mount can be removed */
 #define USER_CHECKS_MAX 4 /* threads that may wait for an ordinary user's directory */
 #define REQUEST_BYTES_MAX 16384
 #define RESTRICTED_IDS_MAX 32 /* more are not remembered */
@@ -55,6 +56,7 @@ static struct translator
   bool unchecked;             /* nobody has looked whether `rooted` must be hidden */
   unsigned checks;            /* threads that check an ordinary user's directory for a circle */
   unsigned waiting;           /* threads that may wait for the host; atomic */
+  unsigned threads;           /* that serve requests; atomic */
   bool asking;                /* a thread asks for the root */
   uint64_t refused_us;        /* time of the last failure; 0: there is a root */
   struct complaint complaint; /* the reason, or what to say when the root has died */
@@ -432,12 +434,27 @@ start_up (mach_port_t bootstrap, struct complaint *complaint)
          || complain (complaint, "cannot become a translator: %s", wire_error_text (result));
 }
 
+static bool
+add_thread (void)
+{
+  pthread_t thread;
+
+  if (__atomic_load_n (&self.threads, __ATOMIC_RELAXED) >= THREADS_MAX
+      || pthread_create (&thread, NULL, serve, NULL) != 0)
+    return false;
+  pthread_detach (thread);
+  __atomic_add_fetch (&self.threads, 1, __ATOMIC_RELAXED);
+  return true;
+}
+
 /* Begin and end a request that may wait for the host.  The first returns false if too many
    wait.  */
 static bool
 begin_waiting (void)
 {
-  if (__atomic_add_fetch (&self.waiting, 1, __ATOMIC_RELAXED) < SERVER_THREADS)
+  if (__atomic_add_fetch (&self.waiting, 1, __ATOMIC_RELAXED)
+          < __atomic_load_n (&self.threads, __ATOMIC_RELAXED)
+      || add_thread ())
     return true;
   __atomic_sub_fetch (&self.waiting, 1, __ATOMIC_RELAXED);
   return false;
@@ -482,7 +499,6 @@ bool
 run_translator (const struct options *options, struct complaint *complaint)
 {
   mach_port_t bootstrap = MACH_PORT_NULL;
-  pthread_t thread;
   bool good;
 
   task_get_bootstrap_port (mach_task_self (), &bootstrap);
@@ -497,9 +513,9 @@ run_translator (const struct options *options, struct complaint *complaint)
   pthread_mutex_unlock (&self.lock);
   if (!good || !start_up (bootstrap, complaint))
     return false;
-  for (int i = 1; i < SERVER_THREADS; i++)
-    if (pthread_create (&thread, NULL, serve, NULL) == 0)
-      pthread_detach (thread);
+  self.threads = 1;
+  for (int i = 1; i < THREADS_READY; i++)
+    add_thread ();
   serve (NULL);
   return true;
 }

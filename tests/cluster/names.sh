@@ -14,6 +14,9 @@ passes "a pipe from node 2 to node 1" on 2 'echo and back >/m/tmp/pipe'
 equal "... brings the text" 'and back' "$(on 1 'sleep 1; cat /tmp/came')"
 on 1 'exec 3<>/tmp/pipe; echo ready >&3; (sleep 30 &)' && cluster switch delay 20 >/dev/null || bail_out "a slow pipe has data"
 equal "a wait that is shorter than the way there sees the data" 1 "$(on 2 '/tests/cluster/ready /m/tmp/pipe')"
+cluster switch delay 500 >/dev/null
+equal "40 programs open a slow mount at the same time" '' \
+	"$(on 2 60 '(for i in $(seq 40); do true </m & done; wait) 2>&1')"
 cluster switch clear >/dev/null
 
 exchange=/tests/cluster/exchange
