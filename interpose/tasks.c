@@ -199,6 +199,28 @@ exec_task_of (const struct ports *ports, const mach_msg_header_t *header, struct
   return known != NULL && known->task_of != NULL && known->task_of->tracked ? known->task_of : NULL;
 }
 
+/* Makes the exec server wait for the process port, so that the new task is interposed before it
+   runs.  The flags are the first number in each kind of exec request.  */
+static void
+forbid_early_start (mach_msg_header_t *header)
+{
+  enum { EXEC_FAR = 0x10000 }; /* the node's own: "the process server is on another machine" */
+  uint8_t *body = (uint8_t *)header + WIRE_HEADER_BYTES;
+  struct wire_walk walk;
+  struct wire_item item;
+  int32_t flags;
+
+  wire_walk (&walk, body, header->msgh_size - WIRE_HEADER_BYTES);
+  while (wire_next (&walk, &item))
+    if (!item.ports && item.is_inline && item.bytes == sizeof flags)
+      {
+        memcpy (&flags, body + item.data_offset, sizeof flags);
+        flags &= ~EXEC_FAR;
+        memcpy (body + item.data_offset, &flags, sizeof flags);
+        return;
+      }
+}
+
 /* Handles the exec server's message, to its proxy for the process port, that the program is in
    place. The program's one thread exists and has not started.  */
 static void
@@ -278,6 +300,8 @@ tasks_prepare_request (struct interposer *interposer, struct translation *transl
   if (id == ID_THREAD_TERMINATE_RELEASE && known->thread_of != NULL)
     stop_for_good (&interposer->ports, known, translation->from);
   translation->exec_task = exec_task_of (&interposer->ports, header, translation->from);
+  if (translation->exec_task != NULL)
+    forbid_early_start (translation->header);
   if (id == ID_PROC_REASSIGN && known->process_of != NULL
       && is_new_task (interposer, translation->from, first_right (header)))
     exec_has_made (interposer, known->process_of, first_right (header));

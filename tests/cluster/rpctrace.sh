@@ -70,6 +70,8 @@ contains "the child's message" '^task [2-9].*io_write \(data: "one.n"' "$out"
 out=$(on 1 "rpctrace --no-follow -e proc_mark_exit,io_write -o /tmp/o sh -c 'echo one | cat; echo two'; grep -c '^task [^1]' /tmp/o; cat /tmp/o" 2>&1)
 contains "--no-follow" '^0$' "$out"
 contains "and the program itself is traced" '^task 1 .*io_write \(data: "two.n"' "$out"
+equal "a program cannot ask to start before the tracer has seen it" 'flags 0x10001 flags 0x1' \
+	"$(on 1 "$t/rpctrace-early; rpctrace -o /tmp/o $t/rpctrace-early" 2>&1 | xargs)"
 
 # --- mistakes
 fails_with "nothing to trace" 1 'rpctrace: nothing to trace' 'rpctrace'
