@@ -142,9 +142,10 @@ void ports_end_rpc (void *port, struct rpc_info *info);
    while the server ends.  */
 void ports_manage_port_operations_one_thread (struct port_bucket *bucket,
                                               ports_demuxer_type demuxer, int timeout);
-/* The same with more threads: one always waits for the next message. A thread that was idle for
-   THREAD_TIMEOUT milliseconds ends; 0 means never. HOOK, unless NULL, is called in each thread at
-   its start.  */
+/* The same with up to PORTS_THREADS_MAX threads. When all are busy, messages wait in their queues.
+   A thread that was idle for THREAD_TIMEOUT milliseconds ends; 0 means never. HOOK, unless NULL, is
+   called in each thread at its start.  */
+#define PORTS_THREADS_MAX 256
 void ports_manage_port_operations_multithread (struct port_bucket *bucket,
                                                ports_demuxer_type demuxer, int thread_timeout,
                                                int global_timeout, void (*hook) (void));

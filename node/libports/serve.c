@@ -66,11 +66,11 @@ keep_one_idle (struct service *service)
   if (__atomic_sub_fetch (&service->idle, 1, __ATOMIC_SEQ_CST) > 0)
     return;
   __atomic_add_fetch (&service->idle, 1, __ATOMIC_SEQ_CST);
-  __atomic_add_fetch (&service->threads, 1, __ATOMIC_SEQ_CST);
   pthread_attr_init (&attributes);
   pthread_attr_setstacksize (&attributes, STACK_BYTES);
   pthread_attr_setdetachstate (&attributes, PTHREAD_CREATE_DETACHED);
-  if (pthread_create (&thread, &attributes, serve, service))
+  if (__atomic_add_fetch (&service->threads, 1, __ATOMIC_SEQ_CST) > PORTS_THREADS_MAX
+      || pthread_create (&thread, &attributes, serve, service))
     {
       __atomic_sub_fetch (&service->idle, 1, __ATOMIC_SEQ_CST);
       __atomic_sub_fetch (&service->threads, 1, __ATOMIC_SEQ_CST);
