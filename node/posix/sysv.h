@@ -13,7 +13,9 @@
    effect by one assignment.  No wait depends on a wake-up: a waiting thread looks again after
    SYSV_LOOK_MS.  It then also finds removed objects and dead processes.
 
-   Every process runs as root, so the permissions of an object are only kept and shown.  */
+   Every process runs as root, so the permissions of an object are only kept and shown.  Only root
+   may enter /dev/sysv: a peer that acts as another user could truncate the files, or hold their
+   locks.  */
 #ifndef POSIX_SYSV_H
 #define POSIX_SYSV_H
 

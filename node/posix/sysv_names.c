@@ -74,8 +74,8 @@ make_names (void)
   long error;
 
   snprintf (path, sizeof path, FOLDER "/new-%ld-%d", sys_getpid (), posix_self ()->tid);
-  sys_mkdir (FOLDER, 01777);
-  error = make_file (path, 0666, &start, sizeof start, sizeof *names, sizeof *names);
+  sys_mkdir (FOLDER, 0700);
+  error = make_file (path, 0600, &start, sizeof start, sizeof *names, sizeof *names);
   if (error)
     return error;
   error = sys_link (path, FOLDER "/names");

@@ -4,6 +4,8 @@
 #define _GNU_SOURCE
 #include <errno.h>
 #include <fcntl.h>
+#include <hurd.h>
+#include <hurd/io.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
@@ -451,6 +453,19 @@ test_forged_files (void)
   msgctl (queue, IPC_RMID, NULL);
 }
 
+/* A peer that acts as another user gets such a root directory.  */
+static void
+test_other_user (void)
+{
+  mach_port_t root = MACH_PORT_NULL;
+  uid_t user[] = { 1000 };
+
+  io_restrict_auth (getcrdir (), &root, user, 1, user, 1);
+  check (file_name_lookup_under (root, "dev", O_READ, 0) != MACH_PORT_NULL
+             && file_name_lookup_under (root, "dev/sysv/names", O_READ, 0) == MACH_PORT_NULL,
+         "another-user-cannot-open-the-files", "");
+}
+
 int
 main (int count, char **arguments)
 {
@@ -467,5 +482,6 @@ main (int count, char **arguments)
   test_order ();
   test_messages ();
   test_forged_files ();
+  test_other_user ();
   return check_result ("posix-sysv");
 }
