@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* /dev/time: the page in which the kernel keeps the time, as a file to map for reading.  To map for
    writing there is a page that all processes of the node share.  node/posix keeps the latest time
-   there that any of them has told (clock_page.c), and who owns shared mutexes (robust.c).  The
+   there that any of them has told (clock_page.c), and who waits for a lock (sleepers.c).  The
    translator is this task.  */
 #include <device/device.h>
 #include <hurd/fs.h>

@@ -84,7 +84,7 @@ group_of (const volatile int *address)
 static struct waiters *
 waiters_of (const volatile int *address, int op)
 {
-  enum { START = ROBUST_TABLE_BYTES + SLEEPERS_BYTES };
+  enum { START = SLEEPERS_BYTES };
   char *page;
   struct waiters *groups = own;
 

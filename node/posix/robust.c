@@ -1,80 +1,30 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Finds shared mutexes whose owner has died.
 
-   Before a thread first locks a mutex that processes share, musl registers the thread here.  It is
-   then listed, with its process's pid, in the page that all processes of the node write.  The
-   lock's word contains the owner's id.  So a thread that waits for the mutex can find the owner's
-   process, and asks the process server from time to time whether it still lives.  If not, the
-   waiter marks the word as Linux does, and musl returns EOWNERDEAD for a robust mutex.
+   Before a thread first locks a mutex that processes share, musl registers the thread here, and so
+   with the process server.  The lock's word contains the owner's id.  A thread that waits for the
+   mutex asks the process server from time to time whether that owner has died.  If so, the waiter
+   marks the word as Linux does, and musl returns EOWNERDEAD for a robust mutex.
 
-   The page lists the threads of its own node only.  A waiter on another node learns of the death
-   after a thread on the owner's node has waited for the mutex.  */
+   A process server knows its own processes only, wherever they run.  A waiter with another home
+   node learns of the death after a process of the owner's home has waited for the mutex.  */
 #define _GNU_SOURCE
 #include "robust.h"
 #include "process.h"
-#include <hurd_abi.h>
-#include <hurd/process.h>
+#include <hurd/process_identity.h>
 
 enum { TID_FLAG = 1 << 29, TID_BITS = (1 << 30) - 1 };
 
 #define OWNER_DIED 0x40000000u
 #define HAS_WAITERS 0x80000000u
 
-struct owner
-{
-  volatile int tid; /* 0 if the entry is free */
-  volatile int pid;
-};
-
-enum { OWNERS_MAX = ROBUST_TABLE_BYTES / sizeof (struct owner) };
-
-static struct owner *
-owners (void)
-{
-  return posix_shared_page (ROBUST_TABLE_BYTES);
-}
-
-static bool
-is_dead (int pid)
-{
-  int group;
-
-  return pid > 0 && posix_process.proc
-         && proc_getpgrp (posix_process.proc, pid, &group) == HURD_ESRCH;
-}
-
-/* Registers the thread in a free entry, or in that of a dead process.  */
-static void
-register_owner (int tid, int pid)
-{
-  struct owner *table = owners ();
-
-  for (int dead = 0; table && dead < 2; dead++)
-    for (int i = 0; i < OWNERS_MAX; i++)
-      {
-        int seen = table[i].tid;
-
-        if (seen != 0 && (!dead || !is_dead (table[i].pid)))
-          continue;
-        if (__atomic_compare_exchange_n (&table[i].tid, &seen, tid, false, __ATOMIC_ACQ_REL,
-                                         __ATOMIC_RELAXED))
-          {
-            table[i].pid = pid;
-            return;
-          }
-      }
-}
-
 long
 sys_set_robust_list (void *head, size_t size)
 {
   struct posix_thread *self = posix_self ();
 
-  if (head && !self->owns_shared && sys_getpid () > 0)
-    {
-      self->owns_shared = true;
-      register_owner (self->tid, sys_getpid ());
-    }
+  if (head && !self->owns_shared && posix_process.proc)
+    self->owns_shared = proc_add_owner (posix_process.proc, self->tid) == 0;
   return 0;
 }
 
@@ -90,14 +40,8 @@ sys_get_robust_list (int tid, void **head, size_t *size)
 void
 robust_thread_ends (struct posix_thread *thread)
 {
-  struct owner *table = thread->owns_shared ? owners () : NULL;
-
-  for (int i = 0; table && i < OWNERS_MAX; i++)
-    if (table[i].tid == thread->tid)
-      {
-        table[i].pid = 0;
-        __atomic_store_n (&table[i].tid, 0, __ATOMIC_RELEASE);
-      }
+  if (thread->owns_shared)
+    proc_remove_owner (posix_process.proc, thread->tid);
 }
 
 bool
@@ -109,13 +53,10 @@ robust_names_owner (int value)
 bool
 robust_free_word (volatile int *address, int value)
 {
-  struct owner *table = owners ();
-  int tid = value & TID_BITS, died = ((unsigned)value & HAS_WAITERS) | OWNER_DIED;
+  int mark = ((unsigned)value & HAS_WAITERS) | OWNER_DIED, died;
 
-  for (int i = 0; table && i < OWNERS_MAX; i++)
-    if (table[i].tid == tid)
-      return is_dead (table[i].pid)
-             && __atomic_compare_exchange_n (address, &value, died, false, __ATOMIC_ACQ_REL,
-                                             __ATOMIC_RELAXED);
-  return false;
+  return posix_process.proc && proc_owner_died (posix_process.proc, value & TID_BITS, &died) == 0
+         && died
+         && __atomic_compare_exchange_n (address, &value, mark, false, __ATOMIC_ACQ_REL,
+                                         __ATOMIC_RELAXED);
 }

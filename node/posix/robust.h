@@ -5,9 +5,6 @@
 
 #include "posix.h"
 
-/* The length of the table of owners, which begins the shared page (posix_shared_page).  */
-#define ROBUST_TABLE_BYTES 2880
-
 /* Tells whether VALUE, a word in shared memory, looks like a mutex that a thread owns.  */
 bool robust_names_owner (int value);
 /* If the owner in VALUE has died, marks the mutex at ADDRESS for musl and returns true.  */

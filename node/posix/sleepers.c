@@ -6,7 +6,7 @@
 #include "lock.h"
 #include "process.h"
 #include "prototypes.h"
-#include "robust.h"
+#include "posix.h"
 #include <hurd/process.h>
 #include <mach/gnumach.h>
 
@@ -41,9 +41,7 @@ sleepers_after_fork (void)
 static volatile unsigned long *
 sleepers (void)
 {
-  char *page = posix_shared_page (ROBUST_TABLE_BYTES + SLEEPERS_BYTES);
-
-  return page ? (volatile unsigned long *)(page + ROBUST_TABLE_BYTES) : NULL;
+  return posix_shared_page (SLEEPERS_BYTES);
 }
 
 void

@@ -4,7 +4,7 @@
 #ifndef POSIX_SLEEPERS_H
 #define POSIX_SLEEPERS_H
 
-/* The length of the list, which is behind the table of owners (robust.h) in the page.  */
+/* The length of the list, which begins the shared page (posix_shared_page).  */
 #define SLEEPERS_BYTES 512
 
 /* Lists this process as one that waits for a word of GROUP, and sleeps at COUNTER.  A wake-up takes

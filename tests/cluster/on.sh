@@ -40,6 +40,11 @@ contains "ps on any node shows where a program runs" '[0-9]+ .*node3 .*sleep 100
 	"$(on 1 60 'on node3 sleep 100 & for try in 1 2 3 4 5; do sleep 2; on node2 ps >/tmp/ps; grep -q "node3 .*sleep 100" /tmp/ps && break; done
 	cat /tmp/ps; kill $!')"
 
+robust='/tests/cluster/robust /n/node1/tmp/mutex'
+on 1 "on node2 $robust hold >/tmp/owner & until [ -s /tmp/owner ]; do sleep 0.1; done" || bail_out "node 2 locks a mutex"
+equal "a robust mutex excludes a process with another home" 'Operation timed out' "$(on 2 "$robust 1")"
+contains "... and tells that its owner died on another machine" '^Previous owner died$' "$(on 1 "kill -9 \$(cat /tmp/owner); $robust 20")"
+
 # Processes whose home is another node.
 on 2 'sleep 201 & sleep 202 & on node3 sleep 203 & sleep 2; ps' >"$scratch/ps" || bail_out "node 2 runs programs"
 pid() { awk -v program="$1" '$NF == program { print $1 }' "$scratch/ps"; }

@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* robust FILE hold: makes a robust mutex in FILE, locks it, prints its pid and waits.
+   robust FILE SECONDS: tries to lock the mutex for so long, and prints the result.  */
+#include <fcntl.h>
+#include <pthread.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+int
+main (int argc, char **argv)
+{
+  int fd = argc == 3 ? open (argv[1], O_RDWR | O_CREAT, 0600) : -1;
+  pthread_mutexattr_t attributes;
+  pthread_mutex_t *mutex;
+  struct timespec until;
+
+  if (ftruncate (fd, sizeof *mutex))
+    return 2;
+  mutex = mmap (NULL, sizeof *mutex, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
+  if (strcmp (argv[2], "hold") == 0)
+    {
+      pthread_mutexattr_init (&attributes);
+      pthread_mutexattr_setpshared (&attributes, PTHREAD_PROCESS_SHARED);
+      pthread_mutexattr_setrobust (&attributes, PTHREAD_MUTEX_ROBUST);
+      pthread_mutex_init (mutex, &attributes);
+      pthread_mutex_lock (mutex);
+      dprintf (STDOUT_FILENO, "%d\n", getpid ());
+      pause ();
+    }
+  clock_gettime (CLOCK_REALTIME, &until);
+  until.tv_sec += atoi (argv[2]);
+  puts (strerror (pthread_mutex_timedlock (mutex, &until)));
+  return 0;
+}
