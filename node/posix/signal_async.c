@@ -136,3 +136,16 @@ signal_inject (struct posix_thread *thread)
       != KERN_SUCCESS)
     thread->in_system = 0;
 }
+
+kern_return_t
+signal_suspend_thread (mach_port_t thread)
+{
+  struct i386_thread_state state;
+  mach_msg_type_number_t count = i386_THREAD_STATE_COUNT;
+  kern_return_t error = thread_suspend (thread);
+
+  if (!error && !thread_get_state (thread, i386_REGS_SEGS_STATE, (thread_state_t)&state, &count)
+      && !is_after_trap (state.rip))
+    thread_abort (thread);
+  return error;
+}

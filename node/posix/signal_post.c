@@ -293,7 +293,7 @@ signal_stop_process (int signal)
   posix_lock (&signal_state.lock);
   for (int looks = 0; !signal_state.stopped; looks++)
     {
-      each_other_thread (thread_suspend);
+      each_other_thread (signal_suspend_thread);
       signal_state.stopped = signal_state.common_locks == 0 || looks == STOP_LOOKS_MAX;
       if (signal_state.stopped)
         break;
