@@ -2,6 +2,7 @@
 #include "process.h"
 #include <mach_debug/mach_debug.h>
 #include <stdlib.h>
+#include "mach/empty_task.h"
 #include "mach/timed_wait.h"
 
 enum {
@@ -52,9 +53,20 @@ terminate (void *argument)
   return NULL;
 }
 
-/* Returns a record that the caller must drop, or NULL if there is nothing to wait for.  */
+static void *
+empty_and_terminate (void *argument)
+{
+  struct ending *ending = argument;
+
+  if (task_is_local (ending->task))
+    empty_task (ending->task);
+  return terminate (ending);
+}
+
+/* Starts a thread that ends TASK with END.  Returns a record that the caller must drop, or NULL if
+   there is nothing to wait for.  */
 static struct ending *
-begin (mach_port_t task)
+begin (mach_port_t task, void *(*end) (void *ending))
 {
   struct ending *ending;
   pthread_t thread;
@@ -66,7 +78,7 @@ begin (mach_port_t task)
     {
       *ending = (struct ending){ .task = task, .lock = PTHREAD_MUTEX_INITIALIZER, .holders = 2 };
       timed_condition_init (&ending->over);
-      if (pthread_create (&thread, NULL, terminate, ending) == 0)
+      if (pthread_create (&thread, NULL, end, ending) == 0)
         {
           pthread_detach (thread);
           return ending;
@@ -78,16 +90,22 @@ begin (mach_port_t task)
   return NULL;
 }
 
-void
-end_task (mach_port_t task)
+static void
+end_without_waiting (mach_port_t task, void *(*end) (void *ending))
 {
   struct ending *ending;
 
   if (!task_is_local (task) && terminate_task (task, 0))
     return; /* the request is in the port's queue */
-  ending = begin (task);
+  ending = begin (task, end);
   if (ending)
     drop (ending);
+}
+
+void
+end_task (mach_port_t task)
+{
+  end_without_waiting (task, empty_and_terminate);
 }
 
 void
@@ -98,10 +116,10 @@ end_executed_task (mach_port_t old_task, mach_port_t new_task)
 
   if (!task_is_local (old_task) || !task_is_local (new_task))
     {
-      end_task (old_task);
+      end_without_waiting (old_task, terminate);
       return;
     }
-  ending = begin (old_task);
+  ending = begin (old_task, terminate);
   if (!ending)
     return;
   until = time_in_ms (WAIT_MS);

@@ -152,7 +152,7 @@ void spare_end (struct process *process);
    its task, and so can another machine.  */
 bool task_is_local (mach_port_t task);
 /* Ends TASK, and does not wait for that: the task may be on another machine, or no task at all.  The
-   kernel waits until the threads of a task of this machine have stopped, and one that waits for a
+   kernel waits until the threads of a task of this machine have stopped, and one that wires a
    page of a silent pager never stops.  The right stays the caller's.  */
 void end_task (mach_port_t task);
 /* The same for the old task of a process that has executed a program.  Waits a moment for its end,
