@@ -33,6 +33,8 @@ int mach_msg_arrived_broken (mach_msg_return_t result, mach_msg_header_t *messag
 int mach_msg_request_is_here (mach_msg_header_t *request, mach_port_t port);
 kern_return_t mach_memory_claim (void *address, vm_size_t bytes);
 kern_return_t mach_memory_copy (void *to, const void *from, vm_size_t bytes);
+kern_return_t mach_memory_map (mach_port_t task, vm_address_t address, vm_size_t bytes,
+                               mach_port_t object, vm_offset_t offset, vm_prot_t protection);
 int mach_port_has_no_senders (mach_port_t port);
 mach_msg_return_t mach_msg_server (boolean_t (*demux) (mach_msg_header_t *request,
                                                        mach_msg_header_t *reply),

@@ -214,3 +214,11 @@ vm_map (mach_port_t task, vm_address_t *address, vm_size_t bytes, vm_address_t m
   machine_own_foreign ((void *)*address);
   return KERN_SUCCESS;
 }
+
+kern_return_t
+mach_memory_map (mach_port_t task, vm_address_t address, vm_size_t bytes, mach_port_t object,
+                 vm_offset_t offset, vm_prot_t protection)
+{
+  return vm_map (task, &address, bytes, 0, FALSE, object, offset, TRUE, protection, VM_PROT_ALL,
+                 VM_INHERIT_COPY);
+}

@@ -325,8 +325,7 @@ map_pages (void *cookie, uint64_t offset, size_t size, mach_port_t task, vm_addr
 {
   struct image *image = cookie;
 
-  return vm_map (task, &address, size, 0, FALSE, image->object, offset, TRUE, protection,
-                 VM_PROT_ALL, VM_INHERIT_COPY);
+  return mach_memory_map (task, address, size, image->object, offset, protection);
 }
 
 /* ---- both kinds */

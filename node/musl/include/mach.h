@@ -42,6 +42,8 @@ int mach_msg_arrived_broken (mach_msg_return_t result, mach_msg_header_t *messag
    request arrives again at the same port. If that fails, the sender gets KERN_MEMORY_ERROR
    (EFAULT). TRUE can also mean that such a request has taken the place of REQUEST.
 
+   If the machine cannot spare the memory, the sender gets KERN_RESOURCE_SHORTAGE (ENOMEM).
+
    A server's loop must call this before anything else looks at the memory or at the message's
    number. mach_msg_server does so.  */
 int mach_msg_request_is_here (mach_msg_header_t *request, mach_port_t port);
@@ -53,6 +55,11 @@ kern_return_t mach_memory_claim (void *address, vm_size_t bytes);
    had. Waits for their pager without limit, unless the thread's requests have one
    (request_limit.h). After an error the memory may be protected.  */
 kern_return_t mach_memory_copy (void *to, const void *from, vm_size_t bytes);
+/* Maps a private copy of BYTES at OFFSET of another task's memory OBJECT to ADDRESS in TASK. The
+   kernel waits for the pager. Returns what vm_map returns, or KERN_MEMORY_ERROR after the limit of
+   the thread's requests. The rights stay the caller's.  */
+kern_return_t mach_memory_map (mach_port_t task, vm_address_t address, vm_size_t bytes,
+                               mach_port_t object, vm_offset_t offset, vm_prot_t protection);
 
 /* Returns whether PORT really has no senders. Call it when MACH_NOTIFY_NO_SENDERS arrives at PORT
    itself. Anybody can send such a message, and new send rights may exist since. If there are

@@ -72,6 +72,12 @@ refuse (mach_msg_header_t *request, kern_return_t error)
   mach_msg_destroy (request);
 }
 
+static kern_return_t
+error_of (const struct touch *failed)
+{
+  return failed->no_room ? KERN_RESOURCE_SHORTAGE : KERN_MEMORY_ERROR;
+}
+
 static bool
 is_for_pager (const mach_msg_header_t *request)
 {
@@ -248,7 +254,7 @@ wait_for_memory (void *argument)
   /* A good request can be gone by now.  */
   if (good)
     return NULL;
-  refuse (own->request, KERN_MEMORY_ERROR);
+  refuse (own->request, error_of (&touch));
   drop (own);
   return NULL;
 }
@@ -411,7 +417,7 @@ mach_msg_request_is_here (mach_msg_header_t *request, mach_port_t port)
         return TRUE;
       if (!touch.called_back)
         {
-          refuse (request, KERN_MEMORY_ERROR);
+          refuse (request, error_of (&touch));
           return FALSE;
         }
     }

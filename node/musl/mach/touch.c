@@ -2,13 +2,19 @@
 /* Touching memory that others provide, and the watch over the threads that do so.  */
 #include "touch.h"
 #include <time.h>
+#include <mach/gnumach.h>
+#include <mach/mach_host.h>
 #include "guard.h"
 #include "posix_thread.h"
+#include "vm_traps.h"
 
 enum {
   WARY_TICKS = 200,
   IDLE_TICKS = 100, /* without a touch, after which the watch sleeps */
   STACK_BYTES = 32768,
+  SHORT_BYTES = 128 << 10, /* of a request are always taken; a kernel returns no more at once */
+  PIECE_BYTES = 1 << 20,   /* are touched between two looks at the free memory */
+  KEPT_PERCENT = 12,       /* of the machine's memory; with some 9 % all tasks wait */
 };
 
 struct posix_watch posix_watch
@@ -80,7 +86,14 @@ keep_watch (void *unused)
       pthread_mutex_lock (&posix_watch.lock);
       posix_watch.wary_ticks -= posix_watch.wary_ticks > 0;
       for (struct touch *each = posix_watch.touches; each; each = each->next)
-        if (!each->may_wait && !each->called_back && ++each->ticks == 2 + each->more_ticks)
+        if (each->maps)
+          {
+            /* At each tick: an abort does nothing before the thread waits.  */
+            each->called_back = ++each->ticks >= 2 + each->more_ticks;
+            if (each->called_back)
+              thread_abort (each->thread);
+          }
+        else if (!each->may_wait && !each->called_back && ++each->ticks == 2 + each->more_ticks)
           {
             posix_watch.wary_ticks = WARY_TICKS;
             posix_touch_call_back (each);
@@ -140,21 +153,65 @@ end (struct touch *touch)
   pthread_mutex_unlock (&posix_watch.lock);
 }
 
+/* Returns whether the machine can spare twice BYTES.  Half is for shorter requests.  */
+static bool
+has_room (vm_size_t bytes)
+{
+  static struct host_basic_info machine;
+  struct vm_statistics now;
+  struct vm_cache_statistics files;
+
+  if (machine.memory_size == 0)
+    {
+      mach_msg_type_number_t count = HOST_BASIC_INFO_COUNT;
+      mach_port_t host = mach_host_self ();
+
+      host_info (host, HOST_BASIC_INFO, (host_info_t)&machine, &count);
+      mach_port_deallocate (mach_task_self (), host);
+    }
+  long pages = (machine.memory_size / 100 * KEPT_PERCENT + 2 * bytes) / vm_page_size;
+  return vm_statistics (mach_task_self (), &now) || now.free_count >= pages
+         || vm_cache_statistics (mach_task_self (), &files)
+         || now.free_count + files.cache_count >= pages;
+}
+
+/* Touches the memory of a request.  Untouched pages cost the sender nothing, so it can bring more
+   than the machine has.  */
+static bool
+touch_request (struct touch *touch)
+{
+  struct memory rest;
+  vm_size_t done = 0, allowed = SHORT_BYTES;
+
+  for (const char *at = posix_touch_body (touch->request);
+       posix_touch_next (touch->request, &at, &rest);)
+    while (rest.bytes > 0)
+      {
+        vm_size_t piece = rest.bytes < PIECE_BYTES ? rest.bytes : PIECE_BYTES;
+
+        if (done + piece > allowed)
+          {
+            touch->no_room = !has_room (rest.bytes);
+            allowed = done + PIECE_BYTES;
+          }
+        if (touch->no_room || !posix_guarded_write_all (rest.address, piece))
+          return false;
+        done += round_page (piece);
+        rest = (struct memory){ rest.address + piece, rest.bytes - piece };
+      }
+  return true;
+}
+
 /* Returns whether all the memory is this task's own now.  */
 bool
 posix_touch_run (struct touch *touch)
 {
-  struct memory memory = touch->alone;
-  bool good = true;
+  bool good;
 
   touch->thread = posix_self ()->thread;
   begin (touch);
-  if (!touch->request)
-    good = posix_guarded_write_all (memory.address, memory.bytes);
-  else
-    for (const char *at = posix_touch_body (touch->request);
-         good && posix_touch_next (touch->request, &at, &memory);)
-      good = posix_guarded_write_all (memory.address, memory.bytes);
+  good = touch->request ? touch_request (touch)
+                        : posix_guarded_write_all (touch->alone.address, touch->alone.bytes);
   end (touch);
   if (touch->called_back)
     protect (touch, VM_PROT_READ | VM_PROT_WRITE);
@@ -176,6 +233,30 @@ mach_memory_copy (void *to, const void *from, vm_size_t bytes)
   if (limit_ms)
     end (&touch);
   return good && !touch.called_back ? KERN_SUCCESS : KERN_MEMORY_ERROR;
+}
+
+kern_return_t
+mach_memory_map (mach_port_t task, vm_address_t address, vm_size_t bytes, mach_port_t object,
+                 vm_offset_t offset, vm_prot_t protection)
+{
+  unsigned limit_ms = posix_request_limit_ms ();
+  struct touch touch
+      = { .thread = posix_self ()->thread, .maps = true, .more_ticks = limit_ms / WATCH_TICK_MS };
+  kern_return_t error;
+
+  if (limit_ms)
+    begin (&touch);
+  error = trap_vm_map (task, &address, bytes, 0, FALSE, object, offset, TRUE, protection,
+                       VM_PROT_ALL, VM_INHERIT_COPY);
+  if (limit_ms)
+    end (&touch);
+  if (error != MACH_SEND_INTERRUPTED)
+    return error;
+  if (touch.called_back)
+    return KERN_MEMORY_ERROR;
+  /* TASK is a proxy port.  The message has its own time limit, which an abort would renew.  */
+  return vm_map (task, &address, bytes, 0, FALSE, object, offset, TRUE, protection, VM_PROT_ALL,
+                 VM_INHERIT_COPY);
 }
 
 kern_return_t

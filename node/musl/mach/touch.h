@@ -25,7 +25,9 @@ struct touch
   struct memory alone;
   bool may_wait;       /* is not called back for being slow */
   unsigned more_ticks; /* that it may take */
+  bool maps;           /* the thread touches nothing, but is in vm_map */
   bool called_back;
+  bool no_room; /* the machine has too little memory for the request */
   unsigned ticks;
 };
 

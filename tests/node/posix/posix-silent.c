@@ -1,0 +1,158 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Threads that wait for a silent pager or server hold up nobody else.  */
+#define _GNU_SOURCE
+#include <poll.h>
+#include <signal.h>
+#include <stdlib.h>
+#include "check.h"
+#include "silent.h"
+
+enum {
+  EXECS = 500, /* with more at a time, the exec server waits for 2 s only */
+  IO_MAP = 21018,
+};
+
+static bool refused;
+
+static void *
+execute (void *file)
+{
+  ask_exec (*(mach_port_t *)file, NULL, 0);
+  return NULL;
+}
+
+/* On a busy machine the time may be over before the file is mapped.  */
+static void *
+execute_until_mapped (void *file)
+{
+  while (ask_exec (*(mach_port_t *)file, NULL, 0) != KERN_MEMORY_ERROR)
+    continue;
+  __atomic_store_n (&refused, true, __ATOMIC_SEQ_CST);
+  return NULL;
+}
+
+static void
+answer_map (mach_msg_header_t *request, mach_port_t pager)
+{
+  struct
+  {
+    mig_reply_header_t head;
+    struct
+    {
+      mach_msg_type_t type;
+      mach_port_name_inlined_t right;
+    } objects[2];
+  } reply = { .objects[0] = { { .msgt_name = MACH_MSG_TYPE_COPY_SEND,
+                                .msgt_size = 64,
+                                .msgt_number = 1,
+                                .msgt_inline = TRUE },
+                              { .name = pager } } };
+
+  mig_reply_setup (request, &reply.head.Head);
+  reply.head.Head.msgh_bits |= MACH_MSGH_BITS_COMPLEX;
+  reply.head.RetCode = 0;
+  reply.objects[1] = reply.objects[0];
+  mach_msg (&reply.head.Head, MACH_SEND_MSG, sizeof reply, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
+}
+
+static void
+forward (mach_msg_header_t *request, mach_port_t server)
+{
+  request->msgh_bits = MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND, MACH_MSG_TYPE_MOVE_SEND_ONCE);
+  request->msgh_local_port = request->msgh_remote_port;
+  request->msgh_remote_port = server;
+  mach_msg (request, MACH_SEND_MSG, request->msgh_size, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
+}
+
+/* The file answers as a real program does, but its memory object never gets ready.  */
+static void
+test_exec (void)
+{
+  static mach_port_t file;
+  mach_port_t pager = silent_port (), real;
+  struct message request;
+
+  system ("cp /bin/true /tmp/posix-silent");
+  real = file_name_lookup ("/tmp/posix-silent", O_READ, 0);
+  unlink ("/tmp/posix-silent");
+  file = silent_port ();
+  for (int i = 0; i < EXECS; i++)
+    {
+      start_thread (execute, &file);
+      receive (file, &request, SILENT_LIMIT_MS); /* gets no answer */
+      if (i == EXECS / 2)
+        check (system ("/bin/true") == 0, "programs start beside silent files", "they do not");
+    }
+  start_thread (execute_until_mapped, &file);
+  for (int ms = 0; ms < SILENT_LIMIT_MS && !__atomic_load_n (&refused, __ATOMIC_SEQ_CST);)
+    if (!receive (file, &request, SILENT_LOOK_MS))
+      ms += SILENT_LOOK_MS;
+    else if (request.head.msgh_id == IO_MAP)
+      answer_map (&request.head, pager);
+    else
+      forward (&request.head, real);
+  check (refused, "exec gives up a program whose pager is silent", "no answer");
+}
+
+/* The pipe loses its writer only when the task has really ended.  */
+static void
+test_kill (void)
+{
+  int ends[2];
+  char byte;
+  pid_t pid;
+
+  pipe (ends);
+  pid = fork ();
+  if (pid == 0)
+    {
+      wait_in_kernel (silent_port (), send_page);
+      write (ends[1], "", 1);
+      pause ();
+    }
+  close (ends[1]);
+  read (ends[0], &byte, 1);
+  kill (pid, SIGKILL);
+  check (poll (&(struct pollfd){ ends[0], POLLIN }, 1, SILENT_LIMIT_MS) == 1
+             && status_in_time (pid) == SIGKILL,
+         "SIGKILL ends a program for which the kernel awaits a page", "it lives");
+}
+
+static pid_t
+start_reader (const volatile char *page)
+{
+  pid_t pid = fork ();
+
+  if (pid == 0)
+    _exit (*page);
+  return pid;
+}
+
+/* All processes of one program map its file in this way.  */
+static void
+test_stop (void)
+{
+  mach_port_t pager = silent_port (), control;
+  const char *page = map_silent (pager, &control);
+  pid_t stopped = start_reader (page);
+  struct message request;
+
+  receive (pager, &request, SILENT_LIMIT_MS);
+  kill (stopped, SIGSTOP);
+  waitpid (stopped, NULL, WUNTRACED);
+  supply_zeroes (control);
+  check (status_in_time (start_reader (page)) == 0,
+         "a process that is stopped in a page fault leaves the page to others", "they wait");
+  kill (stopped, SIGCONT);
+  check (status_in_time (stopped) == 0, "... and continues", "it does not");
+}
+
+int
+main (void)
+{
+  setvbuf (stdout, NULL, _IOLBF, 0);
+  test_stop ();
+  test_kill ();
+  test_exec ();
+  return check_result ("posix-silent");
+}
