@@ -28,8 +28,10 @@ static void *
 take_memory (void *context, size_t bytes)
 {
   vm_address_t memory = 0;
-  /* The mask makes the kernel choose an address that is a multiple of BYTES.  */
-  if (vm_map (mach_task_self (), &memory, bytes, bytes - 1, TRUE, MACH_PORT_NULL, 0, FALSE,
+  /* The mask makes the kernel choose an address that is a multiple of BYTES, with a gap
+     behind the memory.  GNU Mach would join neighbours into one object, and keep all its pages
+     until the last of them is given back.  */
+  if (vm_map (mach_task_self (), &memory, bytes, 2 * bytes - 1, TRUE, MACH_PORT_NULL, 0, FALSE,
               VM_PROT_DEFAULT, VM_PROT_ALL, VM_INHERIT_NONE))
     return NULL;
   return (void *)memory;
