@@ -87,6 +87,15 @@ mach_msg_type_number_t all_tasks (mach_port_t **tasks);
    its time slice.  Threads that the servers make later have the usual priority.  */
 void servers_go_first (void);
 
+/* ---- errands.c.  One thread only may use these.  */
+void errands_prepare (void);
+/* Has another thread run CALL with TASK, and returns its result.  Returns 0 if the kernel lets that
+   thread wait; the call goes on then.  Also 0 if TASK has ended, or too many calls wait.  The right
+   stays the caller's.  */
+vm_size_t errand_run (vm_size_t (*call) (mach_port_t task), mach_port_t task);
+/* Returns whether such a call about TASK still goes on.  */
+bool errand_waits_for (mach_port_t task);
+
 /* ---- shortage.c */
 /* From now on the largest program is ended when no memory is left.  The programs that run already
    are spared: they are the node's servers.  */

@@ -9,6 +9,7 @@
 #include <hurd/process.h>
 #include <hurd_abi.h>
 #include "init.h"
+#include "mach/empty_task.h"
 
 enum {
   LOOK_MS = 50,
@@ -18,6 +19,10 @@ enum {
   /* If programs have less than this, files use the memory.  The kernel frees their pages
      itself.  */
   PROGRAMS_PERCENT = 25,
+  /* With less than this free or in the kernel's cache, a program with LARGE_PERCENT is ended in any
+     case.  A full disk may have the rest, or a task that cannot end.  */
+  LAST_PERCENT = 12,
+  LARGE_PERCENT = 2,
   /* Ports, mappings, threads and waiting messages use the kernel's memory, which no task's size
      shows. Counting them takes time.  */
   KERNEL_PERCENT = 5,
@@ -45,7 +50,7 @@ static vm_size_t memory_bytes; /* of the machine, with those that the kernel use
 
 static struct
 {
-  bool few_are_free;
+  bool few_are_free, last_are_free;
   vm_size_t kernel; /* bytes that the kernel uses itself */
   vm_size_t usual;  /* the same without a sudden growth */
 } memory;
@@ -54,10 +59,14 @@ static void
 look_at_memory (void)
 {
   struct vm_statistics now;
+  struct vm_cache_statistics files;
 
   if (vm_statistics (mach_task_self (), &now))
     return;
   memory.few_are_free = (vm_size_t)now.free_count * vm_page_size / FEW_PERCENT < memory_bytes / 100;
+  memory.last_are_free = memory.few_are_free && !vm_cache_statistics (mach_task_self (), &files)
+                         && ((vm_size_t)now.free_count + files.cache_count) * vm_page_size
+                                < memory_bytes / 100 * LAST_PERCENT;
   memory.kernel
       = memory_bytes
         - ((vm_size_t)now.free_count + now.active_count + now.inactive_count) * vm_page_size;
@@ -73,7 +82,15 @@ is_protected (mach_port_t task)
   for (unsigned i = 0; i < spared.count; i++)
     if (spared.tasks[i] == task)
       return true;
-  return task == mach_task_self ();
+  return task == mach_task_self () || errand_waits_for (task);
+}
+
+static vm_size_t
+terminate (mach_port_t task)
+{
+  empty_task (task);
+  task_terminate (task);
+  return 0;
 }
 
 static vm_size_t
@@ -159,13 +176,20 @@ messages_of (mach_port_t task)
 
 /* Returns about how much of the kernel's memory TASK uses, if it is much.  */
 static vm_size_t
-kernel_bytes (mach_port_t task)
+count_kernel_bytes (mach_port_t task)
 {
   vm_size_t ports, messages = look_at_ports (task, &ports);
 
   if (messages >= MESSAGES_MANY || has_many_mappings (task) || thread_count (task) >= THREADS_MANY)
     return memory_bytes / 2;
   return ports < PORTS_MANY ? 0 : ports * PORT_BYTES;
+}
+
+/* The same, but 0 if TASK keeps its map locked.  */
+static vm_size_t
+kernel_bytes (mach_port_t task)
+{
+  return errand_run (count_kernel_bytes, task);
 }
 
 /* Stores in BYTES how much memory each of COUNT tasks uses, as BYTES_OF tells.  Returns the
@@ -254,7 +278,7 @@ end_busiest (const mach_port_t *tasks, unsigned count, unsigned most)
     }
   if (busiest_us == 0)
     return false;
-  task_terminate (tasks[busiest]);
+  errand_run (terminate, tasks[busiest]);
   report ("little memory is left; ended the program that filled the kernel's");
   memory.usual = memory.kernel;
   return true;
@@ -274,7 +298,7 @@ end_empty (const mach_port_t *tasks, unsigned count, unsigned most)
     return false;
   for (unsigned i = 0; i < count; i++)
     if (is_empty[i])
-      task_terminate (tasks[i]);
+      errand_run (terminate, tasks[i]);
   report ("little memory is left; ended %u tasks without threads", empty);
   return true;
 }
@@ -310,7 +334,7 @@ end_largest (const mach_port_t *tasks, unsigned count, unsigned most)
           largest = i;
       if (count == 0 || bytes[largest] == 0)
         break;
-      task_terminate (tasks[largest]);
+      errand_run (terminate, tasks[largest]);
       ended += bytes[largest];
       bytes[largest] = 0;
     }
@@ -318,6 +342,54 @@ end_largest (const mach_port_t *tasks, unsigned count, unsigned most)
     report ("little memory is left; ended the largest program%s, which had %lu MiB",
             most > 1 ? "s" : "", (unsigned long)(ended >> 20));
   return ended > 0;
+}
+
+/* Returns how much new memory TASK has touched in its life.  */
+static vm_size_t
+touched_bytes (mach_port_t task)
+{
+  struct task_events_info events;
+  mach_msg_type_number_t count = TASK_EVENTS_INFO_COUNT;
+
+  return task_info (task, TASK_EVENTS_INFO, (task_info_t)&events, &count) == KERN_SUCCESS
+             ? (events.zero_fills + events.cow_faults) * vm_page_size
+             : 0;
+}
+
+/* Ends the program for which BYTES_OF returns most, if that is more than BYTES.  */
+static bool
+end_above (const mach_port_t *tasks, unsigned count, vm_size_t (*bytes_of) (mach_port_t task),
+           vm_size_t bytes)
+{
+  mach_port_t largest = MACH_PORT_NULL;
+
+  for (unsigned i = 0; i < count; i++)
+    {
+      vm_size_t own = is_protected (tasks[i]) ? 0 : bytes_of (tasks[i]);
+      if (own > bytes)
+        {
+          bytes = own;
+          largest = tasks[i];
+        }
+    }
+  if (largest == MACH_PORT_NULL)
+    return false;
+  errand_run (terminate, largest);
+  report ("very little memory is left; ended a program that took %lu MiB",
+          (unsigned long)(bytes >> 20));
+  return true;
+}
+
+/* Ends one large program.  The kernel keeps the unmapped pages of an object that is still partly
+   mapped, and no task's size shows them.  Their owner has at least touched them.  */
+static bool
+end_large (const mach_port_t *tasks, unsigned count, unsigned most)
+{
+  vm_size_t hidden = message_bytes (tasks, count);
+
+  return end_above (tasks, count, resident_bytes, memory_bytes / 100 * LARGE_PERCENT)
+         || (hidden > memory_bytes / 100 * KERNEL_PERCENT
+             && end_above (tasks, count, touched_bytes, hidden / 2));
 }
 
 /* Calls END with all tasks, and with MOST.  */
@@ -358,6 +430,8 @@ watch (void *unused)
         look_at_tasks (end_empty, 0);
       else if (looks++ % (PAUSE_MS / LOOK_MS) == 0)
         count = !look_at_tasks (end_largest, count) ? 1 : count < LOOKED_AT_MAX ? 2 * count : count;
+      else if (memory.last_are_free)
+        look_at_tasks (end_large, 1);
     }
   return NULL;
 }
@@ -378,6 +452,7 @@ shortage_prepare (void)
   /* The rights stay, so no other task gets one of these names.  */
   for (mach_msg_type_number_t i = 0; i < count && spared.count < PROTECTED_MAX; i++)
     spared.tasks[spared.count++] = tasks[i];
+  errands_prepare ();
   if (pthread_create (&thread, NULL, watch, NULL))
     report ("cannot watch the free memory");
 }

@@ -6,22 +6,57 @@
 #include <mach.h>
 #include <signal.h>
 #include <sys/mman.h>
+#include <sys/sysinfo.h>
 #include <sys/wait.h>
 #include <unistd.h>
 #include "check.h"
+#include "silent.h"
 
-enum { PIECE_BYTES = 1 << 20, PAGE_BYTES = 4096 };
+enum {
+  PIECE_BYTES = 1 << 20,
+  PAGE_BYTES = 4096,
+  REQUEST_BYTES = 32 << 20,
+  ENOUGH_PERCENT = 22, /* with so much free memory, no program is ended yet */
+  SLOWLY_US = 20000
+};
+
+static char *
+take_piece (void)
+{
+  volatile char *piece
+      = mmap (NULL, PIECE_BYTES, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+  for (int at = 0; piece != MAP_FAILED && at < PIECE_BYTES; at += PAGE_BYTES)
+    piece[at] = 1;
+  return (char *)piece;
+}
 
 static void
 take_all (void)
 {
   for (;;)
-    {
-      volatile char *piece
-          = mmap (NULL, PIECE_BYTES, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
-      for (int at = 0; piece != MAP_FAILED && at < PIECE_BYTES; at += PAGE_BYTES)
-        piece[at] = 1;
-    }
+    take_piece ();
+}
+
+static void
+take_slowly (void)
+{
+  for (;; usleep (SLOWLY_US))
+    take_piece ();
+}
+
+static void
+wait_and_take_slowly (void)
+{
+  wait_in_kernel (silent_port (), send_page);
+  take_slowly ();
+}
+
+/* The kernel keeps the unmapped pages.  */
+static void
+take_and_hide (void)
+{
+  for (;; usleep (SLOWLY_US))
+    munmap (take_piece () + PAGE_BYTES, PIECE_BYTES - 2 * PAGE_BYTES);
 }
 
 /* Each port uses a little of the kernel's memory, and none of the program's.  */
@@ -46,6 +81,62 @@ test_ended (void (*take) (void), const char *name)
          name, "status %x", status);
 }
 
+/* The kernel cannot end the largest program before the page comes.  */
+static void
+test_unstoppable (void)
+{
+  mach_port_t pager = silent_port (), control;
+  char *page = map_silent (pager, &control);
+  struct message request;
+  struct sysinfo now;
+  pid_t pid = fork ();
+
+  if (pid == 0)
+    {
+      while (sysinfo (&now) == 0 && now.freeram > now.totalram / 100 * ENOUGH_PERCENT)
+        take_piece ();
+      wire_page (page);
+      pause ();
+    }
+  receive (pager, &request, SILENT_LIMIT_MS);
+  test_ended (take_slowly, "a program is ended while the kernel waits for a larger one");
+  supply_zeroes (control);
+  check (status_in_time (pid) == SIGKILL, "... and the larger one afterwards", "it lives");
+}
+
+static int refusal;
+
+static void *
+bring_memory (void *file)
+{
+  static char untouched[REQUEST_BYTES];
+
+  __atomic_store_n (&refusal, ask_exec (*(mach_port_t *)file, untouched, sizeof untouched),
+                    __ATOMIC_SEQ_CST);
+  return NULL;
+}
+
+/* The memory costs its sender nothing.  The exec server keeps it while it waits for the file.  */
+static void
+test_requests (void)
+{
+  pid_t pid = fork ();
+  int status = 0;
+
+  if (pid == 0)
+    for (mach_port_t file = silent_port ();;)
+      {
+        struct message question;
+
+        start_thread (bring_memory, &file);
+        while (!receive (file, &question, SILENT_LOOK_MS))
+          if (__atomic_load_n (&refusal, __ATOMIC_SEQ_CST))
+            _exit (refusal != KERN_RESOURCE_SHORTAGE);
+      }
+  waitpid (pid, &status, 0);
+  check (status == 0, "requests cannot fill a server with memory", "status %x", status);
+}
+
 /* Leaves so little memory that the ports need a few seconds only.  */
 static int
 fill_disk (void)
@@ -59,6 +150,20 @@ fill_disk (void)
   return fd;
 }
 
+static void
+test_memory_returns (int full_disk)
+{
+  off_t bytes = lseek (full_disk, 0, SEEK_END);
+  struct sysinfo before, after;
+
+  sysinfo (&before);
+  ftruncate (full_disk, bytes / 2);
+  sysinfo (&after);
+  check (after.freeram > before.freeram + bytes * 2 / 5,
+         "a file that shrinks gives its memory back", "%lu bytes free, then %lu", before.freeram,
+         after.freeram);
+}
+
 int
 main (void)
 {
@@ -66,8 +171,13 @@ main (void)
   pid_t pid;
 
   test_ended (take_all, "a program that takes all memory is ended");
+  test_unstoppable ();
   fd = fill_disk ();
+  test_requests ();
+  test_ended (wait_and_take_slowly, "a program that waits for a page is ended beside a full disk");
+  test_ended (take_and_hide, "a program whose size does not show its memory is ended");
   test_ended (take_ports, "a program that takes the kernel's memory is ended");
+  test_memory_returns (fd);
   close (fd);
   pid = fork ();
   if (pid == 0)
