@@ -140,6 +140,7 @@ passes "... and writes to them" on 1 'echo by-itself >/self/srv/open/itself && g
 equal "... but no second mount inside" '' "$(on 1 'ls /self/self')"
 equal "... so find ends" '/etc/hostname /self/etc/hostname' "$(on 1 100 'echo $(find / -path '*/etc/hostname' | sort)')"
 contains "df knows what is mounted" ' /self$' "$(on 1 df)"
+contains "... and its size" '^[1-9]' "$(on 1 'df -k /self' | awk 'END { print $(NF - 4) }')"
 passes "the mount can be removed" on 1 'settrans -ga /self; test -z "$(ls /self)"'
 
 for k in 1 2; do

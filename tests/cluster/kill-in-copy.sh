@@ -6,6 +6,8 @@
 boot_with_data 2
 serve 1
 mount_on 2 node1
+counter='/tests/cluster/counter /mnt/tmp/counter'
+on 2 "$counter make; ($counter watch 1; echo status \$?) >/tmp/watched 2>&1 & sleep 1" || bail_out "node 2 maps a file"
 
 # The network is so slow that the copy cannot be complete when the node dies.
 cluster switch rate 40000 >/dev/null
@@ -23,6 +25,7 @@ equal "node 2 goes on" "going on" "$(on 2 'echo going on')"
 started=$(now_ms)
 on 2 60 'cat /mnt/etc/hostname' >/dev/null 2>&1
 at_most "using the dead mount ends in time" $((peer_timeout_s + slack_s)) $(($(now_ms) - started))
+contains "memory of the dead node is a bus error, not old data" '^status 135$' "$(on 2 'cat /tmp/watched')"
 
 cluster switch clear >/dev/null
 cluster start 1 >"$scratch/start" 2>&1 || bail_out "node 1 starts again" "$scratch/start"

@@ -61,6 +61,23 @@ no_senders_requested_before_the_move_still_comes (void)
   return true;
 }
 
+/* Each port of the Hurd's libports has such a request.  */
+static bool
+no_senders_comes_to_the_moved_port_itself (void)
+{
+  mach_port_t port = new_pair (), right;
+  int32_t place, value;
+
+  request_notice (port, MACH_NOTIFY_NO_SENDERS, port);
+  CHECK (keep (box, port, MACH_MSG_TYPE_MOVE_RECEIVE, &place));
+  CHECK (give (box, place, MACH_MSG_TYPE_MOVE_RECEIVE, &right) && right == port);
+  drop (port);
+  CHECK (arrived (port, WAIT_MS, &value) == MACH_NOTIFY_NO_SENDERS);
+  CHECK (clear (box));
+  destroy_receive (port);
+  return true;
+}
+
 static bool
 a_right_moved_to_the_port_it_is_sent_to (void)
 {
@@ -135,6 +152,7 @@ const struct test move_tests[] = {
   TEST (a_receive_right_moves_with_its_queue),
   TEST (a_receive_right_comes_home_under_its_name),
   TEST (no_senders_requested_before_the_move_still_comes),
+  TEST_OF_NODES (no_senders_comes_to_the_moved_port_itself),
   TEST (a_right_moved_to_the_port_it_is_sent_to),
   TEST_OF_NODES (a_right_passed_on_to_a_third_node_is_direct_and_the_same),
   TEST_OF_NODES (a_receive_right_moves_on_to_a_third_node),
