@@ -7,17 +7,19 @@ boot_with_data 2
 serve 1
 mount_on 2 node1
 counter='/tests/cluster/counter /mnt/tmp/counter'
-on 2 "$counter make; ($counter watch 1; echo status \$?) >/tmp/watched 2>&1 & sleep 1" || bail_out "node 2 maps a file"
+on 2 "$counter make >/dev/null; ($counter watch 1; echo status \$?) >/tmp/watched 2>&1 & sleep 1" || bail_out "node 2 maps a file"
 
 # The network is so slow that the copy cannot be complete when the node dies.
 cluster switch rate 40000 >/dev/null
-on 2 60 'cp /mnt/srv/big /tmp/big 2>/tmp/cp.err; echo $? >/tmp/cp.status' &
+on 2 60 'cp /mnt/srv/big /tmp/big 2>/tmp/cp.err; echo $? >/tmp/cp.status' >/dev/null &
 copy=$!
 sleep 2
 cluster kill 1
 killed=$(now_ms)
 wait "$copy"
 at_most "the copy ends within the configured time" $((peer_timeout_s + slack_s)) $(($(now_ms) - killed))
+contains "memory of the dead node is a bus error, not old data" 'status 135$' \
+	"$(on 2 'until grep status /tmp/watched; do sleep 0.1; done; sleep 0.2')"
 contains "the copy ends with an error" '^[1-9]' "$(on 2 'cat /tmp/cp.status')"
 contains "the error is one line" '^1$' "$(on 2 'wc -l </tmp/cp.err' | tr -d ' ')"
 contains "a part of the file was copied" '^[1-9][0-9]*$' "$(on 2 'wc -c </tmp/big' | tr -d ' ')"
@@ -25,7 +27,6 @@ equal "node 2 goes on" "going on" "$(on 2 'echo going on')"
 started=$(now_ms)
 on 2 60 'cat /mnt/etc/hostname' >/dev/null 2>&1
 at_most "using the dead mount ends in time" $((peer_timeout_s + slack_s)) $(($(now_ms) - started))
-contains "memory of the dead node is a bus error, not old data" '^status 135$' "$(on 2 'cat /tmp/watched')"
 
 cluster switch clear >/dev/null
 cluster start 1 >"$scratch/start" 2>&1 || bail_out "node 1 starts again" "$scratch/start"
