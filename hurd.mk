@@ -1,12 +1,12 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Builds netmsg, libpager and rpctrace on a GNU/Hurd (amd64), with the system's own headers and
+# Builds netmsg, on, libpager and rpctrace on a GNU/Hurd (amd64), with the system's own headers and
 # libraries.
 #
 #   apt install gcc make mig libsodium-dev    (libc's packages bring hurd-dev and gnumach-dev)
-#   make -f hurd.mk                 builds build/hurd/bin/netmsg, rpctrace and build/hurd/lib/libpager.*
+#   make -f hurd.mk                 builds them in build/hurd/bin and build/hurd/lib
 #   make -f hurd.mk install         into $(DESTDIR)$(prefix); libraries into $(libdir)
-#   make -f hurd.mk netmsg          one part alone; also libpager, rpctrace
-#   make -f hurd.mk deb             makes Debian packages of all three in build/hurd
+#   make -f hurd.mk netmsg          one part alone; also on, libpager, rpctrace
+#   make -f hurd.mk deb             makes a Debian package of each in build/hurd
 #
 # To cross-compile, set CC, LD, AR, OBJCOPY, MIGCOM and SYSTEM_CPPFLAGS.
 
@@ -28,18 +28,25 @@ netmsg_objects := $(netmsg_sources:%.c=$(B)/%.o) $(netmsg_stubs:%=$(B)/mig/%.o)
 rpctrace_sources := $(wildcard core/base/*.c core/wire/*.c core/trace/*.c interpose/*.c rpctrace/*.c) mach/map.c mach/receive.c \
 	mach/workers.c mach/wait_for_room.c
 rpctrace_objects := $(rpctrace_sources:%.c=$(B)/%.o) $(B)/trace/builtin.o $(B)/mig/mach_debug/mach_debug.o
+on_sources := cluster/on.c $(wildcard cluster/hurd/*.c core/base/*.c core/wire/*.c) mach/receive.c
+on_objects := $(on_sources:%.c=$(B)/%.o)
 
 compile = $(CC) -std=gnu11 $(CFLAGS) -fno-strict-aliasing -D_GNU_SOURCE $(SYSTEM_CPPFLAGS) -I. -I$(B)/mig -Wall
 
-.PHONY: all netmsg libpager rpctrace install clean
+.PHONY: all netmsg on libpager rpctrace install clean
 .DELETE_ON_ERROR:
-all: netmsg libpager rpctrace
+all: netmsg on libpager rpctrace
 netmsg: $(B)/bin/netmsg
+on: $(B)/bin/on
 rpctrace: $(B)/bin/rpctrace
 
 $(B)/bin/netmsg: $(netmsg_objects)
 	@mkdir -p $(@D)
 	$(CC) $(LDFLAGS) -o $@ $^ -lsodium -lhurduser -lmachuser -lpthread
+
+$(B)/bin/on: $(on_objects)
+	@mkdir -p $(@D)
+	$(CC) $(LDFLAGS) -o $@ $^ -lhurduser -lmachuser
 
 $(B)/bin/rpctrace: $(rpctrace_objects)
 	@mkdir -p $(@D)
@@ -152,14 +159,18 @@ $(B)/lib/$(soname): $(pager_objects)
 	ln -sf $(soname) $(B)/lib/libpager.so
 
 # The Hurd's translators lie in /hurd, and settrans needs their paths.
-.PHONY: install-netmsg install-rpctrace install-libpager deb
-install: install-netmsg install-rpctrace install-libpager
+.PHONY: install-netmsg install-on install-rpctrace install-libpager deb
+install: install-netmsg install-on install-rpctrace install-libpager
 
 install-netmsg: netmsg
 	install -D $(B)/bin/netmsg $(DESTDIR)/hurd/netmsg
 	install -d $(DESTDIR)$(prefix)/sbin
 	ln -sf /hurd/netmsg $(DESTDIR)$(prefix)/sbin/netmsg
 	install -D -m 644 doc/netmsg.8 $(DESTDIR)$(prefix)/share/man/man8/netmsg.8
+
+install-on: on
+	install -D $(B)/bin/on $(DESTDIR)$(prefix)/bin/on
+	install -D -m 644 doc/on.1 $(DESTDIR)$(prefix)/share/man/man1/on.1
 
 install-rpctrace: rpctrace
 	install -D $(B)/bin/rpctrace $(DESTDIR)$(prefix)/bin/rpctrace
@@ -173,13 +184,15 @@ install-libpager: libpager
 # Debian packages. They install below /usr/local, so that they replace no file of the Hurd's own packages.
 version := 1
 deb_netmsg := Mach messages, port rights and memory between machines
+deb_on := runs a program on another machine, with the files and the terminal of this one
 deb_rpctrace := traces the Mach messages of programs and of running servers
 deb_libpager := memory objects that many kernels share, for servers of the Hurd
 
 deb_needs_netmsg := $(comma) libsodium23
+deb_needs_on := $(comma) drove-netmsg
 deb_needs_libpager := $(comma) hurd-libs0.3
 
-deb: $(patsubst %,$(B)/drove-%_$(version)_hurd-amd64.deb,netmsg rpctrace libpager)
+deb: $(patsubst %,$(B)/drove-%_$(version)_hurd-amd64.deb,netmsg on rpctrace libpager)
 
 $(B)/drove-%_$(version)_hurd-amd64.deb: %
 	rm -rf $(B)/deb/$*
@@ -193,4 +206,4 @@ $(B)/drove-%_$(version)_hurd-amd64.deb: %
 clean:
 	rm -rf $(B)
 
--include $(netmsg_objects:.o=.d) $(pager_objects:.o=.d) $(rpctrace_objects:.o=.d)
+-include $(netmsg_objects:.o=.d) $(on_objects:.o=.d) $(pager_objects:.o=.d) $(rpctrace_objects:.o=.d)

@@ -3,11 +3,11 @@
 
    The process stays what it is for everybody: its files, terminal, pid and parent are those of the
    node where `on` was typed.  Only the exec server that makes the new task is the other node's.  */
-#define _GNU_SOURCE
+#include "remote.h"
+
 #include <dirent.h>
 #include <errno.h>
 #include <hurd.h>
-#include <hurd/process_identity.h>
 #include <limits.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -29,8 +29,7 @@ static const char help[]
       "  or:  on NODE 'SHELL COMMAND'\n"
       "  or:  on -a PROGRAM [ARGUMENT...]     on all nodes at the same time\n"
       "Run a program on another node. Its files, directory, terminal and process id are those of\n"
-      "this node; its clock, processor and network are those of NODE. The directory /n lists the "
-      "nodes.\n"
+      "this node; its clock and processor are those of NODE. The directory /n lists the nodes.\n"
       "Exit status: that of the program; 126 if it cannot be run, 127 if it is not found, 255 if\n"
       "NODE does not answer or does not let this node run programs.\n";
 
@@ -63,32 +62,19 @@ refused (const char *node)
     }
 }
 
-/* Makes NODE the machine that runs what this process executes. False with errno set.  */
-static bool
-go_to (const char *node)
+/* Returns a send right to the root directory of NODE, or MACH_PORT_NULL with errno set.  */
+static mach_port_t
+root_of (const char *node)
 {
   char path[sizeof NODES + 1 + NAME_MAX];
-  mach_port_t root = MACH_PORT_NULL;
-  process_t process = getproc ();
-  error_t error;
 
   if (node[0] == '\0' || node[0] == '.' || strchr (node, '/') || strlen (node) > NAME_MAX)
-    errno = ENOENT;
-  else
     {
-      snprintf (path, sizeof path, NODES "/%s", node);
-      root = file_name_lookup (path, 0, 0);
+      errno = ENOENT;
+      return MACH_PORT_NULL;
     }
-  if (root == MACH_PORT_NULL)
-    return false;
-  error = proc_set_machine (process, (char *)node, root, MACH_MSG_TYPE_COPY_SEND);
-  mach_port_deallocate (mach_task_self (), process);
-  if (error)
-    {
-      errno = hurd_to_errno (error);
-      return false;
-    }
-  return setmachine (root) == 0;
+  snprintf (path, sizeof path, NODES "/%s", node);
+  return file_name_lookup (path, 0, 0);
 }
 
 /* Becomes the program. Returns the exit status if that fails.  */
@@ -97,12 +83,13 @@ run (const char *node, char **words)
 {
   char *shell_words[] = { "sh", "-c", words[0], NULL };
   bool is_shell_command = !words[1] && words[0][strspn (words[0], PLAIN_CHARACTERS)] != '\0';
+  mach_port_t root = root_of (node);
 
-  if (!go_to (node))
+  if (root == MACH_PORT_NULL || !remote_choose (node, root))
     return refused (node);
   if (is_shell_command)
     words = shell_words;
-  execvp (words[0], words);
+  remote_execute (words);
   if (errno == EPERM || errno == EHOSTDOWN || errno == ENOSYS || errno == EAGAIN)
     return refused (node);
   return fail (errno == ENOENT ? STATUS_NOT_FOUND : STATUS_NOT_RUNNABLE, words[0],
@@ -137,7 +124,7 @@ run_on_all (char **words)
   if (!nodes)
     return fail (STATUS_NO_NODE, NODES,
                  "this node belongs to no cluster; add nodes with: settrans -ac " NODES
-                 "/NODE netmsg NODE");
+                 "/NODE /hurd/netmsg NODE");
   while (count < NODES_MAX && (entry = readdir (nodes)))
     {
       if (entry->d_name[0] == '.')

@@ -1,0 +1,185 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "message.h"
+
+#include "core/wire/wire.h"
+
+#include <mach/mig_errors.h>
+#include <string.h>
+
+enum { REPLY_OFFSET = 100, ROOM_WAIT_MS = 1000 };
+
+mach_port_t
+right_copy (mach_port_t name)
+{
+  if (MACH_PORT_VALID (name)
+      && mach_port_mod_refs (mach_task_self (), name, MACH_PORT_RIGHT_SEND, 1) != KERN_SUCCESS)
+    mach_port_mod_refs (mach_task_self (), name, MACH_PORT_RIGHT_DEAD_NAME, 1);
+  return name;
+}
+
+void
+right_drop (mach_port_t name)
+{
+  if (MACH_PORT_VALID (name))
+    mach_port_deallocate (mach_task_self (), name);
+}
+
+static void
+begin_walk (const mach_msg_header_t *message, struct wire_walk *walk)
+{
+  wire_walk (walk, message + 1, message->msgh_size - sizeof *message);
+}
+
+static bool
+find_item (const mach_msg_header_t *message, unsigned index, struct wire_item *item)
+{
+  struct wire_walk walk;
+
+  for (begin_walk (message, &walk); wire_next (&walk, item);)
+    if (index-- == 0)
+      return true;
+  return false;
+}
+
+/* Returns the right of ITEM if it has just one, of this KIND.  Only a complex message has rights:
+   in others, the sender chooses the numbers.  */
+static mach_port_t
+right_of (const mach_msg_header_t *message, const struct wire_item *item,
+          enum wire_disposition kind)
+{
+  if (!(message->msgh_bits & MACH_MSGH_BITS_COMPLEX) || !item->ports || !item->is_inline
+      || item->number != 1 || item->disposition != kind)
+    return MACH_PORT_NULL;
+  return wire_get_port (message + 1, item, 0);
+}
+
+mach_port_t
+message_right (const mach_msg_header_t *message, unsigned index)
+{
+  struct wire_item item;
+
+  return find_item (message, index, &item) ? right_of (message, &item, WIRE_SEND) : MACH_PORT_NULL;
+}
+
+mach_port_t
+message_take_port (mach_msg_header_t *message, unsigned index)
+{
+  struct wire_item item;
+  mach_port_t port = find_item (message, index, &item) ? right_of (message, &item, WIRE_RECEIVE)
+                                                       : MACH_PORT_NULL;
+
+  if (!MACH_PORT_VALID (port))
+    return MACH_PORT_NULL;
+  wire_set_port (message + 1, &item, 0, MACH_PORT_NULL);
+  return port;
+}
+
+size_t
+message_data (const mach_msg_header_t *message, unsigned index, void *data, size_t room)
+{
+  struct wire_item item;
+
+  if (!find_item (message, index, &item) || item.ports || !item.is_inline || item.bytes > room)
+    return 0;
+  memcpy (data, (const char *)(message + 1) + item.data_offset, item.bytes);
+  return item.bytes;
+}
+
+void
+message_replace (mach_msg_header_t *message, mach_port_t old, mach_port_t new)
+{
+  struct wire_walk walk;
+  struct wire_item item;
+
+  for (begin_walk (message, &walk); MACH_PORT_VALID (old) && wire_next (&walk, &item);)
+    if (right_of (message, &item, WIRE_SEND) == old)
+      {
+        wire_set_port (message + 1, &item, 0, right_copy (new));
+        right_drop (old);
+      }
+}
+
+/* Sends MESSAGE, or destroys it.  */
+static void
+send_message (mach_msg_header_t *message)
+{
+  mach_msg_return_t result
+      = mach_msg (message, MACH_SEND_MSG | MACH_SEND_TIMEOUT, message->msgh_size, 0, MACH_PORT_NULL,
+                  ROOM_WAIT_MS, MACH_PORT_NULL);
+
+  /* After other errors the kernel has taken the rights.  */
+  if (result == MACH_SEND_INVALID_DEST || result == MACH_SEND_INVALID_REPLY
+      || result == MACH_SEND_TIMED_OUT)
+    {
+      right_drop (message->msgh_local_port); /* mach_msg_destroy leaves the reply port */
+      mach_msg_destroy (message);
+    }
+}
+
+void
+message_pass_on (mach_msg_header_t *message, mach_port_t to)
+{
+  /* The kernel has marked received memory, so that it is freed here when it is sent.  */
+  message->msgh_bits
+      = (message->msgh_bits & MACH_MSGH_BITS_COMPLEX)
+        | MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND, MACH_MSGH_BITS_REMOTE (message->msgh_bits));
+  message->msgh_local_port = message->msgh_remote_port;
+  message->msgh_remote_port = to;
+  send_message (message);
+}
+
+static mach_msg_type_t
+inline_type (mach_msg_type_name_t name, size_t bytes)
+{
+  return (mach_msg_type_t){
+    .msgt_name = name, .msgt_size = 8 * bytes, .msgt_number = 1, .msgt_inline = TRUE
+  };
+}
+
+/* Destroys REQUEST, and returns the start of its reply, which has the reply port.  */
+static mig_reply_header_t
+turn_into_reply (mach_msg_header_t *request, error_t error)
+{
+  mig_reply_header_t reply = {
+    .Head = { .msgh_bits = MACH_MSGH_BITS (MACH_MSGH_BITS_REMOTE (request->msgh_bits), 0),
+              .msgh_size = sizeof reply,
+              .msgh_remote_port = request->msgh_remote_port,
+              .msgh_id = request->msgh_id + REPLY_OFFSET },
+    .RetCodeType = inline_type (MACH_MSG_TYPE_INTEGER_32, sizeof reply.RetCode),
+    .RetCode = error,
+  };
+
+  request->msgh_remote_port = MACH_PORT_NULL;
+  mach_msg_destroy (request);
+  return reply;
+}
+
+void
+message_answer (mach_msg_header_t *request, error_t error)
+{
+  mig_reply_header_t reply = turn_into_reply (request, error);
+
+  if (MACH_PORT_VALID (reply.Head.msgh_remote_port))
+    send_message (&reply.Head);
+}
+
+void
+message_answer_right (mach_msg_header_t *request, error_t error, mach_port_t right,
+                      mach_msg_type_name_t how)
+{
+  struct
+  {
+    mig_reply_header_t start;
+    mach_msg_type_t type;
+    mach_port_name_inlined_t right;
+  } reply = { turn_into_reply (request, error), inline_type (how, sizeof reply.right) };
+
+  reply.right.name = right;
+  if (!error)
+    {
+      reply.start.Head.msgh_bits |= MACH_MSGH_BITS_COMPLEX;
+      reply.start.Head.msgh_size = sizeof reply;
+    }
+  if (MACH_PORT_VALID (reply.start.Head.msgh_remote_port))
+    send_message (&reply.start.Head);
+}
