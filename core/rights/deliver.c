@@ -52,6 +52,17 @@ make (struct rights *r, struct port *port)
   port->idle = false;
 }
 
+/* The delivery of such a right is over.  MADE: the kernel has made the right.  */
+static void
+make_done (struct rights *r, struct port *port, bool made)
+{
+  port->making--;
+  if (!made)
+    port->makes--;
+  if (!made || (port->making == 0 && !port->armed))
+    work_add (r, &port->work, PORT_ARM);
+}
+
 static void
 fill_right (struct rights *r, struct wire_right *w, struct port *port)
 {
@@ -302,12 +313,7 @@ slot_done (struct rights *r, struct message *m, uint32_t slot, bool made)
   /* After a proxy was handed over, the port may have another proxy.  */
   if (w->reference != WIRE_PROXY || w->proxy != port->proxy)
     return;
-  port->making--;
-  if (!made)
-    {
-      port->makes--;
-      work_add (r, &port->work, PORT_ARM);
-    }
+  make_done (r, port, made);
 }
 
 static void
@@ -315,14 +321,7 @@ dest_done (struct rights *r, struct port *port, struct message *m, bool made)
 {
   port->delivering = NULL;
   if (m->relay_proxy && m->relay_proxy == port->proxy)
-    {
-      port->making--;
-      if (!made)
-        {
-          port->makes--;
-          work_add (r, &port->work, PORT_ARM);
-        }
-    }
+    make_done (r, port, made);
   if (port->once)
     {
       port->urefs = 0;

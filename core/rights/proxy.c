@@ -170,6 +170,7 @@ proxy_no_senders (struct rights *r, struct port *port, uint32_t make_send_count)
       port->idle = true;
       port_touch (r, port);
     }
-  else
+  /* During a delivery the kernel would answer each new request at once.  Its end asks again.  */
+  else if (port->making == 0)
     work_add (r, &port->work, PORT_ARM);
 }
