@@ -31,7 +31,7 @@ rpctrace_objects := $(rpctrace_sources:%.c=$(B)/%.o) $(B)/trace/builtin.o $(B)/m
 on_sources := cluster/on.c $(wildcard cluster/hurd/*.c core/base/*.c core/wire/*.c) mach/receive.c
 on_objects := $(on_sources:%.c=$(B)/%.o)
 
-compile = $(CC) -std=gnu11 $(CFLAGS) -fno-strict-aliasing -D_GNU_SOURCE $(SYSTEM_CPPFLAGS) -I. -I$(B)/mig -Wall
+compile = $(CC) -std=gnu11 $(CFLAGS) $(tuning) -fno-strict-aliasing -D_GNU_SOURCE $(SYSTEM_CPPFLAGS) -I. -I$(B)/mig -Wall
 
 .PHONY: all netmsg on libpager rpctrace install clean
 .DELETE_ON_ERROR:
@@ -39,6 +39,9 @@ all: netmsg on libpager rpctrace
 netmsg: $(B)/bin/netmsg
 on: $(B)/bin/on
 rpctrace: $(B)/bin/rpctrace
+
+# A thread that uses vector registers costs the kernel a trap after each switch to it.
+$(netmsg_objects): tuning := -flto=auto -mgeneral-regs-only
 
 $(B)/bin/netmsg: $(netmsg_objects)
 	@mkdir -p $(@D)

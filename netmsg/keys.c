@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "keys.h"
 
+#include <cpuid.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <sodium.h>
@@ -15,6 +16,28 @@
 
 _Static_assert (KEY_TEXT_BYTES == sodium_base64_ENCODED_LEN (KEY_BYTES, KEY_BASE64),
                 "room for a key as text");
+
+/* Returns whether QEMU emulates the processor in software.  */
+static bool
+is_emulated (void)
+{
+  enum { HYPERVISOR_LEAF = 0x40000000 };
+  unsigned last_leaf, name[3];
+
+  __cpuid (HYPERVISOR_LEAF, last_leaf, name[0], name[1], name[2]);
+  return memcmp (name, "TCGTCGTCGTCG", sizeof name) == 0;
+}
+
+/* Prepares libsodium.  sodium_init chooses ciphers with vector instructions, which take more than
+   twice as long as the plain ones when they are emulated.  */
+static bool
+start_sodium (void)
+{
+  if (!is_emulated ())
+    return sodium_init () >= 0;
+  randombytes_stir ();
+  return true;
+}
 
 void
 key_to_text (const unsigned char key[KEY_BYTES], char text[KEY_TEXT_BYTES])
@@ -66,7 +89,7 @@ keys_generate (const char *file, struct key_pair *keys, struct complaint *compla
   int fd, length;
   bool written;
 
-  if (sodium_init () < 0)
+  if (!start_sodium ())
     return complain (complaint, "cannot make a key: this machine has no good random numbers (a "
                                 "bare node needs a processor with RDRAND)");
   randombytes_buf (keys->secret, KEY_BYTES);
@@ -167,7 +190,7 @@ keys_load (const char *file, struct key_pair *keys, struct complaint *complaint)
   if (bytes < 0)
     return complain (complaint, "%s: cannot read the key: %s", file, strerror (errno));
   text[bytes] = 0;
-  good = sodium_init () >= 0 && keys_parse (text, keys->secret)
+  good = start_sodium () && keys_parse (text, keys->secret)
          && crypto_scalarmult_base (keys->public, keys->secret) == 0;
   sodium_memzero (text, sizeof text);
   if (!good)

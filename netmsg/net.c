@@ -95,15 +95,19 @@ net_resolve (const struct peer *peer, unsigned short port, struct link_address *
 
 /* Forbids fragments of datagrams.  Returns whether the system can do that.  */
 static bool
-forbid_fragments (int socket)
+forbid_fragments (const struct service *service)
 {
-#if defined IP_MTU_DISCOVER && defined IP_PMTUDISC_DO
   int how = IP_PMTUDISC_DO;
 
-  return setsockopt (socket, IPPROTO_IP, IP_MTU_DISCOVER, &how, sizeof how) == 0;
-#else
-  return false;
+#ifndef IP_MTU_DISCOVER
+  /* The Hurd's headers give this number another meaning.  Only inet, which alone takes batches
+     there, reads it as Linux does.  */
+  enum { IP_MTU_DISCOVER = 10 };
+
+  if (!service->batches)
+    return false;
 #endif
+  return setsockopt (service->socket, IPPROTO_IP, IP_MTU_DISCOVER, &how, sizeof how) == 0;
 }
 
 bool
@@ -120,11 +124,11 @@ net_open (struct service *service, struct complaint *complaint)
   /* larger buffers help, but are not necessary */
   setsockopt (service->socket, SOL_SOCKET, SO_RCVBUF, &bytes, sizeof bytes);
   setsockopt (service->socket, SOL_SOCKET, SO_SNDBUF, &bytes, sizeof bytes);
-  service->unfragmented = forbid_fragments (service->socket);
   service->segment = NET_DATAGRAM_BYTES;
   service->batches = setsockopt (service->socket, IPPROTO_UDP, UDP_SEGMENT, &service->segment,
                                  sizeof service->segment)
                      == 0;
+  service->unfragmented = forbid_fragments (service);
   service->joins = setsockopt (service->socket, IPPROTO_UDP, UDP_GRO, &on, sizeof on) == 0;
   service->receive_bytes = DATAGRAM_BYTES_INLINE;
   if (bind (service->socket, (struct sockaddr *)&any, sizeof any) == 0)
