@@ -26,6 +26,7 @@ enum {
 enum { KERNEL_OBJECT_NONE = 0, KERNEL_OBJECT_MEMORY = 8, KERNEL_OBJECT_PAGER_PROXY = 27 };
 
 #define PAGES_AT_ONCE_MAX 64
+#define CLUSTER_PAGES 8 /* of a read-only object, which are supplied together */
 #define REFUSED KERN_FAILURE
 
 struct stand_in
@@ -335,32 +336,46 @@ are_pages (uint64_t offset, uint64_t bytes)
          && bytes <= PAGES_AT_ONCE_MAX * vm_page_size && offset + bytes > offset;
 }
 
-static void
-supply (const struct stand_in *stand_in, const struct request *request)
+/* Gives the kernel CONTROL the pages from OFFSET on, up to the first that cannot be read.  Returns
+   their bytes.  */
+static size_t
+supply_pages (const struct stand_in *stand_in, mach_port_t control, uint64_t offset, size_t bytes)
 {
-  uint64_t offset = request->numbers[0], bytes = request->numbers[1];
   vm_prot_t locked = stand_in->access & VM_PROT_WRITE ? VM_PROT_NONE : VM_PROT_WRITE;
   vm_address_t data = 0;
-  size_t good = 0;
+  size_t good;
 
-  /* a kernel that needs a private copy for writing asks for the page with read access */
-  if (!are_pages (offset, bytes) || (locked && request->numbers[2] & VM_PROT_WRITE)
-      || vm_allocate (mach_task_self (), &data, bytes, TRUE) != KERN_SUCCESS)
-    {
-      memory_object_data_error (request->control, offset, bytes, REFUSED);
-      return;
-    }
+  if (bytes == 0 || vm_allocate (mach_task_self (), &data, bytes, TRUE) != KERN_SUCCESS)
+    return 0;
   good = transfer (stand_in, offset, (uint8_t *)data, bytes, false);
   if (good < bytes)
     vm_deallocate (mach_task_self (), data + good, bytes - good);
   if (good > 0
-      && memory_object_data_supply (request->control, offset, data, good, TRUE, locked, FALSE,
+      && memory_object_data_supply (control, offset, data, good, TRUE, locked, FALSE,
                                     MACH_PORT_NULL)
              == MACH_SEND_INVALID_DEST)
     /* This is the only error after which the kernel has not taken the memory.  */
     vm_deallocate (mach_task_self (), data, good);
-  if (good < bytes)
+  return good;
+}
+
+/* Read-only objects are mostly programs, so the neighbours of a page are needed soon.  The kernel
+   ignores the rest of a supply from the first page that it has.  So the wanted page comes first.  */
+static void
+supply (const struct stand_in *stand_in, const struct request *request)
+{
+  uint64_t offset = request->numbers[0], bytes = request->numbers[1];
+  bool writable = stand_in->access & VM_PROT_WRITE;
+  size_t cluster = (writable ? 1 : CLUSTER_PAGES) * vm_page_size, good = 0;
+  size_t before = offset % cluster, after = -(offset + bytes) % cluster;
+
+  /* a kernel that needs a private copy for writing asks for the page with read access */
+  if (are_pages (offset, bytes) && (writable || !(request->numbers[2] & VM_PROT_WRITE)))
+    good = supply_pages (stand_in, request->control, offset, bytes + after);
+  if (good == 0 || good < bytes)
     memory_object_data_error (request->control, offset + good, bytes - good, REFUSED);
+  else
+    supply_pages (stand_in, request->control, offset - before, before);
 }
 
 static void
