@@ -11,6 +11,7 @@
 #include <sys/wait.h>
 
 enum {
+  EXCEPTION_RAISE = 2400,
   PROC_REAUTHENTICATE = 24011,
   PROC_CHILD = 24012,
   PROC_SETMSGPORT = 24013,
@@ -219,7 +220,10 @@ requests_serve_signal (const struct stand_in *stand_in, mach_msg_header_t *messa
 void
 requests_serve_fault (struct stand_ins *all, struct stand_in *stand_in, mach_msg_header_t *message)
 {
-  proc_mark_exit (stand_in->process, W_EXITCODE (0, SIGSEGV), 0);
-  stand_in_end (all, stand_in);
+  if (message->msgh_id == EXCEPTION_RAISE)
+    {
+      proc_mark_exit (stand_in->process, W_EXITCODE (0, SIGSEGV), 0);
+      stand_in_end (all, stand_in);
+    }
   mach_msg_destroy (message);
 }

@@ -13,8 +13,8 @@ void requests_serve_process (struct stand_ins *all, struct stand_in *stand_in,
 /* Passes a signal, or another request of <hurd/msg.defs>, on to the remote task.  */
 void requests_serve_signal (const struct stand_in *stand_in, mach_msg_header_t *message);
 
-/* Ends the process by SIGSEGV, and frees STAND_IN.  MESSAGE reports a fault of its signal thread,
-   mostly because the stack has no room for a handler.  */
+/* Ends the process by SIGSEGV, and frees STAND_IN, if MESSAGE reports a fault of its signal
+   thread.  That happens when the stack has no room for a handler.  */
 void requests_serve_fault (struct stand_ins *all, struct stand_in *stand_in,
                            mach_msg_header_t *message);
 
