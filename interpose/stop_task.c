@@ -63,6 +63,43 @@ wait_for (struct stopping *stopping)
   return good;
 }
 
+#ifdef __gnu_hurd__
+enum { TRAP_MACH_MSG = -25, SYSCALL_INSTRUCTION_BYTES = 2 };
+
+static bool
+get_registers (mach_port_t thread, struct i386_thread_state *registers)
+{
+  mach_msg_type_number_t count = i386_THREAD_STATE_COUNT;
+
+  return thread_get_state (thread, i386_THREAD_STATE, (thread_state_t)registers, &count)
+         == KERN_SUCCESS;
+}
+
+/* glibc sends a request a second time if the wait for its reply is aborted without a signal.  The
+   server would do the work twice, and the second reply would answer the thread's next call.  So the
+   thread must not see the abort: it goes back to its trap, and only receives.  */
+static void
+stop_wait (mach_port_t thread)
+{
+  struct i386_thread_state registers;
+  bool in_trap = get_registers (thread, &registers) && (int)registers.rax == TRAP_MACH_MSG;
+
+  if (thread_abort (thread) != KERN_SUCCESS || !in_trap || !get_registers (thread, &registers)
+      || (int)registers.rax != MACH_RCV_INTERRUPTED)
+    return;
+  registers.rip -= SYSCALL_INSTRUCTION_BYTES;
+  registers.rax = TRAP_MACH_MSG;
+  registers.rsi &= ~MACH_SEND_MSG; /* the options */
+  thread_set_state (thread, i386_THREAD_STATE, (thread_state_t)&registers, i386_THREAD_STATE_COUNT);
+}
+#else
+static void
+stop_wait (mach_port_t thread)
+{
+  thread_abort (thread);
+}
+#endif
+
 void
 stop_waits (mach_port_t task)
 {
@@ -73,7 +110,7 @@ stop_waits (mach_port_t task)
     return;
   for (mach_msg_type_number_t i = 0; i < count; i++)
     {
-      thread_abort (threads[i]);
+      stop_wait (threads[i]);
       mach_port_deallocate (mach_task_self (), threads[i]);
     }
   vm_deallocate (mach_task_self (), (vm_address_t)threads, count * sizeof *threads);
