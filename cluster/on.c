@@ -56,7 +56,8 @@ refused (const char *node)
           STATUS_NO_NODE, node,
           "as many of this node's programs run there as it permits (run=N); try again later");
     case EHOSTDOWN:
-      return fail (STATUS_NO_NODE, node, "the node is down; nodes shows all that are up");
+      return fail (STATUS_NO_NODE, node,
+                   "the node is down; netmsg status shows all that are connected");
     default:
       return fail (STATUS_NO_NODE, node, strerror (errno));
     }
