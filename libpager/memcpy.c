@@ -186,13 +186,15 @@ copy_some (struct pager *pager, mach_port_t object, vm_offset_t offset, char *ot
     return error;
   char *mapped = (char *)window + in_page;
   struct copying copying = { .window = window, .size = size, .done = done };
-  begin (pager->requests, &copying);
+  if (pager)
+    begin (pager->requests, &copying);
   bool good = copy_guarded (write ? mapped : other, write ? other : mapped, bytes,
                             vm_page_size - in_page, done);
-  end (pager->requests, &copying);
+  if (pager)
+    end (pager->requests, &copying);
   if (!good)
     {
-      error = pager_get_error (pager, offset + *done);
+      error = pager ? pager_get_error (pager, offset + *done) : 0;
       if (!error)
         error = EIO; /* another kernel got the page since */
     }

@@ -112,7 +112,8 @@ error_t pager_get_error (struct pager *pager, vm_address_t address);
    is VM_PROT_READ to copy from the object; with VM_PROT_WRITE the copy goes to the object.  OTHER
    must be accessible.  Returns 0 if all bytes were copied.  If a page of the object faults, returns
    its error (see pager_get_error), and *SIZE is the number of bytes copied before.  Other errors
-   are vm_map's.  */
+   are vm_map's.  PAGER is NULL if the object is another server's, as with the Hurd's tmpfs.  Then a
+   fault is EIO, and the copy has no time limit.  */
 error_t pager_memcpy (struct pager *pager, memory_object_t memobj, vm_offset_t offset, void *other,
                       size_t *size, vm_prot_t prot);
 

@@ -221,6 +221,9 @@ copying (void)
              && byte_at (w.at + 12 * vm_page_size) == 'M'
              && byte_at (w.at + 12 * vm_page_size + 1) == 'm',
          "memcpy to", "error %d, %zu bytes", error, size);
+  size = 1;
+  error = pager_memcpy (NULL, w.object, vm_page_size, other, &size, VM_PROT_READ);
+  check (!error && other[0] == 'b', "memcpy without a pager", "error %d", error);
   w.store.read_error[52] = EIO;
   pager_flush (w.pager, 1);
   size = 10 * vm_page_size;
