@@ -31,10 +31,11 @@ enum { KERNEL_OBJECT_NONE = 0, KERNEL_OBJECT_MEMORY = 8, KERNEL_OBJECT_PAGER_PRO
 
 struct stand_in
 {
-  mach_port_t object;  /* a send right that we own */
-  vm_prot_t access;    /* possible access to the object here; VM_PROT_NONE: none */
-  vm_address_t anchor; /* a mapped page that keeps the object mapped */
-  unsigned users;      /* threads that use the stand-in, plus one while it is in the map */
+  mach_port_t object;   /* a send right that we own */
+  vm_prot_t access;     /* possible access to the object here; VM_PROT_NONE: none */
+  vm_address_t anchor;  /* a mapped page that keeps the object mapped */
+  uint64_t known_bytes; /* the object is at least so long */
+  unsigned users;       /* threads that use the stand-in, plus one while it is in the map */
 };
 
 void
@@ -362,24 +363,31 @@ supply_pages (const struct stand_in *stand_in, mach_port_t control, uint64_t off
 /* Read-only objects are mostly programs, so the neighbours of a page are needed soon.  The kernel
    ignores the rest of a supply from the first page that it has.  So the wanted page comes first.  */
 static void
-supply (const struct stand_in *stand_in, const struct request *request)
+supply (struct stand_in *stand_in, const struct request *request)
 {
   uint64_t offset = request->numbers[0], bytes = request->numbers[1];
   bool writable = stand_in->access & VM_PROT_WRITE;
   size_t cluster = (writable ? 1 : CLUSTER_PAGES) * vm_page_size, good = 0;
   size_t before = offset % cluster, after = -(offset + bytes) % cluster;
 
+  /* Pagers complain about requests beyond the end.  */
+  if (offset + bytes + after > stand_in->known_bytes)
+    after = 0;
   /* a kernel that needs a private copy for writing asks for the page with read access */
   if (are_pages (offset, bytes) && (writable || !(request->numbers[2] & VM_PROT_WRITE)))
     good = supply_pages (stand_in, request->control, offset, bytes + after);
   if (good == 0 || good < bytes)
     memory_object_data_error (request->control, offset + good, bytes - good, REFUSED);
   else
-    supply_pages (stand_in, request->control, offset - before, before);
+    {
+      if (stand_in->known_bytes < offset + good)
+        stand_in->known_bytes = offset + good;
+      supply_pages (stand_in, request->control, offset - before, before);
+    }
 }
 
 static void
-answer (const struct stand_in *stand_in, const mach_msg_header_t *message)
+answer (struct stand_in *stand_in, const mach_msg_header_t *message)
 {
   struct request request = read_request (message);
 
