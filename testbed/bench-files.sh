@@ -6,14 +6,17 @@
 measure_files()
 {
 	local _ where node root line
-	on_bench 2 30 'mkdir -p /plain && settrans -ac /plain netmsg --no-cache node1' || return
+	on_bench 2 30 'mkdir -p /plain && settrans -ac /plain netmsg --no-cache node1' &&
+	on_bench 1 30 'head -c 4096 /dev/urandom >/etc/page' || return
 	for _ in $(seq "$bench_rounds"); do
 		for where in 'home 1 ' 'plain 2 /plain' 'cached 2 /mnt'; do
 			read -r where node root <<<"$where"
-			line=$(on_bench "$node" 120 "/bench/netbench tree $root/srv; /bench/netbench open $root/etc/hostname 200") || { say "$line"; return 1; }
+			line=$(on_bench "$node" 120 "/bench/netbench tree $root/srv; /bench/netbench open $root/etc/page 200
+				/bench/netbench lines $root/tmp/lines 2000") || { say "$line"; return 1; }
 			say "$where: $line"
 			sed -n 's/^tree_ms \([0-9.]*\).*/\1/p' <<<"$line" >>"$logs/bench/tree-$where"
 			sed -n 's/^mean_us \([0-9.]*\).*/\1/p' <<<"$line" >>"$logs/bench/open-$where"
+			sed -n 's/^line_us \([0-9.]*\).*/\1/p' <<<"$line" >>"$logs/bench/write-$where"
 		done
 	done
 }
@@ -21,8 +24,12 @@ measure_files()
 figures_of_files()
 {
 	local kind what where suffix
-	for kind in tree open; do
-		what=$([ "$kind" = tree ] && echo 'second walk through a tree' || echo 'open, stat, read and close')
+	for kind in tree open write; do
+		case $kind in
+		tree) what='second walk through a tree' ;;
+		open) what='open, stat, read and close of 4 KiB' ;;
+		write) what='writes of 80 bytes' ;;
+		esac
 		for where in cached plain; do
 			suffix=$([ "$where" = plain ] && echo _no_cache)
 			figure "${kind}_ratio$suffix" "$(ratio "$(median <"$logs/bench/$kind-$where")" "$(median <"$logs/bench/$kind-home")")" x \

@@ -371,6 +371,23 @@ write_each (char **arg)
   return 0;
 }
 
+/* Writes a new file in short lines, as a log is written.  */
+static int
+write_lines (char **arg)
+{
+  static const char line[80];
+  unsigned rounds = rounds_of (arg[1]);
+  uint64_t start = now_ns ();
+  int fd = open (arg[0], O_WRONLY | O_CREAT | O_EXCL | O_APPEND, 0644);
+  for (unsigned i = 0; i < rounds; i++)
+    if (write (fd, line, sizeof line) != sizeof line)
+      die (arg[0]);
+  if (fsync (fd) < 0 || unlink (arg[0]) < 0)
+    die (arg[0]);
+  printf ("line_us %.1f rounds %u\n", (now_ns () - start) / 1e3 / rounds, rounds);
+  return 0;
+}
+
 int
 main (int argc, char **argv)
 {
@@ -391,7 +408,8 @@ main (int argc, char **argv)
     { "open", 2, open_file, "FILE ROUNDS: time open, fstat, read and close" },
     { "tree", 1, walk_tree, "DIRECTORY: time the second walk through a tree" },
     { "write-each", 1, write_each, "DIRECTORY: time a write to each of its files" },
-    { "mmap", 1, map_file, "FILE: time the same through a mapping" },
+    { "lines", 2, write_lines, "NEW-FILE ROUNDS: time short writes" },
+    { "mmap", 1, map_file, "FILE: time a sequential read through a mapping" },
   };
   enum { VERBS = sizeof verbs / sizeof *verbs };
   for (unsigned i = 0; argc > 1 && i < VERBS; i++)
