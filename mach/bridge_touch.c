@@ -85,13 +85,15 @@ leave (struct bridge *bridge, struct touching *touching)
   *(touching->newer != NULL ? &touching->newer->older : &bridge->newest) = touching->older;
 }
 
-static void
+/* False: the message's memory was forbidden, perhaps after the thread had touched it.  */
+static bool
 end (struct bridge *bridge, struct touching *touching)
 {
   if (touching->stopped)
     bridge->giving_up--;
   else
     leave (bridge, touching);
+  return !touching->stopped || !resident_needed (touching->message);
 }
 
 /* Makes the thread stop waiting for a page.  It wakes up in the kernel, tries again, and finds
@@ -181,7 +183,7 @@ touch_and_pass_on (struct job *job)
   if (good && resident_needed (touch->message))
     good = resident_touch (touch->message);
   bridge_enter (bridge);
-  end (bridge, &touch->touching);
+  good &= end (bridge, &touch->touching);
   bridge->touched_rights -= rights_in (touch->message);
   taken = touch->prepare && good && touch->touching.proxy != NULL
           && bridge_show (bridge, touch->touching.proxy, touch->message) == BRIDGE_TAKEN;
@@ -240,7 +242,7 @@ touch_here (struct bridge *bridge, struct proxy *proxy, mach_msg_header_t *messa
   else
     {
       bridge->stranded--;
-      end (bridge, &touch.touching);
+      good &= end (bridge, &touch.touching);
     }
   mach_port_deallocate (mach_task_self (), touch.touching.thread);
   bridge->touched_rights -= rights_in (message);

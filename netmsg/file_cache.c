@@ -196,7 +196,7 @@ recall (struct file_caches *caches, struct file_cache *cache, uint64_t node, uin
   file_cache_release (cache);
   file_writes_recall (caches, cache, node);
   if (cache->by_notices)
-    return; /* the change has not waited */
+    return; /* nobody waits for the promise */
   cache->owes = true;
   caches->owing++;
   cache->owed_node = node;
@@ -328,6 +328,32 @@ take_answer (struct file_caches *caches, struct pending *pending, mach_msg_heade
   workers_submit_for (caches->service->root_workers, &member->lookups, &touching->job);
 }
 
+/* Ends the questions whose programs have died, or have given up.  The server then finds the reply
+   right dead, as it would without a cache, and stops waiting for a lock or a translator.  */
+static void
+end_forsaken (struct file_caches *caches)
+{
+  mach_port_t self = mach_task_self ();
+  mach_port_type_t type;
+
+  if (bridge_now () - caches->looked_at < FILE_FORSAKEN_MS * 1000)
+    return;
+  caches->looked_at = bridge_now ();
+  for (size_t i = 0; i < caches->pending.slots; i++)
+    {
+      struct pending *pending = caches->pending.keys[i] != 0 ? caches->pending.values[i] : NULL;
+
+      if (pending == NULL || (pending->kind != PENDING_CHANGE && pending->kind != PENDING_LOOKUP)
+          || mach_port_type (self, pending->asker.reply, &type) != KERN_SUCCESS
+          || !(type & MACH_PORT_TYPE_DEAD_NAME))
+        continue;
+      map_remove (&caches->pending, pending->port);
+      mach_port_mod_refs (self, pending->port, MACH_PORT_RIGHT_RECEIVE, -1);
+      mach_port_deallocate (self, pending->asker.reply);
+      free (pending);
+    }
+}
+
 static void
 take_message (struct file_caches *caches, mach_msg_header_t *message)
 {
@@ -359,12 +385,13 @@ receive (void *argument)
 
   while (result == MACH_MSG_SUCCESS || result == MACH_RCV_TIMED_OUT)
     {
-      result = receiver_next (receiver, caches->set, waits ? MACH_RCV_TIMEOUT : 0,
-                              waits ? FILE_RETURN_PAUSE_MS : MACH_MSG_TIMEOUT_NONE);
+      result = receiver_next (receiver, caches->set, MACH_RCV_TIMEOUT,
+                              waits ? FILE_RETURN_PAUSE_MS : FILE_FORSAKEN_MS);
       bridge_enter (caches->service->bridge);
       if (result == MACH_MSG_SUCCESS)
         take_message (caches, receiver->buffer);
       file_writes_tick (caches);
+      end_forsaken (caches);
       end_due (caches);
       free_ended (caches);
       if (caches->owing > 0)
@@ -452,7 +479,8 @@ file_cache_serve (struct service *service, mach_port_t root, mach_port_t file, m
     make_cache (caches, root, mount); /* this can leave the bridge for a moment */
   cache = find_root (caches, root);
   note = bridge_note (service->bridge, file, &proxy);
-  if (cache != NULL && note != NULL && file_cache_find (caches, note->cache) == NULL)
+  if (cache != NULL && note != NULL && !note->borrowed
+      && file_cache_find (caches, note->cache) == NULL)
     *note = (struct proxy_note){ .cache = cache->number };
 }
 

@@ -35,8 +35,8 @@ struct file_cache
   uint64_t awaited_until; /* lookups wait for the answer to promise_begin until this time */
   /* The server tells of changes only afterwards, and not of all.  So no contents are kept.  */
   bool by_notices;
-  bool ending;       /* it ends when it has given back */
-  unsigned borrowed; /* ... these files */
+  bool ending;       /* it ends as soon as it has no borrowed file */
+  unsigned borrowed; /* number of files */
   uint64_t gathered; /* writes, since the start */
 };
 
@@ -83,6 +83,7 @@ struct file_caches
   unsigned owing;            /* caches that owe a promise */
   struct pending *ahead;     /* contents that no program waits for yet */
   uint64_t last_room;        /* the number of the newest room in all caches */
+  uint64_t looked_at;        /* for questions whose programs have died */
   uint64_t last_view;        /* of the caches that live by notices */
   struct borrowed *borrowed; /* files whose writes are gathered */
   pthread_cond_t answered;   /* a cache has begun, or a loan has begun or ended */

@@ -103,8 +103,8 @@ file_changes_announce (struct file_caches *caches, struct file_cache *cache, uin
 
 /* --- After a change --- */
 
-/* Tells whether the program relies on the newest state of all files when MESSAGE is answered.  A
-   lock or msync hands over changes that were made in another way.  */
+/* Tells whether the program relies on the newest state of all files when MESSAGE is answered.  After
+   a lock it expects the changes of the last owner, and after a sync those of its mappings.  */
 static bool
 needs_newest (const mach_msg_header_t *message)
 {

@@ -342,7 +342,7 @@ note_files (struct file_caches *caches, const struct file_cache *cache,
       note->node = reply->nodes[0];
     }
   note = reply->error == 0 ? bridge_note (bridge, reply->port, &proxy) : NULL;
-  if (note != NULL && (note->cache == 0 || note->cache == pending->cache)
+  if (note != NULL && !note->borrowed && (note->cache == 0 || note->cache == pending->cache)
       && file_cache_is_home (caches, cache, reply->port))
     *note = (struct proxy_note){ pending->cache, pending->flags, reply->view,
                                  reply->nodes[reply->node_count - 1] };
@@ -397,6 +397,11 @@ finish_lookup (struct file_caches *caches, struct file_cache *cache, const struc
     {
       reply.view = pending->view != 0 ? pending->view : ++caches->last_view;
       reply.file_bytes = 0;
+    }
+  if (reply.error != 0 && MACH_PORT_VALID (reply.port))
+    {
+      mach_port_deallocate (mach_task_self (), reply.port);
+      reply.port = MACH_PORT_NULL;
     }
   note_files (caches, cache, pending, &reply);
   if (cache != NULL && reply.promise.stamp == UINT64_MAX)
@@ -460,7 +465,7 @@ file_cache_finish (struct file_caches *caches, struct pending *pending, mach_msg
   else if (pending->kind == PENDING_CHANGE)
     file_changes_finish (caches, pending, message);
   else if (pending->kind == PENDING_LOOKUP && message->msgh_id == DIR_LOOKUP + REPLY_OFFSET)
-    answer_received (&pending->asker, message); /* the answer cannot be watched */
+    answer_received (&pending->asker, message); /* the peer has sent a plain dir_lookup */
   else if (pending->kind == PENDING_LOOKUP)
     finish_lookup (caches, cache, pending, message);
   else

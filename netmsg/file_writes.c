@@ -260,12 +260,14 @@ file_writes_ready (struct file_caches *caches, uint32_t proxy, const struct prox
          || bridge_now () - note->written_at > FILE_GATHER_US;
 }
 
-/* Tells whether a file that must go back has not arrived.  PROXY 0: any file.  */
+/* Tells whether bytes that must go back have not arrived.  PROXY 0: those of any file.  A server
+   that never answers is waited for only once.  */
 static bool
 is_on_way_back (const struct file_caches *caches, uint32_t proxy)
 {
   for (const struct borrowed *each = caches->borrowed; each != NULL; each = each->next)
-    if (each->loan.ending && (proxy == 0 || each->proxy == proxy))
+    if (each->loan.ending && each->unsaved && (proxy == 0 || each->proxy == proxy)
+        && bridge_now () - each->loan.asked_at < FILE_PREPARE_US)
       return true;
   return false;
 }

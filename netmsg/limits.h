@@ -49,7 +49,7 @@
 #define NET_DATAGRAM_BYTES_LOCAL 32000
 #define DESTINATIONS_KEPT 16
 #define SENDERS_KEPT 32 /* ports of senders' addresses, until they are dropped together */
-#define SOCKET_BUFFER_BYTES (1 << 20)
+#define SOCKET_BUFFER_BYTES (2 << 20)
 #define RECEIVE_ERROR_PAUSE_US 10000
 
 /* The timer.  Waking it for each datagram would cost more than all other work for the datagram.  */
@@ -83,8 +83,8 @@
 #define FILE_FETCH_WHOLE_BYTES (256u << 10) /* a file up to this length is fetched at once */
 #define FILE_FETCH_BYTES_MAX (4u << 20)     /* of one fetch */
 #define FILE_LEASE_RENEW_US 2500000         /* before its end, while a long file is read */
-#define FILE_AHEAD_BYTES_MAX (2u << 20)     /* fetched before a program asks, */
-#define FILE_FETCH_AHEAD_BYTES (256u << 10) /* ... by fetches of this length */
+#define FILE_AHEAD_BYTES_MAX (3u << 20)     /* fetched before a program asks, */
+#define FILE_FETCH_AHEAD_BYTES (512u << 10) /* ... by fetches of this length */
 #define FILE_OPENS_SPARE_MAX 4      /* opens of one file that are kept for the next readers */
 #define FILE_CACHE_PORTS 8192u      /* files that it keeps open on the other machine */
 #define FILE_MEMORY_KEPT_MAX 65536u /* the longest answer of a directory */
@@ -93,6 +93,7 @@
 #define FILE_RETURN_PAUSE_MS 20 /* a server that takes no messages is tried again after this time */
 #define FILE_POSITION_MS 10000  /* a server must take the position of a file in this time */
 #define FILE_REPLIES_SPARE_MAX 64 /* ports for answers that are kept for reuse */
+#define FILE_FORSAKEN_MS 500      /* between two looks for questions whose programs have died */
 #define FILE_PREPARE_US 8000000   /* a request waits so long for a cache to begin, or for a loan */
 
 /* Gathered writes.  */

@@ -119,8 +119,8 @@ recall (struct notices *notices, struct cache *cache, uint64_t node)
 }
 
 /* Servers send no notice of some changes, and a watched file that was removed keeps its space.  So
-   a cache forgets everything from time to time.  Directories stay watched, because the Hurd's
-   servers keep the record of a dead watcher as long as a directory is in use and does not change.  */
+   a cache forgets everything from time to time.  Directories stay watched unless they are many,
+   because each ended watch leaves a record in a Hurd's server until the directory changes.  */
 static void
 refresh (struct notices *notices, struct cache *cache)
 {
@@ -283,17 +283,20 @@ notices_stamp (struct notices *notices, uint64_t number)
   return stamp;
 }
 
-/* Tells what a watch of NODE would be for CACHE, which may be NULL.  */
-static enum watched
-foresee (const struct cache *cache, uint64_t node)
+/* CACHE may be NULL in these two.  */
+static bool
+is_watched (const struct cache *cache, uint64_t node)
 {
   const struct watch *watch = cache != NULL ? map_get (&cache->by_node, key_of (node)) : NULL;
 
-  if (watch != NULL)
-    return watch->node == node ? WATCHED_ALREADY : WATCHED_NOT;
+  return watch != NULL && watch->node == node;
+}
+
+static bool
+has_room (const struct cache *cache, uint64_t node)
+{
   return cache != NULL && cache->by_node.used < NOTICES_WATCHES_MAX && node != PROMISE_EVERYTHING
-             ? WATCHED_FROM_NOW
-             : WATCHED_NOT;
+         && map_get (&cache->by_node, key_of (node)) == NULL;
 }
 
 /* Adds a copy of WANTED to its cache.  Consumes its receive right, also on failure.  */
@@ -301,8 +304,7 @@ static bool
 add_watch (struct notices *notices, const struct watch *wanted)
 {
   struct cache *cache = wanted->cache;
-  struct watch *watch
-      = foresee (cache, wanted->node) == WATCHED_FROM_NOW ? malloc (sizeof *watch) : NULL;
+  struct watch *watch = has_room (cache, wanted->node) ? malloc (sizeof *watch) : NULL;
   mach_port_t self = mach_task_self ();
 
   if (watch == NULL
@@ -326,28 +328,28 @@ add_watch (struct notices *notices, const struct watch *wanted)
   return false;
 }
 
-enum watched
+bool
 notices_watch (struct notices *notices, uint64_t number, mach_port_t file,
                const io_statbuf_t *status)
 {
   struct watch watch
       = { .node = status->st_ino, .file = file, .is_directory = S_ISDIR (status->st_mode) };
-  enum watched watched;
-  bool told;
+  bool watched, room, told;
 
   pthread_mutex_lock (&notices->lock);
-  watched = foresee (find_cache (notices, number), watch.node);
+  watched = is_watched (find_cache (notices, number), watch.node);
+  room = has_room (find_cache (notices, number), watch.node);
   pthread_mutex_unlock (&notices->lock);
-  if (watched != WATCHED_FROM_NOW)
+  if (!room)
     return watched;
   if (mach_port_allocate (mach_task_self (), MACH_PORT_RIGHT_RECEIVE, &watch.port) != KERN_SUCCESS)
-    return WATCHED_NOT;
+    return false;
   told = file_notice_changes (file, watch.port, MACH_MSG_TYPE_MAKE_SEND) == KERN_SUCCESS
          && (!watch.is_directory
              || dir_notice_changes (file, watch.port, MACH_MSG_TYPE_MAKE_SEND) == KERN_SUCCESS);
   pthread_mutex_lock (&notices->lock);
   watch.cache = told ? find_cache (notices, number) : NULL;
-  watched = add_watch (notices, &watch) ? WATCHED_FROM_NOW : WATCHED_NOT;
+  watched = add_watch (notices, &watch);
   pthread_mutex_unlock (&notices->lock);
   return watched;
 }

@@ -29,14 +29,9 @@ bool notices_know (struct notices *notices, uint64_t cache);
    not taken a recall, and its lease must run out.  */
 uint64_t notices_stamp (struct notices *notices, uint64_t cache);
 
-enum watched {
-  WATCHED_NOT, /* the server sends no notices, or there is no room */
-  WATCHED_ALREADY,
-  WATCHED_FROM_NOW, /* the file may have changed since its status was read */
-};
 /* Has CACHE told of the next change of FILE, whose status is STATUS.  The right stays the caller's.
-   Waits for the file's server.  */
-enum watched notices_watch (struct notices *notices, uint64_t cache, mach_port_t file,
-                            const io_statbuf_t *status);
+   Waits for the file's server.  False: it sends no notices, or there is no room.  */
+bool notices_watch (struct notices *notices, uint64_t cache, mach_port_t file,
+                    const io_statbuf_t *status);
 
 #endif

@@ -106,6 +106,18 @@ vouch (struct service *service, mach_port_t root, const struct peer *peer, mach_
   return error;
 }
 
+/* A port of the peer's own dies with its session, and so ends its cache.  */
+static bool
+is_port_of (struct service *service, const struct member *member, mach_port_t port)
+{
+  bool result;
+
+  bridge_enter (service->bridge);
+  result = MACH_PORT_VALID (port) && sessions_by_port (service, port) == member;
+  bridge_leave (service->bridge);
+  return result;
+}
+
 static int
 begin (struct service *service, const struct member *member, mach_msg_header_t *request)
 {
@@ -116,7 +128,9 @@ begin (struct service *service, const struct member *member, mach_msg_header_t *
     struct int_item result;
     struct number_item cache, by_notices;
   } reply = { .result = int_item (0), .cache = number_item (0), .by_notices = number_item (false) };
-  int error = ask_for_promises (root, member->peer, recalls, &reply.cache.number);
+  int error = is_port_of (service, member, recalls)
+                  ? ask_for_promises (root, member->peer, recalls, &reply.cache.number)
+                  : WIRE_EINVAL;
   struct asker asker;
 
   if (error == WIRE_EPERM)
@@ -175,7 +189,6 @@ static bool
 depend_on_file (struct walk *walk, bool as_it_is)
 {
   const io_statbuf_t *status = &walk->found.status;
-  enum watched watched;
 
   if (walk->count == PROMISE_NODES_MAX || !read_status (walk)
       || (status->st_mode & (WIRE_S_IATRANS | WIRE_S_IPTRANS))
@@ -183,8 +196,7 @@ depend_on_file (struct walk *walk, bool as_it_is)
            || (S_ISLNK (status->st_mode) && as_it_is)))
     return false;
   walk->nodes[walk->count++] = status->st_ino;
-  watched = notices_watch (walk->notices, walk->cache, walk->file, status);
-  return watched == WATCHED_ALREADY || (watched == WATCHED_FROM_NOW && read_status (walk));
+  return notices_watch (walk->notices, walk->cache, walk->file, status);
 }
 
 static void
@@ -238,8 +250,10 @@ walk_path (struct walk *walk, const char *path, int flags)
       else if (!depend_on_file (walk, rest == NULL && ends_at_link))
         return false;
     }
-  return (!has_state && walk->file != walk->start)
-         || (step (walk, "", flags) && walk->file != MACH_PORT_NULL);
+  if ((has_state || walk->file == walk->start)
+      && (!step (walk, "", flags) || walk->file == MACH_PORT_NULL))
+    return false;
+  return read_status (walk); /* the file may have changed before it was watched */
 }
 
 static void

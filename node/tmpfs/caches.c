@@ -424,8 +424,11 @@ S_promise_write (open_t file, mach_port_t reply, mach_msg_type_name_t reply_type
                                       old_stamp);
   /* Opens may have used the heap's reserve meanwhile.  The loan still gets what was kept for it.  */
   uint64_t excess = was_lent && heap.used > heap.max ? heap.used - heap.max : 0;
-  heap_release (file->loan_bytes);
-  file->loan_bytes = 0;
+  if (!promises_lent (state.promises, open_node (file)->number))
+    {
+      heap_release (file->loan_bytes);
+      file->loan_bytes = 0;
+    }
   pthread_cond_broadcast (&state.changed);
   heap.max += excess;
   error_t error = bytes ? S_io_write (file, reply, reply_type, data, bytes, offset, &written) : 0;

@@ -12,16 +12,27 @@
 struct watcher
 {
   struct watcher *next;
+  struct node *node;
+  unsigned index;   /* in `all` */
   mach_port_t port; /* a send right */
   natural_t tick;   /* of the last notice */
   bool of_names;    /* it gets dir_changed, not file_changed */
 };
+
+/* The watchers of all nodes.  */
+static struct
+{
+  struct watcher *list[TMPFS_WATCHERS_ALL_MAX];
+  unsigned count, turn;
+} all;
 
 static void
 remove_watcher (struct watcher **link)
 {
   struct watcher *watcher = *link;
   *link = watcher->next;
+  all.list[watcher->index] = all.list[--all.count];
+  all.list[watcher->index]->index = watcher->index;
   mach_port_deallocate (mach_task_self (), watcher->port);
   heap_release (TMPFS_WATCHER_BYTES);
   free (watcher);
@@ -79,6 +90,17 @@ count_living (struct node *node)
   return count;
 }
 
+/* Tells whether all watchers together are few enough, so that readers cannot fill the file system.
+   Each call removes the dead ones of another node first.  */
+static bool
+has_room (void)
+{
+  if (all.count)
+    count_living (all.list[all.turn++ % all.count]->node);
+  return all.count < TMPFS_WATCHERS_ALL_MAX
+         && all.count * TMPFS_WATCHER_BYTES < heap.max / TMPFS_WATCHERS_PART;
+}
+
 /* On success the watcher owns PORT.  */
 static error_t
 add_watcher (struct node *node, mach_port_t port, bool of_names)
@@ -86,7 +108,8 @@ add_watcher (struct node *node, mach_port_t port, bool of_names)
   /* A right to an open file of this server would keep that file open for ever.  */
   if (!MACH_PORT_VALID (port) || object_of_port (port))
     return HURD_EINVAL;
-  if (count_living (node) >= TMPFS_WATCHERS_MAX || !heap_claim (TMPFS_WATCHER_BYTES))
+  if (count_living (node) >= TMPFS_WATCHERS_MAX || !has_room ()
+      || !heap_claim (TMPFS_WATCHER_BYTES))
     return HURD_ENOSPC;
   struct watcher *watcher = malloc (sizeof (*watcher));
   if (!watcher)
@@ -94,7 +117,8 @@ add_watcher (struct node *node, mach_port_t port, bool of_names)
       heap_release (TMPFS_WATCHER_BYTES);
       return HURD_ENOSPC;
     }
-  *watcher = (struct watcher){ node->watchers, port, 0, of_names };
+  *watcher = (struct watcher){ node->watchers, node, all.count, port, 0, of_names };
+  all.list[all.count++] = watcher;
   node->watchers = watcher;
   tell (watcher, of_names ? (int)DIR_CHANGED_NULL : (int)FILE_CHANGED_NULL, &(struct change){ 0 });
   return 0;

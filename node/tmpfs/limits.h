@@ -37,14 +37,16 @@
 #define TMPFS_LOCK_OWNERS_MAX 4096u      /* processes that have asked for a lock */
 #define TMPFS_LOCK_CYCLE_STEPS_MAX 4096u /* examined when looking for a deadlock */
 #define TMPFS_LOCK_CYCLE_OWNERS_MAX 64u
-#define TMPFS_TRANSLATORS_MAX 4096u  /* active ones; one more is ENOSPC */
-#define TMPFS_WATCHERS_MAX 64u       /* of one node; one more is ENOSPC */
-#define TMPFS_WATCHER_BYTES 256u     /* roughly the kernel's record of its right */
-#define TMPFS_CACHES_MAX 64u         /* on other machines */
-#define TMPFS_MACHINE_CACHES_MAX 16u /* on one of them */
-#define TMPFS_PROMISES_MAX 100000u   /* to all of them; one needs some 80 bytes */
-#define TMPFS_CACHE_LEASE_MS 5000u   /* a cache answers for so long without asking */
-#define TMPFS_CACHE_ANSWER_MS 1000u  /* a cache that needs longer gets no more promises */
+#define TMPFS_TRANSLATORS_MAX 4096u   /* active ones; one more is ENOSPC */
+#define TMPFS_WATCHERS_MAX 64u        /* of one node; one more is ENOSPC */
+#define TMPFS_WATCHERS_ALL_MAX 16384u /* of all nodes */
+#define TMPFS_WATCHERS_PART 32u       /* of the space for files, at most */
+#define TMPFS_WATCHER_BYTES 256u      /* roughly the kernel's record of its right */
+#define TMPFS_CACHES_MAX 64u          /* on other machines */
+#define TMPFS_MACHINE_CACHES_MAX 16u  /* on one of them */
+#define TMPFS_PROMISES_MAX 100000u    /* to all of them; one needs some 80 bytes */
+#define TMPFS_CACHE_LEASE_MS 5000u    /* a cache answers for so long without asking */
+#define TMPFS_CACHE_ANSWER_MS 1000u   /* a cache that needs longer gets no more promises */
 #define TMPFS_CACHE_CALM_MS \
   1000u /* a file that a cache had to forget is not promised for so long */
 #define TMPFS_CACHE_PAUSE_MS 30000u /* a machine that was lost gets no promises for so long */
