@@ -206,10 +206,8 @@ recall (struct file_caches *caches, struct file_cache *cache, uint64_t node, uin
     mach_port_move_member (mach_task_self (), cache->recalls, MACH_PORT_NULL);
 }
 
-/* Ends CACHE.  Its memory stays for a while, because another thread may be about to ask CACHE's
-   server, and leaves the bridge for moments.  */
-static void
-end_cache (struct file_caches *caches, struct file_cache *cache)
+void
+file_cache_end (struct file_caches *caches, struct file_cache *cache)
 {
   struct file_cache **link = &caches->first;
 
@@ -224,6 +222,8 @@ end_cache (struct file_caches *caches, struct file_cache *cache)
   mach_port_mod_refs (mach_task_self (), cache->recalls, MACH_PORT_RIGHT_RECEIVE, -1);
   mach_port_deallocate (mach_task_self (), cache->root);
   mach_port_deallocate (mach_task_self (), cache->mount);
+  for (unsigned i = 0; i < FILE_CACHE_DIRECTORIES_MAX; i++)
+    mach_port_deallocate (mach_task_self (), cache->directories[i]);
   cache->recalls = cache->root = cache->mount = MACH_PORT_NULL;
   cache->ended_at = bridge_now ();
   cache->next = caches->ended;
@@ -238,12 +238,12 @@ end_due (struct file_caches *caches)
     {
       next = cache->next;
       if (cache->ending && cache->borrowed == 0)
-        end_cache (caches, cache);
+        file_cache_end (caches, cache);
     }
 }
 
-static void
-free_ended (struct file_caches *caches)
+void
+file_caches_free_ended (struct file_caches *caches)
 {
   struct file_cache **link = &caches->ended, *cache;
 
@@ -393,7 +393,7 @@ receive (void *argument)
       file_writes_tick (caches);
       end_forsaken (caches);
       end_due (caches);
-      free_ended (caches);
+      file_caches_free_ended (caches);
       if (caches->owing > 0)
         pay_all (caches);
       waits = caches->owing > 0 || caches->borrowed != NULL;
@@ -484,8 +484,8 @@ file_cache_serve (struct service *service, mach_port_t root, mach_port_t file, m
     *note = (struct proxy_note){ .cache = cache->number };
 }
 
-static bool
-is_of (const struct file_cache *cache, const struct rights_key *home)
+bool
+file_cache_is_of (const struct file_cache *cache, const struct rights_key *home)
 {
   return memcmp (home, &cache->home, sizeof *home) == 0;
 }
@@ -494,7 +494,7 @@ bool
 file_caches_by_notices (const struct file_caches *caches, const struct rights_key *home)
 {
   for (const struct file_cache *cache = caches->first; cache != NULL; cache = cache->next)
-    if (cache->by_notices && is_of (cache, home))
+    if (cache->by_notices && file_cache_is_of (cache, home))
       return true;
   return false;
 }
@@ -503,56 +503,11 @@ void
 file_caches_doubt (struct file_caches *caches, const struct rights_key *home)
 {
   for (struct file_cache *cache = caches->first; cache != NULL; cache = cache->next)
-    if (cache->by_notices && is_of (cache, home))
+    if (cache->by_notices && file_cache_is_of (cache, home))
       {
         answers_clear (cache->answers);
         file_cache_release (cache);
       }
-}
-
-/* Makes room for a cache of HOME's files.  Ends the one without a mount that no program has come
-   with for the longest time.  False: too many of HOME's ended caches still have their memory, or
-   all others have borrowed files.  */
-static bool
-limit_caches (struct file_caches *caches, const struct rights_key *home)
-{
-  struct file_cache *oldest = NULL;
-  unsigned count = 0, ended = 0;
-
-  free_ended (caches);
-
-  for (const struct file_cache *cache = caches->ended; cache != NULL; cache = cache->next)
-    ended += is_of (cache, home);
-  if (ended >= FILE_CACHES_ENDED_MAX)
-    return false;
-  for (struct file_cache *cache = caches->first; cache != NULL; cache = cache->next)
-    if (cache->mount == MACH_PORT_NULL && is_of (cache, home))
-      {
-        if (cache->borrowed == 0 && (oldest == NULL || cache->used_at < oldest->used_at))
-          oldest = cache;
-        count++;
-      }
-  if (count >= FILE_CACHES_OF_PEER_MAX && oldest != NULL)
-    end_cache (caches, oldest);
-  return count < FILE_CACHES_OF_PEER_MAX || oldest != NULL;
-}
-
-void
-file_cache_serve_program (struct service *service, mach_port_t directory)
-{
-  struct file_caches *caches = service->file_caches;
-  struct file_cache *cache;
-  struct rights_key home;
-
-  if (!bridge_home (service->bridge, directory, &home))
-    return;
-  file_caches_doubt (caches, &home); /* the program sees what its parent has done */
-  if (find_root (caches, directory) == NULL && !limit_caches (caches, &home))
-    return; /* the program runs without a cache */
-  file_cache_serve (service, directory, directory, MACH_PORT_NULL);
-  cache = find_root (caches, directory);
-  if (cache != NULL)
-    cache->used_at = bridge_now ();
 }
 
 void

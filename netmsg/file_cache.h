@@ -28,14 +28,9 @@ bool file_cache_init (struct service *service);
 void file_cache_serve (struct service *service, mach_port_t root, mach_port_t file,
                        mach_port_t mount);
 
-/* The same for DIRECTORY, the root or current directory of a program that another machine starts
-   here.  Each directory has its own cache, because its server may not answer for other servers.  */
-void file_cache_serve_program (struct service *service, mach_port_t directory);
-
-/* Lets the cache of ROOT gather writes to the files that REQUEST, an exec request, gives to a
-   program.  All rights stay the caller's.  */
-void file_cache_serve_descriptors (struct service *service, mach_port_t root,
-                                   const mach_msg_header_t *request);
+/* The same for the directories and descriptors in REQUEST, by which another machine starts a
+   program here.  This may leave the bridge, and wait for the server of the program's root.  */
+void file_cache_serve_program (struct service *service, const mach_msg_header_t *request);
 
 /* Answers MESSAGE, or asks the server in another way.  MESSAGE came from proxy NUMBER, whose note
    is NOTE.  See bridge_driver.passing for the result.  */

@@ -37,6 +37,10 @@ struct file_cache
   bool by_notices;
   bool ending;       /* it ends as soon as it has no borrowed file */
   unsigned borrowed; /* number of files */
+  /* Send rights to the latest current directories of programs, or null.  They keep the proxies, so
+     the next program finds their notes.  */
+  mach_port_t directories[FILE_CACHE_DIRECTORIES_MAX];
+  unsigned directory_turn;
   uint64_t gathered; /* writes, since the start */
 };
 
@@ -126,6 +130,8 @@ bool file_opens_prepare (struct service *service, uint32_t number,
 
 /* --- file_writes.c.  MESSAGE is a program's request to the file of proxy number PROXY.  --- */
 
+/* Lets the cache with the number CACHE gather writes to FILE, if that is a proxy port.  */
+void file_writes_allow (struct service *service, uint32_t cache, mach_port_t file);
 /* False: file_writes_prepare must come first.  */
 bool file_writes_ready (struct file_caches *caches, uint32_t proxy, const struct proxy_note *note,
                         const mach_msg_header_t *message);
@@ -204,6 +210,14 @@ bool file_cache_knows (struct file_cache *cache, const struct answers_question *
 bool file_cache_is_home (struct file_caches *caches, const struct file_cache *cache,
                          mach_port_t file);
 
+/* Ends CACHE.  Its memory stays for a while, because another thread may be about to ask CACHE's
+   server, and leaves the bridge for moments.  */
+void file_cache_end (struct file_caches *caches, struct file_cache *cache);
+/* Frees the caches that ended long enough ago.  */
+void file_caches_free_ended (struct file_caches *caches);
+
+/* Tells whether CACHE has files of the machine HOME.  */
+bool file_cache_is_of (const struct file_cache *cache, const struct rights_key *home);
 /* Tells whether a cache of HOME's files lives by notices.  */
 bool file_caches_by_notices (const struct file_caches *caches, const struct rights_key *home);
 /* Those caches forget everything, because a notice may be under way.  */

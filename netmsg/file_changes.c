@@ -9,10 +9,7 @@
 
 #include <string.h>
 
-enum {
-  LOOKUP_RESULT_ITEM = 3,   /* in the reply to dir_lookup */
-  EXEC_DESCRIPTORS_ITEM = 7 /* in exec_exec_paths */
-};
+#define LOOKUP_RESULT_ITEM 3 /* in the reply to dir_lookup */
 
 /* Returns the flags of MESSAGE, if it is a dir_lookup; or 0.  */
 static int
@@ -150,38 +147,12 @@ file_cache_leaving (struct service *service, uint32_t number, struct proxy_note 
   return false;
 }
 
-static void
-allow_gathering (struct service *service, uint32_t cache, mach_port_t file)
-{
-  uint32_t proxy;
-  struct proxy_note *note
-      = MACH_PORT_VALID (file) ? bridge_note (service->bridge, file, &proxy) : NULL;
-
-  if (note != NULL && note->lender == 0)
-    note->lender = cache;
-}
-
 void
 file_changes_finish (struct file_caches *caches, const struct pending *pending,
                      mach_msg_header_t *message)
 {
   file_caches_doubt (caches, &pending->home);
-  allow_gathering (caches->service, pending->cache,
-                   message_send_right (message, LOOKUP_RESULT_ITEM));
+  file_writes_allow (caches->service, pending->cache,
+                     message_send_right (message, LOOKUP_RESULT_ITEM));
   answer_received (&pending->asker, message);
-}
-
-void
-file_cache_serve_descriptors (struct service *service, mach_port_t root,
-                              const mach_msg_header_t *request)
-{
-  uint32_t proxy;
-  const struct proxy_note *note
-      = MACH_PORT_VALID (root) ? bridge_note (service->bridge, root, &proxy) : NULL;
-  struct wire_item files;
-
-  if (note != NULL && message_item (request, EXEC_DESCRIPTORS_ITEM, &files) && files.ports
-      && files.is_inline)
-    for (uint32_t i = 0; i < files.number; i++)
-      allow_gathering (service, note->cache, wire_get_port (request + 1, &files, i));
 }

@@ -400,3 +400,14 @@ file_writes_close (struct file_caches *caches, mach_port_t file)
     give_back (caches, borrowed, false);
   return true;
 }
+
+void
+file_writes_allow (struct service *service, uint32_t cache, mach_port_t file)
+{
+  uint32_t proxy;
+  struct proxy_note *note
+      = MACH_PORT_VALID (file) ? bridge_note (service->bridge, file, &proxy) : NULL;
+
+  if (note != NULL && note->lender == 0)
+    note->lender = cache;
+}

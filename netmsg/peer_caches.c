@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "peer_caches.h"
 
-#include "duplicate.h"
 #include "file_answers.h"
 #include "file_messages.h"
+#include "file_server.h"
 #include "notices.h"
 #include "root.h"
 #include "service.h"
@@ -11,7 +11,6 @@
 #include <fcntl.h>
 #include <hurd.h>
 #include <hurd/fs.h>
-#include <mach/mig_support.h>
 #include <string.h>
 #include <sys/stat.h>
 
@@ -34,38 +33,6 @@ take_asker (mach_msg_header_t *request)
   return asker;
 }
 
-/* Sends request ID with the BYTES of BODY to SERVER, and receives REPLY, which has no rights.  A
-   body begins with a right, which is copied.  Returns the error code.  */
-static int
-call (mach_port_t server, int id, const void *body, size_t bytes, union reply *reply)
-{
-  mach_msg_header_t *header = &reply->head.Head;
-  mach_port_t port = mig_get_reply_port ();
-  mach_msg_return_t result;
-
-  *header = (mach_msg_header_t){
-    .msgh_bits = (bytes > 0 ? MACH_MSGH_BITS_COMPLEX : 0)
-                 | MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND, MACH_MSG_TYPE_MAKE_SEND_ONCE),
-    .msgh_remote_port = server,
-    .msgh_local_port = port,
-    .msgh_id = id,
-  };
-  memcpy (reply->bytes + sizeof *header, body, bytes);
-  result = mach_msg (header, MACH_SEND_MSG | MACH_RCV_MSG, sizeof *header + bytes, sizeof *reply,
-                     port, 0, MACH_PORT_NULL);
-  if (result != MACH_MSG_SUCCESS)
-    {
-      mig_dealloc_reply_port (port);
-      return result;
-    }
-  header->msgh_local_port = MACH_PORT_NULL;
-  result = reply_is_good (reply, id) && !(header->msgh_bits & MACH_MSGH_BITS_COMPLEX)
-               ? 0
-               : reply_error (header);
-  mach_msg_destroy (header);
-  return result;
-}
-
 /* --- promise_begin -------------------------------------------------------------------- */
 
 static int
@@ -77,8 +44,8 @@ ask_for_promises (mach_port_t root, const struct peer *peer, mach_port_t recalls
   int error;
 
   memcpy (&request.machine.number, peer->key, sizeof request.machine.number);
-  error = call (root, PROMISE_BEGIN, &request.header + 1, sizeof request - sizeof request.header,
-                &reply);
+  error = file_server_call (root, PROMISE_BEGIN, &request.header + 1,
+                            sizeof request - sizeof request.header, &reply);
   return error != 0 || read_numbers (&reply.head.Head, true, number, 1) ? error : WIRE_EIO;
 }
 
@@ -88,9 +55,7 @@ static int
 vouch (struct service *service, mach_port_t root, const struct peer *peer, mach_port_t recalls,
        uint64_t *number)
 {
-  struct port_item file = port_item (root, MACH_MSG_TYPE_COPY_SEND);
   char path[SERVED_PATH_BYTES];
-  union reply reply;
   mach_port_t own;
   int error = WIRE_EPERM;
 
@@ -100,7 +65,7 @@ vouch (struct service *service, mach_port_t root, const struct peer *peer, mach_
   strcpy (path, peer->path[0] != 0 ? peer->path : service->served);
   bridge_leave (service->bridge);
   own = file_name_lookup (path, OPEN_FOR_NOTHING, 0);
-  if (call (own, PROMISE_OWNS, &file, sizeof file, &reply) == 0)
+  if (file_server_owns (own, root))
     error = ask_for_promises (own, peer, recalls, number);
   drop (own);
   return error;
@@ -174,7 +139,7 @@ read_status (struct walk *walk)
 {
   union reply reply;
 
-  if (call (walk->file, IO_STAT, "", 0, &reply) != 0
+  if (file_server_call (walk->file, IO_STAT, "", 0, &reply) != 0
       || reply.head.Head.msgh_size != sizeof reply.head + sizeof walk->found)
     return false;
   memcpy (&walk->found, reply.bytes + sizeof reply.head, sizeof walk->found);

@@ -283,11 +283,9 @@ run_program (struct service *service, struct member *member, mach_msg_header_t *
 
   bridge_enter (service->bridge);
   home_member = sessions_by_port (service, programs_port (request, PROGRAM_PROCESS));
-  file_cache_serve_program (service, programs_port (request, PROGRAM_ROOT));
-  file_cache_serve_program (service, programs_port (request, PROGRAM_DIRECTORY));
-  file_cache_serve_descriptors (service, programs_port (request, PROGRAM_ROOT), request);
   asking = session_of (member);
   home = session_of (home_member);
+  file_cache_serve_program (service, request);
   bridge_leave (service->bridge);
   if (asking.number == 0)
     return WIRE_EPERM; /* the session has ended, and nobody would end the program */

@@ -278,8 +278,8 @@ grant (struct grant *grant, const struct lookup_trace *trace)
   carry_out (now);
 }
 
-static uint64_t
-view_of (open_t open)
+uint64_t
+cache_view_of (open_t open)
 {
   if (!open->view)
     open->view = ++state.last_view;
@@ -319,11 +319,10 @@ S_promise_lookup (open_t start, mach_port_t reply, mach_msg_type_name_t reply_ty
   *view = 0;
   if (*error || found)
     {
-      *view = view_of (start);
+      *view = cache_view_of (start);
       grant (&promise, &trace);
       if (found)
         {
-          found->view = *view;
           if (wants_contents && promise.granted)
             *whole = open_read_whole (found, contents, PROMISE_CONTENTS_BYTES, contents_bytes);
           S_io_stat (found, MACH_PORT_NULL, 0, status);

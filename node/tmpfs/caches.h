@@ -39,6 +39,9 @@ error_t cache_break_name (struct node *directory, const char *name, size_t lengt
    Each request to an open file calls this first.  Errors are those of cache_break.  */
 error_t cache_collect (struct node *node);
 
+/* Returns the view of OPEN, never 0.  All files that are found from OPEN have the same.  */
+uint64_t cache_view_of (open_t open);
+
 /* Handles the death of PORT, which may be a cache's.  */
 void cache_died (mach_port_t port);
 

@@ -447,6 +447,11 @@ lookup_path (open_t start, const char *path, int flags, mode_t mode, mach_port_t
       error = lookup_once (&walk);
     }
   while (error == LOOKUP_AGAIN && ++tries < LOOKUP_TRIES_MAX);
+  open_t found
+      = !error && result->port_type == MACH_MSG_TYPE_MAKE_SEND ? open_of_port (result->port) : NULL;
+  if (found)
+    found->view = cache_view_of (start);
+  open_release (found);
   return error == LOOKUP_AGAIN ? HURD_EAGAIN : error;
 }
 
