@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Measures programs that run on other nodes of a cluster. Sourced by drove after bench.sh.
 
-bench_programs=20 # one after the other
-bench_jobs=8      # at the same time
+bench_programs=100 # one after the other
+bench_jobs=8       # at the same time
 bench_job='i=0; while [ $i -lt 30000 ]; do i=$((i + 1)); done'
 
 boot_cluster() # N [OPTION...]

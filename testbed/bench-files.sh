@@ -78,6 +78,11 @@ measure_reread()
 
 bench_compile='for f in *.c; do cc -c $f || exit; done'
 
+time_of_objects() # MAKE
+{
+	on_bench 1 30 'rm -f /srv/lua/*.o' >/dev/null && time_of "cd /srv/lua; exec $1 -s compile=\"cc -c\" objects"
+}
+
 measure_compile()
 {
 	local _
@@ -85,7 +90,7 @@ measure_compile()
 	for _ in $(seq "$bench_rounds"); do
 		time_of "cd /srv/lua; $bench_compile" >>"$logs/bench/compile-home"
 		time_of "cd /n/node1/srv/lua; $bench_compile" 2 >>"$logs/bench/compile-mount"
-		time_of 'cd /srv/lua; rm -f *.o; make -s -j2 compile="cc -c" $(ls *.c | grep -v luac | sed s/c$/o/)' >>"$logs/bench/make-alone"
-		time_of 'cd /srv/lua; rm -f *.o; spread make -s -j4 compile="cc -c" $(ls *.c | grep -v luac | sed s/c$/o/)' >>"$logs/bench/make-spread"
+		time_of_objects 'make -j2' >>"$logs/bench/make-alone"
+		time_of_objects 'spread make -j4' >>"$logs/bench/make-spread"
 	done
 }

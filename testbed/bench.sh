@@ -5,7 +5,7 @@
 #
 # The programs build/host/bench/* print "bench NAME VALUE UNIT" lines themselves.
 
-bench_rounds=3          # of each measurement; the median counts
+bench_rounds=5          # of each measurement; the median counts
 bench_echo_bytes=128    # about the size of a null RPC's datagram
 bench_big_bytes=67108864
 bench_limit_s=300

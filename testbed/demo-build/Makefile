@@ -5,6 +5,9 @@ objects := $(patsubst %.c,%.o,$(filter-out luac.c,$(wildcard *.c)))
 lua: $(objects)
 	cc -o $@ $^ -lm
 
+.PHONY: objects
+objects: $(objects)
+
 # The demo shows which node compiled what; a benchmark has the usual command.
 compile := sh compile
 %.o: %.c
