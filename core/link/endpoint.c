@@ -26,7 +26,7 @@ link_config_default (struct link_config *c)
   c->dead_us = 10 * S;
   c->rekey_us = 120 * S;
   c->rekey_datagrams = UINT64_C (1) << 20;
-  c->ack_delay_us = 5 * MS;
+  c->ack_delay_us = 15 * MS;
   c->handshakes_per_second = 50;
 }
 

@@ -101,7 +101,7 @@ struct link_config
 
 /* Sets every field but secret_key, epoch and random to its default: 64 peers (more cost nothing),
    1452-byte datagrams, 1 GiB messages, 64 MiB assembly, send queue 64 MiB / 65536 messages, window
-   4 MiB, connect 10 s, dead 10 s, rekey 120 s / 2^20 datagrams, ack delay 5 ms, 50 handshakes per
+   4 MiB, connect 10 s, dead 10 s, rekey 120 s / 2^20 datagrams, ack delay 15 ms, 50 handshakes per
    second.  The three others become zero.  */
 void link_config_default (struct link_config *config);
 
