@@ -53,6 +53,8 @@ struct programs
 {
   pthread_mutex_t lock;
   struct program *first;
+  pthread_mutex_t exec_lock;
+  mach_port_t exec; /* a send right to the exec server, a dead name, or null */
 };
 
 struct programs *
@@ -61,7 +63,10 @@ programs_create (void)
   struct programs *programs = calloc (1, sizeof *programs);
 
   if (programs != NULL)
-    pthread_mutex_init (&programs->lock, NULL);
+    {
+      pthread_mutex_init (&programs->lock, NULL);
+      pthread_mutex_init (&programs->exec_lock, NULL);
+    }
   return programs;
 }
 
@@ -298,8 +303,31 @@ make_parent (mach_port_t port, mach_port_t *task)
   return false;
 }
 
+/* Returns a send right to the exec server, which the caller owns, or MACH_PORT_NULL.  */
+static mach_port_t
+exec_server (struct programs *programs)
+{
+  mach_port_t self = mach_task_self (), server;
+
+  pthread_mutex_lock (&programs->exec_lock);
+  if (programs->exec == MACH_PORT_NULL
+      || mach_port_mod_refs (self, programs->exec, MACH_PORT_RIGHT_SEND, 1) != KERN_SUCCESS)
+    {
+      mach_port_deallocate (self, programs->exec);
+      programs->exec = file_name_lookup (EXEC_SERVER, 0, 0);
+      if (mach_port_mod_refs (self, programs->exec, MACH_PORT_RIGHT_SEND, 1) != KERN_SUCCESS)
+        {
+          mach_port_deallocate (self, programs->exec);
+          programs->exec = MACH_PORT_NULL;
+        }
+    }
+  server = programs->exec;
+  pthread_mutex_unlock (&programs->exec_lock);
+  return server;
+}
+
 bool
-programs_call (mach_msg_header_t *request, int *code)
+programs_call (struct programs *programs, mach_msg_header_t *request, int *code)
 {
   struct
   {
@@ -307,7 +335,7 @@ programs_call (mach_msg_header_t *request, int *code)
     char room[64];
   } reply;
   mach_port_t sent_to = request->msgh_remote_port, answer_to = request->msgh_local_port,
-              port = MACH_PORT_NULL, server = file_name_lookup (EXEC_SERVER, 0, 0);
+              port = MACH_PORT_NULL, server = exec_server (programs);
   mach_msg_bits_t bits = request->msgh_bits;
   mach_msg_return_t result;
 
@@ -339,7 +367,6 @@ programs_call (mach_msg_header_t *request, int *code)
   request->msgh_remote_port = sent_to;
   request->msgh_local_port = answer_to;
   mach_port_mod_refs (mach_task_self (), port, MACH_PORT_RIGHT_RECEIVE, -1);
-  /* Not earlier: a Hurd's exec server exits when nobody has a right to it.  */
   mach_port_deallocate (mach_task_self (), server);
   return result == MACH_MSG_SUCCESS;
 }
@@ -433,7 +460,7 @@ programs_run (struct programs *programs, struct program_session asking, struct p
   mach_port_mod_refs (mach_task_self (), parent, MACH_PORT_RIGHT_SEND, 1);
   start->task.name = parent; /* the message's right */
   start->flags = (start->flags & ~FLAG_SECURE) | FLAG_FAR;
-  sent = programs_call (request, &code);
+  sent = programs_call (programs, request, &code);
   task_terminate (parent);
   mach_port_deallocate (mach_task_self (), parent);
   started (programs, program);

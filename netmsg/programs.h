@@ -45,7 +45,7 @@ int programs_run (struct programs *programs, struct program_session asking,
 /* Sends REQUEST to this machine's exec server, and waits for the error code of the answer.  Then
    the rights in REQUEST's body are gone.  False: it could not be sent, and still has its rights;
    *CODE says why.  */
-bool programs_call (mach_msg_header_t *request, int *code);
+bool programs_call (struct programs *programs, mach_msg_header_t *request, int *code);
 
 /* Returns how many programs run for all peers together.  */
 unsigned programs_count (struct programs *programs);
