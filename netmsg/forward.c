@@ -107,7 +107,13 @@ pass_on (struct forwards *forwards, struct forward *forward, mach_msg_header_t *
   if (result == MACH_SEND_TIMED_OUT)
     send_later (forwards, forward, header);
   else if (result != MACH_MSG_SUCCESS)
-    mach_msg_destroy (header);
+    {
+      /* The sender waits for its reply right to be used, which mach_msg_destroy leaves alone.  */
+      if (result == MACH_SEND_INVALID_DEST && MACH_PORT_VALID (header->msgh_local_port))
+        mach_port_deallocate (mach_task_self (), header->msgh_local_port);
+      header->msgh_local_port = MACH_PORT_NULL;
+      mach_msg_destroy (header);
+    }
 }
 
 /* Handles a received message.  The caller holds the lock.  */
