@@ -54,6 +54,16 @@ budget_contents_bytes (void)
   return FILE_CONTENTS_SHARES * share_bytes ();
 }
 
+uint64_t
+budget_spare_bytes (void)
+{
+  long pages = sysconf (_SC_AVPHYS_PAGES);
+  uint64_t unused = pages > 0 ? (uint64_t)pages * vm_page_size : 0,
+           kept = memory_bytes () / FILE_FREE_MEMORY_PART;
+
+  return unused > kept ? unused - kept : 0;
+}
+
 /* Returns the bytes that wait for MEMBER outside the link, which has its own limit.  They are
    answers and control frames: requests of local programs do not count, or a program could end the
    session by long requests.  */

@@ -37,6 +37,8 @@ void budget_of_rights (struct rights_config *config);
 uint64_t budget_message_bytes (void);
 /* Returns the most memory for the contents of long files.  */
 uint64_t budget_contents_bytes (void);
+/* Returns how many more bytes the machine can spare for them now.  0: its memory is short.  */
+uint64_t budget_spare_bytes (void);
 
 /* Returns whether MEMBER does not read what it asked for, and too much of it waits.  The bridge
    must be entered.  */

@@ -336,9 +336,6 @@ end_forsaken (struct file_caches *caches)
   mach_port_t self = mach_task_self ();
   mach_port_type_t type;
 
-  if (bridge_now () - caches->looked_at < FILE_FORSAKEN_MS * 1000)
-    return;
-  caches->looked_at = bridge_now ();
   for (size_t i = 0; i < caches->pending.slots; i++)
     {
       struct pending *pending = caches->pending.keys[i] != 0 ? caches->pending.values[i] : NULL;
@@ -386,12 +383,17 @@ receive (void *argument)
   while (result == MACH_MSG_SUCCESS || result == MACH_RCV_TIMED_OUT)
     {
       result = receiver_next (receiver, caches->set, MACH_RCV_TIMEOUT,
-                              waits ? FILE_RETURN_PAUSE_MS : FILE_FORSAKEN_MS);
+                              waits ? FILE_RETURN_PAUSE_MS : FILE_LOOK_MS);
       bridge_enter (caches->service->bridge);
       if (result == MACH_MSG_SUCCESS)
         take_message (caches, receiver->buffer);
       file_writes_tick (caches);
-      end_forsaken (caches);
+      if (result == MACH_RCV_TIMED_OUT || bridge_now () - caches->looked_at >= FILE_LOOK_MS * 1000)
+        {
+          caches->looked_at = bridge_now ();
+          end_forsaken (caches);
+          file_contents_yield (caches);
+        }
       end_due (caches);
       file_caches_free_ended (caches);
       if (caches->owing > 0)

@@ -87,7 +87,7 @@ struct file_caches
   unsigned owing;            /* caches that owe a promise */
   struct pending *ahead;     /* contents that no program waits for yet */
   uint64_t last_room;        /* the number of the newest room in all caches */
-  uint64_t looked_at;        /* for questions whose programs have died */
+  uint64_t looked_at;        /* see FILE_LOOK_MS */
   uint64_t last_view;        /* of the caches that live by notices */
   struct borrowed *borrowed; /* files whose writes are gathered */
   pthread_cond_t answered;   /* a cache has begun, or a loan has begun or ended */
@@ -168,6 +168,8 @@ bool file_contents_known (struct file_cache *cache, uint64_t view, uint64_t node
 /* Keeps the contents in REPLY, if they are those of the whole file, or else its length.  */
 void file_contents_keep (struct file_cache *cache, const struct answers_begun *begun,
                          const struct lookup_reply *reply);
+/* Forgets long files if the machine's memory is short.  */
+void file_contents_yield (struct file_caches *caches);
 /* Finds the length of a file that is promised.  CACHE may be NULL.  */
 bool file_contents_length (struct file_cache *cache, const struct proxy_note *note,
                            uint64_t *length);

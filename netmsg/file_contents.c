@@ -108,6 +108,22 @@ find_room (struct file_cache *cache, uint64_t view, uint64_t node)
   return (struct file_room *)(uintptr_t)answer.bytes;
 }
 
+static void
+give_memory_back (struct file_cache *cache)
+{
+  cache->contents_bytes = 0;
+  answers_limit (cache->answers, FILE_CACHE_BYTES);
+  file_cache_release (cache);
+}
+
+void
+file_contents_yield (struct file_caches *caches)
+{
+  for (struct file_cache *cache = caches->first; cache != NULL; cache = cache->next)
+    if (cache->contents_bytes > 0 && budget_spare_bytes () == 0)
+      give_memory_back (cache);
+}
+
 /* Lets CACHE use BYTES more.  If all caches together have too much, the others forget their long
    files.  */
 static bool
@@ -125,9 +141,7 @@ get_memory (struct file_caches *caches, struct file_cache *cache, size_t bytes)
     if (other != cache && other->contents_bytes > 0)
       {
         others -= other->contents_bytes;
-        other->contents_bytes = 0;
-        answers_limit (other->answers, FILE_CACHE_BYTES);
-        file_cache_release (other);
+        give_memory_back (other);
       }
   cache->contents_bytes = bytes;
   answers_limit (cache->answers, FILE_CACHE_BYTES + bytes);
@@ -172,7 +186,8 @@ make_room (struct file_caches *caches, struct file_cache *cache, const struct pr
     return NULL;
   made.order = ++caches->last_room;
   made.end = made.length;
-  if (room_bytes (made.length) > budget_contents_bytes ())
+  if (made.length > FILE_PART_BYTES
+      && room_bytes (made.length) > MIN (budget_contents_bytes (), budget_spare_bytes ()))
     {
       made.start = piece_start (MIN (at, made.length));
       made.end = read_end (made.start, FILE_PART_BYTES, made.length);

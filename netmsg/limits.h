@@ -79,8 +79,9 @@
 /* The contents of longer files.  All file caches together may use these shares of memory for
    them.  */
 #define FILE_CONTENTS_SHARES 4
+#define FILE_FREE_MEMORY_PART 3 /* they give it back if less of the machine's memory is free */
 #define FILE_PIECE_BYTES (64u << 10)
-#define FILE_PART_BYTES (16u << 20)         /* kept of a file that is too long for that memory */
+#define FILE_PART_BYTES (12u << 20)         /* kept of a file that is too long for that memory */
 #define FILE_FETCH_WHOLE_BYTES (256u << 10) /* a file up to this length is fetched at once */
 #define FILE_FETCH_BYTES_MAX (4u << 20)     /* of one fetch */
 #define FILE_LEASE_RENEW_US 2500000         /* before its end, while a long file is read */
@@ -94,8 +95,8 @@
 #define FILE_RETURN_PAUSE_MS 20 /* a server that takes no messages is tried again after this time */
 #define FILE_POSITION_MS 10000  /* a server must take the position of a file in this time */
 #define FILE_REPLIES_SPARE_MAX 64 /* ports for answers that are kept for reuse */
-#define FILE_FORSAKEN_MS 500      /* between two looks for questions whose programs have died */
-#define FILE_PREPARE_US 8000000   /* a request waits so long for a cache to begin, or for a loan */
+#define FILE_LOOK_MS 200 /* between two looks at the free memory, and for programs that have died */
+#define FILE_PREPARE_US 8000000 /* a request waits so long for a cache to begin, or for a loan */
 
 /* Gathered writes.  */
 #define FILE_SMALL_WRITE_BYTES 8192

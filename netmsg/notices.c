@@ -5,6 +5,7 @@
 #include "mach/bridge.h"
 #include "mach/map.h"
 #include "mach/receive.h"
+#include "mach/refuse.h"
 #include "netmsg/limits.h"
 
 #include <hurd/fs.h>
@@ -185,7 +186,7 @@ take_notice (struct notices *notices, mach_msg_header_t *message)
       end_watch (notices, watch);
     }
   message->msgh_local_port = MACH_PORT_NULL;
-  mach_msg_destroy (message);
+  refuse_message (message);
   return behind;
 }
 

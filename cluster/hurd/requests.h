@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What the agent does with the messages to the ports of a stand-in.  Each function consumes
+/* The agent handles these messages to the ports of a stand-in.  Each function consumes
    MESSAGE, and may wait for the other node.  Errors go to the sender.  */
 #ifndef CLUSTER_HURD_REQUESTS_H
 #define CLUSTER_HURD_REQUESTS_H

@@ -24,6 +24,11 @@ equal "two nodes write one database in WAL mode" 'wal ok 40' "$(on 1 120 'cd /tm
 on 1 'for at in 0 16777213 4294967293 4311744509; do printf "<$at>" | dd of=/tmp/huge bs=1 seek=$at conv=notrunc; done 2>/dev/null'
 equal "a file that is longer than the cache" '<4294967293><4311744509>' \
 	"$(on 2 90 'dd if=/n/node1/tmp/huge bs=1000000 skip=4294 2>/dev/null | tr -d "\0"')"
+on 1 'truncate -s 40000000 /tmp/long' && on 2 90 'dd if=/n/node1/tmp/long of=/dev/null bs=1M 2>/dev/null'
+passes "a long file stays in memory" test "$(counted KiB)" -gt 39000
+on 2 120 'dd if=/dev/zero count=1 2>/dev/null bs=$(($(grep MemFree /proc/meminfo | tr -dc 0-9) - 130000))k |
+	(head -c 1; sleep 1) >/dev/null'
+passes "... until a program needs that memory" test "$(counted KiB)" -lt 20000
 
 # Node 1 serves a new file system, and node 2 mounts it twice.
 serve_new() # TMPFS_OPTION

@@ -128,7 +128,7 @@ the_disk_fills (struct file *file)
     file->length += written;
   EXPECT (errno == ENOSPC && fstat (file->other, &status) == 0
           && status.st_size == (off_t)file->length);
-  EXPECT (unlinkat (file->mount, "file", 0) == 0);
+  EXPECT (ftruncate (file->fd, 0) == 0 && unlinkat (file->mount, "file", 0) == 0);
 }
 
 int
