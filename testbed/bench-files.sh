@@ -49,13 +49,14 @@ figures_of_files()
 bench_written=/tmp/written	# a directory with some files
 
 # Node 2 looks at each file, and so gets a promise for it. Then node 1 writes to each.
+# A file is not promised in the second after a recall.
 measure_recalls()
 {
 	local _ with without
 	on_bench 1 60 "mkdir -p $bench_written && cd $bench_written && for i in \$(seq 100); do echo >\$i; done" &&
 	on_bench 2 60 "ls -l /mnt$bench_written >/dev/null" || return
 	for _ in $(seq "$bench_rounds"); do
-		on_bench 2 60 "ls -l /mnt$bench_written >/dev/null" &&
+		on_bench 2 60 "sleep 1.1; ls -l /mnt$bench_written >/dev/null" &&
 		with=$(on_bench 1 60 "/bench/netbench write-each $bench_written") &&
 		without=$(on_bench 1 60 "/bench/netbench write-each $bench_written") || return
 		say "with promises: $with; without: $without"
