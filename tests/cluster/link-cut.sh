@@ -21,6 +21,7 @@ copy_with_cut() # WHAT [COMMAND]
 }
 
 copy_with_cut 'cut 1'
+on 1 'touch /srv/big' || bail_out "node 2 forgets the file, so that the next copy needs the network"
 # dd handles the signal in the middle of a read, and goes on.
 copy_with_cut 'cut 1-2' '{ dd if=/mnt/srv/big of=/tmp/big bs=64k 2>/dev/null & sleep 3; kill -USR1 $!; wait; }'
 # Node 2 has cached a file and cannot be told that it changes.  Node 1 waits for it for some seconds, once.
