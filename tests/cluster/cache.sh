@@ -28,7 +28,8 @@ on 1 'truncate -s 40000000 /tmp/long' && on 2 90 'dd if=/n/node1/tmp/long of=/de
 passes "a long file stays in memory" test "$(counted KiB)" -gt 39000
 on 2 120 'dd if=/dev/zero count=1 2>/dev/null bs=$(($(grep MemFree /proc/meminfo | tr -dc 0-9) - 130000))k |
 	(head -c 1; sleep 1) >/dev/null'
-passes "... until a program needs that memory" test "$(counted KiB)" -lt 20000
+left=$(counted KiB)
+passes "... until a program needs that memory" test "$left" -gt 0 -a "$left" -lt 20000
 
 # Node 1 serves a new file system, and node 2 mounts it twice.
 serve_new() # TMPFS_OPTION
@@ -57,7 +58,8 @@ look='cd $root; ls a/b; stat -c "%n %s %a" a/b/f a/b/new a/link/f; cat a/b/f'
 for change in 'echo 22 >>a/b/f' 'echo >a/b/new' 'chmod 604 a/b/f' 'mv a/b/new a/b/f' 'chmod 700 a' 'chmod 755 a; mv a/b a/c'; do
 	on 2 "(root=/m; $look) >/dev/null 2>&1"
 	on 1 "cd /s; $change; sleep 0.3"
-	equal "a notice tells of: $change" "$(on 2 "(root=/plain; $look) 2>&1")" "$(on 2 "(root=/m; $look) 2>&1")"
+	truth=$(on 2 "(root=/plain; $look) 2>&1")
+	equal "a notice tells of: $change" "${truth:-any output}" "$(on 2 "(root=/m; $look) 2>&1")"
 done
 before=$(counted 'of [0-9]+ questions')
 on 2 'for i in $(seq 50); do test -s /m/a/c/f; done'
