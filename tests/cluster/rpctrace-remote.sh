@@ -6,7 +6,7 @@
 # DROVE_RPCTRACE_REMOTE_TIMES sets a larger number.
 . "$(dirname "$0")/../../testbed/scenario.sh"
 times=${DROVE_RPCTRACE_REMOTE_TIMES:-2}
-spare_threads=8	# servers keep idle threads; how many, depends on the highest load
+spares_max=8	# servers keep idle threads and ports; how many, depends on the highest load
 boot 2
 serve 1
 # A cache keeps as many open files as programs have used at once, so their number would vary.
@@ -34,18 +34,20 @@ EOF' || bail_out "node 2 has a script"
 pid_of_server() { on 1 "ps | sed -n 's/^ *\([0-9]*\) .*$1\$/\1/p' | head -n 1"; }
 
 # Prints how many rights of each kind the involved servers have, without the names of threads and
-# their reply ports.
+# their reply ports, and without spare ports.
 kinds() # K PID...
 {
 	local k=$1 pid
 	shift
 	for pid; do
 		on "$k" "portinfo $pid" 2>&1 | sed '$d' >"$scratch/$k.$pid"
-		grep -v '(thread)$' "$scratch/$k.$pid" | grep -vE "$reply_port" |
+		grep -v '(thread)$' "$scratch/$k.$pid" | grep -vE "$reply_port|$spare_port" |
 			sed "s/^ *[0-9]*://; s/\([a-z,]\) [0-9][0-9]*/\1/g; s/ in set.*/ in a set/; s/^/node $k, $pid:/" | sort | uniq -c
 	done
 }
 reply_port=': receive 1 .senders no, send-once [0-9]*, made 0, .*\)$'
+# netmsg keeps a spare port for each request that was under way at the time of the highest load.
+spare_port=': receive 1 .senders no, send-once 0, made 0, queued 0 .* in set'
 
 # Waits until the numbers no longer change and all tracers have ended.
 kinds_at_rest()
@@ -63,15 +65,16 @@ kinds_at_rest()
 # Count threads and reply ports in all servers. A thread has at most one reply port.
 threads() { cat "$scratch"/[12].* | grep -c '(thread)$'; }
 reply_ports() { cat "$scratch"/[12].* | grep -cE "$reply_port"; }
+spare_ports() { cat "$scratch"/[12].* | grep -cE "$spare_port"; }
 
 begin_load() { on 2 60 'sh /tmp/load >/tmp/load.log 2>&1 & echo $! >/tmp/load.pid; until grep -q begun /tmp/load.log; do sleep 0.1; done'; }
 end_load() { on 2 60 'kill $(cat /tmp/load.pid); until grep ^load: /tmp/load.log; do sleep 0.2; done; grep ^wrong /tmp/load.log' 2>&1; }
 
 attach_under_load() # LABEL PID
 {
-	local before had
+	local before had had_spare
 	before=$(kinds_at_rest)
-	had=$(threads)
+	had=$(threads) had_spare=$(spare_ports)
 	begin_load
 	out=$(on 1 $((40 + times * 5)) "sh /tmp/attach $2 $times 0.5 0.2" 2>&1)
 	contains "$1: attached and detached $times times" "^attached $times times\$" "$out"
@@ -84,8 +87,9 @@ attach_under_load() # LABEL PID
 		result not "$1: no name is left" "$scratch/diff"
 	fi
 	equal "$1: nor a tracer" 0 "$(on 1 "ps | grep -c '[r]pctrace -o'")"
-	echo "$had threads, then $(threads); $(reply_ports) reply ports" >"$scratch/threads"
-	if [ "$(threads)" -le $((had + spare_threads)) ] && [ "$(reply_ports)" -le "$(threads)" ]; then
+	echo "$had threads, then $(threads); $(reply_ports) reply ports; $had_spare spare ports, then $(spare_ports)" >"$scratch/threads"
+	if [ "$(threads)" -le $((had + spares_max)) ] && [ "$(reply_ports)" -le "$(threads)" ] &&
+		[ "$(spare_ports)" -le $((had_spare + spares_max)) ]; then
 		result ok "$1: nor threads, nor reply ports of threads ($(cat "$scratch/threads"))"
 	else
 		result not "$1: nor threads, nor reply ports of threads" "$scratch/threads"
