@@ -7,12 +7,15 @@
 #include <inttypes.h>
 #include <unistd.h>
 
+/* Asks the kernel only once, while netmsg starts, because each message needs the answer.  */
 static uint64_t
 memory_bytes (void)
 {
-  long pages = sysconf (_SC_PHYS_PAGES), page_bytes = sysconf (_SC_PAGESIZE);
+  static long pages;
 
-  return pages > 0 && page_bytes > 0 ? (uint64_t)pages * page_bytes : UINT64_MAX;
+  if (pages == 0)
+    pages = sysconf (_SC_PHYS_PAGES);
+  return pages > 0 ? (uint64_t)pages * vm_page_size : UINT64_MAX;
 }
 
 static uint64_t
