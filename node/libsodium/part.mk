@@ -57,6 +57,13 @@ $(SODIUM)/crypto_stream/chacha20/ref/chacha20_ref.o $(SODIUM)/crypto_onetimeauth
 # Under emulation this file is faster by a third with -O1.
 $(SODIUM)/crypto_onetimeauth/poly1305/donna/poly1305_donna.o: SODIUM_LEVEL := -O1
 
-$(NODE_SODIUM_LIB): $(SODIUM_OBJECTS)
+# Both builds of ChaCha20 are one object with choose.c, so that the linker takes all or nothing.
+SODIUM_CHACHA := crypto_stream/chacha20/ref/chacha20_ref
+$(SODIUM)/chacha20_both.o: $(SODIUM)/$(SODIUM_CHACHA).o node/libsodium/choose.c
+	$(B)/node/cc $(SODIUM_FLAGS) -O1 -mbmi2 -falign-functions=2048 -c -o $(SODIUM)/chacha20_bmi2.o \
+		-Dcrypto_stream_chacha20_ref_implementation=chacha20_with_bmi2 $(SODIUM_SOURCE)/$(SODIUM_CHACHA).c
+	$(B)/node/cc $(SODIUM_FLAGS) -I$(SODIUM_SOURCE) -r -nostdlib -o $@ $^ $(SODIUM)/chacha20_bmi2.o
+
+$(NODE_SODIUM_LIB): $(filter-out %/$(SODIUM_CHACHA).o,$(SODIUM_OBJECTS)) $(SODIUM)/chacha20_both.o
 	rm -f $@
 	ar rcs $@ $^
