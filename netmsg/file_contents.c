@@ -339,6 +339,18 @@ ahead_of (const struct file_caches *caches, const struct file_room *room, uint64
   return pending;
 }
 
+/* Returns whether another fetch ahead may begin.  A server ends the session of a machine for which
+   too many answers wait.  */
+static bool
+may_fetch_ahead (const struct file_caches *caches, const struct file_cache *cache)
+{
+  unsigned count = 0;
+
+  for (const struct pending *each = caches->ahead; each != NULL; each = each->next_ahead)
+    count += each->cache == cache->number;
+  return count < FILE_FETCHES_AHEAD_MAX;
+}
+
 /* Fetches ahead the pieces that ROOM lacks soon after AT, and that are not under way.  Several
    short fetches keep both machines busy: one of them arrives while the server reads the next.  */
 static void
@@ -349,7 +361,8 @@ fetch_ahead (struct file_caches *caches, struct file_cache *cache, const struct 
   struct pending next = *read;
 
   next.asker.reply = MACH_PORT_NULL;
-  while (room != NULL && room->order == order && (at = first_missing (room, at, most)) < most)
+  while (room != NULL && room->order == order && may_fetch_ahead (caches, cache)
+         && (at = first_missing (room, at, most)) < most)
     {
       const struct pending *ahead = ahead_of (caches, room, at);
       uint64_t end
@@ -369,10 +382,10 @@ static void
 read_ahead (struct file_caches *caches, struct file_cache *cache, const struct pending *read,
             struct file_room *room, uint64_t from, uint64_t end)
 {
-  bool goes_on = from == room->read_to;
+  bool goes_on = from == room->read_to || (from == 0 && end >= FILE_FETCH_AHEAD_BYTES);
 
   room->read_to = end;
-  room->ahead_bytes = goes_on ? MIN (2 * MAX (room->ahead_bytes, end - from), FILE_AHEAD_BYTES_MAX)
+  room->ahead_bytes = goes_on ? MIN (room->ahead_bytes + 4 * (end - from), FILE_AHEAD_BYTES_MAX)
                               : FILE_PIECE_BYTES;
   if (goes_on)
     fetch_ahead (caches, cache, read, room, end);
@@ -546,7 +559,12 @@ file_contents_finish (struct file_caches *caches, struct file_cache *cache,
   if (note != NULL && MACH_PORT_VALID (asker->reply))
     note->fetches--;
   if (!MACH_PORT_VALID (asker->reply))
-    ;
+    {
+      /* The program may still wait for an earlier fetch.  The server must not idle meanwhile.  */
+      if (error == 0 && count == pending->bytes && room != NULL && note != NULL
+          && room->ahead_bytes > FILE_PIECE_BYTES)
+        fetch_ahead (caches, cache, pending, room, MAX (room->read_to, room->start));
+    }
   else if (lost)
     mach_port_deallocate (mach_task_self (),
                           asker->reply); /* the program hears it in the same way */
