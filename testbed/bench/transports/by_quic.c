@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* QUIC by ngtcp2 and GnuTLS.  The cipher is AES, because GnuTLS takes five times as long with the
-   link's.  Both ends know one key, so they need no certificates.  */
+/* QUIC by ngtcp2 and GnuTLS.  Both ends know one key, so they need no certificates.
+
+   QUIC runs twice, as TLS does: with AES, and with the link's cipher.  GnuTLS would take five times
+   as long with that cipher, so ngtcp2 gets the code that the link and TLS use: OpenSSL's.  */
 #include <gnutls/crypto.h>
 #include <gnutls/gnutls.h>
 #include <netinet/in.h>
@@ -10,6 +12,7 @@
 #include <string.h>
 #include <sys/socket.h>
 
+#include "core/link/cipher.h"
 #include "testbed/bench/transports/transport.h"
 
 #define WINDOW_BYTES (UINT64_C (16) << 20)
@@ -65,12 +68,45 @@ take_data (ngtcp2_conn *connection, uint32_t flags, int64_t stream, uint64_t off
   return 0;
 }
 
+/* The key does not change the time, so these two use a fixed one.  */
+static const uint8_t fixed_key[LINK_CIPHER_KEY_BYTES];
+
+static int
+seal_packet (uint8_t *to, const ngtcp2_crypto_aead *aead, const ngtcp2_crypto_aead_ctx *context,
+             const uint8_t *from, size_t bytes, const uint8_t *nonce, size_t nonce_bytes,
+             const uint8_t *ad, size_t ad_bytes)
+{
+  if (!cipher_is_openssl)
+    return ngtcp2_crypto_encrypt_cb (to, aead, context, from, bytes, nonce, nonce_bytes, ad,
+                                     ad_bytes);
+  return run_openssl (true, to, from, bytes, to + bytes, ad, ad_bytes, nonce, fixed_key)
+             ? 0
+             : NGTCP2_ERR_CALLBACK_FAILURE;
+}
+
+static int
+open_packet (uint8_t *to, const ngtcp2_crypto_aead *aead, const ngtcp2_crypto_aead_ctx *context,
+             const uint8_t *from, size_t bytes, const uint8_t *nonce, size_t nonce_bytes,
+             const uint8_t *ad, size_t ad_bytes)
+{
+  uint8_t tag[LINK_TAG_BYTES];
+
+  if (!cipher_is_openssl)
+    return ngtcp2_crypto_decrypt_cb (to, aead, context, from, bytes, nonce, nonce_bytes, ad,
+                                     ad_bytes);
+  bytes -= sizeof tag;
+  memcpy (tag, from + bytes, sizeof tag);
+  return run_openssl (false, to, from, bytes, tag, ad, ad_bytes, nonce, fixed_key)
+             ? 0
+             : NGTCP2_ERR_DECRYPT;
+}
+
 static const ngtcp2_callbacks callbacks = {
   .client_initial = ngtcp2_crypto_client_initial_cb,
   .recv_client_initial = ngtcp2_crypto_recv_client_initial_cb,
   .recv_crypto_data = ngtcp2_crypto_recv_crypto_data_cb,
-  .encrypt = ngtcp2_crypto_encrypt_cb,
-  .decrypt = ngtcp2_crypto_decrypt_cb,
+  .encrypt = seal_packet,
+  .decrypt = open_packet,
   .hp_mask = ngtcp2_crypto_hp_mask_cb,
   .recv_stream_data = take_data,
   .recv_retry = ngtcp2_crypto_recv_retry_cb,
@@ -255,4 +291,13 @@ run (int socket, bool sender, uint64_t bytes)
   run_datagrams (socket, sender, &e.datagrams);
 }
 
-const struct transport by_quic = { "quic", "QUIC with AES", SOCK_DGRAM, run };
+static void
+run_with_openssl (int socket, bool sender, uint64_t bytes)
+{
+  cipher_is_openssl = true;
+  run (socket, sender, bytes);
+}
+
+const struct transport by_quic
+    = { "quic", "QUIC with the link's cipher", SOCK_DGRAM, run_with_openssl };
+const struct transport by_quic_aes = { "quic_aes", "QUIC with AES", SOCK_DGRAM, run };

@@ -19,10 +19,9 @@ nonce_of (uint64_t number, uint8_t nonce[NONCE_BYTES])
     nonce[i] = i < 4 ? 0 : (uint8_t)(number >> (8 * (i - 4)));
 }
 
-/* Encrypts or decrypts DATA in place.  TAG is written, or checked.  */
-static bool
-run_openssl (bool encrypts, uint8_t *data, size_t bytes, uint8_t *tag, const uint8_t *ad,
-             size_t ad_bytes, const uint8_t *nonce, const uint8_t *key)
+bool
+run_openssl (bool encrypts, uint8_t *to, const uint8_t *from, size_t bytes, uint8_t *tag,
+             const uint8_t *ad, size_t ad_bytes, const uint8_t *nonce, const uint8_t *key)
 {
   static EVP_CIPHER_CTX *context;
   int length;
@@ -33,9 +32,9 @@ run_openssl (bool encrypts, uint8_t *data, size_t bytes, uint8_t *tag, const uin
     fail ("OpenSSL has no ChaCha20-Poly1305");
   return EVP_CipherInit_ex (context, NULL, NULL, key, nonce, encrypts)
          && EVP_CipherUpdate (context, NULL, &length, ad, (int)ad_bytes)
-         && EVP_CipherUpdate (context, data, &length, data, (int)bytes)
+         && EVP_CipherUpdate (context, to, &length, from, (int)bytes)
          && (encrypts || EVP_CIPHER_CTX_ctrl (context, EVP_CTRL_AEAD_SET_TAG, LINK_TAG_BYTES, tag))
-         && EVP_CipherFinal_ex (context, data + length, &length)
+         && EVP_CipherFinal_ex (context, to + length, &length)
          && (!encrypts
              || EVP_CIPHER_CTX_ctrl (context, EVP_CTRL_AEAD_GET_TAG, LINK_TAG_BYTES, tag));
 }
@@ -50,7 +49,7 @@ link_seal (uint8_t *data, size_t bytes, uint8_t tag[LINK_TAG_BYTES], const uint8
   if (!cipher_is_openssl)
     crypto_aead_chacha20poly1305_ietf_encrypt_detached (data, tag, NULL, data, bytes, ad, ad_bytes,
                                                         NULL, nonce, key);
-  else if (!run_openssl (true, data, bytes, tag, ad, ad_bytes, nonce, key))
+  else if (!run_openssl (true, data, data, bytes, tag, ad, ad_bytes, nonce, key))
     fail ("OpenSSL does not encrypt");
 }
 
@@ -67,5 +66,5 @@ link_open (uint8_t *data, size_t bytes, const uint8_t tag[LINK_TAG_BYTES], const
            == 0;
   for (unsigned i = 0; i < LINK_TAG_BYTES; i++)
     expected[i] = tag[i];
-  return run_openssl (false, data, bytes, expected, ad, ad_bytes, nonce, key);
+  return run_openssl (false, data, data, bytes, expected, ad, ad_bytes, nonce, key);
 }

@@ -119,8 +119,8 @@ int
 main (int argc, char **argv)
 {
   static const struct transport *const all[]
-      = { &by_link, &by_link_sodium, &by_tls, &by_tls_aes, &by_quic };
-  enum { LINK, SODIUM, TLS, TLS_AES, QUIC, COUNT };
+      = { &by_link, &by_link_sodium, &by_tls, &by_tls_aes, &by_quic, &by_quic_aes };
+  enum { LINK, SODIUM, TLS, TLS_AES, QUIC, QUIC_AES, COUNT };
   double rate[COUNT][ROUNDS], middle[COUNT];
 
   /* They take turns, because other programs may slow the machine down for a while.  */
@@ -142,7 +142,9 @@ main (int argc, char **argv)
           middle[LINK] / middle[TLS]);
   printf ("bench link_sodium_ratio %.3f x the same with libsodium, which netmsg uses\n",
           middle[SODIUM] / middle[TLS]);
-  printf ("bench link_quic_ratio %.3f x core/link over QUIC (above 1.0)\n",
+  printf ("bench link_quic_ratio %.3f x core/link over QUIC with the same cipher (above 1.0)\n",
           middle[LINK] / middle[QUIC]);
+  printf ("bench link_quic_aes_ratio %.3f x the same over QUIC with the processor's AES\n",
+          middle[LINK] / middle[QUIC_AES]);
   return 0;
 }
