@@ -87,7 +87,7 @@
 #define FILE_LEASE_RENEW_US 2500000         /* before its end, while a long file is read */
 #define FILE_AHEAD_BYTES_MAX (12u << 20)    /* fetched before a program asks, */
 #define FILE_FETCH_AHEAD_BYTES (512u << 10) /* ... by fetches of this length, */
-#define FILE_FETCHES_AHEAD_MAX 6            /* ... so many at a time */
+#define FILE_FETCHES_AHEAD_MAX 8            /* ... so many at a time */
 #define FILE_OPENS_SPARE_MAX 4      /* opens of one file that are kept for the next readers */
 #define FILE_CACHE_PORTS 8192u      /* files that it keeps open on the other machine */
 #define FILE_MEMORY_KEPT_MAX 65536u /* the longest answer of a directory */

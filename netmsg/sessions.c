@@ -385,6 +385,13 @@ driver_unused (void *argument, struct proxy_note *note, mach_port_t port)
   return file_open_unused (argument, note, port);
 }
 
+static bool
+driver_take_memory (void *argument, const struct rights_key *key, mach_port_t reply,
+                    const struct wire_message *message)
+{
+  return file_contents_arrive (argument, key, reply, message);
+}
+
 void
 sessions_driver (struct service *service, struct bridge_driver *driver)
 {
@@ -404,6 +411,7 @@ sessions_driver (struct service *service, struct bridge_driver *driver)
     .patient = driver_patient,
     .prepare = driver_prepare,
     .unused = driver_unused,
+    .take_memory = driver_take_memory,
   };
 }
 
