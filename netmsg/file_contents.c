@@ -185,8 +185,9 @@ read_ahead (struct file_caches *caches, struct file_cache *cache, const struct p
   bool goes_on = from == room->read_to || (from == 0 && end >= FILE_FETCH_AHEAD_BYTES);
 
   room->read_to = end;
-  room->ahead_bytes = goes_on ? MIN (room->ahead_bytes + 4 * (end - from), FILE_AHEAD_BYTES_MAX)
-                              : FILE_PIECE_BYTES;
+  room->ahead_bytes
+      = goes_on ? MIN (room->ahead_bytes + FILE_AHEAD_FACTOR * (end - from), FILE_AHEAD_BYTES_MAX)
+                : FILE_PIECE_BYTES;
   if (goes_on)
     fetch_ahead (caches, cache, read, room, end);
   file_cache_renew (caches, cache, read); /* ROOM may be gone now */
