@@ -65,10 +65,10 @@ figures_of_programs()
 	value() { median <"$logs/bench/$1"; }
 	figure exec_here_us "$(value exec-here)" us "run, exit and wait for a program on the same node"
 	figure exec_there_us "$(value exec-there)" us "the same on another node"
-	figure exec_ratio "$(ratio "$(value exec-there)" "$(value exec-here)")" x "that over the same at home (at most 2.0)"
+	figure exec_ratio "$(ratio_by_rounds exec-there exec-here)" x "that over the same at home (at most 2.0)"
 	figure exec_msgs "$(value exec-msgs)" messages "between the nodes for that, in datagrams (at most 8)"
-	figure spread_speedup "$(ratio "$(value jobs-alone)" "$(value jobs-spread)")" x \
+	figure spread_speedup "$(ratio_by_rounds jobs-alone jobs-spread)" x \
 		"$bench_jobs processor-bound jobs on one node over two (at least 1.8)"
-	figure spread_overhead "$(ratio "$(value build-spread)" "$(value build-plain)")" x \
+	figure spread_overhead "$(ratio_by_rounds build-spread build-plain)" x \
 		"a build under spread over the same without, on a cluster of one (at most 1.05)"
 }

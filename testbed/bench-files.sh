@@ -38,11 +38,11 @@ figures_of_files()
 	done
 	figure recall_us "$(median <"$logs/bench/recall")" us "added to a write that must recall one promise"
 	figure recall_ratio "$(ratio "$(median <"$logs/bench/recall")" "$(median <"$logs/bench/rpc")")" x "that over a null RPC (at most 2.5)"
-	figure reread_ratio "$(ratio "$(median <"$logs/bench/reread-home")" "$(median <"$logs/bench/reread-mount")")" x \
+	figure reread_ratio "$(ratio_by_rounds reread-home reread-mount)" x \
 		"64 MiB read again through a mount, over the same on the file's own machine (at most 1.2)"
-	figure compile_ratio "$(ratio "$(median <"$logs/bench/compile-mount")" "$(median <"$logs/bench/compile-home")")" x \
+	figure compile_ratio "$(ratio_by_rounds compile-mount compile-home)" x \
 		"Lua's sources compiled again through a mount, over the same on their own machine (at most 1.3)"
-	figure make_speedup "$(ratio "$(median <"$logs/bench/make-alone")" "$(median <"$logs/bench/make-spread")")" x \
+	figure make_speedup "$(ratio_by_rounds make-alone make-spread)" x \
 		"a build of Lua's objects on one node over two (at least 1.5)"
 }
 
@@ -88,6 +88,7 @@ measure_compile()
 {
 	local _
 	on_bench 1 60 "cd /srv/lua && $bench_compile" && on_bench 2 60 "cd /n/node1/srv/lua && $bench_compile" || return
+	time_of_objects 'spread make -j4' || return # fills the cache that node 1's programs have on node 2
 	for _ in $(seq "$bench_rounds"); do
 		time_of "cd /srv/lua; $bench_compile" >>"$logs/bench/compile-home"
 		time_of "cd /n/node1/srv/lua; $bench_compile" 2 >>"$logs/bench/compile-mount"

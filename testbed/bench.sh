@@ -20,6 +20,12 @@ figure() # NAME VALUE UNIT WHAT
 ratio() { awk -v a="$1" -v b="$2" 'BEGIN { if (b > 0) printf "%.3f", a / b; else print "0" }'; }
 median() { sort -g | awk '{ v[NR] = $1 } END { print v[int((NR + 1) / 2)] }'; }
 
+# Prints the median of the rounds' ratios. The host's speed drifts, but little within one round.
+ratio_by_rounds() # FILE FILE
+{
+	paste "$logs/bench/$1" "$logs/bench/$2" | awk '$2 > 0 { printf "%.3f\n", $1 / $2 }' | median
+}
+
 on_bench() # K LIMIT_S COMMAND
 {
 	timeout -k 5 $(($2 + 30)) testbed/cluster --run "$bench_folder" run "$1" "$2" "$3"
@@ -82,13 +88,13 @@ figures_of_cluster()
 	value() { cat "$logs/bench/$1.median"; }
 	figure udp_echo_us "$(value udp)" us "UDP echo of $bench_echo_bytes bytes, round trip"
 	figure rpc_us "$(value rpc)" us "null RPC through netmsg, round trip"
-	figure rpc_ratio "$(ratio "$(value rpc)" "$(value udp)")" x "null RPC over UDP echo (at most 2.0)"
+	figure rpc_ratio "$(ratio_by_rounds rpc udp)" x "null RPC over UDP echo (at most 2.0)"
 	figure tcp_mib_s "$(value tcp)" MiB/s "64 MiB by a TCP stream"
 	figure read_mib_s "$(value read)" MiB/s "64 MiB read through the mount for the first time"
-	figure read_ratio "$(ratio "$(value read)" "$(value tcp)")" x "a first read over TCP (at least 0.55)"
+	figure read_ratio "$(ratio_by_rounds read tcp)" x "a first read over TCP (at least 0.55)"
 	figure tcp_loss_mib_s "$(value tcp-loss)" MiB/s "64 MiB by TCP at 1 % loss"
 	figure read_loss_mib_s "$(value read-loss)" MiB/s "64 MiB read at 1 % loss"
-	figure loss_ratio "$(ratio "$(value read-loss)" "$(value tcp-loss)")" x "read over TCP at 1 % loss (at least 1.0)"
+	figure loss_ratio "$(ratio_by_rounds read-loss tcp-loss)" x "read over TCP at 1 % loss (at least 1.0)"
 }
 
 # Counts messages per fault on one machine, whose kernel maps an object twice (see fault-bench.c),
@@ -183,7 +189,7 @@ figures_of_mapping()
 	figure fault_ratio "$(awk -v f="$fault" -v r="$rpc" -v t="$tcp" 'BEGIN { printf "%.3f", f / (r + 4096 / t / 1.048576) }')" x \
 		"that over null RPC ($rpc us) and one page of raw TCP (at most 1.5)"
 	figure mmap_read_mib_s "$(median <"$logs/bench/map-mmap")" MiB/s "64 MiB read through a remote mapping"
-	figure mmap_read_ratio "$(ratio "$(median <"$logs/bench/map-mmap")" "$(median <"$logs/bench/map-read")")" x "that over a first read() of the same file (at least 0.8)"
+	figure mmap_read_ratio "$(ratio_by_rounds map-mmap map-read)" x "that over a first read() of the same file (at least 0.8)"
 }
 
 # Times a null call to a file: untraced, traced with lines in a file, and traced without lines.
