@@ -22,7 +22,6 @@ enum {
   FLAG_SECURE = 2,
   FLAG_FAR
   = 0x10000, /* the process server is on another machine; a Hurd's exec server ignores it */
-  REPLY_OFFSET = 100,
   KILL_ROUNDS_MAX = 100, /* a task may make another one while it is being ended */
   KILL_PAUSE_US = 1000,
 };
