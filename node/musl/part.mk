@@ -65,7 +65,7 @@ $(mach_stubs)/libmach.a: $(mach_stubs)/.made $(NODE_HEADERS) node/musl/part.mk
 	rm -f $@
 	ar rcs $@ $(mach_stubs)/*.o
 
-$(node_sysroot)/lib/crt1.o: node/musl/crt1.S $(NODE_HEADERS)
+$(node_sysroot)/lib/crt1.o: node/musl/crt1.S node/posix/include/libc_version.h $(NODE_HEADERS)
 	$(NODE_CC) -c -o $@ $<
 
 .SECONDEXPANSION:
