@@ -27,7 +27,7 @@ equal "a file that is longer than the cache" '<4294967293><4311744509>' \
 on 1 'truncate -s 40000000 /tmp/long' && on 2 90 'dd if=/n/node1/tmp/long of=/dev/null bs=1M 2>/dev/null'
 passes "a long file stays in memory" test "$(counted KiB)" -gt 39000
 on 2 120 'dd if=/dev/zero count=1 2>/dev/null bs=$(($(grep MemFree /proc/meminfo | tr -dc 0-9) - 130000))k |
-	(head -c 1; sleep 1) >/dev/null'
+	(head -c 1; sleep 2) >/dev/null'
 left=$(counted KiB)
 passes "... until a program needs that memory" test "$left" -gt 0 -a "$left" -lt 20000
 
