@@ -70,7 +70,7 @@ struct pending
      an asker it is a fetch ahead.  */
   int64_t offset;
   uint64_t amount, from, bytes;
-  uint64_t room;     /* for which it is; 0: none */
+  uint64_t room;     /* id of the room to fill; 0: none */
   mach_port_t reply; /* name of the right that was sent; null: the answer is in the room */
   struct pending *next_fetch;
 };

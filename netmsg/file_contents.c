@@ -103,7 +103,7 @@ fetch (struct file_caches *caches, struct file_cache *cache, const struct pendin
   pending->node = read->node;
   pending->offset = read->offset;
   pending->amount = read->amount;
-  pending->room = room != NULL ? room->order : 0;
+  pending->room = room != NULL ? room->id : 0;
   pending->from = from;
   pending->bytes = bytes;
   pending->reply = reply;
@@ -134,7 +134,7 @@ fetch_at (const struct file_caches *caches, const struct file_room *room, uint64
 {
   struct pending *pending = caches->fetches;
 
-  while (pending != NULL && (pending->room != room->order || at - pending->from >= pending->bytes))
+  while (pending != NULL && (pending->room != room->id || at - pending->from >= pending->bytes))
     pending = pending->next_fetch;
   return pending;
 }
@@ -157,11 +157,11 @@ static void
 fetch_ahead (struct file_caches *caches, struct file_cache *cache, const struct pending *read,
              const struct file_room *room, uint64_t at)
 {
-  uint64_t most = MIN (at + room->ahead_bytes, room->end), order = room->order;
+  uint64_t most = MIN (at + room->ahead_bytes, room->end), id = room->id;
   struct pending next = *read;
 
   next.asker.reply = MACH_PORT_NULL;
-  while (room != NULL && room->order == order && may_fetch_ahead (caches, cache)
+  while (room != NULL && room->id == id && may_fetch_ahead (caches, cache)
          && (at = room_first_missing (room, at, most)) < most)
     {
       const struct pending *ahead = fetch_at (caches, room, at);
@@ -359,12 +359,12 @@ file_contents_arrive (struct service *service, const struct rights_key *sender, 
   struct file_cache *cache = pending != NULL ? file_cache_find (caches, pending->cache) : NULL;
   struct file_room *room;
 
-  /* A hostile server can pass our right on, so that its name means another one.  Then it spoils
-     only its own answers.  */
+  /* A hostile server can pass our right on, and REPLY may then name another right.  So only the
+     cache's own server is heard: it can spoil only its own files.  An error has no memory.  */
   if (cache == NULL || !file_cache_is_of (cache, sender) || data->bytes != pending->bytes)
     return false;
   room = room_find (cache, pending->view, pending->node);
-  if (room == NULL || room->order != pending->room)
+  if (room == NULL || room->id != pending->room)
     return false;
   room_fill (room, pending->from, (const char *)dr_slice_data (data), data->bytes);
   pending->reply = MACH_PORT_NULL;
@@ -386,7 +386,7 @@ file_contents_finish (struct file_caches *caches, struct file_cache *cache,
   int error = stored ? 0 : lost || !resident ? WIRE_EIO : read_data (message, &data, &count);
 
   forget_fetch (caches, pending);
-  if (room != NULL && room->order != pending->room)
+  if (room != NULL && room->id != pending->room)
     room = NULL; /* the file has changed since */
   if (error == 0 && !stored && room != NULL)
     room_fill (room, pending->from, data, count);
@@ -397,7 +397,8 @@ file_contents_finish (struct file_caches *caches, struct file_cache *cache,
   if (!MACH_PORT_VALID (asker->reply))
     {
       /* The program may still wait for an earlier fetch.  The server must not idle meanwhile.  */
-      if (stored && room != NULL && note != NULL && room->ahead_bytes > FILE_PIECE_BYTES)
+      if (stored && room != NULL && note != NULL && note->since != 0
+          && room->ahead_bytes > FILE_PIECE_BYTES)
         fetch_ahead (caches, cache, pending, room, MAX (room->read_to, room->start));
     }
   else if (lost)

@@ -82,7 +82,7 @@ make_room (struct file_caches *caches, struct file_cache *cache, const struct pr
 
   if (!file_contents_length (cache, note, &made.length))
     return NULL;
-  made.order = ++caches->last_room;
+  made.id = ++caches->last_room;
   made.end = made.length;
   if (made.length > FILE_PART_BYTES
       && room_bytes (made.length) > MIN (budget_contents_bytes (), budget_spare_bytes ()))

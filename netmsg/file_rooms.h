@@ -12,12 +12,12 @@
 /* All places are offsets in the file.  */
 struct file_room
 {
-  uint64_t order;      /* no other room of this program has it */
-  uint64_t length;     /* of the file */
-  uint64_t start, end; /* of the part that the room holds; a piece begins at START */
-  uint64_t read_to;    /* where the last read ended */
-  uint32_t ahead_bytes;
-  uint8_t has[]; /* for each piece; then, at the next page, the data */
+  uint64_t id;          /* no other room of this program has it */
+  uint64_t length;      /* of the file */
+  uint64_t start, end;  /* of the part that the room holds; a piece begins at START */
+  uint64_t read_to;     /* where the last read ended */
+  uint32_t ahead_bytes; /* how much to fetch beyond that */
+  uint8_t has[];        /* for each piece; then, at the next page, the data */
 };
 
 static inline uint64_t

@@ -245,7 +245,7 @@ run (struct server *server)
       uint32_t sleep = run_timers (server);
       /* The card's interrupt stays masked until there was neither a frame nor a message.  So there
          are no interrupts under load.  Nor are there any while a program works on many datagrams:
- its next request finds the new frames.  */
+         its next request finds the new frames.  */
       bool masked = server->nic && nic_interrupts_off (server->nic);
       if (!busy && masked && operations_expect_reader ())
         sleep = sleep < socket_bulk_reader_ms ? sleep : socket_bulk_reader_ms;

@@ -21,7 +21,7 @@ static struct
 } all;
 
 static void
-commit (struct socket *socket, struct operation *operation)
+commit_and_note_reader (struct socket *socket, struct operation *operation)
 {
   if (operation->take_packets >= socket_bulk_datagrams)
     all.reader_expected_ms = port_milliseconds () + socket_bulk_reader_ms;
@@ -167,7 +167,7 @@ operation_start (struct operation *operation, struct reply *reply, bool may_wait
         }
     }
   if (code == KERN_SUCCESS)
-    commit (socket, operation);
+    commit_and_note_reader (socket, operation);
   free_data (operation);
   return code;
 }
@@ -217,7 +217,7 @@ answer (struct socket *socket, struct operation *operation, struct reply *reply,
 {
   reply_finish (reply, code);
   if (reply_send (reply) == KERN_SUCCESS)
-    commit (socket, operation);
+    commit_and_note_reader (socket, operation);
   else if (operation->new_user)
     user_release (operation->new_user); /* nobody has got its port */
   free_operation (operation);

@@ -11,8 +11,8 @@ posix_internal := threads interrupt signal_post fork
 $(posix_internal:%=$(B)/node/posix/%.o): posix_extra = -D_XOPEN_SOURCE=700 -I$(posix_musl)/arch/x86_64 \
 	-I$(posix_musl)/arch/generic -I$(posix_musl)/src/include -I$(posix_musl)/src/internal -Wno-unused-value -Wno-shadow -Wno-parentheses -Wno-sign-compare -Wno-strict-prototypes
 
-# The other files are optimized as one, because each return costs an emulator a search for its
-# target. The optimizer cannot see the names that assembly uses.
+# The files are optimized as one, because each return costs an emulator a search for its target.
+# These are left out: they have assembly outside of functions, whose names the optimizer cannot see.
 posix_with_assembly := guard interrupt signal_async signal_stack start vfork
 
 $(B)/node/posix/%.o: node/posix/%.c $(wildcard node/posix/*.h node/posix/include/*.h) $(NODE_HEADERS) $$(NODE_HURD_HEADERS)
