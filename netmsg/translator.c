@@ -468,7 +468,7 @@ static kern_return_t
 answer_root (mach_port_t control, mach_port_t dotdot, const struct requester *requester,
              struct opened *opened)
 {
-  kern_return_t result = WIRE_EAGAIN;
+  kern_return_t result = WIRE_EUSERS;
 
   if (begin_waiting ())
     {
@@ -481,7 +481,7 @@ answer_root (mach_port_t control, mach_port_t dotdot, const struct requester *re
 static kern_return_t
 answer_sync (int wait, int children)
 {
-  kern_return_t result = WIRE_EAGAIN;
+  kern_return_t result = WIRE_EUSERS;
 
   if (begin_waiting ())
     {

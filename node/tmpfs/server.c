@@ -176,9 +176,9 @@ begin_waiting (void)
   /* However many requests of one user wait, half of the other threads stay free.  This node's own
      programs are all the administrator's.  */
   if (same >= server_waits_left () && (self.user || !server_waits_left ()))
-    return HURD_EAGAIN;
+    return HURD_EUSERS;
   if (!pool.idle && !start_thread ())
-    return HURD_EAGAIN;
+    return HURD_EUSERS;
   pool.waiting++;
   self.next = pool.waiters;
   pool.waiters = &self;
