@@ -35,9 +35,10 @@ error_t cache_break (struct node *node);
    other names.  */
 error_t cache_break_name (struct node *directory, const char *name, size_t length);
 
-/* Makes sure that NODE has all bytes that were written to it: waits until no cache has borrowed it.
-   Each request to an open file calls this first.  Errors are those of cache_break.  */
-error_t cache_collect (struct node *node);
+/* Makes sure that OPEN's file has all bytes that were written to it: waits until no cache has
+   borrowed it.  Each request to an open file calls this first.  Errors are those of cache_break, and
+   HURD_EBADF if OPEN was closed meanwhile.  */
+error_t cache_collect (open_t open);
 
 /* Returns the view of OPEN, never 0.  All files that are found from OPEN have the same.  */
 uint64_t cache_view_of (open_t open);

@@ -96,7 +96,7 @@ collect_writes (struct object *object, mach_msg_id_t id)
   if (!object || object->kind != OBJECT_OPEN || id == PROMISE_WRITE || id == PROMISE_RETURNED)
     return 0;
   server_asked_by (((open_t)object)->ids);
-  return cache_collect (open_node ((open_t)object));
+  return cache_collect ((open_t)object);
 }
 
 /* Serves REQUEST.  Returns whether there is a REPLY; notifications have none.  */
