@@ -46,7 +46,7 @@
 #define NET_DATAGRAM_BYTES 1452
 #define NET_DATAGRAM_BYTES_FIRST 1200
 #define NET_DATAGRAM_BYTES_MOST 8952
-#define NET_DATAGRAM_BYTES_LOCAL 32000
+#define NET_DATAGRAM_BYTES_LOCAL 65000
 #define DESTINATIONS_KEPT 16
 #define SENDERS_KEPT 32 /* ports of senders' addresses, until they are dropped together */
 #define SOCKET_BUFFER_BYTES (2 << 20)
