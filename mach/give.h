@@ -16,7 +16,8 @@
 
 #include "core/wire/wire.h"
 #include "mach/proxies.h"
-#include "mach/reply.h"
+
+#define MIG_REPLY_OFFSET 100 /* a reply's id is its request's id plus this */
 
 struct given
 {

@@ -2,7 +2,8 @@
 #include "parents.h"
 
 #include "core/wire/wire.h"
-#include "hurd_numbers.h"
+
+enum { FILE_REPARENT = 20031 };
 
 bool
 parents_have (const struct parents *parents, mach_port_t port)

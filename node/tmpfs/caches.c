@@ -154,16 +154,13 @@ cache_break_name (struct node *directory, const char *name, size_t length)
 }
 
 error_t
-cache_collect (open_t open)
+cache_collect (struct node *node)
 {
-  struct node *node = open_node (open);
   if (!node->promised || !promises_lent (state.promises, node->number))
     return 0;
-  open->references++;
+  node_ref (node);
   error_t error = cache_break (node);
-  if (open->object.port == MACH_PORT_NULL)
-    error = HURD_EBADF; /* the request's port name may belong to another file by now */
-  open_release (open);
+  node_drop (&server.store, node);
   return error;
 }
 
