@@ -142,9 +142,9 @@ main (int argc, char **argv)
           middle[LINK] / middle[TLS]);
   printf ("bench link_sodium_ratio %.3f x the same with libsodium, which netmsg uses\n",
           middle[SODIUM] / middle[TLS]);
-  printf ("bench link_quic_ratio %.3f x core/link over QUIC with the same cipher (above 1.0)\n",
-          middle[LINK] / middle[QUIC]);
-  printf ("bench link_quic_aes_ratio %.3f x the same over QUIC with the processor's AES\n",
+  printf ("bench link_quic_ratio %.3f x core/link over QUIC with AES (above 1.0)\n",
           middle[LINK] / middle[QUIC_AES]);
+  printf ("bench link_quic_chacha_ratio %.3f x the same over QUIC with the link's cipher\n",
+          middle[LINK] / middle[QUIC]);
   return 0;
 }
