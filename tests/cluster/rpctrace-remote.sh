@@ -34,14 +34,16 @@ EOF' || bail_out "node 2 has a script"
 pid_of_server() { on 1 "ps | sed -n 's/^ *\([0-9]*\) .*$1\$/\1/p' | head -n 1"; }
 
 # Prints how many rights of each kind the involved servers have, without the names of threads and
-# their reply ports, and without spare ports.
+# their reply ports, and without netmsg's spare ports.
 kinds() # K PID...
 {
-	local k=$1 pid
+	local k=$1 pid varying
 	shift
 	for pid; do
 		on "$k" "portinfo $pid" 2>&1 | sed '$d' >"$scratch/$k.$pid"
-		grep -v '(thread)$' "$scratch/$k.$pid" | grep -vE "$reply_port|$spare_port" |
+		varying=$reply_port
+		[ "$k.$pid" = "1.$files" ] || varying+="|$spare_port"
+		grep -v '(thread)$' "$scratch/$k.$pid" | grep -vE "$varying" |
 			sed "s/^ *[0-9]*://; s/\([a-z,]\) [0-9][0-9]*/\1/g; s/ in set.*/ in a set/; s/^/node $k, $pid:/" | sort | uniq -c
 	done
 }
