@@ -56,6 +56,8 @@ kinds_at_rest()
 {
 	local try last=''
 	for try in {1..20}; do
+		# netmsg frees the names of destroyed proxies at its next message. So each count follows the same request.
+		on 2 'test -e /mnt/missing'
 		sleep 1
 		{ kinds 1 "$files" "$served"; kinds 2 "${translators[@]}"; } >"$scratch/kinds"
 		if [ "$(cat "$scratch/kinds")" = "$last" ] && [ "$(on 1 "ps | grep -c '[r]pctrace -o'")" = 0 ]; then break; fi
