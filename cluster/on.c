@@ -93,6 +93,9 @@ run (const char *node, char **words)
   remote_execute (words);
   if (errno == EPERM || errno == EHOSTDOWN || errno == ENOSYS || errno == EAGAIN)
     return refused (node);
+  if (errno == ENOEXEC)
+    return fail (STATUS_NOT_RUNNABLE, words[0],
+                 "the node cannot run it; build it for that node's architecture and C library");
   return fail (errno == ENOENT ? STATUS_NOT_FOUND : STATUS_NOT_RUNNABLE, words[0],
                strerror (errno));
 }

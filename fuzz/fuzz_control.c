@@ -266,7 +266,7 @@ serve_message (const uint8_t *data, size_t size)
                    && request->msgh_id != 470004);
     }
   dr_assert (!stopped || (request->msgh_id == ID_NETMSG_STOP && request->msgh_local_port == CONTROL)
-             || (request->msgh_id == ID_FSYS_GOAWAY && request->msgh_local_port == FILESYSTEM));
+             || (request->msgh_id == FSYS_GOAWAY && request->msgh_local_port == FILESYSTEM));
   free (request);
   free (reply);
 }

@@ -153,6 +153,11 @@ posix_question_end (unsigned limit_ms, int error)
 {
   return error;
 }
+int
+posix_pause_for_server (void)
+{
+  return HURD_EUSERS;
+}
 bool
 posix_signals_deliverable (void)
 {

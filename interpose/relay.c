@@ -6,6 +6,7 @@
 #include "interpose/recall_once.h"
 #include "interpose/send_message.h"
 #include "interpose/tasks.h"
+#include "mach/reply.h"
 
 #include <mach/mig_errors.h>
 #include <mach/notify.h>
@@ -57,21 +58,8 @@ tell_watcher (struct interposer *interposer, const struct translation *translati
 static void
 answer_interrupted (struct proxy *proxy)
 {
-  mig_reply_header_t reply = {
-    .Head = {
-      .msgh_bits = MACH_MSGH_BITS (MACH_MSG_TYPE_MAKE_SEND_ONCE, 0),
-      .msgh_size = sizeof reply,
-      .msgh_remote_port = proxy->port,
-      .msgh_id = proxy->request + REPLY_OFFSET,
-    },
-    .RetCodeType = {
-      .msgt_name = MACH_MSG_TYPE_INTEGER_32,
-      .msgt_size = 32,
-      .msgt_number = 1,
-      .msgt_inline = TRUE,
-    },
-    .RetCode = KERN_INTERRUPTED,
-  };
+  mig_reply_header_t reply = reply_with_code (proxy->request, proxy->port,
+                                              MACH_MSG_TYPE_MAKE_SEND_ONCE, KERN_INTERRUPTED);
 
   proxy->interrupted
       = mach_msg (&reply.Head, MACH_SEND_MSG, sizeof reply, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL)

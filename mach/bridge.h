@@ -64,6 +64,11 @@ struct bridge_driver
   /* No task has a right to the proxy PORT any more, and NOTE asks for this call.  True: the driver
      keeps a send right to PORT, which the bridge has made.  */
   bool (*unused) (void *ctx, struct proxy_note *note, mach_port_t port);
+  /* The peer KEY has sent MESSAGE to REPLY, a send-once right of this task.  MESSAGE has one region
+     of memory and no rights.  True: the driver has copied what it needs, and the bridge destroys
+     REPLY instead of sending MESSAGE.  May be NULL.  */
+  bool (*take_memory) (void *ctx, const struct rights_key *key, mach_port_t reply,
+                       const struct wire_message *message);
   /* Returns the record of the peer KEY, or NULL if it is not known.  */
   struct bridge_peer *(*peer) (void *ctx, const struct rights_key *key);
   /* Returns whether a request of the peer KEY may go to a send right: 0, or the error code for its

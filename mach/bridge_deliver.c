@@ -329,6 +329,18 @@ deliver_now (struct bridge *bridge, const struct rights_action *action, struct g
   delivered (bridge, action->ticket);
 }
 
+static bool
+driver_takes (struct bridge *bridge, const struct rights_action *action)
+{
+  const struct wire_message *message = action->message;
+
+  return message->regions_count == 1 && message->rights_count == 0
+         && message->reply.reference == WIRE_NULL && action->source != 0
+         && action->to.reference == WIRE_LOCAL && action->to.disposition == WIRE_SEND_ONCE
+         && bridge->driver.take_memory != NULL
+         && bridge->driver.take_memory (bridge->driver.ctx, &action->key, action->to.name, message);
+}
+
 void
 bridge_deliver (struct bridge *bridge, const struct rights_action *action)
 {
@@ -338,6 +350,12 @@ bridge_deliver (struct bridge *bridge, const struct rights_action *action)
   struct treatment treatment;
   struct given given;
 
+  if (driver_takes (bridge, action))
+    {
+      mach_port_deallocate (mach_task_self (), to);
+      delivered (bridge, action->ticket);
+      return;
+    }
   if (!give_build (&given, action->message, to, disposition, &bridge->proxies, lend))
     {
       bridge->driver.log (bridge->driver.ctx, "out of memory: a message of %zu bytes was lost",

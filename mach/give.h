@@ -16,8 +16,7 @@
 
 #include "core/wire/wire.h"
 #include "mach/proxies.h"
-
-#define MIG_REPLY_OFFSET 100 /* a reply's id is its request's id plus this */
+#include "mach/reply.h"
 
 struct given
 {

@@ -12,13 +12,6 @@
 #include <hurd.h>
 #include <string.h>
 
-enum {
-  DIR_LINK = 20023,
-  DIR_RENAME = 20024,
-  IO_MAP = 21018,
-  FSYS_GETROOT = 22002,
-};
-
 void
 border_init (struct service *service)
 {

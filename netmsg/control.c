@@ -30,8 +30,6 @@
 #define CONTROL_THREADS 8 /* requests that may wait for a host at the same time */
 #define REQUEST_BYTES_MAX 16384
 #define REQUEST_RIGHTS_MAX 8
-#define ID_FSYS_GOAWAY 22001
-#define ID_IO_STAT 21013
 #define ID_NETMSG_STOP 470004
 
 /* The running service.  MIG's routines get only a port as argument.  */
@@ -219,10 +217,10 @@ demultiplex (mach_msg_header_t *request, mach_msg_header_t *reply)
 {
   bool ends
       = request->msgh_id == ID_NETMSG_STOP
-        || (request->msgh_id == ID_FSYS_GOAWAY && request->msgh_local_port == running->filesystem);
+        || (request->msgh_id == FSYS_GOAWAY && request->msgh_local_port == running->filesystem);
 
   refuse_crowd (request, REQUEST_RIGHTS_MAX);
-  if (request->msgh_id == ID_IO_STAT)
+  if (request->msgh_id == IO_STAT)
     {
       forward_to_underlying (request);
       ((mig_reply_header_t *)reply)->RetCode = MIG_NO_REPLY;

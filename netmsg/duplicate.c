@@ -1,10 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "duplicate.h"
 
+#include "hurd_numbers.h"
 #include "service.h"
-
-#define IO_DUPLICATE 21016
-#define REPLY_OFFSET 100
 
 bool
 message_item (const mach_msg_header_t *message, unsigned index, struct wire_item *item)

@@ -13,13 +13,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum {
-  FILE_EXEC = 20000, /* older programs send it */
-  FILE_EXEC_PATHS = 20034,
-  EXEC_EXEC = 30000,
-  EXEC_EXEC_PATHS = 30004,
-};
-
 /* The exec server's request begins with a right to the file. The rest is the same in both.  */
 struct exec_request
 {

@@ -364,6 +364,7 @@ take_message (struct file_caches *caches, mach_msg_header_t *message)
     {
       map_remove (&caches->pending, port);
       give_port_back (caches, port);
+      pending->port = MACH_PORT_NULL;
       take_answer (caches, pending, message);
     }
   else if (cache != NULL)

@@ -52,4 +52,9 @@ bool file_open_unused (struct service *service, struct proxy_note *note, mach_po
 /* Writes one line for each cache.  */
 void file_cache_print (struct service *service, FILE *out);
 
+/* The bridge's `take_memory`.  Stores the answer to a fetch in its room.  This saves the kernel's
+   two faults for each page, and a thread that waits for them.  */
+bool file_contents_arrive (struct service *service, const struct rights_key *sender,
+                           mach_port_t reply, const struct wire_message *message);
+
 #endif

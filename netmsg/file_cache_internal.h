@@ -67,11 +67,12 @@ struct pending
   struct file_question question;
   struct rights_key home; /* of PENDING_CHANGE: the machine of the file */
   /* Of PENDING_CONTENTS: what the program wants to read, and what the server is asked for.  Without
-     an asker it is in the list of fetches ahead.  */
+     an asker it is a fetch ahead.  */
   int64_t offset;
   uint64_t amount, from, bytes;
-  uint64_t room; /* for which it is; 0: none */
-  struct pending *next_ahead;
+  uint64_t room;     /* id of the room to fill; 0: none */
+  mach_port_t reply; /* name of the right that was sent; null: the answer is in the room */
+  struct pending *next_fetch;
 };
 
 struct file_caches
@@ -85,7 +86,7 @@ struct file_caches
   unsigned spares;
   struct receiver receiver;
   unsigned owing;            /* caches that owe a promise */
-  struct pending *ahead;     /* contents that no program waits for yet */
+  struct pending *fetches;   /* of contents */
   uint64_t last_room;        /* the number of the newest room in all caches */
   uint64_t looked_at;        /* see FILE_LOOK_MS */
   uint64_t last_view;        /* of the caches that live by notices */

@@ -10,8 +10,7 @@
    a file does not change while it has a room.  */
 #include "file_cache.h"
 
-#include "budget.h"
-#include "file_cache_internal.h"
+#include "file_rooms.h"
 #include "hurd_numbers.h"
 #include "service.h"
 
@@ -19,47 +18,9 @@
 #include <string.h>
 #include <sys/param.h>
 
-/* All places are offsets in the file.  */
-struct file_room
-{
-  uint64_t order;      /* no other room of this program has it */
-  uint64_t length;     /* of the file */
-  uint64_t start, end; /* of the part that the room holds; a piece begins at START */
-  uint64_t read_to;    /* where the last read ended */
-  uint32_t ahead_bytes;
-  uint8_t has[]; /* for each piece; then, at the next page, the data */
-};
-
-/* The questions under which the cache keeps contents.  The room's has a length that is a multiple
-   of 8, so the room has the alignment of its fields.  */
+/* The questions under which the cache keeps contents.  file_rooms.c has one more.  */
 static const int short_question[] = { IO_READ };
-static const int room_question[] = { IO_READ, 1 };
 static const int length_question[] = { IO_READ, 2 };
-
-static uint64_t
-pieces_of (uint64_t bytes)
-{
-  return bytes / FILE_PIECE_BYTES + (bytes % FILE_PIECE_BYTES != 0);
-}
-
-static uint64_t
-piece_start (uint64_t at)
-{
-  return at - at % FILE_PIECE_BYTES;
-}
-
-/* Returns where a read of AMOUNT bytes at FROM ends, in a file of LENGTH bytes.  */
-static uint64_t
-read_end (uint64_t from, uint64_t amount, uint64_t length)
-{
-  return from < length ? from + MIN (amount, length - from) : from;
-}
-
-static char *
-data_of (struct file_room *room)
-{
-  return (char *)round_page ((uintptr_t)(room->has + pieces_of (room->end - room->start)));
-}
 
 /* --- Short files --------------------------------------------------------------------- */
 
@@ -95,59 +56,6 @@ file_contents_keep (struct file_cache *cache, const struct answers_begun *begun,
     answers_keep (cache->answers, begun, &reply->promise, &node, 1, &question, &answer);
 }
 
-/* --- Rooms --------------------------------------------------------------------------- */
-
-static struct file_room *
-find_room (struct file_cache *cache, uint64_t view, uint64_t node)
-{
-  struct answers_question question = { view, node, room_question, sizeof room_question };
-  struct answers_answer answer;
-
-  if (!file_cache_knows (cache, &question, &answer))
-    return NULL;
-  return (struct file_room *)(uintptr_t)answer.bytes;
-}
-
-static void
-give_memory_back (struct file_cache *cache)
-{
-  cache->contents_bytes = 0;
-  answers_limit (cache->answers, FILE_CACHE_BYTES);
-  file_cache_release (cache);
-}
-
-void
-file_contents_yield (struct file_caches *caches)
-{
-  for (struct file_cache *cache = caches->first; cache != NULL; cache = cache->next)
-    if (cache->contents_bytes > 0 && budget_spare_bytes () == 0)
-      give_memory_back (cache);
-}
-
-/* Lets CACHE use BYTES more.  If all caches together have too much, the others forget their long
-   files.  */
-static bool
-get_memory (struct file_caches *caches, struct file_cache *cache, size_t bytes)
-{
-  size_t most = budget_contents_bytes (), others = 0;
-
-  if (bytes > most)
-    return false;
-  bytes = bytes < most - cache->contents_bytes ? cache->contents_bytes + bytes : most;
-  for (const struct file_cache *other = caches->first; other != NULL; other = other->next)
-    others += other != cache ? other->contents_bytes : 0;
-  for (struct file_cache *other = caches->first; other != NULL && bytes + others > most;
-       other = other->next)
-    if (other != cache && other->contents_bytes > 0)
-      {
-        others -= other->contents_bytes;
-        give_memory_back (other);
-      }
-  cache->contents_bytes = bytes;
-  answers_limit (cache->answers, FILE_CACHE_BYTES + bytes);
-  return true;
-}
-
 bool
 file_contents_length (struct file_cache *cache, const struct proxy_note *note, uint64_t *length)
 {
@@ -162,111 +70,6 @@ file_contents_length (struct file_cache *cache, const struct proxy_note *note, u
   else
     return false;
   return true;
-}
-
-static size_t
-room_bytes (uint64_t data_bytes)
-{
-  return sizeof (struct file_room) + pieces_of (data_bytes) + 2 * vm_page_size + data_bytes;
-}
-
-/* Makes a room that holds the byte AT of NOTE's file, in place of its old room.  NULL: the file is
-   not promised, or there is no memory.  */
-static struct file_room *
-make_room (struct file_caches *caches, struct file_cache *cache, const struct proxy_note *note,
-           uint64_t at)
-{
-  struct answers_question question
-      = { note->view, note->node, room_question, sizeof room_question };
-  struct file_room made = { .read_to = UINT64_MAX, .ahead_bytes = FILE_PIECE_BYTES }, *room;
-  struct answers_begun begun;
-  size_t bytes;
-
-  if (!file_contents_length (cache, note, &made.length))
-    return NULL;
-  made.order = ++caches->last_room;
-  made.end = made.length;
-  if (made.length > FILE_PART_BYTES
-      && room_bytes (made.length) > MIN (budget_contents_bytes (), budget_spare_bytes ()))
-    {
-      made.start = piece_start (MIN (at, made.length));
-      made.end = read_end (made.start, FILE_PART_BYTES, made.length);
-    }
-  bytes = made.end - made.start;
-  begun = answers_begin (cache->answers, bridge_now ());
-  answers_forget (cache->answers, &question);
-  if (!get_memory (caches, cache, room_bytes (bytes))
-      || !answers_keep (cache->answers, &begun, NULL, &note->node, 1, &question,
-                        &(struct answers_answer){ NULL, room_bytes (bytes), 0 }))
-    return NULL;
-  room = find_room (cache, note->view, note->node);
-  if (room == NULL)
-    {
-      answers_forget (cache->answers, &question); /* the lease has just ended */
-      return NULL;
-    }
-  *room = made;
-  memset (room->has, false, pieces_of (bytes));
-  /* Programs see the whole last page.  */
-  memset (data_of (room) + bytes, 0, -bytes & (vm_page_size - 1));
-  return room;
-}
-
-/* Tells whether ROOM, which may be NULL, has the place for a read of AMOUNT bytes at FROM.  */
-static bool
-has_place (const struct file_room *room, uint64_t from, uint64_t amount)
-{
-  return room != NULL && from >= room->start
-         && (room->end == room->length || read_end (from, amount, room->length) <= room->end);
-}
-
-/* Returns the room for a read of AMOUNT bytes at FROM, or NULL.  A room moves only for a program
-   that reads in order.  */
-static struct file_room *
-room_for (struct file_caches *caches, struct file_cache *cache, const struct proxy_note *note,
-          uint64_t from, uint64_t amount)
-{
-  struct file_room *room = find_room (cache, note->view, note->node);
-
-  if (room == NULL || (!has_place (room, from, amount) && from == room->read_to))
-    room = make_room (caches, cache, note, from);
-  if (has_place (room, from, amount))
-    return room;
-  if (room != NULL)
-    room->read_to = read_end (from, amount, room->length);
-  return NULL;
-}
-
-/* Returns the first byte from FROM on that is in a missing piece, at most END.  */
-static uint64_t
-first_missing (const struct file_room *room, uint64_t from, uint64_t end)
-{
-  while (from < end && room->has[(from - room->start) / FILE_PIECE_BYTES])
-    from = piece_start (from) + FILE_PIECE_BYTES;
-  return MIN (from, end);
-}
-
-/* Copies BYTES to TO, the start of a page.  The kernel moves whole pages without copying them.  */
-static void
-copy_pages (char *to, const char *from, size_t bytes)
-{
-  size_t moved = (uintptr_t)from % vm_page_size == 0 ? trunc_page (bytes) : 0;
-
-  if (moved < FILE_PIECE_BYTES
-      || vm_copy (mach_task_self (), (vm_address_t)from, moved, (vm_address_t)to) != KERN_SUCCESS)
-    moved = 0;
-  memcpy (to + moved, from + moved, bytes - moved);
-}
-
-/* Stores the COUNT bytes at DATA.  They are at FROM in the file, where a piece begins.  Only whole
-   pieces are kept.  */
-static void
-fill (struct file_room *room, uint64_t from, const char *data, size_t count)
-{
-  size_t bytes = count < room->end - from ? piece_start (count) : room->end - from;
-
-  copy_pages (data_of (room) + (from - room->start), data, bytes);
-  memset (room->has + (from - room->start) / FILE_PIECE_BYTES, true, pieces_of (bytes));
 }
 
 /* --- Questions to the server ----------------------------------------------------------- */
@@ -300,17 +103,14 @@ fetch (struct file_caches *caches, struct file_cache *cache, const struct pendin
   pending->node = read->node;
   pending->offset = read->offset;
   pending->amount = read->amount;
-  pending->room = room != NULL ? room->order : 0;
+  pending->room = room != NULL ? room->id : 0;
   pending->from = from;
   pending->bytes = bytes;
-  pending->next_ahead = NULL;
+  pending->reply = reply;
   if (cache != NULL)
     file_cache_accessed (cache, read->view, read->node);
-  if (!MACH_PORT_VALID (read->asker.reply))
-    {
-      pending->next_ahead = caches->ahead;
-      caches->ahead = pending;
-    }
+  pending->next_fetch = caches->fetches;
+  caches->fetches = pending;
   ask (caches, pending, reply, (int64_t)from, bytes);
   return true;
 }
@@ -320,7 +120,7 @@ static bool
 fetch_pieces (struct file_caches *caches, struct file_cache *cache, const struct pending *read,
               const struct file_room *room, uint64_t from, uint64_t end)
 {
-  uint64_t start = piece_start (first_missing (room, from, end));
+  uint64_t start = piece_start (room_first_missing (room, from, end));
 
   end = room->length <= FILE_FETCH_WHOLE_BYTES
             ? room->end
@@ -328,15 +128,27 @@ fetch_pieces (struct file_caches *caches, struct file_cache *cache, const struct
   return fetch (caches, cache, read, room, start, MIN (end - start, FILE_FETCH_BYTES_MAX));
 }
 
-/* Returns the fetch that brings the byte AT of ROOM, if no program waits for it yet; or NULL.  */
+/* Returns the fetch that brings the byte AT of ROOM, or NULL.  */
 static struct pending *
-ahead_of (const struct file_caches *caches, const struct file_room *room, uint64_t at)
+fetch_at (const struct file_caches *caches, const struct file_room *room, uint64_t at)
 {
-  struct pending *pending = caches->ahead;
+  struct pending *pending = caches->fetches;
 
-  while (pending != NULL && (pending->room != room->order || at - pending->from >= pending->bytes))
-    pending = pending->next_ahead;
+  while (pending != NULL && (pending->room != room->id || at - pending->from >= pending->bytes))
+    pending = pending->next_fetch;
   return pending;
+}
+
+/* Returns whether another fetch ahead may begin.  A server ends the session of a machine for which
+   too many answers wait.  */
+static bool
+may_fetch_ahead (const struct file_caches *caches, const struct file_cache *cache)
+{
+  unsigned count = 0;
+
+  for (const struct pending *each = caches->fetches; each != NULL; each = each->next_fetch)
+    count += each->cache == cache->number;
+  return count < FILE_FETCHES_AHEAD_MAX;
 }
 
 /* Fetches ahead the pieces that ROOM lacks soon after AT, and that are not under way.  Several
@@ -345,20 +157,21 @@ static void
 fetch_ahead (struct file_caches *caches, struct file_cache *cache, const struct pending *read,
              const struct file_room *room, uint64_t at)
 {
-  uint64_t most = MIN (at + room->ahead_bytes, room->end), order = room->order;
+  uint64_t most = MIN (at + room->ahead_bytes, room->end), id = room->id;
   struct pending next = *read;
 
   next.asker.reply = MACH_PORT_NULL;
-  while (room != NULL && room->order == order && (at = first_missing (room, at, most)) < most)
+  while (room != NULL && room->id == id && may_fetch_ahead (caches, cache)
+         && (at = room_first_missing (room, at, most)) < most)
     {
-      const struct pending *ahead = ahead_of (caches, room, at);
+      const struct pending *ahead = fetch_at (caches, room, at);
       uint64_t end
           = ahead != NULL ? ahead->from + ahead->bytes : piece_start (at) + FILE_FETCH_AHEAD_BYTES;
 
       if (ahead == NULL)
         {
           fetch_pieces (caches, cache, &next, room, at, end);
-          room = find_room (cache, read->view, read->node); /* the bridge may have been left */
+          room = room_find (cache, read->view, read->node); /* the bridge may have been left */
         }
       at = end;
     }
@@ -369,11 +182,12 @@ static void
 read_ahead (struct file_caches *caches, struct file_cache *cache, const struct pending *read,
             struct file_room *room, uint64_t from, uint64_t end)
 {
-  bool goes_on = from == room->read_to;
+  bool goes_on = from == room->read_to || (from == 0 && end >= FILE_FETCH_AHEAD_BYTES);
 
   room->read_to = end;
-  room->ahead_bytes = goes_on ? MIN (2 * MAX (room->ahead_bytes, end - from), FILE_AHEAD_BYTES_MAX)
-                              : FILE_PIECE_BYTES;
+  room->ahead_bytes
+      = goes_on ? MIN (room->ahead_bytes + FILE_AHEAD_FACTOR * (end - from), FILE_AHEAD_BYTES_MAX)
+                : FILE_PIECE_BYTES;
   if (goes_on)
     fetch_ahead (caches, cache, read, room, end);
   file_cache_renew (caches, cache, read); /* ROOM may be gone now */
@@ -408,9 +222,9 @@ answer_from_room (struct file_caches *caches, struct file_cache *cache, struct p
 {
   uint64_t from = start_of (note, read), end = read_end (from, read->amount, room->length);
 
-  if (first_missing (room, from, end) < end)
+  if (room_first_missing (room, from, end) < end)
     return false;
-  answer_part (note, read, room->start, data_of (room), room->end - room->start, true);
+  answer_part (note, read, room->start, room_data (room), room->end - room->start, true);
   if (end > from)
     read_ahead (caches, cache, read, room, from, end);
   return true;
@@ -423,15 +237,12 @@ wait_for_pieces (struct file_caches *caches, struct file_cache *cache,
                  const struct file_room *room)
 {
   uint64_t from = start_of (note, read), end = read_end (from, read->amount, room->length);
-  struct pending *ahead, **link = &caches->ahead;
+  struct pending *ahead;
 
-  from = first_missing (room, from, end);
-  ahead = ahead_of (caches, room, from);
-  if (ahead == NULL)
+  from = room_first_missing (room, from, end);
+  ahead = fetch_at (caches, room, from);
+  if (ahead == NULL || MACH_PORT_VALID (ahead->asker.reply))
     return fetch_pieces (caches, cache, read, room, from, end);
-  while (*link != ahead)
-    link = &(*link)->next_ahead;
-  *link = ahead->next_ahead;
   ahead->asker = read->asker;
   ahead->proxy = read->proxy;
   ahead->file = read->file;
@@ -490,7 +301,7 @@ file_contents_read (struct file_caches *caches, struct file_cache *cache, uint32
 }
 
 /* Answers the program of PENDING, whose file is NOTE's.  DATA has the COUNT bytes that the server
-   has sent.  */
+   has sent, unless file_contents_arrive has taken them.  */
 static void
 answer_waiting (struct file_caches *caches, struct file_cache *cache, struct proxy_note *note,
                 const struct pending *pending, struct file_room *room, const char *data,
@@ -498,11 +309,11 @@ answer_waiting (struct file_caches *caches, struct file_cache *cache, struct pro
 {
   uint64_t from = start_of (note, pending);
 
-  if (!has_place (room, from, pending->amount))
+  if (!room_has_place (room, from, pending->amount))
     room = NULL;
   if (room != NULL && answer_from_room (caches, cache, note, pending, room))
     return;
-  if (from >= pending->from && from - pending->from <= count
+  if (pending->reply != MACH_PORT_NULL && from >= pending->from && from - pending->from <= count
       && (count < pending->bytes || from + pending->amount <= pending->from + count))
     {
       answer_part (note, pending, pending->from, data, count, out_of_line);
@@ -513,40 +324,83 @@ answer_waiting (struct file_caches *caches, struct file_cache *cache, struct pro
 }
 
 static void
-forget_ahead (struct file_caches *caches, const struct pending *pending)
+forget_fetch (struct file_caches *caches, const struct pending *pending)
 {
-  struct pending **link = &caches->ahead;
+  struct pending **link = &caches->fetches;
 
   while (*link != NULL && *link != pending)
-    link = &(*link)->next_ahead;
+    link = &(*link)->next_fetch;
   if (*link != NULL)
-    *link = pending->next_ahead;
+    *link = pending->next_fetch;
+}
+
+/* Returns the fetch whose answer comes through REPLY, or NULL.  A name is used again when its right
+   has gone, so the kernel must confirm that the fetch's right is still unused.  */
+static struct pending *
+fetch_of (const struct file_caches *caches, mach_port_t reply)
+{
+  mach_port_status_t status;
+
+  for (struct pending *each = caches->fetches; each != NULL; each = each->next_fetch)
+    if (each->reply == reply
+        && mach_port_get_receive_status (mach_task_self (), each->port, &status) == KERN_SUCCESS
+        && status.mps_sorights == 1 && status.mps_msgcount == 0)
+      return each;
+  return NULL;
+}
+
+bool
+file_contents_arrive (struct service *service, const struct rights_key *sender, mach_port_t reply,
+                      const struct wire_message *message)
+{
+  struct file_caches *caches = service->file_caches;
+  const struct dr_slice *data = &message->regions[0];
+  struct pending *pending = message->id == IO_READ + REPLY_OFFSET ? fetch_of (caches, reply) : NULL;
+  struct file_cache *cache = pending != NULL ? file_cache_find (caches, pending->cache) : NULL;
+  struct file_room *room;
+
+  /* A hostile server can pass our right on, and REPLY may then name another right.  So only the
+     cache's own server is heard: it can spoil only its own files.  An error has no memory.  */
+  if (cache == NULL || !file_cache_is_of (cache, sender) || data->bytes != pending->bytes)
+    return false;
+  room = room_find (cache, pending->view, pending->node);
+  if (room == NULL || room->id != pending->room)
+    return false;
+  room_fill (room, pending->from, (const char *)dr_slice_data (data), data->bytes);
+  pending->reply = MACH_PORT_NULL;
+  return true;
 }
 
 void
 file_contents_finish (struct file_caches *caches, struct file_cache *cache,
                       const struct pending *pending, mach_msg_header_t *message, bool resident)
 {
-  struct file_room *room = find_room (cache, pending->view, pending->node);
+  struct file_room *room = room_find (cache, pending->view, pending->node);
   uint32_t proxy;
   struct proxy_note *note = bridge_note (caches->service->bridge, pending->file, &proxy);
   const struct asker *asker = &pending->asker;
   const char *data = NULL;
   size_t count = 0;
-  bool lost = message->msgh_id == MACH_NOTIFY_SEND_ONCE; /* the server has gone */
-  int error = lost || !resident ? WIRE_EIO : read_data (message, &data, &count);
+  bool stored = pending->reply == MACH_PORT_NULL;
+  bool lost = !stored && message->msgh_id == MACH_NOTIFY_SEND_ONCE; /* the server has gone */
+  int error = stored ? 0 : lost || !resident ? WIRE_EIO : read_data (message, &data, &count);
 
-  forget_ahead (caches, pending);
-  if (room != NULL && room->order != pending->room)
+  forget_fetch (caches, pending);
+  if (room != NULL && room->id != pending->room)
     room = NULL; /* the file has changed since */
-  if (error == 0 && room != NULL)
-    fill (room, pending->from, data, count);
+  if (error == 0 && !stored && room != NULL)
+    room_fill (room, pending->from, data, count);
   if (note != NULL && proxy != pending->proxy)
     note = NULL; /* no program has the file any more */
   if (note != NULL && MACH_PORT_VALID (asker->reply))
     note->fetches--;
   if (!MACH_PORT_VALID (asker->reply))
-    ;
+    {
+      /* The program may still wait for an earlier fetch.  The server must not idle meanwhile.  */
+      if (stored && room != NULL && note != NULL && note->since != 0
+          && room->ahead_bytes > FILE_PIECE_BYTES)
+        fetch_ahead (caches, cache, pending, room, MAX (room->read_to, room->start));
+    }
   else if (lost)
     mach_port_deallocate (mach_task_self (),
                           asker->reply); /* the program hears it in the same way */

@@ -5,35 +5,9 @@
 
 #include "core/cache/promise_types.h"
 #include "readonly_requests.h"
+#include "hurd_numbers.h"
 
 #include <mach.h>
-
-/* The numbers of requests, besides those of readonly_requests.h.  */
-enum {
-  FILE_CHOWN = 20001,
-  FILE_CHMOD = 20003,
-  FILE_UTIMES = 20005,
-  FILE_LOCK = 20007,
-  FILE_STATFS = 20012,
-  FILE_SYNC = 20013,
-  DIR_READDIR = 20019,
-  DIR_MKDIR = 20020,
-  DIR_RMDIR = 20021,
-  DIR_UNLINK = 20022,
-  DIR_LINK = 20023,
-  DIR_RENAME = 20024,
-  FILE_SET_TRANSLATOR = 20027,
-  FILE_UTIMENS = 20035,
-  FILE_RECORD_LOCK = 20036,
-  IO_READ = 21001,
-  IO_SEEK = 21002,
-  IO_GET_OPENMODES = 21005,
-  IO_STAT = 21013,
-  IO_MAP = 21018,
-  PROC_MARK_EXIT = 24025,
-  INTERRUPT_OPERATION = 33000,
-};
-#define REPLY_OFFSET 100
 
 /* A file that was opened with these flags alone has no state, so everybody may have the same
    port.  */

@@ -46,7 +46,7 @@
 #define NET_DATAGRAM_BYTES 1452
 #define NET_DATAGRAM_BYTES_FIRST 1200
 #define NET_DATAGRAM_BYTES_MOST 8952
-#define NET_DATAGRAM_BYTES_LOCAL 32000
+#define NET_DATAGRAM_BYTES_LOCAL 65000
 #define DESTINATIONS_KEPT 16
 #define SENDERS_KEPT 32 /* ports of senders' addresses, until they are dropped together */
 #define SOCKET_BUFFER_BYTES (2 << 20)
@@ -85,8 +85,10 @@
 #define FILE_FETCH_WHOLE_BYTES (256u << 10) /* a file up to this length is fetched at once */
 #define FILE_FETCH_BYTES_MAX (4u << 20)     /* of one fetch */
 #define FILE_LEASE_RENEW_US 2500000         /* before its end, while a long file is read */
-#define FILE_AHEAD_BYTES_MAX (3u << 20)     /* fetched before a program asks, */
-#define FILE_FETCH_AHEAD_BYTES (512u << 10) /* ... by fetches of this length */
+#define FILE_AHEAD_FACTOR 8                 /* bytes fetched ahead for each byte read in order, */
+#define FILE_AHEAD_BYTES_MAX (32u << 20)    /* ... up to so many, */
+#define FILE_FETCH_AHEAD_BYTES (512u << 10) /* ... by fetches of this length, */
+#define FILE_FETCHES_AHEAD_MAX 8            /* ... so many at a time */
 #define FILE_OPENS_SPARE_MAX 4      /* opens of one file that are kept for the next readers */
 #define FILE_CACHE_PORTS 8192u      /* files that it keeps open on the other machine */
 #define FILE_MEMORY_KEPT_MAX 65536u /* the longest answer of a directory */

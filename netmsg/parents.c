@@ -2,8 +2,7 @@
 #include "parents.h"
 
 #include "core/wire/wire.h"
-
-enum { FILE_REPARENT = 20031 };
+#include "hurd_numbers.h"
 
 bool
 parents_have (const struct parents *parents, mach_port_t port)

@@ -6,6 +6,7 @@
 
 #include "core/wire/wire.h"
 #include "hurd_numbers.h"
+#include "mach/reply.h"
 
 #include <hurd.h>
 #include <mach.h>
@@ -22,7 +23,6 @@ enum {
   FLAG_SECURE = 2,
   FLAG_FAR
   = 0x10000, /* the process server is on another machine; a Hurd's exec server ignores it */
-  REPLY_OFFSET = 100,
   KILL_ROUNDS_MAX = 100, /* a task may make another one while it is being ended */
   KILL_PAUSE_US = 1000,
 };
@@ -359,7 +359,7 @@ programs_call (struct programs *programs, mach_msg_header_t *request, int *code)
     {
       if (mach_msg (&reply.head.Head, MACH_RCV_MSG, 0, sizeof reply, port, 0, MACH_PORT_NULL)
               == MACH_MSG_SUCCESS
-          && reply.head.Head.msgh_id == request->msgh_id + REPLY_OFFSET)
+          && reply.head.Head.msgh_id == request->msgh_id + MIG_REPLY_OFFSET)
         *code = reply.head.RetCode;
       bits = MACH_MSGH_BITS (MACH_MSGH_BITS_REMOTE (bits), MACH_MSGH_BITS_LOCAL (bits));
     }
@@ -374,17 +374,8 @@ programs_call (struct programs *programs, mach_msg_header_t *request, int *code)
 static void
 answer (mach_msg_header_t *request, int code)
 {
-  mig_reply_header_t reply = {
-    .Head = { .msgh_bits = MACH_MSGH_BITS (MACH_MSGH_BITS_LOCAL (request->msgh_bits), 0),
-              .msgh_size = sizeof reply,
-              .msgh_remote_port = request->msgh_local_port,
-              .msgh_id = request->msgh_id + REPLY_OFFSET },
-    .RetCodeType = { .msgt_name = MACH_MSG_TYPE_INTEGER_32,
-                     .msgt_size = 32,
-                     .msgt_number = 1,
-                     .msgt_inline = TRUE },
-    .RetCode = code,
-  };
+  mig_reply_header_t reply = reply_with_code (request->msgh_id, request->msgh_local_port,
+                                              MACH_MSGH_BITS_LOCAL (request->msgh_bits), code);
 
   if (!MACH_PORT_VALID (request->msgh_local_port)
       || mach_msg (&reply.Head, MACH_SEND_MSG | MACH_SEND_TIMEOUT, sizeof reply, 0, MACH_PORT_NULL,

@@ -16,7 +16,6 @@
 
 #define FLAGS_OF_NAMES \
   (WIRE_O_NOLINK | WIRE_O_NOTRANS) /* these flags choose the file, not how it is opened */
-#define REPLY_OFFSET 100
 
 /* Devices that accept all written data and keep none.  */
 static const char *const sinks[] = { "/dev/null", "/dev/zero", "/dev/full" };

@@ -11,14 +11,6 @@
 #define FLAGS_THAT_CHANGE (WIRE_O_WRITE | WIRE_O_CREAT | WIRE_O_EXCL | WIRE_O_TRUNC | WIRE_O_APPEND)
 #define NAME_BYTES 1024
 
-enum {
-  FILE_SET_SIZE = 20006,
-  FILE_CHECK_ACCESS = 20009,
-  DIR_LOOKUP = 20018,
-  IO_WRITE = 21000,
-  IDENTITY_STATUS = 474001,
-};
-
 /* The start of dir_lookup's request: the padded name, and the flags, each after its type
    descriptor.  */
 struct dir_lookup_start

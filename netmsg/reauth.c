@@ -12,9 +12,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define ID_AUTH_SERVER_AUTHENTICATE 25003
-#define ID_IO_REAUTHENTICATE 21014
-
 struct reauthentication
 {
   struct job job;
@@ -79,7 +76,7 @@ meet_user (const struct reauthentication *work, mach_port_t auth, mach_port_t po
         .msgh_size = sizeof request,
         .msgh_remote_port = auth,
         .msgh_local_port = work->reply,
-        .msgh_id = ID_AUTH_SERVER_AUTHENTICATE },
+        .msgh_id = AUTH_SERVER_AUTHENTICATE },
     .rendezvous = right (work->rendezvous, MACH_MSG_TYPE_COPY_SEND),
     .port = right (port, MACH_MSG_TYPE_MAKE_SEND),
   };
@@ -92,7 +89,7 @@ meet_user (const struct reauthentication *work, mach_port_t auth, mach_port_t po
                 REAUTH_USER_MS, MACH_PORT_NULL)
       != MACH_MSG_SUCCESS)
     return false;
-  if (reply_is_good (reply, ID_AUTH_SERVER_AUTHENTICATE))
+  if (reply_is_good (reply, AUTH_SERVER_AUTHENTICATE))
     return true;
   mach_msg_destroy (&reply->head.Head);
   return false;
@@ -187,7 +184,7 @@ reauth_look (void *argument, uint32_t number, const mach_msg_header_t *message)
   struct reauthentication *work;
   mach_port_t rendezvous;
 
-  if (message->msgh_id != ID_IO_REAUTHENTICATE || service->forwards == NULL
+  if (message->msgh_id != IO_REAUTHENTICATE || service->forwards == NULL
       || !MACH_PORT_VALID (rendezvous = message_send_right (message, 0))
       || (work = calloc (1, sizeof *work)) == NULL)
     return;

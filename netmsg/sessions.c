@@ -332,9 +332,8 @@ driver_passing (void *argument, uint32_t number, struct proxy_note *note,
 static bool
 says_it_runs (const mach_msg_header_t *message)
 {
-  enum { EXEC_PATHS_REPLY = 30104 };
-
-  return message->msgh_id == EXEC_PATHS_REPLY && message->msgh_size >= sizeof (mig_reply_header_t)
+  return message->msgh_id == EXEC_EXEC_PATHS + REPLY_OFFSET
+         && message->msgh_size >= sizeof (mig_reply_header_t)
          && ((const mig_reply_header_t *)message)->RetCode == 0;
 }
 
@@ -343,14 +342,6 @@ says_it_runs (const mach_msg_header_t *message)
 static bool
 driver_patient (const mach_msg_header_t *message)
 {
-  enum {
-    TASK_TERMINATE = 2008,
-    PROC_TELL_MSGPORT = 24013,
-    PROC_TELL_ARGUMENTS = 24017,
-    PROC_TELL_EXE = 24058,
-    PROC_TELL_USAGE = 24905
-  };
-
   if (MACH_PORT_VALID (message->msgh_remote_port))
     return false;
   switch (message->msgh_id)
@@ -385,6 +376,13 @@ driver_unused (void *argument, struct proxy_note *note, mach_port_t port)
   return file_open_unused (argument, note, port);
 }
 
+static bool
+driver_take_memory (void *argument, const struct rights_key *key, mach_port_t reply,
+                    const struct wire_message *message)
+{
+  return file_contents_arrive (argument, key, reply, message);
+}
+
 void
 sessions_driver (struct service *service, struct bridge_driver *driver)
 {
@@ -404,6 +402,7 @@ sessions_driver (struct service *service, struct bridge_driver *driver)
     .patient = driver_patient,
     .prepare = driver_prepare,
     .unused = driver_unused,
+    .take_memory = driver_take_memory,
   };
 }
 

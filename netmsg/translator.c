@@ -386,8 +386,6 @@ sync_root (int wait)
   return result;
 }
 
-#define ID_FSYS_GOAWAY 22001
-
 /* Ends the program after fsys_goaway.  So the reply must be sent here.  */
 static boolean_t
 demultiplex (mach_msg_header_t *request, mach_msg_header_t *reply)
@@ -396,7 +394,7 @@ demultiplex (mach_msg_header_t *request, mach_msg_header_t *reply)
     exit (0); /* nobody can ask for the root any more */
   if (!request_is_sound (request) || !fsys_server (request, reply))
     return FALSE;
-  if (request->msgh_id == ID_FSYS_GOAWAY)
+  if (request->msgh_id == FSYS_GOAWAY)
     {
       mach_msg (reply, MACH_SEND_MSG | MACH_SEND_TIMEOUT, reply->msgh_size, 0, MACH_PORT_NULL, 0,
                 MACH_PORT_NULL);
@@ -470,7 +468,7 @@ static kern_return_t
 answer_root (mach_port_t control, mach_port_t dotdot, const struct requester *requester,
              struct opened *opened)
 {
-  kern_return_t result = WIRE_EAGAIN;
+  kern_return_t result = WIRE_EUSERS;
 
   if (begin_waiting ())
     {
@@ -483,7 +481,7 @@ answer_root (mach_port_t control, mach_port_t dotdot, const struct requester *re
 static kern_return_t
 answer_sync (int wait, int children)
 {
-  kern_return_t result = WIRE_EAGAIN;
+  kern_return_t result = WIRE_EUSERS;
 
   if (begin_waiting ())
     {

@@ -2,11 +2,11 @@
 #include "message.h"
 
 #include "core/wire/wire.h"
+#include "mach/reply.h"
 
-#include <mach/mig_errors.h>
 #include <string.h>
 
-enum { REPLY_OFFSET = 100, ROOM_WAIT_MS = 1000 };
+enum { ROOM_WAIT_MS = 1000 };
 
 mach_port_t
 right_copy (mach_port_t name)
@@ -128,26 +128,12 @@ message_pass_on (mach_msg_header_t *message, mach_port_t to)
   send_message (message);
 }
 
-static mach_msg_type_t
-inline_type (mach_msg_type_name_t name, size_t bytes)
-{
-  return (mach_msg_type_t){
-    .msgt_name = name, .msgt_size = 8 * bytes, .msgt_number = 1, .msgt_inline = TRUE
-  };
-}
-
 /* Destroys REQUEST, and returns the start of its reply, which has the reply port.  */
 static mig_reply_header_t
 turn_into_reply (mach_msg_header_t *request, error_t error)
 {
-  mig_reply_header_t reply = {
-    .Head = { .msgh_bits = MACH_MSGH_BITS (MACH_MSGH_BITS_REMOTE (request->msgh_bits), 0),
-              .msgh_size = sizeof reply,
-              .msgh_remote_port = request->msgh_remote_port,
-              .msgh_id = request->msgh_id + REPLY_OFFSET },
-    .RetCodeType = inline_type (MACH_MSG_TYPE_INTEGER_32, sizeof reply.RetCode),
-    .RetCode = error,
-  };
+  mig_reply_header_t reply = reply_with_code (request->msgh_id, request->msgh_remote_port,
+                                              MACH_MSGH_BITS_REMOTE (request->msgh_bits), error);
 
   request->msgh_remote_port = MACH_PORT_NULL;
   mach_msg_destroy (request);
@@ -172,7 +158,11 @@ message_answer_right (mach_msg_header_t *request, error_t error, mach_port_t rig
     mig_reply_header_t start;
     mach_msg_type_t type;
     mach_port_name_inlined_t right;
-  } reply = { turn_into_reply (request, error), inline_type (how, sizeof reply.right) };
+  } reply = { .start = turn_into_reply (request, error),
+              .type = { .msgt_name = how,
+                        .msgt_size = 8 * sizeof reply.right,
+                        .msgt_number = 1,
+                        .msgt_inline = TRUE } };
 
   reply.right.name = right;
   if (!error)

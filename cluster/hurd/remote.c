@@ -6,6 +6,7 @@
 #include "agent.h"
 
 #include <argz.h>
+#include <envz.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <hurd.h>
@@ -90,9 +91,9 @@ collect (struct inheritance *inheritance)
   collect_signals (inheritance);
   /* The crash server does not know remote tasks, and would end them as if by SIGKILL.  If its name
      leads to another server, a program reports its fatal signal itself.  */
-  setenv ("CRASHSERVER", "/", 1);
   return argz_create (environ, &inheritance->environment, &inheritance->environment_bytes)
-             ?: collect_descriptors (inheritance);
+ ?: envz_add (&inheritance->environment, &inheritance->environment_bytes, "CRASHSERVER", "/")
+ ?: collect_descriptors (inheritance);
 }
 
 /* Asks the node to execute FILE, whose name is PATH.  Returns only on failure.  */

@@ -73,8 +73,15 @@ void
 path_used (struct path *p, uint64_t now, unsigned arrived, unsigned lost)
 {
   p->lost = arrived ? 0 : p->lost + lost;
+  /* The receiver has only paused.  */
+  if (arrived && p->bytes == p->base && p->given_up)
+    {
+      p->bytes = p->given_up;
+      p->most = p->most > p->bytes ? p->most : p->bytes;
+    }
   if (p->bytes == p->base || p->lost < LINK_PATH_LOST_MAX)
     return;
+  p->given_up = p->bytes;
   p->bytes = p->base;
   if (p->announced)
     p->most = p->base;

@@ -2,7 +2,7 @@
 /* Finds out how large a session's datagrams may be: path MTU discovery for datagram transports (RFC
    8899).  A datagram without contents tries each larger size; its loss is no sign of congestion. If
    datagrams above the base size get lost again and again, the route has changed, and the size goes
-   back to the base.  */
+   back to the base.  If one of them arrives after all, the old size holds again.  */
 #ifndef DR_LINK_PATH_H
 #define DR_LINK_PATH_H
 
@@ -15,6 +15,7 @@ struct path
 {
   uint32_t base, most; /* the base size surely passes; the largest size that is tried */
   uint32_t bytes;      /* what datagrams may have now */
+  uint32_t given_up;   /* the size before the last return to the base; 0: none */
   uint32_t trying;     /* a datagram of this size is under way; 0: none */
   unsigned tries;      /* of the next size that got lost */
   unsigned lost;       /* datagrams larger than the base, in a row */

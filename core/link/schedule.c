@@ -250,6 +250,27 @@ take_next (struct sendqueue *q, struct stream_list *list, size_t room, bool empt
   return f;
 }
 
+/* The first stream of LIST gives its turn to the oldest message of the same length.  Otherwise the
+   answers to a series of equal reads all end together, and the reader idles until then.  Messages
+   of other lengths keep their turns.  */
+static void
+prefer_oldest_alike (struct stream_list *list)
+{
+  struct out_stream *first = list->head, **link = &list->head, *oldest, *after;
+
+  for (struct out_stream **each = &first->next; *each; each = &(*each)->next)
+    if ((*each)->head->total == first->head->total && (*each)->head->number < (*link)->head->number)
+      link = each;
+  oldest = *link;
+  *link = first;
+  list->head = oldest;
+  after = first->next;
+  first->next = oldest->next;
+  oldest->next = after;
+  if (list->tail == oldest)
+    list->tail = first;
+}
+
 struct fragment *
 sendqueue_take (struct sendqueue *q, size_t room, bool empty, struct frame *frame)
 {
@@ -269,6 +290,7 @@ sendqueue_take (struct sendqueue *q, size_t room, bool empty, struct frame *fram
   if (!bulk)
     return NULL;
   begin_bulk (q);
+  prefer_oldest_alike (&q->bulk);
   f = take_next (q, &q->bulk, room, empty, frame);
   if (f)
     q->small_bytes = 0;

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Decides which stream of a send queue is next, and how much the receiver has room for.  A quarter
    of the receiver's assembly memory is reserved for small messages, which also get most turns.
-   Large messages share the rest in turn.  A message above half of that rest (a "giant") is sent
-   alone, and does not count against it.  */
+   Large messages share the rest in turn; those of one length go in order.  A message above half of
+   that rest (a "giant") is sent alone, and does not count against it.  */
 #ifndef DR_LINK_SCHEDULE_H
 #define DR_LINK_SCHEDULE_H
 

@@ -244,10 +244,12 @@ run (struct server *server)
       bool busy = run_network (server);
       uint32_t sleep = run_timers (server);
       /* The card's interrupt stays masked until there was neither a frame nor a message.  So there
-         are no interrupts under load.  */
-      if (busy
-          || (server->nic && nic_interrupts_off (server->nic)
-              && (!idle || nic_interrupts_on (server->nic))))
+         are no interrupts under load.  Nor are there any while a program works on many datagrams:
+         its next request finds the new frames.  */
+      bool masked = server->nic && nic_interrupts_off (server->nic);
+      if (!busy && masked && operations_expect_reader ())
+        sleep = sleep < socket_bulk_reader_ms ? sleep : socket_bulk_reader_ms;
+      else if (busy || (masked && (!idle || nic_interrupts_on (server->nic))))
         sleep = 0;
       idle = !exchange (server, sleep);
       if (!idle)

@@ -17,7 +17,22 @@ static struct
   size_t kept_bytes[2];      /* data of waiting writes to sockets of root, and to restricted ones */
   struct socket *due;        /* sockets that socket_wake_later has listed */
   uint64_t next_deadline_ms; /* not later than the first deadline */
+  uint64_t reader_expected_ms; /* see operations_expect_reader */
 } all;
+
+static void
+commit_and_note_reader (struct socket *socket, struct operation *operation)
+{
+  if (operation->take_packets >= socket_bulk_datagrams)
+    all.reader_expected_ms = port_milliseconds () + socket_bulk_reader_ms;
+  operation_commit (socket, operation);
+}
+
+bool
+operations_expect_reader (void)
+{
+  return all.reader_expected_ms != 0 && port_milliseconds () < all.reader_expected_ms;
+}
 
 unsigned
 operations_waiting (void)
@@ -140,6 +155,7 @@ operation_start (struct operation *operation, struct reply *reply, bool may_wait
   kern_return_t code = behind ? operation_waits : operation_try (socket, operation, reply);
   if (code == operation_waits)
     {
+      all.reader_expected_ms = 0;
       code = may_wait ? wait_in_line (socket, operation) : HURD_EWOULDBLOCK;
       if (code == MIG_NO_REPLY)
         return code;
@@ -151,7 +167,7 @@ operation_start (struct operation *operation, struct reply *reply, bool may_wait
         }
     }
   if (code == KERN_SUCCESS)
-    operation_commit (socket, operation);
+    commit_and_note_reader (socket, operation);
   free_data (operation);
   return code;
 }
@@ -201,7 +217,7 @@ answer (struct socket *socket, struct operation *operation, struct reply *reply,
 {
   reply_finish (reply, code);
   if (reply_send (reply) == KERN_SUCCESS)
-    operation_commit (socket, operation);
+    commit_and_note_reader (socket, operation);
   else if (operation->new_user)
     user_release (operation->new_user); /* nobody has got its port */
   free_operation (operation);

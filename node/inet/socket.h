@@ -21,6 +21,8 @@ enum {
   socket_datagram_overhead_bytes = 256, /* added to the length of each waiting datagram */
   socket_datagram_bytes_max = 65507,
   socket_segments_max = 64,         /* datagrams in one send or receive call */
+  socket_bulk_datagrams = 8,        /* a program that receives so many at once */
+  socket_bulk_reader_ms = 10,       /* ... asks for more within this time */
   socket_read_bytes_max = 1 << 20,  /* in one reply */
   socket_kept_bytes_max = 64 << 10, /* of a write that waits; the writer sends the rest again */
   sockets_kept_bytes_max
@@ -217,5 +219,7 @@ uint64_t operations_expire (uint64_t now_ms);
 /* Drops the operations whose callers have died.  */
 void operations_sweep (void);
 unsigned operations_waiting (void);
+/* Tells whether a program has just taken many datagrams, and no request has had to wait since.  */
+bool operations_expect_reader (void);
 
 #endif

@@ -65,13 +65,14 @@ $(mach_stubs)/libmach.a: $(mach_stubs)/.made $(NODE_HEADERS) node/musl/part.mk
 	rm -f $@
 	ar rcs $@ $(mach_stubs)/*.o
 
-$(node_sysroot)/lib/crt1.o: node/musl/crt1.S $(NODE_HEADERS)
+$(node_sysroot)/lib/crt1.o: node/musl/crt1.S node/posix/include/libc_version.h $(NODE_HEADERS)
 	$(NODE_CC) -c -o $@ $<
 
 .SECONDEXPANSION:
 # node/posix is one object, because its table of calls needs all of it anyway.
 $(B)/node/posix.o: $$(posix_objects) node/posix/exports
-	ld -r -o $@ $(filter %.o,$^)
+	$(NODE_CC) -r -nostdlib -O2 -flto -flto-partition=one -flinker-output=nolto-rel -mgeneral-regs-only \
+		-ffunction-sections -fdata-sections -o $@ $(filter %.o,$^)
 	objcopy -w $$(grep -v '^#' node/posix/exports | sed 's/.*/--keep-global-symbol=&/') $@
 
 # Large arrays of node/posix. They come last, so that the small variables share few pages.

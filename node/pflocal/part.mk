@@ -5,7 +5,7 @@ pflocal_dir := $(B)/node/pflocal
 pflocal_sources := $(wildcard node/pflocal/*.c)
 pflocal_stubs := fs_S io_S socket_S interrupt_S fsys_S fs_reply io_reply socket_reply
 pflocal_objects := $(pflocal_sources:node/pflocal/%.c=$(pflocal_dir)/%.o) $(pflocal_stubs:%=$(pflocal_dir)/%.o)
-pflocal_cflags := -std=gnu11 -O2 $(WARN) -I. -Inode/pflocal -Inode/posix/include -I$(pflocal_dir)
+pflocal_cflags := -std=gnu11 -O2 -mgeneral-regs-only $(WARN) -I. -Inode/pflocal -Inode/posix/include -I$(pflocal_dir)
 
 $(pflocal_dir)/%_S.c $(pflocal_dir)/%_S.h &: node/defs/hurd/%.defs node/defs/hurd/hurd_types.defs node/pflocal/translation.h $(MIG_READY)
 	@mkdir -p $(@D)

@@ -8,7 +8,7 @@
 #include <mach/mach_host.h>
 #include "posix.h"
 
-enum { LOOK_MS_MAX = 1000, SWITCH_WAIT = 2 };
+enum { LOOK_MS_MAX = 1000 };
 
 long
 posix_timespec_ns (const struct timespec *time)

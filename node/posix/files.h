@@ -214,19 +214,31 @@ port_is_dead (mach_port_t right)
   return mach_port_type (mach_task_self (), right, &type) || type & MACH_PORT_TYPE_DEAD_NAME;
 }
 
+/* A server answers HURD_EUSERS if it has no thread for one more request that waits.  It has done
+   nothing then.  This function pauses and returns HURD_EINTR, so the caller asks again.  A thread
+   whose requests have a time limit gets HURD_EUSERS at once.  */
+int posix_pause_for_server (void);
+
+/* Returns the result ERROR of an RPC, after that pause if the server asks for it.  */
+static inline int
+pause_if_crowded (int error)
+{
+  return error == HURD_EUSERS ? posix_pause_for_server () : error;
+}
+
 /* Makes an RPC that a signal may interrupt.  The server may also return EINTR for another thread's
    sake.  Then no signal has come for this thread, and the RPC is repeated.  */
-#define INTERRUPTIBLE(rpc)                                  \
-  ({                                                        \
-    int error_;                                             \
-    do                                                      \
-      {                                                     \
-        posix_interruptible_begin ();                       \
-        error_ = posix_signal_came () ? HURD_EINTR : (rpc); \
-        posix_interruptible_end ();                         \
-      }                                                     \
-    while (error_ == HURD_EINTR && !posix_signal_came ());  \
-    error_;                                                 \
+#define INTERRUPTIBLE(rpc)                                                   \
+  ({                                                                         \
+    int error_;                                                              \
+    do                                                                       \
+      {                                                                      \
+        posix_interruptible_begin ();                                        \
+        error_ = posix_signal_came () ? HURD_EINTR : pause_if_crowded (rpc); \
+        posix_interruptible_end ();                                          \
+      }                                                                      \
+    while (error_ == HURD_EINTR && !posix_signal_came ());                   \
+    error_;                                                                  \
   })
 
 /* The same for an RPC that changes nothing, or whose caller finds out what it has done.  If its

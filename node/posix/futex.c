@@ -231,7 +231,8 @@ wait_until (volatile int *address, int value, long until, int op)
       if (result == -EINTR && !posix_interrupted ())
         result = 0; /* the kernel ended the wait for another reason: a spurious wake-up */
       looks++;
-      if (result == -ETIMEDOUT && owned && (!file || looks % OWNER_LOOKS == 0)
+      if (result == -ETIMEDOUT && owned
+          && (!file || looks % OWNER_LOOKS == 0 || posix_monotonic_ns () >= until)
           && robust_free_word (address, value))
         result = 0;
       if (file && waiters && waiters->wakes != wakes)

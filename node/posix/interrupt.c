@@ -14,6 +14,7 @@
 enum {
   LOOK_AFTER_TRIES = 16,
   AFTER_SIGNAL_MS = 500, /* for a question when a signal waits for its handler */
+  CROWDED_PAUSE_MS = 500,
 };
 
 void
@@ -141,7 +142,16 @@ posix_question_end (unsigned limit_ms, int error)
   self->request_limit_ms = limit_ms;
   if (hurried && (error == MACH_SEND_TIMED_OUT || error == MACH_RCV_TIMED_OUT))
     error = MACH_RCV_INTERRUPTED;
-  return posix_forsaking_end (error);
+  return posix_forsaking_end (pause_if_crowded (error));
+}
+
+int
+posix_pause_for_server (void)
+{
+  if (posix_request_limit_ms ())
+    return HURD_EUSERS;
+  thread_switch (MACH_PORT_NULL, SWITCH_WAIT, CROWDED_PAUSE_MS);
+  return HURD_EINTR;
 }
 
 /* ---- Cancellation points

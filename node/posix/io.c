@@ -58,7 +58,7 @@ is_regular (mach_port_t port)
   ({                                                                                         \
     int result_ = INTERRUPTIBLE (rpc);                                                       \
     while ((result_ == HURD_EINTR || result_ == MACH_SEND_INTERRUPTED) && is_regular (port)) \
-      result_ = (rpc);                                                                       \
+      result_ = pause_if_crowded (rpc);                                                      \
     result_;                                                                                 \
   })
 
@@ -455,8 +455,13 @@ sys_lseek (int fd, long offset, int whence)
 
 /* A file without a size, such as a pipe, does not know the request.  */
 static long
-set_size_error (int error)
+set_size (mach_port_t port, long size)
 {
+  int error;
+
+  do
+    error = pause_if_crowded (file_set_size (port, size));
+  while (error == HURD_EINTR);
   return error == HURD_EOPNOTSUPP || error == MIG_BAD_ID ? -EINVAL : posix_error (error);
 }
 
@@ -470,7 +475,7 @@ sys_ftruncate (int fd, long size)
     return -EBADF;
   result = size < 0 ? -EINVAL : limits_file_size (size);
   if (result == 0)
-    result = set_size_error (file_set_size (open_port->port, size));
+    result = set_size (open_port->port, size);
   open_port_put (open_port);
   return result;
 }
@@ -485,9 +490,9 @@ sys_truncate (const char *path, long size)
 
   if (refused || error)
     return refused ? refused : error == HURD_ENXIO ? -EINVAL : posix_error (error);
-  error = file_set_size (port, size);
+  long result = set_size (port, size);
   drop_port (port);
-  return set_size_error (error);
+  return result;
 }
 
 static long

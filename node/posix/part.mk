@@ -7,13 +7,18 @@ posix_objects := $(posix_sources:node/posix/%.c=$(B)/node/posix/%.o)
 
 # These files need musl's internal headers (struct pthread).
 posix_musl := $(B)/node/musl
-posix_internal := threads interrupt signal_post fork
+posix_internal := threads interrupt signal_post fork robust
 $(posix_internal:%=$(B)/node/posix/%.o): posix_extra = -D_XOPEN_SOURCE=700 -I$(posix_musl)/arch/x86_64 \
 	-I$(posix_musl)/arch/generic -I$(posix_musl)/src/include -I$(posix_musl)/src/internal -Wno-unused-value -Wno-shadow -Wno-parentheses -Wno-sign-compare -Wno-strict-prototypes
 
+# The files are optimized as one, because each return costs an emulator a search for its target.
+# These are left out: they have assembly outside of functions, whose names the optimizer cannot see.
+posix_with_assembly := guard interrupt signal_async signal_stack start vfork
+
 $(B)/node/posix/%.o: node/posix/%.c $(wildcard node/posix/*.h node/posix/include/*.h) $(NODE_HEADERS) $$(NODE_HURD_HEADERS)
 	@mkdir -p $(@D)
-	$(B)/node/cc -std=gnu11 -O2 -mgeneral-regs-only -ffunction-sections -fdata-sections $(WARN) $(posix_extra) -Inode/posix -Inode/posix/include -c -o $@ $<
+	$(B)/node/cc -std=gnu11 -O2 -mgeneral-regs-only -ffunction-sections -fdata-sections $(if $(filter $*,$(posix_with_assembly)),,-flto) \
+		$(WARN) $(posix_extra) -Inode/posix -Inode/posix/include -c -o $@ $<
 
 # The stubs of the requests that the signal thread serves.  Their names begin with posix_, because a
 # program may serve the same interfaces.

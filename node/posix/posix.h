@@ -140,6 +140,7 @@ void *posix_shared_page (size_t bytes);
 long posix_timespec_ns (const struct timespec *time);
 /* Waits until posix_monotonic_ns() is at least UNTIL_NS.  Returns 0 or -EINTR.  */
 long posix_sleep_until (long until_ns);
+enum { SWITCH_WAIT = 2 }; /* makes thread_switch sleep */
 
 /* ---- usage.c */
 /* Returns a clock of processor time in nanoseconds.  CLOCK is CLOCK_PROCESS_CPUTIME_ID,

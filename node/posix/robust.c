@@ -11,9 +11,11 @@
 #define _GNU_SOURCE
 #include "robust.h"
 #include "process.h"
+#include "pthread_impl.h"
 #include <hurd/process_identity.h>
 
 enum { TID_FLAG = 1 << 29, TID_BITS = (1 << 30) - 1 };
+enum { ROBUST_AND_SHARED = 4 | 128 }; /* in the type of musl's mutex */
 
 #define OWNER_DIED 0x40000000u
 #define HAS_WAITERS 0x80000000u
@@ -59,4 +61,16 @@ robust_free_word (volatile int *address, int value)
          && died
          && __atomic_compare_exchange_n (address, &value, mark, false, __ATOMIC_ACQ_REL,
                                          __ATOMIC_RELAXED);
+}
+
+/* Replaces musl's weak symbol.  A thread that never waits must learn of the death, too.  */
+int
+pthread_mutex_trylock (pthread_mutex_t *mutex)
+{
+  int error = __pthread_mutex_trylock (mutex);
+
+  if (error == EBUSY && (mutex->_m_type & ROBUST_AND_SHARED) == ROBUST_AND_SHARED
+      && robust_free_word (&mutex->_m_lock, mutex->_m_lock))
+    error = __pthread_mutex_trylock (mutex);
+  return error;
 }

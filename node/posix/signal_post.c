@@ -260,7 +260,7 @@ signal_raise_self (int signal)
 }
 
 /* A process gets this long to give up its common locks, before it is stopped.  */
-enum { STOP_LOOKS_MAX = 200, STOP_LOOK_MS = 10, SWITCH_WAIT = 2 };
+enum { STOP_LOOKS_MAX = 200, STOP_LOOK_MS = 10 };
 
 /* ---- stopping and continuing, by the signal thread.  No other thread holds a lock that it
    needs.  */

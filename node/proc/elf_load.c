@@ -3,6 +3,7 @@
 #include <elf.h>
 #include <string.h>
 #include <hurd_abi.h>
+#include <libc_version.h>
 
 /* Reads exactly SIZE bytes into BUFFER.  HURD_ENOEXEC if the file ends before that.  */
 static int
@@ -175,6 +176,23 @@ load_segment (mach_port_t task, const struct elf_source *source, const Elf64_Phd
   return error;
 }
 
+/* Returns HURD_ENOEXEC if the program begins in SEGMENT, with another version of our C library.  */
+static int
+check_library (const struct elf_source *source, const Elf64_Phdr *segment, uint64_t entry)
+{
+  static const uint8_t mark[] = { LIBC_MARK };
+  uint8_t first[sizeof mark + 1];
+  uint64_t at = entry - segment->p_vaddr;
+  int error;
+
+  if (at >= segment->p_filesz || segment->p_filesz - at < sizeof first)
+    return 0;
+  error = read_exactly (source, segment->p_offset + at, first, sizeof first);
+  if (error == 0 && memcmp (first, mark, sizeof mark) == 0 && first[sizeof mark] != LIBC_VERSION)
+    return HURD_ENOEXEC;
+  return error;
+}
+
 int
 elf_load (mach_port_t task, const struct elf_source *source, struct elf_program *program)
 {
@@ -204,7 +222,9 @@ elf_load (mach_port_t task, const struct elf_source *source, struct elf_program 
         continue;
       if (!segment_is_sound (segment))
         return HURD_ENOEXEC;
-      error = load_segment (task, source, segment);
+      error = check_library (source, segment, header.e_entry);
+      if (error == 0)
+        error = load_segment (task, source, segment);
       if (error)
         return error;
       if (header.e_phoff >= segment->p_offset

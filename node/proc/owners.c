@@ -9,8 +9,18 @@ enum { OWNERS_MAX = 1024, DEAD_LOOKS_MAX = 64 };
 static struct owner
 {
   int thread; /* 0 if the entry is free */
-  pid_t pid;
+  uint64_t program;
 } owners[OWNERS_MAX];
+
+/* A pid would not tell: it outlasts an exec, and is used again.  */
+static bool
+is_dead (const struct owner *owner)
+{
+  for (const struct process *each = proc_server.processes; each; each = each->next)
+    if (each->program == owner->program)
+      return each->life == LIFE_ZOMBIE;
+  return true;
+}
 
 static struct owner *
 find (int thread)
@@ -23,12 +33,12 @@ find (int thread)
 
 /* Takes turns, so that a recent death is remembered for long.  */
 static struct owner *
-find_dead (struct process *self)
+find_dead (void)
 {
   static unsigned turn;
 
   for (int i = 0; i < DEAD_LOOKS_MAX; i++)
-    if (!process_of_pid (self, owners[++turn % OWNERS_MAX].pid))
+    if (is_dead (&owners[++turn % OWNERS_MAX]))
       return &owners[turn % OWNERS_MAX];
   return NULL;
 }
@@ -36,14 +46,17 @@ find_dead (struct process *self)
 kern_return_t
 S_proc_add_owner (mach_port_t port, int thread)
 {
+  static uint64_t last_program;
   struct process *process = process_of_port (port);
   struct owner *owner;
 
   if (!process)
     return HURD_EOPNOTSUPP;
-  if (!(owner = find (thread)) && !(owner = find (0)) && !(owner = find_dead (process)))
+  if (!(owner = find (thread)) && !(owner = find (0)) && !(owner = find_dead ()))
     return HURD_EAGAIN;
-  *owner = (struct owner){ thread, process->pid };
+  if (!process->program)
+    process->program = ++last_program;
+  *owner = (struct owner){ thread, process->program };
   return 0;
 }
 
@@ -63,6 +76,6 @@ S_proc_owner_died (mach_port_t port, int thread, int *died)
   struct process *process = process_of_port (port);
   struct owner *owner = thread ? find (thread) : NULL;
 
-  *died = process && owner && !process_of_pid (process, owner->pid);
+  *died = process && owner && is_dead (owner);
   return 0;
 }

@@ -35,7 +35,7 @@ $(proc_build)/task_times_user.c: node/proc/task_times.defs $(MIG_READY)
 $(proc_build)/task_times_user.h: $(proc_build)/task_times_user.c
 $(proc_build)/usage.o: $(proc_build)/task_times_user.h
 
-proc_cc = $(NODE_CC) -std=gnu11 -O2 -ffunction-sections -I. -Inode/proc -Inode/posix/include -I$(proc_build)
+proc_cc = $(NODE_CC) -std=gnu11 -O2 -mgeneral-regs-only -ffunction-sections -I. -Inode/proc -Inode/posix/include -I$(proc_build)
 
 $(proc_build)/%.o: node/proc/%.c $(wildcard node/proc/*.h node/posix/include/*.h) $(proc_stub_headers) $$(NODE_HEADERS) $$(NODE_HURD_HEADERS)
 	$(proc_cc) $(WARN) -c -o $@ $<

@@ -55,7 +55,8 @@ struct process
   bool wants_stopped_children;
   int status; /* as waitpid returns it, but in the Hurd's numbers */
   int sigcode;
-  unsigned waits; /* how many requests of this process wait, see wait.c */
+  uint64_t program; /* the number that owners.c has given its present program, or 0 */
+  unsigned waits;   /* how many requests of this process wait, see wait.c */
   struct usage ended_tasks, task_usage, children; /* see usage.c */
   vm_address_t argv, envp;                        /* addresses in the task; 0 if unknown */
   char executable[HURD_NAME_SIZE];

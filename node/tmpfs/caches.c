@@ -154,13 +154,16 @@ cache_break_name (struct node *directory, const char *name, size_t length)
 }
 
 error_t
-cache_collect (struct node *node)
+cache_collect (open_t open)
 {
+  struct node *node = open_node (open);
   if (!node->promised || !promises_lent (state.promises, node->number))
     return 0;
-  node_ref (node);
+  open->references++;
   error_t error = cache_break (node);
-  node_drop (&server.store, node);
+  if (open->object.port == MACH_PORT_NULL)
+    error = HURD_EBADF; /* the request's port name may belong to another file by now */
+  open_release (open);
   return error;
 }
 

@@ -28,16 +28,17 @@ struct caches
 extern struct caches caches;
 
 /* Makes sure that no cache answers for NODE, to which the caller has a reference.  Waits until all
-   caches have forgotten it or are lost.  HURD_EAGAIN if too many requests wait.  */
+   caches have forgotten it or are lost.  HURD_EUSERS if too many requests wait.  */
 error_t cache_break (struct node *node);
 
 /* The same before NAME appears in DIRECTORY or disappears.  Caches may go on answering for the
    other names.  */
 error_t cache_break_name (struct node *directory, const char *name, size_t length);
 
-/* Makes sure that NODE has all bytes that were written to it: waits until no cache has borrowed it.
-   Each request to an open file calls this first.  Errors are those of cache_break.  */
-error_t cache_collect (struct node *node);
+/* Makes sure that OPEN's file has all bytes that were written to it: waits until no cache has
+   borrowed it.  Each request to an open file calls this first.  Errors are those of cache_break, and
+   HURD_EBADF if OPEN was closed meanwhile.  */
+error_t cache_collect (open_t open);
 
 /* Returns the view of OPEN, never 0.  All files that are found from OPEN have the same.  */
 uint64_t cache_view_of (open_t open);

@@ -217,15 +217,20 @@ ref_pager (const struct user_pager_info *map)
   return map ? ports_lookup_payload (maps.bucket, (uintptr_t)map->pager, NULL) : NULL;
 }
 
-/* Begin and end a wait for MAP's kernels, as server_wait_begin and server_wait_end do.  However
-   many requests wait for one file, half of the other threads stay free.  */
+/* However many requests wait for one file, half of the other threads stay free.  The request that
+   changes the file does not ask, because the others wait for it.  */
+static bool
+is_crowded (const struct user_pager_info *map)
+{
+  return map->waiting > server_waits_left ();
+}
+
+/* Begin and end a wait for MAP's kernels, as server_wait_begin and server_wait_end do.  */
 static error_t
 wait_begin (struct user_pager_info *map)
 {
-  error_t error = map->waiting > server_waits_left () ? HURD_EAGAIN : 0;
   map->waiting++; /* before another thread can have the lock */
-  if (!error)
-    error = server_wait_begin ();
+  error_t error = server_wait_begin ();
   if (error)
     map->waiting--;
   return error;
@@ -245,7 +250,7 @@ filemap_sync (struct node *node, uint64_t offset, uint64_t bytes)
   struct pager *pager = map && map->writable && bytes ? ref_pager (map) : NULL;
   if (!pager)
     return 0;
-  error_t error = wait_begin (map);
+  error_t error = is_crowded (map) ? HURD_EUSERS : wait_begin (map);
   if (!error)
     {
       pager_sync_some (pager, offset, bytes, TRUE);
@@ -262,7 +267,7 @@ filemap_sync_all (struct node *node, bool wait)
   struct pager *pager = map && map->writable ? ref_pager (map) : NULL;
   if (!pager)
     return 0;
-  error_t error = wait_begin (map);
+  error_t error = is_crowded (map) ? HURD_EUSERS : wait_begin (map);
   if (!error)
     {
       pager_sync (pager, wait);
@@ -310,7 +315,7 @@ begin_change (struct node *node, struct user_pager_info **changed)
           *changed = map;
           return 0;
         }
-      error_t error = map->waiting > server_waits_left () ? HURD_EAGAIN : 0;
+      error_t error = is_crowded (map) ? HURD_EUSERS : 0;
       map->waiting++;
       if (!error)
         error = server_wait_on (&maps.changed);
@@ -391,9 +396,8 @@ flush_behind (struct user_pager_info *map, uint64_t size, uint64_t old_size)
 {
   if (page_end (size) >= page_end (old_size))
     return 0;
-  error_t error = wait_begin (map);
-  if (error)
-    return error;
+  if (wait_begin (map))
+    return HURD_EIO; /* the size has changed, so the client must not ask again */
   pager_flush_some (map->pager, page_end (size), page_end (old_size) - page_end (size), TRUE);
   wait_end (map);
   return 0;

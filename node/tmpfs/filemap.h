@@ -32,7 +32,7 @@ error_t filemap_right (struct node *node, bool writable, mach_port_t *right);
    contents.  If there is no room for that, the change fails with HURD_ETXTBSY.  */
 error_t filemap_text (struct node *node, mach_port_t *right);
 
-/* Writes the pages in this range that kernels have changed to the store.  WAITS.  HURD_EAGAIN if
+/* Writes the pages in this range that kernels have changed to the store.  WAITS.  HURD_EUSERS if
    too many requests wait.  */
 error_t filemap_sync (struct node *node, uint64_t offset, uint64_t bytes);
 /* The same for the whole file.  Returns at once unless WAIT.  */
@@ -42,7 +42,7 @@ error_t filemap_sync_all (struct node *node, bool wait);
 error_t filemap_sync_everything (void);
 
 /* Between these two calls no other request changes the size or the data of NODE.
-   filemap_begin_change WAITS, and returns HURD_EAGAIN if too many requests wait.  Without a pager
+   filemap_begin_change WAITS, and returns HURD_EUSERS if too many requests wait.  Without a pager
    both do nothing, and *MAP is NULL.  */
 error_t filemap_begin_change (struct node *node, struct user_pager_info **map);
 void filemap_end_change (struct user_pager_info *map);

@@ -47,7 +47,7 @@ struct lookup_wait
   pthread_cond_t *changed;     /* waits for this condition */
   bool ended;                  /* its client no longer waits, and nor must it */
 };
-/* Begins the wait of WAIT, whose client and thread or condition are set.  HURD_EAGAIN: too many
+/* Begins the wait of WAIT, whose client and thread or condition are set.  HURD_EUSERS: too many
    lookups wait for TRANSLATOR.  */
 error_t lookup_wait_begin (struct lookup_wait *wait, const void *translator);
 void lookup_wait_end (struct lookup_wait *wait);

@@ -96,7 +96,7 @@ collect_writes (struct object *object, mach_msg_id_t id)
   if (!object || object->kind != OBJECT_OPEN || id == PROMISE_WRITE || id == PROMISE_RETURNED)
     return 0;
   server_asked_by (((open_t)object)->ids);
-  return cache_collect (open_node ((open_t)object));
+  return cache_collect ((open_t)object);
 }
 
 /* Serves REQUEST.  Returns whether there is a REPLY; notifications have none.  */
@@ -176,9 +176,9 @@ begin_waiting (void)
   /* However many requests of one user wait, half of the other threads stay free.  This node's own
      programs are all the administrator's.  */
   if (same >= server_waits_left () && (self.user || !server_waits_left ()))
-    return HURD_EAGAIN;
+    return HURD_EUSERS;
   if (!pool.idle && !start_thread ())
-    return HURD_EAGAIN;
+    return HURD_EUSERS;
   pool.waiting++;
   self.next = pool.waiters;
   pool.waiters = &self;

@@ -54,7 +54,7 @@ lookup_wait_begin (struct lookup_wait *wait, const void *translator)
     same += each->translator == translator;
   /* However many lookups wait for one translator, two thirds of the threads stay free.  */
   if (same > server_waits_left () / 2)
-    return HURD_EAGAIN;
+    return HURD_EUSERS;
   wait->translator = translator;
   wait->ended = false;
   wait->next = waits;

@@ -27,9 +27,20 @@ equal "a file that is longer than the cache" '<4294967293><4311744509>' \
 on 1 'truncate -s 40000000 /tmp/long' && on 2 90 'dd if=/n/node1/tmp/long of=/dev/null bs=1M 2>/dev/null'
 passes "a long file stays in memory" test "$(counted KiB)" -gt 39000
 on 2 120 'dd if=/dev/zero count=1 2>/dev/null bs=$(($(grep MemFree /proc/meminfo | tr -dc 0-9) - 130000))k |
-	(head -c 1; sleep 1) >/dev/null'
+	(head -c 1; sleep 2) >/dev/null'
 left=$(counted KiB)
 passes "... until a program needs that memory" test "$left" -gt 0 -a "$left" -lt 20000
+
+# Node 2 writes numbered lines until it is told to stop, so it has borrowed the file when the network fails.
+before=$(counted 'writes gathered')
+on 2 '(i=0; until [ -e /tmp/stop ]; do i=$((i + 1)); echo $i; done >/n/node1/tmp/lent; echo $i >/tmp/last) >/dev/null 2>&1 &'
+for _ in {1..50}; do [ "$(counted 'writes gathered')" -gt "$before" ] && break; done
+cluster switch cut 1-2 >/dev/null
+sleep 2
+cluster switch heal >/dev/null
+last=$(on 2 60 ': >/tmp/stop; until [ -s /tmp/last ]; do sleep 0.1; done; cat /tmp/last')
+equal "a short cut during a loan loses no line" "$(seq "${last:-1}" | sha256sum)" "$(on 1 60 'sha256sum </tmp/lent')"
+passes "... and the file was lent" test "$(counted 'writes gathered')" -gt "$before"
 
 # Node 1 serves a new file system, and node 2 mounts it twice.
 serve_new() # TMPFS_OPTION

@@ -43,9 +43,9 @@ on 1 'printf changed | dd of=/tmp/long bs=7 seek=700000 conv=notrunc 2>/dev/null
 same_sum "... shows a change in its middle"
 on 1 'truncate -s 7000001 /tmp/long; echo more >>/tmp/long'
 same_sum "... and another length"
-on 1 '(sleep 2; printf later | dd of=/tmp/long bs=5 seek=1200000 conv=notrunc 2>/dev/null) >/dev/null 2>&1 &'
-read_slowly='(dd bs=100000 count=30 of=/dev/null 2>/dev/null; sleep 4; sha256sum)'
-equal "... and a change while it is being read" "$(on 1 "sleep 4; $read_slowly </tmp/long")" "$(on 2 "$read_slowly </m/tmp/long")"
+got=$(on 2 '(dd bs=100000 count=30 of=/dev/null; printf later | dd of=/m/tmp/long bs=5 seek=1200000 conv=notrunc
+	sha256sum) </m/tmp/long 2>/dev/null')
+equal "... and a change while it is being read" "$(on 1 'tail -c +3000001 /tmp/long | sha256sum')" "$got"
 
 on 2 'settrans -c /far netmsg node1' || bail_out "node 2 remembers a translator"
 equal "showtrans tells what is remembered" '/bin/netmsg node1' "$(on 2 'showtrans /far')"

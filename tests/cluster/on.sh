@@ -46,14 +46,15 @@ equal "a robust mutex excludes a process with another home" 'Operation timed out
 contains "... and tells that its owner died on another machine" '^Previous owner died$' "$(on 1 "kill -9 \$(cat /tmp/owner); $robust 20")"
 
 # Processes whose home is another node.
-on 2 'sleep 201 & sleep 202 & on node3 sleep 203 & sleep 2; ps' >"$scratch/ps" || bail_out "node 2 runs programs"
+on 2 'sleep 201 & sleep 202 & on node3 sleep 203 &
+	until ps >/tmp/ps; [ $(grep -cE "node2 +sleep 20[12]|node3 +sleep 203" /tmp/ps) = 3 ]; do sleep 0.2; done; cat /tmp/ps' >"$scratch/ps" || bail_out "node 2 runs programs"
 pid() { awk -v program="$1" '$NF == program { print $1 }' "$scratch/ps"; }
 contains "a pid says its home" '^2000[0-9][0-9]$' "$(pid 201)"
 equal "ps shows the processes of all nodes" 'node2 sleep 201 node2 sleep 202 node3 sleep 203' \
 	"$(on 1 'ps | awk "/sleep 20[123]\$/ { print \$7, \$8, \$9 }" | xargs')"
 equal "kill reaches a process of another home" '0 1' "$(on 1 "kill -0 $(pid 201) && kill $(pid 201); echo \$?; sleep 1; kill -0 $(pid 201) 2>/dev/null; echo \$?" | xargs)"
 passes "... also from a third node" on 1 "on node3 kill $(pid 202)"
-passes "killall reaches all nodes" on 1 'killall sleep; sleep 1; ! ps | grep "[s]leep 20"'
+passes "killall reaches all nodes" on 1 'killall sleep; while ps | grep "[s]leep 20"; do sleep 0.2; done'
 
 # A peer that may run nothing.
 on 3 'cd /etc/netmsg; cp authorized_peers /tmp; sed -i "s/ run=[0-9]*//" authorized_peers; netmsg stop; netmsg -s /' || bail_out "node 3 allows no programs"
@@ -64,7 +65,8 @@ contains "... and lets nobody signal them" 'not permitted|No such process' "$(on
 equal "its files are still there" node3 "$(on 1 'cat /n/node3/etc/hostname')"
 
 # A node dies.
-on 1 '(on node2 sleep 300; echo $? >/tmp/lost) >/dev/null 2>&1 & sleep 2'
+on 1 '(on node2 sh -c "echo >/tmp/begun; exec sleep 300"; echo $? >/tmp/lost) >/dev/null 2>&1 &
+	until [ -s /tmp/begun ]; do sleep 0.1; done; sleep 1'
 cluster kill 2
 start=$(now_ms)
 contains "ps has a line for a node that does not answer" '^ .*- node2 .*does not answer' "$(on 1 ps)"

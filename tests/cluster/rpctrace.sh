@@ -152,9 +152,12 @@ contains "a traced program is killed in the middle" '^137$' "$out"
 # same in ps.
 front() { echo "ps | sed -n 's/^ *\([0-9]*\) .*[r]pctrace -o .tmp.o .*/\1/p' | head -n 1"; }
 work_pid="ps | grep -v 'rpctrace -o' | sed -n 's/^ *\([0-9]*\) .*rpctrace-work until 3\$/\1/p'"
+await_work='until grep -q begun /tmp/work; do sleep 0.1; done; sleep 1'
+work_result='until grep "^work: .* rounds" /tmp/work; do sleep 0.1; done'
 for signal in TERM KILL; do
-	out=$(on 1 40 "rpctrace -o /tmp/o $t/rpctrace-work until 3 >/tmp/work 2>&1 & sleep 2; kill -$signal \$($(front)); wait \$!; echo status \$?
-		sleep 1; wc -l </tmp/o; sleep 1; wc -l </tmp/o; tail -n 40 /tmp/o | grep -c detached; kill \$($work_pid); sleep 1; tail -n 1 /tmp/work" 2>&1)
+	out=$(on 1 40 ": >/tmp/work; rpctrace -o /tmp/o $t/rpctrace-work until 3 >/tmp/work 2>&1 & $await_work; kill -$signal \$($(front)); wait \$!; echo status \$?
+		until tail -n 40 /tmp/o | grep -q detached; do sleep 0.1; done
+		sleep 1; wc -l </tmp/o; sleep 1; wc -l </tmp/o; tail -n 40 /tmp/o | grep -c detached; kill \$($work_pid); $work_result" 2>&1)
 	contains "rpctrace gets SIG$signal: the program goes on and all its rights are right" \
 		'^work: [0-9]+ rounds, 0 wrong, names ([0-9]+) -> \1$' "$out"
 	# A child of the program can be traced at that moment. Then it is detached, too.
@@ -165,18 +168,19 @@ passes "and nothing of rpctrace is left" within 10 no_tracers
 # The program ends and leaves another one running. Now ^C ends the tracing, and before it does not.
 leaves() # SHELL COMMAND of the program's, SHELL COMMAND with its tracer $r
 {
-	on 1 40 "rpctrace -o /tmp/o sh -c '$t/rpctrace-work until 3 >/tmp/work 2>&1 & $1' & r=\$!; sleep 2
-		$2; wait \$r; echo status \$?; w=\$($work_pid); kill \$w; sleep 1; tail -n 1 /tmp/work; grep -c 'detached' /tmp/o" 2>&1 | xargs
+	on 1 40 ": >/tmp/work; rpctrace -o /tmp/o sh -c '$t/rpctrace-work until 3 >/tmp/work 2>&1 & $1' & r=\$!; $await_work
+		$2; wait \$r; echo status \$?; w=\$($work_pid); kill \$w; $work_result; grep -c 'detached' /tmp/o" 2>&1 | xargs
 }
 goes_on='work: [1-9][0-9]* rounds, 0 wrong, names ([0-9]+) -> \1 [12]$' # a child of the remaining program can be traced, too
 contains "when only the program's child is left, ^C ends the tracing, and the status is the program's" \
 	"^status 3 $goes_on" "$(leaves 'exit 3' 'kill -INT $r')"
 contains "while the program runs, ^C does not end the tracing" \
-	"^traced yet status 4 $goes_on" "$(leaves 'sleep 4; exit 4' 'kill -INT $r; sleep 1; kill -0 $r && echo traced yet; sleep 3; kill -QUIT $r')"
+	"^traced yet status 4 $goes_on" "$(leaves 'mkfifo /tmp/fin; read _ </tmp/fin; exit 4' 'until [ -p /tmp/fin ]; do sleep 0.1; done
+		kill -INT $r; sleep 1; kill -0 $r && echo traced yet; echo >/tmp/fin; sleep 2; kill -QUIT $r')"
 # The console types a real ^C after 3 seconds.
 on 1 3 "rpctrace -o /tmp/o sh -c '$t/rpctrace-work until 3 >/tmp/work 2>&1 & exec sleep 77'" >/dev/null 2>&1
 contains "when ^C ends the program, the tracing ends too" "^0 $goes_on" "$(on 1 "i=0; while ps | grep -q '[r]pctrace -o' && [ \$i -lt 30 ]; do
-	sleep 0.2; i=\$((i + 1)); done; ps | grep -c '[r]pctrace -o'; kill \$($work_pid); sleep 1; tail -n 1 /tmp/work; grep -c detached /tmp/o" 2>&1 | xargs)"
+	sleep 0.2; i=\$((i + 1)); done; ps | grep -c '[r]pctrace -o'; kill \$($work_pid); $work_result; grep -c detached /tmp/o" 2>&1 | xargs)"
 passes "and nothing of rpctrace is left then" within 10 no_tracers
 
 # A terminal sends ^Z, ^C and other signals to both processes of rpctrace. They must not end or stop
@@ -185,7 +189,7 @@ out=$(on 1 40 "rm -f /tmp/o; $t/rpctrace-work until 3 >/tmp/work 2>&1 & w=\$!; u
 	(until grep -q attached /tmp/o; do sleep 0.1; done 2>/dev/null
 		engine=\$(ps | sed -n 's/^ *\([0-9]*\) .*[r]pctrace -o .tmp.o .*/\1/p' | tail -n 1)
 		for s in TSTP TTIN TTOU INT QUIT; do kill -\$s \$engine; done; sleep 1; kill -QUIT \$($(front))) &
-	rpctrace -o /tmp/o -p \$w; echo status \$?; sleep 1; kill \$w; sleep 1; tail -n 1 /tmp/work" 2>&1)
+	rpctrace -o /tmp/o -p \$w; echo status \$?; sleep 1; kill \$w; $work_result" 2>&1)
 contains "a terminal's signals do not reach a process that was attached to" '^status 0 work: [1-9][0-9]* rounds, 0 wrong, names ([0-9]+) -> \1$' "$(xargs <<<"$out")"
 equal "rpctrace without standard input, and without any standard file" '/ 0 0' \
 	"$(on 1 'rpctrace -o /tmp/o ls -d / <&-; echo $?; rpctrace ls -d / <&- >&- 2>&-; echo $?' 2>&1 | xargs)"

@@ -100,8 +100,8 @@ mach_msg (mach_msg_header_t *message, mach_msg_option_t option, mach_msg_size_t 
   struct posix_thread *self = posix_self ();
   bool is_request = option & MACH_SEND_MSG && option & MACH_RCV_MSG;
   mach_port_t server = is_request ? message->msgh_remote_port : MACH_PORT_NULL;
-
-  const unsigned limit_ms = is_request ? posix_request_limit_ms () : 0;
+  bool is_limited = is_request && (self->request_limit_ms || self->requests_until_ns);
+  const unsigned limit_ms = is_limited ? posix_request_limit_ms () : 0;
 
   if (limit_ms)
     {

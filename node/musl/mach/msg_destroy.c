@@ -109,7 +109,8 @@ compare_names (const void *a, const void *b)
 static void
 destroy_send_rights (mach_port_t *names, vm_size_t count)
 {
-  qsort (names, count, sizeof *names, compare_names);
+  if (count > 1)
+    qsort (names, count, sizeof *names, compare_names);
   for (vm_size_t i = 0, next; i < count; i = next)
     {
       for (next = i + 1; next < count && names[next] == names[i]; next++)

@@ -10,7 +10,7 @@
 
 enum {
   WARY_TICKS = 200,
-  IDLE_TICKS = 100, /* without a touch, after which the watch sleeps */
+  IDLE_TICKS = 2, /* without a touch, after which the watch sleeps */
   STACK_BYTES = 32768,
   SHORT_BYTES = 128 << 10, /* of a request are always taken; a kernel returns no more at once */
   PIECE_BYTES = 1 << 20,   /* are touched between two looks at the free memory */

@@ -78,6 +78,18 @@ a_path_that_changed_is_noticed (void **state)
 }
 
 static void
+late_datagrams_bring_the_size_back (void **state)
+{
+  struct path p;
+  path_init (&p, BASE, 0);
+  path_raise (&p, MOST);
+  path_used (&p, S, 0, LINK_PATH_LOST_MAX);
+  assert_int_equal (p.bytes, BASE);
+  path_used (&p, S, 1, 0);
+  assert_int_equal (p.bytes, MOST);
+}
+
+static void
 nothing_is_tried_above_the_most (void **state)
 {
   struct path p;
@@ -262,6 +274,7 @@ main (void)
     cmocka_unit_test (one_size_after_the_other),
     cmocka_unit_test (what_gets_lost_is_tried_again_much_later),
     cmocka_unit_test (a_path_that_changed_is_noticed),
+    cmocka_unit_test (late_datagrams_bring_the_size_back),
     cmocka_unit_test (nothing_is_tried_above_the_most),
     cmocka_unit_test (it_finds_what_passes),
     cmocka_unit_test (fewer_datagrams_for_the_same),

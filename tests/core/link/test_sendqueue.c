@@ -137,7 +137,7 @@ turns (void **state)
   unsigned count[5] = { 0 };
   begin (&b);
   for (unsigned i = 0; i < 4; i++)
-    push (&b, i, 100000);
+    push (&b, i, 100000 + i);
   for (unsigned i = 0; i < 400; i++)
     push (&b, 4, 1000);
   for (unsigned i = 0; i < 120; i++)
@@ -149,6 +149,34 @@ turns (void **state)
     assert_in_range (count[i], count[0] - 1, count[0] + 1);
   assert_in_range (count[0], 4, 8);
   assert_in_range (count[4], 80, 104);
+  end (&b, &flying);
+}
+
+/* Messages of one length end one after the other, and take no turns from another message.  */
+static void
+equal_messages_go_in_order (void **state)
+{
+  struct bench b;
+  struct frame f;
+  struct fragment_list flying = { NULL, NULL };
+  struct fragment *one;
+  uint64_t last = 0;
+  begin (&b);
+  for (unsigned i = 0; i < 4; i++)
+    push (&b, i, i < 3 ? 100000 : 20000);
+  for (unsigned i = 0; (one = take (&b, &f)); i++)
+    {
+      uint64_t stream = one->message->stream->id;
+      fragment_append (&flying, one);
+      if (i < 40)
+        assert_int_equal (stream, i % 4 == 3 ? 3 : 0);
+      if (stream < 3)
+        {
+          assert_in_range (stream, last, last + 1);
+          last = stream;
+        }
+    }
+  assert_int_equal (b.q.bytes_sent, 320000);
   end (&b, &flying);
 }
 
@@ -308,6 +336,7 @@ main (void)
     cmocka_unit_test (streams_are_forgotten),
     cmocka_unit_test (chains),
     cmocka_unit_test (turns),
+    cmocka_unit_test (equal_messages_go_in_order),
     cmocka_unit_test (receiver_bounds),
     cmocka_unit_test (message_window),
     cmocka_unit_test (splitting),

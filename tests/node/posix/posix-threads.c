@@ -306,17 +306,42 @@ test_shared_mutex (const char *name, int type, bool robust)
   munmap (shared, sizeof *shared);
 }
 
-/* The owner of a robust mutex is killed, and the next owner is told.  */
-static void
-test_dead_owner (void)
+static int
+lock_patiently (pthread_mutex_t *robust)
 {
-  pthread_mutex_t *robust
-      = mmap (NULL, sizeof *robust, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+  return pthread_mutex_timedlock (robust, &(struct timespec){ time (NULL) + 60 });
+}
+
+static int
+lock_briefly (pthread_mutex_t *robust)
+{
+  struct timespec until;
+  int error = ETIMEDOUT;
+
+  for (int tries = 0; tries < 1000 && error == ETIMEDOUT; tries++)
+    {
+      clock_gettime (CLOCK_REALTIME, &until);
+      until.tv_nsec += 5000000;
+      until.tv_sec += until.tv_nsec / 1000000000;
+      until.tv_nsec %= 1000000000;
+      error = pthread_mutex_timedlock (robust, &until);
+    }
+  return error;
+}
+
+/* The owner of a robust mutex is killed or EXECUTES a program.  TAKE tells the next owner so.  */
+static void
+test_dead_owner (const char *name, bool executes, int (*take) (pthread_mutex_t *))
+{
+  int file = fileno (tmpfile ());
+  pthread_mutex_t *robust = mmap (NULL, sizeof *robust, PROT_READ | PROT_WRITE,
+                                  MAP_SHARED | (executes ? MAP_ANONYMOUS : 0), file, 0);
   pthread_mutexattr_t attributes;
-  int fds[2], first, second;
+  int fds[2], first = 0, second;
   char locked;
   pid_t child;
 
+  ftruncate (file, sizeof *robust);
   pthread_mutexattr_init (&attributes);
   pthread_mutexattr_setpshared (&attributes, PTHREAD_PROCESS_SHARED);
   pthread_mutexattr_setrobust (&attributes, PTHREAD_MUTEX_ROBUST);
@@ -328,16 +353,21 @@ test_dead_owner (void)
     {
       pthread_mutex_lock (robust);
       write (fds[1], "x", 1);
-      sleep (100);
+      if (executes)
+        execl ("/bin/sleep", "sleep", "1000", NULL);
+      pause ();
     }
   read (fds[0], &locked, 1);
+  if (executes)
+    first = take (robust);
   kill (child, SIGKILL);
   waitpid (child, NULL, 0);
-  first = pthread_mutex_lock (robust);
+  if (!executes)
+    first = take (robust);
   pthread_mutex_consistent (robust);
   pthread_mutex_unlock (robust);
   second = pthread_mutex_lock (robust);
-  check (first == EOWNERDEAD && second == 0, "dead-owner", "told %d, then %d", first, second);
+  check (first == EOWNERDEAD && second == 0, name, "told %d, then %d", first, second);
 }
 
 static void *
@@ -407,7 +437,10 @@ main (void)
   test_shared_mutex ("shared-recursive-mutex", PTHREAD_MUTEX_RECURSIVE, false);
   test_shared_mutex ("shared-error-checking-mutex", PTHREAD_MUTEX_ERRORCHECK, false);
   test_shared_mutex ("shared-robust-mutex", PTHREAD_MUTEX_NORMAL, true);
-  test_dead_owner ();
+  test_dead_owner ("dead-owner", false, lock_patiently);
+  test_dead_owner ("dead-owner-short-wait", false, lock_briefly);
+  test_dead_owner ("dead-owner-no-wait", false, pthread_mutex_trylock);
+  test_dead_owner ("owner-executes", true, lock_patiently);
   test_inheriting_mutex ();
   test_file_futex ();
   return check_result ("posix-threads");

@@ -1,0 +1,162 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "file_rooms.h"
+
+#include "budget.h"
+#include "hurd_numbers.h"
+#include "service.h"
+
+#include <string.h>
+
+/* The question under which the cache keeps a room.  Its length is a multiple of 8, so the room has
+   the alignment of its fields.  */
+static const int room_question[] = { IO_READ, 1 };
+
+struct file_room *
+room_find (struct file_cache *cache, uint64_t view, uint64_t node)
+{
+  struct answers_question question = { view, node, room_question, sizeof room_question };
+  struct answers_answer answer;
+
+  if (!file_cache_knows (cache, &question, &answer))
+    return NULL;
+  return (struct file_room *)(uintptr_t)answer.bytes;
+}
+
+static void
+give_memory_back (struct file_cache *cache)
+{
+  cache->contents_bytes = 0;
+  answers_limit (cache->answers, FILE_CACHE_BYTES);
+  file_cache_release (cache);
+}
+
+void
+file_contents_yield (struct file_caches *caches)
+{
+  for (struct file_cache *cache = caches->first; cache != NULL; cache = cache->next)
+    if (cache->contents_bytes > 0 && budget_spare_bytes () == 0)
+      give_memory_back (cache);
+}
+
+/* Lets CACHE use BYTES more.  If all caches together have too much, the others forget their long
+   files.  */
+static bool
+get_memory (struct file_caches *caches, struct file_cache *cache, size_t bytes)
+{
+  size_t most = budget_contents_bytes (), others = 0;
+
+  if (bytes > most)
+    return false;
+  bytes = bytes < most - cache->contents_bytes ? cache->contents_bytes + bytes : most;
+  for (const struct file_cache *other = caches->first; other != NULL; other = other->next)
+    others += other != cache ? other->contents_bytes : 0;
+  for (struct file_cache *other = caches->first; other != NULL && bytes + others > most;
+       other = other->next)
+    if (other != cache && other->contents_bytes > 0)
+      {
+        others -= other->contents_bytes;
+        give_memory_back (other);
+      }
+  cache->contents_bytes = bytes;
+  answers_limit (cache->answers, FILE_CACHE_BYTES + bytes);
+  return true;
+}
+
+static size_t
+room_bytes (uint64_t data_bytes)
+{
+  return sizeof (struct file_room) + pieces_of (data_bytes) + 2 * vm_page_size + data_bytes;
+}
+
+/* Makes a room that holds the byte AT of NOTE's file, in place of its old room.  NULL: the file is
+   not promised, or there is no memory.  */
+static struct file_room *
+make_room (struct file_caches *caches, struct file_cache *cache, const struct proxy_note *note,
+           uint64_t at)
+{
+  struct answers_question question
+      = { note->view, note->node, room_question, sizeof room_question };
+  struct file_room made = { .read_to = UINT64_MAX, .ahead_bytes = FILE_PIECE_BYTES }, *room;
+  struct answers_begun begun;
+  size_t bytes;
+
+  if (!file_contents_length (cache, note, &made.length))
+    return NULL;
+  made.id = ++caches->last_room;
+  made.end = made.length;
+  if (made.length > FILE_PART_BYTES
+      && room_bytes (made.length) > MIN (budget_contents_bytes (), budget_spare_bytes ()))
+    {
+      made.start = piece_start (MIN (at, made.length));
+      made.end = read_end (made.start, FILE_PART_BYTES, made.length);
+    }
+  bytes = made.end - made.start;
+  begun = answers_begin (cache->answers, bridge_now ());
+  answers_forget (cache->answers, &question);
+  if (!get_memory (caches, cache, room_bytes (bytes))
+      || !answers_keep (cache->answers, &begun, NULL, &note->node, 1, &question,
+                        &(struct answers_answer){ NULL, room_bytes (bytes), 0 }))
+    return NULL;
+  room = room_find (cache, note->view, note->node);
+  if (room == NULL)
+    {
+      answers_forget (cache->answers, &question); /* the lease has just ended */
+      return NULL;
+    }
+  *room = made;
+  memset (room->has, false, pieces_of (bytes));
+  /* Programs see the whole last page.  */
+  memset (room_data (room) + bytes, 0, -bytes & (vm_page_size - 1));
+  return room;
+}
+
+bool
+room_has_place (const struct file_room *room, uint64_t from, uint64_t amount)
+{
+  return room != NULL && from >= room->start
+         && (room->end == room->length || read_end (from, amount, room->length) <= room->end);
+}
+
+struct file_room *
+room_for (struct file_caches *caches, struct file_cache *cache, const struct proxy_note *note,
+          uint64_t from, uint64_t amount)
+{
+  struct file_room *room = room_find (cache, note->view, note->node);
+
+  if (room == NULL || (!room_has_place (room, from, amount) && from == room->read_to))
+    room = make_room (caches, cache, note, from);
+  if (room_has_place (room, from, amount))
+    return room;
+  if (room != NULL)
+    room->read_to = read_end (from, amount, room->length);
+  return NULL;
+}
+
+uint64_t
+room_first_missing (const struct file_room *room, uint64_t from, uint64_t end)
+{
+  while (from < end && room->has[(from - room->start) / FILE_PIECE_BYTES])
+    from = piece_start (from) + FILE_PIECE_BYTES;
+  return MIN (from, end);
+}
+
+/* Copies BYTES to TO, the start of a page.  The kernel moves whole pages without copying them.  */
+static void
+copy_pages (char *to, const char *from, size_t bytes)
+{
+  size_t moved = (uintptr_t)from % vm_page_size == 0 ? trunc_page (bytes) : 0;
+
+  if (moved < FILE_PIECE_BYTES
+      || vm_copy (mach_task_self (), (vm_address_t)from, moved, (vm_address_t)to) != KERN_SUCCESS)
+    moved = 0;
+  memcpy (to + moved, from + moved, bytes - moved);
+}
+
+void
+room_fill (struct file_room *room, uint64_t from, const char *data, size_t count)
+{
+  size_t bytes = count < room->end - from ? piece_start (count) : room->end - from;
+
+  copy_pages (room_data (room) + (from - room->start), data, bytes);
+  memset (room->has + (from - room->start) / FILE_PIECE_BYTES, true, pieces_of (bytes));
+}

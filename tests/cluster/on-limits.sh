@@ -1,0 +1,68 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+# Programs on other nodes: job control, the things that belong to the machine, refusals, and a network that fails.
+. "$(dirname "$0")/../../testbed/scenario.sh"
+boot 2 --join
+
+await='await() { until [ -s "$1" ]; do sleep 0.1; done; }; cd /tmp'
+prints() { [ "$(on "$1" "$2" 2>/dev/null)" = "$3" ]; } # K COMMAND WANTED
+runs() { prints 2 'netmsg status -d | grep "^programs"' "programs of peers: $1"; }
+
+on 1 'cat >/tmp/job-control <<\END
+set -m
+on node2 "echo >ready; read word; echo \$word on \$(uname -n) >heard"
+echo $? >stopped
+fg
+END'
+equal "^Z stops a program, and fg gives it the terminal back" '148 hello on node2' "$(on 1 60 "$await
+	(await ready; printf '\\032'; await stopped; echo hello; await heard) | script -q -c 'sh job-control' /dev/null >/dev/null
+	cat stopped heard" | xargs)"
+equal "a signal to a session's group reaches both nodes" '143 143' "$(on 1 60 "$await"'
+	member="echo >\$(uname -n); exec sleep 100" setsid sh -c "trap : TERM; echo \$\$ >leader
+		sh -c \"\$member\" & a=\$!; on node2 \"\$member\" & b=\$!; trap \"\" TERM; echo >deaf
+		wait \$a; a=\$?; wait \$b; echo \$a \$? >group" 2>/dev/null &
+	await node1; await node2; await deaf; kill -TERM -$(cat leader); await group; cat group')"
+equal "sockets belong to the node" there "$(on 1 60 'on node2 nc -l -p 7000 >/tmp/got &
+	until echo there | nc node2 7000 2>/dev/null; do sleep 0.1; done; wait; cat /tmp/got')"
+equal "a lock excludes the other node" '1 0' \
+	"$(on 1 'flock /tmp/lock on node2 flock -n /tmp/lock true; echo $?; on node2 flock -n /tmp/lock true; echo $?' | xargs)"
+
+# Changes a byte of a program, and runs it on node 2.
+run_changed() # OFFSET
+{
+	on 1 "rm -f /tmp/other; cp /bin/nodes /tmp/other; printf '\\267' | dd of=/tmp/other bs=1 seek=$1 conv=notrunc 2>/dev/null
+		on node2 /tmp/other 2>&1; echo \$?" | tr '\n' ' '
+}
+refusal="^on: /tmp/other: the node cannot run it; [^:]* 126 \$"
+entry=$(od -An -j24 -N8 -td8 "$B/node/root/bin/nodes")
+contains "a program for another architecture" "$refusal" "$(run_changed 18)"
+contains "a program with another C library" "$refusal" "$(run_changed $((entry - 0x400000 + 7)))"
+
+on 1 "$await"'; (on node2 "echo >begun; until [ -e go ]; do sleep 0.1; done; exit 7"; echo $? >status) >/dev/null 2>&1 & await begun'
+cluster switch cut 1-2 >/dev/null
+sleep 3
+cluster switch heal >/dev/null
+equal "a program outlives a cut of 3 s" 7 "$(on 1 60 "$await; echo >go; await status; cat status")"
+
+# Each job has its effect only when the network is back.
+on 1 'cat >/tmp/jobs <<\END
+for i in 1 2 3 4; do sh -c "uname -n >>ran; until [ -e healed ]; do sleep 0.5; done; echo $i >>effects" & done
+wait; echo >ended
+END
+cd /tmp; spread -n; spread -r sh jobs >/dev/null 2>&1 &' >/dev/null
+passes "node 2 runs jobs" within 30 prints 1 'grep -m 1 node2 /tmp/ran' node2
+cluster switch cut 1-2 >/dev/null
+equal "node 1 runs programs while node 2 is silent" node1 "$(on 1 'uname -n')"
+passes "a long cut ends the jobs there" within $((peer_timeout_s + 20)) runs 0
+cluster switch heal >/dev/null
+equal "... and each job has one effect" '1 2 3 4' "$(on 1 90 "$await; echo >healed; await ended; sort effects | xargs" | tail -n 1)"
+
+on 2 "sed -i 's/ user=root/ user=1000/; s/ run=[0-9]*/ run=1/' /etc/netmsg/authorized_peers; netmsg stop; netmsg -s /" >/dev/null ||
+	bail_out "node 2 allows one program of a user"
+within 30 prints 1 'on node2 uname -n' node2 && within 10 runs 0 || bail_out "node 2 runs programs again"
+equal "a program is the listed user for the node's files" 1000 \
+	"$(on 1 'on node2 touch /n/node2/tmp/mine' && on 2 'stat -c %u /tmp/mine')"
+within 10 runs 0
+on 1 "$await; on node2 'echo >first; exec sleep 100' >/dev/null 2>&1 & await first"
+contains "run=1 refuses a second program" '^on: node2: as many .* as it permits' "$(on 1 'on node2 true 2>&1')"
+finish
