@@ -72,6 +72,7 @@ create_link (struct service *service, uint64_t epoch, struct complaint *complain
   config.message_bytes_max += RIGHTS_HEAD_BYTES_MAX;
   config.datagram_bytes = service->unfragmented ? NET_DATAGRAM_BYTES_FIRST : NET_DATAGRAM_BYTES;
   config.datagram_bytes_most = service->unfragmented ? NET_DATAGRAM_BYTES_MOST : 0;
+  config.aes = crypto_aead_aes256gcm_is_available (); /* never under emulation: see keys.c */
   config.random = random_bytes;
   config.new_buffer = message_buffer;
   config.new_buffer_ctx = service;

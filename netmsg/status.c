@@ -142,7 +142,10 @@ print_member (FILE *out, struct service *service, const struct member *member)
         status.bytes_sent, status.bytes_received, status.datagrams_sent, status.datagrams_received,
         status.datagrams_lost, status.datagram_bytes);
   if (status.state == LINK_CONNECTED)
-    budget_print (out, service, member);
+    {
+      fprintf (out, " cipher %s", status.aes ? "AES-256-GCM" : "ChaCha20-Poly1305");
+      budget_print (out, service, member);
+    }
   fputc ('\n', out);
 }
 

@@ -86,12 +86,13 @@ finish (struct session *s, uint64_t now, uint8_t *buffer, size_t frame_bytes, bo
   struct recovery_result result = { 0 };
   uint64_t number = s->recovery.next;
   size_t bytes = DATA_OVERHEAD_BYTES + frame_bytes;
+  uint8_t *frames = buffer + DATA_FRAMES;
 
   packet_head (buffer, PACKET_DATA);
   packet_put32 (buffer + DATA_RECEIVER, s->current.remote);
   packet_put64 (buffer + DATA_NUMBER, number);
-  link_seal (buffer + DATA_FRAMES, frame_bytes, buffer + DATA_FRAMES + frame_bytes, buffer,
-             DATA_FRAMES, number, s->current.send);
+  (s->current.aes ? link_seal_aes : link_seal) (frames, frame_bytes, frames + frame_bytes, buffer,
+                                                DATA_FRAMES, number, s->current.send);
   if (eliciting)
     congestion_sending (&s->congestion, now, s->recovery.flight_bytes);
   recovery_sent (&s->recovery, s->alloc, now, (uint32_t)bytes, eliciting, fragments, &result);

@@ -274,9 +274,12 @@ endpoint_note (struct link *link)
 static bool
 open_datagram (struct link *link, const struct keypair *key, uint8_t *datagram, size_t bytes)
 {
-  size_t frames = bytes - DATA_OVERHEAD_BYTES;
-  if (link_open (datagram + DATA_FRAMES, frames, datagram + DATA_FRAMES + frames, datagram,
-                 DATA_FRAMES, packet_get64 (datagram + DATA_NUMBER), key->receive))
+  size_t frame_bytes = bytes - DATA_OVERHEAD_BYTES;
+  uint8_t *frames = datagram + DATA_FRAMES;
+  uint64_t number = packet_get64 (datagram + DATA_NUMBER);
+
+  if ((key->aes ? link_open_aes : link_open) (frames, frame_bytes, frames + frame_bytes, datagram,
+                                              DATA_FRAMES, number, key->receive))
     return true;
   link->counters.dropped_forged++;
   return false;
@@ -528,6 +531,7 @@ link_peer_status (const struct link_peer *p, struct link_status *status)
   status->bytes_sent = s->queue.bytes_sent;
   status->bytes_received = s->assembly.bytes;
   status->rekeys = s->rekeys;
+  status->aes = s->current.aes;
   status->datagram_bytes = s->path.bytes;
   status->message_bytes_max = s->queue.message_max;
 }

@@ -24,6 +24,12 @@ least (uint64_t a, uint64_t b)
   return a < b ? a : b;
 }
 
+static uint32_t
+our_offers (const struct link *link)
+{
+  return link->config.aes ? OFFER_AES : 0;
+}
+
 /* Returns whether there is a cookie whose maker surely still has the secret.  */
 static bool
 has_cookie (const struct link_peer *p)
@@ -49,9 +55,12 @@ write_initiation (struct link_peer *p)
 {
   struct link *link = p->link;
   struct attempt *a = &p->attempt;
-  struct initiation_payload payload
-      = { link->config.epoch, ++p->counter, a->session, link->config.assembly_bytes_max,
-          link->config.message_bytes_max };
+  struct initiation_payload payload = { link->config.epoch,
+                                        ++p->counter,
+                                        a->session,
+                                        link->config.assembly_bytes_max,
+                                        (uint32_t)link->config.message_bytes_max,
+                                        our_offers (link) };
   uint8_t bytes[PACKET_INITIATION_PAYLOAD_BYTES], ephemeral[NOISE_KEY_BYTES];
 
   initiation_payload_write (&payload, bytes);
@@ -212,6 +221,7 @@ handshake_response (struct link *link, const struct link_address *from, const ui
     {
       response_payload_read (&response, payload);
       make_keys (&key, &noise, true, local, packet_get32 (datagram + RESPONSE_SENDER), link->now);
+      key.aes = our_offers (link) & response.offers & OFFER_AES;
     }
   noise_wipe (&noise, sizeof noise);
   if (!good || response.session == 0 || response.assembly_bytes < LINK_ASSEMBLY_BYTES_MIN)
@@ -306,7 +316,7 @@ answer (struct link_peer *p, struct half_open *h, struct noise *noise, uint32_t 
   struct link *link = p->link;
   struct response_payload payload
       = { link->config.epoch, h->terms.id, link->config.assembly_bytes_max,
-          link->config.message_bytes_max };
+          (uint32_t)link->config.message_bytes_max, our_offers (link) };
   uint8_t bytes[PACKET_RESPONSE_PAYLOAD_BYTES], ephemeral[NOISE_KEY_BYTES];
   uint32_t local = peer_index (p);
 
@@ -351,6 +361,7 @@ accept_initiation (struct link_peer *p, const struct link_address *from, struct 
       link->counters.dropped_forged++;
       return;
     }
+  h->key.aes = our_offers (link) & i->offers & OFFER_AES;
   if (p->remote_known && p->remote_epoch == i->epoch)
     p->remote_counter = i->counter;
   h->used = h->unsent = true;

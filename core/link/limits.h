@@ -39,8 +39,9 @@
 /* Keys.  */
 #define LINK_REKEY_RESPONDER_NUM 5u /* the responder renews at 5/4 of the age */
 #define LINK_REKEY_RESPONDER_DEN 4u
-#define LINK_KEY_AGE_FACTOR 4u         /* x rekey_us: the session ends */
-#define LINK_PREVIOUS_KEY_US 10000000u /* unused for so long: wiped */
+#define LINK_KEY_AGE_FACTOR 4u            /* x rekey_us: the session ends */
+#define LINK_PREVIOUS_KEY_US 10000000u    /* unused for so long: wiped */
+#define LINK_AES_DATAGRAMS_MAX (1u << 23) /* under one key (RFC 9001, 6.6): the session ends */
 
 /* Reliability.  */
 #define LINK_REPLAY_WORDS 128u /* of 64 bits */

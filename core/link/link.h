@@ -97,12 +97,15 @@ struct link_config
   uint64_t ack_delay_us;    /* longest delay of an acknowledgement */
   /* Handshakes per second that are answered without asking for cookies.  */
   uint32_t handshakes_per_second;
+  /* Offers AES-256-GCM to peers, which is faster where the processor has instructions for it.
+     Condition: crypto_aead_aes256gcm_is_available returns true.  */
+  bool aes;
 };
 
 /* Sets every field but secret_key, epoch and random to its default: 64 peers (more cost nothing),
    1452-byte datagrams, 1 GiB messages, 64 MiB assembly, send queue 64 MiB / 65536 messages, window
    4 MiB, connect 10 s, dead 10 s, rekey 120 s / 2^20 datagrams, ack delay 15 ms, 50 handshakes per
-   second.  The three others become zero.  */
+   second, no AES.  The three others become zero.  */
 void link_config_default (struct link_config *config);
 
 /* Creates an endpoint in *LINK, which the caller ends with link_destroy.  ALLOC is copied.  It must
@@ -250,6 +253,7 @@ struct link_status
   uint64_t messages_sent, messages_received;
   uint64_t bytes_sent, bytes_received; /* contents of messages, each counted once */
   uint64_t rekeys;
+  bool aes;                   /* the cipher is AES-256-GCM, not ChaCha20-Poly1305 */
   uint32_t datagram_bytes;    /* present size of the datagrams sent */
   uint64_t message_bytes_max; /* of one message to the peer; 0: there is no session */
 };

@@ -64,7 +64,8 @@ initiation_payload_write (const struct initiation_payload *p,
   dr_out_u64 (&o, p->counter);
   dr_out_u64 (&o, p->session);
   dr_out_u64 (&o, p->assembly_bytes);
-  dr_out_u64 (&o, p->message_bytes);
+  dr_out_u32 (&o, p->message_bytes);
+  dr_out_u32 (&o, p->offers);
 }
 
 void
@@ -76,7 +77,8 @@ initiation_payload_read (struct initiation_payload *p,
   p->counter = dr_in_u64 (&i);
   p->session = dr_in_u64 (&i);
   p->assembly_bytes = dr_in_u64 (&i);
-  p->message_bytes = dr_in_u64 (&i);
+  p->message_bytes = dr_in_u32 (&i);
+  p->offers = dr_in_u32 (&i);
 }
 
 void
@@ -87,7 +89,8 @@ response_payload_write (const struct response_payload *p,
   dr_out_u64 (&o, p->epoch);
   dr_out_u64 (&o, p->session);
   dr_out_u64 (&o, p->assembly_bytes);
-  dr_out_u64 (&o, p->message_bytes);
+  dr_out_u32 (&o, p->message_bytes);
+  dr_out_u32 (&o, p->offers);
 }
 
 void
@@ -97,7 +100,8 @@ response_payload_read (struct response_payload *p, const uint8_t in[PACKET_RESPO
   p->epoch = dr_in_u64 (&i);
   p->session = dr_in_u64 (&i);
   p->assembly_bytes = dr_in_u64 (&i);
-  p->message_bytes = dr_in_u64 (&i);
+  p->message_bytes = dr_in_u32 (&i);
+  p->offers = dr_in_u32 (&i);
 }
 
 /* --- Frames ------------------------------------------------------------- */

@@ -76,13 +76,17 @@ uint64_t packet_get64 (const uint8_t *p);
 void packet_put32 (uint8_t *p, uint32_t v);
 void packet_put64 (uint8_t *p, uint64_t v);
 
+/* Bits for the features that an end offers in the handshake.  Unknown bits are ignored.  */
+enum packet_offer { OFFER_AES = 1 };
+
 struct initiation_payload
 {
   uint64_t epoch;   /* of the initiator */
   uint64_t counter; /* greater with each initiation of the epoch */
   uint64_t session; /* whose keys to renew; 0: a new session */
   uint64_t assembly_bytes;
-  uint64_t message_bytes;
+  uint32_t message_bytes;
+  uint32_t offers; /* enum packet_offer */
 };
 void initiation_payload_write (const struct initiation_payload *p,
                                uint8_t out[PACKET_INITIATION_PAYLOAD_BYTES]);
@@ -94,7 +98,8 @@ struct response_payload
   uint64_t epoch;   /* of the responder */
   uint64_t session; /* as asked for, or a new one's number */
   uint64_t assembly_bytes;
-  uint64_t message_bytes;
+  uint32_t message_bytes;
+  uint32_t offers; /* enum packet_offer */
 };
 void response_payload_write (const struct response_payload *p,
                              uint8_t out[PACKET_RESPONSE_PAYLOAD_BYTES]);

@@ -332,7 +332,8 @@ session_tick (struct session *s, uint64_t now)
   unsigned probes = s->recovery.probe_count;
 
   judge_silence (s, now);
-  if (now >= keys_end_at (s) || s->recovery.next >= LINK_NUMBER_MAX)
+  if (now >= keys_end_at (s) || s->recovery.next >= LINK_NUMBER_MAX
+      || (s->current.aes && s->current.sent >= LINK_AES_DATAGRAMS_MAX))
     s->down = LINK_DOWN_KEYS;
   if (s->down)
     return;

@@ -22,6 +22,7 @@ struct keypair
 {
   bool valid;
   bool initiator;         /* the handshake was ours */
+  bool aes;               /* both ends offered it, so data use AES-256-GCM */
   uint32_t local, remote; /* receiver indices: ours, theirs */
   uint8_t send[LINK_CIPHER_KEY_BYTES], receive[LINK_CIPHER_KEY_BYTES];
   uint64_t created;

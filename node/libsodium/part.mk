@@ -14,6 +14,7 @@ SODIUM_FILES := \
 	randombytes/randombytes randombytes/sysrandom/randombytes_sysrandom \
 	crypto_verify/sodium/verify \
 	crypto_aead/chacha20poly1305/sodium/aead_chacha20poly1305 \
+	crypto_aead/aes256gcm/aesni/aead_aes256gcm_aesni \
 	crypto_stream/chacha20/stream_chacha20 crypto_stream/chacha20/ref/chacha20_ref \
 	crypto_stream/salsa20/stream_salsa20 crypto_stream/salsa20/ref/salsa20_ref \
 	crypto_core/salsa/ref/core_salsa_ref crypto_core/hchacha20/core_hchacha20 \
@@ -56,6 +57,11 @@ $(SODIUM)/crypto_stream/chacha20/ref/chacha20_ref.o $(SODIUM)/crypto_onetimeauth
 
 # Under emulation this file is faster by a third with -O1.
 $(SODIUM)/crypto_onetimeauth/poly1305/donna/poly1305_donna.o: SODIUM_LEVEL := -O1
+
+# AES needs the processor's instructions, and runtime.c looks for them.
+SODIUM_AES_OBJECTS := $(SODIUM)/crypto_aead/aes256gcm/aesni/aead_aes256gcm_aesni.o $(SODIUM)/sodium/runtime.o
+$(SODIUM_AES_OBJECTS): SODIUM_FLAGS := $(filter-out -mgeneral-regs-only,$(SODIUM_FLAGS)) -DHAVE_CPUID=1 \
+	-DHAVE_EMMINTRIN_H=1 -DHAVE_TMMINTRIN_H=1 -DHAVE_WMMINTRIN_H=1
 
 # Both builds of ChaCha20 are one object with choose.c, so that the linker takes all or nothing.
 SODIUM_CHACHA := crypto_stream/chacha20/ref/chacha20_ref

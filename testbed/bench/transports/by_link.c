@@ -87,7 +87,7 @@ fill (void *ctx, void *out, size_t bytes)
 }
 
 static void
-run_link (int socket, bool sender, uint64_t bytes)
+run_link (int socket, bool sender, uint64_t bytes, bool aes)
 {
   struct end e = { .datagrams = { input, output, turn, deadline, bytes } };
   struct link_config config;
@@ -102,6 +102,7 @@ run_link (int socket, bool sender, uint64_t bytes)
   config.datagram_bytes = NET_DATAGRAM_BYTES_FIRST;
   config.datagram_bytes_most = NET_DATAGRAM_BYTES_MOST;
   config.secret_key[1] = sender ? 1 : 2;
+  config.aes = aes && crypto_aead_aes256gcm_is_available ();
   config.random = fill;
   crypto_scalarmult_base (key, secret);
   if (link_create (&config, &dr_heap, now_us (), &e.link) != DR_OK
@@ -117,20 +118,36 @@ run_link (int socket, bool sender, uint64_t bytes)
 }
 
 static void
-run_with_libsodium (int socket, bool sender, uint64_t bytes)
+run_chacha_of_openssl (int socket, bool sender, uint64_t bytes)
 {
-  cipher_is_openssl = false;
-  run_link (socket, sender, bytes);
+  cipher_is_openssl = true;
+  run_link (socket, sender, bytes, false);
 }
 
 static void
-run_with_openssl (int socket, bool sender, uint64_t bytes)
+run_chacha_of_libsodium (int socket, bool sender, uint64_t bytes)
+{
+  run_link (socket, sender, bytes, false);
+}
+
+static void
+run_aes_of_openssl (int socket, bool sender, uint64_t bytes)
 {
   cipher_is_openssl = true;
-  run_link (socket, sender, bytes);
+  run_link (socket, sender, bytes, true);
+}
+
+static void
+run_aes_of_libsodium (int socket, bool sender, uint64_t bytes)
+{
+  run_link (socket, sender, bytes, true);
 }
 
 const struct transport by_link
-    = { "link", "core/link with OpenSSL's cipher", SOCK_DGRAM, run_with_openssl },
-    by_link_sodium
-    = { "link_sodium", "core/link with libsodium's cipher", SOCK_DGRAM, run_with_libsodium };
+    = { "link", "core/link with OpenSSL's ChaCha20", SOCK_DGRAM, run_chacha_of_openssl };
+const struct transport by_link_sodium
+    = { "link_sodium", "core/link with libsodium's ChaCha20", SOCK_DGRAM, run_chacha_of_libsodium };
+const struct transport by_link_aes
+    = { "link_aes", "core/link with OpenSSL's AES", SOCK_DGRAM, run_aes_of_openssl };
+const struct transport by_link_aes_sodium
+    = { "link_aes_sodium", "core/link with libsodium's AES", SOCK_DGRAM, run_aes_of_libsodium };

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* QUIC by ngtcp2 and GnuTLS.  Both ends know one key, so they need no certificates.
 
-   QUIC runs twice, as TLS does: with AES, and with the link's cipher.  GnuTLS would take five times
+   QUIC runs twice, as TLS does: with AES, and with ChaCha20.  GnuTLS would take five times
    as long with that cipher, so ngtcp2 gets the code that the link and TLS use: OpenSSL's.  */
 #include <gnutls/crypto.h>
 #include <gnutls/gnutls.h>
@@ -79,7 +79,7 @@ seal_packet (uint8_t *to, const ngtcp2_crypto_aead *aead, const ngtcp2_crypto_ae
   if (!cipher_is_openssl)
     return ngtcp2_crypto_encrypt_cb (to, aead, context, from, bytes, nonce, nonce_bytes, ad,
                                      ad_bytes);
-  return run_openssl (true, to, from, bytes, to + bytes, ad, ad_bytes, nonce, fixed_key)
+  return run_openssl (false, true, to, from, bytes, to + bytes, ad, ad_bytes, nonce, fixed_key)
              ? 0
              : NGTCP2_ERR_CALLBACK_FAILURE;
 }
@@ -96,7 +96,7 @@ open_packet (uint8_t *to, const ngtcp2_crypto_aead *aead, const ngtcp2_crypto_ae
                                      ad_bytes);
   bytes -= sizeof tag;
   memcpy (tag, from + bytes, sizeof tag);
-  return run_openssl (false, to, from, bytes, tag, ad, ad_bytes, nonce, fixed_key)
+  return run_openssl (false, false, to, from, bytes, tag, ad, ad_bytes, nonce, fixed_key)
              ? 0
              : NGTCP2_ERR_DECRYPT;
 }
@@ -298,6 +298,5 @@ run_with_openssl (int socket, bool sender, uint64_t bytes)
   run (socket, sender, bytes);
 }
 
-const struct transport by_quic
-    = { "quic", "QUIC with the link's cipher", SOCK_DGRAM, run_with_openssl };
+const struct transport by_quic = { "quic", "QUIC with ChaCha20", SOCK_DGRAM, run_with_openssl };
 const struct transport by_quic_aes = { "quic_aes", "QUIC with AES", SOCK_DGRAM, run };

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* TLS 1.3 by OpenSSL over TCP, once with the link's cipher and once with AES.  Both ends know one
+/* TLS 1.3 by OpenSSL over TCP, once with ChaCha20 and once with AES.  Both ends know one
    key, so they need no certificates.  */
 #include <openssl/ssl.h>
 #include <string.h>
@@ -73,6 +73,5 @@ run_aes (int socket, bool sender, uint64_t bytes)
   run (socket, sender, bytes, "TLS_AES_128_GCM_SHA256");
 }
 
-const struct transport by_tls
-    = { "tls", "TLS 1.3 with the link's cipher", SOCK_STREAM, run_chacha };
+const struct transport by_tls = { "tls", "TLS 1.3 with ChaCha20", SOCK_STREAM, run_chacha };
 const struct transport by_tls_aes = { "tls_aes", "TLS 1.3 with AES", SOCK_STREAM, run_aes };

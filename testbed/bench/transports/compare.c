@@ -119,8 +119,9 @@ int
 main (int argc, char **argv)
 {
   static const struct transport *const all[]
-      = { &by_link, &by_link_sodium, &by_tls, &by_tls_aes, &by_quic, &by_quic_aes };
-  enum { LINK, SODIUM, TLS, TLS_AES, QUIC, QUIC_AES, COUNT };
+      = { &by_link, &by_link_sodium, &by_link_aes, &by_link_aes_sodium,
+          &by_tls,  &by_tls_aes,     &by_quic,     &by_quic_aes };
+  enum { LINK, SODIUM, LINK_AES, SODIUM_AES, TLS, TLS_AES, QUIC, QUIC_AES, COUNT };
   double rate[COUNT][ROUNDS], middle[COUNT];
 
   /* They take turns, because other programs may slow the machine down for a while.  */
@@ -137,14 +138,18 @@ main (int argc, char **argv)
       }
   if (argc >= 2)
     return 0;
-  printf ("bench link_ratio %.3f x core/link over TLS 1.3 with the same cipher, both OpenSSL's (at "
+  printf ("bench link_ratio %.3f x core/link over TLS 1.3 with ChaCha20, both OpenSSL's (at "
           "least 0.8)\n",
           middle[LINK] / middle[TLS]);
   printf ("bench link_sodium_ratio %.3f x the same with libsodium, which netmsg uses\n",
           middle[SODIUM] / middle[TLS]);
-  printf ("bench link_quic_ratio %.3f x core/link over QUIC with AES (above 1.0)\n",
-          middle[LINK] / middle[QUIC_AES]);
-  printf ("bench link_quic_chacha_ratio %.3f x the same over QUIC with the link's cipher\n",
+  printf ("bench link_aes_ratio %.3f x core/link over TLS 1.3 with AES, both OpenSSL's\n",
+          middle[LINK_AES] / middle[TLS_AES]);
+  printf ("bench link_quic_ratio %.3f x core/link over QUIC, both with AES (above 1.0)\n",
+          middle[LINK_AES] / middle[QUIC_AES]);
+  printf ("bench link_quic_sodium_ratio %.3f x the same with libsodium, which netmsg uses\n",
+          middle[SODIUM_AES] / middle[QUIC_AES]);
+  printf ("bench link_quic_chacha_ratio %.3f x core/link over QUIC, both with ChaCha20\n",
           middle[LINK] / middle[QUIC]);
   return 0;
 }

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Tests that link_seal and link_open are ChaCha20-Poly1305 with Noise's nonce.  */
+/* Tests that link_seal and link_open are ChaCha20-Poly1305 with Noise's nonce, and that two
+   endpoints agree on AES.  */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -10,6 +11,7 @@
 #include <sodium.h>
 
 #include "core/link/cipher.h"
+#include "tests/core/link/world.h"
 
 #define BYTES_MAX 9000u
 
@@ -85,13 +87,66 @@ changes_are_refused (void **state)
   ad[3] ^= 1;
 }
 
+static void
+aes_is_gcm (void **state)
+{
+  static const uint8_t nonce[12] = { 0, 0, 0, 0, 8, 7, 6, 5, 4, 3, 2, 1 };
+  const uint64_t number = 0x0102030405060708;
+  struct sealed expected, ours;
+
+  if (!crypto_aead_aes256gcm_is_available ())
+    skip ();
+  for (size_t bytes = 0; bytes <= 300; bytes++)
+    {
+      crypto_aead_aes256gcm_encrypt_detached (expected.data, expected.tag, NULL, plain, bytes, ad,
+                                              16, NULL, nonce, key);
+      memcpy (ours.data, plain, bytes);
+      link_seal_aes (ours.data, bytes, ours.tag, ad, 16, number, key);
+      assert_memory_equal (ours.tag, expected.tag, sizeof ours.tag);
+      assert_true (link_open_aes (ours.data, bytes, ours.tag, ad, 16, number, key));
+      assert_memory_equal (ours.data, plain, bytes);
+      assert_false (link_open_aes (expected.data, bytes, expected.tag, ad, 16, number + 1, key));
+    }
+}
+
+static void
+aes_on_two_nodes (struct node *n, struct link_config *c)
+{
+  c->aes = n->number < 2;
+  c->rekey_us = S;
+}
+
+static void
+aes_needs_both_offers (void **state)
+{
+  struct link_status status;
+  struct world w;
+
+  if (!crypto_aead_aes256gcm_is_available ())
+    skip ();
+  world_init (&w, 1, 3, aes_on_two_nodes);
+  for (unsigned from = 0; from < 3; from++)
+    {
+      unsigned to = (from + 1) % 3;
+
+      world_connect (&w, from, to);
+      world_works (&w, from, to);
+      world_run (&w, w.now + 3 * S, NULL);
+      world_works (&w, from, to);
+      link_peer_status (w.node[from].peer[to], &status);
+      assert_true (status.rekeys > 0);
+      assert_int_equal (status.aes, from == 0);
+    }
+  world_free (&w);
+}
+
 int
 main (void)
 {
   static const struct CMUnitTest tests[] = {
-    cmocka_unit_test (every_length),
-    cmocka_unit_test (every_part_of_the_nonce),
-    cmocka_unit_test (changes_are_refused),
+    cmocka_unit_test (every_length),          cmocka_unit_test (every_part_of_the_nonce),
+    cmocka_unit_test (changes_are_refused),   cmocka_unit_test (aes_is_gcm),
+    cmocka_unit_test (aes_needs_both_offers),
   };
   if (sodium_init () < 0)
     return 1;

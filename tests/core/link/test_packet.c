@@ -249,8 +249,8 @@ static void
 payloads (void **state)
 {
   uint8_t bytes[PACKET_INITIATION_PAYLOAD_BYTES];
-  struct initiation_payload i = { 1, UINT64_MAX, 3, 4, 5 }, i2;
-  struct response_payload r = { 9, 8, 7, UINT64_MAX }, r2;
+  struct initiation_payload i = { 1, UINT64_MAX, 3, 4, 5, OFFER_AES }, i2;
+  struct response_payload r = { 9, 8, 7, UINT32_MAX, 6 }, r2;
   initiation_payload_write (&i, bytes);
   initiation_payload_read (&i2, bytes);
   assert_memory_equal (&i, &i2, sizeof i);

@@ -308,6 +308,21 @@ acks_of_far_numbers (void **state)
   end (s);
 }
 
+static void
+worn_aes_key_ends_the_session (void **state)
+{
+  struct session *s = begin (true);
+
+  s->current.aes = true;
+  s->current.sent = LINK_AES_DATAGRAMS_MAX - 1;
+  session_tick (s, now);
+  assert_int_equal (s->down, 0);
+  s->current.sent++;
+  session_tick (s, now);
+  assert_int_equal (s->down, LINK_DOWN_KEYS);
+  end (s);
+}
+
 int
 main (void)
 {
@@ -316,7 +331,7 @@ main (void)
     cmocka_unit_test (lying_acks),          cmocka_unit_test (closings),
     cmocka_unit_test (delayed_acks),        cmocka_unit_test (short_of_memory),
     cmocka_unit_test (odd_floors),          cmocka_unit_test (rekey_boundaries),
-    cmocka_unit_test (random_frames),
+    cmocka_unit_test (random_frames),       cmocka_unit_test (worn_aes_key_ends_the_session),
   };
   return cmocka_run_group_tests (tests, NULL, NULL);
 }
