@@ -29,6 +29,30 @@ sees_parents (const struct service *service, const struct member *member)
          || (member->session != 0 && member->runs_ours_in == member->session);
 }
 
+static void
+count_answers_to (struct service *service, const struct member *member, mach_port_t port)
+{
+  uint32_t proxy;
+
+  if (MACH_PORT_VALID (port) && bridge_note (service->bridge, port, &proxy) != NULL)
+    rights_answers_go_to (bridge_rights (service->bridge), member->session, proxy);
+}
+
+/* The engine knows an answer by its send-once right.  But the Hurd's servers also answer to a send
+   right, and a pager sends its pages to one.  */
+static void
+count_answers (struct service *service, const struct member *member,
+               const mach_msg_header_t *request)
+{
+  mach_msg_type_name_t reply = MACH_MSGH_BITS_LOCAL (request->msgh_bits);
+
+  if (request->msgh_id >= HURD_REQUEST_FIRST && request->msgh_id <= HURD_REQUEST_LAST
+      && reply != MACH_MSG_TYPE_MAKE_SEND_ONCE && reply != MACH_MSG_TYPE_MOVE_SEND_ONCE)
+    count_answers_to (service, member, request->msgh_local_port);
+  else if (request->msgh_id == MEMORY_OBJECT_INIT)
+    count_answers_to (service, member, message_send_right (request, 0));
+}
+
 int
 border_refusal (void *argument, const struct rights_key *key, const mach_msg_header_t *request)
 {
@@ -39,6 +63,7 @@ border_refusal (void *argument, const struct rights_key *key, const mach_msg_hea
       || (parents_have (&service->parents, request->msgh_remote_port)
           && !sees_parents (service, member)))
     return WIRE_EPERM;
+  count_answers (service, member, request);
   /* All programs of this machine write to the page, and trust it.  */
   if (request->msgh_id == IO_MAP && request->msgh_remote_port == service->clock)
     return WIRE_EPERM;

@@ -9,8 +9,9 @@
      its messages that wait for their ports    4 shares, 65536         session closed
        for one port                            1024                    session closed
      bytes in the link's queue to it           1 share                 its requests wait
-     bytes for it that the link refused        2 shares for 10 s,      session closed
-                                               4 shares
+     answers, pages and notices that it does   2 shares for 10 s,      session closed
+       not take                                4 shares
+     files that netmsg watches for its caches  8 caches of 4096        they are not cached
      ports that it names to us                 128 Ki                  session closed
      ports that we name to it                  96 Ki                   messages to it wait
      rights that it has not confirmed          96 Ki                   messages to it wait

@@ -214,6 +214,17 @@ rights_made (struct rights *r, uint32_t proxy)
 }
 
 void
+rights_answers_go_to (struct rights *r, uint64_t session, uint32_t proxy)
+{
+  struct port *port = port_by_proxy (r, proxy);
+  if (!port || (port->route && port->route->session->id != session))
+    return;
+  port->asker = session;
+  if (port->paused)
+    work_add (r, &port->work, PORT_PAUSE);
+}
+
+void
 rights_send_once_gone (struct rights *r, uint64_t now, uint32_t proxy)
 {
   struct port *port = port_by_proxy (r, proxy);

@@ -92,7 +92,7 @@ message_free (struct rights *r, struct message *m)
     session_backlog_shrink (s, m->bytes);
   s = m->asked_by ? session_find (r, m->asked_by) : NULL;
   if (s)
-    s->answer_bytes -= m->bytes;
+    s->answer_bytes -= m->charged_bytes;
   r->messages_count--;
   r->message_bytes -= m->bytes;
   record_free (r, m, m->alloc_bytes);

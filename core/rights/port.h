@@ -46,6 +46,7 @@ struct port
   bool paused;     /* the driver was told to pause */
   bool used;       /* send-once proxy: its message has come */
   bool given;      /* send-once proxy: its send-once right was made */
+  uint64_t asker;  /* the session of rights_answers_go_to, or 0 */
   uint32_t onces;  /* adopted proxy: existing send-once rights to it */
   uint32_t unmade; /* of these, requests that we destroy; the kernel notifies the port of each */
   uint32_t makes;  /* send rights ever made from the proxy */

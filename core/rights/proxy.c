@@ -57,11 +57,17 @@ window_full (const struct rights *r, const struct import *i)
 }
 
 bool
+proxy_gets_answers (const struct port *port)
+{
+  return port->asker && (!port->route || port->route->session->id == port->asker);
+}
+
+bool
 proxy_should_pause (const struct rights *r, const struct port *port)
 {
   if (port->leaving)
     return true;
-  if (port->arriving || port->out_count == 0)
+  if (port->arriving || port->out_count == 0 || proxy_gets_answers (port))
     return false;
   return port->out_count >= RIGHTS_PROXY_MESSAGES_MAX || !port->route || port->next_route
          || port->route->session->blocked || window_full (r, port->route);

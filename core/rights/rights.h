@@ -177,7 +177,7 @@ void rights_session_blocked (struct rights *rights, uint64_t session, bool block
 struct rights_use
 {
   uint32_t ports_named, ports_held, waiting_messages;
-  uint64_t answer_bytes; /* of answers that the engine holds back from the peer */
+  uint64_t answer_bytes; /* of answers and notices that the engine holds back from the peer */
 };
 /* Fills in *USE, with zeros if there is no such session.  */
 void rights_session_use (struct rights *rights, uint64_t session, struct rights_use *use);
@@ -232,6 +232,11 @@ void rights_no_senders (struct rights *rights, uint64_t now, uint32_t proxy,
 /* Reports that the driver has made a send right from PROXY for itself.  It counts as one that an
    action asked for.  */
 void rights_made (struct rights *rights, uint32_t proxy);
+
+/* Reports that the peer of SESSION has asked a server to send its answers to PROXY.  The proxy is
+   not paused any more, because nobody could count what waits in the kernel.  All its messages count
+   in `answer_bytes` instead.  A proxy that leads to another peer stays as it is.  */
+void rights_answers_go_to (struct rights *rights, uint64_t session, uint32_t proxy);
 
 /* Reports that the send-once right made from a send-once proxy was destroyed unused:
    MACH_NOTIFY_SEND_ONCE arrived at PROXY.  */

@@ -3,6 +3,7 @@
 
 #include "core/rights/descriptors.h"
 #include "core/rights/ending.h"
+#include "core/rights/proxy.h"
 #include "core/rights/route.h"
 #include "core/rights/transit.h"
 
@@ -184,6 +185,29 @@ message_copy (struct rights *r, const struct wire_message *w)
   return m;
 }
 
+/* Counts M against the peer that has asked for it.  A local request is not counted, or a program
+   could end the session.  Any other message may be a notice that the peer has ordered.  It counts
+   little, so that only a thousand ports without credit exceed a budget.  */
+static void
+charge_peer (struct rights *r, const struct port *port, struct message *m)
+{
+  bool answer = proxy_gets_answers (port);
+  struct session *s = port->route ? port->route->session
+                      : answer    ? session_find (r, port->asker)
+                                  : NULL;
+
+  if (!s)
+    return;
+  if (answer || port->once)
+    m->charged_bytes = m->bytes;
+  else if (m->wire.reply.reference == WIRE_NULL) /* twice: as many may wait in the kernel */
+    m->charged_bytes = 2 * (m->bytes < NOTICE_BYTES_MAX ? m->bytes : NOTICE_BYTES_MAX);
+  else
+    return;
+  m->asked_by = s->id;
+  s->answer_bytes += m->charged_bytes;
+}
+
 enum dr_status
 transmit_message (struct rights *r, uint32_t proxy, const struct wire_message *w)
 {
@@ -232,11 +256,7 @@ transmit_message (struct rights *r, uint32_t proxy, const struct wire_message *w
   m->wire.body = (struct dr_slice){ body, offset, w->body.bytes };
   m->bytes = message_cost (m, bytes);
   r->message_bytes += m->bytes;
-  if (port->once && port->route)
-    {
-      m->asked_by = port->route->session->id;
-      port->route->session->answer_bytes += m->bytes;
-    }
+  charge_peer (r, port, m);
   for (uint32_t i = 0; i < m->slots; i++)
     own_right (r, m, i);
   port->used = port->once;

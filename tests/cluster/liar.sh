@@ -4,6 +4,7 @@
 . "$(dirname "$0")/../../testbed/scenario.sh"
 boot 2
 serve 1
+closed=2			# LINK_DOWN_PEER
 fault=3				# the reason that the peer gets: LINK_DOWN_FAULT
 
 lies() # TEXT WANTED LIE...
@@ -22,6 +23,7 @@ within 30 nothing_left
 contains "... of which nothing is left" "$nothing" "$(on 1 'netmsg status -d')"
 lies "more requests for a root than can be answered" "down $fault" 'many-roots 100000'
 on 1 'cp /bin/sqlite3 /large; cat /bin/sqlite3 /bin/sqlite3 >>/large; echo text >/doomed' || bail_out "node 1 has files"
+lies "answers to send rights that get no credit" "down $closed" 'no-credit 400'
 # The peer requests nine hundred answers of a megabyte each, and acknowledges none of them.
 on 2 100 '/tests/cluster/liar node1 greedy 900 >/tmp/greedy 2>&1 &'
 asked() { on 1 'netmsg status -d' | grep -qE '^peer node2 .* bytes [0-9]+ arriving [0-9]{7,} unsent'; }

@@ -46,6 +46,7 @@
 #define NOISE_DATAGRAMS 12
 #define LARGE_FILE "large"
 #define LARGE_BYTES 1000000
+#define READS_OF_PORT 20
 #define HEARD_US 50000
 #define DEAF_US 25000000 /* longer than a peer can be silent */
 
@@ -53,10 +54,11 @@ static struct link *link_end;
 static struct link_peer *peer;
 static struct link_address there;
 static int net;
-static int down;      /* reason why the session ended; 0 while it exists */
-static uint64_t root; /* the peer's handle for its root; 0 if not known */
-static uint64_t file; /* the same for a file that it has opened */
-static bool deaf;     /* ignore all datagrams that arrive */
+static int down;                            /* reason why the session ended; 0 while it exists */
+static uint64_t root;                       /* the peer's handle for its root; 0 if not known */
+static uint64_t file;                       /* the same for a file that it has opened */
+static uint64_t reply = UINT64_C (1) << 40; /* our handle for the next reply right */
+static bool deaf;                           /* ignore all datagrams that arrive */
 
 static void
 random_bytes (void *ctx, void *out, size_t bytes)
@@ -81,9 +83,9 @@ read_answer (const struct dr_buf *message)
 {
   struct dr_in in = dr_in (message->data, message->bytes);
   struct message_head head;
-  struct desc reply, right;
+  struct desc reply_right, right;
 
-  if (message_head_read (&in, &head) && head.rights == 1 && desc_read (&in, &reply)
+  if (message_head_read (&in, &head) && head.rights == 1 && desc_read (&in, &reply_right)
       && desc_read (&in, &right))
     file = right.handle;
 }
@@ -368,24 +370,23 @@ named (const char *name)
   return body;
 }
 
-/* Sends a request, with a reply right if ANSWER.  */
+/* Sends a request, with a reply right of the disposition ANSWER; 0: without one.  */
 static void
-request (uint64_t to, int32_t id, const void *body, size_t bytes, bool answer)
+request (uint64_t to, int32_t id, const void *body, size_t bytes, uint8_t answer)
 {
-  static uint64_t reply = UINT64_C (1) << 40;
   struct message_head head = { .id = id, .handle = to, .body_bytes = bytes };
   struct dr_buf *buffer = dr_buf_new (&dr_heap, MESSAGE_HEAD_BYTES + DESC_BYTES_MAX + 8 + bytes);
   struct dr_out out = dr_out (buffer->data, buffer->bytes);
 
   memset (buffer->data, 0, buffer->bytes);
   message_head_write (&out, &head);
-  desc_write (
-      &out,
-      answer ? &(struct desc){ .kind = DESC_MINE, .disposition = WIRE_SEND_ONCE, .handle = reply++ }
-             : &(struct desc){ .kind = DESC_NULL });
+  desc_write (&out,
+              answer ? &(struct desc){ .kind = DESC_MINE, .disposition = answer, .handle = reply }
+                     : &(struct desc){ .kind = DESC_NULL });
   while ((out.at - buffer->data) % 8 != 0)
     dr_out_u8 (&out, 0);
   memcpy (out.at, body, bytes);
+  reply += answer == WIRE_SEND_ONCE;
   say (to, buffer, out.at - buffer->data + bytes);
 }
 
@@ -394,7 +395,7 @@ ask_to_unlink (void)
 {
   struct named body = named (DOOMED);
 
-  request (root, ID_DIR_UNLINK, &body, offsetof (struct named, flags), false);
+  request (root, ID_DIR_UNLINK, &body, offsetof (struct named, flags), 0);
 }
 
 static void
@@ -423,14 +424,14 @@ unlink_and_leave (unsigned count)
   sendto (net, train, total + bytes, 0, (struct sockaddr *)there.data, sizeof (struct sockaddr_in));
 }
 
-/* Asks for a large file again and again, and does not read the answers.  */
+/* Asks COUNT times for a large file, with reply rights of the disposition ANSWER.  */
 static void
-greedy (unsigned count)
+ask_for_much (unsigned count, uint8_t answer)
 {
   struct named body = named (LARGE_FILE);
   struct number where[] = { number (64, 0), number (64, LARGE_BYTES) };
 
-  request (root, ID_DIR_LOOKUP, &body, sizeof body, true);
+  request (root, ID_DIR_LOOKUP, &body, sizeof body, WIRE_SEND_ONCE);
   go_on (&file, WAIT_US);
   if (file == 0)
     {
@@ -438,7 +439,25 @@ greedy (unsigned count)
       exit (1);
     }
   for (; count > 0; count--)
-    request (file, ID_IO_READ, where, sizeof where, true);
+    {
+      request (file, ID_IO_READ, where, sizeof where, answer);
+      reply += count % READS_OF_PORT == 0;
+    }
+}
+
+/* Receives datagrams, but gives its reply ports no credit.  */
+static void
+no_credit (unsigned count)
+{
+  ask_for_much (count, WIRE_SEND);
+  go_on (NULL, DEAF_US);
+}
+
+/* Does not receive the answers.  */
+static void
+greedy (unsigned count)
+{
+  ask_for_much (count, WIRE_SEND_ONCE);
   go_on (NULL, HEARD_US);
   deaf = true;
   go_on (NULL, DEAF_US);
@@ -461,7 +480,7 @@ static const struct
   { "odd-size", odd_size },       { "all-bodies", all_bodies },
   { "many-rights", many_rights }, { "many-roots", many_roots },
   { "unlink", unlink_it },        { "unlink-and-leave", unlink_and_leave },
-  { "greedy", greedy },
+  { "greedy", greedy },           { "no-credit", no_credit },
 };
 
 int
