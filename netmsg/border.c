@@ -80,6 +80,8 @@ border_refusal (void *argument, const struct rights_key *key, const mach_msg_hea
     case PERMISSION_FILES:
       break;
     }
+  if (request->msgh_id == FILE_REPARENT && !sees_parents (service, member))
+    return BRIDGE_ASK_ME;
   if (peer_caches_want (service, request))
     return BRIDGE_ASK_UNORDERED;
   if (!member->peer->read_only || readonly_allows (request))

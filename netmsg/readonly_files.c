@@ -20,44 +20,13 @@
 /* Devices that accept all written data and keep none.  */
 static const char *const sinks[] = { "/dev/null", "/dev/zero", "/dev/full" };
 
-static void
-drop (mach_port_t port)
-{
-  if (MACH_PORT_VALID (port))
-    mach_port_deallocate (mach_task_self (), port);
-}
-
-/* Returns the file's identity port, which does not depend on how it was opened.  The caller owns
-   the send right.  MACH_PORT_NULL: it has none.  */
-static mach_port_t
-identity (mach_port_t file)
-{
-  mach_port_t identity, file_system;
-  ino64_t number;
-
-  if (io_identity (file, &identity, &file_system, &number) != KERN_SUCCESS)
-    return MACH_PORT_NULL;
-  drop (file_system);
-  return identity;
-}
-
 static bool
 is_sink (mach_port_t file)
 {
-  mach_port_t wanted = identity (file);
-  bool found = false;
-
-  for (size_t i = 0; i < sizeof sinks / sizeof sinks[0] && MACH_PORT_VALID (wanted) && !found; i++)
-    {
-      mach_port_t sink = file_name_lookup (sinks[i], OPEN_FOR_NOTHING, 0);
-      mach_port_t same = sink != MACH_PORT_NULL ? identity (sink) : MACH_PORT_NULL;
-
-      found = same == wanted; /* one port has one name */
-      drop (same);
-      drop (sink);
-    }
-  drop (wanted);
-  return found;
+  for (size_t i = 0; i < sizeof sinks / sizeof sinks[0]; i++)
+    if (root_file_is (file, sinks[i]))
+      return true;
+  return false;
 }
 
 /* Removes the flags with which the lookup could create, empty or write a file.  Whatever happens to
@@ -85,7 +54,8 @@ allow_lookup (mach_port_t directory, struct dir_lookup_start *request)
     result = WIRE_EROFS;
   else if (here)
     request->flags |= flags & (WIRE_O_WRITE | WIRE_O_APPEND);
-  drop (file);
+  if (MACH_PORT_VALID (file))
+    mach_port_deallocate (mach_task_self (), file);
   return result;
 }
 

@@ -87,3 +87,46 @@ root_for_peer (const struct peer *peer, const char *served, mach_port_t *root,
                      wire_error_text (result));
   return make_root (restricted, path, root, complaint);
 }
+
+static void
+drop (mach_port_t port)
+{
+  if (MACH_PORT_VALID (port))
+    mach_port_deallocate (mach_task_self (), port);
+}
+
+/* Returns the file's identity port, which does not depend on how it was opened.  The caller owns
+   the send right.  MACH_PORT_NULL: it has none.  */
+static mach_port_t
+identity (mach_port_t file)
+{
+  mach_port_t identity, file_system;
+  ino64_t number;
+
+  if (io_identity (file, &identity, &file_system, &number) != KERN_SUCCESS)
+    return MACH_PORT_NULL;
+  drop (file_system);
+  return identity;
+}
+
+bool
+root_file_is (mach_port_t file, const char *path)
+{
+  mach_port_t named = file_name_lookup (path, OPEN_FOR_NOTHING, 0);
+  mach_port_t first = identity (file), second = identity (named);
+
+  drop (first);
+  drop (second);
+  drop (named);
+  return MACH_PORT_VALID (first) && first == second; /* one port has one name */
+}
+
+bool
+root_may_reparent (const struct peer *peer, const char *served, mach_port_t file)
+{
+  struct complaint complaint;
+  unsigned uid, gid;
+
+  return (!peer->read_only && root_identity (peer, &uid, &gid, &complaint) && uid == 0)
+         || root_file_is (file, peer->path[0] != 0 ? peer->path : served);
+}

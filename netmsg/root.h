@@ -29,6 +29,14 @@ bool root_for_peer (const struct peer *peer, const char *served, mach_port_t *ro
    that they have anyway; see restrict_to in translator.c.  */
 bool root_for_self (const char *served, mach_port_t *root, struct complaint *complaint);
 
+/* Returns whether FILE is the file PATH.  The right stays the caller's.  Waits for both servers.  */
+bool root_file_is (mach_port_t file, const char *path);
+
+/* Returns whether PEER may send file_reparent to FILE.  The Hurd's servers forget the old root at
+   that request.  A directory that is then moved out of the new root leads to the whole file system.
+   So a confined peer may reparent only its root, as a mount does.  Waits for FILE's server.  */
+bool root_may_reparent (const struct peer *peer, const char *served, mach_port_t file);
+
 /* Finds the user that PEER acts as.  False: this node has no such user.  */
 bool root_identity (const struct peer *peer, unsigned *uid, unsigned *gid,
                     struct complaint *complaint);

@@ -17,6 +17,7 @@
 #include "permission.h"
 #include "programs.h"
 #include "readonly.h"
+#include "root.h"
 #include "reauth.h"
 
 #include <mach/mig_errors.h>
@@ -310,6 +311,10 @@ driver_consent (void *argument, struct bridge_peer *peer, mach_msg_header_t *req
     return run_program (service, member, request);
   if (request->msgh_id == PROMISE_BEGIN || request->msgh_id == PROMISE_LOOKUP)
     return peer_caches_answer (service, member, request);
+  if (request->msgh_id == FILE_REPARENT)
+    return root_may_reparent (member->peer, service->served, request->msgh_remote_port)
+               ? 0
+               : WIRE_EPERM;
   return readonly_consent (request);
 }
 

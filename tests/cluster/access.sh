@@ -107,8 +107,9 @@ equal "path: raw .. stays" 'text inside' "$(on 2 "$raw look /m ../../../inside")
 equal "path: raw absolute link" 'elsewhere /etc/hostname' "$(on 2 "$raw look /m absolute")"
 equal "path: raw link upwards" 'error 2' "$(on 2 "$raw look /m relative")"
 equal "path: raw link to the root" 'elsewhere //etc/passwd' "$(on 2 "$raw look /m slash/etc/passwd")"
-equal "path: a directory moved upwards does not lead out" 'error 2' \
-	"$(on 2 "$raw escape /m ../../../etc/passwd")"
+equal "path: the peer cannot make another root" 'error 1' "$(on 2 "$raw escape /m ../../../etc/passwd")"
+equal "a directory that is moved out of an inner root does not lead out of the outer one" 'error 2' \
+	"$(on 1 "$raw escape /srv/x ../../../etc/passwd")"
 equal "a mount gives its root to 500 users" directory "$(on 2 "$raw users /m 500")"
 contains "... and reads no memory of a program that says it is 600" '^error' "$(on 2 "$raw users /m 600")"
 # A Hurd's file server makes a port for each lookup, and still the mount asks its host only once.
