@@ -46,7 +46,10 @@ enum {
   IO_READ = 21001,
   IO_SEEK = 21002,
   IO_READABLE = 21003,
+  IO_SET_ALL_OPENMODES = 21004,
   IO_GET_OPENMODES = 21005,
+  IO_SET_SOME_OPENMODES = 21006,
+  IO_CLEAR_SOME_OPENMODES = 21007,
   IO_SELECT = 21012,
   IO_STAT = 21013,
   IO_REAUTHENTICATE = 21014,
@@ -105,6 +108,8 @@ enum {
 
 #define WIRE_S_IPTRANS 010000000 /* in st_mode: the file has a passive translator, */
 #define WIRE_S_IATRANS 020000000 /* ... an active one */
+
+#define WIRE_ST_RDONLY 1 /* in f_flag of file_statfs */
 
 #define WIRE_LOCK_EX 2 /* file_lock's flag */
 #define WIRE_F_WRLCK 2 /* file_record_lock's kind of lock */

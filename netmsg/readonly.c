@@ -49,6 +49,7 @@ readonly_depends (const mach_msg_header_t *message)
     case DIR_LOOKUP:
       return read_lookup (message, &start) && start.flags & FLAGS_THAT_CHANGE;
     case FILE_CHECK_ACCESS:
+    case FILE_STATFS:
     case FILE_SET_SIZE:
     case IO_WRITE:
       return true;
@@ -92,7 +93,6 @@ readonly_allows (const mach_msg_header_t *message)
     case FILE_RECORD_LOCK:
       return !locks_others_out (message);
     case FILE_NOTICE_CHANGES:
-    case FILE_STATFS:
     case FILE_SYNC:
     case FILE_SYNCFS:
     case FILE_GET_STORAGE_INFO:
@@ -108,6 +108,9 @@ readonly_allows (const mach_msg_header_t *message)
     case IO_SEEK:
     case IO_READABLE:
     case IO_GET_OPENMODES:
+    case IO_SET_ALL_OPENMODES: /* these three cannot add O_WRITE */
+    case IO_SET_SOME_OPENMODES:
+    case IO_CLEAR_SOME_OPENMODES:
     case IO_SELECT:
     case IO_STAT:
     case IO_REAUTHENTICATE:

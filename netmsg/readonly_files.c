@@ -59,37 +59,67 @@ allow_lookup (mach_port_t directory, struct dir_lookup_start *request)
   return result;
 }
 
-/* Answers a file_check_access request as the server does, but without write access.  */
-static int
-answer_access (mach_msg_header_t *request)
+/* The reply to file_check_access or file_statfs.  */
+struct report
 {
-  struct
+  mig_reply_header_t head;
+  mach_msg_type_t type;
+  union
   {
-    mig_reply_header_t head;
-    mach_msg_type_t type;
     int32_t allowed;
-  } reply = { .type = { .msgt_name = MACH_MSG_TYPE_INTEGER_32,
-                        .msgt_size = 32,
-                        .msgt_number = 1,
-                        .msgt_inline = TRUE } };
-  int allowed = 0;
-  kern_return_t result = file_check_access (request->msgh_remote_port, &allowed);
-
-  if (result != KERN_SUCCESS)
-    return result;
-  if (allowed & WIRE_O_WRITE && !is_sink (request->msgh_remote_port))
-    allowed &= ~WIRE_O_WRITE;
-  reply.allowed = allowed;
-  reply.head.RetCodeType = reply.type;
-  reply.head.Head = (mach_msg_header_t){
-    .msgh_bits = MACH_MSGH_BITS (MACH_MSGH_BITS_LOCAL (request->msgh_bits), 0),
-    .msgh_size = sizeof reply,
-    .msgh_remote_port = request->msgh_local_port,
-    .msgh_id = request->msgh_id + REPLY_OFFSET,
+    fsys_statfsbuf_t space;
   };
+};
+
+/* Sends a request like REQUEST, which has no arguments.  On success *REPORT has no rights.  */
+static int
+ask_server (const mach_msg_header_t *request, struct report *report)
+{
+  mach_msg_header_t *header = &report->head.Head;
+  mach_port_t reply = mach_reply_port ();
+  mach_msg_return_t result;
+
+  *header = (mach_msg_header_t){
+    .msgh_bits = MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND, MACH_MSG_TYPE_MAKE_SEND_ONCE),
+    .msgh_size = sizeof *header,
+    .msgh_remote_port = request->msgh_remote_port,
+    .msgh_local_port = reply,
+    .msgh_id = request->msgh_id,
+  };
+  result = mach_msg (header, MACH_SEND_MSG | MACH_RCV_MSG, sizeof *header, sizeof *report, reply, 0,
+                     MACH_PORT_NULL);
+  mach_port_mod_refs (mach_task_self (), reply, MACH_PORT_RIGHT_RECEIVE, -1);
+  if (result != MACH_MSG_SUCCESS)
+    return WIRE_EIO;
+  if (header->msgh_id == request->msgh_id + REPLY_OFFSET
+      && header->msgh_remote_port == MACH_PORT_NULL
+      && !(header->msgh_bits & MACH_MSGH_BITS_COMPLEX))
+    return report->head.RetCode;
+  header->msgh_local_port = MACH_PORT_NULL;
+  mach_msg_destroy (header);
+  return WIRE_EIO;
+}
+
+/* Answers REQUEST as the server does, but says that nothing can be written.  */
+static int
+answer_read_only (mach_msg_header_t *request)
+{
+  struct report report = { 0 };
+  mach_msg_header_t *header = &report.head.Head;
+  int error = ask_server (request, &report);
+
+  if (error != 0)
+    return error;
+  if (request->msgh_id == FILE_STATFS)
+    report.space.f_flag |= WIRE_ST_RDONLY;
+  else if (report.allowed & WIRE_O_WRITE && !is_sink (request->msgh_remote_port))
+    report.allowed &= ~WIRE_O_WRITE;
+  header->msgh_bits = MACH_MSGH_BITS (MACH_MSGH_BITS_LOCAL (request->msgh_bits), 0);
+  header->msgh_remote_port = request->msgh_local_port;
+  header->msgh_local_port = MACH_PORT_NULL;
   if (MACH_PORT_VALID (request->msgh_local_port)
-      && mach_msg (&reply.head.Head, MACH_SEND_MSG | MACH_SEND_TIMEOUT, sizeof reply, 0,
-                   MACH_PORT_NULL, 0, MACH_PORT_NULL)
+      && mach_msg (header, MACH_SEND_MSG | MACH_SEND_TIMEOUT, header->msgh_size, 0, MACH_PORT_NULL,
+                   0, MACH_PORT_NULL)
              == MACH_MSG_SUCCESS)
     request->msgh_local_port = MACH_PORT_NULL;
   return WIRE_EROFS; /* the request goes no further */
@@ -103,7 +133,8 @@ readonly_consent (mach_msg_header_t *request)
     case DIR_LOOKUP:
       return allow_lookup (request->msgh_remote_port, (struct dir_lookup_start *)request);
     case FILE_CHECK_ACCESS:
-      return answer_access (request);
+    case FILE_STATFS:
+      return answer_read_only (request);
     default:
       return is_sink (request->msgh_remote_port) ? 0 : WIRE_EROFS;
     }
