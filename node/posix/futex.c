@@ -50,6 +50,9 @@ enum { LOOK_MS = 5, LOOKS_SOON = 50, LOOK_LATER_MS = 40 };
    after OWNER_LOOKS reads.  */
 enum { OWNER_LOOK_MS = 200, OWNER_LOOKS = 10 };
 
+/* The time of day can be set, so a waiter reads it again after this time.  */
+enum { CLOCK_LOOK_MS = 1000 };
+
 /* Counts the wake-ups of words in files by this process.  */
 static volatile int file_wakes;
 
@@ -133,18 +136,22 @@ futex_wait_is_limited (long op, long timeout)
   return (op & COMMAND_MASK) == WAIT && timeout;
 }
 
-/* Returns when the wait has to end, on the monotonic clock; LONG_MAX for never.  */
+/* Reads the clock that limits the wait OP.  */
+static long
+now_ns (int op)
+{
+  return op & REALTIME_FLAG && (op & COMMAND_MASK) != WAIT ? posix_realtime_ns ()
+                                                           : posix_monotonic_ns ();
+}
+
+/* Returns when the wait has to end, on that clock; LONG_MAX for never.  Only WAIT's timeout is
+   relative.  */
 static long
 deadline (int op, const struct timespec *timeout)
 {
   if (!timeout)
     return LONG_MAX;
-  long ns = posix_timespec_ns (timeout);
-  if ((op & COMMAND_MASK) == WAIT)
-    return posix_monotonic_ns () + ns; /* WAIT's timeout is relative */
-  if (op & REALTIME_FLAG)
-    return posix_monotonic_ns () + (ns - posix_realtime_ns ());
-  return ns;
+  return posix_timespec_ns (timeout) + ((op & COMMAND_MASK) == WAIT ? now_ns (op) : 0);
 }
 
 /* Waits for MS milliseconds; 0 means without a limit.  */
@@ -172,11 +179,11 @@ wait_gsync (const volatile int *address, int value, unsigned ms, int flags)
 
 /* Returns the milliseconds until UNTIL, at most MOST; 0 if UNTIL has passed.  */
 static unsigned
-left_ms (long until, unsigned most)
+left_ms (int op, long until, unsigned most)
 {
   if (until == LONG_MAX)
     return most;
-  long left = until - posix_monotonic_ns ();
+  long left = until - now_ns (op);
   if (left <= 0)
     return 0;
   left = (left + NS_PER_MS - 1) / NS_PER_MS;
@@ -215,10 +222,11 @@ wait_until (volatile int *address, int value, long until, int op)
   posix_interruptible_begin ();
   do
     {
-      unsigned most = file    ? looks < LOOKS_SOON ? LOOK_MS : LOOK_LATER_MS
-                      : owned ? OWNER_LOOK_MS
-                              : WAIT_MS_MAX;
-      unsigned ms = left_ms (until, most);
+      unsigned most = file                 ? looks < LOOKS_SOON ? LOOK_MS : LOOK_LATER_MS
+                      : owned              ? OWNER_LOOK_MS
+                      : op & REALTIME_FLAG ? CLOCK_LOOK_MS
+                                           : WAIT_MS_MAX;
+      unsigned ms = left_ms (op, until, most);
 
       if (file)
         sleepers_add (group_of (address), &file_wakes);
@@ -232,13 +240,13 @@ wait_until (volatile int *address, int value, long until, int op)
         result = 0; /* the kernel ended the wait for another reason: a spurious wake-up */
       looks++;
       if (result == -ETIMEDOUT && owned
-          && (!file || looks % OWNER_LOOKS == 0 || posix_monotonic_ns () >= until)
+          && (!file || looks % OWNER_LOOKS == 0 || now_ns (op) >= until)
           && robust_free_word (address, value))
         result = 0;
       if (file && waiters && waiters->wakes != wakes)
         result = 0;
     }
-  while (result == -ETIMEDOUT && posix_monotonic_ns () < until);
+  while (result == -ETIMEDOUT && now_ns (op) < until);
   posix_interruptible_end ();
   if (result != 0) /* nobody has taken this thread from the waiters */
     take_waiters (waiters, 1);
@@ -278,7 +286,7 @@ wake (volatile int *address, int op, int count)
 static long
 lock_owned (volatile int *address, int op, const struct timespec *timeout)
 {
-  long until = deadline (op | REALTIME_FLAG, timeout);
+  long until = deadline (op, timeout);
   int self = sys_gettid (), waited = 0;
 
   for (;;)
@@ -339,7 +347,7 @@ sys_futex (volatile int *address, int op, int value, const struct timespec *time
       return wake (address, op, INT_MAX);
     case LOCK_PI:
     case TRYLOCK_PI:
-      return lock_owned (address, op, timeout);
+      return lock_owned (address, op | REALTIME_FLAG, timeout);
     case UNLOCK_PI:
       return unlock_owned (address, op);
     }

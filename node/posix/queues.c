@@ -19,7 +19,7 @@
 #define FOLDER "/dev/mqueue/"
 
 enum {
-  FUTEX_WAIT = 0,
+  FUTEX_WAIT_TIME_OF_DAY = 9 | 256, /* FUTEX_WAIT_BITSET | FUTEX_CLOCK_REALTIME */
   FUTEX_WAKE = 1,
   MAGIC = 0x6d717565,
   PRIORITIES = 32768,
@@ -200,22 +200,13 @@ static long
 wait_for_change (const struct queue *queue, volatile int *counter, int seen,
                  const struct timespec *until)
 {
-  struct timespec now, left = { 0 };
-  long ns, result;
+  long result;
 
   if (queue->flags & O_NONBLOCK)
     return -EAGAIN;
-  if (until)
-    {
-      if (until->tv_sec < 0 || until->tv_nsec < 0 || until->tv_nsec >= NS_PER_SECOND)
-        return -EINVAL;
-      sys_clock_gettime (CLOCK_REALTIME, &now);
-      ns = posix_timespec_ns (until) - posix_timespec_ns (&now);
-      if (ns <= 0)
-        return -ETIMEDOUT;
-      left = (struct timespec){ ns / NS_PER_SECOND, ns % NS_PER_SECOND };
-    }
-  result = sys_futex (counter, FUTEX_WAIT, seen, until ? &left : NULL, NULL, 0);
+  if (until && (until->tv_sec < 0 || until->tv_nsec < 0 || until->tv_nsec >= NS_PER_SECOND))
+    return -EINVAL;
+  result = sys_futex (counter, FUTEX_WAIT_TIME_OF_DAY, seen, until, NULL, 0);
   return result == -EINTR || result == -ETIMEDOUT ? result : 0;
 }
 

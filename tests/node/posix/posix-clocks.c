@@ -173,10 +173,10 @@ move_clock (int seconds)
 }
 
 static void *
-set_back (void *unused)
+move_soon (void *seconds)
 {
   usleep (100000);
-  move_clock (-HOUR);
+  move_clock ((long)seconds);
   return NULL;
 }
 
@@ -191,11 +191,27 @@ test_clock_set_back (void)
 
   socketpair (AF_UNIX, SOCK_STREAM, 0, pair);
   setsockopt (pair[0], SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof limit);
-  pthread_create (&thread, NULL, set_back, NULL);
+  pthread_create (&thread, NULL, move_soon, (void *)-HOUR);
   check (recv (pair[0], &byte, 1, 0) < 0 && errno == EAGAIN, "a-wait-while-the-clock-is-set-back",
          "errno %d", errno);
   pthread_join (thread, NULL);
   move_clock (HOUR);
+}
+
+/* Waits until the time of day is AHEAD_S later, while another thread moves it by MOVE_S.  */
+static void
+test_moved_wait (const char *name, int (*wait_until) (const struct timespec *), int ahead_s,
+                 long move_s)
+{
+  struct timespec until = now (CLOCK_REALTIME);
+  pthread_t thread;
+
+  until.tv_sec += ahead_s;
+  pthread_create (&thread, NULL, move_soon, (void *)move_s);
+  check (wait_until (&until) == 0 && !is_before (now (CLOCK_REALTIME), until), name,
+         "it ended early");
+  pthread_join (thread, NULL);
+  move_clock (-move_s);
 }
 
 int
@@ -215,5 +231,7 @@ main (int argc, char **argv)
   watch ("uptime-never-back", CLOCK_MONOTONIC);
   test_two_processes (argv[0]);
   test_clock_set_back ();
+  test_moved_wait ("semaphore-follows-the-clock-back", wait_semaphore, 1, -1);
+  test_moved_wait ("condition-follows-the-clock-forward", wait_condition, HOUR, HOUR);
   return check_result ("posix-clocks");
 }
