@@ -172,18 +172,23 @@ give_conch_back (mach_port_t own)
   drop_port (own);
 }
 
-long
-posix_file_extend (int fd, long end)
+/* The server takes the conch from a program that stands still while others wait.  Returns whether
+   that has happened to OWN, which may be null, and OWN has the conch again.  */
+static bool
+retake_conch (mach_port_t own)
+{
+  return own != MACH_PORT_NULL && io_release_conch (own) == HURD_ENOLCK
+         && TRANSFER (own, io_get_conch (own)) == 0;
+}
+
+/* Writes zeroes from the end of the file up to END: all of them or none.  */
+static long
+add_zeroes (mach_port_t port, long end)
 {
   static const char zeroes[ZEROES_BYTES];
-  struct open_port *open_port = fd_get (fd);
   io_statbuf_t status = { 0 };
-
-  if (!open_port)
-    return -EBADF;
-  mach_port_t own = take_conch (open_port->port),
-              port = own != MACH_PORT_NULL ? own : open_port->port;
   long result = posix_error (io_stat (port, &status));
+
   for (long at = status.st_size; result >= 0 && at < end; at += result)
     {
       result = write_port (port, zeroes, end - at < ZEROES_BYTES ? end - at : ZEROES_BYTES, at);
@@ -192,30 +197,57 @@ posix_file_extend (int fd, long end)
       if (result < 0)
         file_set_size (port, status.st_size);
     }
-  give_conch_back (own);
-  open_port_put (open_port);
   return result < 0 ? result : 0;
 }
 
+long
+posix_file_extend (int fd, long end)
+{
+  struct open_port *open_port = fd_get (fd);
+  mach_port_t own;
+  long result;
+
+  if (!open_port)
+    return -EBADF;
+  own = take_conch (open_port->port);
+  do
+    result = add_zeroes (own != MACH_PORT_NULL ? own : open_port->port, end);
+  while (result == -ENOLCK && retake_conch (own));
+  give_conch_back (own);
+  open_port_put (open_port);
+  return result;
+}
+
+static bool
+appends (mach_port_t port)
+{
+  int modes;
+
+  return io_get_openmodes (port, &modes) != 0 || modes & HURD_O_APPEND;
+}
+
+/* Writes the parts through OWN, which has the conch; or through PORT, if OWN is null.  An append
+   that has lost the conch ends with a short count, because its rest would be a second piece.  */
 static long
-write_each (mach_port_t port, const struct iovec *parts, int count, loff_t offset)
+write_each (mach_port_t port, mach_port_t own, const struct iovec *parts, int count, loff_t offset)
 {
   long total = 0;
 
   for (int i = 0; i < count; i++)
-    {
-      long done;
+    for (size_t at = 0; at < parts[i].iov_len;)
+      {
+        long done = write_port (own != MACH_PORT_NULL ? own : port, (char *)parts[i].iov_base + at,
+                                parts[i].iov_len - at,
+                                offset == AT_FILE_POSITION ? offset : offset + total);
 
-      if (parts[i].iov_len == 0)
-        continue;
-      done = write_port (port, parts[i].iov_base, parts[i].iov_len,
-                         offset == AT_FILE_POSITION ? offset : offset + total);
-      if (done < 0)
-        return total > 0 ? total : done;
-      total += done;
-      if ((size_t)done < parts[i].iov_len)
-        break;
-    }
+        if (done > 0)
+          {
+            at += done;
+            total += done;
+          }
+        if (at < parts[i].iov_len && (!retake_conch (own) || (total > 0 && appends (own))))
+          return total > 0 ? total : done;
+      }
   return total;
 }
 
@@ -242,7 +274,7 @@ write_parts (mach_port_t port, const struct iovec *parts, int count, size_t size
     {
       mach_port_t own = take_conch (port);
 
-      result = write_each (own != MACH_PORT_NULL ? own : port, parts, count, offset);
+      result = write_each (port, own, parts, count, offset);
       give_conch_back (own);
       return result;
     }

@@ -47,14 +47,6 @@ free_memory (void *context, void *memory, size_t bytes)
   free (memory);
 }
 
-static uint64_t
-now_us (void)
-{
-  struct timespec now;
-  clock_gettime (CLOCK_MONOTONIC, &now);
-  return (uint64_t)now.tv_sec * 1000000 + (uint64_t)now.tv_nsec / 1000;
-}
-
 /* --- Telling the caches --- */
 
 /* Forgets the cache in SLOT, whose machine has gone or is lost.  */
@@ -99,7 +91,7 @@ carry_out (uint64_t now)
 static error_t
 break_number (uint64_t number)
 {
-  uint64_t now = now_us ();
+  uint64_t now = server_now_us ();
   while (!promises_change (state.promises, now, number))
     {
       carry_out (now);
@@ -109,7 +101,7 @@ break_number (uint64_t number)
       error_t error = server_wait_for (&state.changed, TMPFS_CACHE_LOOK_MS);
       if (error && error != HURD_ETIMEDOUT)
         return error;
-      now = now_us ();
+      now = server_now_us ();
       carry_out (now);
     }
   return 0;
@@ -219,7 +211,7 @@ S_promise_begin (open_t root, mach_port_t reply, mach_msg_type_name_t reply_type
     return HURD_EINVAL;
   if (MACH_PORT_VALID (previous))
     mach_port_deallocate (mach_task_self (), previous);
-  state.all[slot].number = promises_admit (state.promises, now_us (), machine);
+  state.all[slot].number = promises_admit (state.promises, server_now_us (), machine);
   if (!state.all[slot].number)
     return HURD_EAGAIN;
   state.all[slot].secret = *number;
@@ -271,7 +263,7 @@ grant (struct grant *grant, const struct lookup_trace *trace)
     }
   /* The answer does not depend on the first node, the directory where the lookup began.  That
      changes with each new name in it, as while somebody compiles there.  */
-  uint64_t now = now_us ();
+  uint64_t now = server_now_us ();
   uint32_t promised = steady && grant->count > 1 ? grant->count - 1 : 0;
   grant->stamp = promises_grant (state.promises, now, grant->number, grant->nodes + 1, promised,
                                  &grant->granted);
@@ -385,7 +377,8 @@ lend (open_t file, uint64_t holder, uint64_t *number, uint64_t *stamp, uint64_t 
   *lease_us = TMPFS_CACHE_LEASE_MS * 1000;
   *room_bytes = PROMISE_CONTENTS_BYTES;
   *end = node->size + *room_bytes;
-  uint64_t bytes = *room_bytes + TMPFS_LOAN_SPARE_BYTES + *end / TMPFS_INDEX_PART, now = now_us ();
+  uint64_t bytes = *room_bytes + TMPFS_LOAN_SPARE_BYTES + *end / TMPFS_INDEX_PART,
+           now = server_now_us ();
   if (!holder || !can_be_lent (file) || !is_steady (node) || node->text || node->conch
       || file->loan_bytes || *end > TMPFS_FILE_BYTES_MAX
       || (uint64_t)file->description->offset > node->size || !heap_claim (bytes))

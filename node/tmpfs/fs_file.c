@@ -179,7 +179,7 @@ S_file_set_size (open_t open, mach_port_t reply, mach_msg_type_name_t reply_type
   error_t error = filemap_begin_change (node, &map);
   if (error)
     return error;
-  error = filemap_set_size (map, node, (uint64_t)size);
+  error = open->lost_conch ? HURD_ENOLCK : filemap_set_size (map, node, (uint64_t)size);
   filemap_end_change (map);
   return error;
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Reads and writes files.  */
 #include <string.h>
+#include <sys/param.h>
 #include <hurd_abi.h>
 
 #include "io_S.h"
@@ -165,16 +166,12 @@ write_open (open_t open, struct user_pager_info *map, const char *data, size_t b
 /* ---- the conch, the lock for a write that takes several requests.  The client's port gets the
    file's conch first.  Until the client gives it back, the writes of all others wait.  */
 
-static struct
-{
-  pthread_cond_t free;
-  uint64_t uses;
-} conches;
+static pthread_cond_t conch_free;
 
 static void __attribute__ ((constructor))
 prepare_conches (void)
 {
-  timed_condition_init (&conches.free);
+  timed_condition_init (&conch_free);
 }
 
 void
@@ -184,33 +181,38 @@ conch_give_back (open_t open)
   if (node->conch != open)
     return;
   node->conch = NULL;
-  pthread_cond_broadcast (&conches.free);
+  pthread_cond_broadcast (&conch_free);
 }
 
-/* Waits until no other port has the conch.  If the holder does nothing for TMPFS_CONCH_IDLE_MS, it
-   loses the conch.  */
+/* Waits until no other port has the conch.  A holder that is idle or takes too long loses it.  */
 static error_t
 await_conch (open_t open, mach_port_t client)
 {
   struct node *node = open_node (open);
-  struct lookup_wait wait = { .client = client, .changed = &conches.free };
-  error_t error = 0;
-  while (!error && node->conch && node->conch != open)
+  struct lookup_wait wait = { .client = client, .changed = &conch_free };
+  uint64_t latest = UINT64_MAX;
+  while (node->conch && node->conch != open)
     {
-      struct open *holder = node->conch;
-      uint64_t uses = conches.uses;
-      error = lookup_wait_begin (&wait, node);
+      uint64_t now = server_now_us ();
+      latest = MIN (latest, now + TMPFS_CONCH_WAIT_MS * 1000);
+      uint64_t until = MIN (latest, node->conch->conch_used_us + TMPFS_CONCH_IDLE_MS * 1000);
+      if (now >= until)
+        {
+          node->conch->lost_conch = true;
+          conch_give_back (node->conch);
+          break;
+        }
+      error_t error = lookup_wait_begin (&wait, node);
       if (error)
         return error;
-      error = server_wait_for (&conches.free, TMPFS_CONCH_IDLE_MS);
+      error = server_wait_for (&conch_free, (unsigned)(until - now) / 1000 + 1);
       lookup_wait_end (&wait);
-      if (error == HURD_ETIMEDOUT && node->conch == holder && conches.uses == uses)
-        conch_give_back (holder);
-      if (!error || error == HURD_ETIMEDOUT)
-        error = wait.ended ? HURD_EINTR : 0;
+      if (error && error != HURD_ETIMEDOUT)
+        return error;
+      if (wait.ended)
+        return HURD_EINTR;
     }
-  conches.uses += !error && node->conch == open;
-  return error;
+  return 0;
 }
 
 kern_return_t
@@ -223,9 +225,12 @@ S_io_get_conch (open_t open, mach_port_t reply, mach_msg_type_name_t reply_type)
     error = await_conch (open, reply);
   if (!error && open->object.port == MACH_PORT_NULL)
     error = HURD_EBADF; /* the client has died, and nobody would give the conch back */
-  if (!error)
-    open_node (open)->conch = open;
-  return error;
+  if (error)
+    return error;
+  open_node (open)->conch = open;
+  open->conch_used_us = server_now_us ();
+  open->lost_conch = false;
+  return 0;
 }
 
 kern_return_t
@@ -234,7 +239,7 @@ S_io_release_conch (open_t open, mach_port_t reply, mach_msg_type_name_t reply_t
   if (!open)
     return HURD_EOPNOTSUPP;
   conch_give_back (open);
-  return 0;
+  return open->lost_conch ? HURD_ENOLCK : 0;
 }
 
 /* Waits until this request is the only one that can change the file.  filemap_end_change ends
@@ -264,7 +269,9 @@ S_io_write (open_t open, mach_port_t reply, mach_msg_type_name_t reply_type, con
     error = begin_write (open, reply, &map);
   if (error)
     return error;
-  error = write_open (open, map, data, count, offset, amount);
+  error = open->lost_conch ? HURD_ENOLCK : write_open (open, map, data, count, offset, amount);
+  if (open_node (open)->conch == open)
+    open->conch_used_us = server_now_us ();
   filemap_end_change (map);
   return error;
 }

@@ -57,6 +57,7 @@
 #define TMPFS_INDEX_PART 16384u
 #define TMPFS_START_MS 60000u     /* a passive translator that needs longer has failed */
 #define TMPFS_CONCH_IDLE_MS 2000u /* a holder of the conch that does nothing for so long loses it */
+#define TMPFS_CONCH_WAIT_MS 60000u /* a busy holder loses it when a request has waited so long */
 #define TMPFS_THREADS_MAX 256u
 #define TMPFS_THREADS_IDLE_MAX 4u
 /* So many threads may wait for translators.  The others stay free for all other requests.  */

@@ -59,9 +59,11 @@ struct open
   uint32_t references; /* one for the port, and one for each request that is being served */
   struct description *description;
   struct ids *ids;
-  uint64_t view;        /* equal for opens with the same rights and surroundings; 0: not known */
-  uint64_t loan_bytes;  /* memory that is kept free for the writes that a cache gathers */
-  bool told_translator; /* the translator got it from translator_parent */
+  uint64_t view;          /* equal for opens with the same rights and surroundings; 0: not known */
+  uint64_t loan_bytes;    /* memory that is kept free for the writes that a cache gathers */
+  uint64_t conch_used_us; /* while it has the conch: the time of its last request */
+  bool lost_conch;        /* its changes fail with ENOLCK, until it asks for the conch again */
+  bool told_translator;   /* the translator got it from translator_parent */
 };
 typedef struct open *open_t;
 typedef struct object *control_t;
@@ -130,6 +132,8 @@ void server_asked_by (const struct ids *ids);
    many requests wait; then the lock was not released.  */
 error_t server_wait_begin (void);
 void server_wait_end (void);
+/* Reads the monotonic clock.  */
+uint64_t server_now_us (void);
 /* Returns how many more requests may wait.  */
 unsigned server_waits_left (void);
 /* Waits for CHANGED.  The lock is free meanwhile.  */

@@ -106,7 +106,7 @@ open_share (struct description *description, struct ids *ids, open_t *made)
       return error;
     }
   open->references = 1;
-  open->told_translator = false;
+  open->told_translator = open->lost_conch = false;
   open->view = 0;
   open->loan_bytes = 0;
   open->description = description;

@@ -151,6 +151,14 @@ start_thread (void)
   return started;
 }
 
+uint64_t
+server_now_us (void)
+{
+  struct timespec now;
+  clock_gettime (CLOCK_MONOTONIC, &now);
+  return (uint64_t)now.tv_sec * 1000000 + (uint64_t)now.tv_nsec / 1000;
+}
+
 unsigned
 server_waits_left (void)
 {

@@ -5,6 +5,7 @@
 #include <mach.h>
 
 enum { IO_WRITE_ID = 21000, IO_GET_CONCH_ID = 21020, WAIT_MS = 5000, CROWD = 90, CROWDS = 16 };
+enum { LOOK_MS = 100 };
 
 struct write_request
 {
@@ -117,4 +118,41 @@ test_crowd (void)
   mach_port_mod_refs (mach_task_self (), replies, MACH_PORT_RIGHT_RECEIVE, -1);
   file_close (file);
   dir_unlink (as_root, name);
+}
+
+void
+test_idle_conch (void)
+{
+  int flags = HURD_O_READ | HURD_O_WRITE | HURD_O_CREAT | HURD_O_APPEND;
+  file_t idle = file_open (as_root, "conch", flags, 0600),
+         other = file_open (as_root, "conch", flags, 0);
+  file_t busy = file_open (as_root, "busy", flags, 0600);
+  mach_port_t replies = mach_reply_port ();
+  mach_msg_return_t result = MACH_RCV_TIMED_OUT;
+  union answer answer;
+  vm_size_t amount;
+
+  io_get_conch (idle);
+  ask_for_conch (other, replies);
+  for (int ms = 0; ms < WAIT_MS && result == MACH_RCV_TIMED_OUT; ms += LOOK_MS)
+    {
+      io_get_conch (busy);
+      io_write (busy, "x", 1, -1, &amount);
+      io_release_conch (busy);
+      result = mach_msg (&answer.reply.Head, MACH_RCV_MSG | MACH_RCV_TIMEOUT, 0, sizeof answer,
+                         replies, LOOK_MS, MACH_PORT_NULL);
+    }
+  CHECK_OK ("an idle holder loses the conch while another file is busy", result);
+  io_release_conch (other);
+  check_equal ("... and cannot add a second piece", io_write (idle, "x", 1, -1, &amount),
+               HURD_ENOLCK);
+  check_equal ("... and learns why", io_release_conch (idle), HURD_ENOLCK);
+  io_get_conch (idle);
+  CHECK_OK ("... and can begin again", io_write (idle, "x", 1, -1, &amount));
+  mach_port_mod_refs (mach_task_self (), replies, MACH_PORT_RIGHT_RECEIVE, -1);
+  file_close (idle);
+  file_close (other);
+  file_close (busy);
+  dir_unlink (as_root, "conch");
+  dir_unlink (as_root, "busy");
 }
