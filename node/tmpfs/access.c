@@ -133,3 +133,15 @@ access_check_remove (const struct node *directory, const struct node *node, cons
     return 0;
   return EPERM;
 }
+
+uint32_t
+ids_user (const struct ids *ids)
+{
+  return ids && ids->user_count ? ids->users[0] : IDS_NOBODY;
+}
+
+bool
+ids_may_add (const struct ids *ids, struct share share, unsigned most)
+{
+  return ids_are_root (ids) ? share.all < most : share.all + share.own / 3 < most / 2;
+}

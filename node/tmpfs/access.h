@@ -34,6 +34,19 @@ bool ids_have_user (const struct ids *ids, uint32_t user);
 bool ids_have_group (const struct ids *ids, uint32_t group);
 bool ids_are_root (const struct ids *ids);
 
+enum { IDS_NOBODY = 65534 };
+/* Returns the first user of IDS.  IDS_NOBODY: IDS is NULL, or has no user.  */
+uint32_t ids_user (const struct ids *ids);
+
+/* The use of a table that all users share.  */
+struct share
+{
+  unsigned own, all; /* entries of one user, and of all users */
+};
+/* Tells whether IDS may add an entry to a table that has room for MOST.  Half of it is for
+   administrators.  Another user leaves a quarter of the free rest to the next one.  */
+bool ids_may_add (const struct ids *ids, struct share share, unsigned most);
+
 /* Returns the MAY_* bits that IDS have on NODE.  */
 unsigned access_allowed (const struct node *node, const struct ids *ids);
 int access_check (const struct node *node, const struct ids *ids,

@@ -43,7 +43,8 @@ struct lock_owner
   struct lock_owner *next;
   mach_port_t port; /* a send right */
   pid_t pid;        /* as the request says */
-  bool has_lock;    /* or waits for one, as forget_idle_owners has found */
+  uint32_t user;
+  bool has_lock; /* or waits for one, as forget_idle_owners has found */
 };
 
 static size_t locks_waiting;
@@ -232,21 +233,23 @@ forget_idle_owners (void)
       forget (link);
 }
 
-/* Half of all locks are for administrators.  */
-static unsigned
-part_of (open_t open)
+static bool
+may_add_owner (const struct ids *ids)
 {
-  return ids_are_root (open->ids) ? 1 : 2;
+  struct share share = { 0, owners.count };
+  for (const struct lock_owner *owner = owners.first; owner; owner = owner->next)
+    share.own += owner->user == ids_user (ids);
+  return ids_may_add (ids, share, TMPFS_LOCK_OWNERS_MAX);
 }
 
-/* Makes an owner, which takes the right PORT over, if there are fewer than MOST.  */
+/* Makes an owner for IDS, which takes the right PORT over.  NULL: there is no room.  */
 static struct lock_owner *
-owner_make (mach_port_t port, pid_t pid, unsigned most)
+owner_make (mach_port_t port, pid_t pid, const struct ids *ids)
 {
   mach_port_t previous = MACH_PORT_NULL;
-  if (owners.count >= most)
+  if (!may_add_owner (ids))
     forget_idle_owners ();
-  struct lock_owner *owner = owners.count < most ? malloc (sizeof (*owner)) : NULL;
+  struct lock_owner *owner = may_add_owner (ids) ? malloc (sizeof (*owner)) : NULL;
   if (!owner)
     return NULL;
   if (mach_port_request_notification (mach_task_self (), port, MACH_NOTIFY_DEAD_NAME, 1,
@@ -257,7 +260,7 @@ owner_make (mach_port_t port, pid_t pid, unsigned most)
     }
   if (MACH_PORT_VALID (previous))
     mach_port_deallocate (mach_task_self (), previous);
-  *owner = (struct lock_owner){ owners.first, port, pid };
+  *owner = (struct lock_owner){ owners.first, port, pid, ids_user (ids) };
   owners.first = owner;
   owners.count++;
   return owner;
@@ -279,6 +282,30 @@ has_ended (const void *owner)
 }
 
 /* ---- setting and removing locks */
+
+/* Tells whether IDS may hold one more of LOCKS, and, if WAITS, wait for it.  */
+static bool
+may_add_lock (const struct record_locks *locks, const struct ids *ids, bool waits)
+{
+  struct share here = { 0, locks->held_count }, anywhere = { 0 }, waiting = { 0, locks_waiting };
+  uint32_t user = ids_user (ids);
+  if (ids_are_root (ids))
+    return true; /* locks_set and park keep the limits */
+  for (const struct record_locks *each = all_locks; each; each = each->next)
+    {
+      anywhere.all += each->held_count;
+      for (const struct record_lock *lock = each->held; lock; lock = lock->next)
+        {
+          anywhere.own += lock->user == user;
+          here.own += lock->user == user && each == locks;
+        }
+      for (const struct lock_wait *wait = each->waiting; wait; wait = wait->next)
+        waiting.own += wait->wanted.user == user;
+    }
+  return ids_may_add (ids, here, TMPFS_LOCKS_HELD_MAX)
+         && ids_may_add (ids, anywhere, TMPFS_LOCKS_ALL_MAX)
+         && (!waits || ids_may_add (ids, waiting, TMPFS_LOCKS_WAITING_MAX));
+}
 
 static error_t
 park (struct record_locks *locks, const void *owner, enum lock_kind kind, int64_t start,
@@ -317,7 +344,8 @@ change (struct record_locks **slot, open_t open, const void *owner, enum lock_ki
   if (!locks)
     return HURD_ENOLCK;
   if (!locks_conflict (locks, owner, kind, start, end))
-    error = locks_are_too_many (locks, owner, kind, start, end, part_of (open))
+    error = (locks_would_grow (locks, owner, kind, start, end)
+             && !may_add_lock (locks, open->ids, false))
                     || locks_set (locks, owner, kind, start, end)
                 ? HURD_ENOLCK
                 : 0;
@@ -325,13 +353,13 @@ change (struct record_locks **slot, open_t open, const void *owner, enum lock_ki
     error = HURD_EAGAIN;
   else if (as_owner (owner) && locks_would_deadlock (all_locks, locks, owner, kind, start, end))
     error = HURD_EDEADLK;
-  else if (locks_waiting >= TMPFS_LOCKS_WAITING_MAX / part_of (open))
+  else if (!may_add_lock (locks, open->ids, true))
     error = HURD_ENOLCK;
   else
     error = park (locks, owner, kind, start, end, what);
   /* An unlock by close() does not say through which open file the other threads lock.  */
   if (kind != LOCK_NONE && (!error || error == MIG_NO_REPLY))
-    locks_note_use (locks, owner, open->description);
+    locks_note_use (locks, owner, open->description, ids_user (open->ids));
   after_change (locks);
   return error;
 }
@@ -472,8 +500,7 @@ S_file_record_lock (open_t open, mach_port_t reply, mach_msg_type_name_t reply_t
   struct lock_owner *process = named ? owner_of_port (rendezvous) : NULL;
   /* An owner without locks needs no record to ask about locks or to unlock.  */
   bool made = named && !process && command != HURD_F_GETLK64 && kind != LOCK_NONE;
-  unsigned most = TMPFS_LOCK_OWNERS_MAX / part_of (open);
-  if (made && !(process = owner_make (rendezvous, record->l_pid, most)))
+  if (made && !(process = owner_make (rendezvous, record->l_pid, open->ids)))
     return HURD_ENOLCK;
   const void *owner = named ? (const void *)process : open->description;
   switch (command)

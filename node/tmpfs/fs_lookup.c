@@ -127,16 +127,10 @@ dot_dot (struct walk *walk, struct node **found)
   return 0;
 }
 
-static uint32_t
-creator (const struct ids *ids)
-{
-  return ids->user_count ? ids->users[0] : LOOKUP_NOBODY;
-}
-
 uint32_t
 lookup_new_uid (const struct ids *ids)
 {
-  return creator (ids);
+  return ids_user (ids);
 }
 
 uint32_t
@@ -144,7 +138,7 @@ lookup_new_gid (const struct ids *ids, const struct node *directory)
 {
   if (directory->mode & S_ISGID)
     return directory->gid;
-  return ids->group_count ? ids->groups[0] : LOOKUP_NOBODY;
+  return ids->group_count ? ids->groups[0] : IDS_NOBODY;
 }
 
 static error_t
@@ -160,7 +154,7 @@ create (struct walk *walk, struct node **found)
   if (breaks != caches.breaks)
     return LOOKUP_AGAIN; /* meanwhile somebody may have made the name */
   return hurd_from_errno (store_make (&server.store, walk->directory, walk->name, walk->length,
-                                      S_IFREG | (walk->mode & 07777), creator (ids),
+                                      S_IFREG | (walk->mode & 07777), ids_user (ids),
                                       lookup_new_gid (ids, walk->directory), found));
 }
 

@@ -2,6 +2,7 @@
 /* dir_notice_changes and file_notice_changes: tell programs of changes that have been made.  */
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <hurd/fs_notify.h>
 #include <hurd_abi.h>
 
@@ -16,7 +17,8 @@ struct watcher
   unsigned index;   /* in `all` */
   mach_port_t port; /* a send right */
   natural_t tick;   /* of the last notice */
-  bool of_names;    /* it gets dir_changed, not file_changed */
+  uint32_t user;
+  bool of_names; /* it gets dir_changed, not file_changed */
 };
 
 /* The watchers of all nodes.  */
@@ -90,26 +92,35 @@ count_living (struct node *node)
   return count;
 }
 
-/* Tells whether all watchers together are few enough, so that readers cannot fill the file system.
-   Each call removes the dead ones of another node first.  */
+/* Tells whether IDS may watch NODE.  The watchers are few, so that readers cannot fill the file
+   system.  Each call removes the dead ones of NODE and of another node first.  */
 static bool
-has_room (void)
+has_room (struct node *node, const struct ids *ids)
 {
   if (all.count)
     count_living (all.list[all.turn++ % all.count]->node);
-  return all.count < TMPFS_WATCHERS_ALL_MAX
-         && all.count * TMPFS_WATCHER_BYTES < heap.max / TMPFS_WATCHERS_PART;
+  struct share here = { 0, count_living (node) }, anywhere = { 0, all.count };
+  uint32_t user = ids_user (ids);
+  for (unsigned i = 0; user != 0 && i < all.count; i++)
+    if (all.list[i]->user == user)
+      {
+        anywhere.own++;
+        here.own += all.list[i]->node == node;
+      }
+  unsigned most
+      = MIN (TMPFS_WATCHERS_ALL_MAX, heap.max / TMPFS_WATCHERS_PART / TMPFS_WATCHER_BYTES);
+  return ids_may_add (ids, here, TMPFS_WATCHERS_MAX) && ids_may_add (ids, anywhere, most);
 }
 
 /* On success the watcher owns PORT.  */
 static error_t
-add_watcher (struct node *node, mach_port_t port, bool of_names)
+add_watcher (open_t open, mach_port_t port, bool of_names)
 {
+  struct node *node = open_node (open);
   /* A right to an open file of this server would keep that file open for ever.  */
   if (!MACH_PORT_VALID (port) || object_of_port (port))
     return HURD_EINVAL;
-  if (count_living (node) >= TMPFS_WATCHERS_MAX || !has_room ()
-      || !heap_claim (TMPFS_WATCHER_BYTES))
+  if (!has_room (node, open->ids) || !heap_claim (TMPFS_WATCHER_BYTES))
     return HURD_ENOSPC;
   struct watcher *watcher = malloc (sizeof (*watcher));
   if (!watcher)
@@ -117,7 +128,8 @@ add_watcher (struct node *node, mach_port_t port, bool of_names)
       heap_release (TMPFS_WATCHER_BYTES);
       return HURD_ENOSPC;
     }
-  *watcher = (struct watcher){ node->watchers, node, all.count, port, 0, of_names };
+  *watcher = (struct watcher){ node->watchers,       node,    all.count, port, 0,
+                               ids_user (open->ids), of_names };
   all.list[all.count++] = watcher;
   node->watchers = watcher;
   tell (watcher, of_names ? (int)DIR_CHANGED_NULL : (int)FILE_CHANGED_NULL, &(struct change){ 0 });
@@ -128,7 +140,7 @@ kern_return_t
 S_file_notice_changes (open_t open, mach_port_t reply, mach_msg_type_name_t reply_type,
                        mach_port_t port)
 {
-  return open ? add_watcher (open_node (open), port, false) : HURD_EOPNOTSUPP;
+  return open ? add_watcher (open, port, false) : HURD_EOPNOTSUPP;
 }
 
 /* The notices contain names, so the user must be allowed to read the directory.  */
@@ -141,5 +153,5 @@ S_dir_notice_changes (open_t open, mach_port_t reply, mach_msg_type_name_t reply
   if (!S_ISDIR (open_node (open)->mode))
     return HURD_ENOTDIR;
   error_t error = hurd_from_errno (access_check (open_node (open), open->ids, MAY_READ));
-  return error ? error : add_watcher (open_node (open), port, true);
+  return error ? error : add_watcher (open, port, true);
 }

@@ -153,14 +153,10 @@ join (struct record_locks *locks, const void *owner, enum lock_kind kind, int64_
     }
 }
 
-/* An unlock adds a lock if it cuts one into two.  */
 bool
-locks_are_too_many (const struct record_locks *locks, const void *owner, enum lock_kind kind,
-                    int64_t start, int64_t end, unsigned part)
+locks_would_grow (const struct record_locks *locks, const void *owner, enum lock_kind kind,
+                  int64_t start, int64_t end)
 {
-  if (locks->held_count < TMPFS_LOCKS_HELD_MAX / part
-      && held_on_all_files < TMPFS_LOCKS_ALL_MAX / part)
-    return false;
   const struct record_lock *lock = kind == LOCK_NONE ? locks->held : NULL;
   while (lock && (lock->owner != owner || lock->start >= start || lock->end <= end))
     lock = lock->next;
@@ -171,7 +167,8 @@ int
 locks_set (struct record_locks *locks, const void *owner, enum lock_kind kind, int64_t start,
            int64_t end)
 {
-  if (locks_are_too_many (locks, owner, kind, start, end, 1))
+  if ((locks->held_count >= TMPFS_LOCKS_HELD_MAX || held_on_all_files >= TMPFS_LOCKS_ALL_MAX)
+      && locks_would_grow (locks, owner, kind, start, end))
     return ENOMEM;
   struct record_lock *spare = malloc (sizeof (*spare));
   struct record_lock *added = kind == LOCK_NONE ? NULL : malloc (sizeof (*added));
@@ -233,7 +230,7 @@ locks_next_granted (struct record_locks *locks)
         return NULL; /* there is no room: the next unlock tries again */
       struct lock_wait *granted = *link;
       *link = granted->next;
-      locks_note_use (locks, granted->wanted.owner, granted->wanted.through);
+      locks_note_use (locks, granted->wanted.owner, granted->wanted.through, granted->wanted.user);
       return granted;
     }
   return NULL;
@@ -266,14 +263,20 @@ locks_next_that (struct record_locks *locks, bool (*test) (const struct lock_wai
 }
 
 void
-locks_note_use (struct record_locks *locks, const void *owner, const void *through)
+locks_note_use (struct record_locks *locks, const void *owner, const void *through, uint32_t user)
 {
   for (struct record_lock *lock = locks->held; lock; lock = lock->next)
     if (lock->owner == owner)
-      lock->through = through;
+      {
+        lock->through = through;
+        lock->user = user;
+      }
   for (struct lock_wait *wait = locks->waiting; wait; wait = wait->next)
     if (wait->wanted.owner == owner)
-      wait->wanted.through = through;
+      {
+        wait->wanted.through = through;
+        wait->wanted.user = user;
+      }
 }
 
 const void *

@@ -18,6 +18,7 @@ struct record_lock
   enum lock_kind kind;
   int64_t start, end;  /* in bytes; END is not included */
   const void *through; /* what the owner used last, see locks_note_use; only compared */
+  uint32_t user;       /* of that use */
 };
 
 struct lock_wait
@@ -46,10 +47,9 @@ const struct record_lock *locks_conflict (const struct record_locks *locks, cons
    there would be too many locks.  */
 int locks_set (struct record_locks *locks, const void *owner, enum lock_kind kind, int64_t start,
                int64_t end);
-/* Tells whether this would add a lock, and one PARTth of the locks that the file, or all files, may
-   have are held.  */
-bool locks_are_too_many (const struct record_locks *locks, const void *owner, enum lock_kind kind,
-                         int64_t start, int64_t end, unsigned part);
+/* Tells whether locks_set may add a lock.  An unlock does if it cuts one into two.  */
+bool locks_would_grow (const struct record_locks *locks, const void *owner, enum lock_kind kind,
+                       int64_t start, int64_t end);
 /* Removes all locks of OWNER.  This needs no memory.  */
 void locks_end (struct record_locks *locks, const void *owner);
 /* Adds a request that waits.  Returns 0 or ENOMEM.  */
@@ -65,9 +65,10 @@ struct lock_wait *locks_next_of (struct record_locks *locks, const void *owner);
 /* The same for the next waiting request for which TEST returns true.  */
 struct lock_wait *locks_next_that (struct record_locks *locks,
                                    bool (*test) (const struct lock_wait *wait));
-/* Notes that OWNER has locked the file through the open file THROUGH.  All its locks here and all
-   that it waits for get this value.  */
-void locks_note_use (struct record_locks *locks, const void *owner, const void *through);
+/* Notes that OWNER has locked the file through the open file THROUGH, as USER.  All its locks here
+   and all that it waits for get these values.  */
+void locks_note_use (struct record_locks *locks, const void *owner, const void *through,
+                     uint32_t user);
 /* Returns an owner that has last used THROUGH, or NULL.  */
 const void *locks_owner_through (const struct record_locks *locks, const void *through);
 /* Tells whether OWNER would wait for itself if it waited for this lock: it waits for another owner,

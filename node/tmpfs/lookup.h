@@ -10,7 +10,6 @@ enum {
   LOOKUP_LEFT = -1,  /* the result tells the client where to continue */
   LOOKUP_AGAIN = -2, /* the translator was dead or has changed: look up the name again */
   LOOKUP_TRIES_MAX = 8,
-  LOOKUP_NOBODY = 65534, /* the owner of a new node if its maker has no user id */
   /* The open flags that stay with an open file.  */
   LOOKUP_KEPT_FLAGS = 1 | 2 | 4 | 8 | 0x100 | 0x200 | 0x400 | 0x800,
 };

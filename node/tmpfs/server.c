@@ -168,7 +168,7 @@ server_waits_left (void)
 void
 server_asked_by (const struct ids *ids)
 {
-  self.user = ids && ids->user_count ? ids->users[0] : LOOKUP_NOBODY;
+  self.user = ids_user (ids);
 }
 
 static error_t

@@ -56,6 +56,7 @@ void test_translators (void);
 void test_locks (void);
 void test_false_descriptors (void);
 void test_crowd (void);
+void test_greedy_user (void);
 void test_idle_conch (void);
 void test_limits (void);
 void test_leaks (void);

@@ -50,6 +50,7 @@ main (int argc, char **argv)
   test_locks ();
   test_false_descriptors ();
   test_crowd ();
+  test_greedy_user ();
   test_idle_conch ();
   test_limits ();
   test_leaks ();

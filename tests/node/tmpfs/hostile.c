@@ -156,3 +156,34 @@ test_idle_conch (void)
   dir_unlink (as_root, "conch");
   dir_unlink (as_root, "busy");
 }
+
+static error_t
+lock_byte (file_t file, int at)
+{
+  flock_t record = { .l_type = HURD_F_RDLCK, .l_start = at, .l_len = 1 };
+  return file_record_lock (file, HURD_F_SETLK64, &record, MACH_PORT_NULL, MACH_MSG_TYPE_COPY_SEND);
+}
+
+void
+test_greedy_user (void)
+{
+  file_t file = file_open (as_root, "shared", HURD_O_READ | HURD_O_CREAT, 0644), next;
+  file_t greedy = file_open (as_user, "shared", HURD_O_READ, 0);
+  mach_port_t notices = mach_reply_port ();
+  unsigned id = 2000;
+  int locks = 0, watchers = 0;
+
+  io_restrict_auth (file, &next, &id, 1, &id, 1);
+  while (lock_byte (greedy, 2 * locks) == 0)
+    locks++;
+  while (file_notice_changes (greedy, notices, MACH_MSG_TYPE_MAKE_SEND) == 0)
+    watchers++;
+  CHECK ("a user takes all the locks and watchers that it can get", locks > 100 && watchers > 10);
+  CHECK_OK ("... and the next user gets a lock", lock_byte (next, 0));
+  CHECK_OK ("... and a watcher", file_notice_changes (next, notices, MACH_MSG_TYPE_MAKE_SEND));
+  mach_port_mod_refs (mach_task_self (), notices, MACH_PORT_RIGHT_RECEIVE, -1);
+  file_close (file);
+  file_close (next);
+  file_close (greedy);
+  dir_unlink (as_root, "shared");
+}
