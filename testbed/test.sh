@@ -216,6 +216,7 @@ test_everything()
 	local passed failed skipped
 	rm -rf "$logs/test" && mkdir -p "$taken"
 	: >"$results" >"$failures"
+	counted_at=$SECONDS
 	side_lanes &
 	side_pid=$!
 	node_tests
