@@ -114,6 +114,21 @@ S_netmsg_status (mach_port_t control, int counters, netmsg_report_t *report,
 }
 
 static void
+end_caches (void)
+{
+  uint64_t latest = bridge_now () + GOODBYE_MAX_US;
+
+  bridge_enter (running->bridge);
+  while (!file_cache_stop (running) && bridge_now () < latest)
+    {
+      bridge_leave (running->bridge);
+      usleep (GOODBYE_US);
+      bridge_enter (running->bridge);
+    }
+  bridge_leave (running->bridge);
+}
+
+static void
 close_sessions (void)
 {
   bridge_enter (running->bridge);
@@ -129,8 +144,10 @@ close_sessions (void)
 static void
 say_goodbye (void)
 {
-  uint64_t latest = bridge_now () + GOODBYE_MAX_US;
+  uint64_t latest;
 
+  end_caches ();
+  latest = bridge_now () + GOODBYE_MAX_US;
   do
     {
       close_sessions ();

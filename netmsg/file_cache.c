@@ -152,27 +152,34 @@ file_cache_begin (struct file_caches *caches, struct file_cache *cache)
 
 /* --- Recalls ----------------------------------------------------------------------- */
 
-/* Returns the promise that CACHE owes, if the server takes messages.  A hostile server can recall
-   promises without end, and take nothing.  */
 static void
-pay (struct file_caches *caches, struct file_cache *cache)
+send_returned (struct file_caches *caches, mach_port_t root, uint64_t holder, uint64_t node,
+               uint64_t stamp)
 {
   struct
   {
     mach_msg_header_t header;
     struct number_item holder, node, stamp;
-  } returned = { .holder = number_item (cache->holder),
-                 .node = number_item (cache->owed_node),
-                 .stamp = number_item (cache->owed_stamp) };
+  } returned = { .holder = number_item (holder),
+                 .node = number_item (node),
+                 .stamp = number_item (stamp) };
   uint32_t proxy;
 
+  if (bridge_note (caches->service->bridge, root, &proxy) != NULL)
+    file_cache_ask (caches, proxy, root, MACH_PORT_NULL, &returned.header, PROMISE_RETURNED,
+                    sizeof returned, false);
+}
+
+/* Returns the promise that CACHE owes, if the server takes messages.  A hostile server can recall
+   promises without end, and take nothing.  */
+static void
+pay (struct file_caches *caches, struct file_cache *cache)
+{
   if (!bridge_has_room (caches->service->bridge, cache->root))
     return;
   cache->owes = false;
   caches->owing--;
-  if (bridge_note (caches->service->bridge, cache->root, &proxy) != NULL)
-    file_cache_ask (caches, proxy, cache->root, MACH_PORT_NULL, &returned.header, PROMISE_RETURNED,
-                    sizeof returned, false);
+  send_returned (caches, cache->root, cache->holder, cache->owed_node, cache->owed_stamp);
 }
 
 static void
@@ -210,6 +217,7 @@ void
 file_cache_end (struct file_caches *caches, struct file_cache *cache)
 {
   struct file_cache **link = &caches->first;
+  uint64_t holder = cache->holder;
 
   while (*link != cache)
     link = &(*link)->next;
@@ -219,6 +227,8 @@ file_cache_end (struct file_caches *caches, struct file_cache *cache)
   cache->holder = 0;
   answers_clear (cache->answers);
   file_cache_release (cache);
+  if (holder != 0 && !cache->by_notices) /* or the server would wait for the end of the lease */
+    send_returned (caches, cache->root, holder, PROMISE_EVERYTHING, 0);
   mach_port_mod_refs (mach_task_self (), cache->recalls, MACH_PORT_RIGHT_RECEIVE, -1);
   mach_port_deallocate (mach_task_self (), cache->root);
   mach_port_deallocate (mach_task_self (), cache->mount);
@@ -240,6 +250,21 @@ end_due (struct file_caches *caches)
       if (cache->ending && cache->borrowed == 0)
         file_cache_end (caches, cache);
     }
+}
+
+bool
+file_cache_stop (struct service *service)
+{
+  struct file_caches *caches = service->file_caches;
+  bool none = caches->first == NULL;
+
+  for (struct file_cache *cache = caches->first; cache != NULL; cache = cache->next)
+    {
+      cache->ending = true;
+      file_writes_recall (caches, cache, PROMISE_EVERYTHING);
+    }
+  end_due (caches);
+  return none;
 }
 
 void

@@ -46,8 +46,12 @@ bool file_cache_leaving (struct service *service, uint32_t number, struct proxy_
                          mach_msg_header_t *message);
 
 /* No program has the file PORT any more.  True: the cache owns the send right to PORT, for its
- gathered writes or for the next program that opens the file.  */
+   gathered writes or for the next program that opens the file.  */
 bool file_open_unused (struct service *service, struct proxy_note *note, mach_port_t port);
+
+/* Ends each cache as soon as its gathered writes have arrived.  Call it again after a while, until
+   it returns true: then no cache was left.  */
+bool file_cache_stop (struct service *service);
 
 /* Writes one line for each cache.  */
 void file_cache_print (struct service *service, FILE *out);

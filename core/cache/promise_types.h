@@ -17,7 +17,7 @@ enum {
   PROMISE_RECALL = 472100,
 };
 
-#define PROMISE_EVERYTHING 0 /* in a recall: all nodes */
+#define PROMISE_EVERYTHING 0 /* in a recall or a return: all nodes */
 #define PROMISE_NODES_MAX 32
 #define PROMISE_NAME_BYTES 1024
 #define PROMISE_CONTENTS_BYTES 24576

@@ -35,8 +35,9 @@ struct holder
   uint64_t machine;
   uint64_t answered_us; /* when it last got a stamp */
   bool silent;          /* it gets no stamps */
-  bool ending;          /* nor does it ever again: it is late, or its machine was lost */
+  bool ending;          /* nor ever again: it is late or unreachable, or its machine was lost */
   bool late;            /* it returned a promise after it had become silent */
+  bool unreachable;     /* it ends with its lease */
   bool lost;            /* PROMISES_LOST is due */
 };
 
@@ -194,8 +195,9 @@ pause_of (const struct promises *p, uint64_t machine)
   return first;
 }
 
+/* Begins a pause for the machine of HOLDER, and ends its other holders.  */
 static void
-begin_pause (struct promises *p, uint64_t now, const struct holder *holder)
+blame_machine (struct promises *p, uint64_t now, const struct holder *holder)
 {
   struct pause *pause = pause_of (p, holder->machine);
   uint64_t length = p->config.pause_us;
@@ -207,6 +209,8 @@ begin_pause (struct promises *p, uint64_t now, const struct holder *holder)
         length *= 2;
     }
   *pause = (struct pause){ holder->machine, length, now + length };
+  for (uint32_t i = 0; i < p->config.holders_max; i++)
+    p->holders[i].ending |= p->holders[i].number && p->holders[i].machine == holder->machine;
 }
 
 uint64_t
@@ -230,15 +234,25 @@ promises_admit (struct promises *p, uint64_t now, uint64_t machine)
 }
 
 void
-promises_leave (struct promises *p, uint64_t number)
+promises_leave (struct promises *p, uint64_t now, uint64_t number)
 {
   struct holder *holder = number ? holder_of (p, number) : NULL;
   if (!holder)
     return;
   forget_all_of (p, &p->standing, number);
   forget_all_of (p, &p->recalled, number);
+  if (holder->silent || holder->late)
+    blame_machine (p, now, holder);
   *holder = (struct holder){ 0 };
   p->counts.holders--;
+}
+
+void
+promises_unreachable (struct promises *p, uint64_t number)
+{
+  struct holder *holder = number ? holder_of (p, number) : NULL;
+  if (holder)
+    holder->unreachable = holder->ending = true;
 }
 
 /* --- Granting and recalling --- */
@@ -440,12 +454,12 @@ lose (struct promises *p, uint64_t now, struct holder *holder)
 {
   forget_all_of (p, &p->standing, holder->number);
   forget_all_of (p, &p->recalled, holder->number);
+  holder->late |= holder->unreachable && holder->silent;
+  if (!holder->unreachable || holder->late)
+    blame_machine (p, now, holder);
   holder->silent = false;
   holder->lost = true;
   p->counts.lost++;
-  begin_pause (p, now, holder);
-  for (uint32_t i = 0; i < p->config.holders_max; i++)
-    p->holders[i].ending |= p->holders[i].number && p->holders[i].machine == holder->machine;
 }
 
 void

@@ -75,8 +75,13 @@ void promises_free (struct promises *promises);
 /* Returns the number of a new holder on MACHINE.  0: there are too many, or the machine was lost a
    short time ago.  */
 uint64_t promises_admit (struct promises *promises, uint64_t now, uint64_t machine);
-/* HOLDER cannot answer any more, because its machine has gone.  Unknown numbers are ignored.  */
-void promises_leave (struct promises *promises, uint64_t holder);
+/* HOLDER has said that it answers no more.  If that comes late, its machine counts as lost.
+   Unknown numbers are ignored.  */
+void promises_leave (struct promises *promises, uint64_t now, uint64_t holder);
+/* Recalls cannot reach HOLDER any more.  It may not know that, so its promises stand until its
+   lease ends.  Then it is lost.  Its machine gets a pause only if a change has waited answer_us.
+   Unknown numbers are ignored.  */
+void promises_unreachable (struct promises *promises, uint64_t holder);
 
 /* Promises HOLDER the COUNT nodes on which an answer depends.  Call it when the answer has been
    computed, and before anything can change.  Returns a stamp that the holder must get with the

@@ -24,6 +24,7 @@ static struct
     uint64_t number; /* 0: none */
     uint64_t secret; /* the number that the cache knows; nobody else can return its promises */
     mach_port_t port;
+    bool died; /* the port */
   } all[TMPFS_CACHES_MAX];
   pthread_cond_t changed; /* signalled when a promise has been returned */
   uint64_t last_view;
@@ -49,11 +50,11 @@ free_memory (void *context, void *memory, size_t bytes)
 
 /* --- Telling the caches --- */
 
-/* Forgets the cache in SLOT, whose machine has gone or is lost.  */
+/* Forgets the cache in SLOT, which has ended or is lost.  */
 static void
 leave (unsigned slot)
 {
-  promises_leave (state.promises, state.all[slot].number);
+  promises_leave (state.promises, server_now_us (), state.all[slot].number);
   mach_port_deallocate (mach_task_self (), state.all[slot].port);
   state.all[slot].number = 0;
   pthread_cond_broadcast (&state.changed);
@@ -68,7 +69,8 @@ carry_out_one (const struct promises_action *action)
         continue;
       if (action->kind == PROMISES_LOST)
         {
-          server_report ("a cache on another machine does not answer; it gets no more promises");
+          if (!state.all[i].died)
+            server_report ("a cache on another machine does not answer; it gets no more promises");
           leave (i);
         }
       else if (promise_recall (state.all[i].port, MACH_SEND_TIMEOUT, action->node, action->stamp)
@@ -164,7 +166,10 @@ cache_died (mach_port_t port)
 {
   for (unsigned i = 0; i < TMPFS_CACHES_MAX; i++)
     if (state.all[i].number && state.all[i].port == port)
-      leave (i);
+      {
+        state.all[i].died = true;
+        promises_unreachable (state.promises, state.all[i].number);
+      }
 }
 
 /* --- The requests of promise.defs --- */
@@ -198,9 +203,12 @@ S_promise_begin (open_t root, mach_port_t reply, mach_msg_type_name_t reply_type
     return HURD_EPERM;
   if (!MACH_PORT_VALID (cache))
     return HURD_EINVAL;
+  if (!have_promises ())
+    return HURD_ENOMEM;
+  carry_out (server_now_us ()); /* frees the slots of dead caches */
   while (slot < TMPFS_CACHES_MAX && state.all[slot].number)
     slot++;
-  if (slot == TMPFS_CACHES_MAX || !have_promises ())
+  if (slot == TMPFS_CACHES_MAX)
     return HURD_ENOMEM;
   if (getrandom (number, sizeof (*number), 0) != sizeof (*number))
     return HURD_EAGAIN;
@@ -214,6 +222,7 @@ S_promise_begin (open_t root, mach_port_t reply, mach_msg_type_name_t reply_type
   state.all[slot].number = promises_admit (state.promises, server_now_us (), machine);
   if (!state.all[slot].number)
     return HURD_EAGAIN;
+  state.all[slot].died = false;
   state.all[slot].secret = *number;
   state.all[slot].port = cache; /* the request's right is ours now */
   return 0;
@@ -340,6 +349,9 @@ S_promise_returned (open_t root, mach_port_t reply, mach_msg_type_name_t reply_t
 {
   if (!root || !state.promises)
     return HURD_EOPNOTSUPP;
+  for (unsigned i = 0; node == PROMISE_EVERYTHING && i < TMPFS_CACHES_MAX; i++)
+    if (state.all[i].number && state.all[i].secret == number)
+      leave (i);
   promises_returned (state.promises, number_of (number), node, stamp);
   pthread_cond_broadcast (&state.changed);
   return 0;

@@ -235,7 +235,7 @@ handle (struct world *w, const struct event *event)
       promises_returned (w->promises, event->holder, event->node, event->stamp);
       break;
     case GONE:
-      promises_leave (w->promises, event->holder);
+      promises_leave (w->promises, w->now, event->holder);
       break;
     case CLOSE:
       close_port (w, event);
@@ -371,7 +371,7 @@ end (struct world *w)
       answers_clear (m->answers);
       release_ports (w, m);
       answers_free (m->answers);
-      promises_leave (w->promises, m->holder);
+      promises_leave (w->promises, w->now, m->holder);
     }
   promises_count (w->promises, &counts);
   w->result->recalls = counts.recalls;

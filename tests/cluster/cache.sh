@@ -76,4 +76,15 @@ before=$(counted 'of [0-9]+ questions')
 on 2 'for i in $(seq 50); do test -s /m/a/c/f; done'
 passes "... and unchanged files are answered from memory" test $(($(counted 'of [0-9]+ questions') - before)) -gt 80
 contains "netmsg status tells of the notices" 'by notices of changes' "$(on 2 'netmsg status')"
+
+serve_new ''
+on 1 'echo 1 >/s/f; sleep 1' && on 2 'cat /m/f; exec 3>/m/d/kept; for i in $(seq 9); do echo $i >&3; done; netmsg stop; exec 3>&-' >/dev/null
+equal "netmsg stop sends the gathered writes" "$(seq 9)" "$(on 1 'echo 2 >/s/f; cat /s/d/kept')"
+on 2 'settrans -fg /m; settrans -ac /m netmsg node1; sleep 1; cat /m/f /m/f' >/dev/null 2>&1
+passes "... and returns the promises, so the machine gets new ones" test "$(counted 'files promised')" -gt 0
+
+# Node 1 ends the session, and node 2 does not hear of it.
+cluster switch cut 1-2 >/dev/null
+on 1 'netmsg stop; echo 3 >/s/f' >/dev/null
+equal "a change waits for the lease of a cache that cannot be reached" '' "$(on 2 'timeout -s KILL 1 cat /m/f >/tmp/seen & sleep 1; cat /tmp/seen')"
 finish

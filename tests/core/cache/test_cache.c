@@ -119,7 +119,7 @@ a_liar_begins_anew (void **state)
       assert_true (promises_admit (promises, now, 7) == 0);
       holder = promises_admit (promises, now, 8);
       assert_true (holder != 0);
-      promises_leave (promises, holder);
+      promises_leave (promises, now, holder);
       now += config.calm_us;
     }
   assert_true (delayed <= 8 * 8000);
@@ -207,6 +207,35 @@ every_order (void **state)
       fail_msg ("the explorer does not catch canary %d", i);
 }
 
+/* A holder escapes neither from its lease nor from its pause by going away.  */
+static void
+holders_go_away (void **state)
+{
+  const struct promises_config config = { 4, 2, 100, 6000, 1000, 100, 100, 50000 };
+  struct promises *promises = promises_new (&config, &dr_heap);
+  const uint64_t changed = 1, unchanged = 2;
+  uint64_t now = 0, cut = promises_admit (promises, now, 7),
+           late = promises_admit (promises, now, 8), harmless = promises_admit (promises, now, 9);
+  bool granted;
+  promises_grant (promises, now, cut, &changed, 1, &granted);
+  promises_grant (promises, now, late, &changed, 1, &granted);
+  promises_grant (promises, now, harmless, &unchanged, 1, &granted);
+  promises_unreachable (promises, cut);
+  promises_unreachable (promises, harmless);
+  for (; !promises_change (promises, now, changed); now += 100)
+    {
+      promises_tick (promises, now);
+      if (now == 5000)
+        promises_leave (promises, now, late);
+    }
+  assert_in_range (now, config.lease_us, 8000);
+  assert_false (promises_held (promises, unchanged));
+  assert_true (promises_admit (promises, now, 7) == 0);
+  assert_true (promises_admit (promises, now, 8) == 0);
+  assert_true (promises_admit (promises, now, 9) != 0);
+  promises_free (promises);
+}
+
 int
 main (void)
 {
@@ -217,6 +246,7 @@ main (void)
     cmocka_unit_test (half_a_liar),
     cmocka_unit_test (a_liar_begins_anew),
     cmocka_unit_test (one_machine),
+    cmocka_unit_test (holders_go_away),
     cmocka_unit_test (canaries),
     cmocka_unit_test (every_order),
   };
