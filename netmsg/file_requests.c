@@ -449,7 +449,9 @@ file_cache_finish (struct file_caches *caches, struct pending *pending, mach_msg
 {
   struct file_cache *cache = file_cache_find (caches, pending->cache);
 
-  message->msgh_local_port = MACH_PORT_NULL;
+  if (MACH_PORT_VALID (message->msgh_remote_port)) /* an honest answer has no reply right */
+    mach_port_deallocate (mach_task_self (), message->msgh_remote_port);
+  message->msgh_local_port = message->msgh_remote_port = MACH_PORT_NULL;
   if (pending->kind == PENDING_BEGIN)
     finish_begin (caches, cache, message);
   else if (pending->kind == PENDING_LOAN)
