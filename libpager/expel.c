@@ -30,12 +30,23 @@ expel_page (mach_port_t control, const vm_page_info_t *page, bool wired)
   message_try (&m);
 }
 
+/* A client can call any port its name port.  Only the kernel's answer may be trusted.  */
+static bool
+names_an_object (mach_port_t name)
+{
+  enum { KERNEL_OBJECT_NAME = 16 }; /* IKOT_PAGING_NAME */
+  vm_offset_t address;
+  unsigned type;
+  return !mach_port_kernel_object (mach_task_self (), name, &type, &address)
+         && type == KERNEL_OBJECT_NAME;
+}
+
 static void
 expel (mach_port_t control, mach_port_t name, bool wired)
 {
   vm_page_info_t *pages = NULL;
   mach_msg_type_number_t count = 0;
-  if (!MACH_PORT_VALID (name) || mach_vm_object_pages (name, &pages, &count))
+  if (!names_an_object (name) || mach_vm_object_pages (name, &pages, &count))
     return;
   for (mach_msg_type_number_t i = 0; i < count; i++)
     expel_page (control, &pages[i], wired);
