@@ -242,10 +242,11 @@ struct line
   uint64_t called_at; /* when mach_msg was called; 0: it has returned */
   uint64_t retry_at;  /* when the timer tries again; 0: a worker has the line */
   bool waits;         /* its worker is counted in `waiting` */
-  bool cut;           /* it was dropped for its length */
-  bool stuck;         /* a call blocked in the local kernel */
-  bool replaced;      /* its worker is counted in `stuck` */
-  bool slow;          /* its worker is counted in `slow` */
+  bool shortened; /* it was dropped for its length, and keeps only the messages that tell it so */
+  bool cut;       /* those were too many as well */
+  bool stuck;     /* a call blocked in the local kernel */
+  bool replaced;  /* its worker is counted in `stuck` */
+  bool slow;      /* its worker is counted in `slow` */
 };
 
 struct client

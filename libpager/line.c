@@ -527,10 +527,11 @@ shorten (struct pager_requests *requests)
       longest = c;
   if (!longest || (longest->line.bytes <= LINE_BYTES_MAX && requests->bytes <= BYTES_MOST))
     return false;
-  longest->line.cut = true;
+  longest->line.cut = longest->line.shortened;
+  longest->line.shortened = true;
   if (longest->line.retry_at)
     longest->line.retry_at = 1;
-  drop_client (requests, longest, false);
+  drop_client (requests, longest, !longest->line.cut);
   return true;
 }
 
