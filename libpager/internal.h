@@ -293,6 +293,9 @@ uint64_t lines_deadline (struct pager_requests *requests, uint64_t now);
 /* For the timer, which holds the lock of REQUESTS.  Ends the copies that make no
    progress.  */
 void copies_tick (struct pager_requests *requests, uint64_t now);
+/* Makes the memory of a message independent of its sender's pager.  The memory stays the caller's.
+   False: a page has failed or has not come in time, and the memory may not be touched.  */
+bool memory_claim (struct pager_requests *requests, vm_address_t address, vm_size_t bytes);
 /* Returns when copies_tick is next needed.  */
 uint64_t copies_deadline (const struct pager_requests *requests);
 

@@ -64,7 +64,8 @@ guards_down (void)
   pthread_mutex_unlock (&lock);
 }
 
-/* Copies page by page, so that *DONE tells where it failed.  */
+/* Copies page by page, so that *DONE tells where it failed.  If TO is FROM, each page is only
+   written to, which makes it this task's own.  */
 static void __attribute__ ((noinline))
 copy_pages (char *to, const char *from, size_t bytes, size_t first, volatile size_t *done)
 {
@@ -72,7 +73,10 @@ copy_pages (char *to, const char *from, size_t bytes, size_t first, volatile siz
     {
       if (step > bytes - *done)
         step = bytes - *done;
-      memcpy (to + *done, from + *done, step);
+      if (to == from)
+        *(volatile char *)(to + *done) = from[*done];
+      else
+        memcpy (to + *done, from + *done, step);
       *done += step;
     }
 }
@@ -200,6 +204,20 @@ copy_some (struct pager *pager, mach_port_t object, vm_offset_t offset, char *ot
     }
   vm_deallocate (mach_task_self (), window, size);
   return error;
+}
+
+bool
+memory_claim (struct pager_requests *requests, vm_address_t address, vm_size_t bytes)
+{
+  volatile size_t done = 0;
+  struct copying copying = { .window = address, .size = bytes, .done = &done };
+  guards_up ();
+  begin (requests, &copying);
+  bool good = copy_guarded ((char *)address, (char *)address, bytes,
+                            vm_page_size - address % vm_page_size, &done);
+  end (requests, &copying);
+  guards_down ();
+  return good && copying.until != PAGES_NEVER;
 }
 
 error_t

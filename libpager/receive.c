@@ -214,6 +214,20 @@ libpager_memory_object_data_unlock (libpager_object_t object, mach_port_t contro
   return 0;
 }
 
+/* A program that poses as a kernel can return memory that faults.  The bare node's libports has
+   claimed that memory already; the Hurd's has not.  */
+static bool
+may_touch (struct port_info *object, vm_address_t data, vm_size_t bytes)
+{
+#ifdef __GNU__
+  bool read_only;
+  struct pager *pager = pager_of (object, &read_only);
+  return pager && memory_claim (pager->requests, data, bytes);
+#else
+  return true;
+#endif
+}
+
 kern_return_t
 libpager_memory_object_data_return (libpager_object_t object, mach_port_t control,
                                     vm_offset_t offset, vm_offset_t data,
@@ -221,7 +235,8 @@ libpager_memory_object_data_return (libpager_object_t object, mach_port_t contro
                                     boolean_t kernel_copy)
 {
   struct client *client;
-  struct pager *pager = enter_for (object, control, &client);
+  struct pager *pager
+      = may_touch (object, data, length) ? enter_for (object, control, &client) : NULL;
   struct dr_slice slice = { memory_wrap (data, length), 0, length };
   enum dr_status status;
   if (pager)
