@@ -146,6 +146,12 @@ bridge_note (struct bridge *bridge, mach_port_t port, uint32_t *number)
   return &proxy->note;
 }
 
+unsigned
+bridge_spare_ports (const struct bridge *bridge)
+{
+  return bridge->proxies.spares;
+}
+
 mach_port_t
 bridge_make_send (struct bridge *bridge, mach_port_t port)
 {

@@ -141,6 +141,9 @@ void bridge_resume (struct bridge *bridge, struct proxy **suspended);
 /* Returns how many threads work for PEER's messages.  */
 unsigned bridge_threads_of (struct bridge *bridge, const struct bridge_peer *peer);
 
+/* Returns how many ports of finished proxies are kept for reuse.  */
+unsigned bridge_spare_ports (const struct bridge *bridge);
+
 void bridge_worker_status (struct bridge *bridge, struct workers_status *status);
 
 /* Returns the microseconds of a monotonic clock, never 0.  */

@@ -193,6 +193,7 @@ print_counts (FILE *out, struct service *service)
            link.datagrams_in, link.datagrams_out, link.dropped_garbage, link.dropped_forged,
            link.dropped_unknown, link.dropped_replay, link.dropped_index, link.dropped_load,
            link.dropped_memory, link.dropped_late, link.cookies_sent);
+  fprintf (out, "spare ports: %u\n", bridge_spare_ports (service->bridge));
   fprintf (out, "programs of peers: %u\n", programs_count (service->programs));
   fprintf (out, "workers: threads %u idle %u waiting %zu\n", workers.threads, workers.idle,
            workers.waiting);

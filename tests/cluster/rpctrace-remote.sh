@@ -6,7 +6,7 @@
 # DROVE_RPCTRACE_REMOTE_TIMES sets a larger number.
 . "$(dirname "$0")/../../testbed/scenario.sh"
 times=${DROVE_RPCTRACE_REMOTE_TIMES:-2}
-spares_max=8	# servers keep idle threads and ports; how many, depends on the highest load
+spares_max=8	# servers keep idle threads; how many, depends on the highest load
 boot 2
 serve 1
 # A cache keeps as many open files as programs have used at once, so their number would vary.
@@ -69,16 +69,23 @@ kinds_at_rest()
 # Count threads and reply ports in all servers. A thread has at most one reply port.
 threads() { cat "$scratch"/[12].* | grep -c '(thread)$'; }
 reply_ports() { cat "$scratch"/[12].* | grep -cE "$reply_port"; }
-spare_ports() { cat "$scratch"/[12].* | grep -cE "$spare_port"; }
+
+# Counts the ports that look spare, and that netmsg does not know as such.
+unused_ports()
+{
+	local known
+	known=$(for k in 1 2; do on $k 'netmsg status -d'; done | awk '/^spare ports:/ { n += $3 } END { print n }')
+	echo $(($(cat "$scratch"/[12].* | grep -cE "$spare_port") - known))
+}
 
 begin_load() { on 2 60 'sh /tmp/load >/tmp/load.log 2>&1 & echo $! >/tmp/load.pid; until grep -q begun /tmp/load.log; do sleep 0.1; done'; }
 end_load() { on 2 60 'kill $(cat /tmp/load.pid); until grep ^load: /tmp/load.log; do sleep 0.2; done; grep ^wrong /tmp/load.log' 2>&1; }
 
 attach_under_load() # LABEL PID
 {
-	local before had had_spare
+	local before had had_unused
 	before=$(kinds_at_rest)
-	had=$(threads) had_spare=$(spare_ports)
+	had=$(threads) had_unused=$(unused_ports)
 	begin_load
 	out=$(on 1 $((40 + times * 5)) "sh /tmp/attach $2 $times 0.5 0.2" 2>&1)
 	contains "$1: attached and detached $times times" "^attached $times times\$" "$out"
@@ -91,9 +98,9 @@ attach_under_load() # LABEL PID
 		result not "$1: no name is left" "$scratch/diff"
 	fi
 	equal "$1: nor a tracer" 0 "$(on 1 "ps | grep -c '[r]pctrace -o'")"
-	echo "$had threads, then $(threads); $(reply_ports) reply ports; $had_spare spare ports, then $(spare_ports)" >"$scratch/threads"
+	echo "$had threads, then $(threads); $(reply_ports) reply ports; $had_unused unused ports, then $(unused_ports)" >"$scratch/threads"
 	if [ "$(threads)" -le $((had + spares_max)) ] && [ "$(reply_ports)" -le "$(threads)" ] &&
-		[ "$(spare_ports)" -le $((had_spare + spares_max)) ]; then
+		[ "$(unused_ports)" = "$had_unused" ]; then
 		result ok "$1: nor threads, nor reply ports of threads ($(cat "$scratch/threads"))"
 	else
 		result not "$1: nor threads, nor reply ports of threads" "$scratch/threads"
