@@ -45,9 +45,10 @@ count_answers (struct service *service, const struct member *member,
                const mach_msg_header_t *request)
 {
   mach_msg_type_name_t reply = MACH_MSGH_BITS_LOCAL (request->msgh_bits);
+  bool to_server = (request->msgh_id >= HURD_REQUEST_FIRST && request->msgh_id <= HURD_REQUEST_LAST)
+                   || request->msgh_id == PROMISE_LOOKUP;
 
-  if (request->msgh_id >= HURD_REQUEST_FIRST && request->msgh_id <= HURD_REQUEST_LAST
-      && reply != MACH_MSG_TYPE_MAKE_SEND_ONCE && reply != MACH_MSG_TYPE_MOVE_SEND_ONCE)
+  if (to_server && reply != MACH_MSG_TYPE_MAKE_SEND_ONCE && reply != MACH_MSG_TYPE_MOVE_SEND_ONCE)
     count_answers_to (service, member, request->msgh_local_port);
   else if (request->msgh_id == MEMORY_OBJECT_INIT)
     count_answers_to (service, member, message_send_right (request, 0));

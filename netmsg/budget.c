@@ -68,8 +68,8 @@ budget_spare_bytes (void)
 }
 
 /* Returns the bytes that wait for MEMBER outside the link, which has its own limit.  They are
-   answers and control frames: requests of local programs do not count, or a program could end the
-   session by long requests.  */
+   answers, notices and control frames.  Requests of local programs do not count, or a program could
+   end the session by long requests.  */
 static uint64_t
 unsent_bytes (struct service *service, const struct member *member, struct rights_use *use)
 {

@@ -42,7 +42,8 @@
    The contents include the buffers of frames and messages that the driver passes in.  The number of
    messages is limited too: at a port's home node to 1024 for each peer that holds the port, at a
    proxy to RIGHTS_PROXY_MESSAGES_MAX.  While a receive right moves, both kinds and the
-   messages of its kernel queue are together on one node.
+   messages of its kernel queue are together on one node.  After rights_answers_go_to, the driver
+   must limit the messages of that proxy.
 
    The engine is not thread-safe: use one lock for each.  The bytes and arrays of a DELIVER's
    message may be read without the lock until rights_delivered.

@@ -11,9 +11,9 @@
    cannot end a session by messages that nobody receives.  */
 #define SESSION_WINDOW_MESSAGES 32768
 #define SESSION_WINDOW_BYTES (UINT64_C (32) << 20)
+#define SESSION_PORT_BYTES_MAX (UINT64_C (16) << 20)
 /* A waiting message that is neither request nor answer counts as this long at most.  */
 #define NOTICE_BYTES_MAX 4096u
-#define SESSION_PORT_BYTES_MAX (UINT64_C (16) << 20)
 
 struct session
 {
