@@ -18,14 +18,18 @@ border_init (struct service *service)
   service->clock = file_name_lookup ("/dev/time", 0, 0);
 }
 
+static bool
+is_confined (const struct service *service, const struct member *member)
+{
+  return strcmp (member->peer->path[0] ? member->peer->path : service->served, "/") != 0;
+}
+
 /* Returns whether the peer may use the directories in which machines are mounted here
    (parents.h).  */
 static bool
 sees_parents (const struct service *service, const struct member *member)
 {
-  const char *path = member->peer->path[0] ? member->peer->path : service->served;
-
-  return strcmp (path, "/") == 0
+  return !is_confined (service, member)
          || (member->session != 0 && member->runs_ours_in == member->session);
 }
 
@@ -81,7 +85,7 @@ border_refusal (void *argument, const struct rights_key *key, const mach_msg_hea
     case PERMISSION_FILES:
       break;
     }
-  if (request->msgh_id == FILE_REPARENT && !sees_parents (service, member))
+  if (request->msgh_id == FILE_REPARENT && is_confined (service, member))
     return BRIDGE_ASK_ME;
   if (peer_caches_want (service, request))
     return BRIDGE_ASK_UNORDERED;

@@ -211,7 +211,10 @@ reparent (mach_port_t dotdot, bool hidden, struct place *place)
     {
       self.rooted = MACH_PORT_NULL;
       place_drop (place);
-      return result;
+      if (result != WIRE_EPERM || hidden)
+        return result;
+      drop (&self.root); /* the served path names another directory now: see root_may_reparent */
+      return MIG_SERVER_DIED;
     }
   self.place = *place;
   allow_cache (self.rooted);
