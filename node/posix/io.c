@@ -173,12 +173,11 @@ give_conch_back (mach_port_t own)
 }
 
 /* The server takes the conch from a program that stands still while others wait.  Returns whether
-   that has happened to OWN, which may be null, and OWN has the conch again.  */
+   that has happened to OWN, which may be null.  OWN has no conch afterwards.  */
 static bool
-retake_conch (mach_port_t own)
+has_lost_conch (mach_port_t own)
 {
-  return own != MACH_PORT_NULL && io_release_conch (own) == HURD_ENOLCK
-         && TRANSFER (own, io_get_conch (own)) == 0;
+  return own != MACH_PORT_NULL && io_release_conch (own) == HURD_ENOLCK;
 }
 
 /* Writes zeroes from the end of the file up to END: all of them or none.  */
@@ -212,7 +211,7 @@ posix_file_extend (int fd, long end)
   own = take_conch (open_port->port);
   do
     result = add_zeroes (own != MACH_PORT_NULL ? own : open_port->port, end);
-  while (result == -ENOLCK && retake_conch (own));
+  while (result == -ENOLCK && has_lost_conch (own) && TRANSFER (own, io_get_conch (own)) == 0);
   give_conch_back (own);
   open_port_put (open_port);
   return result;
@@ -226,8 +225,8 @@ appends (mach_port_t port)
   return io_get_openmodes (port, &modes) != 0 || modes & HURD_O_APPEND;
 }
 
-/* Writes the parts through OWN, which has the conch; or through PORT, if OWN is null.  An append
-   that has lost the conch ends with a short count, because its rest would be a second piece.  */
+/* Writes the parts through OWN, which has the conch; or through PORT, if OWN is null or loses it.
+   An append then ends with a short count, because its rest would be a second piece.  */
 static long
 write_each (mach_port_t port, mach_port_t own, const struct iovec *parts, int count, loff_t offset)
 {
@@ -245,8 +244,17 @@ write_each (mach_port_t port, mach_port_t own, const struct iovec *parts, int co
             at += done;
             total += done;
           }
-        if (at < parts[i].iov_len && (!retake_conch (own) || (total > 0 && appends (own))))
+        if (at == parts[i].iov_len)
+          break;
+        if (!has_lost_conch (own))
           return total > 0 ? total : done;
+        if (appends (port))
+          return total > 0 ? total
+                           : write_port (port, parts[i].iov_base,
+                                         parts[i].iov_len < TRANSFER_MAX_BYTES ? parts[i].iov_len
+                                                                               : TRANSFER_MAX_BYTES,
+                                         offset);
+        own = MACH_PORT_NULL;
       }
   return total;
 }
