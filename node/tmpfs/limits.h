@@ -30,7 +30,8 @@
 #define TMPFS_PASSIVE_BYTES_MAX 16384u     /* of a passive translator's arguments */
 #define TMPFS_REPARENTED_DEPTH_MAX 64u     /* roots within roots, which file_reparent makes */
 #define TMPFS_IDS_MAX 256u                 /* user or group ids of one open */
-/* One more is ENOLCK.  An unlock compares all that wait for a file with all locks on it.  */
+/* One more is ENOLCK.  An unlock compares all that wait for a file with all locks on it.  Users
+   other than root get only a part of the locks and of the watchers: see ids_may_add.  */
 #define TMPFS_LOCKS_HELD_MAX 1024u       /* on one file */
 #define TMPFS_LOCKS_ALL_MAX 16384u       /* on all files */
 #define TMPFS_LOCKS_WAITING_MAX 512u     /* on all files */

@@ -268,14 +268,16 @@ locks_note_use (struct record_locks *locks, const void *owner, const void *throu
   for (struct record_lock *lock = locks->held; lock; lock = lock->next)
     if (lock->owner == owner)
       {
+        if (!lock->through)
+          lock->user = user;
         lock->through = through;
-        lock->user = user;
       }
   for (struct lock_wait *wait = locks->waiting; wait; wait = wait->next)
     if (wait->wanted.owner == owner)
       {
+        if (!wait->wanted.through)
+          wait->wanted.user = user;
         wait->wanted.through = through;
-        wait->wanted.user = user;
       }
 }
 

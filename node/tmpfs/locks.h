@@ -18,7 +18,7 @@ struct record_lock
   enum lock_kind kind;
   int64_t start, end;  /* in bytes; END is not included */
   const void *through; /* what the owner used last, see locks_note_use; only compared */
-  uint32_t user;       /* of that use */
+  uint32_t user;       /* of the first use */
 };
 
 struct lock_wait
@@ -65,8 +65,8 @@ struct lock_wait *locks_next_of (struct record_locks *locks, const void *owner);
 /* The same for the next waiting request for which TEST returns true.  */
 struct lock_wait *locks_next_that (struct record_locks *locks,
                                    bool (*test) (const struct lock_wait *wait));
-/* Notes that OWNER has locked the file through the open file THROUGH, as USER.  All its locks here
-   and all that it waits for get these values.  */
+/* Notes that OWNER has locked the file through the open file THROUGH.  All its locks here and all
+   that it waits for get this value.  The new ones count against USER.  */
 void locks_note_use (struct record_locks *locks, const void *owner, const void *through,
                      uint32_t user);
 /* Returns an owner that has last used THROUGH, or NULL.  */
