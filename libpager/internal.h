@@ -6,7 +6,7 @@
    engine works.  Workers (workers.c) do the rest.  Operations of the store are jobs of their own
    (store.c).  Messages to one client wait in its line, and one worker at a time sends them
    (line.c).  A kernel may be slow or silent, and then delays only its own line. timer.c waits
-   for deadlines.
+   for deadlines.  On the Hurd the receiving thread also waits in memory_claim.
 
    Take the locks in this order: a pager's, its requests', those of libports.  */
 #ifndef LIBPAGER_INTERNAL_H

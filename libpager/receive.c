@@ -215,14 +215,14 @@ libpager_memory_object_data_unlock (libpager_object_t object, mach_port_t contro
 }
 
 /* A program that poses as a kernel can return memory that faults.  The bare node's libports has
-   claimed that memory already; the Hurd's has not.  */
+   claimed that memory already; the Hurd's has not.  A read-only client's data are never used.  */
 static bool
 may_touch (struct port_info *object, vm_address_t data, vm_size_t bytes)
 {
 #ifdef __GNU__
   bool read_only;
   struct pager *pager = pager_of (object, &read_only);
-  return pager && memory_claim (pager->requests, data, bytes);
+  return pager && (read_only || memory_claim (pager->requests, data, bytes));
 #else
   return true;
 #endif
