@@ -78,8 +78,11 @@ main (int argc, char **argv)
       fprintf (stderr, "spread: which PROGRAM? See spread --help\n");
       return STATUS_USAGE;
     }
-  if (server != MACH_PORT_NULL && is_at_home ()
-      && spread_count (server, &slots, &unknown) == 0) /* connects to the other nodes */
+  if (!is_at_home ())
+    fprintf (stderr, "spread: all programs stay on this node; to place them, run spread at home, "
+                     "not under on\n");
+  else if (server != MACH_PORT_NULL
+           && spread_count (server, &slots, &unknown) == 0) /* connects to the other nodes */
     setspread (server, repeats);
   execvp (argv[1], argv + 1);
   fprintf (stderr, "spread: %s: %s\n", argv[1], strerror (errno));

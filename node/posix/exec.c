@@ -195,7 +195,7 @@ call_server (const struct seat *seat, mach_port_t file, const char *path, struct
   mach_port_t ports[HURD_INIT_PORT_FILE + 1]
       = { [INIT_PORT_PROC] = posix_process.proc,          [INIT_PORT_CTTYID] = posix_process.ctty,
           [INIT_PORT_LOCK_OWNER] = record_locks_owner (), [INIT_PORT_MACHINE] = machine_root (),
-          [INIT_PORT_SPREAD] = spread_to_hand_on (),      [HURD_INIT_PORT_SLOT] = seat->slot };
+          [INIT_PORT_SPREAD] = spread_to_hand_on (seat),  [HURD_INIT_PORT_SLOT] = seat->slot };
   int error;
 
   if (!fds)
@@ -271,7 +271,10 @@ start_program (mach_port_t file, const char *path, struct strings *arguments,
 {
   struct seat seat = { MACH_PORT_NULL, MACH_PORT_NULL };
 
-  while (spread_is_wanted () && spread_take_seat (&seat) && MACH_PORT_VALID (seat.exec))
+  seat.hands_out_work
+      = spread_is_wanted () && spread_hands_out_work (path, environment->bytes, environment->used);
+  while (spread_is_wanted () && !seat.hands_out_work && spread_take_seat (&seat)
+         && MACH_PORT_VALID (seat.exec))
     {
       bool survives = repeat_prepare ();
       int error = call_server (&seat, file, path, arguments, environment);

@@ -3,11 +3,15 @@
 
    A program that `spread` has started holds a right to the spread server of its node. Its children
    inherit the right, and ask the server for a slot when they execute a program. A program in a slot
-   does not get the right, so its own children run where it runs.  */
+   does not get the right, so its own children run where it runs.  A make takes no slot and keeps the
+   right, because it only hands out work.  */
 #include "spread.h"
 #include "process.h"
 #include "files.h"
 #include "prototypes.h"
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
 #include <hurd.h>
 #include <hurd/process_identity.h>
 #include <hurd/spread.h>
@@ -38,10 +42,35 @@ setspread (mach_port_t server, int repeats)
   return 0;
 }
 
-mach_port_t
-spread_to_hand_on (void)
+/* GNU make keeps the pipe of its job server open only for commands that start another make.  */
+static bool
+inherits_job_server (const char *environment, size_t bytes)
 {
-  return spread.is_first ? spread.server : MACH_PORT_NULL;
+  static const char variable[] = "MAKEFLAGS=", option[] = "--jobserver-auth=";
+
+  for (const char *at = environment; at < environment + bytes; at += strlen (at) + 1)
+    if (strncmp (at, variable, sizeof variable - 1) == 0)
+      {
+        const char *found = strstr (at, option);
+        int fd = found ? atoi (found + sizeof option - 1) : 0;
+
+        return fd > 0 && sys_fcntl (fd, F_GETFD, 0) == 0;
+      }
+  return false;
+}
+
+bool
+spread_hands_out_work (const char *path, const char *environment, size_t bytes)
+{
+  const char *slash = strrchr (path, '/');
+
+  return strcmp (slash ? slash + 1 : path, "make") == 0 || inherits_job_server (environment, bytes);
+}
+
+mach_port_t
+spread_to_hand_on (const struct seat *seat)
+{
+  return spread.is_first || seat->hands_out_work ? spread.server : MACH_PORT_NULL;
 }
 
 bool

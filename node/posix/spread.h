@@ -5,18 +5,23 @@
 
 #include <mach.h>
 #include <stdbool.h>
+#include <stddef.h>
 
-/* A place for a program. Both are send rights.  */
+/* A place for a program. The ports are send rights.  */
 struct seat
 {
-  mach_port_t exec; /* the exec server; null: that of this machine */
-  mach_port_t slot; /* the exec server keeps it for the program; see <hurd/spread.defs> */
+  mach_port_t exec;    /* the exec server; null: that of this machine */
+  mach_port_t slot;    /* the exec server keeps it for the program; see <hurd/spread.defs> */
+  bool hands_out_work; /* it stays here, and its own children are placed */
 };
 
 /* Called at the start of a program.  SERVER is the right that the program got, or null.  */
 void spread_start (mach_port_t server);
-/* Returns the right that the next program gets, or null.  The right stays ours.  */
-mach_port_t spread_to_hand_on (void);
+/* Returns the right that the program in SEAT gets, or null.  The right stays ours.  */
+mach_port_t spread_to_hand_on (const struct seat *seat);
+/* Returns whether the program PATH is a make, or a command by which one make starts another.
+   ENVIRONMENT has BYTES of strings, one after the other.  */
+bool spread_hands_out_work (const char *path, const char *environment, size_t bytes);
 /* Returns whether the next program needs a seat.  */
 bool spread_is_wanted (void);
 /* Waits for a seat, at most a minute, and sets the machine to that of the seat. False: there

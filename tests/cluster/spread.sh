@@ -16,6 +16,15 @@ contains "programs run on several nodes" '^node. node.' "$(six 1)"
 passes "the slots are free again" within 5 idle '0/2 0/2 0/2'
 equal "exit statuses" '7 127 126' "$(on 1 "spread sh -c 'sh -c \"exit 7\"; echo \$?; missing; echo \$?; /etc/passwd; echo \$?' 2>/dev/null | xargs")"
 
+on 1 'cat >/tmp/Makefile <<"END"
+all: ; for goal in six; do $(MAKE) $$goal; done
+six: 1 2 3 4 5 6
+1 2 3 4 5 6: ; uname -n; sleep 2
+END'
+contains "a recursive make behind another program uses several nodes" '^node. node.' \
+	"$(on 1 'spread nice make -s -j6 -C /tmp | sort -u | xargs')"
+contains "spread says when it cannot place" '^spread: all programs stay' "$(on 1 'on node2 spread true 2>&1')"
+
 # Slots lead to other nodes with this node's rights, so no peer gets any.
 equal "a program of the node gets a slot" given "$(on 1 '/tests/cluster/ask-slot /servers/spread')"
 equal "a peer gets none, though it is root here" 'Operation not permitted' "$(on 2 '/tests/cluster/ask-slot /n/node1/servers/spread')"
