@@ -9,6 +9,7 @@
 #include <errno.h>
 #include <hurd.h>
 #include <limits.h>
+#include <signal.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -17,7 +18,7 @@
 #include <unistd.h>
 
 #define NODES "/n" /* a directory with the root directory of each node, by name */
-#define PLAIN_CHARACTERS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_./+-:@%,="
+#define PLAIN_CHARACTERS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_./+-:@%,"
 
 enum { NODES_MAX = 1024 };
 
@@ -78,19 +79,62 @@ root_of (const char *node)
   return file_name_lookup (path, 0, 0);
 }
 
+/* Becomes a shell that runs SCRIPT with WORDS as its arguments.  Sets errno if that fails.  */
+static void
+execute_shell (char *script, char **words)
+{
+  char *head[] = { "sh", "-c", script, "on" }, **all;
+  size_t count = 1;
+
+  while (words[count - 1])
+    count++;
+  all = malloc (sizeof head + count * sizeof *words);
+  if (!all)
+    return;
+  memcpy (all, head, sizeof head);
+  memcpy (all + sizeof head / sizeof *head, words, count * sizeof *words);
+  remote_execute (all);
+}
+
+/* Returns whether WORD cannot be the name of a program, but only the start of a shell command.  */
+static bool
+needs_shell (const char *word)
+{
+  return (word[strspn (word, PLAIN_CHARACTERS)] != '\0' || strcmp (word, "cd") == 0)
+         && access (word, X_OK) != 0;
+}
+
+/* Returns whether the file PATH is text, such as a script without "#!".  Keeps errno.  */
+static bool
+is_text (const char *path)
+{
+  int error = errno;
+  char start[64];
+  FILE *file = fopen (path, "re");
+  bool text = file && !memchr (start, '\0', fread (start, 1, sizeof start, file));
+
+  if (file)
+    fclose (file);
+  errno = error;
+  return text;
+}
+
 /* Becomes the program. Returns the exit status if that fails.  */
 static int
 run (const char *node, char **words)
 {
-  char *shell_words[] = { "sh", "-c", words[0], NULL };
-  bool is_shell_command = !words[1] && words[0][strspn (words[0], PLAIN_CHARACTERS)] != '\0';
   mach_port_t root = root_of (node);
 
   if (root == MACH_PORT_NULL || !remote_choose (node, root))
     return refused (node);
-  if (is_shell_command)
-    words = shell_words;
-  remote_execute (words);
+  if (!needs_shell (words[0]))
+    remote_execute (words);
+  else if (!words[1])
+    remote_execute ((char *[]){ "sh", "-c", words[0], NULL });
+  else
+    execute_shell ("eval \"$*\"", words); /* ssh joins its words, too */
+  if (errno == ENOEXEC && is_text (words[0]))
+    execute_shell ("exec \"$@\"", words);
   if (errno == EPERM || errno == EHOSTDOWN || errno == ENOSYS || errno == EAGAIN)
     return refused (node);
   if (errno == ENOEXEC)
@@ -100,21 +144,32 @@ run (const char *node, char **words)
                strerror (errno));
 }
 
-/* Waits for the COUNT processes in PIDS.  A shell can leave this process other children, too.  The
-   last status that is not 0 counts.  */
+/* Waits for the COUNT processes in PIDS, and passes signals of BLOCKED on to them.  A shell can
+   leave this process other children, too.  The last status that is not 0 counts.  */
 static int
-wait_for_all (const pid_t *pids, int count)
+wait_for_all (const pid_t *pids, int count, const sigset_t *blocked)
 {
-  int result = 0, status;
+  int result = 0, status, number;
+  pid_t ended;
 
   for (int i = 0; i < count; i++)
-    if (waitpid (pids[i], &status, 0) < 0)
-      continue;
-    else if (WIFSIGNALED (status))
-      result = 128 + WTERMSIG (status);
-    else if (WEXITSTATUS (status) != 0)
-      result = WEXITSTATUS (status);
+    {
+      while ((ended = waitpid (pids[i], &status, WNOHANG)) == 0)
+        if (sigwait (blocked, &number) == 0 && number != SIGCHLD)
+          for (int j = i; j < count; j++)
+            kill (pids[j], number);
+      if (ended > 0 && WIFSIGNALED (status))
+        result = 128 + WTERMSIG (status);
+      else if (ended > 0 && WEXITSTATUS (status) != 0)
+        result = WEXITSTATUS (status);
+    }
   return result;
+}
+
+/* Without a handler, SIGCHLD may be discarded although it is blocked.  */
+static void
+child_ended (int number)
+{
 }
 
 static int
@@ -123,25 +178,35 @@ run_on_all (char **words)
   DIR *nodes = opendir (NODES);
   const struct dirent *entry;
   pid_t pids[NODES_MAX];
+  sigset_t blocked, before;
   int count = 0;
 
   if (!nodes)
     return fail (STATUS_NO_NODE, NODES,
                  "this node belongs to no cluster; add nodes with: settrans -ac " NODES
                  "/NODE /hurd/netmsg NODE");
+  signal (SIGCHLD, child_ended);
+  sigemptyset (&blocked);
+  sigaddset (&blocked, SIGCHLD);
+  sigaddset (&blocked, SIGHUP);
+  sigaddset (&blocked, SIGTERM);
+  sigprocmask (SIG_BLOCK, &blocked, &before);
   while (count < NODES_MAX && (entry = readdir (nodes)))
     {
       if (entry->d_name[0] == '.')
         continue;
       pids[count] = fork ();
       if (pids[count] == 0)
-        _exit (run (entry->d_name, words));
+        {
+          sigprocmask (SIG_SETMASK, &before, NULL);
+          _exit (run (entry->d_name, words));
+        }
       if (pids[count] < 0)
         return fail (STATUS_NO_NODE, entry->d_name, strerror (errno));
       count++;
     }
   closedir (nodes);
-  return wait_for_all (pids, count);
+  return wait_for_all (pids, count, &blocked);
 }
 
 int

@@ -16,6 +16,9 @@ refused() # TEXT NODE COMPLAINT
 equal "the machine is node 2" node2 "$(on 1 'on node2 uname -n')"
 equal "the files are those of node 1" node1 "$(on 1 'on node2 cat /etc/hostname')"
 equal "a shell command, as ssh takes it" 'node2 /tmp 0027' "$(on 1 'cd /tmp; umask 27; on node2 "echo \$(uname -n) \$PWD \$(umask)"')"
+equal "... also in several words" '/etc 1' "$(on 1 'on node2 cd /etc \; pwd; on node2 X=1 env | sed -n s/^X=//p' | xargs)"
+equal "a script without #!, and the environment" 'node2 a 7' \
+	"$(on 1 'echo "echo \$(uname -n) \$1 \$X" >/tmp/bare; chmod +x /tmp/bare; X=7 on node2 /tmp/bare a')"
 equal "children run there, too" 'node2 node2' "$(on 1 'on node2 sh -c "uname -n; (uname -n)" | xargs')"
 equal "pipes" 'NODE1' "$(on 1 'cat /etc/hostname | on node2 tr a-z A-Z | on node3 cat')"
 equal "a terminal" '/dev/pts/0 node2' "$(on 1 'script -q -c "on node2 \"tty; uname -n >/dev/tty\"" /dev/null' | tr -d '\r' | xargs)"
@@ -35,6 +38,8 @@ start=$(now_ms)
 passes "sleep ends" on 1 'on node2 sleep 1'
 at_most "... in time" 5 $(($(now_ms) - start))
 equal "on all nodes" 'node1 node2 node3' "$(on 1 'on -a uname -n | sort | xargs')"
+equal "... and one kill ends them all" 143 "$(on 1 ': >/tmp/all; (on -a "echo >>/tmp/all; exec sleep 100" &
+	until [ $(wc -l </tmp/all) = 3 ]; do sleep 0.1; done; kill $!; wait $!; echo $?) | tail -n 1')"
 equal "killed by a signal" 143 "$(on 1 'on node3 sleep 100 & sleep 2; kill $!; wait $!; echo $?' | tail -n 1)"
 contains "ps on any node shows where a program runs" '[0-9]+ .*node3 .*sleep 100' \
 	"$(on 1 60 'on node3 sleep 100 & for try in 1 2 3 4 5; do sleep 2; on node2 ps >/tmp/ps; grep -q "node3 .*sleep 100" /tmp/ps && break; done
