@@ -75,6 +75,18 @@ by_name (const void *a, const void *b)
   return strverscmp (((const struct home *)a)->name, ((const struct home *)b)->name);
 }
 
+const char *
+home_problem (const struct home *home)
+{
+  static const char *const why[] = {
+    [HOME_SILENT] = "does not answer",
+    [HOME_REFUSES] = "lets only nodes with run= in its authorized_peers see its processes",
+    [HOME_DOWN] = "is down",
+  };
+
+  return why[home->state];
+}
+
 static void
 read_names (void)
 {

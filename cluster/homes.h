@@ -22,6 +22,8 @@ struct home
    moment, in the order of the names.  The memory and the rights are never freed, because other
    threads may still wait.  So the caller ends with _exit.  */
 struct home *homes_ask (unsigned *count);
+/* Returns why HOME has listed nothing, as words that follow its name.  NULL: it has answered.  */
+const char *home_problem (const struct home *home);
 /* Sends SIGNAL to the process or process group PID of HOME.  Returns 0 or an errno.  */
 int home_signal (const struct home *home, int pid, int signal);
 

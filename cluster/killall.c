@@ -14,9 +14,9 @@
 #include <unistd.h>
 
 static const char help[]
-    = "usage: killall [-q] [-SIGNAL] PROGRAM...\n"
+    = "usage: killall [-q] [-SIGNAL | -s SIGNAL] PROGRAM...\n"
       "Send a signal (default TERM) to all processes that run PROGRAM, on all nodes.\n"
-      "-q: say nothing if no process runs PROGRAM.\n"
+      "-q: say nothing if no process runs PROGRAM, or if a node does not answer.\n"
       "Exit status: 0 if each PROGRAM had a process, else 1.\n";
 
 static const struct
@@ -24,9 +24,10 @@ static const struct
   const char *name;
   int number;
 } signals[] = {
-  { "HUP", SIGHUP },   { "INT", SIGINT },   { "QUIT", SIGQUIT }, { "KILL", SIGKILL },
-  { "USR1", SIGUSR1 }, { "USR2", SIGUSR2 }, { "ALRM", SIGALRM }, { "TERM", SIGTERM },
-  { "CONT", SIGCONT }, { "STOP", SIGSTOP }, { "TSTP", SIGTSTP },
+  { "HUP", SIGHUP },   { "INT", SIGINT },   { "QUIT", SIGQUIT },   { "KILL", SIGKILL },
+  { "USR1", SIGUSR1 }, { "USR2", SIGUSR2 }, { "ALRM", SIGALRM },   { "TERM", SIGTERM },
+  { "CONT", SIGCONT }, { "STOP", SIGSTOP }, { "TSTP", SIGTSTP },   { "ABRT", SIGABRT },
+  { "SEGV", SIGSEGV }, { "PIPE", SIGPIPE }, { "WINCH", SIGWINCH },
 };
 
 /* Returns the signal's number, or -1.  */
@@ -38,10 +39,10 @@ signal_of (const char *text)
 
   if (isdigit ((unsigned char)text[0]) && *end == '\0' && number < NSIG)
     return (int)number;
-  if (strncmp (text, "SIG", 3) == 0)
+  if (strncasecmp (text, "SIG", 3) == 0)
     text += 3;
   for (size_t i = 0; i < sizeof signals / sizeof signals[0]; i++)
-    if (strcmp (text, signals[i].name) == 0)
+    if (strcasecmp (text, signals[i].name) == 0)
       return signals[i].number;
   return -1;
 }
@@ -96,7 +97,13 @@ signal_program (process_t proc, const pid_t *pids, unsigned count, const char *n
           fprintf (stderr, "killall: %s, process %d: %s\n", name, (int)pids[i], strerror (errno));
       }
   if (!homes)
-    homes = homes_ask (&home_count);
+    {
+      homes = homes_ask (&home_count);
+      for (unsigned i = 0; i < home_count && !quiet; i++)
+        if (homes[i].state != HOME_ANSWERED)
+          fprintf (stderr, "killall: %s %s; its processes get no signal\n", homes[i].name,
+                   home_problem (&homes[i]));
+    }
   for (unsigned i = 0; i < home_count; i++)
     found = signal_elsewhere (&homes[i], name, signal) || found;
   if (!found && !quiet)
@@ -118,11 +125,13 @@ main (int argc, char **argv)
       fputs (help, stdout);
       return 0;
     }
-  for (; first < argc && argv[first][0] == '-'; first++)
+  for (; signal >= 0 && first < argc && argv[first][0] == '-'; first++)
     if (strcmp (argv[first], "-q") == 0)
       quiet = true;
-    else if ((signal = signal_of (argv[first] + 1)) < 0)
-      break;
+    else if (strcmp (argv[first], "-s") == 0 && first + 1 < argc)
+      signal = signal_of (argv[++first]);
+    else
+      signal = signal_of (argv[first] + 1);
   if (first >= argc || signal < 0)
     {
       fputs (help, stderr);

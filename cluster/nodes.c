@@ -2,8 +2,10 @@
 /* nodes: lists the nodes of the cluster, what they can run, and what runs there.  */
 #define _GNU_SOURCE
 #include "answers.h"
+#include "homes.h"
 #include "status_user.h"
 
+#include <ctype.h>
 #include <dirent.h>
 #include <errno.h>
 #include <hurd.h>
@@ -14,6 +16,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #define NODES "/n" /* a directory with the root directory of each node, by name */
@@ -23,9 +26,8 @@ enum { NODES_MAX = 256, PROGRAMS_MAX = 64, PROGRAM_BYTES = 32 };
 
 static const char help[]
     = "usage: nodes [-w]\n"
-      "List the nodes of the cluster: their state, slots for programs, load, and which programs "
-      "of\n"
-      "this node run there. To run programs there, see on --help and spread --help.\n"
+      "List the nodes of the cluster: their state, slots for programs, load, and which programs\n"
+      "run there. To run programs there, see on --help and spread --help.\n"
       "  -w   show it again every second, until ^C\n";
 
 struct program
@@ -37,7 +39,6 @@ struct program
 struct node
 {
   char name[NAME_MAX + 1];
-  bool is_asked; /* a thread waits for the node's answer */
   const char *state;
   int slots, used, load;
   struct program programs[PROGRAMS_MAX];
@@ -71,7 +72,6 @@ ask (void *argument)
   node->slots = slots;
   node->used = used;
   node->load = load;
-  node->is_asked = false;
   missing--;
   pthread_cond_signal (&answered);
   pthread_mutex_unlock (&lock);
@@ -111,10 +111,20 @@ add_program (struct node *node, const char *name)
   if (program == node->programs + node->program_count)
     {
       snprintf (program->name, sizeof program->name, "%s", name);
-      program->count = 0;
+      for (char *at = program->name; *at; at++)
+        if (iscntrl ((unsigned char)*at)) /* another node could change the terminal */
+          *at = '?';
       node->program_count++;
     }
   program->count++;
+}
+
+static void
+add_program_on (const char *node, const char *name)
+{
+  for (unsigned i = 0; name[0] && i < count; i++)
+    if (strcmp (nodes[i].name, node) == 0)
+      add_program (&nodes[i], name);
 }
 
 /* The name of the machine that the process server runs on. It has our files.  */
@@ -130,38 +140,53 @@ read_home (char *name, size_t size)
 }
 
 /* Servers run on every node, so only other programs are interesting.  */
+static bool
+is_server (const char *file)
+{
+  return strncmp (file, "/hurd/", 6) == 0;
+}
+
 static void
 look_at_process (process_t proc, pid_t pid, const char *home)
 {
   string_t machine = "", file = "";
   const char *slash;
 
-  if (proc_get_machine (proc, pid, machine) || proc_get_exe (proc, pid, file)
-      || strncmp (file, "/hurd/", 6) == 0)
+  if (proc_get_machine (proc, pid, machine) || proc_get_exe (proc, pid, file) || is_server (file))
     return;
   slash = strrchr (file, '/');
-  for (unsigned i = 0; slash && i < count; i++)
-    if (strcmp (nodes[i].name, machine[0] ? machine : home) == 0)
-      add_program (&nodes[i], slash + 1);
+  add_program_on (machine[0] ? machine : home, slash ? slash + 1 : file);
 }
 
 static void
-find_programs (void)
+find_own_programs (pid_t watcher)
 {
   process_t proc = getproc ();
   pidarray_t pids = NULL;
   mach_msg_type_number_t pid_count = 0;
   char home[NAME_MAX + 1] = "";
 
-  for (unsigned i = 0; i < count; i++)
-    nodes[i].program_count = 0;
   read_home (home, sizeof home);
   if (proc_getallpids (proc, &pids, &pid_count))
     return;
   for (unsigned i = 0; i < pid_count; i++)
-    if (pids[i] != getpid ())
+    if (pids[i] != getpid () && pids[i] != watcher)
       look_at_process (proc, pids[i], home);
   vm_deallocate (mach_task_self (), (vm_address_t)pids, pid_count * sizeof *pids);
+}
+
+static void *
+find_other_programs (void *unused)
+{
+  unsigned home_count;
+  const struct home *homes = homes_ask (&home_count);
+
+  for (const struct home *home = homes; home < homes + home_count; home++)
+    for (const struct process_facts *facts = home->processes; facts < home->processes + home->count;
+         facts++)
+      if (!is_server (facts->command + (facts->command[0] == '[')))
+        add_program_on (facts->node, facts->program);
+  return NULL;
 }
 
 /* --- output --------------------------------------------------------------------------- */
@@ -188,32 +213,45 @@ show (const struct node *node)
   printf ("\n");
 }
 
-/* Asks all nodes at the same time, and shows what they answer.  */
-static void
-show_all (bool again)
+/* Asks all nodes at the same time, shows what they answer, and ends the process, because threads
+   may still wait for a node.  WATCHER is the process that repeats this, or 0.  */
+static _Noreturn void
+show_all (pid_t watcher)
 {
   pthread_t thread;
+  bool finding;
 
   pthread_mutex_lock (&lock);
   for (unsigned i = 0; i < count; i++)
-    if (!nodes[i].is_asked && pthread_create (&thread, NULL, ask, &nodes[i]) == 0)
-      {
-        pthread_detach (thread);
-        nodes[i].is_asked = true;
-        missing++;
-      }
-  find_programs ();
+    missing += pthread_create (&thread, NULL, ask, &nodes[i]) == 0;
+  find_own_programs (watcher);
+  finding = pthread_create (&thread, NULL, find_other_programs, NULL) == 0;
   wait_for_answers (count, &missing, &answered, &lock);
-  printf ("%s%-12s %-10s %7s %6s  PROGRAMS\n", again ? CLEAR : "", "NODE", "STATE", "SLOTS",
+  if (finding)
+    pthread_join (thread, NULL);
+  printf ("%s%-12s %-10s %7s %6s  PROGRAMS\n", watcher ? CLEAR : "", "NODE", "STATE", "SLOTS",
           "LOAD");
   for (unsigned i = 0; i < count; i++)
+    show (&nodes[i]);
+  _exit (fflush (stdout) != 0);
+}
+
+static int
+watch_all (void)
+{
+  pid_t child;
+  int status;
+
+  while ((child = fork ()) >= 0)
     {
-      if (nodes[i].is_asked)
-        nodes[i].state = "no answer";
-      show (&nodes[i]);
+      if (child == 0)
+        show_all (getppid ());
+      if (waitpid (child, &status, 0) == child && status != 0)
+        return 1;
+      sleep (1);
     }
-  pthread_mutex_unlock (&lock);
-  fflush (stdout);
+  perror ("nodes: cannot start a process");
+  return 1;
 }
 
 int
@@ -235,11 +273,7 @@ main (int argc, char **argv)
     }
   timed_condition_init (&answered);
   qsort (nodes, count, sizeof *nodes, by_name);
-  show_all (watch);
-  while (watch && !ferror (stdout))
-    {
-      sleep (1);
-      show_all (true);
-    }
-  _exit (0); /* threads may still wait for a node */
+  if (watch)
+    return watch_all ();
+  show_all (0);
 }

@@ -84,6 +84,8 @@ read_arguments (process_t process, task_t task, char *command)
       if (i > 0)
         found[used++] = ' ';
       size_t got = peek (task, string, found + used, sizeof found - 1 - used);
+      if (got > 0 && !memchr (found + used, '\0', got)) /* it goes on in the next page */
+        got += peek (task, string + got, found + used + got, sizeof found - 1 - used - got);
       used += strnlen (found + used, got);
       found[used] = '\0';
     }

@@ -2,21 +2,25 @@
 /* ps: lists the processes of all nodes.  */
 #include "homes.h"
 
+#include <ctype.h>
 #include <hurd.h>
 #include <limits.h>
 #include <pthread.h>
+#include <stdbool.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-enum { PATIENCE_MS = 2000 };
+enum { PATIENCE_MS = 2000, CHOSEN_MAX = 1024 };
 
 static const char help[]
-    = "usage: ps [OPTIONS]     such as -ef and aux; all options are ignored\n"
+    = "usage: ps [[-p] PID[,PID]...]     -ef, aux and the like are accepted, and change nothing\n"
       "List the processes of all nodes of the cluster: pid, parent, process group, threads, "
       "memory\n"
       "in use (kB), processor time, the node where it runs, and arguments. A pid is the number of\n"
-      "the node where the process was started, times 100000, plus a local number.\n";
+      "the node where the process was started, times 100000, plus a local number.\n"
+      "Exit status: 1 if none of the PIDs exists.\n";
 
 /* Returns the name of the machine that the process server runs on.  */
 static void
@@ -43,9 +47,37 @@ show_text (const char *text, int width)
     putchar (' ');
 }
 
-static void
-show (const struct process_facts *facts, const char *home)
+/* The processes that the user has named.  If there are none, all are shown.  */
+struct choice
 {
+  pid_t pids[CHOSEN_MAX];
+  unsigned count;
+  bool found;
+};
+
+/* Adds the pids in the argument WORD.  False: it is neither pids nor options.  */
+static bool
+choose (struct choice *choice, char *word)
+{
+  word += strspn (word, "-aefjlpuxwAH");
+  while (isdigit ((unsigned char)*word) && choice->count < CHOSEN_MAX)
+    {
+      choice->pids[choice->count++] = strtol (word, &word, 10);
+      word += strspn (word, ", ");
+    }
+  return *word == '\0';
+}
+
+static void
+show (const struct process_facts *facts, const char *home, struct choice *choice)
+{
+  bool wanted = choice->count == 0;
+
+  for (unsigned i = 0; i < choice->count; i++)
+    wanted |= choice->pids[i] == facts->pid;
+  if (!wanted)
+    return;
+  choice->found = true;
   printf ("%7d %7d %7d %3u %7lu %4lu.%02lu ", facts->pid, facts->parent, facts->group,
           facts->threads, facts->resident_kb, facts->centiseconds / 100, facts->centiseconds % 100);
   show_text (facts->node[0] ? facts->node : home, 8);
@@ -55,19 +87,13 @@ show (const struct process_facts *facts, const char *home)
 }
 
 static void
-show_home (const struct home *home)
+show_home (const struct home *home, struct choice *choice)
 {
-  static const char *const why[] = {
-    [HOME_SILENT] = "does not answer",
-    [HOME_REFUSES] = "lets only nodes with run= in its authorized_peers see its processes",
-    [HOME_DOWN] = "is down",
-  };
-
   for (unsigned i = 0; i < home->count; i++)
-    show (&home->processes[i], home->name);
+    show (&home->processes[i], home->name, choice);
   if (home->state != HOME_ANSWERED)
     printf ("%7s %7s %7s %3s %7s %7s %-8s (%s %s)\n", "-", "-", "-", "-", "-", "-", home->name,
-            home->name, why[home->state]);
+            home->name, home_problem (home));
 }
 
 /* The processes of other nodes are found meanwhile.  */
@@ -88,12 +114,13 @@ main (int argc, char **argv)
   struct home *homes = NULL;
   unsigned count = 0, home_count = 0;
   char home[NAME_MAX + 1];
+  struct choice choice = { .count = 0 };
   pthread_t thread;
   void *answer;
   error_t error;
 
   for (int i = 1; i < argc; i++)
-    if (argv[i][strspn (argv[i], "-aefjluxwAH")] != '\0')
+    if (!choose (&choice, argv[i]))
       {
         fputs (help, strcmp (argv[i], "--help") == 0 ? stdout : stderr);
         return strcmp (argv[i], "--help") == 0 ? 0 : 2;
@@ -112,9 +139,9 @@ main (int argc, char **argv)
   printf ("%7s %7s %7s %3s %7s %7s %-8s COMMAND\n", "PID", "PPID", "PGRP", "TH", "RSS", "TIME",
           "NODE");
   for (unsigned i = 0; i < count; i++)
-    show (&facts[i], home);
+    show (&facts[i], home, &choice);
   for (unsigned i = 0; i < home_count; i++)
-    show_home (&homes[i]);
+    show_home (&homes[i], &choice);
   fflush (stdout);
-  _exit (0); /* threads may still wait for a node */
+  _exit (!choice.found); /* threads may still wait for a node */
 }

@@ -57,6 +57,9 @@ pid() { awk -v program="$1" '$NF == program { print $1 }' "$scratch/ps"; }
 contains "a pid says its home" '^2000[0-9][0-9]$' "$(pid 201)"
 equal "ps shows the processes of all nodes" 'node2 sleep 201 node2 sleep 202 node3 sleep 203' \
 	"$(on 1 'ps | awk "/sleep 20[123]\$/ { print \$7, \$8, \$9 }" | xargs')"
+equal "nodes -w shows them, again and again" 2 "$(on 1 'nodes -w | grep -m 2 "^node2  *up .* sleep.2" | wc -l')"
+equal "ps shows one process, and fails if there is none" "COMMAND 202 1" \
+	"$(on 1 "ps -p $(pid 202); ps 299999 >/dev/null; echo \$?" | awk '{ print $NF }' | xargs)"
 equal "kill reaches a process of another home" '0 1' "$(on 1 "kill -0 $(pid 201) && kill $(pid 201); echo \$?; sleep 1; kill -0 $(pid 201) 2>/dev/null; echo \$?" | xargs)"
 passes "... also from a third node" on 1 "on node3 kill $(pid 202)"
 passes "killall reaches all nodes" on 1 'killall sleep; while ps | grep "[s]leep 20"; do sleep 0.2; done'
@@ -80,6 +83,7 @@ contains "so has kill" 'Host is down' "$(on 1 'kill 200002 2>&1')"
 lost() { on 1 'cat /tmp/lost' >"$scratch/lost" 2>/dev/null; }
 passes "the parent learns that the node is lost" within $((peer_timeout_s + slack_s)) lost
 equal "... and not that the program was killed" 158 "$(cat "$scratch/lost")"
+contains "killall names the node that it cannot reach" '^killall: node2 ' "$(on 1 'killall -s term nothing 2>&1')"
 cluster start 2 >"$scratch/start" 2>&1 || bail_out "node 2 starts again" "$scratch/start"
 equal "a node that starts again is found again" node2 "$(on 1 'on node2 uname -n')"
 equal "... and finds the others" node1 "$(on 2 'cat /n/node1/etc/hostname')"
@@ -87,11 +91,13 @@ equal "... and finds the others" node1 "$(on 2 'cat /n/node1/etc/hostname')"
 # The home node dies. Its program on node 2 has started another one on node 3.
 on 3 'cat /tmp/authorized_peers >/etc/netmsg/authorized_peers; netmsg stop; netmsg -s /' || bail_out "node 3 allows programs again"
 runs() { [ "$(on "$1" "netmsg status -d | sed -n 's/^programs of peers: //p'")" = "$2" ]; }
-on 1 'on node2 sh -c "on node3 sh -c \"sleep 300 & sleep 300\" & sleep 300" >/dev/null 2>&1 &'
+# Only these tasks have the locked file open. The lock is free when the last of them has gone.
+on 1 'on node2 sh -c "exec 3>/n/node2/tmp/held; flock 3; on node3 sh -c \"sleep 300 & sleep 300\" & sleep 300" >/dev/null 2>&1 &'
 passes "node 2 runs a program of node 1" within 20 runs 2 1
 passes "node 3 runs one that node 2 asked for" within 20 runs 3 1
+passes "they hold a lock on node 2" on 2 '! flock -n /tmp/held true'
 cluster kill 1
 passes "node 1 dies, and the program on node 2 ends" within $((peer_timeout_s + slack_s)) runs 2 0
 passes "... and the one on node 3" within $((slack_s + 2)) runs 3 0
-equal "no task is left" '' "$(on 2 'ps | grep "[s]leep 300"')$(on 3 'ps | grep "[s]leep 300"')"
+passes "no task is left" within $((slack_s + 2)) on 2 'flock -n /tmp/held true'
 finish
