@@ -298,6 +298,13 @@ drain (struct world *w, uint32_t number)
   n->waiting_since = c.jobs_waiting ? longest_wait (w, number) : NEVER;
 }
 
+/* Half of the nodes grant no slots while they are slow.  The others go on, as a real node does.  */
+static bool
+withdraws (const struct world *w, const struct node *n)
+{
+  return (n - w->nodes) % 2 == 0;
+}
+
 /* --- Faults --- */
 
 static void
@@ -315,7 +322,7 @@ node_begins (struct world *w, uint32_t number)
   dr_assert (n->engine);
   n->session++;
   n->hangs_until = 0;
-  if (n->slow)
+  if (n->slow && withdraws (w, n))
     place_slots (n->engine, w->now, 0);
   n->idle_since = w->now;
   n->waiting_since = NEVER;
@@ -387,7 +394,6 @@ something_fails (void *world, const struct event *e)
                                           .grant = e->grant });
 }
 
-/* A slow node grants no slots until it is fast again.  */
 static void
 speed_changes (void *world, const struct event *e)
 {
@@ -396,7 +402,7 @@ speed_changes (void *world, const struct event *e)
   n->slow = !n->slow;
   if (!n->engine)
     return;
-  place_slots (n->engine, w->now, n->slow ? 0 : w->o->slots);
+  place_slots (n->engine, w->now, n->slow && withdraws (w, n) ? 0 : w->o->slots);
   drain (w, e->node);
 }
 
