@@ -71,7 +71,7 @@ for name in init.elf hurd/proc hurd/tmpfs hurd/exec hurd/terminal hurd/pflocal h
 	if [ "$(grep -c "^$p $right" <<<"$lines")" = "$(wc -l <<<"$lines")" ] && grep -qE " names $same" <<<"$lines"; then
 		result ok "$name: attached to, used, let go, and nothing is left"
 	else
-		printf '%s\n' "$lines" >"$scratch/lines"
+		printf '%s\n' "$lines" 'the first round:' "$out" >"$scratch/lines"
 		result not "$name: attached to, used, let go, and nothing is left" "$scratch/lines"
 	fi
 done
