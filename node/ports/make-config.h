@@ -45,6 +45,7 @@
 #define HAVE_MEMPCPY 1
 #define HAVE_MEMRCHR 1
 #define HAVE_MKFIFO 1
+#define JOBSERVER_USE_FIFO 0 /* as on the Hurd; spread knows a recursive command by the pipe */
 #define HAVE_MKSTEMP 1
 #define HAVE_PIPE 1
 #define HAVE_PSELECT 1
