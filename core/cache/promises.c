@@ -293,7 +293,8 @@ recall_oldest (struct promises *p, uint64_t now)
 static bool
 may_promise (const struct promises *p, uint64_t now, uint64_t node)
 {
-  if (now < p->calm_until[mix (node) & (CALM_SLOTS - 1)])
+  /* A change recalls all promises of its node.  If one stands, the calm is another node's.  */
+  if (now < p->calm_until[mix (node) & (CALM_SLOTS - 1)] && !promises_held (p, node))
     return false;
   for (const struct promise *promise = *bucket_of (p, node); promise; promise = promise->next)
     if (promise->node == node && (promise->stamp || promise->is_loan))
