@@ -49,6 +49,13 @@ end_server (int status)
 {
   abort ();
 }
+
+void *
+server_uncleared (size_t bytes)
+{
+  return NULL;
+}
+
 int
 mach_print (const char *text)
 {

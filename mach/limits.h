@@ -43,7 +43,9 @@
 #define PAGER_ANSWER_BYTES_MAX (16ull << 20)
 
 /* Things that are kept for reuse.  */
-#define PROXIES_SPARE_MAX 64                     /* ports of finished send-once proxies */
+#define PROXIES_SPARE_MAX 64             /* ports of finished send-once proxies */
+#define UNCLEARED_BYTES_MIN (128u << 10) /* of uncleared_allocate */
+#define UNCLEARED_BYTES_MAX (1u << 20)
 #define MEMORY_SPARES_MAX 12                     /* buffers of memory_new, */
 #define MEMORY_SPARE_BYTES_MAX (1048576 + 65536) /* none longer than this */
 

@@ -6,6 +6,7 @@
 #include "mach/timed_wait.h"
 #include "service.h"
 
+#include <hurd.h>
 #include <inttypes.h>
 #include <mach/notify.h>
 #include <stdlib.h>
@@ -567,6 +568,8 @@ file_cache_init (struct service *service)
     return false;
   caches->service = service;
   service->file_caches = caches;
+  if (get_privileged_ports (&caches->host_priv, NULL) != 0)
+    caches->host_priv = MACH_PORT_NULL;
   timed_condition_init (&caches->answered);
   if (!receiver_init (&caches->receiver)
       || mach_port_allocate (mach_task_self (), MACH_PORT_RIGHT_PORT_SET, &caches->set)

@@ -81,7 +81,8 @@ struct file_caches
   struct file_cache *first, *ended;
   uint32_t last_number;
   mach_port_t set;
-  struct map pending; /* by port */
+  mach_port_t host_priv; /* for uncleared_allocate; null if netmsg is not root's */
+  struct map pending;    /* by port */
   mach_port_t spare[FILE_REPLIES_SPARE_MAX];
   unsigned spares;
   struct receiver receiver;

@@ -366,7 +366,7 @@ file_contents_arrive (struct service *service, const struct rights_key *sender, 
   room = room_find (cache, pending->view, pending->node);
   if (room == NULL || room->id != pending->room)
     return false;
-  room_fill (room, pending->from, (const char *)dr_slice_data (data), data->bytes);
+  room_fill (caches, room, pending->from, (const char *)dr_slice_data (data), data->bytes);
   pending->reply = MACH_PORT_NULL;
   return true;
 }
@@ -389,7 +389,7 @@ file_contents_finish (struct file_caches *caches, struct file_cache *cache,
   if (room != NULL && room->id != pending->room)
     room = NULL; /* the file has changed since */
   if (error == 0 && !stored && room != NULL)
-    room_fill (room, pending->from, data, count);
+    room_fill (caches, room, pending->from, data, count);
   if (note != NULL && proxy != pending->proxy)
     note = NULL; /* no program has the file any more */
   if (note != NULL && MACH_PORT_VALID (asker->reply))

@@ -3,6 +3,7 @@
 
 #include "budget.h"
 #include "hurd_numbers.h"
+#include "mach/uncleared.h"
 #include "service.h"
 
 #include <string.h>
@@ -153,10 +154,17 @@ copy_pages (char *to, const char *from, size_t bytes)
 }
 
 void
-room_fill (struct file_room *room, uint64_t from, const char *data, size_t count)
+room_fill (const struct file_caches *caches, struct file_room *room, uint64_t from,
+           const char *data, size_t count)
 {
   size_t bytes = count < room->end - from ? piece_start (count) : room->end - from;
+  char *aligned
+      = (uintptr_t)data % vm_page_size != 0 ? uncleared_allocate (caches->host_priv, bytes) : NULL;
 
+  if (aligned != NULL) /* faster than the first write to the room's own pages */
+    data = memcpy (aligned, data, bytes);
   copy_pages (room_data (room) + (from - room->start), data, bytes);
+  if (aligned != NULL)
+    vm_deallocate (mach_task_self (), (vm_address_t)aligned, bytes);
   memset (room->has + (from - room->start) / FILE_PIECE_BYTES, true, pieces_of (bytes));
 }

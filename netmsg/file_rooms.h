@@ -61,6 +61,7 @@ uint64_t room_first_missing (const struct file_room *room, uint64_t from, uint64
 
 /* Stores the COUNT bytes at DATA.  They are at FROM in the file, where a piece begins.  Only whole
    pieces are kept.  */
-void room_fill (struct file_room *room, uint64_t from, const char *data, size_t count);
+void room_fill (const struct file_caches *caches, struct file_room *room, uint64_t from,
+                const char *data, size_t count);
 
 #endif

@@ -7,17 +7,17 @@
 static void
 start_file_server (const struct archive *archive)
 {
-  char port_option[] = "--device-master-port=400";
   char names[RAMDISKS_MAX][8];
-  const char *words[RAMDISKS_MAX + 3] = { "/hurd/tmpfs", port_option };
+  const char *words[RAMDISKS_MAX + 4]
+      = { "/hurd/tmpfs", "--device-master-port=400", "--host-priv-port=401" };
   int count = archive_count (boot.device_master);
 
   for (int i = 0; i < count; i++)
     {
       snprintf (names[i], sizeof names[i], "rd%d", i);
-      words[i + 2] = names[i];
+      words[i + 3] = names[i];
     }
-  words[count + 2] = NULL;
+  words[count + 3] = NULL;
   mach_port_t control = start_translator (archive, "hurd/tmpfs", words);
   if (control == MACH_PORT_NULL)
     fail ("the file server did not start");

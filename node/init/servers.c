@@ -20,9 +20,10 @@
 boolean_t boot_server (mach_msg_header_t *request, mach_msg_header_t *reply);
 boolean_t startup_server (mach_msg_header_t *request, mach_msg_header_t *reply);
 
-/* The file server finds its right to the device master port under this name. It is so high that the
-   kernel has not yet given it to another right.  */
+/* The file server finds its rights to the privileged ports under these names. They are so high that
+   the kernel has not yet given them to other rights.  */
 #define DEVICE_MASTER_NAME 400
+#define HOST_PRIV_NAME 401
 #define REQUEST_SIZE (4 * STARTUP_REPLY_SIZE)
 
 struct boot_ports boot;
@@ -209,6 +210,7 @@ start_server (const struct archive *archive, const char *program, const char *co
   else if (boot.root == MACH_PORT_NULL)
     {
       boot.file_server = copy_right (task.task);
+      mach_port_insert_right (task.task, HOST_PRIV_NAME, boot.host_priv, MACH_MSG_TYPE_COPY_SEND);
       mach_port_insert_right (task.task, DEVICE_MASTER_NAME, boot.device_master,
                               MACH_MSG_TYPE_COPY_SEND);
     }

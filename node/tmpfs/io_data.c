@@ -27,14 +27,14 @@ check_mode (open_t open, int wanted)
 }
 
 /* Makes *DATA a buffer for BYTES: the reply's own if it is large enough, else new memory, which the
-   stub frees.  */
+   stub frees.  FILLED: the caller writes all BYTES.  */
 static error_t
-reply_room (data_t *data, mach_msg_type_number_t *count, size_t bytes)
+reply_room (data_t *data, mach_msg_type_number_t *count, size_t bytes, bool filled)
 {
-  vm_address_t memory;
   if (bytes <= *count)
     return 0;
-  if (vm_allocate (mach_task_self (), &memory, bytes, TRUE))
+  vm_address_t memory = filled ? (vm_address_t)server_uncleared (bytes) : 0;
+  if (!memory && vm_allocate (mach_task_self (), &memory, bytes, TRUE))
     return HURD_ENOMEM;
   *data = (char *)memory;
   return 0;
@@ -91,7 +91,7 @@ S_io_read (open_t open, mach_port_t reply, mach_msg_type_name_t reply_type, data
   while (moves && offset != open->description->offset);
   size_t bytes = readable (node, offset, amount);
   data_t own = *data;
-  error = reply_room (data, count, bytes);
+  error = reply_room (data, count, bytes, S_ISREG (node->mode));
   if (error)
     return error;
   size_t room = bytes;

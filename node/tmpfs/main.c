@@ -10,6 +10,7 @@
 #include "filemap.h"
 #include "fsys_options.h"
 #include "limits.h"
+#include "mach/uncleared.h"
 #include "objects.h"
 
 static const char help[]
@@ -20,6 +21,9 @@ static const char help[]
       "  --no-promises   let no change wait for the caches of other machines; see netmsg(8)\n"
       "  --debug         let fsys_get_options tell counts of opens, nodes, ports and paging\n"
       "As the first file system of a machine, started by its init:\n"
+      "  --host-priv-port=N\n"
+      "                  N is the name of a right to the privileged host port; long reads are "
+      "faster\n"
       "  --device-master-port=N RAMDISK...\n"
       "                  N is the name of a right to the device master port in this task;\n"
       "                  the archives on the ramdisks (rd0 rd1 ...) are unpacked in order\n";
@@ -76,6 +80,12 @@ default_bytes_max (void)
   return most < memory / 2 ? most : memory / 2;
 }
 
+void *
+server_uncleared (size_t bytes)
+{
+  return uncleared_allocate (server.host_priv, bytes);
+}
+
 static error_t
 prepare (void)
 {
@@ -124,7 +134,7 @@ start_up (void)
 int
 main (int argc, char **argv)
 {
-  static const char device_option[] = "--device-master-port=";
+  static const char device_option[] = "--device-master-port=", host_option[] = "--host-priv-port=";
   mach_port_t device_master = MACH_PORT_NULL;
   error_t error = prepare ();
   if (error)
@@ -142,6 +152,10 @@ main (int argc, char **argv)
       if (!strncmp (argv[i], device_option, sizeof (device_option) - 1))
         {
           device_master = (mach_port_t)strtoul (argv[i] + sizeof (device_option) - 1, NULL, 0);
+        }
+      else if (!strncmp (argv[i], host_option, sizeof (host_option) - 1))
+        {
+          server.host_priv = (mach_port_t)strtoul (argv[i] + sizeof (host_option) - 1, NULL, 0);
         }
       else if (argv[i][0] == '-')
         {

@@ -74,7 +74,8 @@ struct server
   mach_port_t receive_set;
   mach_port_t notify_port;
   struct object *control;
-  mach_port_t identity; /* identifies the file system; null until somebody asks */
+  mach_port_t identity;  /* identifies the file system; null until somebody asks */
+  mach_port_t host_priv; /* null, unless this is the root file system */
   uint64_t opens;
   uint64_t objects;
   uint64_t bytes_max;
@@ -82,6 +83,9 @@ struct server
   bool debug, no_promises;
 };
 extern struct server server;
+
+/* (main.c) Returns memory of uncleared_allocate, or NULL.  The caller must fill all of it.  */
+void *server_uncleared (size_t bytes);
 
 /* ---- objects.c: ports and their objects.  Errors are the Hurd's.  */
 
