@@ -56,7 +56,7 @@
 #define LINK_PROBE_DATAGRAMS 2u
 #define LINK_ACK_EVERY 64u      /* datagrams, whatever the peer asks for */
 #define LINK_ACK_REQUEST_MIN 4u /* datagrams between two requests of ours, at least and at most */
-#define LINK_ACK_REQUEST_MAX 32u
+#define LINK_ACK_REQUEST_MAX 64u
 #define LINK_FLOOR_EVERY 65536u   /* datagrams */
 #define LINK_FLOOR_GAPS_EVERY 32u /* datagrams, after losses */
 
