@@ -6,6 +6,7 @@
 # The programs build/host/bench/* print "bench NAME VALUE UNIT" lines themselves.
 
 bench_rounds=5          # of each measurement; the median counts
+bench_busy_rounds=11    # of those that need two processors at once: their rounds differ by a third
 bench_echo_bytes=128    # about the size of a null RPC's datagram
 bench_big_bytes=67108864
 bench_limit_s=300
@@ -268,14 +269,14 @@ bench_run() # RUN_FOLDER
 	step bench/files 600 "files of another machine, with and without a cache" measure_files
 	step bench/recalls 300 "writes that recall a promise" measure_recalls
 	step bench/rpc 300 "round trips, in turns with raw UDP" measure_rpc
-	step bench/streams 1800 "sequential reads, in turns with raw TCP" measure_streams ''
+	bench_rounds=$bench_busy_rounds step bench/streams 1800 "sequential reads, in turns with raw TCP" measure_streams ''
 	step bench/reread 300 "a long file read again, on both machines" measure_reread
 	step bench/streams-loss 1800 "the same at 1 % loss" measure_streams_with_loss
 	step bench/down 60 "ending the machines" testbed/cluster --run "$bench_folder" down
 	step bench/cluster 120 "booting two machines as one cluster" boot_cluster 2 --input "1:$B/demo/lua.tar"
-	step bench/exec 300 "programs on the other node, in turns with programs at home" measure_exec
-	step bench/spread 900 "jobs on two nodes, in turns with one" measure_spread
-	step bench/compile 900 "sources compiled through a mount, and by two nodes" measure_compile
+	bench_rounds=$bench_busy_rounds step bench/exec 300 "programs on the other node, in turns with programs at home" measure_exec
+	bench_rounds=$bench_busy_rounds step bench/spread 900 "jobs on two nodes, in turns with one" measure_spread
+	bench_rounds=$bench_busy_rounds step bench/compile 900 "sources compiled through a mount, and by two nodes" measure_compile
 	step bench/cluster-down 60 "ending the machines" testbed/cluster --run "$bench_folder" down
 	step bench/alone 120 "booting a cluster of one machine" boot_cluster 1 --input "1:$B/demo/lua.tar"
 	step bench/build 900 "a build under spread, in turns with one without" measure_spread_alone
