@@ -261,6 +261,20 @@ patience_ms (void)
   return due - now < 1000000 ? (due - now) / 1000 + 1 : 1000;
 }
 
+/* Tells whether the receive with RESULT has brought a REQUEST to serve.  If not, the caller has
+   nothing to free.  */
+static bool
+can_be_served (mach_msg_return_t result, mach_msg_header_t *request)
+{
+  if (mach_msg_arrived_broken (result, request) || result != MACH_MSG_SUCCESS
+      || !mach_msg_request_is_here (request, request->msgh_local_port))
+    return false;
+  if (mach_msg_request_is_sound (request))
+    return true;
+  mach_msg_destroy (request);
+  return false;
+}
+
 static void
 serve (void)
 {
@@ -284,11 +298,9 @@ serve (void)
       pthread_mutex_unlock (&server.lock);
       result = mach_msg (&request.head, MACH_RCV_MSG | MACH_RCV_TIMEOUT, 0, sizeof request,
                          server.set, patience, MACH_PORT_NULL);
-      if (result == MACH_MSG_SUCCESS
-          && !mach_msg_request_is_here (&request.head, request.head.msgh_local_port))
-        result = MACH_RCV_TIMED_OUT; /* its memory may come later */
+      bool arrived = can_be_served (result, &request.head);
       pthread_mutex_lock (&server.lock);
-      if (result == MACH_MSG_SUCCESS && !take_notice (&request.head) && !peers_take (&request.head)
+      if (arrived && !take_notice (&request.head) && !peers_take (&request.head)
           && !processes_take (&request.head))
         take_request (&request.head, &reply.head);
       place_tick (server.place, now_us ());

@@ -100,11 +100,13 @@ send (mach_port_t to, int id, mach_port_t port, mach_msg_type_name_t disposition
   note->port_type = type_of (disposition, 64, 1);
   note->port = (mach_port_name_inlined_t){ .name = port };
   note->data_type = type_of (MACH_MSG_TYPE_CHAR, 8, PLACE_MESSAGE_BYTES);
-  if (mach_msg (&note->head, MACH_SEND_MSG | MACH_SEND_TIMEOUT, sizeof *note, 0, MACH_PORT_NULL,
-                SEND_LIMIT_MS, MACH_PORT_NULL)
-      == MACH_MSG_SUCCESS)
+  mach_msg_return_t result = mach_msg (&note->head, MACH_SEND_MSG | MACH_SEND_TIMEOUT, sizeof *note,
+                                       0, MACH_PORT_NULL, SEND_LIMIT_MS, MACH_PORT_NULL);
+  if (result == MACH_MSG_SUCCESS)
     return true;
-  if (disposition == MACH_MSG_TYPE_MOVE_SEND)
+  if (result == MACH_SEND_TIMED_OUT)
+    mach_msg_destroy (&note->head); /* the kernel has returned all rights, also the copies */
+  else if (disposition == MACH_MSG_TYPE_MOVE_SEND)
     drop_right (port);
   return false;
 }
@@ -408,7 +410,7 @@ peers_take (mach_msg_header_t *request)
 
   if (request->msgh_id < NOTE_GREET || request->msgh_id > NOTE_PLACE)
     return false;
-  if (!is_sound (note))
+  if (!is_sound (note) || request->msgh_remote_port != MACH_PORT_NULL) /* notes get no reply */
     mach_msg_destroy (request);
   else if (!take (note))
     drop_right (note->port.name);

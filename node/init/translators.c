@@ -155,6 +155,9 @@ S_fsys_forward (mach_port_t server, mach_port_t reply, mach_msg_type_name_t repl
 boolean_t
 translators_demux (mach_msg_header_t *request, mach_msg_header_t *reply)
 {
-  return request->msgh_local_port == control
-         && (control_server (request, reply) || forward_server (request, reply));
+  bool known = request->msgh_local_port == control
+               && (control_server (request, reply) || forward_server (request, reply));
+  if (known && ((mig_reply_header_t *)reply)->RetCode == MIG_NO_REPLY)
+    mach_msg_destroy_memory (request);
+  return known;
 }

@@ -87,7 +87,10 @@ answer (mach_msg_header_t *request, mach_msg_header_t *reply)
   bool simple = !(reply->msgh_bits & MACH_MSGH_BITS_COMPLEX);
 
   if (simple && code == MIG_NO_REPLY)
-    return;
+    {
+      mach_msg_destroy_memory (request); /* a write that waits has copied its data */
+      return;
+    }
   if (simple && code != KERN_SUCCESS)
     {
       request->msgh_remote_port = MACH_PORT_NULL; /* the right has moved to the reply */
