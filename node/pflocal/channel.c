@@ -39,6 +39,8 @@ static size_t
 extra (bool whole, const struct cargo *cargo)
 {
   size_t more = cargo ? cargo->control_bytes + cargo->right_count * sizeof *cargo->rights : 0;
+  if (more)
+    more += PFLOCAL_CARGO_COST_BYTES;
   return whole ? PFLOCAL_PACKET_COST_BYTES + more : 0;
 }
 
@@ -118,6 +120,16 @@ write_whole (struct channel *channel, const char *data, size_t bytes, struct car
   return 0;
 }
 
+/* Returns the size of the segment that follows LAST, which may be NULL.  A cargo leaves the rest of
+   the segment before it unused.  So segments begin small after a cargo, and double.  */
+static size_t
+next_room (const struct segment *last)
+{
+  if (last && has_cargo (&last->cargo))
+    return PFLOCAL_SEGMENT_BYTES_MIN;
+  return last && last->room < PFLOCAL_SEGMENT_BYTES / 2 ? 2 * last->room : PFLOCAL_SEGMENT_BYTES;
+}
+
 static size_t
 write_stream (struct channel *channel, const char *data, size_t bytes)
 {
@@ -128,8 +140,8 @@ write_stream (struct channel *channel, const char *data, size_t bytes)
       /* A segment with rights or control data is not extended: a read stops at its end.  */
       if (!segment || segment->end == segment->room || has_cargo (&segment->cargo))
         {
-          size_t left = bytes - done;
-          segment = append (channel, left > PFLOCAL_SEGMENT_BYTES ? left : PFLOCAL_SEGMENT_BYTES);
+          size_t left = bytes - done, room = next_room (segment);
+          segment = append (channel, left > room ? left : room);
           if (!segment)
             break;
         }

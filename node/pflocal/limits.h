@@ -13,6 +13,8 @@
 #define PFLOCAL_BACKLOG_MAX 128u
 #define PFLOCAL_SEGMENT_BYTES \
   4096u /* small writes to a stream are collected in segments of this size */
+#define PFLOCAL_SEGMENT_BYTES_MIN 64u /* of the first one after rights or control data */
+#define PFLOCAL_CARGO_COST_BYTES 256u /* for their records, and for that segment */
 #define PFLOCAL_PACKET_COST_BYTES \
   64u /* an empty packet counts as this many bytes, which limits their number */
 #define PFLOCAL_PARKED_SWEEP_MIN \
