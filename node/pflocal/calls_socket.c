@@ -6,6 +6,7 @@
 
 #include "limits.h"
 #include "lookups.h"
+#include "node/heap/rights.h"
 #include "parked.h"
 #include "socket_S.h"
 #include "travel.h"
@@ -331,6 +332,8 @@ load_cargo (struct cargo *cargo, const_portarray_t ports, unsigned port_count, c
 {
   if (port_count > PFLOCAL_PORTS_MAX || control_bytes > PFLOCAL_CONTROL_BYTES_MAX)
     return HURD_EMSGSIZE;
+  if (!rights_may_be_kept (ports, port_count))
+    return HURD_ETOOMANYREFS;
   if (port_count && !(cargo->rights = malloc (port_count * sizeof (*cargo->rights))))
     return HURD_ENOMEM;
   if (control_bytes && !(cargo->control = malloc (control_bytes)))

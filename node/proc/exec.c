@@ -18,6 +18,7 @@
 #include <hurd/process.h>
 #include "image_cache.h"
 #include "new_task.h"
+#include "node/heap/rights.h"
 #include "reassign.h"
 #include "startup_table.h"
 #include "request_limit.h"
@@ -34,6 +35,7 @@ boolean_t node_fs_server (mach_msg_header_t *request, mach_msg_header_t *reply);
 
 #define EXEC_THREADS_MAX 1000 /* limits the programs that are read at the same time */
 #define EXEC_THREADS_READY 8  /* started at once, so that few are made later */
+#define EXEC_FDS_UNCHECKED 16 /* so few in all threads cannot overflow a count of references */
 /* How long the file and the old task may take for all their answers together, and while half of all
    threads are in use.  */
 #define FILE_LIMIT_MS 60000
@@ -59,6 +61,9 @@ copy_startup (struct startup *s, int flags, const void *argv, size_t argv_size, 
                  + int_count * sizeof *ints;
 
   *s = (struct startup){ 0 };
+  if ((fd_count > EXEC_FDS_UNCHECKED && !rights_may_be_kept (fds, fd_count))
+      || (port_count > HURD_INIT_PORT_FILE + 1 && !rights_may_be_kept (ports, port_count)))
+    return HURD_ETOOMANYREFS;
   if (!startup_claim (bytes))
     return HURD_ENOMEM;
   *s = (struct startup){

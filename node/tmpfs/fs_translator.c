@@ -10,6 +10,7 @@
 #include "caches.h"
 #include "fs_S.h"
 #include "limits.h"
+#include "node/heap/rights.h"
 #include "objects.h"
 
 static const struct
@@ -144,6 +145,8 @@ static error_t
 set_socket (struct node *node, const struct ids *ids, int flags, const char *arguments,
             size_t bytes, mach_port_t address)
 {
+  if (!rights_may_be_kept (&address, 1))
+    return HURD_ETOOMANYREFS;
   error_t error = set_passive (node, ids, flags, arguments, bytes);
   if (!error)
     node->address = address; /* a node that was a regular file before had no address */

@@ -5,7 +5,10 @@
 #include <hurd_abi.h>
 
 #include "limits.h"
+#include "node/heap/rights.h"
 #include "objects.h"
+
+static unsigned surroundings_count;
 
 static void
 give_up (mach_port_t right)
@@ -14,12 +17,26 @@ give_up (mach_port_t right)
     mach_port_deallocate (mach_task_self (), right);
 }
 
+/* Counts new surroundings that keep these two rights.  False: there is no room for them.  */
+static bool
+surroundings_claim (mach_port_t shadow_parent, mach_port_t root_parent)
+{
+  if (surroundings_count >= TMPFS_SURROUNDINGS_UNCHECKED
+      && !rights_may_be_kept ((mach_port_t[]){ shadow_parent, root_parent }, 2))
+    return false;
+  if (shadow_parent && !heap_claim_reserve (TMPFS_PORT_BYTES))
+    return false;
+  surroundings_count++;
+  return true;
+}
+
 struct surroundings *
 surroundings_make (struct node *shadow_root, mach_port_t shadow_parent, mach_port_t root_parent)
 {
   struct surroundings *around = malloc (sizeof (*around));
-  if (!around)
+  if (!around || !surroundings_claim (shadow_parent, root_parent))
     {
+      free (around);
       give_up (shadow_parent);
       give_up (root_parent);
       return NULL;
@@ -57,6 +74,9 @@ surroundings_drop (struct surroundings *around)
       assert (around->references);
       if (--around->references)
         return;
+      surroundings_count--;
+      if (around->shadow_parent)
+        heap_release (TMPFS_PORT_BYTES);
       give_up (around->shadow_parent);
       give_up (around->root_parent);
       if (around->shadow_root)
