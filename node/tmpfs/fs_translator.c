@@ -147,8 +147,12 @@ set_socket (struct node *node, const struct ids *ids, int flags, const char *arg
 {
   if (!rights_may_be_kept (&address, 1))
     return HURD_ETOOMANYREFS;
+  if (!node_port_claim ())
+    return HURD_ENOSPC;
   error_t error = set_passive (node, ids, flags, arguments, bytes);
-  if (!error)
+  if (error)
+    heap_release (TMPFS_PORT_BYTES);
+  else
     node->address = address; /* a node that was a regular file before had no address */
   return error;
 }

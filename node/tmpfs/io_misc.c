@@ -170,13 +170,16 @@ static mach_port_t
 identity_of (uint32_t *slot)
 {
   mach_port_t task = mach_task_self ();
-  if (*slot || mach_port_allocate (task, MACH_PORT_RIGHT_RECEIVE, slot) != KERN_SUCCESS)
+  if (*slot || !node_port_claim ())
     return *slot;
-  if (mach_port_move_member (task, *slot, server.receive_set) != KERN_SUCCESS)
+  if (mach_port_allocate (task, MACH_PORT_RIGHT_RECEIVE, slot) == KERN_SUCCESS
+      && mach_port_move_member (task, *slot, server.receive_set) != KERN_SUCCESS)
     {
       mach_port_mod_refs (task, *slot, MACH_PORT_RIGHT_RECEIVE, -1);
       *slot = MACH_PORT_NULL;
     }
+  if (!*slot)
+    heap_release (TMPFS_PORT_BYTES);
   return *slot;
 }
 

@@ -10,6 +10,7 @@
 #define TMPFS_BYTES_MAX_UNKNOWN (256ull << 20)
 #define TMPFS_RESERVE_PART 8u /* one eighth of that is available in addition, for opens and locks */
 #define TMPFS_PORT_BYTES 512u /* roughly the kernel's record of a port */
+#define TMPFS_NODE_PORTS_PART 4u /* of the reserve, for ports that last as long as their files */
 #define TMPFS_PAGER_BYTES \
   (20u << 10) /* roughly libpager's records of a mapped file, without those of its pages */
 #define TMPFS_PAGER_PAGE_BYTES 4u /* its record of a page */

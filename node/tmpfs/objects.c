@@ -82,6 +82,13 @@ object_destroy (struct object *object)
   object->port = MACH_PORT_NULL;
 }
 
+bool
+node_port_claim (void)
+{
+  return heap.used < heap.max + heap.reserve / TMPFS_NODE_PORTS_PART
+         && heap_claim_reserve (TMPFS_PORT_BYTES);
+}
+
 struct object *
 object_of_port (mach_port_t port)
 {

@@ -89,6 +89,9 @@ extern struct server server;
    last send right is gone.  */
 error_t object_make (struct object *object, enum object_kind kind, bool no_senders);
 void object_destroy (struct object *object); /* destroys the port; the memory stays the caller's */
+/* Counts TMPFS_PORT_BYTES for a port that lasts as long as its file: an identity or an address.  A
+   full file system still has some, but they leave room for opens.  False: there is no room.  */
+bool node_port_claim (void);
 struct object *object_of_port (mach_port_t port);
 struct object *object_of_payload (uintptr_t payload);
 void objects_for_each (void (*visit) (struct object *object, void *context), void *context);

@@ -8,6 +8,7 @@
 #include <hurd_abi.h>
 
 #include "ifsock_S.h"
+#include "limits.h"
 #include "lookup.h"
 
 /* Asks the local socket server for an address.  CONTROL is its control port.  If that is null, the
@@ -47,6 +48,7 @@ forget_if_dead (struct node *node)
     {
       mach_port_deallocate (mach_task_self (), node->address);
       node->address = MACH_PORT_NULL;
+      heap_release (TMPFS_PORT_BYTES);
     }
 }
 
@@ -65,11 +67,11 @@ make_address (struct node *node)
     mach_port_deallocate (mach_task_self (), control);
   if (error)
     return error;
-  if (node->address) /* another request was faster */
+  if (node->address || !node_port_claim ()) /* another request may have been faster */
     mach_port_deallocate (mach_task_self (), address);
   else
     node->address = address;
-  return 0;
+  return node->address ? 0 : HURD_ENOSPC;
 }
 
 static error_t

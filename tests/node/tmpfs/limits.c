@@ -106,9 +106,45 @@ test_maps_without_end (void)
     dir_unlink (as_root, (char *)name_of (i));
 }
 
+/* An identity is a port that lasts as long as its file.  */
+static void
+test_identities_without_end (void)
+{
+  fsys_statfsbuf_t before, after;
+  int made = 0;
+  error_t error = 0;
+  file_statfs (as_root, &before);
+  static const string_t name = "many";
+  dir_mkdir (as_root, name, 0700);
+  file_t folder = file_open (as_root, name, 0, 0);
+  while (made < LINKS_MAX && make_file (folder, name_of (made), "") == 0)
+    made++;
+  for (int i = 0; i < made && !error; i++)
+    {
+      file_t file = file_open (folder, name_of (i), 0, 0);
+      mach_port_t identity = MACH_PORT_NULL, system = MACH_PORT_NULL;
+      ino64_t number;
+      error = io_identity (file, &identity, &system, &number);
+      file_close (identity);
+      file_close (system);
+      file_close (file);
+    }
+  check_equal ("identities without end", error, HURD_ENFILE);
+  CHECK_OK ("... leave room for opens", open_error (as_user, ".", HURD_O_READ));
+  while (made > 0)
+    dir_unlink (folder, (char *)name_of (--made));
+  file_close (folder);
+  dir_rmdir (as_root, name);
+  server_count_settled ("opens", 2);
+  file_statfs (as_root, &after);
+  CHECK ("... and end with their files", after.f_bfree + 8 >= before.f_bfree);
+}
+
 void
 test_limits (void)
 {
+  CHECK_OK ("--max-bytes=512k", limit ("--max-bytes=512k"));
+  test_identities_without_end ();
   CHECK_OK ("--max-bytes=2m", limit ("--max-bytes=2m"));
   test_names_without_end ();
   test_opens_without_end ();
