@@ -138,9 +138,9 @@ int path_lookup_last (int dirfd, const char *path, struct last_name *last);
 /* (names.c) Like path_lookup_last, for a new name of anything but a directory.  Returns EEXIST if
    the name exists, and ENOENT if PATH ends with a slash.  */
 int path_lookup_new (int dirfd, const char *path, struct last_name *last);
-/* (names.c) Reads where the symbolic link PORT leads to.  EINVAL if it is none.  *LENGTH is the
+/* (names.c) Reads where the symbolic link PATH leads to.  EINVAL if it is none.  *LENGTH is the
    number of bytes, at most SIZE.  */
-int read_link (mach_port_t port, char *buffer, size_t size, long *length);
+int read_link (int dirfd, const char *path, char *buffer, size_t size, long *length);
 /* (names.c) Makes a file with the passive translator TRANSLATOR (SIZE bytes of strings), and gives
    it the name PATH when it is complete.  ACTIVE is its active translator or, for a socket, its
    address port.  ACTIVE stays the caller's and may be null.  */

@@ -315,18 +315,24 @@ sys_mknod (const char *path, unsigned mode, unsigned long device)
   return sys_mknodat (AT_FDCWD, path, mode, device);
 }
 
-int
-read_link (mach_port_t port, char *buffer, size_t size, long *length)
+static int
+check_link (mach_port_t port)
 {
   io_statbuf_t status;
+  int error = io_stat (port, &status);
+
+  return error ? error : S_ISLNK (status.st_mode) ? 0 : HURD_EINVAL;
+}
+
+static int
+read_target (mach_port_t port, char *buffer, size_t size, long *length)
+{
   data_t data = buffer;
   mach_msg_type_number_t got = size;
-  int error = io_stat (port, &status);
+  int error = check_link (port);
 
   if (error)
     return error;
-  if (!S_ISLNK (status.st_mode))
-    return HURD_EINVAL;
   error = io_read (port, &data, &got, 0, size);
   if (error)
     return error;
@@ -337,6 +343,26 @@ read_link (mach_port_t port, char *buffer, size_t size, long *length)
       vm_deallocate (mach_task_self (), (vm_address_t)data, got);
     }
   return 0;
+}
+
+/* Only a link is opened for reading.  A named pipe would wait, and other files may refuse.  */
+int
+read_link (int dirfd, const char *path, char *buffer, size_t size, long *length)
+{
+  mach_port_t port;
+  int error = path_lookup (dirfd, path, HURD_O_NOLINK, 0, &port);
+
+  if (error)
+    return error;
+  error = check_link (port);
+  drop_port (port);
+  if (error == 0) /* PATH may name another file by now */
+    error = path_lookup (dirfd, path, HURD_O_READ | HURD_O_NOLINK | HURD_O_NONBLOCK, 0, &port);
+  if (error)
+    return error;
+  error = read_target (port, buffer, size, length);
+  drop_port (port);
+  return error;
 }
 
 long
@@ -369,11 +395,7 @@ sys_readlinkat (int dirfd, const char *path, char *buffer, size_t size)
       memcpy (buffer, program, length);
       return length;
     }
-  error = path_lookup (dirfd, path, HURD_O_READ | HURD_O_NOLINK, 0, &port);
-  if (error)
-    return posix_error (error);
-  error = read_link (port, buffer, size, &length);
-  drop_port (port);
+  error = read_link (dirfd, path, buffer, size, &length);
   return error ? posix_error (error) : length;
 }
 

@@ -220,12 +220,13 @@ follow (char *path)
   char target[HURD_NAME_SIZE] = "";
   mach_port_t file;
   long length;
+  bool found = read_link (AT_FDCWD, path, target, sizeof target - 1, &length) == 0;
 
-  if (path_lookup (AT_FDCWD, path, HURD_O_READ | HURD_O_NOLINK, 0, &file) != 0)
-    return false;
-  bool found = read_link (file, target, sizeof target - 1, &length) == 0
-               || script_interpreter (file, target);
-  drop_port (file);
+  if (!found && path_lookup (AT_FDCWD, path, HURD_O_READ | HURD_O_EXEC, 0, &file) == 0)
+    {
+      found = script_interpreter (file, target);
+      drop_port (file);
+    }
   char *name = target[0] == '/' ? path : strrchr (path, '/') + 1;
   if (!found || strlen (target) >= (size_t)(path + HURD_NAME_SIZE - name))
     return false;

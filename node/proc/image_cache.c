@@ -2,6 +2,7 @@
 #include "image_cache.h"
 #include <pthread.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 #include <hurd/identity.h>
@@ -25,6 +26,7 @@ struct version
   /* These are not compared.  */
   bool settled; /* the file has not changed for a while, so its image may be kept */
   bool open;    /* everybody may read the file */
+  bool special; /* it is no regular file */
 };
 
 struct kept_image
@@ -66,7 +68,7 @@ drop (mach_port_t right)
 }
 
 /* Asks FILE for its version.  Its identity is a new reference.  False if the file does not
-   tell.  */
+   tell; then only `special' may be set.  */
 static bool
 ask_version (mach_port_t file, struct version *version)
 {
@@ -77,8 +79,10 @@ ask_version (mach_port_t file, struct version *version)
 
   if (identity_status (file, &identity, &status))
     { /* it is not a file of the node's own server */
-      if (io_stat (file, &status) || io_identity (file, &identity, &filesystem, &number))
+      if (io_stat (file, &status))
         return false;
+      if (io_identity (file, &identity, &filesystem, &number))
+        identity = filesystem = MACH_PORT_NULL;
       drop (filesystem);
     }
   clock_gettime (CLOCK_REALTIME, &now);
@@ -89,8 +93,9 @@ ask_version (mach_port_t file, struct version *version)
                                status.st_ctim,
                                status.st_mtim.tv_sec < now.tv_sec - IMAGE_SETTLED_SECONDS
                                    || status.st_mtim.tv_sec > now.tv_sec + IMAGE_SETTLED_SECONDS,
-                               (status.st_mode & S_IROTH) != 0 };
-  if (MACH_PORT_VALID (identity) && status.st_size > 0)
+                               (status.st_mode & S_IROTH) != 0,
+                               !S_ISREG (status.st_mode) };
+  if (MACH_PORT_VALID (identity) && status.st_size > 0 && !version->special)
     return true;
   drop (identity);
   return false;
@@ -329,11 +334,18 @@ make (mach_port_t file, const struct version *version)
   return NULL;
 }
 
+/* A read from a pipe or a terminal would wait, and take the input of other programs.  */
+static int
+refuse_read (void *cookie, uint64_t offset, size_t want, vm_address_t *data, size_t *got)
+{
+  return HURD_EACCES;
+}
+
 struct elf_source
 image_cache_source (mach_port_t *file, const struct claimed_version *claimed,
                     struct kept_image **used)
 {
-  struct version version;
+  struct version version = { 0 };
   struct kept_image *image;
 
   pthread_mutex_lock (&cache.lock);
@@ -342,7 +354,7 @@ image_cache_source (mach_port_t *file, const struct claimed_version *claimed,
   if (image)
     return image_source (image->image);
   if (!ask_version (*file, &version))
-    return elf_source_file (file);
+    return version.special ? (struct elf_source){ .read = refuse_read } : elf_source_file (file);
   pthread_mutex_lock (&cache.lock);
   image = find (&version);
   pthread_mutex_unlock (&cache.lock);

@@ -330,6 +330,9 @@ check_type (const struct node *node, int flags)
     return HURD_EISDIR;
   if (S_ISLNK (node->mode) && (flags & (HURD_O_WRITE | HURD_O_EXEC)))
     return HURD_ELOOP;
+  if ((flags & HURD_O_EXEC) && !(flags & HURD_O_NOTRANS) && !S_ISREG (node->mode)
+      && !S_ISDIR (node->mode))
+    return HURD_EACCES;
   if ((S_ISCHR (node->mode) || S_ISBLK (node->mode)) && uses && !(flags & HURD_O_NOTRANS)
       && !device_is_known (node))
     return HURD_ENXIO;
@@ -372,7 +375,7 @@ lookup_open (struct node *node, struct surroundings *around, struct ids *ids, in
 {
   open_t open;
   if (device_is_terminal (node) && flags & (HURD_O_READ | HURD_O_WRITE)
-      && !(flags & HURD_O_NOTRANS))
+      && !(flags & (HURD_O_NOTRANS | HURD_O_EXEC)))
     {
       result->retry = FS_RETRY_MAGICAL;
       strcpy (result->name, "tty");
