@@ -275,23 +275,31 @@ scan_names (mach_port_t parent, struct place parent_place, struct place child, c
     }
 }
 
-/* Finds the NAME of CHILD in PARENT.  If CHILD is a mount, every mount in PARENT may have to be
-   asked, and the machine of one may be dead.  So the names in chdir's argument and in the shell's
-   PWD are tried first, and the first look waits for no mount for long.  */
+/* Finds the NAME of the mount CHILD in PARENT.  Every mount in PARENT may have to be asked, so the
+   names in chdir's argument and in the shell's PWD are tried first.  */
+static int
+name_of_mount (mach_port_t parent, struct place parent_place, struct place child, char *name)
+{
+  if (name_from_path (parent, parent_place, child, last_path, name)
+      || name_from_path (parent, parent_place, child, getenv ("PWD"), name))
+    return 0;
+  return scan_names (parent, parent_place, child, name);
+}
+
+/* Finds the NAME of CHILD in PARENT.  The machine of another mount may be dead, so the first look
+   waits for no mount for long.  */
 static int
 name_in_parent (mach_port_t parent, struct place parent_place, struct place child, char *name)
 {
+  unsigned limit_ms = posix_self ()->request_limit_ms;
   int error;
 
   if (parent_place.filesystem == child.filesystem)
     return scan_names (parent, parent_place, child, name);
-  if (name_from_path (parent, parent_place, child, last_path, name)
-      || name_from_path (parent, parent_place, child, getenv ("PWD"), name))
-    return 0;
   posix_self ()->request_limit_ms = MOUNT_LIMIT_MS;
-  error = scan_names (parent, parent_place, child, name);
-  posix_self ()->request_limit_ms = 0;
-  return error ? scan_names (parent, parent_place, child, name) : 0;
+  error = name_of_mount (parent, parent_place, child, name);
+  posix_self ()->request_limit_ms = limit_ms;
+  return error ? name_of_mount (parent, parent_place, child, name) : 0;
 }
 
 /* Puts "/NAME" in front of the path that begins at *START in BUFFER.  */
