@@ -20,11 +20,11 @@ apply (mach_port_t port, const struct change *change)
   switch (change->what)
     {
     case CHANGE_MODE:
-      return file_chmod (port, change->mode & 07777);
+      return PERSISTENT (file_chmod (port, change->mode & 07777));
     case CHANGE_OWNER:
-      return file_chown (port, change->uid, change->gid);
+      return PERSISTENT (file_chown (port, change->uid, change->gid));
     default:
-      return file_utimens (port, change->access, change->modification);
+      return PERSISTENT (file_utimens (port, change->access, change->modification));
     }
 }
 

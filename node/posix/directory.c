@@ -111,7 +111,7 @@ static int
 check_directory (mach_port_t port)
 {
   io_statbuf_t status;
-  int error = io_stat (port, &status);
+  int error = PERSISTENT (io_stat (port, &status));
 
   return error ? error : S_ISDIR (status.st_mode) ? 0 : HURD_ENOTDIR;
 }
@@ -182,7 +182,7 @@ static int
 place_of (mach_port_t port, struct place *place)
 {
   io_statbuf_t status;
-  int error = io_stat (port, &status);
+  int error = PERSISTENT (io_stat (port, &status));
 
   *place = (struct place){ status.st_fsid, status.st_ino };
   return error;
@@ -251,7 +251,8 @@ scan_names (mach_port_t parent, struct place parent_place, struct place child, c
       data_t data = NULL;
       mach_msg_type_number_t size = 0;
       int count = 0, done = 0,
-          error = dir_readdir (parent, &data, &size, first, ALL_ENTRIES, READDIR_BYTES, &count);
+          error = PERSISTENT (
+              dir_readdir (parent, &data, &size, first, ALL_ENTRIES, READDIR_BYTES, &count));
       const struct hurd_dirent *entry;
       bool found = false;
       size_t at = 0;

@@ -91,7 +91,7 @@ read_script (mach_port_t file, struct script *script)
 {
   char line[SCRIPT_LINE_MAX_BYTES + 1], *data = line, *at, *end;
   mach_msg_type_number_t got = SCRIPT_LINE_MAX_BYTES;
-  int error = io_read (file, &data, &got, 0, SCRIPT_LINE_MAX_BYTES);
+  int error = PERSISTENT (io_read (file, &data, &got, 0, SCRIPT_LINE_MAX_BYTES));
 
   if (error)
     return error;

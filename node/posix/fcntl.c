@@ -18,7 +18,7 @@
 static long
 get_flags (mach_port_t port)
 {
-  int bits = 0, error = io_get_openmodes (port, &bits);
+  int bits = 0, error = PERSISTENT (io_get_openmodes (port, &bits));
 
   return error ? posix_error (error) : hurd_open_flags_to_musl (bits);
 }
@@ -27,12 +27,12 @@ static long
 set_flags (mach_port_t port, int flags)
 {
   int before = 0, wanted = hurd_open_flags (flags) & HURD_CHANGEABLE;
-  int error = io_get_openmodes (port, &before);
+  int error = PERSISTENT (io_get_openmodes (port, &before));
 
   if (error == 0 && wanted & ~before)
-    error = io_set_some_openmodes (port, wanted & ~before);
+    error = PERSISTENT (io_set_some_openmodes (port, wanted & ~before));
   if (error == 0 && before & ~wanted & HURD_CHANGEABLE)
-    error = io_clear_some_openmodes (port, before & ~wanted & HURD_CHANGEABLE);
+    error = PERSISTENT (io_clear_some_openmodes (port, before & ~wanted & HURD_CHANGEABLE));
   return posix_error (error);
 }
 
@@ -81,7 +81,7 @@ record_locks_close (mach_port_t port)
   flock_t all = { .l_type = HURD_F_UNLCK };
 
   if (lock_owner != MACH_PORT_NULL)
-    file_record_lock (port, HURD_F_SETLK64, &all, lock_owner, MACH_MSG_TYPE_COPY_SEND);
+    PERSISTENT (file_record_lock (port, HURD_F_SETLK64, &all, lock_owner, MACH_MSG_TYPE_COPY_SEND));
 }
 
 static bool
@@ -129,7 +129,8 @@ record_lock (mach_port_t port, int command, struct flock *lock)
 static long
 owner (mach_port_t port, int command, int *pid)
 {
-  return posix_error (command == F_GETOWN ? io_get_owner (port, pid) : io_mod_owner (port, *pid));
+  return posix_error (command == F_GETOWN ? PERSISTENT (io_get_owner (port, pid))
+                                          : PERSISTENT (io_mod_owner (port, *pid)));
 }
 
 static long

@@ -226,6 +226,17 @@ pause_if_crowded (int error)
   return error == HURD_EUSERS ? posix_pause_for_server () : error;
 }
 
+/* Makes an RPC that no signal interrupts, and repeats it while the server is crowded.  A file
+   server may refuse any request in this way.  */
+#define PERSISTENT(rpc)                                                        \
+  ({                                                                           \
+    int answer_;                                                               \
+    do                                                                         \
+      answer_ = (rpc);                                                         \
+    while (answer_ == HURD_EUSERS && posix_pause_for_server () == HURD_EINTR); \
+    answer_;                                                                   \
+  })
+
 /* Makes an RPC that a signal may interrupt.  The server may also return EINTR for another thread's
    sake.  Then no signal has come for this thread, and the RPC is repeated.  */
 #define INTERRUPTIBLE(rpc)                                                   \

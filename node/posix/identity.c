@@ -64,9 +64,9 @@ sys_sethostname (const char *name, size_t size)
   int error = machine_lookup_to ("/etc/hostname", HURD_O_WRITE | HURD_O_CREAT, &file);
   if (error)
     return posix_error (error);
-  error = io_write (file, line, size, 0, &written);
+  error = PERSISTENT (io_write (file, line, size, 0, &written));
   if (error == 0)
-    error = file_set_size (file, size);
+    error = PERSISTENT (file_set_size (file, size));
   drop_port (file);
   return posix_error (error);
 }

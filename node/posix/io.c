@@ -48,7 +48,7 @@ is_regular (mach_port_t port)
 {
   io_statbuf_t status;
 
-  return io_stat (port, &status) == 0 && S_ISREG (status.st_mode);
+  return PERSISTENT (io_stat (port, &status)) == 0 && S_ISREG (status.st_mode);
 }
 
 /* Like INTERRUPTIBLE, but a signal does not end the transfer of a regular file: programs rely on
@@ -155,7 +155,7 @@ take_conch (mach_port_t port)
 {
   mach_port_t own = MACH_PORT_NULL;
 
-  if (io_duplicate (port, &own))
+  if (PERSISTENT (io_duplicate (port, &own)))
     return MACH_PORT_NULL;
   if (TRANSFER (own, io_get_conch (own)) == 0)
     return own;
@@ -168,7 +168,7 @@ give_conch_back (mach_port_t own)
 {
   if (own == MACH_PORT_NULL)
     return;
-  io_release_conch (own);
+  PERSISTENT (io_release_conch (own));
   drop_port (own);
 }
 
@@ -177,7 +177,7 @@ give_conch_back (mach_port_t own)
 static bool
 has_lost_conch (mach_port_t own)
 {
-  return own != MACH_PORT_NULL && io_release_conch (own) == HURD_ENOLCK;
+  return own != MACH_PORT_NULL && PERSISTENT (io_release_conch (own)) == HURD_ENOLCK;
 }
 
 /* Writes zeroes from the end of the file up to END: all of them or none.  */
@@ -186,7 +186,7 @@ add_zeroes (mach_port_t port, long end)
 {
   static const char zeroes[ZEROES_BYTES];
   io_statbuf_t status = { 0 };
-  long result = posix_error (io_stat (port, &status));
+  long result = posix_error (PERSISTENT (io_stat (port, &status)));
 
   for (long at = status.st_size; result >= 0 && at < end; at += result)
     {
@@ -194,7 +194,7 @@ add_zeroes (mach_port_t port, long end)
       if (result == 0)
         result = -ENOSPC;
       if (result < 0)
-        file_set_size (port, status.st_size);
+        PERSISTENT (file_set_size (port, status.st_size));
     }
   return result < 0 ? result : 0;
 }
@@ -222,7 +222,7 @@ appends (mach_port_t port)
 {
   int modes;
 
-  return io_get_openmodes (port, &modes) != 0 || modes & HURD_O_APPEND;
+  return PERSISTENT (io_get_openmodes (port, &modes)) != 0 || modes & HURD_O_APPEND;
 }
 
 /* Writes the parts through OWN, which has the conch; or through PORT, if OWN is null or loses it.
@@ -487,7 +487,7 @@ sys_lseek (int fd, long offset, int whence)
     }
   else
     {
-      result = posix_error (io_seek (open_port->port, offset, whence, &position));
+      result = posix_error (PERSISTENT (io_seek (open_port->port, offset, whence, &position)));
     }
   open_port_put (open_port);
   return result < 0 ? result : position;
@@ -499,9 +499,8 @@ set_size (mach_port_t port, long size)
 {
   int error;
 
-  do
-    error = pause_if_crowded (file_set_size (port, size));
-  while (error == HURD_EINTR);
+  while ((error = PERSISTENT (file_set_size (port, size))) == HURD_EINTR)
+    continue;
   return error == HURD_EOPNOTSUPP || error == MIG_BAD_ID ? -EINVAL : posix_error (error);
 }
 
@@ -565,7 +564,7 @@ sys_sync (void)
   mach_port_t root = root_directory ();
 
   if (MACH_PORT_VALID (root))
-    file_syncfs (root, 1, 1);
+    PERSISTENT (file_syncfs (root, 1, 1));
   drop_port (root);
   return 0;
 }
@@ -578,7 +577,7 @@ posix_file_map (int fd, mach_port_t *rd, mach_port_t *wr, mach_port_t *file)
 
   if (!open_port)
     return -EBADF;
-  error = io_map (open_port->port, rd, wr);
+  error = PERSISTENT (io_map (open_port->port, rd, wr));
   if (error == 0 && file
       && mach_port_mod_refs (mach_task_self (), open_port->port, MACH_PORT_RIGHT_SEND, 1) == 0)
     *file = open_port->port;

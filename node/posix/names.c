@@ -32,7 +32,7 @@ check_directory_name (const struct last_name *last)
 
   if (error)
     return error;
-  error = io_stat (port, &status);
+  error = PERSISTENT (io_stat (port, &status));
   drop_port (port);
   return error ? error : S_ISDIR (status.st_mode) ? 0 : HURD_ENOTDIR;
 }
@@ -65,9 +65,10 @@ sys_mkdirat (int dirfd, const char *path, unsigned mode)
 
   if (error)
     return posix_error (error);
-  error = is_fixed (&last)
-              ? HURD_EEXIST
-              : dir_mkdir (last.directory, last.name, mode & 07777 & ~current_umask ());
+  error
+      = is_fixed (&last)
+            ? HURD_EEXIST
+            : PERSISTENT (dir_mkdir (last.directory, last.name, mode & 07777 & ~current_umask ()));
   drop_port (last.directory);
   return posix_error (error);
 }
@@ -85,7 +86,7 @@ remove_directory (const struct last_name *last)
     return HURD_EBUSY;
   if (is_fixed (last))
     return last->name[1] == '.' ? HURD_ENOTEMPTY : HURD_EINVAL;
-  return dir_rmdir (last->directory, last->name);
+  return PERSISTENT (dir_rmdir (last->directory, last->name));
 }
 
 static int
@@ -95,7 +96,7 @@ remove_file (const struct last_name *last)
 
   if (error == 0 && last->slash)
     error = HURD_EISDIR;
-  return error ? error : dir_unlink (last->directory, last->name);
+  return error ? error : PERSISTENT (dir_unlink (last->directory, last->name));
 }
 
 long
@@ -139,7 +140,8 @@ rename_between (int old_dirfd, const char *old_path, int new_dirfd, const char *
       else if (old.slash || new.slash) /* a slash at the end of either path demands a directory */
         error = check_directory_name (&old);
       if (error == 0)
-        error = dir_rename (old.directory, old.name, new.directory, new.name, exclusive);
+        error
+            = PERSISTENT (dir_rename (old.directory, old.name, new.directory, new.name, exclusive));
       drop_port (new.directory);
     }
   drop_port (old.directory);
@@ -183,7 +185,7 @@ link_node (mach_port_t node, int dirfd, const char *path)
 
   if (error)
     return error;
-  error = dir_link (last.directory, node, last.name, 1);
+  error = PERSISTENT (dir_link (last.directory, node, last.name, 1));
   drop_port (last.directory);
   return error;
 }
@@ -199,7 +201,7 @@ sys_linkat (int old_dirfd, const char *old_path, int new_dirfd, const char *new_
 
   if (error)
     return posix_error (error);
-  error = file_getlinknode (file, &node);
+  error = PERSISTENT (file_getlinknode (file, &node));
   drop_port (file);
   if (error)
     return posix_error (error);
@@ -224,13 +226,14 @@ path_make_translated (int dirfd, const char *path, unsigned mode, const char *tr
 
   if (error)
     return error;
-  error = dir_mkfile (last.directory, HURD_O_WRITE, mode, &node);
+  error = PERSISTENT (dir_mkfile (last.directory, HURD_O_WRITE, mode, &node));
   if (error == 0)
     {
-      error = file_set_translator (node, FS_TRANS_EXCL | FS_TRANS_SET, FS_TRANS_EXCL | FS_TRANS_SET,
-                                   0, translator, size, active, MACH_MSG_TYPE_COPY_SEND);
+      error = PERSISTENT (file_set_translator (node, FS_TRANS_EXCL | FS_TRANS_SET,
+                                               FS_TRANS_EXCL | FS_TRANS_SET, 0, translator, size,
+                                               active, MACH_MSG_TYPE_COPY_SEND));
       if (error == 0)
-        error = dir_link (last.directory, node, last.name, 1);
+        error = PERSISTENT (dir_link (last.directory, node, last.name, 1));
       drop_port (node);
     }
   drop_port (last.directory);
@@ -319,7 +322,7 @@ static int
 check_link (mach_port_t port)
 {
   io_statbuf_t status;
-  int error = io_stat (port, &status);
+  int error = PERSISTENT (io_stat (port, &status));
 
   return error ? error : S_ISLNK (status.st_mode) ? 0 : HURD_EINVAL;
 }
@@ -333,7 +336,7 @@ read_target (mach_port_t port, char *buffer, size_t size, long *length)
 
   if (error)
     return error;
-  error = io_read (port, &data, &got, 0, size);
+  error = PERSISTENT (io_read (port, &data, &got, 0, size));
   if (error)
     return error;
   *length = got < size ? got : size;

@@ -19,7 +19,7 @@ check_opened (mach_port_t port, int flags)
 
   if (!(flags & (O_DIRECTORY | O_NOFOLLOW)))
     return 0;
-  error = io_stat (port, &status);
+  error = PERSISTENT (io_stat (port, &status));
   if (error)
     return error;
   if (flags & O_NOFOLLOW && !(flags & O_PATH) && S_ISLNK (status.st_mode))
@@ -37,8 +37,8 @@ open_nameless (int dirfd, const char *path, int flags, unsigned mode, mach_port_
 
   if (error)
     return error;
-  error = dir_mkfile (directory, hurd_open_flags (flags & ~O_TMPFILE), mode & ~current_umask (),
-                      file);
+  error = PERSISTENT (
+      dir_mkfile (directory, hurd_open_flags (flags & ~O_TMPFILE), mode & ~current_umask (), file));
   drop_port (directory);
   return error;
 }

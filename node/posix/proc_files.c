@@ -201,11 +201,11 @@ make_file (const struct text *text, mach_port_t *file)
 
   if (error)
     return error;
-  error = dir_mkfile (folder, HURD_O_WRITE, 0444, file);
+  error = PERSISTENT (dir_mkfile (folder, HURD_O_WRITE, 0444, file));
   drop_port (folder);
   if (error)
     return error;
-  error = io_write (*file, text->bytes, text->used, 0, &written);
+  error = PERSISTENT (io_write (*file, text->bytes, text->used, 0, &written));
   if (error == 0 && written == text->used)
     return 0;
   drop_port (*file);

@@ -136,11 +136,12 @@ write_position (mach_port_t port)
   loff_t position;
   int modes = 0;
 
-  if (io_stat (port, &status) || !S_ISREG (status.st_mode) || io_get_openmodes (port, &modes))
+  if (PERSISTENT (io_stat (port, &status)) || !S_ISREG (status.st_mode)
+      || PERSISTENT (io_get_openmodes (port, &modes)))
     return -1;
   if (modes & HURD_O_APPEND)
     return status.st_size;
-  return io_seek (port, 0, SEEK_CUR, &position) ? -1 : position;
+  return PERSISTENT (io_seek (port, 0, SEEK_CUR, &position)) ? -1 : position;
 }
 
 long

@@ -146,7 +146,7 @@ local_port (const struct sockaddr_un *name, socklen_t size, mach_port_t *port)
   error = path_lookup (AT_FDCWD, path, 0, 0, &file);
   if (error)
     return error;
-  error = ifsock_getsockaddr (file, port);
+  error = PERSISTENT (ifsock_getsockaddr (file, port));
   drop_port (file);
   return error == MIG_BAD_ID || error == HURD_EOPNOTSUPP ? HURD_ECONNREFUSED : error;
 }

@@ -111,7 +111,7 @@ static int
 statfs_port (mach_port_t port, struct statfs *to)
 {
   fsys_statfsbuf_t from;
-  int error = file_statfs (port, &from);
+  int error = PERSISTENT (file_statfs (port, &from));
 
   if (error)
     return statfs_of_channel (port, to) ? 0 : error;
@@ -169,7 +169,7 @@ sys_faccessat2 (int dirfd, const char *path, int mode, int flags)
   error = path_lookup (dirfd, path, flags & AT_SYMLINK_NOFOLLOW ? HURD_O_NOLINK : 0, 0, &port);
   if (error)
     return posix_error (error);
-  error = file_check_access (port, &allowed);
+  error = PERSISTENT (file_check_access (port, &allowed));
   drop_port (port);
   if (error)
     return posix_error (error);

@@ -216,7 +216,7 @@ static int
 readable (mach_port_t port, int *count)
 {
   vm_size_t amount = 0;
-  int error = io_readable (port, &amount);
+  int error = PERSISTENT (io_readable (port, &amount));
 
   *count = amount;
   return error;
@@ -375,8 +375,8 @@ sys_ioctl (int fd, unsigned request, void *argument)
       break;
     case FIONBIO:
       bits = HURD_O_NONBLOCK;
-      error = *(int *)argument ? io_set_some_openmodes (open_port->port, bits)
-                               : io_clear_some_openmodes (open_port->port, bits);
+      error = *(int *)argument ? PERSISTENT (io_set_some_openmodes (open_port->port, bits))
+                               : PERSISTENT (io_clear_some_openmodes (open_port->port, bits));
       break;
     default:
       error = terminal_error (control (open_port->port, request, argument));
