@@ -24,6 +24,8 @@ boolean_t exc_server (mach_msg_header_t *request, mach_msg_header_t *reply);
 
 /* The signal thread has it while it works, but not while it waits for a message.  */
 static posix_lock_t at_work;
+/* A wake message is under way.  More of them would leave no room for signals in the port.  */
+static bool is_woken;
 
 enum {
   SIGNAL_STACK_BYTES = 32768,
@@ -43,9 +45,13 @@ signal_thread_wake (void)
     .msgh_id = WAKE_MESSAGE_ID,
   };
 
+  if (__atomic_exchange_n (&is_woken, true, __ATOMIC_SEQ_CST))
+    return;
   /* If the queue is full, the signal thread is about to look anyway.  */
-  mach_msg (&message, MACH_SEND_MSG | MACH_SEND_TIMEOUT, sizeof message, 0, MACH_PORT_NULL, 0,
-            MACH_PORT_NULL);
+  if (mach_msg (&message, MACH_SEND_MSG | MACH_SEND_TIMEOUT, sizeof message, 0, MACH_PORT_NULL, 0,
+                MACH_PORT_NULL)
+      == MACH_SEND_TIMED_OUT)
+    mach_msg_destroy (&message);
 }
 
 /* ---- msg.defs */
@@ -394,6 +400,7 @@ serve (void *unused)
   mig_get_reply_port ();
   for (;;)
     {
+      __atomic_store_n (&is_woken, false, __ATOMIC_SEQ_CST);
       long wait_ms = limits_check_processor_time (signal_timers_wait_ms ());
       mach_msg_return_t result = mach_msg (
           (mach_msg_header_t *)request, MACH_RCV_MSG | (wait_ms < 0 ? 0 : MACH_RCV_TIMEOUT), 0,
@@ -424,6 +431,7 @@ signal_thread_listen (mach_port_t port)
   mach_port_move_member (mach_task_self (), signal_state.message_port, MACH_PORT_NULL);
   mach_port_move_member (mach_task_self (), port, signal_state.port_set);
   signal_state.message_port = port;
+  __atomic_store_n (&is_woken, false, __ATOMIC_SEQ_CST);
 }
 
 void

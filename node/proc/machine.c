@@ -106,14 +106,14 @@ machine_answer (const mach_msg_header_t *request)
   return true;
 }
 
-void
+bool
 machine_give_up (void)
 {
   int64_t now = now_ms ();
   struct process *process = proc_server.processes;
 
   if (now < proc_server.next_look_ms)
-    return;
+    return false;
   proc_server.next_look_ms = now + PROC_LOOK_MS;
   while (process)
     if (process->asks_machine && now - process->asked_ms > PROC_MACHINE_ANSWER_MS)
@@ -124,6 +124,7 @@ machine_give_up (void)
       }
     else
       process = process->next;
+  return true;
 }
 
 kern_return_t

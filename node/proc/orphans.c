@@ -32,7 +32,7 @@ end_orphans (pid_t group)
   if (!stopped || !group_is_orphaned (group))
     return;
   for (int i = 0; i < 2; i++)
-    for (const struct process *p = proc_server.processes; p; p = p->next)
+    for (struct process *p = proc_server.processes; p; p = p->next)
       if (p->pgrp == group && p->life != LIFE_ZOMBIE)
         post_signal (p, &(siginfo_t){ .si_signo = signals[i], .si_code = SI_KERNEL });
 }

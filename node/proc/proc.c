@@ -31,10 +31,19 @@ task_is_dead (mach_port_t task)
   mach_port_deallocate (mach_task_self (), task);
 }
 
+static void
+do_timed_work (void)
+{
+  if (machine_give_up () && proc_server.signals_wait)
+    post_all_unsent ();
+}
+
 static boolean_t
 demux (mach_msg_header_t *request, mach_msg_header_t *reply)
 {
-  machine_give_up ();
+  do_timed_work ();
+  if (proc_server.signals_wait) /* the sender runs, so its message port may have room again */
+    post_unsent (process_of_port (request->msgh_local_port));
   if (request->msgh_local_port == proc_server.notify_port)
     {
       if (request->msgh_id == MACH_NOTIFY_DEAD_NAME)
@@ -135,6 +144,6 @@ main (int argc, char **argv)
 
       if (error != MACH_RCV_TIMED_OUT)
         die ("receive", error);
-      machine_give_up ();
+      do_timed_work ();
     }
 }

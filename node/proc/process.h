@@ -55,8 +55,10 @@ struct process
   bool wants_stopped_children;
   int status; /* as waitpid returns it, but in the Hurd's numbers */
   int sigcode;
-  uint64_t program; /* the number that owners.c has given its present program, or 0 */
-  unsigned waits;   /* how many requests of this process wait, see wait.c */
+  unsigned unsent_signals; /* bit N: its message port has not taken signal N yet */
+  siginfo_t unsent_child;  /* the SIGCHLD among them */
+  uint64_t program;        /* the number that owners.c has given its present program, or 0 */
+  unsigned waits;          /* how many requests of this process wait, see wait.c */
   struct usage ended_tasks, task_usage, children; /* see usage.c */
   vm_address_t argv, envp;                        /* addresses in the task; 0 if unknown */
   char executable[HURD_NAME_SIZE];
@@ -81,6 +83,7 @@ struct proc_server
   pid_t last_pid;       /* without the node's part */
   int node;             /* the number of this node in its cluster, or 0 */
   int64_t next_look_ms; /* see machine_give_up */
+  bool signals_wait;    /* some process may have unsent signals */
 };
 extern struct proc_server proc_server;
 
@@ -136,8 +139,8 @@ bool machine_ask (struct process *process);
    is something else.  */
 bool machine_answer (const mach_msg_header_t *request);
 /* Treats the machines as lost that have not answered for PROC_MACHINE_ANSWER_MS.  Looks for them
-   every PROC_LOOK_MS, however often it is called.  */
-void machine_give_up (void);
+   every PROC_LOOK_MS, however often it is called.  Returns whether it has looked.  */
+bool machine_give_up (void);
 
 /* ---- spare.c.  A task that is kept in case the machine of the next one is lost. */
 /* Called after an exec: takes over the right to OLD_TASK if it has to be kept.  */
@@ -187,9 +190,14 @@ void usage_tell (const struct process *child, rusage_t *rusage);
 void usage_inherit (struct process *parent, const struct process *child);
 
 /* ---- post.c */
-/* Sends SIGCHLD for CHILD to PARENT.  If PARENT's queue is full, the signal is lost.  */
+/* Sends SIGCHLD for CHILD to PARENT.  */
 void post_child_change (struct process *parent, const struct process *child);
-/* Sends a signal, with musl's numbers in INFO.  If PROCESS takes no messages, it is lost.  */
-void post_signal (const struct process *process, const siginfo_t *info);
+/* Sends a signal below 32, with musl's numbers in INFO.  If the message port of PROCESS is full or
+   not known yet, the signal waits here.  Equal signals that wait become one.  */
+void post_signal (struct process *process, const siginfo_t *info);
+/* Tries again to send the signals that wait for PROCESS, which may be NULL.  */
+void post_unsent (struct process *process);
+/* The same for all processes.  */
+void post_all_unsent (void);
 
 #endif
