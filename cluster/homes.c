@@ -128,5 +128,5 @@ homes_ask (unsigned *home_count)
 int
 home_signal (const struct home *home, int pid, int signal)
 {
-  return hurd_to_errno (node_signal (home->server, pid, hurd_signal (signal)));
+  return hurd_to_errno (node_signal (home->server, pid, hurd_signal (signal), 0, 0, 0));
 }

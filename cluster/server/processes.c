@@ -21,6 +21,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 boolean_t spread_server (mach_msg_header_t *request, mach_msg_header_t *reply);
@@ -111,22 +112,37 @@ S_node_processes (mach_port_t door, data_t *processes, mach_msg_type_number_t *b
   return 0;
 }
 
-static int
-signal_here (int pid, int signal)
+/* The arguments of spread_signal.  */
+struct signal_request
 {
-  int number = hurd_signal_to_musl (signal);
+  int pid, signal, code, sender;
+  vm_offset_t value;
+};
+
+static int
+signal_here (const struct signal_request *request)
+{
+  int pid = request->pid, number = hurd_signal_to_musl (request->signal);
+  siginfo_t info = { .si_code = request->code };
 
   if (abs (pid) / HURD_PIDS_OF_NODE != getpid () / HURD_PIDS_OF_NODE)
     return HURD_EXDEV;
-  if (signal != 0 && number == 0)
+  if (request->signal != 0 && number == 0)
     return HURD_EINVAL;
-  return kill (pid, number) == 0 ? 0 : errno == ESRCH ? HURD_ESRCH : HURD_EPERM;
+  info.si_pid = request->sender;
+  info.si_value.sival_ptr = (void *)request->value;
+  if ((info.si_code < 0 ? syscall (SYS_rt_sigqueueinfo, pid, number, &info) : kill (pid, number))
+      == 0)
+    return 0;
+  return errno == ESRCH || errno == EAGAIN ? hurd_from_errno (errno) : HURD_EPERM;
 }
 
 kern_return_t
-S_node_signal (mach_port_t door, int pid, int signal)
+S_node_signal (mach_port_t door, int pid, int signal, int code, int sender, vm_offset_t value)
 {
-  return door == server.door ? signal_here (pid, signal) : HURD_EPERM;
+  struct signal_request request = { pid, signal, code, sender, value };
+
+  return door == server.door ? signal_here (&request) : HURD_EPERM;
 }
 
 /* --- a signal for a process of any home ---------------------------------------------------
@@ -138,7 +154,7 @@ struct broadcast
 {
   pthread_mutex_t lock;
   pthread_cond_t answered;
-  int pid, signal;
+  struct signal_request request;
   unsigned missing;
   bool abandoned; /* the last thread frees it */
   int result;     /* of the node that knows most about the process */
@@ -154,6 +170,7 @@ static int
 ask (const struct question *question)
 {
   char path[sizeof NODES "//servers/spread" + NODE_NAME_BYTES];
+  const struct signal_request *request = &question->broadcast->request;
   mach_port_t other;
   int result;
 
@@ -161,9 +178,9 @@ ask (const struct question *question)
   other = file_name_lookup (path, 0, 0);
   if (other == MACH_PORT_NULL)
     return HURD_EHOSTDOWN;
-  result = other == server.door
-               ? HURD_EXDEV
-               : node_signal (other, question->broadcast->pid, question->broadcast->signal);
+  result = other == server.door ? HURD_EXDEV
+                                : node_signal (other, request->pid, request->signal, request->code,
+                                               request->sender, request->value);
   drop_right (other);
   return result;
 }
@@ -185,6 +202,7 @@ rank (int result)
     case 0:
       return 4;
     case HURD_ESRCH: /* only the home node says so */
+    case HURD_EAGAIN:
       return 3;
     case HURD_EPERM:
       return 1;
@@ -253,8 +271,9 @@ ask_all (struct broadcast *broadcast)
 }
 
 kern_return_t
-S_spread_signal (mach_port_t door, int pid, int signal)
+S_spread_signal (mach_port_t door, int pid, int signal, int code, int sender, vm_offset_t value)
 {
+  struct signal_request request = { pid, signal, code, sender, value };
   struct broadcast *broadcast;
   struct timespec until;
   int result;
@@ -262,7 +281,7 @@ S_spread_signal (mach_port_t door, int pid, int signal)
 
   if (door != server.door)
     return HURD_EPERM;
-  result = signal_here (pid, signal);
+  result = signal_here (&request);
   if (result != HURD_EXDEV)
     return result;
   broadcast = calloc (1, sizeof *broadcast);
@@ -270,8 +289,7 @@ S_spread_signal (mach_port_t door, int pid, int signal)
     return HURD_ENOMEM;
   pthread_mutex_init (&broadcast->lock, NULL);
   timed_condition_init (&broadcast->answered);
-  broadcast->pid = pid;
-  broadcast->signal = signal;
+  broadcast->request = request;
   broadcast->result = HURD_EXDEV;
   until = time_in_ms (PATIENCE_SECONDS * 1000);
   pthread_mutex_lock (&broadcast->lock);

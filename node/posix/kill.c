@@ -206,7 +206,7 @@ send_to_all (int *pids, unsigned count, const siginfo_t *info, bool but_me, mach
 
 /* The home node of process or process group PID is another one.  The spread server finds it.  */
 static int
-signal_elsewhere (int pid, int signal)
+signal_elsewhere (int pid, const siginfo_t *info)
 {
   mach_port_t server;
   int error;
@@ -214,7 +214,8 @@ signal_elsewhere (int pid, int signal)
   if (machine_lookup ("/servers/spread", &server))
     return HURD_ESRCH;
   posix_self ()->request_limit_ms = ELSEWHERE_LIMIT_MS;
-  error = spread_signal (server, pid, hurd_signal (signal));
+  error = spread_signal (server, pid, hurd_signal (info->si_signo), info->si_code, info->si_pid,
+                         (vm_offset_t)info->si_value.sival_ptr);
   posix_self ()->request_limit_ms = 0;
   drop_port (server);
   return error == 0 || HURD_IS_ERRNO (error) ? error : HURD_EHOSTDOWN;
@@ -252,7 +253,7 @@ sys_kill (int pid, int signal)
   if (!posix_process.proc)
     return -ESRCH;
   if (is_elsewhere (pid))
-    return posix_error (signal_elsewhere (pid, signal));
+    return posix_error (signal_elsewhere (pid, &info));
   if (pid > 0)
     return posix_error (send_signal (pid, &info, MACH_PORT_NULL));
   if (pid == -1)
@@ -292,8 +293,10 @@ sys_rt_sigqueueinfo (int pid, int signal, const siginfo_t *given)
     return signal ? signal_post (&info) : 0;
   if (info.si_code >= 0)
     return -EPERM;
-  return pid > 0 && posix_process.proc ? posix_error (send_signal (pid, &info, MACH_PORT_NULL))
-                                       : -ESRCH;
+  if (pid <= 0 || !posix_process.proc)
+    return -ESRCH;
+  return posix_error (is_elsewhere (pid) ? signal_elsewhere (pid, &info)
+                                         : send_signal (pid, &info, MACH_PORT_NULL));
 }
 
 long

@@ -62,6 +62,9 @@ equal "ps shows one process, and fails if there is none" "COMMAND 202 1" \
 	"$(on 1 "ps -p $(pid 202); ps 299999 >/dev/null; echo \$?" | awk '{ print $NF }' | xargs)"
 equal "kill reaches a process of another home" '0 1' "$(on 1 "kill -0 $(pid 201) && kill $(pid 201); echo \$?; sleep 1; kill -0 $(pid 201) 2>/dev/null; echo \$?" | xargs)"
 passes "... also from a third node" on 1 "on node3 kill $(pid 202)"
+receiver=$(on 2 '/tests/cluster/sigqueue >/tmp/queued & until [ -s /tmp/queued ]; do sleep 0.1; done; cat /tmp/queued')
+equal "sigqueue brings its value to a process of another home" 'value 42' \
+	"$(on 1 "/tests/cluster/sigqueue $receiver 42 && until grep value /n/node2/tmp/queued; do sleep 0.1; done")"
 passes "killall reaches all nodes" on 1 'killall sleep; while ps | grep "[s]leep 20"; do sleep 0.2; done'
 
 # A peer that may run nothing.
