@@ -4,7 +4,13 @@
 #include "prototypes.h"
 #include "signals.h"
 #include "spread.h"
+#include <stddef.h>
 #include <string.h>
+
+enum {
+  SIGNAL_INTS = sizeof (siginfo_t) / sizeof (int),
+  SIGNAL_COUNT_AT = INIT_INT_MAX + offsetof (struct carried, signal_count) / sizeof (int),
+};
 
 void
 carried_put (int *ints, int nicer)
@@ -28,6 +34,44 @@ carried_put (int *ints, int nicer)
   memcpy (ints + INIT_INT_MAX, &carried, sizeof carried);
 }
 
+int *
+carried_add_signals (int *ints, unsigned *count)
+{
+  vm_address_t memory = 0;
+
+  if (!(signal_state.pending | posix_self ()->pending_signals))
+    return ints;
+  posix_lock (&signal_state.lock);
+  unsigned signals = signal_pending_list (NULL, 0), more = signals * SIGNAL_INTS;
+  if (vm_allocate (mach_task_self (), &memory, (*count + more) * sizeof *ints, TRUE) == 0)
+    {
+      int *longer = memcpy ((void *)memory, ints, CARRIED_INT_MAX * sizeof *ints);
+
+      longer[SIGNAL_COUNT_AT] = signal_pending_list (longer + CARRIED_INT_MAX, signals);
+      memcpy (longer + CARRIED_INT_MAX + more, ints + CARRIED_INT_MAX,
+              (*count - CARRIED_INT_MAX) * sizeof *ints);
+      *count += more;
+      ints = longer;
+    }
+  posix_unlock (&signal_state.lock);
+  return ints;
+}
+
+/* Makes the COUNT signals at INTS the pending ones.  No other thread runs yet.  */
+static void
+take_signals (const int *ints, unsigned count)
+{
+  signal_state.pending = 0;
+  for (unsigned i = 0; i < count; i++)
+    {
+      siginfo_t info;
+
+      memcpy (&info, ints + i * SIGNAL_INTS, sizeof info);
+      if (info.si_signo > 0 && info.si_signo <= SIGNAL_MAX)
+        signal_pending_add (NULL, &info);
+    }
+}
+
 void
 carried_take (const int *ints, unsigned count)
 {
@@ -36,6 +80,8 @@ carried_take (const int *ints, unsigned count)
   if (count < CARRIED_INT_MAX)
     return;
   memcpy (&carried, ints + INIT_INT_MAX, sizeof carried);
+  if (carried.signal_count <= (count - CARRIED_INT_MAX) / SIGNAL_INTS)
+    take_signals (ints + CARRIED_INT_MAX, carried.signal_count);
   memcpy (resource_limits, carried.limits, sizeof carried.limits);
   usage_carried = carried.usage;
   posix_self ()->blocked_signals = carried.blocked & ~SIGNALS_UNBLOCKABLE;

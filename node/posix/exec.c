@@ -213,11 +213,13 @@ call_server (const struct seat *seat, mach_port_t file, const char *path, struct
   ports[INIT_PORT_CRDIR] = root_directory ();
   ports[INIT_PORT_BOOTSTRAP] = bootstrap;
   tell_version (file, ports, ints + CARRIED_INT_MAX);
+  unsigned int_count = sizeof ints / sizeof *ints;
+  int *all_ints = carried_add_signals (ints, &int_count);
 #define EXECUTE()                                                                                  \
   exec_exec_paths (seat->exec, file, MACH_MSG_TYPE_COPY_SEND, process_task (), EXEC_NEWTASK, path, \
                    path, arguments->bytes, arguments->used, environment->bytes, environment->used, \
                    fds, MACH_MSG_TYPE_COPY_SEND, fd_count, ports, MACH_MSG_TYPE_COPY_SEND,         \
-                   HURD_INIT_PORT_FILE + 1, ints, sizeof ints / sizeof *ints, NULL, 0, NULL, 0)
+                   HURD_INIT_PORT_FILE + 1, all_ints, int_count, NULL, 0, NULL, 0)
   /* A signal that ends this process must not wait for the exec server.  The signal thread cannot
      end a child of vfork, so the request itself is given up.  */
   error = posix_process.vforked != MACH_PORT_NULL ? FORSAKABLE (EXECUTE ()) : EXECUTE ();
@@ -225,6 +227,8 @@ call_server (const struct seat *seat, mach_port_t file, const char *path, struct
   drop_port (ports[INIT_PORT_CRDIR]);
   drop_port (ports[HURD_INIT_PORT_FILE]);
   drop_port (bootstrap);
+  if (all_ints != ints)
+    vm_deallocate (mach_task_self (), (vm_address_t)all_ints, int_count * sizeof *ints);
   vm_deallocate (mach_task_self (), (vm_address_t)fds, EXEC_PORTS_MAX * sizeof *fds);
   if (error)
     signal_thread_exec_failed ();

@@ -121,6 +121,22 @@ signal_pending_take (unsigned long set, siginfo_t *info)
   return signal;
 }
 
+unsigned
+signal_pending_list (void *infos, unsigned most)
+{
+  unsigned count = 0;
+
+  for (const struct pending *at = first; at; at = at->next)
+    {
+      if ((at->target && at->target != posix_self ()) || at->info.si_code == SI_TIMER)
+        continue; /* exec ends other threads and all timers */
+      if (count < most)
+        memcpy ((char *)infos + count * sizeof at->info, &at->info, sizeof at->info);
+      count++;
+    }
+  return count;
+}
+
 bool
 signal_pending_overrun (int timer, int count)
 {

@@ -92,6 +92,9 @@ enum signal_posted signal_pending_add (struct posix_thread *target, const siginf
 int signal_pending_take (unsigned long set, siginfo_t *info);
 /* Returns the signal of SET that THREAD will take next, or 0.  */
 int signal_pending_next (const struct posix_thread *thread, unsigned long set);
+/* Copies the siginfo of the signals that outlast an exec by the calling thread to INFOS, up to
+   MOST of them.  INFOS need not be aligned.  Returns how many there are.  */
+unsigned signal_pending_list (void *infos, unsigned most);
 /* Adds COUNT expirations to the pending signal of TIMER.  False if none is pending.  */
 bool signal_pending_overrun (int timer, int count);
 /* Removes the pending signal of TIMER, which is deleted.  */
