@@ -83,6 +83,7 @@ carried_take (const int *ints, unsigned count)
   if (carried.signal_count <= (count - CARRIED_INT_MAX) / SIGNAL_INTS)
     take_signals (ints + CARRIED_INT_MAX, carried.signal_count);
   memcpy (resource_limits, carried.limits, sizeof carried.limits);
+  limits_resize_stack (resource_limits[RLIMIT_STACK].rlim_cur);
   usage_carried = carried.usage;
   posix_self ()->blocked_signals = carried.blocked & ~SIGNALS_UNBLOCKABLE;
   signals_ignore (carried.ignored);

@@ -58,7 +58,9 @@ struct posix_startup
   mach_port_t *ports;
   unsigned port_count; /* INIT_PORT_* */
   int *ints;
-  unsigned int_count; /* INIT_* */
+  unsigned int_count;      /* INIT_* */
+  vm_address_t stack_base; /* of the main stack; it follows RLIMIT_STACK */
+  vm_size_t stack_size;    /* bytes; 0 if the kernel has started the task */
 };
 extern struct posix_startup posix_startup;
 /* main's argv.  */

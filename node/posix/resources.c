@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Resource limits.  Those with functions below are enforced.  The others are only kept: most of
-   them do not bind root on other systems either, and the main stack has a fixed size.  */
+/* Resource limits.  Those with functions below are enforced, and so is RLIMIT_SIGPENDING.  The
+   others are only kept: most of them do not bind root on other systems either.  */
 #define _GNU_SOURCE
 #include "resources.h"
 #include "files.h"
@@ -12,7 +12,13 @@
 #include <hurd/io.h>
 #include <hurd/process.h>
 
-enum { STACK_BYTES = 8 << 20, LOOK_MS = 100, US_PER_SECOND = 1000000 };
+enum {
+  STACK_BYTES = 8 << 20,
+  STACK_BYTES_MAX = 1 << 30,
+  STACK_SPARE_BYTES = 128 << 10, /* stay below the caller under any limit: system calls run there */
+  LOOK_MS = 100,
+  US_PER_SECOND = 1000000,
+};
 
 #define FREE { RLIM_INFINITY, RLIM_INFINITY }
 
@@ -20,7 +26,7 @@ struct rlimit resource_limits[RLIM_NLIMITS] = {
   [RLIMIT_CPU] = FREE,
   [RLIMIT_FSIZE] = FREE,
   [RLIMIT_DATA] = FREE,
-  [RLIMIT_STACK] = { STACK_BYTES, RLIM_INFINITY },
+  [RLIMIT_STACK] = { STACK_BYTES, STACK_BYTES_MAX },
   [RLIMIT_CORE] = { 0, RLIM_INFINITY }, /* no program leaves a core file */
   [RLIMIT_RSS] = FREE,
   [RLIMIT_NPROC] = FREE,
@@ -42,6 +48,8 @@ set_limit (int which, const struct rlimit *new)
   if (new->rlim_cur > new->rlim_max)
     return -EINVAL;
   if (which == RLIMIT_NOFILE && new->rlim_max > FD_MAX)
+    return -EPERM;
+  if (which == RLIMIT_STACK && !limits_resize_stack (new->rlim_cur))
     return -EPERM;
   resource_limits[which] = *new;
   if (which == RLIMIT_CPU)
@@ -82,6 +90,36 @@ sys_setrlimit (int which, const struct rlimit *limit)
 
 /* ---- enforcing the limits */
 
+bool
+limits_resize_stack (rlim_t bytes)
+{
+  vm_address_t base = posix_startup.stack_base, top = base + posix_startup.stack_size;
+  vm_address_t wanted = top - POSIX_PAGE_ROUND (bytes);
+  vm_address_t frame = (vm_address_t)__builtin_frame_address (0);
+  vm_address_t used = trunc_page (frame - STACK_SPARE_BYTES);
+
+  if (bytes > STACK_BYTES_MAX || top == 0)
+    return false;
+  if (wanted == base || posix_process.vforked != MACH_PORT_NULL) /* the stack is the parent's */
+    return true;
+  if (wanted < base)
+    {
+      if (vm_allocate (mach_task_self (), &wanted, base - wanted, FALSE))
+        return false;
+    }
+  else
+    {
+      /* A caller on another stack cannot tell how much is in use.  */
+      if (used <= base || frame > top || signal_stack_state (frame).ss_flags & SS_ONSTACK)
+        return true;
+      wanted = used < wanted ? used : wanted;
+      vm_deallocate (mach_task_self (), base, wanted - base);
+    }
+  posix_startup.stack_base = wanted;
+  posix_startup.stack_size = top - wanted;
+  return true;
+}
+
 int
 limits_descriptors (void)
 {
@@ -102,6 +140,8 @@ limits_allow_memory (size_t bytes)
   if (most == RLIM_INFINITY
       || task_info (mach_task_self (), TASK_BASIC_INFO, (task_info_t)&info, &count))
     return true;
+  /* Most of the main stack is only reserved, so it always counts with its usual size.  */
+  info.virtual_size += STACK_BYTES - posix_startup.stack_size;
   return info.virtual_size <= most && bytes <= most - info.virtual_size;
 }
 

@@ -8,6 +8,9 @@
 
 extern struct rlimit resource_limits[RLIM_NLIMITS];
 
+/* Gives the main stack the size BYTES.  It keeps the part that may be in use.  False: it cannot grow
+   so far.  */
+bool limits_resize_stack (rlim_t bytes);
 /* Returns RLIMIT_NOFILE: each descriptor must be below this number.  */
 int limits_descriptors (void);
 /* Tells whether RLIMIT_AS and RLIMIT_DATA permit BYTES more of address space.  */

@@ -4,6 +4,7 @@
    Each thread, and the process, has a set of pending numbers that can be read without a lock.  The
    list has the siginfo of each signal, and so counts real-time signals.  */
 #define _GNU_SOURCE
+#include "resources.h"
 #include "signals.h"
 #include <limits.h>
 #include <string.h>
@@ -69,15 +70,19 @@ signal_pending_add (struct posix_thread *target, const siginfo_t *info)
 {
   unsigned long *set = set_of (target), bit = SIGNAL_BIT (info->si_signo);
   struct pending *entry, **end = &first;
+  rlim_t count = 0;
 
   if (info->si_signo < FIRST_QUEUED && *set & bit)
     return SIGNAL_MERGED;
+  for (; *end; end = &(*end)->next)
+    count++;
+  if (info->si_signo >= FIRST_QUEUED && info->si_code == SI_QUEUE
+      && count >= resource_limits[RLIMIT_SIGPENDING].rlim_cur)
+    return SIGNAL_NO_ROOM;
   entry = take_place ();
   if (entry)
     {
       *entry = (struct pending){ NULL, target, *info };
-      while (*end)
-        end = &(*end)->next;
       *end = entry;
     }
   else if (info->si_signo >= FIRST_QUEUED && info->si_code != SI_USER)

@@ -121,16 +121,17 @@ put_strings (unsigned long *slot, const char *block, size_t size)
 static unsigned long *
 exec_vector (mach_port_t bootstrap)
 {
-  vm_address_t entry, phdr, stack_base;
-  vm_size_t phdr_size, stack_size;
+  vm_address_t entry, phdr;
+  vm_size_t phdr_size;
   int flags;
   char *argv = NULL, *envp = NULL;
   mach_msg_type_number_t argv_size = 0, envp_size = 0;
   struct posix_startup *s = &posix_startup;
 
-  kern_return_t error = exec_startup_get_info (
-      bootstrap, &entry, &phdr, &phdr_size, &stack_base, &stack_size, &flags, &argv, &argv_size,
-      &envp, &envp_size, &s->fds, &s->fd_count, &s->ports, &s->port_count, &s->ints, &s->int_count);
+  kern_return_t error
+      = exec_startup_get_info (bootstrap, &entry, &phdr, &phdr_size, &s->stack_base, &s->stack_size,
+                               &flags, &argv, &argv_size, &envp, &envp_size, &s->fds, &s->fd_count,
+                               &s->ports, &s->port_count, &s->ints, &s->int_count);
   if (error)
     {
       argv_size = envp_size = 0;

@@ -136,12 +136,66 @@ handed_on (void)
   return status != 0;
 }
 
+/* Touches the stack MEGABYTES below the caller.  */
+static int
+use_stack (int megabytes)
+{
+  volatile char bytes[megabytes << 20];
+
+  bytes[0] = 0;
+  return bytes[0];
+}
+
+/* Returns the status of a process that uses MEGABYTES of a stack with LIMIT bytes.  */
+static int
+status_with_stack (rlim_t limit, const char *megabytes, bool executes)
+{
+  int status = -1;
+
+  if (fork () == 0)
+    {
+      if (set (RLIMIT_STACK, limit, limit))
+        _exit (1);
+      if (executes)
+        _exit (execl ("/tests/posix-limits", "posix-limits", "stack", megabytes, NULL));
+      _exit (use_stack (atoi (megabytes)));
+    }
+  wait (&status);
+  return status;
+}
+
+static int
+stack_size (void)
+{
+  for (int executes = 0; executes < 2; executes++)
+    if (status_with_stack (32 << 20, "20", executes) != 0
+        || WTERMSIG (status_with_stack (1 << 20, "4", executes)) != SIGSEGV)
+      return 1 + executes;
+  return set (RLIMIT_STACK, RLIM_INFINITY, RLIM_INFINITY) == -1 && errno == EPERM ? 0 : 3;
+}
+
+static int
+pending_signals (void)
+{
+  sigset_t all;
+  int count = 0;
+
+  sigfillset (&all);
+  sigprocmask (SIG_BLOCK, &all, NULL);
+  set (RLIMIT_SIGPENDING, 3, 3);
+  while (count < 10 && sigqueue (getpid (), SIGRTMIN, (union sigval){ 0 }) == 0)
+    count++;
+  return count != 3 || errno != EAGAIN;
+}
+
 int
 main (int argc, char **argv)
 {
   struct rlimit files = { 0 }, stack = { 0 };
 
   alarm (60);
+  if (argc > 2)
+    return use_stack (atoi (argv[2]));
   if (argc > 1)
     return getrlimit (RLIMIT_NOFILE, &files) || files.rlim_cur != DESCRIPTORS
            || files.rlim_max != DESCRIPTORS + 1 || getrlimit (RLIMIT_STACK, &stack)
@@ -151,6 +205,8 @@ main (int argc, char **argv)
   in_child ("memory", memory);
   in_child ("processes", processes);
   in_child ("processor-time", processor_time);
+  in_child ("stack-size", stack_size);
+  in_child ("pending-signals", pending_signals);
   in_child ("kept", kept);
   in_child ("handed-on-by-exec", handed_on);
   check (set (RLIMIT_NOFILE, 2, 1) == -1 && errno == EINVAL, "soft-above-hard", "errno %d", errno);
