@@ -14,13 +14,6 @@ find (mach_msg_id_t id)
   return function ? function : fsys_call (id);
 }
 
-static void
-root_release (struct root *root)
-{
-  object_close (&root->object);
-  free (root);
-}
-
 void
 call_release_new (struct call *call)
 {

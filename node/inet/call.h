@@ -28,6 +28,8 @@ struct root
   uint64_t offset; /* of the next read of the status */
   bool restricted; /* opened by a user who is not root, or by a peer's; see socket_make */
 };
+/* Destroys the port of ROOT, and frees it.  */
+void root_release (struct root *root);
 
 /* Serves the request in CALL, whose other members are set up.  Returns the code for the reply.
    MIG_NO_REPLY: the reply comes later or never.  The request's body is discarded, or kept by the

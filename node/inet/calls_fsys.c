@@ -13,16 +13,28 @@ enum {
   fsys_call_count = 12,
 };
 
-static struct root *
-new_root (void)
+static unsigned root_counts[2]; /* of root, and restricted ones */
+
+void
+root_release (struct root *root)
 {
-  struct root *root = calloc (1, sizeof *root);
+  root_counts[root->restricted]--;
+  object_close (&root->object);
+  free (root);
+}
+
+static struct root *
+new_root (bool restricted)
+{
+  struct root *root = root_counts[restricted] < roots_max ? calloc (1, sizeof *root) : NULL;
   if (!root || object_open (&root->object, object_root))
     {
       free (root);
       return NULL;
     }
   object_notify_no_senders (&root->object, 1);
+  root->restricted = restricted;
+  root_counts[restricted]++;
   return root;
 }
 
@@ -39,10 +51,9 @@ call_getroot (struct call *call)
     return MIG_BAD_ARGUMENTS;
   if (call->object->kind != object_control)
     return HURD_EOPNOTSUPP;
-  call->new_root = new_root ();
+  call->new_root = new_root (!is_root);
   if (!call->new_root)
     return HURD_ENOBUFS;
-  call->new_root->restricted = !is_root;
   reply_int (call->reply, HURD_RETRY_NORMAL);
   reply_string (call->reply, "");
   reply_port (call->reply, call->new_root->object.port, MACH_MSG_TYPE_MAKE_SEND);

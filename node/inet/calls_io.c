@@ -214,7 +214,7 @@ static kern_return_t
 call_duplicate (struct call *call)
 {
   struct user *user = call_user (call);
-  if (!user)
+  if (!user || user->socket->users >= socket_users_max)
     {
       reply_port (call->reply, call->object->port, MACH_MSG_TYPE_MAKE_SEND);
       return KERN_SUCCESS;

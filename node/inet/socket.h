@@ -31,7 +31,9 @@ enum {
   socket_waitall_bytes_max = socket_scarce_bytes_max, /* for which MSG_WAITALL waits at once */
   socket_backlog_max = 128,
   socket_waiting_max
-  = 256, /* requests that wait for one socket; for each one more, the oldest ends */
+  = 256,                 /* requests that wait for one socket; for each one more, the oldest ends */
+  socket_users_max = 16, /* ports of one socket; further duplicates share one */
+  roots_max = 2048,      /* opens of the server by root, and as many by the others */
   sockets_max = 1024,
   sockets_restricted_max = sockets_max / 2, /* of users who are not root, together */
 };

@@ -173,7 +173,9 @@ accepted (void *argument, struct tcp_pcb *connection, err_t error)
   struct socket *listener = argument;
   if (error != ERR_OK || !connection)
     return ERR_VAL;
-  struct socket *socket = listener ? socket_of_connection (connection, listener) : NULL;
+  /* lwIP's backlog no longer counts a connection that was reset, but its socket still waits.  */
+  bool has_room = listener && listener->ready_count < socket_backlog_max;
+  struct socket *socket = has_room ? socket_of_connection (connection, listener) : NULL;
   if (!socket)
     {
       tcp_abort (connection);
