@@ -10,7 +10,6 @@
 #include "caches.h"
 #include "fs_S.h"
 #include "limits.h"
-#include "node/heap/rights.h"
 #include "objects.h"
 
 static const struct
@@ -145,16 +144,8 @@ static error_t
 set_socket (struct node *node, const struct ids *ids, int flags, const char *arguments,
             size_t bytes, mach_port_t address)
 {
-  if (!rights_may_be_kept (&address, 1))
-    return HURD_ETOOMANYREFS;
-  if (!node_port_claim ())
-    return HURD_ENOSPC;
   error_t error = set_passive (node, ids, flags, arguments, bytes);
-  if (error)
-    heap_release (TMPFS_PORT_BYTES);
-  else
-    node->address = address; /* a node that was a regular file before had no address */
-  return error;
+  return error ? error : address_set (node, address); /* a regular file had no address */
 }
 
 kern_return_t

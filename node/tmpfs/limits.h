@@ -30,7 +30,6 @@
 #define TMPFS_READDIR_BYTES_MAX (1u << 20) /* in one reply */
 #define TMPFS_PASSIVE_BYTES_MAX 16384u     /* of a passive translator's arguments */
 #define TMPFS_REPARENTED_DEPTH_MAX 64u     /* roots within roots, which file_reparent makes */
-#define TMPFS_SURROUNDINGS_UNCHECKED 1024u /* so few cannot overflow a count of references */
 #define TMPFS_IDS_MAX 256u                 /* user or group ids of one open */
 /* One more is ENOLCK.  An unlock compares all that wait for a file with all locks on it.  Users
    other than root get only a part of the locks and of the watchers: see ids_may_add.  */

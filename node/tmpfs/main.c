@@ -59,10 +59,11 @@ node_dying (struct store *store, struct node *node)
   if (node->translator)
     translator_set (node, MACH_PORT_NULL);
   if (node->identity)
-    mach_port_mod_refs (task, node->identity, MACH_PORT_RIGHT_RECEIVE, -1);
-  if (node->address)
-    mach_port_deallocate (task, node->address);
-  heap_release (((node->identity != 0) + (node->address != 0)) * TMPFS_PORT_BYTES);
+    {
+      mach_port_mod_refs (task, node->identity, MACH_PORT_RIGHT_RECEIVE, -1);
+      heap_release (TMPFS_PORT_BYTES);
+    }
+  address_clear (node);
 }
 
 /* Returns the default of --max-bytes: half of the memory, or less if a quarter would not stay free.

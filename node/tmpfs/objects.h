@@ -108,6 +108,13 @@ void object_no_senders (struct object *object);
    open or mapped.  */
 void server_end_if_forgotten (void);
 
+/* ---- kept_rights.c: send rights that many objects may keep.  Null and dead ones are allowed.  */
+
+/* Takes over one reference to RIGHT.  False: there is no memory, and it stays the caller's.  */
+bool right_keep (mach_port_t right);
+/* Undoes one right_keep, and drops its reference.  */
+void right_release (mach_port_t right);
+
 /* ---- opens.c */
 
 /* Makes surroundings with one reference.  Consumes SHADOW_PARENT and ROOT_PARENT, also on
@@ -181,6 +188,13 @@ void translator_parent_closed (open_t parent);
 /* Returns the control port of the translator at PATH in this file system, borrowed; or null.  PATH
    is an array of names that ends with NULL.  */
 mach_port_t translator_at (const char *const *path);
+
+/* ---- sockets.c */
+/* Gives NODE, which has none, the socket's ADDRESS.  Consumes the right on success.  HURD_ENOSPC if
+   there is no room.  */
+error_t address_set (struct node *node, mach_port_t address);
+/* Drops the address of NODE, if it has one.  */
+void address_clear (struct node *node);
 
 /* ---- passive.c */
 /* Handles a no-senders notification of the bootstrap port OBJECT.  */

@@ -5,10 +5,7 @@
 #include <hurd_abi.h>
 
 #include "limits.h"
-#include "node/heap/rights.h"
 #include "objects.h"
-
-static unsigned surroundings_count;
 
 static void
 give_up (mach_port_t right)
@@ -17,28 +14,36 @@ give_up (mach_port_t right)
     mach_port_deallocate (mach_task_self (), right);
 }
 
-/* Counts new surroundings that keep these two rights.  False: there is no room for them.  */
+/* Keeps both rights for new surroundings.  False: there is no memory, and both are dropped.  */
 static bool
-surroundings_claim (mach_port_t shadow_parent, mach_port_t root_parent)
+keep_parents (mach_port_t shadow_parent, mach_port_t root_parent)
 {
-  if (surroundings_count >= TMPFS_SURROUNDINGS_UNCHECKED
-      && !rights_may_be_kept ((mach_port_t[]){ shadow_parent, root_parent }, 2))
-    return false;
-  if (shadow_parent && !heap_claim_reserve (TMPFS_PORT_BYTES))
-    return false;
-  surroundings_count++;
-  return true;
+  bool has_shadow = right_keep (shadow_parent), has_root = right_keep (root_parent);
+  if (has_shadow && has_root && (!shadow_parent || heap_claim_reserve (TMPFS_PORT_BYTES)))
+    return true;
+  (has_shadow ? right_release : give_up) (shadow_parent);
+  (has_root ? right_release : give_up) (root_parent);
+  return false;
+}
+
+static void
+release_parents (mach_port_t shadow_parent, mach_port_t root_parent)
+{
+  if (shadow_parent)
+    heap_release (TMPFS_PORT_BYTES);
+  right_release (shadow_parent);
+  right_release (root_parent);
 }
 
 struct surroundings *
 surroundings_make (struct node *shadow_root, mach_port_t shadow_parent, mach_port_t root_parent)
 {
+  if (!keep_parents (shadow_parent, root_parent))
+    return NULL;
   struct surroundings *around = malloc (sizeof (*around));
-  if (!around || !surroundings_claim (shadow_parent, root_parent))
+  if (!around)
     {
-      free (around);
-      give_up (shadow_parent);
-      give_up (root_parent);
+      release_parents (shadow_parent, root_parent);
       return NULL;
     }
   *around = (struct surroundings){ .references = 1,
@@ -74,11 +79,7 @@ surroundings_drop (struct surroundings *around)
       assert (around->references);
       if (--around->references)
         return;
-      surroundings_count--;
-      if (around->shadow_parent)
-        heap_release (TMPFS_PORT_BYTES);
-      give_up (around->shadow_parent);
-      give_up (around->root_parent);
+      release_parents (around->shadow_parent, around->root_parent);
       if (around->shadow_root)
         node_drop (&server.store, around->shadow_root);
       free (around);

@@ -37,6 +37,30 @@ fabricate (mach_port_t control, mach_port_t *address)
   return error;
 }
 
+error_t
+address_set (struct node *node, mach_port_t address)
+{
+  if (!address || !node_port_claim ())
+    return HURD_ENOSPC;
+  if (!right_keep (address))
+    {
+      heap_release (TMPFS_PORT_BYTES);
+      return HURD_ENOSPC;
+    }
+  node->address = address;
+  return 0;
+}
+
+void
+address_clear (struct node *node)
+{
+  if (!node->address)
+    return;
+  right_release (node->address);
+  heap_release (TMPFS_PORT_BYTES);
+  node->address = MACH_PORT_NULL;
+}
+
 /* Forgets the address of a socket server that has died.  */
 static void
 forget_if_dead (struct node *node)
@@ -45,11 +69,7 @@ forget_if_dead (struct node *node)
   if (node->address
       && (mach_port_type (mach_task_self (), node->address, &type)
           || (type & MACH_PORT_TYPE_DEAD_NAME)))
-    {
-      mach_port_deallocate (mach_task_self (), node->address);
-      node->address = MACH_PORT_NULL;
-      heap_release (TMPFS_PORT_BYTES);
-    }
+    address_clear (node);
 }
 
 static error_t
@@ -67,11 +87,10 @@ make_address (struct node *node)
     mach_port_deallocate (mach_task_self (), control);
   if (error)
     return error;
-  if (node->address || !node_port_claim ()) /* another request may have been faster */
+  /* Another request may have been faster.  */
+  if (node->address || (error = address_set (node, address)))
     mach_port_deallocate (mach_task_self (), address);
-  else
-    node->address = address;
-  return node->address ? 0 : HURD_ENOSPC;
+  return error;
 }
 
 static error_t
