@@ -6,7 +6,7 @@ node_tests := $(patsubst tests/node/posix/%.c,$(B)/node/root/tests/%,$(wildcard 
 
 $(node_tests): $(B)/node/root/tests/%: tests/node/posix/%.c $(wildcard tests/node/posix/*.h) $$(NODE_LIBC) $$(NODE_HURD_HEADERS)
 	@mkdir -p $(@D)
-	$(NODE_CC) -std=gnu11 -O2 $(WARN) -Itests/node/posix -Inode/posix/include -o $@ $<
+	$(NODE_CC) -std=gnu11 -O2 $(WARN) -I. -Itests/node/posix -Inode/posix/include -o $@ $<
 
 node_root_files += $(node_tests)
 

@@ -1,0 +1,278 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* A program cannot make a server keep memory, ports or references without a limit.  */
+#define _GNU_SOURCE
+#include <errno.h>
+#include <fcntl.h>
+#include <hurd/fs.h>
+#include <hurd/fsys.h>
+#include <hurd/io.h>
+#include <hurd/process.h>
+#include <hurd/socket.h>
+#include <hurd_abi.h>
+#include <netinet/in.h>
+#include <pty.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include "core/place/place.h"
+#include "check.h"
+#include "silent.h"
+
+enum {
+  MEGABYTE = 1 << 20,
+  ROUNDS = 16,
+  FILES = 50,
+  REFERENCES = 20000, /* more than a server keeps to one right */
+  RIGHTS_OF_MESSAGE = 64,
+  CONNECTIONS = 140, /* more than the longest backlog */
+  SPREAD_GREETING = 481000,
+};
+
+static char data[MEGABYTE];
+static mach_port_t rights[REFERENCES];
+
+/* Returns the task of the newest process whose program has NAME in its path.  */
+static task_t
+task_of (const char *name)
+{
+  pid_t *pids = NULL, newest = -1;
+  unsigned count = 0;
+  task_t task = MACH_PORT_NULL;
+  string_t path;
+
+  proc_getallpids (getproc (), &pids, &count);
+  for (unsigned i = 0; i < count; i++)
+    if (pids[i] > newest && !proc_get_exe (getproc (), pids[i], path) && strstr (path, name))
+      newest = pids[i];
+  proc_pid2task (getproc (), newest, &task);
+  return task;
+}
+
+/* Returns the bytes of that task's address space.  */
+static long
+bytes_of (const char *name)
+{
+  struct task_basic_info info = { 0 };
+
+  task_info (task_of (name), TASK_BASIC_INFO, (task_info_t)&info,
+             &(unsigned){ TASK_BASIC_INFO_COUNT });
+  return info.virtual_size;
+}
+
+static void
+check_growth (const char *name, const char *server, long before, long most)
+{
+  long now = bytes_of (server);
+
+  check (before > 0 && now - before < most, name, "%ld bytes became %ld", before, now);
+}
+
+static void *
+write_much (void *fd)
+{
+  write ((long)fd, data, sizeof data);
+  return NULL;
+}
+
+static void
+test_terminal (void)
+{
+  int master, slave;
+
+  openpty (&master, &slave, NULL, NULL, NULL);
+  long before = bytes_of ("terminal");
+  start_thread (write_much, (void *)(long)slave);
+  for (int i = 0; i < ROUNDS; i++)
+    {
+      usleep (10000);
+      read (master, data, sizeof data);
+    }
+  check_growth ("writes to a slow terminal leave no memory", "terminal", before, 2 * MEGABYTE);
+}
+
+static void
+test_startup (void)
+{
+  mach_port_t server = file_name_lookup ("/servers/startup", 0, 0);
+  long before = bytes_of ("init");
+  int error = 0;
+
+  memset (data, 'x', sizeof data - 1);
+  strcpy (data, "/missing");
+  for (int i = 0; i < 6; i++)
+    error = fsys_forward (server, silent_port (), MACH_MSG_TYPE_COPY_SEND, data, sizeof data);
+  check (error == HURD_ENOENT, "init looks for a translator", "error %#x", error);
+  check_growth ("... and frees its arguments", "init", before, 4 * MEGABYTE);
+}
+
+static int
+send_rights (int fd, int count)
+{
+  vm_size_t sent;
+
+  return socket_send (getdport (fd), MACH_PORT_NULL, HURD_MSG_DONTWAIT, "x", 1, rights,
+                      MACH_MSG_TYPE_COPY_SEND, count, "", 0, &sent);
+}
+
+static void
+test_local_sockets (void)
+{
+  long before = bytes_of ("pflocal");
+  int ends[2], error = HURD_EAGAIN;
+
+  socketpair (AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, ends);
+  while (write (ends[0], "x", 1) == 1 && send_rights (ends[0], 1) == 0)
+    continue;
+  check_growth ("single bytes between rights need little memory", "pflocal", before, MEGABYTE / 4);
+  for (int i = 0; i < ROUNDS && error == HURD_EAGAIN; i++)
+    {
+      socketpair (AF_UNIX, SOCK_STREAM, 0, ends);
+      while ((error = send_rights (ends[0], RIGHTS_OF_MESSAGE)) == 0)
+        continue;
+    }
+  check (error == HURD_ETOOMANYREFS, "sockets limit the references to a right", "error %#x", error);
+}
+
+static void
+test_exec (void)
+{
+  static const string_t path = "/bin/true";
+  int error = exec_exec_paths (file_name_lookup ("/servers/exec", 0, 0),
+                               file_name_lookup (path, O_READ, 0), MACH_MSG_TYPE_COPY_SEND,
+                               mach_task_self (), EXEC_NEWTASK, path, path, "", 0, "", 0, rights,
+                               MACH_MSG_TYPE_COPY_SEND, REFERENCES, NULL, MACH_MSG_TYPE_COPY_SEND,
+                               0, NULL, 0, NULL, 0, NULL, 0);
+
+  check (error == HURD_ETOOMANYREFS, "so does exec", "error %#x", error);
+}
+
+/* Returns the most references that TASK has to one send right.  */
+static unsigned
+most_references (task_t task)
+{
+  mach_port_t *names = NULL;
+  mach_port_type_t *types = NULL;
+  unsigned count = 0, type_count = 0, references, most = 0;
+
+  mach_port_names (task, &names, &count, &types, &type_count);
+  for (unsigned i = 0; i < count; i++)
+    if (!mach_port_get_refs (task, names[i], MACH_PORT_RIGHT_SEND, &references)
+        && references > most)
+      most = references;
+  return most;
+}
+
+static void
+test_files (void)
+{
+  system ("settrans -ac /tmp/hoards /hurd/tmpfs");
+  mach_port_t folder = file_name_lookup ("/tmp/hoards", 0, 0), file;
+  bool failed = false;
+
+  for (int i = 0; i < FILES && !failed; i++)
+    failed = file_reparent (folder, rights[0], &file)
+             || dir_mkfile (folder, HURD_O_WRITE, 0600, &file)
+             || file_set_translator (file, FS_TRANS_SET, FS_TRANS_SET, 0, HURD_IFSOCK_TRANSLATOR,
+                                     sizeof HURD_IFSOCK_TRANSLATOR, rights[0],
+                                     MACH_MSG_TYPE_COPY_SEND);
+  unsigned most = most_references (task_of ("tmpfs"));
+  check (!failed && most > 0 && most < FILES, "tmpfs counts its uses of a right itself",
+         "%u references", most);
+  system ("settrans -fg /tmp/hoards; rm /tmp/hoards");
+}
+
+static void
+test_network (void)
+{
+  struct sockaddr_in place = { AF_INET, 0, { htonl (INADDR_LOOPBACK) } };
+  int listener = socket (AF_INET, SOCK_STREAM | SOCK_NONBLOCK, 0), count = 0;
+  mach_port_t port = getdport (listener), copy = MACH_PORT_NULL;
+
+  bind (listener, (struct sockaddr *)&place, sizeof place);
+  getsockname (listener, (struct sockaddr *)&place, &(socklen_t){ sizeof place });
+  listen (listener, CONNECTIONS);
+  for (int i = 0; i < CONNECTIONS; i++)
+    {
+      int fd = socket (AF_INET, SOCK_STREAM, 0);
+
+      setsockopt (fd, SOL_SOCKET, SO_LINGER, &(struct linger){ 1, 0 }, sizeof (struct linger));
+      connect (fd, (struct sockaddr *)&place, sizeof place);
+      close (fd);
+      io_duplicate (port, &copy);
+    }
+  while (close (accept (listener, NULL, NULL)) == 0)
+    count++;
+  check (count > 0 && count < CONNECTIONS, "a listener keeps few reset connections", "%d", count);
+  check (copy == port, "a network socket has few ports", "each duplicate has its own");
+}
+
+static void
+test_network_opens (void)
+{
+  mach_port_t file = file_name_lookup ("/servers/socket/2", O_NOTRANS, 0), control, root;
+  int error = file_get_translator_cntl (file, &control);
+  uid_t user = 1000;
+  retry_type retry;
+  string_t name;
+
+  for (int i = 0; i < REFERENCES && !error; i++)
+    error = fsys_getroot (control, MACH_PORT_NULL, MACH_MSG_TYPE_COPY_SEND, &user, 1, &user, 1, 0,
+                          &retry, name, &root);
+  check (error == HURD_ENOBUFS && file_name_lookup ("/servers/socket/2", 0, 0),
+         "a user's opens of the network end, and leave some to root", "error %#x", error);
+}
+
+/* The kernel tells when the server drops the reply right of a greeting.  */
+static void
+test_spread (void)
+{
+  system ("settrans -ac /tmp/hoards /hurd/spread");
+  mach_port_t reply = silent_port ();
+  struct message notice;
+  struct
+  {
+    mach_msg_header_t head;
+    mach_msg_type_t port_type;
+    mach_port_name_inlined_t port;
+    mach_msg_type_t data_type;
+    char data[PLACE_MESSAGE_BYTES];
+  } note = {
+    .head = { .msgh_bits = MACH_MSGH_BITS_COMPLEX
+                           | MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND, MACH_MSG_TYPE_MAKE_SEND_ONCE),
+              .msgh_remote_port = file_name_lookup ("/tmp/hoards", 0, 0),
+              .msgh_local_port = reply,
+              .msgh_id = SPREAD_GREETING },
+    .port_type = { .msgt_name = MACH_MSG_TYPE_COPY_SEND,
+                   .msgt_size = 64,
+                   .msgt_number = 1,
+                   .msgt_inline = TRUE },
+    .data_type = { .msgt_name = MACH_MSG_TYPE_CHAR,
+                   .msgt_size = 8,
+                   .msgt_number = sizeof note.data,
+                   .msgt_inline = TRUE },
+  };
+  int error
+      = mach_msg (&note.head, MACH_SEND_MSG, sizeof note, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
+
+  check (!error && receive (reply, &notice, SILENT_LIMIT_MS), "spread keeps no reply rights",
+         "error %#x", error);
+  system ("settrans -fg /tmp/hoards; rm /tmp/hoards");
+}
+
+int
+main (void)
+{
+  alarm (60);
+  rights[0] = silent_port ();
+  for (int i = 1; i < REFERENCES; i++)
+    rights[i] = rights[0];
+  test_terminal ();
+  test_startup ();
+  test_local_sockets ();
+  test_exec ();
+  test_files ();
+  test_spread ();
+  test_network ();
+  test_network_opens ();
+  return check_result ("posix-hoards");
+}

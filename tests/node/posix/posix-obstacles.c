@@ -1,0 +1,136 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Calls about files get past special files, a silent mount and a crowded server.  */
+#define _GNU_SOURCE
+#include <errno.h>
+#include <fcntl.h>
+#include <hurd/fs.h>
+#include <hurd_abi.h>
+#include <limits.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/statfs.h>
+#include "check.h"
+#include "silent.h"
+
+#define FOLDER "/tmp/obstacles"
+
+enum { CALLS = 10 };
+
+static void
+test_special_files (void)
+{
+  char path[PATH_MAX];
+  int ends[2];
+
+  mkfifo ("fifo", 0777);
+  mknod ("socket", S_IFSOCK | 0777, 0);
+  check (realpath ("fifo", path), "realpath of a named pipe", "errno %d", errno);
+  check (realpath ("socket", path), "realpath of a socket", "errno %d", errno);
+  pipe (ends);
+  dup2 (ends[0], 0);
+  for (char **name = (char *[]){ "fifo", "socket", "/dev/stdin", "/dev/ptmx", NULL }; *name; name++)
+    {
+      snprintf (path, sizeof path, "exec refuses %s", *name);
+      execl (*name, *name, NULL);
+      check (errno == EACCES, path, "errno %d", errno);
+    }
+}
+
+static void
+test_silent_mount (void)
+{
+  mach_port_t control = silent_port ();
+  char path[PATH_MAX] = "";
+
+  system ("mkdir live silent && settrans -a live /hurd/tmpfs");
+  file_set_translator (file_name_lookup ("silent", 0, 0), 0, FS_TRANS_SET, 0, NULL, 0, control,
+                       MACH_MSG_TYPE_COPY_SEND);
+  setenv ("PWD", "/silent/live", 1);
+  fchdir (open ("live", O_RDONLY));
+  getcwd (path, sizeof path);
+  check (!strcmp (path, FOLDER "/live"), "getcwd with a silent mount in PWD", "%s", path);
+  mach_port_destroy (mach_task_self (), control);
+}
+
+/* Answers one request to PORT as a crowded server does, and the next ones with EROFS.  */
+static void *
+serve_crowded (void *port)
+{
+  struct message request[4]; /* room for two names */
+  mig_reply_header_t reply;
+
+  for (int i = 0;; i++)
+    {
+      mach_msg (&request->head, MACH_RCV_MSG, 0, sizeof request, (long)port, 0, MACH_PORT_NULL);
+      mig_reply_setup (&request->head, &reply.Head);
+      reply.RetCode = i == 0 ? HURD_EUSERS : HURD_EROFS;
+      mach_msg (&reply.Head, MACH_SEND_MSG, sizeof reply, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
+    }
+  return NULL;
+}
+
+static long
+call (int number, int fd)
+{
+  switch (number)
+    {
+    case 0:
+      return unlinkat (fd, "a", 0);
+    case 1:
+      return mkdirat (fd, "a", 0700);
+    case 2:
+      return renameat (fd, "a", fd, "b");
+    case 3:
+      return symlinkat ("a", fd, "b");
+    case 4:
+      return fchmod (fd, 0600);
+    case 5:
+      return fchown (fd, 0, 0);
+    case 6:
+      return futimens (fd, NULL);
+    case 7:
+      return lseek (fd, 0, SEEK_END);
+    case 8:
+      return fcntl (fd, F_GETFL);
+    default:
+      return fstatfs (fd, &(struct statfs){ 0 });
+    }
+}
+
+static void *
+ask_crowded (void *number)
+{
+  mach_port_t port = silent_port ();
+
+  start_thread (serve_crowded, (void *)(long)port);
+  return (void *)(long)(call ((long)number, openport (port, 0)) == -1 && errno == EROFS);
+}
+
+static void
+test_crowded_server (void)
+{
+  pthread_t threads[CALLS];
+  unsigned failed = 0;
+  void *good;
+
+  for (long i = 0; i < CALLS; i++)
+    pthread_create (&threads[i], NULL, ask_crowded, (void *)i);
+  for (int i = 0; i < CALLS; i++)
+    if (pthread_join (threads[i], &good) || !good)
+      failed |= 1u << i;
+  check (failed == 0, "calls ask a crowded server again", "not those with the bits %#x", failed);
+}
+
+int
+main (void)
+{
+  alarm (30);
+  mkdir (FOLDER, 0755);
+  chdir (FOLDER);
+  test_special_files ();
+  test_silent_mount ();
+  test_crowded_server ();
+  system ("cd /; settrans -fg " FOLDER "/live; rm -r " FOLDER);
+  return check_result ("posix-obstacles");
+}

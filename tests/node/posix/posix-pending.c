@@ -1,0 +1,82 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Signals outlast a full message port, and an exec.  */
+#define _GNU_SOURCE
+#include <hurd/process.h>
+#include <signal.h>
+#include "check.h"
+#include "silent.h"
+
+enum { QUEUED = 100 }; /* more than an exec request carries in line */
+
+static sigset_t blocked;
+
+static siginfo_t
+next_signal (int limit_s)
+{
+  siginfo_t info = { 0 };
+
+  sigtimedwait (&blocked, &info, &(struct timespec){ .tv_sec = limit_s });
+  return info;
+}
+
+/* While the child ends, the process server knows only a port that has no room.  */
+static void
+test_full_port (void)
+{
+  mach_port_t full = silent_port (), own;
+  pid_t child;
+
+  mach_port_set_qlimit (mach_task_self (), full, 0);
+  proc_setmsgport (getproc (), full, &own);
+  child = fork ();
+  if (child == 0)
+    _exit (7);
+  waitpid (child, NULL, 0);
+  proc_setmsgport (getproc (), own, &full);
+  siginfo_t info = next_signal (10);
+  check (info.si_signo == SIGCHLD && info.si_pid == child && info.si_status == 7,
+         "SIGCHLD comes when the message port has room again", "signal %d", info.si_signo);
+}
+
+/* Returns 0 if the signals of test_exec are pending, and no others.  */
+static int
+take_queued (void)
+{
+  for (int i = 0; i < QUEUED; i++)
+    {
+      siginfo_t info = next_signal (0);
+
+      if (info.si_signo != (i ? SIGRTMIN : SIGUSR1) || info.si_value.sival_int != i + 1)
+        return i + 1;
+    }
+  return next_signal (0).si_signo;
+}
+
+static void
+test_exec (void)
+{
+  int status = -1;
+
+  if (fork () == 0)
+    {
+      for (int i = 0; i < QUEUED; i++)
+        sigqueue (getpid (), i ? SIGRTMIN : SIGUSR1, (union sigval){ i + 1 });
+      _exit (execl ("/tests/posix-pending", "posix-pending", "take", NULL));
+    }
+  wait (&status);
+  check (status == 0, "exec keeps queued signals and their values", "status %#x", status);
+}
+
+int
+main (int argc, char **argv)
+{
+  sigaddset (&blocked, SIGCHLD);
+  sigaddset (&blocked, SIGUSR1);
+  sigaddset (&blocked, SIGRTMIN);
+  sigprocmask (SIG_BLOCK, &blocked, NULL);
+  if (argc > 1)
+    return take_queued ();
+  test_full_port ();
+  test_exec ();
+  return check_result ("posix-pending");
+}
