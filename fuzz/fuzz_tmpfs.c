@@ -328,15 +328,22 @@ now (void)
 }
 
 static void
+drop_identity (mach_port_t identity)
+{
+  if (identity == MACH_PORT_NULL)
+    return;
+  mach_port_mod_refs (MACHINE_SELF, identity, MACH_PORT_RIGHT_RECEIVE, -1);
+  heap_release (TMPFS_PORT_BYTES);
+}
+
+static void
 dying (struct store *store, struct node *node)
 {
   watchers_end (node);
   if (node->translator)
     translator_set (node, MACH_PORT_NULL);
-  if (node->identity)
-    mach_port_mod_refs (MACHINE_SELF, node->identity, MACH_PORT_RIGHT_RECEIVE, -1);
-  if (node->address)
-    mach_port_deallocate (MACHINE_SELF, node->address);
+  drop_identity (node->identity);
+  address_clear (node);
 }
 
 static struct object notices, control;
@@ -381,8 +388,7 @@ end (void)
   dr_assert (server.opens == 0);
   store_free (&server.store);
   dr_assert (server.store.pool.pages_used == 0);
-  if (server.identity != MACH_PORT_NULL)
-    mach_port_mod_refs (MACHINE_SELF, server.identity, MACH_PORT_RIGHT_RECEIVE, -1);
+  drop_identity (server.identity);
   object_destroy (&control);
   object_destroy (&notices);
   mk_mod_refs (machine_task (), server.receive_set, MK_PORT_SET, -1);

@@ -4,6 +4,7 @@
 #include <elf.h>
 #include <stddef.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <time.h>
 
 #include <hurd/io.h>
@@ -95,6 +96,7 @@ io_stat (mach_port_t file, io_statbuf_t *status)
   if (error)
     return error;
   memset (status, 0, sizeof *status);
+  status->st_mode = S_IFREG;
   status->st_size = size[now.file.version % SIZES];
   status->st_mtim.tv_sec = age[now.file.version / SIZES % AGES];
   status->st_ctim.tv_sec = now.file.way & FILE_CHANGES ? ++now.changes : 0;
