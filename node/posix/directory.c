@@ -111,7 +111,7 @@ static int
 check_directory (mach_port_t port)
 {
   io_statbuf_t status;
-  int error = io_stat (port, &status);
+  int error = PERSISTENT (io_stat (port, &status));
 
   return error ? error : S_ISDIR (status.st_mode) ? 0 : HURD_ENOTDIR;
 }
@@ -182,7 +182,7 @@ static int
 place_of (mach_port_t port, struct place *place)
 {
   io_statbuf_t status;
-  int error = io_stat (port, &status);
+  int error = PERSISTENT (io_stat (port, &status));
 
   *place = (struct place){ status.st_fsid, status.st_ino };
   return error;
@@ -251,7 +251,8 @@ scan_names (mach_port_t parent, struct place parent_place, struct place child, c
       data_t data = NULL;
       mach_msg_type_number_t size = 0;
       int count = 0, done = 0,
-          error = dir_readdir (parent, &data, &size, first, ALL_ENTRIES, READDIR_BYTES, &count);
+          error = PERSISTENT (
+              dir_readdir (parent, &data, &size, first, ALL_ENTRIES, READDIR_BYTES, &count));
       const struct hurd_dirent *entry;
       bool found = false;
       size_t at = 0;
@@ -275,23 +276,31 @@ scan_names (mach_port_t parent, struct place parent_place, struct place child, c
     }
 }
 
-/* Finds the NAME of CHILD in PARENT.  If CHILD is a mount, every mount in PARENT may have to be
-   asked, and the machine of one may be dead.  So the names in chdir's argument and in the shell's
-   PWD are tried first, and the first look waits for no mount for long.  */
+/* Finds the NAME of the mount CHILD in PARENT.  Every mount in PARENT may have to be asked, so the
+   names in chdir's argument and in the shell's PWD are tried first.  */
+static int
+name_of_mount (mach_port_t parent, struct place parent_place, struct place child, char *name)
+{
+  if (name_from_path (parent, parent_place, child, last_path, name)
+      || name_from_path (parent, parent_place, child, getenv ("PWD"), name))
+    return 0;
+  return scan_names (parent, parent_place, child, name);
+}
+
+/* Finds the NAME of CHILD in PARENT.  The machine of another mount may be dead, so the first look
+   waits for no mount for long.  */
 static int
 name_in_parent (mach_port_t parent, struct place parent_place, struct place child, char *name)
 {
+  unsigned limit_ms = posix_self ()->request_limit_ms;
   int error;
 
   if (parent_place.filesystem == child.filesystem)
     return scan_names (parent, parent_place, child, name);
-  if (name_from_path (parent, parent_place, child, last_path, name)
-      || name_from_path (parent, parent_place, child, getenv ("PWD"), name))
-    return 0;
   posix_self ()->request_limit_ms = MOUNT_LIMIT_MS;
-  error = scan_names (parent, parent_place, child, name);
-  posix_self ()->request_limit_ms = 0;
-  return error ? scan_names (parent, parent_place, child, name) : 0;
+  error = name_of_mount (parent, parent_place, child, name);
+  posix_self ()->request_limit_ms = limit_ms;
+  return error ? name_of_mount (parent, parent_place, child, name) : 0;
 }
 
 /* Puts "/NAME" in front of the path that begins at *START in BUFFER.  */

@@ -138,9 +138,9 @@ int path_lookup_last (int dirfd, const char *path, struct last_name *last);
 /* (names.c) Like path_lookup_last, for a new name of anything but a directory.  Returns EEXIST if
    the name exists, and ENOENT if PATH ends with a slash.  */
 int path_lookup_new (int dirfd, const char *path, struct last_name *last);
-/* (names.c) Reads where the symbolic link PORT leads to.  EINVAL if it is none.  *LENGTH is the
+/* (names.c) Reads where the symbolic link PATH leads to.  EINVAL if it is none.  *LENGTH is the
    number of bytes, at most SIZE.  */
-int read_link (mach_port_t port, char *buffer, size_t size, long *length);
+int read_link (int dirfd, const char *path, char *buffer, size_t size, long *length);
 /* (names.c) Makes a file with the passive translator TRANSLATOR (SIZE bytes of strings), and gives
    it the name PATH when it is complete.  ACTIVE is its active translator or, for a socket, its
    address port.  ACTIVE stays the caller's and may be null.  */
@@ -225,6 +225,17 @@ pause_if_crowded (int error)
 {
   return error == HURD_EUSERS ? posix_pause_for_server () : error;
 }
+
+/* Makes an RPC that no signal interrupts, and repeats it while the server is crowded.  A file
+   server may refuse any request in this way.  */
+#define PERSISTENT(rpc)                                                        \
+  ({                                                                           \
+    int answer_;                                                               \
+    do                                                                         \
+      answer_ = (rpc);                                                         \
+    while (answer_ == HURD_EUSERS && posix_pause_for_server () == HURD_EINTR); \
+    answer_;                                                                   \
+  })
 
 /* Makes an RPC that a signal may interrupt.  The server may also return EINTR for another thread's
    sake.  Then no signal has come for this thread, and the RPC is repeated.  */

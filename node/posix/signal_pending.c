@@ -4,6 +4,7 @@
    Each thread, and the process, has a set of pending numbers that can be read without a lock.  The
    list has the siginfo of each signal, and so counts real-time signals.  */
 #define _GNU_SOURCE
+#include "resources.h"
 #include "signals.h"
 #include <limits.h>
 #include <string.h>
@@ -69,15 +70,19 @@ signal_pending_add (struct posix_thread *target, const siginfo_t *info)
 {
   unsigned long *set = set_of (target), bit = SIGNAL_BIT (info->si_signo);
   struct pending *entry, **end = &first;
+  rlim_t count = 0;
 
   if (info->si_signo < FIRST_QUEUED && *set & bit)
     return SIGNAL_MERGED;
+  for (; *end; end = &(*end)->next)
+    count++;
+  if (info->si_signo >= FIRST_QUEUED && info->si_code == SI_QUEUE
+      && count >= resource_limits[RLIMIT_SIGPENDING].rlim_cur)
+    return SIGNAL_NO_ROOM;
   entry = take_place ();
   if (entry)
     {
       *entry = (struct pending){ NULL, target, *info };
-      while (*end)
-        end = &(*end)->next;
       *end = entry;
     }
   else if (info->si_signo >= FIRST_QUEUED && info->si_code != SI_USER)
@@ -119,6 +124,22 @@ signal_pending_take (unsigned long set, siginfo_t *info)
   if (info->si_code == SI_TIMER)
     signal_timer_taken (info);
   return signal;
+}
+
+unsigned
+signal_pending_list (void *infos, unsigned most)
+{
+  unsigned count = 0;
+
+  for (const struct pending *at = first; at; at = at->next)
+    {
+      if ((at->target && at->target != posix_self ()) || at->info.si_code == SI_TIMER)
+        continue; /* exec ends other threads and all timers */
+      if (count < most)
+        memcpy ((char *)infos + count * sizeof at->info, &at->info, sizeof at->info);
+      count++;
+    }
+  return count;
 }
 
 bool

@@ -145,9 +145,7 @@ set_socket (struct node *node, const struct ids *ids, int flags, const char *arg
             size_t bytes, mach_port_t address)
 {
   error_t error = set_passive (node, ids, flags, arguments, bytes);
-  if (!error)
-    node->address = address; /* a node that was a regular file before had no address */
-  return error;
+  return error ? error : address_set (node, address); /* a regular file had no address */
 }
 
 kern_return_t

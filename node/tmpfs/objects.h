@@ -93,6 +93,9 @@ void *server_uncleared (size_t bytes);
    last send right is gone.  */
 error_t object_make (struct object *object, enum object_kind kind, bool no_senders);
 void object_destroy (struct object *object); /* destroys the port; the memory stays the caller's */
+/* Counts TMPFS_PORT_BYTES for a port that lasts as long as its file: an identity or an address.  A
+   full file system still has some, but they leave room for opens.  False: there is no room.  */
+bool node_port_claim (void);
 struct object *object_of_port (mach_port_t port);
 struct object *object_of_payload (uintptr_t payload);
 void objects_for_each (void (*visit) (struct object *object, void *context), void *context);
@@ -108,6 +111,13 @@ void object_no_senders (struct object *object);
 /* Ends the server when no client can reach it any more: it is no node's translator, and no file is
    open or mapped.  */
 void server_end_if_forgotten (void);
+
+/* ---- kept_rights.c: send rights that many objects may keep.  Null and dead ones are allowed.  */
+
+/* Takes over one reference to RIGHT.  False: there is no memory, and it stays the caller's.  */
+bool right_keep (mach_port_t right);
+/* Undoes one right_keep, and drops its reference.  */
+void right_release (mach_port_t right);
 
 /* ---- opens.c */
 
@@ -182,6 +192,13 @@ void translator_parent_closed (open_t parent);
 /* Returns the control port of the translator at PATH in this file system, borrowed; or null.  PATH
    is an array of names that ends with NULL.  */
 mach_port_t translator_at (const char *const *path);
+
+/* ---- sockets.c */
+/* Gives NODE, which has none, the socket's ADDRESS.  Consumes the right on success.  HURD_ENOSPC if
+   there is no room.  */
+error_t address_set (struct node *node, mach_port_t address);
+/* Drops the address of NODE, if it has one.  */
+void address_clear (struct node *node);
 
 /* ---- passive.c */
 /* Handles a no-senders notification of the bootstrap port OBJECT.  */

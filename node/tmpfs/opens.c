@@ -14,14 +14,36 @@ give_up (mach_port_t right)
     mach_port_deallocate (mach_task_self (), right);
 }
 
+/* Keeps both rights for new surroundings.  False: there is no memory, and both are dropped.  */
+static bool
+keep_parents (mach_port_t shadow_parent, mach_port_t root_parent)
+{
+  bool has_shadow = right_keep (shadow_parent), has_root = right_keep (root_parent);
+  if (has_shadow && has_root && (!shadow_parent || heap_claim_reserve (TMPFS_PORT_BYTES)))
+    return true;
+  (has_shadow ? right_release : give_up) (shadow_parent);
+  (has_root ? right_release : give_up) (root_parent);
+  return false;
+}
+
+static void
+release_parents (mach_port_t shadow_parent, mach_port_t root_parent)
+{
+  if (shadow_parent)
+    heap_release (TMPFS_PORT_BYTES);
+  right_release (shadow_parent);
+  right_release (root_parent);
+}
+
 struct surroundings *
 surroundings_make (struct node *shadow_root, mach_port_t shadow_parent, mach_port_t root_parent)
 {
+  if (!keep_parents (shadow_parent, root_parent))
+    return NULL;
   struct surroundings *around = malloc (sizeof (*around));
   if (!around)
     {
-      give_up (shadow_parent);
-      give_up (root_parent);
+      release_parents (shadow_parent, root_parent);
       return NULL;
     }
   *around = (struct surroundings){ .references = 1,
@@ -57,8 +79,7 @@ surroundings_drop (struct surroundings *around)
       assert (around->references);
       if (--around->references)
         return;
-      give_up (around->shadow_parent);
-      give_up (around->root_parent);
+      release_parents (around->shadow_parent, around->root_parent);
       if (around->shadow_root)
         node_drop (&server.store, around->shadow_root);
       free (around);
