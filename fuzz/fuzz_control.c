@@ -175,6 +175,12 @@ file_cache_serve (struct service *s, mach_port_t root, mach_port_t file, mach_po
 {
 }
 
+bool
+file_cache_stop (struct service *s)
+{
+  return true;
+}
+
 struct member *
 sessions_by_port (struct service *service, mach_port_t port)
 {
