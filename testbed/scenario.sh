@@ -95,7 +95,7 @@ now_ms() { echo $((${EPOCHREALTIME/./} / 1000)); }
 
 # Runs a command on a node, for at most 30 s unless told otherwise. The output comes over the
 # console. There the kernel reports once, soon after boot, that nobody handled an interrupt; that
-# line is removed.
+# text is removed, also from the middle of a line.
 on() # K [SECONDS] COMMAND
 (
 	k=$1 limit=30
@@ -103,7 +103,8 @@ on() # K [SECONDS] COMMAND
 	[ $# = 1 ] || { limit=$1; shift; }
 	set -o pipefail
 	timeout -k 5 $((limit + 20)) testbed/cluster --run "$run" run "$k" "$limit" "$1" |
-		sed -u '/^\r*intnull([0-9]*)\r*$/{$d;N;s/^[^\n]*\n\r*//}'
+		sed -uE -e ':again' -e '${/^\r*intnull\([0-9]*\)\r*$/d}' \
+			-e '/intnull\([0-9]*\)\r*$/{$!N;s/\r*intnull\([0-9]*\)\r*\n?\r*//;b again' -e '}'
 )
 
 # Reports whether a command failed with exactly one line of output that matches PATTERN.
