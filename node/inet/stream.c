@@ -50,7 +50,9 @@ received (void *argument, struct tcp_pcb *connection, struct pbuf *data, err_t e
       pbuf_free (data);
       return ERR_OK;
     }
-  if ((socket->input.bytes > socket_scarce_bytes_max && port_memory_is_scarce ())
+  size_t waiting
+      = socket->input.bytes + (size_t)socket->input.count * socket_datagram_overhead_bytes;
+  if ((waiting > socket_scarce_bytes_max && port_memory_is_scarce ())
       || !packet_queue_add (&socket->input, (struct packet){ .pbuf = data }))
     return ERR_MEM; /* lwIP keeps the data and offers it again */
   socket_wake_later (socket);
