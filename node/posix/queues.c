@@ -5,6 +5,7 @@
 #include "guard.h"
 #include "process.h"
 #include "prototypes.h"
+#include "resources.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -112,6 +113,9 @@ create_queue (const char *path, unsigned mode, const struct mq_attr *attributes)
   char new_path[sizeof FOLDER + 32];
   long fd, error;
 
+  if (file_bytes (attributes->mq_maxmsg, attributes->mq_msgsize)
+      > resource_limits[RLIMIT_MSGQUEUE].rlim_cur)
+    return -EMFILE;
   snprintf (new_path, sizeof new_path, FOLDER ".new-%ld-%d", sys_getpid (), posix_self ()->tid);
   fd = sys_open (new_path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, mode & 0777);
   if (fd < 0)

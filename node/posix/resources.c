@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Resource limits.  Those with functions below are enforced, and so is RLIMIT_SIGPENDING.  The
-   others are only kept: most of them do not bind root on other systems either.  */
+/* Resource limits.  Those with functions below are enforced, and so is RLIMIT_SIGPENDING.
+   RLIMIT_MSGQUEUE limits each new queue, not their sum.  The others are only kept: most of them do
+   not bind root on other systems either.  */
 #define _GNU_SOURCE
 #include "resources.h"
 #include "files.h"

@@ -2,6 +2,7 @@
 /* Tests resource limits.  With an argument this program checks that exec has handed them on.  */
 #include <errno.h>
 #include <fcntl.h>
+#include <mqueue.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
@@ -188,6 +189,13 @@ pending_signals (void)
   return count != 3 || errno != EAGAIN;
 }
 
+static int
+queue_size (void)
+{
+  set (RLIMIT_MSGQUEUE, 100, 100);
+  return mq_open ("/too-long", O_RDWR | O_CREAT, 0600, NULL) != -1 || errno != EMFILE;
+}
+
 int
 main (int argc, char **argv)
 {
@@ -207,6 +215,7 @@ main (int argc, char **argv)
   in_child ("processor-time", processor_time);
   in_child ("stack-size", stack_size);
   in_child ("pending-signals", pending_signals);
+  in_child ("queue-size", queue_size);
   in_child ("kept", kept);
   in_child ("handed-on-by-exec", handed_on);
   check (set (RLIMIT_NOFILE, 2, 1) == -1 && errno == EINVAL, "soft-above-hard", "errno %d", errno);
