@@ -7,7 +7,8 @@
 #define RETRY_US 10000u
 
 /* Returns whether to ask for an acknowledgement.  A few in each window are enough: they clock our
-   sending.  With less in flight no clock is needed; the peer's next datagram acknowledges too.  */
+   sending.  With less in flight, or if the window has room for all that waits, no clock is needed.
+   The peer's next datagram acknowledges too.  */
 static bool
 request_due (const struct session *s)
 {
@@ -16,7 +17,8 @@ request_due (const struct session *s)
     n = LINK_ACK_REQUEST_MAX;
   if (n < LINK_ACK_REQUEST_MIN)
     n = LINK_ACK_REQUEST_MIN;
-  return s->since_request >= n && s->recovery.flight_bytes >= (n - 2) * s->congestion.datagram;
+  return s->since_request >= n && s->recovery.flight_bytes >= (n - 2) * s->congestion.datagram
+         && s->queue.bytes > s->congestion.window;
 }
 
 static void
