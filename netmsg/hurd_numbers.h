@@ -63,6 +63,7 @@ enum {
   FSYS_GOAWAY = 22001,
   FSYS_GETROOT = 22002,
   PROC_TELL_MSGPORT = 24013,
+  PROC_REASSIGN = 24014,
   PROC_TELL_ARGUMENTS = 24017,
   PROC_MARK_EXIT = 24025,
   PROC_TELL_EXE = 24058,
@@ -73,6 +74,7 @@ enum {
   INTERRUPT_OPERATION = 33000,
   IDENTITY_CONFIRM = 474000,
   IDENTITY_STATUS = 474001,
+  SPREAD_TAKE = 481004, /* NOTE_TAKE of cluster/server/peers.c */
 };
 #define REPLY_OFFSET 100 /* from the id of a request to that of its reply */
 

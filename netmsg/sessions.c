@@ -333,11 +333,13 @@ driver_passing (void *argument, uint32_t number, struct proxy_note *note,
   return passing;
 }
 
-/* The exec server's answer that the program runs.  The task that asked nearly always has ended.  */
+/* The answers that the program runs.  The exec server has not waited for the process server's, and
+   the task that asked the exec server nearly always has ended.  */
 static bool
 says_it_runs (const mach_msg_header_t *message)
 {
-  return message->msgh_id == EXEC_EXEC_PATHS + REPLY_OFFSET
+  return (message->msgh_id == EXEC_EXEC_PATHS + REPLY_OFFSET
+          || message->msgh_id == PROC_REASSIGN + REPLY_OFFSET)
          && message->msgh_size >= sizeof (mig_reply_header_t)
          && ((const mig_reply_header_t *)message)->RetCode == 0;
 }
@@ -351,6 +353,7 @@ driver_patient (const mach_msg_header_t *message)
     return false;
   switch (message->msgh_id)
     {
+    case SPREAD_TAKE: /* the request to execute follows */
     case TASK_TERMINATE:
     case PROC_TELL_MSGPORT:
     case PROC_TELL_ARGUMENTS:

@@ -26,7 +26,8 @@
 
 #define NETMSG "/servers/netmsg"
 
-enum { NOTE_GREET = 481000, NOTE_WELCOME, NOTE_READY, NOTE_PLACE };
+/* TAKE is a PLACE that netmsg may delay, so that it travels with the request to execute.  */
+enum { NOTE_GREET = 481000, NOTE_WELCOME, NOTE_READY, NOTE_PLACE, NOTE_TAKE };
 enum { SEND_LIMIT_MS = 20 }; /* a server that takes no messages for so long is as good as dead */
 
 struct note
@@ -395,7 +396,7 @@ take (struct note *note)
         peer_up (peer, &peer->claimed, note->data.slots);
         peer->by_door = false;
       }
-    else if (port == peer->channel.in && note->head.msgh_id == NOTE_PLACE)
+    else if (port == peer->channel.in && note->head.msgh_id >= NOTE_PLACE)
       {
         placed (peer, note);
         return true;
@@ -408,7 +409,7 @@ peers_take (mach_msg_header_t *request)
 {
   struct note *note = (struct note *)request;
 
-  if (request->msgh_id < NOTE_GREET || request->msgh_id > NOTE_PLACE)
+  if (request->msgh_id < NOTE_GREET || request->msgh_id > NOTE_TAKE)
     return false;
   if (!is_sound (note) || request->msgh_remote_port != MACH_PORT_NULL) /* notes get no reply */
     mach_msg_destroy (request);
@@ -423,7 +424,8 @@ peers_send (uint32_t number, const struct place_message *message, mach_port_t sl
   struct note note;
 
   place_encode (message, note.data.bytes);
-  if (!send (peers[number].channel.out, NOTE_PLACE, slot, MACH_MSG_TYPE_MOVE_SEND, &note))
+  if (!send (peers[number].channel.out, message->kind == PLACE_TAKE ? NOTE_TAKE : NOTE_PLACE, slot,
+             MACH_MSG_TYPE_MOVE_SEND, &note))
     peers[number].stuck = true;
 }
 
