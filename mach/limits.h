@@ -43,9 +43,11 @@
 #define PAGER_ANSWER_BYTES_MAX (16ull << 20)
 
 /* Things that are kept for reuse.  */
-#define PROXIES_SPARE_MAX 64             /* ports of finished send-once proxies */
+#define PROXIES_SPARE_MAX 64 /* ports of finished send-once proxies */
+/* A block of 100 pages or more can take the kernel below its minimum of free pages without waking
+   the pageout daemon.  All allocations would then wait for ever.  */
 #define UNCLEARED_BYTES_MIN (128u << 10) /* of uncleared_allocate */
-#define UNCLEARED_BYTES_MAX (1u << 20)
+#define UNCLEARED_BYTES_MAX (256u << 10)
 #define MEMORY_SPARES_MAX 12                     /* buffers of memory_new, */
 #define MEMORY_SPARE_BYTES_MAX (1048576 + 65536) /* none longer than this */
 

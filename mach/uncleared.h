@@ -15,8 +15,9 @@
 
 /* Returns BYTES of ordinary memory, which the caller frees by vm_deallocate.  The pages hold old
    data of other tasks, so the caller must overwrite every byte before anybody else sees them.  HOST
-   is the privileged host port, and stays the caller's.  NULL: HOST is null, BYTES is small or no
-   multiple of a page, or the kernel has no such block.  Use vm_allocate then.  */
+   is the privileged host port, and stays the caller's.  NULL: HOST is null, BYTES is outside the
+   limits or no multiple of a page, or the kernel has no such block.  Use vm_allocate then.
+   A wired thread (thread_wire) may not call this: the kernel would panic instead of failing.  */
 static inline void *
 uncleared_allocate (mach_port_t host, vm_size_t bytes)
 {

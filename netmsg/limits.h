@@ -87,8 +87,8 @@
 #define FILE_LEASE_RENEW_US 2500000         /* before its end, while a long file is read */
 #define FILE_AHEAD_FACTOR 8                 /* bytes fetched ahead for each byte read in order, */
 #define FILE_AHEAD_BYTES_MAX (32u << 20)    /* ... up to so many, */
-#define FILE_FETCH_AHEAD_BYTES (512u << 10) /* ... by fetches of this length, */
-#define FILE_FETCHES_AHEAD_MAX 8            /* ... so many at a time */
+#define FILE_FETCH_AHEAD_BYTES (256u << 10) /* ... by fetches of this length, */
+#define FILE_FETCHES_AHEAD_MAX 16           /* ... so many at a time */
 #define FILE_OPENS_SPARE_MAX 4      /* opens of one file that are kept for the next readers */
 #define FILE_CACHE_PORTS 8192u      /* files that it keeps open on the other machine */
 #define FILE_MEMORY_KEPT_MAX 65536u /* the longest answer of a directory */
