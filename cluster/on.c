@@ -49,9 +49,9 @@ refused (const char *node)
     case ENOENT:
       return fail (STATUS_NO_NODE, node, "there is no such node; ls " NODES " shows all");
     case EPERM:
-      return fail (
-          STATUS_NO_NODE, node,
-          "this node may not run programs there; in its authorized_peers, our line needs run=N");
+      return fail (STATUS_NO_NODE, node,
+                   "this node may not run programs there; in its authorized_peers, our line needs "
+                   "run=N and no ro");
     case EAGAIN:
       return fail (
           STATUS_NO_NODE, node,

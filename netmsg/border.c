@@ -33,6 +33,13 @@ sees_parents (const struct service *service, const struct member *member)
          || (member->session != 0 && member->runs_ours_in == member->session);
 }
 
+/* A program here would use the peer's rights to our files directly, where `ro` cannot hold.  */
+static bool
+may_run (const struct peer *peer)
+{
+  return peer->programs > 0 && !peer->read_only;
+}
+
 static void
 count_answers_to (struct service *service, const struct member *member, mach_port_t port)
 {
@@ -75,9 +82,9 @@ border_refusal (void *argument, const struct rights_key *key, const mach_msg_hea
   switch (permission_needed (request))
     {
     case PERMISSION_RUN_ONE:
-      return member->peer->programs > 0 ? BRIDGE_ASK_UNORDERED : WIRE_EPERM;
+      return may_run (member->peer) ? BRIDGE_ASK_UNORDERED : WIRE_EPERM;
     case PERMISSION_RUN:
-      if (member->peer->programs == 0)
+      if (!may_run (member->peer))
         return WIRE_EPERM;
       break;
     case PERMISSION_NOBODY:

@@ -70,10 +70,13 @@ passes "killall reaches all nodes" on 1 'killall sleep; while ps | grep "[s]leep
 # A peer that may run nothing.
 on 3 'cd /etc/netmsg; cp authorized_peers /tmp; sed -i "s/ run=[0-9]*//" authorized_peers; netmsg stop; netmsg -s /' || bail_out "node 3 allows no programs"
 refused "a node that allows no programs" node3 \
-	'on: node3: this node may not run programs there; in its authorized_peers, our line needs run=N'
+	'on: node3: this node may not run programs there; in its authorized_peers, our line needs run=N and no ro'
 contains "... does not show its processes" '^ .*- node3 ' "$(on 1 ps)"
 contains "... and lets nobody signal them" 'not permitted|No such process' "$(on 1 'kill 300002 2>&1')"
 equal "its files are still there" node3 "$(on 1 'cat /n/node3/etc/hostname')"
+
+on 3 'sed "s/ run=/ ro&/" /tmp/authorized_peers >/etc/netmsg/authorized_peers; netmsg stop; netmsg -s /' || bail_out "node 3 is read-only"
+equal "a program does not lead round ro" '255 node3' "$(on 1 'cd /n/node3/etc; on node3 rm hostname 2>/dev/null; echo $? $(cat hostname)')"
 
 # A node dies.
 on 1 '(on node2 sh -c "echo >/tmp/begun; exec sleep 300"; echo $? >/tmp/lost) >/dev/null 2>&1 &
