@@ -44,6 +44,8 @@ figures_of_files()
 		"Lua's sources compiled again through a mount, over the same on their own machine (at most 1.3)"
 	figure make_speedup "$(ratio_by_rounds make-alone make-spread)" x \
 		"a build of Lua's objects on one node over two (at least 1.5)"
+	figure make_ceiling "$(ratio_by_rounds make-alone make-apart)" x \
+		"the most that this host allows: both nodes build at once, each by itself"
 }
 
 bench_written=/tmp/written	# a directory with some files
@@ -79,20 +81,23 @@ measure_reread()
 
 bench_compile='for f in *.c; do cc -c $f || exit; done'
 
-time_of_objects() # MAKE
+time_of_objects() # MAKE [K]
 {
-	on_bench 1 30 'rm -f /srv/lua/*.o' >/dev/null && time_of "cd /srv/lua; exec $1 -s compile=\"cc -c\" objects"
+	on_bench "${2:-1}" 30 'rm -f /srv/lua/*.o' >/dev/null && time_of "cd /srv/lua; exec $1 -s compile=\"cc -c\" objects" "${2:-1}"
 }
 
 measure_compile()
 {
 	local _
 	on_bench 1 60 "cd /srv/lua && $bench_compile" && on_bench 2 60 "cd /n/node1/srv/lua && $bench_compile" || return
+	on_bench 2 60 'mkdir -p /srv && cp -R /n/node1/srv/lua /srv' || return
 	time_of_objects 'spread make -j4' || return # fills the cache that node 1's programs have on node 2
 	for _ in $(seq "$bench_rounds"); do
 		time_of "cd /srv/lua; $bench_compile" >>"$logs/bench/compile-home"
 		time_of "cd /n/node1/srv/lua; $bench_compile" 2 >>"$logs/bench/compile-mount"
 		time_of_objects 'make -j2' >>"$logs/bench/make-alone"
 		time_of_objects 'spread make -j4' >>"$logs/bench/make-spread"
+		{ time_of_objects 'make -j2' 2 & time_of_objects 'make -j2'; wait $!; } |
+			awk '{ sum += $1 } END { print sum / 4 }' >>"$logs/bench/make-apart"
 	done
 }
