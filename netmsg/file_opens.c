@@ -13,6 +13,7 @@
 #include "service.h"
 
 #include <string.h>
+#include <unistd.h>
 
 /* The question under which the cache keeps an open file that nobody uses.  Several programs often
    read the same file at the same time, so there are some places for each file.  */
@@ -253,8 +254,9 @@ file_opens_may_leave (struct service *service, const mach_msg_header_t *message)
 }
 
 /* Sends POSITION to the server of FILE, and waits until it has answered.  The bridge must be
-   entered, and is left meanwhile.  False: no answer in time.  */
-static bool
+   entered, and is left meanwhile.  Returns the server's error, or WIRE_EIO without an answer
+   in time.  */
+static int
 send_position (struct service *service, uint32_t proxy, mach_port_t file, int64_t position)
 {
   struct seek_request request
@@ -262,8 +264,9 @@ send_position (struct service *service, uint32_t proxy, mach_port_t file, int64_
   union
   {
     mach_msg_header_t header;
+    mig_reply_header_t reply;
     char bytes[256];
-  } answer;
+  } answer = { 0 };
   mach_port_t self = mach_task_self (), port, reply;
   mach_msg_type_name_t type;
   struct proxy *suspended;
@@ -271,7 +274,7 @@ send_position (struct service *service, uint32_t proxy, mach_port_t file, int64_
   bool ours;
 
   if (mach_port_allocate (self, MACH_PORT_RIGHT_RECEIVE, &port) != KERN_SUCCESS)
-    return false;
+    return WIRE_EIO;
   if (mach_port_extract_right (self, port, MACH_MSG_TYPE_MAKE_SEND_ONCE, &reply, &type)
       == KERN_SUCCESS)
     {
@@ -283,12 +286,14 @@ send_position (struct service *service, uint32_t proxy, mach_port_t file, int64_
                          FILE_POSITION_MS, MACH_PORT_NULL);
       if (result == MACH_MSG_SUCCESS)
         mach_msg_destroy (&answer.header);
+      if (answer.reply.RetCode == WIRE_EUSERS)
+        usleep (FILE_RETURN_PAUSE_MS * 1000);
       bridge_enter (service->bridge);
       if (ours)
         bridge_resume (service->bridge, &suspended);
     }
   mach_port_mod_refs (self, port, MACH_PORT_RIGHT_RECEIVE, -1);
-  return result != MACH_RCV_TIMED_OUT && result != MACH_RCV_INTERRUPTED;
+  return result == MACH_MSG_SUCCESS ? answer.reply.RetCode : WIRE_EIO;
 }
 
 static bool
@@ -298,13 +303,26 @@ give_position (struct service *service, mach_port_t file)
   struct proxy_note *note
       = MACH_PORT_VALID (file) ? bridge_note (service->bridge, file, &proxy) : NULL;
   int64_t position;
+  uint64_t since, deadline = bridge_now () + FILE_PREPARE_US;
+  uint32_t same;
+  int error;
 
   if (note == NULL || note->since == 0)
     return true;
   position = note->position;
+  since = note->since;
   note->since = 0;
   note->position = 0;
-  return position == 0 || send_position (service, proxy, file, position);
+  error = position != 0 ? send_position (service, proxy, file, position) : 0;
+  while (error == WIRE_EUSERS && bridge_now () < deadline) /* the server is crowded */
+    error = send_position (service, proxy, file, position);
+  note = bridge_note (service->bridge, file, &same);
+  if (error == WIRE_EUSERS && note != NULL && same == proxy)
+    {
+      note->since = since;
+      note->position = position;
+    }
+  return error == 0;
 }
 
 bool
