@@ -88,13 +88,15 @@ finish (struct session *s, uint64_t now, uint8_t *buffer, size_t frame_bytes, bo
   struct recovery_result result = { 0 };
   uint64_t number = s->recovery.next;
   size_t bytes = DATA_OVERHEAD_BYTES + frame_bytes;
-  uint8_t *frames = buffer + DATA_FRAMES;
+  uint8_t *frames = buffer + DATA_FRAMES, *tag = frames + frame_bytes;
 
   packet_head (buffer, PACKET_DATA);
   packet_put32 (buffer + DATA_RECEIVER, s->current.remote);
   packet_put64 (buffer + DATA_NUMBER, number);
-  (s->current.aes ? link_seal_aes : link_seal) (frames, frame_bytes, frames + frame_bytes, buffer,
-                                                DATA_FRAMES, number, s->current.send);
+  if (s->current.aes)
+    link_seal_aes (frames, frame_bytes, tag, buffer, DATA_FRAMES, number, s->current.send);
+  else
+    link_seal (frames, frame_bytes, tag, buffer, DATA_FRAMES, number, s->current.send);
   if (eliciting)
     congestion_sending (&s->congestion, now, s->recovery.flight_bytes);
   recovery_sent (&s->recovery, s->alloc, now, (uint32_t)bytes, eliciting, fragments, &result);

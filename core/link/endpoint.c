@@ -275,11 +275,12 @@ static bool
 open_datagram (struct link *link, const struct keypair *key, uint8_t *datagram, size_t bytes)
 {
   size_t frame_bytes = bytes - DATA_OVERHEAD_BYTES;
-  uint8_t *frames = datagram + DATA_FRAMES;
+  uint8_t *frames = datagram + DATA_FRAMES, *tag = frames + frame_bytes;
   uint64_t number = packet_get64 (datagram + DATA_NUMBER);
 
-  if ((key->aes ? link_open_aes : link_open) (frames, frame_bytes, frames + frame_bytes, datagram,
-                                              DATA_FRAMES, number, key->receive))
+  if (key->aes
+          ? link_open_aes (frames, frame_bytes, tag, datagram, DATA_FRAMES, number, key->receive)
+          : link_open (frames, frame_bytes, tag, datagram, DATA_FRAMES, number, key->receive))
     return true;
   link->counters.dropped_forged++;
   return false;
