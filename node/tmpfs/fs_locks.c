@@ -490,6 +490,9 @@ S_file_record_lock (open_t open, mach_port_t reply, mach_msg_type_name_t reply_t
   if (object_of_port (rendezvous)) /* it would never end */
     return HURD_EINVAL;
   int flags = open->description->flags;
+  /* The close of an O_PATH descriptor must not end the process's locks.  */
+  if (!(flags & (HURD_O_READ | HURD_O_WRITE)))
+    return HURD_EBADF;
   if (command != HURD_F_GETLK64
       && ((kind == LOCK_WRITE && !(flags & HURD_O_WRITE))
           || (kind == LOCK_READ && !(flags & HURD_O_READ))))
