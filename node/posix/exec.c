@@ -7,6 +7,7 @@
 #include "guard.h"
 #include "proc_files.h"
 #include "prototypes.h"
+#include "robust.h"
 #include "signals.h"
 #include "spread.h"
 #include "sysv.h"
@@ -373,6 +374,7 @@ sys_execve (const char *path, char *const *argv, char *const *envp)
       if (error == 0 && arguments.used + environment.used > EXEC_STRINGS_MAX_BYTES)
         error = HURD_E2BIG;
       sysv_leave ();
+      robust_program_ends ();
       if (error == 0)
         error = run (AT_FDCWD, path, &arguments, &environment);
       if (error)

@@ -5,6 +5,7 @@
 #include "carried.h"
 #include "files.h"
 #include "prototypes.h"
+#include "robust.h"
 #include "signals.h"
 #include "sysv.h"
 #include "spread.h"
@@ -107,6 +108,7 @@ sys_exit_group (int status)
   if (posix_process.vforked != MACH_PORT_NULL)
     vfork_exit ((status & 0xff) << 8, 0);
   sysv_leave ();
+  robust_program_ends ();
   /* Another thread may be forking.  It holds this lock until the child runs.  */
   posix_lock (&signal_state.lock);
   if (posix_process.proc)

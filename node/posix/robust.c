@@ -26,7 +26,11 @@ sys_set_robust_list (void *head, size_t size)
   struct posix_thread *self = posix_self ();
 
   if (head && !self->owns_shared && posix_process.proc)
-    self->owns_shared = proc_add_owner (posix_process.proc, self->tid) == 0;
+    {
+      self->owns_shared = proc_add_owner (posix_process.proc, self->tid) == 0;
+      if (!self->owns_shared)
+        __pthread_self ()->robust_list.off = 0; /* musl calls again at the next lock */
+    }
   return 0;
 }
 
@@ -44,6 +48,21 @@ robust_thread_ends (struct posix_thread *thread)
 {
   if (thread->owns_shared)
     proc_remove_owner (posix_process.proc, thread->tid);
+}
+
+void
+robust_program_ends (void)
+{
+  struct posix_thread *self = posix_self ();
+
+  if (!self->owns_shared || posix_process.vforked != MACH_PORT_NULL)
+    return;
+  pthread_t thread = __pthread_self ();
+  if (thread->robust_list.pending || thread->robust_list.head != &thread->robust_list.head)
+    return;
+  robust_thread_ends (self);
+  self->owns_shared = false;
+  thread->robust_list.off = 0; /* an exec can fail */
 }
 
 bool

@@ -11,5 +11,8 @@ bool robust_names_owner (int value);
 bool robust_free_word (volatile int *address, int value);
 /* Forgets THREAD, the caller, which is ending.  */
 void robust_thread_ends (struct posix_thread *thread);
+/* Forgets the calling thread before exit or exec, unless it owns a mutex.  The process server has
+   room for few dead owners.  */
+void robust_program_ends (void);
 
 #endif

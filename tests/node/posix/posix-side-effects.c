@@ -25,9 +25,45 @@ test_close_of_path (void)
   unlink ("/tmp/locked");
 }
 
+static void
+test_dead_owners (void)
+{
+  struct
+  {
+    pthread_mutex_t mutex;
+    int thread;
+  } *shared
+      = mmap (NULL, sizeof *shared, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+  pthread_mutexattr_t attributes;
+
+  pthread_mutexattr_init (&attributes);
+  pthread_mutexattr_setpshared (&attributes, PTHREAD_PROCESS_SHARED);
+  pthread_mutexattr_setrobust (&attributes, PTHREAD_MUTEX_ROBUST);
+  for (int executes = 0; executes < 2; executes++)
+    for (int owns = 0; owns < 2; owns++)
+      {
+        int listed = -1;
+
+        pthread_mutex_init (&shared->mutex, &attributes);
+        if (fork () == 0)
+          {
+            shared->thread = gettid ();
+            pthread_mutex_lock (&shared->mutex);
+            if (!owns)
+              pthread_mutex_unlock (&shared->mutex);
+            _exit (executes ? execl ("/bin/true", "true", NULL) : 0);
+          }
+        wait (NULL);
+        proc_owner_died (getproc (), shared->thread, &listed);
+        check (listed == owns, "only a program that ends with a mutex stays listed",
+               "executes %d, owns %d", executes, owns);
+      }
+}
+
 int
 main (int argc, char **argv)
 {
   test_close_of_path ();
+  test_dead_owners ();
   return check_result ("posix-side-effects");
 }
