@@ -2,12 +2,14 @@
 /* mmap and its relatives.  */
 #define _GNU_SOURCE
 #include <string.h>
+#include <sys/auxv.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 #include <hurd/fs.h>
 #include "files.h"
 #include "guard.h"
+#include "prototypes.h"
 #include "resources.h"
 #include "shared.h"
 
@@ -33,6 +35,7 @@ map (unsigned long *address, size_t size, int flags, mach_port_t object, mach_po
      long offset, vm_prot_t prot, vm_prot_t max_prot)
 {
   bool is_shared = flags & MAP_SHARED;
+  bool is_copy = !is_shared && !(flags & MAP_ANONYMOUS);
   bool fixed = flags & (MAP_FIXED | MAP_FIXED_NOREPLACE);
 
   if (!limits_allow_memory (size))
@@ -50,7 +53,7 @@ map (unsigned long *address, size_t size, int flags, mach_port_t object, mach_po
                                             is_shared ? VM_INHERIT_SHARE : VM_INHERIT_COPY);
       if (error == KERN_SUCCESS)
         {
-          if (is_shared && !shared_add (at, at + size, file))
+          if ((is_shared || is_copy) && !shared_add (at, at + size, file, is_copy))
             {
               syscall_vm_deallocate (mach_task_self (), at, size);
               return KERN_RESOURCE_SHORTAGE;
@@ -128,7 +131,7 @@ map_by_reading (unsigned long address, size_t size, int prot, int flags, int fd,
       long got = posix_file_read_at (fd, (char *)at + done, size - done, offset + done);
       if (got < 0)
         {
-          syscall_vm_deallocate (mach_task_self (), at, size);
+          sys_munmap ((void *)at, size);
           return got;
         }
       if (got == 0)
@@ -166,7 +169,7 @@ sys_mmap (void *hint, size_t length, int prot, int flags, int fd, long offset)
   long result = map_object (address, size, prot, flags, fd, offset);
   bool unsupported = result == -ENODEV || result == -EOPNOTSUPP || result == -ENOSYS;
   if (unsupported && is_zero_device (fd))
-    return map_anonymous (address, size, prot, flags);
+    return map_anonymous (address, size, prot, flags | MAP_ANONYMOUS);
   if (unsupported && !(flags & MAP_SHARED && prot & PROT_WRITE)
       && sys_lseek (fd, 0, SEEK_CUR) != -ESPIPE)
     return map_by_reading (address, size, prot, (flags & ~MAP_SHARED) | MAP_PRIVATE, fd, offset);
@@ -252,7 +255,7 @@ sys_mremap (void *address, size_t old_length, size_t new_length, int flags, void
     }
   if (!is_mapped (at, old_size))
     return -EFAULT;
-  if (shared_kind (address) != POSIX_PRIVATE)
+  if (shared_overlaps (at, at + old_size, false)) /* only private anonymous memory can grow */
     return -ENOMEM;
   if (!limits_allow_memory (new_size - old_size))
     return -ENOMEM;
@@ -262,8 +265,20 @@ sys_mremap (void *address, size_t old_length, size_t new_length, int flags, void
   return flags & MREMAP_MAYMOVE ? move_pages (at, old_size, new_size) : -ENOMEM;
 }
 
-/* Replaces the private memory between START and END by zeroes.  The kernel does not tell whether it
-   is a private mapping of a file, whose contents Linux would read again.  */
+/* Tells whether any memory between START and END is a private copy of a file, or of the program.  */
+static bool
+has_file_copy (vm_address_t start, vm_address_t end)
+{
+  const Elf64_Phdr *segment = (const void *)getauxval (AT_PHDR);
+
+  for (size_t left = getauxval (AT_PHNUM); left > 0; left--, segment++)
+    if (segment->p_type == PT_LOAD && segment->p_vaddr < end
+        && segment->p_vaddr + segment->p_filesz > start)
+      return true;
+  return shared_overlaps (start, end, true);
+}
+
+/* Replaces the private memory between START and END by zeroes.  */
 static long
 forget_pages (vm_address_t start, vm_address_t end)
 {
@@ -283,6 +298,11 @@ forget_pages (vm_address_t start, vm_address_t end)
         return -ENOMEM;
       drop_port (object);
       size = at + size < end ? at + size - start : end - start;
+      if (inheritance == VM_INHERIT_SHARE)
+        {
+          start += size;
+          continue;
+        }
       syscall_vm_deallocate (mach_task_self (), start, size);
       if (syscall_vm_map (mach_task_self (), &start, size, 0, FALSE, MACH_PORT_NULL, 0, FALSE, prot,
                           max_prot, inheritance))
@@ -294,7 +314,8 @@ forget_pages (vm_address_t start, vm_address_t end)
 
 enum { ADVICE_MAX = 25 }; /* Linux's last one */
 
-/* Only MADV_DONTNEED has an effect: the program must find zeroes afterwards.  */
+/* Only MADV_DONTNEED has an effect: the program must find zeroes afterwards.  A private copy of
+   a file would have to be read again, so it is refused.  */
 long
 sys_madvise (void *address, size_t length, int advice)
 {
@@ -306,9 +327,9 @@ sys_madvise (void *address, size_t length, int advice)
     return -EINVAL;
   if (!is_mapped (start, end - start))
     return -ENOMEM;
-  return advice == MADV_DONTNEED && shared_kind (address) == POSIX_PRIVATE
-             ? forget_pages (start, end)
-             : 0;
+  if (advice != MADV_DONTNEED || start == end)
+    return 0;
+  return has_file_copy (start, end) ? -EINVAL : forget_pages (start, end);
 }
 
 /* The node has no swap space, so all memory counts as resident.  */

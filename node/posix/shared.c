@@ -11,7 +11,8 @@ static struct
   {
     unsigned long start, end;
     mach_port_t file;
-    bool locked; /* by mlock */
+    bool locked;  /* by mlock */
+    bool is_copy; /* a private mapping of a file; FILE is null */
   } ranges[SHARED_RANGES_MAX];
 } shared;
 
@@ -49,19 +50,34 @@ shared_kind (const volatile void *address)
     return kind;
   lock ();
   for (unsigned i = 0; i < shared.count && kind == POSIX_PRIVATE; i++)
-    if (at >= shared.ranges[i].start && at < shared.ranges[i].end)
+    if (at >= shared.ranges[i].start && at < shared.ranges[i].end && !shared.ranges[i].is_copy)
       kind = shared.ranges[i].file != MACH_PORT_NULL ? POSIX_SHARED_FILE : POSIX_SHARED_HERE;
   unlock ();
   return kind;
 }
 
 bool
-shared_add (unsigned long start, unsigned long end, mach_port_t file)
+shared_overlaps (unsigned long start, unsigned long end, bool only_copies)
+{
+  bool found = false;
+
+  if (!shared.count)
+    return false;
+  lock ();
+  for (unsigned i = 0; i < shared.count && !found; i++)
+    found = (shared.ranges[i].is_copy || !only_copies) && shared.ranges[i].end > start
+            && shared.ranges[i].start < end;
+  unlock ();
+  return found;
+}
+
+bool
+shared_add (unsigned long start, unsigned long end, mach_port_t file, bool is_copy)
 {
   lock ();
   bool room = shared.count < SHARED_RANGES_MAX;
   if (room)
-    shared.ranges[shared.count++] = (struct range){ start, end, file, shared.locks_new };
+    shared.ranges[shared.count++] = (struct range){ start, end, file, shared.locks_new, is_copy };
   unlock ();
   return room;
 }

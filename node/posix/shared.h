@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The process's shared mappings (MAP_SHARED).
+/* The process's shared mappings (MAP_SHARED).  The table also lists copies, the private mappings of
+   files, because the kernel does not tell them from anonymous memory.
 
    A fork's child inherits this table together with the mappings.  */
 #ifndef POSIX_SHARED_H
@@ -17,8 +18,10 @@ enum posix_sharing {
 
 enum posix_sharing shared_kind (const volatile void *address);
 /* Adds the range from START to END.  FILE is a send right to the mapped file, or null for anonymous
-   memory.  The table takes FILE over on success.  False if the table is full.  */
-bool shared_add (unsigned long start, unsigned long end, mach_port_t file);
+   memory and copies.  The table takes FILE over on success.  False if the table is full.  */
+bool shared_add (unsigned long start, unsigned long end, mach_port_t file, bool is_copy);
+/* Tells whether the table lists any memory from START to END.  */
+bool shared_overlaps (unsigned long start, unsigned long end, bool only_copies);
 /* Removes the range from START to END.  */
 void shared_remove (unsigned long start, unsigned long end);
 /* Notes that the memory from START to END is locked by mlock, or no longer.  msync needs this.  */
