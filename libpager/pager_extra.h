@@ -27,6 +27,10 @@ error_t pager_read_pages (struct user_pager_info *upi, vm_offset_t offset, vm_si
    does not wait.  */
 int pager_demuxer (mach_msg_header_t *inp, mach_msg_header_t *outp);
 
+/* Tells whether a page within LENGTH bytes at OFFSET was lost with a kernel.  The store has only an
+   old version of such a page.  */
+int pager_has_lost (struct pager *pager, vm_offset_t offset, vm_size_t length);
+
 /* Numbers since the pager was created.  */
 struct pager_statistics
 {

@@ -254,6 +254,8 @@ filemap_sync (struct node *node, uint64_t offset, uint64_t bytes)
   if (!error)
     {
       pager_sync_some (pager, offset, bytes, TRUE);
+      if (pager_has_lost (pager, offset, bytes))
+        error = HURD_EIO;
       wait_end (map);
     }
   drop_pager (pager);
@@ -267,10 +269,13 @@ filemap_sync_all (struct node *node, bool wait)
   struct pager *pager = map && map->writable ? ref_pager (map) : NULL;
   if (!pager)
     return 0;
+  uint64_t size = node->size;
   error_t error = is_crowded (map) ? HURD_EUSERS : wait_begin (map);
   if (!error)
     {
       pager_sync (pager, wait);
+      if (wait && pager_has_lost (pager, 0, size))
+        error = HURD_EIO;
       wait_end (map);
     }
   drop_pager (pager);

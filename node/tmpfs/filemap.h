@@ -33,7 +33,7 @@ error_t filemap_right (struct node *node, bool writable, mach_port_t *right);
 error_t filemap_text (struct node *node, mach_port_t *right);
 
 /* Writes the pages in this range that kernels have changed to the store.  WAITS.  HURD_EUSERS if
-   too many requests wait.  */
+   too many requests wait; HURD_EIO if a page was lost with a kernel.  */
 error_t filemap_sync (struct node *node, uint64_t offset, uint64_t bytes);
 /* The same for the whole file.  Returns at once unless WAIT.  */
 error_t filemap_sync_all (struct node *node, bool wait);

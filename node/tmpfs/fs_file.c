@@ -120,10 +120,12 @@ set_times (open_t open, struct timespec accessed, struct timespec modified)
   error_t error = check_times (open, accessed, modified);
   if (!error)
     error = cache_break (open_node (open));
+  if (error)
+    return error;
   /* Pages that kernels have written until now must not set the time later.  */
-  if (!error)
-    error = filemap_sync_all (open_node (open), true);
-  if (!error) /* the owner may have changed meanwhile */
+  error = filemap_sync_all (open_node (open), true);
+  /* The owner may have changed meanwhile.  A lost page sets no time.  */
+  if (!error || error == HURD_EIO)
     error = check_times (open, accessed, modified);
   if (error)
     return error;

@@ -49,9 +49,73 @@ test_forget_and_grow (void)
          errno);
 }
 
+struct item
+{
+  mach_msg_type_t type;
+  uint64_t value;
+};
+
+static struct item
+item (unsigned name, uint64_t value)
+{
+  return (struct item){ { .msgt_name = name,
+                          .msgt_size = name == MACH_MSG_TYPE_INTEGER_32 ? 32 : 64,
+                          .msgt_number = 1,
+                          .msgt_inline = TRUE },
+                        value };
+}
+
+/* Poses as a kernel that gets the first page of OBJECT for writing, and dies.  */
+static void
+lose_first_page (mach_port_t object)
+{
+  enum { INIT = 2200, DATA_REQUEST = 2203 };
+  mach_port_t control = silent_port ();
+  struct message answer;
+  struct
+  {
+    mach_msg_header_t head;
+    struct item items[4];
+  } request = { 0 };
+
+  request.head.msgh_bits = MACH_MSGH_BITS_COMPLEX | MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND, 0);
+  request.head.msgh_remote_port = object;
+  request.head.msgh_id = INIT;
+  request.items[0] = item (MACH_MSG_TYPE_COPY_SEND, control);
+  request.items[1] = item (MACH_MSG_TYPE_COPY_SEND, silent_port ());
+  request.items[2] = item (MACH_MSG_TYPE_INTEGER_64, PAGE);
+  mach_msg (&request.head, MACH_SEND_MSG, sizeof request - sizeof (struct item), 0, 0, 0, 0);
+  receive (control, &answer, SILENT_LIMIT_MS);
+  request.head.msgh_id = DATA_REQUEST;
+  request.items[1] = item (MACH_MSG_TYPE_INTEGER_64, 0);
+  request.items[3] = item (MACH_MSG_TYPE_INTEGER_32, VM_PROT_READ | VM_PROT_WRITE);
+  mach_msg (&request.head, MACH_SEND_MSG, sizeof request, 0, 0, 0, 0);
+  receive (control, &answer, SILENT_LIMIT_MS);
+  mach_port_destroy (mach_task_self (), control);
+}
+
+static void
+test_lost_page (void)
+{
+  int fd = new_file ();
+  char byte, *at = mmap (NULL, 2 * PAGE, READ_WRITE, MAP_SHARED, fd, 0);
+  mach_port_t object;
+
+  check (at[PAGE] == 'f', "the real kernel uses the file", "byte %d", at[PAGE]);
+  io_map (getdport (fd), &object, &object);
+  lose_first_page (object);
+  check (pread (fd, &byte, 1, 0) < 0 && errno == EIO, "a lost page cannot be read", "errno %d",
+         errno);
+  check (fsync (fd) < 0 && msync (at, PAGE, MS_SYNC) < 0 && errno == EIO,
+         "fsync and msync report the loss", "errno %d", errno);
+  check (pread (fd, &byte, 1, PAGE) == 1 && futimens (fd, NULL) == 0, "the rest of the file works",
+         "errno %d", errno);
+}
+
 int
 main (int argc, char **argv)
 {
   test_forget_and_grow ();
+  test_lost_page ();
   return check_result ("posix-mapped-data");
 }
