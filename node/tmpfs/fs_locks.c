@@ -12,6 +12,7 @@
 
 #include "fs_S.h"
 #include "interrupt_S.h"
+#include "filemap.h"
 #include "limits.h"
 #include "locks.h"
 #include "objects.h"
@@ -428,7 +429,7 @@ range (open_t open, const flock_t *record, int64_t *start, int64_t *end)
 {
   int64_t base = record->l_whence == 0   ? 0
                  : record->l_whence == 1 ? open->description->offset
-                 : record->l_whence == 2 ? (int64_t)open_node (open)->size
+                 : record->l_whence == 2 ? (int64_t)filemap_size (open_node (open))
                                          : -1;
   if (base < 0 || __builtin_add_overflow (base, record->l_start, start))
     return HURD_EINVAL;

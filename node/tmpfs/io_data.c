@@ -293,7 +293,7 @@ S_io_seek (open_t open, mach_port_t reply, mach_msg_type_name_t reply_type, loff
       base = description->offset;
       break;
     case 2:
-      base = (int64_t)description->node->size;
+      base = (int64_t)filemap_size (description->node);
       break;
     default:
       return HURD_EINVAL;

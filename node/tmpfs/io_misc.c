@@ -7,6 +7,7 @@
 
 #include "identity_S.h"
 #include "io_S.h"
+#include "filemap.h"
 #include "limits.h"
 #include "objects.h"
 
@@ -38,7 +39,7 @@ S_io_stat (open_t open, mach_port_t reply, mach_msg_type_name_t reply_type, io_s
   info->st_gid = node->gid;
   /* A directory's size has no meaning, but some programs take 0 for "empty".  */
   info->st_size = S_ISDIR (node->mode) ? (int64_t)(node->names.names + 2) * DIRECTORY_ENTRY_BYTES
-                                       : (int64_t)node->size;
+                                       : (int64_t)filemap_size (node);
   info->st_atim = node->accessed;
   info->st_mtim = node->modified;
   info->st_ctim = node->changed;

@@ -112,10 +112,35 @@ test_lost_page (void)
          "errno %d", errno);
 }
 
+static void
+test_size_follows_data (void)
+{
+  enum { PAGES = 200 };
+  int fd = new_file (), early = 0;
+  struct stat status;
+  char byte;
+
+  mmap (NULL, PAGE, READ_WRITE, MAP_SHARED, fd, 0);
+  if (fork () == 0)
+    {
+      for (int i = 2; i < PAGES; i++)
+        pwrite (fd, "f", 1, i * PAGE);
+      _exit (0);
+    }
+  while (waitpid (-1, NULL, WNOHANG) == 0)
+    {
+      fstat (fd, &status);
+      early += pread (fd, &byte, 1, status.st_size - 1) != 1;
+      early += pread (fd, &byte, 1, lseek (fd, -1, SEEK_END)) != 1;
+    }
+  check (early == 0, "the last byte of a growing file can be read", "%d failures", early);
+}
+
 int
 main (int argc, char **argv)
 {
   test_forget_and_grow ();
   test_lost_page ();
+  test_size_follows_data ();
   return check_result ("posix-mapped-data");
 }
