@@ -21,7 +21,7 @@ counter_make (int kind)
     return NULL;
   counter->takes_one = kind == HURD_COUNTER_SEMAPHORE;
   counter->is_timer = kind == HURD_COUNTER_REALTIME || kind == HURD_COUNTER_MONOTONIC;
-  counter->clock = kind == HURD_COUNTER_REALTIME ? CLOCK_REALTIME : CLOCK_MONOTONIC;
+  counter->takes_dates = kind == HURD_COUNTER_REALTIME;
   return counter;
 }
 
@@ -90,6 +90,7 @@ counter_set_timer (struct counter *counter, const struct hurd_timer *timer)
 {
   if (!counter->is_timer || timer->first_ns < 0 || timer->interval_ns < 0)
     return EINVAL;
+  counter->clock = counter->takes_dates && timer->is_absolute ? CLOCK_REALTIME : CLOCK_MONOTONIC;
   int64_t now = timer->is_absolute ? 0 : clock_ns (counter->clock);
   counter->value = 0;
   counter->interval_ns = at_most_never (timer->interval_ns);

@@ -14,6 +14,7 @@ struct counter
   uint64_t value; /* at most COUNTER_MAX */
   bool takes_one; /* a read takes 1, not all */
   bool is_timer;
+  bool takes_dates;             /* an absolute time is a time of day */
   clockid_t clock;              /* of a timer */
   int64_t next_ns, interval_ns; /* on that clock; NEXT_NS is 0 if the timer is stopped */
 };

@@ -60,10 +60,34 @@ test_dead_owners (void)
       }
 }
 
+static bool
+move_date (int seconds)
+{
+  struct timespec now;
+
+  clock_gettime (CLOCK_REALTIME, &now);
+  now.tv_sec += seconds;
+  return clock_settime (CLOCK_REALTIME, &now) == 0;
+}
+
+static void
+test_relative_timer (void)
+{
+  struct itimerspec timer = { .it_value.tv_sec = 50 };
+  int fd = timerfd_create (CLOCK_REALTIME, 0);
+
+  timerfd_settime (fd, 0, &timer, NULL);
+  bool moved = move_date (100);
+  timerfd_gettime (fd, &timer);
+  check (moved && move_date (-100) && timer.it_value.tv_sec > 0,
+         "a relative timerfd ignores the date", "moved %d", moved);
+}
+
 int
 main (int argc, char **argv)
 {
   test_close_of_path ();
   test_dead_owners ();
+  test_relative_timer ();
   return check_result ("posix-side-effects");
 }
