@@ -25,6 +25,13 @@ carried_put (int *ints, int nicer)
   };
   long priority = sys_getpriority (PRIO_PROCESS, 0);
 
+  /* Timers end with the program.  The same signal from another sender travels with its siginfo.  */
+  if (carried.pending)
+    {
+      posix_lock (&signal_state.lock);
+      carried.pending &= ~signal_pending_of_timers ();
+      posix_unlock (&signal_state.lock);
+    }
   if (priority > 0)
     carried.nice = PRIO_MAX - priority + nicer;
 

@@ -142,6 +142,17 @@ signal_pending_list (void *infos, unsigned most)
   return count;
 }
 
+unsigned long
+signal_pending_of_timers (void)
+{
+  unsigned long set = 0;
+
+  for (const struct pending *at = first; at; at = at->next)
+    if (at->info.si_code == SI_TIMER)
+      set |= SIGNAL_BIT (at->info.si_signo);
+  return set;
+}
+
 bool
 signal_pending_overrun (int timer, int count)
 {

@@ -95,6 +95,8 @@ int signal_pending_next (const struct posix_thread *thread, unsigned long set);
 /* Copies the siginfo of the signals that outlast an exec by the calling thread to INFOS, up to
    MOST of them.  INFOS need not be aligned.  Returns how many there are.  */
 unsigned signal_pending_list (void *infos, unsigned most);
+/* Returns the set of signals that timers of timer_create have made pending.  */
+unsigned long signal_pending_of_timers (void);
 /* Adds COUNT expirations to the pending signal of TIMER.  False if none is pending.  */
 bool signal_pending_overrun (int timer, int count);
 /* Removes the pending signal of TIMER, which is deleted.  */

@@ -3,6 +3,8 @@
 #define _GNU_SOURCE
 #include <hurd/process.h>
 #include <signal.h>
+#include <string.h>
+#include <sys/time.h>
 #include "check.h"
 #include "silent.h"
 
@@ -67,16 +69,42 @@ test_exec (void)
   check (status == 0, "exec keeps queued signals and their values", "status %#x", status);
 }
 
+static void
+test_timers (void)
+{
+  int status = -1;
+
+  if (fork () == 0)
+    {
+      sigset_t pending;
+      timer_t timer;
+
+      timer_create (CLOCK_MONOTONIC, &(struct sigevent){ .sigev_signo = SIGUSR1 }, &timer);
+      timer_settime (timer, 0, &(struct itimerspec){ .it_value.tv_nsec = 1 }, NULL);
+      setitimer (ITIMER_REAL, &(struct itimerval){ .it_value.tv_usec = 1000 }, NULL);
+      for (int i = 0; i < 1000 && !sigpending (&pending) && !sigismember (&pending, SIGALRM); i++)
+        usleep (10000);
+      _exit (execl ("/tests/posix-pending", "posix-pending", "next", NULL));
+    }
+  wait (&status);
+  check (WEXITSTATUS (status) == SIGALRM, "exec drops a timer's signal, but not an alarm",
+         "status %#x", status);
+}
+
 int
 main (int argc, char **argv)
 {
   sigaddset (&blocked, SIGCHLD);
+  sigaddset (&blocked, SIGALRM);
   sigaddset (&blocked, SIGUSR1);
   sigaddset (&blocked, SIGRTMIN);
   sigprocmask (SIG_BLOCK, &blocked, NULL);
+  if (argc > 1 && strcmp (argv[1], "next") == 0)
+    return next_signal (0).si_signo;
   if (argc > 1)
     return take_queued ();
   test_full_port ();
   test_exec ();
+  test_timers ();
   return check_result ("posix-pending");
 }
