@@ -46,6 +46,7 @@ struct posix_thread
   long requests_until_ns;    /* if not 0, they do so at this monotonic time */
   int owns_shared;           /* robust.c has registered this thread */
   int forsakes;              /* an interrupted request may end without its answer: forsake.h */
+  int has_own_stack;         /* it is not the main thread of the program */
 };
 
 /* Returns the calling thread's state.  Until libc has set up the thread, a temporary one is

@@ -110,8 +110,10 @@ limits_resize_stack (rlim_t bytes)
     }
   else
     {
-      /* A caller on another stack cannot tell how much is in use.  */
-      if (used <= base || frame > top || signal_stack_state (frame).ss_flags & SS_ONSTACK)
+      /* A caller on another stack cannot tell how much is in use.  That stack may lie within a
+         frame of the main thread.  */
+      if (posix_self ()->has_own_stack || used <= base || frame > top
+          || signal_stack_state (frame).ss_flags & SS_ONSTACK)
         return true;
       wanted = used < wanted ? used : wanted;
       vm_deallocate (mach_task_self (), base, wanted - base);

@@ -225,6 +225,7 @@ __clone (int (*function) (void *), void *stack, int flags, void *argument, ...)
   posix->thread = thread;
   posix->tid = new_tid ();
   posix->clear_tid = clear_tid;
+  posix->has_own_stack = true;
   posix->blocked_signals = posix_self ()->blocked_signals;
   if (flags & CLONE_PARENT_SETTID)
     *parent_tid = posix->tid;

@@ -83,11 +83,36 @@ test_relative_timer (void)
          "a relative timerfd ignores the date", "moved %d", moved);
 }
 
+static void *
+lower_stack_limit (void *unused)
+{
+  setrlimit (RLIMIT_STACK, &(struct rlimit){ 256 << 10, 256 << 10 });
+  return NULL;
+}
+
+static void
+test_stack_in_frame (void)
+{
+  enum { THREAD_BYTES = 64 << 10 };
+  char frame[1 << 20];
+  volatile char *lowest = frame;
+  pthread_attr_t attributes;
+  pthread_t thread;
+
+  *lowest = 1;
+  pthread_attr_init (&attributes);
+  pthread_attr_setstack (&attributes, frame + sizeof frame - THREAD_BYTES, THREAD_BYTES);
+  pthread_create (&thread, &attributes, lower_stack_limit, NULL);
+  pthread_join (thread, NULL);
+  check (*lowest == 1, "a thread's lower stack limit keeps the main thread's frames", "changed");
+}
+
 int
 main (int argc, char **argv)
 {
   test_close_of_path ();
   test_dead_owners ();
   test_relative_timer ();
+  test_stack_in_frame ();
   return check_result ("posix-side-effects");
 }
