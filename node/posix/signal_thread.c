@@ -14,6 +14,7 @@
 #include <mach/machine/thread_status.h>
 #include <mach/task_special_ports.h>
 #include <hurd/process.h>
+#include <hurd/process_identity.h>
 #include <hurd/process_request.h>
 #include <signal_message.h>
 #include "msg_server.h"
@@ -201,6 +202,9 @@ take_signal_message (const struct signal_message *message)
   if (!is_permitted (info.si_signo, message->task.name))
     return HURD_EPERM;
   error = arrived (&info);
+  /* The process server waits for no answer.  It sent this signal before it heard of the exec.  */
+  if (error == HURD_EBUSY && info.si_signo == SIGCHLD && !message->head.msgh_remote_port)
+    proc_repeat_sigchld (posix_process.proc);
   if (error == 0)
     drop_port (message->task.name);
   return error;
@@ -446,7 +450,8 @@ void
 signal_thread_exec_failed (void)
 {
   posix_lock (&at_work);
-  signal_state.execs--;
+  if (--signal_state.execs == 0 && posix_process.proc)
+    proc_exec_failed (posix_process.proc);
   posix_unlock (&at_work);
   signal_thread_wake ();
 }

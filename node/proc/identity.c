@@ -264,6 +264,8 @@ S_proc_setmsgport (mach_port_t port, mach_port_t reply, mach_msg_type_name_t rep
   process->new_program = process->unborn = false;
   if (new_port != MACH_PORT_NULL)
     wait_message_port (process);
+  process->executes = false;
+  post_unsent (process);
   return 0;
 }
 
@@ -278,6 +280,30 @@ S_proc_set_exe (mach_port_t port, const_string_t path)
   strncpy (process->next_executable, path, sizeof process->next_executable - 1);
   if (process->new_program || process->executable[0] == '\0')
     strcpy (process->executable, process->next_executable);
+  process->executes = true;
+  return 0;
+}
+
+kern_return_t
+S_proc_exec_failed (mach_port_t port)
+{
+  struct process *process = process_of_port (port);
+
+  if (!process)
+    return HURD_EOPNOTSUPP;
+  process->executes = false;
+  post_unsent (process);
+  return 0;
+}
+
+kern_return_t
+S_proc_repeat_sigchld (mach_port_t port)
+{
+  struct process *process = process_of_port (port);
+
+  if (!process || process->unsent_child.si_signo != SIGCHLD)
+    return HURD_EOPNOTSUPP;
+  post_signal (process, &process->unsent_child);
   return 0;
 }
 

@@ -35,10 +35,12 @@ try_to_send (const struct process *process, const siginfo_t *info)
 void
 post_unsent (struct process *process)
 {
-  while (process && process->unsent_signals)
+  unsigned held = process && process->executes ? 1u << SIGCHLD : 0;
+
+  while (process && process->unsent_signals & ~held)
     {
       siginfo_t info
-          = { .si_signo = __builtin_ctz (process->unsent_signals), .si_code = SI_KERNEL };
+          = { .si_signo = __builtin_ctz (process->unsent_signals & ~held), .si_code = SI_KERNEL };
 
       if (!try_to_send (process, info.si_signo == SIGCHLD ? &process->unsent_child : &info))
         {

@@ -57,6 +57,7 @@ struct process
   int sigcode;
   unsigned unsent_signals; /* bit N: its message port has not taken signal N yet */
   siginfo_t unsent_child;  /* the SIGCHLD among them */
+  bool executes;           /* it has announced an exec; SIGCHLD waits for the outcome */
   uint64_t program;        /* the number that owners.c has given its present program, or 0 */
   unsigned waits;          /* how many requests of this process wait, see wait.c */
   struct usage ended_tasks, task_usage, children; /* see usage.c */

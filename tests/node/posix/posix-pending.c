@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Signals outlast a full message port, and an exec.  */
 #define _GNU_SOURCE
+#include <fcntl.h>
 #include <hurd/process.h>
 #include <signal.h>
 #include <string.h>
@@ -91,6 +92,32 @@ test_timers (void)
          "status %#x", status);
 }
 
+static void
+test_child_ends_in_exec (void)
+{
+  int status = SIGCHLD << 8, round;
+
+  close (creat ("/tmp/no-program", 0700));
+  for (round = 0; round < 40 && WEXITSTATUS (status) == SIGCHLD; round++)
+    {
+      if (fork () == 0)
+        {
+          if (fork () == 0)
+            {
+              for (int i = 0; i < round / 2; i++)
+                getppid (); /* each round ends at another step of the exec */
+              _exit (0);
+            }
+          execl (round % 2 ? "/tests/posix-pending" : "/tmp/no-program", "pending", "await", NULL);
+          _exit (next_signal (5).si_signo);
+        }
+      wait (&status);
+    }
+  unlink ("/tmp/no-program");
+  check (WEXITSTATUS (status) == SIGCHLD, "SIGCHLD outlasts an exec that succeeds or fails",
+         "round %d", round);
+}
+
 int
 main (int argc, char **argv)
 {
@@ -101,10 +128,13 @@ main (int argc, char **argv)
   sigprocmask (SIG_BLOCK, &blocked, NULL);
   if (argc > 1 && strcmp (argv[1], "next") == 0)
     return next_signal (0).si_signo;
+  if (argc > 1 && strcmp (argv[1], "await") == 0)
+    return next_signal (5).si_signo;
   if (argc > 1)
     return take_queued ();
   test_full_port ();
   test_exec ();
   test_timers ();
+  test_child_ends_in_exec ();
   return check_result ("posix-pending");
 }
