@@ -13,6 +13,7 @@
 #include "sysv.h"
 #include <fcntl.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <hurd/exec.h>
 #include <hurd/identity.h>
 #include <hurd/io.h>
@@ -123,12 +124,21 @@ read_script (mach_port_t file, struct script *script)
   return 0;
 }
 
+/* A read from a pipe or a terminal would wait, and take the input of other programs.  */
+static bool
+is_regular (mach_port_t file)
+{
+  io_statbuf_t status;
+
+  return PERSISTENT (io_stat (file, &status)) == 0 && S_ISREG (status.st_mode);
+}
+
 bool
 script_interpreter (mach_port_t file, char *path)
 {
   struct script script;
 
-  if (read_script (file, &script) != 0)
+  if (!is_regular (file) || read_script (file, &script) != 0)
     return false;
   strcpy (path, script.interpreter);
   return true;
@@ -342,7 +352,7 @@ run (int dirfd, const char *path, struct strings *arguments, struct strings *env
       if (error)
         break;
       /* A script needs no slot, but its interpreter does. */
-      error = spread_is_wanted () && read_script (file, &script) == 0
+      error = spread_is_wanted () && is_regular (file) && read_script (file, &script) == 0
                   ? HURD_ENOEXEC
                   : start_program (file, program, arguments, environment);
       is_script = error == HURD_ENOEXEC && read_script (file, &script) == 0;

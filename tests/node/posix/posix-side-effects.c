@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <hurd/process_identity.h>
+#include <pty.h>
 #include <sys/mman.h>
 #include <sys/resource.h>
 #include <sys/timerfd.h>
@@ -107,12 +108,46 @@ test_stack_in_frame (void)
   check (*lowest == 1, "a thread's lower stack limit keeps the main thread's frames", "changed");
 }
 
+/* Returns 0 if exec refuses a pipe and a terminal, and leaves their input.  */
+static int
+execute_streams (void)
+{
+  int ends[2], master, slave;
+  char path[32], byte;
+
+  alarm (10);
+  if (pipe (ends) || openpty (&master, &slave, path, NULL, NULL))
+    return 1;
+  write (ends[1], "x", 1);
+  execl (path, "terminal", NULL);
+  fexecve (ends[0], (char *[]){ "pipe", NULL }, environ);
+  return read (ends[0], &byte, 1) != 1;
+}
+
+static void
+test_exec_of_pipe (void)
+{
+  int status = -1;
+
+  if (fork () == 0)
+    {
+      setspread (mach_host_self (), 0); /* this port refuses every request for a slot */
+      _exit (execl ("/tests/posix-side-effects", "posix-side-effects", "pipe", NULL));
+    }
+  wait (&status);
+  check (status == 0, "under spread, exec does not read a pipe or a terminal", "status %#x",
+         status);
+}
+
 int
 main (int argc, char **argv)
 {
+  if (argc > 1)
+    return execute_streams ();
   test_close_of_path ();
   test_dead_owners ();
   test_relative_timer ();
   test_stack_in_frame ();
+  test_exec_of_pipe ();
   return check_result ("posix-side-effects");
 }
