@@ -173,6 +173,18 @@ proc_tell_msgport (mach_port_t proc, mach_port_t port, mach_msg_type_name_t kind
 }
 
 kern_return_t
+proc_repeat_sigchld (mach_port_t proc)
+{
+  return KERN_FAILURE;
+}
+
+kern_return_t
+proc_exec_failed (mach_port_t proc)
+{
+  return KERN_FAILURE;
+}
+
+kern_return_t
 thread_get_state (mach_port_t thread, int flavor, thread_state_t state,
                   mach_msg_type_number_t *count)
 {

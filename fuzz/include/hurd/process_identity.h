@@ -1,0 +1,6 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The signal thread's requests of process_identity.defs.  fuzz_signals.c defines them.  */
+#include <mach.h>
+
+kern_return_t proc_repeat_sigchld (mach_port_t proc);
+kern_return_t proc_exec_failed (mach_port_t proc);
