@@ -65,9 +65,9 @@ item (unsigned name, uint64_t value)
                         value };
 }
 
-/* Poses as a kernel that gets the first page of OBJECT for writing, and dies.  */
-static void
-lose_first_page (mach_port_t object)
+/* Poses as a kernel that gets the first page of OBJECT for writing.  Returns its control port.  */
+static mach_port_t
+take_first_page (mach_port_t object)
 {
   enum { INIT = 2200, DATA_REQUEST = 2203 };
   mach_port_t control = silent_port ();
@@ -91,7 +91,7 @@ lose_first_page (mach_port_t object)
   request.items[3] = item (MACH_MSG_TYPE_INTEGER_32, VM_PROT_READ | VM_PROT_WRITE);
   mach_msg (&request.head, MACH_SEND_MSG, sizeof request, 0, 0, 0, 0);
   receive (control, &answer, SILENT_LIMIT_MS);
-  mach_port_destroy (mach_task_self (), control);
+  return control;
 }
 
 static void
@@ -103,7 +103,7 @@ test_lost_page (void)
 
   check (at[PAGE] == 'f', "the real kernel uses the file", "byte %d", at[PAGE]);
   io_map (getdport (fd), &object, &object);
-  lose_first_page (object);
+  mach_port_destroy (mach_task_self (), take_first_page (object));
   check (pread (fd, &byte, 1, 0) < 0 && errno == EIO, "a lost page cannot be read", "errno %d",
          errno);
   check (fsync (fd) < 0 && msync (at, PAGE, MS_SYNC) < 0 && errno == EIO,
@@ -112,28 +112,26 @@ test_lost_page (void)
          "errno %d", errno);
 }
 
+/* The append waits for a kernel that does not return the page.  */
 static void
 test_size_follows_data (void)
 {
-  enum { PAGES = 200 };
-  int fd = new_file (), early = 0;
+  int fd = new_file ();
+  mach_port_t object, control;
+  struct message recall;
   struct stat status;
-  char byte;
 
-  mmap (NULL, PAGE, READ_WRITE, MAP_SHARED, fd, 0);
+  ftruncate (fd, 1);
+  io_map (getdport (fd), &object, &object);
+  control = take_first_page (object);
   if (fork () == 0)
-    {
-      for (int i = 2; i < PAGES; i++)
-        pwrite (fd, "f", 1, i * PAGE);
-      _exit (0);
-    }
-  while (waitpid (-1, NULL, WNOHANG) == 0)
-    {
-      fstat (fd, &status);
-      early += pread (fd, &byte, 1, status.st_size - 1) != 1;
-      early += pread (fd, &byte, 1, lseek (fd, -1, SEEK_END)) != 1;
-    }
-  check (early == 0, "the last byte of a growing file can be read", "%d failures", early);
+    _exit (pwrite (fd, "g", 1, 1));
+  bool waits = receive (control, &recall, SILENT_LIMIT_MS);
+  fstat (fd, &status);
+  check (waits && status.st_size == 1 && lseek (fd, 0, SEEK_END) == 1,
+         "an append shows no size before its data", "size %ld", status.st_size);
+  mach_port_destroy (mach_task_self (), control);
+  wait (NULL);
 }
 
 int
