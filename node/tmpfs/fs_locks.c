@@ -12,6 +12,7 @@
 
 #include "fs_S.h"
 #include "interrupt_S.h"
+#include "filemap.h"
 #include "limits.h"
 #include "locks.h"
 #include "objects.h"
@@ -428,7 +429,7 @@ range (open_t open, const flock_t *record, int64_t *start, int64_t *end)
 {
   int64_t base = record->l_whence == 0   ? 0
                  : record->l_whence == 1 ? open->description->offset
-                 : record->l_whence == 2 ? (int64_t)open_node (open)->size
+                 : record->l_whence == 2 ? (int64_t)filemap_size (open_node (open))
                                          : -1;
   if (base < 0 || __builtin_add_overflow (base, record->l_start, start))
     return HURD_EINVAL;
@@ -490,6 +491,9 @@ S_file_record_lock (open_t open, mach_port_t reply, mach_msg_type_name_t reply_t
   if (object_of_port (rendezvous)) /* it would never end */
     return HURD_EINVAL;
   int flags = open->description->flags;
+  /* The close of an O_PATH descriptor must not end the process's locks.  */
+  if (!(flags & (HURD_O_READ | HURD_O_WRITE)))
+    return HURD_EBADF;
   if (command != HURD_F_GETLK64
       && ((kind == LOCK_WRITE && !(flags & HURD_O_WRITE))
           || (kind == LOCK_READ && !(flags & HURD_O_READ))))

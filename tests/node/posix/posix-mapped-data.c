@@ -1,0 +1,144 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* A mapped file gives its true contents, or an error.  */
+#define _GNU_SOURCE
+#include <errno.h>
+#include <fcntl.h>
+#include <hurd/io.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
+#include "check.h"
+#include "silent.h"
+
+enum { PAGE = 4096, READ_WRITE = PROT_READ | PROT_WRITE };
+
+/* Returns a file without a name.  Both of its pages begin with 'f'.  */
+static int
+new_file (void)
+{
+  int fd = fileno (tmpfile ());
+
+  pwrite (fd, "f", 1, 0);
+  pwrite (fd, "f", 1, PAGE);
+  return fd;
+}
+
+static void
+test_forget_and_grow (void)
+{
+  static char data[PAGE] __attribute__ ((aligned (PAGE))) = "d";
+  int fd = new_file ();
+  char *at = mmap (NULL, 3 * PAGE, READ_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+  char *copy = mmap (NULL, PAGE, READ_WRITE, MAP_PRIVATE, fd, 0);
+
+  mmap (at + PAGE, PAGE, READ_WRITE, MAP_SHARED | MAP_FIXED, fd, 0);
+  for (int first = 0; first < 2; first++)
+    {
+      at[2 * PAGE] = 1;
+      madvise (at + first * PAGE, (3 - first) * PAGE, MADV_DONTNEED);
+      check (at[PAGE] == 'f' && at[2 * PAGE] == 0, "MADV_DONTNEED clears only private parts",
+             "from page %d", first);
+    }
+  madvise (copy, PAGE, MADV_DONTNEED);
+  madvise (data, PAGE, MADV_DONTNEED);
+  check (*copy == 'f' && *data == 'd', "copies of files do not become zeroes", "%d, %d", *copy,
+         *data);
+  check (mremap (copy, PAGE, 2 * PAGE, MREMAP_MAYMOVE) == MAP_FAILED,
+         "a copy does not grow by zeroes", "it has grown");
+  mmap (copy, PAGE, READ_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_FIXED, -1, 0);
+  check (madvise (copy, PAGE, MADV_DONTNEED) == 0, "a replaced copy is forgotten", "errno %d",
+         errno);
+}
+
+struct item
+{
+  mach_msg_type_t type;
+  uint64_t value;
+};
+
+static struct item
+item (unsigned name, uint64_t value)
+{
+  return (struct item){ { .msgt_name = name,
+                          .msgt_size = name == MACH_MSG_TYPE_INTEGER_32 ? 32 : 64,
+                          .msgt_number = 1,
+                          .msgt_inline = TRUE },
+                        value };
+}
+
+/* Poses as a kernel that gets the first page of OBJECT for writing.  Returns its control port.  */
+static mach_port_t
+take_first_page (mach_port_t object)
+{
+  enum { INIT = 2200, DATA_REQUEST = 2203 };
+  mach_port_t control = silent_port ();
+  struct message answer;
+  struct
+  {
+    mach_msg_header_t head;
+    struct item items[4];
+  } request = { 0 };
+
+  request.head.msgh_bits = MACH_MSGH_BITS_COMPLEX | MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND, 0);
+  request.head.msgh_remote_port = object;
+  request.head.msgh_id = INIT;
+  request.items[0] = item (MACH_MSG_TYPE_COPY_SEND, control);
+  request.items[1] = item (MACH_MSG_TYPE_COPY_SEND, silent_port ());
+  request.items[2] = item (MACH_MSG_TYPE_INTEGER_64, PAGE);
+  mach_msg (&request.head, MACH_SEND_MSG, sizeof request - sizeof (struct item), 0, 0, 0, 0);
+  receive (control, &answer, SILENT_LIMIT_MS);
+  request.head.msgh_id = DATA_REQUEST;
+  request.items[1] = item (MACH_MSG_TYPE_INTEGER_64, 0);
+  request.items[3] = item (MACH_MSG_TYPE_INTEGER_32, VM_PROT_READ | VM_PROT_WRITE);
+  mach_msg (&request.head, MACH_SEND_MSG, sizeof request, 0, 0, 0, 0);
+  receive (control, &answer, SILENT_LIMIT_MS);
+  return control;
+}
+
+static void
+test_lost_page (void)
+{
+  int fd = new_file ();
+  char byte, *at = mmap (NULL, 2 * PAGE, READ_WRITE, MAP_SHARED, fd, 0);
+  mach_port_t object;
+
+  check (at[PAGE] == 'f', "the real kernel uses the file", "byte %d", at[PAGE]);
+  io_map (getdport (fd), &object, &object);
+  mach_port_destroy (mach_task_self (), take_first_page (object));
+  check (pread (fd, &byte, 1, 0) < 0 && errno == EIO, "a lost page cannot be read", "errno %d",
+         errno);
+  check (fsync (fd) < 0 && msync (at, PAGE, MS_SYNC) < 0 && errno == EIO,
+         "fsync and msync report the loss", "errno %d", errno);
+  check (pread (fd, &byte, 1, PAGE) == 1 && futimens (fd, NULL) == 0, "the rest of the file works",
+         "errno %d", errno);
+}
+
+/* The append waits for a kernel that does not return the page.  */
+static void
+test_size_follows_data (void)
+{
+  int fd = new_file ();
+  mach_port_t object, control;
+  struct message recall;
+  struct stat status;
+
+  ftruncate (fd, 1);
+  io_map (getdport (fd), &object, &object);
+  control = take_first_page (object);
+  if (fork () == 0)
+    _exit (pwrite (fd, "g", 1, 1));
+  bool waits = receive (control, &recall, SILENT_LIMIT_MS);
+  fstat (fd, &status);
+  check (waits && status.st_size == 1 && lseek (fd, 0, SEEK_END) == 1,
+         "an append shows no size before its data", "size %ld", status.st_size);
+  mach_port_destroy (mach_task_self (), control);
+  wait (NULL);
+}
+
+int
+main (int argc, char **argv)
+{
+  test_forget_and_grow ();
+  test_lost_page ();
+  test_size_follows_data ();
+  return check_result ("posix-mapped-data");
+}

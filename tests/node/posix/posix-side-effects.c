@@ -1,0 +1,153 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Calls leave alone the locks, timers, stacks and input that they are not about.  */
+#define _GNU_SOURCE
+#include <errno.h>
+#include <fcntl.h>
+#include <hurd/process_identity.h>
+#include <pty.h>
+#include <sys/mman.h>
+#include <sys/resource.h>
+#include <sys/timerfd.h>
+#include <time.h>
+#include "check.h"
+#include "silent.h"
+
+static void
+test_close_of_path (void)
+{
+  struct flock lock = { .l_type = F_WRLCK };
+  int fd = open ("/tmp/locked", O_RDWR | O_CREAT, 0600);
+
+  fcntl (fd, F_SETLK, &lock);
+  close (open ("/tmp/locked", O_PATH));
+  check (fcntl (fd, F_OFD_GETLK, &lock) == 0 && lock.l_type == F_WRLCK,
+         "the close of an O_PATH descriptor keeps locks", "type %d", lock.l_type);
+  close (fd);
+  unlink ("/tmp/locked");
+}
+
+static void
+test_dead_owners (void)
+{
+  struct
+  {
+    pthread_mutex_t mutex;
+    int thread;
+  } *shared
+      = mmap (NULL, sizeof *shared, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+  pthread_mutexattr_t attributes;
+
+  pthread_mutexattr_init (&attributes);
+  pthread_mutexattr_setpshared (&attributes, PTHREAD_PROCESS_SHARED);
+  pthread_mutexattr_setrobust (&attributes, PTHREAD_MUTEX_ROBUST);
+  for (int executes = 0; executes < 2; executes++)
+    for (int owns = 0; owns < 2; owns++)
+      {
+        int listed = -1;
+
+        pthread_mutex_init (&shared->mutex, &attributes);
+        if (fork () == 0)
+          {
+            shared->thread = gettid ();
+            pthread_mutex_lock (&shared->mutex);
+            if (!owns)
+              pthread_mutex_unlock (&shared->mutex);
+            _exit (executes ? execl ("/bin/true", "true", NULL) : 0);
+          }
+        wait (NULL);
+        proc_owner_died (getproc (), shared->thread, &listed);
+        check (listed == owns, "only a program that ends with a mutex stays listed",
+               "executes %d, owns %d", executes, owns);
+      }
+}
+
+static bool
+move_date (int seconds)
+{
+  struct timespec now;
+
+  clock_gettime (CLOCK_REALTIME, &now);
+  now.tv_sec += seconds;
+  return clock_settime (CLOCK_REALTIME, &now) == 0;
+}
+
+static void
+test_relative_timer (void)
+{
+  struct itimerspec timer = { .it_value.tv_sec = 50 };
+  int fd = timerfd_create (CLOCK_REALTIME, 0);
+
+  timerfd_settime (fd, 0, &timer, NULL);
+  bool moved = move_date (100);
+  timerfd_gettime (fd, &timer);
+  check (moved && move_date (-100) && timer.it_value.tv_sec > 0,
+         "a relative timerfd ignores the date", "moved %d", moved);
+}
+
+static void *
+lower_stack_limit (void *unused)
+{
+  setrlimit (RLIMIT_STACK, &(struct rlimit){ 256 << 10, 256 << 10 });
+  return NULL;
+}
+
+static void
+test_stack_in_frame (void)
+{
+  enum { THREAD_BYTES = 64 << 10 };
+  char frame[1 << 20];
+  volatile char *lowest = frame;
+  pthread_attr_t attributes;
+  pthread_t thread;
+
+  *lowest = 1;
+  pthread_attr_init (&attributes);
+  pthread_attr_setstack (&attributes, frame + sizeof frame - THREAD_BYTES, THREAD_BYTES);
+  pthread_create (&thread, &attributes, lower_stack_limit, NULL);
+  pthread_join (thread, NULL);
+  check (*lowest == 1, "a thread's lower stack limit keeps the main thread's frames", "changed");
+}
+
+/* Returns 0 if exec refuses a pipe and a terminal, and leaves their input.  */
+static int
+execute_streams (void)
+{
+  int ends[2], master, slave;
+  char path[32], byte;
+
+  alarm (10);
+  if (pipe (ends) || openpty (&master, &slave, path, NULL, NULL))
+    return 1;
+  write (ends[1], "x", 1);
+  execl (path, "terminal", NULL);
+  fexecve (ends[0], (char *[]){ "pipe", NULL }, environ);
+  return read (ends[0], &byte, 1) != 1;
+}
+
+static void
+test_exec_of_pipe (void)
+{
+  int status = -1;
+
+  if (fork () == 0)
+    {
+      setspread (mach_host_self (), 0); /* this port refuses every request for a slot */
+      _exit (execl ("/tests/posix-side-effects", "posix-side-effects", "pipe", NULL));
+    }
+  wait (&status);
+  check (status == 0, "under spread, exec does not read a pipe or a terminal", "status %#x",
+         status);
+}
+
+int
+main (int argc, char **argv)
+{
+  if (argc > 1)
+    return execute_streams ();
+  test_close_of_path ();
+  test_dead_owners ();
+  test_relative_timer ();
+  test_stack_in_frame ();
+  test_exec_of_pipe ();
+  return check_result ("posix-side-effects");
+}
