@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* spray: connects to a port of the switch and sends hostile UDP datagrams to a node, as fast as the
-   switch takes them. They are random bytes, and recorded datagrams: unchanged, cut short, or with a
+   node takes them. They are random bytes, and recorded datagrams: unchanged, cut short, or with a
    bit flipped. The sender's address is forged.  */
 #include "core/base/random.h"
 #include "port.h"
@@ -8,6 +8,7 @@
 #include <arpa/inet.h>
 #include <errno.h>
 #include <getopt.h>
+#include <netinet/if_ether.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -24,6 +25,7 @@ enum {
   FRAME_BYTES = 1514,
   PAYLOAD_BYTES = FRAME_BYTES - HEADERS_BYTES,
   RECORDED_MAX = 4096,
+  FLIGHT_FRAMES_MAX = 1536, /* six times the card's ring; the switch has room for them */
   BATCH_FRAMES = 64,
 };
 
@@ -158,9 +160,30 @@ load_recording (struct spray *s, const char *path)
   fclose (file);
 }
 
-static void
-ignore_frame (void *context, const unsigned char *frame, unsigned length)
+/* Asks the node for its Ethernet address, as 10.77.0.98.  The answer shows how far it has read.  */
+static bool
+send_marker (struct spray *s, struct port *p)
 {
+  unsigned char frame[HEADERS_BYTES];
+  struct ether_arp request = { .ea_hdr = { htons (ARPHRD_ETHER), htons (ETHERTYPE_IP), ETH_ALEN, 4,
+                                           htons (ARPOP_REQUEST) },
+                               .arp_spa = { 10, 77, 0, 98 },
+                               .arp_tpa = { 10, 77, 0, s->node } };
+  make_frame (s, frame, 0);
+  put16 (frame + 12, ETHERTYPE_ARP);
+  memcpy (request.arp_sha, frame + ETH_ALEN, ETH_ALEN);
+  memcpy (frame + ETHERNET_BYTES, &request, sizeof request);
+  return port_queue (p, frame, sizeof frame);
+}
+
+static void
+take_answer (void *context, const unsigned char *frame, unsigned length)
+{
+  enum { OPERATION = ETHERNET_BYTES + 6 };
+  int *markers = context;
+  if (length >= OPERATION + 2 && get16 (frame + 12) == ETHERTYPE_ARP
+      && get16 (frame + OPERATION) == ARPOP_REPLY)
+    --*markers;
 }
 
 static void
@@ -183,21 +206,26 @@ now_s (void)
   return t.tv_sec + t.tv_nsec / 1e9;
 }
 
+/* Keeps the node's card full.  A real card drops what it cannot take, but QEMU would keep all of it,
+   and the spray would last much longer than SECONDS.  So only some batches are under way.  */
 static uint64_t
 spray (struct spray *s, struct port *p, double seconds)
 {
   unsigned char frame[FRAME_BYTES];
   uint64_t sent = 0;
+  int markers = 0;
   for (double end = now_s () + seconds; now_s () < end;)
     {
-      for (unsigned i = 0; i < BATCH_FRAMES; i++)
+      bool room = markers * BATCH_FRAMES < FLIGHT_FRAMES_MAX;
+      for (unsigned i = 0; room && i < BATCH_FRAMES; i++)
         {
           unsigned payload = make_payload (s, frame + HEADERS_BYTES);
           sent += port_queue (p, frame, make_frame (s, frame, payload));
         }
-      if (!port_flush (p) || !port_read (p, ignore_frame, NULL))
+      markers += room && send_marker (s, p);
+      if (!port_flush (p) || !port_read (p, take_answer, &markers))
         break;
-      if (p->out_used > PORT_OUT_BYTES / 2)
+      if (!room || p->out_used > PORT_OUT_BYTES / 2)
         usleep (200);
     }
   return sent;
