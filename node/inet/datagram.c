@@ -7,6 +7,15 @@
 #include <lwip/prot/ip4.h>
 #include <lwip/prot/udp.h>
 
+/* A sender that floods the socket leaves some room for the others.  */
+static size_t
+limit_for (struct socket *socket, const struct packet *packet)
+{
+  const struct packet *oldest = packet_queue_first (&socket->input);
+  return socket->receive_limit
+         + (oldest && oldest->ip != packet->ip ? socket->receive_limit / socket_others_part : 0);
+}
+
 static void
 arrived (struct socket *socket, struct pbuf *data, const ip_addr_t *from, u16_t port)
 {
@@ -14,7 +23,7 @@ arrived (struct socket *socket, struct pbuf *data, const ip_addr_t *from, u16_t 
       = socket->input.bytes + (size_t)socket->input.count * socket_datagram_overhead_bytes;
   struct packet packet = { .pbuf = data, .ip = ip_2_ip4 (from)->addr, .port = lwip_htons (port) };
   if (socket->input_shut || (waiting > socket_scarce_bytes_max && port_memory_is_scarce ())
-      || waiting + data->tot_len + socket_datagram_overhead_bytes > socket->receive_limit
+      || waiting + data->tot_len + socket_datagram_overhead_bytes > limit_for (socket, &packet)
       || !packet_queue_add (&socket->input, packet))
     {
       socket->drops++;
