@@ -115,6 +115,7 @@ mapfile -t translators < <(on 2 "ps | sed -n 's/^ *\([0-9]*\) .*netmsg .*node1\$
 begin_load
 on 1 60 "sleep 100 & s=\$!; sh /tmp/attach \$s 1 0.5 0.2; kill \$s" >/dev/null 2>&1
 end_load >/dev/null
+for k in 1 2; do on $k 'netmsg status' >/dev/null; done
 attach_under_load "the root file server" "$files"
 attach_under_load "netmsg" "$served"
 finish
