@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "core/base/status.h"
 #include "fuzz/machine/client.h"
@@ -48,6 +49,12 @@ void
 end_server (int status)
 {
   abort ();
+}
+
+int
+usleep (useconds_t us)
+{
+  return 0;
 }
 
 void *

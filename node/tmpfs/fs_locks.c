@@ -8,6 +8,7 @@
    when the process unlocks it through any port of the file, or when the process ends.  */
 #include <stddef.h>
 #include <stdlib.h>
+#include <unistd.h>
 #include <hurd_abi.h>
 
 #include "fs_S.h"
@@ -365,6 +366,22 @@ change (struct record_locks **slot, open_t open, const void *owner, enum lock_ki
   return error;
 }
 
+/* close() does not wait for this server, so the next request can overtake the end of an open file.
+   A request that would fail for such a file's lock first lets that notification arrive.  */
+static error_t
+await_closing (open_t open, const struct record_locks *locks, enum lock_kind kind, int64_t start,
+               int64_t end)
+{
+  const struct record_lock *lock
+      = locks ? locks_conflict (locks, open->description, kind, start, end) : NULL;
+  if (lock && lock->owner == lock->through && server_wait_begin () == 0)
+    {
+      usleep (TMPFS_CLOSING_US);
+      server_wait_end ();
+    }
+  return open->object.port == MACH_PORT_NULL ? HURD_EBADF : 0;
+}
+
 kern_return_t
 S_file_lock (open_t open, mach_port_t reply, mach_msg_type_name_t reply_type, int flags)
 {
@@ -395,6 +412,8 @@ S_file_lock (open_t open, mach_port_t reply, mach_msg_type_name_t reply_type, in
   const struct description *owner = open->description;
   struct record_locks **slot = &open_node (open)->flocks;
   bool waits = !(flags & HURD_LOCK_NB);
+  if (!waits && await_closing (open, *slot, kind, 0, LOCK_TO_THE_END))
+    return HURD_EBADF;
   /* Two owners of a shared lock may both want it alone.  So an owner that waits gives up its old
      lock.  */
   if (waits && kind == LOCK_WRITE && *slot
@@ -500,6 +519,8 @@ S_file_record_lock (open_t open, mach_port_t reply, mach_msg_type_name_t reply_t
     return HURD_EBADF;
   struct parked parked = { reply, reply_type, 20136, open->object.port, true, *record };
   struct record_locks **slot = &open_node (open)->locks;
+  if (command == HURD_F_SETLK64 && await_closing (open, *slot, kind, start, end))
+    return HURD_EBADF;
   bool named = MACH_PORT_VALID (rendezvous);
   struct lock_owner *process = named ? owner_of_port (rendezvous) : NULL;
   /* An owner without locks needs no record to ask about locks or to unlock.  */

@@ -39,6 +39,7 @@
 #define TMPFS_LOCK_OWNERS_MAX 4096u      /* processes that have asked for a lock */
 #define TMPFS_LOCK_CYCLE_STEPS_MAX 4096u /* examined when looking for a deadlock */
 #define TMPFS_LOCK_CYCLE_OWNERS_MAX 64u
+#define TMPFS_CLOSING_US 5000u /* a lock of an open file may be about to end: see await_closing */
 #define TMPFS_TRANSLATORS_MAX 4096u   /* active ones; one more is ENOSPC */
 #define TMPFS_WATCHERS_MAX 64u        /* of one node; one more is ENOSPC */
 #define TMPFS_WATCHERS_ALL_MAX 16384u /* of all nodes */
