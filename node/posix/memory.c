@@ -225,16 +225,20 @@ sys_mprotect (void *address, size_t length, int prot)
   return error == KERN_PROTECTION_FAILURE ? -EACCES : error ? -ENOMEM : 0;
 }
 
-/* Moves a mapping to a larger or smaller one.  The kernel moves the pages without copying them, if
-   it can.  The new mapping can be read and written.  */
+/* Moves a mapping to a larger one.  The kernel moves the pages without copying them, if it can.
+   The new mapping can be read and written.  */
 static long
 move_pages (unsigned long from, size_t old_size, size_t new_size)
 {
   long to = map_anonymous (0, new_size, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS);
   if (to < 0)
     return to;
-  if (vm_copy (mach_task_self (), from, old_size < new_size ? old_size : new_size, to))
-    memcpy ((void *)to, (void *)from, old_size < new_size ? old_size : new_size);
+  if (vm_copy (mach_task_self (), from, old_size, to)
+      && posix_guarded_copy ((void *)to, (void *)from, old_size) != 0)
+    {
+      syscall_vm_deallocate (mach_task_self (), to, new_size);
+      return -EFAULT;
+    }
   syscall_vm_deallocate (mach_task_self (), from, old_size);
   return to;
 }
@@ -278,6 +282,21 @@ has_file_copy (vm_address_t start, vm_address_t end)
   return shared_overlaps (start, end, true);
 }
 
+/* Puts fresh pages at START in one step, so that no other thread finds a hole.  False: the memory
+   cannot be written.  */
+static bool
+copy_zeroes (vm_address_t start, vm_size_t size)
+{
+  vm_address_t fresh = 0;
+  bool good;
+
+  if (syscall_vm_allocate (mach_task_self (), &fresh, size, TRUE))
+    return false;
+  good = vm_copy (mach_task_self (), fresh, size, start) == KERN_SUCCESS;
+  syscall_vm_deallocate (mach_task_self (), fresh, size);
+  return good;
+}
+
 /* Replaces the private memory between START and END by zeroes.  */
 static long
 forget_pages (vm_address_t start, vm_address_t end)
@@ -298,7 +317,7 @@ forget_pages (vm_address_t start, vm_address_t end)
         return -ENOMEM;
       drop_port (object);
       size = at + size < end ? at + size - start : end - start;
-      if (inheritance == VM_INHERIT_SHARE)
+      if (inheritance == VM_INHERIT_SHARE || copy_zeroes (start, size))
         {
           start += size;
           continue;
