@@ -20,7 +20,7 @@
 #define NODES "/n" /* a directory with the root directory of each node, by name */
 #define PLAIN_CHARACTERS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_./+-:@%,"
 
-enum { NODES_MAX = 1024 };
+enum { NODES_MAX = 1024, PATH_BYTES = 4096 };
 
 /* Exit statuses, as those of env and ssh.  */
 enum { STATUS_USAGE = 2, STATUS_NO_NODE = 255, STATUS_NOT_RUNNABLE = 126, STATUS_NOT_FOUND = 127 };
@@ -104,13 +104,32 @@ needs_shell (const char *word)
          && access (word, X_OK) != 0;
 }
 
-/* Returns whether the file PATH is text, such as a script without "#!".  Keeps errno.  */
+/* Opens the file that execvp finds for NAME.  NULL: there is none.  */
+static FILE *
+open_program (const char *name)
+{
+  const char *folder = strchr (name, '/') ? NULL : getenv ("PATH");
+  char path[PATH_BYTES];
+
+  while (folder && *folder)
+    {
+      int length = strcspn (folder, ":");
+
+      snprintf (path, sizeof path, "%.*s/%s", length, folder, name);
+      if (length > 0 && access (path, X_OK) == 0)
+        return fopen (path, "re");
+      folder += length + (folder[length] == ':');
+    }
+  return fopen (name, "re");
+}
+
+/* Returns whether the program NAME is text, such as a script without "#!".  Keeps errno.  */
 static bool
-is_text (const char *path)
+is_text (const char *name)
 {
   int error = errno;
   char start[64];
-  FILE *file = fopen (path, "re");
+  FILE *file = open_program (name);
   bool text = file && !memchr (start, '\0', fread (start, 1, sizeof start, file));
 
   if (file)

@@ -18,7 +18,7 @@ equal "the files are those of node 1" node1 "$(on 1 'on node2 cat /etc/hostname'
 equal "a shell command, as ssh takes it" 'node2 /tmp 0027' "$(on 1 'cd /tmp; umask 27; on node2 "echo \$(uname -n) \$PWD \$(umask)"')"
 equal "... also in several words" '/etc 1' "$(on 1 'on node2 cd /etc \; pwd; on node2 X=1 env | sed -n s/^X=//p' | xargs)"
 equal "a script without #!, and the environment" 'node2 a 7' \
-	"$(on 1 'echo "echo \$(uname -n) \$1 \$X" >/tmp/bare; chmod +x /tmp/bare; X=7 on node2 /tmp/bare a')"
+	"$(on 1 'echo "echo \$(uname -n) \$1 \$X" >/tmp/bare; chmod +x /tmp/bare; X=7 PATH=$PATH:/tmp on node2 bare a')"
 equal "children run there, too" 'node2 node2' "$(on 1 'on node2 sh -c "uname -n; (uname -n)" | xargs')"
 equal "pipes" 'NODE1' "$(on 1 'cat /etc/hostname | on node2 tr a-z A-Z | on node3 cat')"
 equal "a terminal" '/dev/pts/0 node2' "$(on 1 'script -q -c "on node2 \"tty; uname -n >/dev/tty\"" /dev/null' | tr -d '\r' | xargs)"
