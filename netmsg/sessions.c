@@ -333,8 +333,8 @@ driver_passing (void *argument, uint32_t number, struct proxy_note *note,
   return passing;
 }
 
-/* The answers that the program runs.  The exec server has not waited for the process server's, and
-   the task that asked the exec server nearly always has ended.  */
+/* Tells whether MESSAGE reports a successful exec.  That can wait, because the new program runs
+   already.  */
 static bool
 says_it_runs (const mach_msg_header_t *message)
 {

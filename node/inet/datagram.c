@@ -7,7 +7,7 @@
 #include <lwip/prot/ip4.h>
 #include <lwip/prot/udp.h>
 
-/* A sender that floods the socket leaves some room for the others.  */
+/* During a flood, the oldest datagram is nearly always the flooder's.  Others get extra room.  */
 static size_t
 limit_for (struct socket *socket, const struct packet *packet)
 {

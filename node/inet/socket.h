@@ -18,7 +18,7 @@ enum {
   socket_receive_limit_bytes = 512 << 10, /* default limit for waiting datagrams */
   socket_receive_limit_bytes_min = 4 << 10,
   socket_receive_limit_bytes_max = 8 << 20,
-  socket_others_part = 8,               /* of that limit, added for other senders than the first */
+  socket_others_part = 8,               /* of that limit, added for honest senders during a flood */
   socket_datagram_overhead_bytes = 256, /* added to the length of each waiting datagram */
   socket_datagram_bytes_max = 65507,
   socket_segments_max = 64,         /* datagrams in one send or receive call */
