@@ -206,7 +206,7 @@ now_s (void)
   return t.tv_sec + t.tv_nsec / 1e9;
 }
 
-/* Keeps the node's card full.  A real card drops what it cannot take, but QEMU would keep all of it,
+/* Keeps the node's card full.  A real card drops what it cannot take, but QEMU would keep it all,
    and the spray would last much longer than SECONDS.  So only some batches are under way.  */
 static uint64_t
 spray (struct spray *s, struct port *p, double seconds)

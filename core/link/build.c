@@ -177,7 +177,7 @@ session_build (struct session *s, uint64_t now, uint8_t *buffer, size_t capacity
       bool blocked = sendqueue_ready (&s->queue)
                      && s->recovery.flight_bytes + 2 * datagram > s->congestion.window;
       s->since_request++;
-      /* A large window has several requests in flight.  Another one would only split it further.  */
+      /* A large window has several requests in flight.  Another one would only split it.  */
       if (request_due (s) || (blocked && s->congestion.window <= LINK_ACK_REQUEST_MAX * datagram))
         ping = true;
       if (blocked)

@@ -269,7 +269,7 @@ sys_mremap (void *address, size_t old_length, size_t new_length, int flags, void
   return flags & MREMAP_MAYMOVE ? move_pages (at, old_size, new_size) : -ENOMEM;
 }
 
-/* Tells whether any memory between START and END is a private copy of a file, or of the program.  */
+/* Tells whether any memory from START to END is a private copy of a file, or of the program.  */
 static bool
 has_file_copy (vm_address_t start, vm_address_t end)
 {

@@ -8,8 +8,8 @@
 
 extern struct rlimit resource_limits[RLIM_NLIMITS];
 
-/* Gives the main stack the size BYTES.  It keeps the part that may be in use.  False: it cannot grow
-   so far.  */
+/* Gives the main stack the size BYTES.  It keeps the part that may be in use.  False: it cannot
+   grow so far.  */
 bool limits_resize_stack (rlim_t bytes);
 /* Returns RLIMIT_NOFILE: each descriptor must be below this number.  */
 int limits_descriptors (void);

@@ -367,7 +367,7 @@ change (struct record_locks **slot, open_t open, const void *owner, enum lock_ki
 }
 
 /* close() does not wait for this server, so the next request can overtake the end of an open file.
-   A request that would fail for such a file's lock first lets its no-senders notification arrive.  */
+   A request that would fail for such a file's lock first waits for the no-senders message.  */
 static error_t
 await_closing (open_t open, const struct record_locks *locks, enum lock_kind kind, int64_t start,
                int64_t end)
