@@ -4,10 +4,11 @@
 
 busybox_tree := $(B)/node/busybox
 
-# Compiled here, and linked by a rule of its own: libc changes more often than busybox.
-$(busybox_tree)/.compiled: $(B)/src/.busybox node/ports/busybox.config node/ports/busybox-configure $(NODE_HEADERS)
+# Compiled here, and linked by a rule of its own: libc changes more often than busybox. Its own -Oz
+# copies byte by byte, which is slow under emulation.
+$(busybox_tree)/.compiled: $(B)/src/.busybox node/ports/busybox.config node/ports/busybox-configure node/ports/busybox.mk $(NODE_HEADERS)
 	node/ports/busybox-configure $(B)/src/busybox $(busybox_tree) node/ports/busybox.config
-	$(MAKE) -s -C $(busybox_tree) CC=$(abspath $(NODE_CC)) HOSTCC=gcc SKIP_STRIP=y EXTRA_CFLAGS=-w \
+	$(MAKE) -s -C $(busybox_tree) CC=$(abspath $(NODE_CC)) HOSTCC=gcc SKIP_STRIP=y EXTRA_CFLAGS='-w -O2 -fno-tree-vectorize' \
 		applets/built-in.o >$(busybox_tree)/build.log 2>&1 || { tail -20 $(busybox_tree)/build.log >&2; exit 1; }
 	touch $@
 
