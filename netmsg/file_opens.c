@@ -12,6 +12,7 @@
 #include "file_cache_internal.h"
 #include "service.h"
 
+#include <mach/mig_errors.h>
 #include <string.h>
 #include <unistd.h>
 
