@@ -28,10 +28,8 @@
 #define UDP_GRO 104
 #endif
 
-/* The Hurd's headers lack this option, but its network server knows it.  */
-#ifndef SO_NO_CHECK
-#define SO_NO_CHECK 11
-#endif
+/* The Hurd's headers lack SO_NO_CHECK, but its network server knows it, and so does inet.  */
+enum { WIRE_SOL_SOCKET = 0xffff, WIRE_SO_NO_CHECK = 11 };
 
 /* glibc asks the network server for an address with each call.  */
 #ifdef __GLIBC__
@@ -133,9 +131,8 @@ net_open (struct service *service, struct complaint *complaint)
   service->batches = setsockopt (service->socket, IPPROTO_UDP, UDP_SEGMENT, &service->segment,
                                  sizeof service->segment)
                      == 0;
-  /* The link detects damaged datagrams itself.  Batches need UDP's checksum.  */
-  if (!service->batches)
-    setsockopt (service->socket, SOL_SOCKET, SO_NO_CHECK, &on, sizeof on);
+  /* The link detects damaged datagrams itself.  */
+  socket_setopt (service->socket_port, WIRE_SOL_SOCKET, WIRE_SO_NO_CHECK, (char *)&on, sizeof on);
   service->unfragmented = forbid_fragments (service);
   service->joins = setsockopt (service->socket, IPPROTO_UDP, UDP_GRO, &on, sizeof on) == 0;
   service->receive_bytes = DATAGRAM_BYTES_INLINE;

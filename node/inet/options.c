@@ -13,7 +13,8 @@ enum {
   tcp_keepcnt = 6,
   level_ip = 0,
   ip_tos = 3,
-  ip_ttl = 4, /* the Hurd's number */
+  ip_ttl = 4,       /* the Hurd's number */
+  so_no_check = 11, /* pfinet's number */
 };
 
 struct hurd_linger
@@ -209,6 +210,14 @@ set_socket_option (struct socket *socket, int option, int number)
         ip_set_option (pcb, flag_of (option));
       else
         ip_reset_option (pcb, flag_of (option));
+      return KERN_SUCCESS;
+    case so_no_check:
+      if (socket->type != socket_datagram)
+        return HURD_ENOPROTOOPT;
+      if (number)
+        udp_set_flags (socket->udp, UDP_FLAGS_NOCHKSUM);
+      else
+        udp_clear_flags (socket->udp, UDP_FLAGS_NOCHKSUM);
       return KERN_SUCCESS;
     case HURD_SO_RCVBUF:
       set_receive_limit (socket, number);
