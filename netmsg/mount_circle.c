@@ -2,6 +2,7 @@
 #include "mount_circle.h"
 
 #include "netmsg/limits.h"
+#include "root.h"
 
 #include <hurd/fs.h>
 #include <hurd/io.h>
@@ -13,20 +14,6 @@ drop (mach_port_t port)
 {
   if (MACH_PORT_VALID (port))
     mach_port_deallocate (mach_task_self (), port);
-}
-
-/* Returns the identity port of DIRECTORY, which does not depend on how it was opened.  The caller
-   owns the send right.  MACH_PORT_NULL: it has none.  */
-static mach_port_t
-identity (mach_port_t directory)
-{
-  mach_port_t identity, file_system;
-  ino64_t number;
-
-  if (io_identity (directory, &identity, &file_system, &number) != KERN_SUCCESS)
-    return MACH_PORT_NULL;
-  drop (file_system);
-  return identity;
 }
 
 /* Returns in *ABOVE the directory to which PATH, made of "..", leads.  The caller owns the right.
@@ -86,8 +73,8 @@ place_find (mach_port_t directory, unsigned depth, struct place *place)
     return false;
   if (!crossed)
     {
-      place->directory = identity (directory);
-      place->top = identity (top);
+      place->directory = root_file_identity (directory);
+      place->top = root_file_identity (top);
     }
   drop (top);
   if (MACH_PORT_VALID (place->directory) && MACH_PORT_VALID (place->top))
@@ -99,7 +86,7 @@ place_find (mach_port_t directory, unsigned depth, struct place *place)
 bool
 leads_back (mach_port_t root, mach_port_t parent, struct place *place)
 {
-  mach_port_t wanted = identity (root), here = identity (parent), at = parent;
+  mach_port_t wanted = root_file_identity (root), here = root_file_identity (parent), at = parent;
   bool crossed = false, found = false, crossed_now = false;
 
   *place = (struct place){ 0 };
@@ -109,7 +96,7 @@ leads_back (mach_port_t root, mach_port_t parent, struct place *place)
                            && MACH_PORT_VALID (wanted) && !found && go_up (&at, &crossed_now);
        depth++, crossed_now = false)
     {
-      mach_port_t above = identity (at);
+      mach_port_t above = root_file_identity (at);
       bool top = above == here && !crossed_now;
 
       drop (here);

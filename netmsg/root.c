@@ -95,10 +95,8 @@ drop (mach_port_t port)
     mach_port_deallocate (mach_task_self (), port);
 }
 
-/* Returns the file's identity port, which does not depend on how it was opened.  The caller owns
-   the send right.  MACH_PORT_NULL: it has none.  */
-static mach_port_t
-identity (mach_port_t file)
+mach_port_t
+root_file_identity (mach_port_t file)
 {
   mach_port_t identity, file_system;
   ino64_t number;
@@ -113,7 +111,7 @@ bool
 root_file_is (mach_port_t file, const char *path)
 {
   mach_port_t named = file_name_lookup (path, OPEN_FOR_NOTHING, 0);
-  mach_port_t first = identity (file), second = identity (named);
+  mach_port_t first = root_file_identity (file), second = root_file_identity (named);
 
   drop (first);
   drop (second);

@@ -29,6 +29,10 @@ bool root_for_peer (const struct peer *peer, const char *served, mach_port_t *ro
    that they have anyway; see restrict_to in translator.c.  */
 bool root_for_self (const char *served, mach_port_t *root, struct complaint *complaint);
 
+/* Returns the file's identity port, which does not depend on how it was opened.  The caller owns
+   the send right.  MACH_PORT_NULL: it has none.  */
+mach_port_t root_file_identity (mach_port_t file);
+
 /* Returns whether FILE is the file PATH.  The right stays the caller's.  Waits for both servers.  */
 bool root_file_is (mach_port_t file, const char *path);
 
