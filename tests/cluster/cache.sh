@@ -85,6 +85,7 @@ passes "... and returns the promises, so the machine gets new ones" test "$(coun
 
 # Node 1 ends the session, and node 2 does not hear of it.
 cluster switch cut 1-2 >/dev/null
-on 1 'netmsg stop; echo 3 >/s/f' >/dev/null
-equal "a change waits for the lease of a cache that cannot be reached" '' "$(on 2 'timeout -s KILL 1 cat /m/f >/tmp/seen & sleep 1; cat /tmp/seen')"
+on 1 'netmsg stop; echo 3 >/s/f' >/dev/null || bail_out "node 1 changes the file"
+equal "a change waits for the lease of a cache that cannot be reached" 'seen:' \
+	"$(on 2 'timeout -s KILL 1 cat /m/f >/tmp/seen & sleep 1; echo seen:$(cat /tmp/seen)')"
 finish
