@@ -31,6 +31,7 @@ enum {
   PORTS_SEEN_MAX = 5000, /* in one task; the others have as many messages */
   MAPPINGS_MANY = 65536, /* Linux allows no more */
   MESSAGES_MANY = 1000,  /* waiting for one task; nobody can tell how long they are */
+  MESSAGES_FEW = 2,      /* so many replies may wait for any stopped program */
   THREADS_MANY = 5000,
   EMPTY_MANY = 64,       /* tasks without threads */
   SUDDEN_PERCENT = 3,    /* growth of the kernel's memory, which a program must have caused */
@@ -51,8 +52,9 @@ static vm_size_t memory_bytes; /* of the machine, with those that the kernel use
 static struct
 {
   bool few_are_free, last_are_free;
-  vm_size_t kernel; /* bytes that the kernel uses itself */
-  vm_size_t usual;  /* the same without a sudden growth */
+  bool none_is_large; /* end_large has found no program to end */
+  vm_size_t kernel;   /* bytes that the kernel uses itself */
+  vm_size_t usual;    /* the same without a sudden growth */
 } memory;
 
 static void
@@ -166,12 +168,14 @@ look_at_ports (mach_port_t task, vm_size_t *ports)
   return messages;
 }
 
+/* Returns how many messages wait for TASK.  A few count only if nothing else explains the
+   shortage.  */
 static vm_size_t
 messages_of (mach_port_t task)
 {
-  vm_size_t ports;
+  vm_size_t ports, messages = look_at_ports (task, &ports);
 
-  return look_at_ports (task, &ports);
+  return messages > MESSAGES_FEW || memory.none_is_large ? messages : 0;
 }
 
 /* Returns about how much of the kernel's memory TASK uses, if it is much.  */
@@ -381,15 +385,15 @@ end_above (const mach_port_t *tasks, unsigned count, vm_size_t (*bytes_of) (mach
 }
 
 /* Ends one large program.  The kernel keeps the unmapped pages of an object that is still partly
-   mapped, and no task's size shows them.  Their owner has at least touched them.  */
+   mapped, and no task's size shows them.  Their owner has at least touched them.
+   message_bytes cannot tell whether there are such pages: it counts a shared page many times.  */
 static bool
 end_large (const mach_port_t *tasks, unsigned count, unsigned most)
 {
-  vm_size_t hidden = message_bytes (tasks, count);
+  vm_size_t large = memory_bytes / 100 * LARGE_PERCENT;
 
-  return end_above (tasks, count, resident_bytes, memory_bytes / 100 * LARGE_PERCENT)
-         || (hidden > memory_bytes / 100 * KERNEL_PERCENT
-             && end_above (tasks, count, touched_bytes, hidden / 2));
+  return end_above (tasks, count, resident_bytes, large)
+         || end_above (tasks, count, touched_bytes, large);
 }
 
 /* Calls END with all tasks, and with MOST.  */
@@ -424,6 +428,7 @@ watch (void *unused)
         {
           count = 1;
           looks = 0;
+          memory.none_is_large = false;
         }
       else if (memory.kernel - memory.usual > memory_bytes / 100 * SUDDEN_PERCENT
                && look_at_tasks (end_busiest, 1))
@@ -431,7 +436,7 @@ watch (void *unused)
       else if (looks++ % (PAUSE_MS / LOOK_MS) == 0)
         count = !look_at_tasks (end_largest, count) ? 1 : count < LOOKED_AT_MAX ? 2 * count : count;
       else if (memory.last_are_free)
-        look_at_tasks (end_large, 1);
+        memory.none_is_large = !look_at_tasks (end_large, 1);
     }
   return NULL;
 }

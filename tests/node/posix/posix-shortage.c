@@ -5,6 +5,7 @@
 #include <fcntl.h>
 #include <mach.h>
 #include <signal.h>
+#include <string.h>
 #include <sys/mman.h>
 #include <sys/sysinfo.h>
 #include <sys/wait.h>
@@ -17,7 +18,9 @@ enum {
   PAGE_BYTES = 4096,
   REQUEST_BYTES = 32 << 20,
   ENOUGH_PERCENT = 22, /* with so much free memory, no program is ended yet */
-  SLOWLY_US = 20000
+  SLOWLY_US = 20000,
+  SHARERS = 12,
+  SHARED_BYTES = 8 << 20
 };
 
 static char *
@@ -104,6 +107,47 @@ test_unstoppable (void)
   check (status_in_time (pid) == SIGKILL, "... and the larger one afterwards", "it lives");
 }
 
+/* A reply waits for a stopped program.  That message does not hold the missing memory.  */
+static void
+test_hidden_beside_stopped (void)
+{
+  pid_t stopped = fork ();
+
+  if (stopped == 0)
+    _exit (raise (SIGSTOP));
+  waitpid (stopped, NULL, WUNTRACED);
+  test_ended (take_and_hide, "a program whose size does not show its memory is ended");
+  check (kill (stopped, SIGCONT) == 0 && status_in_time (stopped) == 0,
+         "... and not a stopped one beside it", "it has ended");
+}
+
+/* Other programs share their pages.  So the sum of all sizes explains the memory in use.  */
+static void
+test_hidden_behind_sharers (void)
+{
+  char *shared
+      = mmap (NULL, SHARED_BYTES, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+  pid_t sharers[SHARERS];
+  int alive = 0;
+
+  for (int i = 0; i < SHARERS; i++)
+    {
+      sharers[i] = fork ();
+      if (sharers[i] == 0)
+        {
+          memset (shared, 1, SHARED_BYTES);
+          raise (SIGSTOP);
+          _exit (0);
+        }
+      waitpid (sharers[i], NULL, WUNTRACED);
+    }
+  test_ended (take_and_hide, "... also if shared pages make the others look large");
+  for (int i = 0; i < SHARERS; i++)
+    alive += kill (sharers[i], SIGCONT) == 0 && status_in_time (sharers[i]) == 0;
+  check (alive == SHARERS, "... and the others go on", "%d do", alive);
+  munmap (shared, SHARED_BYTES);
+}
+
 static int refusal;
 
 static void *
@@ -175,7 +219,8 @@ main (void)
   fd = fill_disk ();
   test_requests ();
   test_ended (wait_and_take_slowly, "a program that waits for a page is ended beside a full disk");
-  test_ended (take_and_hide, "a program whose size does not show its memory is ended");
+  test_hidden_beside_stopped ();
+  test_hidden_behind_sharers ();
   test_ended (take_ports, "a program that takes the kernel's memory is ended");
   test_memory_returns (fd);
   close (fd);
