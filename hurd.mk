@@ -2,7 +2,7 @@
 # Builds netmsg, on, libpager and rpctrace on a GNU/Hurd (amd64), with the system's own headers and
 # libraries.
 #
-#   apt install gcc make mig libsodium-dev    (libc's packages bring hurd-dev and gnumach-dev)
+#   apt install gcc make mig libsodium-dev libgcrypt20-dev  (libc's packages bring hurd-dev and gnumach-dev)
 #   make -f hurd.mk                 builds them in build/hurd/bin and build/hurd/lib
 #   make -f hurd.mk install         into $(DESTDIR)$(prefix); libraries into $(libdir)
 #   make -f hurd.mk netmsg          one part alone; also on, libpager, rpctrace
@@ -22,7 +22,8 @@ comma := ,
 MIGCOM ?= $(MIG) -cc cat - /dev/null
 SYSTEM_CPPFLAGS ?=
 
-netmsg_sources := $(wildcard core/base/*.c core/cache/answers.c core/cache/loan.c core/wire/*.c core/rights/*.c core/link/*.c mach/*.c netmsg/*.c)
+netmsg_sources := $(wildcard core/base/*.c core/cache/answers.c core/cache/loan.c core/wire/*.c core/rights/*.c core/link/*.c mach/*.c netmsg/*.c) \
+	netmsg/aes/gcrypt.c
 netmsg_stubs := netmsg_user netmsg_server fsys_server mach_debug/mach_debug
 netmsg_objects := $(netmsg_sources:%.c=$(B)/%.o) $(netmsg_stubs:%=$(B)/mig/%.o)
 rpctrace_sources := $(wildcard core/base/*.c core/wire/*.c core/trace/*.c interpose/*.c rpctrace/*.c) mach/map.c mach/receive.c \
@@ -45,7 +46,7 @@ $(netmsg_objects): tuning := -flto=auto -mgeneral-regs-only
 
 $(B)/bin/netmsg: $(netmsg_objects)
 	@mkdir -p $(@D)
-	$(CC) $(LDFLAGS) -o $@ $^ -lsodium -lhurduser -lmachuser -lpthread
+	$(CC) $(LDFLAGS) -o $@ $^ -lsodium -lgcrypt -lhurduser -lmachuser -lpthread
 
 $(B)/bin/on: $(on_objects)
 	@mkdir -p $(@D)
@@ -191,7 +192,7 @@ deb_on := runs a program on another machine, with the files and the terminal of 
 deb_rpctrace := traces the Mach messages of programs and of running servers
 deb_libpager := memory objects that many kernels share, for servers of the Hurd
 
-deb_needs_netmsg := $(comma) libsodium23
+deb_needs_netmsg := $(comma) libsodium23$(comma) libgcrypt20
 deb_needs_on := $(comma) drove-netmsg
 deb_needs_libpager := $(comma) hurd-libs0.3
 

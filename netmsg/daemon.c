@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "daemon.h"
 
+#include "aes.h"
 #include "budget.h"
 #include "file_cache.h"
 #include "notices.h"
@@ -72,7 +73,7 @@ create_link (struct service *service, uint64_t epoch, struct complaint *complain
   config.message_bytes_max += RIGHTS_HEAD_BYTES_MAX;
   config.datagram_bytes = service->unfragmented ? NET_DATAGRAM_BYTES_FIRST : NET_DATAGRAM_BYTES;
   config.datagram_bytes_most = service->unfragmented ? NET_DATAGRAM_BYTES_MOST : 0;
-  config.aes = crypto_aead_aes256gcm_is_available (); /* never under emulation: see keys.c */
+  aes_prepare (&config.aes); /* never under emulation: see keys.c */
   config.random = random_bytes;
   config.new_buffer = message_buffer;
   config.new_buffer_ctx = service;

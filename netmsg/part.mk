@@ -16,7 +16,8 @@ $(B)/host/tests/netmsg_config: tests/netmsg/config.c $(NETMSG_CONFIG_SOURCES) $(
 	$(CC) -std=gnu11 -O1 -g -fsanitize=address,undefined $(WARN) -I. -o $@ $(filter %.c,$^) -lcmocka -lsodium
 
 # ---- the node's netmsg: the engines, the layer over mach_msg, and the program
-netmsg_sources := $(wildcard core/base/*.c core/cache/answers.c core/cache/loan.c core/wire/*.c core/rights/*.c core/link/*.c mach/*.c netmsg/*.c)
+netmsg_sources := $(wildcard core/base/*.c core/cache/answers.c core/cache/loan.c core/wire/*.c core/rights/*.c core/link/*.c mach/*.c netmsg/*.c) \
+	netmsg/aes/sodium.c
 netmsg_objects := $(netmsg_sources:%.c=$(B)/node/netmsg/%.o)
 # Of an engine only the names with its prefix are visible, so engines cannot clash.
 netmsg_engines := $(B)/node/netmsg/rights.o $(B)/node/netmsg/link.o

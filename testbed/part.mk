@@ -111,10 +111,14 @@ $(B)/host/bench/pagemap: testbed/bench/pagemap.c $(B)/host/core/pages.a $(B)/hos
 	$(CC) -std=gnu11 -O2 -g -I$(top) $(WARN) -o $@ $^
 
 # Only this program needs the packages of other transports, so `host-tests` does not build it.
-$(B)/host/bench/transports: $(wildcard testbed/bench/transports/*.[ch]) $(B)/host/core/link.a $(B)/host/core/base.a netmsg/limits.h
+$(B)/host/bench/transports: $(wildcard testbed/bench/transports/*.[ch]) $(B)/host/core/link.a $(B)/host/core/base.a netmsg/limits.h \
+		netmsg/aes/gcrypt.c $(B)/host/bench/aes_sodium.o
+	$(CC) -std=gnu11 -O2 -g -D_GNU_SOURCE -I$(top) $(WARN) -o $@ $(filter %.c %.o %.a,$^) \
+		-lsodium -lgcrypt -lssl -lcrypto -lngtcp2_crypto_gnutls -lngtcp2 -lgnutls
+
+$(B)/host/bench/aes_sodium.o: netmsg/aes/sodium.c core/link/link.h
 	@mkdir -p $(@D)
-	$(CC) -std=gnu11 -O2 -g -D_GNU_SOURCE -I$(top) $(WARN) -o $@ $(filter %.c %.a,$^) \
-		-lsodium -lssl -lcrypto -lngtcp2_crypto_gnutls -lngtcp2 -lgnutls
+	$(CC) -std=gnu11 -O2 -g -Daes_prepare=aes_prepare_sodium -I$(top) $(WARN) -c -o $@ $<
 
 host-bench: $(B)/host/bench/pagemap $(B)/host/bench/transports
 

@@ -94,7 +94,10 @@ finish (struct session *s, uint64_t now, uint8_t *buffer, size_t frame_bytes, bo
   packet_put32 (buffer + DATA_RECEIVER, s->current.remote);
   packet_put64 (buffer + DATA_NUMBER, number);
   if (s->current.aes)
-    link_seal_aes (frames, frame_bytes, tag, buffer, DATA_FRAMES, number, s->current.send);
+    {
+      struct link_text text = packet_text (buffer, bytes, s->current.send);
+      s->config->aes.seal (s->config->aes.ctx, &text);
+    }
   else
     link_seal (frames, frame_bytes, tag, buffer, DATA_FRAMES, number, s->current.send);
   if (eliciting)

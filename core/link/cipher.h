@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The link's two ciphers, in place.  Each nonce is 4 zero bytes, then the number,
-   little-endian.  */
+/* The link's own cipher, ChaCha20-Poly1305, and the nonces of both ciphers.  */
 #ifndef DR_LINK_CIPHER_H
 #define DR_LINK_CIPHER_H
 
@@ -10,7 +9,15 @@
 
 #include "core/link/limits.h"
 
-#define LINK_CIPHER_KEY_BYTES 32u
+/* Writes the nonce for NUMBER: 4 zero bytes, then the number, little-endian.  */
+static inline void
+link_nonce (uint64_t number, uint8_t nonce[LINK_NONCE_BYTES])
+{
+  for (unsigned i = 0; i < 4; i++)
+    nonce[i] = 0;
+  for (unsigned i = 0; i < 8; i++)
+    nonce[4 + i] = (uint8_t)(number >> (8 * i));
+}
 
 /* Encrypts DATA in place with ChaCha20-Poly1305 and writes the tag.  */
 void link_seal (uint8_t *data, size_t bytes, uint8_t tag[LINK_TAG_BYTES], const uint8_t *ad,
@@ -19,12 +26,5 @@ void link_seal (uint8_t *data, size_t bytes, uint8_t tag[LINK_TAG_BYTES], const 
 /* Decrypts DATA in place.  False: the tag is wrong, and DATA is undefined.  */
 bool link_open (uint8_t *data, size_t bytes, const uint8_t tag[LINK_TAG_BYTES], const uint8_t *ad,
                 size_t ad_bytes, uint64_t number, const uint8_t key[LINK_CIPHER_KEY_BYTES]);
-
-/* The same with AES-256-GCM.  Condition: crypto_aead_aes256gcm_is_available returns true.  */
-void link_seal_aes (uint8_t *data, size_t bytes, uint8_t tag[LINK_TAG_BYTES], const uint8_t *ad,
-                    size_t ad_bytes, uint64_t number, const uint8_t key[LINK_CIPHER_KEY_BYTES]);
-bool link_open_aes (uint8_t *data, size_t bytes, const uint8_t tag[LINK_TAG_BYTES],
-                    const uint8_t *ad, size_t ad_bytes, uint64_t number,
-                    const uint8_t key[LINK_CIPHER_KEY_BYTES]);
 
 #endif

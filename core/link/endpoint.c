@@ -274,13 +274,12 @@ endpoint_note (struct link *link)
 static bool
 open_datagram (struct link *link, const struct keypair *key, uint8_t *datagram, size_t bytes)
 {
-  size_t frame_bytes = bytes - DATA_OVERHEAD_BYTES;
-  uint8_t *frames = datagram + DATA_FRAMES, *tag = frames + frame_bytes;
+  struct link_text text = packet_text (datagram, bytes, key->receive);
   uint64_t number = packet_get64 (datagram + DATA_NUMBER);
 
   if (key->aes
-          ? link_open_aes (frames, frame_bytes, tag, datagram, DATA_FRAMES, number, key->receive)
-          : link_open (frames, frame_bytes, tag, datagram, DATA_FRAMES, number, key->receive))
+          ? link->config.aes.open (link->config.aes.ctx, &text)
+          : link_open (text.data, text.bytes, text.tag, text.ad, text.ad_bytes, number, text.key))
     return true;
   link->counters.dropped_forged++;
   return false;

@@ -27,7 +27,7 @@ least (uint64_t a, uint64_t b)
 static uint32_t
 our_offers (const struct link *link)
 {
-  return link->config.aes ? OFFER_AES : 0;
+  return link->config.aes.seal ? OFFER_AES : 0;
 }
 
 /* Returns whether there is a cookie whose maker surely still has the secret.  */

@@ -10,6 +10,8 @@
 #define LINK_VERSION 1u
 #define LINK_PROLOGUE "drove link 1"
 #define LINK_TAG_BYTES 16u
+#define LINK_CIPHER_KEY_BYTES 32u
+#define LINK_NONCE_BYTES 12u
 /* All messages below some number were handed up.  The next ones have numbers at most this far above
    it.  */
 #define LINK_WINDOW_MESSAGES 65536u

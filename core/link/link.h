@@ -33,6 +33,7 @@
 #include "core/base/alloc.h"
 #include "core/base/buf.h"
 #include "core/base/status.h"
+#include "core/link/limits.h"
 
 #define LINK_KEY_BYTES 32u
 #define LINK_ADDRESS_BYTES_MAX 32u
@@ -53,6 +54,29 @@ struct link_address
 {
   uint8_t bytes;
   uint8_t data[LINK_ADDRESS_BYTES_MAX];
+};
+
+/* The parts of one datagram for a cipher.  All memory stays the engine's.  */
+struct link_text
+{
+  uint8_t *data; /* encrypted or decrypted in place */
+  size_t bytes;
+  uint8_t *tag;      /* LINK_TAG_BYTES */
+  const uint8_t *ad; /* associated data, which the tag covers too */
+  size_t ad_bytes;
+  const uint8_t *key; /* LINK_CIPHER_KEY_BYTES */
+  uint8_t nonce[LINK_NONCE_BYTES];
+};
+
+/* AES-256-GCM (NIST SP 800-38D).  It is faster than the engine's own cipher where the processor has
+   instructions for it.  The caller provides it, because the fast libraries allocate memory.  */
+struct link_aes
+{
+  /* Encrypts the data and writes the tag.  The engine calls it in link_output.  */
+  void (*seal) (void *ctx, const struct link_text *text);
+  /* Decrypts the data.  False: the tag is wrong.  The engine calls it in link_input.  */
+  bool (*open) (void *ctx, const struct link_text *text);
+  void *ctx;
 };
 
 struct link_config
@@ -97,9 +121,8 @@ struct link_config
   uint64_t ack_delay_us;    /* longest delay of an acknowledgement */
   /* Handshakes per second that are answered without asking for cookies.  */
   uint32_t handshakes_per_second;
-  /* Offers AES-256-GCM to peers, which is faster where the processor has instructions for it.
-     Condition: crypto_aead_aes256gcm_is_available returns true.  */
-  bool aes;
+  /* If it has functions, the endpoint offers AES-256-GCM to its peers.  */
+  struct link_aes aes;
 };
 
 /* Sets every field but secret_key, epoch and random to its default: 64 peers (more cost nothing),

@@ -10,7 +10,9 @@
 #include <stdint.h>
 
 #include "core/base/codec.h"
+#include "core/link/cipher.h"
 #include "core/link/limits.h"
+#include "core/link/link.h"
 #include "core/link/noise.h"
 
 /* --- Datagrams ---------------------------------------------------------- */
@@ -169,5 +171,20 @@ uint8_t *link_frame_write (struct dr_out *out, const struct frame *frame);
 
 /* Returns how many bytes precede the contents in a message frame.  */
 size_t frame_head_bytes (enum frame_kind kind);
+
+/* Returns the parts of the data packet of BYTES at DATAGRAM, for a cipher with KEY.  */
+static inline struct link_text
+packet_text (uint8_t *datagram, size_t bytes, const uint8_t *key)
+{
+  struct link_text text = { .data = datagram + DATA_FRAMES,
+                            .bytes = bytes - DATA_OVERHEAD_BYTES,
+                            .tag = datagram + bytes - LINK_TAG_BYTES,
+                            .ad = datagram,
+                            .ad_bytes = DATA_FRAMES,
+                            .key = key };
+
+  link_nonce (packet_get64 (datagram + DATA_NUMBER), text.nonce);
+  return text;
+}
 
 #endif

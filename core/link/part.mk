@@ -31,7 +31,11 @@ $(B)/host/san/%.o: %.c core/link/part.mk Makefile
 
 $(B)/host/tests/link_%: $(B)/host/san/tests/core/link/test_%.o $(LINK_TEST_LIB) $(B)/host/core/link.a
 	@mkdir -p $(@D)
-	$(CC) $(LINK_TEST_CFLAGS) -o $@ $(filter %.o,$^) -lcmocka -lsodium
+	$(CC) $(LINK_TEST_CFLAGS) -o $@ $(filter %.o,$^) -lcmocka -lsodium $(LINK_TEST_LIBS)
+
+# This test compares the Hurd's AES with libsodium's, which bare nodes use.
+$(B)/host/tests/link_cipher: $(B)/host/san/netmsg/aes/gcrypt.o
+$(B)/host/tests/link_cipher: LINK_TEST_LIBS := -lgcrypt
 
 # The second benchmark program replaces cipher.o by one that does not encrypt. So it shows what
 # encryption costs. No other program links that file.
@@ -48,4 +52,4 @@ $(B)/host/bench/%.o: tests/core/link/%.c core/link/part.mk $(wildcard core/link/
 	@mkdir -p $(@D)
 	$(CC) -std=gnu11 -O2 -g -I$(top) $(WARN) -c -o $@ $<
 
--include $(wildcard $(B)/host/san/core/*/*.d $(B)/host/san/tests/core/link/*.d)
+-include $(wildcard $(B)/host/san/core/*/*.d $(B)/host/san/netmsg/aes/*.d $(B)/host/san/tests/core/link/*.d)

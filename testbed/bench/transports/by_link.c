@@ -8,6 +8,7 @@
 
 #include "core/base/heap.h"
 #include "core/link/link.h"
+#include "netmsg/aes.h"
 #include "netmsg/limits.h"
 #include "testbed/bench/transports/transport.h"
 
@@ -87,7 +88,7 @@ fill (void *ctx, void *out, size_t bytes)
 }
 
 static void
-run_link (int socket, bool sender, uint64_t bytes, bool aes)
+run_link (int socket, bool sender, uint64_t bytes, void (*prepare) (struct link_aes *aes))
 {
   struct end e = { .datagrams = { input, output, turn, deadline, bytes } };
   struct link_config config;
@@ -102,7 +103,8 @@ run_link (int socket, bool sender, uint64_t bytes, bool aes)
   config.datagram_bytes = NET_DATAGRAM_BYTES_FIRST;
   config.datagram_bytes_most = NET_DATAGRAM_BYTES_MOST;
   config.secret_key[1] = sender ? 1 : 2;
-  config.aes = aes && crypto_aead_aes256gcm_is_available ();
+  if (prepare)
+    prepare (&config.aes);
   config.random = fill;
   crypto_scalarmult_base (key, secret);
   if (link_create (&config, &dr_heap, now_us (), &e.link) != DR_OK
@@ -117,37 +119,30 @@ run_link (int socket, bool sender, uint64_t bytes, bool aes)
   run_datagrams (socket, sender, &e.datagrams);
 }
 
+/* aes_prepare of netmsg/aes/sodium.c; the build renames it.  */
+void aes_prepare_sodium (struct link_aes *aes);
+
 static void
-run_chacha_of_openssl (int socket, bool sender, uint64_t bytes)
+run_chacha (int socket, bool sender, uint64_t bytes)
 {
-  cipher_is_openssl = true;
-  run_link (socket, sender, bytes, false);
+  run_link (socket, sender, bytes, NULL);
 }
 
 static void
-run_chacha_of_libsodium (int socket, bool sender, uint64_t bytes)
+run_aes (int socket, bool sender, uint64_t bytes)
 {
-  run_link (socket, sender, bytes, false);
+  run_link (socket, sender, bytes, aes_prepare);
 }
 
 static void
-run_aes_of_openssl (int socket, bool sender, uint64_t bytes)
+run_aes_of_bare_node (int socket, bool sender, uint64_t bytes)
 {
-  cipher_is_openssl = true;
-  run_link (socket, sender, bytes, true);
+  run_link (socket, sender, bytes, aes_prepare_sodium);
 }
 
-static void
-run_aes_of_libsodium (int socket, bool sender, uint64_t bytes)
-{
-  run_link (socket, sender, bytes, true);
-}
-
-const struct transport by_link
-    = { "link", "core/link with OpenSSL's ChaCha20", SOCK_DGRAM, run_chacha_of_openssl };
-const struct transport by_link_sodium
-    = { "link_sodium", "core/link with libsodium's ChaCha20", SOCK_DGRAM, run_chacha_of_libsodium };
+const struct transport by_link = { "link", "core/link with ChaCha20", SOCK_DGRAM, run_chacha };
 const struct transport by_link_aes
-    = { "link_aes", "core/link with OpenSSL's AES", SOCK_DGRAM, run_aes_of_openssl };
+    = { "link_aes", "core/link with AES, as on the Hurd", SOCK_DGRAM, run_aes };
 const struct transport by_link_aes_sodium
-    = { "link_aes_sodium", "core/link with libsodium's AES", SOCK_DGRAM, run_aes_of_libsodium };
+    = { "link_aes_sodium", "core/link with AES, as on a bare node", SOCK_DGRAM,
+        run_aes_of_bare_node };

@@ -9,6 +9,7 @@
 #include <ngtcp2/ngtcp2.h>
 #include <ngtcp2/ngtcp2_crypto.h>
 #include <ngtcp2/ngtcp2_crypto_gnutls.h>
+#include <openssl/evp.h>
 #include <string.h>
 #include <sys/socket.h>
 
@@ -68,8 +69,30 @@ take_data (ngtcp2_conn *connection, uint32_t flags, int64_t stream, uint64_t off
   return 0;
 }
 
-/* The key does not change the time, so these two use a fixed one.  */
-static const uint8_t fixed_key[LINK_CIPHER_KEY_BYTES];
+static bool cipher_is_openssl;
+
+/* Encrypts or decrypts BYTES with OpenSSL's ChaCha20-Poly1305, as TLS does here.  TAG is written,
+   or checked.  The key does not change the time, so it is fixed.  */
+static bool
+run_openssl (bool encrypts, uint8_t *to, const uint8_t *from, size_t bytes, uint8_t *tag,
+             const uint8_t *ad, size_t ad_bytes, const uint8_t *nonce)
+{
+  static const uint8_t key[LINK_CIPHER_KEY_BYTES];
+  static EVP_CIPHER_CTX *context;
+  int length;
+
+  if (!context
+      && (!(context = EVP_CIPHER_CTX_new ())
+          || !EVP_CipherInit_ex (context, EVP_chacha20_poly1305 (), NULL, NULL, NULL, encrypts)))
+    fail ("OpenSSL does not know the cipher");
+  return EVP_CipherInit_ex (context, NULL, NULL, key, nonce, encrypts)
+         && EVP_CipherUpdate (context, NULL, &length, ad, (int)ad_bytes)
+         && EVP_CipherUpdate (context, to, &length, from, (int)bytes)
+         && (encrypts || EVP_CIPHER_CTX_ctrl (context, EVP_CTRL_AEAD_SET_TAG, LINK_TAG_BYTES, tag))
+         && EVP_CipherFinal_ex (context, to + length, &length)
+         && (!encrypts
+             || EVP_CIPHER_CTX_ctrl (context, EVP_CTRL_AEAD_GET_TAG, LINK_TAG_BYTES, tag));
+}
 
 static int
 seal_packet (uint8_t *to, const ngtcp2_crypto_aead *aead, const ngtcp2_crypto_aead_ctx *context,
@@ -79,7 +102,7 @@ seal_packet (uint8_t *to, const ngtcp2_crypto_aead *aead, const ngtcp2_crypto_ae
   if (!cipher_is_openssl)
     return ngtcp2_crypto_encrypt_cb (to, aead, context, from, bytes, nonce, nonce_bytes, ad,
                                      ad_bytes);
-  return run_openssl (false, true, to, from, bytes, to + bytes, ad, ad_bytes, nonce, fixed_key)
+  return run_openssl (true, to, from, bytes, to + bytes, ad, ad_bytes, nonce)
              ? 0
              : NGTCP2_ERR_CALLBACK_FAILURE;
 }
@@ -96,9 +119,7 @@ open_packet (uint8_t *to, const ngtcp2_crypto_aead *aead, const ngtcp2_crypto_ae
                                      ad_bytes);
   bytes -= sizeof tag;
   memcpy (tag, from + bytes, sizeof tag);
-  return run_openssl (false, false, to, from, bytes, tag, ad, ad_bytes, nonce, fixed_key)
-             ? 0
-             : NGTCP2_ERR_DECRYPT;
+  return run_openssl (false, to, from, bytes, tag, ad, ad_bytes, nonce) ? 0 : NGTCP2_ERR_DECRYPT;
 }
 
 static const ngtcp2_callbacks callbacks = {

@@ -118,10 +118,10 @@ median (double rate[ROUNDS])
 int
 main (int argc, char **argv)
 {
-  static const struct transport *const all[]
-      = { &by_link, &by_link_sodium, &by_link_aes, &by_link_aes_sodium,
-          &by_tls,  &by_tls_aes,     &by_quic,     &by_quic_aes };
-  enum { LINK, SODIUM, LINK_AES, SODIUM_AES, TLS, TLS_AES, QUIC, QUIC_AES, COUNT };
+  static const struct transport *const all[] = { &by_link,    &by_link_aes, &by_link_aes_sodium,
+                                                 &by_tls,     &by_tls_aes,  &by_quic,
+                                                 &by_quic_aes };
+  enum { LINK, LINK_AES, SODIUM_AES, TLS, TLS_AES, QUIC, QUIC_AES, COUNT };
   double rate[COUNT][ROUNDS], middle[COUNT];
 
   /* They take turns, because other programs may slow the machine down for a while.  */
@@ -138,16 +138,12 @@ main (int argc, char **argv)
       }
   if (argc >= 2)
     return 0;
-  printf ("bench link_ratio %.3f x core/link over TLS 1.3 with ChaCha20, both OpenSSL's (at "
-          "least 0.8)\n",
-          middle[LINK] / middle[TLS]);
-  printf ("bench link_sodium_ratio %.3f x the same with libsodium, which netmsg uses\n",
-          middle[SODIUM] / middle[TLS]);
-  printf ("bench link_aes_ratio %.3f x core/link over TLS 1.3 with AES, both OpenSSL's\n",
+  printf ("bench link_ratio %.3f x core/link over TLS 1.3, both with AES (at least 0.8)\n",
           middle[LINK_AES] / middle[TLS_AES]);
+  printf ("bench link_chacha_ratio %.3f x the same with ChaCha20\n", middle[LINK] / middle[TLS]);
   printf ("bench link_quic_ratio %.3f x core/link over QUIC, both with AES (above 1.0)\n",
           middle[LINK_AES] / middle[QUIC_AES]);
-  printf ("bench link_quic_sodium_ratio %.3f x the same with libsodium, which netmsg uses\n",
+  printf ("bench link_quic_sodium_ratio %.3f x the same with the bare node's library\n",
           middle[SODIUM_AES] / middle[QUIC_AES]);
   printf ("bench link_quic_chacha_ratio %.3f x core/link over QUIC, both with ChaCha20\n",
           middle[LINK] / middle[QUIC]);

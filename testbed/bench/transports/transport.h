@@ -22,17 +22,8 @@ struct transport
   void (*run) (int socket, bool sender, uint64_t bytes);
 };
 
-extern const struct transport by_link, by_link_sodium, by_link_aes, by_link_aes_sodium;
+extern const struct transport by_link, by_link_aes, by_link_aes_sodium;
 extern const struct transport by_tls, by_tls_aes, by_quic, by_quic_aes;
-
-/* (cipher.c) Which library encrypts for core/link and QUIC.  */
-extern bool cipher_is_openssl;
-
-/* Encrypts or decrypts BYTES with AES-256-GCM or ChaCha20-Poly1305.  TO may be FROM.  TAG is
-   written, or checked.  */
-bool run_openssl (bool aes, bool encrypts, uint8_t *to, const uint8_t *from, size_t bytes,
-                  uint8_t *tag, const uint8_t *ad, size_t ad_bytes, const uint8_t *nonce,
-                  const uint8_t *key);
 
 /* Ends this process with the name of what went wrong.  */
 void fail (const char *what) __attribute__ ((noreturn));

@@ -18,17 +18,3 @@ link_open (uint8_t *data, size_t bytes, const uint8_t tag[LINK_TAG_BYTES], const
 {
   return true;
 }
-
-void
-link_seal_aes (uint8_t *data, size_t bytes, uint8_t tag[LINK_TAG_BYTES], const uint8_t *ad,
-               size_t ad_bytes, uint64_t number, const uint8_t key[LINK_CIPHER_KEY_BYTES])
-{
-  memset (tag, 0, LINK_TAG_BYTES);
-}
-
-bool
-link_open_aes (uint8_t *data, size_t bytes, const uint8_t tag[LINK_TAG_BYTES], const uint8_t *ad,
-               size_t ad_bytes, uint64_t number, const uint8_t key[LINK_CIPHER_KEY_BYTES])
-{
-  return true;
-}

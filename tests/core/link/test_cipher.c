@@ -11,6 +11,7 @@
 #include <sodium.h>
 
 #include "core/link/cipher.h"
+#include "netmsg/aes.h"
 #include "tests/core/link/world.h"
 
 #define BYTES_MAX 9000u
@@ -87,6 +88,8 @@ changes_are_refused (void **state)
   ad[3] ^= 1;
 }
 
+static struct link_aes aes;
+
 static void
 aes_is_gcm (void **state)
 {
@@ -101,18 +104,24 @@ aes_is_gcm (void **state)
       crypto_aead_aes256gcm_encrypt_detached (expected.data, expected.tag, NULL, plain, bytes, ad,
                                               16, NULL, nonce, key);
       memcpy (ours.data, plain, bytes);
-      link_seal_aes (ours.data, bytes, ours.tag, ad, 16, number, key);
+      struct link_text text = { ours.data, bytes, ours.tag, ad, 16, key, { 0 } };
+      link_nonce (number, text.nonce);
+      aes.seal (aes.ctx, &text);
+      assert_memory_equal (ours.data, expected.data, bytes);
       assert_memory_equal (ours.tag, expected.tag, sizeof ours.tag);
-      assert_true (link_open_aes (ours.data, bytes, ours.tag, ad, 16, number, key));
+      assert_true (aes.open (aes.ctx, &text));
       assert_memory_equal (ours.data, plain, bytes);
-      assert_false (link_open_aes (expected.data, bytes, expected.tag, ad, 16, number + 1, key));
+      text.data = expected.data;
+      link_nonce (number + 1, text.nonce);
+      assert_false (aes.open (aes.ctx, &text));
     }
 }
 
 static void
 aes_on_two_nodes (struct node *n, struct link_config *c)
 {
-  c->aes = n->number < 2;
+  if (n->number < 2)
+    c->aes = aes;
   c->rekey_us = S;
 }
 
@@ -153,5 +162,6 @@ main (void)
   randombytes_buf (key, sizeof key);
   randombytes_buf (plain, sizeof plain);
   randombytes_buf (ad, sizeof ad);
+  aes_prepare (&aes);
   return cmocka_run_group_tests (tests, NULL, NULL);
 }
