@@ -233,7 +233,14 @@ call_server (const struct seat *seat, mach_port_t file, const char *path, struct
                    HURD_INIT_PORT_FILE + 1, all_ints, int_count, NULL, 0, NULL, 0)
   /* A signal that ends this process must not wait for the exec server.  The signal thread cannot
      end a child of vfork, so the request itself is given up.  */
-  error = posix_process.vforked != MACH_PORT_NULL ? FORSAKABLE (EXECUTE ()) : EXECUTE ();
+  if (posix_process.vforked != MACH_PORT_NULL)
+    {
+      mach_port_t usual = vfork_exec_begins ();
+
+      error = vfork_exec_ends (usual, FORSAKABLE (EXECUTE ()));
+    }
+  else
+    error = EXECUTE ();
   drop_port (ports[INIT_PORT_CWDIR]);
   drop_port (ports[INIT_PORT_CRDIR]);
   drop_port (ports[HURD_INIT_PORT_FILE]);

@@ -32,6 +32,13 @@ process_task (void)
    has ended, the caller goes on at PARENT (see setjmp), with the child's pid.  False: the caller
    must fork.  */
 bool vfork_begin (const jmp_buf parent);
+/* A child of vfork calls these around its request to the exec server, with no other RPC between
+   them.  Another machine sends its answer only with later messages, and the parent would wait for
+   that.  So the request also ends when the process server ends the child's empty task.  The first
+   function returns USUAL for the second.  That returns 0 if the task has ended, otherwise ERROR.  */
+mach_port_t vfork_exec_begins (void);
+int vfork_exec_ends (mach_port_t usual, int error);
+
 /* Returns to the parent: the child has executed a program.  */
 void vfork_executed (void) __attribute__ ((noreturn));
 /* Ends the child and returns to the parent.  SIGNAL is the signal that ends the child, or 0.  Then

@@ -18,6 +18,7 @@
 #include "usage.h"
 #include <string.h>
 #include <unistd.h>
+#include <mach/notify.h>
 #include <hurd/process.h>
 #include <hurd/process_identity.h>
 
@@ -140,6 +141,53 @@ become_parent (int *signal)
   drop_port (child.ctty);
   drop_port (child.vforked);
   return child.pid;
+}
+
+/* Asks for a message to PORT when the child's empty task has ended.  Null takes that back.  False:
+   the request failed, or it came too late to take anything back.  */
+static bool
+notify_of_end (mach_port_t port)
+{
+  mach_port_t previous = MACH_PORT_NULL;
+  int error = mach_port_request_notification (mach_task_self (), posix_process.vforked,
+                                              MACH_NOTIFY_DEAD_NAME, port != MACH_PORT_NULL, port,
+                                              MACH_MSG_TYPE_MAKE_SEND_ONCE, &previous);
+
+  drop_port (previous);
+  return error == 0;
+}
+
+mach_port_t
+vfork_exec_begins (void)
+{
+  mach_port_t usual, port;
+
+  if (!machine_is_elsewhere () || (port = mach_reply_port ()) == MACH_PORT_NULL)
+    return MACH_PORT_NULL;
+  if (!notify_of_end (port))
+    {
+      mach_port_mod_refs (mach_task_self (), port, MACH_PORT_RIGHT_RECEIVE, -1);
+      return MACH_PORT_NULL;
+    }
+  usual = posix_self ()->reply_port;
+  posix_self ()->reply_port = port;
+  return usual;
+}
+
+int
+vfork_exec_ends (mach_port_t usual, int error)
+{
+  mach_port_t port = posix_self ()->reply_port;
+
+  if (usual == MACH_PORT_NULL)
+    return error;
+  posix_self ()->reply_port = usual;
+  if (port != MACH_PORT_NULL)
+    mach_port_mod_refs (mach_task_self (), port, MACH_PORT_RIGHT_RECEIVE, -1);
+  if (notify_of_end (MACH_PORT_NULL))
+    return error;
+  drop_port (posix_process.vforked); /* the notification's reference */
+  return 0;
 }
 
 void
