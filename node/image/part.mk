@@ -23,7 +23,8 @@ $(B)/node/base.tar $(B)/node/tests.tar &: node/image/part.mk node/image/assemble
 devel_dir := $(B)/node/devel
 devel_libraries := crt1.o crti.o crtn.o libc.a libm.a libpthread.a librt.a libdl.a libutil.a
 
-$(B)/node/devel.tar: $(B)/node/root/bin/make $(B)/node/root/bin/tcc $(B)/node/tcc/libtcc1.a node/image/part.mk $$(NODE_LIBC)
+$(B)/node/devel.tar: $(B)/node/root/bin/make $(B)/node/root/bin/tcc $(B)/node/tcc/libtcc1.a node/image/part.mk $$(NODE_LIBC) \
+		node/ports/tcc-sections.ld
 	rm -rf $(devel_dir)
 	mkdir -p $(devel_dir)/bin $(devel_dir)/usr/lib
 	for program in make tcc; do strip -o $(devel_dir)/bin/$$program $(B)/node/root/bin/$$program || exit 1; done
@@ -32,6 +33,8 @@ $(B)/node/devel.tar: $(B)/node/root/bin/make $(B)/node/root/bin/tcc $(B)/node/tc
 	chmod 755 $(devel_dir)/bin/ar
 	cp -r $(B)/node/sysroot/include $(devel_dir)/usr/
 	cp $(devel_libraries:%=$(B)/node/sysroot/lib/%) $(B)/node/tcc/libtcc1.a $(devel_dir)/usr/lib/
+	ld -r -T node/ports/tcc-sections.ld -o $(devel_dir)/posix.o $(B)/node/posix.o
+	ar rs $(devel_dir)/usr/lib/libc.a $(devel_dir)/posix.o
 	chmod -R u=rwX,go=rX $(devel_dir)
 	tar --format=ustar --sort=name --owner=0 --group=0 --numeric-owner --mtime=@1700000000 -C $(devel_dir) -cf $@ bin usr
 
