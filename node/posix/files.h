@@ -161,10 +161,7 @@ void set_root_directory (mach_port_t port);
 unsigned current_umask (void);
 
 /* ---- machine.c.  The servers of the machine where the program runs, wherever its files are.  */
-/* The position of the machine's root directory in exec's array of ports, behind
-   INIT_PORT_LOCK_OWNER.  */
-#define INIT_PORT_MACHINE (INIT_PORT_MAX + 1)
-/* Behind that: the spread server, and the slot of the program (HURD_INIT_PORT_SLOT).  */
+/* The position of the spread server in exec's array of ports, behind HURD_INIT_PORT_MACHINE.  */
 #define INIT_PORT_SPREAD (INIT_PORT_MAX + 2)
 /* Sets the machine's root directory, which exec has handed on, and takes the right over.  Null
    means the program's own root.  */

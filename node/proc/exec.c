@@ -159,6 +159,7 @@ take_claimed_version (struct startup *startup)
 
   if (startup->port_count <= HURD_INIT_PORT_FILE)
     return claimed;
+  claimed.placed = MACH_PORT_VALID (startup->ports[HURD_INIT_PORT_MACHINE]);
   if (startup->int_count >= ints)
     claimed.identity = startup->ports[HURD_INIT_PORT_FILE];
   startup->ports[HURD_INIT_PORT_FILE] = MACH_PORT_NULL;

@@ -12,11 +12,10 @@
 
 #define IMAGE_MAP_MAX_BYTES (UINT64_C (1) << 30) /* IMAGES_KEPT of them fit into this task */
 
-#define FETCH_BYTES_MAX (512u << 10) /* of a longer file only those pages come that are touched */
-#define FETCHES_MAX 8                /* files that are fetched at the same time */
-#define FETCH_LIMIT_MS 500           /* a program waits no longer for its pages */
-#define FETCH_END_MS 60000           /* then a fetch is given up */
-#define NEAR_US 1000 /* a page of this machine's own file servers comes within this time */
+#define FETCHES_MAX 8      /* files that are fetched at the same time */
+#define FETCH_LIMIT_MS 500 /* a program waits no longer for its pages */
+#define FETCH_END_MS 60000 /* then a fetch is given up */
+#define NEAR_US 1000       /* a page of this machine's own file servers comes within this time */
 
 /* The pieces of a mapped file that are read: its header, its program headers and the ends of
    writable segments.  */
@@ -240,11 +239,10 @@ start_fetch (struct fetch *fetch)
   return true;
 }
 
-/* Waits at most FETCH_LIMIT_MS.  */
-static void
-fetch_pages (const struct image *image)
+void
+image_fetch (const struct image *image)
 {
-  struct fetch *fetch = image->size <= FETCH_BYTES_MAX ? malloc (sizeof *fetch) : NULL;
+  struct fetch *fetch = MACH_PORT_VALID (image->object) ? malloc (sizeof *fetch) : NULL;
   struct timespec until = time_in_ms (FETCH_LIMIT_MS);
 
   if (!fetch)
@@ -339,12 +337,7 @@ image_make (mach_port_t file, uint64_t size, bool may_read)
     return NULL;
   pthread_mutex_init (&image->lock, NULL);
   image->size = size;
-  if (map (image, file))
-    {
-      fetch_pages (image);
-      return image;
-    }
-  if (may_read && fill (image, file))
+  if (map (image, file) || (may_read && fill (image, file)))
     return image;
   free (image);
   return NULL;

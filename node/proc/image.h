@@ -14,12 +14,19 @@
 #include "elf_load.h"
 
 #define IMAGE_READ_MAX_BYTES (UINT64_C (4) << 20) /* a larger file is not read as a whole */
+/* Of a longer file of another machine, only those pages come that are touched.  A program that its
+   home has placed here will probably run often, so it may be longer.  */
+#define IMAGE_FETCH_MAX_BYTES (512 << 10)
+#define IMAGE_FETCH_PLACED_MAX_BYTES (1 << 20)
 
 struct image;
 
 /* Makes the image of FILE, which has SIZE bytes and stays the caller's.  NULL if there is no
    memory, or if the file can neither be mapped nor, if MAY_READ, read as a whole.  */
 struct image *image_make (mach_port_t file, uint64_t size, bool may_read);
+/* Gets all pages of a mapped image if its file is on another machine.  Waits for half a second at
+   most.  */
+void image_fetch (const struct image *image);
 /* Tells whether a mapped image can still be used.  A file server may end a memory object without
    removing the file.  */
 bool image_is_there (const struct image *image);

@@ -370,6 +370,8 @@ image_cache_source (mach_port_t *file, const struct claimed_version *claimed,
           drop (version.identity);
           return elf_source_file (file);
         }
+      if (version.size <= (claimed->placed ? IMAGE_FETCH_PLACED_MAX_BYTES : IMAGE_FETCH_MAX_BYTES))
+        image_fetch (image->image);
       /* Another program may run the kept image.  So FILE must really be the file that it claims to
          be.  */
       bool kept = version.settled

@@ -244,8 +244,10 @@ enum hurd_init_port {
   HURD_INIT_PORT_BOOTSTRAP,
   HURD_INIT_PORT_MAX
 };
-/* An extension of the node's: a port that the exec server registers with the kernel for the new
-   task.  */
+/* An extension of the node's: the root directory of the machine where the program runs, if that is
+   not its home.  */
+#define HURD_INIT_PORT_MACHINE (HURD_INIT_PORT_MAX + 1)
+/* Another extension: a port that the exec server registers with the kernel for the new task.  */
 #define HURD_INIT_PORT_SLOT (HURD_INIT_PORT_MAX + 3)
 /* Another extension: the identity of the program's file, for an exec server of another machine.
    Then exec's array of integers ends with a struct hurd_file_version, and the server need not ask
