@@ -28,6 +28,8 @@ static struct
   } all[TMPFS_CACHES_MAX];
   pthread_cond_t changed; /* signalled when a promise has been returned */
   uint64_t last_view;
+  /* The directory in which a promised name has changed last.  */
+  uint64_t changing, changing_until_us;
 } state;
 
 static void __attribute__ ((constructor))
@@ -144,7 +146,13 @@ cache_break_name (struct node *directory, const char *name, size_t length)
 {
   if (!directory->promised)
     return 0;
-  return break_both (directory->number, promise_name_number (directory->number, name, length));
+  uint64_t number = promise_name_number (directory->number, name, length);
+  if (promises_held (state.promises, number))
+    {
+      state.changing = directory->number;
+      state.changing_until_us = server_now_us () + TMPFS_CACHE_CALM_MS * 1000;
+    }
+  return break_both (directory->number, number);
 }
 
 error_t
@@ -251,8 +259,17 @@ struct grant
   uint64_t number, stamp;
   uint64_t *nodes;
   mach_msg_type_number_t count;
+  bool missing; /* the last name */
   bool granted;
 };
+
+/* Tells whether a name that DIRECTORY lacks will probably be made at once.  cp and tar look for each
+   name before they make it, and each promise would cost them a recall.  */
+static bool
+is_being_filled (const struct node *directory, uint64_t now)
+{
+  return directory->number == state.changing && now < state.changing_until_us;
+}
 
 /* Promises the nodes of TRACE.  */
 static void
@@ -274,6 +291,8 @@ grant (struct grant *grant, const struct lookup_trace *trace)
      changes with each new name in it, as while somebody compiles there.  */
   uint64_t now = server_now_us ();
   uint32_t promised = steady && grant->count > 1 ? grant->count - 1 : 0;
+  if (promised > 0 && grant->missing && is_being_filled (trace->nodes[promised], now))
+    promised = 0;
   grant->stamp = promises_grant (state.promises, now, grant->number, grant->nodes + 1, promised,
                                  &grant->granted);
   grant->granted &= promised > 0;
@@ -324,6 +343,7 @@ S_promise_lookup (open_t start, mach_port_t reply, mach_msg_type_name_t reply_ty
   if (*error || found)
     {
       *view = cache_view_of (start);
+      promise.missing = *error == HURD_ENOENT;
       grant (&promise, &trace);
       if (found)
         {
