@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "mach/wait_for_room.h"
 
+#include "mach/unsent.h"
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -23,7 +25,7 @@ send_when_room (struct job *job)
                        MACH_PORT_NULL, 0, MACH_PORT_NULL);
   while (result == MACH_SEND_INTERRUPTED);
   if (result != MACH_MSG_SUCCESS)
-    mach_msg_destroy (&waiting->header);
+    unsent_destroy (&waiting->header, result);
   waiting->done (waiting->ctx, waiting->port);
   free (waiting);
 }

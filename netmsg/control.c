@@ -16,6 +16,7 @@
 #include "root.h"
 
 #include "mach/refuse.h"
+#include "mach/unsent.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -219,14 +220,17 @@ static const struct file_system control_file = { give_control, sync_nothing, NUL
 static void
 forward_to_underlying (mach_msg_header_t *request)
 {
+  mach_msg_return_t result;
+
   request->msgh_bits
       = (request->msgh_bits & MACH_MSGH_BITS_COMPLEX)
         | MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND, MACH_MSGH_BITS_REMOTE (request->msgh_bits));
   request->msgh_local_port = request->msgh_remote_port;
   request->msgh_remote_port = running->underlying;
-  if (mach_msg (request, MACH_SEND_MSG, request->msgh_size, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL)
-      != MACH_MSG_SUCCESS)
-    mach_msg_destroy (request);
+  result
+      = mach_msg (request, MACH_SEND_MSG, request->msgh_size, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
+  if (result != MACH_MSG_SUCCESS)
+    unsent_destroy (request, result);
 }
 
 static boolean_t

@@ -4,6 +4,7 @@
 #include "core/wire/wire.h"
 #include "mach/map.h"
 #include "mach/receive.h"
+#include "mach/unsent.h"
 #include "mach/wait_for_room.h"
 #include "netmsg/limits.h"
 
@@ -70,7 +71,7 @@ send_later (struct forwards *forwards, struct forward *forward, mach_msg_header_
   mach_port_move_member (mach_task_self (), forward->port, MACH_PORT_NULL);
   if (wait_for_room (forwards->senders, header, message_went, forwards, forward))
     return;
-  mach_msg_destroy (header);
+  unsent_destroy (header, MACH_SEND_TIMED_OUT);
   forward->sending = false;
   mach_port_move_member (mach_task_self (), forward->port, forwards->set);
 }
@@ -107,13 +108,7 @@ pass_on (struct forwards *forwards, struct forward *forward, mach_msg_header_t *
   if (result == MACH_SEND_TIMED_OUT)
     send_later (forwards, forward, header);
   else if (result != MACH_MSG_SUCCESS)
-    {
-      /* The sender waits for its reply right to be used, which mach_msg_destroy leaves alone.  */
-      if (result == MACH_SEND_INVALID_DEST && MACH_PORT_VALID (header->msgh_local_port))
-        mach_port_deallocate (mach_task_self (), header->msgh_local_port);
-      header->msgh_local_port = MACH_PORT_NULL;
-      mach_msg_destroy (header);
-    }
+    unsent_destroy (header, result);
 }
 
 /* Handles a received message.  The caller holds the lock.  */
