@@ -3,7 +3,9 @@
 
 #include "core/pages/many.h"
 #include "mach/limits.h"
+#include "mach/pager_answers.h"
 #include "mach/resident.h"
+#include "mach/unsent.h"
 
 #include <mach/mig_errors.h>
 #include <mach_debug/mach_debug.h>
@@ -174,7 +176,7 @@ ask (mach_port_t object, mach_port_t reply)
                                        0, MACH_PORT_NULL, PAGER_ANSWER_MS, MACH_PORT_NULL);
 
   if (result == MACH_SEND_TIMED_OUT || result == MACH_SEND_INTERRUPTED)
-    mach_msg_destroy (&request);
+    unsent_destroy (&request, result);
   return result;
 }
 
@@ -391,7 +393,9 @@ answer (struct stand_in *stand_in, const mach_msg_header_t *message)
 {
   struct request request = read_request (message);
 
-  if (!MACH_PORT_VALID (request.control))
+  /* Our answers repeat the range, and a peer can name a control port of this machine's kernel.  */
+  if (!MACH_PORT_VALID (request.control)
+      || !pager_range_passes (request.numbers[0], request.numbers[1]))
     return;
   switch (message->msgh_id)
     {

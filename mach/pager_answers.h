@@ -8,9 +8,13 @@
 
 #include <mach.h>
 #include <stdbool.h>
+#include <stdint.h>
 
 /* Returns whether the kernel can take MESSAGE, which may be anything and is about to be
    delivered.  */
 bool pager_answer_passes (const mach_msg_header_t *message);
+
+/* Returns whether an answer to the kernel may name BYTES from OFFSET on.  */
+bool pager_range_passes (uint64_t offset, uint64_t bytes);
 
 #endif
