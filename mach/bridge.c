@@ -238,6 +238,7 @@ bridge_create (const struct rights_config *config, const struct dr_alloc *alloc,
   objects_init (&bridge->objects);
   bridge->alloc = *alloc;
   bridge->driver = *driver;
+  bridge->message_bytes_max = config->message_bytes_max;
   bridge->roomless_last = &bridge->roomless;
   bridge->marker_secret = marker_secret (config);
   bridge->callers = workers_create (BRIDGE_CALLERS_MAX);

@@ -32,15 +32,17 @@ struct bridge
   struct touch *touch; /* what the receive thread waits for, without the lock; NULL: nothing */
   /* Until then the receive thread waits for no memory, because a pager was slow.  */
   uint64_t wary_until;
-  unsigned stranded;       /* former receive threads that still wait for a pager */
-  uint32_t touched_rights; /* in messages that wait for their memory */
-  mach_port_t set;         /* port set: all proxies, and `notices` */
-  mach_port_t notices;     /* receives notifications about local names */
-  mach_port_t stage;       /* for give_own */
-  struct watches watches;  /* local names to watch soon */
-  struct map destinations; /* local name -> enum destination, as far as known */
-  struct objects objects;  /* has its own lock */
-  uint64_t marker_secret;  /* in our markers, so that nobody else can make one */
+  unsigned stranded;          /* former receive threads that still wait for a pager */
+  uint32_t touched_rights;    /* in messages that wait for their memory */
+  uint64_t touched_bytes;     /* of the pages of those messages */
+  uint64_t message_bytes_max; /* that the engine takes */
+  mach_port_t set;            /* port set: all proxies, and `notices` */
+  mach_port_t notices;        /* receives notifications about local names */
+  mach_port_t stage;          /* for give_own */
+  struct watches watches;     /* local names to watch soon */
+  struct map destinations;    /* local name -> enum destination, as far as known */
+  struct objects objects;     /* has its own lock */
+  uint64_t marker_secret;     /* in our markers, so that nobody else can make one */
 };
 
 /* The kind of port behind a local name.  A message to a kernel object runs the call inside

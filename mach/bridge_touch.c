@@ -8,6 +8,7 @@
    by BRIDGE_TOUCH_US in each BRIDGE_WARY_US at most.  */
 #include "mach/bridge_internal.h"
 
+#include "mach/memory.h"
 #include "mach/resident.h"
 
 #include <stdlib.h>
@@ -172,6 +173,7 @@ touch_and_pass_on (struct job *job)
 {
   struct touch_job *touch = (struct touch_job *)job;
   struct bridge *bridge = touch->bridge;
+  uint64_t bytes = resident_bytes (touch->message);
   bool good = true, taken;
 
   touch->touching.thread = mach_thread_self ();
@@ -185,6 +187,7 @@ touch_and_pass_on (struct job *job)
   bridge_enter (bridge);
   good &= end (bridge, &touch->touching);
   bridge->touched_rights -= rights_in (touch->message);
+  bridge->touched_bytes -= bytes;
   taken = touch->prepare && good && touch->touching.proxy != NULL
           && bridge_show (bridge, touch->touching.proxy, touch->message) == BRIDGE_TAKEN;
   if (!taken)
@@ -246,6 +249,7 @@ touch_here (struct bridge *bridge, struct proxy *proxy, mach_msg_header_t *messa
     }
   mach_port_deallocate (mach_task_self (), touch.touching.thread);
   bridge->touched_rights -= rights_in (message);
+  bridge->touched_bytes -= resident_bytes (message);
   touched (bridge, &touch.touching.proxy, message, good);
   return ours;
 }
@@ -279,11 +283,24 @@ bridge_touch_deadline (const struct bridge *bridge)
   return here < elsewhere ? here : elsewhere;
 }
 
+/* Returns whether a message may bring pages of BYTES.  Untouched pages cost their sender nothing,
+   so it can bring more than the machine has.  */
+static bool
+has_room (const struct bridge *bridge, uint64_t bytes)
+{
+  uint64_t held = bridge->touched_bytes + memory_wrapped_bytes ();
+
+  return bytes <= BRIDGE_HELD_BYTES_FEW
+         || (bytes <= bridge->message_bytes_max + BRIDGE_HELD_BYTES_FEW
+             && held + bytes <= BRIDGE_HELD_MESSAGES_MAX * bridge->message_bytes_max);
+}
+
 bool
 bridge_touch_first (struct bridge *bridge, struct proxy *proxy, mach_msg_header_t *message,
                     bool prepare)
 {
   uint32_t rights = rights_in (message);
+  uint64_t bytes = resident_bytes (message);
 
   /* Nobody can keep out the messages of ordinary programs, which carry few rights.  */
   if (rights > BRIDGE_TOUCHED_RIGHTS_FEW
@@ -292,7 +309,13 @@ bridge_touch_first (struct bridge *bridge, struct proxy *proxy, mach_msg_header_
       lose (bridge, proxy, message, "too many rights wait for the pagers of out-of-line memory");
       return true;
     }
+  if (!has_room (bridge, bytes))
+    {
+      lose (bridge, proxy, message, "this machine has no room for its out-of-line memory");
+      return true;
+    }
   bridge->touched_rights += rights;
+  bridge->touched_bytes += bytes;
   if (!prepare && bridge->stranded < BRIDGE_STRANDED_MAX && bridge_now () >= bridge->wary_until)
     return touch_here (bridge, proxy, message);
   touch_elsewhere (bridge, proxy, message, prepare);

@@ -33,6 +33,10 @@
 #define BRIDGE_WARY_US 10000000 /* if that was too short, it waits for no memory for so long */
 #define BRIDGE_STRANDED_MAX 8   /* nor while so many former receive threads still wait */
 
+/* Out-of-line memory of all messages that have not left this machine yet.  */
+#define BRIDGE_HELD_MESSAGES_MAX 2         /* in messages of the greatest length */
+#define BRIDGE_HELD_BYTES_FEW (128u << 10) /* always taken; a kernel returns no more at once */
+
 /* Memory objects.  */
 #define BRIDGE_LOST_OBJECTS_MAX 4 /* objects whose lost memory is discarded at once */
 #define PAGER_ANSWER_MS 2000 /* how long a pager may take to say whether it serves many kernels */

@@ -6,11 +6,25 @@
 #include <stdlib.h>
 #include <string.h>
 
+static uint64_t wrapped_bytes; /* atomic */
+
+uint64_t
+memory_page_bytes (vm_address_t address, vm_size_t bytes)
+{
+  return round_page (address + bytes) - trunc_page (address);
+}
+
+uint64_t
+memory_wrapped_bytes (void)
+{
+  return __atomic_load_n (&wrapped_bytes, __ATOMIC_RELAXED);
+}
+
 static void
 give_back (struct dr_buf *buffer)
 {
   vm_deallocate (mach_task_self (), (vm_address_t)buffer->data, buffer->bytes);
-  free (buffer);
+  memory_unwrap (buffer);
 }
 
 struct dr_buf *
@@ -18,14 +32,18 @@ memory_wrap (vm_address_t address, vm_size_t bytes)
 {
   struct dr_buf *buffer = malloc (sizeof *buffer);
 
-  if (buffer != NULL)
-    dr_buf_wrap (buffer, (void *)address, bytes, give_back);
+  if (buffer == NULL)
+    return NULL;
+  __atomic_add_fetch (&wrapped_bytes, memory_page_bytes (address, bytes), __ATOMIC_RELAXED);
+  dr_buf_wrap (buffer, (void *)address, bytes, give_back);
   return buffer;
 }
 
 void
 memory_unwrap (struct dr_buf *buffer)
 {
+  __atomic_sub_fetch (&wrapped_bytes, memory_page_bytes ((vm_address_t)buffer->data, buffer->bytes),
+                      __ATOMIC_RELAXED);
   free (buffer);
 }
 

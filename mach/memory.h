@@ -21,6 +21,12 @@ struct dr_buf *memory_wrap (vm_address_t address, vm_size_t bytes);
    exist.  */
 void memory_unwrap (struct dr_buf *buffer);
 
+/* Returns the size of the pages in which BYTES at ADDRESS lie.  */
+uint64_t memory_page_bytes (vm_address_t address, vm_size_t bytes);
+
+/* Returns the size of the pages of all buffers that memory_wrap has made and that still exist.  */
+uint64_t memory_wrapped_bytes (void);
+
 /* Returns BYTES of page-aligned memory as a buffer with one reference, or NULL.  Its contents are
    undefined: an earlier message may be in it.  */
 struct dr_buf *memory_new (vm_size_t bytes);

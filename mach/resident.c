@@ -2,6 +2,7 @@
 #include "mach/resident.h"
 
 #include "core/wire/wire.h"
+#include "mach/memory.h"
 
 #include <setjmp.h>
 #include <signal.h>
@@ -41,6 +42,22 @@ resident_needed (const mach_msg_header_t *message)
                           message->msgh_size - WIRE_HEADER_BYTES, true, &needs)
                 == DR_OK
          && needs.regions > 0;
+}
+
+uint64_t
+resident_bytes (const mach_msg_header_t *message)
+{
+  struct wire_walk walk;
+  struct wire_item item;
+  uint64_t bytes = 0;
+
+  if (!(message->msgh_bits & MACH_MSGH_BITS_COMPLEX))
+    return 0;
+  wire_walk (&walk, (uint8_t *)message + WIRE_HEADER_BYTES, message->msgh_size - WIRE_HEADER_BYTES);
+  while (wire_next (&walk, &item))
+    if (!item.is_inline && !item.ports && item.bytes > 0)
+      bytes += memory_page_bytes (wire_get_address (walk.body, &item), item.bytes);
+  return bytes;
 }
 
 /* Writes each page's own contents back to it.  This makes a copy-on-write page private.  After a

@@ -7,6 +7,7 @@
 #include <mach.h>
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 
 /* Installs handlers for SIGBUS and SIGSEGV.  Outside a guarded touch these signals still end the
    program.  */
@@ -14,6 +15,9 @@ void resident_prepare (void);
 
 /* Returns whether a received MESSAGE has out-of-line memory.  */
 bool resident_needed (const mach_msg_header_t *message);
+
+/* Returns the size of the pages that resident_touch would touch.  */
+uint64_t resident_bytes (const mach_msg_header_t *message);
 
 /* Touches all out-of-line memory of MESSAGE, and waits for its pagers as long as necessary.  True:
    the pages are private now, and the sender's pagers are not asked again.  False: some page cannot

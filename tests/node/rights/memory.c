@@ -355,6 +355,67 @@ a_port_dies_while_its_message_waits (void)
   return clear (box);
 }
 
+static size_t
+machine_bytes (void)
+{
+  return sysconf (_SC_PHYS_PAGES) * vm_page_size;
+}
+
+/* Sends BYTES to the box.  netmsg must destroy the message without asking for a page.  */
+static bool
+is_lost_untouched (size_t bytes)
+{
+  vm_address_t address;
+  struct paged *paged = paged_new (PAGED_FAILS, bytes, &address);
+
+  CHECK (paged != NULL);
+  message_begin (&message, BOX_ECHO);
+  message_add_memory (&message, (void *)address, bytes, false);
+  CHECK (message_call (&message, box, WAIT_MS) == MACH_MSG_SUCCESS);
+  CHECK (message.header.msgh_id == MACH_NOTIFY_SEND_ONCE);
+  CHECK (!paged_was_asked (paged, 0));
+  CHECK (paged_end (paged, WAIT_MS));
+  return true;
+}
+
+static bool
+too_much_memory_in_one_message (void)
+{
+  return is_lost_untouched (machine_bytes () / 3);
+}
+
+static bool
+too_much_memory_in_all_messages (void)
+{
+  enum { FITTING = 2 };
+  size_t bytes = machine_bytes () / 5;
+  struct paged *paged[FITTING];
+  mach_msg_type_name_t disposition;
+  vm_address_t address;
+  mach_port_t right;
+  int32_t place;
+
+  for (int i = 0; i < FITTING; i++)
+    {
+      CHECK (ask_ints (box, BOX_NEW, 1, &place, 0));
+      CHECK (message_next_right (&message, &right, &disposition));
+      CHECK ((paged[i] = paged_new (PAGED_SILENT, bytes, &address)) != NULL);
+      message_begin (&message, ID_PLAIN);
+      message_add_memory (&message, (void *)address, bytes, false);
+      CHECK (message_send (&message, right, MACH_PORT_NULL, WAIT_MS) == MACH_MSG_SUCCESS);
+      CHECK (paged_was_asked (paged[i], WAIT_MS));
+      drop (right);
+    }
+  if (!is_lost_untouched (bytes))
+    return false;
+  for (int i = 0; i < FITTING; i++)
+    {
+      paged_give_up (paged[i]);
+      CHECK (paged_end (paged[i], WAIT_MS));
+    }
+  return clear (box);
+}
+
 const struct test memory_tests[] = {
   TEST (an_empty_message_is_answered),
   TEST (every_inline_type_survives),
@@ -371,5 +432,7 @@ const struct test memory_tests[] = {
   TEST (silent_pagers_of_all_threads_hold_up_nobody),
   TEST (a_silent_pager_does_not_hold_up_a_memory_object),
   TEST (a_port_dies_while_its_message_waits),
+  TEST_OF_NODES (too_much_memory_in_one_message),
+  TEST_OF_NODES (too_much_memory_in_all_messages),
   { NULL, NULL, false },
 };
