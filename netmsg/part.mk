@@ -64,11 +64,12 @@ node_root_files += $(B)/node/root/bin/netmsg
 
 # ---- tests that need several nodes; tests/cluster/rights.sh runs them
 $(B)/node/root/tests/cluster/box: tests/node/rights/box.c tests/node/rights/message.c
-$(B)/node/root/tests/cluster/rights-test: $(patsubst %,tests/node/rights/%.c,rights memory sends moves steps message paged)
+$(B)/node/root/tests/cluster/rights-test: $(patsubst %,tests/node/rights/%.c,rights memory sends moves pagers steps message paged) \
+	mach/wait_for_room.c
 $(B)/node/root/tests/cluster/raw-lookup: tests/node/rights/raw-lookup.c
 $(B)/node/root/tests/cluster/box $(B)/node/root/tests/cluster/rights-test $(B)/node/root/tests/cluster/raw-lookup: tests/node/rights/box.h tests/node/rights/message.h tests/node/rights/paged.h tests/node/rights/steps.h $(B)/node/sysroot/lib/libc.a
 	@mkdir -p $(@D)
-	$(B)/node/cc -std=gnu11 -O2 -g -D_GNU_SOURCE $(WARN) -o $@ $(filter %.c,$^)
+	$(B)/node/cc -std=gnu11 -O2 -g -D_GNU_SOURCE -I. $(WARN) -o $@ $(filter %.c,$^)
 
 cache_tests := $(patsubst tests/node/cache/%.c,$(B)/node/root/tests/cluster/%,$(wildcard tests/node/cache/*.c))
 $(cache_tests): $(B)/node/root/tests/cluster/%: tests/node/cache/%.c $(B)/node/sysroot/lib/libc.a

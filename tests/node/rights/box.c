@@ -9,6 +9,7 @@
 #include <hurd.h>
 #include <hurd/fs.h>
 #include <hurd/fsys.h>
+#include <mach/mach4.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -265,6 +266,34 @@ do_pass (void)
 }
 
 static bool
+do_object (void)
+{
+  static struct message init;
+  mach_port_t self = mach_task_self (), object = mach_reply_port (), right;
+  mach_msg_type_name_t disposition;
+  vm_offset_t address = 0, start = 0;
+  vm_size_t bytes = vm_page_size;
+
+  mach_port_insert_right (self, object, object, MACH_MSG_TYPE_MAKE_SEND);
+  keep (object, MACH_MSG_TYPE_MOVE_RECEIVE);
+  keep (object, MACH_MSG_TYPE_MOVE_SEND);
+  if (vm_map (self, &address, bytes, 0, TRUE, object, 0, FALSE, VM_PROT_READ, VM_PROT_READ,
+              VM_INHERIT_NONE)
+          != KERN_SUCCESS
+      || message_receive (&init, object, CALL_TIMEOUT_MS) != MACH_MSG_SUCCESS)
+    return false;
+  message_add_int (&answer, 0);
+  while (message_next_right (&init, &right, &disposition))
+    message_add_right (&answer, right, disposition);
+  if (memory_object_create_proxy (self, VM_PROT_READ, &object, MACH_MSG_TYPE_COPY_SEND, 1, &start,
+                                  1, &start, 1, &bytes, 1, &right)
+      != KERN_SUCCESS)
+    return false;
+  message_add_right (&answer, right, MACH_MSG_TYPE_MOVE_SEND);
+  return true;
+}
+
+static bool
 do_simple (mach_msg_id_t id)
 {
   int32_t limit;
@@ -313,6 +342,8 @@ serve_request (mach_msg_id_t id)
       return do_send ();
     case BOX_NAMES:
       return do_names ();
+    case BOX_OBJECT:
+      return do_object ();
     case BOX_PASS:
       return do_pass ();
     default:

@@ -23,6 +23,7 @@ enum box_request {
   BOX_NAMES,   /* returns the number of port names in its task */
   BOX_LIMIT,   /* place, queue limit */
   BOX_PASS, /* place, place of another box's port, disposition; BOX_KEEP there; returns its place */
+  BOX_OBJECT, /* maps a new memory object; returns its control port, its name port and a proxy */
   BOX_LAST
 };
 

@@ -60,7 +60,7 @@ run_test (const struct test *test)
 int
 main (int argc, char **argv)
 {
-  const struct test *const lists[] = { memory_tests, send_tests, move_tests };
+  const struct test *const lists[] = { memory_tests, send_tests, move_tests, pager_tests };
   int passed = 0, failed = 0;
 
   if (argc < 2)

@@ -2,6 +2,8 @@
 /* Tests send and send-once rights, their notifications, and full queues.  */
 #include "steps.h"
 
+#include "mach/wait_for_room.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <hurd.h>
@@ -494,7 +496,43 @@ no_file_goes_to_a_directory_of_another_machine (void)
   return true;
 }
 
+/* Runs the job of wait_for_room at once.  */
+void
+workers_submit (struct workers *workers, struct job *job)
+{
+  job->run (job);
+}
+
+static void
+message_went (void *ctx, void *port)
+{
+}
+
+static bool
+a_caller_learns_that_a_full_port_has_died (void)
+{
+  mach_port_t full = new_pair (), reply = new_port ();
+  mach_msg_header_t request = {
+    .msgh_bits = MACH_MSGH_BITS (MACH_MSG_TYPE_MOVE_SEND, MACH_MSG_TYPE_MAKE_SEND_ONCE),
+    .msgh_size = sizeof request,
+    .msgh_remote_port = full,
+    .msgh_local_port = reply,
+  };
+  int32_t value;
+
+  mach_port_set_qlimit (mach_task_self (), full, 0);
+  CHECK (mach_msg (&request, MACH_SEND_MSG | MACH_SEND_TIMEOUT, sizeof request, 0, MACH_PORT_NULL,
+                   0, MACH_PORT_NULL)
+         == MACH_SEND_TIMED_OUT);
+  destroy_receive (full);
+  CHECK (wait_for_room (NULL, &request, message_went, NULL, NULL));
+  CHECK (arrived (reply, 0, &value) == MACH_NOTIFY_SEND_ONCE);
+  destroy_receive (reply);
+  return true;
+}
+
 const struct test send_tests[] = {
+  TEST (a_caller_learns_that_a_full_port_has_died),
   TEST (null_and_dead_rights_stay_so),
   TEST (a_send_right_comes_back_under_its_name),
   TEST (the_box_itself_comes_back_under_its_name),

@@ -24,7 +24,7 @@ struct test
 #define TEST(name) { #name, name, false }
 #define TEST_OF_NODES(name) { #name, name, true }
 
-extern const struct test memory_tests[], send_tests[], move_tests[];
+extern const struct test memory_tests[], send_tests[], move_tests[], pager_tests[];
 
 /* Makes everything that later calls and threads keep. Call it once, before names are counted.  */
 void warm_up (void);
