@@ -152,23 +152,25 @@ send_to_kernel (struct interposer *interposer, struct known_port *known,
                 struct translation *translation)
 {
   mach_msg_header_t *header = translation->header;
-  struct leader *leader = interposer->leader;
-  bool leading = threads_is_leader (interposer);
   mach_port_t reply = translation->reply != NULL ? translation->reply->port : MACH_PORT_NULL;
   int32_t id = header->msgh_id;
   mach_msg_return_t result;
 
   begin_call (interposer, known, translation->reply, id);
-  if (leading && id == ID_GSYNC_WAIT)
+  if (threads_is_leader (interposer) && id == ID_GSYNC_WAIT)
     threads_next_leader (interposer); /* this will take long */
-  interposer->in_kernel = leading && interposer->leader == leader;
-  interposer->since = interposer->ports.tick;
+  /* Other threads send too.  They must not hide from the watch that the leader is stuck.  */
+  if (threads_is_leader (interposer))
+    {
+      interposer->in_kernel = true;
+      interposer->since = interposer->ports.tick;
+    }
   interposer->naming += uses_names (id);
   pthread_mutex_unlock (&interposer->lock);
   result = send_and_free_memory (header);
   pthread_mutex_lock (&interposer->lock);
   interposer->naming -= uses_names (id);
-  if (interposer->leader == leader)
+  if (threads_is_leader (interposer))
     interposer->in_kernel = false;
   if (reply != MACH_PORT_NULL && !is_quick (id))
     end_call (interposer, reply);
