@@ -63,10 +63,6 @@ pager_write_pages (struct user_pager_info *map, vm_offset_t offset, vm_address_t
   size_t done, bytes = length;
   int error = 0;
   *written = 0;
-  /* Pages that a kernel returns are in memory.  Another task can send this message, too, with
-     memory that is not there.  */
-  if (mach_memory_claim ((void *)data, length))
-    return EIO;
   server_lock ();
   struct node *node = map->node;
   if (offset >= node->size)
