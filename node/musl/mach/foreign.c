@@ -84,6 +84,12 @@ is_for_pager (const mach_msg_header_t *request)
   return request->msgh_id >= PAGER_FIRST && request->msgh_id <= PAGER_LAST;
 }
 
+static bool
+may_be_a_kernels (const mach_msg_header_t *request)
+{
+  return is_for_pager (request) && bytes_of (request) <= SHORT_BYTES;
+}
+
 /* Returns the control port that comes first in the requests of memory_object.defs, or null.  */
 static mach_port_t
 kernel_of (const mach_msg_header_t *request)
@@ -237,7 +243,8 @@ static void *
 wait_for_memory (void *argument)
 {
   struct waiting *own = argument;
-  struct touch touch = { .request = own->request, .may_wait = true };
+  struct touch touch
+      = { .request = own->request, .may_wait = true, .precious = may_be_a_kernels (own->request) };
   bool good = posix_touch_run (&touch);
 
   pthread_mutex_lock (&posix_watch.lock);
@@ -266,7 +273,7 @@ give_up_oldest (void)
   struct touch *oldest = NULL;
 
   for (struct touch *each = posix_watch.touches; each; each = each->next)
-    if (each->may_wait && !each->called_back)
+    if (each->may_wait && posix_touch_may_call_back (each))
       oldest = each;
   if (oldest)
     posix_touch_call_back (oldest);
@@ -283,7 +290,7 @@ much_waits (void)
     if (each->may_wait && each->called_back)
       return false; /* one is on its way out */
   for (const struct waiting *each = posix_watch.requests; each; each = each->next)
-    bytes += is_ready (each) ? 0 : bytes_of (each->request);
+    bytes += is_ready (each) ? 0 : bytes_of (each->request) + round_page (each->request->msgh_size);
   return bytes > 2 * (vm_size_t)REQUEST_BYTES_MAX;
 }
 
@@ -341,7 +348,7 @@ static bool
 keep_here (mach_msg_header_t *request, mach_port_t port)
 {
   const struct timespec pause = { 0, WATCH_TICK_MS * 1000000 };
-  struct touch touch = { .request = request };
+  struct touch touch = { .request = request, .precious = may_be_a_kernels (request) };
   struct waiting *own;
 
   if (!posix_touch_run (&touch))

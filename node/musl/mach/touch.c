@@ -12,9 +12,8 @@ enum {
   WARY_TICKS = 200,
   IDLE_TICKS = 2, /* without a touch, after which the watch sleeps */
   STACK_BYTES = 32768,
-  SHORT_BYTES = 128 << 10, /* of a request are always taken; a kernel returns no more at once */
-  PIECE_BYTES = 1 << 20,   /* are touched between two looks at the free memory */
-  KEPT_PERCENT = 12,       /* of the machine's memory; with some 9 % all tasks wait */
+  PIECE_BYTES = 1 << 20, /* are touched between two looks at the free memory */
+  KEPT_PERCENT = 12,     /* of the machine's memory; with some 9 % all tasks wait */
 };
 
 struct posix_watch posix_watch
@@ -59,6 +58,19 @@ protect (const struct touch *touch, vm_prot_t protection)
       vm_protect (mach_task_self (), (vm_address_t)memory.address, memory.bytes, FALSE, protection);
 }
 
+bool
+posix_touch_may_call_back (const struct touch *touch)
+{
+  struct thread_basic_info info;
+  mach_msg_type_number_t count = THREAD_BASIC_INFO_COUNT;
+
+  if (touch->called_back)
+    return false;
+  return !touch->precious
+         || thread_info (touch->thread, THREAD_BASIC_INFO, (thread_info_t)&info, &count)
+         || info.run_state != TH_STATE_RUNNING;
+}
+
 /* Makes a thread return that waits in the kernel for a page. It is woken, touches the page again,
    and finds it protected. The lock is held.  */
 void
@@ -93,7 +105,8 @@ keep_watch (void *unused)
             if (each->called_back)
               thread_abort (each->thread);
           }
-        else if (!each->may_wait && !each->called_back && ++each->ticks == 2 + each->more_ticks)
+        else if (!each->may_wait && ++each->ticks >= 2 + each->more_ticks
+                 && posix_touch_may_call_back (each))
           {
             posix_watch.wary_ticks = WARY_TICKS;
             posix_touch_call_back (each);
@@ -215,7 +228,7 @@ posix_touch_run (struct touch *touch)
   end (touch);
   if (touch->called_back)
     protect (touch, VM_PROT_READ | VM_PROT_WRITE);
-  return good && !touch->called_back;
+  return good; /* also if the thread was called back after its last page */
 }
 
 kern_return_t

@@ -134,11 +134,53 @@ test_size_follows_data (void)
   wait (NULL);
 }
 
+/* A kernel's messages wait behind its first one, whose memory never comes.  */
+static void
+test_waiting_messages_are_limited (void)
+{
+  enum { UNKNOWN_TO_PAGERS = 2299, INLINE_BYTES = 128 << 10, MESSAGES = 1100 };
+  static struct
+  {
+    mach_msg_header_t head;
+    struct item kernel, data;
+    char more[INLINE_BYTES - sizeof (uint64_t)];
+  } request;
+  mach_port_t object, control, reply = mach_reply_port ();
+  struct message answer;
+
+  io_map (getdport (new_file ()), &object, &object);
+  request.head = (mach_msg_header_t){
+    .msgh_bits = MACH_MSGH_BITS_COMPLEX
+                 | MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND, MACH_MSG_TYPE_MAKE_SEND_ONCE),
+    .msgh_remote_port = object,
+    .msgh_local_port = reply,
+    .msgh_id = UNKNOWN_TO_PAGERS,
+  };
+  request.kernel = item (MACH_MSG_TYPE_COPY_SEND, silent_port ());
+  request.data = item (MACH_MSG_TYPE_INTEGER_64, (uintptr_t)map_silent (silent_port (), &control));
+  request.data.type.msgt_inline = FALSE;
+  mach_msg (&request.head, MACH_SEND_MSG, sizeof request - sizeof request.more, 0, 0, 0, 0);
+  request.head.msgh_bits &= ~MACH_MSGH_BITS_LOCAL_MASK;
+  request.head.msgh_local_port = MACH_PORT_NULL;
+  request.data.type.msgt_inline = TRUE;
+  request.data.type.msgt_number = INLINE_BYTES / sizeof (uint64_t);
+  for (int i = 0; i < MESSAGES; i++)
+    {
+      mach_msg (&request.head, MACH_SEND_MSG, sizeof request, 0, 0, 0, 0);
+      if (i % 16 == 0)
+        usleep (20000); /* or the server's limit of threads is reached first */
+    }
+  check (receive (reply, &answer, SILENT_LIMIT_MS),
+         "a request that holds up much inline data is given up", "no answer");
+  supply_zeroes (control);
+}
+
 int
 main (int argc, char **argv)
 {
   test_forget_and_grow ();
   test_lost_page ();
   test_size_follows_data ();
+  test_waiting_messages_are_limited ();
   return check_result ("posix-mapped-data");
 }
