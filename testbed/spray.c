@@ -27,6 +27,8 @@ enum {
   RECORDED_MAX = 4096,
   FLIGHT_FRAMES_MAX = 1536, /* six times the card's ring; the switch has room for them */
   BATCH_FRAMES = 64,
+  COOKIE_TYPE = 3, /* the cookie reply of doc/protocol.md */
+  COOKIE_BYTES = 64,
 };
 
 struct datagram
@@ -43,6 +45,8 @@ struct spray
   unsigned char node; /* last byte of the node's Ethernet address */
   struct datagram *recorded;
   unsigned recorded_count;
+  int markers;               /* without an answer */
+  unsigned cookies, answers; /* datagrams that came back: cookie replies, and all others */
 };
 
 static void
@@ -180,10 +184,18 @@ static void
 take_answer (void *context, const unsigned char *frame, unsigned length)
 {
   enum { OPERATION = ETHERNET_BYTES + 6 };
-  int *markers = context;
+  struct spray *s = context;
+  const unsigned char *ip = frame + ETHERNET_BYTES;
   if (length >= OPERATION + 2 && get16 (frame + 12) == ETHERTYPE_ARP
       && get16 (frame + OPERATION) == ARPOP_REPLY)
-    --*markers;
+    s->markers--;
+  if (length < HEADERS_BYTES || get16 (frame + 12) != ETHERTYPE_IP || ip[9] != IPPROTO_UDP
+      || memcmp (ip + 16, &s->from, 4) != 0)
+    return;
+  if (length == HEADERS_BYTES + COOKIE_BYTES && frame[HEADERS_BYTES] == COOKIE_TYPE)
+    s->cookies++;
+  else
+    s->answers++;
 }
 
 static void
@@ -213,17 +225,16 @@ spray (struct spray *s, struct port *p, double seconds)
 {
   unsigned char frame[FRAME_BYTES];
   uint64_t sent = 0;
-  int markers = 0;
   for (double end = now_s () + seconds; now_s () < end;)
     {
-      bool room = markers * BATCH_FRAMES < FLIGHT_FRAMES_MAX;
+      bool room = s->markers * BATCH_FRAMES < FLIGHT_FRAMES_MAX;
       for (unsigned i = 0; room && i < BATCH_FRAMES; i++)
         {
           unsigned payload = make_payload (s, frame + HEADERS_BYTES);
           sent += port_queue (p, frame, make_frame (s, frame, payload));
         }
-      markers += room && send_marker (s, p);
-      if (!port_flush (p) || !port_read (p, take_answer, &markers))
+      s->markers += room && send_marker (s, p);
+      if (!port_flush (p) || !port_read (p, take_answer, s))
         break;
       if (!room || p->out_used > PORT_OUT_BYTES / 2)
         usleep (200);
@@ -247,7 +258,8 @@ main (int argc, char **argv)
       = "usage: spray [--seconds N] [--seed N] [--from ADDRESS] [--port UDP_PORT]\n"
         "             [--recorded FILE.pcap] SOCKET K\n"
         "Connect to the switch's port at SOCKET and send hostile datagrams to node K (10.77.0.K):\n"
-        "random bytes, and recorded datagrams, some cut short or with a bit flipped.\n";
+        "random bytes, and recorded datagrams, some cut short or with a bit flipped.\n"
+        "Answers are counted with --from 10.77.0.98; no other address leads back here.\n";
   struct spray s = { .random = 1, .udp_port = 2345, .from = inet_addr ("10.77.0.99") };
   const char *recording = NULL;
   double seconds = 5;
@@ -293,6 +305,7 @@ main (int argc, char **argv)
   uint64_t sent = spray (&s, p, seconds);
   printf ("sent %llu datagrams, %u recorded ones to choose from\n", (unsigned long long)sent,
           s.recorded_count);
+  printf ("received %u cookie replies and %u other answers\n", s.cookies, s.answers);
   port_unplug (p);
   free (p);
   free (s.recorded);

@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Sends random, cut, damaged and replayed datagrams as fast as possible, from unknown and from known
-# addresses. Nobody answers them, and the service continues.
+# addresses. They get no answer but cookie replies, and the service continues.
 . "$(dirname "$0")/../../testbed/scenario.sh"
 boot 3 --pcap "$run.pcap"
 serve 1
@@ -17,17 +17,26 @@ spray() # SEED FROM
 		--recorded "$run.pcap" "$run/switch/port3" 1
 }
 
+# No cache can answer for a new directory.
+served() # NAME
+{
+	on 2 60 "mkdir /mnt/$1" && on 1 60 "test -d /$1" && on 2 60 'cat /mnt/etc/hostname'
+}
+
 spray 1 10.77.0.99
-contains "no answer to unknown addresses" ' port3=[a-z]*,in=[1-9][0-9]*,in_bytes=[0-9]+,out=' "$(cluster switch stats)"
-equal "the service goes on" node1 "$(on 2 60 'cat /mnt/etc/hostname')"
+contains "the spray reaches the switch" ' port3=[a-z]*,in=[1-9][0-9]*,in_bytes=[0-9]+,out=' "$(cluster switch stats)"
+# Node 1 learns the Ethernet address of 10.77.0.98 from the spray, so its answers would arrive.
+contains "no answer to unknown addresses" ' and 0 other answers$' \
+	"$(timeout 30 "$B/host/spray" --seconds 2 --seed 4 --from 10.77.0.98 --recorded "$run.pcap" "$run/switch/port3" 1)"
+equal "the service goes on" node1 "$(served unknown)"
 spray 2 10.77.0.2
-equal "the service goes on after forged ones" node1 "$(on 2 60 'cat /mnt/etc/hostname')"
+equal "the service goes on after forged ones" node1 "$(served forged)"
 
 # During the spray the service is slower, but does not stop.
 "$B/host/spray" --seconds 8 --seed 3 --from 10.77.0.2 --recorded "$run.pcap" "$run/switch/port3" 1 \
 	>"$scratch/spray" 2>&1 &
 spraying=$!
-equal "the service goes on meanwhile" node1 "$(on 2 60 'cat /mnt/etc/hostname')"
+equal "the service goes on meanwhile" node1 "$(served meanwhile)"
 wait "$spraying"
 # The mount keeps rights to files that were read.
 on 2 'settrans -ga /mnt'
