@@ -195,6 +195,8 @@ drop (struct bridge *bridge, mach_port_t name, uint32_t count)
     while (count-- > 0)
       mach_port_deallocate (mach_task_self (), name);
   objects_dropped (&bridge->objects, name);
+  if (!rights_watches (bridge->rights, name))
+    controls_forget (&bridge->controls, name);
 }
 
 void

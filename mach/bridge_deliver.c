@@ -273,7 +273,9 @@ judge (struct bridge *bridge, const struct rights_action *action, const struct g
     treatment.refusal = bridge->driver.refusal (bridge->driver.ctx, &action->key, given->message);
   if (treatment.refusal == BRIDGE_ASK_ME || treatment.refusal == BRIDGE_ASK_UNORDERED)
     ask_driver (bridge, action, count, &treatment);
-  if (local && treatment.refusal == 0 && !pager_answer_passes (given->message))
+  if (local && treatment.refusal == 0
+      && (pager_request_is_forged (action->message)
+          || !pager_answer_passes (&bridge->controls, given->message)))
     treatment.refusal = MIG_BAD_ARGUMENTS;
   /* the kernel has no call with more rights, and refuses such a message at once */
   if (local && few && treatment.refusal == 0 && !answers_fault (action->message->id))

@@ -4,6 +4,7 @@
 #define DR_MACH_BRIDGE_INTERNAL_H
 
 #include "mach/bridge.h"
+#include "mach/controls.h"
 #include "mach/map.h"
 #include "mach/objects.h"
 #include "mach/proxies.h"
@@ -42,6 +43,7 @@ struct bridge
   struct watches watches;     /* local names to watch soon */
   struct map destinations;    /* local name -> enum destination, as far as known */
   struct objects objects;     /* has its own lock */
+  struct controls controls;   /* of the objects that this kernel maps from other machines */
   uint64_t marker_secret;     /* in our markers, so that nobody else can make one */
 };
 

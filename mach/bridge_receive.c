@@ -46,7 +46,10 @@ bridge_pass_on (struct bridge *bridge, uint32_t number, mach_msg_header_t *heade
          || status == DR_NO_MEMORY)
     step_out_for_a_moment (bridge);
   if (status == DR_OK)
-    take_done (&taken);
+    {
+      controls_see_off (&bridge->controls, &taken.message);
+      take_done (&taken);
+    }
   else
     {
       take_destroy (&taken);

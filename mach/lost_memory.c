@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "mach/lost_memory.h"
 
+#include "mach/kernel_object.h"
+
 #include <mach/gnumach.h>
 #include <mach_debug/mach_debug.h>
 #include <pthread.h>
@@ -10,20 +12,13 @@
 #define WIRED_PAUSE_NS 1000000
 #define WIRED_PAUSES_MAX 1000
 
-/* Types of kernel objects (mach_port_kernel_object).  */
-enum { KERNEL_OBJECT_MEMORY = 8 };
-
 /* The page has no data, or none yet.  */
 #define NO_DATA (VPI_STATE_FICTITIOUS | VPI_STATE_ABSENT | VPI_STATE_ERROR)
 
 bool
 memory_is_mapped (mach_port_t port)
 {
-  vm_offset_t address;
-  unsigned type;
-
-  return mach_port_kernel_object (mach_task_self (), port, &type, &address) == KERN_SUCCESS
-         && type == KERNEL_OBJECT_MEMORY;
+  return kernel_object_kind (port) == KERNEL_OBJECT_MEMORY;
 }
 
 static void

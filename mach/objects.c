@@ -2,13 +2,12 @@
 #include "mach/objects.h"
 
 #include "core/pages/many.h"
+#include "mach/kernel_object.h"
 #include "mach/limits.h"
-#include "mach/pager_answers.h"
 #include "mach/resident.h"
 #include "mach/unsent.h"
 
 #include <mach/mig_errors.h>
-#include <mach_debug/mach_debug.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -22,10 +21,6 @@ enum {
   ID_DATA_RETURN = 2208,
   ID_LAST = 2299,
 };
-
-/* Types of kernel objects (mach_port_kernel_object).  A port has the type of a memory object while
-   it is mapped.  */
-enum { KERNEL_OBJECT_NONE = 0, KERNEL_OBJECT_MEMORY = 8, KERNEL_OBJECT_PAGER_PROXY = 27 };
 
 #define PAGES_AT_ONCE_MAX 64
 #define CLUSTER_PAGES 8 /* of a read-only object, which are supplied together */
@@ -152,8 +147,7 @@ objects_dropped (struct objects *objects, mach_port_t name)
   pthread_mutex_unlock (&objects->lock);
 }
 
-/* --- kinds of memory objects
-   ----------------------------------------------------------------------- */
+/* --- kinds of memory objects ------------------------------------------------------------------ */
 
 struct answer
 {
@@ -209,18 +203,6 @@ is_for_many (mach_port_t object)
   return !no;
 }
 
-/* Returns the type of the kernel object behind NAME.  */
-static unsigned
-kernel_type (mach_port_t name)
-{
-  vm_offset_t address;
-  unsigned type = KERNEL_OBJECT_NONE;
-
-  /* if the kernel does not tell, its ports answer at least that they do not know our question */
-  mach_port_kernel_object (mach_task_self (), name, &type, &address);
-  return type;
-}
-
 /* Returns whether a port of this TYPE may belong to a pager.  A device's memory object belongs to
    the kernel.  */
 static bool
@@ -234,7 +216,7 @@ may_be_a_pagers (unsigned type)
 static struct stand_in *
 decide (struct objects *objects, mach_port_t object, bool *goes)
 {
-  unsigned type = kernel_type (object);
+  unsigned type = kernel_object_kind (object);
 
   if (type == KERNEL_OBJECT_PAGER_PROXY)
     return make (objects, object, VM_PROT_READ);
@@ -393,9 +375,7 @@ answer (struct stand_in *stand_in, const mach_msg_header_t *message)
 {
   struct request request = read_request (message);
 
-  /* Our answers repeat the range, and a peer can name a control port of this machine's kernel.  */
-  if (!MACH_PORT_VALID (request.control)
-      || !pager_range_passes (request.numbers[0], request.numbers[1]))
+  if (!MACH_PORT_VALID (request.control))
     return;
   switch (message->msgh_id)
     {
@@ -434,7 +414,7 @@ objects_take (struct objects *objects, struct given *given)
   if (stand_in == NULL && given->message->msgh_id == ID_INIT)
     stand_in = decide (objects, name, &goes);
   else if (stand_in == NULL)
-    goes = may_be_a_pagers (kernel_type (name));
+    goes = may_be_a_pagers (kernel_object_kind (name));
   if (goes)
     return false;
   if (stand_in != NULL)

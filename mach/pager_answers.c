@@ -1,23 +1,26 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "mach/pager_answers.h"
 
+#include "mach/kernel_object.h"
 #include "mach/limits.h"
+#include "mach/objects.h"
 
-#include <mach_debug/mach_debug.h>
 #include <stddef.h>
 
-/* Of mach.defs and gnumach.defs.  vm_object_sync goes to the name port, which a pager has too.  */
+/* Of mach.defs and gnumach.defs.  */
 enum {
   DATA_UNAVAILABLE = 2039,
   LOCK_REQUEST = 2044,
   DATA_ERROR = 2090,
   DATA_SUPPLY = 2093,
+  READY = 2094,
   CHANGE_ATTRIBUTES = 2095,
   OBJECT_SYNC = 4208,
 };
 
-/* Of mach_port_kernel_object.  */
-enum { KERNEL_OBJECT_NONE = 0, KERNEL_OBJECT_CONTROL = 9 };
+/* memory_object_data_unavailable for more than this from offset 0 is no answer.  It makes the kernel
+   add pages without asking (VM_EXTERNAL_LARGE_SIZE).  */
+enum { UNAVAILABLE_AT_START_BYTES_MAX = 8192 };
 
 /* An argument of these messages.  The kernel itself refuses wrong types.  */
 struct pager_argument
@@ -35,70 +38,130 @@ arguments_of (const mach_msg_header_t *message, size_t count)
              : NULL;
 }
 
+/* The kernel rounds a range up to whole pages, so that must not overflow either.  */
 static bool
 is_range (uint64_t offset, uint64_t bytes, uint64_t most)
 {
-  return bytes <= most && offset <= UINT64_MAX - bytes;
+  return bytes <= most && offset <= UINT64_MAX - vm_page_size - bytes;
 }
 
-bool
-pager_range_passes (uint64_t offset, uint64_t bytes)
+/* Checks memory_object_data_unavailable and memory_object_data_error.  */
+static bool
+answer_without_data_passes (struct controls *controls, const mach_msg_header_t *message)
 {
-  return is_range (offset, bytes, PAGER_ANSWER_BYTES_MAX);
+  enum { OFFSET, BYTES, COUNT };
+  const struct pager_argument *arguments = arguments_of (message, COUNT);
+  bool refused = message->msgh_id == DATA_ERROR;
+
+  if (arguments == NULL)
+    return false;
+  uint64_t offset = arguments[OFFSET].value, bytes = arguments[BYTES].value;
+  if (!is_range (offset, bytes, PAGER_ANSWER_BYTES_MAX)
+      || (!refused && offset == 0 && bytes > UNAVAILABLE_AT_START_BYTES_MAX))
+    return false;
+  controls_answered (controls, message->msgh_remote_port, offset, offset + bytes, refused);
+  return true;
 }
 
 static bool
-names_range (const mach_msg_header_t *message, uint64_t most)
+lock_passes (struct controls *controls, const mach_msg_header_t *message)
 {
   enum { OFFSET, BYTES, COUNT };
   const struct pager_argument *arguments = arguments_of (message, COUNT);
 
-  return arguments != NULL && is_range (arguments[OFFSET].value, arguments[BYTES].value, most);
+  if (arguments == NULL)
+    return false;
+  uint64_t offset = arguments[OFFSET].value, bytes = arguments[BYTES].value;
+  return is_range (offset, bytes, PAGER_LOCK_BYTES_MAX)
+         && controls_may_lock (controls, message->msgh_remote_port, offset, offset + bytes);
 }
 
-/* The kernel follows a null pointer if there are no data, and puts a page at any offset.  */
+/* The kernel follows a null pointer if there are no data, and puts a page at any offset.  If it has
+   one of the pages already, it uses the right for its reply and then destroys it again.  */
 static bool
-supplies_pages (const mach_msg_header_t *message)
+supply_passes (struct controls *controls, const mach_msg_header_t *message)
 {
-  enum { OFFSET, DATA, COUNT };
+  enum { OFFSET, DATA, LOCK, PRECIOUS, REPLY_TO, COUNT };
   const struct pager_argument *arguments = arguments_of (message, COUNT);
+  mach_port_t port = message->msgh_remote_port;
 
-  return arguments != NULL && message->msgh_bits & MACH_MSGH_BITS_COMPLEX
-         && !arguments[DATA].type.msgt_inline && arguments[DATA].type.msgt_number > 0
-         && arguments[OFFSET].value % vm_page_size == 0
-         && is_range (arguments[OFFSET].value, arguments[DATA].type.msgt_number, UINT32_MAX);
+  if (arguments == NULL || !(message->msgh_bits & MACH_MSGH_BITS_COMPLEX)
+      || arguments[DATA].type.msgt_inline)
+    return false;
+  uint64_t offset = arguments[OFFSET].value, bytes = arguments[DATA].type.msgt_number;
+  if (bytes == 0 || offset % vm_page_size != 0 || !is_range (offset, bytes, UINT32_MAX)
+      || (MACH_PORT_VALID ((mach_port_t)arguments[REPLY_TO].value)
+          && !controls_lacks_pages (controls, port, offset, offset + bytes)))
+    return false;
+  controls_answered (controls, port, offset, offset + bytes, false);
+  return true;
 }
 
-/* If a change fails, the kernel uses the right for its reply and then destroys it again.  */
+/* If a change fails, the kernel uses the right for its reply and then destroys it again.
+   MEMORY_OBJECT_COPY_CALL would make the peer the pager of objects that netmsg never sees begin.  */
 static bool
-change_succeeds (const mach_msg_header_t *message)
+attributes_pass (struct controls *controls, const mach_msg_header_t *message)
 {
   enum { MAY_CACHE, STRATEGY, COUNT };
   const struct pager_argument *arguments = arguments_of (message, COUNT);
-  unsigned type = KERNEL_OBJECT_NONE;
-  vm_offset_t address;
 
-  mach_port_kernel_object (mach_task_self (), message->msgh_remote_port, &type, &address);
   return arguments != NULL && (uint32_t)arguments[STRATEGY].value <= MEMORY_OBJECT_COPY_TEMPORARY
-         && (type == KERNEL_OBJECT_NONE || type == KERNEL_OBJECT_CONTROL);
+         && (uint32_t)arguments[STRATEGY].value != MEMORY_OBJECT_COPY_CALL;
 }
 
-bool
-pager_answer_passes (const mach_msg_header_t *message)
+/* vm_object_sync is a lock request to the name port.  It has no order with the messages to the
+   control port, so no check would hold.  */
+static bool
+sync_passes (struct controls *controls, const mach_msg_header_t *message)
 {
-  switch (message->msgh_id)
+  return false;
+}
+
+typedef bool pager_check (struct controls *controls, const mach_msg_header_t *message);
+
+static pager_check *
+check_of (mach_msg_id_t id)
+{
+  switch (id)
     {
     case DATA_UNAVAILABLE:
     case DATA_ERROR:
-      return names_range (message, PAGER_ANSWER_BYTES_MAX);
+      return answer_without_data_passes;
     case LOCK_REQUEST:
-    case OBJECT_SYNC:
-      return names_range (message, PAGER_LOCK_BYTES_MAX);
+      return lock_passes;
     case DATA_SUPPLY:
-      return supplies_pages (message);
+      return supply_passes;
+    case READY:
     case CHANGE_ATTRIBUTES:
-      return change_succeeds (message);
+      return attributes_pass;
+    case OBJECT_SYNC:
+      return sync_passes;
     default:
-      return true;
+      return NULL;
     }
+}
+
+bool
+pager_answer_passes (struct controls *controls, const mach_msg_header_t *message)
+{
+  pager_check *check = check_of (message->msgh_id);
+  unsigned kind
+      = check != NULL ? kernel_object_kind (message->msgh_remote_port) : KERNEL_OBJECT_NONE;
+
+  /* A task receives from these, and may give the numbers any meaning.  */
+  if (kind == KERNEL_OBJECT_NONE || kind == KERNEL_OBJECT_MEMORY)
+    return true;
+  return kind == KERNEL_OBJECT_CONTROL && check (controls, message);
+}
+
+bool
+pager_request_is_forged (const struct wire_message *message)
+{
+  if (!objects_is_about_memory (message->id))
+    return false;
+  for (const struct wire_right *right = message->rights;
+       right < message->rights + message->rights_count; right++)
+    if (right->reference == WIRE_LOCAL && kernel_object_kind (right->name) == KERNEL_OBJECT_CONTROL)
+      return true;
+  return false;
 }

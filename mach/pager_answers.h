@@ -1,20 +1,23 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Answers of pagers on other machines to this machine's kernel.
 
-   The kernel believes a pager, and goes through a range of any size without a pause.  So a lying
-   machine could stop this one.  The bridge asks here before it lets such a message pass.  */
+   The kernel believes a pager.  Some wrong answers make it panic, and it goes through a range of any
+   size without a pause.  So a lying machine could stop this one.  The bridge asks here before it
+   lets a message pass.  */
 #ifndef DR_MACH_PAGER_ANSWERS_H
 #define DR_MACH_PAGER_ANSWERS_H
 
+#include "mach/controls.h"
+
 #include <mach.h>
 #include <stdbool.h>
-#include <stdint.h>
 
-/* Returns whether the kernel can take MESSAGE, which may be anything and is about to be
-   delivered.  */
-bool pager_answer_passes (const mach_msg_header_t *message);
+/* Returns whether the kernel can take MESSAGE, which may be anything.  If so, the caller must
+   deliver it before the next message to the same port.  */
+bool pager_answer_passes (struct controls *controls, const mach_msg_header_t *message);
 
-/* Returns whether an answer to the kernel may name BYTES from OFFSET on.  */
-bool pager_range_passes (uint64_t offset, uint64_t bytes);
+/* Returns whether MESSAGE of a peer asks a pager of this machine to answer this machine's kernel.
+   The pager's answers would not be checked.  */
+bool pager_request_is_forged (const struct wire_message *message);
 
 #endif

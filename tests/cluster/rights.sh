@@ -3,6 +3,7 @@
 # Tests all operations on port rights between real kernels. The test program runs on node 2 and
 # controls a box (tests/node/rights/box.h) on node 1 and one on node 3.
 . "$(dirname "$0")/../../testbed/scenario.sh"
+objects=${DROVE_OBJECTS:-4}	# about which a pager tells random lies
 boot 3
 for k in 1 3; do
 	serve "$k"
@@ -19,7 +20,7 @@ on 2 'mkdir -p /n1 /n3 && settrans -ac /n1 netmsg node1 && settrans -ac /n3 netm
 run_rights() # LABEL LIMIT_S OPERANDS
 {
 	local line status
-	on 2 "$2" "/tests/cluster/rights-test $3" >"$scratch/rights" 2>&1
+	on 2 "$2" "DROVE_OBJECTS=$objects /tests/cluster/rights-test $3" >"$scratch/rights" 2>&1
 	status=$?
 	while IFS= read -r line; do
 		case $line in
@@ -33,7 +34,7 @@ run_rights() # LABEL LIMIT_S OPERANDS
 		"$(tail -n 1 "$scratch/rights"; echo "status $status")"
 }
 
-run_rights 'two and three nodes' 240 '/n1/box /n3/box'
+run_rights 'two and three nodes' $((240 + 2 * objects)) '/n1/box /n3/box'
 for k in 1 2 3; do
 	equal "node $k goes on" alive "$(on "$k" 'echo alive')"
 done

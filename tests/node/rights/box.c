@@ -9,13 +9,17 @@
 #include <hurd.h>
 #include <hurd/fs.h>
 #include <hurd/fsys.h>
-#include <mach/mach4.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/wait.h>
+#include <unistd.h>
 
 #define CALL_TIMEOUT_MS 10000
 #define FSYS_GETROOT 22002
+#define MAPPED_BYTES (BOX_MAPPED_PAGES * vm_page_size)
+#define CHILDREN_MAX 64
 
 static struct
 {
@@ -23,6 +27,9 @@ static struct
   mach_port_t kept[BOX_KEPT_MAX];
   mach_msg_type_name_t kinds[BOX_KEPT_MAX]; /* as received; 0 for an empty place */
   int count;
+  vm_address_t mapped; /* 0: nothing */
+  pid_t children[CHILDREN_MAX];
+  int children_count;
 } box;
 
 static struct message request, answer;
@@ -266,31 +273,73 @@ do_pass (void)
 }
 
 static bool
-do_object (void)
+do_map (void)
 {
-  static struct message init;
-  mach_port_t self = mach_task_self (), object = mach_reply_port (), right;
-  mach_msg_type_name_t disposition;
-  vm_offset_t address = 0, start = 0;
-  vm_size_t bytes = vm_page_size;
+  const vm_prot_t access = VM_PROT_READ | VM_PROT_WRITE;
+  int place;
 
-  mach_port_insert_right (self, object, object, MACH_MSG_TYPE_MAKE_SEND);
-  keep (object, MACH_MSG_TYPE_MOVE_RECEIVE);
-  keep (object, MACH_MSG_TYPE_MOVE_SEND);
-  if (vm_map (self, &address, bytes, 0, TRUE, object, 0, FALSE, VM_PROT_READ, VM_PROT_READ,
-              VM_INHERIT_NONE)
-          != KERN_SUCCESS
-      || message_receive (&init, object, CALL_TIMEOUT_MS) != MACH_MSG_SUCCESS)
+  if (!next_place (&place))
     return false;
-  message_add_int (&answer, 0);
-  while (message_next_right (&init, &right, &disposition))
-    message_add_right (&answer, right, disposition);
-  if (memory_object_create_proxy (self, VM_PROT_READ, &object, MACH_MSG_TYPE_COPY_SEND, 1, &start,
-                                  1, &start, 1, &bytes, 1, &right)
-      != KERN_SUCCESS)
-    return false;
-  message_add_right (&answer, right, MACH_MSG_TYPE_MOVE_SEND);
+  message_add_int (&answer, vm_map (mach_task_self (), &box.mapped, MAPPED_BYTES, 0, TRUE,
+                                    box.kept[place], 0, FALSE, access, access, VM_INHERIT_SHARE));
   return true;
+}
+
+static void
+touch (int page, enum box_touch how)
+{
+  vm_address_t address = box.mapped;
+  mach_msg_type_number_t bytes;
+
+  if (how == BOX_WRITES_COPY)
+    vm_read (mach_task_self (), box.mapped, MAPPED_BYTES, &address, &bytes);
+  volatile char *byte = (char *)address + page * vm_page_size;
+  if (how == BOX_READS)
+    *byte;
+  else
+    *byte = 1;
+}
+
+static bool
+do_touch (void)
+{
+  int32_t page, how;
+  pid_t child;
+
+  if (!message_next_int (&request, &page) || !message_next_int (&request, &how)
+      || box.children_count == CHILDREN_MAX || (child = fork ()) < 0)
+    return false;
+  if (child == 0)
+    {
+      touch (page, how);
+      _exit (0);
+    }
+  box.children[box.children_count++] = child;
+  message_add_int (&answer, 0);
+  return true;
+}
+
+static void
+end_touches (void)
+{
+  while (box.children_count > 0)
+    {
+      pid_t child = box.children[--box.children_count];
+
+      kill (child, SIGKILL);
+      waitpid (child, NULL, 0);
+    }
+}
+
+static void
+clear (void)
+{
+  end_touches ();
+  if (box.mapped != 0)
+    vm_deallocate (mach_task_self (), box.mapped, MAPPED_BYTES);
+  box.mapped = 0;
+  while (box.count > 0)
+    forget (--box.count);
 }
 
 static bool
@@ -311,9 +360,11 @@ do_simple (mach_msg_id_t id)
         return false;
       mach_port_set_qlimit (mach_task_self (), box.kept[place], limit);
       break;
+    case BOX_END_TOUCHES:
+      end_touches ();
+      break;
     default:
-      while (box.count > 0)
-        forget (--box.count);
+      clear ();
     }
   message_add_int (&answer, 0);
   return true;
@@ -342,8 +393,10 @@ serve_request (mach_msg_id_t id)
       return do_send ();
     case BOX_NAMES:
       return do_names ();
-    case BOX_OBJECT:
-      return do_object ();
+    case BOX_MAP:
+      return do_map ();
+    case BOX_TOUCH:
+      return do_touch ();
     case BOX_PASS:
       return do_pass ();
     default:

@@ -23,10 +23,15 @@ enum box_request {
   BOX_NAMES,   /* returns the number of port names in its task */
   BOX_LIMIT,   /* place, queue limit */
   BOX_PASS, /* place, place of another box's port, disposition; BOX_KEEP there; returns its place */
-  BOX_OBJECT, /* maps a new memory object; returns its control port, its name port and a proxy */
+  BOX_MAP,  /* place; maps BOX_MAPPED_PAGES of that memory object, until BOX_CLEAR */
+  BOX_TOUCH,       /* page, enum box_touch; starts a child that does so, and does not wait for it */
+  BOX_END_TOUCHES, /* kills these children */
   BOX_LAST
 };
 
+enum box_touch { BOX_READS, BOX_WRITES, BOX_WRITES_COPY, BOX_TOUCHES };
+
+#define BOX_MAPPED_PAGES 8
 #define BOX_NOTHING (-1)
 #define BOX_KEPT_MAX 4096
 

@@ -4,29 +4,51 @@
 
 #include <mach/gnumach.h>
 #include <mach/mig_errors.h>
+#include <stdlib.h>
 
 #define ENDLESS_BYTES (UINT64_C (1) << 62)
+#define PAGE_BYTES 4096
 
 enum {
+  NO_ID = 0,
+  DATA_UNAVAILABLE = 2039,
+  LOCK_REQUEST = 2044,
+  DATA_ERROR = 2090,
   DATA_SUPPLY = 2093,
-  READY = 2094,
   CHANGE_ATTRIBUTES = 2095,
   INIT = 2200,
   DATA_REQUEST = 2203,
-  DATA_UNLOCK = 2204
 };
 
-static mach_port_t control, name, proxy;
+enum { OBJECTS = 4, LIES_PER_OBJECT = 100, LIES_PER_TOUCH = 3, LIES_PER_END = 12 };
+
+static mach_port_t object, control, name;
+
+/* Waits for a message of the kernel with this ID, and leaves it in `message`.  Destroys others.  */
+static bool
+kernel_sends (mach_msg_id_t id, unsigned timeout_ms)
+{
+  while (message_receive (&message, object, timeout_ms) == MACH_MSG_SUCCESS)
+    {
+      if (message.header.msgh_id == id)
+        return true;
+      mach_msg_destroy (&message.header);
+    }
+  return false;
+}
 
 static bool
 begin (void)
 {
   mach_msg_type_name_t disposition;
+  int32_t place;
 
-  CHECK (ask_ints (box, BOX_OBJECT, 0, NULL, 0));
+  object = new_port ();
+  CHECK (keep (box, object, MACH_MSG_TYPE_MAKE_SEND, &place));
+  CHECK (ask_ints (box, BOX_MAP, 0, NULL, 1, place));
+  CHECK (kernel_sends (INIT, WAIT_MS));
   CHECK (message_next_right (&message, &control, &disposition));
   CHECK (message_next_right (&message, &name, &disposition));
-  CHECK (message_next_right (&message, &proxy, &disposition));
   CHECK (memory_object_ready (control, FALSE, MEMORY_OBJECT_COPY_DELAY) == KERN_SUCCESS);
   return true;
 }
@@ -34,11 +56,13 @@ begin (void)
 static bool
 end (void)
 {
+  destroy_receive (object);
   drop (control);
   drop (name);
-  drop (proxy);
   return clear (box);
 }
+
+/* --- requests that return the kernel's result ------------------------------------------------- */
 
 static void
 add_word (uint64_t value)
@@ -47,108 +71,240 @@ add_word (uint64_t value)
 }
 
 static void
-add_false (void)
+add_boolean (boolean_t value)
 {
-  message_add (&message, MACH_MSG_TYPE_BOOLEAN, 32, 1, &(boolean_t){ FALSE });
+  message_add (&message, MACH_MSG_TYPE_BOOLEAN, 32, 1, &value);
 }
 
-/* Ends the message with a right to REPLY_TO, sends it, and returns the code of its answer.  */
+static void
+add_reply_to (bool wanted)
+{
+  message_add_right (&message, wanted ? object : MACH_PORT_NULL, MACH_MSG_TYPE_MAKE_SEND_ONCE);
+}
+
+static void
+begin_range (mach_msg_id_t id, uint64_t offset, uint64_t bytes)
+{
+  message_begin (&message, id);
+  add_word (offset);
+  add_word (bytes);
+}
+
+/* Sends the message, and returns the code of its answer.  */
 static int32_t
-result_of (mach_port_t to, mach_port_t reply_to)
+result_of (mach_port_t to)
 {
   int32_t code = BOX_NOTHING;
 
-  message_add_right (&message, reply_to, MACH_MSG_TYPE_MAKE_SEND_ONCE);
   if (message_call (&message, to, WAIT_MS) == MACH_MSG_SUCCESS)
     message_next_int (&message, &code);
   return code;
 }
 
 static int32_t
-supply (uint64_t offset, size_t bytes, mach_port_t reply_to)
+supply_as (uint64_t offset, size_t bytes, bool reply, vm_prot_t locked, bool precious)
 {
-  static _Alignas (4096) char page[4096];
+  static _Alignas (PAGE_BYTES) char pages[BOX_MAPPED_PAGES * PAGE_BYTES];
   mach_msg_type_t *data;
 
   message_begin (&message, DATA_SUPPLY);
   add_word (offset);
   data = (mach_msg_type_t *)(message.bytes + message.header.msgh_size);
-  message_add_memory (&message, page, bytes, false);
+  message_add_memory (&message, pages, bytes, false);
   data->msgt_longform = TRUE;
-  message_add_int (&message, VM_PROT_NONE);
-  add_false ();
-  return result_of (control, reply_to);
+  message_add_int (&message, locked);
+  add_boolean (precious);
+  add_reply_to (reply);
+  return result_of (control);
 }
+
+static int32_t
+supply (uint64_t offset, size_t bytes, bool reply)
+{
+  return supply_as (offset, bytes, reply, VM_PROT_NONE, false);
+}
+
+static int32_t
+refuse (uint64_t offset, uint64_t bytes)
+{
+  begin_range (DATA_ERROR, offset, bytes);
+  message_add_int (&message, KERN_FAILURE);
+  return result_of (control);
+}
+
+static int32_t
+lack (uint64_t offset, uint64_t bytes)
+{
+  begin_range (DATA_UNAVAILABLE, offset, bytes);
+  return result_of (control);
+}
+
+static int32_t
+lock_as (uint64_t offset, uint64_t bytes, int returned, bool flush, vm_prot_t locked)
+{
+  begin_range (LOCK_REQUEST, offset, bytes);
+  message_add_int (&message, returned);
+  add_boolean (flush);
+  message_add_int (&message, locked);
+  add_reply_to (true);
+  return result_of (control);
+}
+
+static int32_t
+flush (uint64_t offset, uint64_t bytes)
+{
+  return lock_as (offset, bytes, MEMORY_OBJECT_RETURN_NONE, true, VM_PROT_NO_CHANGE);
+}
+
+static int32_t
+change (mach_port_t to, bool may_cache, int32_t strategy)
+{
+  message_begin (&message, CHANGE_ATTRIBUTES);
+  add_boolean (may_cache);
+  message_add_int (&message, strategy);
+  add_reply_to (true);
+  return result_of (to);
+}
+
+/* --- tests ------------------------------------------------------------------------------------ */
 
 static bool
 a_supply_must_have_whole_pages (void)
 {
   CHECK (begin ());
-  CHECK (supply (0, vm_page_size, MACH_PORT_NULL) == KERN_SUCCESS);
-  CHECK (supply (0, 0, MACH_PORT_NULL) == MIG_BAD_ARGUMENTS);
-  CHECK (supply (1, vm_page_size, MACH_PORT_NULL) == MIG_BAD_ARGUMENTS);
+  CHECK (supply (0, PAGE_BYTES, false) == KERN_SUCCESS);
+  CHECK (supply (0, 0, false) == MIG_BAD_ARGUMENTS);
+  CHECK (supply (1, PAGE_BYTES, false) == MIG_BAD_ARGUMENTS);
   return end ();
 }
 
-static int32_t
-change (mach_port_t to, int32_t strategy)
+static bool
+a_supply_with_a_reply_must_bring_new_pages (void)
 {
-  message_begin (&message, CHANGE_ATTRIBUTES);
-  add_false ();
-  message_add_int (&message, strategy);
-  return result_of (to, MACH_PORT_NULL);
+  CHECK (begin ());
+  CHECK (supply (2 * PAGE_BYTES, PAGE_BYTES, true) == KERN_SUCCESS);
+  CHECK (supply (2 * PAGE_BYTES, PAGE_BYTES, true) == MIG_BAD_ARGUMENTS);
+  CHECK (supply (0, 3 * PAGE_BYTES, true) == MIG_BAD_ARGUMENTS);
+  CHECK (supply (0, 2 * PAGE_BYTES, true) == KERN_SUCCESS);
+  CHECK (flush (0, 3 * PAGE_BYTES) == KERN_SUCCESS);
+  CHECK (supply (0, 3 * PAGE_BYTES, true) == KERN_SUCCESS);
+  return end ();
+}
+
+/* The refusal stays in the kernel, because the thread that asked is gone.  */
+static bool
+a_refused_page_cannot_be_locked (void)
+{
+  CHECK (begin ());
+  CHECK (ask_ints (box, BOX_TOUCH, 0, NULL, 2, 1, BOX_READS));
+  CHECK (kernel_sends (DATA_REQUEST, WAIT_MS));
+  mach_msg_destroy (&message.header);
+  CHECK (ask_ints (box, BOX_END_TOUCHES, 0, NULL, 0));
+  CHECK (refuse (PAGE_BYTES, PAGE_BYTES) == KERN_SUCCESS);
+  CHECK (flush (0, 2 * PAGE_BYTES) == MIG_BAD_ARGUMENTS);
+  CHECK (flush (0, PAGE_BYTES) == KERN_SUCCESS);
+  CHECK (flush (2 * PAGE_BYTES, PAGE_BYTES) == KERN_SUCCESS);
+  CHECK (vm_object_sync (name, PAGE_BYTES, PAGE_BYTES, TRUE, FALSE, FALSE) == MIG_BAD_ARGUMENTS);
+  return end ();
+}
+
+static bool
+an_endless_range_is_refused (void)
+{
+  CHECK (begin ());
+  CHECK (flush (0, ENDLESS_BYTES) == MIG_BAD_ARGUMENTS);
+  CHECK (refuse (0, ENDLESS_BYTES) == MIG_BAD_ARGUMENTS);
+  CHECK (lack (PAGE_BYTES, ENDLESS_BYTES) == MIG_BAD_ARGUMENTS);
+  return end ();
 }
 
 static bool
 a_change_that_would_fail_is_refused (void)
 {
   CHECK (begin ());
-  CHECK (change (control, MEMORY_OBJECT_COPY_DELAY) == KERN_SUCCESS);
-  CHECK (change (control, -1) == MIG_BAD_ARGUMENTS);
-  CHECK (change (name, MEMORY_OBJECT_COPY_DELAY) == MIG_BAD_ARGUMENTS);
+  CHECK (change (control, false, MEMORY_OBJECT_COPY_DELAY) == KERN_SUCCESS);
+  CHECK (change (control, false, -1) == MIG_BAD_ARGUMENTS);
+  CHECK (change (name, false, MEMORY_OBJECT_COPY_DELAY) == MIG_BAD_ARGUMENTS);
   return end ();
 }
 
+/* The box stands for a pager of that node, whose answers nobody would check.  */
 static bool
-an_endless_sync_is_refused (void)
+a_peer_cannot_speak_for_the_kernel (void)
 {
   CHECK (begin ());
-  CHECK (vm_object_sync (name, 0, vm_page_size, FALSE, FALSE, FALSE) == KERN_SUCCESS);
-  CHECK (vm_object_sync (name, 0, ENDLESS_BYTES, FALSE, FALSE, FALSE) == MIG_BAD_ARGUMENTS);
+  message_begin (&message, DATA_REQUEST);
+  message_add_right (&message, control, MACH_MSG_TYPE_COPY_SEND);
+  CHECK (result_of (box) == MIG_BAD_ARGUMENTS);
   return end ();
 }
 
-static bool
-tell_stand_in (mach_msg_id_t id, mach_port_t kernel, uint64_t bytes)
+static int
+below (int limit)
 {
-  message_begin (&message, id);
-  message_add_right (&message, kernel, MACH_MSG_TYPE_COPY_SEND);
-  add_word (0);
-  add_word (bytes);
-  message_add_int (&message, VM_PROT_READ);
-  return message_send (&message, proxy, MACH_PORT_NULL, WAIT_MS) == MACH_MSG_SUCCESS;
+  return random () % limit;
+}
+
+/* Returns the result of one request whose arguments are legal, but fit no state.  */
+static int32_t
+lie (void)
+{
+  uint64_t offset = below (BOX_MAPPED_PAGES) * PAGE_BYTES, bytes = (1 + below (3)) * PAGE_BYTES;
+
+  switch (below (7))
+    {
+    case 0:
+    case 1:
+      return supply_as (offset, bytes, below (2), below (VM_PROT_ALL + 1), below (2));
+    case 2:
+      return refuse (offset, bytes);
+    case 3:
+      return lack (offset, bytes);
+    case 4:
+      return change (control, below (2), below (MEMORY_OBJECT_COPY_TEMPORARY + 1));
+    default:
+      return lock_as (offset, bytes, below (MEMORY_OBJECT_RETURN_ALL + 1), below (2),
+                      below (VM_PROT_NO_CHANGE + 1));
+    }
 }
 
 static bool
-a_stand_in_repeats_no_endless_range (void)
+lie_about_one_object (void)
 {
-  mach_port_t own = new_pair ();
-  int32_t value;
-
   CHECK (begin ());
-  CHECK (tell_stand_in (INIT, own, 0) && arrived (own, WAIT_MS, &value) == READY);
-  CHECK (tell_stand_in (DATA_REQUEST, control, ENDLESS_BYTES));
-  CHECK (tell_stand_in (DATA_UNLOCK, control, ENDLESS_BYTES));
-  CHECK (tell_stand_in (INIT, own, 0) && arrived (own, WAIT_MS, &value) == READY);
-  drop (own);
-  destroy_receive (own);
+  for (int told = 1; told <= LIES_PER_OBJECT; told++)
+    {
+      if (told % LIES_PER_TOUCH == 0)
+        CHECK (
+            ask_ints (box, BOX_TOUCH, 0, NULL, 2, below (BOX_MAPPED_PAGES), below (BOX_TOUCHES)));
+      if (below (LIES_PER_END) == 0)
+        CHECK (ask_ints (box, BOX_END_TOUCHES, 0, NULL, 0));
+      CHECK (lie () != BOX_NOTHING);
+      kernel_sends (NO_ID, 0);
+    }
   return end ();
+}
+
+/* DROVE_OBJECTS is another number of objects, and the seed.  */
+static bool
+the_kernel_survives_random_lies (void)
+{
+  int objects = getenv ("DROVE_OBJECTS") ? atoi (getenv ("DROVE_OBJECTS")) : OBJECTS;
+
+  srandom (objects);
+  for (int i = 0; i < objects; i++)
+    if (!lie_about_one_object ())
+      return false;
+  return true;
 }
 
 const struct test pager_tests[] = {
   TEST_OF_NODES (a_supply_must_have_whole_pages),
+  TEST_OF_NODES (a_supply_with_a_reply_must_bring_new_pages),
+  TEST_OF_NODES (a_refused_page_cannot_be_locked),
+  TEST_OF_NODES (an_endless_range_is_refused),
   TEST_OF_NODES (a_change_that_would_fail_is_refused),
-  TEST_OF_NODES (an_endless_sync_is_refused),
-  TEST_OF_NODES (a_stand_in_repeats_no_endless_range),
+  TEST_OF_NODES (a_peer_cannot_speak_for_the_kernel),
+  TEST_OF_NODES (the_kernel_survives_random_lies),
   { NULL, NULL, false },
 };

@@ -1,0 +1,47 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The control ports of this machine's kernel that pagers on other machines hold.
+
+   Two requests of a pager stop GNU Mach, but only if a page is in a certain state:
+     - a supply that asks for a reply, if the kernel has one of the pages already;
+     - a lock request, if it covers a page that the pager has refused and no thread has asked for
+       since.
+   The kernel tells the state of all pages of an object at once, which takes long.  So a record
+   remembers enough to let an honest pager's requests pass without that question.
+
+   Only messages to a control port add pages to its object, and the bridge delivers them one at a
+   time.  So the result of a check holds until the message is delivered.
+
+   Offsets are in bytes.  A range is from FROM up to TO, without TO.  The caller holds the bridge's
+   lock.  */
+#ifndef DR_MACH_CONTROLS_H
+#define DR_MACH_CONTROLS_H
+
+#include "core/wire/wire.h"
+#include "mach/map.h"
+
+#include <mach.h>
+
+/* All zero at first.  */
+struct controls
+{
+  struct map records; /* name of a control port -> struct control */
+};
+
+/* Looks at a MESSAGE that leaves this machine.  memory_object_init begins a record, and
+   memory_object_terminate ends it.  The rights stay the message's.  */
+void controls_see_off (struct controls *controls, const struct wire_message *message);
+
+/* Ends the record of PORT, if there is one.  Call it when no peer holds PORT any more.  */
+void controls_forget (struct controls *controls, mach_port_t port);
+
+/* Tells that the kernel gets pages in the range.  REFUSED: it gets an error in their place.  */
+void controls_answered (struct controls *controls, mach_port_t port, uint64_t from, uint64_t to,
+                        bool refused);
+
+/* Returns whether the kernel has no page in the range.  False also if PORT has no record.  */
+bool controls_lacks_pages (struct controls *controls, mach_port_t port, uint64_t from, uint64_t to);
+
+/* Returns whether no page in the range is refused.  False also if PORT has no record.  */
+bool controls_may_lock (struct controls *controls, mach_port_t port, uint64_t from, uint64_t to);
+
+#endif

@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The kind of kernel object that a port stands for.  */
+#ifndef DR_MACH_KERNEL_OBJECT_H
+#define DR_MACH_KERNEL_OBJECT_H
+
+#include <mach.h>
+#include <mach_debug/mach_debug.h>
+
+/* The numbers are the IKOT_ constants of GNU Mach's kern/ipc_kobject.h.  */
+enum {
+  KERNEL_OBJECT_NONE = 0,
+  KERNEL_OBJECT_MEMORY = 8, /* a task's port, as long as it is mapped as a memory object */
+  KERNEL_OBJECT_CONTROL = 9,
+  KERNEL_OBJECT_NAME = 16,
+  KERNEL_OBJECT_PAGER_PROXY = 27,
+};
+
+/* Returns the kind of the send or receive right NAME.  KERNEL_OBJECT_NONE: the port is a task's or
+   dead, or the kernel does not tell.  */
+static inline unsigned
+kernel_object_kind (mach_port_t name)
+{
+  unsigned kind = KERNEL_OBJECT_NONE;
+  vm_offset_t address;
+
+  mach_port_kernel_object (mach_task_self (), name, &kind, &address);
+  return kind;
+}
+
+#endif
