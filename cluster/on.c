@@ -9,6 +9,7 @@
 #include <errno.h>
 #include <hurd.h>
 #include <limits.h>
+#include <pwd.h>
 #include <signal.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -19,6 +20,7 @@
 
 #define NODES "/n" /* a directory with the root directory of each node, by name */
 #define PLAIN_CHARACTERS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_./+-:@%,"
+#define SSH_OPTIONS "46CqTtxo:"
 
 enum { NODES_MAX = 1024, PATH_BYTES = 4096 };
 
@@ -26,11 +28,14 @@ enum { NODES_MAX = 1024, PATH_BYTES = 4096 };
 enum { STATUS_USAGE = 2, STATUS_NO_NODE = 255, STATUS_NOT_RUNNABLE = 126, STATUS_NOT_FOUND = 127 };
 
 static const char help[]
-    = "usage: on NODE [PROGRAM [ARGUMENT...]]     without PROGRAM: a shell\n"
-      "  or:  on NODE 'SHELL COMMAND'\n"
-      "  or:  on -a PROGRAM [ARGUMENT...]     on all nodes at the same time\n"
+    = "usage: on [-n] NODE [PROGRAM [ARGUMENT...]]     without PROGRAM: a shell\n"
+      "  or:  on [-n] NODE 'SHELL COMMAND'\n"
+      "  or:  on [-n] -a PROGRAM [ARGUMENT...]     on all nodes at the same time\n"
       "Run a program on another node. Its files, directory, terminal and process id are those of\n"
       "this node; its clock and processor are those of NODE. The directory /n lists the nodes.\n"
+      "  -n   the program reads from /dev/null\n"
+      "on can stand in for ssh: it takes -l USER and USER@NODE for your own user, and ignores\n"
+      "-4, -6, -C, -q, -T, -t, -x and -o OPTION.\n"
       "Exit status: that of the program; 126 if it cannot be run, 127 if it is not found, 255 if\n"
       "NODE does not answer or does not let this node run programs.\n";
 
@@ -228,22 +233,76 @@ run_on_all (char **words)
   return wait_for_all (pids, count, &blocked);
 }
 
+/* Returns whether USER, a name or a number, is the user of this process.  */
+static bool
+is_own_user (const char *user)
+{
+  const struct passwd *entry = getpwnam (user);
+  char number[24];
+
+  snprintf (number, sizeof number, "%lu", (unsigned long)geteuid ());
+  return entry ? entry->pw_uid == geteuid () : strcmp (user, number) == 0;
+}
+
+struct options
+{
+  bool all, no_input;
+  const char *user; /* NULL: none is named */
+};
+
+/* Reads the options that follow WORDS[0].  Returns the words after them, or NULL if one is wrong.
+   The options of ssh that concern only its connection have no effect.  */
+static char **
+read_options (char **words, struct options *options)
+{
+  int count = 0, letter;
+
+  while (words[count])
+    count++;
+  opterr = optind = 0;
+  while ((letter = getopt (count, words, "+anl:" SSH_OPTIONS)) != -1)
+    if (letter == '?')
+      return NULL;
+    else if (letter == 'a')
+      options->all = true;
+    else if (letter == 'n')
+      options->no_input = true;
+    else if (letter == 'l')
+      options->user = optarg;
+  return words + optind;
+}
+
 int
 main (int argc, char **argv)
 {
-  bool all = argc > 1 && strcmp (argv[1], "-a") == 0;
+  struct options options = { 0 };
+  char **words, *node = NULL, *at;
 
   if (argc > 1 && strcmp (argv[1], "--help") == 0)
     {
       fputs (help, stdout);
       return 0;
     }
-  if (argc == 2 && argv[1][0] != '-')
-    return run (argv[1], (char *[]){ "sh", NULL });
-  if (argc < 3 || (argv[1][0] == '-' && !all))
+  words = read_options (argv, &options);
+  if (words && words[0] && !options.all)
+    {
+      node = words[0];
+      words = read_options (words, &options); /* rsh has its options after the host */
+    }
+  if (!words || (options.all ? node || !words[0] : !node))
     {
       fprintf (stderr, "on: which NODE and PROGRAM? See on --help\n");
       return STATUS_USAGE;
     }
-  return all ? run_on_all (argv + 2) : run (argv[1], argv + 2);
+  if (node && (at = strchr (node, '@')))
+    {
+      *at = '\0';
+      options.user = node;
+      node = at + 1;
+    }
+  if (options.user && !is_own_user (options.user))
+    return fail (STATUS_NO_NODE, options.user, "a program keeps its user; run on as that user");
+  if (options.no_input && !freopen ("/dev/null", "r", stdin))
+    return fail (STATUS_NO_NODE, "/dev/null", strerror (errno));
+  return options.all ? run_on_all (words) : run (node, words[0] ? words : (char *[]){ "sh", NULL });
 }

@@ -17,6 +17,9 @@ equal "the machine is node 2" node2 "$(on 1 'on node2 uname -n')"
 equal "the files are those of node 1" node1 "$(on 1 'on node2 cat /etc/hostname')"
 equal "a shell command, as ssh takes it" 'node2 /tmp 0027' "$(on 1 'cd /tmp; umask 27; on node2 "echo \$(uname -n) \$PWD \$(umask)"')"
 equal "... also in several words" '/etc 1' "$(on 1 'on node2 cd /etc \; pwd; on node2 X=1 env | sed -n s/^X=//p' | xargs)"
+equal "ssh's options" 'node2 node2 0 left' "$(on 1 'on -x -o BatchMode=yes -l root node2 uname -n; on root@node2 -- uname -n
+	echo left | (on node2 -n wc -c; cat)' | xargs)"
+refused "... but no other user" nobody@node2 'on: nobody: a program keeps its user; run on as that user'
 equal "a script without #!, and the environment" 'node2 a 7' \
 	"$(on 1 'echo "echo \$(uname -n) \$1 \$X" >/tmp/bare; chmod +x /tmp/bare; X=7 PATH=$PATH:/tmp on node2 bare a')"
 equal "children run there, too" 'node2 node2' "$(on 1 'on node2 sh -c "uname -n; (uname -n)" | xargs')"
