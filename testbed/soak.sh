@@ -8,13 +8,8 @@ soak_found=$B/soak
 worlds_limit_s=900	# for one batch of worlds, and the search for the shortest run
 soak_fuzz_s=60
 
-# The simulators to run. The test sets programs with known faults.
-soak_sim=$B/host/bin/sim
-soak_sim_pages=$B/host/bin/sim-pages
-soak_sim_interpose=$B/host/bin/sim-interpose
-soak_sim_worlds=20000
-soak_sim_pages_worlds=200000
-soak_sim_interpose_worlds=10000
+# The simulators, each with the number of worlds in a batch.
+soak_simulators='sim:20000 sim-pages:200000 sim-interpose:10000 sim-cache:10000 sim-place:2000'
 
 new_seed() { od -An -N6 -tu8 /dev/urandom | tr -d ' '; }
 
@@ -93,12 +88,12 @@ soak_time_is_left() { [ "$SECONDS" -lt "$soak_end" ]; }
 
 soak_host_lane()
 {
-	local target
+	local target each
 	while soak_time_is_left; do
 		for target in $("$B/host/bin/fuzz" --list | shuf); do
-			soak_time_is_left && soak_worlds sim "$soak_sim" "$soak_sim_worlds"
-			soak_time_is_left && soak_worlds sim-pages "$soak_sim_pages" "$soak_sim_pages_worlds"
-			soak_time_is_left && soak_worlds sim-interpose "$soak_sim_interpose" "$soak_sim_interpose_worlds"
+			for each in $soak_simulators; do
+				soak_time_is_left && soak_worlds "${each%:*}" "$B/host/bin/${each%:*}" "${each#*:}"
+			done
 			soak_time_is_left && soak_fuzz "$target"
 		done
 	done

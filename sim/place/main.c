@@ -63,8 +63,11 @@ main (int argc, char **argv)
       struct place_result r;
       if (!place_world_run (&w, &r))
         {
-          printf ("seed %llu violates %s: %s\nreplay: ./drove sim-place --seed %llu --worlds 1\n",
-                  (unsigned long long)w.seed, r.violated, r.what, (unsigned long long)w.seed);
+          printf ("seed %llu violates %s: %s\n"
+                  "replay: ./drove sim-place --seed %llu --worlds 1 --nodes %u --jobs %u --load "
+                  "%.0f%s\n",
+                  (unsigned long long)w.seed, r.violated, r.what, (unsigned long long)w.seed,
+                  w.nodes, w.jobs, w.load * 100, s.calm ? " --calm" : "");
           return 1;
         }
       messages += r.messages;
