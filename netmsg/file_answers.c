@@ -12,7 +12,6 @@
 #include <sys/stat.h>
 
 #define STRING_BYTES 1024
-#define READ_BYTES_INLINE 2048 /* a longer answer to a read is out of line */
 
 struct asker
 asker_of (mach_msg_header_t *message)
@@ -82,7 +81,7 @@ answer_read (const struct asker *asker, const char *data, uint32_t bytes, bool s
     mach_msg_type_long_t type;
     union
     {
-      char data[READ_BYTES_INLINE];
+      char data[FILE_READ_BYTES_INLINE];
       void *memory;
     };
   } reply = { .result = int_item (0),

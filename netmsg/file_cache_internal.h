@@ -165,11 +165,11 @@ void file_changes_finish (struct file_caches *caches, const struct pending *pend
 
 /* --- file_contents.c --- */
 
-/* Returns whether the contents came with a lookup, and are still here.  */
+/* Returns whether a lookup need not bring the contents, because they are here.  */
 bool file_contents_known (struct file_cache *cache, uint64_t view, uint64_t node);
 /* Keeps the contents in REPLY, if they are those of the whole file, or else its length.  */
-void file_contents_keep (struct file_cache *cache, const struct answers_begun *begun,
-                         const struct lookup_reply *reply);
+void file_contents_keep (struct file_caches *caches, struct file_cache *cache,
+                         const struct answers_begun *begun, const struct lookup_reply *reply);
 /* Forgets long files if the machine's memory is short.  */
 void file_contents_yield (struct file_caches *caches);
 /* Finds the length of a file that is promised.  CACHE may be NULL.  */

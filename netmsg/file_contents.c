@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Contents of files that other machines serve.
 
-   The contents of a short file come with the lookup that opens it.  A longer file gets a room in
-   memory, which is filled piece by piece as programs read.  When a program reads on from where it
-   has stopped, the next pieces are fetched before it asks.  A room holds the whole file, if that
-   fits into the memory.  Otherwise it holds a part, and moves on with the reader.
+   A short file fits into the answer to a read.  A longer file gets a room in memory, whose pages
+   the kernel shows to readers.  The lookup that opens a file brings its contents, up to
+   PROMISE_CONTENTS_BYTES.  Other rooms are filled piece by piece as programs read.  When a program
+   reads on from where it has stopped, the next pieces are fetched before it asks.  A room holds the
+   whole file, if that fits into the memory.  Otherwise it holds a part, and moves on with the reader.
 
    Contents are kept while the server promises the file (core/cache/answers.h).  So the length of
    a file does not change while it has a room.  */
@@ -35,25 +36,35 @@ find_short (struct file_cache *cache, uint64_t view, uint64_t node, struct answe
 bool
 file_contents_known (struct file_cache *cache, uint64_t view, uint64_t node)
 {
-  return find_short (cache, view, node, &(struct answers_answer){ 0 });
+  const struct file_room *room = room_find (cache, view, node);
+
+  return room != NULL ? room_first_missing (room, room->start, room->end) == room->end
+                      : find_short (cache, view, node, &(struct answers_answer){ 0 });
 }
 
 void
-file_contents_keep (struct file_cache *cache, const struct answers_begun *begun,
-                    const struct lookup_reply *reply)
+file_contents_keep (struct file_caches *caches, struct file_cache *cache,
+                    const struct answers_begun *begun, const struct lookup_reply *reply)
 {
-  uint64_t node = reply->nodes[reply->node_count - 1];
-  struct answers_question question = { reply->view, node, short_question, sizeof short_question };
-  struct answers_answer answer = { reply->contents, reply->contents_length, 0 };
+  const struct proxy_note file
+      = { .view = reply->view, .node = reply->nodes[reply->node_count - 1] };
+  uint64_t length = reply->whole ? reply->contents_length : reply->file_bytes;
+  struct answers_question question
+      = { file.view, file.node, length_question, sizeof length_question };
+  struct answers_answer answer = { &length, sizeof length, 0 };
+  bool is_short = reply->whole && length <= FILE_READ_BYTES_INLINE;
+  struct file_room *room;
 
-  if (!reply->whole)
+  if (is_short)
     {
-      question.bytes = length_question;
-      question.length = sizeof length_question;
-      answer = (struct answers_answer){ &reply->file_bytes, sizeof reply->file_bytes, 0 };
+      question.bytes = short_question;
+      question.length = sizeof short_question;
+      answer = (struct answers_answer){ reply->contents, length, 0 };
     }
-  if (reply->whole || reply->file_bytes > 0)
-    answers_keep (cache->answers, begun, &reply->promise, &node, 1, &question, &answer);
+  if ((is_short || length > 0)
+      && answers_keep (cache->answers, begun, &reply->promise, &file.node, 1, &question, &answer)
+      && reply->whole && !is_short && (room = room_for (caches, cache, &file, 0, length)) != NULL)
+    room_fill (caches, room, 0, reply->contents, length);
 }
 
 bool

@@ -350,7 +350,7 @@ note_files (struct file_caches *caches, const struct file_cache *cache,
 
 /* Keeps what a lookup has told.  Returns whether the cache owns the port now.  */
 static bool
-keep_lookup (struct file_cache *cache, const struct pending *pending,
+keep_lookup (struct file_caches *caches, struct file_cache *cache, const struct pending *pending,
              const struct lookup_reply *reply)
 {
   struct answers_question question = as_question (reply->view, reply->nodes[0], &pending->question);
@@ -369,7 +369,7 @@ keep_lookup (struct file_cache *cache, const struct pending *pending,
       answers_keep (cache->answers, &pending->begun, &reply->promise, &found, 1, &question,
                     &answer);
       if ((pending->flags & WIRE_O_READ) || reply->file_bytes > FILE_FETCH_WHOLE_BYTES)
-        file_contents_keep (cache, &pending->begun, reply);
+        file_contents_keep (caches, cache, &pending->begun, reply);
     }
   return kept && reply->port != MACH_PORT_NULL;
 }
@@ -414,7 +414,7 @@ finish_lookup (struct file_caches *caches, struct file_cache *cache, const struc
       answers_promised (cache->answers, &pending->begun, &reply.promise, reply.nodes + 1,
                         reply.promise.granted && reply.node_count > 1 ? reply.node_count - 1 : 0);
       if (reply.view != 0 && reply.node_count > 1 && reply.promise.granted)
-        kept = keep_lookup (cache, pending, &reply);
+        kept = keep_lookup (caches, cache, pending, &reply);
       if (reply.view != 0 && reply.node_count > 1 && reply.error == 0
           && (pending->flags & ~FLAGS_WITHOUT_STATE) != 0)
         file_open_begin (caches, cache, pending, &reply);

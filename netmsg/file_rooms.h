@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The memory in which a cache keeps the contents of a long file.  A room belongs to its cache, and
+/* The memory in which a cache keeps the contents of a file.  A room belongs to its cache, and
    may be gone whenever the bridge was left.  */
 #ifndef NETMSG_FILE_ROOMS_H
 #define NETMSG_FILE_ROOMS_H
