@@ -55,8 +55,8 @@ measure_spread_alone()
 {
 	local _
 	for _ in $(seq "$bench_rounds"); do
-		time_of 'cd /srv/lua && rm -f *.o lua nodes && make -s -j2' >>"$logs/bench/build-plain"
-		time_of 'cd /srv/lua && rm -f *.o lua nodes && spread make -s -j2' >>"$logs/bench/build-spread"
+		time_of 'cd /srv/lua && rm -f *.o lua ../nodes && make -s -j2' >>"$logs/bench/build-plain"
+		time_of 'cd /srv/lua && rm -f *.o lua ../nodes && spread make -s -j2' >>"$logs/bench/build-spread"
 	done
 }
 

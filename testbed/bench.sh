@@ -273,12 +273,12 @@ bench_run() # RUN_FOLDER
 	step bench/reread 300 "a long file read again, on both machines" measure_reread
 	step bench/streams-loss 1800 "the same at 1 % loss" measure_streams_with_loss
 	step bench/down 60 "ending the machines" testbed/cluster --run "$bench_folder" down
-	step bench/cluster 120 "booting two machines as one cluster" boot_cluster 2 --input "1:$B/demo/lua.tar"
+	step bench/cluster 120 "booting two machines as one cluster" boot_cluster 2 --input "1:$B/demo/sources.tar"
 	bench_rounds=$bench_busy_rounds step bench/exec 300 "programs on the other node, in turns with programs at home" measure_exec
 	bench_rounds=$bench_busy_rounds step bench/spread 900 "jobs on two nodes, in turns with one" measure_spread
 	bench_rounds=$bench_busy_rounds step bench/compile 900 "sources compiled through a mount, and by two nodes" measure_compile
 	step bench/cluster-down 60 "ending the machines" testbed/cluster --run "$bench_folder" down
-	step bench/alone 120 "booting a cluster of one machine" boot_cluster 1 --input "1:$B/demo/lua.tar"
+	step bench/alone 120 "booting a cluster of one machine" boot_cluster 1 --input "1:$B/demo/sources.tar"
 	step bench/build 900 "a build under spread, in turns with one without" measure_spread_alone
 	step bench/alone-down 60 "ending the machine" testbed/cluster --run "$bench_folder" down
 	[ ! -e "$logs/bench/host.log" ] || figures_of_host

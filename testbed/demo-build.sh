@@ -1,31 +1,35 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# The demo's second part: three nodes build Lua together. Sourced by drove after demo.sh.
+# The demo's second part: three nodes build four programs together, and one of them fails. Sourced
+# by drove after demo.sh.
 
-# Builds a copy of the sources in /srv/NAME, by COMMAND. The nodes wrote into `nodes' what they compiled.
+demo_files_before_failure=8	# that node 3 begins
+
+# Builds a copy of the sources in /tmp/NAME, by COMMAND, and runs the programs. The nodes write into
+# the file `nodes' what they compile.
 build_copy() # NAME COMMAND
 {
-	on 1 240 "cp -R /srv/lua /srv/$1 && cd /srv/$1 && $2 && ./lua -e 'assert(2^10 == 1024)' && cat nodes" >"$logs/$1.nodes" ||
+	on 1 240 "cp -R /srv /tmp/$1 && cd /tmp/$1 && $2 && make -s check && cat nodes" >"$logs/$1.nodes" ||
 		complain "the build fails: $(tail -n 3 "$logs/$1.nodes")"
 }
 
-# The objects, and the program that was linked from them, are the same bytes.
+# The objects, and the programs that were linked from them, are the same bytes.
 same_as_alone() # NAME
 {
-	same "the files that node 1 made alone" "$(on 1 30 'cd /srv/alone && sha256sum *.o lua')" \
-		"$(on 1 30 "cd /srv/$1 && sha256sum *.o lua")"
+	local sums='sha256sum */*.o lua/lua make/make sqlite3/sqlite3 zlib/zlib'
+	same "the files that node 1 made alone" "$(on 1 60 "cd /tmp/alone && $sums")" "$(on 1 60 "cd /tmp/$1 && $sums")"
 }
 
-# Prints "node1 20, node2 13": how many files each node has compiled. If a file was compiled twice,
-# the last time counts.
+# Prints "NODE FILE" for each file, in order. If a file was compiled twice, the last time counts.
+compilers() # NAME
+{
+	awk '{ node[$2] = $1 } END { for (file in node) print node[file], file }' "$logs/$1.nodes" | sort
+}
+
+# Prints "node1 20, node2 13": how many files each node has compiled.
 shares() # NAME
 {
-	awk '{ node[$2] = $1 }
-		END {
-			for (file in node) count[node[file]]++
-			for (k = 1; k <= 9; k++)
-				if (count["node" k]) printf "%snode%d %d", comma++ ? ", " : "", k, count["node" k]
-		}' "$logs/$1.nodes"
+	compilers "$1" | cut -d ' ' -f 1 | uniq -c | awk '{ printf "%s%s %d", (NR > 1 ? ", " : ""), $2, $1 }'
 }
 
 build_alone()
@@ -33,33 +37,28 @@ build_alone()
 	build_copy alone 'make -s -j2' && note "$(shares alone)"
 }
 
-build_together()
-{
-	build_copy together 'spread make -s -j$(spread -n)' && same_as_alone together || return
-	[ "$(cut -d ' ' -f 1 "$logs/together.nodes" | sort -u | wc -l)" -gt 1 ] || complain "one node compiled everything" || return
-	note "$(shares together)"
-}
-
-# Node 2 watches the build through its mount of node 1, and node 3 fails when it has begun a file.
+# Node 3 watches the build through its mount of node 1, and fails when it has begun enough files.
 build_with_failure()
 {
 	local build failed
-	build_copy failing 'spread -r make -s -j$(spread -n)' &
+	build_copy together 'spread -r make -s -j$(spread -n)' &
 	build=$!
-	on 2 60 'until grep -q node3 /n/node1/srv/failing/nodes 2>/dev/null; do sleep 0.1; done' &&
+	on 3 60 "until [ -e /n/node1/tmp/together/nodes ]; do sleep 0.5; done
+		until [ \$(grep -c node3 /n/node1/tmp/together/nodes) -ge $demo_files_before_failure ]; do sleep 0.3; done" &&
 		testbed/cluster --run "$demo_folder" kill 3
 	failed=$?
 	wait "$build" || return
-	[ "$failed" = 0 ] || complain "node 3 compiled nothing" || return
-	same_as_alone failing && note "$(shares failing), $(cut -d ' ' -f 2 "$logs/failing.nodes" | sort | uniq -d | wc -l) again"
+	[ "$failed" = 0 ] || complain "node 3 compiled fewer than $demo_files_before_failure files" || return
+	same_as_alone together &&
+		note "$(shares together), $(cut -d ' ' -f 2 "$logs/together.nodes" | sort | uniq -d | wc -l) again"
 }
 
-# Prints a line for each node with the files that it has compiled.
+# Prints a line for each node and program, with the files that the node has compiled.
 show_shares() # NAME
 {
-	sort "$logs/$1.nodes" | awk '
-		$1 != node { if (node) print ""; node = $1; printf "    %s:", node }
-		{ sub(/\.c$/, "", $2); printf " %s", $2 }
+	compilers "$1" | tr / ' ' | awk '
+		$1 $2 != last { printf "%s    %s %s:", (NR > 1 ? "\n" : ""), $1, $2; last = $1 $2 }
+		{ sub(/\.c$/, "", $3); printf " %s", $3 }
 		END { print "" }' | fold -s -w 110
 }
 
@@ -67,10 +66,9 @@ demo_build() # RUN_FOLDER
 {
 	demo_folder=$1
 	demo_step cluster 180 "booting three machines as one cluster" testbed/cluster --run "$demo_folder" \
-		up 3 --join --watch $$ --input "1:$demo_data/lua.tar"
-	demo_step alone 240 "node 1: building Lua alone, make -j2" build_alone
-	demo_step together 300 "all nodes: building Lua, spread make" build_together
+		up 3 --join --watch $$ --input "1:$demo_data/sources.tar"
+	demo_step alone 240 "node 1: building SQLite, Lua, make and zlib alone" build_alone
+	demo_step together 300 "all nodes: the same by spread make, and node 3 loses its power" build_with_failure
 	show_shares together
-	demo_step failing 300 "the same, and node 3 loses its power" build_with_failure
 	demo_step down 60 "ending the machines" testbed/cluster --run "$demo_folder" down
 }

@@ -75,10 +75,9 @@ host-tests: testbed $(testbed_tests)
 
 -include $(wildcard $(B)/host/testbed/*.d $(B)/host/san/testbed/*.d $(B)/host/san/tests/testbed/*.d)
 
-# The demo's input: a part of SQLite's sources, so that the demo takes about a minute; a large file
+# The demo's input: a part of SQLite's sources, so that the demo ends within 90 s; a large file
 # that does not compress; and the checksums that this machine computes.
-demo_tree := src tool autoconf doc mptest $(addprefix ext/,expert fts3 icu intck lsm1 misc rbu recover \
-	repair rtree session userauth)
+demo_tree := src autoconf doc mptest $(addprefix ext/,expert icu intck recover repair rtree userauth)
 DEMO_BIG_BYTES := 67108864
 
 $(B)/demo/node1.tar: $(B)/host/mkdata testbed/demo-data.sh testbed/part.mk | $(B)/src/.sqlite3
@@ -94,17 +93,13 @@ $(B)/demo-small/node1.tar: $(B)/host/mkdata testbed/demo-data.sh testbed/part.mk
 $(B)/demo-small/node2.tar: $(B)/demo-small/node1.tar
 	@test -e $@
 
-# Lua's sources, which the demo's nodes compile.
-$(B)/demo/lua.tar: $(wildcard testbed/demo-build/*) testbed/part.mk | $(B)/src/.lua5.4
-	rm -rf $(B)/demo/lua
-	mkdir -p $(B)/demo/lua/srv/lua
-	cp $(B)/src/lua5.4/src/*.[ch] testbed/demo-build/* $(B)/demo/lua/srv/lua/
-	echo '#define DEB_HOST_MULTIARCH "lib"' >$(B)/demo/lua/srv/lua/lua5.4-deb-multiarch.h
-	chmod -R u=rwX,go=rX $(B)/demo/lua
-	tar -C $(B)/demo/lua --format=ustar --owner=0 --group=0 --numeric-owner --sort=name -cf $@ srv
+# The sources that the demo's nodes compile.
+$(B)/demo/sources.tar: testbed/demo-sources.sh $(wildcard testbed/demo-build/*) node/ports/make-config.h \
+		$(B)/node/sqlite3/.generated | $(B)/src/.lua5.4 $(B)/src/.make $(B)/src/.zlib
+	testbed/demo-sources.sh $(B)
 
 .PHONY: demo-data
-demo-data: $(B)/demo/lua.tar $(B)/demo/node1.tar $(B)/demo/node2.tar $(B)/demo-small/node1.tar $(B)/demo-small/node2.tar
+demo-data: $(B)/demo/sources.tar $(B)/demo/node1.tar $(B)/demo/node2.tar $(B)/demo-small/node1.tar $(B)/demo-small/node2.tar
 
 $(B)/host/bench/pagemap: testbed/bench/pagemap.c $(B)/host/core/pages.a $(B)/host/core/base.a
 	@mkdir -p $(@D)

@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# /bin/sqlite3: the shell of Debian's SQLite, unmodified, for tests. SQLite's Makefile joins the
-# sources to two files, and needs Tcl for that. Without Tcl the node is built without sqlite3, which
-# the demo does not need.
+# /bin/sqlite3: the shell of Debian's SQLite, unmodified. SQLite's Makefile joins the
+# sources to two files, and needs Tcl for that.
 
 sqlite3_tree := $(B)/node/sqlite3
 sqlite3_options := -DSQLITE_OMIT_LOAD_EXTENSION -DSQLITE_ENABLE_MATH_FUNCTIONS
@@ -21,7 +20,7 @@ $(B)/node/root/bin/sqlite3: $(sqlite3_tree)/.generated $(NODE_LIBC)
 	done
 	$(NODE_CC) -o $@ $(sqlite3_tree)/sqlite3.o $(sqlite3_tree)/shell.o -lm
 
-node_root_files += $(if $(shell command -v tclsh),$(B)/node/root/bin/sqlite3)
+node_root_files += $(B)/node/root/bin/sqlite3
 
 # The same programs for the host. The nodes must print the same as these.
 $(B)/host/reference/sqlite3: $(sqlite3_tree)/.generated

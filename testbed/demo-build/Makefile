@@ -1,14 +1,17 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Builds Lua on the nodes of the demo. Debian's own makefile needs programs that the nodes do not have.
-objects := $(patsubst %.c,%.o,$(filter-out luac.c,$(wildcard *.c)))
+# Builds four programs on the nodes of the demo. SQLite comes first, because one of its files takes
+# as long as all of Lua's.
+programs := sqlite3 lua make zlib
 
-lua: $(objects)
-	cc -o $@ $^ -lm
+.PHONY: all $(programs) check
+all: $(programs)
 
-.PHONY: objects
-objects: $(objects)
+$(programs):
+	$(MAKE) -C $@
 
-# The demo shows which node compiled what; a benchmark has the usual command.
-compile := sh compile
-%.o: %.c
-	$(compile) $<
+# zlib's program is its example minigzip.
+check:
+	test "$$(sqlite3/sqlite3 :memory: 'select 6 * 7')" = 42
+	lua/lua -e 'assert(2^10 == 1024)'
+	make/make -q -C lua
+	zlib/zlib <Makefile | gunzip | cmp - Makefile
