@@ -214,6 +214,7 @@ side_lanes()
 test_everything()
 {
 	local passed failed skipped
+	export DROVE_OTHER_CLUSTERS=1
 	rm -rf "$logs/test" && mkdir -p "$taken"
 	: >"$results" >"$failures"
 	counted_at=$SECONDS
