@@ -94,6 +94,7 @@ passes "the parent learns that the node is lost" within $((peer_timeout_s + slac
 equal "... and not that the program was killed" 158 "$(cat "$scratch/lost")"
 contains "killall names the node that it cannot reach" '^killall: node2 ' "$(on 1 'killall -s term nothing 2>&1')"
 cluster start 2 >"$scratch/start" 2>&1 || bail_out "node 2 starts again" "$scratch/start"
+sleep 1 # a mount that has just found no host says so again for a moment (REFUSED_PAUSE_US)
 equal "a node that starts again is found again" node2 "$(on 1 'on node2 uname -n')"
 equal "... and finds the others" node1 "$(on 2 'cat /n/node1/etc/hostname')"
 

@@ -70,7 +70,10 @@ full_queues (void)
   clock_gettime (CLOCK_MONOTONIC, &before);
   char byte = byte_at (other.at);
   clock_gettime (CLOCK_MONOTONIC, &after);
-  check (byte == 'a' && after.tv_sec - before.tv_sec < 2,
+  /* A tracer needs seconds for the messages of so many programs.  */
+  check (byte == 'a'
+             && after.tv_sec - before.tv_sec
+                    < (getenv ("TRACED") ? PAGER_KERNEL_ANSWER_MS / 1000 - 2 : 2),
          "others do not wait for kernels that take no messages", "%c, after %u s", byte,
          (unsigned)(after.tv_sec - before.tv_sec));
   for (unsigned i = 0; i < KERNELS; i++)
