@@ -3,6 +3,7 @@
    scheduler.  */
 #include <stdio.h>
 #include <stdlib.h>
+#include <time.h>
 
 #include "sim/options.h"
 #include "sim/place/world.h"
@@ -46,7 +47,8 @@ main (int argc, char **argv)
 {
   struct settings s = { .seed = 1, .worlds = 100 };
   uint64_t messages = 0, jobs = 0, lost = 0;
-  double average = 0, ideal = 0;
+  double average[2] = { 0 }, ideal[2] = { 0 }; /* without and with slow nodes */
+  time_t reported = time (NULL);
   const struct sim_option options[] = {
     { "seed", .number = &s.seed },
     { "worlds", .number = &s.worlds, .min = 1 },
@@ -73,14 +75,22 @@ main (int argc, char **argv)
       messages += r.messages;
       jobs += w.jobs;
       lost += r.lost;
-      average += r.average_us;
-      ideal += r.ideal_us;
+      average[w.slow] += r.average_us;
+      ideal[w.slow] += r.ideal_us;
+      if (time (NULL) - reported > 2)
+        {
+          reported = time (NULL);
+          fprintf (stderr, "sim-place: %llu of %llu worlds, all invariants hold\n",
+                   (unsigned long long)i + 1, (unsigned long long)s.worlds);
+        }
     }
   printf (
       "sim-place: %llu worlds, %llu jobs, %llu lost with their nodes, %llu messages; S0-S4 held\n",
       (unsigned long long)s.worlds, (unsigned long long)jobs, (unsigned long long)lost,
       (unsigned long long)messages);
-  if (ideal > 0)
-    printf ("time from arrival to end, over an ideal scheduler's: %.3f\n", average / ideal);
+  for (int slow = 0; slow < 2; slow++)
+    if (ideal[slow] > 0)
+      printf ("time from arrival to end, over an ideal scheduler's%s: %.3f\n",
+              slow ? ", with nodes that slow down" : "", average[slow] / ideal[slow]);
   return 0;
 }

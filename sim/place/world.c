@@ -63,6 +63,8 @@ struct world
   uint64_t last_job;  /* when the last job arrives */
   uint32_t jobs_open; /* neither ended nor lost */
   uint64_t total_us, ended;
+  /* Looking at all nodes takes long.  No deadline, and no violation of S3, is before these times.  */
+  uint64_t no_deadline_before, no_idling_before;
   bool failed;
 };
 
@@ -89,6 +91,12 @@ static uint64_t
 below (struct world *w, uint64_t limit)
 {
   return dr_random (&w->random) % limit;
+}
+
+static uint64_t
+earlier (uint64_t a, uint64_t b)
+{
+  return a < b ? a : b;
 }
 
 /* Returns an exponentially distributed number with this MEAN, at least 1.  */
@@ -296,6 +304,7 @@ drain (struct world *w, uint32_t number)
   bool idle = c.slots > c.slots_offered + c.slots_busy;
   n->idle_since = !idle ? NEVER : n->idle_since == NEVER ? w->now : n->idle_since;
   n->waiting_since = c.jobs_waiting ? longest_wait (w, number) : NEVER;
+  w->no_deadline_before = earlier (w->no_deadline_before, place_deadline (n->engine));
 }
 
 /* Half of the nodes grant no slots while they are slow.  The others go on, as a real node does.  */
@@ -389,6 +398,7 @@ something_fails (void *world, const struct event *e)
     node_dies (w, number);
   else
     w->nodes[number].hangs_until = w->now + below (w, 10 * HANG_US);
+  w->no_idling_before = 0; /* a hang may end earlier now */
   events_add (&w->events, (struct event){ .time = w->now + 1 + below (w, 2 * e->grant),
                                           .happen = something_fails,
                                           .grant = e->grant });
@@ -428,18 +438,24 @@ job_arrives (void *world, const struct event *e)
 static void
 check_idle (struct world *w)
 {
-  uint64_t idle = NEVER, waiting = NEVER;
+  uint64_t idle = NEVER, waiting = NEVER, hang_ends = NEVER;
+  if (w->now < w->no_idling_before)
+    return;
   for (uint32_t i = 0; i < w->o->nodes; i++)
     {
       const struct node *n = &w->nodes[i];
       if (n->hangs_until && w->now < n->hangs_until + 2 * HANG_US)
-        continue;
-      idle = n->idle_since < idle ? n->idle_since : idle;
-      waiting = n->waiting_since < waiting ? n->waiting_since : waiting;
+        {
+          hang_ends = earlier (hang_ends, n->hangs_until + 2 * HANG_US);
+          continue;
+        }
+      idle = earlier (idle, n->idle_since);
+      waiting = earlier (waiting, n->waiting_since);
     }
   uint64_t both = idle > waiting ? idle : waiting;
   if (both != NEVER && w->now > both + 2 * ROUND_TRIP_US)
     violate (w, "S3", "a slot is idle beside a waiting job", idle, waiting);
+  w->no_idling_before = earlier (hang_ends, earlier (both, w->now) + 2 * ROUND_TRIP_US);
 }
 
 static void
@@ -481,8 +497,10 @@ run (struct world *w)
   while (!w->failed)
     {
       uint32_t node = 0;
-      uint64_t deadline = next_deadline (w, &node);
       uint64_t event = w->events.count ? w->events.heap[0].time : NEVER;
+      if (w->no_deadline_before < event)
+        w->no_deadline_before = next_deadline (w, &node);
+      uint64_t deadline = w->no_deadline_before;
       if (deadline == NEVER && event == NEVER)
         break;
       if (deadline < event)

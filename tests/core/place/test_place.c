@@ -63,6 +63,16 @@ near_the_ideal (void **state)
   assert_true (ideal > 0 && average / ideal < 1.12);
 }
 
+static void
+a_thousand_nodes (void **state)
+{
+  struct place_world w
+      = { .seed = 1, .nodes = 1000, .slots = 2, .jobs = 5000, .load = 0.8, .length_us = 200000 };
+  struct place_result r;
+  assert_true (place_world_run (&w, &r));
+  assert_true (r.ideal_us > 0 && r.average_us / r.ideal_us < 1.12);
+}
+
 /* A hostile peer sends random messages. No slot gets two users, and the engine stays
    consistent.  */
 static void
@@ -142,7 +152,7 @@ main (void)
   const struct CMUnitTest tests[] = {
     cmocka_unit_test (worlds),       cmocka_unit_test (near_the_ideal),
     cmocka_unit_test (hostile_peer), cmocka_unit_test (allowance),
-    cmocka_unit_test (canaries),
+    cmocka_unit_test (canaries),     cmocka_unit_test (a_thousand_nodes),
   };
   return cmocka_run_group_tests (tests, NULL, NULL);
 }
