@@ -150,16 +150,16 @@ fetch_at (const struct file_caches *caches, const struct file_room *room, uint64
   return pending;
 }
 
-/* Returns whether another fetch ahead may begin.  A server ends the session of a machine for which
+/* Returns whether MORE fetches ahead may begin.  A server ends the session of a machine for which
    too many answers wait.  */
 static bool
-may_fetch_ahead (const struct file_caches *caches, const struct file_cache *cache)
+may_fetch_ahead (const struct file_caches *caches, const struct file_cache *cache, unsigned more)
 {
   unsigned count = 0;
 
   for (const struct pending *each = caches->fetches; each != NULL; each = each->next_fetch)
     count += each->cache == cache->number;
-  return count < FILE_FETCHES_AHEAD_MAX;
+  return count + more <= FILE_FETCHES_AHEAD_MAX;
 }
 
 /* Fetches ahead the pieces that ROOM lacks soon after AT, and that are not under way.  Several
@@ -171,8 +171,10 @@ fetch_ahead (struct file_caches *caches, struct file_cache *cache, const struct 
   uint64_t most = MIN (at + room->ahead_bytes, room->end), id = room->id;
   struct pending next = *read;
 
+  if (!may_fetch_ahead (caches, cache, FILE_FETCHES_TOGETHER))
+    return;
   next.asker.reply = MACH_PORT_NULL;
-  while (room != NULL && room->id == id && may_fetch_ahead (caches, cache)
+  while (room != NULL && room->id == id && may_fetch_ahead (caches, cache, 1)
          && (at = room_first_missing (room, at, most)) < most)
     {
       const struct pending *ahead = fetch_at (caches, room, at);
