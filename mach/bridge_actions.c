@@ -126,6 +126,8 @@ destroy_proxy (struct bridge *bridge, struct proxy *proxy)
   mach_port_t port = proxy->port;
   bool mapped = proxy->memory && memory_is_mapped (port);
 
+  if (proxy->memory)
+    controls_proxy_ends (&bridge->controls, proxy->number);
   proxies_destroy (&bridge->proxies, proxy, mapped);
   if (mapped)
     memory_is_lost (bridge->lost_memory, port);
@@ -195,8 +197,6 @@ drop (struct bridge *bridge, mach_port_t name, uint32_t count)
     while (count-- > 0)
       mach_port_deallocate (mach_task_self (), name);
   objects_dropped (&bridge->objects, name);
-  if (!rights_watches (bridge->rights, name))
-    controls_forget (&bridge->controls, name);
 }
 
 void

@@ -47,7 +47,7 @@ bridge_pass_on (struct bridge *bridge, uint32_t number, mach_msg_header_t *heade
     step_out_for_a_moment (bridge);
   if (status == DR_OK)
     {
-      controls_see_off (&bridge->controls, &taken.message);
+      controls_see_off (&bridge->controls, number, &taken.message);
       take_done (&taken);
     }
   else
@@ -63,6 +63,8 @@ static void
 finish_closing (struct bridge *bridge, struct proxy *proxy)
 {
   proxies_receive (&bridge->proxies, proxy, false);
+  if (proxy->memory)
+    controls_proxy_ends (&bridge->controls, proxy->number);
   mach_port_insert_right (mach_task_self (), proxy->port, proxy->port, MACH_MSG_TYPE_MAKE_SEND);
   rights_proxy_closed (bridge->rights, bridge_now (), proxy->number, proxy->port);
 }

@@ -9,58 +9,93 @@
 enum { ID_INIT = 2200, ID_TERMINATE = 2201 };
 enum { CONTROL_RIGHT, NAME_RIGHT, RIGHTS };
 
+/* A record owns a send right to the control port, and one to the name port.  */
 struct control
 {
-  mach_port_t name; /* the object's name port; a send right that we own */
+  mach_port_t name;
+  uint32_t proxy; /* number of the memory object's proxy */
   /* The kernel has no page in this range.  A pager that reads ahead fills it from below.  */
   uint64_t gap_from, gap_to;
   bool has_refusals; /* false: no page is refused */
 };
 
-void
-controls_forget (struct controls *controls, mach_port_t port)
+static void
+forget (struct controls *controls, mach_port_t port)
 {
   struct control *control = map_get (&controls->records, port);
 
   if (control == NULL)
     return;
   map_remove (&controls->records, port);
+  mach_port_deallocate (mach_task_self (), port);
   mach_port_deallocate (mach_task_self (), control->name);
   free (control);
 }
 
-/* Any task can send memory_object_init, and a relay sends the ports of another kernel.  */
+/* Ends the records of PROXY: all, or those whose objects have ended.  */
 static void
-begin (struct controls *controls, mach_port_t port, mach_port_t name)
+forget_of_proxy (struct controls *controls, uint32_t proxy, bool all)
 {
-  struct control *control;
+  const struct map *records = &controls->records;
 
-  if (map_get (&controls->records, port) != NULL
-      || kernel_object_kind (port) != KERNEL_OBJECT_CONTROL
-      || kernel_object_kind (name) != KERNEL_OBJECT_NAME
-      || (control = malloc (sizeof *control)) == NULL)
-    return;
-  *control = (struct control){ .name = name, .gap_to = UINT64_MAX };
-  if (mach_port_mod_refs (mach_task_self (), name, MACH_PORT_RIGHT_SEND, 1) != KERN_SUCCESS)
-    free (control);
-  else if (!map_put (&controls->records, port, control))
+  for (size_t i = 0; i < records->slots;)
     {
-      mach_port_deallocate (mach_task_self (), name);
-      free (control);
+      const struct control *control = records->keys[i] != 0 ? records->values[i] : NULL;
+
+      if (control != NULL && control->proxy == proxy
+          && (all || kernel_object_kind (records->keys[i]) != KERNEL_OBJECT_CONTROL))
+        forget (controls, records->keys[i]); /* another record may move to this slot */
+      else
+        i++;
     }
 }
 
 void
-controls_see_off (struct controls *controls, const struct wire_message *message)
+controls_proxy_ends (struct controls *controls, uint32_t proxy)
+{
+  forget_of_proxy (controls, proxy, true);
+}
+
+static bool
+add_reference (mach_port_t port)
+{
+  return mach_port_mod_refs (mach_task_self (), port, MACH_PORT_RIGHT_SEND, 1) == KERN_SUCCESS;
+}
+
+/* Any task can send memory_object_init, and a relay sends the ports of another kernel.  */
+static void
+begin (struct controls *controls, uint32_t proxy, mach_port_t port, mach_port_t name)
+{
+  struct control *control;
+
+  forget_of_proxy (controls, proxy, false);
+  if (map_get (&controls->records, port) != NULL
+      || kernel_object_kind (port) != KERNEL_OBJECT_CONTROL
+      || kernel_object_kind (name) != KERNEL_OBJECT_NAME || !add_reference (port))
+    return;
+  control = malloc (sizeof *control);
+  if (control == NULL || !map_put (&controls->records, port, control))
+    {
+      free (control);
+      mach_port_deallocate (mach_task_self (), port);
+      return;
+    }
+  *control = (struct control){ .name = add_reference (name) ? name : MACH_PORT_NULL,
+                               .proxy = proxy,
+                               .gap_to = UINT64_MAX };
+}
+
+void
+controls_see_off (struct controls *controls, uint32_t proxy, const struct wire_message *message)
 {
   const struct wire_right *rights = message->rights;
 
   if (message->rights_count != RIGHTS || rights[CONTROL_RIGHT].reference != WIRE_LOCAL)
     return;
   if (message->id == ID_INIT && rights[NAME_RIGHT].reference == WIRE_LOCAL)
-    begin (controls, rights[CONTROL_RIGHT].name, rights[NAME_RIGHT].name);
+    begin (controls, proxy, rights[CONTROL_RIGHT].name, rights[NAME_RIGHT].name);
   else if (message->id == ID_TERMINATE && rights[CONTROL_RIGHT].disposition == WIRE_RECEIVE)
-    controls_forget (controls, rights[CONTROL_RIGHT].name);
+    forget (controls, rights[CONTROL_RIGHT].name);
 }
 
 void
@@ -98,7 +133,9 @@ look (struct control *control, uint64_t from)
 
   if (mach_vm_object_pages (control->name, &pages, &count) != KERN_SUCCESS)
     count = 0;
-  *control = (struct control){ .name = control->name, .gap_from = from, .gap_to = UINT64_MAX };
+  control->gap_from = from;
+  control->gap_to = UINT64_MAX;
+  control->has_refusals = false;
   for (const vm_page_info_t *page = pages; page < pages + count; page++)
     {
       bool is_refused = page->vpi_state & VPI_STATE_ERROR;

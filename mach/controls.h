@@ -27,12 +27,13 @@ struct controls
   struct map records; /* name of a control port -> struct control */
 };
 
-/* Looks at a MESSAGE that leaves this machine.  memory_object_init begins a record, and
+/* Looks at a MESSAGE that leaves through PROXY, a number.  memory_object_init begins a record, and
    memory_object_terminate ends it.  The rights stay the message's.  */
-void controls_see_off (struct controls *controls, const struct wire_message *message);
+void controls_see_off (struct controls *controls, uint32_t proxy,
+                       const struct wire_message *message);
 
-/* Ends the record of PORT, if there is one.  Call it when no peer holds PORT any more.  */
-void controls_forget (struct controls *controls, mach_port_t port);
+/* Ends the records that began at PROXY, because no more messages leave through it.  */
+void controls_proxy_ends (struct controls *controls, uint32_t proxy);
 
 /* Tells that the kernel gets pages in the range.  REFUSED: it gets an error in their place.  */
 void controls_answered (struct controls *controls, mach_port_t port, uint64_t from, uint64_t to,

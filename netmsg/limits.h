@@ -79,9 +79,8 @@
 /* The contents of longer files.  All file caches together may use these shares of memory for
    them.  */
 #define FILE_CONTENTS_SHARES 4
-#define FILE_FREE_MEMORY_PART 3 /* they give it back if less of the machine's memory is free */
-#define FILE_READ_BYTES_INLINE \
-  2048 /* MIG's stubs take a longer answer to a read only out of line */
+#define FILE_FREE_MEMORY_PART 3     /* they give it back if less of the machine's memory is free */
+#define FILE_READ_BYTES_INLINE 2048 /* MIG's stubs take longer data only out of line */
 #define FILE_PIECE_BYTES (64u << 10)
 #define FILE_PART_BYTES (12u << 20)         /* kept of a file that is too long for that memory */
 #define FILE_FETCH_WHOLE_BYTES (256u << 10) /* a file up to this length is fetched at once */

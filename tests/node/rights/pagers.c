@@ -5,6 +5,7 @@
 #include <mach/gnumach.h>
 #include <mach/mig_errors.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 #define ENDLESS_BYTES (UINT64_C (1) << 62)
 #define PAGE_BYTES 4096
@@ -208,6 +209,23 @@ a_refused_page_cannot_be_locked (void)
   return end ();
 }
 
+/* netmsg's stand-ins are such pagers.  */
+static bool
+a_pager_need_not_keep_the_control_port (void)
+{
+  mach_msg_type_name_t disposition;
+
+  CHECK (begin ());
+  drop (control);
+  usleep (SHORT_MS * 1000);
+  CHECK (ask_ints (box, BOX_TOUCH, 0, NULL, 2, 0, BOX_READS));
+  CHECK (kernel_sends (DATA_REQUEST, WAIT_MS));
+  CHECK (message_next_right (&message, &control, &disposition));
+  CHECK (supply (0, PAGE_BYTES, true) == KERN_SUCCESS);
+  CHECK (flush (0, PAGE_BYTES) == KERN_SUCCESS);
+  return end ();
+}
+
 static bool
 an_endless_range_is_refused (void)
 {
@@ -302,6 +320,7 @@ const struct test pager_tests[] = {
   TEST_OF_NODES (a_supply_must_have_whole_pages),
   TEST_OF_NODES (a_supply_with_a_reply_must_bring_new_pages),
   TEST_OF_NODES (a_refused_page_cannot_be_locked),
+  TEST_OF_NODES (a_pager_need_not_keep_the_control_port),
   TEST_OF_NODES (an_endless_range_is_refused),
   TEST_OF_NODES (a_change_that_would_fail_is_refused),
   TEST_OF_NODES (a_peer_cannot_speak_for_the_kernel),
