@@ -122,6 +122,8 @@ add_program (struct node *node, const char *name)
 static void
 add_program_on (const char *node, const char *name)
 {
+  if (strcmp (name, "init") == 0 || strcmp (name, "netmsg") == 0)
+    return; /* servers, although they are not in /hurd */
   for (unsigned i = 0; name[0] && i < count; i++)
     if (strcmp (nodes[i].name, node) == 0)
       add_program (&nodes[i], name);
