@@ -9,8 +9,9 @@ demo_files_before_failure=8	# that node 3 begins
 # the file `nodes' what they compile.
 build_copy() # NAME COMMAND
 {
-	on 1 240 "cp -R /srv /tmp/$1 && cd /tmp/$1 && $2 && make -s check && cat nodes" >"$logs/$1.nodes" ||
-		complain "the build fails: $(tail -n 3 "$logs/$1.nodes")"
+	on 1 240 "cp -R /srv /tmp/$1 && cd /tmp/$1 && $2 && make -s check" || complain "the build fails" || return
+	# The console also shows the servers' messages about the lost node.
+	on 1 20 "cat /tmp/$1/nodes" | tr -d '\r' | grep '^node[0-9]* ' >"$logs/$1.nodes"
 }
 
 # The objects, and the programs that were linked from them, are the same bytes.

@@ -77,7 +77,7 @@ host-tests: testbed $(testbed_tests)
 
 # The demo's input: a part of SQLite's sources, so that the demo ends within 90 s; a large file
 # that does not compress; and the checksums that this machine computes.
-demo_tree := src autoconf doc mptest $(addprefix ext/,expert icu intck recover repair rtree userauth)
+demo_tree := autoconf doc mptest $(addprefix ext/,expert icu intck misc rbu recover repair rtree userauth)
 DEMO_BIG_BYTES := 67108864
 
 $(B)/demo/node1.tar: $(B)/host/mkdata testbed/demo-data.sh testbed/part.mk | $(B)/src/.sqlite3
