@@ -44,7 +44,7 @@ show_failures()
 	while read -r log; do
 		say "--- $log"
 		# Print TAP's failures with their details, or else the end of the log.
-		grep -aE -A 6 '^\r*(not ok|FAIL)' "$log" | head -n "$failed_log_lines" | cut -c 1-160 | grep . ||
+		grep -aE -A 6 $'^\r*(not ok|FAIL)' "$log" | head -n "$failed_log_lines" | cut -c 1-160 | grep . ||
 			grep -av '^[[:space:]]*$' "$log" | tail -n "$failed_log_lines" | cut -c 1-160
 	done <"$failures"
 }
@@ -159,8 +159,8 @@ node_tests()
 		on_test_node "$node_test_limit_s" "/tests/$name" >"$log" 2>&1
 		status=$?
 		count_node_program "$name" "$log" "$status"
-		# After a timeout or a crash, start a new node for the next program.
-		[ "$status" -lt 124 ] || start_test_node || {
+		# A failure may have harmed a server. The next program gets a new node.
+		[ "$status" = 0 ] || start_test_node || {
 			count_results "node: boot after $name" "$logs/test/node-boot.log" 0 0 0 "does not boot"
 			return
 		}
