@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* init is the first task. It starts the servers and then the shell. After that it reaps orphans,
-   reports crashes, and carries output to the kernel's console.  */
+   starts passive translators, watches the free memory, and carries output to the
+   kernel's console.  */
 #ifndef INIT_H
 #define INIT_H
 
@@ -72,11 +73,6 @@ boolean_t translators_demux (mach_msg_header_t *request, mach_msg_header_t *repl
    rights of this machine.  */
 bool translators_root (mach_port_t control, const_idarray_t users, mach_msg_type_number_t count,
                        mach_port_t *file);
-
-/* ---- exceptions.c */
-/* From now on each crash of a descendant is reported, and the task is ended with the matching
-   signal.  */
-void exceptions_prepare (void);
 
 /* ---- tasks.c */
 /* Returns all tasks of the node.  The caller owns the array and a send right to each task.  On

@@ -47,7 +47,6 @@ main (int argc, char **argv)
       fprintf (stderr, "init: only the kernel can start this program, as its first task\n");
       return 1;
     }
-  exceptions_prepare ();
   servers_prepare ();
   if (archive_read (boot.device_master, "rd0", &archive))
     fail ("there is no ramdisk rd0: the second module of the boot line must be base.tar "
