@@ -94,6 +94,12 @@ filemap_size (const struct node *node)
 {
   return node->size;
 }
+uint32_t
+filemap_losses (const struct node *node)
+{
+  return 0;
+}
+
 error_t
 filemap_sync_everything (void)
 {

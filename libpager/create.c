@@ -40,9 +40,9 @@ clean (void *object)
   struct pager *pager = object;
   if (pager->read_only)
     side_port_end (pager->read_only);
-  pages_destroy (pager->pages);
   if (pager->complete)
     pager_clear_user_data (pager->upi);
+  pages_destroy (pager->pages);
   pthread_cond_destroy (&pager->woken);
   pthread_mutex_destroy (&pager->lock);
 }

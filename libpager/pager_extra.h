@@ -43,9 +43,11 @@ struct pager_statistics
   uint64_t pages_read, pages_written, pages_unlocked; /* by callbacks */
   uint64_t reads, writes;                             /* as runs of pages */
   uint64_t lost_clients; /* kernels that died, or did not answer in time */
+  uint64_t lost_writers; /* those of them that could write a page, and may have changed it */
   uint64_t faults;       /* messages that broke the protocol */
   uint32_t clients;      /* at this moment */
 };
+/* Stores the numbers of PAGER in *STATISTICS.  pager_clear_user_data may still call this.  */
 void pager_get_statistics (struct pager *pager, struct pager_statistics *statistics);
 
 /* Returns the number of messages between the pager and kernels in both directions, without those

@@ -9,6 +9,7 @@ pager_get_statistics (struct pager *pager, struct pager_statistics *statistics)
   *statistics = pager->statistics;
   pages_count (pager->pages, &counts);
   pthread_mutex_unlock (&pager->lock);
+  statistics->lost_writers = counts.lost_writers;
   statistics->faults += counts.faults;
 }
 

@@ -159,12 +159,29 @@ split_ask (struct pages *p, unsigned place, struct ask *a)
   return true;
 }
 
+static uint64_t
+sooner (uint64_t a, uint64_t b)
+{
+  return a < b ? a : b;
+}
+
+/* A reply travels behind the changed pages, which may take long on a slow link.  */
+uint64_t
+ask_deadline (const struct pages *p, const struct client *c, const struct ask *a)
+{
+  uint64_t limit = p->config.limit_us;
+  if (!a->reply)
+    return a->sent + p->config.fence_us;
+  return sooner (c->wrote_back > a->sent ? c->wrote_back : a->sent,
+                 a->sent + (PAGES_LIMITS_OF_WRITER - 1) * limit)
+         + limit;
+}
+
 static void
 owes_longer (struct pages *p, unsigned place)
 {
   struct client *c = &p->clients[place];
   struct ask *next;
-  uint64_t limit = p->config.limit_us;
   for (struct ask *a = c->first_ask; a; a = next)
     {
       if (!a->reply && p->now - a->sent >= p->config.fence_us && !split_ask (p, place, a))
@@ -173,7 +190,7 @@ owes_longer (struct pages *p, unsigned place)
           a->sent = p->now;
         }
       next = a->next;
-      if (a->reply ? !CANARY (CANARY_NO_FENCE) && p->now - a->sent >= limit : false)
+      if (a->reply && !CANARY (CANARY_NO_FENCE) && p->now >= ask_deadline (p, c, a))
         {
           client_drop (p, place, PAGES_SILENT);
           return;
@@ -188,12 +205,6 @@ owes_longer (struct pages *p, unsigned place)
       *(c->last_ask ? &c->last_ask->next : &c->first_ask) = a;
       c->last_ask = a;
     }
-}
-
-static uint64_t
-sooner (uint64_t a, uint64_t b)
-{
-  return a < b ? a : b;
 }
 
 void
@@ -230,7 +241,7 @@ pages_deadline (const struct pages *p)
       for (const struct ask *a = c->number ? c->first_ask : NULL; a && (without || !with);
            a = a->next)
         {
-          at = sooner (at, a->sent + (a->reply ? p->config.limit_us : p->config.fence_us));
+          at = sooner (at, ask_deadline (p, c, a));
           with |= a->reply;
           without -= !a->reply;
         }
@@ -242,6 +253,7 @@ struct dropping
 {
   unsigned place;
   bool lost;
+  bool wrote; /* the client could write one of the pages */
 };
 
 static void
@@ -259,6 +271,7 @@ drop_from_page (struct pages *p, struct page *page, void *ctx)
     page->s.next_error = 0;
   if (page->ahead == d->place + 1)
     page->ahead = 0;
+  d->wrote |= wrote;
   if (wrote && d->lost)
     page->s.lost = 1;
   page_poke (p, page);
@@ -274,13 +287,14 @@ forgive_page (struct pages *p, struct page *page, void *ctx)
 void
 client_forget (struct pages *p, unsigned place, bool lost)
 {
-  struct dropping d = { place, lost };
+  struct dropping d = { place, lost, sets_have_writer (p, place) };
   while (p->clients[place].first_ask)
     ask_end (p, place, p->clients[place].first_ask);
   for (struct call *call = p->first_call; call; call = call->next)
     call->todo &= ~bit_of (place);
   map_each_active (p, 0, map_pages (p), drop_from_page, &d);
   sets_forget_client (p, place, lost);
+  p->lost_writers += lost && d.wrote;
 }
 
 void

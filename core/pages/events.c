@@ -353,6 +353,8 @@ take_data (struct pages *p, struct page *page, const struct returned *r)
   size_t bytes = p->config.page_bytes;
   bool writer = page->s.writer == r->place + 1;
   bool holds = writer || page->s.readers & bit_of (r->place);
+  if (writer)
+    p->clients[r->place].wrote_back = p->now;
   if (r->dirty && writer && !p->clients[r->place].read_only)
     {
       if (CANARY (CANARY_OLD_WRITE) && page->unsaved.buf)

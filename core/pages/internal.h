@@ -170,8 +170,9 @@ struct client
   /* The client was refused pages in this range, and no record tells which.  They were beyond the
      extent, or the client had another place then.  */
   uint64_t beyond, beyond_end;
-  bool refused;                                 /* the client was refused a page, at any time */
-  uint64_t heard;                               /* the time of its last request */
+  bool refused;        /* the client was refused a page, at any time */
+  uint64_t heard;      /* the time of its last request */
+  uint64_t wrote_back; /* when it last returned a page that it could write */
   struct request *first_request, *last_request; /* requests that wait for a place */
   uint32_t requests;
   bool yields; /* the client gives back its pages, and then its place to another one */
@@ -223,7 +224,7 @@ struct pages
   uint64_t bytes;
   uint64_t now;
   uint64_t stamp; /* number of the last dirty return */
-  uint64_t faults;
+  uint64_t faults, lost_writers;
   bool closing; /* a shutdown has begun, and kernels get no more pages */
   bool ended;   /* everything was returned after that */
   bool hungry;  /* memory was short for some action */
@@ -282,6 +283,8 @@ void sets_done (struct pages *p);
    state and is never freed.  */
 uint32_t set_intern (struct pages *p, const struct state *s);
 void set_drop (struct pages *p, uint32_t index, uint32_t refs);
+/* Returns whether the client at PLACE may write a page that is not active.  */
+bool sets_have_writer (const struct pages *p, unsigned place);
 /* Removes SLOT from all sets.  LOST: its changes are lost.  Cannot fail.  */
 void sets_forget_client (struct pages *p, unsigned place, bool lost);
 /* Marks lost pages as valid, when no client is left that could have seen the lost data.  */
@@ -334,6 +337,8 @@ struct ask *ask_new (struct pages *p, unsigned place, enum ask_kind kind, uint64
 void ask_end (struct pages *p, unsigned place, struct ask *ask);
 /* Records that the client answered for page NUMBER by returning it.  */
 void ask_answered (struct pages *p, unsigned place, uint64_t number);
+/* Returns when client C must have answered A.  */
+uint64_t ask_deadline (const struct pages *p, const struct client *c, const struct ask *a);
 /* Returns whether pages that SLOT did not ask for are on their way to it.  */
 bool ask_offers (const struct pages *p, unsigned place);
 /* Returns whether a call's LOCK that covers the page is under way to SLOT.  FLUSH: one that takes

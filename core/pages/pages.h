@@ -45,7 +45,8 @@
 #ifndef PAGES_PLACES
 #define PAGES_PLACES 64u
 #endif
-#define PAGES_RUN_MAX 64u /* pages in one action, except calls' LOCKs and STORE_READs */
+#define PAGES_LIMITS_OF_WRITER 60u /* see limit_us */
+#define PAGES_RUN_MAX 64u          /* pages in one action, except calls' LOCKs and STORE_READs */
 #define PAGES_LOCK_MAX (UINT64_C (1) << 20) /* pages in one LOCK of a call */
 #define PAGES_AHEAD_MAX 1024u               /* pages in one STORE_READ */
 #define PAGES_REQUEST_PAGES_MAX 1024u       /* pages in one data_request or data_unlock */
@@ -69,7 +70,9 @@ struct pages_config
   /* Minimum hold: how long a kernel keeps a page before another one gets it; 0: none.  */
   uint64_t hold_us;
   uint64_t fence_us; /* a return that should come by itself is asked for after this time */
-  uint64_t limit_us; /* a client that owes an answer for so long is dropped */
+  /* A client that owes an answer for so long is dropped.  The time begins again when the client
+     returns a page that it could write, up to PAGES_LIMITS_OF_WRITER times as long in all.  */
+  uint64_t limit_us;
   uint64_t retry_us; /* delay of the next try after a lack of memory */
   /* Most pages read for one request, up to PAGES_AHEAD_MAX; 1: no reading ahead.  */
   uint32_t ahead_pages;
@@ -251,8 +254,9 @@ bool pages_next (struct pages *pages, struct pages_action *action);
 struct pages_counts
 {
   uint64_t clients, sets, active, waiters, asks, calls;
-  uint64_t faults; /* messages so far that broke the protocol */
-  uint64_t bytes;  /* allocated, without the data of pages */
+  uint64_t faults;       /* messages so far that broke the protocol */
+  uint64_t lost_writers; /* clients so far that died or fell silent while they could write a page */
+  uint64_t bytes;        /* allocated, without the data of pages */
 };
 void pages_count (const struct pages *pages, struct pages_counts *counts);
 

@@ -215,6 +215,15 @@ forgive (struct state *s, unsigned place, bool lost)
   s->lost = 0;
 }
 
+bool
+sets_have_writer (const struct pages *p, unsigned place)
+{
+  for (uint32_t i = 1; i < p->sets_used; i++)
+    if (p->sets[i].refs && p->sets[i].state.writer == place + 1)
+      return true;
+  return false;
+}
+
 void
 sets_forget_client (struct pages *p, unsigned place, bool lost)
 {

@@ -26,6 +26,7 @@ pages_count (const struct pages *p, struct pages_counts *counts)
                                    .waiters = p->waiters,
                                    .asks = count_asks (p),
                                    .faults = p->faults,
+                                   .lost_writers = p->lost_writers,
                                    .bytes = p->bytes + sizeof *p };
   for (uint32_t i = 1; i < p->sets_used; i++)
     counts->sets += p->sets[i].refs != 0;
@@ -150,6 +151,7 @@ put_client (const struct digest *d, const struct client *c)
                   | (uint64_t)a->fence << 46 | a->count << 16 | a->first);
       put (d, a->pending);
       put (d, d->p->now - a->sent);
+      put (d, ask_deadline (d->p, c, a) - a->sent);
       put (d, call_place (d, a->call));
     }
 }

@@ -282,6 +282,21 @@ filemap_sync_all (struct node *node, bool wait)
   return error;
 }
 
+/* MAP's pager may be about to end.  It cannot while the caller has the lock.  */
+static uint32_t
+lost_writers (const struct user_pager_info *map)
+{
+  struct pager_statistics statistics;
+  pager_get_statistics (map->pager, &statistics);
+  return statistics.lost_writers;
+}
+
+uint32_t
+filemap_losses (const struct node *node)
+{
+  return node->losses + (node->filemap ? lost_writers (node->filemap) : 0);
+}
+
 error_t
 filemap_sync_everything (void)
 {
@@ -474,6 +489,7 @@ pager_clear_user_data (struct user_pager_info *map)
   bool lock = !locked_here;
   if (lock)
     server_lock ();
+  map->node->losses += lost_writers (map);
   if (map->node->filemap == map)
     map->node->filemap = NULL;
   *map->link = map->next;

@@ -40,6 +40,8 @@ error_t filemap_sync_all (struct node *node, bool wait);
 /* The same for all files.  Returns at once: each file can have a kernel that does not answer, and
    nobody shall have to wait for all of them to shut the machine down.  */
 error_t filemap_sync_everything (void);
+/* Returns a number that grows whenever a kernel is lost that may have changed NODE.  */
+uint32_t filemap_losses (const struct node *node);
 
 /* Between these two calls no other request changes the size or the data of NODE.
    filemap_begin_change WAITS, and returns HURD_EUSERS if too many requests wait.  Without a pager

@@ -236,7 +236,15 @@ S_file_sync (open_t open, mach_port_t reply, mach_msg_type_name_t reply_type, in
   if (!open)
     return HURD_EOPNOTSUPP;
   mode_t mode = open_node (open)->mode;
-  return S_ISREG (mode) || S_ISDIR (mode) ? filemap_sync_all (open_node (open), wait) : HURD_EINVAL;
+  if (!S_ISREG (mode) && !S_ISDIR (mode))
+    return HURD_EINVAL;
+  error_t error = filemap_sync_all (open_node (open), wait);
+  if (error && error != HURD_EIO)
+    return error;
+  /* Each open file hears of lost changes once, as on Linux.  */
+  uint32_t known = open->description->losses;
+  open->description->losses = filemap_losses (open_node (open));
+  return open->description->losses == known ? error : HURD_EIO;
 }
 
 kern_return_t

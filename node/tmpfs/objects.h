@@ -50,6 +50,7 @@ struct description
   int flags; /* HURD_O_READ, HURD_O_WRITE, HURD_O_APPEND and others */
   int64_t offset;
   pid_t owner;
+  uint32_t losses; /* filemap_losses at the open, or at the last file_sync */
 };
 
 /* A port of an open file, with the rights of one user.  */

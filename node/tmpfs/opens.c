@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <hurd_abi.h>
 
+#include "filemap.h"
 #include "limits.h"
 #include "objects.h"
 
@@ -97,6 +98,7 @@ description_make (struct node *node, int flags, struct surroundings *around)
   description->node = node;
   description->around = around;
   description->flags = flags;
+  description->losses = filemap_losses (node);
   around->references++;
   node_opened (node);
   return description;

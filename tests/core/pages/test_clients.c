@@ -139,6 +139,38 @@ silent_client_is_dropped_at_the_limit (void **state)
   stop (&h);
 }
 
+/* Lets a client owe a reply, and return a page again and again.  Returns how long it was kept.  */
+static uint64_t
+time_with_returns (unsigned access)
+{
+  struct harness h;
+  struct pages_counts counts = { .clients = 2 };
+  start (&h, NULL);
+  uint32_t a = join (&h, false), b = join (&h, false);
+  get (&h, a, 3, access, 7);
+  get (&h, a, 4, PAGES_READ, 7);
+  request (&h, b, 4, PAGES_WRITE);
+  uint64_t asked = h.now;
+  for (; counts.clients == 2; pages_count (h.pages, &counts))
+    {
+      give_back (&h, a, 3, 1, 7, false, true);
+      at (&h, h.now + LIMIT / 2);
+      while (pages_next (h.pages, &h.a))
+        continue;
+    }
+  assert_int_equal (counts.lost_writers, access == PAGES_WRITE);
+  stop (&h);
+  return h.now - asked;
+}
+
+static void
+writer_that_returns_pages_has_more_time (void **state)
+{
+  assert_in_range (time_with_returns (PAGES_WRITE), PAGES_LIMITS_OF_WRITER * LIMIT,
+                   (PAGES_LIMITS_OF_WRITER + 1) * LIMIT);
+  assert_in_range (time_with_returns (PAGES_READ), LIMIT, 2 * LIMIT);
+}
+
 static void
 read_only_port_never_writes (void **state)
 {
@@ -370,6 +402,7 @@ main (void)
     cmocka_unit_test (what_a_dead_writer_returned_is_not_lost),
     cmocka_unit_test (loss_is_forgotten_when_no_client_is_left),
     cmocka_unit_test (silent_client_is_dropped_at_the_limit),
+    cmocka_unit_test (writer_that_returns_pages_has_more_time),
     cmocka_unit_test (read_only_port_never_writes),
     cmocka_unit_test (sync_waits_for_the_store),
     cmocka_unit_test (sync_and_revocation_cross),
