@@ -113,6 +113,7 @@ wire_measure (const void *body, size_t bytes, bool complex, struct wire_needs *n
 {
   struct wire_walk walk;
   struct wire_item item;
+  uint32_t out_of_line = 0;
 
   memset (needs, 0, sizeof *needs);
   if (bytes > WIRE_BODY_BYTES_MAX || bytes % WIRE_SIZE_UNIT != 0)
@@ -122,6 +123,8 @@ wire_measure (const void *body, size_t bytes, bool complex, struct wire_needs *n
   wire_walk (&walk, body, bytes);
   while (wire_next (&walk, &item))
     {
+      if (!item.is_inline && ++out_of_line > WIRE_REGIONS_MAX)
+        return DR_INVALID;
       if (item.ports)
         {
           if (item.number > WIRE_RIGHTS_MAX - needs->rights)
@@ -132,8 +135,7 @@ wire_measure (const void *body, size_t bytes, bool complex, struct wire_needs *n
         }
       else if (!item.is_inline)
         {
-          if (++needs->regions > WIRE_REGIONS_MAX)
-            return DR_INVALID;
+          needs->regions++;
           needs->region_bytes += item.bytes;
         }
     }

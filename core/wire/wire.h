@@ -40,7 +40,7 @@
 /* Limits for messages, from a task or from a peer.  */
 #define WIRE_BODY_BYTES_MAX (4u << 20) /* inline part of one message */
 #define WIRE_RIGHTS_MAX 16384u         /* port slots in one message */
-#define WIRE_REGIONS_MAX 65536u        /* out-of-line data items */
+#define WIRE_REGIONS_MAX 64u           /* out-of-line items; even the shortest takes a page */
 #define WIRE_REGION_BYTES_MAX (UINT64_C (1) << 40)
 #define WIRE_RECEIVES_MAX 1024u /* receive rights in one message */
 

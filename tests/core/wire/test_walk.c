@@ -81,6 +81,20 @@ build_complex (struct body *b)
   item (b, 21, 64, 0, true, false, NULL, 0);
 }
 
+/* Arrays of rights count, too, because each item takes a page.  */
+static void
+few_items_are_out_of_line (void **state)
+{
+  struct body b = { { 0 }, 0 };
+  struct wire_needs needs;
+
+  for (unsigned i = 0; i < WIRE_REGIONS_MAX; i++)
+    item (&b, i % 2 ? WIRE_SEND : 9, 32, 1, false, false, &word, sizeof word);
+  assert_int_equal (wire_measure (b.bytes, b.size, true, &needs), DR_OK);
+  item (&b, 9, 8, 1, false, false, &word, sizeof word);
+  assert_int_equal (wire_measure (b.bytes, b.size, true, &needs), DR_INVALID);
+}
+
 static void
 rights_and_regions (void **state)
 {
@@ -229,6 +243,7 @@ main (void)
   const struct CMUnitTest tests[] = {
     cmocka_unit_test (every_inline_type),
     cmocka_unit_test (rights_and_regions),
+    cmocka_unit_test (few_items_are_out_of_line),
     cmocka_unit_test (cut_anywhere),
     cmocka_unit_test (refused),
     cmocka_unit_test (odd_sizes),
