@@ -6,8 +6,9 @@
    own, and no pager is asked for it again.
 
    Nearly always the pages are there at once. So the thread that received the request touches them
-   itself, and a watch thread looks at it every WATCH_TICK_MS. At the second look the touching
-   thread is called back, and a new thread waits for that request's memory. For the next WARY_TICKS
+   itself, and a watch thread looks at it every WATCH_TICK_MS. From the second look on, a
+   thread that waits for a page is called back, and a new thread waits for that request's memory.
+   For the next WARY_TICKS
    every request with memory gets such a thread at once. So slow pagers delay a server only a
    little.
 
@@ -82,12 +83,6 @@ static bool
 is_for_pager (const mach_msg_header_t *request)
 {
   return request->msgh_id >= PAGER_FIRST && request->msgh_id <= PAGER_LAST;
-}
-
-static bool
-may_be_a_kernels (const mach_msg_header_t *request)
-{
-  return is_for_pager (request) && bytes_of (request) <= SHORT_BYTES;
 }
 
 /* Returns the control port that comes first in the requests of memory_object.defs, or null.  */
@@ -243,8 +238,7 @@ static void *
 wait_for_memory (void *argument)
 {
   struct waiting *own = argument;
-  struct touch touch
-      = { .request = own->request, .may_wait = true, .precious = may_be_a_kernels (own->request) };
+  struct touch touch = { .request = own->request, .may_wait = true };
   bool good = posix_touch_run (&touch);
 
   pthread_mutex_lock (&posix_watch.lock);
@@ -348,7 +342,7 @@ static bool
 keep_here (mach_msg_header_t *request, mach_port_t port)
 {
   const struct timespec pause = { 0, WATCH_TICK_MS * 1000000 };
-  struct touch touch = { .request = request, .precious = may_be_a_kernels (request) };
+  struct touch touch = { .request = request };
   struct waiting *own;
 
   if (!posix_touch_run (&touch))
@@ -431,6 +425,10 @@ mach_msg_request_is_here (mach_msg_header_t *request, mach_port_t port)
   /* The server takes a request for each one that it leaves here, so their number stays small.  */
   if (hand_over (request, port) || (is_for_pager (request) && keep_here (request, port)))
     return take_ready (request, port, room);
+  /* All threads are taken, perhaps by good requests that wait for the processor.  */
+  touch = (struct touch){ .request = request };
+  if (!waits && posix_touch_run (&touch))
+    return TRUE;
   refuse (request, KERN_RESOURCE_SHORTAGE);
   return FALSE;
 }

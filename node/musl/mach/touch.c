@@ -66,8 +66,7 @@ posix_touch_may_call_back (const struct touch *touch)
 
   if (touch->called_back)
     return false;
-  return !touch->precious
-         || thread_info (touch->thread, THREAD_BASIC_INFO, (thread_info_t)&info, &count)
+  return thread_info (touch->thread, THREAD_BASIC_INFO, (thread_info_t)&info, &count)
          || info.run_state != TH_STATE_RUNNING;
 }
 

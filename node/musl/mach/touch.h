@@ -27,7 +27,6 @@ struct touch
   mach_msg_header_t *request; /* whose memory is touched; if NULL, ALONE is touched */
   struct memory alone;
   bool may_wait;       /* is not called back for being slow */
-  bool precious;       /* the request may have the only copy of a kernel's pages */
   unsigned more_ticks; /* that it may take */
   bool maps;           /* the thread touches nothing, but is in vm_map */
   bool called_back;
@@ -61,7 +60,7 @@ posix_touch_body (const mach_msg_header_t *message)
 bool posix_touch_next (const mach_msg_header_t *message, const char **at, struct memory *memory);
 /* Touches the memory.  Returns whether all of it is this task's own now.  */
 bool posix_touch_run (struct touch *touch);
-/* Returns false if TOUCH was called back, or is precious and only waits for the processor.  The lock
+/* Returns false if TOUCH was called back, or if its thread runs or waits for the processor.  The lock
    is held.  */
 bool posix_touch_may_call_back (const struct touch *touch);
 /* Makes a thread return that waits in the kernel for a page.  The lock is held.  */

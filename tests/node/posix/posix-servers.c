@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Sends bad memory to every port that a program of the node serves.  No program may end.  The test
-   finds the programs and their ports itself, so it cannot forget a server.  */
+   finds the programs and their ports itself, so it cannot forget a server.  But good memory is
+   never taken for bad, however busy a server is.  */
 #define _GNU_SOURCE
 #include <fcntl.h>
 #include <hurd/process.h>
@@ -17,6 +18,8 @@ enum {
   SEND_MS = 1000,
   TOUCH_US = 500000, /* for the servers to touch the memory, and to give up */
   UNKNOWN_ID = 1,
+  WRITERS = 140, /* more than a server has threads for memory */
+  WRITE_BYTES = 1 << 20,
 };
 
 struct servers
@@ -116,6 +119,28 @@ memory_after_end_of_file (void)
   return (vm_address_t)memory;
 }
 
+static void
+test_many_writers (void)
+{
+  static char data[WRITE_BYTES];
+  int start[2], status, failed = 0;
+
+  pipe (start);
+  for (int i = 0; i < WRITERS; i++)
+    if (fork () == 0)
+      {
+        int null = open ("/dev/null", O_WRONLY);
+
+        close (start[1]);
+        read (start[0], data, 1);
+        _exit (write (null, data, sizeof data) != sizeof data);
+      }
+  close (start[1]);
+  while (wait (&status) > 0)
+    failed += status != 0;
+  check (failed == 0, "many programs write at once", "%d of %d failed", failed, WRITERS);
+}
+
 int
 main (void)
 {
@@ -124,6 +149,7 @@ main (void)
 
   setvbuf (stdout, NULL, _IOLBF, 0);
   find_servers (&servers);
+  test_many_writers ();
   test_memory (&servers, memory_after_end_of_file (), "all servers survive memory that fails");
   test_memory (&servers, (vm_address_t)map_silent (silent_port (), &control),
                "... and memory that never comes");
