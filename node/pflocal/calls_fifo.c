@@ -81,16 +81,26 @@ fifo_passes_on (const struct socket *end, mach_msg_id_t request)
          || request == IO_PATHCONF || request == IO_IDENTITY;
 }
 
-void
+bool
 fifo_pass_on (const struct socket *end, mach_msg_header_t *request)
 {
-  mach_msg_bits_t bits = request->msgh_bits;
-  request->msgh_bits = MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND, MACH_MSGH_BITS_REMOTE (bits))
-                       | (bits & MACH_MSGH_BITS_COMPLEX);
-  request->msgh_local_port = request->msgh_remote_port;
+  mach_msg_header_t came = *request;
+  request->msgh_bits
+      = MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND, MACH_MSGH_BITS_REMOTE (came.msgh_bits))
+        | (came.msgh_bits & MACH_MSGH_BITS_COMPLEX);
+  request->msgh_local_port = came.msgh_remote_port;
   request->msgh_remote_port = end->end->file;
-  if (mach_msg (request, MACH_SEND_MSG | MACH_SEND_TIMEOUT, request->msgh_size, 0, MACH_PORT_NULL,
-                0, MACH_PORT_NULL))
+  mach_msg_return_t result = mach_msg (request, MACH_SEND_MSG | MACH_SEND_TIMEOUT, came.msgh_size,
+                                       0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
+  if (result == MACH_SEND_TIMED_OUT)
+    {
+      /* The kernel has given all rights back, and made one more to the file.  */
+      mach_port_deallocate (mach_task_self (), request->msgh_remote_port);
+      came.msgh_remote_port = request->msgh_local_port;
+      *request = came;
+      return false;
+    }
+  if (result)
     {
       /* Dropping the reply right tells the client that no answer will come.  */
       if (MACH_PORT_VALID (request->msgh_local_port))
@@ -99,4 +109,5 @@ fifo_pass_on (const struct socket *end, mach_msg_header_t *request)
     }
   /* Nothing may remain in the request that could be freed again.  */
   *request = (mach_msg_header_t){ .msgh_size = sizeof (*request) };
+  return true;
 }

@@ -57,7 +57,7 @@ error_t fifo_get_end (struct address *address, mach_port_t file, int flags, bool
 bool fifo_passes_on (const struct socket *end, mach_msg_id_t request);
 
 /* Forwards REQUEST to the pipe's file, with the right to reply.  All rights in REQUEST are
-   moved.  */
-void fifo_pass_on (const struct socket *end, mach_msg_header_t *request);
+   moved.  False: the file's queue is full, and REQUEST still has its rights.  */
+bool fifo_pass_on (const struct socket *end, mach_msg_header_t *request);
 
 #endif

@@ -145,8 +145,10 @@ demultiplex (mach_msg_header_t *request, mach_msg_header_t *reply)
     }
   else if (end && fifo_passes_on (end, request->msgh_id))
     {
-      fifo_pass_on (end, request);
-      return false;
+      if (fifo_pass_on (end, request))
+        return false;
+      mig_reply_setup (request, reply);
+      ((mig_reply_header_t *)reply)->RetCode = HURD_EUSERS;
     }
   else if (!io_server (request, reply) && !(end ? fs_server : socket_server) (request, reply)
            && !interrupt_server (request, reply) && !fsys_server (request, reply))

@@ -197,12 +197,21 @@ shorten (struct parked *request)
     request->bytes = most;
 }
 
+/* Only a send-once right always takes an answer.  If sending fails, the kernel gives the answer's
+   data back as new memory, which MIG's stubs do not free.  */
+static bool
+could_lose_data (const struct parked *request)
+{
+  return (request->kind == WAIT_READ || request->kind == WAIT_RECEIVE)
+         && request->reply_type == MACH_MSG_TYPE_PORT_SEND;
+}
+
 kern_return_t
 parked_start (struct parked *request)
 {
   request->request_id = current_request.id;
   request->seqno = current_request.seqno;
-  error_t error = attempt (request);
+  error_t error = could_lose_data (request) ? HURD_EINVAL : attempt (request);
   bool waits = error == HURD_EAGAIN && !request->never_waits;
   if (waits)
     shorten (request);

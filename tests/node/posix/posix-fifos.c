@@ -223,6 +223,28 @@ test_removed (void)
          errno);
 }
 
+/* The pipe server passes fstat on to a file server, which is stopped for a while.  */
+static void
+test_slow_file_server (void)
+{
+  enum { ASKERS = 12 }; /* more than a port's queue takes */
+  struct stat file;
+  int status, failed = 0;
+
+  system ("settrans -ac slow /hurd/tmpfs && mkfifo slow/pipe");
+  int fd = open ("slow/pipe", O_RDWR);
+  system ("server=$(pidof tmpfs | tr ' ' '\\n' | sort -n | tail -n 1); kill -STOP $server;"
+          "(sleep 1; kill -CONT $server) &");
+  for (int i = 0; i < ASKERS; i++)
+    if (fork () == 0)
+      _exit (fstat (fd, &file) != 0);
+  for (int i = 0; i < ASKERS; i++)
+    failed += wait (&status) < 0 || status != 0;
+  check (failed == 0, "fstat-beside-a-slow-file-server", "%d of %d failed", failed, ASKERS);
+  close (fd);
+  system ("settrans -fg slow; rm slow");
+}
+
 int
 main (int argc, char **argv)
 {
@@ -241,5 +263,7 @@ main (int argc, char **argv)
   unsigned left = settled_names (names);
   check (left <= names, "no-leak", "%u names became %u", names, left);
   test_removed ();
+  if (!is_remote)
+    test_slow_file_server ();
   return check_result ("posix-fifos");
 }

@@ -25,6 +25,9 @@ enum {
   REFERENCES = 20000, /* more than a server keeps to one right */
   RIGHTS_OF_MESSAGE = 64,
   CONNECTIONS = 140, /* more than the longest backlog */
+  PIPE_BYTES = 1 << 16,
+  IO_READ = 21001,
+  SPREAD_SLOT = 480000,
   SPREAD_GREETING = 481000,
 };
 
@@ -103,6 +106,55 @@ test_startup (void)
     error = fsys_forward (server, silent_port (), MACH_MSG_TYPE_COPY_SEND, data, sizeof data);
   check (error == HURD_ENOENT, "init looks for a translator", "error %#x", error);
   check_growth ("... and frees its arguments", "init", before, 4 * MEGABYTE);
+}
+
+static mach_port_t
+full_port (void)
+{
+  mach_port_t port = silent_port ();
+
+  mach_port_set_qlimit (mach_task_self (), port, 0);
+  return port;
+}
+
+/* Sends the request ID with two numbers, or with none.  Its answer finds no room.  */
+static void
+ask_in_vain (mach_port_t server, mach_msg_id_t id, const long *numbers)
+{
+  const mach_msg_type_t type = {
+    .msgt_name = MACH_MSG_TYPE_INTEGER_64, .msgt_size = 64, .msgt_number = 1, .msgt_inline = TRUE
+  };
+  struct
+  {
+    mach_msg_header_t head;
+    struct
+    {
+      mach_msg_type_t type;
+      long number;
+    } items[2];
+  } request = { { .msgh_bits = MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND, MACH_MSG_TYPE_COPY_SEND),
+                  .msgh_remote_port = server,
+                  .msgh_local_port = full_port (),
+                  .msgh_id = id },
+                { { type, numbers ? numbers[0] : 0 }, { type, numbers ? numbers[1] : 0 } } };
+
+  mach_msg (&request.head, MACH_SEND_MSG, numbers ? sizeof request : sizeof request.head, 0,
+            MACH_PORT_NULL, 0, MACH_PORT_NULL);
+}
+
+static void
+test_untaken_data (void)
+{
+  int ends[2];
+
+  pipe2 (ends, O_NONBLOCK);
+  long before = bytes_of ("pflocal");
+  for (int i = 0; i < FILES; i++)
+    {
+      write (ends[1], data, PIPE_BYTES);
+      ask_in_vain (getdport (ends[0]), IO_READ, (const long[]){ -1, PIPE_BYTES });
+    }
+  check_growth ("data that a reader does not take leaves no memory", "pflocal", before, MEGABYTE);
 }
 
 static int
@@ -251,11 +303,12 @@ test_spread (void)
                    .msgt_number = sizeof note.data,
                    .msgt_inline = TRUE },
   };
+  ask_in_vain (note.head.msgh_remote_port, SPREAD_SLOT, NULL);
   int error
       = mach_msg (&note.head, MACH_SEND_MSG, sizeof note, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
 
-  check (!error && receive (reply, &notice, SILENT_LIMIT_MS), "spread keeps no reply rights",
-         "error %#x", error);
+  check (!error && receive (reply, &notice, SILENT_LIMIT_MS),
+         "spread keeps no reply rights, and waits for no client", "error %#x", error);
   system ("settrans -fg /tmp/hoards; rm /tmp/hoards");
 }
 
@@ -268,6 +321,7 @@ main (void)
     rights[i] = rights[0];
   test_terminal ();
   test_startup ();
+  test_untaken_data ();
   test_local_sockets ();
   test_exec ();
   test_files ();
