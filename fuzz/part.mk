@@ -62,6 +62,8 @@ fuzz_sources_terminal := $(fuzz_client) $(patsubst %,fuzz/machine/%.c,mig clock)
 fuzz_flags_terminal := $(fuzz_server_flags) -iquote node/terminal -I$(fuzz_mig)/terminal -Dclock_gettime=fuzz_clock
 fuzz_sources_readonly := fuzz/machine/mig.c fuzz/machine/memory.c $(FUZZ_CORE) netmsg/readonly.c $(fuzz_mig)/readonly/fs_server.c
 fuzz_flags_readonly := $(fuzz_server_flags) -I$(fuzz_mig)/readonly
+fuzz_sources_replies := $(fuzz_client) netmsg/file_answers.c netmsg/items.c
+fuzz_flags_replies := $(fuzz_server_flags)
 fuzz_sources_signals := $(fuzz_client) fuzz/machine/mig.c node/posix/abi_errno.c node/posix/abi_files.c \
 	$(patsubst %,$(fuzz_mig)/posix/%_server.c,msg exc)
 fuzz_flags_signals := $(fuzz_server_flags) -D_GNU_SOURCE -Inode/posix -I$(fuzz_mig)/posix \

@@ -2,9 +2,9 @@
 #include "border.h"
 
 #include "core/cache/promise_types.h"
-#include "duplicate.h"
 #include "file_answers.h"
 #include "hurd_numbers.h"
+#include "items.h"
 #include "peer_caches.h"
 #include "permission.h"
 #include "readonly.h"
@@ -31,6 +31,21 @@ sees_parents (const struct service *service, const struct member *member)
 {
   return !is_confined (service, member)
          || (member->session != 0 && member->runs_ours_in == member->session);
+}
+
+static bool
+is_no_parent (struct service *service, mach_port_t right)
+{
+  return !parents_have (&service->parents, right);
+}
+
+/* A request can also use a directory that is only its argument, as dir_rename does.  */
+static bool
+uses_parent (struct service *service, const mach_msg_header_t *request)
+{
+  return !is_no_parent (service, request->msgh_remote_port)
+         || !is_no_parent (service, request->msgh_local_port)
+         || !message_each_right (service, request, is_no_parent);
 }
 
 /* A program here would use the peer's rights to our files directly, where `ro` cannot hold.  */
@@ -71,9 +86,7 @@ border_refusal (void *argument, const struct rights_key *key, const mach_msg_hea
   struct service *service = argument;
   struct member *member = sessions_by_key (service, key);
 
-  if (member == NULL
-      || (parents_have (&service->parents, request->msgh_remote_port)
-          && !sees_parents (service, member)))
+  if (member == NULL || (!sees_parents (service, member) && uses_parent (service, request)))
     return WIRE_EPERM;
   count_answers (service, member, request);
   /* All programs of this machine write to the page, and trust it.  */

@@ -2,38 +2,8 @@
 #include "duplicate.h"
 
 #include "hurd_numbers.h"
+#include "items.h"
 #include "service.h"
-
-bool
-message_item (const mach_msg_header_t *message, unsigned index, struct wire_item *item)
-{
-  struct wire_walk walk;
-
-  wire_walk (&walk, (const uint8_t *)message + WIRE_HEADER_BYTES,
-             message->msgh_size - WIRE_HEADER_BYTES);
-  while (wire_next (&walk, item))
-    if (index-- == 0)
-      return true;
-  return false;
-}
-
-mach_port_t
-message_send_right (const mach_msg_header_t *message, unsigned index)
-{
-  struct wire_item item;
-
-  if (!(message->msgh_bits & MACH_MSGH_BITS_COMPLEX) || !message_item (message, index, &item)
-      || !item.ports || !item.is_inline || item.number != 1 || item.disposition != WIRE_SEND)
-    return MACH_PORT_NULL;
-  return wire_get_port ((const uint8_t *)message + WIRE_HEADER_BYTES, &item, 0);
-}
-
-bool
-reply_is_good (const union reply *reply, int32_t request)
-{
-  return reply->head.Head.msgh_id == request + REPLY_OFFSET
-         && reply->head.Head.msgh_size >= sizeof reply->head && reply->head.RetCode == KERN_SUCCESS;
-}
 
 bool
 duplicate_ask (struct service *service, uint32_t number, mach_port_t proxy, mach_port_t reply)

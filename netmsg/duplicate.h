@@ -6,10 +6,7 @@
 #ifndef NETMSG_DUPLICATE_H
 #define NETMSG_DUPLICATE_H
 
-#include "core/wire/wire.h"
-
 #include <mach.h>
-#include <mach/mig_errors.h>
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -23,24 +20,5 @@ bool duplicate_ask (struct service *service, uint32_t number, mach_port_t proxy,
 /* Waits for the answer to duplicate_ask. Returns a send right that the caller owns, or
    MACH_PORT_NULL if the server refused or was silent for too long.  */
 mach_port_t duplicate_await (const struct service *service, mach_port_t reply);
-
-/* --- Reading messages ---------------------------------------------------------------- */
-
-#define REPLY_BYTES 8192
-
-union reply
-{
-  mig_reply_header_t head;
-  uint8_t bytes[REPLY_BYTES];
-};
-
-/* Finds item number INDEX of MESSAGE's body, from 0.  */
-bool message_item (const mach_msg_header_t *message, unsigned index, struct wire_item *item);
-
-/* Returns the send right in item number INDEX, which stays MESSAGE's, or MACH_PORT_NULL.  */
-mach_port_t message_send_right (const mach_msg_header_t *message, unsigned index);
-
-/* Returns whether REPLY answers the request number REQUEST and reports success.  */
-bool reply_is_good (const union reply *reply, int32_t request);
 
 #endif

@@ -2,6 +2,7 @@
 #include "file_answers.h"
 
 #include "file_messages.h"
+#include "items.h"
 #include "netmsg/limits.h"
 
 #include <hurd/hurd_types.h>
@@ -271,18 +272,16 @@ int
 read_data (const mach_msg_header_t *reply, const char **data, size_t *bytes)
 {
   const uint8_t *body = (const uint8_t *)reply + WIRE_HEADER_BYTES;
-  struct wire_walk walk;
-  struct wire_item code, item;
+  struct wire_item item;
   struct wire_needs needs;
 
   if (!is_success (reply))
     return reply_error (reply);
-  wire_walk (&walk, body, reply->msgh_size - WIRE_HEADER_BYTES);
   /* The memory of a malformed reply has not been touched (mach/resident.h).  */
   if (wire_measure (body, reply->msgh_size - WIRE_HEADER_BYTES,
                     reply->msgh_bits & MACH_MSGH_BITS_COMPLEX, &needs)
           != DR_OK
-      || !wire_next (&walk, &code) || !wire_next (&walk, &item) || item.ports)
+      || !message_item (reply, 1, &item) || item.ports)
     return WIRE_EIO;
   *bytes = item.bytes;
   *data = item.is_inline ? (const char *)body + item.data_offset

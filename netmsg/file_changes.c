@@ -3,8 +3,8 @@
    came, but the caches here must know of them.  */
 #include "file_cache.h"
 
-#include "duplicate.h"
 #include "file_cache_internal.h"
+#include "items.h"
 #include "service.h"
 
 #include <string.h>

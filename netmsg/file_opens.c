@@ -10,6 +10,7 @@
 #include "file_cache.h"
 
 #include "file_cache_internal.h"
+#include "items.h"
 #include "service.h"
 
 #include <mach/mig_errors.h>
@@ -210,33 +211,6 @@ file_open_take (struct file_caches *caches, struct file_cache *cache, uint32_t p
 
 /* --- Telling the server the position ----------------------------------------------------- */
 
-/* Calls ACT for each send right in MESSAGE, until it returns false.  */
-static bool
-for_all_rights (struct service *service, const mach_msg_header_t *message,
-                bool (*act) (struct service *service, mach_port_t right))
-{
-  const uint8_t *body = (const uint8_t *)message + WIRE_HEADER_BYTES;
-  struct wire_walk walk;
-  struct wire_item item;
-  bool good = true;
-
-  if (!(message->msgh_bits & MACH_MSGH_BITS_COMPLEX))
-    return true;
-  wire_walk (&walk, body, message->msgh_size - WIRE_HEADER_BYTES);
-  while (good && wire_next (&walk, &item))
-    {
-      /* The kernel makes the arrays of rights, so they can be read.  */
-      const uint32_t *array = item.ports && !item.is_inline && item.number > 0
-                                  ? (const uint32_t *)(uintptr_t)wire_get_address (body, &item)
-                                  : NULL;
-
-      for (uint32_t i = 0; good && item.ports && item.disposition == WIRE_SEND && i < item.number;
-           i++)
-        good = act (service, array != NULL ? array[i] : wire_get_port (body, &item, i));
-    }
-  return good;
-}
-
 /* RIGHT leaves this machine.  False: the server must learn the position first.  */
 static bool
 may_leave (struct service *service, mach_port_t right)
@@ -251,7 +225,7 @@ may_leave (struct service *service, mach_port_t right)
 bool
 file_opens_may_leave (struct service *service, const mach_msg_header_t *message)
 {
-  return for_all_rights (service, message, may_leave);
+  return message_each_right (service, message, may_leave);
 }
 
 /* Sends POSITION to the server of FILE, and waits until it has answered.  The bridge must be
@@ -334,5 +308,5 @@ file_opens_prepare (struct service *service, uint32_t number, const mach_msg_hea
 
   good = bridge_note (service->bridge, message->msgh_local_port, &proxy) == NULL || proxy != number
          || give_position (service, message->msgh_local_port);
-  return good && for_all_rights (service, message, give_position);
+  return good && message_each_right (service, message, give_position);
 }

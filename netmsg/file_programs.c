@@ -7,6 +7,7 @@
 
 #include "file_cache_internal.h"
 #include "file_server.h"
+#include "items.h"
 #include "programs.h"
 #include "service.h"
 

@@ -3,6 +3,7 @@
 
 #include "file_answers.h"
 #include "file_messages.h"
+#include "items.h"
 
 #include <mach/mig_support.h>
 #include <string.h>

@@ -4,7 +4,7 @@
 #ifndef NETMSG_FILE_SERVER_H
 #define NETMSG_FILE_SERVER_H
 
-#include "duplicate.h"
+#include "items.h"
 
 /* Sends request ID with the BYTES of BODY to SERVER, and receives REPLY, which has no rights.  A
    body begins with a right, which is copied.  Returns the error code.  */

@@ -10,8 +10,8 @@
 #include "file_cache.h"
 
 #include "core/cache/loan.h"
-#include "duplicate.h"
 #include "file_cache_internal.h"
+#include "items.h"
 #include "service.h"
 
 #include <stdlib.h>
@@ -54,10 +54,8 @@ read_small_write (const mach_msg_header_t *message, struct small_write *write)
 
   if (message->msgh_id != IO_WRITE || !MACH_PORT_VALID (message->msgh_remote_port)
       || !message_item (message, 0, &data) || data.ports || data.bytes == 0
-      || data.bytes > FILE_SMALL_WRITE_BYTES
-      || (!data.is_inline && !(message->msgh_bits & MACH_MSGH_BITS_COMPLEX))
-      || !message_item (message, 1, &offset) || offset.ports || !offset.is_inline
-      || offset.bytes != sizeof write->offset
+      || data.bytes > FILE_SMALL_WRITE_BYTES || !message_item (message, 1, &offset) || offset.ports
+      || !offset.is_inline || offset.bytes != sizeof write->offset
       || sizeof *message + offset.data_offset + offset.bytes != message->msgh_size)
     return false;
   write->data = data.is_inline ? body + data.data_offset

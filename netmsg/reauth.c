@@ -4,6 +4,7 @@
 #include "duplicate.h"
 #include "forward.h"
 #include "hurd_numbers.h"
+#include "items.h"
 #include "netmsg/limits.h"
 #include "service.h"
 

@@ -109,6 +109,13 @@ equal "path: raw absolute link" 'elsewhere /etc/hostname' "$(on 2 "$raw look /m 
 equal "path: raw link upwards" 'error 2' "$(on 2 "$raw look /m relative")"
 equal "path: raw link to the root" 'elsewhere //etc/passwd' "$(on 2 "$raw look /m slash/etc/passwd")"
 equal "path: the peer cannot make another root" 'error 1' "$(on 2 "$raw escape /m ../../../etc/passwd")"
+# Node 2's file server gets a right to the directory in which node 1 mounts it.
+on 2 'netmsg -s /; mkdir /m/moving' >"$scratch/back" 2>&1 &&
+	on 1 'mkdir /srv/open/m; settrans -a /srv/open/m netmsg node2; ls /srv/open/m' >"$scratch/back" 2>&1 ||
+	bail_out "node 1 mounts node 2" "$scratch/back"
+contains "path: the peer cannot move a directory to where it is mounted" '^done 0, forbidden [1-9]' \
+	"$(on 2 "$raw smuggle /m \$(pidof tmpfs)")"
+on 1 'settrans -g /srv/open/m; rmdir /srv/open/m /srv/x/moving'
 equal "a directory that is moved out of an inner root does not lead out of the outer one" 'error 2' \
 	"$(on 1 "$raw escape /srv/x ../../../etc/passwd")"
 equal "a mount gives its root to 500 users" directory "$(on 2 "$raw users /m 500")"

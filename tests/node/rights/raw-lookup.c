@@ -7,15 +7,19 @@
      raw-lookup parents DIRECTORY ABOVE ask it twice for its root as it appears in the directory
                                         ABOVE, and then as it appears after chroot to ABOVE; print
                                         whether the second and the third answer are the first port
+     raw-lookup smuggle DIRECTORY PID   rename "moving" there into each send right that process PID
+                                        has; print how often that was done, and forbidden
 
    DIRECTORY is first made a root of its own, as netmsg does for a peer. Prints "text TEXT" (the
    start of the file found), "directory", "elsewhere NAME" (to be looked up in the caller's own
    tree) or "error N".  */
+#include <errno.h>
 #include <fcntl.h>
 #include <hurd.h>
 #include <hurd/fs.h>
 #include <hurd/fsys.h>
 #include <hurd/io.h>
+#include <hurd/process.h>
 #include <mach.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -141,6 +145,29 @@ compare_parents (const char *mount, const char *above)
   return 0;
 }
 
+/* A file server has the directories in which other machines have mounted it.  */
+static int
+smuggle (file_t directory, pid_t server)
+{
+  mach_port_t task = MACH_PORT_NULL, *names = NULL, right;
+  mach_port_type_t *types = NULL;
+  mach_msg_type_name_t type;
+  unsigned count = 0, type_count = 0, done = 0, forbidden = 0;
+
+  proc_pid2task (getproc (), server, &task);
+  mach_port_names (task, &names, &count, &types, &type_count);
+  for (unsigned i = 0; i < count; i++)
+    if (mach_port_extract_right (task, names[i], MACH_MSG_TYPE_COPY_SEND, &right, &type) == 0)
+      {
+        kern_return_t result = dir_rename (directory, "moving", right, "moved", 0);
+
+        done += result == KERN_SUCCESS;
+        forbidden += ERROR_NUMBER (result) == EPERM;
+      }
+  printf ("done %u, forbidden %u\n", done, forbidden);
+  return 0;
+}
+
 int
 main (int argc, char **argv)
 {
@@ -149,7 +176,7 @@ main (int argc, char **argv)
 
   if (argc != 4)
     {
-      fprintf (stderr, "usage: raw-lookup look|escape|users|parents DIRECTORY NAME\n");
+      fprintf (stderr, "usage: raw-lookup look|escape|users|parents|smuggle DIRECTORY NAME\n");
       return 2;
     }
   if (strcmp (argv[1], "users") == 0)
@@ -162,6 +189,8 @@ main (int argc, char **argv)
       perror (argv[2]);
       return 1;
     }
+  if (strcmp (argv[1], "smuggle") == 0)
+    return smuggle (directory, atoi (argv[3]));
   result = file_reparent (directory, MACH_PORT_NULL, &root);
   if (result != KERN_SUCCESS)
     return say_error (result);

@@ -1,0 +1,38 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Reads the items of a message that anybody may have made up.  */
+#ifndef NETMSG_ITEMS_H
+#define NETMSG_ITEMS_H
+
+#include "core/wire/wire.h"
+
+#include <mach.h>
+#include <mach/mig_errors.h>
+#include <stdbool.h>
+#include <stdint.h>
+
+struct service;
+
+#define REPLY_BYTES 8192
+
+union reply
+{
+  mig_reply_header_t head;
+  uint8_t bytes[REPLY_BYTES];
+};
+
+/* Finds item number INDEX of MESSAGE's body, from 0.  False also for memory or rights in a message
+   that is not complex: their addresses and names would be any numbers of the sender's.  */
+bool message_item (const mach_msg_header_t *message, unsigned index, struct wire_item *item);
+
+/* Returns the send right in item number INDEX, which stays MESSAGE's, or MACH_PORT_NULL.  */
+mach_port_t message_send_right (const mach_msg_header_t *message, unsigned index);
+
+/* Calls ACT for each send right in MESSAGE's body, until it returns false.  Returns whether it never
+   did.  The rights stay MESSAGE's.  */
+bool message_each_right (struct service *service, const mach_msg_header_t *message,
+                         bool (*act) (struct service *service, mach_port_t right));
+
+/* Returns whether REPLY answers the request number REQUEST and reports success.  */
+bool reply_is_good (const union reply *reply, int32_t request);
+
+#endif
