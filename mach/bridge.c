@@ -227,8 +227,8 @@ marker_secret (const struct rights_config *config)
 
 /* If this fails, nothing is freed, because the program ends.  */
 struct bridge *
-bridge_create (const struct rights_config *config, const struct dr_alloc *alloc,
-               const struct bridge_driver *driver)
+bridge_create (const struct rights_config *config, uint64_t dirty_bytes_max,
+               const struct dr_alloc *alloc, const struct bridge_driver *driver)
 {
   struct bridge *bridge = calloc (1, sizeof *bridge);
 
@@ -239,6 +239,7 @@ bridge_create (const struct rights_config *config, const struct dr_alloc *alloc,
   bridge->alloc = *alloc;
   bridge->driver = *driver;
   bridge->message_bytes_max = config->message_bytes_max;
+  bridge->controls.dirty_bytes_max = dirty_bytes_max;
   bridge->roomless_last = &bridge->roomless;
   bridge->marker_secret = marker_secret (config);
   bridge->callers = workers_create (BRIDGE_CALLERS_MAX);

@@ -85,10 +85,11 @@ struct bridge_driver
   void (*log) (void *ctx, const char *format, ...) __attribute__ ((format (printf, 2, 3)));
 };
 
-/* Starts the receive thread.  ALLOC is copied; any thread may use it.  NULL: there was no memory,
-   port or thread.  */
-struct bridge *bridge_create (const struct rights_config *config, const struct dr_alloc *alloc,
-                              const struct bridge_driver *driver);
+/* Starts the receive thread.  DIRTY_BYTES_MAX limits the dirty pages of all memory objects of other
+   machines (controls.h).  ALLOC is copied; any thread may use it.  NULL: there was no memory, port
+   or thread.  */
+struct bridge *bridge_create (const struct rights_config *config, uint64_t dirty_bytes_max,
+                              const struct dr_alloc *alloc, const struct bridge_driver *driver);
 
 void bridge_enter (struct bridge *bridge);
 void bridge_leave (struct bridge *bridge);

@@ -257,6 +257,17 @@ ask_driver (struct bridge *bridge, const struct rights_action *action, uint32_t 
     *treatment = (struct treatment){ .asks = true, .unordered = unordered, .asking_rights = many };
 }
 
+/* A pager can make the kernel send pages and replies, which ignore a full queue.  So they must count
+   in its budget.  NAME is the port that gets a message, which may be a control port.  */
+static void
+count_kernels_messages (struct bridge *bridge, mach_port_t name)
+{
+  uint32_t proxy = controls_proxy_of (&bridge->controls, name);
+
+  if (proxy != 0)
+    rights_answers_go_to (bridge->rights, RIGHTS_ITS_PEER, proxy);
+}
+
 /* Decides how to treat a message.  Answers are not judged, because this machine asked for them.  */
 static struct treatment
 judge (struct bridge *bridge, const struct rights_action *action, const struct given *given)
@@ -273,6 +284,8 @@ judge (struct bridge *bridge, const struct rights_action *action, const struct g
     treatment.refusal = bridge->driver.refusal (bridge->driver.ctx, &action->key, given->message);
   if (treatment.refusal == BRIDGE_ASK_ME || treatment.refusal == BRIDGE_ASK_UNORDERED)
     ask_driver (bridge, action, count, &treatment);
+  if (local)
+    count_kernels_messages (bridge, name);
   if (local && treatment.refusal == 0
       && (pager_request_is_forged (action->message)
           || !pager_answer_passes (&bridge->controls, given->message)))

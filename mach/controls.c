@@ -2,6 +2,8 @@
 #include "mach/controls.h"
 
 #include "mach/kernel_object.h"
+#include "mach/limits.h"
+#include "mach/object_pages.h"
 
 #include <stdlib.h>
 
@@ -16,7 +18,8 @@ struct control
   uint32_t proxy; /* number of the memory object's proxy */
   /* The kernel has no page in this range.  A pager that reads ahead fills it from below.  */
   uint64_t gap_from, gap_to;
-  bool has_refusals; /* false: no page is refused */
+  bool has_refusals;    /* false: no page is refused */
+  uint64_t dirty_bytes; /* at least those of its dirty pages that are not wired */
 };
 
 static void
@@ -26,6 +29,7 @@ forget (struct controls *controls, mach_port_t port)
 
   if (control == NULL)
     return;
+  controls->dirty_bytes -= control->dirty_bytes;
   map_remove (&controls->records, port);
   mach_port_deallocate (mach_task_self (), port);
   mach_port_deallocate (mach_task_self (), control->name);
@@ -98,6 +102,14 @@ controls_see_off (struct controls *controls, uint32_t proxy, const struct wire_m
     forget (controls, rights[CONTROL_RIGHT].name);
 }
 
+uint32_t
+controls_proxy_of (const struct controls *controls, mach_port_t port)
+{
+  const struct control *control = map_get (&controls->records, port);
+
+  return control != NULL ? control->proxy : 0;
+}
+
 void
 controls_answered (struct controls *controls, mach_port_t port, uint64_t from, uint64_t to,
                    bool refused)
@@ -127,16 +139,13 @@ is_present (const vm_page_info_t *page)
 static uint64_t
 look (struct control *control, uint64_t from)
 {
-  vm_page_info_t *pages = NULL;
-  mach_msg_type_number_t count = 0;
+  struct object_pages list = object_pages_list (control->name);
   uint64_t refused = UINT64_MAX;
 
-  if (mach_vm_object_pages (control->name, &pages, &count) != KERN_SUCCESS)
-    count = 0;
   control->gap_from = from;
   control->gap_to = UINT64_MAX;
   control->has_refusals = false;
-  for (const vm_page_info_t *page = pages; page < pages + count; page++)
+  for (const vm_page_info_t *page = list.pages; page < list.pages + list.count; page++)
     {
       bool is_refused = page->vpi_state & VPI_STATE_ERROR;
 
@@ -148,8 +157,7 @@ look (struct control *control, uint64_t from)
       if (is_refused && page->vpi_offset < refused)
         refused = page->vpi_offset;
     }
-  if (count > 0)
-    vm_deallocate (mach_task_self (), (vm_address_t)pages, count * sizeof *pages);
+  object_pages_free (&list);
   return refused;
 }
 
@@ -171,4 +179,63 @@ controls_may_lock (struct controls *controls, mach_port_t port, uint64_t from, u
   struct control *control = map_get (&controls->records, port);
 
   return control != NULL && (!control->has_refusals || look (control, from) >= to);
+}
+
+/* --- dirty pages --- */
+
+static bool
+can_be_returned (const vm_page_info_t *page)
+{
+  return page->vpi_wire_count == 0
+         && (page->vpi_state & (VPI_STATE_PRECIOUS | VPI_STATE_DIRTY)
+             || !(page->vpi_page_lock & VM_PROT_WRITE));
+}
+
+static struct control *
+dirtiest (const struct map *records)
+{
+  struct control *most = NULL;
+
+  for (size_t i = 0; i < records->slots; i++)
+    {
+      struct control *control = records->keys[i] != 0 ? records->values[i] : NULL;
+
+      if (control != NULL && (most == NULL || control->dirty_bytes > most->dirty_bytes))
+        most = control;
+    }
+  return most;
+}
+
+/* Counts the dirty pages of one object anew.  Has the kernel return some of them, until all objects
+   together have at most GOAL_BYTES, or this one has none.  */
+static void
+return_dirty_pages (struct controls *controls, struct control *control, uint64_t goal_bytes)
+{
+  struct object_pages list = object_pages_list (control->name);
+  uint64_t others_bytes = controls->dirty_bytes - control->dirty_bytes;
+  uint64_t kept = goal_bytes > others_bytes ? (goal_bytes - others_bytes) / vm_page_size : 0;
+  unsigned count = object_pages_choose (&list, can_be_returned);
+
+  if (kept > count)
+    kept = count;
+  object_pages_flush (control->name, &list, count - kept, true);
+  object_pages_free (&list);
+  control->dirty_bytes = kept * vm_page_size;
+  controls->dirty_bytes = others_bytes + control->dirty_bytes;
+}
+
+bool
+controls_admit_dirty (struct controls *controls, mach_port_t port, uint64_t bytes)
+{
+  struct control *control = map_get (&controls->records, port);
+  uint64_t most = controls->dirty_bytes_max, room = bytes + DIRTY_RETURN_BYTES;
+
+  if (control == NULL)
+    return false;
+  if (controls->dirty_bytes + bytes > most)
+    for (uint64_t goal = most > room ? most - room : 0; controls->dirty_bytes > goal;)
+      return_dirty_pages (controls, dirtiest (&controls->records), goal);
+  control->dirty_bytes += bytes;
+  controls->dirty_bytes += bytes;
+  return true;
 }

@@ -11,6 +11,10 @@
    Only messages to a control port add pages to its object, and the bridge delivers them one at a
    time.  So the result of a check holds until the message is delivered.
 
+   A page counts as dirty if it is changed, precious or writable.  The kernel cannot just drop such a
+   page.  It returns dirty pages to their pager when memory is so short that netmsg cannot run, or
+   all at once when a mapping ends.  So the records count them, and have them returned earlier.
+
    Offsets are in bytes.  A range is from FROM up to TO, without TO.  The caller holds the bridge's
    lock.  */
 #ifndef DR_MACH_CONTROLS_H
@@ -21,10 +25,11 @@
 
 #include <mach.h>
 
-/* All zero at first.  */
+/* All zero at first, except dirty_bytes_max.  */
 struct controls
 {
-  struct map records; /* name of a control port -> struct control */
+  struct map records;                    /* name of a control port -> struct control */
+  uint64_t dirty_bytes, dirty_bytes_max; /* of all records */
 };
 
 /* Looks at a MESSAGE that leaves through PROXY, a number.  memory_object_init begins a record, and
@@ -35,6 +40,9 @@ void controls_see_off (struct controls *controls, uint32_t proxy,
 /* Ends the records that began at PROXY, because no more messages leave through it.  */
 void controls_proxy_ends (struct controls *controls, uint32_t proxy);
 
+/* Returns the number of the proxy of PORT's memory object; 0 if PORT has no record.  */
+uint32_t controls_proxy_of (const struct controls *controls, mach_port_t port);
+
 /* Tells that the kernel gets pages in the range.  REFUSED: it gets an error in their place.  */
 void controls_answered (struct controls *controls, mach_port_t port, uint64_t from, uint64_t to,
                         bool refused);
@@ -44,5 +52,10 @@ bool controls_lacks_pages (struct controls *controls, mach_port_t port, uint64_t
 
 /* Returns whether no page in the range is refused.  False also if PORT has no record.  */
 bool controls_may_lock (struct controls *controls, mach_port_t port, uint64_t from, uint64_t to);
+
+/* Tells that BYTES more of PORT's object are about to become dirty.  If all objects together would
+   have too many, the kernel first returns pages of the object that has most.  False: PORT has no
+   record, and nothing has changed.  */
+bool controls_admit_dirty (struct controls *controls, mach_port_t port, uint64_t bytes);
 
 #endif

@@ -46,6 +46,9 @@
 #define PAGER_LOCK_BYTES_MAX (4ull << 30)
 #define PAGER_ANSWER_BYTES_MAX (16ull << 20)
 
+/* When the objects of other machines have too many dirty pages, so many are returned at once.  */
+#define DIRTY_RETURN_BYTES (8u << 20)
+
 /* Things that are kept for reuse.  */
 #define PROXIES_SPARE_MAX 64 /* ports of finished send-once proxies */
 /* A block of 100 pages or more can take the kernel below its minimum of free pages without waking

@@ -2,18 +2,14 @@
 #include "mach/lost_memory.h"
 
 #include "mach/kernel_object.h"
+#include "mach/object_pages.h"
 
-#include <mach/gnumach.h>
-#include <mach_debug/mach_debug.h>
 #include <pthread.h>
 #include <stdlib.h>
 #include <time.h>
 
 #define WIRED_PAUSE_NS 1000000
 #define WIRED_PAUSES_MAX 1000
-
-/* The page has no data, or none yet.  */
-#define NO_DATA (VPI_STATE_FICTITIOUS | VPI_STATE_ABSENT | VPI_STATE_ERROR)
 
 bool
 memory_is_mapped (mach_port_t port)
@@ -29,54 +25,25 @@ pause_for (long ns)
   nanosleep (&pause, NULL);
 }
 
-/* --- pages ---------------------------------------------------------------------- */
-
-static int
-by_offset (const void *a, const void *b)
+static bool
+is_wired (const vm_page_info_t *page)
 {
-  const vm_page_info_t *one = a, *other = b;
-
-  return one->vpi_offset < other->vpi_offset ? -1 : one->vpi_offset > other->vpi_offset;
-}
-
-/* Discards all pages with data that are wired, or all that are not.  A page that its pager refused
-   must be left out, because discarding it would stop the kernel.  */
-static void
-throw_away (mach_port_t object, const vm_page_info_t *pages, unsigned count, bool wired)
-{
-  for (unsigned i = 0, first; i < count; i++)
-    {
-      for (first = i;
-           i < count && !(pages[i].vpi_state & NO_DATA) && (pages[i].vpi_wire_count > 0) == wired
-           && pages[i].vpi_offset == pages[first].vpi_offset + (i - first) * vm_page_size;
-           i++)
-        continue;
-      if (i == first)
-        continue;
-      vm_object_sync (object, pages[first].vpi_offset, (i - first) * vm_page_size, TRUE, FALSE,
-                      FALSE);
-      i--; /* this page ended the run, and may begin the next one */
-    }
+  return page->vpi_wire_count > 0;
 }
 
 static bool
-any_wired (const vm_page_info_t *pages, unsigned count)
+is_not_wired (const vm_page_info_t *page)
 {
-  for (unsigned i = 0; i < count; i++)
-    if (pages[i].vpi_wire_count > 0)
-      return true;
-  return false;
+  return !is_wired (page);
 }
-
-/* --- one object ------------------------------------------------------------------- */
 
 struct lost
 {
   struct job job;
   mach_port_t port;   /* the receive right */
   mach_port_t object; /* the kernel's name port for its pages */
-  vm_page_info_t *pages;
-  mach_msg_type_number_t count;
+  struct object_pages list;
+  unsigned wired; /* pages at the front of the list */
 };
 
 /* Finds the name port of the object's pages, by mapping the object for a moment.  */
@@ -109,8 +76,7 @@ find_object (struct lost *lost)
 static void
 done (struct lost *lost)
 {
-  if (lost->pages != NULL)
-    vm_deallocate (mach_task_self (), (vm_address_t)lost->pages, lost->count * sizeof *lost->pages);
+  object_pages_free (&lost->list);
   if (MACH_PORT_VALID (lost->object))
     mach_port_deallocate (mach_task_self (), lost->object);
   free (lost);
@@ -122,7 +88,7 @@ throw_wired_away (void *argument)
 {
   struct lost *lost = argument;
 
-  throw_away (lost->object, lost->pages, lost->count, true);
+  object_pages_flush (lost->object, &lost->list, lost->wired, false);
   done (lost);
   return NULL;
 }
@@ -170,15 +136,12 @@ lose (struct job *job)
   struct lost *lost = (struct lost *)job;
   mach_port_t port = lost->port;
 
-  if (find_object (lost)
-      && mach_vm_object_pages (lost->object, &lost->pages, &lost->count) == KERN_SUCCESS)
-    {
-      qsort (lost->pages, lost->count, sizeof *lost->pages, by_offset);
-      throw_away (lost->object, lost->pages, lost->count, false);
-    }
-  else
-    lost->count = 0;
-  if (any_wired (lost->pages, lost->count))
+  if (find_object (lost))
+    lost->list = object_pages_list (lost->object);
+  object_pages_flush (lost->object, &lost->list, object_pages_choose (&lost->list, is_not_wired),
+                      false);
+  lost->wired = object_pages_choose (&lost->list, is_wired);
+  if (lost->wired > 0)
     leave_to_thread (lost);
   else
     done (lost);

@@ -45,6 +45,13 @@ is_range (uint64_t offset, uint64_t bytes, uint64_t most)
   return bytes <= most && offset <= UINT64_MAX - vm_page_size - bytes;
 }
 
+/* LOCK is the access that a pager forbids.  */
+static bool
+allows_writing (const struct pager_argument *lock)
+{
+  return !(lock->value & (VM_PROT_WRITE | VM_PROT_NO_CHANGE));
+}
+
 /* Checks memory_object_data_unavailable and memory_object_data_error.  */
 static bool
 answer_without_data_passes (struct controls *controls, const mach_msg_header_t *message)
@@ -57,23 +64,30 @@ answer_without_data_passes (struct controls *controls, const mach_msg_header_t *
     return false;
   uint64_t offset = arguments[OFFSET].value, bytes = arguments[BYTES].value;
   if (!is_range (offset, bytes, PAGER_ANSWER_BYTES_MAX)
-      || (!refused && offset == 0 && bytes > UNAVAILABLE_AT_START_BYTES_MAX))
+      || (!refused && offset == 0 && bytes > UNAVAILABLE_AT_START_BYTES_MAX)
+      || (!refused && !controls_admit_dirty (controls, message->msgh_remote_port, bytes)))
     return false;
   controls_answered (controls, message->msgh_remote_port, offset, offset + bytes, refused);
   return true;
 }
 
+/* A longer range than that of an answer is mostly empty, so it does not count in full.  */
 static bool
 lock_passes (struct controls *controls, const mach_msg_header_t *message)
 {
-  enum { OFFSET, BYTES, COUNT };
+  enum { OFFSET, BYTES, RETURN, FLUSH, LOCK, COUNT };
   const struct pager_argument *arguments = arguments_of (message, COUNT);
+  mach_port_t port = message->msgh_remote_port;
 
   if (arguments == NULL)
     return false;
   uint64_t offset = arguments[OFFSET].value, bytes = arguments[BYTES].value;
-  return is_range (offset, bytes, PAGER_LOCK_BYTES_MAX)
-         && controls_may_lock (controls, message->msgh_remote_port, offset, offset + bytes);
+  if (!is_range (offset, bytes, PAGER_LOCK_BYTES_MAX)
+      || !controls_may_lock (controls, port, offset, offset + bytes))
+    return false;
+  return (boolean_t)arguments[FLUSH].value || !allows_writing (&arguments[LOCK])
+         || controls_admit_dirty (controls, port,
+                                  bytes < PAGER_ANSWER_BYTES_MAX ? bytes : PAGER_ANSWER_BYTES_MAX);
 }
 
 /* The kernel follows a null pointer if there are no data, and puts a page at any offset.  If it has
@@ -89,9 +103,11 @@ supply_passes (struct controls *controls, const mach_msg_header_t *message)
       || arguments[DATA].type.msgt_inline)
     return false;
   uint64_t offset = arguments[OFFSET].value, bytes = arguments[DATA].type.msgt_number;
-  if (bytes == 0 || offset % vm_page_size != 0 || !is_range (offset, bytes, UINT32_MAX)
+  if (bytes == 0 || offset % vm_page_size != 0 || !is_range (offset, bytes, PAGER_ANSWER_BYTES_MAX)
       || (MACH_PORT_VALID ((mach_port_t)arguments[REPLY_TO].value)
-          && !controls_lacks_pages (controls, port, offset, offset + bytes)))
+          && !controls_lacks_pages (controls, port, offset, offset + bytes))
+      || (((boolean_t)arguments[PRECIOUS].value || allows_writing (&arguments[LOCK]))
+          && !controls_admit_dirty (controls, port, bytes)))
     return false;
   controls_answered (controls, port, offset, offset + bytes, false);
   return true;

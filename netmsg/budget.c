@@ -58,6 +58,12 @@ budget_contents_bytes (void)
 }
 
 uint64_t
+budget_dirty_bytes (void)
+{
+  return BUDGET_UNSENT_MOST_SHARES * share_bytes () / BUDGET_DIRTY_PART;
+}
+
+uint64_t
 budget_spare_bytes (void)
 {
   long pages = sysconf (_SC_AVPHYS_PAGES);

@@ -11,6 +11,7 @@
      bytes in the link's queue to it           1 share                 its requests wait
      answers, pages and notices that it does   2 shares for 10 s,      session closed
        not take                                4 shares
+     dirty or precious pages of its objects    4/3 shares, all peers   they are returned to it
      files that netmsg watches for its caches  8 caches of 4096        they are not cached
      ports that it names to us                 128 Ki                  session closed
      ports that we name to it                  96 Ki                   messages to it wait
@@ -36,6 +37,8 @@ void budget_of_rights (struct rights_config *config);
 
 /* Returns the length in bytes of the largest message that we accept, from any peer.  */
 uint64_t budget_message_bytes (void);
+/* Returns the most memory for dirty pages of other machines' memory objects.  */
+uint64_t budget_dirty_bytes (void);
 /* Returns the most memory for the contents of long files.  */
 uint64_t budget_contents_bytes (void);
 /* Returns how many more bytes the machine can spare for them now.  0: its memory is short.  */

@@ -107,7 +107,7 @@ create_bridge (struct service *service, struct complaint *complaint)
   randombytes_buf (config.secret.bytes, sizeof config.secret.bytes);
   config.hash = hash;
   sessions_driver (service, &driver);
-  service->bridge = bridge_create (&config, &service->alloc, &driver);
+  service->bridge = bridge_create (&config, budget_dirty_bytes (), &service->alloc, &driver);
   service->root_workers = workers_create (ROOT_WORKERS_MAX);
   service->exec_workers = workers_create (EXEC_WORKERS_MAX);
   service->programs = programs_create ();

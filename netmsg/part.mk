@@ -67,7 +67,9 @@ $(B)/node/root/tests/cluster/box: tests/node/rights/box.c tests/node/rights/mess
 $(B)/node/root/tests/cluster/rights-test: $(patsubst %,tests/node/rights/%.c,rights memory sends moves pagers steps message paged) \
 	mach/wait_for_room.c
 $(B)/node/root/tests/cluster/raw-lookup: tests/node/rights/raw-lookup.c
-$(B)/node/root/tests/cluster/box $(B)/node/root/tests/cluster/rights-test $(B)/node/root/tests/cluster/raw-lookup: tests/node/rights/box.h tests/node/rights/message.h tests/node/rights/paged.h tests/node/rights/steps.h $(B)/node/sysroot/lib/libc.a
+$(B)/node/root/tests/cluster/precious: $(patsubst %,tests/node/rights/%.c,precious steps message)
+rights_tests := $(addprefix $(B)/node/root/tests/cluster/,box rights-test raw-lookup precious)
+$(rights_tests): tests/node/rights/box.h tests/node/rights/message.h tests/node/rights/paged.h tests/node/rights/steps.h $(B)/node/sysroot/lib/libc.a
 	@mkdir -p $(@D)
 	$(B)/node/cc -std=gnu11 -O2 -g -D_GNU_SOURCE -I. $(WARN) -o $@ $(filter %.c,$^)
 
@@ -84,5 +86,4 @@ $(B)/node/root/tests/cluster/liar: $(liar_sources) $(wildcard core/*/*.h) $(NETM
 	$(B)/node/cc -std=gnu11 -O2 -g -D_GNU_SOURCE -I. -I$(B)/node/libsodium/include $(WARN) -o $@ $(liar_sources) \
 		$(B)/node/libsodium/libsodium.a
 
-node_root_files += $(B)/node/root/tests/cluster/box $(B)/node/root/tests/cluster/rights-test \
-	$(B)/node/root/tests/cluster/raw-lookup $(B)/node/root/tests/cluster/liar $(cache_tests)
+node_root_files += $(rights_tests) $(B)/node/root/tests/cluster/liar $(cache_tests)

@@ -217,7 +217,9 @@ void
 rights_answers_go_to (struct rights *r, uint64_t session, uint32_t proxy)
 {
   struct port *port = port_by_proxy (r, proxy);
-  if (!port || (port->route && port->route->session->id != session))
+  if (port && port->route && session == RIGHTS_ITS_PEER)
+    session = port->route->session->id;
+  if (!port || session == RIGHTS_ITS_PEER || (port->route && port->route->session->id != session))
     return;
   port->asker = session;
   if (port->paused)

@@ -236,7 +236,9 @@ void rights_made (struct rights *rights, uint32_t proxy);
 
 /* Reports that the peer of SESSION has asked a server to send its answers to PROXY.  The proxy is
    not paused any more, because nobody could count what waits in the kernel.  All its messages count
-   in `answer_bytes` instead.  A proxy that leads to another peer stays as it is.  */
+   in `answer_bytes` instead.  A proxy that leads to another peer stays as it is.  SESSION may
+   be RIGHTS_ITS_PEER: the peer to which PROXY leads.  */
+#define RIGHTS_ITS_PEER 0u
 void rights_answers_go_to (struct rights *rights, uint64_t session, uint32_t proxy);
 
 /* Reports that the send-once right made from a send-once proxy was destroyed unused:

@@ -12,8 +12,9 @@
 #define SESSION_WINDOW_MESSAGES 32768
 #define SESSION_WINDOW_BYTES (UINT64_C (32) << 20)
 #define SESSION_PORT_BYTES_MAX (UINT64_C (16) << 20)
-/* A waiting message that is neither request nor answer counts as this long at most.  */
-#define NOTICE_BYTES_MAX 4096u
+/* A waiting message that is neither request nor answer counts as this long.  Five more may wait in
+   the kernel, which takes a page for each.  */
+#define NOTICE_BYTES (6 * 4096u)
 
 struct session
 {

@@ -187,8 +187,7 @@ message_copy (struct rights *r, const struct wire_message *w)
 
 /* Counts M against the peer that has asked for it.  A local request is not counted, or a program
    could end the session.  Any other message may be a notice that the peer has ordered.  It counts
-   if its port lacks a credit, and twice, because as many may wait in the kernel.  Still it takes
-   hundreds of full ports to exceed a budget.  */
+   if its port lacks a credit.  Still it takes hundreds of full ports to exceed a budget.  */
 static void
 charge_peer (struct rights *r, const struct port *port, struct message *m)
 {
@@ -202,7 +201,7 @@ charge_peer (struct rights *r, const struct port *port, struct message *m)
   if (answer || port->once)
     m->charged_bytes = m->bytes;
   else if (m->wire.reply.reference == WIRE_NULL && port->route->unacked)
-    m->charged_bytes = 2 * (m->bytes < NOTICE_BYTES_MAX ? m->bytes : NOTICE_BYTES_MAX);
+    m->charged_bytes = NOTICE_BYTES;
   else
     return;
   m->asked_by = s->id;

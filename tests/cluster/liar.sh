@@ -24,6 +24,11 @@ contains "... of which nothing is left" "$nothing" "$(on 1 'netmsg status -d')"
 lies "more requests for a root than can be answered" "down $fault" 'many-roots 100000'
 on 1 'cp /bin/sqlite3 /large; cat /bin/sqlite3 /bin/sqlite3 >>/large; echo text >/doomed' || bail_out "node 1 has files"
 lies "answers to send rights that get no credit" "down $closed" 'no-credit 400'
+# The kernel keeps five pages for each full port.
+on 2 100 '/tests/cluster/liar node1 full-queues 20 >/dev/null 2>&1 &'
+counted() { on 1 'netmsg status -d' | grep -qE '^peer node2 .* [3-9][0-9]{5} unsent'; }
+passes "short answers that wait in the kernel count as pages" within 40 counted
+on 2 'killall liar' >/dev/null 2>&1
 # The peer requests nine hundred answers of a megabyte each, and acknowledges none of them.
 on 2 100 '/tests/cluster/liar node1 greedy 900 >/tmp/greedy 2>&1 &'
 asked() { on 1 'netmsg status -d' | grep -qE '^peer node2 .* bytes [0-9]+ arriving [0-9]{7,} unsent'; }

@@ -47,6 +47,7 @@
 #define LARGE_FILE "large"
 #define LARGE_BYTES 1000000
 #define READS_OF_PORT 20
+#define ANSWERS_OF_FULL_PORT 24 /* more than its window and its queue take */
 #define HEARD_US 50000
 #define DEAF_US 25000000 /* longer than a peer can be silent */
 
@@ -465,6 +466,26 @@ greedy (unsigned count)
   exit (0);
 }
 
+/* Fills the queues of COUNT reply ports, which get no credit.  The requests have a number that no
+   server of files knows, so their answers are short errors.  */
+static void
+full_queues (unsigned count)
+{
+  struct named body = named (LARGE_FILE);
+
+  for (; count > 0 && !down; count--)
+    {
+      for (int i = 0; i < ANSWERS_OF_FULL_PORT; i++)
+        request (root, ID_OF_NOTHING, "", 0, WIRE_SEND);
+      /* The lookup's answer tells that the server has taken them.  */
+      reply++;
+      file = 0;
+      request (root, ID_DIR_LOOKUP, &body, sizeof body, WIRE_SEND_ONCE);
+      go_on (&file, WAIT_US);
+    }
+  go_on (NULL, WAIT_US);
+}
+
 static void
 many_roots (unsigned count)
 {
@@ -481,6 +502,7 @@ static const struct
   { "many-rights", many_rights }, { "many-roots", many_roots },
   { "unlink", unlink_it },        { "unlink-and-leave", unlink_and_leave },
   { "greedy", greedy },           { "no-credit", no_credit },
+  { "full-queues", full_queues },
 };
 
 int

@@ -1,0 +1,38 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+# Dirty pages of another machine's files fill at most a twelfth of a node's memory. They reach the
+# file, or fsync tells that they are lost. The nodes are small, so that few pages reach the limit.
+. "$(dirname "$0")/../../testbed/scenario.sh"
+export DROVE_MEMORY_MB=256
+most_mib=22 file_mib=34
+slow_kbit_s=10000	# the dirty pages then need longer than a silent kernel may take
+boot 2
+serve 1
+mount_on 2 node1
+
+# The link becomes slow when the program has written all pages, and calls msync.
+on 1 "truncate -s ${file_mib}M /large" || bail_out "node 1 has a large file"
+on 2 200 "/tests/cluster/sweep /mnt/large $file_mib 1; echo status \$?" |
+	{ read -r line; echo "$line"; cluster switch rate "$slow_kbit_s" >/dev/null; cat; } >"$scratch/sweep"
+cluster switch clear >/dev/null
+read -r _ _ _ in_memory <"$scratch/sweep"
+passes "node 2 keeps $in_memory MiB of the $file_mib that it writes" test "$in_memory" -le "$most_mib"
+contains "msync succeeds on a slow link" '^status 0$' "$(cat "$scratch/sweep")"
+contains "every change has reached the file" '^wrong 0,' "$(on 1 "/tests/cluster/sweep /large $file_mib 2")"
+
+# Node 2 changes a page, and keeps it until its session ends.
+on 1 'rm /large; /tests/cluster/counter /counter make' >/dev/null
+on 2 '/tests/cluster/counter /mnt/counter turns 1 1 >/dev/null 2>&1 &'
+on 1 'sh -c "until [ -e /tmp/go ]; do sleep 0.2; done
+	for i in 1 2; do dd if=/dev/null conv=fsync 2>/dev/null >&3; echo \$?; done" 3<>/counter >/tmp/syncs &'
+
+on 1 '/tests/cluster/box /box >/tmp/box.log 2>&1 &'
+boxed() { on 1 '! ls /box 2>&1 | grep -q "No such file"' >/dev/null 2>&1; }
+within 10 boxed || bail_out "node 1 has a box"
+contains "a pager that takes no precious page back loses its session" '^session ended' \
+	"$(on 2 200 "/tests/cluster/precious /mnt/box $DROVE_MEMORY_MB" | tail -n 1)"
+
+on 1 'touch /tmp/go'
+synced() { [ "$(on 1 'xargs </tmp/syncs')" = '1 0' ]; }
+passes "node 1 goes on, and one fsync tells of the lost page" within 20 synced
+finish

@@ -1,0 +1,42 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* sweep FILE MIB ROUND: goes once through a shared mapping of FILE's first MIB mebibytes.  Expects
+   the marks of the round before, and leaves those of this one.  A file of zeroes has had round 0.
+   Prints how many marks were wrong, and how much of the mapping is in memory at the end.  */
+#include <mach.h>
+#include "map.h"
+
+static long
+mark (long page, long round)
+{
+  return (page + 1) * round;
+}
+
+static long
+resident_mib (void)
+{
+  struct task_basic_info info = { 0 };
+
+  task_info (mach_task_self (), TASK_BASIC_INFO, (task_info_t)&info,
+             &(unsigned){ TASK_BASIC_INFO_COUNT });
+  return info.resident_size >> 20;
+}
+
+int
+main (int argc, char **argv)
+{
+  if (argc != 4)
+    {
+      fputs ("usage: sweep FILE MIB ROUND\n", stderr);
+      return 2;
+    }
+  long bytes = atol (argv[2]) << 20, round = atol (argv[3]), wrong = 0;
+  int fd;
+  char *mapped = map_file (argv[1], bytes, true, &fd);
+
+  for (long page = 0; page < bytes / MAP_PAGE; page++)
+    wrong += __atomic_exchange_n ((long *)(void *)(mapped + page * MAP_PAGE), mark (page, round),
+                                  __ATOMIC_RELAXED)
+             != mark (page, round - 1);
+  printf ("wrong %ld, MiB %ld\n", wrong, resident_mib ());
+  return msync (mapped, bytes, MS_SYNC) != 0;
+}
