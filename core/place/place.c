@@ -15,11 +15,13 @@ enum canary {
   CANARY_TAKE = 1, /* a slot that was taken still counts as offered */
   CANARY_LOST,     /* jobs on a node that died are forgotten */
   CANARY_ASK,      /* only the first nodes are asked */
-  CANARY_GONE      /* a job whose grant was taken back does not wait again */
+  CANARY_GONE,     /* a job whose grant was taken back does not wait again */
+  CANARY_SLOW      /* a node never counts as slow */
 };
 #define CANARY(which) (PLACE_CANARY == CANARY_##which)
 
-#define ASK_FIRST 2u /* nodes that are asked for each waiting job */
+#define ASK_FIRST 2u         /* nodes that are asked for each waiting job */
+#define OWED_MAX_US 2000000u /* see owed_us */
 
 enum job_state { JOB_NONE = 0, JOB_WAITING, JOB_RUNNING };
 
@@ -57,16 +59,17 @@ struct place
   struct place_config config;
   struct dr_alloc alloc;
   struct job *jobs;
-  struct slot *slots; /* slots_max: more than `allowed` may be busy after place_slots */
+  struct slot *slots;
   struct peer *peers;
   struct place_action *actions;
   uint32_t actions_max, actions_first, actions_count;
-  uint32_t allowed;                  /* slots that may be in use */
   uint32_t used;                     /* slots that are offered or busy */
   uint64_t waiting_since;            /* since when at least one job has waited */
   uint32_t waiting, running;         /* jobs */
   uint32_t peers_up, asked, wanting; /* peers: up; asked; with jobs that no offer covers */
   uint32_t turn;                     /* the peer that is offered a slot next */
+  uint64_t pulse;                    /* the time of the last one; 0: none yet */
+  uint64_t owed_us; /* pulses must come in time for so long; then the node is fast again */
   uint64_t last_grant, last_order;
   uint64_t random;
 };
@@ -75,7 +78,7 @@ struct place
 static uint32_t
 actions_needed (const struct place_config *c)
 {
-  return 2 * c->jobs_max + 2 * c->slots_max + 2 * c->peers_max + 8;
+  return 2 * c->jobs_max + 2 * c->slots + 2 * c->peers_max + 8;
 }
 
 struct place *
@@ -84,14 +87,12 @@ place_new (const struct place_config *config, const struct dr_alloc *alloc)
   struct place *p = dr_alloc_zeroed (alloc, sizeof *p);
   if (!p)
     return NULL;
-  dr_assert (config->slots <= config->slots_max);
   p->config = *config;
   p->alloc = *alloc;
-  p->allowed = config->slots;
   p->random = config->seed;
   p->actions_max = actions_needed (config);
   p->jobs = dr_alloc_array (alloc, config->jobs_max + 1, sizeof *p->jobs);
-  p->slots = dr_alloc_array (alloc, config->slots_max + 1, sizeof *p->slots);
+  p->slots = dr_alloc_array (alloc, config->slots + 1, sizeof *p->slots);
   p->peers = dr_alloc_array (alloc, config->peers_max + 1, sizeof *p->peers);
   p->actions = dr_alloc_array (alloc, p->actions_max, sizeof *p->actions);
   if (p->jobs && p->slots && p->peers && p->actions)
@@ -107,7 +108,7 @@ place_free (struct place *p)
     return;
   const struct dr_alloc alloc = p->alloc;
   dr_free_bytes (&alloc, p->jobs, (p->config.jobs_max + 1) * sizeof *p->jobs);
-  dr_free_bytes (&alloc, p->slots, (p->config.slots_max + 1) * sizeof *p->slots);
+  dr_free_bytes (&alloc, p->slots, (p->config.slots + 1) * sizeof *p->slots);
   dr_free_bytes (&alloc, p->peers, (p->config.peers_max + 1) * sizeof *p->peers);
   dr_free_bytes (&alloc, p->actions, p->actions_max * sizeof *p->actions);
   dr_free_bytes (&alloc, p, sizeof *p);
@@ -186,7 +187,7 @@ job_start (struct place *p, struct job *job, uint32_t peer, uint64_t grant)
 static struct slot *
 slot_find (const struct place *p, uint64_t grant)
 {
-  for (uint32_t i = 0; grant && i < p->config.slots_max; i++)
+  for (uint32_t i = 0; grant && i < p->config.slots; i++)
     if (p->slots[i].state != SLOT_NONE && p->slots[i].grant == grant)
       return &p->slots[i];
   return NULL;
@@ -252,7 +253,7 @@ peer_asked (struct place *p, struct peer *peer, bool asked)
 static void
 use_own_slots (struct place *p)
 {
-  while (p->waiting && p->used < p->allowed)
+  while (p->waiting && p->used < p->config.slots)
     job_start (p, job_oldest (p), PLACE_HERE, slot_grant (p, PLACE_HERE, SLOT_BUSY)->grant);
 }
 
@@ -261,7 +262,7 @@ static void
 offer_slots (struct place *p, uint64_t now)
 {
   uint32_t looked = 0; /* peers in a row that got nothing */
-  while (p->wanting && p->used < p->allowed && looked++ < p->config.peers_max)
+  while (p->wanting && p->used < p->config.slots && looked++ < p->config.peers_max)
     {
       uint32_t number = p->turn;
       struct peer *peer = &p->peers[number];
@@ -304,11 +305,20 @@ ask (struct place *p, uint64_t now)
     }
 }
 
+static bool
+is_slow (const struct place *p, uint64_t now)
+{
+  return !CANARY (SLOW) && (p->owed_us > 0 || now - p->pulse > p->config.late_us);
+}
+
 static void
 share_slots (struct place *p, uint64_t now)
 {
-  use_own_slots (p);
-  offer_slots (p, now);
+  if (!is_slow (p, now))
+    {
+      use_own_slots (p);
+      offer_slots (p, now);
+    }
   ask (p, now);
 }
 
@@ -349,10 +359,17 @@ place_slot_free (struct place *p, uint64_t now, uint64_t grant)
 }
 
 void
-place_slots (struct place *p, uint64_t now, uint32_t slots)
+place_pulse (struct place *p, uint64_t now)
 {
-  dr_assert (slots <= p->config.slots_max);
-  p->allowed = slots;
+  uint64_t gap = p->pulse ? now - p->pulse : 0;
+  if (gap > p->config.late_us)
+    {
+      uint64_t late = gap - p->config.late_us;
+      p->owed_us = late < OWED_MAX_US ? late : OWED_MAX_US;
+    }
+  else
+    p->owed_us -= gap < p->owed_us ? gap : p->owed_us;
+  p->pulse = now;
   share_slots (p, now);
 }
 
@@ -376,7 +393,7 @@ place_peer_down (struct place *p, uint64_t now, uint32_t number)
   peer_asked (p, peer, false);
   peer->up = false;
   p->peers_up--;
-  for (uint32_t i = 0; i < p->config.slots_max; i++)
+  for (uint32_t i = 0; i < p->config.slots; i++)
     {
       struct slot *slot = &p->slots[i];
       if (slot->state == SLOT_OFFERED && slot->peer == number)
@@ -483,7 +500,7 @@ place_message (struct place *p, uint64_t now, uint32_t number, const struct plac
 void
 place_tick (struct place *p, uint64_t now)
 {
-  for (uint32_t i = 0; i < p->config.slots_max; i++)
+  for (uint32_t i = 0; i < p->config.slots; i++)
     {
       struct slot *slot = &p->slots[i];
       if (slot->state != SLOT_OFFERED || now < slot->until)
@@ -499,7 +516,7 @@ uint64_t
 place_deadline (const struct place *p)
 {
   uint64_t deadline = PLACE_NEVER;
-  for (uint32_t i = 0; i < p->config.slots_max; i++)
+  for (uint32_t i = 0; i < p->config.slots; i++)
     if (p->slots[i].state == SLOT_OFFERED && p->slots[i].until < deadline)
       deadline = p->slots[i].until;
   if (p->waiting && p->asked < p->peers_up)
@@ -511,12 +528,13 @@ place_deadline (const struct place *p)
 }
 
 void
-place_count (const struct place *p, struct place_counts *counts)
+place_count (const struct place *p, uint64_t now, struct place_counts *counts)
 {
   *counts = (struct place_counts){ .jobs_waiting = p->waiting,
                                    .jobs_running = p->running,
-                                   .slots = p->allowed };
-  for (uint32_t i = 0; i < p->config.slots_max; i++)
+                                   .slots = p->config.slots,
+                                   .slow = is_slow (p, now) };
+  for (uint32_t i = 0; i < p->config.slots; i++)
     {
       counts->slots_offered += p->slots[i].state == SLOT_OFFERED;
       counts->slots_busy += p->slots[i].state == SLOT_BUSY;

@@ -16,6 +16,10 @@
    all nodes if no slot was offered after `ask_all_us`.  The first offer wins; later ones are
    declined.
 
+   A node is slow while other work has its processor.  The caller lets a thread with the priority
+   of the slots call place_pulse again and again, and the engine notices when the pulses are late.
+   A slow node grants no slots, not even to its own jobs.
+
    One `struct place` is one node.  It does no I/O and has no clock: events and the time go in by
    the functions below, and actions come out of place_next.  Call place_next until it returns
    false after every other call.  All memory is allocated by place_new; no later call can fail
@@ -38,12 +42,12 @@
 
 struct place_config
 {
-  uint32_t slots;     /* programs that may run here at once; place_slots changes it */
-  uint32_t slots_max; /* the greatest value for place_slots */
+  uint32_t slots; /* programs that may run here at once */
   uint32_t peers_max;
   uint32_t jobs_max;   /* jobs of this home node that wait or run at the same time */
   uint64_t ask_all_us; /* after so long all nodes learn that a job waits: one round trip */
   uint64_t offer_us;   /* an offer without an answer is taken back after this time */
+  uint64_t late_us;    /* a longer time between two pulses makes this node slow */
   uint64_t seed;       /* for the choice of nodes; it must differ between nodes */
 };
 
@@ -86,8 +90,8 @@ struct place_action
 
 struct place;
 
-/* Creates an engine.  CONFIG is copied.  The caller frees the engine with place_free.  NULL: no
-   memory.  */
+/* Creates an engine, which needs a pulse before it grants slots.  CONFIG is copied.  The caller
+   frees the engine with place_free.  NULL: no memory.  */
 struct place *place_new (const struct place_config *config, const struct dr_alloc *alloc);
 /* Frees the engine.  PLACE may be NULL.  */
 void place_free (struct place *place);
@@ -109,8 +113,9 @@ bool place_may_start (const struct place *place, uint32_t peer, uint64_t grant);
 bool place_has (const struct place *place, uint64_t grant);
 /* Tells that the program in slot GRANT has ended and its task is gone.  */
 void place_slot_free (struct place *place, uint64_t now, uint64_t grant);
-/* Changes how many programs may run here at once.  Programs that run already go on.  */
-void place_slots (struct place *place, uint64_t now, uint32_t slots);
+/* Tells that a program in a slot could have used the processor just now.  After a late pulse the
+   node stays slow until pulses have come in time for as long as that one was late, or for 2 s.  */
+void place_pulse (struct place *place, uint64_t now);
 
 /* --- Peers --- */
 
@@ -137,8 +142,9 @@ bool place_next (struct place *place, struct place_action *action);
 struct place_counts
 {
   uint32_t jobs_waiting, jobs_running;
-  uint32_t slots, slots_offered, slots_busy; /* the value of place_slots */
+  uint32_t slots, slots_offered, slots_busy;
+  bool slow;
 };
-void place_count (const struct place *place, struct place_counts *counts);
+void place_count (const struct place *place, uint64_t now, struct place_counts *counts);
 
 #endif

@@ -24,9 +24,8 @@ best_node (const uint32_t *busy, const bool *slow, uint32_t nodes, uint32_t slot
 }
 
 double
-ideal_average (const struct ideal_job *jobs, uint32_t jobs_count,
-               const struct ideal_change *changes, uint32_t changes_count, uint32_t nodes,
-               uint32_t slots, uint32_t slow_factor, int use_slow)
+ideal_average (const struct ideal_job *jobs, uint32_t jobs_count, const struct speeds *speeds,
+               uint32_t nodes, uint32_t slots, bool use_slow)
 {
   struct events events = { 0 };
   uint32_t *busy = calloc (nodes, sizeof *busy);
@@ -36,9 +35,10 @@ ideal_average (const struct ideal_job *jobs, uint32_t jobs_count,
   dr_assert (busy && slow);
   for (uint32_t i = 0; i < jobs_count; i++)
     events_add (&events, (struct event){ .time = jobs[i].arrives_us, .kind = ARRIVAL });
-  for (uint32_t i = 0; i < changes_count; i++)
-    events_add (&events, (struct event){
-                             .time = changes[i].time_us, .kind = CHANGE, .node = changes[i].node });
+  for (uint32_t i = 0; i < speeds->count; i++)
+    events_add (&events, (struct event){ .time = speeds->changes[i].time_us,
+                                         .kind = CHANGE,
+                                         .node = speeds->changes[i].node });
   while (events.count)
     {
       struct event e = events_take (&events);
@@ -50,7 +50,7 @@ ideal_average (const struct ideal_job *jobs, uint32_t jobs_count,
         slow[e.node] = !slow[e.node];
       while (started < arrived && (node = best_node (busy, slow, nodes, slots, use_slow)) < nodes)
         {
-          uint64_t end = e.time + jobs[started].length_us * (slow[node] ? slow_factor : 1);
+          uint64_t end = speeds_end (speeds, node, e.time, jobs[started].length_us);
           total += end - jobs[started++].arrives_us;
           busy[node]++;
           events_add (&events, (struct event){ .time = end, .kind = END, .node = node });

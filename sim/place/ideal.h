@@ -4,25 +4,16 @@
 #ifndef SIM_PLACE_IDEAL_H
 #define SIM_PLACE_IDEAL_H
 
-#include <stdint.h>
+#include "sim/place/speeds.h"
 
 struct ideal_job
 {
   uint64_t arrives_us, length_us;
 };
 
-/* At `time_us` the node becomes slow, or fast again if it was slow.  */
-struct ideal_change
-{
-  uint64_t time_us;
-  uint32_t node;
-};
-
-/* Returns the average time from arrival to end, in microseconds.  JOBS and CHANGES are sorted by
-   time.  On a slow node a job takes SLOW_FACTOR times as long.  The scheduler uses slow nodes only
-   if USE_SLOW.  */
+/* Returns the average time from arrival to end, in microseconds.  JOBS are sorted by time.  The
+   scheduler uses slow nodes only if USE_SLOW.  */
 double ideal_average (const struct ideal_job *jobs, uint32_t jobs_count,
-                      const struct ideal_change *changes, uint32_t changes_count, uint32_t nodes,
-                      uint32_t slots, uint32_t slow_factor, int use_slow);
+                      const struct speeds *speeds, uint32_t nodes, uint32_t slots, bool use_slow);
 
 #endif

@@ -47,7 +47,7 @@ main (int argc, char **argv)
 {
   struct settings s = { .seed = 1, .worlds = 100 };
   uint64_t messages = 0, jobs = 0, lost = 0;
-  double average[2] = { 0 }, ideal[2] = { 0 }; /* without and with slow nodes */
+  double ratios[2] = { 0 }, compared[2] = { 0 }; /* without and with slow nodes */
   time_t reported = time (NULL);
   const struct sim_option options[] = {
     { "seed", .number = &s.seed },
@@ -75,8 +75,11 @@ main (int argc, char **argv)
       messages += r.messages;
       jobs += w.jobs;
       lost += r.lost;
-      average[w.slow] += r.average_us;
-      ideal[w.slow] += r.ideal_us;
+      if (r.ideal_us > 0)
+        {
+          ratios[w.slow] += r.average_us / r.ideal_us;
+          compared[w.slow]++;
+        }
       if (time (NULL) - reported > 2)
         {
           reported = time (NULL);
@@ -85,12 +88,12 @@ main (int argc, char **argv)
         }
     }
   printf (
-      "sim-place: %llu worlds, %llu jobs, %llu lost with their nodes, %llu messages; S0-S4 held\n",
+      "sim-place: %llu worlds, %llu jobs, %llu lost with their nodes, %llu messages; S0-S5 held\n",
       (unsigned long long)s.worlds, (unsigned long long)jobs, (unsigned long long)lost,
       (unsigned long long)messages);
   for (int slow = 0; slow < 2; slow++)
-    if (ideal[slow] > 0)
+    if (compared[slow] > 0)
       printf ("time from arrival to end, over an ideal scheduler's%s: %.3f\n",
-              slow ? ", with nodes that slow down" : "", average[slow] / ideal[slow]);
+              slow ? ", with nodes that slow down" : "", ratios[slow] / compared[slow]);
   return 0;
 }

@@ -2,71 +2,13 @@
 #include "sim/place/world.h"
 
 #include <math.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "core/base/heap.h"
 #include "core/base/random.h"
-#include "core/place/place.h"
-#include "sim/place/events.h"
 #include "sim/place/ideal.h"
-
-#define ONE_WAY_MIN_US 250u
-#define ONE_WAY_MAX_US 750u
-#define ROUND_TRIP_US (2 * ONE_WAY_MAX_US)
-#define DEAD_US 20000u  /* until the other nodes notice a node's death */
-#define OFFER_US 10000u /* then an unanswered offer is taken back */
-#define HANG_US 15000u  /* longer than an offer lasts */
-#define SLOW_FACTOR 5u
-#define PATIENCE_US 100000000u /* a job that ends this long after the last arrival is stuck */
-#define NEVER UINT64_MAX
-
-enum job_state { JOB_TO_COME, JOB_ALIVE, JOB_ENDED, JOB_LOST };
-
-struct job
-{
-  enum job_state state;
-  uint32_t home;
-  uint64_t arrived, length_us;
-  uint64_t waits_since; /* NEVER: a slot was found */
-  uint64_t peer, grant; /* of that slot */
-};
-
-struct program /* runs in a slot */
-{
-  uint64_t job, grant, home_session;
-  uint32_t home;
-  bool runs;
-};
-
-struct node
-{
-  struct place *engine; /* NULL: the node is dead */
-  uint64_t session;     /* a new number for each life */
-  bool slow;
-  uint64_t hangs_until;     /* until then, messages to this node arrive HANG_US late */
-  struct program *programs; /* one for each slot */
-  uint64_t idle_since;
-  uint64_t waiting_since; /* of the job that waits longest */
-};
-
-struct world
-{
-  const struct place_world *o;
-  struct place_result *result;
-  struct events events;
-  uint64_t now, random;
-  struct node *nodes;
-  uint64_t *last_arrival; /* by sender and receiver; keeps messages in order */
-  struct job *jobs;
-  uint64_t last_job;  /* when the last job arrives */
-  uint32_t jobs_open; /* neither ended nor lost */
-  uint64_t total_us, ended;
-  /* Looking at all nodes takes long.  No deadline, and no violation of S3, is before these times.  */
-  uint64_t no_deadline_before, no_idling_before;
-  bool failed;
-};
+#include "sim/place/state.h"
 
 static void *
 new_array (size_t count, size_t bytes)
@@ -76,27 +18,10 @@ new_array (size_t count, size_t bytes)
   return p;
 }
 
-static void
-violate (struct world *w, const char *which, const char *what, uint64_t a, uint64_t b)
-{
-  if (w->failed)
-    return;
-  w->failed = true;
-  snprintf (w->result->violated, sizeof w->result->violated, "%s", which);
-  snprintf (w->result->what, sizeof w->result->what, "%s (%llu, %llu) at %llu us", what,
-            (unsigned long long)a, (unsigned long long)b, (unsigned long long)w->now);
-}
-
 static uint64_t
 below (struct world *w, uint64_t limit)
 {
   return dr_random (&w->random) % limit;
-}
-
-static uint64_t
-earlier (uint64_t a, uint64_t b)
-{
-  return a < b ? a : b;
 }
 
 /* Returns an exponentially distributed number with this MEAN, at least 1.  */
@@ -204,13 +129,12 @@ program_starts (void *world, const struct event *e)
   n->programs[i] = (struct program){
     .job = e->job, .grant = grant, .home = e->peer, .home_session = e->session, .runs = true
   };
-  events_add (
-      &w->events,
-      (struct event){ .time = w->now + w->jobs[e->job].length_us * (n->slow ? SLOW_FACTOR : 1),
-                      .happen = program_ends,
-                      .node = e->node,
-                      .session = n->session,
-                      .grant = grant });
+  events_add (&w->events, (struct event){ .time = speeds_end (&w->speeds, e->node, w->now,
+                                                              w->jobs[e->job].length_us),
+                                          .happen = program_ends,
+                                          .node = e->node,
+                                          .session = n->session,
+                                          .grant = grant });
 }
 
 /* --- The network --- */
@@ -256,62 +180,81 @@ longest_wait (const struct world *w, uint32_t number)
 }
 
 static void
+carry_out (struct world *w, uint32_t number, const struct place_action *a)
+{
+  const struct node *n = &w->nodes[number];
+  switch (a->kind)
+    {
+    case PLACE_SEND:
+      events_add (&w->events, (struct event){ .time = arrival (w, number, a->peer),
+                                              .happen = message_arrives,
+                                              .node = a->peer,
+                                              .peer = number,
+                                              .session = n->session + w->nodes[a->peer].session,
+                                              .kind = a->message.kind,
+                                              .want = a->message.want,
+                                              .grant = a->message.grant });
+      break;
+    case PLACE_START:
+      {
+        uint32_t where = a->peer == PLACE_HERE ? number : a->peer;
+        w->jobs[a->job].waits_since = NEVER;
+        w->jobs[a->job].peer = a->peer;
+        w->jobs[a->job].grant = a->grant;
+        events_add (&w->events,
+                    (struct event){ .time = where == number ? w->now : arrival (w, number, where),
+                                    .happen = program_starts,
+                                    .node = where,
+                                    .peer = number,
+                                    .session = n->session,
+                                    .job = a->job,
+                                    .grant = w->nodes[where].session << 32 | a->grant });
+        break;
+      }
+    case PLACE_LOST:
+      job_over (w, a->job, JOB_LOST);
+      break;
+    case PLACE_END:
+      events_add (&w->events, (struct event){ .time = w->now,
+                                              .happen = program_ends,
+                                              .node = number,
+                                              .session = n->session,
+                                              .grant = a->grant });
+    }
+}
+
+static void
 drain (struct world *w, uint32_t number)
 {
   struct node *n = &w->nodes[number];
   struct place_action a;
   while (place_next (n->engine, &a))
-    switch (a.kind)
-      {
-      case PLACE_SEND:
-        events_add (&w->events, (struct event){ .time = arrival (w, number, a.peer),
-                                                .happen = message_arrives,
-                                                .node = a.peer,
-                                                .peer = number,
-                                                .session = n->session + w->nodes[a.peer].session,
-                                                .kind = a.message.kind,
-                                                .want = a.message.want,
-                                                .grant = a.message.grant });
-        break;
-      case PLACE_START:
-        {
-          uint32_t where = a.peer == PLACE_HERE ? number : a.peer;
-          w->jobs[a.job].waits_since = NEVER;
-          w->jobs[a.job].peer = a.peer;
-          w->jobs[a.job].grant = a.grant;
-          events_add (&w->events,
-                      (struct event){ .time = where == number ? w->now : arrival (w, number, where),
-                                      .happen = program_starts,
-                                      .node = where,
-                                      .peer = number,
-                                      .session = n->session,
-                                      .job = a.job,
-                                      .grant = w->nodes[where].session << 32 | a.grant });
-          break;
-        }
-      case PLACE_LOST:
-        job_over (w, a.job, JOB_LOST);
-        break;
-      case PLACE_END:
-        events_add (&w->events, (struct event){ .time = w->now,
-                                                .happen = program_ends,
-                                                .node = number,
-                                                .session = n->session,
-                                                .grant = a.grant });
-      }
+    {
+      check_action (w, number, &a);
+      carry_out (w, number, &a);
+    }
   struct place_counts c;
-  place_count (n->engine, &c);
-  bool idle = c.slots > c.slots_offered + c.slots_busy;
+  place_count (n->engine, w->now, &c);
+  bool idle = !c.slow && n->slow_since == NEVER && c.slots > c.slots_offered + c.slots_busy;
   n->idle_since = !idle ? NEVER : n->idle_since == NEVER ? w->now : n->idle_since;
   n->waiting_since = c.jobs_waiting ? longest_wait (w, number) : NEVER;
   w->no_deadline_before = earlier (w->no_deadline_before, place_deadline (n->engine));
 }
 
-/* Half of the nodes grant no slots while they are slow.  The others go on, as a real node does.  */
-static bool
-withdraws (const struct world *w, const struct node *n)
+/* A slow node runs the thread that gives the pulse as seldom as it runs its programs.  */
+static void
+pulse (void *world, const struct event *e)
 {
-  return (n - w->nodes) % 2 == 0;
+  struct world *w = world;
+  struct node *n = &w->nodes[e->node];
+  if (!n->engine || n->session != e->session)
+    return;
+  place_pulse (n->engine, w->now);
+  drain (w, e->node);
+  struct event next = *e;
+  next.time = speeds_end (&w->speeds, e->node, w->now, PULSE_US);
+  if (w->jobs_open)
+    events_add (&w->events, next);
 }
 
 /* --- Faults --- */
@@ -321,19 +264,23 @@ node_begins (struct world *w, uint32_t number)
 {
   struct node *n = &w->nodes[number];
   struct place_config config = { .slots = w->o->slots,
-                                 .slots_max = w->o->slots,
                                  .peers_max = w->o->nodes,
                                  .jobs_max = 1024,
                                  .ask_all_us = ROUND_TRIP_US,
                                  .offer_us = OFFER_US,
+                                 .late_us = LATE_US,
                                  .seed = dr_random (&w->random) };
   n->engine = place_new (&config, &dr_heap);
   dr_assert (n->engine);
   n->session++;
   n->hangs_until = 0;
-  if (n->slow && withdraws (w, n))
-    place_slots (n->engine, w->now, 0);
-  n->idle_since = w->now;
+  if (n->slow_since != NEVER)
+    n->slow_since = w->now; /* the new engine cannot know more */
+  events_add (&w->events, (struct event){ .time = w->now + below (w, PULSE_US),
+                                          .happen = pulse,
+                                          .node = number,
+                                          .session = n->session });
+  n->idle_since = NEVER;
   n->waiting_since = NEVER;
 }
 
@@ -404,16 +351,14 @@ something_fails (void *world, const struct event *e)
                                           .grant = e->grant });
 }
 
+/* A slow node may keep its slots, so S3 does not hold for it.  */
 static void
 speed_changes (void *world, const struct event *e)
 {
   struct world *w = world;
   struct node *n = &w->nodes[e->node];
-  n->slow = !n->slow;
-  if (!n->engine)
-    return;
-  place_slots (n->engine, w->now, n->slow && withdraws (w, n) ? 0 : w->o->slots);
-  drain (w, e->node);
+  n->slow_since = n->slow_since == NEVER ? w->now : NEVER;
+  n->idle_since = NEVER;
 }
 
 /* --- The run --- */
@@ -432,47 +377,6 @@ job_arrives (void *world, const struct event *e)
       return;
     }
   drain (w, j->home);
-}
-
-/* Checks S3 for the nodes that do not hang.  */
-static void
-check_idle (struct world *w)
-{
-  uint64_t idle = NEVER, waiting = NEVER, hang_ends = NEVER;
-  if (w->now < w->no_idling_before)
-    return;
-  for (uint32_t i = 0; i < w->o->nodes; i++)
-    {
-      const struct node *n = &w->nodes[i];
-      if (n->hangs_until && w->now < n->hangs_until + 2 * HANG_US)
-        {
-          hang_ends = earlier (hang_ends, n->hangs_until + 2 * HANG_US);
-          continue;
-        }
-      idle = earlier (idle, n->idle_since);
-      waiting = earlier (waiting, n->waiting_since);
-    }
-  uint64_t both = idle > waiting ? idle : waiting;
-  if (both != NEVER && w->now > both + 2 * ROUND_TRIP_US)
-    violate (w, "S3", "a slot is idle beside a waiting job", idle, waiting);
-  w->no_idling_before = earlier (hang_ends, earlier (both, w->now) + 2 * ROUND_TRIP_US);
-}
-
-static void
-check_end (struct world *w)
-{
-  struct place_counts c;
-  for (uint32_t i = 0; i < w->o->nodes; i++)
-    {
-      if (!w->nodes[i].engine)
-        continue;
-      place_count (w->nodes[i].engine, &c);
-      if (c.slots_busy || c.slots_offered || c.jobs_waiting || c.jobs_running)
-        violate (w, "S4", "slots or jobs are left", i, c.slots_busy + c.slots_offered);
-    }
-  for (uint32_t i = 0; i < w->o->jobs; i++)
-    if (w->jobs[i].state != JOB_ENDED && w->jobs[i].state != JOB_LOST)
-      violate (w, "S2", "a job never ended", i, w->jobs[i].state);
 }
 
 static uint64_t
@@ -523,15 +427,13 @@ run (struct world *w)
     }
 }
 
-#define CHANGES 40u
-
 /* Adds all jobs and changes of speed.  Returns the average time of an ideal scheduler for them.  */
 static double
 plan (struct world *w)
 {
   const struct place_world *o = w->o;
   struct ideal_job *jobs = new_array (o->jobs, sizeof *jobs);
-  struct ideal_change changes[CHANGES];
+  struct speed_change *changes = w->speeds.changes;
   double every_us = (double)o->length_us / (o->load * o->slots * o->nodes);
   uint64_t time = 0;
   for (uint32_t i = 0; i < o->jobs; i++)
@@ -543,12 +445,12 @@ plan (struct world *w)
       events_add (&w->events, (struct event){ .time = time, .happen = job_arrives, .job = i });
     }
   w->last_job = time;
-  uint32_t count = o->slow ? CHANGES : 0;
-  for (uint32_t i = 0; i < count; i++)
+  w->speeds.count = o->slow ? SPEED_CHANGES_MAX : 0;
+  for (uint32_t i = 0; i < w->speeds.count; i++)
     {
       /* A node picked at one change changes back two changes later.  */
       uint32_t node = i % 4 < 2 ? (uint32_t)below (w, o->nodes) : changes[i - 2].node;
-      changes[i] = (struct ideal_change){ (i + 1) * (time / CHANGES), node };
+      changes[i] = (struct speed_change){ (i + 1) * (time / w->speeds.count), node };
       events_add (
           &w->events,
           (struct event){ .time = changes[i].time_us, .happen = speed_changes, .node = node });
@@ -556,9 +458,8 @@ plan (struct world *w)
   if (o->faults)
     events_add (&w->events,
                 (struct event){ .time = 1, .happen = something_fails, .grant = 1 + time / 40 });
-  double without
-      = ideal_average (jobs, o->jobs, changes, count, o->nodes, o->slots, SLOW_FACTOR, 0);
-  double with = ideal_average (jobs, o->jobs, changes, count, o->nodes, o->slots, SLOW_FACTOR, 1);
+  double without = ideal_average (jobs, o->jobs, &w->speeds, o->nodes, o->slots, false);
+  double with = ideal_average (jobs, o->jobs, &w->speeds, o->nodes, o->slots, true);
   free (jobs);
   return with < without ? with : without;
 }
@@ -574,6 +475,7 @@ place_world_run (const struct place_world *o, struct place_result *result)
   for (uint32_t i = 0; i < o->nodes; i++)
     {
       w.nodes[i].programs = new_array (o->slots, sizeof *w.nodes[i].programs);
+      w.nodes[i].slow_since = NEVER;
       node_begins (&w, i);
     }
   for (uint32_t i = 0; i < o->nodes; i++)

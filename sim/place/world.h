@@ -7,6 +7,7 @@
    S2  Every job ends once, or is reported lost once.
    S3  No slot is free while a job waits, for longer than two round trips.
    S4  When all jobs have ended, all slots are free.
+   S5  A node that has been slow for a moment grants no slot.  S3 does not hold for its slots.
 
    Without faults the average time from a job's arrival to its end is compared with that of an ideal
    scheduler (sim/place/ideal.h).  */

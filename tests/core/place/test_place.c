@@ -17,11 +17,11 @@ static struct place *
 new_place (uint32_t slots)
 {
   struct place_config config = { .slots = slots,
-                                 .slots_max = 4,
                                  .peers_max = 4,
                                  .jobs_max = 8,
                                  .ask_all_us = 1000,
                                  .offer_us = 10000,
+                                 .late_us = PLACE_NEVER,
                                  .seed = 1 };
   return place_new (&config, &dr_heap);
 }
@@ -45,22 +45,23 @@ worlds (void **state)
     }
 }
 
-/* Jobs end at most 12 % later than with an ideal scheduler.  */
+/* Jobs end at most 12 % later than with an ideal scheduler, also if nodes slow down.  */
 static void
 near_the_ideal (void **state)
 {
-  double average = 0, ideal = 0;
-  for (uint64_t seed = 1; seed <= 3; seed++)
+  for (uint64_t seed = 1; seed <= 4; seed++)
     {
-      struct place_world w = {
-        .seed = seed, .nodes = 16, .slots = 2, .jobs = 600, .load = 0.8, .length_us = 200000
-      };
+      struct place_world w = { .seed = seed,
+                               .nodes = 16,
+                               .slots = 2,
+                               .jobs = 600,
+                               .load = 0.8,
+                               .length_us = 200000,
+                               .slow = seed % 2 };
       struct place_result r;
       assert_true (place_world_run (&w, &r));
-      average += r.average_us;
-      ideal += r.ideal_us;
+      assert_true (r.ideal_us > 0 && r.average_us / r.ideal_us < 1.12);
     }
-  assert_true (ideal > 0 && average / ideal < 1.12);
 }
 
 static void
@@ -102,7 +103,7 @@ hostile_peer (void **state)
       while (place_next (p, &a))
         if (a.kind == PLACE_START && a.peer == PLACE_HERE)
           place_slot_free (p, now, a.grant);
-      place_count (p, &c);
+      place_count (p, now, &c);
       assert_true (c.slots_busy + c.slots_offered <= 2);
     }
   assert_true (faults > 0);
@@ -135,7 +136,7 @@ allowance (void **state)
 static void
 canaries (void **state)
 {
-  for (int i = 1; i <= 4; i++)
+  for (int i = 1; i <= 5; i++)
     {
       char command[100];
       snprintf (command, sizeof command,
