@@ -126,6 +126,17 @@ processor_is_idle (void)
 }
 
 static bool
+no_slot_will_come (void)
+{
+  struct place_counts own;
+  unsigned of_peers, unknown;
+
+  place_count (server.place, now_us (), &own);
+  peers_count (&of_peers, &unknown);
+  return own.slow && of_peers == 0;
+}
+
+static bool
 is_dead (mach_port_t right)
 {
   mach_port_type_t type;
@@ -161,7 +172,7 @@ jobs_expire (void)
   job = oldest ();
   if (job == NULL)
     return;
-  looks.idle = processor_is_idle () ? looks.idle + 1 : 0;
+  looks.idle = no_slot_will_come () || processor_is_idle () ? looks.idle + 1 : 0;
   looks.next_us = now + LOOK_US;
   if (looks.idle < IDLE_LOOKS)
     return;

@@ -147,8 +147,8 @@ S_node_status (mach_port_t door, int *slots, int *used, int *load)
   struct place_counts counts;
 
   host_info (mach_host_self (), HOST_LOAD_INFO, (host_info_t)&info, &count);
-  place_count (server.place, &counts);
-  *slots = counts.slots;
+  place_count (server.place, now_us (), &counts);
+  *slots = counts.slow ? 0 : counts.slots;
   *used = counts.slots_busy;
   *load = info.avenrun[0];
   return 0;
@@ -300,8 +300,8 @@ serve (void)
                          server.set, patience, MACH_PORT_NULL);
       bool arrived = can_be_served (result, &request.head);
       pthread_mutex_lock (&server.lock);
-      if (arrived && !take_notice (&request.head) && !peers_take (&request.head)
-          && !processes_take (&request.head))
+      if (arrived && !pulse_take (&request.head) && !take_notice (&request.head)
+          && !peers_take (&request.head) && !processes_take (&request.head))
         take_request (&request.head, &reply.head);
       place_tick (server.place, now_us ());
       run_actions ();
@@ -344,11 +344,11 @@ start_engine (void)
   const struct dr_alloc alloc = { allocate, release, NULL };
   struct place_config config = {
     .slots = server.slots,
-    .slots_max = SLOTS_MAX,
     .peers_max = PEERS_MAX,
     .jobs_max = JOBS_MAX,
     .ask_all_us = ASK_ALL_US,
     .offer_us = OFFER_US,
+    .late_us = PULSE_LATE_US,
     .seed = now_us () ^ (uint64_t)getpid () << 40,
   };
 
@@ -391,7 +391,8 @@ main (int argc, char **argv)
       || (server.door = make_port ()) == MACH_PORT_NULL
       || (server.visitors = make_port ()) == MACH_PORT_NULL
       || (server.notices = make_port ()) == MACH_PORT_NULL
-      || (control = make_port ()) == MACH_PORT_NULL || !start_engine () || announce () != 0)
+      || (control = make_port ()) == MACH_PORT_NULL || !start_engine () || !pulse_start ()
+      || announce () != 0)
     {
       fprintf (stderr, "spread: cannot start; it has to be started as a translator\n");
       return 1;

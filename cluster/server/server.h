@@ -26,7 +26,7 @@ enum {
   PEERS_MAX = 64,
   JOBS_MAX = 256,
   /* How long a program waits for a slot before it runs on its home node: the short time if that
-     node is idle, the long time if it is busy.  The wait must end, because the programs in the
+     node is idle or no node can have a slot, otherwise the long time.  The wait must end, because the programs in the
      slots may be waiting for this program.  */
   JOB_WAIT_US = 300000,
   JOB_WAIT_MAX_US = 60000000,
@@ -34,8 +34,10 @@ enum {
   OFFER_US = 2000000, /* then an offer without an answer is taken back */
   CONNECT_US
   = 5000000, /* while programs are placed, nodes that are down are tried again after this time */
-  GREETING_US = 3000000, /* then a node that did not answer a greeting is greeted again */
-  SILENCE_MS = 10000,    /* then a request to another node is given up */
+  GREETING_US = 3000000,  /* then a node that did not answer a greeting is greeted again */
+  SILENCE_MS = 10000,     /* then a request to another node is given up */
+  PULSE_MS = 45,          /* five ticks of the clock */
+  PULSE_LATE_US = 150000, /* a longer time between two pulses makes the node slow */
   NODE_NAME_BYTES = 64,
 };
 
@@ -49,6 +51,7 @@ struct server
   mach_port_t door;           /* what a lookup of /servers/spread gives to root */
   mach_port_t visitors;       /* ... and to other users, who get no slots */
   mach_port_t notices;        /* dead-name notifications */
+  mach_port_t pulses;         /* only the thread of pulse.c sends to it */
   mach_port_t offered;        /* send right to the slot that the current message offers */
 };
 extern struct server server;
@@ -88,6 +91,13 @@ bool peers_machine (uint32_t peer, const char **name, mach_port_t *root, mach_po
 /* Takes a request about processes, and answers it in a thread of its own.  False:  REQUEST is
    something else.  */
 bool processes_take (mach_msg_header_t *request);
+
+/* --- pulse.c: whether programs in slots get the processor --- */
+
+/* Starts the thread that gives the engine its pulses.  False: there is no thread or no port.  */
+bool pulse_start (void);
+/* Takes a pulse.  False: REQUEST is something else.  */
+bool pulse_take (mach_msg_header_t *request);
 
 /* --- slots.c: the slots of this node --- */
 

@@ -29,13 +29,35 @@ contains "spread says when it cannot place" '^spread: all programs stay' "$(on 1
 equal "a program of the node gets a slot" given "$(on 1 '/tests/cluster/ask-slot /servers/spread')"
 equal "a peer gets none, though it is root here" 'Operation not permitted' "$(on 2 '/tests/cluster/ask-slot /n/node1/servers/spread')"
 
+# Short programs keep their priority, so a chain of them leaves the slots no processor time.
+on 2 'sh -c "until [ -e /tmp/enough ]; do lua -e \"for i = 1, 1e6 do end\"; done" >/dev/null 2>&1 &'
+passes "a node that is busy with its own work has no slots" within 10 idle '0/2 0/0 0/2'
+contains "... and gets no programs" '^node1( node3)?$' "$(six 1)"
+on 2 'touch /tmp/enough'
+passes "... until that work is done" within 10 idle '0/2 0/2 0/2'
+
 # The tables of all nodes are as they were when a crowd has gone.
 processes() { on 1 'ps | grep -c "^ *1[0-9]\{5\} "'; } # of this home
+rights() # prints how many each server of each node has
+{
+	for k in 1 2 3; do
+		on "$k" 'for p in $(pidof proc exec netmsg spread pflocal tmpfs); do portinfo $p | wc -l; done'
+	done | grep -x '[0-9]*'
+}
+spare_rights=8	# servers keep a few for reuse
+rights_are_back()
+{
+	rights | paste "$scratch/rights" - | tee /dev/stderr |
+		awk -v spare="$spare_rights" 'NF != 2 || $2 > $1 + spare { bad = 1 } END { exit bad || NR < 18 }'
+}
+on 1 "spread /tests/cluster/crowd 16" >/dev/null 2>&1	# all nodes meet, and fill their caches
 before=$(processes)
+rights >"$scratch/rights"
 equal "every status of $crowd programs is right" 'wrong: 0' \
 	"$(on 1 $((30 + crowd)) "spread /tests/cluster/crowd $crowd 2>/dev/null")"
 passes "all slots are free" within 5 idle '0/2 0/2 0/2'
 equal "no process is left" "$before" "$(processes)"
+passes "no right is left" within 20 rights_are_back
 for k in 2 3; do
 	equal "no program is left on node $k" 'programs of peers: 0' "$(on "$k" 'netmsg status -d | grep programs')"
 done
