@@ -87,6 +87,10 @@ posix_process_start (const struct posix_startup *startup)
   drop_unused (startup);
   signal_thread_start ();
   tell_arguments ();
+  /* A signal that came during the exec may be pending and not blocked.  The end of any system call
+     takes it, but the program may never finish one.  */
+  if (posix_signals_deliverable ())
+    signals_take (NULL);
 }
 
 void

@@ -253,7 +253,8 @@ test_kill_while_execing (void)
       pid_t pid = fork ();
       if (pid == 0)
         {
-          execl (self, self, "chain", "200", (char *)NULL);
+          alarm (20); /* ends the chain if the signal is lost */
+          execl (self, self, "chain", "20000", (char *)NULL);
           _exit (99);
         }
       nanosleep (&(struct timespec){ 0, 3000000 + i * 700000 }, NULL);
