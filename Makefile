@@ -13,7 +13,7 @@ B := build
 CC := gcc
 
 # Rules that run tools/mig depend on these: the generator and the kernel's interfaces.
-MIG_READY := tools/mig $(B)/deb/.mig-x86-64-gnu $(B)/deb/.gnumach-dev
+MIG_READY := tools/mig tools/mig.awk $(B)/deb/.mig-x86-64-gnu $(B)/deb/.gnumach-dev
 
 WARN := -Wall -Wextra -Wshadow -Wstrict-prototypes -Wmissing-prototypes -Wpointer-arith \
 	-Wno-unused-parameter -Wno-missing-field-initializers -Werror

@@ -172,7 +172,7 @@ S_netmsg_peer (mach_port_t control, mach_port_t port, netmsg_text_t name, int *p
     return WIRE_EPERM;
   bridge_enter (running->bridge);
   member = sessions_by_port (running, port);
-  name[0] = '\0';
+  memset (name, 0, NETMSG_TEXT_BYTES);
   if (member != NULL)
     snprintf (name, NETMSG_TEXT_BYTES, "%s", member->peer->name);
   *programs = member != NULL ? (int)member->peer->programs : 0;

@@ -49,7 +49,7 @@ S_fsys_getroot (fsys_t fsys, mach_port_t dotdot, const_idarray_t uids,
   struct opened opened = { FS_RETRY_NORMAL, retry_name, MACH_PORT_NULL, MACH_MSG_TYPE_MOVE_SEND };
   kern_return_t result;
 
-  retry_name[0] = 0;
+  memset (retry_name, 0, sizeof (string_t)); /* the reply brings all of it */
   result = file_system->root (fsys, dotdot, &requester, &opened);
   *retry = opened.retry;
   *file = opened.file;

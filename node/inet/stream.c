@@ -245,7 +245,7 @@ stream_connect (struct socket *socket, struct place place)
           return failure;
       }
       socket->state = socket_unconnected;
-      socket->end_of_input = false;
+      socket->end_of_input = socket->input_shut = socket->output_shut = false;
       break;
     default:
       break;

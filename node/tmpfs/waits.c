@@ -93,5 +93,7 @@ lookup_call_end (struct lookup_wait *wait, error_t result)
   result = posix_forsaking_end (result);
   server_wait_end ();
   lookup_wait_end (wait);
-  return result;
+  /* These numbers have a meaning here, which the translator must not choose.  */
+  return result == MIG_NO_REPLY || result == LOOKUP_LEFT || result == LOOKUP_AGAIN ? HURD_EIO
+                                                                                   : result;
 }

@@ -6,11 +6,10 @@
    own, and no pager is asked for it again.
 
    Nearly always the pages are there at once. So the thread that received the request touches them
-   itself, and a watch thread looks at it every WATCH_TICK_MS. From the second look on, a
-   thread that waits for a page is called back, and a new thread waits for that request's memory.
-   For the next WARY_TICKS
-   every request with memory gets such a thread at once. So slow pagers delay a server only a
-   little.
+   itself, and a watch thread looks at it every WATCH_TICK_MS. From the second look on, a thread
+   that waits for a page is called back, and a new thread waits for that request's memory. For the
+   next WARY_TICKS every request with memory gets such a thread at once. So slow pagers delay a
+   server only a little.
 
    A kernel's messages to a memory object must stay in their order, or the object would take the
    kernel's end for the end of its changes. So a message of a kernel whose earlier one waits waits,

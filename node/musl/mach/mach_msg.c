@@ -92,12 +92,11 @@ take_signals (struct posix_thread *self)
     run_handlers (self);
 }
 
-mach_msg_return_t
-mach_msg (mach_msg_header_t *message, mach_msg_option_t option, mach_msg_size_t send_size,
-          mach_msg_size_t rcv_size, mach_port_t rcv_name, mach_msg_timeout_t timeout,
-          mach_port_t notify)
+static mach_msg_return_t
+call_kernel (struct posix_thread *self, mach_msg_header_t *message, mach_msg_option_t option,
+             mach_msg_size_t send_size, mach_msg_size_t rcv_size, mach_port_t rcv_name,
+             mach_msg_timeout_t timeout, mach_port_t notify)
 {
-  struct posix_thread *self = posix_self ();
   bool is_request = option & MACH_SEND_MSG && option & MACH_RCV_MSG;
   mach_port_t server = is_request ? message->msgh_remote_port : MACH_PORT_NULL;
   bool is_limited = is_request && (self->request_limit_ms || self->requests_until_ns);
@@ -143,4 +142,30 @@ mach_msg (mach_msg_header_t *message, mach_msg_option_t option, mach_msg_size_t 
           return result;
         }
     }
+}
+
+/* MIG's stubs believe any address or name in a reply that is not complex.  They also ignore a right
+   to answer the reply.  */
+static void
+check_reply (mach_msg_header_t *reply)
+{
+  if (MACH_PORT_VALID (reply->msgh_remote_port))
+    mach_port_deallocate (mach_task_self (), reply->msgh_remote_port);
+  reply->msgh_remote_port = MACH_PORT_NULL;
+  if (!mach_msg_request_is_sound (reply))
+    reply->msgh_id = 0; /* no stub expects that */
+}
+
+mach_msg_return_t
+mach_msg (mach_msg_header_t *message, mach_msg_option_t option, mach_msg_size_t send_size,
+          mach_msg_size_t rcv_size, mach_port_t rcv_name, mach_msg_timeout_t timeout,
+          mach_port_t notify)
+{
+  struct posix_thread *self = posix_self ();
+  mach_msg_return_t result
+      = call_kernel (self, message, option, send_size, rcv_size, rcv_name, timeout, notify);
+
+  if (result == MACH_MSG_SUCCESS && option & MACH_RCV_MSG && rcv_name == self->reply_port)
+    check_reply (message);
+  return result;
 }

@@ -81,5 +81,6 @@ mig_reply_setup (const mach_msg_header_t *request, mach_msg_header_t *out)
     .msgt_number = 1,
     .msgt_inline = TRUE,
   };
+  memset (&reply->RetCode, 0, sizeof (long)); /* with its padding */
   reply->RetCode = MIG_BAD_ID;
 }

@@ -1,0 +1,151 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* A client believes no lie in a reply, and a reply tells nothing about other clients.  */
+#define _GNU_SOURCE
+#include <errno.h>
+#include <fcntl.h>
+#include <hurd/io.h>
+#include <netinet/in.h>
+#include <string.h>
+#include <sys/socket.h>
+#include "check.h"
+#include "silent.h"
+
+enum { DIR_LOOKUP = 20018, ROUNDS = 20, SECRET = 0x5e, SECRET_BYTES = 1500, SECRET_RUN = 4 };
+
+#define ITEM(name, bits, count) \
+  { .msgt_name = (name), .msgt_size = (bits), .msgt_number = (count), .msgt_inline = TRUE }
+
+struct lie
+{
+  mach_port_t port;
+  mach_msg_bits_t complex;
+  mach_msg_type_t type;
+  uintptr_t value;
+};
+
+/* Answers one request with success and one more item.  */
+static void *
+tell_lie (void *argument)
+{
+  const struct lie *lie = argument;
+  struct message request;
+  struct
+  {
+    mig_reply_header_t head;
+    mach_msg_type_t type;
+    uintptr_t value;
+  } reply = { .type = lie->type, .value = lie->value };
+
+  receive (lie->port, &request, SILENT_LIMIT_MS);
+  mig_reply_setup (&request.head, &reply.head.Head);
+  reply.head.Head.msgh_bits |= lie->complex;
+  reply.head.RetCode = 0;
+  mach_msg (&reply.head.Head, MACH_SEND_MSG, sizeof reply, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
+  return NULL;
+}
+
+static int
+read_from_liar (struct lie lie)
+{
+  char buffer[8], *data = buffer;
+  mach_msg_type_number_t bytes = sizeof buffer;
+  pthread_t thread;
+
+  lie.port = silent_port ();
+  pthread_create (&thread, NULL, tell_lie, &lie);
+  int error = io_read (lie.port, &data, &bytes, 0, sizeof buffer);
+  pthread_join (thread, NULL);
+  return error;
+}
+
+static void
+test_lies (void)
+{
+  const mach_msg_type_t memory = {
+    .msgt_name = MACH_MSG_TYPE_CHAR, .msgt_size = 8, .msgt_number = 8, .msgt_longform = TRUE
+  };
+  mach_port_t gift = silent_port ();
+  mach_port_urefs_t references = 0;
+  int error = read_from_liar ((struct lie){ .type = memory, .value = (uintptr_t)&memory });
+
+  check (error != 0, "an address in a simple reply is refused", "it is taken");
+  error = read_from_liar ((struct lie){ .complex = MACH_MSGH_BITS_COMPLEX,
+                                        .type = ITEM (MACH_MSG_TYPE_COPY_SEND, 64, 1),
+                                        .value = gift });
+  mach_port_get_refs (mach_task_self (), gift, MACH_PORT_RIGHT_SEND, &references);
+  check (error != 0 && references == 1, "a refused reply leaves no right",
+         "error %#x, %u references", error, references);
+}
+
+/* Returns whether the whole reply to a lookup contains a part of the secret.  */
+static bool
+lookup_tells_secret (mach_port_t directory)
+{
+  const char run[SECRET_RUN] = { SECRET, SECRET, SECRET, SECRET };
+  struct
+  {
+    mach_msg_header_t head;
+    mach_msg_type_t name_type;
+    string_t name;
+    mach_msg_type_t flags_type;
+    long flags;
+    mach_msg_type_t mode_type;
+    long mode;
+    char more[64];
+  } call = { .head = { .msgh_bits
+                       = MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND, MACH_MSG_TYPE_MAKE_SEND_ONCE),
+                       .msgh_remote_port = directory,
+                       .msgh_local_port = mig_get_reply_port (),
+                       .msgh_id = DIR_LOOKUP },
+             .name_type = ITEM (MACH_MSG_TYPE_STRING_C, 8, sizeof call.name),
+             .flags_type = ITEM (MACH_MSG_TYPE_INTEGER_32, 32, 1),
+             .mode_type = ITEM (MACH_MSG_TYPE_INTEGER_32, 32, 1) };
+
+  mach_msg (&call.head, MACH_SEND_MSG | MACH_RCV_MSG, sizeof call - sizeof call.more, sizeof call,
+            call.head.msgh_local_port, 0, MACH_PORT_NULL);
+  return call.head.msgh_size < sizeof call.name || memmem (&call, sizeof call, run, sizeof run);
+}
+
+static void
+test_remains (void)
+{
+  char secret[SECRET_BYTES];
+  int fd = open ("/tmp/posix-replies", O_WRONLY | O_CREAT, 0600), told = 0;
+  mach_port_t directory = file_name_lookup ("/tmp", 0, 0);
+
+  unlink ("/tmp/posix-replies");
+  memset (secret, SECRET, sizeof secret);
+  for (int i = 0; i < ROUNDS; i++)
+    {
+      write (fd, secret, sizeof secret);
+      told += lookup_tells_secret (directory) + lookup_tells_secret (directory);
+    }
+  check (told == 0, "a reply has no remains of an earlier request", "%d had", told);
+}
+
+/* The server would also keep such a connection for ever.  */
+static void
+test_second_connect (void)
+{
+  struct sockaddr_in place = { AF_INET, 0, { htonl (INADDR_LOOPBACK) } };
+  int listener = socket (AF_INET, SOCK_STREAM, 0), fd = socket (AF_INET, SOCK_STREAM, 0);
+
+  bind (listener, (struct sockaddr *)&place, sizeof place);
+  getsockname (listener, (struct sockaddr *)&place, &(socklen_t){ sizeof place });
+  connect (fd, (struct sockaddr *)&place, sizeof place);
+  shutdown (fd, SHUT_WR);
+  listen (listener, 1);
+  check (connect (fd, (struct sockaddr *)&place, sizeof place) == 0
+             && send (fd, "x", 1, MSG_NOSIGNAL) == 1,
+         "a shutdown after a refusal does not outlast the next connect", "errno %d", errno);
+}
+
+int
+main (void)
+{
+  alarm (60);
+  test_lies ();
+  test_remains ();
+  test_second_connect ();
+  return check_result ("posix-replies");
+}
