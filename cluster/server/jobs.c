@@ -125,15 +125,14 @@ processor_is_idle (void)
   return now_us () - start < IDLE_US;
 }
 
+/* A slow node is never idle, and all other nodes may be slow, too.  */
 static bool
-no_slot_will_come (void)
+waits_in_vain (const struct job *job, uint64_t now)
 {
   struct place_counts own;
-  unsigned of_peers, unknown;
 
-  place_count (server.place, now_us (), &own);
-  peers_count (&of_peers, &unknown);
-  return own.slow && of_peers == 0;
+  place_count (server.place, now, &own);
+  return own.slow ? now >= job->since + JOB_WAIT_SLOW_US : processor_is_idle ();
 }
 
 static bool
@@ -172,7 +171,7 @@ jobs_expire (void)
   job = oldest ();
   if (job == NULL)
     return;
-  looks.idle = no_slot_will_come () || processor_is_idle () ? looks.idle + 1 : 0;
+  looks.idle = waits_in_vain (job, now) ? looks.idle + 1 : 0;
   looks.next_us = now + LOOK_US;
   if (looks.idle < IDLE_LOOKS)
     return;

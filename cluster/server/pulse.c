@@ -10,7 +10,7 @@
 enum {
   PULSE_PRIORITY = 43, /* the kernel's usual priority is 25, and that of slots is 44 */
   QUICK_US = 2000,     /* the server takes a message in less time */
-  ID_TRY = 1,
+  ID_TRY = 1,          /* only measures; the server ignores it */
   ID_PULSE,
 };
 
@@ -27,8 +27,8 @@ tell_server (mach_msg_id_t id)
   return now_us () - start;
 }
 
-/* The kernel gives even a starving thread a moment now and then, which ends with its next request.
-   So the pulse waits until the thread gets the processor back at once.  */
+/* The kernel gives even a starving thread a moment now and then.  That moment ends with the thread's
+   next request.  So the thread tries until it has the processor back at once.  */
 static void *
 beat (void *unused)
 {

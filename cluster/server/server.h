@@ -25,10 +25,11 @@ enum {
   SLOTS_MAX = 256,
   PEERS_MAX = 64,
   JOBS_MAX = 256,
-  /* How long a program waits for a slot before it runs on its home node: the short time if that
-     node is idle or no node can have a slot, otherwise the long time.  The wait must end, because the programs in the
-     slots may be waiting for this program.  */
+  /* How long a program waits for a slot before it runs on its home node: if that node is idle, if
+     it is slow, and otherwise.  The wait must end, because the programs in the slots may be waiting
+     for this program.  */
   JOB_WAIT_US = 300000,
+  JOB_WAIT_SLOW_US = 2000000,
   JOB_WAIT_MAX_US = 60000000,
   ASK_ALL_US = 5000,  /* about one round trip */
   OFFER_US = 2000000, /* then an offer without an answer is taken back */

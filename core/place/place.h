@@ -16,8 +16,8 @@
    all nodes if no slot was offered after `ask_all_us`.  The first offer wins; later ones are
    declined.
 
-   A node is slow while other work has its processor.  The caller lets a thread with the priority
-   of the slots call place_pulse again and again, and the engine notices when the pulses are late.
+   A node is slow while other work has its processor.  The caller lets a thread that goes just
+   before the slots call place_pulse again and again.  The engine notices when the pulses are late.
    A slow node grants no slots, not even to its own jobs.
 
    One `struct place` is one node.  It does no I/O and has no clock: events and the time go in by
