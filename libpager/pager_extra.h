@@ -6,10 +6,11 @@
 #include <stdint.h>
 #include <hurd/pager.h>
 
-#define PAGER_HOLD_US 2000           /* how long a kernel keeps a page at least */
-#define PAGER_KERNEL_ANSWER_MS 10000 /* a kernel that owes an answer for longer is dropped */
-#define PAGER_AHEAD_PAGES 256        /* most pages that are read at once */
-#define PAGER_RUN_PAGES 64           /* most pages that pager_read_pages is asked for */
+#define PAGER_HOLD_US 2000 /* how long a kernel keeps a page at least */
+/* A kernel that owes an answer for longer is dropped, unless it is returning changed pages.  */
+#define PAGER_KERNEL_ANSWER_MS 10000
+#define PAGER_AHEAD_PAGES 256 /* most pages that are read at once */
+#define PAGER_RUN_PAGES 64    /* most pages that pager_read_pages is asked for */
 
 /* Changes these values for pagers that are created later.  HOLD_US 0: no minimum.  AHEAD_PAGES 1:
    no reading ahead.  Call it before the first pager is created.  */

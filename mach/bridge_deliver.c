@@ -158,7 +158,8 @@ bridge_room_deadline (const struct bridge *bridge)
 
 /* A pager's answers to a fault (mach.defs).  The kernel accepts them without waiting for anything
    but busy pages, which takes moments, so they need no thread. memory_object_lock_request does need
-   one, because it waits while a page is wired.  */
+   one, because it waits while a page is wired.  The check of an answer may return dirty pages
+   (controls.h); it leaves wired ones alone.  */
 enum {
   ID_MEMORY_OBJECT_DATA_UNAVAILABLE = 2039,
   ID_MEMORY_OBJECT_DATA_ERROR = 2090,
@@ -257,8 +258,8 @@ ask_driver (struct bridge *bridge, const struct rights_action *action, uint32_t 
     *treatment = (struct treatment){ .asks = true, .unordered = unordered, .asking_rights = many };
 }
 
-/* A pager can make the kernel send pages and replies, which ignore a full queue.  So they must count
-   in its budget.  NAME is the port that gets a message, which may be a control port.  */
+/* A pager can make the kernel send pages and replies.  A full queue does not stop the kernel, so
+   these messages count in the pager's budget.  NAME gets a message, and may be a control port.  */
 static void
 count_kernels_messages (struct bridge *bridge, mach_port_t name)
 {

@@ -19,7 +19,7 @@ struct control
   /* The kernel has no page in this range.  A pager that reads ahead fills it from below.  */
   uint64_t gap_from, gap_to;
   bool has_refusals;    /* false: no page is refused */
-  uint64_t dirty_bytes; /* at least those of its dirty pages that are not wired */
+  uint64_t dirty_bytes; /* upper bound of the bytes in dirty pages that are not wired */
 };
 
 static void
@@ -224,18 +224,17 @@ return_dirty_pages (struct controls *controls, struct control *control, uint64_t
   controls->dirty_bytes = others_bytes + control->dirty_bytes;
 }
 
-bool
+void
 controls_admit_dirty (struct controls *controls, mach_port_t port, uint64_t bytes)
 {
   struct control *control = map_get (&controls->records, port);
   uint64_t most = controls->dirty_bytes_max, room = bytes + DIRTY_RETURN_BYTES;
 
   if (control == NULL)
-    return false;
+    return;
   if (controls->dirty_bytes + bytes > most)
     for (uint64_t goal = most > room ? most - room : 0; controls->dirty_bytes > goal;)
       return_dirty_pages (controls, dirtiest (&controls->records), goal);
   control->dirty_bytes += bytes;
   controls->dirty_bytes += bytes;
-  return true;
 }

@@ -12,8 +12,8 @@
    time.  So the result of a check holds until the message is delivered.
 
    A page counts as dirty if it is changed, precious or writable.  The kernel cannot just drop such a
-   page.  It returns dirty pages to their pager when memory is so short that netmsg cannot run, or
-   all at once when a mapping ends.  So the records count them, and have them returned earlier.
+   page.  The kernel returns dirty pages when memory is so short that netmsg cannot run, or all at
+   once when a mapping ends.  So netmsg counts them, and makes the kernel return them earlier.
 
    Offsets are in bytes.  A range is from FROM up to TO, without TO.  The caller holds the bridge's
    lock.  */
@@ -54,8 +54,8 @@ bool controls_lacks_pages (struct controls *controls, mach_port_t port, uint64_t
 bool controls_may_lock (struct controls *controls, mach_port_t port, uint64_t from, uint64_t to);
 
 /* Tells that BYTES more of PORT's object are about to become dirty.  If all objects together would
-   have too many, the kernel first returns pages of the object that has most.  False: PORT has no
-   record, and nothing has changed.  */
-bool controls_admit_dirty (struct controls *controls, mach_port_t port, uint64_t bytes);
+   have too many, the kernel first returns pages of the object that has most.  An object without a
+   record is not counted.  */
+void controls_admit_dirty (struct controls *controls, mach_port_t port, uint64_t bytes);
 
 #endif

@@ -46,7 +46,8 @@
 #define PAGER_LOCK_BYTES_MAX (4ull << 30)
 #define PAGER_ANSWER_BYTES_MAX (16ull << 20)
 
-/* When the objects of other machines have too many dirty pages, so many are returned at once.  */
+/* The kernel returns this many bytes at once when other machines' objects have too many dirty
+   pages.  */
 #define DIRTY_RETURN_BYTES (8u << 20)
 
 /* Things that are kept for reuse.  */

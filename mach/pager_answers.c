@@ -64,14 +64,15 @@ answer_without_data_passes (struct controls *controls, const mach_msg_header_t *
     return false;
   uint64_t offset = arguments[OFFSET].value, bytes = arguments[BYTES].value;
   if (!is_range (offset, bytes, PAGER_ANSWER_BYTES_MAX)
-      || (!refused && offset == 0 && bytes > UNAVAILABLE_AT_START_BYTES_MAX)
-      || (!refused && !controls_admit_dirty (controls, message->msgh_remote_port, bytes)))
+      || (!refused && offset == 0 && bytes > UNAVAILABLE_AT_START_BYTES_MAX))
     return false;
+  if (!refused)
+    controls_admit_dirty (controls, message->msgh_remote_port, bytes);
   controls_answered (controls, message->msgh_remote_port, offset, offset + bytes, refused);
   return true;
 }
 
-/* A longer range than that of an answer is mostly empty, so it does not count in full.  */
+/* A lock counts as a few dirty pages at most, because the kernel has few pages of a long range.  */
 static bool
 lock_passes (struct controls *controls, const mach_msg_header_t *message)
 {
@@ -85,9 +86,10 @@ lock_passes (struct controls *controls, const mach_msg_header_t *message)
   if (!is_range (offset, bytes, PAGER_LOCK_BYTES_MAX)
       || !controls_may_lock (controls, port, offset, offset + bytes))
     return false;
-  return (boolean_t)arguments[FLUSH].value || !allows_writing (&arguments[LOCK])
-         || controls_admit_dirty (controls, port,
-                                  bytes < PAGER_ANSWER_BYTES_MAX ? bytes : PAGER_ANSWER_BYTES_MAX);
+  if (!(boolean_t)arguments[FLUSH].value && allows_writing (&arguments[LOCK]))
+    controls_admit_dirty (controls, port,
+                          bytes < PAGER_ANSWER_BYTES_MAX ? bytes : PAGER_ANSWER_BYTES_MAX);
+  return true;
 }
 
 /* The kernel follows a null pointer if there are no data, and puts a page at any offset.  If it has
@@ -105,10 +107,10 @@ supply_passes (struct controls *controls, const mach_msg_header_t *message)
   uint64_t offset = arguments[OFFSET].value, bytes = arguments[DATA].type.msgt_number;
   if (bytes == 0 || offset % vm_page_size != 0 || !is_range (offset, bytes, PAGER_ANSWER_BYTES_MAX)
       || (MACH_PORT_VALID ((mach_port_t)arguments[REPLY_TO].value)
-          && !controls_lacks_pages (controls, port, offset, offset + bytes))
-      || (((boolean_t)arguments[PRECIOUS].value || allows_writing (&arguments[LOCK]))
-          && !controls_admit_dirty (controls, port, bytes)))
+          && !controls_lacks_pages (controls, port, offset, offset + bytes)))
     return false;
+  if ((boolean_t)arguments[PRECIOUS].value || allows_writing (&arguments[LOCK]))
+    controls_admit_dirty (controls, port, bytes);
   controls_answered (controls, port, offset, offset + bytes, false);
   return true;
 }

@@ -29,8 +29,8 @@
 #define BUDGET_UNSENT_SHARES 2
 #define BUDGET_UNSENT_US 10000000
 #define BUDGET_UNSENT_MOST_SHARES 4
-/* Dirty pages of all peers' memory objects, as a part of BUDGET_UNSENT_MOST_SHARES.  They wait like
-   answers, and a sync and the end of a mapping may return all of them twice.  */
+/* Dirty pages of all peers' memory objects get a third of BUDGET_UNSENT_MOST_SHARES.  Returned pages
+   wait like answers, and the end of a mapping may return them again just after a sync.  */
 #define BUDGET_DIRTY_PART 3
 #define BUDGET_MESSAGE_PART 4  /* the longest message is a quarter of the machine's memory */
 #define BUDGET_CHECK_US 100000 /* time between two checks of the budgets */

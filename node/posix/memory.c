@@ -368,7 +368,8 @@ sys_mincore (void *address, size_t length, unsigned char *resident)
 }
 
 /* Writes the file's changed pages to the file, those of other kernels and those beyond the range
-   included.  Other mappings see changes without msync, because they are coherent.  */
+   included.  Other mappings see changes without msync, because they are coherent.  MS_ASYNC waits,
+   too: a program could otherwise send copies of its pages faster than the link takes them.  */
 long
 sys_msync (void *address, size_t length, int flags)
 {
@@ -385,7 +386,7 @@ sys_msync (void *address, size_t length, int flags)
     return -EBUSY;
   while (result == 0 && (file = shared_next_file (&start, end)) != MACH_PORT_NULL)
     {
-      int error = INTERRUPTIBLE (file_sync (file, (flags & MS_SYNC) != 0, 1));
+      int error = INTERRUPTIBLE (file_sync (file, 1, 1));
       drop_port (file);
       result = error == HURD_EOPNOTSUPP ? 0 : posix_error (error);
     }

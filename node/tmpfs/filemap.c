@@ -51,6 +51,14 @@ claim (struct user_pager_info *map, uint64_t size)
   return true;
 }
 
+/* Makes MAP the pager of NODE, or none.  The losses of the pager before stay counted.  */
+static void
+set_filemap (struct node *node, struct user_pager_info *map)
+{
+  node->losses = filemap_losses (node);
+  node->filemap = map;
+}
+
 static struct user_pager_info *
 filemap_make (struct node *node)
 {
@@ -68,7 +76,7 @@ filemap_make (struct node *node)
       return NULL;
     }
   node_ref (node);
-  node->filemap = map;
+  set_filemap (node, map);
   map->next = maps.all;
   map->link = &maps.all;
   if (map->next)
@@ -282,19 +290,14 @@ filemap_sync_all (struct node *node, bool wait)
   return error;
 }
 
-/* MAP's pager may be about to end.  It cannot while the caller has the lock.  */
-static uint32_t
-lost_writers (const struct user_pager_info *map)
-{
-  struct pager_statistics statistics;
-  pager_get_statistics (map->pager, &statistics);
-  return statistics.lost_writers;
-}
-
+/* The pager may be about to end.  It cannot end while the caller has the lock.  */
 uint32_t
 filemap_losses (const struct node *node)
 {
-  return node->losses + (node->filemap ? lost_writers (node->filemap) : 0);
+  struct pager_statistics statistics = { 0 };
+  if (node->filemap)
+    pager_get_statistics (node->filemap->pager, &statistics);
+  return node->losses + statistics.lost_writers;
 }
 
 error_t
@@ -489,9 +492,8 @@ pager_clear_user_data (struct user_pager_info *map)
   bool lock = !locked_here;
   if (lock)
     server_lock ();
-  map->node->losses += lost_writers (map);
   if (map->node->filemap == map)
-    map->node->filemap = NULL;
+    set_filemap (map->node, NULL);
   *map->link = map->next;
   if (map->next)
     map->next->link = map->link;

@@ -241,7 +241,7 @@ S_file_sync (open_t open, mach_port_t reply, mach_msg_type_name_t reply_type, in
   error_t error = filemap_sync_all (open_node (open), wait);
   if (error && error != HURD_EIO)
     return error;
-  /* Each open file hears of lost changes once, as on Linux.  */
+  /* Each open file hears of lost changes at least once, as on Linux.  */
   uint32_t known = open->description->losses;
   open->description->losses = filemap_losses (open_node (open));
   return open->description->losses == known ? error : HURD_EIO;

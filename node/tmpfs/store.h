@@ -46,7 +46,7 @@ struct node
   struct user_pager_info *filemap; /* the server's: the pager, if the file is mapped, or NULL */
   struct user_pager_info
       *text;                /* the server's: the pager for programs that run this file, or NULL */
-  uint32_t losses;          /* the server's: filemap_losses of the pagers that have ended */
+  uint32_t losses;          /* the server's: filemap_losses of earlier pagers */
   bool promised;            /* the server's: a cache on another machine may know this node */
   struct open *conch;       /* the server's: the only port that may write now, or NULL */
   struct watcher *watchers; /* the server's: they get notices of changes; or NULL */

@@ -5,7 +5,7 @@
 . "$(dirname "$0")/../../testbed/scenario.sh"
 export DROVE_MEMORY_MB=256
 most_mib=22 file_mib=34
-slow_kbit_s=10000	# the dirty pages then need longer than a silent kernel may take
+slow_kbit_s=7000	# the dirty pages then need longer than a silent kernel may take
 boot 2
 serve 1
 mount_on 2 node1
