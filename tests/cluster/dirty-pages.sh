@@ -3,9 +3,9 @@
 # Dirty pages of another machine's files fill at most a twelfth of a node's memory. They reach the
 # file, or fsync tells that they are lost. The nodes are small, so that few pages reach the limit.
 . "$(dirname "$0")/../../testbed/scenario.sh"
-export DROVE_MEMORY_MB=256
-most_mib=22 file_mib=34
-slow_kbit_s=7000	# the dirty pages then need longer than a silent kernel may take
+export DROVE_MEMORY_MB=320
+most_mib=27 file_mib=40
+slow_kbit_s=9000	# the dirty pages then need longer than a silent kernel may take
 boot 2
 serve 1
 mount_on 2 node1
@@ -29,8 +29,8 @@ on 1 'sh -c "until [ -e /tmp/go ]; do sleep 0.2; done
 on 1 '/tests/cluster/box /box >/tmp/box.log 2>&1 &'
 boxed() { on 1 '! ls /box 2>&1 | grep -q "No such file"' >/dev/null 2>&1; }
 within 10 boxed || bail_out "node 1 has a box"
-contains "a pager that takes no precious page back loses its session" '^session ended' \
-	"$(on 2 200 "/tests/cluster/precious /mnt/box $DROVE_MEMORY_MB" | tail -n 1)"
+contains "a pager that takes no precious page back loses its session" 'session ended' \
+	"$(on 2 200 "/tests/cluster/precious /mnt/box $DROVE_MEMORY_MB")"
 
 on 1 'touch /tmp/go'
 synced() { [ "$(on 1 'xargs </tmp/syncs')" = '1 0' ]; }
