@@ -8,7 +8,7 @@
 #include <mach/thread_switch.h>
 
 enum {
-  PULSE_PRIORITY = 43, /* the kernel's usual priority is 25, and that of slots is 44 */
+  PULSE_PRIORITY = 42, /* the kernel's usual priority is 25, and that of slots is 44 */
   QUICK_US = 2000,     /* the server takes a message in less time */
   ID_TRY = 1,          /* only measures; the server ignores it */
   ID_PULSE,

@@ -35,10 +35,10 @@ enum {
   OFFER_US = 2000000, /* then an offer without an answer is taken back */
   CONNECT_US
   = 5000000, /* while programs are placed, nodes that are down are tried again after this time */
-  GREETING_US = 3000000,  /* then a node that did not answer a greeting is greeted again */
-  SILENCE_MS = 10000,     /* then a request to another node is given up */
-  PULSE_MS = 45,          /* five ticks of the clock */
-  PULSE_LATE_US = 150000, /* a longer time between two pulses makes the node slow */
+  GREETING_US = 3000000,   /* then a node that did not answer a greeting is greeted again */
+  SILENCE_MS = 10000,      /* then a request to another node is given up */
+  PULSE_MS = 45,           /* five ticks of the clock */
+  PULSE_LATE_US = 1000000, /* a longer time between two pulses makes the node slow */
   NODE_NAME_BYTES = 64,
 };
 

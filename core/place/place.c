@@ -21,7 +21,7 @@ enum canary {
 #define CANARY(which) (PLACE_CANARY == CANARY_##which)
 
 #define ASK_FIRST 2u         /* nodes that are asked for each waiting job */
-#define OWED_MAX_US 2000000u /* see owed_us */
+#define PULSES_AFTER_LATE 2u /* see pulses_owed */
 
 enum job_state { JOB_NONE = 0, JOB_WAITING, JOB_RUNNING };
 
@@ -69,7 +69,7 @@ struct place
   uint32_t peers_up, asked, wanting; /* peers: up; asked; with jobs that no offer covers */
   uint32_t turn;                     /* the peer that is offered a slot next */
   uint64_t pulse;                    /* the time of the last one; 0: none yet */
-  uint64_t owed_us; /* pulses must come in time for so long; then the node is fast again */
+  uint32_t pulses_owed;              /* must come in time; then the node is fast again */
   uint64_t last_grant, last_order;
   uint64_t random;
 };
@@ -308,7 +308,7 @@ ask (struct place *p, uint64_t now)
 static bool
 is_slow (const struct place *p, uint64_t now)
 {
-  return !CANARY (SLOW) && (p->owed_us > 0 || now - p->pulse > p->config.late_us);
+  return !CANARY (SLOW) && (p->pulses_owed > 0 || now - p->pulse > p->config.late_us);
 }
 
 static void
@@ -361,14 +361,10 @@ place_slot_free (struct place *p, uint64_t now, uint64_t grant)
 void
 place_pulse (struct place *p, uint64_t now)
 {
-  uint64_t gap = p->pulse ? now - p->pulse : 0;
-  if (gap > p->config.late_us)
-    {
-      uint64_t late = gap - p->config.late_us;
-      p->owed_us = late < OWED_MAX_US ? late : OWED_MAX_US;
-    }
-  else
-    p->owed_us -= gap < p->owed_us ? gap : p->owed_us;
+  if (p->pulse && now - p->pulse > p->config.late_us)
+    p->pulses_owed = PULSES_AFTER_LATE;
+  else if (p->pulses_owed > 0)
+    p->pulses_owed--;
   p->pulse = now;
   share_slots (p, now);
 }

@@ -114,7 +114,7 @@ bool place_has (const struct place *place, uint64_t grant);
 /* Tells that the program in slot GRANT has ended and its task is gone.  */
 void place_slot_free (struct place *place, uint64_t now, uint64_t grant);
 /* Tells that a program in a slot could have used the processor just now.  After a late pulse the
-   node stays slow until pulses have come in time for as long as that one was late, or for 2 s.  */
+   node stays slow until two pulses have come in time.  */
 void place_pulse (struct place *place, uint64_t now);
 
 /* --- Peers --- */

@@ -11,11 +11,11 @@
 #define ONE_WAY_MIN_US 250u
 #define ONE_WAY_MAX_US 750u
 #define ROUND_TRIP_US (2 * ONE_WAY_MAX_US)
-#define DEAD_US 20000u  /* until the other nodes notice a node's death */
-#define OFFER_US 10000u /* then an unanswered offer is taken back */
-#define HANG_US 15000u  /* longer than an offer lasts */
-#define PULSE_US 50000u /* as in cluster/server */
-#define LATE_US 150000u
+#define DEAD_US 20000u         /* until the other nodes notice a node's death */
+#define OFFER_US 10000u        /* then an unanswered offer is taken back */
+#define HANG_US 15000u         /* longer than an offer lasts */
+#define PULSE_US 50000u        /* as in cluster/server */
+#define LATE_US 150000u        /* shorter than there, so that a node with SLOW_FACTOR is late */
 #define PATIENCE_US 100000000u /* a job that ends this long after the last arrival is stuck */
 #define NEVER UINT64_MAX
 
