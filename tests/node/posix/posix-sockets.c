@@ -83,27 +83,20 @@ test_udp (void)
   size = sizeof from;
   send (one, "x", 1, 0);
   recvfrom (two, buffer, sizeof buffer, 0, (struct sockaddr *)&from,
-            &size); /* the address is known now */
-  seconds ();       /* the clock needs a port, too; get it before names are counted */
-  unsigned names, left, rounds = 0;
+            &size);          /* the address is known now */
+  double start = seconds (); /* the clock needs a port, too; get it before names are counted */
+  unsigned names = count_names ();
   int bad = 0;
-  /* The library may remember one more address once.  A leak shows in each round.  */
-  do
+  for (int i = 0; i < DATAGRAMS; i++)
     {
-      double start = seconds ();
-      names = count_names ();
-      for (int i = 0; i < DATAGRAMS; i++)
-        {
-          size = sizeof from;
-          bad += send (one, &i, sizeof i, 0) != sizeof i
-                 || recvfrom (two, buffer, sizeof buffer, 0, (struct sockaddr *)&from, &size)
-                        != sizeof i;
-        }
-      printf ("# datagram sent and received: %.0f us\n", (seconds () - start) / DATAGRAMS * 1e6);
-      left = settled_names (names);
+      size = sizeof from;
+      bad += send (one, &i, sizeof i, 0) != sizeof i
+             || recvfrom (two, buffer, sizeof buffer, 0, (struct sockaddr *)&from, &size)
+                    != sizeof i;
     }
-  while (left == names + 1 && ++rounds < 2);
+  printf ("# datagram sent and received: %.0f us\n", (seconds () - start) / DATAGRAMS * 1e6);
   check (bad == 0, "datagrams", "%d lost", bad);
+  unsigned left = settled_names (names);
   check (left <= names, "datagrams-leave-no-name", "%u before, %u after", names, left);
   close (one), close (two);
 }
