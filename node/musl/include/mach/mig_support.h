@@ -22,7 +22,8 @@ void mig_deallocate (vm_address_t address, vm_size_t size);
 vm_size_t mig_strncpy (char *to, const char *from, vm_size_t size);
 /* Prepares an error reply to REQUEST.  */
 void mig_reply_setup (const mach_msg_header_t *request, mach_msg_header_t *reply);
-/* The stubs destroy a reply that they refuse (tools/mig.awk).  */
+/* The stubs destroy a reply that they refuse (tools/mig.awk).  So after an error the caller owns
+   nothing, even if the stub has stored a name or an address in a result.  */
 void mach_msg_destroy (mach_msg_header_t *message);
 
 #endif
