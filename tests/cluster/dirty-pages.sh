@@ -16,7 +16,7 @@ on 2 200 "/tests/cluster/sweep /mnt/large $file_mib 1; echo status \$?" |
 	{ read -r line; echo "$line"; cluster switch rate "$slow_kbit_s" >/dev/null; cat; } >"$scratch/sweep"
 cluster switch clear >/dev/null
 read -r _ _ _ in_memory <"$scratch/sweep"
-passes "node 2 keeps $in_memory MiB of the $file_mib that it writes" test "$in_memory" -le "$most_mib"
+passes "node 2 keeps $in_memory MiB of the $file_mib that it writes" test "$in_memory" -gt 0 -a "$in_memory" -le "$most_mib"
 contains "msync succeeds on a slow link" '^status 0$' "$(cat "$scratch/sweep")"
 contains "every change has reached the file" '^wrong 0,' "$(on 1 "/tests/cluster/sweep /large $file_mib 2")"
 
@@ -31,8 +31,9 @@ boxed() { on 1 '! ls /box 2>&1 | grep -q "No such file"' >/dev/null 2>&1; }
 within 10 boxed || bail_out "node 1 has a box"
 contains "a pager that takes no precious page back loses its session" 'session ended' \
 	"$(on 2 200 "/tests/cluster/precious /mnt/box $DROVE_MEMORY_MB")"
+contains "... and node 1's netmsg goes on" '^serving +/' "$(on 1 'netmsg status')"
 
 on 1 'touch /tmp/go'
 synced() { [ "$(on 1 'xargs </tmp/syncs')" = '1 0' ]; }
-passes "node 1 goes on, and one fsync tells of the lost page" within 20 synced
+passes "one fsync tells of the lost page" within 20 synced
 finish

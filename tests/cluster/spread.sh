@@ -48,7 +48,7 @@ spare_rights=8	# servers keep a few for reuse
 rights_are_back()
 {
 	rights | paste "$scratch/rights" - | tee /dev/stderr |
-		awk -v spare="$spare_rights" 'NF != 2 || $2 > $1 + spare { bad = 1 } END { exit bad || NR < 18 }'
+		awk -v spare="$spare_rights" 'NF != 2 || $1 == 0 || $2 == 0 || $2 > $1 + spare { bad = 1 } END { exit bad || NR < 18 }'
 }
 on 1 "spread /tests/cluster/crowd 16" >/dev/null 2>&1	# all nodes meet, and fill their caches
 before=$(processes)

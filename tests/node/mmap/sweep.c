@@ -37,6 +37,7 @@ main (int argc, char **argv)
     wrong += __atomic_exchange_n ((long *)(void *)(mapped + page * MAP_PAGE), mark (page, round),
                                   __ATOMIC_RELAXED)
              != mark (page, round - 1);
+  /* A scenario gets a line only when the next one begins.  */
   printf ("wrong %ld, MiB %ld\nsyncing\n", wrong, resident_mib ());
   return msync (mapped, bytes, MS_SYNC) != 0;
 }

@@ -233,14 +233,16 @@ test_slow_file_server (void)
 
   system ("settrans -ac slow /hurd/tmpfs && mkfifo slow/pipe");
   int fd = open ("slow/pipe", O_RDWR);
-  system ("server=$(pidof tmpfs | tr ' ' '\\n' | sort -n | tail -n 1); kill -STOP $server;"
-          "(sleep 1; kill -CONT $server) &");
+  bool stopped = system ("server=$(pidof tmpfs | tr ' ' '\\n' | sort -n | tail -n 1);"
+                         "kill -STOP $server && { (sleep 1; kill -CONT $server) & }")
+                 == 0;
   for (int i = 0; i < ASKERS; i++)
     if (fork () == 0)
       _exit (fstat (fd, &file) != 0);
   for (int i = 0; i < ASKERS; i++)
     failed += wait (&status) < 0 || status != 0;
-  check (failed == 0, "fstat-beside-a-slow-file-server", "%d of %d failed", failed, ASKERS);
+  check (stopped && failed == 0, "fstat-beside-a-slow-file-server", "stopped %d, %d of %d failed",
+         stopped, failed, ASKERS);
   close (fd);
   system ("settrans -fg slow; rm slow");
 }
