@@ -106,6 +106,13 @@ export_returned (struct rights *r, struct export *e, uint64_t count)
     work_add (r, &e->work, EXPORT_MOVED);
 }
 
+bool
+export_credit_is_urgent (const struct rights *r, const struct export *e)
+{
+  return e->owed_messages >= r->config.window_messages / 2
+         || e->owed_bytes >= r->config.window_bytes / 2;
+}
+
 void
 export_owe_credit (struct rights *r, struct export *e, uint64_t bytes)
 {
@@ -116,7 +123,6 @@ export_owe_credit (struct rights *r, struct export *e, uint64_t bytes)
     list_append (&s->owing, &e->in_owing);
   e->owed_messages++;
   e->owed_bytes += bytes;
-  if (e->owed_messages >= r->config.window_messages / 2
-      || e->owed_bytes >= r->config.window_bytes / 2)
+  if (export_credit_is_urgent (r, e))
     work_add (r, &s->work, SESSION_CREDIT);
 }

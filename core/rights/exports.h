@@ -53,6 +53,8 @@ void export_end (struct rights *r, struct export *e);
 void export_returned (struct rights *r, struct export *e, uint64_t count);
 /* Owes the peer room for one more message, of BYTES bytes.  */
 void export_owe_credit (struct rights *r, struct export *e, uint64_t bytes);
+/* Returns whether the peer has used half of its window for the port, and may soon wait.  */
+bool export_credit_is_urgent (const struct rights *r, const struct export *e);
 
 /* Keeps a frame of the peer until a third node has answered, with a reference of its own.  Returns
    DR_NO_MEMORY if it cannot.  */

@@ -80,9 +80,12 @@ references_credit_emit (struct rights *r, struct session *s, struct rights_actio
     }
   if (!emit_frame (r, a, s->id, 0, &f))
     return NO_MEMORY;
+  a->lazy = true;
   for (uint32_t n = 0; n < f.credits_count; n++)
     {
       struct export *e = CONTAINER (s->owing.next, struct export, in_owing);
+      if (export_credit_is_urgent (r, e))
+        a->lazy = false;
       list_remove (&e->in_owing);
       e->owed_messages = 0;
       e->owed_bytes = 0;
