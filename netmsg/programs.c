@@ -53,6 +53,7 @@ struct programs
 {
   pthread_mutex_t lock;
   struct program *first;
+  mach_port_t spare_parent; /* an empty task without registered ports, or null */
   pthread_mutex_t exec_lock;
   mach_port_t exec; /* a send right to the exec server, a dead name, or null */
 };
@@ -284,23 +285,52 @@ add (struct programs *programs, const struct program_session *asking,
   return running < limit ? WIRE_ENOMEM : WIRE_EAGAIN;
 }
 
-/* Makes an empty task that has registered PORT.  The exec server makes the program's task from
-   it.  */
-static bool
-make_parent (mach_port_t port, mach_port_t *task)
+static void
+end_parent (mach_port_t task)
 {
-  kern_return_t result = task_create (mach_task_self (), FALSE, task);
+  task_terminate (task);
+  mach_port_deallocate (mach_task_self (), task);
+}
 
-  if (result != KERN_SUCCESS)
-    return false;
+/* Registers PORT for the empty TASK.  On failure it ends TASK and consumes the right.  */
+static bool
+make_parent (mach_port_t task, mach_port_t port)
+{
+  kern_return_t result;
+
   mach_port_insert_right (mach_task_self (), port, port, MACH_MSG_TYPE_MAKE_SEND);
-  result = mach_ports_register (*task, &port, 1);
+  result = mach_ports_register (task, &port, 1);
   mach_port_deallocate (mach_task_self (), port);
-  if (result == KERN_SUCCESS)
-    return true;
-  task_terminate (*task);
-  mach_port_deallocate (mach_task_self (), *task);
-  return false;
+  if (result != KERN_SUCCESS)
+    end_parent (task);
+  return result == KERN_SUCCESS;
+}
+
+/* Returns a send right to an empty task that has registered PORT, or MACH_PORT_NULL.  The exec
+   server makes the program's task from it.  */
+static mach_port_t
+take_parent (struct programs *programs, mach_port_t port)
+{
+  mach_port_t task
+      = __atomic_exchange_n (&programs->spare_parent, MACH_PORT_NULL, __ATOMIC_ACQ_REL);
+
+  if (task != MACH_PORT_NULL && make_parent (task, port))
+    return task;
+  if (task_create (mach_task_self (), FALSE, &task) == KERN_SUCCESS && make_parent (task, port))
+    return task;
+  return MACH_PORT_NULL;
+}
+
+/* Keeps TASK for the next program, because a new task is expensive.  Consumes the right.  */
+static void
+return_parent (struct programs *programs, mach_port_t task)
+{
+  mach_port_t none = MACH_PORT_NULL;
+
+  if (mach_ports_register (task, &none, 0) != KERN_SUCCESS
+      || !__atomic_compare_exchange_n (&programs->spare_parent, &none, task, false,
+                                       __ATOMIC_ACQ_REL, __ATOMIC_RELAXED))
+    end_parent (task);
 }
 
 /* Returns a send right to the exec server, which the caller owns, or MACH_PORT_NULL.  */
@@ -441,7 +471,8 @@ programs_run (struct programs *programs, struct program_session asking, struct p
   error = add (programs, &asking, &home, limit, &program);
   if (error != 0)
     return error;
-  if (!make_parent (program->port, &parent))
+  parent = take_parent (programs, program->port);
+  if (parent == MACH_PORT_NULL)
     {
       started (programs, program);
       return WIRE_ENOMEM;
@@ -452,8 +483,7 @@ programs_run (struct programs *programs, struct program_session asking, struct p
   start->task.name = parent; /* the message's right */
   start->flags = (start->flags & ~FLAG_SECURE) | FLAG_FAR;
   sent = programs_call (programs, request, &code);
-  task_terminate (parent);
-  mach_port_deallocate (mach_task_self (), parent);
+  return_parent (programs, parent);
   started (programs, program);
   if (!sent)
     return code;
