@@ -37,7 +37,8 @@ beat (void *unused)
     if (tell_server (ID_TRY) < QUICK_US)
       {
         tell_server (ID_PULSE);
-        thread_switch (MACH_PORT_NULL, SWITCH_OPTION_WAIT, PULSE_MS);
+        thread_switch (MACH_PORT_NULL, SWITCH_OPTION_WAIT,
+                       __atomic_load_n (&server.slow, __ATOMIC_RELAXED) ? PULSE_SLOW_MS : PULSE_MS);
       }
   return NULL;
 }
@@ -52,13 +53,24 @@ pulse_start (void)
   return server.pulses != MACH_PORT_NULL && pthread_create (&thread, NULL, beat, NULL) == 0;
 }
 
+static void
+note_pulse (void)
+{
+  struct place_counts counts;
+  uint64_t now = now_us ();
+
+  place_pulse (server.place, now);
+  place_count (server.place, now, &counts);
+  __atomic_store_n (&server.slow, counts.slow, __ATOMIC_RELAXED);
+}
+
 bool
 pulse_take (mach_msg_header_t *request)
 {
   if (request->msgh_local_port != server.pulses)
     return false;
   if (request->msgh_id == ID_PULSE)
-    place_pulse (server.place, now_us ());
+    note_pulse ();
   mach_msg_destroy (request);
   return true;
 }

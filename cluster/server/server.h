@@ -37,7 +37,8 @@ enum {
   = 5000000, /* while programs are placed, nodes that are down are tried again after this time */
   GREETING_US = 3000000,   /* then a node that did not answer a greeting is greeted again */
   SILENCE_MS = 10000,      /* then a request to another node is given up */
-  PULSE_MS = 45,           /* five ticks of the clock */
+  PULSE_MS = 245,          /* the pause between two pulses, */
+  PULSE_SLOW_MS = 15,      /* and while the node is slow */
   PULSE_LATE_US = 1000000, /* a longer time between two pulses makes the node slow */
   NODE_NAME_BYTES = 64,
 };
@@ -53,6 +54,7 @@ struct server
   mach_port_t visitors;       /* ... and to other users, who get no slots */
   mach_port_t notices;        /* dead-name notifications */
   mach_port_t pulses;         /* only the thread of pulse.c sends to it */
+  bool slow;                  /* at the last pulse; that thread reads it without the lock */
   mach_port_t offered;        /* send right to the slot that the current message offers */
 };
 extern struct server server;
