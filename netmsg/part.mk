@@ -26,7 +26,7 @@ netmsg_generated := $(B)/node/netmsg/mig
 netmsg_stubs := netmsg_user netmsg_server fsys_server
 netmsg_stub_objects := $(netmsg_stubs:%=$(netmsg_generated)/%.o)
 netmsg_headers := $(netmsg_stubs:%=$(netmsg_generated)/%.h)
-netmsg_cflags = -std=gnu11 -O2 -g -flto -mgeneral-regs-only -fno-strict-aliasing -D_GNU_SOURCE -I. -I$(netmsg_generated) \
+netmsg_cflags = -std=gnu11 $(NODE_FEW_CALLS) -g -flto -mgeneral-regs-only -fno-strict-aliasing -D_GNU_SOURCE -I. -I$(netmsg_generated) \
 	-I$(B)/node/libsodium/include $(WARN)
 
 $(netmsg_generated)/netmsg_user.c $(netmsg_generated)/netmsg_user.h &: netmsg/netmsg.defs $(MIG_READY)
@@ -53,12 +53,12 @@ $(netmsg_objects): $(B)/node/netmsg/%.o: %.c $(netmsg_headers) $(B)/node/sysroot
 $(B)/node/netmsg/rights.o: $(filter $(B)/node/netmsg/core/rights/%,$(netmsg_objects))
 $(B)/node/netmsg/link.o: $(filter $(B)/node/netmsg/core/link/%,$(netmsg_objects))
 $(netmsg_engines): $(B)/node/netmsg/%.o:
-	$(B)/node/cc -r -nostdlib -O2 -flto -flto-partition=one -flinker-output=nolto-rel -mgeneral-regs-only -fno-strict-aliasing -o $@ $^
+	$(B)/node/cc -r -nostdlib $(NODE_FEW_CALLS) -flto -flto-partition=one -flinker-output=nolto-rel -mgeneral-regs-only -fno-strict-aliasing -o $@ $^
 	objcopy -w --keep-global-symbol='$*_*' $@
 
 $(B)/node/root/bin/netmsg: $(netmsg_plain_objects) $(netmsg_engines) $(netmsg_stub_objects) $(B)/node/libsodium/libsodium.a
 	@mkdir -p $(@D)
-	$(B)/node/cc -flto-partition=one -o $@ $^
+	$(B)/node/cc $(NODE_FEW_CALLS) -flto-partition=one -o $@ $^
 
 node_root_files += $(B)/node/root/bin/netmsg
 
