@@ -125,13 +125,14 @@ ask_covers (const struct pages *p, unsigned place, uint64_t number, bool flush)
   return false;
 }
 
-bool
+uint32_t
 ask_offers (const struct pages *p, unsigned place)
 {
-  const struct ask *a = p->clients[place].first_ask;
-  while (a && a->kind != ASK_OFFER)
-    a = a->next;
-  return a;
+  uint32_t count = 0;
+  for (const struct ask *a = p->clients[place].first_ask; a; a = a->next)
+    for (uint64_t open = a->kind == ASK_OFFER ? a->pending : 0; open; open &= open - 1)
+      count++;
+  return count;
 }
 
 /* Cuts A down to its first run of open pages, and makes another ask of the rest.  Between them may
@@ -270,7 +271,7 @@ drop_from_page (struct pages *p, struct page *page, void *ctx)
   if (!page->s.refused)
     page->s.next_error = 0;
   if (page->ahead == d->place + 1)
-    page->ahead = 0;
+    page_set_ahead (p, page, NOBODY);
   d->wrote |= wrote;
   if (wrote && d->lost)
     page->s.lost = 1;

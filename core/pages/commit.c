@@ -4,7 +4,7 @@
 
 #include "core/pages/internal.h"
 
-enum { WINDOW_STEP_PAGES = 32, READ_ON_PAGES = 4 };
+enum { WINDOW_STEP_PAGES = 32, READ_ON_PAGES = 4, UNCONFIRMED_WINDOWS = 2 };
 
 static bool
 same_want (const struct want *a, const struct want *b)
@@ -165,18 +165,29 @@ window (struct pages *p, unsigned place, uint64_t number)
   return c->window;
 }
 
+/* Returns whether SLOT must confirm offers before more is read ahead.  Each unconfirmed page costs
+   a record.  A kernel that reads in order is at most one window behind.  */
+static bool
+lags (const struct pages *p, unsigned place)
+{
+  return p->clients[place].pages_ahead + ask_offers (p, place)
+         > (uint64_t)UNCONFIRMED_WINDOWS * p->config.ahead_pages;
+}
+
 /* Reads ahead up to MOST pages from NUMBER on.  Returns their number.  */
 static uint32_t
 read_ahead (struct pages *p, unsigned place, uint64_t number, uint32_t most)
 {
   uint32_t count = 0;
+  if (most && lags (p, place))
+    most = 0;
   for (; count < most; count++)
     {
       struct page *more = page_ahead (p, number + count, place);
       if (!more)
         break;
       more->reading = true;
-      more->ahead = (uint8_t)(place + 1);
+      page_set_ahead (p, more, place + 1);
     }
   p->clients[place].expected = number + count;
   return count;
@@ -295,7 +306,7 @@ commit_supply (struct pages *p, struct page *page, uint64_t count, uint64_t supp
       else
         {
           each->offered |= bit_of (want.place);
-          each->ahead = NOBODY;
+          page_set_ahead (p, each, NOBODY);
         }
       if (want.write)
         make_writer (p, each, want.place, CERTAIN_PRECIOUS);
@@ -372,7 +383,7 @@ commit_refuse (struct pages *p, struct page *page, uint64_t count, struct want w
       page_forget_holder (p, each, want.place);
       each->s.failed |= bit_of (want.place);
       if (each->ahead == want.place + 1)
-        each->ahead = NOBODY;
+        page_set_ahead (p, each, NOBODY);
       each->s.error = want.error;
       each->s.refused &= ~bit_of (want.place);
       if (!each->s.refused)

@@ -116,7 +116,7 @@ struct page
   uint64_t offered;    /* clients that were supplied the page unasked, and have not confirmed */
   uint64_t held;       /* clients that got the page recently, and keep it until hold_until */
   uint64_t hold_until; /* 0: no hold */
-  uint8_t ahead;       /* the client for which the page is read ahead */
+  uint8_t ahead;       /* the client for which the page is read ahead; see page_set_ahead */
   bool ahead_locked;   /* the library offered the page write-locked */
   bool evicted;        /* the last holder has returned the page */
 
@@ -163,6 +163,7 @@ struct client
   uint32_t asks_without_reply;
   uint64_t expected; /* the page after the last run that was read for the client */
   uint32_t window;
+  uint32_t pages_ahead; /* pages whose `ahead` is this client */
   bool read_on; /* the client nears the end of what was read ahead for it */
   uint64_t
       unlocked; /* the page after the last run for which the client got write access; 0: none */
@@ -316,6 +317,8 @@ void page_poke (struct pages *p, struct page *page);
 void page_unpoke (struct pages *p, struct page *page);
 void page_hold (struct pages *p, struct page *page, uint64_t until);
 void page_unhold (struct pages *p, struct page *page);
+/* Sets the page's `ahead`, and keeps the clients' counts right.  */
+void page_set_ahead (struct pages *p, struct page *page, unsigned ahead);
 /* Replaces the record of an inactive page by an interned state, if there is memory.  */
 void page_settle (struct pages *p, struct page *page);
 /* Calls VISIT for each active page of the range.  VISIT may not call page_settle.  */
@@ -339,8 +342,8 @@ void ask_end (struct pages *p, unsigned place, struct ask *ask);
 void ask_answered (struct pages *p, unsigned place, uint64_t number);
 /* Returns when client C must have answered A.  */
 uint64_t ask_deadline (const struct pages *p, const struct client *c, const struct ask *a);
-/* Returns whether pages that SLOT did not ask for are on their way to it.  */
-bool ask_offers (const struct pages *p, unsigned place);
+/* Returns how many pages that SLOT did not ask for are on their way to it.  */
+uint32_t ask_offers (const struct pages *p, unsigned place);
 /* Returns whether a call's LOCK that covers the page is under way to SLOT.  FLUSH: one that takes
    the page away; otherwise one that only cleans it.  */
 bool ask_covers (const struct pages *p, unsigned place, uint64_t number, bool flush);

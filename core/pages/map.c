@@ -266,6 +266,16 @@ page_unhold (struct pages *p, struct page *page)
 }
 
 void
+page_set_ahead (struct pages *p, struct page *page, unsigned ahead)
+{
+  if (page->ahead)
+    p->clients[page->ahead - 1].pages_ahead--;
+  if (ahead)
+    p->clients[ahead - 1].pages_ahead++;
+  page->ahead = (uint8_t)ahead;
+}
+
+void
 page_settle (struct pages *p, struct page *page)
 {
   uint32_t set = set_intern (p, &page->s);

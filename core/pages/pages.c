@@ -168,10 +168,13 @@ page_rest (struct pages *p, struct page *page)
 {
   if (page->ahead && !page->reading && !page->first)
     {
-      page->ahead = NOBODY;
+      page_set_ahead (p, page, NOBODY);
       page_poke (p, page);
       return;
     }
+  /* The record may wait long for a client's answer.  The store has the data, too.  */
+  if (!page->first && !page->ahead && !page->hold_until)
+    slice_clear (&page->fresh);
   if (page_idle (page))
     page_settle (p, page);
 }

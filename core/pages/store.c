@@ -45,7 +45,7 @@ read_page (struct pages *p, struct page *page, void *ctx)
       for (struct waiter *w = page->first; w; w = w->next)
         if (!w->has_page)
           w->error = a->error;
-      page->ahead = NOBODY;
+      page_set_ahead (p, page, NOBODY);
       return;
     }
   page->s.locked = a->write_locked;
@@ -140,7 +140,7 @@ pages_offer (struct pages *p, uint64_t now, uint32_t client, uint64_t offset,
     {
       slice_set (&page->fresh, data, 0, bytes);
       page->s.locked = write_locked;
-      page->ahead = (uint8_t)(place + 1);
+      page_set_ahead (p, page, (unsigned)place + 1);
     }
   page_poke (p, page);
   return DR_OK;

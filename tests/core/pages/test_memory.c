@@ -151,12 +151,127 @@ each_allocation_fails_in_turn (void **state)
   print_message ("%zu allocations, each failed once\n", total);
 }
 
+/* --- Clients that try to fill the memory ------------------------------------------------ */
+
+enum { AHEAD = 256, FAR = 1 << 24, STRIDE = 1024, TRIES = 200, FEW_BYTES = 16 << 10 };
+
+static void
+long_and_read_ahead (struct pages_config *config)
+{
+  config->extent = FAR;
+  config->ahead_pages = AHEAD;
+  config->hold_us = HOLD;
+}
+
+static struct pages_counts
+counts_of (const struct harness *h)
+{
+  struct pages_counts counts;
+  pages_count (h->pages, &counts);
+  return counts;
+}
+
+struct reader
+{
+  uint32_t client;
+  bool store_answers, confirms;
+  uint64_t end;      /* the page after the last one that the store was asked for */
+  uint64_t last_run; /* the number of pages of that read */
+};
+
+static void
+take_actions (struct harness *h, struct reader *r)
+{
+  struct pages_action a;
+  while (pages_next (h->pages, &a))
+    {
+      for (uint32_t i = 0; i < a.slices_count; i++)
+        dr_buf_drop (a.slices[i].buf);
+      if (a.kind == PAGES_SUPPLY && a.reply && r->confirms)
+        assert_int_equal (
+            pages_supply_completed (h->pages, h->now, a.client, a.offset, a.length, a.length),
+            DR_OK);
+      if (a.kind != PAGES_STORE_READ)
+        continue;
+      r->last_run = a.length / PAGE;
+      r->end = a.offset / PAGE + r->last_run;
+      if (r->store_answers)
+        loaded (h, a.offset / PAGE, r->last_run, 7);
+    }
+}
+
+static void
+read_at (struct harness *h, struct reader *r, uint64_t page)
+{
+  request (h, r->client, page, PAGES_READ);
+  take_actions (h, r);
+}
+
+static void
+reading_ahead_waits_for_confirmations (void **state)
+{
+  for (int store_answers = 0; store_answers <= 1; store_answers++)
+    {
+      struct harness h;
+      start (&h, long_and_read_ahead);
+      struct reader r = { join (&h, true), store_answers };
+      for (unsigned i = 0; i < TRIES; i++)
+        read_at (&h, &r, r.end);
+      assert_in_range (counts_of (&h).active, AHEAD, 3 * AHEAD + TRIES);
+      stop (&h);
+    }
+}
+
+/* The store is slow, so the kernel asks for pages that are still being read ahead.  */
+static void
+reading_ahead_flows_for_a_true_kernel (void **state)
+{
+  struct harness h;
+  start (&h, long_and_read_ahead);
+  struct reader r = { join (&h, true), .store_answers = true, .confirms = true };
+  while (r.last_run < AHEAD)
+    read_at (&h, &r, r.end);
+  r.store_answers = false;
+  read_at (&h, &r, r.end);
+  for (unsigned i = 0; i < 10; i++)
+    {
+      uint64_t end = r.end, asked = end - AHEAD / 2;
+      read_at (&h, &r, asked);
+      assert_int_equal (r.end, end + AHEAD);
+      loaded (&h, end - AHEAD, AHEAD, 7);
+      take_actions (&h, &r);
+    }
+  stop (&h);
+}
+
+static void
+unconfirmed_offer_keeps_no_data (void **state)
+{
+  struct harness h;
+  start (&h, long_and_read_ahead);
+  struct reader r = { join (&h, true), .store_answers = true };
+  struct reader other = { join (&h, true), .store_answers = true, .confirms = true };
+  for (unsigned i = 0; i < 5; i++)
+    read_at (&h, &r, r.end);
+  at (&h, h.now + HOLD);
+  expect_nothing (&h);
+  assert_int_equal (h.in_use, counts_of (&h).bytes);
+  read_at (&h, &other, r.end - 1);
+  at (&h, h.now + HOLD);
+  expect_nothing (&h);
+  assert_int_equal (h.in_use, counts_of (&h).bytes);
+  stop (&h);
+}
+
 int
 main (void)
 {
   const struct CMUnitTest tests[] = {
     cmocka_unit_test (page_costs_four_bytes_and_a_half_at_most),
     cmocka_unit_test (each_allocation_fails_in_turn),
+    cmocka_unit_test (reading_ahead_waits_for_confirmations),
+    cmocka_unit_test (reading_ahead_flows_for_a_true_kernel),
+    cmocka_unit_test (unconfirmed_offer_keeps_no_data),
   };
   return cmocka_run_group_tests (tests, NULL, NULL);
 }
