@@ -18,6 +18,14 @@ waiter_of (const struct page *page, unsigned place)
   return w;
 }
 
+static void
+waiter_free (struct pages *p, struct waiter *w)
+{
+  p->waiters--;
+  p->clients[w->place].waiters--;
+  put_bytes (p, w, sizeof *w);
+}
+
 void
 waiter_pop (struct pages *p, struct page *page)
 {
@@ -25,8 +33,7 @@ waiter_pop (struct pages *p, struct page *page)
   page->first = w->next;
   if (!page->first)
     page->last = NULL;
-  p->waiters--;
-  put_bytes (p, w, sizeof *w);
+  waiter_free (p, w);
 }
 
 /* Removes SLOT's waiter if it has the page and WITH_PAGE is set, or if it does not and WITHOUT is
@@ -42,8 +49,7 @@ waiters_remove (struct pages *p, struct page *page, unsigned place, bool with_pa
       *(before ? &before->next : &page->first) = w->next;
       if (page->last == w)
         page->last = before;
-      p->waiters--;
-      put_bytes (p, w, sizeof *w);
+      waiter_free (p, w);
       return; /* a client has one waiter at most */
     }
 }
@@ -182,6 +188,7 @@ wait_in_line (struct pages *p, struct page *page, unsigned place, unsigned acces
       *(page->last ? &page->last->next : &page->first) = w;
       page->last = w;
       p->waiters++;
+      p->clients[place].waiters++;
     }
   w->access |= (uint8_t)access;
   w->ahead = false;
@@ -231,7 +238,7 @@ void
 requests_take_up (struct pages *p, unsigned place)
 {
   struct client *c = &p->clients[place];
-  while (c->first_request && !c->yields)
+  while (c->first_request && !c->yields && c->waiters < PAGES_WAITING_MAX)
     {
       struct request *r = c->first_request;
       if (!take_request (p, place, r))
@@ -258,6 +265,11 @@ pages_data_request (struct pages *p, uint64_t now, uint32_t client, uint64_t off
     return DR_SESSION_OVER;
   if (!range_of (p, offset, length, PAGES_REQUEST_PAGES_MAX, &range))
     return DR_INVALID;
+  if (c->waiters >= PAGES_WAITING_MAX)
+    {
+      p->faults++;
+      return DR_INVALID;
+    }
   c->heard = now;
   if (place < 0 || c->first_request || (c->yields && !ask_offers (p, (unsigned)place)))
     return request_keep (p, c, &request);
@@ -424,7 +436,7 @@ pages_data_return (struct pages *p, uint64_t now, uint32_t client, uint64_t offs
   p->now = now;
   if (status != DR_OK)
     return status;
-  if (!range_of (p, offset, data->bytes, map_pages (p), &range)
+  if (!range_of (p, offset, data->bytes, PAGES_REQUEST_PAGES_MAX, &range)
       || range.first + range.count > map_pages (p))
     return DR_INVALID;
   if (!make_ready (p, &range, (unsigned)place, false, &none))

@@ -164,7 +164,7 @@ struct client
   uint64_t expected; /* the page after the last run that was read for the client */
   uint32_t window;
   uint32_t pages_ahead; /* pages whose `ahead` is this client */
-  bool read_on; /* the client nears the end of what was read ahead for it */
+  bool read_on;         /* the client nears the end of what was read ahead for it */
   uint64_t
       unlocked; /* the page after the last run for which the client got write access; 0: none */
   uint32_t unlocks_ahead;
@@ -176,7 +176,8 @@ struct client
   uint64_t wrote_back; /* when it last returned a page that it could write */
   struct request *first_request, *last_request; /* requests that wait for a place */
   uint32_t requests;
-  bool yields; /* the client gives back its pages, and then its place to another one */
+  uint32_t waiters; /* pages for which the client waits */
+  bool yields;      /* the client gives back its pages, and then its place to another one */
 };
 
 /* A client without a place.  It has no data of any page (places.c).  */

@@ -49,7 +49,8 @@
 #define PAGES_RUN_MAX 64u          /* pages in one action, except calls' LOCKs and STORE_READs */
 #define PAGES_LOCK_MAX (UINT64_C (1) << 20) /* pages in one LOCK of a call */
 #define PAGES_AHEAD_MAX 1024u               /* pages in one STORE_READ */
-#define PAGES_REQUEST_PAGES_MAX 1024u       /* pages in one data_request or data_unlock */
+#define PAGES_REQUEST_PAGES_MAX 1024u       /* pages in one request, unlock or return */
+#define PAGES_WAITING_MAX 16384u /* a client that waits for so many pages may ask for no more */
 #define PAGES_NEVER UINT64_MAX
 
 /* Mach's numbers.  */
@@ -118,7 +119,7 @@ enum dr_status pages_data_request (struct pages *pages, uint64_t now, uint32_t c
 enum dr_status pages_data_unlock (struct pages *pages, uint64_t now, uint32_t client,
                                   uint64_t offset, uint64_t length, unsigned access);
 /* memory_object_data_return of the whole pages in DATA.  Dirty data of a client that may not write
-   is dropped.  */
+   is dropped.  DR_INVALID: these are too many pages; GNU Mach returns at most 32 at once.  */
 enum dr_status pages_data_return (struct pages *pages, uint64_t now, uint32_t client,
                                   uint64_t offset, const struct dr_slice *data, bool dirty,
                                   bool kernel_copy);

@@ -163,6 +163,12 @@ long_and_read_ahead (struct pages_config *config)
   config->hold_us = HOLD;
 }
 
+static void
+only_long (struct pages_config *config)
+{
+  config->extent = FAR;
+}
+
 static struct pages_counts
 counts_of (const struct harness *h)
 {
@@ -263,6 +269,42 @@ unconfirmed_offer_keeps_no_data (void **state)
   stop (&h);
 }
 
+/* The second client has no place, so all its requests are kept at first.  */
+static void
+requests_that_wait_are_limited (void **state)
+{
+  enum { PAGES = PAGES_REQUEST_PAGES_MAX, MOST = PAGES_WAITING_MAX + PAGES };
+  struct harness h;
+  struct pages_action a;
+  start (&h, only_long);
+  uint32_t clients[2] = { join (&h, true) };
+  for (unsigned i = 0; i < PAGES_PLACES; i++)
+    clients[1] = join (&h, true);
+  for (unsigned k = 0; k < 2; k++)
+    {
+      for (uint64_t i = 0; i < 2 * MOST / PAGES; i++)
+        pages_data_request (h.pages, h.now, clients[k], i * PAGES * PAGE, PAGES * PAGE, PAGES_READ);
+      while (pages_next (h.pages, &a))
+        assert_int_equal (a.kind, PAGES_STORE_READ);
+      assert_in_range (counts_of (&h).waiters, (k + 1) * PAGES_WAITING_MAX, (k + 1) * MOST);
+    }
+  stop (&h);
+}
+
+static void
+huge_return_makes_no_records (void **state)
+{
+  struct harness h;
+  start (&h, only_long);
+  uint32_t a = join (&h, true);
+  size_t bytes = (PAGES_REQUEST_PAGES_MAX + 1) * PAGE;
+  struct dr_slice data = { dr_buf_new (&h.alloc, bytes), 0, bytes };
+  assert_int_equal (pages_data_return (h.pages, h.now, a, 0, &data, false, false), DR_INVALID);
+  assert_int_equal (counts_of (&h).active, 0);
+  dr_buf_drop (data.buf);
+  stop (&h);
+}
+
 int
 main (void)
 {
@@ -272,6 +314,8 @@ main (void)
     cmocka_unit_test (reading_ahead_waits_for_confirmations),
     cmocka_unit_test (reading_ahead_flows_for_a_true_kernel),
     cmocka_unit_test (unconfirmed_offer_keeps_no_data),
+    cmocka_unit_test (requests_that_wait_are_limited),
+    cmocka_unit_test (huge_return_makes_no_records),
   };
   return cmocka_run_group_tests (tests, NULL, NULL);
 }
