@@ -357,6 +357,15 @@ client_leave_next (struct pages *p, unsigned place, struct pages_action *a)
   client_free (p, place);
 }
 
+void
+client_refused_beyond (struct client *c, uint64_t first, uint64_t count)
+{
+  if (!c->beyond_end || first < c->beyond)
+    c->beyond = first;
+  if (first + count > c->beyond_end)
+    c->beyond_end = first + count;
+}
+
 bool
 client_was_refused (const struct pages *p, unsigned place, uint64_t number)
 {

@@ -292,6 +292,8 @@ commit_supply (struct pages *p, struct page *page, uint64_t count, uint64_t supp
       ask->pending = all_of (count) & ~all_of (supplied);
       a->reply = true;
     }
+  if (p->supplied_end < page->number + count)
+    p->supplied_end = page->number + count;
   a->kind = PAGES_SUPPLY;
   a->prot = want.write ? PAGES_PROT_NONE : PAGES_WRITE;
   a->precious = want.write || p->config.notify_on_evict;
@@ -368,6 +370,19 @@ commit_deny (struct pages *p, struct page *page, uint64_t count, struct want wan
   return true;
 }
 
+static void
+note_refusal (struct pages *p, struct page *page, unsigned place, int32_t error)
+{
+  if (map_is_far (p, page->number))
+    {
+      client_refused_beyond (&p->clients[place], page->number, 1);
+      p->far_error = error;
+      return;
+    }
+  page->s.failed |= bit_of (place);
+  page->s.error = error;
+}
+
 static bool
 commit_refuse (struct pages *p, struct page *page, uint64_t count, struct want want,
                struct pages_action *a)
@@ -381,10 +396,9 @@ commit_refuse (struct pages *p, struct page *page, uint64_t count, struct want w
       waiter_pop (p, each);
       /* The client asked for the page, so it does not have it, whatever the record says.  */
       page_forget_holder (p, each, want.place);
-      each->s.failed |= bit_of (want.place);
+      note_refusal (p, each, want.place, want.error);
       if (each->ahead == want.place + 1)
         page_set_ahead (p, each, NOBODY);
-      each->s.error = want.error;
       each->s.refused &= ~bit_of (want.place);
       if (!each->s.refused)
         each->s.next_error = 0;

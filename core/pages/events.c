@@ -200,17 +200,6 @@ wait_in_line (struct pages *p, struct page *page, unsigned place, unsigned acces
   page_poke (p, page);
 }
 
-/* Adds the pages to the client's refused range.  One range is enough: it only makes LOCKs
-   shorter.  */
-static void
-client_refused_beyond (struct client *c, uint64_t first, uint64_t count)
-{
-  if (!c->beyond_end || first < c->beyond)
-    c->beyond = first;
-  if (first + count > c->beyond_end)
-    c->beyond_end = first + count;
-}
-
 /* Serves a request.  False: no memory, and nothing has changed.  */
 static bool
 take_request (struct pages *p, unsigned place, const struct request *r)

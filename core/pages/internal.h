@@ -90,6 +90,20 @@ struct set
   uint32_t moved; /* the set that its pages go to, while all sets change */
 };
 
+/* A part of the map.  It exists only while one of its words is not 0.  */
+struct chunk
+{
+  uint32_t used; /* words that are not 0 */
+  uint32_t words[CHUNK_PAGES];
+};
+
+/* Exists only while it has a chunk.  */
+struct block
+{
+  uint32_t used; /* chunks that exist */
+  struct chunk *chunks[BLOCK_CHUNKS];
+};
+
 struct waiter
 {
   struct waiter *next;
@@ -169,7 +183,7 @@ struct client
       unlocked; /* the page after the last run for which the client got write access; 0: none */
   uint32_t unlocks_ahead;
   /* The client was refused pages in this range, and no record tells which.  They were beyond the
-     extent, or the client had another place then.  */
+     extent or far (map_is_far), or the client had another place then.  */
   uint64_t beyond, beyond_end;
   bool refused;        /* the client was refused a page, at any time */
   uint64_t heard;      /* the time of its last request */
@@ -231,8 +245,10 @@ struct pages
   bool ended;   /* everything was returned after that */
   bool hungry;  /* memory was short for some action */
 
-  uint32_t ***blocks; /* pointers to chunks; NULL where all words are 0 */
+  struct block **blocks; /* NULL where all words are 0 */
   uint32_t blocks_count, chunks_count;
+  uint64_t supplied_end; /* the page after the highest one that was ever supplied */
+  int32_t far_error;     /* of the last refusal of a far page; see map_is_far */
 
   struct set *sets;
   uint32_t sets_size, sets_used, sets_free;
@@ -302,11 +318,18 @@ map_pages (const struct pages *p)
 {
   return (uint64_t)p->chunks_count * CHUNK_PAGES;
 }
+/* Returns whether page NUMBER is far behind all pages that were supplied.  The map keeps no refusal
+   of such a page.  Otherwise each request for a page that does not exist could cost a chunk.  */
+static inline bool
+map_is_far (const struct pages *p, uint64_t number)
+{
+  return number >= p->supplied_end + CHUNK_PAGES;
+}
 uint32_t map_word (const struct pages *p, uint64_t number);
 /* Returns NUMBER, or the first page after it whose chunk exists.  A request decides how large the
    map is, so nothing may look at each page.  */
 uint64_t map_next (const struct pages *p, uint64_t number);
-/* Only replaces one set by another.  */
+/* Only replaces one set by another.  Frees the chunk if all its words are 0 then.  */
 void map_set_word (struct pages *p, uint64_t number, uint32_t word);
 /* Returns the record of an active page, or NULL.  */
 struct page *map_active (const struct pages *p, uint64_t number);
@@ -357,6 +380,8 @@ void client_forget (struct pages *p, unsigned place, bool lost);
 /* Counts one client less.  After the last one, lost pages are valid again: no client can have seen
    the lost data.  */
 void client_count_down (struct pages *p);
+/* Adds the pages to C's refused range.  One range is enough: it only makes LOCKs shorter.  */
+void client_refused_beyond (struct client *c, uint64_t first, uint64_t count);
 /* Returns whether SLOT may have been refused page NUMBER, and has not asked for it since.  */
 bool client_was_refused (const struct pages *p, unsigned place, uint64_t number);
 

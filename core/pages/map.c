@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The map: one word for each page.  Words are in chunks, and chunks in blocks, which are allocated
-   when first needed.  It also has the records of active pages.  */
+/* The map: one word for each page.  Words are in chunks, and chunks in blocks, which exist only
+   while they are needed.  It also has the records of active pages.  */
 #include <string.h>
 
 #include "core/pages/internal.h"
@@ -60,7 +60,7 @@ map_resize (struct pages *p, uint64_t extent)
     return false;
   if (blocks_count > p->blocks_count)
     {
-      uint32_t ***blocks = get_bytes (p, blocks_count * sizeof *blocks);
+      struct block **blocks = get_bytes (p, blocks_count * sizeof *blocks);
       if (!blocks)
         return false;
       if (p->blocks_count)
@@ -74,25 +74,44 @@ map_resize (struct pages *p, uint64_t extent)
 }
 
 /* Returns the chunk with the word of page NUMBER, or NULL.  */
-static uint32_t *
+static struct chunk *
 chunk_of (const struct pages *p, uint64_t number)
 {
-  uint32_t **block = p->blocks[number / BLOCK_PAGES];
-  return block ? block[number % BLOCK_PAGES / CHUNK_PAGES] : NULL;
+  const struct block *block = p->blocks[number / BLOCK_PAGES];
+  return block ? block->chunks[number % BLOCK_PAGES / CHUNK_PAGES] : NULL;
 }
 
+/* The caller sets a word of the chunk next.  False: no memory, and nothing has changed.  */
 static bool
 make_chunk (struct pages *p, uint64_t number)
 {
-  uint32_t ***block = &p->blocks[number / BLOCK_PAGES];
-  if (!*block)
-    *block = get_bytes (p, BLOCK_CHUNKS * sizeof **block);
-  if (!*block)
-    return false;
-  uint32_t **chunk = &(*block)[number % BLOCK_PAGES / CHUNK_PAGES];
-  if (!*chunk)
-    *chunk = get_bytes (p, CHUNK_PAGES * sizeof **chunk);
-  return *chunk;
+  struct block **block = &p->blocks[number / BLOCK_PAGES];
+  if (chunk_of (p, number))
+    return true;
+  struct chunk *chunk = get_bytes (p, sizeof *chunk);
+  if (chunk && !*block)
+    *block = get_bytes (p, sizeof **block);
+  if (!chunk || !*block)
+    {
+      put_bytes (p, chunk, sizeof *chunk);
+      return false;
+    }
+  (*block)->chunks[number % BLOCK_PAGES / CHUNK_PAGES] = chunk;
+  (*block)->used++;
+  return true;
+}
+
+static void
+free_chunk (struct pages *p, uint64_t number)
+{
+  struct block **block = &p->blocks[number / BLOCK_PAGES];
+  struct chunk **chunk = &(*block)->chunks[number % BLOCK_PAGES / CHUNK_PAGES];
+  put_bytes (p, *chunk, sizeof **chunk);
+  *chunk = NULL;
+  if (--(*block)->used)
+    return;
+  put_bytes (p, *block, sizeof **block);
+  *block = NULL;
 }
 
 static void
@@ -119,20 +138,16 @@ map_done (struct pages *p)
     if (p->active[i])
       free_page (p, p->active[i]);
   put_bytes (p, p->active, p->active_size * sizeof *p->active);
-  for (uint32_t i = 0; i < p->blocks_count; i++)
-    {
-      for (uint32_t k = 0; k < BLOCK_CHUNKS && p->blocks[i]; k++)
-        put_bytes (p, p->blocks[i][k], CHUNK_PAGES * sizeof ***p->blocks);
-      put_bytes (p, p->blocks[i], BLOCK_CHUNKS * sizeof **p->blocks);
-    }
+  for (uint64_t n = map_next (p, 0); n < map_pages (p); n = map_next (p, n + CHUNK_PAGES))
+    free_chunk (p, n);
   put_bytes (p, p->blocks, p->blocks_count * sizeof *p->blocks);
 }
 
 uint32_t
 map_word (const struct pages *p, uint64_t number)
 {
-  const uint32_t *chunk = number < map_pages (p) ? chunk_of (p, number) : NULL;
-  return chunk ? chunk[number % CHUNK_PAGES] : 0;
+  const struct chunk *chunk = number < map_pages (p) ? chunk_of (p, number) : NULL;
+  return chunk ? chunk->words[number % CHUNK_PAGES] : 0;
 }
 
 uint64_t
@@ -149,7 +164,13 @@ map_next (const struct pages *p, uint64_t number)
 void
 map_set_word (struct pages *p, uint64_t number, uint32_t word)
 {
-  chunk_of (p, number)[number % CHUNK_PAGES] = word;
+  struct chunk *chunk = chunk_of (p, number);
+  uint32_t *at = &chunk->words[number % CHUNK_PAGES];
+  chunk->used += word != 0;
+  chunk->used -= *at != 0;
+  *at = word;
+  if (!chunk->used)
+    free_chunk (p, number);
 }
 
 struct page *
@@ -196,13 +217,15 @@ map_activate (struct pages *p, uint64_t number)
   struct page *page = map_active (p, number);
   if (page)
     return page;
-  bool made = make_chunk (p, number);
   uint32_t index = free_index (p);
-  if (!made || (index == p->active_size && !grow_active (p)))
+  if (index == p->active_size && !grow_active (p))
     return NULL;
   page = get_bytes (p, sizeof *page);
-  if (!page)
-    return NULL;
+  if (!page || !make_chunk (p, number))
+    {
+      put_bytes (p, page, sizeof *page);
+      return NULL;
+    }
   uint32_t set = map_word (p, number);
   page->number = (uint32_t)number;
   page->index = index;

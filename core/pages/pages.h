@@ -187,7 +187,7 @@ enum dr_status pages_offer (struct pages *pages, uint64_t now, uint32_t client, 
                             const struct dr_slice *data, bool precious, bool write_locked);
 
 /* pager_get_error: returns the error with which the page was last refused, or 0 if it was supplied
-   since.  */
+   since.  Pages far behind all that were supplied share the last error of any of them.  */
 int32_t pages_get_error (const struct pages *pages, uint64_t offset);
 
 /* --- Time ------------------------------------------------------------------------- */

@@ -5,7 +5,8 @@
 int32_t
 pages_get_error (const struct pages *p, uint64_t offset)
 {
-  return map_state (p, offset / p->config.page_bytes)->error;
+  uint64_t number = offset / p->config.page_bytes;
+  return map_is_far (p, number) ? p->far_error : map_state (p, number)->error;
 }
 
 static uint64_t

@@ -292,6 +292,55 @@ requests_that_wait_are_limited (void **state)
 }
 
 static void
+refusals_far_away_cost_nothing (void **state)
+{
+  struct harness h;
+  start (&h, only_long);
+  uint32_t a = join (&h, true);
+  size_t before = h.in_use;
+  for (uint64_t n = STRIDE; n < TRIES * STRIDE; n += 2 * STRIDE)
+    {
+      request (&h, a, n, PAGES_READ);
+      expect_load (&h, n, 1);
+      load_failed (&h, n, 5);
+      expect_refuse (&h, a, n, 5);
+      assert_int_equal (pages_get_error (h.pages, n * PAGE), 5);
+      request (&h, a, n + STRIDE, PAGES_WRITE);
+      expect_refuse (&h, a, n + STRIDE, READ_ONLY);
+      expect_nothing (&h);
+      assert_int_equal (pages_get_error (h.pages, (n + STRIDE) * PAGE), READ_ONLY);
+    }
+  assert_in_range (h.in_use, before, before + FEW_BYTES);
+  /* Still no LOCK covers a refused page.  */
+  get (&h, a, STRIDE - 1, PAGES_READ, 7);
+  get (&h, a, STRIDE + 1, PAGES_READ, 7);
+  assert_int_equal (pages_get_error (h.pages, (STRIDE + 1) * PAGE), 0);
+  assert_int_equal (pages_call (h.pages, h.now, PAGES_CALL_FLUSH, 0, 0, 0), DR_OK);
+  expect_lock (&h, a, STRIDE - 1, 1, FLUSH_READER);
+  expect_lock (&h, a, STRIDE + 1, 1, FLUSH_READER);
+  stop (&h);
+}
+
+static void
+pages_that_nobody_has_cost_nothing (void **state)
+{
+  struct harness h;
+  start (&h, only_long);
+  uint32_t a = join (&h, true), b = join (&h, true);
+  size_t before = h.in_use;
+  for (uint64_t n = 0; n < FAR; n += FAR / TRIES)
+    {
+      unlock (&h, a, n);
+      give_back (&h, a, n + 2, 1, 7, false, false);
+      get (&h, b, n + 1, PAGES_READ, 7);
+    }
+  pages_terminate (h.pages, h.now, b);
+  expect_drop (&h, b, PAGES_TERMINATED);
+  assert_in_range (h.in_use, before, before + FEW_BYTES);
+  stop (&h);
+}
+
+static void
 huge_return_makes_no_records (void **state)
 {
   struct harness h;
@@ -315,6 +364,8 @@ main (void)
     cmocka_unit_test (reading_ahead_flows_for_a_true_kernel),
     cmocka_unit_test (unconfirmed_offer_keeps_no_data),
     cmocka_unit_test (requests_that_wait_are_limited),
+    cmocka_unit_test (refusals_far_away_cost_nothing),
+    cmocka_unit_test (pages_that_nobody_has_cost_nothing),
     cmocka_unit_test (huge_return_makes_no_records),
   };
   return cmocka_run_group_tests (tests, NULL, NULL);
