@@ -32,19 +32,23 @@ drop_right (mach_port_t right)
     mach_port_deallocate (mach_task_self (), right);
 }
 
-/* Finds and locks the pager, and stores in *CLIENT the client that sent the message.  NULL: no
-   client sent it, and nothing is locked.  */
+/* Finds and locks the pager, and stores in *NUMBER the client that sent the message.  NULL: no
+   client sent it, and nothing is locked.  The caller gets no pointer to the client, because a
+   worker may free the client during engine_pause.  */
 static struct pager *
-enter_for (struct port_info *object, mach_port_t control, struct client **client)
+enter_for (struct port_info *object, mach_port_t control, uint32_t *number)
 {
   bool read_only;
   struct pager *pager = pager_of (object, &read_only);
   if (!pager)
     return NULL;
   engine_enter (pager);
-  *client = MACH_PORT_VALID (control) ? client_by_control (pager, control) : NULL;
-  if (*client && !(*client)->gone && (*client)->object == object)
-    return pager;
+  struct client *client = MACH_PORT_VALID (control) ? client_by_control (pager, control) : NULL;
+  if (client && !client->gone && client->object == object)
+    {
+      *number = client->number;
+      return pager;
+    }
   pager->statistics.faults++;
   pthread_mutex_unlock (&pager->lock);
   return NULL;
@@ -124,13 +128,13 @@ libpager_memory_object_init (libpager_object_t object, mach_port_t control, mach
 kern_return_t
 libpager_memory_object_terminate (libpager_object_t object, mach_port_t control, mach_port_t name)
 {
-  struct client *client;
+  uint32_t client;
   struct pager *pager = enter_for (object, control, &client);
   if (pager)
     {
       pager->statistics.terminates++;
-      client->gone = true;
-      pages_terminate (pager->pages, now_us (), client->number);
+      client_by_number (pager, client)->gone = true;
+      pages_terminate (pager->pages, now_us (), client);
     }
   /* This turns our send rights into dead names, and no worker waits to send to them any more.  */
   if (MACH_PORT_VALID (control))
@@ -174,7 +178,7 @@ kern_return_t
 libpager_memory_object_data_request (libpager_object_t object, mach_port_t control,
                                      vm_offset_t offset, vm_size_t length, vm_prot_t access)
 {
-  struct client *client;
+  uint32_t client;
   struct pager *pager;
   enum dr_status status = DR_SESSION_OVER;
   bool sound = length / vm_page_size <= PAGES_REQUEST_PAGES_MAX;
@@ -185,7 +189,7 @@ libpager_memory_object_data_request (libpager_object_t object, mach_port_t contr
     {
       pager->statistics.requests++;
       UNTIL_MEMORY (pager, status,
-                    pages_data_request (pager->pages, now_us (), client->number, offset, length,
+                    pages_data_request (pager->pages, now_us (), client, offset, length,
                                         access & (VM_PROT_READ | VM_PROT_WRITE)));
       leave_after (pager, status);
     }
@@ -199,14 +203,14 @@ kern_return_t
 libpager_memory_object_data_unlock (libpager_object_t object, mach_port_t control,
                                     vm_offset_t offset, vm_size_t length, vm_prot_t access)
 {
-  struct client *client;
+  uint32_t client;
   struct pager *pager = enter_for (object, control, &client);
   enum dr_status status;
   if (pager)
     {
       pager->statistics.unlocks++;
       UNTIL_MEMORY (pager, status,
-                    pages_data_unlock (pager->pages, now_us (), client->number, offset, length,
+                    pages_data_unlock (pager->pages, now_us (), client, offset, length,
                                        access & (VM_PROT_READ | VM_PROT_WRITE)));
       leave_after (pager, status);
     }
@@ -234,7 +238,7 @@ libpager_memory_object_data_return (libpager_object_t object, mach_port_t contro
                                     mach_msg_type_number_t length, boolean_t dirty,
                                     boolean_t kernel_copy)
 {
-  struct client *client;
+  uint32_t client;
   struct pager *pager
       = may_touch (object, data, length) ? enter_for (object, control, &client) : NULL;
   struct dr_slice slice = { memory_wrap (data, length), 0, length };
@@ -243,9 +247,9 @@ libpager_memory_object_data_return (libpager_object_t object, mach_port_t contro
     {
       pager->statistics.returns++;
       pager->statistics.pages_returned += length / vm_page_size;
-      UNTIL_MEMORY (pager, status,
-                    pages_data_return (pager->pages, now_us (), client->number, offset, &slice,
-                                       dirty, kernel_copy));
+      UNTIL_MEMORY (
+          pager, status,
+          pages_data_return (pager->pages, now_us (), client, offset, &slice, dirty, kernel_copy));
       leave_after (pager, status);
     }
   dr_buf_drop (slice.buf);
@@ -259,14 +263,14 @@ kern_return_t
 libpager_memory_object_lock_completed (libpager_object_t object, mach_port_t control,
                                        vm_offset_t offset, vm_size_t length)
 {
-  struct client *client;
+  uint32_t client;
   struct pager *pager = enter_for (object, control, &client);
   enum dr_status status;
   if (pager)
     {
       pager->statistics.locks_completed++;
       UNTIL_MEMORY (pager, status,
-                    pages_lock_completed (pager->pages, now_us (), client->number, offset, length));
+                    pages_lock_completed (pager->pages, now_us (), client, offset, length));
       leave_after (pager, status);
     }
   drop_right (control);
@@ -278,7 +282,7 @@ libpager_memory_object_supply_completed (libpager_object_t object, mach_port_t c
                                          vm_offset_t offset, vm_size_t length, kern_return_t result,
                                          vm_offset_t error_offset)
 {
-  struct client *client;
+  uint32_t client;
   struct pager *pager = enter_for (object, control, &client);
   enum dr_status status;
   uint64_t placed = length;
@@ -289,7 +293,7 @@ libpager_memory_object_supply_completed (libpager_object_t object, mach_port_t c
       pager->statistics.supplies_completed++;
       UNTIL_MEMORY (
           pager, status,
-          pages_supply_completed (pager->pages, now_us (), client->number, offset, length, placed));
+          pages_supply_completed (pager->pages, now_us (), client, offset, length, placed));
       leave_after (pager, status);
     }
   drop_right (control);
