@@ -148,7 +148,7 @@ bool file_writes_take (struct file_caches *caches, uint32_t proxy, struct proxy_
 bool file_writes_close (struct file_caches *caches, mach_port_t file);
 /* The next file_writes_tick gives NODE back, which may be PROMISE_EVERYTHING.  */
 void file_writes_recall (struct file_caches *caches, const struct file_cache *cache, uint64_t node);
-/* Gives back the files that are due.  */
+/* Gives back the files that are due, and repeats the requests that a crowded server refused.  */
 void file_writes_tick (struct file_caches *caches);
 /* Consumes MESSAGE, the answer to PENDING or a notice that none will come.  */
 void file_writes_finish (struct file_caches *caches, const struct pending *pending,

@@ -26,9 +26,11 @@ struct borrowed
   uint64_t holder;
   uint32_t proxy;
   mach_port_t file;
-  bool closed;  /* no program has FILE any more, and this record owns a send right */
-  bool wanted;  /* the request under way asks for a loan */
-  bool unsaved; /* ... and carries bytes */
+  bool closed;           /* no program has FILE any more, and this record owns a send right */
+  bool wanted;           /* the request under way asks for a loan */
+  uint32_t unsaved;      /* ... and carries so many bytes */
+  uint64_t repeat_at;    /* when to send them again, because the server was crowded; 0: never */
+  uint64_t repeat_until; /* they count as lost from then on */
   struct
   {
     mach_msg_header_t header;
@@ -149,6 +151,16 @@ borrow (struct file_caches *caches, uint32_t proxy, mach_port_t file, struct pro
                   true);
 }
 
+/* Sends the request with the gathered bytes, and consumes REPLY.  */
+static void
+send_gathered (struct file_caches *caches, struct borrowed *borrowed, mach_port_t reply)
+{
+  __typeof__ (borrowed->request) *request = &borrowed->request;
+
+  file_cache_ask (caches, borrowed->proxy, borrowed->file, reply, &request->header, PROMISE_WRITE,
+                  offsetof (__typeof__ (*request), data) + ITEM_PADDED (borrowed->unsaved), false);
+}
+
 /* Sends the gathered bytes, which ends the loan.  AGAIN: asks for the next loan.  BORROWED may be
    freed.  False: there is no memory, and the file is still held.  */
 static bool
@@ -169,7 +181,8 @@ give_back (struct file_caches *caches, struct borrowed *borrowed, bool again)
     return false;
   pending->proxy = borrowed->proxy;
   borrowed->wanted = again;
-  borrowed->unsaved = bytes > 0;
+  borrowed->unsaved = bytes;
+  borrowed->repeat_until = bridge_now () + FILE_REPEAT_US;
   request->holder = number_item (borrowed->holder);
   request->stamp = number_item (borrowed->loan.terms.stamp);
   request->offset = number_item (borrowed->loan.offset);
@@ -177,8 +190,67 @@ give_back (struct file_caches *caches, struct borrowed *borrowed, bool again)
   request->data_type = ITEM_TYPE (MACH_MSG_TYPE_CHAR, 8, bytes);
   request->data_type.msgt_longform = TRUE;
   loan_ask (&borrowed->loan, bridge_now ());
-  file_cache_ask (caches, borrowed->proxy, borrowed->file, reply, &request->header, PROMISE_WRITE,
-                  offsetof (__typeof__ (*request), data) + ITEM_PADDED (bytes), false);
+  send_gathered (caches, borrowed, reply);
+  return true;
+}
+
+/* Returns the error that tells a program of bytes that the server refused with ERROR.  After some
+   errors a program only asks again, and would never learn of the loss.  */
+static int
+loss_error (int error)
+{
+  return error == WIRE_EUSERS || error == WIRE_EINTR || error == WIRE_EAGAIN ? WIRE_EIO : error;
+}
+
+/* Ends the request under way, with the server's TERMS or its ERROR.  BORROWED may be freed.  */
+static void
+end_request (struct file_caches *caches, struct borrowed *borrowed, const struct loan_terms *terms,
+             int error)
+{
+  struct proxy_note *note = note_of (caches, borrowed);
+
+  if (note != NULL && error != 0)
+    {
+      note->lender = 0;
+      if (borrowed->unsaved)
+        note->write_error = loss_error (error);
+    }
+  if (note != NULL && borrowed->wanted && terms->stamp == 0)
+    note->small_writes = -FILE_WRITES_AFTER_REFUSAL;
+  borrowed->unsaved = 0;
+  loan_answered (&borrowed->loan, bridge_now (), terms, FILE_GATHER_US);
+  if (borrowed->loan.state == LOAN_NONE)
+    forget_borrowed (caches, borrowed);
+  pthread_cond_broadcast (&caches->answered);
+}
+
+/* Sends the bytes again that a crowded server has refused, or gives them up.  BORROWED may be
+   freed.  */
+static void
+repeat_request (struct file_caches *caches, struct borrowed *borrowed)
+{
+  struct pending *pending = NULL;
+  mach_port_t reply;
+
+  borrowed->repeat_at = 0;
+  if (bridge_now () < borrowed->repeat_until && note_of (caches, borrowed) != NULL)
+    pending = file_cache_pending (caches, NULL, PENDING_LOAN, &reply);
+  if (pending == NULL)
+    {
+      end_request (caches, borrowed, &(struct loan_terms){ 0 }, WIRE_EIO);
+      return;
+    }
+  pending->proxy = borrowed->proxy;
+  send_gathered (caches, borrowed, reply);
+}
+
+/* Sends the request that is due for BORROWED, which may be freed.  False: nothing has changed.  */
+static bool
+send_due (struct file_caches *caches, struct borrowed *borrowed)
+{
+  if (borrowed->repeat_at == 0 || bridge_now () < borrowed->repeat_at)
+    return loan_deadline (&borrowed->loan) <= bridge_now () && give_back (caches, borrowed, false);
+  repeat_request (caches, borrowed);
   return true;
 }
 
@@ -186,7 +258,7 @@ void
 file_writes_tick (struct file_caches *caches)
 {
   for (struct borrowed *each = caches->borrowed; each != NULL;)
-    if (loan_deadline (&each->loan) <= bridge_now () && give_back (caches, each, false))
+    if (send_due (caches, each))
       each = caches->borrowed; /* the list may have changed */
     else
       each = each->next;
@@ -209,27 +281,17 @@ file_writes_finish (struct file_caches *caches, const struct pending *pending,
 {
   enum { NODE, STAMP, LEASE, ROOM, END, NUMBERS };
   struct borrowed *borrowed = find_borrowed (caches, pending->proxy);
-  struct proxy_note *note = note_of (caches, borrowed);
   struct loan_terms terms = { 0 };
   uint64_t numbers[NUMBERS];
-  bool good = read_numbers (message, true, numbers, NUMBERS);
+  int error = read_numbers (message, true, numbers, NUMBERS) ? 0 : reply_error (message);
 
-  if (good && borrowed->wanted && numbers[ROOM] <= PROMISE_CONTENTS_BYTES)
+  if (error == 0 && borrowed->wanted && numbers[ROOM] <= PROMISE_CONTENTS_BYTES)
     terms = (struct loan_terms){ numbers[NODE], numbers[STAMP], numbers[LEASE], numbers[ROOM],
                                  numbers[END] };
-  if (note != NULL && !good)
-    {
-      note->lender = 0;
-      if (borrowed->unsaved)
-        note->write_error = reply_error (message);
-    }
-  if (note != NULL && borrowed->wanted && terms.stamp == 0)
-    note->small_writes = -FILE_WRITES_AFTER_REFUSAL;
-  borrowed->unsaved = false;
-  loan_answered (&borrowed->loan, bridge_now (), &terms, FILE_GATHER_US);
-  if (borrowed->loan.state == LOAN_NONE)
-    forget_borrowed (caches, borrowed);
-  pthread_cond_broadcast (&caches->answered);
+  if (error == WIRE_EUSERS && borrowed->unsaved)
+    borrowed->repeat_at = bridge_now () + FILE_RETURN_PAUSE_MS * 1000;
+  else
+    end_request (caches, borrowed, &terms, error);
   mach_msg_destroy (message);
 }
 
@@ -335,6 +397,19 @@ file_writes_prepare (struct file_caches *caches, uint32_t proxy, const mach_msg_
     }
 }
 
+/* Gives the file of PROXY back, because a request goes to its server.  The gathered bytes are not
+   sent again after that request: they could land in the wrong place, or on newer bytes.  */
+static void
+let_pass (struct file_caches *caches, uint32_t proxy)
+{
+  struct borrowed *borrowed;
+
+  end_loans (caches, proxy);
+  borrowed = find_borrowed (caches, proxy);
+  if (borrowed != NULL)
+    borrowed->repeat_until = 0;
+}
+
 /* Counts the small writes that follow each other closely.  */
 static void
 count_write (struct proxy_note *note, bool is_small)
@@ -363,7 +438,7 @@ file_writes_take (struct file_caches *caches, uint32_t proxy, struct proxy_note 
   if (!fails && !(is_small && fits (borrowed, &write)))
     {
       if (borrowed != NULL)
-        end_loans (caches, proxy);
+        let_pass (caches, proxy);
       return false;
     }
   asker = asker_of (message);

@@ -81,6 +81,7 @@ enum {
 #define WIRE_ERRNO(n) ((int)((0x10u << 26) | (n)))
 #define WIRE_EPERM WIRE_ERRNO (1)
 #define WIRE_ENOENT WIRE_ERRNO (2)
+#define WIRE_EINTR WIRE_ERRNO (4)
 #define WIRE_EIO WIRE_ERRNO (5)
 #define WIRE_ENOMEM WIRE_ERRNO (12)
 #define WIRE_EBUSY WIRE_ERRNO (16)

@@ -110,7 +110,9 @@
 #define FILE_WRITES_BEFORE_LOAN 3    /* small ones in a row; fewer are not worth the round trip */
 #define FILE_WRITES_AFTER_REFUSAL 64 /* so many more, if the server did not lend the file */
 #define FILE_GATHER_US 100000        /* gathered bytes leave after this time at the latest */
-#define FILE_BORROWED_MAX 64         /* files of one cache, each with 24 KiB */
+/* A crowded server gets gathered bytes again for so long.  fsync waits longer, to see a loss.  */
+#define FILE_REPEAT_US (FILE_PREPARE_US / 2)
+#define FILE_BORROWED_MAX 64 /* files of one cache, each with 24 KiB */
 
 /* The caches of peers, for a file server that only sends notices of changes.  */
 #define NOTICES_CACHES_OF_PEER_MAX 8

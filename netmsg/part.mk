@@ -9,11 +9,19 @@ $(B)/host/netmsg: netmsg/main.c $(NETMSG_CONFIG_SOURCES) $(NETMSG_CONFIG_HEADERS
 	$(CC) -std=gnu11 -O2 -g $(WARN) -I. -DNETMSG_KEYS_ONLY -o $@ $(filter %.c,$^) -lsodium
 
 .PHONY: host-tests
-host-tests: $(B)/host/tests/netmsg_config
+host-tests: $(B)/host/tests/netmsg_config $(B)/host/tests/netmsg_file_writes
 
 $(B)/host/tests/netmsg_config: tests/netmsg/config.c $(NETMSG_CONFIG_SOURCES) $(NETMSG_CONFIG_HEADERS) netmsg/part.mk
 	mkdir -p $(@D)
 	$(CC) -std=gnu11 -O1 -g -fsanitize=address,undefined $(WARN) -I. -o $@ $(filter %.c,$^) -lcmocka -lsodium
+
+# The linker drops the functions that would need more of a kernel than the test has.
+$(B)/host/tests/netmsg_file_writes: tests/netmsg/file_writes.c $(patsubst %,netmsg/%.c,file_writes file_answers items) \
+		core/cache/loan.c core/wire/walk.c core/base/status.c $(wildcard core/*/*.h mach/*.h) $(NETMSG_CONFIG_HEADERS) \
+		$(MIG_READY) netmsg/part.mk
+	mkdir -p $(@D)
+	$(CC) -std=gnu11 -O1 -g -fsanitize=address,undefined -I. $(fuzz_mach_flags) -ffunction-sections -Wl,--gc-sections \
+		-o $@ $(filter %.c,$^) -lcmocka
 
 # ---- the node's netmsg: the engines, the layer over mach_msg, and the program
 netmsg_sources := $(wildcard core/base/*.c core/cache/answers.c core/cache/loan.c core/wire/*.c core/rights/*.c core/link/*.c mach/*.c netmsg/*.c) \
