@@ -65,7 +65,9 @@ post_to_message_port (int pid, mach_port_t task, mach_port_t proof, const siginf
   int error;
 
   posix_self ()->request_limit_ms = PORT_LIMIT_MS;
-  error = INTERRUPTIBLE (proc_getmsgport (posix_process.proc, pid, &port));
+  do /* a signal to another thread ends all requests of this process */
+    error = proc_getmsgport (posix_process.proc, pid, &port);
+  while (error == HURD_EINTR);
   posix_self ()->request_limit_ms = 0;
   if (error)
     return error;
@@ -105,10 +107,11 @@ is_answer_of_the_dead (int error)
   return error == MACH_SEND_INVALID_DEST || error == MIG_SERVER_DIED;
 }
 
+/* Sleeps even if the caller has a signal to take.  */
 static void
 wait_for_exec (void)
 {
-  sys_nanosleep (&(struct timespec){ .tv_nsec = EXEC_WAIT_MS * NS_PER_MS }, NULL);
+  thread_switch (MACH_PORT_NULL, SWITCH_WAIT, EXEC_WAIT_MS);
 }
 
 /* Sends a signal to process PID.  CTTY is null, or the right that proves that the signal comes from
@@ -209,10 +212,10 @@ static int
 signal_elsewhere (int pid, const siginfo_t *info)
 {
   mach_port_t server;
-  int error;
+  int error = machine_lookup ("/servers/spread", &server);
 
-  if (machine_lookup ("/servers/spread", &server))
-    return HURD_ESRCH;
+  if (error)
+    return error == HURD_EINTR ? error : HURD_ESRCH;
   posix_self ()->request_limit_ms = ELSEWHERE_LIMIT_MS;
   error = spread_signal (server, pid, hurd_signal (info->si_signo), info->si_code, info->si_pid,
                          (vm_offset_t)info->si_value.sival_ptr);
@@ -234,7 +237,9 @@ is_elsewhere (int pid)
 bool
 process_lives (int pid)
 {
-  return is_elsewhere (pid) ? sys_kill (pid, 0) == 0 : sys_getpgid (pid) > 0;
+  long result = is_elsewhere (pid) ? sys_kill (pid, 0) : sys_getpgid (pid) > 0 ? 0 : -ESRCH;
+
+  return result == 0 || result == -EINTR;
 }
 
 long

@@ -274,6 +274,49 @@ test_overflow_after_vfork (void)
          "a-child-of-vfork-overflows-its-stack-alone", "status %#x", status);
 }
 
+/* Starts a member of GROUP, or of a new group if GROUP is 0.  It runs WORK and then pauses.
+   SIGUSR1 calls HANDLER.  */
+static pid_t
+start_member (pid_t group, void (*handler) (int), void (*work) (void))
+{
+  int ready[2];
+  pid_t pid;
+
+  pipe (ready);
+  if ((pid = fork ()) == 0)
+    {
+      setpgid (0, group);
+      signal (SIGUSR1, handler);
+      close (ready[1]);
+      if (work)
+        work ();
+      for (;;)
+        pause ();
+    }
+  close (ready[1]);
+  read (ready[0], &(char){ 0 }, 1);
+  close (ready[0]);
+  return pid;
+}
+
+static void
+test_sender_gets_sigchld (void)
+{
+  enum { MEMBERS = 6 };
+  pid_t group = start_member (0, SIG_DFL, NULL);
+  int status, reached = 0;
+
+  for (int i = 1; i < MEMBERS; i++)
+    start_member (group, SIG_DFL, NULL);
+  signal (SIGCHLD, nothing);
+  kill (-group, SIGUSR1);
+  signal (SIGCHLD, SIG_DFL);
+  kill (-group, SIGKILL);
+  while (waitpid (-group, &status, 0) > 0)
+    reached += status == SIGUSR1;
+  check (reached == MEMBERS, "sigchld-does-not-end-a-kill", "%d of %d", reached, MEMBERS);
+}
+
 int
 main (int argc, char **argv)
 {
@@ -289,5 +332,6 @@ main (int argc, char **argv)
   test_deleted_timer ();
   test_exec (argv[0]);
   test_overflow_after_vfork ();
+  test_sender_gets_sigchld ();
   return check_result ("posix-interrupted");
 }
