@@ -189,6 +189,17 @@ lowest_free (int from)
   return -1;
 }
 
+bool
+fd_table_is_full (void)
+{
+  bool is_full;
+
+  posix_lock (&table.lock);
+  is_full = lowest_free (0) < 0;
+  posix_unlock (&table.lock);
+  return is_full;
+}
+
 long
 fd_install (mach_port_t port, bool close_on_exec, int lowest)
 {

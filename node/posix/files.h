@@ -55,6 +55,8 @@ void fd_after_fork (void);
 /* Makes OPEN_PORT stand for PORT, and takes PORT over.  Running calls may still use the old port,
    which is dropped with the last reference.  */
 void open_port_replace (struct open_port *open_port, mach_port_t port);
+/* Tells whether no descriptor is free.  A call asks before a request that it cannot take back.  */
+bool fd_table_is_full (void);
 /* Makes the lowest free descriptor from LOWEST on stand for PORT, a send right.  Takes PORT over,
    also on failure.  Returns the descriptor or -EMFILE.  */
 long fd_install (mach_port_t port, bool close_on_exec, int lowest);

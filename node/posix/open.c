@@ -54,6 +54,8 @@ sys_openat (int dirfd, const char *path, int flags, unsigned mode)
     hurd_flags |= HURD_O_NOLINK;
   if (flags & O_CREAT && path && path[0] && path[strlen (path) - 1] == '/')
     return -EISDIR;
+  if (fd_table_is_full ())
+    return -EMFILE;
   if ((flags & O_TMPFILE) == O_TMPFILE)
     {
       error = open_nameless (dirfd, path, flags, mode, &port);

@@ -323,7 +323,8 @@ sys_accept4 (int fd, struct sockaddr *name, socklen_t *size, int flags)
 
   if (!socket)
     return -EBADF;
-  error = INTERRUPTIBLE (socket_accept (socket->port, &connection, &peer));
+  error = fd_table_is_full () ? HURD_EMFILE
+                              : INTERRUPTIBLE (socket_accept (socket->port, &connection, &peer));
   open_port_put (socket);
   return error ? refused (error) : accepted (connection, peer, name, size, flags);
 }

@@ -8,6 +8,8 @@
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/resource.h>
+#include <sys/socket.h>
+#include <sys/un.h>
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
@@ -51,6 +53,29 @@ descriptors (void)
   while (dup (1) >= 0)
     ;
   return errno == EMFILE ? 0 : 3;
+}
+
+/* A call that fails with EMFILE leaves the file and the connection as they were.  */
+static int
+no_descriptor (void)
+{
+  struct sockaddr_un name = { AF_UNIX, "/tmp/limited-socket" };
+  int file = creat ("/tmp/limited", 0600), listener = socket (AF_UNIX, SOCK_STREAM, 0);
+  int client = socket (AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0), faults = 0;
+
+  write (file, "x", 1);
+  bind (listener, (struct sockaddr *)&name, sizeof name);
+  listen (listener, 1);
+  fcntl (listener, F_SETFL, O_NONBLOCK);
+  connect (client, (struct sockaddr *)&name, sizeof name);
+  unlink (name.sun_path);
+  descriptors ();
+  faults |= creat ("/tmp/limited", 0600) != -1 || errno != EMFILE || lseek (file, 0, SEEK_END) != 1;
+  unlink ("/tmp/limited");
+  faults |= (creat ("/tmp/limited", 0600) != -1 || unlink ("/tmp/limited") == 0) << 1;
+  faults |= (accept (listener, NULL, NULL) != -1 || errno != EMFILE) << 2;
+  close (file);
+  return faults | (accept (listener, NULL, NULL) != file) << 3;
 }
 
 static int
@@ -209,6 +234,7 @@ main (int argc, char **argv)
            || files.rlim_max != DESCRIPTORS + 1 || getrlimit (RLIMIT_STACK, &stack)
            || stack.rlim_cur != 1 << 20 || stack.rlim_max != 2 << 20;
   in_child ("descriptors", descriptors);
+  in_child ("no-descriptor-is-free", no_descriptor);
   in_child ("file-size", file_size);
   in_child ("memory", memory);
   in_child ("processes", processes);
