@@ -23,6 +23,7 @@ static struct open_port opened[FDS_MAX];
 static struct posix_thread only_thread;
 static const uint8_t *answers, *answers_end;
 static bool interrupted, time_is_over;
+static long clock_ns;
 
 /* --- Around ----------------------------------------------------------------------------------- */
 
@@ -66,7 +67,7 @@ posix_self (void)
 long
 posix_monotonic_ns (void)
 {
-  return time_is_over ? 2 * NS_PER_SECOND : NS_PER_SECOND;
+  return clock_ns;
 }
 long
 posix_realtime_ns (void)
@@ -88,11 +89,6 @@ signals_take (struct i386_thread_state *registers)
 {
   return false;
 }
-mach_port_t
-mig_get_reply_port (void)
-{
-  return MACH_PORT_NULL;
-}
 
 static unsigned
 next_byte (void)
@@ -100,22 +96,7 @@ next_byte (void)
   return answers < answers_end ? *answers++ : 0;
 }
 
-kern_return_t
-io_select_timeout (mach_port_t file, mach_port_t reply, struct timespec until, int *types)
-{
-  static const kern_return_t result[] = { 0, HURD_EOPNOTSUPP, MIG_BAD_ID, HURD_EIO };
-  *types = (int)next_byte ();
-  return result[next_byte () % 4];
-}
-
-kern_return_t
-io_select_request (mach_port_t file, mach_port_t reply, mach_msg_type_name_t how, int types)
-{
-  client_give (&server, reply, (enum mk_disposition)how);
-  return KERN_SUCCESS;
-}
-
-/* Returns the next answer.  After the last one the time is up.  */
+/* Takes a question, or returns the next answer.  After the last one the time is up.  */
 mach_msg_return_t
 mach_msg (mach_msg_header_t *message, mach_msg_option_t option, mach_msg_size_t send_size,
           mach_msg_size_t receive_size, mach_port_t set, mach_msg_timeout_t timeout,
@@ -123,10 +104,16 @@ mach_msg (mach_msg_header_t *message, mach_msg_option_t option, mach_msg_size_t 
 {
   static const mach_msg_id_t id[]
       = { SELECT_REPLY_ID, SELECT_TIMEOUT_REPLY_ID, 21101, MACH_NOTIFY_NO_SENDERS };
-  dr_assert (!(option & MACH_SEND_MSG));
+  if (option & MACH_SEND_MSG)
+    {
+      dr_assert (option == (MACH_SEND_MSG | MACH_SEND_TIMEOUT));
+      client_give (&server, message->msgh_local_port, MK_MAKE_SEND_ONCE);
+      return MACH_MSG_SUCCESS;
+    }
   if (answers_end - answers < ORDER_BYTES)
     {
       time_is_over |= timeout > 0;
+      clock_ns += timeout * NS_PER_MS;
       return MACH_RCV_TIMED_OUT;
     }
   unsigned to = next_byte (), what = next_byte (), bytes = next_byte () * 8;
@@ -159,13 +146,14 @@ LLVMFuzzerTestOneInput (const uint8_t *data, size_t size)
     return 0;
   unsigned count = data[0] % (FDS_MAX + 1);
   interrupted = time_is_over = false;
+  clock_ns = NS_PER_SECOND;
   answers = data + 1 + count;
   answers_end = data + size;
   client_begin (&server, machine_ports_begin ());
   machine_memory_begin (0);
   for (unsigned i = 0; i < count; i++)
     {
-      opened[i].port = client_right_to_own (&server, i);
+      opened[i] = (struct open_port){ .port = client_right_to_own (&server, i) };
       fds[i] = (struct pollfd){ .fd = (int)i, .events = data[1 + i], .revents = -1 };
     }
   int ready = (int)sys_poll (fds, count, data[0] & 128 ? 0 : TIMEOUT_MS), found = 0, asked = 0;

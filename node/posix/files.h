@@ -33,6 +33,8 @@ struct open_port
   bool is_directory;       /* getdents has read from it */
   bool was_read;           /* so it is open for reading, and is no directory */
   int directory_entry;     /* index of the next entry for getdents */
+  long ask_at_ns;          /* from then on, poll asks the server directly; 0: no time is set */
+  long late_until_ns;      /* until then, poll waits only briefly for the server's answer */
   struct address_cache *addresses;
   struct socket_batch *batch;
   struct queue *queue;           /* of a message queue */

@@ -3,7 +3,11 @@
 
    Each descriptor takes a request.  If this process waits, each request has a reply port of its
    own, in one port set, and poll waits for the first reply.  At the end the reply ports are
-   destroyed.  A server whose late reply finds a dead port forgets the request.  */
+   destroyed.  A server whose late reply finds a dead port forgets the request.
+
+   A server answers such a request only when the descriptor is ready, so silence proves nothing.  A
+   direct question is answered at once.  poll asks directly if it may not wait, and if a descriptor
+   has had no chance to answer for some time.  */
 #define _GNU_SOURCE
 #include "files.h"
 #include "prototypes.h"
@@ -16,14 +20,19 @@
 #include <time.h>
 #include <hurd_abi.h>
 #include <hurd/io.h>
-#include <hurd/io_request.h>
 
 enum {
+  SELECT_ID = 21012,
+  SELECT_TIMEOUT_ID = 21031,
   SELECT_REPLY_ID = 21112,
   SELECT_TIMEOUT_REPLY_ID = 21131,
   POLL_AT_ONCE_MAX = FD_MAX,
-  SHORT_WAIT_NS = 100 * NS_PER_MS, /* a server may need longer to answer */
+  SHORT_WAIT_NS = 100 * NS_PER_MS,       /* a server may need longer to answer */
+  ANSWER_LIMIT_NS = 1000 * NS_PER_MS,    /* for a direct question; then the server is late */
+  LATE_ANSWER_LIMIT_NS = 20 * NS_PER_MS, /* the same for a late server */
+  RESEND_MS = 10,                        /* after a server had no room for a request */
 };
+#define LATE_NS (5 * NS_PER_SECOND) /* then a late server gets the whole time again */
 #define FOREVER (-1l)
 
 /* poll reports these even if the program does not ask for them.  select does not.  */
@@ -34,6 +43,19 @@ struct waited
   struct open_port *open_port;
   int types; /* SELECT_* to ask for; 0: ask nothing */
   mach_port_t reply;
+  enum { QUESTION_NONE, QUESTION_UNSENT, QUESTION_SENT } question; /* that has no answer yet */
+};
+
+/* One question to the server of each descriptor.  */
+struct round
+{
+  struct waited *waited;
+  struct pollfd *fds;
+  unsigned count;
+  mach_port_t set; /* of the reply ports */
+  bool is_direct;  /* servers answer at once, even if the descriptor is not ready */
+  long begin_ns;   /* of a direct round */
+  long end_ns;     /* of another round, or FOREVER */
 };
 
 /* Longer waits have no limit.  */
@@ -70,21 +92,26 @@ events_of (int error, int types, short wanted)
   return POLLERR;
 }
 
-/* Asks one server, which answers at once.  */
-static int
-ask_one (struct waited *waited, struct pollfd *fd)
+/* ---- questions and answers */
+
+struct select_request
 {
-  int types = waited->types;
-  int error = INTERRUPTIBLE (io_select_timeout (waited->open_port->port, mig_get_reply_port (),
-                                                (struct timespec){ 0 }, &types));
-
-  if (error == HURD_EINTR)
-    return -EINTR;
-  fd->revents = events_of (error, types, fd->events);
-  return fd->revents != 0;
-}
-
-/* ---- several descriptors */
+  mach_msg_header_t head;
+  union
+  {
+    struct select_types
+    {
+      mach_msg_type_t type;
+      int types, padding;
+    } waiting;
+    struct
+    {
+      mach_msg_type_t type;
+      struct timespec until;
+      struct select_types wanted;
+    } direct;
+  };
+};
 
 struct select_reply
 {
@@ -94,36 +121,76 @@ struct select_reply
   char room[64]; /* for a trailer, or for an error reply of another layout */
 };
 
-/* The server gets no time limit: it would compare one with the time of day of its own machine.
-   This process counts the time.  If the server dies, the kernel reports the end of the reply
-   right.  */
-static bool
-send_question (const struct waited *waited)
+static mach_msg_type_t
+inline_type (unsigned name, unsigned bits, unsigned number)
 {
-  return io_select_request (waited->open_port->port, waited->reply, MACH_MSG_TYPE_MAKE_SEND_ONCE,
-                            waited->types)
-         == KERN_SUCCESS;
+  return (mach_msg_type_t){
+    .msgt_name = name, .msgt_size = bits, .msgt_number = number, .msgt_inline = TRUE
+  };
 }
 
-static bool
-ask (struct waited *waited, mach_port_t set)
+/* A server that waits gets no time limit: it would compare one with the time of day of its own
+   machine.  This process counts the time.  */
+static void
+make_request (struct select_request *request, const struct waited *waited, bool is_direct)
 {
-  if (mach_port_allocate (mach_task_self (), MACH_PORT_RIGHT_RECEIVE, &waited->reply)
-      != KERN_SUCCESS)
-    {
-      waited->reply = MACH_PORT_NULL;
-      return false;
-    }
-  return mach_port_move_member (mach_task_self (), waited->reply, set) == KERN_SUCCESS
-         && send_question (waited);
+  struct select_types wanted = { inline_type (MACH_MSG_TYPE_INTEGER_32, 32, 1), waited->types };
+
+  *request = (struct select_request){
+    .head = { .msgh_bits = MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND, MACH_MSG_TYPE_MAKE_SEND_ONCE),
+              .msgh_size = is_direct ? sizeof *request : sizeof request->head + sizeof wanted,
+              .msgh_remote_port = waited->open_port->port,
+              .msgh_local_port = waited->reply,
+              .msgh_id = is_direct ? SELECT_TIMEOUT_ID : SELECT_ID },
+    .direct = { inline_type (MACH_MSG_TYPE_INTEGER_64, 64, 2), { 0 }, wanted },
+  };
+  if (!is_direct)
+    request->waiting = wanted;
 }
 
 static void
-forget (struct waited *waited, unsigned count)
+drop_reply_port (struct waited *waited)
 {
-  for (unsigned i = 0; i < count; i++)
-    if (waited[i].reply != MACH_PORT_NULL)
-      mach_port_mod_refs (mach_task_self (), waited[i].reply, MACH_PORT_RIGHT_RECEIVE, -1);
+  if (waited->reply != MACH_PORT_NULL)
+    mach_port_mod_refs (mach_task_self (), waited->reply, MACH_PORT_RIGHT_RECEIVE, -1);
+  waited->reply = MACH_PORT_NULL;
+}
+
+static bool
+make_reply_port (struct waited *waited, mach_port_t set)
+{
+  if (mach_port_allocate (mach_task_self (), MACH_PORT_RIGHT_RECEIVE, &waited->reply) == 0)
+    return mach_port_move_member (mach_task_self (), waited->reply, set) == 0;
+  waited->reply = MACH_PORT_NULL;
+  return false;
+}
+
+/* Sends the question about descriptor I.  MIG's stubs would wait for room in the queue of a stopped
+   server.  If the server dies, the kernel reports the end of the reply right.  */
+static void
+ask (const struct round *round, unsigned i)
+{
+  struct waited *waited = &round->waited[i];
+  struct select_request request;
+  mach_msg_return_t result = KERN_NO_SPACE;
+
+  if (waited->reply != MACH_PORT_NULL || make_reply_port (waited, round->set))
+    {
+      make_request (&request, waited, round->is_direct);
+      result = mach_msg (&request.head, MACH_SEND_MSG | MACH_SEND_TIMEOUT, request.head.msgh_size,
+                         0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
+    }
+  waited->question = result == MACH_MSG_SUCCESS      ? QUESTION_SENT
+                     : result == MACH_SEND_TIMED_OUT ? QUESTION_UNSENT
+                                                     : QUESTION_NONE;
+  if (waited->question == QUESTION_NONE)
+    round->fds[i].revents = POLLERR;
+  if (waited->question != QUESTION_UNSENT)
+    return;
+  /* The kernel has returned both rights.  The end of the reply right must send no message.  */
+  drop_reply_port (waited);
+  drop_port (request.head.msgh_local_port);
+  drop_port (request.head.msgh_remote_port);
 }
 
 /* Checks the layout of a reply.  A reply with an error code may end after the code.  */
@@ -139,39 +206,50 @@ is_select_reply (const struct select_reply *reply)
          && (reply->head.RetCode != 0 || size >= offsetof (struct select_reply, room));
 }
 
-/* Receives one reply and stores its events.  Returns an IPC error code if none came.  */
+static void
+take_answer (const struct round *round, unsigned i, const struct select_reply *reply)
+{
+  struct waited *waited = &round->waited[i];
+  struct pollfd *fd = &round->fds[i];
+
+  waited->question = QUESTION_NONE;
+  waited->open_port->late_until_ns = 0;
+  if (!is_select_reply (reply))
+    fd->revents = POLLERR;
+  else if (reply->head.RetCode == HURD_EINTR)
+    ask (round, i); /* a signal to another process that shares the descriptor ends all requests */
+  else if (reply->head.RetCode == HURD_EUSERS)
+    waited->question = QUESTION_UNSENT;
+  else if (fd->revents == 0) /* a descriptor's first answer counts */
+    fd->revents = events_of (reply->head.RetCode, reply->types, fd->events);
+}
+
+/* Receives one reply and stores its events.  Returns an IPC error code if none came within
+   TIMEOUT_MS, which may be FOREVER.  */
 static mach_msg_return_t
-receive (mach_port_t set, struct waited *waited, struct pollfd *fds, unsigned count,
-         mach_msg_option_t option, mach_msg_timeout_t timeout_ms)
+receive (const struct round *round, long timeout_ms)
 {
   struct select_reply reply;
-  mach_msg_return_t result = mach_msg (&reply.head.Head, MACH_RCV_MSG | option, 0, sizeof reply,
-                                       set, timeout_ms, MACH_PORT_NULL);
+  mach_msg_return_t result
+      = mach_msg (&reply.head.Head, MACH_RCV_MSG | (timeout_ms == FOREVER ? 0 : MACH_RCV_TIMEOUT),
+                  0, sizeof reply, round->set, timeout_ms, MACH_PORT_NULL);
 
-  if (result
-      == MACH_RCV_TOO_LARGE) /* a bad reply of one server does not end the wait for the others */
+  /* A bad reply of one server does not end the wait for the others.  */
+  if (result == MACH_RCV_TOO_LARGE)
     return MACH_MSG_SUCCESS;
   if (result != MACH_MSG_SUCCESS)
     return result;
-  for (unsigned i = 0; i < count; i++)
-    {
-      if (waited[i].reply != reply.head.Head.msgh_local_port)
-        continue;
-      if (!is_select_reply (&reply))
-        fds[i].revents = POLLERR;
-      else if (reply.head.RetCode == HURD_EINTR)
-        {
-          /* A signal to another process that shares the descriptor ends all its requests.  */
-          if (!send_question (&waited[i]))
-            fds[i].revents = POLLERR;
-        }
-      else if (fds[i].revents == 0) /* a descriptor's first answer counts */
-        fds[i].revents = events_of (reply.head.RetCode, reply.types, fds[i].events);
-      break;
-    }
+  for (unsigned i = 0; i < round->count; i++)
+    if (round->waited[i].reply == reply.head.Head.msgh_local_port)
+      {
+        take_answer (round, i, &reply);
+        break;
+      }
   mach_msg_destroy (&reply.head.Head); /* the reply may contain rights that nobody asked for */
   return MACH_MSG_SUCCESS;
 }
+
+/* ---- rounds */
 
 static unsigned
 count_ready (const struct pollfd *fds, unsigned count)
@@ -183,52 +261,135 @@ count_ready (const struct pollfd *fds, unsigned count)
   return ready;
 }
 
-/* Waits until a descriptor is ready, then receives all replies that have come.  */
-static int
-collect (mach_port_t set, struct waited *waited, struct pollfd *fds, unsigned count, long end_ns)
+/* Returns until when ROUND waits for more answers: a monotonic time or FOREVER.  0: it is over.  */
+static long
+end_of_round (const struct round *round)
 {
-  mach_msg_return_t result = MACH_MSG_SUCCESS;
+  long end_ns = 0;
 
-  while (result == MACH_MSG_SUCCESS && count_ready (fds, count) == 0)
-    {
-      long left_ms
-          = end_ns == FOREVER ? 0 : (end_ns - posix_monotonic_ns () + NS_PER_MS - 1) / NS_PER_MS;
-
-      posix_interruptible_begin ();
-      result = posix_signals_deliverable ()
-                   ? MACH_RCV_INTERRUPTED
-                   : receive (set, waited, fds, count, end_ns == FOREVER ? 0 : MACH_RCV_TIMEOUT,
-                              left_ms < 0 ? 0 : left_ms);
-      posix_interruptible_end ();
-      if (result == MACH_RCV_INTERRUPTED && !posix_signals_deliverable ())
-        result = MACH_MSG_SUCCESS;
-      /* The kernel counts a tick that has begun as a whole one.  */
-      if (result == MACH_RCV_TIMED_OUT && posix_monotonic_ns () < end_ns)
-        result = MACH_MSG_SUCCESS;
-    }
-  if (result == MACH_RCV_INTERRUPTED)
-    return -EINTR;
-  while (receive (set, waited, fds, count, MACH_RCV_TIMEOUT, 0) == MACH_MSG_SUCCESS)
-    ;
-  return count_ready (fds, count);
+  if (!round->is_direct)
+    return count_ready (round->fds, round->count) ? 0 : round->end_ns;
+  for (unsigned i = 0; i < round->count; i++)
+    if (round->waited[i].question != QUESTION_NONE)
+      {
+        if (round->waited[i].open_port->late_until_ns <= round->begin_ns)
+          return round->begin_ns + ANSWER_LIMIT_NS;
+        end_ns = round->begin_ns + LATE_ANSWER_LIMIT_NS;
+      }
+  return end_ns;
 }
 
-static int
-ask_all (struct waited *waited, struct pollfd *fds, unsigned count, long timeout_ns)
+/* Returns how many milliseconds to wait for the next answer, or FOREVER.  */
+static long
+wait_ms (const struct round *round, long end_ns)
 {
-  long end_ns = timeout_ns == FOREVER ? FOREVER : posix_monotonic_ns () + timeout_ns;
-  mach_port_t set;
-  int result;
+  long left_ms
+      = end_ns == FOREVER ? LONG_MAX : (end_ns - posix_monotonic_ns () + NS_PER_MS - 1) / NS_PER_MS;
 
-  if (mach_port_allocate (mach_task_self (), MACH_PORT_RIGHT_PORT_SET, &set) != KERN_SUCCESS)
-    return -ENOMEM;
+  for (unsigned i = 0; i < round->count && left_ms > RESEND_MS; i++)
+    if (round->waited[i].question == QUESTION_UNSENT)
+      left_ms = RESEND_MS;
+  return left_ms == LONG_MAX ? FOREVER : left_ms < 0 ? 0 : left_ms;
+}
+
+static void
+send_unsent (const struct round *round)
+{
+  for (unsigned i = 0; i < round->count; i++)
+    if (round->waited[i].question == QUESTION_UNSENT)
+      ask (round, i);
+}
+
+/* Sends the questions, and receives answers until the round is over.  False if a signal came.  */
+static bool
+collect (const struct round *round)
+{
+  long end_ns;
+
+  send_unsent (round);
+  while ((end_ns = end_of_round (round)) != 0)
+    {
+      long timeout_ms = wait_ms (round, end_ns);
+      mach_msg_return_t result;
+
+      posix_interruptible_begin ();
+      result = posix_signals_deliverable () ? MACH_RCV_INTERRUPTED : receive (round, timeout_ms);
+      posix_interruptible_end ();
+      if (result == MACH_RCV_INTERRUPTED && posix_signals_deliverable ())
+        return false;
+      if (result == MACH_MSG_SUCCESS || result == MACH_RCV_INTERRUPTED)
+        continue;
+      /* The kernel counts a tick that has begun as a whole one.  */
+      if (result != MACH_RCV_TIMED_OUT || (end_ns != FOREVER && posix_monotonic_ns () >= end_ns))
+        break;
+      send_unsent (round);
+    }
+  while (!round->is_direct && receive (round, 0) == MACH_MSG_SUCCESS)
+    ;
+  return true;
+}
+
+/* Runs ROUND.  Returns the number of ready descriptors; if there are none, 0 or -errno.  */
+static int
+run_round (struct round *round)
+{
+  int result = -ENOMEM, ready;
+
+  if (mach_port_allocate (mach_task_self (), MACH_PORT_RIGHT_PORT_SET, &round->set) == 0)
+    {
+      for (unsigned i = 0; i < round->count; i++)
+        round->waited[i].question = round->waited[i].types ? QUESTION_UNSENT : QUESTION_NONE;
+      result = collect (round) ? 0 : -EINTR;
+      for (unsigned i = 0; i < round->count; i++)
+        drop_reply_port (&round->waited[i]);
+      mach_port_mod_refs (mach_task_self (), round->set, MACH_PORT_RIGHT_PORT_SET, -1);
+    }
+  ready = count_ready (round->fds, round->count);
+  return ready ? ready : result;
+}
+
+/* Asks all servers directly.  A descriptor that is ready is asked so in the next poll, too.  */
+static int
+ask_directly (struct waited *waited, struct pollfd *fds, unsigned count)
+{
+  struct round round = { waited, fds, count, .is_direct = true, .begin_ns = posix_monotonic_ns () };
+  int result = run_round (&round);
+  long now_ns = posix_monotonic_ns ();
+
   for (unsigned i = 0; i < count; i++)
-    if (waited[i].types && !ask (&waited[i], set))
-      fds[i].revents = POLLERR;
-  result = collect (set, waited, fds, count, end_ns);
-  forget (waited, count);
-  mach_port_mod_refs (mach_task_self (), set, MACH_PORT_RIGHT_PORT_SET, -1);
+    if (waited[i].types)
+      {
+        waited[i].open_port->ask_at_ns = fds[i].revents ? now_ns : now_ns + SHORT_WAIT_NS;
+        if (waited[i].question != QUESTION_NONE && now_ns - round.begin_ns >= ANSWER_LIMIT_NS)
+          waited[i].open_port->late_until_ns = now_ns + LATE_NS;
+      }
   return result;
+}
+
+/* A ready descriptor has ended the wait that began at BEGIN_NS.  If that always happens, the
+   answers of slower servers always come too late.  Clears the types of all descriptors but those
+   that need a direct question now.  Returns whether there are any.  */
+static bool
+keep_overdue (struct waited *waited, unsigned count, long begin_ns)
+{
+  long now_ns = posix_monotonic_ns ();
+  bool found = false;
+
+  for (unsigned i = 0; i < count; i++)
+    {
+      struct open_port *port = waited[i].open_port;
+
+      if (!waited[i].types)
+        continue;
+      if (waited[i].question == QUESTION_NONE || now_ns - begin_ns > SHORT_WAIT_NS)
+        port->ask_at_ns = 0;
+      else if (port->ask_at_ns == 0)
+        port->ask_at_ns = now_ns + SHORT_WAIT_NS;
+      if (port->ask_at_ns == 0 || now_ns < port->ask_at_ns)
+        waited[i].types = 0;
+      found |= waited[i].types != 0;
+    }
+  return found;
 }
 
 static long
@@ -240,34 +401,32 @@ sleep_interruptibly (long timeout_ns)
 
 /* Waits for the events.  If there is no server to ask, only the time counts; closed descriptors are
    reported at once.  A short wait may end before any answer has come.  Then each server is asked
-   again, and its answer counts.  Otherwise a program that waits in short steps would never see the
-   events of a busy machine.  */
+   directly.  Otherwise a program that waits in short steps would never see the events of a busy
+   machine.  */
 static int
 do_wait (struct waited *waited, struct pollfd *fds, unsigned count, long timeout_ns)
 {
+  struct round round = { waited, fds, count, .end_ns = FOREVER };
   unsigned asked = 0, ready = count_ready (fds, count);
-  int found = ready;
-  bool interrupted = false;
+  long begin_ns;
+  int found;
 
   for (unsigned i = 0; i < count; i++)
     asked += waited[i].types != 0;
   if (asked == 0)
     return ready ? (int)ready : timeout_ns == 0 ? 0 : (int)sleep_interruptibly (timeout_ns);
-  if (!ready && timeout_ns != 0)
-    {
-      found = ask_all (waited, fds, count, timeout_ns);
-      if (found != 0 || timeout_ns == FOREVER || timeout_ns > SHORT_WAIT_NS)
-        return found;
-    }
-  for (unsigned i = 0; i < count; i++)
-    if (waited[i].types)
-      {
-        int result = ask_one (&waited[i], &fds[i]);
-
-        found += result > 0;
-        interrupted |= result == -EINTR;
-      }
-  return found == 0 && interrupted ? -EINTR : found;
+  if (ready || timeout_ns == 0)
+    return ask_directly (waited, fds, count);
+  if (asked == 1 && timeout_ns == FOREVER)
+    return run_round (&round); /* it needs no clock */
+  begin_ns = posix_monotonic_ns ();
+  if (timeout_ns != FOREVER)
+    round.end_ns = begin_ns + timeout_ns;
+  found = run_round (&round);
+  if (found > 0 ? keep_overdue (waited, count, begin_ns)
+                : found == 0 && timeout_ns != FOREVER && timeout_ns <= SHORT_WAIT_NS)
+    return ask_directly (waited, fds, count);
+  return found;
 }
 
 /* UNASKED: SELECT_* to ask for besides the wanted ones.  */

@@ -1,15 +1,19 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Threads that wait for a silent pager or server hold up nobody else.  */
 #define _GNU_SOURCE
+#include <errno.h>
+#include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdlib.h>
+#include <time.h>
 #include "check.h"
 #include "silent.h"
 
 enum {
   EXECS = 500, /* with more at a time, the exec server waits for 2 s only */
   IO_MAP = 21018,
+  SLOW_ANSWER_US = 30000,
 };
 
 static bool refused;
@@ -147,10 +151,92 @@ test_stop (void)
   check (status_in_time (stopped) == 0, "... and continues", "it does not");
 }
 
+/* Answers each io_select to PORT with "readable", as late as a server on another machine.  */
+static void *
+select_slowly (void *port)
+{
+  struct message request;
+  struct
+  {
+    mig_reply_header_t head;
+    mach_msg_type_t type;
+    int types, padding;
+  } reply = { .type = { .msgt_name = MACH_MSG_TYPE_INTEGER_32,
+                        .msgt_size = 32,
+                        .msgt_number = 1,
+                        .msgt_inline = TRUE },
+              .types = SELECT_READ };
+
+  while (receive ((long)port, &request, SILENT_LIMIT_MS))
+    {
+      if (!MACH_PORT_VALID (request.head.msgh_remote_port))
+        continue;
+      usleep (SLOW_ANSWER_US);
+      mig_reply_setup (&request.head, &reply.head.Head);
+      reply.head.RetCode = 0;
+      mach_msg (&reply.head.Head, MACH_SEND_MSG, sizeof reply, 0, MACH_PORT_NULL, 0,
+                MACH_PORT_NULL);
+    }
+  return NULL;
+}
+
+static int
+poll_slow_server (void)
+{
+  mach_port_t port = silent_port ();
+  struct pollfd fds[]
+      = { { open ("/bin/true", O_RDONLY), POLLIN }, { openport (port, 0), POLLIN } };
+
+  start_thread (select_slowly, (void *)(long)port);
+  while (!fds[1].revents)
+    poll (fds, 2, -1);
+  return fds[1].revents != POLLIN;
+}
+
+static void
+nothing (int number)
+{
+}
+
+/* The port's queue is full after a few rounds.  */
+static int
+poll_silent_server (void)
+{
+  struct pollfd fds[]
+      = { { openport (silent_port (), 0), POLLIN }, { open ("/bin/true", O_RDONLY), POLLIN } };
+  timer_t timer;
+
+  for (unsigned i = 0; i < 2 * MACH_PORT_QLIMIT_DEFAULT; i++)
+    if (poll (fds, 1, i % 2) != 0)
+      return 1;
+  if (poll (fds, 2, 0) != 1 || poll (fds, 2, -1) != 1)
+    return 2;
+  signal (SIGUSR1, nothing);
+  timer_create (CLOCK_MONOTONIC, &(struct sigevent){ .sigev_signo = SIGUSR1 }, &timer);
+  timer_settime (timer, 0, &(struct itimerspec){ { 0, 50000000 }, { 0, 50000000 } }, NULL);
+  return poll (fds, 1, -1) == -1 && errno == EINTR ? 0 : 3;
+}
+
+static void
+test_poll (const char *name, int (*work) (void))
+{
+  int status = -1;
+
+  if (fork () == 0)
+    {
+      alarm (8);
+      _exit (work ());
+    }
+  wait (&status);
+  check (status == 0, name, "status %#x", status);
+}
+
 int
 main (void)
 {
   setvbuf (stdout, NULL, _IOLBF, 0);
+  test_poll ("poll hears a slow server beside a ready descriptor", poll_slow_server);
+  test_poll ("time limits and signals end a poll of a silent server", poll_silent_server);
   test_stop ();
   test_kill ();
   test_exec ();
