@@ -28,12 +28,12 @@ static long clock_ns;
 /* --- Around ----------------------------------------------------------------------------------- */
 
 struct open_port *
-fd_get_to_poll (int fd)
+fd_get_named (int fd)
 {
   return fd < FDS_MAX ? &opened[fd] : NULL;
 }
 void
-open_port_put (struct open_port *port)
+open_port_put_unused (struct open_port *port)
 {
 }
 void

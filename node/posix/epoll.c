@@ -4,7 +4,8 @@
 
    With EPOLLET, a program wants to hear of an event once.  Servers do not tell whether it has
    happened again.  So the event is reported again when the program has used the descriptor since,
-   and it still applies.  */
+   and it still applies.  A use by another thread wakes the threads that wait.  A use by another
+   process is not seen.  */
 #define _GNU_SOURCE
 #include "epoll.h"
 #include "files.h"
@@ -49,6 +50,21 @@ epoll_after_fork (struct epoll *epoll)
 {
   epoll->lock = 0;
   epoll->waiting = 0;
+}
+
+bool
+epoll_is_awaited (const struct epoll *epoll)
+{
+  return __atomic_load_n (&epoll->waiting, __ATOMIC_SEQ_CST) > 0;
+}
+
+void
+epoll_wake (mach_port_t counter)
+{
+  uint64_t one = 1;
+  vm_size_t written;
+
+  io_write (counter, (char *)&one, sizeof one, -1, &written);
 }
 
 /* The descriptor is a counter, which wakes the waiting threads when the list changes.  */
@@ -136,7 +152,6 @@ can_wait (const struct open_port *open_port)
 long
 sys_epoll_ctl (int epoll_fd, int operation, int fd, struct epoll_event *event)
 {
-  static const uint64_t one = 1;
   struct open_port *own = fd_get (epoll_fd), *other = fd_get (fd);
   bool wakes = false;
   long result = -EINVAL;
@@ -153,12 +168,12 @@ sys_epoll_ctl (int epoll_fd, int operation, int fd, struct epoll_event *event)
       wakes = result == 0 && own->epoll->waiting > 0;
       posix_unlock (&own->epoll->lock);
     }
+  if (wakes)
+    epoll_wake (own->port);
   if (own)
     open_port_put (own);
   if (other)
     open_port_put (other);
-  if (wakes)
-    sys_write (epoll_fd, &one, sizeof one);
   return result;
 }
 
@@ -174,12 +189,16 @@ list (struct epoll *epoll, struct pollfd *fds)
   for (int i = epoll->count - 1; i >= 0; i--)
     {
       struct watched *watched = &epoll->watched[i];
-      struct open_port *open_port = fd_get_to_poll (watched->fd);
+      struct open_port *open_port = fd_get_named (watched->fd);
       bool is_open = open_port && open_port->serial == watched->serial;
-      unsigned uses = is_open ? open_port->uses : 0;
+      unsigned uses;
 
+      /* The order matters: a use is either counted here, or wakes this thread.  */
+      if (is_open && watched->told)
+        __atomic_store_n (&open_port->wakes_epolls, true, __ATOMIC_SEQ_CST);
+      uses = is_open ? __atomic_load_n (&open_port->uses, __ATOMIC_SEQ_CST) : 0;
       if (open_port)
-        open_port_put (open_port);
+        open_port_put_unused (open_port);
       if (!is_open)
         {
           forget (epoll, watched);

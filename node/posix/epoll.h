@@ -3,11 +3,18 @@
 #ifndef POSIX_EPOLL_H
 #define POSIX_EPOLL_H
 
+#include <mach.h>
+#include <stdbool.h>
+
 struct epoll;
 
 /* Frees EPOLL, whose last descriptor was closed.  */
 void epoll_free (struct epoll *epoll);
 /* Forgets the waits of the parent's threads.  */
 void epoll_after_fork (struct epoll *epoll);
+/* Tells whether a thread waits for EPOLL.  */
+bool epoll_is_awaited (const struct epoll *epoll);
+/* Makes the waiting threads read the list again.  COUNTER is the port of the epoll descriptor.  */
+void epoll_wake (mach_port_t counter);
 
 #endif

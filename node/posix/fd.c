@@ -48,7 +48,7 @@ is_open (int fd)
 }
 
 struct open_port *
-fd_get_to_poll (int fd)
+fd_get_named (int fd)
 {
   struct open_port *found = NULL;
 
@@ -63,23 +63,13 @@ fd_get_to_poll (int fd)
 }
 
 struct open_port *
-fd_get_named (int fd)
-{
-  struct open_port *found = fd_get_to_poll (fd);
-
-  if (found)
-    __atomic_fetch_add (&found->uses, 1, __ATOMIC_SEQ_CST);
-  return found;
-}
-
-struct open_port *
 fd_get (int fd)
 {
   struct open_port *found = fd_get_named (fd);
 
   if (!found || !found->names_only)
     return found;
-  open_port_put (found);
+  open_port_put_unused (found);
   return NULL;
 }
 
@@ -111,7 +101,7 @@ fd_after_fork (void)
 }
 
 void
-open_port_put (struct open_port *open_port)
+open_port_put_unused (struct open_port *open_port)
 {
   mach_port_t port = MACH_PORT_NULL, former = MACH_PORT_NULL;
   struct address_cache *addresses = NULL;
@@ -145,6 +135,37 @@ open_port_put (struct open_port *open_port)
     signalfd_free (signals);
   drop_port (port);
   drop_port (former);
+}
+
+/* Makes all threads in epoll_wait read their lists again.  */
+static void
+wake_epolls (void)
+{
+  posix_lock (&table.lock);
+  for (int i = 0; i < table.open_ports_end; i++)
+    {
+      struct open_port *each = &table.open_ports[i];
+
+      if (!each->epoll || !epoll_is_awaited (each->epoll))
+        continue;
+      each->references++;
+      posix_unlock (&table.lock);
+      epoll_wake (each->port);
+      open_port_put_unused (each);
+      posix_lock (&table.lock);
+    }
+  posix_unlock (&table.lock);
+}
+
+/* A use counts at its end: an event that is reported during a read may be gone after it.  */
+void
+open_port_put (struct open_port *open_port)
+{
+  __atomic_fetch_add (&open_port->uses, 1, __ATOMIC_SEQ_CST);
+  if (open_port->wakes_epolls
+      && __atomic_exchange_n (&open_port->wakes_epolls, false, __ATOMIC_SEQ_CST))
+    wake_epolls ();
+  open_port_put_unused (open_port);
 }
 
 void
@@ -234,7 +255,7 @@ sys_close (int fd)
   if (!open_port)
     return -EBADF;
   record_locks_close (open_port->port);
-  open_port_put (open_port);
+  open_port_put_unused (open_port);
   return 0;
 }
 
@@ -276,7 +297,7 @@ duplicate (int fd, int new_fd, int lowest, bool close_on_exec)
   if (old)
     {
       record_locks_close (old->port);
-      open_port_put (old);
+      open_port_put_unused (old);
     }
   return result;
 }
@@ -298,7 +319,7 @@ sys_dup2 (int fd, int new_fd)
 
       if (!open_port)
         return -EBADF;
-      open_port_put (open_port);
+      open_port_put_unused (open_port);
       return fd;
     }
   return duplicate (fd, new_fd, 0, false);
@@ -431,7 +452,7 @@ fd_table_return (void)
 
       table.fds[fd] = fd < kept.end ? kept.fds[fd] : (struct descriptor){ NULL, false };
       if (open_port)
-        open_port_put (open_port);
+        open_port_put_unused (open_port);
     }
 }
 

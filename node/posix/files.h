@@ -26,6 +26,7 @@ struct open_port
   int references;          /* 0: this entry is free */
   unsigned serial;         /* different for each open port of this process */
   unsigned uses;           /* how many system calls have used it, except for polls */
+  bool wakes_epolls;       /* an epoll leaves out some of its events until the next use */
   bool may_be_terminal;    /* nobody has asked yet whether it is the controlling terminal */
   bool is_controlling;     /* it is, and reads in the background stop */
   bool passes_credentials; /* SO_PASSCRED */
@@ -49,8 +50,8 @@ struct open_port *fd_get (int fd);
 /* Like fd_get, for calls that only need to know which file it is.  */
 struct open_port *fd_get_named (int fd);
 void open_port_put (struct open_port *open_port);
-/* Like fd_get, for calls that only wait for FD: they do not count as uses.  */
-struct open_port *fd_get_to_poll (int fd);
+/* Like open_port_put, for calls that do not count as uses, such as poll.  */
+void open_port_put_unused (struct open_port *open_port);
 /* Counts the references again in the child of a fork, where the calls of the parent's other threads
    do not go on.  The caller has locked the table.  */
 void fd_after_fork (void);

@@ -450,7 +450,7 @@ do_poll (struct pollfd *fds, unsigned count, long timeout_ns, int unasked)
       fds[i].revents = 0;
       if (fds[i].fd < 0)
         continue;
-      waited[i].open_port = fd_get_to_poll (fds[i].fd);
+      waited[i].open_port = fd_get_named (fds[i].fd);
       if (!waited[i].open_port)
         fds[i].revents = POLLNVAL;
       else
@@ -459,7 +459,7 @@ do_poll (struct pollfd *fds, unsigned count, long timeout_ns, int unasked)
   result = do_wait (waited, fds, count, timeout_ns);
   for (unsigned i = 0; i < count; i++)
     if (waited[i].open_port)
-      open_port_put (waited[i].open_port);
+      open_port_put_unused (waited[i].open_port);
   if (memory)
     vm_deallocate (mach_task_self (), memory, count * sizeof *waited);
   return result;

@@ -173,6 +173,30 @@ test_epoll (void)
   close (epoll);
 }
 
+static void *
+empty_and_fill (void *fd)
+{
+  usleep (50000);
+  take (*(int *)fd);
+  add (*(int *)fd, 1);
+  return NULL;
+}
+
+static void
+test_edge_of_another_thread (void)
+{
+  int fd = eventfd (1, EFD_NONBLOCK);
+  pthread_t thread;
+  epoll = epoll_create1 (0);
+  watch (EPOLL_CTL_ADD, fd, EPOLLIN | EPOLLET);
+  next (fd, WAIT_MS);
+  pthread_create (&thread, NULL, empty_and_fill, &fd);
+  check (next (fd, WAIT_MS) == EPOLLIN, "edge-after-another-thread's-read", "none");
+  pthread_join (thread, NULL);
+  close (fd);
+  close (epoll);
+}
+
 static void
 test_signalfd (void)
 {
@@ -213,6 +237,7 @@ main (void)
   test_eventfd ();
   test_timerfd ();
   test_epoll ();
+  test_edge_of_another_thread ();
   test_signalfd ();
   return check_result ("posix-events");
 }
