@@ -203,11 +203,12 @@ call_server (const struct seat *seat, mach_port_t file, const char *path, struct
   mach_port_t *fds = fd_table_for_exec (&fd_count), bootstrap = MACH_PORT_NULL;
   struct posix_thread *self = posix_self ();
   int ints[CARRIED_INT_MAX + sizeof (struct hurd_file_version) / sizeof (int)] = { 0 };
-  mach_port_t ports[HURD_INIT_PORT_FILE + 1] = {
-    [INIT_PORT_PROC] = posix_process.proc,          [INIT_PORT_CTTYID] = posix_process.ctty,
-    [INIT_PORT_LOCK_OWNER] = record_locks_owner (), [HURD_INIT_PORT_MACHINE] = machine_root (),
-    [INIT_PORT_SPREAD] = spread_to_hand_on (seat),  [HURD_INIT_PORT_SLOT] = seat->slot
-  };
+  mach_port_t lock_owner
+      = fd_may_have_locked (INODE_UNKNOWN) ? record_locks_owner () : MACH_PORT_NULL;
+  mach_port_t ports[HURD_INIT_PORT_FILE + 1]
+      = { [INIT_PORT_PROC] = posix_process.proc,         [INIT_PORT_CTTYID] = posix_process.ctty,
+          [INIT_PORT_LOCK_OWNER] = lock_owner,           [HURD_INIT_PORT_MACHINE] = machine_root (),
+          [INIT_PORT_SPREAD] = spread_to_hand_on (seat), [HURD_INIT_PORT_SLOT] = seat->slot };
   int error;
 
   if (!fds)

@@ -12,6 +12,8 @@
 #include <hurd/io.h>
 #include <hurd/process_identity.h>
 
+enum { CLOSE_LIMIT_MS = 1000 }; /* for the server of a file that may have no locks */
+
 /* The open modes that F_SETFL can change.  */
 #define HURD_CHANGEABLE (HURD_O_APPEND | HURD_O_NONBLOCK | HURD_O_ASYNC | HURD_O_FSYNC)
 
@@ -45,8 +47,8 @@ lock_type_to_musl (int hurd_type)
   return hurd_type == HURD_F_RDLCK ? F_RDLCK : hurd_type == HURD_F_WRLCK ? F_WRLCK : F_UNLCK;
 }
 
-/* Servers know the process that owns a lock by this port.  Exec hands the port on.  Null: the
-   process has never asked for a lock.  */
+/* Servers know the process that owns a lock by this port.  Exec hands the port on if there may be
+   locks.  Null: the process has no locks.  */
 static mach_port_t lock_owner;
 
 mach_port_t
@@ -75,13 +77,44 @@ make_owner (void)
   return lock_owner;
 }
 
-void
-record_locks_close (mach_port_t port)
+/* Returns the inode number of PORT's file, or INODE_UNKNOWN.  0 if the server is silent for
+   LIMIT_MS.  A LIMIT_MS of 0 is no limit.  */
+static uint64_t
+inode_of (mach_port_t port, unsigned limit_ms)
+{
+  unsigned before_ms = posix_self ()->request_limit_ms;
+  io_statbuf_t status;
+  int error;
+
+  posix_self ()->request_limit_ms = limit_ms;
+  error = PERSISTENT (io_stat (port, &status));
+  posix_self ()->request_limit_ms = before_ms;
+  if (error == MACH_SEND_TIMED_OUT || error == MACH_RCV_TIMED_OUT)
+    return 0;
+  return error == 0 && status.st_ino ? status.st_ino : INODE_UNKNOWN;
+}
+
+static void
+release_locks (mach_port_t port)
 {
   flock_t all = { .l_type = HURD_F_UNLCK };
 
-  if (lock_owner != MACH_PORT_NULL)
-    PERSISTENT (file_record_lock (port, HURD_F_SETLK64, &all, lock_owner, MACH_MSG_TYPE_COPY_SEND));
+  PERSISTENT (file_record_lock (port, HURD_F_SETLK64, &all, lock_owner, MACH_MSG_TYPE_COPY_SEND));
+}
+
+/* The process may have locked the file through another open port, and only the server can tell.
+   The unlock itself has no time limit: if it arrived late, it could end a later lock.  */
+void
+record_locks_close (const struct open_port *closed)
+{
+  uint64_t inode = closed->locked_inode;
+
+  if (lock_owner == MACH_PORT_NULL || (!inode && !fd_may_have_locked (INODE_UNKNOWN)))
+    return;
+  if (!inode || inode == INODE_UNKNOWN)
+    inode = inode_of (closed->port, CLOSE_LIMIT_MS);
+  if (inode && (closed->locked_inode || fd_may_have_locked (inode)))
+    release_locks (closed->port);
 }
 
 static bool
@@ -93,8 +126,9 @@ is_of_open_file (int command)
 /* Sends a record lock.  The owner port is sent only for locks that belong to the process.  Without
    it the server lets the open file own the lock.  */
 static long
-record_lock (mach_port_t port, int command, struct flock *lock)
+record_lock (struct open_port *open_port, int command, struct flock *lock)
 {
+  mach_port_t port = open_port->port;
   flock_t record = { .l_whence = lock->l_whence, .l_start = lock->l_start, .l_len = lock->l_len };
   mach_port_t owner = is_of_open_file (command) ? MACH_PORT_NULL : make_owner ();
   int hurd_command, error;
@@ -108,6 +142,9 @@ record_lock (mach_port_t port, int command, struct flock *lock)
   hurd_command = command == F_GETLK || command == F_OFD_GETLK   ? HURD_F_GETLK64
                  : command == F_SETLK || command == F_OFD_SETLK ? HURD_F_SETLK64
                                                                 : HURD_F_SETLKW64;
+  if (owner != MACH_PORT_NULL && hurd_command != HURD_F_GETLK64 && lock->l_type != F_UNLCK
+      && !open_port->locked_inode)
+    open_port->locked_inode = inode_of (port, 0);
   error = INTERRUPTIBLE (
       file_record_lock (port, hurd_command, &record, owner, MACH_MSG_TYPE_COPY_SEND));
   if (error == HURD_EOPNOTSUPP && owner != MACH_PORT_NULL)
@@ -134,8 +171,9 @@ owner (mach_port_t port, int command, int *pid)
 }
 
 static long
-port_command (mach_port_t port, int command, long argument)
+port_command (struct open_port *open_port, int command, long argument)
 {
+  mach_port_t port = open_port->port;
   int pid = argument;
   long result;
 
@@ -154,7 +192,7 @@ port_command (mach_port_t port, int command, long argument)
       if (!posix_guarded_write ((void *)argument)
           || !posix_guarded_write ((char *)argument + sizeof (struct flock) - 1))
         return -EFAULT;
-      return record_lock (port, command, (struct flock *)argument);
+      return record_lock (open_port, command, (struct flock *)argument);
     case F_GETOWN:
     case F_SETOWN:
       result = owner (port, command, &pid);
@@ -186,7 +224,7 @@ sys_fcntl (int fd, int command, long argument)
   open_port = command == F_GETFL ? fd_get_named (fd) : fd_get (fd);
   if (!open_port)
     return -EBADF;
-  result = open_port->names_only ? O_PATH : port_command (open_port->port, command, argument);
+  result = open_port->names_only ? O_PATH : port_command (open_port, command, argument);
   open_port_put (open_port);
   return result;
 }

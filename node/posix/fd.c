@@ -90,6 +90,7 @@ fd_after_fork (void)
     {
       struct open_port *each = &table.open_ports[i];
 
+      each->locked_inode = 0; /* the locks stay the parent's */
       if (each->epoll)
         epoll_after_fork (each->epoll);
       if (each->references >= 0)
@@ -254,7 +255,7 @@ sys_close (int fd)
   posix_unlock (&table.lock);
   if (!open_port)
     return -EBADF;
-  record_locks_close (open_port->port);
+  record_locks_close (open_port);
   open_port_put_unused (open_port);
   return 0;
 }
@@ -296,7 +297,7 @@ duplicate (int fd, int new_fd, int lowest, bool close_on_exec)
   posix_unlock (&table.lock);
   if (old)
     {
-      record_locks_close (old->port);
+      record_locks_close (old);
       open_port_put_unused (old);
     }
   return result;
@@ -359,10 +360,28 @@ fd_close_on_exec (int fd, int set)
   return result;
 }
 
+bool
+fd_may_have_locked (uint64_t inode)
+{
+  bool found = false;
+
+  if (record_locks_owner () == MACH_PORT_NULL)
+    return false;
+  posix_lock (&table.lock);
+  for (int i = 0; i < table.open_ports_end && !found; i++)
+    {
+      uint64_t locked = table.open_ports[i].locked_inode;
+
+      found = locked && (locked == inode || locked == INODE_UNKNOWN || inode == INODE_UNKNOWN);
+    }
+  posix_unlock (&table.lock);
+  return found;
+}
+
 mach_port_t *
 fd_table_for_exec (unsigned *count)
 {
-  bool has_locks = record_locks_owner () != MACH_PORT_NULL;
+  bool has_locks = fd_may_have_locked (INODE_UNKNOWN);
   vm_address_t memory = 0;
   mach_port_t *ports = NULL;
   unsigned closed_end = FD_MAX;
@@ -390,10 +409,12 @@ fd_table_for_exec (unsigned *count)
 void
 fd_end_closed_locks (const mach_port_t *ports, unsigned count)
 {
+  for (int i = 0; record_locks_owner () != MACH_PORT_NULL && i < table.open_ports_end; i++)
+    table.open_ports[i].locked_inode = INODE_UNKNOWN;
   for (unsigned i = FD_MAX; i < count; i++)
     {
       if (MACH_PORT_VALID (ports[i]))
-        record_locks_close (ports[i]);
+        record_locks_close (&(struct open_port){ .port = ports[i], .locked_inode = INODE_UNKNOWN });
       drop_port (ports[i]);
     }
 }

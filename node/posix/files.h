@@ -34,6 +34,7 @@ struct open_port
   bool is_directory;       /* getdents has read from it */
   bool was_read;           /* so it is open for reading, and is no directory */
   int directory_entry;     /* index of the next entry for getdents */
+  uint64_t locked_inode;   /* of its file, if the process may have locked through it; or 0 */
   long ask_at_ns;          /* from then on, poll asks the server directly; 0: no time is set */
   long late_until_ns;      /* until then, poll waits only briefly for the server's answer */
   struct address_cache *addresses;
@@ -99,18 +100,23 @@ bool terminal_group_is_orphaned (void);
 /* ---- fcntl.c.  The record locks of the process.  */
 /* The position of the owner port in exec's array of ports, behind those that the Hurd defines.  */
 #define INIT_PORT_LOCK_OWNER INIT_PORT_MAX
-/* Releases all record locks of the process on the file PORT.  POSIX wants that whenever any
+/* An inode number that stands for any file.  */
+#define INODE_UNKNOWN UINT64_MAX
+/* Releases all record locks of the process on the file of CLOSED.  POSIX wants that whenever any
    descriptor of the file is closed.  */
-void record_locks_close (mach_port_t port);
+void record_locks_close (const struct open_port *closed);
+/* (fd.c) Tells whether the process may have record locks on a file with the number INODE.  */
+bool fd_may_have_locked (uint64_t inode);
 /* Returns the port by which file servers know this process as an owner of locks.  Null if it has
-   never asked for a lock.  The right is borrowed.  */
+   needed none yet.  The right is borrowed.  */
 mach_port_t record_locks_owner (void);
 /* Sets the owner port, and takes the right over.  A new program gets the one that exec handed on; a
    fork's child starts with null.  */
 void record_locks_start (mach_port_t owner);
 /* (fd.c) Releases the record locks on the files that exec has closed.  The new program calls it
    with fd_table_for_exec's array, because a failed exec must leave the locks alone.  Takes these
-   files' rights over.  */
+   files' rights over.  From then on, all inherited files count as locked, if exec has handed on an
+   owner port.  */
 void fd_end_closed_locks (const mach_port_t *ports, unsigned count);
 
 /* ---- lookup.c.  Between these two calls, which surround a fork, no other thread changes the

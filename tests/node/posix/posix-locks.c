@@ -9,6 +9,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 #include "check.h"
+#include "silent.h"
 
 static const char name[] = "/tmp/posix-locks";
 
@@ -234,9 +235,55 @@ test_many_bytes (void)
   close (fd);
 }
 
+/* Returns 0 if close asks no server before the first lock, and gives a silent server up later.  */
+static int
+close_silent (void)
+{
+  mach_port_t port = silent_port ();
+  int fd = open (name, O_RDWR);
+  struct message request;
+
+  alarm (10);
+  lock (fd, F_GETLK, F_WRLCK, 0, 0);
+  close (openport (port, 0));
+  lock (fd, F_SETLK, F_WRLCK, 0, 0);
+  close (fd);
+  close (openport (port, 0));
+  if (receive (port, &request, 0))
+    return 1;
+  lock (open (name, O_RDWR), F_SETLK, F_WRLCK, 0, 0);
+  return close (openport (port, 0));
+}
+
+static void
+test_other_descriptors (char *program)
+{
+  int fd = open (name, O_RDWR), status = -1, holder;
+
+  lock (fd, F_SETLK, F_WRLCK, 0, 0);
+  close (open (name, O_RDONLY));
+  holder = holder_for_others (fd);
+  check (holder == 0, "a-descriptor-that-never-locked-ends-locks", "held by %d", holder);
+  if (fork () == 0)
+    {
+      lock (dup2 (fd, 9), F_SETLK, F_WRLCK, 0, 0);
+      execl (program, program, "close", NULL);
+    }
+  wait (&status);
+  check (status == 0, "also-after-exec", "status %#x", status);
+  close (fd);
+  if (fork () == 0)
+    _exit (close_silent ());
+  wait (&status);
+  check (status == 0, "close-does-not-wait-for-another-file's-server", "status %#x", status);
+}
+
 int
 main (int argc, char **argv)
 {
+  if (argc > 1 && strcmp (argv[1], "close") == 0)
+    return holder_for_others (9) != getpid () || close (open (name, O_RDONLY))
+           || holder_for_others (9) != 0;
   if (argc > 1)
     { /* started by start_holder */
       write (9, "", 1);
@@ -252,6 +299,7 @@ main (int argc, char **argv)
   test_dead_waiter ();
   test_upgrades ();
   test_many_bytes ();
+  test_other_descriptors (argv[0]);
   unlink (name);
   return check_result ("posix-locks");
 }
