@@ -7,6 +7,7 @@
 #include "guard.h"
 #include "process.h"
 #include "signals.h"
+#include "sockets.h"
 #include <fcntl.h>
 #include <sys/signalfd.h>
 #include <sys/socket.h>
@@ -81,12 +82,6 @@ begin (struct open_port *open_port, unsigned long set)
   return open_port->signals;
 }
 
-static long
-make_counter (int flags)
-{
-  return sys_socket (AF_UNIX, HURD_SOCK_COUNTER | flags, HURD_COUNTER_PLAIN);
-}
-
 long
 sys_signalfd4 (int fd, const unsigned long *set, size_t size, int flags)
 {
@@ -98,7 +93,7 @@ sys_signalfd4 (int fd, const unsigned long *set, size_t size, int flags)
 
   if (size != sizeof *set || flags & ~(SFD_CLOEXEC | SFD_NONBLOCK))
     return -EINVAL;
-  result = is_new ? make_counter (flags) : fd;
+  result = is_new ? sys_socket (AF_UNIX, HURD_SOCK_COUNTER | flags, HURD_COUNTER_PLAIN) : fd;
   open_port = result >= 0 ? fd_get (result) : NULL;
   if (!open_port)
     return result < 0 ? result : -EBADF;
@@ -167,14 +162,13 @@ signalfd_after_fork (void)
 {
   for (int i = 0; is_used && i < READERS_MAX; i++)
     {
-      long fd = readers[i].set ? make_counter (0) : -1;
-      struct open_port *made = fd >= 0 ? fd_get (fd) : NULL;
+      mach_port_t counter;
+      int modes;
 
-      if (!made)
+      if (!readers[i].set || socket_make (AF_UNIX, HURD_SOCK_COUNTER, HURD_COUNTER_PLAIN, &counter))
         continue;
-      refer_port (made->port);
-      open_port_replace (readers[i].open_port, made->port);
-      open_port_put (made);
-      sys_close (fd);
+      if (io_get_openmodes (readers[i].open_port->port, &modes) == 0 && modes & HURD_O_NONBLOCK)
+        io_set_some_openmodes (counter, HURD_O_NONBLOCK);
+      open_port_replace (readers[i].open_port, counter);
     }
 }

@@ -56,16 +56,25 @@ install (mach_port_t socket, int type)
   return fd_install (socket, type & SOCK_CLOEXEC, 0);
 }
 
-long
-sys_socket (int domain, int type, int protocol)
+int
+socket_make (int domain, int type, int protocol, mach_port_t *socket)
 {
-  mach_port_t server, socket;
+  mach_port_t server;
   int error = domain_server (domain, &server);
 
   if (error)
-    return posix_error (error);
-  error = socket_create (server, type & ~(SOCK_NONBLOCK | SOCK_CLOEXEC), protocol, &socket);
+    return error;
+  error = socket_create (server, type, protocol, socket);
   drop_port (server);
+  return error;
+}
+
+long
+sys_socket (int domain, int type, int protocol)
+{
+  mach_port_t socket;
+  int error = socket_make (domain, type & ~(SOCK_NONBLOCK | SOCK_CLOEXEC), protocol, &socket);
+
   return error ? posix_error (error) : install (socket, type);
 }
 

@@ -15,6 +15,11 @@ enum {
   ADDRESSES_REMEMBERED = 16,      /* per open socket */
 };
 
+/* ---- sockets.c */
+/* Makes a socket without a descriptor.  TYPE has no flags.  *SOCKET is the caller's.  Returns 0 or
+   a Hurd error code.  */
+int socket_make (int domain, int type, int protocol, mach_port_t *socket);
+
 /* ---- socket_address.c */
 /* Gets the address port for NAME from the server of SOCKET.  *PORT is a new reference of the
    caller's.  Returns 0 or a Hurd error code.  */

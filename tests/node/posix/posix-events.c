@@ -9,6 +9,7 @@
 #include <string.h>
 #include <sys/epoll.h>
 #include <sys/eventfd.h>
+#include <sys/resource.h>
 #include <sys/signalfd.h>
 #include <sys/timerfd.h>
 #include <sys/wait.h>
@@ -227,6 +228,20 @@ test_signalfd (void)
   check (seen == 3 && status == 0, "... from another process", "%d, status 0x%x", seen, status);
   check (read (fd, &got, sizeof got) < 0 && errno == EAGAIN && !is_ready (fd, POLLIN),
          "... is empty again", "signal %u, errno %d", got.ssi_signo, errno);
+  struct rlimit files;
+  getrlimit (RLIMIT_NOFILE, &files);
+  for (int is_full = 0; is_full < 2; is_full++)
+    {
+      if (is_full)
+        setrlimit (RLIMIT_NOFILE, &(struct rlimit){ 0, files.rlim_max });
+      if (fork () == 0)
+        _exit (!(fcntl (fd, F_GETFL) & O_NONBLOCK) || fcntl (fd, F_SETFL, 0));
+      waitpid (-1, &status, 0);
+      check (status == 0 && fcntl (fd, F_GETFL) & O_NONBLOCK,
+             "... is the child's own, and does not block", "status 0x%x, full table %d", status,
+             is_full);
+    }
+  setrlimit (RLIMIT_NOFILE, &files);
   close (fd);
   sigprocmask (SIG_UNBLOCK, &set, NULL);
 }
