@@ -17,7 +17,6 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <x86intrin.h>
-#include <sys/syscall.h>
 #include <mach/time_value.h>
 #include "guard.h"
 #include "files.h"
@@ -118,7 +117,7 @@ open_pages (void)
   if (fd < 0)
     return;
   posix_file_map (fd, &time, &shared, NULL);
-  posix_syscall (SYS_close, fd, 0, 0, 0, 0, 0);
+  sys_close (fd);
   page = map (time, VM_PROT_READ, VM_INHERIT_NONE);
   if (page && is_of_this_kernel (page))
     {

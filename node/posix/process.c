@@ -79,10 +79,10 @@ posix_process_start (const struct posix_startup *startup)
       if (startup->int_count > INIT_SIGPENDING)
         signal_state.pending |= mask_to_musl (startup->ints[INIT_SIGPENDING]);
     }
+  machine_start (take_port (startup, HURD_INIT_PORT_MACHINE)); /* timers need its clock */
   carried_take (startup->ints, startup->int_count);
   record_locks_start (take_port (startup, INIT_PORT_LOCK_OWNER));
   fd_end_closed_locks (startup->fds, startup->fd_count);
-  machine_start (take_port (startup, HURD_INIT_PORT_MACHINE));
   spread_start (take_port (startup, INIT_PORT_SPREAD));
   drop_unused (startup);
   signal_thread_start ();

@@ -34,6 +34,8 @@ static struct timer timers[TIMERS_MAX];
 static volatile int armed;
 static volatile int created; /* by timer_create */
 
+/* The first reading of a clock opens a file, which must not happen with signal_state.lock held.  So
+   timer_create and setitimer read the timer's clock before they take the lock.  */
 static long
 now_ns (int clock)
 {
@@ -332,18 +334,20 @@ sys_setitimer (int which, const struct itimerval *new, struct itimerval *old)
   struct timespec next = { new->it_value.tv_sec, new->it_value.tv_usec * 1000 };
   struct timespec interval = { new->it_interval.tv_sec, new->it_interval.tv_usec * 1000 };
   struct timer *timer;
+  long next_ns;
 
   if (which < 0 || which >= FIRST_CREATED || !is_good_time (&next) || !is_good_time (&interval))
     return -EINVAL;
   if (old)
     sys_getitimer (which, old);
+  next_ns = ns_of (&next) ? ns_of (&next) + now_ns (interval_timers[which].clock) : 0;
   timer = &timers[which];
   posix_lock (&signal_state.lock);
   timer->clock = timer->runs_on = interval_timers[which].clock;
   timer->event
       = (struct kernel_sigevent){ .signal = interval_timers[which].signal, .notify = SIGEV_SIGNAL };
   timer->interval_ns = ns_of (&interval);
-  set_next (timer, ns_of (&next) ? ns_of (&next) + now_ns (timer->clock) : 0);
+  set_next (timer, next_ns);
   posix_unlock (&signal_state.lock);
   signal_thread_wake ();
   return 0;

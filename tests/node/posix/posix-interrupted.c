@@ -15,6 +15,8 @@
 #include <time.h>
 #include <unistd.h>
 #include "check.h"
+#include "node/posix/posix_thread.h"
+#include "silent.h"
 
 enum { PAGE = 4096, MS = 1000, LONG_BYTES = 8 << 20, FAULTS = 3000 };
 
@@ -317,6 +319,33 @@ test_sender_gets_sigchld (void)
   check (reached == MEMBERS, "sigchld-does-not-end-a-kill", "%d of %d", reached, MEMBERS);
 }
 
+/* Makes a signal pending as if it had come during a system call.  The call does not end.  */
+static void
+raise_in_call (int number)
+{
+  signal (number, nothing);
+  posix_self ()->in_system++;
+  raise (number);
+}
+
+static void
+test_exec_with_alarm (void)
+{
+  pid_t pid = fork ();
+  int status;
+
+  if (pid == 0)
+    {
+      alarm (100);
+      raise_in_call (SIGWINCH);
+      _exit (execl ("/bin/true", "true", NULL));
+    }
+  status = status_in_time (pid);
+  if (status == -1 && kill (pid, SIGKILL) == 0)
+    waitpid (pid, NULL, 0);
+  check (status == 0, "a-program-starts-with-an-alarm-and-a-signal", "status %#x", status);
+}
+
 int
 main (int argc, char **argv)
 {
@@ -333,5 +362,6 @@ main (int argc, char **argv)
   test_exec (argv[0]);
   test_overflow_after_vfork ();
   test_sender_gets_sigchld ();
+  test_exec_with_alarm ();
   return check_result ("posix-interrupted");
 }
