@@ -20,6 +20,7 @@ carried_put (int *ints, int nicer)
     .blocked = posix_self ()->blocked_signals,
     .ignored = signals_ignored (),
     .pending = signal_state.pending | posix_self ()->pending_signals,
+    .stamp = signal_state.stamp,
     .spread_repeats = spread_repeats,
     .pid = posix_process.pid,
   };
@@ -95,6 +96,7 @@ carried_take (const int *ints, unsigned count)
   posix_self ()->blocked_signals = carried.blocked & ~SIGNALS_UNBLOCKABLE;
   signals_ignore (carried.ignored);
   signal_state.pending |= carried.pending;
+  signal_state.stamp = carried.stamp;
   spread_repeats = carried.spread_repeats;
   posix_process.pid = carried.pid;
   if (carried.nice > 0)

@@ -17,6 +17,7 @@ struct carried
   struct itimerval timers[ITIMER_PROF + 1]; /* what is left of each */
   /* Signals, which the Hurd's numbers cannot name beyond 32.  */
   unsigned long blocked, ignored, pending;
+  uint64_t stamp;          /* see struct signal_state */
   int spread_repeats, pid; /* 0: not known */
   int nice;                /* a task on another node does not inherit its priority */
   unsigned signal_count;   /* so many siginfo_t of pending signals follow */

@@ -10,6 +10,7 @@
 #include <hurd/process_identity.h>
 #include <hurd/spread.h>
 #include <signal_message.h>
+#include <x86intrin.h>
 
 /* The longest waits for a process that does not answer.  */
 enum {
@@ -21,6 +22,9 @@ enum {
   ANSWER_LOOKS_MAX = 20,     /* until the process has posted the signal */
   ELSEWHERE_LIMIT_MS = 4000, /* for the spread server, which waits for about 2 s */
 };
+
+/* How often the members of a group are listed for one signal, if new ones keep coming.  */
+enum { GROUP_ROUNDS_MAX = 8 };
 
 void
 process_signal_self (int signal)
@@ -172,39 +176,76 @@ send_signal (int pid, const siginfo_t *info, mach_port_t ctty)
   return is_answer_of_the_dead (error) ? 0 : error;
 }
 
-/* Sends to each process in PIDS.  Succeeds if one of them got the signal.  CTTY: see
-   send_signal.  */
-static long
-send_to_all (int *pids, unsigned count, const siginfo_t *info, bool but_me, mach_port_t ctty)
+/* Pids that the process server has listed.  */
+struct members
 {
+  int *pids;
+  unsigned count;
+};
+
+static bool
+is_member (const struct members *members, int pid)
+{
+  for (unsigned i = 0; i < members->count; i++)
+    if (members->pids[i] == pid)
+      return true;
+  return false;
+}
+
+static void
+free_members (const struct members *members)
+{
+  if (members->count)
+    vm_deallocate (mach_task_self (), (vm_address_t)members->pids,
+                   members->count * sizeof *members->pids);
+}
+
+/* Sends INFO to each process of GROUP; 0 is the caller's.  With TO_ALL, sends it to all processes
+   but the caller and the servers instead.  Succeeds if one of them got the signal.  CTTY: see
+   send_signal.
+
+   A member may fork before the signal reaches it, so the group is listed again.  A child that was
+   forked afterwards has inherited the signal's stamp, and ignores the signal.  */
+static long
+send_to_group (int group, bool to_all, siginfo_t *info, mach_port_t ctty)
+{
+  struct members known = { 0 };
   int result = HURD_ESRCH;
-  bool me = false;
+  bool me = false, has_grown = true;
 
-  for (unsigned i = 0; i < count; i++)
+  signal_set_stamp (info, __rdtsc ());
+  for (int round = 0; has_grown && round < (info->si_signo ? GROUP_ROUNDS_MAX : 1); round++)
     {
-      int error;
+      struct members now = { 0 };
+      int error = to_all ? proc_getallpids (posix_process.proc, &now.pids, &now.count)
+                         : proc_getpgrppids (posix_process.proc, group, &now.pids, &now.count);
 
-      if (pids[i] == sys_getpid ())
+      if (error && round == 0)
+        return posix_error (error);
+      if (error)
+        break;
+      has_grown = false;
+      for (unsigned i = 0; i < now.count; i++)
         {
-          me = !but_me;
-          continue;
+          int pid = now.pids[i];
+
+          me |= pid == sys_getpid () && !to_all;
+          /* The servers are in init's session.  */
+          if (pid == sys_getpid () || is_member (&known, pid)
+              || (to_all && (pid <= HURD_PID_INIT || sys_getsid (pid) == HURD_PID_INIT)))
+            continue;
+          has_grown = true;
+          error = send_signal (pid, info, ctty);
+          if (result)
+            result = error;
         }
-      /* The servers are in init's session.  */
-      if (but_me && (pids[i] <= HURD_PID_INIT || sys_getsid (pids[i]) == HURD_PID_INIT))
-        continue;
-      error = send_signal (pids[i], info, ctty);
-      if (result)
-        result = error;
+      free_members (&known);
+      known = now;
     }
-  if (count)
-    vm_deallocate (mach_task_self (), (vm_address_t)pids, count * sizeof *pids);
-  if (me)
-    {
-      if (info->si_signo)
-        signal_post (info);
-      result = 0;
-    }
-  return posix_error (result);
+  free_members (&known);
+  if (me && info->si_signo)
+    signal_post (info);
+  return me ? 0 : posix_error (result);
 }
 
 /* The home node of process or process group PID is another one.  The spread server finds it.  */
@@ -246,9 +287,6 @@ long
 sys_kill (int pid, int signal)
 {
   siginfo_t info;
-  int *pids = NULL;
-  unsigned count = 0;
-  int error;
 
   if (signal < 0 || signal > SIGNAL_MAX)
     return -EINVAL;
@@ -261,27 +299,17 @@ sys_kill (int pid, int signal)
     return posix_error (signal_elsewhere (pid, &info));
   if (pid > 0)
     return posix_error (send_signal (pid, &info, MACH_PORT_NULL));
-  if (pid == -1)
-    error = proc_getallpids (posix_process.proc, &pids, &count);
-  else
-    error = proc_getpgrppids (posix_process.proc, -pid, &pids, &count);
-  if (error)
-    return posix_error (error);
-  return send_to_all (pids, count, &info, pid == -1, MACH_PORT_NULL);
+  return send_to_group (-pid, pid == -1, &info, MACH_PORT_NULL);
 }
 
 long
 posix_signal_from_terminal (int pid, int signal, mach_port_t ctty)
 {
   siginfo_t info = { .si_signo = signal, .si_code = SI_KERNEL };
-  int *pids = NULL;
-  unsigned count = 0;
-  int error;
 
   if (pid > 0)
     return posix_error (send_signal (pid, &info, ctty));
-  error = proc_getpgrppids (posix_process.proc, -pid, &pids, &count);
-  return error ? posix_error (error) : send_to_all (pids, count, &info, false, ctty);
+  return send_to_group (-pid, false, &info, ctty);
 }
 
 /* SI_CODE must be negative in a signal to another process: only kill and the kernel use the

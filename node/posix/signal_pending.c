@@ -214,12 +214,22 @@ signal_pending_forget_thread (struct posix_thread *thread)
 
 static struct pending *kept;
 
+/* A child has no pending signals.  If its parent has not taken a group's signal yet, the child was
+   not forked because of it, and may still get it.  */
+static void
+begin_child (void)
+{
+  if (signal_state.pending & signal_state.stamped)
+    signal_state.stamp = 0;
+  posix_self ()->pending_signals = signal_state.pending = 0;
+}
+
 void
 signal_pending_keep (void)
 {
   kept = first;
   first = NULL;
-  posix_self ()->pending_signals = signal_state.pending = 0;
+  begin_child ();
 }
 
 void
@@ -234,6 +244,5 @@ signal_pending_after_fork (void)
 {
   first = unused = NULL;
   room_used = 0;
-  posix_self ()->pending_signals = 0;
-  signal_state.pending = 0;
+  begin_child ();
 }

@@ -123,6 +123,17 @@ find_taker (int signal)
   return NULL;
 }
 
+/* Children that are forked from now on ignore the signal with STAMP.  The caller holds
+   signal_state.lock, as fork does.  */
+static void
+note_stamp (uint64_t stamp, int signal)
+{
+  if (!stamp)
+    return;
+  signal_state.stamp = stamp;
+  signal_state.stamped = SIGNAL_BIT (signal);
+}
+
 /* Posts a signal.  The caller holds the lock of the thread list.  */
 static long
 post_locked (const siginfo_t *info, struct posix_thread *target)
@@ -130,10 +141,13 @@ post_locked (const siginfo_t *info, struct posix_thread *target)
   const unsigned long bit = SIGNAL_BIT (info->si_signo);
   const bool from_outside = posix_self ()->thread == signal_state.thread;
   const bool vforked = posix_process.vforked != MACH_PORT_NULL;
+  const uint64_t stamp = from_outside ? signal_stamp (info) : 0;
   enum verdict verdict = VERDICT_HANDLE;
   struct posix_thread *taker = target ? target : find_taker (info->si_signo);
   enum signal_posted posted;
 
+  if (stamp && stamp == signal_state.stamp)
+    return 0; /* the parent had this signal before the fork */
   posix_lock (&signal_state.lock);
   if (taker && taker->blocked_signals & ~taker->awaited_signals & bit)
     taker = NULL;
@@ -147,6 +161,7 @@ post_locked (const siginfo_t *info, struct posix_thread *target)
         signal_die (info->si_signo);
       if (verdict == VERDICT_IGNORE)
         {
+          note_stamp (stamp, info->si_signo);
           posix_unlock (&signal_state.lock);
           return 0;
         }
@@ -164,6 +179,7 @@ post_locked (const siginfo_t *info, struct posix_thread *target)
       posix_unlock (&signal_state.lock);
       return -EBUSY;
     }
+  note_stamp (stamp, info->si_signo);
   posted = signal_pending_add (target, info);
   /* A thread may just have unblocked the signal, and seen that none was pending.  */
   if (!taker)

@@ -12,6 +12,7 @@
 #define POSIX_SIGNALS_H
 
 #include <signal.h>
+#include <string.h>
 #include "posix.h"
 #include "lock.h"
 #include <hurd_abi.h>
@@ -54,8 +55,29 @@ struct signal_state
   mach_port_t message_port;  /* receives signals from other processes */
   mach_port_t exception_port;
   mach_port_t thread; /* the signal thread's kernel port */
+  /* The stamp of the latest signal to a group, and that signal as a set.  Fork and exec hand the
+     stamp on.  */
+  uint64_t stamp;
+  unsigned long stamped;
 };
 extern struct signal_state signal_state;
+
+/* A stamp tells one signal to a group from all others.  It lies in the unused end of the siginfo;
+   other signals have 0 there.  */
+static inline void
+signal_set_stamp (siginfo_t *info, uint64_t stamp)
+{
+  memcpy ((char *)(info + 1) - sizeof stamp, &stamp, sizeof stamp);
+}
+
+static inline uint64_t
+signal_stamp (const siginfo_t *info)
+{
+  uint64_t stamp;
+
+  memcpy (&stamp, (const char *)(info + 1) - sizeof stamp, sizeof stamp);
+  return info->si_code >= 0 ? stamp : 0; /* with a negative code, a program wrote the siginfo */
+}
 
 /* ---- signal_post.c */
 enum signal_posted {

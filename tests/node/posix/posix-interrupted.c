@@ -4,6 +4,7 @@
 #define _GNU_SOURCE
 #include <errno.h>
 #include <fcntl.h>
+#include <hurd/process.h>
 #include <poll.h>
 #include <pthread.h>
 #include <signal.h>
@@ -346,6 +347,63 @@ test_exec_with_alarm (void)
   check (status == 0, "a-program-starts-with-an-alarm-and-a-signal", "status %#x", status);
 }
 
+static int roll_call[2], survivors[2]; /* a child that lives answers on the second pipe */
+
+static void
+start_child (int number)
+{
+  if (fork () == 0)
+    {
+      signal (SIGUSR1, SIG_DFL);
+      sigprocmask (SIG_SETMASK, &(sigset_t){ 0 }, NULL);
+      read (roll_call[0], &(char){ 0 }, 1);
+      _exit (write (survivors[1], "", 1));
+    }
+  close (survivors[1]);
+}
+
+static void
+start_child_soon (void)
+{
+  usleep (100 * MS);
+  start_child (0);
+}
+
+/* Sends SIGUSR1 to a group with a member that runs HANDLER and WORK.  A suspended member delays the
+   sender, before or after the other member.  Returns how many children live on.  */
+static int
+count_survivors (bool delays_first, void (*handler) (int), void (*work) (void))
+{
+  pid_t group, slow, other;
+  mach_port_t task;
+  int count;
+
+  pipe (roll_call), pipe (survivors);
+  group = delays_first ? start_member (0, SIG_IGN, NULL) : start_member (0, handler, work);
+  other = delays_first ? start_member (group, handler, work) : start_member (group, SIG_IGN, NULL);
+  slow = delays_first ? group : other;
+  close (survivors[1]);
+  proc_pid2task (getproc (), slow, &task);
+  task_suspend (task);
+  kill (-group, SIGUSR1);
+  kill (slow, SIGKILL);
+  write (roll_call[1], "", 1);
+  count = read (survivors[0], &(char){ 0 }, 1);
+  kill (-group, SIGKILL);
+  waitpid (group, NULL, 0), waitpid (other, NULL, 0);
+  close (roll_call[0]), close (roll_call[1]), close (survivors[0]);
+  return count;
+}
+
+static void
+test_fork_during_kill (void)
+{
+  check (count_survivors (true, SIG_DFL, start_child_soon) == 0,
+         "a-group's-signal-reaches-a-child-forked-meanwhile", "it lives");
+  check (count_survivors (false, start_child, NULL) == 1, "but-not-a-child-of-its-handler",
+         "it has died");
+}
+
 int
 main (int argc, char **argv)
 {
@@ -363,5 +421,6 @@ main (int argc, char **argv)
   test_overflow_after_vfork ();
   test_sender_gets_sigchld ();
   test_exec_with_alarm ();
+  test_fork_during_kill ();
   return check_result ("posix-interrupted");
 }
