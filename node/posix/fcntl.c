@@ -131,6 +131,7 @@ record_lock (struct open_port *open_port, int command, struct flock *lock)
   mach_port_t port = open_port->port;
   flock_t record = { .l_whence = lock->l_whence, .l_start = lock->l_start, .l_len = lock->l_len };
   mach_port_t owner = is_of_open_file (command) ? MACH_PORT_NULL : make_owner ();
+  bool may_wait = (command == F_SETLKW || command == F_OFD_SETLKW) && lock->l_type != F_UNLCK;
   int hurd_command, error;
 
   if (lock->l_type < 0 || lock->l_type > F_UNLCK
@@ -145,10 +146,11 @@ record_lock (struct open_port *open_port, int command, struct flock *lock)
   if (owner != MACH_PORT_NULL && hurd_command != HURD_F_GETLK64 && lock->l_type != F_UNLCK
       && !open_port->locked_inode)
     open_port->locked_inode = inode_of (port, 0);
-  error = INTERRUPTIBLE (
-      file_record_lock (port, hurd_command, &record, owner, MACH_MSG_TYPE_COPY_SEND));
+  error = INTERRUPTIBLE_UNLESS (
+      !may_wait, file_record_lock (port, hurd_command, &record, owner, MACH_MSG_TYPE_COPY_SEND));
   if (error == HURD_EOPNOTSUPP && owner != MACH_PORT_NULL)
-    error = INTERRUPTIBLE (
+    error = INTERRUPTIBLE_UNLESS (
+        !may_wait,
         file_record_lock (port, hurd_command, &record, MACH_PORT_NULL, MACH_MSG_TYPE_COPY_SEND));
   if (error)
     return error == HURD_EOPNOTSUPP || error == MIG_BAD_ID ? -ENOLCK : posix_error (error);
@@ -238,7 +240,8 @@ sys_flock (int fd, int operation)
 
   if (!open_port)
     return -EBADF;
-  error = INTERRUPTIBLE (file_lock (open_port->port, operation));
+  error = INTERRUPTIBLE_UNLESS (operation & (LOCK_NB | LOCK_UN),
+                                file_lock (open_port->port, operation));
   open_port_put (open_port);
   return error == HURD_EOPNOTSUPP ? -ENOLCK : posix_error (error);
 }

@@ -260,9 +260,20 @@ pause_if_crowded (int error)
     error_;                                                                  \
   })
 
-/* The same for an RPC that changes nothing, or whose caller finds out what it has done.  If its
-   server does not answer, a signal ends it all the same.  After a signal, the RPC still gets a
-   moment: a system call that needs several of them would otherwise never end while signals
+/* Like INTERRUPTIBLE, but if CONDITION holds after an interruption, the RPC is made again.  Both
+   errors say that the server has done nothing.  Handlers run when the call ends or when its first
+   answer is late, because they may jump out of it.  */
+#define INTERRUPTIBLE_UNLESS(condition, rpc)                                           \
+  ({                                                                                   \
+    int result_ = INTERRUPTIBLE (rpc);                                                 \
+    while ((result_ == HURD_EINTR || result_ == MACH_SEND_INTERRUPTED) && (condition)) \
+      result_ = pause_if_crowded (rpc);                                                \
+    result_;                                                                           \
+  })
+
+/* Like INTERRUPTIBLE, for an RPC that changes nothing, or whose caller finds out what it has done.
+   If its server does not answer, a signal ends it all the same.  After a signal, the RPC still gets
+   a moment: a system call that needs several of them would otherwise never end while signals
    come.  */
 #define FORSAKABLE(rpc)                                    \
   ({                                                       \

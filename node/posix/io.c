@@ -51,16 +51,8 @@ is_regular (mach_port_t port)
   return PERSISTENT (io_stat (port, &status)) == 0 && S_ISREG (status.st_mode);
 }
 
-/* Like INTERRUPTIBLE, but a signal does not end the transfer of a regular file: programs rely on
-   that.  Both errors say that nothing was transferred.  Handlers run when the call ends or when its
-   first answer is late, because they may jump out of it.  */
-#define TRANSFER(port, rpc)                                                                  \
-  ({                                                                                         \
-    int result_ = INTERRUPTIBLE (rpc);                                                       \
-    while ((result_ == HURD_EINTR || result_ == MACH_SEND_INTERRUPTED) && is_regular (port)) \
-      result_ = pause_if_crowded (rpc);                                                      \
-    result_;                                                                                 \
-  })
+/* A signal does not end the transfer of a regular file: programs rely on that.  */
+#define TRANSFER(port, rpc) INTERRUPTIBLE_UNLESS (is_regular (port), rpc)
 
 /* Reads up to SIZE bytes with one request, into the parts from byte DONE on.  The stub puts long
    data in new memory.  */

@@ -236,7 +236,8 @@ wait_for_one (int pid, int options, int *status, int *child, struct rusage *usag
                                               status, &code, &told, child)
                                : HURD_EWOULDBLOCK;
   if (error == HURD_EWOULDBLOCK)
-    error = INTERRUPTIBLE (
+    error = INTERRUPTIBLE_UNLESS (
+        options & HURD_WNOHANG,
         proc_waitid (posix_process.proc, pid, options, status, &code, &told, child));
   if (error && error != HURD_EWOULDBLOCK)
     return error;

@@ -10,6 +10,7 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/mman.h>
 #include <sys/time.h>
 #include <sys/wait.h>
@@ -404,6 +405,36 @@ test_fork_during_kill (void)
          "it has died");
 }
 
+/* Returns a bit for each call that fails.  */
+static int
+call_without_waiting (void)
+{
+  int fd = open ("/tmp/interrupted", O_RDWR | O_CREAT, 0600), failed = 0;
+  pid_t child = start_member (0, SIG_DFL, NULL);
+
+  unlink ("/tmp/interrupted");
+  raise_in_call (SIGUSR1);
+  failed |= !!fcntl (fd, F_SETLK, &(struct flock){ .l_type = F_WRLCK }) << 0;
+  failed |= !!fcntl (fd, F_GETLK, &(struct flock){ .l_type = F_WRLCK }) << 1;
+  failed |= !!fcntl (fd, F_SETLKW, &(struct flock){ .l_type = F_UNLCK }) << 2;
+  failed |= !!flock (fd, LOCK_EX | LOCK_NB) << 3;
+  failed |= !!flock (fd, LOCK_UN) << 4;
+  failed |= !!waitpid (child, NULL, WNOHANG) << 5;
+  kill (child, SIGKILL);
+  return failed;
+}
+
+static void
+test_calls_that_never_wait (void)
+{
+  int status = -1;
+
+  if (fork () == 0)
+    _exit (call_without_waiting ());
+  wait (&status);
+  check (status == 0, "calls-that-never-wait-give-no-EINTR", "status %#x", status);
+}
+
 int
 main (int argc, char **argv)
 {
@@ -422,5 +453,6 @@ main (int argc, char **argv)
   test_sender_gets_sigchld ();
   test_exec_with_alarm ();
   test_fork_during_kill ();
+  test_calls_that_never_wait ();
   return check_result ("posix-interrupted");
 }
