@@ -54,9 +54,12 @@ static long (*const calls[]) (const long a[6]) = {
 };
 
 /* Serves a system call.  Signals that arrive meanwhile are taken at its end.  An interrupted call
-   starts again if all handlers that ran want that, or if another thread took the signal.  */
-long
-posix_syscall (long number, long a, long b, long c, long d, long e, long f)
+   starts again if all handlers that ran want that, or if another thread took the signal.
+
+   CANCEL is null, or the flag of pthread_cancel.  Its handler may have run just before the call,
+   and does not run twice.  So the flag is read when no handler can run any more.  */
+static inline __attribute__ ((always_inline)) long
+serve_call (volatile int *cancel, long number, long a, long b, long c, long d, long e, long f)
 {
   const long arguments[6] = { a, b, c, d, e, f };
   struct posix_thread *self = posix_self ();
@@ -74,10 +77,12 @@ posix_syscall (long number, long a, long b, long c, long d, long e, long f)
     {
       if (self->in_system++ == 0)
         self->handled = 0;
-      result = calls[number](arguments);
-      self->in_system--;
-      again = self->in_system == 0 && (result == -EINTR || posix_signals_deliverable ())
-              && signals_after_call (number, result);
+      bool is_cancelled = cancel && *cancel;
+      result = is_cancelled ? -EINTR : calls[number](arguments);
+      again = result == -EINTR && !is_cancelled && self->in_system == 1
+              && signals_restart_call (number);
+      if (--self->in_system == 0 && posix_signals_deliverable ())
+        signals_take (NULL);
       /* A relative time limit would begin again.  musl takes this for a wake-up, and computes what
          is left of it.  */
       if (again && number == SYS_futex && futex_wait_is_limited (arguments[1], arguments[3]))
@@ -85,4 +90,18 @@ posix_syscall (long number, long a, long b, long c, long d, long e, long f)
     }
   while (again);
   return result;
+}
+
+long
+posix_syscall (long number, long a, long b, long c, long d, long e, long f)
+{
+  return serve_call (NULL, number, a, b, c, d, e, f);
+}
+
+/* After EINTR from close, musl does not cancel the thread.  */
+long
+posix_cancellable_syscall (volatile int *cancel, long number, long a, long b, long c, long d,
+                           long e, long f)
+{
+  return serve_call (number == SYS_close ? NULL : cancel, number, a, b, c, d, e, f);
 }

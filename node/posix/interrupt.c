@@ -167,7 +167,7 @@ __syscall_cp_asm (volatile int *cancel, long number, long a, long b, long c, lon
 {
   if (*cancel)
     return __cancel ();
-  return posix_syscall (number, a, b, c, d, e, f);
+  return posix_cancellable_syscall (cancel, number, a, b, c, d, e, f);
 }
 
 __asm__ (".globl __cp_begin, __cp_end, __cp_cancel\n"

@@ -40,6 +40,9 @@
 /* ---- dispatch.c */
 /* Makes system call NUMBER.  Returns its result or -errno.  */
 long posix_syscall (long number, long a, long b, long c, long d, long e, long f);
+/* The same for a cancellation point.  If *CANCEL is set, returns -EINTR and makes no call.  */
+long posix_cancellable_syscall (volatile int *cancel, long number, long a, long b, long c, long d,
+                                long e, long f);
 /* Converts an error code of Mach, MIG or the Hurd to -errno; 0 stays 0.  */
 long posix_error (kern_return_t code);
 /* Counts the system calls that node/posix does not have.  Tests read it.  */

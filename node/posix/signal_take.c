@@ -129,8 +129,8 @@ default_action (int signal)
   signal_die (signal);
 }
 
-bool
-signals_take (struct i386_thread_state *registers)
+static bool
+take_all (struct i386_thread_state *registers)
 {
   struct taken taken;
   bool restart = true;
@@ -148,6 +148,23 @@ signals_take (struct i386_thread_state *registers)
         restart = false;
       run_handler (&taken, registers);
     }
+  return restart;
+}
+
+/* The thread counts as inside of a system call, because a signal that is injected into take_one
+   would wait for the thread's own lock.  Nobody injects a signal meanwhile, so it looks again.  */
+bool
+signals_take (struct i386_thread_state *registers)
+{
+  struct posix_thread *self = posix_self ();
+  bool restart = true;
+
+  do
+    {
+      self->in_system++;
+      restart &= take_all (registers);
+    }
+  while (--self->in_system == 0 && posix_signals_deliverable ());
   return restart;
 }
 
@@ -226,9 +243,9 @@ may_end_early (long number)
 }
 
 bool
-signals_after_call (long number, long result)
+signals_restart_call (long number)
 {
   bool restart = signals_take (NULL) && !(posix_self ()->handled & HANDLED_END);
 
-  return result == -EINTR && (restart ? !never_restarts (number) : !may_end_early (number));
+  return restart ? !never_restarts (number) : !may_end_early (number);
 }

@@ -145,9 +145,9 @@ void signals_drop_ignored (void);
    interrupted call restarted.  */
 struct i386_thread_state;
 bool signals_take (struct i386_thread_state *registers);
-/* Takes signals at the end of system call NUMBER, which returned RESULT.  True if the call must be
-   made again.  */
-bool signals_after_call (long number, long result);
+/* Takes the signals that have interrupted system call NUMBER.  True if the call must be made
+   again.  */
+bool signals_restart_call (long number);
 
 /* ---- signal_stack.c */
 /* Returns the end of the stack for SIGNAL's handler, if THREAD must change to another stack than

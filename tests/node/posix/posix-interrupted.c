@@ -435,6 +435,33 @@ test_calls_that_never_wait (void)
   check (status == 0, "calls-that-never-wait-give-no-EINTR", "status %#x", status);
 }
 
+static void *
+await_signals (void *set)
+{
+  sigwaitinfo (set, NULL);
+  return NULL;
+}
+
+/* The thread is cancelled in a page fault, while the library checks the call's pointers.  */
+static void
+test_cancel_before_call (void)
+{
+  mach_port_t pager = silent_port (), control;
+  struct message request;
+  struct timespec limit;
+  void *result = NULL;
+  pthread_t thread;
+
+  pthread_create (&thread, NULL, await_signals, map_silent (pager, &control));
+  receive (pager, &request, SILENT_LIMIT_MS);
+  pthread_cancel (thread);
+  supply_zeroes (control);
+  clock_gettime (CLOCK_REALTIME, &limit);
+  limit.tv_sec += 10;
+  pthread_timedjoin_np (thread, &result, &limit);
+  check (result == PTHREAD_CANCELED, "a-cancellation-at-the-start-of-a-call", "is lost");
+}
+
 int
 main (int argc, char **argv)
 {
@@ -454,5 +481,6 @@ main (int argc, char **argv)
   test_exec_with_alarm ();
   test_fork_during_kill ();
   test_calls_that_never_wait ();
+  test_cancel_before_call ();
   return check_result ("posix-interrupted");
 }
