@@ -146,7 +146,7 @@ CALL4 (msgsnd, int, const long *, size_t, int)
 CALL5 (msgrcv, int, long *, size_t, long, int)
 CALL3 (msgctl, int, int, void *)
 
-/* poll.c */
+/* poll.c, select.c */
 CALL3 (poll, struct pollfd *, unsigned long, int)
 CALL5 (ppoll, struct pollfd *, unsigned long, const struct timespec *, const unsigned long *,
        size_t)

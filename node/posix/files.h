@@ -88,6 +88,12 @@ void fd_table_unlock (void);
 /* The process has another controlling terminal now, or none.  */
 void fd_forget_terminals (void);
 
+/* ---- poll.c */
+/* Serves ppoll.  TIMEOUT and MASK may be null.  UNASKED: SELECT_* to ask for besides the wanted
+   events.  */
+long poll_with_mask (struct pollfd *fds, unsigned long count, const struct timespec *timeout,
+                     const unsigned long *mask, int unasked);
+
 /* ---- terminal.c */
 /* Tells whether this process may read from PORT now: 0, or a Hurd error code.  A process in the
    background of its terminal may not, and is stopped by SIGTTIN.  */

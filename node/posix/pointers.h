@@ -139,7 +139,7 @@ POINTERS (epoll_pwait, OUT_MANY (1, 2, struct epoll_event), MAY_IN (4, unsigned 
 POINTERS (timerfd_settime, IN (2, struct itimerspec), MAY_OUT (3, struct itimerspec))
 POINTERS (timerfd_gettime, OUT (1, struct itimerspec))
 
-/* poll.c */
+/* poll.c, select.c */
 POINTERS (poll, OUT_MANY (0, 1, struct pollfd))
 POINTERS (ppoll, OUT_MANY (0, 1, struct pollfd), MAY_IN (2, struct timespec),
           MAY_IN (3, unsigned long))

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* poll and select, built on io_select.
+/* poll, built on io_select.
 
    Each descriptor takes a request.  If this process waits, each request has a reply port of its
    own, in one port set, and poll waits for the first reply.  At the end the reply ports are
@@ -15,8 +15,6 @@
 #include <limits.h>
 #include <poll.h>
 #include <string.h>
-#include <sys/select.h>
-#include <sys/time.h>
 #include <time.h>
 #include <hurd_abi.h>
 #include <hurd/io.h>
@@ -485,7 +483,7 @@ sys_poll (struct pollfd *fds, unsigned long count, int timeout_ms)
   return do_poll (fds, count, timeout_ms < 0 ? FOREVER : timeout_ms * NS_PER_MS, SELECT_UNASKED);
 }
 
-/* ---- ppoll and pselect: another signal mask during the wait */
+/* ---- ppoll: another signal mask during the wait */
 
 static unsigned long
 mask_begin (const unsigned long *mask)
@@ -517,99 +515,19 @@ mask_end (const unsigned long *mask, unsigned long before, long result)
 }
 
 long
+poll_with_mask (struct pollfd *fds, unsigned long count, const struct timespec *timeout,
+                const unsigned long *mask, int unasked)
+{
+  if (is_bad_time (timeout))
+    return -EINVAL;
+  unsigned long before = mask_begin (mask);
+
+  return mask_end (mask, before, do_poll (fds, count, timespec_ns (timeout), unasked));
+}
+
+long
 sys_ppoll (struct pollfd *fds, unsigned long count, const struct timespec *timeout,
            const unsigned long *mask, size_t size)
 {
-  if (is_bad_time (timeout))
-    return -EINVAL;
-  unsigned long before = mask_begin (mask);
-
-  return mask_end (mask, before, do_poll (fds, count, timespec_ns (timeout), SELECT_UNASKED));
-}
-
-/* ---- select: converts the sets to a list of descriptors */
-
-static bool
-is_in (const fd_set *set, int fd)
-{
-  return set && FD_ISSET (fd, set);
-}
-
-static int
-list_sets (int limit, const fd_set *reads, const fd_set *writes, const fd_set *others,
-           struct pollfd *fds)
-{
-  int count = 0;
-
-  for (int fd = 0; fd < limit; fd++)
-    {
-      short events = (is_in (reads, fd) ? POLLIN : 0) | (is_in (writes, fd) ? POLLOUT : 0)
-                     | (is_in (others, fd) ? POLLPRI : 0);
-
-      if (events)
-        fds[count++] = (struct pollfd){ .fd = fd, .events = events };
-    }
-  return count;
-}
-
-static int
-mark (fd_set *set, const struct pollfd *fd, short events)
-{
-  if (!set || !(fd->events & events))
-    return 0;
-  if (fd->revents & (events | POLLERR))
-    return 1;
-  FD_CLR (fd->fd, set);
-  return 0;
-}
-
-static long
-do_select (int limit, fd_set *reads, fd_set *writes, fd_set *others, long timeout_ns)
-{
-  struct pollfd fds[FD_SETSIZE];
-  int count, result, marked = 0;
-
-  if (limit < 0)
-    return -EINVAL;
-  count = list_sets (limit > FD_SETSIZE ? FD_SETSIZE : limit, reads, writes, others, fds);
-  result = do_poll (fds, count, timeout_ns, 0);
-  if (result < 0)
-    return result;
-  for (int i = 0; i < count; i++)
-    if (fds[i].revents & POLLNVAL)
-      return -EBADF;
-  for (int i = 0; i < count; i++)
-    marked += mark (reads, &fds[i], POLLIN) + mark (writes, &fds[i], POLLOUT)
-              + mark (others, &fds[i], POLLPRI);
-  return marked;
-}
-
-long
-sys_select (int limit, fd_set *reads, fd_set *writes, fd_set *others, struct timeval *timeout)
-{
-  struct timespec time;
-
-  if (timeout)
-    time = (struct timespec){ timeout->tv_sec, timeout->tv_usec * 1000 };
-  if (is_bad_time (timeout ? &time : NULL))
-    return -EINVAL;
-  return do_select (limit, reads, writes, others, timespec_ns (timeout ? &time : NULL));
-}
-
-struct mask_argument
-{
-  const unsigned long *mask;
-  size_t size;
-};
-
-long
-sys_pselect6 (int limit, fd_set *reads, fd_set *writes, fd_set *others,
-              const struct timespec *timeout, const struct mask_argument *argument)
-{
-  const unsigned long *mask = argument ? argument->mask : NULL;
-  if (is_bad_time (timeout))
-    return -EINVAL;
-  unsigned long before = mask_begin (mask);
-
-  return mask_end (mask, before, do_select (limit, reads, writes, others, timespec_ns (timeout)));
+  return poll_with_mask (fds, count, timeout, mask, SELECT_UNASKED);
 }
