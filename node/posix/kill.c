@@ -88,7 +88,7 @@ post_to_message_port (int pid, mach_port_t task, mach_port_t proof, const siginf
                        reply, ANSWER_LOOK_MS, MACH_PORT_NULL);
   if (result == MACH_SEND_TIMED_OUT)
     {
-      mach_msg_destroy (&message.request.head);
+      mach_msg_destroy_request (&message.request.head, reply);
       result = HURD_EAGAIN; /* too many signals are waiting */
     }
   else if (result == MACH_RCV_TIMED_OUT)

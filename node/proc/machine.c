@@ -40,9 +40,12 @@ terminate_task (mach_port_t task, mach_msg_timeout_t limit_ms)
     .msgh_id = TASK_TERMINATE,
   };
 
-  return mach_msg (&request, MACH_SEND_MSG | MACH_SEND_TIMEOUT, sizeof request, 0, MACH_PORT_NULL,
-                   limit_ms, MACH_PORT_NULL)
-         != MACH_SEND_TIMED_OUT;
+  if (mach_msg (&request, MACH_SEND_MSG | MACH_SEND_TIMEOUT, sizeof request, 0, MACH_PORT_NULL,
+                limit_ms, MACH_PORT_NULL)
+      != MACH_SEND_TIMED_OUT)
+    return true;
+  mach_port_deallocate (mach_task_self (), request.msgh_remote_port); /* the kernel's copy */
+  return false;
 }
 
 /* The request io_get_openmodes, which any server answers at once.  */

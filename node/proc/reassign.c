@@ -33,7 +33,7 @@ reassign_begin (mach_port_t proc, mach_port_t task, mach_msg_timeout_t limit_ms,
   error = mach_msg (&request.head, MACH_SEND_MSG | MACH_SEND_TIMEOUT, sizeof request, 0,
                     MACH_PORT_NULL, limit_ms, MACH_PORT_NULL);
   if (error == MACH_SEND_TIMED_OUT)
-    mach_msg_destroy (&request.head); /* the kernel has returned the copies of the rights */
+    mach_msg_destroy_request (&request.head, *answer);
   if (error)
     mach_port_mod_refs (mach_task_self (), *answer, MACH_PORT_RIGHT_RECEIVE, -1);
   return error;

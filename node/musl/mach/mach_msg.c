@@ -92,6 +92,17 @@ take_signals (struct posix_thread *self)
     run_handlers (self);
 }
 
+void
+mach_msg_destroy_request (mach_msg_header_t *request, mach_port_t reply_port)
+{
+  mig_dealloc_reply_port (
+      reply_port); /* or the end of the reply right would answer the next call */
+  if (MACH_PORT_VALID (request->msgh_local_port))
+    mach_port_deallocate (mach_task_self (), request->msgh_local_port);
+  request->msgh_local_port = MACH_PORT_NULL;
+  mach_msg_destroy (request);
+}
+
 static mach_msg_return_t
 call_kernel (struct posix_thread *self, mach_msg_header_t *message, mach_msg_option_t option,
              mach_msg_size_t send_size, mach_msg_size_t rcv_size, mach_port_t rcv_name,
@@ -117,7 +128,7 @@ call_kernel (struct posix_thread *self, mach_msg_header_t *message, mach_msg_opt
             return result;
           if (wanted_back (self))
             {
-              mach_msg_destroy (message); /* the kernel gave back what it would have carried */
+              mach_msg_destroy_request (message, rcv_name);
               return result;
             }
           take_signals (self);
@@ -138,7 +149,7 @@ call_kernel (struct posix_thread *self, mach_msg_header_t *message, mach_msg_opt
       else
         {
           if (result == MACH_SEND_TIMED_OUT && limit_ms)
-            mach_msg_destroy (message);
+            mach_msg_destroy_request (message, rcv_name);
           return result;
         }
     }

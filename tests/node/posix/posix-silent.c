@@ -3,11 +3,14 @@
 #define _GNU_SOURCE
 #include <errno.h>
 #include <fcntl.h>
+#include <hurd/io.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <time.h>
 #include "check.h"
+#include "names.h"
+#include "request_limit.h"
 #include "silent.h"
 
 enum {
@@ -231,12 +234,35 @@ test_poll (const char *name, int (*work) (void))
   check (status == 0, name, "status %#x", status);
 }
 
+static void
+test_full_queue (void)
+{
+  mach_port_t server = silent_port ();
+  io_statbuf_t status;
+  unsigned before;
+  int error = 0;
+
+  mach_port_set_qlimit (mach_task_self (), server, 0);
+  time (NULL); /* the first look at the clock takes some rights for good */
+  before = count_names ();
+  for (int i = 0; i < 10; i++)
+    {
+      posix_limit_all_requests (1);
+      error = io_stat (server, &status);
+      posix_limit_all_requests (0);
+    }
+  check (error == MACH_SEND_TIMED_OUT && count_names () <= before,
+         "a request that cannot be sent leaves no right", "error %#x, %u names before, %u after",
+         error, before, count_names ());
+}
+
 int
 main (void)
 {
   setvbuf (stdout, NULL, _IOLBF, 0);
   test_poll ("poll hears a slow server beside a ready descriptor", poll_slow_server);
   test_poll ("time limits and signals end a poll of a silent server", poll_silent_server);
+  test_full_queue ();
   test_stop ();
   test_kill ();
   test_exec ();
