@@ -12,6 +12,12 @@
 #include <hurd.h>
 #include <string.h>
 
+/* Items of requests that another machine does not need.  */
+enum {
+  GETROOT_PARENT = 0, /* the directory above the file server's root */
+  EXEC_OLD_TASK = 1,  /* netmsg there puts a task of its own kernel in this place */
+};
+
 void
 border_init (struct service *service)
 {
@@ -137,19 +143,18 @@ crosses (struct service *service, mach_msg_header_t *message, unsigned index)
   return refuse (message, WIRE_EXDEV);
 }
 
-/* Takes the first right out of MESSAGE, for a file server of another machine: the directory above
-   its root.  The server does not need it to answer.  */
+/* Takes the send right in item number INDEX out of MESSAGE.  */
 static void
-remove_parent (mach_msg_header_t *message)
+keep_back (mach_msg_header_t *message, unsigned index)
 {
   uint8_t *body = (uint8_t *)message + WIRE_HEADER_BYTES;
-  mach_port_t parent = message_send_right (message, 0);
+  mach_port_t right = message_send_right (message, index);
   struct wire_item item;
 
-  if (!MACH_PORT_VALID (parent) || !message_item (message, 0, &item))
+  if (!MACH_PORT_VALID (right) || !message_item (message, index, &item))
     return;
   wire_set_port (body, &item, 0, MACH_PORT_NULL);
-  mach_port_deallocate (mach_task_self (), parent);
+  mach_port_deallocate (mach_task_self (), right);
 }
 
 bool
@@ -169,13 +174,16 @@ border_take (struct service *service, mach_msg_header_t *message)
     case FSYS_GETROOT:
       member = sessions_by_port (service, message->msgh_local_port);
       if (member != NULL && !sees_parents (service, member))
-        remove_parent (message);
+        keep_back (message, GETROOT_PARENT);
       return false;
     default:
       break;
     }
   if (permission_needed (message) == PERMISSION_RUN_ONE
       && (member = sessions_by_port (service, message->msgh_local_port)) != NULL)
-    member->runs_ours_in = member->session;
+    {
+      member->runs_ours_in = member->session;
+      keep_back (message, EXEC_OLD_TASK);
+    }
   return false;
 }
