@@ -17,6 +17,13 @@
 
 #define EXEC_SERVER "/servers/exec"
 
+/* A GNU/Hurd's exec server may give the old task to the peer, or run the program in it.  */
+#ifdef __GLIBC__
+#define PARENT_STAYS_OURS false
+#else
+#define PARENT_STAYS_OURS true
+#endif
+
 enum {
   RIGHTS_BEFORE_PORTS
   = 3, /* the file, the old task and the descriptors come before the array of ports */
@@ -327,7 +334,7 @@ return_parent (struct programs *programs, mach_port_t task)
 {
   mach_port_t none = MACH_PORT_NULL;
 
-  if (mach_ports_register (task, &none, 0) != KERN_SUCCESS
+  if (!PARENT_STAYS_OURS || mach_ports_register (task, &none, 0) != KERN_SUCCESS
       || !__atomic_compare_exchange_n (&programs->spare_parent, &none, task, false,
                                        __ATOMIC_ACQ_REL, __ATOMIC_RELAXED))
     end_parent (task);
