@@ -28,7 +28,9 @@ enum {
   SHORT_WAIT_NS = 100 * NS_PER_MS,       /* a server may need longer to answer */
   ANSWER_LIMIT_NS = 1000 * NS_PER_MS,    /* for a direct question; then the server is late */
   LATE_ANSWER_LIMIT_NS = 20 * NS_PER_MS, /* the same for a late server */
-  RESEND_MS = 10,                        /* after a server had no room for a request */
+  PAUSE_PER_QUESTION
+  = 4,            /* the next direct question waits so many times as long as this one took */
+  RESEND_MS = 10, /* after a server had no room for a request */
 };
 #define LATE_NS (5 * NS_PER_SECOND) /* then a late server gets the whole time again */
 #define FOREVER (-1l)
@@ -352,12 +354,14 @@ ask_directly (struct waited *waited, struct pollfd *fds, unsigned count)
 {
   struct round round = { waited, fds, count, .is_direct = true, .begin_ns = posix_monotonic_ns () };
   int result = run_round (&round);
-  long now_ns = posix_monotonic_ns ();
+  long now_ns = posix_monotonic_ns (), pause_ns = (now_ns - round.begin_ns) * PAUSE_PER_QUESTION;
 
+  if (pause_ns < SHORT_WAIT_NS)
+    pause_ns = SHORT_WAIT_NS;
   for (unsigned i = 0; i < count; i++)
     if (waited[i].types)
       {
-        waited[i].open_port->ask_at_ns = fds[i].revents ? now_ns : now_ns + SHORT_WAIT_NS;
+        waited[i].open_port->ask_at_ns = fds[i].revents ? now_ns : now_ns + pause_ns;
         if (waited[i].question != QUESTION_NONE && now_ns - round.begin_ns >= ANSWER_LIMIT_NS)
           waited[i].open_port->late_until_ns = now_ns + LATE_NS;
       }
