@@ -78,20 +78,33 @@ make_owner (void)
 }
 
 /* Returns the inode number of PORT's file, or INODE_UNKNOWN.  0 if the server is silent for
-   LIMIT_MS.  A LIMIT_MS of 0 is no limit.  */
+   CLOSE_LIMIT_MS.  */
 static uint64_t
-inode_of (mach_port_t port, unsigned limit_ms)
+inode_at_close (mach_port_t port)
 {
   unsigned before_ms = posix_self ()->request_limit_ms;
   io_statbuf_t status;
   int error;
 
-  posix_self ()->request_limit_ms = limit_ms;
+  posix_self ()->request_limit_ms = CLOSE_LIMIT_MS;
   error = PERSISTENT (io_stat (port, &status));
   posix_self ()->request_limit_ms = before_ms;
   if (error == MACH_SEND_TIMED_OUT || error == MACH_RCV_TIMED_OUT)
     return 0;
   return error == 0 && status.st_ino ? status.st_ino : INODE_UNKNOWN;
+}
+
+/* Notes that the process is about to lock the file of OPEN_PORT.  */
+static void
+note_lock (struct open_port *open_port)
+{
+  io_statbuf_t status;
+
+  if (open_port->locked_inode != 0 && open_port->locked_inode != INODE_UNKNOWN)
+    return;
+  open_port->locked_inode = FORSAKABLE (io_stat (open_port->port, &status)) == 0 && status.st_ino
+                                ? status.st_ino
+                                : INODE_UNKNOWN;
 }
 
 static void
@@ -112,7 +125,7 @@ record_locks_close (const struct open_port *closed)
   if (lock_owner == MACH_PORT_NULL || (!inode && !fd_may_have_locked (INODE_UNKNOWN)))
     return;
   if (!inode || inode == INODE_UNKNOWN)
-    inode = inode_of (closed->port, CLOSE_LIMIT_MS);
+    inode = inode_at_close (closed->port);
   if (inode && (closed->locked_inode || fd_may_have_locked (inode)))
     release_locks (closed->port);
 }
@@ -143,9 +156,8 @@ record_lock (struct open_port *open_port, int command, struct flock *lock)
   hurd_command = command == F_GETLK || command == F_OFD_GETLK   ? HURD_F_GETLK64
                  : command == F_SETLK || command == F_OFD_SETLK ? HURD_F_SETLK64
                                                                 : HURD_F_SETLKW64;
-  if (owner != MACH_PORT_NULL && hurd_command != HURD_F_GETLK64 && lock->l_type != F_UNLCK
-      && !open_port->locked_inode)
-    open_port->locked_inode = inode_of (port, 0);
+  if (owner != MACH_PORT_NULL && hurd_command != HURD_F_GETLK64 && lock->l_type != F_UNLCK)
+    note_lock (open_port);
   error = INTERRUPTIBLE_UNLESS (
       !may_wait, file_record_lock (port, hurd_command, &record, owner, MACH_MSG_TYPE_COPY_SEND));
   if (error == HURD_EOPNOTSUPP && owner != MACH_PORT_NULL)
