@@ -373,7 +373,7 @@ commit_deny (struct pages *p, struct page *page, uint64_t count, struct want wan
 static void
 note_refusal (struct pages *p, struct page *page, unsigned place, int32_t error)
 {
-  if (map_is_far (p, page->number))
+  if (map_is_far (p, page->number) && ++p->far_refusals > PAGES_FAR_REFUSALS_KEPT)
     {
       client_refused_beyond (&p->clients[place], page->number, 1);
       p->far_error = error;

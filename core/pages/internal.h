@@ -248,7 +248,8 @@ struct pages
   struct block **blocks; /* NULL where all words are 0 */
   uint32_t blocks_count, chunks_count;
   uint64_t supplied_end; /* the page after the highest one that was ever supplied */
-  int32_t far_error;     /* of the last refusal of a far page; see map_is_far */
+  uint64_t far_refusals; /* see map_is_far */
+  int32_t far_error;     /* of the last one that the map did not keep */
 
   struct set *sets;
   uint32_t sets_size, sets_used, sets_free;
@@ -318,8 +319,9 @@ map_pages (const struct pages *p)
 {
   return (uint64_t)p->chunks_count * CHUNK_PAGES;
 }
-/* Returns whether page NUMBER is far behind all pages that were supplied.  The map keeps no refusal
-   of such a page.  Otherwise each request for a page that does not exist could cost a chunk.  */
+/* Returns whether page NUMBER is far behind all pages that were supplied.  The map keeps only the
+   first refusals of such pages.  Otherwise each request for a page that does not exist could cost a
+   chunk.  */
 static inline bool
 map_is_far (const struct pages *p, uint64_t number)
 {
@@ -380,7 +382,8 @@ void client_forget (struct pages *p, unsigned place, bool lost);
 /* Counts one client less.  After the last one, lost pages are valid again: no client can have seen
    the lost data.  */
 void client_count_down (struct pages *p);
-/* Adds the pages to C's refused range.  One range is enough: it only makes LOCKs shorter.  */
+/* Adds the pages to C's refused range.  In that range LOCKs are shorter, nothing is read or unlocked
+   ahead, and the library's offers are dropped.  */
 void client_refused_beyond (struct client *c, uint64_t first, uint64_t count);
 /* Returns whether SLOT may have been refused page NUMBER, and has not asked for it since.  */
 bool client_was_refused (const struct pages *p, unsigned place, uint64_t number);

@@ -50,7 +50,8 @@
 #define PAGES_LOCK_MAX (UINT64_C (1) << 20) /* pages in one LOCK of a call */
 #define PAGES_AHEAD_MAX 1024u               /* pages in one STORE_READ */
 #define PAGES_REQUEST_PAGES_MAX 1024u       /* pages in one request, unlock or return */
-#define PAGES_WAITING_MAX 16384u /* a client that waits for so many pages may ask for no more */
+#define PAGES_WAITING_MAX 16384u    /* a client that waits for so many pages may ask for no more */
+#define PAGES_FAR_REFUSALS_KEPT 16u /* refusals far behind all supplied pages that the map keeps */
 #define PAGES_NEVER UINT64_MAX
 
 /* Mach's numbers.  */
@@ -187,7 +188,8 @@ enum dr_status pages_offer (struct pages *pages, uint64_t now, uint32_t client, 
                             const struct dr_slice *data, bool precious, bool write_locked);
 
 /* pager_get_error: returns the error with which the page was last refused, or 0 if it was supplied
-   since.  Pages far behind all that were supplied share the last error of any of them.  */
+   since.  After PAGES_FAR_REFUSALS_KEPT refusals far behind all supplied pages, such pages share
+   the last error.  */
 int32_t pages_get_error (const struct pages *pages, uint64_t offset);
 
 /* --- Time ------------------------------------------------------------------------- */

@@ -6,7 +6,8 @@ int32_t
 pages_get_error (const struct pages *p, uint64_t offset)
 {
   uint64_t number = offset / p->config.page_bytes;
-  return map_is_far (p, number) ? p->far_error : map_state (p, number)->error;
+  int32_t error = map_state (p, number)->error;
+  return error == 0 && map_is_far (p, number) ? p->far_error : error;
 }
 
 static uint64_t

@@ -297,6 +297,14 @@ refusals_far_away_cost_nothing (void **state)
   struct harness h;
   start (&h, only_long);
   uint32_t a = join (&h, true);
+  /* The first ones are exact: they say nothing about the pages between them.  */
+  for (uint64_t n = 0; n < PAGES_FAR_REFUSALS_KEPT; n++)
+    {
+      request (&h, a, FAR - 2 * n - 1, PAGES_WRITE);
+      expect_refuse (&h, a, FAR - 2 * n - 1, READ_ONLY);
+      assert_int_equal (pages_get_error (h.pages, (FAR - 2 * n - 1) * PAGE), READ_ONLY);
+      assert_int_equal (pages_get_error (h.pages, (FAR - 2 * n - 2) * PAGE), 0);
+    }
   size_t before = h.in_use;
   for (uint64_t n = STRIDE; n < TRIES * STRIDE; n += 2 * STRIDE)
     {
