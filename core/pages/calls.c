@@ -9,7 +9,7 @@ concerns (const struct state *s, unsigned place, enum call_kind kind)
   return (writer_bit (s) | (kind == CALL_SYNC ? 0 : s->readers)) & bit_of (place);
 }
 
-/* Returns whether SLOT may have been refused pages from FIRST to END for which there is no
+/* Returns whether PLACE may have been refused pages from FIRST to END for which there is no
    record.  */
 static bool
 refused_between (const struct pages *p, unsigned place, uint64_t first, uint64_t end)
@@ -18,7 +18,7 @@ refused_between (const struct pages *p, unsigned place, uint64_t first, uint64_t
   return first < end && first < c->beyond_end && c->beyond < end;
 }
 
-/* Finds the next range with pages that SLOT may have and that matter to the call.  The range is as
+/* Finds the next range with pages that PLACE may have and that matter to the call.  The range is as
    large as possible; *MORE tells whether others follow.
 
    A kernel keeps a mark in the place of a page that it was refused until a thread looks at it,

@@ -90,7 +90,7 @@ hold_begin (struct pages *p, struct page *page, unsigned place)
   page_hold (p, page, p->now + p->config.hold_us);
 }
 
-/* Makes SLOT the writer.  The store's copy, and a read of it under way, are old from now on.  */
+/* Makes PLACE the writer.  The store's copy, and a read of it under way, are old from now on.  */
 static void
 make_writer (struct pages *p, struct page *page, unsigned place, uint8_t certain)
 {
@@ -137,7 +137,7 @@ commit_save (struct pages *p, struct page *page, uint64_t count, struct pages_ac
   return true;
 }
 
-/* Returns the record of a page that may be read ahead for SLOT, or NULL.  Such a page has at most
+/* Returns the record of a page that may be read ahead for PLACE, or NULL.  Such a page has at most
    readers.  */
 static struct page *
 page_ahead (struct pages *p, uint64_t number, unsigned place)
@@ -151,7 +151,7 @@ page_ahead (struct pages *p, uint64_t number, unsigned place)
   return map_activate (p, number);
 }
 
-/* Returns how many pages to read for SLOT at NUMBER.  The window grows while the client reads in
+/* Returns how many pages to read for PLACE at NUMBER.  The window grows while the client reads in
    order: first it doubles, then it grows by a constant, since the client may stop anywhere.  */
 static uint32_t
 window (struct pages *p, unsigned place, uint64_t number)
@@ -165,7 +165,7 @@ window (struct pages *p, unsigned place, uint64_t number)
   return c->window;
 }
 
-/* Returns whether SLOT must confirm offers before more is read ahead.  Each unconfirmed page costs
+/* Returns whether PLACE must confirm offers before more is read ahead.  Each unconfirmed page costs
    a record.  A kernel that reads in order is at most one window behind.  */
 static bool
 lags (const struct pages *p, unsigned place)

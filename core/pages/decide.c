@@ -26,7 +26,7 @@ store_busy (const struct page *page)
   return page->reading || page->writing || page->unlocking;
 }
 
-/* Returns whether SLOT owes an answer that tells what it has of the page.  Anything new for SLOT
+/* Returns whether PLACE owes an answer that tells what it has of the page.  Anything new for PLACE
    must wait until then.  */
 static bool
 in_doubt (const struct pages *p, const struct page *page, unsigned place)

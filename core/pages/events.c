@@ -36,7 +36,7 @@ waiter_pop (struct pages *p, struct page *page)
   waiter_free (p, w);
 }
 
-/* Removes SLOT's waiter if it has the page and WITH_PAGE is set, or if it does not and WITHOUT is
+/* Removes PLACE's waiter if it has the page and WITH_PAGE is set, or if it does not and WITHOUT is
    set.  */
 void
 waiters_remove (struct pages *p, struct page *page, unsigned place, bool with_page, bool without)
@@ -74,7 +74,7 @@ waiters_refuse_next (struct pages *p, unsigned place, struct pages_action *a)
   return false;
 }
 
-/* Records that SLOT has no data of the page.  Its threads that waited for an unlock will ask for
+/* Records that PLACE has no data of the page.  Its threads that waited for an unlock will ask for
    the page.  */
 void
 page_forget_holder (struct pages *p, struct page *page, unsigned place)
@@ -146,7 +146,7 @@ free_waiters (struct pages *p, struct waiter *list)
 }
 
 /* Makes the records of all pages in RANGE.  If WAITERS is set, *LIST gets a waiter for each page
-   where SLOT has none.  False: no memory.  */
+   where PLACE has none.  False: no memory.  */
 static bool
 make_ready (struct pages *p, const struct range *range, unsigned place, bool waiters,
             struct waiter **list)
@@ -174,7 +174,7 @@ make_ready (struct pages *p, const struct range *range, unsigned place, bool wai
   return true;
 }
 
-/* Makes SLOT wait for ACCESS.  If it waits already, it keeps its turn.  */
+/* Makes PLACE wait for ACCESS.  If it waits already, it keeps its turn.  */
 static void
 wait_in_line (struct pages *p, struct page *page, unsigned place, unsigned access, bool has_page,
               struct waiter **list)
@@ -265,7 +265,7 @@ pages_data_request (struct pages *p, uint64_t now, uint32_t client, uint64_t off
   return take_request (p, (unsigned)place, &request) ? DR_OK : DR_NO_MEMORY;
 }
 
-/* Makes SLOT wait for write access, unless the page was taken away or is about to be.  In that case
+/* Makes PLACE wait for write access, unless the page was taken away or is about to be.  In that case
    its threads will ask for the page.  */
 static void
 unlock_page (struct pages *p, struct page *page, unsigned place, struct waiter **list)
@@ -278,7 +278,7 @@ unlock_page (struct pages *p, struct page *page, unsigned place, struct waiter *
   wait_in_line (p, page, place, PAGES_READ | PAGES_WRITE, true, list);
 }
 
-/* Returns whether SLOT alone has page NUMBER, and nothing happens to it.  */
+/* Returns whether PLACE alone has page NUMBER, and nothing happens to it.  */
 static bool
 has_alone (const struct pages *p, unsigned place, uint64_t number)
 {

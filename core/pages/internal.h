@@ -304,7 +304,7 @@ uint32_t set_intern (struct pages *p, const struct state *s);
 void set_drop (struct pages *p, uint32_t index, uint32_t refs);
 /* Returns whether the client at PLACE may write a page that is not active.  */
 bool sets_have_writer (const struct pages *p, unsigned place);
-/* Removes SLOT from all sets.  LOST: its changes are lost.  Cannot fail.  */
+/* Removes PLACE from all sets.  LOST: its changes are lost.  Cannot fail.  */
 void sets_forget_client (struct pages *p, unsigned place, bool lost);
 /* Marks lost pages as valid, when no client is left that could have seen the lost data.  */
 void sets_forgive (struct pages *p);
@@ -368,16 +368,16 @@ void ask_end (struct pages *p, unsigned place, struct ask *ask);
 void ask_answered (struct pages *p, unsigned place, uint64_t number);
 /* Returns when client C must have answered A.  */
 uint64_t ask_deadline (const struct pages *p, const struct client *c, const struct ask *a);
-/* Returns how many pages that SLOT did not ask for are on their way to it.  */
+/* Returns how many pages that PLACE did not ask for are on their way to it.  */
 uint32_t ask_offers (const struct pages *p, unsigned place);
-/* Returns whether a call's LOCK that covers the page is under way to SLOT.  FLUSH: one that takes
+/* Returns whether a call's LOCK that covers the page is under way to PLACE.  FLUSH: one that takes
    the page away; otherwise one that only cleans it.  */
 bool ask_covers (const struct pages *p, unsigned place, uint64_t number, bool flush);
 void client_drop (struct pages *p, unsigned place, enum pages_drop reason);
-/* Returns the next action for SLOT, which is leaving.  The last one is DROP.  */
+/* Returns the next action for PLACE, which is leaving.  The last one is DROP.  */
 void client_leave_next (struct pages *p, unsigned place, struct pages_action *action);
 void client_free (struct pages *p, unsigned place);
-/* Removes SLOT from all records of pages.  LOST: changes that it did not return are lost.  */
+/* Removes PLACE from all records of pages.  LOST: changes that it did not return are lost.  */
 void client_forget (struct pages *p, unsigned place, bool lost);
 /* Counts one client less.  After the last one, lost pages are valid again: no client can have seen
    the lost data.  */
@@ -385,7 +385,7 @@ void client_count_down (struct pages *p);
 /* Adds the pages to C's refused range.  In that range LOCKs are shorter, nothing is read or unlocked
    ahead, and the library's offers are dropped.  */
 void client_refused_beyond (struct client *c, uint64_t first, uint64_t count);
-/* Returns whether SLOT may have been refused page NUMBER, and has not asked for it since.  */
+/* Returns whether PLACE may have been refused page NUMBER, and has not asked for it since.  */
 bool client_was_refused (const struct pages *p, unsigned place, uint64_t number);
 
 /* --- places.c ---------------------------------------------------------------- */
@@ -413,9 +413,9 @@ void waiters_remove (struct pages *p, struct page *page, unsigned place, bool wi
 void waiter_pop (struct pages *p, struct page *page);
 bool client_refuse (struct pages *p, unsigned place, uint64_t offset, uint64_t length,
                     int32_t error);
-/* Returns the next refusal of a page for which SLOT waits.  False: it waits for none.  */
+/* Returns the next refusal of a page for which PLACE waits.  False: it waits for none.  */
 bool waiters_refuse_next (struct pages *p, unsigned place, struct pages_action *action);
-/* Serves the requests that SLOT made before it had its place.  */
+/* Serves the requests that PLACE made before it had its place.  */
 void requests_take_up (struct pages *p, unsigned place);
 
 /* --- decide.c -------------------------------------------------------------------- */
@@ -455,9 +455,9 @@ const struct dr_slice *page_data (const struct page *page);
    changed.  */
 bool page_commit (struct pages *p, struct page *page, struct want want,
                   struct pages_action *action);
-/* Notes that SLOT asks for page NUMBER, and whether it nears the end of what was read ahead.  */
+/* Notes that PLACE asks for page NUMBER, and whether it nears the end of what was read ahead.  */
 void read_on_note (struct pages *p, unsigned place, uint64_t number);
-/* Returns the next STORE_READ ahead for SLOT, if it is time for it.  */
+/* Returns the next STORE_READ ahead for PLACE, if it is time for it.  */
 bool read_on_next (struct pages *p, unsigned place, struct pages_action *action);
 
 /* --- calls.c ----------------------------------------------------------------------- */
@@ -465,11 +465,11 @@ bool read_on_next (struct pages *p, unsigned place, struct pages_action *action)
 /* Returns one action of a call, if there is any.  */
 bool calls_next (struct pages *p, struct pages_action *action);
 void calls_note_error (struct pages *p, uint64_t number, int32_t error);
-/* Records that SLOT has given up all its pages in the range.  */
+/* Records that PLACE has given up all its pages in the range.  */
 void range_forget_holder (struct pages *p, uint64_t first, uint64_t count, unsigned place);
-/* Asks SLOT to return all its pages.  False: no memory.  */
+/* Asks PLACE to return all its pages.  False: no memory.  */
 bool calls_return_all (struct pages *p, unsigned place);
-/* Returns the next LOCK that takes pages from SLOT, which is silent and leaves.  */
+/* Returns the next LOCK that takes pages from PLACE, which is silent and leaves.  */
 bool calls_take_next (struct pages *p, unsigned place, struct pages_action *action);
 
 #endif

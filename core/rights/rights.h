@@ -299,8 +299,8 @@ enum rights_action_kind {
      to each slice's buffer that is not NULL.  The array is valid until the next rights_next.
      If the link returns DR_LIMIT, keep the frame and all later ones of this session, in order,
      and call rights_session_blocked.  The driver may close the session of a peer for which it
-     keeps too much.  `lazy`: nobody waits for the frame, so it may wait some milliseconds for
-     the next one.  */
+     keeps too much.  `lazy`: the frame is not urgent, so it may wait some milliseconds for the
+     next one.  */
   RIGHTS_SEND = 1,
   /* Connect to `key` at `address`.  If the address is empty, connect only if the driver knows one.
      Answer with rights_session_up or rights_connect_failed.  */

@@ -214,8 +214,8 @@ signal_pending_forget_thread (struct posix_thread *thread)
 
 static struct pending *kept;
 
-/* A child has no pending signals.  If its parent has not taken a group's signal yet, the child was
-   not forked because of it, and may still get it.  */
+/* A child has no pending signals.  If its parent has not taken a group's signal yet, the child may
+   still get it.  */
 static void
 begin_child (void)
 {

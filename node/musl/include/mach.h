@@ -68,8 +68,8 @@ int mach_port_has_no_senders (mach_port_t port);
 
 /* Frees all rights and all out-of-line memory of a received message.  */
 void mach_msg_destroy (mach_msg_header_t *message);
-/* The same for a request that the kernel gave back unsent, and for its reply right. If REPLY_PORT is
-   the thread's port for MIG's replies, the thread gets a new one.  */
+/* The same for a request that the kernel gave back unsent, and for its reply right.  If REPLY_PORT
+   is the thread's port for MIG's replies, the thread gets a new one.  */
 void mach_msg_destroy_request (mach_msg_header_t *request, mach_port_t reply_port);
 /* Frees only the out-of-line memory. Call it for a request whose routine has taken the rights and
    answers later (MIG_NO_REPLY): MIG's stubs free the memory only for routines that succeed.  */

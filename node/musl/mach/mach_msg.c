@@ -95,8 +95,8 @@ take_signals (struct posix_thread *self)
 void
 mach_msg_destroy_request (mach_msg_header_t *request, mach_port_t reply_port)
 {
-  mig_dealloc_reply_port (
-      reply_port); /* or the end of the reply right would answer the next call */
+  /* The port goes first.  Otherwise the end of the reply right would answer the next request.  */
+  mig_dealloc_reply_port (reply_port);
   if (MACH_PORT_VALID (request->msgh_local_port))
     mach_port_deallocate (mach_task_self (), request->msgh_local_port);
   request->msgh_local_port = MACH_PORT_NULL;
