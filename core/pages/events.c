@@ -265,8 +265,8 @@ pages_data_request (struct pages *p, uint64_t now, uint32_t client, uint64_t off
   return take_request (p, (unsigned)place, &request) ? DR_OK : DR_NO_MEMORY;
 }
 
-/* Makes PLACE wait for write access, unless the page was taken away or is about to be.  In that case
-   its threads will ask for the page.  */
+/* Makes PLACE wait for write access, unless the page was taken away or is about to be.  In that
+   case its threads will ask for the page.  */
 static void
 unlock_page (struct pages *p, struct page *page, unsigned place, struct waiter **list)
 {

@@ -302,6 +302,7 @@ refusals_far_away_cost_nothing (void **state)
     {
       request (&h, a, FAR - 2 * n - 1, PAGES_WRITE);
       expect_refuse (&h, a, FAR - 2 * n - 1, READ_ONLY);
+      expect_nothing (&h);
       assert_int_equal (pages_get_error (h.pages, (FAR - 2 * n - 1) * PAGE), READ_ONLY);
       assert_int_equal (pages_get_error (h.pages, (FAR - 2 * n - 2) * PAGE), 0);
     }
