@@ -57,6 +57,10 @@ refused (const char *node)
       return fail (STATUS_NO_NODE, node,
                    "this node may not run programs there; in its authorized_peers, our line needs "
                    "run=N and no ro");
+    case EROFS:
+      return fail (STATUS_NO_NODE, node,
+                   "it may only read here, and a program needs more; remove ro from its line in "
+                   "our authorized_peers");
     case EAGAIN:
       return fail (
           STATUS_NO_NODE, node,
@@ -159,7 +163,7 @@ run (const char *node, char **words)
     execute_shell ("eval \"$*\"", words); /* ssh joins its words, too */
   if (errno == ENOEXEC && is_text (words[0]))
     execute_shell ("exec \"$@\"", words);
-  if (errno == EPERM || errno == EHOSTDOWN || errno == ENOSYS || errno == EAGAIN)
+  if (errno == EPERM || errno == EHOSTDOWN || errno == ENOSYS || errno == EAGAIN || errno == EROFS)
     return refused (node);
   if (errno == ENOEXEC)
     return fail (STATUS_NOT_RUNNABLE, words[0],

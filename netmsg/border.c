@@ -179,11 +179,13 @@ border_take (struct service *service, mach_msg_header_t *message)
     default:
       break;
     }
-  if (permission_needed (message) == PERMISSION_RUN_ONE
-      && (member = sessions_by_port (service, message->msgh_local_port)) != NULL)
-    {
-      member->runs_ours_in = member->session;
-      keep_back (message, EXEC_OLD_TASK);
-    }
+  if (permission_needed (message) != PERMISSION_RUN_ONE
+      || (member = sessions_by_port (service, message->msgh_local_port)) == NULL)
+    return false;
+  /* The program could not reach its process server from there, so it would end at once.  */
+  if (member->peer->read_only)
+    return refuse (message, WIRE_EROFS);
+  member->runs_ours_in = member->session;
+  keep_back (message, EXEC_OLD_TASK);
   return false;
 }
