@@ -109,24 +109,37 @@ name_program (process_t proc, struct process_facts *facts)
 }
 
 /* --- all processes.  A process can keep the thread that looks at it waiting.  Then another thread
-   looks at the next ones.  --- */
+   looks at the next ones.  Each node has threads of its own, so a silent one delays no other.  --- */
 
 enum {
   STALLED_MS = 100, /* if no process is done for so long, one more thread helps */
   READERS_MAX = 64, /* threads that look at tasks; more processes are listed by their names only */
+  FAR_THREADS = 4,  /* begin with the processes of another node */
 };
 
 /* Of the whole program: threads that were left behind still count.  */
 static unsigned readers;
+
+/* A node on which processes of the listing run.  */
+struct site
+{
+  struct listing *listing;
+  char name[PROCESS_NODE_BYTES]; /* empty: the home node */
+  unsigned next;                 /* its processes before this index have been taken by a thread */
+  unsigned threads;
+  bool answers;
+};
 
 struct listing
 {
   pthread_mutex_t lock;
   pthread_cond_t answered;
   process_t proc;
-  unsigned next, done; /* processes that somebody looks at or has looked at; that are done */
+  unsigned done; /* processes */
   unsigned threads;
   bool abandoned; /* the last thread frees the listing */
+  unsigned site_count;
+  struct site *sites; /* has room for one for each process */
   unsigned count;
   struct process_facts facts[];
 };
@@ -137,37 +150,36 @@ free_listing (struct listing *listing)
   mach_port_deallocate (mach_task_self (), listing->proc);
   pthread_cond_destroy (&listing->answered);
   pthread_mutex_destroy (&listing->lock);
+  free (listing->sites);
   free (listing);
 }
 
 static void
-store (struct listing *listing, unsigned index, const struct process_facts *facts)
+store (struct site *site, unsigned index, const struct process_facts *facts)
 {
-  pthread_mutex_lock (&listing->lock);
-  listing->facts[index] = *facts;
-  pthread_mutex_unlock (&listing->lock);
+  pthread_mutex_lock (&site->listing->lock);
+  site->listing->facts[index] = *facts;
+  site->answers = true;
+  pthread_mutex_unlock (&site->listing->lock);
 }
 
 static void
-look (struct listing *listing, unsigned index, struct process_facts facts)
+look (struct site *site, unsigned index, struct process_facts facts)
 {
-  process_t process = MACH_PORT_NULL, proc = listing->proc;
+  process_t process = MACH_PORT_NULL, proc = site->listing->proc;
   task_t task = MACH_PORT_NULL;
-  int orphaned;
 
-  proc_getpgrp (proc, facts.pid, &facts.group);
-  if (proc_pid2proc (proc, facts.pid, &process) == 0)
-    proc_getpids (process, &facts.pid, &facts.parent, &orphaned);
-  store (listing, index, &facts);
-  if (proc_pid2task (proc, facts.pid, &task) == 0 && MACH_PORT_VALID (task))
+  if (proc_pid2proc (proc, facts.pid, &process) == 0 && proc_pid2task (proc, facts.pid, &task) == 0
+      && MACH_PORT_VALID (task))
     {
       /* The task may be any port, whose owner never answers.  */
       if (__atomic_add_fetch (&readers, 1, __ATOMIC_RELAXED) <= READERS_MAX)
         {
           look_at_task (task, &facts);
           name_program (proc, &facts); /* its node has answered */
+          store (site, index, &facts);
           read_arguments (process, task, facts.command);
-          store (listing, index, &facts);
+          store (site, index, &facts);
         }
       __atomic_sub_fetch (&readers, 1, __ATOMIC_RELAXED);
     }
@@ -177,24 +189,38 @@ look (struct listing *listing, unsigned index, struct process_facts facts)
     mach_port_deallocate (mach_task_self (), task);
 }
 
+/* Moves on to the next process of SITE that no thread has taken.  False: there is none.  Called
+   with the lock held.  */
+static bool
+find_next (struct site *site)
+{
+  const struct listing *listing = site->listing;
+
+  while (site->next < listing->count && strcmp (listing->facts[site->next].node, site->name) != 0)
+    site->next++;
+  return site->next < listing->count;
+}
+
 static void *
 look_at_next (void *argument)
 {
-  struct listing *listing = argument;
+  struct site *site = argument;
+  struct listing *listing = site->listing;
   bool last;
 
   pthread_mutex_lock (&listing->lock);
-  while (listing->next < listing->count && !listing->abandoned)
+  while (find_next (site) && !listing->abandoned)
     {
-      unsigned index = listing->next++;
+      unsigned index = site->next++;
       struct process_facts facts = listing->facts[index];
 
       pthread_mutex_unlock (&listing->lock);
-      look (listing, index, facts);
+      look (site, index, facts);
       pthread_mutex_lock (&listing->lock);
       listing->done++;
       pthread_cond_signal (&listing->answered);
     }
+  site->threads--;
   last = --listing->threads == 0 && listing->abandoned;
   pthread_mutex_unlock (&listing->lock);
   if (last)
@@ -204,38 +230,81 @@ look_at_next (void *argument)
 
 /* Called with the lock held.  */
 static void
-add_thread (struct listing *listing)
+add_thread (struct site *site)
 {
   pthread_t thread;
 
-  if (pthread_create (&thread, NULL, look_at_next, listing) != 0)
+  if (pthread_create (&thread, NULL, look_at_next, site) != 0)
     return;
   pthread_detach (thread);
-  listing->threads++;
+  site->threads++;
+  site->listing->threads++;
 }
 
-/* Notes where each process runs, and starts one thread for this node and one for each process on
-   another node.  Called with the lock held.  */
+/* Returns the site of the node NAME, which is made if it is new.  */
+static struct site *
+site_of (struct listing *listing, const char *name)
+{
+  struct site *site = listing->sites;
+
+  while (site < listing->sites + listing->site_count && strcmp (site->name, name) != 0)
+    site++;
+  if (site == listing->sites + listing->site_count)
+    {
+      *site = (struct site){ .listing = listing, .answers = name[0] == '\0' };
+      strcpy (site->name, name);
+      listing->site_count++;
+    }
+  return site;
+}
+
+/* Notes what the process server PROC knows about the process PID.  */
+static void
+ask_server (process_t proc, pid_t pid, struct process_facts *facts)
+{
+  string_t node = "";
+  process_t process;
+  int orphaned;
+
+  facts->pid = pid;
+  if (proc_get_machine (proc, pid, node) == 0)
+    snprintf (facts->node, sizeof facts->node, "%s", node);
+  name_program (proc, facts);
+  proc_getpgrp (proc, pid, &facts->group);
+  if (proc_pid2proc (proc, pid, &process) != 0)
+    return;
+  proc_getpids (process, &facts->pid, &facts->parent, &orphaned);
+  mach_port_deallocate (mach_task_self (), process);
+}
+
+/* Starts the threads of all nodes.  Called with the lock held.  */
 static void
 look_at_all (struct listing *listing, const pid_t *pids)
 {
-  string_t node = "";
-
   for (unsigned i = 0; i < listing->count; i++)
     {
-      struct process_facts *facts = &listing->facts[i];
+      struct site *site;
 
-      facts->pid = pids[i];
-      if (proc_get_machine (listing->proc, pids[i], node) == 0)
-        snprintf (facts->node, sizeof facts->node, "%s", node);
-      name_program (listing->proc, facts);
-      if (facts->node[0])
-        {
-          strcat (strcpy (facts->command, "does not answer: "), facts->node);
-          add_thread (listing);
-        }
+      ask_server (listing->proc, pids[i], &listing->facts[i]);
+      site = site_of (listing, listing->facts[i].node);
+      if (site->threads < (site->name[0] ? FAR_THREADS : 1))
+        add_thread (site);
     }
-  add_thread (listing);
+}
+
+/* Says so in place of the command, for each process on a node that has left all threads waiting.
+   Called with the lock held.  */
+static void
+mark_silent (struct listing *listing)
+{
+  for (struct process_facts *facts = listing->facts; facts < listing->facts + listing->count;
+       facts++)
+    {
+      const struct site *site = site_of (listing, facts->node);
+
+      if (!site->answers && site->threads > 0)
+        strcat (strcpy (facts->command, "does not answer: "), site->name);
+    }
 }
 
 static int64_t
@@ -257,9 +326,11 @@ wait_for_all (struct listing *listing, unsigned patience_ms)
     {
       struct timespec until = time_in_ms (STALLED_MS);
 
-      if (pthread_cond_timedwait (&listing->answered, &listing->lock, &until) != 0
-          && listing->next < listing->count)
-        add_thread (listing);
+      if (pthread_cond_timedwait (&listing->answered, &listing->lock, &until) == 0)
+        continue;
+      for (struct site *site = listing->sites; site < listing->sites + listing->site_count; site++)
+        if (site->answers && find_next (site))
+          add_thread (site);
     }
 }
 
@@ -268,8 +339,11 @@ make_listing (process_t proc, unsigned count)
 {
   struct listing *listing = calloc (1, sizeof *listing + count * sizeof listing->facts[0]);
 
-  if (listing == NULL)
-    return NULL;
+  if (listing == NULL || (listing->sites = malloc (count * sizeof *listing->sites)) == NULL)
+    {
+      free (listing);
+      return NULL;
+    }
   pthread_mutex_init (&listing->lock, NULL);
   timed_condition_init (&listing->answered);
   mach_port_mod_refs (mach_task_self (), proc, MACH_PORT_RIGHT_SEND, 1);
@@ -298,6 +372,7 @@ processes_look (process_t proc, unsigned patience_ms, struct process_facts **fac
       pthread_mutex_lock (&listing->lock);
       look_at_all (listing, pids);
       wait_for_all (listing, patience_ms);
+      mark_silent (listing);
       memcpy ((void *)copy, listing->facts, pid_count * sizeof **facts);
       listing->abandoned = true;
       last = listing->threads == 0;
