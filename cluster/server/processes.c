@@ -31,7 +31,8 @@ enum {
   PROCESSES_FIRST = 480300,
   PROCESSES_LAST = 480399,
   SIGNAL_EVERYWHERE = 480002,
-  REQUESTS_MAX = 32, /* at the same time */
+  REQUESTS_MAX = 32,  /* at the same time */
+  QUESTIONS_MAX = 64, /* that one node has not answered; then it counts as down */
   REPLY_BYTES = 8192,
   LOOK_MS = 1000,      /* for processes that run on other nodes */
   PATIENCE_SECONDS = 2 /* for the answers of all nodes to a signal */
@@ -162,9 +163,44 @@ struct broadcast
 
 struct question
 {
+  struct question *next;
   struct broadcast *broadcast;
   char node[NODE_NAME_BYTES];
 };
+
+/* A broadcast ends with the answer of the process's home.  Its threads for silent nodes stay.  */
+static struct question *questions;
+static pthread_mutex_t questions_lock = PTHREAD_MUTEX_INITIALIZER;
+
+/* Lists QUESTION as unanswered.  False: its node has too many already.  */
+static bool
+add_question (struct question *question)
+{
+  unsigned count = 0;
+
+  pthread_mutex_lock (&questions_lock);
+  for (const struct question *other = questions; other != NULL; other = other->next)
+    count += strcmp (other->node, question->node) == 0;
+  if (count < QUESTIONS_MAX)
+    {
+      question->next = questions;
+      questions = question;
+    }
+  pthread_mutex_unlock (&questions_lock);
+  return count < QUESTIONS_MAX;
+}
+
+static void
+remove_question (const struct question *question)
+{
+  struct question **link = &questions;
+
+  pthread_mutex_lock (&questions_lock);
+  while (*link != question)
+    link = &(*link)->next;
+  *link = question->next;
+  pthread_mutex_unlock (&questions_lock);
+}
 
 static int
 ask (const struct question *question)
@@ -223,6 +259,7 @@ ask_node (void *argument)
 
   posix_limit_requests (SILENCE_MS);
   result = ask (question);
+  remove_question (question);
   free (question);
   pthread_mutex_lock (&broadcast->lock);
   if (rank (result) > rank (broadcast->result))
@@ -235,26 +272,40 @@ ask_node (void *argument)
   return NULL;
 }
 
+static bool
+start_question (struct question *question)
+{
+  pthread_t thread;
+
+  if (!add_question (question))
+    return false;
+  if (pthread_create (&thread, NULL, ask_node, question) != 0)
+    {
+      remove_question (question);
+      return false;
+    }
+  pthread_detach (thread);
+  return true;
+}
+
+/* A node that cannot be asked counts as down: it may be the home of the process.  */
 static void
 start_to_ask (struct broadcast *broadcast, const char *node)
 {
-  struct question *question = malloc (sizeof *question);
-  pthread_t thread;
+  struct question *question = strlen (node) < NODE_NAME_BYTES ? malloc (sizeof *question) : NULL;
 
-  if (question == NULL || strlen (node) >= sizeof question->node)
+  if (question != NULL)
+    {
+      question->broadcast = broadcast;
+      strcpy (question->node, node);
+    }
+  if (question != NULL && start_question (question))
+    broadcast->missing++;
+  else
     {
       free (question);
-      return;
+      broadcast->result = HURD_EHOSTDOWN;
     }
-  question->broadcast = broadcast;
-  strcpy (question->node, node);
-  if (pthread_create (&thread, NULL, ask_node, question) != 0)
-    {
-      free (question);
-      return;
-    }
-  pthread_detach (thread);
-  broadcast->missing++;
 }
 
 static void

@@ -110,7 +110,10 @@ on 1 'on node2 sh -c "exec 3>/n/node2/tmp/held; flock 3; on node3 sh -c \"sleep 
 passes "node 2 runs a program of node 1" within 20 runs 2 1
 passes "node 3 runs one that node 2 asked for" within 20 runs 3 1
 passes "they hold a lock on node 2" on 2 '! flock -n /tmp/held true'
+living=$(on 3 'pidof spread')
 cluster kill 1
+threads=$(on 2 "for i in \$(seq 100); do kill -0 $living || exit; done; ps -p \$(pidof spread)" | awk '/hurd.spread/ { print $4 }')
+passes "100 signals do not leave 100 threads waiting for a dead node" test "$threads" -lt 80
 passes "node 1 dies, and the program on node 2 ends" within $((peer_timeout_s + slack_s)) runs 2 0
 passes "... and the one on node 3" within $((slack_s + 2)) runs 3 0
 passes "no task is left" within $((slack_s + 2)) on 2 'flock -n /tmp/held true'
