@@ -4,8 +4,9 @@
    The task that executes the program stays alive and waits. If the node is lost, the process server
    gives the process back to this task, which executes the program again. The rights of the lost
    program have ended by then, so it cannot do anything to the files any more, even if its node
-   still runs. The positions in open files are as they were at the first start. All else that the
-   lost program did stays done.  */
+   still runs. The positions in open files are as they were at the first start. The common output
+   keeps its position, because other programs have written there meanwhile.  All else that the lost
+   program did stays done.  */
 #define _GNU_SOURCE
 #include "files.h"
 #include "process.h"
@@ -22,7 +23,9 @@ repeat_prepare (void)
   if (!spread_repeats || proc_keep_task (posix_process.proc, true))
     return false;
   for (int fd = 0; fd < FD_MAX; fd++)
-    positions[fd] = fd_close_on_exec (fd, -1) == 0 ? sys_lseek (fd, 0, SEEK_CUR) : -1;
+    positions[fd] = fd_close_on_exec (fd, -1) == 0 && !spread_is_common_output (fd)
+                        ? sys_lseek (fd, 0, SEEK_CUR)
+                        : -1;
   return true;
 }
 

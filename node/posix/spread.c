@@ -12,6 +12,7 @@
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 #include <hurd.h>
 #include <hurd/process_identity.h>
 #include <hurd/spread.h>
@@ -20,16 +21,41 @@ enum { SLOT_LIMIT_MS = 70000 }; /* the server answers after a minute at the late
 
 static struct
 {
-  mach_port_t server; /* null: programs run where this one does */
-  bool is_first;      /* this program itself was asked for by `spread`, and stays here */
+  mach_port_t server;      /* null: programs run where this one does */
+  bool is_first;           /* this program itself was asked for by `spread`, and stays here */
+  unsigned output, errors; /* serials of the open ports that it began with as descriptors 1 and 2 */
 } spread;
 
 bool spread_repeats;
+
+/* Returns 0 if FD is not open.  */
+static unsigned
+serial_of (int fd)
+{
+  struct open_port *open_port = fd_get_named (fd);
+  unsigned serial = open_port ? open_port->serial : 0;
+
+  if (open_port)
+    open_port_put_unused (open_port);
+  return serial;
+}
 
 void
 spread_start (mach_port_t server)
 {
   spread.server = server;
+  if (!MACH_PORT_VALID (server))
+    return;
+  spread.output = serial_of (STDOUT_FILENO);
+  spread.errors = serial_of (STDERR_FILENO);
+}
+
+bool
+spread_is_common_output (int fd)
+{
+  unsigned serial = serial_of (fd);
+
+  return serial == spread.output || serial == spread.errors;
 }
 
 int

@@ -17,6 +17,9 @@ struct seat
 
 /* Called at the start of a program.  SERVER is the right that the program got, or null.  */
 void spread_start (mach_port_t server);
+/* Returns whether the open descriptor FD is the standard output or error that this program began
+   with.  All programs that it places may write there at the same time.  */
+bool spread_is_common_output (int fd);
 /* Returns the right that the program in SEAT gets, or null.  The right stays ours.  */
 mach_port_t spread_to_hand_on (const struct seat *seat);
 /* Returns whether the program PATH is a make, or a command by which one make starts another.
