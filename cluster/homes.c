@@ -17,8 +17,6 @@
 #define NODES "/n" /* a directory with the root directory of each node, by name */
 #define SERVER "/servers/spread"
 
-enum { HOMES_MAX = 256 };
-
 static struct home homes[HOMES_MAX], answers[HOMES_MAX]; /* threads write to `answers` */
 static unsigned count, missing;
 static mach_port_t own;

@@ -9,6 +9,8 @@
 
 enum home_state { HOME_SILENT, HOME_ANSWERED, HOME_REFUSES, HOME_DOWN };
 
+enum { HOMES_MAX = 256 };
+
 struct home
 {
   char name[NAME_MAX + 1]; /* below /n */

@@ -6,12 +6,16 @@
 #include <errno.h>
 #include <hurd.h>
 #include <hurd/process.h>
+#include <pthread.h>
+#include <request_limit.h>
 #include <signal.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
+
+enum { HOME_LIMIT_MS = 20000 }; /* for all signals to one other node */
 
 static const char help[]
     = "usage: killall [-q] [-SIGNAL | -s SIGNAL] PROGRAM...\n"
@@ -61,22 +65,62 @@ runs (process_t proc, pid_t pid, const char *name)
   return strcmp (slash ? slash + 1 : file, name) == 0;
 }
 
-static bool
-signal_elsewhere (const struct home *home, const char *name, int signal)
+/* The signals for the processes of one other home node.  */
+struct errand
 {
+  const struct home *home;
+  const char *name;
+  int signal;
+  pthread_t thread;
+  bool has_thread, found;
+};
+
+static void *
+signal_home (void *argument)
+{
+  struct errand *errand = argument;
+  const struct home *home = errand->home;
+  int error = 0;
+
+  posix_limit_all_requests (HOME_LIMIT_MS);
+  for (unsigned i = 0; i < home->count && error != ETIMEDOUT; i++)
+    if (strcmp (home->processes[i].program, errand->name) == 0)
+      {
+        error = home_signal (home, home->processes[i].pid, errand->signal);
+        if (error == 0)
+          errand->found = true;
+        else if (error == ETIMEDOUT)
+          fprintf (stderr, "killall: %s is too slow; %s may still run there\n", home->name,
+                   errand->name);
+        else if (error != ESRCH)
+          fprintf (stderr, "killall: %s, process %d of %s: %s\n", errand->name,
+                   home->processes[i].pid, home->name, strerror (error));
+      }
+  posix_limit_all_requests (0);
+  return NULL;
+}
+
+/* Each node has its own thread, so a slow one delays no signal to the others.  */
+static bool
+signal_elsewhere (const struct home *homes, unsigned count, const char *name, int signal)
+{
+  struct errand errands[HOMES_MAX];
   bool found = false;
 
-  for (unsigned i = 0; i < home->count; i++)
-    if (strcmp (home->processes[i].program, name) == 0)
-      {
-        int error = home_signal (home, home->processes[i].pid, signal);
-
-        if (error == 0)
-          found = true;
-        else if (error != ESRCH)
-          fprintf (stderr, "killall: %s, process %d of %s: %s\n", name, home->processes[i].pid,
-                   home->name, strerror (error));
-      }
+  for (unsigned i = 0; i < count; i++)
+    {
+      errands[i] = (struct errand){ &homes[i], name, signal };
+      errands[i].has_thread
+          = pthread_create (&errands[i].thread, NULL, signal_home, &errands[i]) == 0;
+      if (!errands[i].has_thread)
+        signal_home (&errands[i]);
+    }
+  for (unsigned i = 0; i < count; i++)
+    {
+      if (errands[i].has_thread)
+        pthread_join (errands[i].thread, NULL);
+      found |= errands[i].found;
+    }
   return found;
 }
 
@@ -104,8 +148,7 @@ signal_program (process_t proc, const pid_t *pids, unsigned count, const char *n
           fprintf (stderr, "killall: %s %s; its processes get no signal\n", homes[i].name,
                    home_problem (&homes[i]));
     }
-  for (unsigned i = 0; i < home_count; i++)
-    found = signal_elsewhere (&homes[i], name, signal) || found;
+  found |= signal_elsewhere (homes, home_count, name, signal);
   if (!found && !quiet)
     fprintf (stderr, "killall: %s: no process runs this program; ps lists all\n", name);
   return found;
