@@ -198,13 +198,15 @@ port_command (struct open_port *open_port, int command, long argument)
     case F_SETFL:
       return set_flags (port, argument);
     case F_GETLK:
+    case F_OFD_GETLK:
+      if (!posix_guarded_write_all ((void *)argument, sizeof (struct flock)))
+        return -EFAULT;
+      return record_lock (open_port, command, (struct flock *)argument);
     case F_SETLK:
     case F_SETLKW:
-    case F_OFD_GETLK:
     case F_OFD_SETLK:
     case F_OFD_SETLKW:
-      if (!posix_guarded_write ((void *)argument)
-          || !posix_guarded_write ((char *)argument + sizeof (struct flock) - 1))
+      if (!posix_guarded_read_all ((void *)argument, sizeof (struct flock)))
         return -EFAULT;
       return record_lock (open_port, command, (struct flock *)argument);
     case F_GETOWN:

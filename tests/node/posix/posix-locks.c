@@ -85,6 +85,28 @@ test_open_files (void)
   close (two);
 }
 
+/* Only a question about a lock writes to its description.  */
+static void
+test_constant_description (void)
+{
+  static const struct flock all = { .l_type = F_WRLCK }, none = { .l_type = F_UNLCK };
+  static const int commands[] = { F_SETLK, F_SETLKW, F_OFD_SETLK, F_OFD_SETLKW };
+  int fd = open (name, O_RDWR);
+
+  for (unsigned i = 0; i < sizeof commands / sizeof *commands; i++)
+    {
+      check (fcntl (fd, commands[i], &all) == 0 && holder_for_others (fd) != 0
+                 && fcntl (fd, commands[i], &none) == 0,
+             "a-lock-from-read-only-memory", "command %d, errno %d", commands[i], errno);
+      check (fcntl (fd, commands[i], NULL) < 0 && errno == EFAULT, "no-lock-from-missing-memory",
+             "command %d, errno %d", commands[i], errno);
+    }
+  check (fcntl (fd, F_GETLK, &all) < 0 && errno == EFAULT && fcntl (fd, F_OFD_GETLK, &all) < 0
+             && errno == EFAULT,
+         "no-answer-into-read-only-memory", "errno %d", errno);
+  close (fd);
+}
+
 /* Starts a process that locks a byte, and then waits for the lock of the next one.  With PROGRAM it
    executes that program in between.  */
 static pid_t
@@ -294,6 +316,7 @@ main (int argc, char **argv)
   close (open (name, O_RDWR | O_CREAT | O_TRUNC, 0600));
   test_owner ();
   test_open_files ();
+  test_constant_description ();
   test_ends (argv[0]);
   test_failed_exec (argv[0]);
   test_dead_waiter ();
