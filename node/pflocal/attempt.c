@@ -339,8 +339,8 @@ attempt_select (struct parked *request)
 {
   const struct socket *socket = request->socket;
   int ready = request->flags & HURD_SELECT_ENDS ? socket_hangup (socket) : 0;
-  /* At the end of a pipe, a client that asks for hangups gets HANGUP without READ.  */
-  bool ended = ready && (socket->is_pipe || socket->end) && socket->in && !socket->in->first;
+  /* At the end of a pipe, a client that asks for hangups gets HANGUP or ERROR without READ.  */
+  bool ended = ready && (socket->is_pipe || socket->end) && !(socket->in && socket->in->first);
   if ((request->flags & HURD_SELECT_READ) && !ended && socket_ready_to_read (socket))
     ready |= HURD_SELECT_READ;
   if ((request->flags & HURD_SELECT_WRITE) && socket_ready_to_write (socket))

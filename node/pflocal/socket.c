@@ -379,6 +379,12 @@ socket_hangup (const struct socket *socket)
   return socket->connected && !reads && !writes ? HURD_SELECT_HANGUP : 0;
 }
 
+static bool
+is_writing_end (const struct socket *socket)
+{
+  return socket->end ? !socket->in : socket->is_pipe && socket->in && socket->in->reader_gone;
+}
+
 bool
 socket_ready_to_read (const struct socket *socket)
 {
@@ -386,9 +392,10 @@ socket_ready_to_read (const struct socket *socket)
     return counter_is_readable (socket->counter);
   if (socket->listening)
     return socket->backlog_count;
+  if (is_writing_end (socket)) /* select has no other way to report that the reader has gone */
+    return socket_hangup (socket);
   if (socket->end) /* without data, an end waits for its first writer */
-    return socket->in
-           && (socket->in->first || (socket->in->writer_gone && fifo_other_side_came (socket)));
+    return socket->in->first || (socket->in->writer_gone && fifo_other_side_came (socket));
   /* A socket that is not connected counts as ready, because reading it returns an error at
      once.  */
   return !socket->in || channel_is_ready_to_read (socket->in);
@@ -403,6 +410,8 @@ socket_ready_to_write (const struct socket *socket)
     return false;
   if (!socket->out)
     return !socket->end;
+  if (socket->is_pipe && socket->out->writer_gone) /* the reading end */
+    return false;
   return socket->is_muted || socket->out->reader_gone || socket->out->writer_gone
          || channel_has_room (socket->out, PFLOCAL_ATOMIC_BYTES);
 }

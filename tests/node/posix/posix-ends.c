@@ -11,6 +11,7 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/select.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/un.h>
@@ -52,6 +53,52 @@ test_hangups (void)
   seen = events_of (pair[0], POLLIN);
   check (seen == (POLLIN | POLLHUP), "socket-whose-peer-has-gone", "%#x", seen);
   close (pair[0]);
+}
+
+static int
+select_for_reading (int fd, int wait_ms)
+{
+  struct timeval time = { wait_ms / 1000, wait_ms % 1000 * 1000 };
+  fd_set set;
+
+  FD_ZERO (&set);
+  FD_SET (fd, &set);
+  return select (fd + 1, &set, NULL, NULL, &time);
+}
+
+/* Event loops wait for input on the writing end of a pipe, to learn when its reader goes.  */
+static void
+test_other_direction (int reader, int writer, const char *name)
+{
+  struct pollfd wrong[] = { { reader, POLLOUT, 0 }, { writer, POLLIN, 0 } };
+  int found;
+  short seen;
+
+  write (writer, "x", 1);
+  found = poll (wrong, 2, 0);
+  check (found == 0 && select_for_reading (writer, 0) == 0, name, "reader %#x, writer %#x",
+         wrong[0].revents, wrong[1].revents);
+  close (reader);
+  seen = events_of (writer, POLLIN);
+  found = select_for_reading (writer, WAIT_MS);
+  check (seen == POLLERR && found == 1, "... until the reader goes", "poll %#x, select %d", seen,
+         found);
+  close (writer);
+}
+
+static void
+test_directions (void)
+{
+  static const char fifo[] = "/tmp/ends-fifo";
+  int pair[2];
+
+  pipe (pair);
+  test_other_direction (pair[0], pair[1], "a-pipe-has-no-events-in-the-other-direction");
+  mkfifo (fifo, 0600);
+  pair[0] = open (fifo, O_RDONLY | O_NONBLOCK);
+  pair[1] = open (fifo, O_WRONLY);
+  test_other_direction (pair[0], pair[1], "nor-has-a-named-pipe");
+  unlink (fifo);
 }
 
 static void
@@ -291,6 +338,7 @@ main (void)
 
   signal (SIGPIPE, SIG_IGN);
   test_hangups ();
+  test_directions ();
   test_wrong_ends ();
   test_reply_address ();
   test_all_of_it ();
