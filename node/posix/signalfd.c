@@ -93,6 +93,8 @@ sys_signalfd4 (int fd, const unsigned long *set, size_t size, int flags)
 
   if (size != sizeof *set || flags & ~(SFD_CLOEXEC | SFD_NONBLOCK))
     return -EINVAL;
+  if (fd < -1)
+    return -EBADF;
   result = is_new ? sys_socket (AF_UNIX, HURD_SOCK_COUNTER | flags, HURD_COUNTER_PLAIN) : fd;
   open_port = result >= 0 ? fd_get (result) : NULL;
   if (!open_port)

@@ -18,6 +18,7 @@
 #include <sys/resource.h>
 #include <sys/select.h>
 #include <sys/sendfile.h>
+#include <sys/signalfd.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
@@ -76,6 +77,7 @@ test_flags (void)
   wants (ppoll (&none, 1, &before_now, NULL), EINVAL, "ppoll-for-a-negative-time");
   wants (prctl (12345), EINVAL, "prctl-with-an-unknown-option");
   wants (syscall (SYS_tkill, -1, 0), EINVAL, "tkill-of-a-negative-id");
+  wants (signalfd (-2, &(sigset_t){ 0 }, 0), EBADF, "signalfd-of-a-negative-descriptor");
   close (fd), close (pipes[0]), close (pipes[1]);
 }
 
