@@ -50,6 +50,11 @@ enum { LOOK_MS = 5, LOOKS_SOON = 50, LOOK_LATER_MS = 40 };
    after OWNER_LOOKS reads.  */
 enum { OWNER_LOOK_MS = 200, OWNER_LOOKS = 10 };
 
+/* Many threads that look so often would use up the processor.  So each thread of the process that
+   looks adds this much to the shortest interval.  */
+enum { LOOK_PER_THREAD_MS = 2 };
+static unsigned looking_threads;
+
 /* The time of day can be set, so a waiter reads it again after this time.  */
 enum { CLOCK_LOOK_MS = 1000 };
 
@@ -73,6 +78,7 @@ void
 futex_after_fork (void)
 {
   memset (own, 0, sizeof own);
+  looking_threads = 0;
   sleepers_after_fork ();
 }
 
@@ -207,6 +213,16 @@ wait_once (const volatile int *address, int value, unsigned ms, bool file)
   return result == -EAGAIN ? 0 : result; /* a thread of this process woke a file's word */
 }
 
+/* Returns the milliseconds until a thread looks at a word again, after LOOKS looks.  */
+static unsigned
+look_ms (bool file, unsigned looks)
+{
+  unsigned usual = !file ? OWNER_LOOK_MS : looks < LOOKS_SOON ? LOOK_MS : LOOK_LATER_MS;
+  unsigned shortest = __atomic_load_n (&looking_threads, __ATOMIC_RELAXED) * LOOK_PER_THREAD_MS;
+
+  return usual > shortest ? usual : shortest;
+}
+
 static long
 wait_until (volatile int *address, int value, long until, int op)
 {
@@ -219,11 +235,11 @@ wait_until (volatile int *address, int value, long until, int op)
 
   if (waiters)
     __atomic_add_fetch (&waiters->count, 1, __ATOMIC_SEQ_CST);
+  __atomic_add_fetch (&looking_threads, file || owned, __ATOMIC_RELAXED);
   posix_interruptible_begin ();
   do
     {
-      unsigned most = file                 ? looks < LOOKS_SOON ? LOOK_MS : LOOK_LATER_MS
-                      : owned              ? OWNER_LOOK_MS
+      unsigned most = file || owned        ? look_ms (file, looks)
                       : op & REALTIME_FLAG ? CLOCK_LOOK_MS
                                            : WAIT_MS_MAX;
       unsigned ms = left_ms (op, until, most);
@@ -248,6 +264,7 @@ wait_until (volatile int *address, int value, long until, int op)
     }
   while (result == -ETIMEDOUT && now_ns (op) < until);
   posix_interruptible_end ();
+  __atomic_sub_fetch (&looking_threads, file || owned, __ATOMIC_RELAXED);
   if (result != 0) /* nobody has taken this thread from the waiters */
     take_waiters (waiters, 1);
   return result;
