@@ -47,6 +47,7 @@
 #define LARGE_FILE "large"
 #define LARGE_BYTES 1000000
 #define READS_OF_PORT 20
+#define ANSWERS_AT_ONCE 4       /* the server drops an answer that finds five in the queue */
 #define ANSWERS_OF_FULL_PORT 24 /* more than its window and its queue take */
 #define HEARD_US 50000
 #define DEAF_US 25000000 /* longer than a peer can be silent */
@@ -475,13 +476,21 @@ full_queues (unsigned count)
 
   for (; count > 0 && !down; count--)
     {
-      for (int i = 0; i < ANSWERS_OF_FULL_PORT; i++)
-        request (root, ID_OF_NOTHING, "", 0, WIRE_SEND);
-      /* The lookup's answer tells that the server has taken them.  */
-      reply++;
-      file = 0;
-      request (root, ID_DIR_LOOKUP, &body, sizeof body, WIRE_SEND_ONCE);
-      go_on (&file, WAIT_US);
+      uint64_t port = reply++;
+
+      for (int sent = 0; sent < ANSWERS_OF_FULL_PORT; sent += ANSWERS_AT_ONCE)
+        {
+          uint64_t next = reply;
+
+          reply = port;
+          for (int i = 0; i < ANSWERS_AT_ONCE; i++)
+            request (root, ID_OF_NOTHING, "", 0, WIRE_SEND);
+          /* The lookup's answer tells that the server has taken them.  */
+          reply = next;
+          file = 0;
+          request (root, ID_DIR_LOOKUP, &body, sizeof body, WIRE_SEND_ONCE);
+          go_on (&file, WAIT_US);
+        }
     }
   go_on (NULL, WAIT_US);
 }
