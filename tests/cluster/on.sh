@@ -47,9 +47,11 @@ equal "killed by a signal" 143 "$(on 1 'on node3 sleep 100 & sleep 2; kill $!; w
 contains "ps on any node shows where a program runs" '[0-9]+ .*node3 .*sleep 100' \
 	"$(on 1 60 'on node3 sleep 100 & for try in 1 2 3 4 5; do sleep 2; on node2 ps >/tmp/ps; grep -q "node3 .*sleep 100" /tmp/ps && break; done
 	cat /tmp/ps; kill $!')"
-equal "... and does not call a node with 80 programs silent" 0 \
+equal "... and does not call a node with 80 programs silent" 'listed 0' \
 	"$(on 1 60 'on node2 "for i in \$(seq 80); do sleep 99 & done; echo >/tmp/eighty; wait" &
-	until [ -s /tmp/eighty ]; do sleep 0.1; done; ps | grep -c "does not answe[r]"; killall sleep; wait' | head -n 1)"
+	until [ -s /tmp/eighty ]; do sleep 0.1; done; ps; killall sleep; wait' |
+	awk '$7 == "node2" && $1 < 200000 { listed++ } /does not answer/ { silent++ }
+		END { print (listed >= 80 ? "listed" : "only " listed + 0), silent + 0 }')"
 
 robust='/tests/cluster/robust /n/node1/tmp/mutex'
 on 1 "on node2 $robust hold >/tmp/owner & until [ -s /tmp/owner ]; do sleep 0.1; done" || bail_out "node 2 locks a mutex"

@@ -251,7 +251,7 @@ test_full_queue (void)
       error = io_stat (server, &status);
       posix_limit_all_requests (0);
     }
-  check (error == MACH_SEND_TIMED_OUT && count_names () <= before,
+  check (error == MACH_SEND_TIMED_OUT && before > 0 && count_names () <= before,
          "a request that cannot be sent leaves no right", "error %#x, %u names before, %u after",
          error, before, count_names ());
 }
