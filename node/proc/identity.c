@@ -226,7 +226,7 @@ S_proc_reassign (mach_port_t port, mach_port_t task)
     }
   wait_cancel (process, HURD_EINTR);
   usage_end_task (process);
-  process->asks_machine = false;
+  machine_stop_asking (process);
   old_task = process->task;
   if (MACH_PORT_VALID (process->message_port) && !CANARY (RIGHT))
     mach_port_deallocate (mach_task_self (), process->message_port);

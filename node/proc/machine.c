@@ -55,6 +55,7 @@ terminate_task (mach_port_t task, mach_msg_timeout_t limit_ms)
 static void
 lost (struct process *process)
 {
+  machine_stop_asking (process);
   if (!spare_return (process))
     process_ended (process, HURD_SIGLOST);
 }
@@ -68,29 +69,64 @@ now_ms (void)
   return now.tv_sec * 1000ll + now.tv_nsec / 1000000;
 }
 
+/* Sends the question about PROCESS, or keeps it if the machine's port is full.  False: the port is
+   dead.  */
+static bool
+send_question (struct process *process)
+{
+  mach_port_t kept = process->unsent_question;
+  mach_msg_header_t question = {
+    .msgh_bits = MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND, kept ? MACH_MSG_TYPE_MOVE_SEND_ONCE
+                                                               : MACH_MSG_TYPE_MAKE_SEND_ONCE),
+    .msgh_size = sizeof question,
+    .msgh_remote_port = process->machine,
+    .msgh_local_port = kept ? kept : process->port,
+    .msgh_id = QUESTION,
+  };
+  mach_msg_return_t result = mach_msg (&question, MACH_SEND_MSG | MACH_SEND_TIMEOUT,
+                                       sizeof question, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
+
+  if (result == MACH_MSG_SUCCESS)
+    process->unsent_question = MACH_PORT_NULL;
+  if (result != MACH_SEND_TIMED_OUT)
+    return result == MACH_MSG_SUCCESS;
+  /* The kernel has returned both rights.  The end of the reply right would mean a lost machine.  */
+  process->unsent_question = question.msgh_local_port;
+  mach_port_deallocate (mach_task_self (), question.msgh_remote_port);
+  return true;
+}
+
 bool
 machine_ask (struct process *process)
 {
-  mach_msg_header_t question = {
-    .msgh_bits = MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND, MACH_MSG_TYPE_MAKE_SEND_ONCE),
-    .msgh_size = sizeof question,
-    .msgh_remote_port = process->machine,
-    .msgh_local_port = process->port,
-    .msgh_id = QUESTION,
-  };
-
   if (process->machine == MACH_PORT_NULL)
     return false;
-  if (mach_msg (&question, MACH_SEND_MSG | MACH_SEND_TIMEOUT, sizeof question, 0, MACH_PORT_NULL, 0,
-                MACH_PORT_NULL)
-      == MACH_MSG_SUCCESS)
-    {
-      process->asks_machine = true;
-      process->asked_ms = now_ms ();
-    }
-  else
+  process->asks_machine = true;
+  process->asked_ms = now_ms ();
+  if (!send_question (process))
     lost (process);
   return true;
+}
+
+void
+machine_stop_asking (struct process *process)
+{
+  process->asks_machine = false;
+  if (process->unsent_question != MACH_PORT_NULL)
+    mach_port_deallocate (mach_task_self (), process->unsent_question);
+  process->unsent_question = MACH_PORT_NULL;
+}
+
+/* MACHINE has answered, so its port has room for one more question.  */
+static void
+ask_next (mach_port_t machine)
+{
+  struct process *next = proc_server.processes;
+
+  while (next && (next->unsent_question == MACH_PORT_NULL || next->machine != machine))
+    next = next->next;
+  if (next)
+    send_question (next); /* machine_give_up notices a dead port */
 }
 
 bool
@@ -101,11 +137,13 @@ machine_answer (const mach_msg_header_t *request)
   if (!process || !process->asks_machine
       || (request->msgh_id != QUESTION + REPLY_OFFSET && request->msgh_id != MACH_NOTIFY_SEND_ONCE))
     return false;
-  process->asks_machine = false;
   if (request->msgh_id == MACH_NOTIFY_SEND_ONCE)
-    lost (process);
-  else
-    process_ended (process, HURD_SIGKILL);
+    {
+      lost (process);
+      return true;
+    }
+  ask_next (process->machine);
+  process_ended (process, HURD_SIGKILL);
   return true;
 }
 
@@ -119,9 +157,10 @@ machine_give_up (void)
     return false;
   proc_server.next_look_ms = now + PROC_LOOK_MS;
   while (process)
-    if (process->asks_machine && now - process->asked_ms > PROC_MACHINE_ANSWER_MS)
+    if (process->asks_machine
+        && (now - process->asked_ms > PROC_MACHINE_ANSWER_MS
+            || (process->unsent_question != MACH_PORT_NULL && !send_question (process))))
       {
-        process->asks_machine = false;
         lost (process);
         process = proc_server.processes; /* LOST may have freed others */
       }

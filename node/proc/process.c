@@ -265,7 +265,7 @@ void
 process_ended (struct process *process, int signal)
 {
   process->life = LIFE_ZOMBIE;
-  process->asks_machine = false;
+  machine_stop_asking (process);
   if (!process->exit_marked)
     process->status = signal;
   process->change_reported = false;
@@ -322,6 +322,7 @@ process_free (struct process *process)
     proc_server.init = NULL;
   drop (&process->task);
   drop (&process->message_port);
+  machine_stop_asking (process);
   machine_forget (process);
   spare_end (process);
   process_drop_identity (process);

@@ -43,8 +43,10 @@ struct process
   mach_port_t message_port; /* send right, or null */
   mach_port_t identity;     /* receive right; null until somebody asks for it */
   enum life life;
-  bool asks_machine;    /* the task is gone, and machine_answer will tell the reason */
-  int64_t asked_ms;     /* when that began, see machine_give_up */
+  bool asks_machine; /* the task is gone, and machine_answer will tell the reason */
+  int64_t asked_ms;  /* when that began, see machine_give_up */
+  /* The reply right of a question for which the machine's port had no room, or null.  */
+  mach_port_t unsent_question;
   bool executed;        /* has executed a program since it was forked */
   bool new_program;     /* after an exec, until the new task has told its message port */
   bool exit_marked;     /* STATUS is set */
@@ -136,11 +138,14 @@ bool terminate_task (mach_port_t task, mach_msg_timeout_t limit_ms);
    machine, asks whether that machine still answers, and returns true.  Then process_ended is called
    later.  */
 bool machine_ask (struct process *process);
+/* Ends the question about PROCESS, if there is one.  A later answer is ignored.  */
+void machine_stop_asking (struct process *process);
 /* Handles the answer of another machine, or the notification that none will come.  False if REQUEST
    is something else.  */
 bool machine_answer (const mach_msg_header_t *request);
-/* Treats the machines as lost that have not answered for PROC_MACHINE_ANSWER_MS.  Looks for them
-   every PROC_LOOK_MS, however often it is called.  Returns whether it has looked.  */
+/* Treats the machines as lost that have not answered for PROC_MACHINE_ANSWER_MS, and sends the
+   questions that still wait.  Looks every PROC_LOOK_MS, however often it is called.  Returns whether
+   it has looked.  */
 bool machine_give_up (void);
 
 /* ---- spare.c.  A task that is kept in case the machine of the next one is lost. */

@@ -26,6 +26,8 @@ equal "sockets belong to the node" there "$(on 1 60 'on node2 nc -l -p 7000 >/tm
 	until echo there | nc node2 7000 2>/dev/null; do sleep 0.1; done; wait; cat /tmp/got')"
 equal "a lock excludes the other node" '1 0' \
 	"$(on 1 'flock /tmp/lock on node2 flock -n /tmp/lock true; echo $?; on node2 flock -n /tmp/lock true; echo $?' | xargs)"
+equal "many tasks that end at once do not make their node count as lost" 'killed 40 of 40' \
+	"$(on 1 60 'on node2 /tests/cluster/vanish')"
 
 # Changes a byte of a program, and runs it on node 2.
 run_changed() # OFFSET
