@@ -34,19 +34,24 @@ time_of() # COMMAND [K]
 	on_bench "${2:-1}" "$bench_limit_s" "time -f %e sh -c '$1' 2>&1 >/dev/null" | awk 'END { print $1 * 1000 }'
 }
 
+# Each round also gives each node half of the jobs by hand.  That shows what the host's two
+# processors allow at that moment.
 measure_spread()
 {
-	local _
-	on_bench 1 30 "cat >/tmp/job <<'EOF'
+	local _ k half="sh /tmp/jobs $((bench_jobs / 2))"
+	for k in 1 2; do
+		on_bench "$k" 30 "cat >/tmp/job <<'EOF'
 $bench_job
 EOF
 cat >/tmp/jobs <<'EOF'
-for k in \$(seq $bench_jobs); do sh /tmp/job & done; wait
-EOF
-spread -n" || return
+for k in \$(seq \$1); do sh /tmp/job & done; wait
+EOF" || return
+	done
+	on_bench 1 30 "spread -n && spread sh /tmp/jobs $bench_jobs" || return # node 2 gets to know the shell
 	for _ in $(seq "$bench_rounds"); do
-		time_of 'sh /tmp/jobs' >>"$logs/bench/jobs-alone"
-		time_of 'spread sh /tmp/jobs' >>"$logs/bench/jobs-spread"
+		time_of "sh /tmp/jobs $bench_jobs" >>"$logs/bench/jobs-alone"
+		time_of "spread sh /tmp/jobs $bench_jobs" >>"$logs/bench/jobs-spread"
+		{ time_of "$half" 2 & time_of "$half"; wait $!; } | sort -g | tail -n 1 >>"$logs/bench/jobs-apart"
 	done
 }
 
@@ -69,6 +74,8 @@ figures_of_programs()
 	figure exec_msgs "$(value exec-msgs)" messages "between the nodes for that, in datagrams (at most 8)"
 	figure spread_speedup "$(ratio_by_rounds jobs-alone jobs-spread)" x \
 		"$bench_jobs processor-bound jobs on one node over two (at least 1.8)"
+	figure spread_ceiling "$(ratio_by_rounds jobs-alone jobs-apart)" x \
+		"the same if each node is given half of the jobs by hand"
 	figure spread_overhead "$(ratio_by_rounds build-spread build-plain)" x \
 		"a build under spread over the same without, on a cluster of one (at most 1.05)"
 }
