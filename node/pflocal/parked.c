@@ -118,7 +118,8 @@ parked_sweep (void)
   return line.count;
 }
 
-/* Ends the oldest request that waits for SOCKET.  Its client has probably left.  */
+/* Ends the oldest request that waits for SOCKET.  Its client has probably left.  If not, the client
+   asks again after a pause.  */
 static void
 end_oldest (const struct socket *socket)
 {
@@ -129,7 +130,7 @@ end_oldest (const struct socket *socket)
   *link = request->next;
   if (!*link)
     line.end = link;
-  finish (request, HURD_EAGAIN);
+  finish (request, HURD_EUSERS);
 }
 
 static error_t

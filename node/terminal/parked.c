@@ -249,10 +249,11 @@ park (const struct parked *wanted)
   /* Earlier requests are not overtaken: if this one can be answered, they were.  */
   if (serve (wanted))
     return MIG_NO_REPLY;
-  if (terminal->parked.count >= terminal->parked.sweep_at)
+  if (terminal->parked.count >= terminal->parked.sweep_at || terminal->parked.count >= PARKED_MAX)
     sweep (terminal);
-  struct parked *parked
-      = terminal->parked.count < PARKED_MAX ? malloc (sizeof *parked + bytes) : NULL;
+  if (terminal->parked.count >= PARKED_MAX)
+    return HURD_EUSERS; /* the client asks again after a pause */
+  struct parked *parked = malloc (sizeof *parked + bytes);
   if (!parked)
     return HURD_ENOMEM;
   *parked = *wanted;
