@@ -77,7 +77,10 @@ carry_out_one (const struct promises_action *action)
         }
       else if (promise_recall (state.all[i].port, MACH_SEND_TIMEOUT, action->node, action->stamp)
                == MACH_SEND_TIMED_OUT)
-        promises_unsent (state.promises, action);
+        { /* the kernel has given the message's right back */
+          mach_port_deallocate (mach_task_self (), state.all[i].port);
+          promises_unsent (state.promises, action);
+        }
     }
 }
 
