@@ -135,15 +135,6 @@ waits_in_vain (const struct job *job, uint64_t now)
   return own.slow ? now >= job->since + JOB_WAIT_SLOW_US : processor_is_idle ();
 }
 
-static bool
-is_dead (mach_port_t right)
-{
-  mach_port_type_t type;
-
-  return mach_port_type (mach_task_self (), right, &type) != KERN_SUCCESS
-         || (type & MACH_PORT_TYPE_DEAD_NAME);
-}
-
 /* Returns the job that has waited longest, or NULL.  */
 static struct job *
 oldest (void)
@@ -166,7 +157,7 @@ jobs_expire (void)
     return;
   for (size_t i = 0; i < JOBS_MAX; i++)
     if (jobs[i].id != 0 && !jobs[i].answered
-        && (now >= jobs[i].since + JOB_WAIT_MAX_US || is_dead (jobs[i].reply)))
+        && (now >= jobs[i].since + JOB_WAIT_MAX_US || right_is_dead (jobs[i].reply)))
       refuse (&jobs[i]);
   job = oldest ();
   if (job == NULL)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Requests about processes.  Each has a thread of its own, because it may have to wait: for a
+/* Requests about processes.  Other threads serve them, because they may have to wait: for a
    process that does not take a signal, or for another node.  These threads do not hold the server's
    lock.  */
 #define _GNU_SOURCE
@@ -18,6 +18,7 @@
 #include <mach/mig_errors.h>
 #include <request_limit.h>
 #include <signal.h>
+#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -31,7 +32,8 @@ enum {
   PROCESSES_FIRST = 480300,
   PROCESSES_LAST = 480399,
   SIGNAL_EVERYWHERE = 480002,
-  REQUESTS_MAX = 32,  /* at the same time */
+  THREADS_MAX = 32,   /* for one kind of request */
+  WAITING_MAX = 1024, /* requests of one kind that wait for a thread */
   QUESTIONS_MAX = 64, /* that one node has not answered; then it counts as down */
   REPLY_BYTES = 8192,
   LOOK_MS = 1000,      /* for processes that run on other nodes */
@@ -40,54 +42,96 @@ enum {
 
 /* --- threads ---------------------------------------------------------------------- */
 
-static unsigned running; /* the server's lock protects it */
-
-static void *
-answer (void *argument)
+struct waiting
 {
-  mach_msg_header_t *request = argument;
+  struct waiting *next;
+  mach_msg_header_t request; /* the rest of the message follows */
+};
+
+/* Requests of one kind.  The server's lock protects it.  */
+struct line
+{
+  struct waiting *first;
+  unsigned count, threads;
+};
+
+/* The requests that ask other nodes have threads of their own.  Otherwise a dead node could keep
+   this one from answering.  */
+static struct line asking_others, asking_us;
+
+static void
+answer (mach_msg_header_t *request)
+{
   union
   {
     mig_reply_header_t head;
     char room[REPLY_BYTES];
   } reply;
 
+  if (right_is_dead (request->msgh_remote_port))
+    { /* the caller has given up, and expects no effect */
+      mach_msg_destroy (request);
+      return;
+    }
   if (!node_processes_server (request, &reply.head.Head))
     spread_server (request, &reply.head.Head);
   send_reply (request, &reply.head);
-  free (request);
+}
+
+static void *
+serve_line (void *argument)
+{
+  struct line *line = argument;
+  struct waiting *waiting;
+
   pthread_mutex_lock (&server.lock);
-  running--;
+  while ((waiting = line->first) != NULL)
+    {
+      line->first = waiting->next;
+      line->count--;
+      pthread_mutex_unlock (&server.lock);
+      answer (&waiting->request);
+      free (waiting);
+      pthread_mutex_lock (&server.lock);
+    }
+  line->threads--;
   pthread_mutex_unlock (&server.lock);
   return NULL;
 }
 
 static bool
-start_thread (const mach_msg_header_t *request)
+add_to_line (struct line *line, const mach_msg_header_t *request)
 {
-  mach_msg_header_t *copy = running < REQUESTS_MAX ? malloc (request->msgh_size) : NULL;
+  struct waiting **end = &line->first;
   pthread_t thread;
 
-  if (copy == NULL)
-    return false;
-  memcpy (copy, request, request->msgh_size);
-  if (pthread_create (&thread, NULL, answer, copy) != 0)
+  if (line->threads < THREADS_MAX && pthread_create (&thread, NULL, serve_line, line) == 0)
     {
-      free (copy);
-      return false;
+      pthread_detach (thread);
+      line->threads++;
     }
-  pthread_detach (thread);
-  running++;
+  if (line->threads == 0 || line->count == WAITING_MAX)
+    return false;
+  while (*end != NULL)
+    end = &(*end)->next;
+  *end = calloc (1, offsetof (struct waiting, request) + request->msgh_size);
+  if (*end == NULL)
+    return false;
+  memcpy (&(*end)->request, request, request->msgh_size);
+  line->count++;
   return true;
 }
 
 bool
 processes_take (mach_msg_header_t *request)
 {
-  if (request->msgh_id != SIGNAL_EVERYWHERE
-      && (request->msgh_id < PROCESSES_FIRST || request->msgh_id > PROCESSES_LAST))
+  bool everywhere = request->msgh_id == SIGNAL_EVERYWHERE;
+
+  if (!everywhere && (request->msgh_id < PROCESSES_FIRST || request->msgh_id > PROCESSES_LAST))
     return false;
-  if (!start_thread (request))
+  /* None of these requests has rights or memory, which would have to wait here.  */
+  if (request->msgh_bits & MACH_MSGH_BITS_COMPLEX
+      || !add_to_line (everywhere ? &asking_others : &asking_us, request))
     mach_msg_destroy (request); /* the caller learns that no answer will come */
   return true;
 }

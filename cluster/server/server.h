@@ -64,6 +64,8 @@ uint64_t now_us (void);
 /* Makes a receive right in the server's port set. MACH_PORT_NULL: there is none.  */
 mach_port_t make_port (void);
 void drop_right (mach_port_t right);
+/* Tells whether RIGHT is a dead name, or no right at all.  */
+bool right_is_dead (mach_port_t right);
 void destroy_port (mach_port_t port);
 /* Sends the answer to REQUEST, unless REPLY says that it comes later.  */
 void send_reply (mach_msg_header_t *request, mig_reply_header_t *reply);

@@ -95,6 +95,8 @@ start=$(now_ms)
 contains "ps has a line for a node that does not answer" '^ .*- node2 .*does not answer' "$(on 1 ps)"
 at_most "... and does not wait long" 5 $(($(now_ms) - start))
 contains "so has kill" 'Host is down' "$(on 1 'kill 200002 2>&1')"
+equal "many signals to that node do not hide a living one" 0 "$(on 1 60 '(for i in $(seq 40); do kill -0 200002 2>/dev/null & done
+	sleep 0.5; kill -0 300002; echo $?; wait)')"
 lost() { on 1 'cat /tmp/lost' >"$scratch/lost" 2>/dev/null; }
 passes "the parent learns that the node is lost" within $((peer_timeout_s + slack_s)) lost
 equal "... and not that the program was killed" 158 "$(cat "$scratch/lost")"
