@@ -6,10 +6,9 @@
    be lost.
 
    A word in a mapped file may be woken by a program on another kernel, which gsync does not reach.
-   The word itself is coherent, so the waiter reads it again after a bounded time.  Threads of the
-   same process are woken at once, through the counter `file_wakes'.  Other processes of the node
-   learn of a wake-up from the page that all of them write, even if the word is as before.  That
-   page also lists the processes that wait, so they are woken at once (sleepers.h).
+   The word itself is coherent, so the waiter reads it again after a bounded time.  Threads of this
+   node are woken at once (sleepers.h).  A thread that a wake-up has missed learns of it from the
+   page that all processes write, even if the word is as before.
 
    The kernel never gets the address of a file's word.  gsync_wait would read the word while it
    holds the map and a table of its own.  The page may be on another machine, and its pager may need
@@ -51,22 +50,20 @@ enum { LOOK_MS = 5, LOOKS_SOON = 50, LOOK_LATER_MS = 40 };
 enum { OWNER_LOOK_MS = 200, OWNER_LOOKS = 10 };
 
 /* Many threads that look so often would use up the processor.  So each thread of the process that
-   looks adds this much to the shortest interval.  */
+   looks adds this much to the shortest interval.  So does each process that looks at the same
+   word.  */
 enum { LOOK_PER_THREAD_MS = 2 };
 static unsigned looking_threads;
 
 /* The time of day can be set, so a waiter reads it again after this time.  */
 enum { CLOCK_LOOK_MS = 1000 };
 
-/* Counts the wake-ups of words in files by this process.  */
-static volatile int file_wakes;
-
 /* The kernel does not tell how many threads it wakes, so the waiting ones are counted here.  Words
    whose addresses differ by a multiple of 256 bytes share a count.  So a wake-up returns a guess,
    which musl does not use.  */
 struct waiters
 {
-  volatile int count;
+  volatile int count; /* not of words in files: sleepers.c counts those */
   volatile int wakes; /* of words in files: changes with each wake-up */
 };
 enum { WORD_GROUPS = 64 };
@@ -196,29 +193,31 @@ left_ms (int op, long until, unsigned most)
   return left < most ? left : most;
 }
 
-/* Waits for MS milliseconds at most; 0 means without a limit.  */
+/* Waits for a word in a file at COUNTER (sleepers.h), for MS milliseconds at most.  */
 static long
-wait_once (const volatile int *address, int value, unsigned ms, bool file)
+wait_in_file (const volatile int *address, int value, unsigned ms, volatile int *counter)
 {
-  int wakes = file_wakes;
+  int wakes = *counter, seen;
   long result;
 
-  if (!file)
-    return wait_gsync (address, value, ms, sharing (address));
-  if (!posix_guarded_read ((const void *)address))
+  if (posix_guarded_copy (&seen, (const void *)address, sizeof seen))
     return -EFAULT; /* another thread has unmapped it */
-  if (*address != value)
+  if (seen != value)
     return -EAGAIN;
-  result = wait_gsync (&file_wakes, wakes, ms, 0);
-  return result == -EAGAIN ? 0 : result; /* a thread of this process woke a file's word */
+  result = wait_gsync (counter, wakes, ms, 0);
+  if (result == -ETIMEDOUT)
+    sleepers_renew (counter);
+  return result == -EAGAIN ? 0 : result; /* a thread of this process has woken the word */
 }
 
-/* Returns the milliseconds until a thread looks at a word again, after LOOKS looks.  */
+/* Returns the milliseconds until a thread looks at ADDRESS again, after LOOKS looks.  */
 static unsigned
-look_ms (bool file, unsigned looks)
+look_ms (const volatile int *address, bool file, unsigned looks)
 {
   unsigned usual = !file ? OWNER_LOOK_MS : looks < LOOKS_SOON ? LOOK_MS : LOOK_LATER_MS;
-  unsigned shortest = __atomic_load_n (&looking_threads, __ATOMIC_RELAXED) * LOOK_PER_THREAD_MS;
+  unsigned crowd = __atomic_load_n (&looking_threads, __ATOMIC_RELAXED)
+                   + (file ? sleepers_processes (shared_key (address)) : 0);
+  unsigned shortest = crowd * LOOK_PER_THREAD_MS;
 
   return usual > shortest ? usual : shortest;
 }
@@ -230,28 +229,30 @@ wait_until (volatile int *address, int value, long until, int op)
   bool owned = !(op & PRIVATE_FLAG) && robust_names_owner (value);
   struct waiters *waiters = waiters_of (address, op);
   int wakes = waiters ? waiters->wakes : 0;
+  volatile int *counter = file ? sleepers_begin (shared_key (address)) : NULL;
   unsigned looks = 0;
   long result;
 
-  if (waiters)
+  if (waiters && !file)
     __atomic_add_fetch (&waiters->count, 1, __ATOMIC_SEQ_CST);
   __atomic_add_fetch (&looking_threads, file || owned, __ATOMIC_RELAXED);
   posix_interruptible_begin ();
   do
     {
-      unsigned most = file || owned        ? look_ms (file, looks)
+      unsigned most = file || owned        ? look_ms (address, file, looks)
                       : op & REALTIME_FLAG ? CLOCK_LOOK_MS
                                            : WAIT_MS_MAX;
       unsigned ms = left_ms (op, until, most);
 
-      if (file)
-        sleepers_add (group_of (address), &file_wakes);
       if (posix_interrupted ())
         result = -EINTR;
       else if (ms == 0)
         result = -ETIMEDOUT;
+      else if (file)
+        result = wait_in_file (address, value, ms, counter);
       else
-        result = wait_once (address, value, until == LONG_MAX && !file && !owned ? 0 : ms, file);
+        result
+            = wait_gsync (address, value, until == LONG_MAX && !owned ? 0 : ms, sharing (address));
       if (result == -EINTR && !posix_interrupted ())
         result = 0; /* the kernel ended the wait for another reason: a spurious wake-up */
       looks++;
@@ -265,36 +266,32 @@ wait_until (volatile int *address, int value, long until, int op)
   while (result == -ETIMEDOUT && now_ns (op) < until);
   posix_interruptible_end ();
   __atomic_sub_fetch (&looking_threads, file || owned, __ATOMIC_RELAXED);
-  if (result != 0) /* nobody has taken this thread from the waiters */
+  if (file)
+    sleepers_end (counter);
+  else if (result != 0) /* nobody has taken this thread from the waiters */
     take_waiters (waiters, 1);
   return result;
 }
 
-/* Wakes one thread if COUNT is 1, otherwise all of them.  Returns a guess of how many, at most
-   COUNT.  A wake-up of a word in a file always wakes all.  */
+/* Wakes at least COUNT threads, if so many wait.  Returns a guess of how many, at most COUNT.  */
 static long
 wake (volatile int *address, int op, int count)
 {
   struct waiters *waiters = waiters_of (address, op);
-  int flags = sharing (address) | (count != 1 ? BROADCAST : 0), woken;
+  long woken;
 
   if (in_file (address, op))
     {
-      woken = take_waiters (waiters, INT_MAX);
       if (waiters)
         __atomic_add_fetch (&waiters->wakes, 1, __ATOMIC_SEQ_CST);
-      if (woken > 0)
-        sleepers_wake (group_of (address));
-      /* `file_wakes' does not tell for which word a thread waits, so all of them check theirs.  */
-      __atomic_add_fetch (&file_wakes, 1, __ATOMIC_SEQ_CST);
-      address = &file_wakes;
-      flags = BROADCAST;
+      woken = sleepers_wake (shared_key (address), count);
     }
   else
     {
       woken = take_waiters (waiters, count);
+      gsync_wake (mach_task_self (), (vm_offset_t)address, 0,
+                  sharing (address) | (count != 1 ? BROADCAST : 0));
     }
-  gsync_wake (mach_task_self (), (vm_offset_t)address, 0, flags);
   return woken < count ? woken : count;
 }
 

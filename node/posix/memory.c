@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 #include <hurd/fs.h>
+#include <hurd/io.h>
 #include "files.h"
 #include "guard.h"
 #include "prototypes.h"
@@ -27,6 +28,18 @@ protection (int prot)
   return mach;
 }
 
+/* Returns the key of the word at OFFSET in FILE (shared_key).  FILE may be null.  */
+static unsigned
+key_of (mach_port_t file, long offset)
+{
+  const uint64_t scatter = 0x9e3779b97f4a7c15;
+  io_statbuf_t status;
+
+  if (file == MACH_PORT_NULL || PERSISTENT (io_stat (file, &status)))
+    return offset;
+  return ((status.st_fsid * scatter + status.st_ino) * scatter >> 32) + offset;
+}
+
 /* Maps OBJECT.  If *ADDRESS is a hint only and is in use, the kernel chooses another address.
    OBJECT belongs to FILE; the table of shared memory takes FILE over if the mapping is shared and
    succeeds.  */
@@ -37,6 +50,7 @@ map (unsigned long *address, size_t size, int flags, mach_port_t object, mach_po
   bool is_shared = flags & MAP_SHARED;
   bool is_copy = !is_shared && !(flags & MAP_ANONYMOUS);
   bool fixed = flags & (MAP_FIXED | MAP_FIXED_NOREPLACE);
+  unsigned key = key_of (file, offset);
 
   if (!limits_allow_memory (size))
     return KERN_RESOURCE_SHORTAGE;
@@ -53,7 +67,7 @@ map (unsigned long *address, size_t size, int flags, mach_port_t object, mach_po
                                             is_shared ? VM_INHERIT_SHARE : VM_INHERIT_COPY);
       if (error == KERN_SUCCESS)
         {
-          if ((is_shared || is_copy) && !shared_add (at, at + size, file, is_copy))
+          if ((is_shared || is_copy) && !shared_add (at, at + size, file, key, is_copy))
             {
               syscall_vm_deallocate (mach_task_self (), at, size);
               return KERN_RESOURCE_SHORTAGE;

@@ -11,8 +11,9 @@ static struct
   {
     unsigned long start, end;
     mach_port_t file;
-    bool locked;  /* by mlock */
-    bool is_copy; /* a private mapping of a file; FILE is null */
+    unsigned key_base; /* a word's key is this plus its address */
+    bool locked;       /* by mlock */
+    bool is_copy;      /* a private mapping of a file; FILE is null */
   } ranges[SHARED_RANGES_MAX];
 } shared;
 
@@ -56,6 +57,23 @@ shared_kind (const volatile void *address)
   return kind;
 }
 
+unsigned
+shared_key (const volatile void *address)
+{
+  unsigned long at = (unsigned long)address;
+  unsigned base = 0;
+
+  lock ();
+  for (unsigned i = 0; i < shared.count; i++)
+    if (at >= shared.ranges[i].start && at < shared.ranges[i].end)
+      {
+        base = shared.ranges[i].key_base;
+        break;
+      }
+  unlock ();
+  return base + (unsigned)at;
+}
+
 bool
 shared_overlaps (unsigned long start, unsigned long end, bool only_copies)
 {
@@ -72,12 +90,13 @@ shared_overlaps (unsigned long start, unsigned long end, bool only_copies)
 }
 
 bool
-shared_add (unsigned long start, unsigned long end, mach_port_t file, bool is_copy)
+shared_add (unsigned long start, unsigned long end, mach_port_t file, unsigned key, bool is_copy)
 {
   lock ();
   bool room = shared.count < SHARED_RANGES_MAX;
   if (room)
-    shared.ranges[shared.count++] = (struct range){ start, end, file, shared.locks_new, is_copy };
+    shared.ranges[shared.count++]
+        = (struct range){ start, end, file, key - (unsigned)start, shared.locks_new, is_copy };
   unlock ();
   return room;
 }

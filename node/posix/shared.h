@@ -17,10 +17,14 @@ enum posix_sharing {
 };
 
 enum posix_sharing shared_kind (const volatile void *address);
+/* Returns a number for the word at ADDRESS in a mapped file.  It is the same for all mappings of
+   that word, in all processes.  Two words rarely have the same.  */
+unsigned shared_key (const volatile void *address);
 /* Adds the range from START to END.  FILE is a send right to the mapped file, or null for anonymous
    memory and copies.  The table takes FILE over on success.  False if the table is full.
-   IS_COPY: the range is a private mapping of a file.  */
-bool shared_add (unsigned long start, unsigned long end, mach_port_t file, bool is_copy);
+   KEY is that of the word at START.  IS_COPY: the range is a private mapping of a file.  */
+bool shared_add (unsigned long start, unsigned long end, mach_port_t file, unsigned key,
+                 bool is_copy);
 /* Tells whether the table lists any memory from START to END.  ONLY_COPIES: shared memory does
    not count.  */
 bool shared_overlaps (unsigned long start, unsigned long end, bool only_copies);

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Wakes other processes.  The kernel's gsync_wake takes any task, and the address at which its
-   threads sleep.  It does not touch the memory there, so a wrong entry in the list is
-   harmless.  */
+/* The threads of one process that wait for one word sleep at one counter.  The page that all
+   processes of the node write lists these counters, so other processes can wake the threads too.
+
+   The kernel's gsync_wake takes any task, and the address at which its threads sleep.  It does not
+   touch the memory there, so a wrong entry in the list is harmless.  */
 #include "sleepers.h"
 #include "lock.h"
 #include "process.h"
@@ -12,16 +14,39 @@
 
 enum { BROADCAST = 8 }; /* gsync_wake's flag */
 
-union sleeper
+union address
 {
-  unsigned long whole; /* 0: the entry is free */
+  unsigned long whole;
   struct
   {
-    unsigned long counter : 32, group : 6, pid : 26;
+    unsigned counter;
+    int pid;
   };
 };
 
-enum { SLEEPERS_MAX = SLEEPERS_BYTES / sizeof (union sleeper), TASKS_MAX = 8 };
+/* An entry of the node's list.  */
+struct listing
+{
+  unsigned long address; /* 0: the entry is free */
+  unsigned key;
+  int threads; /* that no other process has woken yet */
+};
+
+enum { LISTINGS_MAX = SLEEPERS_BYTES / sizeof (struct listing), WORDS_MAX = 1024, TASKS_MAX = 8 };
+
+/* The words for which threads of this process sleep.  */
+static posix_lock_t words_lock;
+static unsigned words_end;
+static struct word
+{
+  volatile int counter;
+  unsigned key;
+  int threads;    /* 0: the entry is free */
+  unsigned place; /* in the node's list, unless another process has taken it */
+} words[WORDS_MAX];
+
+/* Threads sleep here when `words' is full.  Nobody wakes them.  */
+static volatile int spare_counter;
 
 /* The tasks that this process has woken.  Another thread may fork at any moment, so `pid' is
    written last.  */
@@ -35,31 +60,127 @@ static struct
 void
 sleepers_after_fork (void)
 {
-  tasks_lock = 0;
+  tasks_lock = words_lock = 0;
+  words_end = 0;
 }
 
-static volatile unsigned long *
-sleepers (void)
+static volatile struct listing *
+node_list (void)
 {
   return posix_shared_page (SLEEPERS_BYTES);
 }
 
-void
-sleepers_add (unsigned group, const volatile int *counter)
+/* Returns a free place in LIST.  Killed processes leave their entries behind, so a full list gives
+   up any one.  A living process lists itself again when it next looks at its word.  */
+static unsigned
+free_place (const volatile struct listing *list)
 {
-  const union sleeper self
-      = { .counter = (unsigned long)counter, .group = group, .pid = sys_getpid () };
-  volatile unsigned long *list = sleepers (), *unused = NULL;
+  for (unsigned i = 0; i < LISTINGS_MAX; i++)
+    if (list[i].address == 0)
+      return i;
+  return posix_monotonic_ns () / 1000 % LISTINGS_MAX;
+}
 
-  if (!list || self.pid == 0 || self.counter != (unsigned long)counter)
+/* Writes into LIST how many threads sleep for WORD.  LIST may be null.  */
+static void
+publish (volatile struct listing *list, struct word *word)
+{
+  const union address self = { .counter = (unsigned long)&word->counter, .pid = sys_getpid () };
+
+  if (!list || self.pid == 0 || self.counter != (unsigned long)&word->counter)
     return;
-  for (int i = 0; i < SLEEPERS_MAX; i++)
-    if (list[i] == self.whole)
-      return;
-    else if (list[i] == 0 && !unused)
-      unused = &list[i];
-  if (unused)
-    *unused = self.whole;
+  if (list[word->place].address != self.whole)
+    {
+      if (word->threads == 0)
+        return;
+      word->place = free_place (list);
+    }
+  list[word->place].address = word->threads ? self.whole : 0;
+  if (word->threads)
+    {
+      list[word->place].key = word->key;
+      list[word->place].threads = word->threads;
+    }
+}
+
+static struct word *
+find_word (unsigned key)
+{
+  for (unsigned i = 0; i < words_end; i++)
+    if (words[i].key == key && words[i].threads)
+      return &words[i];
+  return NULL;
+}
+
+/* Returns null if the table is full.  */
+static struct word *
+add_word (unsigned key)
+{
+  unsigned i = 0;
+
+  while (i < words_end && words[i].threads)
+    i++;
+  if (i == WORDS_MAX)
+    return NULL;
+  words_end += i == words_end;
+  words[i] = (struct word){ .key = key };
+  return &words[i];
+}
+
+volatile int *
+sleepers_begin (unsigned key)
+{
+  volatile struct listing *list = node_list ();
+  struct word *word;
+
+  posix_lock (&words_lock);
+  if ((word = find_word (key)) || (word = add_word (key)))
+    {
+      word->threads++;
+      publish (list, word);
+    }
+  posix_unlock (&words_lock);
+  return word ? &word->counter : &spare_counter;
+}
+
+/* Notes that LEAVING threads sleep at COUNTER no more, and lists the others.  */
+static void
+update (volatile int *counter, int leaving)
+{
+  volatile struct listing *list = node_list ();
+  struct word *word = (struct word *)counter;
+
+  if (counter == &spare_counter)
+    return;
+  posix_lock (&words_lock);
+  word->threads -= leaving;
+  publish (list, word);
+  while (words_end > 0 && words[words_end - 1].threads == 0)
+    words_end--;
+  posix_unlock (&words_lock);
+}
+
+void
+sleepers_renew (volatile int *counter)
+{
+  update (counter, 0);
+}
+
+void
+sleepers_end (volatile int *counter)
+{
+  update (counter, 1);
+}
+
+unsigned
+sleepers_processes (unsigned key)
+{
+  const volatile struct listing *list = node_list ();
+  unsigned count = 0;
+
+  for (unsigned i = 0; list && i < LISTINGS_MAX; i++)
+    count += list[i].key == key && list[i].address != 0;
+  return count;
 }
 
 /* Returns the task of PID, borrowed; or null.  */
@@ -82,32 +203,64 @@ task_of (int pid)
   return new;
 }
 
-static void
-wake (union sleeper sleeper)
+/* Wakes up to COUNT of the THREADS that sleep at COUNTER in TASK, and returns how many.  0: the
+   task is dead.  */
+static int
+wake_at (mach_port_t task, vm_offset_t counter, int threads, int count)
 {
-  mach_port_t task;
-
-  posix_lock (&tasks_lock);
-  task = task_of (sleeper.pid);
-  if (MACH_PORT_VALID (task)
-      && gsync_wake (task, sleeper.counter, 0, BROADCAST) == MACH_SEND_INVALID_DEST)
-    tasks[sleeper.pid % TASKS_MAX].pid = 0; /* exec has given the process another task */
-  posix_unlock (&tasks_lock);
+  if (count >= threads)
+    return gsync_wake (task, counter, 0, BROADCAST) == MACH_SEND_INVALID_DEST ? 0 : threads;
+  for (int i = 0; i < count; i++)
+    if (gsync_wake (task, counter, 0, 0) == MACH_SEND_INVALID_DEST)
+      return 0;
+  return count;
 }
 
-void
-sleepers_wake (unsigned group)
+static int
+wake_here (unsigned key, int count)
 {
-  volatile unsigned long *list = sleepers ();
+  struct word *word;
+  int threads = 0;
 
-  for (int i = 0; list && i < SLEEPERS_MAX; i++)
+  posix_lock (&words_lock);
+  if ((word = find_word (key)))
     {
-      union sleeper sleeper = { list[i] };
-
-      if (sleeper.whole != 0 && sleeper.group == group
-          && __atomic_compare_exchange_n (&list[i], &sleeper.whole, 0, false, __ATOMIC_SEQ_CST,
-                                          __ATOMIC_RELAXED)
-          && (int)sleeper.pid != sys_getpid ())
-        wake (sleeper);
+      word->counter++;
+      threads = word->threads;
     }
+  posix_unlock (&words_lock);
+  return word ? wake_at (mach_task_self (), (vm_offset_t)&word->counter, threads, count) : 0;
+}
+
+static int
+wake_listed (volatile struct listing *listing, int count)
+{
+  union address address = { listing->address };
+  int threads = listing->threads, woken = 0;
+  mach_port_t task;
+
+  if (address.pid <= 0 || address.pid == sys_getpid () || threads <= 0)
+    return 0;
+  listing->threads = count < threads ? threads - count : 0;
+  posix_lock (&tasks_lock);
+  task = task_of (address.pid);
+  if (MACH_PORT_VALID (task) && !(woken = wake_at (task, address.counter, threads, count)))
+    tasks[address.pid % TASKS_MAX].pid = 0; /* exec has given the process another task */
+  posix_unlock (&tasks_lock);
+  if (!woken)
+    __atomic_compare_exchange_n (&listing->address, &address.whole, 0, false, __ATOMIC_SEQ_CST,
+                                 __ATOMIC_RELAXED);
+  return woken;
+}
+
+long
+sleepers_wake (unsigned key, int count)
+{
+  volatile struct listing *list = node_list ();
+  int woken = 0;
+
+  for (unsigned i = 0; list && i < LISTINGS_MAX && woken < count; i++)
+    if (list[i].key == key)
+      woken += wake_listed (&list[i], count - woken);
+  return (long)woken + wake_here (key, count);
 }
