@@ -179,7 +179,7 @@ static uint32_t
 read_ahead (struct pages *p, unsigned place, uint64_t number, uint32_t most)
 {
   uint32_t count = 0;
-  if (most && lags (p, place))
+  if (most && (store_is_full (p) || lags (p, place)))
     most = 0;
   for (; count < most; count++)
     {
@@ -189,6 +189,7 @@ read_ahead (struct pages *p, unsigned place, uint64_t number, uint32_t most)
       more->reading = true;
       page_set_ahead (p, more, place + 1);
     }
+  p->at_store += count;
   p->clients[place].expected = number + count;
   return count;
 }
@@ -228,6 +229,7 @@ commit_load (struct pages *p, struct page *page, uint64_t count, struct want wan
   a->kind = PAGES_STORE_READ;
   for (uint64_t i = 0; i < count; i++)
     map_active (p, page->number + i)->reading = true;
+  p->at_store += (uint32_t)count;
   count += read_ahead (p, want.place, page->number + count,
                        count < most ? most - (uint32_t)count : 0);
   fill (p, page, count, a);
@@ -240,6 +242,7 @@ commit_unlock (struct pages *p, struct page *page, uint64_t count, struct pages_
   a->kind = PAGES_STORE_UNLOCK;
   for (uint64_t i = 0; i < count; i++)
     map_active (p, page->number + i)->unlocking = true;
+  p->at_store += (uint32_t)count;
   return true;
 }
 

@@ -121,7 +121,8 @@ struct page
 {
   struct page *next, *prev;     /* in the run list */
   struct page *later, *earlier; /* in the list sorted by hold_until */
-  bool runs, holds;
+  struct page *behind, *before; /* in the line for the store */
+  bool runs, holds, deferred;
   uint32_t number, index; /* of the page; of this record in `active` */
   struct state s;
 
@@ -260,6 +261,8 @@ struct pages
   uint32_t active_size, active_free_hint, active_count;
   struct page *run_first, *run_last;
   struct page *hold_first, *hold_last;
+  struct page *deferred_first, *deferred_last; /* pages that wait for room at the store */
+  uint32_t at_store;                           /* pages that are `reading` or `unlocking` */
 
   struct client clients[PAGES_PLACES];
   /* The clients without a place: those to be told that they are ready or gone, those that wait for
@@ -292,6 +295,12 @@ static inline uint64_t
 writer_bit (const struct state *s)
 {
   return s->writer ? bit_of (s->writer - 1u) : 0;
+}
+
+static inline bool
+store_is_full (const struct pages *p)
+{
+  return p->at_store >= PAGES_AT_STORE_MAX;
 }
 
 /* --- sets.c ----------------------------------------------------------------- */
@@ -343,6 +352,9 @@ void page_poke (struct pages *p, struct page *page);
 void page_unpoke (struct pages *p, struct page *page);
 void page_hold (struct pages *p, struct page *page, uint64_t until);
 void page_unhold (struct pages *p, struct page *page);
+/* Put the page at the end of the line for the store, and take it out.  A page keeps its turn.  */
+void page_defer (struct pages *p, struct page *page);
+void page_undefer (struct pages *p, struct page *page);
 /* Sets the page's `ahead`, and keeps the clients' counts right.  */
 void page_set_ahead (struct pages *p, struct page *page, unsigned ahead);
 /* Replaces the record of an inactive page by an interned state, if there is memory.  */

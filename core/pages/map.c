@@ -119,6 +119,7 @@ free_page (struct pages *p, struct page *page)
 {
   page_unpoke (p, page);
   page_unhold (p, page);
+  page_undefer (p, page);
   while (page->first)
     waiter_pop (p, page);
   slice_clear (&page->unsaved);
@@ -286,6 +287,28 @@ page_unhold (struct pages *p, struct page *page)
   page->holds = false;
   *(page->earlier ? &page->earlier->later : &p->hold_first) = page->later;
   *(page->later ? &page->later->earlier : &p->hold_last) = page->earlier;
+}
+
+void
+page_defer (struct pages *p, struct page *page)
+{
+  if (page->deferred)
+    return;
+  page->deferred = true;
+  page->behind = NULL;
+  page->before = p->deferred_last;
+  *(p->deferred_last ? &p->deferred_last->behind : &p->deferred_first) = page;
+  p->deferred_last = page;
+}
+
+void
+page_undefer (struct pages *p, struct page *page)
+{
+  if (!page->deferred)
+    return;
+  page->deferred = false;
+  *(page->before ? &page->before->behind : &p->deferred_first) = page->behind;
+  *(page->behind ? &page->behind->before : &p->deferred_last) = page->before;
 }
 
 void

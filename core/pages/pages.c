@@ -179,13 +179,27 @@ page_rest (struct pages *p, struct page *page)
     page_settle (p, page);
 }
 
+/* Returns the page to decide about next, or NULL.  Pages that wait for room at the store come
+   first, so they get it in the order in which they asked.  */
+static struct page *
+page_in_turn (const struct pages *p)
+{
+  return p->deferred_first && !store_is_full (p) ? p->deferred_first : p->run_first;
+}
+
 static bool
 page_next (struct pages *p, struct pages_action *a)
 {
-  while (p->run_first)
+  struct page *page;
+  while ((page = page_in_turn (p)))
     {
-      struct page *page = p->run_first;
       struct want want = page_decide (p, page);
+      if ((want.kind == WANT_LOAD || want.kind == WANT_UNLOCK) && store_is_full (p))
+        {
+          page_unpoke (p, page);
+          page_defer (p, page);
+          continue;
+        }
       if (want.kind != WANT_NOTHING)
         {
           if (page_commit (p, page, want, a))
@@ -193,6 +207,7 @@ page_next (struct pages *p, struct pages_action *a)
           p->hungry = true;
           return false;
         }
+      page_undefer (p, page);
       page_unpoke (p, page);
       page_rest (p, page);
     }

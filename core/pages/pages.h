@@ -50,7 +50,12 @@
 #define PAGES_LOCK_MAX (UINT64_C (1) << 20) /* pages in one LOCK of a call */
 #define PAGES_AHEAD_MAX 1024u               /* pages in one STORE_READ */
 #define PAGES_REQUEST_PAGES_MAX 1024u       /* pages in one request, unlock or return */
-#define PAGES_WAITING_MAX 16384u    /* a client that waits for so many pages may ask for no more */
+#define PAGES_WAITING_MAX 16384u /* a client that waits for so many pages may ask for no more */
+/* While the store reads or unlocks so many pages, further ones wait in the engine.  The engine
+   forgets those when their client leaves; an action cannot be taken back.  A test build has fewer.  */
+#ifndef PAGES_AT_STORE_MAX
+#define PAGES_AT_STORE_MAX 16384u
+#endif
 #define PAGES_FAR_REFUSALS_KEPT 16u /* refusals far behind all supplied pages that the map keeps */
 #define PAGES_NEVER UINT64_MAX
 

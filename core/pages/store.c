@@ -37,6 +37,7 @@ read_page (struct pages *p, struct page *page, void *ctx)
   if (!page->reading)
     return;
   page->reading = page->read_stale = false;
+  p->at_store--;
   if (stale)
     return;
   if (a->error)
@@ -91,6 +92,7 @@ unlocked_page (struct pages *p, struct page *page, void *ctx)
   if (!page->unlocking)
     return;
   page->unlocking = false;
+  p->at_store--;
   if (!a->error)
     page->s.locked = false;
   else

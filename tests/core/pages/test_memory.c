@@ -291,6 +291,61 @@ requests_that_wait_are_limited (void **state)
   stop (&h);
 }
 
+/* Lets a client ask for COUNT pages from FIRST on, and leave.  The store does not answer.  With
+   LOCKED it answers reads at once, and does not answer unlocks.  */
+static void
+ask_and_leave (struct harness *h, uint64_t first, uint64_t count, bool locked)
+{
+  uint32_t client = join (h, false);
+  struct pages_action a;
+  pages_data_request (h->pages, h->now, client, first * PAGE, count * PAGE,
+                      locked ? PAGES_READ | PAGES_WRITE : PAGES_READ);
+  while (pages_next (h->pages, &a))
+    for (uint64_t i = 0; locked && a.kind == PAGES_STORE_READ && i < a.length / PAGE; i++)
+      loaded_locked (h, a.offset / PAGE + i, 7);
+  pages_terminate (h->pages, h->now, client);
+  expect_drop (h, client, PAGES_TERMINATED);
+  expect_nothing (h);
+}
+
+static void
+clients_that_leave_do_not_pile_up_pages (void **state)
+{
+  enum { PAGES = PAGES_REQUEST_PAGES_MAX, ROUNDS = 2 * PAGES_AT_STORE_MAX / PAGES };
+  for (int locked = 0; locked < 2; locked++)
+    {
+      struct harness h;
+      start (&h, only_long);
+      for (uint64_t i = 0; i < ROUNDS; i++)
+        ask_and_leave (&h, i * PAGES, PAGES, locked);
+      assert_in_range (counts_of (&h).active, 1, PAGES_AT_STORE_MAX + PAGES_RUN_MAX);
+      stop (&h);
+    }
+}
+
+static void
+pages_wait_for_a_full_store_in_order (void **state)
+{
+  enum { PAGES = PAGES_REQUEST_PAGES_MAX };
+  struct harness h;
+  start (&h, only_long);
+  for (uint64_t n = 0; n < PAGES_AT_STORE_MAX; n += PAGES)
+    ask_and_leave (&h, n, PAGES, false);
+  uint32_t a = join (&h, true), b = join (&h, true);
+  request (&h, a, FAR - 1, PAGES_READ);
+  request (&h, b, FAR - 3, PAGES_READ);
+  expect_nothing (&h);
+  ask_and_leave (&h, FAR / 2, PAGES, false);
+  loaded (&h, 0, 1, 7);
+  expect_load (&h, FAR - 1, 1);
+  expect_nothing (&h);
+  loaded (&h, FAR - 1, 1, 8);
+  expect_load (&h, FAR - 3, 1);
+  expect_supply (&h, a, FAR - 1, 1, PAGES_WRITE, 8);
+  expect_nothing (&h);
+  stop (&h);
+}
+
 static void
 refusals_far_away_cost_nothing (void **state)
 {
@@ -373,6 +428,8 @@ main (void)
     cmocka_unit_test (reading_ahead_flows_for_a_true_kernel),
     cmocka_unit_test (unconfirmed_offer_keeps_no_data),
     cmocka_unit_test (requests_that_wait_are_limited),
+    cmocka_unit_test (clients_that_leave_do_not_pile_up_pages),
+    cmocka_unit_test (pages_wait_for_a_full_store_in_order),
     cmocka_unit_test (refusals_far_away_cost_nothing),
     cmocka_unit_test (pages_that_nobody_has_cost_nothing),
     cmocka_unit_test (huge_return_makes_no_records),
