@@ -4,6 +4,7 @@
 #include "aes.h"
 #include "budget.h"
 #include "file_cache.h"
+#include "hurd_numbers.h"
 #include "notices.h"
 #include "programs.h"
 #include "reauth.h"
@@ -95,6 +96,14 @@ hash (const struct rights_secret *key, const void *data, size_t bytes, struct ri
   crypto_generichash (out->bytes, sizeof out->bytes, data, bytes, key->bytes, sizeof key->bytes);
 }
 
+/* A lock can end with the last right to its open file.  The next owner must not wait for netmsg's
+   housekeeping.  */
+static bool
+sets_lock (int32_t id)
+{
+  return id == FILE_LOCK || id == FILE_RECORD_LOCK;
+}
+
 static bool
 create_bridge (struct service *service, struct complaint *complaint)
 {
@@ -106,6 +115,7 @@ create_bridge (struct service *service, struct complaint *complaint)
   memcpy (config.key.bytes, service->keys.public, sizeof config.key.bytes);
   randombytes_buf (config.secret.bytes, sizeof config.secret.bytes);
   config.hash = hash;
+  config.makes_end_awaited = sets_lock;
   sessions_driver (service, &driver);
   service->bridge = bridge_create (&config, budget_dirty_bytes (), &service->alloc, &driver);
   service->root_workers = workers_create (ROOT_WORKERS_MAX);

@@ -123,6 +123,7 @@ export_owe_credit (struct rights *r, struct export *e, uint64_t bytes)
     list_append (&s->owing, &e->in_owing);
   e->owed_messages++;
   e->owed_bytes += bytes;
-  if (export_credit_is_urgent (r, e))
+  /* A peer releases a port only when it has all credits for it.  */
+  if (export_credit_is_urgent (r, e) || e->port->end_awaited)
     work_add (r, &s->work, SESSION_CREDIT);
 }

@@ -157,6 +157,13 @@ port_has_route (const struct port *port)
   return port->state == STATE_PROXY && port->route && !port->leaving;
 }
 
+void
+port_note_message (const struct rights *r, struct port *port, int32_t id)
+{
+  if (r->config.makes_end_awaited && r->config.makes_end_awaited (id))
+    port->end_awaited = true;
+}
+
 bool
 port_quiet (const struct port *port)
 {

@@ -58,6 +58,7 @@ struct port
   struct import *next_route; /* the route after the flush */
   uint64_t token;            /* of the flush under way */
   uint32_t refs;             /* message slots that name the port */
+  bool end_awaited;          /* see makes_end_awaited in rights.h */
   bool resolving;            /* the frame being decoded brings the receive right */
 
   struct list in, out;         /* queues: messages to deliver, and messages to send to a peer */
@@ -116,6 +117,8 @@ void port_touch (struct rights *r, struct port *port);
 bool port_has_route (const struct port *port);
 /* Returns whether no message and no claim is under way for the port.  */
 bool port_quiet (const struct port *port);
+/* Notes that a message with ID travels to PORT, from this node or from a peer.  */
+void port_note_message (const struct rights *r, struct port *port, int32_t id);
 
 /* Lets the ports in `blocked` try again to send, and to tell their holders where they have moved.
    The first message of each names a port that had no route, was not ready, or was one port too many

@@ -90,6 +90,7 @@ emit_retire (struct rights *r, struct port *port, struct rights_action *a)
       import_free (r, i);
       if (!f.count)
         return emit_retire (r, port, a);
+      a->lazy &= !port->end_awaited;
       if (list_empty (&port->imports))
         port_end (r, port);
       return EMITTED;

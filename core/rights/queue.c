@@ -15,6 +15,7 @@ queue_credit (struct rights *r, struct port *port, struct message *m)
   if (!e || e->told_dead)
     return;
   e->waiting -= e->waiting > 0;
+  port_note_message (r, port, m->wire.id);
   export_owe_credit (r, e, m->bytes);
 }
 

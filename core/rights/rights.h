@@ -123,6 +123,9 @@ struct rights_config
      anybody can predict.  */
   void (*hash) (const struct rights_secret *key, const void *data, size_t bytes,
                 struct rights_secret *out);
+  /* Tells whether a message with ID makes others wait for its port to lose its senders.  The
+     credits and the release of such a port are not delayed.  NULL: no message does.  */
+  bool (*makes_end_awaited) (int32_t id);
 
   uint32_t window_messages; /* per import: messages sent and not yet delivered */
   uint64_t window_bytes;    /* per import: their bytes; one message of any size always fits */
@@ -133,7 +136,7 @@ struct rights_config
 
   struct rights_budget budget; /* for each peer */
 };
-/* Sets every field but key, secret and hash.  The defaults are 16 messages, 1 MiB, 20 ms, 5 s and 1
+/* Sets every field but key, secret and the functions.  The defaults are 16 messages, 1 MiB, 20 ms, 5 s and 1
    GiB.  The budget of each peer is 128 Ki ports that it names, 96 Ki that it holds, 65536
    messages and 256 MiB.  */
 void rights_config_default (struct rights_config *config);

@@ -489,6 +489,7 @@ send_message (struct rights *r, struct port *port, struct message *m, struct rig
   else
     {
       import_sent (route, m->bytes);
+      port_note_message (r, port, m->wire.id);
     }
   message_free (r, m);
   port_touch (r, port);

@@ -155,6 +155,7 @@ struct world
   struct dr_alloc alloc;
   long allocated, allocs, fail_at;
   const char *failed;
+  uint64_t urgent_frames; /* frames that may not wait for others */
   uint64_t steps, frames, delivered, refused;
   bool trace;
   int hostile; /* the node whose frames are changed on the way; -1 if there is none */

@@ -28,6 +28,7 @@ run_new (uint64_t seed, const struct run *run)
   /* Small windows fill up often.  */
   config.window_messages = 4;
   config.window_bytes = 20000;
+  config.makes_end_awaited = run->makes_end_awaited;
   if (run->exports_max)
     config.budget.ports_held_max = run->exports_max;
   if (run->waiting_bytes_max)

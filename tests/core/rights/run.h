@@ -8,6 +8,7 @@
 
 struct run
 {
+  bool (*makes_end_awaited) (int32_t id); /* see rights.h */
   int operations;
   bool faults;                /* sessions end and begin */
   bool unreachable;           /* nodes 0 and 2 reach each other only through node 1 */

@@ -91,6 +91,37 @@ no_senders_when_the_last_one_goes (void **state)
     }
 }
 
+static bool
+always (int32_t id)
+{
+  return true;
+}
+
+/* No timer runs here, and the release is the one frame that hurries.  */
+static void
+an_awaited_end_is_not_delayed (void **state)
+{
+  for (int awaited = 0; awaited < 2; awaited++)
+    {
+      struct world *w = run_new (7, &(struct run){ .makes_end_awaited = awaited ? always : NULL });
+      struct port *q = task_allocate (w, 0, 1), *note = task_allocate (w, 0, 1);
+      struct port *b = run_pass (w, 0, 1, 1, q, MAKE_SEND);
+      task_request_no_senders (w, 0, q, note);
+      assert_true (task_send (w, 1, 0, b, kmsg_new (w, 1, 0)));
+      while (world_step (w))
+        ;
+      uint64_t urgent = w->urgent_frames;
+      task_drop (w, 1, 0, b, WIRE_SEND);
+      while (world_step (w))
+        ;
+      struct kmsg *m = task_receive (w, 0, 1, note);
+      assert_int_equal (m && m->kind == NO_SENDERS, awaited);
+      assert_int_equal (w->urgent_frames - urgent, awaited);
+      free (m);
+      finish (w);
+    }
+}
+
 static void
 send_once_dies_once (void **state)
 {
@@ -418,6 +449,7 @@ main (void)
     cmocka_unit_test (one_name_by_any_path),
     cmocka_unit_test (no_chain_through_the_node_between),
     cmocka_unit_test (no_senders_when_the_last_one_goes),
+    cmocka_unit_test (an_awaited_end_is_not_delayed),
     cmocka_unit_test (send_once_dies_once),
     cmocka_unit_test (death_is_seen),
     cmocka_unit_test (a_lost_node_is_death),

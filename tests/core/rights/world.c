@@ -172,6 +172,7 @@ world_transmit (struct world *w, struct node *n, const struct rights_action *a)
   if (w->flights_count == FRAMES_MAX)
     abort ();
   w->frames++;
+  w->urgent_frames += !a->lazy;
   if (w->trace)
     fprintf (stderr, "  %d>%d s%llu type %d\n", n->index, to, (unsigned long long)a->stream,
              buf->data[0]);

@@ -1,0 +1,54 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* relock FILE: tests that open files end in time.  Prints how many of 20 locks of FILE were refused
+   right after the close of the open file that had the lock.  Then prints how many of 20 children
+   still had a socket open when `wait' returned.  */
+#include <fcntl.h>
+#include <stdio.h>
+#include <sys/file.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+enum { ROUNDS = 20 };
+
+static int
+is_refused_after_close (const char *name)
+{
+  int first = open (name, O_RDWR | O_CREAT, 0600), second = open (name, O_RDWR);
+  int failed = flock (first, LOCK_EX);
+
+  close (first);
+  failed |= flock (second, LOCK_EX | LOCK_NB);
+  close (second);
+  return failed != 0;
+}
+
+static int
+is_open_after_wait (void)
+{
+  int ends[2], is_open;
+  char byte;
+
+  if (socketpair (AF_UNIX, SOCK_STREAM, 0, ends))
+    return 1;
+  if (fork () == 0)
+    _exit (0);
+  close (ends[1]);
+  wait (NULL);
+  is_open = recv (ends[0], &byte, 1, MSG_DONTWAIT) != 0;
+  close (ends[0]);
+  return is_open;
+}
+
+int
+main (int argc, char **argv)
+{
+  int refused = 0, still_open = 0;
+
+  for (int i = 0; i < ROUNDS; i++)
+    refused += is_refused_after_close (argv[1]);
+  for (int i = 0; i < ROUNDS; i++)
+    still_open += is_open_after_wait ();
+  printf ("%d %d\n", refused, still_open);
+  return 0;
+}
