@@ -241,8 +241,9 @@ fd_install (mach_port_t port, bool close_on_exec, int lowest)
   return -EMFILE;
 }
 
-long
-sys_close (int fd)
+/* Frees FD, and returns its reference.  NULL: FD is not open.  */
+static struct open_port *
+take_descriptor (int fd)
 {
   struct open_port *open_port = NULL;
 
@@ -253,6 +254,26 @@ sys_close (int fd)
       table.fds[fd].open_port = NULL;
     }
   posix_unlock (&table.lock);
+  return open_port;
+}
+
+void
+fd_drop_all (void)
+{
+  for (int fd = 0; fd < table.fds_end; fd++)
+    {
+      struct open_port *open_port = take_descriptor (fd);
+
+      if (open_port)
+        open_port_put_unused (open_port);
+    }
+}
+
+long
+sys_close (int fd)
+{
+  struct open_port *open_port = take_descriptor (fd);
+
   if (!open_port)
     return -EBADF;
   record_locks_close (open_port);

@@ -124,6 +124,8 @@ void record_locks_start (mach_port_t owner);
    files' rights over.  From then on, all inherited files count as locked, if exec has handed on an
    owner port.  */
 void fd_end_closed_locks (const mach_port_t *ports, unsigned count);
+/* Closes all descriptors without a request to any server, before the process ends.  */
+void fd_drop_all (void);
 
 /* ---- lookup.c.  Between these two calls, which surround a fork, no other thread changes the
    tables of files and directories.  */

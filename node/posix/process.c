@@ -113,6 +113,10 @@ sys_exit_group (int status)
     vfork_exit ((status & 0xff) << 8, 0);
   sysv_leave ();
   robust_program_ends ();
+  /* The parent may learn of an end on another machine while the task still exists.  It expects the
+     locks of the open files to be gone.  Other threads would notice the closed files.  */
+  if (MACH_PORT_VALID (machine_root ()) && signal_is_only_thread ())
+    fd_drop_all ();
   /* Another thread may be forking.  It holds this lock until the child runs.  */
   posix_lock (&signal_state.lock);
   if (posix_process.proc)

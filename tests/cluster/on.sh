@@ -46,6 +46,7 @@ equal "... and one kill ends them all" 143 "$(on 1 ': >/tmp/all; (on -a "echo >>
 read -r refusals still_open <<<"$(on 1 60 'on node2 /tests/cluster/relock /tmp/relock')"
 # tmpfs waits 5 ms for the end of the file. A busy machine misses that now and then.
 passes "a lock ends when a program there closes its file" test "$refusals" -le 4
+equal "a child's files are closed when wait returns" 0 "$still_open"
 equal "killed by a signal" 143 "$(on 1 'on node3 sleep 100 & sleep 2; kill $!; wait $!; echo $?' | tail -n 1)"
 contains "ps on any node shows where a program runs" '[0-9]+ .*node3 .*sleep 100' \
 	"$(on 1 60 'on node3 sleep 100 & for try in 1 2 3 4 5; do sleep 2; on node2 ps >/tmp/ps; grep -q "node3 .*sleep 100" /tmp/ps && break; done
