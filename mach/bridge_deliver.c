@@ -4,6 +4,7 @@
    kernel's call.  */
 #include "mach/bridge_internal.h"
 
+#include "mach/empty_task.h"
 #include "mach/give.h"
 #include "mach/limits.h"
 #include "mach/pager_answers.h"
@@ -32,6 +33,19 @@ delivered (struct bridge *bridge, uint64_t ticket)
   rights_delivered (bridge->rights, bridge_now (), ticket, RIGHTS_DELIVERED);
 }
 
+/* Tells whether GIVEN asks this kernel to end a task.  */
+static bool
+ends_task (const struct given *given)
+{
+  enum { ID_TASK_TERMINATE = 2008, KERNEL_OBJECT_TASK = 2 };
+  vm_offset_t address;
+  unsigned type;
+
+  return given->message->msgh_id == ID_TASK_TERMINATE
+         && mach_port_kernel_object (mach_task_self (), given->to, &type, &address) == KERN_SUCCESS
+         && type == KERNEL_OBJECT_TASK;
+}
+
 /* Sends the message, in a thread that may wait.  */
 static void
 send_on (struct delivery *delivery)
@@ -42,6 +56,8 @@ send_on (struct delivery *delivery)
                     ? bridge->driver.consent (bridge->driver.ctx, delivery->peer, given->message)
                     : 0;
 
+  if (refusal == 0 && ends_task (given))
+    empty_task (given->to); /* the sender would need two round trips for this */
   if (refusal != 0)
     give_refuse (given, refusal);
   else if (!objects_take (&bridge->objects, given) && give_wait (given) != MACH_MSG_SUCCESS)

@@ -6,6 +6,7 @@
 
 #include "core/wire/wire.h"
 #include "hurd_numbers.h"
+#include "mach/empty_task.h"
 #include "mach/reply.h"
 
 #include <hurd.h>
@@ -121,6 +122,7 @@ end_task (void *argument)
 {
   mach_port_t task = (mach_port_t)(uintptr_t)argument;
 
+  empty_task (task);
   task_terminate (task);
   mach_port_deallocate (mach_task_self (), task);
   return NULL;

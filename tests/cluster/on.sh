@@ -43,6 +43,7 @@ at_most "... in time" 5 $(($(now_ms) - start))
 equal "on all nodes" 'node1 node2 node3' "$(on 1 'on -a uname -n | sort | xargs')"
 equal "... and one kill ends them all" 143 "$(on 1 ': >/tmp/all; (on -a "echo >>/tmp/all; exec sleep 100" &
 	until [ $(wc -l </tmp/all) = 3 ]; do sleep 0.1; done; kill $!; wait $!; echo $?) | tail -n 1')"
+contains "SIGKILL ends a program there that waits for a silent pager" '^PASSED' "$(on 1 90 'on node2 /tests/posix-silent kill')"
 read -r refusals still_open <<<"$(on 1 60 'on node2 /tests/cluster/relock /tmp/relock')"
 # tmpfs waits 5 ms for the end of the file. A busy machine misses that now and then.
 passes "a lock ends when a program there closes its file" test "$refusals" -le 4

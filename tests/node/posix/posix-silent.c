@@ -256,10 +256,16 @@ test_full_queue (void)
          error, before, count_names ());
 }
 
+/* With an argument, only SIGKILL is tested.  tests/cluster/on.sh runs that on another node.  */
 int
-main (void)
+main (int argc, char **argv)
 {
   setvbuf (stdout, NULL, _IOLBF, 0);
+  if (argc > 1)
+    {
+      test_kill ();
+      return check_result ("posix-silent");
+    }
   test_poll ("poll hears a slow server beside a ready descriptor", poll_slow_server);
   test_poll ("time limits and signals end a poll of a silent server", poll_silent_server);
   test_full_queue ();
