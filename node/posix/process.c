@@ -100,7 +100,7 @@ process_tell_end (int status)
     {
       struct processor_time used = usage_at_end ();
 
-      proc_tell_usage (posix_process.proc, used.user_us, used.system_us);
+      proc_tell_usage (posix_process.proc, used.user_us, used.system_us, used.resident_kib);
     }
   /* This waits for the answer: news of the task's death could overtake the status.  */
   proc_mark_exit (posix_process.proc, status, 0);

@@ -199,13 +199,13 @@ S_proc_get_machine (mach_port_t port, pid_t pid, string_t name)
 }
 
 kern_return_t
-S_proc_tell_usage (mach_port_t port, loff_t user_us, loff_t system_us)
+S_proc_tell_usage (mach_port_t port, loff_t user_us, loff_t system_us, loff_t resident_kib)
 {
   struct process *process = process_of_port (port);
 
   if (!process || !MACH_PORT_VALID (process->machine) || user_us < 0 || system_us < 0)
     return HURD_EINVAL;
   process->ended_tasks = (struct usage){ 0 }; /* USER_US and SYSTEM_US include them */
-  process->task_usage = (struct usage){ user_us, system_us };
+  process->task_usage = (struct usage){ user_us, system_us, resident_kib };
   return 0;
 }

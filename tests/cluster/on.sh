@@ -44,6 +44,8 @@ equal "on all nodes" 'node1 node2 node3' "$(on 1 'on -a uname -n | sort | xargs'
 equal "... and one kill ends them all" 143 "$(on 1 ': >/tmp/all; (on -a "echo >>/tmp/all; exec sleep 100" &
 	until [ $(wc -l </tmp/all) = 3 ]; do sleep 0.1; done; kill $!; wait $!; echo $?) | tail -n 1')"
 contains "SIGKILL ends a program there that waits for a silent pager" '^PASSED' "$(on 1 90 'on node2 /tests/posix-silent kill')"
+passes "the home node learns how much memory a program has used" \
+	test "$(on 1 'time -f %M on node2 lua -e "s = string.rep(1, 8 << 20) os.exit()" 2>&1')" -ge 8192
 read -r refusals still_open <<<"$(on 1 60 'on node2 /tests/cluster/relock /tmp/relock')"
 # tmpfs waits 5 ms for the end of the file. A busy machine misses that now and then.
 passes "a lock ends when a program there closes its file" test "$refusals" -le 4
