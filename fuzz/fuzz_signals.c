@@ -173,7 +173,8 @@ proc_tell_msgport (mach_port_t proc, mach_port_t port, mach_msg_type_name_t kind
 }
 
 kern_return_t
-proc_repeat_sigchld (mach_port_t proc)
+proc_keep_signal (mach_port_t proc, int pid, int refused, int signal, int code, int sender,
+                  int user, int status)
 {
   return KERN_FAILURE;
 }

@@ -18,10 +18,14 @@ enum {
   TASK_LIMIT_MS = 2000, /* for the task itself */
   EXEC_WAIT_MS = 5,     /* before a process that executes a program is sent a signal again */
   EXEC_WAITS_MAX = 400,
-  ANSWER_LOOK_MS = 250,      /* interval between looks whether the process is suspended */
-  ANSWER_LOOKS_MAX = 20,     /* until the process has posted the signal */
-  ELSEWHERE_LIMIT_MS = 4000, /* for the spread server, which waits for about 2 s */
+  ANSWER_LOOK_MS = 250,       /* interval between looks whether the process is suspended */
+  ANSWER_LOOKS_MAX = 20,      /* until the process has posted the signal */
+  ELSEWHERE_LIMIT_MS = 10000, /* for the spread server; each request before ours may take 2 s */
+  HOME_LOST_MS
+  = 12000, /* then a silent node's session has ended, and its processes count as dead */
 };
+
+enum { HOMES_WATCHED = 16 }; /* nodes whose silence is timed separately */
 
 /* How often the members of a group are listed for one signal, if new ones keep coming.  */
 enum { GROUP_ROUNDS_MAX = 8 };
@@ -118,6 +122,26 @@ wait_for_exec (void)
   thread_switch (MACH_PORT_NULL, SWITCH_WAIT, EXEC_WAIT_MS);
 }
 
+/* Tells whether the process server can keep INFO's signal: it has neither a value nor a queue.  */
+static bool
+can_be_kept (const siginfo_t *info)
+{
+  return info->si_signo < SIGNAL_STANDARD_END && info->si_code >= 0;
+}
+
+/* Handles ERROR of a signal that process PID has not taken.  If the process only is busy, the
+   process server sends the signal later.  */
+static int
+leave_to_server (int pid, const siginfo_t *info, int error)
+{
+  if (error != HURD_EAGAIN && error != HURD_EBUSY && error != MACH_RCV_TIMED_OUT)
+    return error;
+  if (!can_be_kept (info))
+    return HURD_EAGAIN;
+  return proc_keep_signal (posix_process.proc, pid, error == HURD_EBUSY, info->si_signo,
+                           info->si_code, info->si_pid, info->si_uid, 0);
+}
+
 /* Sends a signal to process PID.  CTTY is null, or the right that proves that the signal comes from
    the process's terminal.  The process may be executing a program: its new task does not get
    the messages of the old one.  So if the old task refuses the signal or dies without an answer,
@@ -156,7 +180,7 @@ send_signal (int pid, const siginfo_t *info, mach_port_t ctty)
       error = info->si_signo
                   ? post_to_message_port (pid, task, ctty != MACH_PORT_NULL ? ctty : task, info)
                   : 0;
-      if (error == HURD_EBUSY && waits++ < EXEC_WAITS_MAX)
+      if (error == HURD_EBUSY && !can_be_kept (info) && waits++ < EXEC_WAITS_MAX)
         {
           wait_for_exec ();
           drop_port (before);
@@ -167,7 +191,7 @@ send_signal (int pid, const siginfo_t *info, mach_port_t ctty)
       if (error != HURD_EPERM && !is_answer_of_the_dead (error))
         {
           drop_port (before);
-          return error;
+          return leave_to_server (pid, info, error);
         }
     }
   drop_port (task);
@@ -275,12 +299,33 @@ is_elsewhere (int pid)
          && id / HURD_PIDS_OF_NODE != own / HURD_PIDS_OF_NODE;
 }
 
+/* Records whether the home node of PID has just been SILENT.  Returns whether it has been so for
+   HOME_LOST_MS, at each question of this process.  */
+static bool
+home_is_lost (int pid, bool silent)
+{
+  static struct silence
+  {
+    long since_ns, until_ns;
+  } silences[HOMES_WATCHED];
+  struct silence *silence = &silences[(unsigned)pid / HURD_PIDS_OF_NODE % HOMES_WATCHED];
+  long now_ns = posix_monotonic_ns (), lost_ns = HOME_LOST_MS * NS_PER_MS;
+
+  if (!silent || silence->until_ns == 0 || now_ns - silence->until_ns > lost_ns)
+    silence->since_ns = now_ns;
+  silence->until_ns = silent ? now_ns : 0;
+  return now_ns - silence->since_ns > lost_ns;
+}
+
 bool
 process_lives (int pid)
 {
-  long result = is_elsewhere (pid) ? sys_kill (pid, 0) : sys_getpgid (pid) > 0 ? 0 : -ESRCH;
+  long result;
 
-  return result == 0 || result == -EINTR;
+  if (!is_elsewhere (pid))
+    return sys_getpgid (pid) > 0;
+  result = sys_kill (pid, 0);
+  return !home_is_lost (pid, result == -EHOSTDOWN) && result != -ESRCH;
 }
 
 long

@@ -65,7 +65,8 @@ int controlling_open (int flags, mach_port_t *terminal);
 bool script_interpreter (mach_port_t file, char *path);
 
 /* ---- kill.c */
-/* Tells whether the process PID has not ended.  */
+/* Tells whether the process PID has not ended.  A process whose home node is silent lives, until
+   the caller has found that node silent for longer than a session lasts.  */
 bool process_lives (int pid);
 /* Sends SIGNAL to this process through its signal thread.  Returns when the signal is posted.  */
 void process_signal_self (int signal);

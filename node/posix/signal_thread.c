@@ -203,8 +203,9 @@ take_signal_message (const struct signal_message *message)
     return HURD_EPERM;
   error = arrived (&info);
   /* The process server waits for no answer.  It sent this signal before it heard of the exec.  */
-  if (error == HURD_EBUSY && info.si_signo == SIGCHLD && !message->head.msgh_remote_port)
-    proc_repeat_sigchld (posix_process.proc);
+  if (error == HURD_EBUSY && !message->head.msgh_remote_port)
+    proc_keep_signal (posix_process.proc, 0, true, info.si_signo, info.si_code, info.si_pid,
+                      info.si_uid, info.si_status);
   if (error == 0)
     drop_port (message->task.name);
   return error;

@@ -297,17 +297,6 @@ S_proc_exec_failed (mach_port_t port)
 }
 
 kern_return_t
-S_proc_repeat_sigchld (mach_port_t port)
-{
-  struct process *process = process_of_port (port);
-
-  if (!process || process->unsent_child.si_signo != SIGCHLD)
-    return HURD_EOPNOTSUPP;
-  post_signal (process, &process->unsent_child);
-  return 0;
-}
-
-kern_return_t
 S_proc_get_exe (mach_port_t port, pid_t pid, string_t path)
 {
   struct process *self = process_of_port (port),

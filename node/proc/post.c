@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "process.h"
 #include <signal_message.h>
+#include "process_identity_server.h"
+
+#define STOP_SIGNALS (1u << SIGSTOP | 1u << SIGTSTP | 1u << SIGTTIN | 1u << SIGTTOU)
 
 /* Sends SIGCHLD to the parent.  */
 void
@@ -32,22 +35,37 @@ try_to_send (const struct process *process, const siginfo_t *info)
   return false;
 }
 
+/* Returns the signals that PROCESS would refuse now.  A child of vfork cannot stop before its
+   exec.  */
+static unsigned
+held_signals (const struct process *process)
+{
+  if (process->executes)
+    return 1u << SIGCHLD | process->refused_signals;
+  return process->vforked ? STOP_SIGNALS & process->refused_signals : 0;
+}
+
 void
 post_unsent (struct process *process)
 {
-  unsigned held = process && process->executes ? 1u << SIGCHLD : 0;
+  unsigned held = process ? held_signals (process) : 0;
 
   while (process && process->unsent_signals & ~held)
     {
-      siginfo_t info
-          = { .si_signo = __builtin_ctz (process->unsent_signals & ~held), .si_code = SI_KERNEL };
+      int signal = __builtin_ctz (process->unsent_signals & ~held);
+      const struct unsent_signal *unsent = &process->unsent[signal];
+      siginfo_t info = { .si_signo = signal, .si_code = unsent->code };
 
-      if (!try_to_send (process, info.si_signo == SIGCHLD ? &process->unsent_child : &info))
+      info.si_pid = unsent->sender;
+      info.si_uid = unsent->user;
+      info.si_status = unsent->status;
+      if (!try_to_send (process, &info))
         {
           proc_server.signals_wait = true;
           return;
         }
-      process->unsent_signals &= ~(1u << info.si_signo);
+      process->unsent_signals &= ~(1u << signal);
+      process->refused_signals &= ~(1u << signal);
     }
 }
 
@@ -62,8 +80,43 @@ post_all_unsent (void)
 void
 post_signal (struct process *process, const siginfo_t *info)
 {
-  if (info->si_signo == SIGCHLD)
-    process->unsent_child = *info;
-  process->unsent_signals |= 1u << info->si_signo;
+  unsigned bit = 1u << info->si_signo;
+
+  /* The order of unsent signals is not kept, so the later one of a stop and SIGCONT counts.  */
+  if (info->si_signo == SIGCONT)
+    process->unsent_signals &= ~STOP_SIGNALS;
+  else if (bit & STOP_SIGNALS)
+    process->unsent_signals &= ~(1u << SIGCONT);
+  process->unsent[info->si_signo]
+      = (struct unsent_signal){ info->si_code, info->si_pid, info->si_uid, info->si_status };
+  process->unsent_signals |= bit;
   post_unsent (process);
+}
+
+bool
+post_is_behind (struct process *process)
+{
+  post_unsent (process);
+  return process->unsent_signals & (STOP_SIGNALS | 1u << SIGCONT);
+}
+
+kern_return_t
+S_proc_keep_signal (mach_port_t port, pid_t pid, int refused, int signal, int code, pid_t sender,
+                    int user, int status)
+{
+  struct process *self = process_of_port (port),
+                 *process = self ? process_of_pid (self, pid) : NULL;
+  siginfo_t info = { .si_signo = signal, .si_code = code };
+
+  if (!process)
+    return HURD_ESRCH;
+  if (signal <= 0 || signal >= SIGNAL_STANDARD_END)
+    return HURD_EINVAL;
+  info.si_pid = sender;
+  info.si_uid = user;
+  info.si_status = status;
+  if (refused)
+    process->refused_signals |= 1u << signal;
+  post_signal (process, &info);
+  return 0;
 }

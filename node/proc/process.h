@@ -7,7 +7,7 @@
 #ifndef DROVE_PROCESS_H
 #define DROVE_PROCESS_H
 
-#include <signal.h>
+#include <signal_message.h>
 #include <mach.h>
 #include <stdbool.h>
 #include <sys/types.h>
@@ -57,11 +57,15 @@ struct process
   bool wants_stopped_children;
   int status; /* as waitpid returns it, but in the Hurd's numbers */
   int sigcode;
-  unsigned unsent_signals; /* bit N: its message port has not taken signal N yet */
-  siginfo_t unsent_child;  /* the SIGCHLD among them */
-  bool executes;           /* it has announced an exec; SIGCHLD waits for the outcome */
-  uint64_t program;        /* the number that owners.c has given its present program, or 0 */
-  unsigned waits;          /* how many requests of this process wait, see wait.c */
+  unsigned unsent_signals;  /* bit N: its message port has not taken signal N yet */
+  unsigned refused_signals; /* of these: they wait for the end of the exec */
+  struct unsent_signal
+  {
+    int code, sender, user, status;
+  } unsent[SIGNAL_STANDARD_END]; /* their siginfo */
+  bool executes;                 /* it has announced an exec; SIGCHLD waits for the outcome */
+  uint64_t program;              /* the number that owners.c has given its present program, or 0 */
+  unsigned waits;                /* how many requests of this process wait, see wait.c */
   struct usage ended_tasks, task_usage, children; /* see usage.c */
   vm_address_t argv, envp;                        /* addresses in the task; 0 if unknown */
   char executable[HURD_NAME_SIZE];
@@ -203,6 +207,9 @@ void post_child_change (struct process *parent, const struct process *child);
 void post_signal (struct process *process, const siginfo_t *info);
 /* Tries again to send the signals that wait for PROCESS, which may be NULL.  */
 void post_unsent (struct process *process);
+/* Tells whether a stop signal or SIGCONT still waits for PROCESS.  Another one may not overtake
+   it.  */
+bool post_is_behind (struct process *process);
 /* The same for all processes.  */
 void post_all_unsent (void);
 

@@ -212,6 +212,8 @@ S_proc_getmsgport (mach_port_t port, mach_port_t reply, mach_msg_type_name_t rep
   target = process_of_pid (self, pid);
   if (!target)
     return HURD_ESRCH;
+  if (post_is_behind (target))
+    return HURD_EAGAIN;
   if (target->message_port == MACH_PORT_NULL)
     return add_waiter (WANT_MESSAGE_PORT, self, target->pid, 0, reply, reply_type);
   *message_port = target->message_port;

@@ -2,5 +2,6 @@
 /* The signal thread's requests of process_identity.defs.  fuzz_signals.c defines them.  */
 #include <mach.h>
 
-kern_return_t proc_repeat_sigchld (mach_port_t proc);
+kern_return_t proc_keep_signal (mach_port_t proc, int pid, int refused, int signal, int code,
+                                int sender, int user, int status);
 kern_return_t proc_exec_failed (mach_port_t proc);

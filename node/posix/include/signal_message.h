@@ -10,6 +10,7 @@
 #include <mach.h>
 
 enum { SIGNAL_MESSAGE_ID = 23900 };
+enum { SIGNAL_STANDARD_END = 32 }; /* signals from this number on are queued */
 
 struct signal_message
 {
