@@ -5,7 +5,8 @@
 #include "core/cache/canary.h"
 
 #define CALM_SLOTS 1024u     /* a power of two */
-#define RECALLED_PART 8u     /* of all promises, the oldest, when there are too many */
+#define SPARE_PART 8u        /* of promises_max; it is granted while old promises come back */
+#define ROOM_RECALLS_MAX 4u  /* open at one holder; a port queues 5 messages by default */
 #define PAUSE_PARTS_MAX 256u /* the longest pause of a machine, over the first one */
 #define PAUSES_KEPT 64u /* a pause is forgotten when it has been over for so many times as long */
 
@@ -282,12 +283,28 @@ recall (struct promises *p, uint64_t now, struct promise *promise)
   p->counts.recalls++;
 }
 
-/* Makes room.  The oldest promises are free when their holders have returned them.  */
-static void
-recall_oldest (struct promises *p, uint64_t now)
+static uint32_t
+open_recalls (const struct promises *p, uint64_t holder)
 {
-  for (uint32_t i = 0; i <= p->config.promises_max / RECALLED_PART && p->standing.oldest; i++)
-    recall (p, now, p->standing.oldest);
+  uint32_t count = 0;
+  for (const struct promise *promise = p->recalled.oldest; promise; promise = promise->newer)
+    count += promise->holder == holder;
+  return count;
+}
+
+/* Near the limit, recalls an old promise for each of COUNT new ones.  A holder gets only a few of
+   these recalls at a time, because it must answer each within answer_us.  */
+static void
+make_room (struct promises *p, uint64_t now, uint32_t count)
+{
+  if (p->counts.promises + count <= p->config.promises_max - p->config.promises_max / SPARE_PART)
+    return;
+  for (uint32_t i = 0; i < count && p->standing.oldest; i++)
+    {
+      if (open_recalls (p, p->standing.oldest->holder) >= ROOM_RECALLS_MAX)
+        return;
+      recall (p, now, p->standing.oldest);
+    }
 }
 
 static bool
@@ -334,14 +351,10 @@ promises_grant (struct promises *p, uint64_t now, uint64_t number, const uint64_
     return PROMISES_UNKNOWN;
   if (holder->silent || holder->ending)
     return 0;
-  bool good = true;
+  make_room (p, now, count);
+  bool good = p->counts.promises + count <= p->config.promises_max;
   for (uint32_t i = 0; i < count && good; i++)
     good = may_promise (p, now, nodes[i]);
-  if (good && p->counts.promises + count > p->config.promises_max)
-    {
-      recall_oldest (p, now);
-      good = false;
-    }
   uint64_t stamp = ++p->last_stamp;
   /* If memory ends, the first of them stay promised, which does no harm.  */
   for (uint32_t i = 0; i < count && good; i++)
@@ -397,6 +410,10 @@ promises_returned (struct promises *p, uint64_t holder, uint64_t node, uint64_t 
   if (promise && (stamp >= promise->granted || CANARY (OLD_RETURN))
       && (!promise->is_loan || CANARY (EMPTY_RETURN)))
     take_back (p, promise);
+  /* The holder has taken a recall from its port, so another one may fit.  */
+  for (promise = p->recalled.oldest; promise; promise = promise->newer)
+    if (promise->holder == holder)
+      repeat (p, promise);
 }
 
 void

@@ -25,6 +25,9 @@
    after it became silent is lost, too.  So a machine that never returns its promises, or always
    late, cannot delay one change after another.
 
+   A holder does not tell when it drops an answer.  So near promises_max, each new promise recalls
+   the oldest one, unless a few recalls to its holder are open.  At promises_max, none is granted.
+
    A loan is a promise that no other holder shares (core/cache/loan.h).  Its holder may have bytes
    that the file lacks.  So the server also recalls it before somebody only looks at the node.
 
@@ -86,7 +89,7 @@ void promises_unreachable (struct promises *promises, uint64_t holder);
 /* Promises HOLDER the COUNT nodes on which an answer depends.  Call it when the answer has been
    computed, and before anything can change.  Returns a stamp that the holder must get with the
    answer.  *GRANTED tells whether the nodes are promised.  They are not if one of them is being
-   changed or was recalled lately, or if there is no memory.  0: the holder gets no promises now.
+   changed or was recalled lately, or if there is no room.  0: the holder gets no promises now.
    PROMISES_UNKNOWN: see there.  */
 uint64_t promises_grant (struct promises *promises, uint64_t now, uint64_t holder,
                          const uint64_t *nodes, uint32_t count, bool *granted);
@@ -113,7 +116,7 @@ bool promises_lent (const struct promises *promises, uint64_t node);
 bool promises_loan_back (struct promises *promises, uint64_t holder, uint64_t node, uint64_t stamp);
 
 /* The PROMISES_RECALL in ACTION could not be sent.  The next promises_change or promises_tick
-   repeats it.  */
+   repeats it, and so does the holder's next promises_returned.  */
 void promises_unsent (struct promises *promises, const struct promises_action *action);
 
 void promises_tick (struct promises *promises, uint64_t now);

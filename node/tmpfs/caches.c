@@ -376,6 +376,7 @@ S_promise_returned (open_t root, mach_port_t reply, mach_msg_type_name_t reply_t
     if (state.all[i].number && state.all[i].secret == number)
       leave (i);
   promises_returned (state.promises, number_of (number), node, stamp);
+  carry_out (server_now_us ());
   pthread_cond_broadcast (&state.changed);
   return 0;
 }

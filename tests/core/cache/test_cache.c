@@ -236,6 +236,106 @@ holders_go_away (void **state)
   promises_free (promises);
 }
 
+/* The port of a holder, with Mach's default queue limit.  */
+struct recall_port
+{
+  struct promises_action queue[5];
+  unsigned count;
+};
+
+/* Sends the due recalls without waiting, as a server does.  No holder may be lost.  */
+static void
+send_recalls (struct promises *promises, uint64_t now, struct recall_port *port)
+{
+  struct promises_action action;
+  if (now >= promises_deadline (promises))
+    promises_tick (promises, now);
+  while (promises_next (promises, &action))
+    {
+      assert_int_equal (action.kind, PROMISES_RECALL);
+      if (port->count < sizeof port->queue / sizeof *port->queue)
+        port->queue[port->count++] = action;
+      else
+        promises_unsent (promises, &action);
+    }
+}
+
+/* Lets the holder return promises until PORT is empty.  */
+static void
+return_recalled (struct promises *promises, uint64_t now, struct recall_port *port)
+{
+  while (port->count)
+    {
+      const struct promises_action action = port->queue[--port->count];
+      promises_returned (promises, action.holder, action.node, action.stamp);
+      send_recalls (promises, now, port);
+    }
+}
+
+/* A holder asks for more names than the server remembers.  The server makes room with a few recalls
+   at a time, and goes on promising.  Only the directory is refused, while it is being recalled.  */
+static void
+too_many_promises (void **state)
+{
+  const struct promises_config config = { 4, 2, 800, 6000, 1000, 100, 100, 50000 };
+  struct promises *promises = promises_new (&config, &dr_heap);
+  uint64_t holder = promises_admit (promises, 0, 7), refused = 0;
+  struct recall_port port = { 0 };
+  struct promises_counts counts;
+  bool granted;
+  for (uint64_t name = 2, now = 0; name < 5000; name++, now += 10)
+    {
+      const uint64_t nodes[] = { 1, name };
+      assert_in_range (promises_grant (promises, now, holder, nodes, 2, &granted), 1,
+                       PROMISES_UNKNOWN - 1);
+      refused += !granted;
+      send_recalls (promises, now, &port);
+      if (name % 2)
+        return_recalled (promises, now, &port);
+      promises_count (promises, &counts);
+      assert_true (counts.promises <= config.promises_max);
+    }
+  assert_in_range (refused, 0, 20);
+  promises_free (promises);
+}
+
+/* Lookups do not pile up recalls for a holder that has not answered yet.  */
+static void
+room_from_a_slow_holder (void **state)
+{
+  const struct promises_config config = { 4, 2, 800, 6000, 1000, 100, 100, 50000 };
+  struct promises *promises = promises_new (&config, &dr_heap);
+  uint64_t holder = promises_admit (promises, 0, 7);
+  struct promises_counts counts;
+  bool granted;
+  for (uint64_t node = 1; node < 1000; node++)
+    promises_grant (promises, 0, holder, &node, 1, &granted);
+  promises_count (promises, &counts);
+  assert_int_equal (counts.promises, config.promises_max);
+  assert_in_range (counts.recalls, 1, 4);
+  promises_free (promises);
+}
+
+/* A recall that found the port full is sent in time, even if its change has given up.  */
+static void
+full_port (void **state)
+{
+  const struct promises_config config = { 4, 2, 100, 6000, 1000, 100, 100, 50000 };
+  struct promises *promises = promises_new (&config, &dr_heap);
+  uint64_t holder = promises_admit (promises, 0, 7);
+  struct recall_port port = { 0 };
+  bool granted;
+  for (uint64_t node = 1; node <= 20; node++)
+    {
+      promises_grant (promises, 0, holder, &node, 1, &granted);
+      assert_false (promises_change (promises, 0, node));
+      send_recalls (promises, 0, &port);
+    }
+  return_recalled (promises, 0, &port);
+  assert_true (promises_deadline (promises) == PROMISES_NEVER);
+  promises_free (promises);
+}
+
 int
 main (void)
 {
@@ -247,6 +347,9 @@ main (void)
     cmocka_unit_test (a_liar_begins_anew),
     cmocka_unit_test (one_machine),
     cmocka_unit_test (holders_go_away),
+    cmocka_unit_test (too_many_promises),
+    cmocka_unit_test (room_from_a_slow_holder),
+    cmocka_unit_test (full_port),
     cmocka_unit_test (canaries),
     cmocka_unit_test (every_order),
   };
