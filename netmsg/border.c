@@ -162,13 +162,16 @@ border_take (struct service *service, mach_msg_header_t *message)
 {
   struct member *member;
 
-  parents_note (&service->parents, message);
   switch (message->msgh_id)
     {
     case DIR_LINK:
       return crosses (service, message, 0);
     case DIR_RENAME:
       return crosses (service, message, 1);
+    case FILE_REPARENT:
+      if (!parents_note (&service->parents, service->bridge, message))
+        return refuse (message, WIRE_ENOMEM);
+      return false;
     case PROMISE_BEGIN: /* the other machine would blame this one for a program's cache */
       return refuse (message, WIRE_EPERM);
     case FSYS_GETROOT:

@@ -1,48 +1,59 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "parents.h"
 
-#include "core/wire/wire.h"
-#include "hurd_numbers.h"
+#include "items.h"
+#include "limits.h"
 
 bool
 parents_have (const struct parents *parents, mach_port_t port)
 {
-  for (unsigned i = 0; i < PARENTS_KEPT; i++)
-    if (parents->ports[i] == port)
-      return MACH_PORT_VALID (port);
-  return false;
+  return map_get (&parents->ports, port) != NULL;
+}
+
+/* Returns whether a peer holds PORT, or a message is about to give it to one.  Such a message has a
+   user reference besides ours.  The engine has one too, unless PORT is a proxy port.  */
+static bool
+is_in_use (struct bridge *bridge, mach_port_t port)
+{
+  mach_port_urefs_t references = 0;
+  uint32_t proxy;
+
+  mach_port_get_refs (mach_task_self (), port, MACH_PORT_RIGHT_SEND, &references);
+  return references > 1
+         || (bridge_note (bridge, port, &proxy) != NULL
+             && rights_proxy_is_passed_on (bridge_rights (bridge), proxy));
 }
 
 static void
-add (struct parents *parents, mach_port_t port)
+forget_unused (struct parents *parents, struct bridge *bridge)
 {
-  mach_port_t *place = &parents->ports[parents->next];
+  struct map *ports = &parents->ports;
+  mach_port_t port;
 
-  if (parents_have (parents, port)
-      || mach_port_mod_refs (mach_task_self (), port, MACH_PORT_RIGHT_SEND, 1) != KERN_SUCCESS)
-    return;
-  if (MACH_PORT_VALID (*place))
-    mach_port_deallocate (mach_task_self (), *place);
-  *place = port;
-  parents->next = (parents->next + 1) % PARENTS_KEPT;
+  /* A removal can move another key into the slot.  */
+  for (size_t slot = 0; slot < ports->slots; slot++)
+    while ((port = ports->keys[slot]) != MACH_PORT_NULL && !is_in_use (bridge, port))
+      {
+        map_remove (ports, port);
+        mach_port_deallocate (mach_task_self (), port);
+      }
+  parents->in_use = ports->used;
 }
 
-void
-parents_note (struct parents *parents, const mach_msg_header_t *message)
+bool
+parents_note (struct parents *parents, struct bridge *bridge, const mach_msg_header_t *message)
 {
-  const uint8_t *body = (const uint8_t *)message + WIRE_HEADER_BYTES;
-  struct wire_walk walk;
-  struct wire_item item;
+  mach_port_t port = message_send_right (message, 0);
+  kern_return_t result;
 
-  if (message->msgh_id != FILE_REPARENT || !(message->msgh_bits & MACH_MSGH_BITS_COMPLEX))
-    return;
-  wire_walk (&walk, body, message->msgh_size - WIRE_HEADER_BYTES);
-  while (wire_next (&walk, &item))
-    if (item.ports && item.is_inline && item.number == 1)
-      {
-        mach_port_t port = wire_get_port (body, &item, 0);
-
-        if (MACH_PORT_VALID (port))
-          add (parents, port);
-      }
+  if (!MACH_PORT_VALID (port) || parents_have (parents, port))
+    return true;
+  if (parents->ports.used >= 2 * parents->in_use + PARENTS_SPARE)
+    forget_unused (parents, bridge);
+  if (!map_put (&parents->ports, port, parents))
+    return false;
+  result = mach_port_mod_refs (mach_task_self (), port, MACH_PORT_RIGHT_SEND, 1);
+  if (result != KERN_SUCCESS)
+    map_remove (&parents->ports, port);
+  return result == KERN_SUCCESS || result == KERN_INVALID_RIGHT; /* a dead name is harmless */
 }

@@ -8,21 +8,24 @@
 #ifndef NETMSG_PARENTS_H
 #define NETMSG_PARENTS_H
 
-#include "limits.h"
+#include "mach/bridge.h"
+#include "mach/map.h"
 
 #include <mach.h>
 #include <stdbool.h>
 
-/* All zero at first.  */
+/* A directory stays here for as long as a peer may hold it, so the peers' budgets of ports limit
+   the number.  All zero at first.  */
 struct parents
 {
-  mach_port_t ports[PARENTS_KEPT]; /* send rights */
-  unsigned next;
+  struct map ports; /* the keys are send rights */
+  size_t in_use;    /* how many were left when the unused ones were last forgotten */
 };
 
-/* Notes the right in MESSAGE if it is a file_reparent request, which is about to be sent to another
-   machine.  MESSAGE keeps its rights.  */
-void parents_note (struct parents *parents, const mach_msg_header_t *message);
+/* Notes the right in MESSAGE, a file_reparent request that is about to be sent to another machine.
+   BRIDGE must be entered.  MESSAGE keeps its rights.  False: no memory, so do not send it.  */
+bool parents_note (struct parents *parents, struct bridge *bridge,
+                   const mach_msg_header_t *message);
 
 /* Returns whether PORT is such a directory.  */
 bool parents_have (const struct parents *parents, mach_port_t port);

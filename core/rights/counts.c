@@ -32,6 +32,18 @@ rights_proxy_home (const struct rights *r, uint32_t proxy, struct rights_key *ho
   return true;
 }
 
+bool
+rights_proxy_is_passed_on (const struct rights *r, uint32_t proxy)
+{
+  const struct port *port = port_by_proxy (r, proxy);
+  if (!port)
+    return false;
+  LIST_EACH (i, &port->imports, struct import, in_port)
+    if (i->pins)
+      return true;
+  return port->refs || !list_empty (&port->exports);
+}
+
 void
 rights_each_queue (const struct rights *r,
                    void (*visit) (void *, const struct rights_queue_status *), void *ctx)

@@ -439,6 +439,10 @@ struct rights_queue_status
    or its home node has not yet confirmed a route.  */
 bool rights_proxy_home (const struct rights *rights, uint32_t proxy, struct rights_key *home);
 
+/* Returns whether a peer holds the port of PROXY from this node, or a message or a hand-off with
+   the port is under way.  */
+bool rights_proxy_is_passed_on (const struct rights *rights, uint32_t proxy);
+
 /* Calls VISIT for each port.  VISIT must not call the engine.  */
 void rights_each_queue (const struct rights *rights,
                         void (*visit) (void *ctx, const struct rights_queue_status *status),

@@ -115,7 +115,11 @@ on 2 'netmsg -s /; mkdir /m/moving' >"$scratch/back" 2>&1 &&
 	bail_out "node 1 mounts node 2" "$scratch/back"
 contains "path: the peer cannot move a directory to where it is mounted" '^done 0, forbidden [1-9]' \
 	"$(on 2 "$raw smuggle /m \$(pidof tmpfs)")"
-on 1 'settrans -g /srv/open/m; rmdir /srv/open/m /srv/x/moving'
+equal "a mount takes one parent after another" 600 "$(on 1 60 ": >/tmp/crowd; $raw crowd /srv/open/m /srv/open >/tmp/crowd 2>&1 &
+	until [ -s /tmp/crowd ]; do sleep 0.1; done; cat /tmp/crowd")"
+contains "... and the peer cannot use the oldest ones" '^done 0, forbidden [1-9]' \
+	"$(on 2 "$raw smuggle /m \$(pidof tmpfs)")"
+on 1 'kill $(pidof raw-lookup); settrans -g /srv/open/m; rmdir /srv/open/m /srv/x/moving'
 equal "a directory that is moved out of an inner root does not lead out of the outer one" 'error 2' \
 	"$(on 1 "$raw escape /srv/x ../../../etc/passwd")"
 equal "a mount gives its root to 500 users" directory "$(on 2 "$raw users /m 500")"

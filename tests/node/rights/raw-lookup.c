@@ -7,6 +7,8 @@
      raw-lookup parents DIRECTORY ABOVE ask it twice for its root as it appears in the directory
                                         ABOVE, and then as it appears after chroot to ABOVE; print
                                         whether the second and the third answer are the first port
+     raw-lookup crowd DIRECTORY ABOVE   ask it for its root with many ports for ABOVE, and keep the
+                                        first answers; print how many it got, and wait for a signal
      raw-lookup smuggle DIRECTORY PID   rename "moving" there into each send right that process PID
                                         has; print how often that was done, and forbidden
 
@@ -24,9 +26,12 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #define WIRE_READ 1 /* O_READ, as messages carry it */
 #define TEXT_BYTES_MAX 60
+#define CROWD_ROOTS 600
+#define CROWD_ROOTS_KEPT 4
 #define ERROR_NUMBER(result) ((result) & 0x3fff)
 
 static int
@@ -145,6 +150,29 @@ compare_parents (const char *mount, const char *above)
   return 0;
 }
 
+/* Every second parent is a root of its own, so the translator tells each one to its host.  */
+static int
+crowd (const char *mount, const char *above)
+{
+  unsigned roots = 0;
+
+  for (unsigned i = 0; i < CROWD_ROOTS; i++)
+    {
+      file_t plain = file_name_lookup (above, O_RDONLY, 0), narrow = MACH_PORT_NULL, root;
+
+      file_reparent (plain, MACH_PORT_NULL, &narrow);
+      root = root_in (mount, i % 2 == 0 ? plain : narrow);
+      roots += root != MACH_PORT_NULL;
+      mach_port_deallocate (mach_task_self (), plain);
+      mach_port_deallocate (mach_task_self (), narrow);
+      if (i >= CROWD_ROOTS_KEPT)
+        mach_port_deallocate (mach_task_self (), root);
+    }
+  printf ("%u\n", roots);
+  fflush (stdout);
+  return pause ();
+}
+
 /* A file server has the directories in which other machines have mounted it.  */
 static int
 smuggle (file_t directory, pid_t server)
@@ -176,13 +204,16 @@ main (int argc, char **argv)
 
   if (argc != 4)
     {
-      fprintf (stderr, "usage: raw-lookup look|escape|users|parents|smuggle DIRECTORY NAME\n");
+      fprintf (stderr,
+               "usage: raw-lookup look|escape|users|parents|crowd|smuggle DIRECTORY NAME\n");
       return 2;
     }
   if (strcmp (argv[1], "users") == 0)
     return ask_as_users (argv[2], atoi (argv[3]));
   if (strcmp (argv[1], "parents") == 0)
     return compare_parents (argv[2], argv[3]);
+  if (strcmp (argv[1], "crowd") == 0)
+    return crowd (argv[2], argv[3]);
   directory = file_name_lookup (argv[2], O_RDONLY, 0);
   if (directory == MACH_PORT_NULL)
     {
