@@ -24,6 +24,7 @@ struct bridge_peer
 {
   struct job_owner calls, sends;
   uint32_t asking_rights; /* in its requests with many rights that wait for the driver's consent */
+  uint32_t postponed;     /* such requests that wait until `asking_rights` has room */
 };
 
 #define BRIDGE_ASK_ME (-1) /* results of `refusal` */

@@ -22,7 +22,7 @@ struct delivery
   struct bridge_peer *peer; /* that sent the message; may be NULL */
   struct given given;       /* a parked message */
   bool asks;                /* the driver must consent first */
-  uint32_t asking_rights;   /* counted in the bridge's number of that name */
+  uint32_t asking_rights;   /* 0 if it has few; see start_asking */
   struct delivery *next;    /* next message without a thread */
 };
 
@@ -64,6 +64,50 @@ send_on (struct delivery *delivery)
     give_destroy (given);
 }
 
+/* Gives DELIVERY to a thread, and counts its rights until the thread is done.  False: the threads
+   own too many rights already, and nothing has happened.  */
+static bool
+start_asking (struct bridge *bridge, struct delivery *delivery)
+{
+  struct bridge_peer *peer = delivery->peer;
+
+  if (bridge->asking_rights + delivery->asking_rights > BRIDGE_ASKING_RIGHTS_MAX
+      || peer->asking_rights + delivery->asking_rights > BRIDGE_PEER_ASKING_RIGHTS_MAX)
+    return false;
+  bridge->asking_rights += delivery->asking_rights;
+  peer->asking_rights += delivery->asking_rights;
+  workers_submit_for (bridge->callers, &peer->calls, &delivery->job);
+  return true;
+}
+
+/* Starts the postponed requests whose rights fit now, the oldest first.  */
+static void
+start_postponed (struct bridge *bridge)
+{
+  struct delivery **link = &bridge->postponed, *delivery;
+
+  /* A thread frees its delivery only after it has entered the bridge.  */
+  while ((delivery = *link) != NULL)
+    if (start_asking (bridge, delivery))
+      {
+        delivery->peer->postponed--;
+        *link = delivery->next;
+      }
+    else
+      link = &delivery->next;
+}
+
+static void
+postpone (struct bridge *bridge, struct delivery *delivery)
+{
+  struct delivery **link = &bridge->postponed;
+
+  while (*link != NULL)
+    link = &(*link)->next;
+  *link = delivery;
+  delivery->peer->postponed++;
+}
+
 static void
 deliver_waiting (struct job *job)
 {
@@ -73,9 +117,12 @@ deliver_waiting (struct job *job)
   give_unpark (&delivery->given);
   send_on (delivery);
   bridge_enter (bridge);
-  bridge->asking_rights -= delivery->asking_rights;
-  if (delivery->peer != NULL)
-    delivery->peer->asking_rights -= delivery->asking_rights;
+  if (delivery->asking_rights > 0)
+    {
+      bridge->asking_rights -= delivery->asking_rights;
+      delivery->peer->asking_rights -= delivery->asking_rights;
+      start_postponed (bridge);
+    }
   if (delivery->ticket != 0)
     delivered (bridge, delivery->ticket);
   bridge_leave (bridge);
@@ -264,11 +311,8 @@ ask_driver (struct bridge *bridge, const struct rights_action *action, uint32_t 
     workers_owner_status (bridge->callers, &peer->calls, &running, &waiting);
   if (action->always || peer == NULL)
     treatment->refusal = MIG_BAD_ARGUMENTS;
-  else if (waiting >= BRIDGE_UNORDERED_MAX)
-    treatment->refusal = KERN_RESOURCE_SHORTAGE;
-  else if (many > 0
-           && (bridge->asking_rights + many > BRIDGE_ASKING_RIGHTS_MAX
-               || peer->asking_rights + many > BRIDGE_PEER_ASKING_RIGHTS_MAX))
+  else if (many > BRIDGE_PEER_ASKING_RIGHTS_MAX
+           || ((unordered || many > 0) && waiting + peer->postponed >= BRIDGE_UNORDERED_MAX))
     treatment->refusal = KERN_RESOURCE_SHORTAGE;
   else
     *treatment = (struct treatment){ .asks = true, .unordered = unordered, .asking_rights = many };
@@ -323,9 +367,6 @@ deliver_by_thread (struct bridge *bridge, const struct rights_action *action, st
 
   delivery->asks = treatment->asks;
   delivery->asking_rights = treatment->asking_rights;
-  bridge->asking_rights += delivery->asking_rights;
-  if (peer != NULL)
-    peer->asking_rights += delivery->asking_rights;
   delivery->peer = peer;
   if (treatment->unordered)
     {
@@ -340,7 +381,10 @@ deliver_by_thread (struct bridge *bridge, const struct rights_action *action, st
       delivered (bridge, delivery->ticket);
       delivery->ticket = 0;
     }
-  workers_submit_for (bridge->callers, peer != NULL ? &peer->calls : NULL, &delivery->job);
+  if (delivery->asking_rights == 0)
+    workers_submit_for (bridge->callers, peer != NULL ? &peer->calls : NULL, &delivery->job);
+  else if (!start_asking (bridge, delivery))
+    postpone (bridge, delivery);
 }
 
 static void

@@ -25,6 +25,7 @@ struct bridge
   struct workers *senders;                    /* wait for room in full queues */
   struct delivery *roomless, **roomless_last; /* messages that wait for room without a thread */
   uint32_t asking_rights;      /* in requests with many rights that wait for the driver's consent */
+  struct delivery *postponed;  /* such requests that wait until `asking_rights` has room */
   uint64_t room_at;            /* when the messages in `roomless` are tried again */
   struct workers *touchers;    /* wait for the pagers of received memory */
   struct workers *lost_memory; /* discard lost memory */

@@ -18,6 +18,10 @@
      rights that it has not confirmed          96 Ki                   messages to it wait
      its open requests for our root            1024                    session closed
      its programs                              run= in its line        the request fails
+     rights in its requests to run programs,   1100; all peers 1500    the requests wait
+       if a request has more than 16
+       in one request                          1100                    the request fails
+     its requests to run programs that wait    256                     the request fails
      threads that its messages or lookups use  half of what the other  the messages or lookups wait
                                                peers leave free */
 #ifndef NETMSG_BUDGET_H

@@ -29,6 +29,8 @@ equal "its interrupt key" '^C130' "$(on 1 'rm -f /tmp/ready; (until [ -e /tmp/re
 	script -q -c "trap : INT; on node2 \"touch /tmp/ready; exec sleep 20\"; echo \$?" /dev/null' | tr -d '\r' | xargs)"
 equal "the priority travels" 7 "$(on 1 'nice -n 7 on node2 nice')"
 equal "all descriptors travel" '40 1000' "$(on 1 'd=/tests/cluster/descriptors; $d 40 on node2 $d 40; $d 1000 on node3 $d 1000' | xargs)"
+equal "... also for many programs at once" '1 2 3 4' "$(on 1 60 'd=/tests/cluster/descriptors
+	for i in 1 2 3 4; do $d 1000 on node2 echo $i 2>&1 & done | sort' | xargs)"
 on 2 'printf "one\ntwo\nthree\nfour\n" >/tmp/lines; sleep 1' || bail_out "node 2 has a file"
 equal "all nodes share the position in an open file" 'one two three four' "$(on 1 'f=/n/node2/tmp/lines; cat $f >/dev/null; exec 3<$f
 	read a <&3; b=$(on node2 sh -c "read b <&3; echo \$b"); c=$(on node3 sh -c "read c <&3; echo \$c"); read d <&3; echo $a $b $c $d')"
