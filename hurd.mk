@@ -30,7 +30,7 @@ rpctrace_sources := $(wildcard core/base/*.c core/wire/*.c core/trace/*.c interp
 	mach/workers.c mach/wait_for_room.c
 rpctrace_objects := $(rpctrace_sources:%.c=$(B)/%.o) $(B)/trace/builtin.o $(B)/mig/mach_debug/mach_debug.o
 on_sources := cluster/on.c $(wildcard cluster/hurd/*.c core/base/*.c core/wire/*.c) mach/receive.c
-on_objects := $(on_sources:%.c=$(B)/%.o)
+on_objects := $(on_sources:%.c=$(B)/%.o) $(B)/mig/exec_user.o
 
 compile = $(CC) -std=gnu11 $(CFLAGS) $(tuning) -fno-strict-aliasing -D_GNU_SOURCE $(SYSTEM_CPPFLAGS) -I. -I$(B)/mig -Wall
 
@@ -83,6 +83,7 @@ $(B)/trace/builtin.o: $(B)/trace/builtin.c
 
 $(rpctrace_objects): $(B)/mig/mach_debug/mach_debug.h
 $(netmsg_objects): $(netmsg_stubs:%=$(B)/mig/%.h)
+$(on_objects): $(B)/mig/exec_user.h
 
 $(B)/%.o: %.c
 	@mkdir -p $(@D)
@@ -110,6 +111,12 @@ $(B)/mig/fsys_server.c $(B)/mig/fsys_server.h &:
 	@mkdir -p $(@D)
 	$(call make_stubs,hurd/fsys.defs,-DSERVERPREFIX=S_) -user /dev/null \
 		-header /dev/null -server $(B)/mig/fsys_server.c -sheader $(B)/mig/fsys_server.h
+
+# Signals do not interrupt these stubs, unlike those of the C library.
+$(B)/mig/exec_user.c $(B)/mig/exec_user.h &:
+	@mkdir -p $(@D)
+	$(call make_stubs,hurd/exec.defs,-DUSERPREFIX=plain_) -server /dev/null \
+		-user $(B)/mig/exec_user.c -header $(B)/mig/exec_user.h
 
 # The C library has no stubs for these calls.
 $(B)/mig/mach_debug/mach_debug.c $(B)/mig/mach_debug/mach_debug.h &:

@@ -4,13 +4,13 @@
 #include "cluster/remote.h"
 
 #include "agent.h"
+#include "exec_user.h"
 
 #include <argz.h>
 #include <envz.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <hurd.h>
-#include <hurd/exec.h>
 #include <paths.h>
 #include <signal.h>
 #include <stdio.h>
@@ -96,30 +96,25 @@ collect (struct inheritance *inheritance)
  ?: collect_descriptors (inheritance);
 }
 
-/* Asks the node to execute FILE, whose name is PATH.  Returns only on failure.  */
+/* Asks the node to execute FILE, whose name is PATH.  Returns only on failure.
+
+   The stub is not the C library's.  With that one, a fatal signal would wait for the answer, and a
+   stop would repeat the request.  */
 static error_t
 send_request (const struct inheritance *from, file_t file, const char *path, char **words)
 {
   char *arguments, *absolute;
   size_t bytes;
-  sigset_t stops, before;
   error_t error = argz_create (words, &arguments, &bytes);
 
   if (error)
     return error;
   absolute = realpath (path, NULL);
-  /* The C library would repeat the request after a stop.  */
-  sigemptyset (&stops);
-  sigaddset (&stops, SIGTSTP);
-  sigaddset (&stops, SIGTTIN);
-  sigaddset (&stops, SIGTTOU);
-  sigprocmask (SIG_BLOCK, &stops, &before);
-  error = exec_exec_paths (node_root, file, MACH_MSG_TYPE_COPY_SEND, MACH_PORT_NULL, EXEC_NEWTASK,
-                           path, absolute ?: "", arguments, bytes, from->environment,
-                           from->environment_bytes, from->descriptors, MACH_MSG_TYPE_COPY_SEND,
-                           from->descriptor_count, from->ports, MACH_MSG_TYPE_COPY_SEND,
-                           INIT_PORT_MAX, from->numbers, INIT_INT_MAX, NULL, 0, NULL, 0);
-  sigprocmask (SIG_SETMASK, &before, NULL);
+  error = plain_exec_exec_paths (
+      node_root, file, MACH_MSG_TYPE_COPY_SEND, MACH_PORT_NULL, EXEC_NEWTASK, path, absolute ?: "",
+      arguments, bytes, from->environment, from->environment_bytes, from->descriptors,
+      MACH_MSG_TYPE_COPY_SEND, from->descriptor_count, from->ports, MACH_MSG_TYPE_COPY_SEND,
+      INIT_PORT_MAX, from->numbers, INIT_INT_MAX, NULL, 0, NULL, 0);
   free (absolute);
   free (arguments);
   /* A real success ends this task before the answer comes.  */

@@ -9,6 +9,9 @@
 
 #include <signal.h>
 #include <sys/wait.h>
+#include <unistd.h>
+
+#define SIGNAL_PAUSE_US 20000 /* between two looks at a task that a signal stops or ends */
 
 enum {
   EXCEPTION_RAISE = 2400,
@@ -95,6 +98,55 @@ serve_about_pid (struct stand_ins *all, struct stand_in *caller, mach_msg_header
   right_drop (task);
 }
 
+static bool
+has_suspended_thread (task_t task)
+{
+  thread_array_t threads;
+  mach_msg_type_number_t count = 0;
+  bool found = false;
+
+  if (task_threads (task, &threads, &count) != 0)
+    return false;
+  for (unsigned i = 0; i < count; i++)
+    {
+      struct thread_basic_info info;
+      mach_msg_type_number_t size = THREAD_BASIC_INFO_COUNT;
+
+      if (thread_info (threads[i], THREAD_BASIC_INFO, (thread_info_t)&info, &size) == 0
+          && info.suspend_count > 0)
+        found = true;
+      right_drop (threads[i]);
+    }
+  vm_deallocate (mach_task_self (), (vm_address_t)threads, count * sizeof *threads);
+  return found;
+}
+
+/* Suspends the local TASK at a moment when it acts on no signal, or waits until it has ended.
+
+   The C library suspends the other threads, answers the sender, and only then exits or stops.  If a
+   new task took over meanwhile, the signal would be lost.  A sender without an answer tries again,
+   and reaches the new task.  */
+static void
+suspend_between_signals (task_t task)
+{
+  while (task_suspend (task) == 0 && has_suspended_thread (task))
+    {
+      task_resume (task);
+      usleep (SIGNAL_PAUSE_US);
+    }
+}
+
+/* Gives the process of OLD to NEW.  Returns whether the process server has done so.  */
+static bool
+hand_over (const struct stand_in *old, const struct stand_in *new)
+{
+  suspend_between_signals (old->local);
+  if (proc_reassign (old->process, new->local) == 0)
+    return true;
+  task_resume (old->local);
+  return false;
+}
+
 /* The exec server gives the process of OLD to a new task.  */
 static void
 serve_reassign (struct stand_ins *all, struct stand_in *old, mach_msg_header_t *request)
@@ -106,7 +158,7 @@ serve_reassign (struct stand_ins *all, struct stand_in *old, mach_msg_header_t *
   if (!all->started)
     old = all->client;
   all->started = true;
-  if (new != NULL && (old == NULL || proc_reassign (old->process, new->local) != 0))
+  if (new != NULL && (old == NULL || !hand_over (old, new)))
     {
       stand_in_end (all, new);
       new = NULL;
