@@ -64,16 +64,19 @@ serve (struct stand_ins *all, mach_msg_header_t *message)
     requests_serve_fault (all, stand_in, message);
 }
 
-/* Keeps signals for the job away from the agent, which must outlive the job.  */
+/* Blocks the usual signals for a job, and stores the earlier mask in BEFORE.  The agent inherits the
+   new mask, because it must outlive the job.  The caller needs it, too: a process that dies in fork
+   leaves a child that never runs and never ends.  */
 static void
-leave_job (void)
+block_job_signals (sigset_t *before)
 {
-  static const int ignored[] = { SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGTSTP, SIGPIPE };
+  static const int numbers[] = { SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGTSTP, SIGPIPE };
+  sigset_t blocked;
 
-  for (size_t i = 0; i < sizeof ignored / sizeof ignored[0]; i++)
-    signal (ignored[i], SIG_IGN);
-  setsid ();
-  chdir ("/");
+  sigemptyset (&blocked);
+  for (size_t i = 0; i < sizeof numbers / sizeof numbers[0]; i++)
+    sigaddset (&blocked, numbers[i]);
+  sigprocmask (SIG_BLOCK, &blocked, before);
 }
 
 /* Takes the receive right PROXY out of the process CLIENT, writes an error code to the descriptor
@@ -84,7 +87,8 @@ run (struct stand_ins *all, pid_t client, mach_port_t proxy, int report)
   struct receiver receiver;
   error_t error;
 
-  leave_job ();
+  setsid ();
+  chdir ("/");
   error = receiver_init (&receiver) ? stand_ins_init (all, client, proxy) : ENOMEM;
   if (write (report, &error, sizeof error) != sizeof error || error)
     return;
@@ -101,12 +105,14 @@ agent_start (const char *name, mach_port_t root)
   mach_port_t proxy = mach_reply_port ();
   pid_t client = getpid (), child;
   int report[2];
+  sigset_t before;
   error_t error = mach_port_insert_right (mach_task_self (), proxy, proxy, MACH_MSG_TYPE_MAKE_SEND);
 
   if (!error && pipe (report) != 0)
     error = errno;
   if (!error)
     {
+      block_job_signals (&before);
       /* The agent is a grandchild, so that the program finds no unknown child.  */
       child = fork ();
       if (child == 0)
@@ -121,6 +127,7 @@ agent_start (const char *name, mach_port_t root)
       if (read (report[0], &error, sizeof error) != sizeof error)
         error = ENOMEM;
       close (report[0]);
+      sigprocmask (SIG_SETMASK, &before, NULL);
     }
   if (!error)
     return proxy;
