@@ -104,8 +104,6 @@ start=$(now_ms)
 contains "ps has a line for a node that does not answer" '^ .*- node2 .*does not answer' "$(on 1 ps)"
 at_most "... and does not wait long" 5 $(($(now_ms) - start))
 contains "so has kill" 'Host is down' "$(on 1 'kill 200002 2>&1')"
-equal "many signals to that node do not hide a living one" 0 "$(on 1 60 '(for i in $(seq 40); do kill -0 200002 2>/dev/null & done
-	sleep 0.5; kill -0 300002; echo $?; wait)')"
 lost() { on 1 'cat /tmp/lost' >"$scratch/lost" 2>/dev/null; }
 passes "the parent learns that the node is lost" within $((peer_timeout_s + slack_s)) lost
 equal "... and not that the program was killed" 158 "$(cat "$scratch/lost")"
@@ -130,4 +128,6 @@ passes "100 signals do not leave 100 threads waiting for a dead node" test "$thr
 passes "node 1 dies, and the program on node 2 ends" within $((peer_timeout_s + slack_s)) runs 2 0
 passes "... and the one on node 3" within $((slack_s + 2)) runs 3 0
 passes "no task is left" within $((slack_s + 2)) on 2 'flock -n /tmp/held true'
+equal "many signals to the dead node do not hide a living one" 0 "$(on 2 60 "(for i in \$(seq 40); do kill -0 100002 2>/dev/null & done
+	sleep 0.5; kill -0 $living; echo \$?; wait)")"
 finish
