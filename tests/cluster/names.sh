@@ -6,7 +6,7 @@
 boot 2
 on 1 'netmsg -s /' && on 2 'mkdir -p /m && settrans -ac /m netmsg node1' || bail_out "node 2 mounts node 1"
 
-contains "named pipes in a mounted folder" '^PASSED' "$(on 2 90 '/tests/posix-fifos /m/tmp | grep -v ^PASS\ ')"
+contains "named pipes in a mounted folder" '^PASSED' "$(on 2 90 '/tests/posix-fifos /m/tmp' | grep -v '^PASS ')"
 on 1 'mkfifo /tmp/pipe && (echo over there >/tmp/pipe &)' || bail_out "node 1 has a pipe"
 equal "a pipe from node 1 to node 2" 'over there' "$(on 2 'cat /m/tmp/pipe')"
 on 1 '(cat /tmp/pipe >/tmp/came &)'

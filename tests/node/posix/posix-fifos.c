@@ -38,6 +38,15 @@ events (int fd, short wanted)
   return poll (&one, 1, 0) < 0 ? -1 : one.revents;
 }
 
+/* Replaces the pipe by a new one.  Another node may still count the closed ends of the old one.  */
+static void
+renew_pipe (void)
+{
+  unlink (pipe_name);
+  if (mkfifo (pipe_name, 0666) != 0)
+    check (false, "new-pipe", "errno %d", errno);
+}
+
 /* Starts a process that opens the pipe after a while, writes TEXT, and ends. */
 static pid_t
 write_later (const char *text)
@@ -69,6 +78,7 @@ static void
 test_without_waiting (void)
 {
   char byte;
+  renew_pipe ();
   check (open (pipe_name, O_WRONLY | O_NONBLOCK) < 0 && errno == ENXIO, "nobody-reads", "errno %d",
          errno);
   int reader = open (pipe_name, O_RDONLY | O_NONBLOCK);
@@ -106,6 +116,7 @@ static void
 test_file (void)
 {
   struct stat by_name, by_fd;
+  renew_pipe ();
   int fd = open (pipe_name, O_RDWR);
   check (fd >= 0, "both-modes-do-not-wait", "errno %d", errno);
   check (fchmod (fd, 0600) == 0 && fstat (fd, &by_fd) == 0 && stat (pipe_name, &by_name) == 0
@@ -136,9 +147,11 @@ test_waiting (void)
   char text[16] = "";
   struct sigaction action = { .sa_handler = on_alarm };
   sigaction (SIGALRM, &action, NULL);
+  renew_pipe ();
   alarm (1);
   check (open (pipe_name, O_RDONLY) < 0 && errno == EINTR, "signal-ends-open", "errno %d", errno);
   check (SOON (has_no_reader ()), "nobody-is-left", "errno %d", errno);
+  renew_pipe ();
   pid_t pid = write_later ("hello");
   int fd = open (pipe_name, O_RDONLY), status;
   check (read (fd, text, sizeof text) == 5 && read (fd, text + 5, 1) == 0
@@ -153,6 +166,7 @@ static void
 test_broken (void)
 {
   signal (SIGPIPE, SIG_IGN);
+  renew_pipe ();
   int reader = open (pipe_name, O_RDONLY | O_NONBLOCK), writer = open (pipe_name, O_WRONLY);
   close (reader);
   check (SOON (write (writer, "x", 1) < 0) && errno == EPIPE, "EPIPE", "errno %d", errno);
@@ -175,6 +189,7 @@ test_records (void)
 {
   static char record[RECORD_BYTES];
   int count = 0, torn = 0;
+  renew_pipe ();
   for (int i = 0; i < WRITERS; i++)
     if (fork () == 0)
       {
@@ -214,6 +229,7 @@ static void
 test_removed (void)
 {
   char byte = 0;
+  renew_pipe ();
   int fd = open (pipe_name, O_RDWR);
   check (unlink (pipe_name) == 0 && write (fd, "x", 1) == 1 && read (fd, &byte, 1) == 1
              && byte == 'x',
@@ -250,6 +266,7 @@ test_slow_file_server (void)
 int
 main (int argc, char **argv)
 {
+  setlinebuf (stdout); /* after a hang, the log shows how far the test came */
   is_remote = argc > 1;
   if (chdir (argc > 1 ? argv[1] : "/tmp"))
     return 2;
