@@ -1,10 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "budget.h"
 
+#include "core/cache/promise_types.h"
+#include "hurd_numbers.h"
 #include "netmsg/limits.h"
 #include "service.h"
 
 #include <inttypes.h>
+#include <string.h>
 #include <unistd.h>
 
 /* Asks the kernel only once, while netmsg starts, because each message needs the answer.  */
@@ -37,12 +40,52 @@ budget_of_link (struct link_config *config)
   config->send_bytes_max = share_bytes ();
 }
 
+/* Returns the size in item number INDEX of REQUEST.  0: there is none, so the server refuses.  */
+static uint64_t
+size_in (const struct wire_message *request, unsigned index)
+{
+  const uint8_t *body = request->body.buf != NULL ? dr_slice_data (&request->body) : NULL;
+  struct wire_walk walk;
+  struct wire_item item;
+  uint64_t size = 0;
+
+  wire_walk (&walk, body, request->body.bytes);
+  while (wire_next (&walk, &item))
+    if (index-- == 0 && item.is_inline && item.bytes <= sizeof size)
+      memcpy (&size, body + item.data_offset, item.bytes);
+  return size;
+}
+
+static uint64_t
+answer_bytes (const struct wire_message *request)
+{
+  enum { READ_AMOUNT = 1, RECV_AMOUNT = 1, READDIR_BUFSIZ = 2 }; /* the items' numbers */
+  uint64_t bytes;
+
+  switch (request->id)
+    {
+    case IO_READ:
+      return size_in (request, READ_AMOUNT);
+    case SOCKET_RECV:
+      return size_in (request, RECV_AMOUNT);
+    case DIR_READDIR:
+      bytes = size_in (request, READDIR_BUFSIZ);
+      return bytes != 0 ? bytes : BUDGET_DIRECTORY_BYTES;
+    case PROMISE_LOOKUP:
+      return PROMISE_CONTENTS_BYTES;
+    default:
+      return 0;
+    }
+}
+
 void
 budget_of_rights (struct rights_config *config)
 {
   if (config->message_bytes_max > budget_message_bytes ())
     config->message_bytes_max = budget_message_bytes ();
   config->budget.waiting_bytes_max = BUDGET_WAITING_SHARES * share_bytes ();
+  config->budget.reserved_bytes_max = share_bytes ();
+  config->answer_bytes = answer_bytes;
 }
 
 uint64_t

@@ -34,6 +34,7 @@
 #define BUDGET_DIRTY_PART 3
 #define BUDGET_MESSAGE_PART 4  /* the longest message is a quarter of the machine's memory */
 #define BUDGET_CHECK_US 100000 /* time between two checks of the budgets */
+#define BUDGET_DIRECTORY_BYTES (1 << 20) /* reserved for a dir_readdir that sets no limit */
 
 /* Datagrams that are received.  For a buffer longer than DATAGRAM_BYTES_INLINE, a GNU/Hurd's
    network server maps memory, even if the datagram is short.  So where the system cannot join

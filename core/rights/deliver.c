@@ -5,6 +5,7 @@
 #include "core/rights/exports.h"
 #include "core/rights/proxy.h"
 #include "core/rights/queue.h"
+#include "core/rights/reservations.h"
 
 /* --- Filling in names --------------------------------------------------------------- */
 
@@ -216,20 +217,27 @@ deliver_one (struct rights *r, struct port *port, struct message *m, struct righ
   return EMITTED;
 }
 
-/* Returns whether an earlier message of the same peer waits for its receive right.  */
+/* Returns whether M, from the peer of S, has its receive rights ready and room for its answer.  */
 static bool
-follows_unready (const struct port *port, const struct message *m)
+is_ready (struct session *s, const struct message *m)
+{
+  return receives_ready (m) && reservation_admits (s, m);
+}
+
+/* Returns whether an earlier message of the same peer is not ready.  */
+static bool
+follows_unready (struct session *s, const struct port *port, const struct message *m)
 {
   LIST_EACH (earlier, &port->in, struct message, node)
     if (earlier == m)
       return false;
-    else if (earlier->source == m->source && !receives_ready (earlier))
+    else if (earlier->source == m->source && !is_ready (s, earlier))
       return true;
   return false;
 }
 
 /* Returns the first message that may be delivered, or NULL.  A peer's requests wait if it does not
-   read what we send to it, or if a receive right that it sent is not ready.  Those of other peers
+   read what we send to it, or if one of them is not ready.  Those of other peers
    pass them, because they must not need this peer.  */
 static struct message *
 first_due (struct rights *r, struct port *port)
@@ -238,12 +246,10 @@ first_due (struct rights *r, struct port *port)
   LIST_EACH (m, &port->in, struct message, node)
     {
       struct session *s = passing && m->source ? session_find (r, m->source) : NULL;
-      if (s && (s->blocked || follows_unready (port, m)))
-        continue;
-      if (receives_ready (m))
-        return m;
       if (!s)
-        return NULL;
+        return receives_ready (m) ? m : NULL;
+      if (!s->blocked && !follows_unready (s, port, m) && is_ready (s, m))
+        return m;
     }
   return NULL;
 }
@@ -272,7 +278,7 @@ deliver_emit (struct rights *r, struct port *port, struct rights_action *a)
     }
   if (m->kind == MESSAGE_MARKER)
     return deliver_marker (r, port, m, a);
-  return deliver_one (r, port, m, a);
+  return reservation_make (r, m) ? deliver_one (r, port, m, a) : NO_MEMORY;
 }
 
 /* --- Delivered ------------------------------------------------------------------------------- */

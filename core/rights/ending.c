@@ -5,6 +5,7 @@
 #include "core/rights/exports.h"
 #include "core/rights/imports.h"
 #include "core/rights/queue.h"
+#include "core/rights/reservations.h"
 #include "core/rights/transit.h"
 
 /* Returns whether a receive right in M has a port-destroyed request.  */
@@ -86,6 +87,7 @@ port_end (struct rights *r, struct port *port)
       message_doom (r, port->delivering);
       port->delivering = NULL;
     }
+  reservation_end (r, port);
   queue_discount (r, port);
   bury_lines (r, port);
   end_markers (r, port);

@@ -10,6 +10,7 @@
 #include "core/rights/limits.h"
 #include "core/rights/proxy.h"
 #include "core/rights/references.h"
+#include "core/rights/reservations.h"
 #include "core/rights/root.h"
 #include "core/rights/route.h"
 #include "core/rights/transmit.h"
@@ -40,6 +41,7 @@ rights_config_default (struct rights_config *config)
   config->budget.ports_held_max = DEFAULT_PORTS_HELD;
   config->budget.waiting_messages_max = DEFAULT_WAITING_MESSAGES;
   config->budget.waiting_bytes_max = DEFAULT_WAITING_BYTES;
+  config->budget.reserved_bytes_max = DEFAULT_RESERVED_BYTES;
 }
 
 enum dr_status
@@ -47,7 +49,8 @@ rights_create (const struct rights_config *config, const struct dr_alloc *alloc,
                struct rights **out)
 {
   if (config->window_messages == 0 || config->window_messages > WINDOW_MESSAGES_MAX
-      || config->window_bytes == 0 || config->message_bytes_max == 0)
+      || config->window_bytes == 0 || config->message_bytes_max == 0
+      || config->budget.reserved_bytes_max == 0)
     return DR_INVALID;
   struct rights *r = dr_alloc_zeroed (alloc, sizeof *r);
   if (!r)
@@ -221,8 +224,11 @@ rights_tick (struct rights *r, uint64_t now)
     r->retry_at = RIGHTS_NEVER;
   handoff_tick (r);
   LIST_EACH (s, &r->sessions, struct session, node)
-    if (!list_empty (&s->owing) && now >= s->credit_at)
-      work_add (r, &s->work, SESSION_CREDIT);
+    {
+      if (!list_empty (&s->owing) && now >= s->credit_at)
+        work_add (r, &s->work, SESSION_CREDIT);
+      reservations_tick (r, s);
+    }
   engine_clean_up (r);
 }
 
@@ -233,8 +239,13 @@ rights_deadline (const struct rights *r)
   if (claims < at)
     at = claims;
   LIST_EACH (s, &r->sessions, struct session, node)
-    if (!list_empty (&s->owing) && !(s->work.bits & SESSION_CREDIT) && s->credit_at < at)
-      at = s->credit_at;
+    {
+      uint64_t lapse = reservations_deadline (s);
+      if (!list_empty (&s->owing) && !(s->work.bits & SESSION_CREDIT) && s->credit_at < at)
+        at = s->credit_at;
+      if (lapse < at)
+        at = lapse;
+    }
   return at;
 }
 

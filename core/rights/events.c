@@ -9,6 +9,7 @@
 #include "core/rights/handoff.h"
 #include "core/rights/imports.h"
 #include "core/rights/proxy.h"
+#include "core/rights/reservations.h"
 #include "core/rights/root.h"
 #include "core/rights/route.h"
 #include "core/rights/transmit.h"
@@ -41,6 +42,7 @@ rights_session_up (struct rights *r, uint64_t now, const struct rights_key *key,
   list_init (&s->imports);
   list_init (&s->takens);
   list_init (&s->owing);
+  reservations_init (s);
   list_append (&r->sessions, &s->node);
   dr_table_add (&r->session_ids, &r->alloc, &s->by_id, dr_table_mix (s->id, 0));
   handoff_session_up (r, s);
@@ -136,6 +138,7 @@ rights_session_down (struct rights *r, uint64_t now, uint64_t session)
   LIST_EACH (n, &r->notes, struct note, node)
     if (n->session == session)
       note_drop (r, n);
+  reservations_end (r, s);
   handoff_session_down (r, s);
   grants_session_down (r, s);
   end_leaving (r, s);

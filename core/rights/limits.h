@@ -20,5 +20,12 @@
 #define DEFAULT_WAITING_MESSAGES 65536 /* its messages that wait here, */
 #define DEFAULT_WAITING_BYTES \
   (UINT64_C (256) << 20) /* and their length; netmsg sets BUDGET_WAITING_SHARES instead */
+#define DEFAULT_RESERVED_BYTES (UINT64_C (64) << 20) /* for answers, in each of three rooms */
+
+/* Reservations for answers (reservations.h).  */
+#define RESERVATION_US 2000000 /* until one lapses */
+#define ANSWER_BYTES_MIN 4096u /* a shorter answer counts as this long */
+#define ANSWER_SHORT_BYTES (64u << 10)
+#define ANSWER_MEDIUM_BYTES (1u << 20)
 
 #endif

@@ -23,6 +23,7 @@ struct message
   uint64_t source;        /* session from which it came; 0: this node */
   struct rights_key from; /* the peer of that session, which may have ended */
   bool credit;            /* the source waits for a credit */
+  uint64_t answer_bytes;  /* to reserve before it is delivered */
   uint64_t charged_bytes; /* to the session ASKED_BY */
   uint64_t asked_by;      /* session whose peer waits for this answer; 0: it is no answer */
   /* While the receive right arrives: deliver it after the messages of `out`.  */

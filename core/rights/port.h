@@ -52,6 +52,8 @@ struct port
   uint32_t makes;  /* send rights ever made from the proxy */
   uint32_t making; /* of these, rights whose delivery is not yet confirmed */
 
+  struct reservation *reservation; /* send-once proxy: the room for the answer; may be NULL */
+
   struct list exports, imports;
   struct list claims;        /* our claims under way that look for a new route */
   struct import *route;      /* the import that messages are sent to; NULL: not known yet */
@@ -125,7 +127,7 @@ void port_note_message (const struct rights *r, struct port *port, int32_t id);
    for the peer.  */
 void port_wake_blocked (struct rights *r);
 /* Lets the ports in `waiting` try again to deliver.  The first message of each has a receive right
-   that was not ready, or all come from peers that do not take what they are sent.  */
+   that was not ready, or all come from peers that have no room for their answers.  */
 void port_wake_waiting (struct rights *r);
 
 #endif

@@ -5,6 +5,7 @@
 #include "core/rights/ending.h"
 #include "core/rights/handoff.h"
 #include "core/rights/queue.h"
+#include "core/rights/reservations.h"
 
 /* A message frame that is being decoded.  */
 struct arrival
@@ -247,6 +248,7 @@ arrival_commit (struct arrival *v)
       message_bury (r, port, m);
       return;
     }
+  m->answer_bytes = reservation_bytes (r, m);
   session_backlog_grow (v->s, m->bytes);
   queue_append (r, port, m);
 }

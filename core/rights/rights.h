@@ -33,7 +33,7 @@
      - RIGHTS_SESSION_BYTES for each session
      - RIGHTS_PORT_BYTES for each port that a peer holds from this node, or this node from a peer
      - RIGHTS_HOLDER_BYTES for each such peer of each such port
-     - RIGHTS_PENDING_BYTES for each hand-off, claim, grant and returned right under way
+     - RIGHTS_PENDING_BYTES for each hand-off, claim, grant, returned right and reserved answer
      - RIGHTS_MESSAGE_BYTES and the contents for each waiting message, and RIGHTS_PENDING_BYTES for
        each right in it above four
      - RIGHTS_TABLE_BYTES for each of these that existed at the busiest time; a table shrinks when
@@ -112,6 +112,10 @@ struct rights_budget
   uint32_t ports_held_max;
   uint32_t waiting_messages_max; /* messages of the peer that wait for delivery here */
   uint64_t waiting_bytes_max;    /* bytes of these messages; a single message may be larger */
+  /* Bytes of the answers that servers owe the peer; see answer_bytes in rights_config.  Short,
+     medium and long answers each have this limit, and one answer may exceed it.  Further requests
+     wait.  A request without an answer counts for 2 s.  Not 0.  */
+  uint64_t reserved_bytes_max;
 };
 
 struct rights_config
@@ -126,6 +130,9 @@ struct rights_config
   /* Tells whether a message with ID makes others wait for its port to lose its senders.  The
      credits and the release of such a port are not delayed.  NULL: no message does.  */
   bool (*makes_end_awaited) (int32_t id);
+  /* Returns how many bytes the answer to a peer's REQUEST can have, or 0 if it is short or not
+     known.  REQUEST has passed wire_check.  NULL: nothing is known of any answer.  */
+  uint64_t (*answer_bytes) (const struct wire_message *request);
 
   uint32_t window_messages; /* per import: messages sent and not yet delivered */
   uint64_t window_bytes;    /* per import: their bytes; one message of any size always fits */
@@ -138,11 +145,11 @@ struct rights_config
 };
 /* Sets every field but key, secret and the functions.  The defaults are 16 messages, 1 MiB, 20 ms, 5 s and 1
    GiB.  The budget of each peer is 128 Ki ports that it names, 96 Ki that it holds, 65536
-   messages and 256 MiB.  */
+   messages, 256 MiB of them, and 64 MiB reserved.  */
 void rights_config_default (struct rights_config *config);
 
 /* Creates the engine of one node, and stores it in *RIGHTS.  The caller frees it with
-   rights_destroy.  DR_INVALID: a window or message_bytes_max is 0, or window_messages is above
+   rights_destroy.  DR_INVALID: a window, message_bytes_max or reserved_bytes_max is 0, or window_messages is above
    1024.  DR_NO_MEMORY: nothing was created.  */
 enum dr_status rights_create (const struct rights_config *config, const struct dr_alloc *alloc,
                               struct rights **rights);

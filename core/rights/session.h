@@ -16,6 +16,15 @@
    the kernel, which takes a page for each.  */
 #define NOTICE_BYTES (6 * 4096u)
 
+/* The bytes that are reserved for answers of similar length; see reservations.h.  */
+struct answer_room
+{
+  struct list unanswered, answered; /* reservations, the oldest first */
+  uint64_t bytes;
+  bool full; /* requests wait */
+};
+enum { ROOM_SHORT, ROOM_MEDIUM, ROOM_LONG, ROOMS };
+
 struct session
 {
   struct list node; /* in rights.sessions */
@@ -33,7 +42,8 @@ struct session
   uint32_t unacked; /* messages to all of the peer's ports that it has not credited */
   uint64_t unacked_bytes;
   uint64_t answer_bytes; /* of answers to the peer that are not sent yet */
-  uint32_t backlog;      /* messages of the peer that wait here */
+  struct answer_room rooms[ROOMS];
+  uint32_t backlog; /* messages of the peer that wait here */
   uint64_t backlog_bytes;
   uint32_t deferred; /* frames of the peer that wait for a third node's answer */
   bool at_fault;     /* one of the frames in `deferred` was wrong; the next frame reports it */

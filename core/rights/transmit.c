@@ -4,6 +4,7 @@
 #include "core/rights/descriptors.h"
 #include "core/rights/ending.h"
 #include "core/rights/proxy.h"
+#include "core/rights/reservations.h"
 #include "core/rights/route.h"
 #include "core/rights/transit.h"
 
@@ -257,6 +258,7 @@ transmit_message (struct rights *r, uint32_t proxy, const struct wire_message *w
   m->bytes = message_cost (m, bytes);
   r->message_bytes += m->bytes;
   charge_peer (r, port, m);
+  reservation_answered (port);
   for (uint32_t i = 0; i < m->slots; i++)
     own_right (r, m, i);
   port->used = port->once;

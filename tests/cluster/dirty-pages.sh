@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Dirty pages of another machine's files fill at most a twelfth of a node's memory. They reach the
 # file, or fsync tells that they are lost. The nodes are small, so that few pages reach the limit.
+# The answers to long reads have a limit, too.
 . "$(dirname "$0")/../../testbed/scenario.sh"
 export DROVE_MEMORY_MB=320
 most_mib=27 file_mib=40
@@ -19,6 +20,10 @@ read -r _ _ _ in_memory <"$scratch/sweep"
 passes "node 2 keeps $in_memory MiB of the $file_mib that it writes" test "$in_memory" -gt 0 -a "$in_memory" -le "$most_mib"
 contains "msync succeeds on a slow link" '^status 0$' "$(cat "$scratch/sweep")"
 contains "every change has reached the file" '^wrong 0,' "$(on 1 "/tests/cluster/sweep /large $file_mib 2")"
+
+on 1 'head -c 1048576 /dev/urandom >/large' || bail_out "node 1 has a file to read"
+equal "reads that ask for more than node 1 has memory wait for their turn" '250 of 250' \
+	"$(on 2 90 '/tests/cluster/long-reads /mnt/large 250 1048576 2>/dev/null')"
 
 # Node 2 changes a page, and keeps it until its session ends.
 on 1 'rm /large; /tests/cluster/counter /counter make' >/dev/null

@@ -29,6 +29,9 @@ run_new (uint64_t seed, const struct run *run)
   config.window_messages = 4;
   config.window_bytes = 20000;
   config.makes_end_awaited = run->makes_end_awaited;
+  config.answer_bytes = run->answer_bytes;
+  if (run->reserved_bytes_max)
+    config.budget.reserved_bytes_max = run->reserved_bytes_max;
   if (run->exports_max)
     config.budget.ports_held_max = run->exports_max;
   if (run->waiting_bytes_max)

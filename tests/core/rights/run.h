@@ -9,14 +9,16 @@
 struct run
 {
   bool (*makes_end_awaited) (int32_t id); /* see rights.h */
+  uint64_t (*answer_bytes) (const struct wire_message *request);
   int operations;
-  bool faults;                /* sessions end and begin */
-  bool unreachable;           /* nodes 0 and 2 reach each other only through node 1 */
-  bool hostile;               /* the frames of one node are changed on the way */
-  unsigned fail_every;        /* on average, one allocation in so many fails; 0: none */
-  long fail_at;               /* the one allocation that fails; 0: none */
-  uint32_t exports_max;       /* 0 for the default */
-  uint64_t waiting_bytes_max; /* 0 for the default */
+  bool faults;                 /* sessions end and begin */
+  bool unreachable;            /* nodes 0 and 2 reach each other only through node 1 */
+  bool hostile;                /* the frames of one node are changed on the way */
+  unsigned fail_every;         /* on average, one allocation in so many fails; 0: none */
+  long fail_at;                /* the one allocation that fails; 0: none */
+  uint32_t exports_max;        /* 0 for the default */
+  uint64_t waiting_bytes_max;  /* 0 for the default */
+  uint64_t reserved_bytes_max; /* 0 for the default */
 };
 
 struct world *run_new (uint64_t seed, const struct run *run);

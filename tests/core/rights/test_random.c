@@ -56,6 +56,24 @@ want_of_memory_and_cut_links (void **state)
   run_seeds (&(struct run){ .operations = 1500, .fail_every = 30, .faults = true }, 500, 650);
 }
 
+static uint64_t
+bytes_by_rights (const struct wire_message *request)
+{
+  return request->rights_count * UINT64_C (60000);
+}
+
+/* Nearly every request with a reply port fills a room.  */
+static void
+little_room_for_answers (void **state)
+{
+  struct run run
+      = { .operations = 1500, .answer_bytes = bytes_by_rights, .reserved_bytes_max = 100000 };
+  run_seeds (&run, 1, 100);
+  run.faults = true;
+  run.fail_every = 30;
+  run_seeds (&run, 100, 200);
+}
+
 int
 main (void)
 {
@@ -67,6 +85,7 @@ main (void)
     cmocka_unit_test (cut_links),
     cmocka_unit_test (want_of_memory),
     cmocka_unit_test (want_of_memory_and_cut_links),
+    cmocka_unit_test (little_room_for_answers),
   };
   return cmocka_run_group_tests_name ("rights: random", tests, NULL, NULL);
 }

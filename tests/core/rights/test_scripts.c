@@ -336,6 +336,72 @@ requests_of_a_peer_that_takes_nothing_wait (void **state)
   finish (w);
 }
 
+enum { ANSWER_BYTES = 500000 };
+
+static uint64_t
+long_answer (const struct wire_message *request)
+{
+  return ANSWER_BYTES;
+}
+
+/* Lets task 0 of NODE send a request to TO.  No time passes.  */
+static void
+ask (struct world *w, int node, struct port *to)
+{
+  struct kmsg *m = kmsg_new (w, node, 0);
+  right_make (&m->reply, task_allocate (w, node, 0), WIRE_SEND_ONCE);
+  assert_true (task_send (w, node, 0, to, m));
+  while (world_step (w))
+    ;
+}
+
+/* Receives all messages of PORT on node 0, and returns their number.  Stores the last one's reply
+   port in *REPLY.  */
+static int
+receive_requests (struct world *w, struct port *port, struct port **reply)
+{
+  int count = 0;
+  for (struct kmsg *m; (m = task_receive (w, 0, 1, port)); count++)
+    {
+      *reply = m->reply.port;
+      free (m);
+    }
+  return count;
+}
+
+/* Node 0 has room for two answers to each peer.  */
+static void
+requests_wait_for_room_for_their_answers (void **state)
+{
+  struct world *w = run_new (
+      1, &(struct run){ .answer_bytes = long_answer, .reserved_bytes_max = 2 * ANSWER_BYTES });
+  struct port *port = task_allocate (w, 0, 1), *reply;
+  struct port *greedy = run_pass (w, 0, 1, 1, port, MAKE_SEND);
+  struct port *modest = run_pass (w, 0, 1, 2, port, MAKE_SEND);
+  ask (w, 2, modest);
+  assert_int_equal (receive_requests (w, port, &reply), 1);
+  for (int i = 0; i < 4; i++)
+    ask (w, 1, greedy);
+  assert_int_equal (receive_requests (w, port, &reply), 2);
+
+  /* An answer makes room for one more.  */
+  struct kmsg *answer = kmsg_new (w, 0, 1);
+  answer->used = WIRE_SEND_ONCE;
+  assert_true (task_send (w, 0, 1, reply, answer));
+  while (world_step (w))
+    ;
+  assert_int_equal (receive_requests (w, port, &reply), 1);
+
+  /* Another peer does not wait.  */
+  ask (w, 2, modest);
+  assert_int_equal (receive_requests (w, port, &reply), 1);
+
+  /* Requests that are never answered hold up the last one only for a while.  */
+  world_settle (w);
+  assert_int_equal (receive_requests (w, port, &reply), 1);
+  finish (w);
+}
+
 /* Node 1 takes nothing that node 0 sends.  A request of a task of node 0 does not count as an
    answer that node 1 asked for, however long it is.  */
 static void
@@ -461,6 +527,7 @@ main (void)
     cmocka_unit_test (too_many_exports_hold_up_their_sender_only),
     cmocka_unit_test (requests_are_no_answers),
     cmocka_unit_test (requests_of_a_peer_that_takes_nothing_wait),
+    cmocka_unit_test (requests_wait_for_room_for_their_answers),
     cmocka_unit_test (too_long_for_the_peer),
     cmocka_unit_test (too_long_for_the_next_peer),
   };
