@@ -20,6 +20,22 @@ union reply
   uint8_t bytes[REPLY_BYTES];
 };
 
+/* Return whether TYPE describes one inline send right, or one inline integer of 32 bits.  Only then
+   do this item and the next lie where a struct expects them.  */
+static inline bool
+type_is_one_right (const mach_msg_type_t *type)
+{
+  return type->msgt_name == MACH_MSG_TYPE_PORT_SEND && type->msgt_number == 1 && type->msgt_inline
+         && !type->msgt_longform;
+}
+
+static inline bool
+type_is_one_int (const mach_msg_type_t *type)
+{
+  return type->msgt_name == MACH_MSG_TYPE_INTEGER_32 && type->msgt_size == 32
+         && type->msgt_number == 1 && type->msgt_inline && !type->msgt_longform;
+}
+
 /* Finds item number INDEX of MESSAGE's body, from 0.  False also for memory or rights in a message
    that is not complex: their addresses and names would be any numbers of the sender's.  */
 bool message_item (const mach_msg_header_t *message, unsigned index, struct wire_item *item);

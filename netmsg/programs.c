@@ -6,6 +6,7 @@
 
 #include "core/wire/wire.h"
 #include "hurd_numbers.h"
+#include "items.h"
 #include "mach/empty_task.h"
 #include "mach/reply.h"
 
@@ -456,13 +457,6 @@ programs_port (const mach_msg_header_t *request, enum program_port which)
   return MACH_PORT_NULL;
 }
 
-static bool
-is_one_right (const mach_msg_type_t *type)
-{
-  return type->msgt_name == MACH_MSG_TYPE_PORT_SEND && type->msgt_number == 1 && type->msgt_inline
-         && !type->msgt_longform;
-}
-
 int
 programs_run (struct programs *programs, struct program_session asking, struct program_session home,
               unsigned limit, mach_msg_header_t *request)
@@ -474,8 +468,8 @@ programs_run (struct programs *programs, struct program_session asking, struct p
   bool sent;
 
   if (request->msgh_size < sizeof *start || !(request->msgh_bits & MACH_MSGH_BITS_COMPLEX)
-      || !is_one_right (&start->file_type) || !is_one_right (&start->task_type)
-      || start->flags_type.msgt_name != MACH_MSG_TYPE_INTEGER_32)
+      || !type_is_one_right (&start->file_type) || !type_is_one_right (&start->task_type)
+      || !type_is_one_int (&start->flags_type))
     return MIG_BAD_ARGUMENTS;
   error = add (programs, &asking, &home, limit, &program);
   if (error != 0)

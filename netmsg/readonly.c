@@ -5,6 +5,7 @@
 
 #include "core/cache/promise_types.h"
 #include "hurd_numbers.h"
+#include "items.h"
 
 #include <stddef.h>
 #include <string.h>
@@ -35,8 +36,7 @@ read_lookup (const mach_msg_header_t *message, struct dir_lookup_start *start)
   memcpy (start, message, sizeof *start);
   return start->name_type.msgt_inline
          && start->name_type.msgt_size * start->name_type.msgt_number == NAME_BYTES * 8
-         && start->flags_type.msgt_name == MACH_MSG_TYPE_INTEGER_32
-         && start->flags_type.msgt_inline;
+         && type_is_one_int (&start->flags_type);
 }
 
 bool

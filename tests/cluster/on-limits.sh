@@ -28,6 +28,8 @@ equal "a lock excludes the other node" '1 0' \
 	"$(on 1 'flock /tmp/lock on node2 flock -n /tmp/lock true; echo $?; on node2 flock -n /tmp/lock true; echo $?' | xargs)"
 equal "many tasks that end at once do not make their node count as lost" 'killed 40 of 40' \
 	"$(on 1 60 'on node2 /tests/cluster/vanish')"
+equal "a request to run a program must have its flags in their place" 'error 0xfffffed0' \
+	"$(on 1 '/tests/cluster/file-exec --no-flags /n/node2/bin/true')"
 
 # Changes a byte of a program, and runs it on node 2.
 run_changed() # OFFSET
