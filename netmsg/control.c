@@ -241,6 +241,7 @@ demultiplex (mach_msg_header_t *request, mach_msg_header_t *reply)
         || (request->msgh_id == FSYS_GOAWAY && request->msgh_local_port == running->filesystem);
 
   refuse_crowd (request, REQUEST_RIGHTS_MAX);
+  request_begin (request, reply);
   if (request->msgh_id == IO_STAT)
     {
       forward_to_underlying (request);

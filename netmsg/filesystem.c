@@ -4,6 +4,7 @@
 #include "core/wire/wire.h"
 #include "fsys_server.h"
 #include "hurd_numbers.h"
+#include "mach/reply.h"
 
 #include <mach.h>
 #include <stdio.h>
@@ -27,6 +28,20 @@ request_is_sound (const mach_msg_header_t *request)
     if (!item.is_inline || (item.ports && !(request->msgh_bits & MACH_MSGH_BITS_COMPLEX)))
       return false;
   return !walk.bad;
+}
+
+void
+request_begin (mach_msg_header_t *request, mach_msg_header_t *reply)
+{
+  if (MACH_MSGH_BITS_REMOTE (request->msgh_bits) == MACH_MSG_TYPE_PORT_SEND)
+    {
+      mach_port_deallocate (mach_task_self (), request->msgh_remote_port);
+      request->msgh_remote_port = MACH_PORT_NULL;
+      request->msgh_bits &= ~MACH_MSGH_BITS_REMOTE_MASK;
+    }
+  *(mig_reply_header_t *)reply
+      = reply_with_code (request->msgh_id, request->msgh_remote_port,
+                         MACH_MSGH_BITS_REMOTE (request->msgh_bits), MIG_BAD_ID);
 }
 
 static bool

@@ -48,6 +48,11 @@ extern const struct file_system *file_system;
    up to 512 user ids inline.  */
 bool request_is_sound (const mach_msg_header_t *request);
 
+/* Makes REPLY refuse REQUEST, until a MIG stub writes another answer.  A reply right that is no
+   send-once right is destroyed, because its port may be full for ever.  The mach_msg_server of glibc
+   does neither, so each demultiplexer calls this first.  */
+void request_begin (mach_msg_header_t *request, mach_msg_header_t *reply);
+
 /* Generated from fsys.defs and netmsg.defs.  */
 boolean_t fsys_server (mach_msg_header_t *request, mach_msg_header_t *reply);
 boolean_t netmsg_server (mach_msg_header_t *request, mach_msg_header_t *reply);
