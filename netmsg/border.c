@@ -5,6 +5,7 @@
 #include "file_answers.h"
 #include "hurd_numbers.h"
 #include "items.h"
+#include "mach/objects.h"
 #include "peer_caches.h"
 #include "permission.h"
 #include "readonly.h"
@@ -82,7 +83,7 @@ count_answers (struct service *service, const struct member *member,
 
   if (to_server && reply != MACH_MSG_TYPE_MAKE_SEND_ONCE && reply != MACH_MSG_TYPE_MOVE_SEND_ONCE)
     count_answers_to (service, member, request->msgh_local_port);
-  else if (request->msgh_id == MEMORY_OBJECT_INIT)
+  else if (objects_is_about_memory (request->msgh_id))
     count_answers_to (service, member, message_send_right (request, 0));
 }
 
