@@ -9,6 +9,7 @@
 #include <hurd.h>
 #include <inttypes.h>
 #include <mach/notify.h>
+#include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -452,12 +453,13 @@ depend_on (struct file_cache *cache, mach_port_t right)
 static struct file_cache *
 make_cache (struct file_caches *caches, mach_port_t root, mach_port_t mount)
 {
-  static const struct answers_config config = { FILE_CACHE_BYTES, FILE_CACHE_PORTS };
+  struct answers_config config = { FILE_CACHE_BYTES, FILE_CACHE_PORTS };
   struct file_cache *cache = calloc (1, sizeof *cache);
   mach_port_t self = mach_task_self ();
 
   if (cache == NULL)
     return NULL;
+  randombytes_buf (&config.salt, sizeof config.salt);
   cache->answers = answers_new (&config, &caches->service->alloc);
   if (cache->answers != NULL
       && mach_port_allocate (self, MACH_PORT_RIGHT_RECEIVE, &cache->recalls) == KERN_SUCCESS)

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "core/base/status.h"
+#include "core/base/table.h"
 #include "core/cache/canary.h"
 
 #define BUCKETS_MIN 64u
@@ -96,16 +97,15 @@ answers_free (struct answers *a)
 /* --- The two tables --- */
 
 static uint64_t
-mix (uint64_t hash)
+mix (const struct answers *a, uint64_t number)
 {
-  hash *= UINT64_C (0x9e3779b97f4a7c15);
-  return hash ^ hash >> 32;
+  return dr_table_mix (number, a->config.salt);
 }
 
 static struct node **
 node_bucket (const struct answers *a, uint64_t number)
 {
-  return &a->nodes[mix (number) & (a->bucket_count - 1)];
+  return &a->nodes[mix (a, number) & (a->bucket_count - 1)];
 }
 
 static struct node *
@@ -121,10 +121,10 @@ static struct answer **
 answer_bucket (const struct answers *a, uint64_t view, uint64_t node, const uint8_t *question,
                uint32_t length)
 {
-  uint64_t hash = mix (mix (CANARY (ANY_USER) ? 0 : view) ^ node);
+  uint64_t hash = mix (a, mix (a, CANARY (ANY_USER) ? 0 : view) ^ node);
   for (uint32_t i = 0; i < length; i++)
     hash = (hash ^ question[i]) * UINT64_C (0x100000001b3);
-  return &a->answers[mix (hash) & (a->bucket_count - 1)];
+  return &a->answers[mix (a, hash) & (a->bucket_count - 1)];
 }
 
 static uint8_t *

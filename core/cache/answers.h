@@ -34,6 +34,7 @@ struct answers_config
 {
   size_t bytes_max; /* of all memory; the answers that were used least recently are forgotten */
   uint32_t ports_max;
+  uint64_t salt; /* random, so that the server cannot choose numbers with equal hashes */
 };
 
 struct answers_question
