@@ -17,6 +17,7 @@
 #include <pthread.h>
 
 struct bridge;
+struct delivery;
 
 /* The threads that work for one peer's messages.  All zero at first.  It must live as long as the
    bridge.  */
@@ -79,8 +80,9 @@ struct bridge_driver
   /* The same question, about a request of PEER.  The bridge is not entered, and the calling thread
      may wait.  REQUEST owns its rights, as names that move on.  The function may change data in it.
      It may also answer the request: then it sets the local port to MACH_PORT_NULL and returns
-     nonzero.  */
-  int (*consent) (void *ctx, struct bridge_peer *peer, mach_msg_header_t *request);
+     nonzero.  DELIVERY is for bridge_rights_gone.  */
+  int (*consent) (void *ctx, struct bridge_peer *peer, mach_msg_header_t *request,
+                  struct delivery *delivery);
   /* Sends the driver's frames, when the bridge is left.  It may unlock the bridge meanwhile.  */
   void (*flush) (void *ctx);
   void (*log) (void *ctx, const char *format, ...) __attribute__ ((format (printf, 2, 3)));
@@ -116,6 +118,10 @@ bool bridge_sleep (struct bridge *bridge, pthread_cond_t *condition, uint64_t de
    rights and memory from now on, or they are destroyed.  While the engine lacks memory, the bridge
    is left and entered again.  */
 void bridge_pass_on (struct bridge *bridge, uint32_t number, mach_msg_header_t *message);
+
+/* Tells that the driver's `consent` has sent on the rights in the request of DELIVERY.  Requests
+   with many rights need not wait for its answer any more.  The bridge must not be entered.  */
+void bridge_rights_gone (struct delivery *delivery);
 
 struct rights *bridge_rights (struct bridge *bridge);
 

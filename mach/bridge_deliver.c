@@ -52,9 +52,9 @@ send_on (struct delivery *delivery)
 {
   struct bridge *bridge = delivery->bridge;
   struct given *given = &delivery->given;
-  int refusal = delivery->asks
-                    ? bridge->driver.consent (bridge->driver.ctx, delivery->peer, given->message)
-                    : 0;
+  int refusal = delivery->asks ? bridge->driver.consent (bridge->driver.ctx, delivery->peer,
+                                                         given->message, delivery)
+                               : 0;
 
   if (refusal == 0 && ends_task (given))
     empty_task (given->to); /* the sender would need two round trips for this */
@@ -64,7 +64,7 @@ send_on (struct delivery *delivery)
     give_destroy (given);
 }
 
-/* Gives DELIVERY to a thread, and counts its rights until the thread is done.  False: the threads
+/* Gives DELIVERY to a thread, and counts its rights until they are gone.  False: the threads
    own too many rights already, and nothing has happened.  */
 static bool
 start_asking (struct bridge *bridge, struct delivery *delivery)
@@ -108,6 +108,21 @@ postpone (struct bridge *bridge, struct delivery *delivery)
   delivery->peer->postponed++;
 }
 
+void
+bridge_rights_gone (struct delivery *delivery)
+{
+  struct bridge *bridge = delivery->bridge;
+
+  if (delivery->asking_rights == 0)
+    return;
+  bridge_enter (bridge);
+  bridge->asking_rights -= delivery->asking_rights;
+  delivery->peer->asking_rights -= delivery->asking_rights;
+  delivery->asking_rights = 0;
+  start_postponed (bridge);
+  bridge_leave (bridge);
+}
+
 static void
 deliver_waiting (struct job *job)
 {
@@ -116,13 +131,8 @@ deliver_waiting (struct job *job)
 
   give_unpark (&delivery->given);
   send_on (delivery);
+  bridge_rights_gone (delivery);
   bridge_enter (bridge);
-  if (delivery->asking_rights > 0)
-    {
-      bridge->asking_rights -= delivery->asking_rights;
-      delivery->peer->asking_rights -= delivery->asking_rights;
-      start_postponed (bridge);
-    }
   if (delivery->ticket != 0)
     delivered (bridge, delivery->ticket);
   bridge_leave (bridge);

@@ -21,7 +21,8 @@
      its open requests for our root            1024                    session closed
      its programs                              run= in its line        the request fails
      rights in its requests to run programs,   1100; all peers 1500    the requests wait
-       if a request has more than 16
+       if a request has more than 16, until
+       the exec server's port takes it
        in one request                          1100                    the request fails
      its requests to run programs that wait    256                     the request fails
      threads that its messages or lookups use  half of what the other  the messages or lookups wait

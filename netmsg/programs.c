@@ -367,7 +367,8 @@ exec_server (struct programs *programs)
 }
 
 bool
-programs_call (struct programs *programs, mach_msg_header_t *request, int *code)
+programs_call (struct programs *programs, mach_msg_header_t *request, struct delivery *delivery,
+               int *code)
 {
   struct
   {
@@ -397,6 +398,8 @@ programs_call (struct programs *programs, mach_msg_header_t *request, int *code)
   while (result == MACH_SEND_INTERRUPTED);
   if (result == MACH_MSG_SUCCESS)
     {
+      if (delivery != NULL)
+        bridge_rights_gone (delivery);
       if (mach_msg (&reply.head.Head, MACH_RCV_MSG, 0, sizeof reply, port, 0, MACH_PORT_NULL)
               == MACH_MSG_SUCCESS
           && reply.head.Head.msgh_id == request->msgh_id + MIG_REPLY_OFFSET)
@@ -459,7 +462,7 @@ programs_port (const mach_msg_header_t *request, enum program_port which)
 
 int
 programs_run (struct programs *programs, struct program_session asking, struct program_session home,
-              unsigned limit, mach_msg_header_t *request)
+              unsigned limit, mach_msg_header_t *request, struct delivery *delivery)
 {
   struct exec_start *start = (struct exec_start *)request;
   struct program *program = NULL;
@@ -485,7 +488,7 @@ programs_run (struct programs *programs, struct program_session asking, struct p
   mach_port_mod_refs (mach_task_self (), parent, MACH_PORT_RIGHT_SEND, 1);
   start->task.name = parent; /* the message's right */
   start->flags = (start->flags & ~FLAG_SECURE) | FLAG_FAR;
-  sent = programs_call (programs, request, &code);
+  sent = programs_call (programs, request, delivery, &code);
   return_parent (programs, parent);
   started (programs, program);
   if (!sent)

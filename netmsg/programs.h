@@ -9,6 +9,8 @@
 #ifndef NETMSG_PROGRAMS_H
 #define NETMSG_PROGRAMS_H
 
+#include "mach/bridge.h"
+
 #include <mach/message.h>
 #include <stdbool.h>
 #include <stdint.h>
@@ -38,14 +40,17 @@ mach_port_t programs_port (const mach_msg_header_t *request, enum program_port w
    peer may have sent REQUEST to any port.  So it can use this machine's root directory, and need
    not look up the exec server.  ASKING is the session in which REQUEST came, and its peer may have
    LIMIT programs.  HOME is the session of the home node.  Returns the error code that the caller
-   must answer, or sets REQUEST's local port to MACH_PORT_NULL if it has been answered.  */
+   must answer, or sets REQUEST's local port to MACH_PORT_NULL if it has been answered.
+   DELIVERY is that of bridge_driver.consent.  */
 int programs_run (struct programs *programs, struct program_session asking,
-                  struct program_session home, unsigned limit, mach_msg_header_t *request);
+                  struct program_session home, unsigned limit, mach_msg_header_t *request,
+                  struct delivery *delivery);
 
 /* Sends REQUEST to this machine's exec server, and waits for the error code of the answer.  Then
    the rights in REQUEST's body are gone.  False: it could not be sent, and still has its rights;
-   *CODE says why.  */
-bool programs_call (struct programs *programs, mach_msg_header_t *request, int *code);
+   *CODE says why.  DELIVERY has brought REQUEST from a peer, or is NULL.  */
+bool programs_call (struct programs *programs, mach_msg_header_t *request,
+                    struct delivery *delivery, int *code);
 
 /* Returns how many programs run for all peers together.  */
 unsigned programs_count (struct programs *programs);

@@ -276,7 +276,8 @@ session_of (const struct member *member)
 }
 
 static int
-run_program (struct service *service, struct member *member, mach_msg_header_t *request)
+run_program (struct service *service, struct member *member, mach_msg_header_t *request,
+             struct delivery *delivery)
 {
   struct program_session asking, home;
   const struct member *home_member;
@@ -290,7 +291,7 @@ run_program (struct service *service, struct member *member, mach_msg_header_t *
   bridge_leave (service->bridge);
   if (asking.number == 0)
     return WIRE_EPERM; /* the session has ended, and nobody would end the program */
-  error = programs_run (service->programs, asking, home, member->peer->programs, request);
+  error = programs_run (service->programs, asking, home, member->peer->programs, request, delivery);
   /* A session can have ended before the program was listed.  */
   bridge_enter (service->bridge);
   if (member->session != asking.number)
@@ -302,13 +303,14 @@ run_program (struct service *service, struct member *member, mach_msg_header_t *
 }
 
 static int
-driver_consent (void *argument, struct bridge_peer *peer, mach_msg_header_t *request)
+driver_consent (void *argument, struct bridge_peer *peer, mach_msg_header_t *request,
+                struct delivery *delivery)
 {
   struct service *service = argument;
   struct member *member = (struct member *)((char *)peer - offsetof (struct member, threads));
 
   if (permission_needed (request) == PERMISSION_RUN_ONE)
-    return run_program (service, member, request);
+    return run_program (service, member, request, delivery);
   if (request->msgh_id == PROMISE_BEGIN || request->msgh_id == PROMISE_LOOKUP)
     return peer_caches_answer (service, member, request);
   if (request->msgh_id == FILE_REPARENT)

@@ -67,6 +67,13 @@ within 30 prints 1 'on node2 uname -n' node2 && within 10 runs 0 || bail_out "no
 equal "a program is the listed user for the node's files" 1000 \
 	"$(on 1 'on node2 touch /n/node2/tmp/mine' && on 2 'stat -c %u /tmp/mine')"
 within 10 runs 0
+exec_server=$(on 2 'ps | awk "\$NF == \"/hurd/exec\" && \$(NF - 1) == \"node2\" { print \$1 }"')
+on 2 "kill -STOP $exec_server" || bail_out "node 2's exec server is stopped"
+contains "a request with many descriptors does not wait for the answer to another one" 'as many .* as it permits' \
+	"$(on 1 "$await"'; for i in 1 2; do /tests/cluster/descriptors 900 on node2 true >>refused 2>&1 & done
+		await refused; cat refused')"
+on 2 "kill -CONT $exec_server" && on 1 wait
+within 10 runs 0
 on 1 "$await; on node2 'echo >first; exec sleep 100' >/dev/null 2>&1 & await first"
 contains "run=1 refuses a second program" '^on: node2: as many .* as it permits' "$(on 1 'on node2 true 2>&1')"
 finish
