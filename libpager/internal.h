@@ -18,6 +18,7 @@
 #include "core/pages/pages.h"
 #include "libpager/pager.h"
 #include "libpager/pager_extra.h"
+#include "mach/kernel_message.h"
 
 #pragma weak pager_write_pages
 #pragma weak pager_read_pages
@@ -160,44 +161,6 @@ bool libpager_extent (struct pager *pager, uint64_t *pages);
 /* Makes the engine know at least PAGES pages.  False: no memory, or too many.  The caller holds the
    lock.  */
 bool engine_extend (struct pager *pager, uint64_t pages);
-
-/* --- Messages to kernels (message.c) ----------------------------------------------- */
-
-enum { MESSAGE_BODY_BYTES = 7 * 24 };
-
-struct kernel_message
-{
-  mach_msg_header_t head;
-  char body[MESSAGE_BODY_BYTES];
-  /* Not sent.  */
-  bool returned;   /* the kernel has returned the message, which owns its rights and memory */
-  unsigned memory; /* where its out-of-line data is described; 0: it has none */
-  vm_size_t memory_bytes;
-};
-
-/* These build a message.  REPLY_TO is a send right that the caller keeps, or MACH_PORT_NULL.  */
-void message_ready (struct kernel_message *m, mach_port_t control, bool may_cache,
-                    int copy_strategy);
-void message_supply (struct kernel_message *m, mach_port_t control, uint64_t offset,
-                     vm_address_t data, vm_size_t bytes, bool dealloc, int prot, bool precious,
-                     mach_port_t reply_to);
-void message_error (struct kernel_message *m, mach_port_t control, uint64_t offset, uint64_t length,
-                    int error);
-void message_lock (struct kernel_message *m, mach_port_t control, uint64_t offset, uint64_t length,
-                   int should_return, bool flush, int prot, mach_port_t reply_to);
-void message_attributes (struct kernel_message *m, mach_port_t control, bool may_cache,
-                         int copy_strategy, mach_port_t reply_to);
-void message_destroy (struct kernel_message *m, mach_port_t control);
-
-/* Sends M, and waits at most MS milliseconds for room in the port's queue.  MACH_SEND_TIMED_OUT: M
-   can be sent again, or must be dropped.  After any other result M is used up.
-
-   The local kernel handles its messages inside this call.  It can block for any time there, for
-   example until a page is no longer wired.  */
-mach_msg_return_t message_send (struct kernel_message *m, mach_msg_timeout_t ms);
-void message_drop (struct kernel_message *m);
-/* Sends M if there is room.  */
-void message_try (struct kernel_message *m);
 
 /* --- Side ports (side_port.c) ------------------------------------------------------ */
 

@@ -1,12 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Messages to kernels: the memory_object calls of <mach/mach.defs>, built by hand.  MIG's calls do
-   not fit for two reasons.  They could wait for ever, because a control port may be a proxy whose
-   machine is silent, or belong to a program that only pretends to be a kernel.  And the reply right
-   here is a send right to the memory object, not a send-once right.  So a remote kernel's replies
-   take the same route as its other messages, and keep the order on which the engine relies.  */
-#include <string.h>
+#include "mach/kernel_message.h"
 
-#include "libpager/internal.h"
+#include <string.h>
 
 enum {
   LOCK_REQUEST = 2044,
