@@ -12,6 +12,7 @@
 #include <mach/mig_errors.h>
 #include <mach_debug/mach_debug.h>
 #include <stdlib.h>
+#include <string.h>
 #include <time.h>
 
 struct delivery
@@ -22,6 +23,7 @@ struct delivery
   struct bridge_peer *peer; /* that sent the message; may be NULL */
   struct given given;       /* a parked message */
   bool asks;                /* the driver must consent first */
+  bool own_control;         /* see objects_take */
   uint32_t asking_rights;   /* 0 if it has few; see start_asking */
   struct delivery *next;    /* next message without a thread */
 };
@@ -60,7 +62,8 @@ send_on (struct delivery *delivery)
     empty_task (given->to); /* the sender would need two round trips for this */
   if (refusal != 0)
     give_refuse (given, refusal);
-  else if (!objects_take (&bridge->objects, given) && give_wait (given) != MACH_MSG_SUCCESS)
+  else if (!objects_take (&bridge->objects, given, delivery->own_control)
+           && give_wait (given) != MACH_MSG_SUCCESS)
     give_destroy (given);
 }
 
@@ -368,6 +371,18 @@ judge (struct bridge *bridge, const struct rights_action *action, const struct g
   return treatment;
 }
 
+/* Returns whether the first right in the message of ACTION leads to the peer that sent it.  */
+static bool
+first_right_is_senders (struct bridge *bridge, const struct rights_action *action)
+{
+  const struct wire_right *first = action->message->rights;
+  struct rights_key home;
+
+  return action->message->rights_count > 0 && first->reference == WIRE_PROXY
+         && rights_proxy_home (bridge->rights, first->proxy, &home)
+         && memcmp (&home, &action->key, sizeof home) == 0;
+}
+
 static void
 deliver_by_thread (struct bridge *bridge, const struct rights_action *action, struct given *given,
                    const struct treatment *treatment)
@@ -377,6 +392,7 @@ deliver_by_thread (struct bridge *bridge, const struct rights_action *action, st
 
   delivery->asks = treatment->asks;
   delivery->asking_rights = treatment->asking_rights;
+  delivery->own_control = first_right_is_senders (bridge, action);
   delivery->peer = peer;
   if (treatment->unordered)
     {

@@ -39,7 +39,8 @@
 
 /* Memory objects.  */
 #define BRIDGE_LOST_OBJECTS_MAX 4 /* objects whose lost memory is discarded at once */
-#define PAGER_ANSWER_MS 2000 /* how long a pager may take to say whether it serves many kernels */
+#define PAGER_ANSWER_MS 2000   /* how long a pager may take to say whether it serves many kernels */
+#define STAND_IN_ROOM_MS 10000 /* how long a stand-in's answer waits for room in a proxy */
 
 /* The range that a remote pager may name in one message.  The kernel looks at each of its pages,
    and runs nothing else meanwhile.  */

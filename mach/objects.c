@@ -2,6 +2,7 @@
 #include "mach/objects.h"
 
 #include "core/pages/many.h"
+#include "mach/kernel_message.h"
 #include "mach/kernel_object.h"
 #include "mach/limits.h"
 #include "mach/resident.h"
@@ -230,8 +231,9 @@ decide (struct objects *objects, mach_port_t object, bool *goes)
 struct request
 {
   mach_port_t control;
-  uint64_t numbers[3]; /* offset, length, access */
-  const uint8_t *data; /* the returned pages */
+  mach_msg_timeout_t room_ms; /* how long an answer waits for room in that port */
+  uint64_t numbers[3];        /* offset, length, access */
+  const uint8_t *data;        /* the returned pages */
   uint64_t bytes;
   bool dirty;
 };
@@ -252,10 +254,10 @@ number (const uint8_t *body, const struct wire_item *item)
 /* Reads the parts that all of these messages have: the control port, an offset, a length or data,
    and flags.  */
 static struct request
-read_request (const mach_msg_header_t *message)
+read_request (const mach_msg_header_t *message, mach_msg_timeout_t room_ms)
 {
   const uint8_t *body = (const uint8_t *)message + WIRE_HEADER_BYTES;
-  struct request request = { .control = MACH_PORT_NULL };
+  struct request request = { .control = MACH_PORT_NULL, .room_ms = room_ms };
   struct wire_walk walk;
   struct wire_item item;
   unsigned numbers = 0;
@@ -266,7 +268,7 @@ read_request (const mach_msg_header_t *message)
   while (wire_next (&walk, &item))
     if (item.ports)
       {
-        if (request.control == MACH_PORT_NULL && item.is_inline && item.number == 1)
+        if (item.offset == 0 && item.disposition == WIRE_SEND && item.is_inline && item.number == 1)
           request.control = wire_get_port (body, &item, 0);
       }
     else if (!item.is_inline)
@@ -282,6 +284,14 @@ read_request (const mach_msg_header_t *message)
     else if (numbers < 3)
       request.numbers[numbers++] = number (body, &item);
   return request;
+}
+
+/* Sends ANSWER to the control port of REQUEST, or drops it if there is no room.  */
+static void
+send_answer (const struct request *request, struct kernel_message *answer)
+{
+  if (message_send (answer, request->room_ms) == MACH_SEND_TIMED_OUT)
+    message_drop (answer);
 }
 
 /* Copies pages between the object's memory at HERE and THERE.  Returns how many bytes were copied,
@@ -321,12 +331,14 @@ are_pages (uint64_t offset, uint64_t bytes)
          && bytes <= PAGES_AT_ONCE_MAX * vm_page_size && offset + bytes > offset;
 }
 
-/* Gives the kernel CONTROL the pages from OFFSET on, up to the first that cannot be read.  Returns
-   their bytes.  */
+/* Gives the kernel of REQUEST the pages from OFFSET on, up to the first that cannot be read.
+   Returns their bytes.  */
 static size_t
-supply_pages (const struct stand_in *stand_in, mach_port_t control, uint64_t offset, size_t bytes)
+supply_pages (const struct stand_in *stand_in, const struct request *request, uint64_t offset,
+              size_t bytes)
 {
   vm_prot_t locked = stand_in->access & VM_PROT_WRITE ? VM_PROT_NONE : VM_PROT_WRITE;
+  struct kernel_message pages;
   vm_address_t data = 0;
   size_t good;
 
@@ -335,12 +347,12 @@ supply_pages (const struct stand_in *stand_in, mach_port_t control, uint64_t off
   good = transfer (stand_in, offset, (uint8_t *)data, bytes, false);
   if (good < bytes)
     vm_deallocate (mach_task_self (), data + good, bytes - good);
-  if (good > 0
-      && memory_object_data_supply (control, offset, data, good, TRUE, locked, FALSE,
-                                    MACH_PORT_NULL)
-             == MACH_SEND_INVALID_DEST)
-    /* This is the only error after which the kernel has not taken the memory.  */
-    vm_deallocate (mach_task_self (), data, good);
+  if (good > 0)
+    {
+      message_supply (&pages, request->control, offset, data, good, true, locked, false,
+                      MACH_PORT_NULL);
+      send_answer (request, &pages);
+    }
   return good;
 }
 
@@ -353,34 +365,40 @@ supply (struct stand_in *stand_in, const struct request *request)
   bool writable = stand_in->access & VM_PROT_WRITE;
   size_t cluster = (writable ? 1 : CLUSTER_PAGES) * vm_page_size, good = 0;
   size_t before = offset % cluster, after = -(offset + bytes) % cluster;
+  struct kernel_message refusal;
 
   /* Pagers complain about requests beyond the end.  */
   if (offset + bytes + after > stand_in->known_bytes)
     after = 0;
   /* a kernel that needs a private copy for writing asks for the page with read access */
   if (are_pages (offset, bytes) && (writable || !(request->numbers[2] & VM_PROT_WRITE)))
-    good = supply_pages (stand_in, request->control, offset, bytes + after);
+    good = supply_pages (stand_in, request, offset, bytes + after);
   if (good == 0 || good < bytes)
-    memory_object_data_error (request->control, offset + good, bytes - good, REFUSED);
+    {
+      message_error (&refusal, request->control, offset + good, bytes - good, REFUSED);
+      send_answer (request, &refusal);
+    }
   else
     {
       if (stand_in->known_bytes < offset + good)
         stand_in->known_bytes = offset + good;
-      supply_pages (stand_in, request->control, offset - before, before);
+      supply_pages (stand_in, request, offset - before, before);
     }
 }
 
 static void
-answer (struct stand_in *stand_in, const mach_msg_header_t *message)
+answer (struct stand_in *stand_in, const mach_msg_header_t *message, mach_msg_timeout_t room_ms)
 {
-  struct request request = read_request (message);
+  struct request request = read_request (message, room_ms);
+  struct kernel_message reply;
 
   if (!MACH_PORT_VALID (request.control))
     return;
   switch (message->msgh_id)
     {
     case ID_INIT:
-      memory_object_ready (request.control, FALSE, MEMORY_OBJECT_COPY_DELAY);
+      message_ready (&reply, request.control, false, MEMORY_OBJECT_COPY_DELAY);
+      send_answer (&request, &reply);
       break;
     case ID_DATA_REQUEST:
       supply (stand_in, &request);
@@ -388,9 +406,9 @@ answer (struct stand_in *stand_in, const mach_msg_header_t *message)
     case ID_DATA_UNLOCK:
       /* no message can refuse a page that the kernel has, so take it away: the kernel then sends a
          request, which is refused */
-      memory_object_lock_request (request.control, request.numbers[0], request.numbers[1],
-                                  MEMORY_OBJECT_RETURN_NONE, TRUE, VM_PROT_NO_CHANGE,
-                                  MACH_PORT_NULL);
+      message_lock (&reply, request.control, request.numbers[0], request.numbers[1],
+                    MEMORY_OBJECT_RETURN_NONE, true, VM_PROT_NO_CHANGE, MACH_PORT_NULL);
+      send_answer (&request, &reply);
       break;
     case ID_DATA_RETURN:
       if (request.dirty && are_pages (request.numbers[0], request.bytes))
@@ -402,7 +420,7 @@ answer (struct stand_in *stand_in, const mach_msg_header_t *message)
 }
 
 bool
-objects_take (struct objects *objects, struct given *given)
+objects_take (struct objects *objects, struct given *given, bool own_control)
 {
   mach_port_t name = given->message->msgh_remote_port;
   struct stand_in *stand_in;
@@ -419,7 +437,7 @@ objects_take (struct objects *objects, struct given *given)
     return false;
   if (stand_in != NULL)
     {
-      answer (stand_in, given->message);
+      answer (stand_in, given->message, own_control ? STAND_IN_ROOM_MS : 0);
       pthread_mutex_lock (&objects->lock);
       leave (stand_in);
       pthread_mutex_unlock (&objects->lock);

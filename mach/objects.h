@@ -33,8 +33,12 @@ bool objects_look_at (struct objects *objects, mach_port_t name, int32_t id);
 
 /* Handles a message to a memory object that has a stand-in, or needs one.  GIVEN is an owned
    message to a send right, and the calling thread may wait.  True: the message was handled and
-   destroyed.  False: nothing has happened; send it.  */
-bool objects_take (struct objects *objects, struct given *given);
+   destroyed.  False: nothing has happened; send it.
+
+   OWN_CONTROL: the message's first right leads to its sender's machine, as a kernel's control port
+   does.  That proxy is always emptied, so an answer waits for room.  Any other port may stay full,
+   and all peers would wait.  So an answer to it is dropped if there is no room.  */
+bool objects_take (struct objects *objects, struct given *given, bool own_control);
 
 /* Tells that we have given back references to NAME.  The last one ends the stand-in.  */
 void objects_dropped (struct objects *objects, mach_port_t name);

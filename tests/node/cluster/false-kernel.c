@@ -1,0 +1,69 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* false-kernel FILE: treats FILE, of another machine, as a memory object.  The control port takes no
+   messages, and its receive right travels along.  Then asks FILE something else, and prints whether
+   an answer came.  */
+#include <hurd.h>
+#include <mach/mig_errors.h>
+#include <stdbool.h>
+#include <stdio.h>
+
+enum { MEMORY_OBJECT_INIT = 2200, UNKNOWN_REQUEST = 39999, ANSWER_MS = 8000 };
+
+static mach_msg_type_t
+one_right (mach_msg_type_name_t how)
+{
+  return (mach_msg_type_t){ .msgt_name = how, .msgt_size = 64, .msgt_number = 1, .msgt_inline = 1 };
+}
+
+static bool
+send_init (mach_port_t object)
+{
+  mach_port_t control = mach_reply_port ();
+  struct
+  {
+    mach_msg_header_t head;
+    mach_msg_type_t send_type;
+    mach_port_name_inlined_t send;
+    mach_msg_type_t receive_type;
+    mach_port_name_inlined_t receive;
+  } init = {
+    .head = { .msgh_bits = MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND, 0) | MACH_MSGH_BITS_COMPLEX,
+              .msgh_remote_port = object,
+              .msgh_id = MEMORY_OBJECT_INIT },
+    .send_type = one_right (MACH_MSG_TYPE_MAKE_SEND),
+    .send.name = control,
+    .receive_type = one_right (MACH_MSG_TYPE_MOVE_RECEIVE),
+    .receive.name = control,
+  };
+
+  return mach_port_set_qlimit (mach_task_self (), control, 0) == KERN_SUCCESS
+         && mach_msg (&init.head, MACH_SEND_MSG, sizeof init, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL)
+                == MACH_MSG_SUCCESS;
+}
+
+static bool
+answers (mach_port_t server)
+{
+  mach_port_t reply = mach_reply_port ();
+  mig_reply_header_t message = {
+    .Head = { .msgh_bits = MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND, MACH_MSG_TYPE_MAKE_SEND_ONCE),
+              .msgh_remote_port = server,
+              .msgh_local_port = reply,
+              .msgh_id = UNKNOWN_REQUEST },
+  };
+
+  return mach_msg (&message.Head, MACH_SEND_MSG | MACH_RCV_MSG | MACH_RCV_TIMEOUT,
+                   sizeof message.Head, sizeof message, reply, ANSWER_MS, MACH_PORT_NULL)
+         == MACH_MSG_SUCCESS;
+}
+
+int
+main (int argc, char **argv)
+{
+  mach_port_t file = argc == 2 ? file_name_lookup (argv[1], 0, 0) : MACH_PORT_NULL;
+
+  if (file == MACH_PORT_NULL || !send_init (file))
+    return 2;
+  puts (answers (file) ? "answered" : "silent");
+  return 0;
+}
