@@ -38,7 +38,9 @@ duplicate_await (const struct service *service, mach_port_t reply)
       != MACH_MSG_SUCCESS)
     return MACH_PORT_NULL;
   /* Anything besides the code and the right would stay here.  */
-  file = reply_is_good (&answer, IO_DUPLICATE) && !message_item (&answer.head.Head, 2, &more)
+  file = reply_is_good (&answer, IO_DUPLICATE)
+                 && !MACH_PORT_VALID (answer.head.Head.msgh_remote_port)
+                 && !message_item (&answer.head.Head, 2, &more)
              ? message_send_right (&answer.head.Head, 1)
              : MACH_PORT_NULL;
   if (file == MACH_PORT_NULL)

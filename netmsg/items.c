@@ -57,5 +57,6 @@ bool
 reply_is_good (const union reply *reply, int32_t request)
 {
   return reply->head.Head.msgh_id == request + REPLY_OFFSET
-         && reply->head.Head.msgh_size >= sizeof reply->head && reply->head.RetCode == KERN_SUCCESS;
+         && reply->head.Head.msgh_size >= sizeof reply->head
+         && type_is_one_int (&reply->head.RetCodeType) && reply->head.RetCode == KERN_SUCCESS;
 }
