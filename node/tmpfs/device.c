@@ -45,14 +45,18 @@ device_is_terminal (const struct node *node)
   return S_ISCHR (node->mode) && node->device == makedev (TERMINAL_MAJOR, 0);
 }
 
-static error_t
-read_random (char *data, size_t *bytes)
+static bool
+is_random (const struct node *node)
 {
-  if (*bytes > RANDOM_BYTES_MAX)
-    *bytes = RANDOM_BYTES_MAX;
-  for (size_t done = 0; done < *bytes;)
+  return minor (node->device) == DEVICE_RANDOM || minor (node->device) == DEVICE_URANDOM;
+}
+
+static error_t
+read_random (char *data, size_t bytes)
+{
+  for (size_t done = 0; done < bytes;)
     {
-      size_t piece = *bytes - done < RANDOM_PIECE_BYTES ? *bytes - done : RANDOM_PIECE_BYTES;
+      size_t piece = bytes - done < RANDOM_PIECE_BYTES ? bytes - done : RANDOM_PIECE_BYTES;
       ssize_t got = getrandom (data + done, piece, 0);
       if (got <= 0)
         return HURD_EIO;
@@ -61,21 +65,21 @@ read_random (char *data, size_t *bytes)
   return 0;
 }
 
-error_t
-character_device_read (const struct node *node, char *data, size_t *bytes)
+size_t
+character_device_readable (const struct node *node, size_t wanted)
 {
-  switch (minor (node->device))
-    {
-    case DEVICE_NULL:
-      *bytes = 0;
-      return 0;
-    case DEVICE_ZERO:
-    case DEVICE_FULL:
-      memset (data, 0, *bytes);
-      return 0;
-    default:
-      return read_random (data, bytes);
-    }
+  if (minor (node->device) == DEVICE_NULL)
+    return 0;
+  return is_random (node) && wanted > RANDOM_BYTES_MAX ? RANDOM_BYTES_MAX : wanted;
+}
+
+error_t
+character_device_read (const struct node *node, char *data, size_t bytes)
+{
+  if (is_random (node))
+    return read_random (data, bytes);
+  memset (data, 0, bytes);
+  return 0;
 }
 
 error_t

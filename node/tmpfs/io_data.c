@@ -47,7 +47,7 @@ readable (const struct node *node, int64_t offset, size_t wanted)
   if (wanted > TMPFS_READ_BYTES_MAX)
     wanted = TMPFS_READ_BYTES_MAX;
   if (S_ISCHR (node->mode))
-    return wanted;
+    return character_device_readable (node, wanted);
   uint64_t size = filemap_size (node);
   if ((uint64_t)offset >= size)
     return 0;
@@ -55,14 +55,14 @@ readable (const struct node *node, int64_t offset, size_t wanted)
 }
 
 static error_t
-read_node (struct node *node, int64_t offset, char *to, size_t *bytes)
+read_node (struct node *node, int64_t offset, char *to, size_t bytes)
 {
   if (S_ISCHR (node->mode))
     return character_device_read (node, to, bytes);
   if (S_ISLNK (node->mode))
-    memcpy (to, node->target + offset, *bytes);
+    memcpy (to, node->target + offset, bytes);
   else
-    file_pages_read (&node->pages, (uint64_t)offset, to, *bytes);
+    file_pages_read (&node->pages, (uint64_t)offset, to, bytes);
   return 0;
 }
 
@@ -75,6 +75,7 @@ S_io_read (open_t open, mach_port_t reply, mach_msg_type_name_t reply_type, data
     return error;
   struct node *node = open_node (open);
   bool moves = offset == -1;
+  size_t synced;
   /* The lock is released while kernels write back their pages.  Another read may move the position
      then, so this starts again.  */
   do
@@ -83,23 +84,24 @@ S_io_read (open_t open, mach_port_t reply, mach_msg_type_name_t reply_type, data
         offset = open->description->offset;
       if (offset < 0)
         return HURD_EINVAL;
+      synced = readable (node, offset, amount);
       if (S_ISREG (node->mode))
-        error = filemap_sync (node, (uint64_t)offset, readable (node, offset, amount));
+        error = filemap_sync (node, (uint64_t)offset, synced);
       if (error)
         return error;
     }
   while (moves && offset != open->description->offset);
-  size_t bytes = readable (node, offset, amount);
+  /* Bytes that were appended meanwhile may be in a kernel's pages only.  */
+  size_t bytes = readable (node, offset, synced);
   data_t own = *data;
   error = reply_room (data, count, bytes, S_ISREG (node->mode));
   if (error)
     return error;
-  size_t room = bytes;
-  error = read_node (node, offset, *data, &bytes);
+  error = read_node (node, offset, *data, bytes);
   if (error)
     {
       if (*data != own)
-        vm_deallocate (mach_task_self (), (vm_address_t)*data, room);
+        vm_deallocate (mach_task_self (), (vm_address_t)*data, bytes);
       *data = own;
       return error;
     }

@@ -25,6 +25,11 @@ on 1 'head -c 1048576 /dev/urandom >/large' || bail_out "node 1 has a file to re
 equal "reads that ask for more than node 1 has memory wait for their turn" '250 of 250' \
 	"$(on 2 90 '/tests/cluster/long-reads /mnt/large 250 1048576 2>/dev/null')"
 
+tmpfs_kib() { on 1 'ps' | awk '/hurd\/tmpfs/ { print $5 }'; }
+before=$(tmpfs_kib)
+on 1 'dd if=/dev/urandom of=/dev/null bs=1M count=100 2>/dev/null'
+passes "short answers to long reads leave no memory behind" test "$(tmpfs_kib)" -lt $((before + 3000))
+
 # Node 2 changes a page, and keeps it until its session ends.
 on 1 'rm /large; /tests/cluster/counter /counter make' >/dev/null
 on 2 '/tests/cluster/counter /mnt/counter turns 1 1 >/dev/null 2>&1 &'
