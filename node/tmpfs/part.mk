@@ -4,7 +4,7 @@
 tmpfs_dir := $(B)/node/tmpfs
 tmpfs_pure := pages directory store access locks tar unpack
 tmpfs_sources := $(wildcard node/tmpfs/*.c)
-tmpfs_engine := core/cache/promises core/base/alloc core/base/status
+tmpfs_engine := core/cache/promises core/wire/walk core/base/alloc core/base/status
 tmpfs_stubs := fs_S io_S fsys_S ifsock_S interrupt_S promise_S identity_S
 tmpfs_objects := $(tmpfs_sources:node/tmpfs/%.c=$(tmpfs_dir)/%.o) $(tmpfs_stubs:%=$(tmpfs_dir)/%.o) \
 	$(tmpfs_engine:%=$(tmpfs_dir)/%.o) $(tmpfs_dir)/promise_notify.o
@@ -26,7 +26,7 @@ $(tmpfs_dir)/promise_notify.c $(tmpfs_dir)/promise_notify.h &: core/cache/promis
 $(tmpfs_dir)/promise_notify.o: $(tmpfs_dir)/promise_notify.c $$(NODE_HEADERS)
 	$(NODE_CC) $(tmpfs_cflags) -w -c -o $@ $<
 
-$(tmpfs_engine:%=$(tmpfs_dir)/%.o): $(tmpfs_dir)/%.o: %.c $(wildcard core/cache/*.h core/base/*.h) $$(NODE_HEADERS)
+$(tmpfs_engine:%=$(tmpfs_dir)/%.o): $(tmpfs_dir)/%.o: %.c $(wildcard core/cache/*.h core/wire/*.h core/base/*.h) $$(NODE_HEADERS)
 	@mkdir -p $(@D)
 	$(NODE_CC) -std=gnu11 -O2 -mgeneral-regs-only $(WARN) -I. -c -o $@ $<
 

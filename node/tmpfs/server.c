@@ -10,6 +10,7 @@
 #include <hurd_abi.h>
 
 #include "caches.h"
+#include "core/wire/wire.h"
 #include "fs_S.h"
 #include "fsys_S.h"
 #include "ifsock_S.h"
@@ -254,6 +255,29 @@ server_unlock (void)
   pthread_mutex_unlock (&pool.lock);
 }
 
+/* Gives REPLY a reference of its own to each send right in it.  The reply is sent after the lock is
+   released.  Another thread could destroy a port before that, and give its name to another client.  */
+static void
+hold_rights (mach_msg_header_t *reply)
+{
+  struct wire_walk walk;
+  struct wire_item item;
+
+  wire_walk (&walk, reply + 1, reply->msgh_size - sizeof *reply);
+  while (wire_next (&walk, &item))
+    if (item.is_inline && item.number == 1
+        && (item.name == MACH_MSG_TYPE_MAKE_SEND || item.name == MACH_MSG_TYPE_COPY_SEND))
+      {
+        mach_port_t name = wire_get_port (reply + 1, &item, 0);
+
+        if (MACH_PORT_VALID (name) && item.name == MACH_MSG_TYPE_MAKE_SEND)
+          mach_port_insert_right (mach_task_self (), name, name, MACH_MSG_TYPE_MAKE_SEND);
+        else if (MACH_PORT_VALID (name))
+          right_refer (name);
+        wire_set_item (reply + 1, &item, MACH_MSG_TYPE_MOVE_SEND, false);
+      }
+}
+
 static void
 handle (mach_msg_header_t *request, mach_msg_header_t *reply, bool *answered)
 {
@@ -261,6 +285,8 @@ handle (mach_msg_header_t *request, mach_msg_header_t *reply, bool *answered)
   pool.idle--;
   server_asked_by (NULL);
   *answered = demultiplex (request, reply);
+  if (*answered && reply->msgh_bits & MACH_MSGH_BITS_COMPLEX)
+    hold_rights (reply);
   pool.idle++;
   pthread_mutex_unlock (&pool.lock);
 }
