@@ -9,6 +9,8 @@
 #define ROOM_RECALLS_MAX 4u  /* open at one holder; a port queues 5 messages by default */
 #define PAUSE_PARTS_MAX 256u /* the longest pause of a machine, over the first one */
 #define PAUSES_KEPT 64u /* a pause is forgotten when it has been over for so many times as long */
+/* A machine chooses the names that it looks up, and could put all promises into one bucket.  */
+#define CHAIN_PROMISES_MAX 256u
 
 /* The steps of a recall.  */
 enum recall_state { RECALL_DUE, RECALL_SENT, RECALL_FAILED };
@@ -310,11 +312,13 @@ make_room (struct promises *p, uint64_t now, uint32_t count)
 static bool
 may_promise (const struct promises *p, uint64_t now, uint64_t node)
 {
+  uint32_t others = 0;
+
   /* A change recalls all promises of its node.  If one stands, the calm is another node's.  */
   if (now < p->calm_until[mix (node) & (CALM_SLOTS - 1)] && !promises_held (p, node))
     return false;
   for (const struct promise *promise = *bucket_of (p, node); promise; promise = promise->next)
-    if (promise->node == node && (promise->stamp || promise->is_loan))
+    if (promise->node == node ? promise->stamp || promise->is_loan : ++others == CHAIN_PROMISES_MAX)
       return false;
   return true;
 }

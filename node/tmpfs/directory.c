@@ -10,15 +10,20 @@
 
 enum { FIRST_ROOM = 8 };
 
-uint32_t directory_seed = 2166136261u;
+uint64_t directory_seed;
 
+/* Each step brings the high bits down.  Otherwise only the seed's low byte would decide which names
+   have equal hashes.  */
 static uint32_t
 hash_name (const char *name, size_t length)
 {
-  uint32_t hash = directory_seed;
+  uint64_t hash = directory_seed;
   for (size_t i = 0; i < length; i++)
-    hash = (hash ^ (unsigned char)name[i]) * 16777619u;
-  return hash ^ hash >> 15;
+    {
+      hash = (hash ^ (unsigned char)name[i]) * UINT64_C (0x9e3779b97f4a7c15);
+      hash ^= hash >> 32;
+    }
+  return (uint32_t)hash;
 }
 
 static void

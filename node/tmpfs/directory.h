@@ -32,7 +32,7 @@ struct directory
 
 /* A secret part of all hashes, so that nobody can choose names with equal ones.  It is set before
    the first name is added.  */
-extern uint32_t directory_seed;
+extern uint64_t directory_seed;
 
 struct directory_entry *directory_find (const struct directory *directory, const char *name,
                                         size_t length);

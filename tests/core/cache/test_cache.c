@@ -147,6 +147,24 @@ one_machine (void **state)
   promises_free (promises);
 }
 
+/* Numbers that differ only in their highest bits share a bucket.  Its chain stays short.  */
+static void
+one_bucket (void **state)
+{
+  const struct promises_config config = { 4, 2, 10000, 6000, 1000, 100, 100, 50000 };
+  struct promises *promises = promises_new (&config, &dr_heap);
+  uint64_t holder = promises_admit (promises, 0, 7), count = 0;
+  for (uint64_t i = 1; i <= 1000; i++)
+    {
+      const uint64_t node = i << 50;
+      bool granted;
+      promises_grant (promises, 0, holder, &node, 1, &granted);
+      count += granted;
+    }
+  assert_int_equal (count, 256);
+  promises_free (promises);
+}
+
 /* A holder that returns some promises but not all delays one change, and then has none.  */
 static void
 half_a_liar (void **state)
@@ -343,6 +361,7 @@ main (void)
     cmocka_unit_test (worlds),
     cmocka_unit_test (many_names),
     cmocka_unit_test (without_promise),
+    cmocka_unit_test (one_bucket),
     cmocka_unit_test (half_a_liar),
     cmocka_unit_test (a_liar_begins_anew),
     cmocka_unit_test (one_machine),
