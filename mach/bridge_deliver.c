@@ -342,6 +342,50 @@ count_kernels_messages (struct bridge *bridge, mach_port_t name)
     rights_answers_go_to (bridge->rights, RIGHTS_ITS_PEER, proxy);
 }
 
+/* Returns whether RIGHT, in the message of ACTION, leads to the peer that sent the message.  */
+static bool
+leads_to_sender (struct bridge *bridge, const struct rights_action *action,
+                 const struct wire_right *right)
+{
+  struct rights_key home;
+
+  return right->reference == WIRE_PROXY && rights_proxy_home (bridge->rights, right->proxy, &home)
+         && memcmp (&home, &action->key, sizeof home) == 0;
+}
+
+/* The kernel is about to reply to RIGHT.  False: the replies could pile up in a port that nobody
+   empties.  */
+static bool
+count_replies_to (struct bridge *bridge, const struct rights_action *action,
+                  const struct wire_right *right)
+{
+  if (right->disposition != WIRE_SEND || right->reference == WIRE_NULL
+      || right->reference == WIRE_DEAD)
+    return true;
+  if (!leads_to_sender (bridge, action, right))
+    return false;
+  rights_answers_go_to (bridge->rights, action->source, right->proxy);
+  return true;
+}
+
+/* Counts the kernel's replies to a peer's message in that peer's budget.  A pager names a port for
+   them in the message's body.  False: they cannot be counted.  */
+static bool
+count_kernels_replies (struct bridge *bridge, const struct rights_action *action)
+{
+  const struct wire_message *message = action->message;
+  uint32_t in_body = pager_is_answer (message->id) ? message->rights_count : 0;
+  bool counted;
+
+  if ((message->reply.disposition != WIRE_SEND && in_body == 0)
+      || !may_run_in_kernel (bridge, action->to.name))
+    return true;
+  counted = count_replies_to (bridge, action, &message->reply);
+  for (uint32_t i = 0; counted && i < in_body; i++)
+    counted = count_replies_to (bridge, action, &message->rights[i]);
+  return counted;
+}
+
 /* Decides how to treat a message.  Answers are not judged, because this machine asked for them.  */
 static struct treatment
 judge (struct bridge *bridge, const struct rights_action *action, const struct given *given)
@@ -362,6 +406,7 @@ judge (struct bridge *bridge, const struct rights_action *action, const struct g
     count_kernels_messages (bridge, name);
   if (local && treatment.refusal == 0
       && (pager_request_is_forged (action->message)
+          || (action->source != 0 && !count_kernels_replies (bridge, action))
           || !pager_answer_passes (&bridge->controls, given->message)))
     treatment.refusal = MIG_BAD_ARGUMENTS;
   /* the kernel has no call with more rights, and refuses such a message at once */
@@ -369,18 +414,6 @@ judge (struct bridge *bridge, const struct rights_action *action, const struct g
     treatment.in_kernel = may_run_in_kernel (bridge, name)
                           || objects_look_at (&bridge->objects, name, action->message->id);
   return treatment;
-}
-
-/* Returns whether the first right in the message of ACTION leads to the peer that sent it.  */
-static bool
-first_right_is_senders (struct bridge *bridge, const struct rights_action *action)
-{
-  const struct wire_right *first = action->message->rights;
-  struct rights_key home;
-
-  return action->message->rights_count > 0 && first->reference == WIRE_PROXY
-         && rights_proxy_home (bridge->rights, first->proxy, &home)
-         && memcmp (&home, &action->key, sizeof home) == 0;
 }
 
 static void
@@ -392,7 +425,8 @@ deliver_by_thread (struct bridge *bridge, const struct rights_action *action, st
 
   delivery->asks = treatment->asks;
   delivery->asking_rights = treatment->asking_rights;
-  delivery->own_control = first_right_is_senders (bridge, action);
+  delivery->own_control = action->message->rights_count > 0
+                          && leads_to_sender (bridge, action, action->message->rights);
   delivery->peer = peer;
   if (treatment->unordered)
     {

@@ -40,7 +40,8 @@
 /* Memory objects.  */
 #define BRIDGE_LOST_OBJECTS_MAX 4 /* objects whose lost memory is discarded at once */
 #define PAGER_ANSWER_MS 2000   /* how long a pager may take to say whether it serves many kernels */
-#define STAND_IN_ROOM_MS 10000 /* how long a stand-in's answer waits for room in a proxy */
+#define STAND_IN_READY_MS 5000 /* how long a stand-in waits, once, until its pager is ready */
+#define STAND_IN_LOOK_MS 100   /* between its looks at the pager, or at a full proxy */
 
 /* The range that a remote pager may name in one message.  The kernel looks at each of its pages,
    and runs nothing else meanwhile.  */

@@ -9,8 +9,10 @@
 #include "mach/unsent.h"
 
 #include <mach/mig_errors.h>
+#include <mach_debug/mach_debug.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 /* Messages of kernels to pagers (memory_object.defs).  Kernels also use these numbers among
    themselves.  */
@@ -33,6 +35,8 @@ struct stand_in
   vm_prot_t access;     /* possible access to the object here; VM_PROT_NONE: none */
   vm_address_t anchor;  /* a mapped page that keeps the object mapped */
   uint64_t known_bytes; /* the object is at least so long */
+  bool ready;           /* the pager has answered our kernel */
+  unsigned waited_ms;   /* for that */
   unsigned users;       /* threads that use the stand-in, plus one while it is in the map */
 };
 
@@ -231,9 +235,9 @@ decide (struct objects *objects, mach_port_t object, bool *goes)
 struct request
 {
   mach_port_t control;
-  mach_msg_timeout_t room_ms; /* how long an answer waits for room in that port */
-  uint64_t numbers[3];        /* offset, length, access */
-  const uint8_t *data;        /* the returned pages */
+  bool own_control;    /* see objects_take */
+  uint64_t numbers[3]; /* offset, length, access */
+  const uint8_t *data; /* the returned pages */
   uint64_t bytes;
   bool dirty;
 };
@@ -254,10 +258,10 @@ number (const uint8_t *body, const struct wire_item *item)
 /* Reads the parts that all of these messages have: the control port, an offset, a length or data,
    and flags.  */
 static struct request
-read_request (const mach_msg_header_t *message, mach_msg_timeout_t room_ms)
+read_request (const mach_msg_header_t *message, bool own_control)
 {
   const uint8_t *body = (const uint8_t *)message + WIRE_HEADER_BYTES;
-  struct request request = { .control = MACH_PORT_NULL, .room_ms = room_ms };
+  struct request request = { .control = MACH_PORT_NULL, .own_control = own_control };
   struct wire_walk walk;
   struct wire_item item;
   unsigned numbers = 0;
@@ -286,12 +290,26 @@ read_request (const mach_msg_header_t *message, mach_msg_timeout_t room_ms)
   return request;
 }
 
+/* A proxy takes nothing any more when its receive right arrives.  */
+static bool
+is_open_proxy (mach_port_t port)
+{
+  mach_port_status_t status;
+
+  return mach_port_get_receive_status (mach_task_self (), port, &status) == KERN_SUCCESS
+         && status.mps_qlimit > 0;
+}
+
 /* Sends ANSWER to the control port of REQUEST, or drops it if there is no room.  */
 static void
 send_answer (const struct request *request, struct kernel_message *answer)
 {
-  if (message_send (answer, request->room_ms) == MACH_SEND_TIMED_OUT)
-    message_drop (answer);
+  for (unsigned ms = 0; message_send (answer, ms) == MACH_SEND_TIMED_OUT; ms = STAND_IN_LOOK_MS)
+    if (!request->own_control || !is_open_proxy (request->control))
+      {
+        message_drop (answer);
+        return;
+      }
 }
 
 /* Copies pages between the object's memory at HERE and THERE.  Returns how many bytes were copied,
@@ -308,15 +326,51 @@ copy_pages (vm_address_t here, uint8_t *there, size_t bytes, bool to_object)
   return done;
 }
 
+/* Returns whether the object that is mapped at ADDRESS still waits for memory_object_ready.  False
+   also if the kernel does not tell.  */
+static bool
+awaits_pager (vm_address_t address)
+{
+  mach_port_t self = mach_task_self (), object, shadow, copy;
+  vm_region_info_t region;
+  vm_object_info_t info;
+  bool awaits = false;
+
+  if (mach_vm_region_info (self, address, &region, &object) != KERN_SUCCESS)
+    return false;
+  if (mach_vm_object_info (object, &info, &shadow, &copy) == KERN_SUCCESS)
+    {
+      awaits = !(info.voi_state & VOI_STATE_PAGER_READY);
+      mach_port_deallocate (self, shadow);
+      mach_port_deallocate (self, copy);
+    }
+  mach_port_deallocate (self, object);
+  return awaits;
+}
+
+/* A peer can call any server's port a memory object.  A fault on that would wait for ever.  */
+static bool
+is_ready (struct stand_in *stand_in)
+{
+  while (!stand_in->ready && awaits_pager (stand_in->anchor))
+    {
+      if (stand_in->waited_ms >= STAND_IN_READY_MS)
+        return false;
+      usleep (STAND_IN_LOOK_MS * 1000);
+      stand_in->waited_ms += STAND_IN_LOOK_MS;
+    }
+  stand_in->ready = true;
+  return true;
+}
+
 static size_t
-transfer (const struct stand_in *stand_in, uint64_t offset, uint8_t *data, size_t bytes,
-          bool to_object)
+transfer (struct stand_in *stand_in, uint64_t offset, uint8_t *data, size_t bytes, bool to_object)
 {
   vm_prot_t access = to_object ? VM_PROT_READ | VM_PROT_WRITE : VM_PROT_READ;
   vm_address_t window;
   size_t done;
 
-  if ((stand_in->access & access) != access
+  if ((stand_in->access & access) != access || !is_ready (stand_in)
       || map_object (stand_in->object, offset, bytes, access, &window) != KERN_SUCCESS)
     return 0;
   done = copy_pages (window, data, bytes, to_object);
@@ -334,7 +388,7 @@ are_pages (uint64_t offset, uint64_t bytes)
 /* Gives the kernel of REQUEST the pages from OFFSET on, up to the first that cannot be read.
    Returns their bytes.  */
 static size_t
-supply_pages (const struct stand_in *stand_in, const struct request *request, uint64_t offset,
+supply_pages (struct stand_in *stand_in, const struct request *request, uint64_t offset,
               size_t bytes)
 {
   vm_prot_t locked = stand_in->access & VM_PROT_WRITE ? VM_PROT_NONE : VM_PROT_WRITE;
@@ -387,9 +441,9 @@ supply (struct stand_in *stand_in, const struct request *request)
 }
 
 static void
-answer (struct stand_in *stand_in, const mach_msg_header_t *message, mach_msg_timeout_t room_ms)
+answer (struct stand_in *stand_in, const mach_msg_header_t *message, bool own_control)
 {
-  struct request request = read_request (message, room_ms);
+  struct request request = read_request (message, own_control);
   struct kernel_message reply;
 
   if (!MACH_PORT_VALID (request.control))
@@ -437,7 +491,7 @@ objects_take (struct objects *objects, struct given *given, bool own_control)
     return false;
   if (stand_in != NULL)
     {
-      answer (stand_in, given->message, own_control ? STAND_IN_ROOM_MS : 0);
+      answer (stand_in, given->message, own_control);
       pthread_mutex_lock (&objects->lock);
       leave (stand_in);
       pthread_mutex_unlock (&objects->lock);

@@ -160,6 +160,12 @@ check_of (mach_msg_id_t id)
 }
 
 bool
+pager_is_answer (mach_msg_id_t id)
+{
+  return check_of (id) != NULL;
+}
+
+bool
 pager_answer_passes (struct controls *controls, const mach_msg_header_t *message)
 {
   pager_check *check = check_of (message->msgh_id);

@@ -30,7 +30,7 @@ equal "many tasks that end at once do not make their node count as lost" 'killed
 	"$(on 1 60 'on node2 /tests/cluster/vanish')"
 equal "a request to run a program must have its flags in their place" 'error 0xfffffed0' \
 	"$(on 1 '/tests/cluster/file-exec --no-flags /n/node2/bin/true')"
-equal "a false kernel with a full port does not block a server of node 2" 'answered' \
+equal "a false kernel does not block a server of node 2" 'answered' \
 	"$(on 1 '/tests/cluster/false-kernel /n/node2/servers/spread')"
 
 # Changes a byte of a program, and runs it on node 2.

@@ -1,13 +1,18 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* false-kernel FILE: treats FILE, of another machine, as a memory object.  The control port takes no
-   messages, and its receive right travels along.  Then asks FILE something else, and prints whether
-   an answer came.  */
+   messages, and its receive right travels along.  Then asks FILE for a page, and for something
+   else.  Prints whether the last answer came.  */
 #include <hurd.h>
 #include <mach/mig_errors.h>
 #include <stdbool.h>
 #include <stdio.h>
 
-enum { MEMORY_OBJECT_INIT = 2200, UNKNOWN_REQUEST = 39999, ANSWER_MS = 8000 };
+enum {
+  MEMORY_OBJECT_INIT = 2200,
+  MEMORY_OBJECT_DATA_REQUEST = 2203,
+  UNKNOWN_REQUEST = 39999,
+  ANSWER_MS = 20000
+};
 
 static mach_msg_type_t
 one_right (mach_msg_type_name_t how)
@@ -42,6 +47,38 @@ send_init (mach_port_t object)
 }
 
 static bool
+ask_for_page (mach_port_t object)
+{
+  const mach_msg_type_t number = {
+    .msgt_name = MACH_MSG_TYPE_INTEGER_64, .msgt_size = 64, .msgt_number = 1, .msgt_inline = 1
+  };
+  struct
+  {
+    mach_msg_header_t head;
+    mach_msg_type_t control_type;
+    mach_port_name_inlined_t control;
+    struct
+    {
+      mach_msg_type_t type;
+      uint64_t value;
+    } offset, bytes, access;
+  } request = {
+    .head = { .msgh_bits = MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND, 0) | MACH_MSGH_BITS_COMPLEX,
+              .msgh_remote_port = object,
+              .msgh_id = MEMORY_OBJECT_DATA_REQUEST },
+    .control_type = one_right (MACH_MSG_TYPE_MAKE_SEND),
+    .control.name = mach_reply_port (),
+    .offset = { number, 0 },
+    .bytes = { number, vm_page_size },
+    .access = { number, VM_PROT_READ },
+  };
+
+  return mach_msg (&request.head, MACH_SEND_MSG, sizeof request, 0, MACH_PORT_NULL, 0,
+                   MACH_PORT_NULL)
+         == MACH_MSG_SUCCESS;
+}
+
+static bool
 answers (mach_port_t server)
 {
   mach_port_t reply = mach_reply_port ();
@@ -62,7 +99,7 @@ main (int argc, char **argv)
 {
   mach_port_t file = argc == 2 ? file_name_lookup (argv[1], 0, 0) : MACH_PORT_NULL;
 
-  if (file == MACH_PORT_NULL || !send_init (file))
+  if (file == MACH_PORT_NULL || !send_init (file) || !ask_for_page (file))
     return 2;
   puts (answers (file) ? "answered" : "silent");
   return 0;

@@ -257,6 +257,20 @@ a_peer_cannot_speak_for_the_kernel (void)
   return end ();
 }
 
+/* The kernel's replies ignore a queue's limit, so they must count in the pager's budget.  */
+static bool
+replies_go_to_the_pagers_machine_only (void)
+{
+  CHECK (begin ());
+  begin_range (LOCK_REQUEST, 0, PAGE_BYTES);
+  message_add_int (&message, MEMORY_OBJECT_RETURN_NONE);
+  add_boolean (TRUE);
+  message_add_int (&message, VM_PROT_NO_CHANGE);
+  message_add_right (&message, box, MACH_MSG_TYPE_COPY_SEND);
+  CHECK (result_of (control) == MIG_BAD_ARGUMENTS);
+  return end ();
+}
+
 static int
 below (int limit)
 {
@@ -324,6 +338,7 @@ const struct test pager_tests[] = {
   TEST_OF_NODES (an_endless_range_is_refused),
   TEST_OF_NODES (a_change_that_would_fail_is_refused),
   TEST_OF_NODES (a_peer_cannot_speak_for_the_kernel),
+  TEST_OF_NODES (replies_go_to_the_pagers_machine_only),
   TEST_OF_NODES (the_kernel_survives_random_lies),
   { NULL, NULL, false },
 };
