@@ -217,7 +217,7 @@ pages_tick (struct pages *p, uint64_t now)
   for (unsigned i = 0; i < PAGES_PLACES; i++)
     if (p->clients[i].number && !p->clients[i].leaving)
       owes_longer (p, i);
-  while ((page = p->hold_first) && page->hold_until <= now)
+  while ((page = p->first[LIST_HOLD]) && page->hold_until <= now)
     {
       page_unhold (p, page);
       page->held = 0;
@@ -232,8 +232,8 @@ pages_deadline (const struct pages *p)
   uint64_t at = p->hungry ? p->now + p->config.retry_us : PAGES_NEVER;
   if (p->line.first && p->yield_at > p->now)
     at = sooner (at, p->yield_at);
-  if (p->hold_first)
-    at = sooner (at, p->hold_first->hold_until);
+  if (p->first[LIST_HOLD])
+    at = sooner (at, p->first[LIST_HOLD]->hold_until);
   for (unsigned i = 0; i < PAGES_PLACES; i++)
     {
       const struct client *c = &p->clients[i];

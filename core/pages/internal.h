@@ -117,12 +117,20 @@ struct waiter
 #endif
 };
 
+enum page_list {
+  LIST_RUN,      /* pages that the engine must look at */
+  LIST_HOLD,     /* pages that a client keeps for a while, sorted by hold_until */
+  LIST_DEFERRED, /* pages that wait for room at the store */
+  PAGE_LISTS
+};
+
 struct page
 {
-  struct page *next, *prev;     /* in the run list */
-  struct page *later, *earlier; /* in the list sorted by hold_until */
-  struct page *behind, *before; /* in the line for the store */
-  bool runs, holds, deferred;
+  struct
+  {
+    struct page *next, *prev;
+    bool listed;
+  } in[PAGE_LISTS];
   uint32_t number, index; /* of the page; of this record in `active` */
   struct state s;
 
@@ -259,10 +267,8 @@ struct pages
 
   struct page **active;
   uint32_t active_size, active_free_hint, active_count;
-  struct page *run_first, *run_last;
-  struct page *hold_first, *hold_last;
-  struct page *deferred_first, *deferred_last; /* pages that wait for room at the store */
-  uint32_t at_store;                           /* pages that are `reading` or `unlocking` */
+  struct page *first[PAGE_LISTS], *last[PAGE_LISTS];
+  uint32_t at_store; /* pages that are `reading` or `unlocking` */
 
   struct client clients[PAGES_PLACES];
   /* The clients without a place: those to be told that they are ready or gone, those that wait for

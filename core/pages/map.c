@@ -240,26 +240,41 @@ map_activate (struct pages *p, uint64_t number)
   return page;
 }
 
+/* Puts PAGE into LIST behind PREV, or first if PREV is NULL.  Does nothing if PAGE is listed.  */
+static void
+enlist (struct pages *p, enum page_list list, struct page *prev, struct page *page)
+{
+  struct page **link = prev ? &prev->in[list].next : &p->first[list], *next = *link;
+  if (page->in[list].listed)
+    return;
+  page->in[list].listed = true;
+  page->in[list].prev = prev;
+  page->in[list].next = next;
+  *link = page;
+  *(next ? &next->in[list].prev : &p->last[list]) = page;
+}
+
+static void
+delist (struct pages *p, enum page_list list, struct page *page)
+{
+  struct page *prev = page->in[list].prev, *next = page->in[list].next;
+  if (!page->in[list].listed)
+    return;
+  page->in[list].listed = false;
+  *(prev ? &prev->in[list].next : &p->first[list]) = next;
+  *(next ? &next->in[list].prev : &p->last[list]) = prev;
+}
+
 void
 page_poke (struct pages *p, struct page *page)
 {
-  if (page->runs)
-    return;
-  page->runs = true;
-  page->next = NULL;
-  page->prev = p->run_last;
-  *(p->run_last ? &p->run_last->next : &p->run_first) = page;
-  p->run_last = page;
+  enlist (p, LIST_RUN, p->last[LIST_RUN], page);
 }
 
 void
 page_unpoke (struct pages *p, struct page *page)
 {
-  if (!page->runs)
-    return;
-  page->runs = false;
-  *(page->prev ? &page->prev->next : &p->run_first) = page->next;
-  *(page->next ? &page->next->prev : &p->run_last) = page->prev;
+  delist (p, LIST_RUN, page);
 }
 
 /* Sorts by time from the end, because times come mostly in order.  */
@@ -267,48 +282,29 @@ void
 page_hold (struct pages *p, struct page *page, uint64_t until)
 {
   page_unhold (p, page);
-  struct page *before = p->hold_last;
-  while (before && before->hold_until > until)
-    before = before->earlier;
-  struct page *after = before ? before->later : p->hold_first;
-  page->holds = true;
+  struct page *prev = p->last[LIST_HOLD];
+  while (prev && prev->hold_until > until)
+    prev = prev->in[LIST_HOLD].prev;
   page->hold_until = until;
-  page->earlier = before;
-  page->later = after;
-  *(before ? &before->later : &p->hold_first) = page;
-  *(after ? &after->earlier : &p->hold_last) = page;
+  enlist (p, LIST_HOLD, prev, page);
 }
 
 void
 page_unhold (struct pages *p, struct page *page)
 {
-  if (!page->holds)
-    return;
-  page->holds = false;
-  *(page->earlier ? &page->earlier->later : &p->hold_first) = page->later;
-  *(page->later ? &page->later->earlier : &p->hold_last) = page->earlier;
+  delist (p, LIST_HOLD, page);
 }
 
 void
 page_defer (struct pages *p, struct page *page)
 {
-  if (page->deferred)
-    return;
-  page->deferred = true;
-  page->behind = NULL;
-  page->before = p->deferred_last;
-  *(p->deferred_last ? &p->deferred_last->behind : &p->deferred_first) = page;
-  p->deferred_last = page;
+  enlist (p, LIST_DEFERRED, p->last[LIST_DEFERRED], page);
 }
 
 void
 page_undefer (struct pages *p, struct page *page)
 {
-  if (!page->deferred)
-    return;
-  page->deferred = false;
-  *(page->before ? &page->before->behind : &p->deferred_first) = page->behind;
-  *(page->behind ? &page->behind->before : &p->deferred_last) = page->before;
+  delist (p, LIST_DEFERRED, page);
 }
 
 void

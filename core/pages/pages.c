@@ -184,7 +184,8 @@ page_rest (struct pages *p, struct page *page)
 static struct page *
 page_in_turn (const struct pages *p)
 {
-  return p->deferred_first && !store_is_full (p) ? p->deferred_first : p->run_first;
+  return p->first[LIST_DEFERRED] && !store_is_full (p) ? p->first[LIST_DEFERRED]
+                                                       : p->first[LIST_RUN];
 }
 
 static bool
