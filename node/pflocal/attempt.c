@@ -52,7 +52,7 @@ answer_error (struct parked *request, error_t error)
     return;
   if (mach_msg (&reply.Head, MACH_SEND_MSG | MACH_SEND_TIMEOUT, sizeof (reply), 0, MACH_PORT_NULL,
                 0, MACH_PORT_NULL))
-    give_up_reply (request);
+    mach_msg_destroy (&reply.Head); /* the right may have come back under another name */
 }
 
 /* Returns the error for reading or writing if SOCKET has no channel.  */

@@ -199,12 +199,12 @@ shorten (struct parked *request)
 }
 
 /* Only a send-once right always takes an answer.  If sending fails, the kernel gives the answer's
-   data back as new memory, which MIG's stubs do not free.  */
+   data and rights back, and MIG's stubs do not free them.  Waiting requests could also hold more
+   references to one send right than the kernel counts.  */
 static bool
-could_lose_data (const struct parked *request)
+has_unsafe_reply (const struct parked *request)
 {
-  return (request->kind == WAIT_READ || request->kind == WAIT_RECEIVE)
-         && request->reply_type == MACH_MSG_TYPE_PORT_SEND;
+  return request->reply_type == MACH_MSG_TYPE_PORT_SEND;
 }
 
 kern_return_t
@@ -212,7 +212,7 @@ parked_start (struct parked *request)
 {
   request->request_id = current_request.id;
   request->seqno = current_request.seqno;
-  error_t error = could_lose_data (request) ? HURD_EINVAL : attempt (request);
+  error_t error = has_unsafe_reply (request) ? HURD_EINVAL : attempt (request);
   bool waits = error == HURD_EAGAIN && !request->never_waits;
   if (waits)
     shorten (request);

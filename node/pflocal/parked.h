@@ -50,7 +50,8 @@ extern struct current_request
 struct parked parked_request (struct user *user, enum wait_kind kind, mach_port_t reply,
                               mach_msg_type_name_t reply_type);
 /* Tries REQUEST and answers it, now or later.  Takes everything in it over, except DATA, which is
-   copied if the request must wait.  Returns MIG_NO_REPLY, for the stub.  */
+   copied if the request must wait.  Returns MIG_NO_REPLY, for the stub.  The answer is HURD_EINVAL
+   if the reply right is a send right.  */
 kern_return_t parked_start (struct parked *request);
 /* Tries the waiting requests whose sockets have changed.  Called after every message.  */
 void parked_retry (void);

@@ -14,6 +14,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <sys/un.h>
 #include "core/place/place.h"
 #include "check.h"
 #include "silent.h"
@@ -27,6 +28,7 @@ enum {
   CONNECTIONS = 140, /* more than the longest backlog */
   PIPE_BYTES = 1 << 16,
   IO_READ = 21001,
+  SOCKET_ACCEPT = 26002,
   SPREAD_SLOT = 480000,
   SPREAD_GREETING = 481000,
 };
@@ -274,6 +276,42 @@ test_network_opens (void)
          "a user's opens of the network end, and leave some to root", "error %#x", error);
 }
 
+static int
+names_of (const char *server)
+{
+  mach_port_t *names = NULL;
+  mach_port_type_t *types = NULL;
+  unsigned count = 0, type_count = 0;
+
+  mach_port_names (task_of (server), &names, &count, &types, &type_count);
+  return count;
+}
+
+static void
+test_untaken_connections (void)
+{
+  const struct sockaddr_un place = { AF_UNIX, "/tmp/hoards.socket" };
+  int listener = socket (AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0), connected = 0;
+
+  bind (listener, (struct sockaddr *)&place, sizeof place);
+  listen (listener, 1);
+  int before = names_of ("pflocal");
+  for (int i = 0; i < FILES; i++)
+    {
+      int fd = socket (AF_UNIX, SOCK_STREAM, 0);
+
+      connected += connect (fd, (struct sockaddr *)&place, sizeof place) == 0;
+      ask_in_vain (getdport (listener), SOCKET_ACCEPT, NULL);
+      close (accept (listener, NULL, NULL));
+      close (fd);
+    }
+  int now = names_of ("pflocal");
+  check (connected == FILES && before > 0 && now - before < FILES,
+         "connections that a listener does not take leave no rights",
+         "%d connections, %d names became %d", connected, before, now);
+  unlink (place.sun_path);
+}
+
 /* The kernel tells when the server drops the reply right of a greeting.  */
 static void
 test_spread (void)
@@ -326,6 +364,7 @@ main (void)
   test_exec ();
   test_files ();
   test_spread ();
+  test_untaken_connections ();
   test_network ();
   test_network_opens ();
   return check_result ("posix-hoards");
