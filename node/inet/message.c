@@ -273,7 +273,9 @@ reply_send (struct reply *reply)
 {
   kern_return_t error = mach_msg (&reply->header, MACH_SEND_MSG | MACH_SEND_TIMEOUT,
                                   reply->header.msgh_size, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
-  if (error)
+  if ((error & ~MACH_MSG_MASK) == MACH_SEND_TIMED_OUT)
+    mach_msg_destroy (&reply->header); /* the kernel has made the rights, and given them to us */
+  else if (error)
     reply_discard (reply);
   return error;
 }

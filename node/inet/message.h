@@ -75,7 +75,7 @@ void reply_out_of_line (struct reply *reply, void *memory, size_t length);
 /* Completes the message.  If CODE is an error, the results are left out.  */
 void reply_finish (struct reply *reply, kern_return_t code);
 /* Sends the reply, and never waits.  On failure the reply right and the message's memory are gone,
-   and rights that it should make were not made.  */
+   and nobody has the rights that it should make.  */
 kern_return_t reply_send (struct reply *reply);
 /* Destroys a reply that was not sent, with its rights and memory.  */
 void reply_discard (struct reply *reply);

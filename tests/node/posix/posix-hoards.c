@@ -28,6 +28,7 @@ enum {
   CONNECTIONS = 140, /* more than the longest backlog */
   PIPE_BYTES = 1 << 16,
   IO_READ = 21001,
+  IO_DUPLICATE = 21016,
   SOCKET_ACCEPT = 26002,
   SPREAD_SLOT = 480000,
   SPREAD_GREETING = 481000,
@@ -312,6 +313,28 @@ test_untaken_connections (void)
   unlink (place.sun_path);
 }
 
+static void
+test_untaken_duplicate (void)
+{
+  struct sockaddr_in place = { AF_INET, 0, { htonl (INADDR_LOOPBACK) } };
+  int fd = socket (AF_INET, SOCK_DGRAM, 0), next = socket (AF_INET, SOCK_DGRAM, 0);
+  mach_port_t port = getdport (fd), copies[ROUNDS] = { 0 };
+
+  bind (fd, (struct sockaddr *)&place, sizeof place);
+  for (int i = 0; i < ROUNDS; i++)
+    io_duplicate (port, &copies[i]);
+  ask_in_vain (port, IO_DUPLICATE, NULL);
+  getsockname (fd, (struct sockaddr *)&place, &(socklen_t){ sizeof place });
+  for (int i = 0; i < ROUNDS; i++)
+    mach_port_deallocate (mach_task_self (), copies[i]);
+  mach_port_deallocate (mach_task_self (), port);
+  close (fd);
+  int result = bind (next, (struct sockaddr *)&place, sizeof place);
+  check (copies[ROUNDS - 1] == port && place.sin_port && result == 0,
+         "a duplicate that nobody takes keeps no network socket", "bind: %s", strerror (errno));
+  close (next);
+}
+
 /* The kernel tells when the server drops the reply right of a greeting.  */
 static void
 test_spread (void)
@@ -365,6 +388,7 @@ main (void)
   test_files ();
   test_spread ();
   test_untaken_connections ();
+  test_untaken_duplicate ();
   test_network ();
   test_network_opens ();
   return check_result ("posix-hoards");
