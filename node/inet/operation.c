@@ -113,6 +113,9 @@ static void end_oldest (struct socket *socket);
 static kern_return_t
 wait_in_line (struct socket *socket, struct operation *operation)
 {
+  /* Waiting requests could hold more references to one send right than the kernel counts.  */
+  if (operation->reply_type == MACH_MSG_TYPE_PORT_SEND)
+    return HURD_EINVAL;
   shorten (socket, operation);
   if (all.kept_bytes[socket->restricted] + kept_bytes (operation) > sockets_kept_bytes_max)
     return HURD_ENOBUFS;

@@ -249,6 +249,9 @@ park (const struct parked *wanted)
   /* Earlier requests are not overtaken: if this one can be answered, they were.  */
   if (serve (wanted))
     return MIG_NO_REPLY;
+  /* Waiting requests could hold more references to one send right than the kernel counts.  */
+  if (wanted->reply_type == MACH_MSG_TYPE_PORT_SEND)
+    return HURD_EINVAL;
   if (terminal->parked.count >= terminal->parked.sweep_at || terminal->parked.count >= PARKED_MAX)
     sweep (terminal);
   if (terminal->parked.count >= PARKED_MAX)

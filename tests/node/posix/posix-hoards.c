@@ -120,9 +120,9 @@ full_port (void)
   return port;
 }
 
-/* Sends the request ID with two numbers, or with none.  Its answer finds no room.  */
+/* Sends the request ID with two numbers, or with none, and with a send right to REPLY.  */
 static void
-ask_in_vain (mach_port_t server, mach_msg_id_t id, const long *numbers)
+ask (mach_port_t server, mach_msg_id_t id, const long *numbers, mach_port_t reply)
 {
   const mach_msg_type_t type = {
     .msgt_name = MACH_MSG_TYPE_INTEGER_64, .msgt_size = 64, .msgt_number = 1, .msgt_inline = TRUE
@@ -137,12 +137,19 @@ ask_in_vain (mach_port_t server, mach_msg_id_t id, const long *numbers)
     } items[2];
   } request = { { .msgh_bits = MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND, MACH_MSG_TYPE_COPY_SEND),
                   .msgh_remote_port = server,
-                  .msgh_local_port = full_port (),
+                  .msgh_local_port = reply,
                   .msgh_id = id },
                 { { type, numbers ? numbers[0] : 0 }, { type, numbers ? numbers[1] : 0 } } };
 
   mach_msg (&request.head, MACH_SEND_MSG, numbers ? sizeof request : sizeof request.head, 0,
             MACH_PORT_NULL, 0, MACH_PORT_NULL);
+}
+
+/* Sends a request whose answer finds no room.  */
+static void
+ask_in_vain (mach_port_t server, mach_msg_id_t id, const long *numbers)
+{
+  ask (server, id, numbers, full_port ());
 }
 
 static void
@@ -335,6 +342,33 @@ test_untaken_duplicate (void)
   close (next);
 }
 
+/* FD has nothing to read.  Its server answers in order, so a refusal comes first.  */
+static void
+check_no_wait (const char *name, int fd)
+{
+  mach_port_t reply = silent_port ();
+  struct message answer = { 0 };
+
+  ask (getdport (fd), IO_READ, (const long[]){ -1, 1 }, reply);
+  io_get_openmodes (getdport (fd), &(int){ 0 });
+  bool answered = receive (reply, &answer, 0);
+  check (answered && (int)answer.right.name == HURD_EINVAL, name,
+         answered ? "error %#x" : "it waits", answer.right.name);
+}
+
+/* Waiting requests could hold more references to a send right than the kernel counts.  */
+static void
+test_reply_references (void)
+{
+  int ends[2];
+
+  pipe (ends);
+  check_no_wait ("a request with a send right for its reply does not wait for a pipe", ends[0]);
+  check_no_wait ("... nor for the network", socket (AF_INET, SOCK_DGRAM, 0));
+  openpty (&ends[1], &ends[0], NULL, NULL, NULL);
+  check_no_wait ("... nor for a terminal", ends[0]);
+}
+
 /* The kernel tells when the server drops the reply right of a greeting.  */
 static void
 test_spread (void)
@@ -389,6 +423,7 @@ main (void)
   test_spread ();
   test_untaken_connections ();
   test_untaken_duplicate ();
+  test_reply_references ();
   test_network ();
   test_network_opens ();
   return check_result ("posix-hoards");
