@@ -86,12 +86,14 @@ open_read (const struct open *open, char *bytes, size_t room, size_t *count)
   return 0;
 }
 
-/* The master is a keyboard that waits when it is too fast.  */
+/* The master is a keyboard that waits when it is too fast.  Some keys need no room but much time,
+   so the work is limited too.  The writer sends the rest again.  */
 static size_t
 type (struct line *line, const char *bytes, size_t size)
 {
   size_t typed = 0;
-  while (typed < size && line_has_room (line))
+  line->work = 0;
+  while (typed < size && line_has_room (line) && line->work < PTY_WORK_MAX)
     line_input (line, (uint8_t)bytes[typed++]);
   line_flush_echo (line);
   return typed;

@@ -8,6 +8,7 @@
 #define PTYS_MAX 256
 #define PTYS_OF_USER_MAX 64 /* an administrator may have all */
 #define PTY_INPUT_MAX 8192  /* bytes that wait to be read; more than one line */
+#define PTY_WORK_MAX 16384  /* keys and reprinted bytes of one write to a master */
 #define PTY_OUTPUT_BYTES 16384
 #define OPENS_OF_USER_MAX 4096  /* of all terminals together; an administrator has no limit */
 #define PARKED_MAX 256          /* requests that wait for one terminal */

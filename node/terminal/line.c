@@ -9,6 +9,7 @@
 #define CONTROL(letter) ((letter) & 0x1f)
 #define RUBOUT 0x7f
 #define LINE_OUTPUT_PART 1024
+#define SIGNAL_WORK 256 /* a signal needs messages, so it counts as this many keys */
 
 static bool
 has (const struct line *line, int word, uint32_t bit)
@@ -211,6 +212,7 @@ input_signal (struct line *line, uint8_t byte)
     line_flush (line);
   line_flush_echo (line);
   line->signal (line->owner, signal);
+  line->work += SIGNAL_WORK;
   return true;
 }
 
@@ -248,6 +250,7 @@ input_canonical (struct line *line, uint8_t byte)
       echo (line, '\n');
       for (size_t i = 0; i < line->edit_count; i++)
         echo (line, line->edit[i]);
+      line->work += line->edit_count;
     }
   else if (is_key (line, HURD_VEOF, byte))
     {
@@ -272,6 +275,7 @@ input_canonical (struct line *line, uint8_t byte)
 void
 line_input (struct line *line, uint8_t byte)
 {
+  line->work++;
   if (has (line, HURD_IFLAG, HURD_ISTRIP))
     byte &= 0x7f;
   if (byte == '\r')

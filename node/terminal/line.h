@@ -32,6 +32,8 @@ struct line
   char echoed[LINE_ECHO_MAX];
   size_t echoed_count;
 
+  size_t work; /* keys taken and bytes shown again, since the owner has set this to 0 */
+
   bool stopped; /* by ^S or tcflow: programs wait with their output */
 
   /* The owner sets both functions, and their first argument. PUT writes processed output. SIGNAL

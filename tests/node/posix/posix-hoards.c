@@ -369,6 +369,21 @@ test_reply_references (void)
   check_no_wait ("... nor for a terminal", ends[0]);
 }
 
+/* Each ^R shows the whole line again, in the terminal server's only thread.  */
+static void
+test_reprints (void)
+{
+  enum { LETTERS = 4096, KEYS = 64, REPRINT = 'R' & 0x1f };
+  vm_size_t taken = 0;
+  int master, slave;
+
+  openpty (&master, &slave, NULL, NULL, NULL);
+  write (master, memset (data, 'x', LETTERS), LETTERS);
+  io_write (getdport (master), memset (data, REPRINT, KEYS), KEYS, -1, &taken);
+  check (taken > 0 && taken < KEYS, "a terminal takes few costly keys at once", "%zu", taken);
+  check (write (master, data, KEYS) == KEYS, "... and write brings it the rest", "a short count");
+}
+
 /* The kernel tells when the server drops the reply right of a greeting.  */
 static void
 test_spread (void)
@@ -424,6 +439,7 @@ main (void)
   test_untaken_connections ();
   test_untaken_duplicate ();
   test_reply_references ();
+  test_reprints ();
   test_network ();
   test_network_opens ();
   return check_result ("posix-hoards");
