@@ -146,9 +146,9 @@ begin (void)
   struct mk *kernel = machine_ports_begin ();
   machine_memory_begin (0);
   machine_now_ms = 1000;
-  dr_assert (objects_open () == 0 && object_make (&control, OBJECT_CONTROL) == 0
-             && object_make (&family, OBJECT_FAMILY) == 0
-             && object_make (&restricted_family, OBJECT_FAMILY) == 0);
+  dr_assert (objects_open () == 0 && object_make (&control, OBJECT_CONTROL, false) == 0
+             && object_make (&family, OBJECT_FAMILY, false) == 0
+             && object_make (&restricted_family, OBJECT_FAMILY, false) == 0);
   client_begin (&client, kernel);
   client_give (&client, family.port, MK_MAKE_SEND);
   client_give (&client, control.port, MK_MAKE_SEND);

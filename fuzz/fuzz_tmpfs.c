@@ -227,6 +227,13 @@ socket_fabricate_address (mach_port_t family, int kind, mach_port_t *address)
   return KERN_SUCCESS;
 }
 
+kern_return_t
+socket_create_address (mach_port_t family, int kind, const char *name, mach_msg_type_number_t bytes,
+                       mach_port_t *address)
+{
+  return socket_fabricate_address (family, kind, address);
+}
+
 /* --- Mach ------------------------------------------------------------------------------------- */
 
 kern_return_t

@@ -277,7 +277,7 @@ attempt_open (struct parked *request)
   struct user *user;
   if (!request->socket->nonblocking && !fifo_other_side_came (request->socket))
     return HURD_EAGAIN;
-  error_t error = user_make (request->socket, &user);
+  error_t error = user_make (request->socket, request->socket->restricted, &user);
   if (!error
       && dir_lookup_reply (request->reply, request->reply_type, 0, FS_RETRY_NORMAL, final,
                            user->object.port, MACH_MSG_TYPE_MAKE_SEND))
@@ -298,7 +298,7 @@ attempt_accept (struct parked *request)
   struct socket *connection = socket_next_connection (listener);
   if (!connection)
     return HURD_EAGAIN;
-  error_t error = user_make (connection, &user);
+  error_t error = user_make (connection, listener->restricted, &user);
   struct address *peer = connection->peer_name;
   if (!error)
     {

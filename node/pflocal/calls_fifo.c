@@ -21,7 +21,7 @@ static error_t
 hand_out_end (struct socket *end, mach_port_t *port, mach_msg_type_name_t *type)
 {
   struct user *user;
-  error_t error = user_make (end, &user);
+  error_t error = user_make (end, end->restricted, &user);
   if (error)
     return error;
   *port = user->object.port;

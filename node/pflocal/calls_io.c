@@ -193,7 +193,7 @@ duplicate (mach_port_t port, mach_port_t *made, mach_msg_type_name_t *made_type)
     return 0;
   if (!user)
     return HURD_EOPNOTSUPP;
-  error_t error = user_make (user->socket, &twin);
+  error_t error = user_make (user->socket, user->socket->restricted, &twin);
   if (!error)
     *made = twin->object.port;
   return error;

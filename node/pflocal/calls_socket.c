@@ -15,7 +15,7 @@ static kern_return_t
 hand_out_user (struct socket *socket, mach_port_t *port, mach_msg_type_name_t *type)
 {
   struct user *user;
-  error_t error = user_make (socket, &user);
+  error_t error = user_make (socket, socket->restricted, &user);
   if (error)
     return error;
   *port = user->object.port;
@@ -151,7 +151,7 @@ S_socket_peername (mach_port_t port, mach_port_t reply, mach_msg_type_name_t rep
   if (!user->socket->peer_name)
     {
       /* The other socket of a pair never had a name.  */
-      error_t error = address_make (&user->socket->peer_name);
+      error_t error = address_make (user->socket->restricted, &user->socket->peer_name);
       if (error)
         return error;
     }
@@ -166,8 +166,9 @@ static kern_return_t
 make_named (mach_port_t server, int type, const char *name, size_t name_bytes, mach_port_t *port,
             mach_msg_type_name_t *port_type)
 {
+  const struct user *user = user_of (server);
   struct address *address;
-  if (!is_family (server) && !user_of (server))
+  if (!is_family (server) && !user)
     return HURD_EOPNOTSUPP;
   if (type != HURD_AF_LOCAL)
     return HURD_EAFNOSUPPORT;
@@ -175,7 +176,7 @@ make_named (mach_port_t server, int type, const char *name, size_t name_bytes, m
     return HURD_EINVAL;
   if (address_names_are_full ())
     return HURD_ENOSPC;
-  error_t error = address_make (&address);
+  error_t error = address_make (user ? user->socket->restricted : is_restricted (server), &address);
   if (error)
     return error;
   if (name_bytes)
@@ -203,11 +204,15 @@ S_socket_create_address (mach_port_t server, mach_port_t reply, mach_msg_type_na
   return make_named (server, type, name, name_count, address, address_type);
 }
 
+/* Makes the address of a named pipe.  A file server of root must not pass it on to users.  */
 kern_return_t
 S_socket_fabricate_address (mach_port_t server, mach_port_t reply, mach_msg_type_name_t reply_type,
                             int type, mach_port_t *port, mach_msg_type_name_t *port_type)
 {
-  return make_named (server, type, NULL, 0, port, port_type);
+  error_t error = make_named (server, type, NULL, 0, port, port_type);
+  if (!error)
+    address_of (*port)->trusted = !is_restricted (server);
+  return error;
 }
 
 kern_return_t

@@ -80,8 +80,9 @@ S_fsys_getroot (mach_port_t port, mach_port_t reply, mach_msg_type_name_t reply_
   struct address *address = address_of (port);
   *retry_name = 0;
   if (address)
-    return fifo_get_end (address, dotdot, flags, !hurd_ids_are_root (users, user_count), retry,
-                         root, root_type);
+    return fifo_get_end (address, dotdot, flags,
+                         !address->trusted || !hurd_ids_are_root (users, user_count), retry, root,
+                         root_type);
   if (!is_control (port))
     return HURD_EOPNOTSUPP;
   if (MACH_PORT_VALID (dotdot))
@@ -259,11 +260,11 @@ main (int argc, char **argv)
   heap.max = memory ? memory / PFLOCAL_MEMORY_PART : PFLOCAL_MEMORY_BYTES_UNKNOWN;
   error_t error = objects_open ();
   if (!error)
-    error = object_make (&control, OBJECT_CONTROL);
+    error = object_make (&control, OBJECT_CONTROL, false);
   if (!error)
-    error = object_make (&family, OBJECT_FAMILY);
+    error = object_make (&family, OBJECT_FAMILY, false);
   if (!error)
-    error = object_make (&restricted_family, OBJECT_FAMILY);
+    error = object_make (&restricted_family, OBJECT_FAMILY, false);
   if (error)
     {
       fprintf (stderr, "pflocal: cannot make ports: error %#x\n", error);

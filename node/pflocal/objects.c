@@ -4,8 +4,8 @@
 #include <hurd_abi.h>
 
 #include "limits.h"
-#include "node/heap/heap.h"
 #include "objects.h"
+#include "socket.h"
 
 enum { TABLE_SIZE = 256 }; /* a power of two, because port names are small consecutive numbers */
 
@@ -25,11 +25,12 @@ objects_receive_set (void)
 }
 
 error_t
-object_make (struct object *object, enum object_kind kind)
+object_make (struct object *object, enum object_kind kind, bool restricted)
 {
   object->kind = kind;
   object->handed_out = false;
-  if (!heap_claim (PFLOCAL_PORT_BYTES))
+  object->restricted = restricted;
+  if (!socket_claim (restricted, PFLOCAL_PORT_BYTES))
     return HURD_ENFILE;
   error_t error = mach_port_allocate (mach_task_self (), MACH_PORT_RIGHT_RECEIVE, &object->port);
   if (!error)
@@ -40,7 +41,7 @@ object_make (struct object *object, enum object_kind kind)
     }
   if (error)
     {
-      heap_release (PFLOCAL_PORT_BYTES);
+      socket_release (object->restricted, PFLOCAL_PORT_BYTES);
       return HURD_ENFILE;
     }
   object->next = table[object->port % TABLE_SIZE];
@@ -60,7 +61,7 @@ object_destroy (struct object *object)
   *link = object->next;
   mach_port_mod_refs (mach_task_self (), object->port, MACH_PORT_RIGHT_RECEIVE, -1);
   object->port = MACH_PORT_NULL;
-  heap_release (PFLOCAL_PORT_BYTES);
+  socket_release (object->restricted, PFLOCAL_PORT_BYTES);
 }
 
 struct object *

@@ -15,12 +15,13 @@ struct object
   enum object_kind kind;
   mach_port_t port;
   bool handed_out; /* clients may have send rights */
+  bool restricted; /* the port counts in the half of the memory that users may have */
   struct object *next;
 };
 
 error_t objects_open (void);
 mach_port_t objects_receive_set (void);
-error_t object_make (struct object *object, enum object_kind kind);
+error_t object_make (struct object *object, enum object_kind kind, bool restricted);
 void object_destroy (struct object *object); /* destroys the port; the memory stays the caller's */
 struct object *object_find (mach_port_t port);
 void objects_for_each (void (*visit) (struct object *object));

@@ -34,12 +34,12 @@ address_names_are_full (void)
 }
 
 error_t
-address_make (struct address **made)
+address_make (bool restricted, struct address **made)
 {
   struct address *address = calloc (1, sizeof (*address));
   if (!address)
     return HURD_ENOMEM;
-  error_t error = object_make (&address->object, OBJECT_ADDRESS);
+  error_t error = object_make (&address->object, OBJECT_ADDRESS, restricted);
   if (error)
     {
       free (address);
@@ -79,7 +79,7 @@ socket_get_name (struct socket *socket, struct address **name)
 {
   if (!socket->name)
     {
-      error_t error = address_make (&socket->name);
+      error_t error = address_make (socket->restricted, &socket->name);
       if (error)
         return error;
       socket->name->bound = socket;
@@ -187,12 +187,12 @@ socket_drop (struct socket *socket)
 }
 
 error_t
-user_make (struct socket *socket, struct user **made)
+user_make (struct socket *socket, bool restricted, struct user **made)
 {
   struct user *user = calloc (1, sizeof (*user));
   if (!user)
     return HURD_ENOMEM;
-  error_t error = object_make (&user->object, OBJECT_USER);
+  error_t error = object_make (&user->object, OBJECT_USER, restricted);
   if (error)
     {
       free (user);

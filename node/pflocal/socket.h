@@ -28,6 +28,7 @@ struct address
   char *name; /* as it came from the program that bound it, or NULL */
   size_t name_bytes;
   unsigned references;
+  bool trusted; /* only a file server of root has the port, so the ids in its requests are true */
   struct socket *bound; /* no reference; NULL if no socket has this address */
   struct fifo *fifo;    /* one reference; NULL until somebody uses it as a pipe */
 };
@@ -72,12 +73,13 @@ bool socket_claim (bool restricted, size_t bytes);
 void socket_release (bool restricted, size_t bytes);
 struct socket *socket_ref (struct socket *socket);
 void socket_drop (struct socket *socket); /* the last reference closes the connection */
-/* Makes another port of SOCKET, for a reply that makes a send right.  */
-error_t user_make (struct socket *socket, struct user **made);
+/* Makes another port of SOCKET, for a reply that makes a send right.  A RESTRICTED port counts
+   like a restricted socket.  */
+error_t user_make (struct socket *socket, bool restricted, struct user **made);
 /* Destroys the port, and ends the requests that wait on it.  */
 void user_close (struct user *user);
 
-error_t address_make (struct address **made);
+error_t address_make (bool restricted, struct address **made);
 /* Tells whether programs have bound so many names that they get no more.  */
 bool address_names_are_full (void);
 struct address *address_ref (struct address *address);

@@ -12,9 +12,11 @@
 #include "lookup.h"
 
 /* Asks the local socket server for an address.  CONTROL is its control port.  If that is null, the
-   server is looked up by its usual name, because it may belong to another file system.  */
+   server is looked up by its usual name, because it may belong to another file system.  The
+   server believes the ids in requests to a fabricated address.  So only a pipe gets one: users can
+   ask for a socket's address.  */
 static error_t
-fabricate (mach_port_t control, mach_port_t *address)
+fabricate (mach_port_t control, bool is_pipe, mach_port_t *address)
 {
   mach_port_t family;
   uid_t root[] = { 0 };
@@ -32,7 +34,8 @@ fabricate (mach_port_t control, mach_port_t *address)
                           &retry, name, &family);
   if (error)
     return error;
-  error = socket_fabricate_address (family, HURD_AF_LOCAL, address);
+  error = is_pipe ? socket_fabricate_address (family, HURD_AF_LOCAL, address)
+                  : socket_create_address (family, HURD_AF_LOCAL, "", 0, address);
   mach_port_deallocate (mach_task_self (), family);
   return error;
 }
@@ -79,10 +82,11 @@ make_address (struct node *node)
       control = translator_at ((const char *const[]){ "servers", "socket", "1", NULL });
   if (MACH_PORT_VALID (control))
     right_refer (control);
+  bool is_pipe = S_ISFIFO (node->mode);
   struct lookup_wait wait = { .client = MACH_PORT_NULL };
   error_t error = lookup_call_begin (&wait, (const void *)(uintptr_t)control);
   if (!error)
-    error = lookup_call_end (&wait, fabricate (control, &address));
+    error = lookup_call_end (&wait, fabricate (control, is_pipe, &address));
   if (MACH_PORT_VALID (control))
     mach_port_deallocate (mach_task_self (), control);
   if (error)

@@ -5,5 +5,7 @@
 #include <hurd.h>
 
 kern_return_t socket_fabricate_address (mach_port_t family, int kind, mach_port_t *address);
+kern_return_t socket_create_address (mach_port_t family, int kind, const char *name,
+                                     mach_msg_type_number_t bytes, mach_port_t *address);
 
 #endif

@@ -5,6 +5,7 @@
 #include <fcntl.h>
 #include <hurd/fs.h>
 #include <hurd/fsys.h>
+#include <hurd/ifsock.h>
 #include <hurd/io.h>
 #include <hurd/process.h>
 #include <hurd/socket.h>
@@ -14,6 +15,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/un.h>
 #include "core/place/place.h"
 #include "check.h"
@@ -384,6 +386,49 @@ test_reprints (void)
   check (write (master, data, KEYS) == KEYS, "... and write brings it the rest", "a short count");
 }
 
+static int
+get_root (mach_port_t control, uid_t user, mach_port_t *root)
+{
+  retry_type retry;
+  string_t name;
+
+  return fsys_getroot (control, MACH_PORT_NULL, MACH_MSG_TYPE_COPY_SEND, &user, 1, &user, 1, 0,
+                       &retry, name, root);
+}
+
+/* A user takes all the memory that pflocal has for users, and then tries to get more.  */
+static void
+test_half_for_root (void)
+{
+  static const char path[] = "/tmp/hoards.node";
+  static mach_port_t held[REFERENCES];
+  mach_port_t control, family, own = MACH_PORT_NULL, of_file = MACH_PORT_NULL, port;
+  int count = 0, error = 0;
+
+  file_get_translator_cntl (file_name_lookup ("/servers/socket/1", O_NOTRANS, 0), &control);
+  get_root (control, 1000, &family);
+  socket_fabricate_address (family, HURD_AF_LOCAL, &own);
+  mknod (path, S_IFSOCK | 0600, 0);
+  ifsock_getsockaddr (file_name_lookup (path, O_NOTRANS, 0), &of_file);
+  unlink (path);
+  while (count < REFERENCES / 2 && !socket_create (family, SOCK_STREAM, 0, &held[count]))
+    count++;
+  error = get_root (own, 0, &port);
+  check (error == HURD_ENOMEM, "a user's address does not believe in root", "error %#x", error);
+  error = get_root (of_file, 0, &port);
+  check (error == HURD_ENOMEM, "... nor does that of a socket's file", "error %#x", error);
+  for (int i = 0; i < CONNECTIONS && !(error = io_duplicate (held[0], &held[count])); i++)
+    count++;
+  check (error == HURD_ENFILE, "a user's duplicates count as the user's", "error %#x", error);
+  error = socket_name (held[0], &port);
+  check (error == HURD_ENFILE, "... and so do addresses", "error %#x", error);
+  mkfifo (path, 0600);
+  check (close (open (path, O_RDWR)) == 0, "root still opens a named pipe", "%s", strerror (errno));
+  unlink (path);
+  while (count > 0)
+    mach_port_deallocate (mach_task_self (), held[--count]);
+}
+
 /* The kernel tells when the server drops the reply right of a greeting.  */
 static void
 test_spread (void)
@@ -440,6 +485,7 @@ main (void)
   test_untaken_duplicate ();
   test_reply_references ();
   test_reprints ();
+  test_half_for_root ();
   test_network ();
   test_network_opens ();
   return check_result ("posix-hoards");
