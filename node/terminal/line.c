@@ -344,13 +344,13 @@ line_readable_count (const struct line *line)
 size_t
 line_read (struct line *line, char *bytes, size_t room)
 {
-  bool canonical = has (line, HURD_LFLAG, HURD_ICANON);
+  bool canonical = has (line, HURD_LFLAG, HURD_ICANON), ends = false;
   size_t count = 0;
 
   while (count < room && line->ready_count > 0)
     {
       uint16_t entry = line->ready[line->ready_start];
-      bool ends = entry & LINE_ENDS;
+      ends = entry & LINE_ENDS;
       line->ready_start = (line->ready_start + 1) % line->ready_max;
       line->ready_count--;
       line->ends -= ends;
@@ -360,8 +360,8 @@ line_read (struct line *line, char *bytes, size_t room)
         break;
     }
   /* ^D can end a line that exactly filled the caller's room. Remove its entry, or the next read
-     would report an end of file.  */
-  if (count == room && canonical && line->ready_count > 0
+     would report an end of file. After a line that has its own end, ^D is an end of file.  */
+  if (count == room && !ends && canonical && line->ready_count > 0
       && line->ready[line->ready_start] == LINE_END_OF_FILE)
     {
       line->ready_start = (line->ready_start + 1) % line->ready_max;

@@ -86,6 +86,8 @@ test_end_of_file (void)
   type ("four\004");
   check (line_read (&line, four, 4) == 4 && !line_readable (&line),
          "end-of-file-behind-a-full-read", "one more end");
+  type ("one\n\004");
+  check (line_read (&line, four, 4) == 4 && reads (""), "end-of-file-behind-a-full-line", "lost");
 }
 
 /* The keys that are set while a line is typed decide where it ends.  Later changes have no
