@@ -295,11 +295,11 @@ answer_code (struct socket *socket, struct operation *operation, kern_return_t c
   answer (socket, operation, &reply, code);
 }
 
-/* Its caller has probably left.  */
+/* Its caller has probably left.  If not, the caller asks again after a pause.  */
 static void
 end_oldest (struct socket *socket)
 {
-  answer_code (socket, unlink_operation (socket, &socket->waiting), HURD_EWOULDBLOCK);
+  answer_code (socket, unlink_operation (socket, &socket->waiting), HURD_EUSERS);
 }
 
 void

@@ -2,16 +2,18 @@
 /* Ports and tables are full for a moment.  No signal is lost, and no call fails.  */
 #define _GNU_SOURCE
 #include <errno.h>
+#include <netinet/in.h>
 #include <pthread.h>
 #include <pty.h>
 #include <signal.h>
+#include <sys/socket.h>
 #include <sys/wait.h>
 #include <termios.h>
 #include <unistd.h>
 #include "check.h"
 
 enum {
-  READERS = 280, /* more than a pipe or a terminal lets wait */
+  READERS = 280, /* more than a pipe, a terminal or a socket lets wait */
   CHILDREN = 8,  /* more than a message port takes */
   ARRIVAL_US = 300000,
   LIMIT_S = 20,
@@ -57,6 +59,19 @@ test_many_readers (void)
   cfmakeraw (&raw);
   openpty (&ends[1], &ends[0], NULL, &raw, NULL);
   test_readers ("many threads read one terminal", ends[0], ends[1]);
+}
+
+static void
+test_many_network_readers (void)
+{
+  struct sockaddr_in place = { AF_INET, 0, { htonl (INADDR_LOOPBACK) } };
+  int listener = socket (AF_INET, SOCK_STREAM, 0), fd = socket (AF_INET, SOCK_STREAM, 0);
+
+  bind (listener, (struct sockaddr *)&place, sizeof place);
+  getsockname (listener, (struct sockaddr *)&place, &(socklen_t){ sizeof place });
+  listen (listener, 1);
+  connect (fd, (struct sockaddr *)&place, sizeof place);
+  test_readers ("many threads read one connection", accept (listener, NULL, NULL), fd);
 }
 
 /* Makes the message port of this process full, while vfork keeps it from receiving.  Then writes to
@@ -138,5 +153,6 @@ main (void)
   test_full_port ();
   test_refused_signal ();
   test_many_readers ();
+  test_many_network_readers ();
   return check_result ("posix-bursts");
 }
