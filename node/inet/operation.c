@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <hurd_abi.h>
+#include "node/heap/rights.h"
 #include "port.h"
 #include "address.h"
 
@@ -113,8 +114,8 @@ static void end_oldest (struct socket *socket);
 static kern_return_t
 wait_in_line (struct socket *socket, struct operation *operation)
 {
-  /* Waiting requests could hold more references to one send right than the kernel counts.  */
-  if (operation->reply_type == MACH_MSG_TYPE_PORT_SEND)
+  if (operation->reply_type == MACH_MSG_TYPE_PORT_SEND
+      && !rights_may_be_kept (&operation->reply_port, 1))
     return HURD_EINVAL;
   shorten (socket, operation);
   if (all.kept_bytes[socket->restricted] + kept_bytes (operation) > sockets_kept_bytes_max)

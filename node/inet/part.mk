@@ -9,7 +9,7 @@ inet_lwip_objects := $(inet_lwip_names:%=$(B)/node/inet/lwip/%.o)
 inet_objects := $(patsubst node/inet/%.c,$(B)/node/inet/%.o,$(wildcard node/inet/*.c node/inet/lwip/*.c))
 inet_headers := $(wildcard node/inet/*.h node/inet/lwip/*.h node/inet/lwip/arch/*.h node/posix/include/hurd_abi.h)
 inet_flags = -std=gnu11 $(NODE_FEW_CALLS) -flto -mgeneral-regs-only -fno-strict-aliasing -ffunction-sections -fdata-sections \
-	-Inode/inet -Inode/inet/lwip -I$(inet_lwip)/include -Inode/posix/include
+	-iquote . -Inode/inet -Inode/inet/lwip -I$(inet_lwip)/include -Inode/posix/include
 
 # One package holds all of lwIP's sources.
 $(inet_lwip_names:%=$(inet_lwip)/%.c): $(B)/src/.lwip ;

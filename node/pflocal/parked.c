@@ -12,6 +12,7 @@
 #include "io_reply.h"
 #include "limits.h"
 #include "node/heap/heap.h"
+#include "node/heap/rights.h"
 #include "socket_reply.h"
 #include "travel.h"
 
@@ -199,12 +200,14 @@ shorten (struct parked *request)
 }
 
 /* Only a send-once right always takes an answer.  If sending fails, the kernel gives the answer's
-   data and rights back, and MIG's stubs do not free them.  Waiting requests could also hold more
-   references to one send right than the kernel counts.  */
+   data and rights back, and MIG's stubs do not free them.  The answer to a select has neither, and
+   glibc asks for it with a send right.  */
 static bool
 has_unsafe_reply (const struct parked *request)
 {
-  return request->reply_type == MACH_MSG_TYPE_PORT_SEND;
+  bool selects = request->kind == WAIT_SELECT || request->kind == WAIT_SELECT_UNTIL;
+  return request->reply_type == MACH_MSG_TYPE_PORT_SEND
+         && (!selects || !rights_may_be_kept (&request->reply, 1));
 }
 
 kern_return_t

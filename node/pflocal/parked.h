@@ -51,7 +51,7 @@ struct parked parked_request (struct user *user, enum wait_kind kind, mach_port_
                               mach_msg_type_name_t reply_type);
 /* Tries REQUEST and answers it, now or later.  Takes everything in it over, except DATA, which is
    copied if the request must wait.  Returns MIG_NO_REPLY, for the stub.  The answer is HURD_EINVAL
-   if the reply right is a send right.  */
+   if the reply right is a send right, except for a select.  */
 kern_return_t parked_start (struct parked *request);
 /* Tries the waiting requests whose sockets have changed.  Called after every message.  */
 void parked_retry (void);

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
+#include "node/heap/rights.h"
 #include "server.h"
 
 enum {
@@ -249,8 +250,7 @@ park (const struct parked *wanted)
   /* Earlier requests are not overtaken: if this one can be answered, they were.  */
   if (serve (wanted))
     return MIG_NO_REPLY;
-  /* Waiting requests could hold more references to one send right than the kernel counts.  */
-  if (wanted->reply_type == MACH_MSG_TYPE_PORT_SEND)
+  if (wanted->reply_type == MACH_MSG_TYPE_PORT_SEND && !rights_may_be_kept (&wanted->reply, 1))
     return HURD_EINVAL;
   if (terminal->parked.count >= terminal->parked.sweep_at || terminal->parked.count >= PARKED_MAX)
     sweep (terminal);

@@ -30,6 +30,7 @@ enum {
   CONNECTIONS = 140, /* more than the longest backlog */
   PIPE_BYTES = 1 << 16,
   IO_READ = 21001,
+  IO_SELECT = 21012,
   IO_DUPLICATE = 21016,
   SOCKET_ACCEPT = 26002,
   SPREAD_SLOT = 480000,
@@ -122,9 +123,9 @@ full_port (void)
   return port;
 }
 
-/* Sends the request ID with two numbers, or with none, and with a send right to REPLY.  */
+/* Sends the request ID with two numbers, or with none, whose answer finds no room.  */
 static void
-ask (mach_port_t server, mach_msg_id_t id, const long *numbers, mach_port_t reply)
+ask_in_vain (mach_port_t server, mach_msg_id_t id, const long *numbers)
 {
   const mach_msg_type_t type = {
     .msgt_name = MACH_MSG_TYPE_INTEGER_64, .msgt_size = 64, .msgt_number = 1, .msgt_inline = TRUE
@@ -139,19 +140,12 @@ ask (mach_port_t server, mach_msg_id_t id, const long *numbers, mach_port_t repl
     } items[2];
   } request = { { .msgh_bits = MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND, MACH_MSG_TYPE_COPY_SEND),
                   .msgh_remote_port = server,
-                  .msgh_local_port = reply,
+                  .msgh_local_port = full_port (),
                   .msgh_id = id },
                 { { type, numbers ? numbers[0] : 0 }, { type, numbers ? numbers[1] : 0 } } };
 
   mach_msg (&request.head, MACH_SEND_MSG, numbers ? sizeof request : sizeof request.head, 0,
             MACH_PORT_NULL, 0, MACH_PORT_NULL);
-}
-
-/* Sends a request whose answer finds no room.  */
-static void
-ask_in_vain (mach_port_t server, mach_msg_id_t id, const long *numbers)
-{
-  ask (server, id, numbers, full_port ());
 }
 
 static void
@@ -344,31 +338,80 @@ test_untaken_duplicate (void)
   close (next);
 }
 
-/* FD has nothing to read.  Its server answers in order, so a refusal comes first.  */
-static void
-check_no_wait (const char *name, int fd)
-{
-  mach_port_t reply = silent_port ();
-  struct message answer = { 0 };
-
-  ask (getdport (fd), IO_READ, (const long[]){ -1, 1 }, reply);
-  io_get_openmodes (getdport (fd), &(int){ 0 });
-  bool answered = receive (reply, &answer, 0);
-  check (answered && (int)answer.right.name == HURD_EINVAL, name,
-         answered ? "error %#x" : "it waits", answer.right.name);
-}
-
-/* Waiting requests could hold more references to a send right than the kernel counts.  */
-static void
-test_reply_references (void)
+/* These open something that has nothing to read.  */
+static int
+open_pipe (void)
 {
   int ends[2];
 
-  pipe (ends);
-  check_no_wait ("a request with a send right for its reply does not wait for a pipe", ends[0]);
-  check_no_wait ("... nor for the network", socket (AF_INET, SOCK_DGRAM, 0));
-  openpty (&ends[1], &ends[0], NULL, NULL, NULL);
-  check_no_wait ("... nor for a terminal", ends[0]);
+  return pipe (ends) ? -1 : ends[0];
+}
+
+static int
+open_socket (void)
+{
+  return socket (AF_INET, SOCK_DGRAM, 0);
+}
+
+static int
+open_terminal (void)
+{
+  return open ("/dev/ptmx", O_RDWR | O_NOCTTY);
+}
+
+static void
+ask_select (mach_port_t file, mach_port_t reply)
+{
+  struct
+  {
+    mach_msg_header_t head;
+    mach_msg_type_t type;
+    int wanted;
+  } request = {
+    { .msgh_bits = MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND, MACH_MSG_TYPE_MAKE_SEND),
+      .msgh_remote_port = file,
+      .msgh_local_port = reply,
+      .msgh_id = IO_SELECT },
+    { .msgt_name = MACH_MSG_TYPE_INTEGER_32,
+      .msgt_size = 32,
+      .msgt_number = 1,
+      .msgt_inline = TRUE },
+    HURD_SELECT_READ,
+  };
+
+  mach_msg (&request.head, MACH_SEND_MSG, sizeof request, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
+}
+
+/* glibc's select has a send right as its reply port.  Such requests wait, but not so many that the
+   kernel cannot count the references.  */
+static void
+check_selects (const char *name, int (*open_one) (void))
+{
+  enum { SELECTS_OF_FILE = 250 };
+  mach_port_t reply = silent_port ();
+  struct message answer = { 0 };
+  int first = open_one (), fd = first, asked = 0;
+
+  while (asked < REFERENCES && !receive (reply, &answer, 0))
+    {
+      mach_port_t file = getdport (fd);
+
+      for (int i = 0; i < SELECTS_OF_FILE; i++, asked++)
+        ask_select (file, reply);
+      mach_port_deallocate (mach_task_self (), file);
+      fd = open_one ();
+    }
+  while (fd >= first)
+    close (fd--);
+  check (asked > REFERENCES / 2 && asked < REFERENCES, name, "%d requests", asked);
+}
+
+static void
+test_reply_references (void)
+{
+  check_selects ("selects with one reply port wait for pipes, up to a limit", open_pipe);
+  check_selects ("... for the network", open_socket);
+  check_selects ("... for terminals", open_terminal);
 }
 
 /* Each ^R shows the whole line again, in the terminal server's only thread.  */
