@@ -341,6 +341,14 @@ refuse_read (void *cookie, uint64_t offset, size_t want, vm_address_t *data, siz
   return HURD_EACCES;
 }
 
+/* Tells whether FILE is an open for reading of the file with VERSION.  Only the server of the
+   identity can tell: any port can repeat an identity and a status.  */
+static bool
+is_readable_open (mach_port_t file, const struct version *version)
+{
+  return identity_confirm (version->identity, file, MACH_MSG_TYPE_COPY_SEND) == 0;
+}
+
 struct elf_source
 image_cache_source (mach_port_t *file, const struct claimed_version *claimed,
                     struct kept_image **used)
@@ -361,6 +369,12 @@ image_cache_source (mach_port_t *file, const struct claimed_version *claimed,
   if (image)
     {
       drop (version.identity); /* the image has a reference of its own */
+      /* The caller can read the program from the new task.  */
+      if (!image->version.open && !is_readable_open (*file, &image->version))
+        {
+          image_cache_done (image);
+          return elf_source_file (file);
+        }
     }
   else
     {
@@ -374,8 +388,7 @@ image_cache_source (mach_port_t *file, const struct claimed_version *claimed,
         image_fetch (image->image);
       /* Another program may run the kept image.  So FILE must really be the file that it claims to
          be.  */
-      bool kept = version.settled
-                  && identity_confirm (version.identity, *file, MACH_MSG_TYPE_COPY_SEND) == 0;
+      bool kept = version.settled && is_readable_open (*file, &version);
       pthread_mutex_lock (&cache.lock);
       if (kept)
         {

@@ -27,7 +27,8 @@ struct claimed_version
    caller passes *USED to image_cache_done; it may be NULL.
 
    FILE is not asked if a kept image has the CLAIMED version, and everybody may read it.  So a
-   program that claims something false gets nothing that it could not read before.  */
+   program that claims something false gets nothing that it could not read before.  Any other
+   kept image is used only if the file's server confirms that FILE is open for reading.  */
 struct kept_image;
 struct elf_source image_cache_source (mach_port_t *file, const struct claimed_version *claimed,
                                       struct kept_image **used);

@@ -218,7 +218,8 @@ kern_return_t
 S_identity_confirm (mach_port_t identity, mach_port_t file)
 {
   struct object *object = object_of_port (file);
-  if (!object || object->kind != OBJECT_OPEN || open_node ((open_t)object)->identity != identity)
+  if (!object || object->kind != OBJECT_OPEN || open_node ((open_t)object)->identity != identity
+      || !(((open_t)object)->description->flags & HURD_O_READ))
     return HURD_EINVAL;
   mach_port_deallocate (mach_task_self (), file);
   return 0;

@@ -2,7 +2,9 @@
 /* Programs that send the node's servers very many requests, or lies.  The servers go on for all
    others.  */
 #define _GNU_SOURCE
+#include <fcntl.h>
 #include <hurd.h>
+#include <hurd/fs.h>
 #include <hurd/io.h>
 #include <hurd/io_request.h>
 #include <hurd/process.h>
@@ -10,12 +12,15 @@
 #include <hurd/socket.h>
 #include <netinet/in.h>
 #include <signal.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 #include <hurd_abi.h>
 #include "check.h"
+#include "silent.h"
 
 enum {
   PAGE_BYTES = 4096,
@@ -176,6 +181,52 @@ test_raw_socket (void)
   check (error == HURD_EPERM, "a-raw-socket-for-anybody", "error %#x", error);
 }
 
+#define PRIVATE_PROGRAM "/tmp/posix-enemies"
+
+static mach_port_t
+open_private (int flags)
+{
+  static const string_t path = PRIVATE_PROGRAM;
+  mach_port_t file = MACH_PORT_NULL;
+  retry_type retry;
+  string_t name;
+
+  dir_lookup (getcrdir (), path, flags, 0, &retry, name, &file);
+  return file;
+}
+
+/* Serves PORT as a false file, which repeats the identity and the status of the real one.  */
+static void *
+pose_as_file (void *port)
+{
+  mach_port_t real = open_private (0);
+  struct message request;
+
+  while (receive ((long)port, &request, SILENT_LIMIT_MS))
+    forward (&request.head, real);
+  return NULL;
+}
+
+/* The exec server keeps the image of an old file.  Whoever starts a program can read it.  */
+static void
+test_private_program (void)
+{
+  mach_port_t false_file = silent_port ();
+  int error;
+
+  system ("cp /bin/true " PRIVATE_PROGRAM);
+  chmod (PRIVATE_PROGRAM, 0700);
+  utimensat (AT_FDCWD, PRIVATE_PROGRAM, (struct timespec[]){ { 1 }, { 1 } }, 0);
+  error = ask_exec (open_private (HURD_O_READ | HURD_O_EXEC), NULL, 0);
+  check (error == 0, "a-private-program-for-its-owner", "error %#x", error);
+  error = ask_exec (open_private (0), NULL, 0);
+  check (error == HURD_EBADF, "a-private-program-without-access", "error %#x", error);
+  start_thread (pose_as_file, (void *)(long)false_file);
+  error = ask_exec (false_file, NULL, 0);
+  check (error == HURD_EBADF, "a-private-program-by-a-false-file", "error %#x", error);
+  unlink (PRIVATE_PROGRAM);
+}
+
 int
 main (void)
 {
@@ -184,6 +235,7 @@ main (void)
   test_selects (AF_INET, "selects-on-a-network-socket");
   test_selects (AF_UNIX, "selects-on-a-local-socket");
   test_raw_socket ();
+  test_private_program ();
   pid_t pid = fork ();
   if (pid == 0)
     {

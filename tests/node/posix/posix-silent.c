@@ -62,15 +62,6 @@ answer_map (mach_msg_header_t *request, mach_port_t pager)
   mach_msg (&reply.head.Head, MACH_SEND_MSG, sizeof reply, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
 }
 
-static void
-forward (mach_msg_header_t *request, mach_port_t server)
-{
-  request->msgh_bits = MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND, MACH_MSG_TYPE_MOVE_SEND_ONCE);
-  request->msgh_local_port = request->msgh_remote_port;
-  request->msgh_remote_port = server;
-  mach_msg (request, MACH_SEND_MSG, request->msgh_size, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
-}
-
 /* The file answers as a real program does, but its memory object never gets ready.  */
 static void
 test_exec (void)

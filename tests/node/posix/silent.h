@@ -43,6 +43,15 @@ receive (mach_port_t port, struct message *message, unsigned limit_ms)
 }
 
 static inline void
+forward (mach_msg_header_t *request, mach_port_t server)
+{
+  request->msgh_bits = MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND, MACH_MSG_TYPE_MOVE_SEND_ONCE);
+  request->msgh_local_port = request->msgh_remote_port;
+  request->msgh_remote_port = server;
+  mach_msg (request, MACH_SEND_MSG, request->msgh_size, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
+}
+
+static inline void
 start_thread (void *(*function) (void *), void *argument)
 {
   pthread_attr_t attributes;
@@ -126,9 +135,9 @@ ask_exec (mach_port_t file, void *memory, size_t bytes)
   static const string_t path = "silent";
 
   return exec_exec_paths (file_name_lookup ("/servers/exec", 0, 0), file, MACH_MSG_TYPE_COPY_SEND,
-                          mach_task_self (), EXEC_NEWTASK, path, path, "", 0, "", 0, NULL,
-                          MACH_MSG_TYPE_COPY_SEND, 0, NULL, MACH_MSG_TYPE_COPY_SEND, 0, NULL, 0,
-                          memory, bytes / sizeof (mach_port_t), NULL, 0);
+                          mach_task_self (), EXEC_NEWTASK, path, path, "true", sizeof "true", "", 0,
+                          NULL, MACH_MSG_TYPE_COPY_SEND, 0, NULL, MACH_MSG_TYPE_COPY_SEND, 0, NULL,
+                          0, memory, bytes / sizeof (mach_port_t), NULL, 0);
 }
 
 #endif
