@@ -14,6 +14,7 @@
 #include <mach/task_special_ports.h>
 #include <hurd/exec_startup.h>
 #include <hurd/hurd_types.h>
+#include <hurd_abi.h>
 #include "posix.h"
 
 enum {
@@ -132,6 +133,9 @@ exec_vector (mach_port_t bootstrap)
       = exec_startup_get_info (bootstrap, &entry, &phdr, &phdr_size, &s->stack_base, &s->stack_size,
                                &flags, &argv, &argv_size, &envp, &envp_size, &s->fds, &s->fd_count,
                                &s->ports, &s->port_count, &s->ints, &s->int_count);
+  /* The exec server has dropped the arguments.  Without them the program could seem to succeed.  */
+  while (error == HURD_ESTALE)
+    task_terminate (mach_task_self_);
   if (error)
     {
       argv_size = envp_size = 0;

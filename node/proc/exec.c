@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <time.h>
 #include <unistd.h>
 #include <mach.h>
 #include <mach/gnumach.h>
@@ -33,15 +34,23 @@ boolean_t control_server (mach_msg_header_t *request, mach_msg_header_t *reply);
 boolean_t node_io_server (mach_msg_header_t *request, mach_msg_header_t *reply);
 boolean_t node_fs_server (mach_msg_header_t *request, mach_msg_header_t *reply);
 
-#define EXEC_THREADS_MAX 1000 /* limits the programs that are read at the same time */
-#define EXEC_THREADS_READY 8  /* started at once, so that few are made later */
-#define EXEC_FDS_UNCHECKED 16 /* so few in all threads cannot overflow a count of references */
+#define EXEC_THREADS_MAX 1000    /* limits the programs that are read at the same time */
+#define EXEC_THREADS_READY 8     /* started at once, so that few are made later */
+#define EXEC_FDS_UNCHECKED 16    /* so few cannot overflow a count of references; see below */
+#define EXEC_BYTES_MAX (2 << 20) /* of one request's arguments, environment and other arrays */
 /* How long the file and the old task may take for all their answers together, and while half of all
    threads are in use.  */
 #define FILE_LIMIT_MS 60000
 #define FILE_LIMIT_SCARCE_MS 2000
 #define ANSWER_LIMIT_MS 60000           /* for the process server, perhaps of another machine */
 #define REQUEST_SIZE STARTUP_REPLY_SIZE /* bytes of a request or reply, without out-of-line data */
+
+/* All requests and waiting programs may bring the same right.  2: the file and the old task.  */
+_Static_assert (RIGHT_REFERENCES_MAX
+                        + (EXEC_THREADS_MAX + STARTUP_TABLE_MAX)
+                              * (EXEC_FDS_UNCHECKED + HURD_INIT_PORT_FILE + 1 + 2)
+                    < UINT16_MAX,
+                "a count of references can overflow");
 
 static struct
 {
@@ -50,6 +59,15 @@ static struct
   mach_port_t control_port; /* the translator's control port */
   int threads, idle;        /* `idle' threads wait for a request */
 } server;
+
+static int64_t
+now_seconds (void)
+{
+  struct timespec now;
+
+  clock_gettime (CLOCK_MONOTONIC, &now);
+  return now.tv_sec;
+}
 
 /* Copies the data of a request.  The rights stay the request's until the new task runs.  */
 static int
@@ -64,7 +82,9 @@ copy_startup (struct startup *s, int flags, const void *argv, size_t argv_size, 
   if ((fd_count > EXEC_FDS_UNCHECKED && !rights_may_be_kept (fds, fd_count))
       || (port_count > HURD_INIT_PORT_FILE + 1 && !rights_may_be_kept (ports, port_count)))
     return HURD_ETOOMANYREFS;
-  if (!startup_claim (bytes))
+  if (bytes > EXEC_BYTES_MAX)
+    return HURD_E2BIG;
+  if (!startup_claim (bytes, now_seconds ()))
     return HURD_ENOMEM;
   *s = (struct startup){
     .claimed = bytes,
@@ -239,6 +259,7 @@ start (mach_port_t file, mach_port_t old_task, mach_port_t proc, const char *pat
   /* The old task ends now.  Nobody can receive an error from here on.  */
   if (error == 0 && MACH_PORT_VALID (old_task) && MACH_PORT_VALID (proc))
     error = take_process (proc, new.task, startup, &late);
+  startup->waits_since = now_seconds ();
   if (error == 0)
     error = new_task_run (&new, startup);
   if (error)

@@ -26,6 +26,7 @@
 struct startup
 {
   size_t claimed; /* bytes, by startup_claim; 0 if the program is started without an exec server */
+  int64_t waits_since; /* seconds on the monotonic clock; matters only with a claim */
   int flags;
   char *argv;
   size_t argv_size; /* in bytes; each string ends with a zero byte */
@@ -62,8 +63,9 @@ void startup_release (struct startup *startup);
 int new_task_make (mach_port_t parent, const struct elf_source *source, struct startup *startup,
                    struct new_task *task);
 /* Starts the task and drops the rights to it and to its thread.  The caller goes on serving
-   boot_port.  On success STARTUP is moved to a table until the task asks for it or dies, and
-   *STARTUP is cleared.  On failure everything stays the caller's.  */
+   boot_port.  On success STARTUP is moved to a table, and *STARTUP is cleared.  It stays there
+   until the task asks for it or dies, or the table needs the room.  On failure everything stays the
+   caller's.  */
 int new_task_run (struct new_task *task, struct startup *startup);
 /* Ends the task and drops the rights to it.  The caller goes on serving boot_port.  */
 void new_task_abandon (struct new_task *task);

@@ -20,7 +20,7 @@ S_exec_startup_get_info (mach_port_t boot_port, vm_address_t *user_entry, vm_add
   struct startup startup;
 
   if (!startup_table_take (boot_port, &startup))
-    return HURD_EOPNOTSUPP;
+    return HURD_ESTALE; /* the C library ends the program then */
   startup_unclaim (&startup);
   *user_entry = startup.program.entry;
   *phdr_data = startup.program.phdr;

@@ -14,22 +14,60 @@ struct waiting
 static struct
 {
   pthread_mutex_t lock;
-  struct waiting *first;
+  struct waiting *first; /* the newest comes first */
+  unsigned count;
 } table = { .lock = PTHREAD_MUTEX_INITIALIZER };
 
-/* Short arguments need no claim, so that long ones cannot keep other programs from starting.  */
-enum { SHORT_BYTES = 16 << 10, CLAIMED_BYTES_MAX = 32 << 20 };
+enum {
+  SHORT_BYTES = 16 << 10, /* need no claim, so that long arguments cannot keep them out */
+  CLAIMED_BYTES_MAX = 32 << 20,
+  CLAIM_SECONDS = 3 /* after so long in the table, a claim yields to a new one */
+};
 
 static size_t claimed_bytes;
 
-boolean_t
-startup_claim (size_t bytes)
+/* Removes the entry at LINK and returns it.  The caller holds the lock.  */
+static struct waiting *
+unlink_entry (struct waiting **link)
 {
-  if (bytes <= SHORT_BYTES
-      || __atomic_add_fetch (&claimed_bytes, bytes, __ATOMIC_RELAXED) <= CLAIMED_BYTES_MAX)
-    return TRUE;
-  __atomic_sub_fetch (&claimed_bytes, bytes, __ATOMIC_RELAXED);
-  return FALSE;
+  struct waiting *entry = *link;
+
+  *link = entry->next;
+  table.count--;
+  return entry;
+}
+
+/* Frees the oldest entry that has claimed at least BYTES and has waited since UNTIL or longer.
+   FALSE if there is none.  The boot port stays until it has no senders.  */
+static boolean_t
+drop_oldest (size_t bytes, int64_t until)
+{
+  struct waiting **oldest = NULL, *entry;
+
+  pthread_mutex_lock (&table.lock);
+  for (struct waiting **link = &table.first; *link; link = &(*link)->next)
+    if ((*link)->startup.claimed >= bytes && (*link)->startup.waits_since <= until)
+      oldest = link;
+  entry = oldest ? unlink_entry (oldest) : NULL;
+  pthread_mutex_unlock (&table.lock);
+  if (!entry)
+    return FALSE;
+  startup_release (&entry->startup);
+  free (entry);
+  return TRUE;
+}
+
+boolean_t
+startup_claim (size_t bytes, int64_t now)
+{
+  while (bytes > SHORT_BYTES
+         && __atomic_add_fetch (&claimed_bytes, bytes, __ATOMIC_RELAXED) > CLAIMED_BYTES_MAX)
+    {
+      __atomic_sub_fetch (&claimed_bytes, bytes, __ATOMIC_RELAXED);
+      if (!drop_oldest (SHORT_BYTES + 1, now - CLAIM_SECONDS))
+        return FALSE;
+    }
+  return TRUE;
 }
 
 void
@@ -44,6 +82,7 @@ boolean_t
 startup_table_add (mach_port_t boot_port, struct startup *startup)
 {
   struct waiting *entry = malloc (sizeof *entry);
+  boolean_t is_full;
 
   if (!entry)
     return FALSE;
@@ -53,7 +92,12 @@ startup_table_add (mach_port_t boot_port, struct startup *startup)
   pthread_mutex_lock (&table.lock);
   entry->next = table.first;
   table.first = entry;
+  is_full = ++table.count > STARTUP_TABLE_MAX;
   pthread_mutex_unlock (&table.lock);
+  /* The age does not matter here.  A refusal would let one program keep all others from
+     starting.  */
+  if (is_full)
+    drop_oldest (0, INT64_MAX);
   return TRUE;
 }
 
@@ -65,9 +109,7 @@ startup_table_take (mach_port_t boot_port, struct startup *startup)
   pthread_mutex_lock (&table.lock);
   for (link = &table.first; *link && (*link)->boot_port != boot_port; link = &(*link)->next)
     ;
-  entry = *link;
-  if (entry)
-    *link = entry->next;
+  entry = *link ? unlink_entry (link) : NULL;
   pthread_mutex_unlock (&table.lock);
   if (!entry)
     return FALSE;
