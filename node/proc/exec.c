@@ -38,11 +38,10 @@ boolean_t node_fs_server (mach_msg_header_t *request, mach_msg_header_t *reply);
 #define EXEC_THREADS_READY 8     /* started at once, so that few are made later */
 #define EXEC_FDS_UNCHECKED 16    /* so few cannot overflow a count of references; see below */
 #define EXEC_BYTES_MAX (2 << 20) /* of one request's arguments, environment and other arrays */
-/* How long the file and the old task may take for all their answers together, and while half of all
-   threads are in use.  */
-#define FILE_LIMIT_MS 60000
-#define FILE_LIMIT_SCARCE_MS 2000
-#define ANSWER_LIMIT_MS 60000           /* for the process server, perhaps of another machine */
+/* How long each step of a request may wait: for the file, for the new task, and for the process
+   server.  The second limit holds for requests that come while half of all threads are in use.  */
+#define STEP_LIMIT_MS 60000
+#define STEP_LIMIT_SCARCE_MS 2000
 #define REQUEST_SIZE STARTUP_REPLY_SIZE /* bytes of a request or reply, without out-of-line data */
 
 /* All requests and waiting programs may bring the same right.  2: the file and the old task.  */
@@ -198,15 +197,16 @@ struct late_answer
 /* Gives PROC's process to TASK.  A process server of this machine is waited for, because a tracer
    that poses as one must see TASK before it runs.  For another machine's server *LATE is set.  */
 static int
-take_process (mach_port_t proc, mach_port_t task, struct startup *startup, struct late_answer *late)
+take_process (mach_port_t proc, mach_port_t task, struct startup *startup, unsigned limit_ms,
+              struct late_answer *late)
 {
   mach_port_t answer;
-  int error = reassign_begin (proc, task, ANSWER_LIMIT_MS, &answer);
+  int error = reassign_begin (proc, task, limit_ms, &answer);
 
   if (error)
     return error;
   if (!(startup->flags & HURD_EXEC_FAR))
-    return reassign_end (answer, ANSWER_LIMIT_MS);
+    return reassign_end (answer, limit_ms);
   startup->flags &= ~HURD_EXEC_FAR;
   mach_port_mod_refs (mach_task_self (), task, MACH_PORT_RIGHT_SEND, 1);
   *late = (struct late_answer){ answer, task };
@@ -215,11 +215,11 @@ take_process (mach_port_t proc, mach_port_t task, struct startup *startup, struc
 
 /* Ends the program if the process server refuses it: the process has ended meanwhile.  */
 static void
-await_process (const struct late_answer *late)
+await_process (const struct late_answer *late, unsigned limit_ms)
 {
   if (late->port == MACH_PORT_NULL)
     return;
-  if (reassign_end (late->port, ANSWER_LIMIT_MS) != 0)
+  if (reassign_end (late->port, limit_ms) != 0)
     task_terminate (late->task);
   mach_port_deallocate (mach_task_self (), late->task);
 }
@@ -233,21 +233,22 @@ start (mach_port_t file, mach_port_t old_task, mach_port_t proc, const char *pat
   struct elf_source source;
   struct late_answer late = { MACH_PORT_NULL };
   struct new_task new;
+  unsigned limit_ms
+      = server.threads - server.idle > EXEC_THREADS_MAX / 2 ? STEP_LIMIT_SCARCE_MS : STEP_LIMIT_MS;
   int error;
 
   /* The process has ended while the request was on its way from another machine.  Nobody would ever
      end its program.  */
   if (proc == MACH_PORT_DEAD || old_task == MACH_PORT_DEAD)
     return HURD_ESRCH;
-  /* A program's file may be any program's port, which never answers.  */
-  posix_limit_all_requests (
-      server.threads - server.idle > EXEC_THREADS_MAX / 2 ? FILE_LIMIT_SCARCE_MS : FILE_LIMIT_MS);
+  /* The file, the old task and the process may be any program's ports, which never answer.  */
+  posix_limit_all_requests (limit_ms);
   source = image_cache_source (&file, &claimed, &image);
   /* The old task makes the new one, as in the Hurd's exec server.  So a tracer of the old task
      learns of the new one, and the new one has the old one's registered ports, by which netmsg
      knows the tasks of a peer's program.  */
   error = new_task_make (old_task, &source, startup, &new);
-  posix_limit_all_requests (FILE_LIMIT_MS);
+  posix_limit_all_requests (limit_ms);
   image_cache_done (image);
   if (error)
     return error;
@@ -258,14 +259,14 @@ start (mach_port_t file, mach_port_t old_task, mach_port_t proc, const char *pat
   task_set_name (new.task, (char *)path); /* the kernel prints this name in its messages */
   /* The old task ends now.  Nobody can receive an error from here on.  */
   if (error == 0 && MACH_PORT_VALID (old_task) && MACH_PORT_VALID (proc))
-    error = take_process (proc, new.task, startup, &late);
+    error = take_process (proc, new.task, startup, limit_ms, &late);
   startup->waits_since = now_seconds ();
   if (error == 0)
     error = new_task_run (&new, startup);
   if (error)
     new_task_abandon (&new);
   serve_boot_port (new.boot_port);
-  await_process (&late);
+  await_process (&late, limit_ms);
   return error;
 }
 

@@ -19,7 +19,7 @@ enum {
   SLOW_ANSWER_US = 30000,
 };
 
-static bool refused;
+static bool refused, given_up;
 
 static void *
 execute (void *file)
@@ -35,6 +35,22 @@ execute_until_mapped (void *file)
   while (ask_exec (*(mach_port_t *)file, NULL, 0) != KERN_MEMORY_ERROR)
     continue;
   __atomic_store_n (&refused, true, __ATOMIC_SEQ_CST);
+  return NULL;
+}
+
+/* The program is sound, but its process port never answers.  */
+static void *
+execute_for_silent_process (void *unused)
+{
+  static const string_t path = "/bin/true";
+  mach_port_t ports[INIT_PORT_PROC + 1] = { [INIT_PORT_PROC] = silent_port () };
+
+  if (exec_exec_paths (file_name_lookup ("/servers/exec", 0, 0), file_name_lookup (path, O_READ, 0),
+                       MACH_MSG_TYPE_COPY_SEND, mach_task_self (), EXEC_NEWTASK, path, path, "", 0,
+                       "", 0, NULL, MACH_MSG_TYPE_COPY_SEND, 0, ports, MACH_MSG_TYPE_COPY_SEND,
+                       INIT_PORT_PROC + 1, NULL, 0, NULL, 0, NULL, 0)
+      == MACH_RCV_TIMED_OUT)
+    __atomic_store_n (&given_up, true, __ATOMIC_SEQ_CST);
   return NULL;
 }
 
@@ -81,6 +97,7 @@ test_exec (void)
       if (i == EXECS / 2)
         check (system ("/bin/true") == 0, "programs start beside silent files", "they do not");
     }
+  start_thread (execute_for_silent_process, NULL);
   start_thread (execute_until_mapped, &file);
   for (int ms = 0; ms < SILENT_LIMIT_MS && !__atomic_load_n (&refused, __ATOMIC_SEQ_CST);)
     if (!receive (file, &request, SILENT_LOOK_MS))
@@ -90,6 +107,10 @@ test_exec (void)
     else
       forward (&request.head, real);
   check (refused, "exec gives up a program whose pager is silent", "no answer");
+  for (int ms = 0; ms < SILENT_LIMIT_MS && !__atomic_load_n (&given_up, __ATOMIC_SEQ_CST);
+       ms += SILENT_LOOK_MS)
+    usleep (SILENT_LOOK_MS * 1000);
+  check (given_up, "... and one whose process port is silent", "no answer");
 }
 
 /* The pipe loses its writer only when the task has really ended.  */
