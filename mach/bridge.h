@@ -119,8 +119,9 @@ bool bridge_sleep (struct bridge *bridge, pthread_cond_t *condition, uint64_t de
    is left and entered again.  */
 void bridge_pass_on (struct bridge *bridge, uint32_t number, mach_msg_header_t *message);
 
-/* Tells that the driver's `consent` has sent on the rights in the request of DELIVERY.  Requests
-   with many rights need not wait for its answer any more.  The bridge must not be entered.  */
+/* Tells that the driver's `consent` has sent on the rights in the request of DELIVERY.  Other
+   requests with many rights then need not wait until `consent` returns.  The bridge must not be
+   entered.  */
 void bridge_rights_gone (struct delivery *delivery);
 
 struct rights *bridge_rights (struct bridge *bridge);

@@ -359,13 +359,21 @@ static bool
 count_replies_to (struct bridge *bridge, const struct rights_action *action,
                   const struct wire_right *right)
 {
+  const struct proxy *proxy;
+
   if (right->disposition != WIRE_SEND || right->reference == WIRE_NULL
       || right->reference == WIRE_DEAD)
     return true;
-  if (!leads_to_sender (bridge, action, right))
-    return false;
-  rights_answers_go_to (bridge->rights, action->source, right->proxy);
-  return true;
+  if (leads_to_sender (bridge, action, right))
+    {
+      rights_answers_go_to (bridge->rights, action->source, right->proxy);
+      return true;
+    }
+  /* The sender may be a relay.  Then the replies go to a third node, as long as that takes
+     them.  */
+  proxy
+      = right->reference == WIRE_PROXY ? proxies_by_number (&bridge->proxies, right->proxy) : NULL;
+  return proxy != NULL && proxy->wanted;
 }
 
 /* Counts the kernel's replies to a peer's message in that peer's budget.  A pager names a port for

@@ -39,9 +39,9 @@
 
 /* Memory objects.  */
 #define BRIDGE_LOST_OBJECTS_MAX 4 /* objects whose lost memory is discarded at once */
-#define PAGER_ANSWER_MS 2000   /* how long a pager may take to say whether it serves many kernels */
-#define STAND_IN_READY_MS 5000 /* how long a stand-in waits, once, until its pager is ready */
-#define STAND_IN_LOOK_MS 100   /* between its looks at the pager, or at a full proxy */
+#define PAGER_ANSWER_MS 2000  /* how long a pager may take to say whether it serves many kernels */
+#define STAND_IN_WAIT_MS 5000 /* in all, for a pager that may be none, or a third node's port */
+#define STAND_IN_LOOK_MS 100  /* between a stand-in's looks at them */
 
 /* The range that a remote pager may name in one message.  The kernel looks at each of its pages,
    and runs nothing else meanwhile.  */

@@ -35,8 +35,8 @@ struct stand_in
   vm_prot_t access;     /* possible access to the object here; VM_PROT_NONE: none */
   vm_address_t anchor;  /* a mapped page that keeps the object mapped */
   uint64_t known_bytes; /* the object is at least so long */
-  bool ready;           /* the pager has answered our kernel */
-  unsigned waited_ms;   /* for that */
+  bool ready;           /* the object is known to have a pager */
+  unsigned waited_ms;   /* how long it has waited for the pager or for full ports, in all */
   unsigned users;       /* threads that use the stand-in, plus one while it is in the map */
 };
 
@@ -122,6 +122,7 @@ make (struct objects *objects, mach_port_t name, vm_prot_t access)
           || map_object (name, 0, vm_page_size, access = VM_PROT_READ, &stand_in->anchor)
                  == KERN_SUCCESS))
     stand_in->access = access;
+  stand_in->ready = kernel_object_kind (name) == KERNEL_OBJECT_PAGER_PROXY;
   stand_in->users = 2;
   pthread_mutex_lock (&objects->lock);
   known = map_put (&objects->stand_ins, name, stand_in);
@@ -235,6 +236,7 @@ decide (struct objects *objects, mach_port_t object, bool *goes)
 struct request
 {
   mach_port_t control;
+  unsigned *waited_ms; /* of the stand-in, for room in ports that are not their senders' own */
   bool own_control;    /* see objects_take */
   uint64_t numbers[3]; /* offset, length, access */
   const uint8_t *data; /* the returned pages */
@@ -258,10 +260,11 @@ number (const uint8_t *body, const struct wire_item *item)
 /* Reads the parts that all of these messages have: the control port, an offset, a length or data,
    and flags.  */
 static struct request
-read_request (const mach_msg_header_t *message, bool own_control)
+read_request (const mach_msg_header_t *message, bool own_control, unsigned *waited_ms)
 {
   const uint8_t *body = (const uint8_t *)message + WIRE_HEADER_BYTES;
-  struct request request = { .control = MACH_PORT_NULL, .own_control = own_control };
+  struct request request
+      = { .control = MACH_PORT_NULL, .waited_ms = waited_ms, .own_control = own_control };
   struct wire_walk walk;
   struct wire_item item;
   unsigned numbers = 0;
@@ -290,7 +293,8 @@ read_request (const mach_msg_header_t *message, bool own_control)
   return request;
 }
 
-/* A proxy takes nothing any more when its receive right arrives.  */
+/* Returns whether PORT is a proxy that takes messages.  It is closed when its receive right
+   arrives.  */
 static bool
 is_open_proxy (mach_port_t port)
 {
@@ -300,16 +304,22 @@ is_open_proxy (mach_port_t port)
          && status.mps_qlimit > 0;
 }
 
-/* Sends ANSWER to the control port of REQUEST, or drops it if there is no room.  */
+/* Sends ANSWER to the control port of REQUEST.  It waits for room as objects_take describes, and is
+   dropped otherwise.  */
 static void
 send_answer (const struct request *request, struct kernel_message *answer)
 {
-  for (unsigned ms = 0; message_send (answer, ms) == MACH_SEND_TIMED_OUT; ms = STAND_IN_LOOK_MS)
-    if (!request->own_control || !is_open_proxy (request->control))
-      {
-        message_drop (answer);
-        return;
-      }
+  mach_msg_return_t result = message_send (answer, 0);
+
+  while (result == MACH_SEND_TIMED_OUT && is_open_proxy (request->control)
+         && (request->own_control || *request->waited_ms < STAND_IN_WAIT_MS))
+    {
+      result = message_send (answer, STAND_IN_LOOK_MS);
+      if (result == MACH_SEND_TIMED_OUT && !request->own_control)
+        *request->waited_ms += STAND_IN_LOOK_MS;
+    }
+  if (result == MACH_SEND_TIMED_OUT)
+    message_drop (answer);
 }
 
 /* Copies pages between the object's memory at HERE and THERE.  Returns how many bytes were copied,
@@ -348,13 +358,14 @@ awaits_pager (vm_address_t address)
   return awaits;
 }
 
-/* A peer can call any server's port a memory object.  A fault on that would wait for ever.  */
+/* A peer can present any server's port as a memory object.  A fault on that would wait for
+   ever.  */
 static bool
 is_ready (struct stand_in *stand_in)
 {
   while (!stand_in->ready && awaits_pager (stand_in->anchor))
     {
-      if (stand_in->waited_ms >= STAND_IN_READY_MS)
+      if (stand_in->waited_ms >= STAND_IN_WAIT_MS)
         return false;
       usleep (STAND_IN_LOOK_MS * 1000);
       stand_in->waited_ms += STAND_IN_LOOK_MS;
@@ -443,7 +454,7 @@ supply (struct stand_in *stand_in, const struct request *request)
 static void
 answer (struct stand_in *stand_in, const mach_msg_header_t *message, bool own_control)
 {
-  struct request request = read_request (message, own_control);
+  struct request request = read_request (message, own_control, &stand_in->waited_ms);
   struct kernel_message reply;
 
   if (!MACH_PORT_VALID (request.control))

@@ -37,7 +37,8 @@ bool objects_look_at (struct objects *objects, mach_port_t name, int32_t id);
 
    OWN_CONTROL: the message's first right leads to its sender's machine, as a kernel's control port
    does.  That proxy is always emptied, so an answer waits for room.  Any other port may stay full,
-   and all peers would wait.  So an answer to it is dropped if there is no room.  */
+   and all peers would wait.  So all answers to such ports together wait STAND_IN_WAIT_MS at
+   most.  */
 bool objects_take (struct objects *objects, struct given *given, bool own_control);
 
 /* Tells that we have given back references to NAME.  The last one ends the stand-in.  */

@@ -49,8 +49,8 @@ extern const struct file_system *file_system;
 bool request_is_sound (const mach_msg_header_t *request);
 
 /* Makes REPLY refuse REQUEST, until a MIG stub writes another answer.  A reply right that is no
-   send-once right is destroyed, because its port may be full for ever.  The mach_msg_server of glibc
-   does neither, so each demultiplexer calls this first.  */
+   send-once right is destroyed, because its port may be full for ever.  The mach_msg_server of
+   glibc does neither, so each demultiplexer calls this first.  */
 void request_begin (mach_msg_header_t *request, mach_msg_header_t *reply);
 
 /* Generated from fsys.defs and netmsg.defs.  */

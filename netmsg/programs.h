@@ -41,7 +41,7 @@ mach_port_t programs_port (const mach_msg_header_t *request, enum program_port w
    not look up the exec server.  ASKING is the session in which REQUEST came, and its peer may have
    LIMIT programs.  HOME is the session of the home node.  Returns the error code that the caller
    must answer, or sets REQUEST's local port to MACH_PORT_NULL if it has been answered.
-   DELIVERY is that of bridge_driver.consent.  */
+   DELIVERY is passed to bridge_rights_gone.  */
 int programs_run (struct programs *programs, struct program_session asking,
                   struct program_session home, unsigned limit, mach_msg_header_t *request,
                   struct delivery *delivery);

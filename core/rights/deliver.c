@@ -237,8 +237,8 @@ follows_unready (struct session *s, const struct port *port, const struct messag
 }
 
 /* Returns the first message that may be delivered, or NULL.  A peer's requests wait if it does not
-   read what we send to it, or if one of them is not ready.  Those of other peers
-   pass them, because they must not need this peer.  */
+   read what we send to it, and behind a request that is not ready.  Requests of other peers pass,
+   because they must not need this peer.  */
 static struct message *
 first_due (struct rights *r, struct port *port)
 {

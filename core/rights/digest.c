@@ -178,8 +178,8 @@ put_session (struct digest *d, const struct session *s)
   PUT (d, s->key);
   put_number (d, s->blocked | (uint64_t)s->backlog << 32);
   put_number (d, s->roots);
-  for (int i = 0; i < ROOMS; i++)
-    put_number (d, s->rooms[i].bytes << 1 | s->rooms[i].full);
+  for (int i = 0; i < RESERVES; i++)
+    put_number (d, s->reserves[i].bytes << 1 | s->reserves[i].full);
   if (!list_empty (&s->owing))
     put_due (d, s->credit_at);
   LIST_EACH (t, &s->takens, struct taken, node)

@@ -20,7 +20,7 @@
 #define DEFAULT_WAITING_MESSAGES 65536 /* its messages that wait here, */
 #define DEFAULT_WAITING_BYTES \
   (UINT64_C (256) << 20) /* and their length; netmsg sets BUDGET_WAITING_SHARES instead */
-#define DEFAULT_RESERVED_BYTES (UINT64_C (64) << 20) /* for answers, in each of three rooms */
+#define DEFAULT_RESERVED_BYTES (UINT64_C (64) << 20) /* for answers, in each of three reserves */
 
 /* Reservations for answers (reservations.h).  */
 #define RESERVATION_US 2000000 /* until one lapses */

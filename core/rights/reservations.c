@@ -5,8 +5,8 @@
 
 struct reservation
 {
-  struct list node; /* in a list of its room */
-  struct answer_room *room;
+  struct list node; /* in a list of its reserve */
+  struct reserve *reserve;
   struct port *reply; /* NULL: the reply right is no send-once right, so only time ends this */
   uint64_t bytes, lapses_at;
 };
@@ -23,43 +23,43 @@ reservation_bytes (const struct rights *r, const struct message *m)
                                                : bytes;
 }
 
-static struct answer_room *
-room_for (struct session *s, uint64_t bytes)
+static struct reserve *
+reserve_for (struct session *s, uint64_t bytes)
 {
-  return &s->rooms[bytes <= ANSWER_SHORT_BYTES    ? ROOM_SHORT
-                   : bytes <= ANSWER_MEDIUM_BYTES ? ROOM_MEDIUM
-                                                  : ROOM_LONG];
+  return &s->reserves[bytes <= ANSWER_SHORT_BYTES    ? RESERVE_SHORT
+                      : bytes <= ANSWER_MEDIUM_BYTES ? RESERVE_MEDIUM
+                                                     : RESERVE_LONG];
 }
 
 static void
 forget (struct rights *r, struct reservation *reservation)
 {
-  reservation->room->bytes -= reservation->bytes;
+  reservation->reserve->bytes -= reservation->bytes;
   if (reservation->reply)
     reservation->reply->reservation = NULL;
   list_remove (&reservation->node);
   FREE (r, reservation);
 }
 
-/* A full room opens again only when it is half empty.  Otherwise each answer would wake all ports
-   that wait.  */
+/* A full reserve opens again only when it is half empty.  Otherwise each answer would wake all
+   ports that wait.  */
 static void
 release (struct rights *r, struct reservation *reservation)
 {
-  struct answer_room *room = reservation->room;
+  struct reserve *reserve = reservation->reserve;
 
   forget (r, reservation);
-  if (room->full && room->bytes <= r->config.budget.reserved_bytes_max / 2)
+  if (reserve->full && reserve->bytes <= r->config.budget.reserved_bytes_max / 2)
     {
-      room->full = false;
+      reserve->full = false;
       port_wake_waiting (r);
     }
 }
 
 static void
-lapse (struct rights *r, struct answer_room *room)
+lapse (struct rights *r, struct reserve *reserve)
 {
-  LIST_EACH (reservation, &room->unanswered, struct reservation, node)
+  LIST_EACH (reservation, &reserve->unanswered, struct reservation, node)
     {
       if (reservation->lapses_at > r->now)
         return;
@@ -70,7 +70,7 @@ lapse (struct rights *r, struct answer_room *room)
 bool
 reservation_admits (struct session *s, const struct message *m)
 {
-  return m->answer_bytes == 0 || !room_for (s, m->answer_bytes)->full;
+  return m->answer_bytes == 0 || !reserve_for (s, m->answer_bytes)->full;
 }
 
 bool
@@ -82,11 +82,11 @@ reservation_make (struct rights *r, const struct message *m)
   struct reservation *reservation = NEW (r, struct reservation);
   if (!reservation)
     return false;
-  struct answer_room *room = room_for (s, m->answer_bytes);
+  struct reserve *reserve = reserve_for (s, m->answer_bytes);
   struct port *reply = m->ports[0];
 
-  lapse (r, room);
-  reservation->room = room;
+  lapse (r, reserve);
+  reservation->reserve = reserve;
   reservation->bytes = m->answer_bytes;
   reservation->lapses_at = r->now + RESERVATION_US;
   if (reply->once && reply->state == STATE_PROXY && !reply->reservation)
@@ -94,9 +94,9 @@ reservation_make (struct rights *r, const struct message *m)
       reservation->reply = reply;
       reply->reservation = reservation;
     }
-  list_append (&room->unanswered, &reservation->node);
-  room->bytes += reservation->bytes;
-  room->full |= room->bytes >= r->config.budget.reserved_bytes_max;
+  list_append (&reserve->unanswered, &reservation->node);
+  reserve->bytes += reservation->bytes;
+  reserve->full |= reserve->bytes >= r->config.budget.reserved_bytes_max;
   return true;
 }
 
@@ -108,7 +108,7 @@ reservation_answered (struct port *reply)
   if (!reservation)
     return;
   list_remove (&reservation->node);
-  list_append (&reservation->room->answered, &reservation->node);
+  list_append (&reservation->reserve->answered, &reservation->node);
 }
 
 void
@@ -121,21 +121,21 @@ reservation_end (struct rights *r, struct port *reply)
 void
 reservations_init (struct session *s)
 {
-  for (int i = 0; i < ROOMS; i++)
+  for (int i = 0; i < RESERVES; i++)
     {
-      list_init (&s->rooms[i].unanswered);
-      list_init (&s->rooms[i].answered);
+      list_init (&s->reserves[i].unanswered);
+      list_init (&s->reserves[i].answered);
     }
 }
 
 void
 reservations_end (struct rights *r, struct session *s)
 {
-  for (int i = 0; i < ROOMS; i++)
+  for (int i = 0; i < RESERVES; i++)
     {
-      LIST_EACH (reservation, &s->rooms[i].unanswered, struct reservation, node)
+      LIST_EACH (reservation, &s->reserves[i].unanswered, struct reservation, node)
         forget (r, reservation);
-      LIST_EACH (reservation, &s->rooms[i].answered, struct reservation, node)
+      LIST_EACH (reservation, &s->reserves[i].answered, struct reservation, node)
         forget (r, reservation);
     }
 }
@@ -143,8 +143,8 @@ reservations_end (struct rights *r, struct session *s)
 void
 reservations_tick (struct rights *r, struct session *s)
 {
-  for (int i = 0; i < ROOMS; i++)
-    lapse (r, &s->rooms[i]);
+  for (int i = 0; i < RESERVES; i++)
+    lapse (r, &s->reserves[i]);
 }
 
 uint64_t
@@ -152,11 +152,11 @@ reservations_deadline (const struct session *s)
 {
   uint64_t at = RIGHTS_NEVER;
 
-  for (int i = 0; i < ROOMS; i++)
-    if (s->rooms[i].full && !list_empty (&s->rooms[i].unanswered))
+  for (int i = 0; i < RESERVES; i++)
+    if (s->reserves[i].full && !list_empty (&s->reserves[i].unanswered))
       {
         const struct reservation *oldest
-            = CONTAINER (s->rooms[i].unanswered.next, struct reservation, node);
+            = CONTAINER (s->reserves[i].unanswered.next, struct reservation, node);
         if (oldest->lapses_at < at)
           at = oldest->lapses_at;
       }

@@ -2,12 +2,12 @@
 /* Room for the answers to a peer's requests.
 
    A server sends its answer whether the link has room or not.  So the engine reserves the answer's
-   bytes before it delivers the request, and further requests wait while the room is full.  A
+   bytes before it delivers the request, and further requests wait while too much is reserved.  A
    reservation ends when the answer goes to the link.  It lapses if no answer comes for a while,
    because a request may wait for ever, as a read of an empty pipe does.
 
-   A session has one room for short, one for medium and one for long answers.  So a few long reads
-   that wait do not hold up all others.  */
+   A session has one reserve for short, one for medium and one for long answers.  So a few long
+   reads that wait do not hold up all others.  */
 #ifndef DR_RIGHTS_RESERVATIONS_H
 #define DR_RIGHTS_RESERVATIONS_H
 
@@ -19,7 +19,7 @@
 uint64_t reservation_bytes (const struct rights *r, const struct message *m);
 
 /* Returns whether there is room for the answer to M, a message from the peer of S.  The ports in
-   `waiting` are woken when a full room opens again.  */
+   `waiting` are woken when a full reserve opens again.  */
 bool reservation_admits (struct session *s, const struct message *m);
 
 /* Reserves room for the answer to M, which is about to be delivered.  False: no memory.  */
@@ -31,11 +31,11 @@ void reservation_answered (struct port *reply);
    one.  */
 void reservation_end (struct rights *r, struct port *reply);
 
-/* Begin and end the rooms of S.  */
+/* Begin and end the reserves of S.  */
 void reservations_init (struct session *s);
 void reservations_end (struct rights *r, struct session *s);
 
-/* Let the old reservations of S lapse, and return when a full room needs that.  */
+/* Let the old reservations of S lapse, and return when a full reserve needs that.  */
 void reservations_tick (struct rights *r, struct session *s);
 uint64_t reservations_deadline (const struct session *s);
 

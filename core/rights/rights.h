@@ -149,8 +149,8 @@ struct rights_config
 void rights_config_default (struct rights_config *config);
 
 /* Creates the engine of one node, and stores it in *RIGHTS.  The caller frees it with
-   rights_destroy.  DR_INVALID: a window, message_bytes_max or reserved_bytes_max is 0, or window_messages is above
-   1024.  DR_NO_MEMORY: nothing was created.  */
+   rights_destroy.  DR_INVALID: a window, message_bytes_max or reserved_bytes_max is 0, or
+   window_messages is above 1024.  DR_NO_MEMORY: nothing was created.  */
 enum dr_status rights_create (const struct rights_config *config, const struct dr_alloc *alloc,
                               struct rights **rights);
 /* Frees the engine.  RIGHTS may be NULL.  Every DELIVER under way must have come back.  The driver

@@ -17,13 +17,13 @@
 #define NOTICE_BYTES (6 * 4096u)
 
 /* The bytes that are reserved for answers of similar length; see reservations.h.  */
-struct answer_room
+struct reserve
 {
   struct list unanswered, answered; /* reservations, the oldest first */
   uint64_t bytes;
   bool full; /* requests wait */
 };
-enum { ROOM_SHORT, ROOM_MEDIUM, ROOM_LONG, ROOMS };
+enum { RESERVE_SHORT, RESERVE_MEDIUM, RESERVE_LONG, RESERVES };
 
 struct session
 {
@@ -42,7 +42,7 @@ struct session
   uint32_t unacked; /* messages to all of the peer's ports that it has not credited */
   uint64_t unacked_bytes;
   uint64_t answer_bytes; /* of answers to the peer that are not sent yet */
-  struct answer_room rooms[ROOMS];
+  struct reserve reserves[RESERVES];
   uint32_t backlog; /* messages of the peer that wait here */
   uint64_t backlog_bytes;
   uint32_t deferred; /* frames of the peer that wait for a third node's answer */

@@ -349,7 +349,8 @@ attempt_select (struct parked *request)
     return HURD_EAGAIN;
   kern_return_t (*answer) (mach_port_t, mach_msg_type_name_t, kern_return_t, int)
       = request->kind == WAIT_SELECT ? io_select_reply : io_select_timeout_reply;
-  /* A copy is sent, so a send right keeps its name if the kernel gives it back.  */
+  /* A copy is sent, so a send right keeps its name if the kernel gives it back.  That is a
+     second reference.  */
   bool copies = request->reply_type == MACH_MSG_TYPE_PORT_SEND;
   kern_return_t result
       = answer (request->reply, copies ? MACH_MSG_TYPE_COPY_SEND : request->reply_type, 0, ready);

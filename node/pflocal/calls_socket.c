@@ -204,7 +204,8 @@ S_socket_create_address (mach_port_t server, mach_port_t reply, mach_msg_type_na
   return make_named (server, type, name, name_count, address, address_type);
 }
 
-/* Makes the address of a named pipe.  A file server of root must not pass it on to users.  */
+/* Makes the address of a named pipe.  A file server that runs as root must not pass it on to
+   users.  */
 kern_return_t
 S_socket_fabricate_address (mach_port_t server, mach_port_t reply, mach_msg_type_name_t reply_type,
                             int type, mach_port_t *port, mach_msg_type_name_t *port_type)

@@ -228,7 +228,8 @@ void conch_give_back (open_t open);
 bool device_is_known (const struct node *node);
 /* Tells whether NODE is /dev/tty, which stands for the caller's controlling terminal.  */
 bool device_is_terminal (const struct node *node);
-/* Returns how many bytes one read gets, at most WANTED.  character_device_read fills in so many.  */
+/* Returns how many bytes one read gets, at most WANTED.  character_device_read fills in so
+   many.  */
 size_t character_device_readable (const struct node *node, size_t wanted);
 error_t character_device_read (const struct node *node, char *data, size_t bytes);
 error_t character_device_write (const struct node *node, size_t *bytes);

@@ -256,7 +256,8 @@ server_unlock (void)
 }
 
 /* Gives REPLY a reference of its own to each send right in it.  The reply is sent after the lock is
-   released.  Another thread could destroy a port before that, and give its name to another client.  */
+   released.  Another thread could destroy a port before that, and give its name to another
+   client.  */
 static void
 hold_rights (mach_msg_header_t *reply)
 {

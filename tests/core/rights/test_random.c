@@ -62,7 +62,7 @@ bytes_by_rights (const struct wire_message *request)
   return request->rights_count * UINT64_C (60000);
 }
 
-/* Nearly every request with a reply port fills a room.  */
+/* Nearly every request with a reply port fills a reserve.  */
 static void
 little_room_for_answers (void **state)
 {

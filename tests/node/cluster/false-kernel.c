@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* false-kernel FILE: treats FILE, of another machine, as a memory object.  The control port takes no
-   messages, and its receive right travels along.  Then asks FILE for a page, and for something
+/* false-kernel FILE: treats FILE, of another machine, as a memory object.  The control port takes
+   no messages, and its receive right travels along.  Then asks FILE for a page, and for something
    else.  Prints whether the last answer came.  */
 #include <hurd.h>
 #include <mach/mig_errors.h>
