@@ -446,10 +446,15 @@ fd_table_start (const mach_port_t *ports, unsigned count)
   for (unsigned fd = 0; fd < count && fd < FD_MAX; fd++)
     {
       struct open_port *open_port;
+      mach_port_t port = ports[fd];
 
-      if (!MACH_PORT_VALID (ports[fd]))
+      /* A descriptor whose server has died stays open.  Otherwise the program's next file would get
+         its number, and its output.  */
+      if (port == MACH_PORT_DEAD)
+        mach_port_allocate (mach_task_self (), MACH_PORT_RIGHT_DEAD_NAME, &port);
+      if (!MACH_PORT_VALID (port))
         continue;
-      open_port = new_open_port (ports[fd]);
+      open_port = new_open_port (port);
       open_port->may_be_terminal = true;
       set_descriptor (fd, open_port, false);
     }
