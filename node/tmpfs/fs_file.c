@@ -178,7 +178,7 @@ S_file_set_size (open_t open, mach_port_t reply, mach_msg_type_name_t reply_type
   if (!(open->description->flags & HURD_O_WRITE) || size < 0 || !S_ISREG (node->mode))
     return HURD_EINVAL;
   struct user_pager_info *map;
-  error_t error = filemap_begin_change (node, &map);
+  error_t error = node_begin_write (node, open, reply, &map);
   if (error)
     return error;
   error = open->lost_conch ? HURD_ENOLCK : filemap_set_size (map, node, (uint64_t)size);

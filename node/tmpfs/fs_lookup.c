@@ -361,7 +361,7 @@ static error_t
 truncate_all (struct node *node)
 {
   struct user_pager_info *map;
-  error_t error = filemap_begin_change (node, &map);
+  error_t error = node_begin_write (node, NULL, MACH_PORT_NULL, &map);
   if (error)
     return error;
   error = filemap_set_size (map, node, 0);

@@ -188,9 +188,8 @@ conch_give_back (open_t open)
 
 /* Waits until no other port has the conch.  A holder that is idle or takes too long loses it.  */
 static error_t
-await_conch (open_t open, mach_port_t client)
+await_conch (struct node *node, open_t open, mach_port_t client)
 {
-  struct node *node = open_node (open);
   struct lookup_wait wait = { .client = client, .changed = &conch_free };
   uint64_t latest = UINT64_MAX;
   while (node->conch && node->conch != open)
@@ -224,7 +223,7 @@ S_io_get_conch (open_t open, mach_port_t reply, mach_msg_type_name_t reply_type)
   if (!error && !S_ISREG (open_node (open)->mode))
     error = HURD_EOPNOTSUPP;
   if (!error)
-    error = await_conch (open, reply);
+    error = await_conch (open_node (open), open, reply);
   if (!error && open->object.port == MACH_PORT_NULL)
     error = HURD_EBADF; /* the client has died, and nobody would give the conch back */
   if (error)
@@ -244,15 +243,12 @@ S_io_release_conch (open_t open, mach_port_t reply, mach_msg_type_name_t reply_t
   return open->lost_conch ? HURD_ENOLCK : 0;
 }
 
-/* Waits until this request is the only one that can change the file.  filemap_end_change ends
-   that.  */
-static error_t
-begin_write (open_t open, mach_port_t client, struct user_pager_info **map)
+error_t
+node_begin_write (struct node *node, open_t open, mach_port_t client, struct user_pager_info **map)
 {
-  struct node *node = open_node (open);
   for (;;)
     {
-      error_t error = await_conch (open, client);
+      error_t error = await_conch (node, open, client);
       if (!error)
         error = filemap_begin_change (node, map);
       if (error || !node->conch || node->conch == open)
@@ -268,7 +264,7 @@ S_io_write (open_t open, mach_port_t reply, mach_msg_type_name_t reply_type, con
   struct user_pager_info *map = NULL;
   error_t error = check_mode (open, HURD_O_WRITE);
   if (!error && S_ISREG (open_node (open)->mode))
-    error = begin_write (open, reply, &map);
+    error = node_begin_write (open_node (open), open, reply, &map);
   if (error)
     return error;
   error = open->lost_conch ? HURD_ENOLCK : write_open (open, map, data, count, offset, amount);

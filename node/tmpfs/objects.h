@@ -221,6 +221,11 @@ void watchers_end (struct node *node);
 /* Reads all of OPEN's file into DATA, if it is a regular file that is open for reading, not mapped,
    and not longer than MAX.  False: nothing was read.  */
 bool open_read_whole (open_t open, char *data, size_t max, mach_msg_type_number_t *bytes);
+/* Waits until this request is the only one that can change NODE.  filemap_end_change (*MAP) ends
+   that.  OPEN may have the conch, and may be null.  The wait ends when CLIENT dies.  */
+struct user_pager_info;
+error_t node_begin_write (struct node *node, open_t open, mach_port_t client,
+                          struct user_pager_info **map);
 /* Gives back the conch of OPEN's file, if OPEN has it.  */
 void conch_give_back (open_t open);
 

@@ -149,6 +149,9 @@ test_idle_conch (void)
   check_equal ("... and learns why", io_release_conch (idle), HURD_ENOLCK);
   io_get_conch (idle);
   CHECK_OK ("... and can begin again", io_write (idle, "x", 1, -1, &amount));
+  file_set_size (other, 0);
+  check_equal ("a truncation does not fall between its pieces",
+               io_write (idle, "x", 1, -1, &amount), HURD_ENOLCK);
   mach_port_mod_refs (mach_task_self (), replies, MACH_PORT_RIGHT_RECEIVE, -1);
   file_close (idle);
   file_close (other);
