@@ -260,8 +260,9 @@ wait_until (volatile int *address, int value, long until, int op)
           && (!file || looks % OWNER_LOOKS == 0 || now_ns (op) >= until)
           && robust_free_word (address, value))
         result = 0;
-      if (file && waiters && waiters->wakes != wakes)
-        result = 0;
+      /* The wake-up may have been for another word, so it must not hide a signal.  */
+      if (result == -ETIMEDOUT && file && waiters && waiters->wakes != wakes)
+        result = posix_interrupted () ? -EINTR : 0;
     }
   while (result == -ETIMEDOUT && now_ns (op) < until);
   posix_interruptible_end ();
@@ -344,6 +345,9 @@ long
 sys_futex (volatile int *address, int op, int value, const struct timespec *timeout,
            volatile int *second, int third)
 {
+  /* One process alone may use a word in a file.  The kernel must not get its address either.  */
+  if (shared_kind (address) == POSIX_SHARED_FILE)
+    op &= ~PRIVATE_FLAG;
   switch (op & COMMAND_MASK)
     {
     case WAIT:

@@ -5,12 +5,14 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <semaphore.h>
+#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
+#include <time.h>
 #include <unistd.h>
 #include "check.h"
 #include "names.h"
@@ -143,6 +145,35 @@ test_long_paths (void)
 }
 
 static void
+on_alarm (int number)
+{
+}
+
+/* Another process wakes BUSY all the time, which must not hide a signal from a wait.  */
+static void
+check_interrupted_wait (sem_t *busy)
+{
+  enum { FUTEX_WAKE = 1, ALARM_US = 100000 };
+  sem_t *empty = sem_open ("/posix-paths-empty", O_CREAT, 0600, 0);
+  struct timespec until;
+  pid_t waker = fork ();
+
+  while (waker == 0)
+    syscall (SYS_futex, busy, FUTEX_WAKE, 1);
+  sigaction (SIGALRM, &(struct sigaction){ .sa_handler = on_alarm }, NULL);
+  clock_gettime (CLOCK_REALTIME, &until);
+  until.tv_sec += 5;
+  ualarm (ALARM_US, ALARM_US);
+  int result = sem_timedwait (empty, &until);
+  check (result < 0 && errno == EINTR, "sem_wait-interrupted", "errno %d", errno);
+  ualarm (0, 0);
+  kill (waker, SIGKILL);
+  waitpid (waker, NULL, 0);
+  sem_close (empty);
+  sem_unlink ("/posix-paths-empty");
+}
+
+static void
 test_shared_memory_names (void)
 {
   int fd = shm_open ("/posix-paths", O_CREAT | O_EXCL | O_RDWR, 0600), value = 0;
@@ -154,6 +185,7 @@ test_shared_memory_names (void)
   check (one != SEM_FAILED && one == other && sem_wait (one) == 0
              && sem_getvalue (other, &value) == 0 && value == 2,
          "sem_open", "errno %d, value %d", errno, value);
+  check_interrupted_wait (one);
   check (sem_close (one) == 0 && sem_close (other) == 0 && sem_unlink ("/posix-paths") == 0,
          "sem_unlink", "errno %d", errno);
 }
