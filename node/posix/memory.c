@@ -358,6 +358,9 @@ sys_madvise (void *address, size_t length, int advice)
     return 0;
   if (start & (POSIX_PAGE_SIZE - 1) || advice < 0 || advice > ADVICE_MAX || end < start)
     return -EINVAL;
+  /* These would change what the program or its child finds in the memory.  */
+  if (advice == MADV_REMOVE || advice == MADV_DONTFORK || advice == MADV_WIPEONFORK)
+    return -EINVAL;
   if (!is_mapped (start, end - start))
     return -ENOMEM;
   if (advice != MADV_DONTNEED || start == end)

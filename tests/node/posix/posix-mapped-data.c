@@ -38,6 +38,8 @@ test_forget_and_grow (void)
       check (at[PAGE] == 'f' && at[2 * PAGE] == 0, "MADV_DONTNEED clears only private parts",
              "from page %d", first);
     }
+  check (madvise (at, PAGE, MADV_WIPEONFORK) < 0 && errno == EINVAL,
+         "advice that would change data is refused, not ignored", "errno %d", errno);
   madvise (copy, PAGE, MADV_DONTNEED);
   madvise (data, PAGE, MADV_DONTNEED);
   check (*copy == 'f' && *data == 'd', "copies of files do not become zeroes", "%d, %d", *copy,
