@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Reads directories, and changes and names the current directory.  */
 #define _GNU_SOURCE
+#include "guard.h"
 #include "files.h"
 #include "prototypes.h"
 #include <dirent.h>
 #include <fcntl.h>
 #include <stdlib.h>
+#include <limits.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <hurd/fs.h>
@@ -71,6 +73,19 @@ convert_entries (const char *data, size_t data_size, int count, int first, char 
   return done;
 }
 
+/* Makes the SIZE bytes of a server's answer this task's own.  False: their pager has failed, and
+   they are freed.  */
+static bool
+own_entries (data_t data, size_t size)
+{
+  if (posix_guarded_write_all (data, size))
+    return true;
+  vm_deallocate (mach_task_self (), (vm_address_t)data, size);
+  return false;
+}
+
+/* Returns the bytes in BUFFER, or an error.  ALL_EMPTY: the answer had only empty entries.  */
+#define ALL_EMPTY LONG_MIN
 static long
 read_entries (struct open_port *open_port, char *buffer, size_t size)
 {
@@ -84,14 +99,18 @@ read_entries (struct open_port *open_port, char *buffer, size_t size)
 
   if (error)
     return posix_error (error);
+  if (!own_entries (data, data_size))
+    return -EIO;
   done = convert_entries (data, data_size, count, open_port->directory_entry, buffer, size, &used);
   if (data_size > 0)
     vm_deallocate (mach_task_self (), (vm_address_t)data, data_size);
+  if (done > INT_MAX - open_port->directory_entry)
+    return -EOVERFLOW;
   open_port->directory_entry += done;
   open_port->is_directory = true;
   if (done == 0 && count > 0)
     return -EINVAL; /* not even one entry fits */
-  return used == 0 && done > 0 ? read_entries (open_port, buffer, size) : used;
+  return used == 0 && done > 0 ? ALL_EMPTY : used;
 }
 
 long
@@ -102,7 +121,9 @@ sys_getdents64 (int fd, void *buffer, size_t size)
 
   if (!open_port)
     return -EBADF;
-  result = read_entries (open_port, buffer, size);
+  do
+    result = read_entries (open_port, buffer, size);
+  while (result == ALL_EMPTY);
   open_port_put (open_port);
   return result;
 }
@@ -259,6 +280,8 @@ scan_names (mach_port_t parent, struct place parent_place, struct place child, c
 
       if (error)
         return error;
+      if (!own_entries (data, size))
+        return HURD_EIO;
       for (; done < count && !found && next_entry (data, size, &at, &entry); done++)
         {
           /* The server may have sent a name without a zero byte at its end.  */

@@ -97,13 +97,8 @@ read_script (mach_port_t file, struct script *script)
 
   if (error)
     return error;
-  if (got > SCRIPT_LINE_MAX_BYTES)
-    got = SCRIPT_LINE_MAX_BYTES;
-  if (data != line)
-    {
-      memcpy (line, data, got);
-      vm_deallocate (mach_task_self (), (vm_address_t)data, got);
-    }
+  if (!posix_take_answer (line, SCRIPT_LINE_MAX_BYTES, data, &got))
+    return HURD_EIO;
   line[got] = '\0';
   if (line[0] != '#' || line[1] != '!' || !(end = strchr (line, '\n')))
     return HURD_ENOEXEC;

@@ -118,3 +118,17 @@ posix_guarded_string (const char *address, size_t size)
     }
   return true;
 }
+
+bool
+posix_take_answer (void *own, size_t room, void *data, unsigned *size)
+{
+  size_t given = *size, missing;
+
+  if (*size > room)
+    *size = room;
+  if (data == own)
+    return true;
+  missing = posix_guarded_copy (own, data, *size);
+  vm_deallocate (mach_task_self (), (vm_address_t)data, given);
+  return missing == 0;
+}

@@ -13,6 +13,11 @@
 /* Copies SIZE bytes.  Returns how many bytes at the end were not copied, so 0 is success.  */
 size_t posix_guarded_copy (void *to, const void *from, size_t size);
 
+/* Moves the *SIZE bytes that a MIG stub has received at DATA to OWN, the buffer that the stub was
+   given.  Cuts them to ROOM bytes, and frees other memory.  False: the server's pager has
+   failed.  */
+bool posix_take_answer (void *own, size_t room, void *data, unsigned *size);
+
 /* Tell whether a byte at ADDRESS can be read or written.  posix_guarded_write changes no byte, but
    makes the task's own copy of a copy-on-write page.  */
 bool posix_guarded_read (const void *address);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Makes, moves and removes names of files.  */
 #define _GNU_SOURCE
+#include "guard.h"
 #include "files.h"
 #include "proc_files.h"
 #include "prototypes.h"
@@ -339,12 +340,9 @@ read_target (mach_port_t port, char *buffer, size_t size, long *length)
   error = PERSISTENT (io_read (port, &data, &got, 0, size));
   if (error)
     return error;
-  *length = got < size ? got : size;
-  if (data != buffer)
-    {
-      memcpy (buffer, data, *length);
-      vm_deallocate (mach_task_self (), (vm_address_t)data, got);
-    }
+  if (!posix_take_answer (buffer, size, data, &got))
+    return HURD_EIO;
+  *length = got;
   return 0;
 }
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #define _GNU_SOURCE
+#include "guard.h"
 #include "sockets.h"
 #include <string.h>
 #include <stddef.h>
@@ -232,13 +233,8 @@ ask_name (mach_port_t port, void *name, socklen_t *size)
 
   if (error)
     return error;
-  if (length > sizeof wire)
-    length = sizeof wire;
-  if (data != (char *)&wire)
-    {
-      memcpy (&wire, data, length);
-      vm_deallocate (mach_task_self (), (vm_address_t)data, length);
-    }
+  if (!posix_take_answer (&wire, sizeof wire, data, &length))
+    return HURD_EIO;
   if (length < sizeof musl) /* the socket has no name */
     length = sizeof musl;
   musl = musl_family (family);

@@ -97,6 +97,8 @@ send_part (struct open_port *socket, const void *data, size_t size, int flags,
   if (error == HURD_EADDRNOTAVAIL && name && name->sa_family == AF_UNIX)
     error = send_elsewhere (socket, address, flags, data, size, rights, &amount);
   drop_port (address);
+  if (!error && amount > size)
+    error = HURD_EIO; /* the caller would go on behind its buffer */
   if (error == HURD_EPIPE && !(flags & MSG_NOSIGNAL))
     signal_raise_self (SIGPIPE);
   return error ? posix_error (result_error (error)) : (long)amount;
@@ -191,9 +193,9 @@ receive_data (struct open_port *socket, void *buffer, size_t size, int *flags,
   if (error)
     return posix_error (result_error (error));
   keep_ports (ports, port_count, own_ports, rights);
-  *segment = segment_size (control, control_size);
-  if (control_size && control != own_control)
-    vm_deallocate (mach_task_self (), (vm_address_t)control, control_size);
+  *segment = posix_take_answer (own_control, sizeof own_control, control, &control_size)
+                 ? segment_size (own_control, control_size)
+                 : 0;
   size_t given = got;
   if (got > size)
     got = size;

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #define _GNU_SOURCE
+#include "guard.h"
 #include "sockets.h"
 #include "prototypes.h"
 #include <string.h>
@@ -134,10 +135,10 @@ sys_getsockopt (int fd, int level, int option, void *value, socklen_t *size)
   open_port_put (socket);
   if (error)
     return error == MIG_BAD_ID ? -ENOTSOCK : posix_error (error);
-  got = fix_value (level, option, data, got);
-  memcpy (value, data, got < *size ? got : *size);
-  if (data != own)
-    vm_deallocate (mach_task_self (), (vm_address_t)data, got);
+  if (!posix_take_answer (own, sizeof own, data, &got))
+    return -EIO;
+  got = fix_value (level, option, own, got);
+  memcpy (value, own, got < *size ? got : *size);
   if (got < *size)
     *size = got;
   return 0;
