@@ -15,12 +15,20 @@
 #include "fuzz/machine/ports.h"
 
 #include "files.h"
+#include "guard.h"
 #include "prototypes.h"
 #include <dirent.h>
 #include <fcntl.h>
 #include <sys/stat.h>
 #include <hurd/fs.h>
 #include <hurd/io.h>
+
+/* No pager fails here.  */
+bool
+posix_guarded_write_all (void *address, size_t size)
+{
+  return true;
+}
 
 /* This program has one thread.  */
 struct posix_thread *
