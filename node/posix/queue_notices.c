@@ -3,6 +3,7 @@
    that waits in posix_mq_await.  */
 #define _GNU_SOURCE
 #include "queue_file.h"
+#include "process.h"
 #include "prototypes.h"
 #include <limits.h>
 
@@ -43,7 +44,7 @@ notice_send (int pid, const struct kernel_sigevent *event)
 static long
 set_notice (struct queue_file *file, const struct kernel_sigevent *event)
 {
-  if (file->notified && sys_kill (file->notified, 0) == 0)
+  if (file->notified && process_lives (file->notified))
     return -EBUSY;
   file->notified = sys_getpid ();
   file->event = *event;

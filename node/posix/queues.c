@@ -249,17 +249,19 @@ note_receiver (struct queue_file *file, int from, int to)
       }
 }
 
-/* Tells whether a thread waits for a message.  A process that was killed meanwhile is still
+/* Returns how many threads wait for a message.  A process that was killed meanwhile is still
    noted.  */
-static bool
-somebody_receives (struct queue_file *file)
+static int
+count_receivers (struct queue_file *file)
 {
+  int count = 0;
+
   for (int i = 0; i < RECEIVERS_MAX; i++)
     if (file->receivers[i] && process_lives (file->receivers[i]))
-      return true;
+      count++;
     else
       file->receivers[i] = 0;
-  return false;
+  return count;
 }
 
 static struct slot *
@@ -287,6 +289,14 @@ find_next (const struct queue *queue)
         next = slot;
     }
   return next;
+}
+
+/* Changes COUNTER before the queue changes.  This process may be killed before it wakes the waiting
+   threads, but they look at the counter by themselves.  */
+static void
+announce (volatile int *counter)
+{
+  __atomic_add_fetch (counter, 1, __ATOMIC_SEQ_CST);
 }
 
 static long
@@ -319,10 +329,12 @@ send_message (struct queue *queue, const char *data, size_t size, unsigned prior
               common_unlock (&queue->file->lock);
               return -EFAULT;
             }
-          if (file->notified && count_messages (queue) == 0 && !somebody_receives (file))
+          /* The queue counts as empty if each message has a receiver already.  */
+          if (file->notified && count_messages (queue) == count_receivers (file))
             event = notice_take (file, &pid);
           slot->priority = priority;
           slot->bytes = size;
+          announce (&file->sent);
           __atomic_store_n (&slot->order, ++file->last_order, __ATOMIC_RELEASE);
           common_unlock (&queue->file->lock);
           queue_count_up (&file->sent);
@@ -352,12 +364,11 @@ receive_message (struct queue *queue, char *data, size_t size, unsigned *priorit
     return -EMSGSIZE;
   /* As much as is there: the buffer may be smaller than the program says.  */
   posix_guarded_write_all (data, queue->message_bytes);
+  common_lock (&queue->file->lock);
   for (;;)
     {
-      struct slot *slot;
+      struct slot *slot = find_next (queue);
 
-      common_lock (&queue->file->lock);
-      slot = find_next (queue);
       if (slot)
         {
           result = slot->bytes;
@@ -370,21 +381,23 @@ receive_message (struct queue *queue, char *data, size_t size, unsigned *priorit
             }
           if (priority)
             *priority = slot->priority;
+          announce (&file->received);
           __atomic_store_n (&slot->order, 0, __ATOMIC_RELEASE);
           common_unlock (&queue->file->lock);
           queue_count_up (&file->received);
           return result;
         }
+      if (result) /* the wait has ended, and no sender counts on this thread any more */
+        break;
       seen = file->sent;
       note_receiver (file, 0, sys_getpid ());
       common_unlock (&queue->file->lock);
       result = wait_for_change (queue, &file->sent, seen, until);
       common_lock (&queue->file->lock);
       note_receiver (file, sys_getpid (), 0);
-      common_unlock (&queue->file->lock);
-      if (result)
-        return result;
     }
+  common_unlock (&queue->file->lock);
+  return result;
 }
 
 /* ---- calls */

@@ -194,6 +194,31 @@ test_notices (void)
   mq_unlink (name);
 }
 
+/* The receiver is stopped, so the first message is still there when the second one comes.  */
+static void
+test_notice_beside_a_receiver (void)
+{
+  mqd_t queue = mq_open (name, O_CREAT | O_RDWR, 0600, &size);
+  struct sigevent event
+      = { .sigev_notify = SIGEV_SIGNAL, .sigev_signo = SIGUSR1, .sigev_value.sival_int = 43 };
+  char text[BUFSIZ];
+  pid_t pid = fork ();
+
+  if (pid == 0)
+    _exit (mq_receive (queue, text, sizeof text, NULL) != 1);
+  usleep (200000);
+  kill (pid, SIGSTOP);
+  waitpid (pid, NULL, WUNTRACED);
+  mq_notify (queue, &event);
+  mq_send (queue, "x", 1, 0);
+  mq_send (queue, "y", 1, 0);
+  check (told == 43, "a-notice-of-the-message-that-nobody-waits-for", "value %d", told);
+  kill (pid, SIGKILL);
+  waitpid (pid, NULL, 0);
+  mq_close (queue);
+  mq_unlink (name);
+}
+
 static volatile int called;
 
 static void
@@ -239,6 +264,7 @@ main (void)
   test_processes ();
   test_answers ();
   test_notices ();
+  test_notice_beside_a_receiver ();
   test_threads ();
   return check_result ("posix-queues");
 }
