@@ -174,6 +174,8 @@ signal_here (const struct signal_request *request)
     return HURD_EXDEV;
   if (request->signal != 0 && number == 0)
     return HURD_EINVAL;
+  if (number == 0 && request->code == SI_KERNEL)
+    return getpgid (pid) > 0 ? 0 : HURD_ESRCH;
   info.si_pid = request->sender;
   info.si_value.sival_ptr = (void *)request->value;
   if ((info.si_code < 0 ? syscall (SYS_rt_sigqueueinfo, pid, number, &info) : kill (pid, number))

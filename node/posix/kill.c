@@ -324,7 +324,7 @@ process_lives (int pid)
 
   if (!is_elsewhere (pid))
     return sys_getpgid (pid) > 0;
-  result = sys_kill (pid, 0);
+  result = posix_error (signal_elsewhere (pid, &(siginfo_t){ .si_code = SI_KERNEL }));
   return !home_is_lost (pid, result == -EHOSTDOWN) && result != -ESRCH;
 }
 

@@ -18,6 +18,7 @@ struct semaphore
 {
   int value;
   int last_pid;
+  unsigned zeroes; /* how often the value has become 0 */
 };
 
 struct undo
@@ -92,6 +93,11 @@ new_state (const struct sysv_object *object)
 static void
 use_state (const struct sysv_object *object)
 {
+  const struct semaphore *old = current_state (object)->semaphores;
+  struct semaphore *new = state_at (object, !set_of (object)->current)->semaphores;
+
+  for (size_t i = 0; i < object->size; i++)
+    new[i].zeroes = old[i].zeroes + (old[i].value != 0 && new[i].value == 0);
   __atomic_store_n (&set_of (object)->current, !set_of (object)->current, __ATOMIC_RELEASE);
 }
 
@@ -238,10 +244,20 @@ note_waiter (struct set *set, const struct sembuf *operation)
   return NULL;
 }
 
+static unsigned
+zeroes_of (const struct sysv_object *object, const struct sembuf *operation)
+{
+  return current_state (object)->semaphores[operation->sem_num].zeroes;
+}
+
+/* A single wait for zero also ends if the value was 0 meanwhile.  */
 static long
 operate_until (struct sysv_object *object, const struct sembuf *operations, size_t count,
                long until_ns)
 {
+  bool awaits_zero = false;
+  unsigned zeroes = 0;
+
   for (;;)
     {
       const struct sembuf *failed;
@@ -256,12 +272,16 @@ operate_until (struct sysv_object *object, const struct sembuf *operations, size
           sysv_unlock (object, true);
           continue;
         }
-      result = operate_all (object, operations, count, &failed);
+      result = awaits_zero && zeroes_of (object, operations) != zeroes
+                   ? 0
+                   : operate_all (object, operations, count, &failed);
       if (result != MUST_WAIT)
         {
           sysv_unlock (object, result == 0);
           return result;
         }
+      awaits_zero = count == 1 && operations->sem_op == 0;
+      zeroes = zeroes_of (object, operations);
       waiter = note_waiter (set_of (object), failed);
       seen = object->file->changes;
       sysv_unlock (object, false);

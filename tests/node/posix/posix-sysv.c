@@ -238,6 +238,32 @@ test_waiting (void)
   check (WEXITSTATUS (status) == EIDRM, "removing-a-set-ends-semop", "status 0x%x", status);
 }
 
+/* The waiter is stopped, so it cannot see the zero itself.  */
+static void
+test_short_zero (void)
+{
+  int id = semget (IPC_PRIVATE, 1, 0600), status;
+  pid_t pid;
+
+  semctl (id, 0, SETVAL, 1);
+  pid = fork ();
+  if (pid == 0)
+    {
+      alarm (10);
+      _exit (operate (id, 0, 0, 0) == 0 ? 0 : errno);
+    }
+  for (int i = 0; i < 500 && semctl (id, 0, GETZCNT) == 0; i++)
+    usleep (10000);
+  kill (pid, SIGSTOP);
+  waitpid (pid, &status, WUNTRACED);
+  operate (id, 0, -1, 0);
+  operate (id, 0, 1, 0);
+  kill (pid, SIGCONT);
+  status = status_of (pid);
+  check (status == 0, "a-zero-that-does-not-last", "status 0x%x", status);
+  semctl (id, 0, IPC_RMID);
+}
+
 static void
 test_undo (void)
 {
@@ -477,6 +503,7 @@ main (int count, char **arguments)
   test_exec (arguments[0]);
   test_operations ();
   test_waiting ();
+  test_short_zero ();
   test_undo ();
   test_killed_operations ();
   test_order ();
