@@ -202,7 +202,7 @@ signal_post (const siginfo_t *info)
   __tl_lock ();
   result = post_locked (info, NULL);
   __tl_unlock ();
-  signalfd_tell (SIGNAL_BIT (info->si_signo));
+  signalfd_tell (SIGNAL_BIT (info->si_signo), 0);
   return result;
 }
 
@@ -244,14 +244,16 @@ long
 signal_post_thread (int tid, const siginfo_t *info)
 {
   struct posix_thread *target;
+  unsigned long pending;
   long result;
 
   __tl_lock ();
   target = thread_of_tid (tid);
   result = !target ? -ESRCH : info ? post_locked (info, target) : 0;
+  pending = target ? target->pending_signals : 0;
   __tl_unlock ();
   if (info)
-    signalfd_tell (SIGNAL_BIT (info->si_signo));
+    signalfd_tell (SIGNAL_BIT (info->si_signo), pending);
   return result;
 }
 
@@ -273,6 +275,7 @@ signal_raise_self (int signal)
   posix_lock (&signal_state.lock);
   signal_pending_add (posix_self (), &info);
   posix_unlock (&signal_state.lock);
+  signalfd_tell (SIGNAL_BIT (signal), 0);
 }
 
 /* A process gets this long to give up its common locks, before it is stopped.  */

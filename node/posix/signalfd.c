@@ -35,7 +35,7 @@ count_up (mach_port_t counter)
 }
 
 void
-signalfd_tell (unsigned long signals)
+signalfd_tell (unsigned long signals, unsigned long of_others)
 {
   mach_port_t counters[READERS_MAX];
   int count = 0;
@@ -43,7 +43,7 @@ signalfd_tell (unsigned long signals)
   if (!is_used || posix_process.vforked != MACH_PORT_NULL) /* a child of vfork has none */
     return;
   posix_lock (&signal_state.lock);
-  signals &= signal_state.pending | posix_self ()->pending_signals;
+  signals &= signal_state.pending | posix_self ()->pending_signals | of_others;
   for (int i = 0; i < READERS_MAX; i++)
     if (readers[i].set & signals)
       {
@@ -107,7 +107,7 @@ sys_signalfd4 (int fd, const unsigned long *set, size_t size, int flags)
   else if (open_port->signals)
     {
       open_port->signals->set = wanted;
-      signalfd_tell (wanted); /* they may be pending already */
+      signalfd_tell (wanted, 0); /* they may be pending already */
     }
   else
     {
@@ -155,7 +155,7 @@ signalfd_take (struct signal_reader *reader, char *buffer, size_t size)
       if (posix_guarded_copy (buffer + done, &converted, sizeof converted) != 0)
         return -EFAULT;
     }
-  signalfd_tell (reader->set); /* more may be left */
+  signalfd_tell (reader->set, 0); /* more may be left */
   return done;
 }
 

@@ -7,8 +7,9 @@
 /* A descriptor of signalfd.  */
 struct signal_reader;
 
-/* Wakes the readers of SIGNALS that are pending.  The caller has no locks.  */
-void signalfd_tell (unsigned long signals);
+/* Wakes the readers of SIGNALS that are pending: for the process, for this thread, or in OF_OTHERS
+   for another thread.  The caller has no locks.  */
+void signalfd_tell (unsigned long signals, unsigned long of_others);
 /* Takes pending signals, and writes as many to BUFFER as fit in SIZE bytes.  Returns the number of
    bytes or -errno.  */
 long signalfd_take (struct signal_reader *reader, char *buffer, size_t size);

@@ -6,6 +6,7 @@
    socket, its server accepts and returns the data of a whole call inline.  Such a socket has one
    buffer for each direction.  A thread that finds the buffer in use makes the ordinary call.  */
 #define _GNU_SOURCE
+#include "guard.h"
 #include "sockets.h"
 #include <string.h>
 
@@ -213,7 +214,11 @@ receive_inline (struct open_port *socket, union message *message, struct batch_r
       mach_msg_destroy (&message->header);
       return MIG_TYPE_ERROR;
     }
-  memcpy (data, bytes, result->size);
+  if (posix_guarded_copy (data, bytes, result->size))
+    {
+      drop_port (from.name);
+      return HURD_EFAULT;
+    }
   result->address = from.name;
   result->control_size
       = control_size < sizeof result->control ? control_size : sizeof result->control;
@@ -239,7 +244,8 @@ socket_batch_send (struct open_port *socket, mach_port_t address, int flags, con
 {
   struct socket_batch *batch = socket->batch;
 
-  if (!batch || size > BATCH_BYTES_MAX || !claim (&batch->sending))
+  if (!batch || size > BATCH_BYTES_MAX || !posix_guarded_read_all (data, size)
+      || !claim (&batch->sending))
     return false;
   *error = INTERRUPTIBLE (send_inline (socket, &batch->out, address, flags, data, size, amount));
   release (&batch->sending);

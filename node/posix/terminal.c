@@ -110,6 +110,12 @@ speed_to_hurd (unsigned musl)
 }
 
 /* CSIZE is not a flag but a number from 0 to 3, in the same order in both.  */
+static bool
+is_number (int index)
+{
+  return index == VMIN || index == VTIME;
+}
+
 static void
 convert_to_musl (const struct hurd_termios *from, struct termios *to)
 {
@@ -124,7 +130,8 @@ convert_to_musl (const struct hurd_termios *from, struct termios *to)
     {
       unsigned char c = from->characters[characters[i].hurd];
 
-      to->c_cc[characters[i].musl] = c == 0xff ? 0 : c; /* 0xff: no character has this function */
+      /* 0xff: no character has this function.  */
+      to->c_cc[characters[i].musl] = c == 0xff && !is_number (characters[i].musl) ? 0 : c;
     }
   to->__c_ispeed = speed_to_musl (from->speeds[HURD_ISPEED]);
   to->__c_ospeed = speed_to_musl (from->speeds[HURD_OSPEED]);
@@ -142,9 +149,8 @@ convert_to_hurd (const struct termios *from, struct hurd_termios *to)
   for (int i = 0; i < CHARACTERS; i++)
     {
       unsigned char c = from->c_cc[characters[i].musl];
-      bool number = characters[i].musl == VMIN || characters[i].musl == VTIME;
 
-      to->characters[characters[i].hurd] = c == 0 && !number ? 0xff : c;
+      to->characters[characters[i].hurd] = c == 0 && !is_number (characters[i].musl) ? 0xff : c;
     }
   to->speeds[HURD_ISPEED] = to->speeds[HURD_OSPEED] = speed_to_hurd (from->c_cflag & CBAUD);
 }
