@@ -224,17 +224,18 @@ return_dirty_pages (struct controls *controls, struct control *control, uint64_t
   controls->dirty_bytes = others_bytes + control->dirty_bytes;
 }
 
-void
+bool
 controls_admit_dirty (struct controls *controls, mach_port_t port, uint64_t bytes)
 {
   struct control *control = map_get (&controls->records, port);
   uint64_t most = controls->dirty_bytes_max, room = bytes + DIRTY_RETURN_BYTES;
 
   if (control == NULL)
-    return;
+    return false;
   if (controls->dirty_bytes + bytes > most)
     for (uint64_t goal = most > room ? most - room : 0; controls->dirty_bytes > goal;)
       return_dirty_pages (controls, dirtiest (&controls->records), goal);
   control->dirty_bytes += bytes;
   controls->dirty_bytes += bytes;
+  return true;
 }

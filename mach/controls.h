@@ -54,8 +54,8 @@ bool controls_lacks_pages (struct controls *controls, mach_port_t port, uint64_t
 bool controls_may_lock (struct controls *controls, mach_port_t port, uint64_t from, uint64_t to);
 
 /* Tells that BYTES more of PORT's object are about to become dirty.  If all objects together would
-   have too many, the kernel first returns pages of the object that has most.  An object without a
-   record is not counted.  */
-void controls_admit_dirty (struct controls *controls, mach_port_t port, uint64_t bytes);
+   have too many, the kernel first returns pages of the object that has most.  False: PORT has no
+   record, so its pages cannot be counted.  */
+bool controls_admit_dirty (struct controls *controls, mach_port_t port, uint64_t bytes);
 
 #endif

@@ -66,8 +66,8 @@ answer_without_data_passes (struct controls *controls, const mach_msg_header_t *
   if (!is_range (offset, bytes, PAGER_ANSWER_BYTES_MAX)
       || (!refused && offset == 0 && bytes > UNAVAILABLE_AT_START_BYTES_MAX))
     return false;
-  if (!refused)
-    controls_admit_dirty (controls, message->msgh_remote_port, bytes);
+  if (!refused && !controls_admit_dirty (controls, message->msgh_remote_port, bytes))
+    return false;
   controls_answered (controls, message->msgh_remote_port, offset, offset + bytes, refused);
   return true;
 }
@@ -109,8 +109,9 @@ supply_passes (struct controls *controls, const mach_msg_header_t *message)
       || (MACH_PORT_VALID ((mach_port_t)arguments[REPLY_TO].value)
           && !controls_lacks_pages (controls, port, offset, offset + bytes)))
     return false;
-  if ((boolean_t)arguments[PRECIOUS].value || allows_writing (&arguments[LOCK]))
-    controls_admit_dirty (controls, port, bytes);
+  if (((boolean_t)arguments[PRECIOUS].value || allows_writing (&arguments[LOCK]))
+      && !controls_admit_dirty (controls, port, bytes))
+    return false;
   controls_answered (controls, port, offset, offset + bytes, false);
   return true;
 }
