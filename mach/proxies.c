@@ -152,6 +152,7 @@ proxies_receive (struct proxies *proxies, struct proxy *proxy, bool receive)
 void
 proxies_note_suspended (struct proxy *proxy, struct proxy **owner)
 {
+  let_go (proxy); /* the receive thread may have had a message before another thread came */
   *owner = proxy;
   proxy->suspended_by = owner;
 }
