@@ -124,6 +124,11 @@ void bridge_pass_on (struct bridge *bridge, uint32_t number, mach_msg_header_t *
    entered.  */
 void bridge_rights_gone (struct delivery *delivery);
 
+/* Count COUNT rights of a message that the driver keeps for a while, and end that.  The kernel
+   counts only so many references to a name.  False: too many are kept, and nothing has changed.  */
+bool bridge_keep_rights (struct bridge *bridge, uint32_t count);
+void bridge_release_rights (struct bridge *bridge, uint32_t count);
+
 struct rights *bridge_rights (struct bridge *bridge);
 
 /* Stores in *HOME the node to which messages for PORT are sent.  False: PORT, a name of this task,

@@ -171,8 +171,16 @@ static bool
 show_and_pass_on (struct bridge *bridge, struct proxy *proxy, mach_msg_header_t *header)
 {
   uint32_t number = proxy->number;
-  enum bridge_passing passing = bridge_show (bridge, proxy, header);
+  enum bridge_passing passing;
 
+  /* The kernel may not have counted all references of such a message.  So the driver must not use
+     them, and bridge_pass_on refuses it.  */
+  if (refuse_count_rights (header) > WIRE_RIGHTS_MAX)
+    {
+      bridge_pass_on (bridge, number, header);
+      return true;
+    }
+  passing = bridge_show (bridge, proxy, header);
   if (passing == BRIDGE_TAKEN)
     return true;
   if (passing == BRIDGE_PREPARE || resident_needed (header))

@@ -9,6 +9,7 @@
 #include "mach/bridge_internal.h"
 
 #include "mach/memory.h"
+#include "mach/refuse.h"
 #include "mach/resident.h"
 
 #include <stdlib.h>
@@ -24,17 +25,6 @@ lose (struct bridge *bridge, const struct proxy *proxy, mach_msg_header_t *messa
   mach_msg_destroy (message);
   if (proxy->once)
     rights_send_once_gone (bridge->rights, bridge_now (), proxy->number);
-}
-
-static uint32_t
-rights_in (const mach_msg_header_t *message)
-{
-  struct wire_needs needs;
-
-  if (!(message->msgh_bits & MACH_MSGH_BITS_COMPLEX))
-    return 0;
-  wire_measure (message + 1, message->msgh_size - sizeof *message, true, &needs);
-  return needs.rights;
 }
 
 /* Passes the message on, or destroys it.  *PROXY is NULL if the proxy was destroyed, and with it
@@ -186,7 +176,7 @@ touch_and_pass_on (struct job *job)
     good = resident_touch (touch->message);
   bridge_enter (bridge);
   good &= end (bridge, &touch->touching);
-  bridge->touched_rights -= rights_in (touch->message);
+  bridge->touched_rights -= refuse_count_rights (touch->message);
   bridge->touched_bytes -= bytes;
   taken = touch->prepare && good && touch->touching.proxy != NULL
           && bridge_show (bridge, touch->touching.proxy, touch->message) == BRIDGE_TAKEN;
@@ -248,7 +238,7 @@ touch_here (struct bridge *bridge, struct proxy *proxy, mach_msg_header_t *messa
       good &= end (bridge, &touch.touching);
     }
   mach_port_deallocate (mach_task_self (), touch.touching.thread);
-  bridge->touched_rights -= rights_in (message);
+  bridge->touched_rights -= refuse_count_rights (message);
   bridge->touched_bytes -= resident_bytes (message);
   touched (bridge, &touch.touching.proxy, message, good);
   return ours;
@@ -299,7 +289,7 @@ bool
 bridge_touch_first (struct bridge *bridge, struct proxy *proxy, mach_msg_header_t *message,
                     bool prepare)
 {
-  uint32_t rights = rights_in (message);
+  uint32_t rights = refuse_count_rights (message);
   uint64_t bytes = resident_bytes (message);
 
   /* Nobody can keep out the messages of ordinary programs, which carry few rights.  */
@@ -320,4 +310,20 @@ bridge_touch_first (struct bridge *bridge, struct proxy *proxy, mach_msg_header_
     return touch_here (bridge, proxy, message);
   touch_elsewhere (bridge, proxy, message, prepare);
   return true;
+}
+
+/* The driver may have half of the rights that wait.  */
+bool
+bridge_keep_rights (struct bridge *bridge, uint32_t count)
+{
+  if (bridge->touched_rights + count > BRIDGE_TOUCHED_RIGHTS_MAX / 2)
+    return false;
+  bridge->touched_rights += count;
+  return true;
+}
+
+void
+bridge_release_rights (struct bridge *bridge, uint32_t count)
+{
+  bridge->touched_rights -= count;
 }

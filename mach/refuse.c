@@ -18,8 +18,8 @@
 _Static_assert (OUR_REFERENCES_MAX + WIRE_RIGHTS_MAX < COUNTED_REFERENCES_MAX,
                 "what we take is counted");
 
-static uint64_t
-count_rights (const mach_msg_header_t *message)
+uint64_t
+refuse_count_rights (const mach_msg_header_t *message)
 {
   struct wire_walk walk;
   struct wire_item item;
@@ -115,7 +115,7 @@ destroy_body (mach_msg_header_t *message, mach_port_t *names)
 void
 refuse_crowd (mach_msg_header_t *message, unsigned rights)
 {
-  uint64_t count = count_rights (message);
+  uint64_t count = refuse_count_rights (message);
   mach_port_t *names;
 
   if (count <= rights)

@@ -9,6 +9,10 @@
 #define DR_MACH_REFUSE_H
 
 #include <mach.h>
+#include <stdint.h>
+
+/* Returns how many rights the body of a received MESSAGE has.  */
+uint64_t refuse_count_rights (const mach_msg_header_t *message);
 
 /* Destroys a received MESSAGE.  If it has more rights than any message that we accept, some
    references may stay.  */

@@ -121,8 +121,8 @@ border_refusal (void *argument, const struct rights_key *key, const mach_msg_hea
   return readonly_depends (request) ? BRIDGE_ASK_ME : WIRE_EROFS;
 }
 
-static bool
-refuse (mach_msg_header_t *message, int error)
+bool
+border_refuse (mach_msg_header_t *message, int error)
 {
   struct asker asker = asker_of (message);
 
@@ -141,7 +141,7 @@ crosses (struct service *service, mach_msg_header_t *message, unsigned index)
   if (!MACH_PORT_VALID (other)
       || sessions_by_port (service, other) == sessions_by_port (service, message->msgh_local_port))
     return false;
-  return refuse (message, WIRE_EXDEV);
+  return border_refuse (message, WIRE_EXDEV);
 }
 
 /* Takes the send right in item number INDEX out of MESSAGE.  */
@@ -171,10 +171,10 @@ border_take (struct service *service, mach_msg_header_t *message)
       return crosses (service, message, 1);
     case FILE_REPARENT:
       if (!parents_note (&service->parents, service->bridge, message))
-        return refuse (message, WIRE_ENOMEM);
+        return border_refuse (message, WIRE_ENOMEM);
       return false;
     case PROMISE_BEGIN: /* the other machine would blame this one for a program's cache */
-      return refuse (message, WIRE_EPERM);
+      return border_refuse (message, WIRE_EPERM);
     case FSYS_GETROOT:
       member = sessions_by_port (service, message->msgh_local_port);
       if (member != NULL && !sees_parents (service, member))
@@ -188,7 +188,7 @@ border_take (struct service *service, mach_msg_header_t *message)
     return false;
   /* The program could not reach its process server from there, so it would end at once.  */
   if (member->peer->read_only)
-    return refuse (message, WIRE_EROFS);
+    return border_refuse (message, WIRE_EROFS);
   member->runs_ours_in = member->session;
   keep_back (message, EXEC_OLD_TASK);
   return false;

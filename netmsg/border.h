@@ -17,4 +17,7 @@ int border_refusal (void *service, const struct rights_key *key, const mach_msg_
    machine must not have.  True: MESSAGE must not go at all; it is answered and consumed.  */
 bool border_take (struct service *service, mach_msg_header_t *message);
 
+/* Answers MESSAGE, which was received from a proxy, with ERROR, and destroys it.  Returns true.  */
+bool border_refuse (mach_msg_header_t *message, int error);
+
 #endif

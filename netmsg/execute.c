@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "execute.h"
 
+#include "border.h"
 #include "duplicate.h"
 #include "file_answers.h"
 #include "forward.h"
 #include "hurd_numbers.h"
+#include "mach/refuse.h"
 #include "programs.h"
 #include "service.h"
 
@@ -27,6 +29,7 @@ struct execution
   struct job job;
   const struct service *service;
   struct asker asker;
+  uint32_t rights;   /* in the request */
   mach_port_t reply; /* receive right for the file */
   struct exec_request request;
 };
@@ -68,6 +71,9 @@ execute (struct job *job)
 
   answer_error (&work->asker, call_exec_server (work));
   mach_port_mod_refs (mach_task_self (), work->reply, MACH_PORT_RIGHT_RECEIVE, -1);
+  bridge_enter (work->service->bridge);
+  bridge_release_rights (work->service->bridge, work->rights);
+  bridge_leave (work->service->bridge);
   free (work);
 }
 
@@ -83,11 +89,18 @@ execute_take (struct service *service, uint32_t number, mach_msg_header_t *messa
       || !MACH_PORT_VALID (message->msgh_remote_port)
       || (work = calloc (1, sizeof *work + rest)) == NULL)
     return false;
+  work->rights = refuse_count_rights (message);
+  if (!bridge_keep_rights (service->bridge, work->rights))
+    {
+      free (work);
+      return border_refuse (message, WIRE_EAGAIN);
+    }
   if (mach_port_allocate (mach_task_self (), MACH_PORT_RIGHT_RECEIVE, &work->reply) != KERN_SUCCESS
       || !duplicate_ask (service, number, message->msgh_local_port, work->reply))
     {
       if (work->reply != MACH_PORT_NULL)
         mach_port_mod_refs (mach_task_self (), work->reply, MACH_PORT_RIGHT_RECEIVE, -1);
+      bridge_release_rights (service->bridge, work->rights);
       free (work);
       return false;
     }
