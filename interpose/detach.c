@@ -88,7 +88,10 @@ take_private (struct detaching *detaching, struct taken *taken)
   *taken->change = (struct change_of_home){ ports, detaching->holder, ports->outside };
   queue_init (&taken->change->waiting);
   if (known != NULL && !known->home->outside)
-    taken->known = known;
+    {
+      taken->known = known;
+      known->pins++; /* take_shared may release the lock before this port has its turn */
+    }
   else
     drain_port (ports, &taken->change->waiting, detaching->holder, taken->port, true, 0);
 }
@@ -100,7 +103,6 @@ take_shared (struct detaching *detaching, struct taken *taken)
   if (taken->known == NULL)
     return;
   taken->known->held = true;
-  taken->known->pins++;
   drain_home_port (detaching->interposer, taken->known, detaching->holder, taken->port,
                    &taken->change->waiting);
 }
@@ -425,6 +427,8 @@ interpose_detach_all (struct interposer *interposer)
   struct holder *holder;
 
   pthread_mutex_lock (&interposer->lock);
+  /* A parent that has left could fill a new child while we exchange the child's rights.  */
+  interposer->follow = false;
   while ((holder = next_to_detach (interposer)) != NULL)
     {
       holder_use (holder);
