@@ -183,11 +183,24 @@ send_to_kernel (struct interposer *interposer, struct known_port *known,
     }
 }
 
+/* Such a wait would hold up all later calls to the task's port, and nothing could end it.  */
+static bool
+waits_without_reply (const mach_msg_header_t *header)
+{
+  mach_msg_type_name_t reply = MACH_MSGH_BITS_LOCAL (header->msgh_bits);
+
+  return header->msgh_id == ID_GSYNC_WAIT
+         && (!MACH_PORT_VALID (header->msgh_local_port)
+             || (reply != MACH_MSG_TYPE_MAKE_SEND_ONCE && reply != MACH_MSG_TYPE_MOVE_SEND_ONCE));
+}
+
 void
 send_request (struct interposer *interposer, struct known_port *known,
               struct translation *translation)
 {
-  if (ports_kind (known) == PORT_OF_KERNEL)
+  if (ports_kind (known) == PORT_OF_KERNEL && waits_without_reply (translation->header))
+    send_nowhere (interposer, translation->header);
+  else if (ports_kind (known) == PORT_OF_KERNEL)
     send_to_kernel (interposer, known, translation);
   else
     send_to_task (interposer, known, translation->header);
