@@ -354,6 +354,13 @@ open_root (mach_port_t dotdot, const struct requester *requester, struct opened 
   return result;
 }
 
+/* Returns the host's RESULT as our own.  With MIG_NO_REPLY the caller would wait for ever.  */
+static kern_return_t
+hosts_error (kern_return_t result)
+{
+  return result == MIG_NO_REPLY ? WIRE_EIO : result;
+}
+
 /* Opens the root for a lookup.  If the other node dies during the call, a new session is tried
    once.  The caller must never hear that a server is gone: it would think of this mount's server,
    and forget the mount.  */
@@ -366,7 +373,7 @@ give_root (mach_port_t dotdot, const struct requester *requester, struct opened 
     result = open_root (dotdot, requester, opened);
   if (result == KERN_SUCCESS)
     drop (&dotdot);
-  return is_gone (result) ? WIRE_EHOSTDOWN : result;
+  return is_gone (result) ? WIRE_EHOSTDOWN : hosts_error (result);
 }
 
 /* Writes the host's file system to its disk.  The host's own translators are not asked: one of them
@@ -386,7 +393,7 @@ sync_root (int wait)
     return KERN_SUCCESS; /* everything that was written through this mount is written */
   result = file_syncfs (root, wait, 0);
   drop (&root);
-  return result;
+  return hosts_error (result);
 }
 
 /* Ends the program after fsys_goaway.  So the reply must be sent here.  */
