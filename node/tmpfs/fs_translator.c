@@ -130,6 +130,8 @@ set_active (struct node *node, const struct ids *ids, int flags, int goaway_flag
   if ((flags & HURD_FS_TRANS_EXCL) && node->translator)
     return HURD_EBUSY;
   error_t error = end_old (node, flags, goaway_flags, client);
+  if (!error) /* the node may have been promised meanwhile */
+    error = cache_break (node);
   if (!error) /* the owner may have changed meanwhile */
     error = hurd_from_errno (access_check_owner (node, ids));
   if (!error && MACH_PORT_VALID (active) && !node->translator && !ids_are_root (ids)
