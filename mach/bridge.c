@@ -254,3 +254,18 @@ bridge_create (const struct rights_config *config, uint64_t dirty_bytes_max,
   proxies_init (&bridge->proxies, bridge->set);
   return bridge_start_receiving (bridge) ? bridge : NULL;
 }
+
+bool
+bridge_keep_rights (struct bridge *bridge, uint32_t count)
+{
+  if (bridge->kept_rights + count > BRIDGE_KEPT_RIGHTS_MAX)
+    return false;
+  bridge->kept_rights += count;
+  return true;
+}
+
+void
+bridge_release_rights (struct bridge *bridge, uint32_t count)
+{
+  bridge->kept_rights -= count;
+}

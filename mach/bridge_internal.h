@@ -35,7 +35,8 @@ struct bridge
   /* Until then the receive thread waits for no memory, because a pager was slow.  */
   uint64_t wary_until;
   unsigned stranded;          /* former receive threads that still wait for a pager */
-  uint32_t touched_rights;    /* in messages that wait for their memory or the driver */
+  uint32_t touched_rights;    /* in messages that wait for their memory */
+  uint32_t kept_rights;       /* see bridge_keep_rights */
   uint64_t touched_bytes;     /* of the pages of those messages */
   uint64_t message_bytes_max; /* that the engine takes */
   mach_port_t set;            /* port set: all proxies, and `notices` */

@@ -311,19 +311,3 @@ bridge_touch_first (struct bridge *bridge, struct proxy *proxy, mach_msg_header_
   touch_elsewhere (bridge, proxy, message, prepare);
   return true;
 }
-
-/* The driver may have half of the rights that wait.  */
-bool
-bridge_keep_rights (struct bridge *bridge, uint32_t count)
-{
-  if (bridge->touched_rights + count > BRIDGE_TOUCHED_RIGHTS_MAX / 2)
-    return false;
-  bridge->touched_rights += count;
-  return true;
-}
-
-void
-bridge_release_rights (struct bridge *bridge, uint32_t count)
-{
-  bridge->touched_rights -= count;
-}

@@ -18,18 +18,19 @@
 #define BRIDGE_THREAD_RIGHTS_MAX 16   /* most rights in the body of a message that a thread sends */
 #define BRIDGE_ASKING_RIGHTS_MAX 1500 /* ... except requests for the driver's consent, together */
 #define BRIDGE_PEER_ASKING_RIGHTS_MAX \
-  1100                           /* those of one peer: a process has up to 1024 descriptors */
-#define BRIDGE_ROOM_US 20000     /* interval between tries */
-#define BRIDGE_ROOM_TRIES_MAX 64 /* messages in one round of tries */
+  1100                              /* those of one peer: a process has up to 1024 descriptors */
+#define BRIDGE_KEPT_RIGHTS_MAX 8192 /* in messages that the driver has taken */
+#define BRIDGE_ROOM_US 20000        /* interval between tries */
+#define BRIDGE_ROOM_TRIES_MAX 64    /* messages in one round of tries */
 
 /* Messages whose out-of-line memory may wait for a pager.  */
-#define BRIDGE_TOUCHERS_MAX 512         /* threads that wait for such memory */
-#define BRIDGE_TOUCHER_US 10000000      /* how long one may wait while it holds up others */
-#define BRIDGE_TOUCHER_LOOK_US 1000000  /* interval between looks for others, after that */
-#define BRIDGE_MEMORY_US 500000         /* how long one may hold up a memory object */
-#define BRIDGE_TOUCHED_RIGHTS_FEW 16    /* so many may always wait */
-#define BRIDGE_TOUCHED_RIGHTS_MAX 16384 /* most rights in all of these messages together */
-#define BRIDGE_TOUCH_US 30000           /* how long the receive thread itself waits */
+#define BRIDGE_TOUCHERS_MAX 512        /* threads that wait for such memory */
+#define BRIDGE_TOUCHER_US 10000000     /* how long one may wait while it holds up others */
+#define BRIDGE_TOUCHER_LOOK_US 1000000 /* interval between looks for others, after that */
+#define BRIDGE_MEMORY_US 500000        /* how long one may hold up a memory object */
+#define BRIDGE_TOUCHED_RIGHTS_FEW 16   /* so many may always wait */
+#define BRIDGE_TOUCHED_RIGHTS_MAX 8192 /* most rights in all of these messages together */
+#define BRIDGE_TOUCH_US 30000          /* how long the receive thread itself waits */
 #define BRIDGE_WARY_US 10000000 /* if that was too short, it waits for no memory for so long */
 #define BRIDGE_STRANDED_MAX 8   /* nor while so many former receive threads still wait */
 

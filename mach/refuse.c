@@ -7,10 +7,10 @@
 #include <stdlib.h>
 
 /* An upper limit for our own references to one name: the engine's, those of one message that is
-   being converted, those of messages that wait for their memory, and those of messages that threads
-   send.  */
+   being converted, those of messages that wait for their memory or the driver, and those of
+   messages that threads send.  */
 #define OUR_REFERENCES_MAX                                                      \
-  (WIRE_RIGHTS_MAX + BRIDGE_TOUCHED_RIGHTS_MAX                                  \
+  (WIRE_RIGHTS_MAX + BRIDGE_TOUCHED_RIGHTS_MAX + BRIDGE_KEPT_RIGHTS_MAX         \
    + (BRIDGE_CALLERS_MAX + BRIDGE_SENDERS_MAX) * (BRIDGE_THREAD_RIGHTS_MAX + 2) \
    + BRIDGE_ASKING_RIGHTS_MAX + 1000)
 #define COUNTED_REFERENCES_MAX 65534

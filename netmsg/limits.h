@@ -72,6 +72,7 @@
 #define REFUSED_PAUSE_US 500000 /* after a failure the host is not asked again for so long */
 #define EXEC_WORKERS_MAX 64     /* files of other machines that are being executed */
 #define REAUTH_WORKERS_MAX 64   /* reauthentications at the same time */
+#define REAUTH_WAITING_MAX 256  /* more that wait, for one peer's files */
 #define REAUTH_USER_MS 5000     /* how long to wait for the program; it comes at once or never */
 #define FORWARD_SENDERS_MAX 64  /* full ports with a waiting thread */
 

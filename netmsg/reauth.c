@@ -178,16 +178,28 @@ reauthenticate (struct job *job)
   free (work);
 }
 
+static bool
+is_crowded (struct service *service, const struct member *member)
+{
+  unsigned running;
+  size_t waiting;
+
+  workers_owner_status (service->reauth_workers, &member->reauthentications, &running, &waiting);
+  return waiting >= REAUTH_WAITING_MAX;
+}
+
 void
 reauth_look (void *argument, uint32_t number, const mach_msg_header_t *message)
 {
   struct service *service = argument;
   struct reauthentication *work;
+  struct member *member;
   mach_port_t rendezvous;
 
   if (message->msgh_id != IO_REAUTHENTICATE || service->forwards == NULL
       || !MACH_PORT_VALID (rendezvous = message_send_right (message, 0))
-      || (work = calloc (1, sizeof *work)) == NULL)
+      || (member = sessions_by_port (service, message->msgh_local_port)) == NULL
+      || is_crowded (service, member) || (work = calloc (1, sizeof *work)) == NULL)
     return;
   *work
       = (struct reauthentication){ { NULL, reauthenticate }, service, rendezvous, MACH_PORT_NULL };
@@ -200,7 +212,7 @@ reauth_look (void *argument, uint32_t number, const mach_msg_header_t *message)
     {
       if (duplicate_ask (service, number, message->msgh_local_port, work->reply))
         {
-          workers_submit (service->reauth_workers, &work->job);
+          workers_submit_for (service->reauth_workers, &member->reauthentications, &work->job);
           return;
         }
       drop_receive (work->reply);

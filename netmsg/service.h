@@ -52,8 +52,9 @@ struct member
   uint64_t bytes_taken, taken_at; /* see budget_exceeded */
   uint64_t runs_ours_in;          /* the session in which this machine asked it to run a program */
   struct bridge_peer threads;
-  struct job_owner lookups;    /* lookups of its root */
-  struct job_owner executions; /* of its files, by programs here */
+  struct job_owner lookups;           /* lookups of its root */
+  struct job_owner executions;        /* of its files, by programs here */
+  struct job_owner reauthentications; /* likewise */
 };
 
 /* A thread that waits for a peer's root right.  */
