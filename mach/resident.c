@@ -30,20 +30,6 @@ resident_prepare (void)
   sigaction (SIGSEGV, &action, NULL);
 }
 
-bool
-resident_needed (const mach_msg_header_t *message)
-{
-  struct wire_header header;
-  struct wire_needs needs;
-
-  wire_header_read (message, &header);
-  return header.complex
-         && wire_measure ((const uint8_t *)message + WIRE_HEADER_BYTES,
-                          message->msgh_size - WIRE_HEADER_BYTES, true, &needs)
-                == DR_OK
-         && needs.regions > 0;
-}
-
 uint64_t
 resident_bytes (const mach_msg_header_t *message)
 {
@@ -58,6 +44,12 @@ resident_bytes (const mach_msg_header_t *message)
     if (!item.is_inline && !item.ports && item.bytes > 0)
       bytes += memory_page_bytes (wire_get_address (walk.body, &item), item.bytes);
   return bytes;
+}
+
+bool
+resident_needed (const mach_msg_header_t *message)
+{
+  return resident_bytes (message) > 0;
 }
 
 /* Writes each page's own contents back to it.  This makes a copy-on-write page private.  After a

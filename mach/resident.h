@@ -13,7 +13,8 @@
    program.  */
 void resident_prepare (void);
 
-/* Returns whether a received MESSAGE has out-of-line memory.  */
+/* Returns whether a received MESSAGE has out-of-line memory, even if it exceeds the limits of
+   wire.h.  */
 bool resident_needed (const mach_msg_header_t *message);
 
 /* Returns the size of the pages that resident_touch would touch.  */

@@ -210,14 +210,11 @@ keep_reply (const mach_msg_header_t *reply, struct answers_answer *kept, void **
   const uint8_t *body = (const uint8_t *)reply + WIRE_HEADER_BYTES;
   uint32_t bytes = reply->msgh_size - WIRE_HEADER_BYTES;
   struct wire_item special;
-  struct wire_needs needs;
   uint64_t memory_bytes;
   uint32_t port = 0;
   uint8_t *to;
 
-  /* The memory of a malformed reply has not been touched (mach/resident.h).  */
   if (!is_success (reply) || bytes > FILE_ANSWER_BYTES
-      || wire_measure (body, bytes, reply->msgh_bits & MACH_MSGH_BITS_COMPLEX, &needs) != DR_OK
       || !find_special (body, bytes, reply->msgh_bits & MACH_MSGH_BITS_COMPLEX, &special))
     return false;
   memory_bytes = special.bytes > 0 && !special.is_inline ? special.bytes : 0;
@@ -276,15 +273,10 @@ read_data (const mach_msg_header_t *reply, const char **data, size_t *bytes)
 {
   const uint8_t *body = (const uint8_t *)reply + WIRE_HEADER_BYTES;
   struct wire_item item;
-  struct wire_needs needs;
 
   if (!is_success (reply))
     return reply_error (reply);
-  /* The memory of a malformed reply has not been touched (mach/resident.h).  */
-  if (wire_measure (body, reply->msgh_size - WIRE_HEADER_BYTES,
-                    reply->msgh_bits & MACH_MSGH_BITS_COMPLEX, &needs)
-          != DR_OK
-      || !message_item (reply, 1, &item) || item.ports)
+  if (!message_item (reply, 1, &item) || item.ports)
     return WIRE_EIO;
   *bytes = item.bytes;
   *data = item.is_inline ? (const char *)body + item.data_offset
