@@ -178,13 +178,22 @@ reauthenticate (struct job *job)
   free (work);
 }
 
+/* A proxy has no peer until its home node has confirmed a route.  */
+static struct job_owner *
+owner_of (struct service *service, mach_port_t file)
+{
+  struct member *member = sessions_by_port (service, file);
+
+  return member != NULL ? &member->reauthentications : &service->unrouted_reauthentications;
+}
+
 static bool
-is_crowded (struct service *service, const struct member *member)
+is_crowded (struct service *service, const struct job_owner *owner)
 {
   unsigned running;
   size_t waiting;
 
-  workers_owner_status (service->reauth_workers, &member->reauthentications, &running, &waiting);
+  workers_owner_status (service->reauth_workers, owner, &running, &waiting);
   return waiting >= REAUTH_WAITING_MAX;
 }
 
@@ -193,13 +202,13 @@ reauth_look (void *argument, uint32_t number, const mach_msg_header_t *message)
 {
   struct service *service = argument;
   struct reauthentication *work;
-  struct member *member;
+  struct job_owner *owner;
   mach_port_t rendezvous;
 
   if (message->msgh_id != IO_REAUTHENTICATE || service->forwards == NULL
       || !MACH_PORT_VALID (rendezvous = message_send_right (message, 0))
-      || (member = sessions_by_port (service, message->msgh_local_port)) == NULL
-      || is_crowded (service, member) || (work = calloc (1, sizeof *work)) == NULL)
+      || is_crowded (service, owner = owner_of (service, message->msgh_local_port))
+      || (work = calloc (1, sizeof *work)) == NULL)
     return;
   *work
       = (struct reauthentication){ { NULL, reauthenticate }, service, rendezvous, MACH_PORT_NULL };
@@ -212,7 +221,7 @@ reauth_look (void *argument, uint32_t number, const mach_msg_header_t *message)
     {
       if (duplicate_ask (service, number, message->msgh_local_port, work->reply))
         {
-          workers_submit_for (service->reauth_workers, &member->reauthentications, &work->job);
+          workers_submit_for (service->reauth_workers, owner, &work->job);
           return;
         }
       drop_receive (work->reply);

@@ -80,6 +80,7 @@ struct service
   struct workers *root_workers;
   struct programs *programs; /* of peers */
   struct workers *reauth_workers;
+  struct job_owner unrouted_reauthentications; /* of files whose peer is not known yet */
   struct workers *exec_workers;
   struct file_caches *file_caches;
   struct notices *notices; /* for the caches of peers */
