@@ -207,7 +207,8 @@ pose_as_file (void *port)
   return NULL;
 }
 
-/* The exec server keeps the image of an old file.  Whoever starts a program can read it.  */
+/* The exec server keeps the image of an old file.  A caller can read the image from the new
+   task.  */
 static void
 test_private_program (void)
 {

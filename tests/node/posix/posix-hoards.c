@@ -20,6 +20,7 @@
 #include "core/place/place.h"
 #include "check.h"
 #include "silent.h"
+#include "tasks.h"
 
 enum {
   MEGABYTE = 1 << 20,
@@ -29,12 +30,6 @@ enum {
   RIGHTS_OF_MESSAGE = 64,
   CONNECTIONS = 140, /* more than the longest backlog */
   PIPE_BYTES = 1 << 16,
-  PROGRAMS = 600,     /* more than wait for their arguments at a time */
-  LONG_PROGRAMS = 40, /* the same, with a megabyte of arguments each */
-  TASK_CREATE = 2007,
-  VM_ALLOCATE = 2021,
-  THREAD_CREATE = 2061,
-  VM_MAP = 2089,
   IO_READ = 21001,
   IO_SELECT = 21012,
   IO_DUPLICATE = 21016,
@@ -46,24 +41,7 @@ enum {
 static char data[MEGABYTE];
 static mach_port_t rights[REFERENCES];
 
-/* Returns the task of the newest process whose program has NAME in its path.  */
-static task_t
-task_of (const char *name)
-{
-  pid_t *pids = NULL, newest = -1;
-  unsigned count = 0;
-  task_t task = MACH_PORT_NULL;
-  string_t path;
-
-  proc_getallpids (getproc (), &pids, &count);
-  for (unsigned i = 0; i < count; i++)
-    if (pids[i] > newest && !proc_get_exe (getproc (), pids[i], path) && strstr (path, name))
-      newest = pids[i];
-  proc_pid2task (getproc (), newest, &task);
-  return task;
-}
-
-/* Returns the bytes of that task's address space.  */
+/* Returns the bytes of the address space of task_of (NAME).  */
 static long
 bytes_of (const char *name)
 {
@@ -208,96 +186,6 @@ test_exec (void)
                                0, NULL, 0, NULL, 0, NULL, 0);
 
   check (error == HURD_ETOOMANYREFS, "so does exec", "error %#x", error);
-}
-
-/* Serves PORT as a task whose children never run.  It keeps their bootstrap ports.  */
-static void *
-pose_as_task (void *port)
-{
-  struct message request;
-
-  while (receive ((long)port, &request, SILENT_LIMIT_MS))
-    {
-      mach_msg_id_t id = request.head.msgh_id;
-      bool creates = id == TASK_CREATE || id == THREAD_CREATE;
-      struct
-      {
-        mig_reply_header_t head;
-        mach_msg_type_t type;
-        long result;
-      } reply
-          = { .type = { .msgt_name = creates ? MACH_MSG_TYPE_COPY_SEND : MACH_MSG_TYPE_INTEGER_64,
-                        .msgt_size = 64,
-                        .msgt_number = 1,
-                        .msgt_inline = TRUE },
-              .result = (long)port };
-
-      mig_reply_setup (&request.head, &reply.head.Head);
-      reply.head.Head.msgh_bits |= creates ? MACH_MSGH_BITS_COMPLEX : 0;
-      reply.head.RetCode = 0;
-      mach_msg (&reply.head.Head, MACH_SEND_MSG,
-                creates || id == VM_ALLOCATE || id == VM_MAP ? sizeof reply : sizeof reply.head, 0,
-                MACH_PORT_NULL, 0, MACH_PORT_NULL);
-    }
-  return NULL;
-}
-
-/* Starts a program in place of TASK, with BYTES of ARGUMENTS and FD as its only descriptor.  */
-static int
-exec_in (mach_port_t task, const char *arguments, size_t bytes, mach_port_t fd)
-{
-  static const string_t path = "/bin/true";
-  static mach_port_t server, file;
-
-  if (!server)
-    {
-      server = file_name_lookup ("/servers/exec", 0, 0);
-      file = file_name_lookup (path, O_READ, 0);
-    }
-  return exec_exec_paths (server, file, MACH_MSG_TYPE_COPY_SEND, task, EXEC_NEWTASK, path, path,
-                          arguments, bytes, "", 0, &fd, MACH_MSG_TYPE_COPY_SEND, 1, NULL,
-                          MACH_MSG_TYPE_COPY_SEND, 0, NULL, 0, NULL, 0, NULL, 0);
-}
-
-/* Returns the most references that TASK has to one send right.  */
-static unsigned
-most_references (task_t task)
-{
-  mach_port_t *names = NULL;
-  mach_port_type_t *types = NULL;
-  unsigned count = 0, type_count = 0, references, most = 0;
-
-  mach_port_names (task, &names, &count, &types, &type_count);
-  for (unsigned i = 0; i < count; i++)
-    if (!mach_port_get_refs (task, names[i], MACH_PORT_RIGHT_SEND, &references)
-        && references > most)
-      most = references;
-  return most;
-}
-
-/* The programs never ask for their arguments.  */
-static void
-test_waiting_programs (void)
-{
-  static char too_long[4 * MEGABYTE];
-  mach_port_t task = silent_port (), fd = silent_port ();
-  int error = 0;
-
-  start_thread (pose_as_task, (void *)(long)task);
-  for (int i = 0; i < PROGRAMS && !error; i++)
-    error = exec_in (task, "", 0, fd);
-  unsigned most = most_references (task_of ("/hurd/exec"));
-  check (!error && most > 0 && most < PROGRAMS, "exec keeps the descriptors of few programs",
-         "error %#x, %u references", error, most);
-  error = exec_in (task, too_long, sizeof too_long, MACH_PORT_NULL);
-  check (error == HURD_E2BIG, "exec limits the arguments of one program", "error %#x", error);
-  for (int i = 0; i < LONG_PROGRAMS; i++)
-    exec_in (task, data, sizeof data, MACH_PORT_NULL);
-  for (int ms = 0; (error = exec_in (task, data, sizeof data, MACH_PORT_NULL)) == HURD_ENOMEM
-                   && ms < SILENT_LIMIT_MS / 2;
-       ms += SILENT_LOOK_MS)
-    usleep (SILENT_LOOK_MS * 1000);
-  check (!error, "... and drops old arguments for new ones", "error %#x", error);
 }
 
 static void
@@ -611,6 +499,5 @@ main (void)
   test_half_for_root ();
   test_network ();
   test_network_opens ();
-  test_waiting_programs ();
   return check_result ("posix-hoards");
 }
