@@ -27,7 +27,7 @@ equal "reads that ask for more than node 1 has memory wait for their turn" '250 
 
 tmpfs_kib() { on 1 'ps' | awk '/hurd\/tmpfs/ { print $5 }'; }
 before=$(tmpfs_kib)
-on 1 'dd if=/dev/urandom of=/dev/null bs=1M count=100 2>/dev/null'
+on 1 'dd if=/dev/urandom of=/dev/null bs=1M count=100 2>&1' | grep -q '^0+100 records in' || bail_out "node 1 reads in short pieces"
 passes "short answers to long reads leave no memory behind" test "$(tmpfs_kib)" -lt $((before + 3000))
 
 # Node 2 changes a page, and keeps it until its session ends.

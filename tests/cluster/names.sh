@@ -57,7 +57,8 @@ equal "a node without a program is a file again" '' "$(on 2 'settrans /bad && ca
 passes "a program that has run does not keep its file system" on 2 'settrans -ac /own /hurd/tmpfs && cp /bin/busybox /own/true
 	sleep 3; /own/true && settrans -g /own && test ! -e /own/true'
 equal "a descriptor whose server has died keeps its number in the next program" node2 \
-	"$(on 2 'settrans -ac /own /hurd/tmpfs; (settrans -fg /own; tee /tmp/copy </etc/hostname) >/own/log 2>/dev/null; cat /tmp/copy')"
+	"$(on 2 'settrans -ac /own /hurd/tmpfs && (settrans -fg /own && tee /tmp/copy </etc/hostname) >/own/log 2>/dev/null
+		cat /tmp/copy')"
 contains "another user may not name a program" 'not permitted|denied' \
 	"$(on 1 "sed -i 's/ user=root/ user=1000/' /etc/netmsg/authorized_peers; netmsg stop; netmsg -s /; chmod 777 /tmp"
 	   on 2 'netmsg stop; settrans -fg /m; settrans -ac /m netmsg node1; settrans -c /m/tmp/own /bin/true 2>&1')"
