@@ -3,7 +3,7 @@
    not fit for two reasons.  They could wait for ever, because a control port may be a proxy whose
    machine is silent, or belong to a program that only pretends to be a kernel.  And the reply right
    here is a send right to the memory object, not a send-once right.  So a remote kernel's replies
-   take the same route as its other messages, and keep the order on which the engine relies.  */
+   take the same route as its other messages, and keep the order on which core/pages relies.  */
 #ifndef DR_MACH_KERNEL_MESSAGE_H
 #define DR_MACH_KERNEL_MESSAGE_H
 
@@ -23,7 +23,8 @@ struct kernel_message
   vm_size_t memory_bytes;
 };
 
-/* These build a message.  REPLY_TO is a send right that the caller keeps, or MACH_PORT_NULL.  */
+/* These build a message.  The caller keeps its send rights CONTROL and REPLY_TO; REPLY_TO may be
+   MACH_PORT_NULL.  With DEALLOC the message owns DATA, whether it is sent or not.  */
 void message_ready (struct kernel_message *m, mach_port_t control, bool may_cache,
                     int copy_strategy);
 void message_supply (struct kernel_message *m, mach_port_t control, uint64_t offset,

@@ -10,8 +10,8 @@
        for one port                            1024                    session closed
      bytes in the link's queue to it           1 share                 its requests wait
      bytes that its reads ask for, until the   1 share each for short, its further reads of that
-       answer is sent, or 2 s without one      medium and long reads   length wait, and what
-                                                                       follows them to their ports
+       answer is sent, or 2 s without one      medium and long reads   length wait, and later
+                                                                       messages to the same ports
      answers, pages and notices that it does   2 shares for 10 s,      session closed
        not take                                4 shares
      dirty or precious pages of its objects    4/3 shares, all peers   they are returned to it
