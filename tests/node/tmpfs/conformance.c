@@ -49,9 +49,9 @@ main (int argc, char **argv)
   test_translators ();
   test_locks ();
   test_false_descriptors ();
+  test_idle_conch (); /* before the crowd, whose requests keep the threads busy for a while */
   test_crowd ();
   test_greedy_user ();
-  test_idle_conch ();
   test_limits ();
   test_leaks ();
   fsys_goaway (control, HURD_FSYS_GOAWAY_FORCE);

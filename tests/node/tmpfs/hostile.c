@@ -142,7 +142,8 @@ test_idle_conch (void)
       result = mach_msg (&answer.reply.Head, MACH_RCV_MSG | MACH_RCV_TIMEOUT, 0, sizeof answer,
                          replies, LOOK_MS, MACH_PORT_NULL);
     }
-  CHECK_OK ("an idle holder loses the conch while another file is busy", result);
+  CHECK_OK ("an idle holder loses the conch while another file is busy",
+            result != MACH_MSG_SUCCESS ? result : answer.reply.RetCode);
   io_release_conch (other);
   check_equal ("... and cannot add a second piece", io_write (idle, "x", 1, -1, &amount),
                HURD_ENOLCK);
