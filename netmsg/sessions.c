@@ -241,7 +241,6 @@ driver_connect (void *argument, const struct rights_key *key, const struct right
   struct service *service = argument;
   struct member *member = sessions_by_key (service, key);
   struct link_address to = { .bytes = address->bytes };
-  struct link_status status;
 
   if (member == NULL || member->link == NULL)
     {
@@ -249,12 +248,8 @@ driver_connect (void *argument, const struct rights_key *key, const struct right
       rights_connect_failed (bridge_rights (service->bridge), bridge_now (), key);
       return;
     }
-  link_peer_status (member->link, &status);
-  if (status.address.bytes == 0 && address->bytes != 0)
-    {
-      memcpy (to.data, address->data, sizeof to.data);
-      link_peer_address (member->link, &to);
-    }
+  memcpy (to.data, address->data, sizeof to.data);
+  link_peer_hint (member->link, &to);
   sessions_connect (service, member);
   if (member->session == 0 && !member->connecting)
     rights_connect_failed (bridge_rights (service->bridge), bridge_now (), key);

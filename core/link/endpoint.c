@@ -194,6 +194,15 @@ link_peer_address (struct link_peer *p, const struct link_address *address)
 }
 
 void
+link_peer_hint (struct link_peer *p, const struct link_address *address)
+{
+  if (p->address.bytes != 0 || p->session)
+    return;
+  p->address = *address;
+  p->learnt = true;
+}
+
+void
 link_peer_raise (struct link_peer *p, uint32_t most)
 {
   dr_assert (most <= LINK_DATAGRAM_BYTES_MAX);

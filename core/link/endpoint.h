@@ -47,7 +47,7 @@ struct link_peer
   uint8_t shared[NOISE_KEY_BYTES]; /* of both static keys */
   uint8_t mac1_key[GUARD_KEY_BYTES], cookie_key[GUARD_KEY_BYTES];
   struct link_address address; /* where to connect to */
-  bool learnt;                 /* ... which is where the last session was */
+  bool learnt;                 /* ... from a hint or the peer's initiation; it serves once */
   bool preferred;              /* in a tie our initiation counts */
 
   struct session *session; /* alive */

@@ -159,6 +159,12 @@ void link_peer_remove (struct link *link, struct link_peer *peer, uint64_t now);
 /* Sets the address for link_connect.  A session that is up stays at its own address.  */
 void link_peer_address (struct link_peer *peer, const struct link_address *address);
 
+/* Sets an address that a third node has told, if the peer has no address and no session.  It serves
+   one link_connect, whether that succeeds or fails.  So does the address from which a peer began a
+   session, which replaces a hint.  Only an address from link_peer_add or link_peer_address
+   stays.  */
+void link_peer_hint (struct link_peer *peer, const struct link_address *address);
+
 /* Lets the datagrams of the peer's session have up to MOST bytes.  This is for a route that loses
    no fragments, such as one within the machine, and both endpoints must do it.  A long datagram is
    announced: it comes only while its receiver has a part of a message, which came in a datagram of

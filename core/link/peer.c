@@ -111,6 +111,14 @@ peer_end_session (struct link_peer *p, enum link_down why, bool tell, bool fault
   peer_event (p);
 }
 
+/* A third node can have chosen a learnt address, so one attempt uses it up.  */
+static void
+forget_learnt_address (struct link_peer *p)
+{
+  if (p->learnt)
+    p->address.bytes = 0;
+}
+
 void
 peer_install (struct link_peer *p, struct session *s)
 {
@@ -119,7 +127,8 @@ peer_install (struct link_peer *p, struct session *s)
   p->session = s;
   p->failed = false;
   p->wanted = false;
-  if (p->learnt || p->address.bytes == 0)
+  forget_learnt_address (p);
+  if (p->address.bytes == 0 && !s->current.initiator)
     {
       p->address = s->address;
       p->learnt = true;
@@ -295,6 +304,7 @@ peer_take_event (struct link_peer *p, struct link_event *e)
     {
       e->kind = LINK_FAILED;
       p->failed = p->owed = false;
+      forget_learnt_address (p);
       return true;
     }
   struct session *s = p->session;

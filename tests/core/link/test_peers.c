@@ -325,6 +325,42 @@ peers_come_and_go (void **state)
   world_free (&w);
 }
 
+/* Node 0 has no address for node 1, and third nodes tell it one.  */
+static void
+hints_serve_once (void **state)
+{
+  static const struct link_address wrong = { 6, { 9, 9, 9, 9, 9, 9 } };
+  struct world w;
+  world_init (&w, 31, 2, world_quick);
+  struct link *link = w.node[0].link;
+  struct link_peer *peer = w.node[0].peer[1];
+  /* A hint does not replace the caller's address.  */
+  link_peer_hint (peer, &wrong);
+  world_connect (&w, 0, 1);
+  link_close (link, peer, false, w.now);
+  world_run (&w, w.now + S, NULL);
+  /* After a wrong hint has failed, the next one counts.  */
+  link_peer_address (peer, NULL);
+  link_peer_hint (peer, &wrong);
+  assert_int_equal (link_connect (link, peer, w.now), DR_OK);
+  world_run (&w, w.now + 11 * S, NULL);
+  assert_int_equal (w.node[0].failures[1], 1);
+  link_peer_hint (peer, &w.node[1].address);
+  world_connect (&w, 0, 1);
+  /* A hint that has worked can be a forwarder's address, so it is forgotten too.  */
+  link_close (link, peer, false, w.now);
+  world_run (&w, w.now + S, NULL);
+  assert_int_equal (link_connect (link, peer, w.now), DR_INVALID);
+  /* A session that the peer begins replaces a hint, and no hint replaces its address.  */
+  link_peer_hint (peer, &wrong);
+  world_connect (&w, 1, 0);
+  link_close (link, peer, false, w.now);
+  world_run (&w, w.now + S, NULL);
+  link_peer_hint (peer, &wrong);
+  world_connect (&w, 0, 1);
+  world_free (&w);
+}
+
 int
 main (void)
 {
@@ -339,6 +375,7 @@ main (void)
     cmocka_unit_test (buffers_of_the_user),
     cmocka_unit_test (full_mesh),
     cmocka_unit_test (peers_come_and_go),
+    cmocka_unit_test (hints_serve_once),
   };
   return cmocka_run_group_tests (tests, NULL, NULL);
 }
