@@ -70,6 +70,7 @@ create_link (struct service *service, uint64_t epoch, struct complaint *complain
   link_config_default (&config);
   memcpy (config.secret_key, service->keys.secret, sizeof config.secret_key);
   config.epoch = epoch;
+  config.address_host_offset = NET_ADDRESS_HOST_OFFSET;
   budget_of_link (&config);
   config.message_bytes_max += RIGHTS_HEAD_BYTES_MAX;
   config.datagram_bytes = service->unfragmented ? NET_DATAGRAM_BYTES_FIRST : NET_DATAGRAM_BYTES;

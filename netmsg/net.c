@@ -48,7 +48,7 @@ address_pack (const struct sockaddr_in *from, struct link_address *to)
   *to = (struct link_address){ .bytes = ADDRESS_BYTES };
   to->data[0] = ADDRESS_VERSION;
   memcpy (to->data + 1, &from->sin_port, 2);
-  memcpy (to->data + 3, &from->sin_addr, 4);
+  memcpy (to->data + NET_ADDRESS_HOST_OFFSET, &from->sin_addr, 4);
 }
 
 static bool
@@ -58,7 +58,7 @@ address_unpack (const struct link_address *from, struct sockaddr_in *to)
     return false;
   *to = (struct sockaddr_in){ .sin_family = AF_INET };
   memcpy (&to->sin_port, from->data + 1, 2);
-  memcpy (&to->sin_addr, from->data + 3, 4);
+  memcpy (&to->sin_addr, from->data + NET_ADDRESS_HOST_OFFSET, 4);
   return true;
 }
 

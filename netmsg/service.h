@@ -120,6 +120,9 @@ struct service
 
 /* --- net.c: datagrams and time --- */
 
+/* Where the IPv4 address begins in a link address.  */
+#define NET_ADDRESS_HOST_OFFSET 3
+
 /* Opens the UDP socket.  False: COMPLAINT has the reason.  */
 bool net_open (struct service *service, struct complaint *complaint);
 /* Starts the threads that receive, and that wait for deadlines.  False: there is no thread.  */

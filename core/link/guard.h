@@ -22,6 +22,12 @@ struct bucket
 };
 bool bucket_take (struct bucket *b, uint64_t now, uint32_t per_second, uint32_t burst);
 
+/* The rates of the hosts whose addresses have one hash value.  */
+struct guard_host
+{
+  struct bucket handshakes, replies;
+};
+
 struct guard
 {
   uint8_t mac1_key[GUARD_KEY_BYTES]; /* of our own public key */
@@ -31,7 +37,7 @@ struct guard
   struct bucket all;  /* without cookies */
   struct bucket most; /* with them */
   struct bucket replies;
-  struct bucket address[LINK_ADDRESS_BUCKETS];
+  struct guard_host host[LINK_ADDRESS_BUCKETS];
 };
 
 void guard_mac (uint8_t out[PACKET_MAC_BYTES], const uint8_t key[GUARD_KEY_BYTES], const void *data,

@@ -121,6 +121,9 @@ struct link_config
   uint64_t ack_delay_us;    /* longest delay of an acknowledgement */
   /* Handshakes per second that are answered without asking for cookies.  */
   uint32_t handshakes_per_second;
+  /* The bytes of an address from this offset on name its host.  All addresses of a host share one
+     limit for handshakes.  */
+  uint8_t address_host_offset;
   /* If it has functions, the endpoint offers AES-256-GCM to its peers.  */
   struct link_aes aes;
 };
@@ -128,7 +131,7 @@ struct link_config
 /* Sets every field but secret_key, epoch and random to its default: 64 peers (more cost nothing),
    1452-byte datagrams, 1 GiB messages, 64 MiB assembly, send queue 64 MiB / 65536 messages, window
    4 MiB, connect 10 s, dead 10 s, rekey 120 s / 2^20 datagrams, ack delay 15 ms, 50 handshakes per
-   second, no AES.  The three others become zero.  */
+   second, each address a host, no AES.  The three others become zero.  */
 void link_config_default (struct link_config *config);
 
 /* Creates an endpoint in *LINK, which the caller ends with link_destroy.  ALLOC is copied.  It must

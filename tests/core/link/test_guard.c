@@ -135,6 +135,46 @@ hard_bounds (void **state)
   assert_int_equal (replies, LINK_COOKIES_PER_SECOND);
 }
 
+/* One host sends 5,000 initiations a second from a hundred ports, with or without cookies.  Another
+   host still gets a cookie and a handshake whenever it asks.  */
+static void
+flood_from_one_host (bool with_cookies)
+{
+  enum { PORTS = 100 };
+  static uint8_t flood[PORTS][INITIATION_BYTES];
+  struct link_address stranger = address (1), peer = address (2);
+  struct guard g;
+  begin (&g);
+  config.address_host_offset = 1; /* the first byte is the port */
+  memset (flood, 0, sizeof flood);
+  for (stranger.data[0] = 0; with_cookies && stranger.data[0] < PORTS; stranger.data[0]++)
+    cookie_for (&g, &stranger, flood[stranger.data[0]]);
+  for (unsigned i = 1; i <= 15000; i++)
+    {
+      uint8_t initiation[INITIATION_BYTES] = { 0 };
+      uint64_t now = 2 * S + i * 200;
+      stranger.data[0] = i % PORTS;
+      admit (&g, now, &stranger, flood[i % PORTS]);
+      if (i % 1130 != 0)
+        continue;
+      assert_int_equal (admit (&g, now, &peer, initiation), GUARD_COOKIE);
+      cookie_for (&g, &peer, initiation);
+      assert_int_equal (admit (&g, now, &peer, initiation), GUARD_WORK);
+    }
+}
+
+static void
+one_host_leaves_cookies (void **state)
+{
+  flood_from_one_host (false);
+}
+
+static void
+one_host_leaves_handshakes (void **state)
+{
+  flood_from_one_host (true);
+}
+
 int
 main (void)
 {
@@ -142,6 +182,8 @@ main (void)
     cmocka_unit_test (buckets),
     cmocka_unit_test (under_load),
     cmocka_unit_test (hard_bounds),
+    cmocka_unit_test (one_host_leaves_cookies),
+    cmocka_unit_test (one_host_leaves_handshakes),
   };
   return cmocka_run_group_tests (tests, NULL, NULL);
 }
