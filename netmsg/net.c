@@ -264,7 +264,7 @@ send_batch (struct service *service, const struct batch *batch)
 }
 
 /* The driver's `flush`.  One thread sends at a time, also the datagrams that others make ready
-   meanwhile.  */
+   meanwhile.  A long stream must not hold the timer thread: its next turn sends the rest.  */
 void
 net_flush (void *argument)
 {
@@ -280,6 +280,9 @@ net_flush (void *argument)
           bridge_unlock (service->bridge);
           send_batch (service, &batch);
           bridge_lock (service->bridge);
+          service->unsent = service->turn_ends != 0 && bridge_now () >= service->turn_ends;
+          if (service->unsent)
+            break;
         }
       service->sending = false;
     }
@@ -508,6 +511,7 @@ timer_thread (void *argument)
 
       if (now > service->timer_deadline && now - service->timer_deadline > TIMER_LATE_US)
         catch_up (service, inbox);
+      service->turn_ends = now + TIMER_BUSY_US;
       link_tick (service->link, now);
       bridge_tick (service->bridge);
       sessions_check_budgets (service);
@@ -515,6 +519,13 @@ timer_thread (void *argument)
       /* bridge_settle may bring the next deadline nearer, which must not signal this thread */
       service->timer_deadline = 0;
       bridge_settle (service->bridge);
+      if (service->unsent)
+        {
+          service->unsent = false;
+          service->timer_deadline = service->turn_ends;
+          continue;
+        }
+      service->turn_ends = 0;
       service->timer_deadline = next_turn (service);
       bridge_sleep (service->bridge, &service->timer, service->timer_deadline);
     }

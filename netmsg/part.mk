@@ -9,7 +9,7 @@ $(B)/host/netmsg: netmsg/main.c $(NETMSG_CONFIG_SOURCES) $(NETMSG_CONFIG_HEADERS
 	$(CC) -std=gnu11 -O2 -g $(WARN) -I. -DNETMSG_KEYS_ONLY -o $@ $(filter %.c,$^) -lsodium
 
 .PHONY: host-tests
-host-tests: $(B)/host/tests/netmsg_config $(B)/host/tests/netmsg_file_writes
+host-tests: $(B)/host/tests/netmsg_config $(B)/host/tests/netmsg_file_writes $(B)/host/tests/netmsg_timer
 
 $(B)/host/tests/netmsg_config: tests/netmsg/config.c $(NETMSG_CONFIG_SOURCES) $(NETMSG_CONFIG_HEADERS) netmsg/part.mk
 	mkdir -p $(@D)
@@ -22,6 +22,13 @@ $(B)/host/tests/netmsg_file_writes: tests/netmsg/file_writes.c $(patsubst %,netm
 	mkdir -p $(@D)
 	$(CC) -std=gnu11 -O1 -g -fsanitize=address,undefined -I. $(fuzz_mach_flags) -ffunction-sections -Wl,--gc-sections \
 		-o $@ $(filter %.c,$^) -lcmocka
+
+# The test never reaches the network server, so those calls stay unresolved. The timer thread never frees its memory.
+$(B)/host/tests/netmsg_timer: tests/netmsg/timer.c netmsg/net.c core/base/status.c $(wildcard core/*/*.h mach/*.h netmsg/*.h) \
+		$(MIG_READY) netmsg/part.mk
+	mkdir -p $(@D)
+	$(CC) -std=gnu11 -O1 -g -fsanitize=undefined -I. $(fuzz_mach_flags) -no-pie -Wl,--unresolved-symbols=ignore-all \
+		-o $@ $< core/base/status.c -lcmocka -lpthread
 
 # ---- the node's netmsg: the engines, the layer over mach_msg, and the program
 netmsg_sources := $(wildcard core/base/*.c core/cache/answers.c core/cache/loan.c core/wire/*.c core/rights/*.c core/link/*.c mach/*.c netmsg/*.c) \

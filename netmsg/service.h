@@ -107,6 +107,8 @@ struct service
 
   uint64_t budgets_at;     /* when to check budgets again */
   uint64_t timer_deadline; /* when the timer thread will wake */
+  uint64_t turn_ends;      /* when it must stop sending, to tick again; 0: it sleeps */
+  bool unsent;             /* sending was stopped so, and it must not sleep */
   bool busy;               /* datagrams came since the timer thread last ran */
   pthread_cond_t timer;
   pthread_cond_t changed; /* signalled for sessions and roots */
@@ -131,7 +133,7 @@ bool net_start (struct service *service);
    may be longer.  */
 void net_session_up (struct service *service, struct link_peer *peer,
                      const struct link_address *address);
-/* Sends all datagrams that are ready.  It is the driver's `flush`; see mach/bridge.h.  */
+/* Sends all datagrams that are ready, or leaves some to the running timer thread.  It is the driver's `flush`; see mach/bridge.h.  */
 void net_flush (void *service);
 /* Looks up PEER's address, which may take long.  PORT is the port if its line has none.  False:
    COMPLAINT has the reason.  */

@@ -1,0 +1,117 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests that the timer thread keeps time while it sends.  The test stands in for the link, the
+   bridge and the clock.  */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <cmocka.h>
+
+#include "netmsg/net.c"
+
+enum { DATAGRAMS = 10000, DATAGRAM_US = 100 };
+
+static uint8_t output[DATAGRAM_BYTES_MAX];
+static struct service service = { .output = output };
+static uint64_t now = 1, ticked_at = 1, longest_gap_us;
+static unsigned sent;
+
+/* --- The surroundings --- */
+
+uint64_t
+bridge_now (void)
+{
+  return now;
+}
+void
+bridge_enter (struct bridge *bridge)
+{
+}
+void
+bridge_lock (struct bridge *bridge)
+{
+}
+void
+bridge_unlock (struct bridge *bridge)
+{
+}
+void
+bridge_tick (struct bridge *bridge)
+{
+}
+void
+bridge_settle (struct bridge *bridge)
+{
+  net_flush (&service);
+}
+uint64_t
+bridge_deadline (const struct bridge *bridge)
+{
+  return UINT64_MAX;
+}
+
+/* The test ends when the timer first sleeps.  */
+bool
+bridge_sleep (struct bridge *bridge, pthread_cond_t *condition, uint64_t deadline_us)
+{
+  pthread_exit (NULL);
+}
+
+void
+sessions_retry_held (struct service *all)
+{
+}
+void
+sessions_check_budgets (struct service *all)
+{
+}
+void
+sessions_handle_events (struct service *all)
+{
+}
+uint64_t
+link_deadline (const struct link *link)
+{
+  return LINK_NEVER;
+}
+void
+link_tick (struct link *link, uint64_t time)
+{
+  ticked_at = time;
+}
+
+/* A stream of datagrams without an address, so that none reaches a socket.  */
+size_t
+link_output (struct link *link, uint64_t time, void *buffer, size_t capacity,
+             struct link_address *to)
+{
+  if (sent == DATAGRAMS)
+    return 0;
+  sent++;
+  now += DATAGRAM_US;
+  if (now - ticked_at > longest_gap_us)
+    longest_gap_us = now - ticked_at;
+  to->bytes = 0;
+  return NET_DATAGRAM_BYTES;
+}
+
+/* --- The test --- */
+
+static void
+ticks_during_a_stream (void **state)
+{
+  pthread_t timer;
+
+  assert_int_equal (pthread_create (&timer, NULL, timer_thread, &service), 0);
+  assert_int_equal (pthread_join (timer, NULL), 0);
+  assert_int_equal (sent, DATAGRAMS);
+  assert_in_range (longest_gap_us, 1, TIMER_BUSY_US + DATAGRAM_US);
+}
+
+int
+main (void)
+{
+  const struct CMUnitTest tests[] = { cmocka_unit_test (ticks_during_a_stream) };
+
+  return cmocka_run_group_tests (tests, NULL, NULL);
+}
