@@ -6,6 +6,7 @@
 #include <lwip/etharp.h>
 #include <lwip/netif.h>
 #include <lwip/pbuf.h>
+#include <lwip/prot/ip4.h>
 #include <netif/ethernet.h>
 
 /* A card's buffer that is lent to lwIP.  */
@@ -106,10 +107,27 @@ copy (struct ethernet *ethernet, const struct nic_frame *frame)
   return packet;
 }
 
+/* Returns whether FRAME claims to come from this machine.  A forged segment could make both ends of
+   a local connection answer each other for ever, inside one call of lwIP.  */
+static bool
+poses_as_us (const struct ethernet *ethernet, const struct nic_frame *frame)
+{
+  const struct eth_hdr *header = frame->data;
+  const struct ip_hdr *ip = (const struct ip_hdr *)(header + 1);
+  return frame->length >= SIZEOF_ETH_HDR + IP_HLEN && header->type == PP_HTONS (ETHTYPE_IP)
+         && (ip->src.addr == netif_ip4_addr (&ethernet->netif)->addr
+             || ip4_addr_isloopback (&ip->src));
+}
+
 static void
 receive (void *context, const struct nic_frame *frame)
 {
   struct ethernet *ethernet = context;
+  if (poses_as_us (ethernet, frame))
+    {
+      nic_give_back (ethernet->nic, frame->buffer);
+      return;
+    }
   bool plenty = nic_spare_buffers (ethernet->nic) >= ethernet_copy_below_buffers;
   struct pbuf *packet = plenty ? lend (ethernet, frame) : copy (ethernet, frame);
   if (packet && ethernet->netif.input (packet, &ethernet->netif) != ERR_OK)
