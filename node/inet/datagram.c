@@ -23,6 +23,7 @@ arrived (struct socket *socket, struct pbuf *data, const ip_addr_t *from, u16_t 
       = socket->input.bytes + (size_t)socket->input.count * socket_datagram_overhead_bytes;
   struct packet packet = { .pbuf = data, .ip = ip_2_ip4 (from)->addr, .port = lwip_htons (port) };
   if (socket->input_shut || (waiting > socket_scarce_bytes_max && port_memory_is_scarce ())
+      || (socket->restricted && port_memory_is_reserved ())
       || waiting + data->tot_len + socket_datagram_overhead_bytes > limit_for (socket, &packet)
       || !packet_queue_add (&socket->input, packet))
     {

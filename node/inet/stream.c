@@ -52,7 +52,9 @@ received (void *argument, struct tcp_pcb *connection, struct pbuf *data, err_t e
     }
   size_t waiting
       = socket->input.bytes + (size_t)socket->input.count * socket_datagram_overhead_bytes;
+  /* An empty socket always takes data.  Otherwise full send queues could never drain.  */
   if ((waiting > socket_scarce_bytes_max && port_memory_is_scarce ())
+      || (waiting > 0 && socket->restricted && port_memory_is_reserved ())
       || !packet_queue_add (&socket->input, (struct packet){ .pbuf = data }))
     return ERR_MEM; /* lwIP keeps the data and offers it again */
   socket_wake_later (socket);
@@ -276,16 +278,19 @@ stream_shutdown (struct socket *socket)
 
 /* While memory is scarce, a connection gets more only when its queue is empty.  */
 static bool
-takes_more (const struct tcp_pcb *tcp)
+takes_more (const struct socket *socket)
 {
-  return !tcp_sndqueuelen (tcp) || !port_memory_is_scarce ();
+  if (socket->restricted && port_memory_is_reserved ())
+    return false;
+  return !tcp_sndqueuelen (socket->tcp) || !port_memory_is_scarce ();
 }
 
 /* Gives lwIP the next piece of the data.  False: there is no room now.  */
 static bool
-give_piece (struct tcp_pcb *tcp, struct operation *operation)
+give_piece (struct socket *socket, struct operation *operation)
 {
-  if (!takes_more (tcp))
+  struct tcp_pcb *tcp = socket->tcp;
+  if (!takes_more (socket))
     return false;
   size_t left = operation->length - operation->done, room = tcp_sndbuf (tcp);
   size_t piece = left < room ? left : room;
@@ -313,7 +318,7 @@ stream_try_send (struct socket *socket, struct operation *operation)
   if (socket->state != socket_connected)
     return HURD_EPIPE;
   size_t before = operation->done;
-  while (operation->done < operation->length && give_piece (socket->tcp, operation))
+  while (operation->done < operation->length && give_piece (socket, operation))
     ;
   if (operation->done > before)
     tcp_output (socket->tcp);
@@ -336,7 +341,7 @@ bool
 stream_writable (const struct socket *socket)
 {
   if (socket->state == socket_connected)
-    return takes_more (socket->tcp) && tcp_sndbuf (socket->tcp) > TCP_SNDLOWAT
+    return takes_more (socket) && tcp_sndbuf (socket->tcp) > TCP_SNDLOWAT
            && tcp_sndqueuelen (socket->tcp) < TCP_SNDQUEUELOWAT;
   return socket->state == socket_ended || socket->state == socket_unconnected;
 }

@@ -15,6 +15,12 @@ port_memory_is_scarce (void)
 {
   return port_memory_used () > port_memory_limit_bytes / 2;
 }
+/* Then the rest is for root's sockets.  */
+static inline int
+port_memory_is_reserved (void)
+{
+  return port_memory_used () > port_memory_limit_bytes / 4 * 3;
+}
 uint64_t port_milliseconds (void); /* monotonic */
 
 #endif

@@ -120,12 +120,98 @@ the_card_cannot_pose_as_this_machine (void **state)
   assert_false (frame_arrives (ethernet, IP (127, 1, 2, 3), OWN_IP));
 }
 
+/* ---- memory ---- */
+
+enum { datagram_bytes = 60000, root_bytes_min = 4 << 20 };
+
+static const char bytes[TCP_SND_BUF];
+
+static struct place
+place_of (const struct socket *socket)
+{
+  return (struct place){ LOOPBACK_IP, socket_local (socket).port };
+}
+
+static void
+send_to (struct socket *from, const struct socket *to)
+{
+  struct operation send
+      = { .to = place_of (to), .has_to = true, .data = bytes, .length = datagram_bytes };
+  datagram_send (from, &send);
+  netif_poll_all ();
+}
+
+/* Checks that root can still work, and closes all sockets.  */
+static void
+check_room_for_root (void)
+{
+  struct socket *own = open_bound (socket_datagram, false);
+  assert_in_range (port_memory_used (), port_memory_limit_bytes / 2,
+                   port_memory_limit_bytes - root_bytes_min);
+  send_to (own, own);
+  assert_int_equal (own->input.count, 1);
+  while (sockets_first ())
+    {
+      sockets_first ()->reset_on_close = true;
+      socket_destroy (sockets_first ());
+    }
+  netif_poll_all ();
+}
+
+static void
+unread_datagrams_leave_memory_for_root (void **state)
+{
+  for (int i = 0; i < sockets_restricted_max; i++)
+    {
+      struct socket *socket = open_bound (socket_datagram, true);
+      for (int n = 0; n < 8; n++)
+        send_to (socket, socket);
+    }
+  check_room_for_root ();
+}
+
+static void
+write_much (struct socket *socket)
+{
+  struct operation send = { .data = bytes, .length = sizeof bytes };
+  stream_try_send (socket, &send);
+  netif_poll_all ();
+}
+
+static void
+unread_streams_leave_memory_for_root (void **state)
+{
+  struct socket *listener = open_bound (socket_stream, true);
+  assert_int_equal (stream_listen (listener, 1), 0);
+  for (int i = 1; i < sockets_restricted_max / 2; i++)
+    {
+      struct socket *near = open_bound (socket_stream, true);
+      assert_int_equal (stream_connect (near, place_of (listener)), 0);
+      netif_poll_all ();
+      struct socket *far = listener->ready;
+      assert_non_null (far);
+      /* Accept the connection.  */
+      tcp_backlog_accepted (far->tcp);
+      listener->ready = NULL;
+      listener->ready_end = &listener->ready;
+      listener->ready_count = 0;
+      for (int n = 0; n < 3; n++)
+        {
+          write_much (near);
+          write_much (far);
+        }
+    }
+  check_room_for_root ();
+}
+
 int
 main (void)
 {
   lwip_init ();
   const struct CMUnitTest tests[] = {
     cmocka_unit_test (the_card_cannot_pose_as_this_machine),
+    cmocka_unit_test (unread_datagrams_leave_memory_for_root),
+    cmocka_unit_test (unread_streams_leave_memory_for_root),
   };
   return cmocka_run_group_tests (tests, NULL, NULL);
 }
