@@ -30,6 +30,7 @@ struct block
 static struct
 {
   struct block *unused[class_count];
+  size_t unused_bytes[class_count];
   size_t used;
   uint32_t random[256];
   unsigned random_left;
@@ -66,6 +67,7 @@ port_malloc (size_t size)
     {
       block = port.unused[class];
       port.unused[class] = block->next;
+      port.unused_bytes[class] -= size;
     }
   else if (!(block = malloc (size)))
     {
@@ -91,13 +93,14 @@ port_free (void *memory)
   struct block *block = (struct block *)memory - 1;
   port.used -= block->size;
   unsigned class = class_of (block->size);
-  if (class > largest_class)
+  if (class > largest_class || port.unused_bytes[class] >= port_unused_bytes_max)
     {
       free (block);
       return;
     }
   block->next = port.unused[class];
   port.unused[class] = block;
+  port.unused_bytes[class] += block->size;
 }
 
 static void

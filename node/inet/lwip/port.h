@@ -6,7 +6,10 @@
 #include <stddef.h>
 #include <stdint.h>
 
-enum { port_memory_limit_bytes = 32 << 20 };
+enum {
+  port_memory_limit_bytes = 32 << 20,
+  port_unused_bytes_max = 1 << 20, /* of freed blocks that are kept besides, in each of 7 sizes */
+};
 
 size_t port_memory_used (void); /* bytes handed out, rounded up to size classes */
 /* Then a socket may keep only little that nobody reads, so that all others still work.  */

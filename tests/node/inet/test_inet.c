@@ -66,6 +66,27 @@ memory_is_counted_and_bounded (void **state)
   assert_int_equal (port_memory_used (), before);
 }
 
+size_t __sanitizer_get_current_allocated_bytes (void);
+
+/* Packets of each size fill the memory in turn.  */
+static void
+freed_memory_goes_back (void **state)
+{
+  size_t before = __sanitizer_get_current_allocated_bytes ();
+  for (size_t size = 1000; size <= 4000; size *= 2)
+    {
+      void **last = NULL;
+      for (void **block; (block = port_malloc (size)); last = block)
+        *block = last;
+      for (void **next; last; last = next)
+        {
+          next = *last;
+          port_free (last);
+        }
+    }
+  assert_true (__sanitizer_get_current_allocated_bytes () <= before + 3 * port_unused_bytes_max);
+}
+
 static void
 packets_leave_in_order (void **state)
 {
@@ -194,6 +215,7 @@ main (void)
   const struct CMUnitTest tests[] = {
     cmocka_unit_test (checksum_is_the_standard_one),
     cmocka_unit_test (memory_is_counted_and_bounded),
+    cmocka_unit_test (freed_memory_goes_back),
     cmocka_unit_test (packets_leave_in_order),
     cmocka_unit_test (streams_are_read_across_packets),
     cmocka_unit_test (the_queue_is_bounded),
