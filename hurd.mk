@@ -166,7 +166,7 @@ $(B)/lib/libpager.a: $(pager_objects)
 $(B)/lib/$(soname): $(pager_objects)
 	@mkdir -p $(@D)
 	printf '{ global: pager_*; local: *; };\n' >$(B)/pic/exports
-	$(CC) -shared $(LDFLAGS) -Wl,-soname,$(soname) -Wl,--version-script,$(B)/pic/exports -o $@ $^ -lports -lmachuser -lpthread
+	$(CC) -shared $(LDFLAGS) -Wl,-soname,$(soname) -Wl,--version-script,$(B)/pic/exports -o $@ $^ -lports -lshouldbeinlibc -lmachuser -lpthread
 	ln -sf $(soname) $(B)/lib/libpager.so
 
 # The Hurd's translators lie in /hurd, and settrans needs their paths.
