@@ -89,28 +89,34 @@ $(B)/%.o: %.c
 	@mkdir -p $(@D)
 	$(compile) -Wextra -Wno-unused-parameter -Wno-missing-field-initializers -MMD -MP -c -o $@ $<
 
+# Mended stubs call mach_msg_destroy, which only <mach.h> declares.
 $(B)/mig/%.o: $(B)/mig/%.c
-	$(compile) -w -c -o $@ $<
+	$(compile) -include mach.h -w -c -o $@ $<
 
 # $(call make_stubs,DEFINITIONS,PREPROCESSOR-FLAGS) OUTPUTS... runs MIG. A pipe between the two
 # programs would hide that the preprocessor does not find a header.
 make_stubs = printf '\#include <%s>\n' $(1) | $(CC) -E -x c $(SYSTEM_CPPFLAGS) -I. $(2) - >$@.defs && \
 	$(MIGCOM) <$@.defs -list /dev/null
+# $(call mend_stubs,FILE) makes the stubs in FILE safe against a hostile client or server.
+mend_stubs = awk -f tools/mig.awk $(1) >$(1).new && mv $(1).new $(1)
 
-$(B)/mig/netmsg_user.c $(B)/mig/netmsg_user.h &: netmsg/netmsg.defs
+$(B)/mig/netmsg_user.c $(B)/mig/netmsg_user.h &: netmsg/netmsg.defs tools/mig.awk
 	@mkdir -p $(@D)
 	$(call make_stubs,netmsg/netmsg.defs) -server /dev/null \
 		-user $(B)/mig/netmsg_user.c -header $(B)/mig/netmsg_user.h
+	$(call mend_stubs,$(B)/mig/netmsg_user.c)
 
-$(B)/mig/netmsg_server.c $(B)/mig/netmsg_server.h &: netmsg/netmsg.defs
+$(B)/mig/netmsg_server.c $(B)/mig/netmsg_server.h &: netmsg/netmsg.defs tools/mig.awk
 	@mkdir -p $(@D)
 	$(call make_stubs,netmsg/netmsg.defs,-DNETMSG_SERVER) -user /dev/null \
 		-header /dev/null -server $(B)/mig/netmsg_server.c -sheader $(B)/mig/netmsg_server.h
+	$(call mend_stubs,$(B)/mig/netmsg_server.c)
 
-$(B)/mig/fsys_server.c $(B)/mig/fsys_server.h &:
+$(B)/mig/fsys_server.c $(B)/mig/fsys_server.h &: tools/mig.awk
 	@mkdir -p $(@D)
 	$(call make_stubs,hurd/fsys.defs,-DSERVERPREFIX=S_) -user /dev/null \
 		-header /dev/null -server $(B)/mig/fsys_server.c -sheader $(B)/mig/fsys_server.h
+	$(call mend_stubs,$(B)/mig/fsys_server.c)
 
 # Signals do not interrupt these stubs, unlike those of the C library.
 $(B)/mig/exec_user.c $(B)/mig/exec_user.h &:
