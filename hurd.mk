@@ -24,7 +24,7 @@ SYSTEM_CPPFLAGS ?=
 
 netmsg_sources := $(wildcard core/base/*.c core/cache/answers.c core/cache/loan.c core/wire/*.c core/rights/*.c core/link/*.c mach/*.c netmsg/*.c) \
 	netmsg/aes/gcrypt.c
-netmsg_stubs := netmsg_user netmsg_server fsys_server mach_debug/mach_debug
+netmsg_stubs := netmsg_user netmsg_server fsys_server fs_user io_user mach_debug/mach_debug
 netmsg_objects := $(netmsg_sources:%.c=$(B)/%.o) $(netmsg_stubs:%=$(B)/mig/%.o)
 rpctrace_sources := $(wildcard core/base/*.c core/wire/*.c core/trace/*.c interpose/*.c rpctrace/*.c) mach/map.c mach/receive.c \
 	mach/workers.c mach/wait_for_room.c
@@ -117,6 +117,14 @@ $(B)/mig/fsys_server.c $(B)/mig/fsys_server.h &: tools/mig.awk
 	$(call make_stubs,hurd/fsys.defs,-DSERVERPREFIX=S_) -user /dev/null \
 		-header /dev/null -server $(B)/mig/fsys_server.c -sheader $(B)/mig/fsys_server.h
 	$(call mend_stubs,$(B)/mig/fsys_server.c)
+
+# netmsg has its own stubs for file servers, because those of the C library keep the rights and the
+# memory of a reply that they refuse. Signals interrupt both kinds in the same way.
+$(B)/mig/fs_user.o $(B)/mig/io_user.o: tuning += -Dmach_msg=_hurd_intr_rpc_mach_msg -fvisibility=hidden
+$(B)/mig/%_user.c $(B)/mig/%_user.h: tools/mig.awk
+	@mkdir -p $(@D)
+	$(call make_stubs,hurd/$*.defs) -server /dev/null -user $(B)/mig/$*_user.c -header $(B)/mig/$*_user.h
+	$(call mend_stubs,$(B)/mig/$*_user.c)
 
 # Signals do not interrupt these stubs, unlike those of the C library.
 $(B)/mig/exec_user.c $(B)/mig/exec_user.h &:
