@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "locks.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
 
@@ -167,6 +168,7 @@ int
 locks_set (struct record_locks *locks, const void *owner, enum lock_kind kind, int64_t start,
            int64_t end)
 {
+  assert (start < end); /* nothing would remove an empty lock */
   if ((locks->held_count >= TMPFS_LOCKS_HELD_MAX || held_on_all_files >= TMPFS_LOCKS_ALL_MAX)
       && locks_would_grow (locks, owner, kind, start, end))
     return ENOMEM;

@@ -43,8 +43,8 @@ struct record_locks
 const struct record_lock *locks_conflict (const struct record_locks *locks, const void *owner,
                                           enum lock_kind kind, int64_t start, int64_t end);
 /* Gives OWNER the lock on the bytes from START to END; LOCK_NONE removes the owner's lock there.
-   There must be no conflict.  Returns 0, or ENOMEM if nothing has changed: there is no memory, or
-   there would be too many locks.  */
+   The range may not be empty, and there must be no conflict.  Returns 0, or ENOMEM if nothing has
+   changed: there is no memory, or there would be too many locks.  */
 int locks_set (struct record_locks *locks, const void *owner, enum lock_kind kind, int64_t start,
                int64_t end);
 /* Tells whether locks_set may add a lock.  An unlock does if it cuts one into two.  */
