@@ -54,6 +54,13 @@ readable (const struct node *node, int64_t offset, size_t wanted)
   return size - (uint64_t)offset < wanted ? size - (uint64_t)offset : wanted;
 }
 
+/* A device has no end, so its position stops at the highest offset.  */
+static int64_t
+position_behind (int64_t offset, size_t bytes)
+{
+  return offset + MIN ((int64_t)bytes, INT64_MAX - offset);
+}
+
 static error_t
 read_node (struct node *node, int64_t offset, char *to, size_t bytes)
 {
@@ -107,7 +114,7 @@ S_io_read (open_t open, mach_port_t reply, mach_msg_type_name_t reply_type, data
     }
   *count = (mach_msg_type_number_t)bytes;
   if (moves)
-    open->description->offset = offset + (int64_t)bytes;
+    open->description->offset = position_behind (offset, bytes);
   if (!(open->description->flags & HURD_O_NOATIME))
     node->accessed = server.store.now ();
   return 0;
@@ -161,7 +168,7 @@ write_open (open_t open, struct user_pager_info *map, const char *data, size_t b
     return error;
   *amount = bytes;
   if (moves)
-    description->offset = offset + (int64_t)bytes;
+    description->offset = position_behind (offset, bytes);
   return 0;
 }
 

@@ -27,6 +27,18 @@ test_close_of_path (void)
 }
 
 static void
+test_last_position (void)
+{
+  int fd = open ("/dev/zero", O_RDWR);
+  char byte = 0;
+
+  lseek (fd, INT64_MAX, SEEK_SET);
+  check (write (fd, &byte, 1) == 1 && read (fd, &byte, 1) == 1 && read (fd, &byte, 1) == 1,
+         "a device's position does not overflow", "errno %d", errno);
+  close (fd);
+}
+
+static void
 test_dead_owners (void)
 {
   struct
@@ -145,6 +157,7 @@ main (int argc, char **argv)
   if (argc > 1)
     return execute_streams ();
   test_close_of_path ();
+  test_last_position ();
   test_dead_owners ();
   test_relative_timer ();
   test_stack_in_frame ();
