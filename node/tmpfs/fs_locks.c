@@ -512,6 +512,8 @@ S_file_record_lock (open_t open, mach_port_t reply, mach_msg_type_name_t reply_t
     return error;
   if (object_of_port (rendezvous)) /* it would never end */
     return HURD_EINVAL;
+  if (rendezvous == MACH_PORT_DEAD) /* the process has ended; its open file may live on */
+    return HURD_EINVAL;
   int flags = open->description->flags;
   /* The close of an O_PATH descriptor must not end the process's locks.  */
   if (!(flags & (HURD_O_READ | HURD_O_WRITE)))

@@ -253,6 +253,12 @@ test_record_locks (file_t one, file_t two)
   CHECK_OK ("... is free", lock_record (two, HURD_F_SETLK64, &record));
   record = (flock_t){ .l_type = HURD_F_WRLCK, .l_start = 4, .l_len = 1 };
   check_equal ("... the rest is not", lock_record (two, HURD_F_SETLK64, &record), HURD_EAGAIN);
+  record = (flock_t){ .l_type = HURD_F_WRLCK, .l_len = 1 };
+  check_equal (
+      "a process that has ended gets no lock",
+      file_record_lock (one, HURD_F_SETLK64, &record, MACH_PORT_DEAD, MACH_MSG_TYPE_COPY_SEND),
+      HURD_EINVAL);
+  CHECK_OK ("... nor does its open file", lock_record (two, HURD_F_SETLK64, &record));
 }
 
 void
