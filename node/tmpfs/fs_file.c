@@ -221,7 +221,7 @@ S_file_statfs (open_t open, mach_port_t reply, mach_msg_type_name_t reply_type,
   info->f_type = HURD_FSTYPE_MEMFS;
   info->f_bsize = info->f_frsize = TMPFS_PAGE_BYTES;
   info->f_blocks = heap.max / TMPFS_PAGE_BYTES;
-  info->f_bfree = info->f_bavail = left / TMPFS_PAGE_BYTES;
+  info->f_bfree = info->f_bavail = left / TMPFS_PAGE_BYTES + server.store.pool.pages_idle_counted;
   info->f_ffree = info->f_favail = left / TMPFS_NODE_BYTES;
   info->f_files = info->f_ffree + server.store.nodes;
   info->f_fsid = server.filesystem_id;

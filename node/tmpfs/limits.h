@@ -5,6 +5,9 @@
 
 #define TMPFS_PAGE_BYTES 4096u
 #define TMPFS_ARENA_PAGES 64u /* requested from the kernel at once */
+/* A free page stays in memory until its whole arena is free.  Such pages count as used, except for
+   one arena's worth and this part of --max-bytes.  */
+#define TMPFS_IDLE_PAGES_PART 16u
 /* Files, and all that the server stores about them and its clients, are limited by --max-bytes.
    main.c chooses its default, or this if the memory is unknown.  */
 #define TMPFS_BYTES_MAX_UNKNOWN (256ull << 20)

@@ -74,7 +74,12 @@ grow (struct page_pool *pool)
 void *
 page_take (struct page_pool *pool, bool zero)
 {
-  if (pool->pages_used >= pool->pages_max || !heap_claim (PAGE_BYTES))
+  if (pool->pages_used >= pool->pages_max)
+    return NULL;
+  /* Idle pages are taken first: the only arena with fresh ones is the last in the list.  */
+  if (pool->pages_idle_counted)
+    pool->pages_idle_counted--;
+  else if (!heap_claim (PAGE_BYTES))
     return NULL;
   if (!pool->with_room && !grow (pool))
     {
@@ -87,12 +92,27 @@ page_take (struct page_pool *pool, bool zero)
   void *page = (char *)arena + (size_t)index * PAGE_BYTES;
   if (zero && !(arena->fresh & bit))
     memset (page, 0, PAGE_BYTES);
+  pool->pages_idle -= !(arena->fresh & bit);
   arena->free &= ~bit;
   arena->fresh &= ~bit;
   if (!arena->free)
     list_remove (pool, arena);
   pool->pages_used++;
   return page;
+}
+
+/* Gives ARENA back.  All its pages are free.  */
+static void
+shrink (struct page_pool *pool, struct arena *arena)
+{
+  uint64_t idle = (uint64_t)__builtin_popcountll (arena->free & ~arena->fresh);
+  uint64_t counted = idle < pool->pages_idle_counted ? idle : pool->pages_idle_counted;
+  pool->pages_idle -= idle;
+  pool->pages_idle_counted -= counted;
+  heap_release (counted * PAGE_BYTES);
+  list_remove (pool, arena);
+  pool->arenas--;
+  pool->source.give (pool->source.context, arena, ARENA_BYTES);
 }
 
 void
@@ -105,15 +125,16 @@ page_give (struct page_pool *pool, void *page)
     list_insert (pool, arena);
   arena->free |= bit;
   pool->pages_used--;
-  heap_release (PAGE_BYTES);
+  pool->pages_idle++;
+  if (pool->pages_idle - pool->pages_idle_counted
+      > TMPFS_ARENA_PAGES + pool->pages_max / TMPFS_IDLE_PAGES_PART)
+    pool->pages_idle_counted++;
+  else
+    heap_release (PAGE_BYTES);
   /* One free arena is kept.  Otherwise a single page that is taken and freed again and again would
      cost two kernel calls each time.  */
   if (arena->free == ARENA_ALL_FREE && (arena->next || arena->previous))
-    {
-      list_remove (pool, arena);
-      pool->arenas--;
-      pool->source.give (pool->source.context, arena, ARENA_BYTES);
-    }
+    shrink (pool, arena);
 }
 
 void

@@ -25,6 +25,8 @@ struct page_pool
   struct arena *with_room; /* arenas with free pages; at most one of them is completely free */
   uint64_t pages_used;
   uint64_t pages_max;
+  uint64_t pages_idle;         /* free, but in memory: they have been used */
+  uint64_t pages_idle_counted; /* of these: the heap counts them, so only files can use the room */
   uint64_t arenas;
 };
 

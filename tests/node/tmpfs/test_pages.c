@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "../../../node/heap/heap.h"
 #include "limits.h"
 #include "memory.h"
 
@@ -107,6 +108,32 @@ arenas_go_back (void **state)
   assert_int_equal (arenas_out, 1);
 }
 
+/* One page of a file pins each arena, after another file has left the rest of it.  */
+static void
+free_pages_in_memory_count (void **state)
+{
+  enum { PAGE = TMPFS_PAGE_BYTES, ARENAS = POOL_BYTES / PAGE / TMPFS_ARENA_PAGES };
+  struct file_pages large = { 0 }, small = { 0 };
+  uint64_t before = heap.used;
+  for (int i = 0; i < ARENAS; i++)
+    {
+      file_pages_reserve (&pool, &large, large.pages * PAGE, (TMPFS_ARENA_PAGES - 2) * PAGE);
+      file_pages_reserve (&pool, &small, small.pages * PAGE, PAGE);
+    }
+  uint64_t large_bytes = large.pages * PAGE, full = heap.used, max = heap.max;
+  file_pages_cut (&pool, &large, 0);
+  assert_int_equal (arenas_out, ARENAS);
+  assert_in_range (heap.used - before, POOL_BYTES / 8 * 7, POOL_BYTES / 32 * 31);
+  /* Files can use all of them again.  */
+  heap.max = full + PAGE;
+  assert_int_equal (file_pages_reserve (&pool, &large, 0, large_bytes), large_bytes);
+  heap.max = max;
+  assert_int_equal (arenas_out, ARENAS);
+  file_pages_cut (&pool, &large, 0);
+  file_pages_cut (&pool, &small, 0);
+  assert_int_equal (heap.used, before);
+}
+
 /* Random writes and cuts against a plain array. */
 static void
 like_an_array (void **state)
@@ -163,6 +190,7 @@ main (void)
     cmocka_unit_test_setup_teardown (cutting_clears_the_last_page, start, finish),
     cmocka_unit_test_setup_teardown (a_full_pool_gives_what_it_has, start, finish),
     cmocka_unit_test_setup_teardown (arenas_go_back, start, finish),
+    cmocka_unit_test_setup_teardown (free_pages_in_memory_count, start, finish),
     cmocka_unit_test_setup_teardown (like_an_array, start, finish),
     cmocka_unit_test_setup_teardown (room_is_made_where_holes_are, start, finish),
   };
