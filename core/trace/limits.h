@@ -18,6 +18,8 @@
 #define TRACE_FILTER_BYTES_MAX 4096u /* of one expression */
 
 #define TRACE_CALLS_MAX 65536u /* waiting at a time */
+/* Of them, for one reply right.  Each message to the right looks at all of these.  */
+#define TRACE_CALLS_PER_REPLY_MAX 256u
 
 #define TRACE_NAMES_MAX 1048576u /* rights known at a time */
 /* Of a longer name of a right only the end is kept, after "...".  */

@@ -75,13 +75,23 @@ for_reply (const struct trace_match *match, trace_key reply, const struct waitin
   return waiting_of (entry);
 }
 
+static uint32_t
+count_for_reply (const struct trace_match *match, trace_key reply)
+{
+  uint32_t count = 0;
+  for (struct waiting *w = for_reply (match, reply, NULL); w; w = for_reply (match, reply, w))
+    count++;
+  return count;
+}
+
 enum dr_status
 trace_match_begin (struct trace_match *match, const struct trace_call *call,
                    struct trace_call **out)
 {
   if (call->reply == TRACE_KEY_NULL || call->reply == TRACE_KEY_DEAD)
     return DR_INVALID;
-  if (match->table.count >= match->limit)
+  if (match->table.count >= match->limit
+      || count_for_reply (match, call->reply) >= TRACE_CALLS_PER_REPLY_MAX)
     return DR_LIMIT;
   struct waiting *w = dr_alloc_zeroed (&match->alloc, sizeof *w);
   if (!w)

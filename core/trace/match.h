@@ -42,8 +42,8 @@ void trace_match_free (struct trace_match *match);
 
 /* Begins a call.  Copies `reply', `target', `task', `to', `id', `routine' and `time_us' from CALL.
    *OUT is the call, which is valid until it ends.  Several calls may wait for one reply right.  On
-   failure nothing has changed: DR_LIMIT (too many calls wait), DR_NO_MEMORY, or DR_INVALID (no
-   reply right).  */
+   failure nothing has changed: DR_LIMIT (too many calls wait, in all or for this right),
+   DR_NO_MEMORY, or DR_INVALID (no reply right).  */
 enum dr_status trace_match_begin (struct trace_match *match, const struct trace_call *call,
                                   struct trace_call **out);
 

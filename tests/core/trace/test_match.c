@@ -73,6 +73,20 @@ limits (void **state)
 }
 
 static void
+limit_for_one_right (void **state)
+{
+  struct trace_match *match = trace_match_new (&memory.alloc, TRACE_CALLS_MAX);
+  struct trace_call call = { .reply = 1 }, *out;
+  for (unsigned i = 0; i < TRACE_CALLS_PER_REPLY_MAX; i++)
+    begin (match, 1, 1, NULL);
+  assert_int_equal (trace_match_begin (match, &call, &out), DR_LIMIT);
+  begin (match, 2, 1, NULL);
+  trace_match_end (match, trace_match_oldest_for (match, 1));
+  begin (match, 1, 1, NULL);
+  trace_match_free (match);
+}
+
+static void
 held_text (void **state)
 {
   struct trace_match *match = trace_match_new (&memory.alloc, 2);
@@ -179,6 +193,7 @@ main (void)
     TEST (found_by_the_reply_right),
     TEST (several_for_one_right),
     TEST (limits),
+    TEST (limit_for_one_right),
     TEST (held_text),
     TEST (many),
     TEST (every_allocation_fails),
