@@ -75,6 +75,8 @@ enum {
   INTERRUPT_OPERATION = 33000,
   IDENTITY_CONFIRM = 474000,
   IDENTITY_STATUS = 474001,
+  IDENTITY_OF_SERVER = 474002,
+  IDENTITY_SERVES = 474003,
   SPREAD_TAKE = 481004, /* NOTE_TAKE of cluster/server/peers.c */
 };
 #define REPLY_OFFSET 100 /* from the id of a request to that of its reply */

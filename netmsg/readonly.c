@@ -133,6 +133,8 @@ readonly_allows (const mach_msg_header_t *message)
     case PROMISE_RECALL:
     case IDENTITY_CONFIRM:
     case IDENTITY_STATUS:
+    case IDENTITY_OF_SERVER:
+    case IDENTITY_SERVES:
     case MEMORY_OBJECT_DATA_UNAVAILABLE:
     case MEMORY_OBJECT_LOCK_REQUEST:
     case MEMORY_OBJECT_DATA_ERROR:

@@ -9,6 +9,7 @@
 #include <limits.h>
 #include <sys/file.h>
 #include <hurd/fs.h>
+#include <hurd/identity.h>
 #include <hurd/io.h>
 #include <hurd/process_identity.h>
 
@@ -47,8 +48,9 @@ lock_type_to_musl (int hurd_type)
   return hurd_type == HURD_F_RDLCK ? F_RDLCK : hurd_type == HURD_F_WRLCK ? F_WRLCK : F_UNLCK;
 }
 
-/* Servers know the process that owns a lock by this port.  Exec hands the port on if there may be
-   locks.  Null: the process has no locks.  */
+/* A server knows the owner of a lock by a port, and any holder of that port can remove the lock.  So
+   each server that proves its identity gets a port of its own.  All other servers get this common
+   one.  Exec hands it on if there may be locks.  Null: the process has no locks.  */
 static mach_port_t lock_owner;
 
 mach_port_t
@@ -75,6 +77,48 @@ make_owner (void)
                                     __ATOMIC_SEQ_CST))
     drop_port (made); /* another thread made the port first */
   return lock_owner;
+}
+
+/* Gets in *OWNER a send right to the owner port for FILE's server.  It is null if there is none yet
+   and MAKE is false.  Returns 0 or a Hurd error code; EINTR only if MAY_WAIT.  */
+static int
+ask_for_owner (mach_port_t file, bool make, bool may_wait, mach_port_t *owner)
+{
+  mach_port_t server = MACH_PORT_NULL;
+  int error = INTERRUPTIBLE_UNLESS (!may_wait, identity_of_server (file, &server));
+
+  if (error == 0) /* a false server can name another server's identity */
+    error
+        = INTERRUPTIBLE_UNLESS (!may_wait, identity_serves (server, file, MACH_MSG_TYPE_COPY_SEND));
+  if (error == 0)
+    error = proc_lock_owner (posix_process.proc, server, MACH_MSG_TYPE_COPY_SEND, make, owner);
+  else if (error == MIG_BAD_ID || error == HURD_EOPNOTSUPP || error == HURD_EINVAL)
+    {
+      refer_port (*owner = lock_owner);
+      error = 0;
+    }
+  drop_port (server);
+  return error;
+}
+
+/* Returns the owner port that OPEN_PORT keeps, or null.  A child of vfork shares its parent's open
+   ports, but not its locks.  */
+static mach_port_t
+kept_owner (const struct open_port *open_port)
+{
+  return posix_process.vforked == MACH_PORT_NULL ? open_port->lock_owner : MACH_PORT_NULL;
+}
+
+/* Lets OPEN_PORT keep OWNER, a right from ask_for_owner, or drops the right.  */
+static void
+keep_owner (struct open_port *open_port, mach_port_t owner)
+{
+  mach_port_t none = MACH_PORT_NULL;
+
+  if (posix_process.vforked != MACH_PORT_NULL
+      || !__atomic_compare_exchange_n (&open_port->lock_owner, &none, owner, false,
+                                       __ATOMIC_SEQ_CST, __ATOMIC_SEQ_CST))
+    drop_port (owner);
 }
 
 /* Returns the inode number of PORT's file, or INODE_UNKNOWN.  0 if the server is silent for
@@ -108,11 +152,17 @@ note_lock (struct open_port *open_port)
 }
 
 static void
-release_locks (mach_port_t port)
+release_locks (const struct open_port *closed)
 {
   flock_t all = { .l_type = HURD_F_UNLCK };
+  mach_port_t owner = kept_owner (closed), asked = MACH_PORT_NULL;
 
-  PERSISTENT (file_record_lock (port, HURD_F_SETLK64, &all, lock_owner, MACH_MSG_TYPE_COPY_SEND));
+  if (owner == MACH_PORT_NULL && ask_for_owner (closed->port, false, false, &asked) == 0)
+    owner = asked;
+  if (owner != MACH_PORT_NULL)
+    PERSISTENT (
+        file_record_lock (closed->port, HURD_F_SETLK64, &all, owner, MACH_MSG_TYPE_COPY_SEND));
+  drop_port (asked);
 }
 
 /* The process may have locked the file through another open port, and only the server can tell.
@@ -127,7 +177,7 @@ record_locks_close (const struct open_port *closed)
   if (!inode || inode == INODE_UNKNOWN)
     inode = inode_at_close (closed->port);
   if (inode && (closed->locked_inode || fd_may_have_locked (inode)))
-    release_locks (closed->port);
+    release_locks (closed);
 }
 
 static bool
@@ -136,14 +186,39 @@ is_of_open_file (int command)
   return command == F_OFD_GETLK || command == F_OFD_SETLK || command == F_OFD_SETLKW;
 }
 
-/* Sends a record lock.  The owner port is sent only for locks that belong to the process.  Without
-   it the server lets the open file own the lock.  */
+/* Sends RECORD.  Without an OWNER the server lets the open file own the lock.  */
+static int
+send_lock (mach_port_t port, int command, flock_t *record, mach_port_t owner, bool may_wait)
+{
+  return INTERRUPTIBLE_UNLESS (
+      !may_wait, file_record_lock (port, command, record, owner, MACH_MSG_TYPE_COPY_SEND));
+}
+
+/* The same for a lock that belongs to the process, if the server knows such locks.  */
+static int
+send_process_lock (struct open_port *open_port, int command, flock_t *record, bool may_wait)
+{
+  mach_port_t owner = kept_owner (open_port);
+  bool asks = owner == MACH_PORT_NULL;
+  int error;
+
+  if (command != HURD_F_GETLK64 && record->l_type != HURD_F_UNLCK)
+    note_lock (open_port);
+  if (asks && (error = ask_for_owner (open_port->port, true, may_wait, &owner)) != 0)
+    return error;
+  error = send_lock (open_port->port, command, record, owner, may_wait);
+  if (asks)
+    keep_owner (open_port, owner);
+  return error == HURD_EOPNOTSUPP
+             ? send_lock (open_port->port, command, record, MACH_PORT_NULL, may_wait)
+             : error;
+}
+
 static long
 record_lock (struct open_port *open_port, int command, struct flock *lock)
 {
-  mach_port_t port = open_port->port;
   flock_t record = { .l_whence = lock->l_whence, .l_start = lock->l_start, .l_len = lock->l_len };
-  mach_port_t owner = is_of_open_file (command) ? MACH_PORT_NULL : make_owner ();
+  bool is_of_process = !is_of_open_file (command) && make_owner () != MACH_PORT_NULL;
   bool may_wait = (command == F_SETLKW || command == F_OFD_SETLKW) && lock->l_type != F_UNLCK;
   int hurd_command, error;
 
@@ -156,14 +231,9 @@ record_lock (struct open_port *open_port, int command, struct flock *lock)
   hurd_command = command == F_GETLK || command == F_OFD_GETLK   ? HURD_F_GETLK64
                  : command == F_SETLK || command == F_OFD_SETLK ? HURD_F_SETLK64
                                                                 : HURD_F_SETLKW64;
-  if (owner != MACH_PORT_NULL && hurd_command != HURD_F_GETLK64 && lock->l_type != F_UNLCK)
-    note_lock (open_port);
-  error = INTERRUPTIBLE_UNLESS (
-      !may_wait, file_record_lock (port, hurd_command, &record, owner, MACH_MSG_TYPE_COPY_SEND));
-  if (error == HURD_EOPNOTSUPP && owner != MACH_PORT_NULL)
-    error = INTERRUPTIBLE_UNLESS (
-        !may_wait,
-        file_record_lock (port, hurd_command, &record, MACH_PORT_NULL, MACH_MSG_TYPE_COPY_SEND));
+  error = is_of_process
+              ? send_process_lock (open_port, hurd_command, &record, may_wait)
+              : send_lock (open_port->port, hurd_command, &record, MACH_PORT_NULL, may_wait);
   if (error)
     return error == HURD_EOPNOTSUPP || error == MIG_BAD_ID ? -ENOLCK : posix_error (error);
   if (hurd_command == HURD_F_GETLK64 && record.l_type == HURD_F_UNLCK)

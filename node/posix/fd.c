@@ -91,6 +91,8 @@ fd_after_fork (void)
       struct open_port *each = &table.open_ports[i];
 
       each->locked_inode = 0; /* the locks stay the parent's */
+      drop_port (each->lock_owner);
+      each->lock_owner = MACH_PORT_NULL;
       if (each->epoll)
         epoll_after_fork (each->epoll);
       if (each->references >= 0)
@@ -104,7 +106,7 @@ fd_after_fork (void)
 void
 open_port_put_unused (struct open_port *open_port)
 {
-  mach_port_t port = MACH_PORT_NULL, former = MACH_PORT_NULL;
+  mach_port_t port = MACH_PORT_NULL, former = MACH_PORT_NULL, lock_owner = MACH_PORT_NULL;
   struct address_cache *addresses = NULL;
   struct socket_batch *batch = NULL;
   struct queue *queue = NULL;
@@ -116,6 +118,7 @@ open_port_put_unused (struct open_port *open_port)
     {
       port = open_port->port;
       former = open_port->former;
+      lock_owner = open_port->lock_owner;
       addresses = open_port->addresses;
       batch = open_port->batch;
       queue = open_port->queue;
@@ -136,6 +139,7 @@ open_port_put_unused (struct open_port *open_port)
     signalfd_free (signals);
   drop_port (port);
   drop_port (former);
+  drop_port (lock_owner);
 }
 
 /* Makes all threads in epoll_wait read their lists again.  */

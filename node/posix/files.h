@@ -35,6 +35,7 @@ struct open_port
   bool was_read;           /* so it is open for reading, and is no directory */
   int directory_entry;     /* index of the next entry for getdents */
   uint64_t locked_inode;   /* of its file, if the process may have locked through it; or 0 */
+  mach_port_t lock_owner;  /* a send right: its server knows the process by it; null until needed */
   long ask_at_ns;          /* from then on, poll asks the server directly; 0: no time is set */
   long late_until_ns;      /* until then, poll waits only briefly for the server's answer */
   struct address_cache *addresses;
@@ -113,8 +114,8 @@ bool terminal_group_is_orphaned (void);
 void record_locks_close (const struct open_port *closed);
 /* (fd.c) Tells whether the process may have record locks on a file with the number INODE.  */
 bool fd_may_have_locked (uint64_t inode);
-/* Returns the port by which file servers know this process as an owner of locks.  Null if it has
-   needed none yet.  The right is borrowed.  */
+/* Returns the common owner port of this process (see fcntl.c).  Null if the process has no locks.
+   The right is borrowed.  */
 mach_port_t record_locks_owner (void);
 /* Sets the owner port, and takes the right over.  A new program gets the one that exec handed on; a
    fork's child starts with null.  */

@@ -159,19 +159,19 @@ S_proc_pid2proc (mach_port_t port, pid_t pid, mach_port_t *proc, mach_msg_type_n
   return 0;
 }
 
-/* Makes the port that identifies PROCESS.  It knows no request, but it is received from, so that
+/* Makes a port that identifies a process.  It knows no request, but it is received from, so that
    messages to it do not pile up.  */
 static kern_return_t
-make_identity (struct process *process)
+make_identity (mach_port_t *identity)
 {
   mach_port_t task = mach_task_self ();
 
-  if (mach_port_allocate (task, MACH_PORT_RIGHT_RECEIVE, &process->identity) != KERN_SUCCESS)
+  if (mach_port_allocate (task, MACH_PORT_RIGHT_RECEIVE, identity) != KERN_SUCCESS)
     {
-      process->identity = MACH_PORT_NULL;
+      *identity = MACH_PORT_NULL;
       return HURD_ENOMEM;
     }
-  mach_port_move_member (task, process->identity, proc_server.port_set);
+  mach_port_move_member (task, *identity, proc_server.port_set);
   return 0;
 }
 
@@ -183,10 +183,48 @@ S_proc_identity (mach_port_t port, mach_port_t *identity, mach_msg_type_name_t *
 
   if (!process || process->life == LIFE_ZOMBIE)
     return HURD_EOPNOTSUPP;
-  if (process->identity == MACH_PORT_NULL && make_identity (process))
+  if (process->identity == MACH_PORT_NULL && make_identity (&process->identity))
     return HURD_ENOMEM;
   *identity = process->identity;
   *type = MACH_MSG_TYPE_MAKE_SEND;
+  return 0;
+}
+
+static void
+forget_dead_servers (struct process *process)
+{
+  mach_port_type_t type;
+
+  for (unsigned i = process->lock_owner_count; i-- > 0;)
+    if (mach_port_type (mach_task_self (), process->lock_owners[i].server, &type) == KERN_SUCCESS
+        && (type & MACH_PORT_TYPE_DEAD_NAME))
+      process_drop_lock_owner (process, i);
+}
+
+kern_return_t
+S_proc_lock_owner (mach_port_t port, mach_port_t server, int make, mach_port_t *owner,
+                   mach_msg_type_name_t *type)
+{
+  struct process *process = process_of_port (port);
+
+  if (!process || process->life == LIFE_ZOMBIE)
+    return HURD_EOPNOTSUPP;
+  if (!MACH_PORT_VALID (server))
+    return HURD_EINVAL;
+  *owner = MACH_PORT_NULL;
+  *type = MACH_MSG_TYPE_MAKE_SEND;
+  for (unsigned i = 0; i < process->lock_owner_count; i++)
+    if (process->lock_owners[i].server == server)
+      *owner = process->lock_owners[i].port;
+  if (*owner != MACH_PORT_NULL || !make)
+    {
+      mach_port_deallocate (mach_task_self (), server);
+      return 0;
+    }
+  forget_dead_servers (process);
+  if (process->lock_owner_count == PROC_LOCK_SERVERS_MAX || make_identity (owner))
+    return HURD_ENOLCK;
+  process->lock_owners[process->lock_owner_count++] = (struct lock_owner){ server, *owner };
   return 0;
 }
 

@@ -161,8 +161,13 @@ static bool
 is_own_port (mach_port_t port)
 {
   for (const struct process *p = proc_server.processes; p; p = p->next)
-    if (p->port == port || p->identity == port)
-      return true;
+    {
+      if (p->port == port || p->identity == port)
+        return true;
+      for (unsigned i = 0; i < p->lock_owner_count; i++)
+        if (p->lock_owners[i].port == port)
+          return true;
+    }
   return false;
 }
 
@@ -303,8 +308,20 @@ process_changed (struct process *process)
 }
 
 void
+process_drop_lock_owner (struct process *process, unsigned index)
+{
+  struct lock_owner *owner = &process->lock_owners[index];
+
+  mach_port_mod_refs (mach_task_self (), owner->port, MACH_PORT_RIGHT_RECEIVE, -1);
+  drop (&owner->server);
+  *owner = process->lock_owners[--process->lock_owner_count];
+}
+
+void
 process_drop_identity (struct process *process)
 {
+  while (process->lock_owner_count > 0)
+    process_drop_lock_owner (process, 0);
   if (process->identity != MACH_PORT_NULL)
     mach_port_mod_refs (mach_task_self (), process->identity, MACH_PORT_RIGHT_RECEIVE, -1);
   process->identity = MACH_PORT_NULL;

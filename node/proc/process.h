@@ -15,8 +15,9 @@
 #include "canary.h"
 
 #define PROC_PID_MAX 32768
-#define PROC_CHILDREN_MAX 2048 /* of one process, with those that it has not waited for */
-#define PROC_WAITS_MAX 1024    /* requests of one process that wait */
+#define PROC_CHILDREN_MAX 2048   /* of one process, with those that it has not waited for */
+#define PROC_WAITS_MAX 1024      /* requests of one process that wait */
+#define PROC_LOCK_SERVERS_MAX 64 /* file servers that know one process as an owner of locks */
 #define PROC_NODE_MAX 10000
 #define PROC_MACHINE_NAME_SIZE 64
 #define PROC_MACHINE_ANSWER_MS 15000 /* a machine that needs longer is lost */
@@ -78,6 +79,12 @@ struct process
   mach_port_t spare; /* send right to the kept task, or null */
   mach_port_t spare_reply;
   mach_msg_type_name_t spare_reply_type;
+  unsigned lock_owner_count;
+  struct lock_owner
+  {
+    mach_port_t server; /* send right to a file server's identity */
+    mach_port_t port;   /* receive right; that server knows the process by it */
+  } lock_owners[PROC_LOCK_SERVERS_MAX];
 };
 
 struct proc_server
@@ -121,8 +128,10 @@ void process_died (struct process *process);
 void process_ended (struct process *process, int signal);
 /* Makes init the parent of all children of PARENT.  */
 void process_leave_children (struct process *parent);
-/* Destroys the identity port, so that file servers learn that PROCESS has ended.  */
+/* Destroys the identity port and the lock owners, so that servers learn that PROCESS has ended.  */
 void process_drop_identity (struct process *process);
+/* Destroys the lock owner with this INDEX.  The last one takes its place.  */
+void process_drop_lock_owner (struct process *process, unsigned index);
 /* Tells the parent that PROCESS was stopped or continued.  */
 void process_changed (struct process *process);
 /* Frees a zombie, or a process that exists only because somebody asked about its task.  */

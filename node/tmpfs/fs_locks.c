@@ -4,8 +4,8 @@
 
    A lock of file_lock belongs to the open file description.  So does one of file_record_lock,
    unless the request contains a rendezvous port.  Then the lock belongs to the task that has that
-   port's receive right: the process server, which keeps one port for each process.  The lock ends
-   when the process unlocks it through any port of the file, or when the process ends.  */
+   port's receive right: the process server, which keeps one for each process and file server.  The
+   lock ends when the process unlocks it through any port of the file, or when the process ends.  */
 #include <stddef.h>
 #include <stdlib.h>
 #include <unistd.h>

@@ -184,6 +184,12 @@ identity_of (uint32_t *slot)
   return *slot;
 }
 
+mach_port_t
+server_identity (void)
+{
+  return identity_of (&server.identity);
+}
+
 kern_return_t
 S_io_identity (open_t open, mach_port_t reply, mach_msg_type_name_t reply_type,
                mach_port_t *file_port, mach_msg_type_name_t *file_type, mach_port_t *system_port,
@@ -192,7 +198,7 @@ S_io_identity (open_t open, mach_port_t reply, mach_msg_type_name_t reply_type,
   if (!open)
     return HURD_EOPNOTSUPP;
   *file_port = identity_of (&open_node (open)->identity);
-  *system_port = identity_of (&server.identity);
+  *system_port = server_identity ();
   if (!*file_port || !*system_port)
     return HURD_ENFILE;
   *file_type = *system_type = MACH_MSG_TYPE_MAKE_SEND;
@@ -220,6 +226,24 @@ S_identity_confirm (mach_port_t identity, mach_port_t file)
   struct object *object = object_of_port (file);
   if (!object || object->kind != OBJECT_OPEN || open_node ((open_t)object)->identity != identity
       || !(((open_t)object)->description->flags & HURD_O_READ))
+    return HURD_EINVAL;
+  mach_port_deallocate (mach_task_self (), file);
+  return 0;
+}
+
+kern_return_t
+S_identity_of_server (mach_port_t file, mach_port_t *identity, mach_msg_type_name_t *type)
+{
+  *identity = server_identity ();
+  *type = MACH_MSG_TYPE_MAKE_SEND;
+  return *identity ? 0 : HURD_ENFILE;
+}
+
+kern_return_t
+S_identity_serves (mach_port_t identity, mach_port_t file)
+{
+  struct object *object = object_of_port (file);
+  if (identity != server.identity || !object || object->kind != OBJECT_OPEN)
     return HURD_EINVAL;
   mach_port_deallocate (mach_task_self (), file);
   return 0;

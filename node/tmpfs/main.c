@@ -107,6 +107,8 @@ prepare (void)
         = hurd_from_errno (store_init (&server.store, &source, server.bytes_max, now, node_dying));
   if (!error)
     error = filemap_start ();
+  if (!error && !server_identity ()) /* locks need it in a full file system, too */
+    error = HURD_ENOMEM;
   server.notify_port = notify.port;
   server.control = &control;
   server.store.tell = watchers_tell;

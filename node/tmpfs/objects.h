@@ -210,6 +210,9 @@ void passive_ended (struct object *object);
 void record_locks_close (struct description *description);
 /* Removes the locks of the process that was identified by OWNER.  */
 void lock_owner_died (mach_port_t owner);
+/* (io_misc.c) Returns the receive right that identifies this server, and makes it at the first
+   call.  Null: there is no room.  */
+mach_port_t server_identity (void);
 
 /* ---- fs_notices.c */
 /* Sends notices of CHANGE to the watchers of NODE, and never waits.  */

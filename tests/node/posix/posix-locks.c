@@ -300,6 +300,39 @@ test_other_descriptors (char *program)
   check (status == 0, "close-does-not-wait-for-another-file's-server", "status %#x", status);
 }
 
+/* A false file.  Its server passes each request on to its own open of the true file.  */
+static mach_port_t false_file;
+
+static void *
+pass_requests_on (void *unused)
+{
+  mach_port_t true_file = file_name_lookup (name, O_RDONLY, 0);
+  struct message request;
+
+  while (receive (false_file, &request, SILENT_LIMIT_MS))
+    forward (&request.head, true_file);
+  return NULL;
+}
+
+static void
+test_false_file (void)
+{
+  int fd = open (name, O_RDWR), other;
+
+  false_file = silent_port ();
+  start_thread (pass_requests_on, NULL);
+  other = openport (false_file, 0);
+  lock (fd, F_SETLK, F_WRLCK, 0, 1);
+  close (dup (other));
+  check (holder_for_others (fd) == getpid (), "a-close-gives-another-server-no-power-over-locks",
+         "the lock is gone");
+  lock (fd, F_SETLK, F_WRLCK, 0, 1);
+  check (lock (other, F_SETLK, F_RDLCK, 1, 1) == 0 && lock (other, F_SETLK, F_UNLCK, 0, 0) == 0
+             && holder_for_others (fd) == getpid (),
+         "nor-does-a-lock-there", "errno %d", errno);
+  close (other), close (fd);
+}
+
 int
 main (int argc, char **argv)
 {
@@ -323,6 +356,7 @@ main (int argc, char **argv)
   test_upgrades ();
   test_many_bytes ();
   test_other_descriptors (argv[0]);
+  test_false_file ();
   unlink (name);
   return check_result ("posix-locks");
 }

@@ -45,7 +45,8 @@ receive (mach_port_t port, struct message *message, unsigned limit_ms)
 static inline void
 forward (mach_msg_header_t *request, mach_port_t server)
 {
-  request->msgh_bits = MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND, MACH_MSG_TYPE_MOVE_SEND_ONCE);
+  request->msgh_bits &= MACH_MSGH_BITS_COMPLEX;
+  request->msgh_bits |= MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND, MACH_MSG_TYPE_MOVE_SEND_ONCE);
   request->msgh_local_port = request->msgh_remote_port;
   request->msgh_remote_port = server;
   mach_msg (request, MACH_SEND_MSG, request->msgh_size, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
