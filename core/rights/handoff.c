@@ -152,31 +152,6 @@ claim_limit (struct rights *r, struct claim *c)
   claim_set_deadline (r, c, forever ? RIGHTS_NEVER : r->now + r->config.connect_us);
 }
 
-static void
-claim_go (struct rights *r, struct claim *c)
-{
-  struct session *home = session_of_key (r, &c->at.home);
-  if (home)
-    {
-      c->home_session = home->id;
-      c->state = CLAIM_SENT;
-      claim_limit (r, c);
-      work_add (r, &c->work, CLAIM_CLAIM);
-      return;
-    }
-  c->state = CLAIM_CONNECTING;
-  claim_set_deadline (r, c, r->now + r->config.connect_us);
-  work_add (r, &c->work, CLAIM_CONNECT);
-}
-
-void
-claim_start (struct rights *r, struct claim *c, struct port *port, uint64_t handle)
-{
-  claim_set_port (c, port);
-  c->waiting = handle;
-  claim_go (r, c);
-}
-
 /* Has the message decoded again that waits for the claim.  */
 static void
 claim_wake (struct rights *r, struct claim *c)
@@ -227,6 +202,38 @@ claim_unreachable (struct rights *r, struct claim *c)
   claim_set_deadline (r, c, RIGHTS_NEVER);
   c->work.bits = 0;
   work_add (r, &c->work, CLAIM_RELAY);
+}
+
+static void
+claim_go (struct rights *r, struct claim *c)
+{
+  struct session *home = session_of_key (r, &c->at.home);
+  /* An older claim of the same hand-off is still open.  The home node would blame us for a second
+     one, and we could not tell the answers apart.  */
+  if (home && claim_answered (r, home, &c->granter, c->handoff, true))
+    {
+      claim_unreachable (r, c);
+      return;
+    }
+  if (home)
+    {
+      c->home_session = home->id;
+      c->state = CLAIM_SENT;
+      claim_limit (r, c);
+      work_add (r, &c->work, CLAIM_CLAIM);
+      return;
+    }
+  c->state = CLAIM_CONNECTING;
+  claim_set_deadline (r, c, r->now + r->config.connect_us);
+  work_add (r, &c->work, CLAIM_CONNECT);
+}
+
+void
+claim_start (struct rights *r, struct claim *c, struct port *port, uint64_t handle)
+{
+  claim_set_port (c, port);
+  c->waiting = handle;
+  claim_go (r, c);
 }
 
 /* The home node does not answer in time.  If a message waits for the right, a new claim asks the

@@ -1,0 +1,219 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* A hostile peer cannot make a node blame another peer, and cannot use more memory or time than its
+   budget allows.  One engine runs here without a kernel.  The test writes the frames of all its
+   peers.  */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#include <cmocka.h>
+
+#include "core/rights/frames.h"
+#include "core/rights/names.h"
+
+enum peer { HOSTILE, HONEST, THIRD, PEERS, STRANGER = PEERS, SELF };
+enum { ROOT_NAME = 100, SESSION_NUMBER = 9, NOW_US = 1000 };
+
+static struct
+{
+  struct rights *rights;
+  struct rights_config config;
+  uint64_t session[PEERS], root;
+  unsigned sent[PEERS][FRAME_LAST + 1];     /* frames to each peer, by type */
+  struct frame last[PEERS][FRAME_LAST + 1]; /* the last of them */
+  unsigned delivered;
+  uint32_t reply_proxy; /* of the last delivered message */
+  size_t allocations, used_bytes;
+} node;
+
+static void *
+counted_alloc (void *ctx, size_t bytes)
+{
+  node.allocations++;
+  node.used_bytes += bytes;
+  return malloc (bytes);
+}
+
+static void
+counted_free (void *ctx, void *p, size_t bytes)
+{
+  node.used_bytes -= bytes;
+  free (p);
+}
+
+static const struct dr_alloc alloc = { counted_alloc, counted_free, NULL };
+
+static struct rights_key
+key_of (enum peer peer)
+{
+  struct rights_key key;
+  memset (key.bytes, 'A' + peer, sizeof key.bytes);
+  return key;
+}
+
+static struct location
+location_of (enum peer peer)
+{
+  return (struct location){ .home = key_of (peer), .number = SESSION_NUMBER };
+}
+
+static void
+note_frame (const struct rights_action *a)
+{
+  const uint8_t *data = dr_slice_data (&a->slices[0]);
+  for (enum peer peer = 0; peer < PEERS; peer++)
+    if (node.session[peer] == a->session)
+      {
+        node.sent[peer][data[0]]++;
+        frame_read (data, a->slices[0].bytes, &node.last[peer][data[0]]);
+      }
+  for (uint32_t i = 0; i < a->slices_count; i++)
+    dr_buf_drop (a->slices[i].buf);
+}
+
+/* Does all that the engine asks for.  */
+static void
+act (void)
+{
+  struct wire_right root = { WIRE_LOCAL, WIRE_SEND, .name = ROOT_NAME };
+  struct rights_action a;
+  while (rights_next (node.rights, &a))
+    if (a.kind == RIGHTS_SEND)
+      note_frame (&a);
+    else if (a.kind == RIGHTS_ROOT_WANTED)
+      assert_int_equal (rights_give_root (node.rights, NOW_US, a.session, a.request, &root, 0), 0);
+    else if (a.kind == RIGHTS_CONNECT)
+      rights_connect_failed (node.rights, NOW_US, &a.key);
+    else if (a.kind == RIGHTS_PROXY_CLOSE)
+      rights_proxy_closed (node.rights, NOW_US, a.proxy, ROOT_NAME + a.proxy);
+    else if (a.kind == RIGHTS_DELIVER)
+      {
+        node.delivered++;
+        node.reply_proxy = a.message->reply.proxy;
+        rights_delivered (node.rights, NOW_US, a.ticket, RIGHTS_DELIVERED);
+      }
+}
+
+/* Gives the engine a frame of PEER, and drops BUF.  */
+static enum dr_status
+give (enum peer peer, uint64_t stream, struct dr_buf *buf)
+{
+  enum dr_status st = rights_frame (node.rights, NOW_US, node.session[peer], stream, buf);
+  dr_buf_drop (buf);
+  act ();
+  return st;
+}
+
+static struct dr_buf *
+buf_of (const uint8_t *data, size_t bytes)
+{
+  struct dr_buf *buf = dr_buf_new (&alloc, bytes);
+  memcpy (buf->data, data, bytes);
+  return buf;
+}
+
+static enum dr_status
+give_frame (enum peer peer, struct frame f)
+{
+  uint8_t data[FRAME_CONTROL_BYTES_MAX];
+  size_t bytes = frame_write (&f, data);
+  return give (peer, f.type < FRAME_CREDIT ? f.handle : 0, buf_of (data, bytes));
+}
+
+/* Gives the engine a message to its root.  SLOTS has the reply right, RIGHTS rights of the body,
+   and the two requests of each of the RECEIVES receive rights.  */
+static enum dr_status
+give_message (enum peer peer, const struct desc *slots, uint32_t rights, uint32_t receives)
+{
+  static uint8_t data[RIGHTS_HEAD_BYTES_MAX];
+  struct dr_out out = dr_out (data, sizeof data);
+  struct message_head head = { .handle = node.root,
+                               .complex = rights > 0,
+                               .rights = rights,
+                               .receives = receives,
+                               .body_bytes = rights * (WIRE_ITEM_BYTES + WIRE_INLINE_PORT_BYTES) };
+  message_head_write (&out, &head);
+  for (uint32_t i = 0; i < 1 + rights + 2 * receives; i++)
+    desc_write (&out, &slots[i]);
+  while ((out.at - data) % 8)
+    dr_out_u8 (&out, 0);
+  for (uint32_t i = 1; i <= rights; i++)
+    {
+      dr_out_u32 (&out, slots[i].disposition | 64u << 8 | 1u << 29); /* one right, inline */
+      dr_out_u32 (&out, 1);
+      dr_out_u64 (&out, 0);
+    }
+  return give (peer, node.root, buf_of (data, (size_t)(out.at - data)));
+}
+
+/* Begins a session with PEER, which then holds the root.  An older session ends.  */
+static void
+meet (enum peer peer)
+{
+  struct rights_key key = key_of (peer);
+  assert_int_equal (
+      rights_session_up (node.rights, NOW_US, &key, SESSION_NUMBER, NULL, &node.session[peer]), 0);
+  assert_int_equal (give_frame (peer, (struct frame){ .type = FRAME_GET_ROOT, .id = 1 }), DR_OK);
+  node.root = node.last[peer][FRAME_ROOT].desc.handle;
+}
+
+/* Makes the engine.  Each limit that is 0 in BUDGET has its default.  */
+static void
+begin (struct rights_budget budget)
+{
+  memset (&node, 0, sizeof node);
+  rights_config_default (&node.config);
+  node.config.key = key_of (SELF);
+  if (budget.ports_named_max)
+    node.config.budget.ports_named_max = budget.ports_named_max;
+  if (budget.ports_held_max)
+    node.config.budget.ports_held_max = budget.ports_held_max;
+  if (budget.waiting_bytes_max)
+    node.config.budget.waiting_bytes_max = budget.waiting_bytes_max;
+  assert_int_equal (rights_create (&node.config, &alloc, &node.rights), DR_OK);
+  for (enum peer peer = 0; peer < PEERS; peer++)
+    meet (peer);
+}
+
+static void
+end (void)
+{
+  rights_destroy (node.rights);
+  assert_int_equal (node.used_bytes, 0);
+}
+
+/* Returns a right that the sender passes on from HOME.  */
+static struct desc
+passed_on (enum peer home, uint64_t handoff)
+{
+  return (struct desc){
+    .kind = DESC_OTHER, .disposition = WIRE_SEND, .at = location_of (home), .handoff = handoff
+  };
+}
+
+/* The home node treats a second open claim of one hand-off as a fault.  A granter must not get us
+   to send one, not even by a new session.  */
+static void
+a_hand_off_that_is_repeated (void **state)
+{
+  begin ((struct rights_budget){ 0 });
+  struct desc right = passed_on (HONEST, 7);
+  assert_int_equal (give_message (HOSTILE, &right, 0, 0), DR_OK);
+  meet (HOSTILE);
+  assert_int_equal (give_message (HOSTILE, &right, 0, 0), DR_OK);
+  assert_int_equal (node.sent[HONEST][FRAME_CLAIM], 1);
+  assert_int_equal (node.sent[HOSTILE][FRAME_RELAY], 1);
+  end ();
+}
+
+int
+main (void)
+{
+  const struct CMUnitTest tests[] = {
+    cmocka_unit_test (a_hand_off_that_is_repeated),
+  };
+  return cmocka_run_group_tests_name ("rights: blame and budgets", tests, NULL, NULL);
+}
