@@ -17,6 +17,10 @@
      dirty or precious pages of its objects    4/3 shares, all peers   they are returned to it
      files that netmsg watches for its caches  8 caches of 4096        they are not cached
      ports that it names to us                 128 Ki                  session closed
+     third nodes' ports that it is passing on  128 Ki                  session closed
+     its grants of our ports                   128 Ki                  it becomes the relay
+     its claims that wait for a grant          128 Ki, and a part of   the claim fails
+                                               that for each granter
      ports that we name to it                  96 Ki                   messages to it wait
      rights that it has not confirmed          96 Ki                   messages to it wait
      its open requests for our root            1024                    session closed

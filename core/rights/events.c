@@ -42,6 +42,7 @@ rights_session_up (struct rights *r, uint64_t now, const struct rights_key *key,
   list_init (&s->imports);
   list_init (&s->takens);
   list_init (&s->owing);
+  list_init (&s->tallies);
   reservations_init (s);
   list_append (&r->sessions, &s->node);
   dr_table_add (&r->session_ids, &r->alloc, &s->by_id, dr_table_mix (s->id, 0));

@@ -3,6 +3,14 @@
 
 #include "core/rights/exports.h"
 
+/* The number of one peer's pending claims that name one granter.  It exists while there are any.  */
+struct tally
+{
+  struct list node; /* in the claimant's session.tallies */
+  uint64_t granter; /* session */
+  uint32_t count;
+};
+
 static struct grant *
 grant_find (struct rights *r, uint64_t granter, uint64_t handoff)
 {
@@ -21,7 +29,7 @@ grant_free (struct rights *r, struct grant *g)
 {
   struct session *s = session_find (r, g->granter);
   if (s)
-    s->claims_count--;
+    s->grants_count--;
   list_remove (&g->node);
   dr_table_remove (&r->grant_ids, &g->by_id);
   FREE (r, g);
@@ -41,12 +49,67 @@ pending_find (struct rights *r, uint64_t granter, uint64_t handoff, uint64_t cla
   return NULL;
 }
 
+static struct tally *
+tally_find (const struct session *claimant, const struct session *granter)
+{
+  LIST_EACH (t, &claimant->tallies, struct tally, node)
+    if (t->granter == granter->id)
+      return t;
+  return NULL;
+}
+
+/* Returns whether another claim may wait for GRANTER.  One granter can use up the claimant's limit,
+   so each of the others keeps an equal share beyond it.  */
+static bool
+pending_has_room (const struct rights *r, const struct session *claimant,
+                  const struct session *granter)
+{
+  uint32_t most = r->config.budget.ports_named_max;
+  const struct tally *t = tally_find (claimant, granter);
+  return claimant->pendings_count < most || !t || t->count < most / r->session_ids.count;
+}
+
+static enum dr_status
+pending_add (struct rights *r, struct session *claimant, struct session *granter, uint64_t handoff)
+{
+  struct pending *p = NEW (r, struct pending);
+  if (!p)
+    return DR_NO_MEMORY;
+  p->tally = tally_find (claimant, granter);
+  if (!p->tally)
+    {
+      p->tally = NEW (r, struct tally);
+      if (!p->tally)
+        {
+          FREE (r, p);
+          return DR_NO_MEMORY;
+        }
+      p->tally->granter = granter->id;
+      list_append (&claimant->tallies, &p->tally->node);
+    }
+  p->tally->count++;
+  p->granter_key = granter->key;
+  p->granter = granter->id;
+  p->claimant = claimant->id;
+  p->handoff = handoff;
+  p->work.kind = WORK_PENDING;
+  claimant->pendings_count++;
+  list_append (&r->pendings, &p->node);
+  dr_table_add (&r->pending_ids, &r->alloc, &p->by_id, foreign_hash (r, handoff, granter->id));
+  return DR_OK;
+}
+
 static void
 pending_free (struct rights *r, struct pending *p)
 {
   struct session *s = session_find (r, p->claimant);
   if (s)
-    s->claims_count--;
+    s->pendings_count--;
+  if (--p->tally->count == 0)
+    {
+      list_remove (&p->tally->node);
+      FREE (r, p->tally);
+    }
   work_end (&p->work);
   list_remove (&p->node);
   dr_table_remove (&r->pending_ids, &p->by_id);
@@ -120,21 +183,12 @@ take_claim (struct rights *r, struct session *s, const struct frame *f)
         grant_free (r, g);
       return st;
     }
-  if (s->claims_count >= r->config.budget.ports_named_max
-      || pending_find (r, granter->id, f->id, s->id))
+  if (pending_find (r, granter->id, f->id, s->id))
     return DR_PEER_FAULT;
-  struct pending *p = NEW (r, struct pending);
-  if (!p)
-    return DR_NO_MEMORY;
-  p->granter_key = f->key;
-  p->granter = granter->id;
-  p->claimant = s->id;
-  p->handoff = f->id;
-  p->work.kind = WORK_PENDING;
-  s->claims_count++;
-  list_append (&r->pendings, &p->node);
-  dr_table_add (&r->pending_ids, &r->alloc, &p->by_id, foreign_hash (r, p->handoff, p->granter));
-  return DR_OK;
+  /* The claimant only does what granters tell it, so it is not to blame for too many claims.  */
+  if (!pending_has_room (r, s, granter))
+    return answer_claim (r, s, &f->key, f->id, NULL);
+  return pending_add (r, s, granter, f->id);
 }
 
 /* The grant is known, so all other claims of this hand-off fail.  */
@@ -158,8 +212,7 @@ take_grant (struct rights *r, struct session *s, const struct frame *f)
   struct session *claimant = session_of_key (r, &f->key);
   struct pending *p = claimant ? pending_find (r, s->id, f->id, claimant->id) : NULL;
 
-  if (!e || e->count == 0 || port->once || f->id == 0
-      || s->claims_count >= r->config.budget.ports_named_max || grant_find (r, s->id, f->id))
+  if (!e || e->count == 0 || port->once || f->id == 0 || grant_find (r, s->id, f->id))
     return DR_PEER_FAULT;
   if (p && !(p->work.bits & PENDING_FAIL))
     {
@@ -171,6 +224,10 @@ take_grant (struct rights *r, struct session *s, const struct frame *f)
         }
       return st;
     }
+  /* Other nodes decide how long grants stay, so the granter is not to blame for too many.  The
+     claim of a grant that we forget gets no answer, and the granter becomes the relay.  */
+  if (s->grants_count >= r->config.budget.ports_named_max)
+    return DR_OK;
   struct grant *g = NEW (r, struct grant);
   if (!g)
     return DR_NO_MEMORY;
@@ -178,7 +235,7 @@ take_grant (struct rights *r, struct session *s, const struct frame *f)
   g->handoff = f->id;
   g->handle = f->handle;
   g->to = f->key;
-  s->claims_count++;
+  s->grants_count++;
   list_append (&r->grants, &g->node);
   dr_table_add (&r->grant_ids, &r->alloc, &g->by_id, foreign_hash (r, g->handoff, s->id));
   fail_others (r, s->id, f->id);

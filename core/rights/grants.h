@@ -25,6 +25,7 @@ struct pending
   struct rights_key granter_key;
   uint64_t granter, claimant; /* sessions */
   uint64_t handoff;
+  struct tally *tally;
 };
 enum { PENDING_FAIL = 1 };
 

@@ -121,8 +121,12 @@ take_relay (struct rights *r, struct session *s, const struct frame *f)
     {
       enum dr_status st = export_ensure (r, port, s, &e);
       port_touch (r, port);
-      if (st)
+      if (st && st != DR_LIMIT)
         return st;
+    }
+  /* At the peer's limit the relay fails.  The peer cannot know that limit.  */
+  if (e)
+    {
       answer.type = FRAME_RELAYED;
       answer.handle = port->handle;
       answer.identity = port_identity_for (r, port, &s->key);

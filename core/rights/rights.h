@@ -106,7 +106,9 @@ struct rights_address
    notice.  */
 struct rights_budget
 {
-  uint32_t ports_named_max; /* ports that the peer named to us, and its hand-offs under way */
+  /* Ports that the peer named to us.  Its hand-offs to us, its grants, and its claims that wait for
+     a grant each have this limit too.  doc/protocol.md says what happens beyond it.  */
+  uint32_t ports_named_max;
   /* Ports that we named to the peer, and as many rights on their way that it has not confirmed.
      Messages with more rights wait.  */
   uint32_t ports_held_max;

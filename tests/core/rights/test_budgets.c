@@ -209,11 +209,105 @@ a_hand_off_that_is_repeated (void **state)
   end ();
 }
 
+static enum dr_status
+give_claim (enum peer claimant, enum peer granter, uint64_t handoff)
+{
+  struct frame f
+      = { .type = FRAME_CLAIM, .key = key_of (granter), .count = SESSION_NUMBER, .id = handoff };
+  return give_frame (claimant, f);
+}
+
+static enum dr_status
+give_grant (enum peer granter, enum peer claimant, uint64_t handoff)
+{
+  struct frame f
+      = { .type = FRAME_GRANT, .handle = node.root, .key = key_of (claimant), .id = handoff };
+  return give_frame (granter, f);
+}
+
+/* The hostile peer makes an honest one claim ever more, and grants nothing.  The honest peer's
+   other hand-offs still work, in both directions.  */
+static void
+claims_that_are_never_granted (void **state)
+{
+  enum { MOST = 8 };
+  begin ((struct rights_budget){ .ports_named_max = MOST });
+  for (uint64_t id = 1; id <= 3 * MOST; id++)
+    assert_int_equal (give_claim (HONEST, HOSTILE, id), DR_OK);
+  assert_int_equal (node.sent[HONEST][FRAME_CLAIM_FAILED], 2 * MOST);
+  assert_int_equal (give_grant (HONEST, THIRD, 1), DR_OK);
+  assert_int_equal (give_claim (THIRD, HONEST, 1), DR_OK);
+  assert_int_equal (node.sent[THIRD][FRAME_CLAIMED], 1);
+  assert_int_equal (give_claim (HONEST, THIRD, 1), DR_OK);
+  assert_int_equal (give_grant (THIRD, HONEST, 1), DR_OK);
+  assert_int_equal (node.sent[HONEST][FRAME_CLAIMED], 1);
+  end ();
+}
+
+/* An honest peer passes ever more rights to the hostile one, which claims none.  */
+static void
+grants_that_are_never_claimed (void **state)
+{
+  enum { MOST = 8 };
+  struct rights_counts counts;
+  begin ((struct rights_budget){ .ports_named_max = MOST });
+  for (uint64_t id = 1; id <= 3 * MOST; id++)
+    assert_int_equal (give_grant (HONEST, HOSTILE, id), DR_OK);
+  rights_count (node.rights, &counts);
+  assert_int_equal (counts.grants, MOST);
+  struct desc right = passed_on (THIRD, 100);
+  assert_int_equal (give_message (HONEST, &right, 0, 0), DR_OK);
+  end ();
+}
+
+/* Returns a right to the port HANDLE of PEER.  The port's secret is zero.  */
+static struct desc
+port_of (enum peer peer, uint64_t handle, uint8_t disposition)
+{
+  struct desc d = { .kind = disposition == WIRE_RECEIVE ? DESC_RECEIVE : DESC_MINE,
+                    .disposition = disposition,
+                    .handle = handle,
+                    .queue_limit = 5 };
+  uint64_t seal = name_seal (node.rights, &d.secret, &node.config.key);
+  d.identity = (struct identity){ key_of (peer), seal, handle };
+  return d;
+}
+
+/* Sends a right to a port of HOME to the peer TO.  Returns the number of the hand-off.  */
+static uint64_t
+hand_off (enum peer home, enum peer to)
+{
+  struct desc right = port_of (home, 5, WIRE_SEND), dest = port_of (to, 5, WIRE_SEND);
+  struct wire_message m = { .used = WIRE_SEND, .reply = { WIRE_PROXY, WIRE_SEND } };
+  assert_int_equal (give_message (home, &right, 0, 0), DR_OK);
+  m.reply.proxy = node.reply_proxy;
+  assert_int_equal (give_message (to, &dest, 0, 0), DR_OK);
+  assert_int_equal (rights_message (node.rights, NOW_US, node.reply_proxy, &m), DR_OK);
+  act ();
+  assert_int_equal (node.sent[home][FRAME_GRANT], 1);
+  return node.last[home][FRAME_GRANT].id;
+}
+
+/* A silent home node makes a peer ask for a relay.  The peer cannot know that it holds too many of
+   our ports for that.  */
+static void
+a_relay_for_a_peer_at_its_limit (void **state)
+{
+  begin ((struct rights_budget){ .ports_held_max = 1 });
+  struct frame relay = { .type = FRAME_RELAY, .id = hand_off (HOSTILE, HONEST) };
+  assert_int_equal (give_frame (HONEST, relay), DR_OK);
+  assert_int_equal (node.sent[HONEST][FRAME_RELAY_FAILED], 1);
+  end ();
+}
+
 int
 main (void)
 {
   const struct CMUnitTest tests[] = {
     cmocka_unit_test (a_hand_off_that_is_repeated),
+    cmocka_unit_test (claims_that_are_never_granted),
+    cmocka_unit_test (grants_that_are_never_claimed),
+    cmocka_unit_test (a_relay_for_a_peer_at_its_limit),
   };
   return cmocka_run_group_tests_name ("rights: blame and budgets", tests, NULL, NULL);
 }
