@@ -6,7 +6,8 @@
 static bool
 is_patient (uint8_t type)
 {
-  return type == FRAME_RELEASE || type == FRAME_TAKEN || type == FRAME_DEAD || type == FRAME_FORGET;
+  return type == FRAME_RELEASE || type == FRAME_TAKEN || type == FRAME_DEAD || type == FRAME_FORGET
+         || type == FRAME_UNGRANT;
 }
 
 void

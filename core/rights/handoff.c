@@ -101,10 +101,8 @@ take_done (struct rights *r, struct session *s, const struct frame *f)
       if (e)
         e->moved = MOVED_RELAY;
     }
-  if (f->flag)
-    handoff_free (r, h);
-  else
-    work_add (r, &h->work, HANDOFF_END);
+  /* The grant is taken back in any case: the peer may only say that it has claimed it.  */
+  work_add (r, &h->work, HANDOFF_END);
   return DR_OK;
 }
 

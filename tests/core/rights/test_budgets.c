@@ -300,6 +300,17 @@ a_relay_for_a_peer_at_its_limit (void **state)
   end ();
 }
 
+/* The hostile peer says that it has claimed a right.  The grant must not stay at the home node.  */
+static void
+a_claim_that_was_never_made (void **state)
+{
+  begin ((struct rights_budget){ 0 });
+  struct frame done = { .type = FRAME_DONE, .id = hand_off (HONEST, HOSTILE), .flag = true };
+  assert_int_equal (give_frame (HOSTILE, done), DR_OK);
+  assert_int_equal (node.sent[HONEST][FRAME_UNGRANT], 1);
+  end ();
+}
+
 int
 main (void)
 {
@@ -308,6 +319,7 @@ main (void)
     cmocka_unit_test (claims_that_are_never_granted),
     cmocka_unit_test (grants_that_are_never_claimed),
     cmocka_unit_test (a_relay_for_a_peer_at_its_limit),
+    cmocka_unit_test (a_claim_that_was_never_made),
   };
   return cmocka_run_group_tests_name ("rights: blame and budgets", tests, NULL, NULL);
 }
