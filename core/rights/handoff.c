@@ -330,10 +330,10 @@ take_reference (struct rights *r, struct session *s, const struct frame *f, stru
     st = import_for (r, s, f->handle, NULL, &v.import);
   else
     st = desc_resolve_name (r, s, f->handle, &f->identity, false, &v);
-  if (!st && c->moved && !idle && v.port && v.port != port)
-    st = DR_PEER_FAULT;
   if (st)
     return st;
+  /* The home node was a relay before, and we know its handle as another port.  */
+  idle |= c->moved && v.port && v.port != port;
   struct import *i = v.import;
   bool dead = i->tombstone;
   i->relayed = f->type == FRAME_RELAYED && !i->count;
@@ -370,7 +370,7 @@ take_moved (struct rights *r, struct session *s, const struct frame *f)
   struct import *i = import_find (r, s, f->handle);
   struct port *port = i ? i->port : NULL;
 
-  if (key_equal (&f->at.home, &s->key) || f->id == 0)
+  if (key_equal (&f->at.home, &s->key) || f->id == 0 || (port && port->once))
     return DR_PEER_FAULT;
   if (!port || port->state != STATE_PROXY || port->arriving || port->leaving || port->route != i
       || port->next_route || key_equal (&f->at.home, &r->config.key))

@@ -311,6 +311,44 @@ a_claim_that_was_never_made (void **state)
   end ();
 }
 
+static enum dr_status
+give_moved (uint64_t handle, enum peer home)
+{
+  struct frame f = { .type = FRAME_MOVED, .handle = handle, .id = 7, .at = location_of (home) };
+  return give_frame (HOSTILE, f);
+}
+
+static void
+a_send_once_right_that_moves (void **state)
+{
+  begin ((struct rights_budget){ 0 });
+  struct desc right = port_of (HOSTILE, 5, WIRE_SEND_ONCE);
+  assert_int_equal (give_message (HOSTILE, &right, 0, 0), DR_OK);
+  assert_int_equal (give_moved (5, HONEST), DR_PEER_FAULT);
+  assert_int_equal (node.sent[HONEST][FRAME_CLAIM], 0);
+  end ();
+}
+
+/* An honest relay has named a port as its own.  Then it gets the receive right, and answers a claim
+   with the same handle and the port's true identity.  */
+static void
+a_port_that_moves_to_its_relay (void **state)
+{
+  begin ((struct rights_budget){ 0 });
+  struct desc right = port_of (HOSTILE, 5, WIRE_SEND), relayed = port_of (HONEST, 6, WIRE_SEND);
+  struct frame claimed = {
+    .type = FRAME_CLAIMED, .handle = 6, .key = key_of (HOSTILE), .id = 7, .identity = right.identity
+  };
+  assert_int_equal (give_message (HOSTILE, &right, 0, 0), DR_OK);
+  assert_int_equal (give_message (HONEST, &relayed, 0, 0), DR_OK);
+  assert_int_equal (give_moved (5, HONEST), DR_OK);
+  assert_int_equal (give_frame (HONEST, claimed), DR_OK);
+  assert_int_equal (node.sent[HOSTILE][FRAME_DONE], 1);
+  assert_false (node.last[HOSTILE][FRAME_DONE].flag);
+  assert_int_equal (node.sent[HOSTILE][FRAME_FLUSH], 0);
+  end ();
+}
+
 int
 main (void)
 {
@@ -320,6 +358,8 @@ main (void)
     cmocka_unit_test (grants_that_are_never_claimed),
     cmocka_unit_test (a_relay_for_a_peer_at_its_limit),
     cmocka_unit_test (a_claim_that_was_never_made),
+    cmocka_unit_test (a_send_once_right_that_moves),
+    cmocka_unit_test (a_port_that_moves_to_its_relay),
   };
   return cmocka_run_group_tests_name ("rights: blame and budgets", tests, NULL, NULL);
 }
