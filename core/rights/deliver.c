@@ -10,13 +10,15 @@
 /* --- Filling in names --------------------------------------------------------------- */
 
 struct port *
-deliver_unknown (const struct message *m)
+deliver_unknown (struct message *m)
 {
-  for (uint32_t i = 0; i < m->slots; i++)
+  for (uint32_t n = 0; n < m->slots; n++)
     {
-      struct port *port = m->ports[i];
+      struct port *port = m->ports[m->next_slot];
       if (port && proxy_unknown (port))
         return port;
+      if (++m->next_slot == m->slots)
+        m->next_slot = 0;
     }
   return NULL;
 }
@@ -224,18 +226,6 @@ is_ready (struct session *s, const struct message *m)
   return receives_ready (m) && reservation_admits (s, m);
 }
 
-/* Returns whether an earlier message of the same peer is not ready.  */
-static bool
-follows_unready (struct session *s, const struct port *port, const struct message *m)
-{
-  LIST_EACH (earlier, &port->in, struct message, node)
-    if (earlier == m)
-      return false;
-    else if (earlier->source == m->source && !is_ready (s, earlier))
-      return true;
-  return false;
-}
-
 /* Returns the first message that may be delivered, or NULL.  A peer's requests wait if it does not
    read what we send to it, and behind a request that is not ready.  Requests of other peers pass,
    because they must not need this peer.  */
@@ -243,13 +233,17 @@ static struct message *
 first_due (struct rights *r, struct port *port)
 {
   bool passing = !port->once && !port->arriving && port->state != STATE_DEAD;
+  uint64_t search = ++r->last_search;
   LIST_EACH (m, &port->in, struct message, node)
     {
       struct session *s = passing && m->source ? session_find (r, m->source) : NULL;
       if (!s)
         return receives_ready (m) ? m : NULL;
-      if (!s->blocked && !follows_unready (s, port, m) && is_ready (s, m))
+      if (s->blocked || s->unready_in == search)
+        continue;
+      if (is_ready (s, m))
         return m;
+      s->unready_in = search;
     }
   return NULL;
 }
@@ -263,6 +257,14 @@ deliver_emit (struct rights *r, struct port *port, struct rights_action *a)
       || (port->state == STATE_PROXY && port->arriving
           && !(port->arriving == ARRIVING_REFILL && port->refill)))
     return deliver_nothing (port);
+  /* A message can need thousands of proxies, so the queue is not searched again for each.  */
+  struct port *unknown = port->preparing ? deliver_unknown (port->preparing) : NULL;
+  if (unknown)
+    {
+      proxy_create (r, unknown, a);
+      return EMITTED;
+    }
+  port->preparing = NULL;
   struct message *m = first_due (r, port);
   if (!m)
     {
@@ -270,9 +272,10 @@ deliver_emit (struct rights *r, struct port *port, struct rights_action *a)
       list_append (&r->waiting, &port->waiting);
       return deliver_nothing (port);
     }
-  struct port *unknown = proxy_unknown (port) ? port : deliver_unknown (m);
+  unknown = proxy_unknown (port) ? port : deliver_unknown (m);
   if (unknown)
     {
+      port->preparing = m;
       proxy_create (r, unknown, a);
       return EMITTED;
     }

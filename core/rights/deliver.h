@@ -15,8 +15,8 @@ void deliver_done (struct rights *r, uint64_t ticket, enum rights_result result)
 /* Sends the marker COOKIE on, which has come through the proxy PORT.  */
 void deliver_marked (struct rights *r, struct port *port, uint64_t cookie);
 
-/* Returns the first port in the slots that the driver does not know yet, or NULL.  */
-struct port *deliver_unknown (const struct message *m);
+/* Returns a port in the slots that the driver does not know yet, or NULL.  */
+struct port *deliver_unknown (struct message *m);
 /* Writes into the slots the names and proxies by which the driver knows the ports.  */
 void deliver_fill (struct rights *r, struct message *m);
 /* Gives M the ticket by which the driver reports its delivery.  DEST is NULL for a root.  */

@@ -53,6 +53,7 @@ bury_lines (struct rights *r, struct port *port)
         break;
     }
   port->in_count = port->out_count = 0;
+  port->preparing = NULL;
   while (!list_empty (&lines))
     {
       struct message *m = CONTAINER (lines.next, struct message, node);
@@ -91,6 +92,8 @@ port_end (struct rights *r, struct port *port)
   queue_discount (r, port);
   bury_lines (r, port);
   end_markers (r, port);
+  if (port->arriving)
+    port_wake_waiting (r);
   port->arriving = ARRIVING_NOT;
   transit_end (r, port);
   port->route = port->next_route = NULL;
@@ -104,7 +107,6 @@ port_end (struct rights *r, struct port *port)
   while (!list_empty (&port->claims))
     claim_set_port (CONTAINER (port->claims.next, struct claim, in_port), NULL);
   port_wake_blocked (r);
-  port_wake_waiting (r);
   port_touch (r, port);
 }
 

@@ -18,6 +18,7 @@ struct message
   struct wire_message wire; /* its arrays lie behind the struct */
   struct port **ports;      /* of the slots: reply, rights, notification requests */
   uint32_t slots;
+  uint32_t next_slot; /* where deliver_unknown goes on */
   size_t alloc_bytes;
   uint64_t bytes;         /* size that counts for windows */
   uint64_t source;        /* session from which it came; 0: this node */

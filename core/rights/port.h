@@ -67,6 +67,7 @@ struct port
   struct list passed, answers; /* markers passed on to a peer, and markers to answer */
   uint32_t in_count, out_count;
   struct message *delivering;
+  struct message *preparing; /* in `in`; the driver is making the proxies that it needs */
 
   bool leaving;        /* the receive right is in a message to a peer */
   uint64_t leaving_to; /* the session in which that message was sent; 0: not sent */

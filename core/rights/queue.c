@@ -27,16 +27,28 @@ backlog_shrink (struct rights *r, struct message *m)
     session_backlog_shrink (s, m->bytes);
 }
 
+/* Returns whether the last message of the queue is from the sender of M.  */
+static bool
+follows_own (const struct port *port, const struct message *m)
+{
+  return !list_empty (&port->in)
+         && CONTAINER (port->in.prev, struct message, node)->source == m->source;
+}
+
 void
 queue_append (struct rights *r, struct port *port, struct message *m)
 {
+  /* Such a marker is not due yet.  A search of the queue for each would take quadratic time.  */
+  bool behind = m->kind == MESSAGE_MARKER && !port->arriving && follows_own (port, m);
+
   list_append (&port->in, &m->node);
   port->in_count++;
   /* Nothing is delivered until the receive right is in its place.  But our own marker may come
      behind these messages, and they must not use up the window before it.  */
   if (port->arriving && port->arriving < ARRIVING_HANDED)
     queue_credit (r, port, m);
-  work_add (r, &port->work, PORT_DELIVER);
+  if (!behind)
+    work_add (r, &port->work, PORT_DELIVER);
 }
 
 bool

@@ -47,9 +47,10 @@ struct session
   struct reserve reserves[RESERVES];
   uint32_t backlog; /* messages of the peer that wait here */
   uint64_t backlog_bytes;
-  uint32_t deferred; /* frames of the peer that wait for a third node's answer */
-  bool at_fault;     /* one of the frames in `deferred` was wrong; the next frame reports it */
-  uint32_t roots;    /* the peer's unanswered requests for a root */
+  uint64_t unready_in; /* the last search of a queue that met an unready message of the peer */
+  uint32_t deferred;   /* frames of the peer that wait for a third node's answer */
+  bool at_fault;       /* one of the frames in `deferred` was wrong; the next frame reports it */
+  uint32_t roots;      /* the peer's unanswered requests for a root */
 };
 enum { SESSION_CREDIT = 1 };
 

@@ -49,6 +49,7 @@ struct rights
   struct dr_alloc alloc;
   uint64_t now, retry_at;
   uint64_t last_session, last_handle, last_ticket, last_id;
+  uint64_t last_search; /* for a message that may be delivered */
   uint32_t last_proxy;
 
   struct list sessions, ports, handoffs, claims, grants, pendings, notes, roots;

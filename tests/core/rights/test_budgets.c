@@ -349,6 +349,52 @@ a_port_that_moves_to_its_relay (void **state)
   end ();
 }
 
+/* Gives the engine a message that waits for ever: it has the receive right of its own reply port,
+   and the peer never answers FLUSH.  The receive right is the last of RIGHTS, and has a
+   port-destroyed request.  */
+static enum dr_status
+give_stuck_message (uint64_t handle, uint32_t rights)
+{
+  struct desc *slots = calloc (1 + rights + 2, sizeof *slots);
+  for (uint32_t i = 0; i < rights; i++)
+    slots[i] = port_of (HOSTILE, handle, WIRE_SEND);
+  slots[rights] = port_of (HOSTILE, handle, WIRE_RECEIVE);
+  slots[rights + 2] = port_of (HOSTILE, handle + 1, WIRE_SEND_ONCE);
+  enum dr_status st = give_message (HOSTILE, slots, rights, 1);
+  free (slots);
+  return st;
+}
+
+/* Many markers wait behind a long message.  That slows neither the next marker, nor the ports that
+   end meanwhile, and another peer's message passes them.  */
+static void
+frames_behind_a_message_that_waits (void **state)
+{
+  enum { MARKERS = 30000, PORTS = 10000 };
+  clock_t limit = clock () + 2 * CLOCKS_PER_SEC;
+  begin ((struct rights_budget){ 0 });
+  struct frame flush = { .type = FRAME_FLUSH, .handle = node.root, .key = key_of (HOSTILE) };
+  assert_int_equal (give_stuck_message (5, WIRE_RIGHTS_MAX), DR_OK);
+  for (int i = 0; i < MARKERS; i++)
+    {
+      assert_int_equal (give_frame (HOSTILE, flush), DR_OK);
+      assert_true (clock () < limit);
+    }
+  struct desc *slots = calloc (1 + PORTS, sizeof *slots);
+  for (uint32_t i = 1; i <= PORTS; i++)
+    slots[i] = port_of (HONEST, i, WIRE_SEND);
+  assert_int_equal (give_message (HONEST, slots, PORTS, 0), DR_OK);
+  free (slots);
+  assert_int_equal (node.delivered, 1);
+  for (uint32_t i = 1; i <= PORTS; i++)
+    {
+      assert_int_equal (give_frame (HONEST, (struct frame){ .type = FRAME_DEAD, .handle = i }), 0);
+      assert_true (clock () < limit);
+    }
+  assert_int_equal (node.sent[HOSTILE][FRAME_FLUSHED], 0);
+  end ();
+}
+
 int
 main (void)
 {
@@ -360,6 +406,7 @@ main (void)
     cmocka_unit_test (a_claim_that_was_never_made),
     cmocka_unit_test (a_send_once_right_that_moves),
     cmocka_unit_test (a_port_that_moves_to_its_relay),
+    cmocka_unit_test (frames_behind_a_message_that_waits),
   };
   return cmocka_run_group_tests_name ("rights: blame and budgets", tests, NULL, NULL);
 }
