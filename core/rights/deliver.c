@@ -232,14 +232,14 @@ is_ready (struct session *s, const struct message *m)
 static struct message *
 first_due (struct rights *r, struct port *port)
 {
-  bool passing = !port->once && !port->arriving && port->state != STATE_DEAD;
+  bool passing = !port->once && !port->arriving;
   uint64_t search = ++r->last_search;
   LIST_EACH (m, &port->in, struct message, node)
     {
-      struct session *s = passing && m->source ? session_find (r, m->source) : NULL;
+      struct session *s = passing && m->backlog_of ? session_find (r, m->backlog_of) : NULL;
       if (!s)
         return receives_ready (m) ? m : NULL;
-      if (s->blocked || s->unready_in == search)
+      if ((s->blocked && port->state != STATE_DEAD) || s->unready_in == search)
         continue;
       if (is_ready (s, m))
         return m;

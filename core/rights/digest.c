@@ -57,6 +57,7 @@ put_message (struct digest *d, const struct message *m)
   const struct wire_message *w = &m->wire;
   put_number (d, m->kind | m->credit << 8 | m->always << 9 | w->complex << 10 | w->used << 16);
   put_number (d, m->source);
+  put_number (d, m->backlog_of);
   put_number (d, m->ticket);
   put_number (d, m->marker_token);
   put_number (d, m->marker_hop);

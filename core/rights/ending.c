@@ -19,7 +19,8 @@ has_port_destroyed_request (struct message *m)
 }
 
 /* Only the kernel can pass on the receive right of a destroyed port that has a port-destroyed
-   request.  So the kernel gets such a message, for a dead destination.  */
+   request.  So the kernel gets such a message, for a dead destination.  Until then it stays in
+   the backlog of its sender.  */
 void
 message_bury (struct rights *r, struct port *port, struct message *m)
 {
@@ -30,6 +31,7 @@ message_bury (struct rights *r, struct port *port, struct message *m)
     }
   m->source = 0;
   m->credit = false;
+  m->answer_bytes = 0;
   transit_stay (r, m);
   queue_append (r, port, m);
 }
@@ -89,7 +91,6 @@ port_end (struct rights *r, struct port *port)
       port->delivering = NULL;
     }
   reservation_end (r, port);
-  queue_discount (r, port);
   bury_lines (r, port);
   end_markers (r, port);
   if (port->arriving)

@@ -79,6 +79,22 @@ message_set (struct message *m, uint32_t slot, struct port *port)
 }
 
 void
+message_backlog_enter (struct session *s, struct message *m)
+{
+  m->backlog_of = s->id;
+  session_backlog_grow (s, m->bytes);
+}
+
+void
+message_backlog_leave (struct rights *r, struct message *m)
+{
+  struct session *s = m->backlog_of ? session_find (r, m->backlog_of) : NULL;
+  if (s)
+    session_backlog_shrink (s, m->bytes);
+  m->backlog_of = 0;
+}
+
+void
 message_free (struct rights *r, struct message *m)
 {
   for (uint32_t i = 0; i < m->slots; i++)
@@ -86,11 +102,8 @@ message_free (struct rights *r, struct message *m)
   dr_buf_drop (m->wire.body.buf);
   for (uint32_t i = 0; i < m->wire.regions_count; i++)
     dr_buf_drop (m->wire.regions[i].buf);
-  /* A marker counts for its sender until it is answered.  */
-  struct session *s = m->kind == MESSAGE_MARKER ? session_find (r, m->source) : NULL;
-  if (s)
-    session_backlog_shrink (s, m->bytes);
-  s = m->asked_by ? session_find (r, m->asked_by) : NULL;
+  message_backlog_leave (r, m);
+  struct session *s = m->asked_by ? session_find (r, m->asked_by) : NULL;
   if (s)
     s->answer_bytes -= m->charged_bytes;
   r->messages_count--;

@@ -9,6 +9,8 @@
 #define MESSAGE_OVERHEAD_BYTES 256u
 #define MESSAGE_SLOT_BYTES 24u
 
+struct session;
+
 enum message_kind { MESSAGE_PLAIN, MESSAGE_MARKER };
 
 struct message
@@ -23,6 +25,7 @@ struct message
   uint64_t bytes;         /* size that counts for windows */
   uint64_t source;        /* session from which it came; 0: this node */
   struct rights_key from; /* the peer of that session, which may have ended */
+  uint64_t backlog_of;    /* session in whose backlog it counts; 0: none */
   bool credit;            /* the source waits for a credit */
   uint64_t answer_bytes;  /* to reserve before it is delivered */
   uint64_t charged_bytes; /* to the session ASKED_BY */
@@ -56,6 +59,9 @@ uint64_t message_cost (const struct message *m, uint64_t bytes);
 struct wire_right *message_slot (struct message *m, uint32_t slot);
 /* Names PORT in the empty SLOT.  PORT may be NULL.  */
 void message_set (struct message *m, uint32_t slot, struct port *port);
+/* Counts M in the backlog of S, until message_backlog_leave or message_free.  */
+void message_backlog_enter (struct session *s, struct message *m);
+void message_backlog_leave (struct rights *r, struct message *m);
 /* Frees the message and its buffers.  Its slots must have been released.  */
 void message_free (struct rights *r, struct message *m);
 /* Has the message and its rights destroyed at the end of the event.  */

@@ -19,14 +19,6 @@ queue_credit (struct rights *r, struct port *port, struct message *m)
   export_owe_credit (r, e, m->bytes);
 }
 
-static void
-backlog_shrink (struct rights *r, struct message *m)
-{
-  struct session *s = m->source && m->kind == MESSAGE_PLAIN ? session_find (r, m->source) : NULL;
-  if (s)
-    session_backlog_shrink (s, m->bytes);
-}
-
 /* Returns whether the last message of the queue is from the sender of M.  */
 static bool
 follows_own (const struct port *port, const struct message *m)
@@ -65,12 +57,7 @@ queue_remove (struct rights *r, struct port *port, struct message *m)
 {
   list_remove (&m->node);
   port->in_count--;
-  backlog_shrink (r, m);
-}
-
-void
-queue_discount (struct rights *r, struct port *port)
-{
-  LIST_EACH (m, &port->in, struct message, node)
-    backlog_shrink (r, m);
+  /* A marker counts for its sender until it is answered.  */
+  if (m->kind == MESSAGE_PLAIN)
+    message_backlog_leave (r, m);
 }

@@ -14,8 +14,6 @@ void queue_append (struct rights *r, struct port *port, struct message *m);
 bool queue_has (const struct port *port, const struct session *s);
 /* Takes M out, to deliver it.  */
 void queue_remove (struct rights *r, struct port *port, struct message *m);
-/* Takes the messages of the queue off the counts of their senders.  They stay in the queue.  */
-void queue_discount (struct rights *r, struct port *port);
 /* Gives the sender of M room for another message of this size.  */
 void queue_credit (struct rights *r, struct port *port, struct message *m);
 

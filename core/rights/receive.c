@@ -222,6 +222,7 @@ arrival_commit (struct arrival *v)
   r->message_bytes += m->bytes;
   m->source = v->s->id;
   m->from = v->s->key;
+  message_backlog_enter (v->s, m);
 
   if (port->once)
     {
@@ -249,7 +250,6 @@ arrival_commit (struct arrival *v)
       return;
     }
   m->answer_bytes = reservation_bytes (r, m);
-  session_backlog_grow (v->s, m->bytes);
   queue_append (r, port, m);
 }
 

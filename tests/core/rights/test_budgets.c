@@ -395,6 +395,31 @@ frames_behind_a_message_that_waits (void **state)
   end ();
 }
 
+/* Only the kernel can destroy a receive right with a port-destroyed request, so such messages wait
+   even at a dead port.  They count for their sender, and those of other peers pass them.  */
+static void
+messages_that_wait_at_a_dead_port (void **state)
+{
+  enum { BUDGET_BYTES = 1 << 20, RIGHTS = 1000 };
+  struct rights_use use;
+  uint64_t handle = 10;
+  begin ((struct rights_budget){ .waiting_bytes_max = BUDGET_BYTES });
+  assert_int_equal (give_stuck_message (5, 1), DR_OK);
+  rights_local_dead (node.rights, NOW_US, ROOT_NAME);
+  rights_session_use (node.rights, node.session[HOSTILE], &use);
+  assert_int_equal (use.waiting_messages, 1);
+  for (; give_stuck_message (handle, RIGHTS) == DR_OK; handle += 2)
+    assert_true (node.used_bytes < 4 * BUDGET_BYTES);
+  assert_int_not_equal (handle, 10);
+  struct desc slots[4]
+      = { [1] = port_of (HONEST, 5, WIRE_RECEIVE), [3] = port_of (HONEST, 6, WIRE_SEND_ONCE) };
+  assert_int_equal (give_message (HONEST, slots, 1, 1), DR_OK);
+  assert_int_equal (node.delivered, 1);
+  rights_session_use (node.rights, node.session[HONEST], &use);
+  assert_int_equal (use.waiting_messages, 0);
+  end ();
+}
+
 int
 main (void)
 {
@@ -407,6 +432,7 @@ main (void)
     cmocka_unit_test (a_send_once_right_that_moves),
     cmocka_unit_test (a_port_that_moves_to_its_relay),
     cmocka_unit_test (frames_behind_a_message_that_waits),
+    cmocka_unit_test (messages_that_wait_at_a_dead_port),
   };
   return cmocka_run_group_tests_name ("rights: blame and budgets", tests, NULL, NULL);
 }
