@@ -57,6 +57,12 @@ message_cost (const struct message *m, uint64_t bytes)
   return bytes + MESSAGE_OVERHEAD_BYTES + (uint64_t)m->slots * MESSAGE_SLOT_BYTES;
 }
 
+uint64_t
+message_weight (const struct message *m)
+{
+  return m->bytes + (uint64_t)(m->slots - 1) * RIGHTS_PORT_BYTES;
+}
+
 struct wire_right *
 message_slot (struct message *m, uint32_t slot)
 {
@@ -82,7 +88,7 @@ void
 message_backlog_enter (struct session *s, struct message *m)
 {
   m->backlog_of = s->id;
-  session_backlog_grow (s, m->bytes);
+  session_backlog_grow (s, message_weight (m));
 }
 
 void
@@ -90,7 +96,7 @@ message_backlog_leave (struct rights *r, struct message *m)
 {
   struct session *s = m->backlog_of ? session_find (r, m->backlog_of) : NULL;
   if (s)
-    session_backlog_shrink (s, m->bytes);
+    session_backlog_shrink (s, message_weight (m));
   m->backlog_of = 0;
 }
 

@@ -22,7 +22,7 @@ struct message
   uint32_t slots;
   uint32_t next_slot; /* where deliver_unknown goes on */
   size_t alloc_bytes;
-  uint64_t bytes;         /* size that counts for windows */
+  uint64_t bytes;         /* see message_cost */
   uint64_t source;        /* session from which it came; 0: this node */
   struct rights_key from; /* the peer of that session, which may have ended */
   uint64_t backlog_of;    /* session in whose backlog it counts; 0: none */
@@ -52,8 +52,11 @@ struct message *message_new (struct rights *r, uint32_t rights, uint32_t regions
                              uint32_t receives);
 struct message *marker_new (struct rights *r, const struct rights_key *key, uint64_t token,
                             uint64_t hop);
-/* Returns the size of M that counts for windows and budgets.  Its contents have BYTES.  */
+/* Returns the size of M itself.  Its contents have BYTES.  */
 uint64_t message_cost (const struct message *m, uint64_t bytes);
+/* Returns the bytes that M counts in windows and in the backlog.  Each slot can be all that keeps
+   the record of a port, so it counts as one.  The number of messages limits those of reply ports.  */
+uint64_t message_weight (const struct message *m);
 /* Returns the right in SLOT: the reply port, the rights of the body, and for each receive right its
    no-senders and port-destroyed requests.  */
 struct wire_right *message_slot (struct message *m, uint32_t slot);

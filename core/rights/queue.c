@@ -16,7 +16,7 @@ queue_credit (struct rights *r, struct port *port, struct message *m)
     return;
   e->waiting -= e->waiting > 0;
   port_note_message (r, port, m->wire.id);
-  export_owe_credit (r, e, m->bytes);
+  export_owe_credit (r, e, message_weight (m));
 }
 
 /* Returns whether the last message of the queue is from the sender of M.  */

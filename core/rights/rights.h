@@ -31,7 +31,8 @@
    Memory.  The engine uses the given allocator only.  It allocates at most the sum of:
      - RIGHTS_BASE_BYTES
      - RIGHTS_SESSION_BYTES for each session
-     - RIGHTS_PORT_BYTES for each port that a peer holds from this node, or this node from a peer
+     - RIGHTS_PORT_BYTES for each port that a peer holds from this node, or this node from a peer,
+       or that a waiting message names
      - RIGHTS_HOLDER_BYTES for each such peer of each such port
      - RIGHTS_PENDING_BYTES for each hand-off, claim, grant, returned right and reserved answer
      - RIGHTS_MESSAGE_BYTES and the contents for each waiting message, and RIGHTS_PENDING_BYTES for
@@ -113,7 +114,9 @@ struct rights_budget
      Messages with more rights wait.  */
   uint32_t ports_held_max;
   uint32_t waiting_messages_max; /* messages of the peer that wait for delivery here */
-  uint64_t waiting_bytes_max;    /* bytes of these messages; a single message may be larger */
+  /* Bytes of these messages, with RIGHTS_PORT_BYTES for each right but the reply port.  A single
+     message may be larger.  */
+  uint64_t waiting_bytes_max;
   /* Bytes of the answers that servers owe the peer; see answer_bytes in rights_config.  Short,
      medium and long answers each have this limit, and one answer may exceed it.  Further requests
      wait.  A request without an answer counts for 2 s.  Not 0.  */

@@ -490,7 +490,7 @@ send_message (struct rights *r, struct port *port, struct message *m, struct rig
     }
   else
     {
-      import_sent (route, m->bytes);
+      import_sent (route, message_weight (m));
       port_note_message (r, port, m->wire.id);
     }
   message_free (r, m);
@@ -517,9 +517,9 @@ window_open (const struct rights *r, const struct port *port, const struct messa
     return true;
   /* The credit for this port's messages will wake it, whichever window is full.  */
   return i->unacked < r->config.window_messages
-         && i->unacked_bytes + m->bytes <= r->config.window_bytes
+         && i->unacked_bytes + message_weight (m) <= r->config.window_bytes
          && i->session->unacked < SESSION_WINDOW_MESSAGES
-         && i->session->unacked_bytes + m->bytes <= SESSION_WINDOW_BYTES;
+         && i->session->unacked_bytes + message_weight (m) <= SESSION_WINDOW_BYTES;
 }
 
 enum emitted

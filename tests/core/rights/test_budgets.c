@@ -420,6 +420,68 @@ messages_that_wait_at_a_dead_port (void **state)
   end ();
 }
 
+/* A message that waits keeps the records of its ports, also after DEAD and FORGET.  */
+static void
+dead_ports_in_messages_that_wait (void **state)
+{
+  enum { BUDGET_BYTES = 1 << 20, RIGHTS = 100 };
+  struct desc slots[1 + RIGHTS] = { 0 };
+  uint64_t handle = 10;
+  begin ((struct rights_budget){ .waiting_bytes_max = BUDGET_BYTES });
+  assert_int_equal (give_stuck_message (5, 1), DR_OK);
+  for (;;)
+    {
+      for (int i = 1; i <= RIGHTS; i++)
+        slots[i] = port_of (HOSTILE, handle++, WIRE_SEND);
+      if (give_message (HOSTILE, slots, RIGHTS, 0) != DR_OK)
+        break;
+      for (int i = 1; i <= RIGHTS; i++)
+        {
+          struct frame f = { .type = FRAME_DEAD, .handle = slots[i].handle };
+          assert_int_equal (give_frame (HOSTILE, f), DR_OK);
+          f.type = FRAME_FORGET;
+          assert_int_equal (give_frame (HOSTILE, f), DR_OK);
+        }
+      assert_true (node.used_bytes < 2 * BUDGET_BYTES);
+    }
+  assert_true (node.used_bytes > BUDGET_BYTES / 2);
+  end ();
+}
+
+/* The window counts rights as the receiver's budget does, so an honest sender waits in time.  A
+   message with the most rights still travels, and its credit gives back all that it counted.  */
+static void
+many_rights_fill_the_window (void **state)
+{
+  begin ((struct rights_budget){ 0 });
+  struct desc *slots = calloc (1 + WIRE_RIGHTS_MAX, sizeof *slots);
+  for (uint32_t i = 0; i <= WIRE_RIGHTS_MAX; i++)
+    slots[i] = port_of (HONEST, 5, WIRE_SEND);
+  assert_int_equal (give_message (HONEST, slots, WIRE_RIGHTS_MAX, 0), DR_OK);
+  free (slots);
+  assert_int_equal (node.delivered, 1);
+  assert_true (node.last[HONEST][FRAME_CREDIT].credits[0].bytes
+               > WIRE_RIGHTS_MAX * RIGHTS_PORT_BYTES);
+
+  enum { RIGHTS = 1500 }; /* more than half a window */
+  static struct wire_right rights[RIGHTS];
+  static uint32_t body[2 + 2 * RIGHTS] = { WIRE_SEND | 64u << 8 | 1u << 29, RIGHTS };
+  for (int i = 0; i < RIGHTS; i++)
+    rights[i].disposition = WIRE_SEND;
+  for (int i = 0; i < 2; i++)
+    {
+      struct wire_message m = { .complex = true,
+                                .used = WIRE_SEND,
+                                .body = { buf_of ((uint8_t *)body, sizeof body), 0, sizeof body },
+                                .rights = rights,
+                                .rights_count = RIGHTS };
+      assert_int_equal (rights_message (node.rights, NOW_US, node.reply_proxy, &m), DR_OK);
+      act ();
+    }
+  assert_int_equal (node.sent[HONEST][FRAME_MESSAGE], 1);
+  end ();
+}
+
 int
 main (void)
 {
@@ -433,6 +495,8 @@ main (void)
     cmocka_unit_test (a_port_that_moves_to_its_relay),
     cmocka_unit_test (frames_behind_a_message_that_waits),
     cmocka_unit_test (messages_that_wait_at_a_dead_port),
+    cmocka_unit_test (dead_ports_in_messages_that_wait),
+    cmocka_unit_test (many_rights_fill_the_window),
   };
   return cmocka_run_group_tests_name ("rights: blame and budgets", tests, NULL, NULL);
 }
