@@ -19,6 +19,7 @@ struct export
   uint32_t owed_messages;
   uint64_t owed_bytes;
   struct list deferred; /* struct deferred: frames that wait for a third node's answer */
+  uint32_t claims;      /* open claims for which the first of these frames waits */
   bool told_dead;
   bool unflushed; /* the peer has sent messages here, and no marker after them */
   /* The peer has sent messages while the receive right was arriving; sets `unflushed` when it is

@@ -154,14 +154,17 @@ claim_limit (struct rights *r, struct claim *c)
   claim_set_deadline (r, c, forever ? RIGHTS_NEVER : r->now + r->config.connect_us);
 }
 
-/* Has the message decoded again that waits for the claim.  */
+/* Has the message that waits for the claim decoded again, if this was its last open claim.  */
 static void
 claim_wake (struct rights *r, struct claim *c)
 {
   struct session *s = session_find (r, c->granter_session);
   struct port *port = c->waiting && s ? port_by_handle (r, c->waiting) : NULL;
   struct export *e = port ? export_find (port, s) : NULL;
-  if (e)
+  if (!e)
+    return;
+  e->claims -= e->claims > 0;
+  if (e->claims == 0)
     work_add (r, &e->work, EXPORT_DEFERRED);
 }
 

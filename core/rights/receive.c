@@ -148,6 +148,7 @@ must_ask (struct arrival *v)
       if (st == DR_AGAIN)
         {
           c->fresh = false;
+          v->export->claims++;
           claim_start (r, c, NULL, v->head.handle);
         }
       else

@@ -482,6 +482,31 @@ many_rights_fill_the_window (void **state)
   end ();
 }
 
+/* A message is decoded again only after the last of its claims has ended.  Each decoding allocates
+   memory, and nothing else does here.  */
+static void
+claims_that_end_one_by_one (void **state)
+{
+  enum { RIGHTS = 500 };
+  static struct desc slots[1 + RIGHTS];
+  begin ((struct rights_budget){ 0 });
+  for (uint32_t i = 1; i <= RIGHTS; i++)
+    slots[i] = passed_on (STRANGER, i);
+  assert_int_equal (give_message (HOSTILE, slots, RIGHTS, 0), DR_OK);
+  assert_int_equal (node.sent[HOSTILE][FRAME_RELAY], RIGHTS);
+  size_t before = node.allocations;
+  for (uint32_t i = 1; i <= RIGHTS; i++)
+    {
+      assert_int_equal (node.delivered, 0);
+      assert_int_equal (give_frame (HOSTILE, (struct frame){ .type = FRAME_RELAY_FAILED, .id = i }),
+                        DR_OK);
+    }
+  assert_int_equal (node.delivered, 1);
+  /* The test itself allocates each frame.  */
+  assert_in_range (node.allocations - before, RIGHTS, RIGHTS + 20);
+  end ();
+}
+
 int
 main (void)
 {
@@ -497,6 +522,7 @@ main (void)
     cmocka_unit_test (messages_that_wait_at_a_dead_port),
     cmocka_unit_test (dead_ports_in_messages_that_wait),
     cmocka_unit_test (many_rights_fill_the_window),
+    cmocka_unit_test (claims_that_end_one_by_one),
   };
   return cmocka_run_group_tests_name ("rights: blame and budgets", tests, NULL, NULL);
 }
