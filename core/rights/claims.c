@@ -81,6 +81,7 @@ claim_free (struct rights *r, struct claim *c)
   list_remove (&c->node);
   list_remove (&c->in_port);
   list_remove (&c->timed);
+  list_remove (&c->connecting);
   dr_table_remove (&r->claim_ids, &c->by_id);
   FREE (r, c);
 }
@@ -113,6 +114,27 @@ claim_answered (const struct rights *r, const struct session *s, const struct ri
         return c;
     }
   return NULL;
+}
+
+struct list *
+claims_connecting (struct rights *r, const struct rights_key *home)
+{
+  uint64_t hash = 0, word;
+  for (size_t at = 0; at < sizeof home->bytes; at += sizeof word)
+    {
+      memcpy (&word, home->bytes + at, sizeof word);
+      hash = foreign_hash (r, word, hash);
+    }
+  return &r->connecting[hash % CONNECTING_LISTS];
+}
+
+void
+claim_set_state (struct rights *r, struct claim *c, enum claim_state state)
+{
+  list_remove (&c->connecting);
+  c->state = state;
+  if (state == CLAIM_CONNECTING)
+    list_append (claims_connecting (r, &c->at.home), &c->connecting);
 }
 
 void

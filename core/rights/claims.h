@@ -26,7 +26,7 @@ enum claim_state { CLAIM_CONNECTING, CLAIM_SENT, CLAIM_RELAYING, CLAIM_ENDED };
    or said that a port has moved there.  We believe only the third node's answer.  */
 struct claim
 {
-  struct list node, in_port, timed;
+  struct list node, in_port, timed, connecting;
   struct dr_entry by_id;
   struct work work;
   struct rights_key granter;
@@ -63,6 +63,11 @@ struct claim *claim_find (const struct rights *r, const struct rights_key *grant
    granter.  */
 struct claim *claim_answered (const struct rights *r, const struct session *s,
                               const struct rights_key *granter, uint64_t handoff, bool home);
+/* Returns the list for claims that wait for a session with HOME.  It has those of a few other nodes
+   too.  A peer can name any number of nodes, so one list for all would take quadratic time.  */
+struct list *claims_connecting (struct rights *r, const struct rights_key *home);
+/* Sets the state, and keeps the lists of claims_connecting true.  */
+void claim_set_state (struct rights *r, struct claim *c, enum claim_state state);
 /* Gives back the answer, if there is one.  */
 void claim_unpin (struct rights *r, struct claim *c);
 /* Releases the claim from the message that waited for it.  */

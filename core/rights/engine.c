@@ -65,6 +65,8 @@ rights_create (const struct rights_config *config, const struct dr_alloc *alloc,
                            &r->timed,    &r->doomed, &r->blocked,  &r->waiting, &r->leaving };
   for (size_t i = 0; i < sizeof lists / sizeof *lists; i++)
     list_init (lists[i]);
+  for (size_t i = 0; i < CONNECTING_LISTS; i++)
+    list_init (&r->connecting[i]);
   struct dr_table *tables[]
       = { &r->session_ids, &r->identities, &r->names,          &r->proxies,  &r->handles,
           &r->tokens,      &r->hops,       &r->import_handles, &r->tickets,  &r->handoff_ids,

@@ -174,7 +174,7 @@ claim_end (struct rights *r, struct claim *c, bool succeeded, bool tell)
 {
   struct port *port = c->port;
   claim_set_port (c, NULL);
-  c->state = CLAIM_ENDED;
+  claim_set_state (r, c, CLAIM_ENDED);
   c->succeeded = succeeded;
   claim_set_deadline (r, c, RIGHTS_NEVER);
   c->work.bits = 0;
@@ -203,7 +203,7 @@ claim_unreachable (struct rights *r, struct claim *c)
       claim_end (r, c, false, true);
       return;
     }
-  c->state = CLAIM_RELAYING;
+  claim_set_state (r, c, CLAIM_RELAYING);
   claim_set_deadline (r, c, RIGHTS_NEVER);
   c->work.bits = 0;
   work_add (r, &c->work, CLAIM_RELAY);
@@ -223,12 +223,12 @@ claim_go (struct rights *r, struct claim *c)
   if (home)
     {
       c->home_session = home->id;
-      c->state = CLAIM_SENT;
+      claim_set_state (r, c, CLAIM_SENT);
       claim_limit (r, c);
       work_add (r, &c->work, CLAIM_CLAIM);
       return;
     }
-  c->state = CLAIM_CONNECTING;
+  claim_set_state (r, c, CLAIM_CONNECTING);
   claim_set_deadline (r, c, r->now + r->config.connect_us);
   work_add (r, &c->work, CLAIM_CONNECT);
 }
@@ -419,8 +419,9 @@ handoff_frame (struct rights *r, struct session *s, const struct frame *f)
 void
 handoff_session_up (struct rights *r, struct session *s)
 {
-  LIST_EACH (c, &r->claims, struct claim, node)
-    if (c->state == CLAIM_CONNECTING && key_equal (&c->at.home, &s->key))
+  struct list *claims = claims_connecting (r, &s->key);
+  LIST_EACH (c, claims, struct claim, connecting)
+    if (key_equal (&c->at.home, &s->key))
       {
         c->work.bits = 0;
         claim_go (r, c);
@@ -462,8 +463,9 @@ handoff_session_down (struct rights *r, struct session *s)
 void
 handoff_connect_failed (struct rights *r, const struct rights_key *key)
 {
-  LIST_EACH (c, &r->claims, struct claim, node)
-    if (c->state == CLAIM_CONNECTING && key_equal (&c->at.home, key))
+  struct list *claims = claims_connecting (r, key);
+  LIST_EACH (c, claims, struct claim, connecting)
+    if (key_equal (&c->at.home, key))
       claim_unreachable (r, c);
 }
 

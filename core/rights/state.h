@@ -24,6 +24,7 @@
 /* The most messages that an importer may have under way to one of our ports.  Every peer would
    treat a larger configured window as a fault.  */
 #define WINDOW_MESSAGES_MAX 1024u
+#define CONNECTING_LISTS 64u
 
 enum work_kind {
   WORK_PORT,
@@ -53,7 +54,8 @@ struct rights
   uint32_t last_proxy;
 
   struct list sessions, ports, handoffs, claims, grants, pendings, notes, roots;
-  struct list timed; /* claims with a deadline, the next one first */
+  struct list timed;                        /* claims with a deadline, the next one first */
+  struct list connecting[CONNECTING_LISTS]; /* claims that wait for a session, by their home node */
   struct list work, touched, doomed, blocked, waiting, leaving;
   struct dr_table session_ids, identities, names, proxies, handles, tokens, hops;
   struct dr_table import_handles, tickets, handoff_ids, claim_ids, grant_ids;

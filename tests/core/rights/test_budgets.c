@@ -507,6 +507,27 @@ claims_that_end_one_by_one (void **state)
   end ();
 }
 
+/* Each right has another home node, and each connection fails at once.  */
+static void
+rights_of_many_unknown_nodes (void **state)
+{
+  static struct desc slots[1 + WIRE_RIGHTS_MAX];
+  clock_t limit = clock () + 2 * CLOCKS_PER_SEC;
+  begin ((struct rights_budget){ 0 });
+  for (uint32_t i = 1; i <= WIRE_RIGHTS_MAX; i++)
+    {
+      slots[i] = passed_on (STRANGER, i);
+      memcpy (slots[i].at.home.bytes + RIGHTS_KEY_BYTES - sizeof i, &i, sizeof i);
+    }
+  for (enum peer peer = 0; peer < PEERS; peer++)
+    {
+      assert_int_equal (give_message (peer, slots, WIRE_RIGHTS_MAX, 0), DR_OK);
+      assert_int_equal (node.sent[peer][FRAME_RELAY], WIRE_RIGHTS_MAX);
+    }
+  assert_true (clock () < limit);
+  end ();
+}
+
 int
 main (void)
 {
@@ -523,6 +544,7 @@ main (void)
     cmocka_unit_test (dead_ports_in_messages_that_wait),
     cmocka_unit_test (many_rights_fill_the_window),
     cmocka_unit_test (claims_that_end_one_by_one),
+    cmocka_unit_test (rights_of_many_unknown_nodes),
   };
   return cmocka_run_group_tests_name ("rights: blame and budgets", tests, NULL, NULL);
 }
