@@ -3,7 +3,7 @@
 
 #include "core/rights/exports.h"
 
-/* The number of one peer's pending claims that name one granter.  It exists while there are any.  */
+/* Counts one peer's pending claims that name one granter.  It exists while there are any.  */
 struct tally
 {
   struct list node; /* in the claimant's session.tallies */

@@ -55,7 +55,7 @@ struct message *marker_new (struct rights *r, const struct rights_key *key, uint
 /* Returns the size of M itself.  Its contents have BYTES.  */
 uint64_t message_cost (const struct message *m, uint64_t bytes);
 /* Returns the bytes that M counts in windows and in the backlog.  Each slot can be all that keeps
-   the record of a port, so it counts as one.  The number of messages limits those of reply ports.  */
+   the record of a port, so it counts as one.  The number of messages limits reply ports.  */
 uint64_t message_weight (const struct message *m);
 /* Returns the right in SLOT: the reply port, the rights of the body, and for each receive right its
    no-senders and port-destroyed requests.  */
