@@ -119,8 +119,9 @@ $(B)/mig/fsys_server.c $(B)/mig/fsys_server.h &: tools/mig.awk
 	$(call mend_stubs,$(B)/mig/fsys_server.c)
 
 # netmsg has its own stubs for file servers, because those of the C library keep the rights and the
-# memory of a reply that they refuse. Signals interrupt both kinds in the same way.
-$(B)/mig/fs_user.o $(B)/mig/io_user.o: tuning += -Dmach_msg=_hurd_intr_rpc_mach_msg -fvisibility=hidden
+# memory of a reply that they refuse. They also abort at a wrong reply with the code EINTR. Signals
+# do not interrupt netmsg's stubs.
+$(B)/mig/fs_user.o $(B)/mig/io_user.o: tuning += -fvisibility=hidden
 $(B)/mig/%_user.c $(B)/mig/%_user.h: tools/mig.awk
 	@mkdir -p $(@D)
 	$(call make_stubs,hurd/$*.defs) -server /dev/null -user $(B)/mig/$*_user.c -header $(B)/mig/$*_user.h
