@@ -97,7 +97,7 @@ struct bridge *bridge_create (const struct rights_config *config, uint64_t dirty
 void bridge_enter (struct bridge *bridge);
 void bridge_leave (struct bridge *bridge);
 
-/* Unlock the bridge for a moment, and lock it again, in the driver's `flush`.  No action is carried
+/* Unlock and lock the bridge, as the driver's `flush` does for a moment.  No action is carried
    out.  */
 void bridge_unlock (struct bridge *bridge);
 void bridge_lock (struct bridge *bridge);

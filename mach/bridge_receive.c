@@ -15,6 +15,13 @@
 
 #define RETRY_NS 10000000 /* pause while the engine lacks memory */
 
+/* The fate of a received message.  */
+enum outcome {
+  OUTCOME_ORDINARY,
+  OUTCOME_DRIVER,  /* only the driver has dealt with it, as when a cache answers */
+  OUTCOME_REPLACED /* another thread receives now, and this one must end */
+};
+
 static void
 step_out_for_a_moment (struct bridge *bridge)
 {
@@ -108,7 +115,8 @@ is_kept (struct bridge *bridge, struct proxy *proxy, mach_port_mscount_t makes)
 /* Handles a marker or a notification of ours.  Only we make send-once rights to a proxy that is
    neither `once` nor adopted.  False: HEADER is an ordinary message.  */
 static bool
-take_notice (struct bridge *bridge, struct proxy *proxy, const mach_msg_header_t *header)
+take_notice (struct bridge *bridge, struct proxy *proxy, const mach_msg_header_t *header,
+             enum outcome *outcome)
 {
   const struct marker *marker = (const struct marker *)header;
 
@@ -125,7 +133,9 @@ take_notice (struct bridge *bridge, struct proxy *proxy, const mach_msg_header_t
     {
       mach_port_mscount_t makes = ((const mach_no_senders_notification_t *)header)->not_count;
 
-      if (!is_kept (bridge, proxy, makes))
+      if (is_kept (bridge, proxy, makes))
+        *outcome = OUTCOME_DRIVER;
+      else
         rights_no_senders (bridge->rights, bridge_now (), proxy->number, makes);
       return true;
     }
@@ -167,7 +177,7 @@ bridge_see_off (struct bridge *bridge, uint32_t number, mach_msg_header_t *messa
     bridge_pass_on (bridge, number, message);
 }
 
-static bool
+static enum outcome
 show_and_pass_on (struct bridge *bridge, struct proxy *proxy, mach_msg_header_t *header)
 {
   uint32_t number = proxy->number;
@@ -178,23 +188,23 @@ show_and_pass_on (struct bridge *bridge, struct proxy *proxy, mach_msg_header_t 
   if (refuse_count_rights (header) > WIRE_RIGHTS_MAX)
     {
       bridge_pass_on (bridge, number, header);
-      return true;
+      return OUTCOME_ORDINARY;
     }
   passing = bridge_show (bridge, proxy, header);
   if (passing == BRIDGE_TAKEN)
-    return true;
-  if (passing == BRIDGE_PREPARE || resident_needed (header))
-    return bridge_touch_first (bridge, proxy, header, passing == BRIDGE_PREPARE);
-  bridge_see_off (bridge, number, header);
-  return true;
+    return OUTCOME_DRIVER;
+  if (passing != BRIDGE_PREPARE && !resident_needed (header))
+    bridge_see_off (bridge, number, header);
+  else if (!bridge_touch_first (bridge, proxy, header, passing == BRIDGE_PREPARE))
+    return OUTCOME_REPLACED;
+  return OUTCOME_ORDINARY;
 }
 
-/* Handles a message from a proxy.  False: the caller is the receive thread no more, and must
-   end.  */
-static bool
+static enum outcome
 take_from_proxy (struct bridge *bridge, struct proxy *proxy, mach_msg_header_t *header)
 {
   bool by_send_once = MACH_MSGH_BITS_LOCAL (header->msgh_bits) == MACH_MSG_TYPE_PORT_SEND_ONCE;
+  enum outcome outcome = OUTCOME_ORDINARY;
 
   if (proxy->once)
     proxy->used = true;
@@ -202,9 +212,9 @@ take_from_proxy (struct bridge *bridge, struct proxy *proxy, mach_msg_header_t *
   if (proxy->once && header->msgh_id == MACH_NOTIFY_SEND_ONCE
       && header->msgh_size == sizeof *header)
     rights_send_once_gone (bridge->rights, bridge_now (), proxy->number);
-  else if (proxy->once || !by_send_once || !take_notice (bridge, proxy, header))
+  else if (proxy->once || !by_send_once || !take_notice (bridge, proxy, header, &outcome))
     return show_and_pass_on (bridge, proxy, header);
-  return true;
+  return outcome;
 }
 
 /* Handles a notification about a name in our own task.  */
@@ -234,9 +244,9 @@ receive (void *argument)
 {
   struct receiving *receiving = argument;
   struct bridge *bridge = receiving->bridge;
-  bool ours = true;
+  enum outcome outcome = OUTCOME_ORDINARY;
 
-  while (ours)
+  while (outcome != OUTCOME_REPLACED)
     {
       mach_msg_return_t result
           = receiver_next (&receiving->receiver, bridge->set, 0, MACH_MSG_TIMEOUT_NONE);
@@ -245,6 +255,7 @@ receive (void *argument)
 
       dr_assert (result == MACH_MSG_SUCCESS); /* the port set lives as long as the program */
       bridge_enter (bridge);
+      outcome = OUTCOME_ORDINARY;
       proxy = proxies_by_port (&bridge->proxies, header->msgh_local_port);
       if (header->msgh_local_port == bridge->notices)
         take_name_notice (bridge, header);
@@ -253,10 +264,14 @@ receive (void *argument)
       else if (header->msgh_local_port == proxy->notify)
         take_own_notice (bridge, proxy, header);
       else
-        ours = take_from_proxy (bridge, proxy, header);
-      if (ours)
+        outcome = take_from_proxy (bridge, proxy, header);
+      if (outcome != OUTCOME_REPLACED)
         proxies_bury (&bridge->proxies);
-      bridge_leave (bridge);
+      /* An answer from a cache leaves nothing to send, and moves no deadline.  */
+      if (outcome == OUTCOME_DRIVER && rights_idle (bridge->rights))
+        bridge_unlock (bridge);
+      else
+        bridge_leave (bridge);
     }
   receiver_free (&receiving->receiver);
   free (receiving);

@@ -174,10 +174,16 @@ have_slices (struct rights *r)
 }
 
 bool
+rights_idle (const struct rights *r)
+{
+  return list_empty (&r->work);
+}
+
+bool
 rights_next (struct rights *r, struct rights_action *a)
 {
   /* Most calls find nothing, and clearing the action is slow.  */
-  if (list_empty (&r->work))
+  if (rights_idle (r))
     return false;
   memset (a, 0, sizeof *a);
   while (!list_empty (&r->work))

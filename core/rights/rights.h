@@ -417,6 +417,8 @@ struct rights_action
 
 /* Stores the next action in *ACTION and returns true.  Returns false if there is none now.  */
 bool rights_next (struct rights *rights, struct rights_action *action);
+/* Returns true if rights_next has certainly no action now.  */
+bool rights_idle (const struct rights *rights);
 
 /* --- Status, and the state for tests --------------------------------------------- */
 
