@@ -38,6 +38,7 @@ static void
 clean (void *object)
 {
   struct pager *pager = object;
+  pager->unreferenced = true;
   if (pager->read_only)
     side_port_end (pager->read_only);
   if (pager->complete)

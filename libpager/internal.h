@@ -126,6 +126,7 @@ struct pager
   struct side_port *read_only; /* created when first needed, and kept */
   bool complete;               /* completely created, so the user knows the pager */
   bool shut;
+  bool unreferenced;                      /* its last reference is gone, and it is being freed */
   uint64_t extent_pages;                  /* the size that the engine knows */
   struct job *to_submit, **to_submit_end; /* jobs to submit after unlocking */
   struct pager_statistics statistics;

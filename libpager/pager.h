@@ -66,7 +66,7 @@ mach_port_t pager_get_port (struct pager *pager);
    right.  Any kernel may map the object for reading and executing.  Writing to it fails with EROFS,
    whatever the mapping allowed, and data that such a kernel returns is ignored.  The pager exists
    as long as the right.  After an error returns MACH_PORT_NULL, with errno ENOMEM, or EIO after
-   shutdown.  */
+   shutdown.  The caller must have a reference to PAGER.  */
 mach_port_t pager_create_ro_port (struct pager *pager);
 
 /* Writes what kernels have changed, takes the object from all kernels, and destroys the receive

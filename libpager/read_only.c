@@ -19,6 +19,7 @@ mach_port_t
 pager_create_ro_port (struct pager *pager)
 {
   mach_port_t right = MACH_PORT_NULL;
+  dr_assert (!pager->unreferenced);
   pthread_mutex_lock (&pager->lock);
   errno = EIO;
   if (!pager->shut && read_only_port (pager))

@@ -86,18 +86,12 @@ filemap_make (struct node *node)
   return map;
 }
 
-/* Returns a new send right to the memory object; null if its pager is about to end.  */
-static mach_port_t
-send_right (struct user_pager_info *map, bool writable)
+/* Returns MAP's pager with a reference, so that it lives while the lock is released.  NULL if there
+   is none, or if it is about to end: then no kernel has changed pages.  */
+static struct pager *
+ref_pager (const struct user_pager_info *map)
 {
-  if (!writable)
-    return pager_create_ro_port (map->pager);
-  map->writable = true;
-  mach_port_t right = pager_get_port (map->pager);
-  if (right != MACH_PORT_NULL
-      && mach_port_insert_right (mach_task_self (), right, right, MACH_MSG_TYPE_MAKE_SEND))
-    return MACH_PORT_NULL;
-  return right;
+  return map ? ports_lookup_payload (maps.bucket, (uintptr_t)map->pager, NULL) : NULL;
 }
 
 /* True while this thread calls libpager with the server's lock held.  pager_clear_user_data must
@@ -111,6 +105,20 @@ drop_pager (struct pager *pager)
   locked_here = true;
   ports_port_deref (pager);
   locked_here = false;
+}
+
+/* Returns a new send right to the memory object; null if MAP is null, or its pager is about to end.
+   After a failure MAP may be gone.  */
+static mach_port_t
+send_right (struct user_pager_info *map, bool writable)
+{
+  struct pager *pager = ref_pager (map);
+  if (!pager)
+    return MACH_PORT_NULL;
+  map->writable |= writable;
+  mach_port_t right = writable ? ports_get_send_right (pager) : pager_create_ro_port (pager);
+  drop_pager (pager);
+  return right;
 }
 
 /* ---- the memory objects of running programs */
@@ -171,7 +179,7 @@ filemap_text (struct node *node, mach_port_t *right)
   if (error)
     return error;
   struct pager *own = NULL;
-  *right = node->text ? send_right (node->text, false) : MACH_PORT_NULL;
+  *right = send_right (node->text, false);
   if (*right != MACH_PORT_NULL)
     return 0;
   node->text = NULL; /* its pager is about to end */
@@ -203,7 +211,7 @@ filemap_right (struct node *node, bool writable, mach_port_t *right)
     error = HURD_EOPNOTSUPP;
   if (error)
     return error;
-  *right = node->filemap ? send_right (node->filemap, writable) : MACH_PORT_NULL;
+  *right = send_right (node->filemap, writable);
   if (*right != MACH_PORT_NULL)
     return 0;
   /* There is no pager, or its last thread is about to end it and waits for the lock.  */
@@ -216,14 +224,6 @@ filemap_right (struct node *node, bool writable, mach_port_t *right)
 }
 
 /* ---- writing back what kernels have changed */
-
-/* Returns MAP's pager with a reference, so that it lives while the lock is released.  NULL if there
-   is none, or if it is about to end: then no kernel has changed pages.  */
-static struct pager *
-ref_pager (const struct user_pager_info *map)
-{
-  return map ? ports_lookup_payload (maps.bucket, (uintptr_t)map->pager, NULL) : NULL;
-}
 
 /* However many requests wait for one file, half of the other threads stay free.  The request that
    changes the file does not ask, because the others wait for it.  */

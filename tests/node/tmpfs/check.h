@@ -58,6 +58,7 @@ void test_false_descriptors (void);
 void test_crowd (void);
 void test_greedy_user (void);
 void test_idle_conch (void);
+void test_ending_pagers (void);
 void test_limits (void);
 void test_leaks (void);
 

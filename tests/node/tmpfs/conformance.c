@@ -49,6 +49,7 @@ main (int argc, char **argv)
   test_translators ();
   test_locks ();
   test_false_descriptors ();
+  test_ending_pagers ();
   test_idle_conch (); /* before the crowd, whose requests keep the threads busy for a while */
   test_crowd ();
   test_greedy_user ();

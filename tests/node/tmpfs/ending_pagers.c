@@ -1,0 +1,87 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Maps files for reading while their pagers end.  */
+#include "check.h"
+
+#include <pthread.h>
+#include <unistd.h>
+#include <mach.h>
+
+enum { MAP_ID = 21018, LONG_BYTES = 1 << 20, ANSWER_MS = 5000 };
+
+static void
+send_map_request (file_t file, mach_port_t reply)
+{
+  mach_msg_header_t request = {
+    .msgh_bits = MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND, MACH_MSG_TYPE_MAKE_SEND_ONCE),
+    .msgh_remote_port = file,
+    .msgh_local_port = reply,
+    .msgh_id = MAP_ID,
+  };
+  mach_msg (&request, MACH_SEND_MSG, sizeof (request), 0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
+}
+
+static volatile bool ends;
+
+/* Asks for the object of FILE again and again.  Drops each one while the next request is under way.
+   Returns null unless a request failed.  */
+static void *
+keep_mapping (void *file)
+{
+  mach_port_t reply = mach_reply_port ();
+  struct
+  {
+    mach_msg_header_t header;
+    char rest[256];
+  } answer = { 0 };
+  bool good;
+  do
+    {
+      send_map_request (*(file_t *)file, reply);
+      mach_msg_destroy (&answer.header);
+      good = !mach_msg (&answer.header, MACH_RCV_MSG | MACH_RCV_TIMEOUT, 0, sizeof (answer), reply,
+                        ANSWER_MS, MACH_PORT_NULL)
+             && answer.header.msgh_bits & MACH_MSGH_BITS_COMPLEX;
+    }
+  while (good && !ends);
+  if (good)
+    mach_msg_destroy (&answer.header);
+  return good ? NULL : file;
+}
+
+/* Keeps the server's lock busy, so that the end of a pager has to wait for it.  */
+static void *
+keep_writing (void *file)
+{
+  static char data[LONG_BYTES];
+  vm_size_t written;
+  while (!ends && !io_write (*(file_t *)file, data, sizeof (data), 0, &written))
+    file_set_size (*(file_t *)file, 0);
+  return NULL;
+}
+
+void
+test_ending_pagers (void)
+{
+  enum { THREADS = 9, RACE_US = 1000000 };
+  pthread_t threads[THREADS];
+  file_t files[THREADS];
+  int failed = 0;
+  for (int i = 0; i < THREADS; i++)
+    {
+      file_close (file_open (as_root, "ending", HURD_O_CREAT, 0700));
+      files[i] = file_open (as_root, "ending",
+                            i == 0 ? HURD_O_WRITE : HURD_O_READ | (i % 2 ? HURD_O_EXEC : 0), 0);
+      dir_unlink (as_root, "ending");
+      pthread_create (&threads[i], NULL, i == 0 ? keep_writing : keep_mapping, &files[i]);
+    }
+  usleep (RACE_US);
+  ends = true;
+  for (int i = 0; i < THREADS; i++)
+    {
+      void *bad;
+      pthread_join (threads[i], &bad);
+      failed += bad != NULL;
+      file_close (files[i]);
+    }
+  check_equal ("no reader fails to map a file whose pager ends", failed, 0);
+}
