@@ -382,7 +382,8 @@ note_refusal (struct pages *p, struct page *page, unsigned place, int32_t error)
       p->far_error = error;
       return;
     }
-  page->s.failed |= bit_of (place);
+  if (!client_was_refused (p, place, page->number))
+    page->s.failed |= bit_of (place);
   page->s.error = error;
 }
 

@@ -192,7 +192,8 @@ struct client
       unlocked; /* the page after the last run for which the client got write access; 0: none */
   uint32_t unlocks_ahead;
   /* The client was refused pages in this range, and no record tells which.  They were beyond the
-     extent or far (map_is_far), or the client had another place then.  */
+     extent or far (map_is_far), or the client had another place then, or there were too many
+     sets.  */
   uint64_t beyond, beyond_end;
   bool refused;        /* the client was refused a page, at any time */
   uint64_t heard;      /* the time of its last request */
@@ -262,6 +263,8 @@ struct pages
 
   struct set *sets;
   uint32_t sets_size, sets_used, sets_free;
+  uint32_t sets_live; /* those with pages, without set 0 */
+  uint32_t sets_kept; /* the same, after refusals were last forgotten */
   uint32_t *buckets;
   uint32_t buckets_mask;
 
@@ -323,6 +326,9 @@ bool sets_have_writer (const struct pages *p, unsigned place);
 void sets_forget_client (struct pages *p, unsigned place, bool lost);
 /* Marks lost pages as valid, when no client is left that could have seen the lost data.  */
 void sets_forgive (struct pages *p);
+/* Forgets which pages were refused to whom, if there are too many sets.  Otherwise a few clients
+   could give each page a set of its own, by requests that move no data.  */
+void sets_limit (struct pages *p);
 
 /* --- map.c ------------------------------------------------------------------ */
 

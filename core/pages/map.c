@@ -320,6 +320,7 @@ page_set_ahead (struct pages *p, struct page *page, unsigned ahead)
 void
 page_settle (struct pages *p, struct page *page)
 {
+  sets_limit (p);
   uint32_t set = set_intern (p, &page->s);
   if (set == NO_INDEX)
     {

@@ -57,6 +57,11 @@
 #define PAGES_AT_STORE_MAX 16384u
 #endif
 #define PAGES_FAR_REFUSALS_KEPT 16u /* refusals far behind all supplied pages that the map keeps */
+/* When the pages are in so many different states, the engine forgets which pages it has refused to
+   whom.  Those clients then get shorter LOCKs, and nothing ahead.  A test build has fewer.  */
+#ifndef PAGES_EXACT_STATES_MAX
+#define PAGES_EXACT_STATES_MAX 256u
+#endif
 #define PAGES_NEVER UINT64_MAX
 
 /* Mach's numbers.  */

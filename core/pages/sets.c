@@ -120,9 +120,18 @@ set_intern (struct pages *p, const struct state *s)
         i = p->sets_used++;
       p->sets[i] = (struct set){ .state = *s };
       link_set (p, i);
+      p->sets_live++;
     }
   p->sets[i].refs++;
   return i;
+}
+
+static void
+free_set (struct pages *p, uint32_t index)
+{
+  p->sets[index].next = p->sets_free;
+  p->sets_free = index;
+  p->sets_live--;
 }
 
 void
@@ -134,8 +143,7 @@ set_drop (struct pages *p, uint32_t index, uint32_t refs)
   if (set->refs)
     return;
   unlink_set (p, index);
-  set->next = p->sets_free;
-  p->sets_free = index;
+  free_set (p, index);
 }
 
 /* Moves pages to another set that has become equal to theirs.  */
@@ -189,8 +197,7 @@ change_all (struct pages *p, void (*change) (struct state *s, unsigned place, bo
     if (p->sets[i].moved != NO_INDEX)
       {
         dr_assert (p->sets[i].refs == 0);
-        p->sets[i].next = p->sets_free;
-        p->sets_free = i;
+        free_set (p, i);
       }
 }
 
@@ -215,6 +222,14 @@ forgive (struct state *s, unsigned place, bool lost)
   s->lost = 0;
 }
 
+/* Without `refused`, a client's next write request tries the store again.  */
+static void
+forget_refusals (struct state *s, unsigned place, bool lost)
+{
+  s->failed = s->refused = 0;
+  s->next_error = 0;
+}
+
 bool
 sets_have_writer (const struct pages *p, unsigned place)
 {
@@ -234,4 +249,21 @@ void
 sets_forgive (struct pages *p)
 {
   change_all (p, forgive, 0, false);
+}
+
+void
+sets_limit (struct pages *p)
+{
+  uint64_t failed = 0;
+  /* Sets that differ in their readers stay, and must not cause a pass over the map each time.  */
+  if (p->sets_live < PAGES_EXACT_STATES_MAX || p->sets_live < 2 * p->sets_kept)
+    return;
+  for (uint32_t i = 1; i < p->sets_used; i++)
+    if (p->sets[i].refs)
+      failed |= p->sets[i].state.failed;
+  for (unsigned place = 0; place < PAGES_PLACES; place++)
+    if (failed & bit_of (place))
+      client_refused_beyond (&p->clients[place], 0, UINT64_MAX);
+  change_all (p, forget_refusals, 0, false);
+  p->sets_kept = p->sets_live;
 }

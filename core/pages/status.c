@@ -24,14 +24,13 @@ void
 pages_count (const struct pages *p, struct pages_counts *counts)
 {
   *counts = (struct pages_counts){ .clients = p->clients_count,
+                                   .sets = p->sets_live,
                                    .active = p->active_count,
                                    .waiters = p->waiters,
                                    .asks = count_asks (p),
                                    .faults = p->faults,
                                    .lost_writers = p->lost_writers,
                                    .bytes = p->bytes + sizeof *p };
-  for (uint32_t i = 1; i < p->sets_used; i++)
-    counts->sets += p->sets[i].refs != 0;
   for (const struct call *c = p->first_call; c; c = c->next)
     counts->calls++;
 }

@@ -385,6 +385,57 @@ refusals_far_away_cost_nothing (void **state)
   stop (&h);
 }
 
+enum { LIARS = 10, PATTERNS = 1 << LIARS };
+
+static void
+refuse_write (struct harness *h, uint32_t client, uint64_t page)
+{
+  request (h, client, page, PAGES_WRITE);
+  expect_refuse (h, client, page, READ_ONLY);
+  expect_nothing (h);
+}
+
+static void
+deny_write (struct harness *h, uint32_t client, uint64_t page)
+{
+  get (h, client, page, PAGES_READ, 7);
+  unlock (h, client, page);
+  expect_lock (h, client, page, 1, DENY);
+  give_back (h, client, page, 1, 7, false, false);
+  expect_nothing (h);
+}
+
+/* Each page is refused to another group of clients.  */
+static void
+refusals_make_few_states (void **state)
+{
+  for (int denied = 0; denied < 2; denied++)
+    {
+      struct harness h;
+      uint32_t liars[LIARS];
+      start (&h, only_long);
+      for (unsigned k = 0; k < LIARS; k++)
+        liars[k] = join (&h, true);
+      get (&h, liars[0], PATTERNS, PAGES_READ, 7); /* no page is far now */
+      for (uint64_t n = 0; n < PATTERNS; n++)
+        for (unsigned k = 0; k < LIARS; k++)
+          if (n >> k & 1)
+            (denied ? deny_write : refuse_write) (&h, liars[k], n);
+      assert_in_range (counts_of (&h).sets, 1, PAGES_EXACT_STATES_MAX);
+      if (!denied)
+        {
+          /* Still no LOCK covers a refused page, and its error is known.  */
+          assert_int_equal (pages_get_error (h.pages, PAGE), READ_ONLY);
+          get (&h, liars[0], 0, PAGES_READ, 7);
+          get (&h, liars[0], 2, PAGES_READ, 7);
+          assert_int_equal (pages_call (h.pages, h.now, PAGES_CALL_FLUSH, 0, 3 * PAGE, 0), DR_OK);
+          expect_lock (&h, liars[0], 0, 1, FLUSH_READER);
+          expect_lock (&h, liars[0], 2, 1, FLUSH_READER);
+        }
+      stop (&h);
+    }
+}
+
 static void
 pages_that_nobody_has_cost_nothing (void **state)
 {
@@ -431,6 +482,7 @@ main (void)
     cmocka_unit_test (clients_that_leave_do_not_pile_up_pages),
     cmocka_unit_test (pages_wait_for_a_full_store_in_order),
     cmocka_unit_test (refusals_far_away_cost_nothing),
+    cmocka_unit_test (refusals_make_few_states),
     cmocka_unit_test (pages_that_nobody_has_cost_nothing),
     cmocka_unit_test (huge_return_makes_no_records),
   };
