@@ -12,6 +12,14 @@
 #define MACH_MSG_TYPE_PROTECTED_PAYLOAD (-1) /* this kernel has no such type */
 #endif
 
+/* Returns the pager of the side port that got the message.  NULL: another thread has just taken it
+   from the port.  The pager itself lasts, because serve_side has a reference.  */
+static struct pager *
+pager_of_side (struct side_port *side)
+{
+  return __atomic_load_n (&side->pager, __ATOMIC_RELAXED);
+}
+
 static struct pager *
 pager_of (struct port_info *object, bool *read_only)
 {
@@ -22,7 +30,7 @@ pager_of (struct port_info *object, bool *read_only)
   if (!object || object->class != libpager_side_class || side->kind != OBJECT_READ_ONLY)
     return NULL;
   *read_only = true;
-  return side->pager;
+  return pager_of_side (side);
 }
 
 static void
@@ -309,7 +317,9 @@ libpager_memory_object_change_completed (libpager_object_t object, boolean_t may
   enum dr_status status;
   if (!object || object->class != libpager_side_class || side->kind != OBJECT_CHANGES)
     return EOPNOTSUPP;
-  pager = side->pager;
+  pager = pager_of_side (side);
+  if (!pager)
+    return 0; /* the client has ended */
   engine_enter (pager);
   pager->statistics.changes_completed++;
   UNTIL_MEMORY (pager, status, pages_change_completed (pager->pages, now_us (), side->client));
