@@ -107,7 +107,7 @@ S_socket_bind (mach_port_t port, mach_port_t reply, mach_msg_type_name_t reply_t
     return HURD_EOPNOTSUPP;
   if (!address)
     return HURD_EADDRNOTAVAIL;
-  if (address->bound)
+  if (address->taken)
     return HURD_EADDRINUSE;
   if (user->socket->name && user->socket->name->name)
     return HURD_EINVAL;
@@ -117,6 +117,7 @@ S_socket_bind (mach_port_t port, mach_port_t reply, mach_msg_type_name_t reply_t
       address_drop (user->socket->name);
     }
   address->bound = user->socket;
+  address->taken = true;
   user->socket->name = address_ref (address);
   user->socket->touched = true;
   mach_port_deallocate (mach_task_self (), to);

@@ -83,6 +83,7 @@ socket_get_name (struct socket *socket, struct address **name)
       if (error)
         return error;
       socket->name->bound = socket;
+      socket->name->taken = true;
     }
   *name = socket->name;
   return 0;

@@ -440,6 +440,30 @@ test_half_for_root (void)
     mach_port_deallocate (mach_task_self (), held[--count]);
 }
 
+/* Everybody who may connect to a socket gets its address port.  */
+static void
+test_name_of_closed_socket (void)
+{
+  struct sockaddr_un name = { AF_UNIX, "/tmp/hoards.closed" };
+  int owner = socket (AF_UNIX, SOCK_STREAM, 0), thief = socket (AF_UNIX, SOCK_STREAM, 0);
+  int nameless = socket (AF_UNIX, SOCK_DGRAM, 0), second_thief = socket (AF_UNIX, SOCK_DGRAM, 0);
+  mach_port_t of_file = MACH_PORT_NULL, unnamed = MACH_PORT_NULL;
+
+  bind (owner, (struct sockaddr *)&name, sizeof name);
+  ifsock_getsockaddr (file_name_lookup (name.sun_path, O_NOTRANS, 0), &of_file);
+  mach_port_t port = getdport (nameless);
+  socket_name (port, &unnamed);
+  mach_port_deallocate (mach_task_self (), port);
+  close (owner);
+  close (nameless);
+  usleep (50000); /* close does not wait for the server */
+  int error = socket_bind (getdport (thief), of_file);
+  check (error == HURD_EADDRINUSE, "nobody gets the name of a closed socket", "error %#x", error);
+  error = socket_bind (getdport (second_thief), unnamed);
+  check (error == HURD_EADDRINUSE, "... nor the address of one without a name", "error %#x", error);
+  unlink (name.sun_path);
+}
+
 /* The kernel tells when the server drops the reply right of a greeting.  */
 static void
 test_spread (void)
@@ -497,6 +521,7 @@ main (void)
   test_reply_references ();
   test_reprints ();
   test_half_for_root ();
+  test_name_of_closed_socket ();
   test_network ();
   test_network_opens ();
   return check_result ("posix-hoards");
