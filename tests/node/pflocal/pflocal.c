@@ -231,6 +231,31 @@ test_named (void)
   unlink (path);
 }
 
+static void
+test_peek_tells_sender (void)
+{
+  struct sockaddr_un to = { AF_UNIX, "/tmp/pflocal-test.to" };
+  struct sockaddr_un from = { AF_UNIX, "/tmp/pflocal-test.from" };
+  int receiver = socket (AF_UNIX, SOCK_DGRAM, 0), sender = socket (AF_UNIX, SOCK_DGRAM, 0);
+  bind (receiver, (struct sockaddr *)&to, sizeof (to));
+  bind (sender, (struct sockaddr *)&from, sizeof (from));
+  sendto (sender, "x", 1, 0, (struct sockaddr *)&to, sizeof (to));
+  close (sender);
+  unlink (to.sun_path);
+  unlink (from.sun_path);
+  for (int peeks = 2; peeks >= 0; peeks--)
+    {
+      struct sockaddr_un told = { 0 };
+      socklen_t size = sizeof (told);
+      char byte;
+      recvfrom (receiver, &byte, 1, MSG_DONTWAIT | (peeks ? MSG_PEEK : 0), (struct sockaddr *)&told,
+                &size);
+      CHECK (peeks ? "a peek tells the sender" : "... and so does the receive after it",
+             strcmp (told.sun_path, from.sun_path) == 0);
+    }
+  close (receiver);
+}
+
 /* A reader that is killed while it waits must not take data that is written later.  */
 static void
 test_dead_reader (void)
@@ -331,6 +356,7 @@ main (void)
   test_poll ();
   test_packets ();
   test_named ();
+  test_peek_tells_sender ();
   test_dead_reader ();
   test_descriptors ();
   printf ("pflocal-test: %u passed, %u failed\n", passed, failed);
