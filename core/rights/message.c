@@ -84,11 +84,29 @@ message_set (struct message *m, uint32_t slot, struct port *port)
     port->refs++;
 }
 
+/* Returns how many different ports M names, beside its reply port.  */
+static uint32_t
+count_ports (const struct message *m)
+{
+  uint32_t count = 0;
+  for (uint32_t i = 1; i < m->slots; i++)
+    if (m->ports[i] && !m->ports[i]->counted)
+      {
+        m->ports[i]->counted = true;
+        count++;
+      }
+  for (uint32_t i = 1; i < m->slots; i++)
+    if (m->ports[i])
+      m->ports[i]->counted = false;
+  return count;
+}
+
 void
 message_backlog_enter (struct session *s, struct message *m)
 {
   m->backlog_of = s->id;
-  session_backlog_grow (s, message_weight (m));
+  m->backlog_bytes = m->bytes + (uint64_t)count_ports (m) * RIGHTS_PORT_BYTES;
+  session_backlog_grow (s, m->backlog_bytes);
 }
 
 void
@@ -96,7 +114,7 @@ message_backlog_leave (struct rights *r, struct message *m)
 {
   struct session *s = m->backlog_of ? session_find (r, m->backlog_of) : NULL;
   if (s)
-    session_backlog_shrink (s, message_weight (m));
+    session_backlog_shrink (s, m->backlog_bytes);
   m->backlog_of = 0;
 }
 

@@ -26,6 +26,7 @@ struct message
   uint64_t source;        /* session from which it came; 0: this node */
   struct rights_key from; /* the peer of that session, which may have ended */
   uint64_t backlog_of;    /* session in whose backlog it counts; 0: none */
+  uint64_t backlog_bytes; /* ... with so many bytes */
   bool credit;            /* the source waits for a credit */
   uint64_t answer_bytes;  /* to reserve before it is delivered */
   uint64_t charged_bytes; /* to the session ASKED_BY */
@@ -54,15 +55,16 @@ struct message *marker_new (struct rights *r, const struct rights_key *key, uint
                             uint64_t hop);
 /* Returns the size of M itself.  Its contents have BYTES.  */
 uint64_t message_cost (const struct message *m, uint64_t bytes);
-/* Returns the bytes that M counts in windows and in the backlog.  Each slot can be all that keeps
-   the record of a port, so it counts as one.  The number of messages limits reply ports.  */
+/* Returns the bytes that M counts in windows.  That is the most that it can count in a backlog.  */
 uint64_t message_weight (const struct message *m);
 /* Returns the right in SLOT: the reply port, the rights of the body, and for each receive right its
    no-senders and port-destroyed requests.  */
 struct wire_right *message_slot (struct message *m, uint32_t slot);
 /* Names PORT in the empty SLOT.  PORT may be NULL.  */
 void message_set (struct message *m, uint32_t slot, struct port *port);
-/* Counts M in the backlog of S, until message_backlog_leave or message_free.  */
+/* Counts M in the backlog of S, until message_backlog_leave or message_free.  M can be all that
+   keeps the records of the ports in its slots, so they count too.  The number of messages limits
+   reply ports.  */
 void message_backlog_enter (struct session *s, struct message *m);
 void message_backlog_leave (struct rights *r, struct message *m);
 /* Frees the message and its buffers.  Its slots must have been released.  */

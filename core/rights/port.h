@@ -62,6 +62,7 @@ struct port
   uint32_t refs;             /* message slots that name the port */
   bool end_awaited;          /* see makes_end_awaited in rights.h */
   bool resolving;            /* the frame being decoded brings the receive right */
+  bool counted;              /* only while message_backlog_enter runs */
 
   struct list in, out;         /* queues: messages to deliver, and messages to send to a peer */
   struct list passed, answers; /* markers passed on to a peer, and markers to answer */

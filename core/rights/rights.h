@@ -114,8 +114,8 @@ struct rights_budget
      Messages with more rights wait.  */
   uint32_t ports_held_max;
   uint32_t waiting_messages_max; /* messages of the peer that wait for delivery here */
-  /* Bytes of these messages, with RIGHTS_PORT_BYTES for each right but the reply port.  A single
-     message may be larger.  */
+  /* Bytes of these messages, with RIGHTS_PORT_BYTES for each port that one names, but the reply
+     port.  A single message may be larger.  */
   uint64_t waiting_bytes_max;
   /* Bytes of the answers that servers owe the peer; see answer_bytes in rights_config.  Short,
      medium and long answers each have this limit, and one answer may exceed it.  Further requests

@@ -448,8 +448,24 @@ dead_ports_in_messages_that_wait (void **state)
   end ();
 }
 
-/* The window counts rights as the receiver's budget does, so an honest sender waits in time.  A
-   message with the most rights still travels, and its credit gives back all that it counted.  */
+/* Many references to one port need one record, so they do not use up the budget.  */
+static void
+one_port_in_many_slots (void **state)
+{
+  enum { BUDGET_BYTES = 1 << 20, RIGHTS = 1000, MESSAGES = 10 };
+  static struct desc slots[1 + RIGHTS];
+  begin ((struct rights_budget){ .waiting_bytes_max = BUDGET_BYTES });
+  assert_int_equal (give_stuck_message (5, 1), DR_OK);
+  for (int i = 1; i <= RIGHTS; i++)
+    slots[i] = port_of (HOSTILE, 10, WIRE_SEND);
+  for (int i = 0; i < MESSAGES; i++)
+    assert_int_equal (give_message (HOSTILE, slots, RIGHTS, 0), DR_OK);
+  assert_int_equal (node.delivered, 0);
+  end ();
+}
+
+/* The window counts each right as a port's record, so an honest sender waits in time.  A message
+   with the most rights still travels, and its credit gives back all that it counted.  */
 static void
 many_rights_fill_the_window (void **state)
 {
@@ -542,6 +558,7 @@ main (void)
     cmocka_unit_test (frames_behind_a_message_that_waits),
     cmocka_unit_test (messages_that_wait_at_a_dead_port),
     cmocka_unit_test (dead_ports_in_messages_that_wait),
+    cmocka_unit_test (one_port_in_many_slots),
     cmocka_unit_test (many_rights_fill_the_window),
     cmocka_unit_test (claims_that_end_one_by_one),
     cmocka_unit_test (rights_of_many_unknown_nodes),
