@@ -112,6 +112,8 @@ border_refusal (void *argument, const struct rights_key *key, const mach_msg_hea
     case PERMISSION_FILES:
       break;
     }
+  if (!member->peer->read_only && !may_run (member->peer) && permission_names_program (request))
+    return WIRE_EPERM;
   if (request->msgh_id == FILE_REPARENT && is_confined (service, member))
     return BRIDGE_ASK_ME;
   if (peer_caches_want (service, request))

@@ -1,8 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "permission.h"
 
+#include "hurd_numbers.h"
+#include "items.h"
+
 #include <mach/notify.h>
 #include <stddef.h>
+#include <string.h>
+
+#define PASSIVE_ITEM 3 /* in file_set_translator */
 
 static const struct
 {
@@ -11,10 +17,11 @@ static const struct
 } requests[] = {
   /* The kernel sends notifications to send-once rights, which this table does not concern.  */
   { MACH_NOTIFY_FIRST, MACH_NOTIFY_LAST, PERMISSION_NOBODY },
-  { 20000, 20000, PERMISSION_NOBODY },   /* file_exec: the file's machine would run the program */
-  { 20034, 20034, PERMISSION_NOBODY },   /* file_exec_paths; see execute.h */
-  { 24004, 24004, PERMISSION_NOBODY },   /* proc_getprivports: the machine itself */
-  { 30000, 30004, PERMISSION_RUN_ONE },  /* exec_exec, which older Hurds have, to exec_exec_paths */
+  { 20000, 20000, PERMISSION_NOBODY },  /* file_exec: the file's machine would run the program */
+  { 20034, 20034, PERMISSION_NOBODY },  /* file_exec_paths; see execute.h */
+  { 22008, 22008, PERMISSION_RUN },     /* fsys_forward: the bare node's init starts a translator */
+  { 24004, 24004, PERMISSION_NOBODY },  /* proc_getprivports: the machine itself */
+  { 30000, 30004, PERMISSION_RUN_ONE }, /* exec_exec, which older Hurds have, to exec_exec_paths */
   { 480000, 480099, PERMISSION_NOBODY }, /* spread.defs: slots on any node, with that node's root */
   { 480300, 480399, PERMISSION_RUN },    /* processes.defs: the processes of this node */
 };
@@ -26,4 +33,28 @@ permission_needed (const mach_msg_header_t *request)
     if (request->msgh_id >= requests[i].first && request->msgh_id <= requests[i].last)
       return requests[i].needed;
   return PERMISSION_FILES;
+}
+
+/* The C library makes links and special files by these passive translators.  */
+static const char *const file_types[]
+    = { "/hurd/symlink", "/hurd/fifo", "/hurd/ifsock", "/hurd/chrdev", "/hurd/blkdev" };
+
+bool
+permission_names_program (const mach_msg_header_t *request)
+{
+  const uint8_t *body = (const uint8_t *)request + WIRE_HEADER_BYTES;
+  struct wire_item passive;
+  const void *text;
+
+  if (request->msgh_id != FILE_SET_TRANSLATOR)
+    return false;
+  if (!message_item (request, PASSIVE_ITEM, &passive) || passive.ports)
+    return true;
+  text = passive.is_inline ? body + passive.data_offset
+                           : (const void *)(uintptr_t)wire_get_address (body, &passive);
+  for (size_t i = 0; i < sizeof file_types / sizeof file_types[0]; i++)
+    if (passive.bytes > strlen (file_types[i])
+        && memcmp (text, file_types[i], strlen (file_types[i]) + 1) == 0)
+      return false;
+  return passive.bytes > 0;
 }

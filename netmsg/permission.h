@@ -8,6 +8,7 @@
 #define NETMSG_PERMISSION_H
 
 #include <mach/message.h>
+#include <stdbool.h>
 
 enum permission {
   PERMISSION_FILES,   /* any peer that reaches the port may send the request */
@@ -18,5 +19,9 @@ enum permission {
 
 /* Returns what a peer needs to send REQUEST.  */
 enum permission permission_needed (const mach_msg_header_t *request);
+
+/* Returns whether REQUEST sets a passive translator, which the next lookup would run here.  A
+   symbolic link or a special file is no such translator.  REQUEST's memory must be resident.  */
+bool permission_names_program (const mach_msg_header_t *request);
 
 #endif

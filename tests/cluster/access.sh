@@ -94,6 +94,17 @@ as_other() # LABEL OPTIONS UID
 as_other "nobody by default" '' 65534
 as_other "user=1000:100" 'user=1000:100' 1000
 
+# The next lookup would run a passive translator on node 1, with all of its files.
+translator="settrans -c /m/passive /bin/sh -c 'echo ran >/srv/ran'"
+allow 'user=root path=/srv/open'
+refused "without run=: a passive translator" "$eacces" "$translator"
+refused "... also one whose name begins like that of a link" "$eacces" 'settrans -c /m/passive /hurd/symlinks'
+passes "... but a named pipe, a link and a long link" on 2 \
+	'mkfifo /m/pipe && ln -s pipe /m/short && ln -s $(printf %03000d 0) /m/long && rm /m/pipe /m/short /m/long'
+allow 'user=root path=/srv/open run=1'
+equal "with run=: a passive translator runs" ran "$(on 2 "$translator; cat /m/passive 2>/dev/null"; on 1 'cat /srv/ran')"
+on 1 'settrans /srv/open/passive; rm /srv/ran /srv/open/passive'
+
 allow 'user=nobody path=/srv/x'
 equal "path: only that tree" "absolute inside relative slash sub" "$(on 2 'echo $(ls /m)')"
 equal "path: its file" inside "$(on 2 'cat /m/inside')"
