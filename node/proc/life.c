@@ -61,6 +61,8 @@ S_proc_mark_stop (mach_port_t port, int signal, int sigcode)
 
   if (!process || process->life == LIFE_ZOMBIE)
     return HURD_EOPNOTSUPP;
+  if (process->exit_marked)
+    return HURD_EBUSY; /* it was killed while this request waited; keep that status */
   process->life = LIFE_STOPPED;
   process->status = (signal & 0xff) << 8 | 0x7f;
   process->sigcode = sigcode;
@@ -76,6 +78,8 @@ S_proc_mark_cont (mach_port_t port)
 
   if (!process || process->life == LIFE_ZOMBIE)
     return HURD_EOPNOTSUPP;
+  if (process->exit_marked)
+    return HURD_EBUSY;
   process->life = LIFE_RUNNING;
   process->continued = true;
   process->change_reported = false;

@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Signals outlast a full message port, and an exec.  */
+/* Signals outlast a full message port, an exec and a fork.  A stop is reported once, and never
+   in place of an end.  */
 #define _GNU_SOURCE
 #include <fcntl.h>
 #include <hurd/process.h>
+#include <hurd_abi.h>
 #include <signal.h>
 #include <string.h>
 #include <sys/time.h>
@@ -10,6 +12,8 @@
 #include "silent.h"
 
 enum { QUEUED = 100 }; /* more than an exec request carries in line */
+
+enum { KILLS = 10 };
 
 static sigset_t blocked;
 
@@ -118,6 +122,32 @@ test_child_ends_in_exec (void)
          "round %d", round);
 }
 
+static void
+test_stop_after_end (void)
+{
+  int status = -1, again = -1;
+  pid_t child = fork ();
+
+  if (child == 0)
+    {
+      proc_mark_exit (getproc (), 7 << 8, 0);
+      proc_mark_stop (getproc (), HURD_SIGSTOP, 0); /* as if it had waited behind a kill */
+      _exit (0);
+    }
+  waitpid (child, &status, WUNTRACED);
+  check (status == 7 << 8, "a stop does not replace the status of an end", "status %#x", status);
+  for (int i = 0; i < KILLS && again < 0; i++)
+    {
+      if ((child = fork ()) == 0)
+        _exit (raise (SIGSTOP));
+      waitid (P_PID, child, &(siginfo_t){ 0 }, WSTOPPED | WNOWAIT);
+      kill (child, SIGKILL);
+      waitpid (child, &status, WUNTRACED);
+      again = WIFSIGNALED (status) ? waitpid (child, NULL, 0) : child;
+    }
+  check (again < 0, "the end of a stopped child is reported once", "status %#x", status);
+}
+
 int
 main (int argc, char **argv)
 {
@@ -136,5 +166,6 @@ main (int argc, char **argv)
   test_exec ();
   test_timers ();
   test_child_ends_in_exec ();
+  test_stop_after_end ();
   return check_result ("posix-pending");
 }
