@@ -180,6 +180,9 @@ in_child (void)
   fd_after_fork ();
   posix_boot_host_priv = posix_boot_device_master
       = MACH_PORT_NULL; /* only the first task uses these */
+  /* A thread of the parent may have held this lock.  musl frees it only after the new signal thread
+     has started, and wakes nobody.  */
+  __thread_list_lock = 0;
   fork_done ();
   signal_thread_start ();
   signalfd_after_fork ();

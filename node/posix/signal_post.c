@@ -302,13 +302,15 @@ each_other_thread (kern_return_t (*action) (mach_port_t))
 }
 
 /* Other processes would wait for a lock that a stopped process has.  So its threads go on until
-   they have none.  */
+   they have none.
+
+   The caller holds the lock of the thread list.  Do not take it twice: a child of fork would
+   inherit musl's count of that.  */
 void
 signal_stop_process (int signal)
 {
   if (signal != SIGSTOP && terminal_group_is_orphaned ())
     return; /* nobody could continue the process */
-  __tl_lock ();
   posix_lock (&signal_state.lock);
   for (int looks = 0; !signal_state.stopped; looks++)
     {
@@ -325,7 +327,6 @@ signal_stop_process (int signal)
     }
   signal_pending_forget (SIGNAL_BIT (SIGCONT));
   posix_unlock (&signal_state.lock);
-  __tl_unlock ();
   if (posix_process.proc)
     proc_mark_stop (posix_process.proc, hurd_signal (signal), 0);
 }

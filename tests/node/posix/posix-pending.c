@@ -7,9 +7,11 @@
 #include <hurd_abi.h>
 #include <signal.h>
 #include <string.h>
+#include <sys/signalfd.h>
 #include <sys/time.h>
 #include "check.h"
 #include "silent.h"
+#include "tasks.h"
 
 enum { QUEUED = 100 }; /* more than an exec request carries in line */
 
@@ -148,6 +150,35 @@ test_stop_after_end (void)
   check (again < 0, "the end of a stopped child is reported once", "status %#x", status);
 }
 
+void __tl_lock (void), __tl_unlock (void);
+
+/* The signal thread holds musl's lock of the thread list while it posts a signal.  A child renews
+   its signalfd before its fork returns, so a suspended server keeps it there.  */
+static void
+test_fork_with_lock (void)
+{
+  task_t server = task_of ("pflocal");
+  sigset_t unused = { 0 };
+  int status = 0;
+
+  sigaddset (&unused, SIGUSR2);
+  int fd = signalfd (-1, &unused, 0);
+  task_suspend (server);
+  __tl_lock ();
+  pid_t child = fork ();
+  if (child == 0)
+    _exit (sleep (1));
+  __tl_unlock ();
+  kill (child, SIGSTOP); /* fork blocks other signals */
+  waitpid (child, &status, WUNTRACED | WNOHANG);
+  task_resume (server);
+  kill (child, SIGKILL);
+  waitpid (child, NULL, 0);
+  close (fd);
+  check (WIFSTOPPED (status), "a child does not inherit the lock of the thread list", "status %#x",
+         status);
+}
+
 int
 main (int argc, char **argv)
 {
@@ -167,5 +198,6 @@ main (int argc, char **argv)
   test_timers ();
   test_child_ends_in_exec ();
   test_stop_after_end ();
+  test_fork_with_lock ();
   return check_result ("posix-pending");
 }
