@@ -309,6 +309,8 @@ each_other_thread (kern_return_t (*action) (mach_port_t))
 void
 signal_stop_process (int signal)
 {
+  if (signal_state.stopped)
+    return; /* the parent hears of a stop once */
   if (signal != SIGSTOP && terminal_group_is_orphaned ())
     return; /* nobody could continue the process */
   posix_lock (&signal_state.lock);

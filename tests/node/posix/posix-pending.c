@@ -150,6 +150,24 @@ test_stop_after_end (void)
   check (again < 0, "the end of a stopped child is reported once", "status %#x", status);
 }
 
+static void
+test_second_stop (void)
+{
+  int status = -1;
+  pid_t child = fork (), again;
+
+  if (child == 0)
+    _exit (sleep (10));
+  kill (child, SIGSTOP);
+  waitpid (child, &status, WUNTRACED);
+  kill (child, SIGSTOP);
+  again = waitpid (child, NULL, WUNTRACED | WNOHANG);
+  check (WIFSTOPPED (status) && again == 0, "a stopped child does not stop again",
+         "status %#x, then pid %d", status, again);
+  kill (child, SIGKILL);
+  waitpid (child, NULL, 0);
+}
+
 void __tl_lock (void), __tl_unlock (void);
 
 /* The signal thread holds musl's lock of the thread list while it posts a signal.  A child renews
@@ -198,6 +216,7 @@ main (int argc, char **argv)
   test_timers ();
   test_child_ends_in_exec ();
   test_stop_after_end ();
+  test_second_stop ();
   test_fork_with_lock ();
   return check_result ("posix-pending");
 }
