@@ -45,17 +45,25 @@ find_for (io_t port, int modes, struct open **open)
   return ((*open)->modes & modes) == modes ? 0 : HURD_EBADF;
 }
 
+/* Like find_for, for a program that may read or write.  Other programs must not change the terminal,
+   or fill its queue of waiting requests.  */
+static kern_return_t
+find_permitted (io_t port, struct open **open)
+{
+  kern_return_t error = find_for (port, 0, open);
+  return error || (*open)->modes & (HURD_O_READ | HURD_O_WRITE) ? error : HURD_EBADF;
+}
+
 /* Returns the terminal of PORT.  If CHANGES, the program that has PORT must be allowed to change
    the terminal.  */
 static kern_return_t
 find_terminal (io_t port, bool changes, struct terminal **terminal)
 {
   struct open *open;
-  kern_return_t error = find_for (port, 0, &open);
-  if (error)
-    return error;
-  *terminal = open->terminal;
-  return changes && !(open->modes & (HURD_O_READ | HURD_O_WRITE)) ? HURD_EBADF : 0;
+  kern_return_t error = changes ? find_permitted (port, &open) : find_for (port, 0, &open);
+  if (!error)
+    *terminal = open->terminal;
+  return error;
 }
 
 /* ---- io */
@@ -147,7 +155,7 @@ kern_return_t
 S_io_select (io_t port, mach_port_t reply, mach_msg_type_name_t reply_type, int *types)
 {
   struct open *open;
-  kern_return_t error = find_for (port, 0, &open);
+  kern_return_t error = find_permitted (port, &open);
   return error ? error : park_select (open, reply, reply_type, *types, LONG_MAX);
 }
 
@@ -156,7 +164,7 @@ S_io_select_timeout (io_t port, mach_port_t reply, mach_msg_type_name_t reply_ty
                      timespec_t until, int *types)
 {
   struct open *open;
-  kern_return_t error = find_for (port, 0, &open);
+  kern_return_t error = find_permitted (port, &open);
   if (until.tv_sec < 0 || until.tv_nsec < 0 || until.tv_nsec >= NS_PER_SECOND)
     return HURD_EINVAL;
   return error ? error : park_select (open, reply, reply_type, *types, ns_until (until));

@@ -3,6 +3,8 @@
 #define _GNU_SOURCE
 #include <errno.h>
 #include <fcntl.h>
+#include <hurd/io.h>
+#include <hurd_abi.h>
 #include <poll.h>
 #include <pty.h>
 #include <signal.h>
@@ -15,6 +17,7 @@
 #include <unistd.h>
 #include <utmp.h>
 #include "check.h"
+#include "silent.h"
 
 enum { WAIT_MS = 10000, MANY = 10000 };
 
@@ -435,6 +438,19 @@ test_output_of_jobs (void)
   close (master);
 }
 
+/* Anybody can get such an open.  Its requests must not fill the terminal's queue.  */
+static void
+test_select_without_access (void)
+{
+  int types = HURD_SELECT_WRITE;
+  open_pair ();
+  mach_port_t port = file_name_lookup (name, O_PATH, 0);
+  int error = io_select (port, mig_get_reply_port (), WAIT_MS, &types);
+  check (error == HURD_EBADF, "select-without-access", "error 0x%x", error);
+  mach_port_deallocate (mach_task_self (), port);
+  close_pair ();
+}
+
 /* A program that takes all pseudo-terminals, and dies.  */
 static void
 test_many (void)
@@ -478,6 +494,7 @@ main (void)
   test_output_of_jobs ();
   test_leader ();
   test_setsid ();
+  test_select_without_access ();
   test_many ();
   return check_result ("posix-terminals");
 }
