@@ -80,6 +80,11 @@ signals_finish (struct session *session)
 {
   session_free (session);
 }
+unsigned
+signals_count_ended (uid_t owner)
+{
+  return 0;
+}
 
 /* Reads each byte, so that the sanitizer sees it.  */
 void

@@ -7,8 +7,12 @@
 #define CONSOLE_OUTPUT_PART 4096       /* of one request; keys are looked at between two of them */
 #define PTYS_MAX 256
 #define PTYS_OF_USER_MAX 64 /* an administrator may have all */
-#define PTY_INPUT_MAX 8192  /* bytes that wait to be read; more than one line */
-#define PTY_WORK_MAX 16384  /* keys and reprinted bytes of one write to a master */
+/* Sessions that are over and still send signals, each in a thread.  They count for the owner of the
+   terminal.  The limits leave room for closing all terminals at once.  */
+#define ENDED_SESSIONS_OF_USER_MAX PTYS_OF_USER_MAX
+#define ENDED_SESSIONS_OF_ROOT_MAX PTYS_MAX
+#define PTY_INPUT_MAX 8192 /* bytes that wait to be read; more than one line */
+#define PTY_WORK_MAX 16384 /* keys and reprinted bytes of one write to a master */
 #define PTY_OUTPUT_BYTES 16384
 #define OPENS_OF_USER_MAX 4096  /* of all terminals together; an administrator has no limit */
 #define PARKED_MAX 256          /* requests that wait for one terminal */

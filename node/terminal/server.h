@@ -131,11 +131,12 @@ long parked_expire (void);
    That right opens the terminal as /dev/tty, and proves that a signal is the terminal's.  */
 struct session
 {
-  struct session *next;
+  struct session *next;      /* in the list of session.c; when it is over, in that of signals.c */
   mach_port_t ctty;          /* receive right */
   mach_port_t leader;        /* send right; dies with the session's leader */
   struct terminal *terminal; /* NULL when the session is over */
   pid_t leader_pid;
+  uid_t owner;    /* of the terminal */
   int foreground; /* process group */
   struct          /* for signals.c: signals that are to be sent, as bits */
   {
@@ -145,7 +146,8 @@ struct session
   bool is_sending, is_over;
 };
 /* Makes OPEN's terminal the controlling terminal of the session that process PID leads.  LEADER
-   dies with that process, and is taken over on success.  EPERM: it is another session's.  */
+   dies with that process, and is taken over on success.  EPERM: it is another session's.
+   EAGAIN: too many ended sessions of the terminal's owner still send signals.  */
 kern_return_t session_claim (const struct open *open, mach_port_t leader, pid_t pid,
                              mach_port_t *ctty);
 /* Returns the session that CTTY belongs to, or NULL.  */
@@ -165,6 +167,8 @@ void session_free (struct session *session);
 void signals_send (struct session *session, int which, int target, int hurd_signal);
 /* Calls session_free, now or when the last signal is sent.  */
 void signals_finish (struct session *session);
+/* Returns how many sessions of OWNER are over and still send signals.  */
+unsigned signals_count_ended (uid_t owner);
 
 /* ---- pts.c: pseudo-terminals, and the folder that contains them.  */
 enum { INODE_FOLDER = 1, INODE_CLONE = 2, INODE_FIRST_PTY = 3 };

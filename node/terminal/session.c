@@ -72,6 +72,10 @@ session_claim (const struct open *open, mach_port_t leader, pid_t pid, mach_port
       *ctty = terminal->session->ctty;
       return 0;
     }
+  uid_t owner = terminal->pty ? terminal->pty->owner : 0;
+  if (signals_count_ended (owner)
+      >= (owner ? ENDED_SESSIONS_OF_USER_MAX : ENDED_SESSIONS_OF_ROOT_MAX))
+    return HURD_EAGAIN;
   struct session *session = calloc (1, sizeof *session);
   if (!session)
     return HURD_ENOMEM;
@@ -81,6 +85,7 @@ session_claim (const struct open *open, mach_port_t leader, pid_t pid, mach_port
       return HURD_EINVAL;
     }
   session->leader = leader;
+  session->owner = owner;
   session->leader_pid = session->foreground = pid;
   session->terminal = terminal;
   session->next = sessions;

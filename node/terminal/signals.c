@@ -6,7 +6,18 @@
 #include "posix.h"
 #include "server.h"
 
-static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER; /* for `wanted' and `is_sending' */
+/* For `wanted', `is_sending' and `ended'.  */
+static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
+static struct session *ended; /* sessions that are over and still send */
+
+static void
+unlist_ended (const struct session *session)
+{
+  struct session **link = &ended;
+  while (*link != session)
+    link = &(*link)->next;
+  *link = session->next;
+}
 
 /* Takes one wanted signal, the lowest first: SIGHUP comes before SIGCONT.  */
 static int
@@ -37,6 +48,8 @@ send_signals (void *context)
     }
   session->is_sending = false;
   bool is_over = session->is_over;
+  if (is_over)
+    unlist_ended (session);
   pthread_mutex_unlock (&mutex);
   if (is_over)
     session_free (session);
@@ -64,7 +77,23 @@ signals_finish (struct session *session)
   pthread_mutex_lock (&mutex);
   bool is_sending = session->is_sending;
   session->is_over = true;
+  if (is_sending)
+    {
+      session->next = ended;
+      ended = session;
+    }
   pthread_mutex_unlock (&mutex);
   if (!is_sending)
     session_free (session);
+}
+
+unsigned
+signals_count_ended (uid_t owner)
+{
+  unsigned count = 0;
+  pthread_mutex_lock (&mutex);
+  for (const struct session *session = ended; session; session = session->next)
+    count += session->owner == owner;
+  pthread_mutex_unlock (&mutex);
+  return count;
 }

@@ -3,7 +3,11 @@
 #define _GNU_SOURCE
 #include <errno.h>
 #include <fcntl.h>
+#include <hurd/fs.h>
 #include <hurd/io.h>
+#include <hurd/process.h>
+#include <hurd/term.h>
+#include <hurd/terminal.h>
 #include <hurd_abi.h>
 #include <poll.h>
 #include <pty.h>
@@ -19,7 +23,7 @@
 #include "check.h"
 #include "silent.h"
 
-enum { WAIT_MS = 10000, MANY = 10000 };
+enum { WAIT_MS = 10000, MANY = 10000, CLAIMS = 100, USER = 1234 };
 
 static int master = -1, slave = -1;
 static char name[64];
@@ -451,6 +455,49 @@ test_select_without_access (void)
   close_pair ();
 }
 
+/* Returns the slave of a new pseudo-terminal of USER's.  */
+static mach_port_t
+slave_of_user (void)
+{
+  const int flags = HURD_O_READ | HURD_O_WRITE;
+  mach_port_t folder = MACH_PORT_NULL, port = MACH_PORT_NULL;
+  retry_type retry;
+  string_t rest, path = "/";
+  io_restrict_auth (file_name_lookup ("/dev/pts", O_RDONLY, 0), &folder, &(uid_t){ USER }, 1, NULL,
+                    0);
+  dir_lookup (folder, "ptmx", flags, 0, &retry, rest, &port);
+  term_get_peername (port, path);
+  dir_lookup (folder, strrchr (path, '/') + 1, flags, 0, &retry, rest, &port);
+  return port;
+}
+
+/* Begins and ends sessions whose SIGHUP finds no answer.  Returns how many the server allows.  */
+static int
+claim_many (void)
+{
+  mach_port_t terminal = slave_of_user (), unused;
+  int count = 0, error = 0;
+  setpgid (0, 0);
+  proc_setmsgport (getproc (), MACH_PORT_NULL, &unused);
+  for (; count < CLAIMS && !error; count++)
+    {
+      mach_port_t leader = mach_reply_port ();
+      error = terminal_claim (terminal, leader, MACH_MSG_TYPE_MAKE_SEND, getpid (), &unused);
+      mach_port_destroy (mach_task_self (), leader);
+    }
+  return error && error != HURD_EAGAIN ? 0 : count;
+}
+
+static void
+test_ended_sessions (void)
+{
+  pid_t pid = fork ();
+  if (pid == 0)
+    _exit (claim_many ());
+  int count = WEXITSTATUS (end_of (pid));
+  check (count > 60 && count < CLAIMS, "limit-of-ended-sessions", "%d claims", count);
+}
+
 /* A program that takes all pseudo-terminals, and dies.  */
 static void
 test_many (void)
@@ -495,6 +542,7 @@ main (void)
   test_leader ();
   test_setsid ();
   test_select_without_access ();
+  test_ended_sessions ();
   test_many ();
   return check_result ("posix-terminals");
 }
