@@ -234,6 +234,9 @@ operation_try (struct socket *socket, struct operation *operation, struct reply 
     {
     case operation_receive:
     case operation_read:
+      /* Unlike a receive, a read of no bytes waits for no datagram, and takes none.  */
+      if (operation->kind == operation_read && !operation->amount)
+        return nothing_received (operation, reply);
       return socket->type == socket_stream ? try_stream_receive (socket, operation, reply)
                                            : try_datagram_receive (socket, operation, reply);
     case operation_send:

@@ -56,7 +56,10 @@ static void
 test_datagram_reading (int a, int b)
 {
   struct sockaddr_in name = name_of (b);
+  set_receive_timeout (b, 5000);
+  CHECK (read (b, in, 0) == 0, "a read of no bytes does not wait");
   sendto (a, "0123456789", 10, 0, (struct sockaddr *)&name, sizeof name);
+  CHECK (read (b, in, 0) == 0, "... and takes no datagram");
   CHECK (recv (b, in, sizeof in, MSG_PEEK) == 10, "MSG_PEEK sees it");
   int waiting = 0;
   CHECK (ioctl (b, FIONREAD, &waiting) == 0 && waiting == 10, "FIONREAD says its length");

@@ -442,6 +442,19 @@ test_output_of_jobs (void)
   close (master);
 }
 
+static void
+test_empty_reads (void)
+{
+  char byte;
+  open_pair ();
+  pid_t pid = fork ();
+  if (pid == 0)
+    _exit (read (slave, &byte, 0) != 0 || read (master, &byte, 0) != 0);
+  int status = end_of (pid);
+  check (status == 0, "read-of-no-bytes", "status 0x%x", status);
+  close_pair ();
+}
+
 /* Anybody can get such an open.  Its requests must not fill the terminal's queue.  */
 static void
 test_select_without_access (void)
@@ -541,6 +554,7 @@ main (void)
   test_output_of_jobs ();
   test_leader ();
   test_setsid ();
+  test_empty_reads ();
   test_select_without_access ();
   test_ended_sessions ();
   test_many ();
