@@ -400,9 +400,6 @@ serve (void *unused)
   static char request[MESSAGE_BYTES] __attribute__ ((aligned (16))),
       reply[MESSAGE_BYTES] __attribute__ ((aligned (16)));
 
-  /* Makes the reply port now, not at the first signal that needs it.  So the number of a program's
-     rights does not depend on chance, and tests can find leaks.  */
-  mig_get_reply_port ();
   for (;;)
     {
       __atomic_store_n (&is_woken, false, __ATOMIC_SEQ_CST);

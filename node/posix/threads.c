@@ -335,6 +335,9 @@ posix_service_thread (void (*function) (void *), void *argument, size_t stack_si
   descriptor->locale = &libc.global_locale;
   posix_of (descriptor)->thread = thread;
   posix_of (descriptor)->blocked_signals = -1ul;
+  /* The thread may first run much later.  The number of a program's rights must not depend on that,
+     so that tests can find leaks.  */
+  posix_of (descriptor)->reply_port = mach_reply_port ();
   error = posix_thread_setup (thread, (void *)function, descriptor, descriptor, (long)argument, 0);
   if (!error)
     error = thread_resume (thread);
