@@ -14,6 +14,7 @@ struct stopping
   mach_port_t task;
   kern_return_t result;
   bool done, left;
+  bool too_late; /* the caller gave up before the task was suspended */
 };
 
 static void
@@ -38,6 +39,8 @@ suspend (void *argument)
   kern_return_t result = task_suspend (stopping->task);
 
   pthread_mutex_lock (&stopping->lock);
+  if (stopping->too_late && result == KERN_SUCCESS)
+    task_resume (stopping->task);
   stopping->result = result;
   stopping->done = true;
   pthread_cond_signal (&stopping->changed);
@@ -56,9 +59,10 @@ wait_for (struct stopping *stopping)
          && pthread_cond_timedwait (&stopping->changed, &stopping->lock, &until) == 0)
     ;
   good = stopping->done && stopping->result == KERN_SUCCESS;
-  /* This also ends the call of the thread that is suspending the task.  */
+  /* This also ends the call of the thread that is suspending the task.  It fails if that thread
+     has not even run yet.  */
   if (!stopping->done)
-    task_resume (stopping->task);
+    stopping->too_late = task_resume (stopping->task) != KERN_SUCCESS;
   leave (stopping);
   return good;
 }
