@@ -21,7 +21,12 @@ static const struct
   { 20034, 20034, PERMISSION_NOBODY },  /* file_exec_paths; see execute.h */
   { 22008, 22008, PERMISSION_RUN },     /* fsys_forward: the bare node's init starts a translator */
   { 24004, 24004, PERMISSION_NOBODY },  /* proc_getprivports: the machine itself */
+  { 29000, 29099, PERMISSION_NOBODY },  /* startup.defs: how the machine starts and ends */
   { 30000, 30004, PERMISSION_RUN_ONE }, /* exec_exec, which older Hurds have, to exec_exec_paths */
+  { 38000, 38099, PERMISSION_NOBODY },  /* password.defs: another user than that of user= */
+  { 39000, 39099, PERMISSION_NOBODY },  /* pci.defs: the machine's devices */
+  { 40000, 40099, PERMISSION_NOBODY },  /* shutdown.defs: its server asks for no permission */
+  { 41000, 41099, PERMISSION_NOBODY },  /* acpi.defs */
   { 480000, 480099, PERMISSION_NOBODY }, /* spread.defs: slots on any node, with that node's root */
   { 480300, 480399, PERMISSION_RUN },    /* processes.defs: the processes of this node */
 };
