@@ -30,6 +30,12 @@ unlock (void)
   __atomic_store_n (&shared.lock, 0, __ATOMIC_RELEASE);
 }
 
+bool
+shared_is_in_use (void)
+{
+  return __atomic_load_n (&shared.lock, __ATOMIC_RELAXED);
+}
+
 void
 shared_fork_prepare (void)
 {

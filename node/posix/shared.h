@@ -40,6 +40,9 @@ bool shared_is_locked (unsigned long start, unsigned long end);
    of the caller's.  *START becomes the end of that mapping.  Null if there is none.  */
 mach_port_t shared_next_file (unsigned long *start, unsigned long end);
 
+/* Returns whether a thread uses the table right now.  Every futex call waits for that thread.  */
+bool shared_is_in_use (void);
+
 /* Between these two calls, which surround a fork, no other thread uses the table.  */
 void shared_fork_prepare (void);
 void shared_fork_done (void);

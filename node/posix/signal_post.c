@@ -5,6 +5,7 @@
 #include "files.h"
 #include "process.h"
 #include "prototypes.h"
+#include "shared.h"
 #include "signalfd.h"
 #include "pthread_impl.h"
 #include <hurd/process.h>
@@ -301,8 +302,8 @@ each_other_thread (kern_return_t (*action) (mach_port_t))
   vm_deallocate (mach_task_self (), (vm_address_t)threads, count * sizeof *threads);
 }
 
-/* Other processes would wait for a lock that a stopped process has.  So its threads go on until
-   they have none.
+/* Other processes would wait for a lock that a stopped process has, and the signal thread for the
+   table of shared memory.  So the threads go on until they have neither.
 
    The caller holds the lock of the thread list.  Do not take it twice: a child of fork would
    inherit musl's count of that.  */
@@ -317,7 +318,8 @@ signal_stop_process (int signal)
   for (int looks = 0; !signal_state.stopped; looks++)
     {
       each_other_thread (signal_suspend_thread);
-      signal_state.stopped = signal_state.common_locks == 0 || looks == STOP_LOOKS_MAX;
+      signal_state.stopped
+          = (signal_state.common_locks == 0 && !shared_is_in_use ()) || looks == STOP_LOOKS_MAX;
       if (signal_state.stopped)
         break;
       each_other_thread (thread_resume);
