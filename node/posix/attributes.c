@@ -117,6 +117,9 @@ sys_utimensat (int dirfd, const char *path, const struct timespec *times, int fl
 {
   struct change change = { CHANGE_TIMES };
 
+  /* The server would take -1 and -2 for HURD_UTIME_NOW and HURD_UTIME_OMIT.  */
+  if (times && (times[0].tv_nsec < 0 || times[1].tv_nsec < 0))
+    return -EINVAL;
   change.access = hurd_time (times);
   change.modification = hurd_time (times ? times + 1 : NULL);
   return path ? apply_to_path (dirfd, path, flags, &change) : apply_to_fd (dirfd, &change);

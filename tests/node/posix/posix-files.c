@@ -145,6 +145,12 @@ test_attributes (void)
   check (utimensat (AT_FDCWD, "attr", times, 0) == 0 && stat ("attr", &status) == 0
              && status.st_atim.tv_sec == 1000 && status.st_mtim.tv_sec > 1000000,
          "utimensat-omit-now", "errno %d", errno);
+  for (int i = 0; i < 2; i++)
+    {
+      times[i].tv_nsec = -1 - i, times[!i].tv_nsec = 0;
+      check (utimensat (AT_FDCWD, "attr", times, 0) < 0 && errno == EINVAL, "utimensat-negative",
+             "%ld ns are taken", times[i].tv_nsec);
+    }
   check (link ("attr", "hard") == 0 && stat ("hard", &status) == 0 && status.st_nlink == 2, "link",
          "errno %d", errno);
   check (symlink ("attr", "soft") == 0 && lstat ("soft", &link_status) == 0
