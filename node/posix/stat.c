@@ -90,6 +90,13 @@ sys_lstat (const char *path, struct stat *result)
   return sys_newfstatat (AT_FDCWD, path, result, AT_SYMLINK_NOFOLLOW);
 }
 
+static bool
+stat_channel (mach_port_t port, struct stat *status)
+{
+  return stat_port (port, status) == 0
+         && (S_ISFIFO (status->st_mode) || S_ISSOCK (status->st_mode));
+}
+
 /* Describes the file system of a pipe or socket as Linux does: only its type, and lengths.  Returns
    false for other files.  */
 static bool
@@ -98,7 +105,7 @@ statfs_of_channel (mach_port_t port, struct statfs *to)
   enum { PIPE_FS = 0x50495045, SOCKET_FS = 0x534f434b };
   struct stat status;
 
-  if (stat_port (port, &status) || !(S_ISFIFO (status.st_mode) || S_ISSOCK (status.st_mode)))
+  if (!stat_channel (port, &status))
     return false;
   *to = (struct statfs){ .f_type = S_ISFIFO (status.st_mode) ? PIPE_FS : SOCKET_FS,
                          .f_bsize = POSIX_PAGE_SIZE,
@@ -157,6 +164,20 @@ sys_statfs (const char *path, struct statfs *result)
   return posix_error (error);
 }
 
+/* The servers of pipes and sockets do not know the request.  Their ports can be opened again for
+   reading and writing.  */
+static int
+check_access (mach_port_t port, int *allowed)
+{
+  struct stat status;
+  int error = PERSISTENT (file_check_access (port, allowed));
+
+  if ((error != HURD_EOPNOTSUPP && error != MIG_BAD_ID) || !stat_channel (port, &status))
+    return error;
+  *allowed = HURD_O_READ | HURD_O_WRITE;
+  return 0;
+}
+
 /* File servers know only one identity of a process, so AT_EACCESS changes nothing.  */
 long
 sys_faccessat2 (int dirfd, const char *path, int mode, int flags)
@@ -169,7 +190,7 @@ sys_faccessat2 (int dirfd, const char *path, int mode, int flags)
   error = path_lookup (dirfd, path, flags & AT_SYMLINK_NOFOLLOW ? HURD_O_NOLINK : 0, 0, &port);
   if (error)
     return posix_error (error);
-  error = PERSISTENT (file_check_access (port, &allowed));
+  error = check_access (port, &allowed);
   drop_port (port);
   if (error)
     return posix_error (error);

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
@@ -281,6 +282,31 @@ test_proc (void)
   check (error_of_open ("/proc/nothing", O_RDONLY) == ENOENT, "proc-others", "errno %d", errno);
 }
 
+/* Closes FD.  */
+static int
+error_of_access (int fd, int mode)
+{
+  char path[32];
+  snprintf (path, sizeof path, "/dev/fd/%d", fd);
+  int error = error_of (access (path, mode));
+  close (fd);
+  return error;
+}
+
+static void
+test_access_to_channels (void)
+{
+  int ends[2];
+  pipe (ends);
+  const struct trial trials[] = {
+    { "access-to-a-pipe", error_of_access (ends[0], R_OK | W_OK), 0 },
+    { "... not-to-execute", error_of_access (ends[1], X_OK), EACCES },
+    { "access-to-a-local-socket", error_of_access (socket (AF_UNIX, SOCK_STREAM, 0), W_OK), 0 },
+    { "access-to-a-network-socket", error_of_access (socket (AF_INET, SOCK_STREAM, 0), R_OK), 0 },
+  };
+  check_all (trials, sizeof trials / sizeof *trials);
+}
+
 static void
 test_leaks (void)
 {
@@ -306,6 +332,7 @@ main (int argc, char **argv)
   test_exchange ();
   test_path_only ();
   test_proc ();
+  test_access_to_channels ();
   test_leaks ();
   return check_result ("posix-paths");
 }
