@@ -139,6 +139,11 @@ void posix_files_return (void);
    vfork.  */
 void posix_files_forget_kept (void);
 
+/* A flag for lookups, besides dir_lookup's: the caller may send the port to a file server.  Then no
+   server's answer leads to a descriptor or to the controlling terminal.  A hostile server would
+   get their rights by a symbolic link.  */
+#define LOOKUP_TO_SEND (1 << 30)
+
 /* The functions below return Hurd error codes, 0 for success.  */
 /* Looks up PATH, which begins at DIRFD or, for AT_FDCWD, at the current directory.  HURD_FLAGS and
    MODE are dir_lookup's.  On success *PORT is a new right of the caller's.  */

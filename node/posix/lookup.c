@@ -135,22 +135,6 @@ posix_files_forget_kept (void)
   drop_port (kept.root);
 }
 
-/* Looks up "fd/NUMBER": the port of that descriptor.  */
-static int
-magic_descriptor (const char *number, mach_port_t *port)
-{
-  char *end;
-  long fd = strtol (number, &end, 10);
-  struct open_port *open_port = *end == '\0' && end != number ? fd_get_named (fd) : NULL;
-
-  if (!open_port)
-    return HURD_ENOENT;
-  *port = open_port->port;
-  refer_port (*port);
-  open_port_put (open_port);
-  return 0;
-}
-
 static const char *
 skip_slashes (const char *path)
 {
@@ -193,6 +177,23 @@ open_again (mach_port_t port, int flags, mach_port_t *result)
   drop_port (port);
   *result = found;
   return error;
+}
+
+/* Opens the file of descriptor NUMBER again, with FLAGS.  */
+static int
+open_descriptor (const char *number, int flags, mach_port_t *result)
+{
+  char *end;
+  long fd = strtol (number, &end, 10);
+  struct open_port *open_port = *end == '\0' && end != number ? fd_get_named (fd) : NULL;
+  mach_port_t port;
+
+  if (!open_port)
+    return HURD_ENOENT;
+  port = open_port->port;
+  refer_port (port);
+  open_port_put (open_port);
+  return open_again (port, flags, result);
 }
 
 /* The part of a path that has not been sent to a server yet.  */
@@ -238,8 +239,10 @@ lookup_names (mach_port_t from, struct remains remains, int flags, unsigned mode
   const char *path = names[1];
   mach_port_t directory = MACH_PORT_VALID (from) ? from : root_directory ();
   bool owned = !MACH_PORT_VALID (from);
+  bool may_be_own = !(flags & LOOKUP_TO_SEND);
   int error = next_names (&remains, names[1]);
 
+  flags &= ~LOOKUP_TO_SEND;
   for (int hops = 0; error == 0; hops++)
     {
       char *retry_name = names[hops & 1];
@@ -270,11 +273,15 @@ lookup_names (mach_port_t from, struct remains remains, int flags, unsigned mode
       path = retry_name;
       if (retry == FS_RETRY_MAGICAL)
         {
+          const char *number = strncmp (retry_name, "fd/", 3) == 0
+                                   ? retry_name + 3
+                                   : path_of_own_descriptor (retry_name);
+
           drop_port (found);
           directory = MACH_PORT_NULL;
-          if (strncmp (retry_name, "fd/", 3) == 0 && last)
-            return magic_descriptor (retry_name + 3, result);
-          if (strcmp (retry_name, "tty") == 0 && last)
+          if (number && last && may_be_own)
+            return open_descriptor (number, flags, result);
+          if (strcmp (retry_name, "tty") == 0 && last && may_be_own)
             return controlling_open (flags, result);
           if (retry_name[0] != '/')
             return HURD_ENOENT;
@@ -390,7 +397,7 @@ lookup_in_proc (const char *path, int flags, mach_port_t *port)
   if (proc_program_path (path, program) == 0)
     return lookup_part (AT_FDCWD, program, strlen (program), flags, 0, port);
   error = flags & HURD_O_WRITE ? HURD_ENOENT : proc_file_make (path, port);
-  return error ? error : open_again (*port, flags, port);
+  return error ? error : open_again (*port, flags & ~LOOKUP_TO_SEND, port);
 }
 
 int
@@ -402,10 +409,7 @@ path_lookup (int dirfd, const char *path, int flags, unsigned mode, mach_port_t 
   if (error)
     return error;
   if (number)
-    {
-      error = magic_descriptor (number, port);
-      return error ? error : open_again (*port, flags, port);
-    }
+    return open_descriptor (number, flags & ~LOOKUP_TO_SEND, port);
   if (strncmp (path, "/proc/", 6) == 0)
     {
       error = lookup_in_proc (path, flags, port);
@@ -432,6 +436,7 @@ path_lookup_last (int dirfd, const char *path, struct last_name *last)
   memcpy (last->name, path + base, length - base);
   last->name[length - base] = '\0';
   last->slash = path[length] == '/';
-  return base == strspn (path, "/") ? starting_point (dirfd, path, &last->directory)
-                                    : lookup_part (dirfd, path, base, 0, 0, &last->directory);
+  return base == strspn (path, "/")
+             ? starting_point (dirfd, path, &last->directory)
+             : lookup_part (dirfd, path, base, LOOKUP_TO_SEND, 0, &last->directory);
 }

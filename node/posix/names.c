@@ -195,10 +195,10 @@ long
 sys_linkat (int old_dirfd, const char *old_path, int new_dirfd, const char *new_path, int flags)
 {
   mach_port_t file, node;
+  int lookup_flags = LOOKUP_TO_SEND | (flags & AT_SYMLINK_FOLLOW ? 0 : HURD_O_NOLINK);
   int error = flags & ~(AT_SYMLINK_FOLLOW | AT_EMPTY_PATH)
                   ? HURD_EINVAL
-                  : path_lookup (old_dirfd, old_path, flags & AT_SYMLINK_FOLLOW ? 0 : HURD_O_NOLINK,
-                                 0, &file);
+                  : path_lookup (old_dirfd, old_path, lookup_flags, 0, &file);
 
   if (error)
     return posix_error (error);

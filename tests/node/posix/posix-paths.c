@@ -308,6 +308,28 @@ test_access_to_channels (void)
 }
 
 static void
+test_links_to_descriptors (void)
+{
+  int ends[2], output = dup (STDOUT_FILENO);
+  char path[32], got[4] = "";
+  struct stat status;
+  pipe2 (ends, O_NONBLOCK);
+  symlink ("/dev/stdout", "log");
+  symlink ("/dev/fd", "descriptors");
+  dup2 (ends[1], STDOUT_FILENO);
+  int fd = open ("log", O_WRONLY | O_CREAT | O_TRUNC, 0600);
+  dup2 (output, STDOUT_FILENO);
+  check (write (fd, "log", 3) == 3 && read (ends[0], got, 3) == 3, "link-to-dev-stdout", "errno %d",
+         errno);
+  snprintf (path, sizeof path, "descriptors/%d", ends[0]);
+  check (stat (path, &status) == 0 && S_ISFIFO (status.st_mode), "link-to-dev-fd", "errno %d",
+         errno);
+  close (fd), close (output), close (ends[0]), close (ends[1]);
+  check (error_of_open (path, O_WRONLY | O_CREAT) == ENOENT, "link-to-a-closed-descriptor",
+         "errno %d", errno);
+}
+
+static void
 test_leaks (void)
 {
   once ();
@@ -333,6 +355,7 @@ main (int argc, char **argv)
   test_path_only ();
   test_proc ();
   test_access_to_channels ();
+  test_links_to_descriptors ();
   test_leaks ();
   return check_result ("posix-paths");
 }

@@ -77,6 +77,71 @@ test_lies (void)
          "error %#x, %u references", error, references);
 }
 
+static struct
+{
+  mach_port_t port;
+  char target[32];
+  int rights; /* requests that brought one */
+} links;
+
+/* A directory in which each name is a link to the same target.  */
+static void *
+serve_links (void *unused)
+{
+  struct
+  {
+    mach_msg_header_t head;
+    char rest[4096];
+  } request;
+
+  while (!mach_msg (&request.head, MACH_RCV_MSG, 0, sizeof request, links.port, 0, MACH_PORT_NULL))
+    {
+      struct
+      {
+        mig_reply_header_t head;
+        mach_msg_type_t retry_type;
+        long retry;
+        mach_msg_type_t name_type;
+        string_t name;
+        mach_msg_type_t port_type;
+        long port;
+      } reply = { .retry_type = ITEM (MACH_MSG_TYPE_INTEGER_32, 32, 1),
+                  .retry = FS_RETRY_MAGICAL,
+                  .name_type = ITEM (MACH_MSG_TYPE_STRING_C, 8, sizeof reply.name),
+                  .port_type = ITEM (MACH_MSG_TYPE_COPY_SEND, 64, 1) };
+      bool is_lookup = request.head.msgh_id == DIR_LOOKUP;
+
+      links.rights += (request.head.msgh_bits & MACH_MSGH_BITS_COMPLEX) != 0;
+      strcpy (reply.name, links.target);
+      mig_reply_setup (&request.head, &reply.head.Head);
+      reply.head.Head.msgh_bits |= is_lookup ? MACH_MSGH_BITS_COMPLEX : 0;
+      reply.head.RetCode = is_lookup ? 0 : MIG_BAD_ID;
+      mach_msg (&reply.head.Head, MACH_SEND_MSG, is_lookup ? sizeof reply : sizeof reply.head, 0,
+                MACH_PORT_NULL, 0, MACH_PORT_NULL);
+    }
+  return NULL;
+}
+
+static void
+test_links_to_descriptors (void)
+{
+  int secret = open ("/tmp", O_TMPFILE | O_RDWR, 0600);
+  int folder = openport (links.port = silent_port (), 0);
+
+  start_thread (serve_links, NULL);
+  for (char **prefix = (char *[]){ "fd/", "/dev/fd/", NULL }; *prefix; prefix++)
+    {
+      snprintf (links.target, sizeof links.target, "%s%d", *prefix, secret);
+      links.rights = 0;
+      linkat (folder, "old", folder, "new", 0);
+      linkat (folder, "old", folder, "new", AT_SYMLINK_FOLLOW);
+      renameat (folder, "old", folder, "below/new");
+      check (faccessat (folder, "old", F_OK, 0) == 0 && links.rights == 0,
+             "a link to a descriptor gives its server no right", "%s: %d rights, errno %d",
+             links.target, links.rights, errno);
+    }
+}
+
 /* Returns whether the whole reply to a lookup contains a part of the secret.  */
 static bool
 lookup_tells_secret (mach_port_t directory)
@@ -145,6 +210,7 @@ main (void)
 {
   alarm (60);
   test_lies ();
+  test_links_to_descriptors ();
   test_remains ();
   test_second_connect ();
   return check_result ("posix-replies");
