@@ -9,6 +9,7 @@
 #define _GNU_SOURCE
 #include "epoll.h"
 #include "files.h"
+#include "guard.h"
 #include "prototypes.h"
 #include <limits.h>
 #include <string.h>
@@ -163,6 +164,7 @@ sys_epoll_ctl (int epoll_fd, int operation, int fd, struct epoll_event *event)
   else if (own->epoll && !other->epoll && operation >= EPOLL_CTL_ADD && operation <= EPOLL_CTL_MOD
            && (event || operation == EPOLL_CTL_DEL))
     {
+      other->was_watched = true;
       posix_lock (&own->epoll->lock);
       result = change (own->epoll, operation, fd, other->serial, event);
       wakes = result == 0 && own->epoll->waiting > 0;
@@ -248,6 +250,17 @@ report (struct epoll *epoll, const struct pollfd *fds, const unsigned *serials, 
   return found;
 }
 
+static void
+empty_counter (mach_port_t counter)
+{
+  uint64_t number;
+  data_t data = (data_t)&number;
+  mach_msg_type_number_t size = sizeof number;
+
+  if (io_read (counter, &data, &size, -1, sizeof number) == 0)
+    posix_take_answer (&number, sizeof number, data, &size);
+}
+
 /* Room for one wait.  */
 struct wait
 {
@@ -258,12 +271,12 @@ struct wait
 /* Waits once, until END_NS.  Returns the number of events, 0 after a change of the list, or -errno.
    *LATE becomes true when the time is over.  */
 static long
-wait_once (int epoll_fd, struct epoll *epoll, struct wait *wait, long end_ns,
-           const unsigned long *mask, struct epoll_event *events, int most, bool *late)
+wait_once (struct open_port *own, struct wait *wait, long end_ns, struct epoll_event *events,
+           int most, bool *late)
 {
+  struct epoll *epoll = own->epoll;
   long left = end_ns == LONG_MAX ? 0 : end_ns - posix_monotonic_ns ();
   struct timespec time = { .tv_sec = 0 };
-  uint64_t woken;
   long result;
   int count;
 
@@ -276,8 +289,8 @@ wait_once (int epoll_fd, struct epoll *epoll, struct wait *wait, long end_ns,
     wait->serials[i] = epoll->watched[(epoll->next + i) % epoll->count].serial;
   posix_unlock (&epoll->lock);
 
-  wait->fds[0] = (struct pollfd){ .fd = epoll_fd, .events = POLLIN };
-  result = sys_ppoll (wait->fds, count + 1, end_ns == LONG_MAX ? NULL : &time, mask, sizeof *mask);
+  wait->fds[0] = (struct pollfd){ .events = POLLIN };
+  result = poll_with_port (own, wait->fds, count + 1, end_ns == LONG_MAX ? NULL : &time);
   *late = result == 0;
 
   posix_lock (&epoll->lock);
@@ -286,7 +299,7 @@ wait_once (int epoll_fd, struct epoll *epoll, struct wait *wait, long end_ns,
     result = report (epoll, wait->fds + 1, wait->serials, count, events, most);
   posix_unlock (&epoll->lock);
   if (wait->fds[0].revents && result >= 0)
-    sys_read (epoll_fd, &woken, sizeof woken);
+    empty_counter (own->port);
   return result;
 }
 
@@ -298,16 +311,19 @@ sys_epoll_pwait (int fd, struct epoll_event *events, int most, int timeout_ms,
   struct open_port *open_port = fd_get (fd);
   struct wait wait;
   long result = -EINVAL;
+  unsigned long before;
   bool late = false;
 
   if (!open_port)
     return -EBADF;
+  before = poll_mask_begin (mask);
   if (open_port->epoll && most > 0)
     do
-      result = wait_once (fd, open_port->epoll, &wait, end_ns, mask, events, most, &late);
+      result = wait_once (open_port, &wait, end_ns, events, most, &late);
     while (result == 0 && !late);
   open_port_put (open_port);
-  return result;
+  /* Handlers run last, because they may jump out of the call.  */
+  return poll_mask_end (mask, before, result);
 }
 
 long

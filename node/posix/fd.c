@@ -273,6 +273,17 @@ fd_drop_all (void)
     }
 }
 
+/* Gives back the reference of a descriptor that was closed.  A thread in epoll_wait has one too,
+   and would keep the file open.  */
+static void
+finish_close (struct open_port *open_port)
+{
+  record_locks_close (open_port);
+  if (open_port->was_watched)
+    wake_epolls ();
+  open_port_put_unused (open_port);
+}
+
 long
 sys_close (int fd)
 {
@@ -280,8 +291,7 @@ sys_close (int fd)
 
   if (!open_port)
     return -EBADF;
-  record_locks_close (open_port);
-  open_port_put_unused (open_port);
+  finish_close (open_port);
   return 0;
 }
 
@@ -321,10 +331,7 @@ duplicate (int fd, int new_fd, int lowest, bool close_on_exec)
     }
   posix_unlock (&table.lock);
   if (old)
-    {
-      record_locks_close (old);
-      open_port_put_unused (old);
-    }
+    finish_close (old);
   return result;
 }
 

@@ -27,6 +27,7 @@ struct open_port
   unsigned serial;         /* different for each open port of this process */
   unsigned uses;           /* how many system calls have used it, except for polls */
   bool wakes_epolls;       /* an epoll leaves out some of its events until the next use */
+  bool was_watched;        /* an epoll may have it in its list */
   bool may_be_terminal;    /* nobody has asked yet whether it is the controlling terminal */
   bool is_controlling;     /* it is, and reads in the background stop */
   bool passes_credentials; /* SO_PASSCRED */
@@ -94,6 +95,15 @@ void fd_forget_terminals (void);
    events.  */
 long poll_with_mask (struct pollfd *fds, unsigned long count, const struct timespec *timeout,
                      const unsigned long *mask, int unasked);
+/* Like ppoll without a mask, but FDS[0] stands for FIRST, which stays the caller's.  FIRST need not
+   have a descriptor any more.  */
+long poll_with_port (struct open_port *first, struct pollfd *fds, unsigned count,
+                     const struct timespec *timeout);
+/* Sets the signal mask for a wait, unless MASK is null.  Returns the mask BEFORE.  */
+unsigned long poll_mask_begin (const unsigned long *mask);
+/* Runs the handlers that MASK allows, and restores BEFORE.  Returns the wait's RESULT, or -EINTR in
+   place of 0 if a signal came.  */
+long poll_mask_end (const unsigned long *mask, unsigned long before, long result);
 
 /* ---- terminal.c */
 /* Tells whether this process may read from PORT now: 0, or a Hurd error code.  A process in the

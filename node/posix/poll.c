@@ -431,9 +431,9 @@ do_wait (struct waited *waited, struct pollfd *fds, unsigned count, long timeout
   return found;
 }
 
-/* UNASKED: SELECT_* to ask for besides the wanted ones.  */
+/* UNASKED: SELECT_* to ask for besides the wanted ones.  FIRST: null, or as in poll_with_port.  */
 static int
-do_poll (struct pollfd *fds, unsigned count, long timeout_ns, int unasked)
+do_poll (struct open_port *first, struct pollfd *fds, unsigned count, long timeout_ns, int unasked)
 {
   vm_address_t memory = 0;
   struct waited few[16] = { { 0 } }, *waited = few;
@@ -452,14 +452,14 @@ do_poll (struct pollfd *fds, unsigned count, long timeout_ns, int unasked)
       fds[i].revents = 0;
       if (fds[i].fd < 0)
         continue;
-      waited[i].open_port = fd_get_named (fds[i].fd);
+      waited[i].open_port = first && i == 0 ? first : fd_get_named (fds[i].fd);
       if (!waited[i].open_port)
         fds[i].revents = POLLNVAL;
       else
         waited[i].types = wanted_types (fds[i].events) | unasked;
     }
   result = do_wait (waited, fds, count, timeout_ns);
-  for (unsigned i = 0; i < count; i++)
+  for (unsigned i = first ? 1 : 0; i < count; i++)
     if (waited[i].open_port)
       open_port_put_unused (waited[i].open_port);
   if (memory)
@@ -484,13 +484,21 @@ is_bad_time (const struct timespec *time)
 long
 sys_poll (struct pollfd *fds, unsigned long count, int timeout_ms)
 {
-  return do_poll (fds, count, timeout_ms < 0 ? FOREVER : timeout_ms * NS_PER_MS, SELECT_UNASKED);
+  return do_poll (NULL, fds, count, timeout_ms < 0 ? FOREVER : timeout_ms * NS_PER_MS,
+                  SELECT_UNASKED);
+}
+
+long
+poll_with_port (struct open_port *first, struct pollfd *fds, unsigned count,
+                const struct timespec *timeout)
+{
+  return do_poll (first, fds, count, timespec_ns (timeout), SELECT_UNASKED);
 }
 
 /* ---- ppoll: another signal mask during the wait */
 
-static unsigned long
-mask_begin (const unsigned long *mask)
+unsigned long
+poll_mask_begin (const unsigned long *mask)
 {
   struct posix_thread *self = posix_self ();
   unsigned long before = self->blocked_signals;
@@ -503,8 +511,8 @@ mask_begin (const unsigned long *mask)
   return before;
 }
 
-static long
-mask_end (const unsigned long *mask, unsigned long before, long result)
+long
+poll_mask_end (const unsigned long *mask, unsigned long before, long result)
 {
   if (!mask)
     return result;
@@ -524,9 +532,9 @@ poll_with_mask (struct pollfd *fds, unsigned long count, const struct timespec *
 {
   if (is_bad_time (timeout))
     return -EINVAL;
-  unsigned long before = mask_begin (mask);
+  unsigned long before = poll_mask_begin (mask);
 
-  return mask_end (mask, before, do_poll (fds, count, timespec_ns (timeout), unasked));
+  return poll_mask_end (mask, before, do_poll (NULL, fds, count, timespec_ns (timeout), unasked));
 }
 
 long

@@ -198,6 +198,44 @@ test_edge_of_another_thread (void)
   close (epoll);
 }
 
+static void *
+wait_for_event (void *fd)
+{
+  return (void *)(long)next (*(int *)fd, WAIT_MS);
+}
+
+static void
+test_close_during_wait (void)
+{
+  int closed[2], replaced[2], last = eventfd (0, 0);
+  pthread_t thread;
+  void *got;
+  epoll = epoll_create1 (0);
+  pipe (closed);
+  pipe (replaced);
+  watch (EPOLL_CTL_ADD, closed[0], EPOLLIN);
+  watch (EPOLL_CTL_ADD, replaced[0], EPOLLIN);
+  watch (EPOLL_CTL_ADD, last, EPOLLIN);
+  pthread_create (&thread, NULL, wait_for_event, &last);
+  usleep (50000);
+  close (closed[0]);
+  check (poll (&(struct pollfd){ .fd = closed[1] }, 1, WAIT_MS / 4) == 1, "close-during-a-wait",
+         "the pipe still has a reader");
+  dup2 (last, replaced[0]);
+  check (poll (&(struct pollfd){ .fd = replaced[1] }, 1, WAIT_MS / 4) == 1, "dup2-during-a-wait",
+         "the pipe still has a reader");
+  /* The number of the epoll descriptor gets another file, whose contents must stay.  */
+  int other = eventfd (1, EFD_NONBLOCK);
+  dup2 (other, epoll);
+  close (replaced[0]);
+  usleep (50000);
+  add (last, 1);
+  pthread_join (thread, &got);
+  check ((long)got == EPOLLIN && take (other) == 1, "a-wait-outlasts-its-descriptor", "events %ld",
+         (long)got);
+  close (closed[1]), close (replaced[1]), close (last), close (other), close (epoll);
+}
+
 static void
 test_signalfd (void)
 {
@@ -253,6 +291,7 @@ main (void)
   test_timerfd ();
   test_epoll ();
   test_edge_of_another_thread ();
+  test_close_during_wait ();
   test_signalfd ();
   return check_result ("posix-events");
 }
