@@ -37,6 +37,8 @@ struct epoll
   posix_lock_t lock;
   int count, next; /* events of descriptor NEXT are reported first */
   int waiting;     /* threads in epoll_wait */
+  int outdated;    /* those of them that have read the list before the last change */
+  unsigned changes;
   struct watched watched[WATCHED_MAX];
 };
 
@@ -50,7 +52,7 @@ void
 epoll_after_fork (struct epoll *epoll)
 {
   epoll->lock = 0;
-  epoll->waiting = 0;
+  epoll->waiting = epoll->outdated = 0;
 }
 
 bool
@@ -59,13 +61,23 @@ epoll_is_awaited (const struct epoll *epoll)
   return __atomic_load_n (&epoll->waiting, __ATOMIC_SEQ_CST) > 0;
 }
 
-void
-epoll_wake (mach_port_t counter)
+static void
+fill_counter (mach_port_t counter)
 {
   uint64_t one = 1;
   vm_size_t written;
 
   io_write (counter, (char *)&one, sizeof one, -1, &written);
+}
+
+void
+epoll_wake (struct epoll *epoll, mach_port_t counter)
+{
+  posix_lock (&epoll->lock);
+  epoll->changes++;
+  epoll->outdated = epoll->waiting;
+  posix_unlock (&epoll->lock);
+  fill_counter (counter);
 }
 
 /* The descriptor is a counter, which wakes the waiting threads when the list changes.  */
@@ -171,7 +183,7 @@ sys_epoll_ctl (int epoll_fd, int operation, int fd, struct epoll_event *event)
       posix_unlock (&own->epoll->lock);
     }
   if (wakes)
-    epoll_wake (own->port);
+    epoll_wake (own->epoll, own->port);
   if (own)
     open_port_put (own);
   if (other)
@@ -250,8 +262,10 @@ report (struct epoll *epoll, const struct pollfd *fds, const unsigned *serials, 
   return found;
 }
 
+/* Empties the counter, unless a thread with an old list may not have seen it yet.  The check comes
+   last, because the list can change during the read.  */
 static void
-empty_counter (mach_port_t counter)
+empty_counter (struct epoll *epoll, mach_port_t counter)
 {
   uint64_t number;
   data_t data = (data_t)&number;
@@ -259,6 +273,8 @@ empty_counter (mach_port_t counter)
 
   if (io_read (counter, &data, &size, -1, sizeof number) == 0)
     posix_take_answer (&number, sizeof number, data, &size);
+  if (__atomic_load_n (&epoll->outdated, __ATOMIC_SEQ_CST) > 0)
+    fill_counter (counter);
 }
 
 /* Room for one wait.  */
@@ -277,6 +293,7 @@ wait_once (struct open_port *own, struct wait *wait, long end_ns, struct epoll_e
   struct epoll *epoll = own->epoll;
   long left = end_ns == LONG_MAX ? 0 : end_ns - posix_monotonic_ns ();
   struct timespec time = { .tv_sec = 0 };
+  unsigned changes;
   long result;
   int count;
 
@@ -284,6 +301,7 @@ wait_once (struct open_port *own, struct wait *wait, long end_ns, struct epoll_e
     time = (struct timespec){ left / NS_PER_SECOND, left % NS_PER_SECOND };
   posix_lock (&epoll->lock);
   epoll->waiting++;
+  changes = epoll->changes;
   count = list (epoll, wait->fds + 1);
   for (int i = 0; i < count; i++)
     wait->serials[i] = epoll->watched[(epoll->next + i) % epoll->count].serial;
@@ -291,15 +309,16 @@ wait_once (struct open_port *own, struct wait *wait, long end_ns, struct epoll_e
 
   wait->fds[0] = (struct pollfd){ .events = POLLIN };
   result = poll_with_port (own, wait->fds, count + 1, end_ns == LONG_MAX ? NULL : &time);
-  *late = result == 0;
+  *late = result == 0 || (end_ns != LONG_MAX && left <= 0); /* the counter may stay full */
 
   posix_lock (&epoll->lock);
   epoll->waiting--;
+  epoll->outdated -= changes != epoll->changes;
   if (result > 0)
     result = report (epoll, wait->fds + 1, wait->serials, count, events, most);
   posix_unlock (&epoll->lock);
   if (wait->fds[0].revents && result >= 0)
-    empty_counter (own->port);
+    empty_counter (epoll, own->port);
   return result;
 }
 

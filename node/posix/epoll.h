@@ -15,6 +15,6 @@ void epoll_after_fork (struct epoll *epoll);
 /* Tells whether a thread waits for EPOLL.  */
 bool epoll_is_awaited (const struct epoll *epoll);
 /* Makes the waiting threads read the list again.  COUNTER is the port of the epoll descriptor.  */
-void epoll_wake (mach_port_t counter);
+void epoll_wake (struct epoll *epoll, mach_port_t counter);
 
 #endif

@@ -155,7 +155,7 @@ wake_epolls (void)
         continue;
       each->references++;
       posix_unlock (&table.lock);
-      epoll_wake (each->port);
+      epoll_wake (each->epoll, each->port);
       open_port_put_unused (each);
       posix_lock (&table.lock);
     }

@@ -236,6 +236,51 @@ test_close_during_wait (void)
   close (closed[1]), close (replaced[1]), close (last), close (other), close (epoll);
 }
 
+static __thread bool is_slow;
+
+#if __has_include(<mach.h>)
+#include <mach.h>
+
+typeof (mach_port_allocate) __real_mach_port_allocate, __wrap_mach_port_allocate;
+
+/* Delays a slow thread once, after epoll_wait has read the list and before it asks any server.  */
+kern_return_t
+__wrap_mach_port_allocate (mach_port_t task, mach_port_right_t right, mach_port_t *name)
+{
+  if (is_slow && right == MACH_PORT_RIGHT_PORT_SET)
+    {
+      is_slow = false;
+      usleep (200000);
+    }
+  return __real_mach_port_allocate (task, right, name);
+}
+#endif
+
+static void *
+wait_slowly (void *fd)
+{
+  is_slow = true;
+  return wait_for_event (fd);
+}
+
+static void
+test_two_waiters (void)
+{
+  int fd = eventfd (1, 0);
+  pthread_t thread;
+  void *got;
+  epoll = epoll_create1 (0);
+  pthread_create (&thread, NULL, wait_slowly, &fd);
+  usleep (50000);
+  watch (EPOLL_CTL_ADD, fd, EPOLLIN);
+  int own = next (fd, 0);
+  pthread_join (thread, &got);
+  check (own == EPOLLIN && (long)got == EPOLLIN, "two-waiters-see-a-change", "events %d and %ld",
+         own, (long)got);
+  close (fd);
+  close (epoll);
+}
+
 static void
 test_signalfd (void)
 {
@@ -292,6 +337,7 @@ main (void)
   test_epoll ();
   test_edge_of_another_thread ();
   test_close_during_wait ();
+  test_two_waiters ();
   test_signalfd ();
   return check_result ("posix-events");
 }
