@@ -195,6 +195,39 @@ test_full_stream (void)
   close (server);
 }
 
+/* Writes until FD takes no more, and returns the number of bytes.  */
+static size_t
+write_all (int fd)
+{
+  size_t sent = 0;
+  for (ssize_t n; (n = send (fd, out, sizeof out, MSG_DONTWAIT)) > 0;)
+    sent += (size_t)n;
+  return sent;
+}
+
+static bool
+read_all (int fd, size_t length)
+{
+  for (ssize_t n; length && (n = read (fd, in, sizeof in)) > 0;)
+    length -= (size_t)n;
+  return !length;
+}
+
+static void
+test_full_both_ways (void)
+{
+  enum { last_piece_us = 1100 * 1000 }; /* a timer sends the piece that closes a window */
+  int server = listener (), a = connect_to (server), b = accept (server, NULL, NULL);
+  NEED (b >= 0);
+  size_t from_a = write_all (a), from_b = write_all (b);
+  usleep (last_piece_us);
+  CHECK (from_a && from_b && read_all (b, from_a) && read_all (a, from_b),
+         "a connection that was full in both directions delivers everything");
+  close (a);
+  close (b);
+  close (server);
+}
+
 static void
 test_reset (void)
 {
@@ -235,6 +268,7 @@ test_streams (void)
   test_nonblocking_connect ();
   test_stream ();
   test_full_stream ();
+  test_full_both_ways ();
   test_reset ();
   test_many ();
 }

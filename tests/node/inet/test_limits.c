@@ -1,16 +1,19 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Tests what inet refuses to strangers and to users who are not root.  The sockets and lwIP are
-   real.  The test stands in for the card, and for the requests that wait.  */
+/* Tests what inet refuses to strangers and to users who are not root, and what full connections
+   do.  The sockets and lwIP are real.  The test stands in for the card, and for the requests that wait.  */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <string.h>
+#include <unistd.h>
 #include <cmocka.h>
 #include <lwip/inet_chksum.h>
 #include <lwip/init.h>
+#include <lwip/priv/tcp_priv.h>
 #include <lwip/prot/ethernet.h>
 #include <lwip/prot/ip4.h>
+#include <lwip/stats.h>
 #include "ethernet.h"
 #include "port.h"
 #include "socket.h"
@@ -141,6 +144,17 @@ send_to (struct socket *from, const struct socket *to)
   netif_poll_all ();
 }
 
+static void
+close_all (void)
+{
+  while (sockets_first ())
+    {
+      sockets_first ()->reset_on_close = true;
+      socket_destroy (sockets_first ());
+    }
+  netif_poll_all ();
+}
+
 /* Checks that root can still work, and closes all sockets.  */
 static void
 check_room_for_root (void)
@@ -150,12 +164,7 @@ check_room_for_root (void)
                    port_memory_limit_bytes - root_bytes_min);
   send_to (own, own);
   assert_int_equal (own->input.count, 1);
-  while (sockets_first ())
-    {
-      sockets_first ()->reset_on_close = true;
-      socket_destroy (sockets_first ());
-    }
-  netif_poll_all ();
+  close_all ();
 }
 
 static void
@@ -178,6 +187,21 @@ write_much (struct socket *socket)
   netif_poll_all ();
 }
 
+/* Connects NEAR, and returns the accepted end.  */
+static struct socket *
+connect_to (struct socket *near, struct socket *listener)
+{
+  assert_int_equal (stream_connect (near, place_of (listener)), 0);
+  netif_poll_all ();
+  struct socket *far = listener->ready;
+  assert_non_null (far);
+  tcp_backlog_accepted (far->tcp);
+  listener->ready = NULL;
+  listener->ready_end = &listener->ready;
+  listener->ready_count = 0;
+  return far;
+}
+
 static void
 unread_streams_leave_memory_for_root (void **state)
 {
@@ -185,16 +209,7 @@ unread_streams_leave_memory_for_root (void **state)
   assert_int_equal (stream_listen (listener, 1), 0);
   for (int i = 1; i < sockets_restricted_max / 2; i++)
     {
-      struct socket *near = open_bound (socket_stream, true);
-      assert_int_equal (stream_connect (near, place_of (listener)), 0);
-      netif_poll_all ();
-      struct socket *far = listener->ready;
-      assert_non_null (far);
-      /* Accept the connection.  */
-      tcp_backlog_accepted (far->tcp);
-      listener->ready = NULL;
-      listener->ready_end = &listener->ready;
-      listener->ready_count = 0;
+      struct socket *near = open_bound (socket_stream, true), *far = connect_to (near, listener);
       for (int n = 0; n < 3; n++)
         {
           write_much (near);
@@ -204,14 +219,153 @@ unread_streams_leave_memory_for_root (void **state)
   check_room_for_root ();
 }
 
+/* ---- full connections ---- */
+
+enum { ticks_per_s = 1000 / TCP_TMR_INTERVAL, limit_s = 60 };
+
+struct pair
+{
+  struct socket *near, *far;
+};
+
+static struct pair
+open_pair (void)
+{
+  struct socket *listener = open_bound (socket_stream, false);
+  struct socket *near = open_bound (socket_stream, false);
+  assert_int_equal (stream_listen (listener, 1), 0);
+  return (struct pair){ near, connect_to (near, listener) };
+}
+
+static void
+pass_time (int seconds)
+{
+  for (int i = 0; i < seconds * ticks_per_s; i++)
+    {
+      tcp_tmr ();
+      netif_poll_all ();
+    }
+}
+
+/* Gives lwIP up to LENGTH bytes, and returns how many it took.  */
+static size_t
+write_some (struct socket *socket, size_t length)
+{
+  struct operation send = { .data = bytes, .length = length };
+  stream_try_send (socket, &send);
+  return send.done;
+}
+
+static size_t
+read_all (struct socket *socket)
+{
+  size_t length = socket->input.bytes;
+  packet_queue_take (&socket->input, length);
+  stream_taken (socket, length);
+  netif_poll_all ();
+  return length;
+}
+
+/* Writes until neither end takes more.  SENT counts the bytes of each end.  */
+static void
+fill_both_ways (struct pair pair, size_t sent[2])
+{
+  for (int i = 0; i < 4; i++)
+    {
+      sent[0] += write_some (pair.near, sizeof bytes);
+      sent[1] += write_some (pair.far, sizeof bytes);
+      pass_time (2);
+    }
+}
+
+static void
+check_quiet (int seconds)
+{
+  unsigned before = lwip_stats.tcp.xmit;
+  pass_time (seconds);
+  assert_in_range (lwip_stats.tcp.xmit - before, 0, seconds * ticks_per_s);
+}
+
+/* Window updates must count at once, so the timers get only 1 s.  */
+static void
+check_arrival (struct socket *reader, size_t sent)
+{
+  size_t got = 0;
+  for (int i = 0; i < 8; i++)
+    got += read_all (reader);
+  pass_time (1);
+  assert_int_equal (got + read_all (reader), sent);
+}
+
+static void
+a_connection_that_is_full_both_ways_rests (void **state)
+{
+  struct pair pair = open_pair ();
+  size_t sent[2] = { 0 };
+  fill_both_ways (pair, sent);
+  assert_int_equal (pair.near->tcp->rcv_wnd + pair.far->tcp->rcv_wnd, 0);
+  check_quiet (600); /* longer than lwIP waits for the answer to a window probe */
+  check_arrival (pair.far, sent[0]);
+  check_arrival (pair.near, sent[1]);
+  close_all ();
+}
+
+static void
+a_full_connection_rests_after_its_close (void **state)
+{
+  struct pair pair = open_pair ();
+  size_t sent[2] = { 0 };
+  fill_both_ways (pair, sent);
+  assert_int_equal (stream_shutdown (pair.near) | stream_shutdown (pair.far), 0);
+  socket_destroy (pair.near);
+  socket_destroy (pair.far);
+  check_quiet (600);
+  close_all ();
+}
+
+/* Each end has sent a whole window, which was lost.  So its acknowledgements lie at the edge of a
+   window that is still open.  */
+static void
+lost_windows_start_no_exchange (void **state)
+{
+  struct pair pair = open_pair ();
+  struct tcp_pcb *near = pair.near->tcp, *far = pair.far->tcp;
+  near->snd_nxt += far->rcv_wnd;
+  far->snd_nxt += near->rcv_wnd;
+  tcp_send_empty_ack (near);
+  check_quiet (1);
+  close_all ();
+}
+
+static void
+a_full_reader_answers_keepalives (void **state)
+{
+  struct pair pair = open_pair ();
+  struct tcp_pcb *tcp = pair.near->tcp;
+  ip_set_option (tcp, SOF_KEEPALIVE);
+  tcp->keep_idle = tcp->keep_intvl = 1000;
+  tcp->keep_cnt = 2;
+  write_much (pair.near);
+  pass_time (2);
+  write_much (pair.near);
+  pass_time (120);
+  assert_int_equal (pair.near->state, socket_connected);
+  close_all ();
+}
+
 int
 main (void)
 {
+  alarm (limit_s);
   lwip_init ();
   const struct CMUnitTest tests[] = {
     cmocka_unit_test (the_card_cannot_pose_as_this_machine),
     cmocka_unit_test (unread_datagrams_leave_memory_for_root),
     cmocka_unit_test (unread_streams_leave_memory_for_root),
+    cmocka_unit_test (a_connection_that_is_full_both_ways_rests),
+    cmocka_unit_test (a_full_connection_rests_after_its_close),
+    cmocka_unit_test (lost_windows_start_no_exchange),
+    cmocka_unit_test (a_full_reader_answers_keepalives),
   };
   return cmocka_run_group_tests (tests, NULL, NULL);
 }
