@@ -108,7 +108,7 @@ copy (struct ethernet *ethernet, const struct nic_frame *frame)
 }
 
 /* Returns whether FRAME claims to come from this machine.  A forged segment could make both ends of
-   a local connection answer each other for ever, inside one call of lwIP.  */
+   a local connection answer each other for ever.  */
 static bool
 poses_as_us (const struct ethernet *ethernet, const struct nic_frame *frame)
 {

@@ -9,12 +9,12 @@
 #include <unistd.h>
 #include <device/notify.h>
 #include <lwip/init.h>
-#include <lwip/netif.h>
 #include <lwip/timeouts.h>
 #include "port.h"
 #include "call.h"
 #include "configure.h"
 #include "ethernet.h"
+#include "loopback.h"
 #include "object.h"
 #include "socket.h"
 #include "startup.h"
@@ -124,12 +124,12 @@ open_card (struct server *server)
 
 /* ---- the loop ---- */
 
-/* Does all work that needs no message.  Returns whether frames have come.  */
+/* Does work that needs no message.  Returns whether frames have come.  */
 static bool
 run_network (struct server *server)
 {
   bool busy = server->ethernet && ethernet_poll (server->ethernet);
-  netif_poll_all ();
+  loopback_poll ();
   sockets_wake_due ();
   if (server->nic)
     nic_kick (server->nic);
@@ -243,6 +243,7 @@ run (struct server *server)
     {
       bool busy = run_network (server);
       uint32_t sleep = run_timers (server);
+      busy |= loopback_has_packets ();
       /* The card's interrupt stays masked until there was neither a frame nor a message.  So there
          are no interrupts under load.  Nor are there any while a program works on many datagrams:
          its next request finds the new frames.  */

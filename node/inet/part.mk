@@ -50,7 +50,7 @@ $(B)/host/tests/test-inet: $(inet_host_sources) $(inet_host_lwip) $(inet_headers
 
 # The linker drops the functions that would need Mach.
 inet_limits_sources := tests/node/inet/test_limits.c \
-	$(addprefix node/inet/,datagram.c ethernet.c packet_queue.c socket.c stream.c lwip/port.c)
+	$(addprefix node/inet/,datagram.c ethernet.c loopback.c packet_queue.c socket.c stream.c lwip/port.c)
 $(B)/host/tests/test-inet-limits: $(inet_limits_sources) $(inet_host_lwip) $(inet_headers) $(MIG_READY) node/inet/part.mk
 	@mkdir -p $(@D)
 	$(CC) $(inet_host_flags) -I. $(fuzz_mach_flags) -Inode/posix/include -ffunction-sections -Wl,--gc-sections \

@@ -29,7 +29,7 @@
 #define IP_REASS_MAXAGE 5 /* seconds */
 #define SO_REUSE 1
 
-/* Loopback.  lwIP queues the frames, and netif_poll_all () in our loop delivers them.  */
+/* Loopback.  lwIP queues the frames, and loopback_poll () in our loop delivers them.  */
 #define LWIP_HAVE_LOOPIF 1
 #define LWIP_NETIF_LOOPBACK 1
 #define LWIP_NETIF_LOOPBACK_MULTITHREADING 0

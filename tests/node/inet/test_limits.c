@@ -15,6 +15,7 @@
 #include <lwip/prot/ip4.h>
 #include <lwip/stats.h>
 #include "ethernet.h"
+#include "loopback.h"
 #include "port.h"
 #include "socket.h"
 
@@ -141,7 +142,7 @@ send_to (struct socket *from, const struct socket *to)
   struct operation send
       = { .to = place_of (to), .has_to = true, .data = bytes, .length = datagram_bytes };
   datagram_send (from, &send);
-  netif_poll_all ();
+  loopback_poll ();
 }
 
 static void
@@ -152,7 +153,7 @@ close_all (void)
       sockets_first ()->reset_on_close = true;
       socket_destroy (sockets_first ());
     }
-  netif_poll_all ();
+  loopback_poll ();
 }
 
 /* Checks that root can still work, and closes all sockets.  */
@@ -184,7 +185,7 @@ write_much (struct socket *socket)
 {
   struct operation send = { .data = bytes, .length = sizeof bytes };
   stream_try_send (socket, &send);
-  netif_poll_all ();
+  loopback_poll ();
 }
 
 /* Connects NEAR, and returns the accepted end.  */
@@ -192,7 +193,7 @@ static struct socket *
 connect_to (struct socket *near, struct socket *listener)
 {
   assert_int_equal (stream_connect (near, place_of (listener)), 0);
-  netif_poll_all ();
+  loopback_poll ();
   struct socket *far = listener->ready;
   assert_non_null (far);
   tcp_backlog_accepted (far->tcp);
@@ -243,7 +244,7 @@ pass_time (int seconds)
   for (int i = 0; i < seconds * ticks_per_s; i++)
     {
       tcp_tmr ();
-      netif_poll_all ();
+      loopback_poll ();
     }
 }
 
@@ -262,7 +263,7 @@ read_all (struct socket *socket)
   size_t length = socket->input.bytes;
   packet_queue_take (&socket->input, length);
   stream_taken (socket, length);
-  netif_poll_all ();
+  loopback_poll ();
   return length;
 }
 
@@ -353,6 +354,32 @@ a_full_reader_answers_keepalives (void **state)
   close_all ();
 }
 
+/* ---- loopback ---- */
+
+static void
+echo (void *count, struct udp_pcb *udp, struct pbuf *data, const ip_addr_t *from, u16_t port)
+{
+  ++*(unsigned *)count;
+  udp_sendto (udp, data, from, port);
+  pbuf_free (data);
+}
+
+static void
+an_endless_exchange_leaves_time_for_requests (void **state)
+{
+  struct socket *socket = open_bound (socket_datagram, false);
+  struct operation send = { .to = place_of (socket), .has_to = true, .data = bytes, .length = 1 };
+  unsigned count = 0;
+  udp_recv (socket->udp, echo, &count);
+  datagram_send (socket, &send);
+  loopback_poll ();
+  loopback_poll ();
+  assert_int_equal (count, 2 * loopback_packets_per_poll);
+  assert_true (loopback_has_packets ());
+  close_all ();
+  assert_false (loopback_has_packets ());
+}
+
 int
 main (void)
 {
@@ -366,6 +393,7 @@ main (void)
     cmocka_unit_test (a_full_connection_rests_after_its_close),
     cmocka_unit_test (lost_windows_start_no_exchange),
     cmocka_unit_test (a_full_reader_answers_keepalives),
+    cmocka_unit_test (an_endless_exchange_leaves_time_for_requests),
   };
   return cmocka_run_group_tests (tests, NULL, NULL);
 }
