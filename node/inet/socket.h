@@ -30,6 +30,8 @@ enum {
   = 32 << 20, /* of all writes to root's sockets that wait, and as much for the others */
   socket_scarce_bytes_max = 16 << 10, /* of data that nobody reads, while memory is scarce */
   socket_waitall_bytes_max = socket_scarce_bytes_max, /* for which MSG_WAITALL waits at once */
+  /* The rest of a stream's queue is for its last data: a window, in pieces of about 64 KiB.  */
+  socket_segments_unread_max = packet_queue_packets_max - 2 * (TCP_WND / 0xffff + 1),
   socket_backlog_max = 128,
   socket_waiting_max
   = 256,                 /* requests that wait for one socket; for each one more, the oldest ends */

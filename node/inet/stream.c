@@ -32,6 +32,17 @@ leave_to_lwip (struct socket *socket)
   socket->tcp = NULL;
 }
 
+static bool
+is_full (const struct socket *socket)
+{
+  size_t waiting
+      = socket->input.bytes + (size_t)socket->input.count * socket_datagram_overhead_bytes;
+  /* An empty socket always takes data.  Otherwise full send queues could never drain.  */
+  return (waiting > socket_scarce_bytes_max && port_memory_is_scarce ())
+         || (waiting > 0 && socket->restricted && port_memory_is_reserved ())
+         || socket->input.count >= socket_segments_unread_max;
+}
+
 static err_t
 received (void *argument, struct tcp_pcb *connection, struct pbuf *data, err_t error)
 {
@@ -50,13 +61,18 @@ received (void *argument, struct tcp_pcb *connection, struct pbuf *data, err_t e
       pbuf_free (data);
       return ERR_OK;
     }
-  size_t waiting
-      = socket->input.bytes + (size_t)socket->input.count * socket_datagram_overhead_bytes;
-  /* An empty socket always takes data.  Otherwise full send queues could never drain.  */
-  if ((waiting > socket_scarce_bytes_max && port_memory_is_scarce ())
-      || (waiting > 0 && socket->restricted && port_memory_is_reserved ())
+  /* After the peer's FIN, lwIP may end the connection without offering refused data again.  */
+  bool last = connection->state >= CLOSE_WAIT;
+  if ((!last && is_full (socket))
       || !packet_queue_add (&socket->input, (struct packet){ .pbuf = data }))
-    return ERR_MEM; /* lwIP keeps the data and offers it again */
+    {
+      if (!last)
+        return ERR_MEM; /* lwIP keeps the data and offers it again */
+      /* The reader gets an error in place of the rest.  */
+      pbuf_free (data);
+      socket->input_shut = true;
+      socket->error = HURD_ENOBUFS;
+    }
   socket_wake_later (socket);
   return ERR_OK;
 }

@@ -354,6 +354,84 @@ a_full_reader_answers_keepalives (void **state)
   close_all ();
 }
 
+/* ---- the end of a stream ---- */
+
+enum { unread_bytes = 2 * socket_scarce_bytes_max, tail_bytes = 100 };
+
+static void
+shut_output (struct socket *socket)
+{
+  assert_int_equal (stream_shutdown (socket), 0);
+  socket->output_shut = true;
+  loopback_poll ();
+}
+
+/* Sends the last data and the FIN in one segment.  */
+static void
+send_tail (struct socket *socket)
+{
+  assert_int_equal (tcp_write (socket->tcp, bytes, tail_bytes, 0), ERR_OK);
+  shut_output (socket);
+}
+
+static void
+check_whole (struct socket *reader, size_t length)
+{
+  pass_time (1);
+  size_t got = read_all (reader);
+  pass_time (2 * TCP_MSL / 1000 + 1);
+  assert_int_equal (got + read_all (reader), length);
+  assert_true (reader->end_of_input);
+  assert_int_equal (reader->error, 0);
+  assert_null (reader->tcp);
+  close_all ();
+}
+
+static void
+check_tail_in_scarce_memory (bool shuts_first)
+{
+  struct pair pair = open_pair ();
+  assert_int_equal (write_some (pair.near, unread_bytes), unread_bytes);
+  pass_time (1);
+  void *ballast = port_malloc (port_memory_limit_bytes / 2);
+  assert_true (port_memory_is_scarce ());
+  if (shuts_first)
+    shut_output (pair.far);
+  send_tail (pair.near);
+  if (!shuts_first)
+    shut_output (pair.far);
+  port_free (ballast);
+  check_whole (pair.far, unread_bytes + tail_bytes);
+}
+
+static void
+the_tail_arrives_after_a_shutdown (void **state)
+{
+  check_tail_in_scarce_memory (true);
+}
+
+static void
+the_tail_survives_a_shutdown (void **state)
+{
+  check_tail_in_scarce_memory (false);
+}
+
+static void
+the_tail_fits_behind_many_small_segments (void **state)
+{
+  struct pair pair = open_pair ();
+  size_t sent = 0;
+  tcp_nagle_disable (pair.near->tcp);
+  shut_output (pair.far);
+  while (pair.far->input.count < socket_segments_unread_max)
+    {
+      sent += write_some (pair.near, 1);
+      loopback_poll ();
+    }
+  send_tail (pair.near);
+  check_whole (pair.far, sent + tail_bytes);
+}
+
 /* ---- loopback ---- */
 
 static void
@@ -393,6 +471,9 @@ main (void)
     cmocka_unit_test (a_full_connection_rests_after_its_close),
     cmocka_unit_test (lost_windows_start_no_exchange),
     cmocka_unit_test (a_full_reader_answers_keepalives),
+    cmocka_unit_test (the_tail_arrives_after_a_shutdown),
+    cmocka_unit_test (the_tail_survives_a_shutdown),
+    cmocka_unit_test (the_tail_fits_behind_many_small_segments),
     cmocka_unit_test (an_endless_exchange_leaves_time_for_requests),
   };
   return cmocka_run_group_tests (tests, NULL, NULL);
