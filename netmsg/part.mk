@@ -23,11 +23,11 @@ $(B)/host/tests/netmsg_file_writes: tests/netmsg/file_writes.c $(patsubst %,netm
 	$(CC) -std=gnu11 -O1 -g -fsanitize=address,undefined -I. $(fuzz_mach_flags) -ffunction-sections -Wl,--gc-sections \
 		-o $@ $(filter %.c,$^) -lcmocka
 
-# The test never reaches the network server, so those calls stay unresolved. The timer thread never frees its memory.
+# The test never reaches the network server, so those calls stay unresolved.
 $(B)/host/tests/netmsg_timer: tests/netmsg/timer.c netmsg/net.c core/base/status.c $(wildcard core/*/*.h mach/*.h netmsg/*.h) \
 		$(MIG_READY) netmsg/part.mk
 	mkdir -p $(@D)
-	$(CC) -std=gnu11 -O1 -g -fsanitize=undefined -I. $(fuzz_mach_flags) -no-pie -Wl,--unresolved-symbols=ignore-all \
+	$(CC) -std=gnu11 -O1 -g -fsanitize=address,undefined -I. $(fuzz_mach_flags) -no-pie -Wl,--unresolved-symbols=ignore-all \
 		-o $@ $< core/base/status.c -lcmocka -lpthread
 
 # ---- the node's netmsg: the engines, the layer over mach_msg, and the program

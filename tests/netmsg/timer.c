@@ -108,6 +108,13 @@ ticks_during_a_stream (void **state)
   assert_in_range (longest_gap_us, 1, TIMER_BUSY_US + DATAGRAM_US);
 }
 
+/* The timer thread never ends in netmsg, so it does not free its inbox.  */
+const char *
+__lsan_default_suppressions (void)
+{
+  return "leak:timer_thread";
+}
+
 int
 main (void)
 {
