@@ -344,6 +344,16 @@ tasks_step (struct world *w)
     }
 }
 
+/* A hostile node can hand over a port with a queue limit of 0.  Its messages rightly wait until the
+   new receiver makes room.  Returns whether T has done that.  */
+static bool
+make_room (struct task *t, mk_name name)
+{
+  struct mk_receive_status status;
+  return mk_get_receive_status (t->mk, name, &status) == MK_SUCCESS && status.qlimit == 0
+         && mk_set_qlimit (t->mk, name, 1) == MK_SUCCESS;
+}
+
 bool
 tasks_drain (struct world *w)
 {
@@ -362,7 +372,7 @@ tasks_drain (struct world *w)
           }
         for (mk_name name = 1; name < WORLD_NAMES_MAX && !world_failed (w); name++)
           while (t->names[name] != 0 && (tasks_type (t, name) & MK_TYPE_RECEIVE)
-                 && tasks_receive (w, t, name))
+                 && (tasks_receive (w, t, name) || make_room (t, name)))
             any = true;
       }
   return any;
