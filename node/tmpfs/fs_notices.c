@@ -117,8 +117,7 @@ static error_t
 add_watcher (open_t open, mach_port_t port, bool of_names)
 {
   struct node *node = open_node (open);
-  /* A right to an open file of this server would keep that file open for ever.  */
-  if (!MACH_PORT_VALID (port) || object_of_port (port))
+  if (!MACH_PORT_VALID (port) || port_is_own (port))
     return HURD_EINVAL;
   if (!has_room (node, open->ids) || !heap_claim (TMPFS_WATCHER_BYTES))
     return HURD_ENOSPC;

@@ -158,8 +158,7 @@ S_file_set_translator (open_t open, mach_port_t reply, mach_msg_type_name_t repl
   if (!open)
     return HURD_EOPNOTSUPP;
   struct node *node = open_node (open);
-  struct object *own = object_of_port (active);
-  if (own && own->kind == OBJECT_OPEN) /* its files would never go */
+  if (port_is_own (active))
     return HURD_EINVAL;
   error_t error = hurd_from_errno (access_check_owner (node, open->ids));
   if (!error)

@@ -89,6 +89,14 @@ node_port_claim (void)
          && heap_claim_reserve (TMPFS_PORT_BYTES);
 }
 
+bool
+port_is_own (mach_port_t port)
+{
+  mach_port_type_t type;
+  return MACH_PORT_VALID (port) && mach_port_type (mach_task_self (), port, &type) == KERN_SUCCESS
+         && type & MACH_PORT_TYPE_RECEIVE;
+}
+
 struct object *
 object_of_port (mach_port_t port)
 {

@@ -48,6 +48,7 @@ main (int argc, char **argv)
   test_permissions ();
   test_translators ();
   test_locks ();
+  test_own_ports ();
   test_false_descriptors ();
   test_ending_pagers ();
   test_idle_conch (); /* before the crowd, whose requests keep the threads busy for a while */

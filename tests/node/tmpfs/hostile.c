@@ -61,6 +61,46 @@ test_false_descriptors (void)
   dir_unlink (as_root, "false-descriptors");
 }
 
+/* A right to a memory object keeps its file, so the server must not keep such a right.  */
+static void
+offer_own_object (const char *what, int flags)
+{
+  static const char socket[] = "/hurd/ifsock";
+  const mach_msg_type_name_t copy = MACH_MSG_TYPE_COPY_SEND;
+  flock_t record = { .l_type = HURD_F_RDLCK };
+  mach_port_t object = MACH_PORT_NULL, writable = MACH_PORT_NULL;
+  make_file (as_root, "own", "contents");
+  file_t file = file_open (as_root, "own", flags, 0),
+         empty = file_open (as_root, "own-socket", HURD_O_CREAT, 0600);
+
+  CHECK_OK (what, io_map (file, &object, &writable));
+  check_equal ("... is no watcher", file_notice_changes (file, object, copy), HURD_EINVAL);
+  check_equal ("... of a directory", dir_notice_changes (as_root, object, copy), HURD_EINVAL);
+  check_equal ("... no lock owner", file_record_lock (file, HURD_F_SETLK64, &record, object, copy),
+               HURD_EINVAL);
+  check_equal ("... no translator",
+               file_set_translator (file, 0, HURD_FS_TRANS_SET, 0, NULL, 0, object, copy),
+               HURD_EINVAL);
+  check_equal ("... no socket address",
+               file_set_translator (empty, HURD_FS_TRANS_SET, HURD_FS_TRANS_SET, 0, socket,
+                                    sizeof socket, object, copy),
+               HURD_EINVAL);
+  file_close (object);
+  file_close (writable);
+  file_close (file);
+  file_close (empty);
+  dir_unlink (as_root, "own");
+  dir_unlink (as_root, "own-socket");
+  check_equal ("... and its pager ends", server_count_settled ("maps", 0), 0);
+}
+
+void
+test_own_ports (void)
+{
+  offer_own_object ("a reader's memory object", HURD_O_READ);
+  offer_own_object ("a writer's memory object", HURD_O_READ | HURD_O_WRITE);
+}
+
 /* Asks for the conch of FILE, and does not wait for the answer.  */
 static void
 ask_for_conch (file_t file, mach_port_t reply)
