@@ -161,7 +161,7 @@ make_text (struct node *node)
   int error = node_make (&server.store, S_IFREG, 0, 0, &copy);
   if (error)
     return hurd_from_errno (error);
-  copy->size = node->size;
+  copy->size = filemap_size (node);
   struct user_pager_info *map = filemap_make (copy);
   node_drop (&server.store, copy);
   if (!map)
@@ -429,7 +429,7 @@ flush_behind (struct user_pager_info *map, uint64_t size, uint64_t old_size)
 uint64_t
 filemap_size (const struct node *node)
 {
-  return node->filemap && node->filemap->grows ? node->filemap->old_size : node->size;
+  return node->filemap && node->filemap->hides_end ? node->filemap->readable_size : node->size;
 }
 
 error_t
@@ -444,8 +444,8 @@ filemap_write (struct user_pager_info *map, struct node *node, uint64_t offset, 
     return hurd_from_errno (node_write (&server.store, node, offset, data, bytes, written));
   if (offset < TMPFS_FILE_BYTES_MAX && !claim (map, offset + bytes))
     return HURD_ENOSPC;
-  uint64_t old_size = map->old_size = node->size;
-  map->grows = true;
+  uint64_t old_size = map->readable_size = node->size;
+  map->hides_end = true;
   /* Kernels may have written behind the end of the file.  Those bytes now become part of it, and
      must be zero.  */
   error = map->writable ? clear_behind (map, old_size, offset) : 0;
@@ -462,7 +462,7 @@ filemap_write (struct user_pager_info *map, struct node *node, uint64_t offset, 
       node_set_size (&server.store, node, old_size);
       flush_behind (map, old_size, size);
     }
-  map->grows = false;
+  map->hides_end = false;
   return error;
 }
 
@@ -478,7 +478,12 @@ filemap_set_size (struct user_pager_info *map, struct node *node, uint64_t size)
   if (map && size > old_size && map->writable)
     error = clear_behind (map, old_size, size);
   else if (map && size < old_size) /* kernels keep the last page; the end of it must be zero */
-    error = clear_behind (map, size, old_size);
+    {
+      map->readable_size = size;
+      map->hides_end = true;
+      error = clear_behind (map, size, old_size);
+      map->hides_end = false;
+    }
   if (!error)
     error = hurd_from_errno (node_set_size (&server.store, node, size));
   return error || !map ? error : flush_behind (map, size, old_size);

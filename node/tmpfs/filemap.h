@@ -54,7 +54,7 @@ error_t filemap_write (struct user_pager_info *map, struct node *node, uint64_t 
                        const void *data, size_t bytes, size_t *written);
 error_t filemap_set_size (struct user_pager_info *map, struct node *node, uint64_t size);
 /* Returns the size of NODE for requests that read.  While a request writes behind the end, its data
-   does not count yet.  */
+   does not count yet.  While a request shortens NODE, the new size counts already.  */
 uint64_t filemap_size (const struct node *node);
 
 /* Counts since the server's start.  */

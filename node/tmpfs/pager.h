@@ -21,9 +21,9 @@ struct user_pager_info
   uint64_t claimed; /* bytes of memory that the pager may need, as heap.h counts them */
   bool writable;    /* kernels may have changed pages */
   bool changing;    /* a request is changing the file, see filemap_begin_change */
-  /* While that request writes behind the end of the file: the size without its data.  */
-  uint64_t old_size;
-  bool grows;
+  /* While that request changes bytes at the end of the file, readers get only this size.  */
+  uint64_t readable_size;
+  bool hides_end;
   unsigned waiting;                     /* requests that wait for kernels, or for another request */
   struct user_pager_info *next, **link; /* links all of them */
 };

@@ -60,6 +60,7 @@ void test_crowd (void);
 void test_greedy_user (void);
 void test_idle_conch (void);
 void test_ending_pagers (void);
+void test_shrinking (void);
 void test_limits (void);
 void test_leaks (void);
 

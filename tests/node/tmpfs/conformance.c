@@ -51,6 +51,7 @@ main (int argc, char **argv)
   test_own_ports ();
   test_false_descriptors ();
   test_ending_pagers ();
+  test_shrinking ();
   test_idle_conch (); /* before the crowd, whose requests keep the threads busy for a while */
   test_crowd ();
   test_greedy_user ();

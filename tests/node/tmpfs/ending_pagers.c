@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Maps files for reading while their pagers end.  */
+/* Maps files for reading while their pagers end, and reads a mapped file while it shrinks.  */
 #include "check.h"
 
 #include <pthread.h>
+#include <string.h>
 #include <unistd.h>
 #include <mach.h>
 
-enum { MAP_ID = 21018, LONG_BYTES = 1 << 20, ANSWER_MS = 5000 };
+enum { MAP_ID = 21018, LONG_BYTES = 1 << 20, ANSWER_MS = 5000, RACE_US = 1000000 };
 
 static void
 send_map_request (file_t file, mach_port_t reply)
@@ -62,7 +63,7 @@ keep_writing (void *file)
 void
 test_ending_pagers (void)
 {
-  enum { THREADS = 9, RACE_US = 1000000 };
+  enum { THREADS = 9 };
   pthread_t threads[THREADS];
   file_t files[THREADS];
   int failed = 0;
@@ -84,4 +85,63 @@ test_ending_pagers (void)
       file_close (files[i]);
     }
   check_equal ("no reader fails to map a file whose pager ends", failed, 0);
+}
+
+enum { SHORT_BYTES = 100, WHOLE_BYTES = 1000 };
+
+/* Reads FILE again and again.  Returns null unless a read fails or finds a zero.  */
+static void *
+keep_reading (void *file)
+{
+  while (!ends)
+    {
+      char buffer[WHOLE_BYTES], *data = buffer;
+      mach_msg_type_number_t count = sizeof buffer;
+      if (io_read (*(file_t *)file, &data, &count, 0, sizeof buffer) || memchr (data, 0, count))
+        return file;
+    }
+  return NULL;
+}
+
+/* Fills FILE and cuts it in the middle of a page, again and again.  Returns null unless a request
+   fails.  */
+static void *
+keep_shrinking (void *file)
+{
+  char data[WHOLE_BYTES];
+  vm_size_t written;
+  memset (data, 'x', sizeof data);
+  while (!ends)
+    if (io_write (*(file_t *)file, data, sizeof data, 0, &written)
+        || file_set_size (*(file_t *)file, SHORT_BYTES))
+      return file;
+  return NULL;
+}
+
+void
+test_shrinking (void)
+{
+  enum { THREADS = 7 };
+  file_t file = file_open (as_root, "shrinks", HURD_O_READ | HURD_O_WRITE | HURD_O_CREAT, 0600);
+  mach_port_t readable = MACH_PORT_NULL, writable = MACH_PORT_NULL;
+  pthread_t threads[THREADS];
+  int failed = 0;
+
+  CHECK_OK ("a file is mapped", io_map (file, &readable, &writable));
+  ends = false;
+  for (int i = 0; i < THREADS; i++)
+    pthread_create (&threads[i], NULL, i == 0 ? keep_shrinking : keep_reading, &file);
+  usleep (RACE_US);
+  ends = true;
+  for (int i = 0; i < THREADS; i++)
+    {
+      void *bad;
+      pthread_join (threads[i], &bad);
+      failed += bad != NULL;
+    }
+  check_equal ("... and no reader sees zeros while it shrinks", failed, 0);
+  file_close (readable);
+  file_close (writable);
+  file_close (file);
+  dir_unlink (as_root, "shrinks");
 }
