@@ -442,7 +442,7 @@ S_file_lock_stat (open_t open, mach_port_t reply, mach_msg_type_name_t reply_typ
   return 0;
 }
 
-/* Converts RECORD to a range of at least one byte.  */
+/* Converts RECORD to a range of at least one byte.  HURD_EOVERFLOW if its first or last byte lies behind the highest offset, as POSIX says.  */
 static error_t
 range (open_t open, const flock_t *record, int64_t *start, int64_t *end)
 {
@@ -450,16 +450,20 @@ range (open_t open, const flock_t *record, int64_t *start, int64_t *end)
                  : record->l_whence == 1 ? open->description->offset
                  : record->l_whence == 2 ? (int64_t)filemap_size (open_node (open))
                                          : -1;
-  if (base < 0 || __builtin_add_overflow (base, record->l_start, start))
+  if (base < 0)
     return HURD_EINVAL;
+  if (__builtin_add_overflow (base, record->l_start, start))
+    return HURD_EOVERFLOW;
   if (record->l_len == 0)
     {
       *end = LOCK_TO_THE_END;
     }
   else if (record->l_len > 0)
     {
-      if (__builtin_add_overflow (*start, record->l_len, end))
-        *end = LOCK_TO_THE_END;
+      int64_t last;
+      if (__builtin_add_overflow (*start, record->l_len - 1, &last))
+        return HURD_EOVERFLOW;
+      *end = last == LOCK_TO_THE_END ? last : last + 1;
     }
   else
     {

@@ -261,6 +261,28 @@ test_record_locks (file_t one, file_t two)
   CHECK_OK ("... nor does its open file", lock_record (two, HURD_F_SETLK64, &record));
 }
 
+static error_t
+ask_about_range (file_t file, int whence, int64_t start, int64_t length)
+{
+  flock_t record
+      = { .l_type = HURD_F_WRLCK, .l_whence = whence, .l_start = start, .l_len = length };
+  return lock_record (file, HURD_F_GETLK64, &record);
+}
+
+/* FILE is not empty.  The results are those of Linux.  */
+static void
+test_lock_ranges (file_t file)
+{
+  check_equal ("a lock begins behind the highest offset",
+               ask_about_range (file, SEEK_END, INT64_MAX, 1), HURD_EOVERFLOW);
+  check_equal ("... ends behind it", ask_about_range (file, SEEK_SET, 2, INT64_MAX),
+               HURD_EOVERFLOW);
+  CHECK_OK ("... ends at it", ask_about_range (file, SEEK_SET, 1, INT64_MAX));
+  CHECK_OK ("... has only that byte", ask_about_range (file, SEEK_SET, INT64_MAX, 1));
+  check_equal ("... begins before the file", ask_about_range (file, SEEK_SET, -1, INT64_MIN),
+               HURD_EINVAL);
+}
+
 void
 test_locks (void)
 {
@@ -285,6 +307,7 @@ test_locks (void)
   CHECK_OK ("unlock", file_lock (one, HURD_LOCK_UN));
   two = file_open (as_root, "locked", flags, 0);
   test_record_locks (one, two);
+  test_lock_ranges (one);
   file_close (one);
   file_close (two);
   dir_unlink (as_root, "locked");
