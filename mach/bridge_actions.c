@@ -196,7 +196,9 @@ drop (struct bridge *bridge, mach_port_t name, uint32_t count)
              != KERN_SUCCESS)
     while (count-- > 0)
       mach_port_deallocate (mach_task_self (), name);
-  objects_dropped (&bridge->objects, name);
+  /* The kernel's count would not do: waiting messages have references, and end without a drop.  */
+  if (!rights_watches (bridge->rights, name))
+    objects_forget (&bridge->objects, name);
 }
 
 void

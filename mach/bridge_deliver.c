@@ -23,6 +23,7 @@ struct delivery
   struct bridge_peer *peer; /* that sent the message; may be NULL */
   struct given given;       /* a parked message */
   bool asks;                /* the driver must consent first */
+  bool for_objects;         /* its port may get a stand-in; a proxy's would never end */
   bool own_control;         /* see objects_take */
   uint32_t asking_rights;   /* 0 if it has few; see start_asking */
   struct delivery *next;    /* next message without a thread */
@@ -62,7 +63,7 @@ send_on (struct delivery *delivery)
     empty_task (given->to); /* the sender would need two round trips for this */
   if (refusal != 0)
     give_refuse (given, refusal);
-  else if (!objects_take (&bridge->objects, given, delivery->own_control)
+  else if (!(delivery->for_objects && objects_take (&bridge->objects, given, delivery->own_control))
            && give_wait (given) != MACH_MSG_SUCCESS)
     give_destroy (given);
 }
@@ -432,6 +433,7 @@ deliver_by_thread (struct bridge *bridge, const struct rights_action *action, st
   struct bridge_peer *peer = sender_of (bridge, action);
 
   delivery->asks = treatment->asks;
+  delivery->for_objects = action->to.reference == WIRE_LOCAL;
   delivery->asking_rights = treatment->asking_rights;
   delivery->own_control = action->message->rights_count > 0
                           && leads_to_sender (bridge, action, action->message->rights);

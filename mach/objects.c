@@ -136,16 +136,13 @@ make (struct objects *objects, mach_port_t name, vm_prot_t access)
 }
 
 void
-objects_dropped (struct objects *objects, mach_port_t name)
+objects_forget (struct objects *objects, mach_port_t name)
 {
   struct stand_in *stand_in;
-  mach_port_urefs_t refs = 0;
 
   pthread_mutex_lock (&objects->lock);
   stand_in = map_get (&objects->stand_ins, name);
-  if (stand_in != NULL
-      && (mach_port_get_refs (mach_task_self (), name, MACH_PORT_RIGHT_SEND, &refs) != KERN_SUCCESS
-          || refs <= 1))
+  if (stand_in != NULL)
     {
       map_remove (&objects->stand_ins, name);
       leave (stand_in);

@@ -41,7 +41,7 @@ bool objects_look_at (struct objects *objects, mach_port_t name, int32_t id);
    most.  */
 bool objects_take (struct objects *objects, struct given *given, bool own_control);
 
-/* Tells that we have given back references to NAME.  The last one ends the stand-in.  */
-void objects_dropped (struct objects *objects, mach_port_t name);
+/* Ends the stand-in of NAME, if it has one.  Call it when peers cannot send to NAME any more.  */
+void objects_forget (struct objects *objects, mach_port_t name);
 
 #endif

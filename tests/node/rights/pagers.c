@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Tests a pager that lies to the kernel of the box's node.  */
+/* Tests a pager that lies to the kernel of the box's node, and one that needs a stand-in.  */
 #include "steps.h"
+#include "paged.h"
+
+#include "core/pages/many.h"
 
 #include <mach/gnumach.h>
 #include <mach/mig_errors.h>
@@ -18,6 +21,7 @@ enum {
   DATA_SUPPLY = 2093,
   CHANGE_ATTRIBUTES = 2095,
   INIT = 2200,
+  TERMINATE = 2201,
   DATA_REQUEST = 2203,
 };
 
@@ -226,6 +230,58 @@ a_pager_need_not_keep_the_control_port (void)
   return end ();
 }
 
+/* Has the box pose as a kernel.  This pager serves one kernel only, so netmsg maps the object.  */
+static bool
+begin_with_stand_in (void)
+{
+  mach_msg_type_name_t disposition;
+  mach_port_t reply;
+  int32_t place;
+
+  object = new_port ();
+  CHECK (keep (box, object, MACH_MSG_TYPE_MAKE_SEND, &place));
+  CHECK (ask_ints (box, BOX_SEND, 0, NULL, 4, place, INIT, 0, 1));
+  CHECK (kernel_sends (PAGES_ARE_FOR_MANY, WAIT_MS));
+  reply = message.header.msgh_remote_port;
+  message_begin (&message, PAGES_ARE_FOR_MANY + 100);
+  message_add_int (&message, MIG_BAD_ID);
+  CHECK (message_send_disposed (&message, reply, MACH_MSG_TYPE_MOVE_SEND_ONCE, MACH_PORT_NULL, 0)
+         == MACH_MSG_SUCCESS);
+  CHECK (kernel_sends (INIT, WAIT_MS));
+  CHECK (message_next_right (&message, &control, &disposition));
+  CHECK (message_next_right (&message, &name, &disposition));
+  CHECK (memory_object_ready (control, FALSE, MEMORY_OBJECT_COPY_DELAY) == KERN_SUCCESS);
+  return true;
+}
+
+/* When the peer releases the object, netmsg has another right to it, in a message that is lost.  */
+static bool
+a_stand_in_ends_with_the_last_peers_right (void)
+{
+  vm_address_t address;
+  struct paged *paged = paged_new (PAGED_SILENT, PAGE_BYTES, &address);
+  mach_msg_type_name_t disposition;
+  mach_port_t right;
+  int32_t place;
+
+  CHECK (paged != NULL && begin_with_stand_in ());
+  CHECK (ask_ints (box, BOX_NEW, 1, &place, 0));
+  CHECK (message_next_right (&message, &right, &disposition));
+  message_begin (&message, ID_PLAIN);
+  message_add_right (&message, object, MACH_MSG_TYPE_MAKE_SEND);
+  message_add_memory (&message, (void *)address, PAGE_BYTES, false);
+  CHECK (message_send (&message, right, MACH_PORT_NULL, WAIT_MS) == MACH_MSG_SUCCESS);
+  CHECK (paged_was_asked (paged, WAIT_MS));
+  CHECK (clear (box));
+  usleep (SHORT_MS * 1000);
+  paged_give_up (paged);
+  CHECK (paged_end (paged, WAIT_MS));
+  drop (right);
+  CHECK (kernel_sends (TERMINATE, WAIT_MS));
+  mach_msg_destroy (&message.header);
+  return end ();
+}
+
 static bool
 an_endless_range_is_refused (void)
 {
@@ -335,6 +391,7 @@ const struct test pager_tests[] = {
   TEST_OF_NODES (a_supply_with_a_reply_must_bring_new_pages),
   TEST_OF_NODES (a_refused_page_cannot_be_locked),
   TEST_OF_NODES (a_pager_need_not_keep_the_control_port),
+  TEST_OF_NODES (a_stand_in_ends_with_the_last_peers_right),
   TEST_OF_NODES (an_endless_range_is_refused),
   TEST_OF_NODES (a_change_that_would_fail_is_refused),
   TEST_OF_NODES (a_peer_cannot_speak_for_the_kernel),
