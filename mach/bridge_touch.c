@@ -42,6 +42,14 @@ touched (struct bridge *bridge, struct proxy *const *proxy, mach_msg_header_t *m
     proxies_resume (&bridge->proxies, *proxy);
 }
 
+/* Returns the memory that MESSAGE keeps while it waits.  Only whole pages of its inline part count,
+   so that a kernel's messages stay within BRIDGE_HELD_BYTES_FEW.  */
+static uint64_t
+held_bytes (const mach_msg_header_t *message)
+{
+  return resident_bytes (message) + trunc_page (message->msgh_size);
+}
+
 /* --- threads that wait ------------------------------------------------------ */
 
 /* A thread that waits for the memory of a message: a toucher, or a former receive thread.  */
@@ -163,7 +171,7 @@ touch_and_pass_on (struct job *job)
 {
   struct touch_job *touch = (struct touch_job *)job;
   struct bridge *bridge = touch->bridge;
-  uint64_t bytes = resident_bytes (touch->message);
+  uint64_t bytes = held_bytes (touch->message);
   bool good = true, taken;
 
   touch->touching.thread = mach_thread_self ();
@@ -239,7 +247,7 @@ touch_here (struct bridge *bridge, struct proxy *proxy, mach_msg_header_t *messa
     }
   mach_port_deallocate (mach_task_self (), touch.touching.thread);
   bridge->touched_rights -= refuse_count_rights (message);
-  bridge->touched_bytes -= resident_bytes (message);
+  bridge->touched_bytes -= held_bytes (message);
   touched (bridge, &touch.touching.proxy, message, good);
   return ours;
 }
@@ -290,7 +298,7 @@ bridge_touch_first (struct bridge *bridge, struct proxy *proxy, mach_msg_header_
                     bool prepare)
 {
   uint32_t rights = refuse_count_rights (message);
-  uint64_t bytes = resident_bytes (message);
+  uint64_t bytes = held_bytes (message);
 
   /* Nobody can keep out the messages of ordinary programs, which carry few rights.  */
   if (rights > BRIDGE_TOUCHED_RIGHTS_FEW
@@ -299,9 +307,14 @@ bridge_touch_first (struct bridge *bridge, struct proxy *proxy, mach_msg_header_
       lose (bridge, proxy, message, "too many rights wait for the pagers of out-of-line memory");
       return true;
     }
+  if (message->msgh_size > WIRE_HEADER_BYTES + WIRE_BODY_BYTES_MAX)
+    {
+      lose (bridge, proxy, message, "its inline part is too long");
+      return true;
+    }
   if (!has_room (bridge, bytes))
     {
-      lose (bridge, proxy, message, "this machine has no room for its out-of-line memory");
+      lose (bridge, proxy, message, "this machine has no room for its memory");
       return true;
     }
   bridge->touched_rights += rights;

@@ -34,7 +34,8 @@
 #define BRIDGE_WARY_US 10000000 /* if that was too short, it waits for no memory for so long */
 #define BRIDGE_STRANDED_MAX 8   /* nor while so many former receive threads still wait */
 
-/* Out-of-line memory of all messages that have not left this machine yet.  */
+/* Out-of-line memory of all messages that have not left this machine yet, and the inline parts of
+   those that wait for a pager.  */
 #define BRIDGE_HELD_MESSAGES_MAX 2         /* in messages of the greatest length */
 #define BRIDGE_HELD_BYTES_FEW (128u << 10) /* always taken; a kernel returns no more at once */
 

@@ -3,6 +3,8 @@
 #include "steps.h"
 #include "paged.h"
 
+#include "core/wire/wire.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -361,52 +363,88 @@ machine_bytes (void)
   return sysconf (_SC_PHYS_PAGES) * vm_page_size;
 }
 
-/* Sends BYTES to the box.  netmsg must destroy the message without asking for a page.  */
+/* Sends BYTES at ADDRESS out of line, and INLINE_BYTES of zeros, which may exceed `message`.  */
 static bool
-is_lost_untouched (size_t bytes)
+send_long (mach_port_t to, mach_port_t reply, vm_address_t address, size_t bytes,
+           size_t inline_bytes)
+{
+  mach_msg_type_t type = { .msgt_name = MACH_MSG_TYPE_BYTE,
+                           .msgt_size = 8,
+                           .msgt_number = inline_bytes,
+                           .msgt_inline = TRUE };
+  struct message *whole = calloc (1, sizeof *whole + inline_bytes);
+  mach_msg_return_t result;
+
+  CHECK (whole != NULL);
+  message_begin (whole, BOX_ECHO);
+  message_add_memory (whole, (void *)address, bytes, false);
+  memcpy (whole->bytes + whole->header.msgh_size, &type, sizeof type);
+  whole->header.msgh_size += sizeof type + inline_bytes;
+  result = message_send (whole, to, reply, WAIT_MS);
+  free (whole);
+  CHECK (result == MACH_MSG_SUCCESS);
+  return true;
+}
+
+/* Sends such a message to the box.  netmsg must destroy it without asking for a page.  */
+static bool
+is_lost_untouched (size_t bytes, size_t inline_bytes)
 {
   vm_address_t address;
   struct paged *paged = paged_new (PAGED_FAILS, bytes, &address);
+  mach_port_t reply = new_port ();
+  int32_t value;
 
-  CHECK (paged != NULL);
-  message_begin (&message, BOX_ECHO);
-  message_add_memory (&message, (void *)address, bytes, false);
-  CHECK (message_call (&message, box, WAIT_MS) == MACH_MSG_SUCCESS);
-  CHECK (message.header.msgh_id == MACH_NOTIFY_SEND_ONCE);
+  CHECK (paged != NULL && send_long (box, reply, address, bytes, inline_bytes));
+  CHECK (arrived (reply, WAIT_MS, &value) == MACH_NOTIFY_SEND_ONCE);
   CHECK (!paged_was_asked (paged, 0));
   CHECK (paged_end (paged, WAIT_MS));
+  destroy_receive (reply);
   return true;
 }
 
 static bool
 too_much_memory_in_one_message (void)
 {
-  return is_lost_untouched (machine_bytes () / 3);
+  return is_lost_untouched (machine_bytes () / 3, 0);
 }
 
 static bool
-too_much_memory_in_all_messages (void)
+too_much_inline_in_one_message (void)
 {
-  enum { FITTING = 2 };
-  size_t bytes = machine_bytes () / 5;
-  struct paged *paged[FITTING];
+  return is_lost_untouched (vm_page_size, WIRE_BODY_BYTES_MAX);
+}
+
+/* Sends such a message to a new port of the box, so that it waits behind no other.  */
+static bool
+send_long_alone (mach_port_t reply, vm_address_t address, size_t bytes, size_t inline_bytes)
+{
   mach_msg_type_name_t disposition;
-  vm_address_t address;
   mach_port_t right;
   int32_t place;
 
+  CHECK (ask_ints (box, BOX_NEW, 1, &place, 0));
+  CHECK (message_next_right (&message, &right, &disposition));
+  CHECK (send_long (right, reply, address, bytes, inline_bytes));
+  drop (right);
+  return true;
+}
+
+/* Runs STEP while two messages of BYTES each wait for their pagers.  */
+static bool
+while_two_wait (size_t bytes, bool (*step) (void))
+{
+  enum { FITTING = 2 };
+  struct paged *paged[FITTING];
+  vm_address_t address;
+
   for (int i = 0; i < FITTING; i++)
     {
-      CHECK (ask_ints (box, BOX_NEW, 1, &place, 0));
-      CHECK (message_next_right (&message, &right, &disposition));
       CHECK ((paged[i] = paged_new (PAGED_SILENT, bytes, &address)) != NULL);
-      message_begin (&message, ID_PLAIN);
-      message_add_memory (&message, (void *)address, bytes, false);
-      CHECK (message_send (&message, right, MACH_PORT_NULL, WAIT_MS) == MACH_MSG_SUCCESS);
+      CHECK (send_long_alone (MACH_PORT_NULL, address, bytes, 0));
       CHECK (paged_was_asked (paged[i], WAIT_MS));
-      drop (right);
     }
-  if (!is_lost_untouched (bytes))
+  if (!step ())
     return false;
   for (int i = 0; i < FITTING; i++)
     {
@@ -414,6 +452,45 @@ too_much_memory_in_all_messages (void)
       CHECK (paged_end (paged[i], WAIT_MS));
     }
   return clear (box);
+}
+
+static bool
+a_fifth_finds_no_room (void)
+{
+  return is_lost_untouched (machine_bytes () / 5, 0);
+}
+
+static bool
+too_much_memory_in_all_messages (void)
+{
+  return while_two_wait (machine_bytes () / 5, a_fifth_finds_no_room);
+}
+
+static bool
+a_twelfth_inline_finds_no_room (void)
+{
+  enum { INLINE_BYTES = 3 << 20 };
+  vm_address_t address;
+  struct paged *paged = paged_new (PAGED_SILENT, vm_page_size, &address);
+  mach_port_t reply = new_port ();
+  int32_t value;
+
+  CHECK (paged != NULL);
+  for (size_t sent = 0; sent < machine_bytes () / 12; sent += INLINE_BYTES)
+    CHECK (send_long_alone (reply, address, vm_page_size, INLINE_BYTES));
+  /* After WAIT_MS, netmsg would give up a message that waits.  */
+  CHECK (arrived (reply, WAIT_MS / 2, &value) == MACH_NOTIFY_SEND_ONCE);
+  paged_give_up (paged);
+  CHECK (paged_end (paged, WAIT_MS));
+  destroy_receive (reply);
+  return true;
+}
+
+/* Half of the machine may wait.  The kernel's count of its pages varies, so leave a margin.  */
+static bool
+too_much_inline_in_all_messages (void)
+{
+  return while_two_wait (machine_bytes () / 100 * 23, a_twelfth_inline_finds_no_room);
 }
 
 const struct test memory_tests[] = {
@@ -434,5 +511,7 @@ const struct test memory_tests[] = {
   TEST (a_port_dies_while_its_message_waits),
   TEST_OF_NODES (too_much_memory_in_one_message),
   TEST_OF_NODES (too_much_memory_in_all_messages),
+  TEST_OF_NODES (too_much_inline_in_one_message),
+  TEST_OF_NODES (too_much_inline_in_all_messages),
   { NULL, NULL, false },
 };
