@@ -4,7 +4,10 @@
    If a memory object's port dies, GNU Mach goes on with the pages that it has.  Programs would read
    old data for ever, and their changes would be lost without an error.  So the pages are discarded
    first.  A program that touches the memory afterwards gets an error (SIGBUS).  Pages that a
-   program has copied by writing to a private mapping are its own, and stay.  */
+   program has copied by writing to a private mapping are its own, and stay.
+
+   All pages stay if the kernel cannot list them (object_pages.h).  A flush of the whole object
+   could meet a refused page, which stops the kernel.  */
 #ifndef DR_MACH_LOST_MEMORY_H
 #define DR_MACH_LOST_MEMORY_H
 
