@@ -27,4 +27,49 @@ port_segment_is_needless (const struct tcp_pcb *tcp, const struct tcp_hdr *heade
   return tcp->tmr == tcp_ticks || tcp->flags & TF_RXCLOSED;
 }
 
+/* Returns whether the segment comes early and ends beyond the window.  lwIP would keep it whole,
+   and fail an assertion when the gap is filled.  An honest peer sends it again.  */
+static inline bool
+port_segment_overruns_window (const struct tcp_pcb *tcp, const struct tcp_hdr *header,
+                              const struct pbuf *data)
+{
+  u32_t length = data->tot_len + (TCPH_FLAGS (header) & TCP_FIN ? 1 : 0);
+  u32_t edge = tcp->rcv_nxt + tcp->rcv_wnd;
+  /* lwIP first offers refused data again, which can move the edge.  */
+  bool may_be_kept = length && (TCP_SEQ_LT (header->seqno, edge) || tcp->refused_data);
+  return may_be_kept && TCP_SEQ_GT (header->seqno, tcp->rcv_nxt)
+         && TCP_SEQ_GT (header->seqno + length, edge);
+}
+
+/* Returns whether the segment has data beyond a FIN that came early.  lwIP would move the FIN
+   behind that data, where the window may have ended.  */
+static inline bool
+port_segment_overruns_fin (const struct tcp_pcb *tcp, const struct tcp_hdr *header,
+                           const struct pbuf *data)
+{
+  const struct tcp_seg *last = tcp->ooseq;
+  if (!last || !data->tot_len)
+    return false;
+  while (last->next)
+    last = last->next;
+  return TCPH_FLAGS (last->tcphdr) & TCP_FIN
+         && TCP_SEQ_GT (header->seqno + data->tot_len, last->tcphdr->seqno + last->len);
+}
+
+/* Prepares TCP for the segment with HEADER and DATA.  An error makes lwIP drop it.  */
+static inline err_t
+port_segment_arrives (struct tcp_pcb *tcp, const struct tcp_hdr *header, const struct pbuf *data)
+{
+  /* A listener has only the first fields of a connection.  */
+  if (tcp->state <= SYN_SENT)
+    return ERR_OK;
+  if (port_segment_is_needless (tcp, header, data))
+    return ERR_VAL;
+  if (port_segment_overruns_window (tcp, header, data))
+    return ERR_VAL;
+  if (port_segment_overruns_fin (tcp, header, data))
+    return ERR_VAL;
+  return ERR_OK;
+}
+
 #endif

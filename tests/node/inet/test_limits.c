@@ -432,6 +432,42 @@ the_tail_fits_behind_many_small_segments (void **state)
   check_whole (pair.far, sent + tail_bytes);
 }
 
+/* ---- the edge of the window ---- */
+
+static void
+lose_next_packet (void)
+{
+  IPH_VHL_SET ((struct ip_hdr *)netif_find ("lo0")->loop_first->payload, 0, 0);
+}
+
+/* Sends data that nobody reads, until ROOM bytes of the window are left.  Returns their number.  */
+static size_t
+fill_window (struct pair pair, size_t room)
+{
+  size_t sent = 0;
+  tcp_nagle_disable (pair.near->tcp);
+  while (pair.far->tcp->rcv_wnd > room)
+    {
+      sent += write_some (pair.near, pair.far->tcp->rcv_wnd - room);
+      pass_time (2);
+    }
+  return sent;
+}
+
+static void
+an_early_fin_beyond_the_window_comes_again (void **state)
+{
+  enum { room_bytes = 16 << TCP_RCV_SCALE };
+  struct pair pair = open_pair ();
+  size_t sent = fill_window (pair, room_bytes);
+  sent += write_some (pair.near, room_bytes - tail_bytes);
+  lose_next_packet ();
+  send_tail (pair.near);
+  pass_time (5);
+  shut_output (pair.far);
+  check_whole (pair.far, sent + tail_bytes);
+}
+
 /* ---- loopback ---- */
 
 static void
@@ -474,6 +510,7 @@ main (void)
     cmocka_unit_test (the_tail_arrives_after_a_shutdown),
     cmocka_unit_test (the_tail_survives_a_shutdown),
     cmocka_unit_test (the_tail_fits_behind_many_small_segments),
+    cmocka_unit_test (an_early_fin_beyond_the_window_comes_again),
     cmocka_unit_test (an_endless_exchange_leaves_time_for_requests),
   };
   return cmocka_run_group_tests (tests, NULL, NULL);
