@@ -56,6 +56,15 @@ port_segment_overruns_fin (const struct tcp_pcb *tcp, const struct tcp_hdr *head
          && TCP_SEQ_GT (header->seqno + data->tot_len, last->tcphdr->seqno + last->len);
 }
 
+/* The peer may acknowledge the byte in a window probe.  If that was the last one, lwIP's next probe
+   would fail an assertion.  tcp_output starts the probes again if data still waits.  */
+static inline void
+port_stop_answered_probes (struct tcp_pcb *tcp, const struct tcp_hdr *header)
+{
+  if (TCP_SEQ_GT (header->ackno, tcp->lastack) && TCP_SEQ_LEQ (header->ackno, tcp->snd_nxt))
+    tcp->persist_backoff = 0;
+}
+
 /* Prepares TCP for the segment with HEADER and DATA.  An error makes lwIP drop it.  */
 static inline err_t
 port_segment_arrives (struct tcp_pcb *tcp, const struct tcp_hdr *header, const struct pbuf *data)
@@ -69,6 +78,7 @@ port_segment_arrives (struct tcp_pcb *tcp, const struct tcp_hdr *header, const s
     return ERR_VAL;
   if (port_segment_overruns_fin (tcp, header, data))
     return ERR_VAL;
+  port_stop_answered_probes (tcp, header);
   return ERR_OK;
 }
 

@@ -468,6 +468,19 @@ an_early_fin_beyond_the_window_comes_again (void **state)
   check_whole (pair.far, sent + tail_bytes);
 }
 
+static void
+a_window_probe_can_carry_the_last_byte (void **state)
+{
+  struct pair pair = open_pair ();
+  size_t sent = fill_window (pair, 0);
+  sent += write_some (pair.near, 1);
+  packet_queue_take (&pair.far->input, tail_bytes);
+  stream_taken (pair.far, tail_bytes);
+  pass_time (10);
+  check_arrival (pair.far, sent - tail_bytes);
+  close_all ();
+}
+
 /* ---- loopback ---- */
 
 static void
@@ -511,6 +524,7 @@ main (void)
     cmocka_unit_test (the_tail_survives_a_shutdown),
     cmocka_unit_test (the_tail_fits_behind_many_small_segments),
     cmocka_unit_test (an_early_fin_beyond_the_window_comes_again),
+    cmocka_unit_test (a_window_probe_can_carry_the_last_byte),
     cmocka_unit_test (an_endless_exchange_leaves_time_for_requests),
   };
   return cmocka_run_group_tests (tests, NULL, NULL);
