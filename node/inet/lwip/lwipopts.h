@@ -93,8 +93,11 @@
 #define LWIP_DISABLE_TCP_SANITY_CHECKS 1
 #define LWIP_HOOK_FILENAME "port_hooks.h"
 #define LWIP_HOOK_TCP_ISN(local_ip, local_port, remote_ip, remote_port) port_random ()
-#define LWIP_HOOK_TCP_INPACKET_PCB(tcp, header, options_bytes, first_bytes, rest, data) \
-  port_segment_arrives (tcp, header, data)
+#define LWIP_HOOK_TCP_INPACKET_PCB(tcp, header, options_bytes, first_bytes, rest, data)       \
+  port_segment_arrives (                                                                      \
+      tcp, header,                                                                            \
+      (struct port_options){ (u8_t *)(header) + TCP_HLEN, rest, options_bytes, first_bytes }, \
+      data)
 
 #define LWIP_NETIF_HOSTNAME 0
 #define LWIP_NETIF_STATUS_CALLBACK 0

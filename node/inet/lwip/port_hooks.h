@@ -65,10 +65,43 @@ port_stop_answered_probes (struct tcp_pcb *tcp, const struct tcp_hdr *header)
     tcp->persist_backoff = 0;
 }
 
-/* Prepares TCP for the segment with HEADER and DATA.  An error makes lwIP drop it.  */
-static inline err_t
-port_segment_arrives (struct tcp_pcb *tcp, const struct tcp_hdr *header, const struct pbuf *data)
+/* The options of a segment, which can lie in two buffers.  */
+struct port_options
 {
+  u8_t *first, *rest;
+  unsigned bytes, first_bytes;
+};
+
+static inline u8_t *
+port_option_byte (struct port_options options, unsigned at)
+{
+  return at < options.first_bytes ? options.first + at : options.rest + (at - options.first_bytes);
+}
+
+/* Ends the list of options before one that would harm lwIP.  lwIP needs options only from the SYN
+   that opens a connection.  It would obey a later segment size, and fail an assertion for the data
+   that waits.  It would also read the length of an option that begins in the last byte.  */
+static inline void
+port_cut_options (const struct tcp_pcb *tcp, const struct tcp_hdr *header,
+                  struct port_options options)
+{
+  bool opens = TCPH_FLAGS (header) & TCP_SYN && tcp->state <= SYN_SENT;
+  unsigned at = 0;
+  while (opens && at + 1 < options.bytes)
+    {
+      bool is_padding = *port_option_byte (options, at) == LWIP_TCP_OPT_NOP;
+      at += is_padding ? 1 : LWIP_MAX (*port_option_byte (options, at + 1), 2);
+    }
+  if (at < options.bytes)
+    *port_option_byte (options, at) = LWIP_TCP_OPT_EOL;
+}
+
+/* Prepares TCP for the segment with HEADER, OPTIONS and DATA.  An error makes lwIP drop it.  */
+static inline err_t
+port_segment_arrives (struct tcp_pcb *tcp, const struct tcp_hdr *header,
+                      struct port_options options, const struct pbuf *data)
+{
+  port_cut_options (tcp, header, options);
   /* A listener has only the first fields of a connection.  */
   if (tcp->state <= SYN_SENT)
     return ERR_OK;
