@@ -65,6 +65,15 @@ port_stop_answered_probes (struct tcp_pcb *tcp, const struct tcp_hdr *header)
     tcp->persist_backoff = 0;
 }
 
+/* tcp_write cuts segments to half of the peer's largest window, and asserts that this size never
+   shrinks.  But while that half is 0, it makes full segments.  So they must stay full.  */
+static inline void
+port_keep_segment_size (struct tcp_pcb *tcp)
+{
+  if (tcp->snd_wnd_max < 2)
+    tcp->snd_wnd_max = 2 * TCP_MSS;
+}
+
 /* The options of a segment, which can lie in two buffers.  */
 struct port_options
 {
@@ -112,6 +121,7 @@ port_segment_arrives (struct tcp_pcb *tcp, const struct tcp_hdr *header,
   if (port_segment_overruns_fin (tcp, header, data))
     return ERR_VAL;
   port_stop_answered_probes (tcp, header);
+  port_keep_segment_size (tcp);
   return ERR_OK;
 }
 
