@@ -74,6 +74,22 @@ port_keep_segment_size (struct tcp_pcb *tcp)
     tcp->snd_wnd_max = 2 * TCP_MSS;
 }
 
+/* lwIP splits a segment that does not fit the peer's window, even if the peer has acknowledged more
+   than the first piece.  Such a piece would never leave, and a later split would fail an assertion.  */
+static inline void
+port_free_acknowledged_pieces (struct tcp_pcb *tcp)
+{
+  struct tcp_seg *piece;
+  while ((piece = tcp->unsent)
+         && TCP_SEQ_LT (lwip_ntohl (piece->tcphdr->seqno) + TCP_TCPLEN (piece), tcp->lastack))
+    {
+      tcp->unsent = piece->next;
+      tcp->snd_queuelen -= pbuf_clen (piece->p);
+      tcp->snd_buf += piece->len;
+      tcp_seg_free (piece);
+    }
+}
+
 /* The options of a segment, which can lie in two buffers.  */
 struct port_options
 {
@@ -122,6 +138,7 @@ port_segment_arrives (struct tcp_pcb *tcp, const struct tcp_hdr *header,
     return ERR_VAL;
   port_stop_answered_probes (tcp, header);
   port_keep_segment_size (tcp);
+  port_free_acknowledged_pieces (tcp);
   return ERR_OK;
 }
 
