@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "ethernet.h"
+#include "port_hooks.h"
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
@@ -132,6 +133,7 @@ receive (void *context, const struct nic_frame *frame)
   struct pbuf *packet = plenty ? lend (ethernet, frame) : copy (ethernet, frame);
   if (packet && ethernet->netif.input (packet, &ethernet->netif) != ERR_OK)
     pbuf_free (packet);
+  port_packet_has_arrived ();
 }
 
 bool

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "loopback.h"
+#include "port_hooks.h"
 #include <assert.h>
 #include <lwip/ip.h>
 #include <lwip/netif.h>
@@ -20,6 +21,7 @@ deliver_first (struct netif *netif)
   LINK_STATS_INC (link.recv);
   if (ip_input (packet, netif) != ERR_OK)
     pbuf_free (packet);
+  port_packet_has_arrived ();
 }
 
 void

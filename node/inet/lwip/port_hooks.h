@@ -142,4 +142,22 @@ port_segment_arrives (struct tcp_pcb *tcp, const struct tcp_hdr *header,
   return ERR_OK;
 }
 
+/* Must follow each packet that lwIP gets.  A fast retransmission that could not leave waits among
+   the new data.  lwIP would append the next write or the FIN to it, or queue later segments before
+   it.  So it goes back to the sent data, and the timer repeats it.  */
+static inline void
+port_packet_has_arrived (void)
+{
+  struct tcp_pcb *tcp = tcp_active_pcbs; /* lwIP moves a segment's connection to the front */
+  if (!tcp || !tcp->unsent || !tcp->unacked)
+    return;
+  struct tcp_seg *first = tcp->unsent;
+  if (TCP_SEQ_LT (lwip_ntohl (first->tcphdr->seqno), lwip_ntohl (tcp->unacked->tcphdr->seqno)))
+    {
+      tcp->unsent = first->next;
+      first->next = tcp->unacked;
+      tcp->unacked = first;
+    }
+}
+
 #endif

@@ -481,6 +481,33 @@ a_window_probe_can_carry_the_last_byte (void **state)
   close_all ();
 }
 
+/* ---- retransmission ---- */
+
+static void
+a_failed_retransmission_keeps_its_place (void **state)
+{
+  enum { segments = 2, duplicates = 5 };
+  struct pair pair = open_pair ();
+  struct netif *loopback = netif_find ("lo0");
+  tcp_nagle_disable (pair.near->tcp);
+  for (int i = 0; i < segments; i++)
+    {
+      write_some (pair.near, tail_bytes);
+      lose_next_packet ();
+      loopback_poll ();
+    }
+  for (int i = 0; i < duplicates; i++)
+    tcp_send_empty_ack (pair.far->tcp);
+  loopback->loop_cnt_current += LWIP_LOOPBACK_MAX_PBUFS; /* no further packet fits */
+  loopback_poll ();
+  loopback->loop_cnt_current -= LWIP_LOOPBACK_MAX_PBUFS;
+  assert_true (pair.near->tcp->flags & TF_INFR);
+  send_tail (pair.near);
+  pass_time (5);
+  shut_output (pair.far);
+  check_whole (pair.far, (segments + 1) * tail_bytes);
+}
+
 /* ---- loopback ---- */
 
 static void
@@ -525,6 +552,7 @@ main (void)
     cmocka_unit_test (the_tail_fits_behind_many_small_segments),
     cmocka_unit_test (an_early_fin_beyond_the_window_comes_again),
     cmocka_unit_test (a_window_probe_can_carry_the_last_byte),
+    cmocka_unit_test (a_failed_retransmission_keeps_its_place),
     cmocka_unit_test (an_endless_exchange_leaves_time_for_requests),
   };
   return cmocka_run_group_tests (tests, NULL, NULL);
