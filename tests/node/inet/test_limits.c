@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests what inet refuses to strangers and to users who are not root, and what full connections
-   do.  The sockets and lwIP are real.  The test stands in for the card, and for the requests that wait.  */
+   do.  The sockets and lwIP are real.  The test stands in for the card.  */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -61,18 +61,6 @@ nic_poll (struct nic *nic, unsigned limit, nic_sink *sink, void *context)
 {
   sink (context, &arriving);
   return 1;
-}
-void
-socket_wake_later (struct socket *socket)
-{
-}
-void
-socket_wake_forget (struct socket *socket)
-{
-}
-void
-operations_cancel (struct socket *socket, struct user *user, kern_return_t code)
-{
 }
 
 static struct socket *
