@@ -133,7 +133,8 @@ bool net_start (struct service *service);
    may be longer.  */
 void net_session_up (struct service *service, struct link_peer *peer,
                      const struct link_address *address);
-/* Sends all datagrams that are ready, or leaves some to the running timer thread.  It is the driver's `flush`; see mach/bridge.h.  */
+/* Sends all datagrams that are ready, or leaves some to the running timer thread.  It is the
+   driver's `flush`; see mach/bridge.h.  */
 void net_flush (void *service);
 /* Looks up PEER's address, which may take long.  PORT is the port if its line has none.  False:
    COMPLAINT has the reason.  */

@@ -8,7 +8,8 @@
 
 enum { loopback_packets_per_poll = 2048 }; /* of each interface: a full queue and its answers */
 
-/* Gives waiting packets to lwIP, which calls the sockets.  Packets beyond the limit keep waiting.  */
+/* Gives waiting packets to lwIP, which calls the sockets.  Packets beyond the limit keep
+   waiting.  */
 void loopback_poll (void);
 bool loopback_has_packets (void);
 

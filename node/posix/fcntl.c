@@ -48,9 +48,9 @@ lock_type_to_musl (int hurd_type)
   return hurd_type == HURD_F_RDLCK ? F_RDLCK : hurd_type == HURD_F_WRLCK ? F_WRLCK : F_UNLCK;
 }
 
-/* A server knows the owner of a lock by a port, and any holder of that port can remove the lock.  So
-   each server that proves its identity gets a port of its own.  All other servers get this common
-   one.  Exec hands it on if there may be locks.  Null: the process has no locks.  */
+/* A server knows the owner of a lock by a port, and any holder of that port can remove the lock.
+   So each server that proves its identity gets a port of its own.  All other servers get this
+   common one.  Exec hands it on if there may be locks.  Null: the process has no locks.  */
 static mach_port_t lock_owner;
 
 mach_port_t

@@ -127,7 +127,8 @@ has_news (const struct process *child, int options)
     case LIFE_ZOMBIE:
       return options & HURD_WEXITED;
     case LIFE_STOPPED:
-      /* The status of a killed child is that of its end, which is reported when its task is gone.  */
+      /* The status of a killed child is that of its end, which is reported when its task is
+         gone.  */
       return options & HURD_WUNTRACED && !child->change_reported && !child->exit_marked;
     default:
       return options & HURD_WCONTINUED && child->continued && !child->change_reported;

@@ -45,8 +45,8 @@ find_for (io_t port, int modes, struct open **open)
   return ((*open)->modes & modes) == modes ? 0 : HURD_EBADF;
 }
 
-/* Like find_for, for a program that may read or write.  Other programs must not change the terminal,
-   or fill its queue of waiting requests.  */
+/* Like find_for, for a program that may read or write.  Other programs must not change the
+   terminal, or fill its queue of waiting requests.  */
 static kern_return_t
 find_permitted (io_t port, struct open **open)
 {

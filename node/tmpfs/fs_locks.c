@@ -442,7 +442,8 @@ S_file_lock_stat (open_t open, mach_port_t reply, mach_msg_type_name_t reply_typ
   return 0;
 }
 
-/* Converts RECORD to a range of at least one byte.  HURD_EOVERFLOW if its first or last byte lies behind the highest offset, as POSIX says.  */
+/* Converts RECORD to a range of at least one byte.  HURD_EOVERFLOW if its first or last byte lies
+   behind the highest offset, as POSIX says.  */
 static error_t
 range (open_t open, const flock_t *record, int64_t *start, int64_t *end)
 {

@@ -75,7 +75,8 @@ port_keep_segment_size (struct tcp_pcb *tcp)
 }
 
 /* lwIP splits a segment that does not fit the peer's window, even if the peer has acknowledged more
-   than the first piece.  Such a piece would never leave, and a later split would fail an assertion.  */
+   than the first piece.  Such a piece would never leave, and a later split would fail an
+   assertion.  */
 static inline void
 port_free_acknowledged_pieces (struct tcp_pcb *tcp)
 {
