@@ -196,7 +196,8 @@ drop (struct bridge *bridge, mach_port_t name, uint32_t count)
              != KERN_SUCCESS)
     while (count-- > 0)
       mach_port_deallocate (mach_task_self (), name);
-  /* The kernel's count would not do: waiting messages have references, and end without a drop.  */
+  /* Ask the engine, not the kernel.  Waiting messages also have references, and give them up
+     without this function.  */
   if (!rights_watches (bridge->rights, name))
     objects_forget (&bridge->objects, name);
 }

@@ -23,7 +23,7 @@ struct delivery
   struct bridge_peer *peer; /* that sent the message; may be NULL */
   struct given given;       /* a parked message */
   bool asks;                /* the driver must consent first */
-  bool for_objects;         /* its port may get a stand-in; a proxy's would never end */
+  bool for_objects;         /* its port is no proxy, so it may get a stand-in */
   bool own_control;         /* see objects_take */
   uint32_t asking_rights;   /* 0 if it has few; see start_asking */
   struct delivery *next;    /* next message without a thread */

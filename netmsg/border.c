@@ -179,7 +179,8 @@ border_take (struct service *service, mach_msg_header_t *message)
       return border_refuse (message, WIRE_EPERM);
     case FSYS_GETROOT:
       member = sessions_by_port (service, message->msgh_local_port);
-      if (member == NULL || !sees_parents (service, member)) /* NULL: no route is confirmed yet */
+      /* Without a confirmed route the peer is unknown, and path= may confine it.  */
+      if (member == NULL || !sees_parents (service, member))
         keep_back (message, GETROOT_PARENT);
       return false;
     default:

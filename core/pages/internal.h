@@ -264,7 +264,7 @@ struct pages
   struct set *sets;
   uint32_t sets_size, sets_used, sets_free;
   uint32_t sets_live; /* those with pages, without set 0 */
-  uint32_t sets_kept; /* the same, after refusals were last forgotten */
+  uint32_t sets_kept; /* sets_live just after sets_limit last forgot refusals */
   uint32_t *buckets;
   uint32_t buckets_mask;
 

@@ -29,7 +29,7 @@ struct address
   size_t name_bytes;
   unsigned references;
   bool trusted; /* only a file server of root has the port, so the ids in its requests are true */
-  bool taken; /* a socket has or had it.  No other may bind it, because peers have the port, too */
+  bool taken;   /* it was bound once; by a second bind a client could pose as the server */
   struct socket *bound; /* no reference; NULL if no socket has this address */
   struct fifo *fifo;    /* one reference; NULL until somebody uses it as a pipe */
 };

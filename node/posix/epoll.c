@@ -262,8 +262,8 @@ report (struct epoll *epoll, const struct pollfd *fds, const unsigned *serials, 
   return found;
 }
 
-/* Empties the counter, unless a thread with an old list may not have seen it yet.  The check comes
-   last, because the list can change during the read.  */
+/* Empties the counter.  Fills it again if a thread still waits with an old list, so that this
+   thread wakes too.  The check comes last, because the list can change during the read.  */
 static void
 empty_counter (struct epoll *epoll, mach_port_t counter)
 {

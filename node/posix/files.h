@@ -149,9 +149,9 @@ void posix_files_return (void);
    vfork.  */
 void posix_files_forget_kept (void);
 
-/* A flag for lookups, besides dir_lookup's: the caller may send the port to a file server.  Then no
-   server's answer leads to a descriptor or to the controlling terminal.  A hostile server would
-   get their rights by a symbolic link.  */
+/* A flag for lookups, besides dir_lookup's: the caller will send the port to a file server.  The
+   lookup then follows no link to /dev/fd/N or the terminal.  A hostile server could steal those
+   rights.  */
 #define LOOKUP_TO_SEND (1 << 30)
 
 /* The functions below return Hurd error codes, 0 for success.  */

@@ -302,8 +302,9 @@ each_other_thread (kern_return_t (*action) (mach_port_t))
   vm_deallocate (mach_task_self (), (vm_address_t)threads, count * sizeof *threads);
 }
 
-/* Other processes would wait for a lock that a stopped process has, and the signal thread for the
-   table of shared memory.  So the threads go on until they have neither.
+/* A stopped thread must not hold a lock that other processes wait for.  Nor may it hold the table
+   of shared memory, which the signal thread needs to take SIGCONT.  So the threads go on until
+   then.
 
    The caller holds the lock of the thread list.  Do not take it twice: a child of fork would
    inherit musl's count of that.  */

@@ -443,7 +443,7 @@ S_file_lock_stat (open_t open, mach_port_t reply, mach_msg_type_name_t reply_typ
 }
 
 /* Converts RECORD to a range of at least one byte.  HURD_EOVERFLOW if its first or last byte lies
-   behind the highest offset, as POSIX says.  */
+   beyond the highest offset, as POSIX says.  */
 static error_t
 range (open_t open, const flock_t *record, int64_t *start, int64_t *end)
 {
@@ -472,7 +472,7 @@ range (open_t open, const flock_t *record, int64_t *start, int64_t *end)
       if (__builtin_add_overflow (*start, record->l_len, start))
         return HURD_EINVAL;
     }
-  /* No range can end behind the highest offset, so that byte shares the lock of the one before.  */
+  /* No range can end beyond the highest offset, so that byte shares the lock of the one before.  */
   if (*start == LOCK_TO_THE_END)
     --*start;
   return *start < 0 ? HURD_EINVAL : 0;

@@ -98,7 +98,8 @@ void object_destroy (struct object *object); /* destroys the port; the memory st
    full file system still has some, but they leave room for opens.  False: there is no room.  */
 bool node_port_claim (void);
 /* Tells whether this server has the receive right of PORT; that includes the memory objects.  The
-   server keeps no such right for a client: it would never die, and could keep a file for ever.  */
+   server must not keep a client's send right to such a port.  That could keep a removed file for
+   ever.  */
 bool port_is_own (mach_port_t port);
 struct object *object_of_port (mach_port_t port);
 struct object *object_of_payload (uintptr_t payload);

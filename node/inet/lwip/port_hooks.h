@@ -12,7 +12,8 @@
    lwIP answers each empty segment at or beyond the end of its window with an empty segment.  Two
    ends that have used up each other's windows would answer each other for ever.  So such a segment
    passes only if it acknowledges more, opens the window, or is the first in this tick of the timer.
-   The first one may be a keepalive, or the answer to a window probe.  */
+   The first one may be a keepalive, or the answer to a window probe.  So while our own window is
+   closed, most duplicate acknowledgements are ignored, and the timer repairs a loss.  */
 static inline bool
 port_segment_is_needless (const struct tcp_pcb *tcp, const struct tcp_hdr *header,
                           const struct pbuf *data)
@@ -27,8 +28,8 @@ port_segment_is_needless (const struct tcp_pcb *tcp, const struct tcp_hdr *heade
   return tcp->tmr == tcp_ticks || tcp->flags & TF_RXCLOSED;
 }
 
-/* Returns whether the segment comes early and ends beyond the window.  lwIP would keep it whole,
-   and fail an assertion when the gap is filled.  An honest peer sends it again.  */
+/* Returns whether the segment is out of order and ends beyond the window.  lwIP would keep it
+   whole, and fail an assertion when the gap is filled.  An honest peer sends it again.  */
 static inline bool
 port_segment_overruns_window (const struct tcp_pcb *tcp, const struct tcp_hdr *header,
                               const struct pbuf *data)
@@ -41,8 +42,8 @@ port_segment_overruns_window (const struct tcp_pcb *tcp, const struct tcp_hdr *h
          && TCP_SEQ_GT (header->seqno + length, edge);
 }
 
-/* Returns whether the segment has data beyond a FIN that came early.  lwIP would move the FIN
-   behind that data, where the window may have ended.  */
+/* Returns whether the segment has data beyond a FIN that came out of order.  lwIP would move
+   the FIN behind that data, where the window may have ended.  */
 static inline bool
 port_segment_overruns_fin (const struct tcp_pcb *tcp, const struct tcp_hdr *header,
                            const struct pbuf *data)
@@ -66,7 +67,8 @@ port_stop_answered_probes (struct tcp_pcb *tcp, const struct tcp_hdr *header)
 }
 
 /* tcp_write cuts segments to half of the peer's largest window, and asserts that this size never
-   shrinks.  But while that half is 0, it makes full segments.  So they must stay full.  */
+   shrinks.  A peer that opens with no window gets full segments.  So its window counts as large,
+   and the size cannot shrink later.  */
 static inline void
 port_keep_segment_size (struct tcp_pcb *tcp)
 {
@@ -143,9 +145,9 @@ port_segment_arrives (struct tcp_pcb *tcp, const struct tcp_hdr *header,
   return ERR_OK;
 }
 
-/* Must follow each packet that lwIP gets.  A fast retransmission that could not leave waits among
-   the new data.  lwIP would append the next write or the FIN to it, or queue later segments before
-   it.  So it goes back to the sent data, and the timer repeats it.  */
+/* Call this after each packet that lwIP gets.  A fast retransmission that could not leave waits
+   among the new data.  lwIP would append the next write or the FIN to it, or queue later segments
+   before it.  So it goes back to the sent data, and the timer repeats it.  */
 static inline void
 port_packet_has_arrived (void)
 {
