@@ -400,7 +400,8 @@ test_inheriting_mutex (void)
   check (made == 0 && bad == NULL, "priority-inheriting-mutex", "%d, %ld", made, (long)bad);
 }
 
-/* Two processes meet at a word in a file that never changes.  */
+/* Two processes meet at a word in a file that never changes.  The child must sleep first: a wake-up
+   can reach a thread that is still on its way to sleep, and does not count that one.  */
 static void
 test_file_futex (void)
 {
@@ -412,8 +413,12 @@ test_file_futex (void)
   if (fork () == 0)
     {
       struct timespec limit = { 5, 0 };
+      __atomic_store_n (&word[1], 1, __ATOMIC_SEQ_CST);
       _exit (syscall (SYS_futex, word, 0 /* WAIT */, 0, &limit) != 0);
     }
+  for (int i = 0; i < 100 && !__atomic_load_n (&word[1], __ATOMIC_SEQ_CST); i++)
+    usleep (20000);
+  usleep (100000);
   for (int i = 0; i < 100 && woken == 0; i++, usleep (20000))
     woken = syscall (SYS_futex, word, 1 /* WAKE */, 5);
   wait (&status);
