@@ -511,7 +511,7 @@ timer_thread (void *argument)
 
       if (now > service->timer_deadline && now - service->timer_deadline > TIMER_LATE_US)
         catch_up (service, inbox);
-      service->turn_ends = now + TIMER_BUSY_US;
+      service->turn_ends = now + TIMER_TURN_US;
       link_tick (service->link, now);
       bridge_tick (service->bridge);
       sessions_check_budgets (service);

@@ -9,7 +9,7 @@
 
 #include "netmsg/net.c"
 
-enum { DATAGRAMS = 10000, DATAGRAM_US = 100 };
+enum { DATAGRAMS = 10000, DATAGRAM_US = 100, GAP_US_MAX = 10000 };
 
 static uint8_t output[DATAGRAM_BYTES_MAX];
 static struct service service = { .output = output };
@@ -105,7 +105,7 @@ ticks_during_a_stream (void **state)
   assert_int_equal (pthread_create (&timer, NULL, timer_thread, &service), 0);
   assert_int_equal (pthread_join (timer, NULL), 0);
   assert_int_equal (sent, DATAGRAMS);
-  assert_in_range (longest_gap_us, 1, TIMER_BUSY_US + DATAGRAM_US);
+  assert_in_range (longest_gap_us, 1, GAP_US_MAX + DATAGRAM_US);
 }
 
 /* The timer thread never ends in netmsg, so it does not free its inbox.  */
