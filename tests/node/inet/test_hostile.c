@@ -17,6 +17,7 @@ static const char bytes[TCP_SND_BUF];
 static struct netif card;
 static uint16_t dice[3], peer_window;
 static bool scarce, failing;
+static unsigned long reads; /* that found data; without them the segments have reached no socket */
 
 #define CONNECTION (tcp_active_pcbs ? tcp_active_pcbs : tcp_tw_pcbs)
 #define BELOW(limit) ((uint32_t)nrand48 (dice) % (limit))
@@ -125,6 +126,7 @@ use (struct socket *socket)
   else if (what < 60)
     {
       length = LWIP_MIN (length, socket->input.bytes);
+      reads += length > 0;
       packet_queue_take (&socket->input, length);
       stream_taken (socket, length);
     }
@@ -194,5 +196,7 @@ main (int argc, char **argv)
       alarm (seed_limit_s);
       run (seed);
     }
-  puts ("1..1\nok 1 - no segment stops inet");
+  printf ("1..1\n%sok 1 - no segment stops inet (%lu reads)\n", reads >= seeds ? "" : "not ",
+          reads);
+  return reads < seeds;
 }

@@ -260,7 +260,12 @@ static void *
 wait_slowly (void *fd)
 {
   is_slow = true;
-  return wait_for_event (fd);
+  void *events = wait_for_event (fd);
+#if __has_include(<mach.h>)
+  if (is_slow) /* the thread was never delayed, so nothing is shown */
+    return NULL;
+#endif
+  return events;
 }
 
 static void

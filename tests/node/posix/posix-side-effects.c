@@ -32,8 +32,8 @@ test_last_position (void)
   int fd = open ("/dev/zero", O_RDWR);
   char byte = 0;
 
-  lseek (fd, INT64_MAX, SEEK_SET);
-  check (write (fd, &byte, 1) == 1 && read (fd, &byte, 1) == 1 && read (fd, &byte, 1) == 1,
+  check (lseek (fd, INT64_MAX, SEEK_SET) == INT64_MAX && write (fd, &byte, 1) == 1
+             && read (fd, &byte, 1) == 1 && read (fd, &byte, 1) == 1,
          "a device's position does not overflow", "errno %d", errno);
   close (fd);
 }
