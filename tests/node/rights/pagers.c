@@ -42,20 +42,28 @@ kernel_sends (mach_msg_id_t id, unsigned timeout_ms)
   return false;
 }
 
+/* Takes the kernel's memory_object_init, and keeps its two rights.  */
 static bool
-begin (void)
+answer_init (void)
 {
   mach_msg_type_name_t disposition;
-  int32_t place;
 
-  object = new_port ();
-  CHECK (keep (box, object, MACH_MSG_TYPE_MAKE_SEND, &place));
-  CHECK (ask_ints (box, BOX_MAP, 0, NULL, 1, place));
   CHECK (kernel_sends (INIT, WAIT_MS));
   CHECK (message_next_right (&message, &control, &disposition));
   CHECK (message_next_right (&message, &name, &disposition));
   CHECK (memory_object_ready (control, FALSE, MEMORY_OBJECT_COPY_DELAY) == KERN_SUCCESS);
   return true;
+}
+
+static bool
+begin (void)
+{
+  int32_t place;
+
+  object = new_port ();
+  CHECK (keep (box, object, MACH_MSG_TYPE_MAKE_SEND, &place));
+  CHECK (ask_ints (box, BOX_MAP, 0, NULL, 1, place));
+  return answer_init ();
 }
 
 static bool
@@ -234,7 +242,6 @@ a_pager_need_not_keep_the_control_port (void)
 static bool
 begin_with_stand_in (void)
 {
-  mach_msg_type_name_t disposition;
   mach_port_t reply;
   int32_t place;
 
@@ -247,11 +254,7 @@ begin_with_stand_in (void)
   message_add_int (&message, MIG_BAD_ID);
   CHECK (message_send_disposed (&message, reply, MACH_MSG_TYPE_MOVE_SEND_ONCE, MACH_PORT_NULL, 0)
          == MACH_MSG_SUCCESS);
-  CHECK (kernel_sends (INIT, WAIT_MS));
-  CHECK (message_next_right (&message, &control, &disposition));
-  CHECK (message_next_right (&message, &name, &disposition));
-  CHECK (memory_object_ready (control, FALSE, MEMORY_OBJECT_COPY_DELAY) == KERN_SUCCESS);
-  return true;
+  return answer_init ();
 }
 
 /* When the peer releases the object, netmsg has another right to it, in a message that is lost.  */

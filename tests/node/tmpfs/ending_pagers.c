@@ -23,6 +23,23 @@ send_map_request (file_t file, mach_port_t reply)
 
 static volatile bool ends;
 
+/* Lets the COUNT THREADS race, and ends them.  Returns how many report a failure.  */
+static int
+race (const pthread_t *threads, int count)
+{
+  int failed = 0;
+  usleep (RACE_US);
+  ends = true;
+  for (int i = 0; i < count; i++)
+    {
+      void *bad;
+      pthread_join (threads[i], &bad);
+      failed += bad != NULL;
+    }
+  ends = false;
+  return failed;
+}
+
 /* Asks for the object of FILE again and again.  Drops each one while the next request is under way.
    Returns null unless a request failed.  */
 static void *
@@ -49,14 +66,17 @@ keep_mapping (void *file)
   return good ? NULL : file;
 }
 
-/* Keeps the server's lock busy, so that the end of a pager has to wait for it.  */
+/* Keeps the server's lock busy, so that the end of a pager has to wait for it.  Returns null
+   unless a request fails.  */
 static void *
 keep_writing (void *file)
 {
   static char data[LONG_BYTES];
   vm_size_t written;
-  while (!ends && !io_write (*(file_t *)file, data, sizeof (data), 0, &written))
-    file_set_size (*(file_t *)file, 0);
+  while (!ends)
+    if (io_write (*(file_t *)file, data, sizeof (data), 0, &written)
+        || file_set_size (*(file_t *)file, 0))
+      return file;
   return NULL;
 }
 
@@ -66,7 +86,6 @@ test_ending_pagers (void)
   enum { THREADS = 9 };
   pthread_t threads[THREADS];
   file_t files[THREADS];
-  int failed = 0;
   for (int i = 0; i < THREADS; i++)
     {
       file_close (file_open (as_root, "ending", HURD_O_CREAT, 0700));
@@ -75,16 +94,9 @@ test_ending_pagers (void)
       dir_unlink (as_root, "ending");
       pthread_create (&threads[i], NULL, i == 0 ? keep_writing : keep_mapping, &files[i]);
     }
-  usleep (RACE_US);
-  ends = true;
+  check_equal ("no reader fails to map a file whose pager ends", race (threads, THREADS), 0);
   for (int i = 0; i < THREADS; i++)
-    {
-      void *bad;
-      pthread_join (threads[i], &bad);
-      failed += bad != NULL;
-      file_close (files[i]);
-    }
-  check_equal ("no reader fails to map a file whose pager ends", failed, 0);
+    file_close (files[i]);
 }
 
 enum { SHORT_BYTES = 100, WHOLE_BYTES = 1000 };
@@ -125,21 +137,11 @@ test_shrinking (void)
   file_t file = file_open (as_root, "shrinks", HURD_O_READ | HURD_O_WRITE | HURD_O_CREAT, 0600);
   mach_port_t readable = MACH_PORT_NULL, writable = MACH_PORT_NULL;
   pthread_t threads[THREADS];
-  int failed = 0;
 
   CHECK_OK ("a file is mapped", io_map (file, &readable, &writable));
-  ends = false;
   for (int i = 0; i < THREADS; i++)
     pthread_create (&threads[i], NULL, i == 0 ? keep_shrinking : keep_reading, &file);
-  usleep (RACE_US);
-  ends = true;
-  for (int i = 0; i < THREADS; i++)
-    {
-      void *bad;
-      pthread_join (threads[i], &bad);
-      failed += bad != NULL;
-    }
-  check_equal ("... and no reader sees zeros while it shrinks", failed, 0);
+  check_equal ("... and no reader sees zeros while it shrinks", race (threads, THREADS), 0);
   file_close (readable);
   file_close (writable);
   file_close (file);
