@@ -150,8 +150,8 @@ void posix_files_return (void);
 void posix_files_forget_kept (void);
 
 /* A flag for lookups, besides dir_lookup's: the caller will send the port to a file server.  The
-   lookup then follows no link to /dev/fd/N or the terminal.  A hostile server could steal those
-   rights.  */
+   lookup then follows no link to /dev/fd/N, the terminal, or a file that proc_files.c writes.  A
+   hostile server could steal those rights.  */
 #define LOOKUP_TO_SEND (1 << 30)
 
 /* The functions below return Hurd error codes, 0 for success.  */

@@ -229,6 +229,8 @@ next_names (struct remains *remains, char *names)
   return 0;
 }
 
+static int lookup_in_proc (const char *path, int flags, mach_port_t *port);
+
 /* Looks up all names from directory FROM, which stays the caller's; null means the root.  `owned'
    is true once `directory' is another port than FROM.  */
 static int
@@ -285,6 +287,10 @@ lookup_names (mach_port_t from, struct remains remains, int flags, unsigned mode
             return controlling_open (flags, result);
           if (retry_name[0] != '/')
             return HURD_ENOENT;
+          error = last && may_be_own ? lookup_in_proc (retry_name, flags, result) : HURD_ENOENT;
+          if (error != HURD_ENOENT)
+            return error;
+          error = 0;
           directory = root_directory ();
           path = skip_slashes (retry_name);
         }
@@ -386,10 +392,9 @@ path_of_own_descriptor (const char *path)
   return NULL;
 }
 
-/* Looks up one of the files that the C library writes.  Not inline, because most lookups do not
-   need this stack.  */
+/* Not inline, because most lookups do not need this stack.  */
 static int __attribute__ ((noinline))
-lookup_in_proc (const char *path, int flags, mach_port_t *port)
+open_in_proc (const char *path, int flags, mach_port_t *port)
 {
   char program[HURD_NAME_SIZE];
   int error;
@@ -398,6 +403,21 @@ lookup_in_proc (const char *path, int flags, mach_port_t *port)
     return lookup_part (AT_FDCWD, program, strlen (program), flags, 0, port);
   error = flags & HURD_O_WRITE ? HURD_ENOENT : proc_file_make (path, port);
   return error ? error : open_again (*port, flags & ~LOOKUP_TO_SEND, port);
+}
+
+/* Looks up one of the files that the C library writes.  ENOENT if PATH is none of them.  That takes
+   further lookups, whose links may lead back to /proc in a circle.  So these find no such file.  */
+static int
+lookup_in_proc (const char *path, int flags, mach_port_t *port)
+{
+  int error;
+
+  if (strncmp (path, "/proc/", 6) != 0 || posix_self ()->looks_in_proc)
+    return HURD_ENOENT;
+  posix_self ()->looks_in_proc = true;
+  error = open_in_proc (path, flags, port);
+  posix_self ()->looks_in_proc = false;
+  return error;
 }
 
 int
@@ -410,13 +430,8 @@ path_lookup (int dirfd, const char *path, int flags, unsigned mode, mach_port_t 
     return error;
   if (number)
     return open_descriptor (number, flags & ~LOOKUP_TO_SEND, port);
-  if (strncmp (path, "/proc/", 6) == 0)
-    {
-      error = lookup_in_proc (path, flags, port);
-      if (error != HURD_ENOENT)
-        return error;
-    }
-  return lookup_part (dirfd, path, strlen (path), flags, mode, port);
+  error = lookup_in_proc (path, flags, port);
+  return error == HURD_ENOENT ? lookup_part (dirfd, path, strlen (path), flags, mode, port) : error;
 }
 
 int

@@ -47,6 +47,7 @@ struct posix_thread
   int owns_shared;           /* robust.c has registered this thread */
   int forsakes;              /* an interrupted request may end without its answer: forsake.h */
   int has_own_stack;         /* it is not the main thread of the program */
+  int looks_in_proc;         /* it is in lookup_in_proc, see lookup.c */
 };
 
 /* Returns the calling thread's state.  Until libc has set up the thread, a temporary one is

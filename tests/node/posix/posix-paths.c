@@ -282,6 +282,37 @@ test_proc (void)
   check (error_of_open ("/proc/nothing", O_RDONLY) == ENOENT, "proc-others", "errno %d", errno);
 }
 
+static void
+test_links_to_proc (void)
+{
+  struct stat status;
+  int ended = -1;
+
+  symlink ("/proc/version", "version");
+  symlink ("/proc/self", "self");
+  symlink ("/proc/mounts", "mounts");
+  check (has_line ("version", "Drove") && has_line ("self/status", "Pid:")
+             && has_line ("mounts", "tmpfs") && access ("self/exe", X_OK) == 0,
+         "links-to-proc", "errno %d", errno);
+  check (lstat ("version", &status) == 0 && S_ISLNK (status.st_mode)
+             && error_of_open ("self/nothing", O_RDONLY) == ENOENT,
+         "... stay-links", "errno %d", errno);
+  symlink ("/tests/posix-paths", "circle");
+  if (fork () == 0)
+    _exit (execl ("./circle", "circle", "circle", NULL));
+  wait (&ended);
+  check (ended == 0, "... may-form-a-circle", "status %#x", ended);
+}
+
+/* Replaces the name of this program by a link to the program.  Returns 0 if the lookup fails.  */
+static int
+follow_circle (void)
+{
+  return unlink ("circle") || symlink ("/proc/self/exe", "circle")
+         || error_of_open ("/proc/self/exe", O_RDONLY) != ENOENT
+         || error_of_open ("circle", O_RDONLY) != ENOENT;
+}
+
 /* Closes FD.  */
 static int
 error_of_access (int fd, int mode)
@@ -343,6 +374,8 @@ test_leaks (void)
 int
 main (int argc, char **argv)
 {
+  if (argc > 1 && strcmp (argv[1], "circle") == 0)
+    return follow_circle ();
   if (argc > 1)
     return knows_itself () ? 5 : 6;
   setvbuf (stdout, NULL, _IOLBF, 0);
@@ -354,6 +387,7 @@ main (int argc, char **argv)
   test_exchange ();
   test_path_only ();
   test_proc ();
+  test_links_to_proc ();
   test_access_to_channels ();
   test_links_to_descriptors ();
   test_leaks ();
