@@ -214,7 +214,7 @@ send_process_lock (struct open_port *open_port, int command, flock_t *record, bo
              : error;
 }
 
-static long
+long
 record_lock (struct open_port *open_port, int command, struct flock *lock)
 {
   flock_t record = { .l_whence = lock->l_whence, .l_start = lock->l_start, .l_len = lock->l_len };

@@ -13,6 +13,7 @@
 #define TRANSFER_MAX_BYTES (1ul << 20) /* of one io_read or io_write request */
 #define LOOKUP_HOPS_MAX 64             /* requests for one path; one more is ELOOP */
 
+struct flock;
 struct address_cache; /* socket_address.c */
 struct socket_batch;  /* socket_batch.c */
 
@@ -119,6 +120,8 @@ bool terminal_group_is_orphaned (void);
 #define INIT_PORT_LOCK_OWNER INIT_PORT_MAX
 /* An inode number that stands for any file.  */
 #define INODE_UNKNOWN UINT64_MAX
+/* Serves fcntl's COMMAND for record locks, such as F_SETLK.  Returns 0 or -errno.  */
+long record_lock (struct open_port *open_port, int command, struct flock *lock);
 /* Releases all record locks of the process on the file of CLOSED.  POSIX wants that whenever any
    descriptor of the file is closed.  */
 void record_locks_close (const struct open_port *closed);

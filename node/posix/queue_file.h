@@ -56,9 +56,9 @@ void queue_leave (struct queue *queue);
 /* ---- queue_notices.c: mq_notify */
 /* Ends this process's registration, if it has one.  */
 void notice_end (struct queue *queue);
-/* Ends the registration, because a message has come.  Returns its signal.  PID is 0 if none is to
-   be sent.  The caller has the lock.  */
-struct kernel_sigevent notice_take (struct queue_file *file, int *pid);
+/* Ends the registration for OPEN_PORT's queue, because a message has come.  Returns its signal.
+   PID is 0 if none is to be sent.  The caller has the lock.  */
+struct kernel_sigevent notice_take (struct open_port *open_port, int *pid);
 /* Sends the signal EVENT to process PID.  */
 void notice_send (int pid, const struct kernel_sigevent *event);
 

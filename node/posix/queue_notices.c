@@ -1,10 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* mq_notify tells a process when a message comes to an empty queue: by a signal, or by a thread
-   that waits in posix_mq_await.  */
+   that waits in posix_mq_await.
+
+   A pid outlasts an exec, but a registration must not.  So the program also takes a record lock on
+   one byte of the queue's file, at the offset of its pid.  That lock ends when the queue is closed,
+   also by an exec.  */
 #define _GNU_SOURCE
 #include "queue_file.h"
 #include "process.h"
 #include "prototypes.h"
+#include <fcntl.h>
 #include <limits.h>
 
 enum { FUTEX_WAIT = 0, LONG_BITS = 64 };
@@ -19,12 +24,24 @@ notice_end (struct queue *queue)
   queue_count_up (&queue->file->sent);
 }
 
-struct kernel_sigevent
-notice_take (struct queue_file *file, int *pid)
+/* Tells whether the program that has registered still has the queue of OPEN_PORT open.  F_GETLK
+   would not see a lock of this process.  */
+static bool
+registration_holds (struct open_port *open_port)
 {
+  struct flock lock
+      = { .l_type = F_WRLCK, .l_start = open_port->queue->file->notified, .l_len = 1 };
+
+  return record_lock (open_port, F_OFD_GETLK, &lock) != 0 || lock.l_type != F_UNLCK;
+}
+
+struct kernel_sigevent
+notice_take (struct open_port *open_port, int *pid)
+{
+  struct queue_file *file = open_port->queue->file;
   struct kernel_sigevent event = file->event;
 
-  *pid = event.notify == SIGEV_SIGNAL ? file->notified : 0;
+  *pid = event.notify == SIGEV_SIGNAL && registration_holds (open_port) ? file->notified : 0;
   file->notified = 0;
   file->answered |= 1;
   return event;
@@ -42,10 +59,17 @@ notice_send (int pid, const struct kernel_sigevent *event)
 
 /* Registers this process.  Returns the number of the registration.  */
 static long
-set_notice (struct queue_file *file, const struct kernel_sigevent *event)
+set_notice (struct open_port *open_port, const struct kernel_sigevent *event)
 {
-  if (file->notified && process_lives (file->notified))
+  struct queue_file *file = open_port->queue->file;
+  struct flock lock = { .l_type = F_RDLCK, .l_start = sys_getpid (), .l_len = 1 };
+  long error;
+
+  if (file->notified && process_lives (file->notified) && registration_holds (open_port))
     return -EBUSY;
+  error = record_lock (open_port, F_SETLK, &lock);
+  if (error)
+    return error;
   file->notified = sys_getpid ();
   file->event = *event;
   file->answered <<= 1;
@@ -69,7 +93,7 @@ sys_mq_notify (int fd, const struct kernel_sigevent *event)
   if (event)
     {
       common_lock (&queue->file->lock);
-      result = set_notice (queue->file, event);
+      result = set_notice (open_port, event);
       common_unlock (&queue->file->lock);
     }
   else

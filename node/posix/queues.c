@@ -300,9 +300,10 @@ announce (volatile int *counter)
 }
 
 static long
-send_message (struct queue *queue, const char *data, size_t size, unsigned priority,
+send_message (struct open_port *open_port, const char *data, size_t size, unsigned priority,
               const struct timespec *until)
 {
+  struct queue *queue = open_port->queue;
   struct queue_file *file = queue->file;
   struct kernel_sigevent event;
   int pid = 0, seen;
@@ -331,7 +332,7 @@ send_message (struct queue *queue, const char *data, size_t size, unsigned prior
             }
           /* The queue counts as empty if each message has a receiver already.  */
           if (file->notified && count_messages (queue) == count_receivers (file))
-            event = notice_take (file, &pid);
+            event = notice_take (open_port, &pid);
           slot->priority = priority;
           slot->bytes = size;
           announce (&file->sent);
@@ -422,7 +423,7 @@ sys_mq_timedsend (int fd, const char *data, size_t size, unsigned priority,
 
   if (!queue)
     return -EBADF;
-  result = send_message (queue, data, size, priority, until);
+  result = send_message (open_port, data, size, priority, until);
   open_port_put (open_port);
   return result;
 }

@@ -13,7 +13,7 @@
 
 enum { ROOM = 4, BYTES = 32, MESSAGES = 200, KILLS = 20, ROUNDS = 100, TICK_MS = 10 };
 
-static const char name[] = "/posix-queues";
+static const char name[] = "/posix-queues", other_name[] = "/posix-queues-other";
 static struct mq_attr size = { .mq_maxmsg = ROOM, .mq_msgsize = BYTES };
 
 static struct timespec
@@ -255,9 +255,46 @@ test_threads (void)
   mq_unlink (name);
 }
 
-int
-main (void)
+/* Runs as a new program, whose process has registered for two queues before.  Returns 0 if no
+   signal comes, and if it can register again.  */
+static int
+after_exec (void)
 {
+  struct sigevent event = { .sigev_notify = SIGEV_SIGNAL, .sigev_signo = SIGUSR1 };
+  mqd_t queue = mq_open (name, O_RDWR), other = mq_open (other_name, O_RDWR);
+
+  return mq_send (queue, "x", 1, 0) || mq_notify (other, &event);
+}
+
+static void
+test_exec (void)
+{
+  mqd_t queue = mq_open (name, O_CREAT | O_RDWR, 0600, &size);
+  mqd_t other = mq_open (other_name, O_CREAT | O_RDWR, 0600, &size);
+  struct sigevent event
+      = { .sigev_notify = SIGEV_SIGNAL, .sigev_signo = SIGUSR1, .sigev_value.sival_int = 44 };
+  int status = -1;
+
+  if (fork () == 0)
+    _exit (mq_notify (queue, &event) || mq_notify (other, &event)
+           || execl ("/tests/posix-queues", "posix-queues", "executed", NULL));
+  wait (&status);
+  check (status == 0, "exec-ends-a-registration", "status %#x", status);
+  mq_notify (other, &event);
+  execl ("/tmp", "folder", NULL);
+  mq_send (other, "x", 1, 0);
+  check (told == 44, "... unless-it-fails", "value %d", told);
+  mq_close (queue);
+  mq_close (other);
+  mq_unlink (name);
+  mq_unlink (other_name);
+}
+
+int
+main (int argc, char **argv)
+{
+  if (argc > 1)
+    return after_exec ();
   setvbuf (stdout, NULL, _IOLBF, 0);
   test_names ();
   test_order ();
@@ -266,5 +303,6 @@ main (void)
   test_notices ();
   test_notice_beside_a_receiver ();
   test_threads ();
+  test_exec ();
   return check_result ("posix-queues");
 }
