@@ -29,6 +29,7 @@ static struct
      arrays that is touched costs a page fault, after each fork and each exec.  */
   int fds_end, open_ports_end;
   unsigned serial; /* of the newest open port */
+  int reserved;    /* so many free descriptors are kept for threads that have called fd_reserve */
   struct descriptor fds[FD_MAX];
   struct open_port open_ports[FD_MAX + OPEN_PORTS_SPARE];
 } table;
@@ -76,6 +77,7 @@ fd_get (int fd)
 void
 fd_after_fork (void)
 {
+  table.reserved = posix_self ()->has_reserved_fd;
   /* The calls of other threads held references, too.  These threads do not exist here.  */
   for (int i = 0; i < table.open_ports_end; i++)
     table.open_ports[i].references *= -1; /* negative: no descriptor has been found yet */
@@ -206,24 +208,57 @@ new_open_port (mach_port_t port)
   return NULL;
 }
 
+/* Tells whether more descriptors are free than reserved.  */
+static bool
+has_room (void)
+{
+  int found = 0;
+
+  for (int fd = 0; fd < limits_descriptors () && found <= table.reserved; fd++)
+    found += !table.fds[fd].open_port;
+  return found > table.reserved;
+}
+
 static int
 lowest_free (int from)
 {
+  if (table.reserved && !has_room ())
+    return -1;
   for (int fd = from; fd < limits_descriptors (); fd++)
     if (!table.fds[fd].open_port)
       return fd;
   return -1;
 }
 
-bool
-fd_table_is_full (void)
+/* The caller holds the table's lock.  A thread has one reservation at most, so signal handlers that
+   jump out of open cannot use up the table.  */
+static void
+set_reserved (bool reserves)
 {
-  bool is_full;
+  struct posix_thread *self = posix_self ();
 
+  table.reserved += reserves - self->has_reserved_fd;
+  self->has_reserved_fd = reserves;
+}
+
+bool
+fd_reserve (void)
+{
   posix_lock (&table.lock);
-  is_full = lowest_free (0) < 0;
+  set_reserved (false);
+  set_reserved (has_room ());
   posix_unlock (&table.lock);
-  return is_full;
+  return posix_self ()->has_reserved_fd;
+}
+
+void
+fd_end_reservation (void)
+{
+  if (!posix_self ()->has_reserved_fd)
+    return;
+  posix_lock (&table.lock);
+  set_reserved (false);
+  posix_unlock (&table.lock);
 }
 
 long
@@ -233,6 +268,7 @@ fd_install (mach_port_t port, bool close_on_exec, int lowest)
   int fd;
 
   posix_lock (&table.lock);
+  set_reserved (false);
   fd = lowest_free (lowest);
   if (fd >= 0)
     open_port = new_open_port (port);
@@ -322,6 +358,8 @@ duplicate (int fd, int new_fd, int lowest, bool close_on_exec)
       if (new_fd < 0)
         new_fd = lowest_free (lowest);
       result = new_fd < 0 ? -EMFILE : new_fd;
+      if (result >= 0 && table.reserved && !is_open (new_fd) && !has_room ())
+        result = -EMFILE; /* after Linux's EBUSY, musl would try again without a pause */
     }
   if (result >= 0)
     {
@@ -504,6 +542,7 @@ fd_table_keep (void)
 void
 fd_table_return (void)
 {
+  table.reserved = posix_self ()->has_reserved_fd;
   for (int fd = 0; fd < table.fds_end; fd++)
     {
       struct open_port *open_port = table.fds[fd].open_port;

@@ -62,8 +62,11 @@ void fd_after_fork (void);
 /* Makes OPEN_PORT stand for PORT, and takes PORT over.  Running calls may still use the old port,
    which is dropped with the last reference.  */
 void open_port_replace (struct open_port *open_port, mach_port_t port);
-/* Tells whether no descriptor is free.  A call asks before a request that it cannot take back.  */
-bool fd_table_is_full (void);
+/* Keeps a descriptor free for this thread's next fd_install, which chooses the number.  False if
+   none is free.  A call reserves before a request that it cannot take back.  */
+bool fd_reserve (void);
+/* Gives back this thread's reservation, unless fd_install has used it.  */
+void fd_end_reservation (void);
 /* Makes the lowest free descriptor from LOWEST on stand for PORT, a send right.  Takes PORT over,
    also on failure.  Returns the descriptor or -EMFILE.  */
 long fd_install (mach_port_t port, bool close_on_exec, int lowest);

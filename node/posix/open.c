@@ -43,8 +43,8 @@ open_nameless (int dirfd, const char *path, int flags, unsigned mode, mach_port_
   return error;
 }
 
-long
-sys_openat (int dirfd, const char *path, int flags, unsigned mode)
+static long
+open_reserved (int dirfd, const char *path, int flags, unsigned mode)
 {
   int hurd_flags = hurd_open_flags (flags), error;
   mach_port_t port;
@@ -52,10 +52,6 @@ sys_openat (int dirfd, const char *path, int flags, unsigned mode)
 
   if (flags & O_NOFOLLOW)
     hurd_flags |= HURD_O_NOLINK;
-  if (flags & O_CREAT && path && path[0] && path[strlen (path) - 1] == '/')
-    return -EISDIR;
-  if (fd_table_is_full ())
-    return -EMFILE;
   if ((flags & O_TMPFILE) == O_TMPFILE)
     {
       error = open_nameless (dirfd, path, flags, mode, &port);
@@ -87,6 +83,18 @@ sys_openat (int dirfd, const char *path, int flags, unsigned mode)
         }
     }
   return fd;
+}
+
+long
+sys_openat (int dirfd, const char *path, int flags, unsigned mode)
+{
+  long result;
+
+  if (flags & O_CREAT && path && path[0] && path[strlen (path) - 1] == '/')
+    return -EISDIR;
+  result = fd_reserve () ? open_reserved (dirfd, path, flags, mode) : -EMFILE;
+  fd_end_reservation ();
+  return result;
 }
 
 long

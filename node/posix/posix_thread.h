@@ -48,6 +48,7 @@ struct posix_thread
   int forsakes;              /* an interrupted request may end without its answer: forsake.h */
   int has_own_stack;         /* it is not the main thread of the program */
   int looks_in_proc;         /* it is in lookup_in_proc, see lookup.c */
+  int has_reserved_fd;       /* see fd_reserve */
 };
 
 /* Returns the calling thread's state.  Until libc has set up the thread, a temporary one is

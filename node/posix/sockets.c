@@ -328,14 +328,17 @@ sys_accept4 (int fd, struct sockaddr *name, socklen_t *size, int flags)
 {
   struct open_port *socket = fd_get (fd);
   mach_port_t connection, peer = MACH_PORT_NULL;
+  long result;
   int error;
 
   if (!socket)
     return -EBADF;
-  error = fd_table_is_full () ? HURD_EMFILE
-                              : INTERRUPTIBLE (socket_accept (socket->port, &connection, &peer));
+  error = fd_reserve () ? INTERRUPTIBLE (socket_accept (socket->port, &connection, &peer))
+                        : HURD_EMFILE;
   open_port_put (socket);
-  return error ? refused (error) : accepted (connection, peer, name, size, flags);
+  result = error ? refused (error) : accepted (connection, peer, name, size, flags);
+  fd_end_reservation ();
+  return result;
 }
 
 long

@@ -8,6 +8,7 @@
 #include <unistd.h>
 #include <mach/machine/thread_status.h>
 #include <mach/gnumach.h>
+#include "files.h"
 #include "posix.h"
 #include "process.h"
 #include "robust.h"
@@ -281,6 +282,7 @@ leave (void *stack_to_free, size_t stack_size)
   vm_offset_t address = 0;
   signal_thread_ends (posix_self ());
   robust_thread_ends (posix_self ());
+  fd_end_reservation (); /* a signal handler may have left open or accept */
   while (syscall_vm_allocate (mach_task_self (), &address, EXIT_BLOCK_SIZE, TRUE))
     sys_sched_yield (); /* a thread cannot end without this memory, so it waits for it */
 

@@ -3,12 +3,14 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <mqueue.h>
+#include <pthread.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/un.h>
 #include <sys/wait.h>
 #include <time.h>
@@ -76,6 +78,55 @@ no_descriptor (void)
   faults |= (accept (listener, NULL, NULL) != -1 || errno != EMFILE) << 2;
   close (file);
   return faults | (accept (listener, NULL, NULL) != file) << 3;
+}
+
+static const struct sockaddr_un meeting = { AF_UNIX, "/tmp/limited-meeting" };
+
+/* Waits in accept, or without a LISTENER in open.  */
+static void *
+await_partner (void *listener)
+{
+  return (void *)(long)(listener ? accept (*(int *)listener, NULL, NULL)
+                                 : open (meeting.sun_path, O_RDONLY));
+}
+
+/* Another thread waits for its partner, while this one takes all descriptors that it can get.  */
+static int
+reserved (int *listener, int client)
+{
+  enum { ASLEEP_US = 300000, LAST = DESCRIPTORS - 2 };
+  pthread_t thread;
+  void *result;
+  int status = -1;
+
+  pthread_create (&thread, NULL, await_partner, listener);
+  usleep (ASLEEP_US);
+  int faults = descriptors () != 0;
+  faults |= (dup2 (1, LAST) != -1 || errno != EMFILE) << 1;
+  if (fork () == 0) /* the child has no thread that waits */
+    _exit (listener ? dup (1) < 0 || connect (client, (struct sockaddr *)&meeting, sizeof meeting)
+                    : close (0) || dup (1) < 0 || open (meeting.sun_path, O_WRONLY) < 0);
+  wait (&status);
+  if (status == 0)
+    pthread_join (thread, &result);
+  unlink (meeting.sun_path);
+  return faults | (status != 0 || (long)result != LAST) << 2;
+}
+
+static int
+open_reserves (void)
+{
+  return mkfifo (meeting.sun_path, 0600) ? 8 : reserved (NULL, -1);
+}
+
+static int
+accept_reserves (void)
+{
+  int listener = socket (AF_UNIX, SOCK_STREAM, 0);
+
+  if (bind (listener, (struct sockaddr *)&meeting, sizeof meeting) || listen (listener, 1))
+    return 8;
+  return reserved (&listener, socket (AF_UNIX, SOCK_STREAM, 0));
 }
 
 static int
@@ -235,6 +286,8 @@ main (int argc, char **argv)
            || stack.rlim_cur != 1 << 20 || stack.rlim_max != 2 << 20;
   in_child ("descriptors", descriptors);
   in_child ("no-descriptor-is-free", no_descriptor);
+  in_child ("open-reserves-a-descriptor", open_reserves);
+  in_child ("accept-reserves-a-descriptor", accept_reserves);
   in_child ("file-size", file_size);
   in_child ("memory", memory);
   in_child ("processes", processes);
