@@ -343,8 +343,17 @@ posix_service_thread (void (*function) (void *), void *argument, size_t stack_si
   error = posix_thread_setup (thread, (void *)function, descriptor, descriptor, (long)argument, 0);
   if (!error)
     error = thread_resume (thread);
+  if (error)
+    {
+      thread_terminate (thread);
+      drop_port (thread);
+      mach_port_mod_refs (mach_task_self (), posix_of (descriptor)->reply_port,
+                          MACH_PORT_RIGHT_RECEIVE, -1);
+      syscall_vm_deallocate (mach_task_self (), address, size);
+      return error;
+    }
   *out = thread;
-  return error;
+  return KERN_SUCCESS;
 }
 
 void

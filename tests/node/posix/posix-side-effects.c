@@ -10,6 +10,7 @@
 #include <sys/timerfd.h>
 #include <time.h>
 #include "check.h"
+#include "names.h"
 #include "silent.h"
 
 static void
@@ -120,6 +121,35 @@ test_stack_in_frame (void)
   check (*lowest == 1, "a thread's lower stack limit keeps the main thread's frames", "changed");
 }
 
+static bool refuses_threads;
+
+typeof (thread_resume) __real_thread_resume, __wrap_thread_resume;
+kern_return_t posix_service_thread (void (*function) (void *), void *argument, size_t stack_size,
+                                    mach_port_t *thread);
+
+kern_return_t
+__wrap_thread_resume (mach_port_t thread)
+{
+  return refuses_threads ? KERN_FAILURE : __real_thread_resume (thread);
+}
+
+static void
+test_unstarted_thread (void)
+{
+  unsigned names = count_names (), threads = count_threads ();
+  unsigned long bytes = virtual_size ();
+  mach_port_t thread = MACH_PORT_NULL;
+
+  refuses_threads = true;
+  kern_return_t error = posix_service_thread (NULL, NULL, 1 << 20, &thread);
+  refuses_threads = false;
+  check (error && thread == MACH_PORT_NULL && count_names () == names && count_threads () == threads
+             && virtual_size () == bytes,
+         "a service thread that cannot start leaves nothing",
+         "%d names, %d threads, %ld bytes more", count_names () - names, count_threads () - threads,
+         virtual_size () - bytes);
+}
+
 /* Returns 0 if exec refuses a pipe and a terminal, and leaves their input.  */
 static int
 execute_streams (void)
@@ -156,6 +186,7 @@ main (int argc, char **argv)
 {
   if (argc > 1)
     return execute_streams ();
+  test_unstarted_thread ();
   test_close_of_path ();
   test_last_position ();
   test_dead_owners ();
