@@ -37,7 +37,7 @@ enum {
   QUESTIONS_MAX = 64, /* that one node has not answered; then it counts as down */
   REPLY_BYTES = 8192,
   LOOK_MS = 1000,      /* for processes that run on other nodes */
-  PATIENCE_SECONDS = 2 /* for the answers of all nodes to a signal */
+  PATIENCE_SECONDS = 2 /* for the home node's answer to a signal */
 };
 
 /* --- threads ---------------------------------------------------------------------- */
@@ -194,213 +194,141 @@ S_node_signal (mach_port_t door, int pid, int signal, int code, int sender, vm_o
 
 /* --- a signal for a process of any home ---------------------------------------------------
 
-   All nodes are asked, and each signals only its own processes.  So no table has to say which node
-   has which number, and no node can direct a signal to another one's processes.  */
+   The home node with number K is /n/nodeK, and only that node is asked.  So no other node can claim
+   a process, and no other node's silence changes the answer.  */
 
-struct broadcast
-{
-  pthread_mutex_t lock;
-  pthread_cond_t answered;
-  struct signal_request request;
-  unsigned missing;
-  bool abandoned; /* the last thread frees it */
-  int result;     /* of the node that knows most about the process */
-};
-
+/* A thread of its own asks the node, and stays if the node is silent.  */
 struct question
 {
   struct question *next;
-  struct broadcast *broadcast;
+  struct signal_request request;
   char node[NODE_NAME_BYTES];
+  pthread_cond_t answer;
+  int result;
+  bool answered;
+  bool abandoned; /* the asking thread frees it */
 };
 
-/* A broadcast ends with the answer of the process's home.  Its threads for silent nodes stay.  */
+/* The lock protects the list of unanswered questions, and their results.  */
 static struct question *questions;
 static pthread_mutex_t questions_lock = PTHREAD_MUTEX_INITIALIZER;
 
-/* Lists QUESTION as unanswered.  False: its node has too many already.  */
 static bool
-add_question (struct question *question)
+is_listed (const char *node)
 {
-  unsigned count = 0;
+  DIR *directory = opendir (NODES); /* a lookup would wait for the node */
+  const struct dirent *entry;
+  bool found = false;
 
-  pthread_mutex_lock (&questions_lock);
-  for (const struct question *other = questions; other != NULL; other = other->next)
-    count += strcmp (other->node, question->node) == 0;
-  if (count < QUESTIONS_MAX)
-    {
-      question->next = questions;
-      questions = question;
-    }
-  pthread_mutex_unlock (&questions_lock);
-  return count < QUESTIONS_MAX;
-}
-
-static void
-remove_question (const struct question *question)
-{
-  struct question **link = &questions;
-
-  pthread_mutex_lock (&questions_lock);
-  while (*link != question)
-    link = &(*link)->next;
-  *link = question->next;
-  pthread_mutex_unlock (&questions_lock);
+  if (directory == NULL)
+    return errno != ENOENT;
+  while (!found && (entry = readdir (directory)) != NULL)
+    found = strcmp (entry->d_name, node) == 0;
+  closedir (directory);
+  return found;
 }
 
 static int
 ask (const struct question *question)
 {
   char path[sizeof NODES "//servers/spread" + NODE_NAME_BYTES];
-  const struct signal_request *request = &question->broadcast->request;
+  const struct signal_request *request = &question->request;
   mach_port_t other;
   int result;
 
   snprintf (path, sizeof path, NODES "/%s/servers/spread", question->node);
   other = file_name_lookup (path, 0, 0);
-  if (other == MACH_PORT_NULL)
-    return HURD_EHOSTDOWN;
-  result = other == server.door ? HURD_EXDEV
-                                : node_signal (other, request->pid, request->signal, request->code,
-                                               request->sender, request->value);
+  if (other == MACH_PORT_NULL) /* a node that hides its server is not down */
+    return errno == EACCES || errno == EPERM || errno == ENOENT ? HURD_EPERM : HURD_EHOSTDOWN;
+  result = node_signal (other, request->pid, request->signal, request->code, request->sender,
+                        request->value);
   drop_right (other);
-  return result;
+  return result == HURD_EXDEV ? HURD_ESRCH : result;
 }
 
 static void
-free_broadcast (struct broadcast *broadcast)
+free_question (struct question *question)
 {
-  pthread_cond_destroy (&broadcast->answered);
-  pthread_mutex_destroy (&broadcast->lock);
-  free (broadcast);
-}
-
-/* The node with the highest rank knows most about the process.  */
-static int
-rank (int result)
-{
-  switch (result)
-    {
-    case 0:
-      return 4;
-    case HURD_ESRCH: /* only the home node says so */
-    case HURD_EAGAIN:
-      return 3;
-    case HURD_EPERM:
-      return 1;
-    case HURD_EXDEV:
-      return 0;
-    default: /* it may be the home node */
-      return 2;
-    }
+  pthread_cond_destroy (&question->answer);
+  free (question);
 }
 
 static void *
 ask_node (void *argument)
 {
-  struct question *question = argument;
-  struct broadcast *broadcast = question->broadcast;
+  struct question *question = argument, **link = &questions;
   int result;
-  bool last;
 
   posix_limit_requests (SILENCE_MS);
   result = ask (question);
-  remove_question (question);
-  free (question);
-  pthread_mutex_lock (&broadcast->lock);
-  if (rank (result) > rank (broadcast->result))
-    broadcast->result = result;
-  last = --broadcast->missing == 0 && broadcast->abandoned;
-  pthread_cond_signal (&broadcast->answered);
-  pthread_mutex_unlock (&broadcast->lock);
-  if (last)
-    free_broadcast (broadcast);
+  pthread_mutex_lock (&questions_lock);
+  while (*link != question)
+    link = &(*link)->next;
+  *link = question->next;
+  question->result = result;
+  question->answered = true;
+  pthread_cond_signal (&question->answer);
+  if (question->abandoned)
+    free_question (question);
+  pthread_mutex_unlock (&questions_lock);
   return NULL;
 }
 
+/* The caller holds the lock.  False: the node has too many questions, or there is no thread.  */
 static bool
 start_question (struct question *question)
 {
+  unsigned count = 0;
   pthread_t thread;
 
-  if (!add_question (question))
+  for (const struct question *other = questions; other != NULL; other = other->next)
+    count += strcmp (other->node, question->node) == 0;
+  if (count >= QUESTIONS_MAX || pthread_create (&thread, NULL, ask_node, question) != 0)
     return false;
-  if (pthread_create (&thread, NULL, ask_node, question) != 0)
-    {
-      remove_question (question);
-      return false;
-    }
   pthread_detach (thread);
+  question->next = questions;
+  questions = question;
   return true;
 }
 
-/* A node that cannot be asked counts as down: it may be the home of the process.  */
-static void
-start_to_ask (struct broadcast *broadcast, const char *node)
+static int
+signal_at (const char *node, const struct signal_request *request)
 {
-  struct question *question = strlen (node) < NODE_NAME_BYTES ? malloc (sizeof *question) : NULL;
+  struct question *question = malloc (sizeof *question);
+  struct timespec until = time_in_ms (PATIENCE_SECONDS * 1000);
+  bool started;
+  int result;
 
-  if (question != NULL)
-    {
-      question->broadcast = broadcast;
-      strcpy (question->node, node);
-    }
-  if (question != NULL && start_question (question))
-    broadcast->missing++;
-  else
-    {
-      free (question);
-      broadcast->result = HURD_EHOSTDOWN;
-    }
-}
-
-static void
-ask_all (struct broadcast *broadcast)
-{
-  DIR *directory = opendir (NODES);
-  const struct dirent *entry;
-
-  while (directory != NULL && (entry = readdir (directory)) != NULL)
-    if (entry->d_name[0] != '.')
-      start_to_ask (broadcast, entry->d_name);
-  if (directory != NULL)
-    closedir (directory);
+  if (question == NULL)
+    return HURD_ENOMEM;
+  *question = (struct question){ .request = *request, .result = HURD_EHOSTDOWN };
+  strcpy (question->node, node);
+  timed_condition_init (&question->answer);
+  pthread_mutex_lock (&questions_lock);
+  started = start_question (question);
+  while (started && !question->answered
+         && pthread_cond_timedwait (&question->answer, &questions_lock, &until) == 0)
+    continue;
+  result = question->result;
+  question->abandoned = started && !question->answered;
+  if (!question->abandoned)
+    free_question (question);
+  pthread_mutex_unlock (&questions_lock);
+  return result;
 }
 
 kern_return_t
 S_spread_signal (mach_port_t door, int pid, int signal, int code, int sender, vm_offset_t value)
 {
   struct signal_request request = { pid, signal, code, sender, value };
-  struct broadcast *broadcast;
-  struct timespec until;
+  char home[NODE_NAME_BYTES];
   int result;
-  bool last;
 
   if (door != server.door)
     return HURD_EPERM;
   result = signal_here (&request);
   if (result != HURD_EXDEV)
     return result;
-  broadcast = calloc (1, sizeof *broadcast);
-  if (broadcast == NULL)
-    return HURD_ENOMEM;
-  pthread_mutex_init (&broadcast->lock, NULL);
-  timed_condition_init (&broadcast->answered);
-  broadcast->request = request;
-  broadcast->result = HURD_EXDEV;
-  until = time_in_ms (PATIENCE_SECONDS * 1000);
-  pthread_mutex_lock (&broadcast->lock);
-  ask_all (broadcast);
-  while (broadcast->missing > 0 && rank (broadcast->result) < rank (HURD_ESRCH)
-         && pthread_cond_timedwait (&broadcast->answered, &broadcast->lock, &until) == 0)
-    continue;
-  result = broadcast->result;
-  if (broadcast->missing > 0 && rank (result) < rank (HURD_ESRCH))
-    result = HURD_EHOSTDOWN;
-  broadcast->abandoned = true;
-  last = broadcast->missing == 0;
-  pthread_mutex_unlock (&broadcast->lock);
-  if (last)
-    free_broadcast (broadcast);
-  return result == HURD_EXDEV ? HURD_ESRCH : result;
+  snprintf (home, sizeof home, "node%d", abs (pid / HURD_PIDS_OF_NODE));
+  return is_listed (home) ? signal_at (home, &request) : HURD_ESRCH;
 }

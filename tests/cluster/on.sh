@@ -77,6 +77,8 @@ equal "ps shows the processes of all nodes" 'node2 sleep 201 node2 sleep 202 nod
 equal "nodes -w shows them, again and again" 2 "$(on 1 'nodes -w | grep -m 2 "^node2  *up .* sleep.2" | wc -l')"
 equal "ps shows one process, and fails if there is none" "COMMAND 202 1" \
 	"$(on 1 "ps -p $(pid 202); ps 299999 >/dev/null; echo \$?" | awk '{ print $NF }' | xargs)"
+equal "only the home node answers for a pid" 1 \
+	"$(on 1 "mv /n/node2 /n/node9 && { kill -0 $(pid 201) 2>/dev/null; echo \$?; mv /n/node9 /n/node2; }")"
 equal "kill reaches a process of another home" '0 1' "$(on 1 "kill -0 $(pid 201) && kill $(pid 201); echo \$?; sleep 1; kill -0 $(pid 201) 2>/dev/null; echo \$?" | xargs)"
 passes "... also from a third node" on 1 "on node3 kill $(pid 202)"
 receiver=$(on 2 '/tests/cluster/sigqueue >/tmp/queued & until [ -s /tmp/queued ]; do sleep 0.1; done; cat /tmp/queued')
@@ -104,6 +106,7 @@ start=$(now_ms)
 contains "ps has a line for a node that does not answer" '^ .*- node2 .*does not answer' "$(on 1 ps)"
 at_most "... and does not wait long" 5 $(($(now_ms) - start))
 contains "so has kill" 'Host is down' "$(on 1 'kill 200002 2>&1')"
+contains "... but a node that refuses signals does not count as down" 'not permitted' "$(on 1 'kill 300002 2>&1')"
 lost() { on 1 'cat /tmp/lost' >"$scratch/lost" 2>/dev/null; }
 passes "the parent learns that the node is lost" within $((peer_timeout_s + slack_s)) lost
 equal "... and not that the program was killed" 158 "$(cat "$scratch/lost")"
