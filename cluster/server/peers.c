@@ -9,7 +9,12 @@
        READY                  ------>   to port b
 
    So each server knows that messages on the port which it made for the other one come from there:
-   only that node has the port. A node that claims another's port as its own gets no READY.  */
+   only that node has the port. A node that claims another's port as its own gets no READY.
+
+   Any user of any node can send GREET to the port for visitors, and so does a server that is not
+   root here.  Therefore each GREET brings a secret, and goes only to the server below /n.  A
+   visitor's GREET counts only if it repeats the receiver's secret.  Otherwise the receiver greets
+   that node's server, and repeats the visitor's secret.  */
 #define _GNU_SOURCE
 #include "server.h"
 
@@ -22,6 +27,7 @@
 #include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/random.h>
 #include <unistd.h>
 
 #define NETMSG "/servers/netmsg"
@@ -29,6 +35,11 @@
 /* TAKE is a PLACE that netmsg may delay, so that it travels with the request to execute.  */
 enum { NOTE_GREET = 481000, NOTE_WELCOME, NOTE_READY, NOTE_PLACE, NOTE_TAKE };
 enum { SEND_LIMIT_MS = 20 }; /* a server that takes no messages for so long is as good as dead */
+
+struct secret
+{
+  uint8_t bytes[7];
+};
 
 struct note
 {
@@ -39,9 +50,14 @@ struct note
   union
   {
     uint8_t bytes[PLACE_MESSAGE_BYTES]; /* PLACE */
-    uint32_t slots;                     /* others: that the receiver may use on the sender's node */
+    struct introduction
+    {
+      uint16_t slots;             /* that the receiver may use on the sender's node */
+      struct secret secret, echo; /* only GREET: the sender's secret, and the receiver's */
+    } introduction;
   } data;
 };
+_Static_assert (sizeof (struct introduction) <= PLACE_MESSAGE_BYTES, "a note has too little room");
 
 struct channel
 {
@@ -53,7 +69,9 @@ struct peer
 {
   char name[NODE_NAME_BYTES];  /* as authorized_peers has it */
   char mount[NODE_NAME_BYTES]; /* below /n; empty: not found yet */
-  mach_port_t root, exec;
+  mach_port_t root, exec, door;
+  struct secret secret;   /* ours; only its server learns it */
+  struct secret echo;     /* from the last greeting in its name */
   struct channel greeted; /* with `out` null: it has not answered yet */
   struct channel claimed; /* it has greeted us, and READY has not come */
   struct channel channel; /* `out` null: the peer is down */
@@ -118,9 +136,14 @@ introduce (const struct peer *peer, mach_port_t to, int id, mach_port_t port,
            mach_msg_type_name_t disposition)
 {
   struct note note = {
-    .data.slots = server.slots < peer->allowed ? server.slots : peer->allowed,
+    .data.introduction.slots = server.slots < peer->allowed ? server.slots : peer->allowed,
   };
 
+  if (id == NOTE_GREET)
+    {
+      note.data.introduction.secret = peer->secret;
+      note.data.introduction.echo = peer->echo;
+    }
   return send (to, id, port, disposition, &note);
 }
 
@@ -190,7 +213,11 @@ peer_of_port (mach_port_t port)
   if (peer == peers + PEERS_MAX)
     return NULL;
   if (peer == peers + peer_count)
-    strcpy (peers[peer_count++].name, name);
+    {
+      if (getrandom (&peer->secret, sizeof peer->secret, 0) != sizeof peer->secret)
+        return NULL;
+      strcpy (peers[peer_count++].name, name);
+    }
   peer->allowed = allowed < SLOTS_MAX ? allowed : SLOTS_MAX;
   return peer;
 }
@@ -203,18 +230,24 @@ waits_for_welcome (const struct peer *peer)
   return peer->greeted.in != MACH_PORT_NULL && now_us () < peer->greeted_at + GREETING_US;
 }
 
+/* A greeting that is repeated has the same port, so it cannot spoil the first one.  */
 static void
-greet (struct peer *peer, mach_port_t door)
+greet (struct peer *peer)
 {
-  if (peer->channel.out != MACH_PORT_NULL || waits_for_welcome (peer))
+  if (peer->channel.out != MACH_PORT_NULL)
     return;
+  if (waits_for_welcome (peer))
+    {
+      introduce (peer, peer->door, NOTE_GREET, peer->greeted.in, MACH_MSG_TYPE_MAKE_SEND);
+      return;
+    }
   peer->greeted_at = now_us ();
   if (peer->claimed.in != MACH_PORT_NULL && now_us () < peer->claimed_at + GREETING_US)
     return; /* it has greeted us, and READY is under way */
   close_channel (&peer->claimed);
   close_channel (&peer->greeted);
   peer->greeted.in = make_port ();
-  introduce (peer, door, NOTE_GREET, peer->greeted.in, MACH_MSG_TYPE_MAKE_SEND);
+  introduce (peer, peer->door, NOTE_GREET, peer->greeted.in, MACH_MSG_TYPE_MAKE_SEND);
 }
 
 /* Takes over the rights, which may be null.  */
@@ -234,10 +267,12 @@ found (struct node *node, mach_port_t root, mach_port_t exec, mach_port_t door)
       strcpy (peer->mount, node->name);
       drop_right (peer->root);
       drop_right (peer->exec);
+      drop_right (peer->door);
       peer->root = root;
       peer->exec = exec;
-      root = exec = MACH_PORT_NULL;
-      greet (peer, door);
+      peer->door = door;
+      root = exec = door = MACH_PORT_NULL;
+      greet (peer);
     }
   drop_right (root);
   drop_right (exec);
@@ -343,17 +378,34 @@ is_sound (const struct note *note)
          && note->data_type.msgt_number == PLACE_MESSAGE_BYTES;
 }
 
-/* A node greets us at the door. Returns whether the right OUT is used.  */
 static bool
-greeted_by (mach_port_t out)
+is_from_server (const struct note *note, const struct peer *peer)
 {
+  return note->head.msgh_local_port == server.door
+         || memcmp (&note->data.introduction.echo, &peer->secret, sizeof peer->secret) == 0;
+}
+
+/* Takes a GREET. Returns whether its right is used.  */
+static bool
+greeted_by (const struct note *note)
+{
+  mach_port_t out = note->port.name;
   struct peer *peer = peer_of_port (out);
 
-  /* If both greet at the same time, the greeting of the node with the lower name counts.  Any user
-     of that node can greet, and must not replace the channel of its server.  */
-  if (peer == NULL || (peer->by_door && is_alive (peer->channel.out))
-      || (waits_for_welcome (peer) && strcmp (server.name, peer->name) < 0))
+  if (peer == NULL || (peer->by_door && is_alive (peer->channel.out)) || out == peer->claimed.out
+      || out == peer->channel.out)
     return false;
+  peer->echo = note->data.introduction.secret;
+  /* If both greet at the same time, the greeting of the node with the lower name counts.  */
+  if (!is_from_server (note, peer)
+      || (waits_for_welcome (peer) && strcmp (server.name, peer->name) < 0))
+    {
+      if (is_alive (peer->door))
+        greet (peer);
+      else
+        peers_connect ();
+      return false;
+    }
   close_channel (&peer->claimed);
   peer->claimed = (struct channel){ make_port (), out };
   peer->claimed_at = now_us ();
@@ -381,19 +433,19 @@ take (struct note *note)
   if (note->head.msgh_id <= NOTE_WELCOME && !MACH_PORT_VALID (note->port.name))
     return false; /* GREET and WELCOME must carry the port for the answer */
   if (port == server.door || port == server.visitors)
-    return note->head.msgh_id == NOTE_GREET && greeted_by (note->port.name);
+    return note->head.msgh_id == NOTE_GREET && greeted_by (note);
   for (struct peer *peer = peers; peer < peers + peer_count; peer++)
     if (port == peer->greeted.in && note->head.msgh_id == NOTE_WELCOME)
       {
         peer->greeted.out = note->port.name;
         introduce (peer, note->port.name, NOTE_READY, MACH_PORT_NULL, MACH_MSG_TYPE_COPY_SEND);
-        peer_up (peer, &peer->greeted, note->data.slots);
+        peer_up (peer, &peer->greeted, note->data.introduction.slots);
         peer->by_door = true;
         return true;
       }
     else if (port == peer->claimed.in && note->head.msgh_id == NOTE_READY)
       {
-        peer_up (peer, &peer->claimed, note->data.slots);
+        peer_up (peer, &peer->claimed, note->data.introduction.slots);
         peer->by_door = false;
       }
     else if (port == peer->channel.in && note->head.msgh_id >= NOTE_PLACE)

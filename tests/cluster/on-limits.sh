@@ -78,4 +78,7 @@ on 2 "kill -CONT $exec_server" && on 1 wait
 within 10 runs 0
 on 1 "$await; on node2 'echo >first; exec sleep 100' >/dev/null 2>&1 & await first"
 contains "run=1 refuses a second program" '^on: node2: as many .* as it permits' "$(on 1 'on node2 true 2>&1')"
+on 1 "sed -i 's/ user=root/ user=1000/' /etc/netmsg/authorized_peers; netmsg stop; netmsg -s /" >/dev/null ||
+	bail_out "node 2 is a user on node 1"
+passes "nodes that are not root on each other share their slots" within 10 prints 1 'spread -n' 3
 finish

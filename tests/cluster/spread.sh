@@ -11,6 +11,10 @@ six() { # K: starts six programs that run at the same time, and names the nodes 
 }
 idle() { [ "$(on 1 "nodes | awk '\$2 == \"up\" { print \$3 }' | xargs")" = "$1" ]; }
 
+equal "a user who greets in the name of node 2 does not keep it away" 'ignored 6' \
+	"$(on 1 'greet="/tests/cluster/false-greeting /servers/spread /n/node2"; $greet
+		(while $greet; do :; done >/dev/null & spread -n; kill $!)' | xargs)"
+equal "a user cannot take the place of the node's server" ignored "$(on 1 '/tests/cluster/false-greeting /n/node2/servers/spread')"
 equal "three nodes have six slots" 6 "$(on 1 'spread -n')"
 contains "programs run on several nodes" '^node. node.' "$(six 1)"
 passes "the slots are free again" within 5 idle '0/2 0/2 0/2'
