@@ -56,6 +56,17 @@ is_suspended (mach_port_t task)
                     : error == MACH_SEND_TIMED_OUT || error == MACH_RCV_TIMED_OUT;
 }
 
+/* Handles a signal that TASK of process PID has not answered.  TASK's node may be dead, and under
+   `spread -r' the signal must outlast it.  */
+static int
+report_silence (int pid, mach_port_t task, int signal)
+{
+  if (signal < SIGNAL_STANDARD_END
+      && proc_unanswered_signal (posix_process.proc, pid, task, signal) == HURD_EAGAIN)
+    return MIG_SERVER_DIED;
+  return 0;
+}
+
 /* Sends INFO's signal to TASK.  PROOF is a right that shows that the process must take it (see
    is_permitted in signal_thread.c).  A message that waits in the port's queue of a suspended
    process counts as success: the process takes it later.  A process that only is slow may still
@@ -98,7 +109,7 @@ post_to_message_port (int pid, mach_port_t task, mach_port_t proof, const siginf
   else if (result == MACH_RCV_TIMED_OUT)
     {
       mig_dealloc_reply_port (reply);
-      result = 0;
+      result = report_silence (pid, task, info->si_signo);
     }
   else if (result == MACH_MSG_SUCCESS)
     {
@@ -196,6 +207,9 @@ send_signal (int pid, const siginfo_t *info, mach_port_t ctty)
     }
   drop_port (task);
   drop_port (before);
+  /* The process server still waits to learn whether the task's node is lost.  */
+  if (waits > EXEC_WAITS_MAX && info->si_signo && can_be_kept (info))
+    return leave_to_server (pid, info, HURD_EAGAIN);
   /* The process has died meanwhile, which counts as success.  */
   return is_answer_of_the_dead (error) ? 0 : error;
 }

@@ -14,6 +14,7 @@
 #include "signals.h"
 #include "spread.h"
 #include <hurd/process_identity.h>
+#include <signal_message.h>
 
 static long positions[FD_MAX];
 
@@ -29,14 +30,36 @@ repeat_prepare (void)
   return true;
 }
 
+/* The next program begins without this task's handlers.  So a signal that the lost program has
+   missed ends the process, unless it is ignored or blocked, or harmless by default.  */
+static void
+take_missed_signal (int signal)
+{
+  unsigned long bit = SIGNAL_BIT (signal);
+
+  if (bit & (SIGNALS_IGNORED | SIGNALS_STOPPING) || bit & signals_ignored ())
+    return;
+  if (!(bit & posix_self ()->blocked_signals))
+    {
+      signal_thread_announce (); /* until then, the process server refuses the exit status */
+      signal_die (signal);
+    }
+  signal_raise_self (signal);
+}
+
 /* Waits until the process server has given the process back to this task.  Ends the task if the
    process has ended.  */
 static void
 await_return (void)
 {
-  if (proc_await_return (posix_process.proc))
+  int missed = 0;
+
+  if (proc_await_return (posix_process.proc, &missed))
     for (;;)
       task_terminate (mach_task_self ());
+  for (int signal = 1; signal < SIGNAL_STANDARD_END; signal++)
+    if (missed & 1u << signal)
+      take_missed_signal (signal);
 }
 
 /* The exec may have succeeded although its answer was lost with the node.  So wait until this task

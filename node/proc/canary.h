@@ -14,7 +14,8 @@ enum canary {
   CANARY_STALE,      /* the old task changes the process of the new one */
   CANARY_TWICE,      /* a parent hears of one end twice */
   CANARY_RIGHT,      /* each exec leaves a right behind */
-  CANARY_UNBORN      /* a child that has not begun outlives its killed parent */
+  CANARY_UNBORN,     /* a child that has not begun outlives its killed parent */
+  CANARY_MISSED      /* a signal is lost with the job's node */
 };
 #define CANARY(which) (PROC_CANARY == CANARY_##which)
 

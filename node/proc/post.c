@@ -64,6 +64,7 @@ post_unsent (struct process *process)
           proc_server.signals_wait = true;
           return;
         }
+      spare_note_signal (process, signal);
       process->unsent_signals &= ~(1u << signal);
       process->refused_signals &= ~(1u << signal);
     }

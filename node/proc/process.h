@@ -79,6 +79,7 @@ struct process
   mach_port_t spare; /* send right to the kept task, or null */
   mach_port_t spare_reply;
   mach_msg_type_name_t spare_reply_type;
+  unsigned missed_signals; /* bit N: nobody knows whether the other machine has taken signal N */
   unsigned lock_owner_count;
   struct lock_owner
   {
@@ -162,8 +163,19 @@ bool machine_answer (const mach_msg_header_t *request);
 bool machine_give_up (void);
 
 /* ---- spare.c.  A task that is kept in case the machine of the next one is lost. */
+/* The reply to proc_await_return.  */
+struct spare_reply
+{
+  mach_msg_header_t head;
+  mach_msg_type_t error_type;
+  kern_return_t error;
+  mach_msg_type_t signals_type;
+  int signals;
+};
 /* Called after an exec: takes over the right to OLD_TASK if it has to be kept.  */
 bool spare_keep (struct process *process, mach_port_t old_task);
+/* Notes that SIGNAL was sent to PROCESS, and that no answer says that it has arrived.  */
+void spare_note_signal (struct process *process, int signal);
 /* The machine of PROCESS is lost. Gives the process back to its spare task. False: there is
    none.  */
 bool spare_return (struct process *process);

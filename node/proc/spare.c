@@ -30,22 +30,59 @@ spare_keep (struct process *process, mach_port_t old_task)
   return keep;
 }
 
+void
+spare_note_signal (struct process *process, int signal)
+{
+  if (process->spare != MACH_PORT_NULL && !CANARY (MISSED))
+    process->missed_signals |= 1u << signal;
+}
+
+kern_return_t
+S_proc_unanswered_signal (mach_port_t port, pid_t pid, mach_port_t task, int signal)
+{
+  struct process *self = process_of_port (port),
+                 *process = self ? process_of_pid (self, pid) : NULL;
+
+  if (!process)
+    return HURD_ESRCH;
+  if (signal <= 0 || signal >= SIGNAL_STANDARD_END)
+    return HURD_EINVAL;
+  if (!MACH_PORT_VALID (task) || task != process->task)
+    return HURD_EAGAIN;
+  spare_note_signal (process, signal);
+  mach_port_deallocate (mach_task_self (), task);
+  return 0;
+}
+
+static int
+take_missed_signals (struct process *process)
+{
+  unsigned signals = process->missed_signals;
+
+  process->missed_signals = 0;
+  return (int)signals;
+}
+
 static void
 answer (struct process *process)
 {
-  mig_reply_header_t reply = {
-    .Head = { .msgh_bits = MACH_MSGH_BITS (process->spare_reply_type, 0),
+  const mach_msg_type_t integer = {
+    .msgt_name = MACH_MSG_TYPE_INTEGER_32, .msgt_size = 32, .msgt_number = 1, .msgt_inline = TRUE
+  };
+  struct spare_reply reply = {
+    .head = { .msgh_bits = MACH_MSGH_BITS (process->spare_reply_type, 0),
               .msgh_size = sizeof reply,
               .msgh_remote_port = process->spare_reply,
               .msgh_id = REPLY_ID },
-    .RetCodeType = { .msgt_name = MACH_MSG_TYPE_INTEGER_32,
-                     .msgt_size = 32,
-                     .msgt_number = 1,
-                     .msgt_inline = TRUE },
+    .error_type = integer,
+    .signals_type = integer,
   };
 
+  if (process->spare_reply == MACH_PORT_NULL)
+    return;
+  reply.signals = take_missed_signals (process);
   if (MACH_PORT_VALID (process->spare_reply)
-      && mach_msg (&reply.Head, MACH_SEND_MSG | MACH_SEND_TIMEOUT, sizeof reply, 0, MACH_PORT_NULL,
+      && mach_msg (&reply.head, MACH_SEND_MSG | MACH_SEND_TIMEOUT, sizeof reply, 0, MACH_PORT_NULL,
                    0, MACH_PORT_NULL)
              != MACH_MSG_SUCCESS)
     mach_port_deallocate (mach_task_self (), process->spare_reply);
@@ -53,14 +90,18 @@ answer (struct process *process)
 }
 
 kern_return_t
-S_proc_await_return (mach_port_t port, mach_port_t reply, mach_msg_type_name_t reply_type)
+S_proc_await_return (mach_port_t port, mach_port_t reply, mach_msg_type_name_t reply_type,
+                     int *signals)
 {
   struct process *process = process_of_port (port);
 
   if (!process || process->life == LIFE_ZOMBIE || process->spare_reply != MACH_PORT_NULL)
     return HURD_EOPNOTSUPP;
   if (process->spare == MACH_PORT_NULL)
-    return 0; /* it has returned already */
+    { /* it has returned already */
+      *signals = take_missed_signals (process);
+      return 0;
+    }
   process->spare_reply = reply;
   process->spare_reply_type = reply_type;
   return MIG_NO_REPLY;

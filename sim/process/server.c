@@ -122,7 +122,7 @@ mach_msg (mach_msg_header_t *message, mach_msg_option_t option, mach_msg_size_t 
   switch (message->msgh_id)
     {
     case RETURNED_ID:
-      return send_answer (to, 0, 0, 0, MACH_PORT_NULL, 0);
+      return send_answer (to, 0, ((struct spare_reply *)message)->signals, 0, MACH_PORT_NULL, 0);
     case QUESTION_ID:
       return (mach_msg_return_t)mk_send (machine_task (), &question);
     case TASK_TERMINATE_ID:
@@ -178,7 +178,7 @@ call (const struct mk_message *m, mach_port_t right, struct result *r)
       r->error = S_proc_keep_task (port, value);
       break;
     case REQUEST_AWAIT_RETURN:
-      r->error = S_proc_await_return (port, reply, once);
+      r->error = S_proc_await_return (port, reply, once, &r->first);
       break;
     case REQUEST_REASSIGN:
       r->error = S_proc_reassign (port, right);
@@ -201,6 +201,9 @@ call (const struct mk_message *m, mach_port_t right, struct result *r)
       break;
     case REQUEST_GETMSGPORT:
       r->error = S_proc_getmsgport (port, reply, once, value, &r->right, &r->how);
+      break;
+    case REQUEST_UNANSWERED:
+      r->error = S_proc_unanswered_signal (port, value, right, SIGTERM);
       break;
     default:
       r->error = MIG_BAD_ID;
@@ -335,7 +338,8 @@ server_absorb (uint64_t *hash)
   for (struct process *p = proc_server.processes; p; p = p->next)
     {
       /* Pointers and the usage follow from the rest; the names do not matter.  */
-      const int numbers[] = { p->pid, p->parent ? p->parent->pid : 0, (int)p->life, p->status };
+      const int numbers[] = { p->pid, p->parent ? p->parent->pid : 0, (int)p->life, p->status,
+                              (int)p->missed_signals };
       const mach_port_t ports[]
           = { p->port, p->task, p->message_port, p->machine, p->spare, p->spare_reply };
       const bool flags[]

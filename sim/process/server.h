@@ -9,18 +9,19 @@
 enum request_id {
   REQUEST_FIRST = 24000,
   REQUEST_NEW_CHILD
-  = REQUEST_FIRST,     /* a task, and whether for vfork; answers pid and process port */
-  REQUEST_TASK2PROC,   /* a task; answers the process port */
-  REQUEST_SET_MACHINE, /* a port of the machine, or none */
-  REQUEST_KEEP_TASK,   /* whether to */
-  REQUEST_AWAIT_RETURN,
-  REQUEST_REASSIGN,   /* a task */
-  REQUEST_SETMSGPORT, /* a port */
-  REQUEST_MARK_EXIT,  /* a status */
-  REQUEST_WAIT,       /* answers status and pid */
-  REQUEST_KILL,       /* a pid */
-  REQUEST_PID2TASK,   /* a pid; answers the task */
-  REQUEST_GETMSGPORT, /* a pid; answers the message port */
+  = REQUEST_FIRST,      /* a task, and whether for vfork; answers pid and process port */
+  REQUEST_TASK2PROC,    /* a task; answers the process port */
+  REQUEST_SET_MACHINE,  /* a port of the machine, or none */
+  REQUEST_KEEP_TASK,    /* whether to */
+  REQUEST_AWAIT_RETURN, /* answers the missed signals */
+  REQUEST_REASSIGN,     /* a task */
+  REQUEST_SETMSGPORT,   /* a port */
+  REQUEST_MARK_EXIT,    /* a status */
+  REQUEST_WAIT,         /* answers status and pid */
+  REQUEST_KILL,         /* a pid */
+  REQUEST_PID2TASK,     /* a pid; answers the task */
+  REQUEST_GETMSGPORT,   /* a pid; answers the message port */
+  REQUEST_UNANSWERED,   /* a pid, and the task that has not answered SIGTERM */
   REQUEST_ANSWER = 25000,
 };
 

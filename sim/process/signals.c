@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* SIGTERM, as the C library sends it (node/posix/kill.c) and takes it (node/posix/signal_post.c).
    It goes to the message port of one task.  If that task has died by then, the sender looks for the
-   next one.  */
+   next one.  If that task's node is silent, the sender leaves the signal to the process server.  */
 #include "core/base/status.h"
 #include "sim/process/world.h"
 
-enum { BEGINS, FINDS_TASK, FINDS_PORT, SEES_RESULT };
+enum { BEGINS, FINDS_TASK, FINDS_PORT, SEES_RESULT, REPORTS };
 
 static void
 ask_about (struct world *w, struct task *t, enum request_id id, unsigned phase)
@@ -59,8 +59,24 @@ signal_send (struct world *w, struct task *t)
       ask_about (w, t, REQUEST_PID2TASK, FINDS_TASK);
       return true;
     }
+  if (t->phase == SEES_RESULT && !node_answers (w, t->other->node))
+    {
+      t->phase = REPORTS;
+      ask (w, t->node, t->proc,
+           (struct request){ REQUEST_UNANSWERED, w->pid[t->next->value], &t->other->port },
+           &t->call);
+      return true;
+    }
   if (t->phase == SEES_RESULT || !answered (w, t->node, &t->call, &a))
     return false;
+  if (t->phase == REPORTS)
+    {
+      if (a.error)
+        ask_about (w, t, REQUEST_PID2TASK, FINDS_TASK);
+      else
+        finish (w, t);
+      return true;
+    }
   if (a.error)
     {
       finish (w, t); /* the process has ended */

@@ -82,7 +82,8 @@ enum {
   CANCELS,
   IS_SURE,
   GOES_HOME,
-  STARTS_HERE
+  STARTS_HERE,
+  DIES
 };
 
 static void
@@ -161,6 +162,24 @@ has_started_here (struct world *w, struct task *t)
   return true;
 }
 
+/* Takes the answer to REQUEST_AWAIT_RETURN.  False: T does not execute the program again.  */
+static bool
+has_returned (struct world *w, struct task *t, const struct answer *a)
+{
+  if (a->error)
+    {
+      task_end (w, t);
+      return false;
+    }
+  tell ("task %u has its process back", (unsigned)(t - w->task));
+  announce (w, t);
+  if (!(a->value[0] & 1 << SERVER_TERMINATED))
+    return true;
+  t->phase = DIES;
+  ask_home (w, t, REQUEST_MARK_EXIT, SERVER_TERMINATED, NULL);
+  return false;
+}
+
 static bool
 execute (struct world *w, struct task *t)
 {
@@ -192,13 +211,8 @@ execute (struct world *w, struct task *t)
       start (w, t, t->place, STARTS);
       break;
     case AWAITS:
-      if (a.error)
-        {
-          task_end (w, t);
-          break;
-        }
-      tell ("task %u has its process back", (unsigned)(t - w->task));
-      announce (w, t);
+      if (!has_returned (w, t, &a))
+        break;
       t->attempt++;
       t->phase = RETURNS;
       ask_home (w, t, REQUEST_SET_MACHINE, 0, NULL);
@@ -211,14 +225,13 @@ execute (struct world *w, struct task *t)
       ask_home (w, t, REQUEST_AWAIT_RETURN, 0, NULL);
       break;
     case IS_SURE:
-      if (a.error)
-        {
-          task_end (w, t);
-          break;
-        }
-      announce (w, t);
+      if (!has_returned (w, t, &a))
+        break;
       t->phase = GOES_HOME;
       ask_home (w, t, REQUEST_SET_MACHINE, 0, NULL);
+      break;
+    case DIES:
+      task_end (w, t);
       break;
     case GOES_HOME:
       start (w, t, t->node, STARTS_HERE);
