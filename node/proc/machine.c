@@ -147,6 +147,21 @@ machine_answer (const mach_msg_header_t *request)
   return true;
 }
 
+void
+machine_abandon (struct process *process)
+{
+  if (!process->exit_marked)
+    {
+      process->status = HURD_SIGKILL;
+      process->exit_marked = process->killed = true;
+    }
+  if (!process->is_ending)
+    end_task (process->task);
+  process->is_ending = process->is_abandoned = true;
+  if (!process->asks_machine)
+    process->asked_ms = now_ms ();
+}
+
 bool
 machine_give_up (void)
 {
@@ -157,7 +172,7 @@ machine_give_up (void)
     return false;
   proc_server.next_look_ms = now + PROC_LOOK_MS;
   while (process)
-    if (process->asks_machine
+    if ((process->asks_machine || process->is_abandoned)
         && (now - process->asked_ms > PROC_MACHINE_ANSWER_MS
             || (process->unsent_question != MACH_PORT_NULL && !send_question (process))))
       {

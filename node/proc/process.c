@@ -136,7 +136,10 @@ process_create (mach_port_t task, struct process *parent, bool declared)
   process->parent = parent;
   process->child_declared = declared;
   if (declared)
-    inherit_arguments (process, parent);
+    {
+      inherit_arguments (process, parent);
+      process->job = parent->spare != MACH_PORT_NULL ? parent : parent->job;
+    }
   /* A child has its parent's signal actions.  The default one wants to know of stopped
      children.  */
   process->wants_stopped_children = !declared || parent->wants_stopped_children;

@@ -45,7 +45,7 @@ struct process
   mach_port_t identity;     /* receive right; null until somebody asks for it */
   enum life life;
   bool asks_machine; /* the task is gone, and machine_answer will tell the reason */
-  int64_t asked_ms;  /* when that began, see machine_give_up */
+  int64_t asked_ms;  /* when that began, or IS_ABANDONED; see machine_give_up */
   /* The reply right of a question for which the machine's port had no room, or null.  */
   mach_port_t unsent_question;
   bool executed;        /* has executed a program since it was forked */
@@ -79,6 +79,10 @@ struct process
   mach_port_t spare; /* send right to the kept task, or null */
   mach_port_t spare_reply;
   mach_msg_type_name_t spare_reply_type;
+  /* The nearest ancestor that had a spare task when it began this line of descendants, or NULL.  It
+     stays when a parent in between ends.  */
+  struct process *job;
+  bool is_abandoned;       /* its job runs again when this process has ended */
   unsigned missed_signals; /* bit N: nobody knows whether the other machine has taken signal N */
   unsigned lock_owner_count;
   struct lock_owner
@@ -157,6 +161,8 @@ void machine_stop_asking (struct process *process);
 /* Handles the answer of another machine, or the notification that none will come.  False if REQUEST
    is something else.  */
 bool machine_answer (const mach_msg_header_t *request);
+/* Kills PROCESS.  It ends only when its task is known to be dead, or after PROC_MACHINE_ANSWER_MS.  */
+void machine_abandon (struct process *process);
 /* Treats the machines as lost that have not answered for PROC_MACHINE_ANSWER_MS, and sends the
    questions that still wait.  Looks every PROC_LOOK_MS, however often it is called.  Returns whether
    it has looked.  */
@@ -179,7 +185,7 @@ void spare_note_signal (struct process *process, int signal);
 /* The machine of PROCESS is lost. Gives the process back to its spare task. False: there is
    none.  */
 bool spare_return (struct process *process);
-/* Ends the spare task, after PROCESS has ended.  */
+/* Ends the spare task, after PROCESS has ended.  The job of PROCESS may run again then.  */
 void spare_end (struct process *process);
 
 /* ---- ending.c */

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* A process can keep its old task when it executes a program on another machine. If that machine is
    lost, the process returns to the old task, which can execute the program again elsewhere. The
-   parent notices nothing.  */
+   parent notices nothing.  Before that, all descendants of the lost program are killed, because
+   they may run on other machines.  */
 #include "process.h"
 #include <mach/mig_errors.h>
 #include "process_identity_server.h"
@@ -63,6 +64,24 @@ take_missed_signals (struct process *process)
   return (int)signals;
 }
 
+static bool
+belongs_to (const struct process *process, const struct process *job)
+{
+  while (process->job && process->job != job)
+    process = process->job;
+  return process->job == job;
+}
+
+/* Tells whether the spare task has JOB back, and nothing is left of the lost run.  */
+static bool
+may_run_again (const struct process *job)
+{
+  for (const struct process *p = proc_server.processes; p; p = p->next)
+    if (p->job == job && !CANARY (EARLY))
+      return false;
+  return job->spare == MACH_PORT_NULL;
+}
+
 static void
 answer (struct process *process)
 {
@@ -78,7 +97,7 @@ answer (struct process *process)
     .signals_type = integer,
   };
 
-  if (process->spare_reply == MACH_PORT_NULL)
+  if (process->spare_reply == MACH_PORT_NULL || !may_run_again (process))
     return;
   reply.signals = take_missed_signals (process);
   if (MACH_PORT_VALID (process->spare_reply)
@@ -97,7 +116,7 @@ S_proc_await_return (mach_port_t port, mach_port_t reply, mach_msg_type_name_t r
 
   if (!process || process->life == LIFE_ZOMBIE || process->spare_reply != MACH_PORT_NULL)
     return HURD_EOPNOTSUPP;
-  if (process->spare == MACH_PORT_NULL)
+  if (may_run_again (process))
     { /* it has returned already */
       *signals = take_missed_signals (process);
       return 0;
@@ -112,7 +131,7 @@ spare_return (struct process *process)
 {
   mach_port_t spare = process->spare;
 
-  if (spare == MACH_PORT_NULL)
+  if (spare == MACH_PORT_NULL || process->is_abandoned)
     return false;
   process->spare = MACH_PORT_NULL;
   if (MACH_PORT_VALID (process->task))
@@ -127,14 +146,33 @@ spare_return (struct process *process)
   process_leave_children (process);
   if (!process_set_task (process, spare))
     return false; /* somebody has ended the spare task, too */
+  for (struct process *p = proc_server.processes; p; p = p->next)
+    if (belongs_to (p, process))
+      machine_abandon (p);
   if (!CANARY (SPARE))
     answer (process);
   return true;
 }
 
+/* The descendants of PROCESS stay in the job around it.  */
+static void
+leave_job (struct process *process)
+{
+  struct process *job = process->job;
+
+  for (struct process *p = proc_server.processes; p; p = p->next)
+    if (p->job == process)
+      p->job = job;
+  process->job = NULL;
+  process->is_abandoned = false;
+  if (job)
+    answer (job);
+}
+
 void
 spare_end (struct process *process)
 {
+  leave_job (process);
   if (process->spare != MACH_PORT_NULL)
     {
       end_task (process->spare);

@@ -10,6 +10,8 @@ static const struct operation child[] = { { ANNOUNCE }, { EXIT, 4 } };
 static const struct operation parent[]
     = { { ANNOUNCE }, { FORK, 2, child }, { WAIT }, { EXIT, CODE } };
 static const struct operation orphaning[] = { { ANNOUNCE }, { FORK, 2, child }, { EXIT, CODE } };
+static const struct operation sender[]
+    = { { ANNOUNCE }, { FORK_AWAY, 2, breaker }, { WAIT }, { EXIT, CODE } };
 static const struct operation assassin[] = { { ANNOUNCE }, { KILL, 1 }, { EXIT, 0 } };
 static const struct operation victim[] = { { ANNOUNCE }, { FORK, 2, assassin }, { STAY } };
 static const struct operation chain[]
@@ -29,6 +31,7 @@ JOB (work, worker);
 JOB (sleep, sleeper);
 JOB (fall, breaker);
 JOB (family, parent);
+JOB (send, sender);
 JOB (leave, orphaning);
 JOB (suicide, victim);
 JOB (compile, driver);
@@ -75,6 +78,8 @@ const struct script scripts[] = {
     .cuts = 1, .code = CODE },
   { "it runs again, and so does its child", .large = true, .actor = { family_shell },
     .place = { 1, 0 }, .repeats = true, .cuts = 1, .code = CODE },
+  { "it runs again, and has a child on a third node", .large = true, .actor = { send_shell },
+    .place = { 1, 0 }, .repeats = true, .crashes = 1, .code = CODE },
   { "it ends, or its node is lost", .actor = { work_shell }, .place = { 1 }, .crashes = 1,
     .cuts = 1, .code = CODE, .lost = true },
   { "it has a child there", .actor = { family_shell }, .place = { 1 }, .cuts = 1, .code = CODE,

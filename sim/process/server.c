@@ -338,13 +338,13 @@ server_absorb (uint64_t *hash)
   for (struct process *p = proc_server.processes; p; p = p->next)
     {
       /* Pointers and the usage follow from the rest; the names do not matter.  */
-      const int numbers[] = { p->pid, p->parent ? p->parent->pid : 0, (int)p->life, p->status,
-                              (int)p->missed_signals };
+      const int numbers[] = { p->pid,    p->parent ? p->parent->pid : 0, (int)p->life,
+                              p->status, (int)p->missed_signals,         p->job ? p->job->pid : 0 };
       const mach_port_t ports[]
           = { p->port, p->task, p->message_port, p->machine, p->spare, p->spare_reply };
-      const bool flags[]
-          = { p->child_declared, p->vforked,         p->asks_machine, p->executed, p->new_program,
-              p->exit_marked,    p->change_reported, p->keeps_task,   p->unborn,   p->killed };
+      const bool flags[] = { p->child_declared, p->vforked,     p->asks_machine,    p->executed,
+                             p->new_program,    p->exit_marked, p->change_reported, p->keeps_task,
+                             p->unborn,         p->killed,      p->is_abandoned };
       state_absorb (hash, numbers, sizeof numbers);
       state_absorb (hash, ports, sizeof ports);
       state_absorb (hash, flags, sizeof flags);

@@ -294,7 +294,9 @@ fork_child (struct world *w, struct task *t)
     return vfork_goes_on (w, t);
   if (t->phase != MAKES_CHILD)
     {
-      t->other = task_make (w, t->node, (unsigned)t->next->value, t->next->program);
+      bool away = t->next->verb == FORK_AWAY && node_answers (w, NODES - 1);
+      unsigned node = away ? NODES - 1 : t->node;
+      t->other = task_make (w, node, (unsigned)t->next->value, t->next->program);
       t->phase = MAKES_CHILD;
       ask_home (w, t, REQUEST_NEW_CHILD, vforks, &t->other->port);
       return true;
@@ -383,6 +385,7 @@ task_step (struct world *w, struct task *t)
       task_go_on (t);
       return true;
     case FORK:
+    case FORK_AWAY:
     case VFORK:
       return fork_child (w, t);
     case EXECUTE:

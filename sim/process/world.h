@@ -26,6 +26,7 @@ enum {
 enum verb {
   ANNOUNCE,  /* tell the process server the message port, as each program does first */
   FORK,      /* a child that runs PROGRAM, as job number VALUE */
+  FORK_AWAY, /* the same, and the child runs on the last node, as after `on' */
   VFORK,     /* the same by vfork: the child executes PROGRAM at once */
   EXECUTE,   /* PROGRAM in place of this one, on the node where this one runs */
   SPREAD,    /* the same where `spread' places it */

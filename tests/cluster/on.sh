@@ -98,10 +98,23 @@ on 3 'sed "s/ run=/ ro&/" /tmp/authorized_peers >/etc/netmsg/authorized_peers; n
 equal "a program does not lead round ro" '255 node3' "$(on 1 'cd /n/node3/etc; on node3 rm hostname 2>/dev/null; echo $? $(cat hostname)')"
 contains "a node that may only read our files gets no program" '^on: node1: .* ro .* 255$' "$(on 3 'on node1 true 2>&1; echo $?' | tr '\n' ' ' | sed 's/ $//')"
 
-# A node dies.
+# A node dies.  Only that node has slots, so two jobs of `spread -r` run there.  One of them starts a
+# program by way of node 3, which refuses signals.
+on 3 'sed "s/ user=root/ user=1000/" /tmp/authorized_peers >/etc/netmsg/authorized_peers; netmsg stop; netmsg -s /
+	settrans -ag /servers/spread /hurd/spread 0' || bail_out "node 3 runs programs as a user"
+on 1 'cd /tmp; settrans -ag /servers/spread /hurd/spread 0; spread -n >/dev/null
+	cat >jobs <<\END
+(until [ -s job ]; do sh -c "[ \$(uname -n) = node2 ] && echo \$\$ >job && exec sleep 300"; s=$?; done; echo $s >signalled) &
+until [ -s works ]; do sh -c "if [ \$(uname -n) = node2 ]; then (on node3 on node1 flock work sh -c \"echo >works; exec sleep 300\" &); exec sleep 300; fi
+	flock -n work true"; s=$?; done
+echo $s >alone
+END
+	spread -r sh jobs >/dev/null 2>&1 &
+	until [ -s job ] && [ -s works ]; do sleep 0.1; done' || bail_out "node 2 runs two jobs"
 on 1 '(on node2 sh -c "echo >/tmp/begun; exec sleep 300"; echo $? >/tmp/lost) >/dev/null 2>&1 &
 	until [ -s /tmp/begun ]; do sleep 0.1; done; sleep 1'
 cluster kill 2
+on 1 'kill $(cat /tmp/job) &'
 start=$(now_ms)
 contains "ps has a line for a node that does not answer" '^ .*- node2 .*does not answer' "$(on 1 ps)"
 at_most "... and does not wait long" 5 $(($(now_ms) - start))
@@ -110,6 +123,9 @@ contains "... but a node that refuses signals does not count as down" 'not permi
 lost() { on 1 'cat /tmp/lost' >"$scratch/lost" 2>/dev/null; }
 passes "the parent learns that the node is lost" within $((peer_timeout_s + slack_s)) lost
 equal "... and not that the program was killed" 158 "$(cat "$scratch/lost")"
+awaited() { on 1 "until [ -s $1 ]; do sleep 0.1; done; cat $1"; }
+equal "a job that got a signal meanwhile does not run again" 143 "$(awaited /tmp/signalled)"
+equal "a job runs again only when its programs on other nodes have ended" 0 "$(awaited /tmp/alone)"
 contains "killall names the node that it cannot reach" '^killall: node2 ' "$(on 1 'killall -s term nothing 2>&1')"
 cluster start 2 >"$scratch/start" 2>&1 || bail_out "node 2 starts again" "$scratch/start"
 sleep 1 # a mount that has just found no host says so again for a moment (REFUSED_PAUSE_US)
