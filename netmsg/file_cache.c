@@ -246,12 +246,21 @@ file_cache_end (struct file_caches *caches, struct file_cache *cache)
 static void
 end_due (struct file_caches *caches)
 {
-  for (struct file_cache *cache = caches->first, *next; cache != NULL; cache = next)
-    {
-      next = cache->next;
-      if (cache->ending && cache->borrowed == 0)
+  for (struct file_cache *cache = caches->first; cache != NULL;)
+    if (cache->ending && cache->borrowed == 0)
+      {
         file_cache_end (caches, cache);
-    }
+        cache = caches->first; /* another thread may have ended the next one meanwhile */
+      }
+    else
+      cache = cache->next;
+}
+
+static void
+end_soon (struct file_caches *caches, struct file_cache *cache)
+{
+  cache->ending = true;
+  file_writes_recall (caches, cache, PROMISE_EVERYTHING);
 }
 
 bool
@@ -261,16 +270,14 @@ file_cache_stop (struct service *service)
   bool none = caches->first == NULL;
 
   for (struct file_cache *cache = caches->first; cache != NULL; cache = cache->next)
-    {
-      cache->ending = true;
-      file_writes_recall (caches, cache, PROMISE_EVERYTHING);
-    }
+    end_soon (caches, cache);
   end_due (caches);
   return none;
 }
 
-void
-file_caches_free_ended (struct file_caches *caches)
+/* Frees the caches that ended long enough ago.  */
+static void
+free_ended (struct file_caches *caches)
 {
   struct file_cache **link = &caches->ended, *cache;
 
@@ -285,6 +292,17 @@ file_caches_free_ended (struct file_caches *caches)
         answers_free (cache->answers);
         free (cache);
       }
+}
+
+bool
+file_caches_have_room (struct file_caches *caches, const struct rights_key *home)
+{
+  unsigned ended = 0;
+
+  free_ended (caches);
+  for (const struct file_cache *cache = caches->ended; cache != NULL; cache = cache->next)
+    ended += file_cache_is_of (cache, home);
+  return ended < FILE_CACHES_ENDED_MAX;
 }
 
 /* Handles a message of the server's to CACHE, or a notification of the kernel's.  */
@@ -304,8 +322,7 @@ take_recall (struct file_caches *caches, struct file_cache *cache, mach_msg_head
     {
       mach_port_deallocate (mach_task_self (),
                             ((mach_dead_name_notification_t *)message)->not_port);
-      cache->ending = true;
-      file_writes_recall (caches, cache, PROMISE_EVERYTHING);
+      end_soon (caches, cache);
       return;
     }
   mach_msg_destroy (message);
@@ -423,7 +440,7 @@ receive (void *argument)
           file_contents_yield (caches);
         }
       end_due (caches);
-      file_caches_free_ended (caches);
+      free_ended (caches);
       if (caches->owing > 0)
         pay_all (caches);
       waits = caches->owing > 0 || caches->borrowed != NULL;
@@ -444,10 +461,14 @@ depend_on (struct file_cache *cache, mach_port_t right)
     return false;
   if (mach_port_request_notification (self, right, MACH_NOTIFY_DEAD_NAME, 1, cache->recalls,
                                       MACH_MSG_TYPE_MAKE_SEND_ONCE, &previous)
-      == KERN_SUCCESS)
-    return true;
-  mach_port_deallocate (self, right);
-  return false;
+      != KERN_SUCCESS)
+    {
+      mach_port_deallocate (self, right);
+      return false;
+    }
+  if (MACH_PORT_VALID (previous)) /* of a cache that is just ending */
+    mach_port_deallocate (self, previous);
+  return true;
 }
 
 static struct file_cache *
@@ -495,6 +516,27 @@ find_root (const struct file_caches *caches, mach_port_t root)
   return cache;
 }
 
+/* Ends the cache that MOUNT has for an earlier root, which the host may keep alive for ever.
+   False: MOUNT may not have a cache for ROOT now.  */
+static bool
+vacate_mount (struct file_caches *caches, mach_port_t root, mach_port_t mount)
+{
+  struct file_cache *old = caches->first;
+  struct rights_key home;
+
+  while (old != NULL && old->mount != mount)
+    old = old->next;
+  if (old != NULL)
+    {
+      end_soon (caches, old);
+      if (old->borrowed > 0)
+        return false;
+      file_cache_end (caches, old);
+    }
+  return bridge_home (caches->service->bridge, root, &home)
+         && file_caches_have_room (caches, &home);
+}
+
 void
 file_cache_serve (struct service *service, mach_port_t root, mach_port_t file, mach_port_t mount)
 {
@@ -506,7 +548,8 @@ file_cache_serve (struct service *service, mach_port_t root, mach_port_t file, m
   if (bridge_note (service->bridge, file, &proxy) == NULL
       || bridge_note (service->bridge, root, &proxy) == NULL)
     return; /* a file of this machine */
-  if (find_root (caches, root) == NULL)
+  if (find_root (caches, root) == NULL
+      && (mount == MACH_PORT_NULL || vacate_mount (caches, root, mount)))
     make_cache (caches, root, mount); /* this can leave the bridge for a moment */
   cache = find_root (caches, root);
   note = bridge_note (service->bridge, file, &proxy);
@@ -519,26 +562,6 @@ bool
 file_cache_is_of (const struct file_cache *cache, const struct rights_key *home)
 {
   return memcmp (home, &cache->home, sizeof *home) == 0;
-}
-
-bool
-file_caches_by_notices (const struct file_caches *caches, const struct rights_key *home)
-{
-  for (const struct file_cache *cache = caches->first; cache != NULL; cache = cache->next)
-    if (cache->by_notices && file_cache_is_of (cache, home))
-      return true;
-  return false;
-}
-
-void
-file_caches_doubt (struct file_caches *caches, const struct rights_key *home)
-{
-  for (struct file_cache *cache = caches->first; cache != NULL; cache = cache->next)
-    if (cache->by_notices && file_cache_is_of (cache, home))
-      {
-        answers_clear (cache->answers);
-        file_cache_release (cache);
-      }
 }
 
 void

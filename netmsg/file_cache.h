@@ -24,7 +24,10 @@ bool file_cache_init (struct service *service);
 
 /* From now on requests to FILE may be answered from the cache of ROOT's server, and so may
    those to what is found below it.  Both are proxy ports.  The cache ends when MOUNT or ROOT
-   dies.  All rights stay the caller's.  Nothing happens if the server makes no promises.  */
+   dies, or when MOUNT comes with another ROOT.  All rights stay the caller's.
+
+   FILE gets no cache if the server makes no promises, if MOUNT's earlier cache still has borrowed
+   files, or if FILE_CACHES_ENDED_MAX caches of ROOT's machine have just ended.  */
 void file_cache_serve (struct service *service, mach_port_t root, mach_port_t file,
                        mach_port_t mount);
 

@@ -162,6 +162,8 @@ void file_changes_announce (struct file_caches *caches, struct file_cache *cache
 /* Looks at MESSAGE, the answer to PENDING, and sends it on to the program.  */
 void file_changes_finish (struct file_caches *caches, const struct pending *pending,
                           mach_msg_header_t *message);
+/* HOME's caches that live by notices forget everything, because a notice may be under way.  */
+void file_caches_doubt (struct file_caches *caches, const struct rights_key *home);
 
 /* --- file_contents.c --- */
 
@@ -217,15 +219,11 @@ bool file_cache_is_home (struct file_caches *caches, const struct file_cache *ca
 /* Ends CACHE.  Its memory stays for a while, because another thread may be about to ask CACHE's
    server, and leaves the bridge for moments.  */
 void file_cache_end (struct file_caches *caches, struct file_cache *cache);
-/* Frees the caches that ended long enough ago.  */
-void file_caches_free_ended (struct file_caches *caches);
+/* False: too many ended caches of the machine HOME still have their memory.  */
+bool file_caches_have_room (struct file_caches *caches, const struct rights_key *home);
 
 /* Tells whether CACHE has files of the machine HOME.  */
 bool file_cache_is_of (const struct file_cache *cache, const struct rights_key *home);
-/* Tells whether a cache of HOME's files lives by notices.  */
-bool file_caches_by_notices (const struct file_caches *caches, const struct rights_key *home);
-/* Those caches forget everything, because a notice may be under way.  */
-void file_caches_doubt (struct file_caches *caches, const struct rights_key *home);
 
 /* Gives back the ports that the cache has forgotten.  */
 void file_cache_release (struct file_cache *cache);

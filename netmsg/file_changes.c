@@ -100,6 +100,27 @@ file_changes_announce (struct file_caches *caches, struct file_cache *cache, uin
 
 /* --- After a change --- */
 
+/* Tells whether a cache of HOME's files lives by notices.  */
+static bool
+has_cache_by_notices (const struct file_caches *caches, const struct rights_key *home)
+{
+  for (const struct file_cache *cache = caches->first; cache != NULL; cache = cache->next)
+    if (cache->by_notices && file_cache_is_of (cache, home))
+      return true;
+  return false;
+}
+
+void
+file_caches_doubt (struct file_caches *caches, const struct rights_key *home)
+{
+  for (struct file_cache *cache = caches->first; cache != NULL; cache = cache->next)
+    if (cache->by_notices && file_cache_is_of (cache, home))
+      {
+        answers_clear (cache->answers);
+        file_cache_release (cache);
+      }
+}
+
 /* Tells whether the program relies on the newest state of all files when MESSAGE is answered.  After
    a lock it expects the changes of the last owner, and after a sync those of its mappings.  */
 static bool
@@ -120,7 +141,7 @@ watch_answer (struct file_caches *caches, struct file_cache *cache, mach_msg_hea
 
   if (!(may_gather || needs_newest (message))
       || !bridge_home (caches->service->bridge, message->msgh_local_port, &home)
-      || !(may_gather || file_caches_by_notices (caches, &home)))
+      || !(may_gather || has_cache_by_notices (caches, &home)))
     return;
   pending = file_cache_pending (caches, may_gather ? cache : NULL, PENDING_CHANGE, &reply);
   if (pending == NULL)

@@ -31,13 +31,9 @@ static bool
 limit_caches (struct file_caches *caches, const struct rights_key *home)
 {
   struct file_cache *oldest = NULL;
-  unsigned count = 0, ended = 0;
+  unsigned count = 0;
 
-  file_caches_free_ended (caches);
-
-  for (const struct file_cache *cache = caches->ended; cache != NULL; cache = cache->next)
-    ended += file_cache_is_of (cache, home);
-  if (ended >= FILE_CACHES_ENDED_MAX)
+  if (!file_caches_have_room (caches, home))
     return false;
   for (struct file_cache *cache = caches->first; cache != NULL; cache = cache->next)
     if (cache->mount == MACH_PORT_NULL && file_cache_is_of (cache, home))

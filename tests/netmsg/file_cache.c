@@ -1,0 +1,188 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests which caches a mount gets, whatever ports its host returns.  The test stands in for the
+   kernel and the bridge.  */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <cmocka.h>
+
+#include "netmsg/file_cache.c"
+
+/* The ports from ROOT on are proxies.  Only FOREIGN leads to another machine than the host.  */
+enum { MOUNT = 1, OTHER_MOUNT, RECALLS, ROOT, ROOTS = 100, FOREIGN = ROOT + ROOTS, PORTS };
+
+static struct file_caches caches;
+static struct service service = { .file_caches = &caches };
+static struct proxy_note notes[PORTS];
+static int references[PORTS];
+static uint64_t now = 1;
+
+/* --- The surroundings --- */
+
+uint64_t
+bridge_now (void)
+{
+  return now;
+}
+
+struct proxy_note *
+bridge_note (struct bridge *bridge, mach_port_t port, uint32_t *number)
+{
+  *number = port;
+  return port >= ROOT ? &notes[port] : NULL;
+}
+
+bool
+bridge_home (struct bridge *bridge, mach_port_t port, struct rights_key *home)
+{
+  memset (home, port == FOREIGN, sizeof *home);
+  return port >= ROOT;
+}
+
+void
+bridge_pass_on (struct bridge *bridge, uint32_t number, mach_msg_header_t *message)
+{
+}
+
+void
+file_writes_recall (struct file_caches *all, const struct file_cache *cache, uint64_t node)
+{
+}
+
+mach_port_t (mach_task_self) (void) { return MACH_PORT_NULL; }
+
+kern_return_t
+mach_port_allocate (mach_port_t task, mach_port_right_t right, mach_port_t *name)
+{
+  *name = RECALLS;
+  return KERN_SUCCESS;
+}
+
+kern_return_t
+mach_port_move_member (mach_port_t task, mach_port_t name, mach_port_t set)
+{
+  return KERN_SUCCESS;
+}
+
+kern_return_t
+mach_port_mod_refs (mach_port_t task, mach_port_t name, mach_port_right_t right,
+                    mach_port_delta_t delta)
+{
+  references[name] += delta;
+  return KERN_SUCCESS;
+}
+
+kern_return_t
+mach_port_deallocate (mach_port_t task, mach_port_t name)
+{
+  return mach_port_mod_refs (task, name, MACH_PORT_RIGHT_SEND, -1);
+}
+
+kern_return_t
+mach_port_request_notification (mach_port_t task, mach_port_t name, mach_msg_id_t id,
+                                mach_port_mscount_t sync, mach_port_t notify,
+                                mach_msg_type_name_t type, mach_port_t *previous)
+{
+  *previous = MACH_PORT_NULL;
+  return KERN_SUCCESS;
+}
+
+/* These two fail, so no cache asks for promises.  */
+kern_return_t
+mach_port_insert_right (mach_port_t task, mach_port_t name, mach_port_t right,
+                        mach_msg_type_name_t type)
+{
+  return KERN_FAILURE;
+}
+
+kern_return_t
+mach_port_extract_right (mach_port_t task, mach_port_t name, mach_msg_type_name_t wanted,
+                         mach_port_t *right, mach_msg_type_name_t *type)
+{
+  return KERN_FAILURE;
+}
+
+static void *
+get_memory (void *context, size_t bytes)
+{
+  return malloc (bytes);
+}
+
+static void
+free_memory (void *context, void *memory, size_t bytes)
+{
+  free (memory);
+}
+
+/* --- Steps --- */
+
+static bool
+gets_cache (mach_port_t root, mach_port_t file, mach_port_t mount)
+{
+  file_cache_serve (&service, root, file, mount);
+  return file_cache_find (&caches, notes[file].cache) != NULL;
+}
+
+static unsigned
+length_of (const struct file_cache *list)
+{
+  return list != NULL ? 1 + length_of (list->next) : 0;
+}
+
+static int
+end_all (void **state)
+{
+  file_cache_stop (&service);
+  now += FILE_CACHE_PAUSE_US;
+  free_ended (&caches);
+  return references[MOUNT];
+}
+
+/* --- Tests --- */
+
+static void
+a_new_root_ends_the_cache_of_its_mount_only (void **state)
+{
+  assert_true (gets_cache (ROOT, ROOT, OTHER_MOUNT));
+  assert_true (gets_cache (ROOT + 1, ROOT + 1, MOUNT));
+  assert_true (gets_cache (ROOT + 2, ROOT + 2, MOUNT));
+  assert_null (find_root (&caches, ROOT + 1));
+  assert_non_null (find_root (&caches, ROOT));
+}
+
+static void
+many_new_roots_use_bounded_memory (void **state)
+{
+  for (mach_port_t root = ROOT; root < ROOT + ROOTS; root++)
+    gets_cache (root, root, MOUNT);
+  assert_in_range (length_of (caches.first) + length_of (caches.ended), 1, FILE_CACHES_ENDED_MAX);
+  now += FILE_CACHE_PAUSE_US;
+  assert_true (gets_cache (ROOT, ROOT, MOUNT));
+}
+
+static void
+a_host_that_keeps_a_loan_open_gets_no_second_cache (void **state)
+{
+  assert_true (gets_cache (ROOT, ROOT, MOUNT));
+  caches.first->borrowed = 1;
+  assert_false (gets_cache (ROOT + 1, ROOT + 1, MOUNT));
+  assert_non_null (find_root (&caches, ROOT));
+  caches.first->borrowed = 0;
+  end_due (&caches);
+  assert_null (caches.first);
+}
+
+int
+main (void)
+{
+  const struct CMUnitTest tests[] = {
+    cmocka_unit_test_teardown (a_new_root_ends_the_cache_of_its_mount_only, end_all),
+    cmocka_unit_test_teardown (many_new_roots_use_bounded_memory, end_all),
+    cmocka_unit_test_teardown (a_host_that_keeps_a_loan_open_gets_no_second_cache, end_all),
+  };
+
+  caches.service = &service;
+  service.alloc = (struct dr_alloc){ get_memory, free_memory, NULL };
+  return cmocka_run_group_tests (tests, NULL, NULL);
+}
