@@ -554,7 +554,7 @@ file_cache_serve (struct service *service, mach_port_t root, mach_port_t file, m
   cache = find_root (caches, root);
   note = bridge_note (service->bridge, file, &proxy);
   if (cache != NULL && note != NULL && !note->borrowed
-      && file_cache_find (caches, note->cache) == NULL)
+      && file_cache_find (caches, note->cache) == NULL && file_cache_is_home (caches, cache, file))
     *note = (struct proxy_note){ .cache = cache->number };
 }
 

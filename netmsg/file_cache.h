@@ -23,8 +23,8 @@ struct service;
 bool file_cache_init (struct service *service);
 
 /* From now on requests to FILE may be answered from the cache of ROOT's server, and so may
-   those to what is found below it.  Both are proxy ports.  The cache ends when MOUNT or ROOT
-   dies, or when MOUNT comes with another ROOT.  All rights stay the caller's.
+   those to what is found below it.  Both must be proxy ports to one machine.  The cache ends when
+   MOUNT or ROOT dies, or when MOUNT comes with another ROOT.  All rights stay the caller's.
 
    FILE gets no cache if the server makes no promises, if MOUNT's earlier cache still has borrowed
    files, or if FILE_CACHES_ENDED_MAX caches of ROOT's machine have just ended.  */

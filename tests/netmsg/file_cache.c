@@ -173,6 +173,13 @@ a_host_that_keeps_a_loan_open_gets_no_second_cache (void **state)
   assert_null (caches.first);
 }
 
+static void
+a_file_of_another_machine_never_joins (void **state)
+{
+  assert_true (gets_cache (ROOT, ROOT + 1, MOUNT));
+  assert_false (gets_cache (ROOT, FOREIGN, MOUNT));
+}
+
 int
 main (void)
 {
@@ -180,6 +187,7 @@ main (void)
     cmocka_unit_test_teardown (a_new_root_ends_the_cache_of_its_mount_only, end_all),
     cmocka_unit_test_teardown (many_new_roots_use_bounded_memory, end_all),
     cmocka_unit_test_teardown (a_host_that_keeps_a_loan_open_gets_no_second_cache, end_all),
+    cmocka_unit_test_teardown (a_file_of_another_machine_never_joins, end_all),
   };
 
   caches.service = &service;
