@@ -31,10 +31,11 @@ struct borrowed
   uint32_t unsaved;      /* ... and carries so many bytes */
   uint64_t repeat_at;    /* when to send them again, because the server was crowded; 0: never */
   uint64_t repeat_until; /* they count as lost from then on */
+  uint64_t written_at;   /* the time of the last gathered write */
   struct
   {
     mach_msg_header_t header;
-    struct number_item holder, stamp, offset, again;
+    struct number_item holder, stamp, offset, again, age;
     mach_msg_type_t data_type;
     char data[PROMISE_CONTENTS_BYTES];
   } request;
@@ -157,6 +158,7 @@ send_gathered (struct file_caches *caches, struct borrowed *borrowed, mach_port_
 {
   __typeof__ (borrowed->request) *request = &borrowed->request;
 
+  request->age = number_item (bridge_now () - borrowed->written_at);
   file_cache_ask (caches, borrowed->proxy, borrowed->file, reply, &request->header, PROMISE_WRITE,
                   offsetof (__typeof__ (*request), data) + ITEM_PADDED (borrowed->unsaved), false);
 }
@@ -448,6 +450,7 @@ file_writes_take (struct file_caches *caches, uint32_t proxy, struct proxy_note 
     {
       memcpy (borrowed->request.data + loan_gather (&borrowed->loan, write.offset, write.bytes),
               write.data, write.bytes);
+      borrowed->written_at = bridge_now ();
       borrowed->cache->gathered++;
       answer_number (&asker, write.bytes);
     }

@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/random.h>
 #include <hurd_abi.h>
 
@@ -13,6 +14,8 @@
 #include "mach/timed_wait.h"
 #include "promise_S.h"
 #include "promise_notify.h"
+
+#define NS_PER_SECOND UINT64_C (1000000000)
 
 struct caches caches;
 
@@ -423,6 +426,8 @@ lend (open_t file, uint64_t holder, uint64_t *number, uint64_t *stamp, uint64_t 
   if (*stamp)
     {
       file->loan_bytes = bytes;
+      file->lent_us = now;
+      file->lent_stamp = *stamp;
       node->promised = true;
     }
   else
@@ -442,11 +447,20 @@ S_promise_borrow (open_t root, mach_port_t reply, mach_msg_type_name_t reply_typ
   return error;
 }
 
+/* Dates the write that has just ended NODE's loan back by AGE_US.  Nobody has seen the file during
+   the loan, so nobody sees its times go backwards.  */
+static void
+date_back (struct node *node, uint64_t age_us)
+{
+  uint64_t ns = node->modified.tv_sec * NS_PER_SECOND + node->modified.tv_nsec - age_us * 1000;
+  node->modified = node->changed = (struct timespec){ ns / NS_PER_SECOND, ns % NS_PER_SECOND };
+}
+
 kern_return_t
 S_promise_write (open_t file, mach_port_t reply, mach_msg_type_name_t reply_type, uint64_t number,
-                 uint64_t old_stamp, loff_t offset, uint64_t again, const promise_contents_t data,
-                 mach_msg_type_number_t bytes, uint64_t *node, uint64_t *stamp, uint64_t *lease_us,
-                 uint64_t *room_bytes, uint64_t *end)
+                 uint64_t old_stamp, loff_t offset, uint64_t again, uint64_t age_us,
+                 const promise_contents_t data, mach_msg_type_number_t bytes, uint64_t *node,
+                 uint64_t *stamp, uint64_t *lease_us, uint64_t *room_bytes, uint64_t *end)
 {
   vm_size_t written = 0;
   if (!file || !state.promises)
@@ -462,8 +476,13 @@ S_promise_write (open_t file, mach_port_t reply, mach_msg_type_name_t reply_type
     }
   pthread_cond_broadcast (&state.changed);
   heap.max += excess;
+  age_us = was_lent && file->lent_stamp == old_stamp
+               ? MIN (age_us, server_now_us () - file->lent_us)
+               : 0;
   error_t error = bytes ? S_io_write (file, reply, reply_type, data, bytes, offset, &written) : 0;
   heap.max -= excess;
+  if (written)
+    date_back (open_node (file), age_us);
   if (error || written < bytes)
     return error ? error : HURD_ENOSPC;
   lend (file, again ? number_of (number) : 0, node, stamp, lease_us, room_bytes, end);

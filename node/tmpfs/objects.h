@@ -62,6 +62,8 @@ struct open
   struct ids *ids;
   uint64_t view;          /* equal for opens with the same rights and surroundings; 0: not known */
   uint64_t loan_bytes;    /* memory that is kept free for the writes that a cache gathers */
+  uint64_t lent_stamp;    /* of the last loan through this open */
+  uint64_t lent_us;       /* when that loan began */
   uint64_t conch_used_us; /* while it has the conch: the time of its last request */
   bool lost_conch;        /* its changes fail with ENOLCK, until it asks for the conch again */
   bool told_translator;   /* the translator got it from translator_parent */

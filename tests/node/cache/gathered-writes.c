@@ -12,7 +12,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { WRITES = 30, FILE_BYTES_MAX = 1 << 20 };
+enum { WRITES = 30, FILE_BYTES_MAX = 1 << 20, TIME_ROUNDS = 7, TIME_GAP_US = 10000 };
 
 #define EXPECT(truth) \
   ((truth) ? (void)0 : (printf ("line %d: %s (errno %d)\n", __LINE__, #truth, errno), exit (1)))
@@ -116,6 +116,37 @@ the_writer_goes_on (struct file *file)
   file->fd = -1;
 }
 
+static long long
+modified_ns (int fd)
+{
+  struct stat status;
+
+  EXPECT (fstat (fd, &status) == 0);
+  return status.st_mtim.tv_sec * 1000000000LL + status.st_mtim.tv_nsec;
+}
+
+/* make compares these times.  A file has the time of its last write, not that of the bytes'
+   arrival.  A delay on their way makes it later, so a few rounds may fail.  */
+static void
+times_keep_their_order (struct file *file)
+{
+  int stamp = openat (file->plain, "stamp", O_WRONLY | O_CREAT, 0644), in_order = 0;
+
+  for (int round = 0; round < TIME_ROUNDS; round++)
+    {
+      long long before;
+
+      begin (file, 0, 10, 0);
+      EXPECT (futimens (stamp, NULL) == 0);
+      before = modified_ns (stamp);
+      add (file, file->fd, 10, 0);
+      usleep (TIME_GAP_US);
+      EXPECT (futimens (stamp, NULL) == 0 && modified_ns (file->other) >= before);
+      in_order += modified_ns (file->other) < modified_ns (stamp);
+    }
+  EXPECT (in_order > TIME_ROUNDS / 2);
+}
+
 /* The write that finds no space fails, not an earlier one that has returned.  */
 static void
 the_disk_fills (struct file *file)
@@ -144,6 +175,7 @@ main (int argc, char **argv)
   others_look (&file);
   others_change (&file);
   the_writer_goes_on (&file);
+  times_keep_their_order (&file);
   the_disk_fills (&file);
   puts ("gathered-writes: ok");
   return 0;
