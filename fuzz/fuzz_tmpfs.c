@@ -366,6 +366,7 @@ drop_identity (mach_port_t identity)
 static void
 dying (struct store *store, struct node *node)
 {
+  cache_forget (node);
   watchers_end (node);
   if (node->translator)
     translator_set (node, MACH_PORT_NULL);

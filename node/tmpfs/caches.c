@@ -31,6 +31,7 @@ static struct
   } all[TMPFS_CACHES_MAX];
   pthread_cond_t changed; /* signalled when a promise has been returned */
   uint64_t last_view;
+  struct node *listed; /* the directories whose entries a cache may know */
   /* The directory in which a promised name has changed last.  */
   uint64_t changing, changing_until_us;
 } state;
@@ -143,7 +144,65 @@ cache_break (struct node *node)
                       ? break_both (node->number, promise_search_number (node->number))
                       : break_number (node->number);
   if (!error)
-    node->promised = false;
+    cache_forget (node);
+  return error;
+}
+
+void
+cache_forget (struct node *node)
+{
+  node->promised = false;
+  if (!node->listed_at)
+    return;
+  *node->listed_at = node->next_listed;
+  if (node->next_listed)
+    node->next_listed->listed_at = node->listed_at;
+  node->listed_at = NULL;
+}
+
+void
+cache_listed (struct node *directory)
+{
+  if (!directory->promised || directory->listed_at)
+    return;
+  directory->next_listed = state.listed;
+  if (state.listed)
+    state.listed->listed_at = &directory->next_listed;
+  directory->listed_at = &state.listed;
+  state.listed = directory;
+}
+
+static bool
+has_name_for (const struct node *directory, const struct node *node)
+{
+  for (uint32_t slot = 0; slot < directory->names.slot_count; slot++)
+    if (directory->names.slots[slot] && directory->names.slots[slot]->node == node)
+      return true;
+  return false;
+}
+
+error_t
+cache_break_type (struct node *node)
+{
+  uint64_t breaks;
+  error_t error;
+  do
+    {
+      breaks = caches.breaks;
+      error = cache_break (node);
+      /* A node does not know its directories.  The list may change during a wait.  */
+      for (struct node *each = node->links ? state.listed : NULL, *next;
+           each && !error && breaks == caches.breaks; each = next)
+        {
+          next = each->next_listed;
+          if (!has_name_for (each, node))
+            continue;
+          node_ref (each);
+          error = cache_break (each);
+          node_drop (&server.store, each);
+        }
+    }
+  while (!error && breaks != caches.breaks);
   return error;
 }
 

@@ -35,6 +35,15 @@ error_t cache_break (struct node *node);
    other names.  */
 error_t cache_break_name (struct node *directory, const char *name, size_t length);
 
+/* The same before NODE gets another type, which the entries of its directories show.  */
+error_t cache_break_type (struct node *node);
+
+/* Notes that a request reads the entries of DIRECTORY, which a cache may keep.  */
+void cache_listed (struct node *directory);
+
+/* Notes that no cache answers for NODE any more.  Call it before NODE is freed.  */
+void cache_forget (struct node *node);
+
 /* Makes sure that OPEN's file has all bytes that were written to it: waits until no cache has
    borrowed it.  Each request to an open file calls this first.  Errors are those of cache_break, and
    HURD_EBADF if OPEN was closed meanwhile.  */

@@ -98,6 +98,7 @@ S_dir_readdir (open_t open, mach_port_t reply, mach_msg_type_name_t reply_type, 
       *data = (char *)memory;
       *data_dealloc = TRUE;
     }
+  cache_listed (directory);
   char *at = *data;
   for (int i = 0; i < *amount; i++)
     at += put_index (directory, (int64_t)entry + i, at);

@@ -7,6 +7,7 @@
 #include <hurd/fsys.h>
 #include <hurd_abi.h>
 
+#include "caches.h"
 #include "filemap.h"
 #include "fsys_options.h"
 #include "limits.h"
@@ -59,6 +60,7 @@ static void
 node_dying (struct store *store, struct node *node)
 {
   mach_port_t task = mach_task_self ();
+  cache_forget (node);
   watchers_end (node);
   if (node->translator)
     translator_set (node, MACH_PORT_NULL);

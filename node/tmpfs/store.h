@@ -50,6 +50,8 @@ struct node
   bool promised;            /* the server's: a cache on another machine may know this node */
   struct open *conch;       /* the server's: the only port that may write now, or NULL */
   struct watcher *watchers; /* the server's: they get notices of changes; or NULL */
+  /* The server's: the list of the directories whose entries a cache may know.  */
+  struct node *next_listed, **listed_at;
 };
 
 /* A change of a node that has watchers.  */

@@ -57,6 +57,11 @@ equal "the server always shows the writes that have returned" 'gathered-writes: 
 	"$(on 2 120 '/tests/cluster/gathered-writes /m/d /plain/d')"
 passes "... and they were gathered, for a peer that is not root" test "$(counted 'writes gathered')" -gt 500
 
+types='/tests/cluster/entry-types /m/one /m/two'
+on 1 'mkdir /s/one /s/two && : >/s/one/f && ln /s/one/f /s/two/f' && [ "$(on 2 "$types")" = -- ] &&
+	on 1 'settrans /s/one/f /hurd/fifo' || bail_out "a file that node 2 has listed becomes a pipe"
+equal "all directories of a file show its new type" pp "$(on 2 "$types")"
+
 on 1 'echo old >/s/f' && on 2 'cat /m/f /m/f; test ! -e /m/g' >/dev/null || bail_out "node 2 caches a file"
 on 1 'settrans -fg /s; settrans -ac /s /hurd/tmpfs && echo new >/s/f && echo made >/s/g'
 equal "a server that restarts has promised nothing" 'new made' "$(on 2 'cat /m/f /m/g' | xargs)"
