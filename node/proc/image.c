@@ -272,14 +272,17 @@ give (const char *bytes, size_t size, vm_address_t *data, size_t *got)
   return 0;
 }
 
+/* BYTES are from the file's server, and may have any pager.  */
 static void
 keep_piece (struct image *image, uint64_t offset, const char *bytes, size_t size)
 {
   char *copy = size <= PIECE_MAX_BYTES ? malloc (size) : NULL;
 
-  if (!copy)
-    return;
-  memcpy (copy, bytes, size);
+  if (!copy || mach_memory_copy (copy, bytes, size))
+    {
+      free (copy);
+      return;
+    }
   pthread_mutex_lock (&image->lock);
   if (image->piece_count < PIECES_MAX)
     {
@@ -310,7 +313,7 @@ read_piece (void *cookie, uint64_t offset, size_t want, vm_address_t *data, size
   error = io_read (image->file, &bytes, &count, offset, want);
   if (error)
     return error;
-  if (count >= want && !mach_memory_claim (bytes, count))
+  if (count >= want)
     keep_piece (image, offset, bytes, want);
   *data = (vm_address_t)bytes;
   *got = count;

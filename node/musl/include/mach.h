@@ -49,7 +49,8 @@ int mach_msg_arrived_broken (mach_msg_return_t result, mach_msg_header_t *messag
 int mach_msg_request_is_here (mach_msg_header_t *request, mach_port_t port);
 /* Makes memory that another task has provided (for instance by vm_read) this task's own, so that
    later accesses need no pager. Returns KERN_MEMORY_ERROR if the memory does not come within some
-   20 ms.  */
+   20 ms, and KERN_RESOURCE_SHORTAGE if the machine cannot spare it. Untouched pages cost the other
+   task nothing, so that task must not choose BYTES.  */
 kern_return_t mach_memory_claim (void *address, vm_size_t bytes);
 /* Copies BYTES that another task has provided. Returns KERN_MEMORY_ERROR if some of them cannot be
    had. Waits for their pager without limit, unless the thread's requests have one

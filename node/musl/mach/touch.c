@@ -276,5 +276,7 @@ mach_memory_claim (void *address, vm_size_t bytes)
 {
   struct touch touch = { .alone = { address, bytes } };
 
+  if (bytes > SHORT_BYTES && !has_room (bytes))
+    return KERN_RESOURCE_SHORTAGE;
   return posix_touch_run (&touch) ? KERN_SUCCESS : KERN_MEMORY_ERROR;
 }

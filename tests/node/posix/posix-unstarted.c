@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Programs that never ask for their arguments cannot make the exec server keep them without a
-   limit.  */
+/* Programs that never start cannot make the exec server use memory without a limit.  */
 #include <fcntl.h>
 #include <hurd_abi.h>
+#include <stdlib.h>
 #include "check.h"
 #include "silent.h"
 #include "tasks.h"
@@ -15,7 +15,10 @@ enum {
   VM_ALLOCATE = 2021,
   THREAD_CREATE = 2061,
   VM_MAP = 2089,
+  IO_READ = 21001,
 };
+
+#define PROGRAM "/tmp/posix-unstarted"
 
 static char data[MEGABYTE];
 
@@ -92,10 +95,64 @@ test_waiting_programs (void)
   check (!error, "... and drops old arguments for new ones", "error %#x", error);
 }
 
+/* Returns a new file without a name, which has the contents of /bin/true.  */
+static mach_port_t
+copy_of_true (void)
+{
+  system ("cp /bin/true " PROGRAM);
+  mach_port_t file = file_name_lookup (PROGRAM, O_READ, 0);
+
+  unlink (PROGRAM);
+  return file;
+}
+
+/* Serves PORT as a program's file, but answers a read with very much untouched memory.  */
+static void *
+read_too_much (void *port)
+{
+  mach_port_t real = copy_of_true ();
+  struct message request;
+  struct
+  {
+    mig_reply_header_t head;
+    mach_msg_type_t type;
+    vm_address_t data;
+  } reply = { .type = { .msgt_name = MACH_MSG_TYPE_CHAR,
+                        .msgt_size = 8,
+                        .msgt_number = 64 * MEGABYTE,
+                        .msgt_longform = TRUE,
+                        .msgt_deallocate = TRUE } };
+
+  while (receive ((long)port, &request, SILENT_LIMIT_MS) && request.head.msgh_id != IO_READ)
+    forward (&request.head, real);
+  vm_allocate (mach_task_self (), &reply.data, reply.type.msgt_number, TRUE);
+  mig_reply_setup (&request.head, &reply.head.Head);
+  reply.head.Head.msgh_bits |= MACH_MSGH_BITS_COMPLEX;
+  reply.head.RetCode = 0;
+  mach_msg (&reply.head.Head, MACH_SEND_MSG, sizeof reply, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
+  return NULL;
+}
+
+static void
+test_long_answer (void)
+{
+  mach_port_t file = silent_port ();
+  struct vm_statistics before, after;
+
+  vm_statistics (mach_task_self (), &before);
+  start_thread (read_too_much, (void *)(long)file);
+  int error = ask_exec (file, NULL, 0);
+  vm_statistics (mach_task_self (), &after);
+  long bytes = (long)(after.zero_fill_count - before.zero_fill_count) * vm_page_size;
+  check (error == HURD_ENOEXEC && bytes > 0 && bytes < 16 * MEGABYTE,
+         "exec touches only the bytes that it has asked for", "error %#x, %ld bytes", error, bytes);
+}
+
 int
 main (void)
 {
   alarm (60);
+  test_long_answer ();
   test_waiting_programs ();
   return check_result ("posix-unstarted");
 }
