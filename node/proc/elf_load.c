@@ -4,6 +4,7 @@
 #include <string.h>
 #include <hurd_abi.h>
 #include <libc_version.h>
+#include "load_budget.h"
 
 /* Reads exactly SIZE bytes into BUFFER.  HURD_ENOEXEC if the file ends before that.  */
 static int
@@ -84,11 +85,15 @@ static int
 copy_in (mach_port_t task, const struct elf_source *source, uint64_t offset, vm_address_t address,
          size_t size)
 {
+  size_t piece = size < PIECE_BYTES ? size : PIECE_BYTES;
   int error = 0;
 
-  for (size_t done = 0; error == 0 && done < size; done += PIECE_BYTES)
+  if (!load_budget_claim (piece))
+    piece = LOAD_SHORT_BYTES;
+  for (size_t done = 0; error == 0 && done < size; done += piece)
     error = copy_piece (task, source, offset + done, address + done,
-                        size - done < PIECE_BYTES ? size - done : PIECE_BYTES);
+                        size - done < piece ? size - done : piece);
+  load_budget_release (piece);
   return error;
 }
 
@@ -120,8 +125,13 @@ fill_in (mach_port_t task, const struct elf_source *source, uint64_t offset, vm_
          size_t size)
 {
   boolean_t done = FALSE;
-  int error = size > MOVED_BYTES_MAX ? 0 : move_in (task, source, offset, address, size, &done);
+  int error = 0;
 
+  if (size <= MOVED_BYTES_MAX && load_budget_claim (size))
+    {
+      error = move_in (task, source, offset, address, size, &done);
+      load_budget_release (size);
+    }
   return error || done ? error : copy_in (task, source, offset, address, size);
 }
 

@@ -5,6 +5,7 @@
 #include <string.h>
 #include <hurd_abi.h>
 #include <hurd/io.h>
+#include "load_budget.h"
 #include "mach/timed_wait.h"
 #include "request_limit.h"
 
@@ -71,15 +72,19 @@ read_all (mach_port_t file, vm_address_t pages, uint64_t size)
   return true;
 }
 
+/* The image keeps its share of the budget until it is freed.  */
 static bool
 fill (struct image *image, mach_port_t file)
 {
-  if (image->size > IMAGE_READ_MAX_BYTES
-      || vm_allocate (mach_task_self (), &image->pages, image->size, TRUE))
+  if (image->size > IMAGE_READ_MAX_BYTES || !load_budget_claim (image->size))
     return false;
-  if (read_all (file, image->pages, image->size))
-    return true;
-  vm_deallocate (mach_task_self (), image->pages, image->size);
+  if (vm_allocate (mach_task_self (), &image->pages, image->size, TRUE) == KERN_SUCCESS)
+    {
+      if (read_all (file, image->pages, image->size))
+        return true;
+      vm_deallocate (mach_task_self (), image->pages, image->size);
+    }
+  load_budget_release (image->size);
   return false;
 }
 
@@ -373,6 +378,7 @@ void
 image_free (struct image *image)
 {
   vm_deallocate (mach_task_self (), image->pages, round_page (image->size));
+  load_budget_release (image_bytes (image));
   drop (image->object);
   drop (image->file);
   for (unsigned i = 0; i < image->piece_count; i++)

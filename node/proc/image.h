@@ -22,7 +22,8 @@
 struct image;
 
 /* Makes the image of FILE, which has SIZE bytes and stays the caller's.  NULL if there is no
-   memory, or if the file can neither be mapped nor, if MAY_READ, read as a whole.  */
+   memory, or if the file can neither be mapped nor, if MAY_READ, read as a whole.  A file that is
+   read needs room in the budget of load_budget.h.  */
 struct image *image_make (mach_port_t file, uint64_t size, bool may_read);
 /* Gets all pages of a mapped image if its file is on another machine.  Waits for half a second at
    most.  */

@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Programs that never start cannot make the exec server use memory without a limit.  */
+#include <elf.h>
 #include <fcntl.h>
 #include <hurd_abi.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 #include "check.h"
 #include "silent.h"
 #include "tasks.h"
@@ -11,16 +13,45 @@ enum {
   MEGABYTE = 1 << 20,
   PROGRAMS = 600,     /* more than wait for their arguments at a time */
   LONG_PROGRAMS = 40, /* the same, with a megabyte of arguments each */
+  LOADS = 64,         /* that stall at the same time */
+  LOAD_BYTES = 4 * MEGABYTE,
   TASK_CREATE = 2007,
   VM_ALLOCATE = 2021,
+  VM_WRITE = 2027,
   THREAD_CREATE = 2061,
   VM_MAP = 2089,
   IO_READ = 21001,
+  IO_MAP = 21018,
 };
 
 #define PROGRAM "/tmp/posix-unstarted"
 
 static char data[MEGABYTE];
+
+/* Answers REQUEST as a task whose children and threads are all PORT.  */
+static void
+answer_as_task (mach_msg_header_t *request, mach_port_t port)
+{
+  mach_msg_id_t id = request->msgh_id;
+  bool creates = id == TASK_CREATE || id == THREAD_CREATE;
+  struct
+  {
+    mig_reply_header_t head;
+    mach_msg_type_t type;
+    long result;
+  } reply = { .type = { .msgt_name = creates ? MACH_MSG_TYPE_COPY_SEND : MACH_MSG_TYPE_INTEGER_64,
+                        .msgt_size = 64,
+                        .msgt_number = 1,
+                        .msgt_inline = TRUE },
+              .result = port };
+
+  mig_reply_setup (request, &reply.head.Head);
+  reply.head.Head.msgh_bits |= creates ? MACH_MSGH_BITS_COMPLEX : 0;
+  reply.head.RetCode = 0;
+  mach_msg (&reply.head.Head, MACH_SEND_MSG,
+            creates || id == VM_ALLOCATE || id == VM_MAP ? sizeof reply : sizeof reply.head, 0,
+            MACH_PORT_NULL, 0, MACH_PORT_NULL);
+}
 
 /* Serves PORT as a task whose children never run.  It keeps their bootstrap ports.  */
 static void *
@@ -29,28 +60,7 @@ pose_as_task (void *port)
   struct message request;
 
   while (receive ((long)port, &request, SILENT_LIMIT_MS))
-    {
-      mach_msg_id_t id = request.head.msgh_id;
-      bool creates = id == TASK_CREATE || id == THREAD_CREATE;
-      struct
-      {
-        mig_reply_header_t head;
-        mach_msg_type_t type;
-        long result;
-      } reply
-          = { .type = { .msgt_name = creates ? MACH_MSG_TYPE_COPY_SEND : MACH_MSG_TYPE_INTEGER_64,
-                        .msgt_size = 64,
-                        .msgt_number = 1,
-                        .msgt_inline = TRUE },
-              .result = (long)port };
-
-      mig_reply_setup (&request.head, &reply.head.Head);
-      reply.head.Head.msgh_bits |= creates ? MACH_MSGH_BITS_COMPLEX : 0;
-      reply.head.RetCode = 0;
-      mach_msg (&reply.head.Head, MACH_SEND_MSG,
-                creates || id == VM_ALLOCATE || id == VM_MAP ? sizeof reply : sizeof reply.head, 0,
-                MACH_PORT_NULL, 0, MACH_PORT_NULL);
-    }
+    answer_as_task (&request.head, (long)port);
   return NULL;
 }
 
@@ -148,11 +158,140 @@ test_long_answer (void)
          "exec touches only the bytes that it has asked for", "error %#x, %ld bytes", error, bytes);
 }
 
+/* Returns a program without a name, whose only segment has LOAD_BYTES.  The exec server reads an
+   OLD file as a whole.  */
+static mach_port_t
+long_program (bool old)
+{
+  struct
+  {
+    Elf64_Ehdr header;
+    Elf64_Phdr segment;
+  } start = { { .e_ident = { ELFMAG0, ELFMAG1, ELFMAG2, ELFMAG3, ELFCLASS64, ELFDATA2LSB },
+                .e_type = ET_EXEC,
+                .e_machine = EM_X86_64,
+                .e_phoff = sizeof (Elf64_Ehdr),
+                .e_phentsize = sizeof (Elf64_Phdr),
+                .e_phnum = 1 },
+              { PT_LOAD, .p_vaddr = MEGABYTE, .p_filesz = LOAD_BYTES, .p_memsz = LOAD_BYTES } };
+  int fd = fileno (tmpfile ());
+
+  write (fd, &start, sizeof start);
+  ftruncate (fd, LOAD_BYTES + !old); /* one more byte is too long, however slow this test is */
+  if (old)
+    futimens (fd, (struct timespec[]){ { 1 }, { 1 } });
+  return getdport (fd);
+}
+
+/* Serves PORT as a task, and as the file REAL without a memory object.  Returns the reply right of
+   the first request with the number LAST.  */
+static mach_port_t
+serve_until (mach_port_t port, mach_port_t real, mach_msg_id_t last)
+{
+  struct message request;
+
+  while (receive (port, &request, SILENT_LIMIT_MS))
+    if (request.head.msgh_id == last)
+      {
+        mach_msg_destroy_memory (&request.head);
+        return request.head.msgh_remote_port;
+      }
+    else if (request.head.msgh_id == IO_MAP)
+      mach_msg_destroy (&request.head);
+    else if (request.head.msgh_id <= VM_MAP)
+      answer_as_task (&request.head, port);
+    else
+      forward (&request.head, real);
+  return MACH_PORT_NULL;
+}
+
+/* Starts FILE in place of TASK, whose process is PROCESS.  */
+static int
+exec_file (mach_port_t file, mach_port_t task, mach_port_t process)
+{
+  static const string_t path = "true";
+  mach_port_t ports[INIT_PORT_PROC + 1] = { [INIT_PORT_PROC] = process };
+
+  return exec_exec_paths (file_name_lookup ("/servers/exec", 0, 0), file, MACH_MSG_TYPE_COPY_SEND,
+                          task, EXEC_NEWTASK, path, path, "true", sizeof "true", "", 0, NULL,
+                          MACH_MSG_TYPE_COPY_SEND, 0, ports, MACH_MSG_TYPE_COPY_SEND,
+                          INIT_PORT_PROC + 1, NULL, 0, NULL, 0, NULL, 0);
+}
+
+static void *
+load (void *port)
+{
+  exec_file ((long)port, (long)port, MACH_PORT_NULL);
+  return NULL;
+}
+
+static void *
+pose_as_unmapped (void *port)
+{
+  serve_until ((long)port, copy_of_true (), 0);
+  return NULL;
+}
+
+static int
+run_unmapped_program (void)
+{
+  pid_t pid = fork ();
+
+  if (pid == 0)
+    {
+      mach_port_t file = silent_port ();
+
+      start_thread (pose_as_unmapped, (void *)(long)file);
+      _exit (exec_file (file, mach_task_self (), getproc ()) ? 1 : 2);
+    }
+  return status_in_time (pid);
+}
+
+static long
+virtual_bytes (task_t task)
+{
+  struct task_basic_info info = { 0 };
+
+  task_info (task, TASK_BASIC_INFO, (task_info_t)&info, &(unsigned){ TASK_BASIC_INFO_COUNT });
+  return info.virtual_size;
+}
+
+/* Each load of REAL gets no answer to its first request with the number LAST.  */
+static void
+test_stalled_loads (const char *name, mach_port_t real, mach_msg_id_t last)
+{
+  mach_port_t port = silent_port (), replies[LOADS];
+  task_t server = task_of ("/hurd/exec");
+  long before = virtual_bytes (server);
+  int stalled = 0;
+
+  while (stalled < LOADS)
+    {
+      start_thread (load, (void *)(long)port);
+      if (!(replies[stalled] = serve_until (port, real, last)))
+        break;
+      stalled++;
+    }
+  long grown = virtual_bytes (server) - before;
+  check (stalled == LOADS && grown > LOAD_BYTES && grown < 48 * MEGABYTE, name,
+         "%d loads, %ld bytes", stalled, grown);
+  int status = run_unmapped_program ();
+  check (status == 0, "... and a program that cannot be mapped still runs", "status %#x", status);
+  mach_port_mod_refs (mach_task_self (), port, MACH_PORT_RIGHT_RECEIVE, -1);
+  while (stalled > 0)
+    mach_port_deallocate (mach_task_self (), replies[--stalled]);
+  for (int ms = 0; ms < SILENT_LIMIT_MS && virtual_bytes (server) > before + grown / 2;
+       ms += SILENT_LOOK_MS)
+    usleep (SILENT_LOOK_MS * 1000);
+}
+
 int
 main (void)
 {
   alarm (60);
   test_long_answer ();
+  test_stalled_loads ("files that stall share a limit in exec", long_program (true), IO_READ);
+  test_stalled_loads ("so do tasks that stall", long_program (false), VM_WRITE);
   test_waiting_programs ();
   return check_result ("posix-unstarted");
 }
