@@ -7,7 +7,11 @@
 #include <unistd.h>
 #include <hurd/identity.h>
 #include <hurd/io.h>
+#include "node/tmpfs/limits.h"
 #include "request_limit.h"
+
+_Static_assert (IMAGE_KEPT_FILE_MAX_BYTES <= TMPFS_TEXT_COPY_PAGES_MAX * TMPFS_PAGE_BYTES,
+                "a kept image can keep its file from being changed");
 
 enum {
   /* How long after the last use the cache asks whether the file was removed, and then how
@@ -388,7 +392,8 @@ image_cache_source (mach_port_t *file, const struct claimed_version *claimed,
         image_fetch (image->image);
       /* Another program may run the kept image.  So FILE must really be the file that it claims to
          be.  */
-      bool kept = version.settled && is_readable_open (*file, &version);
+      bool kept = version.settled && version.size <= IMAGE_KEPT_FILE_MAX_BYTES
+                  && is_readable_open (*file, &version);
       pthread_mutex_lock (&cache.lock);
       if (kept)
         {

@@ -13,6 +13,8 @@
 
 #define IMAGES_KEPT 24
 #define IMAGES_KEPT_BYTES (UINT64_C (12) << 20) /* images that were read as a whole, together */
+/* tmpfs refuses to change a longer file while it has an image, so such an image is not kept.  */
+#define IMAGE_KEPT_FILE_MAX_BYTES (64 << 20)
 #define IMAGE_SETTLED_SECONDS 2
 
 /* A file's version as the program says that wants to execute it.  */

@@ -33,6 +33,7 @@ $(proc_build)/task_times_user.c: node/proc/task_times.defs $(MIG_READY)
 	@mkdir -p $(@D)
 	tools/mig user node/proc/task_times.defs $@ $(@:.c=.h)
 $(proc_build)/task_times_user.h: $(proc_build)/task_times_user.c
+$(proc_build)/image_cache.o: node/tmpfs/limits.h
 $(proc_build)/usage.o: $(proc_build)/task_times_user.h
 
 proc_cc = $(NODE_CC) -std=gnu11 -O2 -mgeneral-regs-only -ffunction-sections -I. -Inode/proc -Inode/posix/include -I$(proc_build)

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <hurd/io.h>
+#include <stdlib.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
 #include "check.h"
@@ -177,9 +178,59 @@ test_waiting_messages_are_limited (void)
   supply_zeroes (control);
 }
 
+#define PROGRAM "/tmp/posix-mapped-data"
+
+/* Returns a copy of /bin/true with at least BYTES.  It is so old that the exec server may keep its
+   image.  */
+static int
+old_program (off_t bytes)
+{
+  system ("cp /bin/true " PROGRAM);
+  int fd = open (PROGRAM, O_RDWR);
+
+  if (posix_fallocate (fd, 0, bytes))
+    return -1;
+  futimens (fd, (struct timespec[]){ { 1 }, { 1 } });
+  return fd;
+}
+
+/* Returns the program's exit code, or the errno of exec.  */
+static int
+run_program (void)
+{
+  int status = -1;
+  pid_t pid = fork ();
+
+  if (pid == 0)
+    {
+      execl (PROGRAM, "true", NULL);
+      _exit (errno);
+    }
+  waitpid (pid, &status, 0);
+  return WIFEXITED (status) ? WEXITSTATUS (status) : -1;
+}
+
+/* tmpfs does not copy so long a file for those who run it.  It learns a moment later that the
+   program has ended.  */
+static void
+test_long_program (void)
+{
+  enum { BYTES = (64 << 20) + PAGE, LIMIT_MS = 2000 };
+  int fd = old_program (BYTES), code = run_program (), written;
+
+  for (int ms = 0; (written = pwrite (fd, "x", 1, BYTES)) < 0 && ms < LIMIT_MS;
+       ms += SILENT_LOOK_MS)
+    usleep (SILENT_LOOK_MS * 1000);
+  check (code == 0 && written == 1, "a long program can be changed after its end",
+         "code %d, errno %d", code, errno);
+  close (fd);
+  unlink (PROGRAM);
+}
+
 int
 main (int argc, char **argv)
 {
+  test_long_program ();
   test_forget_and_grow ();
   test_lost_page ();
   test_size_follows_data ();
