@@ -80,6 +80,11 @@ filemap_text (struct node *node, mach_port_t *object)
   return HURD_EOPNOTSUPP;
 }
 error_t
+filemap_confirm (struct node *node)
+{
+  return 0;
+}
+error_t
 filemap_sync (struct node *node, uint64_t offset, uint64_t bytes)
 {
   return 0;

@@ -346,7 +346,8 @@ refuse_read (void *cookie, uint64_t offset, size_t want, vm_address_t *data, siz
 }
 
 /* Tells whether FILE is an open for reading of the file with VERSION.  Only the server of the
-   identity can tell: any port can repeat an identity and a status.  */
+   identity can tell: any port can repeat an identity and a status.  Also false while the file
+   is mapped for writing.  */
 static bool
 is_readable_open (mach_port_t file, const struct version *version)
 {

@@ -32,6 +32,11 @@ error_t filemap_right (struct node *node, bool writable, mach_port_t *right);
    contents.  If there is no room for that, the change fails with HURD_ETXTBSY.  */
 error_t filemap_text (struct node *node, mach_port_t *right);
 
+/* Notes that a client may keep NODE's contents as long as NODE's times stay the same.  Kernels
+   write to a mapped file without a request, so the next writable memory object sets the change
+   time.  HURD_EBUSY if NODE has such an object now.  */
+error_t filemap_confirm (struct node *node);
+
 /* Writes the pages in this range that kernels have changed to the store.  WAITS.  HURD_EUSERS if
    too many requests wait; HURD_EIO if a page was lost with a kernel.  */
 error_t filemap_sync (struct node *node, uint64_t offset, uint64_t bytes);

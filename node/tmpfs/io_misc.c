@@ -227,6 +227,9 @@ S_identity_confirm (mach_port_t identity, mach_port_t file)
   if (!object || object->kind != OBJECT_OPEN || open_node ((open_t)object)->identity != identity
       || !(((open_t)object)->description->flags & HURD_O_READ))
     return HURD_EINVAL;
+  error_t error = filemap_confirm (open_node ((open_t)object));
+  if (error)
+    return error;
   mach_port_deallocate (mach_task_self (), file);
   return 0;
 }

@@ -227,9 +227,28 @@ test_long_program (void)
   unlink (PROGRAM);
 }
 
+/* The file is mapped after its first run, and stays mapped.  */
+static void
+test_patched_program (bool runs_while_mapped, const char *name)
+{
+  int fd = old_program (1), before = run_program ();
+  char *at = mmap (NULL, PAGE, READ_WRITE, MAP_SHARED, fd, 0);
+
+  if (runs_while_mapped)
+    before |= run_program ();
+  *at = 0;
+  int after = run_program ();
+  check (before == 0 && after == ENOEXEC, name, "code %d, then %d", before, after);
+  munmap (at, PAGE);
+  close (fd);
+  unlink (PROGRAM);
+}
+
 int
 main (int argc, char **argv)
 {
+  test_patched_program (false, "exec sees a change through a mapping");
+  test_patched_program (true, "... also if the program ran while it was mapped");
   test_long_program ();
   test_forget_and_grow ();
   test_lost_page ();
