@@ -37,7 +37,7 @@ client_add (struct pager *pager, struct port_info *object, uint32_t number, mach
   client->line.job.run = line_run;
   client->next = pager->clients;
   pager->clients = client;
-  pager->statistics.clients++;
+  pages_budget_join (&libpager_budget, pager->statistics.clients++);
   ask_for_death (client);
 }
 
@@ -103,7 +103,7 @@ client_end (struct client *client)
   while (*at != client)
     at = &(*at)->next;
   *at = client->next;
-  pager->statistics.clients--;
+  pages_budget_leave (&libpager_budget, --pager->statistics.clients);
   forget_death (client);
   mach_port_deallocate (mach_task_self (), client->control);
   if (MACH_PORT_VALID (client->name))

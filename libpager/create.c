@@ -10,6 +10,7 @@
 
 struct port_class *libpager_class, *libpager_side_class;
 mach_msg_timeout_t libpager_answer_ms = PAGER_KERNEL_ANSWER_MS;
+struct pages_budget libpager_budget = { .max_bytes = UINT64_MAX };
 static uint64_t hold_us = PAGER_HOLD_US;
 static uint32_t ahead_pages = PAGER_AHEAD_PAGES;
 
@@ -19,6 +20,12 @@ pager_set_defaults (uint64_t hold, unsigned limit_ms, unsigned ahead)
   hold_us = hold;
   libpager_answer_ms = limit_ms ? limit_ms : 1;
   ahead_pages = ahead ? ahead : 1;
+}
+
+void
+pager_set_budget (uint64_t bytes)
+{
+  libpager_budget.max_bytes = bytes;
 }
 
 static void *
@@ -74,6 +81,7 @@ create_engine (struct pager *pager, bool may_cache, int copy_strategy, bool noti
   config.copy_strategy = copy_strategy;
   config.notify_on_evict = notify;
   config.hold_us = hold_us;
+  config.budget = &libpager_budget;
   config.limit_us = (uint64_t)libpager_answer_ms * 1000;
   /* With eviction notices the user changes the meaning of pages, so no page may come
      unrequested.  */

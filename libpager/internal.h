@@ -137,6 +137,7 @@ struct pager
 
 extern struct port_class *libpager_class, *libpager_side_class;
 extern mach_msg_timeout_t libpager_answer_ms;
+extern struct pages_budget libpager_budget;
 
 /* Allocates zeroed memory, and waits until there is some.  For callers that cannot fail.  */
 void *sure_alloc (size_t bytes);

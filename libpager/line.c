@@ -94,8 +94,8 @@ drop_slices (struct outgoing *o)
   o->action.slices_count = 0;
 }
 
-/* Counts BYTES more in the line.  */
-static void
+/* Counts BYTES more in the line.  Returns whether it is too long, and all lines together are.  */
+static bool
 count (struct client *client, int64_t bytes)
 {
   struct pager_requests *requests = client->pager->requests;
@@ -104,7 +104,9 @@ count (struct client *client, int64_t bytes)
   requests->bytes += bytes;
   if (bytes > 0 && requests->bytes > BYTES_MAX)
     timer_wake (requests);
+  bool overflows = requests->bytes > BYTES_MOST && client->line.bytes > LINE_BYTES_MAX;
   pthread_mutex_unlock (&requests->lock);
+  return overflows;
 }
 
 /* Makes the supply O an error for the same pages.  */
@@ -191,7 +193,12 @@ client_send (struct pager *pager, const struct pages_action *action)
         refuse_supplies (client);
     }
   append (line, o);
-  count (client, (int64_t)o->bytes);
+  /* The engine can make millions of LOCKs for one client before the timer looks at its line.  */
+  if (count (client, (int64_t)o->bytes) && action->kind == PAGES_LOCK)
+    {
+      line->skips = true;
+      pages_client_dead (pager->pages, now_us (), client->number);
+    }
   if (line->busy)
     return;
   line->busy = true;

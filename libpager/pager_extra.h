@@ -9,12 +9,20 @@
 #define PAGER_HOLD_US 2000 /* how long a kernel keeps a page at least */
 /* A kernel that owes an answer for longer is dropped, unless it is returning changed pages.  */
 #define PAGER_KERNEL_ANSWER_MS 10000
-#define PAGER_AHEAD_PAGES 256 /* most pages that are read at once */
-#define PAGER_RUN_PAGES 64    /* most pages that pager_read_pages is asked for */
+#define PAGER_OWN_BYTES (64u << 10) /* see pager_set_budget */
+#define PAGER_AHEAD_PAGES 256       /* most pages that are read at once */
+#define PAGER_RUN_PAGES 64          /* most pages that pager_read_pages is asked for */
 
 /* Changes these values for pagers that are created later.  HOLD_US 0: no minimum.  AHEAD_PAGES 1:
    no reading ahead.  Call it before the first pager is created.  */
 void pager_set_defaults (uint64_t hold_us, unsigned limit_ms, unsigned ahead_pages);
+
+/* Limits the memory for the records of all pagers to about BYTES; by default there is no limit.  The
+   server must count the rest itself: PAGER_OWN_BYTES for each pager, and 4 bytes for each page of
+   its object.  When half of BYTES is used, nothing is read ahead, and a client that waits for more
+   pages than a true kernel does is dropped.  Beyond that, objects that have kernels may refuse
+   further ones.  Call it while no pager is in use.  */
+void pager_set_budget (uint64_t bytes);
 
 /* Optional callback.  Reads LENGTH bytes at OFFSET, of which at least the first page was requested.
    Set *BUF to the address of memory from vm_allocate, which the library takes over.  Set *READ to

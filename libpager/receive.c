@@ -115,6 +115,8 @@ libpager_memory_object_init (libpager_object_t object, mach_port_t control, mach
   pager->statistics.inits++;
   if (page_bytes != vm_page_size || !death)
     status = DR_INVALID;
+  else if (!pages_budget_admits (&libpager_budget, pager->statistics.clients))
+    status = DR_LIMIT;
   else
     UNTIL_MEMORY (pager, status, pages_init (pager->pages, now_us (), read_only, &number));
   if (status == DR_OK)

@@ -254,6 +254,8 @@ ask_client (struct pages *p, struct call *call, unsigned place, struct pages_act
       return false;
     }
   ask->call = call;
+  ask->split = more && count < PAGES_LOCK_MAX && p->clients[place].refused;
+  p->clients[place].split_asks += ask->split;
   call->owed++;
   call->from[place] = first + count;
   if (!more)
@@ -344,6 +346,8 @@ end_call (struct pages *p, struct call *call, struct call *before, struct pages_
   *(before ? &before->next : &p->first_call) = call->next;
   if (p->last_call == call)
     p->last_call = before;
+  if (p->thinning == call)
+    thinning_end (p);
   put_bytes (p, call, sizeof *call);
   return wake;
 }

@@ -95,6 +95,7 @@ ask_end (struct pages *p, unsigned place, struct ask *ask)
   struct client *c = &p->clients[place];
   unlink_ask (c, ask);
   c->asks_without_reply -= !ask->reply;
+  c->split_asks -= ask->split;
   if (ask->call)
     ask->call->owed--;
   put_bytes (p, ask, sizeof *ask);

@@ -57,9 +57,9 @@ waiters_remove (struct pages *p, struct page *page, unsigned place, bool with_pa
 bool
 waiters_refuse_next (struct pages *p, unsigned place, struct pages_action *a)
 {
-  for (uint32_t i = 0; i < p->active_size; i++)
+  for (uint32_t *i = &p->clients[place].refused_records; *i < p->active_size; ++*i)
     {
-      struct page *page = p->active[i];
+      struct page *page = p->active[*i];
       const struct waiter *w = page ? waiter_of (page, place) : NULL;
       if (!w || w->has_page)
         continue;
@@ -324,7 +324,7 @@ pages_data_unlock (struct pages *p, uint64_t now, uint32_t client, uint64_t offs
   if (p->ended)
     return DR_OK;
   uint64_t end = range.first + range.count;
-  if (!p->clients[place].read_only)
+  if (!p->clients[place].read_only && !memory_is_short (p))
     range.count += unlock_ahead (p, (unsigned)place, &range);
   if (!make_ready (p, &range, (unsigned)place, true, &list))
     return DR_NO_MEMORY;
@@ -379,6 +379,11 @@ return_page (struct pages *p, struct page *page, const struct returned *r)
 {
   uint64_t bit = bit_of (r->place);
   take_data (p, page, r);
+  /* Readers could give each page a set of its own by returns.  A reader may stay a holder, as if it
+     had dropped the page without notice.  */
+  if (page->s.readers & bit && !page->first && !page->flushing && !p->config.notify_on_evict
+      && memory_is_short (p))
+    return;
   if (!r->kernel_copy)
     {
       bool had = (page->s.readers | writer_bit (&page->s)) & bit;

@@ -171,6 +171,7 @@ struct ask
   uint64_t count;
   uint64_t pending; /* for FLUSH, LOWER and OFFER: the open pages, as bits from `first` */
   bool reply;       /* the kernel will send a reply; otherwise the data itself is the answer */
+  bool split;       /* for CALL: a refused page keeps the LOCK from covering more */
   bool fence;       /* an empty LOCK with a reply is yet to be sent */
   uint64_t sent;
   struct call *call; /* for CALL and ATTRIBUTES */
@@ -182,8 +183,9 @@ struct client
   bool read_only, ready;
   enum pages_drop leaving; /* nonzero: the client is gone, and DROP is yet to be sent */
   uint64_t taken; /* if it leaves because it is silent: its pages before this one are locked */
+  uint32_t refused_records;         /* and it waits for none of the first so many in `active` */
   struct ask *first_ask, *last_ask; /* in the order in which they were sent */
-  uint32_t asks_without_reply;
+  uint32_t asks_without_reply, split_asks;
   uint64_t expected; /* the page after the last run that was read for the client */
   uint32_t window;
   uint32_t pages_ahead; /* pages whose `ahead` is this client */
@@ -247,7 +249,7 @@ struct pages
 {
   struct pages_config config;
   struct dr_alloc alloc;
-  uint64_t bytes;
+  uint64_t bytes, record_bytes; /* all that is allocated; the part that is not the map */
   uint64_t now;
   uint64_t stamp; /* number of the last dirty return */
   uint64_t faults, lost_writers;
@@ -263,8 +265,9 @@ struct pages
 
   struct set *sets;
   uint32_t sets_size, sets_used, sets_free;
-  uint32_t sets_live; /* those with pages, without set 0 */
-  uint32_t sets_kept; /* sets_live just after sets_limit last forgot refusals */
+  uint32_t sets_live;    /* those with pages, without set 0 */
+  uint32_t sets_kept;    /* sets_live just after sets_limit last forgot refusals */
+  uint32_t sets_thinned; /* sets_live just after the last thinning */
   uint32_t *buckets;
   uint32_t buckets_mask;
 
@@ -283,16 +286,27 @@ struct pages
   uint32_t clients_count;
 
   struct call *first_call, *last_call;
+  struct call *thinning; /* takes all pages back because they are in too many states; or NULL */
   struct refusal *first_refusal, *last_refusal;
   uint64_t waiters;
 
   struct dr_slice run[PAGES_RUN_MAX]; /* of the last action */
 };
 
-/* --- memory (map.c) -------------------------------------------------------- */
+/* --- memory (budget.c) ----------------------------------------------------- */
 
 void *get_bytes (struct pages *p, size_t bytes); /* zeroed; NULL: no memory */
 void put_bytes (struct pages *p, void *at, size_t bytes);
+/* The same for the map, which the budget does not count.  */
+void *get_map_bytes (struct pages *p, size_t bytes);
+void put_map_bytes (struct pages *p, void *at, size_t bytes);
+bool memory_is_short (const struct pages *p);
+/* Returns whether C must be dropped for the records that it needs.  */
+bool client_is_greedy (const struct pages *p, const struct client *c);
+/* Asks all kernels to return their pages, if memory is short and there are too many sets.  No
+   waiter is served until that call ends, with thinning_end.  */
+void thinning_begin (struct pages *p);
+void thinning_end (struct pages *p);
 
 static inline uint64_t
 bit_of (unsigned place)
@@ -309,7 +323,7 @@ writer_bit (const struct state *s)
 static inline bool
 store_is_full (const struct pages *p)
 {
-  return p->at_store >= PAGES_AT_STORE_MAX;
+  return p->at_store >= PAGES_AT_STORE_MAX || (p->at_store >= PAGES_RUN_MAX && memory_is_short (p));
 }
 
 /* --- sets.c ----------------------------------------------------------------- */
@@ -329,6 +343,10 @@ void sets_forgive (struct pages *p);
 /* Forgets which pages were refused to whom, if there are too many sets.  Otherwise a few clients
    could give each page a set of its own, by requests that move no data.  */
 void sets_limit (struct pages *p);
+/* The same, however few sets there are.  */
+void sets_forget_refusals (struct pages *p);
+/* Makes a mostly empty table smaller, if there is memory.  The sets get other indexes.  */
+void sets_shrink (struct pages *p);
 
 /* --- map.c ------------------------------------------------------------------ */
 

@@ -5,25 +5,7 @@
 
 #include "core/pages/internal.h"
 
-enum { FIRST_ACTIVE = 16 };
-
-void *
-get_bytes (struct pages *p, size_t bytes)
-{
-  void *at = dr_alloc_zeroed (&p->alloc, bytes);
-  if (at)
-    p->bytes += bytes;
-  return at;
-}
-
-void
-put_bytes (struct pages *p, void *at, size_t bytes)
-{
-  if (!at)
-    return;
-  p->bytes -= bytes;
-  dr_free_bytes (&p->alloc, at, bytes);
-}
+enum { FIRST_ACTIVE = 16, KEPT_ACTIVE = 1024 };
 
 void
 slice_set (struct dr_slice *to, const struct dr_slice *from, size_t offset, size_t bytes)
@@ -60,12 +42,12 @@ map_resize (struct pages *p, uint64_t extent)
     return false;
   if (blocks_count > p->blocks_count)
     {
-      struct block **blocks = get_bytes (p, blocks_count * sizeof *blocks);
+      struct block **blocks = get_map_bytes (p, blocks_count * sizeof *blocks);
       if (!blocks)
         return false;
       if (p->blocks_count)
         memcpy (blocks, p->blocks, p->blocks_count * sizeof *blocks);
-      put_bytes (p, p->blocks, p->blocks_count * sizeof *blocks);
+      put_map_bytes (p, p->blocks, p->blocks_count * sizeof *blocks);
       p->blocks = blocks;
       p->blocks_count = (uint32_t)blocks_count;
     }
@@ -88,12 +70,12 @@ make_chunk (struct pages *p, uint64_t number)
   struct block **block = &p->blocks[number / BLOCK_PAGES];
   if (chunk_of (p, number))
     return true;
-  struct chunk *chunk = get_bytes (p, sizeof *chunk);
+  struct chunk *chunk = get_map_bytes (p, sizeof *chunk);
   if (chunk && !*block)
-    *block = get_bytes (p, sizeof **block);
+    *block = get_map_bytes (p, sizeof **block);
   if (!chunk || !*block)
     {
-      put_bytes (p, chunk, sizeof *chunk);
+      put_map_bytes (p, chunk, sizeof *chunk);
       return false;
     }
   (*block)->chunks[number % BLOCK_PAGES / CHUNK_PAGES] = chunk;
@@ -106,11 +88,11 @@ free_chunk (struct pages *p, uint64_t number)
 {
   struct block **block = &p->blocks[number / BLOCK_PAGES];
   struct chunk **chunk = &(*block)->chunks[number % BLOCK_PAGES / CHUNK_PAGES];
-  put_bytes (p, *chunk, sizeof **chunk);
+  put_map_bytes (p, *chunk, sizeof **chunk);
   *chunk = NULL;
   if (--(*block)->used)
     return;
-  put_bytes (p, *block, sizeof **block);
+  put_map_bytes (p, *block, sizeof **block);
   *block = NULL;
 }
 
@@ -141,7 +123,7 @@ map_done (struct pages *p)
   put_bytes (p, p->active, p->active_size * sizeof *p->active);
   for (uint64_t n = map_next (p, 0); n < map_pages (p); n = map_next (p, n + CHUNK_PAGES))
     free_chunk (p, n);
-  put_bytes (p, p->blocks, p->blocks_count * sizeof *p->blocks);
+  put_map_bytes (p, p->blocks, p->blocks_count * sizeof *p->blocks);
 }
 
 uint32_t
@@ -188,14 +170,14 @@ map_state (const struct pages *p, uint64_t number)
   return word & ACTIVE_BIT ? &p->active[word & ~ACTIVE_BIT]->s : &p->sets[word].state;
 }
 
+/* All records must have indexes below SIZE.  */
 static bool
-grow_active (struct pages *p)
+resize_active (struct pages *p, uint32_t size)
 {
-  uint32_t size = p->active_size * 2;
   struct page **active = get_bytes (p, size * sizeof *active);
   if (!active)
     return false;
-  memcpy (active, p->active, p->active_size * sizeof *active);
+  memcpy (active, p->active, (size < p->active_size ? size : p->active_size) * sizeof *active);
   put_bytes (p, p->active, p->active_size * sizeof *active);
   p->active = active;
   p->active_size = size;
@@ -219,7 +201,7 @@ map_activate (struct pages *p, uint64_t number)
   if (page)
     return page;
   uint32_t index = free_index (p);
-  if (index == p->active_size && !grow_active (p))
+  if (index == p->active_size && !resize_active (p, 2 * index))
     return NULL;
   page = get_bytes (p, sizeof *page);
   if (!page || !make_chunk (p, number))
@@ -331,6 +313,8 @@ page_settle (struct pages *p, struct page *page)
     set_drop (p, 0, 1); /* the map does not count references of set 0 */
   map_set_word (p, page->number, set);
   free_page (p, page);
+  if (!p->active_count && p->active_size > KEPT_ACTIVE)
+    resize_active (p, FIRST_ACTIVE);
 }
 
 void

@@ -12,6 +12,7 @@ pages_config_default (struct pages_config *config)
     .copy_strategy = 2,
     .fence_us = 20000,
     .retry_us = 10000,
+    .sure_states = 64,
     .lost_error = 0x40000005,
     .extent_error = 0x40000005,
     .read_only_error = 0x4000001e,
@@ -144,6 +145,8 @@ client_next (struct pages *p, unsigned place, struct pages_action *a)
   struct client *c = &p->clients[place];
   if (!c->number)
     return false;
+  if (!c->leaving && client_is_greedy (p, c))
+    client_drop (p, place, PAGES_SILENT);
   if (c->leaving)
     {
       client_leave_next (p, place, a);
@@ -229,6 +232,7 @@ control_next (struct pages *p, struct pages_action *a)
 bool
 pages_next (struct pages *p, struct pages_action *a)
 {
+  thinning_begin (p);
   if (control_next (p, a) || (p->first_call && calls_next (p, a)) || page_next (p, a))
     return true;
   /* A call may have waited for a page that needs nothing now, or may have dropped clients.  */

@@ -39,6 +39,7 @@
 #include "core/base/alloc.h"
 #include "core/base/buf.h"
 #include "core/base/status.h"
+#include "core/pages/budget.h"
 
 /* The number of clients that can have pages at one time, limited by sets of 64 bits.  Any number of
    clients can exist: they take turns.  A test build has fewer places.  */
@@ -88,6 +89,8 @@ struct pages_config
   uint64_t retry_us; /* delay of the next try after a lack of memory */
   /* Most pages read for one request, up to PAGES_AHEAD_MAX; 1: no reading ahead.  */
   uint32_t ahead_pages;
+  struct pages_budget *budget; /* outlives the engine; NULL: no limit */
+  uint32_t sure_states;        /* see budget.h */
 
   int32_t lost_error;      /* for a page whose only copy was lost with a kernel */
   int32_t extent_error;    /* for a request beyond the extent */
@@ -95,8 +98,8 @@ struct pages_config
   int32_t shutdown_error;  /* for a request that waits at shutdown */
 };
 /* Sets the defaults: pages of 4096 bytes, extent 0, no caching, copy strategy DELAY (2), no
-   eviction notices, a fence of 20 ms, a retry after 10 ms, and the Hurd's EIO, EIO, EROFS, EIO.
-   The caller must choose limit_us and ahead_pages, and may choose hold_us; libpager's values are in
+   eviction notices, a fence of 20 ms, a retry after 10 ms, no budget, 64 sure states, and the
+   Hurd's EIO, EIO, EROFS, EIO.  The caller must choose limit_us and ahead_pages, and may choose hold_us; libpager's values are in
    libpager/pager_extra.h.  */
 void pages_config_default (struct pages_config *config);
 /* Creates the engine of one memory object, and stores it in *PAGES.  The caller frees it with
@@ -240,7 +243,7 @@ enum pages_action_kind {
 enum pages_drop {
   PAGES_TERMINATED = 1, /* its kernel terminated it */
   PAGES_DEAD,           /* its control port is dead */
-  PAGES_SILENT,         /* it exceeded the time limit: destroy it */
+  PAGES_SILENT,         /* it exceeded the time limit or the budget: destroy it */
   PAGES_SHUT,           /* the object was shut down: destroy it */
 };
 

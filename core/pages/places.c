@@ -160,7 +160,9 @@ request_keep (struct pages *p, struct client *c, const struct request *request)
   c->last_request = new;
   c->requests++;
   struct placeless *each = find (p, c->number, &list);
-  if (each && list == &p->quiet)
+  if (each && client_is_greedy (p, c))
+    placeless_drop (p, c->number, PAGES_SILENT);
+  else if (each && list == &p->quiet)
     {
       unlink_from (&p->quiet, each);
       list_by_state (p, each);

@@ -79,10 +79,29 @@ sets_done (struct pages *p)
   put_bytes (p, p->buckets, size * sizeof *p->buckets);
 }
 
-static bool
-grow (struct pages *p)
+/* Gives the sets in use consecutive indexes in TO, and changes the map to these.  */
+static void
+pack (struct pages *p, struct set *to)
 {
-  uint32_t size = p->sets_size * 2;
+  uint32_t count = 0;
+  for (uint32_t i = 0; i < p->sets_used; i++)
+    if (p->sets[i].refs)
+      {
+        p->sets[i].moved = count;
+        to[count++] = p->sets[i];
+      }
+  if (count < p->sets_used)
+    for (uint64_t n = map_next (p, 0); n < map_pages (p); n = map_next (p, n + 1))
+      if (!(map_word (p, n) & ACTIVE_BIT))
+        map_set_word (p, n, p->sets[map_word (p, n)].moved);
+  p->sets_used = count;
+  p->sets_free = NO_INDEX;
+}
+
+/* The sets keep their indexes if none is free.  */
+static bool
+resize (struct pages *p, uint32_t size)
+{
   if (size >= ACTIVE_BIT)
     return false;
   struct set *sets = get_bytes (p, size * sizeof *sets);
@@ -93,7 +112,7 @@ grow (struct pages *p)
       put_bytes (p, buckets, size * sizeof *buckets);
       return false;
     }
-  memcpy (sets, p->sets, p->sets_size * sizeof *sets);
+  pack (p, sets);
   memset (buckets, 0xff, size * sizeof *buckets);
   sets_done (p);
   p->sets = sets;
@@ -101,8 +120,18 @@ grow (struct pages *p)
   p->sets_size = size;
   p->buckets_mask = size - 1;
   for (uint32_t i = 0; i < p->sets_used; i++)
-    link_set (p, i); /* the free list is empty, otherwise the table would not grow */
+    link_set (p, i);
   return true;
+}
+
+void
+sets_shrink (struct pages *p)
+{
+  uint32_t size = FIRST_SETS;
+  while (size / 2 <= p->sets_live)
+    size *= 2;
+  if (size < p->sets_size / 2)
+    resize (p, size);
 }
 
 uint32_t
@@ -111,7 +140,7 @@ set_intern (struct pages *p, const struct state *s)
   uint32_t i = find (p, s);
   if (i == NO_INDEX)
     {
-      if (p->sets_free == NO_INDEX && p->sets_used == p->sets_size && !grow (p))
+      if (p->sets_free == NO_INDEX && p->sets_used == p->sets_size && !resize (p, 2 * p->sets_size))
         return NO_INDEX;
       i = p->sets_free;
       if (i != NO_INDEX)
@@ -243,6 +272,7 @@ void
 sets_forget_client (struct pages *p, unsigned place, bool lost)
 {
   change_all (p, forget, place, lost);
+  sets_shrink (p);
 }
 
 void
@@ -252,12 +282,9 @@ sets_forgive (struct pages *p)
 }
 
 void
-sets_limit (struct pages *p)
+sets_forget_refusals (struct pages *p)
 {
   uint64_t failed = 0;
-  /* Sets that differ in their readers stay, and must not cause a pass over the map each time.  */
-  if (p->sets_live < PAGES_EXACT_STATES_MAX || p->sets_live < 2 * p->sets_kept)
-    return;
   for (uint32_t i = 1; i < p->sets_used; i++)
     if (p->sets[i].refs)
       failed |= p->sets[i].state.failed;
@@ -266,4 +293,12 @@ sets_limit (struct pages *p)
       client_refused_beyond (&p->clients[place], 0, UINT64_MAX);
   change_all (p, forget_refusals, 0, false);
   p->sets_kept = p->sets_live;
+}
+
+void
+sets_limit (struct pages *p)
+{
+  /* Sets that differ in their readers stay, and must not cause a pass over the map each time.  */
+  if (p->sets_live >= PAGES_EXACT_STATES_MAX && p->sets_live >= 2 * p->sets_kept)
+    sets_forget_refusals (p);
 }

@@ -26,6 +26,8 @@ error_t
 filemap_start (void)
 {
   struct pager_requests *requests;
+  uint64_t memory = heap_machine_bytes ();
+  pager_set_budget ((memory ? memory : TMPFS_BYTES_MAX_UNKNOWN) / TMPFS_PAGERS_PART);
   maps.bucket = ports_create_bucket ();
   if (!maps.bucket)
     return HURD_ENOMEM;
@@ -39,7 +41,7 @@ filemap_start (void)
 static bool
 claim (struct user_pager_info *map, uint64_t size)
 {
-  uint64_t bytes = TMPFS_PAGER_BYTES + size / TMPFS_PAGE_BYTES * TMPFS_PAGER_PAGE_BYTES;
+  uint64_t bytes = PAGER_OWN_BYTES + size / TMPFS_PAGE_BYTES * TMPFS_PAGER_PAGE_BYTES;
   if (bytes <= map->claimed)
     return true;
   /* Programs run in a full file system.  But a long file, or one that grows, gets no reserve: it

@@ -13,10 +13,11 @@
 #define TMPFS_BYTES_MAX_UNKNOWN (256ull << 20)
 #define TMPFS_RESERVE_PART 8u /* one eighth of that is available in addition, for opens and locks */
 #define TMPFS_PORT_BYTES 512u /* roughly the kernel's record of a port */
-#define TMPFS_NODE_PORTS_PART 4u /* of the reserve, for ports that last as long as their files */
-#define TMPFS_PAGER_BYTES \
-  (20u << 10) /* roughly libpager's records of a mapped file, without those of its pages */
-#define TMPFS_PAGER_PAGE_BYTES 4u /* its record of a page */
+#define TMPFS_NODE_PORTS_PART 4u  /* of the reserve, for ports that last as long as their files */
+#define TMPFS_PAGER_PAGE_BYTES 4u /* libpager's record of a page of a mapped file */
+/* libpager's records of waiting pages and of further kernels get this part of the machine's memory,
+   in addition to --max-bytes.  */
+#define TMPFS_PAGERS_PART 8u
 #define TMPFS_NODE_BYTES \
   1024u /* roughly a small file; statfs uses it to tell how many more files fit */
 #define TMPFS_FILE_BYTES_MAX \

@@ -138,6 +138,7 @@ struct options
   unsigned store_fails;  /* one in this many store operations fails; 0: none */
   unsigned memory_fails; /* one in this many allocations fails; 0: none */
   bool deaths, silence, leaving, calls, evictions, read_only, notify, unlocks;
+  bool shortages; /* other objects use up the budget from time to time */
   uint64_t hold_us, limit_us;
   unsigned ahead;
   struct noted *noted; /* the choices made, to replay a part of them; or NULL */
@@ -165,6 +166,7 @@ struct world
   uint64_t random;
   bool exploring, healing, drained_late;
   struct budget budget;
+  struct pages_budget pages_budget;
   struct pages *pages;
   uint64_t now, step;
   uint32_t live_allocations;

@@ -30,6 +30,7 @@ options_of (uint64_t seed, unsigned kernels, unsigned steps)
     .unlocks = (bits >> 24 & 3) == 3,
     .hold_us = holds[bits >> 26 & 3],
     .ahead = aheads[bits >> 28 & 3],
+    .shortages = (bits >> 30 & 7) == 7,
     .limit_us = 20000,
   };
   return o;

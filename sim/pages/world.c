@@ -7,7 +7,7 @@
 #include "core/base/random.h"
 #include "sim/pages/model.h"
 
-enum { HEAL_STEPS_MAX = 200000 };
+enum { HEAL_STEPS_MAX = 200000, SHORTAGE_STEPS = 64 };
 
 uint64_t
 world_random (struct world *w, uint64_t below)
@@ -71,6 +71,8 @@ world_begin (struct world *w)
   config.retry_us = 10;
   config.ahead_pages = o->ahead;
   config.notify_on_evict = o->notify;
+  config.budget = o->shortages ? &w->pages_budget : NULL;
+  config.sure_states = 3;
   config.lost_error = ERROR_LOST;
   config.extent_error = ERROR_BEYOND;
   config.read_only_error = ERROR_READ_ONLY;
@@ -305,6 +307,7 @@ world_do (struct world *w, struct choice c)
 {
   w->step += !w->exploring || c.kind == DO_CALL || c.kind == DO_HANDLE;
   w->result.steps++;
+  w->pages_budget.max_bytes = w->step / SHORTAGE_STEPS % 2 ? 0 : UINT64_MAX;
   carry_out (w, c);
   w->drained_late = !w->exploring && !w->healing && c.kind != DO_DRAIN && world_random (w, 8) == 0;
   if (!w->drained_late)

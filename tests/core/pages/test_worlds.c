@@ -15,7 +15,7 @@ static void
 seeded_worlds_keep_p1_to_p7 (void **state)
 {
   uint64_t accesses = 0, messages = 0;
-  unsigned deaths = 0, silences = 0, holds = 0, memory = 0, ahead = 0;
+  unsigned deaths = 0, silences = 0, holds = 0, memory = 0, ahead = 0, shortages = 0;
   for (uint64_t seed = 1; seed <= WORLDS; seed++)
     {
       struct options o = options_of (seed, 0, 0);
@@ -29,11 +29,12 @@ seeded_worlds_keep_p1_to_p7 (void **state)
       holds += o.hold_us != 0;
       memory += o.memory_fails != 0;
       ahead += o.ahead > 1;
+      shortages += o.shortages;
     }
   print_message ("%d worlds, %llu accesses, %llu messages\n", WORLDS, (unsigned long long)accesses,
                  (unsigned long long)messages);
   assert_true (accesses > 50 * WORLDS);
-  assert_true (deaths && silences && holds && memory && ahead);
+  assert_true (deaths && silences && holds && memory && ahead && shortages);
 }
 
 /* Seeds that have broken a promise.  */

@@ -108,6 +108,49 @@ unread_pages (void)
   check (world_end (&w), "the pager ends after it", "the pager is still there");
 }
 
+static void *
+touch (void *at)
+{
+  return *(volatile char *)at ? NULL : at;
+}
+
+/* The budget lasts for one false kernel.  The true one has a page fault for each of many threads.  */
+static void
+short_budget (void)
+{
+  enum { THREADS = 120, BUDGET_BYTES = 1024 };
+  struct world w;
+  pthread_t threads[THREADS];
+  mach_port_t control[2] = { new_port (), new_port () }, name = new_port ();
+  unsigned good = 0;
+  pager_set_budget (BUDGET_BYTES);
+  world_begin (&w, STORE_PAGES, false);
+  after_inits (w.pager, 1);
+  for (unsigned i = 0; i < 2; i++)
+    memory_object_init (w.object, control[i], name, vm_page_size);
+  unsigned clients = after_inits (w.pager, 3).clients;
+  check (clients == 2, "a client beyond the budget is refused", "%u clients", clients);
+  memory_object_data_request (w.object, control[0], 0, STORE_PAGES * vm_page_size, VM_PROT_READ);
+  for (unsigned waited = 0; !statistics_of (w.pager).lost_clients && waited < 100; waited++)
+    sleep_ms (10);
+  w.store.read_delay_ms = 100;
+  for (unsigned i = 0; i < THREADS; i++)
+    pthread_create (&threads[i], NULL, touch, w.at + 2 * i * vm_page_size);
+  for (unsigned i = 0; i < THREADS; i++)
+    {
+      void *bad;
+      good += !pthread_join (threads[i], &bad) && !bad;
+    }
+  unsigned lost = (unsigned)statistics_of (w.pager).lost_clients;
+  check (lost == 1 && good == THREADS, "a greedy client is dropped, the true kernel is not",
+         "%u dropped, %u pages", lost, good);
+  for (unsigned i = 0; i < 2; i++)
+    mach_port_mod_refs (mach_task_self (), control[i], MACH_PORT_RIGHT_RECEIVE, -1);
+  mach_port_mod_refs (mach_task_self (), name, MACH_PORT_RIGHT_RECEIVE, -1);
+  check (world_end (&w), "the pager ends after them", "the pager is still there");
+  pager_set_budget (UINT64_MAX);
+}
+
 /* GNU Mach does not take a wired page away, nor give write access to it.  Its messages block.  */
 static void
 wired_page (void)
@@ -199,6 +242,7 @@ test_kernels (void)
   shared_control ();
   full_queues ();
   unread_pages ();
+  short_budget ();
   wired_page ();
   many_wired_pages ();
 }

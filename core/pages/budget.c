@@ -1,0 +1,135 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Counts an engine's records, and keeps them few while memory is short.  budget.h has the rules.  */
+#include "core/pages/internal.h"
+
+enum { OVERHEAD_BYTES = 16 }; /* the allocator's own, for each allocation, roughly */
+
+_Static_assert ((sizeof (struct page) + sizeof (struct waiter) + 2 * OVERHEAD_BYTES)
+                        * PAGES_SURE_RECORDS
+                    < PAGES_CLIENT_BYTES,
+                "a client has paid for the pages that it may always wait for");
+
+static bool
+has_used (const struct pages_budget *budget, uint64_t part)
+{
+  return __atomic_load_n (&budget->used_bytes, __ATOMIC_RELAXED) >= budget->max_bytes / part;
+}
+
+static void
+charge (struct pages_budget *budget, int64_t bytes)
+{
+  if (budget && bytes)
+    __atomic_add_fetch (&budget->used_bytes, (uint64_t)bytes, __ATOMIC_RELAXED);
+}
+
+/* --- Clients ------------------------------------------------------------------------ */
+
+bool
+pages_budget_admits (const struct pages_budget *budget, uint32_t clients)
+{
+  return !clients || !has_used (budget, clients < PAGES_FEW_CLIENTS ? 1 : 2);
+}
+
+void
+pages_budget_join (struct pages_budget *budget, uint32_t others)
+{
+  charge (budget, others ? PAGES_CLIENT_BYTES : 0);
+}
+
+void
+pages_budget_leave (struct pages_budget *budget, uint32_t others)
+{
+  charge (budget, others ? -(int64_t)PAGES_CLIENT_BYTES : 0);
+}
+
+/* --- Memory ------------------------------------------------------------------------- */
+
+void *
+get_map_bytes (struct pages *p, size_t bytes)
+{
+  void *at = dr_alloc_zeroed (&p->alloc, bytes);
+  if (at)
+    p->bytes += bytes;
+  return at;
+}
+
+void
+put_map_bytes (struct pages *p, void *at, size_t bytes)
+{
+  if (!at)
+    return;
+  p->bytes -= bytes;
+  dr_free_bytes (&p->alloc, at, bytes);
+}
+
+static int64_t
+beyond_own (uint64_t bytes)
+{
+  return bytes > PAGES_OWN_BYTES ? (int64_t)(bytes - PAGES_OWN_BYTES) : 0;
+}
+
+static void
+set_record_bytes (struct pages *p, uint64_t bytes)
+{
+  charge (p->config.budget, beyond_own (bytes) - beyond_own (p->record_bytes));
+  p->record_bytes = bytes;
+}
+
+void *
+get_bytes (struct pages *p, size_t bytes)
+{
+  void *at = get_map_bytes (p, bytes);
+  if (at)
+    set_record_bytes (p, p->record_bytes + bytes + OVERHEAD_BYTES);
+  return at;
+}
+
+void
+put_bytes (struct pages *p, void *at, size_t bytes)
+{
+  if (at)
+    set_record_bytes (p, p->record_bytes - bytes - OVERHEAD_BYTES);
+  put_map_bytes (p, at, bytes);
+}
+
+/* --- While memory is short ------------------------------------------------------------ */
+
+bool
+memory_is_short (const struct pages *p)
+{
+  return p->config.budget && has_used (p->config.budget, 2);
+}
+
+bool
+client_is_greedy (const struct pages *p, const struct client *c)
+{
+  return c->waiters + c->requests + c->split_asks > PAGES_SURE_RECORDS && memory_is_short (p);
+}
+
+void
+thinning_begin (struct pages *p)
+{
+  if (p->sets_live < p->sets_thinned + p->config.sure_states || p->thinning || p->closing
+      || !memory_is_short (p))
+    return;
+  if (pages_call (p, p->now, PAGES_CALL_RETURN, 0, 0, 0) == DR_OK)
+    p->thinning = p->last_call;
+  else
+    p->hungry = true;
+}
+
+static void
+poke (struct pages *p, struct page *page, void *ctx)
+{
+  page_poke (p, page);
+}
+
+void
+thinning_end (struct pages *p)
+{
+  p->thinning = NULL;
+  sets_forget_refusals (p);
+  sets_shrink (p);
+  p->sets_thinned = p->sets_live;
+  map_each_active (p, 0, map_pages (p), poke, NULL);
+}

@@ -1,0 +1,39 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* One limit for the records of all memory objects of a server.  The engines of any number of
+   threads may share it.
+
+   The server itself counts what each object is sure to get: the engine, the map with 4 bytes for
+   each page, the first client, and PAGES_OWN_BYTES of records.  The budget counts the rest.
+
+   An engine cannot refuse a true kernel's message, so no allocation fails for the budget.  Instead
+   memory is *short* when half of the budget is used, and then engines stop growing:
+     - Nothing is read or unlocked ahead, and few pages are at the store.
+     - A client that needs more than PAGES_SURE_RECORDS records at once is dropped as silent.
+     - If an object's pages get into sure_states more states, all kernels must return its pages.
+       Requests wait meanwhile.
+     - An object that has PAGES_FEW_CLIENTS gets no more.
+   When all of the budget is used, an object gets only its first client.  */
+#ifndef DR_PAGES_BUDGET_H
+#define DR_PAGES_BUDGET_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#define PAGES_SURE_RECORDS 96u         /* GNU Mach requests some 50 pages of an object at once */
+#define PAGES_CLIENT_BYTES (32u << 10) /* so many records, and the driver's own of a client */
+#define PAGES_OWN_BYTES (16u << 10)
+#define PAGES_FEW_CLIENTS 64u
+
+struct pages_budget
+{
+  uint64_t used_bytes, max_bytes;
+};
+
+/* Returns whether an object that has CLIENTS may get another one.  The driver counts its clients,
+   because it may keep one long after DROP.  */
+bool pages_budget_admits (const struct pages_budget *budget, uint32_t clients);
+/* Count a client that begins, and one that ends, while its object has OTHERS.  */
+void pages_budget_join (struct pages_budget *budget, uint32_t others);
+void pages_budget_leave (struct pages_budget *budget, uint32_t others);
+
+#endif

@@ -1,0 +1,237 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests that false kernels cannot exceed the budget, and that true ones work on.  */
+#include "tests/core/pages/harness.h"
+
+enum { BUDGET_BYTES = 64 << 10, EXTENT = 1 << 14, KERNEL_REQUESTS = 51 };
+enum { LIARS = 12, PATTERNS = 1 << LIARS };
+
+static struct pages_budget budget;
+
+static void
+with_budget (struct pages_config *config)
+{
+  config->extent = EXTENT;
+  config->budget = &budget;
+}
+
+static int
+reset (void **state)
+{
+  budget = (struct pages_budget){ .max_bytes = BUDGET_BYTES };
+  return 0;
+}
+
+/* Every test ends with all of the budget free.  */
+static int
+is_used (void **state)
+{
+  return budget.used_bytes != 0;
+}
+
+struct seen
+{
+  uint64_t supplied, refused, dropped;
+};
+
+/* Plays the store, and clients that answer each LOCK but those for SILENT.  */
+static struct seen
+serve (struct harness *h, uint32_t silent)
+{
+  struct seen seen = { 0 };
+  struct pages_action a;
+  while (pages_next (h->pages, &a))
+    {
+      for (uint32_t i = 0; i < a.slices_count; i++)
+        dr_buf_drop (a.slices[i].buf);
+      if (a.kind == PAGES_STORE_READ)
+        loaded (h, a.offset / PAGE, a.length / PAGE, 7);
+      if (a.kind == PAGES_LOCK && a.reply && a.client != silent)
+        completed (h, a.client, a.offset / PAGE, a.length / PAGE);
+      seen.supplied += a.kind == PAGES_SUPPLY ? a.length / PAGE : 0;
+      seen.refused += a.kind == PAGES_REFUSE ? a.length / PAGE : 0;
+      seen.dropped += a.kind == PAGES_DROP;
+    }
+  return seen;
+}
+
+static void
+assert_within_budget (const struct harness *h)
+{
+  struct pages_counts counts;
+  pages_count (h->pages, &counts);
+  assert_in_range (counts.bytes, 0, (32 << 10) + PATTERNS * 4 + PAGES_OWN_BYTES + BUDGET_BYTES);
+}
+
+/* Each page is read by another group of clients.  */
+static void
+groups_of_readers_are_limited (void **state)
+{
+  struct harness h;
+  uint32_t liars[LIARS];
+  start (&h, with_budget);
+  for (unsigned k = 0; k < LIARS; k++)
+    liars[k] = join (&h, true);
+  for (uint64_t n = 0; n < PATTERNS; n++)
+    {
+      for (unsigned k = 0; k < LIARS; k++)
+        if (n >> k & 1)
+          request (&h, liars[k], n, PAGES_READ);
+      assert_int_equal (serve (&h, 0).supplied, __builtin_popcountll (n));
+      assert_within_budget (&h);
+    }
+  stop (&h);
+}
+
+/* All clients read all pages, and another group returns each one.  */
+static void
+groups_by_returns_are_limited (void **state)
+{
+  struct harness h;
+  uint32_t liars[LIARS];
+  start (&h, with_budget);
+  for (unsigned k = 0; k < LIARS; k++)
+    liars[k] = join (&h, true);
+  for (unsigned k = 0; k < LIARS; k++)
+    for (uint64_t n = 0; n < PATTERNS; n += PAGES_RUN_MAX)
+      {
+        pages_data_request (h.pages, h.now, liars[k], n * PAGE, PAGES_RUN_MAX * PAGE, PAGES_READ);
+        assert_int_equal (serve (&h, 0).supplied, PAGES_RUN_MAX);
+      }
+  budget.max_bytes = 0;
+  for (uint64_t n = 0; n < PATTERNS; n++)
+    {
+      for (unsigned k = 0; k < LIARS; k++)
+        if (n >> k & 1)
+          give_back (&h, liars[k], n, 1, 7, false, false);
+      expect_nothing (&h);
+    }
+  assert_within_budget (&h);
+  stop (&h);
+}
+
+/* The table of states is large when memory gets short, and one liar keeps its pages.  */
+static void
+true_kernel_outlasts_a_thinning (void **state)
+{
+  struct harness h;
+  uint32_t liars[LIARS];
+  start (&h, with_budget);
+  uint32_t kernel = join (&h, false);
+  budget.max_bytes = UINT64_MAX;
+  for (unsigned k = 0; k < LIARS; k++)
+    {
+      liars[k] = join (&h, true);
+      for (uint64_t n = 0; n < PATTERNS / 4; n++)
+        if (n >> k & 1)
+          request (&h, liars[k], n, PAGES_READ);
+      serve (&h, 0);
+    }
+  budget.max_bytes = BUDGET_BYTES;
+  assert_true (budget.used_bytes > BUDGET_BYTES / 2);
+  request (&h, kernel, 1, PAGES_READ);
+  assert_int_equal (serve (&h, liars[0]).supplied, 0);
+  at (&h, h.now + LIMIT);
+  struct seen seen = serve (&h, liars[0]);
+  assert_int_equal (seen.dropped, 1);
+  assert_int_equal (seen.supplied, 1);
+  assert_int_equal (budget.used_bytes, 0);
+  stop (&h);
+}
+
+/* The second client has no place.  */
+static void
+client_that_waits_for_much_is_dropped (void **state)
+{
+  enum { PAGES = PAGES_REQUEST_PAGES_MAX };
+  struct harness h;
+  start (&h, with_budget);
+  uint32_t first = join (&h, true), last = 0;
+  for (unsigned i = 0; i < PAGES_PLACES; i++)
+    last = join (&h, true);
+  pages_data_request (h.pages, h.now, first, 0, PAGES * PAGE, PAGES_READ);
+  for (uint64_t n = 0; n <= PAGES_SURE_RECORDS; n++)
+    request (&h, last, n, PAGES_READ);
+  struct seen seen = serve (&h, 0);
+  assert_int_equal (seen.dropped, 2);
+  assert_int_equal (seen.refused, PAGES);
+  assert_within_budget (&h);
+  stop (&h);
+}
+
+/* Each LOCK must end before a refused page, and each one needs a record.  */
+static void
+client_that_splits_locks_is_dropped (void **state)
+{
+  struct harness h;
+  start (&h, with_budget);
+  uint32_t liar = join (&h, true);
+  for (uint64_t n = 0; n < PATTERNS; n++)
+    {
+      request (&h, liar, n, n % 2 ? PAGES_WRITE : PAGES_READ);
+      serve (&h, 0);
+    }
+  assert_int_equal (pages_call (h.pages, h.now, PAGES_CALL_FLUSH, 0, 0, 0), DR_OK);
+  assert_int_equal (serve (&h, liar).dropped, 1);
+  assert_within_budget (&h);
+  stop (&h);
+}
+
+static void
+reads_ahead (struct pages_config *config)
+{
+  with_budget (config);
+  config->ahead_pages = 256;
+}
+
+static void
+true_kernel_needs_no_budget (void **state)
+{
+  struct harness h;
+  budget.max_bytes = 0;
+  start (&h, reads_ahead);
+  uint32_t kernel = join (&h, false);
+  for (uint64_t n = 0; n < PATTERNS; n += KERNEL_REQUESTS)
+    {
+      for (uint64_t i = 0; i < KERNEL_REQUESTS; i++)
+        request (&h, kernel, n + i, PAGES_READ);
+      assert_int_equal (serve (&h, 0).supplied, KERNEL_REQUESTS);
+    }
+  stop (&h);
+}
+
+static uint32_t
+crowd (void)
+{
+  uint32_t clients = 0;
+  while (pages_budget_admits (&budget, clients))
+    pages_budget_join (&budget, clients++);
+  return clients;
+}
+
+static void
+crowd_at_one_object_leaves_half (void **state)
+{
+  enum { HALF = 3 * (PAGES_FEW_CLIENTS - 1) };
+  static const uint32_t expected[]
+      = { 1 + HALF, PAGES_FEW_CLIENTS, PAGES_FEW_CLIENTS, PAGES_FEW_CLIENTS, 1 };
+  budget.max_bytes = 2 * HALF * PAGES_CLIENT_BYTES;
+  for (unsigned i = 0; i < 5; i++)
+    assert_int_equal (crowd (), expected[i]);
+  for (unsigned i = 0; i < 5; i++)
+    for (uint32_t clients = expected[i]; clients;)
+      pages_budget_leave (&budget, --clients);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown (name, reset, is_used)
+
+int
+main (void)
+{
+  const struct CMUnitTest tests[] = {
+    TEST (groups_of_readers_are_limited),       TEST (groups_by_returns_are_limited),
+    TEST (true_kernel_outlasts_a_thinning),     TEST (client_that_waits_for_much_is_dropped),
+    TEST (client_that_splits_locks_is_dropped), TEST (true_kernel_needs_no_budget),
+    TEST (crowd_at_one_object_leaves_half),
+  };
+  return cmocka_run_group_tests (tests, NULL, NULL);
+}
