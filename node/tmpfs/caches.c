@@ -274,7 +274,7 @@ S_promise_begin (open_t root, mach_port_t reply, mach_msg_type_name_t reply_type
     return HURD_EOPNOTSUPP;
   if (!ids_are_root (root->ids))
     return HURD_EPERM;
-  if (!MACH_PORT_VALID (cache) || port_is_own (cache))
+  if (!MACH_PORT_VALID (cache) || port_may_keep_file (cache))
     return HURD_EINVAL;
   if (!have_promises ())
     return HURD_ENOMEM;

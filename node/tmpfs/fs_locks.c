@@ -515,7 +515,8 @@ S_file_record_lock (open_t open, mach_port_t reply, mach_msg_type_name_t reply_t
   error_t error = range (open, record, &start, &end);
   if (error)
     return error;
-  if (!owner_of_port (rendezvous) && port_is_own (rendezvous)) /* a known owner was checked */
+  if (!owner_of_port (rendezvous)
+      && port_may_keep_file (rendezvous)) /* a known owner was checked */
     return HURD_EINVAL;
   if (rendezvous == MACH_PORT_DEAD) /* the process has ended; its open file may live on */
     return HURD_EINVAL;

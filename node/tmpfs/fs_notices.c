@@ -117,7 +117,7 @@ static error_t
 add_watcher (open_t open, mach_port_t port, bool of_names)
 {
   struct node *node = open_node (open);
-  if (!MACH_PORT_VALID (port) || port_is_own (port))
+  if (!MACH_PORT_VALID (port) || port_may_keep_file (port))
     return HURD_EINVAL;
   if (!has_room (node, open->ids) || !heap_claim (TMPFS_WATCHER_BYTES))
     return HURD_ENOSPC;

@@ -165,7 +165,7 @@ S_file_set_translator (open_t open, mach_port_t reply, mach_msg_type_name_t repl
   if (!open)
     return HURD_EOPNOTSUPP;
   struct node *node = open_node (open);
-  if (port_is_own (active))
+  if (port_may_keep_file (active))
     return HURD_EINVAL;
   bool sets_active = active_flags & HURD_FS_TRANS_SET,
        sets_passive = passive_flags & HURD_FS_TRANS_SET;

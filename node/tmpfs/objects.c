@@ -2,6 +2,7 @@
 #include <assert.h>
 #include <stdlib.h>
 #include <hurd_abi.h>
+#include <mach_debug/mach_debug.h>
 
 #include "filemap.h"
 #include "limits.h"
@@ -90,11 +91,17 @@ node_port_claim (void)
 }
 
 bool
-port_is_own (mach_port_t port)
+port_may_keep_file (mach_port_t port)
 {
+  enum { KERNEL_OBJECT_PROXY = 27 }; /* IKOT_PAGER_PROXY */
   mach_port_type_t type;
-  return MACH_PORT_VALID (port) && mach_port_type (mach_task_self (), port, &type) == KERN_SUCCESS
-         && type & MACH_PORT_TYPE_RECEIVE;
+  vm_offset_t address;
+  unsigned kind;
+  if (!MACH_PORT_VALID (port) || mach_port_type (mach_task_self (), port, &type) != KERN_SUCCESS)
+    return false;
+  return type & MACH_PORT_TYPE_RECEIVE
+         || (mach_port_kernel_object (mach_task_self (), port, &kind, &address) == KERN_SUCCESS
+             && kind == KERNEL_OBJECT_PROXY);
 }
 
 struct object *

@@ -99,10 +99,10 @@ void object_destroy (struct object *object); /* destroys the port; the memory st
 /* Counts TMPFS_PORT_BYTES for a port that lasts as long as its file: an identity or an address.  A
    full file system still has some, but they leave room for opens.  False: there is no room.  */
 bool node_port_claim (void);
-/* Tells whether this server has the receive right of PORT; that includes the memory objects.  The
-   server must not keep a client's send right to such a port.  That could keep a removed file for
-   ever.  */
-bool port_is_own (mach_port_t port);
+/* Tells whether PORT is one of this server's, such as a memory object, or the kernel's proxy of any
+   memory object.  The server must not keep a client's send right to such a port.  That could keep a
+   removed file for ever.  */
+bool port_may_keep_file (mach_port_t port);
 struct object *object_of_port (mach_port_t port);
 struct object *object_of_payload (uintptr_t payload);
 void objects_for_each (void (*visit) (struct object *object, void *context), void *context);

@@ -197,7 +197,7 @@ S_fsys_startup (mach_port_t bootstrap, mach_port_t reply, mach_msg_type_name_t r
   open_t open;
   if (!start)
     return HURD_EOPNOTSUPP;
-  if (!MACH_PORT_VALID (control) || port_is_own (control))
+  if (!MACH_PORT_VALID (control) || port_may_keep_file (control))
     return HURD_EINVAL;
   if (start->node->translator) /* another translator was set meanwhile */
     return HURD_EBUSY;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The call that tells the size of the kernel's table of dead-name requests.  */
+/* The calls that tell what the kernel knows about a port.  */
 #ifndef FUZZ_MACH_DEBUG_H
 #define FUZZ_MACH_DEBUG_H
 
@@ -7,5 +7,7 @@
 
 kern_return_t mach_port_dnrequest_info (mach_port_t task, mach_port_t name, unsigned *room,
                                         unsigned *used);
+kern_return_t mach_port_kernel_object (mach_port_t task, mach_port_t name, unsigned *type,
+                                       vm_offset_t *address);
 
 #endif

@@ -3,6 +3,7 @@
 #include "check.h"
 
 #include <mach.h>
+#include <mach/mach4.h>
 
 enum { IO_WRITE_ID = 21000, IO_GET_CONCH_ID = 21020, WAIT_MS = 5000, CROWD = 90, CROWDS = 16 };
 enum { LOOK_MS = 100 };
@@ -61,9 +62,22 @@ test_false_descriptors (void)
   dir_unlink (as_root, "false-descriptors");
 }
 
+/* Takes over the right to OBJECT, and returns a kernel's proxy of it.  */
+static mach_port_t
+kernel_proxy (mach_port_t object)
+{
+  mach_port_t proxy = MACH_PORT_NULL;
+  vm_offset_t start = 0;
+  vm_size_t bytes = vm_page_size;
+  CHECK_OK ("... its proxy", memory_object_create_proxy (mach_task_self (), VM_PROT_READ, &object,
+                                                         MACH_MSG_TYPE_MOVE_SEND, 1, &start, 1,
+                                                         &start, 1, &bytes, 1, &proxy));
+  return proxy;
+}
+
 /* A right to a memory object keeps its file, so the server must not keep such a right.  */
 static void
-offer_own_object (const char *what, int flags)
+offer_own_object (const char *what, int flags, bool as_proxy)
 {
   static const char socket[] = "/hurd/ifsock";
   const mach_msg_type_name_t copy = MACH_MSG_TYPE_COPY_SEND;
@@ -74,6 +88,8 @@ offer_own_object (const char *what, int flags)
          empty = file_open (as_root, "own-socket", HURD_O_CREAT, 0600);
 
   CHECK_OK (what, io_map (file, &object, &writable));
+  if (as_proxy)
+    object = kernel_proxy (object);
   check_equal ("... is no watcher", file_notice_changes (file, object, copy), HURD_EINVAL);
   check_equal ("... of a directory", dir_notice_changes (as_root, object, copy), HURD_EINVAL);
   check_equal ("... no lock owner", file_record_lock (file, HURD_F_SETLK64, &record, object, copy),
@@ -97,8 +113,9 @@ offer_own_object (const char *what, int flags)
 void
 test_own_ports (void)
 {
-  offer_own_object ("a reader's memory object", HURD_O_READ);
-  offer_own_object ("a writer's memory object", HURD_O_READ | HURD_O_WRITE);
+  offer_own_object ("a reader's memory object", HURD_O_READ, false);
+  offer_own_object ("a writer's memory object", HURD_O_READ | HURD_O_WRITE, false);
+  offer_own_object ("another memory object", HURD_O_READ, true);
 }
 
 /* Asks for the conch of FILE, and does not wait for the answer.  */
