@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "mach/give.h"
 
+#include "mach/bridge.h"
 #include "mach/limits.h"
 #include "mach/memory.h"
+#include "mach/stow.h"
 
 #include <mach/mig_errors.h>
 #include <mach/notify.h>
@@ -327,61 +329,45 @@ forget (struct given *given)
   given->message = NULL;
 }
 
-/* Makes a send right to a proxy's port now, so that it counts as made even if the message never
-   arrives.  */
+/* Makes a right to a proxy's port now.  So a send right counts as made even if the message never
+   arrives, and the proxy may end while the message waits.  */
 static void
 make_destination (struct given *given)
 {
-  if (given->to_disposition != MACH_MSG_TYPE_MAKE_SEND)
+  mach_port_t self = mach_task_self (), proxy = given->to;
+  mach_msg_type_name_t made = MACH_MSG_TYPE_MOVE_SEND;
+  kern_return_t result;
+
+  if (given->to_disposition == MACH_MSG_TYPE_MAKE_SEND)
+    result = mach_port_insert_right (self, proxy, proxy, MACH_MSG_TYPE_MAKE_SEND);
+  else if (given->to_disposition == MACH_MSG_TYPE_MAKE_SEND_ONCE)
+    result = mach_port_extract_right (self, proxy, MACH_MSG_TYPE_MAKE_SEND_ONCE, &given->to, &made);
+  else
     return;
-  if (mach_port_insert_right (mach_task_self (), given->to, given->to, MACH_MSG_TYPE_MAKE_SEND)
-      != KERN_SUCCESS)
+  if (result != KERN_SUCCESS)
     given->to = MACH_PORT_DEAD;
-  given->to_disposition = MACH_MSG_TYPE_MOVE_SEND;
+  given->to_disposition = made;
 }
 
-/* Puts the message into the queue of PORT, which must have room.  */
+/* Puts the message's rights into the queue of PORT.  */
 static void
 put_in (struct given *given, mach_port_t port)
 {
-  const struct timespec pause = { 0, NO_MEMORY_PAUSE_NS };
-  mach_msg_header_t *message = given->message;
-  mach_msg_return_t result;
-
-  given->to = message->msgh_remote_port;
-  given->to_disposition = MACH_MSGH_BITS_REMOTE (message->msgh_bits);
+  given->to = given->message->msgh_remote_port;
+  given->to_disposition = MACH_MSGH_BITS_REMOTE (given->message->msgh_bits);
   if (!given->owned)
     make_destination (given);
-  message->msgh_bits
-      = (message->msgh_bits & ~MACH_MSGH_BITS_REMOTE_MASK) | MACH_MSG_TYPE_MAKE_SEND_ONCE;
-  message->msgh_remote_port = port;
-  /* The kernel has little room for long messages, and other programs may have filled it.  So try
-     for 5 s.  Then this program must end: it cannot keep the message, and its peers would wait.  */
-  for (int tries = 0; (result = mach_msg (message, MACH_SEND_MSG, message->msgh_size, 0,
-                                          MACH_PORT_NULL, 0, MACH_PORT_NULL))
-                          == MACH_SEND_NO_BUFFER
-                      && tries < NO_BUFFER_TRIES;
-       tries++)
-    nanosleep (&pause, NULL);
-  dr_assert (result == MACH_MSG_SUCCESS);
+  stow_rights (given->message, port);
   drop_extras (given);
 }
 
-/* Receives the message from PORT, and turns its header round again for sending.  */
 static void
 take_out (struct given *given, mach_port_t port)
 {
   mach_msg_header_t *message = given->message;
-  mach_msg_return_t result;
 
-  do
-    result = mach_msg (message, MACH_RCV_MSG, 0, message->msgh_size, port, 0, MACH_PORT_NULL);
-  while (result == MACH_RCV_INTERRUPTED);
-  dr_assert (result == MACH_MSG_SUCCESS);
-  message->msgh_bits
-      = (message->msgh_bits & MACH_MSGH_BITS_COMPLEX)
-        | MACH_MSGH_BITS (given->to_disposition, MACH_MSGH_BITS_REMOTE (message->msgh_bits));
-  message->msgh_local_port = message->msgh_remote_port;
+  stow_fetch_rights (message, port);
+  message->msgh_bits = (message->msgh_bits & ~MACH_MSGH_BITS_REMOTE_MASK) | given->to_disposition;
   message->msgh_remote_port = given->to;
   given->owned = true;
 }
@@ -413,21 +399,102 @@ give_unpark (struct given *given)
   given->parked = MACH_PORT_NULL;
 }
 
+/* Returns whether ITEM is an array of rights for which the kernel needs more than a page.  */
+static bool
+is_long_array (const struct wire_item *item)
+{
+  return item->ports && !item->is_inline && item->number * sizeof (void *) > vm_page_size;
+}
+
+/* Returns the bytes of the message's long arrays, and stores the last one in *LAST.  */
+static size_t
+long_arrays (mach_msg_header_t *message, struct wire_item *last)
+{
+  struct wire_walk walk;
+  struct wire_item item;
+  size_t bytes = 0;
+
+  if (!(message->msgh_bits & MACH_MSGH_BITS_COMPLEX))
+    return 0;
+  wire_walk (&walk, body_of (message), message->msgh_size - WIRE_HEADER_BYTES);
+  while (wire_next (&walk, &item))
+    if (is_long_array (&item))
+      {
+        bytes += item.bytes;
+        *last = item;
+      }
+  return bytes;
+}
+
+/* The kernel allocates the room for a message before it finds that the header is invalid.  */
+static bool
+kernel_has_room (size_t bytes)
+{
+  size_t size = round_page (bytes) + ROOM_SPARE_BYTES;
+  mach_msg_header_t *zeros = calloc (1, size);
+  bool has_room = zeros != NULL
+                  && mach_msg (zeros, MACH_SEND_MSG, size, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL)
+                         != MACH_SEND_NO_BUFFER;
+
+  free (zeros);
+  return has_room;
+}
+
+/* The kernel found no room for a long array, and has destroyed everything before that array.
+   Leaves in the message only what begins with LAST, the last long array.  */
+static void
+cut_before (struct given *given, const struct wire_item *last)
+{
+  mach_msg_header_t *message = given->message;
+  uint8_t *body = body_of (message);
+
+  message->msgh_remote_port = message->msgh_local_port = MACH_PORT_NULL;
+  message->msgh_size -= last->offset;
+  memmove (body, body + last->offset, message->msgh_size - WIRE_HEADER_BYTES);
+}
+
+/* Returns whether a message for which the kernel has no room may arrive later.  */
+static bool
+is_worth_waiting (const mach_msg_header_t *message)
+{
+  mach_port_type_t type;
+
+  return MACH_PORT_VALID (message->msgh_remote_port)
+         && mach_port_type (mach_task_self (), message->msgh_remote_port, &type) == KERN_SUCCESS
+         && !(type & MACH_PORT_TYPE_DEAD_NAME);
+}
+
+/* A lack of room for a long array destroys half of the message.  So ask for the room first, and
+   send such a message only as an owned one.  */
 static mach_msg_return_t
 send (struct given *given, mach_msg_option_t option)
 {
-  mach_msg_return_t result;
+  mach_msg_header_t *message = given->message;
+  struct wire_item last;
+  size_t array_bytes = long_arrays (message, &last);
+  mach_msg_return_t result = MACH_SEND_NO_BUFFER;
 
-  do
-    {
-      result = mach_msg (given->message, MACH_SEND_MSG | option, given->message->msgh_size, 0,
-                         MACH_PORT_NULL, 0, MACH_PORT_NULL);
-      if (result == MACH_SEND_TIMED_OUT || result == MACH_SEND_INTERRUPTED)
-        given->owned = true; /* the kernel had taken the message in, and returned it */
-    }
-  while (result == MACH_SEND_INTERRUPTED);
+  if ((array_bytes > 0 && !given->owned)
+      || (given->retry_at != 0 && bridge_now () < given->retry_at))
+    return MACH_SEND_TIMED_OUT;
+  if (array_bytes == 0 || kernel_has_room (message->msgh_size + array_bytes))
+    do
+      {
+        result = mach_msg (message, MACH_SEND_MSG | option, message->msgh_size, 0, MACH_PORT_NULL,
+                           0, MACH_PORT_NULL);
+        if (result == MACH_SEND_TIMED_OUT || result == MACH_SEND_INTERRUPTED)
+          given->owned = true; /* the kernel had taken the message in, and returned it */
+      }
+    while (result == MACH_SEND_INTERRUPTED);
   if (result == MACH_MSG_SUCCESS)
     forget (given);
+  else if (result == MACH_SEND_INVALID_MEMORY && array_bytes > 0)
+    cut_before (given, &last);
+  else if (result == MACH_SEND_NO_BUFFER && is_worth_waiting (message))
+    {
+      given->retry_at = bridge_now () + NO_BUFFER_PAUSE_US;
+      result = MACH_SEND_TIMED_OUT;
+    }
   return result;
 }
 
@@ -440,8 +507,13 @@ give_try (struct given *given)
 mach_msg_return_t
 give_wait (struct given *given)
 {
+  const struct timespec pause = { 0, BRIDGE_ROOM_US * 1000 };
+  mach_msg_return_t result;
+
   dr_assert (given->owned);
-  return send (given, 0);
+  while ((result = send (given, 0)) == MACH_SEND_TIMED_OUT)
+    nanosleep (&pause, NULL);
+  return result;
 }
 
 static void

@@ -6,7 +6,7 @@
        happened yet.  The message is valid only until a proxy is destroyed.
      - Owned.  All rights are made or moved, and belong to the message, as in a message that was
        just received.
-     - Parked.  An owned message in the queue of a port of its own.
+     - Parked.  An owned message whose rights are in the queue of a port of its own (stow.h).
      - Sent.  The message is gone.
 
    The kernel counts user references to a name only up to 65534.  An owned message has one for each
@@ -31,6 +31,7 @@ struct given
   mach_port_t parked;
   mach_port_t to;                      /* destination of a parked message */
   mach_msg_type_name_t to_disposition; /* kind of right to that destination */
+  uint64_t retry_at; /* not 0: the kernel had no room, and is asked again at this time */
 };
 
 /* Builds MESSAGE for the right TO of kind DISPOSITION (of mach_msg).  A proxy whose receive right
@@ -39,7 +40,7 @@ struct given
 bool give_build (struct given *given, const struct wire_message *message, mach_port_t to,
                  mach_msg_type_name_t disposition, struct proxies *proxies, bool lend);
 
-/* Makes a built message an owned one, by sending it through STAGE, a port that nobody else
+/* Makes a built message an owned one, by sending its rights through STAGE, a port that nobody else
    uses.  */
 void give_own (struct given *given, mach_port_t stage);
 
@@ -50,11 +51,13 @@ bool give_park (struct given *given);
 /* Makes a parked message an owned one.  */
 void give_unpark (struct given *given);
 
-/* Sends the message without waiting.  MACH_SEND_TIMED_OUT: the queue is full.  After any result but
-   success the caller still has the message, which may have become an owned one.  */
+/* Sends the message without waiting.  MACH_SEND_TIMED_OUT: park it and try again, because the queue
+   is full or the kernel may have no room.  After any result but success the caller still has the
+   message, which may have become an owned one.  */
 mach_msg_return_t give_try (struct given *given);
 
-/* Sends an owned message, and waits for as long as necessary.  */
+/* Sends an owned message, and waits for as long as necessary.  After a failure the caller still has
+   the message.  */
 mach_msg_return_t give_wait (struct given *given);
 
 /* Destroys an owned message with all its rights.  */

@@ -4,15 +4,17 @@
 #define DR_MACH_LIMITS_H
 
 #define RECEIVE_BYTES_MAX (64u << 20) /* inline part of a message; a longer message is destroyed */
-#define NO_BUFFER_TRIES 500           /* for a message for which the kernel has no room */
+#define STOW_RIGHTS_MAX 100           /* in one message, which must fit twice into a page */
+#define ROOM_SPARE_BYTES (128u << 10) /* the kernel rounds up what it allocates for a message */
+#define NO_BUFFER_PAUSE_US 500000     /* between tries; the kernel prints a line for each failure */
 #define NO_MEMORY_PAUSE_NS 10000000   /* pause before the next try after a lack of memory */
 
 /* Threads.  */
 #define WORKERS_IDLE_MAX 4     /* idle threads that a pool keeps */
 #define BRIDGE_CALLERS_MAX 512 /* calls that may block in the kernel at once */
 
-/* Messages to full ports.  Each has a thread that waits for room, up to a limit.  The others are
-   tried again and again.  */
+/* Messages for which their port or the kernel has no room.  Each has a thread that waits for room,
+   up to a limit.  The others are tried again and again.  */
 #define BRIDGE_SENDERS_MAX 256
 #define BRIDGE_UNORDERED_MAX 256      /* requests of one peer that wait for a thread out of order */
 #define BRIDGE_THREAD_RIGHTS_MAX 16   /* most rights in the body of a message that a thread sends */

@@ -85,7 +85,7 @@ node_root_files += $(B)/node/root/bin/netmsg
 
 # ---- tests that need several nodes; tests/cluster/rights.sh runs them
 $(B)/node/root/tests/cluster/box: tests/node/rights/box.c tests/node/rights/message.c
-$(B)/node/root/tests/cluster/rights-test: $(patsubst %,tests/node/rights/%.c,rights memory sends moves pagers steps message paged) \
+$(B)/node/root/tests/cluster/rights-test: $(patsubst %,tests/node/rights/%.c,rights memory sends moves pagers large steps message paged) \
 	mach/wait_for_room.c
 $(B)/node/root/tests/cluster/raw-lookup: tests/node/rights/raw-lookup.c
 $(B)/node/root/tests/cluster/precious: $(patsubst %,tests/node/rights/%.c,precious steps message)

@@ -319,6 +319,27 @@ do_touch (void)
   return true;
 }
 
+/* The longest messages come first, because few of them fill most of the room.  */
+static bool
+do_fill_kernel (void)
+{
+  enum { BYTES_MAX = 1 << 20, BYTES_MIN = 32 << 10 };
+  static mach_msg_header_t headers[BYTES_MAX / sizeof (mach_msg_header_t)];
+  mach_msg_return_t result = MACH_MSG_SUCCESS;
+  int place;
+
+  if (!next_place (&place))
+    return false;
+  headers->msgh_bits = MACH_MSGH_BITS (MACH_MSG_TYPE_MAKE_SEND_ONCE, 0);
+  headers->msgh_remote_port = box.kept[place];
+  for (size_t bytes = BYTES_MAX; bytes >= BYTES_MIN; bytes /= 2)
+    do
+      result = mach_msg (headers, MACH_SEND_MSG, bytes, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
+    while (result == MACH_MSG_SUCCESS);
+  message_add_int (&answer, result != MACH_SEND_NO_BUFFER);
+  return true;
+}
+
 static void
 end_touches (void)
 {
@@ -397,6 +418,8 @@ serve_request (mach_msg_id_t id)
       return do_map ();
     case BOX_TOUCH:
       return do_touch ();
+    case BOX_FILL_KERNEL:
+      return do_fill_kernel ();
     case BOX_PASS:
       return do_pass ();
     default:

@@ -26,6 +26,7 @@ enum box_request {
   BOX_MAP,  /* place; maps BOX_MAPPED_PAGES of that memory object, until BOX_CLEAR */
   BOX_TOUCH,       /* page, enum box_touch; starts a child that does so, and does not wait for it */
   BOX_END_TOUCHES, /* kills these children */
+  BOX_FILL_KERNEL, /* place; sends long messages to that port until the kernel has no room */
   BOX_LAST
 };
 

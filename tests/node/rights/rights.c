@@ -60,7 +60,9 @@ run_test (const struct test *test)
 int
 main (int argc, char **argv)
 {
-  const struct test *const lists[] = { memory_tests, send_tests, move_tests, pager_tests };
+  const struct test *const lists[]
+      = { memory_tests, send_tests, move_tests, pager_tests, large_tests };
+  bool is_large = sysconf (_SC_PHYS_PAGES) * vm_page_size >= LARGE_NODE_BYTES;
   int passed = 0, failed = 0;
 
   if (argc < 2)
@@ -78,7 +80,7 @@ main (int argc, char **argv)
   for (size_t list = 0; list < sizeof lists / sizeof lists[0]; list++)
     for (const struct test *test = lists[list]; test->name != NULL; test++)
       {
-        if ((test->needs_nodes && third == MACH_PORT_NULL)
+        if ((test->needs_nodes && third == MACH_PORT_NULL) || (test->needs_memory && !is_large)
             || (argc > 3 && strstr (test->name, argv[3]) == NULL))
           continue;
         if (run_test (test))

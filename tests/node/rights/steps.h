@@ -18,13 +18,17 @@ struct test
 {
   const char *name; /* NULL at the end of a list */
   bool (*run) (void);
-  bool needs_nodes; /* needs a third box, or netmsg between this node and the box */
+  bool needs_nodes;  /* needs a third box, or netmsg between this node and the box */
+  bool needs_memory; /* needs nodes with LARGE_NODE_BYTES */
 };
+
+#define LARGE_NODE_BYTES (1200L << 20)
 
 #define TEST(name) { #name, name, false }
 #define TEST_OF_NODES(name) { #name, name, true }
+#define TEST_OF_LARGE_NODES(name) { #name, name, true, true }
 
-extern const struct test memory_tests[], send_tests[], move_tests[], pager_tests[];
+extern const struct test memory_tests[], send_tests[], move_tests[], pager_tests[], large_tests[];
 
 /* Makes everything that later calls and threads keep. Call it once, before names are counted.  */
 void warm_up (void);
