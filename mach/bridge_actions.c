@@ -125,12 +125,15 @@ destroy_proxy (struct bridge *bridge, struct proxy *proxy)
 {
   mach_port_t port = proxy->port;
   bool mapped = proxy->memory && memory_is_mapped (port);
+  struct page_history history;
 
+  if (mapped)
+    controls_history (&bridge->controls, proxy->number, &history);
   if (proxy->memory)
     controls_proxy_ends (&bridge->controls, proxy->number);
   proxies_destroy (&bridge->proxies, proxy, mapped);
   if (mapped)
-    memory_is_lost (bridge->lost_memory, port);
+    memory_is_lost (bridge->lost_memory, port, &history);
 }
 
 static void

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "mach/controls.h"
 
+#include "mach/flush.h"
 #include "mach/kernel_object.h"
 #include "mach/limits.h"
-#include "mach/object_pages.h"
 
 #include <stdlib.h>
 
@@ -18,7 +18,7 @@ struct control
   uint32_t proxy; /* number of the memory object's proxy */
   /* The kernel has no page in this range.  A pager that reads ahead fills it from below.  */
   uint64_t gap_from, gap_to;
-  bool has_refusals;    /* false: no page is refused */
+  struct page_history history;
   uint64_t dirty_bytes; /* upper bound of the bytes in dirty pages that are not wired */
 };
 
@@ -58,6 +58,30 @@ void
 controls_proxy_ends (struct controls *controls, uint32_t proxy)
 {
   forget_of_proxy (controls, proxy, true);
+}
+
+static void
+add_ranges (struct ranges *to, const struct ranges *from)
+{
+  for (unsigned i = 0; i < from->count; i++)
+    ranges_add (to, from->at[i].from, from->at[i].to);
+}
+
+void
+controls_history (const struct controls *controls, uint32_t proxy, struct page_history *history)
+{
+  const struct map *records = &controls->records;
+
+  *history = (struct page_history){ 0 };
+  for (size_t i = 0; i < records->slots; i++)
+    {
+      const struct control *control = records->keys[i] != 0 ? records->values[i] : NULL;
+
+      if (control == NULL || control->proxy != proxy)
+        continue;
+      add_ranges (&history->answered, &control->history.answered);
+      add_ranges (&history->refused, &control->history.refused);
+    }
 }
 
 static bool
@@ -110,17 +134,22 @@ controls_proxy_of (const struct controls *controls, mach_port_t port)
   return control != NULL ? control->proxy : 0;
 }
 
+static void
+narrow_gap (struct control *control, uint64_t from, uint64_t to)
+{
+  if (from < control->gap_to && to > control->gap_from)
+    control->gap_from = to < control->gap_to ? to : control->gap_to;
+}
+
 void
-controls_answered (struct controls *controls, mach_port_t port, uint64_t from, uint64_t to,
-                   bool refused)
+controls_answered (struct controls *controls, mach_port_t port, uint64_t from, uint64_t to)
 {
   struct control *control = map_get (&controls->records, port);
 
   if (control == NULL)
     return;
-  control->has_refusals |= refused;
-  if (from < control->gap_to && to > control->gap_from)
-    control->gap_from = to < control->gap_to ? to : control->gap_to;
+  ranges_add (&control->history.answered, from, to);
+  narrow_gap (control, from, to);
 }
 
 /* A page that is busy and has no data only holds a place: it is requested, or on its way out.  */
@@ -131,25 +160,26 @@ is_present (const vm_page_info_t *page)
            && page->vpi_state & (VPI_STATE_ABSENT | VPI_STATE_FICTITIOUS));
 }
 
-/* Asks the kernel, and brings CONTROL up to date: the gap begins at FROM.  Returns the offset of the
-   first refused page from FROM on, or UINT64_MAX.
-
-   The kernel cannot list more than some 800 MiB of pages.  The pager is believed then, because an
-   honest one must be able to go on.  */
+/* Asks the kernel, and brings CONTROL up to date: the gap begins at FROM.  Returns the offset of
+   the first refused page from FROM on, or UINT64_MAX.  If the kernel cannot tell, the gap is empty
+   and the result is FROM.  */
 static uint64_t
 look (struct control *control, uint64_t from)
 {
-  struct object_pages list = object_pages_list (control->name);
+  struct object_pages list = object_pages_list (control->name, &control->history, true);
   uint64_t refused = UINT64_MAX;
 
-  control->gap_from = from;
+  control->gap_from = control->gap_to = from;
+  if (list.too_many)
+    return from;
   control->gap_to = UINT64_MAX;
-  control->has_refusals = false;
+  control->history.refused.count = 0;
   for (const vm_page_info_t *page = list.pages; page < list.pages + list.count; page++)
     {
       bool is_refused = page->vpi_state & VPI_STATE_ERROR;
 
-      control->has_refusals |= is_refused;
+      if (is_refused)
+        ranges_add (&control->history.refused, page->vpi_offset, page->vpi_offset + vm_page_size);
       if (page->vpi_offset < from)
         continue;
       if (is_present (page) && page->vpi_offset < control->gap_to)
@@ -168,6 +198,9 @@ controls_lacks_pages (struct controls *controls, mach_port_t port, uint64_t from
 
   if (control == NULL)
     return false;
+  if (!ranges_overlap (&control->history.answered, from, to)
+      && !ranges_overlap (&control->history.refused, from, to))
+    return true;
   if (from < control->gap_from || to > control->gap_to)
     look (control, from);
   return to <= control->gap_to;
@@ -178,7 +211,27 @@ controls_may_lock (struct controls *controls, mach_port_t port, uint64_t from, u
 {
   struct control *control = map_get (&controls->records, port);
 
-  return control != NULL && (!control->has_refusals || look (control, from) >= to);
+  return control != NULL
+         && (!ranges_overlap (&control->history.refused, from, to) || look (control, from) >= to);
+}
+
+/* A refusal usually ends at once, with the fault that has asked for the page.  Old ones must leave
+   the history, because object_pages_list cannot remove pages in their ranges.  */
+bool
+controls_admit_refusal (struct controls *controls, mach_port_t port, uint64_t from, uint64_t to)
+{
+  struct control *control = map_get (&controls->records, port);
+
+  if (control == NULL)
+    return false;
+  struct ranges *refused = &control->history.refused;
+  if (refused->count == RANGES_MAX || ranges_size (refused) > REFUSED_BYTES_MAX)
+    look (control, from);
+  if (flush_is_pending (control->name, from, to))
+    return false;
+  ranges_add (refused, from, to);
+  narrow_gap (control, from, to);
+  return true;
 }
 
 /* --- dirty pages --- */
@@ -211,14 +264,14 @@ dirtiest (const struct map *records)
 static void
 return_dirty_pages (struct controls *controls, struct control *control, uint64_t goal_bytes)
 {
-  struct object_pages list = object_pages_list (control->name);
+  struct object_pages list = object_pages_list (control->name, &control->history, true);
   uint64_t others_bytes = controls->dirty_bytes - control->dirty_bytes;
   uint64_t kept = goal_bytes > others_bytes ? (goal_bytes - others_bytes) / vm_page_size : 0;
   unsigned count = object_pages_choose (&list, can_be_returned);
 
   if (kept > count)
     kept = count;
-  object_pages_flush (control->name, &list, count - kept, true);
+  object_pages_return (control->name, &list, count - kept);
   object_pages_free (&list);
   control->dirty_bytes = kept * vm_page_size;
   controls->dirty_bytes = others_bytes + control->dirty_bytes;

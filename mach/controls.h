@@ -6,7 +6,8 @@
      - a lock request, if it covers a page that the pager has refused and no thread has asked for
        since.
    The kernel tells the state of all pages of an object at once, which takes long.  So a record
-   remembers enough to let an honest pager's requests pass without that question.
+   remembers enough to let an honest pager's requests pass without that question.  The question
+   costs a very large object some of its pages (object_pages.h).
 
    Only messages to a control port add pages to its object, and the bridge delivers them one at a
    time.  So the result of a check holds until the message is delivered.
@@ -22,6 +23,7 @@
 
 #include "core/wire/wire.h"
 #include "mach/map.h"
+#include "mach/object_pages.h"
 
 #include <mach.h>
 
@@ -40,12 +42,20 @@ void controls_see_off (struct controls *controls, uint32_t proxy,
 /* Ends the records that began at PROXY, because no more messages leave through it.  */
 void controls_proxy_ends (struct controls *controls, uint32_t proxy);
 
+/* Stores in *HISTORY what the records that began at PROXY know.  */
+void controls_history (const struct controls *controls, uint32_t proxy,
+                       struct page_history *history);
+
 /* Returns the number of the proxy of PORT's memory object; 0 if PORT has no record.  */
 uint32_t controls_proxy_of (const struct controls *controls, mach_port_t port);
 
-/* Tells that the kernel gets pages in the range.  REFUSED: it gets an error in their place.  */
-void controls_answered (struct controls *controls, mach_port_t port, uint64_t from, uint64_t to,
-                        bool refused);
+/* Tells that the kernel gets pages in the range.  */
+void controls_answered (struct controls *controls, mach_port_t port, uint64_t from, uint64_t to);
+
+/* Tells that the pager is about to refuse the range.  False: a flush of netmsg's could meet these
+   pages, because it is pending (flush.h) or PORT has no record, as that of a lost object.  */
+bool controls_admit_refusal (struct controls *controls, mach_port_t port, uint64_t from,
+                             uint64_t to);
 
 /* Returns whether the kernel has no page in the range.  False also if PORT has no record.  */
 bool controls_lacks_pages (struct controls *controls, mach_port_t port, uint64_t from, uint64_t to);

@@ -56,6 +56,17 @@
    pages.  */
 #define DIRTY_RETURN_BYTES (8u << 20)
 
+/* Pages that netmsg takes out of memory.  */
+#define FLUSHERS_MAX 64                   /* threads for that; each may wait for a wired page */
+#define FLUSH_WAIT_MS 100                 /* for one of these threads */
+#define RETURN_RUN_BYTES_MAX (128u << 10) /* of dirty pages in one call */
+#define SHRINK_PIECE_BYTES (16u << 20)    /* in one call, if the kernel cannot list the pages */
+#define SHRINK_BYTES_MAX (64ull << 30)    /* in all of these calls for one list */
+
+/* The history of an object's pages.  */
+#define RANGES_MAX 64                  /* of answered pages, and of refused ones */
+#define REFUSED_BYTES_MAX (256u << 20) /* then netmsg asks the kernel which are still refused */
+
 /* Things that are kept for reuse.  */
 #define PROXIES_SPARE_MAX 64 /* ports of finished send-once proxies */
 /* A block of 100 pages or more can take the kernel below its minimum of free pages without waking

@@ -2,7 +2,6 @@
 #include "mach/lost_memory.h"
 
 #include "mach/kernel_object.h"
-#include "mach/object_pages.h"
 
 #include <pthread.h>
 #include <stdlib.h>
@@ -42,6 +41,7 @@ struct lost
   struct job job;
   mach_port_t port;   /* the receive right */
   mach_port_t object; /* the kernel's name port for its pages */
+  struct page_history history;
   struct object_pages list;
   unsigned wired; /* pages at the front of the list */
 };
@@ -88,7 +88,7 @@ throw_wired_away (void *argument)
 {
   struct lost *lost = argument;
 
-  object_pages_flush (lost->object, &lost->list, lost->wired, false);
+  object_pages_discard (lost->object, &lost->list, lost->wired);
   done (lost);
   return NULL;
 }
@@ -137,9 +137,8 @@ lose (struct job *job)
   mach_port_t port = lost->port;
 
   if (find_object (lost))
-    lost->list = object_pages_list (lost->object);
-  object_pages_flush (lost->object, &lost->list, object_pages_choose (&lost->list, is_not_wired),
-                      false);
+    lost->list = object_pages_list (lost->object, &lost->history, false);
+  object_pages_discard (lost->object, &lost->list, object_pages_choose (&lost->list, is_not_wired));
   lost->wired = object_pages_choose (&lost->list, is_wired);
   if (lost->wired > 0)
     leave_to_thread (lost);
@@ -149,7 +148,7 @@ lose (struct job *job)
 }
 
 void
-memory_is_lost (struct workers *workers, mach_port_t port)
+memory_is_lost (struct workers *workers, mach_port_t port, const struct page_history *history)
 {
   struct lost *lost;
 
@@ -157,5 +156,6 @@ memory_is_lost (struct workers *workers, mach_port_t port)
     pause_for (NO_MEMORY_PAUSE_NS);
   lost->job.run = lose;
   lost->port = port;
+  lost->history = *history;
   workers_submit (workers, &lost->job);
 }

@@ -4,13 +4,11 @@
    If a memory object's port dies, GNU Mach goes on with the pages that it has.  Programs would read
    old data for ever, and their changes would be lost without an error.  So the pages are discarded
    first.  A program that touches the memory afterwards gets an error (SIGBUS).  Pages that a
-   program has copied by writing to a private mapping are its own, and stay.
-
-   All pages stay if the kernel cannot list them (object_pages.h).  A flush of the whole object
-   could meet a refused page, which stops the kernel.  */
+   program has copied by writing to a private mapping are its own, and stay.  */
 #ifndef DR_MACH_LOST_MEMORY_H
 #define DR_MACH_LOST_MEMORY_H
 
+#include "mach/object_pages.h"
 #include "mach/workers.h"
 
 #include <mach.h>
@@ -21,7 +19,8 @@
 bool memory_is_mapped (mach_port_t port);
 
 /* Takes over the receive right PORT, for which memory_is_mapped returned true.  A thread of WORKERS
-   discards the pages and then destroys the right.  Never fails and never waits.  */
-void memory_is_lost (struct workers *workers, mach_port_t port);
+   discards the pages and then destroys the right.  HISTORY is copied.  Never fails and never
+   waits.  */
+void memory_is_lost (struct workers *workers, mach_port_t port, const struct page_history *history);
 
 #endif

@@ -1,19 +1,44 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "mach/object_pages.h"
 
+#include "mach/flush.h"
+
 #include <mach/gnumach.h>
 #include <stdlib.h>
 
 /* The page has no data, or none yet.  */
 #define NO_DATA (VPI_STATE_FICTITIOUS | VPI_STATE_ABSENT | VPI_STATE_ERROR)
 
-struct object_pages
-object_pages_list (mach_port_t object)
+static struct object_pages
+try_to_list (mach_port_t object)
 {
-  struct object_pages list = { NULL, 0 };
+  struct object_pages list = { NULL, 0, false };
+  kern_return_t result = mach_vm_object_pages (object, &list.pages, &list.count);
 
-  if (mach_vm_object_pages (object, &list.pages, &list.count) != KERN_SUCCESS)
+  if (result != KERN_SUCCESS)
     list.count = 0;
+  list.too_many = result == KERN_NO_SPACE || result == KERN_RESOURCE_SHORTAGE;
+  return list;
+}
+
+struct object_pages
+object_pages_list (mach_port_t object, const struct page_history *history, bool returns)
+{
+  struct object_pages list = try_to_list (object);
+  struct range piece = { 0, 0 };
+
+  for (uint64_t bytes = 0; list.too_many && bytes < SHRINK_BYTES_MAX;
+       bytes += piece.to - piece.from)
+    {
+      piece = ranges_next (&history->answered, &history->refused, piece.to);
+      if (piece.from == piece.to)
+        break;
+      if (piece.to - piece.from > SHRINK_PIECE_BYTES)
+        piece.to = piece.from + SHRINK_PIECE_BYTES;
+      if (!flush_is_pending (object, piece.from, piece.to))
+        flush_range (object, piece.from, piece.to, returns);
+      list = try_to_list (object);
+    }
   return list;
 }
 
@@ -51,16 +76,36 @@ object_pages_choose (struct object_pages *list, bool (*wanted) (const vm_page_in
   return chosen;
 }
 
-void
-object_pages_flush (mach_port_t object, const struct object_pages *list, unsigned count,
-                    bool returns)
+/* Returns the range of the neighbouring pages from index *NEXT on, and moves *NEXT behind them.  */
+static struct range
+next_run (const struct object_pages *list, unsigned count, unsigned *next, uint64_t bytes_max)
 {
-  for (unsigned i = 0; i < count;)
-    {
-      vm_offset_t from = list->pages[i].vpi_offset, to = from;
+  struct range run = { list->pages[*next].vpi_offset, list->pages[*next].vpi_offset };
 
-      for (; i < count && list->pages[i].vpi_offset == to; i++)
-        to += vm_page_size;
-      vm_object_sync (object, from, to - from, TRUE, returns, FALSE);
+  for (; *next < count && list->pages[*next].vpi_offset == run.to && run.to - run.from < bytes_max;
+       ++*next)
+    run.to += vm_page_size;
+  return run;
+}
+
+void
+object_pages_return (mach_port_t object, const struct object_pages *list, unsigned count)
+{
+  for (unsigned next = 0; next < count;)
+    {
+      struct range run = next_run (list, count, &next, RETURN_RUN_BYTES_MAX);
+
+      flush_range (object, run.from, run.to, true);
+    }
+}
+
+void
+object_pages_discard (mach_port_t object, const struct object_pages *list, unsigned count)
+{
+  for (unsigned next = 0; next < count;)
+    {
+      struct range run = next_run (list, count, &next, UINT64_MAX);
+
+      vm_object_sync (object, run.from, run.to - run.from, TRUE, FALSE, FALSE);
     }
 }

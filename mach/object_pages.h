@@ -4,29 +4,48 @@
 #ifndef DR_MACH_OBJECT_PAGES_H
 #define DR_MACH_OBJECT_PAGES_H
 
+#include "mach/ranges.h"
+
 #include <mach.h>
 #include <mach_debug/mach_debug.h>
 #include <stdbool.h>
+
+/* What the pager's answers tell about the object's pages, in bytes.  All zero at first.  */
+struct page_history
+{
+  struct ranges answered; /* has every page with data */
+  struct ranges refused;  /* has every page that is refused */
+};
 
 struct object_pages
 {
   vm_page_info_t *pages;
   mach_msg_type_number_t count;
+  bool too_many; /* the list is empty although the object has pages */
 };
 
 /* Lists the pages of OBJECT, in no order.  The caller frees the list with object_pages_free.  The
-   list is empty if the object has ended, or has more than some 800 MiB in memory.  */
-struct object_pages object_pages_list (mach_port_t object);
+   list is empty if the object has ended.
+
+   The kernel cannot list more than some 1 GiB of pages.  So the function first takes pages out of
+   memory, as far as necessary, and avoids those that HISTORY calls refused.  RETURNS: the pager
+   gets the pages that are changed or precious; otherwise they are lost.  Too many can stay if they
+   are wired, or lie beyond the first SHRINK_BYTES_MAX that HISTORY calls answered.  */
+struct object_pages object_pages_list (mach_port_t object, const struct page_history *history,
+                                       bool returns);
 void object_pages_free (struct object_pages *list);
 
 /* Moves those pages to the front of LIST that have data and for which WANTED returns true.  Sorts
    them by their offsets, and returns their number.  */
 unsigned object_pages_choose (struct object_pages *list, bool (*wanted) (const vm_page_info_t *));
 
-/* Takes the first COUNT chosen pages of LIST out of memory.  RETURNS: the pager gets those that are
-   changed or precious; otherwise they are lost.  The call waits while one of them is wired.  The
-   pager must have refused none of them since the listing, or the kernel panics.  */
-void object_pages_flush (mach_port_t object, const struct object_pages *list, unsigned count,
-                         bool returns);
+/* Take the first COUNT chosen pages of LIST out of memory.  The pager must have refused none of
+   them since the listing, or the kernel panics.
+
+   object_pages_return gives the pager those that are changed or precious.  It leaves a pending call
+   behind for a page that has become wired (flush.h).  object_pages_discard waits while a page is
+   wired, and all changes are lost.  */
+void object_pages_return (mach_port_t object, const struct object_pages *list, unsigned count);
+void object_pages_discard (mach_port_t object, const struct object_pages *list, unsigned count);
 
 #endif

@@ -66,9 +66,11 @@ answer_without_data_passes (struct controls *controls, const mach_msg_header_t *
   if (!is_range (offset, bytes, PAGER_ANSWER_BYTES_MAX)
       || (!refused && offset == 0 && bytes > UNAVAILABLE_AT_START_BYTES_MAX))
     return false;
-  if (!refused && !controls_admit_dirty (controls, message->msgh_remote_port, bytes))
+  if (refused)
+    return controls_admit_refusal (controls, message->msgh_remote_port, offset, offset + bytes);
+  if (!controls_admit_dirty (controls, message->msgh_remote_port, bytes))
     return false;
-  controls_answered (controls, message->msgh_remote_port, offset, offset + bytes, refused);
+  controls_answered (controls, message->msgh_remote_port, offset, offset + bytes);
   return true;
 }
 
@@ -112,7 +114,7 @@ supply_passes (struct controls *controls, const mach_msg_header_t *message)
   if (((boolean_t)arguments[PRECIOUS].value || allows_writing (&arguments[LOCK]))
       && !controls_admit_dirty (controls, port, bytes))
     return false;
-  controls_answered (controls, port, offset, offset + bytes, false);
+  controls_answered (controls, port, offset, offset + bytes);
   return true;
 }
 

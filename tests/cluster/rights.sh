@@ -35,6 +35,8 @@ run_rights() # LABEL LIMIT_S OPERANDS
 }
 
 run_rights 'two and three nodes' $((240 + 2 * objects)) '/n1/box /n3/box'
+contains "wired pages and objects too large for a list hold up no flush" passed \
+	"$(on 2 /tests/cluster/page-lists)"
 for k in 1 2 3; do
 	equal "node $k goes on" alive "$(on "$k" 'echo alive')"
 done

@@ -9,6 +9,7 @@
 #include <hurd.h>
 #include <hurd/fs.h>
 #include <hurd/fsys.h>
+#include <mach/gnumach.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -319,6 +320,40 @@ do_touch (void)
   return true;
 }
 
+static bool
+do_probe (void)
+{
+  int32_t page;
+  int status;
+  pid_t child;
+
+  if (!message_next_int (&request, &page) || (child = fork ()) < 0)
+    return false;
+  if (child == 0)
+    {
+      touch (page, BOX_READS);
+      _exit (0);
+    }
+  message_add_int (&answer, waitpid (child, &status, 0) != child);
+  message_add_int (&answer, WIFSIGNALED (status) ? WTERMSIG (status) : 0);
+  return true;
+}
+
+static bool
+do_wire (void)
+{
+  mach_port_t host;
+  int32_t page;
+
+  if (!message_next_int (&request, &page))
+    return false;
+  host = mach_host_self ();
+  message_add_int (&answer, vm_wire (host, mach_task_self (), box.mapped + page * vm_page_size,
+                                     vm_page_size, VM_PROT_READ));
+  mach_port_deallocate (mach_task_self (), host);
+  return true;
+}
+
 /* The longest messages come first, because few of them fill most of the room.  */
 static bool
 do_fill_kernel (void)
@@ -418,6 +453,10 @@ serve_request (mach_msg_id_t id)
       return do_map ();
     case BOX_TOUCH:
       return do_touch ();
+    case BOX_PROBE:
+      return do_probe ();
+    case BOX_WIRE:
+      return do_wire ();
     case BOX_FILL_KERNEL:
       return do_fill_kernel ();
     case BOX_PASS:

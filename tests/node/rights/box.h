@@ -26,6 +26,8 @@ enum box_request {
   BOX_MAP,  /* place; maps BOX_MAPPED_PAGES of that memory object, until BOX_CLEAR */
   BOX_TOUCH,       /* page, enum box_touch; starts a child that does so, and does not wait for it */
   BOX_END_TOUCHES, /* kills these children */
+  BOX_PROBE,       /* page; a child reads it; returns the signal that has ended the child, or 0 */
+  BOX_WIRE,        /* page; wires it, until BOX_CLEAR */
   BOX_FILL_KERNEL, /* place; sends long messages to that port until the kernel has no room */
   BOX_LAST
 };

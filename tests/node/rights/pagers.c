@@ -7,6 +7,7 @@
 
 #include <mach/gnumach.h>
 #include <mach/mig_errors.h>
+#include <signal.h>
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -206,19 +207,57 @@ a_supply_with_a_reply_must_bring_new_pages (void)
 
 /* The refusal stays in the kernel, because the thread that asked is gone.  */
 static bool
-a_refused_page_cannot_be_locked (void)
+leave_refusal (int page)
 {
-  CHECK (begin ());
-  CHECK (ask_ints (box, BOX_TOUCH, 0, NULL, 2, 1, BOX_READS));
+  CHECK (ask_ints (box, BOX_TOUCH, 0, NULL, 2, page, BOX_READS));
   CHECK (kernel_sends (DATA_REQUEST, WAIT_MS));
   mach_msg_destroy (&message.header);
   CHECK (ask_ints (box, BOX_END_TOUCHES, 0, NULL, 0));
-  CHECK (refuse (PAGE_BYTES, PAGE_BYTES) == KERN_SUCCESS);
+  CHECK (refuse (page * PAGE_BYTES, PAGE_BYTES) == KERN_SUCCESS);
+  return true;
+}
+
+static bool
+a_refused_page_cannot_be_locked (void)
+{
+  CHECK (begin () && leave_refusal (1));
   CHECK (flush (0, 2 * PAGE_BYTES) == MIG_BAD_ARGUMENTS);
   CHECK (flush (0, PAGE_BYTES) == KERN_SUCCESS);
   CHECK (flush (2 * PAGE_BYTES, PAGE_BYTES) == KERN_SUCCESS);
   CHECK (vm_object_sync (name, PAGE_BYTES, PAGE_BYTES, TRUE, FALSE, FALSE) == MIG_BAD_ARGUMENTS);
   return end ();
+}
+
+static bool
+becomes_an_error (int page)
+{
+  int32_t signal = 0;
+
+  for (int ms = 0; signal == 0 && ms < WAIT_MS; ms += SHORT_MS)
+    {
+      usleep (SHORT_MS * 1000);
+      CHECK (ask_ints (box, BOX_PROBE, 1, &signal, 1, page));
+    }
+  CHECK (signal == SIGBUS);
+  return true;
+}
+
+/* Page 0 is wired, so it stays.  */
+static bool
+a_lost_object_becomes_an_error (void)
+{
+  int32_t signal;
+
+  CHECK (begin () && leave_refusal (1));
+  CHECK (supply (0, PAGE_BYTES, false) == KERN_SUCCESS);
+  CHECK (supply (2 * PAGE_BYTES, PAGE_BYTES, false) == KERN_SUCCESS);
+  CHECK (ask_ints (box, BOX_WIRE, 0, NULL, 1, 0));
+  CHECK (ask_ints (box, BOX_PROBE, 1, &signal, 1, 2) && signal == 0);
+  destroy_receive (object);
+  CHECK (becomes_an_error (2));
+  drop (control);
+  drop (name);
+  return clear (box);
 }
 
 /* netmsg's stand-ins are such pagers.  */
@@ -393,6 +432,7 @@ const struct test pager_tests[] = {
   TEST_OF_NODES (a_supply_must_have_whole_pages),
   TEST_OF_NODES (a_supply_with_a_reply_must_bring_new_pages),
   TEST_OF_NODES (a_refused_page_cannot_be_locked),
+  TEST_OF_NODES (a_lost_object_becomes_an_error),
   TEST_OF_NODES (a_pager_need_not_keep_the_control_port),
   TEST_OF_NODES (a_stand_in_ends_with_the_last_peers_right),
   TEST_OF_NODES (an_endless_range_is_refused),
