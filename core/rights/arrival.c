@@ -125,7 +125,7 @@ arrival_accepted (struct rights *r, struct session *s, const struct frame *f)
   /* The port may have died, or the receive right never reached the peer.  */
   if (port && !(port->leaving && port->leaving_to == s->id))
     port = NULL;
-  enum dr_status st = import_for (r, s, f->handle, port, &i);
+  enum dr_status st = import_accept (r, s, f->handle, port, &i);
   if (st)
     return st;
   bool ours = port && port->leaving && port->leaving_to == s->id;

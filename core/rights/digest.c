@@ -105,7 +105,7 @@ put_import (struct digest *d, const struct import *i)
   put_number (d, i->count);
   put_number (d, i->pins);
   put_number (d, i->unacked);
-  put_number (d, i->once | i->tombstone << 1 | (uint64_t)i->work.bits << 8);
+  put_number (d, i->once | i->tombstone << 1 | i->twins_turn << 2 | (uint64_t)i->work.bits << 8);
 }
 
 static void

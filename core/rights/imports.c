@@ -13,6 +13,13 @@ hash (const struct rights *r, const struct session *s, uint64_t handle)
   return foreign_hash (r, handle, s->id);
 }
 
+/* Lets import_find return I.  */
+static void
+enter (struct rights *r, struct import *i)
+{
+  dr_table_add (&r->import_handles, &r->alloc, &i->by_handle, hash (r, i->session, i->handle));
+}
+
 struct import *
 import_find (const struct rights *r, const struct session *s, uint64_t handle)
 {
@@ -63,7 +70,7 @@ import_ensure (struct rights *r, struct session *s, uint64_t handle, struct port
       i->handle = handle;
       i->work.kind = WORK_IMPORT;
       list_append (&s->imports, &i->in_session);
-      dr_table_add (&r->import_handles, &r->alloc, &i->by_handle, hash (r, s, handle));
+      enter (r, i);
       s->imports_count++;
       r->imports_count++;
       if (port)
@@ -98,6 +105,28 @@ import_for (struct rights *r, struct session *s, uint64_t handle, struct port *p
   i->port = port;
   i->once = port->once;
   list_append (&port->imports, &i->in_port);
+  return DR_OK;
+}
+
+enum dr_status
+import_accept (struct rights *r, struct session *s, uint64_t handle, struct port *port,
+               struct import **out)
+{
+  enum dr_status st = import_for (r, s, handle, port, out);
+  if (st != DR_PEER_FAULT)
+    return st;
+  struct import *older = *out;
+  if (older->once || older->twin)
+    return DR_PEER_FAULT;
+  dr_table_remove (&r->import_handles, &older->by_handle);
+  st = import_ensure (r, s, handle, port, out);
+  if (st)
+    {
+      enter (r, older);
+      return st;
+    }
+  older->twin = *out;
+  (*out)->twin = older;
   return DR_OK;
 }
 
@@ -159,6 +188,12 @@ import_free (struct rights *r, struct import *i)
   work_end (&i->work);
   list_remove (&i->in_session);
   dr_table_remove (&r->import_handles, &i->by_handle);
+  if (i->twin)
+    {
+      i->twin->twin = NULL;
+      if (!i->twin->by_handle.linked)
+        enter (r, i->twin);
+    }
   i->session->imports_count--;
   r->imports_count--;
   FREE (r, i);

@@ -16,13 +16,15 @@ struct import
   struct work work;
   struct port *port;
   struct session *session;
+  struct import *twin; /* another import of the same handle, or NULL; see import_accept */
   uint64_t handle;
   uint64_t count;   /* references: how often the port was named to us, less our releases */
   uint32_t pins;    /* hand-offs and returned rights that need it */
   uint32_t unacked; /* messages sent, and not yet credited */
   uint64_t unacked_bytes;
   bool once, tombstone;
-  bool relayed; /* the peer is a relay, not the home node */
+  bool relayed;    /* the peer is a relay, not the home node */
+  bool twins_turn; /* the twin is the first to get the next credit */
 };
 enum { IMPORT_GIVE_BACK = 1 };
 
@@ -52,6 +54,11 @@ enum dr_status import_ensure (struct rights *r, struct session *s, uint64_t hand
    port.  */
 enum dr_status import_for (struct rights *r, struct session *s, uint64_t handle, struct port *port,
                            struct import **i);
+/* As import_for, for the HANDLE by which S has accepted the receive right of PORT.  If S was a
+   relay, we know HANDLE as another live port already.  Both ports then keep an import, as twins.
+   Each twin counts its own references, and import_find returns the newer one.  */
+enum dr_status import_accept (struct rights *r, struct session *s, uint64_t handle,
+                              struct port *port, struct import **i);
 /* Removes the import from its port.  It stays in its session.  */
 void import_detach (struct rights *r, struct import *i);
 void import_free (struct rights *r, struct import *i);

@@ -96,6 +96,32 @@ references_credit_emit (struct rights *r, struct session *s, struct rights_actio
   return EMITTED;
 }
 
+static void
+credit_import (struct rights *r, struct import *i, uint32_t messages, uint64_t bytes)
+{
+  /* A credit for a dead port means nothing.  Too many credits harm only the peer that gave
+     them.  */
+  if (!i->port)
+    return;
+  import_credited (i, messages, bytes);
+  if (i->port->out_count)
+    work_add (r, &i->port->work, PORT_TRANSMIT);
+  port_touch (r, i->port);
+}
+
+/* A credit does not tell which twin has sent the messages.  The twins take turns, so that a busy
+   one cannot keep the other waiting.  */
+static void
+credit_twins (struct rights *r, struct import *i, const struct credit *c)
+{
+  struct import *first = i->twins_turn ? i->twin : i;
+  uint32_t messages = c->messages < first->unacked ? c->messages : first->unacked;
+  uint64_t bytes = c->bytes < first->unacked_bytes ? c->bytes : first->unacked_bytes;
+  i->twins_turn = !i->twins_turn;
+  credit_import (r, first, messages, bytes);
+  credit_import (r, first->twin, c->messages - messages, c->bytes - bytes);
+}
+
 static enum dr_status
 take_credits (struct rights *r, struct session *s, const struct frame *f)
 {
@@ -103,14 +129,10 @@ take_credits (struct rights *r, struct session *s, const struct frame *f)
     {
       const struct credit *c = &f->credits[n];
       struct import *i = import_find (r, s, c->handle);
-      /* A credit for a dead port means nothing.  Too many credits harm only the peer that gave
-         them.  */
-      if (!i || !i->port)
-        continue;
-      import_credited (i, c->messages, c->bytes);
-      if (i->port->out_count)
-        work_add (r, &i->port->work, PORT_TRANSMIT);
-      port_touch (r, i->port);
+      if (i && i->twin)
+        credit_twins (r, i, c);
+      else if (i)
+        credit_import (r, i, c->messages, c->bytes);
     }
   return DR_OK;
 }
@@ -146,25 +168,10 @@ take_back (struct rights *r, struct session *s, const struct frame *f)
   return DR_OK;
 }
 
-static enum dr_status
-take_dead (struct rights *r, struct session *s, const struct frame *f)
+static void
+make_tombstone (struct rights *r, struct import *i)
 {
-  struct import *i = import_find (r, s, f->handle);
-  struct port *port;
-
-  if (f->handle == 0)
-    return DR_PEER_FAULT;
-  if (!i)
-    {
-      /* The port's name is still on its way to us.  Remember that the port is dead.  */
-      enum dr_status st = import_ensure (r, s, f->handle, NULL, &i);
-      if (st == DR_OK)
-        i->tombstone = true;
-      return st;
-    }
-  if (i->tombstone)
-    return DR_PEER_FAULT;
-  port = i->port;
+  struct port *port = i->port;
   /* Only the node on our route knows that the port is dead.  Other peers were relays, and are no
      more.  */
   bool known = port && (port->route == i || port->next_route == i);
@@ -180,18 +187,48 @@ take_dead (struct rights *r, struct session *s, const struct frame *f)
         route_changed (r, port);
       port_touch (r, port);
     }
+}
+
+static enum dr_status
+take_dead (struct rights *r, struct session *s, const struct frame *f)
+{
+  struct import *i = import_find (r, s, f->handle);
+
+  if (f->handle == 0)
+    return DR_PEER_FAULT;
+  if (!i)
+    {
+      /* The port's name is still on its way to us.  Remember that the port is dead.  */
+      enum dr_status st = import_ensure (r, s, f->handle, NULL, &i);
+      if (st == DR_OK)
+        i->tombstone = true;
+      return st;
+    }
+  if (i->tombstone)
+    return DR_PEER_FAULT;
+  make_tombstone (r, i);
+  if (i->twin)
+    make_tombstone (r, i->twin);
   return DR_OK;
+}
+
+static void
+end_tombstone (struct rights *r, struct import *i)
+{
+  i->tombstone = false;
+  if (i->pins == 0)
+    import_free (r, i);
 }
 
 static enum dr_status
 take_forget (struct rights *r, struct session *s, const struct frame *f)
 {
   struct import *i = import_find (r, s, f->handle);
-  if (!i || !i->tombstone || i->count)
+  if (!i || !i->tombstone || i->count || (i->twin && i->twin->count))
     return DR_PEER_FAULT;
-  i->tombstone = false;
-  if (i->pins == 0)
-    import_free (r, i);
+  if (i->twin)
+    end_tombstone (r, i->twin);
+  end_tombstone (r, i);
   return DR_OK;
 }
 
