@@ -41,6 +41,8 @@ struct claim
   bool fresh; /* made by the frame that is being decoded */
   bool moved; /* it changes the route of a port, and brings no new right */
   bool succeeded;
+  bool withdrawn; /* the home node has not answered in time, and gets UNCLAIM */
+  bool overdue;   /* it has not answered UNCLAIM in time either */
   uint64_t deadline;
 };
 enum { CLAIM_CONNECT = 1, CLAIM_CLAIM = 2, CLAIM_RELAY = 4, CLAIM_DONE = 8, CLAIM_UNCLAIM = 16 };

@@ -214,7 +214,8 @@ put_handoffs (struct digest *d)
       put_number (d, c->handoff);
       PUT (d, c->at.home);
       put_number (d, c->home_session);
-      put_number (d, c->state | c->moved << 8 | c->succeeded << 9 | (uint64_t)c->work.bits << 16);
+      put_number (d, c->state | c->moved << 8 | c->succeeded << 9 | c->withdrawn << 10
+                         | c->overdue << 11 | (uint64_t)c->work.bits << 16);
       put_due (d, c->deadline);
       put_identity (d, c->port);
       put_number (d, c->waiting);

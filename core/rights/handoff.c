@@ -144,14 +144,11 @@ take_relay (struct rights *r, struct session *s, const struct frame *f)
 
 /* --- On the node that claims the port ------------------------------------------------- */
 
-/* Limits how long the claim may wait for its answer.  There is a limit if the granter's session has
-   ended, since the grant may never come.  There is one too if a message waits, since a home node
-   that does not answer must not keep it for ever.  */
+/* Limits how long the claim waits for its next step.  */
 static void
 claim_limit (struct rights *r, struct claim *c)
 {
-  bool forever = c->granter_session && !c->waiting;
-  claim_set_deadline (r, c, forever ? RIGHTS_NEVER : r->now + r->config.connect_us);
+  claim_set_deadline (r, c, r->now + r->config.connect_us);
 }
 
 /* Has the message that waits for the claim decoded again, if this was its last open claim.  */
@@ -168,23 +165,32 @@ claim_wake (struct rights *r, struct claim *c)
     work_add (r, &e->work, EXPORT_DEFERRED);
 }
 
+/* The claim looks for a route no more.  The port dies if nothing else can give it one.  */
+static void
+claim_leave_port (struct rights *r, struct claim *c)
+{
+  struct port *port = c->port;
+  claim_set_port (c, NULL);
+  if (!port)
+    return;
+  if (port->state == STATE_PROXY && !port->route && list_empty (&port->claims) && !port->leaving
+      && !port->arriving)
+    port_end (r, port);
+  port_touch (r, port);
+}
+
 /* Ends the claim.  TELL: the granter is told whether it SUCCEEDED.  */
 static void
 claim_end (struct rights *r, struct claim *c, bool succeeded, bool tell)
 {
-  struct port *port = c->port;
-  claim_set_port (c, NULL);
+  struct session *home = c->overdue ? session_find (r, c->home_session) : NULL;
+  if (home)
+    home->overdue--;
   claim_set_state (r, c, CLAIM_ENDED);
   c->succeeded = succeeded;
   claim_set_deadline (r, c, RIGHTS_NEVER);
   c->work.bits = 0;
-  if (port)
-    {
-      if (port->state == STATE_PROXY && !port->route && list_empty (&port->claims) && !port->leaving
-          && !port->arriving)
-        port_end (r, port);
-      port_touch (r, port);
-    }
+  claim_leave_port (r, c);
   port_wake_blocked (r);
   claim_wake (r, c);
   if (tell)
@@ -214,8 +220,9 @@ claim_go (struct rights *r, struct claim *c)
 {
   struct session *home = session_of_key (r, &c->at.home);
   /* An older claim of the same hand-off is still open.  The home node would blame us for a second
-     one, and we could not tell the answers apart.  */
-  if (home && claim_answered (r, home, &c->granter, c->handoff, true))
+     one, and we could not tell the answers apart.  And a home node with overdue claims gets no new
+     ones, because each stays until it is answered.  */
+  if (home && (home->overdue || claim_answered (r, home, &c->granter, c->handoff, true)))
     {
       claim_unreachable (r, c);
       return;
@@ -229,7 +236,7 @@ claim_go (struct rights *r, struct claim *c)
       return;
     }
   claim_set_state (r, c, CLAIM_CONNECTING);
-  claim_set_deadline (r, c, r->now + r->config.connect_us);
+  claim_limit (r, c);
   work_add (r, &c->work, CLAIM_CONNECT);
 }
 
@@ -241,28 +248,52 @@ claim_start (struct rights *r, struct claim *c, struct port *port, uint64_t hand
   claim_go (r, c);
 }
 
-/* The home node does not answer in time.  If a message waits for the right, a new claim asks the
-   granter to be the relay.  The old one is taken back.  */
-static void
-claim_late (struct rights *r, struct claim *c)
+/* Ends the granter's part in C by a new claim, for which the home node is unreachable.  C stays to
+   take a late answer.  Returns false if there is no memory; C is then due again soon.  */
+static bool
+claim_release_granter (struct rights *r, struct claim *c)
 {
   struct session *granter = session_find (r, c->granter_session);
-  if (c->waiting && granter)
+  if (!granter)
+    return true;
+  struct claim *next = claim_new (r, granter, c->handoff, &c->at);
+  if (!next)
     {
-      struct claim *relayed = claim_new (r, granter, c->handoff, &c->at);
-      if (!relayed)
-        {
-          c->deadline = r->now + RETRY_US; /* it stays the first in the list */
-          return;
-        }
-      relayed->waiting = c->waiting;
-      claim_unreachable (r, relayed);
-      granter->claims_count--;
-      c->granter_session = 0;
-      c->waiting = 0;
+      c->deadline = r->now + RETRY_US; /* it stays the first in the list */
+      return false;
     }
-  claim_set_deadline (r, c, RIGHTS_NEVER);
+  next->waiting = c->waiting;
+  next->moved = c->moved;
+  claim_unreachable (r, next);
+  granter->claims_count--;
+  c->granter_session = 0;
+  c->waiting = 0;
+  return true;
+}
+
+/* The home node does not answer in time, so the claim is taken back.  If a message waits for the
+   right, the granter is asked to be the relay.  */
+static void
+claim_withdraw (struct rights *r, struct claim *c)
+{
+  if (c->waiting && !claim_release_granter (r, c))
+    return;
+  c->withdrawn = true;
+  claim_limit (r, c);
   work_add (r, &c->work, CLAIM_UNCLAIM);
+}
+
+/* The home node does not even answer UNCLAIM, which needs no other node.  From now on the claim
+   counts against the home node alone, and nothing waits for it.  */
+static void
+claim_give_up (struct rights *r, struct claim *c)
+{
+  if (!claim_release_granter (r, c))
+    return;
+  c->overdue = true;
+  session_find (r, c->home_session)->overdue++;
+  claim_set_deadline (r, c, RIGHTS_NEVER);
+  claim_leave_port (r, c);
 }
 
 enum emitted
@@ -452,8 +483,6 @@ handoff_session_down (struct rights *r, struct session *s)
               claim_end (r, c, false, false);
               continue;
             }
-          if (c->state == CLAIM_SENT)
-            claim_limit (r, c);
         }
       if (c->state == CLAIM_SENT && c->home_session == s->id)
         claim_end (r, c, false, true);
@@ -477,8 +506,10 @@ handoff_tick (struct rights *r)
       return;
     else if (c->state == CLAIM_CONNECTING)
       claim_unreachable (r, c);
+    else if (!c->withdrawn)
+      claim_withdraw (r, c);
     else
-      claim_late (r, c);
+      claim_give_up (r, c);
 }
 
 uint64_t

@@ -40,6 +40,7 @@ struct session
   uint32_t exports_count, imports_count, claims_count;
   uint32_t grants_count, pendings_count; /* the peer's grants, and its claims that wait for one */
   struct list tallies;                   /* of these claims, by granter; see grants.c */
+  uint32_t overdue; /* our claims that the peer should have answered long ago */
   uint32_t passing; /* rights on their way to the peer, which it has not confirmed */
   uint32_t unacked; /* messages to all of the peer's ports that it has not credited */
   uint64_t unacked_bytes;

@@ -77,11 +77,88 @@ a_receive_right_goes_to_a_former_relay (void **state)
   end ();
 }
 
+static void
+wait_for_the_home_node (void)
+{
+  node.now_us += node.config.connect_us;
+  rights_tick (node.rights, node.now_us);
+  act ();
+}
+
+/* An honest peer passes on ever more rights to ports of the hostile one, which answers no claim.
+   Only the first messages wait for that, and only their claims stay.  */
+static void
+claims_that_are_never_answered (void **state)
+{
+  enum { RIGHTS = 20, CLAIMS = 2 };
+  struct rights_counts counts;
+  struct desc right;
+  begin ((struct rights_budget){ 0 });
+  for (uint64_t id = 1; id <= RIGHTS; id++)
+    {
+      right = passed_on (HOSTILE, id);
+      assert_int_equal (give_message (HONEST, &right, 0, 0), DR_OK);
+      if (id <= CLAIMS)
+        wait_for_the_home_node ();
+      assert_int_equal (node.sent[HONEST][FRAME_RELAY], id);
+      assert_int_equal (give_frame (HONEST, (struct frame){ .type = FRAME_RELAY_FAILED, .id = id }),
+                        DR_OK);
+    }
+  rights_count (node.rights, &counts);
+  assert_int_equal (counts.claims, CLAIMS);
+
+  /* A home node that was only slow is asked again.  */
+  for (uint64_t id = 1; id <= CLAIMS; id++)
+    {
+      struct frame failed = { .type = FRAME_CLAIM_FAILED, .key = key_of (HONEST), .id = id };
+      assert_int_equal (give_frame (HOSTILE, failed), DR_OK);
+    }
+  right = passed_on (HOSTILE, RIGHTS + 1);
+  assert_int_equal (give_message (HONEST, &right, 0, 0), DR_OK);
+  assert_int_equal (node.sent[HOSTILE][FRAME_CLAIM], CLAIMS + 1);
+  end ();
+}
+
+/* The honest peer's hand-off ends, and counts in no budget of that peer.  If the peer is GONE, the
+   port dies: messages that name it must not wait for a route.  */
+static void
+move_to_a_silent_node (bool gone)
+{
+  struct frame moved = { .type = FRAME_MOVED, .handle = 5, .id = 7, .at = location_of (HOSTILE) };
+  struct rights_counts counts;
+  struct rights_use use;
+  begin ((struct rights_budget){ 0 });
+  proxy_of (HONEST, 5);
+  assert_int_equal (give_frame (HONEST, moved), DR_OK);
+  if (gone)
+    meet (HONEST);
+  wait_for_the_home_node ();
+  wait_for_the_home_node ();
+  assert_int_equal (node.sent[HONEST][FRAME_DONE], !gone);
+  rights_session_use (node.rights, node.session[HONEST], &use);
+  assert_int_equal (use.ports_named, !gone);
+  rights_count (node.rights, &counts);
+  assert_int_equal (counts.proxies, !gone);
+  struct frame late = { .type = FRAME_CLAIMED, .handle = 9, .key = key_of (HONEST), .id = 7 };
+  assert_int_equal (give_frame (HOSTILE, late), DR_OK);
+  assert_int_equal (node.sent[HOSTILE][FRAME_RELEASE], 1);
+  end ();
+}
+
+static void
+a_port_moves_to_a_silent_node (void **state)
+{
+  move_to_a_silent_node (false);
+  move_to_a_silent_node (true);
+}
+
 int
 main (void)
 {
   const struct CMUnitTest tests[] = {
     cmocka_unit_test (a_receive_right_goes_to_a_former_relay),
+    cmocka_unit_test (claims_that_are_never_answered),
+    cmocka_unit_test (a_port_moves_to_a_silent_node),
   };
   return cmocka_run_group_tests_name ("rights: third nodes", tests, NULL, NULL);
 }
