@@ -119,13 +119,7 @@ claim_answered (const struct rights *r, const struct session *s, const struct ri
 struct list *
 claims_connecting (struct rights *r, const struct rights_key *home)
 {
-  uint64_t hash = 0, word;
-  for (size_t at = 0; at < sizeof home->bytes; at += sizeof word)
-    {
-      memcpy (&word, home->bytes + at, sizeof word);
-      hash = foreign_hash (r, word, hash);
-    }
-  return &r->connecting[hash % CONNECTING_LISTS];
+  return &r->connecting[key_hash (r, home) % CONNECTING_LISTS];
 }
 
 void

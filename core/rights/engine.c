@@ -39,6 +39,7 @@ rights_config_default (struct rights_config *config)
   config->message_bytes_max = DEFAULT_MESSAGE_BYTES;
   config->budget.ports_named_max = DEFAULT_PORTS_NAMED;
   config->budget.ports_held_max = DEFAULT_PORTS_HELD;
+  config->budget.ports_passed_max = DEFAULT_PORTS_PASSED;
   config->budget.waiting_messages_max = DEFAULT_WAITING_MESSAGES;
   config->budget.waiting_bytes_max = DEFAULT_WAITING_BYTES;
   config->budget.reserved_bytes_max = DEFAULT_RESERVED_BYTES;

@@ -243,9 +243,15 @@ claim_go (struct rights *r, struct claim *c)
 void
 claim_start (struct rights *r, struct claim *c, struct port *port, uint64_t handle)
 {
+  const struct session *granter = session_find (r, c->granter_session);
   claim_set_port (c, port);
   c->waiting = handle;
-  claim_go (r, c);
+  /* The home node lets us hold only so many ports.  A relayed port counts for the granter
+     instead.  */
+  if (granter->passed_count + granter->claims_count > r->config.budget.ports_passed_max)
+    claim_unreachable (r, c);
+  else
+    claim_go (r, c);
 }
 
 /* Ends the granter's part in C by a new claim, for which the home node is unreachable.  C stays to
@@ -371,6 +377,8 @@ take_reference (struct rights *r, struct session *s, const struct frame *f, stru
   struct import *i = v.import;
   bool dead = i->tombstone;
   i->relayed = f->type == FRAME_RELAYED && !i->count;
+  if (f->type == FRAME_CLAIMED && !i->count && !i->passer)
+    import_charge (r, i, &c->granter);
   import_named (r, i);
   if (c->moved && !idle && !dead && port->route && port->route != i
       && port->route->session->id == c->granter_session)

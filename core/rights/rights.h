@@ -113,6 +113,9 @@ struct rights_budget
   /* Ports that we named to the peer, and as many rights on their way that it has not confirmed.
      Messages with more rights wait.  */
   uint32_t ports_held_max;
+  /* Ports that we hold from third nodes because the peer passed them on, with its open hand-offs to
+     us.  The peer must be the relay for further ones.  */
+  uint32_t ports_passed_max;
   uint32_t waiting_messages_max; /* messages of the peer that wait for delivery here */
   /* Bytes of these messages, with RIGHTS_PORT_BYTES for each port that one names, but the reply
      port.  A single message may be larger.  */
@@ -149,8 +152,8 @@ struct rights_config
   struct rights_budget budget; /* for each peer */
 };
 /* Sets every field but key, secret and the functions.  The defaults are 16 messages, 1 MiB, 20 ms, 5 s and 1
-   GiB.  The budget of each peer is 128 Ki ports that it names, 96 Ki that it holds, 65536
-   messages, 256 MiB of them, and 64 MiB reserved.  */
+   GiB.  The budget of each peer is 128 Ki ports that it names, 96 Ki that it holds, 24 Ki
+   that it passes on, 65536 messages, 256 MiB of them, and 64 MiB reserved.  */
 void rights_config_default (struct rights_config *config);
 
 /* Creates the engine of one node, and stores it in *RIGHTS.  The caller frees it with

@@ -48,3 +48,15 @@ work_end (struct work *work)
   list_remove (&work->node);
   work->bits = 0;
 }
+
+uint64_t
+key_hash (const struct rights *r, const struct rights_key *key)
+{
+  uint64_t hash = 0, word;
+  for (size_t at = 0; at < sizeof key->bytes; at += sizeof word)
+    {
+      memcpy (&word, key->bytes + at, sizeof word);
+      hash = foreign_hash (r, word, hash);
+    }
+  return hash ? hash : 1;
+}

@@ -81,6 +81,8 @@ void record_free (struct rights *r, void *p, size_t bytes);
 /* Returns the hash of numbers that a peer chose.  The peer cannot predict it, so it cannot make a
    table slow by numbers with equal hashes.  */
 uint64_t foreign_hash (const struct rights *r, uint64_t a, uint64_t b);
+/* The same for a node's key.  The result is never 0.  */
+uint64_t key_hash (const struct rights *r, const struct rights_key *key);
 
 bool key_equal (const struct rights_key *a, const struct rights_key *b);
 bool identity_equal (const struct identity *a, const struct identity *b);

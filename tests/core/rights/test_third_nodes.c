@@ -152,6 +152,61 @@ a_port_moves_to_a_silent_node (void **state)
   move_to_a_silent_node (true);
 }
 
+enum { FIRST_PASSED = 100 }; /* a handle */
+
+/* GRANTER passes on rights to COUNT new ports of the honest node.  Returns whether we claimed them,
+   and did not ask for a relay.  */
+static bool
+pass_ports (enum peer granter, uint32_t count)
+{
+  static struct desc slots[1 + WIRE_RIGHTS_MAX];
+  unsigned claims = node.sent[HONEST][FRAME_CLAIM];
+  uint64_t first = FIRST_PASSED + claims + node.sent[HOSTILE][FRAME_RELAY];
+  for (uint32_t i = 0; i < count; i++)
+    slots[1 + i] = passed_on (HONEST, first + i);
+  assert_int_equal (give_message (granter, slots, count, 0), DR_OK);
+  bool claimed = node.sent[HONEST][FRAME_CLAIM] > claims;
+  for (uint64_t handle = first; handle < first + count; handle++)
+    {
+      struct frame f = { .type = claimed ? FRAME_CLAIMED : FRAME_RELAYED,
+                         .handle = handle,
+                         .key = key_of (granter),
+                         .id = handle,
+                         .identity = port_of (HONEST, handle, WIRE_SEND).identity };
+      assert_int_equal (give_frame (claimed ? HONEST : granter, f), DR_OK);
+    }
+  return claimed;
+}
+
+/* The hostile peer passes ports of an honest one to us, in messages that wait.  They take only a
+   part of what the honest peer lets us hold, also by MOVED or after a new session.  */
+static void
+many_ports_of_an_honest_node (void **state)
+{
+  begin ((struct rights_budget){ 0 });
+  uint64_t most = node.config.budget.ports_held_max / 4;
+  proxy_of (HOSTILE, 8);
+  assert_int_equal (give_stuck_message (5, 1), DR_OK);
+  for (int i = 0; i < 2; i++)
+    assert_true (pass_ports (HOSTILE, most / 2));
+  assert_false (pass_ports (HOSTILE, 1));
+  assert_true (pass_ports (THIRD, 1));
+  struct frame moved = { .type = FRAME_MOVED, .handle = 8, .id = 7, .at = location_of (HONEST) };
+  assert_int_equal (give_frame (HOSTILE, moved), DR_OK);
+  assert_int_equal (node.sent[HONEST][FRAME_CLAIM], most + 1);
+  meet (HOSTILE);
+  assert_false (pass_ports (HOSTILE, 1));
+
+  /* A port that ends makes room for another one.  */
+  struct frame f = { .type = FRAME_DEAD, .handle = FIRST_PASSED };
+  assert_int_equal (give_frame (HONEST, f), DR_OK);
+  f.type = FRAME_FORGET;
+  assert_int_equal (give_frame (HONEST, f), DR_OK);
+  assert_true (pass_ports (HOSTILE, 1));
+  assert_false (pass_ports (HOSTILE, 1));
+  end ();
+}
+
 int
 main (void)
 {
@@ -159,6 +214,7 @@ main (void)
     cmocka_unit_test (a_receive_right_goes_to_a_former_relay),
     cmocka_unit_test (claims_that_are_never_answered),
     cmocka_unit_test (a_port_moves_to_a_silent_node),
+    cmocka_unit_test (many_ports_of_an_honest_node),
   };
   return cmocka_run_group_tests_name ("rights: third nodes", tests, NULL, NULL);
 }
