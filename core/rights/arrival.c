@@ -27,7 +27,7 @@ arrival_step (struct rights *r, struct port *port)
       if (port->refill == 0 && !port->delivering)
         {
           port->arriving = ARRIVING_READY;
-          port_wake_waiting (r);
+          port_wake_carrier (r, port);
         }
       else if (!port->delivering)
         work_add (r, &port->work, PORT_DELIVER);
@@ -85,7 +85,7 @@ splice (struct rights *r, struct port *port)
     {
       struct message *m = CONTAINER (port->out.next, struct message, node);
       message_move (&line, m);
-      transit_stay (r, m);
+      transit_stay (r, port, m);
     }
   while (!list_empty (&port->in))
     message_move (&line, CONTAINER (port->in.next, struct message, node));

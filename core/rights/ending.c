@@ -32,7 +32,7 @@ message_bury (struct rights *r, struct port *port, struct message *m)
   m->source = 0;
   m->credit = false;
   m->answer_bytes = 0;
-  transit_stay (r, m);
+  transit_stay (r, port, m);
   queue_append (r, port, m);
 }
 
@@ -94,7 +94,7 @@ port_end (struct rights *r, struct port *port)
   bury_lines (r, port);
   end_markers (r, port);
   if (port->arriving)
-    port_wake_waiting (r);
+    port_wake_carrier (r, port);
   port->arriving = ARRIVING_NOT;
   transit_end (r, port);
   port->route = port->next_route = NULL;

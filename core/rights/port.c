@@ -182,13 +182,24 @@ port_wake_blocked (struct rights *r)
     }
 }
 
+static void
+wake (struct rights *r, struct port *port)
+{
+  list_remove (&port->waiting);
+  work_add (r, &port->work, PORT_DELIVER);
+}
+
 void
 port_wake_waiting (struct rights *r)
 {
   while (!list_empty (&r->waiting))
-    {
-      struct port *port = CONTAINER (r->waiting.next, struct port, waiting);
-      list_remove (&port->waiting);
-      work_add (r, &port->work, PORT_DELIVER);
-    }
+    wake (r, CONTAINER (r->waiting.next, struct port, waiting));
+}
+
+void
+port_wake_carrier (struct rights *r, const struct port *port)
+{
+  struct port *carrier = port_by_handle (r, port->carrier);
+  if (carrier && list_linked (&carrier->waiting))
+    wake (r, carrier);
 }

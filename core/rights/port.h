@@ -74,6 +74,7 @@ struct port
   uint64_t leaving_to; /* the session in which that message was sent; 0: not sent */
   uint8_t arriving;    /* enum arriving */
   bool closing;        /* the driver is closing the proxy */
+  uint64_t carrier;    /* handle of the port at which the arriving receive right waits */
   uint32_t refill;     /* earlier messages that are yet to go into the port */
 };
 enum {
@@ -131,5 +132,7 @@ void port_wake_blocked (struct rights *r);
 /* Lets the ports in `waiting` try again to deliver.  The first message of each has a receive right
    that was not ready, or all come from peers that have no room for their answers.  */
 void port_wake_waiting (struct rights *r);
+/* The same for the one port at which the arriving receive right of PORT waits.  */
+void port_wake_carrier (struct rights *r, const struct port *port);
 
 #endif

@@ -212,6 +212,8 @@ arrival_commit (struct arrival *v)
     {
       if (v->resolved[i].dead)
         message_slot (m, i)->reference = WIRE_DEAD;
+      if (v->descs[i].kind == DESC_RECEIVE)
+        m->ports[i]->carrier = port->handle;
       resolved_commit (r, v->s, &v->descs[i], &v->resolved[i]);
     }
   note_post (r, v->taken);

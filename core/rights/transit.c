@@ -59,9 +59,12 @@ transit_arrive (struct rights *r, struct port *port)
 }
 
 void
-transit_stay (struct rights *r, struct message *m)
+transit_stay (struct rights *r, const struct port *dest, struct message *m)
 {
   for (uint32_t i = 0; i < m->slots; i++)
     if (m->ports[i] && m->ports[i]->leaving && message_slot (m, i)->disposition == WIRE_RECEIVE)
-      transit_arrive (r, m->ports[i]);
+      {
+        m->ports[i]->carrier = dest->handle;
+        transit_arrive (r, m->ports[i]);
+      }
 }

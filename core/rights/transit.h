@@ -17,7 +17,8 @@ void transit_send (struct port *port, struct session *s);
 void transit_end (struct rights *r, struct port *port);
 /* Begins the arrival of the port's receive right, which a message brings.  */
 void transit_arrive (struct rights *r, struct port *port);
-/* Keeps on this node the receive rights in M, which was to be sent to a peer.  */
-void transit_stay (struct rights *r, struct message *m);
+/* Keeps on this node the receive rights in M, which was to be sent to a peer.  M waits at DEST
+   instead.  */
+void transit_stay (struct rights *r, const struct port *dest, struct message *m);
 
 #endif

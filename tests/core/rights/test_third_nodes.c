@@ -207,6 +207,31 @@ many_ports_of_an_honest_node (void **state)
   end ();
 }
 
+/* The hostile peer's markers wait at one port.  They do not slow receive rights that arrive for
+   another port.  */
+static void
+receive_rights_pass_a_long_queue (void **state)
+{
+  enum { MARKERS = 60000, RIGHTS = 5000 };
+  clock_t limit = clock () + 2 * CLOCKS_PER_SEC;
+  begin ((struct rights_budget){ 0 });
+  struct desc slots[4] = { [1] = port_of (HONEST, 5, WIRE_RECEIVE) };
+  assert_int_equal (give_message (HONEST, slots, 1, 1), DR_OK);
+  struct frame flush = { .type = FRAME_FLUSH, .handle = node.root, .key = key_of (HOSTILE) };
+  assert_int_equal (give_stuck_message (5, 1), DR_OK);
+  for (int i = 0; i < MARKERS; i++)
+    assert_int_equal (give_frame (HOSTILE, flush), DR_OK);
+  node.root = node.last[HONEST][FRAME_ACCEPT].handle;
+  for (int i = 0; i < RIGHTS; i++)
+    {
+      slots[1] = port_of (HONEST, 10 + i, WIRE_RECEIVE);
+      assert_int_equal (give_message (HONEST, slots, 1, 1), DR_OK);
+      assert_true (clock () < limit);
+    }
+  assert_int_equal (node.delivered, 1 + RIGHTS);
+  end ();
+}
+
 int
 main (void)
 {
@@ -215,6 +240,7 @@ main (void)
     cmocka_unit_test (claims_that_are_never_answered),
     cmocka_unit_test (a_port_moves_to_a_silent_node),
     cmocka_unit_test (many_ports_of_an_honest_node),
+    cmocka_unit_test (receive_rights_pass_a_long_queue),
   };
   return cmocka_run_group_tests_name ("rights: third nodes", tests, NULL, NULL);
 }
