@@ -71,6 +71,7 @@ end_markers (struct rights *r, struct port *port)
   LIST_EACH (m, &port->passed, struct message, node)
     {
       dr_table_remove (&r->hops, &m->by_hop);
+      m->route->session->markers--;
       import_unpin (r, m->route);
       message_doom (r, m);
     }

@@ -106,6 +106,7 @@ take_flushed (struct rights *r, struct session *s, const struct frame *f)
   if (m && m->route && m->route->session == s)
     {
       port = m->route->port;
+      s->markers--;
       import_unpin (r, m->route);
       marker_answer (r, port, m);
       return DR_OK;

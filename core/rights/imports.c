@@ -136,7 +136,9 @@ import_detach (struct rights *r, struct import *i)
   struct port *port = i->port;
   if (!port)
     return;
-  i->pins -= markers_route_gone (r, port, i);
+  uint32_t markers = markers_route_gone (r, port, i);
+  i->pins -= markers;
+  i->session->markers -= markers;
   list_remove (&i->in_port);
   if (port->route == i)
     port->route = NULL;

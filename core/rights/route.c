@@ -112,7 +112,7 @@ marker_answer (struct rights *r, struct port *port, struct message *m)
   dr_table_remove (&r->hops, &m->by_hop);
   list_remove (&m->node);
   list_append (&port->answers, &m->node);
-  work_add (r, &port->work, PORT_ANSWER);
+  work_add (r, &port->work, PORT_ANSWER | (port->out_count ? PORT_TRANSMIT : 0));
   port_touch (r, port);
 }
 

@@ -12,6 +12,9 @@
 #define SESSION_WINDOW_MESSAGES 32768
 #define SESSION_WINDOW_BYTES (UINT64_C (32) << 20)
 #define SESSION_PORT_BYTES_MAX (UINT64_C (16) << 20)
+/* Markers that we passed on to a node, and that it has not answered.  They count among our waiting
+   messages there.  Beyond this, each port has one at a time.  */
+#define SESSION_WINDOW_MARKERS 16384
 /* A waiting message that is neither request nor answer counts as this long.  Five more may wait in
    the kernel, which takes a page for each.  */
 #define NOTICE_BYTES (6 * 4096u)
@@ -45,6 +48,7 @@ struct session
   uint32_t overdue; /* our claims that the peer should have answered long ago */
   uint32_t passing; /* rights on their way to the peer, which it has not confirmed */
   uint32_t unacked; /* messages to all of the peer's ports that it has not credited */
+  uint32_t markers; /* passed on to the peer, and not answered */
   uint64_t unacked_bytes;
   uint64_t answer_bytes; /* of answers to the peer that are not sent yet */
   struct reserve reserves[RESERVES];

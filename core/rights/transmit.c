@@ -430,11 +430,15 @@ send_marker (struct rights *r, struct port *port, struct message *m, struct righ
                      .count = r->last_id + 1,
                      .key = m->marker_key,
                      .id = m->marker_token };
+  /* The answer to the port's earlier marker will wake it.  */
+  if (port->route->session->markers >= SESSION_WINDOW_MARKERS && !list_empty (&port->passed))
+    return NOTHING;
   if (!emit_frame (r, a, port->route->session->id, port->route->handle, &f))
     return NO_MEMORY;
   list_remove (&m->node);
   port->out_count--;
   port->route->pins++;
+  port->route->session->markers++;
   marker_passed (r, port, m, port->route, ++r->last_id);
   return EMITTED;
 }

@@ -232,6 +232,28 @@ receive_rights_pass_a_long_queue (void **state)
   end ();
 }
 
+/* We are the hostile peer's relay to a full port.  Its markers use up its own budget here, and only
+   a part of ours at the home node.  */
+static void
+markers_through_a_relay (void **state)
+{
+  begin ((struct rights_budget){ 0 });
+  struct frame f = { .type = FRAME_RELAY, .id = hand_off (HONEST, HOSTILE) };
+  assert_int_equal (give_frame (HOSTILE, f), DR_OK);
+  f = (struct frame){ .type = FRAME_FLUSH,
+                      .handle = node.last[HOSTILE][FRAME_RELAYED].handle,
+                      .key = key_of (HOSTILE) };
+  for (uint32_t i = 0; i < node.config.budget.waiting_messages_max; i++)
+    assert_int_equal (give_frame (HOSTILE, f), DR_OK);
+  assert_int_equal (give_frame (HOSTILE, f), DR_PEER_FAULT);
+  unsigned passed = node.sent[HONEST][FRAME_FLUSH];
+  assert_in_range (passed, 1, node.config.budget.waiting_messages_max / 4);
+  f = (struct frame){ .type = FRAME_FLUSHED, .id = node.last[HONEST][FRAME_FLUSH].count };
+  assert_int_equal (give_frame (HONEST, f), DR_OK);
+  assert_int_equal (node.sent[HONEST][FRAME_FLUSH], passed + 1);
+  end ();
+}
+
 int
 main (void)
 {
@@ -241,6 +263,7 @@ main (void)
     cmocka_unit_test (a_port_moves_to_a_silent_node),
     cmocka_unit_test (many_ports_of_an_honest_node),
     cmocka_unit_test (receive_rights_pass_a_long_queue),
+    cmocka_unit_test (markers_through_a_relay),
   };
   return cmocka_run_group_tests_name ("rights: third nodes", tests, NULL, NULL);
 }
