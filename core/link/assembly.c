@@ -30,6 +30,10 @@ slot_of (struct assembly *a, uint64_t number)
   return &a->slot[number & (a->slots - 1)];
 }
 
+_Static_assert (sizeof (struct in_message) + sizeof (struct in_slot) + sizeof (struct dr_buf)
+                    <= LINK_MESSAGE_OVERHEAD_BYTES,
+                "a message that arrives");
+
 static uint64_t
 charge_of (uint32_t total)
 {

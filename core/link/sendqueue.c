@@ -10,6 +10,10 @@
 #include "core/link/schedule.h"
 
 static_assert (LINK_SMALL_BYTES == LINK_SMALL_MESSAGE_BYTES, "the header says so");
+static_assert (sizeof (struct out_message) + 3 * sizeof (struct dr_slice)
+                       + sizeof (struct out_stream)
+                   <= LINK_MESSAGE_OVERHEAD_BYTES,
+               "a message of three slices, on a stream of its own");
 
 static size_t
 message_bytes (uint32_t slices)

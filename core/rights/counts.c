@@ -1,8 +1,22 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The engine's status: its ports, and how many records it has.  */
+#include "core/rights/claims.h"
 #include "core/rights/exports.h"
+#include "core/rights/grants.h"
 #include "core/rights/imports.h"
 #include "core/rights/message.h"
+
+/* The bound on memory in rights.h, and the budgets, count no record as less than it is.  */
+_Static_assert (sizeof (struct rights) <= RIGHTS_BASE_BYTES, "the engine");
+_Static_assert (sizeof (struct session) <= RIGHTS_SESSION_BYTES, "a session");
+_Static_assert (sizeof (struct port) <= RIGHTS_PORT_BYTES, "a port");
+_Static_assert (sizeof (struct import) <= RIGHTS_HOLDER_BYTES, "an import");
+_Static_assert (sizeof (struct export) <= RIGHTS_HOLDER_BYTES, "an export");
+_Static_assert (sizeof (struct handoff) <= RIGHTS_PENDING_BYTES, "a hand-off");
+_Static_assert (sizeof (struct claim) <= RIGHTS_PENDING_BYTES, "a claim");
+_Static_assert (sizeof (struct grant) <= RIGHTS_PENDING_BYTES, "a grant");
+_Static_assert (sizeof (struct taken) + sizeof (struct import *) <= RIGHTS_PENDING_BYTES,
+                "a returned right");
 
 static enum rights_port_state
 state_shown (const struct port *port)

@@ -10,6 +10,8 @@ struct tally
   uint64_t granter; /* session */
   uint32_t count;
 };
+_Static_assert (sizeof (struct pending) + sizeof (struct tally) <= RIGHTS_PENDING_BYTES,
+                "a claim that waits");
 
 static struct grant *
 grant_find (struct rights *r, uint64_t granter, uint64_t handoff)

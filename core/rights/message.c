@@ -6,6 +6,17 @@
 
 #define ALIGN16(n) (((n) + 15) & ~(size_t)15)
 
+/* Four parts of a message's record are padded to 16 bytes.  A receive right adds two slots.  */
+_Static_assert (sizeof (struct message) + 4 * 15 + sizeof (struct dr_buf) <= MESSAGE_OVERHEAD_BYTES,
+                "a message and its buffer");
+_Static_assert (sizeof (struct port *) + sizeof (struct wire_right) <= MESSAGE_SLOT_BYTES,
+                "a right");
+_Static_assert (2 * sizeof (struct port *) + sizeof (struct wire_receive) <= 2 * MESSAGE_SLOT_BYTES,
+                "the requests of a receive right");
+_Static_assert (sizeof (struct dr_slice) <= MESSAGE_SLOT_BYTES, "a region");
+_Static_assert (MESSAGE_OVERHEAD_BYTES + 5 * MESSAGE_SLOT_BYTES <= RIGHTS_MESSAGE_BYTES,
+                "a message with a reply port and four rights");
+
 static struct message *
 allocate (struct rights *r, uint32_t rights, uint32_t regions, uint32_t receives)
 {
@@ -54,7 +65,8 @@ marker_new (struct rights *r, const struct rights_key *key, uint64_t token, uint
 uint64_t
 message_cost (const struct message *m, uint64_t bytes)
 {
-  return bytes + MESSAGE_OVERHEAD_BYTES + (uint64_t)m->slots * MESSAGE_SLOT_BYTES;
+  return bytes + MESSAGE_OVERHEAD_BYTES
+         + (uint64_t)(m->slots + m->wire.regions_count) * MESSAGE_SLOT_BYTES;
 }
 
 uint64_t

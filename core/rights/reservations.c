@@ -10,6 +10,7 @@ struct reservation
   struct port *reply; /* NULL: the reply right is no send-once right, so only time ends this */
   uint64_t bytes, lapses_at;
 };
+_Static_assert (sizeof (struct reservation) <= RIGHTS_PENDING_BYTES, "a reserved answer");
 
 uint64_t
 reservation_bytes (const struct rights *r, const struct message *m)

@@ -69,9 +69,9 @@
 
 #define RIGHTS_BASE_BYTES 4096u
 #define RIGHTS_SESSION_BYTES 512u
-#define RIGHTS_PORT_BYTES 512u
-#define RIGHTS_HOLDER_BYTES 144u
-#define RIGHTS_PENDING_BYTES 256u
+#define RIGHTS_PORT_BYTES 576u
+#define RIGHTS_HOLDER_BYTES 152u
+#define RIGHTS_PENDING_BYTES 288u
 #define RIGHTS_MESSAGE_BYTES 1024u
 #define RIGHTS_TABLE_BYTES 64u
 /* The most that a SEND can have besides the inline and out-of-line bytes of its message.  The link

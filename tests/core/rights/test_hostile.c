@@ -10,6 +10,7 @@
 #include <cmocka.h>
 
 #include "core/rights/frames.h"
+#include "core/rights/message.h"
 #include "core/rights/names.h"
 #include "kernel.h"
 #include "run.h"
@@ -253,8 +254,9 @@ lies_about_a_port_that_it_holds (void **state)
 static void
 more_bytes_than_the_budget_allows (void **state)
 {
-  enum { MESSAGES = 5 }; /* of 256 bytes and a little more */
-  struct world *w = run_new (1, &(struct run){ .waiting_bytes_max = MESSAGES * 256 });
+  enum { MESSAGES = 5 }; /* of MESSAGE_OVERHEAD_BYTES and a little more */
+  struct world *w
+      = run_new (1, &(struct run){ .waiting_bytes_max = MESSAGES * MESSAGE_OVERHEAD_BYTES });
   uint8_t bytes[FRAME_CONTROL_BYTES_MAX];
   struct rights_use use;
   uint64_t root = 0;
