@@ -250,6 +250,22 @@ greet (struct peer *peer)
   introduce (peer, peer->door, NOTE_GREET, peer->greeted.in, MACH_MSG_TYPE_MAKE_SEND);
 }
 
+/* Returns the peer for which NODE's mount speaks, or NULL.  A mounted host can answer a lookup with
+   another node's ports.  So all three must be one peer's, and a mount with that peer's name goes
+   first.  */
+static struct peer *
+peer_of_mount (const struct node *node, mach_port_t root, mach_port_t exec, mach_port_t door)
+{
+  struct peer *peer = peer_of_port (door);
+
+  if (peer == NULL || peer_of_port (root) != peer || peer_of_port (exec) != peer)
+    return NULL;
+  for (const struct node *other = nodes; other < nodes + node_count; other++)
+    if (other != node && strcmp (other->name, peer->name) == 0)
+      return NULL;
+  return peer;
+}
+
 /* Takes over the rights, which may be null.  */
 static void
 found (struct node *node, mach_port_t root, mach_port_t exec, mach_port_t door)
@@ -260,7 +276,7 @@ found (struct node *node, mach_port_t root, mach_port_t exec, mach_port_t door)
   if (door == server.door)
     node->state = NODE_OURS;
   else if (root != MACH_PORT_NULL && exec != MACH_PORT_NULL && door != MACH_PORT_NULL)
-    peer = peer_of_port (door);
+    peer = peer_of_mount (node, root, exec, door);
   node->peer = peer;
   if (peer != NULL)
     {

@@ -16,7 +16,9 @@ equal "a user who greets in the name of node 2 does not keep it away" 'ignored 6
 		(while $greet; do :; done >/dev/null & spread -n; kill $!)' | xargs)"
 equal "a user cannot take the place of the node's server" ignored "$(on 1 '/tests/cluster/false-greeting /n/node2/servers/spread')"
 equal "three nodes have six slots" 6 "$(on 1 'spread -n')"
-contains "programs run on several nodes" '^node. node.' "$(six 1)"
+on 1 'mkdir -p /n/liar/servers; ln -s /n/node2/servers/spread /n/node3/servers/exec /n/liar/servers; spread -n' >/dev/null 2>&1
+equal "programs run on all nodes, also if a mount poses as one of them" 'node1 node2 node3' "$(six 1)"
+on 1 'rm -r /n/liar'
 passes "the slots are free again" within 5 idle '0/2 0/2 0/2'
 equal "exit statuses" '7 127 126' "$(on 1 "spread sh -c 'sh -c \"exit 7\"; echo \$?; missing; echo \$?; /etc/passwd; echo \$?' 2>/dev/null | xargs")"
 
