@@ -243,6 +243,8 @@ ask (const struct question *question)
   result = node_signal (other, request->pid, request->signal, request->code, request->sender,
                         request->value);
   drop_right (other);
+  if (result != 0 && !HURD_IS_ERRNO (result))
+    return HURD_EHOSTDOWN; /* as our own result, MIG_NO_REPLY would leave the caller unanswered */
   return result == HURD_EXDEV ? HURD_ESRCH : result;
 }
 
