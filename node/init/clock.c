@@ -17,9 +17,20 @@ enum { CLOCK_BYTES = 4096 };
 
 static struct
 {
-  mach_port_t control, file, page;
-  mach_port_t shared; /* the memory object of the page of zeroes */
+  mach_port_t control, file;
+  mach_port_t page, shared; /* proxies of the kernel's page, and of the page of zeroes */
 } clock_node;
+
+/* Makes a memory object that leads to OBJECT's page, and allows at most PROTECTION.  */
+static kern_return_t
+make_proxy (mach_port_t object, vm_prot_t protection, mach_port_t *proxy)
+{
+  vm_offset_t start = 0;
+  vm_size_t bytes = CLOCK_BYTES;
+  return memory_object_create_proxy (mach_task_self (), protection, &object,
+                                     MACH_MSG_TYPE_COPY_SEND, 1, &start, 1, &start, 1, &bytes, 1,
+                                     proxy);
+}
 
 /* A file without a name has the page, since a node has no other pager for memory that is shared
    between tasks.  One mapping stays, so that the kernel keeps the page.  Programs get a proxy of
@@ -30,8 +41,6 @@ make_shared_page (void)
 {
   mach_port_t file, readable = MACH_PORT_NULL, object = MACH_PORT_NULL;
   vm_address_t kept = 0;
-  vm_offset_t start = 0;
-  vm_size_t bytes = CLOCK_BYTES;
   kern_return_t error = dir_mkfile (boot.root, HURD_O_READ | HURD_O_WRITE, 0600, &file);
 
   if (!error)
@@ -42,9 +51,7 @@ make_shared_page (void)
     error = vm_map (mach_task_self (), &kept, CLOCK_BYTES, 0, TRUE, object, 0, FALSE,
                     VM_PROT_READ | VM_PROT_WRITE, VM_PROT_READ | VM_PROT_WRITE, VM_INHERIT_NONE);
   if (!error)
-    error = memory_object_create_proxy (mach_task_self (), VM_PROT_READ | VM_PROT_WRITE, &object,
-                                        MACH_MSG_TYPE_COPY_SEND, 1, &start, 1, &start, 1, &bytes, 1,
-                                        &clock_node.shared);
+    error = make_proxy (object, VM_PROT_READ | VM_PROT_WRITE, &clock_node.shared);
   if (error)
     report ("clocks of two processes can differ by a tick: error 0x%x", error);
 }
@@ -52,10 +59,12 @@ make_shared_page (void)
 void
 clock_prepare (void)
 {
-  mach_port_t device;
+  mach_port_t device, pager;
   dev_name_t name = "time";
+  /* The device's pager lets any holder write, whatever device_map was told.  */
   if (device_open (boot.device_master, D_READ, name, &device)
-      || device_map (device, VM_PROT_READ, 0, CLOCK_BYTES, &clock_node.page, 0))
+      || device_map (device, VM_PROT_READ, 0, CLOCK_BYTES, &pager, 0)
+      || make_proxy (pager, VM_PROT_READ, &clock_node.page))
     {
       report ("the kernel has no mapped time; reading the clock will be slower");
       return;
@@ -63,7 +72,7 @@ clock_prepare (void)
   /* Keep one mapping for ever. When the last mapping ends while a new one begins, the kernel's
      device pager may see the new one first, and the kernel panics.  */
   vm_address_t kept = 0;
-  vm_map (mach_task_self (), &kept, CLOCK_BYTES, 0, TRUE, clock_node.page, 0, FALSE, VM_PROT_READ,
+  vm_map (mach_task_self (), &kept, CLOCK_BYTES, 0, TRUE, pager, 0, FALSE, VM_PROT_READ,
           VM_PROT_READ, VM_INHERIT_NONE);
   make_shared_page ();
   clock_node.control = answering_port ();

@@ -2,6 +2,8 @@
 /* Tests clocks.  No process tells an earlier time than any process has told before, and a wait does
    not end too soon.  With an argument this program is the child of the second test.  */
 #include <errno.h>
+#include <hurd.h>
+#include <hurd/io.h>
 #include <pthread.h>
 #include <semaphore.h>
 #include <string.h>
@@ -214,6 +216,31 @@ test_moved_wait (const char *name, int (*wait_until) (const struct timespec *), 
   move_clock (-move_s);
 }
 
+/* Tells whether a mapping of OBJECT can be made writable.  */
+static bool
+can_write (mach_port_t object)
+{
+  const vm_prot_t both = VM_PROT_READ | VM_PROT_WRITE;
+  vm_address_t page = 0;
+
+  if (vm_map (mach_task_self (), &page, getpagesize (), 0, TRUE, object, 0, FALSE, VM_PROT_READ,
+              both, VM_INHERIT_NONE))
+    return false;
+  bool can = vm_protect (mach_task_self (), page, getpagesize (), FALSE, both) == 0;
+  vm_deallocate (mach_task_self (), page, getpagesize ());
+  return can;
+}
+
+static void
+test_page_of_kernel (void)
+{
+  mach_port_t time = MACH_PORT_NULL, shared = MACH_PORT_NULL;
+
+  io_map (file_name_lookup ("/dev/time", 0, 0), &time, &shared);
+  check (MACH_PORT_VALID (time) && can_write (shared) && !can_write (time),
+         "page-of-the-kernel-is-read-only", "it is not");
+}
+
 int
 main (int argc, char **argv)
 {
@@ -222,6 +249,7 @@ main (int argc, char **argv)
   alarm (120);
   sem_init (&semaphore, 0, 0);
   pthread_mutex_lock (&taken);
+  test_page_of_kernel ();
   test_wait ("sleep-until-time-of-day", CLOCK_REALTIME, sleep_time_of_day);
   test_wait ("sleep-until-uptime", CLOCK_MONOTONIC, sleep_uptime);
   test_wait ("condition-until", CLOCK_REALTIME, wait_condition);
