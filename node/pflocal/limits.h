@@ -23,6 +23,10 @@
   256u /* requests that wait for one socket; for each one more, the oldest ends */
 #define PFLOCAL_REQUEST_BYTES_MAX (32u << 10)
 
+/* After a search for lost sockets, the next one waits so many times as long as this one took.  */
+#define PFLOCAL_SEARCH_PAUSE_FACTOR 9
+#define PFLOCAL_SEARCH_PAUSE_MS_MAX 1000
+
 /* All sockets and their data may use one fourth of the machine's memory.  */
 #define PFLOCAL_MEMORY_PART 4u
 #define PFLOCAL_MEMORY_BYTES_UNKNOWN (32u << 20) /* if the machine's memory is unknown */

@@ -329,7 +329,7 @@ parked_end_of (struct user *user, mach_port_seqno_t before, error_t error)
 mach_msg_timeout_t
 parked_next_timeout_ms (void)
 {
-  int64_t next = -1;
+  int64_t next = travel_deadline_ns ();
   for (const struct parked *request = line.first; request; request = request->next)
     {
       int64_t left = timer_left_ns (request), rings = left < 0 ? -1 : now_ns () + left;

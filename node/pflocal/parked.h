@@ -62,7 +62,8 @@ void parked_end_of (struct user *user, mach_port_seqno_t before, error_t error);
 unsigned parked_sweep (void);
 /* Visits the rights that wait to be sent.  */
 void parked_for_each_cargo (void (*visit) (const struct cargo *cargo));
-/* Returns the milliseconds until the next deadline; MACH_MSG_TIMEOUT_NONE (0) if there is none.  */
+/* Returns the milliseconds until the next deadline, of a request or of travel.h;
+   MACH_MSG_TIMEOUT_NONE (0) if there is none.  */
 mach_msg_timeout_t parked_next_timeout_ms (void);
 
 #endif

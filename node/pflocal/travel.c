@@ -3,6 +3,8 @@
 
 #include <stddef.h>
 
+#include "attempt.h"
+#include "limits.h"
 #include "lookups.h"
 #include "parked.h"
 
@@ -10,6 +12,7 @@ static struct
 {
   unsigned lonely;        /* sockets that travel and have no senders */
   bool look;              /* a program has given up a socket since the last search */
+  int64_t pause_ends_ns;  /* the next search does not begin earlier */
   unsigned round;         /* the number of the last search */
   struct socket *reached; /* found in this search, and not looked into yet */
   struct user *over;      /* to be closed */
@@ -145,23 +148,38 @@ search (void)
   objects_for_each (empty_if_lost);
 }
 
+/* A search visits all ports, and a program can ask for one with each port that it closes.  So a
+   pause follows, and one search covers all that was closed meanwhile.  */
+static void
+search_if_due (void)
+{
+  travel.look = travel.look && travel.lonely;
+  if (!travel.look || now_ns () < travel.pause_ends_ns)
+    return;
+  int64_t start_ns = now_ns (), most_ns = PFLOCAL_SEARCH_PAUSE_MS_MAX * 1000000ll;
+  search ();
+  travel.look = false;
+  int64_t end_ns = now_ns (), pause_ns = (end_ns - start_ns) * PFLOCAL_SEARCH_PAUSE_FACTOR;
+  travel.pause_ends_ns = end_ns + (pause_ns < most_ns ? pause_ns : most_ns);
+}
+
+int64_t
+travel_deadline_ns (void)
+{
+  return travel.look ? travel.pause_ends_ns : -1;
+}
+
 bool
 travel_settle (void)
 {
   struct user *user;
   bool any = false;
-  do
-    {
-      if (travel.look && travel.lonely)
-        search ();
-      travel.look = false;
-      while ((user = travel.over))
-        {
-          travel.over = user->next_over;
-          user_close (user);
-          any = travel.look = true;
-        }
-    }
-  while (travel.look);
+  for (search_if_due (); travel.over; search_if_due ())
+    while ((user = travel.over))
+      {
+        travel.over = user->next_over;
+        user_close (user);
+        any = travel.look = true;
+      }
   return any;
 }

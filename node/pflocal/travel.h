@@ -20,7 +20,9 @@ void travel_drop (mach_port_t right);
    later.  */
 bool travel_without_senders (struct user *user);
 /* Closes the sockets that nobody can receive any more.  Called after every message.  Returns
-   whether there were any.  */
+   whether there were any.  Sockets that hold each other can be left for a later call.  */
 bool travel_settle (void);
+/* Returns when that call is due, on CLOCK_MONOTONIC; -1 for never.  */
+int64_t travel_deadline_ns (void);
 
 #endif

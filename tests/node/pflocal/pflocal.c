@@ -2,6 +2,10 @@
 /* pflocal-test: tests pipes and local sockets as programs use them.  */
 #include <errno.h>
 #include <fcntl.h>
+#include <hurd.h>
+#include <hurd/io.h>
+#include <hurd/socket.h>
+#include <hurd_abi.h>
 #include <poll.h>
 #include <pthread.h>
 #include <signal.h>
@@ -344,6 +348,55 @@ test_descriptors (void)
   close (ends[0]);
 }
 
+/* Returns how long it takes to make and close many ports of PORT's socket.  */
+static long
+closes_ms (mach_port_t port)
+{
+  long start_ms = now_ms ();
+  mach_port_t twin;
+  for (int i = 0; i < 500 && io_duplicate (port, &twin) == 0; i++)
+    mach_port_deallocate (mach_task_self (), twin);
+  return now_ms () - start_ms;
+}
+
+/* While a socket travels that no program holds, each closed port is a reason to search for lost
+   sockets.  Many travelling rights make that search long.  */
+static void
+test_many_closes (void)
+{
+  enum { PAIRS = 4, RIGHTS = 64, SLACK_MS = 200 };
+  mach_port_t rights[RIGHTS];
+  int pairs[PAIRS][2], lost[2], ends[2];
+  vm_size_t sent;
+  char byte;
+  socketpair (AF_UNIX, SOCK_STREAM, 0, lost);
+  mach_port_t port = getdport (lost[0]);
+  for (int i = 0; i < RIGHTS; i++)
+    rights[i] = port;
+  for (int i = 0; i < PAIRS; i++)
+    {
+      socketpair (AF_UNIX, SOCK_STREAM, 0, pairs[i]);
+      mach_port_t sender = getdport (pairs[i][0]);
+      while (!socket_send (sender, MACH_PORT_NULL, HURD_MSG_DONTWAIT, "x", 1, rights,
+                           MACH_MSG_TYPE_COPY_SEND, RIGHTS, "", 0, &sent))
+        continue;
+      mach_port_deallocate (mach_task_self (), sender);
+    }
+  long usual_ms = closes_ms (port);
+  pipe (ends);
+  send_descriptor (lost[0], lost[1]);
+  send_descriptor (lost[0], ends[1]);
+  close (ends[1]);
+  long searching_ms = closes_ms (port);
+  CHECK ("a travelling socket makes closing no slower", searching_ms < 4 * usual_ms + SLACK_MS);
+  close (lost[1]);
+  check_equal ("... and ends when it is lost", read (ends[0], &byte, 1), 0);
+  mach_port_deallocate (mach_task_self (), port);
+  close (ends[0]), close (lost[0]);
+  for (int i = 0; i < PAIRS; i++)
+    close (pairs[i][0]), close (pairs[i][1]);
+}
+
 int
 main (void)
 {
@@ -359,6 +412,7 @@ main (void)
   test_peek_tells_sender ();
   test_dead_reader ();
   test_descriptors ();
+  test_many_closes ();
   printf ("pflocal-test: %u passed, %u failed\n", passed, failed);
   return failed || !passed;
 }
