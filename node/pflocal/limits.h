@@ -21,6 +21,9 @@
   32u /* with more waiting requests, those of dead clients are removed */
 #define PFLOCAL_WAITING_MAX \
   256u /* requests that wait for one socket; for each one more, the oldest ends */
+/* Requests that wait for all sockets of users other than root.  Each one slows down every message.
+   For each one more, the oldest of the most crowded socket ends.  */
+#define PFLOCAL_RESTRICTED_WAITING_MAX 2048u
 #define PFLOCAL_REQUEST_BYTES_MAX (32u << 10)
 
 /* After a search for lost sockets, the next one waits so many times as long as this one took.  */

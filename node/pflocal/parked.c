@@ -22,6 +22,7 @@ static struct
 {
   struct parked *first, **end;
   unsigned count;
+  unsigned restricted_count; /* of those that wait for restricted sockets */
   unsigned sweep_at;
 } line = { .end = &line.first, .sweep_at = PFLOCAL_PARKED_SWEEP_MIN };
 
@@ -64,6 +65,7 @@ finish (struct parked *request, error_t error)
     answer_ended (request, error);
   socket_release (request->socket->restricted, request->claimed_bytes);
   request->socket->waiting--;
+  line.restricted_count -= request->socket->restricted;
   release (request);
   free (request->data);
   free (request);
@@ -134,6 +136,17 @@ end_oldest (const struct socket *socket)
   finish (request, HURD_EUSERS);
 }
 
+/* Returns the restricted socket for which most requests wait, or NULL.  */
+static const struct socket *
+most_crowded (void)
+{
+  const struct socket *most = NULL;
+  for (const struct parked *request = line.first; request; request = request->next)
+    if (request->socket->restricted && (!most || request->socket->waiting > most->waiting))
+      most = request->socket;
+  return most;
+}
+
 static error_t
 park (const struct parked *request)
 {
@@ -142,6 +155,8 @@ park (const struct parked *request)
   if (request->socket->waiting >= PFLOCAL_WAITING_MAX)
     end_oldest (request->socket);
   bool restricted = request->socket->restricted;
+  if (restricted && line.restricted_count >= PFLOCAL_RESTRICTED_WAITING_MAX)
+    end_oldest (most_crowded ());
   if (!socket_claim (restricted, room_of (request)))
     return HURD_ENOMEM;
   struct parked *waiting = malloc (sizeof (*waiting));
@@ -162,6 +177,7 @@ park (const struct parked *request)
   *line.end = waiting;
   line.end = &waiting->next;
   line.count++;
+  line.restricted_count += restricted;
   waiting->socket->waiting++;
   return 0;
 }

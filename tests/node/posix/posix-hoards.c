@@ -440,6 +440,29 @@ test_half_for_root (void)
     mach_port_deallocate (mach_task_self (), held[--count]);
 }
 
+/* A user leaves ever more requests waiting for ever more sockets.  */
+static void
+test_waiters_of_users (void)
+{
+  enum { SOCKETS = 10, SELECTS_OF_SOCKET = 250 };
+  mach_port_t control, family, held[SOCKETS], lone = silent_port (), reply = silent_port ();
+  struct message answer;
+
+  file_get_translator_cntl (file_name_lookup ("/servers/socket/1", O_NOTRANS, 0), &control);
+  get_root (control, 1000, &family);
+  for (int i = 0; i < SOCKETS; i++)
+    {
+      socket_create (family, SOCK_DGRAM, 0, &held[i]);
+      for (int asked = 0; asked < (i ? SELECTS_OF_SOCKET : 1); asked++)
+        ask_select (held[i], i ? reply : lone);
+    }
+  check (receive (reply, &answer, 500), "only so many requests of users wait for sockets",
+         "all do");
+  check (!receive (lone, &answer, 0), "... and a socket's only one stays", "it was ended");
+  for (int i = 0; i < SOCKETS; i++)
+    mach_port_deallocate (mach_task_self (), held[i]);
+}
+
 /* Everybody who may connect to a socket gets its address port.  */
 static void
 test_name_of_closed_socket (void)
@@ -521,6 +544,7 @@ main (void)
   test_reply_references ();
   test_reprints ();
   test_half_for_root ();
+  test_waiters_of_users ();
   test_name_of_closed_socket ();
   test_network ();
   test_network_opens ();
