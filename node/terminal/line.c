@@ -23,6 +23,13 @@ is_key (const struct line *line, int which, uint8_t byte)
   return line->ccs[which] != DISABLED && line->ccs[which] == byte;
 }
 
+/* Like is_key, for the keys that POSIX does not know.  */
+static bool
+is_extended_key (const struct line *line, int which, uint8_t byte)
+{
+  return has (line, HURD_LFLAG, HURD_IEXTEN) && is_key (line, which, byte);
+}
+
 void
 line_reset (struct line *line)
 {
@@ -62,6 +69,7 @@ void
 line_flush (struct line *line)
 {
   line->ready_start = line->ready_count = line->ends = line->edit_count = 0;
+  line->next_is_literal = false;
 }
 
 /* ---- output */
@@ -154,8 +162,6 @@ make_ready (struct line *line, uint16_t entry)
 {
   if (line->ready_count == line->ready_max)
     return; /* the buffer is full; drop the byte */
-  if (entry == '\n')
-    entry |= LINE_ENDS;
   line->ready[(line->ready_start + line->ready_count++) % line->ready_max] = entry;
   if (entry & LINE_ENDS)
     line->ends++;
@@ -229,13 +235,25 @@ input_flow (struct line *line, uint8_t byte)
 }
 
 static void
+input_literal (struct line *line, uint8_t byte)
+{
+  line->next_is_literal = false;
+  if (line->edit_count == LINE_EDIT_MAX)
+    return;
+  line->edit[line->edit_count++] = byte;
+  echo (line, byte);
+}
+
+static void
 input_canonical (struct line *line, uint8_t byte)
 {
-  if (is_key (line, HURD_VERASE, byte) || byte == '\b')
+  /* The backspace key of some terminals sends ^H.  It stands for the usual erase key only.  */
+  if (is_key (line, HURD_VERASE, byte)
+      || (byte == '\b' && is_extended_key (line, HURD_VERASE, RUBOUT)))
     {
       erase_character (line);
     }
-  else if (is_key (line, HURD_VWERASE, byte))
+  else if (is_extended_key (line, HURD_VWERASE, byte))
     {
       erase_word (line);
     }
@@ -244,7 +262,13 @@ input_canonical (struct line *line, uint8_t byte)
       while (erase_character (line))
         ;
     }
-  else if (is_key (line, HURD_VREPRINT, byte))
+  else if (is_extended_key (line, HURD_VLNEXT, byte))
+    {
+      line->next_is_literal = true;
+      if (has (line, HURD_LFLAG, HURD_ECHO) && has (line, HURD_LFLAG, HURD_ECHOCTL))
+        echo_text (line, "^\b");
+    }
+  else if (is_extended_key (line, HURD_VREPRINT, byte))
     {
       echo (line, byte);
       echo (line, '\n');
@@ -259,16 +283,16 @@ input_canonical (struct line *line, uint8_t byte)
       commit_edit (line);
       make_ready (line, LINE_END_OF_FILE);
     }
-  else if (byte == '\n' || is_key (line, HURD_VEOL, byte))
+  else if (byte == '\n' || is_key (line, HURD_VEOL, byte)
+           || is_extended_key (line, HURD_VEOL2, byte))
     {
       echo (line, byte);
       commit_edit (line);
       make_ready (line, byte | LINE_ENDS);
     }
-  else if (line->edit_count < LINE_EDIT_MAX)
+  else
     {
-      line->edit[line->edit_count++] = byte;
-      echo (line, byte);
+      input_literal (line, byte);
     }
 }
 
@@ -278,6 +302,11 @@ line_input (struct line *line, uint8_t byte)
   line->work++;
   if (has (line, HURD_IFLAG, HURD_ISTRIP))
     byte &= 0x7f;
+  if (line->next_is_literal)
+    {
+      input_literal (line, byte);
+      return;
+    }
   if (byte == '\r')
     {
       if (has (line, HURD_IFLAG, HURD_IGNCR))
@@ -297,7 +326,7 @@ line_input (struct line *line, uint8_t byte)
     }
   else
     {
-      make_ready (line, byte);
+      make_ready (line, byte == '\n' ? byte | LINE_ENDS : byte);
       echo (line, byte);
     }
 }
@@ -375,7 +404,10 @@ void
 line_modes_changed (struct line *line)
 {
   if (!has (line, HURD_LFLAG, HURD_ICANON))
-    commit_edit (line);
+    {
+      commit_edit (line);
+      line->next_is_literal = false;
+    }
   if (!has (line, HURD_IFLAG, HURD_IXON))
     line->stopped = false;
 }

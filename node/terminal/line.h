@@ -27,6 +27,7 @@ struct line
 
   uint8_t edit[LINE_EDIT_MAX];
   size_t edit_count;
+  bool next_is_literal; /* after ^V: the next key is only a byte of the line */
 
   /* Echo is collected, because single bytes are slow to write.  */
   char echoed[LINE_ECHO_MAX];

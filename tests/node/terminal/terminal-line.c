@@ -119,6 +119,30 @@ test_signals (void)
 }
 
 static void
+test_extensions (void)
+{
+  restart ();
+  type ("a\026\003\026\177\026\r\026\n\026\023\026\026b\n");
+  check (signalled == 0 && !line.stopped && reads ("a\003\177\r\n\023\026b\n"), "literal-next",
+         "signal %d", signalled);
+  restart ();
+  type ("\026\003\003");
+  check (signalled == HURD_SIGINT && showed ("^\b^C^C"), "literal-next-is-for-one-key", "%.*s",
+         (int)shown_count, shown);
+  restart ();
+  line.ccs[HURD_VEOL2] = ';';
+  type ("ab\bc;");
+  check (reads ("ac;"), "backspace-and-second-end", "not");
+  line.modes[HURD_LFLAG] &= ~(uint32_t)HURD_IEXTEN;
+  type ("a\bb\027c\022;\026\n");
+  check (reads ("a\bb\027c\022;\026\n"), "no-extensions-without-iexten", "bytes are missing");
+  restart ();
+  line.ccs[HURD_VERASE] = '#';
+  type ("a\bb#\n");
+  check (reads ("a\b\n"), "no-backspace-with-another-erase-key", "not");
+}
+
+static void
 test_raw (void)
 {
   restart ();
@@ -186,6 +210,7 @@ main (void)
   test_end_of_file ();
   test_other_end ();
   test_signals ();
+  test_extensions ();
   test_raw ();
   test_limits ();
   return check_result ("terminal-line");
