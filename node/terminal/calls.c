@@ -417,6 +417,7 @@ S_term_get_peername (io_t port, string_t name)
 
 /* ---- controlling terminal */
 
+/* Only a reader may claim a terminal, as on Linux: the session can read /dev/tty.  */
 kern_return_t
 S_terminal_claim (io_t port, mach_port_t leader, pid_t pid, mach_port_t *ctty,
                   mach_msg_type_name_t *type)
@@ -426,10 +427,14 @@ S_terminal_claim (io_t port, mach_port_t leader, pid_t pid, mach_port_t *ctty,
   kern_return_t error = find_terminal (port, true, &terminal);
   if (!error && open->side != SIDE_PROGRAMS)
     error = HURD_ENOTTY;
+  if (!error && !(open->modes & HURD_O_READ))
+    error = HURD_EPERM;
   *type = MACH_MSG_TYPE_MAKE_SEND;
   return error ? error : session_claim (open, leader, pid, ctty);
 }
 
+/* The session's port opens the terminal for reading, so a mere writer does not get it.  An open of
+   /dev/tty was made with that port, and its job control needs the answer.  */
 kern_return_t
 S_term_getctty (io_t port, mach_port_t *ctty, mach_msg_type_name_t *type)
 {
@@ -438,6 +443,8 @@ S_term_getctty (io_t port, mach_port_t *ctty, mach_msg_type_name_t *type)
   kern_return_t error = find_terminal (port, true, &terminal);
   if (!error && (open->side != SIDE_PROGRAMS || !terminal->session))
     error = HURD_ENOTTY;
+  if (!error && !(open->modes & HURD_O_READ) && !open->is_dev_tty)
+    error = HURD_EBADF;
   if (error)
     return error;
   *ctty = terminal->session->ctty;
@@ -452,12 +459,13 @@ S_termctty_open_terminal (mach_port_t port, int flags, mach_port_t *new, mach_ms
   const struct session *session = session_of (port);
   if (!session)
     return HURD_ENXIO; /* it is over, and its last signals are being sent */
-  const struct terminal *terminal = session->terminal;
   *type = MACH_MSG_TYPE_MAKE_SEND;
   return open_make (&(struct open){ .side = SIDE_PROGRAMS,
                                     .terminal = session->terminal,
                                     .modes = flags & OPEN_MODES,
-                                    .user = terminal->pty ? terminal->pty->owner : 0 },
+                                    .user = session->owner,
+                                    .is_dev_tty = true,
+                                    .is_reopen = session->owner == 0 },
                     new);
 }
 

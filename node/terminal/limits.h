@@ -14,6 +14,9 @@
 #define PTY_INPUT_MAX 8192 /* bytes that wait to be read; more than one line */
 #define PTY_WORK_MAX 16384 /* keys and reprinted bytes of one write to a master */
 #define PTY_OUTPUT_BYTES 16384
+/* Opens that are made from root's opens of one terminal, or from its session's port.  Any user can
+   inherit these rights.  */
+#define REOPENS_OF_TERMINAL_MAX 1024
 #define OPENS_OF_USER_MAX 4096  /* of all terminals together; an administrator has no limit */
 #define PARKED_MAX 256          /* requests that wait for one terminal */
 #define PARKED_WRITE_BYTES 1024 /* copied from a write that waits */

@@ -64,6 +64,8 @@ make_receive_right (mach_port_t *port)
 kern_return_t
 open_make (const struct open *wanted, mach_port_t *port)
 {
+  if (wanted->is_reopen && wanted->terminal->reopens == REOPENS_OF_TERMINAL_MAX)
+    return HURD_ENFILE;
   struct open *open = malloc (sizeof *open);
   if (!open)
     return HURD_ENOMEM;
@@ -81,6 +83,8 @@ open_make (const struct open *wanted, mach_port_t *port)
     }
   open->next = table[open->port % TABLE_SIZE];
   table[open->port % TABLE_SIZE] = open;
+  if (open->is_reopen)
+    open->terminal->reopens++;
   if (open->terminal && open->terminal->pty)
     pty_opened (open);
   *port = open->port;
@@ -93,6 +97,7 @@ open_again (const struct open *open, int modes, uid_t user, mach_port_t *port)
   struct open wanted = *open;
   wanted.modes = modes & OPEN_MODES;
   wanted.user = user;
+  wanted.is_reopen = open->terminal && open->user == 0;
   if (MACH_PORT_VALID (wanted.parent)
       && mach_port_mod_refs (mach_task_self (), wanted.parent, MACH_PORT_RIGHT_SEND, 1))
     wanted.parent = MACH_PORT_NULL; /* its server has ended */
@@ -121,6 +126,8 @@ open_drop (struct open *open)
     link = &(*link)->next;
   *link = open->next;
   uncount_open (open->user);
+  if (open->is_reopen)
+    open->terminal->reopens--;
   if (open->terminal)
     parked_cancel (open, HURD_EINTR);
   if (open->terminal && open->terminal->pty)

@@ -28,6 +28,7 @@ struct terminal
   struct winsize size;
   struct session *session; /* whose controlling terminal this is, or NULL */
   struct pty *pty;         /* NULL for the console */
+  unsigned reopens;        /* opens with `is_reopen' */
   struct                   /* requests that wait */
   {
     struct parked *first, **end;
@@ -80,10 +81,12 @@ struct open
   struct terminal *terminal; /* NULL for the last two sides */
   int modes;                 /* of OPEN_MODES */
   uid_t user;                /* who opened it; 0 for an administrator */
+  bool is_dev_tty;           /* it was made with the session's port */
+  bool is_reopen;            /* it was made with a right of root's to the terminal, not by name */
   mach_port_t parent;        /* of a folder: its "..", a send right, or null */
 };
 /* Makes an open like *WANTED, and stores the name of its receive right in *PORT.  Takes the right
-   `parent' over on success.  Errors: ENFILE, if the user has too many.  */
+   `parent' over on success.  Errors: ENFILE, if the user or the terminal has too many.  */
 kern_return_t open_make (const struct open *wanted, mach_port_t *port);
 /* Makes another open of the same object, with other modes and for another user.  */
 kern_return_t open_again (const struct open *open, int modes, uid_t user, mach_port_t *port);

@@ -1,0 +1,72 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* A controlling terminal gives its rights and its signals only to the right processes.  */
+#define _GNU_SOURCE
+#include <errno.h>
+#include <fcntl.h>
+#include <hurd/io.h>
+#include <hurd/process.h>
+#include <hurd/term.h>
+#include <hurd_abi.h>
+#include <pty.h>
+#include <signal.h>
+#include <sys/ioctl.h>
+#include <sys/wait.h>
+#include <unistd.h>
+#include "check.h"
+#include "silent.h"
+
+enum { MANY = 2000, SETTLE_US = 100000 };
+
+static int master, slave;
+static char name[64];
+
+/* Makes the terminal this process's controlling terminal.  */
+static void
+test_writers (void)
+{
+  mach_port_t ctty;
+  int writer = open (name, O_WRONLY | O_NOCTTY);
+
+  check (ioctl (writer, TIOCSCTTY, 0) < 0 && errno == EPERM, "writer-claims-no-terminal",
+         "errno %d", errno);
+  check (ioctl (slave, TIOCSCTTY, 0) == 0, "reader-claims-it", "errno %d", errno);
+  check (term_getctty (getdport (writer), &ctty) != 0, "writer-gets-no-right-to-read", "it does");
+  check (isatty (writer) && write (writer, "x", 1) == 1, "... but writes", "errno %d", errno);
+  check (tcgetpgrp (open ("/dev/tty", O_WRONLY)) == getpid (), "job-control-by-writer-of-dev-tty",
+         "errno %d", errno);
+}
+
+/* The terminal is root's, but any user can inherit its rights.  */
+static void
+test_opens (void)
+{
+  static mach_port_t held[MANY];
+  mach_port_t port = getdport (slave), ctty = MACH_PORT_NULL, more;
+  int count = 0, error = 0;
+
+  term_getctty (port, &ctty);
+  while (count < MANY && !(error = termctty_open_terminal (ctty, HURD_O_WRITE, &held[count])))
+    count++;
+  check (error == HURD_ENFILE && count > MANY / 2, "limit-of-opens-of-dev-tty", "%d", count);
+  error = io_restrict_auth (port, &more, &(uid_t){ 0 }, 1, NULL, 0);
+  check (error == HURD_ENFILE, "... and of opens made from opens", "error %#x", error);
+  check (close (open (name, O_RDWR)) == 0, "... but not of those by name", "errno %d", errno);
+  while (count > 0)
+    mach_port_deallocate (mach_task_self (), held[--count]);
+}
+
+int
+main (void)
+{
+  int status = -1;
+
+  setvbuf (stdout, NULL, _IOLBF, 0); /* children must not inherit unwritten lines */
+  openpty (&master, &slave, name, NULL, NULL);
+  if (fork () > 0) /* the leader of a group cannot begin a session */
+    return wait (&status) < 0 || status != 0;
+  alarm (30);
+  setsid ();
+  test_writers ();
+  test_opens ();
+  return check_result ("posix-sessions");
+}
