@@ -71,9 +71,9 @@ fsys_startup (mach_port_t bootstrap, int flags, mach_port_t control, mach_msg_ty
 }
 
 void
-signals_send (struct session *session, int which, int target, int hurd_signal)
+signals_send (struct session *session, int target, int hurd_signal)
 {
-  dr_assert (hurd_signal > 0 && hurd_signal < 32 && session->terminal && which < 2);
+  dr_assert (hurd_signal > 0 && hurd_signal < 32 && session->terminal);
 }
 void
 signals_finish (struct session *session)

@@ -11,6 +11,8 @@
    terminal.  The limits leave room for closing all terminals at once.  */
 #define ENDED_SESSIONS_OF_USER_MAX PTYS_OF_USER_MAX
 #define ENDED_SESSIONS_OF_ROOT_MAX PTYS_MAX
+/* Groups and processes of one session whose signals wait.  One more drops those of the oldest.  */
+#define SIGNAL_TARGETS_MAX 16
 #define PTY_INPUT_MAX 8192 /* bytes that wait to be read; more than one line */
 #define PTY_WORK_MAX 16384 /* keys and reprinted bytes of one write to a master */
 #define PTY_OUTPUT_BYTES 16384

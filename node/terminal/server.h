@@ -139,13 +139,14 @@ struct session
   mach_port_t leader;        /* send right; dies with the session's leader */
   struct terminal *terminal; /* NULL when the session is over */
   pid_t leader_pid;
-  uid_t owner;    /* of the terminal */
-  int foreground; /* process group */
-  struct          /* for signals.c: signals that are to be sent, as bits */
+  uid_t owner;          /* of the terminal */
+  int foreground;       /* process group */
+  struct wanted_signals /* for signals.c: signals that are to be sent, as bits */
   {
     int target; /* a pid, or a process group as a negative number */
     unsigned signals;
-  } wanted[2];
+  } wanted[SIGNAL_TARGETS_MAX];
+  unsigned wanted_count;
   bool is_sending, is_over;
 };
 /* Makes OPEN's terminal the controlling terminal of the session that process PID leads.  LEADER
@@ -166,8 +167,8 @@ void session_check (struct session *session);
 void session_free (struct session *session);
 
 /* ---- signals.c */
-/* Sends the signal to WANTED[WHICH].target.  Never waits.  */
-void signals_send (struct session *session, int which, int target, int hurd_signal);
+/* Sends the signal to TARGET, a pid or a negated process group.  Never waits.  */
+void signals_send (struct session *session, int target, int hurd_signal);
 /* Calls session_free, now or when the last signal is sent.  */
 void signals_finish (struct session *session);
 /* Returns how many sessions of OWNER are over and still send signals.  */

@@ -100,7 +100,7 @@ session_signal (void *terminal, int hurd_signal)
 {
   struct session *session = ((struct terminal *)terminal)->session;
   if (session && session->foreground > 0)
-    signals_send (session, 0, -session->foreground, hurd_signal);
+    signals_send (session, -session->foreground, hurd_signal);
 }
 
 void
@@ -114,8 +114,8 @@ session_end (struct terminal *terminal, bool hangs_up)
     session_signal (terminal, HURD_SIGCONT);
   if (hangs_up && session->leader_pid != session->foreground)
     {
-      signals_send (session, 1, session->leader_pid, HURD_SIGHUP);
-      signals_send (session, 1, session->leader_pid, HURD_SIGCONT);
+      signals_send (session, session->leader_pid, HURD_SIGHUP);
+      signals_send (session, session->leader_pid, HURD_SIGCONT);
     }
   struct session **link = &sessions;
   while (*link != session)

@@ -2,6 +2,7 @@
 /* Sends signals in threads, one for each session that has some to send.  So a process that is slow
    to take a signal delays only those of its own terminal.  */
 #include <pthread.h>
+#include <string.h>
 #include <hurd_abi.h>
 #include "posix.h"
 #include "server.h"
@@ -19,19 +20,38 @@ unlist_ended (const struct session *session)
   *link = session->next;
 }
 
-/* Takes one wanted signal, the lowest first: SIGHUP comes before SIGCONT.  */
+static void
+drop_oldest_target (struct session *session)
+{
+  memmove (session->wanted, session->wanted + 1, --session->wanted_count * sizeof *session->wanted);
+}
+
+/* Takes one signal of the oldest target, the lowest first: SIGHUP comes before SIGCONT.  */
 static int
 take (struct session *session, int *target)
 {
-  for (int i = 0; i < 2; i++)
-    if (session->wanted[i].signals)
+  if (session->wanted_count == 0)
+    return 0;
+  int signal = __builtin_ctz (session->wanted[0].signals);
+  *target = session->wanted[0].target;
+  session->wanted[0].signals &= ~(1u << signal);
+  if (!session->wanted[0].signals)
+    drop_oldest_target (session);
+  return signal;
+}
+
+static void
+want (struct session *session, int target, int signal)
+{
+  for (unsigned i = 0; i < session->wanted_count; i++)
+    if (session->wanted[i].target == target)
       {
-        int signal = __builtin_ctz (session->wanted[i].signals);
-        session->wanted[i].signals &= ~(1u << signal);
-        *target = session->wanted[i].target;
-        return signal;
+        session->wanted[i].signals |= 1u << signal;
+        return;
       }
-  return 0;
+  if (session->wanted_count == SIGNAL_TARGETS_MAX)
+    drop_oldest_target (session);
+  session->wanted[session->wanted_count++] = (struct wanted_signals){ target, 1u << signal };
 }
 
 static void *
@@ -57,12 +77,11 @@ send_signals (void *context)
 }
 
 void
-signals_send (struct session *session, int which, int target, int hurd_signal)
+signals_send (struct session *session, int target, int hurd_signal)
 {
   pthread_t thread;
   pthread_mutex_lock (&mutex);
-  session->wanted[which].target = target;
-  session->wanted[which].signals |= 1u << hurd_signal;
+  want (session, target, hurd_signal);
   if (!session->is_sending && pthread_create (&thread, NULL, send_signals, session) == 0)
     {
       pthread_detach (thread);

@@ -55,6 +55,53 @@ test_opens (void)
     mach_port_deallocate (mach_task_self (), held[--count]);
 }
 
+/* Starts a process in a group of its own.  If IS_SLOW, it answers no signals.  */
+static pid_t
+start_job (bool is_slow)
+{
+  mach_port_t old;
+  int ready[2];
+  char byte;
+
+  pipe (ready);
+  pid_t pid = fork ();
+  if (pid == 0)
+    {
+      setpgid (0, 0);
+      signal (SIGINT, SIG_DFL);
+      if (is_slow)
+        proc_setmsgport (getproc (), silent_port (), &old);
+      write (ready[1], "", 1);
+      sleep (2);
+      _exit (0);
+    }
+  read (ready[0], &byte, 1);
+  return pid;
+}
+
+static void
+test_waiting_signals (void)
+{
+  pid_t slow = start_job (true), first = start_job (false), second = start_job (false);
+  int status = 0;
+
+  signal (SIGTTOU, SIG_IGN);
+  tcsetpgrp (slave, slow);
+  write (master, "\003", 1);
+  usleep (SETTLE_US);
+  tcsetpgrp (slave, first);
+  write (master, "\003", 1);
+  tcsetpgrp (slave, second);
+  ioctl (master, TIOCSWINSZ, &(struct winsize){ .ws_row = 1 });
+  kill (slow, SIGKILL);
+  waitpid (first, &status, 0);
+  check (status == SIGINT, "waiting-signal-reaches-its-group", "status %#x", status);
+  usleep (SETTLE_US);
+  kill (second, SIGKILL);
+  waitpid (second, &status, 0);
+  check (status == SIGKILL, "... and not the next one", "status %#x", status);
+}
+
 int
 main (void)
 {
@@ -68,5 +115,6 @@ main (void)
   setsid ();
   test_writers ();
   test_opens ();
+  test_waiting_signals ();
   return check_result ("posix-sessions");
 }
