@@ -225,6 +225,24 @@ marker_secret (const struct rights_config *config)
   return secret;
 }
 
+static void
+touch_byte (const void *address)
+{
+  char byte;
+
+  resident_copy (&byte, address, sizeof byte);
+}
+
+static void
+shrink_object (struct refusals *refusals, mach_port_t name)
+{
+  struct bridge *bridge = (struct bridge *)((char *)refusals - offsetof (struct bridge, refusals));
+
+  bridge_lock (bridge);
+  controls_shrink (&bridge->controls, name);
+  bridge_unlock (bridge);
+}
+
 /* If this fails, nothing is freed, because the program ends.  */
 struct bridge *
 bridge_create (const struct rights_config *config, uint64_t dirty_bytes_max,
@@ -236,6 +254,7 @@ bridge_create (const struct rights_config *config, uint64_t dirty_bytes_max,
     return NULL;
   pthread_mutex_init (&bridge->lock, NULL);
   objects_init (&bridge->objects);
+  bridge->refusals = (struct refusals){ touch_byte, shrink_object, PTHREAD_MUTEX_INITIALIZER };
   bridge->alloc = *alloc;
   bridge->driver = *driver;
   bridge->message_bytes_max = config->message_bytes_max;

@@ -475,6 +475,48 @@ deliver_now (struct bridge *bridge, const struct rights_action *action, struct g
   delivered (bridge, action->ticket);
 }
 
+static void
+refuse_now (struct bridge *bridge, const struct rights_action *action, struct given *given,
+            int refusal)
+{
+  give_own (given, bridge->stage);
+  give_refuse (given, refusal);
+  delivered (bridge, action->ticket);
+}
+
+/* Returns the proxy of the memory object of which ACTION refuses pages.  NULL: it is no such
+   message.  */
+static const struct proxy *
+refused_object (struct bridge *bridge, const struct rights_action *action)
+{
+  uint32_t number
+      = action->message->id == ID_MEMORY_OBJECT_DATA_ERROR && action->to.reference == WIRE_LOCAL
+            ? controls_proxy_of (&bridge->controls, action->to.name)
+            : 0;
+
+  return number != 0 ? proxies_by_number (&bridge->proxies, number) : NULL;
+}
+
+/* Delivers memory_object_data_error about the object of PROXY, and holds that object
+   (refusals.h).  */
+static void
+deliver_data_error (struct bridge *bridge, const struct rights_action *action, struct given *given,
+                    const struct proxy *proxy)
+{
+  mach_port_t object = bridge_make_send (bridge, proxy->port);
+  struct hold *hold = refusals_begin (&bridge->refusals, object,
+                                      controls_name_of (&bridge->controls, action->to.name));
+
+  mach_port_deallocate (mach_task_self (), object);
+  if (hold == NULL)
+    {
+      refuse_now (bridge, action, given, KERN_RESOURCE_SHORTAGE);
+      return;
+    }
+  deliver_now (bridge, action, given);
+  refusals_end (&bridge->refusals, hold);
+}
+
 static bool
 driver_takes (struct bridge *bridge, const struct rights_action *action)
 {
@@ -493,6 +535,7 @@ bridge_deliver (struct bridge *bridge, const struct rights_action *action)
   bool lend = action->to.reference == WIRE_LOCAL && answers_fault (action->message->id);
   mach_msg_type_name_t disposition;
   mach_port_t to = destination (bridge, action, &disposition);
+  const struct proxy *refused;
   struct treatment treatment;
   struct given given;
 
@@ -511,13 +554,11 @@ bridge_deliver (struct bridge *bridge, const struct rights_action *action)
     }
   treatment = judge (bridge, action, &given);
   if (treatment.refusal != 0)
-    {
-      give_own (&given, bridge->stage);
-      give_refuse (&given, treatment.refusal);
-      delivered (bridge, action->ticket);
-    }
+    refuse_now (bridge, action, &given, treatment.refusal);
   else if (treatment.in_kernel || treatment.asks)
     deliver_by_thread (bridge, action, &given, &treatment);
+  else if ((refused = refused_object (bridge, action)) != NULL)
+    deliver_data_error (bridge, action, &given, refused);
   else
     deliver_now (bridge, action, &given);
 }

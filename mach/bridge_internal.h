@@ -9,6 +9,7 @@
 #include "mach/objects.h"
 #include "mach/proxies.h"
 #include "mach/receive.h"
+#include "mach/refusals.h"
 #include "mach/watches.h"
 
 #include <pthread.h>
@@ -46,6 +47,7 @@ struct bridge
   struct map destinations;    /* local name -> enum destination, as far as known */
   struct objects objects;     /* has its own lock */
   struct controls controls;   /* of the objects that this kernel maps from other machines */
+  struct refusals refusals;   /* of those objects; has its own lock */
   uint64_t marker_secret;     /* in our markers, so that nobody else can make one */
 };
 

@@ -134,6 +134,14 @@ controls_proxy_of (const struct controls *controls, mach_port_t port)
   return control != NULL ? control->proxy : 0;
 }
 
+mach_port_t
+controls_name_of (const struct controls *controls, mach_port_t port)
+{
+  const struct control *control = map_get (&controls->records, port);
+
+  return control->name;
+}
+
 static void
 narrow_gap (struct control *control, uint64_t from, uint64_t to)
 {
@@ -189,6 +197,21 @@ look (struct control *control, uint64_t from)
     }
   object_pages_free (&list);
   return refused;
+}
+
+void
+controls_shrink (struct controls *controls, mach_port_t name)
+{
+  const struct map *records = &controls->records;
+
+  for (size_t i = 0; i < records->slots; i++)
+    {
+      struct control *control = records->keys[i] != 0 ? records->values[i] : NULL;
+
+      if (control != NULL && control->name == name
+          && kernel_object_kind (name) == KERNEL_OBJECT_NAME)
+        look (control, 0);
+    }
 }
 
 bool

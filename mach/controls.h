@@ -49,6 +49,13 @@ void controls_history (const struct controls *controls, uint32_t proxy,
 /* Returns the number of the proxy of PORT's memory object; 0 if PORT has no record.  */
 uint32_t controls_proxy_of (const struct controls *controls, mach_port_t port);
 
+/* Returns the name port of PORT's object, which stays the record's.  PORT must have a record.  */
+mach_port_t controls_name_of (const struct controls *controls, mach_port_t port);
+
+/* Takes pages of the object with the name port NAME out of memory, until the kernel can list the
+   others (object_pages.h).  Does nothing if the object has no record.  */
+void controls_shrink (struct controls *controls, mach_port_t name);
+
 /* Tells that the kernel gets pages in the range.  */
 void controls_answered (struct controls *controls, mach_port_t port, uint64_t from, uint64_t to);
 

@@ -67,6 +67,10 @@
 #define RANGES_MAX 64                  /* of answered pages, and of refused ones */
 #define REFUSED_BYTES_MAX (256u << 20) /* then netmsg asks the kernel which are still refused */
 
+/* Objects that may have a refused page.  */
+#define REFUSALS_LOOK_MS 100           /* between looks at them */
+#define REFUSALS_LISTED_PAGES_MAX 4096 /* a larger one is listed only after its last mapping */
+
 /* Things that are kept for reuse.  */
 #define PROXIES_SPARE_MAX 64 /* ports of finished send-once proxies */
 /* A block of 100 pages or more can take the kernel below its minimum of free pages without waking

@@ -205,14 +205,21 @@ a_supply_with_a_reply_must_bring_new_pages (void)
   return end ();
 }
 
-/* The refusal stays in the kernel, because the thread that asked is gone.  */
+/* The kernel waits for the page, but the thread that asked is gone.  */
 static bool
-leave_refusal (int page)
+leave_request (int page)
 {
   CHECK (ask_ints (box, BOX_TOUCH, 0, NULL, 2, page, BOX_READS));
   CHECK (kernel_sends (DATA_REQUEST, WAIT_MS));
   mach_msg_destroy (&message.header);
-  CHECK (ask_ints (box, BOX_END_TOUCHES, 0, NULL, 0));
+  return ask_ints (box, BOX_END_TOUCHES, 0, NULL, 0);
+}
+
+/* The refusal stays in the kernel, because no thread takes it.  */
+static bool
+leave_refusal (int page)
+{
+  CHECK (leave_request (page));
   CHECK (refuse (page * PAGE_BYTES, PAGE_BYTES) == KERN_SUCCESS);
   return true;
 }
@@ -225,6 +232,30 @@ a_refused_page_cannot_be_locked (void)
   CHECK (flush (0, PAGE_BYTES) == KERN_SUCCESS);
   CHECK (flush (2 * PAGE_BYTES, PAGE_BYTES) == KERN_SUCCESS);
   CHECK (vm_object_sync (name, PAGE_BYTES, PAGE_BYTES, TRUE, FALSE, FALSE) == MIG_BAD_ARGUMENTS);
+  return end ();
+}
+
+/* The kernel panics if it ends an object that has a refused page.  */
+static bool
+an_object_ends_after_refusals (void)
+{
+  CHECK (begin () && leave_refusal (1) && leave_refusal (3));
+  CHECK (clear (box));
+  CHECK (kernel_sends (TERMINATE, WAIT_MS));
+  mach_msg_destroy (&message.header);
+  return end ();
+}
+
+/* Only the kernel's cache keeps the object when the refusal comes.  */
+static bool
+a_cached_object_ends_after_a_refusal (void)
+{
+  CHECK (begin () && change (control, true, MEMORY_OBJECT_COPY_DELAY) == KERN_SUCCESS);
+  CHECK (leave_request (1) && clear (box));
+  CHECK (refuse (PAGE_BYTES, PAGE_BYTES) == KERN_SUCCESS);
+  CHECK (change (control, false, MEMORY_OBJECT_COPY_DELAY) != BOX_NOTHING);
+  CHECK (kernel_sends (TERMINATE, WAIT_MS));
+  mach_msg_destroy (&message.header);
   return end ();
 }
 
@@ -432,6 +463,8 @@ const struct test pager_tests[] = {
   TEST_OF_NODES (a_supply_must_have_whole_pages),
   TEST_OF_NODES (a_supply_with_a_reply_must_bring_new_pages),
   TEST_OF_NODES (a_refused_page_cannot_be_locked),
+  TEST_OF_NODES (an_object_ends_after_refusals),
+  TEST_OF_NODES (a_cached_object_ends_after_a_refusal),
   TEST_OF_NODES (a_lost_object_becomes_an_error),
   TEST_OF_NODES (a_pager_need_not_keep_the_control_port),
   TEST_OF_NODES (a_stand_in_ends_with_the_last_peers_right),
