@@ -19,8 +19,9 @@ VPATH = $(srcdir)
 drove = $(srcdir)/..
 own := $(patsubst $(srcdir)/%.c,%,$(wildcard $(srcdir)/*.c))
 core := $(foreach part,pages base,$(patsubst $(drove)/core/$(part)/%.c,$(part)-%,$(wildcard $(drove)/core/$(part)/*.c)))
+mach := mach-kernel_message mach-refusals
 stubs := memory_objectServer mach_debugUser
-parts := $(own) $(core) $(stubs)
+parts := $(own) $(core) $(mach) $(stubs)
 SRCS = $(own:=.c)
 OBJS = pager.o
 
@@ -42,6 +43,8 @@ $(filter pages-%,$(core:=.c)): pages-%.c:
 	echo '#include "core/pages/$*.c"' >$@
 $(filter base-%,$(core:=.c)): base-%.c:
 	echo '#include "core/base/$*.c"' >$@
+$(mach:=.c): mach-%.c:
+	echo '#include "mach/$*.c"' >$@
 
 # The C library has no stubs for these calls, and no header.
 mach_debug/mach_debug.h: mach_debug_U.h

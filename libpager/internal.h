@@ -261,8 +261,17 @@ void copies_tick (struct pager_requests *requests, uint64_t now);
 /* Makes the memory of a message independent of its sender's pager.  The memory stays the caller's.
    False: a page has failed or has not come in time, and the memory may not be touched.  */
 bool memory_claim (struct pager_requests *requests, vm_address_t address, vm_size_t bytes);
+/* Reads the byte at ADDRESS, and survives if that fails.  */
+void memory_touch (const void *address);
 /* Returns when copies_tick is next needed.  */
 uint64_t copies_deadline (const struct pager_requests *requests);
+
+/* --- Refused pages (holds.c) ------------------------------------------------------------- */
+
+/* Call these before and after a refusal to CLIENT, without a lock.  The hold is NULL if CLIENT is
+   not the local kernel, or if there is no memory or no thread.  */
+struct hold *hold_begin (struct client *client);
+void hold_end (struct hold *hold);
 
 /* --- A kernel that blocks (expel.c) ------------------------------------------------------ */
 

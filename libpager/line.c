@@ -306,6 +306,17 @@ lock (struct client *client, const struct pages_action *a)
   return result;
 }
 
+/* The refusal is sent even without a hold, because a thread waits for it.  */
+static mach_msg_return_t
+data_error (struct client *client, const struct pages_action *a)
+{
+  struct hold *hold = hold_begin (client);
+  message_error (&client->line.message, client->control, a->offset, a->length, a->error);
+  mach_msg_return_t result = call_kernel (client);
+  hold_end (hold);
+  return result;
+}
+
 static mach_msg_return_t
 destroy (struct client *client)
 {
@@ -328,8 +339,7 @@ tell (struct client *client, struct outgoing *o)
     case PAGES_SUPPLY:
       return supply (client, o);
     case PAGES_REFUSE:
-      message_error (m, client->control, a->offset, a->length, a->error);
-      return call_kernel (client);
+      return data_error (client, a);
     case PAGES_LOCK:
       return lock (client, a);
     case PAGES_ATTRIBUTES:

@@ -220,6 +220,16 @@ memory_claim (struct pager_requests *requests, vm_address_t address, vm_size_t b
   return good && copying.until != PAGES_NEVER;
 }
 
+void
+memory_touch (const void *address)
+{
+  volatile size_t done = 0;
+  char byte;
+  guards_up ();
+  copy_guarded (&byte, address, sizeof byte, sizeof byte, &done);
+  guards_down ();
+}
+
 error_t
 pager_memcpy (struct pager *pager, memory_object_t memobj, vm_offset_t offset, void *other,
               size_t *size, vm_prot_t prot)

@@ -234,7 +234,7 @@ touch_byte (const void *address)
 }
 
 static void
-shrink_object (struct refusals *refusals, mach_port_t name)
+shrink_object (struct refusals *refusals, mach_port_t object, mach_port_t name)
 {
   struct bridge *bridge = (struct bridge *)((char *)refusals - offsetof (struct bridge, refusals));
 

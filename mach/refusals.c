@@ -88,8 +88,8 @@ clear_pages (struct refusals *refusals, struct hold *hold, bool alone)
 
   if (mach_vm_object_pages (hold->name, &pages, &count) != KERN_SUCCESS)
     {
-      if (alone && !hold->shrunk && refusals->shrink != NULL)
-        refusals->shrink (refusals, hold->name);
+      if (alone && !hold->shrunk)
+        refusals->shrink (refusals, hold->object, hold->name);
       hold->shrunk |= alone;
       return false;
     }

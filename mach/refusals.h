@@ -26,9 +26,9 @@ struct refusals
 {
   /* Reads the byte at ADDRESS, and survives if that fails.  */
   void (*touch) (const void *address);
-  /* Takes pages out of memory, because the kernel cannot list those of the object with the name
-     port NAME.  May be NULL.  */
-  void (*shrink) (struct refusals *refusals, mach_port_t name);
+  /* Takes pages out of memory, because the kernel cannot list those of OBJECT, whose name port is
+     NAME.  It need not wait for the result.  */
+  void (*shrink) (struct refusals *refusals, mach_port_t object, mach_port_t name);
   pthread_mutex_t lock;
   struct hold *holds;
   bool watched; /* the thread runs */
@@ -36,7 +36,7 @@ struct refusals
 
 /* Call this before memory_object_data_error.  OBJECT is a send right to the memory object, and NAME
    one to the kernel's name port for it.  Both stay the caller's.  NULL: the object has ended, or
-   there is no memory or no thread; the refusal must not be sent.  */
+   there is no memory or no thread, so nothing protects the kernel.  */
 struct hold *refusals_begin (struct refusals *refusals, mach_port_t object, mach_port_t name);
 
 /* Call this after the refusal, with the result of refusals_begin.  */

@@ -58,6 +58,17 @@ requests_submit (struct pager_requests *requests, struct job *job)
   scene.jobs_count++;
 }
 
+/* The model kernel maps nothing.  */
+struct hold *
+hold_begin (struct client *client)
+{
+  return NULL;
+}
+void
+hold_end (struct hold *hold)
+{
+}
+
 /* No call of this model kernel blocks.  */
 void
 expel_all (mach_port_t control, mach_port_t name)

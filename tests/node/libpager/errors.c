@@ -124,6 +124,27 @@ refused_and_forgotten (void)
          "the pager is still there");
 }
 
+/* GNU Mach also panics if the object ends with such a mark.  */
+static void
+refused_until_the_end (void)
+{
+  pthread_t thread;
+  world_begin (&abandoned, 5, false);
+  abandoned.store.read_error[2] = EIO;
+  abandoned.store.read_delay_ms = 300;
+  waiting = MACH_PORT_NULL;
+  pthread_create (&thread, NULL, wait_for_page, NULL);
+  pthread_detach (thread);
+  for (unsigned i = 0; i < 100 && !statistics_of (abandoned.pager).requests; i++)
+    sleep_ms (10);
+  bool gone = thread_terminate (waiting) == KERN_SUCCESS;
+  for (unsigned i = 0; i < 100 && !pager_get_error (abandoned.pager, 2 * vm_page_size); i++)
+    sleep_ms (10);
+  sleep_ms (50);
+  check (gone && world_end (&abandoned), "an object ends with a refusal that no thread has taken",
+         "the thread or the pager is still there");
+}
+
 void
 test_errors (void)
 {
@@ -131,4 +152,5 @@ test_errors (void)
   writing ();
   unlocking ();
   refused_and_forgotten ();
+  refused_until_the_end ();
 }
