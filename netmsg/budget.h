@@ -8,6 +8,7 @@
      bytes of messages that are arriving       1 share                 the peer repeats them later
      its messages that wait for their ports    4 shares, 65536         session closed
        for one port                            1024                    session closed
+       further markers, 2 for each port        96 Ki                   they count as messages
      bytes in the link's queue to it           1 share                 its requests wait
      bytes that its reads ask for, until the   1 share each for short, its further reads of that
        answer is sent, or 2 s without one      medium and long reads   length wait, and later

@@ -16,6 +16,7 @@ struct export
   struct session *session;
   uint64_t count;   /* references: how often the port was named to the peer, less its releases */
   uint32_t waiting; /* the peer's messages in the port's queue `in` */
+  uint32_t markers; /* the peer's markers at the port that are not answered */
   uint32_t owed_messages;
   uint64_t owed_bytes;
   struct list deferred; /* struct deferred: frames that wait for a third node's answer */

@@ -91,7 +91,7 @@ take_flush (struct rights *r, struct session *s, const struct frame *f)
     return DR_NO_MEMORY;
   m->source = s->id;
   m->later = port->arriving && e->unflushed;
-  message_backlog_enter (s, m);
+  marker_backlog_enter (r, e, m);
   marked (s, e, f);
   queue_append (r, port, m);
   return DR_OK;

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "core/rights/message.h"
 
-#include "core/rights/port.h"
-#include "core/rights/session.h"
+#include "core/rights/exports.h"
 
 #define ALIGN16(n) (((n) + 15) & ~(size_t)15)
 
@@ -122,10 +121,31 @@ message_backlog_enter (struct session *s, struct message *m)
 }
 
 void
+marker_backlog_enter (const struct rights *r, struct export *e, struct message *m)
+{
+  struct session *s = e->session;
+  m->dest = e->port;
+  m->backlog_of = s->id;
+  m->extra = s->backlog >= SESSION_WINDOW_MARKERS && e->markers < SESSION_PORT_MARKERS
+             && s->extra_markers < r->config.budget.ports_held_max;
+  e->markers++;
+  if (m->extra)
+    s->extra_markers++;
+  else
+    session_backlog_grow (s, 0);
+}
+
+void
 message_backlog_leave (struct rights *r, struct message *m)
 {
   struct session *s = m->backlog_of ? session_find (r, m->backlog_of) : NULL;
-  if (s)
+  struct export *e = s && m->kind == MESSAGE_MARKER ? export_find (m->dest, s) : NULL;
+  /* The peer may have released the port since, and got it again.  */
+  if (e)
+    e->markers -= e->markers > 0;
+  if (s && m->extra)
+    s->extra_markers--;
+  else if (s)
     session_backlog_shrink (s, m->backlog_bytes);
   m->backlog_of = 0;
 }

@@ -9,6 +9,7 @@
 #define MESSAGE_OVERHEAD_BYTES 496u
 #define MESSAGE_SLOT_BYTES 32u
 
+struct export;
 struct session;
 
 enum message_kind { MESSAGE_PLAIN, MESSAGE_MARKER };
@@ -17,6 +18,7 @@ struct message
 {
   struct list node;
   uint8_t kind;
+  bool extra;               /* a marker that counts in `extra_markers` instead of the backlog */
   struct wire_message wire; /* its arrays lie behind the struct */
   struct port **ports;      /* of the slots: reply, rights, notification requests */
   uint32_t slots;
@@ -37,7 +39,7 @@ struct message
   uint32_t relay_proxy; /* the proxy from which a send right was made for the delivery; 0: none */
   struct dr_entry by_ticket;
   uint64_t ticket;
-  struct port *dest; /* the destination, during delivery; NULL for a root */
+  struct port *dest; /* the destination of a marker, or during delivery; NULL for a root */
   /* For a marker: the node that sent it first, that node's token, and the number by which its last
      sender knows it, who gets the answer.  When we have passed it on, `hop` is our own number for
      it.  */
@@ -66,6 +68,8 @@ void message_set (struct message *m, uint32_t slot, struct port *port);
    keeps the records of the ports in its slots, so they count too.  The number of messages limits
    reply ports.  */
 void message_backlog_enter (struct session *s, struct message *m);
+/* The same for a marker that came to the port of E.  */
+void marker_backlog_enter (const struct rights *r, struct export *e, struct message *m);
 void message_backlog_leave (struct rights *r, struct message *m);
 /* Frees the message and its buffers.  Its slots must have been released.  */
 void message_free (struct rights *r, struct message *m);

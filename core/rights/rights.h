@@ -116,7 +116,9 @@ struct rights_budget
   /* Ports that we hold from third nodes because the peer passed them on, with its open hand-offs to
      us.  The peer must be the relay for further ones.  */
   uint32_t ports_passed_max;
-  uint32_t waiting_messages_max; /* messages of the peer that wait for delivery here */
+  /* Messages and markers of the peer that wait here.  Up to ports_held_max further markers may wait,
+     at most two for each port.  */
+  uint32_t waiting_messages_max;
   /* Bytes of these messages, with RIGHTS_PORT_BYTES for each port that one names, but the reply
      port.  A single message may be larger.  */
   uint64_t waiting_bytes_max;

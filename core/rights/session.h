@@ -15,6 +15,9 @@
 /* Markers that we passed on to a node, and that it has not answered.  They count among our waiting
    messages there.  Beyond this, each port has one at a time.  */
 #define SESSION_WINDOW_MARKERS 16384
+/* Markers that an honest peer has at one port beyond that window: its own, and one that it passed
+   on.  A third node can keep them all waiting, so they are not in the peer's backlog.  */
+#define SESSION_PORT_MARKERS 2
 /* A waiting message that is neither request nor answer counts as this long.  Five more may wait in
    the kernel, which takes a page for each.  */
 #define NOTICE_BYTES (6 * 4096u)
@@ -52,7 +55,8 @@ struct session
   uint64_t unacked_bytes;
   uint64_t answer_bytes; /* of answers to the peer that are not sent yet */
   struct reserve reserves[RESERVES];
-  uint32_t backlog; /* messages of the peer that wait here */
+  uint32_t backlog;       /* messages of the peer that wait here */
+  uint32_t extra_markers; /* the peer's markers that wait here beside the backlog */
   uint64_t backlog_bytes;
   uint64_t unready_in; /* the last search of a queue that met an unready message of the peer */
   uint32_t deferred;   /* frames of the peer that wait for a third node's answer */

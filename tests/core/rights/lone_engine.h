@@ -179,6 +179,8 @@ begin (struct rights_budget budget)
     node.config.budget.ports_held_max = budget.ports_held_max;
   if (budget.waiting_bytes_max)
     node.config.budget.waiting_bytes_max = budget.waiting_bytes_max;
+  if (budget.waiting_messages_max)
+    node.config.budget.waiting_messages_max = budget.waiting_messages_max;
   assert_int_equal (rights_create (&node.config, &alloc, &node.rights), DR_OK);
   for (enum peer peer = 0; peer < PEERS; peer++)
     meet (peer);

@@ -3,6 +3,8 @@
    each other.  */
 #include "lone_engine.h"
 
+#include "core/rights/session.h"
+
 /* Has PEER name its port HANDLE to us.  Returns the port's proxy.  */
 static uint32_t
 proxy_of (enum peer peer, uint64_t handle)
@@ -254,6 +256,44 @@ markers_through_a_relay (void **state)
   end ();
 }
 
+/* An honest relay passes on one marker for each of our ports that it holds.  They lead on to the
+   hostile peer, which answers none.  The relay's next message is still welcome.  */
+static void
+a_marker_for_each_port (void **state)
+{
+  enum { PORTS = SESSION_WINDOW_MARKERS + 2000 };
+  begin ((struct rights_budget){ .waiting_messages_max = PORTS - 1000 });
+  struct wire_message m = { .used = WIRE_SEND, .reply = { WIRE_PROXY, WIRE_SEND } };
+  struct frame credit = { .type = FRAME_CREDIT, .credits_count = 1, .credits = { { 5, 1 } } };
+  struct frame flush = { .type = FRAME_FLUSH, .key = key_of (HOSTILE) };
+  uint32_t dest = proxy_of (HONEST, 5);
+  for (uint32_t i = 0; i < PORTS; i++)
+    {
+      m.reply.proxy = proxy_of (HOSTILE, 10 + i);
+      assert_int_equal (rights_message (node.rights, node.now_us, dest, &m), DR_OK);
+      act ();
+      assert_int_equal (give_frame (HONEST, credit), DR_OK);
+      struct frame relay = { .type = FRAME_RELAY, .id = node.last[HOSTILE][FRAME_GRANT].id };
+      assert_int_equal (give_frame (HONEST, relay), DR_OK);
+      flush.handle = node.last[HONEST][FRAME_RELAYED].handle;
+      assert_int_equal (give_frame (HONEST, flush), DR_OK);
+    }
+  assert_int_equal (node.sent[HOSTILE][FRAME_FLUSH], PORTS);
+
+  /* An answer makes room for the port's next marker.  */
+  for (uint32_t i = 0; i < 2000; i++)
+    {
+      struct frame f = { .type = FRAME_FLUSHED, .id = node.last[HOSTILE][FRAME_FLUSH].count };
+      assert_int_equal (give_frame (HOSTILE, f), DR_OK);
+      assert_int_equal (give_frame (HONEST, flush), DR_OK);
+    }
+  struct rights_use use;
+  rights_session_use (node.rights, node.session[HONEST], &use);
+  assert_int_equal (use.waiting_messages, SESSION_WINDOW_MARKERS);
+  proxy_of (HONEST, 6);
+  end ();
+}
+
 int
 main (void)
 {
@@ -264,6 +304,7 @@ main (void)
     cmocka_unit_test (many_ports_of_an_honest_node),
     cmocka_unit_test (receive_rights_pass_a_long_queue),
     cmocka_unit_test (markers_through_a_relay),
+    cmocka_unit_test (a_marker_for_each_port),
   };
   return cmocka_run_group_tests_name ("rights: third nodes", tests, NULL, NULL);
 }
