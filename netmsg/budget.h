@@ -9,6 +9,7 @@
      its messages that wait for their ports    4 shares, 65536         session closed
        for one port                            1024                    session closed
        further markers, 2 for each port        96 Ki                   they count as messages
+     those that its ended sessions have left   as much again           the last session's are lost
      bytes in the link's queue to it           1 share                 its requests wait
      bytes that its reads ask for, until the   1 share each for short, its further reads of that
        answer is sent, or 2 s without one      medium and long reads   length wait, and later

@@ -9,6 +9,7 @@
 #include "core/rights/handoff.h"
 #include "core/rights/imports.h"
 #include "core/rights/proxy.h"
+#include "core/rights/queue.h"
 #include "core/rights/reservations.h"
 #include "core/rights/root.h"
 #include "core/rights/route.h"
@@ -148,6 +149,7 @@ rights_session_down (struct rights *r, uint64_t now, uint64_t session)
   end_imports (r, s);
   end_exports (r, s);
   root_session_down (r, s);
+  queue_session_down (r, s);
   port_wake_blocked (r);
   port_wake_waiting (r);
   engine_clean_up (r);

@@ -90,6 +90,7 @@ take_flush (struct rights *r, struct session *s, const struct frame *f)
   if (!m)
     return DR_NO_MEMORY;
   m->source = s->id;
+  m->from = s->key;
   m->later = port->arriving && e->unflushed;
   marker_backlog_enter (r, e, m);
   marked (s, e, f);

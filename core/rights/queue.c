@@ -61,3 +61,74 @@ queue_remove (struct rights *r, struct port *port, struct message *m)
   if (m->kind == MESSAGE_PLAIN)
     message_backlog_leave (r, m);
 }
+
+/* --- Messages that outlive their session ------------------------------------------------ */
+
+struct leftover
+{
+  uint64_t messages, bytes;
+};
+
+/* Adds the messages in QUEUE from earlier sessions with the peer of S to LEFT.  */
+static void
+count_leftover (const struct list *queue, const struct session *s, struct leftover *left)
+{
+  LIST_EACH (m, queue, struct message, node)
+    if (m->backlog_of && m->backlog_of != s->id && key_equal (&m->from, &s->key))
+      {
+        left->messages++;
+        left->bytes += m->backlog_bytes;
+      }
+}
+
+/* Destroys the messages of S that wait at PORT, as if the link had lost them.  */
+static void
+drop_waiting (struct rights *r, struct port *port, const struct session *s)
+{
+  uint32_t before = port->in_count + port->out_count;
+  /* So many messages at the head of `in` count in `refill`.  */
+  uint32_t early = port->refill - (port->refill && port->delivering), place = 0;
+
+  LIST_EACH (m, &port->in, struct message, node)
+    {
+      place++;
+      if (m->backlog_of != s->id)
+        continue;
+      port->refill -= place <= early;
+      port->in_count--;
+      message_doom (r, m);
+    }
+  LIST_EACH (m, &port->out, struct message, node)
+    if (m->backlog_of == s->id)
+      {
+        port->out_count--;
+        message_doom (r, m);
+      }
+  if (port->in_count + port->out_count == before)
+    return;
+  port->preparing = NULL;
+  work_add (r, &port->work, PORT_DELIVER | PORT_TRANSMIT);
+  port_touch (r, port);
+}
+
+void
+queue_session_down (struct rights *r, const struct session *s)
+{
+  const struct rights_budget *budget = &r->config.budget;
+  uint64_t messages = (uint64_t)s->backlog + s->extra_markers;
+  struct leftover left = { 0 };
+
+  if (messages == 0)
+    return;
+  LIST_EACH (port, &r->ports, struct port, node)
+    {
+      count_leftover (&port->in, s, &left);
+      count_leftover (&port->out, s, &left);
+    }
+  if (left.messages == 0
+      || (left.messages + messages <= budget->waiting_messages_max
+          && left.bytes + s->backlog_bytes <= budget->waiting_bytes_max))
+    return;
+  LIST_EACH (port, &r->ports, struct port, node)
+    drop_waiting (r, port, s);
+}

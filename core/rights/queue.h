@@ -16,5 +16,8 @@ bool queue_has (const struct port *port, const struct session *s);
 void queue_remove (struct rights *r, struct port *port, struct message *m);
 /* Gives the sender of M room for another message of this size.  */
 void queue_credit (struct rights *r, struct port *port, struct message *m);
+/* Limits what outlives the session S, which has ended.  Its waiting messages and markers are
+   destroyed if they do not fit into one budget with those of the peer's earlier sessions.  */
+void queue_session_down (struct rights *r, const struct session *s);
 
 #endif

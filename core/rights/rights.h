@@ -185,7 +185,8 @@ void rights_session_takes (struct rights *rights, uint64_t session, uint64_t mes
 
 /* Ends a session, for whatever reason, also after DR_PEER_FAULT.  All counts of rights between the
    two nodes are void.  Here, ports of the peer are dead; our ports lose the senders on that node.
-   An unknown SESSION is ignored.  */
+   The peer's waiting messages are still delivered, unless they exceed one budget together with
+   those of its earlier sessions.  An unknown SESSION is ignored.  */
 void rights_session_down (struct rights *rights, uint64_t now, uint64_t session);
 
 /* Says that the link's send queue for this session is over its limit (BLOCKED), or has room again.

@@ -26,7 +26,8 @@ static struct
   unsigned sent[PEERS][FRAME_LAST + 1];     /* frames to each peer, by type */
   struct frame last[PEERS][FRAME_LAST + 1]; /* the last of them */
   unsigned delivered;
-  uint32_t reply_proxy; /* of the last delivered message */
+  uint32_t reply_proxy;          /* of the last delivered message */
+  struct rights_action *stopped; /* if not NULL, a DELIVER is stored here and does not end */
   size_t allocations, used_bytes;
 } node;
 
@@ -93,6 +94,8 @@ act (void)
       rights_proxy_closed (node.rights, node.now_us, a.proxy, ROOT_NAME + a.proxy);
     else if (a.kind == RIGHTS_PROXY_MARK)
       rights_marked (node.rights, node.now_us, a.proxy, a.cookie);
+    else if (a.kind == RIGHTS_DELIVER && node.stopped)
+      *node.stopped = a;
     else if (a.kind == RIGHTS_DELIVER)
       {
         node.delivered++;

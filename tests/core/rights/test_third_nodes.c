@@ -294,6 +294,48 @@ a_marker_for_each_port (void **state)
   end ();
 }
 
+/* The hostile peer fills its budget at a port whose server has stopped, and begins a new session,
+   again and again.  Only the messages of its first session stay, and those of other peers.  */
+static void
+fill_and_return (struct rights_budget budget, bool markers)
+{
+  struct rights_counts counts;
+  struct rights_action stopped;
+  struct desc none = { 0 };
+  uint64_t kept = 0;
+  begin (budget);
+  node.stopped = &stopped;
+  for (int i = 0; i < 2; i++)
+    assert_int_equal (give_message (HONEST, &none, 0, 0), DR_OK);
+  struct frame flush = { .type = FRAME_FLUSH, .handle = node.root, .key = key_of (HOSTILE) };
+  for (uint64_t round = 0, handle = 5; round < 5; round++)
+    {
+      assert_int_equal (give_stuck_message (handle, 1), DR_OK);
+      do
+        handle += 2;
+      while ((markers ? give_frame (HOSTILE, flush) : give_stuck_message (handle, 1)) == DR_OK);
+      meet (HOSTILE);
+      rights_count (node.rights, &counts);
+      kept = round ? kept : counts.messages;
+      assert_int_equal (counts.messages, kept);
+    }
+  assert_in_range (kept, 10, 1000);
+  node.stopped = NULL;
+  rights_delivered (node.rights, node.now_us, stopped.ticket, RIGHTS_DELIVERED);
+  act ();
+  assert_int_equal (node.delivered, markers ? 2 : kept - 1);
+  rights_count (node.rights, &counts);
+  assert_int_equal (counts.messages, 0);
+  end ();
+}
+
+static void
+messages_of_ended_sessions (void **state)
+{
+  fill_and_return ((struct rights_budget){ .waiting_bytes_max = 100000 }, false);
+  fill_and_return ((struct rights_budget){ .waiting_messages_max = 100 }, true);
+}
+
 int
 main (void)
 {
@@ -305,6 +347,7 @@ main (void)
     cmocka_unit_test (receive_rights_pass_a_long_queue),
     cmocka_unit_test (markers_through_a_relay),
     cmocka_unit_test (a_marker_for_each_port),
+    cmocka_unit_test (messages_of_ended_sessions),
   };
   return cmocka_run_group_tests_name ("rights: third nodes", tests, NULL, NULL);
 }
