@@ -20,7 +20,7 @@
      files that netmsg watches for its caches  8 caches of 4096        they are not cached
      ports that it names to us                 128 Ki                  session closed
      third nodes' ports that it is passing on  128 Ki                  session closed
-     ports that we hold from third nodes       24 Ki                   it becomes the relay
+     ports that we hold from one third node    24 Ki                   it becomes the relay
        because it passed them on
      its grants of our ports                   128 Ki                  it becomes the relay
      its claims that wait for a grant          128 Ki, and a part of   the claim fails

@@ -59,6 +59,12 @@ claim_new (struct rights *r, struct session *granter, uint64_t handoff, const st
   struct claim *c = NEW (r, struct claim);
   if (!c)
     return NULL;
+  if (!quota_take (r, &granter->key, &at->home))
+    {
+      FREE (r, c);
+      return NULL;
+    }
+  c->in_quota = true;
   c->granter = granter->key;
   c->granter_session = granter->id;
   c->handoff = handoff;
@@ -71,12 +77,20 @@ claim_new (struct rights *r, struct session *granter, uint64_t handoff, const st
   return c;
 }
 
+struct quota *
+claim_quota (const struct rights *r, const struct claim *c)
+{
+  return quota_find (r, &c->granter, &c->at.home);
+}
+
 void
 claim_free (struct rights *r, struct claim *c)
 {
   struct session *s = session_find (r, c->granter_session);
   if (s)
     s->claims_count--;
+  if (c->in_quota)
+    quota_give_back (r, claim_quota (r, c));
   work_end (&c->work);
   list_remove (&c->node);
   list_remove (&c->in_port);

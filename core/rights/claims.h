@@ -41,6 +41,7 @@ struct claim
   bool fresh; /* made by the frame that is being decoded */
   bool moved; /* it changes the route of a port, and brings no new right */
   bool succeeded;
+  bool in_quota;  /* false: the import that it made counts instead */
   bool withdrawn; /* the home node has not answered in time, and gets UNCLAIM */
   bool overdue;   /* it has not answered UNCLAIM in time either */
   uint64_t deadline;
@@ -57,6 +58,8 @@ struct handoff *handoff_find (const struct rights *r, uint64_t id, const struct 
 /* Makes a claim that is not under way yet.  Returns NULL if there is no memory.  */
 struct claim *claim_new (struct rights *r, struct session *granter, uint64_t handoff,
                          const struct location *at);
+/* Returns the quota in which C counts.  C must be `in_quota`.  */
+struct quota *claim_quota (const struct rights *r, const struct claim *c);
 void claim_free (struct rights *r, struct claim *c);
 /* Returns the claim of a hand-off by GRANTER, whose session has not ended, or NULL.  */
 struct claim *claim_find (const struct rights *r, const struct rights_key *granter,

@@ -69,9 +69,9 @@ rights_create (const struct rights_config *config, const struct dr_alloc *alloc,
   for (size_t i = 0; i < CONNECTING_LISTS; i++)
     list_init (&r->connecting[i]);
   struct dr_table *tables[]
-      = { &r->session_ids, &r->identities, &r->names,          &r->proxies,  &r->handles,
-          &r->tokens,      &r->hops,       &r->import_handles, &r->tickets,  &r->handoff_ids,
-          &r->claim_ids,   &r->grant_ids,  &r->pending_ids,    &r->taken_ids };
+      = { &r->session_ids, &r->identities, &r->names,          &r->proxies,   &r->handles,
+          &r->tokens,      &r->hops,       &r->import_handles, &r->tickets,   &r->handoff_ids,
+          &r->claim_ids,   &r->grant_ids,  &r->pending_ids,    &r->taken_ids, &r->quotas };
   for (size_t i = 0; i < sizeof tables / sizeof *tables; i++)
     dr_table_init (tables[i]);
   *out = r;
@@ -310,9 +310,9 @@ rights_destroy (struct rights *r)
   dr_assert (list_empty (&r->ports));
   dr_assert (list_empty (&r->notes) && list_empty (&r->claims));
   struct dr_table *tables[]
-      = { &r->session_ids, &r->identities, &r->names,          &r->proxies,  &r->handles,
-          &r->tokens,      &r->hops,       &r->import_handles, &r->tickets,  &r->handoff_ids,
-          &r->claim_ids,   &r->grant_ids,  &r->pending_ids,    &r->taken_ids };
+      = { &r->session_ids, &r->identities, &r->names,          &r->proxies,   &r->handles,
+          &r->tokens,      &r->hops,       &r->import_handles, &r->tickets,   &r->handoff_ids,
+          &r->claim_ids,   &r->grant_ids,  &r->pending_ids,    &r->taken_ids, &r->quotas };
   for (size_t i = 0; i < sizeof tables / sizeof *tables; i++)
     dr_table_done (tables[i], &r->alloc);
   dr_free_bytes (&r->alloc, r->slices, r->slices_capacity * sizeof *r->slices);

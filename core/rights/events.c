@@ -35,8 +35,6 @@ rights_session_up (struct rights *r, uint64_t now, const struct rights_key *key,
   s->id = ++r->last_session;
   s->number = number;
   s->key = *key;
-  s->key_hash = key_hash (r, key);
-  s->passed_count = imports_passed_by (r, s);
   s->message_bytes_max = r->config.message_bytes_max;
   if (address)
     s->address = *address;

@@ -243,12 +243,11 @@ claim_go (struct rights *r, struct claim *c)
 void
 claim_start (struct rights *r, struct claim *c, struct port *port, uint64_t handle)
 {
-  const struct session *granter = session_find (r, c->granter_session);
   claim_set_port (c, port);
   c->waiting = handle;
   /* The home node lets us hold only so many ports.  A relayed port counts for the granter
      instead.  */
-  if (granter->passed_count + granter->claims_count > r->config.budget.ports_passed_max)
+  if (claim_quota (r, c)->count > r->config.budget.ports_passed_max)
     claim_unreachable (r, c);
   else
     claim_go (r, c);
@@ -377,8 +376,11 @@ take_reference (struct rights *r, struct session *s, const struct frame *f, stru
   struct import *i = v.import;
   bool dead = i->tombstone;
   i->relayed = f->type == FRAME_RELAYED && !i->count;
-  if (f->type == FRAME_CLAIMED && !i->count && !i->passer)
-    import_charge (r, i, &c->granter);
+  if (f->type == FRAME_CLAIMED && !i->count && !i->quota)
+    {
+      i->quota = claim_quota (r, c);
+      c->in_quota = false;
+    }
   import_named (r, i);
   if (c->moved && !idle && !dead && port->route && port->route != i
       && port->route->session->id == c->granter_session)

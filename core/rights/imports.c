@@ -180,38 +180,12 @@ import_credited (struct import *i, uint32_t messages, uint64_t bytes)
   i->session->unacked_bytes += counted (i);
 }
 
-/* Adds CHANGE to the count of I's passer, if that peer has a session.  */
-static void
-count_passed (struct rights *r, const struct import *i, int change)
-{
-  LIST_EACH (s, &r->sessions, struct session, node)
-    if (s->key_hash == i->passer)
-      s->passed_count += change;
-}
-
-void
-import_charge (struct rights *r, struct import *i, const struct rights_key *passer)
-{
-  i->passer = key_hash (r, passer);
-  count_passed (r, i, 1);
-}
-
-uint32_t
-imports_passed_by (const struct rights *r, const struct session *s)
-{
-  uint32_t count = 0;
-  LIST_EACH (home, &r->sessions, struct session, node)
-    LIST_EACH (i, &home->imports, struct import, in_session)
-      count += i->passer == s->key_hash;
-  return count;
-}
-
 void
 import_free (struct rights *r, struct import *i)
 {
   dr_assert (i->pins == 0 || !i->session->by_id.linked);
-  if (i->passer)
-    count_passed (r, i, -1);
+  if (i->quota)
+    quota_give_back (r, i->quota);
   if (i->port)
     port_touch (r, i->port);
   import_detach (r, i);

@@ -4,6 +4,7 @@
 #define DR_RIGHTS_IMPORTS_H
 
 #include "core/rights/port.h"
+#include "core/rights/quotas.h"
 #include "core/rights/session.h"
 
 /* One of a peer's handles that we hold.  Without a port it is a tombstone or an orphan.  A
@@ -18,10 +19,10 @@ struct import
   struct session *session;
   struct import *twin; /* another import of the same handle, or NULL; see import_accept */
   uint64_t handle;
-  uint64_t count;   /* references: how often the port was named to us, less our releases */
-  uint64_t passer;  /* key_hash of the peer whose hand-off made the import; 0: none */
-  uint32_t pins;    /* hand-offs and returned rights that need it */
-  uint32_t unacked; /* messages sent, and not yet credited */
+  uint64_t count;      /* references: how often the port was named to us, less our releases */
+  struct quota *quota; /* in which it counts, if a hand-off made it; else NULL */
+  uint32_t pins;       /* hand-offs and returned rights that need it */
+  uint32_t unacked;    /* messages sent, and not yet credited */
   uint64_t unacked_bytes;
   bool once, tombstone;
   bool relayed;    /* the peer is a relay, not the home node */
@@ -63,11 +64,6 @@ enum dr_status import_accept (struct rights *r, struct session *s, uint64_t hand
 /* Removes the import from its port.  It stays in its session.  */
 void import_detach (struct rights *r, struct import *i);
 void import_free (struct rights *r, struct import *i);
-/* Charges the new import I to the peer PASSER, which has passed the port on.  The charge lasts as
-   long as I, also if the peer begins a new session.  */
-void import_charge (struct rights *r, struct import *i, const struct rights_key *passer);
-/* Returns how many imports are charged to the peer of S.  It looks at all imports.  */
-uint32_t imports_passed_by (const struct rights *r, const struct session *s);
 /* Counts a message of BYTES that was sent to the port, and the peer's credits for messages.  */
 void import_sent (struct import *i, uint64_t bytes);
 void import_credited (struct import *i, uint32_t messages, uint64_t bytes);

@@ -113,8 +113,8 @@ struct rights_budget
   /* Ports that we named to the peer, and as many rights on their way that it has not confirmed.
      Messages with more rights wait.  */
   uint32_t ports_held_max;
-  /* Ports that we hold from third nodes because the peer passed them on, with its open hand-offs to
-     us.  The peer must be the relay for further ones.  */
+  /* Ports that we hold from one third node because the peer passed them on, with our open claims of
+     such ports.  The peer must be the relay for further ones.  */
   uint32_t ports_passed_max;
   /* Messages and markers of the peer that wait here.  Up to ports_held_max further markers may wait,
      at most two for each port.  */

@@ -38,7 +38,6 @@ struct session
   struct work work;
   uint64_t id, number;
   struct rights_key key;
-  uint64_t key_hash;
   struct rights_address address;
   bool blocked;
   uint64_t message_bytes_max; /* that the peer takes */
@@ -47,7 +46,6 @@ struct session
   uint32_t exports_count, imports_count, claims_count;
   uint32_t grants_count, pendings_count; /* the peer's grants, and its claims that wait for one */
   struct list tallies;                   /* of these claims, by granter; see grants.c */
-  uint32_t passed_count;                 /* imports from other nodes whose `passer` is the peer */
   uint32_t overdue; /* our claims that the peer should have answered long ago */
   uint32_t passing; /* rights on their way to the peer, which it has not confirmed */
   uint32_t unacked; /* messages to all of the peer's ports that it has not credited */

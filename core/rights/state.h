@@ -59,7 +59,7 @@ struct rights
   struct list work, touched, doomed, blocked, waiting, leaving;
   struct dr_table session_ids, identities, names, proxies, handles, tokens, hops;
   struct dr_table import_handles, tickets, handoff_ids, claim_ids, grant_ids;
-  struct dr_table pending_ids, taken_ids;
+  struct dr_table pending_ids, taken_ids, quotas;
 
   struct dr_slice *slices; /* of the last SEND */
   size_t slices_capacity;

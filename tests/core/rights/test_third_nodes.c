@@ -336,6 +336,27 @@ messages_of_ended_sessions (void **state)
   fill_and_return ((struct rights_budget){ .waiting_messages_max = 100 }, true);
 }
 
+/* The honest peer passes on many ports of the hostile one, which is slow to answer our claims.  We
+   still claim the third node's ports that the honest peer passes on.  */
+static void
+open_claims_at_another_node (void **state)
+{
+  begin ((struct rights_budget){ 0 });
+  uint32_t most = node.config.budget.ports_passed_max, id = 1;
+  proxy_of (HONEST, 5);
+  for (; id <= most; id++)
+    {
+      struct frame f = { .type = FRAME_MOVED, .handle = 5, .id = id, .at = location_of (HOSTILE) };
+      assert_int_equal (give_frame (HONEST, f), DR_OK);
+    }
+  assert_int_equal (node.sent[HOSTILE][FRAME_CLAIM], most);
+  struct desc right = passed_on (THIRD, id);
+  assert_int_equal (give_message (HONEST, &right, 0, 0), DR_OK);
+  assert_int_equal (node.sent[THIRD][FRAME_CLAIM], 1);
+  assert_int_equal (node.sent[HONEST][FRAME_RELAY], 0);
+  end ();
+}
+
 int
 main (void)
 {
@@ -348,6 +369,7 @@ main (void)
     cmocka_unit_test (markers_through_a_relay),
     cmocka_unit_test (a_marker_for_each_port),
     cmocka_unit_test (messages_of_ended_sessions),
+    cmocka_unit_test (open_claims_at_another_node),
   };
   return cmocka_run_group_tests_name ("rights: third nodes", tests, NULL, NULL);
 }
