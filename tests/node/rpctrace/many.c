@@ -21,7 +21,7 @@ send_until_dead (void)
 
   do
     {
-      usleep (PAUSE_US); /* at first the ports do not exist yet */
+      usleep (PAUSE_US);
       alive = 0;
       for (unsigned i = 0; i < SENT_TO; i++)
         {
@@ -49,7 +49,10 @@ main (int argc, char **argv)
     return 2;
   if ((child = fork ()) == 0)
     {
-      usleep (PAUSE_US * 10);
+      mach_port_type_t type;
+
+      while (mach_port_type (mach_task_self (), AT_CHILD + SENT_TO - 1, &type) != KERN_SUCCESS)
+        usleep (PAUSE_US); /* until the parent has inserted the last right */
       send_until_dead ();
     }
   proc_pid2task (getproc (), child, &task);
