@@ -5,9 +5,10 @@
 enum { OVERHEAD_BYTES = 16 }; /* the allocator's own, for each allocation, roughly */
 
 _Static_assert ((sizeof (struct page) + sizeof (struct waiter) + 2 * OVERHEAD_BYTES)
-                        * PAGES_SURE_RECORDS
+                            * PAGES_SURE_RECORDS
+                        + (sizeof (struct ask) + OVERHEAD_BYTES) * PAGES_SURE_LOCKS
                     < PAGES_CLIENT_BYTES,
-                "a client has paid for the pages that it may always wait for");
+                "a client has paid for the pages that it may always wait for, and for its LOCKs");
 
 static bool
 has_used (const struct pages_budget *budget, uint64_t part)
@@ -103,7 +104,13 @@ memory_is_short (const struct pages *p)
 bool
 client_is_greedy (const struct pages *p, const struct client *c)
 {
-  return c->waiters + c->requests + c->split_asks > PAGES_SURE_RECORDS && memory_is_short (p);
+  return c->waiters + c->requests > PAGES_SURE_RECORDS && memory_is_short (p);
+}
+
+bool
+client_owes_enough (const struct pages *p, const struct client *c)
+{
+  return c->split_asks >= PAGES_SURE_LOCKS && memory_is_short (p);
 }
 
 void

@@ -9,6 +9,8 @@
    memory is *short* when half of the budget is used, and then engines stop growing:
      - Nothing is read or unlocked ahead, and few pages are at the store.
      - A client that needs more than PAGES_SURE_RECORDS records at once is dropped as silent.
+     - If refused pages split a call into many LOCKs, a client gets PAGES_SURE_LOCKS at a time.  Its
+       time for all answers counts from the beginning of the call.
      - If an object's pages get into sure_states more states, all kernels must return its pages.
        Requests wait meanwhile.
      - An object that has PAGES_FEW_CLIENTS gets no more.
@@ -19,7 +21,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define PAGES_SURE_RECORDS 96u         /* GNU Mach requests some 50 pages of an object at once */
+#define PAGES_SURE_RECORDS 96u /* GNU Mach requests some 50 pages of an object at once */
+#define PAGES_SURE_LOCKS 24u
 #define PAGES_CLIENT_BYTES (32u << 10) /* so many records, and the driver's own of a client */
 #define PAGES_OWN_BYTES (16u << 10)
 #define PAGES_FEW_CLIENTS 64u

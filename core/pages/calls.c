@@ -107,6 +107,7 @@ new_call (struct pages *p, enum call_kind kind, uint64_t first, uint64_t count, 
   call->first = first;
   call->count = count;
   call->cookie = cookie;
+  call->began = p->now;
   *(p->last_call ? &p->last_call->next : &p->first_call) = call;
   p->last_call = call;
   if (result)
@@ -241,11 +242,18 @@ ask_client (struct pages *p, struct call *call, unsigned place, struct pages_act
 {
   uint64_t first = 0, count = 0, bytes = p->config.page_bytes;
   bool more = false;
+  if (is_range (call) && client_owes_enough (p, &p->clients[place]))
+    {
+      call->paced |= bit_of (place);
+      return false;
+    }
   if (is_range (call) && !narrow (p, call, place, &first, &count, &more))
     {
       call->todo &= ~bit_of (place); /* the client has given up its pages meanwhile */
       return false;
     }
+  if (call->paced & bit_of (place))
+    asks_backdate (&p->clients[place], call->began);
   struct ask *ask
       = ask_new (p, place, is_range (call) ? ASK_CALL : ASK_ATTRIBUTES, first, count, true);
   if (!ask)
@@ -253,6 +261,8 @@ ask_client (struct pages *p, struct call *call, unsigned place, struct pages_act
       p->hungry = true;
       return false;
     }
+  if (call->paced & bit_of (place))
+    ask->sent = call->began; /* or a liar could delay the call anew with each few LOCKs */
   ask->call = call;
   ask->split = more && count < PAGES_LOCK_MAX && p->clients[place].refused;
   p->clients[place].split_asks += ask->split;

@@ -77,6 +77,16 @@ ask_new (struct pages *p, unsigned place, enum ask_kind kind, uint64_t first, ui
   return ask;
 }
 
+void
+asks_backdate (struct client *c, uint64_t sent)
+{
+  if (!c->last_ask || (c->last_ask->reply && c->last_ask->sent <= sent))
+    return;
+  for (struct ask *a = c->first_ask; a; a = a->next)
+    if (a->reply && a->sent > sent)
+      a->sent = sent;
+}
+
 static void
 unlink_ask (struct client *c, struct ask *ask)
 {

@@ -229,7 +229,9 @@ struct call
   uint64_t cookie;
   uint64_t todo;               /* clients that are yet to be asked */
   uint64_t from[PAGES_PLACES]; /* the first page that each of them is yet to be asked about */
-  uint32_t owed;               /* asks without an answer */
+  uint64_t paced;              /* clients whose LOCKs had to wait for their earlier answers */
+  uint64_t began;
+  uint32_t owed; /* asks without an answer */
   bool marked;
   uint64_t mark; /* all data with stamps up to this must be in the store */
   int32_t error;
@@ -303,6 +305,8 @@ void put_map_bytes (struct pages *p, void *at, size_t bytes);
 bool memory_is_short (const struct pages *p);
 /* Returns whether C must be dropped for the records that it needs.  */
 bool client_is_greedy (const struct pages *p, const struct client *c);
+/* Returns whether calls must wait for an answer of C before they send it another LOCK.  */
+bool client_owes_enough (const struct pages *p, const struct client *c);
 /* Asks all kernels to return their pages, if memory is short and there are too many sets.  No
    waiter is served until that call ends, with thinning_end.  */
 void thinning_begin (struct pages *p);
@@ -404,6 +408,9 @@ int client_place (const struct pages *p, uint32_t number);
 enum dr_status client_check (struct pages *p, uint32_t number, int *place);
 struct ask *ask_new (struct pages *p, unsigned place, enum ask_kind kind, uint64_t first,
                      uint64_t count, bool reply);
+/* Makes the replies that C owes count from the time SENT at the latest.  An ask of that time may
+   then follow them; pages_deadline needs the list in order.  */
+void asks_backdate (struct client *c, uint64_t sent);
 /* Removes and frees ASK, and counts it for its call.  */
 void ask_end (struct pages *p, unsigned place, struct ask *ask);
 /* Records that the client answered for page NUMBER by returning it.  */

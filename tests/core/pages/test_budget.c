@@ -158,21 +158,94 @@ client_that_waits_for_much_is_dropped (void **state)
   stop (&h);
 }
 
-/* Each LOCK must end before a refused page, and each one needs a record.  */
+/* Begins a flush for a new client.  Each LOCK must end before a refused page, and each one needs a
+   record.  */
+static uint32_t
+flush_between_refusals (struct harness *h)
+{
+  uint32_t liar = join (h, true);
+  for (uint64_t n = 0; n < PATTERNS; n++)
+    {
+      request (h, liar, n, n % 2 ? PAGES_WRITE : PAGES_READ);
+      serve (h, 0);
+    }
+  assert_int_equal (pages_call (h->pages, h->now, PAGES_CALL_FLUSH, 0, 0, 0), DR_OK);
+  return liar;
+}
+
 static void
 client_that_splits_locks_is_dropped (void **state)
 {
   struct harness h;
   start (&h, with_budget);
-  uint32_t liar = join (&h, true);
-  for (uint64_t n = 0; n < PATTERNS; n++)
+  uint32_t liar = flush_between_refusals (&h);
+  uint64_t dropped = serve (&h, liar).dropped;
+  assert_within_budget (&h);
+  at (&h, h.now + LIMIT);
+  assert_int_equal (dropped + serve (&h, liar).dropped, 1);
+  assert_within_budget (&h);
+  stop (&h);
+}
+
+/* Takes all LOCKs that the engine has for CLIENT, and answers them DELAY later.  Returns their
+   number.  */
+static unsigned
+answer_locks (struct harness *h, uint32_t client, uint64_t delay)
+{
+  static struct pages_action locks[PATTERNS];
+  unsigned count = 0;
+  while (pages_next (h->pages, &locks[count]))
+    assert_int_equal (locks[count++].kind, PAGES_LOCK);
+  at (h, h->now + delay);
+  for (unsigned i = 0; i < count; i++)
+    completed (h, client, locks[i].offset / PAGE, locks[i].length / PAGE);
+  return count;
+}
+
+static void
+split_locks_win_no_time (void **state)
+{
+  struct harness h;
+  start (&h, with_budget);
+  uint32_t liar = flush_between_refusals (&h);
+  uint64_t deadline = h.now + LIMIT;
+  answer_locks (&h, liar, LIMIT - 1);
+  assert_int_equal (pages_change_attributes (h.pages, h.now, true, 2, 0), DR_OK);
+  assert_int_equal (serve (&h, liar).dropped, 0);
+  assert_int_equal (pages_deadline (h.pages), deadline);
+  at (&h, deadline);
+  assert_int_equal (serve (&h, liar).dropped, 1);
+  stop (&h);
+}
+
+/* A reader's touch beyond the end makes each run of pages need its own LOCK, once the kernel has
+   lost its place.  */
+static void
+true_kernel_with_many_runs_is_kept (void **state)
+{
+  enum { RUNS = 3 * PAGES_SURE_RECORDS };
+  struct harness h;
+  unsigned locks = 0;
+  start (&h, with_budget);
+  uint32_t kernel = join (&h, false);
+  request (&h, kernel, EXTENT, PAGES_READ);
+  assert_int_equal (serve (&h, 0).refused, 1);
+  at (&h, h.now + 1);
+  for (unsigned i = 0; i < PAGES_PLACES; i++)
     {
-      request (&h, liar, n, n % 2 ? PAGES_WRITE : PAGES_READ);
+      request (&h, join (&h, true), EXTENT, PAGES_READ);
       serve (&h, 0);
     }
-  assert_int_equal (pages_call (h.pages, h.now, PAGES_CALL_FLUSH, 0, 0, 0), DR_OK);
-  assert_int_equal (serve (&h, liar).dropped, 1);
-  assert_within_budget (&h);
+  for (uint64_t run = 0; run < RUNS; run++)
+    {
+      request (&h, kernel, 2 * run, PAGES_WRITE);
+      assert_int_equal (serve (&h, 0).supplied, 1);
+    }
+  budget.max_bytes = 0;
+  assert_int_equal (pages_call (h.pages, h.now, PAGES_CALL_SYNC, 0, 0, 0), DR_OK);
+  for (unsigned count; (count = answer_locks (&h, kernel, 1)) > 0;)
+    locks += count;
+  assert_int_equal (locks, RUNS);
   stop (&h);
 }
 
@@ -231,7 +304,8 @@ main (void)
     TEST (groups_of_readers_are_limited),       TEST (groups_by_returns_are_limited),
     TEST (true_kernel_outlasts_a_thinning),     TEST (client_that_waits_for_much_is_dropped),
     TEST (client_that_splits_locks_is_dropped), TEST (true_kernel_needs_no_budget),
-    TEST (crowd_at_one_object_leaves_half),
+    TEST (crowd_at_one_object_leaves_half),     TEST (split_locks_win_no_time),
+    TEST (true_kernel_with_many_runs_is_kept),
   };
   return cmocka_run_group_tests (tests, NULL, NULL);
 }
