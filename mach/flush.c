@@ -64,18 +64,39 @@ start_flush (struct flush *flush)
   return true;
 }
 
-void
+static unsigned
+count_pending (mach_port_t object)
+{
+  unsigned count = 0;
+
+  for (const struct flush *flush = flushes; flush != NULL; flush = flush->next)
+    count += flush->object == object;
+  return count;
+}
+
+/* False: OBJECT still has all the calls that it may have.  */
+static bool
+wait_for_turn (mach_port_t object, const struct timespec *deadline)
+{
+  while (count_pending (object) >= FLUSHES_PENDING_MAX)
+    if (pthread_cond_timedwait (&flush_ended, &flushes_lock, deadline) == ETIMEDOUT)
+      return false;
+  return true;
+}
+
+bool
 flush_range (mach_port_t object, uint64_t from, uint64_t to, bool returns)
 {
   struct timespec deadline = time_in_ms (FLUSH_WAIT_MS);
   struct flush *flush = malloc (sizeof *flush);
-  bool ended = false;
+  bool begun, ended = false;
 
   if (flush == NULL)
-    return;
+    return false;
   *flush = (struct flush){ { .run = run_flush }, object, from, to, returns, &ended, NULL };
   pthread_mutex_lock (&flushes_lock);
-  if (start_flush (flush))
+  begun = wait_for_turn (object, &deadline) && start_flush (flush);
+  if (begun)
     {
       while (!ended && pthread_cond_timedwait (&flush_ended, &flushes_lock, &deadline) != ETIMEDOUT)
         continue;
@@ -85,6 +106,7 @@ flush_range (mach_port_t object, uint64_t from, uint64_t to, bool returns)
   else
     free (flush);
   pthread_mutex_unlock (&flushes_lock);
+  return begun;
 }
 
 bool

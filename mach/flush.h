@@ -15,9 +15,10 @@
 #include <stdint.h>
 
 /* Flushes the range, and waits for FLUSH_WAIT_MS at most.  RETURNS: the pager gets the pages that
-   are changed or precious; otherwise they are lost.  Nothing happens if there is no thread or no
-   memory.  The range must have no refused page until the call has ended, or the kernel panics.  */
-void flush_range (mach_port_t object, uint64_t from, uint64_t to, bool returns);
+   are changed or precious; otherwise they are lost.  The range must have no refused page until the
+   call has ended, or the kernel panics.  False: nothing has happened, because there is no thread or
+   no memory, or because the object has FLUSHES_PENDING_MAX pending calls.  */
+bool flush_range (mach_port_t object, uint64_t from, uint64_t to, bool returns);
 
 /* Returns whether a call that has not ended covers a part of the range.  */
 bool flush_is_pending (mach_port_t object, uint64_t from, uint64_t to);

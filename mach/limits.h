@@ -58,6 +58,7 @@
 
 /* Pages that netmsg takes out of memory.  */
 #define FLUSHERS_MAX 64                   /* threads for that; each may wait for a wired page */
+#define FLUSHES_PENDING_MAX 4             /* of these threads for one object */
 #define FLUSH_WAIT_MS 100                 /* for one of these threads */
 #define RETURN_RUN_BYTES_MAX (128u << 10) /* of dirty pages in one call */
 #define SHRINK_PIECE_BYTES (16u << 20)    /* in one call, if the kernel cannot list the pages */

@@ -35,8 +35,9 @@ object_pages_list (mach_port_t object, const struct page_history *history, bool 
         break;
       if (piece.to - piece.from > SHRINK_PIECE_BYTES)
         piece.to = piece.from + SHRINK_PIECE_BYTES;
-      if (!flush_is_pending (object, piece.from, piece.to))
-        flush_range (object, piece.from, piece.to, returns);
+      if (!flush_is_pending (object, piece.from, piece.to)
+          && !flush_range (object, piece.from, piece.to, returns))
+        break;
       list = try_to_list (object);
     }
   return list;
@@ -88,15 +89,18 @@ next_run (const struct object_pages *list, unsigned count, unsigned *next, uint6
   return run;
 }
 
-void
+unsigned
 object_pages_return (mach_port_t object, const struct object_pages *list, unsigned count)
 {
   for (unsigned next = 0; next < count;)
     {
+      unsigned returned = next;
       struct range run = next_run (list, count, &next, RETURN_RUN_BYTES_MAX);
 
-      flush_range (object, run.from, run.to, true);
+      if (!flush_range (object, run.from, run.to, true))
+        return returned;
     }
+  return count;
 }
 
 void

@@ -43,9 +43,10 @@ unsigned object_pages_choose (struct object_pages *list, bool (*wanted) (const v
    them since the listing, or the kernel panics.
 
    object_pages_return gives the pager those that are changed or precious.  It leaves a pending call
-   behind for a page that has become wired (flush.h).  object_pages_discard waits while a page is
-   wired, and all changes are lost.  */
-void object_pages_return (mach_port_t object, const struct object_pages *list, unsigned count);
+   behind for a page that has become wired (flush.h).  It stops when no call can begin, and returns
+   how many pages it has passed.  object_pages_discard waits while a page is wired, and all changes
+   are lost.  */
+unsigned object_pages_return (mach_port_t object, const struct object_pages *list, unsigned count);
 void object_pages_discard (mach_port_t object, const struct object_pages *list, unsigned count);
 
 #endif

@@ -14,11 +14,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/wait.h>
+#include <time.h>
 #include <unistd.h>
 
 #define PAGE_BYTES 4096
 #define SUPPLY_BYTES (256 << 10)
 #define PRETENDED_PAGES_MAX 16
+#define DELAY_MS_MAX 2000 /* of all checks of one hostile object */
 
 enum { PROXY = 1, INIT = 2200 };
 
@@ -180,6 +182,48 @@ check_and_lose_unlisted_object (uint64_t bytes)
   return true;
 }
 
+static uint64_t
+now_ms (void)
+{
+  struct timespec now;
+
+  clock_gettime (CLOCK_MONOTONIC, &now);
+  return now.tv_sec * 1000ull + now.tv_nsec / 1000000;
+}
+
+/* Each wired page is a piece of its own, and there is one for each thread that flushes.  */
+static bool
+wired_pieces_leave_threads (void)
+{
+  enum { STEP_BYTES = 2 * PAGE_BYTES, BYTES = FLUSHERS_MAX * STEP_BYTES };
+  mach_port_t name;
+
+  if (!begin (BYTES, &name))
+    return false;
+  for (uint64_t at = 0; at < BYTES; at += STEP_BYTES)
+    {
+      supply (at, at + PAGE_BYTES);
+      CHECK (vm_wire (mach_host_self (), mach_task_self (), mapped + at, PAGE_BYTES, VM_PROT_READ)
+             == KERN_SUCCESS);
+    }
+  uint64_t began_ms = now_ms ();
+  CHECK (!controls_lacks_pages (&controls, control, 0, PAGE_BYTES));
+  CHECK (now_ms () - began_ms < DELAY_MS_MAX);
+  if (!return_wired_page ())
+    return false;
+  CHECK (vm_deallocate (mach_task_self (), mapped, BYTES) == KERN_SUCCESS);
+  controls_proxy_ends (&controls, PROXY);
+  return true;
+}
+
+static bool
+withstand_hostile_objects (void)
+{
+  listed_pages_max = PRETENDED_PAGES_MAX;
+  controls_proxy_ends (&controls, PROXY);
+  return wired_pieces_leave_threads ();
+}
+
 int
 main (int argc, char **argv)
 {
@@ -187,6 +231,8 @@ main (int argc, char **argv)
 
   if (argc == 1)
     listed_pages_max = PRETENDED_PAGES_MAX;
-  puts (return_wired_page () && check_and_lose_unlisted_object (bytes) ? "passed" : why);
+  bool passed = return_wired_page () && check_and_lose_unlisted_object (bytes)
+                && withstand_hostile_objects ();
+  puts (passed ? "passed" : why);
   return 0;
 }
