@@ -63,6 +63,9 @@
 #define RETURN_RUN_BYTES_MAX (128u << 10) /* of dirty pages in one call */
 #define SHRINK_PIECE_BYTES (16u << 20)    /* in one call, if the kernel cannot list the pages */
 #define SHRINK_BYTES_MAX (64ull << 30)    /* in all of these calls for one list */
+#define SHRINK_PAGES_MIN 64               /* a call that takes out fewer has wasted its time */
+#define SHRINK_WASTE_US 500000            /* one object may waste so much at once, */
+#define SHRINK_WASTE_PART 10              /* and this part of all time in the long run */
 
 /* The history of an object's pages.  */
 #define RANGES_MAX 64                  /* of answered pages, and of refused ones */

@@ -2,6 +2,7 @@
 #include "mach/object_pages.h"
 
 #include "mach/flush.h"
+#include "mach/timed_wait.h"
 
 #include <mach/gnumach.h>
 #include <stdlib.h>
@@ -21,24 +22,77 @@ try_to_list (mach_port_t object)
   return list;
 }
 
+static int64_t
+count_pages (mach_port_t object)
+{
+  mach_port_t shadow, copy;
+  vm_object_info_t info;
+
+  if (mach_vm_object_info (object, &info, &shadow, &copy) != KERN_SUCCESS)
+    return 0;
+  if (MACH_PORT_VALID (shadow))
+    mach_port_deallocate (mach_task_self (), shadow);
+  if (MACH_PORT_VALID (copy))
+    mach_port_deallocate (mach_task_self (), copy);
+  return info.voi_resident_page_count;
+}
+
+/* Returns the piece after the one that was flushed last, or else the first one.  */
+static struct range
+next_piece (const struct page_history *history)
+{
+  struct range piece = ranges_next (&history->answered, &history->refused, history->flushed_to);
+
+  if (piece.from == piece.to)
+    piece = ranges_next (&history->answered, &history->refused, 0);
+  if (piece.to - piece.from > SHRINK_PIECE_BYTES)
+    piece.to = piece.from + SHRINK_PIECE_BYTES;
+  return piece;
+}
+
+static bool
+may_waste_time (const struct page_history *history)
+{
+  return history->waste_paid_us < monotonic_us () + SHRINK_WASTE_US * SHRINK_WASTE_PART;
+}
+
+static void
+note_waste (struct page_history *history, uint64_t since_us)
+{
+  if (history->waste_paid_us < since_us)
+    history->waste_paid_us = since_us;
+  history->waste_paid_us += (monotonic_us () - since_us) * SHRINK_WASTE_PART;
+}
+
+/* Only the time for nearly empty pieces is limited.  A pager has to send the pages of the others.  */
 struct object_pages
-object_pages_list (mach_port_t object, const struct page_history *history, bool returns)
+object_pages_list (mach_port_t object, struct page_history *history, bool returns)
 {
   struct object_pages list = try_to_list (object);
-  struct range piece = { 0, 0 };
+  uint64_t bytes = 0;
 
-  for (uint64_t bytes = 0; list.too_many && bytes < SHRINK_BYTES_MAX;
-       bytes += piece.to - piece.from)
+  while (list.too_many && bytes < SHRINK_BYTES_MAX && bytes < ranges_size (&history->answered)
+         && (!returns || may_waste_time (history)))
     {
-      piece = ranges_next (&history->answered, &history->refused, piece.to);
+      struct range piece = next_piece (history);
+      uint64_t began_us = monotonic_us ();
+      int64_t pages = count_pages (object);
+
       if (piece.from == piece.to)
         break;
-      if (piece.to - piece.from > SHRINK_PIECE_BYTES)
-        piece.to = piece.from + SHRINK_PIECE_BYTES;
-      if (!flush_is_pending (object, piece.from, piece.to)
-          && !flush_range (object, piece.from, piece.to, returns))
-        break;
+      bool begun = flush_is_pending (object, piece.from, piece.to)
+                   || flush_range (object, piece.from, piece.to, returns);
+      if (begun)
+        {
+          history->flushed_to = piece.to;
+          bytes += piece.to - piece.from;
+        }
       list = try_to_list (object);
+      if (pages - count_pages (object) >= SHRINK_PAGES_MIN)
+        continue; /* also if the piece has to wait for earlier ones, which are slow */
+      note_waste (history, began_us);
+      if (!begun)
+        break;
     }
   return list;
 }

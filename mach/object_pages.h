@@ -10,11 +10,14 @@
 #include <mach_debug/mach_debug.h>
 #include <stdbool.h>
 
-/* What the pager's answers tell about the object's pages, in bytes.  All zero at first.  */
+/* What the pager's answers and earlier listings tell about the object's pages.  Offsets are in
+   bytes.  All zero at first.  */
 struct page_history
 {
   struct ranges answered; /* has every page with data */
   struct ranges refused;  /* has every page that is refused */
+  uint64_t flushed_to;    /* the end of the piece that was taken out last */
+  uint64_t waste_paid_us; /* when the object may waste all of SHRINK_WASTE_US again */
 };
 
 struct object_pages
@@ -30,8 +33,9 @@ struct object_pages
    The kernel cannot list more than some 1 GiB of pages.  So the function first takes pages out of
    memory, as far as necessary, and avoids those that HISTORY calls refused.  RETURNS: the pager
    gets the pages that are changed or precious; otherwise they are lost.  Too many can stay if they
-   are wired, or lie beyond the first SHRINK_BYTES_MAX that HISTORY calls answered.  */
-struct object_pages object_pages_list (mach_port_t object, const struct page_history *history,
+   are wired, or lie beyond the next SHRINK_BYTES_MAX that HISTORY calls answered.  With RETURNS the
+   caller holds up other peers, so the function also gives up after SHRINK_WASTE_US in vain.  */
+struct object_pages object_pages_list (mach_port_t object, struct page_history *history,
                                        bool returns);
 void object_pages_free (struct object_pages *list);
 

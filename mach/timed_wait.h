@@ -20,6 +20,15 @@ timed_condition_init (pthread_cond_t *condition)
   pthread_condattr_destroy (&attributes);
 }
 
+static inline uint64_t
+monotonic_us (void)
+{
+  struct timespec now;
+
+  clock_gettime (CLOCK_MONOTONIC, &now);
+  return (uint64_t)now.tv_sec * 1000000 + now.tv_nsec / 1000;
+}
+
 /* Returns the monotonic time in MS milliseconds from now.  */
 static inline struct timespec
 time_in_ms (unsigned ms)

@@ -50,7 +50,7 @@ is_any_page (const vm_page_info_t *page)
 static bool
 return_wired_page (void)
 {
-  static const struct page_history history;
+  struct page_history history = { 0 };
   vm_address_t address;
   vm_size_t bytes = 3 * PAGE_BYTES;
   struct paged *paged = paged_new (PAGED_SILENT, bytes, &address);
@@ -140,7 +140,7 @@ leave_refusal (void)
 static bool
 fill (uint64_t bytes, mach_port_t name)
 {
-  static const struct page_history nothing;
+  struct page_history nothing = { 0 };
 
   supply (0, PAGE_BYTES);
   supply (2 * PAGE_BYTES, bytes);
@@ -216,12 +216,32 @@ wired_pieces_leave_threads (void)
   return true;
 }
 
+/* The history has a long range without pages, and too many pages lie behind it.  */
+static bool
+empty_range_costs_little (void)
+{
+  const uint64_t far = 1ull << 44;
+  mach_port_t name;
+
+  if (!begin (PAGE_BYTES, &name))
+    return false;
+  controls_answered (&controls, control, 0, far);
+  supply (far, far + SUPPLY_BYTES);
+  uint64_t began_ms = now_ms ();
+  for (int i = 0; i < 1000; i++)
+    {
+      CHECK (!controls_lacks_pages (&controls, control, 0, PAGE_BYTES));
+      CHECK (now_ms () - began_ms < DELAY_MS_MAX);
+    }
+  return true;
+}
+
 static bool
 withstand_hostile_objects (void)
 {
   listed_pages_max = PRETENDED_PAGES_MAX;
   controls_proxy_ends (&controls, PROXY);
-  return wired_pieces_leave_threads ();
+  return wired_pieces_leave_threads () && empty_range_costs_little ();
 }
 
 int
