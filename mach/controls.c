@@ -4,6 +4,7 @@
 #include "mach/flush.h"
 #include "mach/kernel_object.h"
 #include "mach/limits.h"
+#include "mach/timed_wait.h"
 
 #include <stdlib.h>
 
@@ -19,7 +20,8 @@ struct control
   /* The kernel has no page in this range.  A pager that reads ahead fills it from below.  */
   uint64_t gap_from, gap_to;
   struct page_history history;
-  uint64_t dirty_bytes; /* upper bound of the bytes in dirty pages that are not wired */
+  uint64_t dirty_bytes;    /* upper bound of the bytes in dirty pages that are not wired */
+  uint64_t stuck_until_us; /* these could not be returned, and netmsg does not try before */
 };
 
 static void
@@ -267,23 +269,28 @@ can_be_returned (const vm_page_info_t *page)
              || !(page->vpi_page_lock & VM_PROT_WRITE));
 }
 
+/* Returns the record with most dirty pages that is not stuck, or NULL.  Stores in *STUCK_BYTES the
+   dirty bytes of those that are.  */
 static struct control *
-dirtiest (const struct map *records)
+dirtiest (const struct map *records, uint64_t now_us, uint64_t *stuck_bytes)
 {
   struct control *most = NULL;
 
+  *stuck_bytes = 0;
   for (size_t i = 0; i < records->slots; i++)
     {
       struct control *control = records->keys[i] != 0 ? records->values[i] : NULL;
 
-      if (control != NULL && (most == NULL || control->dirty_bytes > most->dirty_bytes))
+      if (control != NULL && now_us < control->stuck_until_us)
+        *stuck_bytes += control->dirty_bytes;
+      else if (control != NULL && (most == NULL || control->dirty_bytes > most->dirty_bytes))
         most = control;
     }
   return most;
 }
 
 /* Counts the dirty pages of one object anew.  Has the kernel return some of them, until all objects
-   together have at most GOAL_BYTES, or this one has none.  */
+   together have at most GOAL_BYTES, or this one has none, or is stuck.  */
 static void
 return_dirty_pages (struct controls *controls, struct control *control, uint64_t goal_bytes)
 {
@@ -294,23 +301,43 @@ return_dirty_pages (struct controls *controls, struct control *control, uint64_t
 
   if (kept > count)
     kept = count;
-  object_pages_return (control->name, &list, count - kept);
-  object_pages_free (&list);
-  control->dirty_bytes = kept * vm_page_size;
+  unsigned left = count - object_pages_return (control->name, &list, count - kept);
+  if (list.too_many || left > kept)
+    control->stuck_until_us = monotonic_us () + DIRTY_STUCK_US;
+  if (!list.too_many)
+    control->dirty_bytes = (uint64_t)left * vm_page_size;
   controls->dirty_bytes = others_bytes + control->dirty_bytes;
+  object_pages_free (&list);
+}
+
+/* Has dirty pages returned, so that BYTES more fit.  False: CONTROL is stuck, and they do not.  */
+static bool
+make_room (struct controls *controls, const struct control *control, uint64_t bytes)
+{
+  uint64_t most = controls->dirty_bytes_max, room = bytes + DIRTY_RETURN_BYTES;
+  uint64_t goal = most > room ? most - room : 0, now_us = monotonic_us (), stuck_bytes;
+
+  while (controls->dirty_bytes > goal)
+    {
+      struct control *next = dirtiest (&controls->records, now_us, &stuck_bytes);
+
+      if (next == NULL
+          || (stuck_bytes > 0 && controls->dirty_bytes - stuck_bytes <= DIRTY_SPARE_BYTES))
+        break;
+      return_dirty_pages (controls, next, goal);
+    }
+  return now_us >= control->stuck_until_us || controls->dirty_bytes + bytes <= most;
 }
 
 bool
 controls_admit_dirty (struct controls *controls, mach_port_t port, uint64_t bytes)
 {
   struct control *control = map_get (&controls->records, port);
-  uint64_t most = controls->dirty_bytes_max, room = bytes + DIRTY_RETURN_BYTES;
 
-  if (control == NULL)
+  if (control == NULL
+      || (controls->dirty_bytes + bytes > controls->dirty_bytes_max
+          && !make_room (controls, control, bytes)))
     return false;
-  if (controls->dirty_bytes + bytes > most)
-    for (uint64_t goal = most > room ? most - room : 0; controls->dirty_bytes > goal;)
-      return_dirty_pages (controls, dirtiest (&controls->records), goal);
   control->dirty_bytes += bytes;
   controls->dirty_bytes += bytes;
   return true;

@@ -72,7 +72,8 @@ bool controls_may_lock (struct controls *controls, mach_port_t port, uint64_t fr
 
 /* Tells that BYTES more of PORT's object are about to become dirty.  If all objects together would
    have too many, the kernel first returns pages of the object that has most.  False: PORT has no
-   record, so its pages cannot be counted.  */
+   record, so its pages cannot be counted.  Or there are too many, and the kernel cannot return
+   those of this object.  */
 bool controls_admit_dirty (struct controls *controls, mach_port_t port, uint64_t bytes);
 
 #endif

@@ -55,6 +55,8 @@
 /* The kernel returns this many bytes at once when other machines' objects have too many dirty
    pages.  */
 #define DIRTY_RETURN_BYTES (8u << 20)
+#define DIRTY_STUCK_US 1000000       /* between tries, if an object's pages cannot be returned */
+#define DIRTY_SPARE_BYTES (1u << 20) /* the other objects may then keep so many in any case */
 
 /* Pages that netmsg takes out of memory.  */
 #define FLUSHERS_MAX 64                   /* threads for that; each may wait for a wired page */

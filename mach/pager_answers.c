@@ -89,8 +89,8 @@ lock_passes (struct controls *controls, const mach_msg_header_t *message)
       || !controls_may_lock (controls, port, offset, offset + bytes))
     return false;
   if (!(boolean_t)arguments[FLUSH].value && allows_writing (&arguments[LOCK]))
-    controls_admit_dirty (controls, port,
-                          bytes < PAGER_ANSWER_BYTES_MAX ? bytes : PAGER_ANSWER_BYTES_MAX);
+    return controls_admit_dirty (controls, port,
+                                 bytes < PAGER_ANSWER_BYTES_MAX ? bytes : PAGER_ANSWER_BYTES_MAX);
   return true;
 }
 

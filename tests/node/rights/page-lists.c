@@ -191,6 +191,25 @@ now_ms (void)
   return now.tv_sec * 1000ull + now.tv_nsec / 1000000;
 }
 
+/* Fills the limit with the current object, whose pages the kernel cannot return.  */
+static bool
+kept_pages_stay_counted (void)
+{
+  mach_port_t stuck = control, name;
+
+  controls.dirty_bytes_max = SUPPLY_BYTES;
+  CHECK (controls_admit_dirty (&controls, stuck, SUPPLY_BYTES));
+  CHECK (!controls_admit_dirty (&controls, stuck, PAGE_BYTES));
+  CHECK (controls.dirty_bytes == SUPPLY_BYTES);
+  if (!begin (PAGE_BYTES, &name))
+    return false;
+  /* One instruction can need two pages.  */
+  CHECK (controls_admit_dirty (&controls, control, PAGE_BYTES));
+  CHECK (controls_admit_dirty (&controls, control, PAGE_BYTES));
+  CHECK (controls.dirty_bytes == SUPPLY_BYTES + 2 * PAGE_BYTES);
+  return true;
+}
+
 /* Each wired page is a piece of its own, and there is one for each thread that flushes.  */
 static bool
 wired_pieces_leave_threads (void)
@@ -209,9 +228,15 @@ wired_pieces_leave_threads (void)
   uint64_t began_ms = now_ms ();
   CHECK (!controls_lacks_pages (&controls, control, 0, PAGE_BYTES));
   CHECK (now_ms () - began_ms < DELAY_MS_MAX);
+  vm_address_t wired = mapped;
+  listed_pages_max = -1u;
+  supply (BYTES, BYTES + SUPPLY_BYTES);
+  if (!kept_pages_stay_counted ())
+    return false;
+  listed_pages_max = PRETENDED_PAGES_MAX;
   if (!return_wired_page ())
     return false;
-  CHECK (vm_deallocate (mach_task_self (), mapped, BYTES) == KERN_SUCCESS);
+  CHECK (vm_deallocate (mach_task_self (), wired, BYTES) == KERN_SUCCESS);
   controls_proxy_ends (&controls, PROXY);
   return true;
 }
@@ -241,7 +266,7 @@ withstand_hostile_objects (void)
 {
   listed_pages_max = PRETENDED_PAGES_MAX;
   controls_proxy_ends (&controls, PROXY);
-  return wired_pieces_leave_threads () && empty_range_costs_little ();
+  return wired_pieces_leave_threads () && empty_range_costs_little () && kept_pages_stay_counted ();
 }
 
 int
