@@ -97,7 +97,7 @@ open_again (const struct open *open, int modes, uid_t user, mach_port_t *port)
   struct open wanted = *open;
   wanted.modes = modes & OPEN_MODES;
   wanted.user = user;
-  wanted.is_reopen = open->terminal && open->user == 0;
+  wanted.is_reopen = open->terminal && (open->user == 0 || open->is_reopen);
   if (MACH_PORT_VALID (wanted.parent)
       && mach_port_mod_refs (mach_task_self (), wanted.parent, MACH_PORT_RIGHT_SEND, 1))
     wanted.parent = MACH_PORT_NULL; /* its server has ended */

@@ -43,6 +43,7 @@ test_opens (void)
   static mach_port_t held[MANY];
   mach_port_t port = getdport (slave), ctty = MACH_PORT_NULL, more;
   int count = 0, error = 0;
+  uid_t user = 1000;
 
   term_getctty (port, &ctty);
   while (count < MANY && !(error = termctty_open_terminal (ctty, HURD_O_WRITE, &held[count])))
@@ -50,6 +51,11 @@ test_opens (void)
   check (error == HURD_ENFILE && count > MANY / 2, "limit-of-opens-of-dev-tty", "%d", count);
   error = io_restrict_auth (port, &more, &(uid_t){ 0 }, 1, NULL, 0);
   check (error == HURD_ENFILE, "... and of opens made from opens", "error %#x", error);
+  mach_port_deallocate (mach_task_self (), held[--count]);
+  while (io_restrict_auth (port, &held[count], &user, 1, NULL, 0) == HURD_ENFILE)
+    usleep (SETTLE_US); /* until the server has seen the close */
+  error = io_restrict_auth (held[count++], &more, &user, 1, NULL, 0);
+  check (error == HURD_ENFILE, "... also by way of another user", "error %#x", error);
   check (close (open (name, O_RDWR)) == 0, "... but not of those by name", "errno %d", errno);
   while (count > 0)
     mach_port_deallocate (mach_task_self (), held[--count]);
