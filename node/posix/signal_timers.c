@@ -3,7 +3,9 @@
    the next one and posts its signal.  */
 #define _GNU_SOURCE
 #include "signals.h"
+#include "files.h"
 #include "prototypes.h"
+#include "usage.h"
 #include <limits.h>
 #include <string.h>
 #include <sys/time.h>
@@ -23,6 +25,9 @@ struct timer
   /* CLOCK, except for a relative time on CLOCK_REALTIME.  That runs on CLOCK_MONOTONIC, because a
      change of the date must not move it.  */
   int runs_on;
+  /* The thread whose clock CLOCK is, with a reference; or null.  Finding it again would take the lock
+     of the list of threads, which comes before signal_state.lock.  */
+  mach_port_t thread;
   struct kernel_sigevent event;
   long next_ns, interval_ns; /* on the clock RUNS_ON; NEXT_NS is 0 if the timer is not armed */
   int overrun;               /* of the last signal that was taken */
@@ -43,6 +48,12 @@ now_ns (int clock)
 
   sys_clock_gettime (clock, &now);
   return now.tv_sec * NS_PER_SECOND + now.tv_nsec;
+}
+
+static long
+timer_now_ns (const struct timer *timer)
+{
+  return timer->thread ? usage_of_thread_ns (timer->thread) : now_ns (timer->runs_on);
 }
 
 static void
@@ -69,11 +80,12 @@ signal_timers_wait_ms (void)
   for (struct timer *timer = timers; timer < timers + TIMERS_MAX; timer++)
     if (timer->next_ns)
       {
-        long left_ms = (timer->next_ns - now_ns (timer->runs_on) + NS_PER_MS - 1) / NS_PER_MS;
+        long left_ms = (timer->next_ns - timer_now_ns (timer) + NS_PER_MS - 1) / NS_PER_MS;
 
         if (timer->runs_on == CLOCK_REALTIME && left_ms > REALTIME_WAIT_MS_MAX)
           left_ms = REALTIME_WAIT_MS_MAX;
-        if (timer->clock == CLOCK_PROCESS_CPUTIME_ID && left_ms < POSIX_TICK_NS / NS_PER_MS)
+        if ((timer->clock == CLOCK_PROCESS_CPUTIME_ID || timer->thread)
+            && left_ms < POSIX_TICK_NS / NS_PER_MS)
           left_ms = POSIX_TICK_NS / NS_PER_MS; /* the process may not get the whole processor */
         if (left_ms < least)
           least = left_ms;
@@ -122,7 +134,7 @@ signal_timers_ring (void)
       long now;
 
       posix_lock (&signal_state.lock);
-      now = timer->next_ns ? now_ns (timer->runs_on) : 0;
+      now = timer->next_ns ? timer_now_ns (timer) : 0;
       due = timer->next_ns && now >= timer->next_ns && expire (timer, now, &info);
       thread = timer->event.notify == SIGEV_THREAD_ID ? timer->event.thread : 0;
       posix_unlock (&signal_state.lock);
@@ -175,12 +187,13 @@ is_good_event (const struct kernel_sigevent *event)
 long
 sys_timer_create (int clock, const struct kernel_sigevent *event, int *id)
 {
+  mach_port_t thread = usage_thread_of_clock (clock);
   struct timespec now;
 
-  if (clock == CLOCK_THREAD_CPUTIME_ID)
-    clock = CLOCK_PROCESS_CPUTIME_ID; /* the signal thread cannot read another thread's clock */
   if (sys_clock_gettime (clock, &now) < 0 || (event && !is_good_event (event)))
     return -EINVAL;
+  if (thread && mach_port_mod_refs (mach_task_self (), thread, MACH_PORT_RIGHT_SEND, 1))
+    return -EINVAL; /* the thread has just ended */
   posix_lock (&signal_state.lock);
   for (int i = FIRST_CREATED; i < TIMERS_MAX; i++)
     if (!timers[i].in_use)
@@ -189,6 +202,7 @@ sys_timer_create (int clock, const struct kernel_sigevent *event, int *id)
           .in_use = true,
           .clock = clock,
           .runs_on = clock,
+          .thread = thread,
           .event = event ? *event
                          : (struct kernel_sigevent){ { .sival_int = i }, SIGALRM, SIGEV_SIGNAL, 0 },
         };
@@ -198,6 +212,7 @@ sys_timer_create (int clock, const struct kernel_sigevent *event, int *id)
         return 0;
       }
   posix_unlock (&signal_state.lock);
+  drop_port (thread);
   return -EAGAIN;
 }
 
@@ -209,6 +224,7 @@ sys_timer_delete (int id)
   if (!timer)
     return -EINVAL;
   set_next (timer, 0);
+  drop_port (timer->thread);
   timer->in_use = false;
   created--;
   signal_pending_forget_timer (id);
@@ -240,7 +256,7 @@ timespec_of (long ns)
 static long
 left_ns (const struct timer *timer)
 {
-  long left = timer->next_ns ? timer->next_ns - now_ns (timer->runs_on) : 0;
+  long left = timer->next_ns ? timer->next_ns - timer_now_ns (timer) : 0;
 
   return timer->next_ns && left < 1 ? 1 : left;
 }
@@ -290,7 +306,7 @@ sys_timer_settime (int id, int flags, const struct itimerspec *new, struct itime
   timer->overrun = 0;
   timer->runs_on
       = timer->clock == CLOCK_REALTIME && !(flags & TIMER_ABSTIME) ? CLOCK_MONOTONIC : timer->clock;
-  set_next (timer, next && !(flags & TIMER_ABSTIME) ? next + now_ns (timer->runs_on) : next);
+  set_next (timer, next && !(flags & TIMER_ABSTIME) ? next + timer_now_ns (timer) : next);
   posix_unlock (&signal_state.lock);
   signal_thread_wake ();
   return 0;

@@ -159,23 +159,30 @@ process_clock_ns (int pid)
   return ns;
 }
 
+mach_port_t
+usage_thread_of_clock (int clock)
+{
+  if (clock < 0 && (clock & CLOCK_KIND_MASK) == CLOCK_OF_THREAD)
+    return posix_port_of_tid ((~(clock >> 3) & TID_MASK) | TID_BIT);
+  return clock == CLOCK_THREAD_CPUTIME_ID ? posix_self ()->thread : MACH_PORT_NULL;
+}
+
+long
+usage_of_thread_ns (mach_port_t thread)
+{
+  return clock_value (thread_time (thread));
+}
+
 long
 posix_processor_clock_ns (int clock)
 {
-  mach_port_t thread;
+  mach_port_t thread = usage_thread_of_clock (clock);
 
   if (clock == CLOCK_PROCESS_CPUTIME_ID)
     return clock_value (usage_of_self ());
-  if (clock == CLOCK_THREAD_CPUTIME_ID)
-    return clock_value (thread_time (posix_self ()->thread));
   if (clock < 0 && (clock & CLOCK_KIND_MASK) == CLOCK_OF_PROCESS)
     return process_clock_ns (~(clock >> 3));
-  if (clock < 0 && (clock & CLOCK_KIND_MASK) == CLOCK_OF_THREAD)
-    {
-      thread = posix_port_of_tid ((~(clock >> 3) & TID_MASK) | TID_BIT);
-      return thread != MACH_PORT_NULL ? clock_value (thread_time (thread)) : -EINVAL;
-    }
-  return -EINVAL;
+  return thread != MACH_PORT_NULL ? usage_of_thread_ns (thread) : -EINVAL;
 }
 
 /* ---- calls */

@@ -114,6 +114,76 @@ test_thread (void)
          "the thread that computes has used %ld ms, the one that waits %ld ms", other, own);
 }
 
+/* A timer on a thread's clock stands still while only another thread computes.  */
+static void
+test_thread_timer (void)
+{
+  const struct itimerspec soon = { .it_value.tv_nsec = LEAST_MS * 1000000l };
+  struct sigevent event = { .sigev_notify = SIGEV_SIGNAL, .sigev_signo = SIGUSR1 };
+  const struct timespec no_time = { 0 };
+  sigset_t signals;
+  pthread_t thread;
+  timer_t timer;
+  long other;
+  bool armed, early, rang = false;
+
+  sigemptyset (&signals);
+  sigaddset (&signals, SIGUSR1);
+  sigprocmask (SIG_BLOCK, &signals, NULL);
+  armed = timer_create (CLOCK_THREAD_CPUTIME_ID, &event, &timer) == 0
+          && timer_settime (timer, 0, &soon, NULL) == 0;
+  pthread_create (&thread, NULL, compute_in_thread, &other);
+  pthread_join (thread, NULL);
+  early = sigtimedwait (&signals, NULL, &no_time) == SIGUSR1;
+  for (long end = clock_ms (CLOCK_THREAD_CPUTIME_ID) + 4 * BUSY_MS;
+       !early && !rang && clock_ms (CLOCK_THREAD_CPUTIME_ID) < end;)
+    rang = sigtimedwait (&signals, NULL, &no_time) == SIGUSR1;
+  check (armed && rang && timer_delete (timer) == 0, "timer-of-a-thread",
+         "armed %d, rang for another thread %d, for its own %d", armed, early, rang);
+}
+
+static void *
+keep_signalling (void *thread)
+{
+  for (;;)
+    pthread_kill (*(pthread_t *)thread, SIGURG);
+  return NULL;
+}
+
+/* Reads a timer on the thread's clock for a second, while another thread sends signals.  */
+static bool
+read_timer_under_signals (void)
+{
+  struct itimerspec value = { .it_value.tv_sec = 100 };
+  pthread_t self = pthread_self (), sender;
+  long end = clock_ms (CLOCK_MONOTONIC) + 1000;
+  clockid_t clock;
+  timer_t timer;
+  bool good = pthread_getcpuclockid (self, &clock) == 0 && timer_create (clock, NULL, &timer) == 0
+              && timer_settime (timer, 0, &value, NULL) == 0
+              && pthread_create (&sender, NULL, keep_signalling, &self) == 0;
+
+  while (good && clock_ms (CLOCK_MONOTONIC) < end)
+    good = timer_gettime (timer, &value) == 0;
+  return good;
+}
+
+static void
+test_thread_timer_under_signals (void)
+{
+  long end = clock_ms (CLOCK_MONOTONIC) + 15000;
+  int status = -1;
+  pid_t child = fork ();
+
+  if (child == 0)
+    _exit (!read_timer_under_signals ());
+  while (waitpid (child, &status, WNOHANG) == 0 && clock_ms (CLOCK_MONOTONIC) < end)
+    usleep (50000);
+  if (status == -1 && child > 0 && kill (child, SIGKILL) == 0)
+    waitpid (child, NULL, 0);
+  check (status == 0, "... while-signals-come", "status %d; -1 means that it hangs", status);
+}
+
 static void
 test_priority (void)
 {
@@ -171,6 +241,8 @@ main (int argc, char **argv)
   test_child ("time-of-grandchild", compute_in_grandchild, false);
   test_child ("time-after-exec", compute_after_exec, false);
   test_thread ();
+  test_thread_timer ();
+  test_thread_timer_under_signals ();
   test_memory ();
   test_priority ();
   return check_result ("posix-usage");
