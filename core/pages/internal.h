@@ -110,10 +110,10 @@ struct waiter
   int32_t error; /* refuse the request with this; 0: serve it */
   uint8_t place;
   uint8_t access;
-  bool has_page; /* the request was a data_unlock */
-  bool ahead;    /* there was no request: the client will probably write soon */
+  bool has_page : 1; /* the request was a data_unlock */
+  bool ahead : 1;    /* there was no request: the client will probably write soon */
 #if PAGES_CANARY == 4
-  bool served;
+  bool served : 1;
 #endif
 };
 
