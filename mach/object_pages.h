@@ -10,8 +10,8 @@
 #include <mach_debug/mach_debug.h>
 #include <stdbool.h>
 
-/* What the pager's answers and earlier listings tell about the object's pages.  Offsets are in
-   bytes.  All zero at first.  */
+/* netmsg's knowledge of an object's pages, from the pager's answers and from earlier lists.
+   Offsets are in bytes.  All zero at first.  */
 struct page_history
 {
   struct ranges answered; /* has every page with data */
