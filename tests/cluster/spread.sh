@@ -16,7 +16,8 @@ equal "a user who greets in the name of node 2 does not keep it away" 'ignored 6
 		(while $greet; do :; done >/dev/null & spread -n; kill $!)' | xargs)"
 equal "a user cannot take the place of the node's server" ignored "$(on 1 '/tests/cluster/false-greeting /n/node2/servers/spread')"
 equal "three nodes have six slots" 6 "$(on 1 'spread -n')"
-on 1 'mkdir -p /n/liar/servers; ln -s /n/node2/servers/spread /n/node3/servers/exec /n/liar/servers; spread -n' >/dev/null 2>&1
+on 1 'mkdir -p /n/liar/servers && ln -s /n/node2/servers/spread /n/node3/servers/exec /n/liar/servers && spread -n' >/dev/null 2>&1 ||
+	bail_out "node 1 has a mount that lies"
 equal "programs run on all nodes, also if a mount poses as one of them" 'node1 node2 node3' "$(six 1)"
 on 1 'rm -r /n/liar'
 passes "the slots are free again" within 5 idle '0/2 0/2 0/2'
