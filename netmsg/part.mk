@@ -23,8 +23,8 @@ $(B)/host/tests/netmsg_file_writes: tests/netmsg/file_writes.c $(patsubst %,netm
 	$(CC) -std=gnu11 -O1 -g -fsanitize=address,undefined -I. $(fuzz_mach_flags) -ffunction-sections -Wl,--gc-sections \
 		-o $@ $(filter %.c,$^) -lcmocka
 
-$(B)/host/tests/netmsg_file_cache: tests/netmsg/file_cache.c netmsg/file_cache.c core/cache/answers.c mach/map.c \
-		$(wildcard core/base/*.c core/*/*.h mach/*.h) $(NETMSG_CONFIG_HEADERS) $(MIG_READY) netmsg/part.mk
+$(B)/host/tests/netmsg_file_cache: tests/netmsg/file_cache.c netmsg/file_cache.c netmsg/file_roots.c \
+		core/cache/answers.c mach/map.c $(wildcard core/base/*.c core/*/*.h mach/*.h) $(NETMSG_CONFIG_HEADERS) $(MIG_READY) netmsg/part.mk
 	mkdir -p $(@D)
 	$(CC) -std=gnu11 -O1 -g -fsanitize=address,undefined -I. $(fuzz_mach_flags) -ffunction-sections -Wl,--gc-sections \
 		-o $@ $(filter-out netmsg/%,$(filter %.c,$^)) -lcmocka -lsodium

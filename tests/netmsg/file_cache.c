@@ -8,6 +8,7 @@
 #include <cmocka.h>
 
 #include "netmsg/file_cache.c"
+#include "netmsg/file_roots.c"
 
 /* The ports from ROOT on are proxies.  Only FOREIGN leads to another machine than the host.  */
 enum { MOUNT = 1, OTHER_MOUNT, RECALLS, ROOT, ROOTS = 100, FOREIGN = ROOT + ROOTS, PORTS };
