@@ -310,8 +310,8 @@ may_add_lock (const struct record_locks *locks, const struct ids *ids, bool wait
 }
 
 static error_t
-park (struct record_locks *locks, const void *owner, enum lock_kind kind, int64_t start,
-      int64_t end, const struct parked *what)
+park (struct record_locks *locks, const void *owner, enum lock_kind kind, uint64_t start,
+      uint64_t end, const struct parked *what)
 {
   struct parked *parked = malloc (sizeof (*parked));
   if (!parked || locks_waiting >= TMPFS_LOCKS_WAITING_MAX)
@@ -333,7 +333,7 @@ park (struct record_locks *locks, const void *owner, enum lock_kind kind, int64_
    if the caller does not want to wait.  */
 static error_t
 change (struct record_locks **slot, open_t open, const void *owner, enum lock_kind kind,
-        int64_t start, int64_t end, const struct parked *what)
+        uint64_t start, uint64_t end, const struct parked *what)
 {
   const struct record_lock *barrier;
   error_t error;
@@ -369,8 +369,8 @@ change (struct record_locks **slot, open_t open, const void *owner, enum lock_ki
 /* close() does not wait for this server, so the next request can overtake the end of an open file.
    A request that would fail for such a file's lock first waits for the no-senders message.  */
 static error_t
-await_closing (open_t open, const struct record_locks *locks, enum lock_kind kind, int64_t start,
-               int64_t end)
+await_closing (open_t open, const struct record_locks *locks, enum lock_kind kind, uint64_t start,
+               uint64_t end)
 {
   const struct record_lock *lock
       = locks ? locks_conflict (locks, open->description, kind, start, end) : NULL;
@@ -445,41 +445,26 @@ S_file_lock_stat (open_t open, mach_port_t reply, mach_msg_type_name_t reply_typ
 /* Converts RECORD to a range of at least one byte.  HURD_EOVERFLOW if its first or last byte lies
    beyond the highest offset, as POSIX says.  */
 static error_t
-range (open_t open, const flock_t *record, int64_t *start, int64_t *end)
+range (open_t open, const flock_t *record, uint64_t *start, uint64_t *end)
 {
   int64_t base = record->l_whence == 0   ? 0
                  : record->l_whence == 1 ? open->description->offset
                  : record->l_whence == 2 ? (int64_t)filemap_size (open_node (open))
                                          : -1;
+  int64_t from, length = record->l_len;
   if (base < 0)
     return HURD_EINVAL;
-  if (__builtin_add_overflow (base, record->l_start, start))
+  if (__builtin_add_overflow (base, record->l_start, &from))
     return HURD_EOVERFLOW;
-  if (record->l_len == 0)
-    {
-      *end = LOCK_TO_THE_END;
-    }
-  else if (record->l_len > 0)
-    {
-      int64_t last;
-      if (__builtin_add_overflow (*start, record->l_len - 1, &last))
-        return HURD_EOVERFLOW;
-      *end = last == LOCK_TO_THE_END ? last : last + 1;
-    }
-  else
-    {
-      *end = *start;
-      if (__builtin_add_overflow (*start, record->l_len, start))
-        return HURD_EINVAL;
-    }
-  /* No range can end beyond the highest offset, so that byte shares the lock of the one before.  */
-  if (*start == LOCK_TO_THE_END)
-    --*start;
-  return *start < 0 ? HURD_EINVAL : 0;
+  if (from < 0 || (length < 0 && from + length < 0))
+    return HURD_EINVAL;
+  *start = length < 0 ? from + length : from;
+  *end = length < 0 ? (uint64_t)from : length > 0 ? *start + length : LOCK_TO_THE_END;
+  return *end > LOCK_TO_THE_END ? HURD_EOVERFLOW : 0;
 }
 
 static void
-report_conflict (open_t open, const void *owner, enum lock_kind kind, int64_t start, int64_t end,
+report_conflict (open_t open, const void *owner, enum lock_kind kind, uint64_t start, uint64_t end,
                  flock_t *record)
 {
   const struct record_lock *lock = NULL;
@@ -504,7 +489,7 @@ kern_return_t
 S_file_record_lock (open_t open, mach_port_t reply, mach_msg_type_name_t reply_type, int command,
                     flock_t *record, mach_port_t rendezvous)
 {
-  int64_t start, end;
+  uint64_t start, end;
   if (!open)
     return HURD_EOPNOTSUPP;
   enum lock_kind kind = record->l_type == HURD_F_WRLCK   ? LOCK_WRITE

@@ -17,7 +17,7 @@ count_held (struct record_locks *locks, int more)
 }
 
 static bool
-overlap (const struct record_lock *lock, int64_t start, int64_t end)
+overlap (const struct record_lock *lock, uint64_t start, uint64_t end)
 {
   return lock->start < end && start < lock->end;
 }
@@ -32,7 +32,7 @@ bars (const struct record_lock *lock, const struct record_lock *wanted)
 
 const struct record_lock *
 locks_conflict (const struct record_locks *locks, const void *owner, enum lock_kind kind,
-                int64_t start, int64_t end)
+                uint64_t start, uint64_t end)
 {
   const struct record_lock wanted = { NULL, owner, kind, start, end, NULL }, *first = NULL;
   for (const struct record_lock *lock = locks->held; lock; lock = lock->next)
@@ -83,7 +83,7 @@ waits_for (struct search *search, const struct record_locks *locks,
 
 bool
 locks_would_deadlock (const struct record_locks *all, const struct record_locks *locks,
-                      const void *owner, enum lock_kind kind, int64_t start, int64_t end)
+                      const void *owner, enum lock_kind kind, uint64_t start, uint64_t end)
 {
   const struct record_lock wanted = { NULL, owner, kind, start, end, NULL };
   struct search search = { all, owner, TMPFS_LOCK_CYCLE_STEPS_MAX, TMPFS_LOCK_CYCLE_OWNERS_MAX };
@@ -92,7 +92,7 @@ locks_would_deadlock (const struct record_locks *all, const struct record_locks 
 
 /* Removes [START, END) from OWNER's locks.  SPARE is used if a lock is cut into two.  */
 static void
-clear (struct record_locks *locks, const void *owner, int64_t start, int64_t end,
+clear (struct record_locks *locks, const void *owner, uint64_t start, uint64_t end,
        struct record_lock **spare)
 {
   for (struct record_lock **link = &locks->held; *link;)
@@ -135,8 +135,8 @@ clear (struct record_locks *locks, const void *owner, int64_t start, int64_t end
 /* Removes OWNER's other locks of this KIND that touch [*START, *END), and makes the range longer by
    them.  So a process that locks a file byte by byte has one lock.  */
 static void
-join (struct record_locks *locks, const void *owner, enum lock_kind kind, int64_t *start,
-      int64_t *end)
+join (struct record_locks *locks, const void *owner, enum lock_kind kind, uint64_t *start,
+      uint64_t *end)
 {
   for (struct record_lock **link = &locks->held, *lock; (lock = *link);)
     {
@@ -156,7 +156,7 @@ join (struct record_locks *locks, const void *owner, enum lock_kind kind, int64_
 
 bool
 locks_would_grow (const struct record_locks *locks, const void *owner, enum lock_kind kind,
-                  int64_t start, int64_t end)
+                  uint64_t start, uint64_t end)
 {
   const struct record_lock *lock = kind == LOCK_NONE ? locks->held : NULL;
   while (lock && (lock->owner != owner || lock->start >= start || lock->end <= end))
@@ -165,8 +165,8 @@ locks_would_grow (const struct record_locks *locks, const void *owner, enum lock
 }
 
 int
-locks_set (struct record_locks *locks, const void *owner, enum lock_kind kind, int64_t start,
-           int64_t end)
+locks_set (struct record_locks *locks, const void *owner, enum lock_kind kind, uint64_t start,
+           uint64_t end)
 {
   assert (start < end); /* nothing would remove an empty lock */
   if ((locks->held_count >= TMPFS_LOCKS_HELD_MAX || held_on_all_files >= TMPFS_LOCKS_ALL_MAX)
@@ -200,8 +200,8 @@ locks_end (struct record_locks *locks, const void *owner)
 }
 
 int
-locks_wait (struct record_locks *locks, const void *owner, enum lock_kind kind, int64_t start,
-            int64_t end, void *reply)
+locks_wait (struct record_locks *locks, const void *owner, enum lock_kind kind, uint64_t start,
+            uint64_t end, void *reply)
 {
   struct lock_wait *wait = malloc (sizeof (*wait)), **link = &locks->waiting;
   if (!wait)

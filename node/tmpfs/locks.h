@@ -9,14 +9,14 @@
 
 enum lock_kind { LOCK_NONE, LOCK_READ, LOCK_WRITE };
 
-#define LOCK_TO_THE_END INT64_MAX
+#define LOCK_TO_THE_END ((uint64_t)INT64_MAX + 1) /* behind the highest offset */
 
 struct record_lock
 {
   struct record_lock *next;
   const void *owner; /* identifies the owner; only compared */
   enum lock_kind kind;
-  int64_t start, end;  /* in bytes; END is not included */
+  uint64_t start, end; /* in bytes; END is not included */
   const void *through; /* what the owner used last, see locks_note_use; only compared */
   uint32_t user;       /* of the first use */
 };
@@ -41,20 +41,20 @@ struct record_locks
 
 /* Returns the lock with the lowest start that prevents OWNER from getting this one, or NULL.  */
 const struct record_lock *locks_conflict (const struct record_locks *locks, const void *owner,
-                                          enum lock_kind kind, int64_t start, int64_t end);
+                                          enum lock_kind kind, uint64_t start, uint64_t end);
 /* Gives OWNER the lock on the bytes from START to END; LOCK_NONE removes the owner's lock there.
    The range may not be empty, and there must be no conflict.  Returns 0, or ENOMEM if nothing has
    changed: there is no memory, or there would be too many locks.  */
-int locks_set (struct record_locks *locks, const void *owner, enum lock_kind kind, int64_t start,
-               int64_t end);
+int locks_set (struct record_locks *locks, const void *owner, enum lock_kind kind, uint64_t start,
+               uint64_t end);
 /* Tells whether locks_set may add a lock.  An unlock does if it cuts one into two.  */
 bool locks_would_grow (const struct record_locks *locks, const void *owner, enum lock_kind kind,
-                       int64_t start, int64_t end);
+                       uint64_t start, uint64_t end);
 /* Removes all locks of OWNER.  This needs no memory.  */
 void locks_end (struct record_locks *locks, const void *owner);
 /* Adds a request that waits.  Returns 0 or ENOMEM.  */
-int locks_wait (struct record_locks *locks, const void *owner, enum lock_kind kind, int64_t start,
-                int64_t end, void *reply);
+int locks_wait (struct record_locks *locks, const void *owner, enum lock_kind kind, uint64_t start,
+                uint64_t end, void *reply);
 /* Returns the next waiting request whose conflict is gone, or NULL.  It gets its lock and
    leaves the list, and the caller frees it.  After a lock was removed, call this until it
    returns NULL.  */
@@ -74,7 +74,7 @@ const void *locks_owner_through (const struct record_locks *locks, const void *t
 /* Tells whether OWNER would wait for itself if it waited for this lock: it waits for another owner,
    who waits for a lock in ALL, and so on.  A search that takes too many steps returns false.  */
 bool locks_would_deadlock (const struct record_locks *all, const struct record_locks *locks,
-                           const void *owner, enum lock_kind kind, int64_t start, int64_t end);
+                           const void *owner, enum lock_kind kind, uint64_t start, uint64_t end);
 bool locks_are_unused (const struct record_locks *locks);
 
 #endif

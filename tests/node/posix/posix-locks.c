@@ -14,7 +14,7 @@
 static const char name[] = "/tmp/posix-locks";
 
 static int
-lock (int fd, int command, int type, int start, int length)
+lock (int fd, int command, int type, off_t start, off_t length)
 {
   struct flock range = { .l_type = type, .l_whence = SEEK_SET, .l_start = start, .l_len = length };
   return fcntl (fd, command, &range);
@@ -257,6 +257,21 @@ test_many_bytes (void)
   close (fd);
 }
 
+static void
+test_highest_byte (void)
+{
+  int one = open (name, O_RDWR), two = open (name, O_RDWR);
+
+  check (lock (one, F_OFD_SETLK, F_WRLCK, INT64_MAX, 1) == 0
+             && refused (lock (two, F_OFD_SETLK, F_WRLCK, INT64_MAX, 1))
+             && lock (two, F_OFD_SETLK, F_WRLCK, INT64_MAX - 1, 1) == 0,
+         "the-highest-byte-has-its-own-lock", "errno %d", errno);
+  lock (one, F_OFD_SETLK, F_UNLCK, 0, 0);
+  lock (two, F_OFD_SETLK, F_UNLCK, 0, 0);
+  close (one);
+  close (two);
+}
+
 /* Returns 0 if close asks no server before the first lock, and gives a silent server up later.  */
 static int
 close_silent (void)
@@ -355,6 +370,7 @@ main (int argc, char **argv)
   test_dead_waiter ();
   test_upgrades ();
   test_many_bytes ();
+  test_highest_byte ();
   test_other_descriptors (argv[0]);
   test_false_file ();
   unlink (name);
