@@ -307,17 +307,17 @@ total_size (const struct msghdr *message, bool written)
   return (long)total;
 }
 
-/* Returns a buffer of SIZE bytes for all parts.  If there is one part only, it is the part
-   itself.  */
+/* Returns a buffer of SIZE bytes for all parts, or NULL if there is no memory.  A single part is
+   its own buffer, unless it is empty: then its address may be NULL.  */
 static void *
 gather_buffer (const struct msghdr *message, size_t size)
 {
   vm_address_t memory = 0;
 
-  if (message->msg_iovlen == 1)
-    return message->msg_iov[0].iov_base;
   if (size == 0)
     return (void *)message;
+  if (message->msg_iovlen == 1)
+    return message->msg_iov[0].iov_base;
   return vm_allocate (mach_task_self (), &memory, size, TRUE) == KERN_SUCCESS ? (void *)memory
                                                                               : NULL;
 }

@@ -280,6 +280,9 @@ test_local_datagrams (void)
          "local-shutdown", "errno %d", errno);
   check (write (pair[1], "x", 1) == 1 && read (pair[0], buffer, 1) == 1, "local-other-way",
          "errno %d", errno);
+  struct msghdr empty = { .msg_iov = &(struct iovec){ NULL, 0 }, .msg_iovlen = 1 };
+  check (sendmsg (pair[1], &empty, 0) == 0 && recvmsg (pair[0], &empty, MSG_DONTWAIT) == 0,
+         "local-empty-part", "errno %d", errno);
   close (pair[0]), close (pair[1]);
 }
 
