@@ -13,6 +13,7 @@
 #include <mach/vm_statistics.h>
 #include "files.h"
 #include "guard.h"
+#include "guard.h"
 
 enum { THREAD_NAME_BYTES = 16 };
 
@@ -118,6 +119,8 @@ sys_getgroups (int size, unsigned *groups)
 {
   if (size < 0)
     return -EINVAL;
+  if (size > 0 && !posix_guarded_write_all (groups, sizeof *groups))
+    return -EFAULT;
   if (size > 0)
     groups[0] = 0;
   return 1;

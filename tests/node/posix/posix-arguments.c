@@ -150,6 +150,9 @@ test_identity (void)
   gid_t groups[4] = { 1 };
 
   check (getgroups (4, groups) == 1 && groups[0] == 0, "getgroups", "%u", groups[0]);
+  check (getgroups (-1, NULL) < 0 && errno == EINVAL, "... of a negative number", "errno %d",
+         errno);
+  check (getgroups (1, NULL) < 0 && errno == EFAULT, "... without memory", "errno %d", errno);
   getrlimit (RLIMIT_NOFILE, &limit);
   lower = (struct rlimit){ 64, 64 };
   check (setrlimit (RLIMIT_NOFILE, &lower) == 0 && setrlimit (RLIMIT_NOFILE, &limit) == 0,
