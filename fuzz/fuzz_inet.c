@@ -44,12 +44,9 @@ static uint32_t random_state;
 
 /* --- Around the server ------------------------------------------------------------------------ */
 
-void
-nic_stop (struct nic *nic)
-{
-}
 kern_return_t
-nic_open (mach_port_t host, mach_port_t device, mach_port_t port, struct nic **nic, const char **p)
+nic_open (mach_port_t host, mach_port_t device, mach_port_t port, unsigned wait_ms,
+          struct nic **nic, const char **p)
 {
   return 1;
 }

@@ -20,21 +20,18 @@
 #include "startup.h"
 #include "status.h"
 
-enum { sweep_interval_ms = 5000, exit_usage = 2 };
-
-static struct nic *card_in_use; /* for stop_card, at the program's end */
-
-static void
-stop_card (void)
-{
-  nic_stop (card_in_use);
-}
+enum {
+  sweep_interval_ms = 5000,
+  card_wait_ms = 2000, /* for the end of the inet that this one replaces */
+  exit_usage = 2,
+};
 
 struct server
 {
   mach_port_t port_set;
   struct object control, interrupt;
-  struct nic *nic; /* NULL: loopback only */
+  struct nic *nic;  /* NULL: loopback only */
+  bool card_is_due; /* another inet had the card at the start */
   struct ethernet *ethernet;
   struct configuration configuration;
   mach_msg_header_t *request;
@@ -98,15 +95,24 @@ read_arguments (struct configuration *configuration, int argc, char **argv)
 
 /* ---- the card ---- */
 
+/* settrans starts a translator before it ends the old one.  So a card that is in use at the start
+   gets a second try, when the first program opens this server.  */
 static void
 open_card (struct server *server)
 {
   mach_port_t host_priv, device_master;
   const char *problem = "no privileged ports";
-  if (object_open (&server->interrupt, object_interrupt))
+  bool first_try = !server->card_is_due;
+  if (first_try && object_open (&server->interrupt, object_interrupt))
     die ("no port for interrupts");
-  if (startup_privileged_ports (&host_priv, &device_master)
-      || nic_open (host_priv, device_master, server->interrupt.port, &server->nic, &problem))
+  kern_return_t error = startup_privileged_ports (&host_priv, &device_master);
+  if (!error)
+    error = nic_open (host_priv, device_master, server->interrupt.port,
+                      first_try ? 0 : card_wait_ms, &server->nic, &problem);
+  server->card_is_due = first_try && error == nic_in_use;
+  if (server->card_is_due)
+    return;
+  if (error)
     {
       fprintf (stderr, "inet: %s; only 127.0.0.1 works\n", problem);
       return;
@@ -117,9 +123,6 @@ open_card (struct server *server)
   if (!server->ethernet)
     die ("not enough memory");
   status_of_card (server->nic);
-  /* The card must stop before the program's memory belongs to another task.  */
-  card_in_use = server->nic;
-  atexit (stop_card);
 }
 
 /* ---- the loop ---- */
@@ -221,6 +224,8 @@ serve (struct server *server)
   kern_return_t code = !object                               ? MIG_BAD_ID
                        : mach_msg_request_is_sound (message) ? call_serve (&call)
                                                              : MIG_BAD_ARGUMENTS;
+  if (call.new_root && server->card_is_due)
+    open_card (server);
   if (code == MIG_NO_REPLY)
     return;
   reply_finish (server->reply, code);

@@ -23,7 +23,7 @@ enum {
 };
 
 kern_return_t
-pci_allow_ports (mach_port_t device_master, uint16_t first, uint16_t last)
+pci_allow_ports (mach_port_t device_master, mach_port_t task, uint16_t first, uint16_t last)
 {
   mach_port_t permission;
   kern_return_t error = i386_io_perm_create (device_master, first, last, &permission);
@@ -31,7 +31,7 @@ pci_allow_ports (mach_port_t device_master, uint16_t first, uint16_t last)
     return error;
   /* Enables the permission at once.  For the configuration ports the kernel lets only its holder
      in, and until it is enabled nobody can use them.  */
-  error = i386_io_perm_modify (mach_task_self (), permission, 1);
+  error = i386_io_perm_modify (task, permission, 1);
   if (error)
     mach_port_deallocate (mach_task_self (), permission);
   return error;
@@ -111,7 +111,8 @@ move_ports_down (const struct pci_card *card)
 kern_return_t
 pci_find (mach_port_t device_master, uint16_t vendor, uint16_t device, struct pci_card *card)
 {
-  kern_return_t error = pci_allow_ports (device_master, address_port, last_config_port);
+  kern_return_t error
+      = pci_allow_ports (device_master, mach_task_self (), address_port, last_config_port);
   if (error)
     return error;
   if (!scan_bus0 ((uint32_t)device << 16 | vendor, card))

@@ -14,8 +14,9 @@ struct pci_card
   uint16_t io_base; /* of the first base address register */
 };
 
-/* Lets this task use the I/O ports from FIRST to LAST until it ends.  */
-kern_return_t pci_allow_ports (mach_port_t device_master, uint16_t first, uint16_t last);
+/* Lets TASK use the I/O ports from FIRST to LAST until it ends.  */
+kern_return_t pci_allow_ports (mach_port_t device_master, mach_port_t task, uint16_t first,
+                               uint16_t last);
 
 /* Finds the first card with the ids VENDOR and DEVICE.  Moves it to low I/O ports, and enables its
    I/O ports and its access to memory.  KERN_FAILURE: there is none.  */

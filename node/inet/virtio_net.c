@@ -4,9 +4,11 @@
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
+#include <unistd.h>
 #include <device/device.h>
 #include <device/device_types.h>
 #include <mach/gnumach.h>
+#include "keeper.h"
 #include "pci.h"
 #include "virtio_ring.h"
 
@@ -33,7 +35,13 @@ struct buffers
 
 struct nic
 {
-  mach_port_t host_priv, irq_device, interrupt_port;
+  mach_port_t host_priv, device_master, irq_device, interrupt_port;
+  struct region
+  {
+    vm_address_t address;
+    vm_size_t bytes;
+  } regions[2 * (1 + nic_blocks_max)]; /* all memory that the card uses: two rings, with blocks */
+  unsigned region_count;
   uint16_t io_base;
   uint8_t address[6];
   bool interrupt_pending; /* the line is masked until device_intr_ack */
@@ -68,8 +76,10 @@ allocate_dma (struct nic *nic, size_t size, uint64_t *physical)
   rpc_phys_addr_t where = 0;
   /* The memory is below 4 GiB, because the register for the ring's page number has 32 bits.  */
   if (vm_allocate_contiguous (nic->host_priv, mach_task_self (), &address, &where, size, 0,
-                              (rpc_phys_addr_t)1 << 32, 0))
+                              (rpc_phys_addr_t)1 << 32, 0)
+      || vm_inherit (mach_task_self (), address, size, VM_INHERIT_SHARE))
     return NULL;
+  nic->regions[nic->region_count++] = (struct region){ address, size };
   memset ((void *)address, 0, size);
   *physical = where;
   return (void *)address;
@@ -200,10 +210,10 @@ fill_transmit_slots (struct nic *nic)
 }
 
 static kern_return_t
-register_interrupt (struct nic *nic, mach_port_t device_master, int line)
+register_interrupt (struct nic *nic, int line)
 {
   dev_name_t name = "irq";
-  kern_return_t error = device_open (device_master, D_READ | D_WRITE, name, &nic->irq_device);
+  kern_return_t error = device_open (nic->device_master, D_READ | D_WRITE, name, &nic->irq_device);
   if (!error)
     error = device_intr_register (nic->irq_device, line, 0, nic->interrupt_port,
                                   MACH_MSG_TYPE_MAKE_SEND);
@@ -217,7 +227,55 @@ fail (const char **problem, const char *what, kern_return_t error)
   return error ? error : KERN_RESOURCE_SHORTAGE;
 }
 
-/* Resets the card, which an earlier driver may have left running.  */
+static kern_return_t
+allow_registers (const struct nic *nic, mach_port_t task)
+{
+  return pci_allow_ports (nic->device_master, task, nic->io_base,
+                          nic->io_base + virtio_register_count - 1);
+}
+
+/* The kernel may move pages that nobody has wired.  */
+static kern_return_t
+equip_keeper (void *context, mach_port_t keeper)
+{
+  const struct nic *nic = context;
+  kern_return_t error = allow_registers (nic, keeper);
+  for (unsigned i = 0; !error && i < nic->region_count; i++)
+    error = vm_wire (nic->host_priv, keeper, nic->regions[i].address, nic->regions[i].bytes,
+                     VM_PROT_READ | VM_PROT_WRITE);
+  return error;
+}
+
+/* Runs in the keeper.  An interrupt that nobody acknowledges would mask the line for all later
+   drivers.  The reset comes last, because it lets the next driver in.  */
+static void
+stop_card (void *context, mach_port_t interrupt_port)
+{
+  struct nic *nic = context;
+  nic->receive.available->flags = available_no_interrupt;
+  order_all ();
+  port_in8 (nic->io_base + virtio_interrupt_status);
+  while (!device_intr_ack (nic->irq_device, interrupt_port, MACH_MSG_TYPE_MAKE_SEND))
+    ;
+  mach_port_destroy (mach_task_self (), interrupt_port);
+  port_out8 (nic->io_base + virtio_status, 0);
+}
+
+/* Waits at most WAIT_MS until no driver runs the card.  */
+static bool
+card_becomes_free (const struct nic *nic, unsigned wait_ms)
+{
+  for (unsigned ms = 0; port_in8 (nic->io_base + virtio_status) & virtio_status_driver_ok;
+       ms += nic_look_again_ms)
+    {
+      if (ms >= wait_ms)
+        return false;
+      usleep (nic_look_again_ms * 1000);
+    }
+  return true;
+}
+
+/* Resets the card, which an earlier driver may have set up in part.  */
 static void
 reset_card (struct nic *nic)
 {
@@ -233,10 +291,11 @@ reset_card (struct nic *nic)
 }
 
 static kern_return_t
-set_up (struct nic *nic, mach_port_t device_master, const char **problem)
+set_up (struct nic *nic, unsigned wait_ms, const char **problem)
 {
   struct pci_card card;
-  kern_return_t error = pci_find (device_master, virtio_vendor, virtio_legacy_net_device, &card);
+  kern_return_t error
+      = pci_find (nic->device_master, virtio_vendor, virtio_legacy_net_device, &card);
   if (error == KERN_FAILURE)
     return fail (
         problem,
@@ -244,17 +303,23 @@ set_up (struct nic *nic, mach_port_t device_master, const char **problem)
   if (error)
     return fail (problem, "the kernel refuses access to the PCI bus", error);
   nic->io_base = card.io_base;
-  error = pci_allow_ports (device_master, card.io_base, card.io_base + virtio_register_count - 1);
+  error = allow_registers (nic, mach_task_self ());
   if (error)
     return fail (problem, "the kernel refuses access to the network card", error);
+  if (!card_becomes_free (nic, wait_ms))
+    return fail (problem, "another inet has the network card", nic_in_use);
   reset_card (nic);
   if (!ring_open (nic, &nic->receive, ring_receive)
       || !ring_open (nic, &nic->transmit, ring_transmit) || !fill_receive_ring (nic)
       || !fill_transmit_slots (nic))
     return fail (problem, "not enough contiguous memory for the network card", 0);
-  error = register_interrupt (nic, device_master, card.interrupt_line);
+  error = register_interrupt (nic, card.interrupt_line);
   if (error)
     return fail (problem, "the network card's interrupt is not to be had", error);
+  error = keeper_start (
+      &(struct keeper_order){ nic->interrupt_port, nic->irq_device, equip_keeper, stop_card, nic });
+  if (error)
+    return fail (problem, "cannot start the task that stops the network card", error);
   port_out8 (nic->io_base + virtio_status,
              virtio_status_acknowledge | virtio_status_driver | virtio_status_driver_ok);
   ring_notify (nic, &nic->receive);
@@ -263,14 +328,15 @@ set_up (struct nic *nic, mach_port_t device_master, const char **problem)
 
 kern_return_t
 nic_open (mach_port_t host_priv, mach_port_t device_master, mach_port_t interrupt_port,
-          struct nic **result, const char **problem)
+          unsigned wait_ms, struct nic **result, const char **problem)
 {
   struct nic *nic = calloc (1, sizeof *nic);
   if (!nic)
     return fail (problem, "not enough memory", 0);
   nic->host_priv = host_priv;
+  nic->device_master = device_master;
   nic->interrupt_port = interrupt_port;
-  kern_return_t error = set_up (nic, device_master, problem);
+  kern_return_t error = set_up (nic, wait_ms, problem);
   if (error)
     {
       /* The card may still know the DMA memory, so it stays allocated.  */
@@ -279,12 +345,6 @@ nic_open (mach_port_t host_priv, mach_port_t device_master, mach_port_t interrup
     }
   *result = nic;
   return KERN_SUCCESS;
-}
-
-void
-nic_stop (struct nic *nic)
-{
-  port_out8 (nic->io_base + virtio_status, 0);
 }
 
 const uint8_t *

@@ -4,7 +4,11 @@
    The caller's loop waits for messages at the interrupt port.  Whenever it runs, it calls nic_poll,
    which passes each received frame to the sink.  After a number of nic_send calls it calls nic_kick
    once.  Before it sleeps, it calls nic_interrupts_on.  From an interrupt until then the card's
-   line is masked, so a busy card causes no interrupts.  */
+   line is masked, so a busy card causes no interrupts.
+
+   A card without a driver would write to free memory, and its interrupts would stop the machine.
+   So a keeper (keeper.h) shares the card's memory, and resets the card when the program has ended.
+   Until then no other driver takes the card.  */
 #ifndef INET_VIRTIO_NET_H
 #define INET_VIRTIO_NET_H
 
@@ -20,6 +24,7 @@ enum {
   nic_block_buffers = 256, /* one allocation, because the kernel gives at most 4 MiB at once */
   nic_blocks_max = 16,
   nic_transmit_wait_ms = 20, /* longest wait for room in the ring */
+  nic_look_again_ms = 10,    /* while another driver has the card */
 };
 
 struct nic;
@@ -41,13 +46,12 @@ struct nic_frame
 typedef void nic_sink (void *context, const struct nic_frame *frame);
 
 /* Finds the card, resets it, and lets its interrupts come to INTERRUPT_PORT, a receive right that
-   stays the caller's.  On failure *PROBLEM has the reason, in a few words.  */
+   stays the caller's.  On failure *PROBLEM has the reason, in a few words.  nic_in_use: another
+   driver still has the card after WAIT_MS.  */
+enum { nic_in_use = KERN_NO_ACCESS };
 kern_return_t nic_open (mach_port_t host_priv, mach_port_t device_master,
-                        mach_port_t interrupt_port, struct nic **nic, const char **problem);
-
-/* Resets the card, so that it does not use our memory any more.  Call this before the program
-   ends.  */
-void nic_stop (struct nic *nic);
+                        mach_port_t interrupt_port, unsigned wait_ms, struct nic **nic,
+                        const char **problem);
 
 const uint8_t *nic_address (const struct nic *nic); /* 6 bytes */
 const struct nic_counters *nic_counters (const struct nic *nic);

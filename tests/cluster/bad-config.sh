@@ -28,6 +28,23 @@ use_fails() # TEXT MOUNT HOST
 use_fails "an unknown host name" /m1 nowhere
 use_fails "a host that is not in authorized_peers" /m2 10.77.0.77
 use_fails "the server is not running" /m3 node1
+
+# Node 3 gets a second Internet server in several ways. It must still refuse a connection.
+answers() { contains "$1" 'refused' "$(on 2 "timeout 5 nc ${2:-10.77.0.3} 1 2>&1")"; }
+inet='/hurd/inet --config=/etc/network'
+on 3 "$inet" >/dev/null 2>&1
+answers "inet that is started by hand leaves the card alone"
+contains "inet with a socket does not go away" 'in use' \
+	"$(on 3 "nc -l -p 7 & until grep -q '^sockets 1' /servers/socket/2; do :; done
+		settrans -ag /servers/socket/2 $inet 2>&1; kill \$!")"
+answers "... and keeps the card"
+on 3 'settrans -afg /servers/socket/2 /hurd/inet --address=10.77.0.33 && cat /servers/socket/2' >/dev/null
+answers "inet that replaces another one gets the card" 10.77.0.33
+# A card without a driver would write to free memory, and interrupt without end.
+on 3 'kill -9 $(pidof inet)' >/dev/null
+on 2 'timeout 0.3 nc 10.77.0.33 1' >/dev/null 2>&1
+passes "a node survives frames for a killed inet" on 3 10 "settrans -a /servers/socket/2 $inet && cat /servers/socket/2"
+answers "... and the next inet gets the card"
 cluster kill 3
 use_fails "a host that does not answer" /m4 node3
 
