@@ -196,6 +196,9 @@ turn (void)
 {
   run_network (&server);
   run_timers (&server);
+  /* The server may sleep now, so the timers must have left no work.  */
+  for (struct socket *socket = sockets_first (); socket; socket = socket->next)
+    dr_assert (!socket->wake_due);
   if (exchange (&server, 0))
     serve (&server);
 }

@@ -133,17 +133,19 @@ run_network (struct server *server)
 {
   bool busy = server->ethernet && ethernet_poll (server->ethernet);
   loopback_poll ();
+  /* lwIP's timers also end connections and send frames, so they run before the next two steps.  */
+  sys_check_timeouts ();
   sockets_wake_due ();
   if (server->nic)
     nic_kick (server->nic);
   return busy;
 }
 
+/* Ends the requests whose time is over.  Returns how many milliseconds the server may sleep.  */
 static uint32_t
 run_timers (struct server *server)
 {
   uint64_t now = port_milliseconds ();
-  sys_check_timeouts ();
   uint64_t deadline = operations_expire (now);
   if (now >= server->next_sweep_ms)
     {
