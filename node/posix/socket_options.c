@@ -27,10 +27,27 @@ static const struct
 };
 enum { OPTION_PAIRS = sizeof option_pairs / sizeof *option_pairs };
 
-/* Converts the level and option of musl's to the Hurd's.  Only those of SOL_SOCKET differ.  */
+enum { HURD_IP_TOS = 3, HURD_IP_TTL = 4 };
+
+/* The Hurd has BSD's numbers for the first options of IPPROTO_IP.  Later ones keep Linux's.  */
+static bool
+convert_ip (int *option)
+{
+  if (*option == HURD_IP_TOS || *option == HURD_IP_TTL)
+    return false; /* IP_HDRINCL and IP_OPTIONS */
+  if (*option == IP_TOS)
+    *option = HURD_IP_TOS;
+  else if (*option == IP_TTL)
+    *option = HURD_IP_TTL;
+  return true;
+}
+
+/* Converts the level and option of musl's to the Hurd's.  */
 static bool
 convert (int *level, int *option)
 {
+  if (*level == IPPROTO_IP)
+    return convert_ip (option);
   if (*level != SOL_SOCKET)
     return true;
   *level = HURD_SOL_SOCKET;
