@@ -17,6 +17,8 @@ enum {
   so_no_check = 11, /* pfinet's number */
 };
 
+enum { tcp_default_mss_bytes = 536 }; /* RFC 1122 */
+
 struct hurd_linger
 {
   int32_t on, seconds;
@@ -117,21 +119,20 @@ get_socket_option (struct socket *socket, int option, void *value, size_t *lengt
 static kern_return_t
 get_tcp_option (struct socket *socket, int option, void *value, size_t *length)
 {
-  struct tcp_pcb *tcp = socket->tcp;
-  if (!tcp || socket->state == socket_listening)
-    return HURD_EINVAL;
+  const struct stream_options *options = &socket->stream_options;
+  bool has_mss = socket->tcp && socket->state != socket_listening;
   switch (option)
     {
     case tcp_nodelay:
-      return put_int (value, length, tcp_nagle_disabled (tcp) ? 1 : 0);
+      return put_int (value, length, options->no_delay);
     case tcp_maxseg:
-      return put_int (value, length, tcp_mss (tcp));
+      return put_int (value, length, has_mss ? tcp_mss (socket->tcp) : tcp_default_mss_bytes);
     case tcp_keepidle:
-      return put_int (value, length, (int)(tcp->keep_idle / 1000));
+      return put_int (value, length, (int)(options->keep_idle_ms / 1000));
     case tcp_keepintvl:
-      return put_int (value, length, (int)(tcp->keep_intvl / 1000));
+      return put_int (value, length, (int)(options->keep_interval_ms / 1000));
     case tcp_keepcnt:
-      return put_int (value, length, (int)tcp->keep_cnt);
+      return put_int (value, length, (int)options->keep_count);
     default:
       return HURD_ENOPROTOOPT;
     }
@@ -238,29 +239,32 @@ set_socket_option (struct socket *socket, int option, int number)
 static kern_return_t
 set_tcp_option (struct socket *socket, int option, int number)
 {
-  struct tcp_pcb *tcp = socket->tcp;
-  if (!tcp || socket->state == socket_listening)
-    return HURD_EINVAL;
+  struct stream_options *options = &socket->stream_options;
   switch (option)
     {
     case tcp_nodelay:
-      if (number)
-        tcp_nagle_disable (tcp);
-      else
-        tcp_nagle_enable (tcp);
-      return KERN_SUCCESS;
+      options->no_delay = number != 0;
+      break;
     case tcp_keepidle:
-      tcp->keep_idle = (u32_t)number * 1000;
-      return KERN_SUCCESS;
+      if (number < 1 || number > socket_keep_seconds_max)
+        return HURD_EINVAL;
+      options->keep_idle_ms = (uint32_t)number * 1000;
+      break;
     case tcp_keepintvl:
-      tcp->keep_intvl = (u32_t)number * 1000;
-      return KERN_SUCCESS;
+      if (number < 1 || number > socket_keep_seconds_max)
+        return HURD_EINVAL;
+      options->keep_interval_ms = (uint32_t)number * 1000;
+      break;
     case tcp_keepcnt:
-      tcp->keep_cnt = (u32_t)number;
-      return KERN_SUCCESS;
+      if (number < 1 || number > socket_keep_count_max)
+        return HURD_EINVAL;
+      options->keep_count = (uint32_t)number;
+      break;
     default:
       return HURD_ENOPROTOOPT;
     }
+  stream_apply_options (socket);
+  return KERN_SUCCESS;
 }
 
 static kern_return_t

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <hurd_abi.h>
 #include <lwip/netif.h>
+#include <lwip/priv/tcp_priv.h>
 
 static struct
 {
@@ -73,6 +74,11 @@ allocate (enum socket_type type, int protocol, bool restricted)
   socket->type = type;
   socket->protocol = protocol;
   socket->receive_limit = socket_receive_limit_bytes;
+  socket->stream_options = (struct stream_options){
+    .keep_idle_ms = TCP_KEEPIDLE_DEFAULT,
+    .keep_interval_ms = TCP_KEEPINTVL_DEFAULT,
+    .keep_count = TCP_KEEPCNT_DEFAULT,
+  };
   socket->waiting_end = &socket->waiting;
   socket->ready_end = &socket->ready;
   socket->next = sockets.first;
@@ -138,7 +144,7 @@ socket_of_connection (struct tcp_pcb *connection, const struct socket *listener)
 {
   struct socket *socket = allocate (socket_stream, IP_PROTO_TCP, listener->restricted);
   if (socket)
-    stream_adopt (socket, connection);
+    stream_adopt (socket, connection, listener);
   return socket;
 }
 

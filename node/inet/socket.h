@@ -33,6 +33,8 @@ enum {
   /* The rest of a stream's queue is for its last data: a window, in pieces of about 64 KiB.  */
   socket_segments_unread_max = packet_queue_packets_max - 2 * (TCP_WND / 0xffff + 1),
   socket_backlog_max = 128,
+  socket_keep_seconds_max = 32767, /* TCP_KEEPIDLE and TCP_KEEPINTVL, as on Linux */
+  socket_keep_count_max = 127,
   socket_waiting_max
   = 256,                 /* requests that wait for one socket; for each one more, the oldest ends */
   socket_users_max = 16, /* ports of one socket; further duplicates share one */
@@ -63,6 +65,13 @@ struct place
   uint16_t port;
 };
 
+/* The options of IPPROTO_TCP.  The socket keeps them, because lwIP's listeners have no room.  */
+struct stream_options
+{
+  bool no_delay;
+  uint32_t keep_idle_ms, keep_interval_ms, keep_count;
+};
+
 struct socket
 {
   enum socket_type type;
@@ -82,6 +91,7 @@ struct socket
   bool reset_on_close;        /* SO_LINGER with zero seconds */
   bool told;                  /* a program knows that the stream is connected */
   struct place local, remote; /* of a connected stream */
+  struct stream_options stream_options;
   struct packet_queue input;
   size_t receive_limit;
   uint64_t drops;
@@ -175,7 +185,11 @@ place_is_none (struct place place)
 /* ---- stream.c ---- */
 
 kern_return_t stream_open (struct socket *socket);
-void stream_adopt (struct socket *socket, struct tcp_pcb *connection);
+/* Gives SOCKET a connection that LISTENER has accepted, and the listener's options.  */
+void stream_adopt (struct socket *socket, struct tcp_pcb *connection,
+                   const struct socket *listener);
+/* Tells lwIP the socket's stream_options.  */
+void stream_apply_options (struct socket *socket);
 void stream_close (struct socket *socket);
 kern_return_t stream_listen (struct socket *socket, int backlog);
 kern_return_t stream_connect (struct socket *socket, struct place place);

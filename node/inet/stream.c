@@ -140,6 +140,22 @@ take_callbacks (struct socket *socket)
   tcp_err (socket->tcp, failed);
 }
 
+void
+stream_apply_options (struct socket *socket)
+{
+  const struct stream_options *options = &socket->stream_options;
+  struct tcp_pcb *tcp = socket->tcp;
+  if (!tcp || tcp->state == LISTEN)
+    return;
+  if (options->no_delay)
+    tcp_nagle_disable (tcp);
+  else
+    tcp_nagle_enable (tcp);
+  tcp->keep_idle = options->keep_idle_ms;
+  tcp->keep_intvl = options->keep_interval_ms;
+  tcp->keep_cnt = options->keep_count;
+}
+
 kern_return_t
 stream_open (struct socket *socket)
 {
@@ -147,15 +163,23 @@ stream_open (struct socket *socket)
   if (!socket->tcp)
     return HURD_ENOBUFS;
   take_callbacks (socket);
+  stream_apply_options (socket);
   return KERN_SUCCESS;
 }
 
 void
-stream_adopt (struct socket *socket, struct tcp_pcb *connection)
+stream_adopt (struct socket *socket, struct tcp_pcb *connection, const struct socket *listener)
 {
   socket->tcp = connection;
   socket->state = socket_connected;
   socket->told = true;
+  socket->stream_options = listener->stream_options;
+  socket->receive_timeout_ms = listener->receive_timeout_ms;
+  socket->send_timeout_ms = listener->send_timeout_ms;
+  socket->reset_on_close = listener->reset_on_close;
+  connection->ttl = listener->tcp->ttl;
+  connection->tos = listener->tcp->tos;
+  stream_apply_options (socket);
   take_callbacks (socket);
   remember_places (socket);
 }

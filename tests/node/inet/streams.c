@@ -174,6 +174,62 @@ test_stream (void)
   close (server);
 }
 
+static int
+option_of (int fd, int level, int option)
+{
+  int value = -1;
+  socklen_t length = sizeof value;
+  getsockopt (fd, level, option, &value, &length);
+  return value;
+}
+
+static void
+test_listener_options (void)
+{
+  static const struct
+  {
+    int level, option, value;
+    const char *name;
+  } options[] = {
+    { IPPROTO_TCP, TCP_NODELAY, 1, "a listener passes on TCP_NODELAY" },
+    { IPPROTO_TCP, TCP_KEEPIDLE, 11, "... and TCP_KEEPIDLE" },
+    { IPPROTO_TCP, TCP_KEEPINTVL, 12, "... and TCP_KEEPINTVL" },
+    { IPPROTO_TCP, TCP_KEEPCNT, 13, "... and TCP_KEEPCNT" },
+    { SOL_SOCKET, SO_KEEPALIVE, 1, "... and SO_KEEPALIVE" },
+    { IPPROTO_IP, IP_TTL, 14, "... and IP_TTL" },
+  };
+  for (size_t i = 0; i < sizeof options / sizeof *options; i++)
+    {
+      int level = options[i].level, option = options[i].option, value = options[i].value;
+      bool good = true;
+      for (int early = 0; early < 2; early++)
+        {
+          int server = early ? open_bound (SOCK_STREAM) : listener ();
+          good &= setsockopt (server, level, option, &value, sizeof value) == 0;
+          NEED (listen (server, 5) == 0);
+          int a = connect_to (server), b = accept (server, NULL, NULL);
+          good &= option_of (server, level, option) == value;
+          good &= option_of (b, level, option) == value;
+          close (a);
+          close (b);
+          close (server);
+        }
+      CHECK (good, options[i].name);
+    }
+  int server = listener (), zero = 0;
+  set_receive_timeout (server, 2000);
+  int a = connect_to (server), b = accept (server, NULL, NULL);
+  struct timeval limit = { 0 };
+  socklen_t length = sizeof limit;
+  CHECK (getsockopt (b, SOL_SOCKET, SO_RCVTIMEO, &limit, &length) == 0 && limit.tv_sec == 2,
+         "... and SO_RCVTIMEO");
+  CHECK (setsockopt (b, IPPROTO_TCP, TCP_KEEPINTVL, &zero, sizeof zero) < 0 && errno == EINVAL,
+         "keepalives without a pause are refused");
+  close (a);
+  close (b);
+  close (server);
+}
+
 static void
 test_full_stream (void)
 {
@@ -267,6 +323,7 @@ test_streams (void)
   test_connecting ();
   test_nonblocking_connect ();
   test_stream ();
+  test_listener_options ();
   test_full_stream ();
   test_full_both_ways ();
   test_reset ();
