@@ -90,6 +90,8 @@
    ms, as on other systems, not 1.5 s.  */
 #define TCP_TMR_INTERVAL 100
 #define LWIP_TCP_RTO_TIME 1000
+/* connect repeats its SYN each second, so many times.  lwIP allows no more.  */
+#define TCP_SYNMAXRTX 12
 #define LWIP_DISABLE_TCP_SANITY_CHECKS 1
 #define LWIP_HOOK_FILENAME "port_hooks.h"
 #define LWIP_HOOK_TCP_ISN(local_ip, local_port, remote_ip, remote_port) port_random ()

@@ -287,6 +287,24 @@ check_arrival (struct socket *reader, size_t sent)
 }
 
 static void
+connect_outlasts_a_full_backlog (void **state)
+{
+  struct socket *listener = open_bound (socket_stream, false);
+  struct socket *first = open_bound (socket_stream, false);
+  struct socket *second = open_bound (socket_stream, false);
+  assert_int_equal (stream_listen (listener, 1), 0);
+  assert_int_equal (stream_connect (first, place_of (listener)), 0);
+  assert_int_equal (stream_connect (second, place_of (listener)), 0);
+  pass_time (10);
+  assert_int_equal (second->state, socket_connecting);
+  assert_int_equal (stream_listen (listener, 2), 0);
+  pass_time (2);
+  assert_int_equal (second->state, socket_connected);
+  socket_destroy (listener);
+  close_all ();
+}
+
+static void
 a_connection_that_is_full_both_ways_rests (void **state)
 {
   struct pair pair = open_pair ();
@@ -531,6 +549,7 @@ main (void)
     cmocka_unit_test (the_card_cannot_pose_as_this_machine),
     cmocka_unit_test (unread_datagrams_leave_memory_for_root),
     cmocka_unit_test (unread_streams_leave_memory_for_root),
+    cmocka_unit_test (connect_outlasts_a_full_backlog),
     cmocka_unit_test (a_connection_that_is_full_both_ways_rests),
     cmocka_unit_test (a_full_connection_rests_after_its_close),
     cmocka_unit_test (lost_windows_start_no_exchange),
