@@ -86,8 +86,9 @@ enum node_state { NODE_IDLE, NODE_CONNECTING, NODE_OURS };
 
 struct node
 {
-  char name[NODE_NAME_BYTES];
+  char name[NODE_NAME_BYTES]; /* empty: the entry is free */
   enum node_state state;
+  bool listed; /* /n had the name at the last look */
   struct peer *peer;
 };
 
@@ -333,18 +334,30 @@ is_connected (const struct node *node)
              && is_alive (node->peer->root));
 }
 
+static struct node *
+find_node (const char *name)
+{
+  for (struct node *node = nodes; node < nodes + node_count; node++)
+    if (strcmp (node->name, name) == 0)
+      return node;
+  return NULL;
+}
+
 static void
 connect_by_name (const char *name)
 {
-  struct node *node = nodes;
+  struct node *node = find_node (name);
   pthread_t thread;
 
-  while (node < nodes + node_count && strcmp (node->name, name) != 0)
-    node++;
-  if (node == nodes + PEERS_MAX || strlen (name) >= sizeof node->name)
+  if (node == NULL)
+    node = find_node ("");
+  if ((node == NULL && node_count == PEERS_MAX) || strlen (name) >= sizeof node->name)
     return;
-  if (node == nodes + node_count)
-    strcpy (nodes[node_count++].name, name);
+  if (node == NULL)
+    node = &nodes[node_count++];
+  if (node->name[0] == '\0')
+    strcpy (node->name, name);
+  node->listed = true;
   if (node->state == NODE_CONNECTING || is_connected (node))
     return;
   if (pthread_create (&thread, NULL, connect_node, node) != 0)
@@ -361,10 +374,16 @@ peers_connect (void)
 
   if (directory == NULL)
     return;
+  for (struct node *node = nodes; node < nodes + node_count; node++)
+    node->listed = false;
   while ((entry = readdir (directory)) != NULL)
     if (entry->d_name[0] != '.')
       connect_by_name (entry->d_name);
   closedir (directory);
+  /* A removed mount must not go before the other mounts of its peer.  */
+  for (struct node *node = nodes; node < nodes + node_count; node++)
+    if (!node->listed && node->state != NODE_CONNECTING)
+      *node = (struct node){ .state = NODE_IDLE };
 }
 
 void

@@ -74,7 +74,8 @@ void run_actions (void);
 
 /* --- peers.c --- */
 
-/* Starts to connect to all nodes below /n that are not connected. Returns at once.  */
+/* Starts to connect to all nodes below /n that are not connected, and forgets removed mounts.
+   Returns at once.  */
 void peers_connect (void);
 /* Adds up the slots that connected peers offer to this node, and counts the nodes that have not
    answered yet.  */

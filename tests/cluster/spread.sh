@@ -69,6 +69,12 @@ for k in 2 3; do
 	equal "no program is left on node $k" 'programs of peers: 0' "$(on "$k" 'netmsg status -d | grep programs')"
 done
 
+# Node 3 ends its session, so node 1 must find it again.
+on 1 'settrans -afg /n/node3 && rmdir /n/node3 && mkdir /n/big && settrans -a /n/big netmsg --lazy node3' &&
+	on 3 'netmsg stop; netmsg -s /' || bail_out "node 3 has another mount"
+six_slots() { [ "$(on 1 'spread -n')" = 6 ]; }
+passes "a removed mount does not keep its node away" within 5 six_slots
+
 # Nodes that refuse or fail do no harm.  `spread -r` runs the programs of a lost node again.
 on 3 'sed -i "s/ run=[0-9]*//" /etc/netmsg/authorized_peers; netmsg stop; netmsg -s /' || bail_out "node 3 allows no programs"
 contains "a node that allows no programs gets none" '^node1( node2)?$' "$(six 1)"
