@@ -346,7 +346,7 @@ S_dir_mkfile (open_t open, mach_port_t reply, mach_msg_type_name_t reply_type, i
   error_t error = begin_writing (open, "");
   if (error)
     return error;
-  error = hurd_from_errno (node_make (&server.store, S_IFREG | (mode & 07777 & ~(mode_t)S_ISVTX),
+  error = hurd_from_errno (node_make (&server.store, S_IFREG | (mode & 07777),
                                       lookup_new_uid (open->ids),
                                       lookup_new_gid (open->ids, open_node (open)), &node));
   if (error)

@@ -29,23 +29,37 @@ begin_change (open_t open)
   return error ? error : check_owner (open); /* the owner may have changed meanwhile */
 }
 
+/* Returns the set-id bits that a chown by the user of OPEN clears, as on Linux.  */
+static uint32_t
+cleared_by_chown (open_t open)
+{
+  const struct node *node = open_node (open);
+  bool keeps_gid_bit = !(node->mode & S_IXGRP)
+                       && (ids_are_root (open->ids) || ids_have_group (open->ids, node->gid));
+  return S_ISDIR (node->mode) ? 0 : node->mode & (S_ISUID | (keeps_gid_bit ? 0 : S_ISGID));
+}
+
 kern_return_t
 S_file_chown (open_t open, mach_port_t reply, mach_msg_type_name_t reply_type, uid_t uid, gid_t gid)
 {
+  const uid_t unchanged = (uid_t)-1;
+  /* Anybody may change nothing.  Linux then sets the change time, but here that would let any user
+     recall the file from all caches.  */
+  if (uid == unchanged && gid == unchanged && check_owner (open) == HURD_EPERM
+      && !cleared_by_chown (open))
+    return 0;
   error_t error = begin_change (open);
   if (error)
     return error;
   struct node *node = open_node (open);
   bool root = ids_are_root (open->ids);
-  uid_t unchanged = (uid_t)-1;
   if (uid == unchanged)
     uid = node->uid;
   if (gid == unchanged)
     gid = node->gid;
   if (!root && (uid != node->uid || (gid != node->gid && !ids_have_group (open->ids, gid))))
     return HURD_EPERM;
-  if (S_ISREG (node->mode))
-    node->mode &= ~(uint32_t)(S_ISUID | (node->mode & S_IXGRP ? S_ISGID : 0));
+  node->mode &= ~cleared_by_chown (open);
   node->uid = uid;
   node->gid = gid;
   node_changed (&server.store, node);
@@ -71,13 +85,8 @@ S_file_chmod (open_t open, mach_port_t reply, mach_msg_type_name_t reply_type, m
     return error;
   struct node *node = open_node (open);
   mode &= 07777;
-  if (!ids_are_root (open->ids))
-    {
-      if (!S_ISDIR (node->mode))
-        mode &= ~(mode_t)S_ISVTX;
-      if (!ids_have_group (open->ids, node->gid))
-        mode &= ~(mode_t)S_ISGID;
-    }
+  if (!ids_are_root (open->ids) && !ids_have_group (open->ids, node->gid))
+    mode &= ~(mode_t)S_ISGID;
   node->mode = (node->mode & S_IFMT) | mode;
   node_changed (&server.store, node);
   return 0;

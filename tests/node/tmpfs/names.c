@@ -229,6 +229,35 @@ test_owner (file_t secret)
   file_close (mine);
 }
 
+/* The expectations are those of Linux.  */
+static void
+test_special_bits (void)
+{
+  make_file (as_root, "bits", "");
+  file_t roots = file_open (as_root, "bits", 0, 0), users = file_open (as_user, "bits", 0, 0);
+  CHECK_OK ("anybody may chown nothing", file_chown (users, -1, -1));
+  check_equal ("... but not name the owner", file_chown (users, 0, -1), HURD_EPERM);
+  file_chmod (roots, 06755);
+  check_equal ("... nor clear set-id bits", file_chown (users, -1, -1), HURD_EPERM);
+  check_equal ("... which stay", file_stat (roots).st_mode, S_IFREG | 06755);
+  file_chown (roots, 1000, 55);
+  CHECK_OK ("the owner sets the sticky bit of a file", file_chmod (users, 01644));
+  check_equal ("... and it stays", file_stat (roots).st_mode, S_IFREG | 01644);
+  file_chmod (roots, 02644);
+  file_chown (users, -1, 1000);
+  check_equal ("set-gid does not follow a file out of a foreign group", file_stat (roots).st_mode,
+               S_IFREG | 0644);
+  file_set_translator (roots, HURD_FS_TRANS_SET, 0, 0, "/hurd/fifo", sizeof "/hurd/fifo",
+                       MACH_PORT_NULL, MACH_MSG_TYPE_COPY_SEND);
+  file_chmod (roots, 06555);
+  file_chown (roots, 7, 8);
+  check_equal ("chown clears the set-id bits of a named pipe",
+               file_stat (roots).st_mode & (S_IFMT | 07777), S_IFIFO | 0555);
+  file_close (roots);
+  file_close (users);
+  dir_unlink (as_root, "bits");
+}
+
 static void
 test_restriction (void)
 {
@@ -268,4 +297,5 @@ test_permissions (void)
   file_close (made);
   file_close (groups);
   test_sticky ();
+  test_special_bits ();
 }
