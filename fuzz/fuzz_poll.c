@@ -45,6 +45,10 @@ posix_interruptible_end (void)
 {
 }
 void
+signals_set_mask (unsigned long mask)
+{
+}
+void
 signals_drop_ignored (void)
 {
 }

@@ -500,12 +500,11 @@ poll_with_port (struct open_port *first, struct pollfd *fds, unsigned count,
 unsigned long
 poll_mask_begin (const unsigned long *mask)
 {
-  struct posix_thread *self = posix_self ();
-  unsigned long before = self->blocked_signals;
+  unsigned long before = posix_self ()->blocked_signals;
 
   if (mask)
     {
-      self->blocked_signals = *mask & ~SIGNALS_UNBLOCKABLE;
+      signals_set_mask (*mask);
       signals_drop_ignored ();
     }
   return before;
@@ -522,7 +521,7 @@ poll_mask_end (const unsigned long *mask, unsigned long before, long result)
       if (result == 0)
         result = -EINTR;
     }
-  posix_self ()->blocked_signals = before;
+  signals_set_mask (before);
   return result;
 }
 

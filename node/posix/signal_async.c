@@ -122,7 +122,7 @@ signal_inject (struct posix_thread *thread)
         thread_abort (thread->thread);
       return;
     }
-  top = signal_stack_top (thread, signal_pending_next (thread, ~thread->blocked_signals),
+  top = signal_stack_top (thread, signal_pending_next (thread, signals_deliverable_to (thread)),
                           state.ursp);
   thread->signal_registers = state;
   state.rip = (unsigned long)posix_signal_entry;

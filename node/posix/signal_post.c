@@ -14,6 +14,9 @@
 /* All threads of the process but the signal thread, the oldest first.  musl's lock of its own
    thread list guards this list, too: musl holds it whenever a thread begins or ends.  */
 static struct posix_thread *threads;
+static bool is_given_up; /* a taker has blocked its signal since signal_hand_on last looked */
+
+static void replace_takers (const struct posix_thread *ended);
 
 void
 signal_thread_begins (struct posix_thread *thread)
@@ -38,6 +41,7 @@ signal_thread_ends (struct posix_thread *thread)
   posix_lock (&signal_state.lock);
   signal_pending_forget_thread (thread);
   posix_unlock (&signal_state.lock);
+  replace_takers (thread);
 }
 
 void
@@ -109,9 +113,8 @@ kick (struct posix_thread *thread)
   thread_resume (thread->thread);
 }
 
-/* Chooses the thread to wake for SIGNAL: one that waits for it in sigwait, else the oldest thread
-   that does not block it.  Programs rely on the main thread's part in this, as Linux has it.
-   Another thread that ends a system call first may take the signal.  */
+/* Finds the thread for SIGNAL: one that waits for it in sigwait, else the oldest thread that does
+   not block it.  Programs rely on the main thread's part in this, as Linux has it.  */
 static struct posix_thread *
 find_taker (int signal)
 {
@@ -122,6 +125,83 @@ find_taker (int signal)
     if (!(at->blocked_signals & SIGNAL_BIT (signal)))
       return at;
   return NULL;
+}
+
+static bool
+refuses (const struct posix_thread *thread, int signal)
+{
+  return thread->blocked_signals & ~thread->awaited_signals & SIGNAL_BIT (signal);
+}
+
+/* A thread that is alone is not noted, so that it never has to give a signal up.  */
+static void
+note_taker (int signal, struct posix_thread *taker)
+{
+  __atomic_store_n (&signal_state.takers[signal], signal_is_only_thread () ? NULL : taker,
+                    __ATOMIC_SEQ_CST);
+}
+
+/* Chooses and notes the taker of SIGNAL, which is pending for the process.  Returns it, or NULL.
+   Threads change their masks without a lock, and then read the note.  So this reads the masks after
+   each change of the note.  The caller holds both locks.  */
+static struct posix_thread *
+choose_taker (int signal)
+{
+  struct posix_thread *taker;
+
+  do
+    {
+      note_taker (signal, NULL);
+      taker = find_taker (signal);
+      note_taker (signal, taker);
+    }
+  while (taker && refuses (taker, signal));
+  return taker;
+}
+
+/* Replaces each taker that blocks its signal, or is the thread ENDED.  ENDED may be NULL.  The
+   caller holds the lock of the thread list.  */
+static void
+replace_takers (const struct posix_thread *ended)
+{
+  for (unsigned long left = signal_state.pending; left; left &= left - 1)
+    {
+      const int signal = __builtin_ctzl (left) + 1;
+      struct posix_thread *taker;
+
+      posix_lock (&signal_state.lock);
+      taker = signal_state.pending & SIGNAL_BIT (signal) ? signal_state.takers[signal] : NULL;
+      taker = taker && (taker == ended || refuses (taker, signal)) ? choose_taker (signal) : NULL;
+      posix_unlock (&signal_state.lock);
+      if (taker)
+        kick (taker);
+    }
+}
+
+/* The caller cannot choose by itself: musl changes masks under locks that come after the thread
+   list's.  */
+void
+signal_give_up (const struct posix_thread *thread, unsigned long set)
+{
+  for (set &= __atomic_load_n (&signal_state.pending, __ATOMIC_SEQ_CST); set; set &= set - 1)
+    if (__atomic_load_n (&signal_state.takers[__builtin_ctzl (set) + 1], __ATOMIC_SEQ_CST)
+        == thread)
+      {
+        __atomic_store_n (&is_given_up, true, __ATOMIC_SEQ_CST);
+        signal_thread_wake ();
+        return;
+      }
+}
+
+void
+signal_hand_on (void)
+{
+  if (!__atomic_load_n (&is_given_up, __ATOMIC_SEQ_CST))
+    return;
+  __atomic_store_n (&is_given_up, false, __ATOMIC_SEQ_CST);
+  __tl_lock ();
+  replace_takers (NULL);
+  __tl_unlock ();
 }
 
 /* Children that are forked from now on ignore the signal with STAMP.  The caller holds
@@ -150,7 +230,7 @@ post_locked (const siginfo_t *info, struct posix_thread *target)
   if (stamp && stamp == signal_state.stamp)
     return 0; /* the parent had this signal before the fork */
   posix_lock (&signal_state.lock);
-  if (taker && taker->blocked_signals & ~taker->awaited_signals & bit)
+  if (taker && refuses (taker, info->si_signo))
     taker = NULL;
   if (bit & SIGNALS_UNBLOCKABLE || (taker && !(taker->awaited_signals & bit)))
     {
@@ -181,12 +261,18 @@ post_locked (const siginfo_t *info, struct posix_thread *target)
       return -EBUSY;
     }
   note_stamp (stamp, info->si_signo);
+  if (!target && !(signal_state.pending & bit))
+    note_taker (info->si_signo, taker);
   posted = signal_pending_add (target, info);
-  /* A thread may just have unblocked the signal, and seen that none was pending.  */
-  if (!taker)
-    taker = target ? target : find_taker (info->si_signo);
-  if (taker && taker->blocked_signals & ~taker->awaited_signals & bit)
-    taker = NULL;
+  /* A thread may just have changed its mask, and seen that no signal was pending.  */
+  if (target)
+    taker = refuses (target, info->si_signo) ? NULL : target;
+  else if (posted != SIGNAL_NO_ROOM)
+    {
+      taker = signal_state.takers[info->si_signo];
+      if (!taker || refuses (taker, info->si_signo))
+        taker = choose_taker (info->si_signo);
+    }
   posix_unlock (&signal_state.lock);
   if (posted == SIGNAL_NO_ROOM)
     return -EAGAIN;
@@ -356,7 +442,7 @@ signal_continue_process (void)
     return;
   __tl_lock ();
   for (struct posix_thread *at = threads; at; at = at->next)
-    if (signal_pending_next (at, ~at->blocked_signals | at->awaited_signals))
+    if (signals_deliverable_to (at))
       kick (at);
   __tl_unlock ();
 }

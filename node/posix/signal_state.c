@@ -11,19 +11,37 @@ enum { WAIT_MS_MAX = 3600000 };
 
 struct signal_state signal_state;
 
-static unsigned long
-deliverable (const struct posix_thread *self)
+unsigned long
+signals_deliverable_to (const struct posix_thread *thread)
 {
-  unsigned long pending = __atomic_load_n (&self->pending_signals, __ATOMIC_SEQ_CST)
-                          | __atomic_load_n (&signal_state.pending, __ATOMIC_SEQ_CST);
+  const unsigned long wanted = ~thread->blocked_signals | thread->awaited_signals;
+  unsigned long shared = __atomic_load_n (&signal_state.pending, __ATOMIC_SEQ_CST) & wanted;
 
-  return pending & (~self->blocked_signals | self->awaited_signals);
+  for (unsigned long left = shared; left; left &= left - 1)
+    {
+      int signal = __builtin_ctzl (left) + 1;
+      struct posix_thread *taker = __atomic_load_n (&signal_state.takers[signal], __ATOMIC_SEQ_CST);
+
+      if (taker && taker != thread)
+        shared &= ~SIGNAL_BIT (signal);
+    }
+  return shared | (__atomic_load_n (&thread->pending_signals, __ATOMIC_SEQ_CST) & wanted);
 }
 
 bool
 posix_signals_deliverable (void)
 {
-  return deliverable (posix_self ()) != 0;
+  return signals_deliverable_to (posix_self ()) != 0;
+}
+
+void
+signals_set_mask (unsigned long mask)
+{
+  struct posix_thread *self = posix_self ();
+
+  /* A thread that posts a signal now sees the new mask, or this thread sees the signal.  */
+  __atomic_store_n (&self->blocked_signals, mask & ~SIGNALS_UNBLOCKABLE, __ATOMIC_SEQ_CST);
+  signal_give_up (self, self->blocked_signals);
 }
 
 long
@@ -58,31 +76,26 @@ sys_rt_sigaction (int signal, const struct kernel_sigaction *new, struct kernel_
 long
 sys_rt_sigprocmask (int how, const unsigned long *new, unsigned long *old, size_t size)
 {
-  struct posix_thread *self = posix_self ();
-  unsigned long before = self->blocked_signals;
+  unsigned long before = posix_self ()->blocked_signals;
 
   if (size != sizeof (long))
     return -EINVAL;
   if (new)
     {
-      unsigned long mask = *new & ~SIGNALS_UNBLOCKABLE;
-
       switch (how)
         {
         case SIG_BLOCK:
-          self->blocked_signals |= mask;
+          signals_set_mask (before | *new);
           break;
         case SIG_UNBLOCK:
-          self->blocked_signals &= ~mask;
+          signals_set_mask (before & ~*new);
           break;
         case SIG_SETMASK:
-          self->blocked_signals = mask;
+          signals_set_mask (*new);
           break;
         default:
           return -EINVAL;
         }
-      /* A thread that posts a signal now sees the new mask, or this thread sees the signal.  */
-      __atomic_thread_fence (__ATOMIC_SEQ_CST);
     }
   if (old)
     *old = before;
@@ -137,16 +150,15 @@ signals_drop_ignored (void)
 long
 sys_rt_sigsuspend (const unsigned long *mask, size_t size)
 {
-  struct posix_thread *self = posix_self ();
-  unsigned long before = self->blocked_signals;
+  unsigned long before = posix_self ()->blocked_signals;
 
   if (size != sizeof (long))
     return -EINVAL;
-  self->blocked_signals = *mask & ~SIGNALS_UNBLOCKABLE;
+  signals_set_mask (*mask);
   signals_drop_ignored ();
   sys_pause ();
   signals_take (NULL);
-  self->blocked_signals = before;
+  signals_set_mask (before);
   return -EINTR;
 }
 
@@ -185,13 +197,14 @@ sys_rt_sigtimedwait (const unsigned long *set, siginfo_t *info, const struct tim
 
       if (timeout && left_ms <= 0)
         result = -EAGAIN;
-      else if (deliverable (self) & ~wanted)
+      else if (signals_deliverable_to (self) & ~wanted)
         result = -EINTR;
       if (result)
         break;
       wait_for_signal (left_ms < WAIT_MS_MAX ? left_ms : WAIT_MS_MAX);
     }
   __atomic_store_n (&self->awaited_signals, 0, __ATOMIC_SEQ_CST);
+  signal_give_up (self, self->blocked_signals);
   if (result > 0 && info)
     *info = accepted;
   return result;

@@ -33,7 +33,8 @@ take_one (struct taken *taken)
   int signal;
 
   posix_lock (&signal_state.lock);
-  signal = signal_pending_take (~self->blocked_signals, &taken->info);
+  signal
+      = signal_pending_take (signals_deliverable_to (self) & ~self->blocked_signals, &taken->info);
   if (signal)
     {
       struct kernel_sigaction *action = &signal_state.actions[signal];
@@ -43,9 +44,8 @@ take_one (struct taken *taken)
       taken->mask_before = self->blocked_signals;
       if (action->handler != SIG_DFL && action->handler != SIG_IGN)
         {
-          self->blocked_signals |= action->mask & ~SIGNALS_UNBLOCKABLE;
-          if (!(action->flags & SA_NODEFER))
-            self->blocked_signals |= SIGNAL_BIT (signal);
+          signals_set_mask (self->blocked_signals | action->mask
+                            | (action->flags & SA_NODEFER ? 0 : SIGNAL_BIT (signal)));
           if (action->flags & SA_RESETHAND)
             action->handler = SIG_DFL;
         }
@@ -85,7 +85,7 @@ use_context (const ucontext_t *context, struct i386_thread_state *registers)
   unsigned long mask;
 
   memcpy (&mask, &context->uc_sigmask, sizeof mask);
-  posix_self ()->blocked_signals = mask & ~SIGNALS_UNBLOCKABLE;
+  signals_set_mask (mask);
   for (int i = 0; registers && i < REGISTER_PLACES; i++)
     memcpy ((char *)registers + register_places[i][1],
             &context->uc_mcontext.gregs[register_places[i][0]], sizeof (long));

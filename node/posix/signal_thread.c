@@ -32,7 +32,7 @@ enum {
   SIGNAL_STACK_BYTES = 32768,
   LAST_STACK_BYTES = 32768, /* for the default action of a child of vfork */
   MESSAGE_BYTES = 2048,
-  WAKE_MESSAGE_ID = 23199, /* this process sends it to itself, to look at the timers again */
+  WAKE_MESSAGE_ID = 23199, /* this process sends it to itself, to look at timers and takers */
 };
 
 /* A message ends the signal thread's wait.  Any thread may call this.  */
@@ -403,6 +403,7 @@ serve (void *unused)
   for (;;)
     {
       __atomic_store_n (&is_woken, false, __ATOMIC_SEQ_CST);
+      signal_hand_on ();
       long wait_ms = limits_check_processor_time (signal_timers_wait_ms ());
       mach_msg_return_t result = mach_msg (
           (mach_msg_header_t *)request, MACH_RCV_MSG | (wait_ms < 0 ? 0 : MACH_RCV_TIMEOUT), 0,

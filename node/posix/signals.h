@@ -6,6 +6,10 @@
    signal is posted.  A handler runs on the thread that takes the signal: at the end of its system
    call, or at once if it is computing.
 
+   A signal to the process gets a taker when it is posted.  No other thread runs its handler,
+   because the taker may be waiting for it.  If the taker blocks the signal or ends, another one is
+   chosen.
+
    Locks are taken in this order: musl's thread list, which keeps threads from ending, then
    signal_state.lock.  */
 #ifndef POSIX_SIGNALS_H
@@ -47,6 +51,8 @@ struct signal_state
   posix_lock_t lock;
   struct kernel_sigaction actions[SIGNAL_MAX + 1];
   unsigned long pending; /* signals to the process as a whole */
+  /* The taker of each signal in PENDING; NULL if any thread may take it.  Read without a lock.  */
+  struct posix_thread *takers[SIGNAL_MAX + 1];
   bool stopped;
   bool refuses_stopped;      /* SIGCHLD has SA_NOCLDSTOP */
   int execs;                 /* threads that execute a program: this task may end at any moment */
@@ -93,6 +99,11 @@ long signal_post (const siginfo_t *info);
 long signal_post_thread (int tid, const siginfo_t *info);
 /* Posts SIGNAL for the calling thread, which takes it at the end of its system call.  */
 void signal_raise_self (int signal);
+/* Makes the signal thread choose another taker for each signal of SET that THREAD was to take.
+   THREAD is the caller, and blocks SET.  Takes no lock.  */
+void signal_give_up (const struct posix_thread *thread, unsigned long set);
+/* Chooses these takers and wakes them.  The signal thread calls this.  */
+void signal_hand_on (void);
 /* Tells whether the process has one thread, besides the signal thread.  */
 bool signal_is_only_thread (void);
 /* Returns the thread of this process with the kernel port THREAD, or NULL.  */
@@ -135,6 +146,11 @@ void signal_pending_return (void);
 void signal_pending_after_fork (void);
 
 /* ---- signal_state.c */
+/* Returns the pending signals that THREAD is to take: it does not block them or waits for them, and
+   no other thread is their taker.  */
+unsigned long signals_deliverable_to (const struct posix_thread *thread);
+/* Sets the calling thread's mask, and gives up the signals that it blocks.  */
+void signals_set_mask (unsigned long mask);
 /* Removes pending signals that are ignored and not blocked.  They came while they were blocked, and
    do not end a wait for signals.  */
 void signals_drop_ignored (void);
@@ -177,7 +193,7 @@ void signal_thread_go_on (void);
 /* Receives signals from PORT, in place of signal_state.message_port.  Messages to the old port wait
    in its queue.  The caller has paused the signal thread.  */
 void signal_thread_listen (mach_port_t port);
-/* Makes the signal thread look at the timers again.  */
+/* Makes the signal thread look at the timers and the takers again.  */
 void signal_thread_wake (void);
 /* Tells whether SIGCHLD is ignored, so that ended children leave no status.  */
 bool signal_children_are_forgotten (void);

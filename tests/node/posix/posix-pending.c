@@ -5,11 +5,13 @@
 #include <fcntl.h>
 #include <hurd/process.h>
 #include <hurd_abi.h>
+#include <pthread.h>
 #include <signal.h>
 #include <string.h>
 #include <sys/signalfd.h>
 #include <sys/time.h>
 #include "check.h"
+#include "node/posix/posix_thread.h"
 #include "silent.h"
 #include "tasks.h"
 
@@ -197,6 +199,107 @@ test_fork_with_lock (void)
          status);
 }
 
+static pthread_t volatile taker;
+static volatile bool is_calling, is_sent;
+
+static void
+note_taker (int number)
+{
+  taker = pthread_self ();
+}
+
+static void
+mask_usr2 (int how)
+{
+  sigset_t set = { 0 };
+
+  sigaddset (&set, SIGUSR2);
+  pthread_sigmask (how, &set, NULL);
+}
+
+static void *
+send_and_call (void *unused)
+{
+  while (!is_calling)
+    sched_yield (); /* pthread_create blocks the main thread's signals */
+  kill (getpid (), SIGUSR2);
+  is_sent = true;
+  while (is_calling)
+    getuid ();
+  return NULL;
+}
+
+/* The main thread is in a system call when the signal comes.  */
+static void
+test_main_thread_takes (void)
+{
+  pthread_t worker;
+
+  signal (SIGUSR2, note_taker);
+  pthread_create (&worker, NULL, send_and_call, NULL);
+  posix_self ()->in_system++;
+  is_calling = true;
+  do
+    receive (silent_port (), &(struct message){ 0 }, 200); /* no signal ends this wait */
+  while (!is_sent);
+  is_calling = false;
+  posix_self ()->in_system--;
+  pthread_join (worker, NULL);
+  getuid (); /* takes the signal, if pthread_join has made no call */
+  check (taker == pthread_self (), "a busy worker leaves a signal to the main thread",
+         "it has run the handler");
+}
+
+static void *
+sleep_unblocked (void *unused)
+{
+  mask_usr2 (SIG_UNBLOCK);
+  if (!taker)
+    sleep (1);
+  return NULL;
+}
+
+/* Gets a signal as if during a system call, and blocks it.  So does pthread_exit.  */
+static void *
+get_and_block (void *ends)
+{
+  mask_usr2 (SIG_UNBLOCK);
+  usleep (100000); /* the other thread falls asleep */
+  posix_self ()->in_system++;
+  kill (getpid (), SIGUSR2);
+  if (ends)
+    return NULL;
+  mask_usr2 (SIG_BLOCK);
+  posix_self ()->in_system--;
+  return NULL;
+}
+
+static bool
+is_taken_early_by (pthread_t sleeper)
+{
+  for (int i = 0; i < 50 && !taker; i++)
+    usleep (10000);
+  bool is_taken = taker == sleeper;
+  pthread_join (sleeper, NULL);
+  taker = 0;
+  return is_taken;
+}
+
+static void
+test_signal_is_handed_on (void)
+{
+  pthread_t first, sleeper;
+
+  taker = 0;
+  pthread_create (&sleeper, NULL, sleep_unblocked, NULL);
+  get_and_block (NULL);
+  check (is_taken_early_by (sleeper), "a thread that blocks its signal hands it on", "it waits");
+  pthread_create (&first, NULL, get_and_block, &sleeper);
+  pthread_create (&sleeper, NULL, sleep_unblocked, NULL);
+  pthread_join (first, NULL);
+  check (is_taken_early_by (sleeper), "a thread that ends hands its signal on", "it waits");
+}
+
 int
 main (int argc, char **argv)
 {
@@ -218,5 +321,7 @@ main (int argc, char **argv)
   test_stop_after_end ();
   test_second_stop ();
   test_fork_with_lock ();
+  test_main_thread_takes ();
+  test_signal_is_handed_on ();
   return check_result ("posix-pending");
 }
