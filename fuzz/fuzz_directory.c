@@ -171,6 +171,11 @@ posix_signals_deliverable (void)
 {
   return false;
 }
+int
+posix_put_off (void)
+{
+  return HURD_EINTR;
+}
 bool
 posix_signal_came (void)
 {

@@ -54,7 +54,8 @@ static long (*const calls[]) (const long a[6]) = {
 };
 
 /* Serves a system call.  Signals that arrive meanwhile are taken at its end.  An interrupted call
-   starts again if all handlers that ran want that, or if another thread took the signal.
+   starts again if all handlers that ran want that, if another thread took the signal, or if the
+   call was put off before it could wait.
 
    CANCEL is null, or the flag of pthread_cancel.  Its handler may have run just before the call,
    and does not run twice.  So the flag is read when no handler can run any more.  */
@@ -73,10 +74,13 @@ serve_call (volatile int *cancel, long number, long a, long b, long c, long d, l
     }
   if (!posix_pointers_are_good (number, arguments))
     return -EFAULT;
+  /* A handler starts while further signals are pending.  They must not end its first call.  */
+  if (self->in_system == 0 && posix_signals_deliverable ())
+    signals_take (NULL);
   do
     {
       if (self->in_system++ == 0)
-        self->handled = 0;
+        self->handled = self->is_put_off = 0;
       bool is_cancelled = cancel && *cancel;
       result = is_cancelled ? -EINTR : calls[number](arguments);
       again = result == -EINTR && !is_cancelled && self->in_system == 1

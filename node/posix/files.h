@@ -275,19 +275,27 @@ pause_if_crowded (int error)
     answer_;                                                                   \
   })
 
+/* Returns HURD_EINTR for a request that was not sent because a signal has come.  The request might
+   not have waited at all.  So the system call begins again after the handlers, even without
+   SA_RESTART, as if the signal had come just before it.  */
+int posix_put_off (void);
+
 /* Makes an RPC that a signal may interrupt.  The server may also return EINTR for another thread's
    sake.  Then no signal has come for this thread, and the RPC is repeated.  */
-#define INTERRUPTIBLE(rpc)                                                   \
-  ({                                                                         \
-    int error_;                                                              \
-    do                                                                       \
-      {                                                                      \
-        posix_interruptible_begin ();                                        \
-        error_ = posix_signal_came () ? HURD_EINTR : pause_if_crowded (rpc); \
-        posix_interruptible_end ();                                          \
-      }                                                                      \
-    while (error_ == HURD_EINTR && !posix_signal_came ());                   \
-    error_;                                                                  \
+#define INTERRUPTIBLE(rpc)                                 \
+  ({                                                       \
+    int error_ = 0;                                        \
+    do                                                     \
+      {                                                    \
+        posix_interruptible_begin ();                      \
+        if (!posix_signal_came ())                         \
+          error_ = pause_if_crowded (rpc);                 \
+        else if (error_ == 0)                              \
+          error_ = posix_put_off ();                       \
+        posix_interruptible_end ();                        \
+      }                                                    \
+    while (error_ == HURD_EINTR && !posix_signal_came ()); \
+    error_;                                                \
   })
 
 /* Like INTERRUPTIBLE, but if CONDITION holds after an interruption, the RPC is made again.  Both

@@ -36,6 +36,14 @@ posix_signal_came (void)
   return posix_self ()->handled || posix_signals_deliverable ();
 }
 
+int
+posix_put_off (void)
+{
+  /* A handler that has run during this call has interrupted a real wait.  */
+  posix_self ()->is_put_off = !posix_self ()->handled;
+  return HURD_EINTR;
+}
+
 void
 posix_interruptible_end (void)
 {

@@ -49,6 +49,7 @@ struct posix_thread
   int has_own_stack;         /* it is not the main thread of the program */
   int looks_in_proc;         /* it is in lookup_in_proc, see lookup.c */
   int has_reserved_fd;       /* see fd_reserve */
+  int is_put_off;            /* see posix_put_off; since the running call began */
 };
 
 /* Returns the calling thread's state.  Until libc has set up the thread, a temporary one is

@@ -245,7 +245,8 @@ may_end_early (long number)
 bool
 signals_restart_call (long number)
 {
-  bool restart = signals_take (NULL) && !(posix_self ()->handled & HANDLED_END);
+  const bool is_put_off = posix_self ()->is_put_off; /* the calls of handlers change it */
+  bool restart = (signals_take (NULL) && !(posix_self ()->handled & HANDLED_END)) || is_put_off;
 
   return restart ? !never_restarts (number) : !may_end_early (number);
 }

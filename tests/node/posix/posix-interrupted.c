@@ -12,6 +12,7 @@
 #include <string.h>
 #include <sys/file.h>
 #include <sys/mman.h>
+#include <sys/socket.h>
 #include <sys/time.h>
 #include <sys/wait.h>
 #include <time.h>
@@ -462,6 +463,58 @@ test_cancel_before_call (void)
   check (result == PTHREAD_CANCELED, "a-cancellation-at-the-start-of-a-call", "is lost");
 }
 
+static int wake_up[2];
+static volatile int cut_calls;
+
+static void
+sleep_and_write (int number)
+{
+  cut_calls += usleep (MS) != 0;
+  cut_calls += write (wake_up[1], "", 1) != 1;
+}
+
+static void
+write_only (int number)
+{
+  cut_calls += write (wake_up[1], "", 1) != 1;
+}
+
+static void
+raise_two (void (*handler) (int))
+{
+  sigset_t all, before;
+
+  sigaction (SIGUSR1, &(struct sigaction){ .sa_handler = handler }, NULL);
+  sigaction (SIGUSR2, &(struct sigaction){ .sa_handler = handler }, NULL);
+  sigfillset (&all);
+  sigprocmask (SIG_BLOCK, &all, &before);
+  raise (SIGUSR1), raise (SIGUSR2);
+  sigprocmask (SIG_SETMASK, &before, NULL);
+}
+
+static void
+test_calls_that_need_not_wait (void)
+{
+  struct itimerval often = { { 0, MS }, { 0, MS } }, never = { 0 };
+  char bytes[4];
+  int pair[2], cut = 0;
+
+  pipe2 (wake_up, O_NONBLOCK);
+  raise_two (write_only);
+  raise_two (sleep_and_write);
+  check (cut_calls == 0 && read (wake_up[0], bytes, sizeof bytes) == sizeof bytes,
+         "a-second-signal-does-not-end-a-handler's-calls", "%d failed", cut_calls);
+  socketpair (AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, pair);
+  sigaction (SIGALRM, &(struct sigaction){ .sa_handler = nothing }, NULL);
+  setitimer (ITIMER_REAL, &often, NULL);
+  for (long end = now_ms () + 1000; now_ms () < end;)
+    cut += (write (wake_up[1], "", 1) != 1) + (read (wake_up[0], bytes, 1) != 1)
+           + (send (pair[0], "", 1, 0) != 1) + (recv (pair[1], bytes, 1, 0) != 1);
+  setitimer (ITIMER_REAL, &never, NULL);
+  check (cut == 0, "non-blocking-calls-give-no-EINTR", "%d failed", cut);
+  close (pair[0]), close (pair[1]), close (wake_up[0]), close (wake_up[1]);
+}
+
 int
 main (int argc, char **argv)
 {
@@ -482,5 +535,6 @@ main (int argc, char **argv)
   test_fork_during_kill ();
   test_calls_that_never_wait ();
   test_cancel_before_call ();
+  test_calls_that_need_not_wait ();
   return check_result ("posix-interrupted");
 }
