@@ -72,7 +72,8 @@ signal_pending_add (struct posix_thread *target, const siginfo_t *info)
   struct pending *entry, **end = &first;
   rlim_t count = 0;
 
-  if (info->si_signo < FIRST_QUEUED && *set & bit)
+  /* Each timer has an entry of its own, which counts its further expirations as overruns.  */
+  if (info->si_signo < FIRST_QUEUED && *set & bit && info->si_code != SI_TIMER)
     return SIGNAL_MERGED;
   for (; *end; end = &(*end)->next)
     count++;

@@ -338,6 +338,31 @@ test_timers (void)
   timer_delete (timer);
 }
 
+static void
+test_timers_share_signal (void)
+{
+  sigset_t set = { 0 };
+  timer_t timers[2];
+  siginfo_t info;
+  int seen = 0;
+
+  sigaddset (&set, SIGUSR2);
+  sigprocmask (SIG_BLOCK, &set, NULL);
+  for (int i = 0; i < 2; i++)
+    {
+      timer_create (CLOCK_MONOTONIC,
+                    &(struct sigevent){ .sigev_signo = SIGUSR2, .sigev_value.sival_int = 1 << i },
+                    &timers[i]);
+      timer_settime (timers[i], 0, &(struct itimerspec){ .it_value.tv_nsec = 1 }, NULL);
+    }
+  usleep (100000);
+  while (seen != 3 && sigtimedwait (&set, &info, &(struct timespec){ .tv_sec = 1 }) > 0)
+    seen |= info.si_value.sival_int;
+  check (seen == 3, "two-timers-with-one-signal", "the set of timers that rang is %d", seen);
+  timer_delete (timers[0]), timer_delete (timers[1]);
+  sigprocmask (SIG_UNBLOCK, &set, NULL);
+}
+
 int
 main (void)
 {
@@ -349,5 +374,6 @@ main (void)
   test_stacks ();
   test_children ();
   test_timers ();
+  test_timers_share_signal ();
   return check_result ("posix-siginfo");
 }
