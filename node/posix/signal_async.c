@@ -3,6 +3,7 @@
    restores all its registers afterwards.  */
 #define _GNU_SOURCE
 #include "signals.h"
+#include <cpuid.h>
 #include <string.h>
 #include <mach/machine/thread_status.h>
 
@@ -15,7 +16,17 @@ enum {
   STUB_BYTES_MAX = 32,  /* at least the length of mach_msg_trap's code */
   SYSCALL_BYTES = 2,
   TRACE_AND_DIRECTION = 0x500, /* flags that must be clear when a function starts */
+  FXSAVE_BYTES = 512,
+  XSAVE_LEAF = 0xd,        /* of cpuid */
+  XSAVE_FIRST_BYTES = 576, /* x87, SSE and the header */
+  XSAVE_PARTS = 0xe7,      /* x87, SSE, AVX and AVX-512 */
+  XSAVE_PART_AVX = 2,
 };
+
+/* For posix_signal_entry: the parts that xsave saves, or 0 if only fxsave works; and the room for
+   them.  The room is 0 before the first signal.  */
+unsigned posix_saved_parts;
+unsigned long posix_saved_bytes;
 
 /* The interrupted thread starts here.  RDI points to its saved registers, in the thread's
    descriptor.  The thread itself copies them and the floating point state to its stack.  So if the
@@ -31,11 +42,28 @@ __asm__ (".text\n"
          "	mov $21, %ecx\n"
          "	rep movsq\n"
          "	mov %rbx, %rdi\n"
-         "	sub $512, %rsp\n"
+         "	sub posix_saved_bytes(%rip), %rsp\n"
+         "	and $-64, %rsp\n"
+         "	mov posix_saved_parts(%rip), %r12d\n"
+         "	test %r12d, %r12d\n"
+         "	jnz 1f\n"
          "	fxsave (%rsp)\n"
          "	call posix_signal_async\n"
          "	fxrstor (%rsp)\n"
+         "	jmp 2f\n"
+         "1:	lea 512(%rsp), %rdi\n" /* xrstor needs zeroes in the rest of the header */
+         "	xor %eax, %eax\n"
+         "	mov $8, %ecx\n"
+         "	rep stosq\n"
+         "	mov %r12d, %eax\n"
+         "	xor %edx, %edx\n"
+         "	xsave (%rsp)\n"
          "	mov %rbx, %rdi\n"
+         "	call posix_signal_async\n"
+         "	mov %r12d, %eax\n"
+         "	xor %edx, %edx\n"
+         "	xrstor (%rsp)\n"
+         "2:	mov %rbx, %rdi\n"
          "	mov %rbx, %rsp\n"
          "	sub $40, %rsp\n"
          "	mov 128(%rdi), %rax\n	mov %rax, 0(%rsp)\n"  /* rip */
@@ -102,6 +130,29 @@ is_in_mach_msg (unsigned long rip)
   return rip >= (unsigned long)mach_msg_trap && rip < (unsigned long)mach_msg_trap + STUB_BYTES_MAX;
 }
 
+/* Asks the processor which registers the kernel has enabled.  Threads may do so at once.  */
+static void
+measure_registers (void)
+{
+  unsigned parts = 0, bytes = FXSAVE_BYTES, size, offset, features, unused;
+
+  __cpuid (1, unused, unused, features, unused);
+  if (features & bit_OSXSAVE)
+    {
+      __asm__ volatile ("xgetbv" : "=a"(parts), "=d"(unused) : "c"(0));
+      parts &= XSAVE_PARTS;
+      bytes = XSAVE_FIRST_BYTES;
+    }
+  for (int part = XSAVE_PART_AVX; parts >> part; part++)
+    if (parts >> part & 1)
+      {
+        __cpuid_count (XSAVE_LEAF, part, size, offset, unused, unused);
+        bytes = offset + size > bytes ? offset + size : bytes;
+      }
+  posix_saved_parts = parts;
+  __atomic_store_n (&posix_saved_bytes, bytes, __ATOMIC_RELEASE);
+}
+
 void
 signal_inject (struct posix_thread *thread)
 {
@@ -122,6 +173,8 @@ signal_inject (struct posix_thread *thread)
         thread_abort (thread->thread);
       return;
     }
+  if (!__atomic_load_n (&posix_saved_bytes, __ATOMIC_ACQUIRE))
+    measure_registers ();
   top = signal_stack_top (thread, signal_pending_next (thread, signals_deliverable_to (thread)),
                           state.ursp);
   thread->signal_registers = state;

@@ -91,6 +91,29 @@ use_context (const ucontext_t *context, struct i386_thread_state *registers)
             &context->uc_mcontext.gregs[register_places[i][0]], sizeof (long));
 }
 
+/* The modes and flags of the floating point units, and the top of the x87 stack.  */
+struct float_environment
+{
+  unsigned x87[7], sse;
+};
+
+/* Saves the environment in *BEFORE, and sets the one with which a program starts.  */
+static void
+reset_float_environment (struct float_environment *before)
+{
+  static const unsigned sse_default = 0x1f80; /* all exceptions masked, round to nearest */
+
+  __asm__ volatile ("fnstenv %0; stmxcsr %1; fninit; ldmxcsr %2"
+                    : "=m"(before->x87), "=m"(before->sse)
+                    : "m"(sse_default));
+}
+
+static void
+restore_float_environment (const struct float_environment *before)
+{
+  __asm__ volatile ("fldenv %0; ldmxcsr %1" : : "m"(before->x87), "m"(before->sse));
+}
+
 /* Runs a handler.  It may make system calls, be interrupted, or leave by longjmp.  So the thread
    counts as outside of any system call meanwhile.  */
 static void
@@ -98,14 +121,17 @@ run_handler (struct taken *taken, struct i386_thread_state *registers)
 {
   struct posix_thread *self = posix_self ();
   int in_system = self->in_system, interruptible = self->interruptible, handled = self->handled;
+  struct float_environment environment;
   ucontext_t context;
 
   fill_context (&context, taken->mask_before, registers);
+  reset_float_environment (&environment);
   self->in_system = self->interruptible = self->interrupted = 0;
   signal_call_handler (taken->action.handler, &taken->info, &context);
   self->in_system = in_system;
   self->interruptible = interruptible;
   self->handled = handled;
+  restore_float_environment (&environment);
   use_context (&context, registers);
 }
 

@@ -2,6 +2,7 @@
 /* Tests signals with siginfo: queues, values, reasons, alternate stacks, and timers.  */
 #define _GNU_SOURCE
 #include <errno.h>
+#include <fenv.h>
 #include <hurd.h>
 #include <hurd/process.h>
 #include <mach.h>
@@ -363,6 +364,60 @@ test_timers_share_signal (void)
   sigprocmask (SIG_UNBLOCK, &set, NULL);
 }
 
+static volatile int handler_rounding;
+static volatile long double handler_sum;
+
+static void
+use_floating_point (int number)
+{
+  handler_rounding = fegetround ();
+  handler_sum += 1;
+  fesetround (FE_DOWNWARD);
+  if (__builtin_cpu_supports ("avx"))
+    __asm__ volatile ("vzeroall");
+  caught = 1;
+}
+
+/* Waits for the handler with a full x87 stack, and with ones in the upper half of an AVX register.
+   Returns whether both are unchanged afterwards.  */
+static bool
+keeps_registers (void)
+{
+  const bool has_avx = __builtin_cpu_supports ("avx");
+  long upper = -1;
+  int sum;
+
+  caught = 0;
+  ualarm (50000, 0);
+  if (has_avx)
+    __asm__ volatile ("vcmptrueps %%ymm7, %%ymm7, %%ymm7" : : : "xmm7");
+  __asm__ volatile (".rept 8; fld1; .endr\n"
+                    "1: cmpl $0, %1; je 1b\n"
+                    ".rept 7; faddp; .endr; fistpl %0"
+                    : "=m"(sum)
+                    : "m"(caught));
+  if (has_avx)
+    __asm__ volatile ("vextractf128 $1, %%ymm7, %%xmm7; vmovq %%xmm7, %0" : "=r"(upper) : : "xmm7");
+  else
+    printf ("# no AVX\n");
+  return upper == -1 && sum == 8;
+}
+
+static void
+test_floating_point (void)
+{
+  signal (SIGALRM, use_floating_point);
+  fesetround (FE_UPWARD);
+  check (keeps_registers (), "a-handler-leaves-AVX-and-x87-registers-alone", "they have changed");
+  check (handler_rounding == FE_TONEAREST && handler_sum == 1, "a-handler-starts-with-a-clean-FPU",
+         "rounding %#x, sum %Lf", handler_rounding, handler_sum);
+  raise (SIGALRM);
+  check (handler_rounding == FE_TONEAREST && fegetround () == FE_UPWARD,
+         "a-handler-after-a-call-has-its-own-rounding", "%#x in it, %#x after it", handler_rounding,
+         fegetround ());
+  fesetround (FE_TONEAREST);
+}
+
 int
 main (void)
 {
@@ -375,5 +430,6 @@ main (void)
   test_children ();
   test_timers ();
   test_timers_share_signal ();
+  test_floating_point ();
   return check_result ("posix-siginfo");
 }
