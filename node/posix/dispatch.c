@@ -72,6 +72,8 @@ serve_call (volatile int *cancel, long number, long a, long b, long c, long d, l
       posix_unknown_calls++;
       return -ENOSYS;
     }
+  if (self->signal_stack.ss_size && self->in_system == 0)
+    signal_stack_probe ();
   if (!posix_pointers_are_good (number, arguments))
     return -EFAULT;
   /* A handler starts while further signals are pending.  They must not end its first call.  */

@@ -3,6 +3,8 @@
 #define _GNU_SOURCE
 #include "signals.h"
 
+enum { CALL_STACK_BYTES = 8192 }; /* enough for nearly every system call */
+
 /* Calls HANDLER with the stack that ends at TOP.  */
 void posix_call_on_stack (int signal, siginfo_t *info, void *context,
                           void (*handler) (int, siginfo_t *, void *), void *top);
@@ -34,6 +36,16 @@ signal_stack_top (const struct posix_thread *thread, int signal, unsigned long s
       || is_on_stack (stack, stack_pointer))
     return NULL;
   return (char *)stack->ss_sp + stack->ss_size;
+}
+
+void
+signal_stack_probe (void)
+{
+  const volatile char *here = __builtin_frame_address (0);
+
+  if (signal_stack_top (posix_self (), SIGSEGV, (unsigned long)here))
+    for (long depth = POSIX_PAGE_SIZE; depth <= CALL_STACK_BYTES; depth += POSIX_PAGE_SIZE)
+      (void)here[-depth];
 }
 
 stack_t

@@ -169,6 +169,9 @@ bool signals_restart_call (long number);
 /* Returns the end of the stack for SIGNAL's handler, if THREAD must change to another stack than
    that of STACK_POINTER; otherwise NULL.  */
 void *signal_stack_top (const struct posix_thread *thread, int signal, unsigned long stack_pointer);
+/* Reads the stack that a system call will need, if SIGSEGV would be handled on another stack.  An
+   overflow then happens before the call.  No handler can run in a call: it may hold a lock.  */
+void signal_stack_probe (void);
 /* Returns what sigaltstack reports to a thread with this STACK_POINTER.  */
 stack_t signal_stack_state (unsigned long stack_pointer);
 /* Calls HANDLER, on the alternate stack if its action asks for that.  */

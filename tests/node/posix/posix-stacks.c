@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <poll.h>
 #include <pthread.h>
 #include <signal.h>
 #include <string.h>
@@ -150,6 +151,69 @@ test_asynchronous_write (void)
   close (ends[1]);
 }
 
+static void
+leave_quietly (int signal)
+{
+  _exit (0);
+}
+
+static int
+recurse (void (*call) (void), volatile char *above)
+{
+  volatile char frame[256] = { *above };
+
+  call ();
+  return frame[0] ? 0 : recurse (call, frame) + frame[1];
+}
+
+static void *
+overflow (void *call)
+{
+  make_stack (SIGSTKSZ);
+  sigaltstack (&(stack_t){ .ss_sp = stack, .ss_size = SIGSTKSZ }, NULL);
+  recurse (call, &(char){ 0 });
+  return NULL;
+}
+
+static void
+use_process_calls (void)
+{
+  execl ("/tmp/no-such-program", "none", NULL);
+  rename ("/tmp/no-such-file", "/tmp/no-such-file-2");
+  poll (&(struct pollfd){ STDOUT_FILENO, POLLOUT }, 1, 0);
+  raise (SIGWINCH);
+}
+
+/* A system call needs more stack than the function that makes it, so it reaches the end first.  */
+static void
+test_overflow_in_call (const char *name, void (*call) (void))
+{
+  int status = -1;
+
+  if (fork () == 0)
+    {
+      pthread_attr_t attributes;
+      pthread_t thread;
+
+      sigaction (SIGSEGV,
+                 &(struct sigaction){ .sa_handler = leave_quietly, .sa_flags = SA_ONSTACK }, NULL);
+      pthread_attr_init (&attributes);
+      pthread_attr_setstacksize (&attributes, PTHREAD_STACK_MIN);
+      pthread_create (&thread, &attributes, overflow, call);
+      pthread_join (thread, NULL);
+      _exit (1);
+    }
+  wait (&status);
+  check (status == 0, name, "status %#x", status);
+}
+
+static void
+test_overflows (void)
+{
+  test_overflow_in_call ("overflow-in-file-calls-is-handled", use_calls);
+  test_overflow_in_call ("overflow-in-other-calls-is-handled", use_process_calls);
+}
+
 int
 main (void)
 {
@@ -157,5 +221,6 @@ main (void)
   test_thread ();
   test_handler ();
   test_asynchronous_write ();
+  test_overflows ();
   return check_result ("posix-stacks");
 }
