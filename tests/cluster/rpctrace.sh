@@ -49,6 +49,8 @@ out=$(on 1 "rpctrace -c -o /tmp/o $t/rpctrace-steps; cat /tmp/o" 2>&1)
 contains "-c: calls and errors" ' 4 +4 +0 +0 mach_port_type$' "$out"
 contains "-c: messages without an answer" ' 0 +0 +3 +0 gsync_wake$' "$out"
 contains "-c: the sum" ' total$' "$out"
+equal "-c: only the calls that -e selects" 'mach_port_type total' \
+	"$(on 1 "rpctrace -c -e mach_port_type -o /tmp/o $t/rpctrace-steps; sed -n 's/^ *[0-9].* //p' /tmp/o" 2>&1 | xargs)"
 out=$(on 1 "rpctrace -e io -e '!io_seek' -s 5 -o /tmp/o $t/rpctrace-steps; cut -d '>' -f 2- /tmp/o" 2>&1)
 equal "-e: an interface without one routine, -s" 'io_read (offset: -1, amount: 300) = 0 (data: "root:"..., 27 bytes)
 io_write (data: "xxxxx"..., 300 bytes, offset: -1) = 0 (amount: 300)
