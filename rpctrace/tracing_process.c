@@ -181,9 +181,10 @@ pass_on_the_rest (struct tracing *tracing)
     }
 }
 
-/* Signals to the process group reach this process too, and so does SIGXFSZ when the trace is as
-   long as a file may be.  If one ended or stopped it, the same would happen to everything that is
-   traced.  The process that the user started heeds them.  */
+/* A signal that ended or stopped this process would do the same to everything that is traced.
+   `killall rpctrace' sends one, and so does a trace that is as long as a file may be.  The process
+   that the user started heeds signals.  Without SIGTTOU, the terminal takes our lines although our
+   group is in the background.  */
 static void
 ignore_signals (void)
 {
@@ -207,6 +208,7 @@ trace_process (const struct options *options, int pid, int go, int control, int 
   static struct tracing tracing; /* threads use it until the process ends */
 
   ignore_signals ();
+  setpgid (0, 0); /* SIGKILL and SIGSTOP for the user's job must not reach this process */
   tracing.control = control;
   tracing.program_ended = options->pid != 0;
   if (!begin (&tracing, options, pid, go))

@@ -193,6 +193,12 @@ out=$(on 1 40 "rm -f /tmp/o; $t/rpctrace-work until 3 >/tmp/work 2>&1 & w=\$!; u
 		for s in TSTP TTIN TTOU INT QUIT; do kill -\$s \$engine; done; sleep 1; kill -QUIT \$($(front))) &
 	rpctrace -o /tmp/o -p \$w; echo status \$?; sleep 1; kill \$w; $work_result" 2>&1)
 contains "a terminal's signals do not reach a process that was attached to" '^status 0 work: [1-9][0-9]* rounds, 0 wrong, names ([0-9]+) -> \1$' "$(xargs <<<"$out")"
+out=$(on 1 "rm -f /tmp/o; sleep 100 & s=\$!; setsid rpctrace -o /tmp/o -p \$s & r=\$!
+	until grep -q attached /tmp/o; do sleep 0.05; done 2>/dev/null; kill -STOP -\$r; kill -KILL -\$r
+	for i in \$(seq 50); do grep detached /tmp/o && break; sleep 0.1; done; kill \$s; wait \$s; echo status \$?" 2>&1)
+contains "nor do SIGSTOP and SIGKILL to the group of rpctrace" 'detached .* status 143$' "$(xargs <<<"$out")"
+out=$(on 1 "script -q -c 'stty tostop; rpctrace -e proc_mark_exit true' /dev/null" 2>&1)
+contains "a terminal that stops writers in the background shows the trace" 'proc_mark_exit' "$out"
 equal "rpctrace without standard input, and without any standard file" '/ 0 0' \
 	"$(on 1 'rpctrace -o /tmp/o ls -d / <&-; echo $?; rpctrace ls -d / <&- >&- 2>&-; echo $?' 2>&1 | xargs)"
 
