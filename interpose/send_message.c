@@ -121,30 +121,32 @@ send_and_free_memory (mach_msg_header_t *header)
 }
 
 /* Notes that a call begins.  A caller that waits for the answer keeps its requests in order itself.
-   So only a message that wants no answer makes KNOWN busy.  */
-static void
+   So only a message that wants no answer makes KNOWN busy.  Returns the calling thread's port if
+   the call can be aborted, and otherwise null.  */
+static mach_port_t
 begin_call (struct interposer *interposer, struct known_port *known, struct proxy *reply,
             int32_t id)
 {
   known->busy = reply == NULL;
   if (reply == NULL)
-    return;
+    return MACH_PORT_NULL;
   known->draining = false;
   if (known->waiting.first != NULL)
     relay_pass_soon (interposer, known);
-  if (!is_quick (id))
-    reply->server = threads_self ();
+  reply->server = is_quick (id) ? MACH_PORT_NULL : threads_get_self ();
+  return reply->server;
 }
 
 /* Notes that a call has ended.  REPLY was the proxy for the answer, which may be gone or have
-   another use.  */
+   another use.  SERVER is the result of begin_call.  */
 static void
-end_call (struct interposer *interposer, mach_port_t reply)
+end_call (struct interposer *interposer, mach_port_t reply, mach_port_t server)
 {
   struct proxy *proxy = ports_proxy_at (&interposer->ports, reply);
 
-  if (proxy != NULL && proxy->server == threads_self ())
+  if (proxy != NULL && proxy->server == server)
     proxy->server = MACH_PORT_NULL;
+  threads_put_self (server);
 }
 
 static void
@@ -154,9 +156,9 @@ send_to_kernel (struct interposer *interposer, struct known_port *known,
   mach_msg_header_t *header = translation->header;
   mach_port_t reply = translation->reply != NULL ? translation->reply->port : MACH_PORT_NULL;
   int32_t id = header->msgh_id;
+  mach_port_t server = begin_call (interposer, known, translation->reply, id);
   mach_msg_return_t result;
 
-  begin_call (interposer, known, translation->reply, id);
   if (threads_is_leader (interposer) && id == ID_GSYNC_WAIT)
     threads_next_leader (interposer); /* this will take long */
   /* Other threads send too.  They must not hide from the watch that the leader is stuck.  */
@@ -172,8 +174,8 @@ send_to_kernel (struct interposer *interposer, struct known_port *known,
   interposer->naming -= uses_names (id);
   if (threads_is_leader (interposer))
     interposer->in_kernel = false;
-  if (reply != MACH_PORT_NULL && !is_quick (id))
-    end_call (interposer, reply);
+  if (server != MACH_PORT_NULL)
+    end_call (interposer, reply, server);
   if (result != MACH_MSG_SUCCESS)
     send_nowhere (interposer, header);
   if (reply == MACH_PORT_NULL)

@@ -15,20 +15,25 @@ struct leader
   pthread_cond_t call;
 };
 
-mach_port_t
-threads_self (void)
-{
-  static __thread mach_port_t thread;
+static __thread struct leader *own; /* NULL: the calling thread never leads */
 
-  if (thread == MACH_PORT_NULL)
-    thread = mach_thread_self ();
-  return thread;
+mach_port_t
+threads_get_self (void)
+{
+  return own != NULL ? own->thread : mach_thread_self ();
+}
+
+void
+threads_put_self (mach_port_t thread)
+{
+  if (own == NULL)
+    mach_port_deallocate (mach_task_self (), thread);
 }
 
 bool
 threads_is_leader (const struct interposer *interposer)
 {
-  return interposer->leader != NULL && interposer->leader->thread == threads_self ();
+  return own != NULL && interposer->leader == own;
 }
 
 /* Receives until another thread is the leader.  */
@@ -54,7 +59,8 @@ leader_main (void *argument)
   struct leader *leader = argument;
   struct interposer *interposer = leader->interposer;
 
-  leader->thread = threads_self ();
+  own = leader;
+  leader->thread = mach_thread_self ();
   pthread_mutex_lock (&interposer->lock);
   for (;;)
     {
@@ -68,6 +74,7 @@ leader_main (void *argument)
         pthread_cond_wait (&leader->call, &interposer->lock);
     }
   pthread_mutex_unlock (&interposer->lock);
+  mach_port_deallocate (mach_task_self (), leader->thread);
   receiver_free (&leader->receiver);
   pthread_cond_destroy (&leader->call);
   free (leader);

@@ -16,8 +16,9 @@ void threads_next_leader (struct interposer *interposer);
 /* Returns whether the calling thread is the leader.  */
 bool threads_is_leader (const struct interposer *interposer);
 
-/* Returns the calling thread's port, which is borrowed.  */
-mach_port_t threads_self (void);
+/* Returns the calling thread's port.  The same thread gives it back with threads_put_self.  */
+mach_port_t threads_get_self (void);
+void threads_put_self (mach_port_t thread);
 
 /* Starts the watching thread.  Returns false if there are no threads left.  */
 bool threads_start_watch (struct interposer *interposer);

@@ -153,9 +153,11 @@ S_node_status (mach_port_t door, int *slots, int *used, int *load)
 {
   struct host_load_info info = { { 0 } };
   mach_msg_type_number_t count = HOST_LOAD_INFO_COUNT;
+  mach_port_t host = mach_host_self ();
   struct place_counts counts;
 
-  host_info (mach_host_self (), HOST_LOAD_INFO, (host_info_t)&info, &count);
+  host_info (host, HOST_LOAD_INFO, (host_info_t)&info, &count);
+  mach_port_deallocate (mach_task_self (), host);
   place_count (server.place, now_us (), &counts);
   *slots = counts.slow ? 0 : counts.slots;
   *used = counts.slots_busy;

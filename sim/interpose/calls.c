@@ -32,8 +32,8 @@ mach_thread_self (void)
 {
   mach_port_t name;
 
-  /* Threads are only compared.  */
-  dr_assert (mk_allocate (caller ()->space, MK_RECEIVE, &name) == MK_SUCCESS);
+  /* Threads are only compared, and deallocated.  */
+  dr_assert (mk_allocate (caller ()->space, MK_DEAD_NAME, &name) == MK_SUCCESS);
   return name;
 }
 

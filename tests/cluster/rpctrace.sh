@@ -137,6 +137,10 @@ contains "nor the end of the program" '(^| )gsync_wait vm_map vm_write( |$)' "$o
 out=$(on 1 60 "$t/rpctrace-waits 5 >/tmp/out & sleep 1; rpctrace -p \$!; echo status \$?; until grep wrong /tmp/out; do sleep 0.2; done" 2>&1)
 contains "rpctrace does not attach to a task that cannot be stopped" '^rpctrace: process [0-9]+ cannot be stopped: .* status 125 ' "$(xargs <<<"$out")"
 contains "and the task continues" '^waits: [1-9][0-9]* calls, 0 wrong, 0 waits over$' "$out"
+out=$(on 1 60 "mkfifo /tmp/crowd; rpctrace -o /tmp/o sh -c '$t/rpctrace-crowd; echo >/tmp/crowd; read _ </tmp/crowd' & read _ </tmp/crowd
+	portinfo \$(ps | sed -n \"s/^ *\([0-9]*\) *\$! .*[r]pctrace -o .*/\1/p\" | tail -n 1) | tail -n 1; echo >/tmp/crowd; wait \$!" 2>&1)
+# Ports of the program that has just ended can still be there.
+contains "the tracer keeps no names of its threads that have ended" ' 2 port-set [0-9] dead-name$' "$out"
 for program in posix-files posix-pipes libpager; do
 	out=$(on 1 60 "TRACED=1 rpctrace -o /tmp/o /tests/$program >/tmp/out 2>&1; echo status \$?; grep -cE '^(PASS|ok)' /tmp/out; grep -E '^(FAIL|not ok)' /tmp/out" 2>&1)
 	contains "$program passes traced: $(xargs <<<"$out")" '^status 0 [1-9][0-9]*$' "$(grep -v '^pid' <<<"$out" | xargs)"
