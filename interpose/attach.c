@@ -117,7 +117,8 @@ attach_send (struct attaching *attaching, mach_port_t name)
     return;
   stand_between (attaching, &state.dead_name);
   known = ports_identify (ports, port, ports->outside);
-  if (known->home == attaching->holder) /* the receive right is in a message to the task */
+  /* If the task is the home, the receive right is in a message to it.  */
+  if (known->bare || known->home == attaching->holder)
     {
       exchange_give_send (attaching->task, name, known->port, MACH_MSG_TYPE_COPY_SEND, &state);
       return;

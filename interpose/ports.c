@@ -4,9 +4,9 @@
 #include "core/base/status.h"
 #include "interpose/canary.h"
 #include "interpose/limits.h"
+#include "mach/kernel_object.h"
 
 #include <mach/notify.h>
-#include <mach_debug/mach_debug.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
@@ -136,13 +136,7 @@ ports_watch (struct ports *ports, mach_port_t name)
 static enum port_kind
 kind_of (mach_port_t name)
 {
-  vm_offset_t address;
-  unsigned type;
-
-  return mach_port_kernel_object (mach_task_self (), name, &type, &address) == KERN_SUCCESS
-                 && type != 0
-             ? PORT_OF_KERNEL
-             : PORT_OF_TASK;
+  return kernel_object_kind (name) != KERNEL_OBJECT_NONE ? PORT_OF_KERNEL : PORT_OF_TASK;
 }
 
 bool
@@ -186,6 +180,7 @@ ports_identify (struct ports *ports, mach_port_t name, struct holder *home)
 {
   struct proxy *proxy = ports_proxy_at (ports, name);
   struct known_port *known = proxy != NULL ? proxy->known : ports_known_at (ports, name);
+  unsigned object;
 
   if (proxy != NULL && known != NULL)
     {
@@ -201,11 +196,12 @@ ports_identify (struct ports *ports, mach_port_t name, struct holder *home)
         known->urefs = 1;
       return known;
     }
-  /* A task gets some rights by a trap (mach_host_self), so they are not replaced.  Their ports are
-     the kernel's.  */
-  if (home->leaving || (!home->outside && kind_of (name) == PORT_OF_KERNEL))
+  /* A task gets some rights from the kernel without us: by a trap, or from a bare port.  */
+  object = kernel_object_kind (name);
+  if (home->leaving || (!home->outside && object != KERNEL_OBJECT_NONE))
     home = ports->outside;
   known = ports_new_known (ports, home);
+  known->bare = object == KERNEL_OBJECT_HOST;
   known->port = name;
   known->urefs = 1;
   ports_map_put (&ports->known, name, known);

@@ -10,6 +10,9 @@
    - a right that comes back to the port's home is the right itself;
    - the port that a message arrives at tells who sent it.
 
+   The host port is *bare*: all holders use the port itself.  A task can get it by a trap, which we
+   do not see.  With a proxy the task would have two names, and could get only one of them back.
+
    A send-once right has no identity, so each one gets a proxy of its own, which is used once.
 
    Everything here is called with the interposer's lock held.  Only the leader (threads.h) may
@@ -56,6 +59,7 @@ struct known_port
   struct proxy *proxies;
   enum port_kind kind;
   bool dead;
+  bool bare;   /* no holder gets a proxy for it */
   bool hidden; /* the watcher writes there, and gets none of these messages */
   bool busy, translating, held;
   bool draining; /* a thread is passing the waiting messages on */

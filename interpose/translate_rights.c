@@ -127,7 +127,8 @@ replace_send (struct translation *translation, mach_port_t name, struct holder *
       replacement.how = BY_PROXY;
       replacement.proxy = process_proxy (translation, known, to);
     }
-  else if ((known->home == to && !CANARY (HOME)) || (known->home->outside && to->outside))
+  else if (known->bare || (known->home == to && !CANARY (HOME))
+           || (known->home->outside && to->outside))
     replacement.how = BY_PORT;
   else
     {

@@ -225,6 +225,11 @@ for when in never first later; do
 		'^detached: [1-9][0-9]* right, 0 wrong, names ([0-9]+) -> \1$' "$out"
 	equal "and rpctrace does not wait with them" '' "$(grep stays <<<"$out")"
 done
+out=$(on 1 "rm -f /tmp/traced /tmp/free /tmp/o; : >/tmp/out; $t/rpctrace-host /tmp/traced /tmp/free >/tmp/out & d=\$!
+	await() { until grep -q \$1 \$2; do sleep 0.05; done 2>/dev/null; }
+	await ready /tmp/out; rpctrace -o /tmp/o -p \$d & r=\$!; await attached /tmp/o
+	>/tmp/traced; await waits /tmp/out; kill \$r; wait \$r; >/tmp/free; wait \$d; tail -n 1 /tmp/out" 2>&1)
+equal "the host port keeps its one name" 'host: one name, 2 work' "$out"
 
 # If the process that holds the rights is killed, nothing can give them back.
 out=$(on 1 40 "rpctrace -o /tmp/o $t/rpctrace-work until 1 >/tmp/work 2>&1 & f=\$!; sleep 2
