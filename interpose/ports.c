@@ -201,7 +201,7 @@ ports_identify (struct ports *ports, mach_port_t name, struct holder *home)
   if (home->leaving || (!home->outside && object != KERNEL_OBJECT_NONE))
     home = ports->outside;
   known = ports_new_known (ports, home);
-  known->bare = object == KERNEL_OBJECT_HOST;
+  known->bare = object == KERNEL_OBJECT_HOST || object == KERNEL_OBJECT_NAME;
   known->port = name;
   known->urefs = 1;
   ports_map_put (&ports->known, name, known);

@@ -10,8 +10,12 @@
    - a right that comes back to the port's home is the right itself;
    - the port that a message arrives at tells who sent it.
 
-   The host port is *bare*: all holders use the port itself.  A task can get it by a trap, which we
-   do not see.  With a proxy the task would have two names, and could get only one of them back.
+   Some ports of the kernel are *bare*: all holders use the port itself.
+
+   - The host port.  A task can get it by a trap, which we do not see.  With a proxy the task would
+     have two names, and could get only one of them back.
+   - The name ports of memory objects.  A pager recognises the local kernel by them, and only then
+     keeps it from a panic (mach/refusals.h).
 
    A send-once right has no identity, so each one gets a proxy of its own, which is used once.
 

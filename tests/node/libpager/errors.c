@@ -4,7 +4,6 @@
 
 #include <errno.h>
 #include <pthread.h>
-#include <stdlib.h>
 
 static void
 reading (void)
@@ -125,14 +124,11 @@ refused_and_forgotten (void)
          "the pager is still there");
 }
 
-/* GNU Mach also panics if the object ends with such a mark.  libpager cannot prevent that under
-   rpctrace, whose proxy ports hide that the kernel is local.  */
+/* GNU Mach also panics if the object ends with such a mark.  */
 static void
 refused_until_the_end (void)
 {
   pthread_t thread;
-  if (getenv ("TRACED"))
-    return;
   world_begin (&abandoned, 5, false);
   abandoned.store.read_error[2] = EIO;
   abandoned.store.read_delay_ms = 300;
