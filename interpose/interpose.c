@@ -2,6 +2,7 @@
 #include "interpose/interpose.h"
 
 #include "interpose/relay.h"
+#include "interpose/tasks.h"
 #include "interpose/threads.h"
 
 struct interposer *
@@ -48,7 +49,7 @@ interpose_wait (struct interposer *interposer, bool (*enough) (void *ctx, unsign
                 void *ctx)
 {
   pthread_mutex_lock (&interposer->lock);
-  while (!enough (ctx, interposer->tracked))
+  while (!enough (ctx, tasks_count (interposer)))
     pthread_cond_wait (&interposer->changed, &interposer->lock);
   pthread_mutex_unlock (&interposer->lock);
 }

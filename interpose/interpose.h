@@ -89,8 +89,9 @@ void interpose_detach_all (struct interposer *interposer);
    earlier requests of the tasks.  The process must not end before.  */
 bool interpose_is_needed (struct interposer *interposer);
 
-/* Waits until ENOUGH returns true.  ENOUGH gets the number of interposed tasks that live.  It is
-   called again when that number changes, and after interpose_wake.  */
+/* Waits until ENOUGH returns true.  ENOUGH gets the number of interposed tasks that live,
+   without those whose creator has ended before it started them.  It is called again when that
+   number falls, and after interpose_wake.  */
 void interpose_wait (struct interposer *interposer, bool (*enough) (void *ctx, unsigned tasks),
                      void *ctx);
 void interpose_wake (struct interposer *interposer);

@@ -41,7 +41,10 @@ struct holder
   uint32_t number; /* the watcher's; 0: none */
   int32_t pid;     /* 0: not known */
   struct known_port *task; /* its kernel port; NULL: the outside */
-  uint32_t uses;           /* proxies, ports and queued messages that point here */
+  /* The holder that made the task, until that one ends or this one sends a message.  No use.  */
+  struct holder *creator;
+  bool abandoned; /* the creator has ended without starting the task */
+  uint32_t uses;  /* proxies, ports and queued messages that point here */
 };
 
 enum port_kind { PORT_UNKNOWN, PORT_OF_TASK, PORT_OF_KERNEL };

@@ -31,11 +31,10 @@ struct recall
 struct interposer
 {
   pthread_mutex_t lock;
-  pthread_cond_t changed; /* signalled for TRACKED, RECALL and interpose_wake */
+  pthread_cond_t changed; /* signalled when tasks_count falls, for RECALL and by interpose_wake */
   struct ports ports;
   struct interpose_watcher watcher;
   bool follow;
-  unsigned tracked; /* number of interposed tasks that live */
 
   struct leader *leader; /* the thread that receives, or is about to */
   bool in_kernel;        /* the leader makes a call in the kernel */

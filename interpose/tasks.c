@@ -60,7 +60,6 @@ track (struct interposer *interposer, struct holder *holder)
   mach_port_t task = holder->task->port;
 
   holder->tracked = true;
-  interposer->tracked++;
   task_set_special_port (
       task, TASK_KERNEL_PORT,
       proxy_make_send (&interposer->ports, ports_proxy (&interposer->ports, holder->task, holder)));
@@ -85,6 +84,55 @@ tasks_track (struct interposer *interposer, mach_port_t task, int32_t pid)
   return holder;
 }
 
+/* --- ending --- */
+
+/* Returns whether TASK has a thread that is not suspended.  */
+static bool
+is_started (mach_port_t task)
+{
+  mach_msg_type_number_t count = 0;
+  thread_array_t threads;
+  bool started = false;
+
+  if (task_threads (task, &threads, &count) != KERN_SUCCESS)
+    return false;
+  for (mach_msg_type_number_t i = 0; i < count; i++)
+    {
+      thread_basic_info_data_t info;
+      mach_msg_type_number_t words = THREAD_BASIC_INFO_COUNT;
+
+      started |= thread_info (threads[i], THREAD_BASIC_INFO, (thread_info_t)&info, &words)
+                     == KERN_SUCCESS
+                 && info.suspend_count == 0;
+      mach_port_deallocate (mach_task_self (), threads[i]);
+    }
+  vm_deallocate (mach_task_self (), (vm_address_t)threads, count * sizeof *threads);
+  return started;
+}
+
+/* A program that is killed in a fork leaves a task that never runs and never ends.  */
+static void
+forget_creator (struct interposer *interposer, const struct holder *creator)
+{
+  for (struct holder *holder = interposer->ports.holders; holder != NULL; holder = holder->next)
+    if (holder->creator == creator)
+      {
+        holder->creator = NULL;
+        holder->abandoned
+            = creator->dead && holder->tracked && !holder->dead && !is_started (holder->task->port);
+      }
+}
+
+unsigned
+tasks_count (const struct interposer *interposer)
+{
+  unsigned count = 0;
+
+  for (struct holder *holder = interposer->ports.holders; holder != NULL; holder = holder->next)
+    count += holder->tracked && !holder->dead && !holder->abandoned;
+  return count;
+}
+
 static void
 forget (struct interposer *interposer, struct holder **mention)
 {
@@ -98,10 +146,8 @@ tasks_let_go (struct interposer *interposer, struct holder *holder)
   holder->tracked = false;
   holder->outside = true; /* answers that are still to come have the outside's names */
   if (!holder->dead)
-    {
-      interposer->tracked--;
-      interposer->watcher.task_detached (interposer->watcher.ctx, holder->number);
-    }
+    interposer->watcher.task_detached (interposer->watcher.ctx, holder->number);
+  forget_creator (interposer, holder);
   holder->number = 0;
   for (size_t i = 0; i < interposer->ports.known.slots; i++)
     {
@@ -127,7 +173,7 @@ tasks_died (struct interposer *interposer, struct holder *holder)
   holder->dead = true;
   if (!holder->tracked)
     return;
-  interposer->tracked--;
+  forget_creator (interposer, holder);
   interposer->watcher.task_ended (interposer->watcher.ctx, holder->number);
   pthread_cond_broadcast (&interposer->changed);
 }
@@ -232,11 +278,10 @@ exec_in_place (struct interposer *interposer, struct holder *holder)
     track (interposer, holder);
 }
 
-/* Handles the exec server's message that the process has a new task, in which the interposed
-   program goes on.  TASK is a right as it came: a proxy, if the exec server is interposed
-   itself.  */
-static void
-exec_has_made (struct interposer *interposer, struct holder *old, mach_port_t task)
+/* Interposes a new task of the process PID.  TASK is a right as it came: a proxy, if its sender is
+   interposed.  Returns NULL if the task has ended.  */
+static struct holder *
+track_new (struct interposer *interposer, mach_port_t task, int32_t pid)
 {
   struct proxy *proxy = ports_proxy_at (&interposer->ports, task);
 
@@ -244,8 +289,21 @@ exec_has_made (struct interposer *interposer, struct holder *old, mach_port_t ta
     task = proxy->known->port;
   if (!MACH_PORT_VALID (task)
       || mach_port_mod_refs (mach_task_self (), task, MACH_PORT_RIGHT_SEND, 1) != KERN_SUCCESS)
+    return NULL;
+  return tasks_track (interposer, task, pid);
+}
+
+/* Handles the kernel's answer that CREATOR has made TASK.  */
+static void
+task_created (struct interposer *interposer, struct holder *creator, mach_port_t task)
+{
+  struct holder *holder = track_new (interposer, task, 0);
+
+  if (holder == NULL || !creator->tracked)
     return;
-  tasks_track (interposer, task, old->pid);
+  holder->creator = creator;
+  if (creator->dead)
+    forget_creator (interposer, creator);
 }
 
 /* Stops the sender of THREAD_TERMINATE_RELEASE for good.
@@ -294,6 +352,8 @@ tasks_prepare_request (struct interposer *interposer, struct translation *transl
   const mach_msg_header_t *header = translation->header;
   int32_t id = header->msgh_id;
 
+  translation->from->creator = NULL;
+  translation->from->abandoned = false;
   /* When this call reaches the kernel, a task that is leaving has its own rights back.  */
   if (known->task_of != NULL && id == ID_PORT_INSERT_RIGHT)
     translation->body_to = known->task_of->leaving ? interposer->ports.outside : known->task_of;
@@ -304,7 +364,7 @@ tasks_prepare_request (struct interposer *interposer, struct translation *transl
     forbid_early_start (translation->header);
   if (id == ID_PROC_REASSIGN && known->process_of != NULL
       && is_new_task (interposer, translation->from, first_right (header)))
-    exec_has_made (interposer, known->process_of, first_right (header));
+    track_new (interposer, first_right (header), known->process_of->pid);
   if (id == ID_PROC_MARK_EXEC && known->process_of != NULL)
     exec_in_place (interposer, known->process_of);
 }
@@ -345,7 +405,7 @@ tasks_prepare_answer (struct interposer *interposer, struct translation *transla
     {
     case ID_TASK_CREATE:
       if (interposer->follow)
-        exec_has_made (interposer, &(struct holder){ .pid = 0 }, first_right (header));
+        task_created (interposer, proxy->origin, first_right (header));
       break;
     case ID_THREAD_CREATE:
       if (MACH_PORT_VALID (first_right (header)))

@@ -29,4 +29,7 @@ void tasks_let_go (struct interposer *interposer, struct holder *holder);
 /* Notes that HOLDER's task has ended.  */
 void tasks_died (struct interposer *interposer, struct holder *holder);
 
+/* Returns the number of interposed tasks that live and are not abandoned.  */
+unsigned tasks_count (const struct interposer *interposer);
+
 #endif

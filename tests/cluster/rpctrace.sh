@@ -150,6 +150,8 @@ done
 out=$(on 1 "rpctrace -o /tmp/o sh -c 'kill -9 \$\$'; echo \$?; tail -n 1 /tmp/o" 2>&1)
 contains "a traced program kills itself, and rpctrace ends in the same way" '^137$' "$out"
 contains "and the trace says so" '^\+\+\+ task 1 .pid [0-9]*. ended \+\+\+$' "$out"
+out=$(on 1 10 "rpctrace -o /tmp/o $t/rpctrace-abandon; echo status \$?" 2>&1)
+contains "rpctrace does not wait for tasks that a killed program has not started" '^status 137$' "$out"
 out=$(on 1 "rpctrace -o /tmp/o $t/rpctrace-work until 2 >/tmp/work & sleep 2
 	kill -9 \$(ps | grep -v 'rpctrace -o' | sed -n 's/^ *\([0-9]*\) .*rpctrace-work until 2\$/\1/p'); wait \$!; echo \$?" 2>&1)
 contains "a traced program is killed in the middle" '^137$' "$out"
