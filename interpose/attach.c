@@ -11,6 +11,7 @@
 #include "interpose/notification_requests.h"
 #include "interpose/stop_task.h"
 #include "interpose/tasks.h"
+#include "mach/kernel_object.h"
 
 #include <mach/notify.h>
 #include <mach/task_special_ports.h>
@@ -173,6 +174,17 @@ is_interposed (mach_port_t task)
   return self != task;
 }
 
+/* Returns whether TASK lives, and is no port of this kernel.  */
+static bool
+is_elsewhere (mach_port_t task)
+{
+  mach_port_type_t type;
+
+  return kernel_object_kind (task) == KERNEL_OBJECT_NONE
+         && mach_port_type (mach_task_self (), task, &type) == KERN_SUCCESS
+         && type & MACH_PORT_TYPE_SEND;
+}
+
 /* Returns whether TASK is the kernel's own, which a GNU/Hurd lists as a process.  It must not be
    stopped: it has the idle thread, and the machine would stop.  */
 static bool
@@ -241,6 +253,8 @@ interpose_attach (struct interposer *interposer, mach_port_t task, int32_t pid)
   /* The requests that a server has made would belong to the other interposer, and end with it.  */
   if (ports_we_are_interposed ())
     return INTERPOSE_WE_ARE_INTERPOSED;
+  if (is_elsewhere (task))
+    return INTERPOSE_ELSEWHERE;
   if (is_kernel (task))
     return INTERPOSE_IS_KERNEL;
   if ((result = stop_and_claim (task, &claim)) != INTERPOSE_OK)

@@ -60,10 +60,13 @@ enum interpose_result {
   INTERPOSE_OK,
   INTERPOSE_WE_ARE_INTERPOSED, /* another interposer stands between us and the kernel */
   INTERPOSE_IS_KERNEL,         /* the task is the kernel's own */
-  INTERPOSE_CANNOT_STOP,       /* a thread of the task never returns from the kernel */
-  INTERPOSE_CLAIMED,  /* another interposer is attaching to the task, or died while it did */
-  INTERPOSE_ALREADY,  /* the task is interposed */
-  INTERPOSE_NO_RIGHT, /* the task does not have the right that is to be replaced */
+  /* The task is on another machine.  netmsg delivers one message at a time to its port, so a
+     gsync_wait through us would hold up the wake-up and all other calls.  */
+  INTERPOSE_ELSEWHERE,
+  INTERPOSE_CANNOT_STOP, /* a thread of the task never returns from the kernel */
+  INTERPOSE_CLAIMED,     /* another interposer is attaching to the task, or died while it did */
+  INTERPOSE_ALREADY,     /* the task is interposed */
+  INTERPOSE_NO_RIGHT,    /* the task does not have the right that is to be replaced */
 };
 
 /* Creates an interposer without tasks, which lives as long as the process.  WATCHER is copied.

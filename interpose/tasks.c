@@ -3,9 +3,9 @@
 
 #include "interpose/message_ids.h"
 #include "interpose/move_receive.h"
+#include "mach/kernel_object.h"
 
 #include <mach/task_special_ports.h>
-#include <mach_debug/mach_debug.h>
 #include <mach/thread_special_ports.h>
 #include <string.h>
 
@@ -326,23 +326,18 @@ stop_for_good (const struct ports *ports, struct known_port *known, struct holde
     drain_port (ports, &known->waiting, from, proxy->port, false, ID_THREAD_TERMINATE_RELEASE);
 }
 
-/* Returns whether FROM may say that RIGHT is a new task: the exec server may.  If that is
-   interposed itself, RIGHT must be a task of this kernel.  Otherwise any program could have us call
-   a port that never answers.  */
+/* Returns whether RIGHT, which FROM calls a new task, is a task of this kernel.  Any other port may
+   never answer our calls, or be a task of another machine (INTERPOSE_ELSEWHERE).  If we are
+   interposed ourselves, the kernel cannot tell, and we believe the exec server.  */
 static bool
 is_new_task (const struct interposer *interposer, const struct holder *from, mach_port_t right)
 {
-  enum { KERNEL_TASK = 2 }; /* IKOT_TASK */
   const struct proxy *proxy = ports_proxy_at (&interposer->ports, right);
-  vm_offset_t address;
-  unsigned type;
 
-  if (from == interposer->ports.exec_view)
-    return true;
   if (proxy != NULL && proxy->known != NULL)
     right = proxy->known->port;
-  return mach_port_kernel_object (mach_task_self (), right, &type, &address) == KERN_SUCCESS
-         && type == KERNEL_TASK;
+  return (from == interposer->ports.exec_view && ports_we_are_interposed ())
+         || kernel_object_kind (right) == KERNEL_OBJECT_TASK;
 }
 
 void

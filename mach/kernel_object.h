@@ -9,6 +9,7 @@
 /* The numbers are the IKOT_ constants of GNU Mach's kern/ipc_kobject.h.  */
 enum {
   KERNEL_OBJECT_NONE = 0,
+  KERNEL_OBJECT_TASK = 2,
   KERNEL_OBJECT_HOST = 3,
   KERNEL_OBJECT_MEMORY = 8, /* a task's port, as long as it is mapped as a memory object */
   KERNEL_OBJECT_CONTROL = 9,

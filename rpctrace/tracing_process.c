@@ -86,6 +86,8 @@ attach (struct tracing *tracing, int pid)
       return fail ("this rpctrace is traced itself: start it where nothing is traced");
     case INTERPOSE_IS_KERNEL:
       return fail ("process %d is the kernel, which cannot be traced", pid);
+    case INTERPOSE_ELSEWHERE:
+      return fail ("process %d runs on another node; use `on NODE rpctrace'", pid);
     case INTERPOSE_CLAIMED:
       return fail ("another tracer attaches to process %d, or was killed while it did", pid);
     case INTERPOSE_ALREADY:

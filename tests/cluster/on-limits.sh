@@ -26,6 +26,13 @@ equal "sockets belong to the node" there "$(on 1 60 'on node2 nc -l -p 7000 >/tm
 	until echo there | nc node2 7000 2>/dev/null; do sleep 0.1; done; wait; cat /tmp/got')"
 equal "a lock excludes the other node" '1 0' \
 	"$(on 1 'flock /tmp/lock on node2 flock -n /tmp/lock true; echo $?; on node2 flock -n /tmp/lock true; echo $?' | xargs)"
+wakes=/tests/cluster/rpctrace-wakes
+equal "rpctrace does not follow a program to another node" 'wakes: 1 interrupted, 1 woken 0' \
+	"$(on 1 "rpctrace -o /tmp/trace on node2 $wakes; grep -c 'task 2' /tmp/trace" 2>&1 | xargs)"
+contains "... nor attach to it there" '^rpctrace: process [0-9]+ runs on another node; .* 125$' "$(on 1 "$await"'
+	on node2 "echo >far; exec sleep 100" & await far; timeout 5 rpctrace -o trace -p $! 2>&1; echo $?; kill $!' | xargs -d '\n')"
+contains "... but traces it on that node" '^wakes: 1 interrupted, 1 woken [1-9]' \
+	"$(on 1 "on node2 rpctrace -e gsync_wait -o /tmp/trace $wakes; grep -c gsync_wait /tmp/trace" 2>&1 | xargs)"
 equal "many tasks that end at once do not make their node count as lost" 'killed 40 of 40' \
 	"$(on 1 60 'on node2 /tests/cluster/vanish')"
 equal "a request to run a program must have its flags in their place" 'error 0xfffffed0' \
