@@ -113,16 +113,36 @@ client_owes_enough (const struct pages *p, const struct client *c)
   return c->split_asks >= PAGES_SURE_LOCKS && memory_is_short (p);
 }
 
+/* --- Thinning ------------------------------------------------------------------------- */
+
+/* The trigger counts the sets that were made, not their growth.  Otherwise clients could take over
+   each other's sets for free, and add more with each thinning.  */
 void
 thinning_begin (struct pages *p)
 {
-  if (p->sets_live < p->sets_thinned + p->config.sure_states || p->thinning || p->closing
+  if (p->sets_live < p->config.sure_states || p->sets_made < p->config.sure_states || p->closing
       || !memory_is_short (p))
     return;
-  if (pages_call (p, p->now, PAGES_CALL_RETURN, 0, 0, 0) == DR_OK)
-    p->thinning = p->last_call;
-  else
-    p->hungry = true;
+  if (pages_call (p, p->now, PAGES_CALL_RETURN, 0, 0, 0) != DR_OK)
+    {
+      p->hungry = true;
+      return;
+    }
+  struct call *call = p->last_call;
+  call->thins = true;
+  call->todo &= ~p->held_back;
+  call->holds_back = call->todo;
+  p->held_back |= call->todo;
+  p->sets_made = 0;
+}
+
+static bool
+owes_answer (const struct client *c, const struct call *call)
+{
+  for (const struct ask *a = c->first_ask; a; a = a->next)
+    if (a->call == call)
+      return true;
+  return false;
 }
 
 static void
@@ -132,11 +152,22 @@ poke (struct pages *p, struct page *page, void *ctx)
 }
 
 void
+thinning_release (struct pages *p, struct call *call)
+{
+  uint64_t answered = 0;
+  for (unsigned place = 0; place < PAGES_PLACES; place++)
+    if (call->holds_back & ~call->todo & bit_of (place) && !owes_answer (&p->clients[place], call))
+      answered |= bit_of (place);
+  if (!answered)
+    return;
+  call->holds_back &= ~answered;
+  p->held_back &= ~answered;
+  map_each_active (p, 0, map_pages (p), poke, NULL);
+}
+
+void
 thinning_end (struct pages *p)
 {
-  p->thinning = NULL;
   sets_forget_refusals (p);
   sets_shrink (p);
-  p->sets_thinned = p->sets_live;
-  map_each_active (p, 0, map_pages (p), poke, NULL);
 }

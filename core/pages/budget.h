@@ -11,8 +11,10 @@
      - A client that needs more than PAGES_SURE_RECORDS records at once is dropped as silent.
      - If refused pages split a call into many LOCKs, a client gets PAGES_SURE_LOCKS at a time.  Its
        time for all answers counts from the beginning of the call.
-     - If an object's pages get into sure_states more states, all kernels must return its pages.
-       Requests wait meanwhile.
+     - Each time an object's pages have got into sure_states new states, all kernels must return
+       its pages.  That is a *thinning*.  A client's requests are held back until it has answered.
+       Each other client may pass such a request once, and further thinnings leave it that page.
+       They also leave out the clients that are held back.
      - An object that has PAGES_FEW_CLIENTS gets no more.
    When all of the budget is used, an object gets only its first client.  */
 #ifndef DR_PAGES_BUDGET_H

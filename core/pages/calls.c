@@ -18,6 +18,15 @@ refused_between (const struct pages *p, unsigned place, uint64_t first, uint64_t
   return first < end && first < c->beyond_end && c->beyond < end;
 }
 
+/* Returns whether CALL leaves page NUMBER with PLACE.  After a thinning PLACE could not pass the
+   page's waiters again.  An active page needs no set anyway.  */
+static bool
+spares (const struct pages *p, const struct call *call, unsigned place, uint64_t number)
+{
+  const struct page *page = call->thins ? map_active (p, number) : NULL;
+  return page && page->first && page->served & bit_of (place);
+}
+
 /* Finds the next range with pages that PLACE may have and that matter to the call.  The range is as
    large as possible; *MORE tells whether others follow.
 
@@ -31,23 +40,24 @@ narrow (const struct pages *p, const struct call *call, unsigned place, uint64_t
         uint64_t *count, bool *more)
 {
   uint64_t end = call->first + call->count;
-  bool found = false, failed = false;
+  bool found = false, gap = false;
   *more = false;
   for (uint64_t n = map_next (p, call->from[place]); n < end; n = map_next (p, n + 1))
     {
       const struct state *s = map_state (p, n);
-      failed |= !CANARY (CANARY_LOCK_REFUSED) && s->failed & bit_of (place);
-      if (!concerns (s, place, call->kind))
+      bool spared = spares (p, call, place, n);
+      gap |= spared || (!CANARY (CANARY_LOCK_REFUSED) && s->failed & bit_of (place));
+      if (spared || !concerns (s, place, call->kind))
         continue;
       *more = found
-              && (failed || n - *first >= PAGES_LOCK_MAX
+              && (gap || n - *first >= PAGES_LOCK_MAX
                   || refused_between (p, place, *first + *count, n));
       if (*more)
         break;
       if (!found)
         *first = n;
       found = true;
-      failed = false;
+      gap = false;
       *count = n - *first + 1;
     }
   return found;
@@ -264,7 +274,7 @@ ask_client (struct pages *p, struct call *call, unsigned place, struct pages_act
   if (call->paced & bit_of (place))
     ask->sent = call->began; /* or a liar could delay the call anew with each few LOCKs */
   ask->call = call;
-  ask->split = more && count < PAGES_LOCK_MAX && p->clients[place].refused;
+  ask->split = more && count < PAGES_LOCK_MAX && (p->clients[place].refused || call->thins);
   p->clients[place].split_asks += ask->split;
   call->owed++;
   call->from[place] = first + count;
@@ -356,7 +366,7 @@ end_call (struct pages *p, struct call *call, struct call *before, struct pages_
   *(before ? &before->next : &p->first_call) = call->next;
   if (p->last_call == call)
     p->last_call = before;
-  if (p->thinning == call)
+  if (call->thins)
     thinning_end (p);
   put_bytes (p, call, sizeof *call);
   return wake;
@@ -408,7 +418,7 @@ finished (struct pages *p, struct call *call)
       call->marked = true;
       call->mark = p->stamp;
     }
-  if (!is_range (call))
+  if (!is_range (call) || call->thins)
     return true;
   if (!stored (p, call) || (call->kind == CALL_FLUSH && !believe_store (p, call)))
     return false;
@@ -445,6 +455,8 @@ calls_next (struct pages *p, struct pages_action *a)
       next = call->next;
       if (ask_someone (p, call, a))
         return true;
+      if (call->thins)
+        thinning_release (p, call);
       if (in_order (p, call) && finished (p, call))
         {
           if (end_call (p, call, before, a))

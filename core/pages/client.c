@@ -277,6 +277,7 @@ drop_from_page (struct pages *p, struct page *page, void *ctx)
   page_forget_holder (p, page, d->place);
   page->offered &= ~bit_of (d->place);
   page->flushing &= ~bit_of (d->place);
+  page->served &= ~bit_of (d->place);
   page->s.refused &= ~bit_of (d->place);
   page->s.failed &= ~bit_of (d->place);
   if (!page->s.refused)

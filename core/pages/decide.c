@@ -138,7 +138,7 @@ static struct want
 decide_waiter (const struct pages *p, const struct page *page)
 {
   const struct waiter *w = page->first;
-  if (p->thinning || in_doubt (p, page, w->place))
+  if (p->held_back & bit_of (w->place) || in_doubt (p, page, w->place))
     return (struct want){ WANT_NOTHING };
   int32_t error = objection (p, page, w);
   if (p->closing && !error)

@@ -33,7 +33,25 @@ waiter_pop (struct pages *p, struct page *page)
   page->first = w->next;
   if (!page->first)
     page->last = NULL;
+  page->served = page->first ? page->served | bit_of (w->place) : 0;
   waiter_free (p, w);
+}
+
+void
+waiters_pass (const struct pages *p, struct page *page)
+{
+  if (!page->first || !(p->held_back & bit_of (page->first->place)))
+    return;
+  struct waiter *before = page->first, *w;
+  while ((w = before->next) && (p->held_back | page->served) & bit_of (w->place))
+    before = w;
+  if (!w)
+    return;
+  before->next = w->next;
+  if (page->last == w)
+    page->last = before;
+  w->next = page->first;
+  page->first = w;
 }
 
 /* Removes PLACE's waiter if it has the page and WITH_PAGE is set, or if it does not and WITHOUT is

@@ -135,16 +135,17 @@ struct page
   struct state s;
 
   uint64_t flushing;   /* clients that were asked to give the page up, and have not answered */
-  uint8_t lowering;    /* the writer that was asked to become a reader */
   uint64_t offered;    /* clients that were supplied the page unasked, and have not confirmed */
   uint64_t held;       /* clients that got the page recently, and keep it until hold_until */
   uint64_t hold_until; /* 0: no hold */
+  uint8_t lowering;    /* the writer that was asked to become a reader */
   uint8_t ahead;       /* the client for which the page is read ahead; see page_set_ahead */
   bool ahead_locked;   /* the library offered the page write-locked */
   bool evicted;        /* the last holder has returned the page */
 
   bool reading, read_stale, unlocking, writing;
   struct waiter *first, *last;
+  uint64_t served; /* clients that had their turn while others went on waiting */
 
   struct dr_slice unsaved; /* to be written to the store */
   struct dr_slice saving;  /* being written to the store */
@@ -171,7 +172,7 @@ struct ask
   uint64_t count;
   uint64_t pending; /* for FLUSH, LOWER and OFFER: the open pages, as bits from `first` */
   bool reply;       /* the kernel will send a reply; otherwise the data itself is the answer */
-  bool split;       /* for CALL: a refused page keeps the LOCK from covering more */
+  bool split;       /* for CALL: a refused or spared page keeps the LOCK from covering more */
   bool fence;       /* an empty LOCK with a reply is yet to be sent */
   uint64_t sent;
   struct call *call; /* for CALL and ATTRIBUTES */
@@ -231,6 +232,8 @@ struct call
   uint64_t from[PAGES_PLACES]; /* the first page that each of them is yet to be asked about */
   uint64_t paced;              /* clients whose LOCKs had to wait for their earlier answers */
   uint64_t began;
+  uint64_t holds_back; /* for a thinning: the clients that have not answered all of it */
+  bool thins;
   uint32_t owed; /* asks without an answer */
   bool marked;
   uint64_t mark; /* all data with stamps up to this must be in the store */
@@ -267,9 +270,9 @@ struct pages
 
   struct set *sets;
   uint32_t sets_size, sets_used, sets_free;
-  uint32_t sets_live;    /* those with pages, without set 0 */
-  uint32_t sets_kept;    /* sets_live just after sets_limit last forgot refusals */
-  uint32_t sets_thinned; /* sets_live just after the last thinning */
+  uint32_t sets_live; /* those with pages, without set 0 */
+  uint32_t sets_kept; /* sets_live just after sets_limit last forgot refusals */
+  uint64_t sets_made; /* by page_settle, since the last thinning began */
   uint32_t *buckets;
   uint32_t buckets_mask;
 
@@ -288,7 +291,7 @@ struct pages
   uint32_t clients_count;
 
   struct call *first_call, *last_call;
-  struct call *thinning; /* takes all pages back because they are in too many states; or NULL */
+  uint64_t held_back; /* clients that owe a thinning an answer */
   struct refusal *first_refusal, *last_refusal;
   uint64_t waiters;
 
@@ -307,9 +310,10 @@ bool memory_is_short (const struct pages *p);
 bool client_is_greedy (const struct pages *p, const struct client *c);
 /* Returns whether calls must wait for an answer of C before they send it another LOCK.  */
 bool client_owes_enough (const struct pages *p, const struct client *c);
-/* Asks all kernels to return their pages, if memory is short and there are too many sets.  No
-   waiter is served until that call ends, with thinning_end.  */
+/* Asks all kernels to return their pages, if memory is short and there are too many sets.  */
 void thinning_begin (struct pages *p);
+/* Lets the clients be served again that have answered the thinning CALL, or are gone.  */
+void thinning_release (struct pages *p, struct call *call);
 void thinning_end (struct pages *p);
 
 static inline uint64_t
@@ -460,6 +464,8 @@ void page_forget_holder (struct pages *p, struct page *page, unsigned place);
 void waiters_remove (struct pages *p, struct page *page, unsigned place, bool with_page,
                      bool without);
 void waiter_pop (struct pages *p, struct page *page);
+/* If the first waiter is held back, puts one before it that is not, and has had no turn yet.  */
+void waiters_pass (const struct pages *p, struct page *page);
 bool client_refuse (struct pages *p, unsigned place, uint64_t offset, uint64_t length,
                     int32_t error);
 /* Returns the next refusal of a page for which PLACE waits.  False: it waits for none.  */

@@ -303,12 +303,13 @@ void
 page_settle (struct pages *p, struct page *page)
 {
   sets_limit (p);
-  uint32_t set = set_intern (p, &page->s);
+  uint32_t before = p->sets_live, set = set_intern (p, &page->s);
   if (set == NO_INDEX)
     {
       page_hold (p, page, p->now + p->config.retry_us);
       return;
     }
+  p->sets_made += p->sets_live - before;
   if (set == 0)
     set_drop (p, 0, 1); /* the map does not count references of set 0 */
   map_set_word (p, page->number, set);

@@ -197,6 +197,7 @@ page_next (struct pages *p, struct pages_action *a)
   struct page *page;
   while ((page = page_in_turn (p)))
     {
+      waiters_pass (p, page);
       struct want want = page_decide (p, page);
       if ((want.kind == WANT_LOAD || want.kind == WANT_UNLOCK) && store_is_full (p))
         {

@@ -30,7 +30,7 @@ is_used (void **state)
 
 struct seen
 {
-  uint64_t supplied, refused, dropped;
+  uint64_t supplied, refused, dropped, locks_of_page_1;
 };
 
 /* Plays the store, and clients that answer each LOCK but those for SILENT.  */
@@ -50,6 +50,8 @@ serve (struct harness *h, uint32_t silent)
       seen.supplied += a.kind == PAGES_SUPPLY ? a.length / PAGE : 0;
       seen.refused += a.kind == PAGES_REFUSE ? a.length / PAGE : 0;
       seen.dropped += a.kind == PAGES_DROP;
+      seen.locks_of_page_1
+          += a.kind == PAGES_LOCK && a.offset <= PAGE && a.offset + a.length > PAGE;
     }
   return seen;
 }
@@ -109,32 +111,100 @@ groups_by_returns_are_limited (void **state)
   stop (&h);
 }
 
-/* The table of states is large when memory gets short, and one liar keeps its pages.  */
+/* The table of states is large when memory gets short, so a thinning begins.  Returns the first
+   liar, which has the odd pages.  */
+static uint32_t
+cause_thinning (struct harness *h)
+{
+  uint32_t liars[LIARS];
+  budget.max_bytes = UINT64_MAX;
+  for (unsigned k = 0; k < LIARS; k++)
+    {
+      liars[k] = join (h, true);
+      for (uint64_t n = 0; n < PATTERNS / 4; n++)
+        if (n >> k & 1)
+          request (h, liars[k], n, PAGES_READ);
+      serve (h, 0);
+    }
+  budget.max_bytes = BUDGET_BYTES;
+  assert_true (budget.used_bytes > BUDGET_BYTES / 2);
+  return liars[0];
+}
+
+/* One liar keeps its pages.  The true kernel gives up its own, and gets them again at once.  */
 static void
 true_kernel_outlasts_a_thinning (void **state)
 {
   struct harness h;
-  uint32_t liars[LIARS];
   start (&h, with_budget);
   uint32_t kernel = join (&h, false);
-  budget.max_bytes = UINT64_MAX;
-  for (unsigned k = 0; k < LIARS; k++)
-    {
-      liars[k] = join (&h, true);
-      for (uint64_t n = 0; n < PATTERNS / 4; n++)
-        if (n >> k & 1)
-          request (&h, liars[k], n, PAGES_READ);
-      serve (&h, 0);
-    }
-  budget.max_bytes = BUDGET_BYTES;
-  assert_true (budget.used_bytes > BUDGET_BYTES / 2);
+  get (&h, kernel, 1, PAGES_READ, 7);
+  uint32_t liar = cause_thinning (&h);
+  serve (&h, liar);
+  request (&h, liar, PATTERNS, PAGES_READ);
+  assert_int_equal (serve (&h, liar).supplied, 0);
   request (&h, kernel, 1, PAGES_READ);
-  assert_int_equal (serve (&h, liars[0]).supplied, 0);
+  assert_int_equal (serve (&h, liar).supplied, 1);
   at (&h, h.now + LIMIT);
-  struct seen seen = serve (&h, liars[0]);
-  assert_int_equal (seen.dropped, 1);
-  assert_int_equal (seen.supplied, 1);
+  assert_int_equal (serve (&h, liar).dropped, 1);
   assert_int_equal (budget.used_bytes, 0);
+  stop (&h);
+}
+
+/* Each page is read by another group of new clients.  All are served, though SILENT never
+   answers.  Returns the number of LOCKs that covered page 1.  */
+static unsigned
+read_in_groups (struct harness *h, uint32_t silent)
+{
+  uint32_t liars[LIARS];
+  unsigned locks = 0;
+  for (unsigned k = 0; k < LIARS; k++)
+    liars[k] = join (h, true);
+  for (uint64_t n = 2; n < PATTERNS; n++)
+    {
+      for (unsigned k = 0; k < LIARS; k++)
+        if (n >> k & 1)
+          request (h, liars[k], n, PAGES_READ);
+      struct seen seen = serve (h, silent);
+      assert_int_equal (seen.supplied, __builtin_popcountll (n));
+      assert_within_budget (h);
+      locks += seen.locks_of_page_1;
+    }
+  return locks;
+}
+
+/* The silent liar is first in the line for page 1, while others cause more thinnings.  */
+static void
+silent_liar_keeps_no_page_from_others (void **state)
+{
+  struct harness h;
+  start (&h, with_budget);
+  uint32_t kernel = join (&h, false), liar = cause_thinning (&h);
+  serve (&h, liar);
+  request (&h, liar, 1, PAGES_READ);
+  for (uint64_t n = 0; n < 3; n++)
+    request (&h, kernel, n, PAGES_READ);
+  assert_int_equal (serve (&h, liar).supplied, 3);
+  assert_int_equal (read_in_groups (&h, liar), 0);
+  stop (&h);
+}
+
+/* A slow kernel gets its turn when it has answered.  Another one passes it only once.  */
+static void
+slow_kernel_is_passed_once (void **state)
+{
+  struct harness h;
+  start (&h, with_budget);
+  uint32_t kernel = join (&h, false), slow = cause_thinning (&h);
+  serve (&h, slow);
+  request (&h, slow, PATTERNS, PAGES_READ);
+  for (unsigned again = 0; again < 2; again++)
+    {
+      request (&h, kernel, PATTERNS, PAGES_READ);
+      assert_int_equal (serve (&h, slow).supplied, !again);
+    }
+  completed (&h, slow, 1, PATTERNS / 4 - 1);
+  assert_int_equal (serve (&h, 0).supplied, 2);
   stop (&h);
 }
 
@@ -305,7 +375,8 @@ main (void)
     TEST (true_kernel_outlasts_a_thinning),     TEST (client_that_waits_for_much_is_dropped),
     TEST (client_that_splits_locks_is_dropped), TEST (true_kernel_needs_no_budget),
     TEST (crowd_at_one_object_leaves_half),     TEST (split_locks_win_no_time),
-    TEST (true_kernel_with_many_runs_is_kept),
+    TEST (true_kernel_with_many_runs_is_kept),  TEST (silent_liar_keeps_no_page_from_others),
+    TEST (slow_kernel_is_passed_once),
   };
   return cmocka_run_group_tests (tests, NULL, NULL);
 }
