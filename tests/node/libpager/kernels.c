@@ -41,7 +41,8 @@ shared_control (void)
       clients += after_inits (w[i].pager, 2).clients;
     }
   check (clients == 3 + 1, "only one object takes a control port", "%u clients", clients);
-  memory_object_terminate (w[0].object, control, name);
+  /* This message uses up a send right to the object.  */
+  memory_object_terminate (world_object (w[0].pager), control, name);
   sleep_ms (100);
   check (mach_port_type (mach_task_self (), control, &type) == KERN_INVALID_NAME,
          "the port's name is free after the end", "%#x", type);

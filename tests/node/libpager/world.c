@@ -150,10 +150,10 @@ world_end (struct world *w)
   if (w->at)
     world_unmap (w->at, w->pages);
   ports_port_deref (w->pager);
-  mach_port_deallocate (mach_task_self (), w->object);
+  kern_return_t result = mach_port_deallocate (mach_task_self (), w->object);
   cleared = comes_true (&w->store.cleared, 10000);
   store_done (&w->store);
-  return cleared;
+  return cleared && result == KERN_SUCCESS;
 }
 
 struct pager_statistics

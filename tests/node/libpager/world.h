@@ -27,7 +27,8 @@ struct world
 };
 
 void world_begin (struct world *w, unsigned pages, bool notify);
-/* Frees everything and waits until the pager is gone. Returns false if that takes too long.  */
+/* Frees everything and waits until the pager is gone.  Returns false if that takes too long, or if
+   the world has lost its right to the object.  */
 bool world_end (struct world *w);
 
 /* Returns a mapping, or NULL.  */
