@@ -21,7 +21,8 @@ void pager_set_defaults (uint64_t hold_us, unsigned limit_ms, unsigned ahead_pag
    server must count the rest itself: PAGER_OWN_BYTES for each pager, and 4 bytes for each page of
    its object.  When half of BYTES is used, nothing is read ahead, and a client that waits for more
    pages than a true kernel does is dropped.  Beyond that, objects that have kernels may refuse
-   further ones.  Call it while no pager is in use.  */
+   further ones.  They never refuse the local kernel, which may exceed BYTES by 32 KiB for each
+   object.  Call it while no pager is in use.  */
 void pager_set_budget (uint64_t bytes);
 
 /* Optional callback.  Reads LENGTH bytes at OFFSET, of which at least the first page was requested.

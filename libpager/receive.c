@@ -6,6 +6,7 @@
 #include "core/pages/many.h"
 #include "libpager/internal.h"
 #include "libpager/mig.h"
+#include "mach/kernel_object.h"
 #include "memory_object_S.h"
 
 #ifndef MACH_MSG_TYPE_PROTECTED_PAYLOAD
@@ -115,7 +116,8 @@ libpager_memory_object_init (libpager_object_t object, mach_port_t control, mach
   pager->statistics.inits++;
   if (page_bytes != vm_page_size || !death)
     status = DR_INVALID;
-  else if (!pages_budget_admits (&libpager_budget, pager->statistics.clients))
+  else if (!pages_budget_admits (&libpager_budget, pager->statistics.clients)
+           && !kernel_object_controls (control, object->port_right))
     status = DR_LIMIT;
   else
     UNTIL_MEMORY (pager, status, pages_init (pager->pages, now_us (), read_only, &number));

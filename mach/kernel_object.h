@@ -5,6 +5,7 @@
 
 #include <mach.h>
 #include <mach_debug/mach_debug.h>
+#include <stdbool.h>
 
 /* The numbers are the IKOT_ constants of GNU Mach's kern/ipc_kobject.h.  */
 enum {
@@ -27,6 +28,21 @@ kernel_object_kind (mach_port_t name)
 
   mach_port_kernel_object (mach_task_self (), name, &kind, &address);
   return kind;
+}
+
+/* Returns whether CONTROL is the local kernel's control port for the memory object OBJECT.  Any
+   program can get a true control port, for an object that it pages itself.  */
+static inline bool
+kernel_object_controls (mach_port_t control, mach_port_t object)
+{
+  unsigned kind;
+  vm_offset_t mapped, controlled;
+
+  /* In this order, the address cannot be used again between the calls: CONTROL is older.  */
+  return mach_port_kernel_object (mach_task_self (), object, &kind, &mapped) == KERN_SUCCESS
+         && kind == KERNEL_OBJECT_MEMORY
+         && mach_port_kernel_object (mach_task_self (), control, &kind, &controlled) == KERN_SUCCESS
+         && kind == KERNEL_OBJECT_CONTROL && controlled == mapped;
 }
 
 #endif

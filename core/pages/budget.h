@@ -16,7 +16,8 @@
        Each other client may pass such a request once, and further thinnings leave it that page.
        They also leave out the clients that are held back.
      - An object that has PAGES_FEW_CLIENTS gets no more.
-   When all of the budget is used, an object gets only its first client.  */
+   When all of the budget is used, an object gets only its first client.  The driver also admits
+   the local kernel beyond the budget, because the server needs that kernel for its own writes.  */
 #ifndef DR_PAGES_BUDGET_H
 #define DR_PAGES_BUDGET_H
 

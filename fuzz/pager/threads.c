@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Stands in place of libpager's threads and timer: a step of the input runs each job.  */
+#include <mach_debug/mach_debug.h>
+
 #include "fuzz/pager/scene.h"
 
 struct pager_requests *
@@ -92,6 +94,13 @@ timer_arm (struct pager *pager, uint64_t deadline)
   if (scene.armed && !was_armed)
     ports_port_ref (pager);
   return was_armed && !scene.armed;
+}
+
+/* No client is the local kernel.  */
+kern_return_t
+mach_port_kernel_object (mach_port_t task, mach_port_t name, unsigned *type, vm_offset_t *address)
+{
+  return KERN_INVALID_RIGHT;
 }
 
 bool

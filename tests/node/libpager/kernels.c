@@ -152,6 +152,57 @@ short_budget (void)
   pager_set_budget (UINT64_MAX);
 }
 
+/* Maps PORT, and sends the kernel's memory_object_init on to OBJECT.  Returns the mapping.  */
+static char *
+pass_init_on (mach_port_t port, mach_port_t object)
+{
+  mach_msg_header_t message[8] = { 0 };
+  mach_port_insert_right (mach_task_self (), port, port, MACH_MSG_TYPE_MAKE_SEND);
+  char *at = world_map (port, 1, VM_PROT_READ);
+  mach_msg (message, MACH_RCV_MSG | MACH_RCV_TIMEOUT, 0, sizeof message, port, 1000,
+            MACH_PORT_NULL);
+  message->msgh_bits = MACH_MSGH_BITS_COMPLEX | MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND, 0);
+  message->msgh_remote_port = object;
+  message->msgh_local_port = MACH_PORT_NULL;
+  mach_msg (message, MACH_SEND_MSG, message->msgh_size, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
+  return at;
+}
+
+/* There is no budget, and a false kernel is the object's first client.  */
+static void
+local_kernel_needs_no_budget (void)
+{
+  struct world w = { .pages = 4 };
+  size_t bytes = 1;
+  /* The kernel maps a port of rpctrace's instead of the object.  */
+  if (getenv ("TRACED"))
+    return;
+  mach_port_t control = new_port (), name = new_port (), own = new_port ();
+  pager_set_budget (0);
+  store_init (&w.store, w.pages);
+  w.pager = pager_create (&w.store, bucket, FALSE, MEMORY_OBJECT_COPY_DELAY, false);
+  w.object = world_object (w.pager);
+  memory_object_init (w.object, control, name, vm_page_size);
+  w.at = world_map (w.object, w.pages, READ_WRITE);
+  error_t error = pager_memcpy (w.pager, w.object, 0, "X", &bytes, READ_WRITE);
+  check (!error && byte_at (w.at) == 'X', "the local kernel needs no budget", "%d", error);
+  mach_port_t right = pager_create_ro_port (w.pager);
+  char *reader = world_map (right, w.pages, VM_PROT_READ);
+  check (byte_at (reader) == 'X', "nor for the read-only object", "%c", byte_at (reader));
+  char *other = pass_init_on (own, w.object);
+  struct pager_statistics s = after_inits (w.pager, 4);
+  check (s.inits == 4 && s.clients == 3, "its control port for another object is refused",
+         "%u of %u", s.clients, (unsigned)s.inits);
+  world_unmap (other, 1);
+  world_unmap (reader, w.pages);
+  mach_port_deallocate (mach_task_self (), right);
+  mach_port_destroy (mach_task_self (), own);
+  mach_port_mod_refs (mach_task_self (), control, MACH_PORT_RIGHT_RECEIVE, -1);
+  mach_port_mod_refs (mach_task_self (), name, MACH_PORT_RIGHT_RECEIVE, -1);
+  check (world_end (&w), "the pager ends without a budget", "the pager is still there");
+  pager_set_budget (UINT64_MAX);
+}
+
 /* GNU Mach does not take a wired page away, nor give write access to it.  Its messages block.  */
 static void
 wired_page (void)
@@ -244,6 +295,7 @@ test_kernels (void)
   full_queues ();
   unread_pages ();
   short_budget ();
+  local_kernel_needs_no_budget ();
   wired_page ();
   many_wired_pages ();
 }
