@@ -30,9 +30,9 @@ $(B)/node/root/hurd/pflocal: $(pflocal_objects) $(NODE_HEAP) $$(NODE_LIBC)
 
 node_root_files += $(B)/node/root/hurd/pflocal
 
-$(B)/node/root/tests/pflocal-test: tests/node/pflocal/pflocal.c $$(NODE_LIBC) $$(NODE_HURD_HEADERS)
+$(B)/node/root/tests/pflocal-test: tests/node/pflocal/pflocal.c tests/node/clock.h $$(NODE_LIBC) $$(NODE_HURD_HEADERS)
 	@mkdir -p $(@D)
-	$(NODE_CC) -std=gnu11 -O2 $(WARN) -Inode/posix/include -o $@ $<
+	$(NODE_CC) -std=gnu11 -O2 $(WARN) -I. -Inode/posix/include -o $@ $<
 
 $(B)/node/root/tests/cluster/exchange: tests/node/pflocal/exchange.c $$(NODE_LIBC)
 	@mkdir -p $(@D)

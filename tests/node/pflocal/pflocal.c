@@ -17,8 +17,8 @@
 #include <sys/stat.h>
 #include <sys/un.h>
 #include <sys/wait.h>
-#include <time.h>
 #include <unistd.h>
+#include "tests/node/clock.h"
 
 enum { ATOMIC_BYTES = 4096, BIG_BYTES = 1 << 20 };
 
@@ -40,14 +40,6 @@ check_equal (const char *what, long got, long expected)
     }
 }
 #define CHECK(what, condition) check_equal (what, !!(condition), 1)
-
-static long
-now_ms (void)
-{
-  struct timespec now;
-  clock_gettime (CLOCK_MONOTONIC, &now);
-  return now.tv_sec * 1000 + now.tv_nsec / 1000000;
-}
 
 static void
 test_pipe (void)

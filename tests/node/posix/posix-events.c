@@ -16,16 +16,9 @@
 #include <time.h>
 #include <unistd.h>
 #include "check.h"
+#include "tests/node/clock.h"
 
 enum { WAIT_MS = 10000, MS = 1000000 };
-
-static long
-now_ms (void)
-{
-  struct timespec now;
-  clock_gettime (CLOCK_MONOTONIC, &now);
-  return now.tv_sec * 1000 + now.tv_nsec / MS;
-}
 
 /* Returns the number that FD gives, or -1.  */
 static int64_t

@@ -20,21 +20,13 @@
 #include "check.h"
 #include "node/posix/posix_thread.h"
 #include "silent.h"
+#include "tests/node/clock.h"
 
 enum { PAGE = 4096, MS = 1000, LONG_BYTES = 8 << 20, FAULTS = 3000 };
 
 static void
 nothing (int number)
 {
-}
-
-static long
-now_ms (void)
-{
-  struct timespec now;
-
-  clock_gettime (CLOCK_MONOTONIC, &now);
-  return now.tv_sec * 1000 + now.tv_nsec / 1000000;
 }
 
 static void

@@ -8,13 +8,13 @@
 #include "mach/controls.h"
 #include "mach/flush.h"
 #include "mach/lost_memory.h"
+#include "tests/node/clock.h"
 
 #include <mach/gnumach.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/wait.h>
-#include <time.h>
 #include <unistd.h>
 
 #define PAGE_BYTES 4096
@@ -182,15 +182,6 @@ check_and_lose_unlisted_object (uint64_t bytes)
   return true;
 }
 
-static uint64_t
-now_ms (void)
-{
-  struct timespec now;
-
-  clock_gettime (CLOCK_MONOTONIC, &now);
-  return now.tv_sec * 1000ull + now.tv_nsec / 1000000;
-}
-
 /* Fills the limit with the current object, whose pages the kernel cannot return.  */
 static bool
 kept_pages_stay_counted (void)
@@ -225,7 +216,7 @@ wired_pieces_leave_threads (void)
       CHECK (vm_wire (mach_host_self (), mach_task_self (), mapped + at, PAGE_BYTES, VM_PROT_READ)
              == KERN_SUCCESS);
     }
-  uint64_t began_ms = now_ms ();
+  long began_ms = now_ms ();
   CHECK (!controls_lacks_pages (&controls, control, 0, PAGE_BYTES));
   CHECK (now_ms () - began_ms < DELAY_MS_MAX);
   vm_address_t wired = mapped;
@@ -252,7 +243,7 @@ empty_range_costs_little (void)
     return false;
   controls_answered (&controls, control, 0, far);
   supply (far, far + SUPPLY_BYTES);
-  uint64_t began_ms = now_ms ();
+  long began_ms = now_ms ();
   for (int i = 0; i < 1000; i++)
     {
       CHECK (!controls_lacks_pages (&controls, control, 0, PAGE_BYTES));

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests translators, locks and leaks.  */
 #include "check.h"
+#include "tests/node/clock.h"
 
 #include <pthread.h>
 #include <stdlib.h>
@@ -124,14 +125,6 @@ slow_lookup (void *result)
 {
   *(struct found *)result = lookup (as_root, "spot/slow", HURD_O_READ, 0);
   return NULL;
-}
-
-static long
-now_ms (void)
-{
-  struct timespec now;
-  clock_gettime (CLOCK_MONOTONIC, &now);
-  return now.tv_sec * 1000 + now.tv_nsec / 1000000;
 }
 
 static void
