@@ -12,6 +12,7 @@ enum {
   io_call_base = 21000,
   io_write_id = 0,
   io_read_id = 1,
+  io_seek_id = 2,
   io_readable_id = 3,
   io_set_all_openmodes_id = 4,
   io_get_openmodes_id = 5,
@@ -27,18 +28,21 @@ enum {
   io_call_count = 32,
 };
 
+static const uint64_t at_position = -1; /* the offset of read and write */
 static const uint64_t select_wait_ms_max = 1000ull * 3600 * 24 * 365;
 
 static kern_return_t
 call_write (struct call *call)
 {
   struct request_data data = request_data (&call->request);
-  request_u64 (&call->request); /* offset */
+  uint64_t offset = request_u64 (&call->request);
   struct user *user = call_user (call);
   if (!request_end (&call->request))
     return MIG_BAD_ARGUMENTS;
   if (!user)
     return HURD_EOPNOTSUPP;
+  if (offset != at_position)
+    return HURD_ESPIPE;
   struct operation operation = call_operation (call, operation_send);
   operation.data = data.bytes;
   operation.length = data.length;
@@ -56,7 +60,7 @@ read_status (struct call *call, uint64_t offset, uint64_t amount)
   char text[message_stub_bytes_max];
   size_t length = status_text (text, sizeof text);
   struct root *root = (struct root *)call->object;
-  bool at_pointer = offset == (uint64_t)-1;
+  bool at_pointer = offset == at_position;
   if (at_pointer)
     offset = root->offset;
   if (offset > length)
@@ -79,9 +83,17 @@ call_read (struct call *call)
     return read_status (call, offset, amount);
   if (!user)
     return HURD_EOPNOTSUPP;
+  if (offset != at_position)
+    return HURD_ESPIPE;
   struct operation operation = call_operation (call, operation_read);
   operation.amount = amount;
   return operation_start (&operation, call->reply, !user->socket->nonblocking);
+}
+
+static kern_return_t
+call_seek (struct call *call)
+{
+  return HURD_ESPIPE;
 }
 
 static kern_return_t
@@ -247,6 +259,7 @@ io_call (mach_msg_id_t id)
   static call_function *const calls[io_call_count] = {
     [io_write_id] = call_write,
     [io_read_id] = call_read,
+    [io_seek_id] = call_seek,
     [io_readable_id] = call_readable,
     [io_set_all_openmodes_id] = call_set_all_openmodes,
     [io_get_openmodes_id] = call_get_openmodes,

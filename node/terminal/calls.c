@@ -95,6 +95,8 @@ S_io_read (io_t port, mach_port_t reply, mach_msg_type_name_t reply_type, data_t
   struct open *open;
   kern_return_t error = find_for (port, HURD_O_READ, &open);
   *size = 0;
+  if (!error && offset != -1)
+    return HURD_ESPIPE;
   return error || amount == 0 ? error : park_read (open, reply, reply_type, amount);
 }
 
