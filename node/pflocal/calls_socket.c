@@ -23,6 +23,16 @@ hand_out_user (struct socket *socket, mach_port_t *port, mach_msg_type_name_t *t
   return 0;
 }
 
+/* Checks that USER, which may be NULL, can serve a request for sockets.  Pipes and counters are
+   made of sockets, but programs try such a request to learn what a descriptor is.  */
+static error_t
+check_socket (const struct user *user)
+{
+  if (!user)
+    return HURD_EOPNOTSUPP;
+  return user->socket->is_pipe || user->socket->end || user->socket->counter ? HURD_ENOTSOCK : 0;
+}
+
 kern_return_t
 S_socket_create (mach_port_t family, mach_port_t reply, mach_msg_type_name_t reply_type, int type,
                  int protocol, mach_port_t *port, mach_msg_type_name_t *port_type)
@@ -66,8 +76,8 @@ kern_return_t
 S_socket_listen (mach_port_t port, mach_port_t reply, mach_msg_type_name_t reply_type, int backlog)
 {
   struct user *user = user_of (port);
-  return user ? socket_listen_with (user->socket, backlog < 0 ? 0 : (unsigned)backlog)
-              : HURD_EOPNOTSUPP;
+  error_t error = check_socket (user);
+  return error ? error : socket_listen_with (user->socket, backlog < 0 ? 0 : (unsigned)backlog);
 }
 
 kern_return_t
@@ -76,8 +86,9 @@ S_socket_accept (mach_port_t port, mach_port_t reply, mach_msg_type_name_t reply
                  mach_msg_type_name_t *peer_type)
 {
   struct user *user = user_of (port);
-  if (!user)
-    return HURD_EOPNOTSUPP;
+  error_t error = check_socket (user);
+  if (error)
+    return error;
   struct parked request = parked_request (user, WAIT_ACCEPT, reply, reply_type);
   return parked_start (&request);
 }
@@ -88,8 +99,9 @@ S_socket_connect (mach_port_t port, mach_port_t reply, mach_msg_type_name_t repl
 {
   struct user *user = user_of (port);
   struct address *address = address_of (to);
-  if (!user)
-    return HURD_EOPNOTSUPP;
+  error_t error = check_socket (user);
+  if (error)
+    return error;
   if (!address)
     return HURD_EADDRNOTAVAIL;
   struct parked request = parked_request (user, WAIT_CONNECT, reply, reply_type);
@@ -103,8 +115,9 @@ S_socket_bind (mach_port_t port, mach_port_t reply, mach_msg_type_name_t reply_t
 {
   struct user *user = user_of (port);
   struct address *address = address_of (to);
-  if (!user)
-    return HURD_EOPNOTSUPP;
+  error_t error = check_socket (user);
+  if (error)
+    return error;
   if (!address)
     return HURD_EADDRNOTAVAIL;
   if (address->taken)
@@ -130,9 +143,10 @@ S_socket_name (mach_port_t port, mach_port_t reply, mach_msg_type_name_t reply_t
 {
   struct user *user = user_of (port);
   struct address *address;
-  if (!user)
-    return HURD_EOPNOTSUPP;
-  error_t error = socket_get_name (user->socket, &address);
+  error_t error = check_socket (user);
+  if (error)
+    return error;
+  error = socket_get_name (user->socket, &address);
   if (error)
     return error;
   *name = address_hand_out (address);
@@ -145,14 +159,15 @@ S_socket_peername (mach_port_t port, mach_port_t reply, mach_msg_type_name_t rep
                    mach_port_t *name, mach_msg_type_name_t *name_type)
 {
   struct user *user = user_of (port);
-  if (!user)
-    return HURD_EOPNOTSUPP;
+  error_t error = check_socket (user);
+  if (error)
+    return error;
   if (!user->socket->connected)
     return HURD_ENOTCONN;
   if (!user->socket->peer_name)
     {
       /* The other socket of a pair never had a name.  */
-      error_t error = address_make (user->socket->restricted, &user->socket->peer_name);
+      error = address_make (user->socket->restricted, &user->socket->peer_name);
       if (error)
         return error;
     }
@@ -237,7 +252,8 @@ S_socket_shutdown (mach_port_t port, mach_port_t reply, mach_msg_type_name_t rep
                    int direction)
 {
   struct user *user = user_of (port);
-  return user ? socket_shut (user->socket, direction) : HURD_EOPNOTSUPP;
+  error_t error = check_socket (user);
+  return error ? error : socket_shut (user->socket, direction);
 }
 
 kern_return_t
@@ -248,15 +264,18 @@ S_socket_getopt (mach_port_t port, mach_port_t reply, mach_msg_type_name_t reply
   int number = 0;
   if (!user)
     return HURD_EOPNOTSUPP;
-  if (level != HURD_SOL_SOCKET)
-    return HURD_ENOPROTOOPT;
-  if (option == HURD_SO_TIMER && user->socket->counter)
+  if (level == HURD_SOL_SOCKET && option == HURD_SO_TIMER && user->socket->counter)
     {
       struct hurd_timer timer = counter_timer (user->socket->counter);
       memcpy (*value, &timer, sizeof (timer));
       *count = sizeof (timer);
       return 0;
     }
+  error_t error = check_socket (user);
+  if (error)
+    return error;
+  if (level != HURD_SOL_SOCKET)
+    return HURD_ENOPROTOOPT;
   switch (option)
     {
     case HURD_SO_TYPE:
@@ -291,14 +310,18 @@ S_socket_setopt (mach_port_t port, mach_port_t reply, mach_msg_type_name_t reply
   struct hurd_timer timer;
   if (!user)
     return HURD_EOPNOTSUPP;
-  if (level != HURD_SOL_SOCKET)
-    return HURD_ENOPROTOOPT;
-  if (option == HURD_SO_TIMER && user->socket->counter && count == sizeof (timer))
+  if (level == HURD_SOL_SOCKET && option == HURD_SO_TIMER && user->socket->counter
+      && count == sizeof (timer))
     {
       memcpy (&timer, value, sizeof (timer));
       user->socket->touched = true;
       return hurd_from_errno (counter_set_timer (user->socket->counter, &timer));
     }
+  error_t error = check_socket (user);
+  if (error)
+    return error;
+  if (level != HURD_SOL_SOCKET)
+    return HURD_ENOPROTOOPT;
   switch (option)
     {
     case HURD_SO_RCVTIMEO:
@@ -366,13 +389,14 @@ S_socket_send (mach_port_t port, mach_port_t reply, mach_msg_type_name_t reply_t
   struct user *user = user_of (port);
   struct address *address = address_of (to);
   struct cargo cargo = { 0 };
-  if (!user)
-    return HURD_EOPNOTSUPP;
+  error_t error = check_socket (user);
+  if (error)
+    return error;
   if (MACH_PORT_VALID (to) && !address)
     return HURD_EADDRNOTAVAIL;
   if (flags & HURD_MSG_OOB)
     return HURD_EOPNOTSUPP;
-  error_t error = load_cargo (&cargo, ports, port_count, control, control_count);
+  error = load_cargo (&cargo, ports, port_count, control, control_count);
   if (error)
     return error;
   /* From here on this function owns the request's rights.  */
@@ -401,8 +425,9 @@ S_socket_recv (mach_port_t port, mach_port_t reply, mach_msg_type_name_t reply_t
                vm_size_t amount)
 {
   struct user *user = user_of (port);
-  if (!user)
-    return HURD_EOPNOTSUPP;
+  error_t error = check_socket (user);
+  if (error)
+    return error;
   if (flags & HURD_MSG_OOB)
     return HURD_EOPNOTSUPP;
   struct parked request = parked_request (user, WAIT_RECEIVE, reply, reply_type);

@@ -50,6 +50,7 @@ static long
 timer_error (int error)
 {
   return error == MIG_BAD_ID || error == HURD_ENOPROTOOPT || error == HURD_EOPNOTSUPP
+                 || error == HURD_ENOTSOCK
              ? -EINVAL
              : posix_error (error);
 }

@@ -9,6 +9,7 @@
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/socket.h>
 #include <sys/un.h>
 #include <sys/wait.h>
@@ -287,6 +288,38 @@ test_local_datagrams (void)
 }
 
 static void
+test_no_position (void)
+{
+  struct sockaddr_in name;
+  int fd = bound (SOCK_DGRAM | SOCK_NONBLOCK, &name);
+  char byte = 0;
+
+  check (lseek (fd, 0, SEEK_CUR) < 0 && errno == ESPIPE, "lseek-of-a-socket", "errno %d", errno);
+  check (pread (fd, &byte, 1, 0) < 0 && errno == ESPIPE && pwrite (fd, &byte, 1, 0) < 0
+             && errno == ESPIPE,
+         "pread-and-pwrite-of-a-socket", "errno %d", errno);
+  check (mmap (NULL, 1, PROT_READ, MAP_PRIVATE, fd, 0) == MAP_FAILED && errno == ENODEV,
+         "mmap-of-a-socket", "errno %d", errno);
+  close (fd);
+}
+
+static void
+test_pipe_is_no_socket (void)
+{
+  struct sockaddr_un name;
+  socklen_t size = sizeof name;
+  int ends[2];
+
+  pipe (ends);
+  check (getpeername (ends[0], (struct sockaddr *)&name, &size) < 0 && errno == ENOTSOCK
+             && getsockopt (ends[0], SOL_SOCKET, SO_TYPE, &name, &size) < 0 && errno == ENOTSOCK
+             && send (ends[1], "x", 1, 0) < 0 && errno == ENOTSOCK
+             && shutdown (ends[1], SHUT_WR) < 0 && errno == ENOTSOCK,
+         "a-pipe-is-no-socket", "errno %d", errno);
+  close (ends[0]), close (ends[1]);
+}
+
+static void
 test_errors (void)
 {
   int fd = open ("/tmp/plain", O_RDWR | O_CREAT, 0600);
@@ -314,6 +347,8 @@ main (void)
   test_accept ();
   test_local ();
   test_local_datagrams ();
+  test_no_position ();
+  test_pipe_is_no_socket ();
   test_errors ();
   return check_result ("posix-sockets");
 }
