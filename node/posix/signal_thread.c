@@ -13,6 +13,7 @@
 #include <mach/exception.h>
 #include <mach/machine/thread_status.h>
 #include <mach/task_special_ports.h>
+#include <mach/thread_special_ports.h>
 #include <hurd/process.h>
 #include <hurd/process_identity.h>
 #include <hurd/process_request.h>
@@ -479,6 +480,8 @@ take_exceptions (void)
                           signal_state.exception_port, MACH_MSG_TYPE_MAKE_SEND);
   task_set_special_port (mach_task_self (), TASK_EXCEPTION_PORT, signal_state.exception_port);
   drop_port (signal_state.exception_port);
+  /* The signal thread cannot serve a fault of its own.  The process server ends the process.  */
+  thread_set_special_port (signal_state.thread, THREAD_EXCEPTION_PORT, posix_process.proc);
 }
 
 void

@@ -12,6 +12,7 @@
 #include "posix.h"
 #include "process.h"
 #include "robust.h"
+#include "signals.h"
 #include "pthread_impl.h"
 
 _Static_assert (sizeof (struct posix_thread) <= POSIX_AREA_WORDS * sizeof (long),
@@ -302,6 +303,9 @@ leave (void *stack_to_free, size_t stack_size)
 long
 sys_exit (int status)
 {
+  /* The signal thread would keep the process alive.  */
+  if (signal_is_only_thread ())
+    sys_exit_group (status);
   leave (NULL, 0);
 }
 

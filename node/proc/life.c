@@ -28,6 +28,27 @@ S_proc_mark_exit (mach_port_t port, int status, int sigcode)
   return 0;
 }
 
+/* Ends PROCESS without its help.  Its parent learns SIGNAL, unless it has reported a status.  */
+static void
+end_by (struct process *process, int signal)
+{
+  if (!process->exit_marked)
+    {
+      usage_note (process);
+      process->status = signal;
+      process->exit_marked = process->killed = true; /* no other task can take it over now */
+    }
+  if (!MACH_PORT_VALID (process->machine))
+    {
+      if (!process->is_ending)
+        end_task (process->task);
+      process->is_ending = true;
+      return;
+    }
+  end_task (process->task);
+  process_ended (process, HURD_SIGKILL);
+}
+
 kern_return_t
 S_proc_kill (mach_port_t port, pid_t pid)
 {
@@ -36,22 +57,17 @@ S_proc_kill (mach_port_t port, pid_t pid)
 
   if (!process)
     return self && process_is_zombie (pid) ? 0 : HURD_ESRCH;
-  if (!process->exit_marked)
-    {
-      usage_note (process);
-      process->status = HURD_SIGKILL;
-      process->exit_marked = process->killed = true; /* no other task can take it over now */
-    }
-  if (!MACH_PORT_VALID (process->machine))
-    {
-      if (!process->is_ending)
-        end_task (process->task);
-      process->is_ending = true;
-      return 0;
-    }
-  end_task (process->task);
-  process_ended (process, HURD_SIGKILL);
+  end_by (process, HURD_SIGKILL);
   return 0;
+}
+
+void
+process_faulted (mach_port_t port)
+{
+  struct process *process = process_of_port (port);
+
+  if (process && process->life != LIFE_ZOMBIE)
+    end_by (process, HURD_SIGSEGV);
 }
 
 kern_return_t

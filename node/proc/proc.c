@@ -12,6 +12,7 @@ boolean_t process_identity_server (mach_msg_header_t *request, mach_msg_header_t
 boolean_t interrupt_server (mach_msg_header_t *request, mach_msg_header_t *reply);
 
 #define REQUEST_SIZE 8192 /* bytes; longer than any request of process.defs */
+#define EXCEPTION_RAISE_ID 2400
 
 static void
 die (const char *what, int error)
@@ -54,6 +55,13 @@ demux (mach_msg_header_t *request, mach_msg_header_t *reply)
   if (machine_answer (request))
     {
       mach_msg_destroy (request); /* the other machine may have added rights and memory */
+      ((mig_reply_header_t *)reply)->RetCode = MIG_NO_REPLY;
+      return TRUE;
+    }
+  if (request->msgh_id == EXCEPTION_RAISE_ID)
+    {
+      process_faulted (request->msgh_local_port);
+      mach_msg_destroy (request);
       ((mig_reply_header_t *)reply)->RetCode = MIG_NO_REPLY;
       return TRUE;
     }

@@ -188,6 +188,11 @@ bool spare_return (struct process *process);
 /* Ends the spare task, after PROCESS has ended.  The job of PROCESS may run again then.  */
 void spare_end (struct process *process);
 
+/* ---- life.c */
+/* Ends the process of PORT, as if by SIGSEGV.  The kernel has sent PORT a fault of the process's
+   signal thread.  */
+void process_faulted (mach_port_t port);
+
 /* ---- ending.c */
 /* Returns whether TASK is a task of this machine's kernel.  A process can name any other port as
    its task, and so can another machine.  */

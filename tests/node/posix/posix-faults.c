@@ -17,6 +17,7 @@
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/statfs.h>
+#include <sys/syscall.h>
 #include <sys/time.h>
 #include <sys/uio.h>
 #include <sys/un.h>
@@ -373,6 +374,50 @@ test_aborted (void)
   check (good, "two-exceptions-for-one-fault", "errno is not EFAULT");
 }
 
+/* Returns the status of a child that runs END.  A child that hangs is killed.  */
+static int
+status_after (void (*end) (void))
+{
+  pid_t child = fork ();
+  int status = -1;
+
+  if (child == 0)
+    {
+      end ();
+      _exit (1);
+    }
+  for (int tries = 50; waitpid (child, &status, WNOHANG) == 0; usleep (LATER_US))
+    if (--tries == 0)
+      kill (child, SIGKILL);
+  return status;
+}
+
+static void
+unmap_code (void)
+{
+  extern char __executable_start[], etext[];
+
+  munmap (__executable_start, etext - __executable_start);
+}
+
+static void
+end_thread (void)
+{
+  syscall (SYS_exit, 7);
+}
+
+static void
+test_ends_without_library (void)
+{
+  int status = status_after (unmap_code);
+
+  check (WIFSIGNALED (status) && WTERMSIG (status) == SIGSEGV, "a-process-without-code-ends",
+         "status %#x", status);
+  status = status_after (end_thread);
+  check (WIFEXITED (status) && WEXITSTATUS (status) == 7, "a-process-ends-with-its-last-thread",
+         "status %#x", status);
+}
+
 int
 main (void)
 {
@@ -384,5 +429,6 @@ main (void)
   test_servers ();
   test_too_much ();
   test_aborted ();
+  test_ends_without_library ();
   return check_result ("posix-faults");
 }
