@@ -59,11 +59,12 @@ probe_delay (const struct recovery *r)
 }
 
 /* Removes acknowledged and lost datagrams from the ring.  A lost one stays for a while if there is
-   room, to notice that it was only late.  */
+   room, to notice that it was only late.  While probes go out, the round trip is not known, so it
+   stays until the answer.  */
 static void
 advance_base (struct recovery *r, uint64_t now)
 {
-  uint64_t keep = 4 * r->rtt + LINK_PEER_ACK_DELAY_US;
+  uint64_t keep = r->probe_count ? NEVER : 4 * r->rtt + LINK_PEER_ACK_DELAY_US;
   while (r->base < r->next)
     {
       struct sent *s = entry (r, r->base);
@@ -227,6 +228,17 @@ acknowledge (struct recovery *r, uint64_t number, struct recovery_result *result
   s->state = SENT_DONE;
 }
 
+/* Tells whether the answer to datagram NUMBER measures the round trip.  On a line that has become
+   slow, probes give up each datagram before its answer comes.  */
+static bool
+is_awaited (const struct recovery *r, uint64_t number)
+{
+  if (number < r->base)
+    return false;
+  const struct sent *s = entry (r, number);
+  return s->state == SENT_FLYING || (s->state == SENT_LOST && r->probe_count > 0);
+}
+
 enum dr_status
 recovery_ack (struct recovery *r, const struct frame *ack, uint64_t now,
               struct recovery_result *result)
@@ -234,7 +246,7 @@ recovery_ack (struct recovery *r, const struct frame *ack, uint64_t now,
   uint64_t newest = ack->range[0].last;
   if (newest >= r->next)
     return DR_PEER_FAULT;
-  if (newest >= r->base && entry (r, newest)->state == SENT_FLYING)
+  if (is_awaited (r, newest))
     {
       result->rtt = greater (now - entry (r, newest)->time, 1);
       measure (r, result->rtt, ack->delay_us);

@@ -70,6 +70,24 @@ peer_that_takes_nothing (void **state)
   world_free (&w);
 }
 
+/* Each answer comes only after probes have given up its datagram.  */
+static void
+line_becomes_slow (void **state)
+{
+  for (uint64_t delay = 600 * MS; delay < 3 * S; delay *= 2)
+    {
+      struct world w;
+      world_init (&w, 9, 2, NULL);
+      world_connect (&w, 0, 1);
+      world_works (&w, 0, 1);
+      w.delay = delay;
+      world_send (&w, 0, 1, 1, 1, 10);
+      world_run (&w, w.now + 100 * S, NULL);
+      assert_int_equal (w.node[0].downs[1] + w.node[1].downs[0], 0);
+      world_free (&w);
+    }
+}
+
 /* A node that did not run for a while must not conclude that its peers are dead.  */
 static void
 own_absence (void **state)
@@ -146,11 +164,9 @@ int
 main (void)
 {
   const struct CMUnitTest tests[] = {
-    cmocka_unit_test (silent_peer),
-    cmocka_unit_test (peer_that_takes_nothing),
-    cmocka_unit_test (own_absence),
-    cmocka_unit_test (absent_again),
-    cmocka_unit_test (no_sending_before_the_news),
+    cmocka_unit_test (silent_peer),       cmocka_unit_test (peer_that_takes_nothing),
+    cmocka_unit_test (line_becomes_slow), cmocka_unit_test (own_absence),
+    cmocka_unit_test (absent_again),      cmocka_unit_test (no_sending_before_the_news),
   };
   return cmocka_run_group_tests (tests, NULL, NULL);
 }
