@@ -111,6 +111,8 @@ session_result (struct session *s, struct recovery_result *result, uint64_t now,
   s->datagrams_spurious += result->spurious_datagrams;
   sendqueue_lost (&s->queue, &result->lost);
   sendqueue_acked (&s->queue, &result->acked);
+  if (!s->recovery.flight && !s->queue.lost_head)
+    s->untaken_time = 0; /* a lost PING is not repeated, so no answer will come */
   congestion_acked (&s->congestion, now, &ack);
   path_result (s, result, now);
 }
