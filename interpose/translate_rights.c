@@ -2,6 +2,7 @@
 #include "interpose/translate_rights.h"
 
 #include "interpose/canary.h"
+#include "interpose/message_ids.h"
 #include "interpose/move_receive.h"
 
 #include <mach/notify.h>
@@ -174,6 +175,17 @@ is_own_receive (const struct translation *translation, mach_port_t name, const s
   return (translation->owner == to || was_kept) && ports_proxy_at (ports, name) == NULL;
 }
 
+/* Returns whether the kernel gives up the bare port NAME with this message.  The pager must get it
+   under the name that it knows.  A bare port may have no record any more.  */
+static bool
+ends_bare_port (const struct translation *translation, mach_port_t name)
+{
+  const struct known_port *known = ports_known_at (&translation->interposer->ports, name);
+
+  return translation->header->msgh_id == ID_MEMORY_OBJECT_TERMINATE && translation->from->outside
+         && (known == NULL || known->bare);
+}
+
 static struct replacement
 replace_receive (struct translation *translation, mach_port_t name, struct holder *to,
                  uint64_t *key)
@@ -181,7 +193,7 @@ replace_receive (struct translation *translation, mach_port_t name, struct holde
   struct interposer *interposer = translation->interposer;
   struct replacement replacement = { AS_IT_IS, name };
 
-  if (translation->from->outside && to->outside)
+  if ((translation->from->outside && to->outside) || ends_bare_port (translation, name))
     {
       *key = passing_key (translation);
       return replacement;
