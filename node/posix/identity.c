@@ -13,7 +13,6 @@
 #include <mach/vm_statistics.h>
 #include "files.h"
 #include "guard.h"
-#include "guard.h"
 
 enum { THREAD_NAME_BYTES = 16 };
 

@@ -121,6 +121,7 @@ run_handler (struct taken *taken, struct i386_thread_state *registers)
 {
   struct posix_thread *self = posix_self ();
   int in_system = self->in_system, interruptible = self->interruptible, handled = self->handled;
+  int is_put_off = self->is_put_off;
   struct float_environment environment;
   ucontext_t context;
 
@@ -131,6 +132,7 @@ run_handler (struct taken *taken, struct i386_thread_state *registers)
   self->in_system = in_system;
   self->interruptible = interruptible;
   self->handled = handled;
+  self->is_put_off = is_put_off;
   restore_float_environment (&environment);
   use_context (&context, registers);
 }
@@ -271,8 +273,8 @@ may_end_early (long number)
 bool
 signals_restart_call (long number)
 {
-  const bool is_put_off = posix_self ()->is_put_off; /* the calls of handlers change it */
-  bool restart = (signals_take (NULL) && !(posix_self ()->handled & HANDLED_END)) || is_put_off;
+  const struct posix_thread *self = posix_self ();
+  bool restart = (signals_take (NULL) && !(self->handled & HANDLED_END)) || self->is_put_off;
 
   return restart ? !never_restarts (number) : !may_end_early (number);
 }

@@ -404,7 +404,9 @@ serve (void *unused)
   for (;;)
     {
       __atomic_store_n (&is_woken, false, __ATOMIC_SEQ_CST);
+      posix_lock (&at_work);
       signal_hand_on ();
+      posix_unlock (&at_work);
       long wait_ms = limits_check_processor_time (signal_timers_wait_ms ());
       mach_msg_return_t result = mach_msg (
           (mach_msg_header_t *)request, MACH_RCV_MSG | (wait_ms < 0 ? 0 : MACH_RCV_TIMEOUT), 0,
