@@ -41,7 +41,8 @@ struct holder
   uint32_t number; /* the watcher's; 0: none */
   int32_t pid;     /* 0: not known */
   struct known_port *task; /* its kernel port; NULL: the outside */
-  /* The holder that made the task, until that one ends or this one sends a message.  No use.  */
+  /* The holder that made the task; NULL after its end, or after the task's first message.  This
+     pointer does not count in USES.  */
   struct holder *creator;
   bool abandoned; /* the creator has ended without starting the task */
   uint32_t uses;  /* proxies, ports and queued messages that point here */

@@ -38,7 +38,8 @@ kernel_object_controls (mach_port_t control, mach_port_t object)
   unsigned kind;
   vm_offset_t mapped, controlled;
 
-  /* In this order, the address cannot be used again between the calls: CONTROL is older.  */
+  /* OBJECT is asked first.  CONTROL existed before that, so it cannot belong to a later object at
+     the same address.  */
   return mach_port_kernel_object (mach_task_self (), object, &kind, &mapped) == KERN_SUCCESS
          && kind == KERNEL_OBJECT_MEMORY
          && mach_port_kernel_object (mach_task_self (), control, &kind, &controlled) == KERN_SUCCESS

@@ -380,7 +380,7 @@ peers_connect (void)
     if (entry->d_name[0] != '.')
       connect_by_name (entry->d_name);
   closedir (directory);
-  /* A removed mount must not go before the other mounts of its peer.  */
+  /* The name of a removed mount would block the peer's other mounts.  */
   for (struct node *node = nodes; node < nodes + node_count; node++)
     if (!node->listed && node->state != NODE_CONNECTING)
       *node = (struct node){ .state = NODE_IDLE };

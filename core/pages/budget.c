@@ -115,8 +115,8 @@ client_owes_enough (const struct pages *p, const struct client *c)
 
 /* --- Thinning ------------------------------------------------------------------------- */
 
-/* The trigger counts the sets that were made, not their growth.  Otherwise clients could take over
-   each other's sets for free, and add more with each thinning.  */
+/* A thinning is due after so many new sets, however many old ones have ended meanwhile.  Otherwise
+   clients could replace old sets by new ones unnoticed, and add more with each thinning.  */
 void
 thinning_begin (struct pages *p)
 {

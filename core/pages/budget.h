@@ -13,8 +13,8 @@
        time for all answers counts from the beginning of the call.
      - Each time an object's pages have got into sure_states new states, all kernels must return
        its pages.  That is a *thinning*.  A client's requests are held back until it has answered.
-       Each other client may pass such a request once, and further thinnings leave it that page.
-       They also leave out the clients that are held back.
+       Another client may pass such a request once, and keeps that page in further thinnings.
+       Further thinnings do not ask the clients that are held back.
      - An object that has PAGES_FEW_CLIENTS gets no more.
    When all of the budget is used, an object gets only its first client.  The driver also admits
    the local kernel beyond the budget, because the server needs that kernel for its own writes.  */

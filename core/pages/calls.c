@@ -18,8 +18,8 @@ refused_between (const struct pages *p, unsigned place, uint64_t first, uint64_t
   return first < end && first < c->beyond_end && c->beyond < end;
 }
 
-/* Returns whether CALL leaves page NUMBER with PLACE.  After a thinning PLACE could not pass the
-   page's waiters again.  An active page needs no set anyway.  */
+/* Returns whether CALL leaves page NUMBER with PLACE.  A thinning spares a page that PLACE got
+   before others that still wait, because PLACE could not pass them a second time.  */
 static bool
 spares (const struct pages *p, const struct call *call, unsigned place, uint64_t number)
 {

@@ -76,7 +76,7 @@ serve_call (volatile int *cancel, long number, long a, long b, long c, long d, l
     signal_stack_probe ();
   if (!posix_pointers_are_good (number, arguments))
     return -EFAULT;
-  /* A handler starts while further signals are pending.  They must not end its first call.  */
+  /* Pending signals come first.  Otherwise they would interrupt the first call of a handler.  */
   if (self->in_system == 0 && posix_signals_deliverable ())
     signals_take (NULL);
   do

@@ -39,7 +39,7 @@ posix_signal_came (void)
 int
 posix_put_off (void)
 {
-  /* A handler that has run during this call has interrupted a real wait.  */
+  /* If a handler has run, the call has waited already.  SA_RESTART decides then.  */
   posix_self ()->is_put_off = !posix_self ()->handled;
   return HURD_EINTR;
 }

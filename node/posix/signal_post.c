@@ -133,7 +133,7 @@ refuses (const struct posix_thread *thread, int signal)
   return thread->blocked_signals & ~thread->awaited_signals & SIGNAL_BIT (signal);
 }
 
-/* A thread that is alone is not noted, so that it never has to give a signal up.  */
+/* A process with one thread records no taker, so that this thread never gives a signal up.  */
 static void
 note_taker (int signal, struct posix_thread *taker)
 {
@@ -142,8 +142,8 @@ note_taker (int signal, struct posix_thread *taker)
 }
 
 /* Chooses and notes the taker of SIGNAL, which is pending for the process.  Returns it, or NULL.
-   Threads change their masks without a lock, and then read the note.  So this reads the masks after
-   each change of the note.  The caller holds both locks.  */
+   Threads change their masks without a lock, and then read signal_state.takers.  So this function
+   reads the masks after each change of that entry.  The caller holds both locks.  */
 static struct posix_thread *
 choose_taker (int signal)
 {
@@ -178,8 +178,8 @@ replace_takers (const struct posix_thread *ended)
     }
 }
 
-/* The caller cannot choose by itself: musl changes masks under locks that come after the thread
-   list's.  */
+/* The signal thread chooses the new taker.  The caller may hold a lock of musl's, so it must not
+   lock the thread list.  */
 void
 signal_give_up (const struct posix_thread *thread, unsigned long set)
 {

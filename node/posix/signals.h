@@ -6,9 +6,9 @@
    signal is posted.  A handler runs on the thread that takes the signal: at the end of its system
    call, or at once if it is computing.
 
-   A signal to the process gets a taker when it is posted.  No other thread runs its handler,
-   because the taker may be waiting for it.  If the taker blocks the signal or ends, another one is
-   chosen.
+   When a signal to the process is posted, one thread is chosen to run the handler: the *taker*.  No
+   other thread runs it, because the taker may be waiting for the signal.  If the taker blocks the
+   signal or ends, another thread is chosen.
 
    Locks are taken in this order: musl's thread list, which keeps threads from ending, then
    signal_state.lock.  */
@@ -102,7 +102,7 @@ void signal_raise_self (int signal);
 /* Makes the signal thread choose another taker for each signal of SET that THREAD was to take.
    THREAD is the caller, and blocks SET.  Takes no lock.  */
 void signal_give_up (const struct posix_thread *thread, unsigned long set);
-/* Chooses these takers and wakes them.  The signal thread calls this.  */
+/* Chooses and wakes new takers for the signals that were given up.  The signal thread calls this.  */
 void signal_hand_on (void);
 /* Tells whether the process has one thread, besides the signal thread.  */
 bool signal_is_only_thread (void);

@@ -43,8 +43,8 @@ kern_return_t
 S_file_chown (open_t open, mach_port_t reply, mach_msg_type_name_t reply_type, uid_t uid, gid_t gid)
 {
   const uid_t unchanged = (uid_t)-1;
-  /* Anybody may change nothing.  Linux then sets the change time, but here that would let any user
-     recall the file from all caches.  */
+  /* chown (-1, -1) succeeds for any user.  Linux then sets the change time, but here that would let
+     any user recall the file from all caches.  */
   if (uid == unchanged && gid == unchanged && check_owner (open) == HURD_EPERM
       && !cleared_by_chown (open))
     return 0;

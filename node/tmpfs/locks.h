@@ -9,7 +9,7 @@
 
 enum lock_kind { LOCK_NONE, LOCK_READ, LOCK_WRITE };
 
-#define LOCK_TO_THE_END ((uint64_t)INT64_MAX + 1) /* behind the highest offset */
+#define LOCK_TO_THE_END ((uint64_t)INT64_MAX + 1) /* one past the highest offset */
 
 struct record_lock
 {

@@ -90,7 +90,7 @@
    ms, as on other systems, not 1.5 s.  */
 #define TCP_TMR_INTERVAL 100
 #define LWIP_TCP_RTO_TIME 1000
-/* connect repeats its SYN each second, so many times.  lwIP allows no more.  */
+/* The number of times that connect repeats its SYN, once a second.  lwIP allows no more.  */
 #define TCP_SYNMAXRTX 12
 #define LWIP_DISABLE_TCP_SANITY_CHECKS 1
 #define LWIP_HOOK_FILENAME "port_hooks.h"
