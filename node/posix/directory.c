@@ -333,7 +333,7 @@ prepend (char *buffer, size_t *start, const char *name)
   size_t length = strlen (name);
 
   if (length + 1 > *start)
-    return HURD_ERANGE;
+    return HURD_ENAMETOOLONG; /* not ERANGE: a larger buffer of the caller would not help */
   *start -= length;
   memcpy (buffer + *start, name, length);
   buffer[--*start] = '/';

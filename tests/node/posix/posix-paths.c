@@ -125,6 +125,9 @@ test_long_paths (void)
   check (!error && levels == 15, "mkdir-of-long-paths", "error %d at level %d", error, levels);
   check (chdir (path) == 0 && getcwd (here, sizeof here) && !strcmp (here, path),
          "getcwd-of-a-long-path", "errno %d", errno);
+  check (mkdir (name, 0700) == 0 && chdir (name) == 0 && !getcwd (here, sizeof here)
+             && errno == ENAMETOOLONG && chdir ("..") == 0 && rmdir (name) == 0,
+         "getcwd-of-a-too-long-path", "errno %d", errno);
   chdir (directory);
   memset (path + used, '/', PATH_MAX - used); /* "x" is its last byte, and fits */
   strcpy (path + PATH_MAX - 2, "x");
