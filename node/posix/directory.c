@@ -128,13 +128,17 @@ sys_getdents64 (int fd, void *buffer, size_t size)
   return result;
 }
 
+/* Calls SET with a new port for DIRECTORY, which stays the caller's.  The lookup checks that it may
+   be searched.  The new port does not keep a lock of the open file alive.  */
 static int
-check_directory (mach_port_t port)
+enter (mach_port_t directory, void (*set) (mach_port_t))
 {
-  io_statbuf_t status;
-  int error = PERSISTENT (io_stat (port, &status));
+  mach_port_t port;
+  int error = lookup_from (directory, ".", 0, 0, &port);
 
-  return error ? error : S_ISDIR (status.st_mode) ? 0 : HURD_ENOTDIR;
+  if (error == 0)
+    set (port);
+  return error;
 }
 
 static long
@@ -145,14 +149,9 @@ set_directory (const char *path, void (*set) (mach_port_t))
 
   if (error)
     return posix_error (error);
-  error = check_directory (port);
-  if (error)
-    {
-      drop_port (port);
-      return posix_error (error);
-    }
-  set (port);
-  return 0;
+  error = enter (port, set);
+  drop_port (port);
+  return posix_error (error);
 }
 
 /* The last argument of chdir, a hint for getcwd.  getcwd checks each name in it, so two threads may
@@ -182,12 +181,7 @@ sys_fchdir (int fd)
 
   if (!open_port)
     return -EBADF;
-  error = check_directory (open_port->port);
-  if (error == 0)
-    {
-      refer_port (open_port->port);
-      set_current_directory (open_port->port);
-    }
+  error = enter (open_port->port, set_current_directory);
   open_port_put (open_port);
   return posix_error (error);
 }

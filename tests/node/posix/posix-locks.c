@@ -258,6 +258,19 @@ test_many_bytes (void)
 }
 
 static void
+test_entered_directory (void)
+{
+  int before = open (".", O_RDONLY), one = open ("/tmp", O_RDONLY), two = open ("/tmp", O_RDONLY);
+
+  check (flock (one, LOCK_EX) == 0 && fchdir (one) == 0 && close (one) == 0
+             && flock (two, LOCK_EX | LOCK_NB) == 0,
+         "the-current-directory-keeps-no-lock", "errno %d", errno);
+  fchdir (before);
+  close (before);
+  close (two);
+}
+
+static void
 test_highest_byte (void)
 {
   int one = open (name, O_RDWR), two = open (name, O_RDWR);
@@ -371,6 +384,7 @@ main (int argc, char **argv)
   test_upgrades ();
   test_many_bytes ();
   test_highest_byte ();
+  test_entered_directory ();
   test_other_descriptors (argv[0]);
   test_false_file ();
   unlink (name);
