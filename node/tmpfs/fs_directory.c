@@ -9,11 +9,11 @@
 #include "limits.h"
 #include "lookup.h"
 
+/* The DT_ constants are the type bits of the mode.  Only a translator knows what it shows.  */
 static unsigned char
 type_of (const struct node *node)
 {
-  return (unsigned char)(node->mode >> 12
-                         & 017); /* the DT_ constants are the type bits of the mode */
+  return node->translator || node->passive ? DT_UNKNOWN : (unsigned char)(node->mode >> 12 & 017);
 }
 
 static size_t
@@ -324,6 +324,9 @@ S_dir_rename (open_t from, mach_port_t reply, mach_msg_type_name_t reply_type,
   if (!error && exchanges && replaced && S_ISDIR (replaced->mode)
       && open_node (from) != open_node (to))
     error = hurd_from_errno (access_check (replaced, from->ids, MAY_WRITE));
+  if (!error && !exclusive && replaced && replaced != moved && S_ISDIR (replaced->mode)
+      && replaced->translator)
+    error = HURD_EBUSY; /* as for rmdir */
   if (!error && exchanges)
     error = hurd_from_errno (store_exchange (&server.store, open_node (from), old_name,
                                              strlen (old_name), open_node (to), new_name,

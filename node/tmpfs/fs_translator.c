@@ -121,18 +121,18 @@ end_old (struct node *node, int active_flags, int goaway_flags, mach_port_t clie
   return error;
 }
 
-/* Recalls the promises that a new translator of NODE breaks.  NEW_TYPE: it changes the type.  */
+/* Recalls the promises that a new translator of NODE breaks.  Its directories show its type.  */
 static error_t
-prepare_change (struct node *node, const struct ids *ids, bool new_type)
+prepare_change (struct node *node, const struct ids *ids)
 {
-  error_t error = new_type ? cache_break_type (node) : cache_break (node);
+  error_t error = cache_break_type (node);
   /* The owner may have changed meanwhile.  */
   return error ? error : hurd_from_errno (access_check_owner (node, ids));
 }
 
 static error_t
 set_active (struct node *node, const struct ids *ids, int flags, int goaway_flags,
-            mach_port_t active, mach_port_t client, bool new_type)
+            mach_port_t active, mach_port_t client)
 {
   if (node == server.store.root)
     return HURD_EBUSY;
@@ -140,7 +140,7 @@ set_active (struct node *node, const struct ids *ids, int flags, int goaway_flag
     return HURD_EBUSY;
   error_t error = end_old (node, flags, goaway_flags, client);
   if (!error) /* the node may have been promised meanwhile */
-    error = prepare_change (node, ids, new_type);
+    error = prepare_change (node, ids);
   if (!error && MACH_PORT_VALID (active) && !node->translator && !ids_are_root (ids)
       && translators_are_scarce ())
     error = HURD_ENOSPC;
@@ -172,13 +172,13 @@ S_file_set_translator (open_t open, mach_port_t reply, mach_msg_type_name_t repl
   uint32_t type = sets_passive ? built_in_type (passive, passive_count) : 0;
   error_t error = hurd_from_errno (access_check_owner (node, open->ids));
   if (!error)
-    error = prepare_change (node, open->ids, type != 0);
+    error = prepare_change (node, open->ids);
   if (error)
     return error;
   if (type == S_IFSOCK && MACH_PORT_VALID (active))
     return set_socket (node, open->ids, passive_flags, passive, passive_count, active);
   if (sets_active)
-    error = set_active (node, open->ids, active_flags, goaway_flags, active, reply, type != 0);
+    error = set_active (node, open->ids, active_flags, goaway_flags, active, reply);
   if (error)
     return error;
   if (sets_passive)

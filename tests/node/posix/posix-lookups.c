@@ -2,6 +2,7 @@
 /* Lookups that wait for a translator that never answers.  Signals end them, and they keep nobody
    else from looking something up.  */
 #define _GNU_SOURCE
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <hurd.h>
@@ -113,6 +114,23 @@ test_crowd (const char *path)
   check (others_work (), "... nor when their programs are gone", "errno %d", errno);
 }
 
+/* /tmp/slow has a translator.  */
+static void
+test_mount_point (void)
+{
+  DIR *directory = opendir ("/tmp");
+  struct dirent *entry;
+  while ((entry = readdir (directory)) && strcmp (entry->d_name, "slow") != 0)
+    ;
+  check (entry && entry->d_type == DT_UNKNOWN, "readdir does not guess a translator's type", "%d",
+         entry ? entry->d_type : -1);
+  closedir (directory);
+  mkdir ("/tmp/other", 0755);
+  check (rename ("/tmp/other", "/tmp/slow") < 0 && errno == EBUSY,
+         "rename does not replace a mount", "errno %d", errno);
+  rmdir ("/tmp/other");
+}
+
 int
 main (void)
 {
@@ -124,6 +142,7 @@ main (void)
   check (make_slow ("/tmp/slow", control, NULL, 0)
              && make_slow ("/tmp/asleep", MACH_PORT_NULL, sleeper, sizeof sleeper),
          "two translators that never answer", "errno %d", errno);
+  test_mount_point ();
   test_handler ("/tmp/slow/file", "a handled signal ends a lookup");
   test_handler ("/tmp/asleep/file", "... also while the translator starts");
   test_default_action ("/tmp/slow/file");
