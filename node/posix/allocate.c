@@ -7,6 +7,8 @@
 #include <sys/stat.h>
 #include <sys/statfs.h>
 
+enum { BLOCK_BYTES = 512 }; /* of st_blocks */
+
 /* Tells whether the file system has room for BYTES more.  One that does not tell has.  */
 static bool
 has_room (int fd, long bytes)
@@ -18,7 +20,7 @@ has_room (int fd, long bytes)
 }
 
 /* Makes the file as long as OFFSET + LENGTH, with memory for all new bytes.  So a full file system
-   is an error here, and not a SIGBUS later.  Holes that the file already has stay.  */
+   is an error here, and not a SIGBUS later.  Holes that the file already has stay, but must fit.  */
 long
 sys_fallocate (int fd, int mode, long offset, long length)
 {
@@ -39,7 +41,8 @@ sys_fallocate (int fd, int mode, long offset, long length)
     return -ENODEV;
   if (__builtin_add_overflow (offset, length, &end))
     return -EFBIG;
-  if (!has_room (fd, end - status.st_size))
+  if (!has_room (fd, end - status.st_size)
+      || !has_room (fd, length - status.st_blocks * BLOCK_BYTES))
     return -ENOSPC;
   return posix_file_extend (fd, end);
 }

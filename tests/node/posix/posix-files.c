@@ -458,6 +458,8 @@ test_ranges (void)
          "SEEK_DATA", "errno %d", errno);
   int refused = posix_fallocate (in, 0, 100), full = posix_fallocate (out, 0, 1l << 50);
   check (refused == EBADF && full == ENOSPC, "posix_fallocate-refuses", "%d, %d", refused, full);
+  check (ftruncate (out, 1l << 36) == 0 && posix_fallocate (out, 0, 1l << 36) == ENOSPC,
+         "posix_fallocate-refuses-holes", "errno %d", errno);
   close (in), close (out);
 
   mkfifo ("fifo", 0600);
