@@ -205,6 +205,11 @@ task_set_special_port (mach_port_t task, int which, mach_port_t port)
 {
   return KERN_FAILURE;
 }
+kern_return_t
+thread_set_special_port (mach_port_t thread, int which, mach_port_t port)
+{
+  return KERN_FAILURE;
+}
 mach_port_t
 mig_get_reply_port (void)
 {

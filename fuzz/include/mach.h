@@ -78,6 +78,7 @@ kern_return_t mach_ports_lookup (mach_port_t task, mach_port_t **ports,
                                  mach_msg_type_number_t *count);
 kern_return_t mach_ports_register (mach_port_t task, mach_port_t *ports,
                                    mach_msg_type_number_t count);
+kern_return_t thread_set_special_port (mach_port_t thread, int which, mach_port_t port);
 kern_return_t thread_get_state (mach_port_t thread, int flavor, thread_state_t state,
                                 mach_msg_type_number_t *count);
 
