@@ -64,6 +64,7 @@ serve_call (volatile int *cancel, long number, long a, long b, long c, long d, l
 {
   const long arguments[6] = { a, b, c, d, e, f };
   struct posix_thread *self = posix_self ();
+  int restarts = 0;
   long result;
   bool again;
 
@@ -82,7 +83,10 @@ serve_call (volatile int *cancel, long number, long a, long b, long c, long d, l
   do
     {
       if (self->in_system++ == 0)
-        self->handled = self->is_put_off = 0;
+        {
+          self->handled = self->is_put_off = 0;
+          self->restarts = restarts++;
+        }
       bool is_cancelled = cancel && *cancel;
       result = is_cancelled ? -EINTR : calls[number](arguments);
       again = result == -EINTR && !is_cancelled && self->in_system == 1

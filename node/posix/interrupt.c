@@ -13,7 +13,6 @@
 
 enum {
   LOOK_AFTER_TRIES = 16,
-  AFTER_SIGNAL_MS = 500, /* for a question when a signal waits for its handler */
   CROWDED_PAUSE_MS = 500,
 };
 
@@ -136,8 +135,8 @@ posix_question_begin (void)
   struct posix_thread *self = posix_forsaking_begin ();
   unsigned before = self->request_limit_ms;
 
-  if (posix_signal_came () && (before == 0 || before > AFTER_SIGNAL_MS))
-    self->request_limit_ms = AFTER_SIGNAL_MS;
+  if (posix_signal_came () && (before == 0 || before > posix_grace_ms (self)))
+    self->request_limit_ms = posix_grace_ms (self);
   return before;
 }
 

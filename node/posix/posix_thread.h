@@ -50,7 +50,19 @@ struct posix_thread
   int looks_in_proc;         /* it is in lookup_in_proc, see lookup.c */
   int has_reserved_fd;       /* see fd_reserve */
   int is_put_off;            /* see posix_put_off; since the running call began */
+  int restarts;              /* of the running call */
 };
+
+/* Returns how long THREAD waits for an answer while a signal waits for its handler.  A request that is
+   given up then gets more time with each restart, or a periodic signal would never let it end.  */
+static inline unsigned
+posix_grace_ms (const struct posix_thread *thread)
+{
+  enum { GRACE_MS = 500, DOUBLINGS_MAX = 4 };
+  const int doublings = thread->forsakes ? thread->restarts : 0;
+
+  return GRACE_MS << (doublings < DOUBLINGS_MAX ? doublings : DOUBLINGS_MAX);
+}
 
 /* Returns the calling thread's state.  Until libc has set up the thread, a temporary one is
    used.  */

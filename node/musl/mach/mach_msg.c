@@ -5,10 +5,7 @@
 #include <stdbool.h>
 #include "posix_thread.h"
 
-enum {
-  INTERRUPT_OPERATION_ID = 33000, /* interrupt.defs */
-  INTERRUPT_GRACE_MS = 500,       /* for a server to end a request before handlers run */
-};
+enum { INTERRUPT_OPERATION_ID = 33000 }; /* interrupt.defs */
 
 vm_size_t vm_page_size = 4096;
 
@@ -72,7 +69,7 @@ interrupt_request (struct posix_thread *self, mach_port_t server, mach_msg_heade
 
       ask_to_interrupt (server);
       result = mach_msg_trap (message, MACH_RCV_MSG | MACH_RCV_TIMEOUT, 0, rcv_size, rcv_name,
-                              INTERRUPT_GRACE_MS, MACH_PORT_NULL);
+                              posix_grace_ms (self), MACH_PORT_NULL);
       if (result == MACH_RCV_INTERRUPTED)
         self->interrupted = 0;
       else if (result != MACH_RCV_TIMED_OUT)

@@ -7,7 +7,8 @@
 struct posix_thread;
 
 /* From now on the calling thread gives up a request half a second after posix_interrupt, or a
-   signal, if the server does not end it.  Returns the thread.  */
+   signal, if the server does not end it.  A call that began again waits up to 8 s.  Returns the
+   thread.  */
 struct posix_thread *posix_forsaking_begin (void);
 /* Ends that.  ERROR is the result of the request.  Returns HURD_EINTR if it was given up, and ERROR
    otherwise.  */

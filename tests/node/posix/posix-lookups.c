@@ -8,6 +8,8 @@
 #include <hurd.h>
 #include <hurd/fs.h>
 #include <hurd_abi.h>
+#include <mach/mig_errors.h>
+#include <pthread.h>
 #include <signal.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -18,6 +20,7 @@
 #include "check.h"
 
 enum { CROWD = 250 }; /* more than the file server has threads to wait with */
+enum { TICKS_MAX = 10 };
 
 static double
 seconds (void)
@@ -114,6 +117,57 @@ test_crowd (const char *path)
   check (others_work (), "... nor when their programs are gone", "errno %d", errno);
 }
 
+/* Refuses each request to the port *ARGUMENT, after more time than a signal leaves at first.  */
+static void *
+refuse_slowly (void *argument)
+{
+  union
+  {
+    mach_msg_header_t head;
+    char room[2048];
+  } request;
+  while (mach_msg (&request.head, MACH_RCV_MSG, 0, sizeof request, *(mach_port_t *)argument, 0,
+                   MACH_PORT_NULL)
+         == MACH_MSG_SUCCESS)
+    if (MACH_PORT_VALID (request.head.msgh_remote_port))
+      {
+        mig_reply_header_t reply;
+        usleep (700000);
+        mig_reply_setup (&request.head, &reply.Head);
+        reply.RetCode = HURD_EACCES;
+        mach_msg (&reply.Head, MACH_SEND_MSG, sizeof reply, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
+      }
+  return NULL;
+}
+
+static volatile int ticks;
+
+static void
+tick (int signal)
+{
+  if (++ticks == TICKS_MAX)
+    ualarm (0, 0);
+}
+
+static void
+test_periodic_signal (void)
+{
+  static mach_port_t port;
+  struct stat status;
+  pthread_t thread;
+  port = mach_reply_port ();
+  mach_port_insert_right (mach_task_self (), port, port, MACH_MSG_TYPE_MAKE_SEND);
+  int fd = openport (port, O_RDONLY);
+  pthread_create (&thread, NULL, refuse_slowly, &port);
+  sigaction (SIGALRM, &(struct sigaction){ .sa_handler = tick }, NULL);
+  ualarm (50000, 50000);
+  int result = fstatat (fd, "name", &status, 0), error = errno;
+  ualarm (0, 0);
+  check (result < 0 && error == EACCES && ticks < TICKS_MAX,
+         "a periodic signal lets a slow lookup end", "errno %d after %d signals", error, ticks);
+  close (fd);
+}
+
 /* /tmp/slow has a translator.  */
 static void
 test_mount_point (void)
@@ -147,5 +201,6 @@ main (void)
   test_handler ("/tmp/asleep/file", "... also while the translator starts");
   test_default_action ("/tmp/slow/file");
   test_crowd ("/tmp/slow/file");
+  test_periodic_signal ();
   return check_result ("posix-lookups");
 }
