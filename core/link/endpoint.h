@@ -10,6 +10,13 @@
 #include "core/link/packet.h"
 #include "core/link/session.h"
 
+/* An initiation of ours, as far as it is needed to measure the round trip.  */
+struct past_try
+{
+  uint32_t local;
+  uint64_t time; /* 0: none */
+};
+
 /* Our own handshake with a peer, while it is under way.  */
 struct attempt
 {
@@ -20,6 +27,9 @@ struct attempt
   unsigned tries;
   unsigned answers;    /* answers to this initiation that were examined */
   uint64_t retry_time; /* when to go on; 0: never */
+  uint64_t started;    /* time of this initiation */
+  uint64_t round_trip; /* of the latest answer that came too late; 0: none */
+  struct past_try past[LINK_PAST_TRIES];
   struct noise noise;
   uint8_t datagram[INITIATION_BYTES];
 };
@@ -29,7 +39,7 @@ struct attempt
 struct half_open
 {
   bool used, unsent;
-  uint64_t created;
+  uint64_t created, expires;
   uint64_t epoch, counter;
   bool renews; /* keys for the session terms.id that we have */
   struct session_terms terms;

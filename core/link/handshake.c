@@ -24,6 +24,12 @@ least (uint64_t a, uint64_t b)
   return a < b ? a : b;
 }
 
+static uint64_t
+greatest (uint64_t a, uint64_t b)
+{
+  return a > b ? a : b;
+}
+
 static uint32_t
 our_offers (const struct link *link)
 {
@@ -37,6 +43,17 @@ has_cookie (const struct link_peer *p)
   return p->cookie_time && p->link->now - p->cookie_time < LINK_COOKIE_SECRET_US;
 }
 
+/* Returns how long the line needs for an answer, as far as we know.  A late answer is not
+   authenticated, so it can claim only half of the time that the handshake has.  */
+static uint64_t
+answer_delay (const struct link_peer *p)
+{
+  const struct link_config *c = &p->link->config;
+  uint64_t most = (p->session ? c->rekey_us : c->connect_us) / 2;
+  uint64_t rtt = p->session ? p->session->recovery.rtt : 0;
+  return least (LINK_RETRY_ROUND_TRIPS * greatest (rtt, p->attempt.round_trip), most);
+}
+
 static uint64_t
 retry_delay (struct link_peer *p)
 {
@@ -44,6 +61,7 @@ retry_delay (struct link_peer *p)
   uint8_t jitter;
   for (unsigned i = 1; i < p->attempt.tries && delay < LINK_RETRY_MAX_US; i++)
     delay *= 2;
+  delay = greatest (delay, answer_delay (p));
   fill (p->link, &jitter, 1);
   return delay + delay / 4 * jitter / 256;
 }
@@ -87,13 +105,16 @@ handshake_start (struct link_peer *p)
   if (a->session != session)
     a->tries = 0;
   a->session = session;
+  if (a->active)
+    a->past[a->tries % LINK_PAST_TRIES] = (struct past_try){ a->local, a->started };
   a->active = false;
   a->local = peer_index (p);
   a->active = a->unsent = true;
   a->answers = 0;
   a->tries++;
   write_initiation (p);
-  a->retry_time = p->link->now + retry_delay (p);
+  a->started = p->link->now;
+  a->retry_time = a->started + retry_delay (p);
   peer_ready (p);
 }
 
@@ -110,11 +131,12 @@ yield (struct link_peer *p)
   uint8_t jitter;
   unsigned tries = p->attempt.tries;
   uint64_t session = p->attempt.session;
+  uint64_t delay = greatest (LINK_YIELD_US, answer_delay (p));
   handshake_stop (p);
   fill (p->link, &jitter, 1);
   p->attempt.tries = tries;
   p->attempt.session = session;
-  p->attempt.retry_time = p->link->now + LINK_YIELD_US + LINK_YIELD_US / 4 * jitter / 256;
+  p->attempt.retry_time = p->link->now + delay + delay / 4 * jitter / 256;
 }
 
 static void
@@ -194,6 +216,23 @@ complete (struct link_peer *p, const struct link_address *from, const struct key
   return true;
 }
 
+/* Measures the round trip by a response to an earlier initiation, so that the latest one waits long
+   enough for its own.  */
+static void
+note_late_response (struct link_peer *p, const uint8_t *datagram)
+{
+  struct attempt *a = &p->attempt;
+  for (struct past_try *t = a->past; t < a->past + LINK_PAST_TRIES; t++)
+    if (t->time && t->local == packet_get32 (datagram + RESPONSE_RECEIVER)
+        && guard_mac_good (datagram + RESPONSE_MAC1, p->link->guard.mac1_key, datagram,
+                           RESPONSE_MAC1))
+      {
+        a->round_trip = p->link->now - t->time;
+        a->retry_time = greatest (a->retry_time, a->started + answer_delay (p));
+        t->time = 0;
+      }
+}
+
 void
 handshake_response (struct link *link, const struct link_address *from, const uint8_t *datagram)
 {
@@ -205,6 +244,8 @@ handshake_response (struct link *link, const struct link_address *from, const ui
 
   if (!p || !p->attempt.active || p->attempt.local != local)
     {
+      if (p)
+        note_late_response (p, datagram);
       link->counters.dropped_late++;
       return;
     }
@@ -335,6 +376,14 @@ answer (struct link_peer *p, struct half_open *h, struct noise *noise, uint32_t 
   return true;
 }
 
+/* Returns how long an answered initiation waits for its confirmation.  After a renewal the
+   initiator sends only under the new keys, so they must outlast a full buffer or a cut.  */
+static uint64_t
+half_open_us (const struct link_config *c, bool renews)
+{
+  return greatest (LINK_HALF_OPEN_US, renews ? c->rekey_us + c->dead_us : c->connect_us);
+}
+
 static void
 accept_initiation (struct link_peer *p, const struct link_address *from, struct noise *noise,
                    uint32_t remote, const struct initiation_payload *i)
@@ -354,6 +403,7 @@ accept_initiation (struct link_peer *p, const struct link_address *from, struct 
   h->epoch = i->epoch;
   h->counter = i->counter;
   h->created = link->now;
+  h->expires = link->now + half_open_us (&link->config, h->renews);
   h->address = *from;
   if (!answer (p, h, noise, remote))
     {

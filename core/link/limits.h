@@ -21,11 +21,13 @@
 #define LINK_ASSEMBLY_BYTES_MIN (128u * 1024)
 
 /* Handshake.  */
-#define LINK_HALF_OPEN_MAX 4u /* unconfirmed answers, per peer */
-#define LINK_HALF_OPEN_US 5000000u
-#define LINK_PAST_EPOCHS 8u   /* of a peer, remembered against replay */
-#define LINK_RETRY_US 500000u /* first repetition of an initiation */
+#define LINK_HALF_OPEN_MAX 4u      /* unconfirmed answers, per peer */
+#define LINK_HALF_OPEN_US 5000000u /* at least */
+#define LINK_PAST_EPOCHS 8u        /* of a peer, remembered against replay */
+#define LINK_RETRY_US 500000u      /* first repetition of an initiation */
 #define LINK_RETRY_MAX_US 2000000u
+#define LINK_RETRY_ROUND_TRIPS 2u  /* an initiation waits at least so long */
+#define LINK_PAST_TRIES 16u        /* initiations whose late answers measure the round trip */
 #define LINK_YIELD_US 1000000u     /* how long one handshake waits for the other */
 #define LINK_YIELD_TRIES 2u        /* initiations for which ties are resolved */
 #define LINK_RESPONSES_PER_TRY 16u /* bad answers looked at, per initiation */

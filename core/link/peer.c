@@ -178,7 +178,7 @@ tick_half_open (struct link_peer *p)
   for (unsigned i = 0; i < LINK_HALF_OPEN_MAX; i++)
     {
       struct half_open *h = &p->half_open[i];
-      if (h->used && p->link->now >= h->created + LINK_HALF_OPEN_US)
+      if (h->used && p->link->now >= h->expires)
         noise_wipe (h, sizeof *h);
     }
 }
@@ -231,7 +231,7 @@ peer_deadline (const struct link_peer *p)
     sooner (&at, p->attempt.retry_time);
   for (unsigned i = 0; i < LINK_HALF_OPEN_MAX; i++)
     if (p->half_open[i].used)
-      sooner (&at, p->half_open[i].created + LINK_HALF_OPEN_US);
+      sooner (&at, p->half_open[i].expires);
   return at;
 }
 

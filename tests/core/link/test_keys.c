@@ -270,6 +270,84 @@ late_under_old_keys (void **state)
     }
 }
 
+/* --- Slow lines ------------------------------------------------------------ */
+
+static uint64_t
+renewals (struct world *w, unsigned node)
+{
+  struct link_status status;
+  link_peer_status (w->node[node].peer[1 - node], &status);
+  return status.rekeys;
+}
+
+/* Checks that a message arrives in each direction, however slow the line is.  */
+static void
+works_slowly (struct world *w)
+{
+  uint64_t before[2] = { w->node[0].messages, w->node[1].messages };
+  assert_true (world_both_up (w, 0, 1));
+  for (unsigned i = 0; i < 2; i++)
+    assert_int_equal (world_send (w, i, 1 - i, 1, 1, 10), DR_OK);
+  world_run (w, w->now + S + 6 * w->delay, NULL);
+  for (unsigned i = 0; i < 2; i++)
+    assert_int_equal (w->node[i].messages, before[i] + 1);
+}
+
+static void
+one_minute (struct node *n, struct link_config *c)
+{
+  c->connect_us = c->dead_us = 60 * S;
+}
+
+/* The round trip is longer than the usual pause between two initiations.  */
+static void
+slow_handshakes (void **state)
+{
+  static const uint64_t delay[] = { 1300 * MS, 2 * S, 2400 * MS, 4 * S, 10 * S };
+  for (unsigned i = 0; i < sizeof delay / sizeof *delay; i++)
+    {
+      struct world w;
+      world_init (&w, 50 + i, 2, delay[i] > 3 * S ? one_minute : NULL);
+      w.delay = delay[i];
+      link_connect (w.node[0].link, w.node[0].peer[1], w.now);
+      world_run (&w, w.now + 700 * S, NULL);
+      assert_int_equal (w.node[0].failures[1] + w.node[0].downs[1] + w.node[1].downs[0], 0);
+      assert_true (renewals (&w, 0) >= 4);
+      works_slowly (&w);
+      world_free (&w);
+    }
+}
+
+static bool
+has_new_keys (struct world *w, void *ctx)
+{
+  return renewals (w, 0) > 0;
+}
+
+static bool
+lose_after_renewal (struct world *w, unsigned from, unsigned to, const uint8_t *data, size_t bytes,
+                    void *ctx)
+{
+  return !has_new_keys (w, ctx);
+}
+
+/* The initiator already sends under the new keys, so the responder must keep them.  */
+static void
+cut_before_confirmation (void **state)
+{
+  struct world w;
+  world_init (&w, 56, 2, NULL);
+  world_connect (&w, 0, 1);
+  w.tap = lose_after_renewal;
+  assert_true (world_run (&w, w.now + 130 * S, has_new_keys));
+  world_run (&w, w.now + 6 * S, NULL);
+  w.tap = NULL;
+  world_run (&w, w.now + 100 * S, NULL);
+  assert_int_equal (w.node[0].downs[1] + w.node[1].downs[0], 0);
+  works_slowly (&w);
+  world_free (&w);
+}
+
 /* --- One session -------------------------------------------------------------- */
 
 static struct account account;
@@ -376,6 +454,7 @@ main (void)
     cmocka_unit_test (crossing_rekeys),   cmocka_unit_test (renewed_by_age),
     cmocka_unit_test (renewed_by_count),  cmocka_unit_test (late_under_old_keys),
     cmocka_unit_test (grace_of_old_keys), cmocka_unit_test (last_number),
+    cmocka_unit_test (slow_handshakes),   cmocka_unit_test (cut_before_confirmation),
   };
   return cmocka_run_group_tests (tests, NULL, NULL);
 }
