@@ -41,7 +41,8 @@ struct half_open
   bool used, unsent;
   uint64_t created, expires;
   uint64_t epoch, counter;
-  bool renews; /* keys for the session terms.id that we have */
+  uint64_t sent_after; /* the counter of our last initiation before the response left */
+  bool renews;         /* keys for the session terms.id that we have */
   struct session_terms terms;
   struct keypair key;
   struct link_address address;

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Handshakes: our initiations, and the responses to those of peers.
 
-   If both ends initiate a session at the same time, at most one comes up.  The end with the smaller
+   If both ends initiate a session at the same time, only one lasts.  The end with the smaller
    public key goes on and ignores the other's initiation.  The other end responds, and stops its own
    initiation.  After LINK_YIELD_TRIES attempts each end responds to everything, because datagrams
-   may pass in one direction only.
+   may pass in one direction only.  If both handshakes then complete, the one that the end with the
+   smaller key began replaces the other.
 
    An initiation does not change the live session.  It gets a half-open slot.  Only a datagram under
    the keys agreed on makes it count, and a replay cannot produce one.  */
@@ -185,6 +186,17 @@ make_keys (struct keypair *key, const struct noise *noise, bool initiator, uint3
     noise_split (noise, key->receive, key->send);
 }
 
+/* Forgets the peer's handshakes, because ours has completed with the peer's EPOCH.  One stays if
+   the peer is preferred and our response followed our initiation.  That response makes the peer
+   complete its own handshake and forget ours.  */
+static void
+forget_losers (struct link_peer *p, uint64_t epoch)
+{
+  for (struct half_open *h = p->half_open; h < p->half_open + LINK_HALF_OPEN_MAX; h++)
+    if (p->preferred || h->epoch != epoch || h->sent_after != p->counter)
+      noise_wipe (h, sizeof *h);
+}
+
 /* Takes the response to our initiation.  False: no memory for the session.  */
 static bool
 complete (struct link_peer *p, const struct link_address *from, const struct keypair *key,
@@ -200,7 +212,7 @@ complete (struct link_peer *p, const struct link_address *from, const struct key
       session_rekey (s, key);
       s->ping = true; /* confirms the keys to the responder */
       handshake_stop (p);
-      handshake_forget_half_open (p);
+      forget_losers (p, r->epoch);
       return true;
     }
   /* The response renews the keys of a session that has ended.  */
@@ -213,6 +225,7 @@ complete (struct link_peer *p, const struct link_address *from, const struct key
   s->ping = true;
   note_remote_epoch (p, r->epoch, 0);
   peer_install (p, s);
+  forget_losers (p, r->epoch);
   return true;
 }
 

@@ -134,7 +134,6 @@ peer_install (struct link_peer *p, struct session *s)
       p->learnt = true;
     }
   handshake_stop (p);
-  handshake_forget_half_open (p);
   p->link->counters.sessions++;
   peer_event (p);
   peer_ready (p);
@@ -254,6 +253,7 @@ peer_output (struct link_peer *p, uint8_t *buffer, size_t capacity, struct link_
       if (!h->used || !h->unsent)
         continue;
       h->unsent = false;
+      h->sent_after = p->counter;
       memcpy (buffer, h->datagram, RESPONSE_BYTES);
       *to = h->address;
       return RESPONSE_BYTES;

@@ -348,6 +348,67 @@ cut_before_confirmation (void **state)
   world_free (&w);
 }
 
+/* Loses the first data datagram of each side whose bit is set in *CTX.  */
+static bool
+lose_confirmation (struct world *w, unsigned from, unsigned to, const uint8_t *data, size_t bytes,
+                   void *ctx)
+{
+  unsigned *sides = ctx;
+  if (data[0] != PACKET_DATA || !(*sides & 1u << from))
+    return true;
+  *sides &= ~(1u << from);
+  return false;
+}
+
+/* Both sides connect, and a cut heals when neither yields any more.  */
+static void
+crossing_after_a_cut (void **state)
+{
+  for (uint64_t seed = 1; seed <= 48; seed++)
+    {
+      struct world w;
+      unsigned sides = seed % 4;
+      world_init (&w, seed, 2, one_minute);
+      w.delay = 100 * MS + seed * 30 * MS;
+      w.jitter = 0;
+      w.cut = true;
+      for (unsigned i = 0; i < 2; i++)
+        {
+          link_connect (w.node[i].link, w.node[i].peer[1 - i], w.now);
+          world_run (&w, w.now + world_random (&w.random) % S, NULL);
+        }
+      world_run (&w, w.now + S, NULL);
+      w.cut = false;
+      w.tap = lose_confirmation;
+      w.ctx = &sides;
+      world_run (&w, w.now + 20 * S, NULL);
+      works_slowly (&w);
+      world_free (&w);
+    }
+}
+
+/* Both sides renew the keys, and neither yields any more.  */
+static void
+late_crossing_rekeys (void **state)
+{
+  for (uint64_t seed = 1; seed <= 12; seed++)
+    {
+      struct world w;
+      world_init (&w, seed, 2, NULL);
+      world_connect (&w, 0, 1);
+      w.delay = seed * 100 * MS;
+      w.jitter = 0;
+      w.tap = lose_handshakes;
+      world_run (&w, w.now + 160 * S, NULL);
+      w.tap = NULL;
+      world_run (&w, w.now + 40 * S, NULL);
+      assert_int_equal (w.node[0].downs[1] + w.node[1].downs[0], 0);
+      assert_true (renewals (&w, 0) > 0);
+      works_slowly (&w);
+      world_free (&w);
+    }
+}
+
 /* --- One session -------------------------------------------------------------- */
 
 static struct account account;
@@ -450,11 +511,18 @@ int
 main (void)
 {
   const struct CMUnitTest tests[] = {
-    cmocka_unit_test (rekeying),          cmocka_unit_test (keys_grow_old),
-    cmocka_unit_test (crossing_rekeys),   cmocka_unit_test (renewed_by_age),
-    cmocka_unit_test (renewed_by_count),  cmocka_unit_test (late_under_old_keys),
-    cmocka_unit_test (grace_of_old_keys), cmocka_unit_test (last_number),
-    cmocka_unit_test (slow_handshakes),   cmocka_unit_test (cut_before_confirmation),
+    cmocka_unit_test (rekeying),
+    cmocka_unit_test (keys_grow_old),
+    cmocka_unit_test (crossing_rekeys),
+    cmocka_unit_test (renewed_by_age),
+    cmocka_unit_test (renewed_by_count),
+    cmocka_unit_test (late_under_old_keys),
+    cmocka_unit_test (grace_of_old_keys),
+    cmocka_unit_test (last_number),
+    cmocka_unit_test (slow_handshakes),
+    cmocka_unit_test (cut_before_confirmation),
+    cmocka_unit_test (crossing_after_a_cut),
+    cmocka_unit_test (late_crossing_rekeys),
   };
   return cmocka_run_group_tests (tests, NULL, NULL);
 }
