@@ -45,6 +45,7 @@
 #define LINK_REKEY_RESPONDER_NUM 5u /* the responder renews at 5/4 of the age */
 #define LINK_REKEY_RESPONDER_DEN 4u
 #define LINK_KEY_AGE_FACTOR 4u            /* x rekey_us: the session ends */
+#define LINK_KEY_SILENCE_US 10000000u     /* dead_us beyond this is added to that age */
 #define LINK_PREVIOUS_KEY_US 10000000u    /* unused for so long: wiped */
 #define LINK_AES_DATAGRAMS_MAX (1u << 23) /* under one key (RFC 9001, 6.6): the session ends */
 

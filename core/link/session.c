@@ -301,10 +301,13 @@ session_keys_at (const struct session *s)
   return s->current.created + and_quarter (s, s->config->rekey_us);
 }
 
+/* Keys cannot be renewed during a cut, so they last longer if a long silence is allowed.  The limits
+   of the ciphers count datagrams, and do not depend on this time.  */
 static uint64_t
 keys_end_at (const struct session *s)
 {
-  return s->current.created + LINK_KEY_AGE_FACTOR * s->config->rekey_us;
+  uint64_t extra = later (s->config->dead_us, LINK_KEY_SILENCE_US) - LINK_KEY_SILENCE_US;
+  return s->current.created + LINK_KEY_AGE_FACTOR * s->config->rekey_us + extra;
 }
 
 /* Ends the session if the peer is dead.  If our own process did not run, the peer's answers may be

@@ -409,6 +409,33 @@ late_crossing_rekeys (void **state)
     }
 }
 
+static void
+one_hour (struct node *n, struct link_config *c)
+{
+  c->connect_us = c->dead_us = 3600 * S;
+}
+
+/* A cut that is shorter than dead_us does not end the session. Keys that are never renewed do.  */
+static void
+keys_outlast_a_cut (void **state)
+{
+  struct world w;
+  world_init (&w, 57, 2, one_hour);
+  world_connect (&w, 0, 1);
+  world_run (&w, w.now + 100 * S, NULL);
+  w.cut = true;
+  world_run (&w, w.now + 600 * S, NULL);
+  w.cut = false;
+  world_run (&w, w.now + 3 * S, NULL);
+  assert_true (renewals (&w, 0) > 0);
+  works_slowly (&w);
+  w.tap = lose_handshakes;
+  world_run (&w, w.now + (480 + 3590) * S, NULL);
+  assert_int_equal (w.node[0].downs[1], 1);
+  assert_true (w.node[0].why[1] == LINK_DOWN_KEYS || w.node[0].why[1] == LINK_DOWN_PEER);
+  world_free (&w);
+}
+
 /* --- One session -------------------------------------------------------------- */
 
 static struct account account;
@@ -523,6 +550,7 @@ main (void)
     cmocka_unit_test (cut_before_confirmation),
     cmocka_unit_test (crossing_after_a_cut),
     cmocka_unit_test (late_crossing_rekeys),
+    cmocka_unit_test (keys_outlast_a_cut),
   };
   return cmocka_run_group_tests (tests, NULL, NULL);
 }
