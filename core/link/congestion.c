@@ -54,6 +54,8 @@ note_rtt (struct congestion *c, uint64_t now, uint64_t rtt)
     }
   if (c->rtt_min[0] == 0 || rtt < c->rtt_min[0])
     c->rtt_min[0] = rtt;
+  if (c->rtt_empty == 0 || rtt < c->rtt_empty)
+    c->rtt_empty = rtt;
 }
 
 static uint64_t
@@ -91,7 +93,8 @@ cap_of (const struct congestion *c)
   uint64_t rate = greatest_rate (c);
   if (rate == 0)
     return c->window_max;
-  uint64_t span = least_rtt (c) + LINK_QUEUE_TARGET_US;
+  uint64_t rtt = least_rtt (c), most = c->rtt_empty + LINK_QUEUE_MAX_US;
+  uint64_t span = (c->rtt_empty && rtt > most ? most : rtt) + LINK_QUEUE_TARGET_US;
   if (rate > UINT64_MAX / 5 / (span + 1))
     return c->window_max;
   return rate * span / US_PER_S * 5 / 4;
@@ -238,6 +241,8 @@ congestion_sending (struct congestion *c, uint64_t now, uint64_t flight_bytes)
       c->round_time = now;
       c->round_bytes = 0;
     }
+  if (flight_bytes == 0)
+    c->rtt_empty = 0;
   c->sent_time = now;
 }
 

@@ -5,6 +5,9 @@
    times the shortest round trip plus LINK_QUEUE_TARGET_US.  The other is a loss of more than
    LINK_LOSS_CUT_PERCENT.  From then on the window follows these limits.
 
+   The shortest round trip is that of the last seconds, so in a long copy it includes our own queue.
+   It therefore counts only up to LINK_QUEUE_MAX_US above the round trip of the empty line.
+
    A few per cent of losses do not prove congestion.  So the window sometimes shrinks a little on
    trial.  If most losses end then, our datagrams have caused them.
 
@@ -26,6 +29,7 @@ struct congestion
   bool startup;
   bool limited;                  /* the window held data back in this round */
   uint64_t rtt_min[2], rtt_time; /* newer bucket first; 0: empty */
+  uint64_t rtt_empty;            /* the least since nothing was in flight; 0: none */
   uint64_t rate[2], rate_time;   /* bytes per second */
   uint64_t round_end;            /* number that ends the round */
   uint64_t round_time, round_bytes;

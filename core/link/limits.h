@@ -91,6 +91,7 @@
 #define LINK_IDLE_DATAGRAMS 128u      /* burst after a pause */
 #define LINK_IDLE_US 1000000u
 #define LINK_QUEUE_TARGET_US 10000u /* data we may have queued in the network */
+#define LINK_QUEUE_MAX_US 1000000u  /* of a longer round trip, so much may widen the window */
 #define LINK_ROUND_US 2000u         /* rates are measured over at least this */
 #define LINK_LOSS_SAMPLE 200u       /* datagrams per judgement */
 #define LINK_LOSS_CUT_PERCENT 10u   /* above: the window shrinks */

@@ -436,6 +436,29 @@ keys_outlast_a_cut (void **state)
   world_free (&w);
 }
 
+/* A long copy at 100 kbit/s fills the line's buffer, and handshakes wait in it too.  */
+static void
+copy_through_deep_buffer (void **state)
+{
+  for (unsigned i = 0; i < 6; i++)
+    {
+      struct world w;
+      unsigned from = i % 2;
+      world_init (&w, 60 + i, 2, NULL);
+      w.delay = 20 * MS;
+      w.bytes_per_s = 12500;
+      w.queue_bytes = (size_t)64 * 1024 << i / 2;
+      world_connect (&w, 0, 1);
+      for (unsigned k = 0; k < 80; k++)
+        assert_int_equal (world_send (&w, from, 1 - from, 1, k, 100000), DR_OK);
+      world_run (&w, w.now + 600 * S, NULL);
+      assert_int_equal (w.node[0].downs[1] + w.node[1].downs[0], 0);
+      assert_true (renewals (&w, 0) >= 3);
+      assert_true (w.node[1 - from].messages >= 60);
+      world_free (&w);
+    }
+}
+
 /* --- One session -------------------------------------------------------------- */
 
 static struct account account;
@@ -551,6 +574,7 @@ main (void)
     cmocka_unit_test (crossing_after_a_cut),
     cmocka_unit_test (late_crossing_rekeys),
     cmocka_unit_test (keys_outlast_a_cut),
+    cmocka_unit_test (copy_through_deep_buffer),
   };
   return cmocka_run_group_tests (tests, NULL, NULL);
 }
