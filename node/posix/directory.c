@@ -134,7 +134,7 @@ static int
 enter (mach_port_t directory, void (*set) (mach_port_t))
 {
   mach_port_t port;
-  int error = lookup_from (directory, ".", 0, 0, &port);
+  int error = lookup_from (directory, ".", HURD_O_NOTRANS, 0, &port);
 
   if (error == 0)
     set (port);

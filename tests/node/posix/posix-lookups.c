@@ -183,6 +183,12 @@ test_mount_point (void)
   check (rename ("/tmp/other", "/tmp/slow") < 0 && errno == EBUSY,
          "rename does not replace a mount", "errno %d", errno);
   rmdir ("/tmp/other");
+  int covered = openport (file_name_lookup ("/tmp/slow", O_NOTRANS, 0), O_RDONLY);
+  alarm (2);
+  check (fchdir (covered) == 0, "fchdir stays below a mount", "errno %d", errno);
+  alarm (0);
+  chdir ("/");
+  close (covered);
 }
 
 int
@@ -196,9 +202,9 @@ main (void)
   check (make_slow ("/tmp/slow", control, NULL, 0)
              && make_slow ("/tmp/asleep", MACH_PORT_NULL, sleeper, sizeof sleeper),
          "two translators that never answer", "errno %d", errno);
-  test_mount_point ();
   test_handler ("/tmp/slow/file", "a handled signal ends a lookup");
   test_handler ("/tmp/asleep/file", "... also while the translator starts");
+  test_mount_point ();
   test_default_action ("/tmp/slow/file");
   test_crowd ("/tmp/slow/file");
   test_periodic_signal ();
