@@ -241,7 +241,7 @@ note_late_response (struct link_peer *p, const uint8_t *datagram)
                            RESPONSE_MAC1))
       {
         a->round_trip = p->link->now - t->time;
-        a->retry_time = greatest (a->retry_time, a->started + answer_delay (p));
+        a->retry_time = a->started + retry_delay (p);
         t->time = 0;
       }
 }
