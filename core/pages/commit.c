@@ -5,6 +5,9 @@
 #include "core/pages/internal.h"
 
 enum { WINDOW_STEP_PAGES = 32, READ_ON_PAGES = 4, UNCONFIRMED_WINDOWS = 2 };
+/* A client is slow if a confirmation takes more than this part of limit_us.  It still gets
+   SLOW_WINDOW_PAGES, because only an offer shows that it has become fast again.  */
+enum { SLOW_PART_OF_LIMIT = 10, SLOW_WINDOW_PAGES = 2 };
 
 static bool
 same_want (const struct want *a, const struct want *b)
@@ -152,17 +155,29 @@ page_ahead (struct pages *p, uint64_t number, unsigned place)
 }
 
 /* Returns how many pages to read for PLACE at NUMBER.  The window grows while the client reads in
-   order: first it doubles, then it grows by a constant, since the client may stop anywhere.  */
+   order: first it doubles, then it grows by a constant, since the client may stop anywhere.  A slow
+   client's window does not grow: it could not confirm the offers in time.  */
 static uint32_t
 window (struct pages *p, unsigned place, uint64_t number)
 {
   struct client *c = &p->clients[place];
   uint32_t most = p->config.ahead_pages < PAGES_AHEAD_MAX ? p->config.ahead_pages : PAGES_AHEAD_MAX;
   uint32_t more = c->window < WINDOW_STEP_PAGES ? c->window : WINDOW_STEP_PAGES;
+  if (c->slow && c->window >= SLOW_WINDOW_PAGES)
+    more = 0;
   c->window = number == c->expected ? c->window + more : 1;
   if (c->window > most)
     c->window = most;
   return c->window;
+}
+
+void
+window_note_confirmation (struct pages *p, unsigned place, uint64_t took_us)
+{
+  struct client *c = &p->clients[place];
+  c->slow = took_us > p->config.limit_us / SLOW_PART_OF_LIMIT;
+  if (c->slow && c->window > SLOW_WINDOW_PAGES)
+    c->window = (c->window + 1) / 2;
 }
 
 /* Returns whether PLACE must confirm offers before more is read ahead.  Each unconfirmed page costs
@@ -170,8 +185,9 @@ window (struct pages *p, unsigned place, uint64_t number)
 static bool
 lags (const struct pages *p, unsigned place)
 {
-  return p->clients[place].pages_ahead + ask_offers (p, place)
-         > (uint64_t)UNCONFIRMED_WINDOWS * p->config.ahead_pages;
+  const struct client *c = &p->clients[place];
+  uint64_t widest = c->slow ? c->window : p->config.ahead_pages;
+  return c->pages_ahead + ask_offers (p, place) > UNCONFIRMED_WINDOWS * widest;
 }
 
 /* Reads ahead up to MOST pages from NUMBER on.  Returns their number.  */

@@ -536,6 +536,7 @@ pages_supply_completed (struct pages *p, uint64_t now, uint32_t client, uint64_t
   struct ask *a = ask_of (p, (unsigned)place, &range, true);
   if (!a)
     return DR_INVALID;
+  window_note_confirmation (p, (unsigned)place, now - a->sent);
   uint64_t present = placed / p->config.page_bytes;
   for (uint64_t i = 0; i < range.count; i++)
     {

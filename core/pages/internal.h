@@ -191,6 +191,7 @@ struct client
   uint32_t window;
   uint32_t pages_ahead; /* pages whose `ahead` is this client */
   bool read_on;         /* the client nears the end of what was read ahead for it */
+  bool slow;            /* its latest confirmation of an offer took long */
   uint64_t
       unlocked; /* the page after the last run for which the client got write access; 0: none */
   uint32_t unlocks_ahead;
@@ -510,6 +511,8 @@ const struct dr_slice *page_data (const struct page *page);
    changed.  */
 bool page_commit (struct pages *p, struct page *page, struct want want,
                   struct pages_action *action);
+/* Notes that PLACE has confirmed an offer after TOOK_US.  If that is long, its window is halved.  */
+void window_note_confirmation (struct pages *p, unsigned place, uint64_t took_us);
 /* Notes that PLACE asks for page NUMBER, and whether it nears the end of what was read ahead.  */
 void read_on_note (struct pages *p, unsigned place, uint64_t number);
 /* Returns the next STORE_READ ahead for PLACE, if it is time for it.  */

@@ -87,7 +87,8 @@ struct pages_config
      returns a page that it could write, up to PAGES_LIMITS_OF_WRITER times as long in all.  */
   uint64_t limit_us;
   uint64_t retry_us; /* delay of the next try after a lack of memory */
-  /* Most pages read for one request, up to PAGES_AHEAD_MAX; 1: no reading ahead.  */
+  /* Most pages read for one request, up to PAGES_AHEAD_MAX; 1: no reading ahead.  A client gets
+     fewer while it needs more than a tenth of limit_us to confirm them.  */
   uint32_t ahead_pages;
   struct pages_budget *budget; /* outlives the engine; NULL: no limit */
   uint32_t sure_states;        /* see budget.h */
