@@ -185,29 +185,12 @@ is_elsewhere (mach_port_t task)
          && type & MACH_PORT_TYPE_SEND;
 }
 
-/* Returns whether TASK is the kernel's own, which a GNU/Hurd lists as a process.  It must not be
-   stopped: it has the idle thread, and the machine would stop.  */
+/* Only the kernel's own task has the idle thread.  A GNU/Hurd lists that task as a process.  It
+   must not be stopped, or the machine would stop.  */
 static bool
-is_kernel (mach_port_t task)
+is_idle_thread (const thread_basic_info_data_t *info)
 {
-  mach_msg_type_number_t count = 0;
-  thread_array_t threads;
-  bool idles = false;
-
-  if (task_threads (task, &threads, &count) != KERN_SUCCESS)
-    return false;
-  for (mach_msg_type_number_t i = 0; i < count; i++)
-    {
-      thread_basic_info_data_t info;
-      mach_msg_type_number_t words = THREAD_BASIC_INFO_COUNT;
-
-      idles |= thread_info (threads[i], THREAD_BASIC_INFO, (thread_info_t)&info, &words)
-                   == KERN_SUCCESS
-               && info.flags & TH_FLAGS_IDLE;
-      mach_port_deallocate (mach_task_self (), threads[i]);
-    }
-  vm_deallocate (mach_task_self (), (vm_address_t)threads, count * sizeof *threads);
-  return idles;
+  return info->flags & TH_FLAGS_IDLE;
 }
 
 static enum interpose_result
@@ -255,7 +238,7 @@ interpose_attach (struct interposer *interposer, mach_port_t task, int32_t pid)
     return INTERPOSE_WE_ARE_INTERPOSED;
   if (is_elsewhere (task))
     return INTERPOSE_ELSEWHERE;
-  if (is_kernel (task))
+  if (task_has_thread (task, is_idle_thread))
     return INTERPOSE_IS_KERNEL;
   if ((result = stop_and_claim (task, &claim)) != INTERPOSE_OK)
     return result;

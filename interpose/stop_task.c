@@ -147,3 +147,26 @@ stop_task (mach_port_t task)
   leave (stopping);
   return false;
 }
+
+bool
+task_has_thread (mach_port_t task, bool (*fits) (const thread_basic_info_data_t *info))
+{
+  mach_msg_type_number_t count = 0;
+  thread_array_t threads;
+  bool found = false;
+
+  if (task_threads (task, &threads, &count) != KERN_SUCCESS)
+    return false;
+  for (mach_msg_type_number_t i = 0; i < count; i++)
+    {
+      thread_basic_info_data_t info;
+      mach_msg_type_number_t words = THREAD_BASIC_INFO_COUNT;
+
+      found |= thread_info (threads[i], THREAD_BASIC_INFO, (thread_info_t)&info, &words)
+                   == KERN_SUCCESS
+               && fits (&info);
+      mach_port_deallocate (mach_task_self (), threads[i]);
+    }
+  vm_deallocate (mach_task_self (), (vm_address_t)threads, count * sizeof *threads);
+  return found;
+}

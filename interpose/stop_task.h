@@ -1,10 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Stops tasks, and ends their waits.  These functions need no lock.  */
+/* Stops tasks, ends their waits, and looks at their threads.  These functions need no lock.  */
 #ifndef INTERPOSE_STOP_TASK_H
 #define INTERPOSE_STOP_TASK_H
 
 #include <mach.h>
 #include <stdbool.h>
+
+/* Returns whether FITS is true for a thread of TASK.  False if TASK has ended.  The right stays the
+   caller's.  */
+bool task_has_thread (mach_port_t task, bool (*fits) (const thread_basic_info_data_t *info));
 
 /* Suspends TASK.  task_suspend waits until each thread can stop, and a thread that waits in the
    kernel for a silent pager never can.  Returns false after STOP_S seconds; TASK then runs as

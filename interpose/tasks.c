@@ -3,6 +3,7 @@
 
 #include "interpose/message_ids.h"
 #include "interpose/move_receive.h"
+#include "interpose/stop_task.h"
 #include "mach/kernel_object.h"
 
 #include <mach/task_special_ports.h>
@@ -86,28 +87,10 @@ tasks_track (struct interposer *interposer, mach_port_t task, int32_t pid)
 
 /* --- ending --- */
 
-/* Returns whether TASK has a thread that is not suspended.  */
 static bool
-is_started (mach_port_t task)
+is_started (const thread_basic_info_data_t *info)
 {
-  mach_msg_type_number_t count = 0;
-  thread_array_t threads;
-  bool started = false;
-
-  if (task_threads (task, &threads, &count) != KERN_SUCCESS)
-    return false;
-  for (mach_msg_type_number_t i = 0; i < count; i++)
-    {
-      thread_basic_info_data_t info;
-      mach_msg_type_number_t words = THREAD_BASIC_INFO_COUNT;
-
-      started |= thread_info (threads[i], THREAD_BASIC_INFO, (thread_info_t)&info, &words)
-                     == KERN_SUCCESS
-                 && info.suspend_count == 0;
-      mach_port_deallocate (mach_task_self (), threads[i]);
-    }
-  vm_deallocate (mach_task_self (), (vm_address_t)threads, count * sizeof *threads);
-  return started;
+  return info->suspend_count == 0;
 }
 
 /* A program that is killed in a fork leaves a task that never runs and never ends.  */
@@ -118,8 +101,8 @@ forget_creator (struct interposer *interposer, const struct holder *creator)
     if (holder->creator == creator)
       {
         holder->creator = NULL;
-        holder->abandoned
-            = creator->dead && holder->tracked && !holder->dead && !is_started (holder->task->port);
+        holder->abandoned = creator->dead && holder->tracked && !holder->dead
+                            && !task_has_thread (holder->task->port, is_started);
       }
 }
 
