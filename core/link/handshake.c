@@ -25,12 +25,6 @@ least (uint64_t a, uint64_t b)
   return a < b ? a : b;
 }
 
-static uint64_t
-greatest (uint64_t a, uint64_t b)
-{
-  return a > b ? a : b;
-}
-
 static uint32_t
 our_offers (const struct link *link)
 {
@@ -52,7 +46,7 @@ answer_delay (const struct link_peer *p)
   const struct link_config *c = &p->link->config;
   uint64_t most = (p->session ? c->rekey_us : c->connect_us) / 2;
   uint64_t rtt = p->session ? p->session->recovery.rtt : 0;
-  return least (LINK_RETRY_ROUND_TRIPS * greatest (rtt, p->attempt.round_trip), most);
+  return least (LINK_RETRY_ROUND_TRIPS * greater (rtt, p->attempt.round_trip), most);
 }
 
 static uint64_t
@@ -62,7 +56,7 @@ retry_delay (struct link_peer *p)
   uint8_t jitter;
   for (unsigned i = 1; i < p->attempt.tries && delay < LINK_RETRY_MAX_US; i++)
     delay *= 2;
-  delay = greatest (delay, answer_delay (p));
+  delay = greater (delay, answer_delay (p));
   fill (p->link, &jitter, 1);
   return delay + delay / 4 * jitter / 256;
 }
@@ -132,7 +126,7 @@ yield (struct link_peer *p)
   uint8_t jitter;
   unsigned tries = p->attempt.tries;
   uint64_t session = p->attempt.session;
-  uint64_t delay = greatest (LINK_YIELD_US, answer_delay (p));
+  uint64_t delay = greater (LINK_YIELD_US, answer_delay (p));
   handshake_stop (p);
   fill (p->link, &jitter, 1);
   p->attempt.tries = tries;
@@ -394,7 +388,7 @@ answer (struct link_peer *p, struct half_open *h, struct noise *noise, uint32_t 
 static uint64_t
 half_open_us (const struct link_config *c, bool renews)
 {
-  return greatest (LINK_HALF_OPEN_US, renews ? c->rekey_us + c->dead_us : c->connect_us);
+  return greater (LINK_HALF_OPEN_US, renews ? c->rekey_us + c->dead_us : c->connect_us);
 }
 
 static void

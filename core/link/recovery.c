@@ -11,12 +11,6 @@ entry (const struct recovery *r, uint64_t number)
   return &r->ring[number & (r->capacity - 1)];
 }
 
-static uint64_t
-greater (uint64_t a, uint64_t b)
-{
-  return a > b ? a : b;
-}
-
 enum dr_status
 recovery_init (struct recovery *r, const struct dr_alloc *alloc)
 {

@@ -14,6 +14,12 @@
 #include "core/link/fragment.h"
 #include "core/link/packet.h"
 
+static inline uint64_t
+greater (uint64_t a, uint64_t b)
+{
+  return a > b ? a : b;
+}
+
 enum sent_state { SENT_DONE = 0, SENT_FLYING, SENT_LOST };
 
 struct sent

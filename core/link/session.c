@@ -252,12 +252,6 @@ session_push (struct session *s, uint64_t stream, const struct dr_slice *slices,
 /* --- Time --------------------------------------------------------------- */
 
 static uint64_t
-later (uint64_t a, uint64_t b)
-{
-  return a > b ? a : b;
-}
-
-static uint64_t
 sooner (uint64_t a, uint64_t b)
 {
   return a < b ? a : b;
@@ -266,7 +260,7 @@ sooner (uint64_t a, uint64_t b)
 static uint64_t
 ping_at (const struct session *s)
 {
-  return later (s->received_time, s->ping_time) + s->config->dead_us / 3;
+  return greater (s->received_time, s->ping_time) + s->config->dead_us / 3;
 }
 
 /* Returns the time at which the peer counts as dead.  A silent peer is dead when two times have
@@ -279,7 +273,7 @@ dead_at (const struct session *s)
   uint64_t dead = s->config->dead_us;
   uint64_t silent = LINK_NEVER, untaken = LINK_NEVER;
   if (s->expect_time)
-    silent = later (s->received_time + dead, s->expect_time + (dead - dead / 3));
+    silent = greater (s->received_time + dead, s->expect_time + (dead - dead / 3));
   if (s->untaken_time)
     untaken = s->untaken_time + dead + dead / 3;
   return sooner (silent, untaken);
@@ -306,7 +300,7 @@ session_keys_at (const struct session *s)
 static uint64_t
 keys_end_at (const struct session *s)
 {
-  uint64_t extra = later (s->config->dead_us, LINK_KEY_SILENCE_US) - LINK_KEY_SILENCE_US;
+  uint64_t extra = greater (s->config->dead_us, LINK_KEY_SILENCE_US) - LINK_KEY_SILENCE_US;
   return s->current.created + LINK_KEY_AGE_FACTOR * s->config->rekey_us + extra;
 }
 
