@@ -6,6 +6,7 @@
 
 #include "mach/empty_task.h"
 #include "mach/give.h"
+#include "mach/kernel_object.h"
 #include "mach/limits.h"
 #include "mach/pager_answers.h"
 
@@ -40,13 +41,10 @@ delivered (struct bridge *bridge, uint64_t ticket)
 static bool
 ends_task (const struct given *given)
 {
-  enum { ID_TASK_TERMINATE = 2008, KERNEL_OBJECT_TASK = 2 };
-  vm_offset_t address;
-  unsigned type;
+  enum { ID_TASK_TERMINATE = 2008 };
 
   return given->message->msgh_id == ID_TASK_TERMINATE
-         && mach_port_kernel_object (mach_task_self (), given->to, &type, &address) == KERN_SUCCESS
-         && type == KERNEL_OBJECT_TASK;
+         && kernel_object_kind (given->to) == KERNEL_OBJECT_TASK;
 }
 
 /* Sends the message, in a thread that may wait.  */

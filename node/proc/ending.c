@@ -1,14 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "process.h"
-#include <mach_debug/mach_debug.h>
 #include <stdlib.h>
 #include "mach/empty_task.h"
+#include "mach/kernel_object.h"
 #include "mach/timed_wait.h"
 
 enum {
   ENDING_LIMIT_MS = 60000, /* a machine that is silent for so long is lost */
   WAIT_MS = 10,            /* for the end of an executed task; it nearly always ends at once */
-  KERNEL_OBJECT_TASK = 2,
 };
 
 /* The thread that ends a task, and the one that may wait for it, each hold this record.  */
@@ -24,11 +23,7 @@ struct ending
 bool
 task_is_local (mach_port_t task)
 {
-  unsigned type;
-  vm_offset_t address;
-
-  return mach_port_kernel_object (mach_task_self (), task, &type, &address) == KERN_SUCCESS
-         && type == KERNEL_OBJECT_TASK;
+  return kernel_object_kind (task) == KERNEL_OBJECT_TASK;
 }
 
 static void
