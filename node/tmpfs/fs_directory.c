@@ -324,9 +324,6 @@ S_dir_rename (open_t from, mach_port_t reply, mach_msg_type_name_t reply_type,
   if (!error && exchanges && replaced && S_ISDIR (replaced->mode)
       && open_node (from) != open_node (to))
     error = hurd_from_errno (access_check (replaced, from->ids, MAY_WRITE));
-  if (!error && !exclusive && replaced && replaced != moved && S_ISDIR (replaced->mode)
-      && replaced->translator)
-    error = HURD_EBUSY; /* as for rmdir */
   if (!error && exchanges)
     error = hurd_from_errno (store_exchange (&server.store, open_node (from), old_name,
                                              strlen (old_name), open_node (to), new_name,
