@@ -20,7 +20,8 @@
 #include "check.h"
 
 enum { CROWD = 250 }; /* more than the file server has threads to wait with */
-enum { TICKS_MAX = 10 };
+/* A signal gives a request up after 0.5 s, unless the next signal comes before that.  */
+enum { PERIOD_US = 600000, ANSWER_US = 1300000, TICKS_MAX = 8 };
 
 static double
 seconds (void)
@@ -132,7 +133,7 @@ refuse_slowly (void *argument)
     if (MACH_PORT_VALID (request.head.msgh_remote_port))
       {
         mig_reply_header_t reply;
-        usleep (700000);
+        usleep (ANSWER_US);
         mig_reply_setup (&request.head, &reply.Head);
         reply.RetCode = HURD_EACCES;
         mach_msg (&reply.Head, MACH_SEND_MSG, sizeof reply, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
@@ -160,7 +161,7 @@ test_periodic_signal (void)
   int fd = openport (port, O_RDONLY);
   pthread_create (&thread, NULL, refuse_slowly, &port);
   sigaction (SIGALRM, &(struct sigaction){ .sa_handler = tick }, NULL);
-  ualarm (50000, 50000);
+  ualarm (PERIOD_US, PERIOD_US);
   int result = fstatat (fd, "name", &status, 0), error = errno;
   ualarm (0, 0);
   check (result < 0 && error == EACCES && ticks < TICKS_MAX,
