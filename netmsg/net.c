@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Datagrams and time.  One thread blocks in recvmsg, another sleeps until something is due.  Each
+/* Datagrams and time.  One thread blocks in a receive, another sleeps until something is due.  Each
    thread that leaves the bridge sends the datagrams that are ready.  */
 #include "service.h"
 
+#include "mach/datagram_records.h"
 #include "mach/timed_wait.h"
 #include "netmsg/limits.h"
 
@@ -18,14 +19,10 @@
 #include <string.h>
 #include <unistd.h>
 
-/* Some systems can cut one buffer into many datagrams, and join received ones.  There one call
-   handles many datagrams, elsewhere one call handles one.  */
+/* Some systems can cut one buffer into many datagrams.  Elsewhere one call sends one.  */
 #define BATCH_BYTES 63888
 #ifndef UDP_SEGMENT
 #define UDP_SEGMENT 103
-#endif
-#ifndef UDP_GRO
-#define UDP_GRO 104
 #endif
 
 /* The Hurd's headers lack SO_NO_CHECK, but its network server knows it, and so does inet.  */
@@ -134,7 +131,7 @@ net_open (struct service *service, struct complaint *complaint)
   /* The link detects damaged datagrams itself.  */
   socket_setopt (service->socket_port, WIRE_SOL_SOCKET, WIRE_SO_NO_CHECK, (char *)&on, sizeof on);
   service->unfragmented = forbid_fragments (service);
-  service->joins = setsockopt (service->socket, IPPROTO_UDP, UDP_GRO, &on, sizeof on) == 0;
+  service->joins = setsockopt (service->socket, IPPROTO_UDP, UDP_RECORDS, &on, sizeof on) == 0;
   service->receive_bytes = DATAGRAM_BYTES_INLINE;
   if (bind (service->socket, (struct sockaddr *)&any, sizeof any) == 0)
     return true;
@@ -290,24 +287,12 @@ net_flush (void *argument)
     pthread_cond_signal (&service->timer);
 }
 
-/* Datagrams that one call received from one peer, all SEGMENT bytes long except the last.  */
+/* The result of one receive: a datagram, or many with their records if the socket joins them.  */
 struct arrival
 {
-  struct link_address from;
-  size_t bytes, segment;
+  struct link_address from; /* of a single datagram, if the link needs it */
+  size_t bytes;
 };
-
-static size_t
-segment_size (void *control, size_t bytes)
-{
-  struct msghdr message = { .msg_control = control, .msg_controllen = bytes };
-  struct cmsghdr *item = CMSG_FIRSTHDR (&message);
-  int segment = 0;
-
-  if (item != NULL && item->cmsg_level == IPPROTO_UDP && item->cmsg_type == UDP_GRO)
-    memcpy (&segment, CMSG_DATA (item), sizeof segment);
-  return segment > 0 ? segment : DATAGRAM_BYTES_MAX;
-}
 
 /* The memory with which a thread receives.  A GNU/Hurd's network server makes a port for the
    address of each datagram's sender.  It gets a message when the port is dropped, so many are
@@ -318,6 +303,7 @@ struct inbox
   unsigned sender_count;
   uint8_t buffer[DATAGRAM_BYTES_MAX];
 };
+_Static_assert (DATAGRAM_BYTES_MAX >= UDP_RECORDS_BYTES, "inet refuses a smaller buffer");
 
 static void
 drop_sender (struct inbox *inbox, mach_port_t sender)
@@ -354,18 +340,6 @@ sender_address (mach_port_t sender, struct link_address *address)
   return family == AF_INET;
 }
 
-static bool
-needs_address (const struct arrival *arrival, const uint8_t *buffer)
-{
-  bool needs = false;
-
-  for (size_t at = 0; at < arrival->bytes && !needs; at += arrival->segment)
-    needs = link_needs_address (buffer + at, arrival->bytes - at < arrival->segment
-                                                 ? arrival->bytes - at
-                                                 : arrival->segment);
-  return needs;
-}
-
 /* Receives from the network server.  glibc asks the server each time for the sender's address,
    which is seldom needed and takes as long as receiving.  */
 static bool
@@ -373,9 +347,8 @@ receive_directly (struct service *service, struct inbox *inbox, int flags, struc
 {
   size_t room = service->joins ? sizeof inbox->buffer
                                : __atomic_load_n (&service->receive_bytes, __ATOMIC_RELAXED);
-  char own_control[CMSG_SPACE (sizeof (int))];
-  data_t data = (data_t)inbox->buffer, control = own_control;
-  mach_msg_type_number_t bytes = room, port_count = 0, control_bytes = sizeof own_control;
+  data_t data = (data_t)inbox->buffer, control = NULL;
+  mach_msg_type_number_t bytes = room, port_count = 0, control_bytes = 0;
   portarray_t ports = NULL;
   mach_port_t sender;
   bool good;
@@ -385,11 +358,11 @@ receive_directly (struct service *service, struct inbox *inbox, int flags, struc
       != KERN_SUCCESS)
     return false;
   move_memory (inbox->buffer, room, data, bytes);
-  *arrival = (struct arrival){ .bytes = bytes < room ? bytes : room,
-                               .segment = segment_size (control, control_bytes) };
-  if (control != own_control)
+  *arrival = (struct arrival){ .bytes = bytes < room ? bytes : room };
+  if (control_bytes > 0)
     vm_deallocate (mach_task_self (), (vm_address_t)control, control_bytes);
-  good = !needs_address (arrival, inbox->buffer) || sender_address (sender, &arrival->from);
+  good = service->joins || !link_needs_address (inbox->buffer, arrival->bytes)
+         || sender_address (sender, &arrival->from);
   drop_sender (inbox, sender);
   return good;
 }
@@ -399,27 +372,10 @@ static bool
 receive_by_library (struct service *service, struct inbox *inbox, int flags,
                     struct arrival *arrival)
 {
-  struct sockaddr_in from;
-  union
-  {
-    char bytes[CMSG_SPACE (sizeof (int))];
-    struct cmsghdr aligned;
-  } control;
-  struct iovec part = { inbox->buffer, sizeof inbox->buffer };
-  struct msghdr message = { .msg_name = &from,
-                            .msg_namelen = sizeof from,
-                            .msg_iov = &part,
-                            .msg_iovlen = 1,
-                            .msg_control = &control,
-                            .msg_controllen = sizeof control };
-  ssize_t bytes = recvmsg (service->socket, &message, flags);
+  ssize_t bytes = recv (service->socket, inbox->buffer, sizeof inbox->buffer, flags);
 
-  if (bytes < 0)
-    return false;
-  address_pack (&from, &arrival->from);
   arrival->bytes = bytes;
-  arrival->segment = segment_size (message.msg_control, message.msg_controllen);
-  return true;
+  return bytes >= 0;
 }
 
 static bool
@@ -429,22 +385,37 @@ receive (struct service *service, struct inbox *inbox, int flags, struct arrival
                                                                                     flags, arrival);
 }
 
+static void
+take_in_records (struct service *service, uint8_t *at, const uint8_t *end)
+{
+  uint64_t now = bridge_now ();
+  struct datagram_record record;
+  struct link_address from;
+
+  for (; at < end; at += record.bytes)
+    {
+      memcpy (&record, at, sizeof record);
+      at += sizeof record;
+      address_pack (&(struct sockaddr_in){ .sin_port = record.port, .sin_addr = { record.ip } },
+                    &from);
+      link_input (service->link, now, &from, at, record.bytes);
+    }
+}
+
 /* Passes received datagrams to the link.  The bridge must be entered.  */
 static void
 take_in (struct service *service, const struct arrival *arrival, uint8_t *buffer)
 {
-  for (size_t at = 0; at < arrival->bytes; at += arrival->segment)
+  if (service->joins)
     {
-      size_t left = arrival->bytes - at;
-
-      link_input (service->link, bridge_now (), &arrival->from, buffer + at,
-                  left < arrival->segment ? left : arrival->segment);
+      take_in_records (service, buffer, buffer + arrival->bytes);
+      return;
     }
-  if (!service->joins)
-    __atomic_store_n (&service->receive_bytes,
-                      link_announced (service->link) ? NET_DATAGRAM_BYTES_LOCAL
-                                                     : DATAGRAM_BYTES_INLINE,
-                      __ATOMIC_RELAXED);
+  link_input (service->link, bridge_now (), &arrival->from, buffer, arrival->bytes);
+  __atomic_store_n (&service->receive_bytes,
+                    link_announced (service->link) ? NET_DATAGRAM_BYTES_LOCAL
+                                                   : DATAGRAM_BYTES_INLINE,
+                    __ATOMIC_RELAXED);
 }
 
 static void *

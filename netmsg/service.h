@@ -97,7 +97,7 @@ struct service
   bool unfragmented;    /* the system never cuts datagrams into fragments */
   size_t receive_bytes; /* the longest one to receive, if they are not joined; needs no lock */
   bool batches;         /* the socket can cut one buffer into many datagrams */
-  bool joins;           /* ... and join received ones */
+  bool joins;           /* the socket joins received datagrams: UDP_RECORDS */
   int segment;          /* length of these datagrams */
   uint8_t *output;      /* has room for a batch and one more datagram */
   /* A datagram that did not fit into the last batch, and begins the next one.  */

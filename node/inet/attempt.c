@@ -5,6 +5,7 @@
 #include <string.h>
 #include <hurd_abi.h>
 #include "address.h"
+#include "mach/datagram_records.h"
 
 static size_t
 smaller (size_t a, size_t b)
@@ -12,23 +13,30 @@ smaller (size_t a, size_t b)
   return a < b ? a : b;
 }
 
+/* Adds room for AMOUNT bytes of data to the reply, and returns it.  NULL: no memory.  */
+static char *
+put_room (const struct operation *operation, struct reply *reply, size_t amount)
+{
+  size_t inline_bytes
+      = operation->flags & HURD_MSG_INLINE ? message_inline_bytes_max : message_stub_bytes_max;
+  if (amount <= inline_bytes)
+    return reply_inline (reply, amount);
+  vm_address_t memory = 0;
+  if (vm_allocate (mach_task_self (), &memory, amount, TRUE))
+    return NULL;
+  reply_out_of_line (reply, (void *)memory, amount);
+  return (char *)memory;
+}
+
 /* Adds the first AMOUNT bytes of the queue to the reply.  */
 static kern_return_t
 put_data (struct socket *socket, const struct operation *operation, struct reply *reply,
           size_t amount)
 {
-  size_t inline_bytes
-      = operation->flags & HURD_MSG_INLINE ? message_inline_bytes_max : message_stub_bytes_max;
-  if (amount <= inline_bytes)
-    {
-      packet_queue_copy (&socket->input, reply_inline (reply, amount), amount);
-      return KERN_SUCCESS;
-    }
-  vm_address_t memory = 0;
-  if (vm_allocate (mach_task_self (), &memory, amount, TRUE))
+  char *room = put_room (operation, reply, amount);
+  if (!room)
     return HURD_ENOMEM;
-  packet_queue_copy (&socket->input, (void *)memory, amount);
-  reply_out_of_line (reply, (void *)memory, amount);
+  packet_queue_copy (&socket->input, room, amount);
   return KERN_SUCCESS;
 }
 
@@ -130,16 +138,48 @@ put_segment_size (struct reply *reply, size_t size)
   memcpy (reply_inline (reply, sizeof control), &control, sizeof control);
 }
 
+/* Returns as many datagrams as fit, each behind its record.  */
+static kern_return_t
+receive_records (struct socket *socket, struct operation *operation, struct reply *reply)
+{
+  const struct packet *packet;
+  struct datagram_record record;
+  unsigned count = 0;
+  size_t length = 0;
+  for (; (packet = packet_queue_at (&socket->input, count))
+         && length + sizeof record + packet->pbuf->tot_len <= UDP_RECORDS_BYTES;
+       count++)
+    length += sizeof record + packet->pbuf->tot_len;
+  begin_received (operation, reply, (struct place){ 0 });
+  char *at = put_room (operation, reply, length);
+  if (!at)
+    return HURD_ENOMEM;
+  for (unsigned i = 0; i < count; i++)
+    {
+      packet = packet_queue_at (&socket->input, i);
+      record = (struct datagram_record){ packet->ip, packet->port, packet->pbuf->tot_len };
+      memcpy (at, &record, sizeof record);
+      at += sizeof record + pbuf_copy_partial (packet->pbuf, at + sizeof record, record.bytes, 0);
+    }
+  end_received (operation, reply);
+  operation->take_packets = operation->flags & HURD_MSG_PEEK ? 0 : count;
+  return KERN_SUCCESS;
+}
+
 static kern_return_t
 try_datagram_receive (struct socket *socket, struct operation *operation, struct reply *reply)
 {
   const struct packet *packet = packet_queue_first (&socket->input);
+  if (socket->records && operation->amount < UDP_RECORDS_BYTES)
+    return HURD_EINVAL;
   if (!packet)
     {
       if (socket->error)
         return socket_take_error (socket);
       return socket->input_shut ? nothing_received (operation, reply) : operation_waits;
     }
+  if (socket->records)
+    return receive_records (socket, operation, reply);
   size_t length = 0, first = packet->pbuf->tot_len;
   unsigned count = count_alike (socket, operation->amount);
   for (unsigned i = 0; i < count; i++)

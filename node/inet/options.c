@@ -3,6 +3,7 @@
 #include "call.h"
 #include <string.h>
 #include <hurd_abi.h>
+#include "mach/datagram_records.h"
 
 enum {
   /* These options have the same numbers on all systems, unlike those of SOL_SOCKET.  */
@@ -150,6 +151,8 @@ option_get (struct socket *socket, int level, int option, void *value, size_t *l
     return put_int (value, length, socket->segment_bytes);
   if (level == IP_PROTO_UDP && socket->type == socket_datagram && option == udp_coalesce)
     return put_int (value, length, socket->coalesce);
+  if (level == IP_PROTO_UDP && socket->type == socket_datagram && option == UDP_RECORDS)
+    return put_int (value, length, socket->records);
   if (level == level_ip && pcb && option == ip_tos)
     return put_int (value, length, pcb->tos);
   if (level == level_ip && pcb && option == ip_ttl)
@@ -302,6 +305,9 @@ set_udp_option (struct socket *socket, int option, int number)
       if (number < 0 || number > socket_datagram_bytes_max)
         return HURD_EINVAL;
       socket->segment_bytes = (uint16_t)number;
+      return KERN_SUCCESS;
+    case UDP_RECORDS:
+      socket->records = number != 0;
       return KERN_SUCCESS;
     case udp_coalesce:
       socket->coalesce = number != 0;

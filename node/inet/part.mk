@@ -31,7 +31,7 @@ $(B)/node/root/hurd/inet: $(inet_objects) $(inet_lwip_objects) $(B)/node/sysroot
 inet_loopback := $(addprefix tests/node/inet/,inet-loopback.c datagrams.c streams.c)
 $(B)/node/root/tests/inet-loopback: $(inet_loopback) tests/node/inet/inet-loopback.h $(B)/node/sysroot/lib/libc.a
 	@mkdir -p $(@D)
-	$(B)/node/cc -std=gnu11 -O2 $(WARN) -o $@ $(inet_loopback)
+	$(B)/node/cc -std=gnu11 -O2 -I. $(WARN) -o $@ $(inet_loopback)
 
 node_root_files += $(B)/node/root/hurd/inet $(B)/node/root/tests/inet-loopback
 
@@ -66,7 +66,7 @@ $(B)/host/tests/test-inet-hostile: $(inet_hostile_sources) $(inet_host_lwip) $(i
 # The same tests with the host's own sockets, to check the expectations themselves.
 $(B)/host/tests/inet-loopback: $(inet_loopback) tests/node/inet/inet-loopback.h node/inet/part.mk
 	@mkdir -p $(@D)
-	$(CC) -std=gnu11 -O2 $(TSAN) $(WARN) -o $@ $(inet_loopback) -lpthread
+	$(CC) -std=gnu11 -O2 -I. $(TSAN) $(WARN) -o $@ $(inet_loopback) -lpthread
 
 host-tests: $(B)/host/tests/test-inet $(B)/host/tests/test-inet-limits $(B)/host/tests/test-inet-hostile \
 	$(B)/host/tests/inet-loopback

@@ -107,6 +107,7 @@ struct socket
   uint16_t segment_bytes;      /* UDP_SEGMENT: sent data is cut into datagrams of this length */
   bool never_fragment;         /* IP_MTU_DISCOVER: datagrams that need fragments are refused */
   bool coalesce;               /* UDP_GRO: datagrams of one length are received as one */
+  bool records;                /* UDP_RECORDS: all datagrams that wait are received together */
   struct socket *next, **link; /* list of all sockets */
 };
 

@@ -32,11 +32,18 @@ equal "the service goes on" node1 "$(served unknown)"
 spray 2 10.77.0.2
 equal "the service goes on after forged ones" node1 "$(served forged)"
 
-# During the spray the service is slower, but does not stop.
-"$B/host/spray" --seconds 8 --seed 3 --from 10.77.0.2 --recorded "$run.pcap" "$run/switch/port3" 1 \
+# The service goes on during a spray, which lasts until the work is done. The link's counter shows
+# that the spray has begun.
+garbage_count() { on 1 'netmsg status -d' | sed -n 's/^link: .* garbage \([0-9]*\) .*/\1/p'; }
+before=$(garbage_count)
+spray_arrives() { [ "$(garbage_count)" -gt "$before" ]; }
+"$B/host/spray" --seconds 200 --seed 3 --from 10.77.0.2 --recorded "$run.pcap" "$run/switch/port3" 1 \
 	>"$scratch/spray" 2>&1 &
 spraying=$!
-equal "the service goes on meanwhile" node1 "$(served meanwhile)"
+passes "a long spray arrives" within 20 spray_arrives
+equal "the service goes on meanwhile" node1 \
+	"$(on 2 60 'mkdir -p /mnt/0/1/2/3/4/5/6/7/8/9' && served 0/1/2/3/4/5/6/7/8/9/meanwhile)"
+passes "the spray has lasted that long" kill "$spraying"
 wait "$spraying"
 # The mount keeps rights to files that were read.
 on 2 'settrans -ga /mnt'

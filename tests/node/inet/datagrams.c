@@ -2,6 +2,7 @@
 /* UDP, addresses, and waiting for several sockets.  */
 #define _GNU_SOURCE
 #include "inet-loopback.h"
+#include "mach/datagram_records.h"
 #include <arpa/inet.h>
 #include <fcntl.h>
 #include <netinet/udp.h>
@@ -187,6 +188,47 @@ test_datagram_batches (void)
   close (b);
 }
 
+#ifdef __DROVE_NODE__ /* Linux has no such option */
+/* Returns whether *AT has a datagram of LENGTH bytes from the socket FROM, and steps over it.  */
+static bool
+has_record (const char **at, int from, size_t length)
+{
+  struct datagram_record record;
+  memcpy (&record, *at, sizeof record);
+  *at += sizeof record + length;
+  return record.ip == htonl (INADDR_LOOPBACK) && record.port == name_of (from).sin_port
+         && record.bytes == length && !memcmp (*at - length, out, length);
+}
+
+static void
+test_datagram_records (void)
+{
+  enum { head = sizeof (struct datagram_record) };
+  int a = open_bound (SOCK_DGRAM), b = open_bound (SOCK_DGRAM), to = open_bound (SOCK_DGRAM);
+  int on = 1;
+  struct sockaddr_in name = name_of (to);
+  const char *at = in;
+  fill (out, datagram_max, 5);
+  CHECK (setsockopt (to, IPPROTO_UDP, UDP_RECORDS, &on, sizeof on) == 0, "UDP_RECORDS can be set");
+  set_receive_timeout (to, 5000);
+  sendto (a, out, 3, 0, (struct sockaddr *)&name, sizeof name);
+  sendto (b, out, 0, 0, (struct sockaddr *)&name, sizeof name);
+  sendto (a, out, 3000, 0, (struct sockaddr *)&name, sizeof name);
+  sendto (b, out, datagram_max, 0, (struct sockaddr *)&name, sizeof name);
+  CHECK (recv (to, in, UDP_RECORDS_BYTES - 1, 0) < 0 && errno == EINVAL,
+         "UDP_RECORDS refuses a small buffer");
+  CHECK (recv (to, in, sizeof in, 0) == 3 * head + 3003 && has_record (&at, a, 3)
+             && has_record (&at, b, 0) && has_record (&at, a, 3000),
+         "UDP_RECORDS joins datagrams of any sender and length");
+  at = in;
+  CHECK (recv (to, in, sizeof in, 0) == head + datagram_max && has_record (&at, b, datagram_max),
+         "UDP_RECORDS keeps a datagram that does not fit for the next receive");
+  close (a);
+  close (b);
+  close (to);
+}
+#endif
+
 /* The loopback interface takes datagrams that are too large for any card.  */
 static void
 test_datagram_whole (void)
@@ -298,6 +340,9 @@ test_datagrams (void)
   test_datagram_refused ();
   test_datagram_bound ();
   test_datagram_batches ();
+#ifdef __DROVE_NODE__
+  test_datagram_records ();
+#endif
   test_datagram_whole ();
   test_addresses ();
   test_waiting ();
