@@ -63,7 +63,8 @@
 #define TIMER_TURN_US 10000   /* longest time for which one run sends datagrams */
 #define TIMER_LATE_US 1000000 /* if it is so late, it first handles the datagrams that waited */
 
-#define CATCH_UP_DATAGRAMS_MAX 2048 /* handled at once after that; more than the buffer has */
+#define CATCH_UP_BYTES_MAX (2 * SOCKET_BUFFER_BYTES) /* handled at once after that */
+#define CATCH_UP_RECEIVE_BYTES 1024 /* counted for each receive, besides its data */
 
 /* Serving and mounting.  */
 #define SERVED_PATH_BYTES 1024

@@ -450,8 +450,9 @@ catch_up (struct service *service, struct inbox *inbox)
 {
   struct arrival arrival;
 
-  for (int n = 0; n < CATCH_UP_DATAGRAMS_MAX && receive (service, inbox, MSG_DONTWAIT, &arrival);
-       n++)
+  for (size_t bytes = 0;
+       bytes < CATCH_UP_BYTES_MAX && receive (service, inbox, MSG_DONTWAIT, &arrival);
+       bytes += CATCH_UP_RECEIVE_BYTES + arrival.bytes)
     take_in (service, &arrival, inbox->buffer);
 }
 
@@ -482,7 +483,7 @@ timer_thread (void *argument)
 
       if (now > service->timer_deadline && now - service->timer_deadline > TIMER_LATE_US)
         catch_up (service, inbox);
-      service->turn_ends = now + TIMER_TURN_US;
+      service->turn_ends = bridge_now () + TIMER_TURN_US;
       link_tick (service->link, now);
       bridge_tick (service->bridge);
       sessions_check_budgets (service);
