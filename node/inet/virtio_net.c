@@ -383,7 +383,8 @@ nic_poll (struct nic *nic, unsigned limit, nic_sink *sink, void *context)
 {
   struct ring *ring = &nic->receive;
   unsigned done = 0;
-  for (; done < limit && ring->used_seen != ring->used->index; done++)
+  for (size_t bytes = 0;
+       done < limit && bytes < nic_poll_bytes_max && ring->used_seen != ring->used->index; done++)
     {
       order_stores ();
       volatile struct ring_used_element *used = &ring->used->ring[ring->used_seen % ring->size];
@@ -400,6 +401,7 @@ nic_poll (struct nic *nic, unsigned limit, nic_sink *sink, void *context)
       /* A spare buffer takes the slot before the sink runs, so the ring stays full.  */
       offer_receive (nic, slot, nic->spare[--nic->spare_count]);
       nic->counters.received++;
+      bytes += length;
       struct nic_frame frame = {
         .data = buffer_memory (&nic->receive_buffers, buffer) + sizeof (struct virtio_net_header),
         .length = length - sizeof (struct virtio_net_header),

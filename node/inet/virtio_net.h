@@ -23,8 +23,9 @@ enum {
   nic_spare_receive_buffers = 512, /* besides those in the ring */
   nic_block_buffers = 256, /* one allocation, because the kernel gives at most 4 MiB at once */
   nic_blocks_max = 16,
-  nic_transmit_wait_ms = 20, /* longest wait for room in the ring */
-  nic_look_again_ms = 10,    /* while another driver has the card */
+  nic_poll_bytes_max = 60 << 10, /* one receive of a program can take so much */
+  nic_transmit_wait_ms = 20,     /* longest wait for room in the ring */
+  nic_look_again_ms = 10,        /* while another driver has the card */
 };
 
 struct nic;
@@ -56,8 +57,8 @@ kern_return_t nic_open (mach_port_t host_priv, mach_port_t device_master,
 const uint8_t *nic_address (const struct nic *nic); /* 6 bytes */
 const struct nic_counters *nic_counters (const struct nic *nic);
 
-/* Passes received frames to the sink, at most LIMIT.  Returns their number.  Each frame takes a
-   spare buffer; if there is none, the frame is dropped.  */
+/* Passes received frames to the sink: at most LIMIT, and none after nic_poll_bytes_max.  Returns
+   their number.  Each frame takes a spare buffer; if there is none, the frame is dropped.  */
 unsigned nic_poll (struct nic *nic, unsigned limit, nic_sink *sink, void *context);
 void nic_give_back (struct nic *nic, uint32_t buffer);
 /* Returns how many spare buffers are left.  If there are few, the sink should copy frames.  */
