@@ -38,6 +38,16 @@ transmit (struct netif *netif, struct pbuf *packet)
   return ERR_OK;
 }
 
+/* lwIP would ask the cable for each address in 169.254/16.  So many would fill its ARP table.  */
+static err_t
+output (struct netif *netif, struct pbuf *packet, const ip4_addr_t *to)
+{
+  if (ip4_addr_islinklocal (to)
+      && !ip4_addr_net_eq (to, netif_ip4_addr (netif), netif_ip4_netmask (netif)))
+    return ERR_RTE;
+  return etharp_output (netif, packet, to);
+}
+
 static err_t
 set_up_netif (struct netif *netif)
 {
@@ -49,7 +59,7 @@ set_up_netif (struct netif *netif)
   memcpy (netif->hwaddr, nic_address (ethernet->nic), ETH_HWADDR_LEN);
   netif->flags
       = NETIF_FLAG_BROADCAST | NETIF_FLAG_ETHARP | NETIF_FLAG_ETHERNET | NETIF_FLAG_LINK_UP;
-  netif->output = etharp_output;
+  netif->output = output;
   netif->linkoutput = transmit;
   return ERR_OK;
 }
@@ -98,12 +108,26 @@ lend (struct ethernet *ethernet, const struct nic_frame *frame)
                               (u16_t)frame->length);
 }
 
+/* NULL: FRAME is no IP packet.  */
+static const struct ip_hdr *
+ip_header (const struct nic_frame *frame)
+{
+  const struct eth_hdr *header = frame->data;
+  bool is_ip = frame->length >= SIZEOF_ETH_HDR + IP_HLEN && header->type == PP_HTONS (ETHTYPE_IP);
+  return is_ip ? (const struct ip_hdr *)(header + 1) : NULL;
+}
+
+/* The copy lacks the padding behind an IP packet, because no limit of a socket would count it.  */
 static struct pbuf *
 copy (struct ethernet *ethernet, const struct nic_frame *frame)
 {
-  struct pbuf *packet = pbuf_alloc (PBUF_RAW, (u16_t)frame->length, PBUF_RAM);
+  const struct ip_hdr *ip = ip_header (frame);
+  size_t length = frame->length;
+  if (ip)
+    length = LWIP_MIN (length, SIZEOF_ETH_HDR + (size_t)lwip_ntohs (IPH_LEN (ip)));
+  struct pbuf *packet = pbuf_alloc (PBUF_RAW, (u16_t)length, PBUF_RAM);
   if (packet)
-    memcpy (packet->payload, frame->data, frame->length);
+    memcpy (packet->payload, frame->data, length);
   nic_give_back (ethernet->nic, frame->buffer);
   return packet;
 }
@@ -113,9 +137,8 @@ copy (struct ethernet *ethernet, const struct nic_frame *frame)
 static bool
 poses_as_us (const struct ethernet *ethernet, const struct nic_frame *frame)
 {
-  const struct eth_hdr *header = frame->data;
-  const struct ip_hdr *ip = (const struct ip_hdr *)(header + 1);
-  return frame->length >= SIZEOF_ETH_HDR + IP_HLEN && header->type == PP_HTONS (ETHTYPE_IP)
+  const struct ip_hdr *ip = ip_header (frame);
+  return ip
          && (ip->src.addr == netif_ip4_addr (&ethernet->netif)->addr
              || ip4_addr_isloopback (&ip->src));
 }

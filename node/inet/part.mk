@@ -49,12 +49,14 @@ $(B)/host/tests/test-inet: $(inet_host_sources) $(inet_host_lwip) $(inet_headers
 	$(CC) $(inet_host_flags) $(WARN) -o $@ $(inet_host_sources) $(inet_host_lwip) -lcmocka
 
 # The linker drops the functions that would need Mach.
-inet_limits_sources := tests/node/inet/test_limits.c tests/node/inet/no_requests.c \
+inet_socket_sources := tests/node/inet/no_requests.c \
 	$(addprefix node/inet/,datagram.c ethernet.c loopback.c packet_queue.c socket.c stream.c lwip/port.c)
-$(B)/host/tests/test-inet-limits: $(inet_limits_sources) $(inet_host_lwip) $(inet_headers) $(MIG_READY) node/inet/part.mk
+inet_socket_tests := $(B)/host/tests/test-inet-limits $(B)/host/tests/test-inet-frames
+$(inet_socket_tests): $(B)/host/tests/test-inet-%: tests/node/inet/test_%.c $(inet_socket_sources) \
+		$(inet_host_lwip) $(inet_headers) $(MIG_READY) node/inet/part.mk
 	@mkdir -p $(@D)
 	$(CC) $(inet_host_flags) -I. $(fuzz_mach_flags) -Inode/posix/include -ffunction-sections -Wl,--gc-sections \
-		-o $@ $(inet_limits_sources) $(inet_host_lwip) -lcmocka
+		-o $@ $< $(inet_socket_sources) $(inet_host_lwip) -lcmocka
 
 inet_hostile_sources := tests/node/inet/test_hostile.c tests/node/inet/no_requests.c \
 	$(addprefix node/inet/,datagram.c packet_queue.c socket.c stream.c lwip/port.c)
@@ -68,5 +70,5 @@ $(B)/host/tests/inet-loopback: $(inet_loopback) tests/node/inet/inet-loopback.h 
 	@mkdir -p $(@D)
 	$(CC) -std=gnu11 -O2 -I. $(TSAN) $(WARN) -o $@ $(inet_loopback) -lpthread
 
-host-tests: $(B)/host/tests/test-inet $(B)/host/tests/test-inet-limits $(B)/host/tests/test-inet-hostile \
+host-tests: $(B)/host/tests/test-inet $(inet_socket_tests) $(B)/host/tests/test-inet-hostile \
 	$(B)/host/tests/inet-loopback

@@ -37,8 +37,9 @@
 /* The loopback interface needs no checksums.  */
 #define LWIP_CHECKSUM_CTRL_PER_NETIF 1
 
-/* ARP.  Packets wait while lwIP asks for their address.  */
-#define ARP_TABLE_SIZE 64
+/* ARP.  Packets wait while lwIP asks for their address.  A full table loses the hosts that have
+   answered first, so it has room for all hosts of an ordinary subnet.  */
+#define ARP_TABLE_SIZE 512
 #define ARP_QUEUEING 1
 #define ARP_QUEUE_LEN 32
 #define ETHARP_SUPPORT_STATIC_ENTRIES 1

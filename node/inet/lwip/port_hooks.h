@@ -6,6 +6,8 @@
 #include <stdbool.h>
 #include <arch/cc.h>
 #include <lwip/priv/tcp_priv.h>
+#include <lwip/stats.h>
+#include "port.h"
 
 /* Returns whether lwIP must ignore the segment with HEADER and DATA, which has come for TCP.
 
@@ -55,6 +57,17 @@ port_segment_overruns_fin (const struct tcp_pcb *tcp, const struct tcp_hdr *head
     last = last->next;
   return TCPH_FLAGS (last->tcphdr) & TCP_FIN
          && TCP_SEQ_GT (header->seqno + data->tot_len, last->tcphdr->seqno + last->len);
+}
+
+/* Returns whether the segment is out of order, and there is no room to keep such data.  It may take
+   a quarter of the memory and of the segments, because its sender may never fill the gap.  */
+static inline bool
+port_segment_lacks_room (const struct tcp_pcb *tcp, const struct tcp_hdr *header,
+                         const struct pbuf *data)
+{
+  return data->tot_len && TCP_SEQ_GT (header->seqno, tcp->rcv_nxt)
+         && (port_memory_used () > port_memory_limit_bytes / 4
+             || lwip_stats.memp[MEMP_TCP_SEG]->used > MEMP_NUM_TCP_SEG / 4);
 }
 
 /* The peer may acknowledge the byte in a window probe.  If that was the last one, lwIP's next probe
@@ -138,6 +151,8 @@ port_segment_arrives (struct tcp_pcb *tcp, const struct tcp_hdr *header,
   if (port_segment_overruns_window (tcp, header, data))
     return ERR_VAL;
   if (port_segment_overruns_fin (tcp, header, data))
+    return ERR_VAL;
+  if (port_segment_lacks_room (tcp, header, data))
     return ERR_VAL;
   port_stop_answered_probes (tcp, header);
   port_keep_segment_size (tcp);

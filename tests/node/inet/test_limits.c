@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Tests what inet refuses to strangers and to users who are not root, and what full connections
-   do.  The sockets and lwIP are real.  The test stands in for the card.  */
+/* Tests what inet refuses to users who are not root, and what full connections do.  The sockets
+   and lwIP are real.  */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -8,60 +8,16 @@
 #include <string.h>
 #include <unistd.h>
 #include <cmocka.h>
-#include <lwip/inet_chksum.h>
 #include <lwip/init.h>
 #include <lwip/priv/tcp_priv.h>
-#include <lwip/prot/ethernet.h>
 #include <lwip/prot/ip4.h>
 #include <lwip/stats.h>
-#include "ethernet.h"
 #include "loopback.h"
 #include "port.h"
 #include "socket.h"
 
 #define IP(a, b, c, d) PP_HTONL (LWIP_MAKEU32 (a, b, c, d))
-#define OWN_IP IP (10, 0, 0, 1)
 #define LOOPBACK_IP IP (127, 0, 0, 1)
-
-/* ---- the surroundings ---- */
-
-static const uint8_t card_address[ETH_HWADDR_LEN] = { 2, 0, 0, 0, 0, 1 };
-static struct nic_frame arriving;
-
-const uint8_t *
-nic_address (const struct nic *nic)
-{
-  return card_address;
-}
-unsigned
-nic_buffer_count (const struct nic *nic)
-{
-  return 1;
-}
-unsigned
-nic_spare_buffers (const struct nic *nic)
-{
-  return 0;
-}
-void
-nic_give_back (struct nic *nic, uint32_t buffer)
-{
-}
-void *
-nic_send_buffer (struct nic *nic)
-{
-  return NULL;
-}
-void
-nic_send (struct nic *nic, size_t length)
-{
-}
-unsigned
-nic_poll (struct nic *nic, unsigned limit, nic_sink *sink, void *context)
-{
-  sink (context, &arriving);
-  return 1;
-}
 
 static struct socket *
 open_bound (int type, bool restricted)
@@ -70,46 +26,6 @@ open_bound (int type, bool restricted)
   assert_int_equal (socket_make (type, 0, restricted, &socket), 0);
   assert_int_equal (socket_bind_place (socket, (struct place){ 0 }), 0);
   return socket;
-}
-
-/* ---- frames ---- */
-
-/* Returns whether a datagram from the card reaches a socket.  */
-static bool
-frame_arrives (struct ethernet *ethernet, uint32_t from, uint32_t to)
-{
-  struct socket *socket = open_bound (socket_datagram, false);
-  struct
-  {
-    struct eth_hdr ethernet;
-    struct ip_hdr ip;
-    struct udp_hdr udp;
-  } frame = {
-    .ethernet.type = PP_HTONS (ETHTYPE_IP),
-    .ip = { ._len = PP_HTONS (IP_HLEN + UDP_HLEN),
-            ._proto = IP_PROTO_UDP,
-            .src = { from },
-            .dest = { to } },
-    .udp = { .dest = socket_local (socket).port, .len = PP_HTONS (UDP_HLEN) },
-  };
-  IPH_VHL_SET (&frame.ip, 4, IP_HLEN / 4);
-  IPH_CHKSUM_SET (&frame.ip, inet_chksum (&frame.ip, IP_HLEN));
-  arriving = (struct nic_frame){ .data = &frame, .length = sizeof frame };
-  ethernet_poll (ethernet);
-  bool arrived = socket->input.count > 0;
-  socket_destroy (socket);
-  return arrived;
-}
-
-static void
-the_card_cannot_pose_as_this_machine (void **state)
-{
-  ip4_addr_t address = { OWN_IP }, netmask = { IP (255, 255, 255, 0) }, gateway = { 0 };
-  struct ethernet *ethernet = ethernet_open (NULL, &address, &netmask, &gateway);
-  assert_true (frame_arrives (ethernet, IP (10, 0, 0, 2), OWN_IP));
-  assert_false (frame_arrives (ethernet, IP (10, 0, 0, 2), LOOPBACK_IP));
-  assert_false (frame_arrives (ethernet, OWN_IP, OWN_IP));
-  assert_false (frame_arrives (ethernet, IP (127, 1, 2, 3), OWN_IP));
 }
 
 /* ---- memory ---- */
@@ -546,7 +462,6 @@ main (void)
   alarm (limit_s);
   lwip_init ();
   const struct CMUnitTest tests[] = {
-    cmocka_unit_test (the_card_cannot_pose_as_this_machine),
     cmocka_unit_test (unread_datagrams_leave_memory_for_root),
     cmocka_unit_test (unread_streams_leave_memory_for_root),
     cmocka_unit_test (connect_outlasts_a_full_backlog),

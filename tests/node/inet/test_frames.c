@@ -1,0 +1,231 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests what inet refuses to strangers.  The sockets and lwIP are real.  The test stands in for the
+   card.  */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <cmocka.h>
+#include <lwip/etharp.h>
+#include <lwip/inet_chksum.h>
+#include <lwip/init.h>
+#include <lwip/priv/tcp_priv.h>
+#include <lwip/prot/ip4.h>
+#include <lwip/stats.h>
+#include "ethernet.h"
+#include "port.h"
+#include "socket.h"
+
+#define IP(a, b, c, d) PP_HTONL (LWIP_MAKEU32 (a, b, c, d))
+#define OWN_IP IP (10, 0, 0, 1)
+#define PEER_IP IP (10, 0, 0, 2)
+
+/* ---- the card ---- */
+
+static struct ethernet *ethernet;
+static const uint8_t card_address[ETH_HWADDR_LEN] = { 2, 0, 0, 0, 0, 1 };
+static struct nic_frame arriving;
+
+const uint8_t *
+nic_address (const struct nic *nic)
+{
+  return card_address;
+}
+unsigned
+nic_buffer_count (const struct nic *nic)
+{
+  return 1;
+}
+unsigned
+nic_spare_buffers (const struct nic *nic)
+{
+  return 0;
+}
+void
+nic_give_back (struct nic *nic, uint32_t buffer)
+{
+}
+void *
+nic_send_buffer (struct nic *nic)
+{
+  static char room[nic_frame_bytes_max];
+  return room;
+}
+void
+nic_send (struct nic *nic, size_t length)
+{
+}
+unsigned
+nic_poll (struct nic *nic, unsigned limit, nic_sink *sink, void *context)
+{
+  sink (context, &arriving);
+  return 1;
+}
+
+/* ---- frames ---- */
+
+/* Each frame is padded to the largest size.  */
+struct frame
+{
+  struct eth_hdr ethernet;
+  union
+  {
+    struct etharp_hdr arp;
+    struct
+    {
+      struct ip_hdr ip;
+      union
+      {
+        struct udp_hdr udp;
+        struct tcp_hdr tcp;
+      };
+    };
+    char bytes[nic_frame_bytes_max - SIZEOF_ETH_HDR];
+  };
+};
+
+static void
+arrive (struct frame *frame, uint16_t type)
+{
+  frame->ethernet.type = lwip_htons (type);
+  arriving = (struct nic_frame){ .data = frame, .length = sizeof *frame };
+  ethernet_poll (ethernet);
+}
+
+/* The IP packet in FRAME has BYTES behind its header.  */
+static void
+arrive_by_ip (struct frame *frame, uint32_t from, uint32_t to, uint8_t protocol, uint16_t bytes)
+{
+  frame->ip = (struct ip_hdr){
+    ._len = lwip_htons (IP_HLEN + bytes), ._proto = protocol, .src = { from }, .dest = { to }
+  };
+  IPH_VHL_SET (&frame->ip, 4, IP_HLEN / 4);
+  IPH_CHKSUM_SET (&frame->ip, inet_chksum (&frame->ip, IP_HLEN));
+  arrive (frame, ETHTYPE_IP);
+}
+
+static void
+send_datagram (uint32_t from, uint32_t to, uint16_t port)
+{
+  struct frame frame = { .udp = { .dest = port, .len = PP_HTONS (UDP_HLEN) } };
+  arrive_by_ip (&frame, from, to, IP_PROTO_UDP, UDP_HLEN);
+}
+
+/* The segment has BYTES of zeros as its data.  */
+static void
+send_segment (struct tcp_hdr header, uint8_t flags, uint16_t bytes)
+{
+  struct frame frame = { .tcp = header };
+  struct pbuf segment
+      = { .payload = &frame.tcp, .len = TCP_HLEN + bytes, .tot_len = TCP_HLEN + bytes };
+  TCPH_HDRLEN_FLAGS_SET (&frame.tcp, TCP_HLEN / 4, flags);
+  frame.tcp.chksum = ip_chksum_pseudo (&segment, IP_PROTO_TCP, segment.len,
+                                       &(ip4_addr_t){ PEER_IP }, &(ip4_addr_t){ OWN_IP });
+  arrive_by_ip (&frame, PEER_IP, OWN_IP, IP_PROTO_TCP, segment.len);
+}
+
+static struct socket *
+open_bound (int type)
+{
+  struct socket *socket;
+  assert_int_equal (socket_make (type, 0, false, &socket), 0);
+  assert_int_equal (socket_bind_place (socket, (struct place){ 0 }), 0);
+  return socket;
+}
+
+/* ---- the tests ---- */
+
+static bool
+reaches_a_socket (uint32_t from, uint32_t to)
+{
+  struct socket *socket = open_bound (socket_datagram);
+  send_datagram (from, to, socket_local (socket).port);
+  bool arrived = socket->input.count > 0;
+  socket_destroy (socket);
+  return arrived;
+}
+
+static void
+the_card_cannot_pose_as_this_machine (void **state)
+{
+  assert_true (reaches_a_socket (PEER_IP, OWN_IP));
+  assert_false (reaches_a_socket (PEER_IP, IP (127, 0, 0, 1)));
+  assert_false (reaches_a_socket (OWN_IP, OWN_IP));
+  assert_false (reaches_a_socket (IP (127, 1, 2, 3), OWN_IP));
+}
+
+static void
+padding_takes_no_memory (void **state)
+{
+  struct socket *socket = open_bound (socket_datagram);
+  size_t before = port_memory_used ();
+  send_datagram (PEER_IP, OWN_IP, socket_local (socket).port);
+  assert_in_range (port_memory_used () - before, 1, socket_datagram_overhead_bytes);
+  socket_destroy (socket);
+}
+
+/* inet answers each datagram for a closed port, so it asks for the sender's address.  */
+static void
+absent_hosts_push_no_peer_out_of_the_arp_table (void **state)
+{
+  struct frame frame = { .arp = { PP_HTONS (1), PP_HTONS (ETHTYPE_IP), ETH_HWADDR_LEN, 4,
+                                  PP_HTONS (ARP_REPLY), .shwaddr = { { 2, 0, 0, 0, 0, 2 } } } };
+  struct eth_addr *card;
+  const ip4_addr_t peer = { PEER_IP }, own = { OWN_IP }, *found;
+  IPADDR_WORDALIGNED_COPY_FROM_IP4_ADDR_T (&frame.arp.sipaddr, &peer);
+  IPADDR_WORDALIGNED_COPY_FROM_IP4_ADDR_T (&frame.arp.dipaddr, &own);
+  arrive (&frame, ETHTYPE_ARP);
+  for (int host = 3; host < 255; host++)
+    send_datagram (IP (10, 0, 0, host), OWN_IP, PP_HTONS (9));
+  for (int host = 256; host < 4096; host++)
+    send_datagram (IP (169, 254, host >> 8, host), OWN_IP, PP_HTONS (9));
+  assert_true (etharp_find_addr (netif_default, &peer, &card, &found) >= 0);
+}
+
+/* Opens connections, and sends segments of BYTES behind a gap on each.  */
+static void
+check_gaps (uint16_t bytes)
+{
+  struct socket *listener = open_bound (socket_stream);
+  assert_int_equal (stream_listen (listener, socket_backlog_max), 0);
+  for (int i = 1; i <= socket_backlog_max; i++)
+    {
+      struct tcp_hdr header = { lwip_htons (i), socket_local (listener).port, .wnd = 0xffff };
+      send_segment (header, TCP_SYN, 0);
+      header.ackno = lwip_htonl (tcp_active_pcbs->snd_nxt);
+      header.seqno = PP_HTONL (1);
+      send_segment (header, TCP_ACK, 0);
+      for (uint32_t at = 2, n = 0; at < 60000 && n < 100; at += bytes + 1, n++)
+        {
+          header.seqno = lwip_htonl (at);
+          send_segment (header, TCP_ACK, bytes);
+        }
+      assert_true (i > 1 || tcp_active_pcbs->ooseq);
+    }
+  assert_int_equal (listener->ready_count, socket_backlog_max);
+  assert_in_range (port_memory_used (), 0, port_memory_limit_bytes / 3);
+  assert_in_range (lwip_stats.memp[MEMP_TCP_SEG]->used, 0, MEMP_NUM_TCP_SEG / 3);
+  socket_destroy (listener);
+}
+
+static void
+data_behind_gaps_leaves_room_for_others (void **state)
+{
+  check_gaps (1);
+  check_gaps (TCP_MSS);
+}
+
+int
+main (void)
+{
+  ip4_addr_t address = { OWN_IP }, netmask = { IP (255, 255, 255, 0) }, gateway = { 0 };
+  const struct CMUnitTest tests[] = {
+    cmocka_unit_test (the_card_cannot_pose_as_this_machine),
+    cmocka_unit_test (padding_takes_no_memory),
+    cmocka_unit_test (absent_hosts_push_no_peer_out_of_the_arp_table),
+    cmocka_unit_test (data_behind_gaps_leaves_room_for_others),
+  };
+  lwip_init ();
+  ethernet = ethernet_open (NULL, &address, &netmask, &gateway);
+  return cmocka_run_group_tests (tests, NULL, NULL);
+}
