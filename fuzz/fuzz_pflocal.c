@@ -71,7 +71,8 @@ mach_msg (mach_msg_header_t *message, mach_msg_option_t option, mach_msg_size_t 
           mach_port_t notify)
 {
   dr_assert (option == (MACH_SEND_MSG | MACH_SEND_TIMEOUT) && send_size == message->msgh_size);
-  if (MACH_MSGH_BITS_REMOTE (message->msgh_bits) != MACH_MSG_TYPE_COPY_SEND)
+  if (MACH_MSGH_BITS_REMOTE (message->msgh_bits) != MACH_MSG_TYPE_COPY_SEND
+      || message->msgh_id != current_request.id)
     return client_reply (&client, message);
   pass_on (message);
   return MACH_MSG_SUCCESS;
