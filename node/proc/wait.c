@@ -135,36 +135,37 @@ has_news (const struct process *child, int options)
     }
 }
 
-/* Finds a child with a change and reports it.  HURD_ECHILD if no child fits PID, HURD_EWOULDBLOCK
-   if none has changed.  */
+/* Finds the oldest child with a change and reports it, so that new children cannot hide it.
+   HURD_ECHILD if no child fits PID, HURD_EWOULDBLOCK if none has changed.  */
 static int
 look (struct process *who, pid_t pid, int options, int *status, int *sigcode, rusage_t *used,
       pid_t *pid_status)
 {
+  struct process *child = NULL;
   int error = HURD_ECHILD;
 
-  for (struct process *child = proc_server.processes; child; child = child->next)
+  for (struct process *each = proc_server.processes; each; each = each->next) /* newest first */
+    if (is_wanted (each, who, pid))
+      {
+        error = HURD_EWOULDBLOCK;
+        if (has_news (each, options))
+          child = each;
+      }
+  if (!child)
+    return error;
+  *status = child->life == LIFE_RUNNING ? 0xffff : child->status;
+  *sigcode = child->sigcode;
+  *pid_status = child->pid;
+  usage_tell (child, used);
+  if (options & HURD_WNOWAIT || CANARY (TWICE))
+    return 0;
+  child->change_reported = true;
+  if (child->life == LIFE_ZOMBIE)
     {
-      if (!is_wanted (child, who, pid))
-        continue;
-      error = HURD_EWOULDBLOCK;
-      if (!has_news (child, options))
-        continue;
-      *status = child->life == LIFE_RUNNING ? 0xffff : child->status;
-      *sigcode = child->sigcode;
-      *pid_status = child->pid;
-      usage_tell (child, used);
-      if (options & HURD_WNOWAIT || CANARY (TWICE))
-        return 0;
-      child->change_reported = true;
-      if (child->life == LIFE_ZOMBIE)
-        {
-          usage_inherit (who, child);
-          process_free (child);
-        }
-      return 0;
+      usage_inherit (who, child);
+      process_free (child);
     }
-  return error;
+  return 0;
 }
 
 static kern_return_t

@@ -116,6 +116,15 @@ test_wait (void)
          "waitid", "errno %d", errno);
   check (waitpid (slow, &status, 0) == slow && WEXITSTATUS (status) == 1, "wait-after-WNOWAIT",
          "errno %d", errno);
+  pid_t ended[2];
+  for (int i = 0; i < 2; i++)
+    {
+      if ((ended[i] = fork ()) == 0)
+        _exit (0);
+      waitid (P_PID, ended[i], &info, WEXITED | WNOWAIT);
+    }
+  pid_t first = wait (&status), second = wait (&status);
+  check (first == ended[0] && second == ended[1], "oldest-child-first", "pid %d", first);
   pid_t pid = fork ();
   if (pid == 0)
     {
