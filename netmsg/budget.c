@@ -40,6 +40,21 @@ budget_of_link (struct link_config *config)
   config->send_bytes_max = share_bytes ();
 }
 
+void
+budget_check_crowding (struct service *service, struct member *member)
+{
+  uint64_t quarter = share_bytes () / 4;
+  struct link_status status;
+
+  link_peer_status (member->link, &status);
+  if (member->crowded_until == 0 && status.queue_bytes > 3 * quarter)
+    member->crowded_until = status.bytes_sent + 2 * quarter;
+  else if (status.queue_bytes <= 2 * quarter || status.bytes_sent >= member->crowded_until)
+    member->crowded_until = 0;
+  rights_session_crowded (bridge_rights (service->bridge), member->session,
+                          member->crowded_until != 0);
+}
+
 /* Returns the size in item number INDEX of REQUEST.  0: there is none, so the server refuses.  */
 static uint64_t
 size_in (const struct wire_message *request, unsigned index)

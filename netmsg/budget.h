@@ -47,6 +47,11 @@
 struct service;
 struct member;
 
+/* Tells the engine whether MEMBER's link is crowded.  It is from three quarters of its share on,
+   until it is down to a half.  Answers could keep it above that for ever, so the crowding also ends
+   when half a share has been sent.  */
+void budget_check_crowding (struct service *service, struct member *member);
+
 /* Set the fields of CONFIG that are about budgets.  */
 void budget_of_link (struct link_config *config);
 void budget_of_rights (struct rights_config *config);

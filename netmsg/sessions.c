@@ -121,6 +121,7 @@ drop_held (struct member *member)
     }
   member->waiting_last = &member->waiting;
   member->waiting_bytes = 0;
+  member->crowded_until = 0;
 }
 
 static size_t
@@ -169,8 +170,14 @@ void
 sessions_retry_held (struct service *service)
 {
   for (size_t i = 0; i < service->peers.count; i++)
-    if (service->members[i].waiting != NULL)
-      send_waiting (service, &service->members[i]);
+    {
+      struct member *member = &service->members[i];
+
+      if (member->waiting != NULL)
+        send_waiting (service, member);
+      if (member->crowded_until != 0)
+        budget_check_crowding (service, member);
+    }
 }
 
 static void
@@ -212,6 +219,8 @@ driver_send (void *argument, uint64_t session, uint64_t stream, const struct dr_
     status = give_link (service, member, stream, slices, count, lazy);
   else if (member != NULL)
     status = DR_LIMIT;
+  if (member != NULL && slices_bytes (slices, count) > RIGHTS_SHORT_BYTES)
+    budget_check_crowding (service, member);
   if (status == DR_LIMIT || status == DR_NO_MEMORY)
     keep_send (service, member, stream, slices, count, lazy);
   else

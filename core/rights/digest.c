@@ -177,7 +177,7 @@ put_session (struct digest *d, const struct session *s)
 {
   put_number (d, s->id);
   PUT (d, s->key);
-  put_number (d, s->blocked | (uint64_t)s->backlog << 32);
+  put_number (d, s->blocked | s->crowded << 1 | (uint64_t)s->backlog << 32);
   put_number (d, s->roots);
   for (int i = 0; i < RESERVES; i++)
     put_number (d, s->reserves[i].bytes << 1 | s->reserves[i].full);

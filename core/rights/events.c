@@ -155,6 +155,19 @@ rights_session_down (struct rights *r, uint64_t now, uint64_t session)
   FREE (r, s);
 }
 
+/* Lets each port that leads to S find out whether it may send, and whether its proxy pauses.  */
+static void
+review_routes (struct rights *r, struct session *s)
+{
+  LIST_EACH (i, &s->imports, struct import, in_session)
+    if (i->port && i->port->route == i)
+      {
+        if (!s->blocked && i->port->out_count)
+          work_add (r, &i->port->work, PORT_TRANSMIT);
+        port_touch (r, i->port);
+      }
+}
+
 void
 rights_session_blocked (struct rights *r, uint64_t session, bool blocked)
 {
@@ -162,15 +175,20 @@ rights_session_blocked (struct rights *r, uint64_t session, bool blocked)
   if (!s || s->blocked == blocked)
     return;
   s->blocked = blocked;
-  LIST_EACH (i, &s->imports, struct import, in_session)
-    if (i->port && i->port->route == i)
-      {
-        if (!blocked && i->port->out_count)
-          work_add (r, &i->port->work, PORT_TRANSMIT);
-        port_touch (r, i->port);
-      }
+  review_routes (r, s);
   if (!blocked)
     port_wake_waiting (r);
+  engine_clean_up (r);
+}
+
+void
+rights_session_crowded (struct rights *r, uint64_t session, bool crowded)
+{
+  struct session *s = session_find (r, session);
+  if (!s || s->crowded == crowded)
+    return;
+  s->crowded = crowded;
+  review_routes (r, s);
   engine_clean_up (r);
 }
 

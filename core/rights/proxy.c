@@ -70,7 +70,8 @@ proxy_should_pause (const struct rights *r, const struct port *port)
   if (port->arriving || port->out_count == 0 || proxy_gets_answers (port))
     return false;
   return port->out_count >= RIGHTS_PROXY_MESSAGES_MAX || !port->route || port->next_route
-         || port->route->session->blocked || window_full (r, port->route);
+         || port->route->session->blocked || port->route->session->crowded
+         || window_full (r, port->route);
 }
 
 static enum emitted

@@ -39,7 +39,7 @@ struct session
   uint64_t id, number;
   struct rights_key key;
   struct rights_address address;
-  bool blocked;
+  bool blocked, crowded;
   uint64_t message_bytes_max; /* that the peer takes */
   struct list exports, imports, takens, owing;
   uint64_t credit_at; /* when to send credits to `owing` */

@@ -452,6 +452,12 @@ take_credits_along (struct rights *r, struct session *s)
     work_add (r, &s->work, SESSION_CREDIT);
 }
 
+static bool
+takes_turns (const struct port *port, const struct message *m)
+{
+  return !port->once && wire_bytes (&m->wire) > RIGHTS_SHORT_BYTES;
+}
+
 static enum emitted
 send_message (struct rights *r, struct port *port, struct message *m, struct rights_action *a)
 {
@@ -473,6 +479,11 @@ send_message (struct rights *r, struct port *port, struct message *m, struct rig
           return NOTHING;
         }
       return NO_MEMORY;
+    }
+  if (takes_turns (port, m)) /* the first imports send first when the session has room again */
+    {
+      list_remove (&route->in_session);
+      list_append (&s->imports, &route->in_session);
     }
   take_slices (r, m, p.slices);
   parcel_pin (r, s, m, &p);
@@ -517,6 +528,8 @@ static bool
 window_open (const struct rights *r, const struct port *port, const struct message *m)
 {
   const struct import *i = port->route;
+  if (i->session->crowded && takes_turns (port, m))
+    return false;
   if (port->once || i->unacked == 0)
     return true;
   /* The credit for this port's messages will wake it, whichever window is full.  */

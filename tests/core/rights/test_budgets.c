@@ -309,6 +309,58 @@ rights_of_many_unknown_nodes (void **state)
   end ();
 }
 
+/* Lets a local task send a message with BYTES of data to PROXY.  */
+static void
+send_bytes (uint32_t proxy, uint32_t bytes)
+{
+  static uint32_t body[2 + RIGHTS_SHORT_BYTES / 2] = { 9 | 8u << 8 | 1u << 29 }; /* inline bytes */
+  size_t size = WIRE_ITEM_BYTES + bytes;
+  body[1] = bytes;
+  struct wire_message m
+      = { .used = WIRE_SEND, .body = { buf_of ((uint8_t *)body, size), 0, size } };
+  assert_int_equal (rights_message (node.rights, node.now_us, proxy, &m), DR_OK);
+  act ();
+}
+
+static void
+crowd (bool crowded)
+{
+  rights_session_crowded (node.rights, node.session[HONEST], crowded);
+}
+
+/* A short message passes long ones to other ports.  The port that sent a long message last gets
+   its next turn last.  */
+static void
+long_messages_take_turns_in_a_crowded_session (void **state)
+{
+  enum { FIRST, SECOND, THIRD_PORT, PORTS, HANDLE = 5, LONG_BYTES = RIGHTS_SHORT_BYTES + 8 };
+  uint32_t proxy[PORTS];
+  struct rights_action a;
+  begin ((struct rights_budget){ 0 });
+  for (int i = 0; i < PORTS; i++)
+    {
+      struct desc right = port_of (HONEST, HANDLE + i, WIRE_SEND);
+      assert_int_equal (give_message (HONEST, &right, 0, 0), DR_OK);
+      proxy[i] = node.reply_proxy;
+    }
+  send_bytes (proxy[FIRST], LONG_BYTES);
+  crowd (true);
+  send_bytes (proxy[FIRST], LONG_BYTES);
+  send_bytes (proxy[SECOND], LONG_BYTES);
+  assert_int_equal (node.sent[HONEST][FRAME_MESSAGE], 1);
+  send_bytes (proxy[THIRD_PORT], 8);
+  assert_int_equal (node.sent[HONEST][FRAME_MESSAGE], 2);
+  crowd (false);
+  do
+    assert_true (rights_next (node.rights, &a));
+  while (a.kind != RIGHTS_SEND);
+  assert_int_equal (a.stream, HANDLE + SECOND);
+  note_frame (&a);
+  act ();
+  assert_int_equal (node.sent[HONEST][FRAME_MESSAGE], 4);
+  end ();
+}
+
 int
 main (void)
 {
@@ -327,6 +379,7 @@ main (void)
     cmocka_unit_test (many_rights_fill_the_window),
     cmocka_unit_test (claims_that_end_one_by_one),
     cmocka_unit_test (rights_of_many_unknown_nodes),
+    cmocka_unit_test (long_messages_take_turns_in_a_crowded_session),
   };
   return cmocka_run_group_tests_name ("rights: blame and budgets", tests, NULL, NULL);
 }
