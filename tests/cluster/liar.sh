@@ -13,6 +13,8 @@ lies() # TEXT WANTED LIE...
 	contains "... and netmsg goes on" '^serving +/' "$(on 1 'netmsg status')"
 }
 
+end_liar() { on 2 'killall liar && while pidof liar; do sleep 0.1; done' >/dev/null; }
+
 lies "a peer may ask for its root" up nothing
 lies "a message of a size that the kernel does not take" "down $fault" odd-size
 lies "messages of all kinds" up 'all-bodies 3000'
@@ -28,16 +30,17 @@ lies "answers to send rights that get no credit" "down $closed" 'no-credit 400'
 on 2 100 '/tests/cluster/liar node1 full-queues 20 >/dev/null 2>&1 &'
 counted() { on 1 'netmsg status -d' | grep -qE '^peer node2 .* [3-9][0-9]{5} unsent'; }
 passes "short answers that wait in the kernel count as pages" within 40 counted
-on 2 'killall liar' >/dev/null 2>&1
+end_liar
 # The peer requests nine hundred answers of a megabyte each, and acknowledges none of them.
-on 2 100 '/tests/cluster/liar node1 greedy 900 >/tmp/greedy 2>&1 &'
-asked() { on 1 'netmsg status -d' | grep -qE '^peer node2 .* bytes [0-9]+ arriving [0-9]{7,} unsent'; }
+on 2 100 '/tests/cluster/liar node1 greedy 900 >/dev/null 2>&1 &'
+poll() { on 1 'netmsg status -d' | grep '^peer node2 ' | tee -a "$scratch/polls"; }
+asked() { [[ $(poll) =~ \ arriving\ [0-9]{7,}\ unsent ]]; }
 passes "a peer requests much data and receives none" within 20 asked
-contains "... netmsg keeps little of it" '^peer node2 .* 1?[0-9]{1,8} unsent' "$(on 1 'netmsg status -d')"
-left() { on 1 'netmsg status -d' | grep -q '^peer node2 .* down'; }
-passes "... and frees that soon" within 40 left
-gone() { [ "$(on 2 'cat /tmp/greedy')" = deaf ]; }
-within 40 gone || bail_out "the greedy peer ends"
+left() { [[ $(poll) = *' down '* ]]; }
+passes "... netmsg frees that soon" within 40 left
+passes "... while the peer still runs" end_liar
+most=$(sed -n 's/.* \([0-9]*\) unsent.*/\1/p' "$scratch/polls" | sort -n | tail -n 1)
+passes "... and never keeps much of it ($most bytes)" test "$most" -lt 200000000
 on 1 "netmsg stop; sed -i '/node2/s/\$/ ro/' /etc/netmsg/authorized_peers; netmsg -s /" >"$scratch/ro" 2>&1 ||
 	bail_out "node 1 lets node 2 read only" "$scratch/ro"
 for try in 1 2 3 4 5; do

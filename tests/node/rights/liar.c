@@ -50,7 +50,8 @@
 #define ANSWERS_AT_ONCE 4       /* the server drops an answer that finds five in the queue */
 #define ANSWERS_OF_FULL_PORT 24 /* more than its window and its queue take */
 #define HEARD_US 50000
-#define DEAF_US 25000000 /* longer than a peer can be silent */
+#define NO_CREDIT_US 25000000 /* longer than a peer can take nothing */
+#define PATIENCE_US 100000000 /* the liar ends a silent session only after this time */
 
 static struct link *link_end;
 static struct link_peer *peer;
@@ -154,7 +155,7 @@ connect_to (const char *host)
   link_config_default (&config);
   memcpy (config.secret_key, keys.secret, sizeof config.secret_key);
   config.random = random_bytes;
-  config.dead_us = 4 * DEAF_US;
+  config.dead_us = PATIENCE_US;
   randombytes_buf (&config.epoch, sizeof config.epoch);
   net = socket (AF_INET, SOCK_DGRAM, 0);
   if (bind (net, (struct sockaddr *)&own, sizeof own) != 0
@@ -452,19 +453,19 @@ static void
 no_credit (unsigned count)
 {
   ask_for_much (count, WIRE_SEND);
-  go_on (NULL, DEAF_US);
+  go_on (NULL, NO_CREDIT_US);
 }
 
-/* Does not receive the answers.  */
+/* Does not receive the answers, until it is killed.  It is never silent: the link repeats the last
+   request, because it hears no acknowledgement.  */
 static void
 greedy (unsigned count)
 {
   ask_for_much (count, WIRE_SEND_ONCE);
   go_on (NULL, HEARD_US);
   deaf = true;
-  go_on (NULL, DEAF_US);
-  puts ("deaf");
-  exit (0);
+  request (root, ID_OF_NOTHING, "", 0, 0);
+  go_on (NULL, PATIENCE_US);
 }
 
 /* Fills the queues of COUNT reply ports, which get no credit.  The requests have a number that no
