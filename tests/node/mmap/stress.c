@@ -171,21 +171,27 @@ on_fault (int signal)
   siglongjmp (fault, 1);
 }
 
+/* Does one operation, which a bus error may end.  */
+static void
+try_step (uint32_t *seed, unsigned nodes)
+{
+  if (sigsetjmp (fault, 1))
+    work.lost++;
+  else
+    step (seed, nodes, false);
+}
+
 static int
 run (unsigned nodes, long operations, bool lossy)
 {
   uint32_t seed = work.node;
-  volatile long done = 0;
   long start = now_us ();
   if (lossy)
     signal (SIGBUS, on_fault);
-  if (sigsetjmp (fault, 1))
-    work.lost++;
-  while (done < operations)
+  for (long done = 1; done <= operations; done++)
     {
       long before = now_us ();
-      done++;
-      step (&seed, nodes, false);
+      try_step (&seed, nodes);
       long took = now_us () - before;
       if (took > work.longest_us)
         work.longest_us = took;
