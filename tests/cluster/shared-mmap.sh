@@ -11,14 +11,16 @@ increments=50000	# by each of two nodes
 turns=100
 
 on 1 'mkdir -p /srv' && passes "node 1 makes the file" on 1 "$program /$file make"
-on 3 200 "$program /mnt/$file watch $((2 * increments))" >"$scratch/watch" 2>&1 &
+on 3 "$program /mnt/$file watch $((2 * increments)) >/tmp/watch 2>&1 &
+	until grep -qs watching /tmp/watch; do sleep 0.1; done" || bail_out "node 3 has read the counter"
 on 2 200 "$program /mnt/$file add $increments 2" >"$scratch/add2" 2>&1 &
 on 1 200 "$program /$file add $increments 2" >"$scratch/add1" 2>&1 &
 wait
 for k in 1 2; do
 	contains "node $k adds $increments: $(cat "$scratch/add$k")" "^added $increments .* apart 0\$" "$(cat "$scratch/add$k")"
 done
-contains "node 3 sees no number go back: $(cat "$scratch/watch")" ' back 0$' "$(cat "$scratch/watch")"
+watched=$(on 3 'until grep watched /tmp/watch; do sleep 0.1; done')
+contains "node 3 sees the last number, and none go back: $watched" "^watched: last $((2 * increments)), .* back 0\$" "$watched"
 for k in 1 2 3; do
 	[ "$k" = 1 ] && path=/$file || path=/mnt/$file
 	equal "no increment is lost, says node $k" "$((2 * increments)) $((2 * increments))" "$(on "$k" "$program $path get")"

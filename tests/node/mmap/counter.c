@@ -7,7 +7,7 @@
      counter FILE turns WHO N     take N turns with another process, by a condition variable;
                                   WHO is 0 or 1
      counter FILE watch N         read the counter without the lock until it is N. Count how
-                                  often it went back
+                                  often it went back. Print "watching" after the first read
      counter FILE get             print the counters
    tests/cluster/shared-mmap.sh runs it on several nodes at the same time.  */
 #include <pthread.h>
@@ -117,7 +117,9 @@ turns (struct shared *shared, int who, long count)
 static int
 watch (struct shared *shared, long until)
 {
-  long reads = 0, back = 0, steps = 0, last = 0, start = now_us ();
+  long reads = 0, back = 0, steps = 0, last = shared->near, start = now_us ();
+  puts ("watching");
+  fflush (stdout);
   while (last < until && now_us () - start < WATCH_LIMIT_US)
     {
       long value = shared->near;
