@@ -7,16 +7,16 @@ boot_with_data 2
 serve 1
 mount_on 2 node1
 counter='/tests/cluster/counter /mnt/tmp/counter'
-on 2 "$counter make >/dev/null; ($counter watch 1; echo status \$?) >/tmp/watched 2>&1 & sleep 1" || bail_out "node 2 maps a file"
+on 2 "$counter make >/dev/null; ($counter watch 1; echo status \$?) >/tmp/watched 2>&1 &
+	until grep -qs watching /tmp/watched; do sleep 0.1; done" || bail_out "node 2 maps a file"
 
 # The network is so slow that the copy cannot be complete when the node dies.
 cluster switch rate 40000 >/dev/null
-on 2 60 'cp /mnt/srv/big /tmp/big 2>/tmp/cp.err; echo $? >/tmp/cp.status' >/dev/null &
-copy=$!
-sleep 2
+on 2 '(cp /mnt/srv/big /tmp/big 2>/tmp/cp.err; echo $? >/tmp/cp.status) >/dev/null 2>&1 &
+	until [ -s /tmp/big ]; do sleep 0.1; done' || bail_out "the copy begins"
 cluster kill 1
 killed=$(now_ms)
-wait "$copy"
+on 2 60 'until [ -s /tmp/cp.status ]; do sleep 0.1; done' >/dev/null
 at_most "the copy ends within the configured time" $((peer_timeout_s + slack_s)) $(($(now_ms) - killed))
 contains "memory of the dead node is a bus error, not old data" 'status 135$' \
 	"$(on 2 'until grep status /tmp/watched; do sleep 0.1; done; sleep 0.2')"
