@@ -8,22 +8,30 @@ serve 1
 mount_on 2 node1
 cluster switch rate 60000 >/dev/null
 
-copy_with_cut() # WHAT [COMMAND]
+frames_cut() { cluster switch stats | sed -n 's/.* cut=\([0-9]*\) .*/\1/p'; }
+
+copy_with_cut() # CUT COPY [COMMAND]: node 2 runs COMMAND during the cut
 {
-	on 2 120 "${2:-cp /mnt/srv/big /tmp/big} && sha256sum </tmp/big | cut -c 1-64" >"$scratch/sum" 2>&1 &
-	local copy=$!
-	sleep 2
+	local before timer
+	on 2 "rm -f /tmp/big /tmp/status; ($2 & echo \$! >/tmp/pid; wait \$!; echo \$? >/tmp/status) >/tmp/said 2>&1 &
+		until [ -s /tmp/big ]; do sleep 0.1; done" || bail_out "the copy begins"
+	before=$(frames_cut)
 	cluster switch "$1" >/dev/null
-	sleep 3
+	sleep 3 &
+	timer=$!
+	passes "'$1' comes in the middle of a copy" on 2 "sleep 1; test ! -e /tmp/status && ${3:-:}"
+	wait "$timer"
 	cluster switch heal >/dev/null
-	wait "$copy"
-	equal "a copy with '$1' for 3 s" "$(big_sum)" "$(cat "$scratch/sum")"
+	passes "... frames meet the cut" test "$(frames_cut)" -gt "$before"
+	equal "... and the copy is complete" "0 $(big_sum)" \
+		"$(on 2 120 'until [ -s /tmp/status ]; do sleep 0.2; done; echo $(cat /tmp/status; sha256sum </tmp/big | cut -c 1-64)')"
 }
 
-copy_with_cut 'cut 1'
+copy_with_cut 'cut 1' 'cp /mnt/srv/big /tmp/big'
 on 1 'touch /srv/big' || bail_out "node 2 forgets the file, so that the next copy needs the network"
-# dd handles the signal in the middle of a read, and goes on.
-copy_with_cut 'cut 1-2' '{ dd if=/mnt/srv/big of=/tmp/big bs=64k 2>/dev/null & sleep 3; kill -USR1 $!; wait; }'
+# dd handles the signal in the middle of a read, and goes on. It prints its counts then, and at its end.
+copy_with_cut 'cut 1-2' 'dd if=/mnt/srv/big of=/tmp/big bs=64k' 'kill -USR1 $(cat /tmp/pid)'
+equal "... although dd has handled a signal" 2 "$(on 2 'grep -c "records in" /tmp/said')"
 # Node 2 has cached a file and cannot be told that it changes.  Node 1 waits for it for some seconds, once.
 on 1 'echo old >/tmp/told' && on 2 'mkdir -p /c && settrans -ac /c netmsg node1 && sleep 1; cat /c/tmp/told; ls -l /c/tmp' \
 	>"$scratch/c" 2>&1 || bail_out "node 2 caches a file" "$scratch/c"
@@ -34,6 +42,5 @@ at_most "... soon" $((8 + slack_s)) $(($(now_ms) - start))
 cluster switch heal >/dev/null
 equal "the cache shows the change" '6 newer' "$(on 2 30 'echo $(stat -c %s /c/tmp/told) $(cat /c/tmp/told)')"
 
-contains "frames met the cut" ' cut=[1-9]' "$(cluster switch stats)"
 equal "the mount goes on" node1 "$(on 2 'cat /mnt/etc/hostname')"
 finish
