@@ -7,27 +7,21 @@
 boot 3 --input "1:$B/demo/bench.tar"
 etc=/etc/netmsg
 
-# Uses a mount whose other side cannot be reached. That must end with an error in time.
-use_fails() # TEXT MOUNT HOST
+# Mounts a host that cannot be reached. That must end in time, with an error that matches PATTERN.
+use_fails() # TEXT MOUNT HOST PATTERN
 {
-	local start
+	local start out
 	start=$(now_ms)
-	on 2 "mkdir -p $2 && settrans -ac $2 netmsg $3" >"$scratch/out" 2>&1
-	local set=$?
-	on 2 60 "ls $2/etc" >>"$scratch/out" 2>&1
-	local used=$?
-	echo "settrans: status $set, use: status $used" >>"$scratch/out"
-	if [ $((set + used)) != 0 ] && [ "$used" -lt 124 ] && [ -s "$scratch/out" ]; then
-		result ok "$1"
-	else
-		result not "$1" "$scratch/out"
-	fi
+	out=$(on 2 60 "mkdir -p $2 && settrans -ac $2 netmsg $3 2>&1; echo set \$?; ls $2/etc 2>&1; echo used \$?")
+	contains "$1" "^netmsg: $3$4.* set 1 ls: .* used 1\$" "$(xargs -d '\n' <<<"$out")"
 	at_most "$1: in time" $((peer_timeout_s + slack_s)) $(($(now_ms) - start))
 }
 
-use_fails "an unknown host name" /m1 nowhere
-use_fails "a host that is not in authorized_peers" /m2 10.77.0.77
-use_fails "the server is not running" /m3 node1
+unlisted=": not in $etc/authorized_peers"
+silent=" .*: no answer within $peer_timeout_s s"
+use_fails "an unknown host name" /m1 nowhere "$unlisted"
+use_fails "a host that is not in authorized_peers" /m2 10.77.0.77 "$unlisted"
+use_fails "the server is not running" /m3 node1 "$silent"
 
 # Node 3 gets a second Internet server in several ways. It must still refuse a connection.
 answers() { contains "$1" 'refused' "$(on 2 "timeout 5 nc ${2:-10.77.0.3} 1 2>&1")"; }
@@ -46,7 +40,7 @@ on 2 'timeout 0.3 nc 10.77.0.33 1' >/dev/null 2>&1
 passes "a node survives frames for a killed inet" on 3 10 "settrans -a /servers/socket/2 $inet && cat /servers/socket/2"
 answers "... and the next inet gets the card"
 cluster kill 3
-use_fails "a host that does not answer" /m4 node3
+use_fails "a host that does not answer" /m4 node3 "$silent"
 
 fails_with "a key that others can read" 1 "$etc/key.*(mode|read|0600)" \
 	"chmod 644 $etc/key; netmsg -s /; s=\$?; chmod 600 $etc/key; exit \$s"
@@ -60,15 +54,16 @@ fails_with "authorized_peers with a bad line names file and line" 1 '/tmp/peers:
 fails_with "no authorized_peers" 1 '/nopeers' 'netmsg -a /nopeers -s /'
 fails_with "an unknown option" 1 'help' 'netmsg --frobnicate'
 
-on 1 '/bench/netbench udp-server 2345 >/dev/null 2>&1 & echo $! >/tmp/pid; sleep 1'
+on 1 '/bench/netbench udp-server 2345 >/dev/null 2>&1 & echo $! >/tmp/pid
+	until /bench/netbench udp-client 127.0.0.1 2345 1 1 >/dev/null 2>&1; do sleep 0.1; done' || bail_out "a program has the port"
 fails_with "the port is in use" 1 '(2345.*(in use|used)|in use.*2345)' 'netmsg -s /'
-on 1 'kill $(cat /tmp/pid); sleep 1'
+on 1 'kill $(cat /tmp/pid); until grep -q "^sockets 0" /servers/socket/2; do sleep 0.1; done' || bail_out "the port is free"
 serve 1
 mount_on 2 node1
 equal "the service goes on" node1 "$(on 2 'cat /mnt/etc/hostname')"
 
 # Node 2 makes a new key, which node 1 does not know. Node 1 does not answer it.
 on 2 'netmsg stop; rm /etc/netmsg/key && netmsg keygen' >/dev/null 2>&1
-use_fails "a key that the other side does not know" /m5 node1
+use_fails "a key that the other side does not know" /m5 node1 "$silent"
 equal "node 1 goes on" alive "$(on 1 'echo alive')"
 finish
