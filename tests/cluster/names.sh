@@ -11,18 +11,19 @@ on 1 'mkfifo /tmp/pipe && (echo over there >/tmp/pipe &)' || bail_out "node 1 ha
 equal "a pipe from node 1 to node 2" 'over there' "$(on 2 'cat /m/tmp/pipe')"
 on 1 '(cat /tmp/pipe >/tmp/came &)'
 passes "a pipe from node 2 to node 1" on 2 'echo and back >/m/tmp/pipe'
-equal "... brings the text" 'and back' "$(on 1 'sleep 1; cat /tmp/came')"
+equal "... brings the text" 'and back' "$(on 1 'until [ -s /tmp/came ]; do sleep 0.1; done; cat /tmp/came')"
 on 1 'exec 3<>/tmp/pipe; echo ready >&3; (sleep 30 &)' && cluster switch delay 20 >/dev/null || bail_out "a slow pipe has data"
 equal "a wait that is shorter than the way there sees the data" 1 "$(on 2 '/tests/cluster/ready /m/tmp/pipe')"
 cluster switch delay 500 >/dev/null
-equal "40 programs open a slow mount at the same time" '' \
-	"$(on 2 60 '(for i in $(seq 40); do true </m & done; wait) 2>&1')"
+equal "40 programs open a slow mount at the same time" "$(yes ok | head -n 40)" \
+	"$(on 2 60 '(for i in $(seq 40); do true </m && echo ok & done; wait) 2>&1 | cat')"
 cluster switch clear >/dev/null
 
 exchange=/tests/cluster/exchange
 talk() # LABEL SERVER PATH ASKER PATH
 {
-	on "$2" "rm -f $3 $3.d; ($exchange serve $3 >/tmp/served 2>&1 &); while [ ! -S $3 ]; do sleep 0.1; done; sleep 0.3"
+	on "$2" "rm -f $3 $3.d /tmp/served; ($exchange serve $3 >/tmp/served 2>&1 &)
+		until grep -qs listening /tmp/served; do sleep 0.1; done; test -S $3" || bail_out "node $2 listens at $3"
 	equal "$1" 'texttext named' "$(on "$4" "$exchange ask $5 text; rm $5 $5.d")"
 	equal "... and the names are gone" '' "$(on "$2" "ls $3* 2>/dev/null")"
 }

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* exchange serve PATH: answers one connection to a Unix socket, and one datagram to PATH.d.
+   It prints "listening" when it is ready.
    exchange ask PATH TEXT: sends TEXT by both, and prints the answer with its own name for the
    server. */
 #include <errno.h>
@@ -38,6 +39,8 @@ serve (const char *path)
   need (bind (datagrams, (struct sockaddr *)&other, sizeof other), "bind datagrams");
   need (bind (stream, (struct sockaddr *)&address, sizeof address), "bind");
   need (listen (stream, 1), "listen");
+  puts ("listening");
+  fflush (stdout);
   int client = need (accept (stream, NULL, NULL), "accept");
   ssize_t got = need (read (client, text, sizeof text), "read");
   ssize_t also = need (recv (datagrams, more, sizeof more, 0), "recv");
