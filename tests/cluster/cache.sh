@@ -88,9 +88,14 @@ equal "netmsg stop sends the gathered writes" "$(seq 9)" "$(on 1 'echo 2 >/s/f; 
 on 2 'settrans -fg /m; settrans -ac /m netmsg node1; sleep 1; cat /m/f /m/f' >/dev/null 2>&1
 passes "... and returns the promises, so the machine gets new ones" test "$(counted 'files promised')" -gt 0
 
-# Node 1 ends the session, and node 2 does not hear of it.
+# Node 1 ends the session, and node 2 does not hear of it. Node 2 asks for a new file, which renews its lease.
+lease_ms=5000	# TMPFS_CACHE_LEASE_MS
+renewed=$(now_ms)
+on 2 'test ! -e /m/never && cat /m/f' >/dev/null || bail_out "node 2 renews its lease"
 cluster switch cut 1-2 >/dev/null
 on 1 'netmsg stop; echo 3 >/s/f' >/dev/null || bail_out "node 1 changes the file"
-equal "a change waits for the lease of a cache that cannot be reached" 'seen:' \
-	"$(on 2 'timeout -s KILL 1 cat /m/f >/tmp/seen & sleep 1; echo seen:$(cat /tmp/seen)')"
+passes "a change waits for the lease of a cache that cannot be reached" test $(($(now_ms) - renewed)) -ge "$lease_ms"
+equal "... and then that cache does not answer" reading \
+	"$(on 2 '(echo reading; read -r line </m/f; echo $line) >/tmp/seen 2>/dev/null &
+		until [ -s /tmp/seen ]; do sleep 0.1; done; sleep 1; cat /tmp/seen')"
 finish
