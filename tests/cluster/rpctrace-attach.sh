@@ -14,14 +14,15 @@ mount_on 2 node1
 on 1 "cat >/tmp/attach <<\\EOF
 $(cat tests/cluster/data/attach)
 EOF" || bail_out "node 1 has a script"
-out=$(on 1 500 "$t/rpctrace-work until 3 >/tmp/work 2>&1 & w=\$!; sleep 1; sh /tmp/attach \$w $times 0.02 0; kill \$w; wait \$w; cat /tmp/work" 2>&1)
+start_work=": >/tmp/work; $t/rpctrace-work until 3 >/tmp/work 2>&1 & w=\$!; until grep -q begun /tmp/work; do sleep 0.1; done"
+out=$(on 1 500 "$start_work; sh /tmp/attach \$w $times 0.02 0; kill \$w; wait \$w; cat /tmp/work" 2>&1)
 contains "attached and detached $times times" "^attached $times times\$" "$out"
 contains "every call of three threads was right" '^work: [1-9][0-9]* rounds, 0 wrong' "$out"
 contains "and every port name is accounted for" '^work: .* names ([0-9]+) -> \1$' "$out"
 
 # All programs here use the root file server.
 server=$(on 1 "ps | sed -n 's/^ *\([0-9]*\) .*.hurd.tmpfs.\$/\1/p'")
-out=$(on 1 250 "$t/rpctrace-work until 3 >/tmp/work 2>&1 & w=\$!; sleep 1; sh /tmp/attach $server $root_times 0.02 0; kill \$w; wait \$w; cat /tmp/work" 2>&1)
+out=$(on 1 250 "$start_work; sh /tmp/attach $server $root_times 0.02 0; kill \$w; wait \$w; cat /tmp/work" 2>&1)
 contains "attached to the root file server and detached $root_times times" "^attached $root_times times\$" "$out"
 contains "every call of three threads to it was right" '^work: [1-9][0-9]* rounds, 0 wrong, names ([0-9]+) -> \1$' "$out"
 
@@ -32,7 +33,8 @@ equal "traced, it serves the other machine" node1 "$(on 2 'cat /mnt/etc/hostname
 equal "and a program that is executed there by mapping" "$(on 1 'sha256sum /bin/lua | cut -c 1-64')" \
 	"$(on 2 60 '/mnt/bin/busybox sha256sum /mnt/bin/lua | cut -c 1-64')"
 equal "and one that is executed here" 42 "$(on 1 'cp /bin/lua /tmp/lua && /tmp/lua -e "print(6 * 7)"')"
-out=$(on 1 40 'kill $(cat /tmp/rpctrace.pid); sleep 2; grep -c "dir_lookup" /tmp/trace; grep -c memory_object_data_ /tmp/trace; tail -n 50 /tmp/trace | grep -c detached; cat /tmp/rpctrace.log' 2>&1)
+out=$(on 1 40 'kill $(cat /tmp/rpctrace.pid); while ps | grep -q "[r]pctrace -o"; do sleep 0.1; done
+	grep -c "dir_lookup" /tmp/trace; grep -c memory_object_data_ /tmp/trace; tail -n 50 /tmp/trace | grep -c detached; cat /tmp/rpctrace.log' 2>&1)
 contains "all of that is in the trace" '^[1-9][0-9]* [1-9][0-9]* 1$' "$(xargs <<<"$out")"
 equal "after the trace it still serves" node1 "$(on 2 'cat /mnt/etc/hostname')"
 

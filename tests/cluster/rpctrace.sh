@@ -17,6 +17,9 @@ refuses() # TEXT PATTERN OPTIONS
 # Whether all processes of rpctrace have ended.
 no_tracers() { [ "$(on 1 'ps >/tmp/ps; grep -c "[r]pctrace " /tmp/ps' 2>&1)" = 0 ]; }
 
+# Prints a command for the node that waits until FILE contains WORD.
+await() { echo "until grep -qs $1 $2; do sleep 0.1; done"; } # WORD FILE
+
 # --- output
 on 1 "printf 'greetings 987000 greet 654 987654 0 (count: i32, text: char[], pair: i64[2], far: char[], file: port, none: port)\n' >/tmp/greetings"
 out=$(on 1 "rpctrace -s 32 -i /tmp/greetings -e '!mach_port_deallocate,mach_port_mod_refs' -o /tmp/o $t/rpctrace-steps; echo status \$?
@@ -101,7 +104,7 @@ equal "in a traced shell rpctrace can run programs, but not attach" \
 out=$(on 1 100 "cd /tests/scenarios && rpctrace -o /tmp/o /tests/conformance \$(ls *.scn | grep -v messages) >/tmp/out 2>&1; echo; cat /tmp/out" 2>&1)
 scripts=$(($(ls sim/scenarios/*.scn | wc -l) - 1))
 equal "$scripts scripts of what Mach's ports do, traced" "$scripts passed" "$(grep -c '^PASS' <<<"$out") passed$(grep -E '^FAIL|[.]scn:' <<<"$out")"
-on 1 "$t/box /tmp/box >/tmp/box.log 2>&1 & echo \$! >/tmp/box.pid; sleep 1"
+on 1 "$t/box /tmp/box >/tmp/box.log 2>&1 & echo \$! >/tmp/box.pid; $(await ready /tmp/box.log)" || bail_out "the server runs"
 all_rights=''
 traced_rights() # LABEL COMMAND
 {
@@ -118,12 +121,14 @@ traced_rights() # LABEL COMMAND
 traced_rights "rights are sent to a server and come back" ''
 contains "and all are correct" '^[1-9][0-9]* passed, 0 failed$' "$all_rights"
 traced_rights "the same, traced" 'rpctrace -o /tmp/o'
-on 1 'rpctrace -o /tmp/o2 -p $(cat /tmp/box.pid) >/tmp/box.trace 2>&1 & sleep 1'
+on 1 "rm -f /tmp/o2; rpctrace -o /tmp/o2 -p \$(cat /tmp/box.pid) >/tmp/box.trace 2>&1 & $(await attached /tmp/o2)" ||
+	bail_out "rpctrace attaches to the server"
 traced_rights "the same, with a tracer on each side" 'rpctrace -o /tmp/o'
 on 1 'kill $(ps | sed -n "s/^ *\([0-9]*\) .*[r]pctrace -o .tmp.o2 .*/\1/p" | head -n 1)'
-within 10 no_tracers
+passes "the server's tracer ends" within 10 no_tracers
+contains "and it has seen the server's calls" '^[1-9][0-9]+ 1$' "$(on 1 'grep -c "^task 1 " /tmp/o2; grep -c detached /tmp/o2' | xargs)"
 traced_rights "the same, after the trace" ''
-out=$(on 1 60 "rpctrace -o /tmp/o sh -c '$t/box /tmp/box2 >/tmp/box.log 2>&1 & sleep 1; $t/rights-test /tmp/box2 - name; kill \$!' 2>&1; grep -c '^task' /tmp/o" 2>&1)
+out=$(on 1 60 "rpctrace -o /tmp/o sh -c '$t/box /tmp/box2 >/tmp/box2.log 2>&1 & $(await ready /tmp/box2.log); $t/rights-test /tmp/box2 - name; kill \$!' 2>&1; grep -c '^task' /tmp/o" 2>&1)
 contains "the same, with one tracer for both sides" '^rights: [1-9][0-9]* passed, 0 failed$' "$out"
 for follow in '' --no-follow; do
 	equal "a task gets the receive right of a port that it sends to, behind a full queue ${follow:+(from an untraced task)}" 'moving: 30 rounds, 0 wrong' \
@@ -134,7 +139,8 @@ out=$(on 1 60 "rpctrace -o /tmp/o $t/rpctrace-waits; sed -n 's/.*<\.\.\. \([a-z_
 contains "threads that wait for ever in gsync_wait, vm_map and for a pager do not stop the others" '^waits: 300 calls, 0 wrong, 0 waits over$' "$out"
 # The trace shows which calls wait. On a slow machine, others can wait for locks at the end, too.
 contains "nor the end of the program" '(^| )gsync_wait vm_map vm_write( |$)' "$out"
-out=$(on 1 60 "$t/rpctrace-waits 5 >/tmp/out & sleep 1; rpctrace -p \$!; echo status \$?; until grep wrong /tmp/out; do sleep 0.2; done" 2>&1)
+out=$(on 1 60 ": >/tmp/out; $t/rpctrace-waits /tmp/enough >/tmp/out & $(await begun /tmp/out); rpctrace -p \$!; echo status \$?
+	: >/tmp/enough; until grep wrong /tmp/out; do sleep 0.2; done" 2>&1)
 contains "rpctrace does not attach to a task that cannot be stopped" '^rpctrace: process [0-9]+ cannot be stopped: .* status 125 ' "$(xargs <<<"$out")"
 contains "and the task continues" '^waits: [1-9][0-9]* calls, 0 wrong, 0 waits over$' "$out"
 out=$(on 1 60 "mkfifo /tmp/crowd; rpctrace -o /tmp/o sh -c '$t/rpctrace-crowd; echo >/tmp/crowd; read _ </tmp/crowd' & read _ </tmp/crowd
@@ -154,7 +160,7 @@ contains "a traced program kills itself, and rpctrace ends in the same way" '^13
 contains "and the trace says so" '^\+\+\+ task 1 .pid [0-9]*. ended \+\+\+$' "$out"
 out=$(on 1 10 "rpctrace -o /tmp/o $t/rpctrace-abandon; echo status \$?" 2>&1)
 contains "rpctrace does not wait for tasks that a killed program has not started" '^status 137$' "$out"
-out=$(on 1 "rpctrace -o /tmp/o $t/rpctrace-work until 2 >/tmp/work & sleep 2
+out=$(on 1 ": >/tmp/work; rpctrace -o /tmp/o $t/rpctrace-work until 2 >/tmp/work & $(await begun /tmp/work)
 	kill -9 \$(ps | grep -v 'rpctrace -o' | sed -n 's/^ *\([0-9]*\) .*rpctrace-work until 2\$/\1/p'); wait \$!; echo \$?" 2>&1)
 contains "a traced program is killed in the middle" '^137$' "$out"
 
@@ -236,7 +242,7 @@ out=$(on 1 "rm -f /tmp/traced /tmp/free /tmp/o; : >/tmp/out; $t/rpctrace-host /t
 equal "the host port keeps its one name" 'host: one name, 2 work' "$out"
 
 # If the process that holds the rights is killed, nothing can give them back.
-out=$(on 1 40 "rpctrace -o /tmp/o $t/rpctrace-work until 1 >/tmp/work 2>&1 & f=\$!; sleep 2
+out=$(on 1 40 ": >/tmp/work; rpctrace -o /tmp/o $t/rpctrace-work until 1 >/tmp/work 2>&1 & f=\$!; $(await begun /tmp/work)
 	kill -9 \$(ps | sed -n \"s/^ *\([0-9]*\) *\$f .*[r]pctrace -o .*/\1/p\"); wait \$f; echo status \$?; cat /tmp/work" 2>&1)
 contains "when the process that traces is killed, one line says so" '^rpctrace: the process that traces was killed: what was traced has lost its rights$' "$out"
 contains "and the status tells it" '^status 125$' "$out"

@@ -576,6 +576,8 @@ main (int argc, char **argv)
       fprintf (stderr, "box: %s: cannot attach: %#x\n", argv[1], result);
       return 1;
     }
+  puts ("box: ready");
+  fflush (stdout);
   for (;;)
     if (message_receive (&request, set, 1000000) == MACH_MSG_SUCCESS)
       serve ();

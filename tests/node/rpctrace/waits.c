@@ -5,8 +5,8 @@
    pager is never ready; for a page that its pager never supplies; and in vm_write, which reads such
    pages. That memory is also sent to another task.
 
-   The last line is "waits: N calls, W wrong, O waits over". O must be 0. With a number as argument,
-   the program runs for so many seconds.  */
+   The last line is "waits: N calls, W wrong, O waits over". O must be 0. With a file name as
+   argument, the program runs until that file exists.  */
 #include "tests/node/rights/message.h"
 #include "tests/node/rights/paged.h"
 
@@ -18,7 +18,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/wait.h>
-#include <time.h>
 #include <unistd.h>
 
 #include <mach/gnumach.h>
@@ -134,8 +133,7 @@ main (int argc, char **argv)
   usleep (BEGIN_US);
   puts ("waits: begun");
   fflush (stdout);
-  for (time_t start = time (NULL); argc > 1 ? time (NULL) - start < atoi (argv[1]) : calls < CALLS;
-       calls++)
+  for (; calls < CALLS || (argc > 1 && access (argv[1], F_OK) != 0); calls++)
     wrong += call (fd, right, calls);
   kill (pid, SIGKILL);
   waitpid (pid, NULL, 0);
