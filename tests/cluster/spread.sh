@@ -81,13 +81,14 @@ contains "a node that allows no programs gets none" '^node1( node2)?$' "$(six 1)
 
 # Programs of a node that dies run again elsewhere, and their parent notices nothing.
 on 1 'cat >/tmp/jobs <<"END"
-for i in 1 2 3 4 5 6; do (sh -c "uname -n >>/tmp/ran$i; sleep 5; echo $i; exit $i"; echo $? >/tmp/status$i) & done
+for i in 1 2 3 4 5 6; do (sh -c "uname -n >>/tmp/ran$i; until [ -e /tmp/go ]; do sleep 0.5; done; echo $i; exit $i"; echo $? >/tmp/status$i) & done
 wait
 END
 spread -r sh /tmp/jobs >/tmp/output 2>/dev/null &'
 runs_there() { on 1 'grep -l node2 /tmp/ran*' >/dev/null; }
 passes "node 2 runs some of six programs" within 20 runs_there
 cluster kill 2
+on 1 ': >/tmp/go' >/dev/null
 ended() { [ "$(on 1 'cat /tmp/status*' | xargs)" = '1 2 3 4 5 6' ]; }
 passes "node 2 dies, and all six end as they should" within $((peer_timeout_s + 20)) ended
 equal "... and none overwrites the output of another" '1 2 3 4 5 6' "$(on 1 'sort /tmp/output' | xargs)"
