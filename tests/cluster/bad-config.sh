@@ -35,8 +35,11 @@ answers "... and keeps the card"
 on 3 'settrans -afg /servers/socket/2 /hurd/inet --address=10.77.0.33 && cat /servers/socket/2' >/dev/null
 answers "inet that replaces another one gets the card" 10.77.0.33
 # A card without a driver would write to free memory, and interrupt without end.
-on 3 'kill -9 $(pidof inet)' >/dev/null
-on 2 'timeout 0.3 nc 10.77.0.33 1' >/dev/null 2>&1
+on 3 'kill -9 $(pidof inet) && while pidof inet; do sleep 0.1; done' >/dev/null || bail_out "inet is killed"
+frames() { cluster switch stats | sed 's/.* port3=[^ ]*,out=\([0-9]*\),.*/\1/'; }
+frame_comes() { on 2 'timeout 0.3 nc 10.77.0.33 1' >/dev/null 2>&1; [ "$(frames)" -gt "$before" ]; }
+before=$(frames)
+within 20 frame_comes || bail_out "node 3 gets a frame"
 passes "a node survives frames for a killed inet" on 3 10 "settrans -a /servers/socket/2 $inet && cat /servers/socket/2"
 answers "... and the next inet gets the card"
 cluster kill 3
