@@ -316,6 +316,12 @@ posix_tick_ns (void)
 }
 
 long
+posix_tick_without_files_ns (void)
+{
+  return last_tick (__atomic_load_n (&now.state, __ATOMIC_ACQUIRE) == MAPPED ? now.page : NULL);
+}
+
+long
 posix_realtime_ns (void)
 {
   long offset, ns = read_clocks (&offset);

@@ -71,4 +71,7 @@ struct posix_thread *posix_self (void);
 /* Returns how many milliseconds the next request of this thread may take; 0: there is no limit.  */
 unsigned posix_request_limit_ms (void);
 
+/* Like posix_tick_ns, but it asks the kernel unless the clock's page is mapped already.  */
+long posix_tick_without_files_ns (void);
+
 #endif

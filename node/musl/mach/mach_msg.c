@@ -6,6 +6,8 @@
 #include "posix_thread.h"
 
 enum { INTERRUPT_OPERATION_ID = 33000 }; /* interrupt.defs */
+enum { PORT_DESTROY_ID = 3205 };         /* mach_port.defs */
+enum { NS_PER_MS = 1000000 };
 
 vm_size_t vm_page_size = 4096;
 
@@ -20,6 +22,62 @@ wanted_back (struct posix_thread *self)
   return self->interruptible && self->interrupted;
 }
 
+/* Makes AWAITED the thread's reply port again, and destroys the one that has replaced it.  The
+   request asks for no answer, because that would need one more reply port.  */
+static void
+restore_reply_port (struct posix_thread *self, mach_port_t awaited)
+{
+  struct
+  {
+    mach_msg_header_t head;
+    mach_msg_type_t type;
+    mach_port_t name, padding;
+  } destroy = {
+    .head = { .msgh_bits = MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND, 0),
+              .msgh_size = sizeof destroy,
+              .msgh_remote_port = mach_task_self (),
+              .msgh_id = PORT_DESTROY_ID },
+    .type = { .msgt_name = MACH_MSG_TYPE_PORT_NAME,
+              .msgt_size = 32,
+              .msgt_number = 1,
+              .msgt_inline = TRUE },
+    .name = self->reply_port,
+  };
+
+  self->reply_port = awaited;
+  if (destroy.name != MACH_PORT_NULL)
+    mach_msg (&destroy.head, MACH_SEND_MSG, sizeof destroy, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
+}
+
+/* Reads the monotonic clock while a reply is awaited.  The clock may need a request.  */
+static long
+now_ns (void)
+{
+  struct posix_thread *self = posix_self ();
+  const mach_port_t awaited = self->reply_port;
+  long ns;
+
+  self->reply_port = MACH_PORT_NULL;
+  ns = posix_tick_without_files_ns ();
+  restore_reply_port (self, awaited);
+  return ns;
+}
+
+/* Returns the milliseconds until the monotonic time END_NS; 0 if that has passed.  */
+static mach_msg_timeout_t
+left_ms (long end_ns)
+{
+  const long left_ns = end_ns - now_ns ();
+
+  return left_ns > 0 ? (left_ns + NS_PER_MS - 1) / NS_PER_MS : 0;
+}
+
+static long
+end_after (mach_msg_timeout_t ms)
+{
+  return now_ns () + (long)ms * NS_PER_MS;
+}
+
 /* Runs handlers while a reply is awaited.  Requests of the handlers use another reply port.
    Returns false if a handler wants the interrupted call to end. */
 static bool
@@ -32,8 +90,7 @@ run_handlers (struct posix_thread *self)
   self->reply_port = MACH_PORT_NULL;
   self->forsakes = 0;
   restart = signals_take (NULL);
-  mig_dealloc_reply_port (self->reply_port);
-  self->reply_port = awaited;
+  restore_reply_port (self, awaited);
   self->forsakes = forsakes;
   return restart;
 }
@@ -55,6 +112,25 @@ ask_to_interrupt (mach_port_t server)
     mach_msg_destroy (&interrupt);
 }
 
+/* Waits for an answer during the grace time.  Further signals do not make that time longer.  */
+static mach_msg_return_t
+receive_in_grace (struct posix_thread *self, mach_msg_header_t *message, mach_msg_size_t rcv_size,
+                  mach_port_t rcv_name)
+{
+  mach_msg_timeout_t timeout = posix_grace_ms (self);
+  const long end_ns = end_after (timeout);
+
+  for (;;)
+    {
+      mach_msg_return_t result = mach_msg_trap (message, MACH_RCV_MSG | MACH_RCV_TIMEOUT, 0,
+                                                rcv_size, rcv_name, timeout, MACH_PORT_NULL);
+      if (result != MACH_RCV_INTERRUPTED)
+        return result;
+      self->interrupted = 0;
+      timeout = left_ms (end_ns);
+    }
+}
+
 /* The server has the request, and only its answer tells whether the request was carried out.
    So this asks the server to end the request, and waits for the answer however late it comes.
    The kernel or netmsg answers for a dead server.  A late answer does not delay handlers.
@@ -68,15 +144,12 @@ interrupt_request (struct posix_thread *self, mach_port_t server, mach_msg_heade
       mach_msg_return_t result;
 
       ask_to_interrupt (server);
-      result = mach_msg_trap (message, MACH_RCV_MSG | MACH_RCV_TIMEOUT, 0, rcv_size, rcv_name,
-                              posix_grace_ms (self), MACH_PORT_NULL);
-      if (result == MACH_RCV_INTERRUPTED)
-        self->interrupted = 0;
-      else if (result != MACH_RCV_TIMED_OUT)
+      result = receive_in_grace (self, message, rcv_size, rcv_name);
+      if (result != MACH_RCV_TIMED_OUT)
         return result;
-      else if (self->forsakes)
+      if (self->forsakes)
         return MACH_RCV_INTERRUPTED; /* handlers run at the end of the system call */
-      else if (posix_signals_deliverable ())
+      if (posix_signals_deliverable ())
         self->handled |= run_handlers (self) ? HANDLED_RESTART : HANDLED_END;
     }
 }
@@ -100,6 +173,16 @@ mach_msg_destroy_request (mach_msg_header_t *request, mach_port_t reply_port)
   mach_msg_destroy (request);
 }
 
+/* Returns what is left of TIMEOUT after an interruption.  *END_NS is 0 before the first one.  The
+   time counts from that one, so that undisturbed calls need no clock.  */
+static mach_msg_timeout_t
+shorten (mach_msg_timeout_t timeout, long *end_ns)
+{
+  if (*end_ns == 0)
+    *end_ns = end_after (timeout);
+  return left_ms (*end_ns);
+}
+
 static mach_msg_return_t
 call_kernel (struct posix_thread *self, mach_msg_header_t *message, mach_msg_option_t option,
              mach_msg_size_t send_size, mach_msg_size_t rcv_size, mach_port_t rcv_name,
@@ -109,6 +192,7 @@ call_kernel (struct posix_thread *self, mach_msg_header_t *message, mach_msg_opt
   mach_port_t server = is_request ? message->msgh_remote_port : MACH_PORT_NULL;
   bool is_limited = is_request && (self->request_limit_ms || self->requests_until_ns);
   const unsigned limit_ms = is_limited ? posix_request_limit_ms () : 0;
+  long end_ns = 0;
 
   if (limit_ms)
     {
@@ -129,6 +213,8 @@ call_kernel (struct posix_thread *self, mach_msg_header_t *message, mach_msg_opt
               return result;
             }
           take_signals (self);
+          if (option & MACH_SEND_TIMEOUT)
+            timeout = shorten (timeout, &end_ns);
         }
       else if (result == MACH_RCV_INTERRUPTED)
         {
@@ -142,6 +228,8 @@ call_kernel (struct posix_thread *self, mach_msg_header_t *message, mach_msg_opt
             }
           take_signals (self);
           option &= ~MACH_SEND_MSG; /* the message is already sent */
+          if (option & MACH_RCV_TIMEOUT)
+            timeout = shorten (timeout, &end_ns);
         }
       else
         {

@@ -4,7 +4,8 @@
 #define REQUEST_LIMIT_H
 
 /* From now on each RPC of the calling thread returns MACH_SEND_TIMED_OUT or MACH_RCV_TIMED_OUT when
-   LIMIT_MS milliseconds have passed without an answer.  0: there is no limit, as at first.  */
+   LIMIT_MS milliseconds have passed without an answer.  0: there is no limit, as at first.
+   Signals can make that time twice as long.  */
 void posix_limit_requests (unsigned limit_ms);
 /* The same for all RPCs of the calling thread together, from now on.  mach_memory_copy also ends
    then, with KERN_MEMORY_ERROR.  */

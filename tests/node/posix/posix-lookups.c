@@ -20,8 +20,8 @@
 #include "check.h"
 
 enum { CROWD = 250 }; /* more than the file server has threads to wait with */
-/* A signal gives a request up after 0.5 s, unless the next signal comes before that.  */
-enum { PERIOD_US = 600000, ANSWER_US = 1300000, TICKS_MAX = 8 };
+/* A signal gives a request up after 0.5 s.  The handler runs once for each such request.  */
+enum { PERIOD_US = 50000, ANSWER_US = 700000, TICKS_MAX = 8 };
 
 static double
 seconds (void)

@@ -4,9 +4,11 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <hurd/io.h>
+#include <mach/thread_switch.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 #include <time.h>
 #include "check.h"
 #include "names.h"
@@ -17,6 +19,9 @@ enum {
   EXECS = 500, /* with more at a time, the exec server waits for 2 s only */
   IO_MAP = 21018,
   SLOW_ANSWER_US = 30000,
+  PERIOD_MS = 5, /* of a frequent signal */
+  SHORT_LIMIT_MS = 100,
+  HANDLER_RUNS = 20,
 };
 
 static bool refused, given_up;
@@ -232,8 +237,101 @@ poll_silent_server (void)
   return poll (fds, 1, -1) == -1 && errno == EINTR ? 0 : 3;
 }
 
+/* A timer of timer_create would not interrupt THREAD again while its signal is pending.  */
+static void *
+send_signals (void *thread)
+{
+  do
+    thread_switch (MACH_PORT_NULL, SWITCH_OPTION_WAIT, PERIOD_MS); /* usleep maps the clock */
+  while (pthread_kill (thread, SIGUSR1) == 0);
+  return NULL;
+}
+
 static void
-test_poll (const char *name, int (*work) (void))
+signal_often (void (*handler) (int))
+{
+  signal (SIGUSR1, handler);
+  start_thread (send_signals, pthread_self ());
+}
+
+static mach_port_t asked_port;
+
+static void
+exit_if_asked (int number)
+{
+  struct message request;
+
+  if (receive (asked_port, &request, 0))
+    _exit (0);
+}
+
+/* Returns a descriptor of a silent server.  A frequent signal ends the process as soon as its
+   handler runs after a request.  */
+static int
+open_until_handled (void)
+{
+  int fd = openport (asked_port = silent_port (), O_RDONLY);
+
+  signal_often (exit_if_asked);
+  return fd;
+}
+
+static int
+read_under_signals (void)
+{
+  read (open_until_handled (), &(char){ 0 }, 1);
+  return 1;
+}
+
+static int
+look_up_under_signals (void)
+{
+  fstatat (open_until_handled (), "name", &(struct stat){ 0 }, 0);
+  return 1;
+}
+
+static int
+time_out_under_signals (void)
+{
+  mach_port_t server = silent_port ();
+  struct message message;
+  io_statbuf_t status;
+
+  signal_often (nothing);
+  if (receive (server, &message, SHORT_LIMIT_MS))
+    return 1;
+  posix_limit_requests (SHORT_LIMIT_MS);
+  if (io_stat (server, &status) != MACH_RCV_TIMED_OUT)
+    return 2;
+  mach_port_set_qlimit (mach_task_self (), server, 0);
+  return io_stat (server, &status) == MACH_SEND_TIMED_OUT ? 0 : 3;
+}
+
+static volatile unsigned handled;
+
+static void
+make_request (int number)
+{
+  handled++;
+  count_names ();
+}
+
+static int
+request_in_handlers (void)
+{
+  mach_port_t port = silent_port ();
+  struct message message;
+  unsigned before;
+
+  signal_often (make_request);
+  before = count_names ();
+  for (handled = 0; handled < HANDLER_RUNS;)
+    receive (port, &message, SHORT_LIMIT_MS);
+  return count_names () > before + HANDLER_RUNS / 2; /* the library takes a few rights for good */
+}
+
+static void
+test_in_child (const char *name, int (*work) (void))
 {
   int status = -1;
 
@@ -278,8 +376,12 @@ main (int argc, char **argv)
       test_kill ();
       return check_result ("posix-silent");
     }
-  test_poll ("poll hears a slow server beside a ready descriptor", poll_slow_server);
-  test_poll ("time limits and signals end a poll of a silent server", poll_silent_server);
+  test_in_child ("poll hears a slow server beside a ready descriptor", poll_slow_server);
+  test_in_child ("time limits and signals end a poll of a silent server", poll_silent_server);
+  test_in_child ("frequent signals are handled while a read has no answer", read_under_signals);
+  test_in_child ("... and while a lookup has none", look_up_under_signals);
+  test_in_child ("... and they do not renew the time limit of a message", time_out_under_signals);
+  test_in_child ("... nor do their handlers leave ports behind", request_in_handlers);
   test_full_queue ();
   test_stop ();
   test_kill ();
