@@ -6,8 +6,8 @@
    destroyed.  A server whose late reply finds a dead port forgets the request.
 
    A server answers such a request only when the descriptor is ready, so silence proves nothing.  A
-   direct question is answered at once.  poll asks directly if it may not wait, and if a descriptor
-   has had no chance to answer for some time.  */
+   direct question is answered at once.  poll asks directly if it may not wait, if a signal has
+   ended the wait, and if a descriptor has had no chance to answer for some time.  */
 #define _GNU_SOURCE
 #include "files.h"
 #include "prototypes.h"
@@ -300,7 +300,19 @@ send_unsent (const struct round *round)
       ask (round, i);
 }
 
-/* Sends the questions, and receives answers until the round is over.  False if a signal came.  */
+static mach_msg_return_t
+receive_interruptibly (const struct round *round, long timeout_ms)
+{
+  mach_msg_return_t result;
+
+  posix_interruptible_begin ();
+  result = posix_signals_deliverable () ? MACH_RCV_INTERRUPTED : receive (round, timeout_ms);
+  posix_interruptible_end ();
+  return result;
+}
+
+/* Sends the questions, and receives answers until the round is over.  False if a signal ended it.
+   No signal ends a direct round, or frequent signals would hide all answers of a slow server.  */
 static bool
 collect (const struct round *round)
 {
@@ -310,11 +322,9 @@ collect (const struct round *round)
   while ((end_ns = end_of_round (round)) != 0)
     {
       long timeout_ms = wait_ms (round, end_ns);
-      mach_msg_return_t result;
+      mach_msg_return_t result = round->is_direct ? receive (round, timeout_ms)
+                                                  : receive_interruptibly (round, timeout_ms);
 
-      posix_interruptible_begin ();
-      result = posix_signals_deliverable () ? MACH_RCV_INTERRUPTED : receive (round, timeout_ms);
-      posix_interruptible_end ();
       if (result == MACH_RCV_INTERRUPTED && posix_signals_deliverable ())
         return false;
       if (result == MACH_MSG_SUCCESS || result == MACH_RCV_INTERRUPTED)
@@ -366,6 +376,15 @@ ask_directly (struct waited *waited, struct pollfd *fds, unsigned count)
           waited[i].open_port->late_until_ns = now_ns + LATE_NS;
       }
   return result;
+}
+
+/* A signal can end a wait before the server of a ready descriptor has answered.  */
+static int
+ask_after_signal (struct waited *waited, struct pollfd *fds, unsigned count)
+{
+  int found = ask_directly (waited, fds, count);
+
+  return found > 0 ? found : -EINTR;
 }
 
 /* A ready descriptor has ended the wait that began at BEGIN_NS.  If that always happens, the
@@ -420,11 +439,16 @@ do_wait (struct waited *waited, struct pollfd *fds, unsigned count, long timeout
   if (ready || timeout_ns == 0)
     return ask_directly (waited, fds, count);
   if (asked == 1 && timeout_ns == FOREVER)
-    return run_round (&round); /* it needs no clock */
+    {
+      found = run_round (&round); /* it needs no clock */
+      return found == -EINTR ? ask_after_signal (waited, fds, count) : found;
+    }
   begin_ns = posix_monotonic_ns ();
   if (timeout_ns != FOREVER)
     round.end_ns = begin_ns + timeout_ns;
   found = run_round (&round);
+  if (found == -EINTR)
+    return ask_after_signal (waited, fds, count);
   if (found > 0 ? keep_overdue (waited, count, begin_ns)
                 : found == 0 && timeout_ns != FOREVER && timeout_ns <= SHORT_WAIT_NS)
     return ask_directly (waited, fds, count);

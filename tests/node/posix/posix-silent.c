@@ -254,6 +254,21 @@ signal_often (void (*handler) (int))
   start_thread (send_signals, pthread_self ());
 }
 
+static int
+poll_under_signals (void)
+{
+  static const int timeouts_ms[] = { 0, -1, SILENT_LIMIT_MS };
+  mach_port_t port = silent_port ();
+  struct pollfd fd = { openport (port, 0), POLLIN };
+
+  start_thread (select_slowly, (void *)(long)port);
+  signal_often (nothing);
+  for (unsigned i = 0; i < sizeof timeouts_ms / sizeof *timeouts_ms; i++)
+    while (poll (&fd, 1, timeouts_ms[i]) != 1)
+      ;
+  return fd.revents != POLLIN;
+}
+
 static mach_port_t asked_port;
 
 static void
@@ -378,6 +393,7 @@ main (int argc, char **argv)
     }
   test_in_child ("poll hears a slow server beside a ready descriptor", poll_slow_server);
   test_in_child ("time limits and signals end a poll of a silent server", poll_silent_server);
+  test_in_child ("poll hears a slow server under frequent signals", poll_under_signals);
   test_in_child ("frequent signals are handled while a read has no answer", read_under_signals);
   test_in_child ("... and while a lookup has none", look_up_under_signals);
   test_in_child ("... and they do not renew the time limit of a message", time_out_under_signals);
