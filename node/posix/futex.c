@@ -222,6 +222,19 @@ look_ms (const volatile int *address, bool file, unsigned looks)
   return usual > shortest ? usual : shortest;
 }
 
+/* Asks whether the owner in VALUE has died, after a signal or another word's wake-up has ended a
+   wait.  That can happen to each wait, so the thread keeps the time of its next question.  */
+static void
+look_at_owner (volatile int *address, int value)
+{
+  struct posix_thread *self = posix_self ();
+
+  if (posix_monotonic_ns () < self->owner_look_ns)
+    return;
+  robust_free_word (address, value);
+  self->owner_look_ns = posix_monotonic_ns () + look_ms (address, false, 0) * NS_PER_MS;
+}
+
 static long
 wait_until (volatile int *address, int value, long until, int op)
 {
@@ -231,6 +244,7 @@ wait_until (volatile int *address, int value, long until, int op)
   int wakes = waiters ? waiters->wakes : 0;
   volatile int *counter = file ? sleepers_begin (shared_key (address)) : NULL;
   unsigned looks = 0;
+  bool is_disturbed;
   long result;
 
   if (waiters && !file)
@@ -253,6 +267,7 @@ wait_until (volatile int *address, int value, long until, int op)
       else
         result
             = wait_gsync (address, value, until == LONG_MAX && !owned ? 0 : ms, sharing (address));
+      is_disturbed = result == -EINTR;
       if (result == -EINTR && !posix_interrupted ())
         result = 0; /* the kernel ended the wait for another reason: a spurious wake-up */
       looks++;
@@ -262,7 +277,10 @@ wait_until (volatile int *address, int value, long until, int op)
         result = 0;
       /* The wake-up may have been for another word, so it must not hide a signal.  */
       if (result == -ETIMEDOUT && file && waiters && waiters->wakes != wakes)
-        result = posix_interrupted () ? -EINTR : 0;
+        {
+          is_disturbed = true;
+          result = posix_interrupted () ? -EINTR : 0;
+        }
     }
   while (result == -ETIMEDOUT && now_ns (op) < until);
   posix_interruptible_end ();
@@ -271,6 +289,8 @@ wait_until (volatile int *address, int value, long until, int op)
     sleepers_end (counter);
   else if (result != 0) /* nobody has taken this thread from the waiters */
     take_waiters (waiters, 1);
+  if (owned && is_disturbed)
+    look_at_owner (address, value);
   return result;
 }
 

@@ -330,6 +330,54 @@ lock_briefly (pthread_mutex_t *robust)
   return error;
 }
 
+/* Disturbances of a waiter stop after so many, so that a check fails instead of hanging.  */
+enum { DISTURBANCES_MAX = 1000, DISTURBANCE_US = 5000 };
+static volatile int disturbances;
+
+static void
+count_signal (int number)
+{
+  if (++disturbances == DISTURBANCES_MAX)
+    ualarm (0, 0);
+}
+
+static int
+lock_under_signals (pthread_mutex_t *robust)
+{
+  disturbances = 0;
+  signal (SIGALRM, count_signal);
+  ualarm (DISTURBANCE_US, DISTURBANCE_US);
+  int error = pthread_mutex_lock (robust);
+  ualarm (0, 0);
+  return disturbances < DISTURBANCES_MAX ? error : ETIMEDOUT;
+}
+
+/* Words that are 256 bytes apart share a count of wake-ups.  */
+static void *
+wake_neighbour (void *robust)
+{
+  for (; disturbances < DISTURBANCES_MAX; __sync_fetch_and_add (&disturbances, 1))
+    {
+      for (size_t i = 0; i < sizeof (pthread_mutex_t); i += sizeof (int))
+        syscall (SYS_futex, (char *)robust + 256 + i, 1 /* FUTEX_WAKE */, 1);
+      usleep (DISTURBANCE_US);
+    }
+  return NULL;
+}
+
+static int
+lock_beside_wakes (pthread_mutex_t *robust)
+{
+  pthread_t thread;
+
+  disturbances = 0;
+  pthread_create (&thread, NULL, wake_neighbour, robust);
+  int error = pthread_mutex_lock (robust);
+  int seen = __sync_fetch_and_add (&disturbances, DISTURBANCES_MAX);
+  pthread_join (thread, NULL);
+  return seen < DISTURBANCES_MAX ? error : ETIMEDOUT;
+}
+
 /* The owner of a robust mutex is killed or EXECUTES a program.  TAKE tells the next owner so.  */
 static void
 test_dead_owner (const char *name, bool executes, int (*take) (pthread_mutex_t *))
@@ -537,6 +585,8 @@ main (void)
   test_dead_owner ("dead-owner-short-wait", false, lock_briefly);
   test_dead_owner ("dead-owner-no-wait", false, pthread_mutex_trylock);
   test_dead_owner ("owner-executes", true, lock_patiently);
+  test_dead_owner ("dead-owner-under-frequent-signals", true, lock_under_signals);
+  test_dead_owner ("dead-owner-beside-wakes-of-another-word", false, lock_beside_wakes);
   test_inheriting_mutex ();
   test_file_futex ();
   test_crowd (false);
