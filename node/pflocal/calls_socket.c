@@ -256,6 +256,15 @@ S_socket_shutdown (mach_port_t port, mach_port_t reply, mach_msg_type_name_t rep
   return error ? error : socket_shut (user->socket, direction);
 }
 
+static error_t
+put_time (data_t value, mach_msg_type_number_t *count, int64_t ns)
+{
+  const struct hurd_timeval time = { ns / 1000000000, ns % 1000000000 / 1000 };
+  memcpy (value, &time, sizeof (time));
+  *count = sizeof (time);
+  return 0;
+}
+
 kern_return_t
 S_socket_getopt (mach_port_t port, mach_port_t reply, mach_msg_type_name_t reply_type, int level,
                  int option, data_t *value, mach_msg_type_number_t *count)
@@ -291,6 +300,10 @@ S_socket_getopt (mach_port_t port, mach_port_t reply, mach_msg_type_name_t reply
     case HURD_SO_PEERCRED:
       number = user->socket->peer_process;
       break;
+    case HURD_SO_RCVTIMEO:
+      return put_time (*value, count, user->socket->read_timeout_ns);
+    case HURD_SO_SNDTIMEO:
+      return put_time (*value, count, user->socket->write_timeout_ns);
     case HURD_SO_ERROR:
       break; /* errors are returned at once, so none is pending */
     default:

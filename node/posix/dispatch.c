@@ -90,7 +90,7 @@ serve_call (volatile int *cancel, long number, long a, long b, long c, long d, l
       bool is_cancelled = cancel && *cancel;
       result = is_cancelled ? -EINTR : calls[number](arguments);
       again = result == -EINTR && !is_cancelled && self->in_system == 1
-              && signals_restart_call (number);
+              && signals_restart_call (number, arguments[0]);
       if (--self->in_system == 0 && posix_signals_deliverable ())
         signals_take (NULL);
       /* A relative time limit would begin again.  musl takes this for a wake-up, and computes what

@@ -4,6 +4,7 @@
 #include "signals.h"
 #include "process.h"
 #include "prototypes.h"
+#include "sockets.h"
 #include <string.h>
 #include <sys/syscall.h>
 #include <ucontext.h>
@@ -270,11 +271,41 @@ may_end_early (long number)
     }
 }
 
+/* Tells whether the call waits for the socket FD with a time limit.  A restart would renew the
+   limit, so the call returns EINTR, as on Linux.  */
+static bool
+has_socket_limit (long number, int fd)
+{
+  switch (number)
+    {
+    case SYS_read:
+    case SYS_readv:
+    case SYS_recvfrom:
+    case SYS_recvmsg:
+    case SYS_recvmmsg:
+    case SYS_accept:
+    case SYS_accept4:
+      return socket_has_time_limit (fd, SO_RCVTIMEO);
+    case SYS_write:
+    case SYS_writev:
+    case SYS_sendto:
+    case SYS_sendmsg:
+    case SYS_sendmmsg:
+    case SYS_sendfile:
+    case SYS_connect:
+      return socket_has_time_limit (fd, SO_SNDTIMEO);
+    default:
+      return false;
+    }
+}
+
 bool
-signals_restart_call (long number)
+signals_restart_call (long number, long first_argument)
 {
   const struct posix_thread *self = posix_self ();
   bool restart = (signals_take (NULL) && !(self->handled & HANDLED_END)) || self->is_put_off;
 
+  if (restart && !self->is_put_off && has_socket_limit (number, first_argument))
+    return false;
   return restart ? !never_restarts (number) : !may_end_early (number);
 }

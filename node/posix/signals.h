@@ -163,7 +163,7 @@ struct i386_thread_state;
 bool signals_take (struct i386_thread_state *registers);
 /* Takes the signals that have interrupted system call NUMBER.  True if the call must be made
    again.  */
-bool signals_restart_call (long number);
+bool signals_restart_call (long number, long first_argument);
 
 /* ---- signal_stack.c */
 /* Returns the end of the stack for SIGNAL's handler, if THREAD must change to another stack than

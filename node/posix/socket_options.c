@@ -160,3 +160,17 @@ sys_getsockopt (int fd, int level, int option, void *value, socklen_t *size)
     *size = got;
   return 0;
 }
+
+bool
+socket_has_time_limit (int fd, int option)
+{
+  struct posix_thread *self = posix_self ();
+  const unsigned before_ms = self->request_limit_ms;
+  struct timeval limit = { 0 };
+  socklen_t size = sizeof limit;
+
+  self->request_limit_ms = posix_grace_ms (self); /* handlers wait meanwhile */
+  sys_getsockopt (fd, SOL_SOCKET, option, &limit, &size);
+  self->request_limit_ms = before_ms;
+  return timerisset (&limit);
+}

@@ -20,6 +20,11 @@ enum {
    a Hurd error code.  */
 int socket_make (int domain, int type, int protocol, mach_port_t *socket);
 
+/* ---- socket_options.c */
+/* Tells whether FD is a socket with the limit OPTION: SO_RCVTIMEO or SO_SNDTIMEO.  It asks the
+   server, because another process may have set the limit.  False if the answer is late.  */
+bool socket_has_time_limit (int fd, int option);
+
 /* ---- socket_address.c */
 /* Gets the address port for NAME from the server of SOCKET.  *PORT is a new reference of the
    caller's.  Returns 0 or a Hurd error code.  */

@@ -189,6 +189,53 @@ test_time_limit (void)
   close (pair[1]);
 }
 
+enum { TICK_US = 10000, TICKS_MAX = 500, TICKS_BEFORE_DATA = 5 };
+static volatile int ticks, data_fd;
+
+static void
+tick (int number)
+{
+  if (++ticks == TICKS_MAX)
+    ualarm (0, 0);
+  if (ticks == TICKS_BEFORE_DATA)
+    write (data_fd, "", 1);
+}
+
+/* Tells whether a call with RESULT has failed while the signals still came.  It may have met its
+   time limit first, if the machine is busy.  */
+static bool
+has_ended_early (long result)
+{
+  return result == -1 && (errno == EINTR || errno == EAGAIN) && ticks < TICKS_MAX;
+}
+
+/* As on Linux, SA_RESTART does not apply to a call that has a time limit.  */
+static void
+test_time_limit_under_signals (void)
+{
+  static char block[65536];
+  struct timeval limit = { 1, 0 };
+  int pair[2], network = socket (AF_INET, SOCK_DGRAM, 0);
+  struct sigaction before;
+
+  socketpair (AF_UNIX, SOCK_STREAM, 0, pair);
+  setsockopt (network, SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof limit);
+  setsockopt (pair[0], SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof limit);
+  setsockopt (pair[1], SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof limit);
+  sigaction (SIGALRM, &(struct sigaction){ .sa_handler = tick, .sa_flags = SA_RESTART }, &before);
+  data_fd = pair[0];
+  ualarm (TICK_US, TICK_US);
+  check (read (pair[1], block, 1) == 1, "a-limit-for-sending-lets-a-read-restart", "%m");
+  check (has_ended_early (read (pair[0], block, 1)), "signals-do-not-renew-a-read's-limit", "%m");
+  check (has_ended_early (recv (network, block, 1, 0)), "... nor that of a network socket", "%m");
+  while (send (pair[1], block, sizeof block, MSG_DONTWAIT) > 0)
+    ;
+  check (has_ended_early (send (pair[1], block, sizeof block, 0)), "... nor that of a send", "%m");
+  ualarm (0, 0);
+  sigaction (SIGALRM, &before, NULL);
+  close (pair[0]), close (pair[1]), close (network);
+}
+
 static void *
 accept_one (void *listener)
 {
@@ -343,6 +390,7 @@ main (void)
   test_reply_address ();
   test_all_of_it ();
   test_time_limit ();
+  test_time_limit_under_signals ();
   unlink (local.sun_path);
   test_stopped_listener (AF_UNIX, (struct sockaddr *)&local, sizeof local, "stop-a-local-listener");
   unlink (local.sun_path);
