@@ -42,6 +42,9 @@ struct holder
   bool late;            /* it returned a promise after it had become silent */
   bool unreachable;     /* it ends with its lease */
   bool lost;            /* PROMISES_LOST is due */
+  bool expired;         /* its lease is over, and it has nothing but recalled loans */
+  uint64_t recalled_us, recall_stamp; /* of the oldest recall that was open then */
+  uint64_t heard_stamp;               /* last_stamp when it answered while a loan was recalled */
 };
 
 /* The time for which a lost machine gets no holder.  */
@@ -417,7 +420,11 @@ promises_returned (struct promises *p, uint64_t holder, uint64_t node, uint64_t 
   /* The holder has taken a recall from its port, so another one may fit.  */
   for (promise = p->recalled.oldest; promise; promise = promise->newer)
     if (promise->holder == holder)
-      repeat (p, promise);
+      {
+        repeat (p, promise);
+        if (promise->is_loan)
+          holder_of (p, holder)->heard_stamp = p->last_stamp;
+      }
 }
 
 void
@@ -471,15 +478,58 @@ lease_end (const struct promises *p, const struct holder *holder)
   return holder->answered_us + p->config.lease_us + (p->config.lease_us + p->config.answer_us) / 8;
 }
 
-static void
-lose (struct promises *p, uint64_t now, struct holder *holder)
+/* Returns when the server stops waiting for the loans of the expired HOLDER.  */
+static uint64_t
+loans_end (const struct promises *p, const struct holder *holder)
 {
+  uint64_t wait = (p->config.lease_us + p->config.answer_us) * 9 / 8;
+  if (holder->unreachable || open_recalls (p, holder->number) == 0)
+    return 0;
+  if (holder->heard_stamp >= holder->recall_stamp && wait < p->config.loan_us)
+    wait = p->config.loan_us;
+  return holder->recalled_us + wait;
+}
+
+static uint64_t
+holder_end (const struct promises *p, const struct holder *holder)
+{
+  return holder->expired ? loans_end (p, holder) : lease_end (p, holder);
+}
+
+/* Ends the lease of HOLDER: recalls its loans, and forgets its other promises.  */
+static void
+expire (struct promises *p, uint64_t now, struct holder *holder)
+{
+  for (struct promise *promise = p->standing.oldest, *newer; promise; promise = newer)
+    {
+      newer = promise->newer;
+      if (promise->holder == holder->number && promise->is_loan)
+        recall (p, now, promise);
+    }
   forget_all_of (p, &p->standing, holder->number);
-  forget_all_of (p, &p->recalled, holder->number);
+  for (struct promise *promise = p->recalled.newest, *older; promise; promise = older)
+    {
+      older = promise->older;
+      if (promise->holder != holder->number)
+        continue;
+      holder->recalled_us = promise->recalled_us;
+      holder->recall_stamp = promise->stamp;
+      if (!promise->is_loan)
+        forget (p, promise);
+    }
   holder->late |= holder->unreachable && holder->silent;
   if (!holder->unreachable || holder->late)
     blame_machine (p, now, holder);
-  holder->silent = false;
+  holder->expired = holder->ending = true;
+}
+
+static void
+lose (struct promises *p, uint64_t now, struct holder *holder)
+{
+  forget_all_of (p, &p->recalled, holder->number);
+  holder->silent = holder->late = false;
+  if (!holder->unreachable)
+    blame_machine (p, now, holder); /* the pause begins anew, with the same length */
   holder->lost = true;
   p->counts.lost++;
 }
@@ -498,7 +548,9 @@ promises_tick (struct promises *p, uint64_t now)
   for (uint32_t i = 0; i < p->config.holders_max; i++)
     {
       struct holder *holder = &p->holders[i];
-      if ((holder->silent || holder->ending) && !holder->lost && now >= lease_end (p, holder))
+      if ((holder->silent || holder->ending) && !holder->expired && now >= lease_end (p, holder))
+        expire (p, now, holder);
+      if (holder->expired && !holder->lost && now >= loans_end (p, holder))
         lose (p, now, holder);
     }
 }
@@ -508,14 +560,14 @@ promises_deadline (const struct promises *p)
 {
   uint64_t first = PROMISES_NEVER;
   for (uint32_t i = 0; i < p->config.holders_max; i++)
-    if (p->holders[i].ending && !p->holders[i].lost && lease_end (p, &p->holders[i]) < first)
-      first = lease_end (p, &p->holders[i]);
+    if (p->holders[i].ending && !p->holders[i].lost && holder_end (p, &p->holders[i]) < first)
+      first = holder_end (p, &p->holders[i]);
   for (const struct promise *promise = p->recalled.oldest; promise; promise = promise->newer)
     {
       const struct holder *holder = holder_of (p, promise->holder);
       uint64_t at
           = holder->silent ? lease_end (p, holder) : promise->recalled_us + p->config.answer_us;
-      if (at < first)
+      if (at < first && !holder->expired)
         first = at;
     }
   return first;

@@ -31,6 +31,10 @@
    A loan is a promise that no other holder shares (core/cache/loan.h).  Its holder may have bytes
    that the file lacks.  So the server also recalls it before somebody only looks at the node.
 
+   A slow line can delay these bytes beyond the lease.  So a holder is lost only when its loans are
+   back, or have been recalled for as long as a change may wait for a silent holder.  If it has
+   answered a recall meanwhile, that time is loan_us.  Its other promises end with the lease.
+
    The engine has no clock and does no I/O.  Call promises_next until it returns false after
    every other call.  Nothing here is thread-safe.  Times are microseconds of one monotonic
    clock.  Nodes are numbers that the server never uses again.  */
@@ -55,6 +59,7 @@ struct promises_config
   uint64_t calm_us;  /* a node is not promised for so long after a change that needed a recall */
   uint64_t again_us; /* a change that waits is tried again within this time */
   uint64_t pause_us; /* a machine that was lost gets no holder for so long, at first */
+  uint64_t loan_us;  /* a holder that answers recalls has so long to give its loans back */
 };
 
 enum promises_action_kind {

@@ -257,7 +257,8 @@ have_promises (void)
                                                  .answer_us = TMPFS_CACHE_ANSWER_MS * 1000,
                                                  .calm_us = TMPFS_CACHE_CALM_MS * 1000,
                                                  .again_us = 2 * TMPFS_CACHE_LOOK_MS * 1000,
-                                                 .pause_us = TMPFS_CACHE_PAUSE_MS * 1000 };
+                                                 .pause_us = TMPFS_CACHE_PAUSE_MS * 1000,
+                                                 .loan_us = TMPFS_CACHE_LOAN_MS * 1000 };
   static const struct dr_alloc memory = { get_memory, free_memory, NULL };
   if (!state.promises)
     state.promises = promises_new (&config, &memory);

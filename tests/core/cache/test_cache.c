@@ -354,6 +354,60 @@ full_port (void **state)
   promises_free (promises);
 }
 
+/* Lets the time pass from *NOW to UNTIL.  Returns whether a holder was lost.  */
+static bool
+lost_until (struct promises *promises, uint64_t *now, uint64_t until)
+{
+  struct promises_action action;
+  bool lost = false;
+  for (; *now < until; ++*now)
+    {
+      if (*now >= promises_deadline (promises))
+        promises_tick (promises, *now);
+      while (promises_next (promises, &action))
+        lost |= action.kind == PROMISES_LOST;
+    }
+  return lost;
+}
+
+/* Gathered bytes are still under way when the lease ends.  Only their files wait for them, and
+   only a holder that answers gets more time.  */
+static void
+loans_on_a_slow_line (void **state)
+{
+  enum { RECALLED = 1, UNUSED, PROMISED };
+  enum { SILENT, DIES, KEEPS_THEM, SENDS_THEM, CASES };
+  enum { RECALL_US = 4000, WAIT_US = 7875, LOAN_US = 60000 };
+  const struct promises_config config = { 4, 2, 100, 6000, 1000, 100, 100, 50000, LOAN_US };
+  for (int what = 0; what < CASES; what++)
+    {
+      struct promises *promises = promises_new (&config, &dr_heap);
+      uint64_t holder = promises_admit (promises, 0, 1), now = RECALL_US;
+      uint64_t first = promises_lend (promises, 0, holder, RECALLED);
+      uint64_t second = promises_lend (promises, 0, holder, UNUSED);
+      bool granted;
+      promises_grant (promises, 0, holder, &(uint64_t){ PROMISED }, 1, &granted);
+      assert_false (promises_change (promises, now, RECALLED));
+      assert_false (lost_until (promises, &now, RECALL_US + WAIT_US - 1));
+      assert_true (granted && promises_change (promises, now, PROMISED));
+      if (what != SILENT)
+        {
+          promises_returned (promises, holder, RECALLED, UINT64_MAX);
+          assert_false (lost_until (promises, &now, RECALL_US + LOAN_US - 1));
+        }
+      assert_true (promises_lent (promises, RECALLED) && promises_lent (promises, UNUSED));
+      if (what == DIES)
+        promises_unreachable (promises, holder);
+      if (what == SENDS_THEM)
+        assert_true (promises_loan_back (promises, holder, RECALLED, first)
+                     && promises_loan_back (promises, holder, UNUSED, second));
+      assert_true (lost_until (promises, &now, now + (what == DIES || what == SENDS_THEM ? 1 : 2)));
+      assert_false (promises_held (promises, RECALLED) || promises_held (promises, UNUSED));
+      assert_true (what == DIES || promises_admit (promises, now, 1) == 0);
+      promises_free (promises);
+    }
+}
+
 int
 main (void)
 {
@@ -369,6 +423,7 @@ main (void)
     cmocka_unit_test (too_many_promises),
     cmocka_unit_test (room_from_a_slow_holder),
     cmocka_unit_test (full_port),
+    cmocka_unit_test (loans_on_a_slow_line),
     cmocka_unit_test (canaries),
     cmocka_unit_test (every_order),
   };
