@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #define _GNU_SOURCE
 #include "common_lock.h"
+#include "guard.h"
 #include "process.h"
 #include "prototypes.h"
 #include "signals.h"
@@ -13,9 +14,13 @@ enum { FUTEX_WAIT = 0, FUTEX_WAKE = 1, LOOK_MS = 100 };
 static bool
 exchange (struct common_lock *lock, long seen, int pid)
 {
-  return __atomic_compare_exchange_n (&lock->owner, &seen,
-                                      (long)pid << 32 | ((seen + 1) & COUNT_MASK), false,
-                                      __ATOMIC_SEQ_CST, __ATOMIC_RELAXED);
+  long word = (long)pid << 32 | ((seen + 1) & COUNT_MASK);
+
+  if (!__atomic_compare_exchange_n (&lock->owner, &seen, word, false, __ATOMIC_SEQ_CST,
+                                    __ATOMIC_RELAXED))
+    return false;
+  posix_self ()->common_lock_word = word;
+  return true;
 }
 
 /* Takes the lock if it still is as SEEN.  */
@@ -75,12 +80,32 @@ common_lock (struct common_lock *lock)
     }
 }
 
+bool
+common_lock_renew (struct common_lock *lock)
+{
+  long word = posix_self ()->common_lock_word;
+
+  return exchange (lock, word, word >> 32);
+}
+
+long
+common_lock_copy (struct common_lock *lock, void *to, const void *from, size_t bytes)
+{
+  for (size_t done = 0, part; common_lock_renew (lock); done += part)
+    {
+      part = bytes - done < POSIX_PAGE_SIZE ? bytes - done : POSIX_PAGE_SIZE;
+      if (part == 0)
+        return 0;
+      if (posix_guarded_copy ((char *)to + done, (const char *)from + done, part))
+        return -EFAULT;
+    }
+  return COMMON_LOCK_LOST;
+}
+
 void
 common_unlock (struct common_lock *lock)
 {
-  long seen = lock->owner;
-
-  if (seen >> 32 == sys_getpid () && exchange (lock, seen, 0) && lock->waiters != 0)
+  if (exchange (lock, posix_self ()->common_lock_word, 0) && lock->waiters != 0)
     sys_futex ((volatile int *)&lock->owner, FUTEX_WAKE, 1, NULL, NULL, 0);
   __atomic_sub_fetch (&signal_state.common_locks, 1, __ATOMIC_SEQ_CST);
 }

@@ -52,6 +52,7 @@ struct posix_thread
   int is_put_off;            /* see posix_put_off; since the running call began */
   int restarts;              /* of the running call */
   long owner_look_ns;        /* monotonic; see look_at_owner in futex.c */
+  long common_lock_word;     /* what it has last written to its lock, see common_lock.c */
 };
 
 /* Returns how long THREAD waits for an answer while a signal waits for its handler.  A request that is

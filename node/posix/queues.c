@@ -41,10 +41,16 @@ file_bytes (int messages_max, int message_bytes)
   return sizeof (struct queue_file) + messages_max * slot_bytes (message_bytes);
 }
 
+/* The caller has the lock, and goes through the slots in order.  Each new page renews the lock.  */
 static struct slot *
 slot_at (const struct queue *queue, int index)
 {
-  return (struct slot *)((char *)queue->file->slots + index * slot_bytes (queue->message_bytes));
+  size_t bytes = slot_bytes (queue->message_bytes);
+  char *slot = (char *)queue->file->slots + index * bytes;
+
+  if ((unsigned long)slot % POSIX_PAGE_SIZE < bytes)
+    common_lock_renew (&queue->file->lock);
+  return (struct slot *)slot;
 }
 
 static int
@@ -257,10 +263,14 @@ count_receivers (struct queue_file *file)
   int count = 0;
 
   for (int i = 0; i < RECEIVERS_MAX; i++)
-    if (file->receivers[i] && process_lives (file->receivers[i]))
-      count++;
-    else
-      file->receivers[i] = 0;
+    if (file->receivers[i])
+      {
+        bool lives = process_lives (file->receivers[i]);
+
+        if (common_lock_renew (&file->lock) && !lives)
+          file->receivers[i] = 0;
+        count += lives;
+      }
   return count;
 }
 
@@ -322,17 +332,17 @@ send_message (struct open_port *open_port, const char *data, size_t size, unsign
       struct slot *slot;
 
       common_lock (&queue->file->lock);
+      seen = file->received;
       slot = find_free (queue);
-      if (slot)
+      error = slot ? common_lock_copy (&file->lock, slot->data, data, size) : -EAGAIN;
+      /* The queue counts as empty if each message has a receiver already.  */
+      if (!error && file->notified && count_messages (queue) == count_receivers (file)
+          && common_lock_renew (&file->lock))
+        event = notice_take (open_port, &pid);
+      if (!common_lock_renew (&file->lock))
+        error = COMMON_LOCK_LOST;
+      if (!error)
         {
-          if (posix_guarded_copy (slot->data, data, size))
-            {
-              common_unlock (&queue->file->lock);
-              return -EFAULT;
-            }
-          /* The queue counts as empty if each message has a receiver already.  */
-          if (file->notified && count_messages (queue) == count_receivers (file))
-            event = notice_take (open_port, &pid);
           slot->priority = priority;
           slot->bytes = size;
           announce (&file->sent);
@@ -343,10 +353,10 @@ send_message (struct open_port *open_port, const char *data, size_t size, unsign
             notice_send (pid, &event);
           return 0;
         }
-      seen = file->received;
       common_unlock (&queue->file->lock);
-      error = wait_for_change (queue, &file->received, seen, until);
-      if (error)
+      if (error == -EAGAIN)
+        error = wait_for_change (queue, &file->received, seen, until);
+      if (error && error != COMMON_LOCK_LOST)
         return error;
     }
 }
@@ -369,28 +379,38 @@ receive_message (struct queue *queue, char *data, size_t size, unsigned *priorit
   for (;;)
     {
       struct slot *slot = find_next (queue);
+      long bytes = 0;
 
       if (slot)
         {
-          result = slot->bytes;
-          if (result > queue->message_bytes)
-            result = queue->message_bytes;
-          if (posix_guarded_copy (data, slot->data, result))
+          bytes = slot->bytes;
+          if (bytes > queue->message_bytes)
+            bytes = queue->message_bytes;
+          if (common_lock_copy (&file->lock, data, slot->data, bytes) == -EFAULT)
             {
               common_unlock (&queue->file->lock);
               return -EFAULT;
             }
           if (priority)
             *priority = slot->priority;
+        }
+      seen = file->sent;
+      if (!common_lock_renew (&file->lock))
+        {
+          common_unlock (&queue->file->lock);
+          common_lock (&queue->file->lock);
+          continue;
+        }
+      if (slot)
+        {
           announce (&file->received);
           __atomic_store_n (&slot->order, 0, __ATOMIC_RELEASE);
           common_unlock (&queue->file->lock);
           queue_count_up (&file->received);
-          return result;
+          return bytes;
         }
       if (result) /* the wait has ended, and no sender counts on this thread any more */
         break;
-      seen = file->sent;
       note_receiver (file, 0, sys_getpid ());
       common_unlock (&queue->file->lock);
       result = wait_for_change (queue, &file->sent, seen, until);

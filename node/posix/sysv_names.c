@@ -182,6 +182,8 @@ make_object (enum sysv_kind kind, struct name *name, unsigned mode, size_t file_
                      kind == SYSV_SEGMENT ? POSIX_PAGE_SIZE : file_bytes, file_bytes);
   if (error)
     return error;
+  if (!common_lock_renew (&names->lock))
+    return COMMON_LOCK_LOST;
   name->id = file.id;
   return file.id;
 }
@@ -204,6 +206,8 @@ get (enum sysv_kind kind, key_t key, int flags, size_t size, size_t file_bytes)
     return -EINVAL;
   if (!unused)
     return -ENOSPC;
+  if (!common_lock_renew (&names->lock))
+    return COMMON_LOCK_LOST;
   unused->key = key;
   unused->size = size;
   return make_object (kind, unused, flags & 0777, file_bytes);
@@ -216,9 +220,13 @@ sysv_get (enum sysv_kind kind, key_t key, int flags, size_t size, size_t file_by
 
   if (result)
     return result;
-  common_lock (&names->lock);
-  result = get (kind, key, flags, size, file_bytes);
-  common_unlock (&names->lock);
+  do
+    {
+      common_lock (&names->lock);
+      result = get (kind, key, flags, size, file_bytes);
+      common_unlock (&names->lock);
+    }
+  while (result == COMMON_LOCK_LOST);
   return result;
 }
 

@@ -56,7 +56,7 @@ data_bytes (const struct message *message)
 }
 
 /* Returns the first message behind PREVIOUS that nobody has received; NULL means the first of all.
-   Returns NULL if there is none.  */
+   Returns NULL if there is none.  Each new page renews the caller's lock.  */
 static struct message *
 next_message (struct queue_rooms *queue, const struct message *previous)
 {
@@ -69,8 +69,11 @@ next_message (struct queue_rooms *queue, const struct message *previous)
   while (at < end)
     {
       struct message *message = (struct message *)(room + at);
+      unsigned page = at / POSIX_PAGE_SIZE;
 
       at += room_bytes (data_bytes (message));
+      if (at / POSIX_PAGE_SIZE != page)
+        common_lock_renew (&queue->common.lock);
       if (at <= end && !message->received)
         return message;
     }
@@ -107,12 +110,13 @@ change_room (struct queue_rooms *queue)
     {
       unsigned bytes = room_bytes (data_bytes (at));
 
-      if (bytes > SYSV_ROOM_BYTES - used)
+      if (bytes > SYSV_ROOM_BYTES - used || !common_lock_renew (&queue->common.lock))
         break;
       memcpy (queue->rooms[other] + used, at, bytes);
       used += bytes;
     }
-  __atomic_store_n (&queue->end, used | other, __ATOMIC_RELEASE);
+  if (common_lock_renew (&queue->common.lock))
+    __atomic_store_n (&queue->end, used | other, __ATOMIC_RELEASE);
 }
 
 /* Returns the place for a message of BYTES, or NULL if the queue is full.  */
@@ -164,14 +168,19 @@ static long
 try_to_send (struct queue_rooms *queue, const long *message, size_t bytes)
 {
   struct message *place = find_place (queue, bytes);
+  struct common_lock *lock = &queue->common.lock;
+  long error;
 
   if (!place)
-    return -EAGAIN;
-  if (posix_guarded_copy (place->data, message + 1, bytes))
-    return -EFAULT;
+    return common_lock_renew (lock) ? -EAGAIN : COMMON_LOCK_LOST;
+  error = common_lock_copy (lock, place->data, message + 1, bytes);
+  if (error)
+    return error;
   place->type = *message;
   place->bytes = bytes;
   place->received = 0;
+  if (!common_lock_renew (lock))
+    return COMMON_LOCK_LOST;
   __atomic_store_n (&queue->end, queue->end + room_bytes (bytes), __ATOMIC_RELEASE);
   queue->sender = sys_getpid ();
   queue->sent_s = posix_realtime_ns () / NS_PER_SECOND;
@@ -184,7 +193,10 @@ try_to_receive (struct queue_rooms *queue, long *message, size_t size, long type
 {
   struct message *found = find_message (queue, type, flags);
   size_t bytes;
+  long error;
 
+  if (!common_lock_renew (&queue->common.lock))
+    return COMMON_LOCK_LOST;
   if (!found)
     return -ENOMSG;
   bytes = data_bytes (found);
@@ -192,9 +204,11 @@ try_to_receive (struct queue_rooms *queue, long *message, size_t size, long type
     return -E2BIG;
   if (bytes > size)
     bytes = size;
-  if (posix_guarded_copy (message + 1, found->data, bytes))
-    return -EFAULT;
-  *message = found->type;
+  type = found->type;
+  error = common_lock_copy (&queue->common.lock, message + 1, found->data, bytes);
+  if (error)
+    return error;
+  *message = type;
   if (flags & MSG_COPY)
     return bytes;
   found->received = 1;
@@ -222,6 +236,8 @@ sys_msgsnd (int id, const long *message, size_t bytes, int flags)
 
       result = try_to_send (rooms_of (object), message, bytes);
       sysv_unlock (object, result == 0);
+      if (result == COMMON_LOCK_LOST)
+        continue;
       if (result != -EAGAIN || flags & IPC_NOWAIT)
         break;
       result = sysv_wait (object, seen, LONG_MAX);
@@ -251,6 +267,8 @@ sys_msgrcv (int id, long *message, size_t size, long type, int flags)
 
       result = try_to_receive (rooms_of (object), message, size, type, flags);
       sysv_unlock (object, result >= 0);
+      if (result == COMMON_LOCK_LOST)
+        continue;
       if (result != -ENOMSG || flags & IPC_NOWAIT)
         break;
       result = sysv_wait (object, seen, LONG_MAX);

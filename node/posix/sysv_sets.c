@@ -82,15 +82,17 @@ current_state (const struct sysv_object *object)
   return state_at (object, set_of (object)->current);
 }
 
-/* Returns a copy of the state to change.  use_state puts it in force.  */
-static struct state *
-new_state (const struct sysv_object *object)
+/* Makes *STATE a copy to change.  use_state puts it in force.  Errors: see common_lock_copy.  */
+static long
+new_state (const struct sysv_object *object, struct state **state)
 {
-  return memcpy (state_at (object, !set_of (object)->current), current_state (object),
-                 state_bytes (object->size));
+  *state = state_at (object, !set_of (object)->current);
+  return common_lock_copy (&object->file->lock, *state, current_state (object),
+                           state_bytes (object->size));
 }
 
-static void
+/* False: the lock is lost, and nothing has changed.  */
+static bool
 use_state (const struct sysv_object *object)
 {
   const struct semaphore *old = current_state (object)->semaphores;
@@ -98,7 +100,10 @@ use_state (const struct sysv_object *object)
 
   for (size_t i = 0; i < object->size; i++)
     new[i].zeroes = old[i].zeroes + (old[i].value != 0 && new[i].value == 0);
+  if (!common_lock_renew (&object->file->lock))
+    return false;
   __atomic_store_n (&set_of (object)->current, !set_of (object)->current, __ATOMIC_RELEASE);
+  return true;
 }
 
 /* ---- SEM_UNDO */
@@ -132,8 +137,9 @@ add_undo (struct state *state, int pid, int number, int value)
 
 /* Returns a process of the list that has ended, or 0.  */
 static int
-find_ended (const struct state *state)
+find_ended (const struct sysv_object *object)
 {
+  const struct state *state = current_state (object);
   int self = sys_getpid (), asked = 0;
 
   for (int i = 0; i < SYSV_UNDOS_MAX; i++)
@@ -145,6 +151,7 @@ find_ended (const struct state *state)
       if (!process_lives (pid))
         return pid;
       asked = pid;
+      common_lock_renew (&object->file->lock);
     }
   return 0;
 }
@@ -154,12 +161,11 @@ static bool
 undo_for_ended (struct sysv_object *object)
 {
   bool any = false;
+  struct state *state;
   int pid;
 
-  while ((pid = find_ended (current_state (object))) != 0)
+  while ((pid = find_ended (object)) != 0 && new_state (object, &state) == 0)
     {
-      struct state *state = new_state (object);
-
       for (int i = 0; i < SYSV_UNDOS_MAX; i++)
         {
           struct undo undo = state->undos[i];
@@ -175,8 +181,7 @@ undo_for_ended (struct sysv_object *object)
           semaphore->value = value < 0 ? 0 : value > SYSV_VALUE_MAX ? SYSV_VALUE_MAX : value;
           semaphore->last_pid = pid;
         }
-      use_state (object);
-      any = true;
+      any |= use_state (object);
     }
   return any;
 }
@@ -213,17 +218,20 @@ static long
 operate_all (struct sysv_object *object, const struct sembuf *operations, size_t count,
              const struct sembuf **failed)
 {
-  struct state *state = new_state (object);
+  struct state *state;
   int pid = sys_getpid ();
-  long result;
+  long result = new_state (object, &state);
 
+  if (result)
+    return result;
   for (size_t i = 0; i < count; i++)
     if ((result = operate (state, &operations[i], pid)) != 0)
       {
         *failed = &operations[i];
         return result;
       }
-  use_state (object);
+  if (!use_state (object))
+    return COMMON_LOCK_LOST;
   set_of (object)->used_s = posix_realtime_ns () / NS_PER_SECOND;
   return 0;
 }
@@ -278,6 +286,8 @@ operate_until (struct sysv_object *object, const struct sembuf *operations, size
       if (result != MUST_WAIT)
         {
           sysv_unlock (object, result == 0);
+          if (result == COMMON_LOCK_LOST)
+            continue;
           return result;
         }
       awaits_zero = count == 1 && operations->sem_op == 0;
@@ -349,8 +359,11 @@ count_waiters (struct set *set, int number, bool for_zero)
 static long
 set_values (struct sysv_object *object, int first, int count, const unsigned short *values)
 {
-  struct state *state = new_state (object);
+  struct state *state;
+  long error = new_state (object, &state);
 
+  if (error)
+    return error;
   for (int i = 0; i < count; i++)
     {
       if (values[i] > SYSV_VALUE_MAX)
@@ -360,7 +373,8 @@ set_values (struct sysv_object *object, int first, int count, const unsigned sho
   for (int i = 0; i < SYSV_UNDOS_MAX; i++)
     if (state->undos[i].number >= first && state->undos[i].number < first + count)
       state->undos[i] = (struct undo){ 0 };
-  use_state (object);
+  if (!use_state (object))
+    return COMMON_LOCK_LOST;
   object->file->changed_s = posix_realtime_ns () / NS_PER_SECOND;
   return 0;
 }
@@ -475,7 +489,9 @@ sys_semctl (int id, int number, int command, unsigned long argument)
   result = sysv_open (SYSV_SET, id, &object);
   if (result)
     return result;
-  result = control (object, number, command, argument);
+  do
+    result = control (object, number, command, argument);
+  while (result == COMMON_LOCK_LOST);
   sysv_close (object);
   return result;
 }

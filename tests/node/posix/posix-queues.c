@@ -6,10 +6,13 @@
 #include <mqueue.h>
 #include <signal.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
 #include "check.h"
+#include "node/posix/queue_file.h"
+#include "silent.h"
 
 enum { ROOM = 4, BYTES = 32, MESSAGES = 200, KILLS = 20, ROUNDS = 100, TICK_MS = 10 };
 
@@ -162,6 +165,68 @@ test_answers (void)
   mq_unlink ("/posix-answers");
 }
 
+enum { SLOW_BYTES = 2 * POSIX_PAGE_SIZE };
+
+static mqd_t slow_queue;
+
+static void *
+receive_slowly (void *buffer)
+{
+  return (void *)mq_receive (slow_queue, buffer, SLOW_BYTES, NULL);
+}
+
+/* A thread on a slow line waits for pages while it has the queue's lock.  Here these are the pages
+   of its buffer.  The test takes the lock away as a process does whose patience has ended.  */
+static void
+test_slow_owner (void)
+{
+  static char text[SLOW_BYTES];
+  char *buffer = mmap (NULL, SLOW_BYTES, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANON, -1, 0);
+  mach_port_t pagers[2] = { silent_port (), silent_port () }, controls[2];
+  struct queue_file *file;
+  struct message request;
+  pthread_t thread;
+  long words[2], taken;
+  void *bytes;
+
+  slow_queue = mq_open (name, O_CREAT | O_RDWR | O_NONBLOCK, 0600,
+                        &(struct mq_attr){ .mq_maxmsg = ROOM, .mq_msgsize = SLOW_BYTES });
+  file = mmap (NULL, sizeof *file, PROT_READ | PROT_WRITE, MAP_SHARED,
+               open ("/dev/mqueue/posix-queues", O_RDWR), 0);
+  mq_send (slow_queue, text, SLOW_BYTES, 0);
+  mq_send (slow_queue, text, 1, 0);
+  file->lock.owner = (long)getpid () << 32; /* the thread touches its buffer before it waits */
+  pthread_create (&thread, NULL, receive_slowly, buffer);
+  for (int ms = 0; ms < SILENT_LIMIT_MS && file->lock.waiters == 0; ms += TICK_MS)
+    usleep (TICK_MS * 1000);
+  munmap (buffer, SLOW_BYTES);
+  for (int i = 0; i < 2; i++)
+    {
+      vm_map (mach_task_self (), &(vm_address_t){ (vm_address_t)buffer + i * vm_page_size },
+              vm_page_size, 0, FALSE, pagers[i], 0, FALSE, VM_PROT_DEFAULT, VM_PROT_ALL,
+              VM_INHERIT_NONE);
+      receive (pagers[i], &request, SILENT_LIMIT_MS);
+      controls[i] = request.right.name;
+      memory_object_ready (controls[i], FALSE, MEMORY_OBJECT_COPY_DELAY);
+    }
+  file->lock.owner = 0;
+  receive (pagers[0], &request, SILENT_LIMIT_MS);
+  words[0] = file->lock.owner;
+  supply_zeroes (controls[0]);
+  receive (pagers[1], &request, SILENT_LIMIT_MS);
+  words[1] = file->lock.owner;
+  check (words[0] != words[1] && words[1] >> 32 == getpid (), "a-slow-owner-renews-the-lock",
+         "%#lx, then %#lx", words[0], words[1]);
+  file->lock.owner = (unsigned)words[1] + 1;
+  taken = mq_receive (slow_queue, text, SLOW_BYTES, NULL);
+  supply_zeroes (controls[1]);
+  pthread_join (thread, &bytes);
+  check (taken == SLOW_BYTES && (long)bytes == 1, "... and-doubles-no-message-if-it-loses-it",
+         "%ld and %ld bytes", taken, (long)bytes);
+  mq_close (slow_queue);
+  mq_unlink (name);
+}
+
 static volatile sig_atomic_t told;
 
 static void
@@ -304,5 +369,6 @@ main (int argc, char **argv)
   test_notice_beside_a_receiver ();
   test_threads ();
   test_exec ();
+  test_slow_owner ();
   return check_result ("posix-queues");
 }
