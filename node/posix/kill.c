@@ -133,13 +133,6 @@ wait_for_exec (void)
   thread_switch (MACH_PORT_NULL, SWITCH_WAIT, EXEC_WAIT_MS);
 }
 
-/* Tells whether the process server can keep INFO's signal: it has neither a value nor a queue.  */
-static bool
-can_be_kept (const siginfo_t *info)
-{
-  return info->si_signo < SIGNAL_STANDARD_END && info->si_code >= 0;
-}
-
 /* Handles ERROR of a signal that process PID has not taken.  If the process only is busy, the
    process server sends the signal later.  */
 static int
@@ -147,7 +140,7 @@ leave_to_server (int pid, const siginfo_t *info, int error)
 {
   if (error != HURD_EAGAIN && error != HURD_EBUSY && error != MACH_RCV_TIMED_OUT)
     return error;
-  if (!can_be_kept (info))
+  if (!signal_can_be_kept (info))
     return HURD_EAGAIN;
   return proc_keep_signal (posix_process.proc, pid, error == HURD_EBUSY, info->si_signo,
                            info->si_code, info->si_pid, info->si_uid, 0);
@@ -191,7 +184,7 @@ send_signal (int pid, const siginfo_t *info, mach_port_t ctty)
       error = info->si_signo
                   ? post_to_message_port (pid, task, ctty != MACH_PORT_NULL ? ctty : task, info)
                   : 0;
-      if (error == HURD_EBUSY && !can_be_kept (info) && waits++ < EXEC_WAITS_MAX)
+      if (error == HURD_EBUSY && !signal_can_be_kept (info) && waits++ < EXEC_WAITS_MAX)
         {
           wait_for_exec ();
           drop_port (before);
@@ -208,7 +201,7 @@ send_signal (int pid, const siginfo_t *info, mach_port_t ctty)
   drop_port (task);
   drop_port (before);
   /* The process server still waits to learn whether the task's node is lost.  */
-  if (waits > EXEC_WAITS_MAX && info->si_signo && can_be_kept (info))
+  if (waits > EXEC_WAITS_MAX && info->si_signo && signal_can_be_kept (info))
     return leave_to_server (pid, info, HURD_EAGAIN);
   /* The process has died meanwhile, which counts as success.  */
   return is_answer_of_the_dead (error) ? 0 : error;

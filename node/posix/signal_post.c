@@ -253,7 +253,7 @@ post_locked (const siginfo_t *info, struct posix_thread *target)
           return 0;
         }
     }
-  /* A stop would stop the parent, too.  The sender tries again when the child's program runs.  */
+  /* A stop would stop the parent, too.  The signal comes again when the child's program runs.  */
   if (from_outside && verdict != VERDICT_DIE
       && (signal_state.execs || (vforked && verdict == VERDICT_STOP)))
     {

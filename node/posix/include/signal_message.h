@@ -2,11 +2,13 @@
 /* The message that sends a signal to another process, with its siginfo.
 
    The receiver's signal thread serves it, and also the Hurd's msg_sig_post, which has only the
-   signal's number.  If the message has a reply port, a reply comes when the signal is posted.  */
+   signal's number.  If the message has a reply port, a reply comes when the signal is posted,
+   or when the receiver has left it with the process server.  */
 #ifndef SIGNAL_MESSAGE_H
 #define SIGNAL_MESSAGE_H
 
 #include <signal.h>
+#include <stdbool.h>
 #include <mach.h>
 
 enum { SIGNAL_MESSAGE_ID = 23900 };
@@ -29,6 +31,13 @@ signal_message_info_type (void)
                             .msgt_size = 8,
                             .msgt_number = sizeof (siginfo_t),
                             .msgt_inline = TRUE };
+}
+
+/* Tells whether the process server can keep INFO's signal: it has neither a value nor a queue.  */
+static inline bool
+signal_can_be_kept (const siginfo_t *info)
+{
+  return info->si_signo < SIGNAL_STANDARD_END && info->si_code >= 0;
 }
 
 /* Returns the message that sends INFO to PORT, the message port of TASK.  Both rights stay the

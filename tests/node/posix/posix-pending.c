@@ -7,6 +7,7 @@
 #include <hurd_abi.h>
 #include <pthread.h>
 #include <signal.h>
+#include <signal_message.h>
 #include <string.h>
 #include <sys/signalfd.h>
 #include <sys/time.h>
@@ -124,6 +125,52 @@ test_child_ends_in_exec (void)
   unlink ("/tmp/no-program");
   check (WEXITSTATUS (status) == SIGCHLD, "SIGCHLD outlasts an exec that succeeds or fails",
          "round %d", round);
+}
+
+/* Sends SIGNAL to this process once, and returns the answer.  */
+static int
+send_once (int signal)
+{
+  mach_port_t port, reply = mach_reply_port ();
+  struct signal_message message;
+  struct message answer;
+
+  proc_getmsgport (getproc (), getpid (), &port);
+  message = signal_message_make (port, mach_task_self (), &(siginfo_t){ .si_signo = signal });
+  message.head.msgh_bits |= MACH_MSGH_BITS (0, MACH_MSG_TYPE_MAKE_SEND_ONCE);
+  message.head.msgh_local_port = reply;
+  mach_msg (&message.head, MACH_SEND_MSG, sizeof message, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
+  return receive (reply, &answer, SILENT_LIMIT_MS) ? ((mig_reply_header_t *)&answer)->RetCode : -1;
+}
+
+kern_return_t __real_task_get_special_port (task_t task, int which, mach_port_t *port);
+kern_return_t __wrap_task_get_special_port (task_t task, int which, mach_port_t *port);
+
+static bool signals_in_exec;
+
+/* exec calls this when it refuses signals already.  The linker leads it here (tests/node/part.mk).  */
+kern_return_t
+__wrap_task_get_special_port (task_t task, int which, mach_port_t *port)
+{
+  if (signals_in_exec && (send_once (SIGRTMIN) != HURD_EBUSY || send_once (SIGUSR1) != 0))
+    _exit (1);
+  return __real_task_get_special_port (task, which, port);
+}
+
+/* On a slow line the sender has left when the answer comes.  */
+static void
+test_sender_leaves (void)
+{
+  int status = -1;
+
+  if (fork () == 0)
+    {
+      signals_in_exec = true;
+      _exit (execl ("/tests/posix-pending", "posix-pending", "await", NULL));
+    }
+  wait (&status);
+  check (WEXITSTATUS (status) == SIGUSR1, "a signal outlasts an exec without its sender's help",
+         "status %#x", status);
 }
 
 static void
@@ -318,6 +365,7 @@ main (int argc, char **argv)
   test_exec ();
   test_timers ();
   test_child_ends_in_exec ();
+  test_sender_leaves ();
   test_stop_after_end ();
   test_second_stop ();
   test_fork_with_lock ();
