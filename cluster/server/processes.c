@@ -32,9 +32,11 @@ enum {
   PROCESSES_FIRST = 480300,
   PROCESSES_LAST = 480399,
   SIGNAL_EVERYWHERE = 480002,
-  THREADS_MAX = 32,   /* for one kind of request */
-  WAITING_MAX = 1024, /* requests of one kind that wait for a thread */
-  QUESTIONS_MAX = 64, /* that one node has not answered; then it counts as down */
+  THREADS_MAX = 32,       /* for one kind of request */
+  WAITING_MAX = 1024,     /* requests of one kind that wait for a thread */
+  QUESTIONS_MAX = 64,     /* that one node has not answered; then it counts as down */
+  LATE_ANSWERS_MAX = 64,  /* that are remembered, */
+  LATE_ANSWER_MS = 12000, /* ... each for so long */
   REPLY_BYTES = 8192,
   LOOK_MS = 1000,      /* for processes that run on other nodes */
   PATIENCE_SECONDS = 2 /* for the home node's answer to a signal */
@@ -164,6 +166,12 @@ struct signal_request
   vm_offset_t value;
 };
 
+static bool
+asks_for_life (const struct signal_request *request)
+{
+  return request->signal == 0 && request->code == SI_KERNEL;
+}
+
 static int
 signal_here (const struct signal_request *request)
 {
@@ -174,7 +182,7 @@ signal_here (const struct signal_request *request)
     return HURD_EXDEV;
   if (request->signal != 0 && number == 0)
     return HURD_EINVAL;
-  if (number == 0 && request->code == SI_KERNEL)
+  if (asks_for_life (request))
     return getpgid (pid) > 0 ? 0 : HURD_ESRCH;
   info.si_pid = request->sender;
   info.si_value.sival_ptr = (void *)request->value;
@@ -212,6 +220,28 @@ struct question
 /* The lock protects the list of unanswered questions, and their results.  */
 static struct question *questions;
 static pthread_mutex_t questions_lock = PTHREAD_MUTEX_INITIALIZER;
+
+/* The latest results of questions for a process's life that ended after the caller had left.  On a
+   slow line all of them do, so each serves the next callers.  The same lock protects them.  */
+static struct late_answer
+{
+  int pid, result;
+  uint64_t until_us;
+} late_answers[LATE_ANSWERS_MAX];
+static unsigned late_count; /* since the start */
+
+static int
+late_answer (int pid)
+{
+  for (unsigned age = 1; age <= LATE_ANSWERS_MAX; age++)
+    {
+      const struct late_answer *late = &late_answers[(late_count - age) % LATE_ANSWERS_MAX];
+
+      if (late->pid == pid && monotonic_us () < late->until_us)
+        return late->result;
+    }
+  return HURD_EINPROGRESS;
+}
 
 static bool
 is_listed (const char *node)
@@ -270,6 +300,10 @@ ask_node (void *argument)
   question->result = result;
   question->answered = true;
   pthread_cond_signal (&question->answer);
+  if (question->abandoned && asks_for_life (&question->request))
+    late_answers[late_count++ % LATE_ANSWERS_MAX]
+        = (struct late_answer){ question->request.pid, result,
+                                monotonic_us () + LATE_ANSWER_MS * 1000 };
   if (question->abandoned)
     free_question (question);
   pthread_mutex_unlock (&questions_lock);
@@ -311,7 +345,8 @@ signal_at (const char *node, const struct signal_request *request)
   while (started && !question->answered
          && pthread_cond_timedwait (&question->answer, &questions_lock, &until) == 0)
     continue;
-  result = question->result;
+  result = !question->answered && asks_for_life (request) ? late_answer (request->pid)
+                                                          : question->result;
   question->abandoned = started && !question->answered;
   if (!question->abandoned)
     free_question (question);

@@ -328,11 +328,14 @@ bool
 process_lives (int pid)
 {
   long result;
+  bool is_lost;
 
   if (!is_elsewhere (pid))
     return sys_getpgid (pid) > 0;
   result = posix_error (signal_elsewhere (pid, &(siginfo_t){ .si_code = SI_KERNEL }));
-  return !home_is_lost (pid, result == -EHOSTDOWN) && result != -ESRCH;
+  is_lost = home_is_lost (pid, result == -EHOSTDOWN || result == -EINPROGRESS);
+  /* A question that is still under way has not failed: the line may only be slow.  */
+  return !(is_lost && result == -EHOSTDOWN) && result != -ESRCH;
 }
 
 long
