@@ -305,7 +305,11 @@ signals_restart_call (long number, long first_argument)
   const struct posix_thread *self = posix_self ();
   bool restart = (signals_take (NULL) && !(self->handled & HANDLED_END)) || self->is_put_off;
 
-  if (restart && !self->is_put_off && has_socket_limit (number, first_argument))
-    return false;
+  if (restart && !self->is_put_off)
+    {
+      if (has_socket_limit (number, first_argument))
+        return false;
+      restart = signals_take (NULL); /* more may have come during that question */
+    }
   return restart ? !never_restarts (number) : !may_end_early (number);
 }

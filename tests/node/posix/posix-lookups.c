@@ -169,6 +169,68 @@ test_periodic_signal (void)
   close (fd);
 }
 
+static pthread_t reader;
+
+static void
+refuse (mach_msg_header_t *request, int error)
+{
+  mig_reply_header_t reply;
+  mig_reply_setup (request, &reply.Head);
+  reply.RetCode = error;
+  mach_msg (&reply.Head, MACH_SEND_MSG, sizeof reply, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
+}
+
+/* Serves the port *ARGUMENT.  The reader gets one signal in its read, and one when it asks for
+   its time limit.  A second read fails with EIO.  */
+static void *
+signal_twice (void *argument)
+{
+  enum { IO_READ = 21001, SOCKET_GETOPT = 26012, INTERRUPT = 33000 };
+  union
+  {
+    mach_msg_header_t head;
+    char room[2048];
+  } request;
+  mach_msg_header_t first = { 0 };
+  while (mach_msg (&request.head, MACH_RCV_MSG, 0, sizeof request, *(mach_port_t *)argument, 0,
+                   MACH_PORT_NULL)
+         == MACH_MSG_SUCCESS)
+    if (first.msgh_id == 0 && request.head.msgh_id == IO_READ)
+      {
+        first = request.head;
+        pthread_kill (reader, SIGUSR1);
+      }
+    else if (request.head.msgh_id == INTERRUPT)
+      {
+        refuse (&first, HURD_EINTR);
+        first.msgh_remote_port = MACH_PORT_NULL;
+      }
+    else
+      {
+        if (request.head.msgh_id == SOCKET_GETOPT)
+          pthread_kill (reader, SIGUSR2);
+        refuse (&request.head, HURD_EIO);
+      }
+  return NULL;
+}
+
+static void
+test_signal_before_restart (void)
+{
+  static mach_port_t port;
+  pthread_t thread;
+  char byte;
+  port = mach_reply_port ();
+  mach_port_insert_right (mach_task_self (), port, port, MACH_MSG_TYPE_MAKE_SEND);
+  int fd = openport (port, O_RDONLY);
+  reader = pthread_self ();
+  sigaction (SIGUSR1, &(struct sigaction){ .sa_handler = tick, .sa_flags = SA_RESTART }, NULL);
+  sigaction (SIGUSR2, &(struct sigaction){ .sa_handler = tick }, NULL);
+  pthread_create (&thread, NULL, signal_twice, &port);
+  check (read (fd, &byte, 1) < 0 && errno == EINTR, "a second signal prevents the restart", "%m");
+  close (fd);
+}
+
 /* /tmp/slow has a translator.  */
 static void
 test_mount_point (void)
@@ -209,5 +271,6 @@ main (void)
   test_default_action ("/tmp/slow/file");
   test_crowd ("/tmp/slow/file");
   test_periodic_signal ();
+  test_signal_before_restart ();
   return check_result ("posix-lookups");
 }
