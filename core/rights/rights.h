@@ -196,9 +196,9 @@ void rights_session_down (struct rights *rights, uint64_t now, uint64_t session)
 void rights_session_blocked (struct rights *rights, uint64_t session, bool blocked);
 
 /* Says that the link's send queue for this session is nearly full (CROWDED), or has room again.
-   While it is crowded, messages above RIGHTS_SHORT_BYTES stay in the engine, and so do later ones
-   to their ports.  These ports then take turns.  Messages to send-once rights do not wait.  So long
-   requests cannot block the session, and stop all others.  */
+   While it is crowded, requests above RIGHTS_SHORT_BYTES stay in the engine, and so do later
+   messages to their ports.  These ports then take turns.  A request is a message with a reply port.
+   So long requests cannot block the session, and stop all other messages.  */
 #define RIGHTS_SHORT_BYTES (32u << 10)
 void rights_session_crowded (struct rights *rights, uint64_t session, bool crowded);
 

@@ -452,10 +452,12 @@ take_credits_along (struct rights *r, struct session *s)
     work_add (r, &s->work, SESSION_CREDIT);
 }
 
+/* Only requests take turns.  The pages of pagers and kernels have no reply port, and must come in
+   time.  */
 static bool
 takes_turns (const struct port *port, const struct message *m)
 {
-  return !port->once && wire_bytes (&m->wire) > RIGHTS_SHORT_BYTES;
+  return !port->once && m->ports[0] && wire_bytes (&m->wire) > RIGHTS_SHORT_BYTES;
 }
 
 static enum emitted

@@ -311,13 +311,15 @@ rights_of_many_unknown_nodes (void **state)
 
 /* Lets a local task send a message with BYTES of data to PROXY.  */
 static void
-send_bytes (uint32_t proxy, uint32_t bytes)
+send_bytes (uint32_t proxy, uint32_t bytes, bool is_request)
 {
   static uint32_t body[2 + RIGHTS_SHORT_BYTES / 2] = { 9 | 8u << 8 | 1u << 29 }; /* inline bytes */
   size_t size = WIRE_ITEM_BYTES + bytes;
   body[1] = bytes;
   struct wire_message m
       = { .used = WIRE_SEND, .body = { buf_of ((uint8_t *)body, size), 0, size } };
+  if (is_request)
+    m.reply = (struct wire_right){ WIRE_LOCAL, WIRE_SEND, .name = ROOT_NAME };
   assert_int_equal (rights_message (node.rights, node.now_us, proxy, &m), DR_OK);
   act ();
 }
@@ -328,10 +330,10 @@ crowd (bool crowded)
   rights_session_crowded (node.rights, node.session[HONEST], crowded);
 }
 
-/* A short message passes long ones to other ports.  The port that sent a long message last gets
+/* Other messages pass long requests to other ports.  The port that sent a long request last gets
    its next turn last.  */
 static void
-long_messages_take_turns_in_a_crowded_session (void **state)
+long_requests_take_turns_in_a_crowded_session (void **state)
 {
   enum { FIRST, SECOND, THIRD_PORT, PORTS, HANDLE = 5, LONG_BYTES = RIGHTS_SHORT_BYTES + 8 };
   uint32_t proxy[PORTS];
@@ -343,13 +345,14 @@ long_messages_take_turns_in_a_crowded_session (void **state)
       assert_int_equal (give_message (HONEST, &right, 0, 0), DR_OK);
       proxy[i] = node.reply_proxy;
     }
-  send_bytes (proxy[FIRST], LONG_BYTES);
+  send_bytes (proxy[FIRST], LONG_BYTES, true);
   crowd (true);
-  send_bytes (proxy[FIRST], LONG_BYTES);
-  send_bytes (proxy[SECOND], LONG_BYTES);
+  send_bytes (proxy[FIRST], LONG_BYTES, true);
+  send_bytes (proxy[SECOND], LONG_BYTES, true);
   assert_int_equal (node.sent[HONEST][FRAME_MESSAGE], 1);
-  send_bytes (proxy[THIRD_PORT], 8);
-  assert_int_equal (node.sent[HONEST][FRAME_MESSAGE], 2);
+  send_bytes (proxy[THIRD_PORT], 8, true);
+  send_bytes (proxy[THIRD_PORT], LONG_BYTES, false);
+  assert_int_equal (node.sent[HONEST][FRAME_MESSAGE], 3);
   crowd (false);
   do
     assert_true (rights_next (node.rights, &a));
@@ -357,7 +360,7 @@ long_messages_take_turns_in_a_crowded_session (void **state)
   assert_int_equal (a.stream, HANDLE + SECOND);
   note_frame (&a);
   act ();
-  assert_int_equal (node.sent[HONEST][FRAME_MESSAGE], 4);
+  assert_int_equal (node.sent[HONEST][FRAME_MESSAGE], 5);
   end ();
 }
 
@@ -379,7 +382,7 @@ main (void)
     cmocka_unit_test (many_rights_fill_the_window),
     cmocka_unit_test (claims_that_end_one_by_one),
     cmocka_unit_test (rights_of_many_unknown_nodes),
-    cmocka_unit_test (long_messages_take_turns_in_a_crowded_session),
+    cmocka_unit_test (long_requests_take_turns_in_a_crowded_session),
   };
   return cmocka_run_group_tests_name ("rights: blame and budgets", tests, NULL, NULL);
 }
