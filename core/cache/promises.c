@@ -43,6 +43,7 @@ struct holder
   bool unreachable;     /* it ends with its lease */
   bool lost;            /* PROMISES_LOST is due */
   bool expired;         /* its lease is over, and it has nothing but recalled loans */
+  bool blamed;          /* its machine got a pause for that */
   uint64_t recalled_us, recall_stamp; /* of the oldest recall that was open then */
   uint64_t heard_stamp;               /* last_stamp when it answered while a loan was recalled */
 };
@@ -230,8 +231,12 @@ promises_admit (struct promises *p, uint64_t now, uint64_t machine)
   for (uint32_t i = 0; i < p->config.holders_max; i++)
     if (!p->holders[i].number)
       free = &p->holders[i];
-    else
-      count += p->holders[i].machine == machine;
+    else if (p->holders[i].machine == machine)
+      {
+        if (p->holders[i].expired && !p->holders[i].lost) /* its loans may outlast the pause */
+          return 0;
+        count++;
+      }
   if (!free || count >= p->config.machine_holders_max)
     return 0;
   *free = (struct holder){ .number = ++p->last_holder, .machine = machine, .answered_us = now };
@@ -518,7 +523,8 @@ expire (struct promises *p, uint64_t now, struct holder *holder)
         forget (p, promise);
     }
   holder->late |= holder->unreachable && holder->silent;
-  if (!holder->unreachable || holder->late)
+  holder->blamed = !holder->unreachable || holder->late;
+  if (holder->blamed)
     blame_machine (p, now, holder);
   holder->expired = holder->ending = true;
 }
@@ -528,7 +534,7 @@ lose (struct promises *p, uint64_t now, struct holder *holder)
 {
   forget_all_of (p, &p->recalled, holder->number);
   holder->silent = holder->late = false;
-  if (!holder->unreachable)
+  if (holder->blamed)
     blame_machine (p, now, holder); /* the pause begins anew, with the same length */
   holder->lost = true;
   p->counts.lost++;

@@ -378,7 +378,7 @@ loans_on_a_slow_line (void **state)
   enum { RECALLED = 1, UNUSED, PROMISED };
   enum { SILENT, DIES, KEEPS_THEM, SENDS_THEM, CASES };
   enum { RECALL_US = 4000, WAIT_US = 7875, LOAN_US = 60000 };
-  const struct promises_config config = { 4, 2, 100, 6000, 1000, 100, 100, 50000, LOAN_US };
+  const struct promises_config config = { 4, 2, 100, 6000, 1000, 100, 100, 30000, LOAN_US };
   for (int what = 0; what < CASES; what++)
     {
       struct promises *promises = promises_new (&config, &dr_heap);
@@ -394,6 +394,7 @@ loans_on_a_slow_line (void **state)
         {
           promises_returned (promises, holder, RECALLED, UINT64_MAX);
           assert_false (lost_until (promises, &now, RECALL_US + LOAN_US - 1));
+          assert_int_equal (promises_admit (promises, now, 1), 0); /* after the first pause */
         }
       assert_true (promises_lent (promises, RECALLED) && promises_lent (promises, UNUSED));
       if (what == DIES)
@@ -403,7 +404,7 @@ loans_on_a_slow_line (void **state)
                      && promises_loan_back (promises, holder, UNUSED, second));
       assert_true (lost_until (promises, &now, now + (what == DIES || what == SENDS_THEM ? 1 : 2)));
       assert_false (promises_held (promises, RECALLED) || promises_held (promises, UNUSED));
-      assert_true (what == DIES || promises_admit (promises, now, 1) == 0);
+      assert_int_equal (promises_admit (promises, now, 1), 0);
       promises_free (promises);
     }
 }
