@@ -104,7 +104,7 @@
 #define FILE_CACHE_PAUSE_US \
   60000000                      /* a cache that the server has lost begins anew after this time */
 #define FILE_RETURN_PAUSE_MS 20 /* a server that takes no messages is tried again after this time */
-#define FILE_POSITION_MS 10000  /* a server must take the position of a file in this time */
+#define FILE_POSITION_MS 75000  /* for a server to take a file's position; a loan can last 60 s */
 #define FILE_REPLIES_SPARE_MAX 64 /* ports for answers that are kept for reuse */
 #define FILE_LOOK_MS 200 /* between two looks at the free memory, and for programs that have died */
 #define FILE_PREPARE_US 8000000 /* a request waits so long for a cache to begin, or for a loan */
