@@ -105,7 +105,6 @@
 #define LWIP_NETIF_HOSTNAME 0
 #define LWIP_NETIF_STATUS_CALLBACK 0
 #define LWIP_STATS 1
-#define MEMP_STATS 1 /* port_segment_lacks_room reads them */
 #define LWIP_STATS_LARGE 1
 #define LWIP_STATS_DISPLAY 0
 #define LWIP_TIMERS 1

@@ -9,6 +9,7 @@
 enum {
   port_memory_limit_bytes = 32 << 20,
   port_unused_bytes_max = 1 << 20, /* of freed blocks that are kept besides, in each of 7 sizes */
+  port_out_of_order_buffers_max = 2048, /* of all TCP connections; each holds one frame */
 };
 
 size_t port_memory_used (void); /* bytes handed out, rounded up to size classes */

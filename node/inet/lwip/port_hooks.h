@@ -6,7 +6,6 @@
 #include <stdbool.h>
 #include <arch/cc.h>
 #include <lwip/priv/tcp_priv.h>
-#include <lwip/stats.h>
 #include "port.h"
 
 /* Returns whether lwIP must ignore the segment with HEADER and DATA, which has come for TCP.
@@ -59,15 +58,20 @@ port_segment_overruns_fin (const struct tcp_pcb *tcp, const struct tcp_hdr *head
          && TCP_SEQ_GT (header->seqno + data->tot_len, last->tcphdr->seqno + last->len);
 }
 
-/* Returns whether the segment is out of order, and there is no room to keep such data.  It may take
-   a quarter of the memory and of the segments, because its sender may never fill the gap.  */
+/* Returns whether the segment is out of order, and all connections together keep too much such
+   data.  Its senders may never fill the gaps.  Buffers are counted, because lwIP cuts their data
+   without freeing memory.  */
 static inline bool
 port_segment_lacks_room (const struct tcp_pcb *tcp, const struct tcp_hdr *header,
                          const struct pbuf *data)
 {
-  return data->tot_len && TCP_SEQ_GT (header->seqno, tcp->rcv_nxt)
-         && (port_memory_used () > port_memory_limit_bytes / 4
-             || lwip_stats.memp[MEMP_TCP_SEG]->used > MEMP_NUM_TCP_SEG / 4);
+  unsigned buffers = 0;
+  if (!data->tot_len || TCP_SEQ_LEQ (header->seqno, tcp->rcv_nxt))
+    return false;
+  for (const struct tcp_pcb *each = tcp_active_pcbs; each; each = each->next)
+    for (const struct tcp_seg *segment = each->ooseq; segment; segment = segment->next)
+      buffers += pbuf_clen (segment->p);
+  return buffers >= port_out_of_order_buffers_max;
 }
 
 /* The peer may acknowledge the byte in a window probe.  If that was the last one, lwIP's next probe
