@@ -452,12 +452,10 @@ take_credits_along (struct rights *r, struct session *s)
     work_add (r, &s->work, SESSION_CREDIT);
 }
 
-/* Only requests take turns.  The pages of pagers and kernels have no reply port, and must come in
-   time.  */
 static bool
-takes_turns (const struct port *port, const struct message *m)
+is_long (const struct message *m)
 {
-  return !port->once && m->ports[0] && wire_bytes (&m->wire) > RIGHTS_SHORT_BYTES;
+  return wire_bytes (&m->wire) > RIGHTS_SHORT_BYTES;
 }
 
 static enum emitted
@@ -482,7 +480,7 @@ send_message (struct rights *r, struct port *port, struct message *m, struct rig
         }
       return NO_MEMORY;
     }
-  if (takes_turns (port, m)) /* the first imports send first when the session has room again */
+  if (is_long (m)) /* the first imports send first when the session has room again */
     {
       list_remove (&route->in_session);
       list_append (&s->imports, &route->in_session);
@@ -530,7 +528,9 @@ static bool
 window_open (const struct rights *r, const struct port *port, const struct message *m)
 {
   const struct import *i = port->route;
-  if (i->session->crowded && takes_turns (port, m))
+  /* Only requests wait.  The pages of pagers and kernels have no reply port, and must come in
+     time.  */
+  if (i->session->crowded && !port->once && m->ports[0] && is_long (m))
     return false;
   if (port->once || i->unacked == 0)
     return true;
