@@ -292,7 +292,7 @@ give_position (struct service *service, mach_port_t file)
   while (error == WIRE_EUSERS && bridge_now () < deadline) /* the server is crowded */
     error = send_position (service, proxy, file, position);
   note = bridge_note (service->bridge, file, &same);
-  if ((error == WIRE_EUSERS || error == WIRE_EIO) && note != NULL && same == proxy)
+  if (error == WIRE_EUSERS && note != NULL && same == proxy)
     {
       note->since = since;
       note->position = position;
