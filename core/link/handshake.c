@@ -61,6 +61,16 @@ retry_delay (struct link_peer *p)
   return delay + delay / 4 * jitter / 256;
 }
 
+/* Repeats the initiation shortly before the attempt fails, unless the line is known to be slow.
+   Otherwise a peer that came back seconds ago would count as silent.  */
+static void
+plan_last_try (struct link_peer *p)
+{
+  struct attempt *a = &p->attempt;
+  if (p->wanted && !a->round_trip && a->started + 2 * LINK_RETRY_US <= p->give_up_time)
+    a->retry_time = least (a->retry_time, p->give_up_time - LINK_RETRY_US);
+}
+
 /* --- Initiator ---------------------------------------------------------- */
 
 static void
@@ -110,6 +120,7 @@ handshake_start (struct link_peer *p)
   write_initiation (p);
   a->started = p->link->now;
   a->retry_time = a->started + retry_delay (p);
+  plan_last_try (p);
   peer_ready (p);
 }
 

@@ -128,7 +128,8 @@ equal "a job that got a signal meanwhile does not run again" 143 "$(awaited /tmp
 equal "a job runs again only when its programs on other nodes have ended" 0 "$(awaited /tmp/alone)"
 contains "killall names the node that it cannot reach" '^killall: node2 ' "$(on 1 'killall -s term nothing 2>&1')"
 cluster start 2 >"$scratch/start" 2>&1 || bail_out "node 2 starts again" "$scratch/start"
-sleep 1 # a mount that has just found no host says so again for a moment (REFUSED_PAUSE_US)
+# A mount's last try can be 1 s older than its failure (LINK_RETRY_US, twice). It then says so again for 0.5 s (REFUSED_PAUSE_US).
+sleep 2
 equal "a node that starts again is found again" node2 "$(on 1 'on node2 uname -n')"
 equal "... and finds the others" node1 "$(on 2 'cat /n/node1/etc/hostname')"
 

@@ -160,13 +160,37 @@ no_sending_before_the_news (void **state)
   world_free (&w);
 }
 
+/* A failed attempt must mean that the peer is away now, because callers may have joined it late.  */
+static void
+peer_that_comes_back_late (void **state)
+{
+  for (unsigned seed = 0; seed < 20; seed++)
+    {
+      struct world w;
+      world_init (&w, seed, 2, NULL);
+      uint64_t end = w.now + w.node[0].config.connect_us;
+      w.cut = true;
+      assert_int_equal (link_connect (w.node[0].link, w.node[0].peer[1], w.now), DR_OK);
+      world_run (&w, end - 2 * LINK_RETRY_US, NULL);
+      w.cut = false;
+      world_run (&w, end + S, NULL);
+      assert_int_equal (w.node[0].failures[1], 0);
+      assert_true (world_both_up (&w, 0, 1));
+      world_free (&w);
+    }
+}
+
 int
 main (void)
 {
   const struct CMUnitTest tests[] = {
-    cmocka_unit_test (silent_peer),       cmocka_unit_test (peer_that_takes_nothing),
-    cmocka_unit_test (line_becomes_slow), cmocka_unit_test (own_absence),
-    cmocka_unit_test (absent_again),      cmocka_unit_test (no_sending_before_the_news),
+    cmocka_unit_test (silent_peer),
+    cmocka_unit_test (peer_that_takes_nothing),
+    cmocka_unit_test (line_becomes_slow),
+    cmocka_unit_test (own_absence),
+    cmocka_unit_test (absent_again),
+    cmocka_unit_test (no_sending_before_the_news),
+    cmocka_unit_test (peer_that_comes_back_late),
   };
   return cmocka_run_group_tests (tests, NULL, NULL);
 }
