@@ -9,9 +9,9 @@ on 1 'netmsg -s /' && on 2 'mkdir -p /m && settrans -ac /m netmsg node1' || bail
 contains "named pipes in a mounted folder" '^PASSED' "$(on 2 90 '/tests/posix-fifos /m/tmp' | grep -v '^PASS ')"
 on 1 'mkfifo /tmp/pipe && (echo over there >/tmp/pipe &)' || bail_out "node 1 has a pipe"
 equal "a pipe from node 1 to node 2" 'over there' "$(on 2 'cat /m/tmp/pipe')"
-on 1 '(cat /tmp/pipe >/tmp/came &)'
+on 1 '( (cat /tmp/pipe >/tmp/coming; mv /tmp/coming /tmp/came) &)'
 passes "a pipe from node 2 to node 1" on 2 'echo and back >/m/tmp/pipe'
-equal "... brings the text" 'and back' "$(on 1 'until [ -s /tmp/came ]; do sleep 0.1; done; cat /tmp/came')"
+equal "... brings the text, and its end" 'and back' "$(on 1 'until [ -s /tmp/came ]; do sleep 0.1; done; cat /tmp/came')"
 on 1 'exec 3<>/tmp/pipe; echo ready >&3; (sleep 30 &)' && cluster switch delay 20 >/dev/null || bail_out "a slow pipe has data"
 equal "a wait that is shorter than the way there sees the data" 1 "$(on 2 '/tests/cluster/ready /m/tmp/pipe')"
 cluster switch delay 500 >/dev/null
