@@ -47,9 +47,9 @@
 struct service;
 struct member;
 
-/* Tells the engine whether MEMBER's link is crowded.  It is from three quarters of its share on,
-   until it is down to a half.  Answers could keep it above that for ever, so the crowding also ends
-   when half a share has been sent.  */
+/* Tells the engine whether MEMBER's link is crowded.  Crowding begins when the link's queue holds
+   three quarters of a share, and ends at half a share.  Answers could keep the queue above that for
+   ever, so crowding also ends when half a share has been sent.  */
 void budget_check_crowding (struct service *service, struct member *member);
 
 /* Set the fields of CONFIG that are about budgets.  */
