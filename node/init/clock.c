@@ -7,6 +7,7 @@
 #include <hurd/fs.h>
 #include <hurd/io.h>
 #include <mach/mach4.h>
+#include <mach/mach_host.h>
 #include <hurd_abi.h>
 #include "init.h"
 #include "control_server.h"
@@ -50,6 +51,11 @@ make_shared_page (void)
   if (!error)
     error = vm_map (mach_task_self (), &kept, CLOCK_BYTES, 0, TRUE, object, 0, FALSE,
                     VM_PROT_READ | VM_PROT_WRITE, VM_PROT_READ | VM_PROT_WRITE, VM_INHERIT_NONE);
+  /* When memory is short, the file server cannot bring the page back.  Every reader of the clock
+     would wait, and so would the thread that frees memory.  */
+  if (!error)
+    error = vm_wire (boot.host_priv, mach_task_self (), kept, CLOCK_BYTES,
+                     VM_PROT_READ | VM_PROT_WRITE);
   if (!error)
     error = make_proxy (object, VM_PROT_READ | VM_PROT_WRITE, &clock_node.shared);
   if (error)
