@@ -12,9 +12,11 @@
 #include "mach/refuse.h"
 #include "mach/resident.h"
 
+#include <mach/gnumach.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
+#include <unistd.h>
 
 /* Destroys a message whose memory cannot be had.  Its rights are destroyed too, so a sender that
    waits for an answer gets an error.  */
@@ -92,7 +94,7 @@ end (struct bridge *bridge, struct touching *touching)
     bridge->giving_up--;
   else
     leave (bridge, touching);
-  return !touching->stopped || !resident_needed (touching->message);
+  return !touching->stopped;
 }
 
 /* Makes the thread stop waiting for a page.  It wakes up in the kernel, tries again, and finds
@@ -100,8 +102,7 @@ end (struct bridge *bridge, struct touching *touching)
 static void
 give_up (struct bridge *bridge, struct touching *touching)
 {
-  if (resident_needed (touching->message))
-    resident_forbid (touching->message);
+  resident_forbid (touching->message);
   thread_abort (touching->thread);
   leave (bridge, touching);
   touching->stopped = true;
@@ -124,6 +125,8 @@ holds_up_others (const struct bridge *bridge, const struct touching *touching)
              && port.mps_msgcount > 0);
 }
 
+/* A touch of anonymous memory is late only if the whole machine is, as when its memory is short.
+   Such a message may have the only copy of a kernel's changed pages.  */
 static void
 give_up_due (struct bridge *bridge, uint64_t now)
 {
@@ -134,7 +137,7 @@ give_up_due (struct bridge *bridge, uint64_t now)
       newer = each->newer;
       if (now < each->until)
         continue;
-      if (holds_up_others (bridge, each))
+      if (holds_up_others (bridge, each) && !resident_is_anonymous (each->message))
         give_up (bridge, each);
       else
         each->until = now + BRIDGE_TOUCHER_LOOK_US;
@@ -166,6 +169,22 @@ struct touch_job
   mach_msg_header_t message[];
 };
 
+/* Touches the message of TOUCH.  The bridge is entered, and is left meanwhile.  */
+static bool
+touch_until_given_up (struct touch_job *touch)
+{
+  struct bridge *bridge = touch->bridge;
+  bool good;
+
+  touch->touching.thread = mach_thread_self ();
+  begin (bridge, &touch->touching, bridge_now ());
+  bridge_leave (bridge); /* the driver learns the new deadline */
+  good = resident_touch (touch->message);
+  bridge_enter (bridge);
+  mach_port_deallocate (mach_task_self (), touch->touching.thread);
+  return end (bridge, &touch->touching) && good;
+}
+
 static void
 touch_and_pass_on (struct job *job)
 {
@@ -174,16 +193,11 @@ touch_and_pass_on (struct job *job)
   uint64_t bytes = held_bytes (touch->message);
   bool good = true, taken;
 
-  touch->touching.thread = mach_thread_self ();
-  bridge_enter (bridge);
-  begin (bridge, &touch->touching, bridge_now ());
-  bridge_leave (bridge); /* the driver learns the new deadline */
-  if (touch->prepare)
+  if (touch->prepare) /* the driver has its own time limits */
     good = bridge->driver.prepare (bridge->driver.ctx, touch->number, touch->message);
-  if (good && resident_needed (touch->message))
-    good = resident_touch (touch->message);
   bridge_enter (bridge);
-  good &= end (bridge, &touch->touching);
+  if (good && resident_needed (touch->message))
+    good = touch_until_given_up (touch);
   bridge->touched_rights -= refuse_count_rights (touch->message);
   bridge->touched_bytes -= bytes;
   taken = touch->prepare && good && touch->touching.proxy != NULL
@@ -193,7 +207,6 @@ touch_and_pass_on (struct job *job)
   else if (touch->touching.proxy != NULL)
     proxies_resume (&bridge->proxies, touch->touching.proxy);
   bridge_leave (bridge);
-  mach_port_deallocate (mach_task_self (), touch->touching.thread);
   free (touch);
 }
 
@@ -281,8 +294,20 @@ bridge_touch_deadline (const struct bridge *bridge)
   return here < elsewhere ? here : elsewhere;
 }
 
+/* The pages of files count as free, because the kernel takes them back by itself.  */
+static bool
+is_memory_short (void)
+{
+  struct vm_statistics now;
+  struct vm_cache_statistics files;
+
+  return vm_statistics (mach_task_self (), &now) == KERN_SUCCESS
+         && vm_cache_statistics (mach_task_self (), &files) == KERN_SUCCESS
+         && now.free_count + files.cache_count < sysconf (_SC_PHYS_PAGES) / BRIDGE_SHORTAGE_PART;
+}
+
 /* Returns whether a message may bring pages of BYTES.  Untouched pages cost their sender nothing,
-   so it can bring more than the machine has.  */
+   so it can bring more than the machine has.  And its pages stay when the sender ends.  */
 static bool
 has_room (const struct bridge *bridge, uint64_t bytes)
 {
@@ -290,7 +315,8 @@ has_room (const struct bridge *bridge, uint64_t bytes)
 
   return bytes <= BRIDGE_HELD_BYTES_FEW
          || (bytes <= bridge->message_bytes_max + BRIDGE_HELD_BYTES_FEW
-             && held + bytes <= BRIDGE_HELD_MESSAGES_MAX * bridge->message_bytes_max);
+             && held + bytes <= BRIDGE_HELD_MESSAGES_MAX * bridge->message_bytes_max
+             && (held <= BRIDGE_HELD_BYTES_SHORT || !is_memory_short ()));
 }
 
 bool

@@ -35,11 +35,15 @@
 #define BRIDGE_TOUCH_US 30000          /* how long the receive thread itself waits */
 #define BRIDGE_WARY_US 10000000 /* if that was too short, it waits for no memory for so long */
 #define BRIDGE_STRANDED_MAX 8   /* nor while so many former receive threads still wait */
+#define RESIDENT_SHORT_BYTES (128u << 10) /* are touched without a look at their pagers */
+#define RESIDENT_LOOKS_MAX 16             /* regions and objects in that look */
 
 /* Out-of-line memory of all messages that have not left this machine yet, and the inline parts of
    those that wait for a pager.  */
-#define BRIDGE_HELD_MESSAGES_MAX 2         /* in messages of the greatest length */
-#define BRIDGE_HELD_BYTES_FEW (128u << 10) /* always taken; a kernel returns no more at once */
+#define BRIDGE_HELD_MESSAGES_MAX 2          /* in messages of the greatest length */
+#define BRIDGE_HELD_BYTES_FEW (128u << 10)  /* always taken; a kernel returns no more at once */
+#define BRIDGE_HELD_BYTES_SHORT (16u << 20) /* no more is taken while memory is short: */
+#define BRIDGE_SHORTAGE_PART 6              /* less than this part of it is free */
 
 /* Memory objects.  */
 #define BRIDGE_LOST_OBJECTS_MAX 4 /* objects whose lost memory is discarded at once */

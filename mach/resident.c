@@ -2,8 +2,10 @@
 #include "mach/resident.h"
 
 #include "core/wire/wire.h"
+#include "mach/limits.h"
 #include "mach/memory.h"
 
+#include <mach_debug/mach_debug.h>
 #include <setjmp.h>
 #include <signal.h>
 #include <stddef.h>
@@ -52,34 +54,98 @@ resident_needed (const mach_msg_header_t *message)
   return resident_bytes (message) > 0;
 }
 
-/* Writes each page's own contents back to it.  This makes a copy-on-write page private.  After a
-   mere read its pager could take the page away again.  */
 static void
+drop (mach_port_t name)
+{
+  if (MACH_PORT_VALID (name))
+    mach_port_deallocate (mach_task_self (), name);
+}
+
+/* Returns whether the kernel has made OBJECT and all objects that it shadows.  The right is used up.
+   Each object takes one of *LOOKS.  */
+static bool
+is_internal (mach_port_t object, unsigned *looks)
+{
+  bool internal = true;
+
+  while (internal && object != MACH_PORT_NULL && *looks > 0)
+    {
+      mach_port_t shadow = MACH_PORT_NULL, copy = MACH_PORT_NULL;
+      vm_object_info_t info;
+
+      --*looks;
+      internal = mach_vm_object_info (object, &info, &shadow, &copy) == KERN_SUCCESS
+                 && info.voi_state & VOI_STATE_INTERNAL;
+      drop (copy);
+      drop (object);
+      object = shadow;
+    }
+  drop (object);
+  return internal && object == MACH_PORT_NULL;
+}
+
+/* Returns whether no program is the pager of any of these pages.  That cannot change later.  False
+   also if the kernel does not tell, or if the memory has too many pieces.  */
+static bool
+is_anonymous (vm_address_t address, size_t bytes)
+{
+  unsigned looks = RESIDENT_LOOKS_MAX;
+  vm_region_info_t region;
+  mach_port_t object;
+
+  for (vm_address_t at = address; at < address + bytes; at = region.vri_end)
+    if (looks-- == 0 || mach_vm_region_info (mach_task_self (), at, &region, &object)
+        || !is_internal (object, &looks))
+      return false;
+  return true;
+}
+
+/* Writes each page's own contents back to it.  This makes a copy-on-write page private.  After a
+   mere read its pager could take the page away again.
+
+   Long anonymous memory is only read, because the copy would double the memory of each write.  */
+static bool
 touch (vm_address_t address, size_t bytes)
 {
   volatile unsigned char *end = (unsigned char *)address + bytes;
+  bool copies = bytes <= RESIDENT_SHORT_BYTES || !is_anonymous (address, bytes);
 
   for (volatile unsigned char *at = (unsigned char *)address; at < end;
        at = (unsigned char *)trunc_page ((vm_address_t)at) + vm_page_size)
-    *at = *at;
+    if (copies)
+      *at = *at;
+    else
+      (void)*at;
+  return true;
 }
 
-static void
+static bool
 forbid (vm_address_t address, size_t bytes)
 {
   vm_protect (mach_task_self (), address, bytes, FALSE, VM_PROT_NONE);
+  return true;
 }
 
-static void
-for_all_memory (const mach_msg_header_t *message, void (*act) (vm_address_t, size_t))
+/* Calls ACT for the out-of-line memory of MESSAGE, until it returns false.  Returns whether it never
+   did.  */
+static bool
+for_all_memory (const mach_msg_header_t *message, bool (*act) (vm_address_t, size_t))
 {
   struct wire_walk walk;
   struct wire_item item;
 
   wire_walk (&walk, (uint8_t *)message + WIRE_HEADER_BYTES, message->msgh_size - WIRE_HEADER_BYTES);
   while (wire_next (&walk, &item))
-    if (!item.is_inline && !item.ports && item.bytes > 0)
-      act (wire_get_address (walk.body, &item), item.bytes);
+    if (!item.is_inline && !item.ports && item.bytes > 0
+        && !act (wire_get_address (walk.body, &item), item.bytes))
+      return false;
+  return true;
+}
+
+bool
+resident_is_anonymous (const mach_msg_header_t *message)
+{
+  return for_all_memory (message, is_anonymous);
 }
 
 bool
@@ -91,8 +157,7 @@ resident_touch (const mach_msg_header_t *message)
   if (sigsetjmp (here, 1) == 0)
     {
       guard = &here;
-      for_all_memory (message, touch);
-      good = true;
+      good = for_all_memory (message, touch);
     }
   guard = NULL;
   return good;

@@ -17,12 +17,16 @@ void resident_prepare (void);
    wire.h.  */
 bool resident_needed (const mach_msg_header_t *message);
 
-/* Returns the size of the pages that resident_touch would touch.  */
+/* Returns the size of the pages of MESSAGE's out-of-line memory.  */
 uint64_t resident_bytes (const mach_msg_header_t *message);
 
-/* Touches all out-of-line memory of MESSAGE, and waits for its pagers as long as necessary.  True:
-   the pages are private now, and the sender's pagers are not asked again.  False: some page cannot
-   be had.  */
+/* Returns whether no program is the pager of MESSAGE's out-of-line memory.  A touch of such memory
+   can wait only for the kernel.  False also if that is not known.  */
+bool resident_is_anonymous (const mach_msg_header_t *message);
+
+/* Touches the out-of-line memory of MESSAGE, and waits for its pagers as long as necessary.  True:
+   each page is private or anonymous now, so the sender's pagers are not asked again.  False: some
+   page cannot be had.  */
 bool resident_touch (const mach_msg_header_t *message);
 
 /* Makes every later touch of MESSAGE's out-of-line memory fail.  */
