@@ -57,6 +57,12 @@ startup_procinit (mach_port_t startup, mach_port_t proc, mach_msg_type_name_t pr
   return KERN_SUCCESS;
 }
 
+kern_return_t
+startup_important_task (mach_port_t startup, mach_port_t task)
+{
+  return KERN_SUCCESS;
+}
+
 static void
 end_of_task (unsigned port)
 {

@@ -16,6 +16,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <hurd.h>
+#include <hurd/process.h>
 #include <mach.h>
 #include <sodium.h>
 #include <stdarg.h>
@@ -163,6 +164,17 @@ load_identity (struct service *service, struct complaint *complaint)
          && peers_load (options->peers_file, &service->peers, complaint);
 }
 
+/* netmsg's end would end all mounts and programs of other machines.  It also works if the process
+   server refuses.  */
+static void
+mark_important (void)
+{
+  process_t process = getproc ();
+
+  proc_mark_important (process);
+  mach_port_deallocate (mach_task_self (), process);
+}
+
 bool
 daemon_run (const struct options *options, const char *served, void (*ready) (void),
             struct complaint *complaint)
@@ -187,6 +199,7 @@ daemon_run (const struct options *options, const char *served, void (*ready) (vo
     return complain (complaint, "cannot start threads; end some programs and try again");
   service_log (service, "up: UDP port %u, %zu peers, serving %s", options->port,
                service->peers.count, served != NULL ? served : "nothing");
+  mark_important ();
   if (ready != NULL)
     ready ();
   control_serve (service);

@@ -96,6 +96,9 @@ bool errand_waits_for (mach_port_t task);
 /* From now on the largest program is ended when no memory is left.  The programs that run already
    are spared: they are the node's servers.  */
 void shortage_prepare (void);
+/* From now on other programs are ended before TASK, while they have more memory together.  True:
+   the right is used up.  False: TASK is important already, or too many others are.  */
+bool shortage_mark_important (mach_port_t task);
 
 /* ---- session.c */
 extern char *const session_environment[]; /* of the first shell and of translators */

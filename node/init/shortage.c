@@ -2,6 +2,7 @@
 /* Ends the largest program before the machine has no more memory.  The kernel would let every task
    wait for a free page, and none would come.  */
 #include <pthread.h>
+#include <stdatomic.h>
 #include <time.h>
 #include <mach/gnumach.h>
 #include <mach/mach_host.h>
@@ -9,6 +10,7 @@
 #include <hurd/process.h>
 #include <hurd_abi.h>
 #include "init.h"
+#include "usage.h"
 #include "mach/empty_task.h"
 
 enum {
@@ -23,21 +25,22 @@ enum {
      case.  A full disk may have the rest, or a task that cannot end.  */
   LAST_PERCENT = 12,
   LARGE_PERCENT = 2,
+  /* Without a large program, small ones are ended until they have this much together.  */
+  SMALL_PERCENT = 1,
   /* Ports, mappings, threads and waiting messages use the kernel's memory, which no task's size
      shows. Counting them takes time.  */
   KERNEL_PERCENT = 5,
   PORT_BYTES = 170,
-  PORTS_MANY = 20000,    /* in one task; fewer do not matter */
-  PORTS_SEEN_MAX = 5000, /* in one task; the others have as many messages */
-  MAPPINGS_MANY = 65536, /* Linux allows no more */
-  MESSAGES_MANY = 1000,  /* waiting for one task; nobody can tell how long they are */
-  MESSAGES_FEW = 2,      /* so many replies may wait for any stopped program */
+  PORTS_MANY = 20000,   /* in one task; fewer do not matter */
+  MESSAGES_MANY = 1000, /* waiting for one task; nobody can tell how long they are */
+  MESSAGES_FEW = 2,     /* so many replies may wait for any stopped program */
   THREADS_MANY = 5000,
   EMPTY_MANY = 64,       /* tasks without threads */
   SUDDEN_PERCENT = 3,    /* growth of the kernel's memory, which a program must have caused */
   USUAL_PER_LOOK = 5000, /* it may grow by this part of the memory between two looks */
   LOOKS_PER_COUNT = 5,
   PROTECTED_MAX = 64,
+  IMPORTANT_MAX = 16,
   LOOKED_AT_MAX = 8192, /* tasks */
 };
 
@@ -46,6 +49,9 @@ static struct
   mach_port_t tasks[PROTECTED_MAX];
   unsigned count;
 } spared;
+
+/* Send rights to tasks such as netmsg, dead names, or null.  The answering thread changes them.  */
+static _Atomic mach_port_t important[IMPORTANT_MAX];
 
 static vm_size_t memory_bytes; /* of the machine, with those that the kernel uses */
 
@@ -87,6 +93,29 @@ is_protected (mach_port_t task)
   return task == mach_task_self () || errand_waits_for (task);
 }
 
+static bool
+is_important (mach_port_t task)
+{
+  for (unsigned i = 0; i < IMPORTANT_MAX; i++)
+    if (important[i] == task)
+      return MACH_PORT_VALID (task);
+  return false;
+}
+
+bool
+shortage_mark_important (mach_port_t task)
+{
+  mach_port_type_t type;
+
+  for (unsigned i = 0; i < IMPORTANT_MAX && MACH_PORT_VALID (task) && !is_important (task); i++)
+    if (mach_port_type (mach_task_self (), important[i], &type) || !(type & MACH_PORT_TYPE_SEND))
+      {
+        mach_port_deallocate (mach_task_self (), atomic_exchange (&important[i], task));
+        return true;
+      }
+  return false;
+}
+
 static vm_size_t
 terminate (mach_port_t task)
 {
@@ -95,85 +124,12 @@ terminate (mach_port_t task)
   return 0;
 }
 
-static vm_size_t
-resident_bytes (mach_port_t task)
-{
-  struct task_basic_info info;
-  mach_msg_type_number_t count = TASK_BASIC_INFO_COUNT;
-
-  return task_info (task, TASK_BASIC_INFO, (task_info_t)&info, &count) == KERN_SUCCESS
-             ? info.resident_size
-             : 0;
-}
-
-/* Returns whether TASK has at least MAPPINGS_MANY mappings.  */
-static bool
-has_many_mappings (mach_port_t task)
-{
-  vm_address_t at = 0;
-  vm_size_t size;
-  vm_offset_t offset;
-  vm_prot_t protection, most;
-  vm_inherit_t inheritance;
-  boolean_t shared;
-  mach_port_t name;
-
-  for (int i = 0; i < MAPPINGS_MANY; i++, at += size)
-    {
-      if (vm_region (task, &at, &size, &protection, &most, &inheritance, &shared, &name, &offset))
-        return false;
-      if (MACH_PORT_VALID (name))
-        mach_port_deallocate (mach_task_self (), name);
-    }
-  return true;
-}
-
-/* Returns how many threads TASK has; 1 if the kernel does not tell.  */
-static unsigned
-thread_count (mach_port_t task)
-{
-  thread_array_t threads = NULL;
-  mach_msg_type_number_t count = 0;
-
-  if (task_threads (task, &threads, &count) != KERN_SUCCESS)
-    return 1;
-  for (mach_msg_type_number_t i = 0; i < count; i++)
-    mach_port_deallocate (mach_task_self (), threads[i]);
-  vm_deallocate (mach_task_self (), (vm_address_t)threads, count * sizeof *threads);
-  return count;
-}
-
-/* Stores in *PORTS how many port rights TASK has.  Returns how many messages wait for it.  */
-static vm_size_t
-look_at_ports (mach_port_t task, vm_size_t *ports)
-{
-  mach_port_t *names = NULL;
-  mach_port_type_t *types = NULL;
-  mach_msg_type_number_t count = 0, type_count = 0;
-  struct mach_port_status status;
-  kern_return_t error = mach_port_names (task, &names, &count, &types, &type_count);
-  vm_size_t messages = 0, step;
-
-  /* There may be some millions, too many for one message.  */
-  *ports = error == KERN_RESOURCE_SHORTAGE ? memory_bytes / 2 / PORT_BYTES : count;
-  if (error)
-    return 0;
-  step = count / PORTS_SEEN_MAX + 1;
-  for (mach_msg_type_number_t i = 0; i < count; i += step)
-    if (types[i] & MACH_PORT_TYPE_RECEIVE
-        && mach_port_get_receive_status (task, names[i], &status) == KERN_SUCCESS)
-      messages += status.mps_msgcount * step;
-  vm_deallocate (mach_task_self (), (vm_address_t)names, count * sizeof *names);
-  vm_deallocate (mach_task_self (), (vm_address_t)types, type_count * sizeof *types);
-  return messages;
-}
-
 /* Returns how many messages wait for TASK.  A few count only if nothing else explains the
    shortage.  */
 static vm_size_t
 messages_of (mach_port_t task)
 {
-  vm_size_t ports, messages = look_at_ports (task, &ports);
+  vm_size_t ports, messages = usage_messages (task, &ports);
 
   return messages > MESSAGES_FEW || memory.none_is_large ? messages : 0;
 }
@@ -182,9 +138,12 @@ messages_of (mach_port_t task)
 static vm_size_t
 count_kernel_bytes (mach_port_t task)
 {
-  vm_size_t ports, messages = look_at_ports (task, &ports);
+  vm_size_t ports, messages = usage_messages (task, &ports);
 
-  if (messages >= MESSAGES_MANY || has_many_mappings (task) || thread_count (task) >= THREADS_MANY)
+  if (messages >= MESSAGES_MANY || usage_has_many_mappings (task)
+      || usage_threads (task) >= THREADS_MANY)
+    return memory_bytes / 2;
+  if (ports == USAGE_COUNTLESS)
     return memory_bytes / 2;
   return ports < PORTS_MANY ? 0 : ports * PORT_BYTES;
 }
@@ -196,8 +155,16 @@ kernel_bytes (mach_port_t task)
   return errand_run (count_kernel_bytes, task);
 }
 
+/* Returns usage_kept_bytes, or 0 if TASK keeps its map locked.  */
+static vm_size_t
+kept_bytes (mach_port_t task)
+{
+  return errand_run (usage_kept_bytes, task);
+}
+
 /* Stores in BYTES how much memory each of COUNT tasks uses, as BYTES_OF tells.  Returns the
-   sum.  */
+   sum.  An important task counts only when the last pages are free, because it may give its memory
+   back by itself.  */
 static vm_size_t
 measure (const mach_port_t *tasks, unsigned count, vm_size_t (*bytes_of) (mach_port_t task),
          vm_size_t *bytes)
@@ -205,7 +172,11 @@ measure (const mach_port_t *tasks, unsigned count, vm_size_t (*bytes_of) (mach_p
   vm_size_t sum = 0;
 
   for (unsigned i = 0; i < count; i++)
-    sum += bytes[i] = is_protected (tasks[i]) ? 0 : bytes_of (tasks[i]);
+    {
+      bool counts = !is_protected (tasks[i]) && (memory.last_are_free || !is_important (tasks[i]));
+
+      sum += bytes[i] = counts ? bytes_of (tasks[i]) : 0;
+    }
   return sum;
 }
 
@@ -223,7 +194,7 @@ message_bytes (const mach_port_t *tasks, unsigned count)
   used = ((vm_size_t)now.active_count + now.inactive_count) * vm_page_size;
   known = (vm_size_t)files.cache_count * vm_page_size;
   for (unsigned i = 0; i < count; i++)
-    known += resident_bytes (tasks[i]);
+    known += usage_possible_bytes (tasks[i]);
   return used > known ? used - known : 0;
 }
 
@@ -247,18 +218,6 @@ pause_ms (unsigned ms)
   nanosleep (&pause, NULL);
 }
 
-/* Returns for how many microseconds the kernel has worked for the threads of TASK.  */
-static int64_t
-kernel_us (mach_port_t task)
-{
-  struct task_thread_times_info times;
-  mach_msg_type_number_t count = TASK_THREAD_TIMES_INFO_COUNT;
-
-  return task_info (task, TASK_THREAD_TIMES_INFO, (task_info_t)&times, &count) == KERN_SUCCESS
-             ? times.system_time.seconds * 1000000ll + times.system_time.microseconds
-             : 0;
-}
-
 /* Ends the program that makes the kernel work most.  Asks for no map and no port of a task: one that
    waits for memory can have them locked.  */
 static bool
@@ -269,11 +228,11 @@ end_busiest (const mach_port_t *tasks, unsigned count, unsigned most)
   unsigned busiest = 0;
 
   for (unsigned i = 0; i < count; i++)
-    before_us[i] = kernel_us (tasks[i]);
+    before_us[i] = usage_kernel_us (tasks[i]);
   pause_ms (LOOK_MS);
   for (unsigned i = 0; i < count; i++)
     {
-      int64_t us = is_protected (tasks[i]) ? 0 : kernel_us (tasks[i]) - before_us[i];
+      int64_t us = is_protected (tasks[i]) ? 0 : usage_kernel_us (tasks[i]) - before_us[i];
       if (us > busiest_us)
         {
           busiest_us = us;
@@ -297,7 +256,7 @@ end_empty (const mach_port_t *tasks, unsigned count, unsigned most)
   unsigned empty = 0;
 
   for (unsigned i = 0; i < count; i++)
-    empty += is_empty[i] = !is_protected (tasks[i]) && thread_count (tasks[i]) == 0;
+    empty += is_empty[i] = !is_protected (tasks[i]) && usage_threads (tasks[i]) == 0;
   if (empty < EMPTY_MANY)
     return false;
   for (unsigned i = 0; i < count; i++)
@@ -305,6 +264,25 @@ end_empty (const mach_port_t *tasks, unsigned count, unsigned most)
       errand_run (terminate, tasks[i]);
   report ("little memory is left; ended %u tasks without threads", empty);
   return true;
+}
+
+/* Returns the index of the task that is to end: the one with most BYTES.  An important task is
+   passed over while the others have more together, because it often holds memory for them.  */
+static unsigned
+choose (const mach_port_t *tasks, unsigned count, const vm_size_t *bytes)
+{
+  vm_size_t ordinary = 0, most = 0;
+  unsigned chosen = 0;
+
+  for (unsigned i = 0; i < count; i++)
+    ordinary += is_important (tasks[i]) ? 0 : bytes[i];
+  for (unsigned i = 0; i < count; i++)
+    if (bytes[i] > most && (bytes[i] >= ordinary || !is_important (tasks[i])))
+      {
+        most = bytes[i];
+        chosen = i;
+      }
+  return chosen;
 }
 
 /* Ends at most MOST of the largest programs, as long as programs use much of the memory, or of the
@@ -315,7 +293,7 @@ end_largest (const mach_port_t *tasks, unsigned count, unsigned most)
   static vm_size_t bytes[LOOKED_AT_MAX];
   static unsigned looks;
   vm_size_t much = memory_bytes / 100 * PROGRAMS_PERCENT, ended = 0;
-  vm_size_t sum = measure (tasks, count, resident_bytes, bytes);
+  vm_size_t sum = measure (tasks, count, usage_resident_bytes, bytes);
 
   if (sum <= much)
     {
@@ -329,13 +307,17 @@ end_largest (const mach_port_t *tasks, unsigned count, unsigned most)
             return true;
           sum = measure (tasks, count, kernel_bytes, bytes);
         }
+      /* Many small programs can take the rest that a full disk leaves.  */
+      if (sum <= much && memory.last_are_free && memory.none_is_large)
+        {
+          much = memory_bytes / 100 * SMALL_PERCENT;
+          sum = measure (tasks, count, kept_bytes, bytes);
+        }
     }
   for (unsigned n = 0; n < most && sum - ended > much; n++)
     {
-      unsigned largest = 0;
-      for (unsigned i = 1; i < count; i++)
-        if (bytes[i] > bytes[largest])
-          largest = i;
+      unsigned largest = choose (tasks, count, bytes);
+
       if (count == 0 || bytes[largest] == 0)
         break;
       errand_run (terminate, tasks[largest]);
@@ -348,52 +330,35 @@ end_largest (const mach_port_t *tasks, unsigned count, unsigned most)
   return ended > 0;
 }
 
-/* Returns how much new memory TASK has touched in its life.  */
-static vm_size_t
-touched_bytes (mach_port_t task)
-{
-  struct task_events_info events;
-  mach_msg_type_number_t count = TASK_EVENTS_INFO_COUNT;
-
-  return task_info (task, TASK_EVENTS_INFO, (task_info_t)&events, &count) == KERN_SUCCESS
-             ? (events.zero_fills + events.cow_faults) * vm_page_size
-             : 0;
-}
-
-/* Ends the program for which BYTES_OF returns most, if that is more than BYTES.  */
+/* Ends one program if BYTES_OF returns more than LARGE for any.  */
 static bool
 end_above (const mach_port_t *tasks, unsigned count, vm_size_t (*bytes_of) (mach_port_t task),
-           vm_size_t bytes)
+           vm_size_t large)
 {
-  mach_port_t largest = MACH_PORT_NULL;
+  static vm_size_t bytes[LOOKED_AT_MAX];
+  bool any = false;
+  unsigned chosen;
 
+  measure (tasks, count, bytes_of, bytes);
   for (unsigned i = 0; i < count; i++)
-    {
-      vm_size_t own = is_protected (tasks[i]) ? 0 : bytes_of (tasks[i]);
-      if (own > bytes)
-        {
-          bytes = own;
-          largest = tasks[i];
-        }
-    }
-  if (largest == MACH_PORT_NULL)
+    any |= bytes[i] > large;
+  if (!any)
     return false;
-  errand_run (terminate, largest);
+  chosen = choose (tasks, count, bytes);
+  errand_run (terminate, tasks[chosen]);
   report ("very little memory is left; ended a program that took %lu MiB",
-          (unsigned long)(bytes >> 20));
+          (unsigned long)(bytes[chosen] >> 20));
   return true;
 }
 
-/* Ends one large program.  The kernel keeps the unmapped pages of an object that is still partly
-   mapped, and no task's size shows them.  Their owner has at least touched them.
-   message_bytes cannot tell whether there are such pages: it counts a shared page many times.  */
+/* Ends one large program.  Resident sizes come first, because they are quickly known.  */
 static bool
 end_large (const mach_port_t *tasks, unsigned count, unsigned most)
 {
   vm_size_t large = memory_bytes / 100 * LARGE_PERCENT;
 
-  return end_above (tasks, count, resident_bytes, large)
-         || end_above (tasks, count, touched_bytes, large);
+  return end_above (tasks, count, usage_resident_bytes, large)
+         || end_above (tasks, count, kept_bytes, large);
 }
 
 /* Calls END with all tasks, and with MOST.  */

@@ -3,6 +3,7 @@
 #include "process.h"
 #include <stdlib.h>
 #include <string.h>
+#include <hurd/startup.h>
 #include "process_server.h"
 #include "process_identity_server.h"
 
@@ -320,6 +321,18 @@ S_proc_set_exe (mach_port_t port, const_string_t path)
     strcpy (process->executable, process->next_executable);
   process->executes = true;
   return 0;
+}
+
+kern_return_t
+S_proc_mark_important (mach_port_t port)
+{
+  struct process *process = process_of_port (port);
+
+  if (!process)
+    return HURD_EOPNOTSUPP;
+  if (!task_is_local (process->task))
+    return HURD_EPERM;
+  return startup_important_task (proc_server.startup, process->task);
 }
 
 kern_return_t

@@ -102,7 +102,7 @@ greet_first_task (void)
                           &task, &auth, &proc_server.host_priv, &proc_server.device_master);
   if (error)
     die ("greet the first task", error);
-  mach_port_deallocate (mach_task_self (), bootstrap);
+  proc_server.startup = bootstrap;
   strcpy (proc_server.init->executable, "init");
   if (!process_set_task (proc_server.init, task))
     die ("watch the first task", HURD_ESRCH);

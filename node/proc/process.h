@@ -96,6 +96,7 @@ struct proc_server
 {
   mach_port_t port_set;
   mach_port_t notify_port; /* receives the dead-name notifications of tasks */
+  mach_port_t startup;     /* init serves it */
   mach_port_t host_priv, device_master;
   struct process *processes; /* the newest comes first */
   struct process *init;

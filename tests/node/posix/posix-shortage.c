@@ -3,6 +3,8 @@
    on.  */
 #define _GNU_SOURCE
 #include <fcntl.h>
+#include <hurd.h>
+#include <hurd/process.h>
 #include <mach.h>
 #include <signal.h>
 #include <string.h>
@@ -19,6 +21,8 @@ enum {
   REQUEST_BYTES = 32 << 20,
   ENOUGH_PERCENT = 22, /* with so much free memory, no program is ended yet */
   SLOWLY_US = 20000,
+  SMALL_PROGRAMS_MAX = 400,
+  GIFT_BYTES = 4 << 20,
   SHARERS = 12,
   SHARED_BYTES = 8 << 20
 };
@@ -60,6 +64,26 @@ take_and_hide (void)
 {
   for (;; usleep (SLOWLY_US))
     munmap (take_piece () + PAGE_BYTES, PIECE_BYTES - 2 * PAGE_BYTES);
+}
+
+/* Children touch the pages and end.  This program never touches them.  */
+static void
+take_from_children (void)
+{
+  for (;;)
+    {
+      vm_address_t pages = 0;
+
+      vm_allocate (mach_task_self (), &pages, GIFT_BYTES, TRUE);
+      vm_inherit (mach_task_self (), pages, GIFT_BYTES, VM_INHERIT_SHARE);
+      if (fork () == 0)
+        {
+          memset ((void *)pages, 1, GIFT_BYTES);
+          _exit (0);
+        }
+      wait (NULL);
+      vm_inherit (mach_task_self (), pages, GIFT_BYTES, VM_INHERIT_NONE);
+    }
 }
 
 /* Each port uses a little of the kernel's memory, and none of the program's.  */
@@ -148,6 +172,55 @@ test_hidden_behind_sharers (void)
   munmap (shared, SHARED_BYTES);
 }
 
+/* Starts small programs until one is ended.  */
+static void
+test_many_small (const char *name)
+{
+  int status = 0, ready[2];
+  pid_t pids[SMALL_PROGRAMS_MAX], ended = 0;
+  unsigned count = 0;
+
+  while (ended == 0 && count < SMALL_PROGRAMS_MAX && pipe (ready) == 0)
+    {
+      if ((pids[count++] = fork ()) == 0)
+        {
+          take_piece ();
+          take_piece ();
+          close (ready[1]);
+          pause ();
+        }
+      close (ready[1]);
+      read (ready[0], &status, 1);
+      close (ready[0]);
+      ended = waitpid (-1, &status, WNOHANG);
+    }
+  check (ended > 0 && status == SIGKILL, name, "%u live", count);
+  while (count-- > 0)
+    if (pids[count] > 0 && pids[count] != ended && kill (pids[count], SIGKILL) == 0)
+      waitpid (pids[count], NULL, 0);
+}
+
+/* The important program is the largest, but the others have more together.  */
+static void
+test_important (void)
+{
+  struct sysinfo now;
+  pid_t important = fork ();
+
+  if (important == 0)
+    {
+      proc_mark_important (getproc ());
+      sysinfo (&now);
+      for (unsigned long bytes = 0; bytes < now.totalram / 4; bytes += PIECE_BYTES)
+        take_piece ();
+      _exit (raise (SIGSTOP));
+    }
+  waitpid (important, NULL, WUNTRACED);
+  test_many_small ("smaller programs are ended before an important one");
+  check (kill (important, SIGCONT) == 0 && status_in_time (important) == 0, "... and that goes on",
+         "it has ended");
+}
+
 static int refusal;
 
 static void *
@@ -216,11 +289,14 @@ main (void)
 
   test_ended (take_all, "a program that takes all memory is ended");
   test_unstoppable ();
+  test_important ();
   fd = fill_disk ();
   test_requests ();
   test_ended (wait_and_take_slowly, "a program that waits for a page is ended beside a full disk");
   test_hidden_beside_stopped ();
   test_hidden_behind_sharers ();
+  test_many_small ("one of many small programs is ended beside a full disk");
+  test_ended (take_from_children, "a program that keeps the pages of others is ended");
   test_ended (take_ports, "a program that takes the kernel's memory is ended");
   test_memory_returns (fd);
   close (fd);

@@ -1,0 +1,161 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Asks the kernel how much a task uses.  */
+#include <sys/param.h>
+#include <mach_debug/mach_debug.h>
+#include "usage.h"
+
+enum {
+  PORTS_SEEN_MAX = 5000,  /* in one task; the others have as many messages */
+  MAPPINGS_MANY = 65536,  /* Linux allows no more */
+  OBJECTS_SEEN_MAX = 256, /* an object is counted again if it was forgotten */
+};
+
+vm_size_t
+usage_resident_bytes (mach_port_t task)
+{
+  struct task_basic_info info;
+  mach_msg_type_number_t count = TASK_BASIC_INFO_COUNT;
+
+  return task_info (task, TASK_BASIC_INFO, (task_info_t)&info, &count) == KERN_SUCCESS
+             ? info.resident_size
+             : 0;
+}
+
+/* Returns how much new memory TASK has touched in its life.  */
+static vm_size_t
+touched_bytes (mach_port_t task)
+{
+  struct task_events_info events;
+  mach_msg_type_number_t count = TASK_EVENTS_INFO_COUNT;
+
+  return task_info (task, TASK_EVENTS_INFO, (task_info_t)&events, &count) == KERN_SUCCESS
+             ? (events.zero_fills + events.cow_faults) * vm_page_size
+             : 0;
+}
+
+vm_size_t
+usage_possible_bytes (mach_port_t task)
+{
+  struct task_basic_info info;
+  mach_msg_type_number_t count = TASK_BASIC_INFO_COUNT;
+  vm_size_t touched = touched_bytes (task);
+
+  if (task_info (task, TASK_BASIC_INFO, (task_info_t)&info, &count) != KERN_SUCCESS)
+    return 0;
+  return MAX (info.resident_size, MIN (touched, info.virtual_size));
+}
+
+static void
+drop (mach_port_t name)
+{
+  if (MACH_PORT_VALID (name))
+    mach_port_deallocate (mach_task_self (), name);
+}
+
+/* Returns the pages of OBJECT and of those that it shadows, without files and without the objects
+   in SEEN.  The right to OBJECT is used up.  SEEN keeps rights.  */
+static vm_size_t
+count_pages (mach_port_t object, mach_port_t seen[OBJECTS_SEEN_MAX])
+{
+  mach_port_t shadow, copy;
+  vm_object_info_t info;
+  vm_size_t pages = 0;
+
+  while (MACH_PORT_VALID (object) && seen[object % OBJECTS_SEEN_MAX] != object
+         && mach_vm_object_info (object, &info, &shadow, &copy) == KERN_SUCCESS)
+    {
+      if (info.voi_state & VOI_STATE_INTERNAL)
+        pages += info.voi_resident_page_count;
+      drop (copy);
+      drop (seen[object % OBJECTS_SEEN_MAX]);
+      seen[object % OBJECTS_SEEN_MAX] = object;
+      object = shadow;
+    }
+  drop (object);
+  return pages;
+}
+
+vm_size_t
+usage_kept_bytes (mach_port_t task)
+{
+  mach_port_t seen[OBJECTS_SEEN_MAX] = { MACH_PORT_NULL }, object;
+  vm_region_info_t region = { .vri_end = 0 };
+  vm_size_t pages = 0;
+
+  for (int i = 0; i < MAPPINGS_MANY
+                  && mach_vm_region_info (task, region.vri_end, &region, &object) == KERN_SUCCESS;
+       i++)
+    pages += count_pages (object, seen);
+  for (int i = 0; i < OBJECTS_SEEN_MAX; i++)
+    drop (seen[i]);
+  return pages * vm_page_size;
+}
+
+bool
+usage_has_many_mappings (mach_port_t task)
+{
+  vm_address_t at = 0;
+  vm_size_t size;
+  vm_offset_t offset;
+  vm_prot_t protection, most;
+  vm_inherit_t inheritance;
+  boolean_t shared;
+  mach_port_t name;
+
+  for (int i = 0; i < MAPPINGS_MANY; i++, at += size)
+    {
+      if (vm_region (task, &at, &size, &protection, &most, &inheritance, &shared, &name, &offset))
+        return false;
+      drop (name);
+    }
+  return true;
+}
+
+unsigned
+usage_threads (mach_port_t task)
+{
+  thread_array_t threads = NULL;
+  mach_msg_type_number_t count = 0;
+
+  if (task_threads (task, &threads, &count) != KERN_SUCCESS)
+    return 1;
+  for (mach_msg_type_number_t i = 0; i < count; i++)
+    mach_port_deallocate (mach_task_self (), threads[i]);
+  vm_deallocate (mach_task_self (), (vm_address_t)threads, count * sizeof *threads);
+  return count;
+}
+
+vm_size_t
+usage_messages (mach_port_t task, vm_size_t *ports)
+{
+  mach_port_t *names = NULL;
+  mach_port_type_t *types = NULL;
+  mach_msg_type_number_t count = 0, type_count = 0;
+  struct mach_port_status status;
+  kern_return_t error = mach_port_names (task, &names, &count, &types, &type_count);
+  vm_size_t messages = 0, step;
+
+  /* There may be some millions, too many for one message.  */
+  *ports = error == KERN_RESOURCE_SHORTAGE ? USAGE_COUNTLESS : count;
+  if (error)
+    return 0;
+  step = count / PORTS_SEEN_MAX + 1;
+  for (mach_msg_type_number_t i = 0; i < count; i += step)
+    if (types[i] & MACH_PORT_TYPE_RECEIVE
+        && mach_port_get_receive_status (task, names[i], &status) == KERN_SUCCESS)
+      messages += status.mps_msgcount * step;
+  vm_deallocate (mach_task_self (), (vm_address_t)names, count * sizeof *names);
+  vm_deallocate (mach_task_self (), (vm_address_t)types, type_count * sizeof *types);
+  return messages;
+}
+
+int64_t
+usage_kernel_us (mach_port_t task)
+{
+  struct task_thread_times_info times;
+  mach_msg_type_number_t count = TASK_THREAD_TIMES_INFO_COUNT;
+
+  return task_info (task, TASK_THREAD_TIMES_INFO, (task_info_t)&times, &count) == KERN_SUCCESS
+             ? times.system_time.seconds * 1000000ll + times.system_time.microseconds
+             : 0;
+}
