@@ -109,6 +109,15 @@ dir_lookup (mach_port_t directory, const char *path, int flags, mode_t mode, ret
 }
 
 kern_return_t
+file_reparent (mach_port_t file, mach_port_t parent, mach_port_t *made)
+{
+  error_t error = begin_call (file);
+  if (error == 0)
+    *made = next_right ();
+  return error;
+}
+
+kern_return_t
 dir_readdir (mach_port_t directory, data_t *data, mach_msg_type_number_t *size, int entry,
              int entries, vm_size_t most_bytes, int *count)
 {
@@ -205,6 +214,10 @@ int
 proc_program_path (const char *path, char *program)
 {
   return HURD_ENOENT;
+}
+void
+machine_hold_root (void)
+{
 }
 void
 open_port_put (struct open_port *port)

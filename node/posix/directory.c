@@ -167,10 +167,40 @@ sys_chdir (const char *path)
     strncpy (last_path, path, sizeof last_path - 1);
   return result;
 }
+
+/* Makes a port of the directory PATH whose ".." is that directory itself.  */
+static int
+make_root (const char *path, mach_port_t *root)
+{
+  mach_port_t found, directory;
+  int error = path_lookup (AT_FDCWD, path, 0, 0, &found);
+
+  if (error)
+    return error;
+  error = lookup_from (found, ".", HURD_O_NOTRANS, 0, &directory);
+  drop_port (found);
+  if (error)
+    return error;
+  error = PERSISTENT (file_reparent (directory, MACH_PORT_NULL, root));
+  drop_port (directory);
+  return error;
+}
+
 long
 sys_chroot (const char *path)
 {
-  return set_directory (path, set_root_directory);
+  char here[PATH_MAX];
+  mach_port_t root;
+  int error = make_root (path, &root);
+
+  if (error)
+    return posix_error (error);
+  machine_hold_root ();
+  set_root_directory (root);
+  /* The server stops ".." only for ports that were looked up from ROOT.  */
+  if (sys_getcwd (here, sizeof here) > 0)
+    set_directory (here, set_current_directory);
+  return 0;
 }
 
 long

@@ -207,6 +207,8 @@ unsigned current_umask (void);
 /* Sets the machine's root directory, which exec has handed on, and takes the right over.  Null
    means the program's own root.  */
 void machine_start (mach_port_t root);
+/* Keeps the machine's root directory, because the program is about to get another root.  */
+void machine_hold_root (void);
 /* The same for the machine as posix_files_keep, posix_files_return and posix_files_forget_kept.  */
 void machine_keep (void);
 void machine_return (void);

@@ -3,7 +3,8 @@
 
    A program that `on' started has the files of another machine.  But its clock, host name, sockets
    and exec server are those of the machine where it runs.  They are found from that machine's root
-   directory, which fork and exec hand on.  */
+   directory, which fork and exec hand on.  After chroot, a program finds its servers in the same
+   way.  */
 #define _GNU_SOURCE
 #include "files.h"
 #include "process.h"
@@ -26,6 +27,16 @@ void
 machine_start (mach_port_t root)
 {
   machine.root = root;
+}
+
+void
+machine_hold_root (void)
+{
+  mach_port_t none = MACH_PORT_NULL, root = root_directory ();
+
+  if (!__atomic_compare_exchange_n (&machine.root, &none, root, false, __ATOMIC_SEQ_CST,
+                                    __ATOMIC_SEQ_CST))
+    drop_port (root);
 }
 
 void

@@ -22,7 +22,7 @@ struct claimed_version
 {
   mach_port_t identity; /* MACH_PORT_NULL: it says nothing */
   struct hurd_file_version version;
-  bool placed; /* the program's home is another machine */
+  bool placed; /* the program's home is another machine, or it runs under chroot */
 };
 
 /* Returns a source for FILE, which stays the caller's.  After the last use of the source the

@@ -31,6 +31,9 @@ talk "a socket in a mounted folder, of one node" 2 /m/tmp/socket 2 /m/tmp/socket
 talk "a socket of node 2 in node 1's folder" 2 /m/tmp/socket 1 /tmp/socket
 talk "a socket of node 1, asked through the mount" 1 /tmp/socket 2 /m/tmp/socket
 
+equal "a folder of a mount can be the root" 'busybox' "$(on 1 'mkdir /tmp/jail && cp /bin/busybox /tmp/jail'
+	on 2 'chroot /m/tmp/jail /busybox ls /../..')"
+
 on 2 'mkdir -p /c /m/tmp/same && settrans -ac /c netmsg --no-cache node1' || bail_out "node 2 mounts node 1 without a cache"
 equal "a mount always shows what one without a cache shows" 'same-files: ok' \
 	"$(on 2 90 '/tests/cluster/same-files 1 25 /m/tmp/same /c/tmp/same')"

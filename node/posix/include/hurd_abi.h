@@ -245,7 +245,7 @@ enum hurd_init_port {
   HURD_INIT_PORT_MAX
 };
 /* An extension of the node's: the root directory of the machine where the program runs, if that is
-   not its home.  */
+   not its home, or after chroot.  */
 #define HURD_INIT_PORT_MACHINE (HURD_INIT_PORT_MAX + 1)
 /* Another extension: a port that the exec server registers with the kernel for the new task.  */
 #define HURD_INIT_PORT_SLOT (HURD_INIT_PORT_MAX + 3)

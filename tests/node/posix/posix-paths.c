@@ -363,6 +363,51 @@ test_links_to_descriptors (void)
          "errno %d", errno);
 }
 
+static bool
+is_root (const char *path)
+{
+  struct stat root, status;
+  return stat ("/", &root) == 0 && stat (path, &status) == 0 && root.st_dev == status.st_dev
+         && root.st_ino == status.st_ino;
+}
+
+/* The current directory is "jail/inner".  */
+static void
+live_in_new_root (void)
+{
+  char path[PATH_MAX] = "";
+  int ends[2], status = -1;
+
+  check (chroot ("..") == 0 && is_root ("/..") && is_root ("/inner/../.."), "chroot", "%m");
+  check (is_root ("../..") && getcwd (path, sizeof path) && strcmp (path, "/inner") == 0,
+         "... confines-the-current-directory", "%s: %m", path);
+  check (is_root ("/mount/../..") && chdir ("/mount") == 0 && getcwd (path, sizeof path)
+             && strcmp (path, "/mount") == 0,
+         "... and-mounts", "%s: %m", path);
+  check (pipe (ends) == 0, "... has-pipes", "%m");
+  if (fork () == 0)
+    _exit (execl ("/program", "program", "confined", NULL));
+  wait (&status);
+  check (status == 0, "... and-programs", "status %#x", status);
+}
+
+static void
+test_chroot (void)
+{
+  int status = system ("mkdir -p jail/inner && cp /tests/posix-paths jail/program"
+                       " && settrans -ac jail/mount /hurd/tmpfs");
+  if (status == 0 && fork () == 0)
+    {
+      check_failures = 0;
+      chdir ("jail/inner");
+      live_in_new_root ();
+      _exit (check_failures);
+    }
+  wait (&status);
+  check (status == 0, "life-in-a-new-root", "status %#x", status);
+  system ("settrans -fg jail/mount; rm -r jail");
+}
+
 static void
 test_leaks (void)
 {
@@ -379,6 +424,8 @@ main (int argc, char **argv)
 {
   if (argc > 1 && strcmp (argv[1], "circle") == 0)
     return follow_circle ();
+  if (argc > 1 && strcmp (argv[1], "confined") == 0)
+    return !is_root ("/..") || access ("/program", X_OK) || pipe ((int[2]){ 0 });
   if (argc > 1)
     return knows_itself () ? 5 : 6;
   setvbuf (stdout, NULL, _IOLBF, 0);
@@ -393,6 +440,7 @@ main (int argc, char **argv)
   test_links_to_proc ();
   test_access_to_channels ();
   test_links_to_descriptors ();
+  test_chroot ();
   test_leaks ();
   return check_result ("posix-paths");
 }
