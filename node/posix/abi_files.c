@@ -8,13 +8,14 @@
 #include <hurd_abi.h>
 #include <signal_message.h>
 
+/* O_SYNC includes the bit of O_DSYNC.  The Hurd has one flag for both.  */
 static const struct
 {
   int musl, hurd;
 } open_bits[] = {
   { O_CREAT, HURD_O_CREAT },     { O_EXCL, HURD_O_EXCL },         { O_TRUNC, HURD_O_TRUNC },
   { O_APPEND, HURD_O_APPEND },   { O_NONBLOCK, HURD_O_NONBLOCK }, { O_ASYNC, HURD_O_ASYNC },
-  { O_SYNC, HURD_O_FSYNC },      { O_NOFOLLOW, HURD_O_NOFOLLOW }, { O_DIRECTORY, HURD_O_DIRECTORY },
+  { O_DSYNC, HURD_O_FSYNC },     { O_NOFOLLOW, HURD_O_NOFOLLOW }, { O_DIRECTORY, HURD_O_DIRECTORY },
   { O_NOATIME, HURD_O_NOATIME },
 };
 enum { OPEN_BITS = sizeof open_bits / sizeof *open_bits };
@@ -45,6 +46,8 @@ hurd_open_flags_to_musl (int hurd_flags)
     flags |= O_ASYNC;
   if (hurd_flags & HURD_O_FSYNC)
     flags |= O_SYNC;
+  if (hurd_flags & HURD_O_NOATIME)
+    flags |= O_NOATIME;
   return flags;
 }
 

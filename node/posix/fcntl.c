@@ -15,8 +15,8 @@
 
 enum { CLOSE_LIMIT_MS = 1000 }; /* for the server of a file that may have no locks */
 
-/* The open modes that F_SETFL can change.  */
-#define HURD_CHANGEABLE (HURD_O_APPEND | HURD_O_NONBLOCK | HURD_O_ASYNC | HURD_O_FSYNC)
+/* The open modes that F_SETFL can change, as on Linux.  */
+#define HURD_CHANGEABLE (HURD_O_APPEND | HURD_O_NONBLOCK | HURD_O_ASYNC | HURD_O_NOATIME)
 
 static long
 get_flags (mach_port_t port)

@@ -90,6 +90,8 @@ sys_openat (int dirfd, const char *path, int flags, unsigned mode)
 {
   long result;
 
+  if (flags & O_PATH)
+    flags &= O_PATH | O_CLOEXEC | O_DIRECTORY | O_NOFOLLOW;
   if (flags & O_CREAT && path && path[0] && path[strlen (path) - 1] == '/')
     return -EISDIR;
   result = fd_reserve () ? open_reserved (dirfd, path, flags, mode) : -EMFILE;

@@ -67,6 +67,26 @@ test_open_modes (void)
 }
 
 static void
+test_status_flags (void)
+{
+  int fd = open ("a", O_WRONLY | O_DSYNC | O_NOATIME);
+  check (fcntl (fd, F_GETFL) & O_DSYNC, "O_DSYNC", "%#x", fcntl (fd, F_GETFL));
+  check (fcntl (fd, F_GETFL) & O_NOATIME && fcntl (fd, F_SETFL, 0) == 0
+             && !(fcntl (fd, F_GETFL) & O_NOATIME),
+         "O_NOATIME", "%#x", fcntl (fd, F_GETFL));
+  close (fd);
+  fd = open ("a", O_WRONLY | O_SYNC);
+  check (fcntl (fd, F_SETFL, O_APPEND) == 0 && (fcntl (fd, F_GETFL) & O_SYNC) == O_SYNC,
+         "F_SETFL-keeps-O_SYNC", "%#x", fcntl (fd, F_GETFL));
+  close (fd);
+  make_file ("kept", "hello");
+  check (close (open ("kept", O_PATH | O_TRUNC)) == 0 && has_contents ("kept", "hello")
+             && open ("missing", O_PATH | O_CREAT, 0600) < 0 && errno == ENOENT,
+         "O_PATH-changes-nothing", "errno %d", errno);
+  unlink ("kept");
+}
+
+static void
 test_position (void)
 {
   int fd = open ("pos", O_RDWR | O_CREAT | O_TRUNC, 0644);
@@ -541,6 +561,7 @@ main (int argc, char **argv)
   system ("rm -rf /tmp/posix-files");
   check (mkdir (directory, 0755) == 0 && chdir (directory) == 0, "directory", "errno %d", errno);
   test_open_modes ();
+  test_status_flags ();
   test_position ();
   test_big ();
   test_attributes ();
