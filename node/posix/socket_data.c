@@ -110,8 +110,11 @@ send_data (struct open_port *socket, const char *data, size_t size, int flags,
            const struct sockaddr *name, socklen_t name_size, struct socket_rights *rights)
 {
   struct socket_rights none = { 0 };
-  long sent = send_part (socket, data, size, flags, name, name_size, rights), more = sent;
+  long sent, more;
 
+  if (name_size == 0)
+    name = NULL;
+  sent = more = send_part (socket, data, size, flags, name, name_size, rights);
   while (more > 0 && (size_t)sent < size)
     {
       more = send_part (socket, data + sent, size - sent, flags | MSG_NOSIGNAL, name, name_size,

@@ -284,6 +284,10 @@ test_local_datagrams (void)
   struct msghdr empty = { .msg_iov = &(struct iovec){ NULL, 0 }, .msg_iovlen = 1 };
   check (sendmsg (pair[1], &empty, 0) == 0 && recvmsg (pair[0], &empty, MSG_DONTWAIT) == 0,
          "local-empty-part", "errno %d", errno);
+  empty.msg_name = &here;
+  check (sendmsg (pair[1], &empty, 0) == 0
+             && sendto (pair[1], "x", 1, 0, (struct sockaddr *)&here, 0) == 1,
+         "local-name-of-length-0", "errno %d", errno);
   close (pair[0]), close (pair[1]);
 }
 
