@@ -97,6 +97,8 @@ read_entries (struct open_port *open_port, char *buffer, size_t size)
       = FORSAKABLE (dir_readdir (open_port->port, &data, &data_size, open_port->directory_entry,
                                  ALL_ENTRIES, size < READDIR_BYTES ? READDIR_BYTES : size, &count));
 
+  if (error == MIG_BAD_ID || error == HURD_EOPNOTSUPP)
+    return -ENOTDIR; /* a terminal, pipe or socket */
   if (error)
     return posix_error (error);
   if (!own_entries (data, data_size))

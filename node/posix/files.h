@@ -33,7 +33,7 @@ struct open_port
   bool is_controlling;     /* it is, and reads in the background stop */
   bool passes_credentials; /* SO_PASSCRED */
   bool names_only;         /* O_PATH: it names a file, but does not open it */
-  bool is_directory;       /* getdents has read from it */
+  bool is_directory;       /* it has O_DIRECTORY, or getdents has read from it */
   bool was_read;           /* so it is open for reading, and is no directory */
   int directory_entry;     /* index of the next entry for getdents */
   uint64_t locked_inode;   /* of its file, if the process may have locked through it; or 0 */

@@ -434,6 +434,18 @@ path_lookup (int dirfd, const char *path, int flags, unsigned mode, mach_port_t 
   return error == HURD_ENOENT ? lookup_part (dirfd, path, strlen (path), flags, mode, port) : error;
 }
 
+/* Tells whether PATH begins at a descriptor that is not known as a directory.  */
+static bool
+may_begin_at_file (int dirfd, const char *path)
+{
+  struct open_port *open_port = path[0] == '/' || dirfd == AT_FDCWD ? NULL : fd_get_named (dirfd);
+  bool unknown = open_port && !open_port->is_directory;
+
+  if (open_port)
+    open_port_put (open_port);
+  return unknown;
+}
+
 int
 path_lookup_last (int dirfd, const char *path, struct last_name *last)
 {
@@ -451,6 +463,8 @@ path_lookup_last (int dirfd, const char *path, struct last_name *last)
   memcpy (last->name, path + base, length - base);
   last->name[length - base] = '\0';
   last->slash = path[length] == '/';
+  if (base == 0 && may_begin_at_file (dirfd, path))
+    return lookup_part (dirfd, ".", 1, LOOKUP_TO_SEND | HURD_O_NOTRANS, 0, &last->directory);
   return base == strspn (path, "/")
              ? starting_point (dirfd, path, &last->directory)
              : lookup_part (dirfd, path, base, LOOKUP_TO_SEND, 0, &last->directory);

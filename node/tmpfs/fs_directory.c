@@ -75,10 +75,10 @@ S_dir_readdir (open_t open, mach_port_t reply, mach_msg_type_name_t reply_type, 
   if (!open)
     return HURD_EOPNOTSUPP;
   struct node *directory = open_node (open);
-  if (!(open->description->flags & HURD_O_READ))
-    return HURD_EBADF;
   if (!S_ISDIR (directory->mode))
     return HURD_ENOTDIR;
+  if (!(open->description->flags & HURD_O_READ))
+    return HURD_EBADF;
   if (!directory->links) /* it was removed */
     return HURD_ENOENT;
   if (entry < 0)

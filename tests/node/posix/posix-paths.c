@@ -341,6 +341,46 @@ test_access_to_channels (void)
   check_all (trials, sizeof trials / sizeof *trials);
 }
 
+/* Closes FD.  */
+static void
+check_no_directory (const char *name, int fd)
+{
+  char entries[512];
+  const int errors[] = {
+    error_of (mkdirat (fd, "new", 0700)),
+    error_of (mkdirat (fd, ".", 0700)),
+    error_of (unlinkat (fd, "new", 0)),
+    error_of (unlinkat (fd, "new", AT_REMOVEDIR)),
+    error_of (renameat (fd, "new", AT_FDCWD, "newer")),
+    error_of (renameat (AT_FDCWD, "file", fd, "new")),
+    error_of (linkat (AT_FDCWD, "file", fd, "new", 0)),
+    error_of (symlinkat ("file", fd, "new")),
+    error_of (mkfifoat (fd, "new", 0600)),
+    error_of (openat (fd, "new", O_RDONLY)),
+    error_of (syscall (SYS_getdents64, fd, entries, sizeof entries)),
+  };
+  size_t i = 0;
+
+  while (i + 1 < sizeof errors / sizeof *errors && errors[i] == ENOTDIR)
+    i++;
+  check (errors[i] == ENOTDIR, name, "call %zu: error %d", i, errors[i]);
+  close (fd);
+}
+
+static void
+test_no_directory (void)
+{
+  int ends[2];
+  pipe (ends);
+  close (ends[1]);
+  mkfifo ("fifo", 0600);
+  check_no_directory ("a-pipe-is-no-directory", ends[0]);
+  check_no_directory ("... nor-a-named-pipe", open ("fifo", O_RDWR));
+  check_no_directory ("... nor-a-socket", socket (AF_INET, SOCK_DGRAM, 0));
+  check_no_directory ("... nor-a-terminal", open ("/dev/ptmx", O_RDWR | O_NOCTTY));
+  check_no_directory ("... nor-a-file", open ("file", O_RDONLY));
+}
+
 static void
 test_links_to_descriptors (void)
 {
@@ -439,6 +479,7 @@ main (int argc, char **argv)
   test_proc ();
   test_links_to_proc ();
   test_access_to_channels ();
+  test_no_directory ();
   test_links_to_descriptors ();
   test_chroot ();
   test_leaks ();
