@@ -296,7 +296,7 @@ attempt_accept (struct parked *request)
   struct socket *listener = request->socket;
   struct user *user;
   if (!listener->listening)
-    return HURD_EINVAL;
+    return listener->type == TYPE_DATAGRAM ? HURD_EOPNOTSUPP : HURD_EINVAL;
   struct socket *connection = socket_next_connection (listener);
   if (!connection)
     return HURD_EAGAIN;

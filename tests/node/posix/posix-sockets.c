@@ -267,6 +267,8 @@ test_local_datagrams (void)
   check (sendto (server, "answer", 6, 0, (struct sockaddr *)&from, size) == 6
              && read (client, buffer, sizeof buffer) == 6,
          "local-answer", "errno %d", errno);
+  check (accept (server, NULL, NULL) < 0 && errno == EOPNOTSUPP, "local-datagrams-accept",
+         "errno %d", errno);
   close (server);
   /* The kernel tells the server of a close, so it may learn of it after the next write.  */
   int tries = 500;
