@@ -72,6 +72,8 @@ try_write (struct parked *request, struct channel *out)
     return no_channel (request->socket);
   if (request->socket->is_muted)
     return HURD_EPIPE;
+  if (request->socket->far_peer && !request->to)
+    return HURD_EADDRNOTAVAIL;
   if (request->socket->type == TYPE_DATAGRAM && request->socket->name && !request->cargo.sender)
     request->cargo.sender = address_ref (request->socket->name);
   do

@@ -62,7 +62,9 @@ S_socket_connect2 (mach_port_t one, mach_port_t reply, mach_msg_type_name_t repl
                    mach_port_t other)
 {
   struct user *first = user_of (one), *second = user_of (other);
-  if (!first || !second || second->socket->end) /* a named pipe's end has its channel already */
+  if (first && !second)
+    return socket_connect_far (first->socket, other);
+  if (!first || second->socket->end) /* a named pipe's end has its channel already */
     return HURD_EOPNOTSUPP;
   if (first->socket == second->socket)
     return HURD_EINVAL;
@@ -164,6 +166,12 @@ S_socket_peername (mach_port_t port, mach_port_t reply, mach_msg_type_name_t rep
     return error;
   if (!user->socket->connected)
     return HURD_ENOTCONN;
+  if (user->socket->far_peer)
+    {
+      *name = user->socket->far_peer;
+      *name_type = MACH_MSG_TYPE_COPY_SEND;
+      return 0;
+    }
   if (!user->socket->peer_name)
     {
       /* The other socket of a pair never had a name.  */

@@ -8,6 +8,7 @@
 #include "fifo.h"
 #include "limits.h"
 #include "node/heap/heap.h"
+#include "node/heap/rights.h"
 #include "parked.h"
 #include "travel.h"
 
@@ -162,6 +163,17 @@ hang_up (struct socket *socket)
     }
 }
 
+static void
+forget_peer (struct socket *socket)
+{
+  if (socket->peer_name)
+    address_drop (socket->peer_name);
+  if (socket->far_peer)
+    mach_port_deallocate (mach_task_self (), socket->far_peer);
+  socket->peer_name = NULL;
+  socket->far_peer = MACH_PORT_NULL;
+}
+
 void
 socket_drop (struct socket *socket)
 {
@@ -181,8 +193,7 @@ socket_drop (struct socket *socket)
       socket->name->bound = NULL;
       address_drop (socket->name);
     }
-  if (socket->peer_name)
-    address_drop (socket->peer_name);
+  forget_peer (socket);
   socket_release (socket->restricted, PFLOCAL_CHANNEL_BYTES);
   free (socket);
 }
@@ -251,18 +262,39 @@ socket_pair (struct socket *one, struct socket *other)
   return 0;
 }
 
+/* Makes the datagram socket CLIENT write to OUT, and takes the reference over.  */
+static void
+redirect (struct socket *client, struct channel *out)
+{
+  channel_drop (client->out);
+  client->out = out;
+  forget_peer (client);
+  client->connected = client->touched = true;
+}
+
 static error_t
 connect_datagram (struct socket *client, struct address *address)
 {
   if (address->bound->type != TYPE_DATAGRAM)
     return HURD_EPROTOTYPE;
-  struct channel *out = channel_ref (address->bound->in);
-  channel_drop (client->out);
-  client->out = out;
-  if (client->peer_name)
-    address_drop (client->peer_name);
+  redirect (client, channel_ref (address->bound->in));
   client->peer_name = address_ref (address);
-  client->connected = client->touched = true;
+  return 0;
+}
+
+error_t
+socket_connect_far (struct socket *client, mach_port_t address)
+{
+  /* A right to one of this server's own sockets could keep that socket alive for ever.  */
+  if (client->type != TYPE_DATAGRAM || !MACH_PORT_VALID (address) || object_find (address))
+    return HURD_EOPNOTSUPP;
+  if (!rights_may_be_kept (&address, 1))
+    return HURD_ETOOMANYREFS;
+  struct channel *unused = channel_make (true, cargo_drop); /* each connected socket has one */
+  if (!unused)
+    return HURD_ENOMEM;
+  redirect (client, unused);
+  client->far_peer = address;
   return 0;
 }
 

@@ -40,6 +40,7 @@ struct socket
   enum socket_type type;
   struct channel *in, *out; /* NULL if there is no other side; a datagram socket always has IN */
   struct address *name, *peer_name;
+  mach_port_t far_peer; /* a right to the peer's address, if another server has it; or null */
   bool listening, connected;
   struct socket **backlog; /* connections that are not accepted yet, one reference each */
   unsigned backlog_count, backlog_limit;
@@ -93,6 +94,9 @@ error_t socket_pair (struct socket *one, struct socket *other);
 /* Connects CLIENT to the listening socket at ADDRESS.  EAGAIN if too many connections wait to be
    accepted.  */
 error_t socket_connect_to (struct socket *client, struct address *address);
+/* Connects the datagram socket CLIENT to ADDRESS, a port of another server.  Takes the right over on
+   success.  Writes then fail with EADDRNOTAVAIL, and the program sends its data to that server.  */
+error_t socket_connect_far (struct socket *client, mach_port_t address);
 error_t socket_listen_with (struct socket *socket, unsigned backlog);
 /* Returns the connection that has waited longest, with its reference; NULL if there is none.  */
 struct socket *socket_next_connection (struct socket *listener);

@@ -8,6 +8,7 @@
 #include "prototypes.h"
 #include "signalfd.h"
 #include "signals.h"
+#include "sockets.h"
 #include <fcntl.h>
 #include <limits.h>
 #include <string.h>
@@ -124,6 +125,8 @@ write_port (mach_port_t port, const void *buffer, size_t size, loff_t offset)
           if (error == 0)
             continue;
         }
+      if (error == HURD_EADDRNOTAVAIL)
+        error = socket_write_elsewhere (port, (char *)buffer + done, part, &amount);
       if (error == HURD_EPIPE && done == 0)
         signal_raise_self (SIGPIPE);
       if (error)

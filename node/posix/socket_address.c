@@ -183,14 +183,14 @@ address_port (struct open_port *socket, const struct sockaddr *name, socklen_t s
 }
 
 int
-address_make_local (struct open_port *socket, const void *name, socklen_t size, mach_port_t *port)
+address_make_local (mach_port_t socket, const void *name, socklen_t size, mach_port_t *port)
 {
   struct wire_address wire;
 
   memcpy (&wire, name, size);
   wire.length = size;
   wire.family = HURD_AF_LOCAL;
-  return socket_create_address (socket->port, HURD_AF_LOCAL, (char *)&wire, size, port);
+  return socket_create_address (socket, HURD_AF_LOCAL, (char *)&wire, size, port);
 }
 
 void
@@ -200,25 +200,6 @@ address_remember (struct open_port *socket, mach_port_t port, const void *name, 
 
   if (cache)
     remember (cache, port, name, size);
-}
-
-int
-socket_create_like (mach_port_t socket, mach_port_t address, mach_port_t *made)
-{
-  int type = 0, error;
-  data_t value = (char *)&type;
-  mach_msg_type_number_t size = sizeof type;
-
-  error = socket_getopt (socket, HURD_SOL_SOCKET, HURD_SO_TYPE, &value, &size);
-  if (error)
-    return error;
-  if (value != (char *)&type)
-    {
-      vm_deallocate (mach_task_self (), (vm_address_t)value, size);
-      return HURD_EADDRNOTAVAIL;
-    }
-  error = socket_create (address, type, 0, made);
-  return error == MIG_BAD_ID || error == HURD_EOPNOTSUPP ? HURD_EADDRNOTAVAIL : error;
 }
 
 /* Asks the server for the name of PORT.  NAME has room for SOCKET_ADDRESS_MAX_BYTES.  */
@@ -269,4 +250,58 @@ address_name (struct open_port *socket, mach_port_t port, struct sockaddr *name,
   memcpy (name, full, length < *size ? length : *size);
   *size = length;
   return 0;
+}
+
+/* Reads the option NAME of SOCKET, a value of SIZE bytes.  */
+static int
+get_option (mach_port_t socket, int name, void *value, size_t size)
+{
+  data_t data = value;
+  mach_msg_type_number_t got = size;
+  int error = socket_getopt (socket, HURD_SOL_SOCKET, name, &data, &got);
+
+  return error ? error : posix_take_answer (value, size, data, &got) ? 0 : HURD_EIO;
+}
+
+/* Gives STAND_IN the name of SOCKET, if it has one.  The name's file still leads to SOCKET.  */
+static int
+copy_name (mach_port_t socket, mach_port_t stand_in, bool *has_name)
+{
+  char name[SOCKET_ADDRESS_MAX_BYTES] = "";
+  socklen_t size;
+  mach_port_t address;
+  int error = socket_name (socket, &address);
+
+  if (error)
+    return error;
+  error = ask_name (address, name, &size);
+  drop_port (address);
+  *has_name = name[offsetof (struct sockaddr_un, sun_path)] != '\0';
+  if (error || !*has_name)
+    return error;
+  error = address_make_local (stand_in, name, size, &address);
+  if (error)
+    return error;
+  error = socket_bind (stand_in, address);
+  drop_port (address);
+  return error;
+}
+
+int
+socket_make_stand_in (mach_port_t socket, mach_port_t address, struct stand_in *made)
+{
+  int type = 0, error = get_option (socket, HURD_SO_TYPE, &type, sizeof type);
+  bool has_name = false;
+
+  if (error == 0)
+    error = socket_create (address, type, 0, &made->port);
+  if (error == MACH_SEND_INVALID_DEST || error == MIG_SERVER_DIED)
+    return HURD_ECONNREFUSED;
+  if (error)
+    return error == MIG_BAD_ID || error == HURD_EOPNOTSUPP ? HURD_EADDRNOTAVAIL : error;
+  error = copy_name (socket, made->port, &has_name);
+  made->only_sends = has_name && type == SOCK_DGRAM;
+  if (error)
+    drop_port (made->port);
+  return error;
 }

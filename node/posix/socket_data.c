@@ -59,22 +59,42 @@ result_error (int error)
   return error == MIG_BAD_ID ? HURD_ENOTSOCK : error;
 }
 
-/* Sends a datagram to ADDRESS, which belongs to another node's server.  A new socket of that
-   server, without a name, sends it.  */
+/* Sends a datagram to ADDRESS, which belongs to another node's server.  */
 static int
-send_elsewhere (struct open_port *socket, mach_port_t address, int flags, const void *data,
-                size_t size, struct socket_rights *rights, vm_size_t *amount)
+send_elsewhere (mach_port_t socket, mach_port_t address, int flags, const void *data, size_t size,
+                struct socket_rights *rights, vm_size_t *amount)
 {
-  mach_port_t there;
-  int error = socket_create_like (socket->port, address, &there);
+  struct stand_in there;
+  int error = socket_make_stand_in (socket, address, &there);
 
   if (error)
     return error;
-  error = INTERRUPTIBLE (socket_send (there, address, flags_to_hurd (flags), (char *)data, size,
-                                      rights->ports, MACH_MSG_TYPE_COPY_SEND, rights->count, NULL,
-                                      0, amount));
-  drop_port (there);
+  error = INTERRUPTIBLE (socket_send (there.port, address, flags_to_hurd (flags), (char *)data,
+                                      size, rights->ports, MACH_MSG_TYPE_COPY_SEND, rights->count,
+                                      NULL, 0, amount));
+  drop_port (there.port);
   return error;
+}
+
+/* Like send_elsewhere, to the address that SOCKET is connected to.  */
+static int
+send_to_far_peer (mach_port_t socket, int flags, const void *data, size_t size,
+                  struct socket_rights *rights, vm_size_t *amount)
+{
+  mach_port_t peer;
+  int error;
+
+  if (socket_peername (socket, &peer) != 0)
+    return HURD_EADDRNOTAVAIL;
+  error = send_elsewhere (socket, peer, flags, data, size, rights, amount);
+  drop_port (peer);
+  return error;
+}
+
+int
+socket_write_elsewhere (mach_port_t socket, const void *data, size_t size, vm_size_t *amount)
+{
+  return send_to_far_peer (socket, 0, data, size, &(struct socket_rights){ 0 }, amount);
 }
 
 static long
@@ -94,8 +114,10 @@ send_part (struct open_port *socket, const void *data, size_t size, int flags,
     error = INTERRUPTIBLE (socket_send (socket->port, address, flags_to_hurd (flags), (char *)data,
                                         size, rights->ports, MACH_MSG_TYPE_COPY_SEND, rights->count,
                                         NULL, 0, &amount));
-  if (error == HURD_EADDRNOTAVAIL && name && name->sa_family == AF_UNIX)
-    error = send_elsewhere (socket, address, flags, data, size, rights, &amount);
+  if (error == HURD_EADDRNOTAVAIL && !name)
+    error = send_to_far_peer (socket->port, flags, data, size, rights, &amount);
+  else if (error == HURD_EADDRNOTAVAIL && name->sa_family == AF_UNIX)
+    error = send_elsewhere (socket->port, address, flags, data, size, rights, &amount);
   drop_port (address);
   if (!error && amount > size)
     error = HURD_EIO; /* the caller would go on behind its buffer */

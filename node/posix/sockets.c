@@ -195,7 +195,7 @@ bind_local (struct open_port *socket, const struct sockaddr_un *name, socklen_t 
       || length > sizeof name->sun_path)
     return HURD_EINVAL;
   memcpy (path, name->sun_path, length);
-  error = address_make_local (socket, name, size, &address);
+  error = address_make_local (socket->port, name, size, &address);
   if (error)
     return error;
   error = path_make_translated (AT_FDCWD, path, 0777 & ~current_umask (), HURD_IFSOCK_TRANSLATOR,
@@ -242,25 +242,27 @@ sys_bind (int fd, const struct sockaddr *name, socklen_t size)
   return refused (error);
 }
 
-/* Connects to ADDRESS, which belongs to another node's server.  The descriptor gets a new socket of
-   that server.  */
+/* Connects to ADDRESS, which belongs to another node's server.  The descriptor gets the stand-in,
+   unless that could not receive the answers.  */
 static int
 connect_elsewhere (struct open_port *socket, mach_port_t address)
 {
-  mach_port_t there;
-  int modes, error = socket_create_like (socket->port, address, &there);
+  struct stand_in there;
+  int modes, error = socket_make_stand_in (socket->port, address, &there);
 
   if (error)
     return error;
-  tell_process (there);
-  error = INTERRUPTIBLE (socket_connect (there, address));
+  tell_process (there.port);
+  error = INTERRUPTIBLE (socket_connect (there.port, address));
   if (error == 0 && io_get_openmodes (socket->port, &modes) == 0 && modes & HURD_O_NONBLOCK)
-    error = io_set_some_openmodes (there, HURD_O_NONBLOCK);
-  if (error)
-    drop_port (there);
-  else
-    open_port_replace (socket, there);
-  return error;
+    error = io_set_some_openmodes (there.port, HURD_O_NONBLOCK);
+  if (error || there.only_sends)
+    {
+      drop_port (there.port);
+      return error ? error : socket_connect2 (socket->port, address);
+    }
+  open_port_replace (socket, there.port);
+  return 0;
 }
 
 long

@@ -20,6 +20,11 @@ enum {
    a Hurd error code.  */
 int socket_make (int domain, int type, int protocol, mach_port_t *socket);
 
+/* ---- socket_data.c */
+/* Writes a datagram to the peer of SOCKET, whose server has refused that with EADDRNOTAVAIL.
+   Returns 0 and the *AMOUNT of bytes, or a Hurd error code.  */
+int socket_write_elsewhere (mach_port_t socket, const void *data, size_t size, vm_size_t *amount);
+
 /* ---- socket_options.c */
 /* Tells whether FD is a socket with the limit OPTION: SO_RCVTIMEO or SO_SNDTIMEO.  It asks the
    server, because another process may have set the limit.  False if the answer is late.  */
@@ -36,14 +41,19 @@ int address_name (struct open_port *socket, mach_port_t port, struct sockaddr *n
                   socklen_t *size);
 /* Makes an address port for the local socket SOCKET, which others see as NAME.  SIZE is that of a
    struct sockaddr_un at most.  The caller owns *PORT.  */
-int address_make_local (struct open_port *socket, const void *name, socklen_t size,
-                        mach_port_t *port);
+int address_make_local (mach_port_t socket, const void *name, socklen_t size, mach_port_t *port);
 /* Makes address_name remember that PORT has this name.  PORT stays the caller's.  */
 void address_remember (struct open_port *socket, mach_port_t port, const void *name,
                        socklen_t size);
-/* Makes a socket of SOCKET's type in the server that ADDRESS belongs to.  *MADE is the caller's.
-   EADDRNOTAVAIL if ADDRESS is not that of a local socket.  */
-int socket_create_like (mach_port_t socket, mach_port_t address, mach_port_t *made);
+/* A local socket reaches only addresses of its own server.  A stand-in acts for it in another.  */
+struct stand_in
+{
+  mach_port_t port;
+  bool only_sends; /* answers go to the true socket: it is a datagram socket with a name */
+};
+/* Makes a stand-in with SOCKET's type and name, in the server that ADDRESS belongs to.  On success
+   its port is the caller's.  EADDRNOTAVAIL if ADDRESS is not that of a local socket.  */
+int socket_make_stand_in (mach_port_t socket, mach_port_t address, struct stand_in *made);
 /* Drops the address ports and frees the memory.  */
 void address_cache_free (struct address_cache *cache);
 

@@ -2,14 +2,19 @@
 /* exchange serve PATH: answers one connection to a Unix socket, and one datagram to PATH.d.
    It prints "listening" when it is ready.
    exchange ask PATH TEXT: sends TEXT by both, and prints the answer with its own name for the
-   server. */
+   server.
+   exchange hold FOLDER: has three sockets in FOLDER.  "echo" answers datagrams until an empty one
+   comes.  Nobody reads "deaf", or accepts a connection to "busy".
+   exchange try FOLDER CASE: uses these sockets, and prints "ok".  */
 #include <errno.h>
 #include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <sys/time.h>
 #include <sys/un.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 static struct sockaddr_un
@@ -69,6 +74,81 @@ ask (const char *path, const char *text)
   return 0;
 }
 
+#define EXPECT(truth) \
+  ((truth) ? (void)0 : (printf ("line %d: %s: %m\n", __LINE__, #truth), exit (1)))
+#define AT(path) \
+  (struct sockaddr *)&(struct sockaddr_un){ AF_UNIX, path }, sizeof (struct sockaddr_un)
+
+static int
+hold (void)
+{
+  int echo = socket (AF_UNIX, SOCK_DGRAM, 0), busy = socket (AF_UNIX, SOCK_STREAM, 0);
+
+  EXPECT (bind (echo, AT ("echo")) == 0
+          && bind (socket (AF_UNIX, SOCK_DGRAM, 0), AT ("deaf")) == 0);
+  EXPECT (bind (busy, AT ("busy")) == 0 && listen (busy, 1) == 0);
+  puts ("listening");
+  fflush (stdout);
+  for (;;)
+    {
+      struct sockaddr_un from;
+      socklen_t size = sizeof from;
+      char byte;
+
+      if (recvfrom (echo, &byte, 1, 0, (struct sockaddr *)&from, &size) <= 0)
+        return 0;
+      sendto (echo, &byte, 1, 0, (struct sockaddr *)&from, size);
+    }
+}
+
+static int
+is_answered (int fd, char wanted)
+{
+  char byte;
+  return recv (fd, &byte, 1, 0) == 1 && byte == wanted;
+}
+
+static void
+try_names (void)
+{
+  int fd = socket (AF_UNIX, SOCK_DGRAM, 0), near = socket (AF_UNIX, SOCK_DGRAM, 0), status;
+  struct sockaddr_un name;
+  socklen_t size = sizeof name;
+
+  EXPECT (bind (fd, AT ("asker")) == 0 && bind (near, AT ("near")) == 0);
+  EXPECT (sendto (fd, "a", 1, 0, AT ("echo")) == 1 && is_answered (fd, 'a'));
+  EXPECT (connect (fd, AT ("busy")) < 0 && errno == EPROTOTYPE);
+  EXPECT (connect (fd, AT ("echo")) == 0 && send (fd, "b", 1, 0) == 1 && is_answered (fd, 'b'));
+  if (fork () == 0)
+    _exit (write (fd, "c", 1) != 1);
+  EXPECT (wait (&status) > 0 && status == 0 && is_answered (fd, 'c'));
+  EXPECT (getpeername (fd, (struct sockaddr *)&name, &size) == 0
+          && !strcmp (name.sun_path, "echo"));
+  EXPECT (connect (fd, AT ("near")) == 0 && write (fd, "d", 1) == 1 && is_answered (near, 'd'));
+  EXPECT (connect (fd, AT ("echo")) == 0 && shutdown (fd, SHUT_WR) == 0);
+  EXPECT (send (fd, "e", 1, MSG_NOSIGNAL) < 0 && errno == EPIPE);
+}
+
+/* Ends the holder.  */
+static void
+try_end (void)
+{
+  int fd = socket (AF_UNIX, SOCK_DGRAM, 0);
+
+  EXPECT (bind (fd, AT ("last")) == 0 && connect (fd, AT ("echo")) == 0);
+  while (write (fd, "", 0) == 0)
+    continue;
+  EXPECT (errno == ECONNREFUSED);
+}
+
+static int
+try (const char *what)
+{
+  try_names ();
+  try_end ();
+  return puts ("ok") < 0;
+}
+
 int
 main (int argc, char **argv)
 {
@@ -77,5 +157,9 @@ main (int argc, char **argv)
     return serve (argv[2]);
   if (argc == 4 && !strcmp (argv[1], "ask"))
     return ask (argv[2], argv[3]);
+  if (argc == 3 && !strcmp (argv[1], "hold") && chdir (argv[2]) == 0)
+    return hold ();
+  if (argc == 4 && !strcmp (argv[1], "try") && chdir (argv[2]) == 0)
+    return try (argv[3]);
   return 2;
 }
