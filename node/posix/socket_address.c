@@ -6,6 +6,7 @@
 #include <stddef.h>
 #include <sys/un.h>
 #include <hurd/fs.h>
+#include <hurd/io.h>
 #include <hurd/socket.h>
 #include <hurd/ifsock.h>
 
@@ -287,6 +288,30 @@ copy_name (mach_port_t socket, mach_port_t stand_in, bool *has_name)
   return error;
 }
 
+static int
+copy_time_limit (mach_port_t socket, mach_port_t stand_in, int option)
+{
+  struct hurd_timeval limit = { 0 };
+  int error = get_option (socket, option, &limit, sizeof limit);
+
+  if (error || (limit.seconds == 0 && limit.microseconds == 0))
+    return error;
+  return socket_setopt (stand_in, HURD_SOL_SOCKET, option, (char *)&limit, sizeof limit);
+}
+
+/* Makes STAND_IN wait no longer than SOCKET would.  */
+static int
+copy_limits (mach_port_t socket, mach_port_t stand_in, bool only_sends)
+{
+  int modes, error = io_get_openmodes (socket, &modes);
+
+  if (error == 0 && modes & HURD_O_NONBLOCK)
+    error = io_set_some_openmodes (stand_in, HURD_O_NONBLOCK);
+  if (error == 0)
+    error = copy_time_limit (socket, stand_in, HURD_SO_SNDTIMEO);
+  return error || only_sends ? error : copy_time_limit (socket, stand_in, HURD_SO_RCVTIMEO);
+}
+
 int
 socket_make_stand_in (mach_port_t socket, mach_port_t address, struct stand_in *made)
 {
@@ -301,6 +326,8 @@ socket_make_stand_in (mach_port_t socket, mach_port_t address, struct stand_in *
     return error == MIG_BAD_ID || error == HURD_EOPNOTSUPP ? HURD_EADDRNOTAVAIL : error;
   error = copy_name (socket, made->port, &has_name);
   made->only_sends = has_name && type == SOCK_DGRAM;
+  if (error == 0)
+    error = copy_limits (socket, made->port, made->only_sends);
   if (error)
     drop_port (made->port);
   return error;

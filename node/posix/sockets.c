@@ -248,14 +248,12 @@ static int
 connect_elsewhere (struct open_port *socket, mach_port_t address)
 {
   struct stand_in there;
-  int modes, error = socket_make_stand_in (socket->port, address, &there);
+  int error = socket_make_stand_in (socket->port, address, &there);
 
   if (error)
     return error;
   tell_process (there.port);
   error = INTERRUPTIBLE (socket_connect (there.port, address));
-  if (error == 0 && io_get_openmodes (socket->port, &modes) == 0 && modes & HURD_O_NONBLOCK)
-    error = io_set_some_openmodes (there.port, HURD_O_NONBLOCK);
   if (error || there.only_sends)
     {
       drop_port (there.port);

@@ -51,8 +51,8 @@ struct stand_in
   mach_port_t port;
   bool only_sends; /* answers go to the true socket: it is a datagram socket with a name */
 };
-/* Makes a stand-in with SOCKET's type and name, in the server that ADDRESS belongs to.  On success
-   its port is the caller's.  EADDRNOTAVAIL if ADDRESS is not that of a local socket.  */
+/* Makes a stand-in with SOCKET's type, name, time limits and O_NONBLOCK, in the server of ADDRESS.
+   On success its port is the caller's.  EADDRNOTAVAIL if ADDRESS is not that of a local socket.  */
 int socket_make_stand_in (mach_port_t socket, mach_port_t address, struct stand_in *made);
 /* Drops the address ports and frees the memory.  */
 void address_cache_free (struct address_cache *cache);

@@ -129,6 +129,33 @@ try_names (void)
   EXPECT (send (fd, "e", 1, MSG_NOSIGNAL) < 0 && errno == EPIPE);
 }
 
+static int
+with_limit (int type, int option)
+{
+  int fd = socket (AF_UNIX, type, 0);
+  EXPECT (
+      setsockopt (fd, SOL_SOCKET, option, &(struct timeval){ 0, 10000 }, sizeof (struct timeval))
+      == 0);
+  return fd;
+}
+
+static void
+try_limits (void)
+{
+  static char data[40000]; /* a socket has room for one such datagram */
+  int fd = with_limit (SOCK_STREAM, SO_RCVTIMEO);
+
+  EXPECT (connect (fd, AT ("busy")) == 0 && read (fd, data, 1) < 0 && errno == EAGAIN);
+  EXPECT (connect (with_limit (SOCK_STREAM, SO_SNDTIMEO), AT ("busy")) < 0 && errno == EAGAIN);
+  fd = socket (AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0);
+  EXPECT (connect (fd, AT ("busy")) < 0 && errno == EAGAIN);
+  fd = with_limit (SOCK_DGRAM, SO_SNDTIMEO);
+  EXPECT (sendto (fd, data, sizeof data, 0, AT ("deaf")) == sizeof data);
+  EXPECT (sendto (fd, data, sizeof data, 0, AT ("deaf")) < 0 && errno == EAGAIN);
+  fd = socket (AF_UNIX, SOCK_DGRAM | SOCK_NONBLOCK, 0);
+  EXPECT (sendto (fd, data, sizeof data, 0, AT ("deaf")) < 0 && errno == EAGAIN);
+}
+
 /* Ends the holder.  */
 static void
 try_end (void)
@@ -144,8 +171,15 @@ try_end (void)
 static int
 try (const char *what)
 {
-  try_names ();
-  try_end ();
+  if (!strcmp (what, "limits"))
+    {
+      try_limits ();
+    }
+  else
+    {
+      try_names ();
+      try_end ();
+    }
   return puts ("ok") < 0;
 }
 
