@@ -174,7 +174,7 @@ identity_of (uint32_t *slot)
   if (*slot || !node_port_claim ())
     return *slot;
   if (mach_port_allocate (task, MACH_PORT_RIGHT_RECEIVE, slot) == KERN_SUCCESS
-      && mach_port_move_member (task, *slot, server.receive_set) != KERN_SUCCESS)
+      && port_serve (*slot, SERIAL_OF_IDENTITIES) != KERN_SUCCESS)
     {
       mach_port_mod_refs (task, *slot, MACH_PORT_RIGHT_RECEIVE, -1);
       *slot = MACH_PORT_NULL;

@@ -22,18 +22,24 @@ chain_of (mach_port_t port)
 }
 
 static uintptr_t
-payload_of (const struct object *object)
+payload_of (mach_port_t port, uint32_t serial)
 {
-  return (uintptr_t)object->serial << 32 | object->port;
+  return (uintptr_t)serial << 32 | port;
+}
+
+error_t
+port_serve (mach_port_t port, uint32_t serial)
+{
+  mach_port_t task = mach_task_self ();
+  error_t error = mach_port_set_protected_payload (task, port, payload_of (port, serial));
+  return error ? error : mach_port_move_member (task, port, server.receive_set);
 }
 
 static error_t
 prepare_port (struct object *object, bool no_senders)
 {
   mach_port_t task = mach_task_self (), previous;
-  error_t error = mach_port_set_protected_payload (task, object->port, payload_of (object));
-  if (!error)
-    error = mach_port_move_member (task, object->port, server.receive_set);
+  error_t error = port_serve (object->port, object->serial);
   /* The count 1 delays the notification until a first send right was made.  */
   if (!error && no_senders)
     error = mach_port_request_notification (task, object->port, MACH_NOTIFY_NO_SENDERS, 1,
@@ -48,7 +54,9 @@ object_make (struct object *object, enum object_kind kind, bool no_senders)
   if (!heap_claim_reserve (TMPFS_PORT_BYTES))
     return HURD_ENFILE;
   object->kind = kind;
-  object->serial = ++table.last_serial;
+  do
+    object->serial = ++table.last_serial;
+  while (object->serial == SERIAL_OF_IDENTITIES);
   error_t error = mach_port_allocate (task, MACH_PORT_RIGHT_RECEIVE, &object->port);
   if (!error)
     {
@@ -117,7 +125,7 @@ struct object *
 object_of_payload (uintptr_t payload)
 {
   struct object *object = object_of_port ((mach_port_t)payload);
-  return object && payload_of (object) == payload ? object : NULL;
+  return object && payload_of (object->port, object->serial) == payload ? object : NULL;
 }
 
 void

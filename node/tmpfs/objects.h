@@ -92,6 +92,9 @@ void *server_uncleared (size_t bytes);
 
 /* ---- objects.c: ports and their objects.  Errors are the Hurd's.  */
 
+enum { SERIAL_OF_IDENTITIES = 0 }; /* no object has it */
+/* Gives the receive right PORT a payload with SERIAL, and receives from it from now on.  */
+error_t port_serve (mach_port_t port, uint32_t serial);
 /* Makes a port for OBJECT, in the caller's memory.  NO_SENDERS requests a notification for when the
    last send right is gone.  */
 error_t object_make (struct object *object, enum object_kind kind, bool no_senders);

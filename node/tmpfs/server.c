@@ -90,6 +90,16 @@ port_of (const mach_msg_header_t *request)
              : request->msgh_local_port;
 }
 
+/* Returns the object of the port that received REQUEST, or NULL.  */
+static struct object *
+object_of (const mach_msg_header_t *request)
+{
+  /* A port that a tracer has had for a while has no payload any more.  */
+  return MACH_MSGH_BITS_LOCAL (request->msgh_bits) == MACH_MSG_TYPE_PROTECTED_PAYLOAD
+             ? object_of_payload (request->msgh_protected_payload)
+             : object_of_port (request->msgh_local_port);
+}
+
 /* Fetches the writes that a cache has gathered for the file of OBJECT, before request ID sees it.  */
 static error_t
 collect_writes (struct object *object, mach_msg_id_t id)
@@ -104,11 +114,7 @@ collect_writes (struct object *object, mach_msg_id_t id)
 static bool
 demultiplex (mach_msg_header_t *request, mach_msg_header_t *reply)
 {
-  /* A port that a tracer has had for a while has no payload any more.  */
-  struct object *object
-      = MACH_MSGH_BITS_LOCAL (request->msgh_bits) == MACH_MSG_TYPE_PROTECTED_PAYLOAD
-            ? object_of_payload (request->msgh_protected_payload)
-            : object_of_port (request->msgh_local_port);
+  struct object *object = object_of (request);
   if (request->msgh_id >= MACH_NOTIFY_FIRST && request->msgh_id <= MACH_NOTIFY_LAST)
     {
       if (object)
@@ -117,6 +123,10 @@ demultiplex (mach_msg_header_t *request, mach_msg_header_t *reply)
     }
   error_t error = mach_msg_request_is_sound (request) ? collect_writes (object, request->msgh_id)
                                                       : MIG_BAD_ARGUMENTS;
+  /* Some routines get only the port's name.  The port may have died while this thread waited, and
+     another object may have that name now.  */
+  if (!error && object_of (request) != object_of_port (port_of (request)))
+    error = HURD_EOPNOTSUPP;
   if (error)
     {
       mig_reply_setup (request, reply);

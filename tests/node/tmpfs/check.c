@@ -9,6 +9,7 @@
 
 file_t as_root, as_user;
 fsys_t control;
+task_t server_task;
 static unsigned passed, failed;
 
 void

@@ -22,6 +22,7 @@ int check_summary (const char *prefix);
    port.  */
 extern file_t as_root, as_user;
 extern fsys_t control;
+extern task_t server_task;
 
 struct found
 {
@@ -56,6 +57,7 @@ void test_translators (void);
 void test_locks (void);
 void test_false_descriptors (void);
 void test_own_ports (void);
+void test_reused_names (void);
 void test_crowd (void);
 void test_greedy_user (void);
 void test_idle_conch (void);

@@ -3,6 +3,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <hurd.h>
+#include <hurd/process.h>
 #include <mach.h>
 
 #include "check.h"
@@ -34,6 +36,7 @@ main (int argc, char **argv)
       return 1;
     }
   control = start.control;
+  proc_pid2task (getproc (), start.pid, &server_task);
   error_t error = get_roots ();
   if (error)
     {
@@ -49,6 +52,7 @@ main (int argc, char **argv)
   test_translators ();
   test_locks ();
   test_own_ports ();
+  test_reused_names ();
   test_false_descriptors ();
   test_ending_pagers ();
   test_shrinking ();

@@ -2,6 +2,7 @@
 /* Tests requests whose type descriptors are false, and many requests that wait.  */
 #include "check.h"
 
+#include <hurd/identity.h>
 #include <mach.h>
 #include <mach/mach4.h>
 
@@ -116,6 +117,61 @@ test_own_ports (void)
   offer_own_object ("a reader's memory object", HURD_O_READ, false);
   offer_own_object ("a writer's memory object", HURD_O_READ | HURD_O_WRITE, false);
   offer_own_object ("another memory object", HURD_O_READ, true);
+}
+
+/* Returns the server's name for PORT.  */
+static mach_port_t
+name_in_server (mach_port_t port)
+{
+  mach_port_t *names = NULL, right, found = MACH_PORT_NULL;
+  mach_port_type_t *types = NULL;
+  mach_msg_type_name_t type;
+  unsigned count = 0, type_count = 0;
+
+  mach_port_names (server_task, &names, &count, &types, &type_count);
+  for (unsigned i = 0; i < count && !found; i++)
+    if (!mach_port_extract_right (server_task, names[i], MACH_MSG_TYPE_MAKE_SEND, &right, &type))
+      {
+        found = right == port ? names[i] : MACH_PORT_NULL;
+        file_close (right);
+      }
+  return found;
+}
+
+static error_t
+swap_names_in_server (mach_port_t one, mach_port_t other)
+{
+  const mach_port_t spare = 0x1000000;
+  return mach_port_rename (server_task, one, spare)
+             ?: mach_port_rename (server_task, other, one)
+                    ?: mach_port_rename (server_task, spare, other);
+}
+
+/* A port can die while its request waits for the server's lock, and an open can get its name.  That
+   moment is too short to hit, so this test arranges the same state in the server's task.  */
+void
+test_reused_names (void)
+{
+  file_t file = file_open (as_root, "reused", HURD_O_READ | HURD_O_CREAT, 0600);
+  mach_port_t identity, system, told = MACH_PORT_NULL;
+  io_statbuf_t status;
+  ino64_t number;
+
+  io_identity (file, &identity, &system, &number);
+  mach_port_t open_name = name_in_server (file), identity_name = name_in_server (identity);
+  check_equal ("a request to an identity does not reach an open with its name",
+               swap_names_in_server (open_name, identity_name) ?: io_stat (identity, &status),
+               HURD_EOPNOTSUPP);
+  swap_names_in_server (open_name, identity_name);
+  check_equal ("... nor does one with the payload of a dead port",
+               mach_port_set_protected_payload (server_task, identity_name, open_name)
+                   ?: identity_status (identity, &told, &status),
+               HURD_EOPNOTSUPP);
+  file_close (told);
+  file_close (identity);
+  file_close (system);
+  file_close (file);
+  dir_unlink (as_root, "reused");
 }
 
 /* Asks for the conch of FILE, and does not wait for the answer.  */
