@@ -380,6 +380,7 @@ begin (void)
   machine_file_begin (&(struct machine_file){ 0 }, &client, fails);
   client_begin (&client, kernel);
   mk_allocate (machine_task (), MK_PORT_SET, &server.port_set);
+  server.boot_set = server.port_set; /* there is only one thread here */
   dr_assert (make_port (&server.exec_port) == 0 && make_port (&server.control_port) == 0);
   client_give (&client, server.exec_port, MK_MAKE_SEND);
   client_give (&client, server.control_port, MK_MAKE_SEND);

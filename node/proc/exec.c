@@ -54,6 +54,7 @@ _Static_assert (RIGHT_REFERENCES_MAX
 static struct
 {
   mach_port_t port_set;
+  mach_port_t boot_set;     /* the boot ports of new tasks; see serve_boot_ports */
   mach_port_t exec_port;    /* the port that a lookup of /servers/exec returns */
   mach_port_t control_port; /* the translator's control port */
   int threads, idle;        /* `idle' threads wait for a request */
@@ -162,7 +163,7 @@ serve_boot_port (mach_port_t port)
 {
   struct startup startup;
 
-  if (mach_port_move_member (mach_task_self (), port, server.port_set) == KERN_SUCCESS)
+  if (mach_port_move_member (mach_task_self (), port, server.boot_set) == KERN_SUCCESS)
     return;
   if (startup_table_take (port, &startup))
     startup_release (&startup);
@@ -404,13 +405,25 @@ take_request (mach_msg_header_t *request, mach_msg_header_t *reply)
   return known;
 }
 
+static _Noreturn void
+cannot_receive (int error)
+{
+  fprintf (stderr, "exec: cannot receive (error 0x%x)\n", error);
+  exit (1);
+}
+
 static void *
 serve (void *unused)
 {
-  int error = mach_msg_server (take_request, REQUEST_SIZE, server.port_set);
+  cannot_receive (mach_msg_server (take_request, REQUEST_SIZE, server.port_set));
+}
 
-  fprintf (stderr, "exec: cannot receive (error 0x%x)\n", error);
-  exit (1);
+/* Only one thread serves the boot ports.  A second one could destroy a port while the first has a
+   request from it.  That request could then get the rights of the next task with this port name.  */
+static void *
+serve_boot_ports (void *unused)
+{
+  cannot_receive (mach_msg_server (demux, REQUEST_SIZE, server.boot_set));
 }
 
 static int
@@ -444,6 +457,7 @@ announce (void)
 int
 main (int argc, char **argv)
 {
+  pthread_t thread;
   int error;
 
   if (argc > 1)
@@ -454,6 +468,10 @@ main (int argc, char **argv)
       return strcmp (argv[1], "--help") == 0 ? 0 : 2;
     }
   error = mach_port_allocate (mach_task_self (), MACH_PORT_RIGHT_PORT_SET, &server.port_set);
+  if (error == 0)
+    error = mach_port_allocate (mach_task_self (), MACH_PORT_RIGHT_PORT_SET, &server.boot_set);
+  if (error == 0)
+    error = pthread_create (&thread, NULL, serve_boot_ports, NULL);
   if (error == 0)
     error = make_port (&server.exec_port);
   if (error == 0)
