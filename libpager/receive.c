@@ -349,6 +349,14 @@ destination (const mach_msg_header_t *inp)
   return ports_lookup_port (NULL, inp->msgh_local_port, NULL);
 }
 
+/* Returns whether INP has no rights and no memory.  Only MIG's routines take those, so any other
+   complex message must fail.  The caller of pager_demuxer then frees its contents.  */
+static bool
+is_simple (const mach_msg_header_t *inp)
+{
+  return !(inp->msgh_bits & MACH_MSGH_BITS_COMPLEX);
+}
+
 /* Handles notifications that are not for libports.  */
 static bool
 notification (struct side_port *side, struct pager *pager, const mach_msg_header_t *inp)
@@ -380,7 +388,7 @@ serve (struct port_info *object, mach_msg_header_t *inp, mach_msg_header_t *outp
   mig_routine_t routine = libpager_memory_object_server_routine (inp);
   if (routine)
     routine (inp, outp);
-  else if (is_asked_for_many (object, inp))
+  else if (is_simple (inp) && is_asked_for_many (object, inp))
     ((mig_reply_header_t *)outp)->RetCode = KERN_SUCCESS;
   else
     return ports_notify_server (inp, outp);
@@ -392,7 +400,7 @@ static int
 serve_side (struct side_port *side, mach_msg_header_t *inp, mach_msg_header_t *outp)
 {
   struct pager *pager = side_port_pager (side);
-  int served = notification (side, pager, inp);
+  int served = is_simple (inp) && notification (side, pager, inp);
   if (served)
     ((mig_reply_header_t *)outp)->RetCode = KERN_SUCCESS;
   else

@@ -57,8 +57,11 @@ ports_notify_server (mach_msg_header_t *inp, mach_msg_header_t *outp)
   struct port_info *port;
   if (inp->msgh_id < MACH_NOTIFY_FIRST || inp->msgh_id > MACH_NOTIFY_LAST)
     return FALSE;
-  port = ports_lookup_port (NULL, inp->msgh_local_port, NULL);
+  /* The notifications below have no rights and no memory.  An error has the caller free those.  */
   reply->RetCode = EOPNOTSUPP;
+  if (inp->msgh_bits & MACH_MSGH_BITS_COMPLEX)
+    return TRUE;
+  port = ports_lookup_port (NULL, inp->msgh_local_port, NULL);
   if (port && inp->msgh_id == MACH_NOTIFY_NO_SENDERS)
     reply->RetCode = no_senders (port);
   else if (port && inp->msgh_id == MACH_NOTIFY_DEAD_NAME

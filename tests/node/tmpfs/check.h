@@ -58,6 +58,7 @@ void test_locks (void);
 void test_false_descriptors (void);
 void test_own_ports (void);
 void test_reused_names (void);
+void test_false_notifications (void);
 void test_crowd (void);
 void test_greedy_user (void);
 void test_idle_conch (void);

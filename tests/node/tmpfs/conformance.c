@@ -53,6 +53,7 @@ main (int argc, char **argv)
   test_locks ();
   test_own_ports ();
   test_reused_names ();
+  test_false_notifications ();
   test_false_descriptors ();
   test_ending_pagers ();
   test_shrinking ();

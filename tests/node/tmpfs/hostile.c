@@ -6,6 +6,8 @@
 #include <mach.h>
 #include <mach/mach4.h>
 
+#include "core/pages/many.h"
+
 enum { IO_WRITE_ID = 21000, IO_GET_CONCH_ID = 21020, WAIT_MS = 5000, CROWD = 90, CROWDS = 16 };
 enum { LOOK_MS = 100 };
 
@@ -172,6 +174,68 @@ test_reused_names (void)
   file_close (system);
   file_close (file);
   dir_unlink (as_root, "reused");
+}
+
+/* Sends OBJECT the message ID with a send right in it.  Returns whether the server has dropped that
+   right when it answers.  */
+static bool
+drops_right (mach_port_t object, mach_msg_id_t id)
+{
+  mach_port_t port = mach_reply_port (), reply = mig_get_reply_port ();
+  mach_port_status_t status = { .mps_srights = TRUE };
+  union
+  {
+    struct
+    {
+      mach_msg_header_t header;
+      mach_msg_type_t type;
+      mach_port_name_inlined_t port;
+    } request;
+    union answer answer;
+  } message = { 0 };
+
+  message.request.header = (mach_msg_header_t){
+    .msgh_bits = MACH_MSGH_BITS_COMPLEX
+                 | MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND, MACH_MSG_TYPE_MAKE_SEND_ONCE),
+    .msgh_remote_port = object,
+    .msgh_local_port = reply,
+    .msgh_id = id,
+  };
+  message.request.type = (mach_msg_type_t){
+    .msgt_name = MACH_MSG_TYPE_MAKE_SEND, .msgt_size = 64, .msgt_number = 1, .msgt_inline = TRUE
+  };
+  message.request.port.name = port;
+  if (!mach_msg (&message.request.header, MACH_SEND_MSG | MACH_RCV_MSG | MACH_RCV_TIMEOUT,
+                 sizeof message.request, sizeof message, reply, WAIT_MS, MACH_PORT_NULL))
+    mach_port_get_receive_status (mach_task_self (), port, &status);
+  mach_port_mod_refs (mach_task_self (), port, MACH_PORT_RIGHT_RECEIVE, -1);
+  return !status.mps_srights;
+}
+
+static void
+notify_falsely (const char *what, int flags)
+{
+  file_t file = file_open (as_root, "notified", flags | HURD_O_CREAT, 0600);
+  mach_port_t object = MACH_PORT_NULL, writable = MACH_PORT_NULL;
+  int kept = 0;
+
+  io_map (file, &object, &writable);
+  for (mach_msg_id_t id = MACH_NOTIFY_FIRST; id <= MACH_NOTIFY_LAST; id++)
+    kept += !drops_right (object, id);
+  check_equal (what, kept, 0);
+  CHECK ("... nor one in netmsg's question", drops_right (object, PAGES_ARE_FOR_MANY));
+  file_close (object);
+  file_close (writable);
+  file_close (file);
+  dir_unlink (as_root, "notified");
+}
+
+void
+test_false_notifications (void)
+{
+  notify_falsely ("a reader's memory object keeps no right in a false notification", HURD_O_READ);
+  notify_falsely ("a writer's memory object keeps no right in a false notification",
+                  HURD_O_READ | HURD_O_WRITE);
 }
 
 /* Asks for the conch of FILE, and does not wait for the answer.  */
