@@ -44,6 +44,12 @@ static uint32_t random_state;
 
 /* --- Around the server ------------------------------------------------------------------------ */
 
+int
+mach_print (const char *text)
+{
+  return 0;
+}
+
 kern_return_t
 nic_open (mach_port_t host, mach_port_t device, mach_port_t port, unsigned wait_ms,
           struct nic **nic, const char **p)

@@ -16,6 +16,7 @@
 #define SILENCE_SECONDS_MAX 3600 /* the greatest value of --timeout */
 
 #define DEFAULT_SILENCE_SECONDS 10 /* a peer that is silent for so long is dead; --timeout */
+#define MOUNT_REPORT_MS 200        /* a mount waits so long for room in its standard error */
 
 /* Limits of one peer: the memory that this machine keeps for it, in shares.  A share is 1/16 of the
    machine's memory, but at least 16 MiB and at most 64 MiB.  The number of ports is in

@@ -22,7 +22,9 @@
 #include <limits.h>
 #include <mach.h>
 #include <mach/notify.h>
+#include <poll.h>
 #include <pthread.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -339,16 +341,18 @@ open_root (mach_port_t dotdot, const struct requester *requester, struct opened 
   int flags = requester->flags;
 
   pthread_mutex_lock (&self.lock);
-  if (have_root (&complaint))
+  bool reached = have_root (&complaint);
+  if (reached)
     {
       result = root_below (dotdot, requester->administrator, &opened->file);
       if (result == KERN_SUCCESS && !requester->administrator)
         result = restrict_root (requester, &opened->file);
       flags |= self.hidden ? WIRE_O_NOTRANS : 0;
     }
-  else
-    fprintf (stderr, "netmsg: %s\n", complaint.text);
   pthread_mutex_unlock (&self.lock);
+  /* Standard error may be a pipe that nobody empties.  */
+  if (!reached && poll (&(struct pollfd){ STDERR_FILENO, POLLOUT }, 1, MOUNT_REPORT_MS) > 0)
+    fprintf (stderr, "netmsg: %s\n", complaint.text);
   if (result == KERN_SUCCESS)
     result = reopen (&opened->file, flags, opened);
   return result;
@@ -514,6 +518,9 @@ run_translator (const struct options *options, struct complaint *complaint)
   if (bootstrap == MACH_PORT_NULL)
     return complain (complaint, "must be started as a translator: settrans -a DIRECTORY netmsg %s",
                      options->argument);
+  /* A mount outlives the command that gave it its standard error.  */
+  signal (SIGPIPE, SIG_IGN);
+  signal (SIGTTOU, SIG_IGN);
   self.options = options;
   mount.host = options->argument;
   file_system = &mount;

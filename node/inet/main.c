@@ -24,6 +24,7 @@ enum {
   sweep_interval_ms = 5000,
   card_wait_ms = 2000, /* for the end of the inet that this one replaces */
   exit_usage = 2,
+  report_bytes = 256,
 };
 
 struct server
@@ -114,7 +115,12 @@ open_card (struct server *server)
     return;
   if (error)
     {
-      fprintf (stderr, "inet: %s; only 127.0.0.1 works\n", problem);
+      char line[report_bytes];
+      snprintf (line, sizeof line, "inet: %s; only 127.0.0.1 works\n", problem);
+      if (first_try)
+        fputs (line, stderr);
+      else /* inet serves already, and standard error could block it or raise SIGPIPE */
+        mach_print (line);
       return;
     }
   const struct configuration *is = &server->configuration;

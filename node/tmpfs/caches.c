@@ -76,7 +76,8 @@ carry_out_one (const struct promises_action *action)
       if (action->kind == PROMISES_LOST)
         {
           if (!state.all[i].died)
-            server_report ("a cache on another machine does not answer; it gets no more promises");
+            mach_print ("tmpfs: a cache on another machine does not answer; "
+                        "it gets no more promises\n");
           leave (i);
         }
       else if (promise_recall (state.all[i].port, MACH_SEND_TIMEOUT, action->node, action->stamp)

@@ -169,6 +169,8 @@ void server_lock (void);
 void server_unlock (void);
 /* Serves requests, and never returns.  */
 void server_run (void);
+/* Writes a line to standard error.  Only for the start: that write can block, or raise SIGPIPE.
+   While it serves, the server prints on the kernel's console.  */
 void server_report (const char *format, ...) __attribute__ ((format (printf, 1, 2)));
 
 /* ---- translators.c */

@@ -23,6 +23,14 @@ use_fails "an unknown host name" /m1 nowhere "$unlisted"
 use_fails "a host that is not in authorized_peers" /m2 10.77.0.77 "$unlisted"
 use_fails "the server is not running" /m3 node1 "$silent"
 
+# A mount tells its standard error why a lookup fails.
+lazy='settrans -ac /lazy netmsg --lazy nowhere'
+contains "a mount whose standard error has no reader goes on" 'Host is down' \
+	"$(on 2 "mkdir /lazy; $lazy 2>&1 | true; ls /lazy/etc 2>&1; settrans -fg /lazy")"
+contains "... and so does one whose standard error is full" 'Host is down' \
+	"$(on 2 "mkfifo /tmp/full; { head -c 65536 /dev/zero >&3; $lazy 2>&3; timeout -s KILL 20 ls /lazy/etc 2>&1
+		settrans -fg /lazy; } 3<>/tmp/full")"
+
 # Node 3 gets a second Internet server in several ways. It must still refuse a connection.
 answers() { contains "$1" 'refused' "$(on 2 "timeout 5 nc ${2:-10.77.0.3} 1 2>&1")"; }
 inet='/hurd/inet --config=/etc/network'

@@ -66,5 +66,8 @@ void test_ending_pagers (void);
 void test_shrinking (void);
 void test_limits (void);
 void test_leaks (void);
+/* The lease of a cache must run out between these two calls, so the other tests run meanwhile.  */
+void lost_cache_prepare (char *program);
+void test_lost_cache (void);
 
 #endif

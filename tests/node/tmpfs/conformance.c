@@ -43,6 +43,7 @@ main (int argc, char **argv)
       fprintf (stderr, "tmpfs-conformance: cannot open the root: error %#x\n", error);
       return 1;
     }
+  lost_cache_prepare (arguments[0]);
   test_lookup ();
   test_data ();
   test_names ();
@@ -62,6 +63,7 @@ main (int argc, char **argv)
   test_greedy_user ();
   test_limits ();
   test_leaks ();
+  test_lost_cache ();
   fsys_goaway (control, HURD_FSYS_GOAWAY_FORCE);
   return check_summary ("tmpfs-conformance");
 }

@@ -1,0 +1,99 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* A second server, whose standard error has no reader, loses a cache and reports that.  */
+#include "check.h"
+
+#include <unistd.h>
+#include <mach.h>
+
+#include "core/cache/promise_types.h"
+#include "start_translator.h"
+
+enum { WAIT_MS = 10000, ITEMS_MAX = 4, ANSWER_BYTES = 32 << 10 };
+
+struct item
+{
+  mach_msg_type_t type;
+  uint64_t value;
+};
+
+static struct
+{
+  mach_msg_header_t header;
+  struct item items[ITEMS_MAX];
+  char rest[ANSWER_BYTES];
+} message;
+
+static fsys_t second_control;
+static file_t second_root;
+static error_t prepared;
+
+static struct item
+item (unsigned name, unsigned bits, unsigned count, uint64_t value)
+{
+  return (struct item){
+    { .msgt_name = name, .msgt_size = bits, .msgt_number = count, .msgt_inline = TRUE }, value
+  };
+}
+
+/* Sends the first COUNT items of MESSAGE to the root.  MESSAGE gets the answer.  */
+static error_t
+call (mach_msg_id_t id, mach_msg_bits_t complex, unsigned count)
+{
+  message.header = (mach_msg_header_t){
+    .msgh_bits = complex | MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND, MACH_MSG_TYPE_MAKE_SEND_ONCE),
+    .msgh_remote_port = second_root,
+    .msgh_local_port = mig_get_reply_port (),
+    .msgh_id = id,
+  };
+  return mach_msg (&message.header, MACH_SEND_MSG | MACH_RCV_MSG | MACH_RCV_TIMEOUT,
+                   sizeof message.header + count * sizeof (struct item), sizeof message,
+                   mig_get_reply_port (), WAIT_MS, MACH_PORT_NULL)
+             ?: (error_t)message.items[0].value;
+}
+
+/* Poses as a cache that never answers, and gets the promise that there is no file "f".  */
+static error_t
+take_promise (void)
+{
+  message.items[0] = item (MACH_MSG_TYPE_MAKE_SEND, 64, 1, mach_reply_port ());
+  message.items[1] = item (MACH_MSG_TYPE_INTEGER_64, 64, 1, 1);
+  error_t error = call (PROMISE_BEGIN, MACH_MSGH_BITS_COMPLEX, 2);
+  if (error)
+    return error;
+  message.items[0] = message.items[1]; /* the cache's number */
+  message.items[1] = item (MACH_MSG_TYPE_INTEGER_32, 32, 1, HURD_O_READ);
+  message.items[2] = item (MACH_MSG_TYPE_INTEGER_32, 32, 1, 0);
+  message.items[3] = item (MACH_MSG_TYPE_STRING_C, 8, sizeof "f", 'f');
+  return call (PROMISE_LOOKUP, 0, 4);
+}
+
+void
+lost_cache_prepare (char *program)
+{
+  char *arguments[] = { program, NULL };
+  struct translator_start start = { .arguments = arguments, .timeout_ms = WAIT_MS };
+  int ends[2], errors = dup (STDERR_FILENO);
+  uid_t root[] = { 0 };
+  retry_type retry;
+  string_t name;
+
+  pipe (ends);
+  close (ends[0]);
+  dup2 (ends[1], STDERR_FILENO);
+  translator_start (&start);
+  dup2 (errors, STDERR_FILENO);
+  close (errors);
+  close (ends[1]);
+  second_control = start.control;
+  prepared = fsys_getroot (second_control, MACH_PORT_NULL, MACH_MSG_TYPE_COPY_SEND, root, 1, root,
+                           1, HURD_O_READ, &retry, name, &second_root)
+                 ?: take_promise ();
+}
+
+void
+test_lost_cache (void)
+{
+  CHECK_OK ("a server whose standard error has no reader survives a lost cache",
+            prepared ?: make_file (second_root, "f", "x"));
+  fsys_goaway (second_control, HURD_FSYS_GOAWAY_FORCE);
+}
