@@ -424,6 +424,9 @@ copy_in (struct user_pager_info *map, uint64_t offset, const void *data, size_t 
       if (pager_memcpy (map->pager, object, offset, (void *)data, &done,
                         VM_PROT_READ | VM_PROT_WRITE))
         error = HURD_EIO;
+      /* A changed page sets the file's times when it comes back, so it must come back now.  */
+      if (done)
+        pager_sync_some (map->pager, offset, done, TRUE);
       wait_end (map);
     }
   mach_port_deallocate (mach_task_self (), object);

@@ -7,7 +7,7 @@
 
     - Before a client reads the file, the pages that kernels have changed are written to the store.
     - A client's write goes through a mapping of the server's own.  So the pager takes the old page
-      away from all kernels.
+      away from all kernels.  The store has the new page before the write returns.
 
    Both may have to wait for kernels on other machines.  The server's lock is released meanwhile,
    and only one request at a time changes a mapped file.  The pager's threads take the lock only

@@ -52,6 +52,35 @@ test_forget_and_grow (void)
          errno);
 }
 
+/* Returns whether a read leaves the times of FD alone, in a later tick of the clock.  */
+static bool
+read_keeps_times (int fd)
+{
+  struct stat before, after;
+  struct timespec now;
+  char byte;
+
+  fstat (fd, &before);
+  do
+    clock_gettime (CLOCK_REALTIME, &now);
+  while (now.tv_sec == before.st_ctim.tv_sec && now.tv_nsec == before.st_ctim.tv_nsec);
+  return pread (fd, &byte, 1, 0) == 1 && fstat (fd, &after) == 0
+         && !memcmp (&before.st_mtim, &after.st_mtim, sizeof now)
+         && !memcmp (&before.st_ctim, &after.st_ctim, sizeof now);
+}
+
+static void
+test_times_stay (void)
+{
+  int fd = new_file ();
+  char *at = mmap (NULL, PAGE, PROT_READ, MAP_SHARED, fd, 0);
+
+  check (pwrite (fd, "g", 1, 0) == 1 && *at == 'g' && read_keeps_times (fd),
+         "a read after a write to a mapped file changes no time", "it does");
+  check (ftruncate (fd, 1) == 0 && read_keeps_times (fd), "... nor after a truncation", "it does");
+  munmap (at, PAGE);
+}
+
 struct item
 {
   mach_msg_type_t type;
@@ -251,6 +280,7 @@ main (int argc, char **argv)
   test_patched_program (true, "... also if the program ran while it was mapped");
   test_long_program ();
   test_forget_and_grow ();
+  test_times_stay ();
   test_lost_page ();
   test_size_follows_data ();
   test_waiting_messages_are_limited ();
