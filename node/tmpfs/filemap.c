@@ -439,6 +439,9 @@ static error_t
 clear_behind (struct user_pager_info *map, uint64_t from, uint64_t to)
 {
   uint64_t end = page_end (from);
+  /* Kernels cannot write to a hole, so it is zero already.  A write would need a new page.  */
+  if (!file_pages_exist (&map->node->pages, from))
+    return 0;
   return to > from ? copy_in (map, from, zeros, (size_t)((to < end ? to : end) - from)) : 0;
 }
 

@@ -140,11 +140,39 @@ test_identities_without_end (void)
   CHECK ("... and end with their files", after.f_bfree + 8 >= before.f_bfree);
 }
 
+static void
+test_mapped_hole (void)
+{
+  enum { PAGE = 4096 };
+  static const char page[PAGE];
+  const int flags = HURD_O_READ | HURD_O_WRITE | HURD_O_CREAT;
+  file_t sparse = file_open (as_root, "sparse", flags, 0600),
+         filler = file_open (as_root, "filler", flags, 0600);
+  mach_port_t readable = MACH_PORT_NULL, writable = MACH_PORT_NULL;
+  error_t error = file_set_size (sparse, 2 * PAGE) ?: io_map (sparse, &readable, &writable);
+  vm_size_t written;
+
+  while (!error)
+    error = io_write (filler, page, PAGE, -1, &written);
+  CHECK_OK ("a mapped file shrinks into a hole in a full file system",
+            error != HURD_ENOSPC ? error : file_set_size (sparse, PAGE + 1));
+  CHECK_OK ("... and grows there",
+            file_set_size (sparse, PAGE + 2) ?: file_set_size (sparse, 3 * PAGE));
+  file_close (readable);
+  file_close (writable);
+  file_close (sparse);
+  file_set_size (filler, 0);
+  file_close (filler);
+  dir_unlink (as_root, "sparse");
+  dir_unlink (as_root, "filler");
+}
+
 void
 test_limits (void)
 {
   CHECK_OK ("--max-bytes=512k", limit ("--max-bytes=512k"));
   test_identities_without_end ();
+  test_mapped_hole ();
   CHECK_OK ("--max-bytes=2m", limit ("--max-bytes=2m"));
   test_names_without_end ();
   test_opens_without_end ();
