@@ -14,6 +14,7 @@ enum {
   KERNEL_OBJECT_HOST = 3,
   KERNEL_OBJECT_MEMORY = 8, /* a task's port, as long as it is mapped as a memory object */
   KERNEL_OBJECT_CONTROL = 9,
+  KERNEL_OBJECT_MEMORY_ENDING = 15, /* that port, while the kernel ends the object */
   KERNEL_OBJECT_NAME = 16,
   KERNEL_OBJECT_PAGER_PROXY = 27,
 };
@@ -28,6 +29,14 @@ kernel_object_kind (mach_port_t name)
 
   mach_port_kernel_object (mach_task_self (), name, &kind, &address);
   return kind;
+}
+
+/* Returns whether a task may be the receiver of a port of this KIND.  */
+static inline bool
+kernel_object_may_be_a_tasks (unsigned kind)
+{
+  return kind == KERNEL_OBJECT_NONE || kind == KERNEL_OBJECT_MEMORY
+         || kind == KERNEL_OBJECT_MEMORY_ENDING;
 }
 
 /* Returns whether CONTROL is the local kernel's control port for the memory object OBJECT.  Any

@@ -206,14 +206,6 @@ is_for_many (mach_port_t object)
   return !no;
 }
 
-/* Returns whether a port of this TYPE may belong to a pager.  A device's memory object belongs to
-   the kernel.  */
-static bool
-may_be_a_pagers (unsigned type)
-{
-  return type == KERNEL_OBJECT_NONE || type == KERNEL_OBJECT_MEMORY;
-}
-
 /* Decides about a kernel that asks for the object for the first time.  *GOES: the kernel may use
    the object itself.  Otherwise returns its stand-in; NULL: the kernel gets nothing.  */
 static struct stand_in *
@@ -223,9 +215,10 @@ decide (struct objects *objects, mach_port_t object, bool *goes)
 
   if (type == KERNEL_OBJECT_PAGER_PROXY)
     return make (objects, object, VM_PROT_READ);
-  *goes = may_be_a_pagers (type) && is_for_many (object);
-  return *goes || !may_be_a_pagers (type) ? NULL
-                                          : make (objects, object, VM_PROT_READ | VM_PROT_WRITE);
+  if (!kernel_object_may_be_a_tasks (type))
+    return NULL;
+  *goes = is_for_many (object);
+  return *goes ? NULL : make (objects, object, VM_PROT_READ | VM_PROT_WRITE);
 }
 
 /* --- messages --------------------------------------------------------------------------------- */
@@ -494,7 +487,7 @@ objects_take (struct objects *objects, struct given *given, bool own_control)
   if (stand_in == NULL && given->message->msgh_id == ID_INIT)
     stand_in = decide (objects, name, &goes);
   else if (stand_in == NULL)
-    goes = may_be_a_pagers (kernel_object_kind (name));
+    goes = kernel_object_may_be_a_tasks (kernel_object_kind (name));
   if (goes)
     return false;
   if (stand_in != NULL)

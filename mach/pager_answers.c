@@ -176,7 +176,7 @@ pager_answer_passes (struct controls *controls, const mach_msg_header_t *message
       = check != NULL ? kernel_object_kind (message->msgh_remote_port) : KERNEL_OBJECT_NONE;
 
   /* A task receives from these, and may give the numbers any meaning.  */
-  if (kind == KERNEL_OBJECT_NONE || kind == KERNEL_OBJECT_MEMORY)
+  if (kernel_object_may_be_a_tasks (kind))
     return true;
   return kind == KERNEL_OBJECT_CONTROL && check (controls, message);
 }

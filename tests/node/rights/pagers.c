@@ -4,11 +4,14 @@
 #include "paged.h"
 
 #include "core/pages/many.h"
+#include "mach/kernel_object.h"
 
 #include <mach/gnumach.h>
 #include <mach/mig_errors.h>
+#include <pthread.h>
 #include <signal.h>
 #include <stdlib.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #define ENDLESS_BYTES (UINT64_C (1) << 62)
@@ -24,6 +27,7 @@ enum {
   INIT = 2200,
   TERMINATE = 2201,
   DATA_REQUEST = 2203,
+  DATA_RETURN = 2208,
 };
 
 enum { OBJECTS = 4, LIES_PER_OBJECT = 100, LIES_PER_TOUCH = 3, LIES_PER_END = 12 };
@@ -308,23 +312,32 @@ a_pager_need_not_keep_the_control_port (void)
   return end ();
 }
 
-/* Has the box pose as a kernel.  This pager serves one kernel only, so netmsg maps the object.  */
+/* Has the box pose as a kernel, with the object at PLACE.  CODE answers netmsg's question whether
+   this pager serves many kernels.  */
 static bool
-begin_with_stand_in (void)
+pose_as_kernel (int32_t place, kern_return_t code)
 {
   mach_port_t reply;
-  int32_t place;
 
-  object = new_port ();
-  CHECK (keep (box, object, MACH_MSG_TYPE_MAKE_SEND, &place));
   CHECK (ask_ints (box, BOX_SEND, 0, NULL, 4, place, INIT, 0, 1));
   CHECK (kernel_sends (PAGES_ARE_FOR_MANY, WAIT_MS));
   reply = message.header.msgh_remote_port;
   message_begin (&message, PAGES_ARE_FOR_MANY + 100);
-  message_add_int (&message, MIG_BAD_ID);
+  message_add_int (&message, code);
   CHECK (message_send_disposed (&message, reply, MACH_MSG_TYPE_MOVE_SEND_ONCE, MACH_PORT_NULL, 0)
          == MACH_MSG_SUCCESS);
-  return answer_init ();
+  return true;
+}
+
+/* This pager serves one kernel only, so netmsg maps the object.  */
+static bool
+begin_with_stand_in (void)
+{
+  int32_t place;
+
+  object = new_port ();
+  CHECK (keep (box, object, MACH_MSG_TYPE_MAKE_SEND, &place));
+  return pose_as_kernel (place, MIG_BAD_ID) && answer_init ();
 }
 
 /* When the peer releases the object, netmsg has another right to it, in a message that is lost.  */
@@ -400,6 +413,48 @@ replies_go_to_the_pagers_machine_only (void)
   return end ();
 }
 
+/* --- objects that are ending.  memory_object_destroy waits as long as a fault does. ----------- */
+
+static void *
+destroy_object (void *unused)
+{
+  memory_object_destroy (control, KERN_FAILURE);
+  return NULL;
+}
+
+static bool
+a_pager_is_reached_while_its_own_kernel_ends_the_object (void)
+{
+  vm_address_t page = 0;
+  pthread_t destroyer;
+  int32_t place;
+  pid_t reader;
+
+  object = new_pair ();
+  CHECK (vm_map (mach_task_self (), &page, PAGE_BYTES, 0, TRUE, object, 0, FALSE, VM_PROT_READ,
+                 VM_PROT_READ, VM_INHERIT_SHARE)
+         == KERN_SUCCESS);
+  CHECK (answer_init () && (reader = fork ()) >= 0);
+  if (reader == 0)
+    _exit (*(volatile char *)page);
+  CHECK (kernel_sends (DATA_REQUEST, WAIT_MS));
+  mach_msg_destroy (&message.header);
+  CHECK (pthread_create (&destroyer, NULL, destroy_object, NULL) == 0);
+  for (int ms = 0; kernel_object_kind (object) != KERNEL_OBJECT_MEMORY_ENDING; ms++)
+    CHECK (ms < WAIT_MS && usleep (1000) == 0);
+  CHECK (keep (box, object, MACH_MSG_TYPE_MOVE_SEND, &place));
+  CHECK (ask_ints (box, BOX_SEND, 0, NULL, 4, place, DATA_RETURN, 0, 1));
+  CHECK (kernel_sends (DATA_RETURN, WAIT_MS));
+  CHECK (ask_ints (box, BOX_SEND, 0, NULL, 4, place, DATA_ERROR, 0, 1));
+  CHECK (kernel_sends (DATA_ERROR, WAIT_MS));
+  CHECK (pose_as_kernel (place, KERN_SUCCESS) && kernel_sends (INIT, WAIT_MS));
+  CHECK (kill (reader, SIGKILL) == 0 && waitpid (reader, NULL, 0) == reader);
+  CHECK (kernel_sends (TERMINATE, WAIT_MS) && pthread_join (destroyer, NULL) == 0);
+  mach_msg_destroy (&message.header);
+  vm_deallocate (mach_task_self (), page, PAGE_BYTES);
+  return end ();
+}
+
 static int
 below (int limit)
 {
@@ -472,6 +527,7 @@ const struct test pager_tests[] = {
   TEST_OF_NODES (a_change_that_would_fail_is_refused),
   TEST_OF_NODES (a_peer_cannot_speak_for_the_kernel),
   TEST_OF_NODES (replies_go_to_the_pagers_machine_only),
+  TEST_OF_NODES (a_pager_is_reached_while_its_own_kernel_ends_the_object),
   TEST_OF_NODES (the_kernel_survives_random_lies),
   { NULL, NULL, false },
 };
