@@ -20,7 +20,7 @@ enum {
 };
 
 /* Returns the kind of the send or receive right NAME.  KERNEL_OBJECT_NONE: the port is a task's or
-   dead, or the kernel does not tell.  */
+   dead, or the kernel does not tell.  kernel_receives.h has the exceptions.  */
 static inline unsigned
 kernel_object_kind (mach_port_t name)
 {

@@ -4,6 +4,7 @@
 #include "core/pages/many.h"
 #include "mach/kernel_message.h"
 #include "mach/kernel_object.h"
+#include "mach/kernel_receives.h"
 #include "mach/limits.h"
 #include "mach/resident.h"
 #include "mach/unsent.h"
@@ -44,7 +45,7 @@ void
 objects_init (struct objects *objects)
 {
   pthread_mutex_init (&objects->lock, NULL);
-  objects->stand_ins = (struct map){ 0 };
+  objects->stand_ins = objects->pagers = (struct map){ 0 };
 }
 
 bool
@@ -53,17 +54,31 @@ objects_is_about_memory (int32_t id)
   return id >= ID_FIRST && id <= ID_LAST;
 }
 
+/* Returns whether NAME is known to be a task's port, and has no stand-in.  */
+static bool
+is_plain_pager (struct objects *objects, mach_port_t name)
+{
+  bool plain;
+
+  pthread_mutex_lock (&objects->lock);
+  plain = map_get (&objects->pagers, name) != NULL && map_get (&objects->stand_ins, name) == NULL;
+  pthread_mutex_unlock (&objects->lock);
+  return plain;
+}
+
+/* Without memory, the port is asked again for the next message.  */
+static void
+remember_pager (struct objects *objects, mach_port_t name)
+{
+  pthread_mutex_lock (&objects->lock);
+  map_put (&objects->pagers, name, objects);
+  pthread_mutex_unlock (&objects->lock);
+}
+
 bool
 objects_look_at (struct objects *objects, mach_port_t name, int32_t id)
 {
-  bool has;
-
-  if (!objects_is_about_memory (id))
-    return false;
-  pthread_mutex_lock (&objects->lock);
-  has = map_get (&objects->stand_ins, name) != NULL;
-  pthread_mutex_unlock (&objects->lock);
-  return has || id == ID_INIT;
+  return objects_is_about_memory (id) && (id == ID_INIT || !is_plain_pager (objects, name));
 }
 
 /* --- stand-ins -------------------------------------------------------------------------------- */
@@ -141,6 +156,7 @@ objects_forget (struct objects *objects, mach_port_t name)
   struct stand_in *stand_in;
 
   pthread_mutex_lock (&objects->lock);
+  map_remove (&objects->pagers, name);
   stand_in = map_get (&objects->stand_ins, name);
   if (stand_in != NULL)
     {
@@ -218,7 +234,10 @@ decide (struct objects *objects, mach_port_t object, bool *goes)
   if (!kernel_object_may_be_a_tasks (type))
     return NULL;
   *goes = is_for_many (object);
-  return *goes ? NULL : make (objects, object, VM_PROT_READ | VM_PROT_WRITE);
+  /* Mapping another port of the kernel than a device's memory object would stop the kernel.  */
+  if (*goes || (type != KERNEL_OBJECT_MEMORY && kernel_receives (object)))
+    return NULL;
+  return make (objects, object, VM_PROT_READ | VM_PROT_WRITE);
 }
 
 /* --- messages --------------------------------------------------------------------------------- */
@@ -487,9 +506,12 @@ objects_take (struct objects *objects, struct given *given, bool own_control)
   if (stand_in == NULL && given->message->msgh_id == ID_INIT)
     stand_in = decide (objects, name, &goes);
   else if (stand_in == NULL)
-    goes = kernel_object_may_be_a_tasks (kernel_object_kind (name));
+    goes = is_plain_pager (objects, name) || !kernel_receives (name);
   if (goes)
-    return false;
+    {
+      remember_pager (objects, name);
+      return false;
+    }
   if (stand_in != NULL)
     {
       answer (stand_in, given->message, own_control);

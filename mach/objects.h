@@ -21,6 +21,7 @@ struct objects
 {
   pthread_mutex_t lock;
   struct map stand_ins; /* object's name -> struct stand_in */
+  struct map pagers;    /* the names of which a task is known to be the receiver */
 };
 
 void objects_init (struct objects *objects);
@@ -31,9 +32,9 @@ bool objects_is_about_memory (int32_t id);
 /* Returns whether to call objects_take for a message with this ID to the send right NAME.  */
 bool objects_look_at (struct objects *objects, mach_port_t name, int32_t id);
 
-/* Handles a message to a memory object that has a stand-in, or needs one.  GIVEN is an owned
-   message to a send right, and the calling thread may wait.  True: the message was handled and
-   destroyed.  False: nothing has happened; send it.
+/* Handles a message to a memory object that has a stand-in, or needs one.  Keeps such messages from
+   the kernel, which would panic.  GIVEN is an owned message to a send right, and the calling thread
+   may wait.  True: the message was handled and destroyed.  False: it is unchanged; send it.
 
    OWN_CONTROL: the message's first right leads to its sender's machine, as a kernel's control port
    does.  That proxy is always emptied, so an answer waits for room.  Any other port may stay full,
@@ -41,7 +42,7 @@ bool objects_look_at (struct objects *objects, mach_port_t name, int32_t id);
    most.  */
 bool objects_take (struct objects *objects, struct given *given, bool own_control);
 
-/* Ends the stand-in of NAME, if it has one.  Call it when peers cannot send to NAME any more.  */
+/* Forgets NAME, and ends its stand-in.  Call it when peers cannot send to NAME any more.  */
 void objects_forget (struct objects *objects, mach_port_t name);
 
 #endif

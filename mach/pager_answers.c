@@ -2,6 +2,7 @@
 #include "mach/pager_answers.h"
 
 #include "mach/kernel_object.h"
+#include "mach/kernel_receives.h"
 #include "mach/limits.h"
 #include "mach/objects.h"
 
@@ -175,9 +176,10 @@ pager_answer_passes (struct controls *controls, const mach_msg_header_t *message
   unsigned kind
       = check != NULL ? kernel_object_kind (message->msgh_remote_port) : KERNEL_OBJECT_NONE;
 
-  /* A task receives from these, and may give the numbers any meaning.  */
+  /* A task receives from these, and may give the numbers any meaning.  If the kernel does, it
+     refuses the message, and only a failed change harms it.  */
   if (kernel_object_may_be_a_tasks (kind))
-    return true;
+    return message->msgh_id != CHANGE_ATTRIBUTES || !kernel_receives (message->msgh_remote_port);
   return kind == KERNEL_OBJECT_CONTROL && check (controls, message);
 }
 

@@ -4,6 +4,8 @@
 #include "box.h"
 #include "message.h"
 
+#include "mach/kernel_object.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <hurd.h>
@@ -354,6 +356,18 @@ do_wire (void)
   return true;
 }
 
+static bool
+do_kind (void)
+{
+  int place;
+
+  if (!next_place (&place))
+    return false;
+  message_add_int (&answer, 0);
+  message_add_int (&answer, kernel_object_kind (box.kept[place]));
+  return true;
+}
+
 /* The longest messages come first, because few of them fill most of the room.  */
 static bool
 do_fill_kernel (void)
@@ -459,6 +473,8 @@ serve_request (mach_msg_id_t id)
       return do_wire ();
     case BOX_FILL_KERNEL:
       return do_fill_kernel ();
+    case BOX_KIND:
+      return do_kind ();
     case BOX_PASS:
       return do_pass ();
     default:

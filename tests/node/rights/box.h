@@ -29,6 +29,7 @@ enum box_request {
   BOX_PROBE,       /* page; a child reads it; returns the signal that has ended the child, or 0 */
   BOX_WIRE,        /* page; wires it, until BOX_CLEAR */
   BOX_FILL_KERNEL, /* place; sends long messages to that port until the kernel has no room */
+  BOX_KIND,        /* place; returns its kernel_object_kind */
   BOX_LAST
 };
 

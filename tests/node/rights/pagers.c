@@ -27,6 +27,7 @@ enum {
   INIT = 2200,
   TERMINATE = 2201,
   DATA_REQUEST = 2203,
+  LOCK_COMPLETED = 2206,
   DATA_RETURN = 2208,
 };
 
@@ -455,6 +456,45 @@ a_pager_is_reached_while_its_own_kernel_ends_the_object (void)
   return end ();
 }
 
+/* Afterwards the box's kernel still receives from the name port, but the port has no kind.  */
+static bool
+begin_ending (void)
+{
+  int32_t kind = KERNEL_OBJECT_MEMORY;
+
+  CHECK (begin () && ask_ints (box, BOX_TOUCH, 0, NULL, 2, 0, BOX_READS));
+  CHECK (kernel_sends (DATA_REQUEST, WAIT_MS));
+  mach_msg_destroy (&message.header);
+  destroy_object (NULL);
+  for (int ms = 0; kind != KERNEL_OBJECT_MEMORY_ENDING; ms++)
+    CHECK (ms < WAIT_MS && usleep (1000) == 0 && ask_ints (box, BOX_KIND, 1, &kind, 1, 0));
+  return true;
+}
+
+static bool
+finish_ending (void)
+{
+  CHECK (ask_ints (box, BOX_END_TOUCHES, 0, NULL, 0) && kernel_sends (TERMINATE, WAIT_MS));
+  mach_msg_destroy (&message.header);
+  return end ();
+}
+
+/* Each of the three messages would stop the kernel.  */
+static bool
+an_ending_name_port_is_no_pager (void)
+{
+  CHECK (begin_ending ());
+  message_begin (&message, LOCK_COMPLETED);
+  message_add_right (&message, object, MACH_MSG_TYPE_MAKE_SEND);
+  add_word (0);
+  add_word (PAGE_BYTES);
+  CHECK (message_send (&message, name, MACH_PORT_NULL, WAIT_MS) == MACH_MSG_SUCCESS);
+  message_begin (&message, INIT);
+  CHECK (message_send (&message, name, MACH_PORT_NULL, WAIT_MS) == MACH_MSG_SUCCESS);
+  CHECK (change (name, false, MEMORY_OBJECT_COPY_DELAY) == MIG_BAD_ARGUMENTS);
+  return finish_ending ();
+}
+
 static int
 below (int limit)
 {
@@ -528,6 +568,7 @@ const struct test pager_tests[] = {
   TEST_OF_NODES (a_peer_cannot_speak_for_the_kernel),
   TEST_OF_NODES (replies_go_to_the_pagers_machine_only),
   TEST_OF_NODES (a_pager_is_reached_while_its_own_kernel_ends_the_object),
+  TEST_OF_NODES (an_ending_name_port_is_no_pager),
   TEST_OF_NODES (the_kernel_survives_random_lies),
   { NULL, NULL, false },
 };
