@@ -23,6 +23,7 @@ struct bridge
   struct proxies proxies;
   /* Send messages that the kernel runs as calls, or that the driver must consent to.  */
   struct workers *callers;
+  unsigned destroying;                        /* memory_object_destroy calls that they have */
   struct workers *senders;                    /* wait for room in full queues */
   struct delivery *roomless, **roomless_last; /* messages that wait for room without a thread */
   uint32_t asking_rights;      /* in requests with many rights that wait for the driver's consent */

@@ -495,6 +495,29 @@ an_ending_name_port_is_no_pager (void)
   return finish_ending ();
 }
 
+static bool
+replies_of_an_ending_name_port_cannot_pile_up (void)
+{
+  mach_msg_type_name_t disposition;
+  int32_t place, id;
+  mach_port_t pile;
+
+  CHECK (begin_ending () && ask_ints (box, BOX_NEW, 1, &place, 0));
+  CHECK (message_next_right (&message, &pile, &disposition));
+  mach_msg_header_t request = {
+    .msgh_bits = MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND, MACH_MSG_TYPE_MOVE_SEND),
+    .msgh_size = sizeof request,
+    .msgh_remote_port = name,
+    .msgh_local_port = pile,
+    .msgh_id = ID_PLAIN,
+  };
+  CHECK (mach_msg (&request, MACH_SEND_MSG, sizeof request, 0, 0, 0, 0) == MACH_MSG_SUCCESS);
+  message_begin (&message, ID_PLAIN);
+  CHECK (result_of (name) == MIG_BAD_ID); /* so the first request has been handled */
+  CHECK (ask_ints (box, BOX_RECEIVE, 1, &id, 2, place, 0) && id == NO_ID);
+  return finish_ending ();
+}
+
 static int
 below (int limit)
 {
@@ -569,6 +592,7 @@ const struct test pager_tests[] = {
   TEST_OF_NODES (replies_go_to_the_pagers_machine_only),
   TEST_OF_NODES (a_pager_is_reached_while_its_own_kernel_ends_the_object),
   TEST_OF_NODES (an_ending_name_port_is_no_pager),
+  TEST_OF_NODES (replies_of_an_ending_name_port_cannot_pile_up),
   TEST_OF_NODES (the_kernel_survives_random_lies),
   { NULL, NULL, false },
 };
