@@ -303,8 +303,8 @@ start_program (mach_port_t file, const char *path, struct strings *arguments,
         return 0;
       if (error == 0)
         repeat_await ();
-      else if (survives)
-        repeat_cancel ();
+      else if (survives) /* netmsg says EIO if the exec server ends without an answer */
+        repeat_cancel (is_lost (error) || error == HURD_EIO);
       machine_return_home ();
       if (error)
         break;

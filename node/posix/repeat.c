@@ -62,14 +62,24 @@ await_return (void)
       take_missed_signal (signal);
 }
 
+static void
+restore_positions (void)
+{
+  for (int fd = 0; fd < FD_MAX; fd++)
+    if (positions[fd] >= 0)
+      sys_lseek (fd, positions[fd], SEEK_SET);
+}
+
 /* The exec may have succeeded although its answer was lost with the node.  So wait until this task
    has the process again.  */
 void
-repeat_cancel (void)
+repeat_cancel (bool may_have_run)
 {
   proc_keep_task (posix_process.proc, false);
   await_return ();
   signal_thread_announce ();
+  if (may_have_run)
+    restore_positions ();
 }
 
 void
@@ -81,7 +91,5 @@ repeat_await (void)
   await_return ();
   signal_thread_exec_failed ();
   signal_thread_announce ();
-  for (int fd = 0; fd < FD_MAX; fd++)
-    if (positions[fd] >= 0)
-      sys_lseek (fd, positions[fd], SEEK_SET);
+  restore_positions ();
 }

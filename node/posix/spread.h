@@ -40,8 +40,9 @@ extern bool spread_repeats;
 /* Called before this process executes a program on another node. False: the process does not
    survive a success of exec.  */
 bool repeat_prepare (void);
-/* The exec has failed.  */
-void repeat_cancel (void);
+/* The exec has failed.  MAY_HAVE_RUN: the exec server's answer is missing, so the program may have
+   moved the positions of open files.  */
+void repeat_cancel (bool may_have_run);
 /* Called after the success of exec. Returns when the program's node is lost. This process then is
    what it was before the exec, except that its close-on-exec descriptors are closed.  */
 void repeat_await (void);

@@ -32,6 +32,10 @@ contains "a recursive make behind another program uses several nodes" '^node. no
 	"$(on 1 'spread nice make -s -j6 -C /tmp | sort -u | xargs')"
 contains "spread says when it cannot place" '^spread: all programs stay' "$(on 1 'on node2 spread true 2>&1')"
 
+# The first job reads one line, and then its node is lost.
+rerun() { on 1 "seq 3 >/tmp/lines; /tests/cluster/lost-node $1 sh -c '$2' </tmp/lines" | xargs; } # WHEN COMMAND
+equal "a job reads its input again if the node is lost before it answers" '1 2 3' "$(rerun early /bin/cat)"
+
 # Slots lead to other nodes with this node's rights, so no peer gets any.
 equal "a program of the node gets a slot" given "$(on 1 '/tests/cluster/ask-slot /servers/spread')"
 equal "a peer gets none, though it is root here" 'Operation not permitted' "$(on 2 '/tests/cluster/ask-slot /n/node1/servers/spread')"

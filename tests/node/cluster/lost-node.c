@@ -1,0 +1,77 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* lost-node early|late PROGRAM...: runs PROGRAM as `spread -r' does, and poses as the node of its
+   first job.  That node reads two bytes of standard input, and is lost.  With "early" it is lost
+   before it has answered the request to execute.  */
+#include "spread_reply_user.h"
+#include "mach/reply.h"
+
+#include <hurd.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+enum { REQUEST_BYTES = 32768, WAIT_MS = 20000 };
+
+static union
+{
+  mach_msg_header_t head;
+  char room[REQUEST_BYTES];
+} request;
+
+static bool
+receive (mach_port_t port)
+{
+  return mach_msg (&request.head, MACH_RCV_MSG | MACH_RCV_TIMEOUT, 0, sizeof request, port, WAIT_MS,
+                   MACH_PORT_NULL)
+         == MACH_MSG_SUCCESS;
+}
+
+static bool
+grant_slot (mach_port_t exec)
+{
+  string_t node = "lost";
+
+  return spread_slot_reply (request.head.msgh_remote_port, MACH_MSG_TYPE_MOVE_SEND_ONCE, 0, node,
+                            getmachine (), MACH_MSG_TYPE_MOVE_SEND, exec, MACH_MSG_TYPE_MAKE_SEND,
+                            MACH_PORT_NULL, MACH_MSG_TYPE_COPY_SEND)
+         == 0;
+}
+
+static void
+say_it_runs (void)
+{
+  mig_reply_header_t reply = reply_with_code (request.head.msgh_id, request.head.msgh_remote_port,
+                                              MACH_MSG_TYPE_MOVE_SEND_ONCE, 0);
+
+  mach_msg (&reply.Head, MACH_SEND_MSG, sizeof reply, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
+  request.head.msgh_remote_port = MACH_PORT_NULL;
+}
+
+int
+main (int argc, char **argv)
+{
+  mach_port_t port = mach_reply_port ();
+  char bytes[2];
+
+  if (argc < 3 || mach_port_insert_right (mach_task_self (), port, port, MACH_MSG_TYPE_MAKE_SEND))
+    return 2;
+  if (fork () == 0)
+    {
+      setspread (port, true);
+      execvp (argv[2], argv + 2);
+      _exit (127);
+    }
+  if (!receive (port) || !grant_slot (port) || !receive (port)
+      || read (STDIN_FILENO, bytes, sizeof bytes) != sizeof bytes)
+    {
+      puts ("lost-node: no job came, or there is no input");
+      return 1;
+    }
+  if (strcmp (argv[1], "late") == 0)
+    say_it_runs ();
+  mach_msg_destroy (&request.head);
+  mach_port_destroy (mach_task_self (), port);
+  return wait (NULL) < 0;
+}
