@@ -5,8 +5,9 @@
    gives the process back to this task, which executes the program again. The rights of the lost
    program have ended by then, so it cannot do anything to the files any more, even if its node
    still runs. The positions in open files are as they were at the first start. The common output
-   keeps its position, because other programs have written there meanwhile.  All else that the lost
-   program did stays done.  */
+   keeps its position, because other programs have written there meanwhile.  So does the common
+   input, if somebody had read from it before the first start: xargs reads on while its jobs run.
+   All else that the lost program did stays done.  */
 #define _GNU_SOURCE
 #include "files.h"
 #include "process.h"
@@ -18,15 +19,25 @@
 
 static long positions[FD_MAX];
 
+/* Returns the position at which FD must be for a second run, or a negative number if it stays.  */
+static long
+position_to_restore (int fd)
+{
+  long position;
+
+  if (fd_close_on_exec (fd, -1) != 0 || spread_is_common_output (fd))
+    return -1;
+  position = sys_lseek (fd, 0, SEEK_CUR);
+  return position > 0 && spread_is_common_input (fd) ? -1 : position;
+}
+
 bool
 repeat_prepare (void)
 {
   if (!spread_repeats || proc_keep_task (posix_process.proc, true))
     return false;
   for (int fd = 0; fd < FD_MAX; fd++)
-    positions[fd] = fd_close_on_exec (fd, -1) == 0 && !spread_is_common_output (fd)
-                        ? sys_lseek (fd, 0, SEEK_CUR)
-                        : -1;
+    positions[fd] = position_to_restore (fd);
   return true;
 }
 

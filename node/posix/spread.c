@@ -21,9 +21,9 @@ enum { SLOT_LIMIT_MS = 70000 }; /* the server answers after a minute at the late
 
 static struct
 {
-  mach_port_t server;      /* null: programs run where this one does */
-  bool is_first;           /* this program itself was asked for by `spread`, and stays here */
-  unsigned output, errors; /* serials of the open ports that it began with as descriptors 1 and 2 */
+  mach_port_t server; /* null: programs run where this one does */
+  bool is_first;      /* this program itself was asked for by `spread`, and stays here */
+  unsigned input, output, errors; /* serials of the open ports of its first descriptors 0 to 2 */
 } spread;
 
 bool spread_repeats;
@@ -46,8 +46,15 @@ spread_start (mach_port_t server)
   spread.server = server;
   if (!MACH_PORT_VALID (server))
     return;
+  spread.input = serial_of (STDIN_FILENO);
   spread.output = serial_of (STDOUT_FILENO);
   spread.errors = serial_of (STDERR_FILENO);
+}
+
+bool
+spread_is_common_input (int fd)
+{
+  return serial_of (fd) == spread.input;
 }
 
 bool

@@ -17,6 +17,8 @@ struct seat
 
 /* Called at the start of a program.  SERVER is the right that the program got, or null.  */
 void spread_start (mach_port_t server);
+/* Returns whether the open descriptor FD is the standard input that this program began with.  */
+bool spread_is_common_input (int fd);
 /* Returns whether the open descriptor FD is the standard output or error that this program began
    with.  All programs that it places may write there at the same time.  */
 bool spread_is_common_output (int fd);

@@ -35,6 +35,8 @@ contains "spread says when it cannot place" '^spread: all programs stay' "$(on 1
 # The first job reads one line, and then its node is lost.
 rerun() { on 1 "seq 3 >/tmp/lines; /tests/cluster/lost-node $1 sh -c '$2' </tmp/lines" | xargs; } # WHEN COMMAND
 equal "a job reads its input again if the node is lost before it answers" '1 2 3' "$(rerun early /bin/cat)"
+equal "an input that is partly read keeps its position, unlike a new one" '3, 1 2 3' \
+	"$(rerun late 'read first; /bin/cat'), $(rerun late /bin/cat)"
 
 # Slots lead to other nodes with this node's rights, so no peer gets any.
 equal "a program of the node gets a slot" given "$(on 1 '/tests/cluster/ask-slot /servers/spread')"
