@@ -109,7 +109,7 @@ spread_to_hand_on (const struct seat *seat)
 bool
 spread_is_wanted (void)
 {
-  return MACH_PORT_VALID (spread.server) && !spread.is_first;
+  return MACH_PORT_VALID (spread.server) && !spread.is_first && !machine_is_elsewhere ();
 }
 
 bool

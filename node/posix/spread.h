@@ -27,7 +27,7 @@ mach_port_t spread_to_hand_on (const struct seat *seat);
 /* Returns whether the program PATH is a make, or a command by which one make starts another.
    ENVIRONMENT has BYTES of strings, one after the other.  */
 bool spread_hands_out_work (const char *path, const char *environment, size_t bytes);
-/* Returns whether the next program needs a seat.  */
+/* Returns whether the next program needs a seat.  It needs none if `on' has chosen its node.  */
 bool spread_is_wanted (void);
 /* Waits for a seat, at most a minute, and sets the machine to that of the seat. False: there
    is none, and SEAT is empty.  */
