@@ -331,7 +331,7 @@ is_connected (const struct node *node)
 {
   return node->state == NODE_OURS
          || (node->peer != NULL && node->peer->channel.out != MACH_PORT_NULL
-             && is_alive (node->peer->root));
+             && is_alive (node->peer->root) && is_alive (node->peer->exec));
 }
 
 static struct node *
@@ -545,5 +545,9 @@ peers_machine (uint32_t number, const char **name, mach_port_t *root, mach_port_
   *root = copy_right (peer->root);
   *exec = copy_right (peer->exec);
   *name = peer->mount;
-  return *root != MACH_PORT_NULL && *exec != MACH_PORT_NULL;
+  if (*root != MACH_PORT_NULL && *exec != MACH_PORT_NULL)
+    return true;
+  drop_right (*root);
+  drop_right (*exec);
+  return false;
 }

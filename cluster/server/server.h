@@ -89,7 +89,7 @@ void peers_send (uint32_t peer, const struct place_message *message, mach_port_t
 /* Takes down one peer that takes no messages, for the engine. False: there is none.  */
 bool peers_drop_stuck (void);
 /* Returns send rights to the root directory and the exec server of PEER, which the caller owns, and
-   its name.  False: they are not known.  */
+   its name.  False: one is unknown or dead, and the caller gets no right.  */
 bool peers_machine (uint32_t peer, const char **name, mach_port_t *root, mach_port_t *exec);
 
 /* --- processes.c --- */

@@ -54,6 +54,9 @@ contains "a program with another C library" "$refusal" "$(run_changed $((entry -
 # Node 1 has no slots for a while, so spread places each job on node 2.
 on 1 'settrans -ag /servers/spread /hurd/spread 0' && within 10 prints 1 'spread -n' 2 || bail_out "node 1 has no slots"
 equal "spread does not move a program that on has placed" node1 "$(on 1 'spread on node1 uname -n')"
+
+on 2 'settrans -afg /servers/exec /hurd/exec' || bail_out "node 2 has a new exec server"
+passes "a node with a new exec server gets jobs again" within 10 prints 1 'spread sh -c "/bin/uname -n"' node2
 on 1 'settrans -ag /servers/spread /hurd/spread' && within 10 prints 1 'spread -n' 4 || bail_out "node 1 has slots again"
 
 on 1 "$await"'; (on node2 "echo >begun; until [ -e go ]; do sleep 0.1; done; exit 7"; echo $? >status) >/dev/null 2>&1 & await begun'
