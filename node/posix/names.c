@@ -58,6 +58,22 @@ path_lookup_new (int dirfd, const char *path, struct last_name *last)
   return error;
 }
 
+/* Returns the error for a name LAST that could not be made.  A server or netmsg may say EROFS
+   without a look at the name.  But `mkdir -p' and others rely on EEXIST for a name that exists.  */
+static int
+creation_error (const struct last_name *last, int error)
+{
+  mach_port_t port;
+
+  if (error != HURD_EROFS)
+    return error;
+  error = lookup_from (last->directory, last->name, HURD_O_NOLINK | HURD_O_NOTRANS, 0, &port);
+  if (error)
+    return error == HURD_EINTR ? error : HURD_EROFS;
+  drop_port (port);
+  return HURD_EEXIST;
+}
+
 long
 sys_mkdirat (int dirfd, const char *path, unsigned mode)
 {
@@ -70,6 +86,7 @@ sys_mkdirat (int dirfd, const char *path, unsigned mode)
       = is_fixed (&last)
             ? HURD_EEXIST
             : PERSISTENT (dir_mkdir (last.directory, last.name, mode & 07777 & ~current_umask ()));
+  error = creation_error (&last, error);
   drop_port (last.directory);
   return posix_error (error);
 }
@@ -186,7 +203,7 @@ link_node (mach_port_t node, int dirfd, const char *path)
 
   if (error)
     return error;
-  error = PERSISTENT (dir_link (last.directory, node, last.name, 1));
+  error = creation_error (&last, PERSISTENT (dir_link (last.directory, node, last.name, 1)));
   drop_port (last.directory);
   return error;
 }
@@ -237,6 +254,7 @@ path_make_translated (int dirfd, const char *path, unsigned mode, const char *tr
         error = PERSISTENT (dir_link (last.directory, node, last.name, 1));
       drop_port (node);
     }
+  error = creation_error (&last, error);
   drop_port (last.directory);
   return error;
 }

@@ -40,6 +40,8 @@ refused "ro: writing" "$erofs" 'echo new >/m/srv/plain'
 refused "ro: appending" "$erofs" 'echo new >>/m/srv/plain'
 refused "ro: creating" "$erofs" 'echo new >/m/srv/new'
 refused "ro: making a directory" "$erofs" 'mkdir /m/srv/dir'
+equal "ro: a name that exists is reported as such" 'made 4' "$(on 2 'cd /m/srv; mkdir -p /m/srv/open && echo made
+	{ mkdir open; ln secret plain; ln -s secret plain; mkfifo plain; } 2>&1 | grep -c "File exists"; cd /' | xargs)"
 refused "ro: unlinking" "$erofs" 'rm -f /m/srv/plain'
 refused "ro: renaming" "$erofs" 'mv /m/srv/plain /m/srv/moved'
 refused "ro: changing the mode" "$erofs" 'chmod 666 /m/srv/plain'
