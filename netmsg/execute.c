@@ -59,7 +59,7 @@ call_exec_server (struct execution *work)
   mach_msg_header_t *header = &work->request.header;
   int error = open_file (work, &work->request.file.name);
 
-  if (error != 0 || !programs_call (work->service->programs, header, NULL, &error))
+  if (error != 0 || !programs_call (work->service->programs, header, &error))
     mach_msg_destroy (header);
   return error;
 }

@@ -79,6 +79,9 @@
 #define REAUTH_USER_MS 5000     /* how long to wait for the program; it comes at once or never */
 #define FORWARD_SENDERS_MAX 64  /* full ports with a waiting thread */
 
+/* A program of `spread' runs at its home if the exec server has made no task for it in this time.  */
+#define PLACED_START_MS 2000
+
 /* Each file cache.  */
 #define FILE_CACHE_BYTES (16u << 20)
 #define FILE_CACHES_OF_PEER_MAX 4u    /* for the programs of one machine */

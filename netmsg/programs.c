@@ -9,6 +9,7 @@
 #include "items.h"
 #include "mach/empty_task.h"
 #include "mach/reply.h"
+#include "netmsg/limits.h"
 
 #include <hurd.h>
 #include <mach.h>
@@ -76,6 +77,8 @@ programs_create (void)
     {
       pthread_mutex_init (&programs->lock, NULL);
       pthread_mutex_init (&programs->exec_lock, NULL);
+      /* A later lookup would wait for an exec server that has become silent.  */
+      programs->exec = file_name_lookup (EXEC_SERVER, 0, 0);
     }
   return programs;
 }
@@ -169,6 +172,15 @@ end_program (mach_port_t port)
     mach_port_deallocate (mach_task_self (), set);
 }
 
+static bool
+has_tasks (const struct program *program)
+{
+  mach_port_status_t status;
+
+  return mach_port_get_receive_status (mach_task_self (), program->port, &status) == KERN_SUCCESS
+         && status.mps_srights;
+}
+
 /* Forgets the programs that have ended.  The caller holds the lock.  */
 static void
 forget_ended (struct programs *programs)
@@ -177,12 +189,7 @@ forget_ended (struct programs *programs)
 
   while ((program = *link) != NULL)
     {
-      mach_port_status_t status;
-
-      if (program->starting || program->ending
-          || (mach_port_get_receive_status (mach_task_self (), program->port, &status)
-                  == KERN_SUCCESS
-              && status.mps_srights))
+      if (program->starting || program->ending || has_tasks (program))
         {
           link = &program->next;
           continue;
@@ -366,9 +373,67 @@ exec_server (struct programs *programs)
   return server;
 }
 
-bool
-programs_call (struct programs *programs, mach_msg_header_t *request, struct delivery *delivery,
-               int *code)
+static void
+answer (mach_msg_header_t *request, int code)
+{
+  mig_reply_header_t reply = reply_with_code (request->msgh_id, request->msgh_local_port,
+                                              MACH_MSGH_BITS_LOCAL (request->msgh_bits), code);
+
+  if (!MACH_PORT_VALID (request->msgh_local_port)
+      || mach_msg (&reply.Head, MACH_SEND_MSG | MACH_SEND_TIMEOUT, sizeof reply, 0, MACH_PORT_NULL,
+                   0, MACH_PORT_NULL)
+             == MACH_MSG_SUCCESS)
+    request->msgh_local_port = MACH_PORT_NULL;
+}
+
+/* The start of a program that `spread' has placed here.  Its home node can run it, too.  */
+struct placed_start
+{
+  const struct program *program;
+  mach_port_t parent;
+  mach_msg_header_t asked; /* the request's header; the local port is null after the answer */
+};
+
+/* Refuses the program, unless the exec server has made its task.  Without the parent, the exec
+   server cannot make that task later, so the program never runs twice.  Only this machine can
+   promise that: a new task runs before the home node has accepted it.  */
+static void
+refuse_late (struct placed_start *placed)
+{
+  task_terminate (placed->parent);
+  if (!has_tasks (placed->program))
+    answer (&placed->asked, WIRE_EAGAIN);
+}
+
+/* Sends MESSAGE, or receives it from PORT, however long that takes.  If it takes more than
+   PLACED_START_MS, refuses PLACED meanwhile, which may be NULL.  */
+static mach_msg_return_t
+transfer (mach_msg_header_t *message, mach_msg_option_t option, mach_msg_size_t size,
+          mach_port_t port, struct placed_start *placed)
+{
+  mach_msg_option_t limit = placed != NULL ? MACH_SEND_TIMEOUT | MACH_RCV_TIMEOUT : 0;
+
+  for (;;)
+    {
+      mach_msg_return_t result
+          = mach_msg (message, option | limit, size, size, port, PLACED_START_MS, MACH_PORT_NULL);
+
+      if (result == MACH_SEND_TIMED_OUT || result == MACH_RCV_TIMED_OUT)
+        {
+          refuse_late (placed);
+          limit = 0;
+        }
+      else if (result != MACH_SEND_INTERRUPTED)
+        return result;
+    }
+}
+
+/* As programs_call.  DELIVERY has brought REQUEST from a peer, or is NULL.  A request that is refused
+   as late still goes to the exec server.  It keeps its slot until that server answers, so a silent
+   server soon gets no more programs.  */
+static bool
+call (struct programs *programs, mach_msg_header_t *request, struct delivery *delivery,
+      struct placed_start *placed, int *code)
 {
   struct
   {
@@ -392,16 +457,12 @@ programs_call (struct programs *programs, mach_msg_header_t *request, struct del
                        | MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND, MACH_MSG_TYPE_MAKE_SEND_ONCE);
   request->msgh_remote_port = server;
   request->msgh_local_port = port;
-  do
-    result = mach_msg (request, MACH_SEND_MSG, request->msgh_size, 0, MACH_PORT_NULL, 0,
-                       MACH_PORT_NULL);
-  while (result == MACH_SEND_INTERRUPTED);
+  result = transfer (request, MACH_SEND_MSG, request->msgh_size, MACH_PORT_NULL, placed);
   if (result == MACH_MSG_SUCCESS)
     {
       if (delivery != NULL)
         bridge_rights_gone (delivery);
-      if (mach_msg (&reply.head.Head, MACH_RCV_MSG, 0, sizeof reply, port, 0, MACH_PORT_NULL)
-              == MACH_MSG_SUCCESS
+      if (transfer (&reply.head.Head, MACH_RCV_MSG, sizeof reply, port, placed) == MACH_MSG_SUCCESS
           && reply.head.Head.msgh_id == request->msgh_id + MIG_REPLY_OFFSET)
         *code = reply.head.RetCode;
       bits = MACH_MSGH_BITS (MACH_MSGH_BITS_REMOTE (bits), MACH_MSGH_BITS_LOCAL (bits));
@@ -414,17 +475,10 @@ programs_call (struct programs *programs, mach_msg_header_t *request, struct del
   return result == MACH_MSG_SUCCESS;
 }
 
-static void
-answer (mach_msg_header_t *request, int code)
+bool
+programs_call (struct programs *programs, mach_msg_header_t *request, int *code)
 {
-  mig_reply_header_t reply = reply_with_code (request->msgh_id, request->msgh_local_port,
-                                              MACH_MSGH_BITS_LOCAL (request->msgh_bits), code);
-
-  if (!MACH_PORT_VALID (request->msgh_local_port)
-      || mach_msg (&reply.Head, MACH_SEND_MSG | MACH_SEND_TIMEOUT, sizeof reply, 0, MACH_PORT_NULL,
-                   0, MACH_PORT_NULL)
-             == MACH_MSG_SUCCESS)
-    request->msgh_local_port = MACH_PORT_NULL;
+  return call (programs, request, NULL, NULL, code);
 }
 
 /* The exec server answers when the program runs, or cannot.  */
@@ -466,9 +520,10 @@ programs_run (struct programs *programs, struct program_session asking, struct p
 {
   struct exec_start *start = (struct exec_start *)request;
   struct program *program = NULL;
+  struct placed_start placed;
   mach_port_t parent;
   int code, error;
-  bool sent;
+  bool sent, is_placed;
 
   if (request->msgh_size < sizeof *start || !(request->msgh_bits & MACH_MSGH_BITS_COMPLEX)
       || !type_is_one_right (&start->file_type) || !type_is_one_right (&start->task_type)
@@ -488,7 +543,10 @@ programs_run (struct programs *programs, struct program_session asking, struct p
   mach_port_mod_refs (mach_task_self (), parent, MACH_PORT_RIGHT_SEND, 1);
   start->task.name = parent; /* the message's right */
   start->flags = (start->flags & ~FLAG_SECURE) | FLAG_FAR;
-  sent = programs_call (programs, request, delivery, &code);
+  is_placed = PARENT_STAYS_OURS && MACH_PORT_VALID (programs_port (request, PROGRAM_SLOT));
+  placed = (struct placed_start){ program, parent, *request };
+  sent = call (programs, request, delivery, is_placed ? &placed : NULL, &code);
+  request->msgh_local_port = placed.asked.msgh_local_port;
   return_parent (programs, parent);
   started (programs, program);
   if (!sent)

@@ -32,6 +32,7 @@ enum program_port {
   PROGRAM_DIRECTORY = 0,
   PROGRAM_ROOT = 1,
   PROGRAM_PROCESS = 3,
+  PROGRAM_SLOT = 9, /* only under `spread' */
 };
 /* Returns one of them.  The right stays the request's.  MACH_PORT_NULL: there is none.  */
 mach_port_t programs_port (const mach_msg_header_t *request, enum program_port which);
@@ -41,16 +42,16 @@ mach_port_t programs_port (const mach_msg_header_t *request, enum program_port w
    not look up the exec server.  ASKING is the session in which REQUEST came, and its peer may have
    LIMIT programs.  HOME is the session of the home node.  Returns the error code that the caller
    must answer, or sets REQUEST's local port to MACH_PORT_NULL if it has been answered.
-   DELIVERY is passed to bridge_rights_gone.  */
+   DELIVERY is passed to bridge_rights_gone.  A program with a slot that has no task after
+   PLACED_START_MS is refused with EAGAIN at that time, and never runs.  */
 int programs_run (struct programs *programs, struct program_session asking,
                   struct program_session home, unsigned limit, mach_msg_header_t *request,
                   struct delivery *delivery);
 
 /* Sends REQUEST to this machine's exec server, and waits for the error code of the answer.  Then
    the rights in REQUEST's body are gone.  False: it could not be sent, and still has its rights;
-   *CODE says why.  DELIVERY has brought REQUEST from a peer, or is NULL.  */
-bool programs_call (struct programs *programs, mach_msg_header_t *request,
-                    struct delivery *delivery, int *code);
+   *CODE says why.  */
+bool programs_call (struct programs *programs, mach_msg_header_t *request, int *code);
 
 /* Returns how many programs run for all peers together.  */
 unsigned programs_count (struct programs *programs);

@@ -7,6 +7,7 @@ boot 2 --join
 await='await() { until [ -s "$1" ]; do sleep 0.1; done; }; cd /tmp'
 prints() { [ "$(on "$1" "$2" 2>/dev/null)" = "$3" ]; } # K COMMAND WANTED
 runs() { prints 2 'netmsg status -d | grep "^programs"' "programs of peers: $1"; }
+find_exec_server() { on 2 'ps | awk "\$NF == \"/hurd/exec\" && \$(NF - 1) == \"node2\" { print \$1 }"'; }
 
 on 1 'cat >/tmp/job-control <<\END
 set -m
@@ -55,6 +56,13 @@ contains "a program with another C library" "$refusal" "$(run_changed $((entry -
 on 1 'settrans -ag /servers/spread /hurd/spread 0' && within 10 prints 1 'spread -n' 2 || bail_out "node 1 has no slots"
 equal "spread does not move a program that on has placed" node1 "$(on 1 'spread on node1 uname -n')"
 
+exec_server=$(find_exec_server)
+on 2 "kill -STOP $exec_server" || bail_out "node 2's exec server is stopped"
+passes "a job runs at home if the exec server of its node is silent" \
+	on 1 15 'spread sh -c "/bin/uname -n >>/tmp/places && exit"'
+on 2 "kill -CONT $exec_server" && within 10 runs 0
+equal "... and only there, also when that server goes on" node1 "$(on 1 'cat /tmp/places')"
+
 on 2 'settrans -afg /servers/exec /hurd/exec' || bail_out "node 2 has a new exec server"
 passes "a node with a new exec server gets jobs again" within 10 prints 1 'spread sh -c "/bin/uname -n"' node2
 on 1 'settrans -ag /servers/spread /hurd/spread' && within 10 prints 1 'spread -n' 4 || bail_out "node 1 has slots again"
@@ -84,7 +92,7 @@ within 30 prints 1 'on node2 uname -n' node2 && within 10 runs 0 || bail_out "no
 equal "a program is the listed user for the node's files" 1000 \
 	"$(on 1 'on node2 touch /n/node2/tmp/mine' && on 2 'stat -c %u /tmp/mine')"
 within 10 runs 0
-exec_server=$(on 2 'ps | awk "\$NF == \"/hurd/exec\" && \$(NF - 1) == \"node2\" { print \$1 }"')
+exec_server=$(find_exec_server)
 on 2 "kill -STOP $exec_server" || bail_out "node 2's exec server is stopped"
 contains "a request with many descriptors does not wait for the answer to another one" 'as many .* as it permits' \
 	"$(on 1 "$await"'; for i in 1 2; do /tests/cluster/descriptors 900 on node2 true >>refused 2>&1 & done
