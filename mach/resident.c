@@ -61,6 +61,13 @@ drop (mach_port_t name)
     mach_port_deallocate (mach_task_self (), name);
 }
 
+/* An object that its pager has destroyed has no name, but still has an ADDRESS in the kernel.  */
+static bool
+is_named (vm_offset_t address, mach_port_t name)
+{
+  return address == 0 || name != MACH_PORT_NULL;
+}
+
 /* Returns whether the kernel has made OBJECT and all objects that it shadows.  The right is used up.
    Each object takes one of *LOOKS.  */
 static bool
@@ -75,7 +82,7 @@ is_internal (mach_port_t object, unsigned *looks)
 
       --*looks;
       internal = mach_vm_object_info (object, &info, &shadow, &copy) == KERN_SUCCESS
-                 && info.voi_state & VOI_STATE_INTERNAL;
+                 && info.voi_state & VOI_STATE_INTERNAL && is_named (info.voi_shadow, shadow);
       drop (copy);
       drop (object);
       object = shadow;
@@ -95,7 +102,7 @@ is_anonymous (vm_address_t address, size_t bytes)
 
   for (vm_address_t at = address; at < address + bytes; at = region.vri_end)
     if (looks-- == 0 || mach_vm_region_info (mach_task_self (), at, &region, &object)
-        || !is_internal (object, &looks))
+        || !is_named (region.vri_object, object) || !is_internal (object, &looks))
       return false;
   return true;
 }
@@ -126,8 +133,7 @@ forbid (vm_address_t address, size_t bytes)
   return true;
 }
 
-/* Calls ACT for the out-of-line memory of MESSAGE, until it returns false.  Returns whether it never
-   did.  */
+/* Calls ACT for the out-of-line memory of MESSAGE.  Returns false as soon as ACT does.  */
 static bool
 for_all_memory (const mach_msg_header_t *message, bool (*act) (vm_address_t, size_t))
 {

@@ -303,7 +303,7 @@ silent_pagers_of_all_threads_hold_up_nobody (void)
 /* All programs of a machine share the proxy port of a memory object.  Memory that never comes must
    not hold up their page faults.  */
 static bool
-a_silent_pager_does_not_hold_up_a_memory_object (void)
+a_pager_does_not_hold_up_a_memory_object (bool destroys)
 {
   enum { DATA_RETURN = 2205 }; /* of memory_object.defs */
   int32_t place, answer[2];
@@ -319,11 +319,26 @@ a_silent_pager_does_not_hold_up_a_memory_object (void)
   write_paged (DATA_RETURN, MACH_PORT_NULL, address);
   CHECK (message_send (&message, right, MACH_PORT_NULL, WAIT_MS) == MACH_MSG_SUCCESS);
   CHECK (send_value (right, PAGED_VALUE, WAIT_MS) == MACH_MSG_SUCCESS);
+  if (destroys && paged_was_asked (paged, SHORT_MS))
+    paged_destroy (paged);
   CHECK (ask_ints (box, BOX_RECEIVE, 2, answer, 2, place, WAIT_MS));
   CHECK (answer[0] == ID_PLAIN && answer[1] == PAGED_VALUE);
   CHECK (paged_end (paged, WAIT_MS));
   drop (right);
   return clear (box);
+}
+
+static bool
+a_silent_pager_does_not_hold_up_a_memory_object (void)
+{
+  return a_pager_does_not_hold_up_a_memory_object (false);
+}
+
+/* The destroyed object has no name, and its page is still awaited.  */
+static bool
+nor_does_a_pager_that_destroys_its_object (void)
+{
+  return a_pager_does_not_hold_up_a_memory_object (true);
 }
 
 /* The port dies while a message to it waits for its memory.  */
@@ -508,6 +523,7 @@ const struct test memory_tests[] = {
   TEST (many_silent_pagers_make_only_their_ports_wait),
   TEST (silent_pagers_of_all_threads_hold_up_nobody),
   TEST (a_silent_pager_does_not_hold_up_a_memory_object),
+  TEST (nor_does_a_pager_that_destroys_its_object),
   TEST (a_port_dies_while_its_message_waits),
   TEST_OF_NODES (too_much_memory_in_one_message),
   TEST_OF_NODES (too_much_memory_in_all_messages),

@@ -187,6 +187,23 @@ paged_answer (struct paged *paged)
   pthread_mutex_unlock (&paged->lock);
 }
 
+static void *
+destroy (void *paged)
+{
+  memory_object_destroy (((struct paged *)paged)->control, KERN_FAILURE);
+  return NULL;
+}
+
+/* The call lasts as long as a fault waits.  */
+void
+paged_destroy (struct paged *paged)
+{
+  pthread_t thread;
+
+  if (pthread_create (&thread, NULL, destroy, paged) == 0)
+    pthread_detach (thread);
+}
+
 void
 paged_give_up (struct paged *paged)
 {

@@ -25,6 +25,9 @@ void paged_answer (struct paged *paged);
 /* A silent pager tells the kernel that it will never answer.  */
 void paged_give_up (struct paged *paged);
 
+/* A silent pager destroys its memory object.  The kernel still waits for the requested pages.  */
+void paged_destroy (struct paged *paged);
+
 /* Unmaps the memory, and frees PAGED when the kernel no longer uses it. Returns false if the
    timeout ends before that.  */
 bool paged_end (struct paged *paged, unsigned timeout_ms);
