@@ -102,6 +102,13 @@ is_important (mach_port_t task)
   return false;
 }
 
+/* An important task gets time to give its memory back by itself.  */
+static bool
+may_end (mach_port_t task)
+{
+  return !is_protected (task) && (memory.last_are_free || !is_important (task));
+}
+
 bool
 shortage_mark_important (mach_port_t task)
 {
@@ -163,8 +170,7 @@ kept_bytes (mach_port_t task)
 }
 
 /* Stores in BYTES how much memory each of COUNT tasks uses, as BYTES_OF tells.  Returns the
-   sum.  An important task counts only when the last pages are free, because it may give its memory
-   back by itself.  */
+   sum.  */
 static vm_size_t
 measure (const mach_port_t *tasks, unsigned count, vm_size_t (*bytes_of) (mach_port_t task),
          vm_size_t *bytes)
@@ -172,12 +178,16 @@ measure (const mach_port_t *tasks, unsigned count, vm_size_t (*bytes_of) (mach_p
   vm_size_t sum = 0;
 
   for (unsigned i = 0; i < count; i++)
-    {
-      bool counts = !is_protected (tasks[i]) && (memory.last_are_free || !is_important (tasks[i]));
-
-      sum += bytes[i] = counts ? bytes_of (tasks[i]) : 0;
-    }
+    sum += bytes[i] = may_end (tasks[i]) ? bytes_of (tasks[i]) : 0;
   return sum;
+}
+
+/* Returns the memory that TASK explains.  The quick estimate includes pages that TASK has sent
+   away, so it is not used when nothing else explains the shortage.  */
+static vm_size_t
+explained_bytes (mach_port_t task)
+{
+  return memory.none_is_large && may_end (task) ? kept_bytes (task) : usage_possible_bytes (task);
 }
 
 /* Returns how much memory is in messages that wait.  Pages that are in use belong to a file, to a
@@ -191,10 +201,10 @@ message_bytes (const mach_port_t *tasks, unsigned count)
 
   if (vm_statistics (mach_task_self (), &now) || vm_cache_statistics (mach_task_self (), &files))
     return 0;
-  used = ((vm_size_t)now.active_count + now.inactive_count) * vm_page_size;
+  used = ((vm_size_t)now.active_count + now.inactive_count + now.wire_count) * vm_page_size;
   known = (vm_size_t)files.cache_count * vm_page_size;
   for (unsigned i = 0; i < count; i++)
-    known += usage_possible_bytes (tasks[i]);
+    known += explained_bytes (tasks[i]);
   return used > known ? used - known : 0;
 }
 
@@ -232,7 +242,7 @@ end_busiest (const mach_port_t *tasks, unsigned count, unsigned most)
   pause_ms (LOOK_MS);
   for (unsigned i = 0; i < count; i++)
     {
-      int64_t us = is_protected (tasks[i]) ? 0 : usage_kernel_us (tasks[i]) - before_us[i];
+      int64_t us = may_end (tasks[i]) ? usage_kernel_us (tasks[i]) - before_us[i] : 0;
       if (us > busiest_us)
         {
           busiest_us = us;

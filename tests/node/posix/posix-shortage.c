@@ -20,9 +20,11 @@ enum {
   PAGE_BYTES = 4096,
   REQUEST_BYTES = 32 << 20,
   ENOUGH_PERCENT = 22, /* with so much free memory, no program is ended yet */
+  LAST_PERCENT = 12,   /* with less, any program is */
   SLOWLY_US = 20000,
   SMALL_PROGRAMS_MAX = 400,
   GIFT_BYTES = 4 << 20,
+  WIDE_BYTES = 1 << 30,
   SHARERS = 12,
   SHARED_BYTES = 8 << 20
 };
@@ -83,6 +85,32 @@ take_from_children (void)
         }
       wait (NULL);
       vm_inherit (mach_task_self (), pages, GIFT_BYTES, VM_INHERIT_NONE);
+    }
+}
+
+/* The pages wait in messages.  The wide address space could explain them.  */
+static void
+take_in_messages (void)
+{
+  vm_address_t unused = 0;
+
+  vm_allocate (mach_task_self (), &unused, WIDE_BYTES, TRUE);
+  for (;; usleep (SLOWLY_US))
+    {
+      struct
+      {
+        mach_msg_header_t head;
+        mach_msg_type_t type;
+        char *data;
+      } message = { { .msgh_bits = MACH_MSGH_BITS_COMPLEX | MACH_MSG_TYPE_COPY_SEND,
+                      .msgh_remote_port = silent_port () },
+                    { .msgt_name = MACH_MSG_TYPE_BYTE,
+                      .msgt_size = 8,
+                      .msgt_number = PIECE_BYTES,
+                      .msgt_deallocate = TRUE },
+                    take_piece () };
+
+      mach_msg (&message.head, MACH_SEND_MSG, sizeof message, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
     }
 }
 
@@ -211,7 +239,8 @@ test_important (void)
     {
       proc_mark_important (getproc ());
       sysinfo (&now);
-      for (unsigned long bytes = 0; bytes < now.totalram / 4; bytes += PIECE_BYTES)
+      for (long bytes = (now.freeram - now.totalram / 100 * LAST_PERCENT) / 3; bytes > 0;
+           bytes -= PIECE_BYTES)
         take_piece ();
       _exit (raise (SIGSTOP));
     }
@@ -297,6 +326,7 @@ main (void)
   test_hidden_behind_sharers ();
   test_many_small ("one of many small programs is ended beside a full disk");
   test_ended (take_from_children, "a program that keeps the pages of others is ended");
+  test_ended (take_in_messages, "a program that keeps its pages in messages is ended");
   test_ended (take_ports, "a program that takes the kernel's memory is ended");
   test_memory_returns (fd);
   close (fd);
