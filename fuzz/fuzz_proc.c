@@ -233,6 +233,7 @@ end (void)
   client_end (&client);
   client_notifications (proc_server.port_set, serve);
   dr_assert (!proc_server.processes);
+  mach_port_deallocate (MACHINE_SELF, proc_server.startup);
   mach_port_deallocate (MACHINE_SELF, proc_server.host_priv);
   mach_port_deallocate (MACHINE_SELF, proc_server.device_master);
   mk_mod_refs (machine_task (), proc_server.notify_port, MK_RECEIVE, -1);

@@ -424,15 +424,15 @@ test_half_for_root (void)
   unlink (path);
   while (count < REFERENCES / 2 && !socket_create (family, SOCK_STREAM, 0, &held[count]))
     count++;
-  error = get_root (own, 0, &port);
-  check (error == HURD_ENOMEM, "a user's address does not believe in root", "error %#x", error);
-  error = get_root (of_file, 0, &port);
-  check (error == HURD_ENOMEM, "... nor does that of a socket's file", "error %#x", error);
   for (int i = 0; i < CONNECTIONS && !(error = io_duplicate (held[0], &held[count])); i++)
     count++;
   check (error == HURD_ENFILE, "a user's duplicates count as the user's", "error %#x", error);
   error = socket_name (held[0], &port);
   check (error == HURD_ENFILE, "... and so do addresses", "error %#x", error);
+  error = get_root (own, 0, &port);
+  check (error == HURD_ENOMEM, "a user's address does not believe in root", "error %#x", error);
+  error = get_root (of_file, 0, &port);
+  check (error == HURD_ENOMEM, "... nor does that of a socket's file", "error %#x", error);
   mkfifo (path, 0600);
   check (close (open (path, O_RDWR)) == 0, "root still opens a named pipe", "%s", strerror (errno));
   unlink (path);
