@@ -380,8 +380,8 @@ count_replies_to (struct bridge *bridge, const struct rights_action *action,
   return proxy != NULL && proxy->wanted;
 }
 
-/* During memory_object_destroy, the object's ports look like a task's, for as long as the pager
-   likes.  At other times no task is bothered with the question.  */
+/* Returns whether the kernel may receive from NAME.  An object's ports look like a task's during
+   memory_object_destroy, for as long as the pager likes.  So ports are probed only then.  */
 static bool
 kernel_may_reply (struct bridge *bridge, mach_port_t name)
 {

@@ -35,8 +35,8 @@
 #define BRIDGE_TOUCH_US 30000          /* how long the receive thread itself waits */
 #define BRIDGE_WARY_US 10000000 /* if that was too short, it waits for no memory for so long */
 #define BRIDGE_STRANDED_MAX 8   /* nor while so many former receive threads still wait */
-#define RESIDENT_SHORT_BYTES (128u << 10) /* are touched without a look at their pagers */
-#define RESIDENT_LOOKS_MAX 16             /* regions and objects in that look */
+#define RESIDENT_SHORT_BYTES (128u << 10) /* memory up to this size is always copied */
+#define RESIDENT_LOOKS_MAX 16             /* regions and objects of anonymous memory */
 
 /* Out-of-line memory of all messages that have not left this machine yet, and the inline parts of
    those that wait for a pager.  */

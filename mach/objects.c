@@ -234,7 +234,7 @@ decide (struct objects *objects, mach_port_t object, bool *goes)
   if (!kernel_object_may_be_a_tasks (type))
     return NULL;
   *goes = is_for_many (object);
-  /* Mapping another port of the kernel than a device's memory object would stop the kernel.  */
+  /* The kernel panics if netmsg maps a kernel port that is no device's memory object.  */
   if (*goes || (type != KERNEL_OBJECT_MEMORY && kernel_receives (object)))
     return NULL;
   return make (objects, object, VM_PROT_READ | VM_PROT_WRITE);

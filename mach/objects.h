@@ -21,7 +21,7 @@ struct objects
 {
   pthread_mutex_t lock;
   struct map stand_ins; /* object's name -> struct stand_in */
-  struct map pagers;    /* the names of which a task is known to be the receiver */
+  struct map pagers;    /* ports known to have a task as their receiver */
 };
 
 void objects_init (struct objects *objects);

@@ -164,8 +164,8 @@ load_identity (struct service *service, struct complaint *complaint)
          && peers_load (options->peers_file, &service->peers, complaint);
 }
 
-/* netmsg's end would end all mounts and programs of other machines.  It also works if the process
-   server refuses.  */
+/* Asks init to end other programs first, because all mounts and peers' programs depend on netmsg.
+   A refusal is harmless.  */
 static void
 mark_important (void)
 {
