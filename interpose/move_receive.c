@@ -45,6 +45,8 @@ drain_home_port (struct interposer *interposer, struct known_port *known, struct
   draining = known->draining;
   known->pins++;
   known->draining = true;
+  /* With the limit 0, even an empty port has no room.  */
+  mach_port_set_qlimit (mach_task_self (), port, PORT_ROOM);
   while (known->busy)
     {
       relay_give_way (interposer);

@@ -26,7 +26,8 @@ bool drain_port (const struct ports *ports, struct message_queue *queue, struct 
                  mach_port_t port, bool adopted, int32_t without);
 
 /* Puts into QUEUE all messages that OWNER, the home of KNOWN, has not received yet from PORT.  That
-   includes messages that wait for room there.  KNOWN may be NULL.  Releases the lock meanwhile.  */
+   includes messages that wait for room there.  KNOWN may be NULL.  May raise PORT's queue
+   limit.  Releases the lock meanwhile.  */
 void drain_home_port (struct interposer *interposer, struct known_port *known, struct holder *owner,
                       mach_port_t port, struct message_queue *queue);
 

@@ -7,6 +7,7 @@
 #include "core/base/status.h"
 #include "sim/excerpt.h"
 #include "sim/interpose/apart.h"
+#include "sim/interpose/cases.h"
 #include "sim/options.h"
 
 enum { STEPS_DEFAULT = 100 };
@@ -20,6 +21,7 @@ static const char usage[]
       "  --steps N      steps of the program, up to 4096 (default 100)\n"
       "  --trace        print every step (best with --worlds 1)\n"
       "  --keep LIST    run only these steps; what sim-interpose prints as the shortest run\n"
+      "  --case NAME    run this world of sim/interpose/cases.c instead\n"
       "Exit status: 0 nobody saw a difference, 1 somebody did, 2 wrong usage.\n";
 
 struct settings
@@ -93,7 +95,7 @@ main (int argc, char **argv)
   struct world_result result;
   uint64_t held;
   uint64_t steps = STEPS_DEFAULT;
-  const char *keep = NULL;
+  const char *keep = NULL, *name = NULL;
   bool trace = false;
   const struct sim_option options[] = {
     { "seed", .number = &s.options.seed },
@@ -101,9 +103,15 @@ main (int argc, char **argv)
     { "steps", .number = &steps, .min = 1, .max = STEPS_MAX },
     { "trace", .flag = &trace },
     { "keep", .text = &keep },
+    { "case", .text = &name },
     { NULL },
   };
   sim_options (argc, argv, usage, options);
+  if (name != NULL)
+    {
+      cases_run (name);
+      sim_wrong_usage (argv[0], name);
+    }
   s.options.steps = (unsigned)steps;
   s.options.trace = trace ? stdout : NULL;
   s.options.skip = keep ? s.skip : NULL;

@@ -1,0 +1,171 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "sim/interpose/cases.h"
+
+#include <mach.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "core/base/status.h"
+#include "sim/interpose/coroutines.h"
+#include "sim/interpose/processes.h"
+#include "sim/interpose/side.h"
+
+enum { TURNS_MAX = 200000, ID_FIRST = 100, ID_SECOND };
+enum { TRACED, OTHER, THIRD };
+
+static struct side side;
+static struct processes processes;
+static unsigned turns;
+
+/* --- what the cases are made of --------------------------------------------------------------- */
+
+static struct mk_task *
+space (unsigned t)
+{
+  return side.task[t]->space;
+}
+
+static void
+let_run (void)
+{
+  dr_assert (++turns < TURNS_MAX); /* otherwise a task or the interposer waits for ever */
+  if (!coroutines_step ())
+    coroutines_pass_time ();
+}
+
+static void
+rest (void)
+{
+  uint64_t until_ns = coroutines_time_ns () + PROCESSES_REST_NS;
+  while (coroutines_time_ns () < until_ns || processes_are_busy (&processes))
+    let_run ();
+}
+
+static void
+attach (unsigned t)
+{
+  dr_assert (processes_attach (&processes, side.task[t], 0));
+  rest ();
+}
+
+static void
+detach (void)
+{
+  dr_assert (processes_detach (&processes));
+  rest ();
+}
+
+/* A port's names in its home and in a task that sends to it.  */
+struct named_port
+{
+  mk_name receive, send;
+};
+
+static struct named_port
+new_port (unsigned home, unsigned sender, uint32_t limit)
+{
+  struct named_port port;
+  dr_assert (mk_allocate (space (home), MK_RECEIVE, &port.receive) == MK_SUCCESS);
+  dr_assert (mk_set_qlimit (space (home), port.receive, limit) == MK_SUCCESS);
+  dr_assert (mk_extract_right (space (home), port.receive, MK_MAKE_SEND, space (sender), &port.send)
+             == MK_SUCCESS);
+  return port;
+}
+
+static void
+send_message (unsigned t, const struct mk_message *message)
+{
+  enum mk_result result;
+  while ((result = mk_send (space (t), message)) == MK_SEND_TIMED_OUT)
+    let_run ();
+  dr_assert (result == MK_SUCCESS);
+}
+
+static void
+send_id (unsigned t, mk_name to, int32_t id)
+{
+  send_message (t, &(struct mk_message){ .id = id, .remote = { to, MK_COPY_SEND } });
+}
+
+/* Returns the next message in task T's port NAME, which must have the id ID.  */
+static struct mk_message
+receive_id (unsigned t, mk_name name, int32_t id)
+{
+  struct mk_message message;
+  while (mk_receive (space (t), name, &message) != MK_SUCCESS)
+    let_run ();
+  dr_assert (message.id == id);
+  return message;
+}
+
+static uint32_t
+limit_of (unsigned t, mk_name name)
+{
+  struct mk_receive_status status;
+  dr_assert (mk_get_receive_status (space (t), name, &status) == MK_SUCCESS);
+  return status.qlimit;
+}
+
+/* --- full ports ------------------------------------------------------------------------------- */
+
+/* Attaches, and leaves the interposer with a message for PORT, whose limit is 0.  */
+static void
+wait_at_closed_port (struct named_port port)
+{
+  attach (TRACED);
+  dr_assert (mk_set_qlimit (space (TRACED), port.receive, 0) == MK_SUCCESS);
+  send_id (OTHER, port.send, ID_FIRST);
+  rest ();
+}
+
+static void
+detach_closed_port (void)
+{
+  struct named_port port = new_port (TRACED, OTHER, 1);
+  wait_at_closed_port (port);
+  detach ();
+  dr_assert (limit_of (TRACED, port.receive) == 0);
+  receive_id (TRACED, port.receive, ID_FIRST);
+}
+
+static void
+move_closed_port (void)
+{
+  struct named_port port = new_port (TRACED, OTHER, 1), third = new_port (THIRD, TRACED, 1);
+  mk_name moved;
+  wait_at_closed_port (port);
+  send_message (TRACED, &(struct mk_message){ .id = ID_SECOND,
+                                              .remote = { third.send, MK_COPY_SEND },
+                                              .rights = 1,
+                                              .right = { { port.receive, MK_MOVE_RECEIVE } } });
+  moved = receive_id (THIRD, third.receive, ID_SECOND).right[0].name;
+  dr_assert (limit_of (THIRD, moved) == 0);
+  receive_id (THIRD, moved, ID_FIRST);
+}
+
+/* --- all cases -------------------------------------------------------------------------------- */
+
+static const struct
+{
+  const char *name;
+  void (*run) (void);
+} cases[] = {
+  { "detach-closed-port", detach_closed_port },
+  { "move-closed-port", move_closed_port },
+};
+
+void
+cases_run (const char *name)
+{
+  for (size_t i = 0; i < sizeof cases / sizeof *cases; i++)
+    if (strcmp (name, cases[i].name) == 0)
+      {
+        coroutines_begin (1);
+        side_begin (&side);
+        processes_begin (&processes, side.machine);
+        cases[i].run ();
+        printf ("%s held\n", name);
+        fflush (stdout);
+        _exit (0); /* the interposer still has its memory */
+      }
+}
