@@ -16,6 +16,7 @@
 #include <pthread.h>
 
 struct leader;
+struct unsent;
 
 /* The send-once right that recall_once waits for.  */
 struct recall
@@ -41,6 +42,10 @@ struct interposer
   unsigned since;        /* the tick in which that call began */
   struct leader *idle;
   unsigned idle_count;
+
+  struct unsent *unsent; /* messages for full ports that no thread has taken; one for each port */
+  struct job sender_job; /* takes one of them */
+  bool sender_called;    /* that job is submitted, and has not begun */
 
   struct workers *senders; /* wait for room in full ports */
   struct workers *passers; /* pass on what waited for something else */

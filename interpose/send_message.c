@@ -3,7 +3,11 @@
 
 #include "interpose/message_ids.h"
 #include "interpose/threads.h"
-#include "mach/wait_for_room.h"
+#include "mach/unsent.h"
+
+#include <stddef.h>
+#include <stdlib.h>
+#include <string.h>
 
 /* Destroys HEADER, which the kernel did not take, so that its rights were neither made nor moved.
    It is first sent to a port of our own.  Then it can be destroyed like a message in the queue of a
@@ -34,30 +38,111 @@ send_at_once (struct interposer *interposer, mach_msg_header_t *header)
 
 /* --- to a task ---------------------------------------------------------------------------- */
 
-static void
-message_went (void *ctx, void *port)
+/* A message that KNOWN had no room for.  */
+struct unsent
 {
-  struct interposer *interposer = ctx;
-  struct known_port *known = port;
+  struct unsent *next;
+  struct known_port *known;
+  mach_msg_header_t header; /* the rest of the message follows */
+};
+
+/* Returns MACH_SEND_TIMED_OUT if the port is full.  The kernel has then given HEADER back.  */
+static mach_msg_return_t
+send_if_room (mach_msg_header_t *header)
+{
+  return mach_msg (header, MACH_SEND_MSG | MACH_SEND_TIMEOUT, header->msgh_size, 0, MACH_PORT_NULL,
+                   0, MACH_PORT_NULL);
+}
+
+/* Frees UNSENT, whose send has ended with RESULT.  Returns its port.  */
+static struct known_port *
+end_unsent (struct unsent *unsent, mach_msg_return_t result)
+{
+  struct known_port *known = unsent->known;
+
+  if (result != MACH_MSG_SUCCESS)
+    unsent_destroy (&unsent->header, result);
+  free (unsent);
+  known->busy = false;
+  return known;
+}
+
+static void wait_with_unsent (struct job *job);
+
+static void
+call_sender (struct interposer *interposer)
+{
+  if (interposer->unsent == NULL || interposer->sender_called)
+    return;
+  interposer->sender_called = true;
+  interposer->sender_job.run = wait_with_unsent;
+  workers_submit (interposer->senders, &interposer->sender_job);
+}
+
+/* Takes one of the unsent messages, and waits until its port has room.  */
+static void
+wait_with_unsent (struct job *job)
+{
+  struct interposer *interposer
+      = (struct interposer *)((char *)job - offsetof (struct interposer, sender_job));
+  struct unsent *unsent;
 
   pthread_mutex_lock (&interposer->lock);
-  known->busy = false;
-  relay_pass_waiting (interposer, known);
-  ports_look_later (&interposer->ports, known);
+  interposer->sender_called = false;
+  if ((unsent = interposer->unsent) != NULL)
+    {
+      struct known_port *known;
+      mach_msg_return_t result;
+
+      interposer->unsent = unsent->next;
+      call_sender (interposer);
+      pthread_mutex_unlock (&interposer->lock);
+      do
+        result = mach_msg (&unsent->header, MACH_SEND_MSG, unsent->header.msgh_size, 0,
+                           MACH_PORT_NULL, 0, MACH_PORT_NULL);
+      while (result == MACH_SEND_INTERRUPTED);
+      pthread_mutex_lock (&interposer->lock);
+      known = end_unsent (unsent, result);
+      relay_pass_waiting (interposer, known);
+      ports_look_later (&interposer->ports, known);
+    }
   pthread_mutex_unlock (&interposer->lock);
+}
+
+void
+send_unsent (struct interposer *interposer)
+{
+  struct unsent **link = &interposer->unsent, *unsent;
+
+  while ((unsent = *link) != NULL)
+    {
+      mach_msg_return_t result = send_if_room (&unsent->header);
+
+      if (result == MACH_SEND_TIMED_OUT)
+        link = &unsent->next;
+      else
+        {
+          *link = unsent->next;
+          relay_pass_soon (interposer, end_unsent (unsent, result));
+        }
+    }
 }
 
 static void
 send_to_task (struct interposer *interposer, struct known_port *known, mach_msg_header_t *header)
 {
-  mach_msg_return_t result = mach_msg (header, MACH_SEND_MSG | MACH_SEND_TIMEOUT, header->msgh_size,
-                                       0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
+  mach_msg_return_t result = send_if_room (header);
 
   if (result == MACH_SEND_TIMED_OUT)
     {
+      struct unsent *unsent = memory_or_wait (sizeof *unsent + header->msgh_size);
+
       known->busy = true;
-      while (!wait_for_room (interposer->senders, header, message_went, interposer, known))
-        relay_give_way (interposer);
+      unsent->known = known;
+      memcpy (&unsent->header, header, header->msgh_size);
+      unsent->next = interposer->unsent;
+      interposer->unsent = unsent;
+      call_sender (interposer);
     }
   else if (result != MACH_MSG_SUCCESS)
     send_nowhere (interposer, header);

@@ -5,10 +5,14 @@
 
 #include "interpose/translate_rights.h"
 
-/* Sends TRANSLATION's message to KNOWN, its target.  If the port is full, a thread waits with the
-   message, and KNOWN is busy until then.  Releases the lock during a call in the kernel.  */
+/* Sends TRANSLATION's message to KNOWN, its target.  If the port is full, the message waits for
+   room, and KNOWN is busy until then.  Releases the lock during a call in the kernel.  */
 void send_request (struct interposer *interposer, struct known_port *known,
                    struct translation *translation);
+
+/* Sends those waiting messages that have no thread, if their ports have room now.  Full ports can
+   keep all threads for ever, so the watching thread calls this in each tick.  */
+void send_unsent (struct interposer *interposer);
 
 /* Sends HEADER, which needs no room: it goes by a send-once right, or into an empty port of
    ours.  */

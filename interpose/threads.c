@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "interpose/threads.h"
 
+#include "interpose/send_message.h"
+
 #include <stdlib.h>
 #include <time.h>
 
@@ -148,6 +150,7 @@ watch (void *argument)
       ports->tick++;
       ports_drop_extras (ports);
       send_once_watch_young (ports);
+      send_unsent (interposer);
       if (ports->tick % ADOPTED_ASK_TICKS == 0)
         adopted_ask_lingering (ports);
       if (interposer->in_kernel && ports->tick - interposer->since >= STUCK_TICKS)

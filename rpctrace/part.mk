@@ -2,7 +2,6 @@
 # rpctrace for the node.
 
 rpctrace_sources := $(wildcard rpctrace/*.c interpose/*.c core/base/*.c core/wire/*.c core/trace/*.c) mach/map.c mach/receive.c mach/workers.c \
-	mach/wait_for_room.c \
 	$(B)/trace/builtin.c
 rpctrace_objects := $(rpctrace_sources:%.c=$(B)/node/rpctrace/%.o)
 rpctrace_cflags := -std=gnu11 -O2 -g -mgeneral-regs-only -fno-strict-aliasing -D_GNU_SOURCE -I. $(WARN)

@@ -7,6 +7,7 @@
 
 #include "core/base/status.h"
 #include "sim/interpose/coroutines.h"
+#include "sim/interpose/posix_threads.h"
 #include "sim/interpose/processes.h"
 #include "sim/interpose/side.h"
 
@@ -143,6 +144,47 @@ move_closed_port (void)
   receive_id (THIRD, moved, ID_FIRST);
 }
 
+/* Attaches, and leaves the interposer with a message for each of COUNT full ports.  Returns the
+   port that was filled last.  It has the lowest name, so a detach begins with it.  */
+static mk_name
+fill_ports (unsigned count, bool threads_fail)
+{
+  struct named_port ports[count];
+  for (unsigned i = 0; i < count; i++)
+    {
+      ports[i] = new_port (TRACED, OTHER, 1);
+      send_id (OTHER, ports[i].send, ID_FIRST);
+    }
+  attach (TRACED);
+  sim_threads_fail = threads_fail;
+  for (unsigned i = count; i-- > 0;)
+    send_id (OTHER, ports[i].send, ID_SECOND);
+  rest ();
+  sim_threads_fail = false;
+  return ports[0].receive;
+}
+
+static void
+receive_both (mk_name name)
+{
+  receive_id (TRACED, name, ID_FIRST);
+  receive_id (TRACED, name, ID_SECOND);
+}
+
+static void
+many_full_ports (void)
+{
+  receive_both (fill_ports (SENDERS_MAX + 1, false));
+}
+
+static void
+detach_without_senders (void)
+{
+  mk_name last = fill_ports (2, true);
+  detach ();
+  receive_both (last);
+}
+
 /* --- all cases -------------------------------------------------------------------------------- */
 
 static const struct
@@ -152,6 +194,8 @@ static const struct
 } cases[] = {
   { "detach-closed-port", detach_closed_port },
   { "move-closed-port", move_closed_port },
+  { "many-full-ports", many_full_ports },
+  { "detach-without-senders", detach_without_senders },
 };
 
 void

@@ -2,7 +2,7 @@
 # sim/interpose: worlds in which interposers come and go. They run interpose/ itself on model kernels.
 
 # The interposer. Its threads, clocks and memory are simulated.
-SIM_INTERPOSE_REAL := $(sort $(wildcard interpose/*.c)) $(patsubst %,mach/%.c,map receive workers wait_for_room) \
+SIM_INTERPOSE_REAL := $(sort $(wildcard interpose/*.c)) $(patsubst %,mach/%.c,map receive workers) \
 	node/musl/mach/msg_destroy.c
 SIM_INTERPOSE_SRC := $(sort $(wildcard sim/interpose/*.c sim/kernel/*.c core/wire/*.c core/base/*.c))
 SIM_INTERPOSE_CFLAGS := -std=gnu11 -g -fno-strict-aliasing -D_GNU_SOURCE -I$(top) -Isim/interpose/include -Ifuzz/include \

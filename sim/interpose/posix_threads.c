@@ -3,6 +3,7 @@
 #define SIM_INTERPOSE_POSIX_THREADS_C
 #include "sim/interpose/posix_threads.h"
 
+#include <errno.h>
 #include <string.h>
 
 #include "core/base/status.h"
@@ -10,10 +11,14 @@
 
 /* --- threads ---------------------------------------------------------------------------------- */
 
+bool sim_threads_fail;
+
 int
 sim_thread_create (pthread_t *thread, const pthread_attr_t *attributes,
                    void *(*run) (void *argument), void *argument)
 {
+  if (sim_threads_fail)
+    return EAGAIN;
   *thread = 0;
   coroutine_start (NULL, run, argument);
   return 0;

@@ -5,9 +5,12 @@
 #define SIM_INTERPOSE_POSIX_THREADS_H
 
 #include <pthread.h>
+#include <stdbool.h>
 #include <stdlib.h>
 #include <time.h>
 #include <unistd.h>
+
+extern bool sim_threads_fail; /* no thread can be made */
 
 int sim_thread_create (pthread_t *thread, const pthread_attr_t *attributes,
                        void *(*run) (void *argument), void *argument);
