@@ -157,7 +157,12 @@ adopt (struct ports *ports, struct known_port *known, mach_port_t name, struct h
        uint32_t extra)
 {
   struct proxy *proxy = memory_or_wait (sizeof *proxy);
+  mach_port_status_t status;
 
+  /* We do not see when the home raises the port's limit, so the proxy must always have room.  */
+  if (mach_port_get_receive_status (mach_task_self (), name, &status) == KERN_SUCCESS
+      && status.mps_qlimit == 0)
+    mach_port_set_qlimit (mach_task_self (), name, 1);
   proxy->port = name;
   proxy_link (ports, proxy, known, from);
   make_earlier_send_onces (proxy, known->port);

@@ -95,7 +95,6 @@ attach_receive (void *ctx, mach_port_t name, mach_port_type_t type)
                              drain_change_home, &change);
   known->home_name = name;
   known->hidden = interposer->watcher.writes_to (interposer->watcher.ctx, old);
-  mach_port_set_qlimit (mach_task_self (), old, state.status.mps_qlimit);
   /* Messages that the task has sent to itself must stay before later ones.  */
   queue_put_before (&known->waiting, &change.waiting);
   queue_make_send_onces (&known->waiting, port, PORT_ROOM);

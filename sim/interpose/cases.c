@@ -185,6 +185,32 @@ detach_without_senders (void)
   receive_both (last);
 }
 
+static void
+open_closed_port (void)
+{
+  struct named_port port = new_port (TRACED, OTHER, 0);
+  attach (TRACED);
+  dr_assert (mk_set_qlimit (space (TRACED), port.receive, 1) == MK_SUCCESS);
+  send_id (OTHER, port.send, ID_FIRST);
+  receive_id (TRACED, port.receive, ID_FIRST);
+}
+
+static void
+open_moved_port (void)
+{
+  struct named_port port = new_port (OTHER, THIRD, 0), traced = new_port (TRACED, OTHER, 1);
+  mk_name moved;
+  attach (TRACED);
+  send_message (OTHER, &(struct mk_message){ .id = ID_FIRST,
+                                             .remote = { traced.send, MK_COPY_SEND },
+                                             .rights = 1,
+                                             .right = { { port.receive, MK_MOVE_RECEIVE } } });
+  moved = receive_id (TRACED, traced.receive, ID_FIRST).right[0].name;
+  dr_assert (mk_set_qlimit (space (TRACED), moved, 1) == MK_SUCCESS);
+  send_id (THIRD, port.send, ID_SECOND);
+  receive_id (TRACED, moved, ID_SECOND);
+}
+
 /* --- all cases -------------------------------------------------------------------------------- */
 
 static const struct
@@ -196,6 +222,8 @@ static const struct
   { "move-closed-port", move_closed_port },
   { "many-full-ports", many_full_ports },
   { "detach-without-senders", detach_without_senders },
+  { "open-closed-port", open_closed_port },
+  { "open-moved-port", open_moved_port },
 };
 
 void
