@@ -92,7 +92,7 @@ home_waits_for_no_senders (const struct known_port *known)
 
   if (known->home->outside)
     return true;
-  return known->home_name != MACH_PORT_NULL
+  return !known->home->dead && known->home_name != MACH_PORT_NULL
          && mach_port_get_receive_status (known->home->task->port, known->home_name, &status)
                 == KERN_SUCCESS
          && status.mps_nsrequest;

@@ -71,6 +71,7 @@ ports_holder (struct ports *ports, mach_port_t task)
   holder->task = ports_identify (ports, task, ports->outside);
   dr_assert (holder->task->task_of == NULL);
   holder->task->task_of = holder;
+  holder->dead = holder->task->dead; /* a death is reported only once */
   holder_use (holder);
   return holder;
 }

@@ -40,7 +40,7 @@ struct holder
   bool leaving;    /* the task is getting its rights back; a right that we do not know is its own */
   uint32_t number; /* the watcher's; 0: none */
   int32_t pid;     /* 0: not known */
-  struct known_port *task; /* its kernel port; NULL: the outside */
+  struct known_port *task; /* its kernel port; may be freed if OUTSIDE or DEAD is set */
   /* The holder that made the task; NULL after its end, or after the task's first message.  This
      pointer does not count in USES.  */
   struct holder *creator;

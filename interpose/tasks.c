@@ -255,9 +255,11 @@ forbid_early_start (mach_msg_header_t *header)
 static void
 exec_in_place (struct interposer *interposer, struct holder *holder)
 {
+  if (holder->dead)
+    return;
   if (holder->tracked)
     track_threads (interposer, holder, holder->task->port);
-  else if (!holder->outside && !holder->dead) /* from interpose_next_program */
+  else if (!holder->outside) /* from interpose_next_program */
     track (interposer, holder);
 }
 
@@ -391,7 +393,7 @@ tasks_prepare_answer (struct interposer *interposer, struct translation *transla
       break;
     case ID_PROC_TASK2PID:
     case ID_PROC_NEW_CHILD:
-      if (number (header, 1, &pid) && proxy->about->pid == 0)
+      if (number (header, 1, &pid) && proxy->about->pid == 0 && !proxy->about->dead)
         {
           proxy->about->pid = pid;
           show_task (interposer, proxy->about);

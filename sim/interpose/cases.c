@@ -6,7 +6,9 @@
 #include <unistd.h>
 
 #include "core/base/status.h"
+#include "interpose/message_ids.h"
 #include "sim/interpose/coroutines.h"
+#include "sim/interpose/messages.h"
 #include "sim/interpose/posix_threads.h"
 #include "sim/interpose/processes.h"
 #include "sim/interpose/side.h"
@@ -53,6 +55,14 @@ static void
 detach (void)
 {
   dr_assert (processes_detach (&processes));
+  rest ();
+}
+
+static void
+end_task (unsigned t)
+{
+  machine_end_task (side.task[t]);
+  machine_serve (side.machine);
   rest ();
 }
 
@@ -211,6 +221,66 @@ open_moved_port (void)
   receive_id (TRACED, moved, ID_SECOND);
 }
 
+/* --- tasks that have ended.  The address sanitizer finds these faults. ------------------------ */
+
+static void
+mark_exec_of_ended_task (void)
+{
+  enum { EXEC_PORTS = 4 }; /* the last one is the process port */
+  struct named_port file = new_port (OTHER, TRACED, 1), process = new_port (THIRD, TRACED, 1);
+  struct mk_message exec
+      = { .id = ID_FILE_EXEC, .remote = { file.send, MK_COPY_SEND }, .rights = EXEC_PORTS };
+  for (unsigned i = 0; i < EXEC_PORTS; i++)
+    exec.right[i] = (struct mk_message_right){ process.send, MK_COPY_SEND, 1 };
+  attach (TRACED);
+  send_message (TRACED, &exec);
+  exec = receive_id (OTHER, file.receive, ID_FILE_EXEC);
+  end_task (TRACED);
+  send_id (OTHER, exec.right[EXEC_PORTS - 1].name, ID_PROC_MARK_EXEC);
+  receive_id (THIRD, process.receive, ID_PROC_MARK_EXEC);
+}
+
+static void
+pid_of_ended_task (void)
+{
+  struct named_port server = new_port (THIRD, TRACED, 1);
+  mk_name task = machine_give_port (side.task[OTHER], space (TRACED));
+  struct mk_message request;
+  attach (OTHER);
+  attach (TRACED);
+  send_message (TRACED, &(struct mk_message){ .id = ID_PROC_TASK2PID,
+                                              .remote = { server.send, MK_COPY_SEND },
+                                              .local = { NAME_REPLY, MK_MAKE_SEND_ONCE },
+                                              .rights = 1,
+                                              .right = { { task, MK_COPY_SEND } } });
+  request = receive_id (THIRD, server.receive, ID_PROC_TASK2PID);
+  end_task (OTHER);
+  send_message (THIRD, &(struct mk_message){ .id = ID_PROC_TASK2PID + REPLY_OFFSET,
+                                             .remote = request.remote,
+                                             .bytes = DATA_PAIR });
+  receive_id (TRACED, NAME_REPLY, ID_PROC_TASK2PID + REPLY_OFFSET);
+}
+
+/* A port outlives its home, and then loses its last sender.  */
+static void
+port_of_ended_task (void)
+{
+  struct named_port port = new_port (TRACED, OTHER, 1);
+  mk_name once, taken;
+  dr_assert (
+      mk_extract_right (space (TRACED), port.receive, MK_MAKE_SEND_ONCE, space (OTHER), &once)
+      == MK_SUCCESS);
+  attach (TRACED);
+  dr_assert (mk_extract_right (space (TRACED), port.receive, MK_MOVE_RECEIVE, space (THIRD), &taken)
+             == MK_SUCCESS);
+  end_task (TRACED);
+  dr_assert (mk_deallocate (space (OTHER), port.send) == MK_SUCCESS);
+  rest ();
+  send_message (OTHER,
+                &(struct mk_message){ .id = ID_FIRST, .remote = { once, MK_MOVE_SEND_ONCE } });
+  receive_id (THIRD, taken, ID_FIRST);
+}
+
 /* --- all cases -------------------------------------------------------------------------------- */
 
 static const struct
@@ -224,6 +294,9 @@ static const struct
   { "detach-without-senders", detach_without_senders },
   { "open-closed-port", open_closed_port },
   { "open-moved-port", open_moved_port },
+  { "mark-exec-of-ended-task", mark_exec_of_ended_task },
+  { "pid-of-ended-task", pid_of_ended_task },
+  { "port-of-ended-task", port_of_ended_task },
 };
 
 void

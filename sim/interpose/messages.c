@@ -29,6 +29,12 @@ put_data (uint8_t *at, const struct mk_message *m)
 {
   if (m->bytes == 0)
     return at;
+  if (m->bytes == DATA_PAIR)
+    {
+      static const struct mk_message zero = { .bytes = sizeof (uint32_t) };
+
+      return put_data (put_data (at, &zero), &zero);
+    }
   if (m->bytes == sizeof (uint32_t))
     at = put_type (at, MACH_MSG_TYPE_INTEGER_32, 32, 1, true);
   else if (m->bytes != DATA_PLAIN)

@@ -11,6 +11,7 @@
 
 enum {
   DATA_PLAIN = 17,      /* the last byte is not sent */
+  DATA_PAIR = 63,       /* an interposer receives two numbers, both 0 */
   INLINE_ARRAYS = 0x80, /* arrays with such a number are in the message itself */
 };
 

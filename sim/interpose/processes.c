@@ -64,7 +64,7 @@ attach (struct process *process)
   if (process->wanted->space != NULL)
     {
       task = machine_give_port (process->wanted, process->task->space);
-      if (interpose_attach (process->interposer, task, 1) == INTERPOSE_OK)
+      if (interpose_attach (process->interposer, task, 0) == INTERPOSE_OK)
         process->processes->attached++;
       else
         mach_port_deallocate (mach_task_self (), task);
