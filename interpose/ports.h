@@ -31,6 +31,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+/* Waits are counted apart, so that they cannot keep out the call that ends them.  */
+enum call_kind { CALL_WAIT, CALL_OTHER, CALL_KINDS };
+
 struct holder
 {
   struct holder *next;
@@ -44,8 +47,9 @@ struct holder
   /* The holder that made the task; NULL after its end, or after the task's first message.  This
      pointer does not count in USES.  */
   struct holder *creator;
-  bool abandoned; /* the creator has ended without starting the task */
-  uint32_t uses;  /* proxies, ports and queued messages that point here */
+  bool abandoned;             /* the creator has ended without starting the task */
+  uint32_t uses;              /* proxies, ports and queued messages that point here */
+  unsigned calls[CALL_KINDS]; /* our threads that are in the kernel for this holder */
 };
 
 enum port_kind { PORT_UNKNOWN, PORT_OF_TASK, PORT_OF_KERNEL };

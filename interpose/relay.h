@@ -42,6 +42,7 @@ struct interposer
   unsigned since;        /* the tick in which that call began */
   struct leader *idle;
   unsigned idle_count;
+  unsigned calls[CALL_KINDS]; /* the sums for all holders */
 
   struct unsent *unsent; /* messages for full ports that no thread has taken; one for each port */
   struct job sender_job; /* takes one of them */

@@ -3,6 +3,7 @@
 
 #include "interpose/message_ids.h"
 #include "interpose/threads.h"
+#include "mach/reply.h"
 #include "mach/unsent.h"
 
 #include <stddef.h>
@@ -244,8 +245,6 @@ send_to_kernel (struct interposer *interposer, struct known_port *known,
   mach_port_t server = begin_call (interposer, known, translation->reply, id);
   mach_msg_return_t result;
 
-  if (threads_is_leader (interposer) && id == ID_GSYNC_WAIT)
-    threads_next_leader (interposer); /* this will take long */
   /* Other threads send too.  They must not hide from the watch that the leader is stuck.  */
   if (threads_is_leader (interposer))
     {
@@ -270,25 +269,77 @@ send_to_kernel (struct interposer *interposer, struct known_port *known,
     }
 }
 
-/* Such a wait would hold up all later calls to the task's port, and nothing could end it.  */
 static bool
-waits_without_reply (const mach_msg_header_t *header)
+has_send_once_reply (const mach_msg_header_t *header)
 {
   mach_msg_type_name_t reply = MACH_MSGH_BITS_LOCAL (header->msgh_bits);
 
-  return header->msgh_id == ID_GSYNC_WAIT
-         && (!MACH_PORT_VALID (header->msgh_local_port)
-             || (reply != MACH_MSG_TYPE_MAKE_SEND_ONCE && reply != MACH_MSG_TYPE_MOVE_SEND_ONCE));
+  return MACH_PORT_VALID (header->msgh_local_port)
+         && (reply == MACH_MSG_TYPE_MAKE_SEND_ONCE || reply == MACH_MSG_TYPE_MOVE_SEND_ONCE);
+}
+
+/* Answers the request HEADER in place of the kernel, and destroys it.  */
+static void
+refuse_call (struct interposer *interposer, mach_msg_header_t *header)
+{
+  mig_reply_header_t reply
+      = reply_with_code (header->msgh_id, header->msgh_local_port,
+                         MACH_MSGH_BITS_LOCAL (header->msgh_bits), KERN_RESOURCE_SHORTAGE);
+
+  send_at_once (interposer, &reply.Head);
+  header->msgh_bits &= ~MACH_MSGH_BITS_LOCAL_MASK;
+  header->msgh_local_port = MACH_PORT_NULL;
+  send_nowhere (interposer, header);
+}
+
+/* Returns whether the calling thread may stay in the kernel for a call of FROM.  A leader that is
+   to wait hands over to the next one first.  */
+static bool
+spare_thread (struct interposer *interposer, const struct holder *from, enum call_kind kind)
+{
+  if (from->calls[kind] + interposer->calls[kind] >= KERNEL_CALLS_MAX)
+    return false;
+  if (kind == CALL_OTHER)
+    return true;
+  if (threads_is_leader (interposer))
+    threads_next_leader (interposer);
+  return !threads_is_leader (interposer);
+}
+
+/* Makes a call whose sender need not wait for it, and so can begin any number of them.  */
+static void
+send_counted (struct interposer *interposer, struct known_port *known,
+              struct translation *translation)
+{
+  enum call_kind kind = translation->header->msgh_id == ID_GSYNC_WAIT ? CALL_WAIT : CALL_OTHER;
+  struct holder *from = translation->from;
+
+  if (!spare_thread (interposer, from, kind))
+    {
+      refuse_call (interposer, translation->header);
+      return;
+    }
+  holder_use (from);
+  from->calls[kind]++;
+  interposer->calls[kind]++;
+  send_to_kernel (interposer, known, translation);
+  interposer->calls[kind]--;
+  from->calls[kind]--;
+  holder_unuse (&interposer->ports, from);
 }
 
 void
 send_request (struct interposer *interposer, struct known_port *known,
               struct translation *translation)
 {
-  if (ports_kind (known) == PORT_OF_KERNEL && waits_without_reply (translation->header))
-    send_nowhere (interposer, translation->header);
-  else if (ports_kind (known) == PORT_OF_KERNEL)
+  mach_msg_header_t *header = translation->header;
+
+  if (ports_kind (known) != PORT_OF_KERNEL)
+    send_to_task (interposer, known, header);
+  else if (has_send_once_reply (header))
+    send_counted (interposer, known, translation);
+  else if (header->msgh_id != ID_GSYNC_WAIT)
     send_to_kernel (interposer, known, translation);
-  else
-    send_to_task (interposer, known, translation->header);
+  else /* such a wait would hold up all later calls to the port, and nothing could end it */
+    send_nowhere (interposer, header);
 }

@@ -6,7 +6,8 @@
 #include "interpose/translate_rights.h"
 
 /* Sends TRANSLATION's message to KNOWN, its target.  If the port is full, the message waits for
-   room, and KNOWN is busy until then.  Releases the lock during a call in the kernel.  */
+   room, and KNOWN is busy until then.  Releases the lock during a call in the kernel.
+   Answers KERN_RESOURCE_SHORTAGE if no thread can be spared for that call.  */
 void send_request (struct interposer *interposer, struct known_port *known,
                    struct translation *translation);
 

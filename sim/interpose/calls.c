@@ -294,7 +294,8 @@ thread_info (mach_port_t thread, int flavor, thread_info_t info, mach_msg_type_n
 kern_return_t
 thread_abort (mach_port_t thread)
 {
-  return KERN_SUCCESS; /* no call of a simulated task lasts */
+  caller ()->machine->aborts++;
+  return KERN_SUCCESS;
 }
 
 kern_return_t

@@ -281,6 +281,75 @@ port_of_ended_task (void)
   receive_id (THIRD, taken, ID_FIRST);
 }
 
+/* --- calls that last -------------------------------------------------------------------------- */
+
+static void
+begin_call (unsigned t, int32_t id)
+{
+  send_message (t, &(struct mk_message){ .id = id,
+                                         .remote = { NAME_SELF, MK_COPY_SEND },
+                                         .local = { NAME_REPLY, MK_MAKE_SEND_ONCE } });
+}
+
+static bool
+was_refused (unsigned t, int32_t id)
+{
+  struct mk_message answer = receive_id (t, NAME_REPLY, id + REPLY_OFFSET);
+  kern_return_t code;
+  memcpy (&code, answer.data, sizeof code);
+  return answer.bytes == sizeof code && code == KERN_RESOURCE_SHORTAGE;
+}
+
+static void
+expect_answer (unsigned t)
+{
+  begin_call (t, MACHINE_ALLOCATE);
+  dr_assert (!was_refused (t, MACHINE_ALLOCATE));
+}
+
+/* Makes one call ID more than a task may have.  Another task must not notice.  */
+static void
+flood (int32_t id)
+{
+  attach (TRACED);
+  attach (OTHER);
+  for (unsigned i = 0; i <= KERNEL_CALLS_MAX / 2; i++)
+    begin_call (TRACED, id);
+  dr_assert (was_refused (TRACED, id));
+  dr_assert (side.machine->lasting == KERNEL_CALLS_MAX / 2);
+  begin_call (OTHER, id);
+  expect_answer (OTHER);
+  dr_assert (side.machine->lasting == KERNEL_CALLS_MAX / 2 + 1);
+}
+
+static void
+many_waits (void)
+{
+  flood (MACHINE_GSYNC_WAIT);
+  expect_answer (TRACED); /* this call could be the wake-up */
+}
+
+static void
+many_lasting_calls (void)
+{
+  flood (MACHINE_VM_MAP);
+}
+
+static void
+wait_without_threads (void)
+{
+  attach (TRACED);
+  begin_call (TRACED, MACHINE_GSYNC_WAIT);
+  rest ();
+  sim_threads_fail = true;
+  begin_call (TRACED, MACHINE_GSYNC_WAIT);
+  dr_assert (was_refused (TRACED, MACHINE_GSYNC_WAIT));
+  expect_answer (TRACED);
+  sim_threads_fail = false;
+  detach ();
+  dr_assert (!was_refused (TRACED, MACHINE_GSYNC_WAIT));
+}
+
 /* --- all cases -------------------------------------------------------------------------------- */
 
 static const struct
@@ -297,6 +366,9 @@ static const struct
   { "mark-exec-of-ended-task", mark_exec_of_ended_task },
   { "pid-of-ended-task", pid_of_ended_task },
   { "port-of-ended-task", port_of_ended_task },
+  { "many-waits", many_waits },
+  { "many-lasting-calls", many_lasting_calls },
+  { "wait-without-threads", wait_without_threads },
 };
 
 void

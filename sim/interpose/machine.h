@@ -12,6 +12,8 @@ struct machine
   struct mk_task *own; /* the kernel's own names: it receives from the kernel ports */
   mk_name set;         /* all of them */
   struct machine_task *tasks;
+  unsigned lasting; /* threads that are in a call that lasts */
+  unsigned aborts;  /* calls of thread_abort; each one ends all calls that last */
 };
 
 struct machine_task
@@ -37,6 +39,8 @@ enum machine_request {
   MACHINE_REQUEST_NOTIFICATION = 3213,
   MACHINE_INSERT_RIGHT = 3215,
   MACHINE_EXTRACT_RIGHT = 3216,
+  MACHINE_VM_MAP = 2089, /* this call and the next one last if an interposer makes them */
+  MACHINE_GSYNC_WAIT = 4204,
   MACHINE_REPLY = 100, /* a reply has its request's number and this */
 };
 

@@ -212,6 +212,34 @@ has_room (void *ctx)
   return entry == NULL || entry->port == NULL || entry->port->msgcount < entry->port->qlimit;
 }
 
+struct lasting
+{
+  const struct machine *machine;
+  unsigned aborts;
+};
+
+static bool
+is_aborted (void *ctx)
+{
+  const struct lasting *lasting = ctx;
+
+  return lasting->machine->aborts != lasting->aborts;
+}
+
+/* The kernel makes a call in the thread that sends the request.  */
+static void
+wait_in_call (struct machine_task *me, const struct mk_message *m)
+{
+  struct lasting lasting = { me->machine, me->machine->aborts };
+
+  if ((m->id != MACHINE_GSYNC_WAIT && m->id != MACHINE_VM_MAP)
+      || !machine_is_kernel_port (me->machine, me->space, m->remote.name))
+    return;
+  me->machine->lasting++;
+  coroutine_wait (is_aborted, &lasting, COROUTINE_FOREVER);
+  me->machine->lasting--;
+}
+
 static mach_msg_return_t
 send (struct machine_task *me, mach_msg_header_t *header, mach_msg_option_t option,
       struct mk_message *m)
@@ -221,6 +249,7 @@ send (struct machine_task *me, mach_msg_header_t *header, mach_msg_option_t opti
   bool waited = false;
 
   read_message (header, m);
+  wait_in_call (me, m);
   while ((result = mk_send (me->space, m)) == MK_SEND_TIMED_OUT)
     {
       if (!waited)
