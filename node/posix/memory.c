@@ -14,6 +14,9 @@
 #include "resources.h"
 #include "shared.h"
 
+#define APART_BYTES_MIN (64ul << 10)
+#define APART_BYTES_MAX (1ul << 36) /* the address space may have no aligned room for more */
+
 /* Converts mmap's protection.  The processor can write or execute only what it can read.  */
 static vm_prot_t
 protection (int prot)
@@ -81,11 +84,34 @@ map (unsigned long *address, size_t size, int flags, mach_port_t object, mach_po
     }
 }
 
+/* Maps a large block so that munmap frees its pages.  The kernel joins neighbours with equal
+   protection into one object, and keeps all its pages until the last part is unmapped.  The
+   alignment keeps large blocks apart.  Small ones differ in VM_PROT_EXECUTE, which the kernel does
+   not enforce.  */
+static long
+map_apart (size_t size)
+{
+  vm_offset_t at = 0, mask = -1ul >> __builtin_clzl (size);
+
+  return limits_allow_memory (size)
+                 && syscall_vm_map (mach_task_self (), &at, size, mask, TRUE, MACH_PORT_NULL, 0,
+                                    FALSE, VM_PROT_ALL, VM_PROT_ALL, VM_INHERIT_COPY)
+                        == KERN_SUCCESS
+             ? (long)at
+             : -ENOMEM;
+}
+
 static long
 map_anonymous (unsigned long address, size_t size, int prot, int flags)
 {
-  kern_return_t error = map (&address, size, flags, MACH_PORT_NULL, MACH_PORT_NULL, 0,
-                             protection (prot), VM_PROT_ALL);
+  kern_return_t error;
+
+  if (size >= APART_BYTES_MIN && size <= APART_BYTES_MAX && address == 0
+      && prot == (PROT_READ | PROT_WRITE)
+      && !(flags & (MAP_SHARED | MAP_FIXED | MAP_FIXED_NOREPLACE)))
+    return map_apart (size);
+  error = map (&address, size, flags, MACH_PORT_NULL, MACH_PORT_NULL, 0, protection (prot),
+               VM_PROT_ALL);
   if (error == KERN_NO_SPACE && flags & MAP_FIXED_NOREPLACE)
     return -EEXIST;
   return error ? -ENOMEM : (long)address;
@@ -278,7 +304,10 @@ sys_mremap (void *address, size_t old_length, size_t new_length, int flags, void
   if (!limits_allow_memory (new_size - old_size))
     return -ENOMEM;
   vm_offset_t tail = at + old_size;
-  if (syscall_vm_allocate (mach_task_self (), &tail, new_size - old_size, FALSE) == KERN_SUCCESS)
+  if (syscall_vm_map (mach_task_self (), &tail, new_size - old_size, 0, FALSE, MACH_PORT_NULL, 0,
+                      FALSE, old_size >= APART_BYTES_MIN ? VM_PROT_ALL : VM_PROT_DEFAULT,
+                      VM_PROT_ALL, VM_INHERIT_COPY)
+      == KERN_SUCCESS)
     return at;
   return flags & MREMAP_MAYMOVE ? move_pages (at, old_size, new_size) : -ENOMEM;
 }

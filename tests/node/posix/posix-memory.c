@@ -10,6 +10,7 @@
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/random.h>
+#include <sys/sysinfo.h>
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
@@ -42,6 +43,27 @@ test_malloc (void)
   block = realloc (block, 10 << 20);
   check (block && !strcmp (block, "kept"), "realloc", "contents lost");
   free (block);
+}
+
+/* The first block and the last one stay.  */
+static void
+test_free_gives_back (void)
+{
+  enum { COUNT = 66, EACH_BYTES = 256 << 10 };
+  static char *volatile blocks[COUNT];
+  struct sysinfo before, after;
+
+  for (int i = 0; i < COUNT; i++)
+    blocks[i] = memset (malloc (EACH_BYTES), 1, EACH_BYTES);
+  sysinfo (&before);
+  for (int i = 1; i < COUNT - 1; i++)
+    free (blocks[i]);
+  sysinfo (&after);
+  check (after.freeram > before.freeram + COUNT * EACH_BYTES / 4 * 3,
+         "free gives large blocks back to the machine", "%lu bytes free, then %lu", before.freeram,
+         after.freeram);
+  free (blocks[0]);
+  free (blocks[COUNT - 1]);
 }
 
 static void
@@ -248,6 +270,7 @@ main (void)
 {
   alarm (120);
   test_malloc ();
+  test_free_gives_back ();
   test_mmap ();
   test_file_mapping ();
   test_fork ();
