@@ -335,10 +335,11 @@ filemap_sync_everything (void)
   if (!nodes)
     return HURD_ENOMEM;
   for (struct user_pager_info *map = maps.all; map; map = map->next)
-    {
-      nodes[count++] = map->node;
-      node_ref (map->node);
-    }
+    if (map->node->links > 0)
+      {
+        nodes[count++] = map->node;
+        node_ref (map->node);
+      }
   for (size_t i = 0; i < count; i++)
     {
       if (!error)

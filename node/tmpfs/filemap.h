@@ -42,8 +42,10 @@ error_t filemap_confirm (struct node *node);
 error_t filemap_sync (struct node *node, uint64_t offset, uint64_t bytes);
 /* The same for the whole file.  Returns at once unless WAIT.  */
 error_t filemap_sync_all (struct node *node, bool wait);
-/* The same for all files.  Returns at once: each file can have a kernel that does not answer, and
-   nobody shall have to wait for all of them to shut the machine down.  */
+/* The same for all files that have a name.  The others do not outlast their users, and one is the
+   clock's shared page: init wires it, and the kernel never returns a wired page.
+   Returns at once: each file can have a kernel that does not answer, and nobody shall have to wait
+   for all of them to shut the machine down.  */
 error_t filemap_sync_everything (void);
 /* Returns a number that grows whenever a kernel is lost that may have changed NODE.  */
 uint32_t filemap_losses (const struct node *node);

@@ -502,6 +502,28 @@ test_wired (void)
   close (fd);
 }
 
+/* The clock's shared page is such a page.  A sync of it would block all paging of its file.  */
+static void
+test_sync_beside_wired (void)
+{
+  enum { BYTES = 1024 * PAGE }; /* the last page is not read ahead */
+  char byte = 0;
+  int fd = make_file (PAGE, O_RDWR);
+  unlink (name);
+  ftruncate (fd, BYTES);
+  unsigned char *at = map (fd, BYTES, PROT_READ | PROT_WRITE, MAP_SHARED, 0);
+  at[0] = 'x';
+  kern_return_t error = vm_wire (mach_host_self (), mach_task_self (), (vm_address_t)at, PAGE,
+                                 VM_PROT_READ | VM_PROT_WRITE);
+  sync ();
+  ssize_t wrote = pwrite (fd, "y", 1, BYTES - 1);
+  vm_wire (mach_host_self (), mach_task_self (), (vm_address_t)at, PAGE, VM_PROT_NONE);
+  check (!error && wrote == 1 && pread (fd, &byte, 1, 0) == 1 && byte == 'x',
+         "sync-passes-over-a-file-without-a-name", "error %#x, %zd, errno %d", error, wrote, errno);
+  munmap (at, BYTES);
+  close (fd);
+}
+
 /* Many mappings are made and removed, and leave nothing behind.  */
 static void
 test_leaks (void)
@@ -559,6 +581,7 @@ main (void)
   test_times ();
   test_appends ();
   test_wired ();
+  test_sync_beside_wired ();
   test_zero_device ();
   test_leaks ();
   unlink (name);
