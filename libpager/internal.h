@@ -8,12 +8,13 @@
    (line.c).  A kernel may be slow or silent, and then delays only its own line. timer.c waits
    for deadlines.  On the Hurd the receiving thread also waits in memory_claim.
 
-   Take the locks in this order: a pager's, its requests', those of libports.  */
+   Take the locks in this order: a pager's, its requests', those of libports or the clock's.  */
 #ifndef LIBPAGER_INTERNAL_H
 #define LIBPAGER_INTERNAL_H
 
 #include <stdbool.h>
 #include <stdint.h>
+#include <time.h>
 
 #include "core/pages/pages.h"
 #include "libpager/pager.h"
@@ -47,6 +48,7 @@ struct pager_requests
   unsigned workers, idle, starting, receiving;
   bool stopping, inhibited; /* `stopping`: no more messages are handled */
   bool timer_runs, side_served, side_begins;
+  bool uses_clock;     /* clock_use_begin was called for the timer */
   struct pager *armed; /* pagers with a deadline; each has one reference */
 
   /* Lines (line.c).  */
@@ -83,12 +85,23 @@ void requests_receive_end (struct pager_requests *requests);
 /* Starts a detached thread.  Returns an errno value.  */
 error_t requests_thread (void *(*run) (void *), void *argument);
 
-uint64_t now_us (void);
 /* Makes the timer look at the lines.  The caller holds the lock of REQUESTS.  */
 void timer_wake (struct pager_requests *requests);
 /* Sets PAGER's next deadline.  The caller holds the pager's lock.  True: the caller must drop a
    reference that the timer had.  */
 bool timer_arm (struct pager *pager, uint64_t deadline);
+
+/* --- The library's time (clock.c) -------------------------------------------------- */
+
+/* Returns the time of all deadlines.  It stands still while the machine has no memory to give.  */
+uint64_t now_us (void);
+/* A timer calls these when it begins and ends to have deadlines.  They do not call the kernel.  */
+void clock_use_begin (void);
+void clock_use_end (void);
+/* Starts or wakes the thread that lets the time run.  A timer calls this before it sleeps.  */
+void clock_wind (void);
+/* Returns the time of CLOCK_MONOTONIC at which a timer should look at DEADLINE.  */
+struct timespec clock_wake_time (uint64_t deadline);
 
 /* --- Pagers (create.c) ------------------------------------------------------------ */
 

@@ -4,14 +4,6 @@
 
 #include "libpager/internal.h"
 
-uint64_t
-now_us (void)
-{
-  struct timespec t;
-  clock_gettime (CLOCK_MONOTONIC, &t);
-  return (uint64_t)t.tv_sec * 1000000 + (uint64_t)t.tv_nsec / 1000;
-}
-
 static void
 disarm (struct pager *pager)
 {
@@ -57,13 +49,28 @@ due (struct pager_requests *requests, uint64_t now)
 }
 
 static void
+use_clock (struct pager_requests *requests, bool uses)
+{
+  if (uses && !requests->uses_clock)
+    clock_use_begin ();
+  else if (!uses && requests->uses_clock)
+    clock_use_end ();
+  requests->uses_clock = uses;
+}
+
+static void
 sleep_until (struct pager_requests *requests, uint64_t at)
 {
-  struct timespec t = { .tv_sec = (time_t)(at / 1000000), .tv_nsec = (long)(at % 1000000 * 1000) };
-  if (at == PAGES_NEVER || requests->inhibited)
-    pthread_cond_wait (&requests->sooner, &requests->lock);
+  bool timed = at != PAGES_NEVER && !requests->inhibited;
+  use_clock (requests, timed);
+  clock_wind ();
+  if (timed)
+    {
+      struct timespec t = clock_wake_time (at);
+      pthread_cond_timedwait (&requests->sooner, &requests->lock, &t);
+    }
   else
-    pthread_cond_timedwait (&requests->sooner, &requests->lock, &t);
+    pthread_cond_wait (&requests->sooner, &requests->lock);
 }
 
 static void *keep_time (void *argument);
@@ -71,6 +78,7 @@ static void *keep_time (void *argument);
 void
 timer_wake (struct pager_requests *requests)
 {
+  use_clock (requests, true); /* the timer itself may have to wait for memory */
   if (!requests->timer_runs)
     requests->timer_runs = !requests_thread (keep_time, requests);
   pthread_cond_signal (&requests->sooner);

@@ -37,7 +37,8 @@ pager_read_page (struct user_pager_info *store, vm_offset_t page, vm_address_t *
     {
       *buf = 0;
       vm_allocate (mach_task_self (), buf, vm_page_size, TRUE);
-      memcpy ((void *)*buf, store->data + page, vm_page_size);
+      if (!store->untouched)
+        memcpy ((void *)*buf, store->data + page, vm_page_size);
     }
   pthread_mutex_unlock (&store->lock);
   return error;
