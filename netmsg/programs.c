@@ -33,7 +33,8 @@ enum {
   FLAG_SECURE = 2,
   FLAG_FAR
   = 0x10000, /* the process server is on another machine; a Hurd's exec server ignores it */
-  KILL_ROUNDS_MAX = 100, /* a task may make another one while it is being ended */
+  FLAG_REFUSABLE = 0x20000, /* the bare node's HURD_EXEC_REFUSABLE */
+  KILL_ROUNDS_MAX = 100,    /* a task may make another one while it is being ended */
   KILL_PAUSE_US = 1000,
 };
 
@@ -338,13 +339,22 @@ take_parent (struct programs *programs, mach_port_t port)
   return MACH_PORT_NULL;
 }
 
+/* Takes the registered port away from the parent TASK.  The kernel refuses an empty array.  */
+static bool
+clear_parent (mach_port_t task)
+{
+  mach_port_t none = MACH_PORT_NULL;
+
+  return mach_ports_register (task, &none, 1) == KERN_SUCCESS;
+}
+
 /* Keeps TASK for the next program, because a new task is expensive.  Consumes the right.  */
 static void
 return_parent (struct programs *programs, mach_port_t task)
 {
   mach_port_t none = MACH_PORT_NULL;
 
-  if (!PARENT_STAYS_OURS || mach_ports_register (task, &none, 0) != KERN_SUCCESS
+  if (!PARENT_STAYS_OURS || !clear_parent (task)
       || !__atomic_compare_exchange_n (&programs->spare_parent, &none, task, false,
                                        __ATOMIC_ACQ_REL, __ATOMIC_RELAXED))
     end_parent (task);
@@ -394,14 +404,16 @@ struct placed_start
   mach_msg_header_t asked; /* the request's header; the local port is null after the answer */
 };
 
-/* Refuses the program, unless the exec server has made its task.  Without the parent, the exec
-   server cannot make that task later, so the program never runs twice.  Only this machine can
-   promise that: a new task runs before the home node has accepted it.  */
+/* Refuses the program, unless the exec server has made its task.  A later task inherits no port,
+   and the exec server abandons it.  So the program never runs twice.  Only this machine can
+   promise that: a new task runs before the home node has accepted it.
+
+   The parent must stay alive.  The exec server may be waiting for memory inside task_create, and
+   the kernel panics if the parent has ended by then.  */
 static void
 refuse_late (struct placed_start *placed)
 {
-  task_terminate (placed->parent);
-  if (!has_tasks (placed->program))
+  if (clear_parent (placed->parent) && !has_tasks (placed->program))
     answer (&placed->asked, WIRE_EAGAIN);
 }
 
@@ -544,6 +556,8 @@ programs_run (struct programs *programs, struct program_session asking, struct p
   start->task.name = parent; /* the message's right */
   start->flags = (start->flags & ~FLAG_SECURE) | FLAG_FAR;
   is_placed = PARENT_STAYS_OURS && MACH_PORT_VALID (programs_port (request, PROGRAM_SLOT));
+  if (is_placed)
+    start->flags |= FLAG_REFUSABLE;
   placed = (struct placed_start){ program, parent, *request };
   sent = call (programs, request, delivery, is_placed ? &placed : NULL, &code);
   request->msgh_local_port = placed.asked.msgh_local_port;

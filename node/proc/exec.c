@@ -130,7 +130,8 @@ uncopy_startup (struct startup *s)
 }
 
 /* The kernel keeps a right to the program's slot for the new task and all tasks that it makes. So
-   the slot has senders until the last of them has ended.  */
+   the slot has senders until the last of them has ended.  HURD_EAGAIN: netmsg has refused the
+   program meanwhile.  */
 static int
 register_slot (mach_port_t task, const struct startup *startup)
 {
@@ -149,7 +150,10 @@ register_slot (mach_port_t task, const struct startup *startup)
     else if (MACH_PORT_VALID (registered[i]))
       mach_port_deallocate (mach_task_self (), registered[i]); /* the slot takes its place */
   ports[used] = startup->ports[HURD_INIT_PORT_SLOT];
-  error = mach_ports_register (task, ports, used + 1);
+  if (used == 0 && startup->flags & HURD_EXEC_REFUSABLE)
+    error = HURD_EAGAIN;
+  else
+    error = mach_ports_register (task, ports, used + 1);
   while (used > 0)
     mach_port_deallocate (mach_task_self (), ports[--used]);
   free_array (registered, count * sizeof *registered);

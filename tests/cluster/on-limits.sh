@@ -62,6 +62,7 @@ passes "a job runs at home if the exec server of its node is silent" \
 	on 1 15 'spread sh -c "/bin/uname -n >>/tmp/places && exit"'
 on 2 "kill -CONT $exec_server" && within 10 runs 0
 equal "... and only there, also when that server goes on" node1 "$(on 1 'cat /tmp/places')"
+passes "... and netmsg has not ended the task that the server uses as a parent" within 5 prints 2 /tests/cluster/empty-tasks 1
 
 on 2 'settrans -afg /servers/exec /hurd/exec' || bail_out "node 2 has a new exec server"
 passes "a node with a new exec server gets jobs again" within 10 prints 1 'spread sh -c "/bin/uname -n"' node2

@@ -274,6 +274,9 @@ enum hurd_init_int {
 /* The bare node's own: the process server is on another machine.  The program may start before that
    server answers.  */
 #define HURD_EXEC_FAR 0x10000
+/* Also the bare node's own: a program with a slot runs only if it inherits a registered port.  So
+   netmsg can refuse the program until its task is made, by clearing the old task's ports.  */
+#define HURD_EXEC_REFUSABLE 0x20000
 
 /* proc_wait's and proc_waitid's options.  */
 #define HURD_WNOHANG 0x01
