@@ -5,9 +5,12 @@
    gives the process back to this task, which executes the program again. The rights of the lost
    program have ended by then, so it cannot do anything to the files any more, even if its node
    still runs. The positions in open files are as they were at the first start. The common output
-   keeps its position, because other programs have written there meanwhile.  So does the common
-   input, if somebody had read from it before the first start: xargs reads on while its jobs run.
-   All else that the lost program did stays done.  */
+   keeps its position, because other programs have written there meanwhile.  All else that the lost
+   program did stays done.
+
+   The common input may have been partly read at the first start.  If it has moved since, the reader
+   is unknown: it may be the lost program, or an xargs that reads on while its jobs run.  No position
+   is right for both, so the program does not run again.  */
 #define _GNU_SOURCE
 #include "files.h"
 #include "process.h"
@@ -23,12 +26,9 @@ static long positions[FD_MAX];
 static long
 position_to_restore (int fd)
 {
-  long position;
-
   if (fd_close_on_exec (fd, -1) != 0 || spread_is_common_output (fd))
     return -1;
-  position = sys_lseek (fd, 0, SEEK_CUR);
-  return position > 0 && spread_is_common_input (fd) ? -1 : position;
+  return sys_lseek (fd, 0, SEEK_CUR);
 }
 
 bool
@@ -73,11 +73,22 @@ await_return (void)
       take_missed_signal (signal);
 }
 
+static bool
+may_have_other_reader (int fd)
+{
+  return positions[fd] > 0 && spread_is_common_input (fd);
+}
+
+/* Prepares the open files for a second run.  If that is impossible, the process ends as it does
+   without `spread -r'.  */
 static void
 restore_positions (void)
 {
   for (int fd = 0; fd < FD_MAX; fd++)
-    if (positions[fd] >= 0)
+    if (may_have_other_reader (fd) && sys_lseek (fd, 0, SEEK_CUR) != positions[fd])
+      signal_die (SIGPWR); /* the Hurd's SIGLOST */
+  for (int fd = 0; fd < FD_MAX; fd++)
+    if (positions[fd] >= 0 && !may_have_other_reader (fd))
       sys_lseek (fd, positions[fd], SEEK_SET);
 }
 

@@ -43,10 +43,11 @@ extern bool spread_repeats;
    survive a success of exec.  */
 bool repeat_prepare (void);
 /* The exec has failed.  MAY_HAVE_RUN: the exec server's answer is missing, so the program may have
-   moved the positions of open files.  */
+   moved the positions of open files.  The process can then end as in repeat_await.  */
 void repeat_cancel (bool may_have_run);
 /* Called after the success of exec. Returns when the program's node is lost. This process then is
-   what it was before the exec, except that its close-on-exec descriptors are closed.  */
+   what it was before the exec, except that its close-on-exec descriptors are closed.  It ends by
+   SIGPWR instead if the common input was partly read before the exec, and has moved since.  */
 void repeat_await (void);
 
 /* A program in a slot gets a nice value that is higher by this.  So the program that hands out the

@@ -35,8 +35,14 @@ contains "spread says when it cannot place" '^spread: all programs stay' "$(on 1
 # The first job reads one line, and then its node is lost.
 rerun() { on 1 "seq 3 >/tmp/lines; /tests/cluster/lost-node $1 sh -c '$2' </tmp/lines" | xargs; } # WHEN COMMAND
 equal "a job reads its input again if the node is lost before it answers" '1 2 3' "$(rerun early /bin/cat)"
-equal "an input that is partly read keeps its position, unlike a new one" '3, 1 2 3' \
-	"$(rerun late 'read first; /bin/cat'), $(rerun late /bin/cat)"
+equal "... or afterwards" '1 2 3' "$(rerun late /bin/cat)"
+partly_read='exec 2>/dev/null; read first; /bin/cat; echo $?'
+equal "a job is lost if its input was partly read, and has moved" '158, 158' \
+	"$(rerun early "$partly_read"), $(rerun late "$partly_read")"
+equal "... but runs again if that input has not moved" again "$(rerun late 'read a; read b; read c; /bin/echo again')"
+equal "xargs loses a job if it reads a long file, but not if it reads a pipe" '125 1 2 0' \
+	"$(on 1 '(echo 1; yes "" | head -n 9000; echo 2) >/tmp/names; xargs="/tests/cluster/lost-node late xargs -n 1 /bin/echo"
+		$xargs </tmp/names 2>/dev/null; echo $?; cat /tmp/names | $xargs; echo $?' | xargs)"
 
 # Slots lead to other nodes with this node's rights, so no peer gets any.
 equal "a program of the node gets a slot" given "$(on 1 '/tests/cluster/ask-slot /servers/spread')"

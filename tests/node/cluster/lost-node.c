@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* lost-node early|late PROGRAM...: runs PROGRAM as `spread -r' does, and poses as the node of its
-   first job.  That node reads two bytes of standard input, and is lost.  With "early" it is lost
-   before it has answered the request to execute.  */
+   first job.  That node reads two bytes of standard input if there are any, and is lost.  With
+   "early" it is lost before it has answered the request to execute.  Exits as PROGRAM does.  */
 #include "spread_reply_user.h"
 #include "mach/reply.h"
 
@@ -54,6 +54,7 @@ main (int argc, char **argv)
 {
   mach_port_t port = mach_reply_port ();
   char bytes[2];
+  int status;
 
   if (argc < 3 || mach_port_insert_right (mach_task_self (), port, port, MACH_MSG_TYPE_MAKE_SEND))
     return 2;
@@ -64,7 +65,7 @@ main (int argc, char **argv)
       _exit (127);
     }
   if (!receive (port) || !grant_slot (port) || !receive (port)
-      || read (STDIN_FILENO, bytes, sizeof bytes) != sizeof bytes)
+      || read (STDIN_FILENO, bytes, sizeof bytes) < 0)
     {
       puts ("lost-node: no job came, or there is no input");
       return 1;
@@ -73,5 +74,5 @@ main (int argc, char **argv)
     say_it_runs ();
   mach_msg_destroy (&request.head);
   mach_port_destroy (mach_task_self (), port);
-  return wait (NULL) < 0;
+  return wait (&status) > 0 && WIFEXITED (status) ? WEXITSTATUS (status) : 1;
 }
