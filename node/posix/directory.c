@@ -170,41 +170,6 @@ sys_chdir (const char *path)
   return result;
 }
 
-/* Makes a port of the directory PATH whose ".." is that directory itself.  */
-static int
-make_root (const char *path, mach_port_t *root)
-{
-  mach_port_t found, directory;
-  int error = path_lookup (AT_FDCWD, path, 0, 0, &found);
-
-  if (error)
-    return error;
-  error = lookup_from (found, ".", HURD_O_NOTRANS, 0, &directory);
-  drop_port (found);
-  if (error)
-    return error;
-  error = PERSISTENT (file_reparent (directory, MACH_PORT_NULL, root));
-  drop_port (directory);
-  return error;
-}
-
-long
-sys_chroot (const char *path)
-{
-  char here[PATH_MAX];
-  mach_port_t root;
-  int error = make_root (path, &root);
-
-  if (error)
-    return posix_error (error);
-  machine_hold_root ();
-  set_root_directory (root);
-  /* The server stops ".." only for ports that were looked up from ROOT.  */
-  if (sys_getcwd (here, sizeof here) > 0)
-    set_directory (here, set_current_directory);
-  return 0;
-}
-
 long
 sys_fchdir (int fd)
 {
@@ -349,7 +314,10 @@ name_in_parent (mach_port_t parent, struct place parent_place, struct place chil
   posix_self ()->request_limit_ms = MOUNT_LIMIT_MS;
   error = name_of_mount (parent, parent_place, child, name);
   posix_self ()->request_limit_ms = limit_ms;
-  return error ? name_of_mount (parent, parent_place, child, name) : 0;
+  if (error)
+    error = name_of_mount (parent, parent_place, child, name);
+  /* A mount whose lookup a signal has ended may be CHILD.  */
+  return error == HURD_ENOENT && posix_signal_came () ? HURD_EINTR : error;
 }
 
 /* Puts "/NAME" in front of the path that begins at *START in BUFFER.  */
@@ -366,7 +334,9 @@ prepend (char *buffer, size_t *start, const char *name)
   return 0;
 }
 
-/* Writes the path from ROOT to DIRECTORY to the end of BUFFER.  Takes DIRECTORY over.  */
+/* Writes the path from ROOT to DIRECTORY to the end of BUFFER.  Takes DIRECTORY over.  Returns 0,
+   an error of the Hurd, or NOT_BELOW_ROOT.  */
+#define NOT_BELOW_ROOT INT_MIN
 static int
 path_to_root (mach_port_t directory, struct place root, char *buffer, size_t *start)
 {
@@ -385,7 +355,7 @@ path_to_root (mach_port_t directory, struct place root, char *buffer, size_t *st
       directory = parent;
       error = place_of (parent, &above);
       if (error == 0 && same_place (above, here))
-        error = HURD_ENOENT; /* DIRECTORY is not below ROOT */
+        error = NOT_BELOW_ROOT;
       if (error == 0)
         error = name_in_parent (parent, above, here, name);
       if (error == 0)
@@ -416,9 +386,74 @@ sys_getcwd (char *buffer, size_t size)
     path[--start] = '/';
   length = sizeof path - start;
   if (error)
-    return posix_error (error);
+    return error == NOT_BELOW_ROOT ? -ENOENT : posix_error (error);
   if (length > size)
     return -ERANGE;
   memcpy (buffer, path + start, length);
   return length;
+}
+
+/* ---- chroot */
+
+/* Makes a port of the directory PATH whose ".." is that directory itself.  */
+static int
+make_root (const char *path, mach_port_t *root)
+{
+  mach_port_t found, directory;
+  int error = path_lookup (AT_FDCWD, path, 0, 0, &found);
+
+  if (error)
+    return error;
+  error = lookup_from (found, ".", HURD_O_NOTRANS, 0, &directory);
+  drop_port (found);
+  if (error)
+    return error;
+  error = PERSISTENT (file_reparent (directory, MACH_PORT_NULL, root));
+  drop_port (directory);
+  return error;
+}
+
+/* Looks up the current directory from ROOT, because the server stops ".." only for such ports.  The
+   caller owns *CONFINED.  It stays as it is if the current directory is outside ROOT.  */
+static int
+confine_current_directory (mach_port_t root, mach_port_t *confined)
+{
+  char path[PATH_MAX + 2];
+  size_t start = sizeof path - 1;
+  struct place top;
+  mach_port_t here;
+  int error = place_of (root, &top);
+
+  if (error)
+    return error;
+  here = current_directory ();
+  if (!MACH_PORT_VALID (here))
+    return 0;
+  path[start] = '\0';
+  prepend (path, &start, "."); /* as in enter */
+  error = path_to_root (here, top, path, &start);
+  if (error)
+    return error == NOT_BELOW_ROOT ? 0 : error;
+  return lookup_from (root, path + start + 1, HURD_O_NOTRANS, 0, confined);
+}
+
+long
+sys_chroot (const char *path)
+{
+  mach_port_t root, confined = MACH_PORT_NULL;
+  int error = make_root (path, &root);
+
+  if (error)
+    return posix_error (error);
+  error = confine_current_directory (root, &confined);
+  if (error)
+    {
+      drop_port (root);
+      return posix_error (error);
+    }
+  machine_hold_root ();
+  set_root_directory (root);
+  if (confined != MACH_PORT_NULL)
+    set_current_directory (confined);
+  return 0;
 }

@@ -429,6 +429,25 @@ live_in_new_root (void)
     _exit (execl ("/program", "program", "confined", NULL));
   wait (&status);
   check (status == 0, "... and-programs", "status %#x", status);
+  check (chroot ("/inner") == 0 && !is_root (".") && is_root ("../inner"),
+         "... leaves-a-directory-outside", "%m");
+}
+
+/* The current directory is "jail/inner".  Its path becomes too long for getcwd meanwhile.  */
+static void
+refuse_new_root (void)
+{
+  char name[NAME_MAX + 1] = "";
+  int depth = 0;
+
+  memset (name, 'd', NAME_MAX);
+  while (depth <= PATH_MAX / NAME_MAX && mkdir (name, 0755) == 0 && chdir (name) == 0)
+    depth++;
+  check (chroot ("/tmp/posix-paths/jail") < 0 && errno == ENAMETOOLONG
+             && access (directory, F_OK) == 0,
+         "chroot-fails-if-it-cannot-confine", "%m");
+  while (depth-- > 0 && chdir ("..") == 0)
+    rmdir (name);
 }
 
 static void
@@ -440,6 +459,7 @@ test_chroot (void)
     {
       check_failures = 0;
       chdir ("jail/inner");
+      refuse_new_root ();
       live_in_new_root ();
       _exit (check_failures);
     }
