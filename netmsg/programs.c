@@ -78,7 +78,7 @@ programs_create (void)
     {
       pthread_mutex_init (&programs->lock, NULL);
       pthread_mutex_init (&programs->exec_lock, NULL);
-      /* A later lookup would wait for an exec server that has become silent.  */
+      /* Look up the exec server now: the lookup would hang once that server is silent.  */
       programs->exec = file_name_lookup (EXEC_SERVER, 0, 0);
     }
   return programs;
@@ -396,7 +396,7 @@ answer (mach_msg_header_t *request, int code)
     request->msgh_local_port = MACH_PORT_NULL;
 }
 
-/* The start of a program that `spread' has placed here.  Its home node can run it, too.  */
+/* A job that `spread' has placed here.  If netmsg refuses it, the home node runs it.  */
 struct placed_start
 {
   const struct program *program;
@@ -405,8 +405,8 @@ struct placed_start
 };
 
 /* Refuses the program, unless the exec server has made its task.  A later task inherits no port,
-   and the exec server abandons it.  So the program never runs twice.  Only this machine can
-   promise that: a new task runs before the home node has accepted it.
+   and the exec server abandons it.  So the program never runs twice.  The home node cannot decide
+   this, because a new task runs before the home node hears of it.
 
    The parent must stay alive.  The exec server may be waiting for memory inside task_create, and
    the kernel panics if the parent has ended by then.  */
@@ -417,8 +417,8 @@ refuse_late (struct placed_start *placed)
     answer (&placed->asked, WIRE_EAGAIN);
 }
 
-/* Sends MESSAGE, or receives it from PORT, however long that takes.  If it takes more than
-   PLACED_START_MS, refuses PLACED meanwhile, which may be NULL.  */
+/* Sends MESSAGE, or receives it from PORT.  After PLACED_START_MS it calls refuse_late, and waits
+   on.  PLACED is NULL for other requests.  */
 static mach_msg_return_t
 transfer (mach_msg_header_t *message, mach_msg_option_t option, mach_msg_size_t size,
           mach_port_t port, struct placed_start *placed)

@@ -290,7 +290,8 @@ socket_connect_far (struct socket *client, mach_port_t address)
     return HURD_EOPNOTSUPP;
   if (!rights_may_be_kept (&address, 1))
     return HURD_ETOOMANYREFS;
-  struct channel *unused = channel_make (true, cargo_drop); /* each connected socket has one */
+  /* Never written to; other code expects OUT in a connected socket.  */
+  struct channel *unused = channel_make (true, cargo_drop);
   if (!unused)
     return HURD_ENOMEM;
   redirect (client, unused);

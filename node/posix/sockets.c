@@ -242,8 +242,8 @@ sys_bind (int fd, const struct sockaddr *name, socklen_t size)
   return refused (error);
 }
 
-/* Connects to ADDRESS, which belongs to another node's server.  The descriptor gets the stand-in,
-   unless that could not receive the answers.  */
+/* Connects to ADDRESS, which belongs to another node's server.  A stand-in replaces the
+   descriptor's socket.  A named datagram socket stays, and only records ADDRESS.  */
 static int
 connect_elsewhere (struct open_port *socket, mach_port_t address)
 {

@@ -49,7 +49,9 @@ void address_remember (struct open_port *socket, mach_port_t port, const void *n
 struct stand_in
 {
   mach_port_t port;
-  bool only_sends; /* answers go to the true socket: it is a datagram socket with a name */
+  /* The socket is a named datagram socket.  It keeps its descriptor, because answers arrive
+     there.  */
+  bool only_sends;
 };
 /* Makes a stand-in with SOCKET's type, name, time limits and O_NONBLOCK, in the server of ADDRESS.
    On success its port is the caller's.  EADDRNOTAVAIL if ADDRESS is not that of a local socket.  */

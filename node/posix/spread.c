@@ -23,7 +23,7 @@ static struct
 {
   mach_port_t server; /* null: programs run where this one does */
   bool is_first;      /* this program itself was asked for by `spread`, and stays here */
-  unsigned input, output, errors; /* serials of the open ports of its first descriptors 0 to 2 */
+  unsigned input, output, errors; /* serials of the standard descriptors at the program's start */
 } spread;
 
 bool spread_repeats;
