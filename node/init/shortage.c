@@ -182,8 +182,8 @@ measure (const mach_port_t *tasks, unsigned count, vm_size_t (*bytes_of) (mach_p
   return sum;
 }
 
-/* Returns the memory that TASK explains.  The quick estimate includes pages that TASK has sent
-   away, so it is not used when nothing else explains the shortage.  */
+/* Returns how much memory TASK holds.  The quick estimate also counts pages that TASK has sent away.
+   So init counts exactly once it has found no large program.  */
 static vm_size_t
 explained_bytes (mach_port_t task)
 {
@@ -191,7 +191,7 @@ explained_bytes (mach_port_t task)
 }
 
 /* Returns how much memory is in messages that wait.  Pages that are in use belong to a file, to a
-   task or to a message.  */
+   task or to a message.  The wired RAM disks belong to the kernel's task.  */
 static vm_size_t
 message_bytes (const mach_port_t *tasks, unsigned count)
 {
@@ -242,14 +242,14 @@ end_busiest (const mach_port_t *tasks, unsigned count, unsigned most)
   pause_ms (LOOK_MS);
   for (unsigned i = 0; i < count; i++)
     {
-      int64_t us = may_end (tasks[i]) ? usage_kernel_us (tasks[i]) - before_us[i] : 0;
+      int64_t us = is_protected (tasks[i]) ? 0 : usage_kernel_us (tasks[i]) - before_us[i];
       if (us > busiest_us)
         {
           busiest_us = us;
           busiest = i;
         }
     }
-  if (busiest_us == 0)
+  if (busiest_us == 0 || !may_end (tasks[busiest]))
     return false;
   errand_run (terminate, tasks[busiest]);
   report ("little memory is left; ended the program that filled the kernel's");
