@@ -22,8 +22,8 @@
 #define GIVE_WAY_NS 1000000     /* the lock is released for so long, so that others can take it */
 #define RESOURCES_NS 10000000   /* between two attempts when the kernel is short of something */
 
-/* Threads that are in the kernel with waits (gsync_wait), and as many with other calls.  A holder
-   never has more of them than are left for all others, so one task gets half.  */
+/* Most threads in gsync_wait, and most in other kernel calls.  One task may use half of what the
+   others leave.  */
 #define KERNEL_CALLS_MAX 2048
 
 /* Messages that fit into a port while nobody else can send to it.  */

@@ -306,7 +306,8 @@ spare_thread (struct interposer *interposer, const struct holder *from, enum cal
   return !threads_is_leader (interposer);
 }
 
-/* Makes a call whose sender need not wait for it, and so can begin any number of them.  */
+/* Makes a kernel call within the sender's quota.  A sender need not await replies, so it could
+   otherwise take all threads.  */
 static void
 send_counted (struct interposer *interposer, struct known_port *known,
               struct translation *translation)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The library's time.  It stands still while this machine has no memory to give.
+/* The clock for all deadlines.  It stops while the kernel cannot allocate pages.
 
-   GNU Mach then lets each thread wait that needs a page, also inside a message to the kernel.  No
+   GNU Mach then blocks every thread that needs a page, also inside a message to the kernel.  No
    kernel can be served or heard, so none may be dropped as silent.
 
    The kernel does not tell when it pauses, and little free memory is usual on a GNU/Hurd.  So a
@@ -93,13 +93,13 @@ clock_wake_time (uint64_t deadline)
   uint64_t machine = machine_us ();
   pthread_mutex_lock (&state.lock);
   uint64_t stood = standstill_us (machine);
-  /* In a standstill a near deadline stays near.  The step keeps the timer from spinning.  */
+  /* While the clock is stopped, the timer sleeps one more step, so that it does not spin.  */
   uint64_t at = deadline + state.left_out_us + (stood ? stood + step_us () : 0);
   pthread_mutex_unlock (&state.lock);
   return timespec_of (at);
 }
 
-/* Returns when the kernel gives out pages.  */
+/* Blocks until the kernel can allocate pages.  */
 static void
 await_memory (void)
 {

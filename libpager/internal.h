@@ -93,7 +93,7 @@ bool timer_arm (struct pager *pager, uint64_t deadline);
 
 /* --- The library's time (clock.c) -------------------------------------------------- */
 
-/* Returns the time of all deadlines.  It stands still while the machine has no memory to give.  */
+/* Returns the time of all deadlines.  It stops while the kernel cannot allocate pages.  */
 uint64_t now_us (void);
 /* A timer calls these when it begins and ends to have deadlines.  They do not call the kernel.  */
 void clock_use_begin (void);

@@ -8,7 +8,7 @@
 
 #define PAGER_HOLD_US 2000 /* how long a kernel keeps a page at least */
 /* A kernel that owes an answer for longer is dropped, unless it is returning changed pages.  The
-   time in which the server's machine has no memory to give does not count, up to 12 such limits.  */
+   time in which the server's machine is out of memory does not count, up to 12 such limits.  */
 #define PAGER_KERNEL_ANSWER_MS 10000
 #define PAGER_OWN_BYTES (64u << 10) /* see pager_set_budget */
 #define PAGER_AHEAD_PAGES 256       /* most pages that are read at once */

@@ -86,8 +86,8 @@ map (unsigned long *address, size_t size, int flags, mach_port_t object, mach_po
 
 /* Maps a large block so that munmap frees its pages.  The kernel joins neighbours with equal
    protection into one object, and keeps all its pages until the last part is unmapped.  The
-   alignment keeps large blocks apart.  Small ones differ in VM_PROT_EXECUTE, which the kernel does
-   not enforce.  */
+   alignment keeps large blocks apart.  They also get VM_PROT_EXECUTE, so the kernel does not join
+   them with small ones.  The kernel does not enforce that bit.  */
 static long
 map_apart (size_t size)
 {

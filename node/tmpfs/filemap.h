@@ -42,8 +42,8 @@ error_t filemap_confirm (struct node *node);
 error_t filemap_sync (struct node *node, uint64_t offset, uint64_t bytes);
 /* The same for the whole file.  Returns at once unless WAIT.  */
 error_t filemap_sync_all (struct node *node, bool wait);
-/* The same for all files that have a name.  The others do not outlast their users, and one is the
-   clock's shared page: init wires it, and the kernel never returns a wired page.
+/* The same for all files that have a name.  The data of the others ends with their last user.  One
+   of them is the clock's wired page, which the kernel would never return.
    Returns at once: each file can have a kernel that does not answer, and nobody shall have to wait
    for all of them to shut the machine down.  */
 error_t filemap_sync_everything (void);
