@@ -34,6 +34,7 @@ enum {
   PORTS_MANY = 20000,   /* in one task; fewer do not matter */
   MESSAGES_MANY = 1000, /* waiting for one task; nobody can tell how long they are */
   MESSAGES_FEW = 2,     /* so many replies may wait for any stopped program */
+  MESSAGE_GUESS_BYTES = 1 << 20,
   THREADS_MANY = 5000,
   EMPTY_MANY = 64,       /* tasks without threads */
   SUDDEN_PERCENT = 3,    /* growth of the kernel's memory, which a program must have caused */
@@ -169,6 +170,16 @@ kept_bytes (mach_port_t task)
   return errand_run (usage_kept_bytes, task);
 }
 
+/* Returns kept_bytes, and a guess for the messages that wait for TASK.  message_bytes can miss them,
+   because it counts a shared page many times.  */
+static vm_size_t
+suspected_bytes (mach_port_t task)
+{
+  vm_size_t ports, messages = usage_messages (task, &ports);
+
+  return kept_bytes (task) + (messages > MESSAGES_FEW ? messages * MESSAGE_GUESS_BYTES : 0);
+}
+
 /* Stores in BYTES how much memory each of COUNT tasks uses, as BYTES_OF tells.  Returns the
    sum.  */
 static vm_size_t
@@ -182,16 +193,16 @@ measure (const mach_port_t *tasks, unsigned count, vm_size_t (*bytes_of) (mach_p
   return sum;
 }
 
-/* Returns how much memory TASK holds.  The quick estimate also counts pages that TASK has sent away.
+/* Returns how much memory TASK holds.  The quick estimate also counts pages that TASK has freed or sent away.
    So init counts exactly once it has found no large program.  */
 static vm_size_t
 explained_bytes (mach_port_t task)
 {
-  return memory.none_is_large && may_end (task) ? kept_bytes (task) : usage_possible_bytes (task);
+  return memory.none_is_large ? kept_bytes (task) : usage_possible_bytes (task);
 }
 
 /* Returns how much memory is in messages that wait.  Pages that are in use belong to a file, to a
-   task or to a message.  The wired RAM disks belong to the kernel's task.  */
+   task or to a message.  The first task is the kernel's, and its wired pages are left out.  */
 static vm_size_t
 message_bytes (const mach_port_t *tasks, unsigned count)
 {
@@ -201,9 +212,9 @@ message_bytes (const mach_port_t *tasks, unsigned count)
 
   if (vm_statistics (mach_task_self (), &now) || vm_cache_statistics (mach_task_self (), &files))
     return 0;
-  used = ((vm_size_t)now.active_count + now.inactive_count + now.wire_count) * vm_page_size;
+  used = ((vm_size_t)now.active_count + now.inactive_count) * vm_page_size;
   known = (vm_size_t)files.cache_count * vm_page_size;
-  for (unsigned i = 0; i < count; i++)
+  for (unsigned i = 1; i < count; i++)
     known += explained_bytes (tasks[i]);
   return used > known ? used - known : 0;
 }
@@ -321,7 +332,7 @@ end_largest (const mach_port_t *tasks, unsigned count, unsigned most)
       if (sum <= much && memory.last_are_free && memory.none_is_large)
         {
           much = memory_bytes / 100 * SMALL_PERCENT;
-          sum = measure (tasks, count, kept_bytes, bytes);
+          sum = measure (tasks, count, suspected_bytes, bytes);
         }
     }
   for (unsigned n = 0; n < most && sum - ended > much; n++)
