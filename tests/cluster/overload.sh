@@ -26,7 +26,7 @@ sleep 4
 cluster switch clear >/dev/null
 stop() { on 2 20 ': >/n/node1/tmp/stop' >/dev/null 2>&1; }
 passes "... and the node still serves its files" within 90 stop
-is_calm() { on 1 20 '! ps | grep -q " d[d] "' >/dev/null 2>&1; }
+is_calm() { on 1 20 ps >"$scratch/ps" 2>&1 && grep -q 'node1 .*netmsg -s' "$scratch/ps" && ! grep -q ' dd ' "$scratch/ps"; }
 passes "... and runs programs" within 90 is_calm
 equal "... and writes to the other node" written "$(on 1 'echo written >/n/node2/tmp/last; cat /n/node2/tmp/last')"
 finish
