@@ -21,15 +21,13 @@ contains "and a second signal ends rpctrace before it has read them" '^143$' "$o
 # The reader depends on the traced program.
 contains "a traced program that reads the trace itself, later, does not hang" '^loud: read [1-9][0-9]* calls, [1-9][0-9]* lines missing$' \
 	"$(on 1 60 "$loud self 650" 2>&1)"
-# A run in which the writer keeps up with all lines proves nothing, and is repeated.
-for _ in 1 2 3 4; do
-	out=$(on 1 90 "rm -f /tmp/trace; w=
-		rpctrace -s 4096 -o /tmp/trace -p \$(ps | sed -n 's/^ *\([0-9]*\) .*.hurd.tmpfs.\$/\1/p') & r=\$!
-		until grep -q attached /tmp/trace 2>/dev/null; do sleep 0.1; done
-		for i in 1 2 3; do $loud calls 1500 >/tmp/out\$i & w=\"\$w \$!\"; done; wait \$w; cat /tmp/out?; kill \$r; wait \$r; echo status \$?
-		grep -c 'lines are missing' /tmp/trace" 2>&1)
-	[ "$(xargs <<<"$out")" = 'loud: 1500 calls loud: 1500 calls loud: 1500 calls status 0 0' ] || break
-done
+# The trace must overflow, or the check proves nothing.  rpctrace writes two lines of loud with one
+# call, so twelve programs outrun it six times.  Its low priority lets them all call in every round.
+out=$(on 1 90 "nice -n 19 rpctrace -s 4096 -o /tmp/trace -p \$(ps | sed -n 's/^ *\([0-9]*\) .*.hurd.tmpfs.\$/\1/p') & r=\$!
+	until grep -q attached /tmp/trace 2>/dev/null; do sleep 0.1; done
+	for i in \$(seq 12); do $loud calls 375 >/tmp/done\$i & w=\"\$w \$!\"; done; wait \$w
+	cat /tmp/done* | grep -c '^loud: 375 calls\$'; kill \$r; wait \$r; echo status \$?
+	grep -c 'lines are missing' /tmp/trace" 2>&1)
 contains "the file server that the trace is written to, traced, does not hang" \
-	'^loud: 1500 calls loud: 1500 calls loud: 1500 calls status 0 [1-9][0-9]*$' "$(xargs <<<"$out")"
+	'^12 status 0 [1-9][0-9]*$' "$(xargs <<<"$out")"
 finish
