@@ -3,34 +3,15 @@
 
 #include "core/base/status.h"
 #include "core/cache/canary.h"
+#include "core/cache/promise_table.h"
 
 #define CALM_SLOTS 1024u     /* a power of two */
 #define SPARE_PART 8u        /* of promises_max; it is granted while old promises come back */
 #define ROOM_RECALLS_MAX 4u  /* open at one holder; a port queues 5 messages by default */
 #define PAUSE_PARTS_MAX 256u /* the longest pause of a machine, over the first one */
 #define PAUSES_KEPT 64u /* a pause is forgotten when it has been over for so many times as long */
-/* A machine chooses the names that it looks up, and could put all promises into one bucket.  */
+/* A machine chooses the names that it looks up, and could put all promises into one chain.  */
 #define CHAIN_PROMISES_MAX 256u
-
-/* The steps of a recall.  */
-enum recall_state { RECALL_DUE, RECALL_SENT, RECALL_FAILED };
-
-struct promise
-{
-  struct promise *next;          /* in the same bucket */
-  struct promise *older, *newer; /* in `standing` or `recalled` */
-  uint64_t holder, node;
-  uint64_t granted;     /* the stamp with which it was last granted */
-  uint64_t stamp;       /* of the recall; 0: the promise stands */
-  uint64_t recalled_us; /* when that was */
-  enum recall_state state;
-  bool is_loan;
-};
-
-struct list
-{
-  struct promise *oldest, *newest;
-};
 
 struct holder
 {
@@ -58,9 +39,7 @@ struct promises
 {
   struct promises_config config;
   struct dr_alloc alloc;
-  struct promise **buckets; /* by node */
-  uint32_t bucket_count;    /* a power of two */
-  struct list standing, recalled;
+  struct promise_table table;
   struct holder *holders;
   struct pause *pauses;            /* holders_max; the one that ended first is used again */
   uint64_t calm_until[CALM_SLOTS]; /* by node; two nodes may share one */
@@ -68,22 +47,6 @@ struct promises
   uint32_t due; /* recalls that promises_next has not returned */
   struct promises_counts counts;
 };
-
-static uint64_t
-mix (uint64_t node)
-{
-  node *= UINT64_C (0x9e3779b97f4a7c15);
-  return node ^ node >> 32;
-}
-
-static uint32_t
-buckets_for (uint32_t promises)
-{
-  uint32_t count = 64;
-  while (count < promises / 2 && count < UINT32_C (1) << 30)
-    count *= 2;
-  return count;
-}
 
 struct promises *
 promises_new (const struct promises_config *config, const struct dr_alloc *alloc)
@@ -93,71 +56,12 @@ promises_new (const struct promises_config *config, const struct dr_alloc *alloc
     return NULL;
   p->config = *config;
   p->alloc = *alloc;
-  p->bucket_count = buckets_for (config->promises_max);
-  p->buckets = dr_alloc_array (alloc, p->bucket_count, sizeof *p->buckets);
   p->holders = dr_alloc_array (alloc, config->holders_max, sizeof *p->holders);
   p->pauses = dr_alloc_array (alloc, config->holders_max, sizeof *p->pauses);
-  if (p->buckets && p->holders && p->pauses)
+  if (promise_table_init (&p->table, config->promises_max, alloc) && p->holders && p->pauses)
     return p;
   promises_free (p);
   return NULL;
-}
-
-/* --- The two lists and the table --- */
-
-static void
-append (struct list *list, struct promise *promise)
-{
-  promise->older = list->newest;
-  promise->newer = NULL;
-  *(list->newest ? &list->newest->newer : &list->oldest) = promise;
-  list->newest = promise;
-}
-
-static void
-unlink_from (struct list *list, struct promise *promise)
-{
-  *(promise->older ? &promise->older->newer : &list->oldest) = promise->newer;
-  *(promise->newer ? &promise->newer->older : &list->newest) = promise->older;
-}
-
-static struct promise **
-bucket_of (const struct promises *p, uint64_t node)
-{
-  return &p->buckets[mix (node) & (p->bucket_count - 1)];
-}
-
-static struct promise *
-find (const struct promises *p, uint64_t holder, uint64_t node)
-{
-  struct promise *promise = *bucket_of (p, node);
-  while (promise && (promise->node != node || promise->holder != holder))
-    promise = promise->next;
-  return promise;
-}
-
-static void
-forget (struct promises *p, struct promise *promise)
-{
-  struct promise **link = bucket_of (p, promise->node);
-  while (*link != promise)
-    link = &(*link)->next;
-  *link = promise->next;
-  unlink_from (promise->stamp ? &p->recalled : &p->standing, promise);
-  p->due -= promise->stamp && promise->state == RECALL_DUE;
-  p->counts.promises--;
-  dr_free_bytes (&p->alloc, promise, sizeof *promise);
-}
-
-static void
-forget_all_of (struct promises *p, struct list *list, uint64_t holder)
-{
-  for (struct promise *promise = list->oldest, *newer; promise; promise = newer)
-    {
-      newer = promise->newer;
-      if (promise->holder == holder)
-        forget (p, promise);
-    }
 }
 
 void
@@ -165,15 +69,30 @@ promises_free (struct promises *p)
 {
   if (!p)
     return;
-  while (p->standing.oldest)
-    forget (p, p->standing.oldest);
-  while (p->recalled.oldest)
-    forget (p, p->recalled.oldest);
   const struct dr_alloc alloc = p->alloc;
-  dr_free_bytes (&alloc, p->buckets, p->bucket_count * sizeof *p->buckets);
+  promise_table_finish (&p->table);
   dr_free_bytes (&alloc, p->holders, p->config.holders_max * sizeof *p->holders);
   dr_free_bytes (&alloc, p->pauses, p->config.holders_max * sizeof *p->pauses);
   dr_free_bytes (&alloc, p, sizeof *p);
+}
+
+static void
+forget (struct promises *p, struct promise *promise)
+{
+  p->due -= promise->stamp && promise->state == RECALL_DUE;
+  p->counts.promises--;
+  promise_table_remove (&p->table, promise);
+}
+
+static void
+forget_all_of (struct promises *p, struct promise_list *list, uint64_t holder)
+{
+  for (struct promise *promise = list->oldest, *newer; promise; promise = newer)
+    {
+      newer = promise->newer;
+      if (promise->holder == holder)
+        forget (p, promise);
+    }
 }
 
 /* --- Holders --- */
@@ -250,8 +169,8 @@ promises_leave (struct promises *p, uint64_t now, uint64_t number)
   struct holder *holder = number ? holder_of (p, number) : NULL;
   if (!holder)
     return;
-  forget_all_of (p, &p->standing, number);
-  forget_all_of (p, &p->recalled, number);
+  forget_all_of (p, &p->table.standing, number);
+  forget_all_of (p, &p->table.recalled, number);
   if (holder->silent || holder->late)
     blame_machine (p, now, holder);
   *holder = (struct holder){ 0 };
@@ -285,9 +204,7 @@ recall (struct promises *p, uint64_t now, struct promise *promise)
       repeat (p, promise);
       return;
     }
-  unlink_from (&p->standing, promise);
-  append (&p->recalled, promise);
-  promise->stamp = ++p->last_stamp;
+  promise_table_recall (&p->table, promise, ++p->last_stamp);
   promise->recalled_us = now;
   p->due++;
   p->counts.recalls++;
@@ -297,7 +214,7 @@ static uint32_t
 open_recalls (const struct promises *p, uint64_t holder)
 {
   uint32_t count = 0;
-  for (const struct promise *promise = p->recalled.oldest; promise; promise = promise->newer)
+  for (const struct promise *promise = p->table.recalled.oldest; promise; promise = promise->newer)
     count += promise->holder == holder;
   return count;
 }
@@ -309,11 +226,11 @@ make_room (struct promises *p, uint64_t now, uint32_t count)
 {
   if (p->counts.promises + count <= p->config.promises_max - p->config.promises_max / SPARE_PART)
     return;
-  for (uint32_t i = 0; i < count && p->standing.oldest; i++)
+  for (uint32_t i = 0; i < count && p->table.standing.oldest; i++)
     {
-      if (open_recalls (p, p->standing.oldest->holder) >= ROOM_RECALLS_MAX)
+      if (open_recalls (p, p->table.standing.oldest->holder) >= ROOM_RECALLS_MAX)
         return;
-      recall (p, now, p->standing.oldest);
+      recall (p, now, p->table.standing.oldest);
     }
 }
 
@@ -323,9 +240,10 @@ may_promise (const struct promises *p, uint64_t now, uint64_t node)
   uint32_t others = 0;
 
   /* A change recalls all promises of its node.  If one stands, the calm is another node's.  */
-  if (now < p->calm_until[mix (node) & (CALM_SLOTS - 1)] && !promises_held (p, node))
+  if (now < p->calm_until[promise_table_hash (node) & (CALM_SLOTS - 1)] && !promises_held (p, node))
     return false;
-  for (const struct promise *promise = *bucket_of (p, node); promise; promise = promise->next)
+  for (const struct promise *promise = promise_table_chain (&p->table, node); promise;
+       promise = promise->next)
     if (promise->node == node ? promise->stamp || promise->is_loan : ++others == CHAIN_PROMISES_MAX)
       return false;
   return true;
@@ -334,22 +252,15 @@ may_promise (const struct promises *p, uint64_t now, uint64_t node)
 static bool
 promise_one (struct promises *p, uint64_t holder, uint64_t node, uint64_t stamp)
 {
-  struct promise *promise = find (p, holder, node);
-  if (promise)
-    {
-      promise->granted = stamp;
-      return true;
-    }
-  promise = dr_alloc_zeroed (&p->alloc, sizeof *promise);
+  struct promise *promise = promise_table_find (&p->table, holder, node);
   if (!promise)
-    return false;
+    {
+      promise = promise_table_add (&p->table, holder, node);
+      if (!promise)
+        return false;
+      p->counts.promises++;
+    }
   promise->granted = stamp;
-  promise->holder = holder;
-  promise->node = node;
-  promise->next = *bucket_of (p, node);
-  *bucket_of (p, node) = promise;
-  append (&p->standing, promise);
-  p->counts.promises++;
   return true;
 }
 
@@ -379,7 +290,8 @@ promises_grant (struct promises *p, uint64_t now, uint64_t number, const uint64_
 bool
 promises_held (const struct promises *p, uint64_t node)
 {
-  for (const struct promise *promise = *bucket_of (p, node); promise; promise = promise->next)
+  for (const struct promise *promise = promise_table_chain (&p->table, node); promise;
+       promise = promise->next)
     if (promise->node == node)
       return true;
   return false;
@@ -388,15 +300,16 @@ promises_held (const struct promises *p, uint64_t node)
 bool
 promises_change (struct promises *p, uint64_t now, uint64_t node)
 {
-  uint64_t *calm_until = &p->calm_until[mix (node) & (CALM_SLOTS - 1)];
+  uint64_t *calm_until = &p->calm_until[promise_table_hash (node) & (CALM_SLOTS - 1)];
   uint64_t calm = 0;
   if (promises_held (p, node))
     calm = p->config.calm_us;
-  else if (p->recalled.oldest)
+  else if (p->table.recalled.oldest)
     calm = p->config.again_us; /* the same change may wait for another node */
   if (*calm_until < now + calm)
     *calm_until = now + calm;
-  for (struct promise *promise = *bucket_of (p, node); promise; promise = promise->next)
+  for (struct promise *promise = promise_table_chain (&p->table, node); promise;
+       promise = promise->next)
     if (promise->node == node)
       {
         recall (p, now, promise);
@@ -418,12 +331,12 @@ take_back (struct promises *p, struct promise *promise)
 void
 promises_returned (struct promises *p, uint64_t holder, uint64_t node, uint64_t stamp)
 {
-  struct promise *promise = find (p, holder, node);
+  struct promise *promise = promise_table_find (&p->table, holder, node);
   if (promise && (stamp >= promise->granted || CANARY (OLD_RETURN))
       && (!promise->is_loan || CANARY (EMPTY_RETURN)))
     take_back (p, promise);
   /* The holder has taken a recall from its port, so another one may fit.  */
-  for (promise = p->recalled.oldest; promise; promise = promise->newer)
+  for (promise = p->table.recalled.oldest; promise; promise = promise->newer)
     if (promise->holder == holder)
       {
         repeat (p, promise);
@@ -435,7 +348,7 @@ promises_returned (struct promises *p, uint64_t holder, uint64_t node, uint64_t 
 void
 promises_unsent (struct promises *p, const struct promises_action *action)
 {
-  struct promise *promise = find (p, action->holder, action->node);
+  struct promise *promise = promise_table_find (&p->table, action->holder, action->node);
   if (promise && promise->stamp == action->stamp && promise->state == RECALL_SENT)
     promise->state = RECALL_FAILED;
 }
@@ -451,14 +364,15 @@ promises_lend (struct promises *p, uint64_t now, uint64_t holder, uint64_t node)
   uint64_t stamp = promises_grant (p, now, holder, &node, 1, &granted);
   if (!granted)
     return 0;
-  find (p, holder, node)->is_loan = true;
+  promise_table_find (&p->table, holder, node)->is_loan = true;
   return stamp;
 }
 
 bool
 promises_lent (const struct promises *p, uint64_t node)
 {
-  for (const struct promise *promise = *bucket_of (p, node); promise; promise = promise->next)
+  for (const struct promise *promise = promise_table_chain (&p->table, node); promise;
+       promise = promise->next)
     if (promise->node == node && promise->is_loan)
       return true;
   return false;
@@ -467,7 +381,7 @@ promises_lent (const struct promises *p, uint64_t node)
 bool
 promises_loan_back (struct promises *p, uint64_t holder, uint64_t node, uint64_t stamp)
 {
-  struct promise *promise = find (p, holder, node);
+  struct promise *promise = promise_table_find (&p->table, holder, node);
   if (!promise || !promise->is_loan || promise->granted != stamp)
     return false;
   take_back (p, promise);
@@ -505,14 +419,14 @@ holder_end (const struct promises *p, const struct holder *holder)
 static void
 expire (struct promises *p, uint64_t now, struct holder *holder)
 {
-  for (struct promise *promise = p->standing.oldest, *newer; promise; promise = newer)
+  for (struct promise *promise = p->table.standing.oldest, *newer; promise; promise = newer)
     {
       newer = promise->newer;
       if (promise->holder == holder->number && promise->is_loan)
         recall (p, now, promise);
     }
-  forget_all_of (p, &p->standing, holder->number);
-  for (struct promise *promise = p->recalled.newest, *older; promise; promise = older)
+  forget_all_of (p, &p->table.standing, holder->number);
+  for (struct promise *promise = p->table.recalled.newest, *older; promise; promise = older)
     {
       older = promise->older;
       if (promise->holder != holder->number)
@@ -532,7 +446,7 @@ expire (struct promises *p, uint64_t now, struct holder *holder)
 static void
 lose (struct promises *p, uint64_t now, struct holder *holder)
 {
-  forget_all_of (p, &p->recalled, holder->number);
+  forget_all_of (p, &p->table.recalled, holder->number);
   holder->silent = holder->late = false;
   if (holder->blamed)
     blame_machine (p, now, holder); /* the pause begins anew, with the same length */
@@ -545,7 +459,7 @@ promises_tick (struct promises *p, uint64_t now)
 {
   for (uint32_t i = 0; i < p->config.holders_max; i++)
     p->holders[i].silent = false;
-  for (struct promise *promise = p->recalled.oldest; promise; promise = promise->newer)
+  for (struct promise *promise = p->table.recalled.oldest; promise; promise = promise->newer)
     {
       repeat (p, promise);
       if (now >= promise->recalled_us + p->config.answer_us && !CANARY (FOREVER))
@@ -568,7 +482,7 @@ promises_deadline (const struct promises *p)
   for (uint32_t i = 0; i < p->config.holders_max; i++)
     if (p->holders[i].ending && !p->holders[i].lost && holder_end (p, &p->holders[i]) < first)
       first = holder_end (p, &p->holders[i]);
-  for (const struct promise *promise = p->recalled.oldest; promise; promise = promise->newer)
+  for (const struct promise *promise = p->table.recalled.oldest; promise; promise = promise->newer)
     {
       const struct holder *holder = holder_of (p, promise->holder);
       uint64_t at
@@ -599,7 +513,8 @@ bool
 promises_next (struct promises *p, struct promises_action *action)
 {
   /* The due ones are the newest, except after promises_unsent.  */
-  for (struct promise *promise = p->recalled.newest; p->due && promise; promise = promise->older)
+  for (struct promise *promise = p->table.recalled.newest; p->due && promise;
+       promise = promise->older)
     if (promise->state == RECALL_DUE)
       {
         promise->state = RECALL_SENT;

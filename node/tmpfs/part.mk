@@ -4,7 +4,7 @@
 tmpfs_dir := $(B)/node/tmpfs
 tmpfs_pure := pages directory store access locks tar unpack
 tmpfs_sources := $(wildcard node/tmpfs/*.c)
-tmpfs_engine := core/cache/promises core/wire/walk core/base/alloc core/base/status
+tmpfs_engine := core/cache/promises core/cache/promise_table core/wire/walk core/base/alloc core/base/status
 tmpfs_stubs := fs_S io_S fsys_S ifsock_S interrupt_S promise_S identity_S
 tmpfs_objects := $(tmpfs_sources:node/tmpfs/%.c=$(tmpfs_dir)/%.o) $(tmpfs_stubs:%=$(tmpfs_dir)/%.o) \
 	$(tmpfs_engine:%=$(tmpfs_dir)/%.o) $(tmpfs_dir)/promise_notify.o
