@@ -78,6 +78,8 @@ bool translators_root (mach_port_t control, const_idarray_t users, mach_msg_type
 /* Returns all tasks of the node.  The caller owns the array and a send right to each task.  On
    failure returns 0, and *TASKS is NULL.  */
 mach_msg_type_number_t all_tasks (mach_port_t **tasks);
+/* Frees a result of all_tasks, and its rights.  */
+void release_tasks (mach_port_t *tasks, mach_msg_type_number_t count);
 /* From now on the threads of all programs that run already go before those of later ones.  They are
    the node's servers, and a program that computes must not make each request wait for the end of
    its time slice.  Threads that the servers make later have the usual priority.  */
@@ -91,6 +93,10 @@ void errands_prepare (void);
 vm_size_t errand_run (vm_size_t (*call) (mach_port_t task), mach_port_t task);
 /* Returns whether such a call about TASK still goes on.  */
 bool errand_waits_for (mach_port_t task);
+
+/* ---- abandoned.c */
+/* Ends each task that has no thread and no right, and whose parent has ended.  Uses errands.  */
+void end_abandoned_tasks (void);
 
 /* ---- shortage.c */
 /* From now on the largest program is ended when no memory is left.  The programs that run already

@@ -15,7 +15,8 @@
 
 enum {
   LOOK_MS = 50,
-  PAUSE_MS = 300, /* for the kernel to free what a program had */
+  ABANDONED_MS = 5000, /* between two searches for abandoned tasks */
+  PAUSE_MS = 300,      /* for the kernel to free what a program had */
   /* Tasks begin to wait when some 9 % of the memory are free.  */
   FEW_PERCENT = 16,
   /* If programs have less than this, files use the memory.  The kernel frees their pages
@@ -390,10 +391,7 @@ look_at_tasks (bool (*end) (const mach_port_t *tasks, unsigned count, unsigned m
   mach_msg_type_number_t count = all_tasks (&tasks);
   bool any = end (tasks, count < LOOKED_AT_MAX ? count : LOOKED_AT_MAX, most);
 
-  for (mach_msg_type_number_t i = 0; i < count; i++)
-    mach_port_deallocate (mach_task_self (), tasks[i]);
-  if (count > 0)
-    vm_deallocate (mach_task_self (), (vm_address_t)tasks, count * sizeof *tasks);
+  release_tasks (tasks, count);
   return any;
 }
 
@@ -402,7 +400,7 @@ look_at_tasks (bool (*end) (const mach_port_t *tasks, unsigned count, unsigned m
 static void *
 watch (void *unused)
 {
-  unsigned count = 1, looks = 0;
+  unsigned count = 1, looks = 0, calm_looks = 0;
 
   /* The kernel gives this thread its last pages.  */
   thread_wire (boot.host_priv, mach_thread_self (), TRUE);
@@ -415,6 +413,8 @@ watch (void *unused)
           count = 1;
           looks = 0;
           memory.none_is_large = false;
+          if (++calm_looks % (ABANDONED_MS / LOOK_MS) == 0)
+            end_abandoned_tasks ();
         }
       else if (memory.kernel - memory.usual > memory_bytes / 100 * SUDDEN_PERCENT
                && look_at_tasks (end_busiest, 1))

@@ -33,6 +33,15 @@ all_tasks (mach_port_t **tasks)
   return count;
 }
 
+void
+release_tasks (mach_port_t *tasks, mach_msg_type_number_t count)
+{
+  for (mach_msg_type_number_t i = 0; i < count; i++)
+    mach_port_deallocate (mach_task_self (), tasks[i]);
+  if (count > 0)
+    vm_deallocate (mach_task_self (), (vm_address_t)tasks, count * sizeof *tasks);
+}
+
 /* The kernel's task is among all tasks, and its threads keep their priorities.  */
 static void
 prefer (mach_port_t thread, mach_port_t control)
@@ -53,18 +62,15 @@ servers_go_first (void)
   mach_msg_type_number_t count = all_tasks (&tasks), thread_count;
 
   for (mach_msg_type_number_t i = 0; i < count; i++)
-    {
-      if (task_threads (tasks[i], &threads, &thread_count) == KERN_SUCCESS)
-        {
-          for (mach_msg_type_number_t k = 0; k < thread_count; k++)
-            {
-              prefer (threads[k], control);
-              mach_port_deallocate (mach_task_self (), threads[k]);
-            }
-          vm_deallocate (mach_task_self (), (vm_address_t)threads, thread_count * sizeof *threads);
-        }
-      mach_port_deallocate (mach_task_self (), tasks[i]);
-    }
-  vm_deallocate (mach_task_self (), (vm_address_t)tasks, count * sizeof *tasks);
+    if (task_threads (tasks[i], &threads, &thread_count) == KERN_SUCCESS)
+      {
+        for (mach_msg_type_number_t k = 0; k < thread_count; k++)
+          {
+            prefer (threads[k], control);
+            mach_port_deallocate (mach_task_self (), threads[k]);
+          }
+        vm_deallocate (mach_task_self (), (vm_address_t)threads, thread_count * sizeof *threads);
+      }
+  release_tasks (tasks, count);
   mach_port_deallocate (mach_task_self (), control);
 }

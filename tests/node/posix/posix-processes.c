@@ -3,6 +3,8 @@
 #define _GNU_SOURCE
 #include <errno.h>
 #include <fcntl.h>
+#include <hurd.h>
+#include <hurd/process.h>
 #include <poll.h>
 #include <pthread.h>
 #include <sched.h>
@@ -322,6 +324,52 @@ test_kill_while_forking (void)
   check (held == 0, "no-pipe-is-left-open", "%d of %d", held, KILLED_FORKS);
 }
 
+/* Tasks without threads, as a fork makes them at first.  */
+struct empty_tasks
+{
+  task_t abandoned;   /* its parent was killed */
+  task_t with_right;  /* the same, but it holds a right */
+  task_t with_parent; /* its parent lives */
+};
+
+static void
+make_empty_tasks (struct empty_tasks *tasks)
+{
+  task_t parent = MACH_PORT_NULL;
+  mach_port_t right;
+  pid_t pid = fork ();
+
+  if (pid == 0)
+    _exit (raise (SIGSTOP));
+  waitpid (pid, NULL, WUNTRACED);
+  proc_pid2task (getproc (), pid, &parent);
+  task_create (mach_task_self (), FALSE, &tasks->with_parent);
+  task_create (parent, TRUE, &tasks->with_right);
+  mach_port_allocate (tasks->with_right, MACH_PORT_RIGHT_RECEIVE, &right);
+  task_create (parent, TRUE, &tasks->abandoned);
+  kill (pid, SIGKILL);
+  status_of (pid);
+}
+
+static bool
+has_ended (task_t task)
+{
+  mach_port_type_t type;
+
+  return mach_port_type (mach_task_self (), task, &type) == 0 && type & MACH_PORT_TYPE_DEAD_NAME;
+}
+
+/* init looks at the tasks in the order of their age, so it has seen the two others by then.  */
+static void
+test_empty_tasks (const struct empty_tasks *tasks)
+{
+  for (int waits = 0; !has_ended (tasks->abandoned) && waits < 200; waits++)
+    nanosleep (&(struct timespec){ 0, 100000000 }, NULL);
+  check (has_ended (tasks->abandoned), "task-of-interrupted-fork-ends", "it stays");
+  check (task_terminate (tasks->with_right) == 0 && task_terminate (tasks->with_parent) == 0,
+         "other-empty-tasks-stay", "one has ended");
+}
+
 /* A job in the background that reads from the terminal stops, until it is in the foreground.  */
 static void
 test_background_read (void)
@@ -484,10 +532,13 @@ test_clone (void)
 int
 main (int argc, char **argv)
 {
+  struct empty_tasks empty_tasks = { MACH_PORT_NULL };
+
   if (argc > 1)
     return again (argc, argv);
   self = "/tests/posix-processes";
   setvbuf (stdout, NULL, _IOLBF, 0);
+  make_empty_tasks (&empty_tasks); /* init needs some seconds to find them */
   test_fork ();
   test_wait ();
   test_groups ();
@@ -499,5 +550,6 @@ main (int argc, char **argv)
   test_spawn ();
   test_threaded_fork ();
   test_clone ();
+  test_empty_tasks (&empty_tasks);
   return check_result ("posix-processes");
 }
