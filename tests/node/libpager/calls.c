@@ -106,8 +106,7 @@ attributes (void)
   check (statistics_of (w.pager).terminates == 0, "a cached object stays after its last mapping",
          "terminated");
   pager_change_attributes (w.pager, FALSE, MEMORY_OBJECT_COPY_DELAY, 0);
-  for (unsigned i = 0; i < 50 && !statistics_of (w.pager).terminates; i++)
-    sleep_ms (20);
+  AWAIT (statistics_of (w.pager).terminates);
   check (statistics_of (w.pager).terminates == 1, "an uncached object is terminated", "it stays");
   check (world_end (&w), "the pager ends after attributes", "the pager is still there");
 }
@@ -123,8 +122,7 @@ evictions (void)
   check (statistics_of (w.pager).pages_read == 3, "with it nothing is read ahead", "%u pages",
          (unsigned)statistics_of (w.pager).pages_read);
   pager_return (w.pager, 1);
-  for (unsigned i = 0; i < 50 && !(w.store.evicted[2] && w.store.evicted[3]); i++)
-    sleep_ms (20);
+  AWAIT (w.store.evicted[2] && w.store.evicted[3]);
   check (w.store.evicted[2] == 1 && w.store.evicted[3] == 1 && w.store.evicted[5] == 0,
          "eviction is told", "%u %u %u", w.store.evicted[2], w.store.evicted[3],
          w.store.evicted[5]);

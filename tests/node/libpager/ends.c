@@ -17,6 +17,7 @@ references (void)
   check (!w.store.cleared && w.store.dropweaks == 0, "a reference keeps the pager", "it is gone");
   ports_port_deref (w.pager);
   sleep_ms (100);
+  AWAIT (w.store.dropweaks);
   check (!w.store.cleared && w.store.dropweaks == 1, "a weak reference is asked for", "%u times",
          w.store.dropweaks);
   ports_port_deref_weak (w.pager);

@@ -103,12 +103,12 @@ refused_and_forgotten (void)
   store->read_delay_ms = 300;
   pthread_create (&thread, NULL, wait_for_page, NULL);
   pthread_detach (thread);
-  for (unsigned i = 0; i < 100 && !waiting; i++)
-    sleep_ms (10);
+  AWAIT (waiting);
   sleep_ms (100);
   check (waiting && thread_terminate (waiting) == KERN_SUCCESS, "who waits for a page goes",
          "it does not");
-  sleep_ms (500);
+  sleep_ms (500); /* the refusal also has to reach the kernel */
+  AWAIT (pager_get_error (abandoned.pager, 2 * vm_page_size));
   check (pager_get_error (abandoned.pager, 2 * vm_page_size) == EIO, "it is refused all the same",
          "%d", pager_get_error (abandoned.pager, 2 * vm_page_size));
   store->read_delay_ms = 0;
@@ -135,11 +135,9 @@ refused_until_the_end (void)
   waiting = MACH_PORT_NULL;
   pthread_create (&thread, NULL, wait_for_page, NULL);
   pthread_detach (thread);
-  for (unsigned i = 0; i < 100 && !statistics_of (abandoned.pager).requests; i++)
-    sleep_ms (10);
+  AWAIT (statistics_of (abandoned.pager).requests);
   bool gone = thread_terminate (waiting) == KERN_SUCCESS;
-  for (unsigned i = 0; i < 100 && !pager_get_error (abandoned.pager, 2 * vm_page_size); i++)
-    sleep_ms (10);
+  AWAIT (pager_get_error (abandoned.pager, 2 * vm_page_size));
   sleep_ms (50);
   check (gone && world_end (&abandoned), "an object ends with a refusal that no thread has taken",
          "the thread or the pager is still there");

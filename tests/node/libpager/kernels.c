@@ -19,8 +19,7 @@ new_port (void)
 static struct pager_statistics
 after_inits (struct pager *pager, uint64_t count)
 {
-  for (unsigned waited = 0; statistics_of (pager).inits < count && waited < 100; waited++)
-    sleep_ms (10);
+  AWAIT (statistics_of (pager).inits >= count);
   return statistics_of (pager);
 }
 
@@ -43,7 +42,7 @@ shared_control (void)
   check (clients == 3 + 1, "only one object takes a control port", "%u clients", clients);
   /* This message uses up a send right to the object.  */
   memory_object_terminate (world_object (w[0].pager), control, name);
-  sleep_ms (100);
+  AWAIT (mach_port_type (mach_task_self (), control, &type) == KERN_INVALID_NAME);
   check (mach_port_type (mach_task_self (), control, &type) == KERN_INVALID_NAME,
          "the port's name is free after the end", "%#x", type);
   for (unsigned i = 0; i < 3; i++)
@@ -71,12 +70,10 @@ full_queues (void)
   clock_gettime (CLOCK_MONOTONIC, &before);
   char byte = byte_at (other.at);
   clock_gettime (CLOCK_MONOTONIC, &after);
+  long took_ms = (after.tv_sec - before.tv_sec) * 1000 + (after.tv_nsec - before.tv_nsec) / 1000000;
   /* A tracer needs seconds for the messages of so many programs.  */
-  check (byte == 'a'
-             && after.tv_sec - before.tv_sec
-                    < (getenv ("TRACED") ? PAGER_KERNEL_ANSWER_MS / 1000 - 2 : 2),
-         "others do not wait for kernels that take no messages", "%c, after %u s", byte,
-         (unsigned)(after.tv_sec - before.tv_sec));
+  check (byte == 'a' && took_ms < (getenv ("TRACED") ? PAGER_KERNEL_ANSWER_MS - 2000 : 2000),
+         "others do not wait for kernels that take no messages", "%c, after %ld ms", byte, took_ms);
   for (unsigned i = 0; i < KERNELS; i++)
     mach_port_mod_refs (mach_task_self (), control[i], MACH_PORT_RIGHT_RECEIVE, -1);
   mach_port_mod_refs (mach_task_self (), name, MACH_PORT_RIGHT_RECEIVE, -1);
@@ -132,8 +129,7 @@ short_budget (void)
   unsigned clients = after_inits (w.pager, 3).clients;
   check (clients == 2, "a client beyond the budget is refused", "%u clients", clients);
   memory_object_data_request (w.object, control[0], 0, STORE_PAGES * vm_page_size, VM_PROT_READ);
-  for (unsigned waited = 0; !statistics_of (w.pager).lost_clients && waited < 100; waited++)
-    sleep_ms (10);
+  AWAIT (statistics_of (w.pager).lost_clients);
   w.store.read_delay_ms = 100;
   for (unsigned i = 0; i < THREADS; i++)
     pthread_create (&threads[i], NULL, touch, w.at + 2 * i * vm_page_size);

@@ -46,7 +46,7 @@ test_leaks (void)
           return;
         }
     }
-  sleep_ms (300);
+  AWAIT (names () <= before + 2);
   after = names ();
   check (before > 0 && after <= before + 2, "no rights are lost",
          "%u names, %u after %u more pagers", before, after, ROUNDS);

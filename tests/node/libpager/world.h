@@ -45,6 +45,10 @@ char byte_at (const char *at);
 /* Waits at most MS milliseconds for *CONDITION, and returns it.  */
 bool comes_true (const volatile bool *condition, unsigned ms);
 void sleep_ms (unsigned ms);
+/* Waits until CONDITION holds, but only for half the time after which libpager drops a kernel.  */
+#define AWAIT(condition)                                                                       \
+  for (unsigned waited = 0; !(condition) && waited < PAGER_KERNEL_ANSWER_MS / 2; waited += 10) \
+  sleep_ms (10)
 
 struct pager_statistics statistics_of (struct pager *pager);
 
