@@ -26,7 +26,8 @@ done
 # Node 3 dies in the middle of its work.
 operations=1000000	# more than node 3 can do
 on 1 "$program /srv/lossy make $pages" >"$scratch/out" 2>&1 || bail_out "node 1 makes another file" "$scratch/out"
-on 3 60 "$program $(path 3 lossy) work 3 $nodes $operations >/tmp/work 2>&1 &
+# A kernel returns all pages when its last mapping ends. With two workers it always has some to lose.
+on 3 60 "for slot in 3 4; do $program $(path 3 lossy) work \$slot $nodes $operations >>/tmp/work 2>&1 & done
 	while ! grep 'under way' /tmp/work; do sleep 1; done" >"$scratch/out" 2>&1 || bail_out "node 3 writes" "$scratch/out"
 for k in 1 2; do
 	on "$k" 250 "$program $(path "$k" lossy) work $k $nodes 2000 lossy" >"$scratch/lossy$k" 2>&1 &
