@@ -57,8 +57,8 @@ contains "ps on any node shows where a program runs" '[0-9]+ .*node3 .*sleep 100
 	"$(on 1 60 'on node3 sleep 100 & for try in 1 2 3 4 5; do sleep 2; on node2 ps >/tmp/ps; grep -q "node3 .*sleep 100" /tmp/ps && break; done
 	cat /tmp/ps; kill $!')"
 equal "... and does not call a node with 80 programs silent" 'listed 0' \
-	"$(on 1 60 'on node2 "for i in \$(seq 80); do sleep 99 & done; echo >/tmp/eighty; wait" &
-	until [ -s /tmp/eighty ]; do sleep 0.1; done; ps; killall sleep; wait' |
+	"$(on 1 60 'on node2 "for i in \$(seq 80); do sleep 99 & done; wait" &
+	until [ $(pidof sleep 2>/dev/null | wc -w) -ge 80 ]; do sleep 0.3; done; ps; killall sleep; wait' |
 	awk '$7 == "node2" && $1 < 200000 { listed++ } /does not answer/ { silent++ }
 		END { print (listed >= 80 ? "listed" : "only " listed + 0), silent + 0 }')"
 

@@ -6,8 +6,10 @@
 crowd=${DROVE_CROWD:-32}
 boot 3 --join
 
-six() { # K: starts six programs that run at the same time, and names the nodes that they run on
-	on "$1" 'spread sh -c "for i in 1 2 3 4 5 6; do sh -c \"uname -n; sleep 2\" & done; wait" | sort -u | xargs'
+six() # COMMAND: starts six programs that end with it, and names the nodes that they run on
+{
+	on 1 "export last='$1'; : >/tmp/six"'
+		spread sh -c "for i in 1 2 3 4 5 6; do sh -c \"uname -n >>/tmp/six; \$last\" & done; wait"; sort -u /tmp/six | xargs'
 }
 idle() { [ "$(on 1 "nodes | awk '\$2 == \"up\" { print \$3 }' | xargs")" = "$1" ]; }
 
@@ -18,7 +20,9 @@ equal "a user cannot take the place of the node's server" ignored "$(on 1 '/test
 equal "three nodes have six slots" 6 "$(on 1 'spread -n')"
 on 1 'mkdir -p /n/liar/servers && ln -s /n/node2/servers/spread /n/node3/servers/exec /n/liar/servers && spread -n' >/dev/null 2>&1 ||
 	bail_out "node 1 has a mount that lies"
-equal "programs run on all nodes, also if a mount poses as one of them" 'node1 node2 node3' "$(six 1)"
+within 10 idle '0/2 0/2 0/2'
+equal "programs run on all nodes, also if a mount poses as one of them" 'node1 node2 node3' \
+	"$(six 'until sed -n 6p /tmp/six | grep -q .; do sleep 0.3; done')"
 on 1 'rm -r /n/liar'
 passes "the slots are free again" within 5 idle '0/2 0/2 0/2'
 equal "exit statuses" '7 127 126' "$(on 1 "spread sh -c 'sh -c \"exit 7\"; echo \$?; missing; echo \$?; /etc/passwd; echo \$?' 2>/dev/null | xargs")"
@@ -51,12 +55,13 @@ equal "a peer gets none, though it is root here" 'Operation not permitted' "$(on
 # Short programs keep their priority, so a chain of them leaves the slots no processor time.
 on 2 'sh -c "until [ -e /tmp/enough ]; do lua -e \"for i = 1, 1e6 do end\"; done" >/dev/null 2>&1 &'
 passes "a node that is busy with its own work has no slots" within 10 idle '0/2 0/0 0/2'
-contains "... and gets no programs" '^node1( node3)?$' "$(six 1)"
+contains "... and gets no programs" '^node1( node3)?$' "$(six 'sleep 2')"
 on 2 'touch /tmp/enough'
 passes "... until that work is done" within 10 idle '0/2 0/2 0/2'
 
 # The tables of all nodes are as they were when a crowd has gone.
-processes() { on 1 'ps | grep -c "^ *1[0-9]\{5\} "'; } # of this home
+processes() { on 1 ps | grep -c '^ *1[0-9]\{5\} '; } # of this home
+processes_are_back() { [ "$(processes)" = "$before" ]; }
 rights() # prints how many each server of each node has
 {
 	for k in 1 2 3; do
@@ -69,13 +74,13 @@ rights_are_back()
 	rights | paste "$scratch/rights" - | tee /dev/stderr |
 		awk -v spare="$spare_rights" 'NF != 2 || $1 == 0 || $2 == 0 || $2 > $1 + spare { bad = 1 } END { exit bad || NR < 18 }'
 }
-on 1 "spread /tests/cluster/crowd 16" >/dev/null 2>&1	# all nodes meet, and fill their caches
 before=$(processes)
+on 1 "spread /tests/cluster/crowd 16" >/dev/null 2>&1	# all nodes meet, and fill their caches
 rights >"$scratch/rights"
 equal "every status of $crowd programs is right" 'wrong: 0' \
 	"$(on 1 $((30 + crowd)) "spread /tests/cluster/crowd $crowd 2>/dev/null")"
 passes "all slots are free" within 5 idle '0/2 0/2 0/2'
-equal "no process is left" "$before" "$(processes)"
+passes "no process is left" within 5 processes_are_back
 passes "no right is left" within 20 rights_are_back
 for k in 2 3; do
 	equal "no program is left on node $k" 'programs of peers: 0' "$(on "$k" 'netmsg status -d | grep programs')"
