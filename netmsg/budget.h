@@ -7,6 +7,7 @@
      one message                               1/4 of the memory       it is not accepted
      bytes of messages that are arriving       1 share                 the peer repeats them later
      its messages that wait for their ports    4 shares, 65536         session closed
+       beside them                             one of any length       session closed
        for one port                            1024                    session closed
        further markers, 2 for each port        96 Ki                   they count as messages
      those that its ended sessions have left   as much again           the last session's are lost

@@ -86,7 +86,7 @@ must_wait (struct rights *r, struct session *s, uint64_t stream, const struct dr
 static enum dr_status
 defer_frame (struct rights *r, struct session *s, uint64_t stream, struct dr_buf *frame)
 {
-  if (!session_has_room (r, s))
+  if (!session_has_room (r, s, frame->bytes))
     return DR_PEER_FAULT;
   return export_defer_frame (r, export_of_stream (r, s, stream), frame);
 }
@@ -101,7 +101,11 @@ dispatch_held (struct rights *r, struct export *e)
   e->work.bits &= ~(uint32_t)EXPORT_DEFERRED;
   if (list_empty (&e->deferred))
     return NOTHING;
+  /* The budget is checked again, and the frame must not count against itself.  */
+  deferred_count (r, s, h, false);
   enum dr_status st = s->at_fault ? DR_PEER_FAULT : dispatch (r, s, stream, h->frame);
+  if (st == DR_NO_MEMORY || st == DR_AGAIN)
+    deferred_count (r, s, h, true);
   if (st == DR_NO_MEMORY)
     {
       e->work.bits |= EXPORT_DEFERRED;

@@ -34,6 +34,16 @@ export_ensure (struct rights *r, struct port *port, struct session *s, struct ex
   return DR_OK;
 }
 
+void
+deferred_count (struct rights *r, struct session *s, struct deferred *h, bool counted)
+{
+  if (counted && !h->counted)
+    session_backlog_grow (r, s, h->frame->bytes);
+  else if (!counted && h->counted)
+    session_backlog_shrink (r, s, h->frame->bytes);
+  h->counted = counted;
+}
+
 enum dr_status
 export_defer_frame (struct rights *r, struct export *e, struct dr_buf *frame)
 {
@@ -44,7 +54,7 @@ export_defer_frame (struct rights *r, struct export *e, struct dr_buf *frame)
   h->frame = dr_buf_ref (frame);
   list_append (&e->deferred, &h->node);
   s->deferred++;
-  session_backlog_grow (s, frame->bytes);
+  deferred_count (r, s, h, true);
   r->messages_count++;
   r->message_bytes += frame->bytes;
   return DR_OK;
@@ -54,7 +64,7 @@ void
 deferred_free (struct rights *r, struct session *s, struct deferred *h)
 {
   s->deferred--;
-  session_backlog_shrink (s, h->frame->bytes);
+  deferred_count (r, s, h, false);
   r->messages_count--;
   r->message_bytes -= h->frame->bytes;
   list_remove (&h->node);

@@ -39,6 +39,7 @@ struct deferred
 {
   struct list node; /* in export.deferred */
   struct dr_buf *frame;
+  bool counted; /* in the peer's backlog */
 };
 
 /* Returns the peer's export of the port, or NULL.  */
@@ -61,6 +62,8 @@ bool export_credit_is_urgent (const struct rights *r, const struct export *e);
 /* Keeps a frame of the peer until a third node has answered, with a reference of its own.  Returns
    DR_NO_MEMORY if it cannot.  */
 enum dr_status export_defer_frame (struct rights *r, struct export *e, struct dr_buf *frame);
+/* Puts H into the backlog of S, or takes it out.  */
+void deferred_count (struct rights *r, struct session *s, struct deferred *h, bool counted);
 /* Frees a frame that waits no more.  */
 void deferred_free (struct rights *r, struct session *s, struct deferred *h);
 

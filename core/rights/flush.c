@@ -61,7 +61,7 @@ take_flush (struct rights *r, struct session *s, const struct frame *f)
   struct export *e = port ? export_find (port, s) : NULL;
   bool own = key_equal (&f->key, &r->config.key);
 
-  if (!e || e->count == 0 || port->once || !session_has_room (r, s))
+  if (!e || e->count == 0 || port->once || !session_has_room (r, s, 0))
     return DR_PEER_FAULT;
   if (port->state == STATE_DEAD)
     return DR_OK;

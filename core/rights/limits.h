@@ -23,6 +23,8 @@
 #define DEFAULT_WAITING_MESSAGES 65536 /* its messages that wait here, */
 #define DEFAULT_WAITING_BYTES \
   (UINT64_C (256) << 20) /* and their length; netmsg sets BUDGET_WAITING_SHARES instead */
+/* A message is long if it exceeds this part of the limit on waiting bytes.  */
+#define WAITING_LONG_PART 4
 #define DEFAULT_RESERVED_BYTES (UINT64_C (64) << 20) /* for answers, in each of three reserves */
 
 /* Reservations for answers (reservations.h).  */

@@ -113,11 +113,11 @@ count_ports (const struct message *m)
 }
 
 void
-message_backlog_enter (struct session *s, struct message *m)
+message_backlog_enter (const struct rights *r, struct session *s, struct message *m)
 {
   m->backlog_of = s->id;
   m->backlog_bytes = m->bytes + (uint64_t)count_ports (m) * RIGHTS_PORT_BYTES;
-  session_backlog_grow (s, m->backlog_bytes);
+  session_backlog_grow (r, s, m->backlog_bytes);
 }
 
 void
@@ -132,7 +132,7 @@ marker_backlog_enter (const struct rights *r, struct export *e, struct message *
   if (m->extra)
     s->extra_markers++;
   else
-    session_backlog_grow (s, 0);
+    session_backlog_grow (r, s, 0);
 }
 
 void
@@ -146,7 +146,7 @@ message_backlog_leave (struct rights *r, struct message *m)
   if (s && m->extra)
     s->extra_markers--;
   else if (s)
-    session_backlog_shrink (s, m->backlog_bytes);
+    session_backlog_shrink (r, s, m->backlog_bytes);
   m->backlog_of = 0;
 }
 

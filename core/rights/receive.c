@@ -101,7 +101,7 @@ allowed (struct arrival *v)
   v->dest = port_by_handle (v->r, v->head.handle);
   v->export = v->dest ? export_find (v->dest, v->s) : NULL;
   if (!v->export || v->export->count == 0 || v->export->waiting >= WINDOW_MESSAGES_MAX
-      || !session_has_room (v->r, v->s))
+      || !session_has_room (v->r, v->s, v->frame->bytes))
     return DR_PEER_FAULT;
   return DR_OK;
 }
@@ -225,7 +225,7 @@ arrival_commit (struct arrival *v)
   r->message_bytes += m->bytes;
   m->source = v->s->id;
   m->from = v->s->key;
-  message_backlog_enter (v->s, m);
+  message_backlog_enter (r, v->s, m);
 
   if (port->once)
     {

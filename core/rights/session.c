@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "core/rights/session.h"
 
+#include "core/rights/limits.h"
 #include "core/rights/port.h"
 
 struct session *
@@ -25,11 +26,16 @@ session_of_key (const struct rights *r, const struct rights_key *key)
   return NULL;
 }
 
+/* One message may exceed the limit on bytes.  It is the new one, or a long one that waits already.
+   So the order in which they come makes no difference.  */
 bool
-session_has_room (const struct rights *r, const struct session *s)
+session_has_room (const struct rights *r, const struct session *s, uint64_t bytes)
 {
+  uint64_t one_long = s->long_messages ? s->long_bytes / s->long_messages : 0;
+  uint64_t counted = s->backlog_bytes - (one_long > bytes ? one_long - bytes : 0);
+
   return s->backlog < r->config.budget.waiting_messages_max
-         && s->backlog_bytes < r->config.budget.waiting_bytes_max;
+         && counted < r->config.budget.waiting_bytes_max;
 }
 
 bool
@@ -57,17 +63,33 @@ session_passed (struct rights *r, uint64_t id, uint32_t count)
     port_wake_blocked (r);
 }
 
-void
-session_backlog_grow (struct session *s, uint64_t bytes)
+static bool
+is_long (const struct rights *r, uint64_t bytes)
 {
-  s->backlog++;
-  s->backlog_bytes += bytes;
+  return bytes > r->config.budget.waiting_bytes_max / WAITING_LONG_PART;
 }
 
 void
-session_backlog_shrink (struct session *s, uint64_t bytes)
+session_backlog_grow (const struct rights *r, struct session *s, uint64_t bytes)
+{
+  s->backlog++;
+  s->backlog_bytes += bytes;
+  if (is_long (r, bytes))
+    {
+      s->long_messages++;
+      s->long_bytes += bytes;
+    }
+}
+
+void
+session_backlog_shrink (const struct rights *r, struct session *s, uint64_t bytes)
 {
   dr_assert (s->backlog > 0 && s->backlog_bytes >= bytes);
   s->backlog--;
   s->backlog_bytes -= bytes;
+  if (is_long (r, bytes))
+    {
+      s->long_messages--;
+      s->long_bytes -= bytes;
+    }
 }

@@ -40,6 +40,8 @@ struct session
   struct rights_key key;
   struct rights_address address;
   bool blocked, crowded;
+  bool at_fault;          /* one of the frames in `deferred` was wrong; the next frame reports it */
+  uint32_t long_messages; /* in the backlog */
   uint64_t message_bytes_max; /* that the peer takes */
   struct list exports, imports, takens, owing;
   uint64_t credit_at; /* when to send credits to `owing` */
@@ -56,9 +58,9 @@ struct session
   uint32_t backlog;       /* messages of the peer that wait here */
   uint32_t extra_markers; /* the peer's markers that wait here beside the backlog */
   uint64_t backlog_bytes;
+  uint64_t long_bytes; /* of its long messages; see WAITING_LONG_PART */
   uint64_t unready_in; /* the last search of a queue that met an unready message of the peer */
   uint32_t deferred;   /* frames of the peer that wait for a third node's answer */
-  bool at_fault;       /* one of the frames in `deferred` was wrong; the next frame reports it */
   uint32_t roots;      /* the peer's unanswered requests for a root */
 };
 enum { SESSION_CREDIT = 1 };
@@ -67,8 +69,8 @@ enum { SESSION_CREDIT = 1 };
 struct session *session_find (const struct rights *r, uint64_t id);
 struct session *session_of_key (const struct rights *r, const struct rights_key *key);
 
-/* Returns whether the peer's budget allows another message of any size to wait here.  */
-bool session_has_room (const struct rights *r, const struct session *s);
+/* Returns whether the peer's budget allows another frame of BYTES to wait here.  */
+bool session_has_room (const struct rights *r, const struct session *s, uint64_t bytes);
 /* Returns whether the peer has so many unconfirmed rights that more of them must wait.  */
 bool session_passes_enough (const struct rights *r, const struct session *s);
 /* COUNT more rights are on their way to the peer.  */
@@ -77,7 +79,7 @@ void session_pass (struct session *s, uint32_t count);
 void session_passed (struct rights *r, uint64_t id, uint32_t count);
 
 /* A message of the peer waits from now on, or no more.  */
-void session_backlog_grow (struct session *s, uint64_t bytes);
-void session_backlog_shrink (struct session *s, uint64_t bytes);
+void session_backlog_grow (const struct rights *r, struct session *s, uint64_t bytes);
+void session_backlog_shrink (const struct rights *r, struct session *s, uint64_t bytes);
 
 #endif

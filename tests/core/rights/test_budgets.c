@@ -364,6 +364,59 @@ long_requests_take_turns_in_a_crowded_session (void **state)
   end ();
 }
 
+/* Gives the engine a message with RIGHTS null rights, and with REPLY as its reply port.  */
+static enum dr_status
+give_long_message (enum peer peer, struct desc reply, uint32_t rights)
+{
+  struct desc *slots = calloc (1 + rights, sizeof *slots);
+  slots[0] = reply;
+  for (uint32_t i = 1; i <= rights; i++)
+    slots[i].disposition = WIRE_SEND;
+  enum dr_status st = give_message (peer, slots, rights, 0);
+  free (slots);
+  return st;
+}
+
+/* One message is longer than the whole budget, and waits for a third node.  Short frames still
+   come in meanwhile, and a second long message does not.  */
+static void
+a_message_that_is_longer_than_the_budget (void **state)
+{
+  enum { BUDGET_BYTES = 100000, RIGHTS = 10000 };
+  struct desc none = { 0 };
+  struct rights_action stopped;
+  begin ((struct rights_budget){ .waiting_bytes_max = BUDGET_BYTES });
+  struct frame flush = { .type = FRAME_FLUSH, .handle = node.root, .key = key_of (HONEST) };
+  assert_int_equal (give_long_message (HONEST, passed_on (STRANGER, 1), RIGHTS), DR_OK);
+  assert_int_equal (give_message (HONEST, &none, 0, 0), DR_OK);
+  assert_int_equal (give_frame (HONEST, (struct frame){ .type = FRAME_RELAY_FAILED, .id = 1 }), 0);
+  assert_int_equal (node.delivered, 2);
+
+  node.stopped = &stopped;
+  assert_int_equal (give_message (HONEST, &none, 0, 0), DR_OK);
+  assert_int_equal (give_long_message (HONEST, none, RIGHTS), DR_OK);
+  assert_int_equal (give_message (HONEST, &none, 0, 0), DR_OK);
+  assert_int_equal (give_frame (HONEST, flush), DR_OK);
+  assert_int_equal (give_long_message (HONEST, none, RIGHTS), DR_PEER_FAULT);
+  node.stopped = NULL;
+  rights_delivered (node.rights, node.now_us, stopped.ticket, RIGHTS_DELIVERED);
+  act ();
+  assert_int_equal (node.delivered, 4);
+  end ();
+}
+
+/* The last message that the budget allows waits for a third node.  It is not counted twice.  */
+static void
+a_held_message_that_fills_the_budget (void **state)
+{
+  begin ((struct rights_budget){ .waiting_messages_max = 1 });
+  struct desc right = passed_on (STRANGER, 1);
+  assert_int_equal (give_message (HONEST, &right, 0, 0), DR_OK);
+  assert_int_equal (give_frame (HONEST, (struct frame){ .type = FRAME_RELAY_FAILED, .id = 1 }), 0);
+  assert_int_equal (node.delivered, 1);
+  end ();
+}
+
 int
 main (void)
 {
@@ -383,6 +436,8 @@ main (void)
     cmocka_unit_test (claims_that_end_one_by_one),
     cmocka_unit_test (rights_of_many_unknown_nodes),
     cmocka_unit_test (long_requests_take_turns_in_a_crowded_session),
+    cmocka_unit_test (a_message_that_is_longer_than_the_budget),
+    cmocka_unit_test (a_held_message_that_fills_the_budget),
   };
   return cmocka_run_group_tests_name ("rights: blame and budgets", tests, NULL, NULL);
 }
