@@ -286,6 +286,13 @@ deliver_emit (struct rights *r, struct port *port, struct rights_action *a)
 
 /* --- Delivered ------------------------------------------------------------------------------- */
 
+/* Returns whether M went into a port whose receive right still waits here.  */
+static bool
+is_refill (const struct message *m)
+{
+  return m->always && m->dest->arriving == ARRIVING_REFILL;
+}
+
 static void
 slot_done (struct rights *r, struct message *m, uint32_t slot, bool made)
 {
@@ -304,6 +311,10 @@ slot_done (struct rights *r, struct message *m, uint32_t slot, bool made)
           port->arriving = ARRIVING_NOT;
           dr_table_remove (&r->proxies, &port->by_proxy);
         }
+      if (made && is_refill (m))
+        list_append_all (&m->dest->refilled, &port->refilled);
+      else
+        queue_end_refilled (r, port);
       return;
     }
   if (w->disposition == WIRE_SEND_ONCE)
@@ -374,7 +385,10 @@ deliver_done (struct rights *r, uint64_t ticket, enum rights_result result)
     slot_done (r, m, i, made || i > m->wire.rights_count);
   if (m->dest)
     dest_done (r, m->dest, m, made);
-  message_free (r, m);
+  if (made && m->backlog_of && is_refill (m))
+    queue_keep_refilled (m->dest, m);
+  else
+    message_free (r, m);
 }
 
 void

@@ -136,6 +136,7 @@ put_port (struct digest *d, const struct port *port)
   put_messages (d, &port->out);
   put_messages (d, &port->passed);
   put_messages (d, &port->answers);
+  put_messages (d, &port->refilled);
   if (port->delivering)
     put_message (d, port->delivering);
 }

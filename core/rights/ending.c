@@ -94,6 +94,7 @@ port_end (struct rights *r, struct port *port)
   reservation_end (r, port);
   bury_lines (r, port);
   end_markers (r, port);
+  queue_end_refilled (r, port);
   if (port->arriving)
     port_wake_carrier (r, port);
   port->arriving = ARRIVING_NOT;

@@ -37,6 +37,18 @@ list_append (struct list *l, struct list *node)
   l->prev->next = node;
   l->prev = node;
 }
+/* Moves all nodes of FROM to the end of L.  */
+static inline void
+list_append_all (struct list *l, struct list *from)
+{
+  if (list_empty (from))
+    return;
+  from->next->prev = l->prev;
+  from->prev->next = l;
+  l->prev->next = from->next;
+  l->prev = from->prev;
+  list_init (from);
+}
 /* Does nothing if the node is in no list.  */
 static inline void
 list_remove (struct list *node)

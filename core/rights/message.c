@@ -151,13 +151,21 @@ message_backlog_leave (struct rights *r, struct message *m)
 }
 
 void
+message_drop_contents (struct message *m)
+{
+  dr_buf_drop (m->wire.body.buf);
+  m->wire.body = (struct dr_slice){ 0 };
+  for (uint32_t i = 0; i < m->wire.regions_count; i++)
+    dr_buf_drop (m->wire.regions[i].buf);
+  m->wire.regions_count = 0;
+}
+
+void
 message_free (struct rights *r, struct message *m)
 {
   for (uint32_t i = 0; i < m->slots; i++)
     dr_assert (!m->ports[i]);
-  dr_buf_drop (m->wire.body.buf);
-  for (uint32_t i = 0; i < m->wire.regions_count; i++)
-    dr_buf_drop (m->wire.regions[i].buf);
+  message_drop_contents (m);
   message_backlog_leave (r, m);
   struct session *s = m->asked_by ? session_find (r, m->asked_by) : NULL;
   if (s)

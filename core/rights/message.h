@@ -71,6 +71,8 @@ void message_backlog_enter (const struct rights *r, struct session *s, struct me
 /* The same for a marker that came to the port of E.  */
 void marker_backlog_enter (const struct rights *r, struct export *e, struct message *m);
 void message_backlog_leave (struct rights *r, struct message *m);
+/* Frees the buffers of M, which still counts in its backlog.  */
+void message_drop_contents (struct message *m);
 /* Frees the message and its buffers.  Its slots must have been released.  */
 void message_free (struct rights *r, struct message *m);
 /* Has the message and its rights destroyed at the end of the event.  */

@@ -45,6 +45,7 @@ port_make (struct rights *r, const struct identity *identity, enum port_state st
   list_init (&port->out);
   list_init (&port->passed);
   list_init (&port->answers);
+  list_init (&port->refilled);
   list_append (&r->ports, &port->node);
   if (identity)
     port->identity = *identity;

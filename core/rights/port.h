@@ -70,12 +70,13 @@ struct port
   struct message *delivering;
   struct message *preparing; /* in `in`; the driver is making the proxies that it needs */
 
-  bool leaving;        /* the receive right is in a message to a peer */
-  uint64_t leaving_to; /* the session in which that message was sent; 0: not sent */
-  uint8_t arriving;    /* enum arriving */
-  bool closing;        /* the driver is closing the proxy */
-  uint64_t carrier;    /* handle of the port at which the arriving receive right waits */
-  uint32_t refill;     /* earlier messages that are yet to go into the port */
+  uint64_t leaving_to;  /* the session in which the receive right was sent; 0: not sent */
+  bool leaving;         /* the receive right is in a message to a peer */
+  uint8_t arriving;     /* enum arriving */
+  bool closing;         /* the driver is closing the proxy */
+  uint32_t refill;      /* earlier messages that are yet to go into the port */
+  uint64_t carrier;     /* handle of the port at which the arriving receive right waits */
+  struct list refilled; /* see queue_keep_refilled */
 };
 enum {
   PORT_ADOPT = 1,

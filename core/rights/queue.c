@@ -57,9 +57,22 @@ queue_remove (struct rights *r, struct port *port, struct message *m)
 {
   list_remove (&m->node);
   port->in_count--;
-  /* A marker counts for its sender until it is answered.  */
-  if (m->kind == MESSAGE_PLAIN)
+  /* A marker counts for its sender until it is answered.  For a refill see queue_keep_refilled.  */
+  if (m->kind == MESSAGE_PLAIN && port->arriving != ARRIVING_REFILL)
     message_backlog_leave (r, m);
+}
+
+void
+queue_keep_refilled (struct port *port, struct message *m)
+{
+  message_drop_contents (m);
+  list_append (&port->refilled, &m->node);
+}
+
+void
+queue_end_refilled (struct rights *r, struct port *port)
+{
+  list_append_all (&r->doomed, &port->refilled);
 }
 
 /* --- Messages that outlive their session ------------------------------------------------ */
@@ -124,6 +137,7 @@ queue_session_down (struct rights *r, const struct session *s)
     {
       count_leftover (&port->in, s, &left);
       count_leftover (&port->out, s, &left);
+      count_leftover (&port->refilled, s, &left);
     }
   if (left.messages == 0
       || (left.messages + messages <= budget->waiting_messages_max

@@ -14,6 +14,11 @@ void queue_append (struct rights *r, struct port *port, struct message *m);
 bool queue_has (const struct port *port, const struct session *s);
 /* Takes M out, to deliver it.  */
 void queue_remove (struct rights *r, struct port *port, struct message *m);
+/* Takes over M, which went into the kernel's queue of the arriving PORT.  Nobody can receive it
+   yet, so its record stays and counts for its sender.  */
+void queue_keep_refilled (struct port *port, struct message *m);
+/* Ends these records: the receive right of PORT was delivered, or the port is dead.  */
+void queue_end_refilled (struct rights *r, struct port *port);
 /* Gives the sender of M room for another message of this size.  */
 void queue_credit (struct rights *r, struct port *port, struct message *m);
 /* Limits what outlives the session S, which has ended.  Its waiting messages and markers are

@@ -417,6 +417,83 @@ a_held_message_that_fills_the_budget (void **state)
   end ();
 }
 
+/* Gives the engine a message of the hostile peer to our port HANDLE.  */
+static enum dr_status
+give_message_to (uint64_t handle, const struct desc *slots, uint32_t rights, uint32_t receives)
+{
+  uint64_t root = node.root;
+  node.root = handle;
+  enum dr_status st = give_message (HOSTILE, slots, rights, receives);
+  node.root = root;
+  return st;
+}
+
+/* Returns our marker for the port that arrived last.  The port is then refilled.  */
+static void
+return_marker (void)
+{
+  struct frame flush = node.last[HOSTILE][FRAME_FLUSH];
+  flush.handle = node.last[HOSTILE][FRAME_ACCEPT].handle;
+  assert_int_equal (give_frame (HOSTILE, flush), DR_OK);
+}
+
+/* Lets the receive right of the hostile peer's port HANDLE arrive at DEST, and wait for its marker.
+   Returns our handle for the port.  */
+static uint64_t
+give_receive_right (uint64_t dest, uint64_t handle)
+{
+  struct desc slots[4]
+      = { port_of (HOSTILE, handle, WIRE_SEND), port_of (HOSTILE, handle, WIRE_RECEIVE) };
+  assert_int_equal (give_message_to (dest, slots, 1, 1), DR_OK);
+  return node.last[HOSTILE][FRAME_ACCEPT].handle;
+}
+
+static uint32_t
+waiting_messages (void)
+{
+  struct rights_use use;
+  rights_session_use (node.rights, node.session[HOSTILE], &use);
+  return use.waiting_messages;
+}
+
+/* Nobody can receive from a port whose receive right still waits here.  So the messages that are
+   put into it count on, also if it goes into another such port.  */
+static void
+messages_in_ports_that_wait (void **state)
+{
+  enum { MESSAGES = 10 };
+  struct rights_action stopped;
+  struct desc none = { 0 };
+  begin ((struct rights_budget){ 0 });
+  node.stopped = &stopped;
+  assert_int_equal (give_message (HONEST, &none, 0, 0), DR_OK);
+  node.stopped = NULL;
+  uint64_t outer = give_receive_right (node.root, 5);
+  struct frame outer_flush = node.last[HOSTILE][FRAME_FLUSH];
+  uint64_t inner = give_receive_right (outer, 6);
+  for (int i = 0; i < MESSAGES; i++)
+    assert_int_equal (give_message_to (inner, &none, 0, 0), DR_OK);
+  return_marker ();
+  assert_int_equal (node.delivered, MESSAGES);
+  assert_int_equal (waiting_messages (), MESSAGES + 2);
+  outer_flush.handle = outer;
+  assert_int_equal (give_frame (HOSTILE, outer_flush), DR_OK);
+  assert_int_equal (node.delivered, MESSAGES + 1);
+  assert_int_equal (waiting_messages (), MESSAGES + 2);
+  rights_delivered (node.rights, node.now_us, stopped.ticket, RIGHTS_DELIVERED);
+  act ();
+  assert_int_equal (waiting_messages (), 0);
+
+  /* The count also ends with the port.  */
+  assert_int_equal (give_stuck_message (7, 1), DR_OK);
+  assert_int_equal (give_message_to (give_receive_right (node.root, 9), &none, 0, 0), DR_OK);
+  return_marker ();
+  assert_int_equal (waiting_messages (), 3);
+  rights_local_dead (node.rights, node.now_us, ROOT_NAME);
+  assert_int_equal (waiting_messages (), 1);
+  end ();
+}
+
 int
 main (void)
 {
@@ -438,6 +515,7 @@ main (void)
     cmocka_unit_test (long_requests_take_turns_in_a_crowded_session),
     cmocka_unit_test (a_message_that_is_longer_than_the_budget),
     cmocka_unit_test (a_held_message_that_fills_the_budget),
+    cmocka_unit_test (messages_in_ports_that_wait),
   };
   return cmocka_run_group_tests_name ("rights: blame and budgets", tests, NULL, NULL);
 }
