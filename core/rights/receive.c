@@ -6,6 +6,7 @@
 #include "core/rights/handoff.h"
 #include "core/rights/queue.h"
 #include "core/rights/reservations.h"
+#include "core/rights/transit.h"
 
 /* A message frame that is being decoded.  */
 struct arrival
@@ -16,6 +17,7 @@ struct arrival
   struct dr_in in;
   struct message_head head;
   struct port *dest;
+  struct port *dead; /* the dead port at which the message is destroyed, or NULL */
   struct export *export;
   struct message *m;
   struct desc *descs;
@@ -168,6 +170,13 @@ arrival_resolve (struct arrival *v)
         return st;
       message_set (v->m, i, v->resolved[i].port);
     }
+  if (v->dest->state == STATE_DEAD)
+    v->dead = v->dest;
+  /* Nobody could ever receive a message that closes a ring, so the kernel would destroy it too.  Its
+     destination may live on by a port-destroyed request.  */
+  else if (v->head.receives && transit_closes_ring (v->r, v->dest)
+           && !(v->dead = port_make (v->r, NULL, STATE_DEAD, true)))
+    return DR_NO_MEMORY;
   if (v->head.ticket)
     {
       struct frame f = { .type = FRAME_TAKEN, .id = v->head.ticket };
@@ -206,14 +215,13 @@ arrival_commit (struct arrival *v)
   struct rights *r = v->r;
   struct message *m = v->m;
   struct port *port = v->dest;
-  bool dead = port->state == STATE_DEAD;
 
   for (uint32_t i = 0; i < v->slots; i++)
     {
       if (v->resolved[i].dead)
         message_slot (m, i)->reference = WIRE_DEAD;
       if (v->descs[i].kind == DESC_RECEIVE)
-        m->ports[i]->carrier = port->handle;
+        m->ports[i]->carrier = (v->dead ? v->dead : port)->handle;
       resolved_commit (r, v->s, &v->descs[i], &v->resolved[i]);
     }
   note_post (r, v->taken);
@@ -247,9 +255,11 @@ arrival_commit (struct arrival *v)
         work_add (r, &v->export->work, EXPORT_MOVED);
     }
   port_touch (r, port);
-  if (dead)
+  if (v->dead)
     {
-      message_bury (r, port, m);
+      if (v->dead != port)
+        queue_credit (r, port, m);
+      message_bury (r, v->dead, m);
       return;
     }
   m->answer_bytes = reservation_bytes (r, m);

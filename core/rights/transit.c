@@ -58,6 +58,32 @@ transit_arrive (struct rights *r, struct port *port)
   port_touch (r, port);
 }
 
+/* Returns the port at which the receive right of PORT waits, or NULL.  */
+static const struct port *
+carrier_of (const struct rights *r, const struct port *port)
+{
+  return port->arriving && port->arriving < ARRIVING_HANDED ? port_by_handle (r, port->carrier)
+                                                            : NULL;
+}
+
+/* transit_stay can close a ring too.  A refill takes such a ring to the kernel, which destroys it.
+   Until then the search can run into it, and ends when it meets SLOW again.  */
+bool
+transit_closes_ring (const struct rights *r, const struct port *dest)
+{
+  const struct port *port = dest, *slow = dest;
+
+  for (bool both = false; !port->resolving; both = !both)
+    {
+      port = carrier_of (r, port);
+      if (both)
+        slow = carrier_of (r, slow);
+      if (!port || port == slow)
+        return false;
+    }
+  return true;
+}
+
 void
 transit_stay (struct rights *r, const struct port *dest, struct message *m)
 {

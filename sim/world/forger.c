@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "core/rights/frames.h"
+#include "core/rights/imports.h"
 
 enum { GUESSED_MAX = 24 };
 
@@ -164,6 +165,24 @@ forger_lie (struct forger *c, enum lie what, bool newest, uint8_t bytes[FORGER_B
   d.disposition = what == LIE_HOME ? WIRE_SEND : WIRE_RECEIVE;
   f.type = what == LIE_TAKEN ? FRAME_ACCEPT : FRAME_DEAD;
   return what < LIE_TAKEN ? write_message (bytes, handle, &d) : frame_write (&f, bytes);
+}
+
+/* A guessed secret names no known port, so this lie takes the true one from the engine.  */
+size_t
+forger_ring (struct forger *c, unsigned peer, uint8_t bytes[FORGER_BYTES_MAX], uint64_t *stream)
+{
+  LIST_EACH (port, &c->engine->ports, struct port, node)
+    if (port->arriving && port->route && port->route->session->key.bytes[0] == peer + 1)
+      {
+        struct desc d = { .kind = DESC_RECEIVE,
+                          .disposition = WIRE_RECEIVE,
+                          .identity = port->identity,
+                          .secret = port->secret,
+                          .queue_limit = 5 };
+        *stream = port->route->handle;
+        return write_message (bytes, *stream, &d);
+      }
+  return 0;
 }
 
 size_t

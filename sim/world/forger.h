@@ -49,6 +49,10 @@ enum lie {
    possible.  */
 size_t forger_lie (struct forger *, enum lie, bool newest, uint8_t frame[FORGER_BYTES_MAX],
                    uint64_t handle, uint64_t *stream);
+/* Writes a message to PEER that carries a receive right back, to that right's own port.  Sets
+   STREAM to the stream to send on.  Returns the size in bytes, or 0 if no port fits.  */
+size_t forger_ring (struct forger *, unsigned peer, uint8_t frame[FORGER_BYTES_MAX],
+                    uint64_t *stream);
 /* Writes an invented frame and sets STREAM to the stream to send it on.  Returns its size in
    bytes.  */
 size_t forger_invent (struct forger *, uint8_t frame[FORGER_BYTES_MAX], uint64_t *stream);

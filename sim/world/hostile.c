@@ -302,7 +302,9 @@ hostile_step (struct world *w)
       struct forger c = forger_of (w);
       uint8_t frame[FORGER_BYTES_MAX];
       uint64_t stream;
-      size_t bytes;
+      size_t bytes = forger_ring (&c, peer, frame, &stream);
+      if (bytes != 0)
+        network_send (w, self, session, stream, copy_of (frame, bytes), false);
       if (w->hostile->liar)
         {
           unsigned what = world_roll (w, 8);

@@ -27,6 +27,7 @@ static struct
   struct frame last[PEERS][FRAME_LAST + 1]; /* the last of them */
   unsigned delivered;
   uint32_t reply_proxy;          /* of the last delivered message */
+  uint32_t closed_name;          /* of the last proxy that was closed */
   struct rights_action *stopped; /* if not NULL, a DELIVER is stored here and does not end */
   size_t allocations, used_bytes;
 } node;
@@ -91,7 +92,8 @@ act (void)
     else if (a.kind == RIGHTS_CONNECT)
       rights_connect_failed (node.rights, node.now_us, &a.key);
     else if (a.kind == RIGHTS_PROXY_CLOSE)
-      rights_proxy_closed (node.rights, node.now_us, a.proxy, ROOT_NAME + a.proxy);
+      rights_proxy_closed (node.rights, node.now_us, a.proxy,
+                           node.closed_name = ROOT_NAME + a.proxy);
     else if (a.kind == RIGHTS_PROXY_MARK)
       rights_marked (node.rights, node.now_us, a.proxy, a.cookie);
     else if (a.kind == RIGHTS_DELIVER && node.stopped)

@@ -494,6 +494,83 @@ messages_in_ports_that_wait (void **state)
   end ();
 }
 
+/* Lets a local task send the receive right of a port to the hostile peer, which holds the port.
+   Returns our handle for the port, and stores in *RIGHT how the peer can send it back.  */
+static uint64_t
+send_receive_right (uint64_t handle, struct desc *right)
+{
+  static const uint32_t body[4] = { WIRE_RECEIVE | 64u << 8 | 1u << 29, 1 };
+  struct desc slots[4]
+      = { port_of (HOSTILE, 1, WIRE_SEND), port_of (HOSTILE, handle, WIRE_RECEIVE) };
+  assert_int_equal (give_message (HOSTILE, slots, 1, 1), DR_OK);
+  struct wire_right moved = { WIRE_LOCAL, WIRE_RECEIVE, .name = node.closed_name };
+  struct wire_receive receive = { .queue_limit = 5 };
+  struct wire_message m = { .complex = true,
+                            .used = WIRE_SEND,
+                            .body = { buf_of ((uint8_t *)body, sizeof body), 0, sizeof body },
+                            .rights = &moved,
+                            .rights_count = 1,
+                            .receives = &receive,
+                            .receives_count = 1 };
+  assert_int_equal (rights_message (node.rights, node.now_us, node.reply_proxy, &m), DR_OK);
+  act ();
+  *right = slots[1];
+  return node.last[HOSTILE][FRAME_ACCEPT].handle;
+}
+
+/* Each of PORTS receive rights comes back in a message to the next one.  WANTED_BACK: they have
+   port-destroyed requests, so the kernel must get the messages.  */
+static void
+close_ring (unsigned ports, bool wanted_back)
+{
+  struct desc right[3], slots[4] = { 0 }, none = { 0 };
+  uint64_t handle[3];
+  struct rights_counts counts;
+  struct rights_action stopped;
+  begin ((struct rights_budget){ 0 });
+  for (unsigned i = 0; i < ports; i++)
+    handle[i] = send_receive_right (10 + i, &right[i]);
+  /* The peer uses us as its relay, and the proxies are full.  So its next messages wait until
+     their port has arrived.  */
+  node.stopped = &stopped;
+  uint64_t tickets[3];
+  for (unsigned i = 0; i < ports; i++)
+    {
+      assert_int_equal (give_message_to (handle[i], &none, 0, 0), DR_OK);
+      tickets[i] = stopped.ticket;
+    }
+  node.stopped = NULL;
+  node.delivered = 0;
+  for (unsigned i = 0; i < ports; i++)
+    {
+      slots[1] = right[i];
+      if (wanted_back)
+        slots[3] = port_of (HOSTILE, 20 + i, WIRE_SEND_ONCE);
+      assert_int_equal (give_message_to (handle[(i + 1) % ports], slots, 1, 1), DR_OK);
+    }
+  for (unsigned i = 0; i < ports; i++)
+    rights_delivered (node.rights, node.now_us, tickets[i], RIGHTS_DELIVERED);
+  act ();
+  unsigned destroyed = node.delivered;
+  rights_session_down (node.rights, node.now_us, node.session[HOSTILE]);
+  act ();
+  rights_count (node.rights, &counts);
+  assert_int_equal (counts.messages, 0);
+  assert_int_equal (counts.queues, 1); /* the root */
+  assert_int_equal (destroyed, wanted_back ? ports : 0);
+  end ();
+}
+
+static void
+rings_of_receive_rights (void **state)
+{
+  for (unsigned ports = 1; ports <= 3; ports++)
+    {
+      close_ring (ports, true);
+      close_ring (ports, false);
+    }
+}
+
 int
 main (void)
 {
@@ -516,6 +593,7 @@ main (void)
     cmocka_unit_test (a_message_that_is_longer_than_the_budget),
     cmocka_unit_test (a_held_message_that_fills_the_budget),
     cmocka_unit_test (messages_in_ports_that_wait),
+    cmocka_unit_test (rings_of_receive_rights),
   };
   return cmocka_run_group_tests_name ("rights: blame and budgets", tests, NULL, NULL);
 }
