@@ -9,6 +9,10 @@
 enum {
   stream_piece_bytes_max = 32 << 10, /* tcp_write takes at most 64 KiB */
   stream_poll_interval = 5,          /* of lwIP's coarse timer: 1 s */
+  /* The segments of one piece: as a rule, while memory is scarce, and while it is reserved.  */
+  stream_piece_segments_max = (TCP_SND_QUEUELEN - TCP_SNDQUEUELOWAT) / 2,
+  stream_scarce_segments_max = 8,
+  stream_reserved_segments_max = 2,
 };
 
 static void
@@ -320,9 +324,21 @@ stream_shutdown (struct socket *socket)
 static bool
 takes_more (const struct socket *socket)
 {
-  if (socket->restricted && port_memory_is_reserved ())
+  if (socket->restricted ? port_memory_is_reserved () : port_memory_is_exhausted ())
     return false;
   return !tcp_sndqueuelen (socket->tcp) || !port_memory_is_scarce ();
+}
+
+/* The peer chooses the size of the segments.  tcp_write also cuts them to half of the peer's
+   largest window, and takes nothing of a piece that needs too many.  */
+static size_t
+piece_bytes_max (const struct tcp_pcb *tcp)
+{
+  size_t segment_bytes = LWIP_MIN (tcp->mss, tcp->snd_wnd_max / 2);
+  size_t segments = port_memory_is_reserved () ? stream_reserved_segments_max
+                    : port_memory_is_scarce () ? stream_scarce_segments_max
+                                               : stream_piece_segments_max;
+  return LWIP_MIN (segments * (segment_bytes ? segment_bytes : tcp->mss), stream_piece_bytes_max);
 }
 
 /* Gives lwIP the next piece of the data.  False: there is no room now.  */
@@ -332,10 +348,8 @@ give_piece (struct socket *socket, struct operation *operation)
   struct tcp_pcb *tcp = socket->tcp;
   if (!takes_more (socket))
     return false;
-  size_t left = operation->length - operation->done, room = tcp_sndbuf (tcp);
-  size_t piece = left < room ? left : room;
-  if (piece > stream_piece_bytes_max)
-    piece = stream_piece_bytes_max;
+  size_t left = operation->length - operation->done, most = piece_bytes_max (tcp);
+  size_t room = LWIP_MIN (tcp_sndbuf (tcp), most), piece = LWIP_MIN (left, room);
   u8_t more = piece < left ? TCP_WRITE_FLAG_MORE : 0;
   if (!piece
       || tcp_write (tcp, operation->data + operation->done, (u16_t)piece,

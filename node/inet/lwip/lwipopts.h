@@ -48,7 +48,8 @@
 #define ETH_PAD_SIZE 0
 
 /* Memory.  Blocks of any size come from lwip/port.c, which limits their total
-   (port_memory_limit_bytes).  Fixed objects come from lwIP's own pools.  */
+   (port_memory_limit_bytes).  Fixed objects come from lwIP's own pools.  port.h counts the
+   pool of segments like memory, and socket.c checks that each socket finds room in its pool.  */
 #define MEM_ALIGNMENT 8
 #define MEM_LIBC_MALLOC 0
 #define MEM_CUSTOM_ALLOCATOR 1
@@ -56,12 +57,13 @@
 #define MEM_CUSTOM_CALLOC port_calloc
 #define MEM_CUSTOM_FREE port_free
 #define MEM_STATS 0
+#define MEMP_STATS 1
 #define MEMP_NUM_PBUF 4096
-#define MEMP_NUM_RAW_PCB 16
+#define MEMP_NUM_RAW_PCB 1025
 #define MEMP_NUM_UDP_PCB 1024
 #define MEMP_NUM_TCP_PCB 1536
-#define MEMP_NUM_TCP_PCB_LISTEN 128
-#define MEMP_NUM_TCP_SEG 8192
+#define MEMP_NUM_TCP_PCB_LISTEN 1024
+#define MEMP_NUM_TCP_SEG 32768
 #define MEMP_NUM_REASSDATA 64
 #define MEMP_NUM_FRAG_PBUF 512
 #define MEMP_NUM_ARP_QUEUE 256

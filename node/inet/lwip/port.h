@@ -5,6 +5,7 @@
 
 #include <stddef.h>
 #include <stdint.h>
+#include <lwip/stats.h>
 
 enum {
   port_memory_limit_bytes = 32 << 20,
@@ -13,17 +14,31 @@ enum {
 };
 
 size_t port_memory_used (void); /* bytes handed out, rounded up to size classes */
+/* Returns whether more than PARTS / WHOLE of the bytes are in use, or of lwIP's TCP segments.  A
+   peer that asks for small segments uses up the segments first.  */
+static inline int
+port_memory_exceeds (size_t parts, size_t whole)
+{
+  return port_memory_used () > port_memory_limit_bytes / whole * parts
+         || lwip_stats.memp[MEMP_TCP_SEG]->used > MEMP_NUM_TCP_SEG / whole * parts;
+}
 /* Then a socket may keep only little that nobody reads, so that all others still work.  */
 static inline int
 port_memory_is_scarce (void)
 {
-  return port_memory_used () > port_memory_limit_bytes / 2;
+  return port_memory_exceeds (1, 2);
 }
 /* Then the rest is for root's sockets.  */
 static inline int
 port_memory_is_reserved (void)
 {
-  return port_memory_used () > port_memory_limit_bytes / 4 * 3;
+  return port_memory_exceeds (3, 4);
+}
+/* Then no stream may send more.  The rest is for the packets that empty the queues.  */
+static inline int
+port_memory_is_exhausted (void)
+{
+  return port_memory_exceeds (31, 32);
 }
 uint64_t port_milliseconds (void); /* monotonic */
 

@@ -204,7 +204,7 @@ check_gaps (uint16_t bytes)
     }
   assert_int_equal (listener->ready_count, socket_backlog_max);
   assert_in_range (port_memory_used (), 0, port_memory_limit_bytes / 3);
-  assert_in_range (lwip_stats.memp[MEMP_TCP_SEG]->used, 0, MEMP_NUM_TCP_SEG / 3);
+  assert_in_range (lwip_stats.memp[MEMP_TCP_SEG]->used, 0, 8192 / 3);
   socket_destroy (listener);
 }
 

@@ -38,7 +38,7 @@ __wrap_port_free (void *block)
 size_t
 __wrap_port_memory_used (void)
 {
-  return scarce ? port_memory_limit_bytes : 0;
+  return scarce ? port_memory_limit_bytes / 8 * 7 : 0;
 }
 
 static err_t

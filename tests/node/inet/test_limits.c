@@ -276,6 +276,71 @@ a_full_reader_answers_keepalives (void **state)
   close_all ();
 }
 
+/* ---- lwIP's pools ---- */
+
+static void
+check_new_connection (void)
+{
+  struct pair pair = open_pair ();
+  assert_int_equal (write_some (pair.near, 1), 1);
+  check_arrival (pair.far, 1);
+}
+
+/* The peers ask for segments of SEGMENT_BYTES, and close their windows.  */
+static void
+check_stalled_peers (uint16_t segment_bytes, bool restricted)
+{
+  struct socket *listener = open_bound (socket_stream, false);
+  assert_int_equal (stream_listen (listener, 1), 0);
+  for (int i = 0; i < sockets_max / 2 - 4; i++)
+    {
+      struct socket *near = open_bound (socket_stream, restricted);
+      connect_to (near, listener);
+      near->tcp->mss = segment_bytes;
+      near->tcp->snd_wnd = 0;
+      while (stream_writable (near))
+        assert_true (write_some (near, sizeof bytes) > 0);
+    }
+  check_new_connection ();
+  close_all ();
+}
+
+static void
+stalled_peers_leave_segments_for_root (void **state)
+{
+  static const uint16_t sizes[] = { 1460, 1, 100, TCP_MSS };
+  for (size_t i = 0; i < LWIP_ARRAYSIZE (sizes); i++)
+    {
+      check_stalled_peers (sizes[i], true);
+      check_stalled_peers (sizes[i], false);
+    }
+}
+
+static void
+no_stream_is_writable_without_memory (void **state)
+{
+  struct pair pair = open_pair ();
+  void *ballast = port_malloc (port_memory_limit_bytes - port_memory_used () - 64);
+  bool writable = stream_writable (pair.near);
+  port_free (ballast);
+  assert_false (writable);
+  close_all ();
+}
+
+static void
+users_leave_listeners_and_raw_sockets_for_root (void **state)
+{
+  struct socket *raw;
+  for (int i = 0; i < sockets_restricted_max / 2; i++)
+    {
+      stream_listen (open_bound (socket_stream, true), 1);
+      socket_make (socket_raw, IP_PROTO_ICMP, true, &raw);
+    }
+  assert_int_equal (socket_make (socket_raw, IP_PROTO_ICMP, false, &raw), 0);
+  check_new_connection ();
+  close_all ();
+}
+
 /* ---- the end of a stream ---- */
 
 enum { unread_bytes = 2 * socket_scarce_bytes_max, tail_bytes = 100 };
@@ -469,6 +534,9 @@ main (void)
     cmocka_unit_test (a_full_connection_rests_after_its_close),
     cmocka_unit_test (lost_windows_start_no_exchange),
     cmocka_unit_test (a_full_reader_answers_keepalives),
+    cmocka_unit_test (stalled_peers_leave_segments_for_root),
+    cmocka_unit_test (no_stream_is_writable_without_memory),
+    cmocka_unit_test (users_leave_listeners_and_raw_sockets_for_root),
     cmocka_unit_test (the_tail_arrives_after_a_shutdown),
     cmocka_unit_test (the_tail_survives_a_shutdown),
     cmocka_unit_test (the_tail_fits_behind_many_small_segments),
