@@ -32,6 +32,9 @@ enum {
   socket_waitall_bytes_max = socket_scarce_bytes_max, /* for which MSG_WAITALL waits at once */
   /* The rest of a stream's queue is for its last data: a window, in pieces of about 64 KiB.  */
   socket_segments_unread_max = packet_queue_packets_max - 2 * (TCP_WND / 0xffff + 1),
+  /* The time for which a closed connection keeps data of which the peer takes nothing.  */
+  socket_orphan_ms = 10 * 60 * 1000,
+  socket_orphan_scarce_ms = 30 * 1000, /* while memory is scarce */
   socket_backlog_max = 128,
   socket_keep_seconds_max = 32767, /* TCP_KEEPIDLE and TCP_KEEPINTVL, as on Linux */
   socket_keep_count_max = 127,

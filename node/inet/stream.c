@@ -15,25 +15,54 @@ enum {
   stream_reserved_segments_max = 2,
 };
 
-static void
-let_go (struct tcp_pcb *tcp)
+/* If its pool of connections is empty, lwIP ends one with a lower priority than the new one has.  A
+   half-open connection has the priority of its listener.  */
+enum {
+  priority_restricted_orphan = TCP_PRIO_MIN,
+  priority_restricted_listener,
+  priority_orphan,
+  priority_listener,
+  priority_socket = TCP_PRIO_NORMAL,
+};
+
+/* An orphan is a connection that lwIP finishes without a socket.  The argument of its callbacks is
+   the tick at which the peer last took data.  */
+static err_t
+orphan_progressed (void *argument, struct tcp_pcb *orphan, u16_t length)
 {
+  tcp_arg (orphan, (void *)(uintptr_t)tcp_ticks);
+  return ERR_OK;
+}
+
+/* lwIP would keep an orphan's data for as long as the peer answers window probes.  */
+static err_t
+orphan_polled (void *argument, struct tcp_pcb *orphan)
+{
+  u32_t idle_ticks = tcp_ticks - (u32_t)(uintptr_t)argument;
+  u32_t limit_ms = port_memory_is_scarce () ? socket_orphan_scarce_ms : socket_orphan_ms;
+  bool may_stay = idle_ticks <= limit_ms / TCP_SLOW_INTERVAL && !port_memory_is_exhausted ();
+  if (may_stay || !tcp_sndqueuelen (orphan))
+    return ERR_OK;
+  tcp_abort (orphan);
+  return ERR_ABRT;
+}
+
+/* Makes the socket's connection an orphan, because the program or both sides have ended it.  lwIP
+   sends what is left, and frees it some time later without a word.  */
+static void
+let_go (struct socket *socket)
+{
+  struct tcp_pcb *tcp = socket->tcp;
+  socket->tcp = NULL;
   tcp_arg (tcp, NULL);
   if (tcp->state == LISTEN)
     return;
+  tcp_setprio (tcp, socket->restricted ? priority_restricted_orphan : priority_orphan);
+  orphan_progressed (NULL, tcp, 0);
   tcp_recv (tcp, NULL);
-  tcp_sent (tcp, NULL);
-  tcp_poll (tcp, NULL, 0);
+  tcp_sent (tcp, orphan_progressed);
+  tcp_poll (tcp, orphan_polled, stream_poll_interval);
   tcp_err (tcp, NULL);
-}
-
-/* Both sides have ended the connection.  lwIP sends what is left, and frees it some time later
-   without a word.  */
-static void
-leave_to_lwip (struct socket *socket)
-{
-  let_go (socket->tcp);
-  socket->tcp = NULL;
 }
 
 static bool
@@ -55,7 +84,7 @@ received (void *argument, struct tcp_pcb *connection, struct pbuf *data, err_t e
     {
       socket->end_of_input = true;
       if (socket->output_shut)
-        leave_to_lwip (socket);
+        let_go (socket);
       socket_wake_later (socket);
       return ERR_OK;
     }
@@ -137,6 +166,7 @@ connected (void *argument, struct tcp_pcb *connection, err_t error)
 static void
 take_callbacks (struct socket *socket)
 {
+  tcp_setprio (socket->tcp, priority_socket);
   tcp_arg (socket->tcp, socket);
   tcp_recv (socket->tcp, received);
   tcp_sent (socket->tcp, acknowledged);
@@ -203,8 +233,7 @@ stream_close (struct socket *socket)
   struct tcp_pcb *tcp = socket->tcp;
   if (!tcp)
     return;
-  socket->tcp = NULL;
-  let_go (tcp);
+  let_go (socket);
   /* tcp_close resets a connection with unread data, as other systems do.  A listening socket cannot
      be reset: lwIP would stop the program.  */
   bool resets = socket->reset_on_close && tcp->state != LISTEN;
@@ -264,6 +293,7 @@ stream_listen (struct socket *socket, int backlog)
     return error_of (error);
   socket->tcp = listener;
   socket->state = socket_listening;
+  tcp_setprio (listener, socket->restricted ? priority_restricted_listener : priority_listener);
   tcp_arg (listener, socket);
   tcp_accept (listener, accepted);
   return KERN_SUCCESS;
@@ -316,7 +346,7 @@ stream_shutdown (struct socket *socket)
   grant_time (socket->tcp);
   err_t error = tcp_shutdown (socket->tcp, 0, 1);
   if (error == ERR_OK && socket->end_of_input)
-    leave_to_lwip (socket);
+    let_go (socket);
   return error_of (error);
 }
 

@@ -215,6 +215,134 @@ data_behind_gaps_leaves_room_for_others (void **state)
   check_gaps (TCP_MSS);
 }
 
+/* ---- connections without a socket ---- */
+
+enum { ticks_per_s = 1000 / TCP_TMR_INTERVAL, answer_bytes = 30000 };
+
+static void
+abort_all (void)
+{
+  while (sockets_first ())
+    socket_destroy (sockets_first ());
+  while (tcp_active_pcbs)
+    tcp_abort (tcp_active_pcbs);
+}
+
+/* Answers a connection from PORT to LISTENER, and closes it.  The peer's window is closed.  Returns
+   the header for the peer's next segment.  */
+static struct tcp_hdr
+answer_and_close (struct socket *listener, uint16_t port, size_t length, bool peer_ends)
+{
+  static const char answer[answer_bytes];
+  struct tcp_hdr header = { lwip_htons (port), socket_local (listener).port };
+  send_segment (header, TCP_SYN, 0);
+  header.ackno = lwip_htonl (tcp_active_pcbs->snd_nxt);
+  header.seqno = PP_HTONL (1);
+  send_segment (header, TCP_ACK | (peer_ends ? TCP_FIN : 0), 0);
+  header.seqno = lwip_htonl (1 + peer_ends);
+  struct socket *socket = listener->ready;
+  assert_non_null (socket);
+  tcp_backlog_accepted (socket->tcp);
+  listener->ready = NULL;
+  listener->ready_end = &listener->ready;
+  listener->ready_count = 0;
+  assert_int_equal (
+      stream_try_send (socket, &(struct operation){ .data = answer, .length = length }), 0);
+  socket_destroy (socket);
+  return header;
+}
+
+/* Returns after how many seconds a closed connection is gone, or an hour.  Its peer answers all
+   probes, and reads a segment every READ_EVERY_S seconds; 0: never.  USED_BYTES of inet's memory
+   are in use.  *UNREAD gets the number of bytes that the peer lacks.  */
+static int
+orphan_seconds (bool peer_ends, int read_every_s, size_t used_bytes, int *unread)
+{
+  struct socket *listener = open_bound (socket_stream);
+  assert_int_equal (stream_listen (listener, 1), 0);
+  struct tcp_hdr header = answer_and_close (listener, 1, answer_bytes, peer_ends);
+  uint32_t end = lwip_ntohl (header.ackno) + answer_bytes;
+  void *ballast = port_malloc (used_bytes);
+  int seconds = 0;
+  while (tcp_active_pcbs && ++seconds < 3600)
+    {
+      if (read_every_s && seconds % read_every_s == 0)
+        {
+          header.wnd = lwip_htons (2 * tcp_active_pcbs->mss);
+          send_segment (header, TCP_ACK, 0);
+          header.ackno = lwip_htonl (tcp_active_pcbs->snd_nxt);
+          header.wnd = 0;
+        }
+      send_segment (header, TCP_ACK, 0);
+      for (int i = 0; i < ticks_per_s; i++)
+        tcp_tmr ();
+    }
+  port_free (ballast);
+  abort_all ();
+  *unread = LWIP_MAX ((int32_t)(end - lwip_ntohl (header.ackno)), 0);
+  return seconds;
+}
+
+static void
+a_closed_connection_does_not_wait_for_ever (void **state)
+{
+  const size_t all = port_memory_limit_bytes;
+  int unread;
+  for (int peer_ends = 0; peer_ends < 2; peer_ends++)
+    {
+      assert_in_range (orphan_seconds (peer_ends, 0, 0, &unread), 600, 605);
+      assert_in_range (orphan_seconds (peer_ends, 0, all / 2, &unread), 30, 35);
+      assert_in_range (orphan_seconds (peer_ends, 1, all / 32 * 31, &unread), 1, 5);
+    }
+}
+
+static void
+a_slow_reader_gets_all_of_a_closed_connection (void **state)
+{
+  int unread;
+  for (int peer_ends = 0; peer_ends < 2; peer_ends++)
+    {
+      assert_true (orphan_seconds (peer_ends, 100, 0, &unread) > 2000);
+      assert_int_equal (unread, 0);
+      orphan_seconds (peer_ends, 20, port_memory_limit_bytes / 2, &unread);
+      assert_int_equal (unread, 0);
+    }
+}
+
+static void
+check_connections_for_root (struct socket *listener)
+{
+  assert_int_equal (lwip_stats.memp[MEMP_TCP_PCB]->used, MEMP_NUM_TCP_PCB);
+  open_bound (socket_stream);
+  answer_and_close (listener, 0xffff, 1, false);
+  abort_all ();
+}
+
+static void
+closed_connections_make_room_for_new_ones (void **state)
+{
+  struct socket *listener = open_bound (socket_stream);
+  assert_int_equal (stream_listen (listener, 1), 0);
+  for (int port = 1; port <= MEMP_NUM_TCP_PCB; port++)
+    answer_and_close (listener, port, 1, false);
+  check_connections_for_root (listener);
+}
+
+static void
+half_open_connections_of_users_make_room_for_root (void **state)
+{
+  struct socket *listener = open_bound (socket_stream), *other;
+  assert_int_equal (stream_listen (listener, 1), 0);
+  for (int i = 0; i < MEMP_NUM_TCP_PCB / socket_backlog_max; i++)
+    {
+      assert_int_equal (socket_make (socket_stream, 0, true, &other), 0);
+      assert_int_equal (stream_listen (other, socket_backlog_max), 0);
+      for (int port = 1; port <= socket_backlog_max; port++)
+        send_segment ((struct tcp_hdr){ lwip_htons (port), socket_local (other).port }, TCP_SYN, 0);
+    }
+  check_connections_for_root (listener);
+}
+
 int
 main (void)
 {
@@ -224,6 +352,10 @@ main (void)
     cmocka_unit_test (padding_takes_no_memory),
     cmocka_unit_test (absent_hosts_push_no_peer_out_of_the_arp_table),
     cmocka_unit_test (data_behind_gaps_leaves_room_for_others),
+    cmocka_unit_test (a_closed_connection_does_not_wait_for_ever),
+    cmocka_unit_test (a_slow_reader_gets_all_of_a_closed_connection),
+    cmocka_unit_test (closed_connections_make_room_for_new_ones),
+    cmocka_unit_test (half_open_connections_of_users_make_room_for_root),
   };
   lwip_init ();
   ethernet = ethernet_open (NULL, &address, &netmask, &gateway);
