@@ -73,12 +73,14 @@ nothing_received (struct operation *operation, struct reply *reply)
   return KERN_SUCCESS;
 }
 
+/* For MSG_WAITALL, the C library asks again until it has all data.  It cannot do that for a peek,
+   so a peek waits here, for as much as the socket can hold.  */
 static bool
 enough (const struct socket *socket, const struct operation *operation)
 {
-  if (!(operation->flags & HURD_MSG_WAITALL))
+  bool peeks_at_all = operation->flags & HURD_MSG_WAITALL && operation->flags & HURD_MSG_PEEK;
+  if (!peeks_at_all || stream_is_full (socket))
     return socket->input.bytes > 0 || !operation->amount;
-  /* MSG_WAITALL waits for all data, but not for more than the smallest window can hold.  */
   return socket->input.bytes >= smaller (operation->amount, socket_waitall_bytes_max);
 }
 

@@ -318,9 +318,9 @@ call_receive (struct call *call)
   if (!user || flags & HURD_MSG_OOB)
     return HURD_EOPNOTSUPP;
   struct operation operation = call_operation (call, operation_receive);
-  operation.flags = flags;
-  operation.amount = amount;
   bool may_wait = !user->socket->nonblocking && !(flags & HURD_MSG_DONTWAIT);
+  operation.flags = may_wait ? flags : flags & ~HURD_MSG_WAITALL;
+  operation.amount = amount;
   return operation_start (&operation, call->reply, may_wait);
 }
 

@@ -322,16 +322,25 @@ operations_cancel (struct socket *socket, struct user *user, kern_return_t code)
 static void
 time_is_up (struct socket *socket, struct operation *operation)
 {
-  if (operation->kind != operation_select)
+  if (operation->kind != operation_select && operation->kind != operation_receive)
     {
       answer_code (socket, operation,
                    operation->kind == operation_connect ? HURD_ETIMEDOUT : HURD_EWOULDBLOCK);
       return;
     }
   struct reply reply;
+  kern_return_t code = KERN_SUCCESS;
   reply_begin (&reply, operation->reply_port, operation->reply_type, operation->reply_id);
-  reply_int (&reply, 0);
-  answer (socket, operation, &reply, KERN_SUCCESS);
+  if (operation->kind == operation_select)
+    {
+      reply_int (&reply, 0);
+    }
+  else
+    {
+      operation->flags &= ~HURD_MSG_WAITALL; /* the data that has come is the answer */
+      code = operation_try (socket, operation, &reply);
+    }
+  answer (socket, operation, &reply, code == operation_waits ? HURD_EWOULDBLOCK : code);
 }
 
 static void

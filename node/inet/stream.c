@@ -65,8 +65,8 @@ let_go (struct socket *socket)
   tcp_err (tcp, NULL);
 }
 
-static bool
-is_full (const struct socket *socket)
+bool
+stream_is_full (const struct socket *socket)
 {
   size_t waiting
       = socket->input.bytes + (size_t)socket->input.count * socket_datagram_overhead_bytes;
@@ -96,7 +96,7 @@ received (void *argument, struct tcp_pcb *connection, struct pbuf *data, err_t e
     }
   /* After the peer's FIN, lwIP may end the connection without offering refused data again.  */
   bool last = connection->state >= CLOSE_WAIT;
-  if ((!last && is_full (socket))
+  if ((!last && stream_is_full (socket))
       || !packet_queue_add (&socket->input, (struct packet){ .pbuf = data }))
     {
       if (!last)

@@ -249,7 +249,7 @@ is_stream (struct open_port *socket)
   return error == 0 && type == SOCK_STREAM;
 }
 
-/* Like receive_data.  With MSG_WAITALL a server waits for as much as it can keep; the rest is
+/* Like receive_data.  With MSG_WAITALL a server may answer with a part; the rest is
    received here.  */
 static long
 receive_all (struct open_port *socket, void *buffer, size_t size, int *flags, struct sockaddr *name,

@@ -317,6 +317,67 @@ test_many (void)
   close (server);
 }
 
+static void
+send_and_await (int from, int to, size_t length)
+{
+  struct pollfd wait = { .fd = to, .events = POLLIN };
+  NEED (write (from, out, length) == (ssize_t)length && poll (&wait, 1, 5000) == 1);
+}
+
+static void
+check_waitall_ends (int from, int to, const char *name)
+{
+  send_and_await (from, to, 3);
+  CHECK (recv (to, in, 10, MSG_WAITALL | MSG_PEEK) == 3 && recv (to, in, 10, MSG_WAITALL) == 3,
+         name);
+}
+
+static void
+test_waitall_ends (void)
+{
+  int server = listener (), a = connect_to (server), b = accept (server, NULL, NULL);
+  send_and_await (a, b, 3);
+  CHECK (recv (b, in, 10, MSG_WAITALL | MSG_DONTWAIT) == 3,
+         "MSG_WAITALL returns what has come: with MSG_DONTWAIT");
+  NEED (fcntl (b, F_SETFL, O_NONBLOCK) == 0);
+  check_waitall_ends (a, b, "... with O_NONBLOCK");
+  NEED (fcntl (b, F_SETFL, 0) == 0);
+  set_receive_timeout (b, 20);
+  check_waitall_ends (a, b, "... and after SO_RCVTIMEO");
+  close (a);
+  close (b);
+  close (server);
+}
+
+/* Small segments fill the receiver long before they are many bytes.  */
+static void
+test_waitall_in_scarce_memory (void)
+{
+  enum { hoarders = 40, datagrams = 8, datagram_bytes = 60000, part = 100, limit_s = 20 };
+  int server = listener (), a = connect_to (server), b = accept (server, NULL, NULL), on = 1;
+  int hoarder[hoarders];
+  NEED (setsockopt (a, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on) == 0);
+  for (int i = 0; i < part; i++)
+    send_and_await (a, b, 1);
+  for (int i = 0; i < hoarders; i++)
+    {
+      struct sockaddr_in name = name_of (hoarder[i] = open_bound (SOCK_DGRAM));
+      for (int n = 0; n < datagrams; n++)
+        sendto (hoarder[i], out, datagram_bytes, 0, (struct sockaddr *)&name, sizeof name);
+    }
+  send_and_await (a, b, part);
+  set_receive_timeout (b, limit_s * 1000);
+  double start = seconds ();
+  CHECK (recv (b, in, 2 * part, MSG_WAITALL | MSG_PEEK) >= part
+             && recv (b, in, 2 * part, MSG_WAITALL) == 2 * part && seconds () - start < limit_s / 2,
+         "MSG_WAITALL ends while unread datagrams fill the memory");
+  for (int i = 0; i < hoarders; i++)
+    close (hoarder[i]);
+  close (a);
+  close (b);
+  close (server);
+}
+
 void
 test_streams (void)
 {
@@ -328,4 +389,6 @@ test_streams (void)
   test_full_both_ways ();
   test_reset ();
   test_many ();
+  test_waitall_ends ();
+  test_waitall_in_scarce_memory ();
 }
