@@ -119,13 +119,22 @@ datagram_close (struct socket *socket)
 }
 
 static err_t
+send_udp (struct udp_pcb *udp, struct pbuf *packet, const ip_addr_t *ip, u16_t port)
+{
+  /* udp_sendto would refuse all senders in 127/8 but 127.0.0.1.  */
+  if (ip_addr_isloopback (&udp->local_ip) && ip_addr_isloopback (ip))
+    return udp_sendto_if_src (udp, packet, ip, port, ip4_route (ip), &udp->local_ip);
+  return udp_sendto (udp, packet, ip, port);
+}
+
+static err_t
 send_packet (struct socket *socket, struct operation *operation, struct pbuf *packet)
 {
   ip_addr_t ip = IPADDR4_INIT (operation->to.ip ? operation->to.ip : PP_HTONL (IPADDR_LOOPBACK));
   if (socket->type == socket_datagram)
     return operation->has_to
-               ? udp_sendto (socket->udp, packet, &ip, lwip_ntohs (operation->to.port))
-               : udp_send (socket->udp, packet);
+               ? send_udp (socket->udp, packet, &ip, lwip_ntohs (operation->to.port))
+               : send_udp (socket->udp, packet, &socket->udp->remote_ip, socket->udp->remote_port);
   return operation->has_to ? raw_sendto (socket->raw, packet, &ip) : raw_send (socket->raw, packet);
 }
 

@@ -19,8 +19,14 @@ deliver_first (struct netif *netif)
   packet->next = NULL;
   packet->if_idx = netif_get_index (netif);
   LINK_STATS_INC (link.recv);
+  /* All of 127/8 is this machine, but lwIP takes only packets for an interface's one address.  So
+     the loopback interface has the packet's address for a moment.  */
+  ip4_addr_t *address = ip_2_ip4 (&netif->ip_addr), own = *address;
+  if (ip4_addr_isloopback (&own))
+    ip4_addr_copy (*address, ((struct ip_hdr *)packet->payload)->dest);
   if (ip_input (packet, netif) != ERR_OK)
     pbuf_free (packet);
+  *address = own;
   port_packet_has_arrived ();
 }
 

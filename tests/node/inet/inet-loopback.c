@@ -86,6 +86,42 @@ fill (char *bytes, size_t length, unsigned seed)
     bytes[i] = (char)((seed = seed * 1664525 + 1013904223) >> 24);
 }
 
+/* Returns whether a socket of TYPE at 127.0.1.1 and one at 127.0.0.2 can talk.  */
+static bool
+other_addresses_talk (int type)
+{
+  struct sockaddr_in names[2] = { local (0), local (0) }, from = { 0 };
+  socklen_t length = sizeof from;
+  int fd[2];
+  char byte;
+  for (int i = 0; i < 2; i++)
+    {
+      names[i].sin_addr.s_addr = inet_addr (i ? "127.0.1.1" : "127.0.0.2");
+      NEED ((fd[i] = socket (AF_INET, type, 0)) >= 0);
+      NEED (bind (fd[i], (struct sockaddr *)&names[i], sizeof *names) == 0);
+      names[i] = name_of (fd[i]);
+      set_receive_timeout (fd[i], 5000);
+    }
+  NEED (type != SOCK_STREAM || listen (fd[1], 1) == 0);
+  bool good = connect (fd[0], (struct sockaddr *)&names[1], sizeof *names) == 0
+              && write (fd[0], "x", 1) == 1;
+  if (type == SOCK_STREAM)
+    {
+      int other = good ? accept (fd[1], (struct sockaddr *)&from, &length) : -1;
+      good = read (other, &byte, 1) == 1;
+      close (other);
+    }
+  else
+    {
+      good = good && recvfrom (fd[1], &byte, 1, 0, (struct sockaddr *)&from, &length) == 1
+             && sendto (fd[1], "y", 1, 0, (struct sockaddr *)&from, length) == 1
+             && read (fd[0], &byte, 1) == 1;
+    }
+  close (fd[0]);
+  close (fd[1]);
+  return good && from.sin_addr.s_addr == names[0].sin_addr.s_addr;
+}
+
 int
 main (void)
 {
@@ -94,6 +130,8 @@ main (void)
   NEED (!pthread_create (&watcher, NULL, watch, NULL));
   test_datagrams ();
   test_streams ();
+  CHECK (other_addresses_talk (SOCK_DGRAM), "all of 127/8 is this machine: for UDP");
+  CHECK (other_addresses_talk (SOCK_STREAM), "... and for TCP");
   printf ("1..%d\n", number);
   return failures != 0;
 }
