@@ -24,15 +24,14 @@ call_release_new (struct call *call)
 }
 
 /* Handles a no-senders notification.  Any sender of a socket's port can send such a message too, so
-   the kernel is asked whether it is true.  */
+   the kernel is asked whether it is true.  Asking requests a notification, which other ports must not
+   get.  */
 static void
 no_senders (struct object *object)
 {
-  if (!mach_port_has_no_senders (object->port))
-    return;
-  if (object->kind == object_socket)
+  if (object->kind == object_socket && mach_port_has_no_senders (object->port))
     user_release ((struct user *)object);
-  else if (object->kind == object_root)
+  else if (object->kind == object_root && mach_port_has_no_senders (object->port))
     root_release ((struct root *)object);
 }
 
