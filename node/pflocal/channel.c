@@ -175,8 +175,9 @@ channel_write (struct channel *channel, const char *data, size_t bytes, struct c
   channel->touched = true;
   if (whole)
     {
-      *taken = bytes;
-      return write_whole (channel, data, bytes, cargo);
+      int error = write_whole (channel, data, bytes, cargo);
+      *taken = error ? 0 : bytes;
+      return error;
     }
   *taken = write_stream (channel, data, bytes < room ? bytes : room);
   return *taken ? 0 : ENOMEM;

@@ -43,6 +43,6 @@ node_root_files += $(B)/node/root/tests/pflocal-test $(B)/node/root/tests/cluste
 # Tests on the host, of the files that call nothing of Mach's.
 $(B)/host/tests/pflocal-channel: tests/node/pflocal/test_channel.c node/pflocal/channel.c node/pflocal/channel.h node/pflocal/limits.h
 	@mkdir -p $(@D)
-	$(CC) -std=gnu11 -O2 -g -fsanitize=address,undefined $(WARN) -Inode/pflocal -o $@ $(filter %.c,$^) -lcmocka
+	$(CC) -std=gnu11 -O2 -g -fsanitize=address,undefined $(WARN) -Inode/pflocal -Wl,--wrap=malloc -o $@ $(filter %.c,$^) -lcmocka
 
 host-tests: $(B)/host/tests/pflocal-channel

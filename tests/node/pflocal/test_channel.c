@@ -181,6 +181,27 @@ packets_are_bounded (void **state)
   assert_int_equal (count, PFLOCAL_CHANNEL_BYTES / PFLOCAL_PACKET_COST_BYTES);
 }
 
+static bool refuses_memory;
+
+typeof (malloc) __real_malloc, __wrap_malloc;
+
+/* The linker leads malloc here (node/pflocal/part.mk).  */
+void *
+__wrap_malloc (size_t bytes)
+{
+  return refuses_memory ? NULL : __real_malloc (bytes);
+}
+
+static void
+nothing_is_taken_without_memory (void **state)
+{
+  refuses_memory = true;
+  int error = channel_write (channel, "lost", 4, NULL, &moved);
+  refuses_memory = false;
+  assert_int_equal (error, ENOMEM);
+  assert_int_equal (moved, 0);
+}
+
 int
 main (void)
 {
@@ -192,6 +213,7 @@ main (void)
     cmocka_unit_test_setup_teardown (unread_rights_are_dropped, start_stream, finish),
     cmocka_unit_test_setup_teardown (packets_keep_their_ends, start_packets, finish),
     cmocka_unit_test_setup_teardown (packets_are_bounded, start_packets, finish),
+    cmocka_unit_test_setup_teardown (nothing_is_taken_without_memory, start_packets, finish),
   };
   return cmocka_run_group_tests_name ("pflocal channel", tests, NULL, NULL);
 }
