@@ -126,11 +126,7 @@ S_socket_bind (mach_port_t port, mach_port_t reply, mach_msg_type_name_t reply_t
     return HURD_EADDRINUSE;
   if (user->socket->name && user->socket->name->name)
     return HURD_EINVAL;
-  if (user->socket->name) /* made for somebody who asked for the name before */
-    {
-      user->socket->name->bound = NULL;
-      address_drop (user->socket->name);
-    }
+  socket_forget_name (user->socket); /* made for somebody who asked for the name before */
   address->bound = user->socket;
   address->taken = true;
   user->socket->name = address_ref (address);

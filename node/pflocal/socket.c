@@ -90,6 +90,17 @@ socket_get_name (struct socket *socket, struct address **name)
   return 0;
 }
 
+void
+socket_forget_name (struct socket *socket)
+{
+  if (!socket->name)
+    return;
+  if (socket->name->bound == socket)
+    socket->name->bound = NULL;
+  address_drop (socket->name);
+  socket->name = NULL;
+}
+
 static uint64_t restricted_bytes; /* claimed for restricted sockets */
 
 bool
@@ -188,11 +199,7 @@ socket_drop (struct socket *socket)
     socket_drop (socket->backlog[i]);
   free (socket->backlog);
   free (socket->counter);
-  if (socket->name)
-    {
-      socket->name->bound = NULL;
-      address_drop (socket->name);
-    }
+  socket_forget_name (socket);
   forget_peer (socket);
   socket_release (socket->restricted, PFLOCAL_CHANNEL_BYTES);
   free (socket);
@@ -332,6 +339,7 @@ socket_connect_to (struct socket *client, struct address *address)
       return error;
     }
   client->peer_name = address_ref (address);
+  server->name = address_ref (address);
   server->peer_name = address_ref (client_name);
   listener->backlog[listener->backlog_count++] = server;
   listener->touched = true;

@@ -88,6 +88,9 @@ struct address *address_ref (struct address *address);
 void address_drop (struct address *address);
 /* Gets the address of SOCKET, and makes one first if there is none.  */
 error_t socket_get_name (struct socket *socket, struct address **name);
+/* Drops the address of SOCKET, if it has one.  An accepted socket only shares its listener's
+   address, so that one stays bound.  */
+void socket_forget_name (struct socket *socket);
 
 /* Connects the two sockets in both directions.  */
 error_t socket_pair (struct socket *one, struct socket *other);

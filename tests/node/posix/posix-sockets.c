@@ -208,6 +208,10 @@ test_local (void)
   int server = accept (listener, NULL, NULL);
   check (server >= 0 && write (client, "hi", 2) == 2 && read (server, buffer, 16) == 2,
          "local-talk", "errno %d", errno);
+  struct sockaddr_un own = { 0 };
+  check (getsockname (server, (struct sockaddr *)&own, &(socklen_t){ sizeof own }) == 0
+             && strcmp (own.sun_path, name.sun_path) == 0,
+         "local-accepted-name", "'%s'", own.sun_path);
   close (client), close (server);
 
   struct ucred peer = { 0 };
