@@ -298,6 +298,29 @@ test_local_datagrams (void)
 }
 
 static void
+test_local_wait_for_all (void)
+{
+  char buffer[16];
+  int pair[2];
+
+  socketpair (AF_UNIX, SOCK_STREAM, 0, pair);
+  write (pair[1], "abc", 3);
+  check (recv (pair[0], buffer, sizeof buffer, MSG_WAITALL | MSG_DONTWAIT) == 3,
+         "local-MSG_WAITALL-with-MSG_DONTWAIT", "errno %d", errno);
+  write (pair[1], "abc", 3);
+  fcntl (pair[0], F_SETFL, O_NONBLOCK);
+  check (recv (pair[0], buffer, sizeof buffer, MSG_WAITALL) == 3,
+         "local-MSG_WAITALL-with-O_NONBLOCK", "errno %d", errno);
+  write (pair[1], "abc", 3);
+  fcntl (pair[0], F_SETFL, 0);
+  setsockopt (pair[0], SOL_SOCKET, SO_RCVTIMEO, &(struct timeval){ .tv_usec = 20000 },
+              sizeof (struct timeval));
+  check (recv (pair[0], buffer, sizeof buffer, MSG_WAITALL) == 3,
+         "local-MSG_WAITALL-with-SO_RCVTIMEO", "errno %d", errno);
+  close (pair[0]), close (pair[1]);
+}
+
+static void
 test_no_position (void)
 {
   struct sockaddr_in name;
@@ -357,6 +380,7 @@ main (void)
   test_accept ();
   test_local ();
   test_local_datagrams ();
+  test_local_wait_for_all ();
   test_no_position ();
   test_pipe_is_no_socket ();
   test_errors ();
