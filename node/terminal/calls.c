@@ -46,7 +46,7 @@ find_for (io_t port, int modes, struct open **open)
 }
 
 /* Like find_for, for a program that may read or write.  Other programs must not change the
-   terminal, or fill its queue of waiting requests.  */
+   terminal, fill its queue of waiting requests, or count the keys that are typed.  */
 static kern_return_t
 find_permitted (io_t port, struct open **open)
 {
@@ -110,7 +110,7 @@ kern_return_t
 S_io_readable (io_t port, vm_size_t *amount)
 {
   struct open *open;
-  kern_return_t error = find_for (port, 0, &open);
+  kern_return_t error = find_permitted (port, &open);
   if (!error)
     *amount = open->side == SIDE_MASTER ? open->terminal->pty->output_count
                                         : line_readable_count (&open->terminal->line);
@@ -358,10 +358,10 @@ S_tioctl_tiocgwinsz (io_t port, winsize_t *size)
 kern_return_t
 S_tioctl_tiocoutq (io_t port, int *bytes)
 {
-  struct terminal *terminal;
-  kern_return_t error = find_terminal (port, false, &terminal);
+  struct open *open;
+  kern_return_t error = find_permitted (port, &open);
   if (!error)
-    *bytes = terminal->pty ? (int)terminal->pty->output_count : 0;
+    *bytes = open->terminal->pty ? (int)open->terminal->pty->output_count : 0;
   return error;
 }
 

@@ -8,6 +8,7 @@
 #include <hurd/process.h>
 #include <hurd/term.h>
 #include <hurd/terminal.h>
+#include <hurd/tioctl.h>
 #include <hurd_abi.h>
 #include <poll.h>
 #include <pty.h>
@@ -464,6 +465,10 @@ test_select_without_access (void)
   mach_port_t port = file_name_lookup (name, O_PATH, 0);
   int error = io_select (port, mig_get_reply_port (), WAIT_MS, &types);
   check (error == HURD_EBADF, "select-without-access", "error 0x%x", error);
+  error = io_readable (port, &(vm_size_t){ 0 });
+  check (error == HURD_EBADF, "input-count-without-access", "error 0x%x", error);
+  error = tioctl_tiocoutq (port, &(int){ 0 });
+  check (error == HURD_EBADF, "output-count-without-access", "error 0x%x", error);
   mach_port_deallocate (mach_task_self (), port);
   close_pair ();
 }
