@@ -119,6 +119,19 @@ open_find (mach_port_t port)
 }
 
 void
+opens_detach (const struct terminal *terminal)
+{
+  for (int i = 0; i < TABLE_SIZE; i++)
+    for (struct open *open = table[i]; open; open = open->next)
+      if (open->terminal == terminal)
+        {
+          open->side = SIDE_CLONE;
+          open->terminal = NULL;
+          open->is_reopen = false;
+        }
+}
+
+void
 open_drop (struct open *open)
 {
   struct open **link = &table[open->port % TABLE_SIZE];

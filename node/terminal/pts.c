@@ -75,7 +75,6 @@ void
 pty_opened (const struct open *open)
 {
   struct pty *pty = open->terminal->pty;
-  pty->opens++;
   pty->masters += open->side == SIDE_MASTER;
   if (open->side == SIDE_PROGRAMS && open->modes & USES)
     {
@@ -88,15 +87,17 @@ void
 pty_closed (const struct open *open)
 {
   struct pty *pty = open->terminal->pty;
-  pty->opens--;
   pty->programs -= open->side == SIDE_PROGRAMS && open->modes & USES;
   if (open->side == SIDE_MASTER && --pty->masters == 0)
     {
       pty->is_hung_up = true;
       session_end (&pty->terminal, true);
     }
-  if (pty->opens == 0)
-    free_pty (pty);
+  if (pty->is_hung_up && pty->programs == 0)
+    {
+      opens_detach (&pty->terminal);
+      free_pty (pty);
+    }
 }
 
 /* ---- the folder */

@@ -70,7 +70,7 @@ enum side {
   SIDE_PROGRAMS, /* of the console, or of a pseudo-terminal: its slave */
   SIDE_MASTER,
   SIDE_FOLDER, /* /dev/pts */
-  SIDE_CLONE   /* /dev/pts/ptmx, opened only to look at it */
+  SIDE_CLONE   /* /dev/pts/ptmx, opened only to look at it; or a pseudo-terminal that is gone */
 };
 #define OPEN_MODES (HURD_O_READ | HURD_O_WRITE | HURD_O_NONBLOCK)
 struct open
@@ -93,6 +93,8 @@ kern_return_t open_again (const struct open *open, int modes, uid_t user, mach_p
 /* Returns the open of PORT, or NULL.  Its terminal's waiting requests are looked at after this
    request.  */
 struct open *open_find (mach_port_t port);
+/* Makes all opens of TERMINAL opens of SIDE_CLONE.  None of them may read or write.  */
+void opens_detach (const struct terminal *terminal);
 /* Frees an open that has no senders any more.  */
 void open_drop (struct open *open);
 
@@ -181,15 +183,16 @@ struct pty
   struct terminal terminal;
   int number;
   uid_t owner;
-  unsigned opens, masters, programs; /* the latter are opened to read or write */
-  bool was_opened;                   /* programs have used it */
-  bool is_hung_up;                   /* the master is gone */
+  unsigned masters, programs; /* the latter are opened to read or write */
+  bool was_opened;            /* programs have used it */
+  bool is_hung_up;            /* the master is gone */
   char name[24];
   uint16_t ready[PTY_INPUT_MAX];
   char output[PTY_OUTPUT_BYTES]; /* a ring */
   size_t output_start, output_count;
 };
-/* Count the opens.  The terminal is freed with its last open.  */
+/* Count the opens.  The terminal is freed with the last one that may read or write.  Other opens
+   must not keep it, because any user can make them.  */
 void pty_opened (const struct open *open);
 void pty_closed (const struct open *open);
 

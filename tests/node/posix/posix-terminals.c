@@ -473,6 +473,22 @@ test_select_without_access (void)
   close_pair ();
 }
 
+static void
+test_pin_without_access (void)
+{
+  string_t path;
+  int waits = 0;
+  open_pair ();
+  mach_port_t port = file_name_lookup (name, O_PATH, 0);
+  close_pair ();
+  /* The kernel reports the closed ends a little later.  */
+  while (term_get_nodename (port, path) == 0 && ++waits < WAIT_MS / 10)
+    usleep (10000);
+  check (waits < WAIT_MS / 10 && io_stat (port, &(io_statbuf_t){ 0 }) == 0,
+         "open-without-access-keeps-no-terminal", "%d waits", waits);
+  mach_port_deallocate (mach_task_self (), port);
+}
+
 /* Returns the slave of a new pseudo-terminal of USER's.  */
 static mach_port_t
 slave_of_user (void)
@@ -561,6 +577,7 @@ main (void)
   test_setsid ();
   test_empty_reads ();
   test_select_without_access ();
+  test_pin_without_access ();
   test_ended_sessions ();
   test_many ();
   return check_result ("posix-terminals");
