@@ -230,6 +230,10 @@ post_locked (const siginfo_t *info, struct posix_thread *target)
   if (stamp && stamp == signal_state.stamp)
     return 0; /* the parent had this signal before the fork */
   posix_lock (&signal_state.lock);
+  if (info->si_signo == SIGCONT)
+    signal_pending_forget (SIGNALS_STOPPING);
+  else if (bit & SIGNALS_STOPPING)
+    signal_pending_forget (SIGNAL_BIT (SIGCONT));
   if (taker && refuses (taker, info->si_signo))
     taker = NULL;
   if (bit & SIGNALS_UNBLOCKABLE || (taker && !(taker->awaited_signals & bit)))

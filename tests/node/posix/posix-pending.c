@@ -217,6 +217,31 @@ test_second_stop (void)
   waitpid (child, NULL, 0);
 }
 
+/* Sends FIRST and then SECOND to this process.  Tells whether only SECOND is pending.  */
+static bool
+discards (int first, int second)
+{
+  sigset_t both = { 0 }, pending;
+
+  sigaddset (&both, first);
+  sigaddset (&both, second);
+  sigprocmask (SIG_BLOCK, &both, NULL);
+  raise (first);
+  kill (getpid (), second);
+  sigpending (&pending);
+  while (sigtimedwait (&both, NULL, &(struct timespec){ 0 }) > 0)
+    ;
+  sigprocmask (SIG_UNBLOCK, &both, NULL);
+  return !sigismember (&pending, first) && sigismember (&pending, second);
+}
+
+static void
+test_own_stop_and_continue (void)
+{
+  check (discards (SIGTSTP, SIGCONT), "a process's own SIGCONT discards its stop signals", "no");
+  check (discards (SIGCONT, SIGTTIN), "a blocked stop signal discards SIGCONT", "no");
+}
+
 void __tl_lock (void), __tl_unlock (void);
 
 /* The signal thread holds musl's lock of the thread list while it posts a signal.  A child renews
@@ -368,6 +393,7 @@ main (int argc, char **argv)
   test_sender_leaves ();
   test_stop_after_end ();
   test_second_stop ();
+  test_own_stop_and_continue ();
   test_fork_with_lock ();
   test_main_thread_takes ();
   test_signal_is_handed_on ();
