@@ -93,8 +93,8 @@ kern_return_t posix_service_thread (void (*function) (void *), void *argument, s
 
 /* ---- signal_post.c.  The threads that can take signals.  musl's thread list must be locked, as it
    is in clone and at a thread's exit.  */
-void signal_thread_begins (struct posix_thread *thread);
-void signal_thread_ends (struct posix_thread *thread);
+void posix_thread_begins (struct posix_thread *thread);
+void posix_thread_ends (struct posix_thread *thread);
 /* The process has only THREAD: at its start, and after a fork.  */
 void signal_only_thread (struct posix_thread *thread);
 

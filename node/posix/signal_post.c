@@ -14,30 +14,37 @@
 /* All threads of the process but the signal thread, the oldest first.  musl's lock of its own
    thread list guards this list, too: musl holds it whenever a thread begins or ends.  */
 static struct posix_thread *threads;
+/* Also held while a link of that list changes.  A fault and _Fork search the list with this lock
+   alone: the faulting thread may hold musl's.  No other lock is taken under it.  */
+static posix_lock_t links_lock;
 static bool is_given_up; /* a taker has blocked its signal since signal_hand_on last looked */
 
 static void replace_takers (const struct posix_thread *ended);
 
 void
-signal_thread_begins (struct posix_thread *thread)
+posix_thread_begins (struct posix_thread *thread)
 {
   struct posix_thread **link = &threads;
 
   while (*link)
     link = &(*link)->next;
   thread->next = NULL;
+  posix_lock (&links_lock);
   *link = thread;
+  posix_unlock (&links_lock);
 }
 
 void
-signal_thread_ends (struct posix_thread *thread)
+posix_thread_ends (struct posix_thread *thread)
 {
   struct posix_thread **link = &threads;
 
   while (*link && *link != thread)
     link = &(*link)->next;
+  posix_lock (&links_lock);
   if (*link)
     *link = thread->next;
+  posix_unlock (&links_lock);
   posix_lock (&signal_state.lock);
   signal_pending_forget_thread (thread);
   posix_unlock (&signal_state.lock);
@@ -48,7 +55,8 @@ void
 signal_only_thread (struct posix_thread *thread)
 {
   threads = NULL;
-  signal_thread_begins (thread);
+  links_lock = 0; /* a fork copies it as it was */
+  posix_thread_begins (thread);
 }
 
 bool
@@ -300,10 +308,13 @@ signal_post (const siginfo_t *info)
 struct posix_thread *
 signal_thread_of_port (mach_port_t thread)
 {
-  struct posix_thread *at = threads;
+  struct posix_thread *at;
 
+  posix_lock (&links_lock);
+  at = threads;
   while (at && at->thread != thread)
     at = at->next;
+  posix_unlock (&links_lock);
   return at;
 }
 

@@ -106,7 +106,8 @@ void signal_give_up (const struct posix_thread *thread, unsigned long set);
 void signal_hand_on (void);
 /* Tells whether the process has one thread, besides the signal thread.  */
 bool signal_is_only_thread (void);
-/* Returns the thread of this process with the kernel port THREAD, or NULL.  */
+/* Returns the thread of this process with the kernel port THREAD, or NULL.  The caller need not
+   lock the thread list.  The result is valid only while THREAD cannot end, as in its fault.  */
 struct posix_thread *signal_thread_of_port (mach_port_t thread);
 /* Ends the process as if killed by SIGNAL.  */
 void signal_die (int signal) __attribute__ ((noreturn));

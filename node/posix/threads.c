@@ -231,12 +231,12 @@ __clone (int (*function) (void *), void *stack, int flags, void *argument, ...)
   posix->blocked_signals = posix_self ()->blocked_signals;
   if (flags & CLONE_PARENT_SETTID)
     *parent_tid = posix->tid;
-  signal_thread_begins (posix);
+  posix_thread_begins (posix);
   int tid = posix->tid; /* read now: the thread may end before clone returns */
   if (posix_thread_setup (thread, thread_main, stack, descriptor, (long)function, (long)argument)
       || thread_resume (thread))
     {
-      signal_thread_ends (posix);
+      posix_thread_ends (posix);
       thread_terminate (thread);
       mach_port_deallocate (mach_task_self (), thread);
       return -EAGAIN;
@@ -281,7 +281,7 @@ static void __attribute__ ((noreturn))
 leave (void *stack_to_free, size_t stack_size)
 {
   vm_offset_t address = 0;
-  signal_thread_ends (posix_self ());
+  posix_thread_ends (posix_self ());
   robust_thread_ends (posix_self ());
   fd_end_reservation (); /* a signal handler may have left open or accept */
   while (syscall_vm_allocate (mach_task_self (), &address, EXIT_BLOCK_SIZE, TRUE))

@@ -6,13 +6,15 @@
 #include <hurd/process.h>
 #include <hurd_abi.h>
 #include <pthread.h>
+#include <semaphore.h>
 #include <signal.h>
 #include <signal_message.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/signalfd.h>
 #include <sys/time.h>
 #include "check.h"
-#include "node/posix/posix_thread.h"
+#include "node/posix/posix.h"
 #include "silent.h"
 #include "tasks.h"
 
@@ -372,6 +374,73 @@ test_signal_is_handed_on (void)
   check (is_taken_early_by (sleeper), "a thread that ends hands its signal on", "it waits");
 }
 
+static mach_port_t pager_control;
+static sem_t has_ended;
+
+static void
+exit_well (int number)
+{
+  _exit (0);
+}
+
+static void *
+fault (void *address)
+{
+  *(volatile char *)address = 0;
+  return NULL;
+}
+
+/* The thread's end may rightly wait for the page, so this waits only a moment for that end.  */
+static void
+supply_after_end (void *unused)
+{
+  for (int i = 0; i < 20 && sem_trywait (&has_ended) != 0; i++)
+    usleep (10000);
+  supply_zeroes (pager_control);
+  for (;;)
+    pause ();
+}
+
+/* Lists a false thread whose first bytes lie in a silent page.  So the search for a faulting thread
+   waits there, while the false thread ends and its memory is used again.  */
+static void
+end_thread_during_fault (void)
+{
+  mach_port_t pager = silent_port ();
+  char *pages
+      = mmap (NULL, 2 * vm_page_size, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+  struct posix_thread *ending = (struct posix_thread *)(pages + vm_page_size - sizeof (long));
+
+  signal (SIGSEGV, exit_well);
+  sem_init (&has_ended, 0, 0);
+  map_silent (pager, &pager_control);
+  munmap (pages, vm_page_size);
+  vm_map (mach_task_self (), &(vm_address_t){ (vm_address_t)pages }, vm_page_size, 0, FALSE, pager,
+          0, TRUE, VM_PROT_READ, VM_PROT_ALL, VM_INHERIT_COPY);
+  posix_thread_begins (ending);
+  start_thread (fault, NULL);
+  if (!receive (pager, &(struct message){ 0 }, SILENT_LIMIT_MS))
+    _exit (1);
+  /* A thread of musl's could not begin while the list is searched.  */
+  posix_service_thread (supply_after_end, NULL, SILENT_STACK_BYTES, &(mach_port_t){ 0 });
+  posix_thread_ends (ending);
+  ending->next = NULL;
+  sem_post (&has_ended);
+  for (;;)
+    pause ();
+}
+
+static void
+test_fault_beside_end (void)
+{
+  pid_t child = fork ();
+
+  if (child == 0)
+    end_thread_during_fault ();
+  int status = status_in_time (child);
+  check (status == 0, "a fault finds its thread while another thread ends", "status %#x", status);
+}
+
 int
 main (int argc, char **argv)
 {
@@ -395,6 +464,7 @@ main (int argc, char **argv)
   test_second_stop ();
   test_own_stop_and_continue ();
   test_fork_with_lock ();
+  test_fault_beside_end ();
   test_main_thread_takes ();
   test_signal_is_handed_on ();
   return check_result ("posix-pending");
