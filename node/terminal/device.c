@@ -3,13 +3,15 @@
 
    Text that is pasted into a terminal arrives faster than it is read. The kernel's driver takes it
    all, keeps 4 KB and drops the rest. This driver takes a byte from the chip only when there is
-   room for it. So the sender waits and nothing is lost.
+   room for it. So the sender waits, and nothing is lost while a program reads. If none reads for
+   CONSOLE_STALL_MS, further input is dropped. Otherwise a ^C behind it could never arrive.
 
    The chip's interrupt belongs to the kernel, so a thread looks for input at each clock tick, and
    goes on while bytes come. A key waits 10 ms at most. An idle line costs little.  */
 #include <pthread.h>
 #include <mach/machine/mach_i386.h>
 #include "server.h"
+#include "typeahead.h"
 
 enum {
   PORT_FIRST = 0x3f8,
@@ -22,7 +24,6 @@ enum {
   CAN_SEND = 0x20,
   FIFO_OF_14 = 0xc7,
 
-  RING_BYTES = 1 << 18,
   BURST_BYTES = 512, /* taken before the server is told */
   /* A burst ends after some milliseconds without input.  The processor's counter measures them,
      because a pause takes thirty times as long in an emulator.  */
@@ -37,13 +38,8 @@ enum {
   INPUT_ARRIVED = 0x434f4e53, /* message id */
 };
 
-/* A ring between two threads. The reading thread moves only WRITTEN, the server only TAKEN.  */
-static struct
-{
-  uint8_t bytes[RING_BYTES];
-  volatile size_t written, taken; /* totals since the start */
-  volatile int told;              /* a message to the server is under way */
-} input;
+static struct typeahead input;
+static int is_told; /* a message to the server is under way */
 
 static uint8_t
 in (uint16_t port)
@@ -74,7 +70,7 @@ tell_server (void)
     .msgh_remote_port = server.input_port,
     .msgh_id = INPUT_ARRIVED,
   };
-  if (!__atomic_exchange_n (&input.told, 1, __ATOMIC_SEQ_CST))
+  if (!__atomic_exchange_n (&is_told, 1, __ATOMIC_SEQ_CST))
     mach_msg (&message, MACH_SEND_MSG, sizeof message, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
 }
 
@@ -86,10 +82,9 @@ take_burst (void)
   uint64_t last_input = 0;
   while (count < BURST_BYTES)
     {
-      if (in (LINE_STATUS)&HAS_INPUT && input.written - input.taken < RING_BYTES)
+      if (in (LINE_STATUS)&HAS_INPUT && typeahead_count (&input) < CONSOLE_TYPEAHEAD_BYTES)
         {
-          input.bytes[input.written % RING_BYTES] = in (DATA);
-          __atomic_store_n (&input.written, input.written + 1, __ATOMIC_SEQ_CST);
+          typeahead_put (&input, in (DATA));
           count++;
           last_input = __builtin_ia32_rdtsc ();
         }
@@ -109,15 +104,24 @@ take_burst (void)
 static void *
 take_input (void *unused)
 {
+  int stalled_ms = 0;
   for (;;)
     {
       if (take_burst () > 0)
         {
+          stalled_ms = 0;
           tell_server ();
           pause_for (SWITCH_NONE, 0); /* let other threads run */
         }
       else
         {
+          bool sender_waits
+              = typeahead_count (&input) == CONSOLE_TYPEAHEAD_BYTES && (in (LINE_STATUS)&HAS_INPUT);
+          stalled_ms = sender_waits ? stalled_ms + TICK_MS : 0;
+          if (stalled_ms >= CONSOLE_STALL_MS)
+            input.overflows = true;
+          if (typeahead_count (&input) > 0)
+            tell_server (); /* a read may have made room */
           pause_for (SWITCH_WAIT, TICK_MS);
         }
     }
@@ -144,12 +148,8 @@ device_demux (mach_msg_header_t *message)
 {
   if (message->msgh_local_port != server.input_port || message->msgh_id != INPUT_ARRIVED)
     return false;
-  __atomic_store_n (&input.told, 0, __ATOMIC_SEQ_CST);
-  while (input.taken != __atomic_load_n (&input.written, __ATOMIC_SEQ_CST))
-    {
-      line_input (&server.terminals->line, input.bytes[input.taken % RING_BYTES]);
-      __atomic_store_n (&input.taken, input.taken + 1, __ATOMIC_SEQ_CST);
-    }
+  __atomic_store_n (&is_told, 0, __ATOMIC_SEQ_CST);
+  typeahead_give (&input, &server.terminals->line);
   line_flush_echo (&server.terminals->line);
   server.touched = server.terminals;
   return true;

@@ -5,6 +5,11 @@
 
 #define CONSOLE_INPUT_MAX (256 * 1024) /* bytes that wait to be read */
 #define CONSOLE_OUTPUT_PART 4096       /* of one request; keys are looked at between two of them */
+/* Further input that waits for room in the console's line.  */
+#define CONSOLE_TYPEAHEAD_BYTES (256 * 1024)
+/* The sender of still more input waits this long for a reader.  Then input is dropped, because a ^C
+   may follow it.  */
+#define CONSOLE_STALL_MS 10000
 #define PTYS_MAX 256
 #define PTYS_OF_USER_MAX 64 /* an administrator may have all */
 /* Sessions that are over and still send signals, each in a thread.  They count for the owner of the

@@ -202,15 +202,22 @@ erase_word (struct line *line)
     erase_character (line);
 }
 
+int
+line_signal_of (const struct line *line, uint8_t byte)
+{
+  return !has (line, HURD_LFLAG, HURD_ISIG) ? 0
+         : is_key (line, HURD_VINTR, byte)  ? HURD_SIGINT
+         : is_key (line, HURD_VQUIT, byte)  ? HURD_SIGQUIT
+         : is_key (line, HURD_VSUSP, byte)  ? HURD_SIGTSTP
+                                            : 0;
+}
+
 /* Handles ^C and the like. Returns whether BYTE was such a key.  */
 static bool
 input_signal (struct line *line, uint8_t byte)
 {
-  int signal = is_key (line, HURD_VINTR, byte)   ? HURD_SIGINT
-               : is_key (line, HURD_VQUIT, byte) ? HURD_SIGQUIT
-               : is_key (line, HURD_VSUSP, byte) ? HURD_SIGTSTP
-                                                 : 0;
-  if (!signal || !has (line, HURD_LFLAG, HURD_ISIG))
+  int signal = line_signal_of (line, byte);
+  if (!signal)
     return false;
   line->stopped = false;
   echo (line, byte);

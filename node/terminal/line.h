@@ -48,6 +48,8 @@ struct line
 void line_reset (struct line *line);
 /* Takes a byte from the keyboard.  */
 void line_input (struct line *line, uint8_t byte);
+/* Returns the signal that the key BYTE sends, by the Hurd's number; or 0.  */
+int line_signal_of (const struct line *line, uint8_t byte);
 /* Returns whether there is room for another byte, and for the line that it may end. Without room,
    input is dropped.  */
 bool line_has_room (const struct line *line);

@@ -27,7 +27,8 @@ $(B)/node/root/hurd/terminal: $(terminal_objects) $(terminal_stubs:%=$(terminal_
 	@mkdir -p $(@D)
 	$(NODE_CC) -o $@ $(filter %.o,$^)
 
-$(B)/node/root/tests/terminal-line: tests/node/terminal/terminal-line.c tests/node/posix/check.h $(terminal_build)/line.o $$(NODE_LIBC)
+$(B)/node/root/tests/terminal-line: tests/node/terminal/terminal-line.c tests/node/posix/check.h $(terminal_build)/line.o \
+		$(terminal_build)/typeahead.o $$(NODE_LIBC)
 	@mkdir -p $(@D)
-	$(NODE_CC) $(terminal_flags) $(WARN) -o $@ $< $(terminal_build)/line.o
+	$(NODE_CC) $(terminal_flags) $(WARN) -o $@ $< $(terminal_build)/line.o $(terminal_build)/typeahead.o
 node_root_files += $(B)/node/root/tests/terminal-line

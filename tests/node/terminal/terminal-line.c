@@ -2,7 +2,7 @@
 /* Tests the line discipline without a device.  */
 #include <string.h>
 #include "../posix/check.h"
-#include "line.h"
+#include "typeahead.h"
 
 enum { READY_MAX = 16384 };
 
@@ -199,6 +199,48 @@ test_limits (void)
          "full-buffer-is-read", "never");
 }
 
+static struct typeahead ahead;
+
+/* Pastes twice as much as the line holds, and then LAST.  */
+static void
+paste (uint8_t last)
+{
+  restart ();
+  line.modes[HURD_LFLAG] &= ~(uint32_t)HURD_ECHO;
+  for (int i = 0; i < 2 * READY_MAX; i++)
+    typeahead_put (&ahead, i % 100 == 99 ? '\n' : 'd');
+  typeahead_put (&ahead, last);
+  typeahead_give (&ahead, &line);
+}
+
+static size_t
+read_pasted (void)
+{
+  size_t total = 0;
+  char got[512];
+  for (; line_readable (&line); typeahead_give (&ahead, &line))
+    total += line_read (&line, got, sizeof got);
+  return total;
+}
+
+static void
+test_typeahead (void)
+{
+  paste ('\n');
+  size_t total = read_pasted ();
+  check (total == 2 * READY_MAX + 1, "pasted-text-waits-for-room", "%zu bytes", total);
+  paste ('\003');
+  check (signalled == HURD_SIGINT && read_pasted () == 0, "interrupt-does-not-wait", "signal %d",
+         signalled);
+  paste ('\n');
+  ahead.overflows = true;
+  typeahead_give (&ahead, &line);
+  check (typeahead_count (&ahead) == 0, "overflow-makes-room", "bytes are left");
+  paste ('\n');
+  total = read_pasted ();
+  check (total == 2 * READY_MAX + 1, "overflow-ends-with-room", "%zu bytes", total);
+}
+
 int
 main (void)
 {
@@ -213,5 +255,6 @@ main (void)
   test_extensions ();
   test_raw ();
   test_limits ();
+  test_typeahead ();
   return check_result ("terminal-line");
 }
