@@ -191,7 +191,8 @@ static int
 send_lock (mach_port_t port, int command, flock_t *record, mach_port_t owner, bool may_wait)
 {
   return INTERRUPTIBLE_UNLESS (
-      !may_wait, file_record_lock (port, command, record, owner, MACH_MSG_TYPE_COPY_SEND));
+      !may_wait,
+      TAKING (port, file_record_lock (port, command, record, owner, MACH_MSG_TYPE_COPY_SEND)));
 }
 
 /* The same for a lock that belongs to the process, if the server knows such locks.  */
@@ -325,7 +326,7 @@ sys_flock (int fd, int operation)
   if (!open_port)
     return -EBADF;
   error = INTERRUPTIBLE_UNLESS (operation & (LOCK_NB | LOCK_UN),
-                                file_lock (open_port->port, operation));
+                                TAKING (open_port->port, file_lock (open_port->port, operation)));
   open_port_put (open_port);
   return error == HURD_EOPNOTSUPP ? -ENOLCK : posix_error (error);
 }

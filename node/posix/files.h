@@ -300,6 +300,19 @@ int posix_put_off (void);
     error_;                                                \
   })
 
+/* Makes an RPC to PORT that waits for something that other processes may want, too: data, a
+   connection or a lock.  A stop asks the server to end the request, so use this inside of
+   INTERRUPTIBLE.  That repeats the request only if the server has answered EINTR.  */
+#define TAKING(port, rpc)                        \
+  ({                                             \
+    struct posix_thread *taker_ = posix_self (); \
+    taker_->is_withdrawn = false;                \
+    taker_->takes_from = (port);                 \
+    int taken_ = (rpc);                          \
+    taker_->takes_from = MACH_PORT_NULL;         \
+    taken_;                                      \
+  })
+
 /* Like INTERRUPTIBLE, but if CONDITION holds after an interruption, the RPC is made again.  Both
    errors say that the server has done nothing.  Handlers run when the call ends or when its first
    answer is late, because they may jump out of it.  */

@@ -55,6 +55,15 @@ is_regular (mach_port_t port)
 /* A signal does not end the transfer of a regular file: programs rely on that.  */
 #define TRANSFER(port, rpc) INTERRUPTIBLE_UNLESS (is_regular (port), rpc)
 
+/* After a stop the process may be in the background, so its read must begin with that question.  */
+static int
+again_if_stopped (int error)
+{
+  return error == HURD_EINTR && posix_self ()->is_withdrawn && !posix_signal_came ()
+             ? HURD_EBACKGROUND
+             : error;
+}
+
 /* Reads up to SIZE bytes with one request, into the parts from byte DONE on.  The stub puts long
    data in new memory.  */
 static long
@@ -70,7 +79,8 @@ read_once (mach_port_t port, const struct iovec *parts, int count, size_t done, 
 
   if (size > TRANSFER_MAX_BYTES)
     size = TRANSFER_MAX_BYTES;
-  error = TRANSFER (port, io_read (port, &data, &given, offset, size));
+  error = TRANSFER (port,
+                    again_if_stopped (TAKING (port, io_read (port, &data, &given, offset, size))));
   if (error == HURD_EBACKGROUND)
     return ASK_AGAIN;
   if (error)
@@ -94,6 +104,8 @@ read_parts (mach_port_t port, const struct iovec *parts, int count, size_t size,
       long got = read_once (port, parts, count, done, size - done,
                             offset == AT_FILE_POSITION ? offset : offset + (loff_t)done);
 
+      if (got == ASK_AGAIN && done > 0)
+        continue;
       if (got < 0)
         return done > 0 ? (long)done : got;
       done += got;
@@ -307,7 +319,7 @@ read_signals (struct open_port *open_port, const struct iovec *part)
       result = read_parts (open_port->port, &counter, 1, sizeof number, AT_FILE_POSITION);
       if (result > 0)
         result = signalfd_take (open_port->signals, part->iov_base, part->iov_len);
-      if (result != 0)
+      if (result != 0 && result != ASK_AGAIN)
         break;
     }
   return result;

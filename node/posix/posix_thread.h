@@ -53,6 +53,8 @@ struct posix_thread
   int restarts;              /* of the running call */
   long owner_look_ns;        /* monotonic; see look_at_owner in futex.c */
   long common_lock_word;     /* what it has last written to its lock, see common_lock.c */
+  mach_port_t takes_from;    /* see TAKING in files.h; borrowed, or null */
+  int is_withdrawn;          /* a stop has asked that port's server to end the request */
 };
 
 /* Returns how long THREAD waits for an answer while a signal waits for its handler.  A request that is

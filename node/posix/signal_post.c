@@ -5,9 +5,11 @@
 #include "files.h"
 #include "process.h"
 #include "prototypes.h"
+#include "request_limit.h"
 #include "shared.h"
 #include "signalfd.h"
 #include "pthread_impl.h"
+#include <hurd/interrupt.h>
 #include <hurd/process.h>
 #include <mach/mach4.h>
 
@@ -382,6 +384,8 @@ signal_raise_self (int signal)
 
 /* A process gets this long to give up its common locks, before it is stopped.  */
 enum { STOP_LOOKS_MAX = 200, STOP_LOOK_MS = 10 };
+/* A stop waits this long for a server to end a request.  After one silence it hardly waits.  */
+enum { WITHDRAW_LIMIT_MS = 500, WITHDRAW_HURRIED_MS = 1 };
 
 /* ---- stopping and continuing, by the signal thread.  No other thread holds a lock that it
    needs.  */
@@ -401,6 +405,27 @@ each_other_thread (kern_return_t (*action) (mach_port_t))
       mach_port_deallocate (mach_task_self (), threads[i]);
     }
   vm_deallocate (mach_task_self (), (vm_address_t)threads, count * sizeof *threads);
+}
+
+/* Ends the requests by which the suspended threads would take what other processes wait for.  Each
+   thread finds its server's answer when it continues.  */
+static void
+withdraw_requests (void)
+{
+  unsigned limit_ms = WITHDRAW_LIMIT_MS;
+
+  for (struct posix_thread *at = threads; at; at = at->next)
+    if (at->takes_from != MACH_PORT_NULL)
+      {
+        int error;
+
+        at->is_withdrawn = true;
+        posix_limit_requests (limit_ms);
+        error = interrupt_operation (at->takes_from, limit_ms);
+        posix_limit_requests (0);
+        if (error == MACH_SEND_TIMED_OUT || error == MACH_RCV_TIMED_OUT)
+          limit_ms = WITHDRAW_HURRIED_MS;
+      }
 }
 
 /* A stopped thread must not hold a lock that other processes wait for.  Nor may it hold the table
@@ -433,6 +458,7 @@ signal_stop_process (int signal)
     }
   signal_pending_forget (SIGNAL_BIT (SIGCONT));
   posix_unlock (&signal_state.lock);
+  withdraw_requests ();
   if (posix_process.proc)
     proc_mark_stop (posix_process.proc, hurd_signal (signal), 0);
 }

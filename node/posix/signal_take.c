@@ -123,17 +123,20 @@ run_handler (struct taken *taken, struct i386_thread_state *registers)
   struct posix_thread *self = posix_self ();
   int in_system = self->in_system, interruptible = self->interruptible, handled = self->handled;
   int is_put_off = self->is_put_off;
+  mach_port_t takes_from = self->takes_from;
   struct float_environment environment;
   ucontext_t context;
 
   fill_context (&context, taken->mask_before, registers);
   reset_float_environment (&environment);
   self->in_system = self->interruptible = self->interrupted = 0;
+  self->takes_from = MACH_PORT_NULL;
   signal_call_handler (taken->action.handler, &taken->info, &context);
   self->in_system = in_system;
   self->interruptible = interruptible;
   self->handled = handled;
   self->is_put_off = is_put_off;
+  self->takes_from = takes_from;
   restore_float_environment (&environment);
   use_context (&context, registers);
 }

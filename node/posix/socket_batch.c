@@ -262,7 +262,8 @@ socket_batch_receive (struct open_port *socket, struct batch_result *result, int
     return false;
   if (size > BATCH_BYTES_MAX)
     size = BATCH_BYTES_MAX;
-  *error = INTERRUPTIBLE (receive_inline (socket, &batch->in, result, flags, data, size));
+  *error = INTERRUPTIBLE (
+      TAKING (socket->port, receive_inline (socket, &batch->in, result, flags, data, size)));
   release (&batch->receiving);
   return true;
 }

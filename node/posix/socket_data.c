@@ -212,9 +212,9 @@ receive_data (struct open_port *socket, void *buffer, size_t size, int *flags,
   if (size > TRANSFER_MAX_BYTES)
     size = TRANSFER_MAX_BYTES;
   got = sizeof own_data;
-  error = INTERRUPTIBLE (socket_recv (socket->port, &address, flags_to_hurd (*flags), &data, &got,
-                                      &ports, &port_count, &control, &control_size, &out_flags,
-                                      size));
+  error = INTERRUPTIBLE (TAKING (
+      socket->port, socket_recv (socket->port, &address, flags_to_hurd (*flags), &data, &got,
+                                 &ports, &port_count, &control, &control_size, &out_flags, size)));
   if (error)
     return posix_error (result_error (error));
   keep_ports (ports, port_count, own_ports, rights);

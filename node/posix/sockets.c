@@ -333,7 +333,8 @@ sys_accept4 (int fd, struct sockaddr *name, socklen_t *size, int flags)
 
   if (!socket)
     return -EBADF;
-  error = fd_reserve () ? INTERRUPTIBLE (socket_accept (socket->port, &connection, &peer))
+  error = fd_reserve () ? INTERRUPTIBLE (TAKING (socket->port,
+                                                 socket_accept (socket->port, &connection, &peer)))
                         : HURD_EMFILE;
   open_port_put (socket);
   result = error ? refused (error) : accepted (connection, peer, name, size, flags);

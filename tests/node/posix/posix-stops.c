@@ -1,0 +1,246 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* A stopped process takes no data, connections or locks.  Its call goes on when it continues.  */
+#define _GNU_SOURCE
+#include <errno.h>
+#include <fcntl.h>
+#include <hurd/process.h>
+#include <netinet/in.h>
+#include <poll.h>
+#include <pty.h>
+#include <signal.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/socket.h>
+#include <sys/un.h>
+#include "check.h"
+#include "silent.h"
+#include "tasks.h"
+
+enum { LOOK_US = 10000, LOOKS_MAX = 3000, QUIET_LOOKS = 3, WAIT_MS = 5000 };
+
+static const char lock_path[] = "/tmp/stops-lock";
+static const struct sockaddr_un address = { AF_UNIX, "/tmp/stops-socket" };
+
+/* Returns when the first thread of process PID has been waiting for a few looks.  */
+static void
+await_blocked (pid_t pid)
+{
+  thread_t *threads = NULL;
+  unsigned count = 0;
+  task_t task;
+
+  proc_pid2task (getproc (), pid, &task);
+  task_threads (task, &threads, &count);
+  for (int looks = 0, quiet = 0; count > 0 && looks < LOOKS_MAX && quiet < QUIET_LOOKS; looks++)
+    {
+      struct thread_basic_info info = { 0 };
+
+      usleep (LOOK_US);
+      thread_info (threads[0], THREAD_BASIC_INFO, (thread_info_t)&info,
+                   &(unsigned){ THREAD_BASIC_INFO_COUNT });
+      quiet = info.run_state == TH_STATE_WAITING ? quiet + 1 : 0;
+    }
+}
+
+/* Starts a child in a process group of its own.  Returns when the child waits in TAKE.  */
+static pid_t
+start_taker (bool (*take) (int fd), int fd)
+{
+  int begun[2];
+  pid_t child;
+
+  pipe (begun);
+  if ((child = fork ()) == 0)
+    {
+      setpgid (0, 0);
+      write (begun[1], "", 1);
+      _exit (!take (fd));
+    }
+  read (begun[0], &(char){ 0 }, 1);
+  close (begun[0]), close (begun[1]);
+  await_blocked (child);
+  return child;
+}
+
+static bool
+stop (pid_t child)
+{
+  int status = 0;
+
+  return kill (child, SIGSTOP) == 0 && waitpid (child, &status, WUNTRACED) == child
+         && WIFSTOPPED (status);
+}
+
+static bool
+reads (int fd)
+{
+  char bytes[2];
+
+  return read (fd, bytes, sizeof bytes) == sizeof bytes;
+}
+
+static bool
+receives (int fd)
+{
+  char bytes[2];
+
+  return recv (fd, bytes, sizeof bytes, 0) == sizeof bytes;
+}
+
+static bool
+accepts (int fd)
+{
+  return accept (fd, NULL, NULL) >= 0;
+}
+
+static bool
+writes (int fd)
+{
+  return write (fd, "x\n", 2) == 2;
+}
+
+static bool
+connects (int unused)
+{
+  return connect (socket (AF_UNIX, SOCK_STREAM, 0), (struct sockaddr *)&address, sizeof address)
+         == 0;
+}
+
+/* GIVE puts something into TO, and TAKE gets it from FROM.  */
+static void
+test_taking (const char *name, bool (*take) (int), int from, bool (*give) (int), int to)
+{
+  pid_t child = start_taker (take, from);
+  bool is_left = stop (child) && give (to)
+                 && poll (&(struct pollfd){ from, POLLIN }, 1, WAIT_MS) == 1 && take (from);
+
+  kill (child, SIGCONT);
+  give (to);
+  int status = status_in_time (child);
+  check (is_left && status == 0, name, "left %d, status %#x", is_left, status);
+}
+
+static void
+test_kinds (void)
+{
+  struct sockaddr_in udp = { .sin_family = AF_INET, .sin_addr.s_addr = htonl (INADDR_LOOPBACK) };
+  int ends[2];
+
+  pipe (ends);
+  test_taking ("a stopped reader leaves a pipe's data", reads, ends[0], writes, ends[1]);
+  socketpair (AF_UNIX, SOCK_STREAM, 0, ends);
+  test_taking ("... a local socket's data", receives, ends[0], writes, ends[1]);
+  openpty (&ends[1], &ends[0], NULL, NULL, NULL);
+  test_taking ("... a terminal's line", reads, ends[0], writes, ends[1]);
+  ends[0] = socket (AF_INET, SOCK_DGRAM, 0);
+  bind (ends[0], (struct sockaddr *)&udp, sizeof udp);
+  getsockname (ends[0], (struct sockaddr *)&udp, &(socklen_t){ sizeof udp });
+  ends[1] = socket (AF_INET, SOCK_DGRAM, 0);
+  connect (ends[1], (struct sockaddr *)&udp, sizeof udp);
+  test_taking ("... a datagram", receives, ends[0], writes, ends[1]);
+  ends[0] = socket (AF_UNIX, SOCK_STREAM, 0);
+  bind (ends[0], (struct sockaddr *)&address, sizeof address);
+  listen (ends[0], 2);
+  test_taking ("... a connection", accepts, ends[0], connects, -1);
+  unlink (address.sun_path);
+}
+
+static bool
+locks_file (int unused)
+{
+  return flock (open (lock_path, O_RDWR), LOCK_EX) == 0;
+}
+
+static bool
+locks_record (int fd)
+{
+  return lockf (fd, F_LOCK, 0) == 0;
+}
+
+static void
+test_locks (void)
+{
+  int fd = open (lock_path, O_RDWR | O_CREAT, 0600);
+
+  for (int is_record = 0; is_record < 2; is_record++)
+    {
+      is_record ? lockf (fd, F_LOCK, 0) : flock (fd, LOCK_EX);
+      pid_t child = start_taker (is_record ? locks_record : locks_file, fd);
+      bool is_left = stop (child);
+
+      is_record ? lockf (fd, F_ULOCK, 0) : flock (fd, LOCK_UN);
+      is_left &= (is_record ? lockf (fd, F_TLOCK, 0) : flock (fd, LOCK_EX | LOCK_NB)) == 0;
+      is_record ? lockf (fd, F_ULOCK, 0) : flock (fd, LOCK_UN);
+      kill (child, SIGCONT);
+      int status = status_in_time (child);
+      check (is_left && status == 0, is_record ? "... a record lock" : "... a file's lock",
+             "left %d, status %#x", is_left, status);
+    }
+  unlink (lock_path);
+}
+
+static bool
+reads_in_foreground (int fd)
+{
+  return tcsetpgrp (fd, getpid ()) == 0 && reads (fd);
+}
+
+/* Does what a shell does for ^Z and `bg'.  Returns 0 if the job stops again.  */
+static int
+continue_in_background (void)
+{
+  int status = 0;
+
+  signal (SIGTTOU, SIG_IGN);
+  pid_t job = start_taker (reads_in_foreground, 0);
+  stop (job);
+  tcsetpgrp (0, getpid ());
+  kill (job, SIGCONT);
+  alarm (WAIT_MS / 1000);
+  waitpid (job, &status, WUNTRACED);
+  kill (job, SIGKILL);
+  return !WIFSTOPPED (status) || WSTOPSIG (status) != SIGTTIN;
+}
+
+static void
+test_background (void)
+{
+  int master;
+  pid_t shell = forkpty (&master, NULL, NULL, NULL);
+
+  if (shell == 0)
+    _exit (continue_in_background ());
+  int status = status_in_time (shell);
+  check (status == 0, "a reader that continues in the background gets SIGTTIN", "status %#x",
+         status);
+  close (master);
+}
+
+static void
+test_silent_server (void)
+{
+  task_t server = task_of ("pflocal");
+  int ends[2];
+
+  pipe (ends);
+  pid_t child = start_taker (reads, ends[0]);
+  task_suspend (server);
+  bool is_stopped = stop (child);
+  kill (child, SIGCONT);
+  task_resume (server);
+  writes (ends[1]);
+  int status = status_in_time (child);
+  check (is_stopped && status == 0, "a silent server does not prevent a stop",
+         "stopped %d, status %#x", is_stopped, status);
+}
+
+int
+main (void)
+{
+  setlinebuf (stdout);
+  test_kinds ();
+  test_locks ();
+  test_background ();
+  test_silent_server ();
+  return check_result ("posix-stops");
+}
