@@ -83,8 +83,8 @@ S_proc_new_child (mach_port_t port, mach_port_t task, mach_port_t message_port, 
     { /* the child's task is empty, so no arguments are there */
       child->message_port = message_port;
       child->argv = child->envp = 0;
-      strcpy (child->executable, process_of_port (port)->executable);
     }
+  strcpy (child->executable, process_of_port (port)->executable);
   *pid = child->pid;
   *proc = child->port;
   return 0;

@@ -271,6 +271,16 @@ test_proc (void)
   char pid[32];
   int status = 0;
   check (knows_itself (), "proc-self-exe", "errno %d", errno);
+  if (fork () == 0)
+    _exit (!knows_itself ());
+  wait (&status);
+  check (status == 0, "... after-fork", "status %#x", status);
+  close (creat ("no-program", 0755));
+  if (fork () == 0)
+    _exit (execl ("./no-program", "x", NULL) == 0 || errno != ENOEXEC || !knows_itself ());
+  wait (&status);
+  check (status == 0, "... and-a-failed-exec", "status %#x", status);
+  unlink ("no-program");
   symlink ("/tests/posix-paths", "me");
   if (fork () == 0)
     execl ("./me", "me", "child", NULL);
