@@ -237,7 +237,12 @@ call_server (const struct seat *seat, mach_port_t file, const char *path, struct
       error = vfork_exec_ends (usual, FORSAKABLE (EXECUTE ()));
     }
   else
-    error = EXECUTE ();
+    {
+      fork_forbid ();
+      error = EXECUTE ();
+      if (error)
+        fork_allow ();
+    }
   drop_port (ports[INIT_PORT_CWDIR]);
   drop_port (ports[INIT_PORT_CRDIR]);
   drop_port (ports[HURD_INIT_PORT_FILE]);

@@ -29,9 +29,26 @@ struct floating_point
   unsigned short control;
 };
 
+/* A thread holds this lock while it forks, or while its exec may end the task.  A child that was
+   left half made would never run, and would keep its descriptors for ever.  */
+static posix_lock_t fork_lock;
+
+void
+fork_forbid (void)
+{
+  posix_lock (&fork_lock);
+}
+
+void
+fork_allow (void)
+{
+  posix_unlock (&fork_lock);
+}
+
 static void
 fork_prepare (void)
 {
+  fork_forbid ();
   sysv_fork_prepare ();
   posix_files_fork_prepare ();
   shared_fork_prepare ();
@@ -45,6 +62,7 @@ fork_done (void)
   shared_fork_done ();
   posix_files_fork_done ();
   sysv_fork_done ();
+  fork_allow ();
 }
 
 static bool

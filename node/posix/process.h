@@ -27,6 +27,13 @@ process_task (void)
   return posix_process.vforked != MACH_PORT_NULL ? posix_process.vforked : mach_task_self ();
 }
 
+/* ---- fork.c */
+/* Waits until no other thread forks, and makes further forks wait until fork_allow.  A waiting fork
+   holds musl's list of threads, which the signal thread needs.  So between the two calls, the caller
+   may neither post a signal nor wait for the signal thread.  */
+void fork_forbid (void);
+void fork_allow (void);
+
 /* ---- vfork.c */
 /* Makes a child of vfork, and returns true in the child.  When the child has executed a program or
    has ended, the caller goes on at PARENT (see setjmp), with the child's pid.  False: the caller

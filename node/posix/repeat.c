@@ -59,7 +59,7 @@ take_missed_signal (int signal)
 }
 
 /* Waits until the process server has given the process back to this task.  Ends the task if the
-   process has ended.  */
+   process has ended.  The caller has forbidden forks; they are allowed again afterwards.  */
 static void
 await_return (void)
 {
@@ -68,6 +68,7 @@ await_return (void)
   if (proc_await_return (posix_process.proc, &missed))
     for (;;)
       task_terminate (mach_task_self ());
+  fork_allow ();
   for (int signal = 1; signal < SIGNAL_STANDARD_END; signal++)
     if (missed & 1u << signal)
       take_missed_signal (signal);
@@ -97,6 +98,7 @@ restore_positions (void)
 void
 repeat_cancel (bool may_have_run)
 {
+  fork_forbid ();
   proc_keep_task (posix_process.proc, false);
   await_return ();
   signal_thread_announce ();

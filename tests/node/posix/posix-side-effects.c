@@ -4,7 +4,9 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <hurd/process_identity.h>
+#include <poll.h>
 #include <pty.h>
+#include <signal.h>
 #include <sys/mman.h>
 #include <sys/resource.h>
 #include <sys/timerfd.h>
@@ -122,6 +124,20 @@ test_stack_in_frame (void)
 }
 
 static bool refuses_threads;
+static __thread bool is_slow_forker;
+static volatile bool fork_has_begun;
+
+/* Gives another thread time for a step that it must not take, until *HAS_HAPPENED.  */
+static void
+give_chance (const volatile bool *has_happened)
+{
+  enum { LOOKS = 30, LOOK_MS = 10 };
+  mach_port_t port = silent_port ();
+  struct message none;
+
+  for (int i = 0; i < LOOKS && !*has_happened; i++)
+    receive (port, &none, LOOK_MS); /* usleep may need a lock that fork has */
+}
 
 typeof (thread_resume) __real_thread_resume, __wrap_thread_resume;
 kern_return_t posix_service_thread (void (*function) (void *), void *argument, size_t stack_size,
@@ -130,6 +146,11 @@ kern_return_t posix_service_thread (void (*function) (void *), void *argument, s
 kern_return_t
 __wrap_thread_resume (mach_port_t thread)
 {
+  if (is_slow_forker)
+    { /* the child has its rights, and does not run yet */
+      fork_has_begun = true;
+      give_chance (&(bool){ false });
+    }
   return refuses_threads ? KERN_FAILURE : __real_thread_resume (thread);
 }
 
@@ -148,6 +169,75 @@ test_unstarted_thread (void)
          "a service thread that cannot start leaves nothing",
          "%d names, %d threads, %ld bytes more", count_names () - names, count_threads () - threads,
          virtual_size () - bytes);
+}
+
+static void *
+fork_slowly (void *unused)
+{
+  is_slow_forker = true;
+  if (fork () == 0)
+    _exit (0);
+  return NULL;
+}
+
+static void *
+execute_true (void *unused)
+{
+  execl ("/bin/true", "true", NULL);
+  return NULL;
+}
+
+/* Poses as a machine whose exec server is slow, while a thread forks.  Unless the exec SUCCEEDS, a
+   signal comes, too.  Returns 0 if the fork begins only after the failure.  */
+static int
+fork_in_exec (bool succeeds)
+{
+  static mach_msg_header_t request[1024];
+  mach_port_t home = getmachine (), machine = silent_port ();
+  pthread_t forker;
+
+  setmachine (machine);
+  start_thread (execute_true, NULL);
+  if (mach_msg (request, MACH_RCV_MSG | MACH_RCV_TIMEOUT, 0, sizeof request, machine,
+                SILENT_LIMIT_MS, MACH_PORT_NULL))
+    return 1;
+  setmachine (home);
+  mach_port_t server = file_name_lookup ("/servers/exec", 0, 0);
+  pthread_create (&forker, NULL, fork_slowly, NULL);
+  give_chance (&fork_has_begun);
+  if (succeeds)
+    {
+      forward (request, server);
+      pause ();
+    }
+  proc_keep_signal (getproc (), getpid (), false, SIGWINCH, SI_USER, 0, 0, 0);
+  give_chance (&fork_has_begun);
+  if (fork_has_begun)
+    return 2;
+  mach_msg_destroy (request);
+  pthread_join (forker, NULL);
+  return wait (NULL) > 0 ? 0 : 3;
+}
+
+/* A child that never runs would keep the pipe open.  */
+static void
+test_fork_in_exec (bool succeeds, const char *name)
+{
+  int ends[2];
+
+  pipe2 (ends, O_CLOEXEC);
+  pid_t pid = fork ();
+  if (pid == 0)
+    {
+      setpgid (0, 0);
+      _exit (fork_in_exec (succeeds));
+    }
+  close (ends[1]);
+  int status = status_in_time (pid);
+  int closed = poll (&(struct pollfd){ ends[0], POLLIN }, 1, SILENT_LIMIT_MS);
+  check (status == 0 && closed == 1, name, "status %#x, poll %d", status, closed);
+  kill (-pid, SIGKILL);
+  close (ends[0]);
 }
 
 /* Returns 0 if exec refuses a pipe and a terminal, and leaves their input.  */
@@ -193,5 +283,7 @@ main (int argc, char **argv)
   test_relative_timer ();
   test_stack_in_frame ();
   test_exec_of_pipe ();
+  test_fork_in_exec (true, "an exec leaves no half-made child of another thread");
+  test_fork_in_exec (false, "a fork waits until another thread's exec has failed");
   return check_result ("posix-side-effects");
 }
