@@ -14,6 +14,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <hurd.h>
+#include <hurd/process_identity.h>
 #include <hurd_abi.h>
 #include <mach/mig_errors.h>
 #include <request_limit.h>
@@ -172,6 +173,18 @@ asks_for_life (const struct signal_request *request)
   return request->signal == 0 && request->code == SI_KERNEL;
 }
 
+/* A zombie takes signals and has a group, but it has no machine.  */
+static bool
+is_alive (int pid)
+{
+  process_t proc = getproc ();
+  string_t machine;
+  error_t error = proc_get_machine (proc, pid, machine);
+
+  drop_right (proc);
+  return error == 0;
+}
+
 static int
 signal_here (const struct signal_request *request)
 {
@@ -183,7 +196,7 @@ signal_here (const struct signal_request *request)
   if (request->signal != 0 && number == 0)
     return HURD_EINVAL;
   if (asks_for_life (request))
-    return getpgid (pid) > 0 ? 0 : HURD_ESRCH;
+    return is_alive (pid) ? 0 : HURD_ESRCH;
   info.si_pid = request->sender;
   info.si_value.sival_ptr = (void *)request->value;
   if ((info.si_code < 0 ? syscall (SYS_rt_sigqueueinfo, pid, number, &info) : kill (pid, number))

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Process groups, sessions, and lists of pids. */
+/* Process groups, sessions, and lists of pids.  A zombie stays in its group and its session.  */
 #include "process.h"
 #include "process_server.h"
 
 static bool
-is_any (const struct process *p, pid_t id)
+is_alive (const struct process *p, pid_t id)
 {
-  return true;
+  return p->life != LIFE_ZOMBIE;
 }
 static bool
 is_in_group (const struct process *p, pid_t id)
@@ -24,7 +24,7 @@ leads_group_of_session (const struct process *p, pid_t id)
   return p->session == id && p->pgrp == p->pid;
 }
 
-/* Lists the pids of all living processes for which ARE returns true.  The list is freed with the
+/* Lists the pids of all processes for which ARE returns true.  The list is freed with the
    reply.  */
 static kern_return_t
 list_pids (bool (*are) (const struct process *, pid_t), pid_t id, pid_t **pids,
@@ -34,7 +34,7 @@ list_pids (bool (*are) (const struct process *, pid_t), pid_t id, pid_t **pids,
   vm_address_t memory = 0;
 
   for (struct process *p = proc_server.processes; p; p = p->next)
-    found += p->life != LIFE_ZOMBIE && are (p, id);
+    found += are (p, id);
   *count = found;
   if (found == 0)
     return 0;
@@ -42,7 +42,7 @@ list_pids (bool (*are) (const struct process *, pid_t), pid_t id, pid_t **pids,
     return HURD_ENOMEM;
   *pids = (pid_t *)memory;
   for (struct process *p = proc_server.processes; p; p = p->next)
-    if (p->life != LIFE_ZOMBIE && are (p, id))
+    if (are (p, id))
       (*pids)[--found]
           = p->pid; /* new processes come first in the list, so this array begins with the oldest */
   return 0;
@@ -51,7 +51,7 @@ list_pids (bool (*are) (const struct process *, pid_t), pid_t id, pid_t **pids,
 kern_return_t
 S_proc_getallpids (mach_port_t port, pidarray_t *pids, mach_msg_type_number_t *count)
 {
-  return list_pids (is_any, 0, pids, count);
+  return list_pids (is_alive, 0, pids, count);
 }
 
 kern_return_t
@@ -97,7 +97,7 @@ kern_return_t
 S_proc_getsid (mach_port_t port, pid_t pid, pid_t *session)
 {
   struct process *self = process_of_port (port),
-                 *process = self ? process_of_pid (self, pid) : NULL;
+                 *process = self ? process_or_zombie_of_pid (self, pid) : NULL;
 
   if (!process)
     return HURD_ESRCH;
@@ -132,7 +132,7 @@ kern_return_t
 S_proc_setpgrp (mach_port_t port, pid_t pid, pid_t group)
 {
   struct process *self = process_of_port (port),
-                 *process = self ? process_of_pid (self, pid) : NULL;
+                 *process = self ? process_or_zombie_of_pid (self, pid) : NULL;
 
   if (!process || (process != self && process->parent != self))
     return HURD_ESRCH;
@@ -152,7 +152,7 @@ kern_return_t
 S_proc_getpgrp (mach_port_t port, pid_t pid, pid_t *group)
 {
   struct process *self = process_of_port (port),
-                 *process = self ? process_of_pid (self, pid) : NULL;
+                 *process = self ? process_or_zombie_of_pid (self, pid) : NULL;
 
   if (!process)
     return HURD_ESRCH;

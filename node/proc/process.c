@@ -211,14 +211,22 @@ process_of_task (mach_port_t task)
 }
 
 struct process *
-process_of_pid (struct process *self, pid_t pid)
+process_or_zombie_of_pid (struct process *self, pid_t pid)
 {
   if (pid == 0)
-    return self->life != LIFE_ZOMBIE ? self : NULL;
+    return self;
   for (struct process *p = proc_server.processes; p; p = p->next)
-    if (p->pid == pid && p->life != LIFE_ZOMBIE)
+    if (p->pid == pid)
       return p;
   return NULL;
+}
+
+struct process *
+process_of_pid (struct process *self, pid_t pid)
+{
+  struct process *process = process_or_zombie_of_pid (self, pid);
+
+  return process && process->life != LIFE_ZOMBIE ? process : NULL;
 }
 
 bool

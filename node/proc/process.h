@@ -125,6 +125,8 @@ struct process *process_of_port (mach_port_t port);
 struct process *process_of_task (mach_port_t task);
 /* Returns the process PID, which is not a zombie; 0 means SELF.  NULL if there is none.  */
 struct process *process_of_pid (struct process *self, pid_t pid);
+/* The same, but the process may be a zombie.  */
+struct process *process_or_zombie_of_pid (struct process *self, pid_t pid);
 /* Tells whether PID has ended and its parent has not waited for it yet.  */
 bool process_is_zombie (pid_t pid);
 /* Notes that the task of PROCESS is gone.  PROCESS becomes a zombie, and its children become

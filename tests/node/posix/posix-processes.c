@@ -174,6 +174,24 @@ test_groups (void)
   status_of (pid);
 }
 
+/* A process keeps its group and its session until its parent has waited for it.  */
+static void
+test_group_of_zombie (void)
+{
+  siginfo_t info;
+  pid_t pid = fork ();
+
+  if (pid == 0)
+    _exit (0);
+  waitid (P_PID, pid, &info, WEXITED | WNOWAIT);
+  check (getpgid (pid) == getpgrp () && getsid (pid) == getsid (0), "ids-of-a-zombie", "errno %d",
+         errno);
+  check (setpgid (pid, pid) == 0 && getpgid (pid) == pid, "setpgid-of-a-zombie", "errno %d", errno);
+  check (kill (-pid, SIGTERM) == 0 && kill (-pid, SIGKILL) == 0 && status_of (pid) == 0
+             && kill (-pid, 0) < 0 && getpgid (pid) < 0,
+         "group-of-a-zombie-lasts-until-wait", "errno %d", errno);
+}
+
 static void
 test_exec (void)
 {
@@ -542,6 +560,7 @@ main (int argc, char **argv)
   test_fork ();
   test_wait ();
   test_groups ();
+  test_group_of_zombie ();
   test_exec ();
   test_alarm_and_exec ();
   test_kill_while_execing ();
