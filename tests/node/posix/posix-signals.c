@@ -8,6 +8,7 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/time.h>
 #include <sys/wait.h>
@@ -234,6 +235,8 @@ test_calls_without_EINTR (void)
   struct stat status;
   pid_t parent = getpid (), pid;
   int refused = 0, calls = 0, ended, ends[2];
+  volatile int *caught_so_far
+      = mmap (NULL, sizeof (int), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
   pthread_t other;
   void *others;
 
@@ -241,7 +244,8 @@ test_calls_without_EINTR (void)
   pid = fork ();
   if (pid == 0)
     {
-      for (int i = 0; i < 300; i++)
+      /* On a busy machine many of the signals merge.  */
+      for (int i = 0; i < 300 || (i < 5000 && *caught_so_far <= 100); i++)
         {
           kill (parent, SIGUSR1);
           usleep (500);
@@ -262,7 +266,9 @@ test_calls_without_EINTR (void)
       else
         refused++;
       calls++;
+      *caught_so_far = caught;
     }
+  munmap ((void *)caught_so_far, sizeof (int));
   looked_enough = 1;
   pthread_join (other, &others);
   check (refused == 0 && others == NULL && caught > 100, "no-EINTR-of-stat-pipe-and-kill",
