@@ -6,6 +6,7 @@
 #include "core/pages/many.h"
 #include "libpager/internal.h"
 #include "libpager/mig.h"
+#include "mach/drop_port.h"
 #include "mach/kernel_object.h"
 #include "memory_object_S.h"
 
@@ -32,13 +33,6 @@ pager_of (struct port_info *object, bool *read_only)
     return NULL;
   *read_only = true;
   return pager_of_side (side);
-}
-
-static void
-drop_right (mach_port_t right)
-{
-  if (MACH_PORT_VALID (right))
-    mach_port_deallocate (mach_task_self (), right);
 }
 
 /* Finds and locks the pager, and stores in *NUMBER the client that sent the message.  NULL: no
@@ -130,8 +124,8 @@ libpager_memory_object_init (libpager_object_t object, mach_port_t control, mach
       struct kernel_message m;
       message_destroy (&m, control);
       message_try (&m);
-      drop_right (control);
-      drop_right (name);
+      drop_port (control);
+      drop_port (name);
     }
   leave_after (pager, status);
   return 0;
@@ -207,7 +201,7 @@ libpager_memory_object_data_request (libpager_object_t object, mach_port_t contr
     }
   if (status == DR_SESSION_OVER && sound)
     refuse (control, offset, length);
-  drop_right (control);
+  drop_port (control);
   return 0;
 }
 
@@ -226,7 +220,7 @@ libpager_memory_object_data_unlock (libpager_object_t object, mach_port_t contro
                                        access & (VM_PROT_READ | VM_PROT_WRITE)));
       leave_after (pager, status);
     }
-  drop_right (control);
+  drop_port (control);
   return 0;
 }
 
@@ -265,7 +259,7 @@ libpager_memory_object_data_return (libpager_object_t object, mach_port_t contro
       leave_after (pager, status);
     }
   dr_buf_drop (slice.buf);
-  drop_right (control);
+  drop_port (control);
   return 0;
 }
 
@@ -285,7 +279,7 @@ libpager_memory_object_lock_completed (libpager_object_t object, mach_port_t con
                     pages_lock_completed (pager->pages, now_us (), client, offset, length));
       leave_after (pager, status);
     }
-  drop_right (control);
+  drop_port (control);
   return 0;
 }
 
@@ -308,7 +302,7 @@ libpager_memory_object_supply_completed (libpager_object_t object, mach_port_t c
           pages_supply_completed (pager->pages, now_us (), client, offset, length, placed));
       leave_after (pager, status);
     }
-  drop_right (control);
+  drop_port (control);
   return 0;
 }
 
@@ -364,7 +358,7 @@ notification (struct side_port *side, struct pager *pager, const mach_msg_header
   if (side->kind == OBJECT_DEATH)
     {
       if (inp->msgh_id == MACH_NOTIFY_DEAD_NAME) /* it brings a reference */
-        drop_right (((const mach_dead_name_notification_t *)inp)->not_port);
+        drop_port (((const mach_dead_name_notification_t *)inp)->not_port);
       client_death (side, pager);
     }
   else if (side->kind == OBJECT_READ_ONLY && inp->msgh_id == MACH_NOTIFY_NO_SENDERS)

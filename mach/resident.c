@@ -2,6 +2,7 @@
 #include "mach/resident.h"
 
 #include "core/wire/wire.h"
+#include "mach/drop_port.h"
 #include "mach/limits.h"
 #include "mach/memory.h"
 
@@ -54,13 +55,6 @@ resident_needed (const mach_msg_header_t *message)
   return resident_bytes (message) > 0;
 }
 
-static void
-drop (mach_port_t name)
-{
-  if (MACH_PORT_VALID (name))
-    mach_port_deallocate (mach_task_self (), name);
-}
-
 /* An object that its pager has destroyed has no name, but still has an ADDRESS in the kernel.  */
 static bool
 is_named (vm_offset_t address, mach_port_t name)
@@ -83,11 +77,11 @@ is_internal (mach_port_t object, unsigned *looks)
       --*looks;
       internal = mach_vm_object_info (object, &info, &shadow, &copy) == KERN_SUCCESS
                  && info.voi_state & VOI_STATE_INTERNAL && is_named (info.voi_shadow, shadow);
-      drop (copy);
-      drop (object);
+      drop_port (copy);
+      drop_port (object);
       object = shadow;
     }
-  drop (object);
+  drop_port (object);
   return internal && object == MACH_PORT_NULL;
 }
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "mount_circle.h"
 
+#include "mach/drop_port.h"
 #include "netmsg/limits.h"
 #include "root.h"
 
@@ -8,13 +9,6 @@
 #include <hurd/io.h>
 #include <mach.h>
 #include <string.h>
-
-static void
-drop (mach_port_t port)
-{
-  if (MACH_PORT_VALID (port))
-    mach_port_deallocate (mach_task_self (), port);
-}
 
 /* Returns in *ABOVE the directory to which PATH, made of "..", leads.  The caller owns the right.
    *CROSSED becomes true if that directory belongs to another file system.  A file server shows this
@@ -42,7 +36,7 @@ go_up (mach_port_t *directory, bool *crossed)
 
   if (!look_up (*directory, path, &above, crossed))
     return false;
-  drop (*directory);
+  drop_port (*directory);
   *directory = above;
   return true;
 }
@@ -50,8 +44,8 @@ go_up (mach_port_t *directory, bool *crossed)
 void
 place_drop (struct place *place)
 {
-  drop (place->directory);
-  drop (place->top);
+  drop_port (place->directory);
+  drop_port (place->top);
   *place = (struct place){ 0 };
 }
 
@@ -76,7 +70,7 @@ place_find (mach_port_t directory, unsigned depth, struct place *place)
       place->directory = root_file_identity (directory);
       place->top = root_file_identity (top);
     }
-  drop (top);
+  drop_port (top);
   if (MACH_PORT_VALID (place->directory) && MACH_PORT_VALID (place->top))
     return true;
   place_drop (place);
@@ -99,7 +93,7 @@ leads_back (mach_port_t root, mach_port_t parent, struct place *place)
       mach_port_t above = root_file_identity (at);
       bool top = above == here && !crossed_now;
 
-      drop (here);
+      drop_port (here);
       here = above;
       if (top)
         {
@@ -111,8 +105,8 @@ leads_back (mach_port_t root, mach_port_t parent, struct place *place)
       crossed |= crossed_now;
       found = crossed && here == wanted;
     }
-  drop (at);
-  drop (here);
-  drop (wanted);
+  drop_port (at);
+  drop_port (here);
+  drop_port (wanted);
   return found;
 }

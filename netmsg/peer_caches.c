@@ -4,6 +4,7 @@
 #include "file_answers.h"
 #include "file_messages.h"
 #include "file_server.h"
+#include "mach/drop_port.h"
 #include "notices.h"
 #include "root.h"
 #include "service.h"
@@ -15,13 +16,6 @@
 #include <sys/stat.h>
 
 #define ANSWERED WIRE_EIO /* the request goes no further */
-
-static void
-drop (mach_port_t right)
-{
-  if (MACH_PORT_VALID (right))
-    mach_port_deallocate (mach_task_self (), right);
-}
 
 /* Takes the reply right out of REQUEST.  */
 static struct asker
@@ -67,7 +61,7 @@ vouch (struct service *service, mach_port_t root, const struct peer *peer, mach_
   own = file_name_lookup (path, OPEN_FOR_NOTHING, 0);
   if (file_server_owns (own, root))
     error = ask_for_promises (own, peer, recalls, number);
-  drop (own);
+  drop_port (own);
   return error;
 }
 
@@ -168,9 +162,9 @@ static void
 move_to (struct walk *walk, mach_port_t file)
 {
   if (walk->file != walk->start)
-    drop (walk->file);
+    drop_port (walk->file);
   if (file == walk->start)
-    drop (file);
+    drop_port (file);
   walk->file = file;
 }
 
@@ -283,7 +277,7 @@ leave_to_server (const struct asker *asker, mach_port_t start, const char *path,
   if (mach_msg (&request.header, MACH_SEND_MSG, sizeof request, 0, MACH_PORT_NULL, 0,
                 MACH_PORT_NULL)
       != MACH_MSG_SUCCESS)
-    drop (asker->reply);
+    drop_port (asker->reply);
 }
 
 static int

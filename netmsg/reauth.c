@@ -5,6 +5,7 @@
 #include "forward.h"
 #include "hurd_numbers.h"
 #include "items.h"
+#include "mach/drop_port.h"
 #include "netmsg/limits.h"
 #include "service.h"
 
@@ -26,13 +27,6 @@ struct identity
   idarray_t ids;
   mach_msg_type_number_t count;
 };
-
-static void
-drop (mach_port_t port)
-{
-  if (MACH_PORT_VALID (port))
-    mach_port_deallocate (mach_task_self (), port);
-}
 
 static void
 drop_receive (mach_port_t port)
@@ -137,7 +131,7 @@ restricted (mach_port_t file, union reply *reply)
       if (io_restrict_auth (file, &result, users.ids, users.count, groups.ids, groups.count)
           != KERN_SUCCESS)
         result = MACH_PORT_NULL;
-      drop (file);
+      drop_port (file);
     }
   mach_msg_destroy (&reply->head.Head);
   return result;
@@ -152,17 +146,17 @@ stand_in (const struct reauthentication *work, mach_port_t file)
   union reply reply;
 
   if (mach_port_allocate (mach_task_self (), MACH_PORT_RIGHT_RECEIVE, &port) != KERN_SUCCESS)
-    drop (file);
+    drop_port (file);
   else if (!meet_user (work, auth, port, &reply))
     {
-      drop (file);
+      drop_port (file);
       drop_receive (port);
     }
   else if ((file = restricted (file, &reply)) == MACH_PORT_NULL)
     drop_receive (port); /* the program then has a dead right */
   else
     forwards_add (work->service->forwards, port, file);
-  drop (auth);
+  drop_port (auth);
 }
 
 static void
@@ -173,7 +167,7 @@ reauthenticate (struct job *job)
 
   if (file != MACH_PORT_NULL)
     stand_in (work, file);
-  drop (work->rendezvous);
+  drop_port (work->rendezvous);
   drop_receive (work->reply);
   free (work);
 }
@@ -226,7 +220,7 @@ reauth_look (void *argument, uint32_t number, const mach_msg_header_t *message)
         }
       drop_receive (work->reply);
     }
-  drop (rendezvous);
+  drop_port (rendezvous);
   free (work);
 }
 
@@ -237,7 +231,7 @@ reauth_init (struct service *service)
 
   if (!MACH_PORT_VALID (auth))
     return true;
-  drop (auth);
+  drop_port (auth);
   service->reauth_workers = workers_create (REAUTH_WORKERS_MAX);
   service->forwards = service->reauth_workers != NULL ? forwards_create () : NULL;
   return service->forwards != NULL;

@@ -2,6 +2,7 @@
 #include "root.h"
 
 #include "hurd_numbers.h"
+#include "mach/drop_port.h"
 
 #include <ctype.h>
 #include <errno.h>
@@ -88,13 +89,6 @@ root_for_peer (const struct peer *peer, const char *served, mach_port_t *root,
   return make_root (restricted, path, root, complaint);
 }
 
-static void
-drop (mach_port_t port)
-{
-  if (MACH_PORT_VALID (port))
-    mach_port_deallocate (mach_task_self (), port);
-}
-
 mach_port_t
 root_file_identity (mach_port_t file)
 {
@@ -103,7 +97,7 @@ root_file_identity (mach_port_t file)
 
   if (io_identity (file, &identity, &file_system, &number) != KERN_SUCCESS)
     return MACH_PORT_NULL;
-  drop (file_system);
+  drop_port (file_system);
   return identity;
 }
 
@@ -113,9 +107,9 @@ root_file_is (mach_port_t file, const char *path)
   mach_port_t named = file_name_lookup (path, OPEN_FOR_NOTHING, 0);
   mach_port_t first = root_file_identity (file), second = root_file_identity (named);
 
-  drop (first);
-  drop (second);
-  drop (named);
+  drop_port (first);
+  drop_port (second);
+  drop_port (named);
   return MACH_PORT_VALID (first) && first == second; /* one port has one name */
 }
 

@@ -44,10 +44,10 @@ answer (struct job *job, int error, const char *name, mach_port_t machine, mach_
                          MACH_MSG_TYPE_MOVE_SEND)
       == KERN_SUCCESS)
     return;
-  drop_right (job->reply);
-  drop_right (machine);
-  drop_right (exec);
-  drop_right (slot);
+  drop_port (job->reply);
+  drop_port (machine);
+  drop_port (exec);
+  drop_port (slot);
 }
 
 static void
@@ -89,7 +89,7 @@ jobs_start (uint64_t id, uint32_t peer, mach_port_t slot)
     job++;
   if (slot == MACH_PORT_NULL || (peer != PLACE_HERE && !peers_machine (peer, &name, &root, &exec)))
     {
-      drop_right (slot);
+      drop_port (slot);
       refuse (job);
     }
   else

@@ -66,13 +66,6 @@ right_is_dead (mach_port_t right)
 }
 
 void
-drop_right (mach_port_t right)
-{
-  if (MACH_PORT_VALID (right))
-    mach_port_deallocate (mach_task_self (), right);
-}
-
-void
 destroy_port (mach_port_t port)
 {
   if (MACH_PORT_VALID (port))
@@ -180,7 +173,7 @@ S_fsys_getroot (mach_port_t port, mach_port_t dotdot, const_idarray_t uids,
                 mach_msg_type_number_t gid_count, int flags, retry_type *retry, string_t retry_name,
                 mach_port_t *file, mach_msg_type_name_t *file_type)
 {
-  drop_right (dotdot);
+  drop_port (dotdot);
   *retry = FS_RETRY_NORMAL;
   retry_name[0] = '\0';
   *file = includes_root (uids, uid_count) ? server.door : server.visitors;
@@ -223,7 +216,7 @@ take_notice (const mach_msg_header_t *request)
       mach_port_t right = ((const mach_dead_name_notification_t *)request)->not_port;
 
       peers_dead (right);
-      drop_right (right);
+      drop_port (right);
     }
   return true;
 }
@@ -318,7 +311,7 @@ serve (void)
       run_actions ();
       jobs_expire ();
       run_actions ();
-      drop_right (server.offered);
+      drop_port (server.offered);
       server.offered = MACH_PORT_NULL;
     }
 }
@@ -379,8 +372,8 @@ announce (void)
     return HURD_EOPNOTSUPP;
   mach_port_insert_right (mach_task_self (), control, control, MACH_MSG_TYPE_MAKE_SEND);
   error = fsys_startup (bootstrap, 0, control, MACH_MSG_TYPE_MOVE_SEND, &real_node);
-  drop_right (bootstrap);
-  drop_right (real_node);
+  drop_port (bootstrap);
+  drop_port (real_node);
   return error;
 }
 

@@ -127,7 +127,7 @@ send (mach_port_t to, int id, mach_port_t port, mach_msg_type_name_t disposition
   if (result == MACH_SEND_TIMED_OUT)
     mach_msg_destroy (&note->head); /* the kernel has returned all rights, also the copies */
   else if (disposition == MACH_MSG_TYPE_MOVE_SEND)
-    drop_right (port);
+    drop_port (port);
   return false;
 }
 
@@ -154,7 +154,7 @@ static void
 close_channel (struct channel *channel)
 {
   destroy_port (channel->in);
-  drop_right (channel->out);
+  drop_port (channel->out);
   *channel = (struct channel){ MACH_PORT_NULL, MACH_PORT_NULL };
 }
 
@@ -183,7 +183,7 @@ peer_up (struct peer *peer, struct channel *channel, uint32_t slots)
   peer->slots = slots < SLOTS_MAX ? slots : SLOTS_MAX;
   mach_port_request_notification (mach_task_self (), peer->channel.out, MACH_NOTIFY_DEAD_NAME, 1,
                                   server.notices, MACH_MSG_TYPE_MAKE_SEND_ONCE, &previous);
-  drop_right (previous);
+  drop_port (previous);
   place_peer_up (server.place, now_us (), peer - peers, peer->allowed);
 }
 
@@ -206,7 +206,7 @@ peer_of_port (mach_port_t port)
   kern_return_t result = netmsg_peer (control, port, MACH_MSG_TYPE_COPY_SEND, name, &allowed);
   struct peer *peer = peers;
 
-  drop_right (control);
+  drop_port (control);
   if (result != KERN_SUCCESS || name[0] == '\0' || strlen (name) >= sizeof peer->name)
     return NULL;
   while (peer < peers + peer_count && strcmp (peer->name, name) != 0)
@@ -282,18 +282,18 @@ found (struct node *node, mach_port_t root, mach_port_t exec, mach_port_t door)
   if (peer != NULL)
     {
       strcpy (peer->mount, node->name);
-      drop_right (peer->root);
-      drop_right (peer->exec);
-      drop_right (peer->door);
+      drop_port (peer->root);
+      drop_port (peer->exec);
+      drop_port (peer->door);
       peer->root = root;
       peer->exec = exec;
       peer->door = door;
       root = exec = door = MACH_PORT_NULL;
       greet (peer);
     }
-  drop_right (root);
-  drop_right (exec);
-  drop_right (door);
+  drop_port (root);
+  drop_port (exec);
+  drop_port (door);
 }
 
 static void *
@@ -501,7 +501,7 @@ peers_take (mach_msg_header_t *request)
   if (!is_sound (note) || request->msgh_remote_port != MACH_PORT_NULL) /* notes get no reply */
     mach_msg_destroy (request);
   else if (!take (note))
-    drop_right (note->port.name);
+    drop_port (note->port.name);
   return true;
 }
 
@@ -547,7 +547,7 @@ peers_machine (uint32_t number, const char **name, mach_port_t *root, mach_port_
   *name = peer->mount;
   if (*root != MACH_PORT_NULL && *exec != MACH_PORT_NULL)
     return true;
-  drop_right (*root);
-  drop_right (*exec);
+  drop_port (*root);
+  drop_port (*exec);
   return false;
 }

@@ -152,7 +152,7 @@ S_node_processes (mach_port_t door, data_t *processes, mach_msg_type_number_t *b
   if (door != server.door)
     return HURD_EPERM;
   error = processes_look (proc, LOOK_MS, &facts, &count);
-  drop_right (proc);
+  drop_port (proc);
   if (error)
     return error;
   *processes = (data_t)facts;
@@ -181,7 +181,7 @@ is_alive (int pid)
   string_t machine;
   error_t error = proc_get_machine (proc, pid, machine);
 
-  drop_right (proc);
+  drop_port (proc);
   return error == 0;
 }
 
@@ -285,7 +285,7 @@ ask (const struct question *question)
     return errno == EACCES || errno == EPERM || errno == ENOENT ? HURD_EPERM : HURD_EHOSTDOWN;
   result = node_signal (other, request->pid, request->signal, request->code, request->sender,
                         request->value);
-  drop_right (other);
+  drop_port (other);
   if (result != 0 && !HURD_IS_ERRNO (result))
     return HURD_EHOSTDOWN; /* as our own result, MIG_NO_REPLY would leave the caller unanswered */
   return result == HURD_EXDEV ? HURD_ESRCH : result;

@@ -24,7 +24,7 @@ request_no_senders (mach_port_t port)
       = mach_port_request_notification (mach_task_self (), port, MACH_NOTIFY_NO_SENDERS, 1, port,
                                         MACH_MSG_TYPE_MAKE_SEND_ONCE, &previous);
 
-  drop_right (previous);
+  drop_port (previous);
   return result == KERN_SUCCESS;
 }
 

@@ -3,6 +3,7 @@
 #include <sys/param.h>
 #include <mach_debug/mach_debug.h>
 #include "usage.h"
+#include "mach/drop_port.h"
 
 enum {
   PORTS_SEEN_MAX = 5000,  /* in one task; the others have as many messages */
@@ -45,13 +46,6 @@ usage_possible_bytes (mach_port_t task)
   return MAX (info.resident_size, MIN (touched, info.virtual_size));
 }
 
-static void
-drop (mach_port_t name)
-{
-  if (MACH_PORT_VALID (name))
-    mach_port_deallocate (mach_task_self (), name);
-}
-
 /* Returns the pages of OBJECT and of those that it shadows, without files and without the objects
    in SEEN.  The right to OBJECT is used up.  SEEN keeps rights.  */
 static vm_size_t
@@ -66,12 +60,12 @@ count_pages (mach_port_t object, mach_port_t seen[OBJECTS_SEEN_MAX])
     {
       if (info.voi_state & VOI_STATE_INTERNAL)
         pages += info.voi_resident_page_count;
-      drop (copy);
-      drop (seen[object % OBJECTS_SEEN_MAX]);
+      drop_port (copy);
+      drop_port (seen[object % OBJECTS_SEEN_MAX]);
       seen[object % OBJECTS_SEEN_MAX] = object;
       object = shadow;
     }
-  drop (object);
+  drop_port (object);
   return pages;
 }
 
@@ -87,7 +81,7 @@ usage_kept_bytes (mach_port_t task)
        i++)
     pages += count_pages (object, seen);
   for (int i = 0; i < OBJECTS_SEEN_MAX; i++)
-    drop (seen[i]);
+    drop_port (seen[i]);
   return pages * vm_page_size;
 }
 
@@ -106,7 +100,7 @@ usage_has_many_mappings (mach_port_t task)
     {
       if (vm_region (task, &at, &size, &protection, &most, &inheritance, &shared, &name, &offset))
         return false;
-      drop (name);
+      drop_port (name);
     }
   return true;
 }

@@ -71,13 +71,6 @@ ns_of (const time_value64_t *value)
 
 /* ---- the page */
 
-static void
-drop (mach_port_t right)
-{
-  if (MACH_PORT_VALID (right))
-    mach_port_deallocate (mach_task_self (), right);
-}
-
 static void *
 map (mach_port_t object, vm_prot_t protection, vm_inherit_t inheritance)
 {
@@ -130,8 +123,8 @@ open_pages (void)
     }
   if (page)
     syscall_vm_deallocate (mach_task_self (), (vm_offset_t)page, PAGE_BYTES);
-  drop (time);
-  drop (shared);
+  drop_port (time);
+  drop_port (shared);
 }
 
 static bool

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "shared.h"
+#include "files.h"
 
 /* The table has a spin lock, because futexes read it in any situation.  */
 static struct
@@ -116,13 +117,6 @@ ref_file (mach_port_t file)
     mach_port_mod_refs (mach_task_self (), file, MACH_PORT_RIGHT_DEAD_NAME, 1);
 }
 
-static void
-drop (mach_port_t file)
-{
-  if (MACH_PORT_VALID (file))
-    mach_port_deallocate (mach_task_self (), file);
-}
-
 /* Makes RANGE end at AT, and adds the rest as a range of its own.  Returns false and changes
    nothing if the table is full.  */
 static bool
@@ -162,7 +156,7 @@ shared_remove (unsigned long start, unsigned long end)
         }
       else
         {
-          drop (range->file);
+          drop_port (range->file);
           *range = shared.ranges[--shared.count];
           i--;
         }

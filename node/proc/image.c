@@ -6,6 +6,7 @@
 #include <hurd_abi.h>
 #include <hurd/io.h>
 #include "load_budget.h"
+#include "mach/drop_port.h"
 #include "mach/timed_wait.h"
 #include "request_limit.h"
 
@@ -42,13 +43,6 @@ struct image
   unsigned piece_count;
   struct piece pieces[PIECES_MAX];
 };
-
-static void
-drop (mach_port_t right)
-{
-  if (MACH_PORT_VALID (right))
-    mach_port_deallocate (mach_task_self (), right);
-}
 
 /* ---- files that are read as a whole */
 
@@ -121,19 +115,19 @@ map (struct image *image, mach_port_t file)
 
   if (image->size > IMAGE_MAP_MAX_BYTES || io_map (file, &readable, &writable))
     return false;
-  drop (writable);
+  drop_port (writable);
   image->pages = 0;
   if (!MACH_PORT_VALID (readable)
       || vm_map (mach_task_self (), &image->pages, round_page (image->size), 0, TRUE, readable, 0,
                  FALSE, VM_PROT_READ, VM_PROT_READ, VM_INHERIT_NONE))
     {
-      drop (readable);
+      drop_port (readable);
       return false;
     }
   if (mach_port_mod_refs (mach_task_self (), file, MACH_PORT_RIGHT_SEND, 1))
     {
       vm_deallocate (mach_task_self (), image->pages, round_page (image->size));
-      drop (readable);
+      drop_port (readable);
       return false;
     }
   image->object = readable;
@@ -198,7 +192,7 @@ leave_fetch (struct fetch *fetch)
 {
   if (--fetch->users > 0)
     return;
-  drop (fetch->object);
+  drop_port (fetch->object);
   free (fetch);
 }
 
@@ -236,7 +230,7 @@ start_fetch (struct fetch *fetch)
     return false;
   if (pthread_create (&thread, NULL, run_fetch, fetch))
     {
-      drop (fetch->object);
+      drop_port (fetch->object);
       return false;
     }
   pthread_detach (thread);
@@ -379,8 +373,8 @@ image_free (struct image *image)
 {
   vm_deallocate (mach_task_self (), image->pages, round_page (image->size));
   load_budget_release (image_bytes (image));
-  drop (image->object);
-  drop (image->file);
+  drop_port (image->object);
+  drop_port (image->file);
   for (unsigned i = 0; i < image->piece_count; i++)
     free (image->pieces[i].bytes);
   free (image);

@@ -9,6 +9,7 @@
 #include <hurd/io.h>
 #include "node/tmpfs/limits.h"
 #include "request_limit.h"
+#include "mach/drop_port.h"
 
 _Static_assert (IMAGE_KEPT_FILE_MAX_BYTES <= TMPFS_TEXT_COPY_PAGES_MAX * TMPFS_PAGE_BYTES,
                 "a kept image can keep its file from being changed");
@@ -64,13 +65,6 @@ same_version (const struct version *a, const struct version *b)
          && same_time (a->changed, b->changed);
 }
 
-static void
-drop (mach_port_t right)
-{
-  if (MACH_PORT_VALID (right))
-    mach_port_deallocate (mach_task_self (), right);
-}
-
 /* Asks FILE for its version.  Its identity is a new reference.  False if the file does not
    tell; then only `special' may be set.  */
 static bool
@@ -87,7 +81,7 @@ ask_version (mach_port_t file, struct version *version)
         return false;
       if (io_identity (file, &identity, &filesystem, &number))
         identity = filesystem = MACH_PORT_NULL;
-      drop (filesystem);
+      drop_port (filesystem);
     }
   clock_gettime (CLOCK_REALTIME, &now);
   /* A file server may report any numbers, and its clock may be ahead.  */
@@ -101,7 +95,7 @@ ask_version (mach_port_t file, struct version *version)
                                !S_ISREG (status.st_mode) };
   if (MACH_PORT_VALID (identity) && status.st_size > 0 && !version->special)
     return true;
-  drop (identity);
+  drop_port (identity);
   return false;
 }
 
@@ -109,7 +103,7 @@ static void
 free_kept (struct kept_image *old)
 {
   image_free (old->image);
-  drop (old->version.identity);
+  drop_port (old->version.identity);
   free (old);
 }
 
@@ -330,7 +324,7 @@ make (mach_port_t file, const struct version *version)
   new->version = *version;
   new->users = 1;
   same = ask_version (file, &after) && same_version (&after, version);
-  drop (after.identity);
+  drop_port (after.identity);
   if (same)
     return new;
   image_free (new->image);
@@ -373,7 +367,7 @@ image_cache_source (mach_port_t *file, const struct claimed_version *claimed,
   pthread_mutex_unlock (&cache.lock);
   if (image)
     {
-      drop (version.identity); /* the image has a reference of its own */
+      drop_port (version.identity); /* the image has a reference of its own */
       /* The caller can read the program from the new task.  */
       if (!image->version.open && !is_readable_open (*file, &image->version))
         {
@@ -386,7 +380,7 @@ image_cache_source (mach_port_t *file, const struct claimed_version *claimed,
       image = make (*file, &version);
       if (!image)
         {
-          drop (version.identity);
+          drop_port (version.identity);
           return elf_source_file (file);
         }
       if (version.size <= (claimed->placed ? IMAGE_FETCH_PLACED_MAX_BYTES : IMAGE_FETCH_MAX_BYTES))
