@@ -208,8 +208,8 @@ socket_take_error (struct socket *socket)
   return error;
 }
 
-static bool
-is_ours (uint32_t ip)
+bool
+socket_address_is_ours (uint32_t ip)
 {
   struct netif *netif;
   if (ip == IPADDR_ANY || (lwip_ntohl (ip) >> 24) == IP_LOOPBACKNET)
@@ -239,7 +239,7 @@ kern_return_t
 socket_bind_place (struct socket *socket, struct place place)
 {
   ip_addr_t ip = IPADDR4_INIT (place.ip);
-  if (!is_ours (place.ip))
+  if (!socket_address_is_ours (place.ip))
     return HURD_EADDRNOTAVAIL;
   switch (socket->type)
     {

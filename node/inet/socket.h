@@ -172,6 +172,8 @@ kern_return_t socket_take_error (struct socket *socket);
 kern_return_t socket_bind_place (struct socket *socket, struct place place);
 /* Returns success also if a stream is still connecting.  */
 kern_return_t socket_connect_place (struct socket *socket, struct place place);
+/* Returns whether IP, in network order, is 0.0.0.0 or an address of this machine.  */
+bool socket_address_is_ours (uint32_t ip);
 struct place socket_local (const struct socket *socket);
 bool socket_remote (const struct socket *socket, struct place *place);
 /* Returns those of WANTED that are true: HURD_SELECT_*.  */

@@ -39,7 +39,9 @@ static err_t
 orphan_polled (void *argument, struct tcp_pcb *orphan)
 {
   u32_t idle_ticks = tcp_ticks - (u32_t)(uintptr_t)argument;
-  u32_t limit_ms = port_memory_is_scarce () ? socket_orphan_scarce_ms : socket_orphan_ms;
+  /* While memory is scarce, a local reader gets no data until it has nearly emptied its socket.  */
+  bool is_hurried = port_memory_is_scarce () && !socket_address_is_ours (orphan->remote_ip.addr);
+  u32_t limit_ms = is_hurried ? socket_orphan_scarce_ms : socket_orphan_ms;
   bool may_stay = idle_ticks <= limit_ms / TCP_SLOW_INTERVAL && !port_memory_is_exhausted ();
   if (may_stay || !tcp_sndqueuelen (orphan))
     return ERR_OK;

@@ -404,6 +404,28 @@ the_tail_survives_a_shutdown (void **state)
 }
 
 static void
+a_slow_local_reader_gets_the_tail_of_a_closed_connection (void **state)
+{
+  struct pair pair = open_pair ();
+  assert_int_equal (write_some (pair.near, unread_bytes), unread_bytes);
+  pass_time (1);
+  void *ballast = port_malloc (port_memory_limit_bytes / 2);
+  size_t rest = write_some (pair.near, socket_scarce_bytes_max);
+  socket_destroy (pair.near);
+  pass_time (2 * socket_orphan_scarce_ms / 1000);
+  port_free (ballast);
+  size_t got = 0;
+  for (int seconds = 0; seconds < socket_orphan_ms / 1000 && got < unread_bytes + rest; seconds++)
+    {
+      got += read_all (pair.far);
+      pass_time (1);
+    }
+  assert_int_equal (pair.far->error, 0);
+  assert_int_equal (got, unread_bytes + rest);
+  close_all ();
+}
+
+static void
 the_tail_fits_behind_many_small_segments (void **state)
 {
   struct pair pair = open_pair ();
@@ -539,6 +561,7 @@ main (void)
     cmocka_unit_test (users_leave_listeners_and_raw_sockets_for_root),
     cmocka_unit_test (the_tail_arrives_after_a_shutdown),
     cmocka_unit_test (the_tail_survives_a_shutdown),
+    cmocka_unit_test (a_slow_local_reader_gets_the_tail_of_a_closed_connection),
     cmocka_unit_test (the_tail_fits_behind_many_small_segments),
     cmocka_unit_test (an_early_fin_beyond_the_window_comes_again),
     cmocka_unit_test (a_window_probe_can_carry_the_last_byte),
