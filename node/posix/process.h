@@ -29,8 +29,8 @@ process_task (void)
 
 /* ---- fork.c */
 /* Waits until no other thread forks, and makes further forks wait until fork_allow.  A waiting fork
-   holds musl's list of threads, which the signal thread needs.  So between the two calls, the caller
-   may neither post a signal nor wait for the signal thread.  */
+   holds malloc's lock, and musl's list of threads, which the signal thread needs.  So between the
+   two calls, the caller may not use malloc, post a signal, or wait for the signal thread.  */
 void fork_forbid (void);
 void fork_allow (void);
 

@@ -71,7 +71,8 @@ map_queue (int fd, int flags, struct queue **result)
 {
   struct stat status;
   struct queue_file *file;
-  struct queue *queue;
+  struct queue *queue = NULL;
+  vm_address_t page;
   long address, error = sys_fstat (fd, &status);
 
   if (error)
@@ -82,9 +83,12 @@ map_queue (int fd, int flags, struct queue **result)
   if (address < 0 && address > -(long)POSIX_PAGE_SIZE)
     return address;
   file = (struct queue_file *)address;
-  queue = malloc (sizeof *queue);
-  if (queue)
-    *queue = (struct queue){ file, file->messages_max, file->message_bytes, flags, 1 };
+  /* No malloc: an exec closes the queue while a waiting fork can hold malloc's lock.  */
+  if (vm_allocate (mach_task_self (), &page, sizeof *queue, TRUE) == KERN_SUCCESS)
+    {
+      queue = (struct queue *)page;
+      *queue = (struct queue){ file, file->messages_max, file->message_bytes, flags, 1 };
+    }
   if (queue && file->magic == MAGIC && queue->messages_max > 0 && queue->message_bytes > 0
       && (size_t)status.st_size == file_bytes (queue->messages_max, queue->message_bytes))
     {
@@ -92,7 +96,8 @@ map_queue (int fd, int flags, struct queue **result)
       return 0;
     }
   error = queue ? -EINVAL : -ENOMEM;
-  free (queue);
+  if (queue)
+    vm_deallocate (mach_task_self (), page, sizeof *queue);
   sys_munmap (file, status.st_size);
   return error;
 }
@@ -233,7 +238,7 @@ queue_leave (struct queue *queue)
   if (__atomic_sub_fetch (&queue->users, 1, __ATOMIC_SEQ_CST) > 0)
     return;
   sys_munmap (queue->file, file_bytes (queue->messages_max, queue->message_bytes));
-  free (queue);
+  vm_deallocate (mach_task_self (), (vm_address_t)queue, sizeof *queue);
 }
 
 void
