@@ -193,6 +193,9 @@ continue_in_background (void)
 
   signal (SIGTTOU, SIG_IGN);
   pid_t job = start_taker (reads_in_foreground, 0);
+  while (tcgetpgrp (0) != job)
+    usleep (10000);
+  await_blocked (job);
   stop (job);
   tcsetpgrp (0, getpid ());
   kill (job, SIGCONT);
