@@ -29,7 +29,7 @@ enum {
   sockets_kept_bytes_max
   = 32 << 20, /* of all writes to root's sockets that wait, and as much for the others */
   socket_scarce_bytes_max = 16 << 10, /* of data that nobody reads, while memory is scarce */
-  socket_waitall_bytes_max = socket_scarce_bytes_max, /* for which a peek waits, at most */
+  socket_waitall_bytes_max = socket_scarce_bytes_max, /* a peek waits for no more */
   /* The rest of a stream's queue is for its last data: a window, in pieces of about 64 KiB.  */
   socket_segments_unread_max = packet_queue_packets_max - 2 * (TCP_WND / 0xffff + 1),
   /* The time for which a closed connection keeps data of which the peer takes nothing.  */

@@ -55,7 +55,8 @@ is_regular (mach_port_t port)
 /* A signal does not end the transfer of a regular file: programs rely on that.  */
 #define TRANSFER(port, rpc) INTERRUPTIBLE_UNLESS (is_regular (port), rpc)
 
-/* After a stop the process may be in the background, so its read must begin with that question.  */
+/* A stop can move the process to the background.  So a read that a stop has ended begins again with
+   the check of job control.  */
 static int
 again_if_stopped (int error)
 {
