@@ -246,11 +246,13 @@ test_cancelled_writes (void)
 {
   enum { WRITES = 3 };
   static struct aiocb writes[WRITES];
+  static const char block[4096];
   int fds[2], cancelled = 0;
 
   pipe2 (fds, O_NONBLOCK);
-  while (write (fds[1], "x", 1) == 1)
-    ;
+  for (size_t size = sizeof block; size > 0; size /= 2)
+    while (write (fds[1], block, size) > 0)
+      ;
   fcntl (fds[1], F_SETFL, 0);
   for (int i = 0; i < WRITES; i++)
     {
