@@ -13,6 +13,7 @@
 
 enum {
   LOOK_AFTER_TRIES = 16,
+  TARGET_PAUSE_MS = 10,
   CROWDED_PAUSE_MS = 500,
 };
 
@@ -73,9 +74,12 @@ posix_interrupt (struct posix_thread *target)
        tries++)
     {
       thread_abort (target->thread);
-      if (tries % LOOK_AFTER_TRIES == 0 && is_suspended (target->thread))
+      if (tries % LOOK_AFTER_TRIES != 0)
+        sys_sched_yield ();
+      else if (is_suspended (target->thread))
         return;
-      sys_sched_yield ();
+      else /* a yield gives no time to a target with a lower priority */
+        thread_switch (MACH_PORT_NULL, SWITCH_WAIT, TARGET_PAUSE_MS);
     }
 }
 
