@@ -81,6 +81,15 @@ struct known_port
   struct known_port *next_listed;
 };
 
+/* A request that one of our threads sends to the kernel, without the lock.  */
+struct kernel_call
+{
+  mach_port_t thread; /* that thread, if the call can last; otherwise null */
+  /* The proxy for the answer has ended.  The kernel may not have read the request yet, so the
+     proxy's name must not lead to another port.  It is a dead name, which the thread frees.  */
+  bool reply_dead;
+};
+
 /* A port of ours.  There are three kinds:
      for a port             KNOWN is set.  Ends when the holder has no send rights to it.
      for a send-once right  KNOWN is NULL and SEND_ONCE is set.  Ends when that is used or dead.
@@ -111,15 +120,15 @@ struct proxy
   /* Proxies for a send-once right.  */
   uint64_t key;
   mach_port_t send_once;
-  struct holder *origin; /* the holder that made the right and receives the message */
-  struct holder *owner;  /* rights in the answer that we do not know belong to this holder */
-  struct holder *about;  /* the request was made to this task, or NULL */
-  int32_t request;       /* the request's message id, or 0 */
-  bool hidden;           /* the watcher was not told of the request */
-  mach_port_t server;    /* our thread that makes the request's call in the kernel, or null */
-  bool interrupted;      /* we have answered; the other answer may still come to PORT */
-  bool watched;          /* a dead-name notification is requested */
-  unsigned since;        /* the tick in which it was made */
+  struct holder *origin;    /* the holder that made the right and receives the message */
+  struct holder *owner;     /* rights in the answer that we do not know belong to this holder */
+  struct holder *about;     /* the request was made to this task, or NULL */
+  int32_t request;          /* the request's message id, or 0 */
+  bool hidden;              /* the watcher was not told of the request */
+  struct kernel_call *call; /* one of our threads is sending the request to the kernel; or NULL */
+  bool interrupted;         /* we have answered; the other answer may still come to PORT */
+  bool watched;             /* a dead-name notification is requested */
+  unsigned since;           /* the tick in which it was made */
   struct proxy *younger, *older; /* of those that are not watched yet */
 };
 

@@ -79,8 +79,8 @@ relay_end_waits (struct interposer *interposer, const struct holder *holder)
       if (proxy == NULL || proxy->request != ID_GSYNC_WAIT || proxy->about != holder)
         continue;
       any = true;
-      if (proxy->server != MACH_PORT_NULL)
-        thread_abort (proxy->server);
+      if (proxy->call != NULL)
+        thread_abort (proxy->call->thread);
       else if (!proxy->interrupted) /* another interposer has the call, or it is answered already */
         answer_interrupted (proxy);
     }

@@ -206,33 +206,43 @@ send_and_free_memory (mach_msg_header_t *header)
   return result;
 }
 
-/* Notes that a call begins.  A caller that waits for the answer keeps its requests in order itself.
-   So only a message that wants no answer makes KNOWN busy.  Returns the calling thread's port if
-   the call can be aborted, and otherwise null.  */
-static mach_port_t
-begin_call (struct interposer *interposer, struct known_port *known, struct proxy *reply,
-            int32_t id)
+static void
+forget_reply_port (mach_msg_header_t *header)
 {
-  known->busy = reply == NULL;
-  if (reply == NULL)
-    return MACH_PORT_NULL;
+  header->msgh_bits &= ~MACH_MSGH_BITS_LOCAL_MASK;
+  header->msgh_local_port = MACH_PORT_NULL;
+}
+
+/* Notes that CALL begins.  A caller that waits for the answer keeps its requests in order itself.
+   So only a message that wants no answer makes KNOWN busy.  */
+static void
+begin_call (struct interposer *interposer, struct kernel_call *call, struct known_port *known,
+            const struct translation *translation)
+{
+  known->busy = translation->reply == NULL;
+  if (translation->reply == NULL)
+    return;
   known->draining = false;
   if (known->waiting.first != NULL)
     relay_pass_soon (interposer, known);
-  reply->server = is_quick (id) ? MACH_PORT_NULL : threads_get_self ();
-  return reply->server;
+  if (!is_quick (translation->header->msgh_id))
+    call->thread = threads_get_self ();
+  translation->reply->call = call;
 }
 
-/* Notes that a call has ended.  REPLY was the proxy for the answer, which may be gone or have
-   another use.  SERVER is the result of begin_call.  */
+/* Notes that CALL has ended.  REPLY was the proxy for the answer, which may be gone or have another
+   use.  */
 static void
-end_call (struct interposer *interposer, mach_port_t reply, mach_port_t server)
+end_call (struct interposer *interposer, const struct kernel_call *call, mach_port_t reply)
 {
   struct proxy *proxy = ports_proxy_at (&interposer->ports, reply);
 
-  if (proxy != NULL && proxy->server == server)
-    proxy->server = MACH_PORT_NULL;
-  threads_put_self (server);
+  if (proxy != NULL && proxy->call == call)
+    proxy->call = NULL;
+  if (call->reply_dead)
+    mach_port_deallocate (mach_task_self (), reply);
+  if (call->thread != MACH_PORT_NULL)
+    threads_put_self (call->thread);
 }
 
 static void
@@ -242,9 +252,10 @@ send_to_kernel (struct interposer *interposer, struct known_port *known,
   mach_msg_header_t *header = translation->header;
   mach_port_t reply = translation->reply != NULL ? translation->reply->port : MACH_PORT_NULL;
   int32_t id = header->msgh_id;
-  mach_port_t server = begin_call (interposer, known, translation->reply, id);
+  struct kernel_call call = { MACH_PORT_NULL };
   mach_msg_return_t result;
 
+  begin_call (interposer, &call, known, translation);
   /* Other threads send too.  They must not hide from the watch that the leader is stuck.  */
   if (threads_is_leader (interposer))
     {
@@ -258,8 +269,10 @@ send_to_kernel (struct interposer *interposer, struct known_port *known,
   interposer->naming -= uses_names (id);
   if (threads_is_leader (interposer))
     interposer->in_kernel = false;
-  if (server != MACH_PORT_NULL)
-    end_call (interposer, reply, server);
+  if (reply != MACH_PORT_NULL)
+    end_call (interposer, &call, reply);
+  if (call.reply_dead)
+    forget_reply_port (header);
   if (result != MACH_MSG_SUCCESS)
     send_nowhere (interposer, header);
   if (reply == MACH_PORT_NULL)
@@ -287,8 +300,7 @@ refuse_call (struct interposer *interposer, mach_msg_header_t *header)
                          MACH_MSGH_BITS_LOCAL (header->msgh_bits), KERN_RESOURCE_SHORTAGE);
 
   send_at_once (interposer, &reply.Head);
-  header->msgh_bits &= ~MACH_MSGH_BITS_LOCAL_MASK;
-  header->msgh_local_port = MACH_PORT_NULL;
+  forget_reply_port (header);
   send_nowhere (interposer, header);
 }
 

@@ -118,17 +118,23 @@ send_once_used (struct ports *ports, struct proxy *proxy)
 void
 send_once_dead (struct ports *ports, struct proxy *proxy)
 {
+  struct kernel_call *call = proxy->call;
+
   if (proxy->earlier != NULL)
     {
       adopted_earlier_dead (ports, proxy);
       return;
     }
-  /* The thread makes a call in the kernel whose answer nobody needs any more.  */
-  if (proxy->server != MACH_PORT_NULL)
-    thread_abort (proxy->server);
+  if (call != NULL) /* the send right becomes the dead name */
+    call->reply_dead = mach_port_insert_right (mach_task_self (), proxy->port, proxy->port,
+                                               MACH_MSG_TYPE_MAKE_SEND)
+                       == KERN_SUCCESS;
   forget_send_once (ports, proxy);
   proxy_destroy_ports (ports, proxy);
   free (proxy);
+  /* Nobody needs the answer any more.  A call that begins after this abort fails at once.  */
+  if (call != NULL && call->thread != MACH_PORT_NULL)
+    thread_abort (call->thread);
 }
 
 /* Requests notifications only for older send-once rights.  Most are used at once, and a

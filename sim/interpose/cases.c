@@ -350,6 +350,26 @@ wait_without_threads (void)
   dr_assert (!was_refused (TRACED, MACHINE_GSYNC_WAIT));
 }
 
+/* The reply port dies before the kernel has read the request.  The request's rights must end.  */
+static void
+wait_without_reply_port (void)
+{
+  struct named_port carried = new_port (TRACED, OTHER, 1), reply = new_port (TRACED, OTHER, 1);
+  uint32_t type;
+  attach (TRACED);
+  send_message (TRACED, &(struct mk_message){ .id = MACHINE_GSYNC_WAIT,
+                                              .remote = { NAME_SELF, MK_COPY_SEND },
+                                              .local = { reply.receive, MK_MAKE_SEND_ONCE },
+                                              .rights = 1,
+                                              .right = { { carried.receive, MK_MOVE_RECEIVE } } });
+  rest ();
+  dr_assert (mk_destroy_name (space (TRACED), reply.receive) == MK_SUCCESS);
+  rest ();
+  dr_assert (side.machine->lasting == 0);
+  dr_assert (mk_type (space (OTHER), carried.send, &type) == MK_SUCCESS);
+  dr_assert (type == MACH_PORT_TYPE_DEAD_NAME);
+}
+
 /* --- all cases -------------------------------------------------------------------------------- */
 
 static const struct
@@ -369,6 +389,7 @@ static const struct
   { "many-waits", many_waits },
   { "many-lasting-calls", many_lasting_calls },
   { "wait-without-threads", wait_without_threads },
+  { "wait-without-reply-port", wait_without_reply_port },
 };
 
 void

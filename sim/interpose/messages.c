@@ -250,6 +250,8 @@ send (struct machine_task *me, mach_msg_header_t *header, mach_msg_option_t opti
 
   read_message (header, m);
   wait_in_call (me, m);
+  /* GNU Mach complains of a name that is not in use.  The name could also get another port.  */
+  dr_assert (!MACH_PORT_VALID (m->local.name) || mk_lookup (me->space, m->local.name) != NULL);
   while ((result = mk_send (me->space, m)) == MK_SEND_TIMED_OUT)
     {
       if (!waited)
