@@ -13,10 +13,12 @@ CALL3 (close_range, unsigned, unsigned, int)
 /* lookup.c */
 CALL1 (umask, int)
 
-/* io.c */
+/* open.c */
 CALL3 (open, const char *, int, unsigned)
 CALL4 (openat, int, const char *, int, unsigned)
 CALL2 (creat, const char *, unsigned)
+
+/* io.c */
 CALL3 (read, int, void *, size_t)
 CALL3 (write, int, const void *, size_t)
 CALL4 (pread64, int, void *, size_t, long)
@@ -25,6 +27,8 @@ CALL3 (readv, int, const struct iovec *, int)
 CALL3 (writev, int, const struct iovec *, int)
 CALL4 (preadv, int, const struct iovec *, int, long)
 CALL4 (pwritev, int, const struct iovec *, int, long)
+
+/* seek.c, sync.c */
 CALL3 (lseek, int, long, int)
 CALL2 (truncate, const char *, long)
 CALL2 (ftruncate, int, long)

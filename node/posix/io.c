@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Reading, writing and seeking.  */
+/* Reading and writing.  */
 #define _GNU_SOURCE
 #include "files.h"
 #include "resources.h"
@@ -449,134 +449,6 @@ posix_file_read_at (int fd, void *buffer, size_t size, long offset)
   return done;
 }
 
-/* ---- position and size */
-
-/* Answers SEEK_DATA and SEEK_HOLE for a regular file.  File servers do not tell where its holes
-   are, so all of it counts as data.  */
-static long
-seek_data (int fd, long offset, int whence)
-{
-  struct stat status;
-  long result = sys_fstat (fd, &status);
-
-  if (result < 0)
-    return result;
-  if (!S_ISREG (status.st_mode))
-    return -EINVAL;
-  if (offset < 0 || offset >= status.st_size)
-    return -ENXIO;
-  return sys_lseek (fd, whence == SEEK_DATA ? offset : status.st_size, SEEK_SET);
-}
-
-long
-sys_lseek (int fd, long offset, int whence)
-{
-  struct open_port *open_port = fd_get (fd);
-  loff_t position = 0;
-  long result;
-
-  if (!open_port)
-    return -EBADF;
-  if (whence == SEEK_DATA || whence == SEEK_HOLE)
-    {
-      open_port_put (open_port);
-      return seek_data (fd, offset, whence);
-    }
-  if (open_port->is_directory && whence == SEEK_SET && offset >= 0 && offset <= INT_MAX)
-    {
-      open_port->directory_entry = offset;
-      position = offset;
-      result = 0;
-    }
-  else if (open_port->is_directory && whence == SEEK_CUR && offset == 0)
-    {
-      position = open_port->directory_entry;
-      result = 0;
-    }
-  else
-    {
-      result = posix_error (PERSISTENT (io_seek (open_port->port, offset, whence, &position)));
-    }
-  open_port_put (open_port);
-  return result < 0 ? result : position;
-}
-
-/* A file without a size, such as a pipe, does not know the request.  */
-static long
-set_size (mach_port_t port, long size)
-{
-  int error;
-
-  while ((error = PERSISTENT (file_set_size (port, size))) == HURD_EINTR)
-    continue;
-  return error == HURD_EOPNOTSUPP || error == MIG_BAD_ID ? -EINVAL : posix_error (error);
-}
-
-long
-sys_ftruncate (int fd, long size)
-{
-  struct open_port *open_port = fd_get (fd);
-  long result;
-
-  if (!open_port)
-    return -EBADF;
-  result = size < 0 ? -EINVAL : limits_file_size (size);
-  if (result == 0)
-    result = set_size (open_port->port, size);
-  open_port_put (open_port);
-  return result;
-}
-
-long
-sys_truncate (const char *path, long size)
-{
-  mach_port_t port;
-  long refused = size < 0 ? -EINVAL : limits_file_size (size);
-  /* A named pipe must not wait for its reader.  */
-  int error = refused ? 0 : path_lookup (AT_FDCWD, path, HURD_O_WRITE | HURD_O_NONBLOCK, 0, &port);
-
-  if (refused || error)
-    return refused ? refused : error == HURD_ENXIO ? -EINVAL : posix_error (error);
-  long result = set_size (port, size);
-  drop_port (port);
-  return result;
-}
-
-static long
-sync_fd (int fd, bool data_only)
-{
-  struct open_port *open_port = fd_get (fd);
-  int error;
-
-  if (!open_port)
-    return -EBADF;
-  error = INTERRUPTIBLE (file_sync (open_port->port, 1, data_only));
-  open_port_put (open_port);
-  return error == HURD_EOPNOTSUPP || error == MIG_BAD_ID ? -EINVAL : posix_error (error);
-}
-
-long
-sys_fsync (int fd)
-{
-  return sync_fd (fd, false);
-}
-long
-sys_fdatasync (int fd)
-{
-  return sync_fd (fd, true);
-}
-
-long
-sys_sync (void)
-{
-  mach_port_t root = root_directory ();
-
-  if (MACH_PORT_VALID (root))
-    PERSISTENT (file_syncfs (root, 1, 1));
-  drop_port (root);
-  return 0;
-}
-
 long
 posix_file_map (int fd, mach_port_t *rd, mach_port_t *wr, mach_port_t *file)
 {
@@ -591,17 +463,4 @@ posix_file_map (int fd, mach_port_t *rd, mach_port_t *wr, mach_port_t *file)
     *file = open_port->port;
   open_port_put (open_port);
   return posix_error (error);
-}
-
-long
-sys_syncfs (int fd)
-{
-  struct open_port *open_port = fd_get (fd);
-  int error;
-
-  if (!open_port)
-    return -EBADF;
-  error = INTERRUPTIBLE (file_syncfs (open_port->port, 1, 0));
-  open_port_put (open_port);
-  return error == HURD_EOPNOTSUPP || error == MIG_BAD_ID ? 0 : posix_error (error);
 }

@@ -1,0 +1,103 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The position and the size of a file.  */
+#define _GNU_SOURCE
+#include "files.h"
+#include "prototypes.h"
+#include "resources.h"
+#include <fcntl.h>
+#include <limits.h>
+#include <sys/stat.h>
+#include <unistd.h>
+#include <hurd/fs.h>
+#include <hurd/io.h>
+
+/* Answers SEEK_DATA and SEEK_HOLE for a regular file.  File servers do not tell where its holes
+   are, so all of it counts as data.  */
+static long
+seek_data (int fd, long offset, int whence)
+{
+  struct stat status;
+  long result = sys_fstat (fd, &status);
+
+  if (result < 0)
+    return result;
+  if (!S_ISREG (status.st_mode))
+    return -EINVAL;
+  if (offset < 0 || offset >= status.st_size)
+    return -ENXIO;
+  return sys_lseek (fd, whence == SEEK_DATA ? offset : status.st_size, SEEK_SET);
+}
+
+long
+sys_lseek (int fd, long offset, int whence)
+{
+  struct open_port *open_port = fd_get (fd);
+  loff_t position = 0;
+  long result;
+
+  if (!open_port)
+    return -EBADF;
+  if (whence == SEEK_DATA || whence == SEEK_HOLE)
+    {
+      open_port_put (open_port);
+      return seek_data (fd, offset, whence);
+    }
+  if (open_port->is_directory && whence == SEEK_SET && offset >= 0 && offset <= INT_MAX)
+    {
+      open_port->directory_entry = offset;
+      position = offset;
+      result = 0;
+    }
+  else if (open_port->is_directory && whence == SEEK_CUR && offset == 0)
+    {
+      position = open_port->directory_entry;
+      result = 0;
+    }
+  else
+    {
+      result = posix_error (PERSISTENT (io_seek (open_port->port, offset, whence, &position)));
+    }
+  open_port_put (open_port);
+  return result < 0 ? result : position;
+}
+
+/* A file without a size, such as a pipe, does not know the request.  */
+static long
+set_size (mach_port_t port, long size)
+{
+  int error;
+
+  while ((error = PERSISTENT (file_set_size (port, size))) == HURD_EINTR)
+    continue;
+  return error == HURD_EOPNOTSUPP || error == MIG_BAD_ID ? -EINVAL : posix_error (error);
+}
+
+long
+sys_ftruncate (int fd, long size)
+{
+  struct open_port *open_port = fd_get (fd);
+  long result;
+
+  if (!open_port)
+    return -EBADF;
+  result = size < 0 ? -EINVAL : limits_file_size (size);
+  if (result == 0)
+    result = set_size (open_port->port, size);
+  open_port_put (open_port);
+  return result;
+}
+
+long
+sys_truncate (const char *path, long size)
+{
+  mach_port_t port;
+  long refused = size < 0 ? -EINVAL : limits_file_size (size);
+  /* A named pipe must not wait for its reader.  */
+  int error = refused ? 0 : path_lookup (AT_FDCWD, path, HURD_O_WRITE | HURD_O_NONBLOCK, 0, &port);
+
+  if (refused || error)
+    return refused ? refused : error == HURD_ENXIO ? -EINVAL : posix_error (error);
+  long result = set_size (port, size);
+  drop_port (port);
+  return result;
+}
