@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "core/base/list.h"
 #include "core/base/status.h"
 #include "core/base/table.h"
 #include "core/cache/canary.h"
@@ -25,9 +26,9 @@ struct node
 {
   struct node *next; /* in the same bucket */
   uint64_t number;
-  uint64_t order;             /* when it was promised */
-  uint64_t stamp;             /* the highest one with which it was promised */
-  struct node *older, *newer; /* by the last use */
+  uint64_t order;  /* when it was promised */
+  uint64_t stamp;  /* the highest one with which it was promised */
+  struct list use; /* in `by_use` */
   struct dependency *dependencies;
 };
 
@@ -46,8 +47,8 @@ struct answers
   struct dr_alloc alloc;
   struct node **nodes;
   struct answer **answers;
-  uint32_t bucket_count; /* of either table; a power of two */
-  struct node *oldest, *newest;
+  uint32_t bucket_count;   /* of either table; a power of two */
+  struct list by_use;      /* the nodes; the first one was used least recently */
   struct answer *released; /* only their ports are left to return */
   uint64_t order;          /* counts questions and promises */
   uint64_t cleared;        /* the order of the last answers_clear */
@@ -65,6 +66,7 @@ answers_new (const struct answers_config *config, const struct dr_alloc *alloc)
     return NULL;
   a->config = *config;
   a->alloc = *alloc;
+  list_init (&a->by_use);
   a->bucket_count = BUCKETS_MIN;
   while (a->bucket_count < config->bytes_max / BYTES_A_BUCKET
          && a->bucket_count < UINT32_C (1) << 30)
@@ -194,22 +196,6 @@ forget_answer (struct answers *a, struct answer *answer)
 }
 
 static void
-leave_use (struct answers *a, struct node *node)
-{
-  *(node->older ? &node->older->newer : &a->oldest) = node->newer;
-  *(node->newer ? &node->newer->older : &a->newest) = node->older;
-}
-
-static void
-enter_use (struct answers *a, struct node *node)
-{
-  node->older = a->newest;
-  node->newer = NULL;
-  *(a->newest ? &a->newest->newer : &a->oldest) = node;
-  a->newest = node;
-}
-
-static void
 forget_node (struct answers *a, struct node *node)
 {
   struct node **link = node_bucket (a, node->number);
@@ -218,7 +204,7 @@ forget_node (struct answers *a, struct node *node)
   while (*link != node)
     link = &(*link)->next;
   *link = node->next;
-  leave_use (a, node);
+  list_remove (&node->use);
   a->counts.nodes--;
   a->counts.bytes -= sizeof *node;
   dr_free_bytes (&a->alloc, node, sizeof *node);
@@ -227,8 +213,8 @@ forget_node (struct answers *a, struct node *node)
 void
 answers_clear (struct answers *a)
 {
-  while (a->oldest)
-    forget_node (a, a->oldest);
+  while (!list_empty (&a->by_use))
+    forget_node (a, CONTAINER (a->by_use.next, struct node, use));
   a->cleared = ++a->order;
   a->lease_until = 0;
 }
@@ -282,10 +268,10 @@ answers_next (struct answers *a, uint32_t *port)
 static bool
 make_room (struct answers *a, size_t bytes, uint32_t ports)
 {
-  while (a->oldest
+  while (!list_empty (&a->by_use)
          && (a->counts.bytes + bytes > a->config.bytes_max
              || a->counts.ports + ports > a->config.ports_max))
-    forget_node (a, a->oldest);
+    forget_node (a, CONTAINER (a->by_use.next, struct node, use));
   return a->counts.bytes + bytes <= a->config.bytes_max
          && a->counts.ports + ports <= a->config.ports_max;
 }
@@ -317,8 +303,8 @@ answers_find (struct answers *a, uint64_t now, const struct answers_question *qu
     }
   for (uint32_t i = 0; i < found->dependency_count; i++)
     {
-      leave_use (a, found->dependencies[i].node);
-      enter_use (a, found->dependencies[i].node);
+      list_remove (&found->dependencies[i].node->use);
+      list_append (&a->by_use, &found->dependencies[i].node->use);
     }
   a->counts.found++;
   *answer = (struct answers_answer){ question_of (found) + found->question_length, found->length,
@@ -367,7 +353,7 @@ promised (struct answers *a, uint64_t number, uint64_t stamp)
   node->order = ++a->order;
   node->next = *node_bucket (a, number);
   *node_bucket (a, number) = node;
-  enter_use (a, node);
+  list_append (&a->by_use, &node->use);
   a->counts.nodes++;
   a->counts.bytes += sizeof *node;
 }

@@ -16,8 +16,8 @@
 #define DR_RIGHTS_STATE_H
 
 #include "core/rights/frames.h"
-#include "core/rights/list.h"
 #include "core/rights/rights.h"
+#include "core/base/list.h"
 #include "core/base/table.h"
 
 #define RETRY_US UINT64_C (10000) /* delay of the next try after a lack of memory */

@@ -31,7 +31,7 @@ check 'libpager includes no other program' "$(included libpager 'netmsg|rpctrace
 check 'rpctrace includes no other program' "$(included rpctrace 'netmsg|libpager|node|cluster')"
 
 # The levels of core/rights.  A file that stands in neither list belongs to the engine.
-records='canary|claims|ending|exports|frames|imports|limits|list|message|names|note|port|queue|quotas|reservations|rights|route|session|state|table|transit'
+records='canary|claims|ending|exports|frames|imports|limits|message|names|note|port|queue|quotas|reservations|rights|route|session|state|table|transit'
 protocols='arrival|deliver|descriptors|emit|flush|grants|handoff|proxy|receive|references|root|transmit'
 
 # Lines of the files FILE|FILE... of core/rights with an include that is not HEADER|HEADER...

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Doubly linked lists.  Their nodes lie inside the records that they join.  */
-#ifndef DR_RIGHTS_LIST_H
-#define DR_RIGHTS_LIST_H
+#ifndef DR_LIST_H
+#define DR_LIST_H
 
 #include <stdbool.h>
 #include <stddef.h>
