@@ -20,7 +20,7 @@ equal "a user cannot take the place of the node's server" ignored "$(on 1 '/test
 equal "three nodes have six slots" 6 "$(on 1 'spread -n')"
 on 1 'mkdir -p /n/liar/servers && ln -s /n/node2/servers/spread /n/node3/servers/exec /n/liar/servers && spread -n' >/dev/null 2>&1 ||
 	bail_out "node 1 has a mount that lies"
-within 10 idle '0/2 0/2 0/2'
+passes "all slots are free" within 10 idle '0/2 0/2 0/2'
 equal "programs run on all nodes, also if a mount poses as one of them" 'node1 node2 node3' \
 	"$(six 'until sed -n 6p /tmp/six | grep -q .; do sleep 0.3; done')"
 on 1 'rm -r /n/liar'
