@@ -184,7 +184,7 @@ pass_on_the_rest (struct tracing *tracing)
 }
 
 /* A signal that ended or stopped this process would do the same to everything that is traced.
-   `killall rpctrace' sends one, and so does a trace that is as long as a file may be.  The process
+   A kill of all processes sends one, and so does a trace that is as long as a file may be.  The process
    that the user started heeds signals.  SIGTTOU is ignored, so that this process can write from the
    background.  */
 static void
@@ -204,12 +204,22 @@ ignore_signals (void)
   signal (SIGCHLD, SIG_DFL);
 }
 
+/* `killall -9 rpctrace' must not find this process.  */
+static void
+take_own_name (void)
+{
+  string_t name = "rpctrace-child";
+
+  proc_set_exe (getproc (), name);
+}
+
 int
 trace_process (const struct options *options, int pid, int go, int control, int report)
 {
   static struct tracing tracing; /* threads use it until the process ends */
 
   ignore_signals ();
+  take_own_name ();
   setpgid (0, 0); /* SIGKILL and SIGSTOP for the user's job must not reach this process */
   tracing.control = control;
   tracing.program_ended = options->pid != 0;

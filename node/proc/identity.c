@@ -309,17 +309,19 @@ S_proc_setmsgport (mach_port_t port, mach_port_t reply, mach_msg_type_name_t rep
 }
 
 kern_return_t
-S_proc_set_exe (mach_port_t port, const_string_t path)
+S_proc_set_exe (mach_port_t port, mach_port_t reply, mach_msg_type_name_t reply_type,
+                const_string_t path)
 {
   struct process *process = process_of_port (port);
+  bool announces = reply == MACH_PORT_NULL;
 
   if (!process)
     return HURD_EOPNOTSUPP;
   /* A process says what it executes before it does so, and the exec can fail.  */
   strncpy (process->next_executable, path, sizeof process->next_executable - 1);
-  if (process->new_program || process->executable[0] == '\0')
+  if (!announces || process->new_program || process->executable[0] == '\0')
     strcpy (process->executable, process->next_executable);
-  process->executes = true;
+  process->executes |= announces;
   return 0;
 }
 

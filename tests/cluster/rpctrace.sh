@@ -212,6 +212,10 @@ out=$(on 1 "rm -f /tmp/o; sleep 100 & s=\$!; setsid rpctrace -o /tmp/o -p \$s & 
 	until grep -q attached /tmp/o; do sleep 0.05; done 2>/dev/null; kill -STOP -\$r; kill -KILL -\$r
 	for i in \$(seq 50); do grep detached /tmp/o && break; sleep 0.1; done; kill \$s; wait \$s; echo status \$?" 2>&1)
 contains "nor do SIGSTOP and SIGKILL to the group of rpctrace" 'detached .* status 143$' "$(xargs <<<"$out")"
+out=$(on 1 "rm -f /tmp/o; sleep 100 & s=\$!; rpctrace -o /tmp/o -p \$s &
+	until grep -q attached /tmp/o; do sleep 0.05; done 2>/dev/null; killall -9 rpctrace
+	for i in \$(seq 50); do grep detached /tmp/o && break; sleep 0.1; done; kill \$s; wait \$s; echo status \$?" 2>&1)
+contains "nor does killall -9 rpctrace" 'detached .* status 143$' "$(xargs <<<"$out")"
 out=$(on 1 "script -q -c 'stty tostop; rpctrace -e proc_mark_exit true' /dev/null" 2>&1)
 contains "a terminal that stops writers in the background shows the trace" 'proc_mark_exit' "$out"
 equal "rpctrace without standard input, and without any standard file" '/ 0 0' \
