@@ -32,7 +32,8 @@ boolean_t node_processes_server (mach_msg_header_t *request, mach_msg_header_t *
 enum {
   PROCESSES_FIRST = 480300,
   PROCESSES_LAST = 480399,
-  SIGNAL_EVERYWHERE = 480002,
+  SPREAD_SIGNAL = 480002,
+  SPREAD_JOB_IDS = 480003,
   THREADS_MAX = 32,       /* for one kind of request */
   WAITING_MAX = 1024,     /* requests of one kind that wait for a thread */
   QUESTIONS_MAX = 64,     /* that one node has not answered; then it counts as down */
@@ -128,7 +129,7 @@ add_to_line (struct line *line, const mach_msg_header_t *request)
 bool
 processes_take (mach_msg_header_t *request)
 {
-  bool everywhere = request->msgh_id == SIGNAL_EVERYWHERE;
+  bool everywhere = request->msgh_id == SPREAD_SIGNAL || request->msgh_id == SPREAD_JOB_IDS;
 
   if (!everywhere && (request->msgh_id < PROCESSES_FIRST || request->msgh_id > PROCESSES_LAST))
     return false;
@@ -160,15 +161,17 @@ S_node_processes (mach_port_t door, data_t *processes, mach_msg_type_number_t *b
   return 0;
 }
 
-/* The arguments of spread_signal.  */
-struct signal_request
+/* The arguments of spread_signal, or of spread_job_ids.  */
+struct process_request
 {
   int pid, signal, code, sender;
   vm_offset_t value;
+  bool asks_for_ids;
+  int group, session; /* the answer to that */
 };
 
 static bool
-asks_for_life (const struct signal_request *request)
+asks_for_life (const struct process_request *request)
 {
   return request->signal == 0 && request->code == SI_KERNEL;
 }
@@ -186,13 +189,23 @@ is_alive (int pid)
 }
 
 static int
-signal_here (const struct signal_request *request)
+find_job_ids (struct process_request *request)
+{
+  request->group = getpgid (request->pid);
+  request->session = getsid (request->pid);
+  return request->group < 0 || request->session < 0 ? HURD_ESRCH : 0;
+}
+
+static int
+serve_here (struct process_request *request)
 {
   int pid = request->pid, number = hurd_signal_to_musl (request->signal);
   siginfo_t info = { .si_code = request->code };
 
   if (abs (pid) / HURD_PIDS_OF_NODE != getpid () / HURD_PIDS_OF_NODE)
     return HURD_EXDEV;
+  if (request->asks_for_ids)
+    return find_job_ids (request);
   if (request->signal != 0 && number == 0)
     return HURD_EINVAL;
   if (asks_for_life (request))
@@ -208,12 +221,23 @@ signal_here (const struct signal_request *request)
 kern_return_t
 S_node_signal (mach_port_t door, int pid, int signal, int code, int sender, vm_offset_t value)
 {
-  struct signal_request request = { pid, signal, code, sender, value };
+  struct process_request request = { pid, signal, code, sender, value };
 
-  return door == server.door ? signal_here (&request) : HURD_EPERM;
+  return door == server.door ? serve_here (&request) : HURD_EPERM;
 }
 
-/* --- a signal for a process of any home ---------------------------------------------------
+kern_return_t
+S_node_job_ids (mach_port_t door, int pid, int *group, int *session)
+{
+  struct process_request request = { pid, .asks_for_ids = true };
+  int result = door == server.door ? serve_here (&request) : HURD_EPERM;
+
+  *group = request.group;
+  *session = request.session;
+  return result;
+}
+
+/* --- a request about a process of any home ------------------------------------------------
 
    The home node with number K is /n/nodeK, and only that node is asked.  So no other node can claim
    a process, and no other node's silence changes the answer.  */
@@ -222,7 +246,7 @@ S_node_signal (mach_port_t door, int pid, int signal, int code, int sender, vm_o
 struct question
 {
   struct question *next;
-  struct signal_request request;
+  struct process_request request;
   char node[NODE_NAME_BYTES];
   pthread_cond_t answer;
   int result;
@@ -272,10 +296,10 @@ is_listed (const char *node)
 }
 
 static int
-ask (const struct question *question)
+ask (struct question *question)
 {
   char path[sizeof NODES "//servers/spread" + NODE_NAME_BYTES];
-  const struct signal_request *request = &question->request;
+  struct process_request *request = &question->request;
   mach_port_t other;
   int result;
 
@@ -283,8 +307,11 @@ ask (const struct question *question)
   other = file_name_lookup (path, 0, 0);
   if (other == MACH_PORT_NULL) /* a node that hides its server is not down */
     return errno == EACCES || errno == EPERM || errno == ENOENT ? HURD_EPERM : HURD_EHOSTDOWN;
-  result = node_signal (other, request->pid, request->signal, request->code, request->sender,
-                        request->value);
+  if (request->asks_for_ids)
+    result = node_job_ids (other, request->pid, &request->group, &request->session);
+  else
+    result = node_signal (other, request->pid, request->signal, request->code, request->sender,
+                          request->value);
   drop_port (other);
   if (result != 0 && !HURD_IS_ERRNO (result))
     return HURD_EHOSTDOWN; /* as our own result, MIG_NO_REPLY would leave the caller unanswered */
@@ -341,7 +368,7 @@ start_question (struct question *question)
 }
 
 static int
-signal_at (const char *node, const struct signal_request *request)
+serve_at (const char *node, struct process_request *request)
 {
   struct question *question = malloc (sizeof *question);
   struct timespec until = time_in_ms (PATIENCE_SECONDS * 1000);
@@ -360,6 +387,8 @@ signal_at (const char *node, const struct signal_request *request)
     continue;
   result = !question->answered && asks_for_life (request) ? late_answer (request->pid)
                                                           : question->result;
+  if (question->answered)
+    *request = question->request;
   question->abandoned = started && !question->answered;
   if (!question->abandoned)
     free_question (question);
@@ -367,18 +396,34 @@ signal_at (const char *node, const struct signal_request *request)
   return result;
 }
 
-kern_return_t
-S_spread_signal (mach_port_t door, int pid, int signal, int code, int sender, vm_offset_t value)
+static int
+serve_anywhere (mach_port_t door, struct process_request *request)
 {
-  struct signal_request request = { pid, signal, code, sender, value };
   char home[NODE_NAME_BYTES];
   int result;
 
   if (door != server.door)
     return HURD_EPERM;
-  result = signal_here (&request);
+  result = serve_here (request);
   if (result != HURD_EXDEV)
     return result;
-  snprintf (home, sizeof home, "node%d", abs (pid / HURD_PIDS_OF_NODE));
-  return is_listed (home) ? signal_at (home, &request) : HURD_ESRCH;
+  snprintf (home, sizeof home, "node%d", abs (request->pid / HURD_PIDS_OF_NODE));
+  return is_listed (home) ? serve_at (home, request) : HURD_ESRCH;
+}
+
+kern_return_t
+S_spread_signal (mach_port_t door, int pid, int signal, int code, int sender, vm_offset_t value)
+{
+  return serve_anywhere (door, &(struct process_request){ pid, signal, code, sender, value });
+}
+
+kern_return_t
+S_spread_job_ids (mach_port_t door, int pid, int *group, int *session)
+{
+  struct process_request request = { pid, .asks_for_ids = true };
+  int result = serve_anywhere (door, &request);
+
+  *group = request.group;
+  *session = request.session;
+  return result;
 }

@@ -279,21 +279,38 @@ send_to_group (int group, bool to_all, siginfo_t *info, mach_port_t ctty)
   return me ? 0 : posix_error (result);
 }
 
-/* The home node of process or process group PID is another one.  The spread server finds it.  */
+/* Finds the spread server, for one request about a process or group of another home node.  */
 static int
-signal_elsewhere (int pid, const siginfo_t *info)
+elsewhere_begin (mach_port_t *server)
 {
-  mach_port_t server;
-  int error = machine_lookup ("/servers/spread", &server);
+  int error = machine_lookup ("/servers/spread", server);
 
   if (error)
     return error == HURD_EINTR ? error : HURD_ESRCH;
   posix_self ()->request_limit_ms = ELSEWHERE_LIMIT_MS;
-  error = spread_signal (server, pid, hurd_signal (info->si_signo), info->si_code, info->si_pid,
-                         (vm_offset_t)info->si_value.sival_ptr);
+  return 0;
+}
+
+/* Drops SERVER, whose request has ended with ERROR.  Returns the error for the program.  */
+static int
+elsewhere_end (mach_port_t server, int error)
+{
   posix_self ()->request_limit_ms = 0;
   drop_port (server);
   return error == 0 || HURD_IS_ERRNO (error) ? error : HURD_EHOSTDOWN;
+}
+
+static int
+signal_elsewhere (int pid, const siginfo_t *info)
+{
+  mach_port_t server;
+  int error = elsewhere_begin (&server);
+
+  if (error)
+    return error;
+  error = spread_signal (server, pid, hurd_signal (info->si_signo), info->si_code, info->si_pid,
+                         (vm_offset_t)info->si_value.sival_ptr);
+  return elsewhere_end (server, error);
 }
 
 /* Process 1, which every node has, signals only processes of its own node.  */
@@ -304,6 +321,15 @@ is_elsewhere (int pid)
 
   return own != HURD_PID_INIT && id >= HURD_PIDS_OF_NODE
          && id / HURD_PIDS_OF_NODE != own / HURD_PIDS_OF_NODE;
+}
+
+int
+process_job_ids_elsewhere (int pid, int *group, int *session)
+{
+  mach_port_t server;
+  int error = pid > 0 && is_elsewhere (pid) ? elsewhere_begin (&server) : HURD_ESRCH;
+
+  return error ? error : elsewhere_end (server, spread_job_ids (server, pid, group, session));
 }
 
 /* Records whether the home node of PID has just been SILENT.  Returns whether it has been so for

@@ -164,9 +164,11 @@ sys_getppid (void)
 long
 sys_getpgid (int pid)
 {
-  int group = 0;
+  int group = 0, session;
   long result = WITH_PROC (proc_getpgrp (posix_process.proc, pid, &group));
 
+  if (result == -ESRCH)
+    result = posix_error (process_job_ids_elsewhere (pid, &group, &session));
   return result ? result : group;
 }
 
@@ -187,9 +189,11 @@ sys_setpgid (int pid, int group)
 long
 sys_getsid (int pid)
 {
-  int session = 0;
+  int group, session = 0;
   long result = WITH_PROC (proc_getsid (posix_process.proc, pid, &session));
 
+  if (result == -ESRCH)
+    result = posix_error (process_job_ids_elsewhere (pid, &group, &session));
   return result ? result : session;
 }
 

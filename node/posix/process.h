@@ -75,6 +75,9 @@ bool script_interpreter (mach_port_t file, char *path);
 /* Tells whether the process PID has not ended.  A process whose home node is silent lives, until
    the caller has found that node silent for longer than a session lasts.  */
 bool process_lives (int pid);
+/* Finds the group and the session of process PID, whose home node is another one.  Returns 0, or an
+   error of spread_job_ids.  HURD_ESRCH: PID is no such process.  */
+int process_job_ids_elsewhere (int pid, int *group, int *session);
 /* Sends SIGNAL to this process through its signal thread.  Returns when the signal is posted.  */
 void process_signal_self (int signal);
 

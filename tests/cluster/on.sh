@@ -79,6 +79,9 @@ equal "ps shows one process, and fails if there is none" "COMMAND 202 1" \
 	"$(on 1 "ps -p $(pid 202); ps 299999 >/dev/null; echo \$?" | awk '{ print $NF }' | xargs)"
 equal "only the home node answers for a pid" 1 \
 	"$(on 1 "mv /n/node2 /n/node9 && { kill -0 $(pid 201) 2>/dev/null; echo \$?; mv /n/node9 /n/node2; }")"
+ids="/tests/cluster/job-ids $(pid 201); /tests/cluster/job-ids 299999"
+contains "getpgid and getsid know a process of another home" "^$(on 2 "$ids" | grep -o 'group 2.*' || echo none) No such process\$" \
+	"$(on 1 "$ids" | xargs)"
 equal "kill reaches a process of another home" '0 1' "$(on 1 "kill -0 $(pid 201) && kill $(pid 201); echo \$?; sleep 1; kill -0 $(pid 201) 2>/dev/null; echo \$?" | xargs)"
 passes "... also from a third node" on 1 "on node3 kill $(pid 202)"
 receiver=$(on 2 '/tests/cluster/sigqueue >/tmp/queued & until [ -s /tmp/queued ]; do sleep 0.1; done; cat /tmp/queued')
