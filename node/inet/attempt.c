@@ -90,7 +90,8 @@ try_stream_receive (struct socket *socket, struct operation *operation, struct r
   bool over = socket->end_of_input || socket->input_shut || socket->error;
   if (!enough (socket, operation) && !(over && socket->input.bytes))
     {
-      if (socket->error && socket->error != HURD_EPIPE) /* a write reports that */
+      /* A write reports EPIPE.  */
+      if (socket->error && socket->error != HURD_EPIPE && !(operation->flags & HURD_MSG_REST))
         return socket_take_error (socket);
       if (over)
         return nothing_received (operation, reply);

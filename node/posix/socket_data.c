@@ -14,6 +14,7 @@
 #include <hurd/socket.h>
 
 enum { SHORT_ANSWER_BYTES = 2048 }; /* MIG's stubs receive longer data out of line */
+enum { MSG_REST = 1 << 24 };        /* stands for HURD_MSG_REST; musl has no flag there */
 
 static const struct
 {
@@ -28,6 +29,7 @@ static const struct
   { MSG_WAITALL, HURD_MSG_WAITALL },
   { MSG_DONTWAIT, HURD_MSG_DONTWAIT },
   { MSG_NOSIGNAL, HURD_MSG_NOSIGNAL },
+  { MSG_REST, HURD_MSG_REST },
 };
 enum { FLAG_PAIRS = sizeof flag_pairs / sizeof *flag_pairs };
 
@@ -263,7 +265,7 @@ receive_all (struct open_port *socket, void *buffer, size_t size, int *flags, st
     return done;
   while ((size_t)done < size)
     {
-      int again = asked, none;
+      int again = asked | MSG_REST, none;
       long got = receive_data (socket, (char *)buffer + done, size - done, &again, NULL, NULL,
                                &none, rights);
 

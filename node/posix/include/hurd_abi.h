@@ -377,6 +377,8 @@ struct hurd_timer
 #define HURD_MSG_WAITALL 0x0040
 #define HURD_MSG_DONTWAIT 0x0080
 #define HURD_MSG_NOSIGNAL 0x0400
+/* Drove's own: the client has a part of the data already.  An error stays for the next request.  */
+#define HURD_MSG_REST 0x0800
 /* Drove's own, for a socket with UDP_GRO: the client accepts all data inline.  */
 #define HURD_MSG_INLINE 0x40000000
 

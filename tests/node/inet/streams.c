@@ -343,8 +343,14 @@ test_waitall_ends (void)
   check_waitall_ends (a, b, "... with O_NONBLOCK");
   NEED (fcntl (b, F_SETFL, 0) == 0);
   set_receive_timeout (b, 20);
-  check_waitall_ends (a, b, "... and after SO_RCVTIMEO");
-  close (a);
+  check_waitall_ends (a, b, "... after SO_RCVTIMEO");
+  set_receive_timeout (b, 5000);
+  send_and_await (a, b, 3);
+  send_and_await (b, a, 1);
+  close (a); /* unread data makes this a reset */
+  CHECK (recv (b, in, 10, MSG_WAITALL) == 3 && recv (b, in, 10, MSG_WAITALL) < 0
+             && errno == ECONNRESET,
+         "... and after a reset, which the next call reports");
   close (b);
   close (server);
 }
