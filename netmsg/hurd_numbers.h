@@ -77,7 +77,7 @@ enum {
   IDENTITY_STATUS = 474001,
   IDENTITY_OF_SERVER = 474002,
   IDENTITY_SERVES = 474003,
-  SPREAD_TAKE = 481004, /* NOTE_TAKE of cluster/server/peers.c */
+  SPREAD_PATIENT = 481004, /* NOTE_PATIENT of cluster/server/peers.c */
 };
 #define REPLY_OFFSET 100 /* from the id of a request to that of its reply */
 
@@ -96,6 +96,7 @@ enum {
 #define WIRE_EOPNOTSUPP WIRE_ERRNO (45)
 #define WIRE_EHOSTDOWN WIRE_ERRNO (64)
 #define WIRE_EUSERS WIRE_ERRNO (68)
+#define WIRE_ESTALE WIRE_ERRNO (70)
 
 #define WIRE_O_READ 0x0001
 #define WIRE_O_WRITE 0x0002

@@ -541,6 +541,8 @@ programs_run (struct programs *programs, struct program_session asking, struct p
       || !type_is_one_right (&start->file_type) || !type_is_one_right (&start->task_type)
       || !type_is_one_int (&start->flags_type))
     return MIG_BAD_ARGUMENTS;
+  if (programs_port (request, PROGRAM_SLOT) == MACH_PORT_DEAD)
+    return WIRE_ESTALE; /* another program has the slot now */
   error = add (programs, &asking, &home, limit, &program);
   if (error != 0)
     return error;

@@ -359,7 +359,7 @@ driver_patient (const mach_msg_header_t *message)
     return false;
   switch (message->msgh_id)
     {
-    case SPREAD_TAKE: /* the request to execute follows */
+    case SPREAD_PATIENT:
     case TASK_TERMINATE:
     case PROC_TELL_MSGPORT:
     case PROC_TELL_ARGUMENTS:

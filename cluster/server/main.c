@@ -77,12 +77,9 @@ destroy_port (mach_port_t port)
 static void
 start_job (const struct place_action *action)
 {
-  mach_port_t slot = server.offered;
+  mach_port_t slot = action->peer == PLACE_HERE ? slots_make (action->grant, PLACE_HERE)
+                                                : offers_take (action->peer, action->grant);
 
-  if (action->peer == PLACE_HERE)
-    slot = slots_make (action->grant, PLACE_HERE);
-  else
-    server.offered = MACH_PORT_NULL;
   jobs_start (action->job, action->peer, slot);
 }
 
@@ -94,7 +91,7 @@ run (const struct place_action *action)
   switch (action->kind)
     {
     case PLACE_SEND:
-      if (action->message.kind == PLACE_OFFER)
+      if (place_is_offer (&action->message))
         slot = slots_make (action->message.grant, action->peer);
       peers_send (action->peer, &action->message, slot);
       break;
@@ -311,8 +308,7 @@ serve (void)
       run_actions ();
       jobs_expire ();
       run_actions ();
-      drop_port (server.offered);
-      server.offered = MACH_PORT_NULL;
+      offers_drop_unused ();
     }
 }
 
@@ -352,6 +348,7 @@ start_engine (void)
     .jobs_max = JOBS_MAX,
     .ask_all_us = ASK_ALL_US,
     .offer_us = OFFER_US,
+    .spare_us = SPARE_US,
     .late_us = PULSE_LATE_US,
     .seed = now_us () ^ (uint64_t)getpid () << 40,
   };

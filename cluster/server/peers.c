@@ -32,8 +32,9 @@
 
 #define NETMSG "/servers/netmsg"
 
-/* TAKE is a PLACE that netmsg may delay, so that it travels with the request to execute.  */
-enum { NOTE_GREET = 481000, NOTE_WELCOME, NOTE_READY, NOTE_PLACE, NOTE_TAKE };
+/* PATIENT is a PLACE that netmsg may delay.  So a TAKE travels with the request to execute, and a
+   SPARE with the exit status.  */
+enum { NOTE_GREET = 481000, NOTE_WELCOME, NOTE_READY, NOTE_PLACE, NOTE_PATIENT };
 enum { SEND_LIMIT_MS = 20 }; /* a server that takes no messages for so long is as good as dead */
 
 struct secret
@@ -448,15 +449,22 @@ greeted_by (const struct note *note)
   return true;
 }
 
-static void
+/* Takes a message for the engine.  Returns whether its right is used.  */
+static bool
 placed (struct peer *peer, const struct note *note)
 {
   struct place_message message;
 
-  server.offered = note->port.name;
   if (!place_decode (note->data.bytes, &message)
       || place_message (server.place, now_us (), peer - peers, &message) != DR_OK)
-    peer_down (peer);
+    {
+      peer_down (peer);
+      return false;
+    }
+  if (!place_is_offer (&message))
+    return false;
+  offers_add (peer - peers, message.grant, note->port.name);
+  return true;
 }
 
 /* Returns whether the right in NOTE is used.  */
@@ -484,10 +492,7 @@ take (struct note *note)
         peer->by_door = false;
       }
     else if (port == peer->channel.in && note->head.msgh_id >= NOTE_PLACE)
-      {
-        placed (peer, note);
-        return true;
-      }
+      return placed (peer, note);
   return false;
 }
 
@@ -496,7 +501,7 @@ peers_take (mach_msg_header_t *request)
 {
   struct note *note = (struct note *)request;
 
-  if (request->msgh_id < NOTE_GREET || request->msgh_id > NOTE_TAKE)
+  if (request->msgh_id < NOTE_GREET || request->msgh_id > NOTE_PATIENT)
     return false;
   if (!is_sound (note) || request->msgh_remote_port != MACH_PORT_NULL) /* notes get no reply */
     mach_msg_destroy (request);
@@ -508,10 +513,11 @@ peers_take (mach_msg_header_t *request)
 void
 peers_send (uint32_t number, const struct place_message *message, mach_port_t slot)
 {
+  bool patient = message->kind == PLACE_TAKE || message->kind == PLACE_SPARE;
   struct note note;
 
   place_encode (message, note.data.bytes);
-  if (!send (peers[number].channel.out, message->kind == PLACE_TAKE ? NOTE_TAKE : NOTE_PLACE, slot,
+  if (!send (peers[number].channel.out, patient ? NOTE_PATIENT : NOTE_PLACE, slot,
              MACH_MSG_TYPE_MOVE_SEND, &note))
     peers[number].stuck = true;
 }

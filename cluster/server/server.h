@@ -34,6 +34,7 @@ enum {
   JOB_WAIT_MAX_US = 60000000,
   ASK_ALL_US = 5000,  /* about one round trip */
   OFFER_US = 2000000, /* then an offer without an answer is taken back */
+  SPARE_US = 100000,  /* for make to start its next job */
   CONNECT_US
   = 5000000, /* while programs are placed, nodes that are down are tried again after this time */
   GREETING_US = 3000000,   /* then a node that did not answer a greeting is greeted again */
@@ -42,6 +43,13 @@ enum {
   PULSE_SLOW_MS = 15,      /* and while the node is slow */
   PULSE_LATE_US = 1000000, /* a longer time between two pulses makes the node slow */
   NODE_NAME_BYTES = 64,
+};
+
+struct offer
+{
+  uint32_t peer;
+  uint64_t grant;
+  mach_port_t slot; /* send right */
 };
 
 struct server
@@ -56,7 +64,9 @@ struct server
   mach_port_t notices;        /* dead-name notifications */
   mach_port_t pulses;         /* only the thread of pulse.c sends to it */
   bool slow;                  /* at the last pulse; that thread reads it without the lock */
-  mach_port_t offered;        /* send right to the slot that the current message offers */
+  /* Slots of other nodes: the engine's spares, and the one in the current message.  */
+  struct offer offers[PLACE_SPARES_MAX + 1];
+  unsigned offers_count;
 };
 extern struct server server;
 
@@ -113,6 +123,16 @@ mach_port_t slots_make (uint64_t grant, uint32_t peer);
 bool slots_no_senders (mach_port_t port);
 /* Frees one slot whose program has ended, for the engine. False: there is none.  */
 bool slots_free_one (void);
+
+/* --- offers.c: the slots that other nodes offer --- */
+
+/* Keeps the send right SLOT, of an offer that the engine has accepted.  Call offers_drop_unused
+   before the next message.  */
+void offers_add (uint32_t peer, uint64_t grant, mach_port_t slot);
+/* Returns that right, which the caller owns, or MACH_PORT_NULL.  */
+mach_port_t offers_take (uint32_t peer, uint64_t grant);
+/* Drops the rights to all slots that the engine does not keep as spares.  */
+void offers_drop_unused (void);
 
 /* --- jobs.c: programs of this node that wait for a slot --- */
 

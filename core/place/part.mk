@@ -3,7 +3,7 @@
 
 PLACE_SRC := core/place/place.c
 SIM_PLACE_SRC := $(sort $(wildcard sim/place/*.c))
-PLACE_CANARIES := $(patsubst %,$(B)/host/canary/place-%,1 2 3 4 5)
+PLACE_CANARIES := $(patsubst %,$(B)/host/canary/place-%,1 2 3 4 5 6)
 
 $(B)/host/bin/sim-place: $(SIM_PLACE_SRC) $(PLACE_SRC) $(B)/host/core/base.a $(wildcard core/place/*.h sim/place/*.h sim/*.h)
 	@mkdir -p $(@D)

@@ -16,7 +16,8 @@ enum canary {
   CANARY_LOST,     /* jobs on a node that died are forgotten */
   CANARY_ASK,      /* only the first nodes are asked */
   CANARY_GONE,     /* a job whose grant was taken back does not wait again */
-  CANARY_SLOW      /* a node never counts as slow */
+  CANARY_SLOW,     /* a node never counts as slow */
+  CANARY_SPARE     /* a spare is not taken back for another job */
 };
 #define CANARY(which) (PLACE_CANARY == CANARY_##which)
 
@@ -42,6 +43,15 @@ struct slot
   uint32_t peer;  /* the home node of its program; PLACE_HERE: this one */
   uint64_t grant; /* never used twice */
   uint64_t until; /* OFFERED: when it is taken back */
+  bool spare;     /* OFFERED: the peer has not asked for it */
+};
+
+/* A peer's slot that waits for our next job.  */
+struct spare
+{
+  uint32_t peer;
+  uint64_t grant;
+  uint64_t until; /* when it is declined */
 };
 
 struct peer
@@ -61,6 +71,8 @@ struct place
   struct job *jobs;
   struct slot *slots;
   struct peer *peers;
+  struct spare spares[PLACE_SPARES_MAX]; /* the oldest first; none while a job waits */
+  uint32_t spares_count;
   struct place_action *actions;
   uint32_t actions_max, actions_first, actions_count;
   uint32_t used;                     /* slots that are offered or busy */
@@ -74,11 +86,11 @@ struct place
   uint64_t random;
 };
 
-/* An event makes at most one action for each job, slot and peer, and a few for itself.  */
+/* An event makes at most two actions for each job, slot and peer, one for each spare, and a few for itself.  */
 static uint32_t
 actions_needed (const struct place_config *c)
 {
-  return 2 * c->jobs_max + 2 * c->slots + 2 * c->peers_max + 8;
+  return 2 * c->jobs_max + 2 * c->slots + 2 * c->peers_max + PLACE_SPARES_MAX + 8;
 }
 
 struct place *
@@ -248,12 +260,97 @@ peer_asked (struct place *p, struct peer *peer, bool asked)
   peer->asked = asked;
 }
 
+/* --- Offers to peers --- */
+
+static void
+offer (struct place *p, uint64_t now, uint32_t number, enum place_kind kind)
+{
+  struct peer *peer = &p->peers[number];
+  struct slot *slot = slot_grant (p, number, SLOT_OFFERED);
+  slot->until = now + p->config.offer_us;
+  slot->spare = kind == PLACE_SPARE;
+  peer_wants (p, peer, peer->wants, peer->offers + 1);
+  send (p, number, kind, 0, slot->grant);
+}
+
+static bool
+is_unwanted_spare (const struct place *p, const struct slot *slot)
+{
+  return slot->state == SLOT_OFFERED && slot->spare
+         && p->peers[slot->peer].offers > p->peers[slot->peer].wants;
+}
+
+/* Returns whether a slot is free.  Takes a spare back if there is no other.  */
+static bool
+make_room (struct place *p)
+{
+  for (uint32_t i = 0; p->used == p->config.slots && i < p->config.slots; i++)
+    {
+      struct slot *slot = &p->slots[i];
+      if (!is_unwanted_spare (p, slot) || CANARY (SPARE))
+        continue;
+      p->peers[slot->peer].offers--;
+      send (p, slot->peer, PLACE_GONE, 0, slot->grant);
+      slot_release (p, slot);
+    }
+  return p->used < p->config.slots;
+}
+
+/* --- Offers of peers --- */
+
+/* Starts the job that has waited longest in slot GRANT of peer NUMBER.  */
+static void
+take (struct place *p, uint32_t number, uint64_t grant)
+{
+  send (p, number, PLACE_TAKE, p->waiting - 1, grant);
+  peer_asked (p, &p->peers[number], p->waiting > 1);
+  job_start (p, job_oldest (p), number, grant);
+}
+
+/* Returns the index of a spare, or spares_count.  */
+static uint32_t
+spare_find (const struct place *p, uint32_t peer, uint64_t grant)
+{
+  uint32_t i = 0;
+  while (i < p->spares_count && (p->spares[i].peer != peer || p->spares[i].grant != grant))
+    i++;
+  return i;
+}
+
+bool
+place_keeps (const struct place *p, uint32_t peer, uint64_t grant)
+{
+  return spare_find (p, peer, grant) < p->spares_count;
+}
+
+static void
+spare_remove (struct place *p, uint32_t i)
+{
+  p->spares_count--;
+  memmove (&p->spares[i], &p->spares[i + 1], (p->spares_count - i) * sizeof *p->spares);
+}
+
+/* Gives the spares to waiting jobs, and declines those whose time is over.  */
+static void
+use_spares (struct place *p, uint64_t now)
+{
+  const struct spare *first = p->spares;
+  while (p->spares_count && (p->waiting || now >= first->until))
+    {
+      if (now < first->until)
+        take (p, first->peer, first->grant);
+      else
+        send (p, first->peer, PLACE_DECLINE, 0, first->grant);
+      spare_remove (p, 0);
+    }
+}
+
 /* --- What follows from an event --- */
 
 static void
 use_own_slots (struct place *p)
 {
-  while (p->waiting && p->used < p->config.slots)
+  while (p->waiting && make_room (p))
     job_start (p, job_oldest (p), PLACE_HERE, slot_grant (p, PLACE_HERE, SLOT_BUSY)->grant);
 }
 
@@ -262,18 +359,17 @@ static void
 offer_slots (struct place *p, uint64_t now)
 {
   uint32_t looked = 0; /* peers in a row that got nothing */
-  while (p->wanting && p->used < p->config.slots && looked++ < p->config.peers_max)
+  while (p->wanting && looked++ < p->config.peers_max)
     {
-      uint32_t number = p->turn;
-      struct peer *peer = &p->peers[number];
+      const struct peer *peer = &p->peers[p->turn];
+      if (peer->wants > peer->offers && peer->slots < peer->slots_max)
+        {
+          if (!make_room (p))
+            return;
+          offer (p, now, p->turn, PLACE_OFFER);
+          looked = 0;
+        }
       p->turn = (p->turn + 1) % p->config.peers_max;
-      if (peer->wants <= peer->offers || peer->slots >= peer->slots_max)
-        continue;
-      struct slot *slot = slot_grant (p, number, SLOT_OFFERED);
-      slot->until = now + p->config.offer_us;
-      peer_wants (p, peer, peer->wants, peer->offers + 1);
-      send (p, number, PLACE_OFFER, 0, slot->grant);
-      looked = 0;
     }
 }
 
@@ -319,6 +415,7 @@ share_slots (struct place *p, uint64_t now)
       use_own_slots (p);
       offer_slots (p, now);
     }
+  use_spares (p, now);
   ask (p, now);
 }
 
@@ -354,8 +451,12 @@ place_slot_free (struct place *p, uint64_t now, uint64_t grant)
 {
   struct slot *slot = slot_find (p, grant);
   dr_assert (slot && slot->state == SLOT_BUSY);
+  uint32_t home = slot->peer;
   slot_release (p, slot);
   share_slots (p, now);
+  if (home != PLACE_HERE && p->peers[home].up && p->peers[home].slots < p->peers[home].slots_max
+      && p->used < p->config.slots && !is_slow (p, now))
+    offer (p, now, home, PLACE_SPARE);
 }
 
 void
@@ -389,6 +490,9 @@ place_peer_down (struct place *p, uint64_t now, uint32_t number)
   peer_asked (p, peer, false);
   peer->up = false;
   p->peers_up--;
+  for (uint32_t i = p->spares_count; i-- > 0;)
+    if (p->spares[i].peer == number)
+      spare_remove (p, i);
   for (uint32_t i = 0; i < p->config.slots; i++)
     {
       struct slot *slot = &p->slots[i];
@@ -409,26 +513,28 @@ place_peer_down (struct place *p, uint64_t now, uint32_t number)
   share_slots (p, now);
 }
 
-static void
-offered (struct place *p, uint32_t number, uint64_t grant)
+/* Handles OFFER and SPARE.  */
+static enum dr_status
+offered (struct place *p, uint64_t now, uint32_t number, const struct place_message *m)
 {
-  struct job *job = job_oldest (p);
-  if (!job)
-    {
-      send (p, number, PLACE_DECLINE, 0, grant);
-      return;
-    }
-  send (p, number, PLACE_TAKE, p->waiting - 1, grant);
-  if (p->waiting == 1)
-    peer_asked (p, &p->peers[number], false);
-  job_start (p, job, number, grant);
+  if (place_keeps (p, number, m->grant))
+    return DR_PEER_FAULT;
+  if (p->waiting)
+    take (p, number, m->grant);
+  else if (m->kind == PLACE_SPARE && p->spares_count < PLACE_SPARES_MAX)
+    p->spares[p->spares_count++] = (struct spare){ number, m->grant, now + p->config.spare_us };
+  else
+    send (p, number, PLACE_DECLINE, 0, m->grant);
+  return DR_OK;
 }
 
-/* Handles GONE: the peer took the slot back before our TAKE arrived.  The job waits again, before
-   all others.  */
+/* Handles GONE: the peer took the slot back before our answer arrived.  A job that has taken it
+   waits again, before all others.  */
 static enum dr_status
 gone (struct place *p, uint64_t now, uint32_t number, uint64_t grant)
 {
+  if (place_keeps (p, number, grant))
+    spare_remove (p, spare_find (p, number, grant));
   for (uint32_t i = 0; i < p->config.jobs_max; i++)
     {
       struct job *job = &p->jobs[i];
@@ -474,7 +580,8 @@ place_message (struct place *p, uint64_t now, uint32_t number, const struct plac
       peer_wants (p, &p->peers[number], m->want, p->peers[number].offers);
       break;
     case PLACE_OFFER:
-      offered (p, number, m->grant);
+    case PLACE_SPARE:
+      status = offered (p, now, number, m);
       break;
     case PLACE_TAKE:
     case PLACE_DECLINE:
@@ -511,7 +618,7 @@ place_tick (struct place *p, uint64_t now)
 uint64_t
 place_deadline (const struct place *p)
 {
-  uint64_t deadline = PLACE_NEVER;
+  uint64_t deadline = p->spares_count ? p->spares[0].until : PLACE_NEVER;
   for (uint32_t i = 0; i < p->config.slots; i++)
     if (p->slots[i].state == SLOT_OFFERED && p->slots[i].until < deadline)
       deadline = p->slots[i].until;
@@ -533,6 +640,7 @@ place_count (const struct place *p, uint64_t now, struct place_counts *counts)
   for (uint32_t i = 0; i < p->config.slots; i++)
     {
       counts->slots_offered += p->slots[i].state == SLOT_OFFERED;
+      counts->slots_spare += is_unwanted_spare (p, &p->slots[i]);
       counts->slots_busy += p->slots[i].state == SLOT_BUSY;
     }
 }
@@ -556,5 +664,5 @@ place_decode (const uint8_t bytes[PLACE_MESSAGE_BYTES], struct place_message *m)
   *m = (struct place_message){ .kind = (uint8_t)kind,
                                .want = dr_in_u32 (&in),
                                .grant = dr_in_u64 (&in) };
-  return kind >= PLACE_WANT && kind <= PLACE_GONE;
+  return kind >= PLACE_WANT && kind <= PLACE_SPARE;
 }

@@ -10,11 +10,16 @@
        WANT (2 jobs wait)  ------>
                            <------  OFFER (grant 7)
        TAKE (grant 7)      ------>  the program runs in that slot
-                                    place_slot_free (grant 7), when its task is gone
+                                    place_slot_free (grant 7), when the program has ended
 
    A home node first uses its own free slots.  Then it asks two nodes for each waiting job, and
    all nodes if no slot was offered after `ask_all_us`.  The first offer wins; later ones are
    declined.
+
+   A build starts its next job just after one has ended.  So if nobody wants a slot that a peer's
+   program has left, the node offers it to that peer unasked, as a SPARE.  The peer keeps this offer
+   for `spare_us`, and its next job needs no round trip.  The node takes a spare back as soon as
+   another job needs the slot.
 
    A node is slow while other work has its processor.  The caller lets a thread that goes just
    before the slots call place_pulse again and again.  The engine notices when the pulses are late.
@@ -39,6 +44,7 @@
 
 #define PLACE_HERE UINT32_MAX /* this node, in place of a peer */
 #define PLACE_NEVER UINT64_MAX
+#define PLACE_SPARES_MAX 16u /* that a node keeps; it declines further ones */
 
 struct place_config
 {
@@ -47,6 +53,7 @@ struct place_config
   uint32_t jobs_max;   /* jobs of this home node that wait or run at the same time */
   uint64_t ask_all_us; /* after so long all nodes learn that a job waits: one round trip */
   uint64_t offer_us;   /* an offer without an answer is taken back after this time */
+  uint64_t spare_us;   /* a spare that no job has taken is declined after this time */
   uint64_t late_us;    /* a longer time between two pulses makes this node slow */
   uint64_t seed;       /* for the choice of nodes; it must differ between nodes */
 };
@@ -56,7 +63,8 @@ enum place_kind {
   PLACE_OFFER,    /* slot GRANT is reserved for you */
   PLACE_TAKE,     /* a program of mine uses GRANT; WANT more jobs wait */
   PLACE_DECLINE,  /* I do not need GRANT; WANT jobs wait */
-  PLACE_GONE,     /* GRANT was taken back before your TAKE arrived */
+  PLACE_GONE,     /* GRANT was taken back before your answer arrived */
+  PLACE_SPARE,    /* slot GRANT is yours, unless another job needs it before your TAKE arrives */
 };
 
 struct place_message
@@ -65,6 +73,12 @@ struct place_message
   uint32_t want;
   uint64_t grant;
 };
+
+static inline bool
+place_is_offer (const struct place_message *message)
+{
+  return message->kind == PLACE_OFFER || message->kind == PLACE_SPARE;
+}
 
 #define PLACE_MESSAGE_BYTES 16u
 void place_encode (const struct place_message *message, uint8_t bytes[PLACE_MESSAGE_BYTES]);
@@ -103,6 +117,8 @@ void place_free (struct place *place);
 enum dr_status place_job (struct place *place, uint64_t now, uint64_t job);
 /* Tells that JOB has ended, or needs no slot any more.  Unknown jobs are ignored.  */
 void place_job_ended (struct place *place, uint64_t now, uint64_t job);
+/* Returns whether the engine keeps slot GRANT of PEER as a spare, so that a job may start there.  */
+bool place_keeps (const struct place *place, uint32_t peer, uint64_t grant);
 
 /* --- This node's slots --- */
 
@@ -111,7 +127,7 @@ void place_job_ended (struct place *place, uint64_t now, uint64_t job);
 bool place_may_start (const struct place *place, uint32_t peer, uint64_t grant);
 /* Returns whether GRANT is the number of a slot that is offered or taken.  */
 bool place_has (const struct place *place, uint64_t grant);
-/* Tells that the program in slot GRANT has ended and its task is gone.  */
+/* Tells that the program in slot GRANT has ended.  */
 void place_slot_free (struct place *place, uint64_t now, uint64_t grant);
 /* Tells that a program in a slot could have used the processor just now.  After a late pulse the
    node stays slow until two pulses have come in time.  */
@@ -143,6 +159,7 @@ struct place_counts
 {
   uint32_t jobs_waiting, jobs_running;
   uint32_t slots, slots_offered, slots_busy;
+  uint32_t slots_spare; /* of the offered slots, those that any job can still have */
   bool slow;
 };
 void place_count (const struct place *place, uint64_t now, struct place_counts *counts);

@@ -22,6 +22,7 @@
 
 #define EXEC_SERVER "/servers/exec"
 #define SCRIPT_LINE_MAX_BYTES 256 /* of the line "#! INTERPRETER ARGUMENT" */
+#define STALE_SLOTS_MAX 3 /* that were taken back before the program came; then it runs here */
 
 /* Strings that each end with a zero byte, in memory from vm_allocate.  */
 struct strings
@@ -294,6 +295,7 @@ start_program (mach_port_t file, const char *path, struct strings *arguments,
                struct strings *environment)
 {
   struct seat seat = { MACH_PORT_NULL, MACH_PORT_NULL };
+  int stale_slots = 0;
 
   seat.hands_out_work
       = spread_is_wanted () && spread_hands_out_work (path, environment->bytes, environment->used);
@@ -311,7 +313,7 @@ start_program (mach_port_t file, const char *path, struct strings *arguments,
       else if (survives) /* netmsg says EIO if the exec server ends without an answer */
         repeat_cancel (is_lost (error) || error == HURD_EIO);
       machine_return_home ();
-      if (error)
+      if (error && (error != HURD_ESTALE || ++stale_slots == STALE_SLOTS_MAX))
         break;
     }
   return start_here (&seat, file, path, arguments, environment);

@@ -106,6 +106,16 @@ process_tell_end (int status)
   proc_mark_exit (posix_process.proc, status, 0);
 }
 
+/* Drops the registered ports, by which a node counts the programs of other nodes.  So the home node
+   learns of a free slot together with the exit status.  The kernel refuses an empty array.  */
+static void
+leave_slot (void)
+{
+  mach_port_t none = MACH_PORT_NULL;
+
+  mach_ports_register (mach_task_self (), &none, 1);
+}
+
 long
 sys_exit_group (int status)
 {
@@ -115,10 +125,13 @@ sys_exit_group (int status)
   robust_program_ends ();
   /* The parent may learn of an end on another machine while the task still exists.  It expects the
      locks of the open files to be gone.  Other threads would notice the closed files.  */
-  if (MACH_PORT_VALID (machine_root ()) && signal_is_only_thread ())
+  bool ends_early = MACH_PORT_VALID (machine_root ()) && signal_is_only_thread ();
+  if (ends_early)
     fd_drop_all ();
   /* Another thread may be forking.  It holds this lock until the child runs.  */
   posix_lock (&signal_state.lock);
+  if (ends_early)
+    leave_slot ();
   if (posix_process.proc)
     process_tell_end ((status & 0xff) << 8);
   if (posix_boot_host_priv) /* the first task ends: the node cannot go on */

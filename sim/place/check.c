@@ -21,7 +21,7 @@ check_action (struct world *w, uint32_t number, const struct place_action *actio
   uint64_t since = w->nodes[number].slow_since;
   bool grants = action->kind == PLACE_START
                     ? action->peer == PLACE_HERE
-                    : action->kind == PLACE_SEND && action->message.kind == PLACE_OFFER;
+                    : action->kind == PLACE_SEND && place_is_offer (&action->message);
   if (grants && since != NEVER && w->now > since + 2 * LATE_US)
     violate (w, "S5", "a slow node grants a slot", number, since);
 }

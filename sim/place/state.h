@@ -13,6 +13,7 @@
 #define ROUND_TRIP_US (2 * ONE_WAY_MAX_US)
 #define DEAD_US 20000u         /* until the other nodes notice a node's death */
 #define OFFER_US 10000u        /* then an unanswered offer is taken back */
+#define SPARE_US 8000u         /* then an unused spare is declined */
 #define HANG_US 15000u         /* longer than an offer lasts */
 #define PULSE_US 50000u        /* as in cluster/server */
 #define LATE_US 150000u        /* shorter than there, so that a node with SLOW_FACTOR is late */

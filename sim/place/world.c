@@ -235,7 +235,8 @@ drain (struct world *w, uint32_t number)
     }
   struct place_counts c;
   place_count (n->engine, w->now, &c);
-  bool idle = !c.slow && n->slow_since == NEVER && c.slots > c.slots_offered + c.slots_busy;
+  bool idle = !c.slow && n->slow_since == NEVER
+              && c.slots + c.slots_spare > c.slots_offered + c.slots_busy;
   n->idle_since = !idle ? NEVER : n->idle_since == NEVER ? w->now : n->idle_since;
   n->waiting_since = c.jobs_waiting ? longest_wait (w, number) : NEVER;
   w->no_deadline_before = earlier (w->no_deadline_before, place_deadline (n->engine));
@@ -268,6 +269,7 @@ node_begins (struct world *w, uint32_t number)
                                  .jobs_max = 1024,
                                  .ask_all_us = ROUND_TRIP_US,
                                  .offer_us = OFFER_US,
+                                 .spare_us = SPARE_US,
                                  .late_us = LATE_US,
                                  .seed = dr_random (&w->random) };
   n->engine = place_new (&config, &dr_heap);

@@ -21,6 +21,7 @@ new_place (uint32_t slots)
                                  .jobs_max = 8,
                                  .ask_all_us = 1000,
                                  .offer_us = 10000,
+                                 .spare_us = 5000,
                                  .late_us = PLACE_NEVER,
                                  .seed = 1 };
   return place_new (&config, &dr_heap);
@@ -90,7 +91,7 @@ hostile_peer (void **state)
       struct place_message m;
       struct place_counts c;
       now += dr_random (&random) % 3000;
-      bytes[0] = (uint8_t)(dr_random (&random) % 7);
+      bytes[0] = (uint8_t)(dr_random (&random) % 8);
       bytes[4] = (uint8_t)(dr_random (&random) % 4);
       bytes[8] = (uint8_t)dr_random (&random);
       if (place_decode (bytes, &m))
@@ -133,10 +134,73 @@ allowance (void **state)
     }
 }
 
+/* Takes the next action, which must send a message of this KIND to PEER.  Returns its grant.  */
+static uint64_t
+sends (struct place *p, uint32_t peer, enum place_kind kind)
+{
+  struct place_action a;
+  assert_true (place_next (p, &a));
+  assert_int_equal (a.kind, PLACE_SEND);
+  assert_int_equal (a.peer, peer);
+  assert_int_equal (a.message.kind, kind);
+  return a.message.grant;
+}
+
+static void
+hears (struct place *p, uint32_t peer, enum place_kind kind, uint64_t grant)
+{
+  const struct place_message m = { kind, kind == PLACE_WANT, grant };
+  assert_int_equal (place_message (p, 0, peer, &m), DR_OK);
+}
+
+static void
+a_free_slot_is_a_spare_until_another_peer_wants_it (void **state)
+{
+  struct place *p = new_place (1);
+  place_peer_up (p, 0, 0, 1);
+  place_peer_up (p, 0, 1, 1);
+  hears (p, 0, PLACE_WANT, 0);
+  uint64_t first = sends (p, 0, PLACE_OFFER);
+  hears (p, 0, PLACE_TAKE, first);
+  place_slot_free (p, 0, first);
+  uint64_t spare = sends (p, 0, PLACE_SPARE);
+  hears (p, 1, PLACE_WANT, 0);
+  assert_int_equal (sends (p, 0, PLACE_GONE), spare);
+  sends (p, 1, PLACE_OFFER);
+  hears (p, 0, PLACE_TAKE, spare);
+  assert_false (place_may_start (p, 0, spare));
+  place_free (p);
+}
+
+static void
+a_job_takes_only_a_valid_spare (void **state)
+{
+  enum { VALID, EXPIRED, GONE, PEER_RETURNED, CASES };
+  for (int i = 0; i < CASES; i++)
+    {
+      struct place *p = new_place (0);
+      place_peer_up (p, 0, 0, 1);
+      hears (p, 0, PLACE_SPARE, 7);
+      if (i == GONE)
+        hears (p, 0, PLACE_GONE, 7);
+      if (i == PEER_RETURNED)
+        {
+          place_peer_down (p, 0, 0);
+          place_peer_up (p, 0, 0, 1);
+        }
+      assert_int_equal (place_job (p, i == EXPIRED ? place_deadline (p) : 0, 1), DR_OK);
+      if (i == EXPIRED)
+        sends (p, 0, PLACE_DECLINE);
+      sends (p, 0, i == VALID ? PLACE_TAKE : PLACE_WANT);
+      assert_false (place_keeps (p, 0, 7));
+      place_free (p);
+    }
+}
+
 static void
 canaries (void **state)
 {
-  for (int i = 1; i <= 5; i++)
+  for (int i = 1; i <= 6; i++)
     {
       char command[100];
       snprintf (command, sizeof command,
@@ -151,9 +215,14 @@ int
 main (void)
 {
   const struct CMUnitTest tests[] = {
-    cmocka_unit_test (worlds),       cmocka_unit_test (near_the_ideal),
-    cmocka_unit_test (hostile_peer), cmocka_unit_test (allowance),
-    cmocka_unit_test (canaries),     cmocka_unit_test (a_thousand_nodes),
+    cmocka_unit_test (worlds),
+    cmocka_unit_test (near_the_ideal),
+    cmocka_unit_test (hostile_peer),
+    cmocka_unit_test (allowance),
+    cmocka_unit_test (canaries),
+    cmocka_unit_test (a_thousand_nodes),
+    cmocka_unit_test (a_free_slot_is_a_spare_until_another_peer_wants_it),
+    cmocka_unit_test (a_job_takes_only_a_valid_spare),
   };
   return cmocka_run_group_tests (tests, NULL, NULL);
 }
