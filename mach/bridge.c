@@ -17,16 +17,15 @@ read_clock (void)
   return (uint64_t)now.tv_sec * 1000000 + now.tv_nsec / 1000 + 1;
 }
 
-/* One message asks for the time often, and a GNU/Hurd's clock_gettime calls the kernel.  So an
-   answer serves for less than a millisecond.  */
-uint64_t
-bridge_now (void)
+/* Returns a time that was read at most CYCLES_MAX cycles of the processor ago.  One message asks
+   for the time often, and a GNU/Hurd's clock_gettime calls the kernel.  */
+static uint64_t
+recent_time (uint64_t cycles_max)
 {
-  enum { CYCLES_MAX = 500000 };
   static uint64_t latest, read_at;
   uint64_t cycles = __builtin_ia32_rdtsc (), now, known;
 
-  if (cycles - __atomic_load_n (&read_at, __ATOMIC_ACQUIRE) < CYCLES_MAX)
+  if (cycles - __atomic_load_n (&read_at, __ATOMIC_ACQUIRE) < cycles_max)
     return __atomic_load_n (&latest, __ATOMIC_RELAXED);
   now = read_clock ();
   known = __atomic_load_n (&latest, __ATOMIC_RELAXED);
@@ -37,6 +36,18 @@ bridge_now (void)
     continue;
   __atomic_store_n (&read_at, cycles, __ATOMIC_RELEASE);
   return known < now ? now : known;
+}
+
+uint64_t
+bridge_now (void)
+{
+  return recent_time (CLOCK_EXACT_US * CLOCK_CYCLES_PER_US);
+}
+
+uint64_t
+bridge_now_at_most (void)
+{
+  return recent_time (CLOCK_ROUGH_US * CLOCK_CYCLES_PER_US) + CLOCK_ROUGH_US;
 }
 
 void

@@ -162,5 +162,7 @@ void bridge_worker_status (struct bridge *bridge, struct workers_status *status)
 
 /* Returns the microseconds of a monotonic clock, never 0.  */
 uint64_t bridge_now (void);
+/* Returns a time that bridge_now has not passed, some 20 ms ahead.  It seldom needs the clock.  */
+uint64_t bridge_now_at_most (void);
 
 #endif

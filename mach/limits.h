@@ -9,6 +9,11 @@
 #define NO_BUFFER_PAUSE_US 500000     /* between tries; the kernel prints a line for each failure */
 #define NO_MEMORY_PAUSE_NS 10000000   /* pause before the next try after a lack of memory */
 
+/* A reading of the clock serves for so long at most.  */
+#define CLOCK_EXACT_US 1000
+#define CLOCK_ROUGH_US 20000
+#define CLOCK_CYCLES_PER_US 500 /* of the slowest processor */
+
 /* Threads.  */
 #define WORKERS_IDLE_MAX 4     /* idle threads that a pool keeps */
 #define BRIDGE_CALLERS_MAX 512 /* calls that may block in the kernel at once */

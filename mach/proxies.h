@@ -19,6 +19,7 @@ struct proxy_note
   uint64_t since;
   int64_t position; /* in the file, as far as `since` is not 0 */
   bool is_long;     /* the file was long when it was opened */
+  uint8_t place;    /* among the opens that the cache keeps of the file, from 1; 0: none */
   uint16_t fetches; /* under way, for which a program waits */
 
   uint32_t lender;      /* the cache that may gather writes to the file; 0: none */

@@ -27,7 +27,7 @@ file_cache_knows (struct file_cache *cache, const struct answers_question *quest
                   struct answers_answer *answer)
 {
   return cache != NULL && cache->holder != 0
-         && answers_find (cache->answers, bridge_now (), question, answer);
+         && answers_find (cache->answers, bridge_now_at_most (), question, answer);
 }
 
 bool

@@ -115,7 +115,7 @@ struct found_file
 void file_open_begin (struct file_caches *caches, struct file_cache *cache,
                       const struct pending *pending, const struct lookup_reply *reply);
 /* Returns a send right to NODE, which was opened with FLAGS for VIEW and is not used any more.  The
-   caller owns it.  MACH_PORT_NULL: there is none.  */
+   right stays the cache's.  MACH_PORT_NULL: there is none.  */
 mach_port_t file_open_reuse (struct file_caches *caches, struct file_cache *cache, uint64_t view,
                              uint64_t node, int flags);
 /* Answers MESSAGE to the file of NOTE, whose `since` is not 0 and whose proxy is number PROXY.

@@ -3,7 +3,9 @@
 
    netmsg answers reads of a short file from memory.  So it keeps the file's position, and at the
    server the position stays 0.  When no program has the file any more, the next one that opens it
-   gets the same open file, without a message to the server.
+   gets the same open file, without a message to the server.  The cache keeps its own right
+   meanwhile, so a close costs no notification.  The next lookup asks the kernel whether the file is
+   still in use.
 
    Other requests may need the position, and programs on other machines may get the file.  Before
    that, netmsg tells the server the position, which belongs to the server from then on.  */
@@ -14,11 +16,12 @@
 #include "service.h"
 
 #include <mach/mig_errors.h>
+#include <mach_debug/mach_debug.h>
 #include <string.h>
 #include <unistd.h>
 
-/* The question under which the cache keeps an open file that nobody uses.  Several programs often
-   read the same file at the same time, so there are some places for each file.  */
+/* The question under which the cache keeps an open file.  Several programs often read the
+   same file at the same time, so there are some places for each file.  */
 struct open_question
 {
   int id, flags, place;
@@ -64,29 +67,62 @@ file_open_begin (struct file_caches *caches, struct file_cache *cache,
     }
 }
 
+/* Tells whether the cache has the only send right to PORT.  The kernel counts all references of
+   one task as one right, and a message that waits in netmsg has references, too.  */
+static bool
+has_no_user (mach_port_t port)
+{
+  mach_port_urefs_t references = 0;
+  mach_port_rights_t rights = 0;
+
+  mach_port_get_refs (mach_task_self (), port, MACH_PORT_RIGHT_SEND, &references);
+  mach_port_get_srights (mach_task_self (), port, &rights);
+  return references == 1 && rights == 1;
+}
+
 mach_port_t
 file_open_reuse (struct file_caches *caches, struct file_cache *cache, uint64_t view, uint64_t node,
                  int flags)
 {
-  struct open_question opened = { DIR_LOOKUP, flags, 0 };
+  struct open_question opened = { DIR_LOOKUP, flags, 1 };
   struct answers_question question = { view, node, &opened, sizeof opened };
-  mach_port_t port = MACH_PORT_NULL;
-  uint32_t proxy;
-  struct proxy_note *note;
+  uint64_t now = bridge_now_at_most ();
 
-  for (; port == MACH_PORT_NULL && opened.place < FILE_OPENS_SPARE_MAX; opened.place++)
-    port = answers_take (cache->answers, bridge_now (), &question);
-  if (port == MACH_PORT_NULL)
-    return port;
-  note = bridge_note (caches->service->bridge, port, &proxy);
-  if (note == NULL)
+  for (; opened.place <= FILE_OPENS_SPARE_MAX; opened.place++)
     {
-      mach_port_deallocate (mach_task_self (), port); /* the file has died */
-      return MACH_PORT_NULL;
+      mach_port_t port = answers_port (cache->answers, now, &question);
+      struct proxy_note *note;
+      uint32_t proxy;
+
+      if (port == MACH_PORT_NULL)
+        continue;
+      note = bridge_note (caches->service->bridge, port, &proxy);
+      if (note != NULL && note->place == opened.place && note->fetches == 0 && has_no_user (port))
+        {
+          note->since = answers_begin (cache->answers, now).order;
+          note->position = 0;
+          return port;
+        }
+      /* The file may stay open for long.  file_open_unused finds a new place for it.  */
+      answers_forget (cache->answers, &question);
+      file_cache_release (cache);
     }
-  note->since = answers_begin (cache->answers, bridge_now ()).order;
-  note->position = 0;
-  return port;
+  return MACH_PORT_NULL;
+}
+
+/* Drops the cache's own right to the file of NOTE, so that the last close reaches the server.  */
+static void
+stop_keeping (struct file_caches *caches, struct proxy_note *note)
+{
+  struct file_cache *cache = note->place != 0 ? file_cache_find (caches, note->cache) : NULL;
+  struct open_question opened = { DIR_LOOKUP, note->flags, note->place };
+  struct answers_question question = question_about (note, &opened, sizeof opened);
+
+  note->place = 0;
+  if (cache == NULL)
+    return;
+  answers_forget (cache->answers, &question);
+  file_cache_release (cache);
 }
 
 bool
@@ -104,9 +140,10 @@ file_open_unused (struct service *service, struct proxy_note *note, mach_port_t 
   note->position = 0;
   if (cache == NULL || cache->holder == 0 || note->fetches > 0)
     return false;
-  for (; !kept && opened.place < FILE_OPENS_SPARE_MAX; opened.place++)
+  while (!kept && ++opened.place <= FILE_OPENS_SPARE_MAX)
     kept = answers_keep (cache->answers, &begun, NULL, &note->node, 1, &question,
                          &(struct answers_answer){ "", 0, port });
+  note->place = kept ? opened.place : 0;
   file_cache_release (cache);
   return kept;
 }
@@ -122,8 +159,9 @@ struct seek_request
 
 /* Lets the server keep the position from now on.  */
 static enum bridge_passing
-leave_position (struct proxy_note *note)
+leave_position (struct file_caches *caches, struct proxy_note *note)
 {
+  stop_keeping (caches, note);
   if (note->position != 0)
     return BRIDGE_PREPARE;
   note->since = 0;
@@ -138,17 +176,18 @@ read_here (struct file_caches *caches, struct file_cache *cache, uint32_t proxy,
   int64_t offset;
 
   if (message->msgh_size != sizeof *request || (message->msgh_bits & MACH_MSGH_BITS_COMPLEX))
-    return leave_position (note);
+    return leave_position (caches, note);
   offset = (int64_t)request->offset.number;
   if (offset < -1)
     return BRIDGE_PASS_ON; /* an error */
   if ((note->flags & WIRE_O_READ) && file_contents_read (caches, cache, proxy, note, message))
     return BRIDGE_TAKEN;
-  return offset == -1 ? leave_position (note) : BRIDGE_PASS_ON;
+  return offset == -1 ? leave_position (caches, note) : BRIDGE_PASS_ON;
 }
 
 static enum bridge_passing
-seek_here (struct file_cache *cache, struct proxy_note *note, mach_msg_header_t *message)
+seek_here (struct file_caches *caches, struct file_cache *cache, struct proxy_note *note,
+           mach_msg_header_t *message)
 {
   const struct seek_request *request = (const struct seek_request *)message;
   struct asker asker;
@@ -157,13 +196,13 @@ seek_here (struct file_cache *cache, struct proxy_note *note, mach_msg_header_t 
 
   if (message->msgh_size != sizeof *request || (message->msgh_bits & MACH_MSGH_BITS_COMPLEX)
       || (uint32_t)request->whence.number > SEEK_END)
-    return leave_position (note);
+    return leave_position (caches, note);
   if (request->whence.number == SEEK_CUR)
     position = note->position;
   if (request->whence.number == SEEK_END)
     {
       if (!file_contents_length (cache, note, &length))
-        return leave_position (note);
+        return leave_position (caches, note);
       position = (int64_t)length;
     }
   asker = asker_of (message);
@@ -186,10 +225,10 @@ file_open_take (struct file_caches *caches, struct file_cache *cache, uint32_t p
     case IO_READ:
       return MACH_PORT_VALID (message->msgh_remote_port)
                  ? read_here (caches, cache, proxy, note, message)
-                 : leave_position (note);
+                 : leave_position (caches, note);
     case IO_SEEK:
-      return MACH_PORT_VALID (message->msgh_remote_port) ? seek_here (cache, note, message)
-                                                         : leave_position (note);
+      return MACH_PORT_VALID (message->msgh_remote_port) ? seek_here (caches, cache, note, message)
+                                                         : leave_position (caches, note);
     /* The position does not matter to these, and they leave it as it is.  */
     case FILE_CHOWN:
     case FILE_CHMOD:
@@ -205,7 +244,7 @@ file_open_take (struct file_caches *caches, struct file_cache *cache, uint32_t p
     case INTERRUPT_OPERATION:
       return BRIDGE_PASS_ON;
     default:
-      return leave_position (note);
+      return leave_position (caches, note);
     }
 }
 
@@ -219,7 +258,8 @@ may_leave (struct service *service, mach_port_t right)
   struct proxy_note *note
       = MACH_PORT_VALID (right) ? bridge_note (service->bridge, right, &proxy) : NULL;
 
-  return note == NULL || note->since == 0 || leave_position (note) == BRIDGE_PASS_ON;
+  return note == NULL || note->since == 0
+         || leave_position (service->file_caches, note) == BRIDGE_PASS_ON;
 }
 
 bool
@@ -284,6 +324,7 @@ give_position (struct service *service, mach_port_t file)
 
   if (note == NULL || note->since == 0)
     return true;
+  stop_keeping (service->file_caches, note);
   position = note->position;
   since = note->since;
   note->since = 0;

@@ -67,7 +67,7 @@ file_cache_node_named (struct file_caches *caches, struct file_cache *cache,
   append (&question, start, sizeof start);
   append (&question, name, strlen (name));
   asked = as_question (note->view, note->node, &question);
-  if (!answers_find (cache->answers, bridge_now (), &asked, &answer) || answer.port == 0)
+  if (!file_cache_knows (cache, &asked, &answer) || answer.port == 0)
     return 0;
   found = bridge_note (caches->service->bridge, answer.port, &proxy);
   return found != NULL ? found->node : 0;
@@ -84,23 +84,23 @@ answer_found (struct file_caches *caches, struct file_cache *cache, const struct
 {
   struct found_file found = { 0 };
   mach_port_t port = answer->port;
-  mach_msg_type_name_t disposition = MACH_MSG_TYPE_COPY_SEND;
   struct asker asker;
 
   memcpy (&found, answer->bytes, answer->length);
   if (found.node != 0)
     {
       port = file_open_reuse (caches, cache, start->view, found.node, flags);
-      disposition = MACH_MSG_TYPE_MOVE_SEND;
-      *known = file_contents_known (cache, start->view, found.node);
       if (port == MACH_PORT_NULL)
-        return false;
+        {
+          *known = file_contents_known (cache, start->view, found.node);
+          return false;
+        }
     }
   asker = asker_of (message);
   if (found.error != 0)
     answer_error (&asker, found.error);
   else
-    answer_lookup (&asker, FS_RETRY_NORMAL, "", port, disposition);
+    answer_lookup (&asker, FS_RETRY_NORMAL, "", port, MACH_MSG_TYPE_COPY_SEND);
   return true;
 }
 
@@ -127,7 +127,7 @@ take_lookup (struct file_caches *caches, struct file_cache *cache, uint32_t prox
   append (&question, &lookup->flags, sizeof lookup->flags);
   append (&question, lookup->name, length);
   asked = as_question (note->view, note->node, &question);
-  if (note->view != 0 && answers_find (cache->answers, bridge_now (), &asked, &answer)
+  if (note->view != 0 && file_cache_knows (cache, &asked, &answer)
       && answer_found (caches, cache, note, &answer, lookup->flags, message, &known))
     return true;
   pending = file_cache_pending (caches, cache, PENDING_LOOKUP, &reply);
@@ -162,7 +162,7 @@ take_ordinary (struct file_caches *caches, struct file_cache *cache, uint32_t pr
   append (&question, &reads, sizeof reads);
   append (&question, message + 1, length);
   asked = as_question (note->view, note->node, &question);
-  if (answers_find (cache->answers, bridge_now (), &asked, &answer))
+  if (file_cache_knows (cache, &asked, &answer))
     {
       asker = (struct asker){ message->msgh_remote_port, MACH_MSGH_BITS_REMOTE (message->msgh_bits),
                               message->msgh_id };

@@ -313,16 +313,10 @@ answers_find (struct answers *a, uint64_t now, const struct answers_question *qu
 }
 
 uint32_t
-answers_take (struct answers *a, uint64_t now, const struct answers_question *question)
+answers_port (const struct answers *a, uint64_t now, const struct answers_question *question)
 {
-  struct answer *found = find_valid (a, now, question);
-  uint32_t port = found ? found->port : 0;
-  if (!port)
-    return 0;
-  found->port = 0;
-  a->counts.ports--;
-  forget_answer (a, found);
-  return port;
+  const struct answer *found = find_valid (a, now, question);
+  return found ? found->port : 0;
 }
 
 bool

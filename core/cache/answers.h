@@ -13,9 +13,9 @@
      answers_recall                when the server takes a promise back; then tell it so
 
    An answer may contain a port right.  The engine keeps only its name.  It returns the name in
-   answers_next when it has forgotten the answer.  If a port can have only one user, such as an open
-   file with a position, answers_take gives it to that user.  Keep it again when it is free, without
-   a promise, as begun when the user got it.  So it is kept only if nothing has changed since.
+   answers_next when it has forgotten the answer.  An open file with a position can have only one
+   user at a time.  Keep its port when it is free, without a promise, as begun when the user got
+   it.  So it is kept only if nothing has changed since.
 
    The engine has no clock and does no I/O.  Nothing here is thread-safe.  Times are microseconds
    of one monotonic clock.  */
@@ -85,9 +85,8 @@ bool answers_expire (const struct answers *answers, uint64_t at);
 bool answers_find (struct answers *answers, uint64_t now, const struct answers_question *question,
                    struct answers_answer *answer);
 
-/* The same, but the cache forgets the answer, and the caller owns its port.  Returns the port, or
-   0.  */
-uint32_t answers_take (struct answers *answers, uint64_t now,
+/* The same, but returns only the answer's port, or 0.  The question does not count as one.  */
+uint32_t answers_port (const struct answers *answers, uint64_t now,
                        const struct answers_question *question);
 
 /* Tells whether NODE is promised, so that an ordinary answer about it could be kept.  */

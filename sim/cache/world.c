@@ -102,11 +102,12 @@ ask (struct world *w, struct event event)
   struct answers_question question = as_question (event.view, event.node, &event.question);
   struct answers_answer answer;
   w->result->questions++;
-  if (event.question.kind == OPEN && answers_take (m->answers, world_clock (w, m), &question))
+  if (event.question.kind == OPEN && answers_port (m->answers, world_clock (w, m), &question))
     {
       struct reply good = { 0 };
       answer = (struct answers_answer){ &good, sizeof good, 0 };
-      w->ports--;
+      answers_forget (m->answers, &question); /* as if a second user had found the port busy */
+      release_ports (w, m);
       w->result->found++;
       if (!m->liar)
         check (w, &event, &answer);
