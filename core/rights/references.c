@@ -80,7 +80,7 @@ references_credit_emit (struct rights *r, struct session *s, struct rights_actio
     }
   if (!emit_frame (r, a, s->id, 0, &f))
     return NO_MEMORY;
-  a->lazy = true;
+  a->lazy = r->now < s->credit_at;
   for (uint32_t n = 0; n < f.credits_count; n++)
     {
       struct export *e = CONTAINER (s->owing.next, struct export, in_owing);

@@ -444,11 +444,12 @@ send_marker (struct rights *r, struct port *port, struct message *m, struct righ
 }
 
 /* Sends credits that are nearly due together with a message.  Alone they would wake up the peer
-   between a request and its reply.  */
+   between a request and its reply.  A PATIENT message takes all of them along, because they delay
+   nobody.  A program's end causes such a message, and its files are released only with their credits.  */
 static void
-take_credits_along (struct rights *r, struct session *s)
+take_credits_along (struct rights *r, struct session *s, bool patient)
 {
-  if (!list_empty (&s->owing) && r->now + r->config.credit_us / 4 * 3 >= s->credit_at)
+  if (!list_empty (&s->owing) && (patient || r->now + r->config.credit_us / 4 * 3 >= s->credit_at))
     work_add (r, &s->work, SESSION_CREDIT);
 }
 
@@ -495,7 +496,7 @@ send_message (struct rights *r, struct port *port, struct message *m, struct rig
   a->stream = route->handle;
   a->lazy = m->wire.patient;
   parcel_post (r, m, a, p.head, used);
-  take_credits_along (r, s);
+  take_credits_along (r, s, a->lazy);
   list_remove (&m->node);
   port->out_count--;
   if (port->once)
