@@ -4,6 +4,7 @@
 #include "mach/resident.h"
 
 #include <errno.h>
+#include <mach/thread_switch.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
@@ -122,6 +123,21 @@ bridge_sleep (struct bridge *bridge, pthread_cond_t *condition, uint64_t deadlin
   if (deadline_us == UINT64_MAX)
     return pthread_cond_wait (condition, &bridge->lock) == 0;
   return pthread_cond_timedwait (condition, &bridge->lock, &deadline) != ETIMEDOUT;
+}
+
+void
+bridge_yield (struct bridge *bridge, unsigned limit_ms)
+{
+  mach_port_t self;
+
+  if (bridge->roomless != NULL || bridge->touch != NULL)
+    return;
+  bridge_unlock (bridge);
+  self = mach_thread_self ();
+  thread_switch (MACH_PORT_NULL, SWITCH_OPTION_DEPRESS, limit_ms);
+  thread_depress_abort (self);
+  mach_port_deallocate (mach_task_self (), self);
+  bridge_lock (bridge);
 }
 
 struct rights *

@@ -114,6 +114,10 @@ uint64_t bridge_deadline (const struct bridge *bridge);
    UINT64_MAX: no deadline.  Call bridge_settle before.  False: the deadline has come.  */
 bool bridge_sleep (struct bridge *bridge, pthread_cond_t *condition, uint64_t deadline_us);
 
+/* Lets all other threads of the machine run until the processor is idle, or for LIMIT_MS.  The bridge
+   is unlocked meanwhile.  Returns at once if messages wait for the next bridge_tick.  */
+void bridge_yield (struct bridge *bridge, unsigned limit_ms);
+
 /* Passes MESSAGE to the engine as one that was received from proxy NUMBER.  The engine owns its
    rights and memory from now on, or they are destroyed.  While the engine lacks memory, the bridge
    is left and entered again.  */

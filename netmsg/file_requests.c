@@ -190,7 +190,7 @@ file_cache_accessed (struct file_cache *cache, uint64_t view, uint64_t node)
 void
 file_cache_renew (struct file_caches *caches, struct file_cache *cache, const struct pending *read)
 {
-  uint64_t now = bridge_now ();
+  uint64_t now = bridge_now_at_most ();
   struct pending *pending;
   mach_port_t reply;
 

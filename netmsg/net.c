@@ -456,17 +456,32 @@ catch_up (struct service *service, struct inbox *inbox)
     take_in (service, &arrival, inbox->buffer);
 }
 
-/* Returns when the timer must run again.  */
+/* Returns when the timer must run again.  Its last run has ended at NOW.  */
 static uint64_t
-next_turn (struct service *service)
+next_turn (struct service *service, uint64_t now, bool busy)
 {
-  uint64_t now = bridge_now (), at = earliest_deadline (service);
+  uint64_t at = earliest_deadline (service);
 
-  if (service->busy && at > now + TIMER_BUSY_US)
+  if (busy && at > now + TIMER_BUSY_US)
     at = now + TIMER_BUSY_US;
-  service->busy = false;
   /* something may be due that only the sending thread can do */
   return at > now + TIMER_PAUSE_US ? at : now + TIMER_PAUSE_US;
+}
+
+/* While datagrams come and go, the timer first lets programs use the processor.  Its
+   acknowledgements and releases then mostly travel with their messages.  */
+static void
+await_turn (struct service *service)
+{
+  uint64_t ended = bridge_now ();
+  bool busy = service->busy;
+
+  service->busy = false;
+  if (busy)
+    bridge_yield (service->bridge, TIMER_YIELD_MS);
+  service->timer_deadline = next_turn (service, ended, busy);
+  if (bridge_now () < service->timer_deadline)
+    bridge_sleep (service->bridge, &service->timer, service->timer_deadline);
 }
 
 static void *
@@ -498,8 +513,7 @@ timer_thread (void *argument)
           continue;
         }
       service->turn_ends = 0;
-      service->timer_deadline = next_turn (service);
-      bridge_sleep (service->bridge, &service->timer, service->timer_deadline);
+      await_turn (service);
     }
   return NULL;
 }

@@ -144,11 +144,11 @@ session_build (struct session *s, uint64_t now, uint8_t *buffer, size_t capacity
   uint32_t larger;
   bool ready = sendqueue_ready (&s->queue);
   bool room = s->recovery.flight_bytes + datagram <= s->congestion.window || s->recovery.probes;
-  bool due = now >= s->lazy_until || s->queue.lost_head || s->recovery.probes || s->ping
-             || (s->unacked && (s->ack_now || now >= s->ack_due));
+  bool due = !s->lazy_until || s->queue.lost_head || s->recovery.probes || s->ping
+             || (s->unacked && s->ack_now);
   bool data = ready && room && due;
   bool ping = s->ping || (s->recovery.probes && !data);
-  bool ack = s->unacked && (s->ack_now || data || ping || now >= s->ack_due);
+  bool ack = s->unacked && (s->ack_now || data || ping);
 
   dr_assert (capacity >= s->path.most);
   /* The packet numbers have run out: the session ends at the next tick.  */

@@ -56,7 +56,9 @@
 #define LINK_REORDER_MIN 3u /* datagrams, as RFC 9002 */
 #define LINK_REORDER_MAX 128u
 #define LINK_GRANULARITY_US 1000u
-#define LINK_PEER_ACK_DELAY_US 35000u /* 15 ms and the node's clock of 10 ms */
+#define LINK_PEER_ACK_DELAY_US 35000u  /* 15 ms and the node's clock of 10 ms */
+#define LINK_BUSY_ACK_DELAY_US 125000u /* of a peer whose timer is late because programs run */
+#define LINK_LOSSY_US 10000000u /* after a loss, probes do not wait for such a peer for so long */
 #define LINK_PROBE_INITIAL_US 200000u /* without a measured round trip */
 #define LINK_PROBE_MAX_US 500000u
 #define LINK_PROBE_DATAGRAMS 2u

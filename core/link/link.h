@@ -201,7 +201,8 @@ void link_input (struct link *link, uint64_t now, const struct link_address *fro
                  size_t bytes);
 
 /* Does what is due by time.  Call link_input for all waiting datagrams first.  Otherwise, after a
-   pause of this process, the peers would seem to have been silent.  */
+   pause of this process, the peers would seem to have been silent.  Only this call lets a delayed
+   acknowledgement or a lazy message leave alone.  A busy driver may make it 90 ms late.  */
 void link_tick (struct link *link, uint64_t now);
 
 /* Returns when to call link_tick, and then link_output, at the latest.  The time may have passed.

@@ -40,12 +40,20 @@ loss_delay (const struct recovery *r)
   return greater (rtt + rtt / 8, LINK_GRANULARITY_US);
 }
 
+/* Returns how long the peer may hold back an acknowledgement.  On a line without losses, a busy
+   peer is the likely reason for a missing one.  */
+static uint64_t
+ack_patience (const struct recovery *r)
+{
+  return r->probe_base < r->lossy_until ? LINK_PEER_ACK_DELAY_US : LINK_BUSY_ACK_DELAY_US;
+}
+
 static uint64_t
 probe_delay (const struct recovery *r)
 {
   uint64_t delay = LINK_PROBE_INITIAL_US;
   if (r->rtt)
-    delay = r->rtt + greater (4 * r->rtt_var, LINK_GRANULARITY_US) + LINK_PEER_ACK_DELAY_US;
+    delay = r->rtt + greater (4 * r->rtt_var, LINK_GRANULARITY_US) + ack_patience (r);
   uint64_t most = greater (LINK_PROBE_MAX_US, delay);
   for (unsigned i = 0; i < r->probe_count && delay < most; i++)
     delay *= 2;
@@ -186,6 +194,8 @@ detect_lost (struct recovery *r, uint64_t now, struct recovery_result *result)
         {
           lose (r, s, result);
           result->lost_datagrams += !s->tries_path;
+          if (!s->tries_path)
+            r->lossy_until = now + LINK_LOSSY_US;
         }
       else if (r->loss_time == 0 || s->time + delay < r->loss_time)
         r->loss_time = s->time + delay;

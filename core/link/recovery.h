@@ -42,6 +42,7 @@ struct recovery
   uint64_t rtt, rtt_var, rtt_latest, rtt_min; /* 0: not measured */
   uint32_t reorder;                           /* packet threshold */
   uint64_t loss_time;                         /* when the oldest counts as lost; 0: not */
+  uint64_t lossy_until;                       /* see LINK_LOSSY_US */
   uint64_t probe_base;                        /* the probe timer runs from here */
   unsigned probe_count;                       /* without an answer, in a row */
   unsigned probes;                            /* datagrams that may go beyond the window */

@@ -50,6 +50,11 @@ bridge_deadline (const struct bridge *bridge)
   return UINT64_MAX;
 }
 
+void
+bridge_yield (struct bridge *bridge, unsigned limit_ms)
+{
+}
+
 /* The test ends when the timer first sleeps.  */
 bool
 bridge_sleep (struct bridge *bridge, pthread_cond_t *condition, uint64_t deadline_us)
