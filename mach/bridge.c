@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
+#include <unistd.h>
 
 static uint64_t
 read_clock (void)
@@ -285,6 +286,7 @@ bridge_create (const struct rights_config *config, uint64_t dirty_bytes_max,
   bridge->alloc = *alloc;
   bridge->driver = *driver;
   bridge->message_bytes_max = config->message_bytes_max;
+  bridge->memory_bytes = (uint64_t)sysconf (_SC_PHYS_PAGES) * vm_page_size;
   bridge->controls.dirty_bytes_max = dirty_bytes_max;
   bridge->roomless_last = &bridge->roomless;
   bridge->marker_secret = marker_secret (config);

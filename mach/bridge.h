@@ -19,13 +19,17 @@
 struct bridge;
 struct delivery;
 
-/* The threads that work for one peer's messages.  All zero at first.  It must live as long as the
-   bridge.  */
+/* The threads and the memory that one peer's messages use.  All zero at first.  It must live as
+   long as the bridge.  */
 struct bridge_peer
 {
   struct job_owner calls, sends;
   uint32_t asking_rights; /* in its requests with many rights that wait for the driver's consent */
   uint32_t postponed;     /* such requests that wait until `asking_rights` has room */
+  struct unread unread;
+  /* The latest session that has exceeded the limit on `unread`, or 0.  The bridge refuses its
+     messages, and the driver must end it.  */
+  uint64_t flooding_session;
 };
 
 #define BRIDGE_ASK_ME (-1) /* results of `refusal` */

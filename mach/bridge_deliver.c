@@ -548,6 +548,7 @@ bridge_deliver (struct bridge *bridge, const struct rights_action *action)
   bool lend = action->to.reference == WIRE_LOCAL && answers_fault (action->message->id);
   mach_msg_type_name_t disposition;
   mach_port_t to = destination (bridge, action, &disposition);
+  struct bridge_peer *peer = sender_of (bridge, action);
   const struct proxy *refused;
   struct treatment treatment;
   struct given given;
@@ -566,6 +567,9 @@ bridge_deliver (struct bridge *bridge, const struct rights_action *action)
       return;
     }
   treatment = judge (bridge, action, &given);
+  if (treatment.refusal == 0 && peer != NULL
+      && !bridge_admits (bridge, action, peer, !treatment.asks && !treatment.in_kernel))
+    treatment.refusal = KERN_RESOURCE_SHORTAGE;
   if (treatment.refusal != 0)
     refuse_now (bridge, action, &given, treatment.refusal);
   else if (treatment.in_kernel || treatment.asks)

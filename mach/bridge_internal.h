@@ -41,6 +41,10 @@ struct bridge
   uint32_t kept_rights;       /* see bridge_keep_rights */
   uint64_t touched_bytes;     /* of the pages of those messages */
   uint64_t message_bytes_max; /* that the engine takes */
+  uint64_t memory_bytes;      /* of the machine */
+  uint64_t unlooked_bytes;    /* of peers' messages since the last look at the free memory */
+  uint64_t shortages;         /* how often such a look has found that a shortage begins */
+  bool is_short;              /* the result of the last look */
   mach_port_t set;            /* port set: all proxies, and `notices` */
   mach_port_t notices;        /* receives notifications about local names */
   mach_port_t stage;          /* for give_own */
@@ -74,6 +78,14 @@ void bridge_execute (struct bridge *bridge, const struct rights_action *action);
 
 /* Carries out RIGHTS_DELIVER.  */
 void bridge_deliver (struct bridge *bridge, const struct rights_action *action);
+
+/* Returns whether less than 1 / PART of the machine's memory is free or in the kernel's cache.  */
+bool bridge_memory_is_short (const struct bridge *bridge, unsigned part);
+
+/* Counts the message of ACTION among the unread ones of PEER, its sender.  QUEUES: the message goes
+   straight to its port.  False: the message must be refused.  */
+bool bridge_admits (struct bridge *bridge, const struct rights_action *action,
+                    struct bridge_peer *peer, bool queues);
 
 /* Try the messages again whose queue was full, if it is time, and return when that is.  */
 void bridge_room_tick (struct bridge *bridge);

@@ -207,7 +207,10 @@ take_from_proxy (struct bridge *bridge, struct proxy *proxy, mach_msg_header_t *
   enum outcome outcome = OUTCOME_ORDINARY;
 
   if (proxy->once)
-    proxy->used = true;
+    {
+      proxy->used = true;
+      unread_answered (&proxy->request);
+    }
   proxy->memory |= objects_is_about_memory (header->msgh_id);
   if (proxy->once && header->msgh_id == MACH_NOTIFY_SEND_ONCE
       && header->msgh_size == sizeof *header)

@@ -12,11 +12,9 @@
 #include "mach/refuse.h"
 #include "mach/resident.h"
 
-#include <mach/gnumach.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
-#include <unistd.h>
 
 /* Destroys a message whose memory cannot be had.  Its rights are destroyed too, so a sender that
    waits for an answer gets an error.  */
@@ -294,18 +292,6 @@ bridge_touch_deadline (const struct bridge *bridge)
   return here < elsewhere ? here : elsewhere;
 }
 
-/* The pages of files count as free, because the kernel takes them back by itself.  */
-static bool
-is_memory_short (void)
-{
-  struct vm_statistics now;
-  struct vm_cache_statistics files;
-
-  return vm_statistics (mach_task_self (), &now) == KERN_SUCCESS
-         && vm_cache_statistics (mach_task_self (), &files) == KERN_SUCCESS
-         && now.free_count + files.cache_count < sysconf (_SC_PHYS_PAGES) / BRIDGE_SHORTAGE_PART;
-}
-
 /* Returns whether a message may bring pages of BYTES.  Untouched pages cost their sender nothing,
    so it can bring more than the machine has.  And its pages stay when the sender ends.  */
 static bool
@@ -316,7 +302,8 @@ has_room (const struct bridge *bridge, uint64_t bytes)
   return bytes <= BRIDGE_HELD_BYTES_FEW
          || (bytes <= bridge->message_bytes_max + BRIDGE_HELD_BYTES_FEW
              && held + bytes <= BRIDGE_HELD_MESSAGES_MAX * bridge->message_bytes_max
-             && (held <= BRIDGE_HELD_BYTES_SHORT || !is_memory_short ()));
+             && (held <= BRIDGE_HELD_BYTES_SHORT
+                 || !bridge_memory_is_short (bridge, BRIDGE_SHORTAGE_PART)));
 }
 
 bool

@@ -30,6 +30,12 @@ enum {
 #define CLUSTER_PAGES 8 /* of a read-only object, which are supplied together */
 #define REFUSED KERN_FAILURE
 
+enum receiver {
+  RECEIVER_NONE, /* the messages of other kernels must not reach the port */
+  RECEIVER_TASK, /* they may, but nobody is known to receive them */
+  RECEIVER_PAGER /* a task has received the question, and has not said no */
+};
+
 struct stand_in
 {
   mach_port_t object;   /* a send right that we own */
@@ -66,12 +72,36 @@ is_plain_pager (struct objects *objects, mach_port_t name)
   return plain;
 }
 
+static void *
+look_up (struct objects *objects, const struct map *map, mach_port_t name)
+{
+  void *found;
+
+  pthread_mutex_lock (&objects->lock);
+  found = map_get (map, name);
+  pthread_mutex_unlock (&objects->lock);
+  return found;
+}
+
+bool
+objects_pager_answers (struct objects *objects, mach_port_t name)
+{
+  return (uintptr_t)look_up (objects, &objects->pagers, name) == RECEIVER_PAGER;
+}
+
+bool
+objects_has_stand_in (struct objects *objects, mach_port_t name)
+{
+  return look_up (objects, &objects->stand_ins, name) != NULL;
+}
+
 /* Without memory, the port is asked again for the next message.  */
 static void
-remember_pager (struct objects *objects, mach_port_t name)
+remember_pager (struct objects *objects, mach_port_t name, enum receiver receiver)
 {
   pthread_mutex_lock (&objects->lock);
-  map_put (&objects->pagers, name, objects);
+  if (receiver > (uintptr_t)map_get (&objects->pagers, name)) /* a slow pager is still one */
+  map_put (&objects->pagers, name, (void *)(uintptr_t)receiver);
   pthread_mutex_unlock (&objects->lock);
 }
 
@@ -201,31 +231,31 @@ says_no (const struct answer *answer)
          && answer->head.RetCode == MIG_BAD_ID;
 }
 
-/* Returns whether OBJECT serves many kernels.  A pager that does not answer is none that we know,
-   so the result is true.  */
-static bool
-is_for_many (mach_port_t object)
+/* Finds out whether OBJECT serves many kernels.  A pager that does not answer is none that we know,
+   so it needs no stand-in.  */
+static enum receiver
+receiver_of (mach_port_t object)
 {
   mach_port_t reply = mach_reply_port ();
   struct answer answer;
-  bool no = false;
+  enum receiver receiver = RECEIVER_TASK;
 
   if (ask (object, reply) == MACH_MSG_SUCCESS
       && mach_msg (&answer.head.Head, MACH_RCV_MSG | MACH_RCV_TIMEOUT, 0, sizeof answer, reply,
                    PAGER_ANSWER_MS, MACH_PORT_NULL)
              == MACH_MSG_SUCCESS)
     {
-      no = says_no (&answer);
+      receiver = says_no (&answer) ? RECEIVER_NONE : RECEIVER_PAGER;
       mach_msg_destroy (&answer.head.Head);
     }
   mach_port_mod_refs (mach_task_self (), reply, MACH_PORT_RIGHT_RECEIVE, -1);
-  return !no;
+  return receiver;
 }
 
-/* Decides about a kernel that asks for the object for the first time.  *GOES: the kernel may use
-   the object itself.  Otherwise returns its stand-in; NULL: the kernel gets nothing.  */
+/* Decides about a kernel that asks for the object for the first time.  Sets *RECEIVER if the kernel
+   may use the object itself.  Otherwise returns its stand-in; NULL: the kernel gets nothing.  */
 static struct stand_in *
-decide (struct objects *objects, mach_port_t object, bool *goes)
+decide (struct objects *objects, mach_port_t object, enum receiver *receiver)
 {
   unsigned type = kernel_object_kind (object);
 
@@ -233,9 +263,9 @@ decide (struct objects *objects, mach_port_t object, bool *goes)
     return make (objects, object, VM_PROT_READ);
   if (!kernel_object_may_be_a_tasks (type))
     return NULL;
-  *goes = is_for_many (object);
+  *receiver = receiver_of (object);
   /* The kernel panics if netmsg maps a kernel port that is no device's memory object.  */
-  if (*goes || (type != KERNEL_OBJECT_MEMORY && kernel_receives (object)))
+  if (*receiver != RECEIVER_NONE || (type != KERNEL_OBJECT_MEMORY && kernel_receives (object)))
     return NULL;
   return make (objects, object, VM_PROT_READ | VM_PROT_WRITE);
 }
@@ -498,18 +528,20 @@ objects_take (struct objects *objects, struct given *given, bool own_control)
 {
   mach_port_t name = given->message->msgh_remote_port;
   struct stand_in *stand_in;
-  bool goes = false;
+  enum receiver receiver = RECEIVER_NONE;
 
   if (!objects_is_about_memory (given->message->msgh_id))
     return false;
   stand_in = enter (objects, name);
   if (stand_in == NULL && given->message->msgh_id == ID_INIT)
-    stand_in = decide (objects, name, &goes);
-  else if (stand_in == NULL)
-    goes = is_plain_pager (objects, name) || !kernel_receives (name);
-  if (goes)
+    stand_in = decide (objects, name, &receiver);
+  else if (stand_in == NULL && is_plain_pager (objects, name))
+    return false;
+  else if (stand_in == NULL && !kernel_receives (name))
+    receiver = RECEIVER_TASK;
+  if (receiver != RECEIVER_NONE)
     {
-      remember_pager (objects, name);
+      remember_pager (objects, name, receiver);
       return false;
     }
   if (stand_in != NULL)

@@ -21,7 +21,7 @@ struct objects
 {
   pthread_mutex_t lock;
   struct map stand_ins; /* object's name -> struct stand_in */
-  struct map pagers;    /* ports known to have a task as their receiver */
+  struct map pagers;    /* ports known to have a task as their receiver -> enum receiver */
 };
 
 void objects_init (struct objects *objects);
@@ -31,6 +31,11 @@ bool objects_is_about_memory (int32_t id);
 
 /* Returns whether to call objects_take for a message with this ID to the send right NAME.  */
 bool objects_look_at (struct objects *objects, mach_port_t name, int32_t id);
+
+/* Returns whether the receiver of NAME has taken the question whether it serves many kernels.  */
+bool objects_pager_answers (struct objects *objects, mach_port_t name);
+/* Returns whether a stand-in takes the messages of kernels to NAME.  */
+bool objects_has_stand_in (struct objects *objects, mach_port_t name);
 
 /* Handles a message to a memory object that has a stand-in, or needs one.  Keeps such messages from
    the kernel, which would panic.  GIVEN is an owned message to a send right, and the calling thread

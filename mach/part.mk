@@ -11,4 +11,4 @@ $(B)/host/tests/mach_pool-threads: tests/mach/test_pool.c mach/pool.c mach/pool.
 	@mkdir -p $(@D)
 	$(CC) $(MACH_TEST_CFLAGS) $(TSAN) -o $@ $(filter %.c,$^) -lcmocka -lpthread
 
-host-tests: $(addprefix $(B)/host/tests/mach_,pool ranges watches workers pool-threads)
+host-tests: $(addprefix $(B)/host/tests/mach_,pool ranges unread watches workers pool-threads)

@@ -6,6 +6,7 @@
 
 #include "mach/limits.h"
 #include "mach/map.h"
+#include "mach/unread.h"
 
 #include <mach.h>
 
@@ -44,9 +45,10 @@ struct proxy
   bool destroyed;              /* only the name is left; see proxies_destroy */
   bool memory;                 /* a kernel has sent it a request for a memory object */
   struct proxy_note note;
-  mach_port_mscount_t kept;  /* send rights that were made for the driver */
-  unsigned ignore_send_once; /* SEND_ONCE notifications to come that we have caused ourselves */
-  struct proxy *next;        /* next destroyed proxy */
+  struct unread_request request; /* send-once proxy: the message whose reply port it is */
+  mach_port_mscount_t kept;      /* send rights that were made for the driver */
+  unsigned ignore_send_once;     /* SEND_ONCE notifications to come that we have caused ourselves */
+  struct proxy *next;            /* next destroyed proxy */
 };
 
 struct proxies

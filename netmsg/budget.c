@@ -141,8 +141,8 @@ unsent_bytes (struct service *service, const struct member *member, struct right
   return use->answer_bytes + member->waiting_bytes;
 }
 
-bool
-budget_exceeded (struct service *service, struct member *member)
+static bool
+takes_too_little (struct service *service, struct member *member)
 {
   uint64_t now = bridge_now (), bytes;
   struct link_status status;
@@ -162,10 +162,17 @@ budget_exceeded (struct service *service, struct member *member)
   return false;
 }
 
+const char *
+budget_excess (struct service *service, struct member *member)
+{
+  if (member->session != 0 && member->session == member->at_bridge.flooding_session)
+    return "memory is short, and nobody receives its messages";
+  return takes_too_little (service, member) ? "does not take what it asked for" : NULL;
+}
+
 void
 budget_print (FILE *out, struct service *service, const struct member *member)
 {
-  const struct bridge_peer *threads = &member->threads;
   struct link_status status;
   struct rights_use use;
   uint64_t unsent = unsent_bytes (service, member, &use);
@@ -175,5 +182,7 @@ budget_print (FILE *out, struct service *service, const struct member *member)
            " uses: ports %" PRIu32 " named %" PRIu32 " held, messages %" PRIu32
            " waiting, bytes %" PRIu64 " arriving %" PRIu64 " unsent, threads %u",
            use.ports_named, use.ports_held, use.waiting_messages, status.assembly_bytes,
-           status.queue_bytes + unsent, bridge_threads_of (service->bridge, threads));
+           status.queue_bytes + unsent, bridge_threads_of (service->bridge, &member->at_bridge));
+  if (member->at_bridge.flooding_session != 0)
+    fputs (", has lost a session for unread messages", out);
 }

@@ -11,6 +11,8 @@
        for one port                            1024                    session closed
        further markers, 2 for each port        96 Ki                   they count as messages
      those that its ended sessions have left   as much again           the last session's are lost
+     delivered ones that may be unread, while  1/10 of the memory      session closed
+       less than 1/3 of the memory is free
      bytes in the link's queue to it           1 share                 its requests wait
      bytes that its reads ask for, until the   1 share each for short, its further reads of that
        answer is sent, or 2 s without one      medium and long reads   length wait, and later
@@ -66,9 +68,9 @@ uint64_t budget_contents_bytes (void);
 /* Returns how many more bytes the machine can spare for them now.  0: its memory is short.  */
 uint64_t budget_spare_bytes (void);
 
-/* Returns whether MEMBER does not read what it asked for, and too much of it waits.  The bridge
-   must be entered.  */
-bool budget_exceeded (struct service *service, struct member *member);
+/* Returns why the session of MEMBER must end, as words for the log, or NULL.  The bridge must be
+   entered.  */
+const char *budget_excess (struct service *service, struct member *member);
 
 /* Prints what MEMBER uses, as words for `netmsg status`.  The bridge must be entered.  */
 void budget_print (FILE *out, struct service *service, const struct member *member);

@@ -49,10 +49,10 @@ struct member
   uint64_t attempts_failed;
   struct waiting_send *waiting, **waiting_last;
   size_t waiting_bytes;           /* without the first one, which may be a long request */
-  uint64_t bytes_taken, taken_at; /* see budget_exceeded */
+  uint64_t bytes_taken, taken_at; /* see budget_excess */
   uint64_t crowded_until; /* the link's bytes_sent, see budget_check_crowding; 0: it is not */
   uint64_t runs_ours_in;  /* the session in which this machine asked it to run a program */
-  struct bridge_peer threads;
+  struct bridge_peer at_bridge;
   struct job_owner lookups;           /* lookups of its root */
   struct job_owner executions;        /* of its files, by programs here */
   struct job_owner reauthentications; /* likewise */

@@ -269,7 +269,7 @@ driver_peer (void *argument, const struct rights_key *key)
 {
   struct member *member = sessions_by_key (argument, key);
 
-  return member != NULL ? &member->threads : NULL;
+  return member != NULL ? &member->at_bridge : NULL;
 }
 
 static struct program_session
@@ -311,7 +311,7 @@ driver_consent (void *argument, struct bridge_peer *peer, mach_msg_header_t *req
                 struct delivery *delivery)
 {
   struct service *service = argument;
-  struct member *member = (struct member *)((char *)peer - offsetof (struct member, threads));
+  struct member *member = (struct member *)((char *)peer - offsetof (struct member, at_bridge));
 
   if (permission_needed (request) == PERMISSION_RUN_ONE)
     return run_program (service, member, request, delivery);
@@ -482,12 +482,15 @@ sessions_check_budgets (struct service *service)
     return;
   service->budgets_at = bridge_now () + BUDGET_CHECK_US;
   for (size_t i = 0; i < service->peers.count; i++)
-    if (budget_exceeded (service, &service->members[i]))
-      {
-        service_log (service, "%s: does not take what it asked for; session closed",
-                     service->members[i].peer->name);
-        end_session (service, &service->members[i], false);
-      }
+    {
+      struct member *member = &service->members[i];
+      const char *excess = budget_excess (service, member);
+
+      if (excess == NULL)
+        continue;
+      service_log (service, "%s: %s; session closed", member->peer->name, excess);
+      end_session (service, member, false);
+    }
 }
 
 static void

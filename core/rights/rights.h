@@ -361,7 +361,8 @@ enum rights_action_kind {
      for LOCAL names that turn out dead.
 
      The engine owns the message, and does not change it until rights_delivered.  `source` is the
-     session from which it came, which may have ended, or 0.  `key` is the peer of that session.  */
+     session from which it came, which may have ended, or 0.  `key` is the peer of that session.
+     `handle` is a number of the destination that no other port ever has.  */
   RIGHTS_DELIVER,
   /* Make a receive right, known as `proxy`, and receive from it.  Unless `once` is set, request
      no-senders with sync `sync`.  */
@@ -416,6 +417,7 @@ struct rights_action
   struct wire_right to;
   bool always;
   uint64_t source;
+  uint64_t handle;
   uint32_t proxy;
   bool once;
   uint32_t sync;

@@ -1,0 +1,110 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Keeps a peer from filling the machine's memory with messages that nobody receives (unread.h).  */
+#include "mach/bridge_internal.h"
+
+#include "mach/kernel_object.h"
+
+#include <mach/gnumach.h>
+
+/* The pages of files count as free, because the kernel takes them back by itself.  */
+bool
+bridge_memory_is_short (const struct bridge *bridge, unsigned part)
+{
+  struct vm_statistics now;
+  struct vm_cache_statistics files;
+
+  return vm_statistics (mach_task_self (), &now) == KERN_SUCCESS
+         && vm_cache_statistics (mach_task_self (), &files) == KERN_SUCCESS
+         && ((uint64_t)now.free_count + files.cache_count) * vm_page_size
+                < bridge->memory_bytes / part;
+}
+
+/* Returns about how much memory MESSAGE takes in a queue.  The kernel uses whole pages.  */
+static uint64_t
+kernel_bytes (const struct wire_message *message)
+{
+  uint64_t bytes = round_page (WIRE_HEADER_BYTES + message->body.bytes)
+                   + (uint64_t)message->rights_count * sizeof (void *)
+                   + (uint64_t)message->receives_count * UNREAD_PORT_BYTES;
+
+  for (uint32_t i = 0; i < message->regions_count; i++)
+    bytes += round_page (message->regions[i].bytes);
+  return bytes;
+}
+
+/* Notes a message of BYTES.  Returns whether the memory was short at the last look.  */
+static bool
+in_shortage (struct bridge *bridge, uint64_t bytes)
+{
+  bridge->unlooked_bytes += bytes;
+  if (bridge->unlooked_bytes >= UNREAD_LOOK_BYTES)
+    {
+      bool is_short = bridge_memory_is_short (bridge, UNREAD_SHORTAGE_PART);
+
+      bridge->unlooked_bytes = 0;
+      bridge->shortages += is_short && !bridge->is_short;
+      bridge->is_short = is_short;
+    }
+  return bridge->is_short;
+}
+
+/* Returns whether the kernel, a stand-in or a pager takes the message of ACTION.  */
+static bool
+has_known_receiver (struct bridge *bridge, const struct rights_action *action,
+                    struct unread *unread)
+{
+  mach_port_t name = action->to.name;
+
+  if (action->to.reference == WIRE_DEAD) /* a port-destroyed request can save a receive right */
+    return action->message->receives_count == 0;
+  if (action->to.reference != WIRE_LOCAL)
+    return false;
+  if (objects_pager_answers (&bridge->objects, name))
+    {
+      unread_forget (unread, action->handle);
+      return true;
+    }
+  return (objects_is_about_memory (action->message->id)
+          && objects_has_stand_in (&bridge->objects, name))
+         || !kernel_object_may_be_a_tasks (kernel_object_kind (name));
+}
+
+static void
+count (struct bridge *bridge, const struct rights_action *action, struct unread *unread,
+       uint64_t bytes, bool queues)
+{
+  const struct wire_right *reply = &action->message->reply;
+  struct proxy *proxy
+      = reply->reference == WIRE_PROXY ? proxies_by_number (&bridge->proxies, reply->proxy) : NULL;
+
+  if (proxy != NULL && proxy->once)
+    proxy->request = unread_add_request (unread, action->handle, bytes, queues);
+  else
+    unread_add (unread, action->handle, bytes, queues);
+}
+
+bool
+bridge_admits (struct bridge *bridge, const struct rights_action *action, struct bridge_peer *peer,
+               bool queues)
+{
+  uint64_t bytes = kernel_bytes (action->message);
+
+  if (peer->flooding_session == action->source)
+    return false;
+  /* Replies do not count, because this machine has asked for them.  */
+  if (action->to.disposition != WIRE_SEND || !in_shortage (bridge, bytes))
+    return true;
+  unread_begin (&peer->unread, bridge->shortages);
+  if (has_known_receiver (bridge, action, &peer->unread))
+    return true;
+  /* A refusal needs a new look, because the shortage may be over.  */
+  if (peer->unread.bytes + bytes > bridge->memory_bytes / UNREAD_MEMORY_PART
+      && in_shortage (bridge, UNREAD_LOOK_BYTES))
+    {
+      if (action->source > peer->flooding_session)
+        peer->flooding_session = action->source;
+      return false;
+    }
+  count (bridge, action, &peer->unread, bytes, queues && !action->always);
+  return true;
+}
