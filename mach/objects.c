@@ -101,7 +101,7 @@ remember_pager (struct objects *objects, mach_port_t name, enum receiver receive
 {
   pthread_mutex_lock (&objects->lock);
   if (receiver > (uintptr_t)map_get (&objects->pagers, name)) /* a slow pager is still one */
-  map_put (&objects->pagers, name, (void *)(uintptr_t)receiver);
+    map_put (&objects->pagers, name, (void *)(uintptr_t)receiver);
   pthread_mutex_unlock (&objects->lock);
 }
 

@@ -541,8 +541,6 @@ programs_run (struct programs *programs, struct program_session asking, struct p
       || !type_is_one_right (&start->file_type) || !type_is_one_right (&start->task_type)
       || !type_is_one_int (&start->flags_type))
     return MIG_BAD_ARGUMENTS;
-  if (programs_port (request, PROGRAM_SLOT) == MACH_PORT_DEAD)
-    return WIRE_ESTALE; /* another program has the slot now */
   error = add (programs, &asking, &home, limit, &program);
   if (error != 0)
     return error;
@@ -557,7 +555,7 @@ programs_run (struct programs *programs, struct program_session asking, struct p
   mach_port_mod_refs (mach_task_self (), parent, MACH_PORT_RIGHT_SEND, 1);
   start->task.name = parent; /* the message's right */
   start->flags = (start->flags & ~FLAG_SECURE) | FLAG_FAR;
-  is_placed = PARENT_STAYS_OURS && MACH_PORT_VALID (programs_port (request, PROGRAM_SLOT));
+  is_placed = PARENT_STAYS_OURS && programs_port (request, PROGRAM_SLOT) != MACH_PORT_NULL;
   if (is_placed)
     start->flags |= FLAG_REFUSABLE;
   placed = (struct placed_start){ program, parent, *request };

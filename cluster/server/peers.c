@@ -33,8 +33,8 @@
 #define NETMSG "/servers/netmsg"
 
 /* PATIENT is a PLACE that netmsg may delay.  So a TAKE travels with the request to execute, and a
-   SPARE with the exit status.  */
-enum { NOTE_GREET = 481000, NOTE_WELCOME, NOTE_READY, NOTE_PLACE, NOTE_PATIENT };
+   SPARE with the exit status.  NUDGE means nothing, but takes a delayed note along.  */
+enum { NOTE_GREET = 481000, NOTE_WELCOME, NOTE_READY, NOTE_PLACE, NOTE_PATIENT, NOTE_NUDGE };
 enum { SEND_LIMIT_MS = 20 }; /* a server that takes no messages for so long is as good as dead */
 
 struct secret
@@ -454,13 +454,19 @@ static bool
 placed (struct peer *peer, const struct note *note)
 {
   struct place_message message;
+  struct place_counts before;
 
+  place_count (server.place, now_us (), &before);
   if (!place_decode (note->data.bytes, &message)
       || place_message (server.place, now_us (), peer - peers, &message) != DR_OK)
     {
       peer_down (peer);
       return false;
     }
+  /* The answer to this WANT may be a SPARE that has missed the exit status.  */
+  if (message.kind == PLACE_WANT && message.want > 0 && before.slots_spare > 0)
+    send (peer->channel.out, NOTE_NUDGE, MACH_PORT_NULL, MACH_MSG_TYPE_COPY_SEND,
+          &(struct note){ 0 });
   if (!place_is_offer (&message))
     return false;
   offers_add (peer - peers, message.grant, note->port.name);
@@ -491,7 +497,8 @@ take (struct note *note)
         peer_up (peer, &peer->claimed, note->data.introduction.slots);
         peer->by_door = false;
       }
-    else if (port == peer->channel.in && note->head.msgh_id >= NOTE_PLACE)
+    else if (port == peer->channel.in
+             && (note->head.msgh_id == NOTE_PLACE || note->head.msgh_id == NOTE_PATIENT))
       return placed (peer, note);
   return false;
 }
@@ -501,7 +508,7 @@ peers_take (mach_msg_header_t *request)
 {
   struct note *note = (struct note *)request;
 
-  if (request->msgh_id < NOTE_GREET || request->msgh_id > NOTE_PATIENT)
+  if (request->msgh_id < NOTE_GREET || request->msgh_id > NOTE_NUDGE)
     return false;
   if (!is_sound (note) || request->msgh_remote_port != MACH_PORT_NULL) /* notes get no reply */
     mach_msg_destroy (request);

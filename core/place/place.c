@@ -57,11 +57,12 @@ struct spare
 struct peer
 {
   bool up;
-  bool asked;         /* the peer believes that jobs of ours wait */
-  uint32_t slots_max; /* slots here that the peer may have */
-  uint32_t slots;     /* slots here that the peer has, offered or busy */
-  uint32_t offers;    /* of these, offered */
-  uint32_t wants;     /* jobs of the peer that wait */
+  bool asked;           /* the peer believes that jobs of ours wait */
+  uint32_t slots_max;   /* slots here that the peer may have */
+  uint32_t slots;       /* slots here that the peer has, offered or busy */
+  uint32_t offers;      /* of these, offered */
+  uint32_t wants;       /* jobs of the peer that wait */
+  uint32_t spares_left; /* of PLACE_SPARES_IN_A_ROW */
 };
 
 struct place
@@ -517,12 +518,19 @@ place_peer_down (struct place *p, uint64_t now, uint32_t number)
 static enum dr_status
 offered (struct place *p, uint64_t now, uint32_t number, const struct place_message *m)
 {
+  struct peer *peer = &p->peers[number];
   if (place_keeps (p, number, m->grant))
     return DR_PEER_FAULT;
   if (p->waiting)
-    take (p, number, m->grant);
-  else if (m->kind == PLACE_SPARE && p->spares_count < PLACE_SPARES_MAX)
-    p->spares[p->spares_count++] = (struct spare){ number, m->grant, now + p->config.spare_us };
+    {
+      peer->spares_left = PLACE_SPARES_IN_A_ROW;
+      take (p, number, m->grant);
+    }
+  else if (m->kind == PLACE_SPARE && peer->spares_left > 0 && p->spares_count < PLACE_SPARES_MAX)
+    {
+      peer->spares_left--;
+      p->spares[p->spares_count++] = (struct spare){ number, m->grant, now + p->config.spare_us };
+    }
   else
     send (p, number, PLACE_DECLINE, 0, m->grant);
   return DR_OK;

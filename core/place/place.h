@@ -45,6 +45,9 @@
 #define PLACE_HERE UINT32_MAX /* this node, in place of a peer */
 #define PLACE_NEVER UINT64_MAX
 #define PLACE_SPARES_MAX 16u /* that a node keeps; it declines further ones */
+/* After so many spares a peer must again be the first to answer a WANT.  So a peer that refuses or
+   delays its jobs cannot attract all of them.  */
+#define PLACE_SPARES_IN_A_ROW 8u
 
 struct place_config
 {

@@ -107,7 +107,8 @@ process_tell_end (int status)
 }
 
 /* Drops the registered ports, by which a node counts the programs of other nodes.  So the home node
-   learns of a free slot together with the exit status.  The kernel refuses an empty array.  */
+   learns of a free slot together with the exit status.  netmsg cannot find this task afterwards, so
+   it must be about to end by itself.  The kernel refuses an empty array.  */
 static void
 leave_slot (void)
 {

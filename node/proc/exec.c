@@ -131,7 +131,7 @@ uncopy_startup (struct startup *s)
 
 /* The kernel keeps a right to the program's slot for the new task and all tasks that it makes. So
    the slot has senders until the last of them has ended.  HURD_EAGAIN: netmsg has refused the
-   program meanwhile.  */
+   program meanwhile.  HURD_ESTALE: the spread server has taken the slot back.  */
 static int
 register_slot (mach_port_t task, const struct startup *startup)
 {
@@ -142,7 +142,7 @@ register_slot (mach_port_t task, const struct startup *startup)
 
   if (startup->port_count <= HURD_INIT_PORT_SLOT
       || !MACH_PORT_VALID (startup->ports[HURD_INIT_PORT_SLOT]))
-    return 0;
+    return startup->flags & HURD_EXEC_REFUSABLE ? HURD_ESTALE : 0;
   mach_ports_lookup (task, &registered, &count);
   for (unsigned i = 0; i < count; i++)
     if (MACH_PORT_VALID (registered[i]) && used < TASK_PORT_REGISTER_MAX - 1)

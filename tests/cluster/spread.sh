@@ -48,6 +48,8 @@ equal "xargs loses a job if it reads a long file, but not if it reads a pipe" '1
 	"$(on 1 '(echo 1; yes "" | head -n 9000; echo 2) >/tmp/names; xargs="/tests/cluster/lost-node late xargs -n 1 /bin/echo"
 		$xargs </tmp/names 2>/dev/null; echo $?; cat /tmp/names | $xargs; echo $?' | xargs)"
 
+equal "a job whose slot was taken back runs only in the next one" node3 "$(on 1 '/tests/cluster/stale-slot sh -c "uname -n"')"
+
 # Slots lead to other nodes with this node's rights, so no peer gets any.
 equal "a program of the node gets a slot" given "$(on 1 '/tests/cluster/ask-slot /servers/spread')"
 equal "a peer gets none, though it is root here" 'Operation not permitted' "$(on 2 '/tests/cluster/ask-slot /n/node1/servers/spread')"

@@ -31,6 +31,6 @@ node_cluster_programs := $(patsubst tests/node/cluster/%.c,$(B)/node/root/tests/
 $(node_cluster_programs): $(B)/node/root/tests/cluster/%: tests/node/cluster/%.c $$(NODE_LIBC) $$(NODE_HURD_HEADERS)
 	@mkdir -p $(@D)
 	$(NODE_CC) -std=gnu11 -O2 $(WARN) -I. -I$(B)/node/cluster/server -o $@ $< $(filter %.o,$^)
-$(B)/node/root/tests/cluster/lost-node: $(B)/node/cluster/server/spread_reply_user.o
+$(addprefix $(B)/node/root/tests/cluster/,lost-node stale-slot): $(B)/node/cluster/server/spread_reply_user.o
 
 node_root_files += $(B)/node/root/tests/cluster/ask-startup $(node_cluster_programs)

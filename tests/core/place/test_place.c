@@ -172,14 +172,39 @@ a_free_slot_is_a_spare_until_another_peer_wants_it (void **state)
   place_free (p);
 }
 
+/* Returns a node without slots, whose first job runs on peer 0.  */
+static struct place *
+new_home (void)
+{
+  struct place *p = new_place (0);
+  place_peer_up (p, 0, 0, 1);
+  assert_int_equal (place_job (p, 0, 100), DR_OK);
+  hears (p, 0, PLACE_OFFER, 100);
+  while (place_next (p, &(struct place_action){ 0 }))
+    continue;
+  return p;
+}
+
+static void
+a_peer_cannot_attract_all_jobs (void **state)
+{
+  struct place *p = new_home ();
+  place_peer_up (p, 0, 1, 1);
+  hears (p, 1, PLACE_SPARE, 1);
+  sends (p, 1, PLACE_DECLINE);
+  for (uint64_t grant = 1; grant <= PLACE_SPARES_IN_A_ROW + 1; grant++)
+    hears (p, 0, PLACE_SPARE, grant);
+  assert_int_equal (sends (p, 0, PLACE_DECLINE), PLACE_SPARES_IN_A_ROW + 1);
+  place_free (p);
+}
+
 static void
 a_job_takes_only_a_valid_spare (void **state)
 {
   enum { VALID, EXPIRED, GONE, PEER_RETURNED, CASES };
   for (int i = 0; i < CASES; i++)
     {
-      struct place *p = new_place (0);
-      place_peer_up (p, 0, 0, 1);
+      struct place *p = new_home ();
       hears (p, 0, PLACE_SPARE, 7);
       if (i == GONE)
         hears (p, 0, PLACE_GONE, 7);
@@ -221,6 +246,7 @@ main (void)
     cmocka_unit_test (allowance),
     cmocka_unit_test (canaries),
     cmocka_unit_test (a_thousand_nodes),
+    cmocka_unit_test (a_peer_cannot_attract_all_jobs),
     cmocka_unit_test (a_free_slot_is_a_spare_until_another_peer_wants_it),
     cmocka_unit_test (a_job_takes_only_a_valid_spare),
   };
