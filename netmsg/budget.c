@@ -183,6 +183,4 @@ budget_print (FILE *out, struct service *service, const struct member *member)
            " waiting, bytes %" PRIu64 " arriving %" PRIu64 " unsent, threads %u",
            use.ports_named, use.ports_held, use.waiting_messages, status.assembly_bytes,
            status.queue_bytes + unsent, bridge_threads_of (service->bridge, &member->at_bridge));
-  if (member->at_bridge.flooding_session != 0)
-    fputs (", has lost a session for unread messages", out);
 }

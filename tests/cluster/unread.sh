@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # A peer cannot fill a node's memory with messages that nobody receives.
 . "$(dirname "$0")/../../testbed/scenario.sh"
-export DROVE_MEMORY_MB=256
+export DROVE_MEMORY_MB=320
 boot 3
 serve 1
 mount_on 2 node1
@@ -10,16 +10,17 @@ mount_on 3 node1
 on 1 '/tests/cluster/box /box >/tmp/box.log 2>&1 &'
 boxed() { on 1 '! ls /box 2>&1 | grep -q "No such file"' >/dev/null 2>&1; }
 within 10 boxed || bail_out "node 1 has a box"
-on 3 'exec 5</mnt/etc/hostname' || bail_out "node 3 has an open file"
+session_of_node3() { on 3 'netmsg status -d' | grep -o '^peer node1 .* up .* session [0-9a-f]*'; }
+session=$(session_of_node3) || bail_out "node 3 has a session"
 
 contains "a peer that fills ports without a receiver loses its session" 'session ended' \
 	"$(on 2 120 "/tests/cluster/unread /mnt/box $DROVE_MEMORY_MB")"
 contains "... and netmsg says why" '^peer node2 .* unread messages' "$(on 1 'netmsg status -d')"
 on 2 120 "/tests/cluster/unread /mnt/box $DROVE_MEMORY_MB" >/dev/null 2>&1
-passes "after a second try, the node has still ended no program" on 1 'pidof box'
+passes "after a second try, the node has still ended no program" on 1 'pidof box && netmsg status'
 contains "another peer writes more than its limit meanwhile, because that is received" '^32\+0 records out' \
 	"$(on 3 60 'dd if=/dev/zero of=/mnt/dev/null bs=1M count=32 iflag=fullblock 2>&1')"
-equal "... and keeps its session" node1 "$(on 3 'cat <&5')"
+equal "... and keeps its session" "$session" "$(session_of_node3)"
 on 1 'killall box'
 is_served() { on 2 'dd if=/dev/zero of=/mnt/dev/null bs=1M count=2 iflag=fullblock'; }
 passes "the first peer is served again when the ports have ended" within 20 is_served

@@ -36,7 +36,7 @@ send_mebibyte (mach_port_t port)
   CHECK (message_send (&message, port, MACH_PORT_NULL, WAIT_MS) == MACH_MSG_SUCCESS);
   /* The port's window holds back further messages until this one is delivered.  So this program
      cannot hurry, which other limits would stop.  */
-  for (int i = 0; i < MACH_PORT_QLIMIT_DEFAULT + 2; i++)
+  for (unsigned i = 0; i < MACH_PORT_QLIMIT_DEFAULT + 2; i++)
     CHECK (send_value (port, i, WAIT_MS) == MACH_MSG_SUCCESS);
   return true;
 }
