@@ -21,6 +21,12 @@ equal "two nodes write one database in WAL mode" 'wal ok 40' "$(on 1 120 'cd /tm
 	(echo .timeout 60000; seq 20 | sed "s/.*/insert into t values (&);/") >inserts
 	on node2 sqlite3 db <inserts & sqlite3 db <inserts; wait
 	sqlite3 db "pragma integrity_check; select count(*) from t"' | xargs)"
+on 1 'seq 3 >/tmp/reused' || bail_out "node 1 has a short file"
+cached='f=/n/node1/tmp/reused; cat $f $f >/dev/null;'
+equal "an open file of the cache has one user at a time" '2 1 3 1' \
+	"$(on 2 "$cached"'exec 3<$f; read a <&3; read a <&3; read b <$f; read c <&3; exec 3<&-; read d <$f; echo $a $b $c $d')"
+on 2 "$cached"'flock 3 3<$f' || bail_out "node 2 locks that file"
+passes "... and its lock ends with that user" within 3 on 1 'flock -n 3 3</tmp/reused'
 on 1 'for at in 0 16777213 4294967293 4311744509; do printf "<$at>" | dd of=/tmp/huge bs=1 seek=$at conv=notrunc; done 2>/dev/null'
 equal "a file that is longer than the cache" '<4294967293><4311744509>' \
 	"$(on 2 90 'dd if=/n/node1/tmp/huge bs=1000000 skip=4294 2>/dev/null | tr -d "\0"')"
