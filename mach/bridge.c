@@ -129,15 +129,10 @@ bridge_sleep (struct bridge *bridge, pthread_cond_t *condition, uint64_t deadlin
 void
 bridge_yield (struct bridge *bridge, unsigned limit_ms)
 {
-  mach_port_t self;
-
   if (bridge->roomless != NULL || bridge->touch != NULL)
     return;
   bridge_unlock (bridge);
-  self = mach_thread_self ();
   thread_switch (MACH_PORT_NULL, SWITCH_OPTION_DEPRESS, limit_ms);
-  thread_depress_abort (self);
-  mach_port_deallocate (mach_task_self (), self);
   bridge_lock (bridge);
 }
 

@@ -5,7 +5,7 @@
    Nearly always the memory is there at once, so the receive thread touches it itself.  Another
    thread would cost more than all other work for a page.  If it takes long, another receive thread
    starts, and for some time such messages go to the touchers.  So slow pagers delay other messages
-   by BRIDGE_TOUCH_US in each BRIDGE_WARY_US at most.  */
+   by BRIDGE_TOUCH_US in each BRIDGE_WARY_US at most, or until a bridge_yield ends.  */
 #include "mach/bridge_internal.h"
 
 #include "mach/memory.h"

@@ -61,7 +61,7 @@
 #define TIMER_SLACK_US 5000   /* how late it may be, to save a wake-up */
 #define TIMER_PAUSE_US 5000   /* shortest time between two runs */
 #define TIMER_BUSY_US 20000   /* longest time between two runs while datagrams come and go */
-#define TIMER_YIELD_MS 90     /* the same while programs need the processor */
+#define TIMER_YIELD_MS 90     /* longest time for which it lets programs run first */
 #define TIMER_TURN_US 10000   /* longest time for which one run sends datagrams */
 #define TIMER_LATE_US 1000000 /* if it is so late, it first handles the datagrams that waited */
 

@@ -58,7 +58,7 @@
 #define LINK_GRANULARITY_US 1000u
 #define LINK_PEER_ACK_DELAY_US 35000u  /* 15 ms and the node's clock of 10 ms */
 #define LINK_BUSY_ACK_DELAY_US 125000u /* of a peer whose timer is late because programs run */
-#define LINK_LOSSY_US 10000000u /* after a loss, probes do not wait for such a peer for so long */
+#define LINK_LOSSY_US 10000000u /* for so long after a loss, the shorter of these two counts */
 #define LINK_PROBE_INITIAL_US 200000u /* without a measured round trip */
 #define LINK_PROBE_MAX_US 500000u
 #define LINK_PROBE_DATAGRAMS 2u

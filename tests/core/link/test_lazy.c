@@ -144,6 +144,32 @@ none_is_lost (void **state)
     }
 }
 
+/* Returns how long a message takes whose first datagram is lost.  */
+static uint64_t
+time_with_loss (struct world *w, struct seen *seen)
+{
+  uint64_t start = w->now;
+  w->cut = true;
+  send (w, 0, seen->last[0] + 1, false);
+  world_run (w, start + 10 * MS, NULL);
+  w->cut = false;
+  world_run (w, start + S, NULL);
+  return seen->at - start;
+}
+
+static void
+only_a_good_line_waits_for_a_busy_peer (void **state)
+{
+  struct world w;
+  struct seen seen;
+  begin (&w, &seen, 4);
+  assert_in_range (time_with_loss (&w, &seen), LINK_BUSY_ACK_DELAY_US, LINK_PROBE_INITIAL_US);
+  assert_in_range (time_with_loss (&w, &seen), LINK_PEER_ACK_DELAY_US, 2 * LINK_PEER_ACK_DELAY_US);
+  world_run (&w, w.now + LINK_LOSSY_US, NULL);
+  assert_in_range (time_with_loss (&w, &seen), LINK_BUSY_ACK_DELAY_US, LINK_PROBE_INITIAL_US);
+  world_free (&w);
+}
+
 int
 main (void)
 {
@@ -152,6 +178,7 @@ main (void)
     cmocka_unit_test (it_goes_with_the_next),
     cmocka_unit_test (it_makes_nobody_wait),
     cmocka_unit_test (none_is_lost),
+    cmocka_unit_test (only_a_good_line_waits_for_a_busy_peer),
   };
   return cmocka_run_group_tests (tests, NULL, NULL);
 }
