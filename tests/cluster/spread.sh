@@ -11,7 +11,7 @@ six() # COMMAND: starts six programs that end with it, and names the nodes that 
 	on 1 "export last='$1'; : >/tmp/six"'
 		spread sh -c "for i in 1 2 3 4 5 6; do sh -c \"uname -n >>/tmp/six; \$last\" & done; wait"; sort -u /tmp/six | xargs'
 }
-idle() { [ "$(on 1 "nodes | awk '\$2 == \"up\" { print \$3 }' | xargs")" = "$1" ]; }
+idle() { [ "$(on 1 "nodes | awk '/^node/ && \$2 == \"up\" { print \$3 }' | xargs")" = "$1" ]; }
 
 equal "a user who greets in the name of node 2 does not keep it away" 'ignored 6' \
 	"$(on 1 'greet="/tests/cluster/false-greeting /servers/spread /n/node2"; $greet

@@ -172,7 +172,7 @@ a_free_slot_is_a_spare_until_another_peer_wants_it (void **state)
   place_free (p);
 }
 
-/* Returns a node without slots, whose first job runs on peer 0.  */
+/* Returns a node without slots, whose first job has run on peer 0.  */
 static struct place *
 new_home (void)
 {
@@ -182,6 +182,7 @@ new_home (void)
   hears (p, 0, PLACE_OFFER, 100);
   while (place_next (p, &(struct place_action){ 0 }))
     continue;
+  place_job_ended (p, 0, 100);
   return p;
 }
 
