@@ -4,6 +4,7 @@
 #include "core/cache/promise_types.h"
 #include "file_answers.h"
 #include "hurd_numbers.h"
+#include "interrupts.h"
 #include "items.h"
 #include "mach/objects.h"
 #include "peer_caches.h"
@@ -115,6 +116,8 @@ border_refusal (void *argument, const struct rights_key *key, const mach_msg_hea
   if (!member->peer->read_only && !may_run (member->peer) && permission_names_program (request))
     return WIRE_EPERM;
   if (request->msgh_id == FILE_REPARENT && is_confined (service, member))
+    return BRIDGE_ASK_ME;
+  if (interrupts_concern (request) && sessions_by_port (service, request->msgh_remote_port) == NULL)
     return BRIDGE_ASK_ME;
   if (peer_caches_want (service, request))
     return BRIDGE_ASK_UNORDERED;

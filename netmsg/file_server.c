@@ -8,9 +8,12 @@
 #include <mach/mig_support.h>
 #include <string.h>
 
-int
-file_server_call (mach_port_t server, int id, const void *body, size_t bytes, union reply *reply)
+/* LIMIT_MS is 0 for no limit.  Only a request without a body may have one.  */
+static int
+call (mach_port_t server, int id, const void *body, size_t bytes, unsigned limit_ms,
+      union reply *reply)
 {
+  mach_msg_option_t limits = limit_ms != 0 ? MACH_SEND_TIMEOUT | MACH_RCV_TIMEOUT : 0;
   mach_msg_header_t *header = &reply->head.Head;
   mach_port_t port = mig_get_reply_port ();
   mach_msg_return_t result;
@@ -23,8 +26,13 @@ file_server_call (mach_port_t server, int id, const void *body, size_t bytes, un
     .msgh_id = id,
   };
   memcpy (reply->bytes + sizeof *header, body, bytes);
-  result = mach_msg (header, MACH_SEND_MSG | MACH_RCV_MSG, sizeof *header + bytes, sizeof *reply,
-                     port, 0, MACH_PORT_NULL);
+  result = mach_msg (header, MACH_SEND_MSG | MACH_RCV_MSG | limits, sizeof *header + bytes,
+                     sizeof *reply, port, limit_ms, MACH_PORT_NULL);
+  if (result == MACH_SEND_TIMED_OUT) /* the kernel has handed the header's rights back */
+    {
+      mach_port_deallocate (mach_task_self (), header->msgh_remote_port);
+      mach_port_deallocate (mach_task_self (), header->msgh_local_port);
+    }
   if (result != MACH_MSG_SUCCESS)
     {
       mig_dealloc_reply_port (port);
@@ -36,6 +44,18 @@ file_server_call (mach_port_t server, int id, const void *body, size_t bytes, un
                : reply_error (header);
   mach_msg_destroy (header);
   return result;
+}
+
+int
+file_server_call (mach_port_t server, int id, const void *body, size_t bytes, union reply *reply)
+{
+  return call (server, id, body, bytes, 0, reply);
+}
+
+int
+file_server_ask (mach_port_t server, int id, unsigned limit_ms, union reply *reply)
+{
+  return call (server, id, "", 0, limit_ms, reply);
 }
 
 bool

@@ -11,6 +11,10 @@
 int file_server_call (mach_port_t server, int id, const void *body, size_t bytes,
                       union reply *reply);
 
+/* The same for a request without a body.  Waits LIMIT_MS for room in the server's queue, and as
+   long for the answer.  Then it returns MACH_SEND_TIMED_OUT or MACH_RCV_TIMED_OUT.  */
+int file_server_ask (mach_port_t server, int id, unsigned limit_ms, union reply *reply);
+
 /* Tells whether the server of ROOT says that FILE is its own (promise_owns).  It sees FILE.  */
 bool file_server_owns (mach_port_t root, mach_port_t file);
 

@@ -117,7 +117,8 @@ enum {
 
 #define WIRE_ST_RDONLY 1 /* in f_flag of file_statfs */
 
-#define WIRE_LOCK_EX 2 /* file_lock's flag */
+#define WIRE_LOCK_EX 2 /* file_lock's flags */
+#define WIRE_LOCK_UN 8
 #define WIRE_F_WRLCK 2 /* file_record_lock's kind of lock */
 #define WIRE_F_GETLK64 10
 

@@ -83,6 +83,9 @@
 /* A program of `spread' runs at its home if the exec server has made no task for it in this time.  */
 #define PLACED_START_MS 2000
 
+/* Messages behind a peer's interrupt wait so long for a silent server (interrupts.h).  */
+#define INTERRUPT_ANSWER_MS 2000
+
 /* Each file cache.  */
 #define FILE_CACHE_BYTES (16u << 20)
 #define FILE_CACHES_OF_PEER_MAX 4u    /* for the programs of one machine */

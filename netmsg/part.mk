@@ -103,6 +103,12 @@ $(cache_tests): $(B)/node/root/tests/cluster/%: tests/node/cache/%.c $(B)/node/s
 	@mkdir -p $(@D)
 	$(B)/node/cc -std=gnu11 -O2 -g $(WARN) -o $@ $<
 
+$(B)/node/root/tests/netmsg-interrupts: tests/node/netmsg/interrupts.c tests/node/posix/check.h \
+		$(patsubst %,$(B)/node/netmsg/%.o,netmsg/interrupts netmsg/file_server netmsg/file_answers netmsg/items \
+			core/wire/walk core/base/status)
+	@mkdir -p $(@D)
+	$(B)/node/cc $(netmsg_cflags) -o $@ $(filter %.c %.o,$^)
+
 # The lying peer is linked with the engines' sources, to use their internal functions.
 liar_sources := tests/node/rights/liar.c $(wildcard core/base/*.c core/link/*.c) core/rights/frames.c core/wire/walk.c core/wire/zeros.c \
 	$(patsubst %,netmsg/%.c,keys peers complaint)
@@ -111,4 +117,4 @@ $(B)/node/root/tests/cluster/liar: $(liar_sources) $(wildcard core/*/*.h) $(NETM
 	$(B)/node/cc -std=gnu11 -O2 -g -D_GNU_SOURCE -I. -I$(B)/node/libsodium/include $(WARN) -o $@ $(liar_sources) \
 		$(B)/node/libsodium/libsodium.a
 
-node_root_files += $(rights_tests) $(B)/node/root/tests/cluster/liar $(cache_tests)
+node_root_files += $(rights_tests) $(B)/node/root/tests/cluster/liar $(cache_tests) $(B)/node/root/tests/netmsg-interrupts

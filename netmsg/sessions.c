@@ -11,6 +11,7 @@
 #include "file_answers.h"
 #include "file_cache.h"
 #include "hurd_numbers.h"
+#include "interrupts.h"
 #include "mach/timed_wait.h"
 #include "netmsg/limits.h"
 #include "peer_caches.h"
@@ -321,6 +322,8 @@ driver_consent (void *argument, struct bridge_peer *peer, mach_msg_header_t *req
     return root_may_reparent (member->peer, service->served, request->msgh_remote_port)
                ? 0
                : WIRE_EPERM;
+  if (interrupts_concern (request))
+    return interrupts_consent (request);
   return readonly_consent (request);
 }
 
@@ -330,6 +333,8 @@ driver_passing (void *argument, uint32_t number, struct proxy_note *note,
 {
   enum bridge_passing passing;
 
+  if (interrupts_concern (message))
+    interrupts_acknowledge (message);
   if (border_take (argument, message) || execute_take (argument, number, message))
     return BRIDGE_TAKEN;
   passing = file_cache_take (argument, number, note, message);

@@ -1,0 +1,90 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "interrupts.h"
+
+#include "file_answers.h"
+#include "file_server.h"
+#include "netmsg/limits.h"
+
+#include <hurd/hurd_types.h>
+#include <string.h>
+#include <sys/stat.h>
+
+/* Items of replies.  The return code is number 0.  */
+enum { VERSION_NAME = 1, STAT_STATUS = 1, LOCK_STAT_OTHERS = 2 };
+
+/* The servers that use libdiskfs.  In io_server_version, a blank and a number follow the name.  */
+static const char *const disk_servers[] = { "ext2fs ", "fatfs ", "iso9660fs ", "tmpfs " };
+
+void
+interrupts_acknowledge (mach_msg_header_t *message)
+{
+  struct asker asker;
+
+  if (!MACH_PORT_VALID (message->msgh_remote_port))
+    return;
+  asker = asker_of (message);
+  message->msgh_bits &= ~MACH_MSGH_BITS_REMOTE_MASK;
+  answer_error (&asker, 0);
+}
+
+/* Returns the data of item number INDEX, or NULL if it has less than BYTES.  */
+static const void *
+data_of (const union reply *reply, unsigned index, size_t bytes)
+{
+  struct wire_item item;
+
+  return message_item (&reply->head.Head, index, &item) && item.bytes >= bytes
+             ? reply->bytes + WIRE_HEADER_BYTES + item.data_offset
+             : NULL;
+}
+
+static bool
+names_disk_server (const union reply *version)
+{
+  const char *name = data_of (version, VERSION_NAME, sizeof (string_t));
+
+  for (size_t i = 0; name != NULL && i < sizeof disk_servers / sizeof disk_servers[0]; i++)
+    if (strncmp (name, disk_servers[i], strlen (disk_servers[i])) == 0)
+      return true;
+  return false;
+}
+
+/* Returns whether FILE of a disk server is a regular file without locks.  An interrupt could end no
+   request to such a file.  Both questions wait until the file's reads and writes have ended.  */
+static bool
+has_no_waits (mach_port_t file)
+{
+  const io_statbuf_t *status;
+  const int *locks;
+  union reply reply;
+
+  return file_server_call (file, IO_STAT, "", 0, &reply) == 0
+         && (status = data_of (&reply, STAT_STATUS, sizeof *status)) != NULL
+         && S_ISREG (status->st_mode) && file_server_call (file, FILE_LOCK_STAT, "", 0, &reply) == 0
+         && (locks = data_of (&reply, LOCK_STAT_OTHERS, sizeof *locks)) != NULL
+         && *locks == WIRE_LOCK_UN;
+}
+
+int
+interrupts_consent (mach_msg_header_t *request)
+{
+  struct asker asker
+      = { request->msgh_local_port, MACH_MSGH_BITS_LOCAL (request->msgh_bits), request->msgh_id };
+  mach_port_t port = request->msgh_remote_port;
+  union reply reply;
+  int code = file_server_ask (port, IO_SERVER_VERSION, INTERRUPT_ANSWER_MS, &reply);
+
+  if (code == MACH_SEND_TIMED_OUT || code == MACH_RCV_TIMED_OUT)
+    return 0;
+  if (code != 0 || !names_disk_server (&reply) || !has_no_waits (port))
+    code = file_server_ask (port, INTERRUPT_OPERATION, INTERRUPT_ANSWER_MS, &reply);
+  if (code == MACH_SEND_TIMED_OUT)
+    return 0;
+  /* The answer to a plain send right would be a request to its port, in this machine's name.  */
+  if (MACH_PORT_VALID (asker.reply) && asker.disposition == MACH_MSG_TYPE_MOVE_SEND_ONCE)
+    {
+      request->msgh_local_port = MACH_PORT_NULL;
+      answer_error (&asker, code == MACH_RCV_TIMED_OUT ? 0 : code);
+    }
+  return WIRE_EINTR; /* the request goes no further */
+}

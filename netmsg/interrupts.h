@@ -1,0 +1,40 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* interrupt_operation on a GNU/Hurd.  glibc sends it when a signal comes while a thread waits for a
+   server.  Passed on like any request, it does harm at both ends.
+
+   glibc waits only 1 s for its answer.  Then it gives up the interrupted request and sends that
+   again, so a slow write is carried out twice.
+
+   libports holds its global lock while it suspends the threads that work for the port.  A thread in
+   vm_copy cannot be suspended until the server's own pager has answered, which needs that lock.  So
+   an interrupt during a long write stops a file system for ever.  */
+#ifndef NETMSG_INTERRUPTS_H
+#define NETMSG_INTERRUPTS_H
+
+#include "hurd_numbers.h"
+
+#include <mach.h>
+#include <stdbool.h>
+
+/* Returns whether MESSAGE needs the functions below.  The bare node has neither fault.  */
+static inline bool
+interrupts_concern (const mach_msg_header_t *message)
+{
+#ifdef __GLIBC__
+  return message->msgh_id == INTERRUPT_OPERATION;
+#else
+  return false;
+#endif
+}
+
+/* Answers MESSAGE, which was received from a proxy, with success.  MESSAGE then has no reply right,
+   and the caller still sends it to the peer.  */
+void interrupts_acknowledge (mach_msg_header_t *message);
+
+/* The driver's `consent` for a peer's REQUEST; see mach/bridge.h.  Interrupts the server, but not
+   during a read or write of a disk's file.  It waits for the server's answer, so that the interrupt
+   cannot hit the peer's next request.  Returns 0 if the server is silent for INTERRUPT_ANSWER_MS;
+   the bridge then delivers REQUEST.  */
+int interrupts_consent (mach_msg_header_t *request);
+
+#endif
