@@ -93,6 +93,7 @@ border_refusal (void *argument, const struct rights_key *key, const mach_msg_hea
 {
   struct service *service = argument;
   struct member *member = sessions_by_key (service, key);
+  uint32_t proxy;
 
   if (member == NULL || (!sees_parents (service, member) && uses_parent (service, request)))
     return WIRE_EPERM;
@@ -117,7 +118,8 @@ border_refusal (void *argument, const struct rights_key *key, const mach_msg_hea
     return WIRE_EPERM;
   if (request->msgh_id == FILE_REPARENT && is_confined (service, member))
     return BRIDGE_ASK_ME;
-  if (interrupts_concern (request) && sessions_by_port (service, request->msgh_remote_port) == NULL)
+  if (interrupts_concern (request)
+      && bridge_note (service->bridge, request->msgh_remote_port, &proxy) == NULL)
     return BRIDGE_ASK_ME;
   if (peer_caches_want (service, request))
     return BRIDGE_ASK_UNORDERED;

@@ -8,7 +8,7 @@
 #include <mach/mig_support.h>
 #include <string.h>
 
-/* LIMIT_MS is 0 for no limit.  Only a request without a body may have one.  */
+/* LIMIT_MS is 0 for no limit.  A request with a body may have none: a timeout would leak the body's right.  */
 static int
 call (mach_port_t server, int id, const void *body, size_t bytes, unsigned limit_ms,
       union reply *reply)

@@ -15,12 +15,19 @@ enum { VERSION_NAME = 1, STAT_STATUS = 1, LOCK_STAT_OTHERS = 2 };
 /* The servers that use libdiskfs.  In io_server_version, a blank and a number follow the name.  */
 static const char *const disk_servers[] = { "ext2fs ", "fatfs ", "iso9660fs ", "tmpfs " };
 
+/* The answer to a plain send right would be a request to its port, in this machine's name.  */
+static bool
+may_answer (mach_port_t reply, mach_msg_type_name_t type)
+{
+  return MACH_PORT_VALID (reply) && type == MACH_MSG_TYPE_PORT_SEND_ONCE;
+}
+
 void
 interrupts_acknowledge (mach_msg_header_t *message)
 {
   struct asker asker;
 
-  if (!MACH_PORT_VALID (message->msgh_remote_port))
+  if (!may_answer (message->msgh_remote_port, MACH_MSGH_BITS_REMOTE (message->msgh_bits)))
     return;
   asker = asker_of (message);
   message->msgh_bits &= ~MACH_MSGH_BITS_REMOTE_MASK;
@@ -49,10 +56,10 @@ names_disk_server (const union reply *version)
   return false;
 }
 
-/* Returns whether FILE of a disk server is a regular file without locks.  An interrupt could end no
-   request to such a file.  Both questions wait until the file's reads and writes have ended.  */
+/* Requests to such a FILE end by themselves, so they need no interrupt.  Other files profit too: a
+   disk server answers io_stat only when the file's current read or write has ended.  */
 static bool
-has_no_waits (mach_port_t file)
+is_unlocked_regular_file (mach_port_t file)
 {
   const io_statbuf_t *status;
   const int *locks;
@@ -76,12 +83,11 @@ interrupts_consent (mach_msg_header_t *request)
 
   if (code == MACH_SEND_TIMED_OUT || code == MACH_RCV_TIMED_OUT)
     return 0;
-  if (code != 0 || !names_disk_server (&reply) || !has_no_waits (port))
+  if (code != 0 || !names_disk_server (&reply) || !is_unlocked_regular_file (port))
     code = file_server_ask (port, INTERRUPT_OPERATION, INTERRUPT_ANSWER_MS, &reply);
   if (code == MACH_SEND_TIMED_OUT)
     return 0;
-  /* The answer to a plain send right would be a request to its port, in this machine's name.  */
-  if (MACH_PORT_VALID (asker.reply) && asker.disposition == MACH_MSG_TYPE_MOVE_SEND_ONCE)
+  if (may_answer (asker.reply, asker.disposition))
     {
       request->msgh_local_port = MACH_PORT_NULL;
       answer_error (&asker, code == MACH_RCV_TIMED_OUT ? 0 : code);

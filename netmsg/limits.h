@@ -83,7 +83,7 @@
 /* A program of `spread' runs at its home if the exec server has made no task for it in this time.  */
 #define PLACED_START_MS 2000
 
-/* Messages behind a peer's interrupt wait so long for a silent server (interrupts.h).  */
+/* netmsg waits so long for a server's name, and for its answer to an interrupt (interrupts.h).  */
 #define INTERRUPT_ANSWER_MS 2000
 
 /* Each file cache.  */

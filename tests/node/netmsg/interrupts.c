@@ -159,6 +159,11 @@ check_acknowledgement (void)
              && received.msgh_bits == MACH_MSGH_BITS (0, MACH_MSG_TYPE_PORT_SEND),
          "a program is answered before its interrupt leaves", "answer %#x, bits %#x", answer,
          received.msgh_bits);
+
+  received.msgh_bits = MACH_MSGH_BITS (MACH_MSG_TYPE_PORT_SEND, MACH_MSG_TYPE_PORT_SEND);
+  received.msgh_remote_port = answers = new_port ();
+  interrupts_acknowledge (&received);
+  check (answer_at (answers) == NO_ANSWER, "a plain send right gets no answer", "it got one");
 }
 
 int
