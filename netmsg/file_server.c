@@ -8,7 +8,8 @@
 #include <mach/mig_support.h>
 #include <string.h>
 
-/* LIMIT_MS is 0 for no limit.  A request with a body may have none: a timeout would leak the body's right.  */
+/* LIMIT_MS is 0 for no limit.  It must be 0 for a request with a body, because a timeout would leak
+   the body's right.  */
 static int
 call (mach_port_t server, int id, const void *body, size_t bytes, unsigned limit_ms,
       union reply *reply)

@@ -27,8 +27,8 @@ interrupts_concern (const mach_msg_header_t *message)
 #endif
 }
 
-/* Answers MESSAGE, which was received from a proxy, with success.  MESSAGE then has no reply right,
-   and the caller still sends it to the peer.  Does nothing unless that is a send-once right.  */
+/* Answers MESSAGE, which was received from a proxy, with success, if it has a send-once reply right.
+   MESSAGE then lacks that right.  The caller still sends it to the peer.  */
 void interrupts_acknowledge (mach_msg_header_t *message);
 
 /* The driver's `consent` for a peer's REQUEST to a local server; see mach/bridge.h.  Interrupts the
