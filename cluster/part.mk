@@ -21,7 +21,7 @@ $(cluster_programs): $(B)/node/root/bin/%: $(cluster_dir)/%.o $$(NODE_LIBC)
 # The spread server. Its control port and its node in the file system answer the same few requests as
 # those of the exec server.
 spread_dir := $(cluster_dir)/server
-spread_sources := $(wildcard cluster/server/*.c) cluster/processes.c core/place/place.c $(wildcard core/base/*.c)
+spread_sources := $(wildcard cluster/server/*.c) cluster/processes.c $(wildcard core/place/*.c core/base/*.c)
 spread_objects := $(spread_sources:%.c=$(spread_dir)/%.o)
 spread_defs_spread := hurd/spread.defs
 spread_defs_control := node/proc/control.defs

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # core/place: the engine that decides where programs run, and its simulator.
 
-PLACE_SRC := core/place/place.c
+PLACE_SRC := $(sort $(wildcard core/place/*.c))
 SIM_PLACE_SRC := $(sort $(wildcard sim/place/*.c))
 PLACE_CANARIES := $(patsubst %,$(B)/host/canary/place-%,1 2 3 4 5 6)
 
