@@ -2,11 +2,11 @@
 #include "execute.h"
 
 #include "border.h"
-#include "duplicate.h"
 #include "file_answers.h"
 #include "forward.h"
 #include "hurd_numbers.h"
 #include "mach/refuse.h"
+#include "own_right.h"
 #include "programs.h"
 #include "service.h"
 
@@ -29,8 +29,8 @@ struct execution
   struct job job;
   const struct service *service;
   struct asker asker;
-  uint32_t rights;   /* in the request */
-  mach_port_t reply; /* receive right for the file */
+  uint32_t rights; /* in the request */
+  struct own_right file;
   struct exec_request request;
 };
 
@@ -39,12 +39,12 @@ struct execution
 static int
 open_file (const struct execution *work, mach_port_t *file)
 {
-  mach_port_t given = duplicate_await (work->service, work->reply);
+  mach_port_t given;
   retry_type retry;
   string_t name = "";
   int error;
 
-  if (given == MACH_PORT_NULL)
+  if (own_right_await (work->service, &work->file, &given) != 0)
     return WIRE_EIO;
   error
       = dir_lookup (given, name, WIRE_O_READ | WIRE_O_EXEC | WIRE_O_NOTRANS, 0, &retry, name, file);
@@ -70,7 +70,6 @@ execute (struct job *job)
   struct execution *work = (struct execution *)job;
 
   answer_error (&work->asker, call_exec_server (work));
-  mach_port_mod_refs (mach_task_self (), work->reply, MACH_PORT_RIGHT_RECEIVE, -1);
   bridge_enter (work->service->bridge);
   bridge_release_rights (work->service->bridge, work->rights);
   bridge_leave (work->service->bridge);
@@ -95,15 +94,7 @@ execute_take (struct service *service, uint32_t number, mach_msg_header_t *messa
       free (work);
       return border_refuse (message, WIRE_EAGAIN);
     }
-  if (mach_port_allocate (mach_task_self (), MACH_PORT_RIGHT_RECEIVE, &work->reply) != KERN_SUCCESS
-      || !duplicate_ask (service, number, message->msgh_local_port, work->reply))
-    {
-      if (work->reply != MACH_PORT_NULL)
-        mach_port_mod_refs (mach_task_self (), work->reply, MACH_PORT_RIGHT_RECEIVE, -1);
-      bridge_release_rights (service->bridge, work->rights);
-      free (work);
-      return false;
-    }
+  work->file = own_right_ask (service, number, message->msgh_local_port, IO_DUPLICATE);
   forward_memory (message);
   work->job.run = execute;
   work->service = service;

@@ -34,21 +34,10 @@ interrupts_acknowledge (mach_msg_header_t *message)
   answer_error (&asker, 0);
 }
 
-/* Returns the data of item number INDEX, or NULL if it has less than BYTES.  */
-static const void *
-data_of (const union reply *reply, unsigned index, size_t bytes)
-{
-  struct wire_item item;
-
-  return message_item (&reply->head.Head, index, &item) && item.bytes >= bytes
-             ? reply->bytes + WIRE_HEADER_BYTES + item.data_offset
-             : NULL;
-}
-
 static bool
 names_disk_server (const union reply *version)
 {
-  const char *name = data_of (version, VERSION_NAME, sizeof (string_t));
+  const char *name = reply_data (version, VERSION_NAME, sizeof (string_t));
 
   for (size_t i = 0; name != NULL && i < sizeof disk_servers / sizeof disk_servers[0]; i++)
     if (strncmp (name, disk_servers[i], strlen (disk_servers[i])) == 0)
@@ -66,9 +55,9 @@ is_unlocked_regular_file (mach_port_t file)
   union reply reply;
 
   return file_server_call (file, IO_STAT, "", 0, &reply) == 0
-         && (status = data_of (&reply, STAT_STATUS, sizeof *status)) != NULL
+         && (status = reply_data (&reply, STAT_STATUS, sizeof *status)) != NULL
          && S_ISREG (status->st_mode) && file_server_call (file, FILE_LOCK_STAT, "", 0, &reply) == 0
-         && (locks = data_of (&reply, LOCK_STAT_OTHERS, sizeof *locks)) != NULL
+         && (locks = reply_data (&reply, LOCK_STAT_OTHERS, sizeof *locks)) != NULL
          && *locks == WIRE_LOCK_UN;
 }
 

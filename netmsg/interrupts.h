@@ -12,6 +12,7 @@
 #define NETMSG_INTERRUPTS_H
 
 #include "hurd_numbers.h"
+#include "system.h"
 
 #include <mach.h>
 #include <stdbool.h>
@@ -20,11 +21,7 @@
 static inline bool
 interrupts_concern (const mach_msg_header_t *message)
 {
-#ifdef __GLIBC__
-  return message->msgh_id == INTERRUPT_OPERATION;
-#else
-  return false;
-#endif
+  return ON_HURD && message->msgh_id == INTERRUPT_OPERATION;
 }
 
 /* Answers MESSAGE, which was received from a proxy, with success, if it has a send-once reply right.

@@ -60,3 +60,13 @@ reply_is_good (const union reply *reply, int32_t request)
          && reply->head.Head.msgh_size >= sizeof reply->head
          && type_is_one_int (&reply->head.RetCodeType) && reply->head.RetCode == KERN_SUCCESS;
 }
+
+const void *
+reply_data (const union reply *reply, unsigned index, size_t bytes)
+{
+  struct wire_item item;
+
+  return message_item (&reply->head.Head, index, &item) && item.is_inline && item.bytes >= bytes
+             ? reply->bytes + WIRE_HEADER_BYTES + item.data_offset
+             : NULL;
+}

@@ -51,4 +51,8 @@ bool message_each_right (struct service *service, const mach_msg_header_t *messa
 /* Returns whether REPLY answers the request number REQUEST and reports success.  */
 bool reply_is_good (const union reply *reply, int32_t request);
 
+/* Returns the inline data of item number INDEX, or NULL if it has less than BYTES.  The return code
+   is item 0.  */
+const void *reply_data (const union reply *reply, unsigned index, size_t bytes);
+
 #endif

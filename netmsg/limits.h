@@ -86,6 +86,12 @@
 /* netmsg waits so long for a server's name, and for its answer to an interrupt (interrupts.h).  */
 #define INTERRUPT_ANSWER_MS 2000
 
+/* Local sockets in mounted directories (socket_names.h).  bind links its file only after it has got
+   the address.  So a name's first check must come later than that.  */
+#define SOCKET_NAMES_MAX 4096
+#define SOCKET_NAME_CHECK_US 30000000 /* the least time before each check */
+#define SOCKET_NAME_ANSWER_MS 5000    /* how long a check waits for the file's server */
+
 /* Each file cache.  */
 #define FILE_CACHE_BYTES (16u << 20)
 #define FILE_CACHES_OF_PEER_MAX 4u    /* for the programs of one machine */

@@ -6,6 +6,7 @@
 #include "mach/datagram_records.h"
 #include "mach/timed_wait.h"
 #include "netmsg/limits.h"
+#include "system.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -29,11 +30,7 @@
 enum { WIRE_SOL_SOCKET = 0xffff, WIRE_SO_NO_CHECK = 11 };
 
 /* glibc asks the network server for an address with each call.  */
-#ifdef __GLIBC__
-#define LIBRARY_ASKS true
-#else
-#define LIBRARY_ASKS false
-#endif
+#define LIBRARY_ASKS ON_HURD
 
 /* A link address: version, port and IPv4 address, in network byte order.  */
 #define ADDRESS_VERSION 4

@@ -103,9 +103,10 @@ $(cache_tests): $(B)/node/root/tests/cluster/%: tests/node/cache/%.c $(B)/node/s
 	@mkdir -p $(@D)
 	$(B)/node/cc -std=gnu11 -O2 -g $(WARN) -o $@ $<
 
-$(B)/node/root/tests/netmsg-interrupts: tests/node/netmsg/interrupts.c tests/node/posix/check.h \
+hurd_only_tests := $(patsubst %,$(B)/node/root/tests/netmsg-%,interrupts sockets)
+$(hurd_only_tests): $(B)/node/root/tests/netmsg-%: tests/node/netmsg/%.c tests/node/posix/check.h \
 		$(patsubst %,$(B)/node/netmsg/%.o,netmsg/interrupts netmsg/file_server netmsg/file_answers netmsg/items \
-			core/wire/walk core/base/status)
+			netmsg/socket_names core/wire/walk core/base/status)
 	@mkdir -p $(@D)
 	$(B)/node/cc $(netmsg_cflags) -o $@ $(filter %.c %.o,$^)
 
@@ -117,4 +118,4 @@ $(B)/node/root/tests/cluster/liar: $(liar_sources) $(wildcard core/*/*.h) $(NETM
 	$(B)/node/cc -std=gnu11 -O2 -g -D_GNU_SOURCE -I. -I$(B)/node/libsodium/include $(WARN) -o $@ $(liar_sources) \
 		$(B)/node/libsodium/libsodium.a
 
-node_root_files += $(rights_tests) $(B)/node/root/tests/cluster/liar $(cache_tests) $(B)/node/root/tests/netmsg-interrupts
+node_root_files += $(rights_tests) $(B)/node/root/tests/cluster/liar $(cache_tests) $(hurd_only_tests)

@@ -10,6 +10,7 @@
 #include "mach/empty_task.h"
 #include "mach/reply.h"
 #include "netmsg/limits.h"
+#include "system.h"
 
 #include <hurd.h>
 #include <mach.h>
@@ -21,11 +22,7 @@
 #define EXEC_SERVER "/servers/exec"
 
 /* A GNU/Hurd's exec server may give the old task to the peer, or run the program in it.  */
-#ifdef __GLIBC__
-#define PARENT_STAYS_OURS false
-#else
-#define PARENT_STAYS_OURS true
-#endif
+#define PARENT_STAYS_OURS (!ON_HURD)
 
 enum {
   RIGHTS_BEFORE_PORTS

@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "reauth.h"
 
-#include "duplicate.h"
+#include "file_messages.h"
 #include "forward.h"
 #include "hurd_numbers.h"
 #include "items.h"
 #include "mach/drop_port.h"
 #include "netmsg/limits.h"
+#include "own_right.h"
 #include "service.h"
 
 #include <hurd.h>
@@ -19,7 +20,8 @@ struct reauthentication
   struct job job;
   struct service *service;
   mach_port_t rendezvous; /* a send right that we own */
-  mach_port_t reply;      /* a receive right, for the answers */
+  mach_port_t reply;      /* a receive right, for the auth server's answer */
+  struct own_right file;
 };
 
 struct identity
@@ -35,24 +37,6 @@ drop_receive (mach_port_t port)
 }
 
 /* --- the auth server --------------------------------------------------------------- */
-
-struct port_item
-{
-  mach_msg_type_t type;
-  mach_port_name_inlined_t port;
-};
-
-static struct port_item
-right (mach_port_t port, mach_msg_type_name_t disposition)
-{
-  struct port_item item = { .type = { .msgt_name = disposition,
-                                      .msgt_size = 8 * sizeof item.port,
-                                      .msgt_number = 1,
-                                      .msgt_inline = TRUE } };
-
-  item.port.name = port;
-  return item;
-}
 
 /* Meets the program and gives it PORT.  On success REPLY has the program's ids, and the caller
    destroys it.  */
@@ -72,8 +56,8 @@ meet_user (const struct reauthentication *work, mach_port_t auth, mach_port_t po
         .msgh_remote_port = auth,
         .msgh_local_port = work->reply,
         .msgh_id = AUTH_SERVER_AUTHENTICATE },
-    .rendezvous = right (work->rendezvous, MACH_MSG_TYPE_COPY_SEND),
-    .port = right (port, MACH_MSG_TYPE_MAKE_SEND),
+    .rendezvous = port_item (work->rendezvous, MACH_MSG_TYPE_COPY_SEND),
+    .port = port_item (port, MACH_MSG_TYPE_MAKE_SEND),
   };
 
   if (mach_msg (&request.header, MACH_SEND_MSG, sizeof request, 0, MACH_PORT_NULL, 0,
@@ -163,9 +147,9 @@ static void
 reauthenticate (struct job *job)
 {
   struct reauthentication *work = (struct reauthentication *)job;
-  mach_port_t file = duplicate_await (work->service, work->reply);
+  mach_port_t file;
 
-  if (file != MACH_PORT_NULL)
+  if (own_right_await (work->service, &work->file, &file) == 0)
     stand_in (work, file);
   drop_port (work->rendezvous);
   drop_receive (work->reply);
@@ -211,17 +195,9 @@ reauth_look (void *argument, uint32_t number, const mach_msg_header_t *message)
       free (work);
       return;
     }
-  if (mach_port_allocate (mach_task_self (), MACH_PORT_RIGHT_RECEIVE, &work->reply) == KERN_SUCCESS)
-    {
-      if (duplicate_ask (service, number, message->msgh_local_port, work->reply))
-        {
-          workers_submit_for (service->reauth_workers, owner, &work->job);
-          return;
-        }
-      drop_receive (work->reply);
-    }
-  drop_port (rendezvous);
-  free (work);
+  work->reply = mach_reply_port ();
+  work->file = own_right_ask (service, number, message->msgh_local_port, IO_DUPLICATE);
+  workers_submit_for (service->reauth_workers, owner, &work->job);
 }
 
 bool

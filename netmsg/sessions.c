@@ -2,6 +2,7 @@
 /* Connects the link with the rights engine: sessions begin and end, messages pass in both
    directions.  */
 #include "service.h"
+#include "socket_requests.h"
 
 #include "core/wire/zeros.h"
 
@@ -335,7 +336,8 @@ driver_passing (void *argument, uint32_t number, struct proxy_note *note,
 
   if (interrupts_concern (message))
     interrupts_acknowledge (message);
-  if (border_take (argument, message) || execute_take (argument, number, message))
+  if (border_take (argument, message) || execute_take (argument, number, message)
+      || socket_requests_take (argument, number, message))
     return BRIDGE_TAKEN;
   passing = file_cache_take (argument, number, note, message);
 

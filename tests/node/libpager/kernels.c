@@ -7,14 +7,6 @@
 #include <stdlib.h>
 #include <time.h>
 
-static mach_port_t
-new_port (void)
-{
-  mach_port_t port = MACH_PORT_NULL;
-  mach_port_allocate (mach_task_self (), MACH_PORT_RIGHT_RECEIVE, &port);
-  return port;
-}
-
 /* Waits until PAGER has handled COUNT memory_object_init.  */
 static struct pager_statistics
 after_inits (struct pager *pager, uint64_t count)
@@ -29,7 +21,7 @@ static void
 shared_control (void)
 {
   struct world w[3];
-  mach_port_t control = new_port (), name = new_port ();
+  mach_port_t control = mach_reply_port (), name = mach_reply_port ();
   mach_port_type_t type;
   unsigned clients = 0;
   for (unsigned i = 0; i < 3; i++)
@@ -56,12 +48,12 @@ full_queues (void)
 {
   enum { KERNELS = 150 };
   struct world w, other;
-  mach_port_t control[KERNELS], name = new_port ();
+  mach_port_t control[KERNELS], name = mach_reply_port ();
   world_begin (&w, 4, false);
   world_begin (&other, 4, false);
   for (unsigned i = 0; i < KERNELS; i++)
     {
-      control[i] = new_port ();
+      control[i] = mach_reply_port ();
       mach_port_set_qlimit (mach_task_self (), control[i], 0);
       memory_object_init (w.object, control[i], name, vm_page_size);
     }
@@ -87,7 +79,7 @@ unread_pages (void)
 {
   enum { TIMES = 1000 };
   struct world w;
-  mach_port_t control = new_port (), name = new_port ();
+  mach_port_t control = mach_reply_port (), name = mach_reply_port ();
   world_begin (&w, STORE_PAGES, false);
   memory_object_init (w.object, control, name, vm_page_size);
   after_inits (w.pager, 2);
@@ -119,7 +111,7 @@ short_budget (void)
   enum { THREADS = 120, BUDGET_BYTES = 1024 };
   struct world w;
   pthread_t threads[THREADS];
-  mach_port_t control[2] = { new_port (), new_port () }, name = new_port ();
+  mach_port_t control[2] = { mach_reply_port (), mach_reply_port () }, name = mach_reply_port ();
   unsigned good = 0;
   pager_set_budget (BUDGET_BYTES);
   world_begin (&w, STORE_PAGES, false);
@@ -173,7 +165,7 @@ local_kernel_needs_no_budget (void)
   /* The kernel maps a port of rpctrace's instead of the object.  */
   if (getenv ("TRACED"))
     return;
-  mach_port_t control = new_port (), name = new_port (), own = new_port ();
+  mach_port_t control = mach_reply_port (), name = mach_reply_port (), own = mach_reply_port ();
   pager_set_budget (0);
   store_init (&w.store, w.pages);
   w.pager = pager_create (&w.store, bucket, FALSE, MEMORY_OBJECT_COPY_DELAY, false);

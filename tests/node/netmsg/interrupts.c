@@ -5,6 +5,7 @@
 
 #include "netmsg/file_answers.h"
 #include "netmsg/file_messages.h"
+#include "tests/node/new_port.h"
 #include "tests/node/posix/check.h"
 
 #include <fcntl.h>
@@ -24,16 +25,6 @@ struct server
   mach_port_t port, file;
   int interrupts;
 };
-
-/* Returns a new receive right with one send right.  */
-static mach_port_t
-new_port (void)
-{
-  mach_port_t port = mach_reply_port ();
-
-  mach_port_insert_right (mach_task_self (), port, port, MACH_MSG_TYPE_MAKE_SEND);
-  return port;
-}
 
 static mach_port_t
 send_once_to (mach_port_t port)

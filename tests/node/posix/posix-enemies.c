@@ -19,6 +19,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 #include <hurd_abi.h>
+#include "../new_port.h"
 #include "check.h"
 #include "silent.h"
 
@@ -30,16 +31,6 @@ enum {
   SELECTS = 2000,   /* on one socket */
   PROC_WAIT_ID = 24020,
 };
-
-static mach_port_t
-new_port (void)
-{
-  mach_port_t port;
-
-  mach_port_allocate (mach_task_self (), MACH_PORT_RIGHT_RECEIVE, &port);
-  mach_port_insert_right (mach_task_self (), port, port, MACH_MSG_TYPE_MAKE_SEND);
-  return port;
-}
 
 static void
 drop_port (mach_port_t port)

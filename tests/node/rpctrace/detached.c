@@ -87,15 +87,6 @@ settled_names (void)
   return count;
 }
 
-static mach_port_t
-new_port (void)
-{
-  mach_port_t port = MACH_PORT_NULL;
-
-  mach_port_allocate (mach_task_self (), MACH_PORT_RIGHT_RECEIVE, &port);
-  return port;
-}
-
 static void
 request (mach_port_t name, mach_msg_id_t kind, mach_port_mscount_t sync, mach_port_t to)
 {
@@ -225,9 +216,9 @@ main (int argc, char **argv)
 
   if (argc != 3 || !MACH_PORT_VALID (file = getdport (open ("/etc/hostname", O_RDONLY))))
     return 2;
-  port[OLD] = new_port ();
+  port[OLD] = mach_reply_port ();
   mach_port_insert_right (self, port[OLD], port[OLD], MACH_MSG_TYPE_MAKE_SEND);
-  port[GIVEN] = new_port ();
+  port[GIVEN] = mach_reply_port ();
   if ((child = fork ()) == 0)
     for (;;)
       pause ();
@@ -239,8 +230,8 @@ main (int argc, char **argv)
 
   memory = memory_of_a_claim ();
   *memory = NUMBER;
-  port[NEW] = new_port ();
-  port[SHOWN] = new_port ();
+  port[NEW] = mach_reply_port ();
+  port[SHOWN] = mach_reply_port ();
   mach_port_insert_right (self, port[SHOWN], port[SHOWN], MACH_MSG_TYPE_MAKE_SEND);
   mach_ports_register (self, &port[SHOWN], 1); /* the kernel keeps a right to this port */
   for (int i = 0; i < PORTS; i++)
@@ -248,7 +239,7 @@ main (int argc, char **argv)
       thread_create (self, &thread[i]);
       request (thread[i], MACH_NOTIFY_DEAD_NAME, 1, port[i]);
       if (i != GIVEN)
-        leave_messages (&message, port[i], file, new_port ());
+        leave_messages (&message, port[i], file, mach_reply_port ());
     }
   check (mach_port_insert_right (other, AT_CHILD, port[GIVEN], MACH_MSG_TYPE_MOVE_RECEIVE)
              == KERN_SUCCESS,
