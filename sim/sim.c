@@ -25,7 +25,7 @@ static const char usage[]
       "  --nodes K      nodes in a world, 1 to 4 (default: 2 or 3, by the seed)\n"
       "  --steps N      steps under faults (default: 400 to 3200, by the seed)\n"
       "  --faults LIST  of cuts,crashes,memory,slow,hostile,mute,moves,wide,link,sparse,far,\n"
-      "                 returns or none (default: by the seed):\n"
+      "                 returns,confined or none (default: by the seed):\n"
       "                   cuts     sessions end, connections fail, pairs are cut off\n"
       "                   crashes  a node loses everything and starts again\n"
       "                   memory   allocations of the engines fail\n"
@@ -39,6 +39,7 @@ static const char usage[]
       "                   sparse   nodes ask only the next one for its root\n"
       "                   far      data goes out of line\n"
       "                   returns  receive rights are wanted back when they are destroyed\n"
+      "                   confined the first node hands no right off, and relays instead\n"
       "  --trace        print every event (best with --worlds 1)\n"
       "  --dump         and, when an invariant breaks, what every engine knows\n"
       "  --keep LIST    of the one world only these parts of its steps; what sim prints as the\n"
@@ -67,6 +68,7 @@ const struct feature features[] = {
   { "sparse", offsetof (struct world_options, sparse), 3 << 20 },
   { "far", offsetof (struct world_options, far), 1 << 22 },
   { "returns", offsetof (struct world_options, returns), 1 << 23 },
+  { "confined", offsetof (struct world_options, confined), 1 << 23 | 1 << 20 | 1 << 9 },
 };
 const unsigned features_count = sizeof features / sizeof *features;
 

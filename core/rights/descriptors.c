@@ -273,11 +273,8 @@ offer_commit (struct rights *r, struct session *s, struct message *m, uint32_t s
     }
   else
     {
-      struct import *home = o->handoff->import;
       d->kind = DESC_OTHER;
-      d->at.home = home->session->key;
-      d->at.address = home->session->address;
-      d->at.number = home->session->number;
+      d->at = session_location (o->handoff->import->session, s);
       d->handoff = o->handoff->id;
     }
 }

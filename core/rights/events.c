@@ -54,6 +54,14 @@ rights_session_up (struct rights *r, uint64_t now, const struct rights_key *key,
 }
 
 void
+rights_session_confine (struct rights *r, uint64_t session)
+{
+  struct session *s = session_find (r, session);
+  if (s)
+    s->confined = true;
+}
+
+void
 rights_session_takes (struct rights *r, uint64_t session, uint64_t message_bytes)
 {
   struct session *s = session_find (r, session);

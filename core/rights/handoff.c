@@ -19,7 +19,7 @@ handoff_emit (struct rights *r, struct handoff *h, struct rights_action *a)
   if (h->work.bits & HANDOFF_GRANT)
     {
       h->work.bits &= ~(uint32_t)HANDOFF_GRANT;
-      if (h->import && to && !h->granted)
+      if (h->import && to && !to->confined && !h->granted)
         {
           f.type = FRAME_GRANT;
           f.key = to->key;
@@ -73,9 +73,7 @@ handoff_moved_emit (struct rights *r, struct export *e, struct rights_action *a)
       return NO_MEMORY;
     }
   f.handle = port->handle;
-  f.at.home = port->route->session->key;
-  f.at.address = port->route->session->address;
-  f.at.number = port->route->session->number;
+  f.at = session_location (port->route->session, e->session);
   f.id = h->id;
   if (!emit_frame (r, a, e->session->id, 0, &f))
     {
@@ -246,8 +244,9 @@ claim_start (struct rights *r, struct claim *c, struct port *port, uint64_t hand
   claim_set_port (c, port);
   c->waiting = handle;
   /* The home node lets us hold only so many ports.  A relayed port counts for the granter
-     instead.  */
-  if (claim_quota (r, c)->count > r->config.budget.ports_passed_max)
+     instead.  A granter that names no home node wants to be the relay.  */
+  if (claim_quota (r, c)->count > r->config.budget.ports_passed_max
+      || key_equal (&c->at.home, &(struct rights_key){ 0 }))
     claim_unreachable (r, c);
   else
     claim_go (r, c);

@@ -183,6 +183,10 @@ enum dr_status rights_session_up (struct rights *rights, uint64_t now, const str
    with its rights, as if its port had died.  */
 void rights_session_takes (struct rights *rights, uint64_t session, uint64_t message_bytes);
 
+/* Lets the peer claim no port at a third node.  This node is its relay instead, so the driver sees
+   all of the peer's messages to rights that came from here.  Call it before any message is sent.  */
+void rights_session_confine (struct rights *rights, uint64_t session);
+
 /* Ends a session, for whatever reason, also after DR_PEER_FAULT.  All counts of rights between the
    two nodes are void.  Here, ports of the peer are dead; our ports lose the senders on that node.
    The peer's waiting messages are still delivered, unless they exceed one budget together with

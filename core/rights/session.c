@@ -93,3 +93,11 @@ session_backlog_shrink (const struct rights *r, struct session *s, uint64_t byte
       s->long_bytes -= bytes;
     }
 }
+
+struct location
+session_location (const struct session *home, const struct session *to)
+{
+  if (to->confined)
+    return (struct location){ 0 };
+  return (struct location){ .home = home->key, .address = home->address, .number = home->number };
+}

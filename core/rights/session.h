@@ -40,6 +40,7 @@ struct session
   struct rights_key key;
   struct rights_address address;
   bool blocked, crowded;
+  bool confined;          /* see rights_session_confine */
   bool at_fault;          /* one of the frames in `deferred` was wrong; the next frame reports it */
   uint32_t long_messages; /* in the backlog */
   uint64_t message_bytes_max; /* that the peer takes */
@@ -68,6 +69,10 @@ enum { SESSION_CREDIT = 1 };
 /* Return NULL if there is no such session.  */
 struct session *session_find (const struct rights *r, uint64_t id);
 struct session *session_of_key (const struct rights *r, const struct rights_key *key);
+
+/* Returns the location that the peer of TO is told for a port of HOME's peer.  For a confined peer
+   it is all zero, which no node can reach.  */
+struct location session_location (const struct session *home, const struct session *to);
 
 /* Returns whether the peer's budget allows another frame of BYTES to wait here.  */
 bool session_has_room (const struct rights *r, const struct session *s, uint64_t bytes);

@@ -100,9 +100,8 @@ network_send (struct world *w, unsigned node, uint64_t session, uint64_t stream,
 static void
 bring_up (struct world *w, struct session *s, unsigned end)
 {
-  struct world_node *self = &w->node[s->node[end]], *peer = &w->node[s->node[1 - end]];
+  struct world_node *self = &w->node[s->node[end]];
   struct rights_key key = { { (uint8_t)(s->node[1 - end] + 1) } };
-  (void)peer;
   enum dr_status status
       = rights_session_up (node_engine (self->node), w->now, &key, s->number, NULL, &s->id[end]);
   w->result->events++;
@@ -110,6 +109,11 @@ bring_up (struct world *w, struct session *s, unsigned end)
     return;
   if (status != DR_OK)
     world_violate (w, "R5", "a session cannot come up: %s", dr_status_text (status));
+  if (w->options.confined && s->node[end] == 0)
+    {
+      rights_session_confine (node_engine (self->node), s->id[end]);
+      w->unreachable = true;
+    }
   s->known[end] = true;
   world_trace (w, "node %u: session %llu with %u is up", s->node[end],
                (unsigned long long)s->number, s->node[1 - end]);
