@@ -33,7 +33,7 @@ enum {
 enum receiver {
   RECEIVER_NONE, /* the messages of other kernels must not reach the port */
   RECEIVER_TASK, /* they may, but nobody is known to receive them */
-  RECEIVER_PAGER /* a task has received the question, and has not said no */
+  RECEIVER_PAGER /* a task has answered the question with yes */
 };
 
 struct stand_in
@@ -224,11 +224,10 @@ ask (mach_port_t object, mach_port_t reply)
 }
 
 static bool
-says_no (const struct answer *answer)
+says (const struct answer *answer, kern_return_t code)
 {
   return answer->head.Head.msgh_id == PAGES_ARE_FOR_MANY + MIG_REPLY_OFFSET
-         && answer->head.Head.msgh_size >= sizeof answer->head
-         && answer->head.RetCode == MIG_BAD_ID;
+         && answer->head.Head.msgh_size >= sizeof answer->head && answer->head.RetCode == code;
 }
 
 /* Finds out whether OBJECT serves many kernels.  A pager that does not answer is none that we know,
@@ -245,7 +244,10 @@ receiver_of (mach_port_t object)
                    PAGER_ANSWER_MS, MACH_PORT_NULL)
              == MACH_MSG_SUCCESS)
     {
-      receiver = says_no (&answer) ? RECEIVER_NONE : RECEIVER_PAGER;
+      if (says (&answer, KERN_SUCCESS))
+        receiver = RECEIVER_PAGER;
+      else if (says (&answer, MIG_BAD_ID))
+        receiver = RECEIVER_NONE;
       mach_msg_destroy (&answer.head.Head);
     }
   mach_port_mod_refs (mach_task_self (), reply, MACH_PORT_RIGHT_RECEIVE, -1);

@@ -63,6 +63,35 @@ may_run (const struct peer *peer)
   return peer->programs > 0 && !peer->read_only;
 }
 
+static bool
+is_for_server (const mach_msg_header_t *request)
+{
+  return (request->msgh_id >= HURD_REQUEST_FIRST && request->msgh_id <= HURD_REQUEST_LAST)
+         || request->msgh_id == PROMISE_LOOKUP;
+}
+
+static bool
+replies_to_send_right (const mach_msg_header_t *request)
+{
+  mach_msg_type_name_t reply = MACH_MSGH_BITS_LOCAL (request->msgh_bits);
+
+  return MACH_PORT_VALID (request->msgh_local_port) && reply != MACH_MSG_TYPE_MAKE_SEND_ONCE
+         && reply != MACH_MSG_TYPE_MOVE_SEND_ONCE;
+}
+
+/* A server's reply to a plain send right looks like a request of this machine.  A reply to a local
+   port also counts in no budget.  A peer that may run programs can use up the memory anyway.  */
+static bool
+misuses_reply (struct service *service, const struct peer *peer, const mach_msg_header_t *request)
+{
+  uint32_t proxy;
+
+  return replies_to_send_right (request)
+         && (!permission_reply_is_harmless (request)
+             || (is_for_server (request) && !may_run (peer)
+                 && bridge_note (service->bridge, request->msgh_local_port, &proxy) == NULL));
+}
+
 static void
 count_answers_to (struct service *service, const struct member *member, mach_port_t port)
 {
@@ -78,11 +107,7 @@ static void
 count_answers (struct service *service, const struct member *member,
                const mach_msg_header_t *request)
 {
-  mach_msg_type_name_t reply = MACH_MSGH_BITS_LOCAL (request->msgh_bits);
-  bool to_server = (request->msgh_id >= HURD_REQUEST_FIRST && request->msgh_id <= HURD_REQUEST_LAST)
-                   || request->msgh_id == PROMISE_LOOKUP;
-
-  if (to_server && reply != MACH_MSG_TYPE_MAKE_SEND_ONCE && reply != MACH_MSG_TYPE_MOVE_SEND_ONCE)
+  if (is_for_server (request) && replies_to_send_right (request))
     count_answers_to (service, member, request->msgh_local_port);
   else if (objects_is_about_memory (request->msgh_id))
     count_answers_to (service, member, message_send_right (request, 0));
@@ -95,7 +120,8 @@ border_refusal (void *argument, const struct rights_key *key, const mach_msg_hea
   struct member *member = sessions_by_key (service, key);
   uint32_t proxy;
 
-  if (member == NULL || (!sees_parents (service, member) && uses_parent (service, request)))
+  if (member == NULL || (!sees_parents (service, member) && uses_parent (service, request))
+      || misuses_reply (service, member->peer, request))
     return WIRE_EPERM;
   count_answers (service, member, request);
   /* All programs of this machine write to the page, and trust it.  */

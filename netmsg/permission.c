@@ -31,13 +31,25 @@ static const struct
   { 480300, 480399, PERMISSION_RUN },    /* processes.defs: the processes of this node */
 };
 
+static enum permission
+needed_for (int64_t id)
+{
+  for (size_t i = 0; i < sizeof requests / sizeof requests[0]; i++)
+    if (id >= requests[i].first && id <= requests[i].last)
+      return requests[i].needed;
+  return PERMISSION_FILES;
+}
+
 enum permission
 permission_needed (const mach_msg_header_t *request)
 {
-  for (size_t i = 0; i < sizeof requests / sizeof requests[0]; i++)
-    if (request->msgh_id >= requests[i].first && request->msgh_id <= requests[i].last)
-      return requests[i].needed;
-  return PERMISSION_FILES;
+  return needed_for (request->msgh_id);
+}
+
+bool
+permission_reply_is_harmless (const mach_msg_header_t *request)
+{
+  return needed_for ((int64_t)request->msgh_id + REPLY_OFFSET) == PERMISSION_FILES;
 }
 
 /* The C library makes links and special files by these passive translators.  */

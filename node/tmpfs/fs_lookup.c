@@ -23,6 +23,7 @@ struct walk
   char *rest;             /* what follows `name', without slashes at its start; may be empty */
   bool must_be_directory; /* the path ended with a slash */
   unsigned symlinks;
+  unsigned climbed; /* of TMPFS_CLIMB_STEPS_MAX */
   int flags;
   mode_t mode;
   mach_port_t client; /* the reply port of the request */
@@ -108,12 +109,27 @@ leave_at (struct walk *walk, retry_type retry, mach_port_t port, mach_msg_type_n
   return LOOKUP_LEFT;
 }
 
+/* Tells whether the walk's directory still lies below ROOT, which may be NULL.  A rename can take
+   it out.  False also if the walk has used up its steps.  */
+static bool
+is_within (struct walk *walk, const struct node *root)
+{
+  const struct node *above = walk->directory;
+  if (!root || root == server.store.root)
+    return true;
+  while (above && above != root && walk->climbed++ < TMPFS_CLIMB_STEPS_MAX)
+    above = above->parent;
+  return above == root;
+}
+
 static error_t
 dot_dot (struct walk *walk, struct node **found)
 {
   struct surroundings *around = walk->start->description->around;
   for (struct surroundings *wall = around; wall; wall = wall->outer)
     {
+      if (!is_within (walk, wall->shadow_root))
+        return HURD_EACCES;
       if (walk->directory != wall->shadow_root)
         continue;
       if (wall->shadow_parent)

@@ -26,8 +26,9 @@
 #define TMPFS_PATH_BYTES_MAX 1023u   /* the length of a string_t */
 #define TMPFS_TARGET_BYTES_MAX 4095u /* of a symbolic link */
 #define TMPFS_TEXT_COPY_PAGES_MAX \
-  16384u                       /* a longer program that runs cannot be changed, only emptied */
-#define TMPFS_DEPTH_MAX 10000u /* no directory is moved into a deeper one */
+  16384u /* a longer program that runs cannot be changed, only emptied */
+#define TMPFS_CLIMB_STEPS_MAX 1000000u /* of one lookup, to prove that ".." stays below its root */
+#define TMPFS_DEPTH_MAX 10000u         /* no directory is moved into a deeper one */
 #define TMPFS_LINKS_MAX 0x7fffffffu
 #define TMPFS_SYMLINKS_MAX 40u             /* followed in one lookup */
 #define TMPFS_READ_BYTES_MAX (4u << 20)    /* in one reply; longer reads are short */

@@ -59,8 +59,8 @@ equal "a file of node 1 runs on node 2, by a request to the file" node2 "$(on 2 
 contains "... which must be a program" '^error' "$(on 2 "/tests/cluster/file-exec /m/srv/plain")"
 equal "... and node 1 takes no such request" 'error 0x40000001' "$(on 2 "/tests/cluster/file-exec --plain /m/bin/hostname")"
 refused "ro: writing to a device that keeps data" "$erofs" 'echo text >/m/dev/console'
-# Node 3 does not know node 2. So node 1 relays all that node 2 finds there through node 1.
-on 3 "sed -i '/node2/d' $peers; mkdir -p /srv; echo third >/srv/third; netmsg -s /" >"$scratch/third" 2>&1 &&
+# Node 2 could reach node 3 by itself. Still node 1 relays all that node 2 finds there through node 1.
+on 3 "mkdir -p /srv; echo third >/srv/third; netmsg -s /" >"$scratch/third" 2>&1 &&
 	on 1 'mkdir -p /n3; settrans -ac /n3 netmsg node3' >"$scratch/third" 2>&1 || bail_out "node 1 mounts node 3" "$scratch/third"
 equal "ro, relayed: reading" third "$(on 2 60 'cat /m/n3/srv/third')"
 refused "ro, relayed: writing" "$erofs" 'echo new >/m/n3/srv/third'
@@ -133,8 +133,14 @@ equal "a mount takes one parent after another" 600 "$(on 1 60 ": >/tmp/crowd; $r
 contains "... and the peer cannot use the oldest ones" '^done 0, forbidden [1-9]' \
 	"$(on 2 "$raw smuggle /m \$(pidof tmpfs)")"
 on 1 'kill $(pidof raw-lookup); settrans -g /srv/open/m; rmdir /srv/open/m /srv/x/moving'
-equal "a directory that is moved out of an inner root does not lead out of the outer one" 'error 2' \
+equal "a directory that is moved out of an inner root does not lead out of the outer one" 'error 13' \
 	"$(on 1 "$raw escape /srv/x ../../../etc/passwd")"
+on 2 'mkdir /m/job; cd /m/job; (until [ -e go ]; do sleep 0.1; done; cat ../../outside) >/tmp/moved 2>&1 &' &&
+	on 1 'mv /srv/x/job /srv/open; touch /srv/open/job/go' || bail_out "node 1 moves node 2's directory away"
+contains "path: a directory that is moved away leads nowhere" "$eacces" \
+	"$(on 2 'until [ -s /tmp/moved ]; do sleep 0.1; done; cat /tmp/moved')"
+equal "a server replies neither with a forbidden request, nor to a port of its own node" 'replies 21102, position 1' \
+	"$(on 2 "touch /m/bounce; $raw bounce /m bounce; rm /m/bounce")"
 equal "a mount gives its root to 500 users" directory "$(on 2 "$raw users /m 500")"
 contains "... and reads no memory of a program that says it is 600" '^error' "$(on 2 "$raw users /m 600")"
 # A Hurd's file server makes a port for each lookup, and still the mount asks its host only once.

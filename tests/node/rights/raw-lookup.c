@@ -11,10 +11,15 @@
                                         first answers; print how many it got, and wait for a signal
      raw-lookup smuggle DIRECTORY PID   rename "moving" there into each send right that process PID
                                         has; print how often that was done, and forbidden
+     raw-lookup bounce DIRECTORY NAME   send requests to that file with plain send rights as reply
+                                        ports; print the ids of the replies, and the position
 
    DIRECTORY is first made a root of its own, as netmsg does for a peer. Prints "text TEXT" (the
    start of the file found), "directory", "elsewhere NAME" (to be looked up in the caller's own
    tree) or "error N".  */
+#include "netmsg/file_messages.h"
+#include "tests/node/new_port.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <hurd.h>
@@ -196,6 +201,45 @@ smuggle (file_t directory, pid_t server)
   return 0;
 }
 
+/* Sends request ID with the arguments of an io_seek that moves on by one byte.  */
+static void
+send_seek (file_t file, int id, mach_port_t reply)
+{
+  struct
+  {
+    mach_msg_header_t header;
+    struct number_item offset;
+    struct int_item whence;
+  } request = { { .msgh_bits = MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND, MACH_MSG_TYPE_COPY_SEND),
+                  .msgh_remote_port = file,
+                  .msgh_local_port = reply,
+                  .msgh_id = id },
+                number_item (1),
+                int_item (SEEK_CUR) };
+
+  mach_msg (&request.header, MACH_SEND_MSG, sizeof request, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
+}
+
+static int
+bounce (const char *name)
+{
+  enum { SHUTDOWN = 40000, FIRST_MS = 10000, LATER_MS = 300 };
+  int fd = open (name, O_RDWR);
+  mach_port_t file = getdport (fd), own = new_port ();
+  mach_msg_header_t reply[4];
+
+  send_seek (file, SHUTDOWN - REPLY_OFFSET, own);
+  send_seek (file, IO_SEEK, file);
+  send_seek (file, IO_SEEK, own);
+  printf ("replies");
+  for (int ms = FIRST_MS;
+       mach_msg (reply, MACH_RCV_MSG | MACH_RCV_TIMEOUT, 0, sizeof reply, own, ms, 0) == 0;
+       ms = LATER_MS)
+    printf (" %d", reply->msgh_id);
+  printf (", position %ld\n", (long)lseek (fd, 0, SEEK_CUR));
+  return 0;
+}
+
 int
 main (int argc, char **argv)
 {
@@ -205,7 +249,7 @@ main (int argc, char **argv)
   if (argc != 4)
     {
       fprintf (stderr,
-               "usage: raw-lookup look|escape|users|parents|crowd|smuggle DIRECTORY NAME\n");
+               "usage: raw-lookup look|escape|users|parents|crowd|smuggle|bounce DIRECTORY NAME\n");
       return 2;
     }
   if (strcmp (argv[1], "users") == 0)
@@ -220,6 +264,8 @@ main (int argc, char **argv)
       perror (argv[2]);
       return 1;
     }
+  if (strcmp (argv[1], "bounce") == 0)
+    return chdir (argv[2]) || bounce (argv[3]);
   if (strcmp (argv[1], "smuggle") == 0)
     return smuggle (directory, atoi (argv[3]));
   result = file_reparent (directory, MACH_PORT_NULL, &root);
