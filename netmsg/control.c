@@ -305,11 +305,25 @@ serve (void *argument)
   return NULL;
 }
 
+/* Ends netmsg in order at one of SIGNALS.  Otherwise this kernel would keep old pages of peers.  */
+static void *
+stop_at_signal (void *signals)
+{
+  int number;
+
+  while (sigwait (signals, &number) != 0)
+    continue;
+  say_goodbye ();
+  _exit (0);
+}
+
 void
 control_serve (struct service *service)
 {
   pthread_t thread;
 
+  if (pthread_create (&thread, NULL, stop_at_signal, &service->stop_signals) != 0)
+    pthread_sigmask (SIG_UNBLOCK, &service->stop_signals, NULL);
   for (int i = 1; i < CONTROL_THREADS; i++)
     if (pthread_create (&thread, NULL, serve, NULL) == 0)
       pthread_detach (thread);

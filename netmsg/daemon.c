@@ -176,6 +176,20 @@ mark_important (void)
   mach_port_deallocate (mach_task_self (), process);
 }
 
+/* Blocks the signals that ask a program to end, unless they are ignored.  Stores them in SET.  */
+static void
+block_stop_signals (sigset_t *set)
+{
+  static const int numbers[] = { SIGTERM, SIGINT, SIGHUP };
+  struct sigaction action;
+
+  sigemptyset (set);
+  for (size_t i = 0; i < sizeof numbers / sizeof numbers[0]; i++)
+    if (sigaction (numbers[i], NULL, &action) == 0 && action.sa_handler != SIG_IGN)
+      sigaddset (set, numbers[i]);
+  pthread_sigmask (SIG_BLOCK, set, NULL);
+}
+
 bool
 daemon_run (const struct options *options, const char *served, void (*ready) (void),
             struct complaint *complaint)
@@ -191,6 +205,7 @@ daemon_run (const struct options *options, const char *served, void (*ready) (vo
     return false;
   if (served != NULL)
     strcpy (service->served, served);
+  block_stop_signals (&service->stop_signals);
   randombytes_buf (&epoch, sizeof epoch);
   if (!net_open (service, complaint) || !create_link (service, epoch, complaint)
       || !sessions_init (service, complaint) || !create_bridge (service, complaint)

@@ -16,6 +16,7 @@
 #include <mach/port.h>
 #include <netinet/in.h>
 #include <pthread.h>
+#include <signal.h>
 #include <sodium.h>
 #include <sys/socket.h>
 
@@ -116,6 +117,7 @@ struct service
   pthread_cond_t changed; /* signalled for sessions and roots */
   struct root_request *root_requests;
 
+  sigset_t stop_signals;  /* act like `netmsg stop`; all threads block them */
   mach_port_t control;    /* control port for administrators */
   mach_port_t visitor;    /* control port for other users, who may only see the status */
   mach_port_t filesystem; /* control port of the translator on /servers/netmsg */

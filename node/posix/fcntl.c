@@ -109,16 +109,36 @@ kept_owner (const struct open_port *open_port)
   return posix_process.vforked == MACH_PORT_NULL ? open_port->lock_owner : MACH_PORT_NULL;
 }
 
-/* Lets OPEN_PORT keep OWNER, a right from ask_for_owner, or drops the right.  */
+/* Stores RIGHT in *PLACE, a member of an open port, or drops it.  */
 static void
-keep_owner (struct open_port *open_port, mach_port_t owner)
+keep_right (mach_port_t *place, mach_port_t right)
 {
   mach_port_t none = MACH_PORT_NULL;
 
   if (posix_process.vforked != MACH_PORT_NULL
-      || !__atomic_compare_exchange_n (&open_port->lock_owner, &none, owner, false,
-                                       __ATOMIC_SEQ_CST, __ATOMIC_SEQ_CST))
-    drop_port (owner);
+      || !__atomic_compare_exchange_n (place, &none, right, false, __ATOMIC_SEQ_CST,
+                                       __ATOMIC_SEQ_CST))
+    drop_port (right);
+}
+
+mach_port_t
+record_locks_writer (const struct open_port *open_port)
+{
+  return MACH_PORT_VALID (open_port->writer) && posix_process.vforked == MACH_PORT_NULL
+             ? open_port->writer
+             : open_port->port;
+}
+
+/* Returns 0, also if the server gives no such port, or EINTR if MAY_WAIT.  */
+static int
+ask_for_writer (struct open_port *open_port, bool may_wait)
+{
+  mach_port_t writer = MACH_PORT_DEAD;
+  int error = INTERRUPTIBLE_UNLESS (!may_wait, identity_writer (open_port->port, &writer));
+
+  if (error == 0 || error == MIG_BAD_ID || error == HURD_EOPNOTSUPP)
+    keep_right (&open_port->writer, writer);
+  return error == HURD_EINTR ? error : 0;
 }
 
 /* Returns the inode number of PORT's file, or INODE_UNKNOWN.  0 if the server is silent for
@@ -205,11 +225,14 @@ send_process_lock (struct open_port *open_port, int command, flock_t *record, bo
 
   if (command != HURD_F_GETLK64 && record->l_type != HURD_F_UNLCK)
     note_lock (open_port);
+  if (command != HURD_F_GETLK64 && record->l_type == HURD_F_WRLCK
+      && open_port->writer == MACH_PORT_NULL && (error = ask_for_writer (open_port, may_wait)) != 0)
+    return error;
   if (asks && (error = ask_for_owner (open_port->port, true, may_wait, &owner)) != 0)
     return error;
-  error = send_lock (open_port->port, command, record, owner, may_wait);
+  error = send_lock (record_locks_writer (open_port), command, record, owner, may_wait);
   if (asks)
-    keep_owner (open_port, owner);
+    keep_right (&open_port->lock_owner, owner);
   return error == HURD_EOPNOTSUPP
              ? send_lock (open_port->port, command, record, MACH_PORT_NULL, may_wait)
              : error;

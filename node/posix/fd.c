@@ -94,7 +94,8 @@ fd_after_fork (void)
 
       each->locked_inode = 0; /* the locks stay the parent's */
       drop_port (each->lock_owner);
-      each->lock_owner = MACH_PORT_NULL;
+      drop_port (each->writer);
+      each->lock_owner = each->writer = MACH_PORT_NULL;
       if (each->epoll)
         epoll_after_fork (each->epoll);
       if (each->references >= 0)
@@ -109,6 +110,7 @@ void
 open_port_put_unused (struct open_port *open_port)
 {
   mach_port_t port = MACH_PORT_NULL, former = MACH_PORT_NULL, lock_owner = MACH_PORT_NULL;
+  mach_port_t writer = MACH_PORT_NULL;
   struct address_cache *addresses = NULL;
   struct socket_batch *batch = NULL;
   struct queue *queue = NULL;
@@ -121,6 +123,7 @@ open_port_put_unused (struct open_port *open_port)
       port = open_port->port;
       former = open_port->former;
       lock_owner = open_port->lock_owner;
+      writer = open_port->writer;
       addresses = open_port->addresses;
       batch = open_port->batch;
       queue = open_port->queue;
@@ -142,6 +145,7 @@ open_port_put_unused (struct open_port *open_port)
   drop_port (port);
   drop_port (former);
   drop_port (lock_owner);
+  drop_port (writer);
 }
 
 /* Makes all threads in epoll_wait read their lists again.  */

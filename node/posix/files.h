@@ -38,8 +38,9 @@ struct open_port
   int directory_entry;     /* index of the next entry for getdents */
   uint64_t locked_inode;   /* of its file, if the process may have locked through it; or 0 */
   mach_port_t lock_owner;  /* a send right: its server knows the process by it; null until needed */
-  long ask_at_ns;          /* from then on, poll asks the server directly; 0: no time is set */
-  long late_until_ns;      /* until then, poll waits only briefly for the server's answer */
+  mach_port_t writer; /* see record_locks_writer; null: not asked for; dead: the server has none */
+  long ask_at_ns;     /* from then on, poll asks the server directly; 0: no time is set */
+  long late_until_ns; /* until then, poll waits only briefly for the server's answer */
   struct address_cache *addresses;
   struct socket_batch *batch;
   struct queue *queue;           /* of a message queue */
@@ -128,6 +129,9 @@ long record_lock (struct open_port *open_port, int command, struct flock *lock);
 /* Releases all record locks of the process on the file of CLOSED.  POSIX wants that whenever any
    descriptor of the file is closed.  */
 void record_locks_close (const struct open_port *closed);
+/* Returns the port for this process's changes to the file, which stays OPEN_PORT's.  After the first
+   write lock that is a port of identity_writer, so the changes cannot outlast a lost lock.  */
+mach_port_t record_locks_writer (const struct open_port *open_port);
 /* (fd.c) Tells whether the process may have record locks on a file with the number INODE.  */
 bool fd_may_have_locked (uint64_t inode);
 /* Returns the common owner port of this process (see fcntl.c).  Null if the process has no locks.

@@ -366,7 +366,8 @@ transfer_parts (int fd, const struct iovec *parts, int count, loff_t offset, boo
         }
       /* Some programs end with a read of 0 bytes.  After a successful read it needs no request.  */
       if (result == 0 && (size > 0 || run != read_parts || !open_port->was_read))
-        result = run (open_port->port, parts, count, size, offset);
+        result = run (run == read_parts ? open_port->port : record_locks_writer (open_port), parts,
+                      count, size, offset);
     }
   while (result == ASK_AGAIN);
   if (run == read_parts && result > 0)

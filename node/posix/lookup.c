@@ -143,13 +143,20 @@ skip_slashes (const char *path)
   return path;
 }
 
+/* A named pipe is opened by a second lookup, which has no path.  That wakes the other end.  */
+static bool
+may_open_pipe (const char *path, int flags)
+{
+  return path[0] == '\0' && flags & (HURD_O_READ | HURD_O_WRITE) && !(flags & HURD_O_DIRECTORY);
+}
+
 /* Sends one dir_lookup.  A signal ends it even if the server does not answer, unless it may change
    a file.  */
 static int
 request_lookup (mach_port_t directory, const char *path, int flags, unsigned mode,
                 retry_type *retry, char *retry_name, mach_port_t *found)
 {
-  if (flags & (HURD_O_CREAT | HURD_O_TRUNC))
+  if (flags & (HURD_O_CREAT | HURD_O_TRUNC) || may_open_pipe (path, flags))
     return INTERRUPTIBLE (dir_lookup (directory, path, flags, mode, retry, retry_name, found));
   return FORSAKABLE (dir_lookup (directory, path, flags, mode, retry, retry_name, found));
 }

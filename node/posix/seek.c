@@ -82,7 +82,7 @@ sys_ftruncate (int fd, long size)
     return -EBADF;
   result = size < 0 ? -EINVAL : limits_file_size (size);
   if (result == 0)
-    result = set_size (open_port->port, size);
+    result = set_size (record_locks_writer (open_port), size);
   open_port_put (open_port);
   return result;
 }

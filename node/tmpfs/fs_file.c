@@ -190,7 +190,9 @@ S_file_set_size (open_t open, mach_port_t reply, mach_msg_type_name_t reply_type
   error_t error = node_begin_write (node, open, reply, &map);
   if (error)
     return error;
-  error = open->lost_conch ? HURD_ENOLCK : filemap_set_size (map, node, (uint64_t)size);
+  error = open_may_change (open);
+  if (!error)
+    error = filemap_set_size (map, node, (uint64_t)size);
   filemap_end_change (map);
   return error;
 }

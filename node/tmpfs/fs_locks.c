@@ -46,7 +46,8 @@ struct lock_owner
   mach_port_t port; /* a send right */
   pid_t pid;        /* as the request says */
   uint32_t user;
-  bool has_lock; /* or waits for one, as forget_idle_owners has found */
+  uint64_t serial; /* never 0, and never used again */
+  bool has_lock;   /* or waits for one, as forget_idle_owners has found */
 };
 
 static size_t locks_waiting;
@@ -55,6 +56,7 @@ static struct
 {
   struct lock_owner *first;
   unsigned count;
+  uint64_t last_serial;
 } owners;
 
 static void
@@ -191,6 +193,25 @@ forget (struct lock_owner **link)
   free (owner);
 }
 
+static bool
+holds_write_lock (const struct record_locks *locks, const void *owner)
+{
+  for (const struct record_lock *lock = locks ? locks->held : NULL; lock; lock = lock->next)
+    if (lock->owner == owner && lock->kind == LOCK_WRITE)
+      return true;
+  return false;
+}
+
+static void
+stop_writer (struct object *object, void *dead)
+{
+  const struct lock_owner *owner = dead;
+  open_t open = (open_t)object;
+  if (object->kind == OBJECT_OPEN && open->writer.owner == owner->serial
+      && holds_write_lock (open_node (open)->locks, owner))
+    open->writer.lost_lock = true;
+}
+
 void
 lock_owner_died (mach_port_t port)
 {
@@ -199,6 +220,11 @@ lock_owner_died (mach_port_t port)
     link = &(*link)->next;
   if (!*link)
     return;
+  const struct record_locks *written = all_locks;
+  while (written && !holds_write_lock (written, *link))
+    written = written->next;
+  if (written)
+    objects_for_each (stop_writer, *link);
   for (struct record_locks *locks = all_locks, *next; locks; locks = next)
     {
       next = locks->next;
@@ -262,7 +288,7 @@ owner_make (mach_port_t port, pid_t pid, const struct ids *ids)
     }
   if (MACH_PORT_VALID (previous))
     mach_port_deallocate (mach_task_self (), previous);
-  *owner = (struct lock_owner){ owners.first, port, pid, ids_user (ids) };
+  *owner = (struct lock_owner){ owners.first, port, pid, ids_user (ids), ++owners.last_serial };
   owners.first = owner;
   owners.count++;
   return owner;
@@ -523,6 +549,8 @@ S_file_record_lock (open_t open, mach_port_t reply, mach_msg_type_name_t reply_t
   bool made = named && !process && command != HURD_F_GETLK64 && kind != LOCK_NONE;
   if (made && !(process = owner_make (rendezvous, record->l_pid, open->ids)))
     return HURD_ENOLCK;
+  if (process && open->writer.is_writer)
+    open->writer.owner = process->serial;
   const void *owner = named ? (const void *)process : open->description;
   switch (command)
     {

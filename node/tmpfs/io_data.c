@@ -274,7 +274,9 @@ S_io_write (open_t open, mach_port_t reply, mach_msg_type_name_t reply_type, con
     error = node_begin_write (open_node (open), open, reply, &map);
   if (error)
     return error;
-  error = open->lost_conch ? HURD_ENOLCK : write_open (open, map, data, count, offset, amount);
+  error = open_may_change (open);
+  if (!error)
+    error = write_open (open, map, data, count, offset, amount);
   if (open_node (open)->conch == open)
     open->conch_used_us = server_now_us ();
   filemap_end_change (map);

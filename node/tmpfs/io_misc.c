@@ -113,9 +113,24 @@ hand_out (open_t open, struct ids *ids, mach_port_t *port, mach_msg_type_name_t 
   error_t error = open_share (open->description, ids, &made);
   if (error)
     return error;
+  made->writer = open->writer;
   *port = made->object.port;
   *port_type = MACH_MSG_TYPE_MAKE_SEND;
   return 0;
+}
+
+/* Without promises, a mount would not notice its own writes through the new port in time.  */
+kern_return_t
+S_identity_writer (mach_port_t file, mach_port_t *port, mach_msg_type_name_t *port_type)
+{
+  struct object *object = object_of_port (file);
+  open_t open = (open_t)object;
+  if (!object || object->kind != OBJECT_OPEN || server.no_promises)
+    return HURD_EOPNOTSUPP;
+  error_t error = hand_out (open, open->ids, port, port_type);
+  if (!error)
+    ((open_t)object_of_port (*port))->writer = (struct writer){ .is_writer = true };
+  return error;
 }
 
 kern_return_t

@@ -53,6 +53,14 @@ struct description
   uint32_t losses; /* filemap_losses at the open, or at the last file_sync */
 };
 
+/* The state of an open that comes from identity_writer.  All zero for other opens.  */
+struct writer
+{
+  bool is_writer;
+  bool lost_lock; /* its changes fail with EIO */
+  uint64_t owner; /* the serial number of the process that last locked through it; 0: none */
+};
+
 /* A port of an open file, with the rights of one user.  */
 struct open
 {
@@ -60,6 +68,7 @@ struct open
   uint32_t references; /* one for the port, and one for each request that is being served */
   struct description *description;
   struct ids *ids;
+  struct writer writer;
   uint64_t view;          /* equal for opens with the same rights and surroundings; 0: not known */
   uint64_t loan_bytes;    /* memory that is kept free for the writes that a cache gathers */
   uint64_t lent_stamp;    /* of the last loan through this open */
@@ -144,6 +153,8 @@ error_t open_make (struct node *node, int flags, struct surroundings *around, st
                    open_t *made);
 /* Makes another port for the open file DESCRIPTION.  */
 error_t open_share (struct description *description, struct ids *ids, open_t *made);
+/* Returns 0, EIO if OPEN has lost its record lock, or ENOLCK if it has lost the conch.  */
+error_t open_may_change (open_t open);
 /* Frees OPEN, whose port is gone or is destroyed now.  */
 void open_close (open_t open);
 struct node *open_node (open_t open);

@@ -130,6 +130,7 @@ open_share (struct description *description, struct ids *ids, open_t *made)
     }
   open->references = 1;
   open->told_translator = open->lost_conch = false;
+  open->writer = (struct writer){ 0 };
   open->view = 0;
   open->loan_bytes = 0;
   open->description = description;
@@ -181,4 +182,10 @@ struct node *
 open_node (open_t open)
 {
   return open->description->node;
+}
+
+error_t
+open_may_change (open_t open)
+{
+  return open->writer.lost_lock ? HURD_EIO : open->lost_conch ? HURD_ENOLCK : 0;
 }

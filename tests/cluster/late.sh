@@ -1,0 +1,24 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+# Data stays right when a request or its answer comes late, and when netmsg ends by a signal.
+. "$(dirname "$0")/../../testbed/scenario.sh"
+boot 2
+serve 1
+mount_on 2 node1
+late=/tests/cluster/late
+
+cluster switch rate 6000 >/dev/null
+equal "a killed writer cannot disturb the next holder of its lock" 'parent 0' \
+	"$(on 2 "$late write /mnt/tmp/locked; echo \$?" | xargs)"
+cluster switch clear >/dev/null
+
+on 1 'mkfifo /tmp/pipe' && on 2 "timeout 20 $late pipe /mnt/tmp/pipe >/tmp/read & sleep 1" || bail_out "node 2 waits at a pipe"
+cluster switch cut 1-2 >/dev/null
+on 1 'echo hello >/tmp/pipe & sleep 3'
+cluster switch heal >/dev/null
+equal "a signal does not undo the open of a named pipe" hello "$(on 2 'while pidof late >/dev/null; do sleep 0.1; done; cat /tmp/read')"
+
+equal "a mapping becomes an error when its node's netmsg gets SIGTERM" 135 \
+	"$(on 2 "$late map /mnt/etc/hostname >/tmp/mapped 2>/dev/null & until [ -s /tmp/mapped ]; do sleep 0.1; done
+		killall netmsg; wait \$!; echo \$?" | tail -n 1 | tr -d "\r")"
+finish
