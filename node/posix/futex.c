@@ -247,6 +247,10 @@ wait_until (volatile int *address, int value, long until, int op)
   bool is_disturbed;
   long result;
 
+  /* A private mapping of a file may not have the word's page yet.  A write makes it our own.  */
+  if (!file && !posix_guarded_write ((void *)address)
+      && !posix_guarded_read ((const void *)address))
+    return -EFAULT;
   if (waiters && !file)
     __atomic_add_fetch (&waiters->count, 1, __ATOMIC_SEQ_CST);
   __atomic_add_fetch (&looking_threads, file || owned, __ATOMIC_RELAXED);

@@ -9,6 +9,7 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <time.h>
 #include "check.h"
 #include "names.h"
@@ -118,9 +119,17 @@ test_exec (void)
   check (given_up, "... and one whose process port is silent", "no answer");
 }
 
+static void *
+wait_for_word (void *page)
+{
+  enum { FUTEX_WAIT_PRIVATE = 128 };
+
+  return (void *)syscall (SYS_futex, page, FUTEX_WAIT_PRIVATE, 0, NULL);
+}
+
 /* The pipe loses its writer only when the task has really ended.  */
 static void
-test_kill (void)
+check_kill (const char *name, void *(*use) (void *page))
 {
   int ends[2];
   char byte;
@@ -130,7 +139,7 @@ test_kill (void)
   pid = fork ();
   if (pid == 0)
     {
-      wait_in_kernel (silent_port (), send_page);
+      wait_in_kernel (silent_port (), use);
       write (ends[1], "", 1);
       pause ();
     }
@@ -139,7 +148,14 @@ test_kill (void)
   kill (pid, SIGKILL);
   check (poll (&(struct pollfd){ ends[0], POLLIN }, 1, SILENT_LIMIT_MS) == 1
              && status_in_time (pid) == SIGKILL,
-         "SIGKILL ends a program for which the kernel awaits a page", "it lives");
+         name, "it lives");
+}
+
+static void
+test_kill (void)
+{
+  check_kill ("SIGKILL ends a program for which the kernel awaits a page", send_page);
+  check_kill ("... and one whose futex awaits a page", wait_for_word);
 }
 
 static pid_t
