@@ -127,6 +127,13 @@ struct side_port
   uint32_t client;
 };
 
+/* The messages that waited at a port of a pager when a client's time was up.  */
+struct backlog
+{
+  mach_port_seqno_t end; /* the port's sequence number after them */
+  bool waits;            /* some of them did at the last look */
+};
+
 struct pager
 {
   struct port_info port;
@@ -143,6 +150,8 @@ struct pager
   uint64_t extent_pages;                  /* the size that the engine knows */
   struct job *to_submit, **to_submit_end; /* jobs to submit after unlocking */
   struct pager_statistics statistics;
+  struct backlog backlog, read_only_backlog;
+  uint64_t backlogs_until; /* they are out of date afterwards */
 
   struct pager *next_armed, **armed_at; /* protected by the lock of `requests` */
   uint64_t deadline;
@@ -323,5 +332,9 @@ void store_submit (struct pager *pager, const struct pages_action *action);
 
 /* Ends the waiting of a call.  The caller holds the pager's lock.  */
 void calls_wake (struct pager *pager, uint64_t cookie, int32_t error);
+
+/* (backlog.c) Gives PAGER's clients more time if their answers may wait in its ports.  Call it
+   before each pages_tick, with the same NOW.  The caller holds the pager's lock.  */
+void backlog_excuse (struct pager *pager, uint64_t now);
 
 #endif

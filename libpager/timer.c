@@ -106,7 +106,9 @@ keep_time (void *argument)
         }
       pthread_mutex_unlock (&requests->lock);
       engine_enter (pager);
-      pages_tick (pager->pages, now_us ());
+      now = now_us ();
+      backlog_excuse (pager, now);
+      pages_tick (pager->pages, now);
       engine_leave (pager);
       ports_port_deref (pager);
       pthread_mutex_lock (&requests->lock);

@@ -177,6 +177,12 @@ sooner (uint64_t a, uint64_t b)
   return a < b ? a : b;
 }
 
+static uint64_t
+later (uint64_t a, uint64_t b)
+{
+  return a > b ? a : b;
+}
+
 /* A reply travels behind the changed pages, which may take long on a slow link.  */
 uint64_t
 ask_deadline (const struct pages *p, const struct client *c, const struct ask *a)
@@ -184,9 +190,24 @@ ask_deadline (const struct pages *p, const struct client *c, const struct ask *a
   uint64_t limit = p->config.limit_us;
   if (!a->reply)
     return a->sent + p->config.fence_us;
-  return sooner (c->wrote_back > a->sent ? c->wrote_back : a->sent,
-                 a->sent + (PAGES_LIMITS_OF_WRITER - 1) * limit)
-         + limit;
+  uint64_t usual = later (c->wrote_back, a->sent) + limit;
+  return sooner (later (usual, p->excused_until), a->sent + PAGES_LIMITS_OF_WRITER * limit);
+}
+
+bool
+pages_finds_silence (const struct pages *p, uint64_t now)
+{
+  for (const struct client *c = p->clients; c < p->clients + PAGES_PLACES; c++)
+    for (const struct ask *a = c->number && !c->leaving ? c->first_ask : NULL; a; a = a->next)
+      if (a->reply && now >= ask_deadline (p, c, a))
+        return true;
+  return false;
+}
+
+void
+pages_excuse (struct pages *p, uint64_t until)
+{
+  p->excused_until = until;
 }
 
 static void

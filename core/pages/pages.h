@@ -213,6 +213,11 @@ void pages_tick (struct pages *pages, uint64_t now);
 /* Returns when to call pages_tick, and then pages_next, at the latest.  The time may have passed;
    PAGES_NEVER means that no call is needed.  */
 uint64_t pages_deadline (const struct pages *pages);
+/* Returns whether a pages_tick at NOW would drop a client as silent.  */
+bool pages_finds_silence (const struct pages *pages, uint64_t now);
+/* Lets no client count as silent before UNTIL, because its answer may wait for the driver.  No
+   answer is awaited for more than PAGES_LIMITS_OF_WRITER limits.  */
+void pages_excuse (struct pages *pages, uint64_t until);
 
 /* --- Actions ---------------------------------------------------------------------- */
 

@@ -191,6 +191,28 @@ local_kernel_needs_no_budget (void)
   pager_set_budget (UINT64_MAX);
 }
 
+/* The server receives nothing from the object for three times the limit.  */
+static void
+busy_server (void)
+{
+  enum { LIMIT_MS = 500 };
+  struct world w;
+  mach_port_status_t status;
+  pager_set_defaults (PAGER_HOLD_US, LIMIT_MS, PAGER_AHEAD_PAGES);
+  world_begin (&w, 4, false);
+  poke (w.at, 'X');
+  mach_port_get_receive_status (mach_task_self (), w.object, &status);
+  mach_port_move_member (mach_task_self (), w.object, MACH_PORT_NULL);
+  pager_sync (w.pager, 0);
+  sleep_ms (3 * LIMIT_MS);
+  mach_port_move_member (mach_task_self (), w.object, status.mps_pset);
+  pager_sync (w.pager, 1);
+  check (!statistics_of (w.pager).lost_clients && w.store.data[0] == 'X',
+         "a kernel whose answer waits for the server is not dropped", "%c", w.store.data[0]);
+  check (world_end (&w), "the pager ends after that", "the pager is still there");
+  pager_set_defaults (PAGER_HOLD_US, PAGER_KERNEL_ANSWER_MS, PAGER_AHEAD_PAGES);
+}
+
 /* GNU Mach does not take a wired page away, nor give write access to it.  Its messages block.  */
 static void
 wired_page (void)
@@ -284,6 +306,7 @@ test_kernels (void)
   unread_pages ();
   short_budget ();
   local_kernel_needs_no_budget ();
+  busy_server ();
   wired_page ();
   many_wired_pages ();
 }
