@@ -118,8 +118,11 @@ rights_count (const struct rights *r, struct rights_counts *c)
   c->claims = list_count (&r->claims);
   c->grants = list_count (&r->grants) + list_count (&r->pendings);
   c->pins = r->takens_count;
+  c->roots = list_count (&r->roots);
+  c->notes = list_count (&r->notes);
   c->messages = r->messages_count;
   c->deliveries = r->tickets.count;
+  c->slice_bytes = r->slices_capacity * sizeof *r->slices;
   c->message_bytes = r->message_bytes;
 }
 

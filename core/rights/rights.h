@@ -34,11 +34,13 @@
      - RIGHTS_PORT_BYTES for each port that a peer holds from this node, or this node from a peer,
        or that a waiting message names
      - RIGHTS_HOLDER_BYTES for each such peer of each such port
-     - RIGHTS_PENDING_BYTES for each hand-off, claim, grant, returned right and reserved answer
+     - RIGHTS_PENDING_BYTES for each hand-off, claim, grant, returned right and reserved answer,
+       for each unanswered request for a root, and for each control frame that waits for rights_next
      - RIGHTS_MESSAGE_BYTES and the contents for each waiting message, and RIGHTS_PENDING_BYTES for
        each right in it above four
      - RIGHTS_TABLE_BYTES for each of these that existed at the busiest time; a table shrinks when
-       it is empty.
+       it is empty
+     - the array of slices of the SEND that had the most.
 
    The contents include the buffers of frames and messages that the driver passes in.  The number of
    messages is limited too: at a port's home node to 1024 for each peer that holds the port, at a
@@ -484,11 +486,12 @@ void rights_each_queue (const struct rights *rights,
 struct rights_counts
 {
   uint64_t sessions, queues, proxies, locals, exports, imports, tombstones;
-  uint64_t handoffs, claims, grants, pins, messages, deliveries;
+  uint64_t handoffs, claims, grants, pins, roots, notes, messages, deliveries;
   uint64_t message_bytes; /* of messages held in the engine */
+  uint64_t slice_bytes;   /* of the array for the slices of a SEND */
 };
-/* Counts the engine's records.  All numbers but `sessions` are 0 when no right is left and nothing
-   is under way.  */
+/* Counts the engine's records.  All numbers but `sessions` and `slice_bytes` are 0 when no right is
+   left and nothing is under way.  */
 void rights_count (const struct rights *rights, struct rights_counts *counts);
 
 /* Passes the engine's state to ABSORB, for explorers that must recognise a state.  Two engines with

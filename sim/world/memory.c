@@ -109,11 +109,12 @@ memory_check (struct world *w, unsigned i)
       = c.queues + c.exports + c.imports + c.handoffs + c.claims + c.grants + c.pins + c.messages;
   if (records > all->tables)
     all->tables = records;
-  uint64_t bound = RIGHTS_BASE_BYTES + RIGHTS_SESSION_BYTES * c.sessions
-                   + RIGHTS_PORT_BYTES * c.queues + RIGHTS_HOLDER_BYTES * (c.exports + c.imports)
-                   + RIGHTS_PENDING_BYTES * (c.handoffs + c.claims + c.grants + c.pins)
-                   + RIGHTS_MESSAGE_BYTES * c.messages + c.message_bytes
-                   + RIGHTS_TABLE_BYTES * all->tables;
+  uint64_t bound
+      = RIGHTS_BASE_BYTES + RIGHTS_SESSION_BYTES * c.sessions + RIGHTS_PORT_BYTES * c.queues
+        + RIGHTS_HOLDER_BYTES * (c.exports + c.imports)
+        + RIGHTS_PENDING_BYTES * (c.handoffs + c.claims + c.grants + c.pins + c.roots + c.notes)
+        + RIGHTS_MESSAGE_BYTES * c.messages + c.message_bytes + c.slice_bytes
+        + RIGHTS_TABLE_BYTES * all->tables;
   uint64_t percent = all->engine.bytes * 100 / bound;
   if (percent > w->result->memory_percent)
     w->result->memory_percent = (unsigned)percent;
