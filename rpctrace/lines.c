@@ -306,9 +306,6 @@ struct lines *
 lines_open (const struct options *options, struct interpose_watcher *watcher)
 {
   struct lines *lines = calloc (1, sizeof *lines);
-  int fd = options->output == NULL
-               ? STDERR_FILENO
-               : open (options->output, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0666);
 
   *watcher = (struct interpose_watcher){
     .ctx = lines,
@@ -320,11 +317,9 @@ lines_open (const struct options *options, struct interpose_watcher *watcher)
     .right_died = see_right_died,
     .writes_to = writes_to,
   };
-  if (fd < 0)
-    fail ("%s: %s", options->output, strerror (errno));
-  else if (lines == NULL)
+  if (lines == NULL)
     fail ("out of memory");
-  else if (make (lines, options, fd))
+  else if (make (lines, options, options->output_fd))
     return lines;
   return NULL;
 }

@@ -8,7 +8,7 @@
 
 struct lines;
 
-/* Opens the output that OPTIONS names, and fills in WATCHER, which must live as long as the lines.
+/* Takes over the output_fd of OPTIONS, and fills in WATCHER, which must live as long as the lines.
    Returns NULL after it has said why.  */
 struct lines *lines_open (const struct options *options, struct interpose_watcher *watcher);
 

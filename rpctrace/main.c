@@ -214,6 +214,14 @@ end_like (const struct front *front)
                                              : WEXITSTATUS (front->program_status);
 }
 
+/* Only the tracing process keeps the output.  */
+static void
+close_output (const struct options *options)
+{
+  if (options->output != NULL)
+    close (options->output_fd);
+}
+
 static bool
 start_processes (const struct options *options, struct front *front)
 {
@@ -232,6 +240,7 @@ start_processes (const struct options *options, struct front *front)
           close (front->report[i]);
         }
       close (go[1]);
+      close_output (options);
       become_program (options->program, go[0]);
     }
   front->tracer = front->program < 0 ? -1 : fork ();
@@ -250,6 +259,7 @@ start_processes (const struct options *options, struct front *front)
       close (go[0]);
       close (go[1]);
     }
+  close_output (options);
   close (front->control[0]);
   close (STDIN_FILENO); /* these are the program's, and somebody may wait for their end */
   close (STDOUT_FILENO);
@@ -270,11 +280,20 @@ open_standard_files (void)
 }
 
 static int
-trace (const struct options *options)
+trace (struct options *options)
 {
   struct front front = { .program_status = -1 };
 
   open_standard_files ();
+  /* A named pipe makes this wait, so signals must still end the process.  */
+  options->output_fd = options->output == NULL
+                           ? STDERR_FILENO
+                           : open (options->output, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0666);
+  if (options->output_fd < 0)
+    {
+      fail ("%s: %s", options->output, strerror (errno));
+      return EXIT_NOT_TRACED;
+    }
   if (!start_processes (options, &front))
     {
       fail ("cannot start a process: %s", strerror (errno));

@@ -16,6 +16,7 @@ struct options
   char **program; /* with its arguments */
   bool follow, times, summary, json;
   const char *output; /* -o; NULL: standard error */
+  int output_fd;      /* the caller of options_parse opens it */
   size_t string_bytes;
   const char *lists[LISTS_MAX];
   unsigned lists_count;

@@ -12,6 +12,7 @@
 #include <pthread.h>
 #include <signal.h>
 #include <stdatomic.h>
+#include <sys/resource.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -204,6 +205,19 @@ ignore_signals (void)
   signal (SIGCHLD, SIG_DFL);
 }
 
+/* The user's limits are meant for the program.  They must not end or starve this process.  */
+static void
+lift_limits (void)
+{
+  static const int kinds[] = { RLIMIT_CPU, RLIMIT_AS, RLIMIT_DATA };
+  struct rlimit limit;
+
+  for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++)
+    if (setrlimit (kinds[i], &(struct rlimit){ RLIM_INFINITY, RLIM_INFINITY }) != 0
+        && getrlimit (kinds[i], &limit) == 0)
+      setrlimit (kinds[i], &(struct rlimit){ limit.rlim_max, limit.rlim_max });
+}
+
 /* `killall -9 rpctrace' must not find this process.  */
 static void
 take_own_name (void)
@@ -219,6 +233,7 @@ trace_process (const struct options *options, int pid, int go, int control, int 
   static struct tracing tracing; /* threads use it until the process ends */
 
   ignore_signals ();
+  lift_limits ();
   take_own_name ();
   setpgid (0, 0); /* SIGKILL and SIGSTOP for the user's job must not reach this process */
   tracing.control = control;

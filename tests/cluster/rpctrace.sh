@@ -246,6 +246,11 @@ out=$(on 1 "rm -f /tmp/traced /tmp/free /tmp/o; : >/tmp/out; $t/rpctrace-host /t
 	>/tmp/traced; await waits /tmp/out; kill \$r; wait \$r; >/tmp/free; wait \$d; tail -n 1 /tmp/out" 2>&1)
 equal "the host port keeps its one name" 'host: one name, 2 work' "$out"
 
+equal "a limit on processor time does not end the tracing process" 0 \
+	"$(on 1 60 "ulimit -t 1; rpctrace -o /dev/null sh -c 'for i in \$(seq 20); do dd if=/dev/zero of=/dev/null count=200; done 2>/dev/null'; echo \$?" 2>&1)"
+equal "SIGTERM ends the wait for a reader of the trace" 143 \
+	"$(on 1 'mkfifo /tmp/unread; timeout 1 rpctrace -o /tmp/unread true; echo $?' | tail -n 1)"
+
 # If the process that holds the rights is killed, nothing can give them back.
 out=$(on 1 40 ": >/tmp/work; rpctrace -o /tmp/o $t/rpctrace-work until 1 >/tmp/work 2>&1 & f=\$!; $(await begun /tmp/work)
 	kill -9 \$(ps | sed -n \"s/^ *\([0-9]*\) *\$f .*[r]pctrace -o .*/\1/p\"); wait \$f; echo status \$?; cat /tmp/work" 2>&1)
