@@ -2,16 +2,40 @@
 #define _GNU_SOURCE
 #include "mount_table.h"
 
+#include <errno.h>
+#include <fcntl.h>
 #include <mntent.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
 #include <unistd.h>
 
-#define TABLE "/proc/mounts"
+#define FOLDER "/proc"
+#define TABLE FOLDER "/mounts"
+#define LOCK_TRIES 200
+#define LOCK_PAUSE_US 10000
 #define NEW_TABLE_BYTES 64
-#define BLANKS " \t\n\\" /* the table cannot hold these characters in a path */
+#define BLANKS " \t\n\\" /* the table has these characters as octal escapes */
+
+static void
+write_field (FILE *to, const char *text)
+{
+  for (; *text != '\0'; text++)
+    fprintf (to, strchr (BLANKS, *text) != NULL ? "\\%03o" : "%c", *text);
+  putc (' ', to);
+}
+
+/* musl's getmntent reads escapes, but its addmntent writes none.  */
+static void
+write_entry (FILE *to, const struct mntent *entry)
+{
+  write_field (to, entry->mnt_fsname);
+  write_field (to, entry->mnt_dir);
+  write_field (to, entry->mnt_type);
+  fprintf (to, "%s 0 0\n", entry->mnt_opts);
+}
 
 static void
 copy_others (FILE *from, FILE *to, const char *directory)
@@ -20,7 +44,7 @@ copy_others (FILE *from, FILE *to, const char *directory)
 
   while ((entry = getmntent (from)) != NULL)
     if (strcmp (entry->mnt_dir, directory) != 0)
-      addmntent (to, entry);
+      write_entry (to, entry);
 }
 
 static void
@@ -30,10 +54,10 @@ add (FILE *to, char *directory, char **program)
 
   for (char **word = program; *word != NULL; word++)
     source = *word;
-  addmntent (to, &(struct mntent){ .mnt_fsname = strpbrk (source, BLANKS) ? "none" : source,
-                                   .mnt_dir = directory,
-                                   .mnt_type = type != NULL ? type + 1 : program[0],
-                                   .mnt_opts = "rw" });
+  write_entry (to, &(struct mntent){ .mnt_fsname = source[0] == '\0' ? "none" : source,
+                                     .mnt_dir = directory,
+                                     .mnt_type = type != NULL ? type + 1 : program[0],
+                                     .mnt_opts = "rw" });
 }
 
 /* Returns the whole path of NODE, or NULL.  Its last name is not looked up: that would start the
@@ -62,14 +86,25 @@ path_of (const char *node)
   return path;
 }
 
+/* Keeps other writers of the table out.  Any reader can lock FOLDER too, so the wait is limited.  */
+static void
+lock (int folder)
+{
+  for (int i = 0; i < LOCK_TRIES && flock (folder, LOCK_EX | LOCK_NB) != 0 && errno == EAGAIN; i++)
+    usleep (LOCK_PAUSE_US);
+}
+
 void
 mount_table_set (const char *node, char **program)
 {
   char *directory = path_of (node), name[NEW_TABLE_BYTES];
-  FILE *old = setmntent (TABLE, "r"), *new = NULL;
+  int folder = open (FOLDER, O_RDONLY | O_CLOEXEC);
+  FILE *old, *new = NULL;
 
+  lock (folder);
+  old = setmntent (TABLE, "r");
   snprintf (name, sizeof name, TABLE ".%d", (int)getpid ());
-  if (directory != NULL && old != NULL && strpbrk (directory, BLANKS) == NULL)
+  if (directory != NULL && old != NULL)
     new = setmntent (name, "w");
   if (new != NULL)
     {
@@ -83,5 +118,6 @@ mount_table_set (const char *node, char **program)
     }
   if (old != NULL)
     endmntent (old);
+  close (folder);
   free (directory);
 }
