@@ -101,7 +101,8 @@ read_script (mach_port_t file, struct script *script)
   if (!posix_take_answer (line, SCRIPT_LINE_MAX_BYTES, data, &got))
     return HURD_EIO;
   line[got] = '\0';
-  if (line[0] != '#' || line[1] != '!' || !(end = strchr (line, '\n')))
+  end = line + strcspn (line, "\n");
+  if (line[0] != '#' || line[1] != '!' || end == line + SCRIPT_LINE_MAX_BYTES)
     return HURD_ENOEXEC;
   while (end > line && (end[-1] == ' ' || end[-1] == '\t' || end[-1] == '\r'))
     end--;
@@ -152,6 +153,7 @@ tell_program (const char *path)
 
   if (used > 0 && strlen (path) < sizeof full - used)
     {
+      used -= strcmp (full, "/") == 0;
       full[used - 1] = '/';
       strcpy (full + used, path);
       path = full;

@@ -32,6 +32,8 @@ set_flags (mach_port_t port, int flags)
   int before = 0, wanted = hurd_open_flags (flags) & HURD_CHANGEABLE;
   int error = PERSISTENT (io_get_openmodes (port, &before));
 
+  if (error == 0 && wanted & ~before & HURD_O_ASYNC)
+    return -EINVAL; /* no server sends SIGIO */
   if (error == 0 && wanted & ~before)
     error = PERSISTENT (io_set_some_openmodes (port, wanted & ~before));
   if (error == 0 && before & ~wanted & HURD_CHANGEABLE)

@@ -186,6 +186,12 @@ int path_lookup_new (int dirfd, const char *path, struct last_name *last);
 /* (names.c) Reads where the symbolic link PATH leads to.  EINVAL if it is none.  *LENGTH is the
    number of bytes, at most SIZE.  */
 int read_link (int dirfd, const char *path, char *buffer, size_t size, long *length);
+/* The same for PORT, a link that is open for reading.  It stays the caller's.  */
+int read_link_port (mach_port_t port, char *buffer, size_t size, long *length);
+/* (long_links.c) Like lookup_from after its ENAMETOOLONG.  NAMES has LENGTH bytes, less than
+   PATH_MAX.  */
+int lookup_by_names (mach_port_t from, const char *names, size_t length, int flags, unsigned mode,
+                     mach_port_t *result);
 /* (names.c) Makes a file with the passive translator TRANSLATOR (SIZE bytes of strings), and gives
    it the name PATH when it is complete.  ACTIVE is its active translator or, for a socket, its
    address port.  ACTIVE stays the caller's and may be null.  */

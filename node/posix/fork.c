@@ -23,12 +23,6 @@
 
 enum { CHILD_STACK_GAP = 8192 }; /* distance below this function's frame */
 
-struct floating_point
-{
-  unsigned mxcsr;
-  unsigned short control;
-};
-
 /* A thread holds this lock while it forks, or while its exec may end the task.  A child that was
    left half made would never run, and would keep its descriptors for ever.  */
 static posix_lock_t fork_lock;
@@ -219,11 +213,11 @@ sys_fork (void)
 
   if (!limits_allow_process ())
     return -EAGAIN;
-  __asm__ volatile ("stmxcsr %0\n\tfnstcw %1" : "=m"(fp.mxcsr), "=m"(fp.control));
+  floating_point_save (&fp);
   fork_prepare ();
   if (setjmp (environment))
     {
-      __asm__ volatile ("ldmxcsr %0\n\tfldcw %1" : : "m"(fp.mxcsr), "m"(fp.control));
+      floating_point_load (&fp);
       return in_child ();
     }
   error = task_create (mach_task_self (), TRUE, &child);

@@ -369,6 +369,8 @@ lookup_part (int dirfd, const char *path, size_t length, int flags, unsigned mod
     slashes = length;
   error = lookup_names (directory, (struct remains){ path + slashes, length - slashes }, flags,
                         mode & ~current_umask (), port);
+  if (error == HURD_ENAMETOOLONG)
+    error = lookup_by_names (directory, path, length, flags, mode & ~current_umask (), port);
   drop_port (directory);
   return error;
 }

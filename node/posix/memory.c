@@ -11,7 +11,9 @@
 #include "files.h"
 #include "guard.h"
 #include "prototypes.h"
+#include "regions.h"
 #include "resources.h"
+#include "usage.h"
 #include "shared.h"
 
 #define APART_BYTES_MIN (64ul << 10)
@@ -55,7 +57,7 @@ map (unsigned long *address, size_t size, int flags, mach_port_t object, mach_po
   bool fixed = flags & (MAP_FIXED | MAP_FIXED_NOREPLACE);
   unsigned key = key_of (file, offset);
 
-  if (!limits_allow_memory (size))
+  if (!limits_allow_memory (fixed ? *address : 0, size, !is_shared && prot & VM_PROT_WRITE))
     return KERN_RESOURCE_SHORTAGE;
   if ((flags & MAP_FIXED) && !(flags & MAP_FIXED_NOREPLACE & ~MAP_FIXED))
     {
@@ -93,7 +95,7 @@ map_apart (size_t size)
 {
   vm_offset_t at = 0, mask = -1ul >> __builtin_clzl (size);
 
-  return limits_allow_memory (size)
+  return limits_allow_memory (0, size, true)
                  && syscall_vm_map (mach_task_self (), &at, size, mask, TRUE, MACH_PORT_NULL, 0,
                                     FALSE, VM_PROT_ALL, VM_PROT_ALL, VM_INHERIT_COPY)
                         == KERN_SUCCESS
@@ -223,23 +225,9 @@ is_mapped (vm_address_t address, size_t length)
 
   if (end < address)
     return false;
-  while (address < end)
-    {
-      vm_address_t start = address;
-      vm_size_t size;
-      vm_prot_t prot, max_prot;
-      vm_inherit_t inheritance;
-      boolean_t shared;
-      mach_port_t object = MACH_PORT_NULL;
-      vm_offset_t offset;
-
-      if (vm_region (mach_task_self (), &start, &size, &prot, &max_prot, &inheritance, &shared,
-                     &object, &offset)
-          || start > address)
-        return false;
-      drop_port (object);
-      address = start + size;
-    }
+  for (struct region at; address < end; address = at.end)
+    if (!region_from (address, &at) || at.start > address)
+      return false;
   return true;
 }
 
@@ -249,6 +237,7 @@ sys_munmap (void *address, size_t length)
   unsigned long start = (unsigned long)address;
   if (start & (POSIX_PAGE_SIZE - 1) || length == 0)
     return -EINVAL;
+  usage_before_unmapping (length);
   shared_remove (start, start + POSIX_PAGE_ROUND (length));
   return posix_error (syscall_vm_deallocate (mach_task_self (), start, POSIX_PAGE_ROUND (length)));
 }
@@ -259,6 +248,9 @@ sys_mprotect (void *address, size_t length, int prot)
   if ((unsigned long)address & (POSIX_PAGE_SIZE - 1))
     return -EINVAL;
   if (!is_mapped ((vm_address_t)address, POSIX_PAGE_ROUND (length))) /* the kernel skips holes */
+    return -ENOMEM;
+  if (prot & PROT_WRITE && shared_kind (address) == POSIX_PRIVATE
+      && !limits_allow_memory ((unsigned long)address, POSIX_PAGE_ROUND (length), true))
     return -ENOMEM;
   kern_return_t error = vm_protect (mach_task_self (), (vm_offset_t)address,
                                     POSIX_PAGE_ROUND (length), FALSE, protection (prot));
@@ -301,7 +293,7 @@ sys_mremap (void *address, size_t old_length, size_t new_length, int flags, void
     return -EFAULT;
   if (shared_overlaps (at, at + old_size, false)) /* only private anonymous memory can grow */
     return -ENOMEM;
-  if (!limits_allow_memory (new_size - old_size))
+  if (!limits_allow_memory (0, new_size - old_size, true))
     return -ENOMEM;
   vm_offset_t tail = at + old_size;
   if (syscall_vm_map (mach_task_self (), &tail, new_size - old_size, 0, FALSE, MACH_PORT_NULL, 0,
@@ -346,28 +338,19 @@ forget_pages (vm_address_t start, vm_address_t end)
 {
   while (start < end)
     {
-      vm_address_t at = start;
-      vm_size_t size;
-      vm_prot_t prot, max_prot;
-      vm_inherit_t inheritance;
-      boolean_t shared;
-      mach_port_t object = MACH_PORT_NULL;
-      vm_offset_t offset;
+      struct region at;
 
-      if (vm_region (mach_task_self (), &at, &size, &prot, &max_prot, &inheritance, &shared,
-                     &object, &offset)
-          || at > start)
+      if (!region_from (start, &at) || at.start > start)
         return -ENOMEM;
-      drop_port (object);
-      size = at + size < end ? at + size - start : end - start;
-      if (inheritance == VM_INHERIT_SHARE || copy_zeroes (start, size))
+      vm_size_t size = (at.end < end ? at.end : end) - start;
+      if (at.inheritance == VM_INHERIT_SHARE || copy_zeroes (start, size))
         {
           start += size;
           continue;
         }
       syscall_vm_deallocate (mach_task_self (), start, size);
-      if (syscall_vm_map (mach_task_self (), &start, size, 0, FALSE, MACH_PORT_NULL, 0, FALSE, prot,
-                          max_prot, inheritance))
+      if (syscall_vm_map (mach_task_self (), &start, size, 0, FALSE, MACH_PORT_NULL, 0, FALSE,
+                          at.prot, at.max_prot, at.inheritance))
         return -ENOMEM;
       start += size;
     }

@@ -346,8 +346,8 @@ check_link (mach_port_t port)
   return error ? error : S_ISLNK (status.st_mode) ? 0 : HURD_EINVAL;
 }
 
-static int
-read_target (mach_port_t port, char *buffer, size_t size, long *length)
+int
+read_link_port (mach_port_t port, char *buffer, size_t size, long *length)
 {
   data_t data = buffer;
   mach_msg_type_number_t got = size;
@@ -379,7 +379,7 @@ read_link (int dirfd, const char *path, char *buffer, size_t size, long *length)
     error = path_lookup (dirfd, path, HURD_O_READ | HURD_O_NOLINK | HURD_O_NONBLOCK, 0, &port);
   if (error)
     return error;
-  error = read_target (port, buffer, size, length);
+  error = read_link_port (port, buffer, size, length);
   drop_port (port);
   return error;
 }

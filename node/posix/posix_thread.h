@@ -17,6 +17,25 @@ enum { HANDLED_RESTART = 1, HANDLED_END = 2 };
 
 enum { THREAD_INJECTED = -1 }; /* for in_system */
 
+/* The rounding modes and exception masks, which a new thread or process inherits.  */
+struct floating_point
+{
+  unsigned mxcsr;
+  unsigned short control;
+};
+
+static inline void
+floating_point_save (struct floating_point *state)
+{
+  __asm__ volatile ("stmxcsr %0\n\tfnstcw %1" : "=m"(state->mxcsr), "=m"(state->control));
+}
+
+static inline void
+floating_point_load (const struct floating_point *state)
+{
+  __asm__ volatile ("ldmxcsr %0\n\tfldcw %1" : : "m"(state->mxcsr), "m"(state->control));
+}
+
 struct posix_thread
 {
   mach_port_t thread;      /* this thread's kernel port, one reference */
@@ -49,12 +68,14 @@ struct posix_thread
   int has_own_stack;         /* it is not the main thread of the program */
   int looks_in_proc;         /* it is in lookup_in_proc, see lookup.c */
   int has_reserved_fd;       /* see fd_reserve */
-  int is_put_off;            /* see posix_put_off; since the running call began */
-  int restarts;              /* of the running call */
-  long owner_look_ns;        /* monotonic; see look_at_owner in futex.c */
-  long common_lock_word;     /* what it has last written to its lock, see common_lock.c */
-  mach_port_t takes_from;    /* see TAKING in files.h; borrowed, or null */
-  int is_withdrawn;          /* a stop has asked that port's server to end the request */
+  int ignores_limits; /* of descriptors and file sizes: it works on a file of the C library */
+  struct floating_point inherited; /* from the thread that made it */
+  int is_put_off;                  /* see posix_put_off; since the running call began */
+  int restarts;                    /* of the running call */
+  long owner_look_ns;              /* monotonic; see look_at_owner in futex.c */
+  long common_lock_word;           /* what it has last written to its lock, see common_lock.c */
+  mach_port_t takes_from;          /* see TAKING in files.h; borrowed, or null */
+  int is_withdrawn;                /* a stop has asked that port's server to end the request */
 };
 
 /* Returns how long THREAD waits for an answer while a signal waits for its handler.  A request that is

@@ -96,7 +96,7 @@ posix_process_start (const struct posix_startup *startup)
 void
 process_tell_end (int status)
 {
-  if (MACH_PORT_VALID (machine_root ()))
+  if (MACH_PORT_VALID (machine_root ()) || usage_carried.self.resident_kib >= USAGE_NOTABLE_KIB)
     {
       struct processor_time used = usage_at_end ();
 

@@ -111,9 +111,11 @@ write_queue (int fd, const struct mq_attr *attributes)
                              .message_bytes = attributes->mq_msgsize };
   long result;
 
+  posix_self ()->ignores_limits = true;
   result = posix_file_extend (fd, file_bytes (file.messages_max, file.message_bytes));
   if (result == 0)
     result = sys_pwrite64 (fd, &file, sizeof file, 0);
+  posix_self ()->ignores_limits = false;
   return result < 0 ? result : 0;
 }
 

@@ -6,9 +6,11 @@
 #include "resources.h"
 #include "files.h"
 #include "process.h"
+#include "regions.h"
 #include "signals.h"
 #include "usage.h"
 #include <string.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <hurd/io.h>
 #include <hurd/process.h>
@@ -126,32 +128,70 @@ limits_resize_stack (rlim_t bytes)
 int
 limits_descriptors (void)
 {
-  return resource_limits[RLIMIT_NOFILE].rlim_cur;
+  return posix_self ()->ignores_limits ? FD_MAX : resource_limits[RLIMIT_NOFILE].rlim_cur;
+}
+
+/* Returns how many bytes are mapped from START to END.  ONLY_DATA: private and writable ones.  */
+static size_t
+mapped_bytes (vm_address_t start, vm_address_t end, bool only_data)
+{
+  struct region at;
+  size_t bytes = 0;
+
+  for (; start < end && region_from (start, &at) && at.start < end; start = at.end)
+    if (!only_data || (at.prot & VM_PROT_WRITE && at.inheritance != VM_INHERIT_SHARE))
+      bytes += MIN (at.end, end) - MAX (at.start, start);
+  return bytes;
+}
+
+static bool
+fits (size_t bytes, size_t used, rlim_t most)
+{
+  return bytes == 0 || (used <= most && bytes <= most - used);
+}
+
+/* Returns how much BYTES of new memory add, if they replace those at REPLACED.  */
+static size_t
+growth (vm_address_t replaced, size_t bytes, bool only_data)
+{
+  return bytes - (replaced ? mapped_bytes (replaced, replaced + bytes, only_data) : 0);
 }
 
 bool
-limits_allow_memory (size_t bytes)
+limits_allow_memory (unsigned long replaced, size_t bytes, bool is_data)
 {
-  rlim_t most = resource_limits[RLIMIT_AS].rlim_cur, data = resource_limits[RLIMIT_DATA].rlim_cur;
+  rlim_t all = resource_limits[RLIMIT_AS].rlim_cur;
+  rlim_t data = is_data ? resource_limits[RLIMIT_DATA].rlim_cur : RLIM_INFINITY;
+  vm_address_t stack = posix_startup.stack_base, top = stack + posix_startup.stack_size;
   struct task_basic_info info;
   mach_msg_type_number_t count = TASK_BASIC_INFO_COUNT;
 
-  /* The kernel does not count data apart.  All but the main stack counts as data.  */
-  if (data != RLIM_INFINITY && data + STACK_BYTES < most)
-    most = data + STACK_BYTES;
-
-  if (most == RLIM_INFINITY
+  if ((all == RLIM_INFINITY && data == RLIM_INFINITY)
       || task_info (mach_task_self (), TASK_BASIC_INFO, (task_info_t)&info, &count))
     return true;
   /* Most of the main stack is only reserved, so it always counts with its usual size.  */
-  info.virtual_size += STACK_BYTES - posix_startup.stack_size;
-  return info.virtual_size <= most && bytes <= most - info.virtual_size;
+  size_t used = info.virtual_size - posix_startup.stack_size;
+  if (!fits (growth (replaced, bytes, false), used + STACK_BYTES, all))
+    return false;
+  /* The kernel does not count data apart, and the count here takes a call for each region.  */
+  return fits (bytes, used, data)
+         || fits (growth (replaced, bytes, true),
+                  mapped_bytes (0, stack, true) + mapped_bytes (top, -1ul, true), data);
+}
+
+static rlim_t
+file_bytes_max (void)
+{
+  return posix_self ()->ignores_limits ? RLIM_INFINITY : resource_limits[RLIMIT_FSIZE].rlim_cur;
 }
 
 long
-limits_file_size (long size)
+limits_file_size (mach_port_t port, long size)
 {
-  if (size < 0 || (rlim_t)size <= resource_limits[RLIMIT_FSIZE].rlim_cur)
+  io_statbuf_t status;
+
+  if ((rlim_t)size <= file_bytes_max ()
+      || (PERSISTENT (io_stat (port, &status)) == 0 && size <= status.st_size))
     return 0;
   signal_raise_self (SIGXFSZ);
   return -EFBIG;
@@ -190,7 +230,7 @@ write_position (mach_port_t port)
 long
 limits_write (mach_port_t port, size_t size, long offset)
 {
-  rlim_t most = resource_limits[RLIMIT_FSIZE].rlim_cur;
+  rlim_t most = file_bytes_max ();
 
   if (most == RLIM_INFINITY || size == 0)
     return size;

@@ -13,15 +13,16 @@ extern struct rlimit resource_limits[RLIM_NLIMITS];
 bool limits_resize_stack (rlim_t bytes);
 /* Returns RLIMIT_NOFILE: each descriptor must be below this number.  */
 int limits_descriptors (void);
-/* Tells whether RLIMIT_AS and RLIMIT_DATA permit BYTES more of address space.  */
-bool limits_allow_memory (size_t bytes);
+/* Tells whether the process may map BYTES.  REPLACED is their address if they take the place of
+   whatever is there, or 0.  IS_DATA: they are private and writable.  */
+bool limits_allow_memory (unsigned long replaced, size_t bytes, bool is_data);
 /* Tells whether RLIMIT_NPROC permits one more process.  */
 bool limits_allow_process (void);
 /* Returns how many of SIZE bytes RLIMIT_FSIZE permits to write to PORT at OFFSET; -1 means the
    file's position.  If none, sends SIGXFSZ and returns -EFBIG.  Only regular files are limited.  */
 long limits_write (mach_port_t port, size_t size, long offset);
-/* Returns 0 if a file may have SIZE bytes.  Otherwise sends SIGXFSZ and returns -EFBIG.  */
-long limits_file_size (long size);
+/* Returns 0, or raises SIGXFSZ and returns -EFBIG if the file of PORT may not grow to SIZE bytes.  */
+long limits_file_size (mach_port_t port, long size);
 /* Sends SIGXCPU or SIGKILL if RLIMIT_CPU is exceeded.  The signal thread calls this, and calls it
    again after the returned number of milliseconds: at most MOST_MS; -1 means never.  */
 long limits_check_processor_time (long most_ms);

@@ -67,6 +67,8 @@ set_size (mach_port_t port, long size)
 {
   int error;
 
+  if (limits_file_size (port, size))
+    return -EFBIG;
   while ((error = PERSISTENT (file_set_size (port, size))) == HURD_EINTR)
     continue;
   return error == HURD_EOPNOTSUPP || error == MIG_BAD_ID ? -EINVAL : posix_error (error);
@@ -80,9 +82,7 @@ sys_ftruncate (int fd, long size)
 
   if (!open_port)
     return -EBADF;
-  result = size < 0 ? -EINVAL : limits_file_size (size);
-  if (result == 0)
-    result = set_size (record_locks_writer (open_port), size);
+  result = size < 0 ? -EINVAL : set_size (record_locks_writer (open_port), size);
   open_port_put (open_port);
   return result;
 }
@@ -91,12 +91,14 @@ long
 sys_truncate (const char *path, long size)
 {
   mach_port_t port;
-  long refused = size < 0 ? -EINVAL : limits_file_size (size);
-  /* A named pipe must not wait for its reader.  */
-  int error = refused ? 0 : path_lookup (AT_FDCWD, path, HURD_O_WRITE | HURD_O_NONBLOCK, 0, &port);
+  int error;
 
-  if (refused || error)
-    return refused ? refused : error == HURD_ENXIO ? -EINVAL : posix_error (error);
+  if (size < 0)
+    return -EINVAL;
+  /* A named pipe must not wait for its reader.  */
+  error = path_lookup (AT_FDCWD, path, HURD_O_WRITE | HURD_O_NONBLOCK, 0, &port);
+  if (error)
+    return error == HURD_ENXIO ? -EINVAL : posix_error (error);
   long result = set_size (port, size);
   drop_port (port);
   return result;

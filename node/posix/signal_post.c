@@ -124,13 +124,18 @@ kick (struct posix_thread *thread)
 }
 
 /* Finds the thread for SIGNAL: one that waits for it in sigwait, else the oldest thread that does
-   not block it.  Programs rely on the main thread's part in this, as Linux has it.  */
+   not block it.  Programs rely on the main thread's part in this, as Linux has it.  But the signals
+   of processor time prefer a thread that computes.  */
 static struct posix_thread *
 find_taker (int signal)
 {
   for (struct posix_thread *at = threads; at; at = at->next)
     if (at->awaited_signals & SIGNAL_BIT (signal))
       return at;
+  if (signal == SIGPROF || signal == SIGVTALRM)
+    for (struct posix_thread *at = threads; at; at = at->next)
+      if (!at->in_system && !(at->blocked_signals & SIGNAL_BIT (signal)))
+        return at;
   for (struct posix_thread *at = threads; at; at = at->next)
     if (!(at->blocked_signals & SIGNAL_BIT (signal)))
       return at;

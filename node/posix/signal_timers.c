@@ -87,6 +87,8 @@ signal_timers_wait_ms (void)
         if ((timer->clock == CLOCK_PROCESS_CPUTIME_ID || timer->thread)
             && left_ms < POSIX_TICK_NS / NS_PER_MS)
           left_ms = POSIX_TICK_NS / NS_PER_MS; /* the process may not get the whole processor */
+        if (left_ms < 1 && timer->interval_ns && timer->interval_ns < NS_PER_MS)
+          left_ms = 1; /* such a timer is always due */
         if (left_ms < least)
           least = left_ms;
       }

@@ -40,6 +40,18 @@ path_of (enum sysv_kind kind, int id, char path[PATH_BYTES])
   snprintf (path, PATH_BYTES, FOLDER "/%s-%d", prefixes[kind], id % SYSV_OBJECTS_MAX);
 }
 
+/* The program never sees this descriptor, so RLIMIT_NOFILE does not apply.  */
+static long
+open_own (const char *path, int flags, unsigned mode)
+{
+  long fd;
+
+  posix_self ()->ignores_limits = true;
+  fd = sys_open (path, flags, mode);
+  posix_self ()->ignores_limits = false;
+  return fd;
+}
+
 /* Makes a file of FILE_BYTES that begins with the SIZE bytes at START.  Only the first FULL_BYTES
    certainly have memory.  */
 static long
@@ -49,14 +61,16 @@ make_file (const char *path, unsigned mode, const void *start, size_t size, size
   long fd, result;
 
   sys_unlink (path);
-  fd = sys_open (path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, mode);
+  fd = open_own (path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, mode);
   if (fd < 0)
     return fd;
+  posix_self ()->ignores_limits = true;
   result = posix_file_extend (fd, full_bytes);
   if (result == 0 && file_bytes > full_bytes)
     result = sys_ftruncate (fd, file_bytes);
   if (result == 0)
     result = sys_pwrite64 (fd, start, size, 0);
+  posix_self ()->ignores_limits = false;
   sys_close (fd);
   if (result < 0)
     sys_unlink (path);
@@ -92,7 +106,7 @@ find_names (void)
 
   if (names)
     return 0;
-  while ((fd = sys_open (FOLDER "/names", O_RDWR | O_CLOEXEC, 0)) == -ENOENT && !error)
+  while ((fd = open_own (FOLDER "/names", O_RDWR | O_CLOEXEC, 0)) == -ENOENT && !error)
     error = make_names ();
   if (fd < 0)
     return error == -ENOENT ? -ENOSYS : error ? error : fd; /* this root has no /dev */
@@ -149,7 +163,7 @@ sysv_open_file (enum sysv_kind kind, int id, int flags)
   long fd;
 
   path_of (kind, id, path);
-  fd = sys_open (path, flags | O_CLOEXEC, 0);
+  fd = open_own (path, flags | O_CLOEXEC, 0);
   /* The file is that of ID if ID still exists now.  */
   if (fd >= 0 && !sysv_exists (kind, id))
     {

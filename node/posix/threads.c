@@ -159,6 +159,7 @@ posix_thread_setup (mach_port_t thread, void *function, void *stack_top, const v
 static void
 thread_main (int (*function) (void *), void *argument)
 {
+  floating_point_load (&posix_self ()->inherited);
   function (argument);
   sys_exit (0);
 }
@@ -229,6 +230,7 @@ __clone (int (*function) (void *), void *stack, int flags, void *argument, ...)
   posix->clear_tid = clear_tid;
   posix->has_own_stack = true;
   posix->blocked_signals = posix_self ()->blocked_signals;
+  floating_point_save (&posix->inherited);
   if (flags & CLONE_PARENT_SETTID)
     *parent_tid = posix->tid;
   posix_thread_begins (posix);

@@ -120,6 +120,15 @@ usage_of_self (void)
 }
 
 void
+usage_before_unmapping (unsigned long bytes)
+{
+  long kib = bytes / 1024 >= USAGE_NOTABLE_KIB ? task_time (mach_task_self ()).resident_kib : 0;
+
+  if (usage_carried.self.resident_kib < kib)
+    usage_carried.self.resident_kib = kib;
+}
+
+void
 usage_after_fork (void)
 {
   memset (&usage_carried, 0, sizeof usage_carried);

@@ -218,8 +218,14 @@ S_proc_tell_usage (mach_port_t port, loff_t user_us, loff_t system_us, loff_t re
 {
   struct process *process = process_of_port (port);
 
-  if (!process || !MACH_PORT_VALID (process->machine) || user_us < 0 || system_us < 0)
+  if (!process || user_us < 0 || system_us < 0)
     return HURD_EINVAL;
+  if (!MACH_PORT_VALID (process->machine)) /* the kernel knows the times, but not the peak */
+    {
+      if (process->ended_tasks.resident < resident_kib)
+        process->ended_tasks.resident = resident_kib;
+      return 0;
+    }
   process->ended_tasks = (struct usage){ 0 }; /* USER_US and SYSTEM_US include them */
   process->task_usage = (struct usage){ user_us, system_us, resident_kib };
   return 0;

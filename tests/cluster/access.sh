@@ -173,6 +173,11 @@ equal "... but no second mount inside" '' "$(on 1 'ls /self/self')"
 equal "... so find ends" '/etc/hostname /self/etc/hostname' "$(on 1 100 'echo $(find / -path '*/etc/hostname' | sort)')"
 contains "df knows what is mounted" ' /self$' "$(on 1 df)"
 contains "... and its size" '^[1-9]' "$(on 1 'df -k /self' | awk 'END { print $(NF - 4) }')"
+equal "df knows mounts with blanks that were made at once" 4 \
+	"$(on 1 'for k in 1 2 3 4; do mkdir "/a $k"; settrans -a "/a $k" /hurd/tmpfs & done; wait; df | grep -c "/a [1-4]$"')"
+equal "links in a mount lead to long paths" 'deep deep' "$(on 1 'cd /self/tmp; long=$(printf "%0200d/" 1 2 3 4 5 6 7)
+	mkdir -p $long/$long; ln -s $PWD/$long far; ln -s $PWD/$(printf %0200d 1)/.. near; echo deep >far/$long/file
+	echo $(cat $long/$long/file near/$long/$long/file)')"
 passes "the mount can be removed" on 1 'settrans -ga /self; test -z "$(ls /self)"'
 
 for k in 1 2; do

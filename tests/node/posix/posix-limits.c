@@ -9,6 +9,7 @@
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/resource.h>
+#include <sys/sem.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/un.h>
@@ -159,6 +160,45 @@ memory (void)
 }
 
 static int
+shrinking (void)
+{
+  int fd = fileno (tmpfile ());
+
+  return ftruncate (fd, 3 * FILE_BYTES) || set (RLIMIT_FSIZE, FILE_BYTES, FILE_BYTES)
+         || ftruncate (fd, 2 * FILE_BYTES);
+}
+
+/* The C library keeps these objects in files.  */
+static int
+hidden_files (void)
+{
+  int id;
+
+  if (set (RLIMIT_FSIZE, 0, 0) || mq_open ("/limited", O_RDWR | O_CREAT, 0600, NULL) < 0
+      || mq_unlink ("/limited"))
+    return 1;
+  if (set (RLIMIT_NOFILE, 0, 0) || (id = semget (IPC_PRIVATE, 1, 0600)) < 0)
+    return 2;
+  return semop (id, &(struct sembuf){ .sem_op = 1 }, 1) || semctl (id, 0, IPC_RMID) ? 3 : 0;
+}
+
+static int
+reserved_memory (void)
+{
+  const int flags = MAP_PRIVATE | MAP_ANONYMOUS, writable = PROT_READ | PROT_WRITE;
+  char *at;
+
+  if (set (RLIMIT_AS, 3 * MEMORY_BYTES, RLIM_INFINITY)
+      || set (RLIMIT_DATA, MEMORY_BYTES, RLIM_INFINITY)
+      || (at = mmap (NULL, 2 * MEMORY_BYTES, PROT_NONE, flags, -1, 0)) == MAP_FAILED)
+    return 1;
+  if (mmap (at, 2 * MEMORY_BYTES, PROT_READ, flags | MAP_FIXED, -1, 0) != at
+      || mprotect (at, MEMORY_BYTES / 2, writable))
+    return 2;
+  return mprotect (at, 2 * MEMORY_BYTES, writable) == -1 && errno == ENOMEM ? 0 : 3;
+}
+
+static int
 processes (void)
 {
   if (set (RLIMIT_NPROC, 1, 1))
@@ -290,6 +330,9 @@ main (int argc, char **argv)
   in_child ("accept-reserves-a-descriptor", accept_reserves);
   in_child ("file-size", file_size);
   in_child ("memory", memory);
+  in_child ("a-long-file-may-shrink", shrinking);
+  in_child ("the-library's-files-are-free", hidden_files);
+  in_child ("reserved-memory-is-no-data", reserved_memory);
   in_child ("processes", processes);
   in_child ("processor-time", processor_time);
   in_child ("stack-size", stack_size);

@@ -2,11 +2,14 @@
 /* Tests the processor time of processes, threads and children, and priorities.  With an argument
    this program computes for a while and ends.  */
 #define _GNU_SOURCE
+#include <fenv.h>
 #include <pthread.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/resource.h>
+#include <sys/time.h>
 #include <sys/times.h>
 #include <sys/wait.h>
 #include <time.h>
@@ -227,6 +230,57 @@ test_memory (void)
          "... and-of-parent", "%ld and %ld KiB", children.ru_maxrss, self.ru_maxrss);
 }
 
+static __thread volatile bool is_profiled;
+
+static void
+note_profile (int signal)
+{
+  is_profiled = true;
+}
+
+static void *
+spin_until_profiled (void *rounding)
+{
+  *(int *)rounding = fegetround ();
+  setitimer (ITIMER_PROF, &(struct itimerval){ { 0, 50000 }, { 0, 50000 } }, NULL);
+  for (long i = 0; i < 2000000000 && !is_profiled; i++)
+    continue;
+  setitimer (ITIMER_PROF, &(struct itimerval){ 0 }, NULL);
+  return is_profiled ? rounding : NULL;
+}
+
+static void
+test_computing_thread (void)
+{
+  pthread_t thread;
+  void *profiled;
+  int rounding;
+
+  signal (SIGPROF, note_profile);
+  fesetround (FE_UPWARD);
+  pthread_create (&thread, NULL, spin_until_profiled, &rounding);
+  pthread_join (thread, &profiled);
+  fesetround (FE_TONEAREST);
+  check (profiled != NULL, "sigprof-goes-to-the-thread-that-computes", "it does not");
+  check (rounding == FE_UPWARD, "a-thread-inherits-the-rounding", "%#x", rounding);
+}
+
+static void
+test_freed_memory (void)
+{
+  struct rusage used = { 0 };
+
+  if (fork () == 0)
+    {
+      size_t bytes = MEMORY_KIB << 10;
+      void *at = mmap (NULL, bytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+
+      _exit (munmap (memset (at, 1, bytes), bytes));
+    }
+  wait4 (-1, NULL, 0, &used);
+  check (used.ru_maxrss >= MEMORY_KIB, "freed-memory-counts", "%ld KiB", used.ru_maxrss);
+}
+
 int
 main (int argc, char **argv)
 {
@@ -243,7 +297,9 @@ main (int argc, char **argv)
   test_thread ();
   test_thread_timer ();
   test_thread_timer_under_signals ();
+  test_computing_thread ();
   test_memory ();
+  test_freed_memory ();
   test_priority ();
   return check_result ("posix-usage");
 }

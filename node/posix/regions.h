@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The regions of this task's address space.  */
+#ifndef POSIX_REGIONS_H
+#define POSIX_REGIONS_H
+
+#include "files.h"
+
+struct region
+{
+  vm_address_t start, end;
+  vm_prot_t prot, max_prot;
+  vm_inherit_t inheritance;
+};
+
+/* Finds the region that contains ADDRESS, or else the next one.  False: there is none.  */
+static inline bool
+region_from (vm_address_t address, struct region *region)
+{
+  mach_port_t object = MACH_PORT_NULL;
+  vm_offset_t offset;
+  boolean_t shared;
+  vm_size_t size;
+
+  if (vm_region (mach_task_self (), &address, &size, &region->prot, &region->max_prot,
+                 &region->inheritance, &shared, &object, &offset))
+    return false;
+  drop_port (object);
+  region->start = address;
+  region->end = address + size;
+  return true;
+}
+
+#endif
