@@ -40,7 +40,7 @@ posix_self (void)
 
 int LLVMFuzzerTestOneInput (const uint8_t *data, size_t size);
 
-enum { FD = 3, CALLS_MAX = 150, HEAD_BYTES = 4, READS_MAX = 4, SERVER_DIES = 254 };
+enum { FD = 3, CALLS_MAX = 150, HEAD_BYTES = 4, READS_MAX = 4, TOO_LONG = 253, SERVER_DIES = 254 };
 enum wish { WISH_ENTRIES, WISH_HERE, WISH_LOOKUP, WISH_PARENT, WISH_GO, WISH_NEW_ROOT, WISHES };
 
 static struct client server; /* its ports are all the directories that exist */
@@ -79,7 +79,7 @@ begin_call (mach_port_t port)
   unsigned what = next_byte ();
   if (what == SERVER_DIES)
     client_end_own (&server, next_byte ());
-  return what == 255 ? HURD_ENOENT : 0;
+  return what == 255 ? HURD_ENOENT : what == TOO_LONG ? HURD_ENAMETOOLONG : 0;
 }
 
 static mach_port_t
@@ -106,6 +106,16 @@ dir_lookup (mach_port_t directory, const char *path, int flags, mode_t mode, ret
   next_bytes (retry_name, bytes);
   *found = next_right ();
   return 0;
+}
+
+int
+read_link_port (mach_port_t port, char *buffer, size_t size, long *length)
+{
+  error_t error = begin_call (port);
+  unsigned bytes = next_byte ();
+  memset (buffer, '/', size);
+  *length = next_bytes (buffer, bytes % 128) + (bytes < 128 ? 0 : size - 127);
+  return error;
 }
 
 kern_return_t
