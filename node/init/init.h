@@ -12,7 +12,7 @@
 #include "archive.h"
 
 #define RAMDISKS_MAX 16
-#define SERVER_WAIT_SECONDS 10 /* how long a server may take to report at boot */
+#define SERVER_WAIT_SECONDS 60 /* for a server to report at boot; tmpfs first unpacks its files */
 
 /* ---- report.c: prints one line, which begins with `init: ', on the kernel's console.  */
 void report (const char *format, ...) __attribute__ ((format (printf, 1, 2)));
