@@ -26,14 +26,16 @@ needs_time (const struct port_info *port, struct backlog *backlog, bool is_first
 void
 backlog_excuse (struct pager *pager, uint64_t now)
 {
-  uint64_t limit_us = (uint64_t)libpager_answer_ms * 1000;
-  bool is_first_look = now >= pager->backlogs_until;
+  uint64_t next_look = now + (uint64_t)libpager_answer_ms * 1000 / LOOKS_PER_LIMIT;
+  bool is_first_look = pager->backlogs_at == 0;
   if (!pages_finds_silence (pager->pages, now))
     return;
-  bool excuses = needs_time (&pager->port, &pager->backlog, is_first_look);
+  if (is_first_look)
+    pager->backlogs_at = now;
+  bool is_behind = needs_time (&pager->port, &pager->backlog, is_first_look);
   if (pager->read_only)
-    excuses |= needs_time (&pager->read_only->port, &pager->read_only_backlog, is_first_look);
-  pager->backlogs_until = excuses ? now + limit_us / 2 : 0;
-  if (excuses)
-    pages_excuse (pager->pages, now + limit_us / LOOKS_PER_LIMIT);
+    is_behind |= needs_time (&pager->read_only->port, &pager->read_only_backlog, is_first_look);
+  pages_excuse (pager->pages, is_behind ? 0 : pager->backlogs_at, next_look);
+  if (!is_behind)
+    pager->backlogs_at = 0;
 }

@@ -151,7 +151,7 @@ struct pager
   struct job *to_submit, **to_submit_end; /* jobs to submit after unlocking */
   struct pager_statistics statistics;
   struct backlog backlog, read_only_backlog;
-  uint64_t backlogs_until; /* they are out of date afterwards */
+  uint64_t backlogs_at; /* when they were counted; 0: there are none */
 
   struct pager *next_armed, **armed_at; /* protected by the lock of `requests` */
   uint64_t deadline;

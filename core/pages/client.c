@@ -191,7 +191,8 @@ ask_deadline (const struct pages *p, const struct client *c, const struct ask *a
   if (!a->reply)
     return a->sent + p->config.fence_us;
   uint64_t usual = later (c->wrote_back, a->sent) + limit;
-  return sooner (later (usual, p->excused_until), a->sent + PAGES_LIMITS_OF_WRITER * limit);
+  return sooner (usual > p->heard ? later (usual, p->excused_until) : usual,
+                 a->sent + PAGES_LIMITS_OF_WRITER * limit);
 }
 
 bool
@@ -205,8 +206,9 @@ pages_finds_silence (const struct pages *p, uint64_t now)
 }
 
 void
-pages_excuse (struct pages *p, uint64_t until)
+pages_excuse (struct pages *p, uint64_t heard, uint64_t until)
 {
+  p->heard = heard;
   p->excused_until = until;
 }
 

@@ -286,9 +286,9 @@ struct pages
   /* The clients without a place: those to be told that they are ready or gone, those that wait for
      a place, and the rest.  */
   struct placeless_list untold, line, quiet;
-  bool yielding;          /* some client with a place has `yields` set */
-  uint64_t excused_until; /* see pages_excuse */
-  uint64_t yield_at;      /* when the next client is asked to yield */
+  bool yielding;                 /* some client with a place has `yields` set */
+  uint64_t heard, excused_until; /* see pages_excuse */
+  uint64_t yield_at;             /* when the next client is asked to yield */
   uint32_t last_client;
   uint32_t clients_count;
 
