@@ -136,6 +136,15 @@ destroy_proxy (struct bridge *bridge, struct proxy *proxy)
     memory_is_lost (bridge->lost_memory, port, &history);
 }
 
+bool
+bridge_discards_memory (struct bridge *bridge)
+{
+  struct workers_status status;
+
+  workers_status (bridge->lost_memory, &status);
+  return status.waiting > 0 || status.idle < status.threads;
+}
+
 static void
 act_on_proxy (struct bridge *bridge, const struct rights_action *action)
 {

@@ -67,6 +67,7 @@ static bool
 is_for_server (const mach_msg_header_t *request)
 {
   return (request->msgh_id >= HURD_REQUEST_FIRST && request->msgh_id <= HURD_REQUEST_LAST)
+         || (request->msgh_id >= IDENTITY_CONFIRM && request->msgh_id <= IDENTITY_WRITER)
          || request->msgh_id == PROMISE_LOOKUP;
 }
 
@@ -79,17 +80,29 @@ replies_to_send_right (const mach_msg_header_t *request)
          && reply != MACH_MSG_TYPE_MOVE_SEND_ONCE;
 }
 
-/* A server's reply to a plain send right looks like a request of this machine.  A reply to a local
-   port also counts in no budget.  A peer that may run programs can use up the memory anyway.  */
+static bool
+is_proxy (struct service *service, mach_port_t port)
+{
+  uint32_t number;
+
+  return bridge_note (service->bridge, port, &number) != NULL;
+}
+
+/* Returns whether REQUEST has a plain send right as its reply port, and PEER may not do that.  */
 static bool
 misuses_reply (struct service *service, const struct peer *peer, const mach_msg_header_t *request)
 {
-  uint32_t proxy;
-
-  return replies_to_send_right (request)
-         && (!permission_reply_is_harmless (request)
-             || (is_for_server (request) && !may_run (peer)
-                 && bridge_note (service->bridge, request->msgh_local_port, &proxy) == NULL));
+  if (!replies_to_send_right (request))
+    return false;
+  /* The reply would look like a request of this machine.  */
+  if (!permission_reply_is_harmless (request))
+    return true;
+  /* A third node would reply directly, with rights for which `ro` does not hold.  */
+  if (peer->read_only && is_proxy (service, request->msgh_remote_port))
+    return true;
+  /* Replies to a local port count in no budget.  A peer's programs could use that memory anyway.  */
+  return is_for_server (request) && !may_run (peer)
+         && !is_proxy (service, request->msgh_local_port);
 }
 
 static void
@@ -118,7 +131,6 @@ border_refusal (void *argument, const struct rights_key *key, const mach_msg_hea
 {
   struct service *service = argument;
   struct member *member = sessions_by_key (service, key);
-  uint32_t proxy;
 
   if (member == NULL || (!sees_parents (service, member) && uses_parent (service, request))
       || misuses_reply (service, member->peer, request))
@@ -144,8 +156,7 @@ border_refusal (void *argument, const struct rights_key *key, const mach_msg_hea
     return WIRE_EPERM;
   if (request->msgh_id == FILE_REPARENT && is_confined (service, member))
     return BRIDGE_ASK_ME;
-  if (interrupts_concern (request)
-      && bridge_note (service->bridge, request->msgh_remote_port, &proxy) == NULL)
+  if (interrupts_concern (request) && !is_proxy (service, request->msgh_remote_port))
     return BRIDGE_ASK_ME;
   if (peer_caches_want (service, request))
     return BRIDGE_ASK_UNORDERED;

@@ -154,7 +154,8 @@ say_goodbye (void)
       close_sessions ();
       usleep (GOODBYE_US);
     }
-  while (programs_count (running->programs) > 0 && bridge_now () < latest);
+  while ((programs_count (running->programs) > 0 || bridge_discards_memory (running->bridge))
+         && bridge_now () < latest);
 }
 
 kern_return_t

@@ -10,7 +10,6 @@
 #include "reauth.h"
 #include "root.h"
 #include "service.h"
-#include "socket_requests.h"
 
 #include "mach/memory.h"
 
@@ -127,7 +126,7 @@ create_bridge (struct service *service, struct complaint *complaint)
   service->notices = notices_create ();
   return (service->bridge != NULL && service->root_workers != NULL && service->exec_workers != NULL
           && service->programs != NULL && service->notices != NULL && reauth_init (service)
-          && file_cache_init (service) && socket_requests_init (service))
+          && file_cache_init (service))
          || complain (complaint,
                       "there are no ports or threads left; end some programs and try again");
 }

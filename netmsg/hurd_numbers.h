@@ -81,6 +81,7 @@ enum {
   IDENTITY_STATUS = 474001,
   IDENTITY_OF_SERVER = 474002,
   IDENTITY_SERVES = 474003,
+  IDENTITY_WRITER = 474004,
   SPREAD_PATIENT = 481004, /* NOTE_PATIENT of cluster/server/peers.c */
 };
 #define REPLY_OFFSET 100 /* from the id of a request to that of its reply */

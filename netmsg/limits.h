@@ -88,7 +88,7 @@
 
 /* Local sockets in mounted directories (socket_names.h).  bind links its file only after it has got
    the address.  So a name's first check must come later than that.  */
-#define SOCKET_NAMES_MAX 4096
+#define SOCKET_NAMES_MAX 4096         /* for each peer */
 #define SOCKET_NAME_CHECK_US 30000000 /* the least time before each check */
 #define SOCKET_NAME_ANSWER_MS 5000    /* how long a check waits for the file's server */
 

@@ -54,8 +54,9 @@ struct member
   uint64_t crowded_until; /* the link's bytes_sent, see budget_check_crowding; 0: it is not */
   uint64_t runs_ours_in;  /* the session in which this machine asked it to run a program */
   struct bridge_peer at_bridge;
-  struct job_owner lookups;    /* lookups of its root */
-  struct job_owner executions; /* of its files here; also lookups of their socket addresses */
+  struct socket_names *socket_names; /* among its files; NULL until the first one */
+  struct job_owner lookups;          /* lookups of its root */
+  struct job_owner executions;       /* of its files here; also lookups of their socket addresses */
   struct job_owner reauthentications; /* of its files, by programs here */
 };
 
@@ -84,7 +85,6 @@ struct service
   struct workers *reauth_workers;
   struct job_owner unrouted_reauthentications; /* of files whose peer is not known yet */
   struct workers *exec_workers;
-  struct socket_names *socket_names; /* NULL on the bare node */
   struct file_caches *file_caches;
   struct notices *notices; /* for the caches of peers */
   struct parents parents;

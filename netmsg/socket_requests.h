@@ -9,11 +9,8 @@
 
 #include "service.h"
 
-/* Sets service->socket_names.  The bare node needs none, and gets NULL.  False: no memory.  */
-bool socket_requests_init (struct service *service);
-
 /* Looks at MESSAGE, which was received from proxy NUMBER, and may change it.  True: MESSAGE is
-   consumed, and netmsg answers it.  The bridge must be entered.  */
+   consumed, and netmsg answers it.  The bridge must be entered.  Does nothing on the bare node.  */
 bool socket_requests_take (struct service *service, uint32_t number, mach_msg_header_t *message);
 
 #endif

@@ -216,9 +216,9 @@ posix_file_extend (int fd, long end)
 
   if (!open_port)
     return -EBADF;
-  own = take_conch (open_port->port);
+  own = take_conch (record_locks_writer (open_port));
   do
-    result = add_zeroes (own != MACH_PORT_NULL ? own : open_port->port, end);
+    result = add_zeroes (own != MACH_PORT_NULL ? own : record_locks_writer (open_port), end);
   while (result == -ENOLCK && has_lost_conch (own) && TRANSFER (own, io_get_conch (own)) == 0);
   give_conch_back (own);
   open_port_put (open_port);

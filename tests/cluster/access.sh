@@ -66,6 +66,7 @@ equal "ro, relayed: reading" third "$(on 2 60 'cat /m/n3/srv/third')"
 refused "ro, relayed: writing" "$erofs" 'echo new >/m/n3/srv/third'
 refused "ro, relayed: creating" "$erofs" 'echo new >/m/n3/srv/new'
 refused "ro, relayed: unlinking" "$erofs" 'rm -f /m/n3/srv/third'
+equal "ro, relayed: node 3 does not reply directly" 'replies, position 0' "$(on 2 "$raw bounce /m/n3/srv third")"
 equal "ro, relayed: nothing has changed" 'third third' "$(on 3 'echo $(ls /srv) $(cat /srv/third)')"
 passes "node 1 itself can write there" on 1 'echo fourth >/n3/srv/third; settrans -g /n3'
 equal "ro: nothing has changed" "$before" "$(state)"
@@ -140,7 +141,7 @@ on 2 'mkdir /m/job; cd /m/job; (until [ -e go ]; do sleep 0.1; done; cat ../../o
 contains "path: a directory that is moved away leads nowhere" "$eacces" \
 	"$(on 2 'until [ -s /tmp/moved ]; do sleep 0.1; done; cat /tmp/moved')"
 equal "a server replies neither with a forbidden request, nor to a port of its own node" 'replies 21102, position 1' \
-	"$(on 2 "touch /m/bounce; $raw bounce /m bounce; rm /m/bounce")"
+	"$(on 2 "$raw bounce /m bounce; rm /m/bounce")"
 equal "a mount gives its root to 500 users" directory "$(on 2 "$raw users /m 500")"
 contains "... and reads no memory of a program that says it is 600" '^error' "$(on 2 "$raw users /m 600")"
 # A Hurd's file server makes a port for each lookup, and still the mount asks its host only once.

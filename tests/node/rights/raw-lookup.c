@@ -223,8 +223,8 @@ send_seek (file_t file, int id, mach_port_t reply)
 static int
 bounce (const char *name)
 {
-  enum { SHUTDOWN = 40000, FIRST_MS = 10000, LATER_MS = 300 };
-  int fd = open (name, O_RDWR);
+  enum { SHUTDOWN = 40000, FIRST_MS = 3000, LATER_MS = 300 };
+  int fd = open (name, O_RDONLY | O_CREAT, 0600); /* O_CREAT keeps the mount's cache out */
   mach_port_t file = getdport (fd), own = new_port ();
   mach_msg_header_t reply[4];
 
