@@ -187,6 +187,12 @@ sessions_by_port (struct service *service, mach_port_t port)
   return NULL;
 }
 
+bool
+bridge_discards_memory (struct bridge *bridge)
+{
+  return false;
+}
+
 void
 bridge_enter (struct bridge *bridge)
 {

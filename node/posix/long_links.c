@@ -7,7 +7,7 @@
 #include <limits.h>
 #include <string.h>
 
-enum { ROOM_BYTES = 4 * PATH_MAX };
+enum { ROOM_BYTES = 4 * PATH_MAX, LINKS_MAX = 40 };
 
 struct long_path
 {
@@ -33,7 +33,7 @@ expand (struct long_path *path, const char *name)
   long length = 0;
   int error;
 
-  if (++path->links > SYMLOOP_MAX)
+  if (++path->links > LINKS_MAX)
     return HURD_ELOOP;
   if (path->rest - path->room < PATH_MAX || lookup_from (path->directory, name, flags, 0, &link))
     return HURD_ENAMETOOLONG;
