@@ -85,7 +85,8 @@ request_return (struct world *w, struct task *t, mk_name name, mk_name notify)
   w->port[u].back_to = to;
   w->port[u].back_moves = w->port[to].moves;
   w->port[to].back_of = u;
-  if (world_tainted (w, to))
+  /* A send-once right from the hostile node leads through that node, which then gets the port.  */
+  if (world_tainted (w, to) || (how == MK_MOVE_SEND_ONCE && t->doubtful[notify]))
     world_taint (w, u);
 }
 
