@@ -5,6 +5,7 @@
 #include "guard.h"
 #include "process.h"
 #include "prototypes.h"
+#include "request_limit.h"
 #include <fcntl.h>
 #include <limits.h>
 #include <sys/file.h>
@@ -200,6 +201,25 @@ record_locks_close (const struct open_port *closed)
     inode = inode_at_close (closed->port);
   if (inode && (closed->locked_inode || fd_may_have_locked (inode)))
     release_locks (closed);
+}
+
+void
+record_locks_exit (void)
+{
+  if (lock_owner == MACH_PORT_NULL || !fd_may_have_locked (INODE_UNKNOWN))
+    return;
+  posix_limit_requests (CLOSE_LIMIT_MS);
+  for (int fd = 0; fd < FD_MAX; fd++)
+    {
+      struct open_port *open_port = fd_get (fd);
+
+      if (!open_port)
+        continue;
+      if (open_port->locked_inode)
+        release_locks (open_port);
+      open_port_put_unused (open_port);
+    }
+  posix_limit_requests (0);
 }
 
 static bool

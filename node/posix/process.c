@@ -124,6 +124,8 @@ sys_exit_group (int status)
     vfork_exit ((status & 0xff) << 8, 0);
   sysv_leave ();
   robust_program_ends ();
+  if (signal_is_only_thread ())
+    record_locks_exit ();
   /* The parent may learn of an end on another machine while the task still exists.  It expects the
      locks of the open files to be gone.  Other threads would notice the closed files.  */
   bool ends_early = MACH_PORT_VALID (machine_root ()) && signal_is_only_thread ();

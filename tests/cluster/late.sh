@@ -7,6 +7,8 @@ serve 1
 mount_on 2 node1
 late=/tests/cluster/late
 
+equal "a lock has ended when wait returns" 0 "$(on 2 "$late exit /mnt/tmp/locked")"
+
 cluster switch rate 6000 >/dev/null
 equal "a killed writer cannot disturb the next holder of its lock" 'parent 0' \
 	"$(on 2 "$late write /mnt/tmp/locked; echo \$?" | xargs)"

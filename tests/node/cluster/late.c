@@ -3,6 +3,7 @@
 
      late write FILE   kill a child that writes under a lock, take the lock and write; print whose
                        byte FILE has when the child's write has arrived
+     late exit FILE    print how many of 20 children still had their lock when `wait' returned
      late pipe FILE    open and read the named pipe FILE under signals; print what was read
      late map FILE     read a mapping of FILE, for 20 s or until that is an error  */
 #include <fcntl.h>
@@ -36,6 +37,20 @@ overtake_write (const char *path)
   return pwrite (fd, "p", 1, 0) != 1; /* the open file that the child shared still works */
 }
 
+static int
+count_late_locks (const char *path)
+{
+  int fd = open (path, O_RDWR | O_CREAT, 0600), late = 0, status;
+
+  for (int i = 0; i < 20; i++)
+    {
+      if (fork () == 0)
+        _exit (lockf (fd, F_LOCK, 0));
+      late += wait (&status) < 0 || status != 0 || lockf (fd, F_TEST, 0) != 0;
+    }
+  return printf ("%d\n", late) < 0;
+}
+
 static void
 ignore (int number)
 {
@@ -67,6 +82,8 @@ main (int argc, char **argv)
 {
   if (argc != 3)
     return 2;
+  if (strcmp (argv[1], "exit") == 0)
+    return count_late_locks (argv[2]);
   if (strcmp (argv[1], "write") == 0)
     return overtake_write (argv[2]);
   return strcmp (argv[1], "pipe") == 0 ? read_pipe (argv[2]) : read_mapping (argv[2]);
