@@ -77,36 +77,35 @@ place_find (mach_port_t directory, unsigned depth, struct place *place)
   return false;
 }
 
-bool
-leads_back (mach_port_t root, mach_port_t parent, struct place *place)
+struct ascent
+ascend (mach_port_t root, mach_port_t parent)
 {
   mach_port_t wanted = root_file_identity (root), here = root_file_identity (parent), at = parent;
-  bool crossed = false, found = false, crossed_now = false;
+  struct ascent ascent = { 0 };
+  bool crossed = false, is_top = false;
 
-  *place = (struct place){ 0 };
   if (mach_port_mod_refs (mach_task_self (), at, MACH_PORT_RIGHT_SEND, 1) != KERN_SUCCESS)
     at = MACH_PORT_NULL;
-  for (unsigned depth = 0; depth < PATH_DEPTH_MAX && MACH_PORT_VALID (here)
-                           && MACH_PORT_VALID (wanted) && !found && go_up (&at, &crossed_now);
-       depth++, crossed_now = false)
+  for (unsigned depth = 0;
+       depth < PATH_DEPTH_MAX && MACH_PORT_VALID (here) && MACH_PORT_VALID (wanted)
+       && !ascent.has_root && !is_top && go_up (&at, &crossed);
+       depth++, crossed = false)
     {
       mach_port_t above = root_file_identity (at);
-      bool top = above == here && !crossed_now;
 
+      is_top = above == here && !crossed; /* the root of the whole tree is its own parent */
       drop_port (here);
       here = above;
-      if (top)
-        {
-          /* the root of the whole tree is its own parent */
-          if (!crossed)
-            place_find (parent, depth, place);
-          break;
-        }
-      crossed |= crossed_now;
-      found = crossed && here == wanted;
+      ascent.crossings += crossed;
+      ascent.has_root = ascent.crossings > 0 && here == wanted;
+      if (is_top && ascent.crossings == 0)
+        place_find (parent, depth, &ascent.place);
     }
-  drop_port (at);
+  if (ascent.crossings > 0 && !ascent.has_root && !is_top)
+    ascent.barrier = at;
+  else
+    drop_port (at);
   drop_port (here);
   drop_port (wanted);
-  return found;
+  return ascent;
 }

@@ -15,11 +15,18 @@ struct place
   unsigned depth;             /* of the directory below the top */
 };
 
-/* Returns whether the path to PARENT already leads through ROOT by another mount, when ROOT is
-   about to appear in PARENT.  It follows ".." from PARENT.  If a directory does not answer, the
-   search ends.  If the path stays within one file system, *PLACE becomes the place of PARENT, and
-   the caller owns its rights.  Otherwise its rights are MACH_PORT_NULL.  */
-bool leads_back (mach_port_t root, mach_port_t parent, struct place *place);
+/* The path by which a program has come to a directory, as ".." shows it.  */
+struct ascent
+{
+  bool has_root;       /* it leads through the root by another mount */
+  unsigned crossings;  /* from one file system to another */
+  mach_port_t barrier; /* a directory beyond a crossing that gave no answer, or MACH_PORT_NULL */
+  struct place place;  /* known only if the path stays within one file system */
+};
+
+/* Follows ".." from PARENT, in which ROOT is about to appear.  Both stay the caller's.  The search
+   ends at ROOT, at the top, or at a barrier.  The caller owns the rights in the result.  */
+struct ascent ascend (mach_port_t root, mach_port_t parent);
 
 /* Finds the place of DIRECTORY by one lookup, if it is at most DEPTH below the top.  The caller
    owns the rights in *PLACE.  False: ".." leads to another file system, or there is no answer.  */

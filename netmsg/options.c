@@ -21,12 +21,13 @@ const char options_help[]
       "  -t, --timeout=SECONDS     a peer silent for so long is dead (default 10)\n"
       "  -f, --foreground          do not go into the background\n"
       "  -l, --lazy                as translator: connect to HOST when MNT is first used\n"
+      "      --nesting=N           as translator: look empty behind more than N other mounts\n"
       "      --no-cache            as translator: ask HOST each time, and keep no answer\n"
       "  -d, --debug               log to standard error; with status: also show all counters\n"
       "      --help                show this help\n"
       "      --version             show the version\n";
 
-enum { OPTION_HELP = 256, OPTION_VERSION, OPTION_CACHE, OPTION_NO_CACHE };
+enum { OPTION_HELP = 256, OPTION_VERSION, OPTION_CACHE, OPTION_NO_CACHE, OPTION_NESTING };
 
 static const struct option long_options[] = {
   { "serve", optional_argument, NULL, 's' },
@@ -36,6 +37,7 @@ static const struct option long_options[] = {
   { "timeout", required_argument, NULL, 't' },
   { "foreground", no_argument, NULL, 'f' },
   { "lazy", no_argument, NULL, 'l' },
+  { "nesting", required_argument, NULL, OPTION_NESTING },
   { "cache", no_argument, NULL, OPTION_CACHE },
   { "no-cache", no_argument, NULL, OPTION_NO_CACHE },
   { "debug", no_argument, NULL, 'd' },
@@ -65,6 +67,12 @@ take_option (int option, struct options *options, struct complaint *complaint)
         return complain (complaint, "'%s' is not a time (1 to %d seconds)", optarg,
                          SILENCE_SECONDS_MAX);
       options->silence_seconds = number;
+      return true;
+    case OPTION_NESTING:
+      if (!dr_number (optarg, 0, PATH_DEPTH_MAX, &number))
+        return complain (complaint, "'%s' is not a number of mounts (0 to %d)", optarg,
+                         PATH_DEPTH_MAX);
+      options->nesting = number;
       return true;
     case 'k':
       options->key_file = optarg;
@@ -156,6 +164,7 @@ options_parse (int argc, char **argv, struct options *options, struct complaint 
                                .peers_file = DEFAULT_PEERS_FILE,
                                .port = DEFAULT_PORT,
                                .silence_seconds = DEFAULT_SILENCE_SECONDS,
+                               .nesting = PATH_DEPTH_MAX,
                                .cache = true };
   optind = 0; /* start afresh: with 1 both C libraries would go on within a word of the last list */
   opterr = 0;

@@ -32,8 +32,9 @@ struct options
   unsigned silence_seconds; /* a peer that is silent for so long is dead */
   unsigned debug;           /* number of -d options */
   bool foreground;
-  bool cache; /* a translator lets netmsg answer from memory */
-  bool lazy;  /* a translator asks for its root only when somebody wants it */
+  bool cache;       /* a translator lets netmsg answer from memory */
+  unsigned nesting; /* a translator hides from paths that have crossed more mounts */
+  bool lazy;        /* a translator asks for its root only when somebody wants it */
 };
 
 /* Parses the command line into OPTIONS, whose strings point into ARGV.  False: COMPLAINT has the

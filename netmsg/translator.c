@@ -178,21 +178,57 @@ is_last_parent (mach_port_t dotdot)
   return result && is_alive (self.rooted);
 }
 
-/* Tells whether the path to DOTDOT leads through the root, and finds the place of DOTDOT.  The lock
-   is released meanwhile, too.  */
+/* Tells whether PORT and the root belong to the same peer.  The caller holds the lock.  */
 static bool
-is_circle (mach_port_t dotdot, struct place *place)
+is_of_host (mach_port_t port)
+{
+  netmsg_text_t peer, host;
+  int programs;
+
+  return MACH_PORT_VALID (port) && !self.asking
+         && netmsg_peer (self.server, port, MACH_MSG_TYPE_COPY_SEND, peer, &programs)
+                == KERN_SUCCESS
+         && netmsg_peer (self.server, self.root, MACH_MSG_TYPE_COPY_SEND, host, &programs)
+                == KERN_SUCCESS
+         && host[0] != '\0' && strcmp (peer, host) == 0;
+}
+
+/* Tells whether the path to DOTDOT leads through the root or through too many mounts, and finds the
+   place of DOTDOT.  A host that serves only a part of its files does not answer for the directories
+   above its mounts.  So such a barrier counts as its root.  The lock is released meanwhile, too.  */
+static bool
+must_hide (mach_port_t dotdot, struct place *place)
 {
   mach_port_t root = self.root;
+  struct ascent ascent;
   bool result;
 
   *place = (struct place){ 0 };
   if (mach_port_mod_refs (mach_task_self (), root, MACH_PORT_RIGHT_SEND, 1) != KERN_SUCCESS)
     return false;
   pthread_mutex_unlock (&self.lock);
-  result = leads_back (root, dotdot, place);
+  ascent = ascend (root, dotdot);
   pthread_mutex_lock (&self.lock);
+  *place = ascent.place;
+  result
+      = ascent.has_root || ascent.crossings > self.options->nesting || is_of_host (ascent.barrier);
+  drop (&ascent.barrier);
   mach_port_deallocate (mach_task_self (), root);
+  return result;
+}
+
+/* Makes `rooted` the file below the mount, with the access of "others".  A file that a program made
+   there could not be found by the usual path.  */
+static kern_return_t
+reparent_realnode (mach_port_t dotdot)
+{
+  mach_port_t whole;
+  kern_return_t result = file_reparent (self.realnode, dotdot, &whole);
+
+  if (result != KERN_SUCCESS)
+    return result;
+  result = io_restrict_auth (whole, &self.rooted, NULL, 0, NULL, 0);
+  drop (&whole);
   return result;
 }
 
@@ -208,7 +244,7 @@ reparent (mach_port_t dotdot, bool hidden, struct place *place)
   drop (&self.dotdot);
   place_drop (&self.place);
   self.hidden = hidden;
-  result = file_reparent (hidden ? self.realnode : self.root, dotdot, &self.rooted);
+  result = hidden ? reparent_realnode (dotdot) : file_reparent (self.root, dotdot, &self.rooted);
   if (result != KERN_SUCCESS)
     {
       self.rooted = MACH_PORT_NULL;
@@ -245,7 +281,7 @@ root_below (mach_port_t dotdot, bool administrator, mach_port_t *rooted)
 
       self.checks += looks && !administrator;
       same = looks && is_last_parent (dotdot);
-      hidden = looks && !same && is_circle (dotdot, &place);
+      hidden = looks && !same && must_hide (dotdot, &place);
       self.checks -= looks && !administrator;
       if (!same)
         {

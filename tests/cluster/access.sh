@@ -127,6 +127,7 @@ equal "path: the peer cannot make another root" 'error 1' "$(on 2 "$raw escape /
 on 2 'netmsg -s /; mkdir /m/moving' >"$scratch/back" 2>&1 &&
 	on 1 'mkdir /srv/open/m; settrans -a /srv/open/m netmsg node2; ls /srv/open/m' >"$scratch/back" 2>&1 ||
 	bail_out "node 1 mounts node 2" "$scratch/back"
+equal "path: a circle of mounts ends" 'inside' "$(on 2 'ls /m | grep inside'; on 1 'ls /srv/open/m/m' 2>&1)"
 contains "path: the peer cannot move a directory to where it is mounted" '^done 0, forbidden [1-9]' \
 	"$(on 2 "$raw smuggle /m \$(pidof tmpfs)")"
 equal "a mount takes one parent after another" 600 "$(on 1 60 ": >/tmp/crowd; $raw crowd /srv/open/m /srv/open >/tmp/crowd 2>&1 &
