@@ -12,7 +12,11 @@ unsent_destroy (mach_msg_header_t *message, mach_msg_return_t result)
 {
   mach_msg_type_name_t reply = MACH_MSGH_BITS_LOCAL (message->msgh_bits);
 
-  /* After an error in the body, the kernel has destroyed the reply right.  */
+  /* After an error in the body, the kernel has destroyed all that came before it.  It does not tell
+     where that was, so the rest must stay.  */
+  if (result == MACH_SEND_INVALID_MEMORY || result == MACH_SEND_INVALID_RIGHT
+      || result == MACH_SEND_INVALID_TYPE || result == MACH_SEND_MSG_TOO_SMALL)
+    return;
   if ((result == MACH_SEND_INVALID_DEST || result == MACH_SEND_NO_BUFFER
        || result == MACH_SEND_TIMED_OUT || result == MACH_SEND_INTERRUPTED)
       && (reply == MACH_MSG_TYPE_MOVE_SEND || reply == MACH_MSG_TYPE_MOVE_SEND_ONCE)
