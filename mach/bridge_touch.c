@@ -4,8 +4,9 @@
 
    Nearly always the memory is there at once, so the receive thread touches it itself.  Another
    thread would cost more than all other work for a page.  If it takes long, another receive thread
-   starts, and for some time such messages go to the touchers.  So slow pagers delay other messages
-   by BRIDGE_TOUCH_US in each BRIDGE_WARY_US at most, or until a bridge_yield ends.  */
+   starts, and for some time messages with a pager's memory go to the touchers.  So slow pagers delay
+   other messages by BRIDGE_TOUCH_US in each BRIDGE_WARY_US at most, or until a bridge_yield
+   ends.  */
 #include "mach/bridge_internal.h"
 
 #include "mach/memory.h"
@@ -306,16 +307,27 @@ has_room (const struct bridge *bridge, uint64_t bytes)
                  || !bridge_memory_is_short (bridge, BRIDGE_SHORTAGE_PART)));
 }
 
+/* Returns how many rights may wait in all, if a message with RIGHTS joins them.  Room stays for the
+   few rights of ordinary programs, and always for those that the receive thread touches AT_ONCE.  */
+static uint32_t
+rights_max (uint32_t rights, bool at_once)
+{
+  if (rights > BRIDGE_TOUCHED_RIGHTS_FEW)
+    return BRIDGE_TOUCHED_RIGHTS_MAX - BRIDGE_TOUCHED_RIGHTS_SPARE;
+  return BRIDGE_TOUCHED_RIGHTS_MAX
+         - (at_once ? 0 : BRIDGE_STRANDED_MAX * BRIDGE_TOUCHED_RIGHTS_FEW);
+}
+
 bool
 bridge_touch_first (struct bridge *bridge, struct proxy *proxy, mach_msg_header_t *message,
                     bool prepare)
 {
   uint32_t rights = refuse_count_rights (message);
   uint64_t bytes = held_bytes (message);
+  bool at_once = !prepare && bridge->stranded < BRIDGE_STRANDED_MAX
+                 && (bridge_now () >= bridge->wary_until || resident_is_anonymous (message));
 
-  /* Nobody can keep out the messages of ordinary programs, which carry few rights.  */
-  if (rights > BRIDGE_TOUCHED_RIGHTS_FEW
-      && rights + bridge->touched_rights > BRIDGE_TOUCHED_RIGHTS_MAX)
+  if (rights > 0 && rights + bridge->touched_rights > rights_max (rights, at_once))
     {
       lose (bridge, proxy, message, "too many rights wait for the pagers of out-of-line memory");
       return true;
@@ -332,7 +344,7 @@ bridge_touch_first (struct bridge *bridge, struct proxy *proxy, mach_msg_header_
     }
   bridge->touched_rights += rights;
   bridge->touched_bytes += bytes;
-  if (!prepare && bridge->stranded < BRIDGE_STRANDED_MAX && bridge_now () >= bridge->wary_until)
+  if (at_once)
     return touch_here (bridge, proxy, message);
   touch_elsewhere (bridge, proxy, message, prepare);
   return true;

@@ -31,13 +31,14 @@
 #define BRIDGE_ROOM_TRIES_MAX 64    /* messages in one round of tries */
 
 /* Messages whose out-of-line memory may wait for a pager.  */
-#define BRIDGE_TOUCHERS_MAX 512        /* threads that wait for such memory */
-#define BRIDGE_TOUCHER_US 10000000     /* how long one may wait while it holds up others */
-#define BRIDGE_TOUCHER_LOOK_US 1000000 /* interval between looks for others, after that */
-#define BRIDGE_MEMORY_US 500000        /* how long one may hold up a memory object */
-#define BRIDGE_TOUCHED_RIGHTS_FEW 16   /* so many may always wait */
-#define BRIDGE_TOUCHED_RIGHTS_MAX 8192 /* most rights in all of these messages together */
-#define BRIDGE_TOUCH_US 30000          /* how long the receive thread itself waits */
+#define BRIDGE_TOUCHERS_MAX 512          /* threads that wait for such memory */
+#define BRIDGE_TOUCHER_US 10000000       /* how long one may wait while it holds up others */
+#define BRIDGE_TOUCHER_LOOK_US 1000000   /* interval between looks for others, after that */
+#define BRIDGE_MEMORY_US 500000          /* how long one may hold up a memory object */
+#define BRIDGE_TOUCHED_RIGHTS_FEW 16     /* an ordinary message has no more */
+#define BRIDGE_TOUCHED_RIGHTS_SPARE 1024 /* of the next limit, for ordinary messages only */
+#define BRIDGE_TOUCHED_RIGHTS_MAX 8192   /* most rights in all of these messages together */
+#define BRIDGE_TOUCH_US 30000            /* how long the receive thread itself waits */
 #define BRIDGE_WARY_US 10000000 /* if that was too short, it waits for no memory for so long */
 #define BRIDGE_STRANDED_MAX 8   /* nor while so many former receive threads still wait */
 #define RESIDENT_SHORT_BYTES (128u << 10) /* memory up to this size is always copied */
