@@ -11,6 +11,7 @@
 #include "mach/limits.h"
 #include "mach/pager_answers.h"
 
+#include <mach/notify.h>
 #include <mach/mig_errors.h>
 #include <mach_debug/mach_debug.h>
 #include <stdlib.h>
@@ -406,6 +407,16 @@ count_kernels_replies (struct bridge *bridge, const struct rights_action *action
   return counted;
 }
 
+/* Notifications that were requested before a port moved come to its former home node.  That node
+   passes them on by a send right.  */
+static bool
+is_forwarded_notification (const struct rights_action *action)
+{
+  return action->from_former_home && action->message->id >= MACH_NOTIFY_FIRST
+         && action->message->id <= MACH_NOTIFY_LAST
+         && action->message->reply.reference == WIRE_NULL;
+}
+
 /* Decides how to treat a message.  Answers are not judged, because this machine asked for them.  */
 static struct treatment
 judge (struct bridge *bridge, const struct rights_action *action, const struct given *given)
@@ -418,7 +429,7 @@ judge (struct bridge *bridge, const struct rights_action *action, const struct g
 
   if (action->to.disposition != WIRE_SEND || action->to.reference == WIRE_DEAD)
     return treatment;
-  if (action->source != 0)
+  if (action->source != 0 && !is_forwarded_notification (action))
     treatment.refusal = bridge->driver.refusal (bridge->driver.ctx, &action->key, given->message);
   if (treatment.refusal == BRIDGE_ASK_ME || treatment.refusal == BRIDGE_ASK_UNORDERED)
     ask_driver (bridge, action, count, &treatment);

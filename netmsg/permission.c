@@ -15,7 +15,8 @@ static const struct
   mach_msg_id_t first, last;
   enum permission needed;
 } requests[] = {
-  /* The kernel sends notifications to send-once rights, which this table does not concern.  */
+  /* The kernel sends notifications to send-once rights, which this table does not concern.  The
+     bridge also lets those pass that follow a moved port.  */
   { MACH_NOTIFY_FIRST, MACH_NOTIFY_LAST, PERMISSION_NOBODY },
   { 20000, 20000, PERMISSION_NOBODY },  /* file_exec: the file's machine would run the program */
   { 20034, 20034, PERMISSION_NOBODY },  /* file_exec_paths; see execute.h */

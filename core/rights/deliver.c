@@ -194,6 +194,7 @@ deliver_one (struct rights *r, struct port *port, struct message *m, struct righ
   a->message = &m->wire;
   a->source = m->source;
   a->key = m->from;
+  a->from_former_home = m->from_former_home;
   a->handle = port->handle;
   a->to.disposition = m->wire.used;
   if (port->state == STATE_DEAD)

@@ -162,6 +162,7 @@ resolved_commit (struct rights *r, struct session *s, const struct desc *d, stru
   if (v->export)
     {
       v->export->count++;
+      v->export->gave_port = true;
       v->port->resolving = false;
       transit_arrive (r, v->port);
     }

@@ -22,6 +22,7 @@ struct export
   struct list deferred; /* struct deferred: frames that wait for a third node's answer */
   uint32_t claims;      /* open claims for which the first of these frames waits */
   bool told_dead;
+  bool gave_port; /* the receive right has come from this peer */
   bool unflushed; /* the peer has sent messages here, and no marker after them */
   /* The peer has sent messages while the receive right was arriving; sets `unflushed` when it is
      here.  */

@@ -29,6 +29,7 @@ struct message
   struct rights_key from; /* the peer of that session, which may have ended */
   uint64_t backlog_of;    /* session in whose backlog it counts; 0: none */
   uint64_t backlog_bytes; /* ... with so many bytes */
+  bool from_former_home;  /* see struct rights_action */
   bool credit;            /* the source waits for a credit */
   uint64_t answer_bytes;  /* to reserve before it is delivered */
   uint64_t charged_bytes; /* to the session ASKED_BY */

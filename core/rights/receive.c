@@ -209,6 +209,14 @@ arrival_undo (struct arrival *v)
   message_free (r, v->m);
 }
 
+/* Returns whether the peer of S has made PORT, or has sent its receive right here.  */
+static bool
+was_home (const struct session *s, const struct port *port)
+{
+  const struct export *e = port->homed ? export_find (port, s) : NULL;
+  return e && (e->gave_port || key_equal (&port->identity.origin, &s->key));
+}
+
 static void
 arrival_commit (struct arrival *v)
 {
@@ -233,6 +241,7 @@ arrival_commit (struct arrival *v)
   r->message_bytes += m->bytes;
   m->source = v->s->id;
   m->from = v->s->key;
+  m->from_former_home = was_home (v->s, port);
   message_backlog_enter (r, v->s, m);
 
   if (port->once)

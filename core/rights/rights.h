@@ -422,6 +422,7 @@ struct rights_action
   const struct wire_message *message;
   struct wire_right to;
   bool always;
+  bool from_former_home; /* DELIVER: the source has made the port, or has sent it here */
   uint64_t source;
   uint64_t handle;
   uint32_t proxy;

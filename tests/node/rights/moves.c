@@ -78,6 +78,26 @@ no_senders_comes_to_the_moved_port_itself (void)
   return true;
 }
 
+/* One notification waits in the port's queue when it moves.  The other comes afterwards.  */
+static bool
+notifications_follow_their_port (void)
+{
+  mach_port_t notices = new_port (), early = new_pair (), late = new_pair ();
+  int32_t place, id;
+
+  request_notice (early, MACH_NOTIFY_NO_SENDERS, notices);
+  request_notice (late, MACH_NOTIFY_DEAD_NAME, notices);
+  drop (early);
+  CHECK (keep (box, notices, MACH_MSG_TYPE_MOVE_RECEIVE, &place));
+  CHECK (ask_ints (box, BOX_RECEIVE, 1, &id, 2, place, WAIT_MS) && id == MACH_NOTIFY_NO_SENDERS);
+  destroy_receive (late);
+  CHECK (ask_ints (box, BOX_RECEIVE, 1, &id, 2, place, WAIT_MS) && id == MACH_NOTIFY_DEAD_NAME);
+  CHECK (clear (box));
+  destroy_receive (early);
+  mach_port_destroy (mach_task_self (), late);
+  return true;
+}
+
 static bool
 a_right_moved_to_the_port_it_is_sent_to (void)
 {
@@ -153,6 +173,7 @@ const struct test move_tests[] = {
   TEST (a_receive_right_comes_home_under_its_name),
   TEST (no_senders_requested_before_the_move_still_comes),
   TEST_OF_NODES (no_senders_comes_to_the_moved_port_itself),
+  TEST_OF_NODES (notifications_follow_their_port),
   TEST (a_right_moved_to_the_port_it_is_sent_to),
   TEST_OF_NODES (a_right_passed_on_to_a_third_node_is_direct_and_the_same),
   TEST_OF_NODES (a_receive_right_moves_on_to_a_third_node),
