@@ -137,8 +137,8 @@ void bridge_rights_gone (struct delivery *delivery);
 bool bridge_keep_rights (struct bridge *bridge, uint32_t count);
 void bridge_release_rights (struct bridge *bridge, uint32_t count);
 
-/* Returns whether pages of lost peers are still being discarded (lost_memory.h).  The bridge need not
-   be entered.  */
+/* Returns whether pages of lost peers are still being discarded (lost_memory.h).  The bridge need
+   not be entered.  */
 bool bridge_discards_memory (struct bridge *bridge);
 
 struct rights *bridge_rights (struct bridge *bridge);

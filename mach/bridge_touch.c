@@ -4,8 +4,8 @@
 
    Nearly always the memory is there at once, so the receive thread touches it itself.  Another
    thread would cost more than all other work for a page.  If it takes long, another receive thread
-   starts, and for some time messages with a pager's memory go to the touchers.  So slow pagers delay
-   other messages by BRIDGE_TOUCH_US in each BRIDGE_WARY_US at most, or until a bridge_yield
+   starts, and for some time messages with a pager's memory go to the touchers.  So slow pagers
+   delay other messages by BRIDGE_TOUCH_US in each BRIDGE_WARY_US at most, or until a bridge_yield
    ends.  */
 #include "mach/bridge_internal.h"
 
@@ -308,7 +308,8 @@ has_room (const struct bridge *bridge, uint64_t bytes)
 }
 
 /* Returns how many rights may wait in all, if a message with RIGHTS joins them.  Room stays for the
-   few rights of ordinary programs, and always for those that the receive thread touches AT_ONCE.  */
+   few rights of ordinary programs, and always for those that the receive thread touches
+   AT_ONCE.  */
 static uint32_t
 rights_max (uint32_t rights, bool at_once)
 {

@@ -100,7 +100,8 @@ misuses_reply (struct service *service, const struct peer *peer, const mach_msg_
   /* A third node would reply directly, with rights for which `ro` does not hold.  */
   if (peer->read_only && is_proxy (service, request->msgh_remote_port))
     return true;
-  /* Replies to a local port count in no budget.  A peer's programs could use that memory anyway.  */
+  /* Replies to a local port count in no budget.  A peer's programs could use that memory
+     anyway.  */
   return is_for_server (request) && !may_run (peer)
          && !is_proxy (service, request->msgh_local_port);
 }

@@ -25,7 +25,8 @@ struct own_right own_right_ask (struct service *service, uint32_t number, mach_p
                                 int id);
 
 /* Waits for the answer to ASKED.  On success the caller owns the send right *RIGHT; otherwise that
-   is MACH_PORT_NULL.  Returns 0, the server's error, or WIRE_EIO if no good answer came in time.  */
+   is MACH_PORT_NULL.  Returns 0, the server's error, or WIRE_EIO if no good answer came in
+   time.  */
 int own_right_await (const struct service *service, const struct own_right *asked,
                      mach_port_t *right);
 

@@ -195,7 +195,8 @@ is_of_host (mach_port_t port)
 
 /* Tells whether the path to DOTDOT leads through the root or through too many mounts, and finds the
    place of DOTDOT.  A host that serves only a part of its files does not answer for the directories
-   above its mounts.  So such a barrier counts as its root.  The lock is released meanwhile, too.  */
+   above its mounts.  So such a barrier counts as its root.  The lock is released meanwhile,
+   too.  */
 static bool
 must_hide (mach_port_t dotdot, struct place *place)
 {

@@ -215,8 +215,8 @@ void pages_tick (struct pages *pages, uint64_t now);
 uint64_t pages_deadline (const struct pages *pages);
 /* Returns whether a pages_tick at NOW would drop a client as silent.  */
 bool pages_finds_silence (const struct pages *pages, uint64_t now);
-/* Tells that answers which came after HEARD may still wait for the driver.  A client whose time ends
-   after HEARD is not dropped before UNTIL.  PAGES_LIMITS_OF_WRITER still limits each wait.  */
+/* Tells that answers which came after HEARD may still wait for the driver.  A client whose time
+   ends after HEARD is not dropped before UNTIL.  PAGES_LIMITS_OF_WRITER still limits each wait.  */
 void pages_excuse (struct pages *pages, uint64_t heard, uint64_t until);
 
 /* --- Actions ---------------------------------------------------------------------- */

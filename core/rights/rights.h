@@ -186,7 +186,8 @@ enum dr_status rights_session_up (struct rights *rights, uint64_t now, const str
 void rights_session_takes (struct rights *rights, uint64_t session, uint64_t message_bytes);
 
 /* Lets the peer claim no port at a third node.  This node is its relay instead, so the driver sees
-   all of the peer's messages to rights that came from here.  Call it before any message is sent.  */
+   all of the peer's messages to rights that came from here.  Call it before any message is
+   sent.  */
 void rights_session_confine (struct rights *rights, uint64_t session);
 
 /* Ends a session, for whatever reason, also after DR_PEER_FAULT.  All counts of rights between the

@@ -86,7 +86,8 @@ path_of (const char *node)
   return path;
 }
 
-/* Keeps other writers of the table out.  Any reader can lock FOLDER too, so the wait is limited.  */
+/* Keeps other writers of the table out.  Any reader can lock FOLDER too, so the wait is
+   limited.  */
 static void
 lock (int folder)
 {

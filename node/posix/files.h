@@ -132,8 +132,9 @@ void record_locks_close (const struct open_port *closed);
 /* Releases all record locks of a process that exits, and waits at most 1 s for that.  Another
    machine would hear of the end later than the parent does.  No other thread may run.  */
 void record_locks_exit (void);
-/* Returns the port for this process's changes to the file, which stays OPEN_PORT's.  After the first
-   write lock that is a port of identity_writer, so the changes cannot outlast a lost lock.  */
+/* Returns the port for this process's changes to the file, which stays OPEN_PORT's.  After the
+   first write lock that is a port of identity_writer, so the changes cannot outlast a lost
+   lock.  */
 mach_port_t record_locks_writer (const struct open_port *open_port);
 /* (fd.c) Tells whether the process may have record locks on a file with the number INODE.  */
 bool fd_may_have_locked (uint64_t inode);

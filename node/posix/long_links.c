@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Paths that symbolic links make too long for a server's reply.  That reply has HURD_NAME_SIZE bytes
-   for a link's target and the rest of the path.  So this file looks up one name at a time, and
-   reads a long link itself.  */
+/* Paths that symbolic links make too long for a server's reply.  That reply has HURD_NAME_SIZE
+   bytes for a link's target and the rest of the path.  So this file looks up one name at a time,
+   and reads a long link itself.  */
 #define _GNU_SOURCE
 #include "files.h"
 #include <limits.h>

@@ -21,7 +21,8 @@ bool limits_allow_process (void);
 /* Returns how many of SIZE bytes RLIMIT_FSIZE permits to write to PORT at OFFSET; -1 means the
    file's position.  If none, sends SIGXFSZ and returns -EFBIG.  Only regular files are limited.  */
 long limits_write (mach_port_t port, size_t size, long offset);
-/* Returns 0, or raises SIGXFSZ and returns -EFBIG if the file of PORT may not grow to SIZE bytes.  */
+/* Returns 0, or raises SIGXFSZ and returns -EFBIG if the file of PORT may not grow to SIZE
+   bytes.  */
 long limits_file_size (mach_port_t port, long size);
 /* Sends SIGXCPU or SIGKILL if RLIMIT_CPU is exceeded.  The signal thread calls this, and calls it
    again after the returned number of milliseconds: at most MOST_MS; -1 means never.  */
