@@ -83,16 +83,16 @@ adopted_earlier_used (struct ports *ports, struct proxy *proxy)
   free (proxy);
 }
 
-/* Returns whether the home of KNOWN waits for a no-senders notification.  The outside may do
-   so.  */
+/* Returns whether the home of KNOWN may wait for a no-senders notification.  We can ask the kernel
+   only if we know the home's name for the port.  */
 static bool
 home_waits_for_no_senders (const struct known_port *known)
 {
   mach_port_status_t status;
 
-  if (known->home->outside)
+  if (known->home->outside || known->home_name == MACH_PORT_NULL)
     return true;
-  return !known->home->dead && known->home_name != MACH_PORT_NULL
+  return !known->home->dead
          && mach_port_get_receive_status (known->home->task->port, known->home_name, &status)
                 == KERN_SUCCESS
          && status.mps_nsrequest;

@@ -125,7 +125,7 @@ give_receive (struct builder *builder, const struct wire_right *right)
 
   if (proxy == NULL)
     return MACH_PORT_DEAD;
-  port = proxies_release (builder->proxies, proxy);
+  port = proxies_release (builder->proxies, proxy, !state->senders);
   mach_port_set_qlimit (mach_task_self (), port,
                         state->queue_limit < MACH_PORT_QLIMIT_MAX ? state->queue_limit
                                                                   : MACH_PORT_QLIMIT_MAX);

@@ -211,10 +211,16 @@ proxies_bury (struct proxies *proxies)
 }
 
 mach_port_t
-proxies_release (struct proxies *proxies, struct proxy *proxy)
+proxies_release (struct proxies *proxies, struct proxy *proxy, bool renew)
 {
-  mach_port_t port = proxy->port;
+  mach_port_t port = proxy->port, new;
 
+  if (renew
+      && mach_port_allocate (mach_task_self (), MACH_PORT_RIGHT_RECEIVE, &new) == KERN_SUCCESS)
+    {
+      proxies_destroy (proxies, proxy, false);
+      return new;
+    }
   proxies_receive (proxies, proxy, false);
   leave (proxies, proxy);
   return port;

@@ -98,7 +98,8 @@ void proxies_destroy (struct proxies *proxies, struct proxy *proxy, bool keep);
 void proxies_bury (struct proxies *proxies);
 
 /* Removes the proxy from the table and the port set, and returns its receive right, which the
-   caller owns.  */
-mach_port_t proxies_release (struct proxies *proxies, struct proxy *proxy);
+   caller owns.  RENEW: the proxy's port is destroyed and a new one is returned, unless the kernel
+   has none.  */
+mach_port_t proxies_release (struct proxies *proxies, struct proxy *proxy, bool renew);
 
 #endif

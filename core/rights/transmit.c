@@ -71,8 +71,7 @@ static void
 own_receive (struct rights *r, struct port *port, const struct wire_receive *state)
 {
   transit_leave (r, port, state->send_onces);
-  port->unmade = (state->no_senders.reference == WIRE_ITSELF)
-                 + (state->port_destroyed.reference == WIRE_ITSELF);
+  port->unmade = wire_requests_to_itself (state);
 }
 
 /* Takes over the right in SLOT, after everything that can fail.  */

@@ -79,7 +79,8 @@ struct wire_right
 struct wire_receive
 {
   uint32_t queue_limit;
-  bool senders; /* there are send rights or queued messages */
+  /* The port has send rights, queued messages, or other send-once rights than ITSELF below.  */
+  bool senders;
   /* The number of send-once rights to the port (mps_sorights).  It includes the rights that queued
      messages were sent with, and ITSELF below.  All of them stay with the port on the node that it
      leaves.  */
@@ -87,6 +88,14 @@ struct wire_receive
   struct wire_right no_senders;     /* its notification requests: */
   struct wire_right port_destroyed; /* send-once rights, ITSELF or NULL */
 };
+
+/* Returns how many of a port's notification requests go to the port itself.  */
+static inline uint32_t
+wire_requests_to_itself (const struct wire_receive *state)
+{
+  return (state->no_senders.reference == WIRE_ITSELF)
+         + (state->port_destroyed.reference == WIRE_ITSELF);
+}
 
 struct wire_message
 {

@@ -69,6 +69,11 @@ install_receives (struct node *node, struct delivery *d)
       if (proxy == NULL)
         continue;
       const struct wire_receive *state = &wire->receives[right->receive];
+      if (!state->senders)
+        {
+          mk_mod_refs (node->task, proxy->name, MK_RECEIVE, -1);
+          mk_allocate (node->task, MK_RECEIVE, &proxy->name);
+        }
       mk_set_qlimit (node->task, proxy->name, state->queue_limit);
       install_request (node, proxy->name, MK_NOTIFY_NO_SENDERS, state->no_senders);
       install_request (node, proxy->name, MK_NOTIFY_PORT_DESTROYED, state->port_destroyed);

@@ -49,6 +49,8 @@ refer (struct node *node, struct mk_message_right from, struct translated *t, st
         .no_senders = take_request (node, from.name, MK_NOTIFY_NO_SENDERS),
         .port_destroyed = take_request (node, from.name, MK_NOTIFY_PORT_DESTROYED),
       };
+      t->receives[to->receive].senders
+          |= status.sorights > wire_requests_to_itself (&t->receives[to->receive]);
     }
 }
 

@@ -78,6 +78,44 @@ no_senders_comes_to_the_moved_port_itself (void)
   return true;
 }
 
+/* The port's last send right is that of a message in its queue.  */
+static bool
+no_senders_follows_the_last_message_of_a_moved_port (void)
+{
+  mach_port_t port = new_pair ();
+  int32_t place, first, second, value;
+
+  request_notice (port, MACH_NOTIFY_NO_SENDERS, port);
+  CHECK (send_value (port, 0, WAIT_MS) == MACH_MSG_SUCCESS);
+  drop (port);
+  CHECK (keep (box, port, MACH_MSG_TYPE_MOVE_RECEIVE, &place));
+  CHECK (give (box, place, MACH_MSG_TYPE_MOVE_RECEIVE, &port));
+  first = arrived (port, WAIT_MS, &value);
+  second = arrived (port, WAIT_MS, &value);
+  CHECK (first == ID_PLAIN && second == MACH_NOTIFY_NO_SENDERS);
+  CHECK (clear (box));
+  destroy_receive (port);
+  return true;
+}
+
+static bool
+no_senders_waits_for_the_first_send_right_of_a_moved_port (void)
+{
+  mach_port_t port = new_port ();
+  int32_t place, value;
+
+  request_notice (port, MACH_NOTIFY_NO_SENDERS, port);
+  CHECK (keep (box, port, MACH_MSG_TYPE_MOVE_RECEIVE, &place));
+  CHECK (give (box, place, MACH_MSG_TYPE_MOVE_RECEIVE, &port));
+  CHECK (arrived (port, SHORT_MS, &value) == 0);
+  mach_port_insert_right (mach_task_self (), port, port, MACH_MSG_TYPE_MAKE_SEND);
+  drop (port);
+  CHECK (arrived (port, WAIT_MS, &value) == MACH_NOTIFY_NO_SENDERS);
+  CHECK (clear (box));
+  destroy_receive (port);
+  return true;
+}
+
 /* One notification waits in the port's queue when it moves.  The other comes afterwards.  */
 static bool
 notifications_follow_their_port (void)
@@ -173,6 +211,8 @@ const struct test move_tests[] = {
   TEST (a_receive_right_comes_home_under_its_name),
   TEST (no_senders_requested_before_the_move_still_comes),
   TEST_OF_NODES (no_senders_comes_to_the_moved_port_itself),
+  TEST (no_senders_follows_the_last_message_of_a_moved_port),
+  TEST_OF_NODES (no_senders_waits_for_the_first_send_right_of_a_moved_port),
   TEST_OF_NODES (notifications_follow_their_port),
   TEST (a_right_moved_to_the_port_it_is_sent_to),
   TEST_OF_NODES (a_right_passed_on_to_a_third_node_is_direct_and_the_same),
