@@ -268,7 +268,7 @@ shrink_object (struct refusals *refusals, mach_port_t object, mach_port_t name)
 
 /* If this fails, nothing is freed, because the program ends.  */
 struct bridge *
-bridge_create (const struct rights_config *config, uint64_t dirty_bytes_max,
+bridge_create (const struct rights_config *config, uint64_t dirty_bytes_max, mach_port_t will,
                const struct dr_alloc *alloc, const struct bridge_driver *driver)
 {
   struct bridge *bridge = calloc (1, sizeof *bridge);
@@ -278,6 +278,7 @@ bridge_create (const struct rights_config *config, uint64_t dirty_bytes_max,
   pthread_mutex_init (&bridge->lock, NULL);
   objects_init (&bridge->objects);
   bridge->refusals = (struct refusals){ touch_byte, shrink_object, PTHREAD_MUTEX_INITIALIZER };
+  bridge->will = will;
   bridge->alloc = *alloc;
   bridge->driver = *driver;
   bridge->message_bytes_max = config->message_bytes_max;
@@ -292,6 +293,7 @@ bridge_create (const struct rights_config *config, uint64_t dirty_bytes_max,
   resident_prepare ();
   if (bridge->lost_memory == NULL || bridge->callers == NULL || bridge->senders == NULL
       || bridge->touchers == NULL || !make_ports (bridge)
+      || mach_port_move_member (mach_task_self (), will, bridge->set) != KERN_SUCCESS
       || rights_create (config, alloc, &bridge->rights) != DR_OK)
     return NULL;
   proxies_init (&bridge->proxies, bridge->set);

@@ -131,6 +131,8 @@ destroy_proxy (struct bridge *bridge, struct proxy *proxy)
     controls_history (&bridge->controls, proxy->number, &history);
   if (proxy->memory)
     controls_proxy_ends (&bridge->controls, proxy->number);
+  if (proxy->memory && !mapped)
+    memory_set_will (port, MACH_PORT_NULL);
   proxies_destroy (&bridge->proxies, proxy, mapped);
   if (mapped)
     memory_is_lost (bridge->lost_memory, port, &history);
@@ -139,10 +141,7 @@ destroy_proxy (struct bridge *bridge, struct proxy *proxy)
 bool
 bridge_discards_memory (struct bridge *bridge)
 {
-  struct workers_status status;
-
-  workers_status (bridge->lost_memory, &status);
-  return status.waiting > 0 || status.idle < status.threads;
+  return workers_are_busy (bridge->lost_memory);
 }
 
 static void

@@ -5,6 +5,7 @@
    messages, of the notifications among them, and of our own markers.  */
 #include "mach/bridge_internal.h"
 
+#include "mach/lost_memory.h"
 #include "mach/refuse.h"
 #include "mach/resident.h"
 #include "mach/take.h"
@@ -71,7 +72,10 @@ finish_closing (struct bridge *bridge, struct proxy *proxy)
 {
   proxies_receive (&bridge->proxies, proxy, false);
   if (proxy->memory)
-    controls_proxy_ends (&bridge->controls, proxy->number);
+    {
+      controls_proxy_ends (&bridge->controls, proxy->number);
+      memory_set_will (proxy->port, MACH_PORT_NULL);
+    }
   mach_port_insert_right (mach_task_self (), proxy->port, proxy->port, MACH_MSG_TYPE_MAKE_SEND);
   rights_proxy_closed (bridge->rights, bridge_now (), proxy->number, proxy->port);
 }
@@ -211,7 +215,11 @@ take_from_proxy (struct bridge *bridge, struct proxy *proxy, mach_msg_header_t *
       proxy->used = true;
       unread_answered (&proxy->request);
     }
-  proxy->memory |= objects_is_about_memory (header->msgh_id);
+  if (!proxy->memory && objects_is_about_memory (header->msgh_id))
+    {
+      proxy->memory = true;
+      memory_set_will (proxy->port, bridge->will);
+    }
   if (proxy->once && header->msgh_id == MACH_NOTIFY_SEND_ONCE
       && header->msgh_size == sizeof *header)
     rights_send_once_gone (bridge->rights, bridge_now (), proxy->number);

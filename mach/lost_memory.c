@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "mach/lost_memory.h"
 
+#include "mach/drop_port.h"
 #include "mach/kernel_object.h"
 
+#include <mach/notify.h>
 #include <pthread.h>
 #include <stdlib.h>
 #include <time.h>
@@ -14,6 +16,16 @@ bool
 memory_is_mapped (mach_port_t port)
 {
   return kernel_object_kind (port) == KERNEL_OBJECT_MEMORY;
+}
+
+void
+memory_set_will (mach_port_t port, mach_port_t will)
+{
+  mach_port_t previous = MACH_PORT_NULL;
+
+  mach_port_request_notification (mach_task_self (), port, MACH_NOTIFY_PORT_DESTROYED, 0, will,
+                                  MACH_MSG_TYPE_MAKE_SEND_ONCE, &previous);
+  drop_port (previous);
 }
 
 static void
@@ -144,6 +156,7 @@ lose (struct job *job)
     leave_to_thread (lost);
   else
     done (lost);
+  memory_set_will (port, MACH_PORT_NULL);
   mach_port_mod_refs (mach_task_self (), port, MACH_PORT_RIGHT_RECEIVE, -1);
 }
 

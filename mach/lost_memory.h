@@ -18,9 +18,13 @@
    right.  */
 bool memory_is_mapped (mach_port_t port);
 
+/* Has the kernel send our receive right PORT to WILL, also ours, instead of destroying it.  Another
+   task can then discard the pages after our end.  WILL null: withdraws that.  */
+void memory_set_will (mach_port_t port, mach_port_t will);
+
 /* Takes over the receive right PORT, for which memory_is_mapped returned true.  A thread of WORKERS
-   discards the pages and then destroys the right.  HISTORY is copied.  Never fails and never
-   waits.  */
+   discards the pages and then destroys the right, despite a will.  HISTORY is copied.  Never
+   fails and never waits.  */
 void memory_is_lost (struct workers *workers, mach_port_t port, const struct page_history *history);
 
 #endif

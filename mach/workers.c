@@ -260,3 +260,12 @@ workers_owner_status (struct workers *workers, const struct job_owner *owner, un
   *waiting = owner->waiting;
   pthread_mutex_unlock (&workers->lock);
 }
+
+bool
+workers_are_busy (struct workers *workers)
+{
+  struct workers_status status;
+
+  workers_status (workers, &status);
+  return status.waiting > 0 || status.idle < status.threads;
+}

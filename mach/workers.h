@@ -56,6 +56,9 @@ bool workers_offer (struct workers *workers, struct job_owner *owner, struct job
 
 void workers_status (struct workers *workers, struct workers_status *status);
 
+/* Returns whether a job runs or waits.  */
+bool workers_are_busy (struct workers *workers);
+
 /* Returns how many jobs of OWNER run, and how many wait.  */
 void workers_owner_status (struct workers *workers, const struct job_owner *owner,
                            unsigned *running, size_t *waiting);

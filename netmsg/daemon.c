@@ -6,6 +6,7 @@
 #include "file_cache.h"
 #include "hurd_numbers.h"
 #include "notices.h"
+#include "page_guard.h"
 #include "programs.h"
 #include "reauth.h"
 #include "root.h"
@@ -107,7 +108,7 @@ sets_lock (int32_t id)
 }
 
 static bool
-create_bridge (struct service *service, struct complaint *complaint)
+create_bridge (struct service *service, mach_port_t will, struct complaint *complaint)
 {
   struct rights_config config;
   struct bridge_driver driver;
@@ -119,7 +120,7 @@ create_bridge (struct service *service, struct complaint *complaint)
   config.hash = hash;
   config.makes_end_awaited = sets_lock;
   sessions_driver (service, &driver);
-  service->bridge = bridge_create (&config, budget_dirty_bytes (), &service->alloc, &driver);
+  service->bridge = bridge_create (&config, budget_dirty_bytes (), will, &service->alloc, &driver);
   service->root_workers = workers_create (ROOT_WORKERS_MAX);
   service->exec_workers = workers_create (EXEC_WORKERS_MAX);
   service->programs = programs_create ();
@@ -194,6 +195,7 @@ daemon_run (const struct options *options, const char *served, void (*ready) (vo
             struct complaint *complaint)
 {
   struct service *service = calloc (1, sizeof *service);
+  mach_port_t will;
   uint64_t epoch;
 
   if (service == NULL)
@@ -205,9 +207,11 @@ daemon_run (const struct options *options, const char *served, void (*ready) (vo
   if (served != NULL)
     strcpy (service->served, served);
   block_stop_signals (&service->stop_signals);
+  if ((will = page_guard_start ()) == MACH_PORT_NULL)
+    return complain (complaint, "cannot start a second process; end some programs and try again");
   randombytes_buf (&epoch, sizeof epoch);
   if (!net_open (service, complaint) || !create_link (service, epoch, complaint)
-      || !sessions_init (service, complaint) || !create_bridge (service, complaint)
+      || !sessions_init (service, complaint) || !create_bridge (service, will, complaint)
       || !control_attach (service, complaint))
     return false;
   if (!net_start (service))

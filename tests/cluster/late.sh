@@ -20,7 +20,12 @@ on 1 'echo hello >/tmp/pipe & sleep 3'
 cluster switch heal >/dev/null
 equal "a signal does not undo the open of a named pipe" hello "$(on 2 'while pidof late >/dev/null; do sleep 0.1; done; cat /tmp/read')"
 
-equal "a mapping becomes an error when its node's netmsg gets SIGTERM" 135 \
-	"$(on 2 "$late map /mnt/etc/hostname >/tmp/mapped 2>/dev/null & until [ -s /tmp/mapped ]; do sleep 0.1; done
-		killall netmsg; wait \$!; echo \$?" | tail -n 1 | tr -d "\r")"
+for signal in TERM KILL; do
+	equal "a mapping becomes an error when its node's netmsg gets SIG$signal" 135 \
+		"$(on 2 "$late map /mnt/etc/hostname >/tmp/$signal 2>/dev/null & until [ -s /tmp/$signal ]; do sleep 0.1; done
+			killall -$signal netmsg; wait \$!; echo \$?" | tail -n 1 | tr -d "\r")"
+	passes "and the page guard ends" within 5 on 2 '! pidof page-guard'
+	mount_on 2 node1
+	passes "the next netmsg has a guard again" on 2 'pidof page-guard'
+done
 finish

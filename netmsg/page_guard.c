@@ -1,0 +1,111 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "page_guard.h"
+
+#include "mach/lost_memory.h"
+
+#include <hurd.h>
+#include <hurd/process.h>
+#include <mach/notify.h>
+#include <unistd.h>
+
+#define BUSY_PAUSE_US 10000
+
+/* Takes another name and another session, so that `killall netmsg` and the terminal miss us.  */
+static void
+stand_apart (process_t process)
+{
+  static const string_t name = "page-guard";
+  static const char *const arguments[] = { name, NULL };
+
+  setsid ();
+  proc_set_exe (process, (char *)name);
+  proc_set_arg_locations (process, (vm_address_t)arguments, (vm_address_t)&arguments[1]);
+  proc_mark_important (process);
+}
+
+/* Receives a notification from PORT.  Returns the receive right that it brings, or null.  */
+static mach_port_t
+next_destroyed (mach_port_t port)
+{
+  mach_port_destroyed_notification_t notice;
+
+  return mach_msg (&notice.not_header, MACH_RCV_MSG, 0, sizeof notice, port, 0, MACH_PORT_NULL)
+                     == MACH_MSG_SUCCESS
+                 && notice.not_header.msgh_id == MACH_NOTIFY_PORT_DESTROYED
+             ? notice.not_port
+             : MACH_PORT_NULL;
+}
+
+/* Asks for the port that the process NETMSG calls WILL.  Returns the port at which it will come, or
+   null.  */
+static mach_port_t
+request_will (process_t process, pid_t netmsg, mach_port_t will)
+{
+  mach_port_t task, port, previous;
+
+  if (proc_pid2task (process, netmsg, &task) != 0
+      || mach_port_allocate (mach_task_self (), MACH_PORT_RIGHT_RECEIVE, &port) != KERN_SUCCESS
+      || mach_port_request_notification (task, will, MACH_NOTIFY_PORT_DESTROYED, 0, port,
+                                         MACH_MSG_TYPE_MAKE_SEND_ONCE, &previous)
+             != KERN_SUCCESS)
+    return MACH_PORT_NULL;
+  return port;
+}
+
+/* Discards the memory of each proxy that comes to WILL.  */
+static void
+discard_all (struct workers *workers, mach_port_t will)
+{
+  const struct page_history unknown = { 0 };
+  mach_port_status_t status;
+
+  while (mach_port_get_receive_status (mach_task_self (), will, &status) == KERN_SUCCESS
+         && status.mps_sorights > 0)
+    {
+      mach_port_t proxy = next_destroyed (will);
+
+      if (proxy != MACH_PORT_NULL && memory_is_mapped (proxy))
+        memory_is_lost (workers, proxy, &unknown);
+      else if (proxy != MACH_PORT_NULL)
+        mach_port_mod_refs (mach_task_self (), proxy, MACH_PORT_RIGHT_RECEIVE, -1);
+    }
+  while (workers_are_busy (workers))
+    usleep (BUSY_PAUSE_US);
+}
+
+/* Writes a byte to the descriptor READY when it guards.  Returns the exit status.  */
+static int
+guard (pid_t netmsg, mach_port_t will, int ready)
+{
+  process_t process = getproc ();
+  struct workers *workers = workers_create (BRIDGE_LOST_OBJECTS_MAX);
+  mach_port_t port = request_will (process, netmsg, will);
+
+  stand_apart (process);
+  if (workers == NULL || port == MACH_PORT_NULL || write (ready, "", 1) != 1)
+    return 1;
+  for (int descriptor = 0; descriptor <= ready; descriptor++)
+    close (descriptor);
+  discard_all (workers, next_destroyed (port));
+  return 0;
+}
+
+mach_port_t
+page_guard_start (void)
+{
+  pid_t netmsg = getpid ();
+  mach_port_t will;
+  int ready[2];
+  char byte;
+
+  if (mach_port_allocate (mach_task_self (), MACH_PORT_RIGHT_RECEIVE, &will) != KERN_SUCCESS
+      || pipe (ready) != 0)
+    return MACH_PORT_NULL;
+  if (fork () == 0)
+    _exit (guard (netmsg, will, ready[1]));
+  close (ready[1]);
+  if (read (ready[0], &byte, 1) != 1)
+    will = MACH_PORT_NULL;
+  close (ready[0]);
+  return will;
+}
