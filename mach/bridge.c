@@ -289,10 +289,11 @@ bridge_create (const struct rights_config *config, uint64_t dirty_bytes_max, mac
   bridge->callers = workers_create (BRIDGE_CALLERS_MAX);
   bridge->senders = workers_create (BRIDGE_SENDERS_MAX);
   bridge->touchers = workers_create (BRIDGE_TOUCHERS_MAX);
+  bridge->preparers = workers_create (BRIDGE_PREPARERS_MAX);
   bridge->lost_memory = workers_create (BRIDGE_LOST_OBJECTS_MAX);
   resident_prepare ();
   if (bridge->lost_memory == NULL || bridge->callers == NULL || bridge->senders == NULL
-      || bridge->touchers == NULL || !make_ports (bridge)
+      || bridge->touchers == NULL || bridge->preparers == NULL || !make_ports (bridge)
       || mach_port_move_member (mach_task_self (), will, bridge->set) != KERN_SUCCESS
       || rights_create (config, alloc, &bridge->rights) != DR_OK)
     return NULL;

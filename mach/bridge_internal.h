@@ -30,6 +30,7 @@ struct bridge
   struct delivery *postponed;  /* such requests that wait until `asking_rights` has room */
   uint64_t room_at;            /* when the messages in `roomless` are tried again */
   struct workers *touchers;    /* wait for the pagers of received memory */
+  struct workers *preparers;   /* wait for the driver or the kernel, but never for a pager */
   struct workers *lost_memory; /* discard lost memory */
   struct touching *oldest, *newest; /* threads that wait for memory, by age */
   unsigned giving_up;  /* messages whose thread was told to stop waiting, and has not yet stopped */

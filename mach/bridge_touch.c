@@ -51,6 +51,15 @@ held_bytes (const mach_msg_header_t *message)
   return resident_bytes (message) + trunc_page (message->msgh_size);
 }
 
+/* Returns the user references that MESSAGE keeps while it waits.  A send-once right for the reply
+   has a name of its own, whose count cannot overflow.  */
+static uint32_t
+held_rights (const mach_msg_header_t *message)
+{
+  return refuse_count_rights (message)
+         + (MACH_MSGH_BITS_REMOTE (message->msgh_bits) == MACH_MSG_TYPE_PORT_SEND);
+}
+
 /* --- threads that wait ------------------------------------------------------ */
 
 /* A thread that waits for the memory of a message: a toucher, or a former receive thread.  */
@@ -197,7 +206,7 @@ touch_and_pass_on (struct job *job)
   bridge_enter (bridge);
   if (good && resident_needed (touch->message))
     good = touch_until_given_up (touch);
-  bridge->touched_rights -= refuse_count_rights (touch->message);
+  bridge->touched_rights -= held_rights (touch->message);
   bridge->touched_bytes -= bytes;
   taken = touch->prepare && good && touch->touching.proxy != NULL
           && bridge_show (bridge, touch->touching.proxy, touch->message) == BRIDGE_TAKEN;
@@ -214,6 +223,7 @@ touch_elsewhere (struct bridge *bridge, struct proxy *proxy, const mach_msg_head
                  bool prepare)
 {
   struct timespec pause = { 0, NO_MEMORY_PAUSE_NS };
+  bool needs_pager = resident_needed (message) && !resident_is_anonymous (message);
   struct touch_job *touch;
 
   while ((touch = malloc (sizeof *touch + message->msgh_size)) == NULL)
@@ -225,7 +235,7 @@ touch_elsewhere (struct bridge *bridge, struct proxy *proxy, const mach_msg_head
                                .touching = { .message = touch->message } };
   memcpy (touch->message, message, message->msgh_size);
   proxies_suspend (&bridge->proxies, proxy, &touch->touching.proxy);
-  workers_submit (bridge->touchers, &touch->job);
+  workers_submit (needs_pager ? bridge->touchers : bridge->preparers, &touch->job);
 }
 
 /* --- the receive thread ---------------------------------------------------- */
@@ -258,7 +268,7 @@ touch_here (struct bridge *bridge, struct proxy *proxy, mach_msg_header_t *messa
       good &= end (bridge, &touch.touching);
     }
   mach_port_deallocate (mach_task_self (), touch.touching.thread);
-  bridge->touched_rights -= refuse_count_rights (message);
+  bridge->touched_rights -= held_rights (message);
   bridge->touched_bytes -= held_bytes (message);
   touched (bridge, &touch.touching.proxy, message, good);
   return ours;
@@ -323,7 +333,7 @@ bool
 bridge_touch_first (struct bridge *bridge, struct proxy *proxy, mach_msg_header_t *message,
                     bool prepare)
 {
-  uint32_t rights = refuse_count_rights (message);
+  uint32_t rights = held_rights (message);
   uint64_t bytes = held_bytes (message);
   bool at_once = !prepare && bridge->stranded < BRIDGE_STRANDED_MAX
                  && (bridge_now () >= bridge->wary_until || resident_is_anonymous (message));

@@ -32,7 +32,8 @@
 
 /* Messages whose out-of-line memory may wait for a pager.  */
 #define BRIDGE_TOUCHERS_MAX 512          /* threads that wait for such memory */
-#define BRIDGE_TOUCHER_US 10000000       /* how long one may wait while it holds up others */
+#define BRIDGE_PREPARERS_MAX 512         /* further ones, for messages that need no pager */
+#define BRIDGE_TOUCHER_US 10000000       /* how long a toucher may hold up others */
 #define BRIDGE_TOUCHER_LOOK_US 1000000   /* interval between looks for others, after that */
 #define BRIDGE_MEMORY_US 500000          /* how long one may hold up a memory object */
 #define BRIDGE_TOUCHED_RIGHTS_FEW 16     /* an ordinary message has no more */

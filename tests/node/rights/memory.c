@@ -1,10 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests data in messages, inline and out of line, and memory whose pager fails.  */
 #include "steps.h"
+#include "mach/limits.h"
 #include "paged.h"
 
 #include "core/wire/wire.h"
 
+#include <stdio.h>
+#include <fcntl.h>
+#include <hurd.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -271,6 +276,24 @@ many_silent_pagers_make_only_their_ports_wait (void)
   return clear (box);
 }
 
+/* Sends the box an open file of its own machine.  netmsg needs a thread for that, which first tells
+   the server the file's position.  */
+static bool
+a_cached_file_leaves (void)
+{
+  char path[PATH_MAX], byte;
+  int fd;
+
+  snprintf (path, sizeof path, "%s.file", box_path);
+  CHECK ((fd = creat (path, 0644)) >= 0 && write (fd, "ab", 2) == 2 && close (fd) == 0);
+  CHECK ((fd = open (path, O_RDONLY)) >= 0 && read (fd, &byte, 1) == 1);
+  message_begin (&message, BOX_KEEP);
+  message_add_right (&message, getdport (fd), MACH_MSG_TYPE_MOVE_SEND);
+  CHECK (message_call (&message, box, WAIT_MS / 2) == MACH_MSG_SUCCESS);
+  CHECK (close (fd) == 0 && unlink (path) == 0);
+  return true;
+}
+
 /* Memory that never comes must not delay messages of others, however many messages wait for such
    memory.  */
 static bool
@@ -292,7 +315,7 @@ silent_pagers_of_all_threads_hold_up_nobody (void)
       write_paged (ID_PLAIN, MACH_PORT_NULL, address);
       CHECK (message_send (&message, right[i], MACH_PORT_NULL, WAIT_MS) == MACH_MSG_SUCCESS);
     }
-  CHECK (echo_memory (vm_page_size, true));
+  CHECK (echo_memory (vm_page_size, true) && a_cached_file_leaves ());
   paged_answer (paged);
   CHECK (paged_end (paged, WAIT_MS));
   for (int i = 0; i < MESSAGES; i++)
@@ -508,6 +531,37 @@ too_much_inline_in_all_messages (void)
   return while_two_wait (machine_bytes () / 100 * 23, a_twelfth_inline_finds_no_room);
 }
 
+/* Each message has few rights, but together they exceed the limit.  */
+static bool
+too_many_rights_in_all_messages (void)
+{
+  enum { FEW = BRIDGE_TOUCHED_RIGHTS_FEW };
+  mach_port_t port = new_pair (), reply = new_port (), right;
+  mach_msg_type_name_t disposition;
+  vm_address_t address;
+  struct paged *paged = paged_new (PAGED_SILENT, vm_page_size, &address);
+  int32_t value;
+
+  CHECK (paged != NULL);
+  for (int sent = 0; sent <= BRIDGE_TOUCHED_RIGHTS_MAX; sent += FEW)
+    {
+      CHECK (ask_ints (box, BOX_NEW, 1, &value, 0));
+      CHECK (message_next_right (&message, &right, &disposition));
+      message_begin (&message, ID_PLAIN);
+      for (int i = 0; i < FEW; i++)
+        message_add_right (&message, port, MACH_MSG_TYPE_COPY_SEND);
+      message_add_memory (&message, (void *)address, vm_page_size, false);
+      CHECK (message_send (&message, right, reply, WAIT_MS) == MACH_MSG_SUCCESS);
+      drop (right);
+    }
+  CHECK (arrived (reply, WAIT_MS / 2, &value) == MACH_NOTIFY_SEND_ONCE);
+  paged_answer (paged);
+  CHECK (paged_end (paged, WAIT_MS));
+  mach_port_destroy (mach_task_self (), port);
+  destroy_receive (reply);
+  return clear (box);
+}
+
 const struct test memory_tests[] = {
   TEST (an_empty_message_is_answered),
   TEST (every_inline_type_survives),
@@ -529,5 +583,6 @@ const struct test memory_tests[] = {
   TEST_OF_NODES (too_much_memory_in_all_messages),
   TEST_OF_NODES (too_much_inline_in_one_message),
   TEST_OF_NODES (too_much_inline_in_all_messages),
+  TEST_OF_NODES (too_many_rights_in_all_messages),
   { NULL, NULL, false },
 };

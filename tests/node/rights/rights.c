@@ -71,7 +71,8 @@ main (int argc, char **argv)
       return 2;
     }
   setvbuf (stdout, NULL, _IOLBF, 0);
-  box = find_box (argv[1]);
+  box_path = argv[1];
+  box = find_box (box_path);
   if (argc > 2 && argv[2][0] != '-')
     third = find_box (argv[2]);
   warm_up ();

@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 mach_port_t box, third;
+const char *box_path;
 struct message message;
 char why[256];
 

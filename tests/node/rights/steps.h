@@ -36,6 +36,7 @@ void warm_up (void);
 /* The boxes of the second and the third node, the current message, and why the latest step
    failed.  */
 extern mach_port_t box, third;
+extern const char *box_path;
 extern struct message message;
 extern char why[256];
 
