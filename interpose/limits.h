@@ -13,9 +13,10 @@
 #define PASSERS_MAX 16        /* threads that pass on what waited for something else than room */
 #define WAITING_PAUSE 2  /* messages that wait for one port before its senders have to wait too */
 #define WAITING_RESUME 0 /* messages that wait when its senders may go on */
-#define UREFS_KEPT_MAX 1000 /* user references of one right; the kernel counts up to 65534 */
-#define STOP_S 2            /* until a task counts as one that cannot be stopped */
-#define CLAIM_LOOK_MS 10    /* between two attempts to claim a task */
+#define UREFS_KEPT_MAX 1000     /* user references of one right; the kernel counts up to 65534 */
+#define UREFS_COUNTED_MAX 60000 /* the kernel may not have counted more in one message */
+#define STOP_S 2                /* until a task counts as one that cannot be stopped */
+#define CLAIM_LOOK_MS 10        /* between two attempts to claim a task */
 #define CLAIM_PATIENCE_MS 10000
 #define RECALL_LOOK_MS 5 /* between two looks for a probe that another interposer passes on */
 #define RECALL_PATIENCE_MS 5000 /* for all probes together, while a task gets its rights back */

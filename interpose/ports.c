@@ -319,6 +319,8 @@ ports_proxy (struct ports *ports, struct known_port *known, struct holder *holde
 void
 proxy_right_came (struct ports *ports, struct proxy *proxy)
 {
+  if (proxy->extra >= UREFS_KEPT_MAX)
+    proxy_drop_extra (proxy);
   proxy->extra++;
   if (proxy->dropping)
     return;

@@ -3,6 +3,7 @@
 
 #include "interpose/canary.h"
 #include "interpose/ports.h"
+#include "interpose/repeated_rights.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -24,6 +25,7 @@ queue_put (struct message_queue *queue, const mach_msg_header_t *header, struct 
   queued->send_once = send_once;
   holder_use (from);
   memcpy (&queued->header, header, header->msgh_size);
+  repeated_rights_drop (header);
   *queue->last = queued;
   queue->last = &queued->next;
   queue->count++;
@@ -40,6 +42,7 @@ queue_take (struct message_queue *queue)
   if (queue->first == NULL)
     queue->last = &queue->first;
   queue->count--;
+  repeated_rights_restore (&queued->header);
   return queued;
 }
 

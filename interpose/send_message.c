@@ -2,6 +2,7 @@
 #include "interpose/send_message.h"
 
 #include "interpose/message_ids.h"
+#include "interpose/repeated_rights.h"
 #include "interpose/threads.h"
 #include "mach/reply.h"
 #include "mach/unsent.h"
@@ -47,12 +48,17 @@ struct unsent
   mach_msg_header_t header; /* the rest of the message follows */
 };
 
-/* Returns MACH_SEND_TIMED_OUT if the port is full.  The kernel has then given HEADER back.  */
+/* Returns MACH_SEND_TIMED_OUT if the port is full.  The kernel has then given HEADER back, and its
+   repeated rights are dropped.  */
 static mach_msg_return_t
 send_if_room (mach_msg_header_t *header)
 {
-  return mach_msg (header, MACH_SEND_MSG | MACH_SEND_TIMEOUT, header->msgh_size, 0, MACH_PORT_NULL,
-                   0, MACH_PORT_NULL);
+  mach_msg_return_t result = mach_msg (header, MACH_SEND_MSG | MACH_SEND_TIMEOUT, header->msgh_size,
+                                       0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
+
+  if (result == MACH_SEND_TIMED_OUT)
+    repeated_rights_drop (header);
+  return result;
 }
 
 /* Frees UNSENT, whose send has ended with RESULT.  Returns its port.  */
@@ -97,6 +103,7 @@ wait_with_unsent (struct job *job)
 
       interposer->unsent = unsent->next;
       call_sender (interposer);
+      repeated_rights_restore (&unsent->header);
       pthread_mutex_unlock (&interposer->lock);
       do
         result = mach_msg (&unsent->header, MACH_SEND_MSG, unsent->header.msgh_size, 0,
@@ -117,8 +124,10 @@ send_unsent (struct interposer *interposer)
 
   while ((unsent = *link) != NULL)
     {
-      mach_msg_return_t result = send_if_room (&unsent->header);
+      mach_msg_return_t result;
 
+      repeated_rights_restore (&unsent->header);
+      result = send_if_room (&unsent->header);
       if (result == MACH_SEND_TIMED_OUT)
         link = &unsent->next;
       else

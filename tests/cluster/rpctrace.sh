@@ -149,6 +149,8 @@ out=$(on 1 60 "mkfifo /tmp/crowd; rpctrace -o /tmp/o sh -c '$t/rpctrace-crowd; e
 contains "the tracer keeps no names of its threads that have ended" ' 2 port-set [0-9] dead-name$' "$out"
 equal "a pager knows the kernel's ports by one name each" 'pager: 2 of 2 names agree' \
 	"$(on 1 "rpctrace -o /tmp/o $t/rpctrace-pager" 2>&1)"
+equal "waiting messages keep more references than the kernel counts" 'references: 48 intact, none left' \
+	"$(on 1 60 "rpctrace -o /tmp/o $t/rpctrace-references" 2>&1)"
 for program in posix-files posix-pipes libpager; do
 	out=$(on 1 60 "TRACED=1 rpctrace -o /tmp/o /tests/$program >/tmp/out 2>&1; echo status \$?; grep -cE '^(PASS|ok)' /tmp/out; grep -E '^(FAIL|not ok)' /tmp/out" 2>&1)
 	contains "$program passes traced: $(xargs <<<"$out")" '^status 0 [1-9][0-9]*$' "$(grep -v '^pid' <<<"$out" | xargs)"
