@@ -122,6 +122,9 @@ static void
 compare_name (struct world *w, unsigned t, mk_name name)
 {
   char text[SIDES][TEXT_BYTES / 4];
+  if (mk_lookup (w->side[PLAIN].task[t]->space, name) == NULL
+      && mk_lookup (w->side[INTERPOSED].task[t]->space, name) == NULL)
+    return;
   for (unsigned s = 0; s < SIDES; s++)
     side_look (&w->side[s], t, name, text[s]);
   if (strcmp (text[PLAIN], text[INTERPOSED]) != 0)
