@@ -5,6 +5,7 @@
    Earlier send-once rights to that port may exist.  For each of them we keep a send-once right to
    the new port, and the message goes on by that.  */
 #include "interpose/canary.h"
+#include "interpose/limits.h"
 #include "interpose/notification_requests.h"
 #include "interpose/ports_internal.h"
 
@@ -90,17 +91,15 @@ home_waits_for_no_senders (const struct known_port *known)
 {
   mach_port_status_t status;
 
-  if (known->home->outside || known->home_name == MACH_PORT_NULL)
-    return true;
-  return !known->home->dead
-         && mach_port_get_receive_status (known->home->task->port, known->home_name, &status)
-                == KERN_SUCCESS
-         && status.mps_nsrequest;
+  return known->home->outside || known->home->dead
+         || mach_port_get_receive_status (known->home->task->port, known->home_name, &status)
+                != KERN_SUCCESS
+         || status.mps_nsrequest;
 }
 
 /* Takes PROXY off its port, which then has no senders.  The home's own no-senders request may be
    all that keeps PROXY: its send-once right leads to PROXY's port.  Otherwise neither of them would
-   ever end.  */
+   ever end.  The price is that PROXY's port cannot return to the task when it leaves.  */
 static void
 keep_earlier_send_onces (struct ports *ports, struct proxy *proxy)
 {
@@ -111,6 +110,7 @@ keep_earlier_send_onces (struct ports *ports, struct proxy *proxy)
   proxy->origin = proxy->known->home;
   proxy->owner = proxy->holder;
   holder_use (proxy->origin);
+  proxy_pause (ports, proxy, false); /* the port cannot resume it later */
   proxy_stop_dropping (ports, proxy);
   proxy_unlink (ports, proxy);
   proxy->known = NULL;
@@ -137,8 +137,10 @@ adopted_more_to_come (struct ports *ports, struct proxy *proxy)
   if (mach_port_get_receive_status (mach_task_self (), proxy->port, &status) != KERN_SUCCESS
       || (status.mps_msgcount == 0 && status.mps_sorights == 0))
     return false;
+  /* A young proxy stays with its port.  Otherwise a message that carries the receive right of its
+     own destination would move that port ahead of itself for ever.  */
   if (status.mps_msgcount == 0 && proxy->earlier_count > 0
-      && home_waits_for_no_senders (proxy->known))
+      && ports->tick - proxy->since >= YOUNG_TICKS && home_waits_for_no_senders (proxy->known))
     keep_earlier_send_onces (ports, proxy);
   else
     {
@@ -164,6 +166,7 @@ adopt (struct ports *ports, struct known_port *known, mach_port_t name, struct h
       && status.mps_qlimit == 0)
     mach_port_set_qlimit (mach_task_self (), name, 1);
   proxy->port = name;
+  proxy->since = ports->tick;
   proxy_link (ports, proxy, known, from);
   make_earlier_send_onces (proxy, known->port);
   while (mach_port_allocate (mach_task_self (), MACH_PORT_RIGHT_RECEIVE, &proxy->notify)

@@ -88,8 +88,7 @@ attach_receive (void *ctx, mach_port_t name, mach_port_type_t type)
     return;
   stand_between (attaching, &state.port_destroyed);
   stand_between (attaching, &state.dead_name);
-  if (state.status.mps_sorights == 0) /* or it may lead to this port itself, which is ours now */
-    stand_between (attaching, &state.no_senders);
+  replace_no_senders (interposer, attaching->holder, old, &state.no_senders);
   queue_init (&change.waiting);
   known = ports_change_home (ports, old, ports->outside, attaching->holder, &port,
                              drain_change_home, &change);

@@ -40,6 +40,8 @@ struct detaching
   struct taken *taken;
   size_t count, room;
   struct own_send_once *own;
+  /* The receive rights in the task's messages.  A probe would not come back from these ports.  */
+  struct map carried;
 };
 
 /* Receives the messages that came to TAKEN, a receive right, since it was taken.  Returns whether

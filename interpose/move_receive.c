@@ -4,6 +4,7 @@
 #include "interpose/notification_requests.h"
 #include "interpose/recall_once.h"
 #include "interpose/stop_task.h"
+#include "mach/send_once.h"
 
 #include <mach/notify.h>
 
@@ -121,15 +122,21 @@ replace_request (struct interposer *interposer, struct holder *holder, mach_port
     relay_give_way (interposer);
 }
 
-mach_port_t
-move_receive (struct interposer *interposer, mach_port_t name, struct holder *from,
+void
+replace_no_senders (struct interposer *interposer, struct holder *holder, mach_port_t port,
+                    mach_port_t *request)
+{
+  if (MACH_PORT_VALID (*request) && !send_once_leads_to (*request, port))
+    replace_request (interposer, holder, request);
+}
+
+/* Does the work of move_receive, except for the port's queue limit and its requests.  */
+static mach_port_t
+replace_port (struct interposer *interposer, mach_port_t name, struct holder *from,
               struct holder *to, struct known_port **known)
 {
   struct ports *ports = &interposer->ports;
   mach_port_t self = mach_task_self (), port = MACH_PORT_NULL;
-  mach_port_t no_senders = request_take (self, name, MACH_NOTIFY_NO_SENDERS);
-  mach_port_t destroyed = request_take (self, name, MACH_NOTIFY_PORT_DESTROYED);
-  mach_port_status_t status = { .mps_qlimit = MACH_PORT_QLIMIT_DEFAULT };
   struct change_of_home change = { ports, from, to };
   struct known_port *before = ports_known_at (ports, name);
   struct proxy *proxy = before != NULL ? ports_proxy_of (before, to) : NULL;
@@ -137,13 +144,6 @@ move_receive (struct interposer *interposer, mach_port_t name, struct holder *fr
   unsigned room = proxy != NULL && to->outside ? 0 : PORT_ROOM;
 
   queue_init (&change.waiting);
-  mach_port_get_receive_status (self, name, &status);
-  if (from->outside && !to->outside)
-    {
-      replace_request (interposer, to, &destroyed);
-      if (status.mps_sorights == 0) /* otherwise it may lead to this port itself */
-        replace_request (interposer, to, &no_senders);
-    }
   holder_use (to);
   if (proxy != NULL && keep_out (interposer, before, proxy, to))
     stopped = to->task;
@@ -157,6 +157,28 @@ move_receive (struct interposer *interposer, mach_port_t name, struct holder *fr
   if (proxy != NULL)
     let_in (interposer, before, stopped);
   holder_unuse (ports, to);
+  return port;
+}
+
+mach_port_t
+move_receive (struct interposer *interposer, mach_port_t name, struct holder *from,
+              struct holder *to, struct known_port **known)
+{
+  mach_port_t self = mach_task_self (), port = name;
+  mach_port_t no_senders = request_take (self, name, MACH_NOTIFY_NO_SENDERS);
+  mach_port_t destroyed = request_take (self, name, MACH_NOTIFY_PORT_DESTROYED);
+  mach_port_status_t status = { .mps_qlimit = MACH_PORT_QLIMIT_DEFAULT };
+
+  mach_port_get_receive_status (self, name, &status);
+  if (from->outside && !to->outside)
+    {
+      replace_request (interposer, to, &destroyed);
+      replace_no_senders (interposer, to, name, &no_senders);
+    }
+  /* Our own send right would end a request that waits for the first one.  */
+  *known = NULL;
+  if (no_senders == MACH_PORT_NULL || status.mps_srights || status.mps_sorights > 0)
+    port = replace_port (interposer, name, from, to, known);
   mach_port_set_qlimit (self, port, status.mps_qlimit);
   request_put (self, port, MACH_NOTIFY_NO_SENDERS, request_sync (&status), no_senders);
   request_put (self, port, MACH_NOTIFY_PORT_DESTROYED, 0, destroyed);

@@ -7,9 +7,9 @@
 #include "interpose/relay.h"
 
 /* FROM sends the receive right NAME, which has come to us, to TO.  Returns the receive right that
-   TO gets instead; the caller owns it.  *KNOWN is the port.  The messages that wait for the port
-   are in the returned right already, because TO can send there without us from now on.  Releases
-   the lock meanwhile.  */
+   TO gets instead; the caller owns it.  *KNOWN is the port, or NULL if nobody can send to it and
+   we keep no record.  The messages that wait for the port are in the returned right already,
+   because TO can send there without us from now on.  Releases the lock meanwhile.  */
 mach_port_t move_receive (struct interposer *interposer, mach_port_t name, struct holder *from,
                           struct holder *to, struct known_port **known);
 
@@ -17,6 +17,11 @@ mach_port_t move_receive (struct interposer *interposer, mach_port_t name, struc
    proxy.  The first right may lead anywhere.  Only a port of ours lets us find it again when the
    task gets its rights back.  */
 void replace_request (struct interposer *interposer, struct holder *holder, mach_port_t *request);
+
+/* The same for the no-senders request of PORT, a receive right that becomes a proxy.  A request
+   that leads to PORT itself stays.  */
+void replace_no_senders (struct interposer *interposer, struct holder *holder, mach_port_t port,
+                         mach_port_t *request);
 
 /* Receives all messages from PORT, a receive right of ours in no port set, and puts them into QUEUE
    as sent by SENDER.  Drops probes and messages with the id WITHOUT.  If PORT was not ADOPTED, also

@@ -108,6 +108,7 @@ struct proxy
   uint32_t extra;     /* our own send rights to PORT, to be dropped or handed out */
   bool dropping;      /* it is in the list of proxies with extra rights */
   bool paused;        /* we do not receive from it now */
+  unsigned since;     /* the tick in which it was adopted, or made for a send-once right */
 
   /* Adopted proxies.  */
   bool lingers; /* it has no senders, but messages or send-once rights are left */
@@ -128,7 +129,6 @@ struct proxy
   struct kernel_call *call; /* one of our threads is sending the request to the kernel; or NULL */
   bool interrupted;         /* we have answered; the other answer may still come to PORT */
   bool watched;             /* a dead-name notification is requested */
-  unsigned since;           /* the tick in which it was made */
   struct proxy *younger, *older; /* of those that are not watched yet */
 };
 

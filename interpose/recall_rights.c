@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "interpose/detaching.h"
 #include "interpose/recall_once.h"
+#include "interpose/notification_requests.h"
+#include "interpose/ports_internal.h"
+#include "mach/send_once.h"
 
 #include <stdlib.h>
 
@@ -21,6 +24,20 @@ find_own (struct detaching *detaching, const struct taken *likely)
   return NULL;
 }
 
+/* Returns whether the send-once right NAME leads to a port of DETACHING->carried.  */
+static bool
+leads_to_carried (const struct detaching *detaching, mach_port_t name)
+{
+  const struct map *carried = &detaching->carried;
+
+  if (carried->used > 0)
+    request_drop (name, MACH_NOTIFY_DEAD_NAME);
+  for (size_t i = 0; i < carried->slots; i++)
+    if (carried->keys[i] != 0 && send_once_leads_to (name, carried->keys[i]))
+      return true;
+  return false;
+}
+
 /* Returns a right that leads directly to the port that NAME led to.  If that is one of the
    task's own ports, returns null and keeps a copy of OWN, which has the right's place.
 
@@ -33,7 +50,8 @@ recall (struct detaching *detaching, mach_port_t name, struct own_send_once *own
   const struct holder *origin = detaching->holder;
   struct own_send_once *kept;
 
-  while (origin == detaching->holder && MACH_PORT_VALID (name))
+  while (origin == detaching->holder && MACH_PORT_VALID (name)
+         && !leads_to_carried (detaching, name))
     {
       name = recall_once (interposer, name, &origin);
       while (name == MACH_PORT_NULL && (own->leads_to = find_own (detaching, own->likely)) == NULL
@@ -86,6 +104,8 @@ recall_in_message (struct detaching *detaching, struct queued_message *queued)
   struct own_send_once own = { .body = (uint8_t *)header + WIRE_HEADER_BYTES };
   struct wire_walk walk;
 
+  if (queued->from != detaching->holder)
+    return;
   queued->recalled = true;
   if (MACH_MSGH_BITS_REMOTE (header->msgh_bits) == MACH_MSG_TYPE_PORT_SEND_ONCE)
     recall_at (detaching, &header->msgh_remote_port, NULL);
@@ -108,17 +128,42 @@ recall_taken (struct detaching *detaching, struct taken *taken)
     recall_at (detaching, &taken->port, NULL);
 }
 
-void
-recall_rights (struct detaching *detaching)
+static void
+note_carried (struct detaching *detaching, struct queued_message *queued)
 {
-  for (size_t i = 0; i < detaching->count; i++)
-    recall_taken (detaching, &detaching->taken[i]);
+  const mach_msg_header_t *header = &queued->header;
+  struct wire_walk walk;
+  struct wire_item item;
+
+  if (!(header->msgh_bits & MACH_MSGH_BITS_COMPLEX))
+    return;
+  wire_walk (&walk, header + 1, header->msgh_size - sizeof *header);
+  while (wire_next (&walk, &item))
+    for (uint32_t i = 0; item.disposition == WIRE_RECEIVE && i < item.number; i++)
+      if (MACH_PORT_VALID (wire_get_name (walk.body, &item, i)))
+        ports_map_put (&detaching->carried, wire_get_name (walk.body, &item, i), queued);
+}
+
+/* Calls VISIT for each message that was taken from the task's ports.  */
+static void
+each_message (struct detaching *detaching,
+              void (*visit) (struct detaching *, struct queued_message *))
+{
   for (size_t i = 0; i < detaching->count; i++)
     if (detaching->taken[i].change != NULL)
       for (struct queued_message *queued = detaching->taken[i].change->waiting.first;
            queued != NULL; queued = queued->next)
-        if (queued->from == detaching->holder)
-          recall_in_message (detaching, queued);
+        visit (detaching, queued);
+}
+
+void
+recall_rights (struct detaching *detaching)
+{
+  each_message (detaching, note_carried);
+  for (size_t i = 0; i < detaching->count; i++)
+    recall_taken (detaching, &detaching->taken[i]);
+  each_message (detaching, recall_in_message);
+  map_free (&detaching->carried);
 }
 
 void

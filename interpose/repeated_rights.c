@@ -11,8 +11,7 @@ count_names (struct map *counts, const void *body, const struct wire_item *item)
 {
   for (uint32_t i = 0; i < item->number; i++)
     {
-      mach_port_t name = item->is_inline ? wire_get_port (body, item, i)
-                                         : ((const mach_port_t *)wire_get_address (body, item))[i];
+      mach_port_t name = wire_get_name (body, item, i);
 
       if (MACH_PORT_VALID (name))
         ports_map_put (counts, name, (void *)((uintptr_t)map_get (counts, name) + 1));

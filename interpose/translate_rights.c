@@ -167,8 +167,9 @@ is_own_receive (const struct translation *translation, mach_port_t name, const s
 {
   const struct ports *ports = &translation->interposer->ports;
   const struct known_port *known = ports_known_at (ports, name);
-  bool was_kept
-      = translation->header->msgh_id == MACH_NOTIFY_PORT_DESTROYED && translation->from->outside;
+  bool was_kept = translation->header->msgh_id == MACH_NOTIFY_PORT_DESTROYED
+                  && translation->from->outside
+                  && translation->target == NULL; /* otherwise it can be older than the trace */
 
   if (known != NULL)
     return known->home == to;
@@ -212,8 +213,9 @@ replace_receive (struct translation *translation, mach_port_t name, struct holde
     }
   replacement.how = BY_RECEIVE;
   replacement.name = move_receive (interposer, name, translation->owner, to, &replacement.known);
-  pin (translation, replacement.known);
-  *key = replacement.known->key;
+  if (replacement.known != NULL)
+    pin (translation, replacement.known);
+  *key = replacement.known != NULL ? replacement.known->key : passing_key (translation);
   return replacement;
 }
 

@@ -535,13 +535,8 @@ destroy_body (const struct given *given, uint8_t *body, size_t bytes)
 
   wire_walk (&walk, body, bytes);
   while (wire_next (&walk, &item))
-    {
-      const uint32_t *array
-          = item.is_inline ? NULL : (const uint32_t *)wire_get_address (body, &item);
-
-      for (uint32_t i = 0; item.ports && i < item.number; i++)
-        destroy_port (item.is_inline ? wire_get_port (body, &item, i) : array[i], item.name);
-    }
+    for (uint32_t i = 0; item.ports && i < item.number; i++)
+      destroy_port (wire_get_name (body, &item, i), item.name);
   free_memory (given, body, bytes);
 }
 

@@ -97,8 +97,7 @@ destroy_body (mach_msg_header_t *message, mach_port_t *names)
 
       for (uint32_t i = 0; item.ports && i < item.number; i++)
         {
-          mach_port_t name
-              = item.is_inline ? wire_get_port (walk.body, &item, i) : ((mach_port_t *)far)[i];
+          mach_port_t name = wire_get_name (walk.body, &item, i);
 
           if (item.disposition != WIRE_SEND)
             destroy_single (name, item.disposition);

@@ -36,7 +36,7 @@ visit_item (struct stowing *stowing, right_visitor *visit, void *body, const str
 
   for (uint32_t i = 0; i < item->number; i++)
     {
-      mach_port_t name = item->is_inline ? wire_get_port (body, item, i) : array[i];
+      mach_port_t name = wire_get_name (body, item, i);
 
       if (MACH_PORT_VALID (name))
         name = visit (stowing, name, item->name);

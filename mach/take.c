@@ -2,9 +2,9 @@
 #include "mach/take.h"
 
 #include "mach/memory.h"
+#include "mach/send_once.h"
 
 #include <mach/notify.h>
-#include <mach_debug/mach_debug.h>
 #include <string.h>
 
 /* Everything is allocated before any right changes its owner.  So a lack of memory leaves the
@@ -104,41 +104,6 @@ take_right (struct taken *taken, const struct proxies *proxies, uint32_t name, u
   return right;
 }
 
-/* Returns how many dead-name notifications are requested on PORT, whose receive right we have.  */
-static unsigned
-dead_name_requests (mach_port_t port)
-{
-  unsigned room, used = 0;
-
-  mach_port_dnrequest_info (mach_task_self (), port, &room, &used);
-  return used;
-}
-
-/* Returns whether the send-once RIGHT leads to PORT, whose receive right we have.  No call tells
-   this.  But a request for the right's death is counted at the port to which the right leads.  */
-static bool
-leads_to (mach_port_t right, mach_port_t port)
-{
-  unsigned before = dead_name_requests (port);
-  mach_port_t notify, previous = MACH_PORT_NULL;
-  bool leads = false;
-
-  if (mach_port_allocate (mach_task_self (), MACH_PORT_RIGHT_RECEIVE, &notify) != KERN_SUCCESS)
-    return false;
-  if (mach_port_request_notification (mach_task_self (), right, MACH_NOTIFY_DEAD_NAME, 0, notify,
-                                      MACH_MSG_TYPE_MAKE_SEND_ONCE, &previous)
-      == KERN_SUCCESS)
-    {
-      leads = dead_name_requests (port) == before + 1;
-      mach_port_request_notification (mach_task_self (), right, MACH_NOTIFY_DEAD_NAME, 0,
-                                      MACH_PORT_NULL, MACH_MSG_TYPE_MAKE_SEND_ONCE, &previous);
-    }
-  if (MACH_PORT_VALID (previous))
-    mach_port_deallocate (mach_task_self (), previous);
-  mach_port_mod_refs (mach_task_self (), notify, MACH_PORT_RIGHT_RECEIVE, -1);
-  return leads;
-}
-
 /* Takes back a notification request.  Its send-once right becomes a right of the message.  */
 static struct wire_right
 take_back_request (mach_port_t port, mach_msg_id_t kind)
@@ -151,7 +116,7 @@ take_back_request (mach_port_t port, mach_msg_id_t kind)
           == KERN_SUCCESS
       && MACH_PORT_VALID (previous))
     {
-      right.reference = leads_to (previous, port) ? WIRE_ITSELF : WIRE_LOCAL;
+      right.reference = send_once_leads_to (previous, port) ? WIRE_ITSELF : WIRE_LOCAL;
       right.name = previous;
     }
   return right;
@@ -184,7 +149,7 @@ take_item (struct taken *taken, const struct proxies *proxies, const struct wire
 
   for (uint32_t i = 0; i < item->number; i++, (*right)++)
     {
-      uint32_t name = item->is_inline ? wire_get_port (body, item, i) : array[i];
+      uint32_t name = wire_get_name (body, item, i);
 
       message->rights[*right] = take_right (taken, proxies, name, item->disposition);
       if (item->disposition != WIRE_RECEIVE)

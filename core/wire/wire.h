@@ -183,6 +183,15 @@ uint32_t wire_get_port (const void *body, const struct wire_item *item, uint32_t
 void wire_set_address (void *body, const struct wire_item *item, uint64_t address);
 uint64_t wire_get_address (const void *body, const struct wire_item *item);
 
+/* Returns the name of right number INDEX of ITEM.  If ITEM is out of line, its address must be
+   valid in this task, as in a message from the kernel.  */
+static inline uint32_t
+wire_get_name (const void *body, const struct wire_item *item, uint32_t index)
+{
+  return item->is_inline ? wire_get_port (body, item, index)
+                         : ((const uint32_t *)(uintptr_t)wire_get_address (body, item))[index];
+}
+
 /* Removes from the body everything that depends on the sender's task.  Port slots, addresses,
    padding and the deallocate bit become zero, and msgt_name of rights becomes the kind that the
    receiver gets.  BODY must have passed wire_measure.  Its size does not change.  */

@@ -10,6 +10,7 @@
 #include "sim/interpose/coroutines.h"
 #include "sim/interpose/machine.h"
 #include "sim/interpose/messages.h"
+#include "sim/kernel/internal.h"
 #include "sim/interpose/posix_threads.h"
 
 enum { PAGE_BYTES = 4096 };
@@ -224,6 +225,20 @@ mach_port_kernel_object (mach_port_t task, mach_port_t name, unsigned *type, vm_
   *address = 0;
   *type
       = name == PROCESS_SELF || machine_is_kernel_port (caller ()->machine, caller ()->space, name);
+  return KERN_SUCCESS;
+}
+
+kern_return_t
+mach_port_dnrequest_info (mach_port_t task, mach_port_t name, unsigned *room, unsigned *used)
+{
+  const struct mk_entry *entry = mk_lookup (caller ()->space, name);
+
+  if (entry == NULL || !(entry->type & MK_TYPE_RECEIVE))
+    return KERN_INVALID_RIGHT;
+  *used = 0;
+  for (const struct mk_dnrequest *each = entry->port->dnrequests; each != NULL; each = each->next)
+    ++*used;
+  *room = *used;
   return KERN_SUCCESS;
 }
 

@@ -128,8 +128,7 @@ can_be_interposed (const struct side *side, unsigned t)
       if (!(space->entry[name].type & MK_TYPE_RECEIVE) || port->nsrequest == NULL)
         continue;
       own = port->nsrequest == port;
-      if ((!own && port->sorights > 0)
-          || (port->srights == 0 && (port->sorights > own || port->msgcount > 0)))
+      if (port->srights == 0 && (port->sorights > own || port->msgcount > 0))
         return false;
     }
   return true;

@@ -58,14 +58,14 @@ is_moved (const struct chooser *c, mk_name name)
   return false;
 }
 
-/* An interposer does not find out where the no-senders request of a port with send-once rights
-   leads (concede.h).  */
+/* An interposer would be the first sender of a port that has only send-once rights
+   (concede.h).  */
 static bool
 can_move (struct chooser *c, mk_name name)
 {
   struct mk_receive_status s;
   return mk_get_receive_status (c->space, name, &s) == MK_SUCCESS
-         && (!s.nsrequest || s.sorights == 0);
+         && (!s.nsrequest || s.srights || s.sorights == 0);
 }
 
 /* Chooses a way to send NAME's right.  A name from which a right is moved appears once in a

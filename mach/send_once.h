@@ -1,0 +1,47 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Finds out where a send-once right leads, without using it.  */
+#ifndef DR_MACH_SEND_ONCE_H
+#define DR_MACH_SEND_ONCE_H
+
+#include <mach.h>
+#include <mach/notify.h>
+#include <mach_debug/mach_debug.h>
+#include <stdbool.h>
+
+/* Returns how many dead-name notifications are requested on PORT, whose receive right we have.  */
+static inline unsigned
+dead_name_requests (mach_port_t port)
+{
+  unsigned room, used = 0;
+
+  mach_port_dnrequest_info (mach_task_self (), port, &room, &used);
+  return used;
+}
+
+/* Returns whether the send-once RIGHT leads to PORT, whose receive right we have.  No call tells
+   this.  But a request for the right's death is counted at the port to which the right leads.
+   RIGHT must have no such request.  */
+static inline bool
+send_once_leads_to (mach_port_t right, mach_port_t port)
+{
+  unsigned before = dead_name_requests (port);
+  mach_port_t notify, previous = MACH_PORT_NULL;
+  bool leads = false;
+
+  if (mach_port_allocate (mach_task_self (), MACH_PORT_RIGHT_RECEIVE, &notify) != KERN_SUCCESS)
+    return false;
+  if (mach_port_request_notification (mach_task_self (), right, MACH_NOTIFY_DEAD_NAME, 0, notify,
+                                      MACH_MSG_TYPE_MAKE_SEND_ONCE, &previous)
+      == KERN_SUCCESS)
+    {
+      leads = dead_name_requests (port) == before + 1;
+      mach_port_request_notification (mach_task_self (), right, MACH_NOTIFY_DEAD_NAME, 0,
+                                      MACH_PORT_NULL, MACH_MSG_TYPE_MAKE_SEND_ONCE, &previous);
+    }
+  if (MACH_PORT_VALID (previous))
+    mach_port_deallocate (mach_task_self (), previous);
+  mach_port_mod_refs (mach_task_self (), notify, MACH_PORT_RIGHT_RECEIVE, -1);
+  return leads;
+}
+
+#endif
