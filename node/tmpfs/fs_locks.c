@@ -15,6 +15,7 @@
 #include "interrupt_S.h"
 #include "filemap.h"
 #include "limits.h"
+#include "lock_owners.h"
 #include "locks.h"
 #include "objects.h"
 
@@ -39,25 +40,8 @@ struct lock_reply
   flock_t record;
 };
 
-/* An owner that is identified by a port.  */
-struct lock_owner
-{
-  struct lock_owner *next;
-  mach_port_t port; /* a send right */
-  pid_t pid;        /* as the request says */
-  uint32_t user;
-  uint64_t serial; /* never 0, and never used again */
-  bool has_lock;   /* or waits for one, as forget_idle_owners has found */
-};
-
 static size_t locks_waiting;
 static struct record_locks *all_locks; /* of all files */
-static struct
-{
-  struct lock_owner *first;
-  unsigned count;
-  uint64_t last_serial;
-} owners;
 
 static void
 answer (struct parked *parked, error_t result)
@@ -162,136 +146,21 @@ record_locks_close (struct description *description)
     end_owner (node->locks, owner);
 }
 
-/* ---- owners that are identified by a port */
-
-static struct lock_owner *
-owner_of_port (mach_port_t port)
-{
-  struct lock_owner *owner = owners.first;
-  while (owner && owner->port != port)
-    owner = owner->next;
-  return owner;
-}
-
-static const struct lock_owner *
-as_owner (const void *owner)
-{
-  for (const struct lock_owner *each = owners.first; each; each = each->next)
-    if (each == owner)
-      return each;
-  return NULL;
-}
-
-/* Frees the owner in *LINK, which has no locks.  */
-static void
-forget (struct lock_owner **link)
-{
-  struct lock_owner *owner = *link;
-  *link = owner->next;
-  owners.count--;
-  mach_port_deallocate (mach_task_self (), owner->port);
-  free (owner);
-}
-
-static bool
-holds_write_lock (const struct record_locks *locks, const void *owner)
-{
-  for (const struct record_lock *lock = locks ? locks->held : NULL; lock; lock = lock->next)
-    if (lock->owner == owner && lock->kind == LOCK_WRITE)
-      return true;
-  return false;
-}
-
-static void
-stop_writer (struct object *object, void *dead)
-{
-  const struct lock_owner *owner = dead;
-  open_t open = (open_t)object;
-  if (object->kind == OBJECT_OPEN && open->writer.owner == owner->serial
-      && holds_write_lock (open_node (open)->locks, owner))
-    open->writer.lost_lock = true;
-}
+/* ---- the end of a process */
 
 void
 lock_owner_died (mach_port_t port)
 {
-  struct lock_owner **link = &owners.first;
-  while (*link && (*link)->port != port)
-    link = &(*link)->next;
-  if (!*link)
+  struct lock_owner *owner = lock_owner_of_port (port);
+  if (!owner)
     return;
-  const struct record_locks *written = all_locks;
-  while (written && !holds_write_lock (written, *link))
-    written = written->next;
-  if (written)
-    objects_for_each (stop_writer, *link);
+  lock_owner_stop_writers (owner, all_locks);
   for (struct record_locks *locks = all_locks, *next; locks; locks = next)
     {
       next = locks->next;
-      end_owner (locks, *link);
+      end_owner (locks, owner);
     }
-  forget (link);
-}
-
-/* Notes that the owner of LOCK has a lock.  An open file is its own owner, and used through
-   itself.  */
-static void
-note_owner (struct record_lock *lock)
-{
-  if (lock->owner != lock->through)
-    ((struct lock_owner *)lock->owner)->has_lock = true;
-}
-
-static void
-forget_idle_owners (void)
-{
-  for (struct lock_owner *owner = owners.first; owner; owner = owner->next)
-    owner->has_lock = false;
-  for (struct record_locks *locks = all_locks; locks; locks = locks->next)
-    {
-      for (struct record_lock *lock = locks->held; lock; lock = lock->next)
-        note_owner (lock);
-      for (struct lock_wait *wait = locks->waiting; wait; wait = wait->next)
-        note_owner (&wait->wanted);
-    }
-  for (struct lock_owner **link = &owners.first; *link;)
-    if ((*link)->has_lock)
-      link = &(*link)->next;
-    else
-      forget (link);
-}
-
-static bool
-may_add_owner (const struct ids *ids)
-{
-  struct share share = { 0, owners.count };
-  for (const struct lock_owner *owner = owners.first; owner; owner = owner->next)
-    share.own += owner->user == ids_user (ids);
-  return ids_may_add (ids, share, TMPFS_LOCK_OWNERS_MAX);
-}
-
-/* Makes an owner for IDS, which takes the right PORT over.  NULL: there is no room.  */
-static struct lock_owner *
-owner_make (mach_port_t port, pid_t pid, const struct ids *ids)
-{
-  mach_port_t previous = MACH_PORT_NULL;
-  if (!may_add_owner (ids))
-    forget_idle_owners ();
-  struct lock_owner *owner = may_add_owner (ids) ? malloc (sizeof (*owner)) : NULL;
-  if (!owner)
-    return NULL;
-  if (mach_port_request_notification (mach_task_self (), port, MACH_NOTIFY_DEAD_NAME, 1,
-                                      server.notify_port, MACH_MSG_TYPE_MAKE_SEND_ONCE, &previous))
-    {
-      free (owner);
-      return NULL;
-    }
-  if (MACH_PORT_VALID (previous))
-    mach_port_deallocate (mach_task_self (), previous);
-  *owner = (struct lock_owner){ owners.first, port, pid, ids_user (ids), ++owners.last_serial };
-  owners.first = owner;
-  owners.count++;
-  return owner;
+  lock_owner_free (owner);
 }
 
 /* Tells whether OWNER has ended, and drops its locks if so.  The kernel's notification may come
@@ -299,7 +168,7 @@ owner_make (mach_port_t port, pid_t pid, const struct ids *ids)
 static bool
 has_ended (const void *owner)
 {
-  const struct lock_owner *process = as_owner (owner);
+  const struct lock_owner *process = lock_owner_find (owner);
   mach_port_type_t type;
   if (!process
       || (!mach_port_type (mach_task_self (), process->port, &type)
@@ -379,7 +248,8 @@ change (struct record_locks **slot, open_t open, const void *owner, enum lock_ki
                 : 0;
   else if (!what)
     error = HURD_EAGAIN;
-  else if (as_owner (owner) && locks_would_deadlock (all_locks, locks, owner, kind, start, end))
+  else if (lock_owner_find (owner)
+           && locks_would_deadlock (all_locks, locks, owner, kind, start, end))
     error = HURD_EDEADLK;
   else if (!may_add_lock (locks, open->ids, true))
     error = HURD_ENOLCK;
@@ -508,7 +378,7 @@ report_conflict (open_t open, const void *owner, enum lock_kind kind, uint64_t s
   record->l_whence = 0;
   record->l_start = lock->start;
   record->l_len = lock->end == LOCK_TO_THE_END ? 0 : lock->end - lock->start;
-  record->l_pid = as_owner (lock->owner) ? as_owner (lock->owner)->pid : -1;
+  record->l_pid = lock_owner_find (lock->owner) ? lock_owner_find (lock->owner)->pid : -1;
 }
 
 kern_return_t
@@ -526,7 +396,7 @@ S_file_record_lock (open_t open, mach_port_t reply, mach_msg_type_name_t reply_t
   error_t error = range (open, record, &start, &end);
   if (error)
     return error;
-  if (!owner_of_port (rendezvous)
+  if (!lock_owner_of_port (rendezvous)
       && port_may_keep_file (rendezvous)) /* a known owner was checked */
     return HURD_EINVAL;
   if (rendezvous == MACH_PORT_DEAD) /* the process has ended; its open file may live on */
@@ -544,10 +414,10 @@ S_file_record_lock (open_t open, mach_port_t reply, mach_msg_type_name_t reply_t
   if (command == HURD_F_SETLK64 && await_closing (open, *slot, kind, start, end))
     return HURD_EBADF;
   bool named = MACH_PORT_VALID (rendezvous);
-  struct lock_owner *process = named ? owner_of_port (rendezvous) : NULL;
+  struct lock_owner *process = named ? lock_owner_of_port (rendezvous) : NULL;
   /* An owner without locks needs no record to ask about locks or to unlock.  */
   bool made = named && !process && command != HURD_F_GETLK64 && kind != LOCK_NONE;
-  if (made && !(process = owner_make (rendezvous, record->l_pid, open->ids)))
+  if (made && !(process = lock_owner_make (rendezvous, record->l_pid, open->ids, all_locks)))
     return HURD_ENOLCK;
   if (process && open->writer.is_writer)
     open->writer.owner = process->serial;

@@ -93,6 +93,12 @@ struct server
   uint64_t bytes_max;
   uint32_t filesystem_id;
   bool debug, no_promises;
+  struct
+  {
+    struct lock_owner *first;
+    unsigned count;
+    uint64_t last_serial;
+  } lock_owners;
 };
 extern struct server server;
 
