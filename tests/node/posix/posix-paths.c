@@ -489,6 +489,23 @@ test_leaks (void)
   check (left <= before, "no-port-leaks", "%u names before, %u after", before, left);
 }
 
+static void
+test_program_names (void)
+{
+  int status = 0, fd = creat ("one-line", 0755);
+
+  dprintf (fd, "#!/tests/posix-paths");
+  close (fd);
+  if (fork () == 0)
+    _exit (execl ("./one-line", "one-line", NULL));
+  wait (&status);
+  check (status == 5 << 8, "script-without-a-newline", "status %#x", status);
+  if (fork () == 0)
+    _exit (chdir ("/") || execl ("tests/posix-paths", "me", "child", NULL));
+  wait (&status);
+  check (status == 5 << 8, "proc-self-exe-relative-to-the-root", "status %#x", status);
+}
+
 int
 main (int argc, char **argv)
 {
@@ -507,6 +524,7 @@ main (int argc, char **argv)
   test_exchange ();
   test_path_only ();
   test_proc ();
+  test_program_names ();
   test_links_to_proc ();
   test_access_to_channels ();
   test_no_directory ();

@@ -371,6 +371,17 @@ test_errors (void)
          errno);
 }
 
+static void
+test_no_sigio (void)
+{
+  int fd = socket (AF_UNIX, SOCK_STREAM, 0);
+
+  check (fcntl (fd, F_SETFL, O_ASYNC | O_NONBLOCK) < 0 && errno == EINVAL
+             && !(fcntl (fd, F_GETFL) & (O_ASYNC | O_NONBLOCK)),
+         "O_ASYNC-is-refused", "errno %d", errno);
+  close (fd);
+}
+
 int
 main (void)
 {
@@ -384,5 +395,6 @@ main (void)
   test_no_position ();
   test_pipe_is_no_socket ();
   test_errors ();
+  test_no_sigio ();
   return check_result ("posix-sockets");
 }

@@ -281,6 +281,23 @@ test_freed_memory (void)
   check (used.ru_maxrss >= MEMORY_KIB, "freed-memory-counts", "%ld KiB", used.ru_maxrss);
 }
 
+/* Such a timer is always due.  The process must sleep nevertheless.  */
+static void
+test_fast_timer (void)
+{
+  struct sigevent event = { .sigev_notify = SIGEV_SIGNAL, .sigev_signo = SIGURG };
+  long passed = clock_ms (CLOCK_MONOTONIC), used = clock_ms (CLOCK_PROCESS_CPUTIME_ID);
+  timer_t timer;
+  bool good = timer_create (CLOCK_MONOTONIC, &event, &timer) == 0
+              && timer_settime (timer, 0, &(struct itimerspec){ { 0, 1 }, { 0, 1 } }, NULL) == 0
+              && usleep (BUSY_MS * 1000) == 0 && timer_delete (timer) == 0;
+
+  used = clock_ms (CLOCK_PROCESS_CPUTIME_ID) - used;
+  passed = clock_ms (CLOCK_MONOTONIC) - passed;
+  check (good && used < passed / 2, "a-fast-timer-leaves-the-processor-free", "%ld of %ld ms", used,
+         passed);
+}
+
 int
 main (int argc, char **argv)
 {
@@ -296,6 +313,7 @@ main (int argc, char **argv)
   test_child ("time-after-exec", compute_after_exec, false);
   test_thread ();
   test_thread_timer ();
+  test_fast_timer ();
   test_thread_timer_under_signals ();
   test_computing_thread ();
   test_memory ();
