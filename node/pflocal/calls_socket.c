@@ -299,7 +299,7 @@ S_socket_getopt (mach_port_t port, mach_port_t reply, mach_msg_type_name_t reply
       break;
     case HURD_SO_SNDBUF:
     case HURD_SO_RCVBUF:
-      number = PFLOCAL_CHANNEL_BYTES;
+      number = PFLOCAL_BUFFER_BYTES;
       break;
     case HURD_SO_PEERCRED:
       number = user->socket->peer_process;

@@ -17,6 +17,8 @@
 #define PFLOCAL_CARGO_COST_BYTES 256u /* for their records, and for that segment */
 #define PFLOCAL_PACKET_COST_BYTES \
   64u /* an empty packet counts as this many bytes, which limits their number */
+/* SO_SNDBUF and SO_RCVBUF.  So much data fits into a channel, even as 16 packets.  */
+#define PFLOCAL_BUFFER_BYTES (PFLOCAL_CHANNEL_BYTES - 16 * PFLOCAL_PACKET_COST_BYTES)
 #define PFLOCAL_PARKED_SWEEP_MIN \
   32u /* with more waiting requests, those of dead clients are removed */
 #define PFLOCAL_WAITING_MAX \

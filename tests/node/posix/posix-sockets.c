@@ -382,6 +382,24 @@ test_no_sigio (void)
   close (fd);
 }
 
+static void
+test_send_buffer (void)
+{
+  for (int parts = 1; parts <= 16; parts *= 2)
+    {
+      static char data[1 << 20];
+      int pair[2], bytes = 0, sent = 0;
+
+      socketpair (AF_UNIX, SOCK_DGRAM | SOCK_NONBLOCK, 0, pair);
+      getsockopt (pair[0], SOL_SOCKET, SO_SNDBUF, &bytes, &(socklen_t){ sizeof bytes });
+      while (sent <= parts && write (pair[0], data, bytes / parts) > 0)
+        sent++;
+      check (sent == parts && errno == EAGAIN, "local-datagrams-fill-SO_SNDBUF",
+             "%d of %d, errno %d", sent, parts, errno);
+      close (pair[0]), close (pair[1]);
+    }
+}
+
 int
 main (void)
 {
@@ -391,6 +409,7 @@ main (void)
   test_accept ();
   test_local ();
   test_local_datagrams ();
+  test_send_buffer ();
   test_local_wait_for_all ();
   test_no_position ();
   test_pipe_is_no_socket ();
