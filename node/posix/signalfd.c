@@ -128,6 +128,8 @@ convert (const siginfo_t *info)
   if (info->si_signo == SIGCHLD)
     {
       to.ssi_status = info->si_status;
+      to.ssi_utime = info->si_utime;
+      to.ssi_stime = info->si_stime;
     }
   else
     {

@@ -79,6 +79,7 @@ S_proc_mark_stop (mach_port_t port, int signal, int sigcode)
     return HURD_EOPNOTSUPP;
   if (process->exit_marked)
     return HURD_EBUSY; /* it was killed while this request waited; keep that status */
+  usage_note (process);
   process->life = LIFE_STOPPED;
   process->status = (signal & 0xff) << 8 | 0x7f;
   process->sigcode = sigcode;

@@ -14,6 +14,8 @@ post_child_change (struct process *parent, const struct process *child)
   hurd_child_info (child->pid,
                    hurd_wait_status_to_musl (child->life == LIFE_RUNNING ? 0xffff : child->status),
                    &info);
+  info.si_utime = usage_own_ticks (child).user;
+  info.si_stime = usage_own_ticks (child).system;
   post_signal (parent, &info);
 }
 
@@ -59,6 +61,8 @@ post_unsent (struct process *process)
       info.si_pid = unsent->sender;
       info.si_uid = unsent->user;
       info.si_status = unsent->status;
+      info.si_utime = unsent->user_ticks;
+      info.si_stime = unsent->system_ticks;
       if (!try_to_send (process, &info))
         {
           proc_server.signals_wait = true;
@@ -89,7 +93,8 @@ post_signal (struct process *process, const siginfo_t *info)
   else if (bit & STOP_SIGNALS)
     process->unsent_signals &= ~(1u << SIGCONT);
   process->unsent[info->si_signo]
-      = (struct unsent_signal){ info->si_code, info->si_pid, info->si_uid, info->si_status };
+      = (struct unsent_signal){ info->si_code,   info->si_pid,   info->si_uid,
+                                info->si_status, info->si_utime, info->si_stime };
   process->unsent_signals |= bit;
   post_unsent (process);
 }

@@ -18,6 +18,7 @@
 #define PROC_CHILDREN_MAX 2048   /* of one process, with those that it has not waited for */
 #define PROC_WAITS_MAX 1024      /* requests of one process that wait */
 #define PROC_LOCK_SERVERS_MAX 64 /* file servers that know one process as an owner of locks */
+#define PROC_TICK_US 10000       /* the unit of clock_t */
 #define PROC_NODE_MAX 10000
 #define PROC_MACHINE_NAME_SIZE 64
 #define PROC_MACHINE_ANSWER_MS 15000 /* a machine that needs longer is lost */
@@ -63,6 +64,7 @@ struct process
   struct unsent_signal
   {
     int code, sender, user, status;
+    unsigned user_ticks, system_ticks;
   } unsent[SIGNAL_STANDARD_END]; /* their siginfo */
   bool executes;                 /* it has announced an exec; SIGCHLD waits for the outcome */
   uint64_t program;              /* the number that owners.c has given its present program, or 0 */
@@ -233,6 +235,15 @@ void usage_end_task (struct process *process);
 void usage_tell (const struct process *child, rusage_t *rusage);
 /* Adds the time of CHILD to PARENT's children, after PARENT has waited for it.  */
 void usage_inherit (struct process *parent, const struct process *child);
+
+/* Returns the noted processor time of PROCESS without its children, in units of PROC_TICK_US.  */
+static inline struct usage
+usage_own_ticks (const struct process *process)
+{
+  return (struct usage){ (process->ended_tasks.user + process->task_usage.user) / PROC_TICK_US,
+                         (process->ended_tasks.system + process->task_usage.system)
+                             / PROC_TICK_US };
+}
 
 /* ---- post.c */
 /* Sends SIGCHLD for CHILD to PARENT.  */

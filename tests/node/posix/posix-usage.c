@@ -9,6 +9,7 @@
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/resource.h>
+#include <sys/signalfd.h>
 #include <sys/time.h>
 #include <sys/times.h>
 #include <sys/wait.h>
@@ -298,6 +299,37 @@ test_fast_timer (void)
          passed);
 }
 
+static void
+test_times_in_sigchld (void)
+{
+  struct signalfd_siginfo ended = { 0 };
+  siginfo_t stopped = { 0 };
+  sigset_t signals;
+
+  sigemptyset (&signals);
+  sigaddset (&signals, SIGCHLD);
+  sigprocmask (SIG_BLOCK, &signals, NULL);
+  int fd = signalfd (-1, &signals, 0);
+  pid_t child = fork ();
+  if (child == 0)
+    {
+      compute ();
+      _exit (raise (SIGSTOP));
+    }
+  while (stopped.si_pid != child)
+    sigwaitinfo (&signals, &stopped);
+  kill (child, SIGKILL);
+  read (fd, &ended, sizeof ended);
+  struct rusage usage = { 0 };
+  wait4 (child, NULL, 0, &usage);
+  long stop_ms = (stopped.si_utime + stopped.si_stime) * 10;
+  long end_ms = (ended.ssi_utime + ended.ssi_stime) * 10;
+  check (LEAST_MS <= stop_ms && stop_ms <= end_ms && end_ms <= used_ms (&usage), "times-in-SIGCHLD",
+         "%ld ms at the stop, %ld ms at the end", stop_ms, end_ms);
+  close (fd);
+  sigprocmask (SIG_UNBLOCK, &signals, NULL);
+}
+
 int
 main (int argc, char **argv)
 {
@@ -318,6 +350,7 @@ main (int argc, char **argv)
   test_computing_thread ();
   test_memory ();
   test_freed_memory ();
+  test_times_in_sigchld ();
   test_priority ();
   return check_result ("posix-usage");
 }
