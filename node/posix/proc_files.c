@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The files in /proc that common programs read.  No server has them: the C library writes such a
    file when the program opens it.  So each tells about the process that reads it, and about the
-   machine where that runs.  The folder does not list them.  */
+   machine where that runs.  Only /proc/PID/stat also tells about other processes.  The folder does
+   not list these files.  */
 #define _GNU_SOURCE
 #include "proc_files.h"
 #include "process.h"
@@ -17,10 +18,13 @@
 #include <hurd/fs.h>
 #include <hurd/io.h>
 #include <hurd/process.h>
+#include <hurd/process_identity.h>
 
 #define FOLDER "/proc/"
 
 enum { TEXT_BYTES_MAX = 256 << 10, KIB = 1024, LINKS_MAX = 8 };
+enum { STAT_FIELDS = 52, STAT_FIELDS_KNOWN = 24 };
+enum { TASK_LIMIT_MS = 1000 }; /* for each answer of a task, which may be on a silent machine */
 
 struct text
 {
@@ -177,6 +181,76 @@ static const struct
                    { "statm", write_statm },
                    { "status", write_status } };
 
+/* ---- about any process */
+
+/* Returns S if all threads of TASK wait, D if TASK does not answer, and R otherwise.  */
+static int
+state_of_threads (mach_port_t task)
+{
+  thread_array_t threads;
+  mach_msg_type_number_t count;
+
+  if (task_threads (task, &threads, &count) != KERN_SUCCESS)
+    return 'D';
+  int state = count > 0 ? 'S' : 'R';
+  for (unsigned i = 0; i < count; i++)
+    {
+      struct thread_basic_info info = { 0 };
+      mach_msg_type_number_t size = THREAD_BASIC_INFO_COUNT;
+
+      if (state == 'S'
+          && (thread_info (threads[i], THREAD_BASIC_INFO, (thread_info_t)&info, &size)
+              || info.run_state != TH_STATE_WAITING))
+        state = 'R';
+      drop_port (threads[i]);
+    }
+  vm_deallocate (mach_task_self (), (vm_address_t)threads, count * sizeof *threads);
+  return state;
+}
+
+/* Stores in *INFO what the task of PID tells, and returns the state of its threads.  */
+static int
+ask_task (int pid, struct task_basic_info *info)
+{
+  unsigned before_ms = posix_self ()->request_limit_ms;
+  mach_msg_type_number_t count = TASK_BASIC_INFO_COUNT;
+  mach_port_t task;
+  int state = 'D';
+
+  if (proc_pid2task (posix_process.proc, pid, &task) != 0)
+    return state;
+  posix_self ()->request_limit_ms = TASK_LIMIT_MS;
+  if (task_info (task, TASK_BASIC_INFO, (task_info_t)info, &count) == KERN_SUCCESS)
+    state = pid == sys_getpid () ? 'R' : state_of_threads (task);
+  posix_self ()->request_limit_ms = before_ms;
+  drop_port (task);
+  return state;
+}
+
+/* The fields are those of Linux's proc(5); unknown ones are 0.  False: PID does not exist.  */
+static bool
+write_stat (struct text *text, int pid)
+{
+  struct task_basic_info info = { 0 };
+  char program[HURD_NAME_SIZE];
+  int state, parent, group, session;
+  loff_t user, system;
+
+  if (proc_describe (posix_process.proc, pid, program, &state, &parent, &group, &session, &user,
+                     &system))
+    return false;
+  int task_state = ask_task (pid, &info);
+  const char *slash = strrchr (program, '/');
+  put (text, "%d (%.15s) %c %d %d %d", pid, slash ? slash + 1 : program, state ? state : task_state,
+       parent, group, session);
+  put (text, " 0 0 0 0 0 0 0 %ld %ld 0 0 0 0 0 0 0 %lu %lu", user, system, info.virtual_size,
+       info.resident_size / POSIX_PAGE_SIZE);
+  for (int i = STAT_FIELDS_KNOWN; i < STAT_FIELDS; i++)
+    put (text, " 0");
+  put (text, "\n");
+  return true;
+}
+
 /* ---- */
 
 /* If PATH is "/proc/PID/NAME", returns NAME and stores the pid.  Otherwise returns NULL.  */
@@ -271,13 +345,14 @@ proc_file_make (const char *path, mach_port_t *file)
         if (strcmp (path + strlen (FOLDER), of_machine[i].name) == 0)
           write = of_machine[i].write;
     }
-  if (!write)
+  if (!write && !(name && strcmp (name, "stat") == 0))
     return HURD_ENOENT;
   if (vm_allocate (mach_task_self (), &memory, TEXT_BYTES_MAX, TRUE) != KERN_SUCCESS)
     return HURD_ENOMEM;
   text.bytes = (char *)memory;
-  write (&text);
-  error = make_file (&text, file);
+  if (write)
+    write (&text);
+  error = write || write_stat (&text, pid) ? make_file (&text, file) : HURD_ENOENT;
   vm_deallocate (mach_task_self (), memory, TEXT_BYTES_MAX);
   return error;
 }

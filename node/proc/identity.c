@@ -362,6 +362,29 @@ S_proc_get_exe (mach_port_t port, pid_t pid, string_t path)
 }
 
 kern_return_t
+S_proc_describe (mach_port_t port, pid_t pid, string_t program, int *state, pid_t *parent,
+                 pid_t *group, pid_t *session, loff_t *user_ticks, loff_t *system_ticks)
+{
+  struct process *self = process_of_port (port),
+                 *process = self ? process_or_zombie_of_pid (self, pid) : NULL;
+
+  if (!process)
+    return HURD_ESRCH;
+  strcpy (program, process->executable);
+  if (process->life == LIFE_RUNNING)
+    *state = process->unborn || process->executes || process->new_program ? 'R' : 0;
+  else
+    *state = process->life == LIFE_ZOMBIE ? 'Z' : 'T';
+  *parent = process->parent ? process->parent->pid : 0;
+  *group = process->pgrp;
+  *session = process->session;
+  usage_note (process);
+  *user_ticks = usage_own_ticks (process).user;
+  *system_ticks = usage_own_ticks (process).system;
+  return 0;
+}
+
+kern_return_t
 S_proc_set_arg_locations (mach_port_t port, vm_address_t argv, vm_address_t envp)
 {
   struct process *process = process_of_port (port);

@@ -506,6 +506,45 @@ test_program_names (void)
   check (status == 5 << 8, "proc-self-exe-relative-to-the-root", "status %#x", status);
 }
 
+/* Waits until /proc tells that CHILD has STATE.  False at once if the file is missing.  */
+static bool
+reaches_state (pid_t child, char state)
+{
+  char path[32], line[96];
+
+  snprintf (path, sizeof path, "/proc/%d/stat", child);
+  snprintf (line, sizeof line, "%d (posix-paths) %c %d %d %d ", child, state, getpid (), getpgrp (),
+            getsid (0));
+  for (int i = 0; i < 1000 && access (path, R_OK) == 0; i++, usleep (10000))
+    if (has_line (path, line))
+      return true;
+  return false;
+}
+
+static void
+test_process_states (void)
+{
+  int ends[2];
+  char byte;
+
+  pipe (ends);
+  pid_t child = fork ();
+  if (child == 0)
+    for (read (ends[0], &byte, 1);;)
+      continue;
+  check (has_line ("/proc/self/stat", " (posix-paths) R "), "proc-stat", "errno %d", errno);
+  check (reaches_state (child, 'S'), "... of-a-sleeping-child", "errno %d", errno);
+  write (ends[1], "x", 1);
+  check (reaches_state (child, 'R'), "... of-a-running-child", "errno %d", errno);
+  kill (child, SIGSTOP);
+  check (reaches_state (child, 'T'), "... of-a-stopped-child", "errno %d", errno);
+  kill (child, SIGKILL);
+  check (reaches_state (child, 'Z'), "... of-a-zombie", "errno %d", errno);
+  waitpid (child, NULL, 0);
+  check (!reaches_state (child, 'Z') && errno == ENOENT, "... ends-at-wait", "errno %d", errno);
+  close (ends[0]), close (ends[1]);
+}
+
 int
 main (int argc, char **argv)
 {
@@ -524,6 +563,7 @@ main (int argc, char **argv)
   test_exchange ();
   test_path_only ();
   test_proc ();
+  test_process_states ();
   test_program_names ();
   test_links_to_proc ();
   test_access_to_channels ();
