@@ -4,18 +4,22 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <mntent.h>
+#include <request_limit.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #define FOLDER "/proc"
 #define TABLE FOLDER "/mounts"
 #define LOCK_TRIES 200
 #define LOCK_PAUSE_US 10000
+#define HOST_LIMIT_MS 2000
 #define NEW_TABLE_BYTES 64
 #define BLANKS " \t\n\\" /* the table has these characters as octal escapes */
 
@@ -47,8 +51,31 @@ copy_others (FILE *from, FILE *to, const char *directory)
       write_entry (to, entry);
 }
 
+/* Tells whether PROGRAM is a netmsg that connects when it starts: it has neither -l nor --lazy.  */
+static bool
+connects_at_once (char **program)
+{
+  for (char **word = program + 1; *word != NULL; word++)
+    if (fnmatch ("-l*", *word, 0) == 0 || fnmatch ("-[!-]*l*", *word, 0) == 0
+        || fnmatch ("--l*", *word, 0) == 0)
+      return false;
+  return fnmatch ("*/netmsg", program[0], 0) == 0;
+}
+
+/* The mount's host decides that.  */
+static bool
+is_read_only (const char *node)
+{
+  struct statvfs status;
+
+  posix_limit_all_requests (HOST_LIMIT_MS);
+  bool read_only = statvfs (node, &status) == 0 && status.f_flag & ST_RDONLY;
+  posix_limit_all_requests (0);
+  return read_only;
+}
+
 static void
-add (FILE *to, char *directory, char **program)
+add (FILE *to, char *directory, char **program, bool read_only)
 {
   char *type = strrchr (program[0], '/'), *source = program[0];
 
@@ -57,7 +84,7 @@ add (FILE *to, char *directory, char **program)
   write_entry (to, &(struct mntent){ .mnt_fsname = source[0] == '\0' ? "none" : source,
                                      .mnt_dir = directory,
                                      .mnt_type = type != NULL ? type + 1 : program[0],
-                                     .mnt_opts = "rw" });
+                                     .mnt_opts = read_only ? "ro" : "rw" });
 }
 
 /* Returns the whole path of NODE, or NULL.  Its last name is not looked up: that would start the
@@ -96,8 +123,9 @@ lock (int folder)
 }
 
 void
-mount_table_set (const char *node, char **program)
+mount_table_set (const char *node, char **program, bool started)
 {
+  bool read_only = started && connects_at_once (program) && is_read_only (node);
   char *directory = path_of (node), name[NEW_TABLE_BYTES];
   int folder = open (FOLDER, O_RDONLY | O_CLOEXEC);
   FILE *old, *new = NULL;
@@ -111,7 +139,7 @@ mount_table_set (const char *node, char **program)
     {
       copy_others (old, new, directory);
       if (program != NULL)
-        add (new, directory, program);
+        add (new, directory, program, read_only);
       bool good = fflush (new) == 0 && !ferror (new);
       endmntent (new);
       if (!good || rename (name, TABLE) != 0)

@@ -3,8 +3,10 @@
 #ifndef MOUNT_TABLE_H
 #define MOUNT_TABLE_H
 
+#include <stdbool.h>
+
 /* Records that PROGRAM, with its arguments, serves the directory NODE. PROGRAM NULL removes the
-   entry. Does nothing if the caller may not change the table.  */
-void mount_table_set (const char *node, char **program);
+   entry. STARTED: PROGRAM runs already. Does nothing if the caller may not change the table.  */
+void mount_table_set (const char *node, char **program, bool started);
 
 #endif

@@ -151,7 +151,7 @@ start_and_set (void)
   if (result && starts)
     fsys_goaway (start.control, FSYS_GOAWAY_FORCE);
   if (!result && directory)
-    mount_table_set (wish.node, wish.program);
+    mount_table_set (wish.node, wish.program, starts);
   return result;
 }
 

@@ -36,6 +36,7 @@ eacces='Permission denied|Operation not permitted'
 allow 'user=root ro'
 before=$(state)
 equal "ro: reading" plain "$(on 2 'cat /m/srv/plain')"
+contains "ro: /proc/mounts says so" ' /m netmsg ro ' "$(on 2 'cat /proc/mounts')"
 refused "ro: writing" "$erofs" 'echo new >/m/srv/plain'
 refused "ro: appending" "$erofs" 'echo new >>/m/srv/plain'
 refused "ro: creating" "$erofs" 'echo new >/m/srv/new'
@@ -175,6 +176,7 @@ equal "... but no second mount inside" '' "$(on 1 'ls /self/self')"
 equal "... so find ends" '/etc/hostname /self/etc/hostname' "$(on 1 100 'echo $(find / -path '*/etc/hostname' | sort)')"
 contains "df knows what is mounted" ' /self$' "$(on 1 df)"
 contains "... and its size" '^[1-9]' "$(on 1 'df -k /self' | awk 'END { print $(NF - 4) }')"
+contains "... and that it can be written" ' /self netmsg rw ' "$(on 1 'cat /proc/mounts')"
 equal "df knows mounts with blanks that were made at once" 4 \
 	"$(on 1 'for k in 1 2 3 4; do mkdir "/a $k"; settrans -a "/a $k" /hurd/tmpfs & done; wait; df | grep -c "/a [1-4]$"')"
 equal "links in a mount lead to long paths" 'deep deep' "$(on 1 'cd /self/tmp; long=$(printf "%0200d/" 1 2 3 4 5 6 7)
