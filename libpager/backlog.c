@@ -1,15 +1,40 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* One thread receives for all pagers of a bucket.  It can be far behind, as when a kernel returns
-   all pages of a large object.  A client whose answer waits behind these is not silent.
+/* The thread that receives for a pager can be far behind, as when a kernel returns all pages of a
+   large object.  A client whose answer waits behind these is not silent.
 
-   So before a client is dropped, the messages that wait for its pager must have been received.
+   So before a client is dropped, the messages that have come for its pager must have been handled.
    Later messages do not count, so that a flood cannot keep a silent client.  */
 #include "libpager/internal.h"
 
 enum { LOOKS_PER_LIMIT = 20 }; /* the limit is the time for which a kernel may be silent */
 
+static bool
+is_handled (const struct backlog *backlog, mach_port_seqno_t end)
+{
+  return (int)(end - __atomic_load_n (&backlog->handled, __ATOMIC_RELAXED)) <= 0;
+}
+
+void
+backlog_handled (struct backlog *backlog, mach_port_seqno_t number)
+{
+  if (!is_handled (backlog, number + 1))
+    __atomic_store_n (&backlog->handled, number + 1, __ATOMIC_RELAXED);
+}
+
+/* The server's loop discards some messages unseen, such as broken ones.  They count as handled when
+   this message is.  A send-once right passes the limit of the queue.  */
+static void
+send_empty_message (mach_port_t port)
+{
+  mach_msg_header_t message = { .msgh_bits = MACH_MSGH_BITS (MACH_MSG_TYPE_MAKE_SEND_ONCE, 0),
+                                .msgh_size = sizeof message,
+                                .msgh_remote_port = port,
+                                .msgh_id = NO_REQUEST_ID };
+  mach_msg (&message, MACH_SEND_MSG, sizeof message, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
+}
+
 /* Returns whether PORT's BACKLOG needs more time.  It gets one more look after its last message is
-   received, because that message must still be handled.  */
+   handled, because the bare node's loop can put a message aside while its memory comes.  */
 static bool
 needs_time (const struct port_info *port, struct backlog *backlog, bool is_first_look)
 {
@@ -19,7 +44,9 @@ needs_time (const struct port_info *port, struct backlog *backlog, bool is_first
     return false;
   if (is_first_look)
     backlog->end = status.mps_seqno + status.mps_msgcount;
-  backlog->waits = status.mps_msgcount > 0 && (int)(backlog->end - status.mps_seqno) > 0;
+  backlog->waits = !is_handled (backlog, backlog->end);
+  if (backlog->waits)
+    send_empty_message (port->port_right);
   return backlog->waits || waited;
 }
 

@@ -25,6 +25,7 @@
 #pragma weak pager_read_pages
 
 enum { WORKERS_MAX = 96, WORKERS_IDLE_MAX = 6 }; /* for each bucket */
+enum { NO_REQUEST_ID = 1 };                      /* of a message that no server understands */
 
 /* --- A bucket's service (workers.c, timer.c) ------------------------------------- */
 
@@ -130,8 +131,9 @@ struct side_port
 /* The messages that waited at a port of a pager when a client's time was up.  */
 struct backlog
 {
-  mach_port_seqno_t end; /* the port's sequence number after them */
-  bool waits;            /* some of them did at the last look */
+  mach_port_seqno_t end;     /* the port's sequence number after them */
+  bool waits;                /* some of them did at the last look */
+  mach_port_seqno_t handled; /* the sequence number after the last handled message; atomic */
 };
 
 struct pager
@@ -336,5 +338,7 @@ void calls_wake (struct pager *pager, uint64_t cookie, int32_t error);
 /* (backlog.c) Gives PAGER's clients more time if their answers may wait in its ports.  Call it
    before each pages_tick, with the same NOW.  The caller holds the pager's lock.  */
 void backlog_excuse (struct pager *pager, uint64_t now);
+/* Notes that the message with the sequence NUMBER is handled.  The caller needs no lock.  */
+void backlog_handled (struct backlog *backlog, mach_port_seqno_t number);
 
 #endif

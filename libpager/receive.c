@@ -399,6 +399,8 @@ serve_side (struct side_port *side, mach_msg_header_t *inp, mach_msg_header_t *o
     ((mig_reply_header_t *)outp)->RetCode = KERN_SUCCESS;
   else
     served = pager ? serve (&side->port, inp, outp) : ports_notify_server (inp, outp);
+  if (pager && side->kind == OBJECT_READ_ONLY)
+    backlog_handled (&pager->read_only_backlog, inp->msgh_seqno);
   if (pager)
     ports_port_deref (pager);
   return served;
@@ -416,6 +418,8 @@ pager_demuxer (mach_msg_header_t *inp, mach_msg_header_t *outp)
       served = object->class == libpager_side_class
                    ? serve_side ((struct side_port *)object, inp, outp)
                    : serve (object, inp, outp);
+      if (object->class == libpager_class)
+        backlog_handled (&((struct pager *)object)->backlog, inp->msgh_seqno);
       requests_receive_end (requests);
     }
   if (object)

@@ -8,7 +8,7 @@
 
 #include "libpager/internal.h"
 
-enum { STACK_BYTES = 256 * 1024, NO_REQUEST_ID = 1 };
+enum { STACK_BYTES = 256 * 1024 };
 
 static pthread_mutex_t all_lock = PTHREAD_MUTEX_INITIALIZER;
 static struct pager_requests *all;

@@ -213,6 +213,60 @@ busy_server (void)
   pager_set_defaults (PAGER_HOLD_US, PAGER_KERNEL_ANSWER_MS, PAGER_AHEAD_PAGES);
 }
 
+union message
+{
+  mach_msg_header_t head;
+  char bytes[256];
+};
+
+static bool
+receive (mach_port_t port, union message *message)
+{
+  return !mach_msg (&message->head, MACH_RCV_MSG | MACH_RCV_TIMEOUT, 0, sizeof *message, port,
+                    PAGER_KERNEL_ANSWER_MS, MACH_PORT_NULL);
+}
+
+/* The server receives a page and the answer to a sync, and handles them after twice the limit.  */
+static void
+slow_receiver (void)
+{
+  enum { LIMIT_MS = 500 };
+  struct world w;
+  union message page, answer, reply;
+  pager_set_defaults (PAGER_HOLD_US, LIMIT_MS, PAGER_AHEAD_PAGES);
+  world_begin (&w, 1, false);
+  poke (w.at, 'X');
+  pager_sync (w.pager, 1); /* no earlier answer is under way after this */
+  poke (w.at, 'Y');
+  mach_port_move_member (mach_task_self (), w.object, MACH_PORT_NULL);
+  pager_sync (w.pager, 0);
+  bool came = receive (w.object, &page) && receive (w.object, &answer);
+  sleep_ms (2 * LIMIT_MS);
+  came = came && pager_demuxer (&page.head, &reply.head)
+         && pager_demuxer (&answer.head, &reply.head);
+  mach_port_move_member (mach_task_self (), w.object, bucket->portset);
+  pager_sync (w.pager, 1);
+  check (came && !statistics_of (w.pager).lost_clients && w.store.data[0] == 'Y',
+         "a kernel whose answer is received but not handled is not dropped", "%d %c", came,
+         w.store.data[0]);
+
+  poke (w.at, 'Z');
+  mach_port_move_member (mach_task_self (), w.object, MACH_PORT_NULL);
+  pager_sync (w.pager, 0);
+  came = receive (w.object, &page) && receive (w.object, &answer);
+  mach_port_move_member (mach_task_self (), w.object, bucket->portset);
+  AWAIT (statistics_of (w.pager).lost_clients);
+  check (came && statistics_of (w.pager).lost_clients,
+         "a message that is never handled keeps no kernel", "%d", came);
+  if (came)
+    {
+      mach_msg_destroy (&page.head);
+      mach_msg_destroy (&answer.head);
+    }
+  check (world_end (&w), "the slow receiver's pager ends", "the pager is still there");
+  pager_set_defaults (PAGER_HOLD_US, PAGER_KERNEL_ANSWER_MS, PAGER_AHEAD_PAGES);
+}
+
 /* GNU Mach does not take a wired page away, nor give write access to it.  Its messages block.  */
 static void
 wired_page (void)
@@ -307,6 +361,7 @@ test_kernels (void)
   short_budget ();
   local_kernel_needs_no_budget ();
   busy_server ();
+  slow_receiver ();
   wired_page ();
   many_wired_pages ();
 }
