@@ -32,7 +32,7 @@ fuzz_machine := fuzz/machine/memory.c fuzz/machine/ports.c $(sort $(wildcard sim
 fuzz_sources_take := $(fuzz_machine) $(FUZZ_CORE) $(patsubst %,mach/%.c,take memory proxies map)
 fuzz_flags_take := $(fuzz_mach_flags) -Dmalloc=fuzz_malloc
 fuzz_sources_pager := fuzz/pager/threads.c fuzz/pager/kernels.c $(fuzz_machine) fuzz/machine/messages.c $(FUZZ_CORE) $(sort $(wildcard core/pages/*.c)) \
-	$(filter-out %/memcpy.c %/clock.c %/timer.c %/workers.c %/assert.c %/expel.c %/holds.c,$(sort $(wildcard libpager/*.c))) mach/kernel_message.c \
+	$(filter-out %/memcpy.c %/clock.c %/timer.c %/workers.c %/assert.c %/expel.c %/holds.c %/burst.c,$(sort $(wildcard libpager/*.c))) mach/kernel_message.c \
 	$(patsubst %,node/libports/%.c,create table notify references) $(patsubst %,node/musl/mach/%.c,request msg_destroy no_senders) \
 	$(fuzz_mig)/memory_object_server.c $(fuzz_mig)/memory_object_user.c
 fuzz_flags_pager := $(fuzz_mach_flags) -I$(fuzz_mig) -include fuzz/machine/waits.h -Dpthread_cond_wait=machine_wait

@@ -6,7 +6,8 @@
    engine works.  Workers (workers.c) do the rest.  Operations of the store are jobs of their own
    (store.c).  Messages to one client wait in its line, and one worker at a time sends them
    (line.c).  A kernel may be slow or silent, and then delays only its own line. timer.c waits
-   for deadlines.  On the Hurd the receiving thread also waits in memory_claim.
+   for deadlines.  On the Hurd the receiving thread also waits in memory_claim.  A pager with very
+   many messages has a receiving thread of its own for a while (burst.c).
 
    Take the locks in this order: a pager's, its requests', those of libports or the clock's.  */
 #ifndef LIBPAGER_INTERNAL_H
@@ -154,6 +155,9 @@ struct pager
   struct pager_statistics statistics;
   struct backlog backlog, read_only_backlog;
   uint64_t backlogs_at; /* when they were counted; 0: there are none */
+  /* During a burst, a send right that keeps the port's name beyond pager_shutdown.  Only the thread
+     that receives from the port uses this member.  */
+  mach_port_t burst;
 
   struct pager *next_armed, **armed_at; /* protected by the lock of `requests` */
   uint64_t deadline;
@@ -340,5 +344,9 @@ void calls_wake (struct pager *pager, uint64_t cookie, int32_t error);
 void backlog_excuse (struct pager *pager, uint64_t now);
 /* Notes that the message with the sequence NUMBER is handled.  The caller needs no lock.  */
 void backlog_handled (struct backlog *backlog, mach_port_seqno_t number);
+
+/* (burst.c) Lets a new thread receive for PAGER if many messages wait.  The receiving thread calls
+   this without a lock, when it has handled the message with the sequence NUMBER.  */
+void burst_look (struct pager *pager, mach_port_seqno_t number);
 
 #endif

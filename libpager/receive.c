@@ -256,7 +256,12 @@ libpager_memory_object_data_return (libpager_object_t object, mach_port_t contro
       UNTIL_MEMORY (
           pager, status,
           pages_data_return (pager->pages, now_us (), client, offset, &slice, dirty, kernel_copy));
-      leave_after (pager, status);
+      /* The single pages of a burst gather in the engine, so that the store gets runs.  */
+      if (status == DR_OK && object == &pager->port && pager->burst && length == vm_page_size
+          && pager->statistics.returns % PAGER_RUN_PAGES)
+        pthread_mutex_unlock (&pager->lock);
+      else
+        leave_after (pager, status);
     }
   dr_buf_drop (slice.buf);
   drop_port (control);
@@ -419,7 +424,11 @@ pager_demuxer (mach_msg_header_t *inp, mach_msg_header_t *outp)
                    ? serve_side ((struct side_port *)object, inp, outp)
                    : serve (object, inp, outp);
       if (object->class == libpager_class)
-        backlog_handled (&((struct pager *)object)->backlog, inp->msgh_seqno);
+        {
+          struct pager *pager = (struct pager *)object;
+          backlog_handled (&pager->backlog, inp->msgh_seqno);
+          burst_look (pager, inp->msgh_seqno);
+        }
       requests_receive_end (requests);
     }
   if (object)

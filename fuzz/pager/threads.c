@@ -60,6 +60,12 @@ requests_submit (struct pager_requests *requests, struct job *job)
   scene.jobs_count++;
 }
 
+/* One thread receives all messages.  */
+void
+burst_look (struct pager *pager, mach_port_seqno_t number)
+{
+}
+
 /* The model kernel maps nothing.  */
 struct hold *
 hold_begin (struct client *client)

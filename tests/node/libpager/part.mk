@@ -3,7 +3,7 @@
 
 pager_test_dir := $(B)/node/tests/libpager
 pager_test_root := $(B)/node/root/tests
-pager_tests := $(pager_test_root)/libpager $(pager_test_root)/libports-threads $(pager_test_root)/cluster/pager-stall $(pager_test_root)/cluster/fault-bench $(pager_test_root)/cluster/pager-server $(pager_test_root)/cluster/pager-use
+pager_tests := $(pager_test_root)/libpager $(pager_test_root)/libpager-burst $(pager_test_root)/libports-threads $(pager_test_root)/cluster/pager-stall $(pager_test_root)/cluster/fault-bench $(pager_test_root)/cluster/pager-server $(pager_test_root)/cluster/pager-use
 pager_test_stubs := io_S fsys_S
 
 $(pager_test_stubs:%=$(pager_test_dir)/%.c): $(pager_test_dir)/%_S.c: node/defs/hurd/%.defs node/defs/hurd/hurd_types.defs $(MIG_READY)
@@ -25,11 +25,12 @@ $(pager_test_dir)/memory_object_user.c: $(MIG_READY)
 $(pager_test_dir)/memory_object_user.o: $(pager_test_dir)/memory_object_user.c $$(NODE_HEADERS)
 	$(NODE_CC) -std=gnu11 -O2 -w -c -o $@ $<
 
-$(pager_test_dir)/kernels.o: $(pager_test_dir)/memory_object_user.c
+$(pager_test_dir)/kernels.o $(pager_test_dir)/burst.o: $(pager_test_dir)/memory_object_user.c
 
 $(pager_test_dir)/server.o: $(pager_test_stubs:%=$(pager_test_dir)/%.c)
 
 $(pager_test_root)/libpager: $(patsubst %,$(pager_test_dir)/%.o,local calls errors ends kernels world store memory_object_user)
+$(pager_test_root)/libpager-burst: $(patsubst %,$(pager_test_dir)/%.o,burst world store memory_object_user)
 $(pager_test_root)/libports-threads: $(pager_test_dir)/threads.o
 $(pager_test_root)/cluster/pager-server: $(patsubst %,$(pager_test_dir)/%.o,server store $(pager_test_stubs))
 $(pager_test_root)/cluster/fault-bench: $(patsubst %,$(pager_test_dir)/%.o,fault-bench world store)

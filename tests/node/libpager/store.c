@@ -88,6 +88,13 @@ pager_notify_evict (struct user_pager_info *store, vm_offset_t page)
 error_t
 pager_report_extent (struct user_pager_info *store, vm_address_t *offset, vm_size_t *size)
 {
+  for (unsigned ms = 0; store->extent_waits; ms += 10)
+    {
+      store->extent_waited = true;
+      usleep (10000);
+      if (ms >= 5000)
+        store->extent_waits = false;
+    }
   *offset = 0;
   *size = store->pages * vm_page_size;
   return 0;

@@ -23,6 +23,9 @@ struct user_pager_info
   unsigned bulk_reads, bulk_writes, dropweaks, read_delay_ms, write_delay_ms;
   struct pager *flushed; /* a pager to flush, with waiting, before this one is cleared; or NULL */
   volatile bool cleared;
+  volatile bool
+      extent_waits; /* pager_report_extent waits while this is set; it clears it after 5 s */
+  volatile bool extent_waited; /* it has begun to wait */
 };
 
 /* Makes a store of PAGES pages. Each byte of page N is 'a' + N % 26.  */

@@ -1,0 +1,76 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests the end of a mapping with many changed pages.  */
+#include "memory_object_user.h"
+#include "world.h"
+
+#include <errno.h>
+
+/* libpager calls pager_report_extent only in a server that has this function.  */
+error_t
+pager_read_pages (struct user_pager_info *store, vm_offset_t offset, vm_size_t length,
+                  vm_address_t *buffer, vm_size_t *read, int *write_lock)
+{
+  return EOPNOTSUPP;
+}
+
+/* Asks OBJECT for a page far behind its end.  A send-once right passes the limit of its queue.  */
+static void
+ask_behind_end (mach_port_t object)
+{
+  mach_port_t port = mach_reply_port ();
+  union
+  {
+    mach_msg_header_t head;
+    char bytes[256];
+  } request;
+  mach_port_insert_right (mach_task_self (), port, port, MACH_MSG_TYPE_MAKE_SEND);
+  memory_object_data_request (port, MACH_PORT_NULL, 1 << 30, vm_page_size, VM_PROT_READ);
+  mach_msg (&request.head, MACH_RCV_MSG | MACH_RCV_TIMEOUT, 0, sizeof request, port, 0,
+            MACH_PORT_NULL);
+  mach_port_destroy (mach_task_self (), port);
+  request.head.msgh_bits
+      = MACH_MSGH_BITS_COMPLEX | MACH_MSGH_BITS (MACH_MSG_TYPE_MAKE_SEND_ONCE, 0);
+  request.head.msgh_remote_port = object;
+  request.head.msgh_local_port = MACH_PORT_NULL;
+  mach_msg (&request.head, MACH_SEND_MSG, request.head.msgh_size, 0, MACH_PORT_NULL, 0,
+            MACH_PORT_NULL);
+}
+
+/* The kernel returns all pages of an object.  A last message keeps the thread that receives them,
+   as many more pages would.  */
+static void
+burst_of_pages (void)
+{
+  struct world w, other;
+  unsigned saved = 0;
+  world_begin (&w, STORE_PAGES, false);
+  for (unsigned i = 0; i < STORE_PAGES; i++)
+    poke (w.at + i * vm_page_size, 'X');
+  mach_port_move_member (mach_task_self (), w.object, MACH_PORT_NULL);
+  world_unmap (w.at, STORE_PAGES);
+  w.store.extent_waits = true;
+  ask_behind_end (w.object);
+  mach_port_move_member (mach_task_self (), w.object, bucket->portset);
+  AWAIT (w.store.extent_waited);
+  world_begin (&other, 1, false);
+  check (byte_at (other.at) == 'a' && w.store.extent_waited && w.store.extent_waits,
+         "an object does not wait for the pages of another one", "%d", w.store.extent_waited);
+  w.store.extent_waits = false;
+  w.at = world_map (w.object, STORE_PAGES, READ_WRITE);
+  for (unsigned i = 0; i < STORE_PAGES; i++)
+    saved += byte_at (w.at + i * vm_page_size) == 'X';
+  unsigned writes = statistics_of (w.pager).writes;
+  check (saved == STORE_PAGES && writes < STORE_PAGES / 2, "these pages are written in runs",
+         "%u pages, %u writes", saved, writes);
+  check (world_end (&w) & world_end (&other), "both pagers end", "a pager is still there");
+}
+
+int
+main (void)
+{
+  bucket = ports_create_bucket ();
+  if (pager_start_workers (bucket, &requests))
+    return 1;
+  burst_of_pages ();
+  return check_result ("libpager-burst");
+}
