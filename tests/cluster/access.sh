@@ -18,7 +18,7 @@ allow() # OPTIONS [CHECK]
 {
 	{
 		on 1 "netmsg stop; sed 's| user=root.*| $1|' /tmp/peers >$peers && chmod 600 $peers && netmsg -s /" &&
-		on 2 'netmsg stop; mkdir -p /m; settrans -g /m; settrans -ac /m netmsg node1 && '"${2:-ls /m}"
+		on 2 'netmsg stop; mkdir -p /m; settrans -g /m; : >/m/below; settrans -ac /m netmsg node1 && '"${2:-ls /m}"
 	} >"$scratch/allow" 2>&1 || bail_out "node 1 allows node 2: ${1:-no options}" "$scratch/allow"
 }
 
@@ -60,16 +60,21 @@ equal "a file of node 1 runs on node 2, by a request to the file" node2 "$(on 2 
 contains "... which must be a program" '^error' "$(on 2 "/tests/cluster/file-exec /m/srv/plain")"
 equal "... and node 1 takes no such request" 'error 0x40000001' "$(on 2 "/tests/cluster/file-exec --plain /m/bin/hostname")"
 refused "ro: writing to a device that keeps data" "$erofs" 'echo text >/m/dev/console'
-# Node 2 could reach node 3 by itself. Still node 1 relays all that node 2 finds there through node 1.
-on 3 "mkdir -p /srv; echo third >/srv/third; netmsg -s /" >"$scratch/third" 2>&1 &&
-	on 1 'mkdir -p /n3; settrans -ac /n3 netmsg node3' >"$scratch/third" 2>&1 || bail_out "node 1 mounts node 3" "$scratch/third"
-equal "ro, relayed: reading" third "$(on 2 60 'cat /m/n3/srv/third')"
-refused "ro, relayed: writing" "$erofs" 'echo new >/m/n3/srv/third'
-refused "ro, relayed: creating" "$erofs" 'echo new >/m/n3/srv/new'
-refused "ro, relayed: unlinking" "$erofs" 'rm -f /m/n3/srv/third'
-equal "ro, relayed: node 3 does not reply directly" 'replies, position 0' "$(on 2 "$raw bounce /m/n3/srv third")"
-equal "ro, relayed: nothing has changed" 'third third' "$(on 3 'echo $(ls /srv) $(cat /srv/third)')"
-passes "node 1 itself can write there" on 1 'echo fourth >/n3/srv/third; settrans -g /n3'
+# Node 1 relays all that node 2 finds on node 3 through node 1, whether node 3 knows node 2 or not.
+relayed() # LABEL COMMAND-OF-NODE-3
+{
+	on 3 "netmsg stop; $2; mkdir -p /srv; echo third >/srv/third; netmsg -s /" >"$scratch/third" 2>&1 &&
+		on 1 'mkdir -p /n3; settrans -ac /n3 netmsg node3' >"$scratch/third" 2>&1 || bail_out "node 1 mounts node 3" "$scratch/third"
+	equal "ro, $1: reading" third "$(on 2 60 'cat /m/n3/srv/third')"
+	refused "ro, $1: writing" "$erofs" 'echo new >/m/n3/srv/third'
+	refused "ro, $1: creating" "$erofs" 'echo new >/m/n3/srv/new'
+	refused "ro, $1: unlinking" "$erofs" 'rm -f /m/n3/srv/third'
+	[ "$1" != relayed ] || equal "ro, $1: node 3 does not reply directly" 'replies, position 0' "$(on 2 "$raw bounce /m/n3/srv third")"
+	equal "ro, $1: nothing has changed" 'third third' "$(on 3 'echo $(ls /srv) $(cat /srv/third)')"
+	passes "$1: node 1 itself can write there" on 1 'echo fourth >/n3/srv/third; settrans -g /n3'
+}
+relayed relayed true
+relayed "relayed to a stranger" "sed -i '/node2/d' $peers"
 equal "ro: nothing has changed" "$before" "$(state)"
 
 # Node 2 lets node 1 only read, and still hears from it that a file changes.
@@ -128,7 +133,7 @@ equal "path: the peer cannot make another root" 'error 1' "$(on 2 "$raw escape /
 on 2 'netmsg -s /; mkdir /m/moving' >"$scratch/back" 2>&1 &&
 	on 1 'mkdir /srv/open/m; settrans -a /srv/open/m netmsg node2; ls /srv/open/m' >"$scratch/back" 2>&1 ||
 	bail_out "node 1 mounts node 2" "$scratch/back"
-equal "path: a circle of mounts ends" 'inside' "$(on 2 'ls /m | grep inside'; on 1 'ls /srv/open/m/m' 2>&1)"
+equal "path: a circle of mounts ends" $'inside\nbelow' "$(on 2 'ls /m | grep inside'; on 1 'ls /srv/open/m/m' 2>&1)"
 contains "path: the peer cannot move a directory to where it is mounted" '^done 0, forbidden [1-9]' \
 	"$(on 2 "$raw smuggle /m \$(pidof tmpfs)")"
 equal "a mount takes one parent after another" 600 "$(on 1 60 ": >/tmp/crowd; $raw crowd /srv/open/m /srv/open >/tmp/crowd 2>&1 &
@@ -169,10 +174,10 @@ equal "a closed directory: what is in it" within "$(on 2 'cat /m/within')"
 refused "a directory: writing" 'Is a directory|directory' 'echo new >/m'
 
 # A machine can mount itself, without a line in its own authorized_peers.
-passes "a machine mounts itself" on 1 "sed -i '/node1/d' $peers; netmsg stop; netmsg -s /; mkdir -p /self; settrans -ac /self /hurd/netmsg localhost"
+passes "a machine mounts itself" on 1 "sed -i '/node1/d' $peers; netmsg stop; netmsg -s /; mkdir -p /self/below; settrans -ac /self /hurd/netmsg localhost"
 equal "... and finds its files" "node1 $(on 1 'echo $(ls /srv)')" "$(on 1 'echo $(cat /self/etc/hostname) $(ls /self/srv)')"
 passes "... and writes to them" on 1 'echo by-itself >/self/srv/open/itself && grep -q by-itself /srv/open/itself'
-equal "... but no second mount inside" '' "$(on 1 'ls /self/self')"
+equal "... but no second mount inside" below "$(on 1 'ls /self/self')"
 equal "... so find ends" '/etc/hostname /self/etc/hostname' "$(on 1 100 'echo $(find / -path '*/etc/hostname' | sort)')"
 contains "df knows what is mounted" ' /self$' "$(on 1 df)"
 contains "... and its size" '^[1-9]' "$(on 1 'df -k /self' | awk 'END { print $(NF - 4) }')"
@@ -182,7 +187,7 @@ equal "df knows mounts with blanks that were made at once" 4 \
 equal "links in a mount lead to long paths" 'deep deep' "$(on 1 'cd /self/tmp; long=$(printf "%0200d/" 1 2 3 4 5 6 7)
 	mkdir -p $long/$long; ln -s $PWD/$long far; ln -s $PWD/$(printf %0200d 1)/.. near; echo deep >far/$long/file
 	echo $(cat $long/$long/file near/$long/$long/file)')"
-passes "the mount can be removed" on 1 'settrans -ga /self; test -z "$(ls /self)"'
+passes "the mount can be removed" on 1 'settrans -ga /self; test "$(ls /self)" = below'
 
 for k in 1 2; do
 	equal "node $k goes on" alive "$(on "$k" 'echo alive')"

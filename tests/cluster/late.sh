@@ -9,14 +9,26 @@ late=/tests/cluster/late
 
 equal "a lock has ended when wait returns" 0 "$(on 2 "$late exit /mnt/tmp/locked")"
 
-cluster switch rate 6000 >/dev/null
-equal "a killed writer cannot disturb the next holder of its lock" 'parent 0' \
-	"$(on 2 "$late write /mnt/tmp/locked; echo \$?" | xargs)"
+# A busy machine needs a slower line to overtake the write.
+for rate in 6000 2000 700; do
+	cluster switch rate $rate >/dev/null
+	out=$(on 2 "$late write /mnt/tmp/locked; echo \$?" | xargs)
+	[ "$out" = 3 ] || break
+done
+equal "a killed writer cannot disturb the next holder of its lock" 'parent 0' "$out"
 cluster switch clear >/dev/null
 
 on 1 'mkfifo /tmp/pipe' && on 2 "timeout 20 $late pipe /mnt/tmp/pipe >/tmp/read & sleep 1" || bail_out "node 2 waits at a pipe"
-cluster switch cut 1-2 >/dev/null
-on 1 'echo hello >/tmp/pipe & sleep 3'
+greet_behind_cut()
+{
+	cluster switch cut 1-2 >/dev/null
+	on 1 "$late greet /tmp/pipe" && return
+	cluster switch heal >/dev/null
+	sleep 1
+	false
+}
+within 10 greet_behind_cut || bail_out "node 2's open has reached the pipe"
+on 2 'sleep 3' # its signals begin at most 2 s after the open
 cluster switch heal >/dev/null
 equal "a signal does not undo the open of a named pipe" hello "$(on 2 'while pidof late >/dev/null; do sleep 0.1; done; cat /tmp/read')"
 

@@ -248,8 +248,15 @@ out=$(on 1 "rm -f /tmp/traced /tmp/free /tmp/o; : >/tmp/out; $t/rpctrace-host /t
 	>/tmp/traced; await waits /tmp/out; kill \$r; wait \$r; >/tmp/free; wait \$d; tail -n 1 /tmp/out" 2>&1)
 equal "the host port keeps its one name" 'host: one name, 2 work' "$out"
 
-equal "a limit on processor time does not end the tracing process" 0 \
-	"$(on 1 60 "ulimit -t 1; rpctrace -o /dev/null sh -c 'for i in \$(seq 20); do dd if=/dev/zero of=/dev/null count=200; done 2>/dev/null'; echo \$?" 2>&1)"
+# The program lifts its own limit, and works until the tracing process has used 1.5 s.
+equal "a limit on processor time does not end the tracing process" 'beyond 0' "$(on 1 60 '
+	(ulimit -t 1; exec rpctrace -o /dev/null sh -c "ulimit -t unlimited
+		until [ -s /tmp/beyond ]; do dd if=/dev/zero of=/dev/null count=200 2>/dev/null; done") & front=$!
+	while ps $front >/dev/null && [ ! -s /tmp/beyond ]; do
+		sleep 0.5
+		ps | grep -qE "^ *[0-9]+ +$front .* (1\.[5-9].|[2-9]\...) node1 +rpctrace " && echo beyond >/tmp/beyond
+	done
+	wait $front; status=$?; echo $(cat /tmp/beyond) $status' 2>&1)"
 equal "SIGTERM ends the wait for a reader of the trace" 143 \
 	"$(on 1 'mkfifo /tmp/unread; timeout 1 rpctrace -o /tmp/unread true; echo $?' | tail -n 1)"
 

@@ -2,9 +2,10 @@
 /* Requests and pages that come late.  tests/cluster/late.sh makes the line slow, or cuts it.
 
      late write FILE   kill a child that writes under a lock, take the lock and write; print whose
-                       byte FILE has when the child's write has arrived
+                       byte FILE has when the child's write has arrived; status 3: it came too early
      late exit FILE    print how many of 20 children still had their lock when `wait' returned
      late pipe FILE    open and read the named pipe FILE under signals; print what was read
+     late greet FILE   write to the named pipe FILE; fail unless a reader has begun to open it
      late map FILE     read a mapping of FILE, for 20 s or until that is an error  */
 #include <fcntl.h>
 #include <signal.h>
@@ -15,23 +16,50 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+enum { WRITE_BYTES = 1 << 20, TOO_LATE = 3 };
+
+/* Returns how many bytes netmsg has sent to its only peer, or -1.  */
+static long
+sent_bytes (void)
+{
+  FILE *status = popen ("exec netmsg status -d", "r");
+  char word[64];
+  long bytes = -1;
+
+  if (!status)
+    return -1;
+  while (fscanf (status, "%63s", word) == 1)
+    if (bytes < 0 && strcmp (word, "bytes") == 0 && fscanf (status, "%ld", &bytes) != 1)
+      break;
+  pclose (status);
+  return bytes;
+}
+
+/* Returns TOO_LATE if the child's write may have arrived before the parent's.  */
 static int
 overtake_write (const char *path)
 {
-  static char bytes[1 << 20];
-  int fd = open (path, O_RDWR | O_CREAT, 0600), own = open (path, O_RDWR), locked[2];
+  static char bytes[WRITE_BYTES];
+  int fd = open (path, O_RDWR | O_CREAT, 0600), own = open (path, O_RDWR);
+  long before = sent_bytes ();
   pid_t child;
 
   memset (bytes, 'c', sizeof bytes);
-  if (pipe (locked) || (child = fork ()) < 0)
+  if ((child = fork ()) < 0)
     return 1;
   if (child == 0)
-    _exit (lockf (fd, F_LOCK, 0) || write (locked[1], "", 1) < 0
-           || pwrite (fd, bytes, sizeof bytes, 0) < 0);
-  close (locked[1]);
-  if (read (locked[0], bytes, 1) != 1 || usleep (200000) || kill (child, SIGKILL) || wait (NULL) < 0
-      || lockf (own, F_LOCK, 0) || pwrite (own, "p", 1, 0) != 1 || sleep (2)
-      || pread (fd, bytes, 1, 0) != 1)
+    _exit (lockf (fd, F_LOCK, 0) || pwrite (fd, bytes, sizeof bytes, 0) < 0);
+  while (sent_bytes () - before < WRITE_BYTES / 32)
+    if (waitpid (child, NULL, WNOHANG) != 0)
+      return TOO_LATE;
+  if (kill (child, SIGKILL) || wait (NULL) < 0 || lockf (own, F_LOCK, 0)
+      || pwrite (own, "p", 1, 0) != 1 || fsync (own))
+    return 1;
+  if (sent_bytes () - before >= WRITE_BYTES)
+    return TOO_LATE;
+  while (sent_bytes () - before < WRITE_BYTES)
+    usleep (100000);
+  if (sleep (1) || pread (fd, bytes, 1, 0) != 1)
     return 1;
   puts (bytes[0] == 'p' ? "parent" : "child");
   return pwrite (fd, "p", 1, 0) != 1; /* the open file that the child shared still works */
@@ -86,5 +114,7 @@ main (int argc, char **argv)
     return count_late_locks (argv[2]);
   if (strcmp (argv[1], "write") == 0)
     return overtake_write (argv[2]);
+  if (strcmp (argv[1], "greet") == 0)
+    return dprintf (open (argv[2], O_WRONLY | O_NONBLOCK), "hello\n") < 0;
   return strcmp (argv[1], "pipe") == 0 ? read_pipe (argv[2]) : read_mapping (argv[2]);
 }
