@@ -236,13 +236,49 @@ next_names (struct remains *remains, char *names)
   return 0;
 }
 
+/* The roots of the mounts that a lookup has entered, each one below the one before.  A mount cannot
+   always see that it closes a circle, but a lookup sees its whole path.  */
+struct descent
+{
+  unsigned count;
+  mach_port_t roots[LOOKUP_HOPS_MAX]; /* send rights from io_identity; null: not known */
+};
+
+enum { UNCHECKED_MOUNTS = 2 }; /* usual paths have no more, so they need no further request */
+
+static void
+descent_clear (struct descent *descent)
+{
+  while (descent->count > 0)
+    drop_port (descent->roots[--descent->count]);
+}
+
+/* Adds ROOT, which stays the caller's.  Returns 0, EINTR, or ELOOP if ROOT lies below itself.  */
+static int
+descent_add (struct descent *descent, mach_port_t root)
+{
+  mach_port_t identity = MACH_PORT_NULL, file_system = MACH_PORT_NULL;
+  ino64_t number;
+  int error = 0;
+
+  if (descent->count >= UNCHECKED_MOUNTS
+      && FORSAKABLE (io_identity (root, &identity, &file_system, &number)) == HURD_EINTR)
+    error = HURD_EINTR;
+  drop_port (file_system);
+  for (unsigned i = 0; i < descent->count; i++)
+    if (MACH_PORT_VALID (identity) && descent->roots[i] == identity)
+      error = HURD_ELOOP;
+  descent->roots[descent->count++] = identity;
+  return error;
+}
+
 static int lookup_in_proc (const char *path, int flags, mach_port_t *port);
 
 /* Looks up all names from directory FROM, which stays the caller's; null means the root.  `owned'
    is true once `directory' is another port than FROM.  */
 static int
-lookup_names (mach_port_t from, struct remains remains, int flags, unsigned mode,
-              mach_port_t *result)
+follow_names (mach_port_t from, struct remains remains, int flags, unsigned mode,
+              struct descent *descent, mach_port_t *result)
 {
   char names[2][HURD_NAME_SIZE];
   const char *path = names[1];
@@ -280,6 +316,10 @@ lookup_names (mach_port_t from, struct remains remains, int flags, unsigned mode
       directory = found;
       owned = true;
       path = retry_name;
+      if (retry != FS_RETRY_NORMAL)
+        descent_clear (descent); /* ".." or a link has left a mount */
+      else if (retry_name[0] != '\0' && MACH_PORT_VALID (found))
+        error = descent_add (descent, found);
       if (retry == FS_RETRY_MAGICAL)
         {
           const char *number = strncmp (retry_name, "fd/", 3) == 0
@@ -319,6 +359,19 @@ lookup_names (mach_port_t from, struct remains remains, int flags, unsigned mode
     }
   if (owned)
     drop_port (directory);
+  return error;
+}
+
+static int
+lookup_names (mach_port_t from, struct remains remains, int flags, unsigned mode,
+              mach_port_t *result)
+{
+  struct descent descent;
+  int error;
+
+  descent.count = 0;
+  error = follow_names (from, remains, flags, mode, &descent, result);
+  descent_clear (&descent);
   return error;
 }
 

@@ -12,6 +12,7 @@ on 1 'mkdir -p /srv/x/sub /srv/open && chmod 755 /srv && chmod 777 /srv/open /sr
 	echo inside >/srv/x/inside; echo outside >/srv/outside
 	ln -s /etc/hostname /srv/x/absolute; ln -s ../../etc/hostname /srv/x/relative; ln -s / /srv/x/slash
 	cp '"$peers"' /tmp/peers' || bail_out "node 1 has files"
+on 2 "cp $peers /tmp/peers" && on 3 "cp $peers /tmp/peers" || bail_out "the other nodes keep their lists"
 
 # Lets node 2 use node 1 with only these options, and mounts node 1 at /m.
 allow() # OPTIONS [CHECK]
@@ -188,6 +189,18 @@ equal "links in a mount lead to long paths" 'deep deep' "$(on 1 'cd /self/tmp; l
 	mkdir -p $long/$long; ln -s $PWD/$long far; ln -s $PWD/$(printf %0200d 1)/.. near; echo deep >far/$long/file
 	echo $(cat $long/$long/file near/$long/$long/file)')"
 passes "the mount can be removed" on 1 'settrans -ga /self; test "$(ls /self)" = below'
+
+# No mount can see these circles by "..". A lookup ends them; it ignores its first two mounts.
+for k in 1 2 3; do
+	on "$k" "netmsg stop; cat /tmp/peers >$peers; mkdir -p /ring/next && : >/ring/$k && netmsg -s /ring &&
+		settrans -a /ring/next netmsg --lazy node$((k % 3 + 1))" >"$scratch/ring" 2>&1 || bail_out "node $k is in a ring" "$scratch/ring"
+done
+files_in_ring() { on 1 'timeout 20 find /ring -type f 2>/dev/null' | sort | sed 's|.*/||' | xargs; }
+equal "find ends in a circle of three partly served machines" '1 2 3 1 2 3' "$(files_in_ring)"
+fails_with "... and says why" 1 'loop|levels' 'cat /ring/next/next/next/next/next/next/1'
+passes "a path may leave a mount and enter it again" on 1 'cat /ring/next/../next/../next/../next/../next/2'
+on 1 'chmod 700 /ring; settrans -g /ring/next; settrans -a /ring/next netmsg localhost' || bail_out "node 1 mounts a closed directory in itself"
+equal "find ends in a circle that others may not search" '1 1 1 1' "$(files_in_ring)"
 
 for k in 1 2; do
 	equal "node $k goes on" alive "$(on "$k" 'echo alive')"
