@@ -122,7 +122,11 @@ deliver_fill (struct rights *r, struct message *m)
   for (uint32_t i = 0; i < m->slots; i++)
     if (m->ports[i])
       {
-        fill_right (r, message_slot (m, i), m->ports[i]);
+        struct wire_right *w = message_slot (m, i);
+        /* The peer may have denied the senders that we know.  */
+        if (w->disposition == WIRE_RECEIVE && m->ports[i]->makes > 0)
+          m->wire.receives[w->receive].senders = true;
+        fill_right (r, w, m->ports[i]);
         port_touch (r, m->ports[i]);
       }
 }

@@ -361,8 +361,8 @@ enum rights_action_kind {
          install its state: the queue limit, the no-senders request with sync 1 and the
          port-destroyed request, with rights made as above.  Then remove it from the table of
          proxies.  The send right made at PROXY_CLOSE stays, under the same name.
-         If the state has no `senders`, destroy the proxy's port and give a new one instead.  No
-         task can tell them apart, and the end of that send right then causes no notification.
+         If the state has no `senders`, destroy the proxy's port and give a new one instead.  The
+         end of that send right then causes no notification.  No other PROXY right names the port.
        - NULL and DEAD: as they are.
 
      If the driver does not know a PROXY's number any more, the proxy was destroyed meanwhile.  Use

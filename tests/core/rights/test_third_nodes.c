@@ -79,6 +79,25 @@ a_receive_right_goes_to_a_former_relay (void **state)
   end ();
 }
 
+/* The driver replaces a port without senders.  The message's other right would then be invalid.  */
+static void
+a_peer_denies_the_senders_of_a_moving_port (void **state)
+{
+  struct rights_action delivery = { 0 };
+  begin ((struct rights_budget){ 0 });
+  assert_int_equal (give_stuck_message (5, 1), DR_OK);
+  node.stopped = &delivery;
+  struct frame marker = node.last[HOSTILE][FRAME_FLUSH];
+  marker.handle = node.last[HOSTILE][FRAME_ACCEPT].handle;
+  assert_int_equal (give_frame (HOSTILE, marker), DR_OK);
+  assert_non_null (delivery.message);
+  assert_int_equal (delivery.message->reply.reference, WIRE_PROXY);
+  assert_true (delivery.message->receives[0].senders);
+  node.stopped = NULL;
+  rights_delivered (node.rights, node.now_us, delivery.ticket, RIGHTS_DELIVERED);
+  end ();
+}
+
 static void
 wait_for_the_home_node (void)
 {
@@ -365,6 +384,7 @@ main (void)
     cmocka_unit_test (claims_that_are_never_answered),
     cmocka_unit_test (a_port_moves_to_a_silent_node),
     cmocka_unit_test (many_ports_of_an_honest_node),
+    cmocka_unit_test (a_peer_denies_the_senders_of_a_moving_port),
     cmocka_unit_test (receive_rights_pass_a_long_queue),
     cmocka_unit_test (markers_through_a_relay),
     cmocka_unit_test (a_marker_for_each_port),
