@@ -7,6 +7,7 @@
 #include "libpager/internal.h"
 
 enum { LOOKS_PER_LIMIT = 20 }; /* the limit is the time for which a kernel may be silent */
+enum { IDLE_LOOKS_MAX = 12 * LOOKS_PER_LIMIT }; /* the receiver may itself wait for the client */
 
 static bool
 is_handled (const struct backlog *backlog, mach_port_seqno_t end)
@@ -44,8 +45,11 @@ needs_time (const struct port_info *port, struct backlog *backlog, bool is_first
     return false;
   if (is_first_look)
     backlog->end = status.mps_seqno + status.mps_msgcount;
-  backlog->waits = !is_handled (backlog, backlog->end);
-  if (backlog->waits)
+  backlog->idle_looks
+      = is_first_look || status.mps_seqno != backlog->received ? 0 : backlog->idle_looks + 1;
+  backlog->received = status.mps_seqno;
+  backlog->waits = !is_handled (backlog, backlog->end) && backlog->idle_looks < IDLE_LOOKS_MAX;
+  if (backlog->waits && is_first_look)
     send_empty_message (port->port_right);
   return backlog->waits || waited;
 }

@@ -20,6 +20,24 @@ demultiplex (mach_msg_header_t *request, mach_msg_header_t *reply)
   return pager_demuxer (request, reply);
 }
 
+void
+burst_allow (struct pager_requests *requests, unsigned count)
+{
+  pthread_mutex_lock (&requests->lock);
+  requests->bursts_left += count;
+  pthread_mutex_unlock (&requests->lock);
+}
+
+static bool
+take_allowance (struct pager_requests *requests)
+{
+  pthread_mutex_lock (&requests->lock);
+  bool allowed = requests->bursts_left > 0;
+  requests->bursts_left -= allowed;
+  pthread_mutex_unlock (&requests->lock);
+  return allowed;
+}
+
 static void
 end_burst (struct pager *pager)
 {
@@ -27,6 +45,7 @@ end_burst (struct pager *pager)
   pager->burst = MACH_PORT_NULL;
   mach_port_move_member (mach_task_self (), port, pager->requests->bucket->portset);
   mach_port_deallocate (mach_task_self (), port);
+  burst_allow (pager->requests, 1);
   ports_port_deref (pager);
 }
 
@@ -50,13 +69,11 @@ burst_look (struct pager *pager, mach_port_seqno_t number)
   mach_port_status_t status;
   if (pager->burst || (number + 1) % BURST_MESSAGES
       || mach_port_get_receive_status (mach_task_self (), pager->port.port_right, &status)
-      || status.mps_msgcount < BURST_MESSAGES)
+      || status.mps_msgcount < BURST_MESSAGES || !take_allowance (pager->requests))
     return;
   pager->burst = ports_get_send_right (pager);
-  if (!pager->burst)
-    return;
   ports_port_ref (pager);
-  if (mach_port_move_member (mach_task_self (), pager->burst, MACH_PORT_NULL)
+  if (!pager->burst || mach_port_move_member (mach_task_self (), pager->burst, MACH_PORT_NULL)
       || requests_thread (receive_burst, pager))
     end_burst (pager);
 }

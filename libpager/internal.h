@@ -25,8 +25,8 @@
 #pragma weak pager_write_pages
 #pragma weak pager_read_pages
 
-enum { WORKERS_MAX = 96, WORKERS_IDLE_MAX = 6 }; /* for each bucket */
-enum { NO_REQUEST_ID = 1 };                      /* of a message that no server understands */
+enum { WORKERS_MAX = 96, WORKERS_IDLE_MAX = 6, BURSTS_MAX = 16 }; /* for each bucket */
+enum { NO_REQUEST_ID = 1 }; /* of a message that no server understands */
 
 /* --- A bucket's service (workers.c, timer.c) ------------------------------------- */
 
@@ -49,6 +49,7 @@ struct pager_requests
   unsigned queued; /* number of jobs that wait */
   unsigned workers, idle, starting, receiving;
   bool stopping, inhibited; /* `stopping`: no more messages are handled */
+  unsigned bursts_left;     /* that may begin; none if the server receives by itself */
   bool timer_runs, side_served, side_begins;
   bool uses_clock;     /* clock_use_begin was called for the timer */
   struct pager *armed; /* pagers with a deadline; each has one reference */
@@ -132,9 +133,11 @@ struct side_port
 /* The messages that waited at a port of a pager when a client's time was up.  */
 struct backlog
 {
-  mach_port_seqno_t end;     /* the port's sequence number after them */
-  bool waits;                /* some of them did at the last look */
-  mach_port_seqno_t handled; /* the sequence number after the last handled message; atomic */
+  mach_port_seqno_t end;      /* the port's sequence number after them */
+  bool waits;                 /* some of them did at the last look */
+  mach_port_seqno_t handled;  /* the sequence number after the last handled message; atomic */
+  mach_port_seqno_t received; /* the port's sequence number at the last look */
+  unsigned idle_looks;        /* since that number has changed */
 };
 
 struct pager
@@ -348,5 +351,7 @@ void backlog_handled (struct backlog *backlog, mach_port_seqno_t number);
 /* (burst.c) Lets a new thread receive for PAGER if many messages wait.  The receiving thread calls
    this without a lock, when it has handled the message with the sequence NUMBER.  */
 void burst_look (struct pager *pager, mach_port_seqno_t number);
+/* Lets COUNT more pagers of REQUESTS have such a thread at the same time.  */
+void burst_allow (struct pager_requests *requests, unsigned count);
 
 #endif

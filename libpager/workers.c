@@ -311,6 +311,8 @@ pager_start_workers (struct port_bucket *bucket, struct pager_requests **result)
 {
   struct pager_requests *requests = requests_of (bucket);
   error_t error = requests && requests_serve_side (requests) ? start_receiving (bucket) : ENOMEM;
+  if (!error)
+    burst_allow (requests, BURSTS_MAX);
   *result = error ? NULL : requests;
   return error;
 }
