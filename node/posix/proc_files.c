@@ -24,7 +24,7 @@
 
 enum { TEXT_BYTES_MAX = 256 << 10, KIB = 1024, LINKS_MAX = 8 };
 enum { STAT_FIELDS = 52, STAT_FIELDS_KNOWN = 24 };
-enum { TASK_LIMIT_MS = 1000 }; /* for each answer of a task, which may be on a silent machine */
+enum { TASK_LIMIT_MS = 1000 }; /* for all answers of a task, which may be on a silent machine */
 
 struct text
 {
@@ -212,17 +212,17 @@ state_of_threads (mach_port_t task)
 static int
 ask_task (int pid, struct task_basic_info *info)
 {
-  unsigned before_ms = posix_self ()->request_limit_ms;
+  long before_ns = posix_self ()->requests_until_ns;
   mach_msg_type_number_t count = TASK_BASIC_INFO_COUNT;
   mach_port_t task;
   int state = 'D';
 
   if (proc_pid2task (posix_process.proc, pid, &task) != 0)
     return state;
-  posix_self ()->request_limit_ms = TASK_LIMIT_MS;
+  posix_self ()->requests_until_ns = posix_monotonic_ns () + TASK_LIMIT_MS * NS_PER_MS;
   if (task_info (task, TASK_BASIC_INFO, (task_info_t)info, &count) == KERN_SUCCESS)
     state = pid == sys_getpid () ? 'R' : state_of_threads (task);
-  posix_self ()->request_limit_ms = before_ms;
+  posix_self ()->requests_until_ns = before_ns;
   drop_port (task);
   return state;
 }
