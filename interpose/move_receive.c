@@ -175,7 +175,7 @@ move_receive (struct interposer *interposer, mach_port_t name, struct holder *fr
       replace_request (interposer, to, &destroyed);
       replace_no_senders (interposer, to, name, &no_senders);
     }
-  /* Our own send right would end a request that waits for the first one.  */
+  /* A no-senders request may wait for the port's first send right, which must not be ours.  */
   *known = NULL;
   if (no_senders == MACH_PORT_NULL || status.mps_srights || status.mps_sorights > 0)
     port = replace_port (interposer, name, from, to, known);

@@ -98,8 +98,8 @@ void proxies_destroy (struct proxies *proxies, struct proxy *proxy, bool keep);
 void proxies_bury (struct proxies *proxies);
 
 /* Removes the proxy from the table and the port set, and returns its receive right, which the
-   caller owns.  RENEW: the proxy's port is destroyed and a new one is returned, unless the kernel
-   has none.  */
+   caller owns.  RENEW: the proxy's port is destroyed and a new one is returned.  If no port can be
+   allocated, the old one is returned.  */
 mach_port_t proxies_release (struct proxies *proxies, struct proxy *proxy, bool renew);
 
 #endif

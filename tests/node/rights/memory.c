@@ -6,7 +6,6 @@
 
 #include "core/wire/wire.h"
 
-#include <stdio.h>
 #include <fcntl.h>
 #include <hurd.h>
 #include <limits.h>
