@@ -296,22 +296,27 @@ pause_if_crowded (int error)
    SA_RESTART, as if the signal had come just before it.  */
 int posix_put_off (void);
 
+/* Returns whether a request is sent although a signal has come, and then interrupted at once.  A
+   system call that has begun again does so.  Under a periodic signal it might otherwise never get
+   beyond its first requests.  */
+bool posix_insist (void);
+
 /* Makes an RPC that a signal may interrupt.  The server may also return EINTR for another thread's
    sake.  Then no signal has come for this thread, and the RPC is repeated.  */
-#define INTERRUPTIBLE(rpc)                                 \
-  ({                                                       \
-    int error_ = 0;                                        \
-    do                                                     \
-      {                                                    \
-        posix_interruptible_begin ();                      \
-        if (!posix_signal_came ())                         \
-          error_ = pause_if_crowded (rpc);                 \
-        else if (error_ == 0)                              \
-          error_ = posix_put_off ();                       \
-        posix_interruptible_end ();                        \
-      }                                                    \
-    while (error_ == HURD_EINTR && !posix_signal_came ()); \
-    error_;                                                \
+#define INTERRUPTIBLE(rpc)                                             \
+  ({                                                                   \
+    int error_ = 0;                                                    \
+    do                                                                 \
+      {                                                                \
+        posix_interruptible_begin ();                                  \
+        if (!posix_signal_came () || (error_ == 0 && posix_insist ())) \
+          error_ = pause_if_crowded (rpc);                             \
+        else if (error_ == 0)                                          \
+          error_ = posix_put_off ();                                   \
+        posix_interruptible_end ();                                    \
+      }                                                                \
+    while (error_ == HURD_EINTR && !posix_signal_came ());             \
+    error_;                                                            \
   })
 
 /* Makes an RPC to PORT that waits for something that other processes may want, too: data, a

@@ -44,10 +44,18 @@ posix_put_off (void)
   return HURD_EINTR;
 }
 
+bool
+posix_insist (void)
+{
+  return posix_self ()->insists = posix_self ()->restarts > 0;
+}
+
 void
 posix_interruptible_end (void)
 {
   struct posix_thread *self = posix_self ();
+
+  self->insists = false;
   /* The order matters: once `interruptible' is 0, no thread aborts this one any more.  */
   if (__atomic_sub_fetch (&self->interruptible, 1, __ATOMIC_SEQ_CST) == 0)
     __atomic_store_n (&self->interrupted, 0, __ATOMIC_SEQ_CST);

@@ -541,7 +541,7 @@ poll_mask_end (const unsigned long *mask, unsigned long before, long result)
     return result;
   if (posix_signals_deliverable ())
     {
-      signals_take (NULL);
+      signals_take_and_restore (before);
       if (result == 0)
         result = -EINTR;
     }

@@ -76,10 +76,12 @@ struct posix_thread
   long common_lock_word;           /* what it has last written to its lock, see common_lock.c */
   mach_port_t takes_from;          /* see TAKING in files.h; borrowed, or null */
   int is_withdrawn;                /* a stop has asked that port's server to end the request */
+  int insists; /* requests are interrupted as soon as they are sent; see posix_insist */
 };
 
-/* Returns how long THREAD waits for an answer while a signal waits for its handler.  A request that is
-   given up then gets more time with each restart, or a periodic signal would never let it end.  */
+/* Returns how long THREAD waits for an answer while a signal waits for its handler.  A request that
+   is given up then gets more time with each restart, or a periodic signal would never let it
+   end.  */
 static inline unsigned
 posix_grace_ms (const struct posix_thread *thread)
 {

@@ -271,7 +271,8 @@ wait_for_one (int pid, int options, int *status, int *child, struct rusage *usag
     {
       usage_child_ended (time_of_child (&told));
       /* The child's SIGCHLD was sent before the status, and must be pending when wait returns.  */
-      if (signal_state.actions[SIGCHLD].handler != SIG_DFL
+      if ((signal_state.actions[SIGCHLD].handler != SIG_DFL
+           || posix_self ()->blocked_signals & SIGNAL_BIT (SIGCHLD))
           && posix_process.vforked == MACH_PORT_NULL)
         process_signal_self (0);
     }

@@ -37,7 +37,7 @@ struct rlimit resource_limits[RLIM_NLIMITS] = {
   [RLIMIT_MEMLOCK] = FREE,
   [RLIMIT_AS] = FREE,
   [RLIMIT_LOCKS] = FREE,
-  [RLIMIT_SIGPENDING] = FREE,
+  [RLIMIT_SIGPENDING] = { SIGNALS_PENDING_MAX, SIGNALS_PENDING_MAX },
   [RLIMIT_MSGQUEUE] = FREE,
   [RLIMIT_NICE] = { 0, 0 },
   [RLIMIT_RTPRIO] = { 0, 0 },
@@ -51,6 +51,8 @@ set_limit (int which, const struct rlimit *new)
   if (new->rlim_cur > new->rlim_max)
     return -EINVAL;
   if (which == RLIMIT_NOFILE && new->rlim_max > FD_MAX)
+    return -EPERM;
+  if (which == RLIMIT_SIGPENDING && new->rlim_max > SIGNALS_PENDING_MAX)
     return -EPERM;
   if (which == RLIMIT_STACK && !limits_resize_stack (new->rlim_cur))
     return -EPERM;

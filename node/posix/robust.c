@@ -93,3 +93,15 @@ pthread_mutex_trylock (pthread_mutex_t *mutex)
     error = __pthread_mutex_trylock (mutex);
   return error;
 }
+
+/* The same for a thread whose time is over before it waits.  */
+int
+pthread_mutex_timedlock (pthread_mutex_t *mutex, const struct timespec *until)
+{
+  int error = __pthread_mutex_timedlock (mutex, until);
+
+  if (error == ETIMEDOUT && (mutex->_m_type & ROBUST_AND_SHARED) == ROBUST_AND_SHARED
+      && robust_free_word (&mutex->_m_lock, mutex->_m_lock))
+    error = __pthread_mutex_timedlock (mutex, until);
+  return error;
+}

@@ -9,7 +9,7 @@
 #include <limits.h>
 #include <string.h>
 
-enum { PENDING_MAX = 1024, FIRST_QUEUED = 32 };
+enum { FIRST_QUEUED = 32 };
 
 /* Signals that the processor causes.  They are taken first: the thread cannot go on before
    that.  */
@@ -24,7 +24,7 @@ struct pending
   siginfo_t info;
 };
 
-static struct pending room[PENDING_MAX];
+static struct pending room[SIGNALS_PENDING_MAX];
 static unsigned room_used;     /* entries of `room' that have ever been used */
 static struct pending *unused; /* the free ones among them */
 static struct pending *first;
@@ -36,7 +36,7 @@ take_place (void)
 
   if (place)
     unused = place->next;
-  else if (room_used < PENDING_MAX)
+  else if (room_used < SIGNALS_PENDING_MAX)
     place = &room[room_used++];
   return place;
 }

@@ -157,8 +157,7 @@ sys_rt_sigsuspend (const unsigned long *mask, size_t size)
   signals_set_mask (*mask);
   signals_drop_ignored ();
   sys_pause ();
-  signals_take (NULL);
-  signals_set_mask (before);
+  signals_take_and_restore (before);
   return -EINTR;
 }
 

@@ -122,7 +122,7 @@ run_handler (struct taken *taken, struct i386_thread_state *registers)
 {
   struct posix_thread *self = posix_self ();
   int in_system = self->in_system, interruptible = self->interruptible, handled = self->handled;
-  int is_put_off = self->is_put_off;
+  int is_put_off = self->is_put_off, restarts = self->restarts;
   mach_port_t takes_from = self->takes_from;
   struct float_environment environment;
   ucontext_t context;
@@ -136,6 +136,7 @@ run_handler (struct taken *taken, struct i386_thread_state *registers)
   self->interruptible = interruptible;
   self->handled = handled;
   self->is_put_off = is_put_off;
+  self->restarts = restarts;
   self->takes_from = takes_from;
   restore_float_environment (&environment);
   use_context (&context, registers);
@@ -161,8 +162,9 @@ default_action (int signal)
   signal_die (signal);
 }
 
+/* If MASK is not NULL, the first handler returns to that mask.  */
 static bool
-take_all (struct i386_thread_state *registers)
+take_all (struct i386_thread_state *registers, const unsigned long *mask)
 {
   struct taken taken;
   bool restart = true;
@@ -176,8 +178,13 @@ take_all (struct i386_thread_state *registers)
           default_action (taken.signal);
           continue;
         }
-      if (!(taken.action.flags & SA_RESTART) || taken.signal == SIGNAL_CANCEL)
+      if (!(taken.action.flags & SA_RESTART))
         restart = false;
+      if (mask)
+        taken.mask_before = *mask;
+      if (mask && posix_signals_deliverable ())
+        take_all (registers, NULL); /* these signals interrupt the handler before it begins */
+      mask = NULL;
       run_handler (&taken, registers);
     }
   return restart;
@@ -194,10 +201,17 @@ signals_take (struct i386_thread_state *registers)
   do
     {
       self->in_system++;
-      restart &= take_all (registers);
+      restart &= take_all (registers, NULL);
     }
   while (--self->in_system == 0 && posix_signals_deliverable ());
   return restart;
+}
+
+void
+signals_take_and_restore (unsigned long mask)
+{
+  take_all (NULL, &mask);
+  signals_set_mask (mask);
 }
 
 /* Tells whether the call returns EINTR even if the handler has SA_RESTART.  */

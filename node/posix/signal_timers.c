@@ -286,8 +286,8 @@ is_good_time (const struct timespec *time)
 static long
 ns_of (const struct timespec *time)
 {
-  return time->tv_sec >= LONG_MAX / NS_PER_SECOND / 4
-             ? LONG_MAX / 4
+  return time->tv_sec >= LONG_MAX / NS_PER_SECOND / 2
+             ? LONG_MAX / 2
              : time->tv_sec * NS_PER_SECOND + time->tv_nsec;
 }
 

@@ -21,7 +21,7 @@
 #include "lock.h"
 #include <hurd_abi.h>
 
-enum { SIGNAL_MAX = 64, SIGNAL_CANCEL = 33 /* musl's own signal, for pthread_cancel */ };
+enum { SIGNAL_MAX = 64, SIGNALS_PENDING_MAX = 1024 };
 #define SIGNAL_BIT(n) (1ul << ((n) - 1))
 #define SIGNALS_UNBLOCKABLE (SIGNAL_BIT (SIGKILL) | SIGNAL_BIT (SIGSTOP))
 #define SIGNALS_STOPPING \
@@ -162,6 +162,9 @@ void signals_drop_ignored (void);
    interrupted call restarted.  */
 struct i386_thread_state;
 bool signals_take (struct i386_thread_state *registers);
+/* Takes the signal that has ended a system call's wait under a temporary mask, and restores MASK.
+   Further signals stay pending if both MASK and the first handler block them.  */
+void signals_take_and_restore (unsigned long mask);
 /* Takes the signals that have interrupted system call NUMBER.  True if the call must be made
    again.  */
 bool signals_restart_call (long number, long first_argument);

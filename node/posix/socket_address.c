@@ -150,7 +150,9 @@ local_port (const struct sockaddr_un *name, socklen_t size, mach_port_t *port)
     return error;
   error = PERSISTENT (ifsock_getsockaddr (file, port));
   drop_port (file);
-  return error == MIG_BAD_ID || error == HURD_EOPNOTSUPP ? HURD_ECONNREFUSED : error;
+  return error == MIG_BAD_ID || error == HURD_EOPNOTSUPP || error == HURD_ENOTSOCK
+             ? HURD_ECONNREFUSED
+             : error;
 }
 
 int

@@ -18,6 +18,10 @@ done
 equal "a killed writer cannot disturb the next holder of its lock" 'parent 0' "$out"
 cluster switch clear >/dev/null
 
+cluster switch delay 20 >/dev/null || bail_out "the line is delayed"
+passes "a call of several requests ends under a fast periodic signal" on 2 "timeout 20 $late ticks /mnt/tmp/ticks"
+cluster switch clear >/dev/null
+
 on 1 'mkfifo /tmp/pipe' && on 2 "timeout 20 $late pipe /mnt/tmp/pipe >/tmp/read & sleep 1" || bail_out "node 2 waits at a pipe"
 greet_behind_cut()
 {

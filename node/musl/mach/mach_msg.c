@@ -7,6 +7,7 @@
 
 enum { INTERRUPT_OPERATION_ID = 33000 }; /* interrupt.defs */
 enum { PORT_DESTROY_ID = 3205 };         /* mach_port.defs */
+enum { REQUEST = MACH_SEND_MSG | MACH_RCV_MSG };
 enum { NS_PER_MS = 1000000 };
 
 vm_size_t vm_page_size = 4096;
@@ -188,7 +189,7 @@ call_kernel (struct posix_thread *self, mach_msg_header_t *message, mach_msg_opt
              mach_msg_size_t send_size, mach_msg_size_t rcv_size, mach_port_t rcv_name,
              mach_msg_timeout_t timeout, mach_port_t notify)
 {
-  bool is_request = option & MACH_SEND_MSG && option & MACH_RCV_MSG;
+  bool is_request = (option & REQUEST) == REQUEST;
   mach_port_t server = is_request ? message->msgh_remote_port : MACH_PORT_NULL;
   bool is_limited = is_request && (self->request_limit_ms || self->requests_until_ns);
   const unsigned limit_ms = is_limited ? posix_request_limit_ms () : 0;
@@ -240,6 +241,28 @@ call_kernel (struct posix_thread *self, mach_msg_header_t *message, mach_msg_opt
     }
 }
 
+/* Makes a request as if a signal came just after it was sent.  */
+static mach_msg_return_t
+insist (struct posix_thread *self, mach_msg_header_t *message, mach_msg_size_t send_size,
+        mach_msg_size_t rcv_size, mach_port_t rcv_name)
+{
+  const mach_port_t server = message->msgh_remote_port;
+  mach_msg_return_t result = mach_msg_trap (message, REQUEST | MACH_SEND_TIMEOUT | MACH_RCV_TIMEOUT,
+                                            send_size, rcv_size, rcv_name, 0, MACH_PORT_NULL);
+
+  if (result == MACH_SEND_TIMED_OUT || result == MACH_SEND_INTERRUPTED)
+    {
+      mach_msg_destroy_request (message, rcv_name);
+      return MACH_SEND_INTERRUPTED;
+    }
+  if (result != MACH_RCV_TIMED_OUT && result != MACH_RCV_INTERRUPTED)
+    return result;
+  self->insists = self->interrupted = 0; /* handlers make requests, too */
+  result = interrupt_request (self, server, message, rcv_size, rcv_name);
+  self->insists = true;
+  return result;
+}
+
 /* MIG's stubs believe any address or name in a reply that is not complex.  They also ignore a right
    to answer the reply.  */
 static void
@@ -259,7 +282,9 @@ mach_msg (mach_msg_header_t *message, mach_msg_option_t option, mach_msg_size_t 
 {
   struct posix_thread *self = posix_self ();
   mach_msg_return_t result
-      = call_kernel (self, message, option, send_size, rcv_size, rcv_name, timeout, notify);
+      = self->insists && (option & REQUEST) == REQUEST
+            ? insist (self, message, send_size, rcv_size, rcv_name)
+            : call_kernel (self, message, option, send_size, rcv_size, rcv_name, timeout, notify);
 
   if (result == MACH_MSG_SUCCESS && option & MACH_RCV_MSG && rcv_name == self->reply_port)
     check_reply (message);

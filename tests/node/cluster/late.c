@@ -6,6 +6,7 @@
      late exit FILE    print how many of 20 children still had their lock when `wait' returned
      late pipe FILE    open and read the named pipe FILE under signals; print what was read
      late greet FILE   write to the named pipe FILE; fail unless a reader has begun to open it
+     late ticks FILE   create and lock FILE under a signal that is faster than the line
      late map FILE     read a mapping of FILE, for 20 s or until that is an error  */
 #include <fcntl.h>
 #include <signal.h>
@@ -95,6 +96,14 @@ read_pipe (const char *path)
 }
 
 static int
+lock_under_ticks (const char *path)
+{
+  sigaction (SIGALRM, &(struct sigaction){ .sa_handler = ignore, .sa_flags = SA_RESTART }, NULL);
+  setitimer (ITIMER_REAL, &(struct itimerval){ { 0, 10000 }, { 0, 10000 } }, NULL);
+  return lockf (creat (path, 0644), F_LOCK, 0) != 0;
+}
+
+static int
 read_mapping (const char *path)
 {
   const volatile char *page = mmap (NULL, 1, PROT_READ, MAP_SHARED, open (path, O_RDONLY), 0);
@@ -114,6 +123,8 @@ main (int argc, char **argv)
     return count_late_locks (argv[2]);
   if (strcmp (argv[1], "write") == 0)
     return overtake_write (argv[2]);
+  if (strcmp (argv[1], "ticks") == 0)
+    return lock_under_ticks (argv[2]);
   if (strcmp (argv[1], "greet") == 0)
     return dprintf (open (argv[2], O_WRONLY | O_NONBLOCK), "hello\n") < 0;
   return strcmp (argv[1], "pipe") == 0 ? read_pipe (argv[2]) : read_mapping (argv[2]);

@@ -247,6 +247,9 @@ test_local (void)
   client = socket (AF_UNIX, SOCK_STREAM, 0);
   check (connect (client, (struct sockaddr *)&name, sizeof name) < 0 && errno == ECONNREFUSED,
          "local-ECONNREFUSED", "errno %d", errno);
+  struct sockaddr_un file = { AF_UNIX, "/etc/hostname" };
+  check (connect (client, (struct sockaddr *)&file, sizeof file) < 0 && errno == ECONNREFUSED,
+         "a regular file refuses connections", "errno %d", errno);
   close (client);
 }
 

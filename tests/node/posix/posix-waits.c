@@ -1,0 +1,126 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* A wait ends for the right reason, and leaves the right signals pending.  */
+#define _GNU_SOURCE
+#include <errno.h>
+#include <poll.h>
+#include <pthread.h>
+#include <signal.h>
+#include <sys/mman.h>
+#include <sys/resource.h>
+#include <sys/wait.h>
+#include <time.h>
+#include <unistd.h>
+#include "check.h"
+
+enum { SETTLE_US = 100000 };
+
+static volatile int handled;
+static int ends[2];
+
+static void
+count (int number)
+{
+  handled++;
+}
+
+static void
+test_temporary_mask (void)
+{
+  sigset_t none;
+
+  sigemptyset (&none);
+  sigset (SIGRTMIN, count);
+  sighold (SIGRTMIN);
+  for (int i = 0; i < 3; i++)
+    sigqueue (getpid (), SIGRTMIN, (union sigval){ i });
+  sigsuspend (&none);
+  check (handled == 1, "sigsuspend takes one of three queued signals", "%d", handled);
+  ppoll (NULL, 0, &(struct timespec){ .tv_sec = 1 }, &none);
+  check (handled == 2, "so does ppoll", "%d", handled);
+  sigset (SIGUSR1, count);
+  sighold (SIGUSR1);
+  raise (SIGUSR1);
+  sigsuspend (&none);
+  check (handled == 4, "two signals that do not block each other both come", "%d", handled);
+}
+
+static void *
+read_uncancelled (void *unused)
+{
+  char byte;
+
+  pthread_setcancelstate (PTHREAD_CANCEL_DISABLE, NULL);
+  return (void *)read (ends[0], &byte, 1);
+}
+
+static void
+test_disabled_cancellation (void)
+{
+  pthread_t thread;
+  void *result;
+
+  pipe (ends);
+  pthread_create (&thread, NULL, read_uncancelled, NULL);
+  usleep (SETTLE_US);
+  pthread_cancel (thread);
+  usleep (SETTLE_US);
+  write (ends[1], "", 1);
+  pthread_join (thread, &result);
+  check ((long)result == 1, "a disabled cancellation ends no read", "%ld", (long)result);
+}
+
+static void
+test_dead_owner (void)
+{
+  pthread_mutex_t *mutex
+      = mmap (NULL, sizeof *mutex, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+  pthread_mutexattr_t attributes;
+
+  pthread_mutexattr_init (&attributes);
+  pthread_mutexattr_setpshared (&attributes, PTHREAD_PROCESS_SHARED);
+  pthread_mutexattr_setrobust (&attributes, PTHREAD_MUTEX_ROBUST);
+  pthread_mutex_init (mutex, &attributes);
+  if (fork () == 0)
+    _exit (pthread_mutex_lock (mutex));
+  wait (NULL);
+  int error = pthread_mutex_timedlock (mutex, &(struct timespec){ 0 });
+  check (error == EOWNERDEAD, "a lock without time to wait finds a dead owner", "%d", error);
+}
+
+static void
+test_far_timer (void)
+{
+  const time_t year_2100 = 4102444800;
+  struct itimerspec setting = { .it_value.tv_sec = year_2100 };
+  timer_t timer;
+
+  timer_create (CLOCK_REALTIME, NULL, &timer);
+  timer_settime (timer, TIMER_ABSTIME, &setting, NULL);
+  timer_gettime (timer, &setting);
+  time_t due = time (NULL) + setting.it_value.tv_sec;
+  check (due >= year_2100 - 2, "a timer waits for a far date", "%ld", due);
+  timer_delete (timer);
+}
+
+static void
+test_queue_limit (void)
+{
+  struct rlimit limit;
+  unsigned queued = 0;
+
+  getrlimit (RLIMIT_SIGPENDING, &limit);
+  while (sigqueue (getpid (), SIGRTMIN, (union sigval){ 0 }) == 0)
+    queued++;
+  check (queued == limit.rlim_cur, "as many signals wait as the limit tells", "%u", queued);
+}
+
+int
+main (void)
+{
+  test_temporary_mask ();
+  test_disabled_cancellation ();
+  test_dead_owner ();
+  test_far_timer ();
+  test_queue_limit ();
+  return check_result ("posix-waits");
+}
