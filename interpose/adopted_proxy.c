@@ -129,6 +129,17 @@ adopted_earlier_dead (struct ports *ports, struct proxy *proxy)
   adopted_earlier_used (ports, proxy);
 }
 
+/* Returns whether PROXY must stay with its port for now.  A task that is leaving is about to get
+   PROXY's port back.  And a message that carries the receive right of its own destination would
+   move that port ahead of itself for ever, unless it meets a young proxy.  */
+static bool
+must_stay (const struct ports *ports, const struct proxy *proxy)
+{
+  const struct holder *home = proxy->known->home;
+
+  return (home->leaving && !home->outside) || ports->tick - proxy->since < YOUNG_TICKS;
+}
+
 bool
 adopted_more_to_come (struct ports *ports, struct proxy *proxy)
 {
@@ -137,10 +148,8 @@ adopted_more_to_come (struct ports *ports, struct proxy *proxy)
   if (mach_port_get_receive_status (mach_task_self (), proxy->port, &status) != KERN_SUCCESS
       || (status.mps_msgcount == 0 && status.mps_sorights == 0))
     return false;
-  /* A young proxy stays with its port.  Otherwise a message that carries the receive right of its
-     own destination would move that port ahead of itself for ever.  */
-  if (status.mps_msgcount == 0 && proxy->earlier_count > 0
-      && ports->tick - proxy->since >= YOUNG_TICKS && home_waits_for_no_senders (proxy->known))
+  if (status.mps_msgcount == 0 && proxy->earlier_count > 0 && !must_stay (ports, proxy)
+      && home_waits_for_no_senders (proxy->known))
     keep_earlier_send_onces (ports, proxy);
   else
     {
