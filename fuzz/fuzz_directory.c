@@ -207,6 +207,12 @@ posix_put_off (void)
 {
   return HURD_EINTR;
 }
+
+bool
+posix_insist (void)
+{
+  return false;
+}
 bool
 posix_signal_came (void)
 {
