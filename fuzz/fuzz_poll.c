@@ -88,10 +88,9 @@ sys_pause (void)
 {
   return -EINTR;
 }
-bool
-signals_take (struct i386_thread_state *registers)
+void
+signals_take_and_restore (unsigned long mask)
 {
-  return false;
 }
 
 static unsigned
