@@ -95,7 +95,8 @@ struct bridge_driver
 /* Starts the receive thread.  DIRTY_BYTES_MAX limits the dirty pages of all memory objects of other
    machines (controls.h).  The bridge takes over the receive right WILL, to which the proxies of
    memory objects go if the task ends (lost_memory.h).  ALLOC is copied; any thread may use it.
-   NULL: there was no memory, port or thread.  */
+   NULL: there was no memory, port or thread.  Nothing is freed then, not even WILL, and the caller
+   must end.  */
 struct bridge *bridge_create (const struct rights_config *config, uint64_t dirty_bytes_max,
                               mach_port_t will, const struct dr_alloc *alloc,
                               const struct bridge_driver *driver);

@@ -20,7 +20,8 @@ dead_name_requests (mach_port_t port)
 
 /* Returns whether the send-once RIGHT leads to PORT, whose receive right we have.  No call tells
    this.  But a request for the right's death is counted at the port to which the right leads.
-   RIGHT must have no such request.  */
+   RIGHT must have no such request.  Both rights stay the caller's.  False also if the kernel has no
+   port for the request.  */
 static inline bool
 send_once_leads_to (mach_port_t right, mach_port_t port)
 {
