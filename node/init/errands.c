@@ -29,7 +29,7 @@ help (void *argument)
   struct helper *helper = argument;
 
   helper->thread = mach_thread_self ();
-  thread_wire (boot.host_priv, helper->thread, TRUE); /* it gets the kernel's last pages */
+  caller_goes_first ();
   for (;;)
     if (sem_wait (&helper->asked) == 0)
       {

@@ -28,6 +28,7 @@ enum {
   LARGE_PERCENT = 2,
   /* Without a large program, small ones are ended until they have this much together.  */
   SMALL_PERCENT = 1,
+  SHARED_FACTOR = 4, /* a small program's size is up to so many times what its end frees */
   /* Ports, mappings, threads and waiting messages use the kernel's memory, which no task's size
      shows. Counting them takes time.  */
   KERNEL_PERCENT = 5,
@@ -60,6 +61,7 @@ static vm_size_t memory_bytes; /* of the machine, with those that the kernel use
 static struct
 {
   bool few_are_free, last_are_free;
+  vm_size_t missing;  /* bytes that must be freed to leave LAST_PERCENT */
   bool none_is_large; /* end_large has found no program to end */
   vm_size_t kernel;   /* bytes that the kernel uses itself */
   vm_size_t usual;    /* the same without a sudden growth */
@@ -70,13 +72,15 @@ look_at_memory (void)
 {
   struct vm_statistics now;
   struct vm_cache_statistics files;
+  vm_size_t last = memory_bytes / 100 * LAST_PERCENT, available = last;
 
   if (vm_statistics (mach_task_self (), &now))
     return;
   memory.few_are_free = (vm_size_t)now.free_count * vm_page_size / FEW_PERCENT < memory_bytes / 100;
-  memory.last_are_free = memory.few_are_free && !vm_cache_statistics (mach_task_self (), &files)
-                         && ((vm_size_t)now.free_count + files.cache_count) * vm_page_size
-                                < memory_bytes / 100 * LAST_PERCENT;
+  if (memory.few_are_free && !vm_cache_statistics (mach_task_self (), &files))
+    available = ((vm_size_t)now.free_count + files.cache_count) * vm_page_size;
+  memory.last_are_free = available < last;
+  memory.missing = memory.last_are_free ? last - available : 0;
   memory.kernel
       = memory_bytes
         - ((vm_size_t)now.free_count + now.active_count + now.inactive_count) * vm_page_size;
@@ -307,14 +311,40 @@ choose (const mach_port_t *tasks, unsigned count, const vm_size_t *bytes)
   return chosen;
 }
 
-/* Ends at most MOST of the largest programs, as long as programs use much of the memory, or of the
+/* Ends the largest of COUNT tasks, until they had SURPLUS of BYTES together.  Stops after MOST of them, unless
+   memory is still missing: the machine may stand still, and measuring again can take seconds.  Returns whether it ended any.  */
+static bool
+end_measured (const mach_port_t *tasks, unsigned count, vm_size_t *bytes, vm_size_t surplus,
+              unsigned most)
+{
+  vm_size_t ended = 0, enough = memory.missing * SHARED_FACTOR;
+  unsigned n;
+
+  for (n = 0; ended < surplus && (n < most || (memory.last_are_free && ended < enough)); n++)
+    {
+      unsigned largest = choose (tasks, count, bytes);
+
+      if (count == 0 || bytes[largest] == 0)
+        break;
+      errand_run (terminate, tasks[largest]);
+      ended += bytes[largest];
+      bytes[largest] = 0;
+      look_at_memory ();
+    }
+  if (n > 0)
+    report ("little memory is left; ended the largest program%s, which had %lu MiB",
+            n > 1 ? "s" : "", (unsigned long)(ended >> 20));
+  return n > 0;
+}
+
+/* Ends some MOST of the largest programs, as long as programs use much of the memory, or of the
    kernel's.  Returns whether it ended any.  */
 static bool
 end_largest (const mach_port_t *tasks, unsigned count, unsigned most)
 {
   static vm_size_t bytes[LOOKED_AT_MAX];
   static unsigned looks;
-  vm_size_t much = memory_bytes / 100 * PROGRAMS_PERCENT, ended = 0;
+  vm_size_t much = memory_bytes / 100 * PROGRAMS_PERCENT;
   vm_size_t sum = measure (tasks, count, usage_resident_bytes, bytes);
 
   if (sum <= much)
@@ -329,27 +359,14 @@ end_largest (const mach_port_t *tasks, unsigned count, unsigned most)
             return true;
           sum = measure (tasks, count, kernel_bytes, bytes);
         }
-      /* Many small programs can take the rest that a full disk leaves.  */
-      if (sum <= much && memory.last_are_free && memory.none_is_large)
+      /* Resident sizes are 0 after the kernel has freed the page tables.  And many small programs can take the rest that a full disk leaves.  */
+      if (sum <= much && memory.none_is_large)
         {
-          much = memory_bytes / 100 * SMALL_PERCENT;
+          much = memory_bytes / 100 * (memory.last_are_free ? SMALL_PERCENT : PROGRAMS_PERCENT);
           sum = measure (tasks, count, suspected_bytes, bytes);
         }
     }
-  for (unsigned n = 0; n < most && sum - ended > much; n++)
-    {
-      unsigned largest = choose (tasks, count, bytes);
-
-      if (count == 0 || bytes[largest] == 0)
-        break;
-      errand_run (terminate, tasks[largest]);
-      ended += bytes[largest];
-      bytes[largest] = 0;
-    }
-  if (ended > 0)
-    report ("little memory is left; ended the largest program%s, which had %lu MiB",
-            most > 1 ? "s" : "", (unsigned long)(ended >> 20));
-  return ended > 0;
+  return sum > much && end_measured (tasks, count, bytes, sum - much, most);
 }
 
 /* Ends one program if BYTES_OF returns more than LARGE for any.  */
@@ -373,14 +390,14 @@ end_above (const mach_port_t *tasks, unsigned count, vm_size_t (*bytes_of) (mach
   return true;
 }
 
-/* Ends one large program.  Resident sizes come first, because they are quickly known.  */
+/* Ends one large program.  Resident sizes come first, because they are quickly known.  The exact count takes seconds for hundreds of tasks.  So once it has found nothing, only end_largest repeats it.  */
 static bool
 end_large (const mach_port_t *tasks, unsigned count, unsigned most)
 {
   vm_size_t large = memory_bytes / 100 * LARGE_PERCENT;
 
   return end_above (tasks, count, usage_resident_bytes, large)
-         || end_above (tasks, count, kept_bytes, large);
+         || (!memory.none_is_large && end_above (tasks, count, kept_bytes, large));
 }
 
 /* Calls END with all tasks, and with MOST.  */
@@ -402,8 +419,7 @@ watch (void *unused)
 {
   unsigned count = 1, looks = 0, calm_looks = 0;
 
-  /* The kernel gives this thread its last pages.  */
-  thread_wire (boot.host_priv, mach_thread_self (), TRUE);
+  caller_goes_first ();
   for (;;)
     {
       pause_ms (LOOK_MS);

@@ -1,12 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* All tasks of the node, and the priority of its servers.  */
+#include <pthread.h>
 #include <mach/mach_host.h>
+#include <mach/policy.h>
 #include <mach/thread_info.h>
 #include "init.h"
 
 /* The kernel's numbers: the smaller one goes first.  The kernel's own threads go before
    SERVER_PRIORITY.  */
 enum { USUAL_PRIORITY = 25, SERVER_PRIORITY = 10 };
+
+enum { QUANTUM_MS = 10 }; /* of a thread with a fixed priority */
 
 /* Returns a send right to the control port of the processor set that all tasks use.  */
 static mach_port_t
@@ -73,4 +77,23 @@ servers_go_first (void)
       }
   release_tasks (tasks, count);
   mach_port_deallocate (mach_task_self (), control);
+}
+
+/* The policy is allowed only for a moment, because any program could take the whole processor by it.  */
+void
+caller_goes_first (void)
+{
+  static pthread_mutex_t policy_lock = PTHREAD_MUTEX_INITIALIZER;
+  mach_port_t thread = mach_thread_self (), control;
+
+  thread_wire (boot.host_priv, thread, TRUE);
+  control = default_processors ();
+  prefer (thread, control);
+  pthread_mutex_lock (&policy_lock);
+  processor_set_policy_enable (control, POLICY_FIXEDPRI);
+  thread_policy (thread, POLICY_FIXEDPRI, QUANTUM_MS);
+  processor_set_policy_disable (control, POLICY_FIXEDPRI, FALSE);
+  pthread_mutex_unlock (&policy_lock);
+  mach_port_deallocate (mach_task_self (), control);
+  mach_port_deallocate (mach_task_self (), thread);
 }
