@@ -5,6 +5,7 @@
 #include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <hurd/pager_extra.h>
 #include <hurd_abi.h>
 
@@ -277,6 +278,17 @@ wait_end (struct user_pager_info *map)
   map->waiting--;
 }
 
+/* Returns whether the machine has memory for copies of BYTES of NODE.  For a sync, the kernel copies all
+   changed pages before tmpfs can store the first.  Pages that it returns need no copy.  */
+static bool
+copies_fit (const struct node *node, uint64_t bytes)
+{
+  struct vm_statistics memory;
+  uint64_t pages = MIN (node->pages.pages, bytes / TMPFS_PAGE_BYTES);
+  return pages <= TMPFS_SYNC_FEW_PAGES || vm_statistics (mach_task_self (), &memory)
+         || pages < (uint64_t)memory.free_count / TMPFS_SYNC_FREE_PART;
+}
+
 error_t
 filemap_sync (struct node *node, uint64_t offset, uint64_t bytes)
 {
@@ -284,10 +296,11 @@ filemap_sync (struct node *node, uint64_t offset, uint64_t bytes)
   struct pager *pager = map && map->writable && bytes ? ref_pager (map) : NULL;
   if (!pager)
     return 0;
+  bool fits = copies_fit (node, bytes);
   error_t error = is_crowded (map) ? HURD_EUSERS : wait_begin (map);
   if (!error)
     {
-      pager_sync_some (pager, offset, bytes, TRUE);
+      (fits ? pager_sync_some : pager_return_some) (pager, offset, bytes, TRUE);
       if (pager_has_lost (pager, offset, bytes))
         error = HURD_EIO;
       wait_end (map);
@@ -304,10 +317,11 @@ filemap_sync_all (struct node *node, bool wait)
   if (!pager)
     return 0;
   uint64_t size = node->size;
+  bool fits = copies_fit (node, size);
   error_t error = is_crowded (map) ? HURD_EUSERS : wait_begin (map);
   if (!error)
     {
-      pager_sync (pager, wait);
+      (fits ? pager_sync : pager_return) (pager, wait);
       if (wait && pager_has_lost (pager, 0, size))
         error = HURD_EIO;
       wait_end (map);

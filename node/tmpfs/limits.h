@@ -77,5 +77,8 @@
 #define TMPFS_REQUEST_BYTES_MAX \
   (32u << 10) /* without out-of-line data; the kernel refuses a longer request */
 #define TMPFS_RAMDISK_PIECE_BYTES (256u << 10)
+/* A sync leaves a file's pages mapped if they are few, or less than this part of the free memory.  */
+#define TMPFS_SYNC_FEW_PAGES 256u
+#define TMPFS_SYNC_FREE_PART 4u
 
 #endif

@@ -19,7 +19,10 @@ cluster switch clear >/dev/null
 read -r _ _ _ in_memory <"$scratch/sweep"
 passes "node 2 keeps $in_memory MiB of the $file_mib that it writes" test "$in_memory" -gt 0 -a "$in_memory" -le "$most_mib"
 contains "msync succeeds on a slow link" '^status 0$' "$(cat "$scratch/sweep")"
-contains "every change has reached the file" '^wrong 0,' "$(on 1 "/tests/cluster/sweep /large $file_mib 2")"
+at_home=$(on 1 "/tests/cluster/sweep /large $file_mib 2")
+contains "every change has reached the file" '^wrong 0,' "$at_home"
+contains "msync takes the pages out of memory if their copies might not fit" '^synced, MiB [01]$' "$at_home"
+contains "... and keeps their changes" '^wrong 0,' "$(on 1 "/tests/cluster/sweep /large $file_mib 3")"
 
 on 1 'head -c 1048576 /dev/urandom >/large' || bail_out "node 1 has a file to read"
 equal "reads that ask for more than node 1 has memory wait for their turn" '250 of 250' \

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* sweep FILE MIB ROUND: goes once through a shared mapping of FILE's first MIB mebibytes.  Expects
    the marks of the round before, and leaves those of this one.  A file of zeroes has had round 0.
-   Prints how many marks were wrong, and how much of the mapping is in memory at the end.  */
+   Prints how many marks were wrong, and how much of the mapping is in memory before and after msync.  */
 #include <mach.h>
 #include "map.h"
 
@@ -39,5 +39,8 @@ main (int argc, char **argv)
              != mark (page, round - 1);
   /* A scenario gets a line only when the next one begins.  */
   printf ("wrong %ld, MiB %ld\nsyncing\n", wrong, resident_mib ());
-  return msync (mapped, bytes, MS_SYNC) != 0;
+  if (msync (mapped, bytes, MS_SYNC) != 0)
+    return 1;
+  printf ("synced, MiB %ld\n", resident_mib ());
+  return 0;
 }
