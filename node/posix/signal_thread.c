@@ -65,6 +65,8 @@ is_permitted (int signal, mach_port_t reference)
 {
   if (reference == process_task ())
     return true;
+  if (signal == SIGKILL && posix_process.vforked != MACH_PORT_NULL)
+    return port_is_dead (posix_process.vforked); /* the process server tells of that death */
   if (signal == SIGIO || signal == SIGURG)
     return true;
   return MACH_PORT_VALID (reference) && reference == posix_process.ctty

@@ -6,7 +6,7 @@
    directories, signal actions and limits, and restores them when the child is done.
 
    The parent's signals wait in its message port, and the child has another one.  SIGKILL ends the
-   child at once, but the parent continues only when the child's system call has ended.  */
+   empty task.  The process server then sends that signal to the child's port, and the parent continues.  */
 #define _GNU_SOURCE
 #include "process.h"
 #include "files.h"

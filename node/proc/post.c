@@ -37,6 +37,12 @@ try_to_send (const struct process *process, const siginfo_t *info)
   return false;
 }
 
+void
+post_end_of_vforked (const struct process *child)
+{
+  try_to_send (child, &(siginfo_t){ .si_signo = SIGKILL });
+}
+
 /* Returns the signals that PROCESS would refuse now.  A child of vfork cannot stop before its
    exec.  */
 static unsigned

@@ -285,6 +285,8 @@ process_ended (struct process *process, int signal)
   if (!process->exit_marked)
     process->status = signal;
   process->change_reported = false;
+  if (process->vforked && (process->killed || !process->exit_marked))
+    post_end_of_vforked (process);
   drop (&process->task);
   drop (&process->message_port);
   machine_forget (process);

@@ -248,6 +248,8 @@ usage_own_ticks (const struct process *process)
 /* ---- post.c */
 /* Sends SIGCHLD for CHILD to PARENT.  */
 void post_child_change (struct process *parent, const struct process *child);
+/* Tells the program of CHILD, which still runs in the parent's task, that its own task was killed.  */
+void post_end_of_vforked (const struct process *child);
 /* Sends a signal below 32, with musl's numbers in INFO.  If the message port of PROCESS is full or
    not known yet, the signal waits here.  Equal signals that wait become one.  */
 void post_signal (struct process *process, const siginfo_t *info);

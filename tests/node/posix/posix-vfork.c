@@ -243,13 +243,13 @@ start_killer (int signal, int delay_us, int *writer)
   return pid;
 }
 
-static void
-test_blocked_child (void)
+static __attribute__ ((noinline)) void
+test_blocked_child (int number, bool computes)
 {
   static int writer, status;
   static pid_t killer, pid;
 
-  killer = start_killer (SIGTERM, 100000, &writer);
+  killer = start_killer (number, 100000, &writer);
 
   mkfifo ("/tmp/vfork-fifo", 0600);
   pid = vfork ();
@@ -258,11 +258,13 @@ test_blocked_child (void)
       int own = getpid ();
 
       write (writer, &own, sizeof own);
+      while (computes)
+        continue;
       open ("/tmp/vfork-fifo", O_RDONLY); /* nobody writes */
       _exit (0);
     }
   status = status_of (pid);
-  check (WIFSIGNALED (status) && WTERMSIG (status) == SIGTERM, "signal to a blocked child",
+  check (WIFSIGNALED (status) && WTERMSIG (status) == number, "signal to a blocked child",
          "status 0x%x", status);
   check (status_of (killer) == 0, "kill", "failed");
   close (writer);
@@ -415,7 +417,9 @@ main (void)
   test_signal_state ();
   test_exec ();
   test_deaths ();
-  test_blocked_child ();
+  test_blocked_child (SIGTERM, false);
+  test_blocked_child (SIGKILL, false);
+  test_blocked_child (SIGKILL, true);
   test_killed_parent ();
   test_killed_execs ();
   test_fork_inside ();
