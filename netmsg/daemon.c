@@ -202,7 +202,7 @@ daemon_run (const struct options *options, const char *served, void (*ready) (vo
     return complain (complaint, "out of memory; end some programs and try again");
   service->options = options;
   service->alloc = pool_alloc (&service->pool);
-  if (!load_identity (service, complaint) || !check_served (served, complaint))
+  if (!check_served (served, complaint))
     return false;
   if (served != NULL)
     strcpy (service->served, served);
@@ -210,9 +210,10 @@ daemon_run (const struct options *options, const char *served, void (*ready) (vo
   if ((will = page_guard_start ()) == MACH_PORT_NULL)
     return complain (complaint, "cannot start a second process; end some programs and try again");
   randombytes_buf (&epoch, sizeof epoch);
-  if (!net_open (service, complaint) || !create_link (service, epoch, complaint)
-      || !sessions_init (service, complaint) || !create_bridge (service, will, complaint)
-      || !control_attach (service, complaint))
+  /* The key is read only now, so that the guard has no copy.  */
+  if (!load_identity (service, complaint) || !net_open (service, complaint)
+      || !create_link (service, epoch, complaint) || !sessions_init (service, complaint)
+      || !create_bridge (service, will, complaint) || !control_attach (service, complaint))
     return false;
   if (!net_start (service))
     return complain (complaint, "cannot start threads; end some programs and try again");
