@@ -7,7 +7,6 @@
 #include "mach/empty_task.h"
 #include "mach/give.h"
 #include "mach/kernel_object.h"
-#include "mach/kernel_receives.h"
 #include "mach/limits.h"
 #include "mach/pager_answers.h"
 
@@ -17,8 +16,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
-
-enum { ID_MEMORY_OBJECT_DESTROY = 2092 };
 
 struct delivery
 {
@@ -30,7 +27,6 @@ struct delivery
   bool asks;                /* the driver must consent first */
   bool for_objects;         /* its port is no proxy, so it may get a stand-in */
   bool own_control;         /* see objects_take */
-  bool destroys;            /* it counts in the bridge's `destroying` */
   uint32_t asking_rights;   /* 0 if it has few; see start_asking */
   struct delivery *next;    /* next message without a thread */
 };
@@ -140,7 +136,6 @@ deliver_waiting (struct job *job)
   send_on (delivery);
   bridge_rights_gone (delivery);
   bridge_enter (bridge);
-  bridge->destroying -= delivery->destroys;
   if (delivery->ticket != 0)
     delivered (bridge, delivery->ticket);
   bridge_leave (bridge);
@@ -381,14 +376,6 @@ count_replies_to (struct bridge *bridge, const struct rights_action *action,
   return proxy != NULL && proxy->wanted;
 }
 
-/* Returns whether the kernel may receive from NAME.  An object's ports look like a task's during
-   memory_object_destroy, for as long as the pager likes.  So ports are probed only then.  */
-static bool
-kernel_may_reply (struct bridge *bridge, mach_port_t name)
-{
-  return may_run_in_kernel (bridge, name) || (bridge->destroying > 0 && kernel_receives (name));
-}
-
 /* Counts the kernel's replies to a peer's message in that peer's budget.  A pager names a port for
    them in the message's body.  False: they cannot be counted.  */
 static bool
@@ -399,7 +386,7 @@ count_kernels_replies (struct bridge *bridge, const struct rights_action *action
   bool counted;
 
   if ((message->reply.disposition != WIRE_SEND && in_body == 0)
-      || !kernel_may_reply (bridge, action->to.name))
+      || !may_run_in_kernel (bridge, action->to.name))
     return true;
   counted = count_replies_to (bridge, action, &message->reply);
   for (uint32_t i = 0; counted && i < in_body; i++)
@@ -460,8 +447,6 @@ deliver_by_thread (struct bridge *bridge, const struct rights_action *action, st
   delivery->own_control = action->message->rights_count > 0
                           && leads_to_sender (bridge, action, action->message->rights);
   delivery->peer = peer;
-  delivery->destroys = action->message->id == ID_MEMORY_OBJECT_DESTROY;
-  bridge->destroying += delivery->destroys;
   if (treatment->unordered)
     {
       /* The engine may now drop its right to the port, whose name could mean another one.  */

@@ -13,6 +13,7 @@ enum {
   DATA_UNAVAILABLE = 2039,
   LOCK_REQUEST = 2044,
   DATA_ERROR = 2090,
+  DESTROY = 2092,
   DATA_SUPPLY = 2093,
   READY = 2094,
   CHANGE_ATTRIBUTES = 2095,
@@ -132,9 +133,12 @@ attributes_pass (struct controls *controls, const mach_msg_header_t *message)
 }
 
 /* vm_object_sync is a lock request to the name port.  It has no order with the messages to the
-   control port, so no check would hold.  */
+   control port, so no check would hold.
+
+   memory_object_destroy leaves the pages mapped, and the faults waiting for ever.  The kernel's ports
+   for the object then look like memory objects, and the kernel panics when a program maps one.  */
 static bool
-sync_passes (struct controls *controls, const mach_msg_header_t *message)
+never_passes (struct controls *controls, const mach_msg_header_t *message)
 {
   return false;
 }
@@ -156,8 +160,9 @@ check_of (mach_msg_id_t id)
     case READY:
     case CHANGE_ATTRIBUTES:
       return attributes_pass;
+    case DESTROY:
     case OBJECT_SYNC:
-      return sync_passes;
+      return never_passes;
     default:
       return NULL;
     }

@@ -6,6 +6,7 @@
 #include "hurd_numbers.h"
 #include "interrupts.h"
 #include "items.h"
+#include "mach/pager_answers.h"
 #include "mach/objects.h"
 #include "peer_caches.h"
 #include "permission.h"
@@ -94,8 +95,9 @@ misuses_reply (struct service *service, const struct peer *peer, const mach_msg_
 {
   if (!replies_to_send_right (request))
     return false;
-  /* The reply would look like a request of this machine.  */
-  if (!permission_reply_is_harmless (request))
+  /* The reply would look like a request of this machine, or reach its kernel as a pager's unchecked answer.  */
+  if (!permission_reply_is_harmless (request)
+      || pager_is_answer ((uint32_t)request->msgh_id + REPLY_OFFSET))
     return true;
   /* A third node would reply directly, with rights for which `ro` does not hold.  */
   if (peer->read_only && is_proxy (service, request->msgh_remote_port))

@@ -12,6 +12,7 @@
 #include <hurd/fs.h>
 #include <hurd/fsys.h>
 #include <mach/gnumach.h>
+#include <pthread.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -368,6 +369,26 @@ do_kind (void)
   return true;
 }
 
+static void *
+end_object (void *control)
+{
+  memory_object_destroy ((uintptr_t)control, KERN_FAILURE);
+  return NULL;
+}
+
+static bool
+do_end_object (void)
+{
+  pthread_t thread;
+  int place;
+
+  if (!next_place (&place)
+      || pthread_create (&thread, NULL, end_object, (void *)(uintptr_t)box.kept[place]) != 0)
+    return false;
+  message_add_int (&answer, pthread_detach (thread));
+  return true;
+}
+
 /* The longest messages come first, because few of them fill most of the room.  */
 static bool
 do_fill_kernel (void)
@@ -475,6 +496,8 @@ serve_request (mach_msg_id_t id)
       return do_fill_kernel ();
     case BOX_KIND:
       return do_kind ();
+    case BOX_END_OBJECT:
+      return do_end_object ();
     case BOX_PASS:
       return do_pass ();
     default:
@@ -529,7 +552,7 @@ serve (void)
 
   if (id == FSYS_GETROOT)
     answer_getroot ();
-  else if (id == BOX_ECHO)
+  else if (id == BOX_ECHO || id == BOX_ECHO_AS_DESTROY)
     {
       address_answer (&request);
       send_answer (&request);

@@ -30,8 +30,12 @@ enum box_request {
   BOX_WIRE,        /* page; wires it, until BOX_CLEAR */
   BOX_FILL_KERNEL, /* place; sends long messages to that port until the kernel has no room */
   BOX_KIND,        /* place; returns its kernel_object_kind */
+  BOX_END_OBJECT,  /* place of a control port; a thread calls memory_object_destroy */
   BOX_LAST
 };
+
+/* Like BOX_ECHO, but the answer has the id of memory_object_destroy.  */
+enum { BOX_ECHO_AS_DESTROY = 1992 };
 
 enum box_touch { BOX_READS, BOX_WRITES, BOX_WRITES_COPY, BOX_TOUCHES };
 

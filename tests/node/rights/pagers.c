@@ -22,6 +22,7 @@ enum {
   DATA_UNAVAILABLE = 2039,
   LOCK_REQUEST = 2044,
   DATA_ERROR = 2090,
+  DESTROY = 2092,
   DATA_SUPPLY = 2093,
   CHANGE_ATTRIBUTES = 2095,
   INIT = 2200,
@@ -460,12 +461,13 @@ a_pager_is_reached_while_its_own_kernel_ends_the_object (void)
 static bool
 begin_ending (void)
 {
-  int32_t kind = KERNEL_OBJECT_MEMORY;
+  int32_t kind = KERNEL_OBJECT_MEMORY, place;
 
   CHECK (begin () && ask_ints (box, BOX_TOUCH, 0, NULL, 2, 0, BOX_READS));
   CHECK (kernel_sends (DATA_REQUEST, WAIT_MS));
   mach_msg_destroy (&message.header);
-  destroy_object (NULL);
+  CHECK (keep (box, control, MACH_MSG_TYPE_COPY_SEND, &place));
+  CHECK (ask_ints (box, BOX_END_OBJECT, 0, NULL, 1, place));
   for (int ms = 0; kind != KERNEL_OBJECT_MEMORY_ENDING; ms++)
     CHECK (ms < WAIT_MS && usleep (1000) == 0 && ask_ints (box, BOX_KIND, 1, &kind, 1, 0));
   return true;
@@ -495,27 +497,34 @@ an_ending_name_port_is_no_pager (void)
   return finish_ending ();
 }
 
+/* The kernel would panic if a program then mapped the control port or the name port.  */
 static bool
-replies_of_an_ending_name_port_cannot_pile_up (void)
+a_peer_cannot_destroy_an_object (void)
 {
-  mach_msg_type_name_t disposition;
-  int32_t place, id;
-  mach_port_t pile;
+  int32_t kind;
 
-  CHECK (begin_ending () && ask_ints (box, BOX_NEW, 1, &place, 0));
-  CHECK (message_next_right (&message, &pile, &disposition));
-  mach_msg_header_t request = {
-    .msgh_bits = MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND, MACH_MSG_TYPE_MOVE_SEND),
-    .msgh_size = sizeof request,
-    .msgh_remote_port = name,
-    .msgh_local_port = pile,
-    .msgh_id = ID_PLAIN,
-  };
-  CHECK (mach_msg (&request, MACH_SEND_MSG, sizeof request, 0, 0, 0, 0) == MACH_MSG_SUCCESS);
-  message_begin (&message, ID_PLAIN);
-  CHECK (result_of (name) == MIG_BAD_ID); /* so the first request has been handled */
-  CHECK (ask_ints (box, BOX_RECEIVE, 1, &id, 2, place, 0) && id == NO_ID);
-  return finish_ending ();
+  CHECK (begin ());
+  message_begin (&message, DESTROY);
+  message_add_int (&message, KERN_FAILURE);
+  CHECK (result_of (control) == MIG_BAD_ARGUMENTS);
+  CHECK (ask_ints (box, BOX_KIND, 1, &kind, 1, 0) && kind == KERNEL_OBJECT_MEMORY);
+  return end ();
+}
+
+static bool
+nor_can_it_make_a_server_do_that (void)
+{
+  int32_t kind;
+
+  CHECK (begin ());
+  message_begin (&message, BOX_ECHO_AS_DESTROY);
+  message_add_int (&message, KERN_FAILURE);
+  message.header.msgh_bits = MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND, MACH_MSG_TYPE_COPY_SEND);
+  message.header.msgh_remote_port = box;
+  message.header.msgh_local_port = control;
+  CHECK (mach_msg (&message.header, MACH_SEND_MSG, message.header.msgh_size, 0, 0, 0, 0) == 0);
+  CHECK (ask_ints (box, BOX_KIND, 1, &kind, 1, 0) && kind == KERNEL_OBJECT_MEMORY);
+  return end ();
 }
 
 static int
@@ -592,7 +601,8 @@ const struct test pager_tests[] = {
   TEST_OF_NODES (replies_go_to_the_pagers_machine_only),
   TEST_OF_NODES (a_pager_is_reached_while_its_own_kernel_ends_the_object),
   TEST_OF_NODES (an_ending_name_port_is_no_pager),
-  TEST_OF_NODES (replies_of_an_ending_name_port_cannot_pile_up),
+  TEST_OF_NODES (a_peer_cannot_destroy_an_object),
+  TEST_OF_NODES (nor_can_it_make_a_server_do_that),
   TEST_OF_NODES (the_kernel_survives_random_lies),
   { NULL, NULL, false },
 };
