@@ -106,6 +106,13 @@ close_proxy (struct bridge *bridge, struct proxy *proxy)
   bridge_mark (bridge, proxy, MARKER_CLOSE, 0);
 }
 
+void
+bridge_proxy_is_memory (struct bridge *bridge, struct proxy *proxy)
+{
+  proxy->memory = true;
+  memory_set_will (proxy->port, bridge->will);
+}
+
 static void
 make_proxy (struct bridge *bridge, const struct rights_action *action)
 {
@@ -118,6 +125,8 @@ make_proxy (struct bridge *bridge, const struct rights_action *action)
     bridge->driver.log (bridge->driver.ctx, "no port for proxy %u", action->proxy);
   else if (!proxy->once)
     bridge_request_no_senders (bridge, proxy, action->sync);
+  if (proxy != NULL && action->kind == RIGHTS_PROXY_ADOPT && memory_is_mapped (proxy->port))
+    bridge_proxy_is_memory (bridge, proxy);
 }
 
 static void

@@ -23,7 +23,6 @@ struct bridge
   struct proxies proxies;
   /* Send messages that the kernel runs as calls, or that the driver must consent to.  */
   struct workers *callers;
-  unsigned destroying;                        /* memory_object_destroy calls that they have */
   struct workers *senders;                    /* wait for room in full queues */
   struct delivery *roomless, **roomless_last; /* messages that wait for room without a thread */
   uint32_t asking_rights;      /* in requests with many rights that wait for the driver's consent */
@@ -115,6 +114,9 @@ void bridge_see_off (struct bridge *bridge, uint32_t number, mach_msg_header_t *
 /* Requests a no-senders notification for PROXY.  */
 void bridge_request_no_senders (struct bridge *bridge, struct proxy *proxy,
                                 mach_port_mscount_t sync);
+
+/* Notes that PROXY stands for a memory object, whose pages must be discarded when it is lost.  */
+void bridge_proxy_is_memory (struct bridge *bridge, struct proxy *proxy);
 
 /* Limit how long threads wait for memory, and return when that is due.  */
 void bridge_touch_tick (struct bridge *bridge);

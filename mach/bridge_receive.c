@@ -216,10 +216,7 @@ take_from_proxy (struct bridge *bridge, struct proxy *proxy, mach_msg_header_t *
       unread_answered (&proxy->request);
     }
   if (!proxy->memory && objects_is_about_memory (header->msgh_id))
-    {
-      proxy->memory = true;
-      memory_set_will (proxy->port, bridge->will);
-    }
+    bridge_proxy_is_memory (bridge, proxy);
   if (proxy->once && header->msgh_id == MACH_NOTIFY_SEND_ONCE
       && header->msgh_size == sizeof *header)
     rights_send_once_gone (bridge->rights, bridge_now (), proxy->number);

@@ -3,6 +3,7 @@
 
 #include "mach/bridge.h"
 #include "mach/limits.h"
+#include "mach/lost_memory.h"
 #include "mach/memory.h"
 #include "mach/stow.h"
 
@@ -125,7 +126,11 @@ give_receive (struct builder *builder, const struct wire_right *right)
 
   if (proxy == NULL)
     return MACH_PORT_DEAD;
-  port = proxies_release (builder->proxies, proxy, !state->senders);
+  if (proxy->memory)
+    memory_set_will (proxy->port, MACH_PORT_NULL);
+  /* A kernel that maps the port is a sender, whatever the peer says.  */
+  port = proxies_release (builder->proxies, proxy,
+                          !state->senders && !(proxy->memory && memory_is_mapped (proxy->port)));
   mach_port_set_qlimit (mach_task_self (), port,
                         state->queue_limit < MACH_PORT_QLIMIT_MAX ? state->queue_limit
                                                                   : MACH_PORT_QLIMIT_MAX);

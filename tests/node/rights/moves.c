@@ -2,6 +2,10 @@
 /* Tests receive rights that move, and rights that are passed on to a third node.  */
 #include "steps.h"
 
+#include <signal.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
 /* --- receive rights -------------------------------------------------------------------------- */
 
 static bool
@@ -206,6 +210,46 @@ a_receive_right_moves_on_to_a_third_node (void)
   return true;
 }
 
+/* Returns the wait status of a child that reads PAGE.  */
+static int
+status_of_reader (vm_address_t page)
+{
+  int status = -1;
+  pid_t reader = fork ();
+
+  if (reader == 0)
+    _exit (*(volatile char *)page);
+  waitpid (reader, &status, 0);
+  return status;
+}
+
+/* No message of the kernel passes netmsg, so netmsg must notice the mapping at the move.  */
+static bool
+a_mapped_object_that_has_moved_becomes_an_error_when_it_dies (void)
+{
+  mach_port_t object = new_pair (), control;
+  vm_address_t page = 0, zeros = 0;
+  mach_msg_type_name_t disposition;
+  int32_t place;
+
+  CHECK (vm_map (mach_task_self (), &page, vm_page_size, 0, TRUE, object, 0, FALSE, VM_PROT_READ,
+                 VM_PROT_READ, VM_INHERIT_SHARE)
+         == 0);
+  CHECK (message_receive (&message, object, WAIT_MS) == MACH_MSG_SUCCESS);
+  CHECK (message_next_right (&message, &control, &disposition));
+  CHECK (memory_object_ready (control, FALSE, MEMORY_OBJECT_COPY_DELAY) == 0);
+  CHECK (vm_allocate (mach_task_self (), &zeros, vm_page_size, TRUE) == 0);
+  CHECK (memory_object_data_supply (control, 0, zeros, vm_page_size, TRUE, 0, FALSE, 0) == 0);
+  mach_msg_destroy (&message.header);
+  CHECK (keep (box, object, MACH_MSG_TYPE_MOVE_RECEIVE, &place) && status_of_reader (page) == 0);
+  CHECK (clear (box));
+  for (int ms = 0; WTERMSIG (status_of_reader (page)) != SIGBUS; ms += SHORT_MS)
+    CHECK (ms < WAIT_MS && usleep (SHORT_MS * 1000) == 0);
+  vm_deallocate (mach_task_self (), page, vm_page_size);
+  drop (object);
+  return true;
+}
+
 const struct test move_tests[] = {
   TEST (a_receive_right_moves_with_its_queue),
   TEST (a_receive_right_comes_home_under_its_name),
@@ -217,5 +261,6 @@ const struct test move_tests[] = {
   TEST (a_right_moved_to_the_port_it_is_sent_to),
   TEST_OF_NODES (a_right_passed_on_to_a_third_node_is_direct_and_the_same),
   TEST_OF_NODES (a_receive_right_moves_on_to_a_third_node),
+  TEST_OF_NODES (a_mapped_object_that_has_moved_becomes_an_error_when_it_dies),
   { NULL, NULL, false },
 };
