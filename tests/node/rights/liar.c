@@ -46,8 +46,8 @@
 #define NOISE_DATAGRAMS 12
 #define LARGE_FILE "large"
 #define LARGE_BYTES 1000000
-#define READS_OF_PORT 20
-#define ANSWERS_AT_ONCE 4       /* the server drops an answer that finds five in the queue */
+#define READS_OF_PORT 6   /* the server drops further answers, and netmsg waits 2 s for those */
+#define ANSWERS_AT_ONCE 4 /* the server drops an answer that finds five in the queue */
 #define ANSWERS_OF_FULL_PORT 24 /* more than its window and its queue take */
 #define HEARD_US 50000
 #define NO_CREDIT_US 25000000 /* longer than a peer can take nothing */
