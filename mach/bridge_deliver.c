@@ -7,6 +7,7 @@
 #include "mach/empty_task.h"
 #include "mach/give.h"
 #include "mach/kernel_object.h"
+#include "mach/kernel_receives.h"
 #include "mach/limits.h"
 #include "mach/pager_answers.h"
 
@@ -16,6 +17,8 @@
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
+
+enum { ID_MEMORY_OBJECT_DESTROY = 2092 };
 
 struct delivery
 {
@@ -249,23 +252,42 @@ answers_fault (int32_t id)
          || id == ID_MEMORY_OBJECT_DATA_UNAVAILABLE;
 }
 
+static enum destination
+destination_of (struct bridge *bridge, mach_port_t name)
+{
+  uintptr_t known = (uintptr_t)map_get (&bridge->destinations, name);
+  vm_offset_t address;
+  unsigned kind;
+
+  if (known != DESTINATION_UNKNOWN)
+    return known;
+  if (mach_port_kernel_object (mach_task_self (), name, &kind, &address) != KERN_SUCCESS)
+    known = DESTINATION_KERNEL;
+  else if (kind == KERNEL_OBJECT_CONTROL || kind == KERNEL_OBJECT_NAME)
+    known = DESTINATION_OBJECT;
+  else
+    known = kind == KERNEL_OBJECT_NONE ? DESTINATION_TASK : DESTINATION_KERNEL;
+  map_put (&bridge->destinations, name, (void *)known);
+  return known;
+}
+
 /* Returns whether sending to a local send right may block for another reason than a full queue.  */
 static bool
 may_run_in_kernel (struct bridge *bridge, mach_port_t name)
 {
-  uintptr_t known = (uintptr_t)map_get (&bridge->destinations, name);
-  vm_offset_t address;
-  unsigned type;
+  return destination_of (bridge, name) != DESTINATION_TASK;
+}
 
-  if (known == DESTINATION_UNKNOWN)
-    {
-      known = mach_port_kernel_object (mach_task_self (), name, &type, &address) == KERN_SUCCESS
-                      && type == 0
-                  ? DESTINATION_TASK
-                  : DESTINATION_KERNEL;
-      map_put (&bridge->destinations, name, (void *)known);
-    }
-  return known != DESTINATION_TASK;
+/* The kernel begins any call at any of its ports, and i386_io_perm_modify with a wrong argument makes it panic.  Every peer can
+   get the ports of a memory object, so these take only a pager's messages.  */
+static bool
+is_wrong_call (struct bridge *bridge, mach_port_t name, int32_t id)
+{
+  enum { ID_I386_IO_PERM_MODIFY = 3806 };
+
+  if (id == ID_I386_IO_PERM_MODIFY)
+    return kernel_receives (name);
+  return !pager_is_answer (id) && destination_of (bridge, name) == DESTINATION_OBJECT;
 }
 
 /* --- one message ------------------------------------------------------------- */
@@ -423,7 +445,8 @@ judge (struct bridge *bridge, const struct rights_action *action, const struct g
   if (local)
     count_kernels_messages (bridge, name);
   if (local && treatment.refusal == 0
-      && (pager_request_is_forged (action->message)
+      && (is_wrong_call (bridge, name, action->message->id)
+          || pager_request_is_forged (action->message)
           || (action->source != 0 && !count_kernels_replies (bridge, action))
           || !pager_answer_passes (&bridge->controls, given->message)))
     treatment.refusal = MIG_BAD_ARGUMENTS;
@@ -493,15 +516,13 @@ refuse_now (struct bridge *bridge, const struct rights_action *action, struct gi
   delivered (bridge, action->ticket);
 }
 
-/* Returns the proxy of the memory object of which ACTION refuses pages.  NULL: it is no such
-   message.  */
+/* Returns the proxy of the memory object whose control port gets ACTION's message.  NULL: there is none, or the message has not this ID.  */
 static const struct proxy *
-refused_object (struct bridge *bridge, const struct rights_action *action)
+controlled_object (struct bridge *bridge, const struct rights_action *action, int32_t id)
 {
-  uint32_t number
-      = action->message->id == ID_MEMORY_OBJECT_DATA_ERROR && action->to.reference == WIRE_LOCAL
-            ? controls_proxy_of (&bridge->controls, action->to.name)
-            : 0;
+  uint32_t number = action->message->id == id && action->to.reference == WIRE_LOCAL
+                        ? controls_proxy_of (&bridge->controls, action->to.name)
+                        : 0;
 
   return number != 0 ? proxies_by_number (&bridge->proxies, number) : NULL;
 }
@@ -526,6 +547,20 @@ deliver_data_error (struct bridge *bridge, const struct rights_action *action, s
   refusals_end (&bridge->refusals, hold);
 }
 
+/* Serves memory_object_destroy in the kernel's place (pager_answers.h).  The object of PROXY is lost, as at
+   the end of its session.  */
+static void
+end_object (struct bridge *bridge, const struct rights_action *action, struct given *given,
+            const struct proxy *proxy)
+{
+  bool controls = kernel_object_controls (action->to.name, proxy->port);
+  uint32_t number = proxy->number;
+
+  refuse_now (bridge, action, given, controls ? KERN_SUCCESS : MIG_BAD_ARGUMENTS);
+  if (controls)
+    rights_abandon (bridge->rights, bridge_now (), number);
+}
+
 static bool
 driver_takes (struct bridge *bridge, const struct rights_action *action)
 {
@@ -545,7 +580,7 @@ bridge_deliver (struct bridge *bridge, const struct rights_action *action)
   mach_msg_type_name_t disposition;
   mach_port_t to = destination (bridge, action, &disposition);
   struct bridge_peer *peer = sender_of (bridge, action);
-  const struct proxy *refused;
+  const struct proxy *object;
   struct treatment treatment;
   struct given given;
 
@@ -568,10 +603,12 @@ bridge_deliver (struct bridge *bridge, const struct rights_action *action)
     treatment.refusal = KERN_RESOURCE_SHORTAGE;
   if (treatment.refusal != 0)
     refuse_now (bridge, action, &given, treatment.refusal);
+  else if ((object = controlled_object (bridge, action, ID_MEMORY_OBJECT_DESTROY)) != NULL)
+    end_object (bridge, action, &given, object);
   else if (treatment.in_kernel || treatment.asks)
     deliver_by_thread (bridge, action, &given, &treatment);
-  else if ((refused = refused_object (bridge, action)) != NULL)
-    deliver_data_error (bridge, action, &given, refused);
+  else if ((object = controlled_object (bridge, action, ID_MEMORY_OBJECT_DATA_ERROR)) != NULL)
+    deliver_data_error (bridge, action, &given, object);
   else
     deliver_now (bridge, action, &given);
 }

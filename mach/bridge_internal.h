@@ -59,7 +59,12 @@ struct bridge
 
 /* The kind of port behind a local name.  A message to a kernel object runs the call inside
    mach_msg.  */
-enum destination { DESTINATION_UNKNOWN, DESTINATION_TASK, DESTINATION_KERNEL };
+enum destination {
+  DESTINATION_UNKNOWN,
+  DESTINATION_TASK,
+  DESTINATION_OBJECT, /* the kernel's control port or name port for a memory object */
+  DESTINATION_KERNEL, /* another port of the kernel, or a mapped memory object */
+};
 
 /* Messages that the bridge sends to its own proxies.  */
 #define MARKER_ID 470900

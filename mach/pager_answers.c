@@ -133,14 +133,18 @@ attributes_pass (struct controls *controls, const mach_msg_header_t *message)
 }
 
 /* vm_object_sync is a lock request to the name port.  It has no order with the messages to the
-   control port, so no check would hold.
-
-   memory_object_destroy leaves the pages mapped, and the faults waiting for ever.  The kernel's ports
-   for the object then look like memory objects, and the kernel panics when a program maps one.  */
+   control port, so no check would hold.  */
 static bool
-never_passes (struct controls *controls, const mach_msg_header_t *message)
+sync_passes (struct controls *controls, const mach_msg_header_t *message)
 {
   return false;
+}
+
+/* The bridge ends the object by itself, and needs its proxy for that.  */
+static bool
+destroy_passes (struct controls *controls, const mach_msg_header_t *message)
+{
+  return controls_proxy_of (controls, message->msgh_remote_port) != 0;
 }
 
 typedef bool pager_check (struct controls *controls, const mach_msg_header_t *message);
@@ -161,8 +165,9 @@ check_of (mach_msg_id_t id)
     case CHANGE_ATTRIBUTES:
       return attributes_pass;
     case DESTROY:
+      return destroy_passes;
     case OBJECT_SYNC:
-      return never_passes;
+      return sync_passes;
     default:
       return NULL;
     }
@@ -195,7 +200,8 @@ pager_request_is_forged (const struct wire_message *message)
     return false;
   for (const struct wire_right *right = message->rights;
        right < message->rights + message->rights_count; right++)
-    if (right->reference == WIRE_LOCAL && kernel_object_kind (right->name) == KERNEL_OBJECT_CONTROL)
+    if (right->reference == WIRE_LOCAL
+        && !kernel_object_may_be_a_tasks (kernel_object_kind (right->name)))
       return true;
   return false;
 }

@@ -13,7 +13,7 @@
 #include <stdbool.h>
 
 /* Returns whether the kernel can take MESSAGE, which may be anything.  If so, the caller must
-   deliver it before the next message to the same port.  */
+   deliver it before the next message to the same port.  But memory_object_destroy must never reach the kernel.  It would leave the pages mapped, and the faults waiting for ever.  The object's ports would then look like memory objects, and the kernel panics when a program maps one.  */
 bool pager_answer_passes (struct controls *controls, const mach_msg_header_t *message);
 
 /* Returns whether MESSAGE of a peer asks a pager of this machine to answer this machine's kernel.

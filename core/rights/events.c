@@ -269,6 +269,16 @@ rights_send_once_gone (struct rights *r, uint64_t now, uint32_t proxy)
 }
 
 void
+rights_abandon (struct rights *r, uint64_t now, uint32_t proxy)
+{
+  struct port *port = port_by_proxy (r, proxy);
+  r->now = now;
+  if (port && !port->once && port->state == STATE_PROXY && !port->arriving && !port->leaving)
+    port_end (r, port);
+  engine_clean_up (r);
+}
+
+void
 rights_marked (struct rights *r, uint64_t now, uint32_t proxy, uint64_t cookie)
 {
   struct port *port = port_by_proxy (r, proxy);

@@ -280,6 +280,10 @@ void rights_answers_go_to (struct rights *rights, uint64_t session, uint32_t pro
    MACH_NOTIFY_SEND_ONCE arrived at PROXY.  */
 void rights_send_once_gone (struct rights *rights, uint64_t now, uint32_t proxy);
 
+/* Treats the port of PROXY as dead, on this node and on those for which it relays.  The port itself lives
+   on, and a right to it that arrives later gets a new proxy.  Does nothing while its receive right moves here or away.  */
+void rights_abandon (struct rights *rights, uint64_t now, uint32_t proxy);
+
 /* Answer PROXY_MARK and PROXY_CLOSE.  NAME is the port's name in the driver's task.  The driver has
    made one send right, which the engine owns from now on, and does not count it as made from the
    proxy.  From now on a send right of that name may be passed in as LOCAL or as PROXY.  */

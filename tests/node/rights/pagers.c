@@ -30,6 +30,7 @@ enum {
   DATA_REQUEST = 2203,
   LOCK_COMPLETED = 2206,
   DATA_RETURN = 2208,
+  IO_PERM_MODIFY = 3806,
 };
 
 enum { OBJECTS = 4, LIES_PER_OBJECT = 100, LIES_PER_TOUCH = 3, LIES_PER_END = 12 };
@@ -395,9 +396,25 @@ static bool
 a_peer_cannot_speak_for_the_kernel (void)
 {
   CHECK (begin ());
-  message_begin (&message, DATA_REQUEST);
+  for (int i = 0; i < 2; i++)
+    {
+      message_begin (&message, DATA_REQUEST);
+      message_add_right (&message, i == 0 ? control : name, MACH_MSG_TYPE_COPY_SEND);
+      CHECK (result_of (box) == MIG_BAD_ARGUMENTS);
+    }
+  return end ();
+}
+
+static bool
+an_objects_ports_take_no_other_calls (void)
+{
+  CHECK (begin ());
+  message_begin (&message, IO_PERM_MODIFY);
   message_add_right (&message, control, MACH_MSG_TYPE_COPY_SEND);
-  CHECK (result_of (box) == MIG_BAD_ARGUMENTS);
+  add_boolean (FALSE);
+  CHECK (result_of (control) == MIG_BAD_ARGUMENTS);
+  message_begin (&message, ID_PLAIN);
+  CHECK (result_of (name) == MIG_BAD_ARGUMENTS);
   return end ();
 }
 
@@ -497,22 +514,28 @@ an_ending_name_port_is_no_pager (void)
   return finish_ending ();
 }
 
-/* The kernel would panic if a program then mapped the control port or the name port.  */
+/* The kernel's own call would wait for the fault, and keep page 1.  */
 static bool
-a_peer_cannot_destroy_an_object (void)
+a_destroyed_object_is_lost_and_can_be_mapped_again (void)
 {
-  int32_t kind;
+  int32_t place;
 
-  CHECK (begin ());
+  CHECK (begin () && supply (PAGE_BYTES, PAGE_BYTES, false) == KERN_SUCCESS);
+  CHECK (ask_ints (box, BOX_TOUCH, 0, NULL, 2, 0, BOX_READS));
+  CHECK (kernel_sends (DATA_REQUEST, WAIT_MS));
+  mach_msg_destroy (&message.header);
   message_begin (&message, DESTROY);
   message_add_int (&message, KERN_FAILURE);
-  CHECK (result_of (control) == MIG_BAD_ARGUMENTS);
-  CHECK (ask_ints (box, BOX_KIND, 1, &kind, 1, 0) && kind == KERNEL_OBJECT_MEMORY);
+  CHECK (result_of (control) == KERN_SUCCESS && becomes_an_error (1) && becomes_an_error (0));
+  drop (control);
+  drop (name);
+  CHECK (clear (box) && keep (box, object, MACH_MSG_TYPE_MAKE_SEND, &place));
+  CHECK (ask_ints (box, BOX_MAP, 0, NULL, 1, place) && answer_init ());
   return end ();
 }
 
 static bool
-nor_can_it_make_a_server_do_that (void)
+a_servers_reply_cannot_destroy_an_object (void)
 {
   int32_t kind;
 
@@ -598,11 +621,12 @@ const struct test pager_tests[] = {
   TEST_OF_NODES (an_endless_range_is_refused),
   TEST_OF_NODES (a_change_that_would_fail_is_refused),
   TEST_OF_NODES (a_peer_cannot_speak_for_the_kernel),
+  TEST_OF_NODES (an_objects_ports_take_no_other_calls),
   TEST_OF_NODES (replies_go_to_the_pagers_machine_only),
   TEST_OF_NODES (a_pager_is_reached_while_its_own_kernel_ends_the_object),
   TEST_OF_NODES (an_ending_name_port_is_no_pager),
-  TEST_OF_NODES (a_peer_cannot_destroy_an_object),
-  TEST_OF_NODES (nor_can_it_make_a_server_do_that),
+  TEST_OF_NODES (a_destroyed_object_is_lost_and_can_be_mapped_again),
+  TEST_OF_NODES (a_servers_reply_cannot_destroy_an_object),
   TEST_OF_NODES (the_kernel_survives_random_lies),
   { NULL, NULL, false },
 };
