@@ -4,21 +4,16 @@
    kernel's call.  */
 #include "mach/bridge_internal.h"
 
+#include "mach/bridge_judge.h"
 #include "mach/empty_task.h"
 #include "mach/give.h"
 #include "mach/kernel_object.h"
-#include "mach/kernel_receives.h"
 #include "mach/limits.h"
-#include "mach/pager_answers.h"
 
-#include <mach/notify.h>
 #include <mach/mig_errors.h>
-#include <mach_debug/mach_debug.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
-
-enum { ID_MEMORY_OBJECT_DESTROY = 2092 };
 
 struct delivery
 {
@@ -162,12 +157,6 @@ new_delivery (struct bridge *bridge, uint64_t ticket, struct given *given)
   return delivery;
 }
 
-static struct bridge_peer *
-sender_of (struct bridge *bridge, const struct rights_action *action)
-{
-  return action->source != 0 ? bridge->driver.peer (bridge->driver.ctx, &action->key) : NULL;
-}
-
 /* --- full queues ------------------------------------------------------------- */
 
 static void
@@ -185,7 +174,7 @@ static void
 wait_for_room (struct bridge *bridge, const struct rights_action *action, struct given *given)
 {
   struct delivery *delivery = new_delivery (bridge, action->ticket, given);
-  struct bridge_peer *peer = sender_of (bridge, action);
+  struct bridge_peer *peer = bridge_sender_of (bridge, action);
 
   if (action->message->rights_count > BRIDGE_THREAD_RIGHTS_MAX
       || !workers_offer (bridge->senders, peer != NULL ? &peer->sends : NULL, &delivery->job))
@@ -233,63 +222,6 @@ bridge_room_deadline (const struct bridge *bridge)
   return bridge->roomless != NULL ? bridge->room_at : UINT64_MAX;
 }
 
-/* --- calls in the kernel ------------------------------------------------------- */
-
-/* A pager's answers to a fault (mach.defs).  The kernel accepts them without waiting for anything
-   but busy pages, which takes moments, so they need no thread. memory_object_lock_request does need
-   one, because it waits while a page is wired.  The check of an answer may return dirty pages
-   (controls.h); it leaves wired ones alone.  */
-enum {
-  ID_MEMORY_OBJECT_DATA_UNAVAILABLE = 2039,
-  ID_MEMORY_OBJECT_DATA_ERROR = 2090,
-  ID_MEMORY_OBJECT_DATA_SUPPLY = 2093,
-};
-
-static bool
-answers_fault (int32_t id)
-{
-  return id == ID_MEMORY_OBJECT_DATA_SUPPLY || id == ID_MEMORY_OBJECT_DATA_ERROR
-         || id == ID_MEMORY_OBJECT_DATA_UNAVAILABLE;
-}
-
-static enum destination
-destination_of (struct bridge *bridge, mach_port_t name)
-{
-  uintptr_t known = (uintptr_t)map_get (&bridge->destinations, name);
-  vm_offset_t address;
-  unsigned kind;
-
-  if (known != DESTINATION_UNKNOWN)
-    return known;
-  if (mach_port_kernel_object (mach_task_self (), name, &kind, &address) != KERN_SUCCESS)
-    known = DESTINATION_KERNEL;
-  else if (kind == KERNEL_OBJECT_CONTROL || kind == KERNEL_OBJECT_NAME)
-    known = DESTINATION_OBJECT;
-  else
-    known = kind == KERNEL_OBJECT_NONE ? DESTINATION_TASK : DESTINATION_KERNEL;
-  map_put (&bridge->destinations, name, (void *)known);
-  return known;
-}
-
-/* Returns whether sending to a local send right may block for another reason than a full queue.  */
-static bool
-may_run_in_kernel (struct bridge *bridge, mach_port_t name)
-{
-  return destination_of (bridge, name) != DESTINATION_TASK;
-}
-
-/* The kernel begins any call at any of its ports, and i386_io_perm_modify with a wrong argument makes it panic.  Every peer can
-   get the ports of a memory object, so these take only a pager's messages.  */
-static bool
-is_wrong_call (struct bridge *bridge, mach_port_t name, int32_t id)
-{
-  enum { ID_I386_IO_PERM_MODIFY = 3806 };
-
-  if (id == ID_I386_IO_PERM_MODIFY)
-    return kernel_receives (name);
-  return !pager_is_answer (id) && destination_of (bridge, name) == DESTINATION_OBJECT;
-}
-
 /* --- one message ------------------------------------------------------------- */
 
 static mach_port_t
@@ -310,165 +242,18 @@ destination (const struct bridge *bridge, const struct rights_action *action,
   return to->reference == WIRE_LOCAL ? to->name : MACH_PORT_DEAD;
 }
 
-/* The treatment of a message, besides sending it.  */
-struct treatment
-{
-  bool in_kernel;         /* the kernel may run it as a call */
-  bool asks;              /* the driver must consent, in a thread */
-  bool unordered;         /* ... and other messages to the port do not wait for that */
-  int refusal;            /* error code that the sender gets instead; 0: none */
-  uint32_t asking_rights; /* see struct delivery */
-};
-
-static uint32_t
-count_rights (const struct wire_message *message)
-{
-  uint32_t count = 0;
-
-  for (uint32_t i = 0; i < message->rights_count; i++)
-    count += message->rights[i].reference != WIRE_NULL;
-  return count;
-}
-
-/* The driver must consent to a request with COUNT rights. A request to run a program has a right
-   for each descriptor.  */
-static void
-ask_driver (struct bridge *bridge, const struct rights_action *action, uint32_t count,
-            struct treatment *treatment)
-{
-  const struct bridge_peer *peer = sender_of (bridge, action);
-  uint32_t many = count > BRIDGE_THREAD_RIGHTS_MAX ? count : 0;
-  bool unordered = treatment->refusal == BRIDGE_ASK_UNORDERED;
-  unsigned running;
-  size_t waiting = 0;
-
-  if (unordered && peer != NULL)
-    workers_owner_status (bridge->callers, &peer->calls, &running, &waiting);
-  if (action->always || peer == NULL)
-    treatment->refusal = MIG_BAD_ARGUMENTS;
-  else if (many > BRIDGE_PEER_ASKING_RIGHTS_MAX
-           || ((unordered || many > 0) && waiting + peer->postponed >= BRIDGE_UNORDERED_MAX))
-    treatment->refusal = KERN_RESOURCE_SHORTAGE;
-  else
-    *treatment = (struct treatment){ .asks = true, .unordered = unordered, .asking_rights = many };
-}
-
-/* A pager can make the kernel send pages and replies.  A full queue does not stop the kernel, so
-   these messages count in the pager's budget.  NAME gets a message, and may be a control port.  */
-static void
-count_kernels_messages (struct bridge *bridge, mach_port_t name)
-{
-  uint32_t proxy = controls_proxy_of (&bridge->controls, name);
-
-  if (proxy != 0)
-    rights_answers_go_to (bridge->rights, RIGHTS_ITS_PEER, proxy);
-}
-
-/* Returns whether RIGHT, in the message of ACTION, leads to the peer that sent the message.  */
-static bool
-leads_to_sender (struct bridge *bridge, const struct rights_action *action,
-                 const struct wire_right *right)
-{
-  struct rights_key home;
-
-  return right->reference == WIRE_PROXY && rights_proxy_home (bridge->rights, right->proxy, &home)
-         && memcmp (&home, &action->key, sizeof home) == 0;
-}
-
-/* The kernel is about to reply to RIGHT.  False: the replies could pile up in a port that nobody
-   empties.  */
-static bool
-count_replies_to (struct bridge *bridge, const struct rights_action *action,
-                  const struct wire_right *right)
-{
-  const struct proxy *proxy;
-
-  if (right->disposition != WIRE_SEND || right->reference == WIRE_NULL
-      || right->reference == WIRE_DEAD)
-    return true;
-  if (leads_to_sender (bridge, action, right))
-    {
-      rights_answers_go_to (bridge->rights, action->source, right->proxy);
-      return true;
-    }
-  /* The sender may be a relay.  Then the replies go to a third node, as long as that takes
-     them.  */
-  proxy
-      = right->reference == WIRE_PROXY ? proxies_by_number (&bridge->proxies, right->proxy) : NULL;
-  return proxy != NULL && proxy->wanted;
-}
-
-/* Counts the kernel's replies to a peer's message in that peer's budget.  A pager names a port for
-   them in the message's body.  False: they cannot be counted.  */
-static bool
-count_kernels_replies (struct bridge *bridge, const struct rights_action *action)
-{
-  const struct wire_message *message = action->message;
-  uint32_t in_body = pager_is_answer (message->id) ? message->rights_count : 0;
-  bool counted;
-
-  if ((message->reply.disposition != WIRE_SEND && in_body == 0)
-      || !may_run_in_kernel (bridge, action->to.name))
-    return true;
-  counted = count_replies_to (bridge, action, &message->reply);
-  for (uint32_t i = 0; counted && i < in_body; i++)
-    counted = count_replies_to (bridge, action, &message->rights[i]);
-  return counted;
-}
-
-/* Notifications that were requested before a port moved come to its former home node.  That node
-   passes them on by a send right.  */
-static bool
-is_forwarded_notification (const struct rights_action *action)
-{
-  return action->from_former_home && action->message->id >= MACH_NOTIFY_FIRST
-         && action->message->id <= MACH_NOTIFY_LAST
-         && action->message->reply.reference == WIRE_NULL;
-}
-
-/* Decides how to treat a message.  Answers are not judged, because this machine asked for them.  */
-static struct treatment
-judge (struct bridge *bridge, const struct rights_action *action, const struct given *given)
-{
-  bool local = action->to.reference == WIRE_LOCAL;
-  uint32_t count = count_rights (action->message);
-  bool few = count <= BRIDGE_THREAD_RIGHTS_MAX; /* a thread may own the message for a moment */
-  struct treatment treatment = { 0 };
-  mach_port_t name = action->to.name;
-
-  if (action->to.disposition != WIRE_SEND || action->to.reference == WIRE_DEAD)
-    return treatment;
-  if (action->source != 0 && !is_forwarded_notification (action))
-    treatment.refusal = bridge->driver.refusal (bridge->driver.ctx, &action->key, given->message);
-  if (treatment.refusal == BRIDGE_ASK_ME || treatment.refusal == BRIDGE_ASK_UNORDERED)
-    ask_driver (bridge, action, count, &treatment);
-  if (local)
-    count_kernels_messages (bridge, name);
-  if (local && treatment.refusal == 0
-      && (is_wrong_call (bridge, name, action->message->id)
-          || pager_request_is_forged (action->message)
-          || (action->source != 0 && !count_kernels_replies (bridge, action))
-          || !pager_answer_passes (&bridge->controls, given->message)))
-    treatment.refusal = MIG_BAD_ARGUMENTS;
-  /* the kernel has no call with more rights, and refuses such a message at once */
-  if (local && few && treatment.refusal == 0 && !answers_fault (action->message->id))
-    treatment.in_kernel = may_run_in_kernel (bridge, name)
-                          || objects_look_at (&bridge->objects, name, action->message->id);
-  return treatment;
-}
-
 static void
 deliver_by_thread (struct bridge *bridge, const struct rights_action *action, struct given *given,
                    const struct treatment *treatment)
 {
   struct delivery *delivery = new_delivery (bridge, action->ticket, given);
-  struct bridge_peer *peer = sender_of (bridge, action);
+  struct bridge_peer *peer = bridge_sender_of (bridge, action);
 
   delivery->asks = treatment->asks;
   delivery->for_objects = action->to.reference == WIRE_LOCAL;
   delivery->asking_rights = treatment->asking_rights;
   delivery->own_control = action->message->rights_count > 0
-                          && leads_to_sender (bridge, action, action->message->rights);
+                          && bridge_leads_to_sender (bridge, action, action->message->rights);
   delivery->peer = peer;
   if (treatment->unordered)
     {
@@ -516,7 +301,8 @@ refuse_now (struct bridge *bridge, const struct rights_action *action, struct gi
   delivered (bridge, action->ticket);
 }
 
-/* Returns the proxy of the memory object whose control port gets ACTION's message.  NULL: there is none, or the message has not this ID.  */
+/* Returns the proxy of the memory object whose control port gets ACTION's message.  NULL: there is
+   none, or the message has not this ID.  */
 static const struct proxy *
 controlled_object (struct bridge *bridge, const struct rights_action *action, int32_t id)
 {
@@ -547,8 +333,8 @@ deliver_data_error (struct bridge *bridge, const struct rights_action *action, s
   refusals_end (&bridge->refusals, hold);
 }
 
-/* Serves memory_object_destroy in the kernel's place (pager_answers.h).  The object of PROXY is lost, as at
-   the end of its session.  */
+/* Serves memory_object_destroy in the kernel's place (pager_answers.h).  The object of PROXY is
+   lost, as at the end of its session.  */
 static void
 end_object (struct bridge *bridge, const struct rights_action *action, struct given *given,
             const struct proxy *proxy)
@@ -576,10 +362,10 @@ driver_takes (struct bridge *bridge, const struct rights_action *action)
 void
 bridge_deliver (struct bridge *bridge, const struct rights_action *action)
 {
-  bool lend = action->to.reference == WIRE_LOCAL && answers_fault (action->message->id);
+  bool lend = action->to.reference == WIRE_LOCAL && bridge_answers_fault (action->message->id);
   mach_msg_type_name_t disposition;
   mach_port_t to = destination (bridge, action, &disposition);
-  struct bridge_peer *peer = sender_of (bridge, action);
+  struct bridge_peer *peer = bridge_sender_of (bridge, action);
   const struct proxy *object;
   struct treatment treatment;
   struct given given;
@@ -597,7 +383,7 @@ bridge_deliver (struct bridge *bridge, const struct rights_action *action)
       rights_delivered (bridge->rights, bridge_now (), action->ticket, RIGHTS_UNDELIVERABLE);
       return;
     }
-  treatment = judge (bridge, action, &given);
+  treatment = bridge_judge (bridge, action, &given);
   if (treatment.refusal == 0 && peer != NULL
       && !bridge_admits (bridge, action, peer, !treatment.asks && !treatment.in_kernel))
     treatment.refusal = KERN_RESOURCE_SHORTAGE;

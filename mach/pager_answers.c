@@ -20,8 +20,8 @@ enum {
   OBJECT_SYNC = 4208,
 };
 
-/* memory_object_data_unavailable for more than this from offset 0 is no answer.  It makes the kernel
-   add pages without asking (VM_EXTERNAL_LARGE_SIZE).  */
+/* memory_object_data_unavailable for more than this from offset 0 is no answer.  It makes the
+   kernel add pages without asking (VM_EXTERNAL_LARGE_SIZE).  */
 enum { UNAVAILABLE_AT_START_BYTES_MAX = 8192 };
 
 /* An argument of these messages.  The kernel itself refuses wrong types.  */
@@ -121,7 +121,8 @@ supply_passes (struct controls *controls, const mach_msg_header_t *message)
 }
 
 /* If a change fails, the kernel uses the right for its reply and then destroys it again.
-   MEMORY_OBJECT_COPY_CALL would make the peer the pager of objects that netmsg never sees begin.  */
+   MEMORY_OBJECT_COPY_CALL would make the peer the pager of objects that netmsg never sees
+   begin.  */
 static bool
 attributes_pass (struct controls *controls, const mach_msg_header_t *message)
 {

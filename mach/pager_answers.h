@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Answers of pagers on other machines to this machine's kernel.
 
-   The kernel believes a pager.  Some wrong answers make it panic, and it goes through a range of any
-   size without a pause.  So a lying machine could stop this one.  The bridge asks here before it
-   lets a message pass.  */
+   The kernel believes a pager.  Some wrong answers make it panic, and it goes through a range of
+   any size without a pause.  So a lying machine could stop this one.  The bridge asks here before
+   it lets a message pass.  */
 #ifndef DR_MACH_PAGER_ANSWERS_H
 #define DR_MACH_PAGER_ANSWERS_H
 
@@ -13,7 +13,9 @@
 #include <stdbool.h>
 
 /* Returns whether the kernel can take MESSAGE, which may be anything.  If so, the caller must
-   deliver it before the next message to the same port.  But memory_object_destroy must never reach the kernel.  It would leave the pages mapped, and the faults waiting for ever.  The object's ports would then look like memory objects, and the kernel panics when a program maps one.  */
+   deliver it before the next message to the same port.  But memory_object_destroy must never reach
+   the kernel.  It would leave the pages mapped, and the faults waiting for ever.  The object's
+   ports would then look like memory objects, and the kernel panics when a program maps one.  */
 bool pager_answer_passes (struct controls *controls, const mach_msg_header_t *message);
 
 /* Returns whether MESSAGE of a peer asks a pager of this machine to answer this machine's kernel.

@@ -95,7 +95,8 @@ misuses_reply (struct service *service, const struct peer *peer, const mach_msg_
 {
   if (!replies_to_send_right (request))
     return false;
-  /* The reply would look like a request of this machine, or reach its kernel as a pager's unchecked answer.  */
+  /* The reply would look like a request of this machine, or reach its kernel as a pager's unchecked
+     answer.  */
   if (!permission_reply_is_harmless (request)
       || pager_is_answer ((uint32_t)request->msgh_id + REPLY_OFFSET))
     return true;

@@ -118,8 +118,8 @@ struct rights_budget
   /* Ports that we hold from one third node because the peer passed them on, with our open claims of
      such ports.  The peer must be the relay for further ones.  */
   uint32_t ports_passed_max;
-  /* Messages and markers of the peer that wait here.  Up to ports_held_max further markers may wait,
-     at most two for each port.  */
+  /* Messages and markers of the peer that wait here.  Up to ports_held_max further markers may
+     wait, at most two for each port.  */
   uint32_t waiting_messages_max;
   /* Bytes of these messages, with RIGHTS_PORT_BYTES for each port that one names, but the reply
      port.  One message of any size may wait beside them.  */
@@ -155,8 +155,8 @@ struct rights_config
 
   struct rights_budget budget; /* for each peer */
 };
-/* Sets every field but key, secret and the functions.  The defaults are 16 messages, 1 MiB, 20 ms, 5 s and 1
-   GiB.  The budget of each peer is 128 Ki ports that it names, 96 Ki that it holds, 24 Ki
+/* Sets every field but key, secret and the functions.  The defaults are 16 messages, 1 MiB, 20 ms,
+   5 s and 1 GiB.  The budget of each peer is 128 Ki ports that it names, 96 Ki that it holds, 24 Ki
    that it passes on, 65536 messages, 256 MiB of them, and 64 MiB reserved.  */
 void rights_config_default (struct rights_config *config);
 
@@ -280,8 +280,9 @@ void rights_answers_go_to (struct rights *rights, uint64_t session, uint32_t pro
    MACH_NOTIFY_SEND_ONCE arrived at PROXY.  */
 void rights_send_once_gone (struct rights *rights, uint64_t now, uint32_t proxy);
 
-/* Treats the port of PROXY as dead, on this node and on those for which it relays.  The port itself lives
-   on, and a right to it that arrives later gets a new proxy.  Does nothing while its receive right moves here or away.  */
+/* Treats the port of PROXY as dead, on this node and on those for which it relays.  The port itself
+   lives on, and a right to it that arrives later gets a new proxy.  Does nothing while its receive
+   right moves here or away.  */
 void rights_abandon (struct rights *rights, uint64_t now, uint32_t proxy);
 
 /* Answer PROXY_MARK and PROXY_CLOSE.  NAME is the port's name in the driver's task.  The driver has

@@ -84,8 +84,9 @@ void release_tasks (mach_port_t *tasks, mach_msg_type_number_t count);
    the node's servers, and a program that computes must not make each request wait for the end of
    its time slice.  Threads that the servers make later have the usual priority.  */
 void servers_go_first (void);
-/* Gives the calling thread the kernel's last pages, and the servers' priority for ever.  The priority of
-   an ordinary thread falls while it works, so hundreds of programs can keep it waiting for seconds.  */
+/* Gives the calling thread the kernel's last pages, and the servers' priority for ever.  The
+   priority of an ordinary thread falls while it works, so hundreds of programs can keep it waiting
+   for seconds.  */
 void caller_goes_first (void);
 
 /* ---- errands.c.  One thread only may use these.  */

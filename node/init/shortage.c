@@ -175,8 +175,8 @@ kept_bytes (mach_port_t task)
   return errand_run (usage_kept_bytes, task);
 }
 
-/* Returns kept_bytes, and a guess for the messages that wait for TASK.  message_bytes can miss them,
-   because it counts a shared page many times.  */
+/* Returns kept_bytes, and a guess for the messages that wait for TASK.  message_bytes can miss
+   them, because it counts a shared page many times.  */
 static vm_size_t
 suspected_bytes (mach_port_t task)
 {
@@ -198,8 +198,8 @@ measure (const mach_port_t *tasks, unsigned count, vm_size_t (*bytes_of) (mach_p
   return sum;
 }
 
-/* Returns how much memory TASK holds.  The quick estimate also counts pages that TASK has freed or sent away.
-   So init counts exactly once it has found no large program.  */
+/* Returns how much memory TASK holds.  The quick estimate also counts pages that TASK has freed or
+   sent away.  So init counts exactly once it has found no large program.  */
 static vm_size_t
 explained_bytes (mach_port_t task)
 {
@@ -244,8 +244,8 @@ pause_ms (unsigned ms)
   nanosleep (&pause, NULL);
 }
 
-/* Ends the program that makes the kernel work most.  Asks for no map and no port of a task: one that
-   waits for memory can have them locked.  */
+/* Ends the program that makes the kernel work most.  Asks for no map and no port of a task: one
+   that waits for memory can have them locked.  */
 static bool
 end_busiest (const mach_port_t *tasks, unsigned count, unsigned most)
 {
@@ -311,8 +311,9 @@ choose (const mach_port_t *tasks, unsigned count, const vm_size_t *bytes)
   return chosen;
 }
 
-/* Ends the largest of COUNT tasks, until they had SURPLUS of BYTES together.  Stops after MOST of them, unless
-   memory is still missing: the machine may stand still, and measuring again can take seconds.  Returns whether it ended any.  */
+/* Ends the largest of COUNT tasks, until they had SURPLUS of BYTES together.  Stops after MOST of
+   them, unless memory is still missing: the machine may stand still, and measuring again can take
+   seconds.  Returns whether it ended any.  */
 static bool
 end_measured (const mach_port_t *tasks, unsigned count, vm_size_t *bytes, vm_size_t surplus,
               unsigned most)
@@ -359,7 +360,8 @@ end_largest (const mach_port_t *tasks, unsigned count, unsigned most)
             return true;
           sum = measure (tasks, count, kernel_bytes, bytes);
         }
-      /* Resident sizes are 0 after the kernel has freed the page tables.  And many small programs can take the rest that a full disk leaves.  */
+      /* Resident sizes are 0 after the kernel has freed the page tables.  And many small programs
+         can take the rest that a full disk leaves.  */
       if (sum <= much && memory.none_is_large)
         {
           much = memory_bytes / 100 * (memory.last_are_free ? SMALL_PERCENT : PROGRAMS_PERCENT);
@@ -390,7 +392,9 @@ end_above (const mach_port_t *tasks, unsigned count, vm_size_t (*bytes_of) (mach
   return true;
 }
 
-/* Ends one large program.  Resident sizes come first, because they are quickly known.  The exact count takes seconds for hundreds of tasks.  So once it has found nothing, only end_largest repeats it.  */
+/* Ends one large program.  Resident sizes come first, because they are quickly known.  The exact
+   count takes seconds for hundreds of tasks.  So once it has found nothing, only end_largest
+   repeats it.  */
 static bool
 end_large (const mach_port_t *tasks, unsigned count, unsigned most)
 {

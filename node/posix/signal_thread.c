@@ -205,7 +205,8 @@ take_signal_message (const struct signal_message *message)
   if (!is_permitted (info.si_signo, message->task.name))
     return HURD_EPERM;
   error = arrived (&info);
-  /* Nobody may hear a refusal: the process server waits for no answer, and kill only for a while.  */
+  /* Nobody may hear a refusal: the process server waits for no answer, and kill only for a
+     while.  */
   if (error == HURD_EBUSY && signal_can_be_kept (&info)
       && proc_keep_signal (posix_process.proc, 0, true, info.si_signo, info.si_code, info.si_pid,
                            info.si_uid, info.si_status)

@@ -6,7 +6,8 @@
    directories, signal actions and limits, and restores them when the child is done.
 
    The parent's signals wait in its message port, and the child has another one.  SIGKILL ends the
-   empty task.  The process server then sends that signal to the child's port, and the parent continues.  */
+   empty task.  The process server then sends that signal to the child's port, and the parent
+   continues.  */
 #define _GNU_SOURCE
 #include "process.h"
 #include "files.h"

@@ -166,11 +166,12 @@ void machine_stop_asking (struct process *process);
 /* Handles the answer of another machine, or the notification that none will come.  False if REQUEST
    is something else.  */
 bool machine_answer (const mach_msg_header_t *request);
-/* Kills PROCESS.  It ends only when its task is known to be dead, or after PROC_MACHINE_ANSWER_MS.  */
+/* Kills PROCESS.  It ends only when its task is known to be dead, or after
+   PROC_MACHINE_ANSWER_MS.  */
 void machine_abandon (struct process *process);
 /* Treats the machines as lost that have not answered for PROC_MACHINE_ANSWER_MS, and sends the
-   questions that still wait.  Looks every PROC_LOOK_MS, however often it is called.  Returns whether
-   it has looked.  */
+   questions that still wait.  Looks every PROC_LOOK_MS, however often it is called.  Returns
+   whether it has looked.  */
 bool machine_give_up (void);
 
 /* ---- spare.c.  A task that is kept in case the machine of the next one is lost. */
@@ -202,8 +203,8 @@ void process_faulted (mach_port_t port);
 /* Returns whether TASK is a task of this machine's kernel.  A process can name any other port as
    its task, and so can another machine.  */
 bool task_is_local (mach_port_t task);
-/* Ends TASK, and does not wait for that: the task may be on another machine, or no task at all.  The
-   kernel waits until the threads of a task of this machine have stopped, and one that wires a
+/* Ends TASK, and does not wait for that: the task may be on another machine, or no task at all.
+   The kernel waits until the threads of a task of this machine have stopped, and one that wires a
    page of a silent pager never stops.  The right stays the caller's.  */
 void end_task (mach_port_t task);
 /* The same for the old task of a process that has executed a program.  Waits a moment for its end,
@@ -248,7 +249,8 @@ usage_own_ticks (const struct process *process)
 /* ---- post.c */
 /* Sends SIGCHLD for CHILD to PARENT.  */
 void post_child_change (struct process *parent, const struct process *child);
-/* Tells the program of CHILD, which still runs in the parent's task, that its own task was killed.  */
+/* Tells the program of CHILD, which still runs in the parent's task, that its own task was
+   killed.  */
 void post_end_of_vforked (const struct process *child);
 /* Sends a signal below 32, with musl's numbers in INFO.  If the message port of PROCESS is full or
    not known yet, the signal waits here.  Equal signals that wait become one.  */

@@ -60,8 +60,8 @@
 #define TMPFS_CACHE_PAUSE_MS 30000u /* a machine that was lost gets no promises for so long */
 #define TMPFS_CACHE_LOAN_MS 60000u  /* for the gathered writes of a cache that answers recalls */
 #define TMPFS_CACHE_LOOK_MS 50u     /* a waiting change looks again after this time */
-/* A loan needs memory for its bytes, for the pages that they fill in part, and for the file's index,
-   which may double.  The index takes less than this part of the file's size.  */
+/* A loan needs memory for its bytes, for the pages that they fill in part, and for the file's
+   index, which may double.  The index takes less than this part of the file's size.  */
 #define TMPFS_LOAN_SPARE_BYTES (3 * TMPFS_PAGE_BYTES)
 #define TMPFS_INDEX_PART 16384u
 #define TMPFS_START_MS 60000u     /* a passive translator that needs longer has failed */
@@ -77,7 +77,8 @@
 #define TMPFS_REQUEST_BYTES_MAX \
   (32u << 10) /* without out-of-line data; the kernel refuses a longer request */
 #define TMPFS_RAMDISK_PIECE_BYTES (256u << 10)
-/* A sync leaves a file's pages mapped if they are few, or less than this part of the free memory.  */
+/* A sync leaves a file's pages mapped if they are few, or less than this part of the free
+   memory.  */
 #define TMPFS_SYNC_FEW_PAGES 256u
 #define TMPFS_SYNC_FREE_PART 4u
 

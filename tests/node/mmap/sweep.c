@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* sweep FILE MIB ROUND: goes once through a shared mapping of FILE's first MIB mebibytes.  Expects
    the marks of the round before, and leaves those of this one.  A file of zeroes has had round 0.
-   Prints how many marks were wrong, and how much of the mapping is in memory before and after msync.  */
+   Prints how many marks were wrong, and how much of the mapping is in memory before and after
+   msync.  */
 #include <mach.h>
 #include "map.h"
 

@@ -1,0 +1,197 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "mach/bridge_judge.h"
+
+#include "mach/kernel_object.h"
+#include "mach/kernel_receives.h"
+#include "mach/limits.h"
+#include "mach/pager_answers.h"
+
+#include <mach/mig_errors.h>
+#include <mach/notify.h>
+
+struct bridge_peer *
+bridge_sender_of (struct bridge *bridge, const struct rights_action *action)
+{
+  return action->source != 0 ? bridge->driver.peer (bridge->driver.ctx, &action->key) : NULL;
+}
+
+bool
+bridge_answers_fault (int32_t id)
+{
+  return id == ID_MEMORY_OBJECT_DATA_SUPPLY || id == ID_MEMORY_OBJECT_DATA_ERROR
+         || id == ID_MEMORY_OBJECT_DATA_UNAVAILABLE;
+}
+
+static enum destination
+destination_of (struct bridge *bridge, mach_port_t name)
+{
+  uintptr_t known = (uintptr_t)map_get (&bridge->destinations, name);
+  vm_offset_t address;
+  unsigned kind;
+
+  if (known != DESTINATION_UNKNOWN)
+    return known;
+  if (mach_port_kernel_object (mach_task_self (), name, &kind, &address) != KERN_SUCCESS)
+    known = DESTINATION_KERNEL;
+  else if (kind == KERNEL_OBJECT_CONTROL || kind == KERNEL_OBJECT_NAME)
+    known = DESTINATION_OBJECT;
+  else
+    known = kind == KERNEL_OBJECT_NONE ? DESTINATION_TASK : DESTINATION_KERNEL;
+  map_put (&bridge->destinations, name, (void *)known);
+  return known;
+}
+
+/* Returns whether sending to a local send right may block for another reason than a full queue.  */
+static bool
+may_run_in_kernel (struct bridge *bridge, mach_port_t name)
+{
+  return destination_of (bridge, name) != DESTINATION_TASK;
+}
+
+/* The kernel begins any call at any of its ports, and i386_io_perm_modify with a wrong argument
+   makes it panic.  Every peer can get the ports of a memory object, so these take only a pager's
+   messages.  */
+static bool
+is_wrong_call (struct bridge *bridge, mach_port_t name, int32_t id)
+{
+  enum { ID_I386_IO_PERM_MODIFY = 3806 };
+
+  if (id == ID_I386_IO_PERM_MODIFY)
+    return kernel_receives (name);
+  return !pager_is_answer (id) && destination_of (bridge, name) == DESTINATION_OBJECT;
+}
+
+static uint32_t
+count_rights (const struct wire_message *message)
+{
+  uint32_t count = 0;
+
+  for (uint32_t i = 0; i < message->rights_count; i++)
+    count += message->rights[i].reference != WIRE_NULL;
+  return count;
+}
+
+/* The driver must consent to a request with COUNT rights. A request to run a program has a right
+   for each descriptor.  */
+static void
+ask_driver (struct bridge *bridge, const struct rights_action *action, uint32_t count,
+            struct treatment *treatment)
+{
+  const struct bridge_peer *peer = bridge_sender_of (bridge, action);
+  uint32_t many = count > BRIDGE_THREAD_RIGHTS_MAX ? count : 0;
+  bool unordered = treatment->refusal == BRIDGE_ASK_UNORDERED;
+  unsigned running;
+  size_t waiting = 0;
+
+  if (unordered && peer != NULL)
+    workers_owner_status (bridge->callers, &peer->calls, &running, &waiting);
+  if (action->always || peer == NULL)
+    treatment->refusal = MIG_BAD_ARGUMENTS;
+  else if (many > BRIDGE_PEER_ASKING_RIGHTS_MAX
+           || ((unordered || many > 0) && waiting + peer->postponed >= BRIDGE_UNORDERED_MAX))
+    treatment->refusal = KERN_RESOURCE_SHORTAGE;
+  else
+    *treatment = (struct treatment){ .asks = true, .unordered = unordered, .asking_rights = many };
+}
+
+/* A pager can make the kernel send pages and replies.  A full queue does not stop the kernel, so
+   these messages count in the pager's budget.  NAME gets a message, and may be a control port.  */
+static void
+count_kernels_messages (struct bridge *bridge, mach_port_t name)
+{
+  uint32_t proxy = controls_proxy_of (&bridge->controls, name);
+
+  if (proxy != 0)
+    rights_answers_go_to (bridge->rights, RIGHTS_ITS_PEER, proxy);
+}
+
+bool
+bridge_leads_to_sender (struct bridge *bridge, const struct rights_action *action,
+                        const struct wire_right *right)
+{
+  struct rights_key home;
+
+  return right->reference == WIRE_PROXY && rights_proxy_home (bridge->rights, right->proxy, &home)
+         && memcmp (&home, &action->key, sizeof home) == 0;
+}
+
+/* The kernel is about to reply to RIGHT.  False: the replies could pile up in a port that nobody
+   empties.  */
+static bool
+count_replies_to (struct bridge *bridge, const struct rights_action *action,
+                  const struct wire_right *right)
+{
+  const struct proxy *proxy;
+
+  if (right->disposition != WIRE_SEND || right->reference == WIRE_NULL
+      || right->reference == WIRE_DEAD)
+    return true;
+  if (bridge_leads_to_sender (bridge, action, right))
+    {
+      rights_answers_go_to (bridge->rights, action->source, right->proxy);
+      return true;
+    }
+  /* The sender may be a relay.  Then the replies go to a third node, as long as that takes
+     them.  */
+  proxy
+      = right->reference == WIRE_PROXY ? proxies_by_number (&bridge->proxies, right->proxy) : NULL;
+  return proxy != NULL && proxy->wanted;
+}
+
+/* Counts the kernel's replies to a peer's message in that peer's budget.  A pager names a port for
+   them in the message's body.  False: they cannot be counted.  */
+static bool
+count_kernels_replies (struct bridge *bridge, const struct rights_action *action)
+{
+  const struct wire_message *message = action->message;
+  uint32_t in_body = pager_is_answer (message->id) ? message->rights_count : 0;
+  bool counted;
+
+  if ((message->reply.disposition != WIRE_SEND && in_body == 0)
+      || !may_run_in_kernel (bridge, action->to.name))
+    return true;
+  counted = count_replies_to (bridge, action, &message->reply);
+  for (uint32_t i = 0; counted && i < in_body; i++)
+    counted = count_replies_to (bridge, action, &message->rights[i]);
+  return counted;
+}
+
+/* Notifications that were requested before a port moved come to its former home node.  That node
+   passes them on by a send right.  */
+static bool
+is_forwarded_notification (const struct rights_action *action)
+{
+  return action->from_former_home && action->message->id >= MACH_NOTIFY_FIRST
+         && action->message->id <= MACH_NOTIFY_LAST
+         && action->message->reply.reference == WIRE_NULL;
+}
+
+struct treatment
+bridge_judge (struct bridge *bridge, const struct rights_action *action, const struct given *given)
+{
+  bool local = action->to.reference == WIRE_LOCAL;
+  uint32_t count = count_rights (action->message);
+  bool few = count <= BRIDGE_THREAD_RIGHTS_MAX; /* a thread may own the message for a moment */
+  struct treatment treatment = { 0 };
+  mach_port_t name = action->to.name;
+
+  if (action->to.disposition != WIRE_SEND || action->to.reference == WIRE_DEAD)
+    return treatment;
+  if (action->source != 0 && !is_forwarded_notification (action))
+    treatment.refusal = bridge->driver.refusal (bridge->driver.ctx, &action->key, given->message);
+  if (treatment.refusal == BRIDGE_ASK_ME || treatment.refusal == BRIDGE_ASK_UNORDERED)
+    ask_driver (bridge, action, count, &treatment);
+  if (local)
+    count_kernels_messages (bridge, name);
+  if (local && treatment.refusal == 0
+      && (is_wrong_call (bridge, name, action->message->id)
+          || pager_request_is_forged (action->message)
+          || (action->source != 0 && !count_kernels_replies (bridge, action))
+          || !pager_answer_passes (&bridge->controls, given->message)))
+    treatment.refusal = MIG_BAD_ARGUMENTS;
+  /* the kernel has no call with more rights, and refuses such a message at once */
+  if (local && few && treatment.refusal == 0 && !bridge_answers_fault (action->message->id))
+    treatment.in_kernel = may_run_in_kernel (bridge, name)
+                          || objects_look_at (&bridge->objects, name, action->message->id);
+  return treatment;
+}
