@@ -29,7 +29,7 @@ run_rights() # LABEL LIMIT_S OPERANDS
 			echo "${line#not ok }" >"$scratch/why"
 			result not "$1: ${line#not ok }" "$scratch/why" ;;
 		esac
-	done <"$scratch/rights"
+	done < <(tr -d '\r' <"$scratch/rights")	# a message of the kernel leaves one in front of a line
 	contains "$1: the test program ran to its end" '^rights: [0-9]+ passed, [0-9]+ failed' \
 		"$(tail -n 1 "$scratch/rights"; echo "status $status")"
 }
