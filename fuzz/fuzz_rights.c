@@ -3,7 +3,7 @@
    leak, and reaches no port that it was not given.
 
    Input: frames: stream (1 byte), length (2 bytes), bytes.  Stream 255 lets time pass; 254 ends
-   the session of a second, honest peer.  */
+   the session of a second, honest peer; 253 abandons the proxy whose number is the length.  */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -120,6 +120,8 @@ LLVMFuzzerTestOneInput (const uint8_t *data, size_t size)
         }
       else if (stream == 254)
         rights_session_down (node_engine (s.node), now, honest);
+      else if (stream == 253)
+        rights_abandon (node_engine (s.node), now, bytes);
       else
         {
           struct dr_buf *frame = dr_buf_new (&heap, bytes);
