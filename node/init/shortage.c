@@ -28,7 +28,7 @@ enum {
   LARGE_PERCENT = 2,
   /* Without a large program, small ones are ended until they have this much together.  */
   SMALL_PERCENT = 1,
-  SHARED_FACTOR = 4, /* a small program's size is up to so many times what its end frees */
+  SHARED_FACTOR = 4, /* sizes include shared pages, so they can be too large by this factor */
   /* Ports, mappings, threads and waiting messages use the kernel's memory, which no task's size
      shows. Counting them takes time.  */
   KERNEL_PERCENT = 5,
@@ -61,7 +61,7 @@ static vm_size_t memory_bytes; /* of the machine, with those that the kernel use
 static struct
 {
   bool few_are_free, last_are_free;
-  vm_size_t missing;  /* bytes that must be freed to leave LAST_PERCENT */
+  vm_size_t missing;  /* bytes by which the available memory is below LAST_PERCENT */
   bool none_is_large; /* end_large has found no program to end */
   vm_size_t kernel;   /* bytes that the kernel uses itself */
   vm_size_t usual;    /* the same without a sudden growth */
@@ -311,9 +311,9 @@ choose (const mach_port_t *tasks, unsigned count, const vm_size_t *bytes)
   return chosen;
 }
 
-/* Ends the largest of COUNT tasks, until they had SURPLUS of BYTES together.  Stops after MOST of
-   them, unless memory is still missing: the machine may stand still, and measuring again can take
-   seconds.  Returns whether it ended any.  */
+/* Ends the largest of COUNT tasks, whose sizes are in BYTES, until SURPLUS bytes are gone.  Returns
+   whether it ended any.  It ends more than MOST only while memory is missing, because the machine
+   may stand still until the next count.  */
 static bool
 end_measured (const mach_port_t *tasks, unsigned count, vm_size_t *bytes, vm_size_t surplus,
               unsigned most)
@@ -338,8 +338,8 @@ end_measured (const mach_port_t *tasks, unsigned count, vm_size_t *bytes, vm_siz
   return n > 0;
 }
 
-/* Ends some MOST of the largest programs, as long as programs use much of the memory, or of the
-   kernel's.  Returns whether it ended any.  */
+/* Ends the largest programs, as long as programs use much of the memory, or of the kernel's.  MOST
+   is for end_measured.  Returns whether it ended any.  */
 static bool
 end_largest (const mach_port_t *tasks, unsigned count, unsigned most)
 {
@@ -366,6 +366,8 @@ end_largest (const mach_port_t *tasks, unsigned count, unsigned most)
         {
           much = memory_bytes / 100 * (memory.last_are_free ? SMALL_PERCENT : PROGRAMS_PERCENT);
           sum = measure (tasks, count, suspected_bytes, bytes);
+          /* Exact counts are expensive, so they end with the danger.  */
+          memory.none_is_large = sum > much || memory.last_are_free;
         }
     }
   return sum > much && end_measured (tasks, count, bytes, sum - much, most);

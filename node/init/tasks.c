@@ -79,8 +79,8 @@ servers_go_first (void)
   mach_port_deallocate (mach_task_self (), control);
 }
 
-/* The policy is allowed only for a moment, because any program could take the whole processor by
-   it.  */
+/* POLICY_FIXEDPRI is allowed only for a moment, because a program with a fixed priority could keep
+   all others from running.  */
 void
 caller_goes_first (void)
 {

@@ -278,9 +278,8 @@ wait_end (struct user_pager_info *map)
   map->waiting--;
 }
 
-/* Returns whether the machine has memory for copies of BYTES of NODE.  For a sync, the kernel
-   copies all changed pages before tmpfs can store the first.  Pages that it returns need no
-   copy.  */
+/* Returns whether the machine has memory for copies of BYTES of NODE.  For pager_sync, the kernel
+   copies all changed pages before tmpfs can store the first.  pager_return needs no copies.  */
 static bool
 copies_fit (const struct node *node, uint64_t bytes)
 {
