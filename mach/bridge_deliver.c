@@ -302,7 +302,7 @@ refuse_now (struct bridge *bridge, const struct rights_action *action, struct gi
 }
 
 /* Returns the proxy of the memory object whose control port gets ACTION's message.  NULL: there is
-   none, or the message has not this ID.  */
+   none, or the message has another ID.  */
 static const struct proxy *
 controlled_object (struct bridge *bridge, const struct rights_action *action, int32_t id)
 {

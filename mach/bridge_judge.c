@@ -48,9 +48,8 @@ may_run_in_kernel (struct bridge *bridge, mach_port_t name)
   return destination_of (bridge, name) != DESTINATION_TASK;
 }
 
-/* The kernel begins any call at any of its ports, and i386_io_perm_modify with a wrong argument
-   makes it panic.  Every peer can get the ports of a memory object, so these take only a pager's
-   messages.  */
+/* Every peer can get the ports of a memory object, so these take only a pager's messages.  No port
+   of the kernel takes i386_io_perm_modify, because a wrong argument makes the kernel panic.  */
 static bool
 is_wrong_call (struct bridge *bridge, mach_port_t name, int32_t id)
 {
@@ -166,6 +165,17 @@ is_forwarded_notification (const struct rights_action *action)
          && action->message->reply.reference == WIRE_NULL;
 }
 
+/* A server replies to any message, also to an answer.  If a peer's answer names a port of this
+   machine for that, the reply is a request that nobody has judged.  */
+static bool
+answer_makes_request (const struct rights_action *action)
+{
+  const struct wire_right *reply = &action->message->reply;
+
+  return action->source != 0 && action->to.disposition == WIRE_SEND_ONCE
+         && reply->disposition == WIRE_SEND && reply->reference == WIRE_LOCAL;
+}
+
 struct treatment
 bridge_judge (struct bridge *bridge, const struct rights_action *action, const struct given *given)
 {
@@ -175,6 +185,8 @@ bridge_judge (struct bridge *bridge, const struct rights_action *action, const s
   struct treatment treatment = { 0 };
   mach_port_t name = action->to.name;
 
+  if (answer_makes_request (action))
+    treatment.refusal = MIG_BAD_ARGUMENTS;
   if (action->to.disposition != WIRE_SEND || action->to.reference == WIRE_DEAD)
     return treatment;
   if (action->source != 0 && !is_forwarded_notification (action))

@@ -26,7 +26,7 @@ struct treatment
 };
 
 /* Decides how to treat the message of ACTION, from which GIVEN was built.  Both stay the caller's.
-   Answers are not judged, because this machine asked for them.  */
+   Only the reply port of an answer is judged, because this machine asked for the answer.  */
 struct treatment bridge_judge (struct bridge *bridge, const struct rights_action *action,
                                const struct given *given);
 

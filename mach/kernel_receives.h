@@ -3,8 +3,8 @@
 
    A port's kind (kernel_object.h) does not always tell who receives from it.  The kernel takes the
    kind from its ports before it ends their object, task or thread, and may wait in between.  A
-   pager can make that wait endless by memory_object_destroy.  A device's memory object has the same
-   kinds as a task's.  */
+   local pager can make that wait endless by memory_object_destroy.  A device's memory object has
+   the same kinds as a task's.  */
 #ifndef DR_MACH_KERNEL_RECEIVES_H
 #define DR_MACH_KERNEL_RECEIVES_H
 

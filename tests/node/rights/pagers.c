@@ -534,18 +534,29 @@ a_destroyed_object_is_lost_and_can_be_mapped_again (void)
   return end ();
 }
 
+/* Asks the port TO for a reply that has the form of memory_object_destroy.  */
+static bool
+ask_for_destroy (mach_port_t to, mach_msg_type_name_t disposition)
+{
+  message_begin (&message, BOX_ECHO_AS_DESTROY);
+  message_add_int (&message, KERN_FAILURE);
+  message.header.msgh_bits = MACH_MSGH_BITS (disposition, MACH_MSG_TYPE_COPY_SEND);
+  message.header.msgh_remote_port = to;
+  message.header.msgh_local_port = control;
+  return mach_msg (&message.header, MACH_SEND_MSG, message.header.msgh_size, 0, 0, 0, 0) == 0;
+}
+
 static bool
 a_servers_reply_cannot_destroy_an_object (void)
 {
-  int32_t kind;
+  int32_t kind, place, id;
+  mach_port_t once;
 
-  CHECK (begin ());
-  message_begin (&message, BOX_ECHO_AS_DESTROY);
-  message_add_int (&message, KERN_FAILURE);
-  message.header.msgh_bits = MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND, MACH_MSG_TYPE_COPY_SEND);
-  message.header.msgh_remote_port = box;
-  message.header.msgh_local_port = control;
-  CHECK (mach_msg (&message.header, MACH_SEND_MSG, message.header.msgh_size, 0, 0, 0, 0) == 0);
+  CHECK (begin () && ask_for_destroy (box, MACH_MSG_TYPE_COPY_SEND));
+  CHECK (keep (box, new_port (), MACH_MSG_TYPE_MOVE_RECEIVE, &place));
+  CHECK (give (box, place, MACH_MSG_TYPE_MAKE_SEND_ONCE, &once));
+  CHECK (ask_for_destroy (once, MACH_MSG_TYPE_MOVE_SEND_ONCE));
+  CHECK (ask_ints (box, BOX_RECEIVE, 1, &id, 2, place, WAIT_MS) && id == MACH_NOTIFY_SEND_ONCE);
   CHECK (ask_ints (box, BOX_KIND, 1, &kind, 1, 0) && kind == KERNEL_OBJECT_MEMORY);
   return end ();
 }
