@@ -157,7 +157,7 @@ write_open (open_t open, struct user_pager_info *map, const char *data, size_t b
   bool moves = offset == -1;
   if (moves)
     {
-      if ((description->flags & HURD_O_APPEND) && S_ISREG (description->node->mode))
+      if (bytes && (description->flags & HURD_O_APPEND) && S_ISREG (description->node->mode))
         description->offset = (int64_t)description->node->size;
       offset = description->offset;
     }

@@ -16,6 +16,18 @@
 #include "silent.h"
 
 static void
+test_empty_append (void)
+{
+  int fd = open ("/tmp", O_TMPFILE | O_RDWR | O_APPEND, 0600);
+
+  write (fd, "abc", 3);
+  lseek (fd, 1, SEEK_SET);
+  check (write (fd, "", 0) == 0 && lseek (fd, 0, SEEK_CUR) == 1,
+         "an empty append leaves the position", "errno %d", errno);
+  close (fd);
+}
+
+static void
 test_close_of_path (void)
 {
   struct flock lock = { .l_type = F_WRLCK };
@@ -279,6 +291,7 @@ main (int argc, char **argv)
   test_unstarted_thread ();
   test_close_of_path ();
   test_last_position ();
+  test_empty_append ();
   test_dead_owners ();
   test_relative_timer ();
   test_stack_in_frame ();
