@@ -145,6 +145,8 @@ local_port (const struct sockaddr_un *name, socklen_t size, mach_port_t *port)
   if (length == 0 || length > sizeof name->sun_path)
     return HURD_EINVAL;
   memcpy (path, name->sun_path, length);
+  if (path[0] == '\0')
+    return HURD_ECONNREFUSED; /* no socket has an abstract name */
   error = path_lookup (AT_FDCWD, path, 0, 0, &file);
   if (error)
     return error;

@@ -195,6 +195,8 @@ bind_local (struct open_port *socket, const struct sockaddr_un *name, socklen_t 
       || length > sizeof name->sun_path)
     return HURD_EINVAL;
   memcpy (path, name->sun_path, length);
+  if (path[0] == '\0')
+    return HURD_EOPNOTSUPP; /* one of Linux's abstract names */
   error = address_make_local (socket->port, name, size, &address);
   if (error)
     return error;

@@ -403,6 +403,19 @@ test_send_buffer (void)
     }
 }
 
+static void
+test_abstract_name (void)
+{
+  struct sockaddr_un name = { AF_UNIX, "\0abstract" };
+  int fd = socket (AF_UNIX, SOCK_STREAM, 0);
+
+  check (bind (fd, (struct sockaddr *)&name, sizeof name) < 0 && errno == EOPNOTSUPP,
+         "abstract-names-are-refused", "errno %d", errno);
+  check (connect (fd, (struct sockaddr *)&name, sizeof name) < 0 && errno == ECONNREFUSED,
+         "... so-nobody-listens-there", "errno %d", errno);
+  close (fd);
+}
+
 int
 main (void)
 {
@@ -418,5 +431,6 @@ main (void)
   test_pipe_is_no_socket ();
   test_errors ();
   test_no_sigio ();
+  test_abstract_name ();
   return check_result ("posix-sockets");
 }
