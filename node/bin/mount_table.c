@@ -80,7 +80,8 @@ add (FILE *to, char *directory, char **program, bool read_only)
   char *type = strrchr (program[0], '/'), *source = program[0];
 
   for (char **word = program; *word != NULL; word++)
-    source = *word;
+    if (**word != '-')
+      source = *word;
   write_entry (to, &(struct mntent){ .mnt_fsname = source[0] == '\0' ? "none" : source,
                                      .mnt_dir = directory,
                                      .mnt_type = type != NULL ? type + 1 : program[0],
