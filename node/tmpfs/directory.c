@@ -8,7 +8,7 @@
 
 #include "limits.h"
 
-enum { FIRST_ROOM = 8 };
+enum { FIRST_ROOM = 8, INDEX_PER_SLOT = 2 };
 
 uint64_t directory_seed;
 
@@ -96,58 +96,80 @@ directory_find (const struct directory *directory, const char *name, size_t leng
   return NULL;
 }
 
-static int
-slot_find (struct directory *directory, uint32_t *slot)
+/* Returns the room that the slots must get for one more name, or 0 if they have enough.  */
+static uint32_t
+next_slot_room (const struct directory *directory)
 {
-  if (directory->names < directory->slot_count)
-    {
-      for (*slot = directory->hint; directory->slots[*slot];)
-        ++*slot;
-      return 0;
-    }
-  if (directory->slot_count == directory->slot_room)
-    {
-      uint32_t room = directory->slot_room ? 2 * directory->slot_room : FIRST_ROOM;
-      struct directory_entry **slots = realloc (directory->slots, room * sizeof (*slots));
-      if (!slots)
-        return ENOMEM;
-      directory->slots = slots;
-      directory->slot_room = room;
-    }
-  *slot = directory->slot_count;
-  return 0;
+  if (directory->names < directory->slot_room)
+    return 0;
+  return directory->slot_room ? 2 * directory->slot_room : FIRST_ROOM;
+}
+
+size_t
+directory_growth (const struct directory *directory)
+{
+  return (size_t)next_slot_room (directory)
+         * (sizeof (*directory->slots) + INDEX_PER_SLOT * sizeof (*directory->index));
 }
 
 int
-directory_add (struct directory *directory, const char *name, size_t length, struct node *node)
+directory_make_room (struct directory *directory)
+{
+  uint32_t room = next_slot_room (directory);
+  if (!room)
+    return 0;
+  if (directory->index_room < INDEX_PER_SLOT * room
+      && index_build (directory, INDEX_PER_SLOT * room))
+    return ENOMEM;
+  struct directory_entry **slots = realloc (directory->slots, room * sizeof (*slots));
+  if (!slots)
+    return ENOMEM;
+  directory->slots = slots;
+  directory->slot_room = room;
+  return 0;
+}
+
+struct directory_entry *
+directory_entry_make (const char *name, size_t length, struct node *node)
 {
   assert (length && length <= TMPFS_NAME_BYTES_MAX);
-  uint32_t slot;
-  if (heap_is_full (sizeof (struct directory_entry) + length))
-    return ENOSPC;
-  if (2 * (directory->names + 1) > directory->index_room
-      && index_build (directory,
-                      directory->index_room ? 2 * directory->index_room : 2 * FIRST_ROOM))
-    return ENOMEM;
   struct directory_entry *entry = malloc (sizeof (*entry) + length + 1);
   if (!entry)
-    return ENOMEM;
-  if (slot_find (directory, &slot))
-    {
-      free (entry);
-      return ENOMEM;
-    }
+    return NULL;
   entry->node = node;
   entry->hash = hash_name (name, length);
   entry->length = (uint8_t)length;
   memcpy (entry->name, name, length);
   entry->name[length] = 0;
+  return entry;
+}
+
+void
+directory_insert (struct directory *directory, struct directory_entry *entry)
+{
+  assert (directory->names < directory->slot_room);
+  uint32_t slot = directory->hint;
+  if (directory->names == directory->slot_count)
+    slot = directory->slot_count++;
+  else
+    while (directory->slots[slot])
+      slot++;
   directory->slots[slot] = entry;
-  if (slot == directory->slot_count)
-    directory->slot_count++;
   directory->hint = slot + 1;
   directory->names++;
   index_put (directory, entry->hash, slot);
+}
+
+int
+directory_add (struct directory *directory, const char *name, size_t length, struct node *node)
+{
+  if (heap_is_full (sizeof (struct directory_entry) + length))
+    return ENOSPC;
+  struct directory_entry *entry
+      = directory_make_room (directory) ? NULL : directory_entry_make (name, length, node);
+  if (!entry)
+    return ENOMEM;
+  directory_insert (directory, entry);
   return 0;
 }
 

@@ -39,6 +39,14 @@ struct directory_entry *directory_find (const struct directory *directory, const
 /* Adds a name for NODE.  The name must be new, and not longer than TMPFS_NAME_BYTES_MAX.  Returns
    0, ENOSPC or ENOMEM.  */
 int directory_add (struct directory *directory, const char *name, size_t length, struct node *node);
+/* Returns how many bytes directory_make_room would allocate.  */
+size_t directory_growth (const struct directory *directory);
+/* Makes room in the tables for one more name, also in a full file system.  Returns 0 or ENOMEM.  */
+int directory_make_room (struct directory *directory);
+/* Returns an entry from malloc, or NULL.  */
+struct directory_entry *directory_entry_make (const char *name, size_t length, struct node *node);
+/* Takes ENTRY over.  Its name must be new, and DIRECTORY must have room.  */
+void directory_insert (struct directory *directory, struct directory_entry *entry);
 /* Removes ENTRY from DIRECTORY and frees it.  */
 void directory_remove (struct directory *directory, struct directory_entry *entry);
 /* Removes the holes.  Nobody may be reading the directory.  */

@@ -436,6 +436,21 @@ check_replaced (const struct node *moved, const struct node *replaced, bool excl
   return replaced->translator ? EBUSY : 0;
 }
 
+/* Makes the entry that takes the place of OLD in FROM, and room for it in TO.  NULL if there is no
+   space.  Renaming helps to tidy up, so it may use a part of the reserve.  */
+static struct directory_entry *
+make_renamed (const struct node *from, const struct directory_entry *old, struct node *to,
+              const char *name, size_t length)
+{
+  size_t growth = (length > old->length ? length - old->length : 0)
+                  + (to != from ? directory_growth (&to->names) : 0);
+  if (growth && heap.used + growth > heap.max + heap.reserve / TMPFS_RENAMES_PART)
+    return NULL;
+  if (to != from && directory_make_room (&to->names))
+    return NULL;
+  return directory_entry_make (name, length, old->node);
+}
+
 int
 store_rename (struct store *store, struct node *from, const char *old_name, size_t old_length,
               struct node *to, const char *new_name, size_t new_length, bool exclusive)
@@ -459,6 +474,10 @@ store_rename (struct store *store, struct node *from, const char *old_name, size
     return EMLINK;
 
   /* The new name is made first, because that can fail.  */
+  struct directory_entry *new
+      = replaced ? NULL : make_renamed (from, old, to, new_name, new_length);
+  if (!replaced && !new)
+    return ENOSPC;
   node_ref (node);
   if (replaced)
     {
@@ -474,18 +493,11 @@ store_rename (struct store *store, struct node *from, const char *old_name, size
       node_changed (store, victim);
       node_drop (store, victim);
     }
-  else
-    {
-      error = directory_add (&to->names, new_name, new_length, node);
-      if (error)
-        {
-          node_drop (store, node);
-          return error;
-        }
-    }
   struct node *old_parent = node->parent;
   attach (to, node);
-  detach (store, from, directory_find (&from->names, old_name, old_length));
+  detach (store, from, old);
+  if (new)
+    directory_insert (&to->names, new);
   touch (
       store, to, node,
       (struct change){ replaced ? CHANGE_NAME_REPLACED : CHANGE_NEW_NAME, new_name, new_length });
