@@ -87,6 +87,12 @@ begin_call (mach_port_t file)
 }
 
 kern_return_t
+file_statfs (mach_port_t file, fsys_statfsbuf_t *disk)
+{
+  return HURD_EOPNOTSUPP;
+}
+
+kern_return_t
 io_stat (mach_port_t file, io_statbuf_t *status)
 {
   const int64_t size[SIZES]

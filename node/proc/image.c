@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <hurd_abi.h>
+#include <hurd/fs.h>
 #include <hurd/io.h>
 #include "load_budget.h"
 #include "mach/drop_port.h"
@@ -13,6 +14,9 @@
 #define READ_MAX_BYTES (UINT64_C (1) << 20)
 
 #define IMAGE_MAP_MAX_BYTES (UINT64_C (1) << 30) /* IMAGES_KEPT of them fit into this task */
+
+#define SHORT_FILE_BYTES (1 << 20) /* its disk space is not worth a round trip */
+#define ROOM_FACTOR 2              /* a program's next version may be longer */
 
 #define FETCHES_MAX 8      /* files that are fetched at the same time */
 #define FETCH_LIMIT_MS 500 /* a program waits no longer for its pages */
@@ -360,12 +364,19 @@ image_is_there (const struct image *image)
 }
 
 bool
-image_is_removed (const struct image *image)
+image_file_status (const struct image *image, io_statbuf_t *status)
 {
-  io_statbuf_t status;
+  return MACH_PORT_VALID (image->file) && io_stat (image->file, status) == 0;
+}
 
-  return MACH_PORT_VALID (image->file) && io_stat (image->file, &status) == 0
-         && status.st_nlink == 0;
+bool
+image_crowds_disk (const struct image *image)
+{
+  fsys_statfsbuf_t disk;
+
+  return MACH_PORT_VALID (image->file) && image->size > SHORT_FILE_BYTES
+         && file_statfs (image->file, &disk) == 0 && disk.f_bsize > 0
+         && disk.f_bavail / ROOM_FACTOR < image->size / disk.f_bsize;
 }
 
 void

@@ -11,6 +11,7 @@
 #define DROVE_IMAGE_H
 
 #include <stdbool.h>
+#include <hurd/hurd_types.h>
 #include "elf_load.h"
 
 #define IMAGE_READ_MAX_BYTES (UINT64_C (4) << 20) /* a larger file is not read as a whole */
@@ -31,9 +32,12 @@ void image_fetch (const struct image *image);
 /* Tells whether a mapped image can still be used.  A file server may end a memory object without
    removing the file.  */
 bool image_is_there (const struct image *image);
-/* Asks the file's server whether a mapped file has no name any more.  False if it does not
+/* Asks for the present STATUS of a mapped file.  False if the file was read, or its server does not
    answer.  */
-bool image_is_removed (const struct image *image);
+bool image_file_status (const struct image *image, io_statbuf_t *status);
+/* Asks whether the disk of a long mapped file is short of room for another version.  The old
+   version keeps its space as long as IMAGE lives.  False if the server does not answer.  */
+bool image_crowds_disk (const struct image *image);
 void image_free (struct image *image);
 /* Returns a source that reads from IMAGE, and lives as long as IMAGE.  Several threads may use it
    at the same time.  */

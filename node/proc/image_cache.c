@@ -15,7 +15,7 @@ _Static_assert (IMAGE_KEPT_FILE_MAX_BYTES <= TMPFS_TEXT_COPY_PAGES_MAX * TMPFS_P
                 "a kept image can keep its file from being changed");
 
 enum {
-  /* How long after the last use the cache asks whether the file was removed, and then how
+  /* How long after the last use the cache asks whether the file has changed, and then how
      often.  */
   IMAGE_LOOK_SECONDS = 3,
   IMAGE_LOOK_SECONDS_MAX = 30,
@@ -49,7 +49,7 @@ static struct
   pthread_mutex_t lock;
   pthread_cond_t filled;
   struct kept_image *first; /* the most recently used comes first */
-  bool is_watched;          /* by drop_removed */
+  bool is_watched;          /* by drop_wasteful */
 } cache = { .lock = PTHREAD_MUTEX_INITIALIZER, .filled = PTHREAD_COND_INITIALIZER };
 
 static bool
@@ -208,9 +208,22 @@ drop_image (const struct kept_image *image)
       }
 }
 
-/* Drops the images of removed files: these keep their disk space until then.  */
+/* Asks whether the file of IMAGE was removed or changed, or could not be changed because of it.  */
+static bool
+wastes_space (const struct kept_image *image)
+{
+  io_statbuf_t status;
+
+  if (!image_file_status (image->image, &status))
+    return false;
+  struct version now = { image->version.identity, status.st_size, status.st_mtim, status.st_ctim };
+  return status.st_nlink == 0 || !same_version (&now, &image->version)
+         || image_crowds_disk (image->image);
+}
+
+/* Drops the images that waste disk space.  */
 static void *
-drop_removed (void *unused)
+drop_wasteful (void *unused)
 {
   struct kept_image *image;
 
@@ -223,9 +236,9 @@ drop_removed (void *unused)
       while ((image = find_due ()))
         {
           pthread_mutex_unlock (&cache.lock);
-          bool removed = image_is_removed (image->image);
+          bool wastes = wastes_space (image);
           pthread_mutex_lock (&cache.lock);
-          if (removed)
+          if (wastes)
             drop_image (image);
           end_use (image);
         }
@@ -236,13 +249,13 @@ drop_removed (void *unused)
   return NULL;
 }
 
-/* Starts drop_removed before the first image is kept.  The caller holds the lock.  */
+/* Starts drop_wasteful before the first image is kept.  The caller holds the lock.  */
 static void
 watch (void)
 {
   pthread_t thread;
 
-  if (!cache.is_watched && pthread_create (&thread, NULL, drop_removed, NULL) == 0)
+  if (!cache.is_watched && pthread_create (&thread, NULL, drop_wasteful, NULL) == 0)
     cache.is_watched = true;
   pthread_cond_signal (&cache.filled);
 }
@@ -388,7 +401,7 @@ image_cache_source (mach_port_t *file, const struct claimed_version *claimed,
       /* Another program may run the kept image.  So FILE must really be the file that it claims to
          be.  */
       bool kept = version.settled && version.size <= IMAGE_KEPT_FILE_MAX_BYTES
-                  && is_readable_open (*file, &version);
+                  && !image_crowds_disk (image->image) && is_readable_open (*file, &version);
       pthread_mutex_lock (&cache.lock);
       if (kept)
         {

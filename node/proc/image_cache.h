@@ -4,7 +4,7 @@
    A file is identified by its identity port, its size and its times.  An image is not kept if the
    file was changed less than IMAGE_SETTLED_SECONDS ago, because its times may not show another
    change.  The same holds while the file is mapped for writing.  An image is dropped soon after
-   its file was removed.  Several threads may use this at the same time.  */
+   its file was removed or changed.  Several threads may use this at the same time.  */
 #ifndef DROVE_IMAGE_CACHE_H
 #define DROVE_IMAGE_CACHE_H
 

@@ -1,0 +1,101 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* A small file system: its space comes back, and it can be tidied up when it is full.  */
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+#include "check.h"
+
+enum { MIB = 1 << 20, TRIES = 150, PAUSE_US = 100000, NAMES = 4096 };
+
+static long
+free_bytes (void)
+{
+  struct statvfs room;
+
+  return statvfs (".", &room) ? -1 : (long)(room.f_bfree * room.f_frsize);
+}
+
+/* Runs a copy of this program that has BYTES.  The exec server keeps only old files.  */
+static bool
+run_copy (long bytes)
+{
+  system ("cp /tests/posix-space program");
+  int fd = open ("program", O_WRONLY), error = posix_fallocate (fd, 0, bytes);
+
+  futimens (fd, (struct timespec[]){ { 1, 0 }, { 1, 0 } });
+  close (fd);
+  return !error && system ("./program end") == 0;
+}
+
+static void
+test_ended_programs (void)
+{
+  long enough = free_bytes () - MIB / 2;
+  bool ran = run_copy (3 * MIB);
+  int fd = open ("program", O_WRONLY), tries;
+
+  for (tries = 0; tries < TRIES && write (fd, "x", 1) != 1; tries++)
+    usleep (PAUSE_US);
+  check (ran && tries < TRIES, "an ended program needs no room for a copy", "errno %d", errno);
+  close (fd);
+  ran = run_copy (MIB);
+  truncate ("program", 0);
+  for (tries = 0; tries < TRIES && free_bytes () < enough; tries++)
+    usleep (PAUSE_US);
+  check (ran && tries < TRIES, "an overwritten program frees its space", "%ld", free_bytes ());
+}
+
+/* Returns NUMBER as a name of LENGTH bytes, in NAME.  */
+static char *
+numbered (char *name, int length, int number)
+{
+  snprintf (name, NAME_MAX + 1, "%0*d", length, number);
+  return name;
+}
+
+static void
+test_renaming (void)
+{
+  static const char page[4096];
+  char old[NAME_MAX + 1], new[NAME_MAX + 1];
+  int fd = creat ("a", 0600), count = 0;
+
+  mkdir ("folder", 0700);
+  while (count < NAMES / 8)
+    link ("a", numbered (new, 4, count++));
+  while (write (fd, page, sizeof page) > 0)
+    continue;
+  while (count < NAMES && link ("a", numbered (new, 4, count)) == 0)
+    count++;
+  check (count < NAMES && errno == ENOSPC, "the file system is full", "errno %d", errno);
+  check (!rename ("a", "b") && !rename ("b", "longer") && !rename ("longer", "folder/a"),
+         "... but files can be renamed", "errno %d", errno);
+  for (count = 0; !rename (numbered (old, 4, count), numbered (new, NAME_MAX, count));)
+    count++;
+  check (errno == ENOSPC && access (old, F_OK) == 0, "... names cannot grow without limit",
+         "errno %d", errno);
+  check (!rename (numbered (old, NAME_MAX, 0), numbered (new, NAME_MAX, NAMES)),
+         "... and an equally long name always fits", "errno %d", errno);
+  close (fd);
+}
+
+int
+main (int argc, char **argv)
+{
+  if (argc > 1)
+    return 0;
+  if (system ("mkdir -p /tmp/space && settrans -a /tmp/space /hurd/tmpfs --max-bytes=5000000")
+      || chdir ("/tmp/space"))
+    return 1;
+  check (system ("df . | grep -q '^/hurd/tmpfs '") == 0, "df shows no option as a name", "it does");
+  test_ended_programs ();
+  test_renaming ();
+  chdir ("/");
+  system ("settrans -fg /tmp/space; rmdir /tmp/space");
+  return check_result ("posix-space");
+}
