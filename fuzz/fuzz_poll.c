@@ -33,7 +33,7 @@ fd_get_named (int fd)
   return fd < FDS_MAX ? &opened[fd] : NULL;
 }
 void
-open_port_put_unused (struct open_port *port)
+open_port_put (struct open_port *port)
 {
 }
 void

@@ -139,7 +139,7 @@ $(fuzz_mig)/memory_object_user.c: $(MIG_READY)
 fuzz_sources_control := $(FUZZ_CORE) mach/refuse.c netmsg/filesystem.c netmsg/complaint.c $(fuzz_mig)/netmsg_server.c $(fuzz_mig)/fsys_server.c
 fuzz_flags_control := $(fuzz_mach_flags) -I$(fuzz_mig)
 
-fuzz_headers := $(sort $(wildcard fuzz/*.h fuzz/machine/*.h fuzz/pager/*.h core/*/*.h sim/*/*.h netmsg/*.h node/tmpfs/*.h testbed/*.h fuzz/include/*.h fuzz/include/*/*.h node/init/*.h node/proc/*.h mach/*.h libpager/*.h node/inet/*.h node/inet/*/*.h node/pflocal/*.h node/terminal/*.h node/posix/*.h))
+fuzz_headers := $(sort $(wildcard fuzz/*.h fuzz/machine/*.h fuzz/pager/*.h core/*/*.h sim/*/*.h netmsg/*.h node/tmpfs/*.h testbed/*.h fuzz/include/*.h fuzz/include/*/*.h node/init/*.h node/proc/*.h mach/*.h libpager/*.h node/inet/*.h node/inet/*/*.h node/pflocal/*.h node/terminal/*.h node/posix/*.h node/posix/include/*.h))
 
 # Source files that some targets include as a whole.
 fuzz_headers += $(patsubst %,node/%.c,tmpfs/server inet/main pflocal/main terminal/main proc/proc proc/exec proc/image_cache posix/signal_thread posix/poll)

@@ -224,7 +224,7 @@ try_send (struct socket *socket, struct operation *operation, struct reply *repl
 static kern_return_t
 try_select (struct socket *socket, struct operation *operation, struct reply *reply)
 {
-  int ready = socket_ready_types (socket, operation->flags);
+  int ready = socket_select (socket, operation->flags);
   if (!ready)
     return operation_waits;
   reply_int (reply, ready);
@@ -298,6 +298,9 @@ operation_try (struct socket *socket, struct operation *operation, struct reply 
 void
 operation_commit (struct socket *socket, struct operation *operation)
 {
+  /* One reply may be too short for all input.  Programs take a short read for its end.  */
+  if (operation->take_packets || operation->take_bytes)
+    edges_renew (&socket->edges, HURD_SELECT_READ);
   for (unsigned i = 0; i < operation->take_packets; i++)
     packet_queue_drop_first (&socket->input);
   if (operation->take_bytes)

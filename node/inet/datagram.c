@@ -31,6 +31,7 @@ arrived (struct socket *socket, struct pbuf *data, const ip_addr_t *from, u16_t 
       pbuf_free (data);
       return;
     }
+  edges_renew (&socket->edges, HURD_SELECT_READ);
   if (socket->waiting)
     socket_wake_later (socket);
 }

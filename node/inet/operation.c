@@ -157,6 +157,8 @@ operation_start (struct operation *operation, struct reply *reply, bool may_wait
   bool behind = operation->kind == operation_send && socket->type == socket_stream
                 && somebody_waits (socket, operation_send);
   kern_return_t code = behind ? operation_waits : operation_try (socket, operation, reply);
+  if (code == operation_waits && operation->kind == operation_send)
+    edges_renew (&socket->edges, HURD_SELECT_WRITE);
   if (code == operation_waits)
     {
       all.reader_expected_ms = 0;

@@ -205,6 +205,8 @@ socket_take_error (struct socket *socket)
 {
   kern_return_t error = socket->error;
   socket->error = KERN_SUCCESS;
+  if (error)
+    edges_renew (&socket->edges, HURD_SELECT_ERROR);
   return error;
 }
 
@@ -353,14 +355,17 @@ writable (const struct socket *socket)
 }
 
 int
-socket_ready_types (const struct socket *socket, int wanted)
+socket_select (struct socket *socket, int request)
 {
   bool ended = socket->state == socket_ended
                || (socket->type == socket_stream && socket->end_of_input && socket->output_shut);
   int types = (readable (socket) ? HURD_SELECT_READ : 0)
               | (writable (socket) ? HURD_SELECT_WRITE : 0) | (ended ? HURD_SELECT_HANGUP : 0)
               | (socket->error ? HURD_SELECT_ERROR : 0);
-  if (wanted & HURD_SELECT_ENDS)
-    wanted |= HURD_SELECT_HANGUP | HURD_SELECT_ERROR;
-  return types & wanted;
+  if (ended || socket->end_of_input || socket->input_shut)
+    types |= HURD_SELECT_INPUT_ENDED;
+  if (socket->state != socket->state_seen)
+    edges_renew (&socket->edges, EDGES_ALL);
+  socket->state_seen = socket->state;
+  return edges_answer (&socket->edges, request, types);
 }

@@ -7,6 +7,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <edges.h>
 #include <lwip/raw.h>
 #include <lwip/tcp.h>
 #include <lwip/udp.h>
@@ -96,6 +97,8 @@ struct socket
   struct place local, remote; /* of a connected stream */
   struct stream_options stream_options;
   struct packet_queue input;
+  struct edges edges;
+  enum socket_state state_seen; /* by the last select */
   size_t receive_limit;
   uint64_t drops;
   uint64_t receive_timeout_ms, send_timeout_ms; /* 0: no limit */
@@ -176,8 +179,8 @@ kern_return_t socket_connect_place (struct socket *socket, struct place place);
 bool socket_address_is_ours (uint32_t ip);
 struct place socket_local (const struct socket *socket);
 bool socket_remote (const struct socket *socket, struct place *place);
-/* Returns those of WANTED that are true: HURD_SELECT_*.  */
-int socket_ready_types (const struct socket *socket, int wanted);
+/* Returns the answer to an io_select for the types in REQUEST, or 0 if it has to wait.  */
+int socket_select (struct socket *socket, int request);
 kern_return_t error_of (err_t error); /* converts lwIP's error */
 struct socket *sockets_first (void);
 unsigned sockets_count (void);

@@ -85,6 +85,7 @@ received (void *argument, struct tcp_pcb *connection, struct pbuf *data, err_t e
   if (!data)
     {
       socket->end_of_input = true;
+      edges_renew (&socket->edges, HURD_SELECT_READ);
       if (socket->output_shut)
         let_go (socket);
       socket_wake_later (socket);
@@ -108,6 +109,7 @@ received (void *argument, struct tcp_pcb *connection, struct pbuf *data, err_t e
       socket->input_shut = true;
       socket->error = HURD_ENOBUFS;
     }
+  edges_renew (&socket->edges, HURD_SELECT_READ);
   socket_wake_later (socket);
   return ERR_OK;
 }
@@ -265,6 +267,7 @@ accepted (void *argument, struct tcp_pcb *connection, err_t error)
   *listener->ready_end = socket;
   listener->ready_end = &socket->next_ready;
   listener->ready_count++;
+  edges_renew (&listener->edges, HURD_SELECT_READ);
   socket_wake_later (listener);
   return ERR_OK;
 }

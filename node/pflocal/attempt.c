@@ -73,7 +73,10 @@ try_write (struct parked *request, struct channel *out)
   if (request->socket->is_muted)
     return HURD_EPIPE;
   if (request->socket->far_peer && !request->to)
-    return HURD_EADDRNOTAVAIL;
+    {
+      socket_renew (request->socket, HURD_SELECT_WRITE); /* as in S_socket_send */
+      return HURD_EADDRNOTAVAIL;
+    }
   if (request->socket->type == TYPE_DATAGRAM && request->socket->name && !request->cargo.sender)
     request->cargo.sender = address_ref (request->socket->name);
   do
@@ -129,7 +132,10 @@ attempt_count (struct parked *request)
       failed = io_read_reply (request->reply, request->reply_type, 0, (char *)&number,
                               sizeof (number));
     }
-  request->socket->touched = true;
+  /* A timer that was read has its next edge when it rings.  */
+  socket_renew (request->socket, request->kind == WAIT_WRITE || counter->is_timer
+                                     ? HURD_SELECT_READ
+                                     : HURD_SELECT_WRITE);
   if (failed)
     give_up_reply (request);
   return 0;
@@ -341,14 +347,7 @@ now_ns (void)
 static error_t
 attempt_select (struct parked *request)
 {
-  const struct socket *socket = request->socket;
-  int ready = request->flags & HURD_SELECT_ENDS ? socket_hangup (socket) : 0;
-  /* At the end of a pipe, a client that asks for hangups gets HANGUP or ERROR without READ.  */
-  bool ended = ready && (socket->is_pipe || socket->end) && !(socket->in && socket->in->first);
-  if ((request->flags & HURD_SELECT_READ) && !ended && socket_ready_to_read (socket))
-    ready |= HURD_SELECT_READ;
-  if ((request->flags & HURD_SELECT_WRITE) && socket_ready_to_write (socket))
-    ready |= HURD_SELECT_WRITE;
+  int ready = socket_select (request->socket, request->flags);
   if (!ready && (request->deadline_ns < 0 || request->deadline_ns > now_ns ()))
     return HURD_EAGAIN;
   kern_return_t (*answer) (mach_port_t, mach_msg_type_name_t, kern_return_t, int)

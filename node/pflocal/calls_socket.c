@@ -331,7 +331,7 @@ S_socket_setopt (mach_port_t port, mach_port_t reply, mach_msg_type_name_t reply
       && count == sizeof (timer))
     {
       memcpy (&timer, value, sizeof (timer));
-      user->socket->touched = true;
+      socket_renew (user->socket, HURD_SELECT_READ);
       return hurd_from_errno (counter_set_timer (user->socket->counter, &timer));
     }
   error_t error = check_socket (user);
@@ -409,6 +409,9 @@ S_socket_send (mach_port_t port, mach_port_t reply, mach_msg_type_name_t reply_t
   error_t error = check_socket (user);
   if (error)
     return error;
+  /* The socket does not learn when this receiver has room, so its program must try again.  */
+  if (MACH_PORT_VALID (to))
+    socket_renew (user->socket, HURD_SELECT_WRITE);
   if (MACH_PORT_VALID (to) && !address)
     return HURD_EADDRNOTAVAIL;
   if (flags & HURD_MSG_OOB)

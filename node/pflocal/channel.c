@@ -173,6 +173,7 @@ channel_write (struct channel *channel, const char *data, size_t bytes, struct c
   if (!room)
     return EAGAIN;
   channel->touched = true;
+  channel->writes++;
   if (whole)
     {
       int error = write_whole (channel, data, bytes, cargo);
@@ -279,7 +280,10 @@ channel_read (struct channel *channel, char *to, size_t room, bool peek, struct 
   if (!channel->first)
     return channel->writer_gone ? 0 : EAGAIN;
   if (!peek)
-    channel->touched = true;
+    {
+      channel->touched = true;
+      channel->reads++;
+    }
   if (channel->packets)
     read_packet (channel, to, room, peek, cargo, given, cut);
   else

@@ -265,7 +265,8 @@ socket_pair (struct socket *one, struct socket *other)
   one->peer_process = other->process;
   other->peer_process = one->process;
   one->connected = other->connected = true;
-  one->touched = other->touched = true;
+  socket_renew (one, EDGES_ALL);
+  socket_renew (other, EDGES_ALL);
   return 0;
 }
 
@@ -276,7 +277,8 @@ redirect (struct socket *client, struct channel *out)
   channel_drop (client->out);
   client->out = out;
   forget_peer (client);
-  client->connected = client->touched = true;
+  client->connected = true;
+  socket_renew (client, HURD_SELECT_WRITE);
 }
 
 static error_t
@@ -342,7 +344,7 @@ socket_connect_to (struct socket *client, struct address *address)
   server->name = address_ref (address);
   server->peer_name = address_ref (client_name);
   listener->backlog[listener->backlog_count++] = server;
-  listener->touched = true;
+  socket_renew (listener, HURD_SELECT_READ);
   return 0;
 }
 
@@ -407,7 +409,8 @@ socket_shut (struct socket *socket, int direction)
   return 0;
 }
 
-int
+/* Returns HURD_SELECT_HANGUP or HURD_SELECT_ERROR if neither side can send any more, else 0.  */
+static int
 socket_hangup (const struct socket *socket)
 {
   const struct channel *in = socket->in, *out = socket->out;
@@ -427,7 +430,7 @@ is_writing_end (const struct socket *socket)
   return socket->end ? !socket->in : socket->is_pipe && socket->in && socket->in->reader_gone;
 }
 
-bool
+static bool
 socket_ready_to_read (const struct socket *socket)
 {
   if (socket->counter)
@@ -443,7 +446,7 @@ socket_ready_to_read (const struct socket *socket)
   return !socket->in || channel_is_ready_to_read (socket->in);
 }
 
-bool
+static bool
 socket_ready_to_write (const struct socket *socket)
 {
   if (socket->counter)
@@ -456,4 +459,51 @@ socket_ready_to_write (const struct socket *socket)
     return false;
   return socket->is_muted || socket->out->reader_gone || socket->out->writer_gone
          || channel_has_room (socket->out, PFLOCAL_ATOMIC_BYTES);
+}
+
+void
+socket_renew (struct socket *socket, int types)
+{
+  edges_renew (&socket->edges, types);
+  socket->touched = true;
+}
+
+/* Sockets can share a channel, so each one looks for the changes itself.  A closed end is a change.
+   A named pipe can lose any number of ends.  */
+static void
+note_changes (struct socket *socket)
+{
+  const struct channel *in = socket->in, *out = socket->out;
+  const struct fifo *fifo = socket->end ? socket->end->fifo : NULL;
+  unsigned in_now = 0, out_now = 0;
+  if (in)
+    in_now = in->writes
+             + (fifo ? fifo->writers_ever - fifo->writers : in->writer_gone || in->reader_gone);
+  if (out)
+    out_now = out->reads
+              + (fifo ? fifo->readers_ever - fifo->readers : out->writer_gone || out->reader_gone);
+  if (in_now != socket->in_seen)
+    edges_renew (&socket->edges, HURD_SELECT_READ | HURD_SELECT_HANGUP);
+  if (out_now != socket->out_seen)
+    edges_renew (&socket->edges, HURD_SELECT_WRITE | HURD_SELECT_ERROR);
+  socket->in_seen = in_now;
+  socket->out_seen = out_now;
+}
+
+int
+socket_select (struct socket *socket, int request)
+{
+  const struct channel *in = socket->in;
+  bool is_pipe = socket->is_pipe || socket->end;
+  int ready = request & HURD_SELECT_ENDS ? socket_hangup (socket) : 0;
+  /* At the end of a pipe, a client that asks for hangups gets HANGUP or ERROR without READ.  */
+  bool ended = ready && is_pipe && !(in && in->first);
+  if ((request & HURD_SELECT_READ) && !ended && socket_ready_to_read (socket))
+    ready |= HURD_SELECT_READ;
+  if (socket_ready_to_write (socket))
+    ready |= HURD_SELECT_WRITE;
+  if (!is_pipe && in && (in->writer_gone || in->reader_gone))
+    ready |= HURD_SELECT_INPUT_ENDED;
+  note_changes (socket);
+  return edges_answer (&socket->edges, request, ready);
 }

@@ -3,6 +3,7 @@
 #ifndef PFLOCAL_SOCKET_H
 #define PFLOCAL_SOCKET_H
 
+#include <edges.h>
 #include <hurd_abi.h>
 
 #include "channel.h"
@@ -49,7 +50,9 @@ struct socket
   bool is_pipe;                              /* made by pipe(), and used in one direction */
   int64_t read_timeout_ns, write_timeout_ns; /* 0: a request waits for ever */
   bool touched;
-  unsigned waiting; /* requests, see parked.c */
+  struct edges edges;
+  unsigned in_seen, out_seen; /* the changes of the channels that EDGES knows of */
+  unsigned waiting;           /* requests, see parked.c */
   pid_t owner;
   pid_t process, peer_process; /* as HURD_SO_PEERCRED tells */
   unsigned reached_in;         /* for travel.c */
@@ -106,10 +109,10 @@ struct socket *socket_next_connection (struct socket *listener);
 enum { SHUT_READING, SHUT_WRITING, SHUT_BOTH };
 /* HURD_SHUT_PIPE may be added to DIRECTION.  */
 error_t socket_shut (struct socket *socket, int direction);
-/* Returns HURD_SELECT_HANGUP or HURD_SELECT_ERROR if neither side can send any more, else 0.  */
-int socket_hangup (const struct socket *socket);
-bool socket_ready_to_read (const struct socket *socket);
-bool socket_ready_to_write (const struct socket *socket);
+/* Gives TYPES, which are HURD_SELECT_*, another edge, and has the waiting requests tried again.  */
+void socket_renew (struct socket *socket, int types);
+/* Returns the answer to an io_select for the types in REQUEST, or 0 if it has to wait.  */
+int socket_select (struct socket *socket, int request);
 /* Frees the rights, the memory and the address of CARGO.  */
 void cargo_drop (struct cargo *cargo);
 

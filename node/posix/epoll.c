@@ -2,10 +2,8 @@
 /* epoll, built on poll.  The list of descriptors is in the process's own memory: a fork copies it,
    and an exec loses it.
 
-   With EPOLLET, a program wants to hear of an event once.  Servers do not tell whether it has
-   happened again.  So the event is reported again when the program has used the descriptor since,
-   and it still applies.  A use by another thread wakes the threads that wait.  A use by another
-   process is not seen.  */
+   With EPOLLET, a program wants to hear of an event once.  The server's answer has a stamp, which
+   the next request repeats.  The server then waits for another event; see edges.h.  */
 #define _GNU_SOURCE
 #include "epoll.h"
 #include "files.h"
@@ -25,10 +23,11 @@ enum {
 struct watched
 {
   int fd;
-  unsigned serial; /* of its open port */
-  unsigned events; /* 0 after an event with EPOLLONESHOT */
-  unsigned told;   /* with EPOLLET: events that are not reported again yet */
-  unsigned uses;   /* of the open port, when they were reported */
+  unsigned serial;  /* of its open port */
+  unsigned events;  /* 0 after the last event, as with EPOLLONESHOT */
+  unsigned version; /* answers count only if their request was made for this version */
+  int stamp;        /* with EPOLLET: of the last reported event, or 0 */
+  mach_port_t port; /* the stamp's origin, without a reference; a connect can replace it */
   epoll_data_t data;
 };
 
@@ -39,6 +38,7 @@ struct epoll
   int waiting;     /* threads in epoll_wait */
   int outdated;    /* those of them that have read the list before the last change */
   unsigned changes;
+  unsigned version; /* the newest one in WATCHED */
   struct watched watched[WATCHED_MAX];
 };
 
@@ -146,9 +146,11 @@ change (struct epoll *epoll, int operation, int fd, unsigned serial,
     return -ENOSPC;
   if (!watched)
     watched = &epoll->watched[epoll->count++];
-  *watched = (struct watched){
-    .fd = fd, .serial = serial, .events = event->events, .data = event->data
-  };
+  *watched = (struct watched){ .fd = fd,
+                               .serial = serial,
+                               .events = event->events,
+                               .version = ++epoll->version,
+                               .data = event->data };
   return 0;
 }
 
@@ -166,12 +168,13 @@ long
 sys_epoll_ctl (int epoll_fd, int operation, int fd, struct epoll_event *event)
 {
   struct open_port *own = fd_get (epoll_fd), *other = fd_get (fd);
+  bool wants_edges = operation != EPOLL_CTL_DEL && event && event->events & EPOLLET;
   bool wakes = false;
   long result = -EINVAL;
 
   if (!own || !other)
     result = -EBADF;
-  else if (operation == EPOLL_CTL_ADD && !can_wait (other))
+  else if (wants_edges ? !poll_has_edges (other) : operation == EPOLL_CTL_ADD && !can_wait (other))
     result = -EPERM;
   else if (own->epoll && !other->epoll && operation >= EPOLL_CTL_ADD && operation <= EPOLL_CTL_MOD
            && (event || operation == EPOLL_CTL_DEL))
@@ -193,70 +196,93 @@ sys_epoll_ctl (int epoll_fd, int operation, int fd, struct epoll_event *event)
 
 /* ---- waiting */
 
-/* Removes closed descriptors from the list, and writes the others to FDS.  Returns their
-   number.  */
-static int
-list (struct epoll *epoll, struct pollfd *fds)
+/* Room for one wait.  The first place is for the epoll descriptor.  */
+struct wait
 {
-  int count = 0;
+  int count;
+  struct pollfd fds[FD_MAX];
+  int edges[FD_MAX]; /* as in poll_with_port */
+  unsigned versions[FD_MAX];
+};
 
+/* Removes closed descriptors from the list, and notes replaced ports.  */
+static void
+update (struct epoll *epoll)
+{
   for (int i = epoll->count - 1; i >= 0; i--)
     {
       struct watched *watched = &epoll->watched[i];
       struct open_port *open_port = fd_get_named (watched->fd);
-      bool is_open = open_port && open_port->serial == watched->serial;
-      unsigned uses;
 
-      /* The order matters: a use is either counted here, or wakes this thread.  */
-      if (is_open && watched->told)
-        __atomic_store_n (&open_port->wakes_epolls, true, __ATOMIC_SEQ_CST);
-      uses = is_open ? __atomic_load_n (&open_port->uses, __ATOMIC_SEQ_CST) : 0;
-      if (open_port)
-        open_port_put_unused (open_port);
-      if (!is_open)
+      if (!open_port || open_port->serial != watched->serial)
+        forget (epoll, watched);
+      else if (watched->port != open_port->port)
         {
-          forget (epoll, watched);
-          continue;
+          watched->port = open_port->port;
+          watched->stamp = 0;
+          watched->version = ++epoll->version;
         }
-      if (uses != watched->uses)
-        watched->told = 0;
-      watched->uses = uses;
+      if (open_port)
+        open_port_put (open_port);
     }
-  for (int i = 0; i < epoll->count; i++)
-    {
-      const struct watched *watched = &epoll->watched[(epoll->next + i) % epoll->count];
-      bool is_silent = watched->events == 0 || watched->told & (EPOLLHUP | EPOLLERR);
-
-      fds[count++] = (struct pollfd){ .fd = is_silent ? -1 : watched->fd,
-                                      .events = watched->events & ~watched->told & EVENT_BITS };
-    }
-  return count;
 }
 
-/* Writes the events that poll has found to EVENTS, at most MOST.  SERIALS are those of FDS.  */
+static void
+list (const struct epoll *epoll, struct wait *wait)
+{
+  wait->fds[0] = (struct pollfd){ .events = POLLIN };
+  wait->edges[0] = 0;
+  wait->count = epoll->count + 1;
+  for (int i = 1; i < wait->count; i++)
+    {
+      const struct watched *watched = &epoll->watched[(epoll->next + i - 1) % epoll->count];
+
+      wait->fds[i] = (struct pollfd){ .fd = watched->events ? watched->fd : -1,
+                                      .events = watched->events & EVENT_BITS };
+      wait->edges[i] = watched->events & EPOLLET ? HURD_SELECT_EDGE | watched->stamp : 0;
+      wait->versions[i] = watched->version;
+    }
+}
+
+/* Returns NULL if another thread has changed or reported the descriptor meanwhile.  */
+static struct watched *
+find_version (struct epoll *epoll, int fd, unsigned version)
+{
+  for (int i = 0; i < epoll->count; i++)
+    if (epoll->watched[i].fd == fd && epoll->watched[i].version == version)
+      return &epoll->watched[i];
+  return NULL;
+}
+
+static bool
+is_dead (mach_port_t port)
+{
+  mach_port_type_t type;
+
+  return mach_port_type (mach_task_self (), port, &type) || type & MACH_PORT_TYPE_DEAD_NAME;
+}
+
+/* Writes the events that poll has found to EVENTS, at most MOST.  */
 static int
-report (struct epoll *epoll, const struct pollfd *fds, const unsigned *serials, int count,
-        struct epoll_event *events, int most)
+report (struct epoll *epoll, const struct wait *wait, struct epoll_event *events, int most)
 {
   int found = 0;
 
-  for (int i = 0; i < count && found < most; i++)
+  for (int i = 1; i < wait->count && found < most; i++)
     {
-      struct watched *watched = fds[i].revents && !(fds[i].revents & POLLNVAL)
-                                    ? find (epoll, fds[i].fd, serials[i])
-                                    : NULL;
-      /* Another thread may have changed or reported it.  */
-      unsigned got = watched && watched->events
-                         ? fds[i].revents & (watched->events | EPOLLERR | EPOLLHUP) & ~watched->told
-                         : 0;
+      unsigned got = wait->fds[i].revents & ~POLLNVAL;
+      struct watched *watched
+          = got ? find_version (epoll, wait->fds[i].fd, wait->versions[i]) : NULL;
 
-      if (!got)
+      if (!watched)
         continue;
       events[found++] = (struct epoll_event){ .events = got, .data = watched->data };
       epoll->next = watched - epoll->watched + 1;
-      if (watched->events & EPOLLET)
-        watched->told |= got;
-      if (watched->events & EPOLLONESHOT)
+      if (!(watched->events & (EPOLLET | EPOLLONESHOT)))
+        continue;
+      watched->version = ++epoll->version;
+      watched->stamp = wait->edges[i];
+      if (watched->events & EPOLLONESHOT || (!watched->stamp && is_dead (watched->port)))
         watched->events = 0;
     }
   return found;
@@ -277,13 +303,6 @@ empty_counter (struct epoll *epoll, mach_port_t counter)
     fill_counter (counter);
 }
 
-/* Room for one wait.  */
-struct wait
-{
-  struct pollfd fds[FD_MAX]; /* the first one is the epoll descriptor */
-  unsigned serials[FD_MAX];
-};
-
 /* Waits once, until END_NS.  Returns the number of events, 0 after a change of the list, or -errno.
    *LATE becomes true when the time is over.  */
 static long
@@ -295,27 +314,25 @@ wait_once (struct open_port *own, struct wait *wait, long end_ns, struct epoll_e
   struct timespec time = { .tv_sec = 0 };
   unsigned changes;
   long result;
-  int count;
 
   if (left > 0)
     time = (struct timespec){ left / NS_PER_SECOND, left % NS_PER_SECOND };
   posix_lock (&epoll->lock);
   epoll->waiting++;
   changes = epoll->changes;
-  count = list (epoll, wait->fds + 1);
-  for (int i = 0; i < count; i++)
-    wait->serials[i] = epoll->watched[(epoll->next + i) % epoll->count].serial;
+  update (epoll);
+  list (epoll, wait);
   posix_unlock (&epoll->lock);
 
-  wait->fds[0] = (struct pollfd){ .events = POLLIN };
-  result = poll_with_port (own, wait->fds, count + 1, end_ns == LONG_MAX ? NULL : &time);
+  result = poll_with_port (own, wait->fds, wait->edges, wait->count,
+                           end_ns == LONG_MAX ? NULL : &time);
   *late = result == 0 || (end_ns != LONG_MAX && left <= 0); /* the counter may stay full */
 
   posix_lock (&epoll->lock);
   epoll->waiting--;
   epoll->outdated -= changes != epoll->changes;
   if (result > 0)
-    result = report (epoll, wait->fds + 1, wait->serials, count, events, most);
+    result = report (epoll, wait, events, most);
   posix_unlock (&epoll->lock);
   if (wait->fds[0].revents && result >= 0)
     empty_counter (epoll, own->port);

@@ -217,7 +217,7 @@ record_locks_exit (void)
         continue;
       if (open_port->locked_inode)
         release_locks (open_port);
-      open_port_put_unused (open_port);
+      open_port_put (open_port);
     }
   posix_limit_requests (0);
 }

@@ -70,7 +70,7 @@ fd_get (int fd)
 
   if (!found || !found->names_only)
     return found;
-  open_port_put_unused (found);
+  open_port_put (found);
   return NULL;
 }
 
@@ -107,7 +107,7 @@ fd_after_fork (void)
 }
 
 void
-open_port_put_unused (struct open_port *open_port)
+open_port_put (struct open_port *open_port)
 {
   mach_port_t port = MACH_PORT_NULL, former = MACH_PORT_NULL, lock_owner = MACH_PORT_NULL;
   mach_port_t writer = MACH_PORT_NULL;
@@ -162,21 +162,10 @@ wake_epolls (void)
       each->references++;
       posix_unlock (&table.lock);
       epoll_wake (each->epoll, each->port);
-      open_port_put_unused (each);
+      open_port_put (each);
       posix_lock (&table.lock);
     }
   posix_unlock (&table.lock);
-}
-
-/* A use counts at its end: an event that is reported during a read may be gone after it.  */
-void
-open_port_put (struct open_port *open_port)
-{
-  __atomic_fetch_add (&open_port->uses, 1, __ATOMIC_SEQ_CST);
-  if (open_port->wakes_epolls
-      && __atomic_exchange_n (&open_port->wakes_epolls, false, __ATOMIC_SEQ_CST))
-    wake_epolls ();
-  open_port_put_unused (open_port);
 }
 
 void
@@ -190,6 +179,8 @@ open_port_replace (struct open_port *open_port, mach_port_t port)
   open_port->port = port;
   posix_unlock (&table.lock);
   drop_port (former);
+  if (open_port->was_watched)
+    wake_epolls ();
 }
 
 /* Returns a free slot for PORT, or NULL.  The caller holds the table's lock.  */
@@ -309,7 +300,7 @@ fd_drop_all (void)
       struct open_port *open_port = take_descriptor (fd);
 
       if (open_port)
-        open_port_put_unused (open_port);
+        open_port_put (open_port);
     }
 }
 
@@ -321,7 +312,7 @@ finish_close (struct open_port *open_port)
   record_locks_close (open_port);
   if (open_port->was_watched)
     wake_epolls ();
-  open_port_put_unused (open_port);
+  open_port_put (open_port);
 }
 
 long
@@ -394,7 +385,7 @@ sys_dup2 (int fd, int new_fd)
 
       if (!open_port)
         return -EBADF;
-      open_port_put_unused (open_port);
+      open_port_put (open_port);
       return fd;
     }
   return duplicate (fd, new_fd, 0, false);
@@ -553,7 +544,7 @@ fd_table_return (void)
 
       table.fds[fd] = fd < kept.end ? kept.fds[fd] : (struct descriptor){ NULL, false };
       if (open_port)
-        open_port_put_unused (open_port);
+        open_port_put (open_port);
     }
 }
 

@@ -26,8 +26,7 @@ struct open_port
   mach_port_t former;      /* the port before open_port_replace, or null */
   int references;          /* 0: this entry is free */
   unsigned serial;         /* different for each open port of this process */
-  unsigned uses;           /* how many system calls have used it, except for polls */
-  bool wakes_epolls;       /* an epoll leaves out some of its events until the next use */
+  bool has_edges;          /* its server is known to serve HURD_SELECT_EDGE */
   bool was_watched;        /* an epoll may have it in its list */
   bool may_be_terminal;    /* nobody has asked yet whether it is the controlling terminal */
   bool is_controlling;     /* it is, and reads in the background stop */
@@ -55,8 +54,6 @@ struct open_port *fd_get (int fd);
 /* Like fd_get, for calls that only need to know which file it is.  */
 struct open_port *fd_get_named (int fd);
 void open_port_put (struct open_port *open_port);
-/* Like open_port_put, for calls that do not count as uses, such as poll.  */
-void open_port_put_unused (struct open_port *open_port);
 /* Counts the references again in the child of a fork, where the calls of the parent's other threads
    do not go on.  The caller has locked the table.  */
 void fd_after_fork (void);
@@ -101,9 +98,12 @@ void fd_forget_terminals (void);
 long poll_with_mask (struct pollfd *fds, unsigned long count, const struct timespec *timeout,
                      const unsigned long *mask, int unasked);
 /* Like ppoll without a mask, but FDS[0] stands for FIRST, which stays the caller's.  FIRST need not
-   have a descriptor any more.  */
-long poll_with_port (struct open_port *first, struct pollfd *fds, unsigned count,
+   have a descriptor any more.  EDGES has a number for each of FDS: 0, or HURD_SELECT_EDGE with a stamp.  An answer replaces it with the new stamp, or with 0.  */
+long poll_with_port (struct open_port *first, struct pollfd *fds, int *edges, unsigned count,
                      const struct timespec *timeout);
+/* Asks whether the server of OPEN_PORT gives the stamps that EPOLLET needs.  Also true if it is
+   silent: answers without stamps repeat an event, but lose none.  */
+bool poll_has_edges (struct open_port *open_port);
 /* Sets the signal mask for a wait, unless MASK is null.  Returns the mask BEFORE.  */
 unsigned long poll_mask_begin (const unsigned long *mask);
 /* Runs the handlers that MASK allows, and restores BEFORE.  Returns the wait's RESULT, or -EINTR in

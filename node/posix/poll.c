@@ -42,6 +42,7 @@ struct waited
 {
   struct open_port *open_port;
   int types; /* SELECT_* to ask for; 0: ask nothing */
+  int stamp; /* of the answer */
   mach_port_t reply;
   enum { QUESTION_NONE, QUESTION_UNSENT, QUESTION_SENT } question; /* that has no answer yet */
 };
@@ -66,7 +67,7 @@ wanted_types (short events)
 {
   return (events & (POLLIN | POLLRDNORM) ? SELECT_READ : 0)
          | (events & (POLLOUT | POLLWRNORM) ? SELECT_WRITE : 0)
-         | (events & POLLPRI ? SELECT_URG : 0);
+         | (events & POLLPRI ? SELECT_URG : 0) | (events & POLLRDHUP ? HURD_SELECT_INPUT_END : 0);
 }
 
 static short
@@ -74,7 +75,8 @@ found_events (int types, short wanted)
 {
   short events = (types & SELECT_READ ? POLLIN | POLLRDNORM : 0)
                  | (types & SELECT_WRITE ? POLLOUT | POLLWRNORM : 0)
-                 | (types & SELECT_URG ? POLLPRI : 0);
+                 | (types & SELECT_URG ? POLLPRI : 0)
+                 | (types & HURD_SELECT_INPUT_ENDED ? POLLRDHUP : 0);
 
   return (events & wanted) | (types & HURD_SELECT_HANGUP ? POLLHUP : 0)
          | (types & HURD_SELECT_ERROR ? POLLERR : 0);
@@ -221,7 +223,10 @@ take_answer (const struct round *round, unsigned i, const struct select_reply *r
   else if (reply->head.RetCode == HURD_EUSERS)
     waited->question = QUESTION_UNSENT;
   else if (fd->revents == 0) /* a descriptor's first answer counts */
-    fd->revents = events_of (reply->head.RetCode, reply->types, fd->events);
+    {
+      fd->revents = events_of (reply->head.RetCode, reply->types, fd->events);
+      waited->stamp = reply->head.RetCode ? 0 : reply->types & HURD_SELECT_STAMP;
+    }
 }
 
 /* Receives one reply and stores its events.  Returns an IPC error code if none came within
@@ -455,13 +460,14 @@ do_wait (struct waited *waited, struct pollfd *fds, unsigned count, long timeout
   return found;
 }
 
-/* UNASKED: SELECT_* to ask for besides the wanted ones.  FIRST: null, or as in poll_with_port.  */
+/* UNASKED: SELECT_* to ask for besides the wanted ones.  FIRST and EDGES: null, or as in poll_with_port.  */
 static int
-do_poll (struct open_port *first, struct pollfd *fds, unsigned count, long timeout_ns, int unasked)
+do_poll (struct open_port *first, struct pollfd *fds, int *edges, unsigned count, long timeout_ns,
+         int unasked)
 {
   vm_address_t memory = 0;
   struct waited few[16] = { { 0 } }, *waited = few;
-  int result;
+  int result = 0;
 
   if (count > POLL_AT_ONCE_MAX)
     return -EINVAL;
@@ -479,13 +485,18 @@ do_poll (struct open_port *first, struct pollfd *fds, unsigned count, long timeo
       waited[i].open_port = first && i == 0 ? first : fd_get_named (fds[i].fd);
       if (!waited[i].open_port)
         fds[i].revents = POLLNVAL;
+      else if (!first && waited[i].open_port->epoll && wanted_types (fds[i].events) & SELECT_READ)
+        result = -EINVAL; /* its server knows nothing of its events */
       else
-        waited[i].types = wanted_types (fds[i].events) | unasked;
+        waited[i].types = wanted_types (fds[i].events) | unasked | (edges ? edges[i] : 0);
     }
-  result = do_wait (waited, fds, count, timeout_ns);
+  if (result == 0)
+    result = do_wait (waited, fds, count, timeout_ns);
+  for (unsigned i = 0; edges && i < count; i++)
+    edges[i] = waited[i].stamp;
   for (unsigned i = first ? 1 : 0; i < count; i++)
     if (waited[i].open_port)
-      open_port_put_unused (waited[i].open_port);
+      open_port_put (waited[i].open_port);
   if (memory)
     vm_deallocate (mach_task_self (), memory, count * sizeof *waited);
   return result;
@@ -508,15 +519,27 @@ is_bad_time (const struct timespec *time)
 long
 sys_poll (struct pollfd *fds, unsigned long count, int timeout_ms)
 {
-  return do_poll (NULL, fds, count, timeout_ms < 0 ? FOREVER : timeout_ms * NS_PER_MS,
+  return do_poll (NULL, fds, NULL, count, timeout_ms < 0 ? FOREVER : timeout_ms * NS_PER_MS,
                   SELECT_UNASKED);
 }
 
 long
-poll_with_port (struct open_port *first, struct pollfd *fds, unsigned count,
+poll_with_port (struct open_port *first, struct pollfd *fds, int *edges, unsigned count,
                 const struct timespec *timeout)
 {
-  return do_poll (first, fds, count, timespec_ns (timeout), SELECT_UNASKED);
+  return do_poll (first, fds, edges, count, timespec_ns (timeout), SELECT_UNASKED);
+}
+
+bool
+poll_has_edges (struct open_port *open_port)
+{
+  struct waited waited = { .open_port = open_port, .types = HURD_SELECT_EDGE };
+
+  if (!open_port->has_edges)
+    ask_directly (&waited, &(struct pollfd){ 0 }, 1);
+  if (waited.stamp)
+    open_port->has_edges = true;
+  return open_port->has_edges || waited.question != QUESTION_NONE;
 }
 
 /* ---- ppoll: another signal mask during the wait */
@@ -557,7 +580,8 @@ poll_with_mask (struct pollfd *fds, unsigned long count, const struct timespec *
     return -EINVAL;
   unsigned long before = poll_mask_begin (mask);
 
-  return poll_mask_end (mask, before, do_poll (NULL, fds, count, timespec_ns (timeout), unasked));
+  return poll_mask_end (mask, before,
+                        do_poll (NULL, fds, NULL, count, timespec_ns (timeout), unasked));
 }
 
 long

@@ -36,7 +36,7 @@ serial_of (int fd)
   unsigned serial = open_port ? open_port->serial : 0;
 
   if (open_port)
-    open_port_put_unused (open_port);
+    open_port_put (open_port);
   return serial;
 }
 

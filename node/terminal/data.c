@@ -48,6 +48,13 @@ open_is_writable (const struct open *open)
          && (!pty || PTY_OUTPUT_BYTES - pty->output_count >= PTY_OUTPUT_ROOM);
 }
 
+struct edges *
+open_edges (const struct open *open)
+{
+  return open->side == SIDE_MASTER ? &open->terminal->master_edges
+                                   : &open->terminal->programs_edges;
+}
+
 int
 open_ends (const struct open *open)
 {
@@ -83,6 +90,8 @@ open_read (const struct open *open, char *bytes, size_t room, size_t *count)
     return HURD_EIO;
   else
     *count = take_output (pty, bytes, room);
+  if (*count > 0 || !open_is_readable (open))
+    edges_renew (open_edges (open), HURD_SELECT_READ);
   return 0;
 }
 
@@ -108,6 +117,8 @@ open_write (const struct open *open, const char *bytes, size_t size, size_t *wri
       = terminal->pty ? (PTY_OUTPUT_BYTES - terminal->pty->output_count) / 2 : CONSOLE_OUTPUT_PART;
   if (is_hung_up (open))
     return HURD_EIO;
+  edges_renew (open->side == SIDE_MASTER ? &terminal->programs_edges : &terminal->master_edges,
+               HURD_SELECT_READ);
   if (open->side == SIDE_MASTER)
     {
       *written = type (&terminal->line, bytes, size);

@@ -186,7 +186,8 @@ static bool
 serve (const struct parked *parked)
 {
   const struct open *open = parked->open;
-  int types = parked->types ? select_types (open) & parked->types : 0;
+  int types
+      = parked->types ? edges_answer (open_edges (open), parked->types, select_types (open)) : 0;
   if (parked->reply_id == READ_REPLY_ID && open_read_ends (open, parked->amount))
     send_read (parked);
   else if (parked->reply_id == WRITE_REPLY_ID && open_is_writable (open))
@@ -294,7 +295,10 @@ park_read (struct open *open, mach_port_t reply, mach_msg_type_name_t reply_type
   if (open->modes & HURD_O_NONBLOCK)
     {
       if (!open_read_ends (open, 1))
-        return HURD_EAGAIN;
+        {
+          edges_renew (open_edges (open), HURD_SELECT_READ); /* the input may have been flushed */
+          return HURD_EAGAIN;
+        }
       send_read (&wanted);
       return MIG_NO_REPLY;
     }
@@ -311,6 +315,7 @@ park_write (struct open *open, mach_port_t reply, mach_msg_type_name_t reply_typ
 {
   if (!MACH_PORT_VALID (reply))
     return HURD_EINVAL;
+  edges_renew (open_edges (open), HURD_SELECT_WRITE);
   if (open->modes & HURD_O_NONBLOCK)
     return HURD_EAGAIN;
   return park (&(struct parked){ .open = open,
@@ -332,15 +337,14 @@ park_select (struct open *open, mach_port_t reply, mach_msg_type_name_t reply_ty
           .reply = reply,
           .reply_type = reply_type,
           .reply_id = deadline_ns == LONG_MAX ? SELECT_REPLY_ID : SELECT_TIMEOUT_REPLY_ID,
-          .types = (types & (HURD_SELECT_READ | HURD_SELECT_WRITE))
-                   | (types & HURD_SELECT_ENDS ? HURD_SELECT_HANGUP | HURD_SELECT_ERROR : 0),
+          .types = types,
           .deadline_ns = deadline_ns };
   if (!MACH_PORT_VALID (reply))
     return HURD_EINVAL;
   /* A select that waits for nothing, or whose time is over, is answered at once.  */
   if (serve (&wanted))
     return MIG_NO_REPLY;
-  if (wanted.types && deadline_ns > now_ns ())
+  if (types & (HURD_SELECT_READ | HURD_SELECT_WRITE | HURD_SELECT_ENDS) && deadline_ns > now_ns ())
     return park (&wanted);
   send_select (&wanted, 0);
   return MIG_NO_REPLY;

@@ -8,6 +8,7 @@
 #ifndef TERMINAL_SERVER_H
 #define TERMINAL_SERVER_H
 
+#include <edges.h>
 #include <mach.h>
 #include <stdbool.h>
 #include <sys/ioctl.h>
@@ -26,6 +27,7 @@ struct terminal
   const char *name; /* "/dev/console" or "/dev/pts/3" */
   struct line line;
   struct winsize size;
+  struct edges programs_edges, master_edges;
   struct session *session; /* whose controlling terminal this is, or NULL */
   struct pty *pty;         /* NULL for the console */
   unsigned reopens;        /* opens with `is_reopen' */
@@ -104,6 +106,8 @@ bool open_is_readable (const struct open *open);
 bool open_is_writable (const struct open *open);
 /* Tells whether a read of ROOM bytes returns at once.  */
 bool open_read_ends (const struct open *open, size_t room);
+/* Returns the edges of the side of OPEN.  */
+struct edges *open_edges (const struct open *open);
 /* Returns HURD_SELECT_HANGUP and HURD_SELECT_ERROR, as they apply to OPEN.  */
 int open_ends (const struct open *open);
 /* Reads up to ROOM bytes of what is there.  *COUNT 0 means the end of the file.  */

@@ -205,6 +205,14 @@ struct hurd_timeval
 #define HURD_SELECT_ENDS 0x100
 #define HURD_SELECT_HANGUP 0x200
 #define HURD_SELECT_ERROR 0x400
+/* A client adds INPUT_END to ask for INPUT_ENDED: a socket gets no more data than it has.  */
+#define HURD_SELECT_INPUT_END 0x10
+#define HURD_SELECT_INPUT_ENDED 0x20
+/* With EDGE, the answer has a STAMP that is not 0.  A request that repeats this stamp waits for the
+   next edge; see edges.h.  A request with EDGE alone gets a stamp at once.  */
+#define HURD_SELECT_EDGE 0x40
+#define HURD_SELECT_STAMP 0x7ffff800
+#define HURD_SELECT_STAMP_ONE 0x800
 
 /* file_set_translator's flags.  */
 #define HURD_FS_TRANS_FORCE 1

@@ -61,14 +61,14 @@ numbered (char *name, int length, int number)
 static void
 test_renaming (void)
 {
-  static const char page[4096];
+  static char block[MIB / 4];
   char old[NAME_MAX + 1], new[NAME_MAX + 1];
   int fd = creat ("a", 0600), count = 0;
 
   mkdir ("folder", 0700);
   while (count < NAMES / 8)
     link ("a", numbered (new, 4, count++));
-  while (write (fd, page, sizeof page) > 0)
+  while (write (fd, block, sizeof block) > 0)
     continue;
   while (count < NAMES && link ("a", numbered (new, 4, count)) == 0)
     count++;
