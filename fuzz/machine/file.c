@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 #include <time.h>
 
+#include <hurd/fs.h>
 #include <hurd/io.h>
 #include <hurd_abi.h>
 
