@@ -98,7 +98,8 @@ void fd_forget_terminals (void);
 long poll_with_mask (struct pollfd *fds, unsigned long count, const struct timespec *timeout,
                      const unsigned long *mask, int unasked);
 /* Like ppoll without a mask, but FDS[0] stands for FIRST, which stays the caller's.  FIRST need not
-   have a descriptor any more.  EDGES has a number for each of FDS: 0, or HURD_SELECT_EDGE with a stamp.  An answer replaces it with the new stamp, or with 0.  */
+   have a descriptor any more.  EDGES has a number for each of FDS: 0, or HURD_SELECT_EDGE with a
+   stamp.  An answer replaces it with the new stamp, or with 0.  */
 long poll_with_port (struct open_port *first, struct pollfd *fds, int *edges, unsigned count,
                      const struct timespec *timeout);
 /* Asks whether the server of OPEN_PORT gives the stamps that EPOLLET needs.  Also true if it is
