@@ -23,8 +23,8 @@ hand_out_user (struct socket *socket, mach_port_t *port, mach_msg_type_name_t *t
   return 0;
 }
 
-/* Checks that USER, which may be NULL, is a socket.  Pipes and counters give ENOTSOCK, although they
-   are made of sockets: programs learn by that error what a descriptor is.  */
+/* Checks that USER, which may be NULL, is a socket.  Pipes and counters give ENOTSOCK, although
+   they are made of sockets: programs learn by that error what a descriptor is.  */
 static error_t
 check_socket (const struct user *user)
 {

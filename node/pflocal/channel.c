@@ -288,5 +288,7 @@ channel_read (struct channel *channel, char *to, size_t room, bool peek, struct 
     read_packet (channel, to, room, peek, cargo, given, cut);
   else
     read_stream (channel, to, room, peek, cargo, given);
+  /* Event loops take a short read of a stream for its end, so the rest counts as new input.  */
+  channel->writes += !channel->packets && !peek && *given < room && channel->first;
   return 0;
 }

@@ -35,7 +35,7 @@ struct channel
   bool reader_gone; /* a write returns EPIPE */
   bool writer_gone; /* a read returns 0 once the channel is empty */
   bool touched;     /* has changed since the waiting requests were last tried; the user clears it */
-  unsigned writes, reads; /* how many have moved data */
+  unsigned writes, reads; /* counts of the calls that moved data */
   struct segment *first, *last;
   size_t bytes; /* bytes in the channel, limited by PFLOCAL_CHANNEL_BYTES */
   void (*drop_cargo) (struct cargo *cargo); /* frees cargo that was not read */

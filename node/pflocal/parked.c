@@ -295,7 +295,9 @@ parked_retry (void)
           error_t error = HURD_EAGAIN;
           if (late && request->kind == WAIT_RECEIVE)
             request->flags &= ~HURD_MSG_WAITALL; /* what has come is the answer */
-          if (late || was_touched (request) || timer_left_ns (request) == 0)
+          if (timer_left_ns (request) == 0)
+            request->socket->touched = true; /* later requests find that it has rung already */
+          if (late || was_touched (request))
             {
               /* A client may have died while it waited.  It must not receive data.  */
               error = client_is_dead (request) ? HURD_EINTR : attempt (request);

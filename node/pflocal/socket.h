@@ -100,8 +100,9 @@ error_t socket_pair (struct socket *one, struct socket *other);
 /* Connects CLIENT to the listening socket at ADDRESS.  EAGAIN if too many connections wait to be
    accepted.  */
 error_t socket_connect_to (struct socket *client, struct address *address);
-/* Connects the datagram socket CLIENT to ADDRESS, a port of another server.  Takes the right over on
-   success.  Writes then fail with EADDRNOTAVAIL, and the program sends its data to that server.  */
+/* Connects the datagram socket CLIENT to ADDRESS, a port of another server.  Takes the right over
+   on success.  Writes then fail with EADDRNOTAVAIL, and the program sends its data to that
+   server.  */
 error_t socket_connect_far (struct socket *client, mach_port_t address);
 error_t socket_listen_with (struct socket *socket, unsigned backlog);
 /* Returns the connection that has waited longest, with its reference; NULL if there is none.  */
@@ -109,7 +110,7 @@ struct socket *socket_next_connection (struct socket *listener);
 enum { SHUT_READING, SHUT_WRITING, SHUT_BOTH };
 /* HURD_SHUT_PIPE may be added to DIRECTION.  */
 error_t socket_shut (struct socket *socket, int direction);
-/* Gives TYPES, which are HURD_SELECT_*, another edge, and has the waiting requests tried again.  */
+/* Gives TYPES, which are HURD_SELECT_*, another edge, and marks SOCKET for parked_retry.  */
 void socket_renew (struct socket *socket, int types);
 /* Returns the answer to an io_select for the types in REQUEST, or 0 if it has to wait.  */
 int socket_select (struct socket *socket, int request);

@@ -174,7 +174,8 @@ sys_epoll_ctl (int epoll_fd, int operation, int fd, struct epoll_event *event)
 
   if (!own || !other)
     result = -EBADF;
-  else if (wants_edges ? !poll_has_edges (other) : operation == EPOLL_CTL_ADD && !can_wait (other))
+  else if ((wants_edges && !poll_has_edges (other))
+           || (operation == EPOLL_CTL_ADD && !other->has_edges && !can_wait (other)))
     result = -EPERM;
   else if (own->epoll && !other->epoll && operation >= EPOLL_CTL_ADD && operation <= EPOLL_CTL_MOD
            && (event || operation == EPOLL_CTL_DEL))
@@ -254,14 +255,6 @@ find_version (struct epoll *epoll, int fd, unsigned version)
   return NULL;
 }
 
-static bool
-is_dead (mach_port_t port)
-{
-  mach_port_type_t type;
-
-  return mach_port_type (mach_task_self (), port, &type) || type & MACH_PORT_TYPE_DEAD_NAME;
-}
-
 /* Writes the events that poll has found to EVENTS, at most MOST.  */
 static int
 report (struct epoll *epoll, const struct wait *wait, struct epoll_event *events, int most)
@@ -282,7 +275,7 @@ report (struct epoll *epoll, const struct wait *wait, struct epoll_event *events
         continue;
       watched->version = ++epoll->version;
       watched->stamp = wait->edges[i];
-      if (watched->events & EPOLLONESHOT || (!watched->stamp && is_dead (watched->port)))
+      if (watched->events & EPOLLONESHOT || (!watched->stamp && port_is_dead (watched->port)))
         watched->events = 0;
     }
   return found;

@@ -487,7 +487,7 @@ do_poll (struct open_port *first, struct pollfd *fds, int *edges, unsigned count
       if (!waited[i].open_port)
         fds[i].revents = POLLNVAL;
       else if (!first && waited[i].open_port->epoll && wanted_types (fds[i].events) & SELECT_READ)
-        result = -EINVAL; /* its server knows nothing of its events */
+        result = -EINVAL; /* pflocal does not know an epoll's events */
       else
         waited[i].types = wanted_types (fds[i].events) | unasked | (edges ? edges[i] : 0);
     }
@@ -535,12 +535,13 @@ bool
 poll_has_edges (struct open_port *open_port)
 {
   struct waited waited = { .open_port = open_port, .types = HURD_SELECT_EDGE };
+  struct pollfd found = { 0 };
 
   if (!open_port->has_edges)
-    ask_directly (&waited, &(struct pollfd){ 0 }, 1);
+    ask_directly (&waited, &found, 1);
   if (waited.stamp)
     open_port->has_edges = true;
-  return open_port->has_edges || waited.question != QUESTION_NONE;
+  return open_port->has_edges || waited.question != QUESTION_NONE || found.revents & POLLERR;
 }
 
 /* ---- ppoll: another signal mask during the wait */

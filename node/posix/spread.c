@@ -3,8 +3,8 @@
 
    A program that `spread` has started holds a right to the spread server of its node. Its children
    inherit the right, and ask the server for a slot when they execute a program. A program in a slot
-   does not get the right, so its own children run where it runs.  A make takes no slot and keeps the
-   right, because it only hands out work.  */
+   does not get the right, so its own children run where it runs.  A make takes no slot and keeps
+   the right, because it only hands out work.  */
 #include "spread.h"
 #include "process.h"
 #include "files.h"

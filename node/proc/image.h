@@ -35,7 +35,7 @@ bool image_is_there (const struct image *image);
 /* Asks for the present STATUS of a mapped file.  False if the file was read, or its server does not
    answer.  */
 bool image_file_status (const struct image *image, io_statbuf_t *status);
-/* Asks whether the disk of a long mapped file is short of room for another version.  The old
+/* Asks whether the disk of a large mapped file lacks room for another version.  The old
    version keeps its space as long as IMAGE lives.  False if the server does not answer.  */
 bool image_crowds_disk (const struct image *image);
 void image_free (struct image *image);

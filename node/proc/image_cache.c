@@ -208,7 +208,7 @@ drop_image (const struct kept_image *image)
       }
 }
 
-/* Asks whether the file of IMAGE was removed or changed, or could not be changed because of it.  */
+/* Asks whether IMAGE's file was removed or changed, or its disk is nearly full.  */
 static bool
 wastes_space (const struct kept_image *image)
 {
@@ -401,7 +401,7 @@ image_cache_source (mach_port_t *file, const struct claimed_version *claimed,
       /* Another program may run the kept image.  So FILE must really be the file that it claims to
          be.  */
       bool kept = version.settled && version.size <= IMAGE_KEPT_FILE_MAX_BYTES
-                  && !image_crowds_disk (image->image) && is_readable_open (*file, &version);
+                  && is_readable_open (*file, &version) && !image_crowds_disk (image->image);
       pthread_mutex_lock (&cache.lock);
       if (kept)
         {

@@ -151,6 +151,7 @@ device_demux (mach_msg_header_t *message)
   __atomic_store_n (&is_told, 0, __ATOMIC_SEQ_CST);
   typeahead_give (&input, &server.terminals->line);
   line_flush_echo (&server.terminals->line);
+  edges_renew (&server.terminals->programs_edges, HURD_SELECT_READ);
   server.touched = server.terminals;
   return true;
 }

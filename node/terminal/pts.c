@@ -80,6 +80,7 @@ pty_opened (const struct open *open)
     {
       pty->programs++;
       pty->was_opened = true;
+      edges_renew (&pty->terminal.master_edges, HURD_SELECT_HANGUP);
     }
 }
 

@@ -444,7 +444,8 @@ make_renamed (const struct node *from, const struct directory_entry *old, struct
 {
   size_t growth = (length > old->length ? length - old->length : 0)
                   + (to != from ? directory_growth (&to->names) : 0);
-  if (growth && heap.used + growth > heap.max + heap.reserve / TMPFS_RENAMES_PART)
+  if (growth && heap_is_full (sizeof *old + length)
+      && heap.used + growth > heap.max + heap.reserve / TMPFS_RENAMES_PART)
     return NULL;
   if (to != from && directory_make_room (&to->names))
     return NULL;

@@ -3,7 +3,7 @@
 
    An edge is an event that EPOLLET reports: an object has become ready, or has got more input.  A
    server counts the edges of each object, and keeps nothing for its clients.  It counts only when a
-   client asks.  So no amount of traffic between two requests brings an old stamp back.  */
+   client asks.  So traffic alone cannot make the stamp wrap around.  */
 #ifndef POSIX_EDGES_H
 #define POSIX_EDGES_H
 

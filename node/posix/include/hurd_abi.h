@@ -205,7 +205,7 @@ struct hurd_timeval
 #define HURD_SELECT_ENDS 0x100
 #define HURD_SELECT_HANGUP 0x200
 #define HURD_SELECT_ERROR 0x400
-/* A client adds INPUT_END to ask for INPUT_ENDED: a socket gets no more data than it has.  */
+/* A client adds INPUT_END to ask for INPUT_ENDED: no more input will arrive at a socket.  */
 #define HURD_SELECT_INPUT_END 0x10
 #define HURD_SELECT_INPUT_ENDED 0x20
 /* With EDGE, the answer has a STAMP that is not 0.  A request that repeats this stamp waits for the

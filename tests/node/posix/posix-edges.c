@@ -168,6 +168,46 @@ test_terminal (void)
   test_connection ("terminal", master, slave);
 }
 
+static void
+test_second_hangup (void)
+{
+  int master, slave;
+
+  openpty (&master, &slave, bytes, NULL, NULL);
+  watch (master, EPOLLIN);
+  close (slave);
+  next (WAIT_MS);
+  close (open (bytes, O_RDWR | O_NOCTTY));
+  check (comes (EPOLLHUP), "each hangup of a terminal is an event", "none came");
+  close (master);
+}
+
+/* Event loops take a short read for the end of the input.  */
+static void
+test_passed_descriptor (void)
+{
+  struct
+  {
+    struct cmsghdr head;
+    int fd;
+  } passed = {
+    { .cmsg_len = CMSG_LEN (sizeof (int)), .cmsg_level = SOL_SOCKET, .cmsg_type = SCM_RIGHTS },
+    STDOUT_FILENO
+  };
+  struct msghdr message = { .msg_iov = &(struct iovec){ bytes, 1 },
+                            .msg_iovlen = 1,
+                            .msg_control = &passed,
+                            .msg_controllen = sizeof passed };
+  int ends[2];
+
+  socketpair (AF_UNIX, SOCK_STREAM, 0, ends);
+  watch (ends[0], EPOLLIN);
+  write (ends[1], "a", 1);
+  sendmsg (ends[1], &message, 0);
+  check (comes (EPOLLIN) && (read (ends[0], bytes, sizeof bytes) == 2 || comes (EPOLLIN)),
+         "a read that stops before a descriptor leaves an event", "none came");
+}
+
 /* tokio and nginx do not read the eventfd that wakes them.  */
 static void
 test_counters (void)
@@ -189,6 +229,24 @@ test_counters (void)
       check (comes (EPOLLIN) && read (timer, bytes, sizeof bytes) > 0 && comes (EPOLLIN),
              "a timer rings again", "round %d", i);
     }
+}
+
+static void
+test_timer_of_two (void)
+{
+  struct pollfd timer = { .fd = timerfd_create (CLOCK_MONOTONIC, 0), .events = POLLIN };
+  int status, woken = 0;
+
+  for (int i = 0; i < 2; i++)
+    if (fork () == 0)
+      {
+        alarm (WAIT_MS / 1000);
+        _exit (poll (&timer, 1, -1) != 1);
+      }
+  timerfd_settime (timer.fd, 0, &(struct itimerspec){ .it_value = { 0, 300000000 } }, NULL);
+  while (wait (&status) > 0)
+    woken += status == 0;
+  check (woken == 2, "a timer wakes all that wait for it", "%d of 2", woken);
 }
 
 static void
@@ -215,7 +273,10 @@ main (void)
   test_sockets ("TCP", (struct sockaddr *)&inet, sizeof inet);
   test_datagrams ("UDP", (struct sockaddr *)&inet, sizeof inet);
   test_terminal ();
+  test_second_hangup ();
+  test_passed_descriptor ();
   test_counters ();
+  test_timer_of_two ();
   test_refusals ();
   return check_result ("posix-edges");
 }
