@@ -120,7 +120,7 @@ use (struct socket *socket)
   uint32_t window = socket->tcp ? socket->tcp->snd_wnd : 0, what = BELOW (64);
   uint32_t length = NEAR (1, 1, 100, 1460, window, BELOW (70000)) % sizeof bytes;
   struct operation send = { .data = bytes, .length = length };
-  socket_ready_types (socket, ~0);
+  socket_select (socket, ~0);
   if (what < 40)
     stream_try_send (socket, &send);
   else if (what < 60)
