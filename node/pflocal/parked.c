@@ -24,6 +24,7 @@ static struct
   unsigned count;
   unsigned restricted_count; /* of those that wait for restricted sockets */
   unsigned sweep_at;
+  bool may_be_timed; /* false: no request has a deadline or waits for a counter */
 } line = { .end = &line.first, .sweep_at = PFLOCAL_PARKED_SWEEP_MIN };
 
 /* ---- the list of waiting requests */
@@ -177,6 +178,7 @@ park (const struct parked *request)
   *line.end = waiting;
   line.end = &waiting->next;
   line.count++;
+  line.may_be_timed = true;
   line.restricted_count += restricted;
   waiting->socket->waiting++;
   return 0;
@@ -284,10 +286,10 @@ parked_for_each_cargo (void (*visit) (const struct cargo *cargo))
 void
 parked_retry (void)
 {
-  bool again = true;
+  bool again = true, tried = false;
   while (again)
     {
-      again = false;
+      again = line.may_be_timed = false;
       for (struct parked **link = &line.first; *link;)
         {
           struct parked *request = *link;
@@ -295,12 +297,15 @@ parked_retry (void)
           error_t error = HURD_EAGAIN;
           if (late && request->kind == WAIT_RECEIVE)
             request->flags &= ~HURD_MSG_WAITALL; /* what has come is the answer */
+          if (request->deadline_ns >= 0 || request->socket->counter)
+            line.may_be_timed = true;
           if (timer_left_ns (request) == 0)
             request->socket->touched = true; /* later requests find that it has rung already */
           if (late || was_touched (request))
             {
               /* A client may have died while it waited.  It must not receive data.  */
               error = client_is_dead (request) ? HURD_EINTR : attempt (request);
+              tried = true;
               again = again || error != HURD_EAGAIN;
             }
           if (error == HURD_EAGAIN && !late)
@@ -313,7 +318,7 @@ parked_retry (void)
             line.end = link;
           finish (request, error);
         }
-      if (!again)
+      if (tried && !again)
         for (struct parked *request = line.first; request; request = request->next)
           {
             untouch (request->socket);
@@ -348,7 +353,8 @@ mach_msg_timeout_t
 parked_next_timeout_ms (void)
 {
   int64_t next = travel_deadline_ns ();
-  for (const struct parked *request = line.first; request; request = request->next)
+  for (const struct parked *request = line.first; request && line.may_be_timed;
+       request = request->next)
     {
       int64_t left = timer_left_ns (request), rings = left < 0 ? -1 : now_ns () + left;
       if (request->deadline_ns >= 0 && (next < 0 || request->deadline_ns < next))
