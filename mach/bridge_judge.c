@@ -8,6 +8,7 @@
 
 #include <mach/mig_errors.h>
 #include <mach/notify.h>
+#include <string.h>
 
 struct bridge_peer *
 bridge_sender_of (struct bridge *bridge, const struct rights_action *action)
