@@ -18,7 +18,9 @@ build_copy() # NAME COMMAND
 same_as_alone() # NAME
 {
 	local sums='sha256sum */*.o lua/lua make/make sqlite3/sqlite3 zlib/zlib'
-	same "the files that node 1 made alone" "$(on 1 60 "cd /tmp/alone && $sums")" "$(on 1 60 "cd /tmp/$1 && $sums")"
+	# The node compares them, because messages about the lost node can appear on its console.
+	on 1 120 "cd /tmp/alone && $sums >sums && cd /tmp/$1 && $sums >sums && cmp sums ../alone/sums" ||
+		complain "the files differ from those that node 1 made alone"
 }
 
 # Prints "NODE FILE" for each file, in order. If a file was compiled twice, the last time counts.
