@@ -380,6 +380,8 @@ uint32_t map_word (const struct pages *p, uint64_t number);
 /* Returns NUMBER, or the first page after it whose chunk exists.  A request decides how large the
    map is, so nothing may look at each page.  */
 uint64_t map_next (const struct pages *p, uint64_t number);
+/* Returns how many words are not 0 in the chunk of page NUMBER, which must exist.  */
+uint32_t map_words_used (const struct pages *p, uint64_t number);
 /* Only replaces one set by another.  Frees the chunk if all its words are 0 then.  */
 void map_set_word (struct pages *p, uint64_t number, uint32_t word);
 /* Returns the record of an active page, or NULL.  */

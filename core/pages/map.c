@@ -133,6 +133,12 @@ map_word (const struct pages *p, uint64_t number)
   return chunk ? chunk->words[number % CHUNK_PAGES] : 0;
 }
 
+uint32_t
+map_words_used (const struct pages *p, uint64_t number)
+{
+  return chunk_of (p, number)->used;
+}
+
 uint64_t
 map_next (const struct pages *p, uint64_t number)
 {

@@ -157,6 +157,23 @@ put_client (const struct digest *d, const struct client *c)
     }
 }
 
+static void
+put_chunk (struct digest *d, uint64_t first)
+{
+  for (uint64_t n = first, left = map_words_used (d->p, first); left > 0; n++)
+    {
+      const struct page *page = map_active (d->p, n);
+      if (!map_word (d->p, n))
+        continue;
+      left--;
+      put (d, n << 1 | (page != NULL));
+      if (page)
+        put_page (d, page);
+      else
+        put_state (d, map_state (d->p, n));
+    }
+}
+
 void
 pages_digest (const struct pages *p, void (*each) (void *ctx, uint64_t word), void *ctx)
 {
@@ -182,18 +199,6 @@ pages_digest (const struct pages *p, void (*each) (void *ctx, uint64_t word), vo
       put (&d, r->offset);
       put (&d, r->length);
     }
-  for (uint64_t n = 0; n < map_pages (p); n++)
-    {
-      const struct page *page = map_active (p, n);
-      if (page)
-        {
-          put (&d, n << 1 | 1);
-          put_page (&d, page);
-        }
-      else if (map_word (p, n))
-        {
-          put (&d, n << 1);
-          put_state (&d, map_state (p, n));
-        }
-    }
+  for (uint64_t n = map_next (p, 0); n < map_pages (p); n = map_next (p, n + CHUNK_PAGES))
+    put_chunk (&d, n);
 }

@@ -370,8 +370,9 @@ tasks_drain (struct world *w)
             any = true;
             continue;
           }
-        for (mk_name name = 1; name < WORLD_NAMES_MAX && !world_failed (w); name++)
-          while (t->names[name] != 0 && (tasks_type (t, name) & MK_TYPE_RECEIVE)
+        for (mk_name name = 1; name < WORLD_NAMES_MAX; name++)
+          while (t->names[name] != 0 && !world_failed (w)
+                 && (tasks_type (t, name) & MK_TYPE_RECEIVE)
                  && (tasks_receive (w, t, name) || make_room (t, name)))
             any = true;
       }

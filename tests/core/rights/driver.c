@@ -181,6 +181,8 @@ add_delivery (struct node *n, const struct rights_action *a)
       memset (d, 0, sizeof *d);
       d->active = true;
       d->a = *a;
+      if ((int)i >= n->deliveries_end)
+        n->deliveries_end = i + 1;
       return;
     }
   abort ();
@@ -252,6 +254,15 @@ trace_action (struct node *n, const struct rights_action *a)
     }
 }
 
+static void
+use_proxy_number (struct node *n, uint32_t proxy)
+{
+  if (proxy >= PROXIES_MAX)
+    abort ();
+  if ((int)proxy >= n->proxies_end)
+    n->proxies_end = (int)proxy + 1;
+}
+
 void
 node_action (struct node *n, const struct rights_action *a)
 {
@@ -271,8 +282,7 @@ node_action (struct node *n, const struct rights_action *a)
       add_delivery (n, a);
       break;
     case RIGHTS_PROXY_CREATE:
-      if (a->proxy >= PROXIES_MAX)
-        abort ();
+      use_proxy_number (n, a->proxy);
       p = port_new (w, n->index, DAEMON);
       n->proxies[a->proxy] = (struct proxy){ driver_name_new (n, p), false, a->once, true, false };
       n->names[n->proxies[a->proxy].name].receive = true;
@@ -280,8 +290,7 @@ node_action (struct node *n, const struct rights_action *a)
         arm (n, a->proxy, a->sync);
       break;
     case RIGHTS_PROXY_ADOPT:
-      if (a->proxy >= PROXIES_MAX)
-        abort ();
+      use_proxy_number (n, a->proxy);
       if (!n->names[a->name].receive)
         FAIL (w, "adopting what is no receive right");
       n->proxies[a->proxy] = (struct proxy){ a->name, true, false, true, true };

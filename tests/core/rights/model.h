@@ -105,6 +105,7 @@ struct node
   struct entry names[NAMES_MAX];
   struct proxy proxies[PROXIES_MAX];
   struct delivery deliveries[200];
+  int proxies_end, deliveries_end; /* the tables were never used from here on */
   uint32_t dead_names[400];
   int dead_names_count;
   struct holding held[TASKS][HOLDINGS_MAX];

@@ -266,13 +266,21 @@ step_network (struct world *w)
   return true;
 }
 
+/* Returns a random place at which to begin a search in a table of SIZE that is unused from END.  */
+static int
+search_start (struct world *w, int size, int end)
+{
+  int start = (int)world_random (w, size);
+  return start < end ? start : 0;
+}
+
 static bool
 step_delivery (struct world *w, struct node *n, bool back)
 {
-  int start = (int)world_random (w, 200);
-  for (int i = 0; i < 200; i++)
+  int start = search_start (w, 200, n->deliveries_end);
+  for (int i = 0; i < n->deliveries_end; i++)
     {
-      struct delivery *d = &n->deliveries[(start + i) % 200];
+      struct delivery *d = &n->deliveries[(start + i) % n->deliveries_end];
       if (!d->active || d->done != back)
         continue;
       if (back)
@@ -289,10 +297,10 @@ step_delivery (struct world *w, struct node *n, bool back)
 static bool
 step_proxy (struct world *w, struct node *n)
 {
-  int start = (int)world_random (w, PROXIES_MAX);
-  for (int i = 0; i < PROXIES_MAX; i++)
+  int start = search_start (w, PROXIES_MAX, n->proxies_end);
+  for (int i = 0; i < n->proxies_end; i++)
     {
-      uint32_t id = (uint32_t)((start + i) % PROXIES_MAX);
+      uint32_t id = (uint32_t)((start + i) % n->proxies_end);
       if (n->proxies[id].known && !n->proxies[id].paused && daemon_receive (n, id))
         return true;
     }
