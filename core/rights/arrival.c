@@ -11,6 +11,8 @@
 void
 arrival_step (struct rights *r, struct port *port)
 {
+  if (port->arriving == ARRIVING_CLOSE && !port->brought_by)
+    port_end (r, port);
   switch ((enum arriving)port->arriving)
     {
     case ARRIVING_FLUSH:
@@ -110,6 +112,42 @@ arrival_closed (struct rights *r, struct port *port, uint32_t name)
       work_add (r, &port->work, PORT_WATCH);
     }
   port_touch (r, port);
+}
+
+/* --- A forged receive right --------------------------------------------------------------- */
+
+/* Makes the receive right of PORT in M a dead name.  */
+static void
+take_out (struct rights *r, struct message *m, struct port *port)
+{
+  uint32_t slot = 0;
+  while (m->ports[slot] != port || message_slot (m, slot)->disposition != WIRE_RECEIVE)
+    slot++;
+  m->ports[slot] = NULL;
+  port->refs--;
+  message_slot (m, slot)->reference = WIRE_DEAD;
+  message_drop_requests (r, m, message_slot (m, slot)->receive);
+  port_wake_carrier (r, port);
+}
+
+void
+arrival_refuse (struct rights *r, struct port *port)
+{
+  if (port->brought_by)
+    take_out (r, port->brought_by, port);
+  port->brought_by = NULL;
+  port->arriving = ARRIVING_NOT;
+  /* The giver may be honest, and the answer to our marker false.  Without DEAD its route would lead
+     to us, and ours back to it.  */
+  LIST_EACH (e, &port->exports, struct export, in_port)
+    if (e->giving && !e->told_dead)
+      {
+        e->gave_port = false;
+        work_add (r, &e->work, EXPORT_DEAD);
+      }
+  exports_end_arrival (port);
+  work_add (r, &port->work, PORT_DELIVER);
+  route_changed (r, port);
 }
 
 /* --- A receive right has reached another node --------------------------------------------- */

@@ -18,6 +18,9 @@ void arrival_step (struct rights *r, struct port *port);
 enum emitted arrival_close_emit (struct rights *r, struct port *port, struct rights_action *a);
 /* Begins to refill the proxy PORT, which the driver has closed.  NAME is its name now.  */
 void arrival_closed (struct rights *r, struct port *port, uint32_t name);
+/* Undoes the arrival of a receive right that is in doubt (transit.h).  The right becomes a dead
+   name in its message, and for its sender.  The proxy keeps its route and its messages.  */
+void arrival_refuse (struct rights *r, struct port *port);
 /* Acts on ACCEPT: a receive right that this node sent has arrived at S.  */
 enum dr_status arrival_accepted (struct rights *r, struct session *s, const struct frame *f);
 

@@ -32,13 +32,7 @@ hand_over (struct rights *r, struct port *port)
   port->adopted = false;
   port->onces = 0;
   port->route = port->next_route = NULL;
-  /* Peers that have sent messages meanwhile use this node as their route, if the receive right
-     leaves again.  */
-  LIST_EACH (e, &port->exports, struct export, in_port)
-    {
-      e->unflushed |= e->early;
-      e->early = false;
-    }
+  exports_end_arrival (port);
   if (!list_empty (&port->in))
     work_add (r, &port->work, PORT_DELIVER);
 }
@@ -92,24 +86,6 @@ fill_right (struct rights *r, struct wire_right *w, struct port *port)
     make (r, port);
 }
 
-/* Ends the notification requests of a receive right that died on its way.  */
-static void
-drop_requests (struct rights *r, struct message *m, uint32_t state)
-{
-  for (uint32_t n = 0; n < 2; n++)
-    {
-      uint32_t slot = 1 + m->wire.rights_count + 2 * state + n;
-      struct port *port = m->ports[slot];
-      if (!port)
-        continue;
-      m->ports[slot] = NULL;
-      port->refs--;
-      message_slot (m, slot)->reference = WIRE_NULL;
-      port_once_unused (r, port);
-      port_touch (r, port);
-    }
-}
-
 void
 deliver_fill (struct rights *r, struct message *m)
 {
@@ -117,7 +93,7 @@ deliver_fill (struct rights *r, struct message *m)
     {
       const struct wire_right *w = message_slot (m, i);
       if (m->ports[i] && w->disposition == WIRE_RECEIVE && m->ports[i]->state == STATE_DEAD)
-        drop_requests (r, m, w->receive);
+        message_drop_requests (r, m, w->receive);
     }
   for (uint32_t i = 0; i < m->slots; i++)
     if (m->ports[i])

@@ -88,6 +88,16 @@ resolve_other (struct rights *r, struct session *s, const struct desc *d, struct
   return DR_OK;
 }
 
+static bool
+may_have_receive_right (const struct session *s, const struct port *port)
+{
+  if (port->state == STATE_HOME || port->resolving)
+    return false;
+  if (port->arriving)
+    return transit_in_doubt (port) && port->route->session == s;
+  return !port->leaving || port->leaving_to == s->id;
+}
+
 static enum dr_status
 resolve_receive (struct rights *r, struct session *s, const struct desc *d, struct resolved *v)
 {
@@ -95,9 +105,7 @@ resolve_receive (struct rights *r, struct session *s, const struct desc *d, stru
   identity.seal = name_seal (r, &d->secret, &r->config.key);
   struct port *port = port_by_identity (r, &identity);
 
-  if (port
-      && (port->state == STATE_HOME || port->arriving || port->resolving
-          || (port->leaving && port->leaving_to != s->id)))
+  if (port && !may_have_receive_right (s, port))
     return DR_PEER_FAULT;
   if (!port)
     port = port_make (r, &identity, STATE_PROXY, false);
@@ -162,7 +170,7 @@ resolved_commit (struct rights *r, struct session *s, const struct desc *d, stru
   if (v->export)
     {
       v->export->count++;
-      v->export->gave_port = true;
+      v->export->gave_port = v->export->giving = true;
       v->port->resolving = false;
       transit_arrive (r, v->port);
     }

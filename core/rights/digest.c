@@ -89,6 +89,7 @@ put_export (struct digest *d, const struct export *e)
 {
   put_number (d, e->session->id);
   put_number (d, e->count);
+  put_number (d, e->giving);
   put_number (d, e->waiting);
   put_number (d, e->owed_messages);
   put_number (d, e->told_dead | e->moved << 1 | e->unflushed << 4 | e->early << 5
@@ -124,6 +125,7 @@ put_port (struct digest *d, const struct port *port)
   put_number (d, port->token);
   put_number (d, port->refill);
   put_number (d, port->leaving_to);
+  put_number (d, port->arriving == ARRIVING_FLUSH && !port->brought_by);
   put_number (d, port->route ? port->route->session->id : 0);
   put_number (d, port->next_route ? port->next_route->session->id : 0);
   LIST_EACH (e, &port->exports, struct export, in_port)

@@ -105,7 +105,7 @@ port_end (struct rights *r, struct port *port)
   dr_table_remove (&r->tokens, &port->by_token);
   dr_table_remove (&r->identities, &port->by_identity);
   LIST_EACH (e, &port->exports, struct export, in_port)
-    if (e->count)
+    if (e->count && !e->told_dead)
       work_add (r, &e->work, EXPORT_DEAD);
   while (!list_empty (&port->claims))
     claim_set_port (CONTAINER (port->claims.next, struct claim, in_port), NULL);
@@ -120,6 +120,34 @@ port_once_unused (struct rights *r, struct port *port)
     LIST_EACH (i, &port->imports, struct import, in_port)
       work_add (r, &i->work, IMPORT_GIVE_BACK);
   port_end (r, port);
+}
+
+void
+message_drop_requests (struct rights *r, struct message *m, uint32_t state)
+{
+  for (uint32_t n = 0; n < 2; n++)
+    {
+      uint32_t slot = 1 + m->wire.rights_count + 2 * state + n;
+      struct port *port = m->ports[slot];
+      if (!port)
+        continue;
+      m->ports[slot] = NULL;
+      port->refs--;
+      message_slot (m, slot)->reference = WIRE_NULL;
+      port_once_unused (r, port);
+      port_touch (r, port);
+    }
+}
+
+/* Only the true receive right ends the port.  arrival_step does that when the doubt is over.  */
+static void
+destroy_receive_right (struct rights *r, struct port *port)
+{
+  port->brought_by = NULL;
+  if (transit_in_doubt (port))
+    port->carrier = 0;
+  else
+    port_end (r, port);
 }
 
 void
@@ -138,7 +166,7 @@ message_release_slots (struct rights *r, struct message *m)
           port_once_unused (r, port);
           break;
         case WIRE_RECEIVE:
-          port_end (r, port);
+          destroy_receive_right (r, port);
           break;
         default:
           break;

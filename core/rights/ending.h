@@ -12,6 +12,8 @@ void port_end (struct rights *r, struct port *port);
 void port_once_unused (struct rights *r, struct port *port);
 /* Ends M, which is in no list, because its destination PORT is dead.  */
 void message_bury (struct rights *r, struct port *port, struct message *m);
+/* Ends the notification requests of M's receive right number STATE, which arrives dead.  */
+void message_drop_requests (struct rights *r, struct message *m, uint32_t state);
 /* Destroys the rights in the slots, as the kernel does.  */
 void message_release_slots (struct rights *r, struct message *m);
 

@@ -74,10 +74,11 @@ static void
 import_lost (struct rights *r, struct import *i)
 {
   struct port *port = i->port;
-  bool was_route = port->route == i;
+  bool was_route = port->route == i, was_next = port->next_route == i;
   import_detach (r, i);
   port_touch (r, port);
-  if (port->state != STATE_PROXY)
+  /* Only a node on our route can end the wait for our marker.  */
+  if (port->state != STATE_PROXY || (port->arriving && !was_route && !was_next))
     return;
   if (was_route && !port->route)
     {

@@ -116,6 +116,16 @@ export_returned (struct rights *r, struct export *e, uint64_t count)
     work_add (r, &e->work, EXPORT_MOVED);
 }
 
+void
+exports_end_arrival (struct port *port)
+{
+  LIST_EACH (e, &port->exports, struct export, in_port)
+    {
+      e->unflushed |= e->early;
+      e->early = e->giving = false;
+    }
+}
+
 bool
 export_credit_is_urgent (const struct rights *r, const struct export *e)
 {

@@ -23,6 +23,7 @@ struct export
   uint32_t claims;      /* open claims for which the first of these frames waits */
   bool told_dead;
   bool gave_port; /* the receive right has come from this peer */
+  bool giving;    /* the right that arrives now is from this peer */
   bool unflushed; /* the peer has sent messages here, and no marker after them */
   /* The peer has sent messages while the receive right was arriving; sets `unflushed` when it is
      here.  */
@@ -55,6 +56,9 @@ void export_free (struct rights *r, struct export *e);
 void export_end (struct rights *r, struct export *e);
 /* Takes back COUNT references.  It may free the export.  */
 void export_returned (struct rights *r, struct export *e, uint64_t count);
+/* The arrival of PORT's receive right is over.  Peers that have sent messages meanwhile now use
+   this node as their route.  */
+void exports_end_arrival (struct port *port);
 /* Owes the peer room for one more message, of BYTES bytes.  */
 void export_owe_credit (struct rights *r, struct export *e, uint64_t bytes);
 /* Returns whether the peer has used half of its window for the port, and may soon wait.  */

@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "core/rights/flush.h"
 
+#include "core/rights/arrival.h"
 #include "core/rights/ending.h"
 #include "core/rights/exports.h"
 #include "core/rights/imports.h"
 #include "core/rights/queue.h"
 #include "core/rights/route.h"
+#include "core/rights/transit.h"
 
 enum emitted
 flush_emit (struct rights *r, struct port *port, struct rights_action *a)
@@ -126,9 +128,11 @@ take_flushed (struct rights *r, struct session *s, const struct frame *f)
       else
         route_changed (r, port);
     }
+  else if (transit_in_doubt (port))
+    /* The node on our route says that the port is there.  So the receive right is a forgery.  */
+    arrival_refuse (r, port);
   else if (port->arriving == ARRIVING_FLUSH)
-    /* The node on our route says that the port is there.  So the receive right from another node is
-       a forgery.  */
+    /* That node contradicts itself.  */
     port_end (r, port);
   else if (port->out_count)
     work_add (r, &port->work, PORT_TRANSMIT);

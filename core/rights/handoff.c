@@ -56,8 +56,8 @@ handoff_moved_emit (struct rights *r, struct export *e, struct rights_action *a)
   struct frame f = { .type = FRAME_MOVED };
 
   e->work.bits &= ~(uint32_t)EXPORT_MOVED;
-  if (e->moved != MOVED_NOT || e->count == 0 || !port_has_route (port) || port->next_route
-      || port->arriving || port->route->session == e->session)
+  if (e->moved != MOVED_NOT || e->count == 0 || e->told_dead || !port_has_route (port)
+      || port->next_route || port->arriving || port->route->session == e->session)
     return NOTHING;
   if (session_passes_enough (r, e->session))
     {

@@ -26,8 +26,8 @@ struct port
   struct dr_entry by_identity, by_name, by_proxy, by_handle, by_token;
   struct identity identity;
   struct rights_secret secret;
-  bool homed;      /* the receive right is or was here, so `secret` is known */
   uint64_t handle; /* our name for the port to peers */
+  bool homed;      /* the receive right is or was here, so `secret` is known */
   bool once;
   uint8_t state; /* enum port_state */
 
@@ -70,13 +70,14 @@ struct port
   struct message *delivering;
   struct message *preparing; /* in `in`; the driver is making the proxies that it needs */
 
-  uint64_t leaving_to;  /* the session in which the receive right was sent; 0: not sent */
-  bool leaving;         /* the receive right is in a message to a peer */
-  uint8_t arriving;     /* enum arriving */
-  bool closing;         /* the driver is closing the proxy */
-  uint32_t refill;      /* earlier messages that are yet to go into the port */
-  uint64_t carrier;     /* handle of the port at which the arriving receive right waits */
-  struct list refilled; /* see queue_keep_refilled */
+  uint64_t leaving_to;        /* the session in which the receive right was sent; 0: not sent */
+  bool leaving;               /* the receive right is in a message to a peer */
+  uint8_t arriving;           /* enum arriving */
+  bool closing;               /* the driver is closing the proxy */
+  uint32_t refill;            /* earlier messages that are yet to go into the port */
+  uint64_t carrier;           /* handle of the port at which the arriving receive right waits */
+  struct message *brought_by; /* until the proxy closes: has that right; NULL: it was destroyed */
+  struct list refilled;       /* see queue_keep_refilled */
 };
 enum {
   PORT_ADOPT = 1,

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "core/rights/receive.h"
 
+#include "core/rights/arrival.h"
 #include "core/rights/descriptors.h"
 #include "core/rights/ending.h"
 #include "core/rights/handoff.h"
@@ -172,8 +173,8 @@ arrival_resolve (struct arrival *v)
     }
   if (v->dest->state == STATE_DEAD)
     v->dead = v->dest;
-  /* Nobody could ever receive a message that closes a ring, so the kernel would destroy it too.  Its
-     destination may live on by a port-destroyed request.  */
+  /* Nobody could ever receive a message that closes a ring, so the kernel would destroy it too.
+     Its destination may live on by a port-destroyed request.  */
   else if (v->head.receives && transit_closes_ring (v->r, v->dest)
            && !(v->dead = port_make (v->r, NULL, STATE_DEAD, true)))
     return DR_NO_MEMORY;
@@ -217,6 +218,16 @@ was_home (const struct session *s, const struct port *port)
   return e && (e->gave_port || key_equal (&port->identity.origin, &s->key));
 }
 
+/* Records that the message brings the receive right of PORT.  It replaces one that is in doubt.  */
+static void
+note_carrier (struct arrival *v, struct port *port)
+{
+  if (port->arriving)
+    arrival_refuse (v->r, port);
+  port->carrier = (v->dead ? v->dead : v->dest)->handle;
+  port->brought_by = v->m;
+}
+
 static void
 arrival_commit (struct arrival *v)
 {
@@ -229,7 +240,7 @@ arrival_commit (struct arrival *v)
       if (v->resolved[i].dead)
         message_slot (m, i)->reference = WIRE_DEAD;
       if (v->descs[i].kind == DESC_RECEIVE)
-        m->ports[i]->carrier = (v->dead ? v->dead : port)->handle;
+        note_carrier (v, m->ports[i]);
       resolved_commit (r, v->s, &v->descs[i], &v->resolved[i]);
     }
   note_post (r, v->taken);

@@ -183,7 +183,7 @@ make_tombstone (struct rights *r, struct import *i)
     {
       if (known && port->state == STATE_PROXY && !port->arriving)
         port_end (r, port);
-      else if (port->arriving)
+      else if (known && port->arriving)
         route_changed (r, port);
       port_touch (r, port);
     }

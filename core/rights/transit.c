@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "core/rights/transit.h"
 
+#include "core/rights/exports.h"
+#include "core/rights/imports.h"
 #include "core/rights/queue.h"
 #include "core/rights/route.h"
 
@@ -58,6 +60,15 @@ transit_arrive (struct rights *r, struct port *port)
   port_touch (r, port);
 }
 
+bool
+transit_in_doubt (const struct port *port)
+{
+  if (port->arriving != ARRIVING_FLUSH || !port->route)
+    return false;
+  const struct export *e = export_find (port, port->route->session);
+  return !e || !e->giving;
+}
+
 /* Returns the port at which the receive right of PORT waits, or NULL.  */
 static const struct port *
 carrier_of (const struct rights *r, const struct port *port)
@@ -91,6 +102,7 @@ transit_stay (struct rights *r, const struct port *dest, struct message *m)
     if (m->ports[i] && m->ports[i]->leaving && message_slot (m, i)->disposition == WIRE_RECEIVE)
       {
         m->ports[i]->carrier = dest->handle;
+        m->ports[i]->brought_by = m;
         transit_arrive (r, m->ports[i]);
       }
 }

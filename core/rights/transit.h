@@ -17,6 +17,9 @@ void transit_send (struct port *port, struct session *s);
 void transit_end (struct rights *r, struct port *port);
 /* Begins the arrival of the port's receive right, which a message brings.  */
 void transit_arrive (struct rights *r, struct port *port);
+/* Returns whether the arriving receive right may be a forgery.  That is so if it has not come from
+   the node on our route, and our marker is still under way.  */
+bool transit_in_doubt (const struct port *port);
 /* Returns whether the frame being decoded closes a ring of receive rights.  It does if it brings
    the receive right of its destination DEST, or of a port at which that right waits.  */
 bool transit_closes_ring (const struct rights *r, const struct port *dest);
