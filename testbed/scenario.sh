@@ -5,6 +5,7 @@
 
 set -u
 top=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd -P) || exit 1
+script=$(realpath "$0")
 cd "$top" || exit 1
 . testbed/common.sh
 
@@ -122,10 +123,25 @@ fails_with() # TEXT K PATTERN COMMAND
 	fi
 }
 
+# Packs the test programs whose names occur in this scenario. All of them would double the time
+# of each boot.
+pack_tests() # TAR
+{
+	local unused
+	unused=$(tar -tf "$B/node/tests.tar" | grep -vE '(/|\.scn)$' |
+		grep -vE "/($(grep -oE '[[:alnum:]-]+' "$script" | sort -u | paste -sd '|'))\$")
+	tar --delete -f - -T <(echo "$unused") <"$B/node/tests.tar" >"$1"
+}
+
 boot() # N [OPTION...]
 {
+	local k inputs=()
+	pack_tests "$scratch/tests.tar" || bail_out "the test programs are built: make node"
+	for k in $(seq "$1"); do
+		inputs+=(--input "$k:$scratch/tests.tar")
+	done
 	cluster down >/dev/null 2>&1
-	cluster up "$@" --tests --watch $$ >"$scratch/boot" 2>&1 || bail_out "the cluster boots" "$scratch/boot"
+	cluster up "$@" "${inputs[@]}" --watch $$ >"$scratch/boot" 2>&1 || bail_out "the cluster boots" "$scratch/boot"
 }
 
 boot_with_data() # N
