@@ -40,10 +40,11 @@ equal "after the trace it still serves" node1 "$(on 2 'cat /mnt/etc/hostname')"
 
 # Prints rpctrace's memory often. Tables double when they are full, so memory that is kept for
 # each call would show.
-out=$(on 1 $((100 + calls / 500)) "rpctrace -o /dev/null $t/rpctrace-work calls $calls & r=\$!
-	while kill -0 \$r 2>/dev/null; do
-		ps | sed -n 's/^ *\([0-9]* *\)\{4\}\([0-9]*\) .* rpctrace -o .*/\2/p' | sort -n | sed -n '\$s/^/KiB /p'; sleep 0.1
-	done; wait \$r" 2>&1)
+out=$(on 1 $((100 + calls / 500)) "rpctrace -o /dev/null $t/rpctrace-work calls $calls |
+	while read -r line; do
+		[ \"\${line% *}\" = part ] || { echo \"\$line\"; continue; }
+		ps | sed -n 's/^ *\([0-9]* *\)\{4\}\([0-9]*\) .* rpctrace -o .*/\2/p' | sort -n | sed -n '\$s/^/KiB /p'
+	done" 2>&1)
 contains "$calls calls leave no name behind" '^work: [1-9][0-9]* rounds, 0 wrong, names ([0-9]+) -> \1$' "$(grep -v '^KiB' <<<"$out")"
 mapfile -t sizes < <(sed -n 's/^KiB //p' <<<"$out")
 early=${sizes[${#sizes[@]} / 2]:-0} late=${sizes[-1]:-0}

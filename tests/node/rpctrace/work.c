@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* work: uses rights, memory, files and threads all the time, and checks every result.
-     work calls N           make N remote calls, one after the other
+     work calls N           make N remote calls in parts; print "part K" before each
      work time N            make N null calls to a file, three times; print the shortest time in ns
      work until THREADS     make calls in several threads until SIGTERM comes
    The last line is "work: N rounds, W wrong, names B -> E", with the number of port names before
@@ -233,6 +233,7 @@ finish (const struct names *before, unsigned long rounds, unsigned long wrongs)
 static int
 calls (unsigned long count)
 {
+  enum { PARTS = 50 };
   struct worker worker = { .number = 0 };
   struct names before;
 
@@ -240,8 +241,12 @@ calls (unsigned long count)
   round_of (&worker); /* Allocates everything that later rounds keep.  */
   usleep (SETTLE_US);
   before = names ();
-  while (worker.rounds * CALLS_A_ROUND < count)
-    round_of (&worker);
+  for (unsigned part = 1; part <= PARTS; part++)
+    {
+      dprintf (STDOUT_FILENO, "part %u\n", part);
+      while (worker.rounds * CALLS_A_ROUND < count * part / PARTS)
+        round_of (&worker);
+    }
   return finish (&before, worker.rounds, worker.wrong);
 }
 
