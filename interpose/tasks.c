@@ -349,6 +349,23 @@ tasks_prepare_request (struct interposer *interposer, struct translation *transl
     exec_in_place (interposer, known->process_of);
 }
 
+/* HEADER asks to rename a right of HOME.  The old name may soon mean another port.  */
+static void
+forget_home_name (struct ports *ports, const struct holder *home, const mach_msg_header_t *header)
+{
+  int32_t name;
+
+  if (!number (header, 0, &name))
+    return;
+  for (size_t i = 0; i < ports->known.slots; i++)
+    {
+      struct known_port *known = ports->known.keys[i] != 0 ? ports->known.values[i] : NULL;
+
+      if (known != NULL && known->home == home && known->home_name == (mach_port_t)name)
+        known->home_name = MACH_PORT_NULL;
+    }
+}
+
 void
 tasks_note_request (struct interposer *interposer, struct translation *translation,
                     struct known_port *known)
@@ -356,6 +373,8 @@ tasks_note_request (struct interposer *interposer, struct translation *translati
   struct proxy *reply = translation->reply;
   int32_t id = translation->header->msgh_id;
 
+  if (id == ID_PORT_RENAME && known->task_of != NULL)
+    forget_home_name (&interposer->ports, known->task_of, translation->header);
   if (reply == NULL)
     return;
   reply->request = id;
