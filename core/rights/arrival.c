@@ -130,6 +130,19 @@ take_out (struct rights *r, struct message *m, struct port *port)
   port_wake_carrier (r, port);
 }
 
+/* Acts on the export of the peer that has sent the refused right.  */
+static void
+disown (struct rights *r, struct export *e)
+{
+  e->gave_port = false;
+  LIST_EACH (m, &e->port->in, struct message, node)
+    m->from_former_home &= m->source != e->session->id;
+  /* The peer may be honest, and the answer to our marker false.  Without DEAD its route would lead
+     to us, and ours back to it.  */
+  if (!e->told_dead)
+    work_add (r, &e->work, EXPORT_DEAD);
+}
+
 void
 arrival_refuse (struct rights *r, struct port *port)
 {
@@ -137,14 +150,9 @@ arrival_refuse (struct rights *r, struct port *port)
     take_out (r, port->brought_by, port);
   port->brought_by = NULL;
   port->arriving = ARRIVING_NOT;
-  /* The giver may be honest, and the answer to our marker false.  Without DEAD its route would lead
-     to us, and ours back to it.  */
   LIST_EACH (e, &port->exports, struct export, in_port)
-    if (e->giving && !e->told_dead)
-      {
-        e->gave_port = false;
-        work_add (r, &e->work, EXPORT_DEAD);
-      }
+    if (e->giving)
+      disown (r, e);
   exports_end_arrival (port);
   work_add (r, &port->work, PORT_DELIVER);
   route_changed (r, port);

@@ -117,19 +117,6 @@ deliver_ticket (struct rights *r, struct message *m, struct port *dest)
 
 /* --- The next delivery ------------------------------------------------------------------ */
 
-static bool
-receives_ready (const struct message *m)
-{
-  for (uint32_t i = 0; i < m->slots; i++)
-    {
-      const struct port *port = m->ports[i];
-      if (port && port->state == STATE_PROXY && port->arriving && port->arriving != ARRIVING_READY
-          && message_slot ((struct message *)m, i)->disposition == WIRE_RECEIVE)
-        return false;
-    }
-  return true;
-}
-
 static enum emitted
 deliver_nothing (struct port *port)
 {
@@ -205,7 +192,7 @@ deliver_one (struct rights *r, struct port *port, struct message *m, struct righ
 static bool
 is_ready (struct session *s, const struct message *m)
 {
-  return receives_ready (m) && reservation_admits (s, m);
+  return queue_receives_ready (m) && reservation_admits (s, m);
 }
 
 /* Returns the first message that may be delivered, or NULL.  A peer's requests wait if it does not
@@ -220,7 +207,7 @@ first_due (struct rights *r, struct port *port)
     {
       struct session *s = passing && m->backlog_of ? session_find (r, m->backlog_of) : NULL;
       if (!s)
-        return receives_ready (m) ? m : NULL;
+        return queue_receives_ready (m) ? m : NULL;
       if ((s->blocked && port->state != STATE_DEAD) || s->unready_in == search)
         continue;
       if (is_ready (s, m))

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "core/rights/descriptors.h"
 
+#include "core/rights/ending.h"
 #include "core/rights/names.h"
 #include "core/rights/transit.h"
 
@@ -91,7 +92,7 @@ resolve_other (struct rights *r, struct session *s, const struct desc *d, struct
 static bool
 may_have_receive_right (const struct session *s, const struct port *port)
 {
-  if (port->state == STATE_HOME || port->resolving)
+  if (port->state == STATE_HOME)
     return false;
   if (port->arriving)
     return transit_in_doubt (port) && port->route->session == s;
@@ -105,12 +106,16 @@ resolve_receive (struct rights *r, struct session *s, const struct desc *d, stru
   identity.seal = name_seal (r, &d->secret, &r->config.key);
   struct port *port = port_by_identity (r, &identity);
 
-  if (port && !may_have_receive_right (s, port))
+  if (port && port->resolving)
     return DR_PEER_FAULT;
-  if (!port)
+  /* A second receive right arrives dead.  The peer may have got it from a forger.  */
+  bool second = port && !may_have_receive_right (s, port);
+  if (!port || second)
     port = port_make (r, &identity, STATE_PROXY, false);
   if (!port)
     return DR_NO_MEMORY;
+  if (second)
+    port_end (r, port);
   port->secret = d->secret;
   port->homed = true;
   enum dr_status st = export_ensure (r, port, s, &v->export);
@@ -172,7 +177,10 @@ resolved_commit (struct rights *r, struct session *s, const struct desc *d, stru
       v->export->count++;
       v->export->gave_port = v->export->giving = true;
       v->port->resolving = false;
-      transit_arrive (r, v->port);
+      if (v->port->state == STATE_DEAD)
+        work_add (r, &v->export->work, EXPORT_DEAD);
+      else
+        transit_arrive (r, v->port);
     }
   if (v->claim)
     claim_take (r, v->claim);

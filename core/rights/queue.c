@@ -52,6 +52,19 @@ queue_has (const struct port *port, const struct session *s)
   return false;
 }
 
+bool
+queue_receives_ready (const struct message *m)
+{
+  for (uint32_t i = 0; i < m->slots; i++)
+    {
+      const struct port *port = m->ports[i];
+      if (port && port->state == STATE_PROXY && port->arriving && port->arriving != ARRIVING_READY
+          && message_slot ((struct message *)m, i)->disposition == WIRE_RECEIVE)
+        return false;
+    }
+  return true;
+}
+
 void
 queue_remove (struct rights *r, struct port *port, struct message *m)
 {
@@ -94,10 +107,32 @@ count_leftover (const struct list *queue, const struct session *s, struct leftov
       }
 }
 
-/* Destroys the messages of S that wait at PORT, as if the link had lost them.  */
-static void
-drop_waiting (struct rights *r, struct port *port, const struct session *s)
+/* Returns whether a peer can keep the receive right of PORT from arriving.  */
+static bool
+arrival_needs_peer (const struct port *port)
 {
+  LIST_EACH (m, &port->in, struct message, node)
+    if (!queue_receives_ready (m))
+      return true;
+  return port->arriving == ARRIVING_FLUSH;
+}
+
+static bool
+waits_for_peer (struct message *m)
+{
+  for (uint32_t i = 0; i < m->slots; i++)
+    if (m->ports[i] && message_slot (m, i)->disposition == WIRE_RECEIVE
+        && arrival_needs_peer (m->ports[i]))
+      return true;
+  return false;
+}
+
+/* Destroys messages of S that wait at PORT, as if the link had lost them: ALL, or else those from
+   the first one that waits for another peer.  No message could pass that one.  */
+static void
+drop_waiting (struct rights *r, struct port *port, const struct session *s, bool all)
+{
+  bool dropping = all;
   uint32_t before = port->in_count + port->out_count;
   /* So many messages at the head of `in` count in `refill`.  */
   uint32_t early = port->refill - (port->refill && port->delivering), place = 0;
@@ -107,12 +142,15 @@ drop_waiting (struct rights *r, struct port *port, const struct session *s)
       place++;
       if (m->backlog_of != s->id)
         continue;
+      dropping = dropping || waits_for_peer (m);
+      if (!dropping)
+        continue;
       port->refill -= place <= early;
       port->in_count--;
       message_doom (r, m);
     }
   LIST_EACH (m, &port->out, struct message, node)
-    if (m->backlog_of == s->id)
+    if (all && m->backlog_of == s->id)
       {
         port->out_count--;
         message_doom (r, m);
@@ -139,10 +177,9 @@ queue_session_down (struct rights *r, const struct session *s)
       count_leftover (&port->out, s, &left);
       count_leftover (&port->refilled, s, &left);
     }
-  if (left.messages == 0
-      || (left.messages + messages <= budget->waiting_messages_max
-          && left.bytes + s->backlog_bytes <= budget->waiting_bytes_max))
-    return;
+  bool fits = left.messages == 0
+              || (left.messages + messages <= budget->waiting_messages_max
+                  && left.bytes + s->backlog_bytes <= budget->waiting_bytes_max);
   LIST_EACH (port, &r->ports, struct port, node)
-    drop_waiting (r, port, s);
+    drop_waiting (r, port, s, !fits);
 }

@@ -19,10 +19,13 @@ void queue_remove (struct rights *r, struct port *port, struct message *m);
 void queue_keep_refilled (struct port *port, struct message *m);
 /* Ends these records: the receive right of PORT was delivered, or the port is dead.  */
 void queue_end_refilled (struct rights *r, struct port *port);
+/* Returns whether all receive rights in M have arrived, so that M can be delivered.  */
+bool queue_receives_ready (const struct message *m);
 /* Gives the sender of M room for another message of this size.  */
 void queue_credit (struct rights *r, struct port *port, struct message *m);
 /* Limits what outlives the session S, which has ended.  Its waiting messages and markers are
-   destroyed if they do not fit into one budget with those of the peer's earlier sessions.  */
+   destroyed if they do not fit into one budget with those of the peer's earlier sessions.  So are
+   those whose receive rights still wait for another peer, and those behind them.  */
 void queue_session_down (struct rights *r, const struct session *s);
 
 #endif

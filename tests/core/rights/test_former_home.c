@@ -154,6 +154,62 @@ the_true_right_follows_the_forged_one (void **state)
   end ();
 }
 
+/* Our marker could otherwise wait behind such a message on another node, and that node's here.  */
+static void
+a_forgers_last_message_holds_up_nobody (void **state)
+{
+  struct desc no_reply = { 0 };
+  begin ((struct rights_budget){ 0 });
+  uint32_t proxy = hold_port ();
+  give_receive_right (HOSTILE);
+  meet (HOSTILE);
+  node.delivered = 0;
+  assert_int_equal (give_message (THIRD, &no_reply, 0, 0), DR_OK);
+  assert_int_equal (node.delivered, 1);
+  check_port_is_at_home (proxy);
+  end ();
+}
+
+/* The forger has given one receive right to us and to a third node, which passes it on to us.  */
+static void
+a_second_receive_right_is_no_fault (void **state)
+{
+  struct rights_action delivery = { 0 };
+  struct rights_secret secret = { 0 };
+  struct rights_key third = key_of (THIRD);
+  begin ((struct rights_budget){ 0 });
+  give_receive_right (HOSTILE);
+  node.stopped = &delivery;
+  give_receive_right (THIRD);
+  const struct frame *accept = &node.last[THIRD][FRAME_ACCEPT];
+  assert_int_equal (accept->identity.serial, HANDLE);
+  assert_int_equal (accept->identity.seal, name_seal (node.rights, &secret, &third));
+  assert_int_equal (node.last[THIRD][FRAME_DEAD].handle, accept->handle);
+  assert_int_equal (node.sent[HOSTILE][FRAME_DEAD], 0);
+  assert_int_equal (delivery.message->rights[0].reference, WIRE_DEAD);
+  rights_delivered (node.rights, node.now_us, delivery.ticket, RIGHTS_DELIVERED);
+  end ();
+}
+
+/* Only a node that has sent a port here may send it notifications.  */
+static void
+a_forger_cannot_notify (void **state)
+{
+  struct rights_action delivery = { 0 };
+  struct desc no_reply = { 0 };
+  begin ((struct rights_budget){ 0 });
+  uint32_t proxy = hold_port ();
+  give_receive_right_to_nobody (HOSTILE);
+  node.root = node.last[HOSTILE][FRAME_ACCEPT].handle;
+  node.stopped = &delivery;
+  assert_int_equal (give_message (HOSTILE, &no_reply, 0, 0), DR_OK);
+  check_port_is_at_home (proxy);
+  assert_int_equal (delivery.source, node.session[HOSTILE]);
+  assert_false (delivery.from_former_home);
+  rights_delivered (node.rights, node.now_us, delivery.ticket, RIGHTS_DELIVERED);
+  end ();
+}
+
 int
 main (void)
 {
@@ -164,6 +220,9 @@ main (void)
     cmocka_unit_test (the_forger_declares_its_route_dead),
     cmocka_unit_test (the_forger_ends_its_session),
     cmocka_unit_test (the_true_right_follows_the_forged_one),
+    cmocka_unit_test (a_forgers_last_message_holds_up_nobody),
+    cmocka_unit_test (a_second_receive_right_is_no_fault),
+    cmocka_unit_test (a_forger_cannot_notify),
   };
   return cmocka_run_group_tests (tests, NULL, NULL);
 }
