@@ -27,11 +27,12 @@ for when in attach detach; do
 	passes "and tasks that send to the process learn that it is dead" within 10 no_process rpctrace-many
 done
 
-# Ports die while the task's rights to them are exchanged, a little later each time.
+# Ports die while the task's rights to them are exchanged, a little later each time. Without nice, the
+# tracer can be done before the ports' owner gets to run.
 for stop in 1 2; do
 	out=$(on 1 200 "for i in 0 2 4; do
 		rm -f /tmp/o; $t/rpctrace-dying 2000 \$((i * 50)) $stop >/tmp/out & d=\$!; until grep -q ready /tmp/out; do sleep 0.05; done
-		rpctrace -o /tmp/o -p \$d & r=\$!; until grep -q attached /tmp/o; do sleep 0.05; done 2>/dev/null
+		nice rpctrace -o /tmp/o -p \$d & r=\$!; until grep -q attached /tmp/o; do sleep 0.05; done 2>/dev/null
 		[ $stop = 1 ] || { sleep 0.5; kill \$r; }
 		wait \$d \$r; grep -v ready /tmp/out; done" 2>&1)
 	equal "rights that die during $([ $stop = 1 ] && echo attaching || echo detaching) are dead names" \

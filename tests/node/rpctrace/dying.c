@@ -4,6 +4,7 @@
    Prints "dying: ready". DELAY_MS after the task has been stopped for the STOPSth time, its child
    ends. Each right to a port of the child must then be a dead name, and each requested notification
    must come. The last line is "dying: N right, W wrong, M words missing".  */
+#include "tests/node/clock.h"
 #include "tests/node/rights/message.h"
 
 #include <hurd.h>
@@ -18,7 +19,7 @@ enum {
   AT_CHILD = 0x4711,
   RIGHTS_MAX = 2000,
   WAIT_MS = 3000,
-  STOP_MS = 10000,
+  STOP_MS = 30000,
   POLL_US = 100000,
   TRIES = 20,
   ASKED_EACH = 3,
@@ -35,7 +36,7 @@ static struct right
 static void
 wait_for_stop (mach_port_t task, bool stopped)
 {
-  for (unsigned looks = 0; looks < STOP_MS; looks++)
+  for (long end = now_ms () + STOP_MS; now_ms () < end;)
     {
       struct task_basic_info info = { 0 };
       mach_msg_type_number_t words = TASK_BASIC_INFO_COUNT;
