@@ -244,6 +244,31 @@ slave_number (mach_port_t port, int *number)
   return 0;
 }
 
+/* Tells whether GROUP belongs to another session.  A shell may name a job that has just ended, or
+   whose leader has, so an unknown number passes.  */
+static bool
+is_foreign_group (int group)
+{
+  long session = sys_getsid (group);
+
+  return session > 0 && session != sys_getsid (0);
+}
+
+static int
+control_flow (mach_port_t port, int action)
+{
+  struct hurd_termios t;
+  vm_size_t amount;
+
+  if (action == TCOOFF || action == TCOON)
+    return action == TCOON ? tioctl_tiocstart (port) : tioctl_tiocstop (port);
+  if (action != TCIOFF && action != TCION)
+    return HURD_EINVAL;
+  int error = tioctl_tiocgeta (port, t.modes, t.characters, t.speeds);
+  char *key = (char *)&t.characters[action == TCION ? HURD_VSTART : HURD_VSTOP];
+  return error || *key == (char)0xff ? error : INTERRUPTIBLE (io_write (port, key, 1, 0, &amount));
+}
+
 static int
 control (mach_port_t port, unsigned long request, void *argument)
 {
@@ -284,7 +309,8 @@ control (mach_port_t port, unsigned long request, void *argument)
                  ? tioctl_tiocgpgrp (port, argument)
                  : HURD_ENOTTY;
     case TIOCSPGRP:
-      return tioctl_tiocspgrp (port, *(int *)argument);
+      value = *(int *)argument;
+      return value > 0 && is_foreign_group (value) ? HURD_EPERM : tioctl_tiocspgrp (port, value);
     case TIOCGSID:
       *(int *)argument = sys_getsid (0);
       return controlling_is (port) ? 0 : HURD_ENOTTY;
@@ -295,9 +321,7 @@ control (mach_port_t port, unsigned long request, void *argument)
     case TCFLSH: /* the Hurd's numbers: 1 is input, 2 is output, 0 is both */
       return tioctl_tiocflush (port, value == TCIFLUSH ? 1 : value == TCOFLUSH ? 2 : 0);
     case TCXONC:
-      return value == TCOOFF  ? tioctl_tiocstop (port)
-             : value == TCOON ? tioctl_tiocstart (port)
-                              : 0;
+      return control_flow (port, value);
     case TIOCSCTTY:
       return controlling_is (port) ? 0 : controlling_claim (port);
     case TIOCNOTTY:

@@ -201,7 +201,8 @@ S_io_stat (io_t port, io_statbuf_t *stat)
   stat->st_rdev = pty ? makedev (PTY_MAJOR, pty->number) : 1;
   if (pty)
     {
-      stat->st_mode = S_IFCHR | 0620;
+      stat->st_mode = S_IFCHR | pty->mode;
+      stat->st_gid = pty->group;
       stat->st_uid = pty->owner;
     }
   return 0;
@@ -214,9 +215,44 @@ S_file_check_access (io_t port, int *allowed)
   if (!open)
     return HURD_EOPNOTSUPP;
   *allowed = HURD_O_READ | (open->side == SIDE_FOLDER ? HURD_O_EXEC : HURD_O_WRITE);
-  if (open->side == SIDE_PROGRAMS && open->user != 0
-      && !(open->terminal->pty && open->terminal->pty->owner == open->user))
-    *allowed = 0;
+  if (open->side == SIDE_PROGRAMS && open->user != 0)
+    *allowed = open->terminal->pty ? pty_allows (open->terminal->pty, open->user) : 0;
+  return 0;
+}
+
+/* Returns the open of PORT, if that leads to a pseudo-terminal whose mode its user may change.  */
+static kern_return_t
+find_own_pty (io_t port, struct open **open)
+{
+  if (find_for (port, 0, open) || (*open)->side != SIDE_PROGRAMS || !(*open)->terminal->pty)
+    return HURD_EOPNOTSUPP;
+  return (*open)->user == 0 || (*open)->user == (*open)->terminal->pty->owner ? 0 : HURD_EPERM;
+}
+
+kern_return_t
+S_file_chmod (io_t port, mode_t mode)
+{
+  struct open *open;
+  kern_return_t error = find_own_pty (port, &open);
+  if (!error)
+    open->terminal->pty->mode = mode & 0777;
+  return error;
+}
+
+kern_return_t
+S_file_chown (io_t port, uid_t owner, gid_t group)
+{
+  struct open *open;
+  kern_return_t error = find_own_pty (port, &open);
+  if (error)
+    return error;
+  struct pty *pty = open->terminal->pty;
+  owner = owner == (uid_t)-1 ? pty->owner : owner;
+  group = group == (gid_t)-1 ? pty->group : group;
+  if (open->user != 0 && (owner != pty->owner || group != pty->group))
+    return HURD_EPERM;
+  pty->owner = owner;
+  pty->group = group;
   return 0;
 }
 

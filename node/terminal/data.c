@@ -112,9 +112,9 @@ kern_return_t
 open_write (const struct open *open, const char *bytes, size_t size, size_t *written)
 {
   struct terminal *terminal = open->terminal;
-  /* Each byte can become two.  */
-  size_t room
-      = terminal->pty ? (PTY_OUTPUT_BYTES - terminal->pty->output_count) / 2 : CONSOLE_OUTPUT_PART;
+  size_t room = terminal->pty ? (PTY_OUTPUT_BYTES - terminal->pty->output_count)
+                                    / line_output_growth (&terminal->line)
+                              : CONSOLE_OUTPUT_PART;
   if (is_hung_up (open))
     return HURD_EIO;
   edges_renew (open->side == SIDE_MASTER ? &terminal->programs_edges : &terminal->master_edges,

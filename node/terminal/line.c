@@ -8,6 +8,7 @@
 #define DISABLED 0xff                        /* a control character that is switched off */
 #define CONTROL(letter) ((letter) & 0x1f)
 #define RUBOUT 0x7f
+#define TAB_COLUMNS 8
 #define LINE_OUTPUT_PART 1024
 #define SIGNAL_WORK 256 /* a signal needs messages, so it counts as this many keys */
 
@@ -74,26 +75,69 @@ line_flush (struct line *line)
 
 /* ---- output */
 
-/* Copies BYTES to TO. Each newline becomes a carriage return and a newline if the modes say so. TO
-   has room for twice COUNT bytes. Returns the number of bytes written.  */
-static size_t
-process_output (const struct line *line, const char *bytes, size_t count, char *to)
+static bool
+is_control (uint8_t byte)
 {
-  bool newlines = has (line, HURD_OFLAG, HURD_OPOST) && has (line, HURD_OFLAG, HURD_ONLCR);
-  size_t used = 0;
+  return (byte < ' ' && byte != '\n' && byte != '\t') || byte == RUBOUT;
+}
+
+/* In UTF-8, bytes 0x80 to 0xbf continue a character.  */
+static bool
+continues_character (uint8_t byte)
+{
+  return (byte & 0xc0) == 0x80;
+}
+
+static size_t
+column_after (const struct line *line, size_t column, uint8_t byte)
+{
+  if (byte == '\r' || (byte == '\n' && has (line, HURD_OFLAG, HURD_ONLRET)))
+    return 0;
+  if (byte == '\t')
+    return column + TAB_COLUMNS - column % TAB_COLUMNS;
+  if (byte == '\b')
+    return column - (column > 0);
+  return column + (byte >= ' ' && byte != RUBOUT && !continues_character (byte));
+}
+
+static char *
+emit (struct line *line, char *to, char byte)
+{
+  line->column = column_after (line, line->column, (uint8_t)byte);
+  *to = byte;
+  return to + 1;
+}
+
+size_t
+line_output_growth (const struct line *line)
+{
+  return has (line, HURD_OFLAG, HURD_OXTABS) ? TAB_COLUMNS : 2;
+}
+
+/* Copies BYTES to TO, changed as the output modes say.  TO has room for their line_output_growth.
+   Returns the number of bytes written.  */
+static size_t
+process_output (struct line *line, const char *bytes, size_t count, char *to)
+{
+  uint32_t modes = has (line, HURD_OFLAG, HURD_OPOST) ? line->modes[HURD_OFLAG] : 0;
+  char *at = to;
   for (size_t i = 0; i < count; i++)
-    {
-      if (bytes[i] == '\n' && newlines)
-        to[used++] = '\r';
-      to[used++] = bytes[i];
-    }
-  return used;
+    if (bytes[i] == '\n' && modes & HURD_ONLCR)
+      at = emit (line, emit (line, at, '\r'), '\n');
+    else if (bytes[i] == '\t' && modes & HURD_OXTABS)
+      for (size_t left = TAB_COLUMNS - line->column % TAB_COLUMNS; left > 0; left--)
+        at = emit (line, at, ' ');
+    else if (bytes[i] != '\r')
+      at = emit (line, at, bytes[i]);
+    else if (line->column > 0 || !(modes & HURD_ONOCR))
+      at = emit (line, at, modes & HURD_OCRNL ? '\n' : '\r');
+  return (size_t)(at - to);
 }
 
 void
 line_output (struct line *line, const char *bytes, size_t count)
 {
-  char out[2 * LINE_OUTPUT_PART];
+  char out[TAB_COLUMNS * LINE_OUTPUT_PART];
   line_flush_echo (line);
   while (count > 0)
     {
@@ -116,21 +160,15 @@ static void
 echo_text (struct line *line, const char *text)
 {
   size_t count = strlen (text);
-  if (line->echoed_count + 2 * count > LINE_ECHO_MAX)
+  if (line->echoed_count + TAB_COLUMNS * count > LINE_ECHO_MAX)
     line_flush_echo (line);
   line->echoed_count += process_output (line, text, count, line->echoed + line->echoed_count);
-}
-
-static bool
-is_control (uint8_t byte)
-{
-  return (byte < ' ' && byte != '\n' && byte != '\t') || byte == RUBOUT;
 }
 
 static void
 echo (struct line *line, uint8_t byte)
 {
-  if (byte == '\n' && has (line, HURD_LFLAG, HURD_ECHONL | HURD_ECHO))
+  if (byte == '\n' && has (line, HURD_LFLAG, HURD_ECHONL) && has (line, HURD_LFLAG, HURD_ICANON))
     {
       echo_text (line, "\n");
     }
@@ -146,13 +184,21 @@ echo (struct line *line, uint8_t byte)
     }
 }
 
+/* Echoes the byte at PLACE of the line that is being edited.  */
 static void
-rub_out (struct line *line, uint8_t byte)
+echo_edit (struct line *line, size_t place)
 {
-  if (!has (line, HURD_LFLAG, HURD_ECHO))
-    return;
-  echo_text (line,
-             is_control (byte) && has (line, HURD_LFLAG, HURD_ECHOCTL) ? "\b \b\b \b" : "\b \b");
+  size_t before = line->column;
+  echo (line, line->edit[place]);
+  line->widths[place] = line->column > before ? (uint8_t)(line->column - before) : 0;
+}
+
+/* Takes the last character's echo, which was WIDTH columns wide, off the screen.  */
+static void
+rub_out (struct line *line, uint8_t byte, unsigned width)
+{
+  while (width-- > 0)
+    echo_text (line, byte == '\t' ? "\b" : "\b \b");
 }
 
 /* ---- input */
@@ -175,13 +221,6 @@ commit_edit (struct line *line)
   line->edit_count = 0;
 }
 
-/* In UTF-8, bytes 0x80 to 0xbf continue a character.  */
-static bool
-continues_character (uint8_t byte)
-{
-  return (byte & 0xc0) == 0x80;
-}
-
 static bool
 erase_character (struct line *line)
 {
@@ -189,7 +228,8 @@ erase_character (struct line *line)
     return false;
   while (line->edit_count > 1 && continues_character (line->edit[line->edit_count - 1]))
     line->edit_count--;
-  rub_out (line, line->edit[--line->edit_count]);
+  line->edit_count--;
+  rub_out (line, line->edit[line->edit_count], line->widths[line->edit_count]);
   return true;
 }
 
@@ -247,8 +287,8 @@ input_literal (struct line *line, uint8_t byte)
   line->next_is_literal = false;
   if (line->edit_count == LINE_EDIT_MAX)
     return;
-  line->edit[line->edit_count++] = byte;
-  echo (line, byte);
+  line->edit[line->edit_count] = byte;
+  echo_edit (line, line->edit_count++);
 }
 
 static void
@@ -280,7 +320,7 @@ input_canonical (struct line *line, uint8_t byte)
       echo (line, byte);
       echo (line, '\n');
       for (size_t i = 0; i < line->edit_count; i++)
-        echo (line, line->edit[i]);
+        echo_edit (line, i);
       line->work += line->edit_count;
     }
   else if (is_key (line, HURD_VEOF, byte))
@@ -414,6 +454,12 @@ line_modes_changed (struct line *line)
     {
       commit_edit (line);
       line->next_is_literal = false;
+    }
+  else if (line->ready_count > 0)
+    { /* text from raw mode cannot be edited any more, so it is a line */
+      uint16_t *last = &line->ready[(line->ready_start + line->ready_count - 1) % line->ready_max];
+      line->ends += !(*last & LINE_ENDS);
+      *last |= LINE_ENDS;
     }
   if (!has (line, HURD_IFLAG, HURD_IXON))
     line->stopped = false;

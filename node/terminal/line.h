@@ -26,12 +26,14 @@ struct line
   size_t ends; /* number of entries that end a line */
 
   uint8_t edit[LINE_EDIT_MAX];
+  uint8_t widths[LINE_EDIT_MAX]; /* of the echo of each byte, in columns */
   size_t edit_count;
   bool next_is_literal; /* after ^V: the next key is only a byte of the line */
 
   /* Echo is collected, because single bytes are slow to write.  */
   char echoed[LINE_ECHO_MAX];
   size_t echoed_count;
+  size_t column; /* of the cursor, after all output and echo */
 
   size_t work; /* keys taken and bytes shown again, since the owner has set this to 0 */
 
@@ -55,6 +57,8 @@ int line_signal_of (const struct line *line, uint8_t byte);
 bool line_has_room (const struct line *line);
 /* Writes the collected echo.  */
 void line_flush_echo (struct line *line);
+/* Returns how many bytes one byte of output can become.  */
+size_t line_output_growth (const struct line *line);
 /* Writes a program's output.  */
 void line_output (struct line *line, const char *bytes, size_t count);
 /* Returns whether there is input, as poll reports it.  */

@@ -25,15 +25,15 @@ put (void *terminal, const char *bytes, size_t count)
 
 /* Returns a free number, or -1 if OWNER has too many already.  */
 static int
-free_number (uid_t owner)
+free_number (uid_t creator)
 {
   int number = -1, count = 0;
   for (int i = PTYS_MAX - 1; i >= 0; i--)
     if (!numbers[i])
       number = i;
     else
-      count += numbers[i]->owner == owner;
-  return owner == 0 || count < PTYS_OF_USER_MAX ? number : -1;
+      count += numbers[i]->creator == creator;
+  return creator == 0 || count < PTYS_OF_USER_MAX ? number : -1;
 }
 
 static void
@@ -52,7 +52,8 @@ make_pty (const struct open *folder, int flags, mach_port_t *master)
   if (!pty)
     return number < 0 ? HURD_ENOSPC : HURD_ENOMEM;
   pty->number = number;
-  pty->owner = folder->user;
+  pty->creator = pty->owner = folder->user;
+  pty->mode = 0620;
   snprintf (pty->name, sizeof pty->name, "/dev/pts/%d", number);
   pty->terminal = (struct terminal){
     .name = pty->name,
@@ -166,6 +167,13 @@ S_dir_readdir (mach_port_t port, data_t *data, mach_msg_type_number_t *size, int
   return 0;
 }
 
+int
+pty_allows (const struct pty *pty, uid_t user)
+{
+  mode_t bits = user == 0 ? 06 : user == pty->owner ? pty->mode >> 6 : pty->mode;
+  return (bits & 04 ? HURD_O_READ : 0) | (bits & 02 ? HURD_O_WRITE : 0);
+}
+
 /* Opens the pseudo-terminal that is called NAME.  */
 static kern_return_t
 open_slave (const struct open *folder, const char *name, int flags, mach_port_t *port)
@@ -176,7 +184,7 @@ open_slave (const struct open *folder, const char *name, int flags, mach_port_t 
       = *end == '\0' && *name >= '0' && *name <= '9' && number < PTYS_MAX ? numbers[number] : NULL;
   if (!pty || pty->is_hung_up)
     return HURD_ENOENT;
-  if (flags & USES && folder->user != 0 && folder->user != pty->owner)
+  if (flags & USES & ~pty_allows (pty, folder->user))
     return HURD_EACCES;
   return open_make (&(struct open){ .side = SIDE_PROGRAMS,
                                     .terminal = &pty->terminal,

@@ -186,7 +186,10 @@ struct pty
 {
   struct terminal terminal;
   int number;
+  uid_t creator; /* for limits */
   uid_t owner;
+  gid_t group; /* gives no permissions, because opens do not know their groups */
+  mode_t mode;
   unsigned masters, programs; /* the latter are opened to read or write */
   bool was_opened;            /* programs have used it */
   bool is_hung_up;            /* the master is gone */
@@ -195,6 +198,8 @@ struct pty
   char output[PTY_OUTPUT_BYTES]; /* a ring */
   size_t output_start, output_count;
 };
+/* Returns which of HURD_O_READ and HURD_O_WRITE the mode of PTY allows USER.  */
+int pty_allows (const struct pty *pty, uid_t user);
 /* Count the opens.  The terminal is freed with the last one that may read or write.  Other opens
    must not keep it, because any user can make them.  */
 void pty_opened (const struct open *open);

@@ -3,6 +3,7 @@
 #define _GNU_SOURCE
 #include <errno.h>
 #include <fcntl.h>
+#include <hurd/fs.h>
 #include <hurd/io.h>
 #include <hurd/process.h>
 #include <hurd/term.h>
@@ -10,6 +11,8 @@
 #include <pty.h>
 #include <signal.h>
 #include <sys/ioctl.h>
+#include <sys/stat.h>
+#include <sys/ttydefaults.h>
 #include <sys/wait.h>
 #include <unistd.h>
 #include "check.h"
@@ -108,6 +111,49 @@ test_waiting_signals (void)
   check (status == SIGKILL, "... and not the next one", "status %#x", status);
 }
 
+/* Returns what the user NUMBER may do with the terminal.  *CHMOD_ERROR tells whether that user
+   can then close it to others.  */
+static int
+allowed_to (uid_t number, int *chmod_error)
+{
+  mach_port_t port = MACH_PORT_NULL;
+  int allowed = -1;
+
+  io_restrict_auth (getdport (slave), &port, &number, 1, NULL, 0);
+  file_check_access (port, &allowed);
+  *chmod_error = file_chmod (port, 0600);
+  mach_port_deallocate (mach_task_self (), port);
+  return allowed;
+}
+
+/* login gives a terminal to its user, and mesg changes its mode.  */
+static void
+test_owner (void)
+{
+  struct stat status = { 0 };
+  int error = 0;
+
+  check (!chown (name, 7, 5) && !chmod (name, 0622) && !fstat (slave, &status) && status.st_uid == 7
+             && status.st_gid == 5 && status.st_mode == (S_IFCHR | 0622),
+         "terminal-gets-an-owner", "errno %d", errno);
+  check (allowed_to (8, &error) == HURD_O_WRITE && error == HURD_EPERM, "others-only-write", "%#x",
+         error);
+  check (allowed_to (7, &error) == (HURD_O_READ | HURD_O_WRITE) && allowed_to (8, &error) == 0,
+         "owner-shuts-them-out", "%#x", error);
+}
+
+static void
+test_control (void)
+{
+  char shown[8];
+
+  check (tcsetpgrp (slave, getpgid (getppid ())) < 0 && errno == EPERM, "no-foreign-foreground",
+         "errno %d", errno);
+  check (tcflow (slave, TCIOFF) == 0 && read (master, shown, sizeof shown) == 2
+             && shown[1] == CSTOP,
+         "tcflow-sends-the-stop-key", "errno %d", errno);
+}
+
 int
 main (void)
 {
@@ -120,6 +166,8 @@ main (void)
   alarm (30);
   setsid ();
   test_writers ();
+  test_control ();
+  test_owner ();
   test_opens ();
   test_waiting_signals ();
   return check_result ("posix-sessions");

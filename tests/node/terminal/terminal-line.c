@@ -241,6 +241,39 @@ test_typeahead (void)
   check (total == 2 * READY_MAX + 1, "overflow-ends-with-room", "%zu bytes", total);
 }
 
+static bool
+prints (uint32_t modes, const char *text, const char *expected)
+{
+  restart ();
+  line.modes[HURD_OFLAG] = HURD_OPOST | modes;
+  line_output (&line, text, strlen (text));
+  return showed (expected);
+}
+
+static void
+test_columns (void)
+{
+  check (prints (HURD_OXTABS, "\r\xc3\xa4z\tc", "\r\xc3\xa4z      c"), "tabs-as-spaces", "not");
+  check (prints (HURD_OCRNL, "a\r", "a\n"), "return-as-newline", "not");
+  check (prints (HURD_ONOCR | HURD_ONLRET, "a\r\rb\n\r", "a\rb\n"), "no-needless-return", "not");
+  restart ();
+  line_output (&line, "\r$ ", 3);
+  type ("abc\t\177");
+  check (showed ("\r$ abc\t\b\b\b"), "erase-tab", "%zu bytes", shown_count);
+}
+
+static void
+test_leaving_raw (void)
+{
+  restart ();
+  line.modes[HURD_LFLAG] = HURD_ECHONL;
+  type ("a\nyes");
+  check (showed (""), "no-newline-echo-in-raw", "%zu bytes", shown_count);
+  line.modes[HURD_LFLAG] = HURD_ICANON;
+  line_modes_changed (&line);
+  check (reads ("a\n") && reads ("yes"), "raw-input-stays-readable", "it waits");
+}
+
 int
 main (void)
 {
@@ -254,6 +287,8 @@ main (void)
   test_signals ();
   test_extensions ();
   test_raw ();
+  test_columns ();
+  test_leaving_raw ();
   test_limits ();
   test_typeahead ();
   return check_result ("terminal-line");
