@@ -28,7 +28,12 @@ option_take (const char *option)
     }
   if (strncmp (option, max_bytes, sizeof (max_bytes) - 1))
     return HURD_EINVAL;
-  const char *number = option + sizeof (max_bytes) - 1;
+  return option_take_size (option + sizeof (max_bytes) - 1);
+}
+
+error_t
+option_take_size (const char *number)
+{
   char *end;
   if (!isdigit ((unsigned char)*number))
     return HURD_EINVAL;

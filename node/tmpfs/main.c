@@ -15,7 +15,7 @@
 #include "objects.h"
 
 static const char help[]
-    = "usage: settrans -ac NODE /hurd/tmpfs [--max-bytes=N[k|m|g]] [--no-promises] [--debug]\n"
+    = "usage: settrans -ac NODE /hurd/tmpfs [[--max-bytes=]N[k|m|g]] [--no-promises] [--debug]\n"
       "A file system in memory.\n"
       "  --max-bytes=N   hold at most so many bytes of file data (default: half of the\n"
       "                  machine's memory, or less if a quarter would not stay free)\n"
@@ -168,6 +168,14 @@ main (int argc, char **argv)
           if (option_take (argv[i]))
             {
               server_report ("bad option %s; see --help", argv[i]);
+              return 2;
+            }
+        }
+      else if (!MACH_PORT_VALID (device_master))
+        {
+          if (option_take_size (argv[i]))
+            {
+              server_report ("%s is no size; write it like 64m", argv[i]);
               return 2;
             }
         }
