@@ -85,7 +85,7 @@ void
 bridge_tick (struct bridge *bridge)
 {
   rights_tick (bridge->rights, bridge_now ());
-  bridge_watch_due (bridge);
+  bridge_watch_due (bridge, bridge_now ());
   bridge_touch_tick (bridge);
   bridge_room_tick (bridge);
 }

@@ -182,27 +182,34 @@ act_on_proxy (struct bridge *bridge, const struct rights_action *action)
 
 /* --- local names ------------------------------------------------------------ */
 
+void
+bridge_name_died (struct bridge *bridge, mach_port_t name)
+{
+  map_remove (&bridge->destinations, name);
+  rights_local_dead (bridge->rights, bridge_now (), name);
+}
+
 static void
 watch (struct bridge *bridge, mach_port_t name)
 {
   mach_port_t previous = MACH_PORT_NULL;
-  /* with sync 1 the kernel reports a name that is already dead at once */
+  /* with sync 0 the request fails for a name that is already dead */
   kern_return_t result
-      = mach_port_request_notification (mach_task_self (), name, MACH_NOTIFY_DEAD_NAME, 1,
+      = mach_port_request_notification (mach_task_self (), name, MACH_NOTIFY_DEAD_NAME, 0,
                                         bridge->notices, MACH_MSG_TYPE_MAKE_SEND_ONCE, &previous);
 
   if (result != KERN_SUCCESS)
-    rights_local_dead (bridge->rights, bridge_now (), name);
+    bridge_name_died (bridge, name);
   else if (MACH_PORT_VALID (previous))
     mach_port_deallocate (mach_task_self (), previous);
 }
 
 void
-bridge_watch_due (struct bridge *bridge)
+bridge_watch_due (struct bridge *bridge, uint64_t now_us)
 {
   mach_port_t name;
 
-  while ((name = watches_due (&bridge->watches, bridge_now ())) != MACH_PORT_NULL)
+  while ((name = watches_due (&bridge->watches, now_us)) != MACH_PORT_NULL)
     if (rights_watches (bridge->rights, name))
       watch (bridge, name);
 }

@@ -97,8 +97,10 @@ bool bridge_admits (struct bridge *bridge, const struct rights_action *action,
 void bridge_room_tick (struct bridge *bridge);
 uint64_t bridge_room_deadline (const struct bridge *bridge);
 
-/* Requests dead-name notifications for the names whose time has come.  */
-void bridge_watch_due (struct bridge *bridge);
+/* Requests dead-name notifications for the names whose time has come at NOW_US.  */
+void bridge_watch_due (struct bridge *bridge, uint64_t now_us);
+/* Tells the engine that our NAME is dead.  */
+void bridge_name_died (struct bridge *bridge, mach_port_t name);
 
 /* Carries out all actions that the engine has now.  */
 void bridge_run (struct bridge *bridge);

@@ -236,8 +236,9 @@ take_name_notice (struct bridge *bridge, mach_msg_header_t *header)
       mach_msg_destroy (header); /* we withdrew a request */
       return;
     }
-  map_remove (&bridge->destinations, notice->not_port);
-  rights_local_dead (bridge->rights, bridge_now (), notice->not_port);
+  /* Peers must learn of earlier deaths first, such as those of an ended task's reply ports.  */
+  bridge_watch_due (bridge, UINT64_MAX);
+  bridge_name_died (bridge, notice->not_port);
   mach_port_deallocate (mach_task_self (), notice->not_port);
 }
 

@@ -94,7 +94,7 @@ posix_process_start (const struct posix_startup *startup)
 }
 
 void
-process_tell_end (int status)
+process_tell_end (int status, bool tidy)
 {
   if (MACH_PORT_VALID (machine_root ()) || usage_carried.self.resident_kib >= USAGE_NOTABLE_KIB)
     {
@@ -103,7 +103,7 @@ process_tell_end (int status)
       proc_tell_usage (posix_process.proc, used.user_us, used.system_us, used.resident_kib);
     }
   /* This waits for the answer: news of the task's death could overtake the status.  */
-  proc_mark_exit (posix_process.proc, status, 0);
+  proc_mark_exit (posix_process.proc, status, tidy ? HURD_EXIT_TIDY : 0);
 }
 
 /* Drops the registered ports, by which a node counts the programs of other nodes.  So the home node
@@ -136,7 +136,7 @@ sys_exit_group (int status)
   if (ends_early)
     leave_slot ();
   if (posix_process.proc)
-    process_tell_end ((status & 0xff) << 8);
+    process_tell_end ((status & 0xff) << 8, ends_early);
   if (posix_boot_host_priv) /* the first task ends: the node cannot go on */
     host_reboot (posix_boot_host_priv, 0);
   for (;;)

@@ -91,7 +91,8 @@ void signals_ignore (unsigned long set);
 void signal_thread_announce (void);
 
 /* Tells the process server that this process ends with STATUS.  A program on another machine also
-   tells its processor time, because the process server can ask only its own kernel.  */
-void process_tell_end (int status);
+   tells its processor time, because the process server can ask only its own kernel.
+   For TIDY see HURD_EXIT_TIDY.  */
+void process_tell_end (int status, bool tidy);
 
 #endif

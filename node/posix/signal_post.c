@@ -76,7 +76,7 @@ signal_die (int signal)
     vfork_exit (0, signal);
 
   if (posix_process.proc)
-    process_tell_end (status ? status : HURD_SIGKILL);
+    process_tell_end (status ? status : HURD_SIGKILL, false);
   for (;;)
     task_terminate (mach_task_self ());
 }

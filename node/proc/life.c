@@ -19,12 +19,9 @@ S_proc_mark_exit (mach_port_t port, int status, int sigcode)
   process->exit_marked = true;
   usage_note (process);
   process->status = status;
-  process->sigcode = sigcode;
+  process->sigcode = 0;
   if (MACH_PORT_VALID (process->machine))
-    { /* the death of a task on another machine would be noticed only some 50 ms later */
-      end_task (process->task);
-      process_ended (process, HURD_SIGKILL);
-    }
+    machine_end_task (process, sigcode == HURD_EXIT_TIDY);
   return 0;
 }
 
@@ -38,15 +35,13 @@ end_by (struct process *process, int signal)
       process->status = signal;
       process->exit_marked = process->killed = true; /* no other task can take it over now */
     }
-  if (!MACH_PORT_VALID (process->machine))
+  if (MACH_PORT_VALID (process->machine))
+    machine_end_task (process, false);
+  else if (!process->is_ending)
     {
-      if (!process->is_ending)
-        end_task (process->task);
+      end_task (process->task);
       process->is_ending = true;
-      return;
     }
-  end_task (process->task);
-  process_ended (process, HURD_SIGKILL);
 }
 
 kern_return_t

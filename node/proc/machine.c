@@ -56,7 +56,7 @@ static void
 lost (struct process *process)
 {
   machine_stop_asking (process);
-  if (!spare_return (process))
+  if (process->exit_marked || !spare_return (process))
     process_ended (process, HURD_SIGLOST);
 }
 
@@ -162,6 +162,29 @@ machine_abandon (struct process *process)
     process->asked_ms = now_ms ();
 }
 
+void
+machine_end_task (struct process *process, bool tidy)
+{
+  if (!process->is_ending)
+    {
+      end_task (process->task);
+      process->is_ending = true;
+      process->asked_ms = now_ms ();
+    }
+  if (tidy || process->asks_machine)
+    process_ended (process, HURD_SIGKILL);
+}
+
+static bool
+is_overdue (struct process *process, int64_t now)
+{
+  if (process->asks_machine || process->is_abandoned)
+    return now - process->asked_ms > PROC_MACHINE_ANSWER_MS
+           || (process->unsent_question != MACH_PORT_NULL && !send_question (process));
+  return process->is_ending && MACH_PORT_VALID (process->machine)
+         && now - process->asked_ms > PROC_MACHINE_END_MS;
+}
+
 bool
 machine_give_up (void)
 {
@@ -172,9 +195,7 @@ machine_give_up (void)
     return false;
   proc_server.next_look_ms = now + PROC_LOOK_MS;
   while (process)
-    if ((process->asks_machine || process->is_abandoned)
-        && (now - process->asked_ms > PROC_MACHINE_ANSWER_MS
-            || (process->unsent_question != MACH_PORT_NULL && !send_question (process))))
+    if (is_overdue (process, now))
       {
         lost (process);
         process = proc_server.processes; /* LOST may have freed others */

@@ -22,6 +22,7 @@
 #define PROC_NODE_MAX 10000
 #define PROC_MACHINE_NAME_SIZE 64
 #define PROC_MACHINE_ANSWER_MS 15000 /* a machine that needs longer is lost */
+#define PROC_MACHINE_END_MS 500      /* for news that a task on another machine has ended */
 #define PROC_LOOK_MS 1000            /* between two looks for such machines */
 
 enum life { LIFE_RUNNING, LIFE_STOPPED, LIFE_ZOMBIE };
@@ -46,7 +47,7 @@ struct process
   mach_port_t identity;     /* receive right; null until somebody asks for it */
   enum life life;
   bool asks_machine; /* the task is gone, and machine_answer will tell the reason */
-  int64_t asked_ms;  /* when that began, or IS_ABANDONED; see machine_give_up */
+  int64_t asked_ms;  /* when that began, IS_ENDING or IS_ABANDONED; see machine_give_up */
   /* The reply right of a question for which the machine's port had no room, or null.  */
   mach_port_t unsent_question;
   bool executed;        /* has executed a program since it was forked */
@@ -169,6 +170,10 @@ bool machine_answer (const mach_msg_header_t *request);
 /* Kills PROCESS.  It ends only when its task is known to be dead, or after
    PROC_MACHINE_ANSWER_MS.  */
 void machine_abandon (struct process *process);
+/* Ends the task of PROCESS, whose status is known.  PROCESS ends when that task is dead, or after
+   PROC_MACHINE_END_MS.  Until then the task's waiting requests could take other programs' input.
+   A TIDY process (HURD_EXIT_TIDY) ends at once, which saves some 50 ms.  */
+void machine_end_task (struct process *process, bool tidy);
 /* Treats the machines as lost that have not answered for PROC_MACHINE_ANSWER_MS, and sends the
    questions that still wait.  Looks every PROC_LOOK_MS, however often it is called.  Returns
    whether it has looked.  */

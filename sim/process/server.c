@@ -193,7 +193,7 @@ call (const struct mk_message *m, mach_port_t right, struct result *r)
       r->error = S_proc_setmsgport (port, reply, once, right, &r->right, &r->how);
       break;
     case REQUEST_MARK_EXIT:
-      r->error = S_proc_mark_exit (port, value, 0);
+      r->error = S_proc_mark_exit (port, value, value & 0x7f ? 0 : HURD_EXIT_TIDY);
       break;
     case REQUEST_WAIT:
       r->error = S_proc_wait (port, reply, once, -1, 0, &r->first, &code, &usage, &r->second);
@@ -350,7 +350,7 @@ server_absorb (uint64_t *hash)
           = { p->port, p->task, p->message_port, p->machine, p->spare, p->spare_reply };
       const bool flags[] = { p->child_declared, p->vforked,     p->asks_machine,    p->executed,
                              p->new_program,    p->exit_marked, p->change_reported, p->keeps_task,
-                             p->unborn,         p->killed,      p->is_abandoned };
+                             p->unborn,         p->killed,      p->is_abandoned,    p->is_ending };
       state_absorb (hash, numbers, sizeof numbers);
       state_absorb (hash, ports, sizeof ports);
       state_absorb (hash, flags, sizeof flags);

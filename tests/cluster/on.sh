@@ -45,6 +45,11 @@ at_most "... in time" 5 $(($(now_ms) - start))
 equal "on all nodes" 'node1 node2 node3' "$(on 1 'on -a uname -n | sort | xargs')"
 equal "... and one kill ends them all" 143 "$(on 1 ': >/tmp/all; (on -a "echo >>/tmp/all; exec sleep 100" &
 	until [ $(wc -l </tmp/all) = 3 ]; do sleep 0.1; done; kill $!; wait $!; echo $?) | tail -n 1')"
+equal "a reader there takes no input after its parent has seen its end" 'KILL TERM KILL' \
+	"$(on 1 'mkfifo /tmp/input /tmp/echo; exec 3<>/tmp/input 4<>/tmp/echo; for signal in KILL TERM KILL; do
+		on node2 cat <&3 >&4 & echo >&3; read _ <&4; sleep 0.02; kill -$signal $!; wait $!
+		echo $signal >&3; timeout 5 head -n 1 <&3; done 2>/dev/null' | xargs)"
+equal "execvp gives a script without a first line to the shell" 'node1 a 7' "$(on 1 'env X=7 PATH=$PATH:/tmp bare a')"
 contains "SIGKILL ends a program there that waits for a silent pager" '^PASSED' "$(on 1 90 'on node2 /tests/posix-silent kill')"
 passes "the home node learns how much memory a program has used" \
 	test "$(on 1 'time -f %M on node2 lua -e "s = string.rep(1, 8 << 20) os.exit()" 2>&1')" -ge 8192

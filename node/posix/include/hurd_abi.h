@@ -294,6 +294,10 @@ enum hurd_init_int {
 #define HURD_WCONTINUED 0x08
 #define HURD_WNOWAIT 0x10
 
+/* The node's own `sigcode' for proc_mark_exit: the process has closed its files, and none of its
+   requests waits.  */
+#define HURD_EXIT_TIDY 1
+
 /* Becomes the parent of orphans.  */
 #define HURD_PID_INIT 1
 
