@@ -106,7 +106,7 @@ filemap_losses (const struct node *node)
 }
 
 error_t
-filemap_sync_everything (void)
+filemap_sync_everything (bool wait)
 {
   return 0;
 }
@@ -136,6 +136,17 @@ filemap_set_size (struct user_pager_info *map, struct node *node, uint64_t size)
 }
 
 /* Translators and socket servers; they may be hostile.  */
+
+kern_return_t
+fsys_syncfs (mach_port_t control, int wait, int children)
+{
+  return translator_fails ? HURD_EIO : 0;
+}
+
+void
+posix_limit_requests (unsigned limit_ms)
+{
+}
 
 kern_return_t
 fsys_goaway (mach_port_t control, int flags)

@@ -306,13 +306,19 @@ fits (const struct borrowed *borrowed, const struct small_write *write)
          && loan_fits (&borrowed->loan, bridge_now (), write->offset, write->bytes);
 }
 
+static bool
+ends_all_loans (const mach_msg_header_t *message)
+{
+  return message->msgh_id == PROC_MARK_EXIT || message->msgh_id == FILE_SYNCFS;
+}
+
 bool
 file_writes_ready (struct file_caches *caches, uint32_t proxy, const struct proxy_note *note,
                    const mach_msg_header_t *message)
 {
   struct small_write write;
 
-  if (message->msgh_id == PROC_MARK_EXIT)
+  if (ends_all_loans (message))
     return caches->borrowed == NULL;
   if (note->lender == 0 || !read_small_write (message, &write))
     return !note->borrowed || message->msgh_id != FILE_SYNC;
@@ -388,7 +394,7 @@ file_writes_prepare (struct file_caches *caches, uint32_t proxy, const mach_msg_
     make_room (caches, proxy, message->msgh_local_port, &write, deadline);
   /* fsync reports an error of gathered bytes.  And the parent of a program relies on its output,
      even if this machine fails right after the program's end.  */
-  else if (message->msgh_id == FILE_SYNC || message->msgh_id == PROC_MARK_EXIT)
+  else if (message->msgh_id == FILE_SYNC || ends_all_loans (message))
     {
       uint32_t which = message->msgh_id == FILE_SYNC ? proxy : 0;
 

@@ -341,8 +341,9 @@ filemap_losses (const struct node *node)
 }
 
 error_t
-filemap_sync_everything (void)
+filemap_sync_everything (bool wait)
 {
+  uint64_t end_us = server_now_us () + TMPFS_SYNCFS_US;
   size_t count = 0;
   error_t error = 0;
   struct node **nodes = malloc ((filemap_counts.maps + 1) * sizeof (*nodes));
@@ -356,8 +357,10 @@ filemap_sync_everything (void)
       }
   for (size_t i = 0; i < count; i++)
     {
+      bool late = wait && server_now_us () > end_us;
+      error_t result = filemap_sync_all (nodes[i], wait && !late);
       if (!error)
-        error = filemap_sync_all (nodes[i], false);
+        error = late ? HURD_ETIMEDOUT : result;
       node_drop (&server.store, nodes[i]);
     }
   free (nodes);

@@ -44,9 +44,9 @@ error_t filemap_sync (struct node *node, uint64_t offset, uint64_t bytes);
 error_t filemap_sync_all (struct node *node, bool wait);
 /* The same for all files that have a name.  The data of the others ends with their last user.  One
    of them is the clock's wired page, which the kernel would never return.
-   Returns at once: each file can have a kernel that does not answer, and nobody shall have to wait
-   for all of them to shut the machine down.  */
-error_t filemap_sync_everything (void);
+   Returns the first error; HURD_ETIMEDOUT if files were left after TMPFS_SYNCFS_US.  Their kernels
+   are still asked.  */
+error_t filemap_sync_everything (bool wait);
 /* Returns a number that grows whenever a kernel is lost that may have changed NODE.  */
 uint32_t filemap_losses (const struct node *node);
 

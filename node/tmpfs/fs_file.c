@@ -262,7 +262,11 @@ kern_return_t
 S_file_syncfs (open_t open, mach_port_t reply, mach_msg_type_name_t reply_type, int wait,
                int do_children)
 {
-  return open ? filemap_sync_everything () : HURD_EOPNOTSUPP;
+  if (!open)
+    return HURD_EOPNOTSUPP;
+  if (do_children)
+    translators_sync (wait, reply);
+  return filemap_sync_everything (wait);
 }
 
 kern_return_t

@@ -162,7 +162,11 @@ kern_return_t
 S_fsys_syncfs (control_t control, mach_port_t reply, mach_msg_type_name_t reply_type, int wait,
                int children)
 {
-  return control ? filemap_sync_everything () : HURD_EOPNOTSUPP;
+  if (!control)
+    return HURD_EOPNOTSUPP;
+  if (children)
+    translators_sync (wait, reply);
+  return filemap_sync_everything (wait);
 }
 
 kern_return_t

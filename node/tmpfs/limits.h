@@ -82,5 +82,8 @@
    memory.  */
 #define TMPFS_SYNC_FEW_PAGES 256u
 #define TMPFS_SYNC_FREE_PART 4u
+/* A sync of everything waits so long for its files, and as long for its translators.  Each of them
+   can be silent, and nobody shall have to wait for all to shut the machine down.  */
+#define TMPFS_SYNCFS_US 60000000u
 
 #endif

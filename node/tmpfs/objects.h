@@ -211,6 +211,9 @@ void translator_died (mach_port_t control);
    caller's.  CLIENT is the reply port of the request that causes this: if it dies, the call ends
    with HURD_EINTR.  */
 error_t translator_goaway (mach_port_t control, int flags, mach_port_t client);
+/* Sends fsys_syncfs to all translators, for at most TMPFS_SYNCFS_US.  Their own
+   translators are not asked, because one of them may be this server.  Releases the lock.  */
+void translators_sync (bool wait, mach_port_t client);
 /* Returns a send right to DIRECTORY for the translator of NODE, which IDS looked up there.  The
    right is the caller's.  While somebody has the right of the last time, it is the same one, so
    that the translator can recognize it.  */

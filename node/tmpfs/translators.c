@@ -4,6 +4,7 @@
 #include <string.h>
 #include <hurd/fsys.h>
 #include <hurd_abi.h>
+#include <request_limit.h>
 
 #include "limits.h"
 #include "lookup.h"
@@ -135,6 +136,33 @@ translator_goaway (mach_port_t control, int flags, mach_port_t client)
   if (error == MIG_SERVER_DIED || error == MACH_SEND_INVALID_DEST)
     return 0;
   return error;
+}
+
+static void
+sync_one (mach_port_t control, bool waits, unsigned limit_ms, mach_port_t client)
+{
+  struct lookup_wait wait = { .client = client };
+  if (mach_port_mod_refs (mach_task_self (), control, MACH_PORT_RIGHT_SEND, 1))
+    return;
+  if (!lookup_call_begin (&wait, (const void *)(uintptr_t)control))
+    {
+      posix_limit_requests (limit_ms);
+      error_t error = fsys_syncfs (control, waits, 0);
+      posix_limit_requests (0);
+      lookup_call_end (&wait, error);
+    }
+  mach_port_deallocate (mach_task_self (), control);
+}
+
+/* Entries only move down while the lock is released, so none is missed.  Each translator gets half
+   of the remaining time, so that a silent one leaves time for the others.  */
+void
+translators_sync (bool wait, mach_port_t client)
+{
+  uint64_t end_us = server_now_us () + TMPFS_SYNCFS_US, now_us;
+  for (size_t i = translated.count; i-- > 0 && (now_us = server_now_us ()) < end_us;)
+    if (i < translated.count)
+      sync_one (translated.all[i].node->translator, wait, (end_us - now_us) / 2000 + 1, client);
 }
 
 /* Makes the port by which the translator learns the directory that it is in.  The port gives no

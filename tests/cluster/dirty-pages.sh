@@ -24,6 +24,10 @@ contains "every change has reached the file" '^wrong 0,' "$at_home"
 contains "msync takes the pages out of memory if their copies might not fit" '^synced, MiB [01]$' "$at_home"
 contains "... and keeps their changes" '^wrong 0,' "$(on 1 "/tests/cluster/sweep /large $file_mib 3")"
 
+on 1 'truncate -s 4M /small' || bail_out "node 1 has a small file"
+on 2 '/tests/cluster/sweep /mnt/small 4 1 leave >/dev/null; sync; netmsg stop'
+contains "sync waits for the changed pages of a mount" '^wrong 0,' "$(on 1 '/tests/cluster/sweep /small 4 2; rm /small')"
+
 on 1 'head -c 1048576 /dev/urandom >/large' || bail_out "node 1 has a file to read"
 equal "reads that ask for more than node 1 has memory wait for their turn" '250 of 250' \
 	"$(on 2 90 '/tests/cluster/long-reads /mnt/large 250 1048576 2>/dev/null')"

@@ -4,6 +4,7 @@
 
 #include <hurd.h>
 
+kern_return_t fsys_syncfs (mach_port_t control, int wait, int children);
 kern_return_t fsys_goaway (mach_port_t control, int flags);
 kern_return_t fsys_getroot (mach_port_t control, mach_port_t dotdot,
                             mach_msg_type_name_t dotdot_kind, const_idarray_t users,

@@ -2,7 +2,7 @@
 /* sweep FILE MIB ROUND: goes once through a shared mapping of FILE's first MIB mebibytes.  Expects
    the marks of the round before, and leaves those of this one.  A file of zeroes has had round 0.
    Prints how many marks were wrong, and how much of the mapping is in memory before and after
-   msync.  */
+   msync.  With a further argument it leaves without msync.  */
 #include <mach.h>
 #include "map.h"
 
@@ -25,9 +25,9 @@ resident_mib (void)
 int
 main (int argc, char **argv)
 {
-  if (argc != 4)
+  if (argc != 4 && argc != 5)
     {
-      fputs ("usage: sweep FILE MIB ROUND\n", stderr);
+      fputs ("usage: sweep FILE MIB ROUND [leave]\n", stderr);
       return 2;
     }
   long bytes = atol (argv[2]) << 20, round = atol (argv[3]), wrong = 0;
@@ -40,7 +40,7 @@ main (int argc, char **argv)
              != mark (page, round - 1);
   /* A scenario gets a line only when the next one begins.  */
   printf ("wrong %ld, MiB %ld\nsyncing\n", wrong, resident_mib ());
-  if (msync (mapped, bytes, MS_SYNC) != 0)
+  if (argc == 4 && msync (mapped, bytes, MS_SYNC) != 0)
     return 1;
   printf ("synced, MiB %ld\n", resident_mib ());
   return 0;
