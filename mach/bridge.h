@@ -77,6 +77,8 @@ struct bridge_driver
                        const struct wire_message *message);
   /* Returns the record of the peer KEY, or NULL if it is not known.  */
   struct bridge_peer *(*peer) (void *ctx, const struct rights_key *key);
+  /* Returns whether the peer KEY may send ANSWER, which brings back a right of this machine.  */
+  bool (*takes_answer) (void *ctx, const struct rights_key *key, const mach_msg_header_t *answer);
   /* Returns whether a request of the peer KEY may go to a send right: 0, or the error code for its
      answer.  BRIDGE_ASK_ME: the answer takes time, and the bridge must call `consent`.
      BRIDGE_ASK_UNORDERED: the same, and later messages to the same port need not wait for it.  */

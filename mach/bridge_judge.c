@@ -173,8 +173,34 @@ answer_makes_request (const struct rights_action *action)
 {
   const struct wire_right *reply = &action->message->reply;
 
-  return action->source != 0 && action->to.disposition == WIRE_SEND_ONCE
-         && reply->disposition == WIRE_SEND && reply->reference == WIRE_LOCAL;
+  return reply->disposition == WIRE_SEND && reply->reference == WIRE_LOCAL;
+}
+
+/* Most answers have no reply port, and none of our own rights.  The driver need not see them.  */
+static bool
+is_plain_answer (const struct wire_message *message)
+{
+  for (uint32_t i = 0; i < message->rights_count; i++)
+    if (message->rights[i].reference == WIRE_LOCAL)
+      return false;
+  return message->reply.reference == WIRE_NULL;
+}
+
+/* Returns 0 if a peer's message may go to its send-once right.  Such a right can lead to a server's
+   port, so a message with a reply port counts as a request.  */
+static int
+answer_refusal (struct bridge *bridge, const struct rights_action *action,
+                const struct given *given)
+{
+  const struct bridge_driver *driver = &bridge->driver;
+
+  if (is_plain_answer (action->message))
+    return 0;
+  bool refused = action->message->reply.reference == WIRE_NULL
+                     ? !driver->takes_answer (driver->ctx, &action->key, given->message)
+                     : answer_makes_request (action)
+                           || driver->refusal (driver->ctx, &action->key, given->message) != 0;
+  return refused ? MIG_BAD_ARGUMENTS : 0;
 }
 
 struct treatment
@@ -186,8 +212,8 @@ bridge_judge (struct bridge *bridge, const struct rights_action *action, const s
   struct treatment treatment = { 0 };
   mach_port_t name = action->to.name;
 
-  if (answer_makes_request (action))
-    treatment.refusal = MIG_BAD_ARGUMENTS;
+  if (action->source != 0 && action->to.disposition == WIRE_SEND_ONCE)
+    treatment.refusal = answer_refusal (bridge, action, given);
   if (action->to.disposition != WIRE_SEND || action->to.reference == WIRE_DEAD)
     return treatment;
   if (action->source != 0 && !is_forwarded_notification (action))

@@ -160,6 +160,9 @@ border_refusal (void *argument, const struct rights_key *key, const mach_msg_hea
     return WIRE_EPERM;
   if (request->msgh_id == FILE_REPARENT && is_confined (service, member))
     return BRIDGE_ASK_ME;
+  /* The owner of a mount point gets the control port, and a translator believes any ids there.  */
+  if (request->msgh_id == FILE_GET_TRANSLATOR_CNTL && !member->peer->read_only)
+    return BRIDGE_ASK_ME;
   if (interrupts_concern (request) && !is_proxy (service, request->msgh_remote_port))
     return BRIDGE_ASK_ME;
   if (peer_caches_want (service, request))
@@ -167,6 +170,18 @@ border_refusal (void *argument, const struct rights_key *key, const mach_msg_hea
   if (!member->peer->read_only || readonly_allows (request))
     return 0;
   return readonly_depends (request) ? BRIDGE_ASK_ME : WIRE_EROFS;
+}
+
+bool
+border_takes_answer (void *argument, const struct rights_key *key, const mach_msg_header_t *answer)
+{
+  struct service *service = argument;
+  const struct member *member = sessions_by_key (service, key);
+
+  return answer->msgh_id == DIR_LOOKUP + REPLY_OFFSET
+         || answer->msgh_id == PROMISE_LOOKUP + REPLY_OFFSET
+         || (member != NULL && sees_parents (service, member))
+         || message_each_right (service, answer, is_no_parent);
 }
 
 bool

@@ -13,6 +13,11 @@ void border_init (struct service *service);
    session of the request has ended.  */
 int border_refusal (void *service, const struct rights_key *key, const mach_msg_header_t *request);
 
+/* The driver's `takes_answer`.  A confined peer may return a parent (parents.h) only from a lookup.
+   A mount would otherwise take it for the peer's root, and open it for the peer.  */
+bool border_takes_answer (void *service, const struct rights_key *key,
+                          const mach_msg_header_t *answer);
+
 /* Checks MESSAGE, which is about to go to another machine, and takes rights out of it that the
    machine must not have.  True: MESSAGE must not go at all; it is answered and consumed.  */
 bool border_take (struct service *service, mach_msg_header_t *message);

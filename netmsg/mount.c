@@ -168,6 +168,13 @@ mount_root_came (void *argument, uint64_t number, mach_port_t root, uint32_t err
         mach_port_deallocate (mach_task_self (), root);
       return;
     }
+  if (MACH_PORT_VALID (root)
+      && parents_have (&service->parents, root)) /* see border_takes_answer */
+    {
+      mach_port_deallocate (mach_task_self (), root);
+      root = MACH_PORT_NULL;
+      error = ROOT_NOT_POSSIBLE;
+    }
   request->done = true;
   request->root = root;
   request->error = error;

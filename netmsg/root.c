@@ -114,11 +114,17 @@ root_file_is (mach_port_t file, const char *path)
 }
 
 bool
-root_may_reparent (const struct peer *peer, const char *served, mach_port_t file)
+root_is_administrator (const struct peer *peer)
 {
   struct complaint complaint;
   unsigned uid, gid;
 
-  return (!peer->read_only && root_identity (peer, &uid, &gid, &complaint) && uid == 0)
+  return !peer->read_only && root_identity (peer, &uid, &gid, &complaint) && uid == 0;
+}
+
+bool
+root_may_reparent (const struct peer *peer, const char *served, mach_port_t file)
+{
+  return root_is_administrator (peer)
          || root_file_is (file, peer->path[0] != 0 ? peer->path : served);
 }

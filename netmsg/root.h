@@ -36,6 +36,9 @@ mach_port_t root_file_identity (mach_port_t file);
 /* Returns whether FILE is the file PATH.  The right stays the caller's.  Waits for both servers.  */
 bool root_file_is (mach_port_t file, const char *path);
 
+/* Returns whether PEER may do all that root may.  May wait for the list of users.  */
+bool root_is_administrator (const struct peer *peer);
+
 /* Returns whether PEER may send file_reparent to FILE.  The Hurd's servers forget the old root at
    that request.  A directory that is then moved out of the new root leads to the whole file system.
    So a confined peer may reparent only its root, as a mount does.  Waits for FILE's server.  */

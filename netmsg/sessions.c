@@ -319,6 +319,8 @@ driver_consent (void *argument, struct bridge_peer *peer, mach_msg_header_t *req
     return run_program (service, member, request, delivery);
   if (request->msgh_id == PROMISE_BEGIN || request->msgh_id == PROMISE_LOOKUP)
     return peer_caches_answer (service, member, request);
+  if (request->msgh_id == FILE_GET_TRANSLATOR_CNTL)
+    return root_is_administrator (member->peer) ? 0 : WIRE_EPERM;
   if (request->msgh_id == FILE_REPARENT)
     return root_may_reparent (member->peer, service->served, request->msgh_remote_port)
                ? 0
@@ -412,6 +414,7 @@ sessions_driver (struct service *service, struct bridge_driver *driver)
     .send = driver_send,
     .connect = driver_connect,
     .peer = driver_peer,
+    .takes_answer = border_takes_answer,
     .refusal = border_refusal,
     .consent = driver_consent,
     .root_wanted = mount_root_wanted,

@@ -103,6 +103,9 @@ as_other() # LABEL OPTIONS UID
 }
 as_other "nobody by default" '' 65534
 as_other "user=1000:100" 'user=1000:100' 1000
+on 1 'mkdir /srv/own; chown 1000 /srv/own; settrans -a /srv/own /hurd/tmpfs' || bail_out "root mounts on that user's directory"
+equal "... who gets no control port, and so cannot be root there" 'error 1' "$(on 2 "$raw users /m/srv/own 1")"
+on 1 'settrans -g /srv/own; rmdir /srv/own'
 
 # The next lookup would run a passive translator on node 1, with all of its files.
 translator="settrans -c /m/passive /bin/sh -c 'echo ran >/srv/ran'"
@@ -141,7 +144,12 @@ equal "a mount takes one parent after another" 600 "$(on 1 60 ": >/tmp/crowd; $r
 	until [ -s /tmp/crowd ]; do sleep 0.1; done; cat /tmp/crowd")"
 contains "... and the peer cannot use the oldest ones" '^done 0, forbidden [1-9]' \
 	"$(on 2 "$raw smuggle /m \$(pidof tmpfs)")"
-on 1 'kill $(pidof raw-lookup); settrans -g /srv/open/m; rmdir /srv/open/m /srv/x/moving'
+on 1 'kill $(pidof raw-lookup); settrans -g /srv/open/m'
+on 2 '(/tests/cluster/mirror /mirror &) | read _; netmsg stop; netmsg -s /mirror' && on 1 'settrans -a /srv/open/m netmsg node2' ||
+	bail_out "node 1 mounts a hostile server"
+fails_with "path: the peer cannot show that directory as its own root" 1 'Host is down' 'ls /srv/open/m/by1000'
+on 2 'netmsg stop; netmsg -s /'
+on 1 'settrans -g /srv/open/m; rmdir /srv/open/m /srv/x/moving'
 equal "a directory that is moved out of an inner root does not lead out of the outer one" 'error 13' \
 	"$(on 1 "$raw escape /srv/x ../../../etc/passwd")"
 on 2 'mkdir /m/job; cd /m/job; (until [ -e go ]; do sleep 0.1; done; cat ../../outside) >/tmp/moved 2>&1 &' &&

@@ -531,7 +531,25 @@ a_caller_learns_that_a_full_port_has_died (void)
   return true;
 }
 
+/* A server may name its own service port as the reply port of a question to another node.  */
+static bool
+a_forbidden_request_cannot_pose_as_an_answer (void)
+{
+  enum { PROC_GETPRIVPORTS = 24004 };
+  mach_port_t once, reply = new_port ();
+  int32_t place, id;
+
+  CHECK (keep (box, new_port (), MACH_MSG_TYPE_MOVE_RECEIVE, &place));
+  CHECK (give (box, place, MACH_MSG_TYPE_MAKE_SEND_ONCE, &once));
+  message_begin (&message, PROC_GETPRIVPORTS);
+  CHECK (message_send_disposed (&message, once, MACH_MSG_TYPE_MOVE_SEND_ONCE, reply, WAIT_MS) == 0);
+  CHECK (ask_ints (box, BOX_RECEIVE, 1, &id, 2, place, WAIT_MS) && id == MACH_NOTIFY_SEND_ONCE);
+  destroy_receive (reply);
+  return clear (box);
+}
+
 const struct test send_tests[] = {
+  TEST_OF_NODES (a_forbidden_request_cannot_pose_as_an_answer),
   TEST (a_caller_learns_that_a_full_port_has_died),
   TEST (null_and_dead_rights_stay_so),
   TEST (a_send_right_comes_back_under_its_name),

@@ -1,0 +1,55 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* mirror FILE: a hostile translator on FILE.  It answers file_reparent with the parent itself.  A
+   mount that believed it would make new ports of its own machine's directory for the peer.  */
+#include "message.h"
+
+#include "netmsg/hurd_numbers.h"
+#include "tests/node/new_port.h"
+
+#include <fcntl.h>
+#include <hurd.h>
+#include <hurd/fs.h>
+#include <mach/mig_errors.h>
+#include <stdio.h>
+
+enum { LIFE_MS = 120000 };
+
+static void
+answer (struct message *request, mach_port_t own)
+{
+  static struct message reply;
+  mach_msg_id_t id = request->header.msgh_id;
+  bool known = id == FSYS_GETROOT || id == FILE_REPARENT || id == IO_RESTRICT_AUTH;
+  mach_port_t parent = MACH_PORT_NULL;
+  mach_msg_type_name_t disposition;
+
+  message_begin (&reply, id + REPLY_OFFSET);
+  message_add_int (&reply, known ? 0 : MIG_BAD_ID);
+  if (id == FSYS_GETROOT)
+    {
+      message_add_int (&reply, FS_RETRY_NORMAL);
+      message_add (&reply, MACH_MSG_TYPE_STRING_C, 8, sizeof (string_t), (string_t){ "" });
+    }
+  if (id == FILE_REPARENT)
+    message_next_right (request, &parent, &disposition);
+  if (known)
+    message_add_right (&reply, MACH_PORT_VALID (parent) ? parent : own, MACH_MSG_TYPE_COPY_SEND);
+  message_send_disposed (&reply, request->header.msgh_remote_port, MACH_MSG_TYPE_MOVE_SEND_ONCE,
+                         MACH_PORT_NULL, 0);
+}
+
+int
+main (int argc, char **argv)
+{
+  static struct message request;
+  mach_port_t own = new_port ();
+
+  if (argc != 2
+      || file_set_translator (file_name_lookup (argv[1], O_CREAT, 0666), 0, FS_TRANS_SET, 0, NULL,
+                              0, own, MACH_MSG_TYPE_COPY_SEND))
+    return 1;
+  dprintf (1, "ready\n");
+  while (message_receive (&request, own, LIFE_MS) == MACH_MSG_SUCCESS)
+    answer (&request, own);
+  return 0;
+}
