@@ -554,7 +554,7 @@ poll_mask_begin (const unsigned long *mask)
   if (mask)
     {
       signals_set_mask (*mask);
-      signals_drop_ignored ();
+      signals_take_unhandled ();
     }
   return before;
 }

@@ -42,7 +42,8 @@ bool vfork_begin (const jmp_buf parent);
 /* A child of vfork calls these around its request to the exec server, with no other RPC between
    them.  Another machine sends its answer only with later messages, and the parent would wait for
    that.  So the request also ends when the process server ends the child's empty task.  The first
-   function returns USUAL for the second.  That returns 0 if the task has ended, otherwise ERROR.  */
+   function returns USUAL for the second.  That returns 0 if the task has ended, otherwise
+   ERROR.  */
 mach_port_t vfork_exec_begins (void);
 int vfork_exec_ends (mach_port_t usual, int error);
 

@@ -134,15 +134,21 @@ sys_pause (void)
 }
 
 void
-signals_drop_ignored (void)
+signals_take_unhandled (void)
 {
-  unsigned long ignored = signals_ignored ();
+  unsigned long ignored = signals_ignored (), by_default = 0, mask = posix_self ()->blocked_signals;
 
   for (int i = 1; i <= SIGNAL_MAX; i++)
     if (signal_state.actions[i].handler == SIG_DFL)
-      ignored |= SIGNAL_BIT (i) & SIGNALS_IGNORED;
+      by_default |= SIGNAL_BIT (i);
+  if (posix_signals_deliverable ())
+    {
+      /* signals_set_mask would pass the other signals to other threads.  */
+      posix_self ()->blocked_signals = mask | ~(by_default & SIGNALS_STOPPING);
+      signals_take_and_restore (mask);
+    }
   posix_lock (&signal_state.lock);
-  signal_pending_forget (ignored & ~posix_self ()->blocked_signals);
+  signal_pending_forget ((ignored | (by_default & SIGNALS_IGNORED)) & ~mask);
   posix_unlock (&signal_state.lock);
 }
 
@@ -155,7 +161,7 @@ sys_rt_sigsuspend (const unsigned long *mask, size_t size)
   if (size != sizeof (long))
     return -EINVAL;
   signals_set_mask (*mask);
-  signals_drop_ignored ();
+  signals_take_unhandled ();
   sys_pause ();
   signals_take_and_restore (before);
   return -EINTR;

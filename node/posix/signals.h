@@ -102,7 +102,8 @@ void signal_raise_self (int signal);
 /* Makes the signal thread choose another taker for each signal of SET that THREAD was to take.
    THREAD is the caller, and blocks SET.  Takes no lock.  */
 void signal_give_up (const struct posix_thread *thread, unsigned long set);
-/* Chooses and wakes new takers for the signals that were given up.  The signal thread calls this.  */
+/* Chooses and wakes new takers for the signals that were given up.  The signal thread calls
+   this.  */
 void signal_hand_on (void);
 /* Tells whether the process has one thread, besides the signal thread.  */
 bool signal_is_only_thread (void);
@@ -152,9 +153,9 @@ void signal_pending_after_fork (void);
 unsigned long signals_deliverable_to (const struct posix_thread *thread);
 /* Sets the calling thread's mask, and gives up the signals that it blocks.  */
 void signals_set_mask (unsigned long mask);
-/* Removes pending signals that are ignored and not blocked.  They came while they were blocked, and
-   do not end a wait for signals.  */
-void signals_drop_ignored (void);
+/* Removes pending signals that are ignored and not blocked, and obeys those that stop the process.
+   They came while they were blocked, and do not end a wait for signals.  */
+void signals_take_unhandled (void);
 
 /* ---- signal_take.c */
 /* Takes the signals that the calling thread can take, and runs their handlers.  REGISTERS are those

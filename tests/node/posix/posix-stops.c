@@ -237,6 +237,31 @@ test_silent_server (void)
          "stopped %d, status %#x", is_stopped, status);
 }
 
+/* No handler runs, so the wait does not end with EINTR.  */
+static void
+test_pending_stop (void)
+{
+  int stopped = 0;
+  pid_t child = fork ();
+
+  if (child == 0)
+    {
+      sigset_t all, before;
+
+      setpgid (0, 0);
+      signal (SIGTSTP, SIG_DFL);
+      sigfillset (&all);
+      sigprocmask (SIG_BLOCK, &all, &before);
+      raise (SIGTSTP);
+      _exit (ppoll (NULL, 0, &(struct timespec){ .tv_nsec = 1000 * LOOK_US }, &before) != 0);
+    }
+  waitpid (child, &stopped, WUNTRACED);
+  kill (child, SIGCONT);
+  int status = status_in_time (child);
+  check (WIFSTOPPED (stopped) && status == 0, "ppoll goes on after a stop that it has unblocked",
+         "status %#x, then %#x", stopped, status);
+}
+
 int
 main (void)
 {
@@ -244,6 +269,7 @@ main (void)
   test_kinds ();
   test_locks ();
   test_background ();
+  test_pending_stop ();
   test_silent_server ();
   return check_result ("posix-stops");
 }
