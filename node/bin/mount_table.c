@@ -79,7 +79,8 @@ add (FILE *to, char *directory, char **program, bool read_only)
 {
   char *type = strrchr (program[0], '/'), *source = program[0];
 
-  for (char **word = program; *word != NULL; word++)
+  /* The word after tmpfs is a size.  */
+  for (char **word = program; *word != NULL && !strstr (program[0], "tmpfs"); word++)
     if (**word != '-')
       source = *word;
   write_entry (to, &(struct mntent){ .mnt_fsname = source[0] == '\0' ? "none" : source,
