@@ -155,14 +155,16 @@ sync_one (mach_port_t control, bool waits, unsigned limit_ms, mach_port_t client
 }
 
 /* Entries only move down while the lock is released, so none is missed.  Each translator gets half
-   of the remaining time, so that a silent one leaves time for the others.  */
+   of the remaining time, so that a silent one leaves time for the others.  Any user can make
+   many silent ones, so those on root's files come first.  */
 void
 translators_sync (bool wait, mach_port_t client)
 {
   uint64_t end_us = server_now_us () + TMPFS_SYNCFS_US, now_us;
-  for (size_t i = translated.count; i-- > 0 && (now_us = server_now_us ()) < end_us;)
-    if (i < translated.count)
-      sync_one (translated.all[i].node->translator, wait, (end_us - now_us) / 2000 + 1, client);
+  for (int of_users = 0; of_users < 2; of_users++)
+    for (size_t i = translated.count; i-- > 0 && (now_us = server_now_us ()) < end_us;)
+      if (i < translated.count && (translated.all[i].node->uid != 0) == of_users)
+        sync_one (translated.all[i].node->translator, wait, (end_us - now_us) / 2000 + 1, client);
 }
 
 /* Makes the port by which the translator learns the directory that it is in.  The port gives no
