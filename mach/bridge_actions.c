@@ -189,7 +189,8 @@ bridge_name_died (struct bridge *bridge, mach_port_t name)
   rights_local_dead (bridge->rights, bridge_now (), name);
 }
 
-static void
+/* False: NAME is dead.  */
+static bool
 watch (struct bridge *bridge, mach_port_t name)
 {
   mach_port_t previous = MACH_PORT_NULL;
@@ -198,20 +199,24 @@ watch (struct bridge *bridge, mach_port_t name)
       = mach_port_request_notification (mach_task_self (), name, MACH_NOTIFY_DEAD_NAME, 0,
                                         bridge->notices, MACH_MSG_TYPE_MAKE_SEND_ONCE, &previous);
 
-  if (result != KERN_SUCCESS)
-    bridge_name_died (bridge, name);
-  else if (MACH_PORT_VALID (previous))
+  if (result == KERN_SUCCESS && MACH_PORT_VALID (previous))
     mach_port_deallocate (mach_task_self (), previous);
+  return result == KERN_SUCCESS;
 }
 
+/* After one death all names are due.  The youngest are reported first, because a task's reply ports
+   are younger than its own port.  */
 void
 bridge_watch_due (struct bridge *bridge, uint64_t now_us)
 {
-  mach_port_t name;
+  mach_port_t name, dead[WATCHES_MAX];
+  unsigned count = 0;
 
-  while ((name = watches_due (&bridge->watches, now_us)) != MACH_PORT_NULL)
-    if (rights_watches (bridge->rights, name))
-      watch (bridge, name);
+  while ((name = watches_due (&bridge->watches, count ? UINT64_MAX : now_us)) != MACH_PORT_NULL)
+    if (rights_watches (bridge->rights, name) && !watch (bridge, name))
+      dead[count++] = name;
+  while (count > 0)
+    bridge_name_died (bridge, dead[--count]);
 }
 
 static void
@@ -251,8 +256,9 @@ bridge_execute (struct bridge *bridge, const struct rights_action *action)
       make_proxy (bridge, action);
       break;
     case RIGHTS_LOCAL_WATCH:
-      if (!watches_add (&bridge->watches, action->name, bridge_now ()))
-        watch (bridge, action->name);
+      if (!watches_add (&bridge->watches, action->name, bridge_now ())
+          && !watch (bridge, action->name))
+        bridge_name_died (bridge, action->name);
       break;
     case RIGHTS_LOCAL_DROP:
       drop (bridge, action->name, action->count);
