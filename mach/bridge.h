@@ -77,7 +77,7 @@ struct bridge_driver
                        const struct wire_message *message);
   /* Returns the record of the peer KEY, or NULL if it is not known.  */
   struct bridge_peer *(*peer) (void *ctx, const struct rights_key *key);
-  /* Returns whether the peer KEY may send ANSWER, which brings back a right of this machine.  */
+  /* Returns whether the peer KEY may send ANSWER, which has rights but no reply port.  */
   bool (*takes_answer) (void *ctx, const struct rights_key *key, const mach_msg_header_t *answer);
   /* Returns whether a request of the peer KEY may go to a send right: 0, or the error code for its
      answer.  BRIDGE_ASK_ME: the answer takes time, and the bridge must call `consent`.
@@ -123,8 +123,8 @@ uint64_t bridge_deadline (const struct bridge *bridge);
    UINT64_MAX: no deadline.  Call bridge_settle before.  False: the deadline has come.  */
 bool bridge_sleep (struct bridge *bridge, pthread_cond_t *condition, uint64_t deadline_us);
 
-/* Lets all other threads of the machine run until the processor is idle, or for LIMIT_MS.  The bridge
-   is unlocked meanwhile.  Returns at once if messages wait for the next bridge_tick.  */
+/* Lets all other threads of the machine run until the processor is idle, or for LIMIT_MS.  The
+   bridge is unlocked meanwhile.  Returns at once if messages wait for the next bridge_tick.  */
 void bridge_yield (struct bridge *bridge, unsigned limit_ms);
 
 /* Passes MESSAGE to the engine as one that was received from proxy NUMBER.  The engine owns its

@@ -176,16 +176,6 @@ answer_makes_request (const struct rights_action *action)
   return reply->disposition == WIRE_SEND && reply->reference == WIRE_LOCAL;
 }
 
-/* Most answers have no reply port, and none of our own rights.  The driver need not see them.  */
-static bool
-is_plain_answer (const struct wire_message *message)
-{
-  for (uint32_t i = 0; i < message->rights_count; i++)
-    if (message->rights[i].reference == WIRE_LOCAL)
-      return false;
-  return message->reply.reference == WIRE_NULL;
-}
-
 /* Returns 0 if a peer's message may go to its send-once right.  Such a right can lead to a server's
    port, so a message with a reply port counts as a request.  */
 static int
@@ -194,7 +184,7 @@ answer_refusal (struct bridge *bridge, const struct rights_action *action,
 {
   const struct bridge_driver *driver = &bridge->driver;
 
-  if (is_plain_answer (action->message))
+  if (action->message->reply.reference == WIRE_NULL && action->message->rights_count == 0)
     return 0;
   bool refused = action->message->reply.reference == WIRE_NULL
                      ? !driver->takes_answer (driver->ctx, &action->key, given->message)

@@ -160,8 +160,7 @@ border_refusal (void *argument, const struct rights_key *key, const mach_msg_hea
     return WIRE_EPERM;
   if (request->msgh_id == FILE_REPARENT && is_confined (service, member))
     return BRIDGE_ASK_ME;
-  /* The owner of a mount point gets the control port, and a translator believes any ids there.  */
-  if (request->msgh_id == FILE_GET_TRANSLATOR_CNTL && !member->peer->read_only)
+  if (permission_wants_control (request) && !member->peer->read_only)
     return BRIDGE_ASK_ME;
   if (interrupts_concern (request) && !is_proxy (service, request->msgh_remote_port))
     return BRIDGE_ASK_ME;
@@ -182,6 +181,13 @@ border_takes_answer (void *argument, const struct rights_key *key, const mach_ms
          || answer->msgh_id == PROMISE_LOOKUP + REPLY_OFFSET
          || (member != NULL && sees_parents (service, member))
          || message_each_right (service, answer, is_no_parent);
+}
+
+bool
+border_takes_root (struct service *service, const struct member *member, mach_port_t root)
+{
+  return sees_parents (service, member)
+         || (is_proxy (service, root) && is_no_parent (service, root));
 }
 
 bool

@@ -18,6 +18,10 @@ int border_refusal (void *service, const struct rights_key *key, const mach_msg_
 bool border_takes_answer (void *service, const struct rights_key *key,
                           const mach_msg_header_t *answer);
 
+/* Returns whether MEMBER may give ROOT as its root.  A mount reparents it, which a confined peer
+   may not do with our directories (root.h).  The right stays the caller's.  */
+bool border_takes_root (struct service *service, const struct member *member, mach_port_t root);
+
 /* Checks MESSAGE, which is about to go to another machine, and takes rights out of it that the
    machine must not have.  True: MESSAGE must not go at all; it is answered and consumed.  */
 bool border_take (struct service *service, mach_msg_header_t *message);

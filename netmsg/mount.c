@@ -2,6 +2,7 @@
 /* Roots: getting the root that a peer serves to us, and serving ours.  */
 #include "service.h"
 
+#include "border.h"
 #include "root.h"
 
 #include <mach.h>
@@ -83,6 +84,12 @@ ask_root (struct service *service, struct member *member, uint64_t deadline, mac
   forget_request (service, &request);
   if (!request.done)
     return no_answer (service, member, complaint);
+  if (MACH_PORT_VALID (request.root) && !border_takes_root (service, member, request.root))
+    {
+      mach_port_deallocate (mach_task_self (), request.root);
+      return complain (complaint, "%s: serves a directory of this node; use that directory itself",
+                       member->peer->name);
+    }
   *root = request.root;
   if (request.root != MACH_PORT_NULL)
     return true;
@@ -167,13 +174,6 @@ mount_root_came (void *argument, uint64_t number, mach_port_t root, uint32_t err
       if (root != MACH_PORT_NULL)
         mach_port_deallocate (mach_task_self (), root);
       return;
-    }
-  if (MACH_PORT_VALID (root)
-      && parents_have (&service->parents, root)) /* see border_takes_answer */
-    {
-      mach_port_deallocate (mach_task_self (), root);
-      root = MACH_PORT_NULL;
-      error = ROOT_NOT_POSSIBLE;
     }
   request->done = true;
   request->root = root;

@@ -118,6 +118,7 @@ struct status_item
 /* A lookup that goes name by name.  Each directory is watched before a name is looked up in it.  */
 struct walk
 {
+  struct service *service;
   struct notices *notices;
   uint64_t cache;
   mach_port_t start; /* the request's right */
@@ -168,6 +169,16 @@ move_to (struct walk *walk, mach_port_t file)
   walk->file = file;
 }
 
+/* The server may be the peer's own, which must not get files through a parent (parents.h).  */
+static bool
+is_parent (struct service *service, mach_port_t file)
+{
+  bridge_enter (service->bridge);
+  bool result = parents_have (&service->parents, file);
+  bridge_leave (service->bridge);
+  return result;
+}
+
 /* Looks up one NAME.  False: the answer is neither a file of the same server nor ENOENT.  */
 static bool
 step (struct walk *walk, const char *name, int flags)
@@ -179,7 +190,8 @@ step (struct walk *walk, const char *name, int flags)
 
   move_to (walk, error == 0 ? file : MACH_PORT_NULL);
   return error != 0 ? error == WIRE_ENOENT
-                    : retry == FS_RETRY_NORMAL && retry_name[0] == 0 && MACH_PORT_VALID (file);
+                    : retry == FS_RETRY_NORMAL && retry_name[0] == 0 && MACH_PORT_VALID (file)
+                          && !is_parent (walk->service, file);
 }
 
 /* False: only the server knows the answer.  */
@@ -281,11 +293,16 @@ leave_to_server (const struct asker *asker, mach_port_t start, const char *path,
 }
 
 static int
-look_up (struct notices *notices, mach_msg_header_t *message)
+look_up (struct service *service, mach_msg_header_t *message)
 {
+  struct notices *notices = service->notices;
   const struct promise_lookup_request *request = (const struct promise_lookup_request *)message;
-  struct walk walk = { notices, request->holder.number, message->msgh_remote_port,
-                       message->msgh_remote_port, .count = 1 };
+  struct walk walk = { service,
+                       notices,
+                       request->holder.number,
+                       message->msgh_remote_port,
+                       message->msgh_remote_port,
+                       .count = 1 };
   int flags = request->flags.number;
   struct asker asker;
   uint64_t stamp;
@@ -323,5 +340,5 @@ peer_caches_answer (struct service *service, const struct member *member,
   if (MACH_MSGH_BITS_LOCAL (request->msgh_bits) != MACH_MSG_TYPE_MOVE_SEND_ONCE)
     return MIG_BAD_ARGUMENTS;
   return request->msgh_id == PROMISE_BEGIN ? begin (service, member, request)
-                                           : look_up (service->notices, request);
+                                           : look_up (service, request);
 }

@@ -53,6 +53,12 @@ permission_reply_is_harmless (const mach_msg_header_t *request)
   return needed_for ((int64_t)request->msgh_id + REPLY_OFFSET) == PERMISSION_FILES;
 }
 
+bool
+permission_wants_control (const mach_msg_header_t *request)
+{
+  return request->msgh_id == FILE_GETCONTROL || request->msgh_id == FILE_GET_TRANSLATOR_CNTL;
+}
+
 /* The C library makes links and special files by these passive translators.  */
 static const char *const file_types[]
     = { "/hurd/symlink", "/hurd/fifo", "/hurd/ifsock", "/hurd/chrdev", "/hurd/blkdev" };

@@ -27,4 +27,8 @@ bool permission_names_program (const mach_msg_header_t *request);
 /* Returns whether any peer may send a message with the id of REQUEST's reply.  */
 bool permission_reply_is_harmless (const mach_msg_header_t *request);
 
+/* Returns whether REQUEST asks for a translator's control port.  Servers give it to the owner of
+   the mount point.  But its holder can name any user, so among peers only root may have it.  */
+bool permission_wants_control (const mach_msg_header_t *request);
+
 #endif

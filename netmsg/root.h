@@ -33,7 +33,8 @@ bool root_for_self (const char *served, mach_port_t *root, struct complaint *com
    the send right.  MACH_PORT_NULL: it has none.  */
 mach_port_t root_file_identity (mach_port_t file);
 
-/* Returns whether FILE is the file PATH.  The right stays the caller's.  Waits for both servers.  */
+/* Returns whether FILE is the file PATH.  The right stays the caller's.  Waits for both
+   servers.  */
 bool root_file_is (mach_port_t file, const char *path);
 
 /* Returns whether PEER may do all that root may.  May wait for the list of users.  */

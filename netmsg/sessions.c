@@ -319,7 +319,7 @@ driver_consent (void *argument, struct bridge_peer *peer, mach_msg_header_t *req
     return run_program (service, member, request, delivery);
   if (request->msgh_id == PROMISE_BEGIN || request->msgh_id == PROMISE_LOOKUP)
     return peer_caches_answer (service, member, request);
-  if (request->msgh_id == FILE_GET_TRANSLATOR_CNTL)
+  if (permission_wants_control (request))
     return root_is_administrator (member->peer) ? 0 : WIRE_EPERM;
   if (request->msgh_id == FILE_REPARENT)
     return root_may_reparent (member->peer, service->served, request->msgh_remote_port)
