@@ -11,6 +11,7 @@
 #include "peer_caches.h"
 #include "permission.h"
 #include "readonly.h"
+#include "root.h"
 
 #include <hurd.h>
 #include <string.h>
@@ -158,7 +159,8 @@ border_refusal (void *argument, const struct rights_key *key, const mach_msg_hea
     }
   if (!member->peer->read_only && !may_run (member->peer) && permission_names_program (request))
     return WIRE_EPERM;
-  if (request->msgh_id == FILE_REPARENT && is_confined (service, member))
+  if (root_is_concerned (request) && is_confined (service, member)
+      && (!member->peer->read_only || readonly_allows (request)))
     return BRIDGE_ASK_ME;
   if (permission_wants_control (request) && !member->peer->read_only)
     return BRIDGE_ASK_ME;

@@ -60,6 +60,16 @@ S_netmsg_settings (mach_port_t control, int *port, netmsg_text_t key_file, netms
   return KERN_SUCCESS;
 }
 
+/* Only the end of its session takes a peer's rights to the old directory.  */
+static void
+take_back_served (void)
+{
+  for (size_t i = 0; i < running->peers.count; i++)
+    if (running->members[i].session != 0 && running->members[i].peer->path[0] == 0)
+      sessions_end (running, &running->members[i], false);
+  sessions_handle_events (running);
+}
+
 kern_return_t
 S_netmsg_serve (mach_port_t control, const_netmsg_text_t path, int *good, netmsg_text_t why)
 {
@@ -77,6 +87,8 @@ S_netmsg_serve (mach_port_t control, const_netmsg_text_t path, int *good, netmsg
     }
   mach_port_deallocate (mach_task_self (), file);
   bridge_enter (running->bridge);
+  if (running->served[0] != 0 && strcmp (path, running->served) != 0 && strcmp (path, "/") != 0)
+    take_back_served ();
   snprintf (running->served, sizeof running->served, "%s", path);
   bridge_leave (running->bridge);
   return tell (true, NULL, good, why);
@@ -165,7 +177,8 @@ S_netmsg_stop (mach_port_t control)
 }
 
 kern_return_t
-S_netmsg_peer (mach_port_t control, mach_port_t port, netmsg_text_t name, int *programs)
+S_netmsg_peer (mach_port_t control, mach_port_t port, netmsg_text_t name, int *programs,
+               int *trusted)
 {
   const struct member *member;
 
@@ -178,6 +191,7 @@ S_netmsg_peer (mach_port_t control, mach_port_t port, netmsg_text_t name, int *p
     snprintf (name, NETMSG_TEXT_BYTES, "%s", member->peer->name);
   *programs = member != NULL ? (int)member->peer->programs : 0;
   bridge_leave (running->bridge);
+  *trusted = member != NULL && (*programs > 0 || root_is_administrator (member->peer));
   mach_port_deallocate (mach_task_self (), port);
   return KERN_SUCCESS;
 }

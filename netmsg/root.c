@@ -15,13 +15,14 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define USER_ENTRY_BYTES 4096
 #define NOBODY_ID 65534 /* if the user data base does not list nobody */
 
 bool
 root_identity (const struct peer *peer, unsigned *uid, unsigned *gid, struct complaint *complaint)
 {
-  const struct passwd *user;
-  char *end;
+  struct passwd entry, *user = NULL;
+  char *end, strings[USER_ENTRY_BYTES];
 
   if (isdigit ((unsigned char)peer->user[0]))
     {
@@ -30,7 +31,7 @@ root_identity (const struct peer *peer, unsigned *uid, unsigned *gid, struct com
         *gid = strtoul (end + 1, NULL, 10);
       return true;
     }
-  user = getpwnam (peer->user);
+  getpwnam_r (peer->user, &entry, strings, sizeof strings, &user);
   if (user != NULL)
     {
       *uid = user->pw_uid;
@@ -122,9 +123,35 @@ root_is_administrator (const struct peer *peer)
   return !peer->read_only && root_identity (peer, &uid, &gid, &complaint) && uid == 0;
 }
 
-bool
-root_may_reparent (const struct peer *peer, const char *served, mach_port_t file)
+/* False also if a server does not tell.  Unlike an identity port, the status needs no memory.  */
+static bool
+is_other_file (mach_port_t file, const char *path)
 {
-  return root_is_administrator (peer)
-         || root_file_is (file, peer->path[0] != 0 ? peer->path : served);
+  mach_port_t named = file_name_lookup (path, OPEN_FOR_NOTHING, 0);
+  io_statbuf_t first, second;
+
+  if (named == MACH_PORT_NULL)
+    return errno == ENOENT;
+  bool known = io_stat (file, &first) == KERN_SUCCESS && io_stat (named, &second) == KERN_SUCCESS;
+
+  drop_port (named);
+  return known && (first.st_ino != second.st_ino || first.st_fsid != second.st_fsid);
+}
+
+bool
+root_is_concerned (const mach_msg_header_t *request)
+{
+  return request->msgh_id == FILE_REPARENT || request->msgh_id == FILE_SET_TRANSLATOR;
+}
+
+bool
+root_permits (const struct peer *peer, const char *served, const mach_msg_header_t *request)
+{
+  const char *path = peer->path[0] != 0 ? peer->path : served;
+
+  if (root_is_administrator (peer))
+    return true;
+  if (request->msgh_id == FILE_REPARENT)
+    return root_file_is (request->msgh_remote_port, path);
+  return request->msgh_id == FILE_SET_TRANSLATOR && is_other_file (request->msgh_remote_port, path);
 }

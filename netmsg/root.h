@@ -12,7 +12,7 @@
 #include "peers.h"
 
 #include <fcntl.h>
-#include <mach/port.h>
+#include <mach/message.h>
 
 #ifdef O_NORW
 #define OPEN_FOR_NOTHING O_NORW /* the Hurd's flag */
@@ -40,10 +40,18 @@ bool root_file_is (mach_port_t file, const char *path);
 /* Returns whether PEER may do all that root may.  May wait for the list of users.  */
 bool root_is_administrator (const struct peer *peer);
 
-/* Returns whether PEER may send file_reparent to FILE.  The Hurd's servers forget the old root at
-   that request.  A directory that is then moved out of the new root leads to the whole file system.
-   So a confined peer may reparent only its root, as a mount does.  Waits for FILE's server.  */
-bool root_may_reparent (const struct peer *peer, const char *served, mach_port_t file);
+/* Returns whether REQUEST could take a confined peer out of its root.  Two requests can:
+
+   - file_reparent.  The Hurd's servers forget the old root at that request.  A directory that is
+     then moved out of the new root leads to the whole file system.  So the peer may reparent only
+     its root, as a mount does.
+   - file_set_translator on the root.  netmsg's next lookup of the root would end wherever the
+     translator says.  */
+bool root_is_concerned (const mach_msg_header_t *request);
+
+/* Returns whether PEER may send such a REQUEST.  Other requests pass only for an administrator.
+   Waits for the file's server.  */
+bool root_permits (const struct peer *peer, const char *served, const mach_msg_header_t *request);
 
 /* Finds the user that PEER acts as.  False: this node has no such user.  */
 bool root_identity (const struct peer *peer, unsigned *uid, unsigned *gid,

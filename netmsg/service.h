@@ -151,6 +151,8 @@ void net_address_text (const struct link_address *address, char *text, size_t by
 bool sessions_init (struct service *service, struct complaint *complaint);
 void sessions_handle_events (struct service *service);
 void sessions_retry_held (struct service *service);
+/* Closes the session of MEMBER.  FAULT: the peer is told that it has broken the protocol.  */
+void sessions_end (struct service *service, struct member *member, bool fault);
 /* Closes the sessions of peers that exceed their budget.  */
 void sessions_check_budgets (struct service *service);
 void sessions_connect (struct service *service, struct member *member);

@@ -319,12 +319,8 @@ driver_consent (void *argument, struct bridge_peer *peer, mach_msg_header_t *req
     return run_program (service, member, request, delivery);
   if (request->msgh_id == PROMISE_BEGIN || request->msgh_id == PROMISE_LOOKUP)
     return peer_caches_answer (service, member, request);
-  if (permission_wants_control (request))
-    return root_is_administrator (member->peer) ? 0 : WIRE_EPERM;
-  if (request->msgh_id == FILE_REPARENT)
-    return root_may_reparent (member->peer, service->served, request->msgh_remote_port)
-               ? 0
-               : WIRE_EPERM;
+  if (permission_wants_control (request) || root_is_concerned (request))
+    return root_permits (member->peer, service->served, request) ? 0 : WIRE_EPERM;
   if (interrupts_concern (request))
     return interrupts_consent (request);
   return readonly_consent (request);
@@ -480,8 +476,8 @@ session_down (struct service *service, struct member *member)
   pthread_cond_broadcast (&service->changed);
 }
 
-static void
-end_session (struct service *service, struct member *member, bool fault)
+void
+sessions_end (struct service *service, struct member *member, bool fault)
 {
   session_down (service, member);
   link_close (service->link, member->link, fault, bridge_now ());
@@ -501,7 +497,7 @@ sessions_check_budgets (struct service *service)
       if (excess == NULL)
         continue;
       service_log (service, "%s: %s; session closed", member->peer->name, excess);
-      end_session (service, member, false);
+      sessions_end (service, member, false);
     }
 }
 
@@ -539,7 +535,7 @@ message_came (struct service *service, struct member *member, struct link_event 
   if (status == DR_PEER_FAULT)
     {
       service_log (service, "%s: broke the protocol; session closed", member->peer->name);
-      end_session (service, member, true);
+      sessions_end (service, member, true);
     }
 }
 

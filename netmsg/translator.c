@@ -183,12 +183,12 @@ static bool
 is_of_host (mach_port_t port)
 {
   netmsg_text_t peer, host;
-  int programs;
+  int programs, trusted;
 
   return MACH_PORT_VALID (port) && !self.asking
-         && netmsg_peer (self.server, port, MACH_MSG_TYPE_COPY_SEND, peer, &programs)
+         && netmsg_peer (self.server, port, MACH_MSG_TYPE_COPY_SEND, peer, &programs, &trusted)
                 == KERN_SUCCESS
-         && netmsg_peer (self.server, self.root, MACH_MSG_TYPE_COPY_SEND, host, &programs)
+         && netmsg_peer (self.server, self.root, MACH_MSG_TYPE_COPY_SEND, host, &programs, &trusted)
                 == KERN_SUCCESS
          && host[0] != '\0' && strcmp (peer, host) == 0;
 }
@@ -252,7 +252,7 @@ reparent (mach_port_t dotdot, bool hidden, struct place *place)
       place_drop (place);
       if (result != WIRE_EPERM || hidden)
         return result;
-      drop (&self.root); /* the served path names another directory now: see root_may_reparent */
+      drop (&self.root); /* the served path names another directory now: see root_permits */
       return MIG_SERVER_DIED;
     }
   self.place = *place;

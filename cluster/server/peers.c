@@ -197,18 +197,19 @@ peers_dead (mach_port_t right)
 }
 
 /* Returns the record of the peer that receives from PORT, with what it may run here.  NULL: there
-   is no such peer.  */
+   is no such peer, or it must not get the rights of our programs.  */
 static struct peer *
 peer_of_port (mach_port_t port)
 {
   mach_port_t control = file_name_lookup (NETMSG, O_RDONLY, 0);
   netmsg_text_t name = "";
-  int allowed = 0;
-  kern_return_t result = netmsg_peer (control, port, MACH_MSG_TYPE_COPY_SEND, name, &allowed);
+  int allowed = 0, trusted = false;
+  kern_return_t result
+      = netmsg_peer (control, port, MACH_MSG_TYPE_COPY_SEND, name, &allowed, &trusted);
   struct peer *peer = peers;
 
   drop_port (control);
-  if (result != KERN_SUCCESS || name[0] == '\0' || strlen (name) >= sizeof peer->name)
+  if (result != KERN_SUCCESS || !trusted || strlen (name) >= sizeof peer->name)
     return NULL;
   while (peer < peers + peer_count && strcmp (peer->name, name) != 0)
     peer++;

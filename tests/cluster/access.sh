@@ -105,7 +105,11 @@ as_other "nobody by default" '' 65534
 as_other "user=1000:100" 'user=1000:100' 1000
 on 1 'mkdir /srv/own; chown 1000 /srv/own; settrans -a /srv/own /hurd/tmpfs' || bail_out "root mounts on that user's directory"
 equal "... who gets no control port, and so cannot be root there" 'error 1' "$(on 2 "$raw users /m/srv/own 1")"
-on 1 'settrans -g /srv/own; rmdir /srv/own'
+on 1 'settrans -g /srv/own; netmsg -s /srv/own'
+passes "a connected peer loses the directory that is no longer served" within 10 on 2 'ls /m && ! ls /m/srv'
+refused "... and cannot put a translator on its root" 'cannot attach: 0x40000001' 'cd /m && /tests/cluster/box ./.'
+passes "... but makes links below it" on 2 'ln -s x /m/link && rm /m/link'
+on 1 'rmdir /srv/own'
 
 # The next lookup would run a passive translator on node 1, with all of its files.
 translator="settrans -c /m/passive /bin/sh -c 'echo ran >/srv/ran'"

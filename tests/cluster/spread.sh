@@ -98,6 +98,9 @@ passes "a removed mount does not keep its node away" within 5 six_slots
 on 3 'sed -i "s/ run=[0-9]*//" /etc/netmsg/authorized_peers; netmsg stop; netmsg -s /' || bail_out "node 3 allows no programs"
 contains "a node that allows no programs gets none" '^node1( node2)?$' "$(six 1)"
 
+on 3 'sed -i "s/user=root/user=nobody/" /etc/netmsg/authorized_peers; netmsg stop; netmsg -s /' || bail_out "node 3 trusts nobody"
+equal "peers that act as nobody get no programs, with which they would get root's rights" 2 "$(on 3 'spread -n' | tail -n 1)"
+
 # Programs of a node that dies run again elsewhere, and their parent notices nothing.
 on 1 'cat >/tmp/jobs <<"END"
 for i in 1 2 3 4 5 6; do (sh -c "uname -n >>/tmp/ran$i; until [ -e /tmp/go ]; do sleep 0.5; done; echo $i; exit $i"; echo $? >/tmp/status$i) & done
