@@ -56,6 +56,15 @@ is_suspended (mach_port_t task)
                     : error == MACH_SEND_TIMED_OUT || error == MACH_RCV_TIMED_OUT;
 }
 
+/* Such a process answers only after its child, which may need the same signal to end.  */
+static bool
+waits_in_vfork (int pid)
+{
+  int waits;
+
+  return proc_waits_in_vfork (posix_process.proc, pid, &waits) == 0 && waits;
+}
+
 /* Handles a signal that TASK of process PID has not answered.  TASK's node may be dead, and under
    `spread -r' the signal must outlast it.  */
 static int
@@ -97,8 +106,9 @@ post_to_message_port (int pid, mach_port_t task, mach_port_t proof, const siginf
   result = mach_msg (&message.request.head,
                      MACH_SEND_MSG | MACH_RCV_MSG | MACH_SEND_TIMEOUT | MACH_RCV_TIMEOUT,
                      sizeof message.request, sizeof message, reply, ANSWER_LOOK_MS, MACH_PORT_NULL);
-  for (int looks = 1;
-       result == MACH_RCV_TIMED_OUT && looks < ANSWER_LOOKS_MAX && !is_suspended (task); looks++)
+  for (int looks = 1; result == MACH_RCV_TIMED_OUT && looks < ANSWER_LOOKS_MAX
+                      && !waits_in_vfork (pid) && !is_suspended (task);
+       looks++)
     result = mach_msg (&message.reply.Head, MACH_RCV_MSG | MACH_RCV_TIMEOUT, 0, sizeof message,
                        reply, ANSWER_LOOK_MS, MACH_PORT_NULL);
   if (result == MACH_SEND_TIMED_OUT)

@@ -100,6 +100,17 @@ S_proc_mark_cont (mach_port_t port)
 }
 
 kern_return_t
+S_proc_waits_in_vfork (mach_port_t port, pid_t pid, int *waits)
+{
+  const struct process *child = proc_server.processes;
+
+  while (child && !(child->vforked && child->life != LIFE_ZOMBIE && child->parent->pid == pid))
+    child = child->next;
+  *waits = child != NULL;
+  return 0;
+}
+
+kern_return_t
 S_proc_mark_exec (mach_port_t port)
 {
   return process_of_port (port) ? 0 : HURD_EOPNOTSUPP;

@@ -408,6 +408,35 @@ test_leaks (void)
   check (virtual_size () <= bytes, "memory", "%lu bytes, were %lu", virtual_size (), bytes);
 }
 
+/* make waits like this for a job that has no slot yet.  */
+static void
+test_group_signal (void)
+{
+  int news[2];
+  char byte;
+
+  pipe (news);
+  pid_t parent = fork ();
+  if (parent == 0)
+    {
+      setpgid (0, 0);
+      signal (SIGTERM, SIG_DFL);
+      if (vfork () == 0)
+        {
+          write (news[1], "", 1);
+          usleep (ANSWER_MS * 1000);
+          _exit (write (news[1], "", 1));
+        }
+      _exit (pause ());
+    }
+  close (news[1]);
+  read (news[0], &byte, 1);
+  kill (-parent, SIGTERM);
+  check (status_of (parent) == SIGTERM && read (news[0], &byte, 1) == 0,
+         "a group's signal does not wait for a parent in vfork", "the child went on");
+  close (news[0]);
+}
+
 int
 main (void)
 {
@@ -421,6 +450,7 @@ main (void)
   test_blocked_child (SIGKILL, false);
   test_blocked_child (SIGKILL, true);
   test_killed_parent ();
+  test_group_signal ();
   test_killed_execs ();
   test_fork_inside ();
   test_threads ();
