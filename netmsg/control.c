@@ -52,9 +52,11 @@ tell (bool good, const struct complaint *complaint, int *result, netmsg_text_t w
 }
 
 kern_return_t
-S_netmsg_settings (mach_port_t control, int *port, netmsg_text_t key_file, netmsg_text_t peers_file)
+S_netmsg_settings (mach_port_t control, int *port, int *silence_seconds, netmsg_text_t key_file,
+                   netmsg_text_t peers_file)
 {
   *port = running->options->port;
+  *silence_seconds = running->options->silence_seconds;
   snprintf (key_file, NETMSG_TEXT_BYTES, "%s", running->options->key_file);
   snprintf (peers_file, NETMSG_TEXT_BYTES, "%s", running->options->peers_file);
   return KERN_SUCCESS;

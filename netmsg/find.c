@@ -22,27 +22,27 @@ find_server (void)
 {
   netmsg_text_t key_file, peers_file;
   mach_port_t control = file_name_lookup (CONTROL_FILE, O_RDONLY, 0);
-  int port;
+  int port, seconds;
 
   if (control == MACH_PORT_NULL)
     return MACH_PORT_NULL;
   /* a plain file, or a node whose server has died, does not answer this */
-  if (netmsg_settings (control, &port, key_file, peers_file) == KERN_SUCCESS)
+  if (netmsg_settings (control, &port, &seconds, key_file, peers_file) == KERN_SUCCESS)
     return control;
   mach_port_deallocate (mach_task_self (), control);
   return MACH_PORT_NULL;
 }
 
-/* Checks that the running server has the port and the files in OPTIONS.  It cannot change them, so
+/* Checks that the running server has the settings in OPTIONS.  It cannot change them, so
    a difference is an error.  */
 static bool
 settings_agree (mach_port_t control, const struct options *options, struct complaint *complaint)
 {
   netmsg_text_t key_file, peers_file;
   kern_return_t result;
-  int port;
+  int port, seconds;
 
-  result = netmsg_settings (control, &port, key_file, peers_file);
+  result = netmsg_settings (control, &port, &seconds, key_file, peers_file);
   if (result != KERN_SUCCESS)
     return complain (complaint, "this node's netmsg does not answer: %s; end it with: netmsg stop",
                      wire_error_text (result));
@@ -50,6 +50,11 @@ settings_agree (mach_port_t control, const struct options *options, struct compl
     return complain (complaint,
                      "this node's netmsg runs already, with port %d; end it first: netmsg stop",
                      port);
+  if (options->silence_seconds != DEFAULT_SILENCE_SECONDS
+      && (int)options->silence_seconds != seconds)
+    return complain (complaint,
+                     "this node's netmsg runs already, with -t %d; end it first: netmsg stop",
+                     seconds);
   if (strcmp (options->key_file, DEFAULT_KEY_FILE) != 0
       && strcmp (options->key_file, key_file) != 0)
     return complain (complaint,

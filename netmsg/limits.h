@@ -56,6 +56,7 @@
 #define SENDERS_KEPT 32 /* ports of senders' addresses, until they are dropped together */
 #define SOCKET_BUFFER_BYTES (2 << 20)
 #define RECEIVE_ERROR_PAUSE_US 10000
+#define SOCKET_RENEW_US 500000 /* between two looks for a new network server */
 
 /* The timer.  Waking it for each datagram would cost more than all other work for the datagram.  */
 #define TIMER_SLACK_US 5000   /* how late it may be, to save a wake-up */

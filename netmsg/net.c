@@ -4,6 +4,7 @@
 #include "service.h"
 
 #include "mach/datagram_records.h"
+#include "mach/drop_port.h"
 #include "mach/timed_wait.h"
 #include "netmsg/limits.h"
 #include "system.h"
@@ -415,6 +416,41 @@ take_in (struct service *service, const struct arrival *arrival, uint8_t *buffer
                     __ATOMIC_RELAXED);
 }
 
+static void
+close_socket (struct service *service)
+{
+  for (size_t i = 0; i < DESTINATIONS_KEPT; i++)
+    {
+      drop_port (service->destinations[i].port);
+      service->destinations[i].port = MACH_PORT_NULL;
+    }
+  drop_port (service->socket_port);
+  service->socket_port = MACH_PORT_NULL;
+  close (service->socket);
+  service->socket = -1;
+}
+
+/* Makes a new socket if the network server has ended.  Sessions outlast a quick restart of it.  */
+static void
+renew_socket (struct service *service)
+{
+  struct complaint complaint;
+  mach_port_type_t type;
+
+  if (mach_port_type (mach_task_self (), service->socket_port, &type) == KERN_SUCCESS
+      && type & MACH_PORT_TYPE_SEND)
+    return;
+  usleep (SOCKET_RENEW_US);
+  bridge_enter (service->bridge);
+  if (!service->sending)
+    {
+      close_socket (service);
+      if (!net_open (service, &complaint))
+        close_socket (service);
+    }
+  bridge_leave (service->bridge);
+}
+
 static void *
 receive_thread (void *argument)
 {
@@ -427,8 +463,9 @@ receive_thread (void *argument)
     {
       if (!receive (service, inbox, 0, &arrival))
         {
-          /* The error of an earlier datagram; the pause avoids a busy loop.  */
+          /* Mostly the error of an earlier datagram; the pause avoids a busy loop.  */
           usleep (RECEIVE_ERROR_PAUSE_US);
+          renew_socket (service);
           continue;
         }
       bridge_enter (service->bridge);

@@ -32,6 +32,10 @@ passes "the holder of the old right is not stuck" within $((peer_timeout_s + sla
 contains "the old right is dead" '^[1-9]' "$(on 2 'cat /tmp/after.status')"
 equal "nothing was read by the old right" '' "$(on 2 'cat /tmp/after')"
 
+on 1 'settrans -fga /servers/socket/2 /hurd/inet --config=/etc/network' || bail_out "node 1 has a new network server"
+passes "netmsg goes on after a restart of the network server" within 30 on 2 'touch /mnt/srv/again'
+fails_with "a running netmsg cannot get another -t" 1 'runs already, with -t 10;' 'netmsg -t 60 -s /'
+
 # It takes time to notice the death, and to try a new connection. All users together wait for that
 # only once.
 users=40
