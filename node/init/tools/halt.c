@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* halt, reboot, poweroff: reboot the machine with the kernel's host_reboot.  */
+#include <errno.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -28,6 +29,9 @@ main (int argc, char **argv)
       sync ();
       error = host_reboot (host_priv, option);
     }
-  fprintf (stderr, "%s: cannot end the machine: %s\n", name, mach_error_string (error));
+  if (hurd_to_errno (error) == EPERM)
+    fprintf (stderr, "%s: cannot end a machine under on; run %s on its console\n", name, name);
+  else
+    fprintf (stderr, "%s: cannot end the machine: %s\n", name, mach_error_string (error));
   return 1;
 }
