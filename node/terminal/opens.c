@@ -61,6 +61,18 @@ make_receive_right (mach_port_t *port)
   return error;
 }
 
+/* All opens with the same PARENT share one reference to it, because the kernel counts only 65,534.
+   Tells whether an open in the table has that reference.  */
+static bool
+is_kept (mach_port_t parent)
+{
+  for (int i = 0; i < TABLE_SIZE; i++)
+    for (const struct open *open = table[i]; open; open = open->next)
+      if (open->parent == parent)
+        return true;
+  return false;
+}
+
 kern_return_t
 open_make (const struct open *wanted, mach_port_t *port)
 {
@@ -81,6 +93,8 @@ open_make (const struct open *wanted, mach_port_t *port)
       free (open);
       return HURD_ENOMEM;
     }
+  if (MACH_PORT_VALID (open->parent) && is_kept (open->parent))
+    mach_port_deallocate (mach_task_self (), open->parent);
   open->next = table[open->port % TABLE_SIZE];
   table[open->port % TABLE_SIZE] = open;
   if (open->is_reopen)
@@ -145,7 +159,7 @@ open_drop (struct open *open)
     parked_cancel (open, HURD_EINTR);
   if (open->terminal && open->terminal->pty)
     pty_closed (open);
-  if (MACH_PORT_VALID (open->parent))
+  if (MACH_PORT_VALID (open->parent) && !is_kept (open->parent))
     mach_port_deallocate (mach_task_self (), open->parent);
   mach_port_mod_refs (mach_task_self (), open->port, MACH_PORT_RIGHT_RECEIVE, -1);
   free (open);
