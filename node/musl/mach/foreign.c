@@ -27,6 +27,11 @@ enum {
   READY_ID = 23198,   /* of the message that brings a request back; only this file sends it */
   PAGER_FIRST = 2200, /* of the requests of memory_object.defs */
   PAGER_LAST = 2299,
+  /* The kernel counts only 65,534 references to a name, so few rights may wait.  */
+  REQUEST_RIGHTS_MAX = 2048,   /* in one request; an exec has one for each descriptor */
+  WAITING_RIGHTS_MANY = 16384, /* in all; beyond that, the oldest request is given up */
+  WAITING_RIGHTS_MAX = 24576,  /* beyond that, only a kernel's message may wait */
+  KERNEL_RIGHTS_MAX = 2,       /* in such a message */
 };
 
 /* A request that waits for its memory, or for its turn. */
@@ -35,6 +40,7 @@ struct waiting
   struct waiting *next, **link;
   mach_port_t port;   /* the port that received the request; a send right, which keeps the name */
   mach_port_t kernel; /* the control port of the kernel that sent it, or null */
+  unsigned rights;    /* in its body */
   bool here;          /* all its memory is this task's own */
   bool told;          /* the server was sent a READY_ID message for it */
   mach_msg_header_t request[];
@@ -52,6 +58,24 @@ bytes_of (const mach_msg_header_t *request)
     if (memory.bytes > REQUEST_BYTES_MAX - bytes)
       return REQUEST_BYTES_MAX + 1;
   return bytes;
+}
+
+/* Returns the number of rights in the body of REQUEST, which is complex.  */
+static vm_size_t
+rights_of (const mach_msg_header_t *request)
+{
+  const char *at = posix_touch_body (request), *end = (const char *)request + request->msgh_size;
+  vm_size_t rights = 0;
+
+  while (at + sizeof (mach_msg_type_t) <= end)
+    {
+      const mach_msg_type_t *type = (const mach_msg_type_t *)(const void *)at;
+      vm_size_t bits = (vm_size_t)type->msgt_number * type->msgt_size;
+
+      rights += MACH_MSG_TYPE_PORT_ANY (type->msgt_name) ? type->msgt_number : 0;
+      at += sizeof *type + (type->msgt_inline ? (bits + 63) / 64 * 8 : sizeof (char *));
+    }
+  return rights;
 }
 
 /* ---- requests that wait for memory */
@@ -125,7 +149,9 @@ copy (const mach_msg_header_t *request, mach_port_t port)
 
   if (!own)
     return NULL;
-  *own = (struct waiting){ .port = port, .kernel = kernel_of (request) };
+  *own = (struct waiting){ .port = port,
+                           .kernel = kernel_of (request),
+                           .rights = rights_of (request) };
   memcpy (own->request, request, request->msgh_size);
   if (mach_port_insert_right (mach_task_self (), port, port, MACH_MSG_TYPE_MAKE_SEND)
       == KERN_SUCCESS)
@@ -150,12 +176,14 @@ enter (struct waiting *own)
   if (own->next)
     own->next->link = &own->next;
   posix_watch.requests = own;
+  posix_watch.rights += own->rights;
 }
 
 /* The lock is held.  */
 static void
 forget (struct waiting *own)
 {
+  posix_watch.rights -= own->rights;
   *own->link = own->next;
   if (own->next)
     own->next->link = own->link;
@@ -272,8 +300,8 @@ give_up_oldest (void)
     posix_touch_call_back (oldest);
 }
 
-/* Returns whether the waiting requests have so much memory that an old one must go.  The lock is
-   held.  */
+/* Returns whether the waiting requests have so much memory, or so many rights, that an old one
+   must go.  The lock is held.  */
 static bool
 much_waits (void)
 {
@@ -284,10 +312,10 @@ much_waits (void)
       return false; /* one is on its way out */
   for (const struct waiting *each = posix_watch.requests; each; each = each->next)
     bytes += is_ready (each) ? 0 : bytes_of (each->request) + round_page (each->request->msgh_size);
-  return bytes > 2 * (vm_size_t)REQUEST_BYTES_MAX;
+  return bytes > 2 * (vm_size_t)REQUEST_BYTES_MAX || posix_watch.rights > WAITING_RIGHTS_MANY;
 }
 
-/* Gives the request a thread. Returns false if there is none, or no memory.  */
+/* Gives the request a thread. Returns false if there is none, or no room.  */
 static bool
 hand_over (const mach_msg_header_t *request, mach_port_t port)
 {
@@ -299,7 +327,9 @@ hand_over (const mach_msg_header_t *request, mach_port_t port)
   pthread_mutex_lock (&posix_watch.lock);
   if (posix_watch.threads >= WAITING_MAX || much_waits ())
     give_up_oldest ();
-  started = posix_watch.threads < 2 * WAITING_MAX && posix_touch_thread (wait_for_memory, own);
+  started = posix_watch.threads < 2 * WAITING_MAX
+            && posix_watch.rights + own->rights <= WAITING_RIGHTS_MAX
+            && posix_touch_thread (wait_for_memory, own);
   if (started)
     {
       posix_watch.threads++;
@@ -406,7 +436,7 @@ mach_msg_request_is_here (mach_msg_header_t *request, mach_port_t port)
   waits = is_out_of_turn (request, port);
   if (!waits && !posix_touch_next (request, &at, &memory))
     return TRUE;
-  if (bytes_of (request) > REQUEST_BYTES_MAX)
+  if (bytes_of (request) > REQUEST_BYTES_MAX || rights_of (request) > REQUEST_RIGHTS_MAX)
     {
       refuse (request, KERN_RESOURCE_SHORTAGE);
       return FALSE;
@@ -422,7 +452,9 @@ mach_msg_request_is_here (mach_msg_header_t *request, mach_port_t port)
         }
     }
   /* The server takes a request for each one that it leaves here, so their number stays small.  */
-  if (hand_over (request, port) || (is_for_pager (request) && keep_here (request, port)))
+  if (hand_over (request, port)
+      || (is_for_pager (request) && rights_of (request) <= KERNEL_RIGHTS_MAX
+          && keep_here (request, port)))
     return take_ready (request, port, room);
   /* All threads are taken, perhaps by good requests that wait for the processor.  */
   touch = (struct touch){ .request = request };

@@ -4,23 +4,23 @@
 #include <stdlib.h>
 #include <mach.h>
 
-enum { REFERENCES_MAX = 65534 }; /* to one name */
+/* The kernel counts only 65,534 references to a name, and other threads may have dropped some since
+   the message came.  So a count from here on may be too low.  */
+enum { REFERENCES_DOUBTFUL = 65534 - 4096 };
 
-/* Drops COUNT references to the send right NAME, whose port may have died.  */
+/* Drops COUNT references to the send right NAME, whose port may have died.  Drops none if
+   some of them may be the caller's own.  */
 static void
 drop_references (mach_port_t name, vm_size_t count)
 {
+  static const mach_port_right_t kinds[] = { MACH_PORT_RIGHT_SEND, MACH_PORT_RIGHT_DEAD_NAME };
   mach_port_urefs_t references;
 
-  /* From REFERENCES_MAX on the kernel does not count references, and some may be the caller's
-     own.  */
-  if (mach_port_get_refs (mach_task_self (), name, MACH_PORT_RIGHT_SEND, &references)
-          == KERN_SUCCESS
-      && references >= REFERENCES_MAX)
-    return;
-  if (mach_port_mod_refs (mach_task_self (), name, MACH_PORT_RIGHT_SEND, -(int)count)
-      != KERN_SUCCESS)
-    mach_port_mod_refs (mach_task_self (), name, MACH_PORT_RIGHT_DEAD_NAME, -(int)count);
+  for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++)
+    if (mach_port_get_refs (mach_task_self (), name, kinds[i], &references) != KERN_SUCCESS
+        || references >= REFERENCES_DOUBTFUL
+        || mach_port_mod_refs (mach_task_self (), name, kinds[i], -(int)count) == KERN_SUCCESS)
+      return;
 }
 
 static void

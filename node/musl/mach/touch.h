@@ -44,6 +44,7 @@ struct posix_watch
   struct touch *touches;
   struct waiting *requests; /* from the newest to the oldest */
   unsigned threads;         /* that wait for the memory of requests */
+  unsigned rights;          /* in the bodies of these requests */
   unsigned idle_ticks, wary_ticks, look_ticks;
 };
 extern struct posix_watch posix_watch;
