@@ -17,7 +17,7 @@ struct heap
 };
 extern struct heap heap;
 
-/* Returns whether BYTES more would exceed MAX.  */
+/* Returns whether a block of BYTES would exceed MAX, and finds no hole that is counted already.  */
 bool heap_is_full (size_t bytes);
 /* Counts BYTES that do not come from malloc. Returns false, and counts nothing, if they exceed
    MAX.  */

@@ -155,7 +155,7 @@ node_set_target (struct node *node, const char *target, size_t length)
   assert (S_ISLNK (node->mode));
   if (length > TMPFS_TARGET_BYTES_MAX)
     return ENAMETOOLONG;
-  char *copy = heap_is_full (length) ? NULL : malloc (length + 1);
+  char *copy = heap_is_full (length + 1) ? NULL : malloc (length + 1);
   if (!copy)
     return ENOSPC;
   memcpy (copy, target, length);
@@ -444,7 +444,7 @@ make_renamed (const struct node *from, const struct directory_entry *old, struct
 {
   size_t growth = (length > old->length ? length - old->length : 0)
                   + (to != from ? directory_growth (&to->names) : 0);
-  if (growth && heap_is_full (sizeof *old + length)
+  if (growth && heap_is_full (sizeof *old + length + 1)
       && heap.used + growth > heap.max + heap.reserve / TMPFS_RENAMES_PART)
     return NULL;
   if (to != from && directory_make_room (&to->names))

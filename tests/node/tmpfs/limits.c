@@ -167,9 +167,61 @@ test_mapped_hole (void)
   dir_unlink (as_root, "filler");
 }
 
+static long
+free_blocks (void)
+{
+  fsys_statfsbuf_t room = { 0 };
+  file_statfs (as_root, &room);
+  return room.f_bfree;
+}
+
+/* Gives FILE a long passive translator, or removes it.  Returns whether that failed.  */
+static bool
+set_record (file_t file, bool present)
+{
+  static const char record[16000] = "/hurd/none";
+  return file_set_translator (file, HURD_FS_TRANS_SET, 0, 0, record, present ? sizeof record : 0,
+                              MACH_PORT_NULL, MACH_MSG_TYPE_COPY_SEND);
+}
+
+static void
+test_holes (void)
+{
+  enum { FILES = 220, KEPT_PART = 6 };
+  static const char page[4096];
+  file_t files[FILES], filler;
+  vm_size_t written;
+
+  for (int i = 0; i < FILES; i++)
+    dir_mkfile (as_root, 0, 0600, &files[i]);
+  dir_mkfile (as_root, HURD_O_WRITE, 0600, &filler);
+  long empty = free_blocks (), failed = 0;
+  for (int i = 0; i < FILES; i++)
+    failed += set_record (files[i], true);
+  for (int i = 0; i < FILES; i++)
+    failed += i % KEPT_PART && set_record (files[i], false);
+  CHECK ("holes between records are no room for contents", !failed && free_blocks () < empty / 2);
+  while (io_write (filler, page, sizeof page, -1, &written) == 0)
+    continue;
+  for (int i = 1; i < FILES; i += KEPT_PART)
+    failed += set_record (files[i], true);
+  check_equal ("... but for new records", failed, 0);
+  file_set_size (filler, 0);
+  for (int i = 0; i < FILES; i++)
+    set_record (files[i], false);
+  CHECK ("... and end with their neighbours", free_blocks () >= empty);
+  file_close (filler);
+  for (int i = 0; i < FILES; i++)
+    file_close (files[i]);
+  server_count_settled ("opens", 2);
+}
+
 void
 test_limits (void)
 {
+  CHECK_OK ("--max-bytes=4m", limit ("--max-bytes=4m"));
+  server_count_settled ("opens", 2);
+  test_holes ();
   CHECK_OK ("--max-bytes=512k", limit ("--max-bytes=512k"));
   test_identities_without_end ();
   test_mapped_hole ();

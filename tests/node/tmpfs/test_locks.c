@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "../../../node/heap/heap.h"
 #include "memory.h"
 
 #include "limits.h"
@@ -51,11 +52,11 @@ waiting_in_order (void **state)
   locks_set (&locks, &alice, LOCK_NONE, 6, 10);
   struct lock_wait *granted = locks_next_granted (&locks);
   assert_ptr_equal (granted->reply, &bob);
-  free (granted);
+  heap_free (granted);
   assert_null (locks_next_granted (&locks));
   granted = locks_next_of (&locks, &bob);
   assert_ptr_equal (granted->reply, &alice);
-  free (granted);
+  heap_free (granted);
   assert_null (locks_next_of (&locks, &bob));
 }
 
