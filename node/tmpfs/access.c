@@ -40,15 +40,17 @@ struct ids *
 ids_restrict (const struct ids *held, const uint32_t *users, uint32_t user_count,
               const uint32_t *groups, uint32_t group_count)
 {
-  struct ids *ids = ids_allocate (user_count, group_count);
+  if (ids_are_root (held))
+    return ids_make (users, user_count, groups, group_count);
+  /* Repeated ids are left out, so that a user cannot make opens larger.  */
+  struct ids *ids = ids_allocate (held->user_count, held->group_count);
   if (!ids)
     return NULL;
-  bool root = ids_are_root (held);
   for (uint32_t i = 0; i < user_count; i++)
-    if (root || ids_have_user (held, users[i]))
+    if (ids_have_user (held, users[i]) && !ids_have_user (ids, users[i]))
       ids->users[ids->user_count++] = users[i];
   for (uint32_t i = 0; i < group_count; i++)
-    if (root || ids_have_group (held, groups[i]))
+    if (ids_have_group (held, groups[i]) && !ids_have_group (ids, groups[i]))
       ids->groups[ids->group_count++] = groups[i];
   return ids;
 }

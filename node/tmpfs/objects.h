@@ -38,7 +38,8 @@ struct surroundings
   /* The surroundings of the directory that was reparented: one reference, or NULL.  They still
      confine a directory that is moved out of this root.  */
   struct surroundings *outer;
-  uint32_t depth; /* the number of outer ones */
+  uint32_t depth;          /* the number of outer ones */
+  struct account *account; /* of the user who called file_reparent, or NULL */
 };
 
 /* The state that io_duplicate and io_restrict_auth share between two ports.  */
@@ -68,6 +69,7 @@ struct open
   uint32_t references; /* one for the port, and one for each request that is being served */
   struct description *description;
   struct ids *ids;
+  struct account *account; /* of the user who made it, or NULL */
   struct writer writer;
   uint64_t view;          /* equal for opens with the same rights and surroundings; 0: not known */
   uint64_t loan_bytes;    /* memory that is kept free for the writes that a cache gathers */
@@ -99,6 +101,11 @@ struct server
     unsigned count;
     uint64_t last_serial;
   } lock_owners;
+  struct
+  {
+    struct account *first;
+    unsigned records; /* of all together */
+  } accounts;
 };
 extern struct server server;
 
@@ -143,6 +150,14 @@ void server_end_if_forgotten (void);
 bool right_keep (mach_port_t right);
 /* Undoes one right_keep, and drops its reference.  */
 void right_release (mach_port_t right);
+
+/* ---- accounts.c */
+
+/* Counts one open or reparented root for IDS, and stores their account in *CHARGED.  That is NULL
+   for root, and after an error.  HURD_ENFILE: the user has too many, or memory is scarce.  */
+error_t account_charge (const struct ids *ids, struct account **charged);
+/* Undoes one account_charge.  ACCOUNT may be NULL.  */
+void account_release (struct account *account);
 
 /* ---- opens.c */
 

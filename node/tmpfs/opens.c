@@ -83,6 +83,7 @@ surroundings_drop (struct surroundings *around)
       release_parents (around->shadow_parent, around->root_parent);
       if (around->shadow_root)
         node_drop (&server.store, around->shadow_root);
+      account_release (around->account);
       free (around);
       around = outer;
     }
@@ -119,12 +120,15 @@ description_drop (struct description *description)
 error_t
 open_share (struct description *description, struct ids *ids, open_t *made)
 {
-  open_t open = heap_is_scarce () && !ids_are_root (ids) ? NULL : malloc (sizeof (*open));
+  open_t open = malloc (sizeof (*open));
   if (!open)
     return HURD_ENFILE;
-  error_t error = object_make (&open->object, OBJECT_OPEN, true);
+  error_t error = account_charge (ids, &open->account);
+  if (!error)
+    error = object_make (&open->object, OBJECT_OPEN, true);
   if (error)
     {
+      account_release (open->account);
       free (open);
       return error;
     }
@@ -162,6 +166,7 @@ open_release (open_t open)
     return;
   description_drop (open->description);
   heap_release (open->loan_bytes);
+  account_release (open->account);
   ids_drop (open->ids);
   free (open);
   if (--server.opens == 0)

@@ -216,12 +216,42 @@ test_holes (void)
   server_count_settled ("opens", 2);
 }
 
+/* Each open is the parent of the next one, so the user needs only one right for all of them.  */
+static void
+test_chain_of_opens (void)
+{
+  enum { IDS = 256 };
+  uid_t same[IDS], other = 2000;
+  file_t last = MACH_PORT_NULL, plain, next = MACH_PORT_NULL;
+  long empty = free_blocks ();
+  error_t error = 0;
+
+  for (int i = 0; i < IDS; i++)
+    same[i] = 1000;
+  while (!error && !(error = io_restrict_auth (as_user, &plain, same, IDS, same, IDS)))
+    {
+      error = file_reparent (plain, last, &next);
+      file_close (plain);
+      file_close (error ? MACH_PORT_NULL : last);
+      last = error ? last : next;
+    }
+  check_equal ("a user's chain of opens ends", error, HURD_ENFILE);
+  CHECK ("... and leaves the space to files", free_blocks () > empty / 16 * 15);
+  error = io_restrict_auth (as_root, &next, &other, 1, &other, 1);
+  CHECK_OK ("... and opens to the next user", error);
+  file_close (error ? MACH_PORT_NULL : next);
+  file_close (last);
+  server_count_settled ("opens", 2);
+  CHECK_OK ("... and then the user can begin again", open_error (as_user, ".", HURD_O_READ));
+}
+
 void
 test_limits (void)
 {
   CHECK_OK ("--max-bytes=4m", limit ("--max-bytes=4m"));
   server_count_settled ("opens", 2);
   test_holes ();
+  test_chain_of_opens ();
   CHECK_OK ("--max-bytes=512k", limit ("--max-bytes=512k"));
   test_identities_without_end ();
   test_mapped_hole ();

@@ -1,0 +1,58 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Counts the opens of users other than root, so that readers cannot fill the file system.  */
+#include <stdlib.h>
+#include <sys/param.h>
+#include <hurd_abi.h>
+
+#include "limits.h"
+#include "objects.h"
+
+struct account
+{
+  struct account *next;
+  uint32_t user; /* 0 for opens without a user, such as the parents of translators */
+  unsigned records;
+};
+
+static struct account **
+link_to (uint32_t user)
+{
+  struct account **link = &server.accounts.first;
+  while (*link && (*link)->user != user)
+    link = &(*link)->next;
+  return link;
+}
+
+error_t
+account_charge (const struct ids *ids, struct account **charged)
+{
+  *charged = NULL;
+  if (ids_are_root (ids))
+    return 0;
+  uint32_t user = ids->user_count ? ids_user (ids) : 0;
+  struct account **link = link_to (user);
+  struct share share = { *link ? (*link)->records : 0, server.accounts.records };
+  uint64_t most = MAX (heap.max / TMPFS_USER_OPENS_PART / TMPFS_OPEN_BYTES, TMPFS_USER_OPENS_MIN);
+  /* ids_may_add gives users half of a table.  */
+  if (heap_is_scarce () || !ids_may_add (ids, share, MIN (2 * most, UINT32_MAX)))
+    return HURD_ENFILE;
+  if (!*link && !(*link = calloc (1, sizeof (**link))))
+    return HURD_ENFILE;
+  (*link)->user = user;
+  (*link)->records++;
+  server.accounts.records++;
+  *charged = *link;
+  return 0;
+}
+
+void
+account_release (struct account *account)
+{
+  if (!account)
+    return;
+  server.accounts.records--;
+  if (--account->records)
+    return;
+  *link_to (account->user) = account->next;
+  free (account);
+}
