@@ -23,6 +23,19 @@ link_to (uint32_t user)
   return link;
 }
 
+static unsigned
+records_max (void)
+{
+  uint64_t most = heap.max / TMPFS_USER_OPENS_PART / TMPFS_OPEN_BYTES;
+  return MIN (MAX (most, TMPFS_USER_OPENS_MIN), INT32_MAX);
+}
+
+bool
+accounts_are_scarce (void)
+{
+  return server.accounts.records > records_max () / 2;
+}
+
 error_t
 account_charge (const struct ids *ids, struct account **charged)
 {
@@ -32,9 +45,7 @@ account_charge (const struct ids *ids, struct account **charged)
   uint32_t user = ids->user_count ? ids_user (ids) : 0;
   struct account **link = link_to (user);
   struct share share = { *link ? (*link)->records : 0, server.accounts.records };
-  uint64_t most = MAX (heap.max / TMPFS_USER_OPENS_PART / TMPFS_OPEN_BYTES, TMPFS_USER_OPENS_MIN);
-  /* ids_may_add gives users half of a table.  */
-  if (heap_is_scarce () || !ids_may_add (ids, share, MIN (2 * most, UINT32_MAX)))
+  if (heap_is_scarce () || !ids_may_add (ids, share, 2 * records_max ())) /* users get half */
     return HURD_ENFILE;
   if (!*link && !(*link = calloc (1, sizeof (**link))))
     return HURD_ENFILE;

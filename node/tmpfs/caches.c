@@ -327,6 +327,7 @@ struct grant
   uint64_t *nodes;
   mach_msg_type_number_t count;
   bool missing; /* the last name */
+  bool scarce;  /* a cache would keep the open, and its user has few left */
   bool granted;
 };
 
@@ -357,7 +358,7 @@ grant (struct grant *grant, const struct lookup_trace *trace)
   /* The answer does not depend on the first node, the directory where the lookup began.  That
      changes with each new name in it, as while somebody compiles there.  */
   uint64_t now = server_now_us ();
-  uint32_t promised = steady && grant->count > 1 ? grant->count - 1 : 0;
+  uint32_t promised = steady && !grant->scarce && grant->count > 1 ? grant->count - 1 : 0;
   if (promised > 0 && grant->missing && is_being_filled (trace->nodes[promised], now))
     promised = 0;
   grant->stamp = promises_grant (state.promises, now, grant->number, grant->nodes + 1, promised,
@@ -411,6 +412,7 @@ S_promise_lookup (open_t start, mach_port_t reply, mach_msg_type_name_t reply_ty
     {
       *view = cache_view_of (start);
       promise.missing = *error == HURD_ENOENT;
+      promise.scarce = found && found->account && accounts_are_scarce ();
       grant (&promise, &trace);
       if (found)
         {

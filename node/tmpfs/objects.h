@@ -156,6 +156,8 @@ void right_release (mach_port_t right);
 /* Counts one open or reparented root for IDS, and stores their account in *CHARGED.  That is NULL
    for root, and after an error.  HURD_ENFILE: the user has too many, or memory is scarce.  */
 error_t account_charge (const struct ids *ids, struct account **charged);
+/* Tells whether users have more than half of the opens that they may have together.  */
+bool accounts_are_scarce (void);
 /* Undoes one account_charge.  ACCOUNT may be NULL.  */
 void account_release (struct account *account);
 

@@ -68,6 +68,9 @@ on 1 'mkdir /s/one /s/two && : >/s/one/f && ln /s/one/f /s/two/f' && [ "$(on 2 "
 	on 1 'settrans /s/one/f /hurd/fifo' || bail_out "a file that node 2 has listed becomes a pipe"
 equal "all directories of a file show its new type" pp "$(on 2 "$types")"
 
+on 1 'mkdir /s/many && cd /s/many && for i in $(seq 220); do : >$i; done' || bail_out "node 1 makes many files"
+equal "a cache does not use up its user's opens" 220 "$(on 2 60 'ls -ln /m/many | grep -c ^-')"
+
 on 1 'echo old >/s/f' && on 2 'cat /m/f /m/f; test ! -e /m/g' >/dev/null || bail_out "node 2 caches a file"
 on 1 'settrans -fg /s; settrans -ac /s /hurd/tmpfs && echo new >/s/f && echo made >/s/g'
 equal "a server that restarts has promised nothing" 'new made' "$(on 2 'cat /m/f /m/g' | xargs)"
