@@ -65,6 +65,19 @@ waits_in_vfork (int pid)
   return proc_waits_in_vfork (posix_process.proc, pid, &waits) == 0 && waits;
 }
 
+/* The questions get a reply port of their own, or one of them could take the signal's answer.  */
+static bool
+may_answer_soon (int pid, mach_port_t task)
+{
+  struct posix_thread *self = posix_self ();
+  mach_port_t awaited = self->reply_port;
+
+  self->reply_port = MACH_PORT_NULL;
+  bool may = !waits_in_vfork (pid) && !is_suspended (task);
+  posix_restore_reply_port (self, awaited);
+  return may;
+}
+
 /* Handles a signal that TASK of process PID has not answered.  TASK's node may be dead, and under
    `spread -r' the signal must outlast it.  */
 static int
@@ -106,8 +119,8 @@ post_to_message_port (int pid, mach_port_t task, mach_port_t proof, const siginf
   result = mach_msg (&message.request.head,
                      MACH_SEND_MSG | MACH_RCV_MSG | MACH_SEND_TIMEOUT | MACH_RCV_TIMEOUT,
                      sizeof message.request, sizeof message, reply, ANSWER_LOOK_MS, MACH_PORT_NULL);
-  for (int looks = 1; result == MACH_RCV_TIMED_OUT && looks < ANSWER_LOOKS_MAX
-                      && !waits_in_vfork (pid) && !is_suspended (task);
+  for (int looks = 1;
+       result == MACH_RCV_TIMED_OUT && looks < ANSWER_LOOKS_MAX && may_answer_soon (pid, task);
        looks++)
     result = mach_msg (&message.reply.Head, MACH_RCV_MSG | MACH_RCV_TIMEOUT, 0, sizeof message,
                        reply, ANSWER_LOOK_MS, MACH_PORT_NULL);

@@ -101,4 +101,7 @@ unsigned posix_request_limit_ms (void);
 /* Like posix_tick_ns, but it asks the kernel unless the clock's page is mapped already.  */
 long posix_tick_without_files_ns (void);
 
+/* Destroys the reply port of SELF, if it has one, and puts AWAITED in its place.  */
+void posix_restore_reply_port (struct posix_thread *self, mach_port_t awaited);
+
 #endif

@@ -331,8 +331,8 @@ struct grant
   bool granted;
 };
 
-/* Tells whether a name that DIRECTORY lacks will probably be made at once.  cp and tar look for each
-   name before they make it, and each promise would cost them a recall.  */
+/* Tells whether a name that DIRECTORY lacks will probably be made at once.  cp and tar look for
+   each name before they make it, and each promise would cost them a recall.  */
 static bool
 is_being_filled (const struct node *directory, uint64_t now)
 {
@@ -530,7 +530,8 @@ S_promise_write (open_t file, mach_port_t reply, mach_msg_type_name_t reply_type
     return HURD_EOPNOTSUPP;
   bool was_lent = promises_loan_back (state.promises, number_of (number), open_node (file)->number,
                                       old_stamp);
-  /* Opens may have used the heap's reserve meanwhile.  The loan still gets what was kept for it.  */
+  /* Opens may have used the heap's reserve meanwhile.  The loan still gets what was kept for
+     it.  */
   uint64_t excess = was_lent && heap.used > heap.max ? heap.used - heap.max : 0;
   if (!promises_lent (state.promises, open_node (file)->number))
     {

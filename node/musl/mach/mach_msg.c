@@ -25,8 +25,8 @@ wanted_back (struct posix_thread *self)
 
 /* Makes AWAITED the thread's reply port again, and destroys the one that has replaced it.  The
    request asks for no answer, because that would need one more reply port.  */
-static void
-restore_reply_port (struct posix_thread *self, mach_port_t awaited)
+void
+posix_restore_reply_port (struct posix_thread *self, mach_port_t awaited)
 {
   struct
   {
@@ -60,7 +60,7 @@ now_ns (void)
 
   self->reply_port = MACH_PORT_NULL;
   ns = posix_tick_without_files_ns ();
-  restore_reply_port (self, awaited);
+  posix_restore_reply_port (self, awaited);
   return ns;
 }
 
@@ -91,7 +91,7 @@ run_handlers (struct posix_thread *self)
   self->reply_port = MACH_PORT_NULL;
   self->forsakes = 0;
   restart = signals_take (NULL);
-  restore_reply_port (self, awaited);
+  posix_restore_reply_port (self, awaited);
   self->forsakes = forsakes;
   return restart;
 }

@@ -61,8 +61,8 @@ posix_touch_body (const mach_msg_header_t *message)
 bool posix_touch_next (const mach_msg_header_t *message, const char **at, struct memory *memory);
 /* Touches the memory.  Returns whether all of it is this task's own now.  */
 bool posix_touch_run (struct touch *touch);
-/* Returns false if TOUCH was called back, or if its thread runs or waits for the processor.  The lock
-   is held.  */
+/* Returns false if TOUCH was called back, or if its thread runs or waits for the processor.  The
+   lock is held.  */
 bool posix_touch_may_call_back (const struct touch *touch);
 /* Makes a thread return that waits in the kernel for a page.  The lock is held.  */
 void posix_touch_call_back (struct touch *touch);
