@@ -89,9 +89,11 @@ S_netmsg_serve (mach_port_t control, const_netmsg_text_t path, int *good, netmsg
     }
   mach_port_deallocate (mach_task_self (), file);
   bridge_enter (running->bridge);
-  if (running->served[0] != 0 && strcmp (path, running->served) != 0 && strcmp (path, "/") != 0)
-    take_back_served ();
+  bool narrows
+      = running->served[0] != 0 && strcmp (path, running->served) != 0 && strcmp (path, "/") != 0;
   snprintf (running->served, sizeof running->served, "%s", path);
+  if (narrows)
+    take_back_served ();
   bridge_leave (running->bridge);
   return tell (true, NULL, good, why);
 }
@@ -193,7 +195,8 @@ S_netmsg_peer (mach_port_t control, mach_port_t port, netmsg_text_t name, int *p
     snprintf (name, NETMSG_TEXT_BYTES, "%s", member->peer->name);
   *programs = member != NULL ? (int)member->peer->programs : 0;
   bridge_leave (running->bridge);
-  *trusted = member != NULL && (*programs > 0 || root_is_administrator (member->peer));
+  *trusted = member != NULL && !member->peer->read_only
+             && (*programs > 0 || root_is_administrator (member->peer));
   mach_port_deallocate (mach_task_self (), port);
   return KERN_SUCCESS;
 }

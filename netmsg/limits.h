@@ -30,8 +30,8 @@
 #define BUDGET_UNSENT_SHARES 2
 #define BUDGET_UNSENT_US 10000000
 #define BUDGET_UNSENT_MOST_SHARES 4
-/* Dirty pages of all peers' memory objects get a third of BUDGET_UNSENT_MOST_SHARES.  Returned pages
-   wait like answers, and the end of a mapping may return them again just after a sync.  */
+/* Dirty pages of all peers' memory objects get a third of BUDGET_UNSENT_MOST_SHARES.  Returned
+   pages wait like answers, and the end of a mapping may return them again just after a sync.  */
 #define BUDGET_DIRTY_PART 3
 #define BUDGET_MESSAGE_PART 4  /* the longest message is a quarter of the machine's memory */
 #define BUDGET_CHECK_US 100000 /* time between two checks of the budgets */
@@ -81,7 +81,8 @@
 #define REAUTH_USER_MS 5000     /* how long to wait for the program; it comes at once or never */
 #define FORWARD_SENDERS_MAX 64  /* full ports with a waiting thread */
 
-/* A program of `spread' runs at its home if the exec server has made no task for it in this time.  */
+/* A program of `spread' runs at its home if the exec server has made no task for it in this
+   time.  */
 #define PLACED_START_MS 2000
 
 /* netmsg waits so long for a server's name, and for its answer to an interrupt (interrupts.h).  */

@@ -16,6 +16,7 @@
 #include <netdb.h>
 #include <netinet/in.h>
 #include <netinet/udp.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -563,6 +564,9 @@ start_thread (void *(*body) (void *), struct service *service)
 bool
 net_start (struct service *service)
 {
+#ifdef SIGLOST /* glibc raises it when the network server has ended */
+  signal (SIGLOST, SIG_IGN);
+#endif
   timed_condition_init (&service->timer);
   return start_thread (receive_thread, service) && start_thread (timer_thread, service);
 }
