@@ -98,6 +98,17 @@ mach_port_move_member (mach_port_t task, mach_port_t member, mach_port_t after_i
 }
 
 void
+sessions_end (struct service *service, struct member *member, bool fault)
+{
+}
+
+bool
+root_is_administrator (const struct peer *peer)
+{
+  return false;
+}
+
+void
 sessions_handle_events (struct service *running)
 {
 }

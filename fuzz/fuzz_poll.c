@@ -49,7 +49,7 @@ signals_set_mask (unsigned long mask)
 {
 }
 void
-signals_drop_ignored (void)
+signals_take_unhandled (void)
 {
 }
 
