@@ -84,8 +84,8 @@ $(B)/node/root/bin/netmsg: $(netmsg_plain_objects) $(netmsg_engines) $(netmsg_st
 node_root_files += $(B)/node/root/bin/netmsg
 
 # ---- tests that need several nodes; tests/cluster/rights.sh runs them
-$(B)/node/root/tests/cluster/box: tests/node/rights/box.c tests/node/rights/message.c
-$(B)/node/root/tests/cluster/rights-test: $(patsubst %,tests/node/rights/%.c,rights memory sends moves pagers large steps message paged) \
+$(B)/node/root/tests/cluster/box: $(patsubst %,tests/node/rights/%.c,box mapping message)
+$(B)/node/root/tests/cluster/rights-test: $(patsubst %,tests/node/rights/%.c,rights memory sends moves pagers hand_pager large steps message paged) \
 	mach/wait_for_room.c
 $(B)/node/root/tests/cluster/raw-lookup: tests/node/rights/raw-lookup.c
 $(B)/node/root/tests/cluster/mirror: tests/node/rights/mirror.c tests/node/rights/message.c
@@ -95,7 +95,7 @@ $(B)/node/root/tests/cluster/page-lists: $(patsubst %,tests/node/rights/%.c,page
 	$(patsubst %,mach/%.c,controls lost_memory object_pages ranges flush map workers) tests/node/clock.h
 $(B)/node/root/tests/cluster/page-lists: private link_options := -Wl,--wrap=mach_vm_object_pages
 rights_tests := $(addprefix $(B)/node/root/tests/cluster/,box rights-test raw-lookup mirror precious unread page-lists)
-$(rights_tests): tests/node/rights/box.h tests/node/rights/message.h tests/node/rights/paged.h tests/node/rights/steps.h $(B)/node/sysroot/lib/libc.a
+$(rights_tests): $(wildcard tests/node/rights/*.h) $(B)/node/sysroot/lib/libc.a
 	@mkdir -p $(@D)
 	$(B)/node/cc -std=gnu11 -O2 -g -D_GNU_SOURCE -I. $(WARN) $(link_options) -o $@ $(filter %.c,$^)
 

@@ -2,6 +2,7 @@
 /* box FILE: puts itself on FILE as a translator, and serves the requests of box.h until it is
    killed.  */
 #include "box.h"
+#include "mapping.h"
 #include "message.h"
 
 #include "mach/kernel_object.h"
@@ -13,17 +14,13 @@
 #include <hurd/fsys.h>
 #include <mach/gnumach.h>
 #include <pthread.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #define CALL_TIMEOUT_MS 10000
 #define FSYS_GETROOT 22002
-#define MAPPED_BYTES (BOX_MAPPED_PAGES * vm_page_size)
-#define CHILDREN_MAX 64
 
 static struct
 {
@@ -31,9 +28,7 @@ static struct
   mach_port_t kept[BOX_KEPT_MAX];
   mach_msg_type_name_t kinds[BOX_KEPT_MAX]; /* as received; 0 for an empty place */
   int count;
-  vm_address_t mapped; /* 0: nothing */
-  pid_t children[CHILDREN_MAX];
-  int children_count;
+  struct mapping mapping;
 } box;
 
 static struct message request, answer;
@@ -279,81 +274,33 @@ do_pass (void)
 static bool
 do_map (void)
 {
-  const vm_prot_t access = VM_PROT_READ | VM_PROT_WRITE;
   int place;
 
   if (!next_place (&place))
     return false;
-  message_add_int (&answer, vm_map (mach_task_self (), &box.mapped, MAPPED_BYTES, 0, TRUE,
-                                    box.kept[place], 0, FALSE, access, access, VM_INHERIT_SHARE));
-  return true;
-}
-
-static void
-touch (int page, enum box_touch how)
-{
-  vm_address_t address = box.mapped;
-  mach_msg_type_number_t bytes;
-
-  if (how == BOX_WRITES_COPY)
-    vm_read (mach_task_self (), box.mapped, MAPPED_BYTES, &address, &bytes);
-  volatile char *byte = (char *)address + page * vm_page_size;
-  if (how == BOX_READS)
-    *byte;
-  else
-    *byte = 1;
-}
-
-static bool
-do_touch (void)
-{
-  int32_t page, how;
-  pid_t child;
-
-  if (!message_next_int (&request, &page) || !message_next_int (&request, &how)
-      || box.children_count == CHILDREN_MAX || (child = fork ()) < 0)
-    return false;
-  if (child == 0)
-    {
-      touch (page, how);
-      _exit (0);
-    }
-  box.children[box.children_count++] = child;
-  message_add_int (&answer, 0);
+  message_add_int (&answer, mapping_begin (&box.mapping, box.kept[place]));
   return true;
 }
 
 static bool
-do_probe (void)
+do_page (mach_msg_id_t id)
 {
-  int32_t page;
-  int status;
-  pid_t child;
-
-  if (!message_next_int (&request, &page) || (child = fork ()) < 0)
-    return false;
-  if (child == 0)
-    {
-      touch (page, BOX_READS);
-      _exit (0);
-    }
-  message_add_int (&answer, waitpid (child, &status, 0) != child);
-  message_add_int (&answer, WIFSIGNALED (status) ? WTERMSIG (status) : 0);
-  return true;
-}
-
-static bool
-do_wire (void)
-{
-  mach_port_t host;
-  int32_t page;
+  int32_t page, how, signal;
 
   if (!message_next_int (&request, &page))
     return false;
-  host = mach_host_self ();
-  message_add_int (&answer, vm_wire (host, mach_task_self (), box.mapped + page * vm_page_size,
-                                     vm_page_size, VM_PROT_READ));
-  mach_port_deallocate (mach_task_self (), host);
+  if (id == BOX_WIRE)
+    message_add_int (&answer, mapping_wire (&box.mapping, page));
+  else if (id == BOX_PROBE)
+    {
+      signal = mapping_probe (&box.mapping, page);
+      message_add_int (&answer, signal < 0);
+      message_add_int (&answer, signal);
+    }
+  else if (message_next_int (&request, &how) && mapping_touch (&box.mapping, page, how))
+    message_add_int (&answer, 0);
+  else
+    return false;
   return true;
 }
 
@@ -411,24 +358,9 @@ do_fill_kernel (void)
 }
 
 static void
-end_touches (void)
-{
-  while (box.children_count > 0)
-    {
-      pid_t child = box.children[--box.children_count];
-
-      kill (child, SIGKILL);
-      waitpid (child, NULL, 0);
-    }
-}
-
-static void
 clear (void)
 {
-  end_touches ();
-  if (box.mapped != 0)
-    vm_deallocate (mach_task_self (), box.mapped, MAPPED_BYTES);
-  box.mapped = 0;
+  mapping_end (&box.mapping);
   while (box.count > 0)
     forget (--box.count);
 }
@@ -452,7 +384,7 @@ do_simple (mach_msg_id_t id)
       mach_port_set_qlimit (mach_task_self (), box.kept[place], limit);
       break;
     case BOX_END_TOUCHES:
-      end_touches ();
+      mapping_end_touches (&box.mapping);
       break;
     default:
       clear ();
@@ -487,11 +419,9 @@ serve_request (mach_msg_id_t id)
     case BOX_MAP:
       return do_map ();
     case BOX_TOUCH:
-      return do_touch ();
     case BOX_PROBE:
-      return do_probe ();
     case BOX_WIRE:
-      return do_wire ();
+      return do_page (id);
     case BOX_FILL_KERNEL:
       return do_fill_kernel ();
     case BOX_KIND:

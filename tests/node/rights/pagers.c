@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests a pager that lies to the kernel of the box's node, and one that needs a stand-in.  */
-#include "steps.h"
-#include "paged.h"
-
 #include "core/pages/many.h"
 #include "mach/kernel_object.h"
+
+#include "hand_pager.h"
+#include "paged.h"
 
 #include <mach/gnumach.h>
 #include <mach/mig_errors.h>
@@ -15,201 +15,30 @@
 #include <unistd.h>
 
 #define ENDLESS_BYTES (UINT64_C (1) << 62)
-#define PAGE_BYTES 4096
-
-enum {
-  NO_ID = 0,
-  DATA_UNAVAILABLE = 2039,
-  LOCK_REQUEST = 2044,
-  DATA_ERROR = 2090,
-  DESTROY = 2092,
-  DATA_SUPPLY = 2093,
-  CHANGE_ATTRIBUTES = 2095,
-  INIT = 2200,
-  TERMINATE = 2201,
-  DATA_REQUEST = 2203,
-  LOCK_COMPLETED = 2206,
-  DATA_RETURN = 2208,
-  IO_PERM_MODIFY = 3806,
-};
 
 enum { OBJECTS = 4, LIES_PER_OBJECT = 100, LIES_PER_TOUCH = 3, LIES_PER_END = 12 };
-
-static mach_port_t object, control, name;
-
-/* Waits for a message of the kernel with this ID, and leaves it in `message`.  Destroys others.  */
-static bool
-kernel_sends (mach_msg_id_t id, unsigned timeout_ms)
-{
-  while (message_receive (&message, object, timeout_ms) == MACH_MSG_SUCCESS)
-    {
-      if (message.header.msgh_id == id)
-        return true;
-      mach_msg_destroy (&message.header);
-    }
-  return false;
-}
-
-/* Takes the kernel's memory_object_init, and keeps its two rights.  */
-static bool
-answer_init (void)
-{
-  mach_msg_type_name_t disposition;
-
-  CHECK (kernel_sends (INIT, WAIT_MS));
-  CHECK (message_next_right (&message, &control, &disposition));
-  CHECK (message_next_right (&message, &name, &disposition));
-  CHECK (memory_object_ready (control, FALSE, MEMORY_OBJECT_COPY_DELAY) == KERN_SUCCESS);
-  return true;
-}
-
-static bool
-begin (void)
-{
-  int32_t place;
-
-  object = new_port ();
-  CHECK (keep (box, object, MACH_MSG_TYPE_MAKE_SEND, &place));
-  CHECK (ask_ints (box, BOX_MAP, 0, NULL, 1, place));
-  return answer_init ();
-}
-
-static bool
-end (void)
-{
-  destroy_receive (object);
-  drop (control);
-  drop (name);
-  return clear (box);
-}
-
-/* --- requests that return the kernel's result ------------------------------------------------- */
-
-static void
-add_word (uint64_t value)
-{
-  message_add (&message, MACH_MSG_TYPE_INTEGER_64, 64, 1, &value);
-}
-
-static void
-add_boolean (boolean_t value)
-{
-  message_add (&message, MACH_MSG_TYPE_BOOLEAN, 32, 1, &value);
-}
-
-static void
-add_reply_to (bool wanted)
-{
-  message_add_right (&message, wanted ? object : MACH_PORT_NULL, MACH_MSG_TYPE_MAKE_SEND_ONCE);
-}
-
-static void
-begin_range (mach_msg_id_t id, uint64_t offset, uint64_t bytes)
-{
-  message_begin (&message, id);
-  add_word (offset);
-  add_word (bytes);
-}
-
-/* Sends the message, and returns the code of its answer.  */
-static int32_t
-result_of (mach_port_t to)
-{
-  int32_t code = BOX_NOTHING;
-
-  if (message_call (&message, to, WAIT_MS) == MACH_MSG_SUCCESS)
-    message_next_int (&message, &code);
-  return code;
-}
-
-static int32_t
-supply_as (uint64_t offset, size_t bytes, bool reply, vm_prot_t locked, bool precious)
-{
-  static _Alignas (PAGE_BYTES) char pages[BOX_MAPPED_PAGES * PAGE_BYTES];
-  mach_msg_type_t *data;
-
-  message_begin (&message, DATA_SUPPLY);
-  add_word (offset);
-  data = (mach_msg_type_t *)(message.bytes + message.header.msgh_size);
-  message_add_memory (&message, pages, bytes, false);
-  data->msgt_longform = TRUE;
-  message_add_int (&message, locked);
-  add_boolean (precious);
-  add_reply_to (reply);
-  return result_of (control);
-}
-
-static int32_t
-supply (uint64_t offset, size_t bytes, bool reply)
-{
-  return supply_as (offset, bytes, reply, VM_PROT_NONE, false);
-}
-
-static int32_t
-refuse (uint64_t offset, uint64_t bytes)
-{
-  begin_range (DATA_ERROR, offset, bytes);
-  message_add_int (&message, KERN_FAILURE);
-  return result_of (control);
-}
-
-static int32_t
-lack (uint64_t offset, uint64_t bytes)
-{
-  begin_range (DATA_UNAVAILABLE, offset, bytes);
-  return result_of (control);
-}
-
-static int32_t
-lock_as (uint64_t offset, uint64_t bytes, int returned, bool flush, vm_prot_t locked)
-{
-  begin_range (LOCK_REQUEST, offset, bytes);
-  message_add_int (&message, returned);
-  add_boolean (flush);
-  message_add_int (&message, locked);
-  add_reply_to (true);
-  return result_of (control);
-}
-
-static int32_t
-flush (uint64_t offset, uint64_t bytes)
-{
-  return lock_as (offset, bytes, MEMORY_OBJECT_RETURN_NONE, true, VM_PROT_NO_CHANGE);
-}
-
-static int32_t
-change (mach_port_t to, bool may_cache, int32_t strategy)
-{
-  message_begin (&message, CHANGE_ATTRIBUTES);
-  add_boolean (may_cache);
-  message_add_int (&message, strategy);
-  add_reply_to (true);
-  return result_of (to);
-}
-
-/* --- tests ------------------------------------------------------------------------------------ */
 
 static bool
 a_supply_must_have_whole_pages (void)
 {
-  CHECK (begin ());
+  CHECK (begin_object ());
   CHECK (supply (0, PAGE_BYTES, false) == KERN_SUCCESS);
   CHECK (supply (0, 0, false) == MIG_BAD_ARGUMENTS);
   CHECK (supply (1, PAGE_BYTES, false) == MIG_BAD_ARGUMENTS);
-  return end ();
+  return end_object ();
 }
 
 static bool
 a_supply_with_a_reply_must_bring_new_pages (void)
 {
-  CHECK (begin ());
+  CHECK (begin_object ());
   CHECK (supply (2 * PAGE_BYTES, PAGE_BYTES, true) == KERN_SUCCESS);
   CHECK (supply (2 * PAGE_BYTES, PAGE_BYTES, true) == MIG_BAD_ARGUMENTS);
   CHECK (supply (0, 3 * PAGE_BYTES, true) == MIG_BAD_ARGUMENTS);
   CHECK (supply (0, 2 * PAGE_BYTES, true) == KERN_SUCCESS);
   CHECK (flush (0, 3 * PAGE_BYTES) == KERN_SUCCESS);
   CHECK (supply (0, 3 * PAGE_BYTES, true) == KERN_SUCCESS);
-  return end ();
+  return end_object ();
 }
 
 /* The kernel waits for the page, but the thread that asked is gone.  */
@@ -234,36 +63,36 @@ leave_refusal (int page)
 static bool
 a_refused_page_cannot_be_locked (void)
 {
-  CHECK (begin () && leave_refusal (1));
+  CHECK (begin_object () && leave_refusal (1));
   CHECK (flush (0, 2 * PAGE_BYTES) == MIG_BAD_ARGUMENTS);
   CHECK (flush (0, PAGE_BYTES) == KERN_SUCCESS);
   CHECK (flush (2 * PAGE_BYTES, PAGE_BYTES) == KERN_SUCCESS);
   CHECK (vm_object_sync (name, PAGE_BYTES, PAGE_BYTES, TRUE, FALSE, FALSE) == MIG_BAD_ARGUMENTS);
-  return end ();
+  return end_object ();
 }
 
 /* The kernel panics if it ends an object that has a refused page.  */
 static bool
 an_object_ends_after_refusals (void)
 {
-  CHECK (begin () && leave_refusal (1) && leave_refusal (3));
+  CHECK (begin_object () && leave_refusal (1) && leave_refusal (3));
   CHECK (clear (box));
   CHECK (kernel_sends (TERMINATE, WAIT_MS));
   mach_msg_destroy (&message.header);
-  return end ();
+  return end_object ();
 }
 
 /* Only the kernel's cache keeps the object when the refusal comes.  */
 static bool
 a_cached_object_ends_after_a_refusal (void)
 {
-  CHECK (begin () && change (control, true, MEMORY_OBJECT_COPY_DELAY) == KERN_SUCCESS);
+  CHECK (begin_object () && change (control, true, MEMORY_OBJECT_COPY_DELAY) == KERN_SUCCESS);
   CHECK (leave_request (1) && clear (box));
   CHECK (refuse (PAGE_BYTES, PAGE_BYTES) == KERN_SUCCESS);
   CHECK (change (control, false, MEMORY_OBJECT_COPY_DELAY) != BOX_NOTHING);
   CHECK (kernel_sends (TERMINATE, WAIT_MS));
   mach_msg_destroy (&message.header);
-  return end ();
+  return end_object ();
 }
 
 static bool
@@ -286,7 +115,7 @@ a_lost_object_becomes_an_error (void)
 {
   int32_t signal;
 
-  CHECK (begin () && leave_refusal (1));
+  CHECK (begin_object () && leave_refusal (1));
   CHECK (supply (0, PAGE_BYTES, false) == KERN_SUCCESS);
   CHECK (supply (2 * PAGE_BYTES, PAGE_BYTES, false) == KERN_SUCCESS);
   CHECK (ask_ints (box, BOX_WIRE, 0, NULL, 1, 0));
@@ -304,7 +133,7 @@ a_pager_need_not_keep_the_control_port (void)
 {
   mach_msg_type_name_t disposition;
 
-  CHECK (begin ());
+  CHECK (begin_object ());
   drop (control);
   usleep (SHORT_MS * 1000);
   CHECK (ask_ints (box, BOX_TOUCH, 0, NULL, 2, 0, BOX_READS));
@@ -312,7 +141,7 @@ a_pager_need_not_keep_the_control_port (void)
   CHECK (message_next_right (&message, &control, &disposition));
   CHECK (supply (0, PAGE_BYTES, true) == KERN_SUCCESS);
   CHECK (flush (0, PAGE_BYTES) == KERN_SUCCESS);
-  return end ();
+  return end_object ();
 }
 
 /* Has the box pose as a kernel, with the object at PLACE.  CODE answers netmsg's question whether
@@ -368,68 +197,68 @@ a_stand_in_ends_with_the_last_peers_right (void)
   drop (right);
   CHECK (kernel_sends (TERMINATE, WAIT_MS));
   mach_msg_destroy (&message.header);
-  return end ();
+  return end_object ();
 }
 
 static bool
 an_endless_range_is_refused (void)
 {
-  CHECK (begin ());
+  CHECK (begin_object ());
   CHECK (flush (0, ENDLESS_BYTES) == MIG_BAD_ARGUMENTS);
   CHECK (refuse (0, ENDLESS_BYTES) == MIG_BAD_ARGUMENTS);
   CHECK (lack (PAGE_BYTES, ENDLESS_BYTES) == MIG_BAD_ARGUMENTS);
-  return end ();
+  return end_object ();
 }
 
 static bool
 a_change_that_would_fail_is_refused (void)
 {
-  CHECK (begin ());
+  CHECK (begin_object ());
   CHECK (change (control, false, MEMORY_OBJECT_COPY_DELAY) == KERN_SUCCESS);
   CHECK (change (control, false, -1) == MIG_BAD_ARGUMENTS);
   CHECK (change (name, false, MEMORY_OBJECT_COPY_DELAY) == MIG_BAD_ARGUMENTS);
-  return end ();
+  return end_object ();
 }
 
 /* The box stands for a pager of that node, whose answers nobody would check.  */
 static bool
 a_peer_cannot_speak_for_the_kernel (void)
 {
-  CHECK (begin ());
+  CHECK (begin_object ());
   for (int i = 0; i < 2; i++)
     {
       message_begin (&message, DATA_REQUEST);
       message_add_right (&message, i == 0 ? control : name, MACH_MSG_TYPE_COPY_SEND);
       CHECK (result_of (box) == MIG_BAD_ARGUMENTS);
     }
-  return end ();
+  return end_object ();
 }
 
 static bool
 an_objects_ports_take_no_other_calls (void)
 {
-  CHECK (begin ());
+  CHECK (begin_object ());
   message_begin (&message, IO_PERM_MODIFY);
   message_add_right (&message, control, MACH_MSG_TYPE_COPY_SEND);
   add_boolean (FALSE);
   CHECK (result_of (control) == MIG_BAD_ARGUMENTS);
   message_begin (&message, ID_PLAIN);
   CHECK (result_of (name) == MIG_BAD_ARGUMENTS);
-  return end ();
+  return end_object ();
 }
 
 /* The kernel's replies ignore a queue's limit, so they must count in the pager's budget.  */
 static bool
 replies_go_to_the_pagers_machine_only (void)
 {
-  CHECK (begin ());
+  CHECK (begin_object ());
   begin_range (LOCK_REQUEST, 0, PAGE_BYTES);
   message_add_int (&message, MEMORY_OBJECT_RETURN_NONE);
   add_boolean (TRUE);
   message_add_int (&message, VM_PROT_NO_CHANGE);
   message_add_right (&message, box, MACH_MSG_TYPE_COPY_SEND);
   CHECK (result_of (control) == MIG_BAD_ARGUMENTS);
-  return end ();
+  return end_object ();
 }
 
 /* --- objects that are ending.  memory_object_destroy waits as long as a fault does. ----------- */
@@ -471,7 +300,7 @@ a_pager_is_reached_while_its_own_kernel_ends_the_object (void)
   CHECK (kernel_sends (TERMINATE, WAIT_MS) && pthread_join (destroyer, NULL) == 0);
   mach_msg_destroy (&message.header);
   vm_deallocate (mach_task_self (), page, PAGE_BYTES);
-  return end ();
+  return end_object ();
 }
 
 /* Afterwards the box's kernel still receives from the name port, but the port has no kind.  */
@@ -480,7 +309,7 @@ begin_ending (void)
 {
   int32_t kind = KERNEL_OBJECT_MEMORY, place;
 
-  CHECK (begin () && ask_ints (box, BOX_TOUCH, 0, NULL, 2, 0, BOX_READS));
+  CHECK (begin_object () && ask_ints (box, BOX_TOUCH, 0, NULL, 2, 0, BOX_READS));
   CHECK (kernel_sends (DATA_REQUEST, WAIT_MS));
   mach_msg_destroy (&message.header);
   CHECK (keep (box, control, MACH_MSG_TYPE_COPY_SEND, &place));
@@ -495,7 +324,7 @@ finish_ending (void)
 {
   CHECK (ask_ints (box, BOX_END_TOUCHES, 0, NULL, 0) && kernel_sends (TERMINATE, WAIT_MS));
   mach_msg_destroy (&message.header);
-  return end ();
+  return end_object ();
 }
 
 /* Each of the three messages would stop the kernel.  */
@@ -520,7 +349,7 @@ a_destroyed_object_is_lost_and_can_be_mapped_again (void)
 {
   int32_t place;
 
-  CHECK (begin () && supply (PAGE_BYTES, PAGE_BYTES, false) == KERN_SUCCESS);
+  CHECK (begin_object () && supply (PAGE_BYTES, PAGE_BYTES, false) == KERN_SUCCESS);
   CHECK (ask_ints (box, BOX_TOUCH, 0, NULL, 2, 0, BOX_READS));
   CHECK (kernel_sends (DATA_REQUEST, WAIT_MS));
   mach_msg_destroy (&message.header);
@@ -531,7 +360,7 @@ a_destroyed_object_is_lost_and_can_be_mapped_again (void)
   drop (name);
   CHECK (clear (box) && keep (box, object, MACH_MSG_TYPE_MAKE_SEND, &place));
   CHECK (ask_ints (box, BOX_MAP, 0, NULL, 1, place) && answer_init ());
-  return end ();
+  return end_object ();
 }
 
 /* Asks the port TO for a reply that has the form of memory_object_destroy.  */
@@ -552,13 +381,13 @@ a_servers_reply_cannot_destroy_an_object (void)
   int32_t kind, place, id;
   mach_port_t once;
 
-  CHECK (begin () && ask_for_destroy (box, MACH_MSG_TYPE_COPY_SEND));
+  CHECK (begin_object () && ask_for_destroy (box, MACH_MSG_TYPE_COPY_SEND));
   CHECK (keep (box, new_port (), MACH_MSG_TYPE_MOVE_RECEIVE, &place));
   CHECK (give (box, place, MACH_MSG_TYPE_MAKE_SEND_ONCE, &once));
   CHECK (ask_for_destroy (once, MACH_MSG_TYPE_MOVE_SEND_ONCE));
   CHECK (ask_ints (box, BOX_RECEIVE, 1, &id, 2, place, WAIT_MS) && id == MACH_NOTIFY_SEND_ONCE);
   CHECK (ask_ints (box, BOX_KIND, 1, &kind, 1, 0) && kind == KERNEL_OBJECT_MEMORY);
-  return end ();
+  return end_object ();
 }
 
 static int
@@ -593,7 +422,7 @@ lie (void)
 static bool
 lie_about_one_object (void)
 {
-  CHECK (begin ());
+  CHECK (begin_object ());
   for (int told = 1; told <= LIES_PER_OBJECT; told++)
     {
       if (told % LIES_PER_TOUCH == 0)
@@ -604,7 +433,7 @@ lie_about_one_object (void)
       CHECK (lie () != BOX_NOTHING);
       kernel_sends (NO_ID, 0);
     }
-  return end ();
+  return end_object ();
 }
 
 /* DROVE_OBJECTS is another number of objects, and the seed.  */
