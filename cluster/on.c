@@ -22,7 +22,7 @@
 #define PLAIN_CHARACTERS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_./+-:@%,"
 #define SSH_OPTIONS "46CqTtxo:"
 
-enum { NODES_MAX = 1024, PATH_BYTES = 4096 };
+enum { NODES_MAX = 1024 };
 
 /* Exit statuses, as those of env and ssh.  */
 enum { STATUS_USAGE = 2, STATUS_NO_NODE = 255, STATUS_NOT_RUNNABLE = 126, STATUS_NOT_FOUND = 127 };
@@ -65,6 +65,9 @@ refused (const char *node)
       return fail (
           STATUS_NO_NODE, node,
           "as many of this node's programs run there as it permits (run=N); try again later");
+    case ENOSYS:
+      return fail (STATUS_NO_NODE, node,
+                   "its directory in " NODES " has no exec server; mount the node's root there");
     case EHOSTDOWN:
       return fail (STATUS_NO_NODE, node,
                    "the node is down; netmsg status shows all that are connected");
@@ -88,11 +91,11 @@ root_of (const char *node)
   return file_name_lookup (path, 0, 0);
 }
 
-/* Becomes a shell that runs SCRIPT with WORDS as its arguments.  Sets errno if that fails.  */
+/* Becomes a shell that runs WORDS, joined as ssh joins them.  Sets errno if that fails.  */
 static void
-execute_shell (char *script, char **words)
+execute_shell (char **words)
 {
-  char *head[] = { "sh", "-c", script, "on" }, **all;
+  char *head[] = { "sh", "-c", "eval \"$*\"", "on" }, **all;
   size_t count = 1;
 
   while (words[count - 1])
@@ -113,40 +116,6 @@ needs_shell (const char *word)
          && access (word, X_OK) != 0;
 }
 
-/* Opens the file that execvp finds for NAME.  NULL: there is none.  */
-static FILE *
-open_program (const char *name)
-{
-  const char *folder = strchr (name, '/') ? NULL : getenv ("PATH");
-  char path[PATH_BYTES];
-
-  while (folder && *folder)
-    {
-      int length = strcspn (folder, ":");
-
-      snprintf (path, sizeof path, "%.*s/%s", length, folder, name);
-      if (length > 0 && access (path, X_OK) == 0)
-        return fopen (path, "re");
-      folder += length + (folder[length] == ':');
-    }
-  return fopen (name, "re");
-}
-
-/* Returns whether the program NAME is text, such as a script without "#!".  Keeps errno.  */
-static bool
-is_text (const char *name)
-{
-  int error = errno;
-  char start[64];
-  FILE *file = open_program (name);
-  bool text = file && !memchr (start, '\0', fread (start, 1, sizeof start, file));
-
-  if (file)
-    fclose (file);
-  errno = error;
-  return text;
-}
-
 /* Becomes the program. Returns the exit status if that fails.  */
 static int
 run (const char *node, char **words)
@@ -160,9 +129,7 @@ run (const char *node, char **words)
   else if (!words[1])
     remote_execute ((char *[]){ "sh", "-c", words[0], NULL });
   else
-    execute_shell ("eval \"$*\"", words); /* ssh joins its words, too */
-  if (errno == ENOEXEC && is_text (words[0]))
-    execute_shell ("exec \"$@\"", words);
+    execute_shell (words);
   if (errno == EPERM || errno == EHOSTDOWN || errno == ENOSYS || errno == EAGAIN || errno == EROFS)
     return refused (node);
   if (errno == ENOEXEC)
