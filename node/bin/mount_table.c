@@ -74,14 +74,22 @@ is_read_only (const char *node)
   return read_only;
 }
 
+/* Tells whether WORD is a number, perhaps with a unit.  */
+static bool
+is_size (const char *word)
+{
+  size_t digits = strspn (word, "0123456789");
+
+  return digits > 0 && strlen (word) <= digits + 1;
+}
+
 static void
 add (FILE *to, char *directory, char **program, bool read_only)
 {
   char *type = strrchr (program[0], '/'), *source = program[0];
 
-  /* The word after tmpfs is a size.  */
-  for (char **word = program; *word != NULL && !strstr (program[0], "tmpfs"); word++)
-    if (**word != '-')
+  for (char **word = program; *word != NULL; word++)
+    if (**word != '-' && !is_size (*word))
       source = *word;
   write_entry (to, &(struct mntent){ .mnt_fsname = source[0] == '\0' ? "none" : source,
                                      .mnt_dir = directory,

@@ -89,10 +89,11 @@ main (int argc, char **argv)
 {
   if (argc > 1)
     return 0;
-  if (system ("mkdir -p /tmp/space && settrans -a /tmp/space /hurd/tmpfs 5000000")
+  if (system ("mkdir -p /tmp/space && settrans -a /tmp/space /hurd/tmpfs --no-promises 5000000")
       || chdir ("/tmp/space"))
     return 1;
-  check (system ("df . | grep -q '^/hurd/tmpfs '") == 0, "df shows no option as a name", "it does");
+  check (system ("df . | grep -q '^/hurd/tmpfs '") == 0, "df shows no option or size as a name",
+         "it does");
   test_ended_programs ();
   test_renaming ();
   chdir ("/");
