@@ -84,7 +84,7 @@ serve_call (volatile int *cancel, long number, long a, long b, long c, long d, l
     {
       if (self->in_system++ == 0)
         {
-          self->handled = self->is_put_off = 0;
+          self->handled = self->is_put_off = self->has_forsaken = 0;
           self->restarts = restarts++;
         }
       bool is_cancelled = cancel && *cancel;

@@ -138,6 +138,7 @@ posix_forsaking_end (int error)
   if (error != MACH_SEND_INTERRUPTED && error != MACH_RCV_INTERRUPTED)
     return error;
   mig_dealloc_reply_port (self->reply_port); /* the answer may still come */
+  self->has_forsaken = true;
   return HURD_EINTR;
 }
 

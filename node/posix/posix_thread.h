@@ -70,13 +70,15 @@ struct posix_thread
   int has_reserved_fd;       /* see fd_reserve */
   int ignores_limits; /* of descriptors and file sizes: it works on a file of the C library */
   struct floating_point inherited; /* from the thread that made it */
-  int is_put_off;                  /* see posix_put_off; since the running call began */
-  int restarts;                    /* of the running call */
-  long owner_look_ns;              /* monotonic; see look_at_owner in futex.c */
-  long common_lock_word;           /* what it has last written to its lock, see common_lock.c */
-  mach_port_t takes_from;          /* see TAKING in files.h; borrowed, or null */
-  int is_withdrawn;                /* a stop has asked that port's server to end the request */
-  int insists; /* requests are interrupted as soon as they are sent; see posix_insist */
+  int has_forsaken;       /* a request was given up for a signal, since the running call began */
+  unsigned sigints;       /* how often the handler of SIGINT has run */
+  int is_put_off;         /* see posix_put_off; since the running call began */
+  int restarts;           /* of the running call */
+  long owner_look_ns;     /* monotonic; see look_at_owner in futex.c */
+  long common_lock_word;  /* what it has last written to its lock, see common_lock.c */
+  mach_port_t takes_from; /* see TAKING in files.h; borrowed, or null */
+  int is_withdrawn;       /* a stop has asked that port's server to end the request */
+  int insists;            /* requests are interrupted as soon as they are sent; see posix_insist */
 };
 
 /* Returns how long THREAD waits for an answer while a signal waits for its handler.  A request that

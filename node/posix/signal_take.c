@@ -185,6 +185,7 @@ take_all (struct i386_thread_state *registers, const unsigned long *mask)
       if (mask && posix_signals_deliverable ())
         take_all (registers, NULL); /* these signals interrupt the handler before it begins */
       mask = NULL;
+      posix_self ()->sigints += taken.signal == SIGINT;
       run_handler (&taken, registers);
     }
   return restart;
@@ -320,8 +321,13 @@ bool
 signals_restart_call (long number, long first_argument)
 {
   const struct posix_thread *self = posix_self ();
+  const bool has_forsaken = self->has_forsaken;
+  const unsigned sigints = self->sigints;
   bool restart = (signals_take (NULL) && !(self->handled & HANDLED_END)) || self->is_put_off;
 
+  /* The user's ^C ends any call whose server is silent, as on an interruptible NFS mount.  */
+  if (!restart && has_forsaken && self->sigints != sigints)
+    return false;
   if (restart && !self->is_put_off)
     {
       if (has_socket_limit (number, first_argument))

@@ -322,6 +322,19 @@ look_up_under_signals (void)
 }
 
 static int
+interrupt_lookup (void)
+{
+  struct itimerspec often = { { 0, 50000000 }, { 0, 50000000 } };
+  timer_t timer;
+
+  sigaction (SIGINT, &(struct sigaction){ .sa_handler = nothing }, NULL);
+  timer_create (CLOCK_MONOTONIC, &(struct sigevent){ .sigev_signo = SIGINT }, &timer);
+  timer_settime (timer, 0, &often, NULL);
+  return fstatat (openport (silent_port (), O_RDONLY), "name", &(struct stat){ 0 }, 0) != -1
+         || errno != EINTR;
+}
+
+static int
 time_out_under_signals (void)
 {
   mach_port_t server = silent_port ();
@@ -414,6 +427,7 @@ main (int argc, char **argv)
   test_in_child ("... and while a lookup has none", look_up_under_signals);
   test_in_child ("... and they do not renew the time limit of a message", time_out_under_signals);
   test_in_child ("... nor do their handlers leave ports behind", request_in_handlers);
+  test_in_child ("a handled SIGINT ends a lookup at a silent server", interrupt_lookup);
   test_full_queue ();
   test_stop ();
   test_kill ();
