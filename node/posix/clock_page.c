@@ -20,6 +20,7 @@
 #include <mach/time_value.h>
 #include "guard.h"
 #include "files.h"
+#include <hurd/io.h>
 
 enum {
   PAGE_BYTES = 4096,
@@ -104,13 +105,13 @@ static void
 open_pages (void)
 {
   mach_port_t time = MACH_PORT_NULL, shared = MACH_PORT_NULL;
-  long fd = machine_open ("/dev/time");
+  mach_port_t file;
   void *page;
 
-  if (fd < 0)
+  if (machine_lookup_to ("/dev/time", HURD_O_READ, &file))
     return;
-  posix_file_map (fd, &time, &shared, NULL);
-  sys_close (fd);
+  PERSISTENT (io_map (file, &time, &shared));
+  drop_port (file);
   page = map (time, VM_PROT_READ, VM_INHERIT_NONE);
   if (page && is_of_this_kernel (page))
     {

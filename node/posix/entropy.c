@@ -107,11 +107,7 @@ mix_seed_file (void)
   if (!posix_files_start || posix_startup.fd_count == 0)
     return;
   pool.seed_read = true;
-  long fd = machine_open ("/etc/random-seed");
-  if (fd < 0)
-    return;
-  long got = posix_syscall (SYS_read, fd, (long)seed, sizeof seed, 0, 0, 0);
-  posix_syscall (SYS_close, fd, 0, 0, 0, 0, 0);
+  long got = machine_read ("/etc/random-seed", seed, sizeof seed);
   if (got > 0)
     mix (seed, got);
   if (got >= (long)sizeof pool.key)

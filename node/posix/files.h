@@ -240,9 +240,11 @@ void machine_return_home (void);
 int machine_lookup (const char *path, mach_port_t *port);
 /* The same with FLAGS (HURD_O_*).  */
 int machine_lookup_to (const char *path, int flags, mach_port_t *port);
-/* Opens the machine's file PATH for reading.  Returns a descriptor with close-on-exec, or
-   -errno.  */
-long machine_open (const char *path);
+/* Reads up to SIZE bytes from the start of the machine's file PATH.  Needs no descriptor, because
+   the program may have none left.  Returns the count, or -errno.  */
+long machine_read (const char *path, void *buffer, size_t size);
+/* (io.c) The same for the regular file PORT, which stays the caller's.  */
+long read_from_start (mach_port_t port, void *buffer, size_t size);
 
 /* ---- helpers */
 static inline void

@@ -20,10 +20,8 @@ enum { THREAD_NAME_BYTES = 16 };
 static void
 read_node_name (char *name, size_t size)
 {
-  long fd = machine_open ("/etc/hostname");
-  long got = fd < 0 ? 0 : posix_syscall (SYS_read, fd, (long)name, size - 1, 0, 0, 0);
-  if (fd >= 0)
-    posix_syscall (SYS_close, fd, 0, 0, 0, 0, 0);
+  long got = machine_read ("/etc/hostname", name, size - 1);
+
   name[got > 0 ? got : 0] = '\0';
   name[strcspn (name, " \t\r\n")] = '\0';
   if (!name[0])

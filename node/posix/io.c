@@ -45,15 +45,15 @@ scatter (const struct iovec *parts, int count, size_t skip, const char *data, si
 }
 
 static bool
-is_regular (mach_port_t port)
+has_type (mach_port_t port, mode_t type)
 {
   io_statbuf_t status;
 
-  return PERSISTENT (io_stat (port, &status)) == 0 && S_ISREG (status.st_mode);
+  return PERSISTENT (io_stat (port, &status)) == 0 && (status.st_mode & S_IFMT) == type;
 }
 
 /* A signal does not end the transfer of a regular file: programs rely on that.  */
-#define TRANSFER(port, rpc) INTERRUPTIBLE_UNLESS (is_regular (port), rpc)
+#define TRANSFER(port, rpc) INTERRUPTIBLE_UNLESS (has_type (port, S_IFREG), rpc)
 
 /* A stop can move the process to the background.  So a read that a stop has ended begins again with
    the check of job control.  */
@@ -91,6 +91,12 @@ read_once (mach_port_t port, const struct iovec *parts, int count, size_t done, 
   if (data != own)
     vm_deallocate (mach_task_self (), (vm_address_t)data, given);
   return copied ? (long)got : -EFAULT;
+}
+
+long
+read_from_start (mach_port_t port, void *buffer, size_t size)
+{
+  return read_once (port, &(struct iovec){ buffer, size }, 1, 0, size, 0);
 }
 
 /* Reads SIZE bytes into all parts.  A second request could block although the first one has brought
@@ -140,7 +146,7 @@ write_port (mach_port_t port, const void *buffer, size_t size, loff_t offset)
         }
       if (error == HURD_EADDRNOTAVAIL)
         error = socket_write_elsewhere (port, (char *)buffer + done, part, &amount);
-      if (error == HURD_EPIPE && done == 0)
+      if (error == HURD_EPIPE && (done == 0 || has_type (port, S_IFIFO)))
         signal_raise_self (SIGPIPE);
       if (error)
         return done > 0 ? (long)done : posix_error (error);

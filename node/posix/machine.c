@@ -8,14 +8,9 @@
 #define _GNU_SOURCE
 #include "files.h"
 #include "process.h"
-#include "resources.h"
 #include <fcntl.h>
 #include <hurd.h>
 #include <hurd/process_identity.h>
-
-/* The library's own files have descriptors from here on.  Another thread may open a file at the
-   same time, and expect the lowest free descriptor.  */
-enum { OWN_FD_MIN = 64 };
 
 static struct
 {
@@ -85,13 +80,16 @@ machine_lookup (const char *path, mach_port_t *port)
 }
 
 long
-machine_open (const char *path)
+machine_read (const char *path, void *buffer, size_t size)
 {
   mach_port_t port;
-  int error = machine_lookup_to (path, HURD_O_READ, &port);
+  long result = posix_error (machine_lookup_to (path, HURD_O_READ, &port));
 
-  return error ? posix_error (error)
-               : fd_install (port, true, limits_descriptors () > OWN_FD_MIN ? OWN_FD_MIN : 0);
+  if (result)
+    return result;
+  result = read_from_start (port, buffer, size);
+  drop_port (port);
+  return result;
 }
 
 void

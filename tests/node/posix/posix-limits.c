@@ -13,6 +13,7 @@
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/un.h>
+#include <sys/utsname.h>
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
@@ -65,7 +66,9 @@ no_descriptor (void)
   struct sockaddr_un name = { AF_UNIX, "/tmp/limited-socket" };
   int file = creat ("/tmp/limited", 0600), listener = socket (AF_UNIX, SOCK_STREAM, 0);
   int client = socket (AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0), faults = 0;
+  struct utsname before, after;
 
+  uname (&before);
   write (file, "x", 1);
   bind (listener, (struct sockaddr *)&name, sizeof name);
   listen (listener, 1);
@@ -77,6 +80,7 @@ no_descriptor (void)
   unlink ("/tmp/limited");
   faults |= (creat ("/tmp/limited", 0600) != -1 || unlink ("/tmp/limited") == 0) << 1;
   faults |= (accept (listener, NULL, NULL) != -1 || errno != EMFILE) << 2;
+  faults |= (uname (&after) != 0 || strcmp (before.nodename, after.nodename) != 0) << 4;
   close (file);
   return faults | (accept (listener, NULL, NULL) != file) << 3;
 }

@@ -55,6 +55,26 @@ test_pipe (void)
 }
 
 static void
+test_reader_leaves (void)
+{
+  static char data[1 << 20];
+  int fds[2], status = 0;
+
+  pipe (fds);
+  if (fork () == 0)
+    {
+      signal (SIGPIPE, SIG_DFL);
+      close (fds[0]);
+      _exit (write (fds[1], data, sizeof data) < 0);
+    }
+  read (fds[0], data, 1);
+  close (fds[0]);
+  close (fds[1]);
+  wait (&status);
+  check (status == SIGPIPE, "SIGPIPE in the middle of a write", "status %#x", status);
+}
+
+static void
 test_through (void)
 {
   int fds[2];
@@ -285,6 +305,7 @@ main (void)
 {
   setvbuf (stdout, NULL, _IOLBF, 0);
   test_pipe ();
+  test_reader_leaves ();
   test_through ();
   test_pair ();
   test_file_system ();
