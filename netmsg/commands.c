@@ -66,7 +66,7 @@ run_server (const struct options *options, struct complaint *complaint)
 bool
 run_status (const struct options *options, struct complaint *complaint)
 {
-  mach_port_t control = find_server ();
+  mach_port_t control = find_machine_server ();
   mach_msg_type_number_t bytes;
   netmsg_report_t report;
   kern_return_t result;
@@ -86,7 +86,7 @@ run_status (const struct options *options, struct complaint *complaint)
 bool
 run_stop (const struct options *options, struct complaint *complaint)
 {
-  mach_port_t control = find_server ();
+  mach_port_t control = find_machine_server ();
   kern_return_t result;
 
   if (control == MACH_PORT_NULL)

@@ -4,6 +4,7 @@
 #include "daemon.h"
 #include "hurd_numbers.h"
 #include "netmsg_user.h"
+#include "system.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -17,11 +18,11 @@
 
 #define READY_BYTE 'r'
 
-mach_port_t
-find_server (void)
+/* Returns CONTROL if a server answers there.  Drops the right otherwise.  */
+static mach_port_t
+if_served (mach_port_t control)
 {
   netmsg_text_t key_file, peers_file;
-  mach_port_t control = file_name_lookup (CONTROL_FILE, O_RDONLY, 0);
   int port, seconds;
 
   if (control == MACH_PORT_NULL)
@@ -31,6 +32,26 @@ find_server (void)
     return control;
   mach_port_deallocate (mach_task_self (), control);
   return MACH_PORT_NULL;
+}
+
+mach_port_t
+find_server (void)
+{
+  return if_served (file_name_lookup (CONTROL_FILE, O_RDONLY, 0));
+}
+
+mach_port_t
+find_machine_server (void)
+{
+#if ON_HURD
+  return find_server ();
+#else
+  mach_port_t machine = getmachine ();
+  mach_port_t control = file_name_lookup_under (machine, "." CONTROL_FILE, O_RDONLY, 0);
+
+  mach_port_deallocate (mach_task_self (), machine);
+  return if_served (control);
+#endif
 }
 
 /* Checks that the running server has the settings in OPTIONS.  It cannot change them, so

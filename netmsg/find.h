@@ -13,7 +13,11 @@
    the right.  */
 mach_port_t find_server (void);
 
-/* The same, but starts a server in the background with these options if there is none.  If a server
+/* The same for the machine where this program runs.  Under `on`, find_server finds the server of
+   the home node.  */
+mach_port_t find_machine_server (void);
+
+/* Like find_server, but starts a server in the background with these options if there is none.  If a server
    runs already, its port and files must be those in OPTIONS, unless OPTIONS has the defaults.  */
 mach_port_t find_or_start_server (const struct options *options, struct complaint *complaint);
 
