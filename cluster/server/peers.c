@@ -22,6 +22,7 @@
 
 #include <dirent.h>
 #include <hurd.h>
+#include <hurd/fs.h>
 #include <limits.h>
 #include <request_limit.h>
 #include <stddef.h>
@@ -91,6 +92,7 @@ struct node
   enum node_state state;
   bool listed; /* /n had the name at the last look */
   struct peer *peer;
+  mach_port_t translator; /* send right to the mount's control port, or null */
 };
 
 static struct peer peers[PEERS_MAX];
@@ -269,6 +271,26 @@ peer_of_mount (const struct node *node, mach_port_t root, mach_port_t exec, mach
   return peer;
 }
 
+static void
+drop_rights (struct peer *peer)
+{
+  drop_port (peer->root);
+  drop_port (peer->exec);
+  drop_port (peer->door);
+  peer->root = peer->exec = peer->door = MACH_PORT_NULL;
+}
+
+/* The peer of a removed mount gets no more jobs, but may still use our slots.  */
+static void
+forget_mount (struct node *node)
+{
+  if (node->peer != NULL && strcmp (node->peer->mount, node->name) == 0)
+    drop_rights (node->peer);
+  drop_port (node->translator);
+  node->translator = MACH_PORT_NULL;
+  node->peer = NULL;
+}
+
 /* Takes over the rights, which may be null.  */
 static void
 found (struct node *node, mach_port_t root, mach_port_t exec, mach_port_t door)
@@ -284,9 +306,7 @@ found (struct node *node, mach_port_t root, mach_port_t exec, mach_port_t door)
   if (peer != NULL)
     {
       strcpy (peer->mount, node->name);
-      drop_port (peer->root);
-      drop_port (peer->exec);
-      drop_port (peer->door);
+      drop_rights (peer);
       peer->root = root;
       peer->exec = exec;
       peer->door = door;
@@ -304,6 +324,7 @@ connect_node (void *argument)
   struct node *node = argument;
   char path[sizeof NODES "/" + NODE_NAME_BYTES];
   mach_port_t root, exec = MACH_PORT_NULL, door = MACH_PORT_NULL;
+  mach_port_t below, translator = MACH_PORT_NULL;
 
   strcat (strcpy (path, NODES "/"), node->name);
   posix_limit_requests (SILENCE_MS);
@@ -313,7 +334,12 @@ connect_node (void *argument)
       exec = file_name_lookup_under (root, "servers/exec", 0, 0);
       door = file_name_lookup_under (root, "servers/spread", 0, 0);
     }
+  below = file_name_lookup (path, O_NOTRANS, 0);
+  file_get_translator_cntl (below, &translator);
+  drop_port (below);
   pthread_mutex_lock (&server.lock);
+  drop_port (node->translator);
+  node->translator = translator;
   found (node, root, exec, door);
   pthread_mutex_unlock (&server.lock);
   return NULL;
@@ -360,6 +386,8 @@ connect_by_name (const char *name)
   if (node->name[0] == '\0')
     strcpy (node->name, name);
   node->listed = true;
+  if (node->translator != MACH_PORT_NULL && !is_alive (node->translator))
+    forget_mount (node);
   if (node->state == NODE_CONNECTING || is_connected (node))
     return;
   if (pthread_create (&thread, NULL, connect_node, node) != 0)
@@ -385,7 +413,10 @@ peers_connect (void)
   /* The name of a removed mount would block the peer's other mounts.  */
   for (struct node *node = nodes; node < nodes + node_count; node++)
     if (!node->listed && node->state != NODE_CONNECTING)
-      *node = (struct node){ .state = NODE_IDLE };
+      {
+        forget_mount (node);
+        *node = (struct node){ .state = NODE_IDLE };
+      }
 }
 
 void

@@ -88,15 +88,21 @@ for k in 2 3; do
 	equal "no program is left on node $k" 'programs of peers: 0' "$(on "$k" 'netmsg status -d | grep programs')"
 done
 
+four_slots() { [ "$(on 1 'spread -n')" = 4 ]; }
+on 1 'settrans -afg /n/node3' || bail_out "node 3 has no mount"
+passes "the slots of a node without a mount do not count" within 5 four_slots
+contains "... and it gets no programs" '^node1( node2)?$' "$(six 'sleep 1')"
+contains "... and on says why" "mount the node's root there" "$(on 1 'on node3 true 2>&1')"
+
 # Node 3 ends its session, so node 1 must find it again.
-on 1 'settrans -afg /n/node3 && rmdir /n/node3 && mkdir /n/big && settrans -a /n/big netmsg --lazy node3' &&
+on 1 'rmdir /n/node3 && mkdir /n/big && settrans -a /n/big netmsg --lazy node3' &&
 	on 3 'netmsg stop; netmsg -s /' || bail_out "node 3 has another mount"
 six_slots() { [ "$(on 1 'spread -n')" = 6 ]; }
 passes "a removed mount does not keep its node away" within 5 six_slots
 
 # Nodes that refuse or fail do no harm.  `spread -r` runs the programs of a lost node again.
 on 3 'sed -i "s/ run=[0-9]*//" /etc/netmsg/authorized_peers; netmsg stop; netmsg -s /' || bail_out "node 3 allows no programs"
-contains "a node that allows no programs gets none" '^node1( node2)?$' "$(six 1)"
+contains "a node that allows no programs gets none" '^node1( node2)?$' "$(six 'sleep 1')"
 
 on 3 'sed -i "s/user=root/user=nobody/" /etc/netmsg/authorized_peers; netmsg stop; netmsg -s /' || bail_out "node 3 trusts nobody"
 equal "peers that act as nobody get no programs, with which they would get root's rights" 2 "$(on 3 'spread -n' | tail -n 1)"
@@ -116,6 +122,6 @@ passes "node 2 dies, and all six end as they should" within $((peer_timeout_s + 
 equal "... and none overwrites the output of another" '1 2 3 4 5 6' "$(on 1 'sort /tmp/output' | xargs)"
 contains "... for some ran twice" '^node2 node1$' "$(on 1 'for f in /tmp/ran*; do echo $(cat $f); done')"
 start=$(now_ms)
-equal "a dead node gets no programs" node1 "$(six 1 | tail -n 1)" # netmsg may say before that node 2 does not answer
+equal "a dead node gets no programs" node1 "$(six 'sleep 1' | tail -n 1)" # netmsg may say before that node 2 does not answer
 at_most "... and delays none" $((peer_timeout_s + slack_s)) $(($(now_ms) - start))
 finish
