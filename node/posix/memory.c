@@ -14,6 +14,7 @@
 #include "regions.h"
 #include "resources.h"
 #include "usage.h"
+#include "mapped_output.h"
 #include "shared.h"
 
 #define APART_BYTES_MIN (64ul << 10)
@@ -55,6 +56,9 @@ map (unsigned long *address, size_t size, int flags, mach_port_t object, mach_po
   bool is_shared = flags & MAP_SHARED;
   bool is_copy = !is_shared && !(flags & MAP_ANONYMOUS);
   bool fixed = flags & (MAP_FIXED | MAP_FIXED_NOREPLACE);
+  bool is_output = file != MACH_PORT_NULL && max_prot & VM_PROT_WRITE && !(flags & MAP_OF_LIBRARY)
+                   && MACH_PORT_VALID (machine_root ());
+  enum range_kind kind = is_copy ? RANGE_COPY : is_output ? RANGE_OUTPUT : RANGE_SHARED;
   unsigned key = key_of (file, offset);
 
   if (!limits_allow_memory (fixed ? *address : 0, size, !is_shared && prot & VM_PROT_WRITE))
@@ -72,7 +76,7 @@ map (unsigned long *address, size_t size, int flags, mach_port_t object, mach_po
                                             is_shared ? VM_INHERIT_SHARE : VM_INHERIT_COPY);
       if (error == KERN_SUCCESS)
         {
-          if ((is_shared || is_copy) && !shared_add (at, at + size, file, key, is_copy))
+          if ((is_shared || is_copy) && !shared_add (at, at + size, file, key, kind))
             {
               syscall_vm_deallocate (mach_task_self (), at, size);
               return KERN_RESOURCE_SHORTAGE;
@@ -238,8 +242,12 @@ sys_munmap (void *address, size_t length)
   if (start & (POSIX_PAGE_SIZE - 1) || length == 0)
     return -EINVAL;
   usage_before_unmapping (length);
-  shared_remove (start, start + POSIX_PAGE_ROUND (length));
-  return posix_error (syscall_vm_deallocate (mach_task_self (), start, POSIX_PAGE_ROUND (length)));
+  size_t size = POSIX_PAGE_ROUND (length);
+  mach_port_t output = mapped_output_object (start, start + size);
+  shared_remove (start, start + size);
+  int error = syscall_vm_deallocate (mach_task_self (), start, size);
+  mapped_output_await (output);
+  return posix_error (error);
 }
 
 long

@@ -155,6 +155,10 @@ enum { SWITCH_WAIT = 2 }; /* makes thread_switch sleep */
 long posix_processor_clock_ns (int clock);
 
 /* ---- memory.c */
+/* A flag of sys_mmap: the file only stands for a queue or a System V object, so it is no job's
+   output (mapped_output.h).  */
+#define MAP_OF_LIBRARY 0x200000
+
 /* (io.c) Gets the memory objects of the file FD, as new rights of the caller's: *RD for reading
    and, if the file may be written, *WR.  If FILE is not NULL, *FILE becomes a new right to the
    file.  Returns 0 or -errno.  */

@@ -4,6 +4,7 @@
 #include "process.h"
 #include "carried.h"
 #include "files.h"
+#include "mapped_output.h"
 #include "prototypes.h"
 #include "robust.h"
 #include "signals.h"
@@ -125,7 +126,10 @@ sys_exit_group (int status)
   sysv_leave ();
   robust_program_ends ();
   if (signal_is_only_thread ())
-    record_locks_exit ();
+    {
+      mapped_output_end ();
+      record_locks_exit ();
+    }
   /* The parent may learn of an end on another machine while the task still exists.  It expects the
      locks of the open files to be gone.  Other threads would notice the closed files.  */
   bool ends_early = MACH_PORT_VALID (machine_root ()) && signal_is_only_thread ();

@@ -79,7 +79,8 @@ map_queue (int fd, int flags, struct queue **result)
     return error;
   if ((size_t)status.st_size < sizeof *file || status.st_size > QUEUE_BYTES_MAX)
     return -EINVAL;
-  address = sys_mmap (NULL, status.st_size, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
+  address
+      = sys_mmap (NULL, status.st_size, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_OF_LIBRARY, fd, 0);
   if (address < 0 && address > -(long)POSIX_PAGE_SIZE)
     return address;
   file = (struct queue_file *)address;

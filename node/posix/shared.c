@@ -11,10 +11,10 @@ static struct
   struct range
   {
     unsigned long start, end;
-    mach_port_t file;
+    mach_port_t file;  /* null for anonymous memory and copies */
     unsigned key_base; /* a word's key is this plus its address */
     bool locked;       /* by mlock */
-    bool is_copy;      /* a private mapping of a file; FILE is null */
+    enum range_kind kind : 8;
   } ranges[SHARED_RANGES_MAX];
 } shared;
 
@@ -58,7 +58,8 @@ shared_kind (const volatile void *address)
     return kind;
   lock ();
   for (unsigned i = 0; i < shared.count && kind == POSIX_PRIVATE; i++)
-    if (at >= shared.ranges[i].start && at < shared.ranges[i].end && !shared.ranges[i].is_copy)
+    if (at >= shared.ranges[i].start && at < shared.ranges[i].end
+        && shared.ranges[i].kind != RANGE_COPY)
       kind = shared.ranges[i].file != MACH_PORT_NULL ? POSIX_SHARED_FILE : POSIX_SHARED_HERE;
   unlock ();
   return kind;
@@ -90,20 +91,21 @@ shared_overlaps (unsigned long start, unsigned long end, bool only_copies)
     return false;
   lock ();
   for (unsigned i = 0; i < shared.count && !found; i++)
-    found = (shared.ranges[i].is_copy || !only_copies) && shared.ranges[i].end > start
+    found = (shared.ranges[i].kind == RANGE_COPY || !only_copies) && shared.ranges[i].end > start
             && shared.ranges[i].start < end;
   unlock ();
   return found;
 }
 
 bool
-shared_add (unsigned long start, unsigned long end, mach_port_t file, unsigned key, bool is_copy)
+shared_add (unsigned long start, unsigned long end, mach_port_t file, unsigned key,
+            enum range_kind kind)
 {
   lock ();
   bool room = shared.count < SHARED_RANGES_MAX;
   if (room)
     shared.ranges[shared.count++]
-        = (struct range){ start, end, file, key - (unsigned)start, shared.locks_new, is_copy };
+        = (struct range){ start, end, file, key - (unsigned)start, shared.locks_new, kind };
   unlock ();
   return room;
 }
@@ -205,26 +207,40 @@ shared_is_locked (unsigned long start, unsigned long end)
   return locked;
 }
 
+/* Returns the lowest range with a file between START and END, with a new reference to that file.
+   The file is null if there is no such range.  */
+static struct range
+lowest_with_file (unsigned long start, unsigned long end, bool only_output)
+{
+  struct range found = { .start = end, .end = end };
+
+  if (!shared.count)
+    return found;
+  lock ();
+  for (const struct range *range = shared.ranges; range < shared.ranges + shared.count; range++)
+    if (range->file != MACH_PORT_NULL && range->end > start && range->start < found.start
+        && (!only_output || range->kind == RANGE_OUTPUT))
+      found = *range;
+  ref_file (found.file);
+  unlock ();
+  return found;
+}
+
 mach_port_t
 shared_next_file (unsigned long *start, unsigned long end)
 {
-  const struct range *found = NULL;
-  mach_port_t file = MACH_PORT_NULL;
+  struct range found = lowest_with_file (*start, end, false);
 
-  lock ();
-  for (unsigned i = 0; i < shared.count; i++)
-    {
-      const struct range *range = &shared.ranges[i];
-      if (range->file != MACH_PORT_NULL && range->end > *start && range->start < end
-          && (!found || range->start < found->start))
-        found = range;
-    }
-  if (found)
-    {
-      file = found->file;
-      ref_file (file);
-      *start = found->end;
-    }
-  unlock ();
-  return file;
+  *start = found.end;
+  return found.file;
+}
+
+mach_port_t
+shared_next_output (unsigned long *start, unsigned long *end)
+{
+  struct range found = lowest_with_file (*start, *end, true);
+
+  *start = found.start > *start ? found.start : *start;
+  *end = found.end < *end ? found.end : *end;
+  return found.file;
 }

@@ -16,15 +16,22 @@ enum posix_sharing {
   POSIX_SHARED_FILE, /* a file's memory, which other kernels may have mapped, too */
 };
 
+/* Why the table lists a range.  */
+enum range_kind {
+  RANGE_SHARED,
+  RANGE_OUTPUT, /* shared, too; see mapped_output.h */
+  RANGE_COPY,   /* a private mapping of a file */
+};
+
 enum posix_sharing shared_kind (const volatile void *address);
 /* Returns a number for the word at ADDRESS in a mapped file.  It is the same for all mappings of
    that word, in all processes.  Two words rarely have the same.  */
 unsigned shared_key (const volatile void *address);
 /* Adds the range from START to END.  FILE is a send right to the mapped file, or null for anonymous
    memory and copies.  The table takes FILE over on success.  False if the table is full.
-   KEY is that of the word at START.  IS_COPY: the range is a private mapping of a file.  */
+   KEY is that of the word at START.  */
 bool shared_add (unsigned long start, unsigned long end, mach_port_t file, unsigned key,
-                 bool is_copy);
+                 enum range_kind kind);
 /* Tells whether the table lists any memory from START to END.  ONLY_COPIES: shared memory does
    not count.  */
 bool shared_overlaps (unsigned long start, unsigned long end, bool only_copies);
@@ -39,6 +46,9 @@ bool shared_is_locked (unsigned long start, unsigned long end);
 /* Returns the file that is mapped at the lowest address between *START and END, as a new reference
    of the caller's.  *START becomes the end of that mapping.  Null if there is none.  */
 mach_port_t shared_next_file (unsigned long *start, unsigned long end);
+/* Returns the file of the lowest RANGE_OUTPUT between *START and *END in the same way.  Narrows
+   both bounds to that mapping.  */
+mach_port_t shared_next_output (unsigned long *start, unsigned long *end);
 
 /* Returns whether a thread uses the table right now.  Every futex call waits for that thread.  */
 bool shared_is_in_use (void);

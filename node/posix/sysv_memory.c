@@ -122,8 +122,8 @@ map_segment (const struct sysv_object *object, unsigned long address, int flags)
   fd = sysv_open_file (SYSV_SEGMENT, object->id, flags & SHM_RDONLY ? O_RDONLY : O_RDWR);
   if (fd < 0)
     return fd;
-  result = sys_mmap ((void *)address, object->size, prot, MAP_SHARED | (address ? fixed : 0), fd,
-                     POSIX_PAGE_SIZE);
+  result = sys_mmap ((void *)address, object->size, prot,
+                     MAP_SHARED | MAP_OF_LIBRARY | (address ? fixed : 0), fd, POSIX_PAGE_SIZE);
   sys_close (fd);
   return result == -EEXIST ? -EINVAL : result;
 }

@@ -110,7 +110,8 @@ find_names (void)
     error = make_names ();
   if (fd < 0)
     return error == -ENOENT ? -ENOSYS : error ? error : fd; /* this root has no /dev */
-  address = sys_mmap (NULL, sizeof *names, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
+  address
+      = sys_mmap (NULL, sizeof *names, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_OF_LIBRARY, fd, 0);
   sys_close (fd);
   if (address < 0)
     return address;

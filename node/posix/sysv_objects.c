@@ -71,7 +71,8 @@ map_object (enum sysv_kind kind, int id, struct sysv_object **object)
   if (address == 0)
     {
       place->mapped_bytes = kind == SYSV_SEGMENT ? POSIX_PAGE_SIZE : (size_t)status.st_size;
-      address = sys_mmap (NULL, place->mapped_bytes, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
+      address = sys_mmap (NULL, place->mapped_bytes, PROT_READ | PROT_WRITE,
+                          MAP_SHARED | MAP_OF_LIBRARY, fd, 0);
     }
   sys_close (fd);
   if (address < 0)

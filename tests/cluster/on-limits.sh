@@ -87,6 +87,12 @@ passes "a long cut ends the jobs there" within $((peer_timeout_s + 20)) runs 0
 cluster switch heal >/dev/null
 equal "... and each job has one effect" '1 2 3 4' "$(on 1 90 "$await; echo >healed; await ended; sort effects | xargs" | tail -n 1)"
 
+contains "netmsg status tells of the node where it runs" '^programs of peers: [1-9]' "$(on 1 'on node2 netmsg status -d')"
+cluster switch rate 20000 >/dev/null
+on 1 'truncate -s 4M /tmp/output; on node2 /tests/cluster/sweep /tmp/output 4 1 leave && netmsg stop && netmsg -s /' >/dev/null
+cluster switch clear >/dev/null
+contains "a program's mapped output arrives before its exit status" '^wrong 0,' "$(on 1 '/tests/cluster/sweep /tmp/output 4 2')"
+
 on 2 "sed -i 's/ user=root/ user=1000/; s/ run=[0-9]*/ run=1/' /etc/netmsg/authorized_peers; netmsg stop; netmsg -s /" >/dev/null ||
 	bail_out "node 2 allows one program of a user"
 within 30 prints 1 'on node2 uname -n' node2 && within 10 runs 0 || bail_out "node 2 runs programs again"
