@@ -186,6 +186,11 @@ file_cache_serve (struct service *s, mach_port_t root, mach_port_t file, mach_po
 {
 }
 
+void
+parents_publish (struct parents *parents, mach_port_t port)
+{
+}
+
 bool
 file_cache_stop (struct service *s)
 {

@@ -14,6 +14,7 @@
 #include "root.h"
 
 #include <hurd.h>
+#include <stdlib.h>
 #include <string.h>
 
 /* Items of requests that another machine does not need.  */
@@ -29,18 +30,41 @@ border_init (struct service *service)
 }
 
 static bool
+is_proxy (struct service *service, mach_port_t port)
+{
+  uint32_t number;
+
+  return bridge_note (service->bridge, port, &number) != NULL;
+}
+
+static bool
 is_confined (const struct service *service, const struct member *member)
 {
   return strcmp (member->peer->path[0] ? member->peer->path : service->served, "/") != 0;
 }
 
-/* Returns whether the peer may use the directories in which machines are mounted here
+static bool
+runs_our_programs (const struct member *member)
+{
+  return member->session != 0 && member->runs_ours_in == member->session;
+}
+
+/* Returns whether the peer may use public directories in which machines are mounted here
    (parents.h).  */
 static bool
 sees_parents (const struct service *service, const struct member *member)
 {
-  return !is_confined (service, member)
-         || (member->session != 0 && member->runs_ours_in == member->session);
+  return !is_confined (service, member) || runs_our_programs (member);
+}
+
+/* The same for all such directories.  This must not wait for the list of users.  */
+static bool
+sees_all_parents (const struct service *service, const struct member *member)
+{
+  const char *user = member->peer->user;
+  bool is_root = strcmp (user, "root") == 0 || (user[0] == '0' && strtoul (user, NULL, 10) == 0);
+
+  return (is_root && !is_confined (service, member)) || runs_our_programs (member);
 }
 
 static bool
@@ -49,13 +73,27 @@ is_no_parent (struct service *service, mach_port_t right)
   return !parents_have (&service->parents, right);
 }
 
-/* A request can also use a directory that is only its argument, as dir_rename does.  */
+/* A third machine's directory is that machine's concern.  */
 static bool
-uses_parent (struct service *service, const mach_msg_header_t *request)
+is_no_private_parent (struct service *service, mach_port_t right)
 {
-  return !is_no_parent (service, request->msgh_remote_port)
-         || !is_no_parent (service, request->msgh_local_port)
-         || !message_each_right (service, request, is_no_parent);
+  return !parents_have_private (&service->parents, right) || is_proxy (service, right);
+}
+
+/* Returns whether MEMBER, which may be NULL, must not use a right in MESSAGE.  A request can also
+   use a directory that is only its argument, as dir_rename does.  */
+static bool
+misuses_parent (struct service *service, const struct member *member,
+                const mach_msg_header_t *message)
+{
+  bool (*may_use) (struct service *, mach_port_t)
+      = member != NULL && sees_parents (service, member) ? is_no_private_parent : is_no_parent;
+
+  if (member != NULL && sees_all_parents (service, member))
+    return false;
+  return !may_use (service, message->msgh_remote_port)
+         || !may_use (service, message->msgh_local_port)
+         || !message_each_right (service, message, may_use);
 }
 
 /* A program here would use the peer's rights to our files directly, where `ro` cannot hold.  */
@@ -80,14 +118,6 @@ replies_to_send_right (const mach_msg_header_t *request)
 
   return MACH_PORT_VALID (request->msgh_local_port) && reply != MACH_MSG_TYPE_MAKE_SEND_ONCE
          && reply != MACH_MSG_TYPE_MOVE_SEND_ONCE;
-}
-
-static bool
-is_proxy (struct service *service, mach_port_t port)
-{
-  uint32_t number;
-
-  return bridge_note (service->bridge, port, &number) != NULL;
 }
 
 /* Returns whether REQUEST has a plain send right as its reply port, and PEER may not do that.  */
@@ -137,7 +167,7 @@ border_refusal (void *argument, const struct rights_key *key, const mach_msg_hea
   struct service *service = argument;
   struct member *member = sessions_by_key (service, key);
 
-  if (member == NULL || (!sees_parents (service, member) && uses_parent (service, request))
+  if (member == NULL || misuses_parent (service, member, request)
       || misuses_reply (service, member->peer, request))
     return WIRE_EPERM;
   count_answers (service, member, request);
@@ -181,15 +211,15 @@ border_takes_answer (void *argument, const struct rights_key *key, const mach_ms
 
   return answer->msgh_id == DIR_LOOKUP + REPLY_OFFSET
          || answer->msgh_id == PROMISE_LOOKUP + REPLY_OFFSET
-         || (member != NULL && sees_parents (service, member))
-         || message_each_right (service, answer, is_no_parent);
+         || !misuses_parent (service, member, answer);
 }
 
 bool
 border_takes_root (struct service *service, const struct member *member, mach_port_t root)
 {
-  return sees_parents (service, member)
-         || (is_proxy (service, root) && is_no_parent (service, root));
+  if (sees_parents (service, member))
+    return sees_all_parents (service, member) || is_no_private_parent (service, root);
+  return is_proxy (service, root) && is_no_parent (service, root);
 }
 
 bool

@@ -215,6 +215,18 @@ S_netmsg_cache (mach_port_t control, mach_port_t root, mach_port_t file, mach_po
   return KERN_SUCCESS;
 }
 
+kern_return_t
+S_netmsg_public_parent (mach_port_t control, mach_port_t parent)
+{
+  if (!may_control (control))
+    return WIRE_EPERM;
+  bridge_enter (running->bridge);
+  parents_publish (&running->parents, parent);
+  bridge_leave (running->bridge);
+  mach_port_deallocate (mach_task_self (), parent);
+  return KERN_SUCCESS;
+}
+
 static kern_return_t
 give_control (mach_port_t control, mach_port_t dotdot, const struct requester *requester,
               struct opened *opened)

@@ -101,6 +101,7 @@ ascend (mach_port_t root, mach_port_t parent)
       if (is_top && ascent.crossings == 0)
         place_find (parent, depth, &ascent.place);
     }
+  ascent.place.is_public = is_top;
   if (ascent.crossings > 0 && !ascent.has_root && !is_top)
     ascent.barrier = at;
   else

@@ -13,6 +13,7 @@ struct place
 {
   mach_port_t directory, top; /* send rights; MACH_PORT_NULL: not known */
   unsigned depth;             /* of the directory below the top */
+  bool is_public;             /* ".." has led to the top with the permissions of "others" */
 };
 
 /* The path by which a program has come to a directory, as ".." shows it.  */
@@ -21,7 +22,7 @@ struct ascent
   bool has_root;       /* it leads through the root by another mount */
   unsigned crossings;  /* from one file system to another */
   mach_port_t barrier; /* a directory beyond a crossing that gave no answer, or MACH_PORT_NULL */
-  struct place place;  /* known only if the path stays within one file system */
+  struct place place;  /* has rights only if the path stays within one file system */
 };
 
 /* Follows ".." from PARENT, in which ROOT is about to appear.  Both stay the caller's.  The search

@@ -10,6 +10,19 @@ parents_have (const struct parents *parents, mach_port_t port)
   return map_get (&parents->ports, port) != NULL;
 }
 
+void
+parents_publish (struct parents *parents, mach_port_t port)
+{
+  if (parents_have (parents, port))
+    map_put (&parents->public, port, parents);
+}
+
+bool
+parents_have_private (const struct parents *parents, mach_port_t port)
+{
+  return parents_have (parents, port) && map_get (&parents->public, port) == NULL;
+}
+
 /* Returns whether a peer holds PORT, or a message is about to give it to one.  Such a message has a
    user reference besides ours.  The engine has one too, unless PORT is a proxy port.  */
 static bool
@@ -35,6 +48,7 @@ forget_unused (struct parents *parents, struct bridge *bridge)
     while ((port = ports->keys[slot]) != MACH_PORT_NULL && !is_in_use (bridge, port))
       {
         map_remove (ports, port);
+        map_remove (&parents->public, port);
         mach_port_deallocate (mach_task_self (), port);
       }
   parents->in_use = ports->used;

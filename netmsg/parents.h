@@ -4,7 +4,10 @@
    Another machine's file server gets a right to the directory above its root (file_reparent), and
    gives it to programs that look up "..".  With the right it could read the files of this machine
    itself, although its line in authorized_peers does not permit that.  Only a machine that runs
-   programs of ours needs it, because they look up "..", too.  */
+   programs of ours needs it, because they look up "..", too.
+
+   A parent is public if any user can reach it from the root directory.  It gives nothing new to a
+   peer that is served that root.  */
 #ifndef NETMSG_PARENTS_H
 #define NETMSG_PARENTS_H
 
@@ -18,8 +21,9 @@
    the number.  All zero at first.  */
 struct parents
 {
-  struct map ports; /* the keys are send rights */
-  size_t in_use;    /* how many were left when the unused ones were last forgotten */
+  struct map ports;  /* the keys are send rights */
+  struct map public; /* some of those keys */
+  size_t in_use;     /* how many were left when the unused ones were last forgotten */
 };
 
 /* Notes the right in MESSAGE, a file_reparent request that is about to be sent to another machine.
@@ -29,5 +33,11 @@ bool parents_note (struct parents *parents, struct bridge *bridge,
 
 /* Returns whether PORT is such a directory.  */
 bool parents_have (const struct parents *parents, mach_port_t port);
+
+/* Records that the noted directory PORT is public.  Without memory it stays private.  */
+void parents_publish (struct parents *parents, mach_port_t port);
+
+/* Returns whether PORT is a noted directory, and not known to be public.  */
+bool parents_have_private (const struct parents *parents, mach_port_t port);
 
 #endif

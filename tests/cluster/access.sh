@@ -166,6 +166,14 @@ equal "a mount gives its root to 500 users" directory "$(on 2 "$raw users /m 500
 contains "... and reads no memory of a program that says it is 600" '^error' "$(on 2 "$raw users /m 600")"
 # A Hurd's file server makes a port for each lookup, and still the mount asks its host only once.
 equal "a mount knows its directory again, but not from a changed root" 'same other' "$(on 2 "$raw parents /m /tmp")"
+allow user=nobody
+on 2 'netmsg -s /; mkdir /m/srv/x/moving' &&
+	on 1 'mkdir -p /shut/open/m; chmod 700 /shut; chmod 777 /shut/open; settrans -a /shut/open/m netmsg node2; test -d /shut/open/m/bin' ||
+	bail_out "node 1 mounts node 2 below a closed directory"
+contains "user: the peer cannot use that mount's parent" '^done 0, forbidden [1-9]' "$(on 2 "$raw smuggle /m/srv/x \$(pidof tmpfs)")"
+on 1 'settrans -g /shut/open/m; chmod 755 /shut; settrans -a /shut/open/m netmsg node2; test -d /shut/open/m/bin'
+contains "... but one that it can reach anyway" '^done 1,' "$(on 2 "$raw smuggle /m/srv/x \$(pidof tmpfs)")"
+on 1 'settrans -g /shut/open/m; rm -r /shut'
 # The served path can be a file. It is opened with the caller's flags.
 allow 'user=root path=/srv/plain'
 equal "a file: read" plain "$(on 2 'cat /m')"
