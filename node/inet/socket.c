@@ -222,6 +222,8 @@ socket_address_is_ours (uint32_t ip)
   return false;
 }
 
+enum { first_port_of_users = 1024 };
+
 /* With SO_REUSEADDR, lwIP would give one port to two listeners.  */
 static bool
 is_served (struct place place)
@@ -243,6 +245,8 @@ socket_bind_place (struct socket *socket, struct place place)
   ip_addr_t ip = IPADDR4_INIT (place.ip);
   if (!socket_address_is_ours (place.ip))
     return HURD_EADDRNOTAVAIL;
+  if (socket->restricted && place.port != 0 && lwip_ntohs (place.port) < first_port_of_users)
+    return HURD_EACCES;
   switch (socket->type)
     {
     case socket_datagram:
