@@ -14,7 +14,6 @@
 #include "root.h"
 
 #include <hurd.h>
-#include <stdlib.h>
 #include <string.h>
 
 /* Items of requests that another machine does not need.  */
@@ -57,14 +56,12 @@ sees_parents (const struct service *service, const struct member *member)
   return !is_confined (service, member) || runs_our_programs (member);
 }
 
-/* The same for all such directories.  This must not wait for the list of users.  */
+/* The same for all such directories.  */
 static bool
 sees_all_parents (const struct service *service, const struct member *member)
 {
-  const char *user = member->peer->user;
-  bool is_root = strcmp (user, "root") == 0 || (user[0] == '0' && strtoul (user, NULL, 10) == 0);
-
-  return (is_root && !is_confined (service, member)) || runs_our_programs (member);
+  return (peer_is_root (member->peer) && !is_confined (service, member))
+         || runs_our_programs (member);
 }
 
 static bool
@@ -101,6 +98,20 @@ static bool
 may_run (const struct peer *peer)
 {
   return peer->programs > 0 && !peer->read_only;
+}
+
+void
+border_session_begins (struct service *service, const struct member *member)
+{
+  struct rights *rights = bridge_rights (service->bridge);
+  const struct peer *peer = member->peer;
+
+  if (peer->read_only)
+    rights_session_confine (rights, member->session);
+  if (peer->read_only || !(peer_is_root (peer) || may_run (peer)))
+    rights_session_trust (rights, member->session,
+                          peer->read_only || is_confined (service, member) ? RIGHTS_TRUST_NONE
+                                                                           : RIGHTS_TRUST_USUAL);
 }
 
 static bool

@@ -9,6 +9,10 @@
 /* Opens the files that requests are compared with.  Until then, no peer may have a session.  */
 void border_init (struct service *service);
 
+/* Keeps MEMBER's line in force for the rights that it passes on in its new session, and for third
+   nodes' rights that it gets.  */
+void border_session_begins (struct service *service, const struct member *member);
+
 /* The driver's `refusal`; see mach/bridge.h.  The peer's line in the list decides, even if the
    session of the request has ended.  */
 int border_refusal (void *service, const struct rights_key *key, const mach_msg_header_t *request);

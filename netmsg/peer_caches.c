@@ -53,7 +53,7 @@ vouch (struct service *service, mach_port_t root, const struct peer *peer, mach_
   mach_port_t own;
   int error = WIRE_EPERM;
 
-  if (peer->read_only || strcmp (peer->user, "nobody") == 0)
+  if (peer->read_only || peer_is_nobody (peer))
     return error;
   bridge_enter (service->bridge);
   strcpy (path, peer->path[0] != 0 ? peer->path : service->served);

@@ -18,6 +18,25 @@
 #define USER_ENTRY_BYTES 4096
 #define NOBODY_ID 65534 /* if the user data base does not list nobody */
 
+static bool
+acts_as (const struct peer *peer, const char *name, unsigned long uid)
+{
+  return isdigit ((unsigned char)peer->user[0]) ? strtoul (peer->user, NULL, 10) == uid
+                                                : strcmp (peer->user, name) == 0;
+}
+
+bool
+peer_is_root (const struct peer *peer)
+{
+  return acts_as (peer, "root", 0);
+}
+
+bool
+peer_is_nobody (const struct peer *peer)
+{
+  return acts_as (peer, "nobody", NOBODY_ID);
+}
+
 bool
 root_identity (const struct peer *peer, unsigned *uid, unsigned *gid, struct complaint *complaint)
 {

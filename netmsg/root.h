@@ -53,6 +53,10 @@ bool root_is_concerned (const mach_msg_header_t *request);
    Waits for the file's server.  */
 bool root_permits (const struct peer *peer, const char *served, const mach_msg_header_t *request);
 
+/* Return whether PEER's line names that user, by name or by number.  They never wait.  */
+bool peer_is_root (const struct peer *peer);
+bool peer_is_nobody (const struct peer *peer);
+
 /* Finds the user that PEER acts as.  False: this node has no such user.  */
 bool root_identity (const struct peer *peer, unsigned *uid, unsigned *gid,
                     struct complaint *complaint);

@@ -449,8 +449,7 @@ session_up (struct service *service, struct member *member, const struct link_ev
     }
   else
     {
-      if (member->peer->read_only)
-        rights_session_confine (bridge_rights (service->bridge), member->session);
+      border_session_begins (service, member);
       link_peer_status (member->link, &status);
       rights_session_takes (bridge_rights (service->bridge), member->session,
                             status.message_bytes_max > RIGHTS_HEAD_BYTES_MAX

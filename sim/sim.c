@@ -39,7 +39,7 @@ static const char usage[]
       "                   sparse   nodes ask only the next one for its root\n"
       "                   far      data goes out of line\n"
       "                   returns  receive rights are wanted back when they are destroyed\n"
-      "                   confined the first node hands no right off, and relays instead\n"
+      "                   confined one node hands no right off, and one refuses claims\n"
       "  --trace        print every event (best with --worlds 1)\n"
       "  --dump         and, when an invariant breaks, what every engine knows\n"
       "  --keep LIST    of the one world only these parts of its steps; what sim prints as the\n"

@@ -45,12 +45,21 @@ rights_session_up (struct rights *r, uint64_t now, const struct rights_key *key,
   list_init (&s->owing);
   list_init (&s->tallies);
   reservations_init (s);
+  s->trust = RIGHTS_TRUST_FULL;
   list_append (&r->sessions, &s->node);
   dr_table_add (&r->session_ids, &r->alloc, &s->by_id, dr_table_mix (s->id, 0));
   handoff_session_up (r, s);
   engine_clean_up (r);
   *session = s->id;
   return DR_OK;
+}
+
+void
+rights_session_trust (struct rights *r, uint64_t session, enum rights_trust trust)
+{
+  struct session *s = session_find (r, session);
+  if (s)
+    s->trust = trust;
 }
 
 void

@@ -201,6 +201,7 @@ fields_of (uint8_t type)
     case FRAME_CLAIMED:
       return KNOWN | HAS_KEY | HAS_ID | HAS_HANDLE | HAS_IDENTITY;
     case FRAME_CLAIM_FAILED:
+    case FRAME_CLAIM_REFUSED:
       return KNOWN | HAS_KEY | HAS_ID;
     case FRAME_DONE:
       return KNOWN | HAS_ID | HAS_FLAG;

@@ -16,24 +16,25 @@ enum frame_type {
   FRAME_GRANT,       /* handle, key, handoff: the node of that key will claim */
   FRAME_UNGRANT,     /* handle, handoff: no node will claim */
   /* The other frames go on stream 0.  */
-  FRAME_CREDIT = 16,  /* n, n times (handle, messages, bytes) */
-  FRAME_DEAD,         /* handle: the port is dead */
-  FRAME_FORGET,       /* handle: after DEAD, the peer has given back all references */
-  FRAME_TAKEN,        /* ticket: the rights of that message are counted */
-  FRAME_CLAIM,        /* session number, granter's key, handoff */
-  FRAME_CLAIMED,      /* handle, granter's key, handoff, identity: one reference */
-  FRAME_CLAIM_FAILED, /* granter's key, handoff */
-  FRAME_DONE,         /* handoff, claimed: the hand-off has ended */
-  FRAME_RELAY,        /* handoff: the home node cannot be reached; be our relay */
-  FRAME_RELAYED,      /* handle, handoff, identity: one reference to the relay's own handle */
-  FRAME_RELAY_FAILED, /* handoff */
-  FRAME_MOVED,        /* handle, handoff, location: claim the port at its new home node */
-  FRAME_ACCEPT,       /* handle, identity: the receive right arrived; one reference */
-  FRAME_FLUSHED,      /* hop: the marker of that FLUSH has arrived */
-  FRAME_GET_ROOT,     /* request */
-  FRAME_ROOT,         /* request, error, right */
-  FRAME_UNCLAIM,      /* granter's key, handoff: the claimant has stopped waiting */
-  FRAME_LAST = FRAME_UNCLAIM
+  FRAME_CREDIT = 16,   /* n, n times (handle, messages, bytes) */
+  FRAME_DEAD,          /* handle: the port is dead */
+  FRAME_FORGET,        /* handle: after DEAD, the peer has given back all references */
+  FRAME_TAKEN,         /* ticket: the rights of that message are counted */
+  FRAME_CLAIM,         /* session number, granter's key, handoff */
+  FRAME_CLAIMED,       /* handle, granter's key, handoff, identity: one reference */
+  FRAME_CLAIM_FAILED,  /* granter's key, handoff */
+  FRAME_DONE,          /* handoff, claimed: the hand-off has ended */
+  FRAME_RELAY,         /* handoff: the home node cannot be reached; be our relay */
+  FRAME_RELAYED,       /* handle, handoff, identity: one reference to the relay's own handle */
+  FRAME_RELAY_FAILED,  /* handoff */
+  FRAME_MOVED,         /* handle, handoff, location: claim the port at its new home node */
+  FRAME_ACCEPT,        /* handle, identity: the receive right arrived; one reference */
+  FRAME_FLUSHED,       /* hop: the marker of that FLUSH has arrived */
+  FRAME_GET_ROOT,      /* request */
+  FRAME_ROOT,          /* request, error, right */
+  FRAME_UNCLAIM,       /* granter's key, handoff: the claimant has stopped waiting */
+  FRAME_CLAIM_REFUSED, /* granter's key, handoff: the granter must be the relay */
+  FRAME_LAST = FRAME_CLAIM_REFUSED
 };
 
 #define FRAME_CONTROL_BYTES_MAX 256u

@@ -164,6 +164,28 @@ answer_claim (struct rights *r, struct session *claimant, const struct rights_ke
   return DR_OK;
 }
 
+/* A port that the granter has brought here was its own, so it may choose the holders.  */
+static bool
+may_grant (const struct session *granter, const struct session *claimant, const struct port *port)
+{
+  const struct export *e = export_find (port, granter);
+  return (granter->trust != RIGHTS_TRUST_NONE && granter->trust >= claimant->trust)
+         || (e && e->gave_port);
+}
+
+/* Answers a claim that has met its grant.  PORT is NULL if it is gone.  */
+static enum dr_status
+answer_granted (struct rights *r, struct session *claimant, const struct session *granter,
+                uint64_t handoff, struct port *port)
+{
+  if (!port || may_grant (granter, claimant, port))
+    return answer_claim (r, claimant, &granter->key, handoff, port);
+  struct frame f = { .type = FRAME_CLAIM_REFUSED, .key = granter->key, .id = handoff };
+  struct note *note = note_new (r, claimant->id, 0, &f);
+  note_post (r, note);
+  return note ? DR_OK : DR_NO_MEMORY;
+}
+
 static enum dr_status
 take_claim (struct rights *r, struct session *s, const struct frame *f)
 {
@@ -180,7 +202,7 @@ take_claim (struct rights *r, struct session *s, const struct frame *f)
     return answer_claim (r, s, &f->key, f->id, NULL);
   if (g)
     {
-      enum dr_status st = answer_claim (r, s, &f->key, f->id, port_by_handle (r, g->handle));
+      enum dr_status st = answer_granted (r, s, granter, f->id, port_by_handle (r, g->handle));
       if (st == DR_OK)
         grant_free (r, g);
       return st;
@@ -218,7 +240,7 @@ take_grant (struct rights *r, struct session *s, const struct frame *f)
     return DR_PEER_FAULT;
   if (p && !(p->work.bits & PENDING_FAIL))
     {
-      enum dr_status st = answer_claim (r, claimant, &s->key, f->id, port);
+      enum dr_status st = answer_granted (r, claimant, s, f->id, port);
       if (st == DR_OK)
         {
           pending_free (r, p);

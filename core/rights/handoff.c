@@ -197,7 +197,7 @@ claim_end (struct rights *r, struct claim *c, bool succeeded, bool tell)
     claim_free (r, c);
 }
 
-/* The home node cannot be reached.  The granter is asked to be the relay, unless it is gone or the
+/* The home node cannot be reached, or refuses.  The granter is asked to be the relay, unless it is gone or the
    claim only changes a route.  */
 static void
 claim_unreachable (struct rights *r, struct claim *c)
@@ -396,14 +396,17 @@ take_reference (struct rights *r, struct session *s, const struct frame *f, stru
 static enum dr_status
 take_answer (struct rights *r, struct session *s, const struct frame *f)
 {
-  bool home = f->type == FRAME_CLAIMED || f->type == FRAME_CLAIM_FAILED;
+  bool home = f->type != FRAME_RELAYED && f->type != FRAME_RELAY_FAILED;
   struct claim *c = claim_answered (r, s, home ? &f->key : &s->key, f->id, home);
 
   if (!c)
     return DR_PEER_FAULT;
   if (f->type == FRAME_CLAIMED || f->type == FRAME_RELAYED)
     return take_reference (r, s, f, c);
-  claim_end (r, c, false, home);
+  if (f->type == FRAME_CLAIM_REFUSED)
+    claim_unreachable (r, c);
+  else
+    claim_end (r, c, false, home);
   return DR_OK;
 }
 
@@ -440,6 +443,7 @@ handoff_frame (struct rights *r, struct session *s, const struct frame *f)
     {
     case FRAME_CLAIMED:
     case FRAME_CLAIM_FAILED:
+    case FRAME_CLAIM_REFUSED:
     case FRAME_RELAYED:
     case FRAME_RELAY_FAILED:
       return take_answer (r, s, f);

@@ -190,6 +190,18 @@ void rights_session_takes (struct rights *rights, uint64_t session, uint64_t mes
    sent.  */
 void rights_session_confine (struct rights *rights, uint64_t session);
 
+/* Tells which of a peer's messages the driver refuses.  */
+enum rights_trust {
+  RIGHTS_TRUST_NONE,  /* more than usual; the peer may hand nothing off */
+  RIGHTS_TRUST_USUAL, /* the same ones for all such peers */
+  RIGHTS_TRUST_FULL,  /* none that matter; the default */
+};
+
+/* Lets the peer hand this node's ports off only to nodes with the same TRUST or less.  For others it
+   is the relay, or their servers could send its messages in their own name.  Call it before the
+   session's first frame.  */
+void rights_session_trust (struct rights *rights, uint64_t session, enum rights_trust trust);
+
 /* Ends a session, for whatever reason, also after DR_PEER_FAULT.  All counts of rights between the
    two nodes are void.  Here, ports of the peer are dead; our ports lose the senders on that node.
    The peer's waiting messages are still delivered, unless they exceed one budget together with

@@ -39,6 +39,7 @@ struct session
   uint64_t id, number;
   struct rights_key key;
   struct rights_address address;
+  enum rights_trust trust;
   bool blocked, crowded;
   bool confined;          /* see rights_session_confine */
   bool at_fault;          /* one of the frames in `deferred` was wrong; the next frame reports it */

@@ -114,6 +114,12 @@ bring_up (struct world *w, struct session *s, unsigned end)
       rights_session_confine (node_engine (self->node), s->id[end]);
       w->unreachable = true;
     }
+  if (w->options.confined && s->node[end] == 1)
+    {
+      rights_session_trust (node_engine (self->node), s->id[end],
+                            (s->number + s->node[1 - end]) % (RIGHTS_TRUST_FULL + 1));
+      w->unreachable = true;
+    }
   s->known[end] = true;
   world_trace (w, "node %u: session %llu with %u is up", s->node[end],
                (unsigned long long)s->number, s->node[1 - end]);

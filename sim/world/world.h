@@ -24,7 +24,7 @@ struct world_options
   bool link;                  /* real links over datagrams instead of whole frames */
   bool slow;                  /* tasks and nodes that receive nothing for a while */
   bool wide;                  /* also rarer operations on names */
-  bool confined;              /* node 0 confines its peers, unless the links are real */
+  bool confined;              /* node 0 confines peers, node 1 distrusts some; not on real links */
   bool returns;               /* receive rights go to another port when they are destroyed */
   bool far;                   /* some data is out of line */
   /* A node asks only the next one for its root port, so that other sessions exist only where rights

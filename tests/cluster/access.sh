@@ -78,6 +78,11 @@ relayed relayed true
 relayed "relayed to a stranger" "sed -i '/node2/d' $peers"
 equal "ro: nothing has changed" "$before" "$(state)"
 
+on 1 ": >/srv/open/victim; netmsg stop; sed '/node2/s/ user=root.*/ user=root ro/' /tmp/peers >$peers; netmsg -s /" &&
+	on 3 "netmsg stop; cp /tmp/peers $peers; netmsg -s /" && on 2 'netmsg -s /; settrans -ac /m3 netmsg node3' || bail_out "node 1 trusts only node 3"
+equal "ro: a trusted node's server cannot write for the peer" 'error 30' "$(on 2 "$raw deputy /m/srv/open /m3/servers/socket/1")"
+on 2 'settrans -g /m3; rm /m3'
+
 # Node 2 lets node 1 only read, and still hears from it that a file changes.
 on 1 'echo old >/srv/open/told' && on 2 "sed -i '/node1/s/\$/ ro/' $peers" && allow user=root 'sleep 1; cat /m/srv/open/told; ls -l /m/srv/open' || bail_out "node 2 lets node 1 read"
 start=$(now_ms)

@@ -34,6 +34,24 @@ give_grant (enum peer granter, enum peer claimant, uint64_t handoff)
   return give_frame (granter, f);
 }
 
+static void
+a_hand_off_gains_no_trust (void **state)
+{
+  begin ((struct rights_budget){ 0 });
+  rights_session_trust (node.rights, node.session[HOSTILE], RIGHTS_TRUST_USUAL);
+  rights_session_trust (node.rights, node.session[THIRD], RIGHTS_TRUST_USUAL);
+  assert_false (give_grant (HOSTILE, HONEST, 1) || give_claim (HONEST, HOSTILE, 1));
+  assert_false (give_claim (HONEST, HOSTILE, 2) || give_grant (HOSTILE, HONEST, 2));
+  assert_int_equal (node.sent[HONEST][FRAME_CLAIM_REFUSED], 2);
+  assert_false (give_grant (HOSTILE, THIRD, 3) || give_claim (THIRD, HOSTILE, 3));
+  assert_int_equal (node.sent[THIRD][FRAME_CLAIMED], 1);
+  rights_session_trust (node.rights, node.session[HOSTILE], RIGHTS_TRUST_NONE);
+  rights_session_trust (node.rights, node.session[THIRD], RIGHTS_TRUST_NONE);
+  assert_false (give_grant (HOSTILE, THIRD, 4) || give_claim (THIRD, HOSTILE, 4));
+  assert_int_equal (node.sent[THIRD][FRAME_CLAIM_REFUSED], 1);
+  end ();
+}
+
 /* The hostile peer makes an honest one claim ever more, and grants nothing.  The honest peer's
    other hand-offs still work, in both directions.  */
 static void
@@ -576,6 +594,7 @@ main (void)
 {
   const struct CMUnitTest tests[] = {
     cmocka_unit_test (a_hand_off_that_is_repeated),
+    cmocka_unit_test (a_hand_off_gains_no_trust),
     cmocka_unit_test (claims_that_are_never_granted),
     cmocka_unit_test (grants_that_are_never_claimed),
     cmocka_unit_test (a_relay_for_a_peer_at_its_limit),

@@ -11,6 +11,8 @@
                                         first answers; print how many it got, and wait for a signal
      raw-lookup smuggle DIRECTORY PID   rename "moving" there into each send right that process PID
                                         has; print how often that was done, and forbidden
+     raw-lookup deputy DIRECTORY SERVER have a named pipe of the socket server SERVER pass on a
+                                        request to remove "victim" there
      raw-lookup bounce DIRECTORY NAME   send requests to that file with plain send rights as reply
                                         ports; print the ids of the replies, and the position
 
@@ -27,10 +29,12 @@
 #include <hurd/fsys.h>
 #include <hurd/io.h>
 #include <hurd/process.h>
+#include <hurd/socket.h>
 #include <mach.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
 #define WIRE_READ 1 /* O_READ, as messages carry it */
@@ -201,6 +205,18 @@ smuggle (file_t directory, pid_t server)
   return 0;
 }
 
+static int
+use_deputy (file_t directory, const char *server)
+{
+  mach_port_t address, end;
+  retry_type retry;
+  string_t rest;
+
+  return say_error (socket_fabricate_address (file_name_lookup (server, 0, 0), AF_UNIX, &address)
+     ?: fsys_getroot (address, directory, MACH_MSG_TYPE_COPY_SEND, NULL, 0, NULL, 0, WIRE_READ, &retry, rest, &end)
+     ?: dir_unlink (end, "victim"));
+}
+
 /* Sends request ID with the arguments of an io_seek that moves on by one byte.  */
 static void
 send_seek (file_t file, int id, mach_port_t reply)
@@ -248,8 +264,8 @@ main (int argc, char **argv)
 
   if (argc != 4)
     {
-      fprintf (stderr,
-               "usage: raw-lookup look|escape|users|parents|crowd|smuggle|bounce DIRECTORY NAME\n");
+      fprintf (stderr, "usage: raw-lookup look|escape|users|parents|crowd|smuggle|deputy|bounce "
+                       "DIRECTORY NAME\n");
       return 2;
     }
   if (strcmp (argv[1], "users") == 0)
@@ -266,6 +282,8 @@ main (int argc, char **argv)
     }
   if (strcmp (argv[1], "bounce") == 0)
     return chdir (argv[2]) || bounce (argv[3]);
+  if (strcmp (argv[1], "deputy") == 0)
+    return use_deputy (directory, argv[3]);
   if (strcmp (argv[1], "smuggle") == 0)
     return smuggle (directory, atoi (argv[3]));
   result = file_reparent (directory, MACH_PORT_NULL, &root);
