@@ -10,7 +10,7 @@
 #include "port_hooks.h"
 #include "socket.h"
 
-enum { default_seeds = 1000, steps = 300, seed_limit_s = 60, own_port = 80, peer_port = 81 };
+enum { default_seeds = 1000, steps = 300, seed_limit_s = 60, own_port = 8080, peer_port = 81 };
 
 static const ip4_addr_t own_ip = { PP_HTONL (0x0a000001) }, peer_ip = { PP_HTONL (0x0a000002) };
 static const char bytes[TCP_SND_BUF];
