@@ -276,7 +276,11 @@ post_locked (const siginfo_t *info, struct posix_thread *target)
   if (from_outside && verdict != VERDICT_DIE
       && (signal_state.execs || (vforked && verdict == VERDICT_STOP)))
     {
+      if (!signal_state.execs)
+        __atomic_store_n (&signal_state.stop_waits, true, __ATOMIC_SEQ_CST);
       posix_unlock (&signal_state.lock);
+      if (signal_state.stop_waits && threads->forsakes)
+        kick (threads); /* it may wait for a slot */
       return -EBUSY;
     }
   note_stamp (stamp, info->si_signo);

@@ -56,6 +56,7 @@ struct signal_state
   bool stopped;
   bool refuses_stopped;      /* SIGCHLD has SA_NOCLDSTOP */
   int execs;                 /* threads that execute a program: this task may end at any moment */
+  bool stop_waits;           /* a child of vfork has refused a stop until its exec */
   volatile int common_locks; /* locks that this process has: it is not stopped meanwhile */
   mach_port_t port_set;      /* the signal thread receives from all its ports */
   mach_port_t message_port;  /* receives signals from other processes */

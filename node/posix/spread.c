@@ -9,6 +9,7 @@
 #include "process.h"
 #include "files.h"
 #include "prototypes.h"
+#include "signals.h"
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
@@ -112,6 +113,7 @@ spread_is_wanted (void)
   return MACH_PORT_VALID (spread.server) && !spread.is_first && !machine_is_elsewhere ();
 }
 
+/* A job that must stop gives up the wait, because its parent in vfork cannot stop before it.  */
 bool
 spread_take_seat (struct seat *seat)
 {
@@ -120,7 +122,9 @@ spread_take_seat (struct seat *seat)
   int error;
 
   posix_self ()->request_limit_ms = SLOT_LIMIT_MS;
-  error = FORSAKABLE (spread_slot (spread.server, node, &machine, &seat->exec, &seat->slot));
+  error = FORSAKABLE (__atomic_load_n (&signal_state.stop_waits, __ATOMIC_SEQ_CST)
+                          ? HURD_EAGAIN
+                          : spread_slot (spread.server, node, &machine, &seat->exec, &seat->slot));
   posix_self ()->request_limit_ms = 0;
   if (error)
     {

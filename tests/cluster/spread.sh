@@ -88,6 +88,18 @@ for k in 2 3; do
 	equal "no program is left on node $k" 'programs of peers: 0' "$(on "$k" 'netmsg status -d | grep programs')"
 done
 
+# The six jobs go on computing, so the seventh would wait for a minute.
+on 1 'cat >/tmp/busy.mk <<\END
+all: 1 2 3 4 5 6 7
+1 2 3 4 5 6 7: ; @echo >>/tmp/begun; while :; do :; done
+END
+: >/tmp/begun; setsid sh -c "echo \$\$ >/tmp/pid; exec spread make -j7 -f /tmp/busy.mk" >/dev/null 2>&1 &
+until sed -n 6p /tmp/begun | grep -q ^; do sleep 0.2; done; sleep 0.5; kill -STOP $(pidof make)'
+make_is_stopped() { on 1 'read pid </tmp/pid; grep "(make) T" /proc/$pid/stat'; }
+passes "a make can be stopped while its job waits for a slot" within 10 make_is_stopped
+on 1 'read pid </tmp/pid; kill -KILL -$pid'
+within 10 idle '0/2 0/2 0/2'
+
 four_slots() { [ "$(on 1 'spread -n')" = 4 ]; }
 on 1 'settrans -afg /n/node3' || bail_out "node 3 has no mount"
 passes "the slots of a node without a mount do not count" within 5 four_slots
