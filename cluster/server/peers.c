@@ -90,6 +90,7 @@ struct node
 {
   char name[NODE_NAME_BYTES]; /* empty: the entry is free */
   enum node_state state;
+  uint64_t tried_at;
   bool listed; /* /n had the name at the last look */
   struct peer *peer;
   mach_port_t translator; /* send right to the mount's control port, or null */
@@ -298,6 +299,7 @@ found (struct node *node, mach_port_t root, mach_port_t exec, mach_port_t door)
   struct peer *peer = NULL;
 
   node->state = NODE_IDLE;
+  node->tried_at = now_us ();
   if (door == server.door)
     node->state = NODE_OURS;
   else if (root != MACH_PORT_NULL && exec != MACH_PORT_NULL && door != MACH_PORT_NULL)
@@ -388,7 +390,8 @@ connect_by_name (const char *name)
   node->listed = true;
   if (node->translator != MACH_PORT_NULL && !is_alive (node->translator))
     forget_mount (node);
-  if (node->state == NODE_CONNECTING || is_connected (node))
+  if (node->state == NODE_CONNECTING || is_connected (node)
+      || (node->peer == NULL && now_us () < node->tried_at + RETRY_US))
     return;
   if (pthread_create (&thread, NULL, connect_node, node) != 0)
     return;

@@ -37,6 +37,7 @@ enum {
   SPARE_US = 100000,  /* for make to start its next job */
   CONNECT_US
   = 5000000, /* while programs are placed, nodes that are down are tried again after this time */
+  RETRY_US = 200000,       /* after a mount has failed, so that `spread -n` does not wait for it */
   GREETING_US = 3000000,   /* then a node that did not answer a greeting is greeted again */
   SILENCE_MS = 10000,      /* then a request to another node is given up */
   PULSE_MS = 245,          /* the pause between two pulses, */
