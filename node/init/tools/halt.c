@@ -2,6 +2,7 @@
 /* halt, reboot, poweroff: reboot the machine with the kernel's host_reboot.  */
 #include <errno.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 #include <hurd.h>
@@ -27,6 +28,7 @@ main (int argc, char **argv)
   if (!error)
     {
       sync ();
+      system ("/bin/timeout 2 /bin/netmsg stop 2>/dev/null"); /* peers need not wait for silence */
       error = host_reboot (host_priv, option);
     }
   if (hurd_to_errno (error) == EPERM)
