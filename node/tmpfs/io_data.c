@@ -73,6 +73,21 @@ read_node (struct node *node, int64_t offset, char *to, size_t bytes)
   return 0;
 }
 
+/* Waits until no write uses the position of DESCRIPTION.  The lock is released meanwhile.  */
+static error_t
+await_position (const struct description *description)
+{
+  while (description->is_writing)
+    {
+      struct user_pager_info *map;
+      error_t error = filemap_begin_change (description->node, &map);
+      if (error)
+        return error;
+      filemap_end_change (map);
+    }
+  return 0;
+}
+
 kern_return_t
 S_io_read (open_t open, mach_port_t reply, mach_msg_type_name_t reply_type, data_t *data,
            mach_msg_type_number_t *count, loff_t offset, vm_size_t amount)
@@ -83,8 +98,8 @@ S_io_read (open_t open, mach_port_t reply, mach_msg_type_name_t reply_type, data
   struct node *node = open_node (open);
   bool moves = offset == -1;
   size_t synced;
-  /* The lock is released while kernels write back their pages.  Another read may move the position
-     then, so this starts again.  */
+  /* The lock is released while kernels write back their pages.  Another request may move the
+     position then, so this starts again.  */
   do
     {
       if (moves)
@@ -94,6 +109,8 @@ S_io_read (open_t open, mach_port_t reply, mach_msg_type_name_t reply_type, data
       synced = readable (node, offset, amount);
       if (S_ISREG (node->mode))
         error = filemap_sync (node, (uint64_t)offset, synced);
+      if (!error && moves)
+        error = await_position (open->description);
       if (error)
         return error;
     }
@@ -163,7 +180,9 @@ write_open (open_t open, struct user_pager_info *map, const char *data, size_t b
     }
   if (offset < 0)
     return HURD_EINVAL;
+  description->is_writing = moves && map;
   error_t error = write_node (open, map, offset, data, &bytes);
+  description->is_writing = false;
   if (error)
     return error;
   *amount = bytes;
@@ -291,6 +310,9 @@ S_io_seek (open_t open, mach_port_t reply, mach_msg_type_name_t reply_type, loff
   if (!open)
     return HURD_EOPNOTSUPP;
   struct description *description = open->description;
+  error_t error = await_position (description);
+  if (error)
+    return error;
   switch (whence)
     {
     case 0:

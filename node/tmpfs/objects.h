@@ -50,6 +50,7 @@ struct description
   struct surroundings *around;
   int flags; /* HURD_O_READ, HURD_O_WRITE, HURD_O_APPEND and others */
   int64_t offset;
+  bool is_writing; /* a write at OFFSET waits for kernels, and will move OFFSET */
   pid_t owner;
   uint32_t losses; /* filemap_losses at the open, or at the last file_sync */
 };

@@ -97,9 +97,9 @@ item (unsigned name, uint64_t value)
                         value };
 }
 
-/* Poses as a kernel that gets the first page of OBJECT for writing.  Returns its control port.  */
+/* Poses as a kernel that gets the first page of OBJECT with ACCESS.  Returns its control port.  */
 static mach_port_t
-take_first_page (mach_port_t object)
+take_first_page (mach_port_t object, vm_prot_t access)
 {
   enum { INIT = 2200, DATA_REQUEST = 2203 };
   mach_port_t control = silent_port ();
@@ -120,7 +120,7 @@ take_first_page (mach_port_t object)
   receive (control, &answer, SILENT_LIMIT_MS);
   request.head.msgh_id = DATA_REQUEST;
   request.items[1] = item (MACH_MSG_TYPE_INTEGER_64, 0);
-  request.items[3] = item (MACH_MSG_TYPE_INTEGER_32, VM_PROT_READ | VM_PROT_WRITE);
+  request.items[3] = item (MACH_MSG_TYPE_INTEGER_32, access);
   mach_msg (&request.head, MACH_SEND_MSG, sizeof request, 0, 0, 0, 0);
   receive (control, &answer, SILENT_LIMIT_MS);
   return control;
@@ -135,7 +135,7 @@ test_lost_page (void)
 
   check (at[PAGE] == 'f', "the real kernel uses the file", "byte %d", at[PAGE]);
   io_map (getdport (fd), &object, &object);
-  mach_port_destroy (mach_task_self (), take_first_page (object));
+  mach_port_destroy (mach_task_self (), take_first_page (object, VM_PROT_DEFAULT));
   check (pread (fd, &byte, 1, 0) < 0 && errno == EIO, "a lost page cannot be read", "errno %d",
          errno);
   check (fsync (fd) < 0 && msync (at, PAGE, MS_SYNC) < 0 && errno == EIO,
@@ -155,7 +155,7 @@ test_size_follows_data (void)
 
   ftruncate (fd, 1);
   io_map (getdport (fd), &object, &object);
-  control = take_first_page (object);
+  control = take_first_page (object, VM_PROT_DEFAULT);
   if (fork () == 0)
     _exit (pwrite (fd, "g", 1, 1));
   bool waits = receive (control, &recall, SILENT_LIMIT_MS);
@@ -164,6 +164,32 @@ test_size_follows_data (void)
          "an append shows no size before its data", "size %ld", status.st_size);
   mach_port_destroy (mach_task_self (), control);
   wait (NULL);
+}
+
+/* A write waits for a kernel's page.  Meanwhile another process moves the position by a page.  */
+static void
+test_position_during_write (bool by_read, const char *name)
+{
+  enum { ARRIVAL_US = 200000 };
+  static char page[PAGE];
+  int fd = new_file ();
+  mach_port_t object, control;
+  struct message recall;
+
+  ftruncate (fd, 3 * PAGE);
+  io_map (getdport (fd), &object, &object);
+  control = take_first_page (object, VM_PROT_READ);
+  if (fork () == 0)
+    _exit (write (fd, "g", 1));
+  bool waits = receive (control, &recall, SILENT_LIMIT_MS);
+  if (fork () == 0)
+    _exit (by_read ? read (fd, page, PAGE) : lseek (fd, PAGE, SEEK_CUR));
+  usleep (ARRIVAL_US);
+  mach_port_destroy (mach_task_self (), control);
+  wait (NULL);
+  wait (NULL);
+  off_t position = lseek (fd, 0, SEEK_CUR);
+  check (waits && position == PAGE + 1, name, "position %ld", position);
 }
 
 /* A kernel's messages wait behind its first one, whose memory never comes.  */
@@ -283,6 +309,8 @@ main (int argc, char **argv)
   test_times_stay ();
   test_lost_page ();
   test_size_follows_data ();
+  test_position_during_write (false, "a write that waits does not undo a seek");
+  test_position_during_write (true, "... or a read");
   test_waiting_messages_are_limited ();
   return check_result ("posix-mapped-data");
 }
