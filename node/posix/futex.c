@@ -147,6 +147,12 @@ now_ns (int op)
                                                            : posix_monotonic_ns ();
 }
 
+static bool
+is_readable (const struct timespec *timeout)
+{
+  return !timeout || posix_guarded_read_all (timeout, sizeof *timeout);
+}
+
 /* Returns when the wait has to end, on that clock; LONG_MAX for never.  Only WAIT's timeout is
    relative.  */
 static long
@@ -325,9 +331,11 @@ wake (volatile int *address, int op, int count)
 static long
 lock_owned (volatile int *address, int op, const struct timespec *timeout)
 {
-  long until = deadline (op, timeout);
   int self = sys_gettid (), waited = 0;
 
+  if (!posix_guarded_write ((void *)address) || !is_readable (timeout))
+    return -EFAULT;
+  long until = deadline (op, timeout);
   for (;;)
     {
       int seen = *address, owner = seen & OWNER_MASK, marked = seen | INT_MIN;
@@ -358,6 +366,8 @@ lock_owned (volatile int *address, int op, const struct timespec *timeout)
 static long
 unlock_owned (volatile int *address, int op)
 {
+  if (!posix_guarded_write ((void *)address))
+    return -EFAULT;
   if ((*address & OWNER_MASK) != sys_gettid ())
     return -EPERM;
   __atomic_store_n (address, 0, __ATOMIC_SEQ_CST);
@@ -376,20 +386,26 @@ sys_futex (volatile int *address, int op, int value, const struct timespec *time
     {
     case WAIT:
     case WAIT_BITSET:
+      if (!is_readable (timeout))
+        return -EFAULT;
       return wait_until (address, value, deadline (op, timeout), op);
     case WAKE:
     case WAKE_BITSET:
       return wake (address, op, value);
-    case REQUEUE:
     case CMP_REQUEUE:
+      if (!posix_guarded_read ((const void *)address))
+        return -EFAULT;
+      if (*address != third)
+        return -EAGAIN;
+      /* Falls through.  */
+    case REQUEUE:
       /* Instead of moving the waiters to the second word, wake them: they will wait for it
          themselves.  */
-      if ((op & COMMAND_MASK) == CMP_REQUEUE && *address != third)
-        return -EAGAIN;
       return wake (address, op, INT_MAX);
     case LOCK_PI:
-    case TRYLOCK_PI:
       return lock_owned (address, op | REALTIME_FLAG, timeout);
+    case TRYLOCK_PI:
+      return lock_owned (address, op, NULL);
     case UNLOCK_PI:
       return unlock_owned (address, op);
     }

@@ -93,6 +93,20 @@ test_paths (void)
 }
 
 static void
+test_futexes (void)
+{
+  enum { WAIT = 0, CMP_REQUEUE = 4, LOCK_PI = 6, UNLOCK_PI = 7, TRYLOCK_PI = 8 };
+  int word = 0;
+  FAULTS (syscall (SYS_futex, nowhere, WAIT, 0, NULL));
+  FAULTS (syscall (SYS_futex, &word, WAIT, 0, nowhere));
+  FAULTS (syscall (SYS_futex, nowhere, CMP_REQUEUE, 1, 1, &word, 0));
+  FAULTS (syscall (SYS_futex, constant, LOCK_PI, 0, NULL));
+  FAULTS (syscall (SYS_futex, &word, LOCK_PI, 0, nowhere));
+  FAULTS (syscall (SYS_futex, cut_off, TRYLOCK_PI, 0, NULL));
+  FAULTS (syscall (SYS_futex, nowhere, UNLOCK_PI));
+}
+
+static void
 test_data_of (int from, int to, const char *kind)
 {
   struct iovec parts[2] = { { "fine", 4 }, { nowhere, 4 } };
@@ -424,6 +438,7 @@ main (void)
   setvbuf (stdout, NULL, _IOLBF, 0);
   prepare ();
   test_paths ();
+  test_futexes ();
   test_data ();
   test_others ();
   test_servers ();
