@@ -302,6 +302,17 @@ send_to_group (int group, bool to_all, siginfo_t *info, mach_port_t ctty)
   return me ? 0 : posix_error (result);
 }
 
+/* Sends SIGKILL to GROUP, as proc_kill_group defines it.  The caller may be a member, and then it
+   must not run on until the process server has ended it.  */
+static long
+kill_group (int group, const siginfo_t *info)
+{
+  bool me = group == 0 || (group != HURD_PID_INIT && group == sys_getpgid (0));
+  int error = proc_kill_group (posix_process.proc, group);
+
+  return me ? signal_post (info) : posix_error (error);
+}
+
 /* Finds the spread server, for one request about a process or group of another home node.  */
 static int
 elsewhere_begin (mach_port_t *server)
@@ -404,6 +415,8 @@ sys_kill (int pid, int signal)
     return posix_error (signal_elsewhere (pid, &info));
   if (pid > 0)
     return posix_error (send_signal (pid, &info, MACH_PORT_NULL));
+  if (signal == SIGKILL)
+    return kill_group (-pid, &info);
   return send_to_group (-pid, pid == -1, &info, MACH_PORT_NULL);
 }
 

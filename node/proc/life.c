@@ -56,6 +56,41 @@ S_proc_kill (mach_port_t port, pid_t pid)
   return 0;
 }
 
+static bool
+is_meant (const struct process *process, const struct process *sender, pid_t group)
+{
+  if (group == HURD_PID_INIT)
+    return process != sender && process->session != HURD_PID_INIT;
+  return process->pgrp == (group ? group : sender->pgrp);
+}
+
+kern_return_t
+S_proc_kill_group (mach_port_t port, pid_t group)
+{
+  const struct process *self = process_of_port (port);
+  struct process *process = proc_server.processes;
+  int error = HURD_ESRCH;
+
+  if (!self)
+    return HURD_EOPNOTSUPP;
+  for (struct process *each = process; each; each = each->next)
+    if (is_meant (each, self, group))
+      {
+        each->is_doomed = true;
+        error = 0;
+      }
+  while (process)
+    if (process->is_doomed && process->life != LIFE_ZOMBIE)
+      {
+        process->is_doomed = false;
+        end_by (process, HURD_SIGKILL);
+        process = proc_server.processes; /* end_by may have freed others */
+      }
+    else
+      process = process->next;
+  return error;
+}
+
 void
 process_faulted (mach_port_t port)
 {

@@ -54,6 +54,7 @@ struct process
   bool new_program;     /* after an exec, until the new task has told its message port */
   bool exit_marked;     /* STATUS is set */
   bool killed;          /* ... by proc_kill, and not by the process itself */
+  bool is_doomed;       /* proc_kill_group is about to end it */
   bool is_ending;       /* a thread of this server ends the task */
   bool change_reported; /* the parent knows that it was stopped or continued */
   bool continued;
