@@ -183,6 +183,7 @@ in_child (void)
   signal_pending_after_fork ();
   signal_timers_after_fork ();
   vfork_after_fork ();
+  crowd_after_fork ();
   signal_state.thread = MACH_PORT_NULL;
   signal_state.common_locks = 0;
   posix_process.pid = 0;

@@ -205,6 +205,8 @@ limits_allow_process (void)
   int *pids = NULL;
   unsigned count = 0;
 
+  if (!crowd_allows_process ())
+    return false;
   if (resource_limits[RLIMIT_NPROC].rlim_cur == RLIM_INFINITY || !posix_process.proc
       || proc_getallpids (posix_process.proc, &pids, &count))
     return true;

@@ -16,8 +16,15 @@ int limits_descriptors (void);
 /* Tells whether the process may map BYTES.  REPLACED is their address if they take the place of
    whatever is there, or 0.  IS_DATA: they are private and writable.  */
 bool limits_allow_memory (unsigned long replaced, size_t bytes, bool is_data);
-/* Tells whether RLIMIT_NPROC permits one more process.  */
+/* Tells whether RLIMIT_NPROC and crowd_allows_process permit one more process.  */
 bool limits_allow_process (void);
+/* (crowd.c) Tells whether this machine has room for one more process.  A repeated refusal
+   takes a second, so that programs that keep trying leave the processor to others.  */
+bool crowd_allows_process (void);
+/* Waits for some seconds if the caller's process group overloads the machine with new processes.
+   musl's fork calls this before it takes locks and blocks signals.  */
+void posix_pace_fork (void);
+void crowd_after_fork (void);
 /* Returns how many of SIZE bytes RLIMIT_FSIZE permits to write to PORT at OFFSET; -1 means the
    file's position.  If none, sends SIGXFSZ and returns -EFBIG.  Only regular files are limited.  */
 long limits_write (mach_port_t port, size_t size, long offset);

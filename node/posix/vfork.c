@@ -73,6 +73,7 @@ vfork_begin (const jmp_buf parent)
   struct posix_process child;
   mach_port_t port;
 
+  posix_pace_fork ();
   if (!is_possible () || !make_child (&child, &port))
     return false;
   signal_thread_pause ();
