@@ -65,7 +65,7 @@ jobs_add (mach_port_t port, mach_msg_type_name_t type)
   if (now_us () > connected_at + CONNECT_US)
     {
       connected_at = now_us ();
-      peers_connect ();
+      mounts_connect ();
     }
   while (job < jobs + JOBS_MAX && job->id != 0)
     job++;

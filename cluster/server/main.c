@@ -112,7 +112,7 @@ run_actions (void)
   do
     while (place_next (server.place, &action))
       run (&action);
-  while (jobs_forget () || slots_free_one () || peers_drop_stuck ());
+  while (jobs_forget () || slots_free_one () || peers_drop_stuck () || peers_tell_usable ());
 }
 
 /* --- requests --------------------------------------------------------------------- */
@@ -131,8 +131,8 @@ S_spread_count (mach_port_t door, int *slots, int *unknown)
 {
   unsigned count, missing;
 
-  peers_connect ();
-  peers_count (&count, &missing);
+  mounts_connect ();
+  mounts_count (&count, &missing);
   *slots = server.slots + count;
   *unknown = missing;
   return 0;

@@ -16,15 +16,12 @@
    visitor's GREET counts only if it repeats the receiver's secret.  Otherwise the receiver greets
    that node's server, and repeats the visitor's secret.  */
 #define _GNU_SOURCE
-#include "server.h"
+#include "peer.h"
 
 #include "netmsg_user.h"
 
-#include <dirent.h>
 #include <hurd.h>
-#include <hurd/fs.h>
 #include <limits.h>
-#include <request_limit.h>
 #include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
@@ -37,11 +34,6 @@
    SPARE with the exit status.  NUDGE means nothing, but takes a delayed note along.  */
 enum { NOTE_GREET = 481000, NOTE_WELCOME, NOTE_READY, NOTE_PLACE, NOTE_PATIENT, NOTE_NUDGE };
 enum { SEND_LIMIT_MS = 20 }; /* a server that takes no messages for so long is as good as dead */
-
-struct secret
-{
-  uint8_t bytes[7];
-};
 
 struct note
 {
@@ -61,44 +53,8 @@ struct note
 };
 _Static_assert (sizeof (struct introduction) <= PLACE_MESSAGE_BYTES, "a note has too little room");
 
-struct channel
-{
-  mach_port_t in;  /* receive right */
-  mach_port_t out; /* send right */
-};
-
-struct peer
-{
-  char name[NODE_NAME_BYTES];  /* as authorized_peers has it */
-  char mount[NODE_NAME_BYTES]; /* below /n; empty: not found yet */
-  mach_port_t root, exec, door;
-  struct secret secret;   /* ours; only its server learns it */
-  struct secret echo;     /* from the last greeting in its name */
-  struct channel greeted; /* with `out` null: it has not answered yet */
-  struct channel claimed; /* it has greeted us, and READY has not come */
-  struct channel channel; /* `out` null: the peer is down */
-  bool by_door;           /* we have greeted its door, so the channel leads to its server */
-  bool stuck;             /* it takes no messages */
-  uint64_t greeted_at, claimed_at;
-  uint32_t allowed; /* programs that it may run here */
-  uint32_t slots;   /* that it offers */
-};
-
-enum node_state { NODE_IDLE, NODE_CONNECTING, NODE_OURS };
-
-struct node
-{
-  char name[NODE_NAME_BYTES]; /* empty: the entry is free */
-  enum node_state state;
-  uint64_t tried_at;
-  bool listed; /* /n had the name at the last look */
-  struct peer *peer;
-  mach_port_t translator; /* send right to the mount's control port, or null */
-};
-
 static struct peer peers[PEERS_MAX];
-static struct node nodes[PEERS_MAX];
-static unsigned peer_count, node_count;
+static unsigned peer_count;
 
 /* --- messages ------------------------------------------------------------------- */
 
@@ -199,9 +155,7 @@ peers_dead (mach_port_t right)
       peer_down (&peers[i]);
 }
 
-/* Returns the record of the peer that receives from PORT, with what it may run here.  NULL: there
-   is no such peer, or it must not get the rights of our programs.  */
-static struct peer *
+struct peer *
 peer_of_port (mach_port_t port)
 {
   mach_port_t control = file_name_lookup (NETMSG, O_RDONLY, 0);
@@ -228,7 +182,7 @@ peer_of_port (mach_port_t port)
   return peer;
 }
 
-/* --- connecting to all nodes ------------------------------------------------------ */
+/* --- greetings -------------------------------------------------------------------- */
 
 static bool
 waits_for_welcome (const struct peer *peer)
@@ -237,8 +191,8 @@ waits_for_welcome (const struct peer *peer)
 }
 
 /* A greeting that is repeated has the same port, so it cannot spoil the first one.  */
-static void
-greet (struct peer *peer)
+void
+peer_greet (struct peer *peer)
 {
   if (peer->channel.out != MACH_PORT_NULL)
     return;
@@ -254,187 +208,6 @@ greet (struct peer *peer)
   close_channel (&peer->greeted);
   peer->greeted.in = make_port ();
   introduce (peer, peer->door, NOTE_GREET, peer->greeted.in, MACH_MSG_TYPE_MAKE_SEND);
-}
-
-/* Returns the peer for which NODE's mount speaks, or NULL.  A mounted host can answer a lookup with
-   another node's ports.  So all three must be one peer's, and a mount with that peer's name goes
-   first.  */
-static struct peer *
-peer_of_mount (const struct node *node, mach_port_t root, mach_port_t exec, mach_port_t door)
-{
-  struct peer *peer = peer_of_port (door);
-
-  if (peer == NULL || peer_of_port (root) != peer || peer_of_port (exec) != peer)
-    return NULL;
-  for (const struct node *other = nodes; other < nodes + node_count; other++)
-    if (other != node && strcmp (other->name, peer->name) == 0)
-      return NULL;
-  return peer;
-}
-
-static void
-drop_rights (struct peer *peer)
-{
-  drop_port (peer->root);
-  drop_port (peer->exec);
-  drop_port (peer->door);
-  peer->root = peer->exec = peer->door = MACH_PORT_NULL;
-}
-
-/* The peer of a removed mount gets no more jobs, but may still use our slots.  */
-static void
-forget_mount (struct node *node)
-{
-  if (node->peer != NULL && strcmp (node->peer->mount, node->name) == 0)
-    drop_rights (node->peer);
-  drop_port (node->translator);
-  node->translator = MACH_PORT_NULL;
-  node->peer = NULL;
-}
-
-/* Takes over the rights, which may be null.  */
-static void
-found (struct node *node, mach_port_t root, mach_port_t exec, mach_port_t door)
-{
-  struct peer *peer = NULL;
-
-  node->state = NODE_IDLE;
-  node->tried_at = now_us ();
-  if (door == server.door)
-    node->state = NODE_OURS;
-  else if (root != MACH_PORT_NULL && exec != MACH_PORT_NULL && door != MACH_PORT_NULL)
-    peer = peer_of_mount (node, root, exec, door);
-  node->peer = peer;
-  if (peer != NULL)
-    {
-      strcpy (peer->mount, node->name);
-      drop_rights (peer);
-      peer->root = root;
-      peer->exec = exec;
-      peer->door = door;
-      root = exec = door = MACH_PORT_NULL;
-      greet (peer);
-    }
-  drop_port (root);
-  drop_port (exec);
-  drop_port (door);
-}
-
-static void *
-connect_node (void *argument)
-{
-  struct node *node = argument;
-  char path[sizeof NODES "/" + NODE_NAME_BYTES];
-  mach_port_t root, exec = MACH_PORT_NULL, door = MACH_PORT_NULL;
-  mach_port_t below, translator = MACH_PORT_NULL;
-
-  strcat (strcpy (path, NODES "/"), node->name);
-  posix_limit_requests (SILENCE_MS);
-  root = file_name_lookup (path, 0, 0);
-  if (root != MACH_PORT_NULL)
-    {
-      exec = file_name_lookup_under (root, "servers/exec", 0, 0);
-      door = file_name_lookup_under (root, "servers/spread", 0, 0);
-    }
-  below = file_name_lookup (path, O_NOTRANS, 0);
-  file_get_translator_cntl (below, &translator);
-  drop_port (below);
-  pthread_mutex_lock (&server.lock);
-  drop_port (node->translator);
-  node->translator = translator;
-  found (node, root, exec, door);
-  pthread_mutex_unlock (&server.lock);
-  return NULL;
-}
-
-static bool
-is_alive (mach_port_t right)
-{
-  mach_port_type_t type;
-
-  return mach_port_type (mach_task_self (), right, &type) == KERN_SUCCESS
-         && type & MACH_PORT_TYPE_SEND;
-}
-
-static bool
-is_connected (const struct node *node)
-{
-  return node->state == NODE_OURS
-         || (node->peer != NULL && node->peer->channel.out != MACH_PORT_NULL
-             && is_alive (node->peer->root) && is_alive (node->peer->exec));
-}
-
-static struct node *
-find_node (const char *name)
-{
-  for (struct node *node = nodes; node < nodes + node_count; node++)
-    if (strcmp (node->name, name) == 0)
-      return node;
-  return NULL;
-}
-
-static void
-connect_by_name (const char *name)
-{
-  struct node *node = find_node (name);
-  pthread_t thread;
-
-  if (node == NULL)
-    node = find_node ("");
-  if ((node == NULL && node_count == PEERS_MAX) || strlen (name) >= sizeof node->name)
-    return;
-  if (node == NULL)
-    node = &nodes[node_count++];
-  if (node->name[0] == '\0')
-    strcpy (node->name, name);
-  node->listed = true;
-  if (node->translator != MACH_PORT_NULL && !is_alive (node->translator))
-    forget_mount (node);
-  if (node->state == NODE_CONNECTING || is_connected (node)
-      || (node->peer == NULL && now_us () < node->tried_at + RETRY_US))
-    return;
-  if (pthread_create (&thread, NULL, connect_node, node) != 0)
-    return;
-  pthread_detach (thread);
-  node->state = NODE_CONNECTING;
-}
-
-void
-peers_connect (void)
-{
-  DIR *directory = opendir (NODES);
-  const struct dirent *entry;
-
-  if (directory == NULL)
-    return;
-  for (struct node *node = nodes; node < nodes + node_count; node++)
-    node->listed = false;
-  while ((entry = readdir (directory)) != NULL)
-    if (entry->d_name[0] != '.')
-      connect_by_name (entry->d_name);
-  closedir (directory);
-  /* The name of a removed mount would block the peer's other mounts.  */
-  for (struct node *node = nodes; node < nodes + node_count; node++)
-    if (!node->listed && node->state != NODE_CONNECTING)
-      {
-        forget_mount (node);
-        *node = (struct node){ .state = NODE_IDLE };
-      }
-}
-
-void
-peers_count (unsigned *slots, unsigned *unknown)
-{
-  uint64_t now = now_us ();
-
-  *slots = *unknown = 0;
-  for (unsigned i = 0; i < node_count; i++)
-    if (nodes[i].state == NODE_CONNECTING
-        || (!is_connected (&nodes[i]) && nodes[i].peer != NULL
-            && now < nodes[i].peer->greeted_at + GREETING_US))
-      ++*unknown;
-    else if (nodes[i].peer != NULL && nodes[i].peer->channel.out != MACH_PORT_NULL)
-      *slots += nodes[i].peer->slots;
 }
 
 /* --- messages of peers ------------------------------------------------------------ */
@@ -472,9 +245,9 @@ greeted_by (const struct note *note)
       || (waits_for_welcome (peer) && strcmp (server.name, peer->name) < 0))
     {
       if (is_alive (peer->door))
-        greet (peer);
+        peer_greet (peer);
       else
-        peers_connect ();
+        mounts_connect ();
       return false;
     }
   close_channel (&peer->claimed);
@@ -574,6 +347,15 @@ peers_drop_stuck (void)
         peers[i].stuck = false;
         return true;
       }
+  return false;
+}
+
+bool
+peers_tell_usable (void)
+{
+  for (unsigned i = 0; i < peer_count; i++)
+    if (place_peer_usable (server.place, now_us (), i, peers[i].root != MACH_PORT_NULL))
+      return true;
   return false;
 }
 

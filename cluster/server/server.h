@@ -83,14 +83,17 @@ void send_reply (mach_msg_header_t *request, mig_reply_header_t *reply);
 /* Carries out the engine's actions. Call it after each call of the engine.  */
 void run_actions (void);
 
-/* --- peers.c --- */
+/* --- mounts.c --- */
 
 /* Starts to connect to all nodes below /n that are not connected, and forgets removed mounts.
    Returns at once.  */
-void peers_connect (void);
+void mounts_connect (void);
 /* Adds up the slots that connected peers offer to this node, and counts the nodes that have not
    answered yet.  */
-void peers_count (unsigned *slots, unsigned *unknown);
+void mounts_count (unsigned *slots, unsigned *unknown);
+
+/* --- peers.c --- */
+
 /* Takes a message of another spread server. False: REQUEST is something else.  */
 bool peers_take (mach_msg_header_t *request);
 /* RIGHT, a send right to a peer's port, is dead.  */
@@ -99,6 +102,8 @@ void peers_dead (mach_port_t right);
 void peers_send (uint32_t peer, const struct place_message *message, mach_port_t slot);
 /* Takes down one peer that takes no messages, for the engine. False: there is none.  */
 bool peers_drop_stuck (void);
+/* Tells the engine of one peer that has got or lost its mount. False: there is none.  */
+bool peers_tell_usable (void);
 /* Returns send rights to the root directory and the exec server of PEER, which the caller owns, and
    its name.  False: one is unknown or dead, and the caller gets no right.  */
 bool peers_machine (uint32_t peer, const char **name, mach_port_t *root, mach_port_t *exec);

@@ -73,14 +73,14 @@ jobs_ask (struct place *p, uint64_t now)
           }
       return;
     }
-  uint32_t enough = p->peers_up;
+  uint32_t enough = p->usable;
   bool early = now < p->waiting_since + p->config.ask_all_us || CANARY (ASK);
   if (early && p->waiting < enough / ASK_FIRST)
     enough = ASK_FIRST * p->waiting;
   while (p->asked < enough)
     {
       uint32_t i = (uint32_t)(dr_random (&p->random) % p->config.peers_max);
-      while (!p->peers[i].up || p->peers[i].asked)
+      while (!p->peers[i].usable || p->peers[i].asked)
         i = (i + 1) % p->config.peers_max;
       peer_asked (p, &p->peers[i], true);
       send_to (p, i, PLACE_WANT, p->waiting, 0);
@@ -139,7 +139,7 @@ jobs_offered (struct place *p, uint64_t now, uint32_t number, const struct place
   struct peer *peer = &p->peers[number];
   if (place_keeps (p, number, m->grant))
     return DR_PEER_FAULT;
-  if (p->waiting)
+  if (peer->usable && p->waiting)
     {
       peer->spares_left = PLACE_SPARES_IN_A_ROW;
       take (p, number, m->grant);
@@ -175,12 +175,22 @@ jobs_grant_gone (struct place *p, uint64_t now, uint32_t number, uint64_t grant)
 }
 
 void
-jobs_peer_down (struct place *p, uint32_t number)
+jobs_peer_usable (struct place *p, uint32_t number, bool usable)
 {
-  peer_asked (p, &p->peers[number], false);
+  struct peer *peer = &p->peers[number];
+  p->usable += usable - peer->usable;
+  peer->usable = usable;
+  peer->spares_left = 0;
+  peer_asked (p, peer, false);
   for (uint32_t i = p->spares_count; i-- > 0;)
     if (p->spares[i].peer == number)
       spare_remove (p, i);
+}
+
+void
+jobs_peer_down (struct place *p, uint32_t number)
+{
+  jobs_peer_usable (p, number, false);
   for (uint32_t i = 0; i < p->config.jobs_max; i++)
     {
       struct job *job = &p->jobs[i];

@@ -30,5 +30,8 @@ enum dr_status jobs_grant_gone (struct place *p, uint64_t now, uint32_t number, 
 
 /* Forgets the spares of peer NUMBER, and reports the jobs there as lost.  */
 void jobs_peer_down (struct place *p, uint32_t number);
+/* Records whether jobs can start on a peer, and forgets its spares.  The peer takes these back by
+   itself.  */
+void jobs_peer_usable (struct place *p, uint32_t number, bool usable);
 
 #endif

@@ -132,10 +132,21 @@ void
 place_peer_up (struct place *p, uint64_t now, uint32_t number, uint32_t slots_max)
 {
   dr_assert (number < p->config.peers_max && !p->peers[number].up);
-  p->peers[number]
-      = (struct peer){ .up = true, .slots_max = slots_max, .slots = p->peers[number].slots };
-  p->peers_up++;
+  p->peers[number] = (struct peer){
+    .up = true, .usable = true, .slots_max = slots_max, .slots = p->peers[number].slots
+  };
+  p->usable++;
   share_slots (p, now);
+}
+
+bool
+place_peer_usable (struct place *p, uint64_t now, uint32_t number, bool usable)
+{
+  if (!p->peers[number].up || p->peers[number].usable == usable)
+    return false;
+  jobs_peer_usable (p, number, usable);
+  share_slots (p, now);
+  return true;
 }
 
 void
@@ -145,7 +156,6 @@ place_peer_down (struct place *p, uint64_t now, uint32_t number)
   if (!peer->up)
     return;
   peer->up = false;
-  p->peers_up--;
   slots_peer_down (p, number);
   jobs_peer_down (p, number);
   share_slots (p, now);
@@ -205,7 +215,7 @@ place_deadline (const struct place *p)
   for (uint32_t i = 0; i < p->config.slots; i++)
     if (p->slots[i].state == SLOT_OFFERED && p->slots[i].until < deadline)
       deadline = p->slots[i].until;
-  if (p->waiting && p->asked < p->peers_up)
+  if (p->waiting && p->asked < p->usable)
     {
       uint64_t all = p->waiting_since + p->config.ask_all_us;
       deadline = all < deadline ? all : deadline;

@@ -141,6 +141,9 @@ void place_pulse (struct place *place, uint64_t now);
 /* Tells that a session with PEER has begun.  The peer may use at most SLOTS_MAX slots here; 0:
    none.  */
 void place_peer_up (struct place *place, uint64_t now, uint32_t peer, uint32_t slots_max);
+/* Tells whether our jobs can start on PEER, as they can after place_peer_up.  If not, the engine
+   declines its offers; PEER may still use our slots.  Returns whether anything has changed.  */
+bool place_peer_usable (struct place *place, uint64_t now, uint32_t peer, bool usable);
 /* Tells that the session with PEER has ended.  Our jobs there are lost, and PEER's programs here
    end.  */
 void place_peer_down (struct place *place, uint64_t now, uint32_t peer);

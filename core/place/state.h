@@ -54,6 +54,7 @@ struct spare
 struct peer
 {
   bool up;
+  bool usable;          /* the peer is up, and our jobs can start there */
   bool asked;           /* the peer believes that jobs of ours wait */
   uint32_t slots_max;   /* slots here that the peer may have */
   uint32_t slots;       /* slots here that the peer has, offered or busy */
@@ -73,13 +74,13 @@ struct place
   uint32_t spares_count;
   struct place_action *actions;
   uint32_t actions_max, actions_first, actions_count;
-  uint32_t used;                     /* slots that are offered or busy */
-  uint64_t waiting_since;            /* since when at least one job has waited */
-  uint32_t waiting, running;         /* jobs */
-  uint32_t peers_up, asked, wanting; /* peers: up; asked; with jobs that no offer covers */
-  uint32_t turn;                     /* the peer that is offered a slot next */
-  uint64_t pulse;                    /* the time of the last one; 0: none yet */
-  uint32_t pulses_owed;              /* must come in time; then the node is fast again */
+  uint32_t used;                   /* slots that are offered or busy */
+  uint64_t waiting_since;          /* since when at least one job has waited */
+  uint32_t waiting, running;       /* jobs */
+  uint32_t usable, asked, wanting; /* peers: usable; asked; with jobs that no offer covers */
+  uint32_t turn;                   /* the peer that is offered a slot next */
+  uint64_t pulse;                  /* the time of the last one; 0: none yet */
+  uint32_t pulses_owed;            /* must come in time; then the node is fast again */
   uint64_t last_grant, last_order;
   uint64_t random;
 };

@@ -75,6 +75,34 @@ a_thousand_nodes (void **state)
   assert_true (r.ideal_us > 0 && r.average_us / r.ideal_us < 1.12);
 }
 
+/* Checks that the only action is a message of KIND.  */
+static void
+sends_only (struct place *p, enum place_kind kind)
+{
+  struct place_action a;
+  assert_true (place_next (p, &a));
+  assert_int_equal (a.kind, PLACE_SEND);
+  assert_int_equal (a.message.kind, kind);
+  assert_false (place_next (p, &a));
+}
+
+static void
+a_job_waits_while_its_peer_is_unusable (void **state)
+{
+  const struct place_message offer = { .kind = PLACE_OFFER, .grant = 1 };
+  struct place *p = new_place (0);
+  place_peer_up (p, 0, 0, 0);
+  assert_int_equal (place_job (p, 0, 1), DR_OK);
+  sends_only (p, PLACE_WANT);
+  assert_true (place_peer_usable (p, 0, 0, false));
+  assert_int_equal (place_message (p, 0, 0, &offer), DR_OK);
+  sends_only (p, PLACE_DECLINE);
+  assert_true (place_deadline (p) == PLACE_NEVER);
+  assert_true (place_peer_usable (p, 0, 0, true));
+  sends_only (p, PLACE_WANT);
+  place_free (p);
+}
+
 /* A hostile peer sends random messages. No slot gets two users, and the engine stays
    consistent.  */
 static void
@@ -244,6 +272,7 @@ main (void)
     cmocka_unit_test (worlds),
     cmocka_unit_test (near_the_ideal),
     cmocka_unit_test (hostile_peer),
+    cmocka_unit_test (a_job_waits_while_its_peer_is_unusable),
     cmocka_unit_test (allowance),
     cmocka_unit_test (canaries),
     cmocka_unit_test (a_thousand_nodes),
