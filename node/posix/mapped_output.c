@@ -10,16 +10,19 @@
 enum { OUTPUT_LIMIT_MS = 60000 };
 
 mach_port_t
-mapped_output_object (unsigned long start, unsigned long end)
+mapped_output_object (unsigned long start, unsigned long *end)
 {
-  mach_port_t file = shared_next_output (&start, &end), readable, writable;
+  unsigned long output_end = *end;
+  mach_port_t file = shared_next_output (&start, &output_end), readable, writable;
   int error;
 
   if (file == MACH_PORT_NULL)
     return MACH_PORT_NULL;
+  *end = output_end;
+  unsigned usual_ms = posix_self ()->request_limit_ms;
   posix_self ()->request_limit_ms = OUTPUT_LIMIT_MS;
   error = io_map (file, &readable, &writable);
-  posix_self ()->request_limit_ms = 0;
+  posix_self ()->request_limit_ms = usual_ms;
   drop_port (file);
   if (error)
     return MACH_PORT_NULL;
@@ -43,6 +46,7 @@ mapped_output_await (mach_port_t object)
     .msgh_local_port = reply,
     .msgh_id = PAGES_ARE_FOR_MANY,
   };
+  unsigned usual_ms = posix_self ()->request_limit_ms;
   posix_self ()->request_limit_ms = OUTPUT_LIMIT_MS;
   if (mach_msg (&message.Head, MACH_SEND_MSG | MACH_RCV_MSG, sizeof message.Head, sizeof message,
                 reply, 0, MACH_PORT_NULL)
@@ -50,7 +54,7 @@ mapped_output_await (mach_port_t object)
     mach_msg_destroy (&message.Head);
   else if (posix_self ()->reply_port == reply)
     mig_dealloc_reply_port (reply); /* the answer may still come */
-  posix_self ()->request_limit_ms = 0;
+  posix_self ()->request_limit_ms = usual_ms;
   drop_port (object);
 }
 

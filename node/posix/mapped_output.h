@@ -10,9 +10,10 @@
 
 #include <mach.h>
 
-/* Returns a send right to the memory object of the lowest output between START and END, or null.
-   Give it to mapped_output_await after that memory is unmapped.  */
-mach_port_t mapped_output_object (unsigned long start, unsigned long end);
+/* Returns a send right to the memory object of the lowest output between START and *END, or null.
+   Lowers *END to the end of that output.  Give the right to mapped_output_await after that memory
+   is unmapped.  */
+mach_port_t mapped_output_object (unsigned long start, unsigned long *end);
 
 /* Waits until OBJECT's pager has the pages that the kernel has sent so far, and drops the right.
    OBJECT may be null.  */

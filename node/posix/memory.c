@@ -242,11 +242,18 @@ sys_munmap (void *address, size_t length)
   if (start & (POSIX_PAGE_SIZE - 1) || length == 0)
     return -EINVAL;
   usage_before_unmapping (length);
-  size_t size = POSIX_PAGE_ROUND (length);
-  mach_port_t output = mapped_output_object (start, start + size);
-  shared_remove (start, start + size);
-  int error = syscall_vm_deallocate (mach_task_self (), start, size);
-  mapped_output_await (output);
+  const unsigned long until = start + POSIX_PAGE_ROUND (length);
+  int error;
+  do
+    {
+      unsigned long end = until;
+      mach_port_t output = mapped_output_object (start, &end);
+      shared_remove (start, end);
+      error = syscall_vm_deallocate (mach_task_self (), start, end - start);
+      mapped_output_await (output);
+      start = end;
+    }
+  while (!error && start != until);
   return posix_error (error);
 }
 
