@@ -100,18 +100,31 @@ may_run (const struct peer *peer)
   return peer->programs > 0 && !peer->read_only;
 }
 
-void
-border_session_begins (struct service *service, const struct member *member)
+static enum rights_trust
+trust_in (const struct service *service, const struct member *member)
 {
-  struct rights *rights = bridge_rights (service->bridge);
   const struct peer *peer = member->peer;
 
   if (peer->read_only)
-    rights_session_confine (rights, member->session);
-  if (peer->read_only || !(peer_is_root (peer) || may_run (peer)))
-    rights_session_trust (rights, member->session,
-                          peer->read_only || is_confined (service, member) ? RIGHTS_TRUST_NONE
-                                                                           : RIGHTS_TRUST_USUAL);
+    return RIGHTS_TRUST_NONE;
+  if (peer_is_root (peer) || may_run (peer) || runs_our_programs (member))
+    return RIGHTS_TRUST_FULL;
+  return is_confined (service, member) ? RIGHTS_TRUST_NONE : RIGHTS_TRUST_USUAL;
+}
+
+void
+border_renew_trust (struct service *service, const struct member *member)
+{
+  rights_session_trust (bridge_rights (service->bridge), member->session,
+                        trust_in (service, member));
+}
+
+void
+border_session_begins (struct service *service, const struct member *member)
+{
+  if (member->peer->read_only)
+    rights_session_confine (bridge_rights (service->bridge), member->session);
+  border_renew_trust (service, member);
 }
 
 static bool
@@ -290,7 +303,7 @@ border_take (struct service *service, mach_msg_header_t *message)
     case FSYS_GETROOT:
       member = sessions_by_port (service, message->msgh_local_port);
       /* Without a confirmed route the peer is unknown, and path= may confine it.  */
-      if (member == NULL || !sees_parents (service, member))
+      if (member == NULL || !sees_all_parents (service, member))
         keep_back (message, GETROOT_PARENT);
       return false;
     default:
@@ -303,6 +316,7 @@ border_take (struct service *service, mach_msg_header_t *message)
   if (member->peer->read_only)
     return border_refuse (message, WIRE_EROFS);
   member->runs_ours_in = member->session;
+  border_renew_trust (service, member);
   keep_back (message, EXEC_OLD_TASK);
   return false;
 }

@@ -13,6 +13,10 @@ void border_init (struct service *service);
    nodes' rights that it gets.  */
 void border_session_begins (struct service *service, const struct member *member);
 
+/* Decides again to which nodes MEMBER may hand rights off, as after a change of the served path.
+   Does nothing without a session.  */
+void border_renew_trust (struct service *service, const struct member *member);
+
 /* The driver's `refusal`; see mach/bridge.h.  The peer's line in the list decides, even if the
    session of the request has ended.  */
 int border_refusal (void *service, const struct rights_key *key, const mach_msg_header_t *request);

@@ -5,6 +5,7 @@
    allows everything, any other user gets the port that allows only the status.  */
 #include "service.h"
 
+#include "border.h"
 #include "file_cache.h"
 #include "filesystem.h"
 #include "find.h"
@@ -94,6 +95,8 @@ S_netmsg_serve (mach_port_t control, const_netmsg_text_t path, int *good, netmsg
   snprintf (running->served, sizeof running->served, "%s", path);
   if (narrows)
     take_back_served ();
+  for (size_t i = 0; i < running->peers.count; i++)
+    border_renew_trust (running, &running->members[i]);
   bridge_leave (running->bridge);
   return tell (true, NULL, good, why);
 }

@@ -17,8 +17,9 @@ mach_port_t find_server (void);
    the home node.  */
 mach_port_t find_machine_server (void);
 
-/* Like find_server, but starts a server in the background with these options if there is none.  If a server
-   runs already, its port and files must be those in OPTIONS, unless OPTIONS has the defaults.  */
+/* Like find_server, but starts a server in the background with these options if there is none.  If
+   a server runs already, its port and files must be those in OPTIONS, unless OPTIONS has the
+   defaults.  */
 mach_port_t find_or_start_server (const struct options *options, struct complaint *complaint);
 
 /* Runs BODY in a process of its own that outlives this one.  Waits until BODY calls `ready`, or

@@ -101,7 +101,7 @@ ascend (mach_port_t root, mach_port_t parent)
       if (is_top && ascent.crossings == 0)
         place_find (parent, depth, &ascent.place);
     }
-  ascent.place.is_public = is_top;
+  ascent.place.is_public = is_top && root_file_is (at, "/"); /* not the top of a chroot */
   if (ascent.crossings > 0 && !ascent.has_root && !is_top)
     ascent.barrier = at;
   else

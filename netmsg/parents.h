@@ -22,7 +22,7 @@
 struct parents
 {
   struct map ports;  /* the keys are send rights */
-  struct map public; /* some of those keys */
+  struct map public; /* the parents that any user can reach */
   size_t in_use;     /* how many were left when the unused ones were last forgotten */
 };
 

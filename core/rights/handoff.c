@@ -197,8 +197,8 @@ claim_end (struct rights *r, struct claim *c, bool succeeded, bool tell)
     claim_free (r, c);
 }
 
-/* The home node cannot be reached, or refuses.  The granter is asked to be the relay, unless it is gone or the
-   claim only changes a route.  */
+/* The home node cannot be reached, or refuses.  The granter is asked to be the relay, unless it is
+   gone or the claim only changes a route.  */
 static void
 claim_unreachable (struct rights *r, struct claim *c)
 {

@@ -190,16 +190,16 @@ void rights_session_takes (struct rights *rights, uint64_t session, uint64_t mes
    sent.  */
 void rights_session_confine (struct rights *rights, uint64_t session);
 
-/* Tells which of a peer's messages the driver refuses.  */
+/* Tells how far the driver restricts a peer's messages.  */
 enum rights_trust {
-  RIGHTS_TRUST_NONE,  /* more than usual; the peer may hand nothing off */
-  RIGHTS_TRUST_USUAL, /* the same ones for all such peers */
-  RIGHTS_TRUST_FULL,  /* none that matter; the default */
+  RIGHTS_TRUST_NONE,  /* the peer has restrictions of its own, and may hand nothing off */
+  RIGHTS_TRUST_USUAL, /* all such peers have the same restrictions */
+  RIGHTS_TRUST_FULL,  /* the peer has none; the default */
 };
 
-/* Lets the peer hand this node's ports off only to nodes with the same TRUST or less.  For others it
-   is the relay, or their servers could send its messages in their own name.  Call it before the
-   session's first frame.  */
+/* From now on the peer may hand this node's ports off only to nodes with the same TRUST or less.
+   It relays for more trusted nodes.  Otherwise their servers could send its messages in their own
+   name.  An unknown session is ignored.  */
 void rights_session_trust (struct rights *rights, uint64_t session, enum rights_trust trust);
 
 /* Ends a session, for whatever reason, also after DR_PEER_FAULT.  All counts of rights between the

@@ -176,6 +176,9 @@ on 2 'netmsg -s /; mkdir /m/srv/x/moving' &&
 	on 1 'mkdir -p /shut/open/m; chmod 700 /shut; chmod 777 /shut/open; settrans -a /shut/open/m netmsg node2; test -d /shut/open/m/bin' ||
 	bail_out "node 1 mounts node 2 below a closed directory"
 contains "user: the peer cannot use that mount's parent" '^done 0, forbidden [1-9]' "$(on 2 "$raw smuggle /m/srv/x \$(pidof tmpfs)")"
+on 1 'settrans -g /shut/open/m; settrans -a /shut/open/m netmsg node2; cp /bin/busybox /shut/open
+	chroot /shut/open /busybox ls -d /m/bin' >/dev/null || bail_out "node 1 uses the mount from a changed root"
+contains "... not even after a lookup from a changed root" '^done 0, forbidden [1-9]' "$(on 2 "$raw smuggle /m/srv/x \$(pidof tmpfs)")"
 on 1 'settrans -g /shut/open/m; chmod 755 /shut; settrans -a /shut/open/m netmsg node2; test -d /shut/open/m/bin'
 contains "... but one that it can reach anyway" '^done 1,' "$(on 2 "$raw smuggle /m/srv/x \$(pidof tmpfs)")"
 on 1 'settrans -g /shut/open/m; rm -r /shut'
