@@ -187,6 +187,11 @@ file_cache_serve (struct service *s, mach_port_t root, mach_port_t file, mach_po
 }
 
 void
+border_renew_trust (struct service *s, const struct member *member)
+{
+}
+
+void
 parents_publish (struct parents *parents, mach_port_t port)
 {
 }
