@@ -28,7 +28,8 @@ enum {
 static struct
 {
   bool has_forked, was_refused;
-  bool is_late; /* the machine has had MANY_TASKS at each fork of this process */
+  bool has_large_group; /* kept while the machine is crowded, to spare the process server */
+  bool is_late;         /* the machine has had MANY_TASKS at each fork of this process */
 } parent;
 
 struct census
@@ -71,7 +72,7 @@ group_is_small (void)
 }
 
 /* Returns how long a late parent waits.  Many processes may want the processor, or they may wait
-   for the process server.  */
+   for the process server.  A slow answer from another machine may only mean a slow link.  */
 static long
 pause_ms (long load)
 {
@@ -80,7 +81,8 @@ pause_ms (long load)
   if (group_is_small ())
     return 0;
   long answer_ms = (posix_monotonic_ns () - asked_ns) / NS_PER_MS;
-  long for_server = answer_ms >= SLOW_ANSWER_MS ? answer_ms * PAUSE_PER_ANSWER : 0;
+  bool is_slow = answer_ms >= SLOW_ANSWER_MS && !machine_is_elsewhere ();
+  long for_server = is_slow ? answer_ms * PAUSE_PER_ANSWER : 0;
   long for_load = load >= HIGH_LOAD ? load * PAUSE_PER_LOAD_MS : 0;
   return MIN (MAX (for_server, for_load), PAUSE_MAX_MS);
 }
@@ -107,11 +109,13 @@ crowd_allows_process (void)
 {
   long room = take_census ().room;
 
-  if (room <= 0 && parent.was_refused)
+  parent.has_large_group
+      = room <= 0 && (parent.has_large_group || (room > -RESERVED_TASKS && !group_is_small ()));
+  bool refuses = parent.has_large_group || room <= -RESERVED_TASKS;
+  if (refuses && parent.was_refused)
     thread_switch (MACH_PORT_NULL, SWITCH_WAIT, REFUSAL_PAUSE_MS);
-  else
-    parent.was_refused = room <= 0 && (room <= -RESERVED_TASKS || !group_is_small ());
-  return !parent.was_refused;
+  parent.was_refused = refuses;
+  return !refuses;
 }
 
 void
