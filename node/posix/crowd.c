@@ -81,7 +81,7 @@ pause_ms (long load)
   if (group_is_small ())
     return 0;
   long answer_ms = (posix_monotonic_ns () - asked_ns) / NS_PER_MS;
-  bool is_slow = answer_ms >= SLOW_ANSWER_MS && !machine_is_elsewhere ();
+  bool is_slow = answer_ms >= SLOW_ANSWER_MS && !MACH_PORT_VALID (machine_root ());
   long for_server = is_slow ? answer_ms * PAUSE_PER_ANSWER : 0;
   long for_load = load >= HIGH_LOAD ? load * PAUSE_PER_LOAD_MS : 0;
   return MIN (MAX (for_server, for_load), PAUSE_MAX_MS);
