@@ -81,8 +81,9 @@ struct ascent
 ascend (mach_port_t root, mach_port_t parent)
 {
   mach_port_t wanted = root_file_identity (root), here = root_file_identity (parent), at = parent;
+  mach_port_t own_root = root_path_identity ("/");
   struct ascent ascent = { 0 };
-  bool crossed = false, is_top = false;
+  bool crossed = false, is_top = false, is_public = false;
 
   if (mach_port_mod_refs (mach_task_self (), at, MACH_PORT_RIGHT_SEND, 1) != KERN_SUCCESS)
     at = MACH_PORT_NULL;
@@ -94,6 +95,7 @@ ascend (mach_port_t root, mach_port_t parent)
       mach_port_t above = root_file_identity (at);
 
       is_top = above == here && !crossed; /* the root of the whole tree is its own parent */
+      is_public |= here == own_root; /* the top can be that of a chroot, or of another machine */
       drop_port (here);
       here = above;
       ascent.crossings += crossed;
@@ -101,12 +103,13 @@ ascend (mach_port_t root, mach_port_t parent)
       if (is_top && ascent.crossings == 0)
         place_find (parent, depth, &ascent.place);
     }
-  ascent.place.is_public = is_top && root_file_is (at, "/"); /* not the top of a chroot */
+  ascent.place.is_public = is_public;
   if (ascent.crossings > 0 && !ascent.has_root && !is_top)
     ascent.barrier = at;
   else
     drop_port (at);
   drop_port (here);
   drop_port (wanted);
+  drop_port (own_root);
   return ascent;
 }

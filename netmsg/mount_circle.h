@@ -13,7 +13,7 @@ struct place
 {
   mach_port_t directory, top; /* send rights; MACH_PORT_NULL: not known */
   unsigned depth;             /* of the directory below the top */
-  bool is_public;             /* ".." has led to the top with the permissions of "others" */
+  bool is_public;             /* ".." has led "others" to this machine's root directory */
 };
 
 /* The path by which a program has come to a directory, as ".." shows it.  */

@@ -121,15 +121,23 @@ root_file_identity (mach_port_t file)
   return identity;
 }
 
+mach_port_t
+root_path_identity (const char *path)
+{
+  mach_port_t file = file_name_lookup (path, OPEN_FOR_NOTHING, 0);
+  mach_port_t identity = root_file_identity (file);
+
+  drop_port (file);
+  return identity;
+}
+
 bool
 root_file_is (mach_port_t file, const char *path)
 {
-  mach_port_t named = file_name_lookup (path, OPEN_FOR_NOTHING, 0);
-  mach_port_t first = root_file_identity (file), second = root_file_identity (named);
+  mach_port_t first = root_file_identity (file), second = root_path_identity (path);
 
   drop_port (first);
   drop_port (second);
-  drop_port (named);
   return MACH_PORT_VALID (first) && first == second; /* one port has one name */
 }
 

@@ -32,6 +32,7 @@ bool root_for_self (const char *served, mach_port_t *root, struct complaint *com
 /* Returns the file's identity port, which does not depend on how it was opened.  The caller owns
    the send right.  MACH_PORT_NULL: it has none.  */
 mach_port_t root_file_identity (mach_port_t file);
+mach_port_t root_path_identity (const char *path);
 
 /* Returns whether FILE is the file PATH.  The right stays the caller's.  Waits for both
    servers.  */
