@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "mach/flush.h"
 
+#include "mach/name_port.h"
 #include "mach/timed_wait.h"
 #include "mach/workers.h"
 
 #include <errno.h>
-#include <mach/gnumach.h>
 #include <stdlib.h>
 
 struct flush
@@ -28,7 +28,7 @@ run_flush (struct job *job)
 {
   struct flush *flush = (struct flush *)job, **link = &flushes;
 
-  vm_object_sync (flush->object, flush->from, flush->to - flush->from, TRUE, flush->returns, FALSE);
+  name_port_flush (flush->object, flush->from, flush->to, flush->returns);
   pthread_mutex_lock (&flushes_lock);
   while (*link != flush)
     link = &(*link)->next;

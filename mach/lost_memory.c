@@ -3,6 +3,7 @@
 
 #include "mach/drop_port.h"
 #include "mach/kernel_object.h"
+#include "mach/name_port.h"
 
 #include <mach/notify.h>
 #include <pthread.h>
@@ -110,16 +111,9 @@ throw_wired_away (void *argument)
 static bool
 kernel_is_at (mach_port_t object)
 {
-  mach_port_t shadow = MACH_PORT_NULL, copy = MACH_PORT_NULL;
   vm_object_info_t info;
 
-  if (mach_vm_object_info (object, &info, &shadow, &copy) != KERN_SUCCESS)
-    return true;
-  if (MACH_PORT_VALID (shadow))
-    mach_port_deallocate (mach_task_self (), shadow);
-  if (MACH_PORT_VALID (copy))
-    mach_port_deallocate (mach_task_self (), copy);
-  return info.voi_paging_in_progress > 0;
+  return name_port_info (object, &info) != KERN_SUCCESS || info.voi_paging_in_progress > 0;
 }
 
 /* Leaves the wired pages to a thread, and waits until its call in the kernel has begun.  After the

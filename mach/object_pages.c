@@ -2,9 +2,9 @@
 #include "mach/object_pages.h"
 
 #include "mach/flush.h"
+#include "mach/name_port.h"
 #include "mach/timed_wait.h"
 
-#include <mach/gnumach.h>
 #include <stdlib.h>
 
 /* The page has no data, or none yet.  */
@@ -14,10 +14,8 @@ static struct object_pages
 try_to_list (mach_port_t object)
 {
   struct object_pages list = { NULL, 0, false };
-  kern_return_t result = mach_vm_object_pages (object, &list.pages, &list.count);
+  kern_return_t result = name_port_pages (object, &list.pages, &list.count);
 
-  if (result != KERN_SUCCESS)
-    list.count = 0;
   list.too_many = result == KERN_NO_SPACE || result == KERN_RESOURCE_SHORTAGE;
   return list;
 }
@@ -25,16 +23,9 @@ try_to_list (mach_port_t object)
 static int64_t
 count_pages (mach_port_t object)
 {
-  mach_port_t shadow, copy;
   vm_object_info_t info;
 
-  if (mach_vm_object_info (object, &info, &shadow, &copy) != KERN_SUCCESS)
-    return 0;
-  if (MACH_PORT_VALID (shadow))
-    mach_port_deallocate (mach_task_self (), shadow);
-  if (MACH_PORT_VALID (copy))
-    mach_port_deallocate (mach_task_self (), copy);
-  return info.voi_resident_page_count;
+  return name_port_info (object, &info) == KERN_SUCCESS ? info.voi_resident_page_count : 0;
 }
 
 /* Returns the piece after the one that was flushed last, or else the first one.  */
@@ -164,6 +155,6 @@ object_pages_discard (mach_port_t object, const struct object_pages *list, unsig
     {
       struct range run = next_run (list, count, &next, UINT64_MAX);
 
-      vm_object_sync (object, run.from, run.to - run.from, TRUE, FALSE, FALSE);
+      name_port_flush (object, run.from, run.to, false);
     }
 }

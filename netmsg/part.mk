@@ -92,8 +92,8 @@ $(B)/node/root/tests/cluster/mirror: tests/node/rights/mirror.c tests/node/right
 $(B)/node/root/tests/cluster/precious: $(patsubst %,tests/node/rights/%.c,precious steps message)
 $(B)/node/root/tests/cluster/unread: $(patsubst %,tests/node/rights/%.c,unread steps message)
 $(B)/node/root/tests/cluster/page-lists: $(patsubst %,tests/node/rights/%.c,page-lists steps message paged) \
-	$(patsubst %,mach/%.c,controls lost_memory object_pages ranges flush map workers) tests/node/clock.h
-$(B)/node/root/tests/cluster/page-lists: private link_options := -Wl,--wrap=mach_vm_object_pages
+	$(patsubst %,mach/%.c,controls lost_memory name_port object_pages ranges flush map workers) tests/node/clock.h
+$(B)/node/root/tests/cluster/page-lists: private link_options := -Wl,--wrap=name_port_pages
 rights_tests := $(addprefix $(B)/node/root/tests/cluster/,box rights-test raw-lookup mirror precious unread page-lists)
 $(rights_tests): $(wildcard tests/node/rights/*.h) $(B)/node/sysroot/lib/libc.a
 	@mkdir -p $(@D)

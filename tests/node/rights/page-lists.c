@@ -8,6 +8,7 @@
 #include "mach/controls.h"
 #include "mach/flush.h"
 #include "mach/lost_memory.h"
+#include "mach/name_port.h"
 #include "tests/node/clock.h"
 
 #include <mach/gnumach.h>
@@ -29,15 +30,18 @@ static struct controls controls;
 static mach_port_t object, control;
 static vm_address_t mapped;
 
-typeof (mach_vm_object_pages) __real_mach_vm_object_pages, __wrap_mach_vm_object_pages;
+typeof (name_port_pages) __real_name_port_pages, __wrap_name_port_pages;
 
 kern_return_t
-__wrap_mach_vm_object_pages (mach_port_t name, vm_page_info_array_t *pages,
-                             mach_msg_type_number_t *count)
+__wrap_name_port_pages (mach_port_t name, vm_page_info_array_t *pages,
+                        mach_msg_type_number_t *count)
 {
-  kern_return_t result = __real_mach_vm_object_pages (name, pages, count);
+  kern_return_t result = __real_name_port_pages (name, pages, count);
 
-  return result == KERN_SUCCESS && *count > listed_pages_max ? KERN_NO_SPACE : result;
+  if (*count <= listed_pages_max)
+    return result;
+  *count = 0;
+  return KERN_NO_SPACE;
 }
 
 static bool
@@ -252,6 +256,28 @@ empty_range_costs_little (void)
   return true;
 }
 
+/* The name port of the object with all dirty pages is on its way to the pager.  */
+static bool
+ended_object_makes_room (void)
+{
+  mach_port_t ended, name;
+
+  controls.dirty_bytes_max = SUPPLY_BYTES;
+  if (!begin (PAGE_BYTES, &ended))
+    return false;
+  CHECK (controls_admit_dirty (&controls, control, SUPPLY_BYTES));
+  vm_address_t first = mapped;
+  if (!begin (PAGE_BYTES, &name))
+    return false;
+  CHECK (vm_deallocate (mach_task_self (), first, PAGE_BYTES) == KERN_SUCCESS);
+  CHECK (controls_admit_dirty (&controls, control, PAGE_BYTES));
+  CHECK (controls.dirty_bytes == PAGE_BYTES);
+  for (unsigned i = 0; i <= MACH_PORT_QLIMIT_MAX; i++)
+    CHECK (name_port_flush (ended, 0, PAGE_BYTES, true) == KERN_INVALID_ARGUMENT);
+  controls_proxy_ends (&controls, PROXY);
+  return true;
+}
+
 static bool
 withstand_hostile_objects (void)
 {
@@ -267,8 +293,8 @@ main (int argc, char **argv)
 
   if (argc == 1)
     listed_pages_max = PRETENDED_PAGES_MAX;
-  bool passed = return_wired_page () && check_and_lose_unlisted_object (bytes)
-                && withstand_hostile_objects ();
+  bool passed = ended_object_makes_room () && return_wired_page ()
+                && check_and_lose_unlisted_object (bytes) && withstand_hostile_objects ();
   puts (passed ? "passed" : why);
   return 0;
 }
