@@ -209,6 +209,18 @@ sessions_by_port (struct service *service, mach_port_t port)
 }
 
 bool
+bridge_save_pages (struct bridge *bridge, uint64_t limit_us)
+{
+  return true;
+}
+
+bool
+bridge_leave_pagers (struct bridge *bridge, uint64_t limit_us)
+{
+  return true;
+}
+
+bool
 bridge_discards_memory (struct bridge *bridge)
 {
   return false;

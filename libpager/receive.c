@@ -7,6 +7,7 @@
 #include "libpager/internal.h"
 #include "libpager/mig.h"
 #include "mach/drop_port.h"
+#include "mach/farewell.h"
 #include "mach/kernel_object.h"
 #include "memory_object_S.h"
 
@@ -131,8 +132,9 @@ libpager_memory_object_init (libpager_object_t object, mach_port_t control, mach
   return 0;
 }
 
-kern_return_t
-libpager_memory_object_terminate (libpager_object_t object, mach_port_t control, mach_port_t name)
+/* Ends the client of CONTROL, which has returned all its changes.  Returns what enter_for does.  */
+static struct pager *
+enter_and_terminate (struct port_info *object, mach_port_t control)
 {
   uint32_t client;
   struct pager *pager = enter_for (object, control, &client);
@@ -142,6 +144,13 @@ libpager_memory_object_terminate (libpager_object_t object, mach_port_t control,
       client_by_number (pager, client)->gone = true;
       pages_terminate (pager->pages, now_us (), client);
     }
+  return pager;
+}
+
+kern_return_t
+libpager_memory_object_terminate (libpager_object_t object, mach_port_t control, mach_port_t name)
+{
+  struct pager *pager = enter_and_terminate (object, control);
   /* This turns our send rights into dead names, and no worker waits to send to them any more.  */
   if (MACH_PORT_VALID (control))
     mach_port_mod_refs (mach_task_self (), control, MACH_PORT_RIGHT_RECEIVE, -1);
@@ -149,6 +158,16 @@ libpager_memory_object_terminate (libpager_object_t object, mach_port_t control,
     mach_port_mod_refs (mach_task_self (), name, MACH_PORT_RIGHT_RECEIVE, -1);
   if (pager)
     engine_leave (pager);
+  return 0;
+}
+
+static kern_return_t
+take_farewell (struct port_info *object, const struct farewell *farewell)
+{
+  struct pager *pager = enter_and_terminate (object, farewell->control.name);
+  if (pager)
+    engine_leave (pager);
+  drop_port (farewell->control.name);
   return 0;
 }
 
@@ -389,6 +408,8 @@ serve (struct port_info *object, mach_msg_header_t *inp, mach_msg_header_t *outp
     routine (inp, outp);
   else if (is_simple (inp) && is_asked_for_many (object, inp))
     ((mig_reply_header_t *)outp)->RetCode = KERN_SUCCESS;
+  else if (is_farewell (inp))
+    ((mig_reply_header_t *)outp)->RetCode = take_farewell (object, (struct farewell *)inp);
   else
     return ports_notify_server (inp, outp);
   return TRUE;

@@ -142,6 +142,16 @@ void bridge_rights_gone (struct delivery *delivery);
 bool bridge_keep_rights (struct bridge *bridge, uint32_t count);
 void bridge_release_rights (struct bridge *bridge, uint32_t count);
 
+/* Has the kernel return its changed pages of other machines' memory objects, except wired ones.
+   Waits up to LIMIT_US for the pagers, and returns whether all have confirmed them.  The bridge
+   must not be entered.  */
+bool bridge_save_pages (struct bridge *bridge, uint64_t limit_us);
+
+/* The same before the bridge's end.  The kernel gives up all pages of such objects, and the pagers
+   hear of that (farewell.h).  Later page faults wait until their session ends.  False also if a
+   writable object has a wired page.  */
+bool bridge_leave_pagers (struct bridge *bridge, uint64_t limit_us);
+
 /* Returns whether pages of lost peers are still being discarded (lost_memory.h).  The bridge need
    not be entered.  */
 bool bridge_discards_memory (struct bridge *bridge);

@@ -105,6 +105,18 @@ count_kernels_messages (struct bridge *bridge, mach_port_t name)
     rights_answers_go_to (bridge->rights, RIGHTS_ITS_PEER, proxy);
 }
 
+/* The proxy outlasts the record of the control port NAME, while its last pages travel.  */
+static void
+note_dirty_object (struct bridge *bridge, mach_port_t name)
+{
+  if (!controls_is_dirty (&bridge->controls, name))
+    return;
+  struct proxy *proxy
+      = proxies_by_number (&bridge->proxies, controls_proxy_of (&bridge->controls, name));
+  if (proxy != NULL)
+    proxy->was_dirty = true;
+}
+
 bool
 bridge_leads_to_sender (struct bridge *bridge, const struct rights_action *action,
                         const struct wire_right *right)
@@ -218,6 +230,8 @@ bridge_judge (struct bridge *bridge, const struct rights_action *action, const s
           || (action->source != 0 && !count_kernels_replies (bridge, action))
           || !pager_answer_passes (&bridge->controls, given->message)))
     treatment.refusal = MIG_BAD_ARGUMENTS;
+  if (local && pager_is_answer (action->message->id))
+    note_dirty_object (bridge, name);
   /* the kernel has no call with more rights, and refuses such a message at once */
   if (local && few && treatment.refusal == 0 && !bridge_answers_fault (action->message->id))
     treatment.in_kernel = may_run_in_kernel (bridge, name)

@@ -342,3 +342,60 @@ controls_admit_dirty (struct controls *controls, mach_port_t port, uint64_t byte
   controls->dirty_bytes += bytes;
   return true;
 }
+
+bool
+controls_is_dirty (const struct controls *controls, mach_port_t port)
+{
+  const struct control *control = map_get (&controls->records, port);
+
+  return control != NULL && control->dirty_bytes > 0;
+}
+
+mach_port_t *
+controls_list (const struct controls *controls, size_t *count)
+{
+  const struct map *records = &controls->records;
+  mach_port_t *ports = calloc (records->used + 1, sizeof *ports);
+
+  *count = 0;
+  for (size_t i = 0; ports != NULL && i < records->slots; i++)
+    if (records->keys[i] != 0)
+      ports[(*count)++] = records->keys[i];
+  return ports;
+}
+
+static bool
+is_any (const vm_page_info_t *page)
+{
+  return true;
+}
+
+static bool
+is_not_wired (const vm_page_info_t *page)
+{
+  return page->vpi_wire_count == 0;
+}
+
+/* Takes all pages out of memory that are not wired.  False: some page is left.  */
+static bool
+return_all_pages (struct control *control)
+{
+  struct object_pages list = object_pages_list (control->name, &control->history, true);
+  unsigned all = object_pages_choose (&list, is_any);
+  unsigned gone
+      = object_pages_return (control->name, &list, object_pages_choose (&list, is_not_wired));
+
+  object_pages_free (&list);
+  return !list.too_many && gone == all;
+}
+
+bool
+controls_return_pages (struct controls *controls, mach_port_t port)
+{
+  struct control *control = map_get (&controls->records, port);
+
+  if (control->dirty_bytes > 0)
+    return_dirty_pages (controls, control, 0);
+  return (controls->closed ? return_all_pages (control) : control->dirty_bytes == 0)
+         && !flush_is_pending (control->name, 0, UINT64_MAX);
+}

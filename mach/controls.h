@@ -32,6 +32,7 @@ struct controls
 {
   struct map records;                    /* name of a control port -> struct control */
   uint64_t dirty_bytes, dirty_bytes_max; /* of all records */
+  bool closed; /* netmsg stops, so the kernel gets no more messages from pagers */
 };
 
 /* Looks at a MESSAGE that leaves through PROXY, a number.  memory_object_init begins a record, and
@@ -75,5 +76,16 @@ bool controls_may_lock (struct controls *controls, mach_port_t port, uint64_t fr
    record, so its pages cannot be counted.  Or there are too many, and the kernel cannot return
    those of this object.  */
 bool controls_admit_dirty (struct controls *controls, mach_port_t port, uint64_t bytes);
+
+/* Returns whether PORT has a record whose object may have dirty pages.  */
+bool controls_is_dirty (const struct controls *controls, mach_port_t port);
+
+/* Returns the names of the *COUNT control ports that have a record, without new references.  The
+   caller frees the array.  NULL: there is no memory.  */
+mach_port_t *controls_list (const struct controls *controls, size_t *count);
+
+/* Has the kernel return the dirty pages of PORT's object that are not wired.  Once `closed` is set,
+   the kernel must give up all pages.  False: some are left.  PORT must have a record.  */
+bool controls_return_pages (struct controls *controls, mach_port_t port);
 
 #endif

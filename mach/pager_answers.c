@@ -191,7 +191,7 @@ pager_answer_passes (struct controls *controls, const mach_msg_header_t *message
      refuses the message, and only a failed change harms it.  */
   if (kernel_object_may_be_a_tasks (kind))
     return message->msgh_id != CHANGE_ATTRIBUTES || !kernel_receives (message->msgh_remote_port);
-  return kind == KERNEL_OBJECT_CONTROL && check (controls, message);
+  return kind == KERNEL_OBJECT_CONTROL && !controls->closed && check (controls, message);
 }
 
 bool

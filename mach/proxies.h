@@ -44,6 +44,7 @@ struct proxy
   struct proxy **suspended_by; /* a message of it is being prepared; see proxies_suspend */
   bool destroyed;              /* only the name is left; see proxies_destroy */
   bool memory;                 /* a kernel has sent it a request for a memory object */
+  bool was_dirty;              /* this kernel has had dirty pages of that object (controls.h) */
   struct proxy_note note;
   struct unread_request request; /* send-once proxy: the message whose reply port it is */
   mach_port_mscount_t kept;      /* send rights that were made for the driver */

@@ -93,6 +93,9 @@ run_stop (const struct options *options, struct complaint *complaint)
     return complain (complaint, "no netmsg runs on this node, so there is nothing to stop");
   result = netmsg_stop (control);
   mach_port_deallocate (mach_task_self (), control);
+  if (result == WIRE_EIO)
+    return complain (complaint,
+                     "stopped, but changes to mapped files of other machines may be lost");
   return result == KERN_SUCCESS
          || complain (complaint, "cannot stop this node's netmsg: %s; run this command as root",
                       wire_error_text (result));

@@ -30,6 +30,7 @@
 #include <unistd.h>
 
 #define CONTROL_THREADS 8 /* requests that may wait for a host at the same time */
+#define SYNCS_MAX 4       /* of these */
 #define REQUEST_BYTES_MAX 16384
 #define REQUEST_RIGHTS_MAX 8
 #define ID_NETMSG_STOP 470004
@@ -160,13 +161,14 @@ close_sessions (void)
 }
 
 /* Closes all sessions, so that the peers need not wait for our silence, and ends their programs
-   here.  A peer can begin a new session meanwhile.  */
-static void
+   here.  A peer can begin a new session meanwhile.  False: changed pages may be lost.  */
+static bool
 say_goodbye (void)
 {
   uint64_t latest;
 
   end_caches ();
+  bool saved = bridge_leave_pagers (running->bridge, SAVE_PAGES_US);
   latest = bridge_now () + GOODBYE_MAX_US;
   do
     {
@@ -175,6 +177,7 @@ say_goodbye (void)
     }
   while ((programs_count (running->programs) > 0 || bridge_discards_memory (running->bridge))
          && bridge_now () < latest);
+  return saved;
 }
 
 kern_return_t
@@ -243,13 +246,21 @@ give_control (mach_port_t control, mach_port_t dotdot, const struct requester *r
   return KERN_SUCCESS;
 }
 
+/* Programs map files that no mount of this machine shows, for example under `on`.  Any user can
+   call sync, so some threads must stay free.  */
 static kern_return_t
-sync_nothing (int wait, int children)
+sync_pages (int wait, int children)
 {
-  return KERN_SUCCESS;
+  kern_return_t result = WIRE_EBUSY;
+
+  if (__atomic_add_fetch (&running->syncs, 1, __ATOMIC_RELAXED) <= SYNCS_MAX)
+    result = bridge_save_pages (running->bridge, wait ? SAVE_PAGES_US : 0) || !wait ? KERN_SUCCESS
+                                                                                    : WIRE_EIO;
+  __atomic_sub_fetch (&running->syncs, 1, __ATOMIC_RELAXED);
+  return result;
 }
 
-static const struct file_system control_file = { give_control, sync_nothing, NULL };
+static const struct file_system control_file = { give_control, sync_pages, NULL };
 
 /* Sends a stat request on to the file below our node.  */
 static void
@@ -288,7 +299,8 @@ demultiplex (mach_msg_header_t *request, mach_msg_header_t *reply)
     return FALSE;
   if (ends && ((mig_reply_header_t *)reply)->RetCode == KERN_SUCCESS)
     {
-      say_goodbye ();
+      if (!say_goodbye () && request->msgh_id == ID_NETMSG_STOP)
+        ((mig_reply_header_t *)reply)->RetCode = WIRE_EIO;
       mach_msg (reply, MACH_SEND_MSG | MACH_SEND_TIMEOUT, reply->msgh_size, 0, MACH_PORT_NULL, 0,
                 MACH_PORT_NULL);
       _exit (0);

@@ -118,6 +118,7 @@ struct service
   struct root_request *root_requests;
 
   sigset_t stop_signals;  /* act like `netmsg stop`; all threads block them */
+  unsigned syncs;         /* control threads that save pages; atomic */
   mach_port_t control;    /* control port for administrators */
   mach_port_t visitor;    /* control port for other users, who may only see the status */
   mach_port_t filesystem; /* control port of the translator on /servers/netmsg */

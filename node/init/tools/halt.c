@@ -28,7 +28,9 @@ main (int argc, char **argv)
   if (!error)
     {
       sync ();
-      system ("/bin/timeout 2 /bin/netmsg stop 2>/dev/null"); /* peers need not wait for silence */
+      /* Peers get their pages back, and need not wait for silence.  netmsg needs 33 s at most.  */
+      system (
+          "/bin/timeout 10 /bin/netmsg status >/dev/null 2>&1 && /bin/timeout 40 /bin/netmsg stop");
       error = host_reboot (host_priv, option);
     }
   if (hurd_to_errno (error) == EPERM)

@@ -2,8 +2,10 @@
 /* sweep FILE MIB ROUND: goes once through a shared mapping of FILE's first MIB mebibytes.  Expects
    the marks of the round before, and leaves those of this one.  A file of zeroes has had round 0.
    Prints how many marks were wrong, and how much of the mapping is in memory before and after
-   msync.  With a further argument it leaves without msync.  */
+   msync.  With `leave` it ends without msync.  With `stay` it reads all pages before it writes, and
+   keeps the mapping until it is killed.  */
 #include <mach.h>
+#include <string.h>
 #include "map.h"
 
 static long
@@ -27,19 +29,24 @@ main (int argc, char **argv)
 {
   if (argc != 4 && argc != 5)
     {
-      fputs ("usage: sweep FILE MIB ROUND [leave]\n", stderr);
+      fputs ("usage: sweep FILE MIB ROUND [leave|stay]\n", stderr);
       return 2;
     }
   long bytes = atol (argv[2]) << 20, round = atol (argv[3]), wrong = 0;
   int fd;
   char *mapped = map_file (argv[1], bytes, true, &fd);
+  bool stays = argc == 5 && strcmp (argv[4], "stay") == 0;
 
+  for (long page = 0; stays && page < bytes / MAP_PAGE; page++)
+    (void)*(volatile char *)(mapped + page * MAP_PAGE);
   for (long page = 0; page < bytes / MAP_PAGE; page++)
     wrong += __atomic_exchange_n ((long *)(void *)(mapped + page * MAP_PAGE), mark (page, round),
                                   __ATOMIC_RELAXED)
              != mark (page, round - 1);
   /* A scenario gets a line only when the next one begins.  */
   printf ("wrong %ld, MiB %ld\nsyncing\n", wrong, resident_mib ());
+  if (stays && fflush (stdout) == 0)
+    pause ();
   if (argc == 4 && msync (mapped, bytes, MS_SYNC) != 0)
     return 1;
   printf ("synced, MiB %ld\n", resident_mib ());

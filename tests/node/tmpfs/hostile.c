@@ -7,6 +7,7 @@
 #include <mach/mach4.h>
 
 #include "core/pages/many.h"
+#include "mach/farewell.h"
 
 enum { IO_WRITE_ID = 21000, IO_GET_CONCH_ID = 21020, WAIT_MS = 5000, CROWD = 90, CROWDS = 16 };
 enum { LOOK_MS = 100 };
@@ -224,6 +225,7 @@ notify_falsely (const char *what, int flags)
     kept += !drops_right (object, id);
   check_equal (what, kept, 0);
   CHECK ("... nor one in netmsg's question", drops_right (object, PAGES_ARE_FOR_MANY));
+  CHECK ("... nor one in a stranger's farewell", drops_right (object, FAREWELL_ID));
   file_close (object);
   file_close (writable);
   file_close (file);
