@@ -16,9 +16,10 @@
 #include <hurd.h>
 #include <string.h>
 
-/* Items of requests that another machine does not need.  */
+/* Items of requests.  */
 enum {
   GETROOT_PARENT = 0, /* the directory above the file server's root */
+  GETROOT_UIDS = 1,   /* of the program that looks the root up */
   EXEC_OLD_TASK = 1,  /* netmsg there puts a task of its own kernel in this place */
 };
 
@@ -40,6 +41,13 @@ static bool
 is_confined (const struct service *service, const struct member *member)
 {
   return strcmp (member->peer->path[0] ? member->peer->path : service->served, "/") != 0;
+}
+
+/* A program here would use the peer's rights to our files directly, where `ro` cannot hold.  */
+static bool
+may_run (const struct peer *peer)
+{
+  return peer->programs > 0 && !peer->read_only;
 }
 
 static bool
@@ -64,17 +72,42 @@ sees_all_parents (const struct service *service, const struct member *member)
          || runs_our_programs (member);
 }
 
+/* Returns whether RIGHT is a third machine's parent that this machine must keep from MEMBER.  */
 static bool
-is_no_parent (struct service *service, mach_port_t right)
+is_entrusted (struct service *service, const struct member *member, mach_port_t right)
 {
-  return !parents_have (&service->parents, right);
+  uint32_t proxy;
+
+  return bridge_note (service->bridge, right, &proxy) != NULL
+         && rights_proxy_is_entrusted (bridge_rights (service->bridge), proxy)
+         && (member == NULL
+             || !(may_run (member->peer) || member == sessions_by_port (service, right)));
 }
 
-/* A third machine's directory is that machine's concern.  */
+/* Returns whether MEMBER, which may be NULL and does not see all parents, may use RIGHT.  */
 static bool
-is_no_private_parent (struct service *service, mach_port_t right)
+may_use (struct service *service, const struct member *member, mach_port_t right)
 {
+  if (is_entrusted (service, member, right))
+    return false;
+  if (member == NULL || !sees_parents (service, member))
+    return !parents_have (&service->parents, right);
+  /* Any other directory of a third machine is that machine's concern.  */
   return !parents_have_private (&service->parents, right) || is_proxy (service, right);
+}
+
+struct sender
+{
+  struct service *service;
+  const struct member *member;
+};
+
+static bool
+sender_may_use (void *argument, mach_port_t right)
+{
+  const struct sender *sender = argument;
+
+  return may_use (sender->service, sender->member, right);
 }
 
 /* Returns whether MEMBER, which may be NULL, must not use a right in MESSAGE.  A request can also
@@ -83,21 +116,11 @@ static bool
 misuses_parent (struct service *service, const struct member *member,
                 const mach_msg_header_t *message)
 {
-  bool (*may_use) (struct service *, mach_port_t)
-      = member != NULL && sees_parents (service, member) ? is_no_private_parent : is_no_parent;
-
   if (member != NULL && sees_all_parents (service, member))
     return false;
-  return !may_use (service, message->msgh_remote_port)
-         || !may_use (service, message->msgh_local_port)
-         || !message_each_right (service, message, may_use);
-}
-
-/* A program here would use the peer's rights to our files directly, where `ro` cannot hold.  */
-static bool
-may_run (const struct peer *peer)
-{
-  return peer->programs > 0 && !peer->read_only;
+  return !may_use (service, member, message->msgh_remote_port)
+         || !may_use (service, member, message->msgh_local_port)
+         || !message_each_right (&(struct sender){ service, member }, message, sender_may_use);
 }
 
 static enum rights_trust
@@ -241,9 +264,9 @@ border_takes_answer (void *argument, const struct rights_key *key, const mach_ms
 bool
 border_takes_root (struct service *service, const struct member *member, mach_port_t root)
 {
-  if (sees_parents (service, member))
-    return sees_all_parents (service, member) || is_no_private_parent (service, root);
-  return is_proxy (service, root) && is_no_parent (service, root);
+  if (!sees_parents (service, member) && !is_proxy (service, root))
+    return false;
+  return sees_all_parents (service, member) || may_use (service, member, root);
 }
 
 bool
@@ -283,6 +306,35 @@ keep_back (mach_msg_header_t *message, unsigned index)
   mach_port_deallocate (mach_task_self (), right);
 }
 
+/* Returns whether the fsys_getroot request MESSAGE is for MEMBER's own user.  */
+static bool
+is_for_user_of (const struct member *member, const mach_msg_header_t *message)
+{
+  const uint8_t *body = (const uint8_t *)message + WIRE_HEADER_BYTES;
+  struct wire_item uids;
+
+  return member->uid != 0 && message_item (message, GETROOT_UIDS, &uids) && uids.is_inline
+         && uids.bytes == sizeof member->uid
+         && memcmp (body + uids.data_offset, &member->uid, sizeof member->uid) == 0;
+}
+
+/* A peer's translator gets the directory above it in MESSAGE, an fsys_getroot request.  That is
+   nothing new to the peer if its own user has come there.  Otherwise it is a private parent.  */
+static void
+guard_translators_parent (struct service *service, mach_msg_header_t *message)
+{
+  const struct member *member = sessions_by_port (service, message->msgh_local_port);
+
+  if (member != NULL && sees_all_parents (service, member))
+    return;
+  /* Without a confirmed route the peer is unknown, and path= may confine it.  */
+  if (member == NULL || !sees_parents (service, member)
+      || !parents_note (&service->parents, service->bridge, message))
+    keep_back (message, GETROOT_PARENT);
+  else if (is_for_user_of (member, message))
+    parents_publish (&service->parents, message_send_right (message, GETROOT_PARENT));
+}
+
 bool
 border_take (struct service *service, mach_msg_header_t *message)
 {
@@ -301,10 +353,7 @@ border_take (struct service *service, mach_msg_header_t *message)
     case PROMISE_BEGIN: /* the other machine would blame this one for a program's cache */
       return border_refuse (message, WIRE_EPERM);
     case FSYS_GETROOT:
-      member = sessions_by_port (service, message->msgh_local_port);
-      /* Without a confirmed route the peer is unknown, and path= may confine it.  */
-      if (member == NULL || !sees_all_parents (service, member))
-        keep_back (message, GETROOT_PARENT);
+      guard_translators_parent (service, message);
       return false;
     default:
       break;

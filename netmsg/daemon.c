@@ -108,6 +108,12 @@ sets_lock (int32_t id)
 }
 
 static bool
+is_parent (void *parents, uint32_t name)
+{
+  return parents_have (parents, name);
+}
+
+static bool
 create_bridge (struct service *service, mach_port_t will, struct complaint *complaint)
 {
   struct rights_config config;
@@ -119,6 +125,8 @@ create_bridge (struct service *service, mach_port_t will, struct complaint *comp
   randombytes_buf (config.secret.bytes, sizeof config.secret.bytes);
   config.hash = hash;
   config.makes_end_awaited = sets_lock;
+  config.is_guarded = is_parent;
+  config.is_guarded_ctx = &service->parents;
   sessions_driver (service, &driver);
   service->bridge = bridge_create (&config, budget_dirty_bytes (), will, &service->alloc, &driver);
   service->root_workers = workers_create (ROOT_WORKERS_MAX);

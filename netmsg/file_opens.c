@@ -252,8 +252,9 @@ file_open_take (struct file_caches *caches, struct file_cache *cache, uint32_t p
 
 /* RIGHT leaves this machine.  False: the server must learn the position first.  */
 static bool
-may_leave (struct service *service, mach_port_t right)
+may_leave (void *argument, mach_port_t right)
 {
+  struct service *service = argument;
   uint32_t proxy;
   struct proxy_note *note
       = MACH_PORT_VALID (right) ? bridge_note (service->bridge, right, &proxy) : NULL;
@@ -312,8 +313,9 @@ send_position (struct service *service, uint32_t proxy, mach_port_t file, int64_
 }
 
 static bool
-give_position (struct service *service, mach_port_t file)
+give_position (void *argument, mach_port_t file)
 {
+  struct service *service = argument;
   uint32_t proxy;
   struct proxy_note *note
       = MACH_PORT_VALID (file) ? bridge_note (service->bridge, file, &proxy) : NULL;

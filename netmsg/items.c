@@ -28,8 +28,8 @@ message_send_right (const mach_msg_header_t *message, unsigned index)
 }
 
 bool
-message_each_right (struct service *service, const mach_msg_header_t *message,
-                    bool (*act) (struct service *service, mach_port_t right))
+message_each_right (void *ctx, const mach_msg_header_t *message,
+                    bool (*act) (void *ctx, mach_port_t right))
 {
   const uint8_t *body = (const uint8_t *)message + WIRE_HEADER_BYTES;
   struct wire_walk walk;
@@ -48,7 +48,7 @@ message_each_right (struct service *service, const mach_msg_header_t *message,
 
       for (uint32_t i = 0; good && item.ports && item.disposition == WIRE_SEND && i < item.number;
            i++)
-        good = act (service, array != NULL ? array[i] : wire_get_port (body, &item, i));
+        good = act (ctx, array != NULL ? array[i] : wire_get_port (body, &item, i));
     }
   return good;
 }

@@ -10,8 +10,6 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-struct service;
-
 #define REPLY_BYTES 8192
 
 union reply
@@ -45,8 +43,8 @@ mach_port_t message_send_right (const mach_msg_header_t *message, unsigned index
 
 /* Calls ACT for each send right in MESSAGE's body, until it returns false.  Returns whether it never
    did.  The rights stay MESSAGE's.  */
-bool message_each_right (struct service *service, const mach_msg_header_t *message,
-                         bool (*act) (struct service *service, mach_port_t right));
+bool message_each_right (void *ctx, const mach_msg_header_t *message,
+                         bool (*act) (void *ctx, mach_port_t right));
 
 /* Returns whether REPLY answers the request number REQUEST and reports success.  */
 bool reply_is_good (const union reply *reply, int32_t request);

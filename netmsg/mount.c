@@ -220,11 +220,15 @@ answer (struct job *job)
   struct service *service = work->service;
   struct complaint complaint;
   mach_port_t root = MACH_PORT_NULL;
-  bool good = root_for_peer (work->peer, work->served, &root, &complaint);
+  struct member *member;
+  unsigned uid;
+  bool good = root_for_peer (work->peer, work->served, &root, &uid, &complaint);
 
   if (!good)
     service_log (service, "%s: %s", work->peer->name, complaint.text);
   bridge_enter (service->bridge);
+  if (good && (member = sessions_by_number (service, work->session)) != NULL)
+    member->uid = uid;
   give_root (service, work->session, work->request, root, good ? 0 : ROOT_NOT_POSSIBLE);
   bridge_leave (service->bridge);
   free (work);

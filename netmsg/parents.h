@@ -7,7 +7,10 @@
    programs of ours needs it, because they look up "..", too.
 
    A parent is public if any user can reach it from the root directory.  It gives nothing new to a
-   peer that is served that root.  */
+   peer that is served that root.
+
+   The file server can also give a parent to a program on a third machine.  That machine then
+   guards it in the same way (rights_proxy_is_entrusted).  */
 #ifndef NETMSG_PARENTS_H
 #define NETMSG_PARENTS_H
 
@@ -26,7 +29,7 @@ struct parents
   size_t in_use;     /* how many were left when the unused ones were last forgotten */
 };
 
-/* Notes the right in MESSAGE, a file_reparent request that is about to be sent to another machine.
+/* Notes the right in MESSAGE, a file_reparent or fsys_getroot request for another machine.
    BRIDGE must be entered.  MESSAGE keeps its rights.  False: no memory, so do not send it.  */
 bool parents_note (struct parents *parents, struct bridge *bridge,
                    const mach_msg_header_t *message);

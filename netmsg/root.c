@@ -88,23 +88,23 @@ root_for_self (const char *served, mach_port_t *root, struct complaint *complain
 }
 
 bool
-root_for_peer (const struct peer *peer, const char *served, mach_port_t *root,
+root_for_peer (const struct peer *peer, const char *served, mach_port_t *root, unsigned *uid,
                struct complaint *complaint)
 {
   const char *path = peer->path[0] != 0 ? peer->path : served;
   mach_port_t file, restricted;
-  unsigned uid, gid;
+  unsigned gid;
   kern_return_t result;
 
-  if (!root_identity (peer, &uid, &gid, complaint))
+  if (!root_identity (peer, uid, &gid, complaint))
     return false;
   file = file_name_lookup (path, OPEN_FOR_NOTHING, 0);
   if (file == MACH_PORT_NULL)
     return complain (complaint, "cannot serve %s: %s", path, strerror (errno));
-  result = io_restrict_auth (file, &restricted, &uid, 1, &gid, 1);
+  result = io_restrict_auth (file, &restricted, uid, 1, &gid, 1);
   mach_port_deallocate (mach_task_self (), file);
   if (result != KERN_SUCCESS)
-    return complain (complaint, "cannot serve %s as user %u: %s", path, uid,
+    return complain (complaint, "cannot serve %s as user %u: %s", path, *uid,
                      wire_error_text (result));
   return make_root (restricted, path, root, complaint);
 }

@@ -21,8 +21,8 @@
 #endif
 
 /* Opens the root of PEER.  SERVED is the path that `netmsg -s` named.  On success the caller owns
-   the send right *ROOT.  False: COMPLAINT has the reason.  */
-bool root_for_peer (const struct peer *peer, const char *served, mach_port_t *root,
+   the send right *ROOT, which acts as user *UID.  False: COMPLAINT has the reason.  */
+bool root_for_peer (const struct peer *peer, const char *served, mach_port_t *root, unsigned *uid,
                     struct complaint *complaint);
 
 /* The same for this machine itself, with all access that netmsg has.  Its users get only the access

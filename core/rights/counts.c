@@ -47,6 +47,13 @@ rights_proxy_home (const struct rights *r, uint32_t proxy, struct rights_key *ho
 }
 
 bool
+rights_proxy_is_entrusted (const struct rights *r, uint32_t proxy)
+{
+  const struct port *port = port_by_proxy (r, proxy);
+  return port && port->route && port->route->entrusted;
+}
+
+bool
 rights_proxy_is_passed_on (const struct rights *r, uint32_t proxy)
 {
   const struct port *port = port_by_proxy (r, proxy);

@@ -199,6 +199,7 @@ fields_of (uint8_t type)
     case FRAME_CLAIM:
       return KNOWN | HAS_KEY | HAS_COUNT | HAS_ID;
     case FRAME_CLAIMED:
+    case FRAME_ENTRUSTED:
       return KNOWN | HAS_KEY | HAS_ID | HAS_HANDLE | HAS_IDENTITY;
     case FRAME_CLAIM_FAILED:
     case FRAME_CLAIM_REFUSED:

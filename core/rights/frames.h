@@ -34,7 +34,8 @@ enum frame_type {
   FRAME_ROOT,          /* request, error, right */
   FRAME_UNCLAIM,       /* granter's key, handoff: the claimant has stopped waiting */
   FRAME_CLAIM_REFUSED, /* granter's key, handoff: the granter must be the relay */
-  FRAME_LAST = FRAME_CLAIM_REFUSED
+  FRAME_ENTRUSTED,     /* as CLAIMED, for a guarded port that the granter must not use */
+  FRAME_LAST = FRAME_ENTRUSTED
 };
 
 #define FRAME_CONTROL_BYTES_MAX 256u

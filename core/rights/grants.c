@@ -128,49 +128,30 @@ pending_emit (struct rights *r, struct pending *p, struct rights_action *a)
   return EMITTED;
 }
 
-/* Answers a claim.  PORT is NULL if there can be no grant for it.  */
 static enum dr_status
-answer_claim (struct rights *r, struct session *claimant, const struct rights_key *granter,
-              uint64_t handoff, struct port *port)
+deny_claim (struct rights *r, struct session *claimant, const struct rights_key *granter,
+            uint64_t handoff, enum frame_type type)
 {
-  struct frame f = { .type = FRAME_CLAIM_FAILED, .key = *granter, .id = handoff };
-  struct export *e = NULL;
-
-  if (port && port->state != STATE_DEAD && !port->once)
-    {
-      enum dr_status st = export_ensure (r, port, claimant, &e);
-      port_touch (r, port);
-      if (st && st != DR_LIMIT)
-        return st;
-    }
-  /* At the claimant's limit the claim fails.  The frame that caused this answer may be another
-     peer's, which is not to blame.  */
-  if (e)
-    {
-      f.type = FRAME_CLAIMED;
-      f.handle = port->handle;
-      f.identity = port_identity_for (r, port, &claimant->key);
-    }
+  struct frame f = { .type = type, .key = *granter, .id = handoff };
   struct note *note = note_new (r, claimant->id, 0, &f);
-  if (!note)
-    return DR_NO_MEMORY;
-  if (e)
-    {
-      e->count++;
-      if (port_has_route (port))
-        work_add (r, &e->work, EXPORT_MOVED);
-    }
   note_post (r, note);
-  return DR_OK;
+  return note ? DR_OK : DR_NO_MEMORY;
 }
 
-/* A port that the granter has brought here was its own, so it may choose the holders.  */
-static bool
-may_grant (const struct session *granter, const struct session *claimant, const struct port *port)
+/* Returns the type of the answer to a granted claim.  A port that the granter has brought here was
+   its own, so it may choose the holders.  */
+static enum frame_type
+judge_grant (const struct rights *r, const struct session *granter, const struct session *claimant,
+             const struct port *port)
 {
   const struct export *e = export_find (port, granter);
-  return (granter->trust != RIGHTS_TRUST_NONE && granter->trust >= claimant->trust)
-         || (e && e->gave_port);
+  if ((granter->trust != RIGHTS_TRUST_NONE && granter->trust >= claimant->trust)
+      || (e && e->gave_port))
+    return FRAME_CLAIMED;
+  return port->state == STATE_HOME && r->config.is_guarded
+                 && r->config.is_guarded (r->config.is_guarded_ctx, port->name)
+             ? FRAME_ENTRUSTED
+             : FRAME_CLAIM_REFUSED;
 }
 
 /* Answers a claim that has met its grant.  PORT is NULL if it is gone.  */
@@ -178,12 +159,32 @@ static enum dr_status
 answer_granted (struct rights *r, struct session *claimant, const struct session *granter,
                 uint64_t handoff, struct port *port)
 {
-  if (!port || may_grant (granter, claimant, port))
-    return answer_claim (r, claimant, &granter->key, handoff, port);
-  struct frame f = { .type = FRAME_CLAIM_REFUSED, .key = granter->key, .id = handoff };
+  struct frame f = { .key = granter->key, .id = handoff };
+  struct export *e = NULL;
+
+  if (!port || port->state == STATE_DEAD || port->once)
+    return deny_claim (r, claimant, &granter->key, handoff, FRAME_CLAIM_FAILED);
+  f.type = judge_grant (r, granter, claimant, port);
+  if (f.type == FRAME_CLAIM_REFUSED)
+    return deny_claim (r, claimant, &granter->key, handoff, FRAME_CLAIM_REFUSED);
+  enum dr_status st = export_ensure (r, port, claimant, &e);
+  port_touch (r, port);
+  if (st && st != DR_LIMIT)
+    return st;
+  /* At the claimant's limit the claim fails.  The frame that caused this answer may be another
+     peer's, which is not to blame.  */
+  if (!e)
+    return deny_claim (r, claimant, &granter->key, handoff, FRAME_CLAIM_FAILED);
+  f.handle = port->handle;
+  f.identity = port_identity_for (r, port, &claimant->key);
   struct note *note = note_new (r, claimant->id, 0, &f);
+  if (!note)
+    return DR_NO_MEMORY;
+  e->count++;
+  if (port_has_route (port))
+    work_add (r, &e->work, EXPORT_MOVED);
   note_post (r, note);
-  return note ? DR_OK : DR_NO_MEMORY;
+  return DR_OK;
 }
 
 static enum dr_status
@@ -195,11 +196,11 @@ take_claim (struct rights *r, struct session *s, const struct frame *f)
   if (key_equal (&f->key, &s->key) || f->id == 0)
     return DR_PEER_FAULT;
   if (!granter || granter->number != f->count)
-    return answer_claim (r, s, &f->key, f->id, NULL);
+    return deny_claim (r, s, &f->key, f->id, FRAME_CLAIM_FAILED);
   g = grant_find (r, granter->id, f->id);
   /* The grant is for another node.  */
   if (g && !key_equal (&g->to, &s->key))
-    return answer_claim (r, s, &f->key, f->id, NULL);
+    return deny_claim (r, s, &f->key, f->id, FRAME_CLAIM_FAILED);
   if (g)
     {
       enum dr_status st = answer_granted (r, s, granter, f->id, port_by_handle (r, g->handle));
@@ -211,7 +212,7 @@ take_claim (struct rights *r, struct session *s, const struct frame *f)
     return DR_PEER_FAULT;
   /* The claimant only does what granters tell it, so it is not to blame for too many claims.  */
   if (!pending_has_room (r, s, granter))
-    return answer_claim (r, s, &f->key, f->id, NULL);
+    return deny_claim (r, s, &f->key, f->id, FRAME_CLAIM_FAILED);
   return pending_add (r, s, granter, f->id);
 }
 

@@ -351,12 +351,14 @@ claim_emit (struct rights *r, struct claim *c, struct rights_action *a)
   return EMITTED;
 }
 
-/* Takes the reference that CLAIMED brings from the home node, or RELAYED from the granter.  */
+/* Takes the reference that CLAIMED or ENTRUSTED brings from the home node, or RELAYED from the
+   granter.  */
 static enum dr_status
 take_reference (struct rights *r, struct session *s, const struct frame *f, struct claim *c)
 {
   struct port *port = c->port;
   struct resolved v = { 0 };
+  bool from_home = f->type != FRAME_RELAYED, entrusted = f->type == FRAME_ENTRUSTED;
   enum dr_status st;
 
   if (f->handle == 0)
@@ -364,6 +366,7 @@ take_reference (struct rights *r, struct session *s, const struct frame *f, stru
   /* If this is another port than the one that moved, or nobody waits any more, the reference goes
      back.  */
   bool idle = c->moved ? !port || !identity_equal (&port->identity, &f->identity) : !c->waiting;
+  idle |= c->moved && entrusted; /* a server may have got that port from the granter */
   if (idle)
     st = import_for (r, s, f->handle, NULL, &v.import);
   else
@@ -374,8 +377,9 @@ take_reference (struct rights *r, struct session *s, const struct frame *f, stru
   idle |= c->moved && v.port && v.port != port;
   struct import *i = v.import;
   bool dead = i->tombstone;
-  i->relayed = f->type == FRAME_RELAYED && !i->count;
-  if (f->type == FRAME_CLAIMED && !i->count && !i->quota)
+  i->relayed = !from_home && !i->count;
+  i->entrusted |= entrusted;
+  if (from_home && !i->count && !i->quota)
     {
       i->quota = claim_quota (r, c);
       c->in_quota = false;
@@ -389,7 +393,7 @@ take_reference (struct rights *r, struct session *s, const struct frame *f, stru
       c->import = i;
       i->pins++;
     }
-  claim_end (r, c, !idle && (!dead || f->type == FRAME_CLAIMED), f->type == FRAME_CLAIMED);
+  claim_end (r, c, !idle && (!dead || from_home), from_home);
   return DR_OK;
 }
 
@@ -401,7 +405,7 @@ take_answer (struct rights *r, struct session *s, const struct frame *f)
 
   if (!c)
     return DR_PEER_FAULT;
-  if (f->type == FRAME_CLAIMED || f->type == FRAME_RELAYED)
+  if (f->type == FRAME_CLAIMED || f->type == FRAME_ENTRUSTED || f->type == FRAME_RELAYED)
     return take_reference (r, s, f, c);
   if (f->type == FRAME_CLAIM_REFUSED)
     claim_unreachable (r, c);
@@ -442,6 +446,7 @@ handoff_frame (struct rights *r, struct session *s, const struct frame *f)
   switch (f->type)
     {
     case FRAME_CLAIMED:
+    case FRAME_ENTRUSTED:
     case FRAME_CLAIM_FAILED:
     case FRAME_CLAIM_REFUSED:
     case FRAME_RELAYED:

@@ -25,6 +25,7 @@ struct import
   uint32_t unacked;    /* messages sent, and not yet credited */
   uint64_t unacked_bytes;
   bool once, tombstone;
+  bool entrusted;  /* see rights_proxy_is_entrusted */
   bool relayed;    /* the peer is a relay, not the home node */
   bool twins_turn; /* the twin is the first to get the next credit */
 };

@@ -145,6 +145,11 @@ struct rights_config
   /* Returns how many bytes the answer to a peer's REQUEST can have, or 0 if it is short or not
      known.  REQUEST has passed wire_check.  NULL: nothing is known of any answer.  */
   uint64_t (*answer_bytes) (const struct wire_message *request);
+  /* Tells whether peers hold the local NAME only to give it to programs.  A less trusted peer may
+     still hand such a port off, and the claimant gets it as entrusted.  NULL: no port is
+     guarded.  */
+  bool (*is_guarded) (void *ctx, uint32_t name);
+  void *is_guarded_ctx;
 
   uint32_t window_messages; /* per import: messages sent and not yet delivered */
   uint64_t window_bytes;    /* per import: their bytes; one message of any size always fits */
@@ -494,6 +499,10 @@ struct rights_queue_status
 /* Stores in *HOME the node to which messages from PROXY are sent.  False: there is no such proxy,
    or its home node has not yet confirmed a route.  */
 bool rights_proxy_home (const struct rights *rights, uint32_t proxy, struct rights_key *home);
+
+/* Returns whether PROXY is a guarded port that came through a node which its home node distrusts.
+   The driver must keep restricted peers from using it, also as an argument.  */
+bool rights_proxy_is_entrusted (const struct rights *rights, uint32_t proxy);
 
 /* Returns whether a peer holds the port of PROXY from this node, or a message or a hand-off with
    the port is under way.  */

@@ -81,7 +81,15 @@ equal "ro: nothing has changed" "$before" "$(state)"
 on 1 ": >/srv/open/victim; netmsg stop; sed '/node2/s/ user=root.*/ user=root ro/' /tmp/peers >$peers; netmsg -s /" &&
 	on 3 "netmsg stop; cp /tmp/peers $peers; netmsg -s /" && on 2 'netmsg -s /; settrans -ac /m3 netmsg node3' || bail_out "node 1 trusts only node 3"
 equal "ro: a trusted node's server cannot write for the peer" 'error 30' "$(on 2 "$raw deputy /m/srv/open /m3/servers/socket/1")"
+on 1 "netmsg stop; sed '/node2/s| user=root.*| path=/srv/x|' /tmp/peers >$peers; netmsg -s /; mkdir /srv/open/m; settrans -a /srv/open/m netmsg node2" &&
+	on 3 "netmsg stop; sed '/node2/s/ user=root.*//' /tmp/peers >$peers; netmsg -s /; settrans -ac /m1 netmsg node1" ||
+	bail_out "node 3 reaches node 2 through node 1"
+equal "a third node's program can leave the mount of a restricted peer by .." plain "$(on 3 'cat /m1/srv/open/m/../../plain')"
+contains "... but that node's server cannot for the peer" '^done 0, forbidden [1-9]' \
+	"$(on 2 "DEPUTY=/m3/servers/socket/1 $raw smuggle /m \$(pidof tmpfs)")"
+on 3 'settrans -g /m1'
 on 2 'settrans -g /m3; rm /m3'
+on 1 'settrans -g /srv/open/m; rmdir /srv/open/m'
 
 # Node 2 lets node 1 only read, and still hears from it that a file changes.
 on 1 'echo old >/srv/open/told' && on 2 "sed -i '/node1/s/\$/ ro/' $peers" && allow user=root 'sleep 1; cat /m/srv/open/told; ls -l /m/srv/open' || bail_out "node 2 lets node 1 read"
@@ -108,6 +116,14 @@ as_other() # LABEL OPTIONS UID
 }
 as_other "nobody by default" '' 65534
 as_other "user=1000:100" 'user=1000:100' 1000
+equal "that user's translator has a parent, on both nodes" $'plain\nplain' \
+	"$(on 2 'mkdir -p /m/srv/open/d/t /m/srv/x/moving; settrans -a /m/srv/open/d/t /hurd/tmpfs; cat /m/srv/open/d/t/../../../plain'
+	   on 1 'cat /srv/open/d/t/../../../plain')"
+on 1 'mkdir -m 700 /shut; mkdir -m 777 /shut/open; mv /srv/open/d/t /shut/open; rmdir /srv/open/d; cd /shut/open/t; sleep 100 &' ||
+	bail_out "root moves the translator below a closed directory"
+contains "... but the peer cannot use one that only root has reached" '^done 0, forbidden [1-9]' \
+	"$(on 2 "$raw smuggle /m/srv/x \$(pidof tmpfs | xargs -n 1 | sort -n | tail -n 1)")"
+on 1 'killall sleep; settrans -fg /shut/open/t; rm -r /shut /srv/x/moving'
 on 1 'mkdir /srv/own; chown 1000 /srv/own; settrans -a /srv/own /hurd/tmpfs' || bail_out "root mounts on that user's directory"
 equal "... who gets no control port, and so cannot be root there" 'error 1' "$(on 2 "$raw users /m/srv/own 1")"
 on 1 'settrans -g /srv/own; netmsg -s /srv/own'

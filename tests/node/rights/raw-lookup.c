@@ -10,7 +10,8 @@
      raw-lookup crowd DIRECTORY ABOVE   ask it for its root with many ports for ABOVE, and keep the
                                         first answers; print how many it got, and wait for a signal
      raw-lookup smuggle DIRECTORY PID   rename "moving" there into each send right that process PID
-                                        has; print how often that was done, and forbidden
+                                        has; print how often that was done, and forbidden.  With
+                                        DEPUTY=SERVER, try `deputy` on each forbidden right
      raw-lookup deputy DIRECTORY SERVER have a named pipe of the socket server SERVER pass on a
                                         request to remove "victim" there
      raw-lookup bounce DIRECTORY NAME   send requests to that file with plain send rights as reply
@@ -182,6 +183,21 @@ crowd (const char *mount, const char *above)
   return pause ();
 }
 
+static kern_return_t
+use_deputy (file_t directory, const char *server)
+{
+  mach_port_t address, end;
+  retry_type retry;
+  string_t rest;
+  kern_return_t result
+      = socket_fabricate_address (file_name_lookup (server, 0, 0), AF_UNIX, &address);
+
+  if (result == KERN_SUCCESS)
+    result = fsys_getroot (address, directory, MACH_MSG_TYPE_COPY_SEND, NULL, 0, NULL, 0, WIRE_READ,
+                           &retry, rest, &end);
+  return result != KERN_SUCCESS ? result : dir_unlink (end, "victim");
+}
+
 /* A file server has the directories in which other machines have mounted it.  */
 static int
 smuggle (file_t directory, pid_t server)
@@ -198,23 +214,13 @@ smuggle (file_t directory, pid_t server)
       {
         kern_return_t result = dir_rename (directory, "moving", right, "moved", 0);
 
+        if (ERROR_NUMBER (result) == EPERM && getenv ("DEPUTY") != NULL)
+          result = use_deputy (right, getenv ("DEPUTY"));
         done += result == KERN_SUCCESS;
         forbidden += ERROR_NUMBER (result) == EPERM;
       }
   printf ("done %u, forbidden %u\n", done, forbidden);
   return 0;
-}
-
-static int
-use_deputy (file_t directory, const char *server)
-{
-  mach_port_t address, end;
-  retry_type retry;
-  string_t rest;
-
-  return say_error (socket_fabricate_address (file_name_lookup (server, 0, 0), AF_UNIX, &address)
-     ?: fsys_getroot (address, directory, MACH_MSG_TYPE_COPY_SEND, NULL, 0, NULL, 0, WIRE_READ, &retry, rest, &end)
-     ?: dir_unlink (end, "victim"));
 }
 
 /* Sends request ID with the arguments of an io_seek that moves on by one byte.  */
@@ -283,7 +289,7 @@ main (int argc, char **argv)
   if (strcmp (argv[1], "bounce") == 0)
     return chdir (argv[2]) || bounce (argv[3]);
   if (strcmp (argv[1], "deputy") == 0)
-    return use_deputy (directory, argv[3]);
+    return say_error (use_deputy (directory, argv[3]));
   if (strcmp (argv[1], "smuggle") == 0)
     return smuggle (directory, atoi (argv[3]));
   result = file_reparent (directory, MACH_PORT_NULL, &root);
