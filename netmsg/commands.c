@@ -12,8 +12,6 @@
 #include <string.h>
 #include <unistd.h>
 
-enum { FIND_TRIES = 10, FIND_PAUSE_US = 50000 };
-
 static bool
 background_body (const struct options *options, void (*ready) (void))
 {
@@ -48,13 +46,9 @@ run_server (const struct options *options, struct complaint *complaint)
     return daemon_run (options, options->argument, NULL, complaint);
   if (control == MACH_PORT_NULL && run_in_background (background_body, options))
     return true;
-  /* If that failed, the process has printed the reason.  But a mount may have started a server at
-     the same time.  */
-  for (int i = 0; i < FIND_TRIES && control == MACH_PORT_NULL; i++)
-    {
-      usleep (FIND_PAUSE_US);
-      control = find_server ();
-    }
+  /* If that failed, the process has printed the reason.  */
+  if (control == MACH_PORT_NULL)
+    control = find_rival_server ();
   if (control == MACH_PORT_NULL)
     exit (1);
   mach_port_deallocate (mach_task_self (), control);

@@ -17,6 +17,7 @@
 #include <unistd.h>
 
 #define READY_BYTE 'r'
+enum { FIND_TRIES = 10, FIND_PAUSE_US = 50000 };
 
 /* Returns CONTROL if a server answers there.  Drops the right otherwise.  */
 static mach_port_t
@@ -151,6 +152,19 @@ daemon_body (const struct options *options, void (*ready) (void))
 }
 
 mach_port_t
+find_rival_server (void)
+{
+  mach_port_t control = MACH_PORT_NULL;
+
+  for (int i = 0; i < FIND_TRIES && control == MACH_PORT_NULL; i++)
+    {
+      usleep (FIND_PAUSE_US);
+      control = find_server ();
+    }
+  return control;
+}
+
+mach_port_t
 find_or_start_server (const struct options *options, struct complaint *complaint)
 {
   mach_port_t control = find_server ();
@@ -164,8 +178,7 @@ find_or_start_server (const struct options *options, struct complaint *complaint
     }
   if (!run_in_background (daemon_body, options))
     {
-      /* another process may have started a server at the same time, which serves as well */
-      control = find_server ();
+      control = find_rival_server ();
       if (control == MACH_PORT_NULL)
         complain (complaint, "cannot start this node's netmsg (see the line above)");
       return control;

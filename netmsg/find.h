@@ -17,6 +17,10 @@ mach_port_t find_server (void);
    the home node.  */
 mach_port_t find_machine_server (void);
 
+/* Like find_server, after the start of a server has failed.  Another process may be starting one
+   just now, so the function waits a moment for it.  */
+mach_port_t find_rival_server (void);
+
 /* Like find_server, but starts a server in the background with these options if there is none.  If
    a server runs already, its port and files must be those in OPTIONS, unless OPTIONS has the
    defaults.  */
