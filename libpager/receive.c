@@ -165,8 +165,9 @@ static kern_return_t
 take_farewell (struct port_info *object, const struct farewell *farewell)
 {
   struct pager *pager = enter_and_terminate (object, farewell->control.name);
-  if (pager)
-    engine_leave (pager);
+  if (!pager)
+    return FAREWELL_TOO_LATE;
+  engine_leave (pager);
   drop_port (farewell->control.name);
   return 0;
 }

@@ -143,8 +143,8 @@ bool bridge_keep_rights (struct bridge *bridge, uint32_t count);
 void bridge_release_rights (struct bridge *bridge, uint32_t count);
 
 /* Has the kernel return its changed pages of other machines' memory objects, except wired ones.
-   Waits up to LIMIT_US for the pagers, and returns whether all have confirmed them.  The bridge
-   must not be entered.  */
+   Waits up to LIMIT_US for the pagers, and returns whether all have confirmed them.  With a limit
+   of 0 it is enough that the pages have left the kernel.  The bridge must not be entered.  */
 bool bridge_save_pages (struct bridge *bridge, uint64_t limit_us);
 
 /* The same before the bridge's end.  The kernel gives up all pages of such objects, and the pagers

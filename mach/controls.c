@@ -394,8 +394,8 @@ controls_return_pages (struct controls *controls, mach_port_t port)
 {
   struct control *control = map_get (&controls->records, port);
 
-  if (control->dirty_bytes > 0)
-    return_dirty_pages (controls, control, 0);
+  /* The count can be 0 although a page is dirty, if it was taken while a grant was under way.  */
+  return_dirty_pages (controls, control, 0);
   return (controls->closed ? return_all_pages (control) : control->dirty_bytes == 0)
          && !flush_is_pending (control->name, 0, UINT64_MAX);
 }

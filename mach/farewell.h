@@ -3,7 +3,7 @@
 
    The kernel sends memory_object_terminate only when the last mapping ends.  If the control port
    dies before that, libpager counts each page as lost that the kernel was allowed to write.  The
-   farewell says that the kernel has no pages, and has returned all changes.  It has no reply.  */
+   farewell says that the kernel has no pages, and has returned all changes.  */
 #ifndef DR_MACH_FAREWELL_H
 #define DR_MACH_FAREWELL_H
 
@@ -11,6 +11,7 @@
 #include <stdbool.h>
 
 #define FAREWELL_ID 470961
+#define FAREWELL_TOO_LATE KERN_FAILURE /* code of the reply: the kernel was no client any more */
 
 struct farewell
 {

@@ -81,7 +81,7 @@
 #define FLUSHERS_MAX 64                   /* threads for that; each may wait for a wired page */
 #define FLUSHES_PENDING_MAX 4             /* of these threads for one object */
 #define FLUSH_WAIT_MS 100                 /* for one of these threads */
-#define SAVE_TRIES 10                     /* of such waits, when netmsg saves all changes */
+#define SAVE_TRIES 10                     /* for each object at a sync, FLUSH_WAIT_MS apart */
 #define RETURN_RUN_BYTES_MAX (128u << 10) /* of dirty pages in one call */
 #define SHRINK_PIECE_BYTES (16u << 20)    /* in one call, if the kernel cannot list the pages */
 #define SHRINK_BYTES_MAX (64ull << 30)    /* in all of these calls for one list */

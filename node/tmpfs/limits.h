@@ -90,5 +90,6 @@
 /* A sync of everything waits so long for its files, and as long for its translators.  Each of them
    can be silent, and nobody shall have to wait for all to shut the machine down.  */
 #define TMPFS_SYNCFS_US 60000000u
+#define TMPFS_SYNCFS_PAUSE_US 100000u /* before a busy translator is asked again */
 
 #endif

@@ -2,6 +2,7 @@
 /* Active translators: which node has which one, and what happens when one dies.  */
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 #include <hurd/fsys.h>
 #include <hurd_abi.h>
 #include <request_limit.h>
@@ -138,6 +139,23 @@ translator_goaway (mach_port_t control, int flags, mach_port_t client)
   return error;
 }
 
+/* netmsg is busy while several other syncs wait, and these may not cover the caller's changes.  */
+static error_t
+request_sync (mach_port_t control, bool waits, unsigned limit_ms)
+{
+  uint64_t now_us = server_now_us (), end_us = now_us + limit_ms * 1000ull;
+  for (;;)
+    {
+      posix_limit_requests ((end_us - now_us) / 1000 + 1);
+      error_t error = fsys_syncfs (control, waits, 0);
+      posix_limit_requests (0);
+      now_us = server_now_us () + TMPFS_SYNCFS_PAUSE_US;
+      if (error != HURD_EBUSY || !waits || now_us >= end_us)
+        return error;
+      usleep (TMPFS_SYNCFS_PAUSE_US);
+    }
+}
+
 static void
 sync_one (mach_port_t control, bool waits, unsigned limit_ms, mach_port_t client)
 {
@@ -146,9 +164,7 @@ sync_one (mach_port_t control, bool waits, unsigned limit_ms, mach_port_t client
     return;
   if (!lookup_call_begin (&wait, (const void *)(uintptr_t)control))
     {
-      posix_limit_requests (limit_ms);
-      error_t error = fsys_syncfs (control, waits, 0);
-      posix_limit_requests (0);
+      error_t error = request_sync (control, waits, limit_ms);
       lookup_call_end (&wait, error);
     }
   mach_port_deallocate (mach_task_self (), control);

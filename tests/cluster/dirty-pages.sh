@@ -30,19 +30,20 @@ contains "sync waits for the changed pages of a mount" '^wrong 0,' "$(on 1 '/tes
 
 # has_round FILE ROUND: node 1 finds all marks of that round in FILE, and leaves those of the next.
 has_round() { on 1 "/tests/cluster/sweep $1 2 $(($2 + 1))" | grep -q '^wrong 0,'; }
-staying() { echo "(/tests/cluster/sweep /mnt$1 2 $2 stay &) | read _"; }
+staying() { echo "(/tests/cluster/sweep $1 2 $2 stay &) | read _"; }
 on 1 'settrans -ac /inner /hurd/tmpfs 8M && truncate -s 2M /inner/f /small' || bail_out "node 1 has a second file system"
 cluster switch rate "$slow_kbit_s" >/dev/null
-on 2 "$(staying /inner/f 1); killall sweep; sync" && on 1 'netmsg stop; netmsg -s /' || bail_out "the session ends after a sync"
+on 2 "$(staying /mnt/inner/f 1); killall sweep; sync" && on 1 'netmsg stop; netmsg -s /' || bail_out "the session ends after a sync"
 passes "... also of a file system inside the mount" has_round /inner/f 1
 passes "netmsg stops while changed pages travel" on 2 '/tests/cluster/sweep /mnt/small 2 1 leave; netmsg stop'
 passes "... and they arrive" has_round /small 1
 cluster switch clear >/dev/null
-on 2 "$(staying /small 3); netmsg stop; killall sweep"
+on 2 "$(staying /mnt/small 3); netmsg stop; killall sweep"
 passes "netmsg stop saves the changes of a running program" has_round /small 3
-on 2 "$(staying /small 5); sync; netmsg stop; killall sweep"
-passes "... and gives up saved pages that the program may still write" has_round /small 5
-on 1 'settrans -fg /inner; rm /small'
+# A page counts as lost only as long as another kernel maps the file.
+on 1 "$(staying /small 5)" && on 2 "$(staying /mnt/small 6)" && on 1 sync && on 2 'netmsg stop; killall sweep'
+passes "... and gives up saved pages that the program may still write" has_round /small 6
+on 1 'killall sweep; settrans -fg /inner; rm /small'
 
 on 1 'head -c 1048576 /dev/urandom >/large' || bail_out "node 1 has a file to read"
 equal "reads that ask for more than node 1 has memory wait for their turn" '250 of 250' \

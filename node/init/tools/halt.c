@@ -28,7 +28,8 @@ main (int argc, char **argv)
   if (!error)
     {
       sync ();
-      /* Peers get their pages back, and need not wait for silence.  netmsg needs 33 s at most.  */
+      /* Peers get their pages back, and need not wait for silence.  That can take 33 s,
+         so `status` first shows that netmsg runs and answers.  */
       system (
           "/bin/timeout 10 /bin/netmsg status >/dev/null 2>&1 && /bin/timeout 40 /bin/netmsg stop");
       error = host_reboot (host_priv, option);
