@@ -192,7 +192,7 @@ border_renew_trust (struct service *s, const struct member *member)
 }
 
 void
-parents_publish (struct parents *parents, mach_port_t port)
+parents_mark (struct parents *parents, mach_port_t port, unsigned marks)
 {
 }
 

@@ -72,9 +72,10 @@ sees_all_parents (const struct service *service, const struct member *member)
          || runs_our_programs (member);
 }
 
-/* Returns whether RIGHT is a third machine's parent that this machine must keep from MEMBER.  */
+/* Returns whether RIGHT is a third machine's parent that this machine must keep from MEMBER.  That
+   machine itself may name it, and so may a peer whose programs would get it here anyway.  */
 static bool
-is_entrusted (struct service *service, const struct member *member, mach_port_t right)
+is_withheld (struct service *service, const struct member *member, mach_port_t right)
 {
   uint32_t proxy;
 
@@ -88,12 +89,14 @@ is_entrusted (struct service *service, const struct member *member, mach_port_t 
 static bool
 may_use (struct service *service, const struct member *member, mach_port_t right)
 {
-  if (is_entrusted (service, member, right))
+  unsigned marks = parents_marks (&service->parents, right);
+
+  if (is_withheld (service, member, right))
     return false;
   if (member == NULL || !sees_parents (service, member))
-    return !parents_have (&service->parents, right);
+    return marks == 0;
   /* Any other directory of a third machine is that machine's concern.  */
-  return !parents_have_private (&service->parents, right) || is_proxy (service, right);
+  return marks == 0 || marks & PARENT_PUBLIC || is_proxy (service, right);
 }
 
 struct sender
@@ -224,6 +227,9 @@ border_refusal (void *argument, const struct rights_key *key, const mach_msg_hea
   switch (permission_needed (request))
     {
     case PERMISSION_RUN_ONE:
+      /* A relay would run the program itself, in another machine's name.  */
+      if (is_proxy (service, request->msgh_remote_port))
+        return WIRE_EPERM;
       return may_run (member->peer) ? BRIDGE_ASK_UNORDERED : WIRE_EPERM;
     case PERMISSION_RUN:
       if (!may_run (member->peer))
@@ -332,7 +338,7 @@ guard_translators_parent (struct service *service, mach_msg_header_t *message)
       || !parents_note (&service->parents, service->bridge, message))
     keep_back (message, GETROOT_PARENT);
   else if (is_for_user_of (member, message))
-    parents_publish (&service->parents, message_send_right (message, GETROOT_PARENT));
+    parents_mark (&service->parents, message_send_right (message, GETROOT_PARENT), PARENT_PUBLIC);
 }
 
 bool

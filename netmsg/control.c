@@ -30,7 +30,7 @@
 #include <unistd.h>
 
 #define CONTROL_THREADS 8 /* requests that may wait for a host at the same time */
-#define SYNCS_MAX 4       /* of these */
+#define SYNCS_MAX 4       /* threads that may wait for pagers */
 #define REQUEST_BYTES_MAX 16384
 #define REQUEST_RIGHTS_MAX 8
 #define ID_NETMSG_STOP 470004
@@ -222,12 +222,12 @@ S_netmsg_cache (mach_port_t control, mach_port_t root, mach_port_t file, mach_po
 }
 
 kern_return_t
-S_netmsg_public_parent (mach_port_t control, mach_port_t parent)
+S_netmsg_mount_parent (mach_port_t control, mach_port_t parent, int is_public)
 {
   if (!may_control (control))
     return WIRE_EPERM;
   bridge_enter (running->bridge);
-  parents_publish (&running->parents, parent);
+  parents_mark (&running->parents, parent, PARENT_OF_MOUNT | (is_public ? PARENT_PUBLIC : 0));
   bridge_leave (running->bridge);
   mach_port_deallocate (mach_task_self (), parent);
   return KERN_SUCCESS;
@@ -251,11 +251,12 @@ give_control (mach_port_t control, mach_port_t dotdot, const struct requester *r
 static kern_return_t
 sync_pages (int wait, int children)
 {
-  kern_return_t result = WIRE_EBUSY;
+  kern_return_t result = KERN_SUCCESS;
 
-  if (__atomic_add_fetch (&running->syncs, 1, __ATOMIC_RELAXED) <= SYNCS_MAX)
-    result = bridge_save_pages (running->bridge, wait ? SAVE_PAGES_US : 0) || !wait ? KERN_SUCCESS
-                                                                                    : WIRE_EIO;
+  if (__atomic_add_fetch (&running->syncs, 1, __ATOMIC_RELAXED) > SYNCS_MAX)
+    result = WIRE_EBUSY;
+  else if (!bridge_save_pages (running->bridge, wait ? SAVE_PAGES_US : 0))
+    result = WIRE_EIO;
   __atomic_sub_fetch (&running->syncs, 1, __ATOMIC_RELAXED);
   return result;
 }

@@ -110,7 +110,7 @@ sets_lock (int32_t id)
 static bool
 is_parent (void *parents, uint32_t name)
 {
-  return parents_have (parents, name);
+  return parents_marks (parents, name) & PARENT_OF_MOUNT;
 }
 
 static bool

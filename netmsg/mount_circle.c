@@ -83,7 +83,7 @@ ascend (mach_port_t root, mach_port_t parent)
   mach_port_t wanted = root_file_identity (root), here = root_file_identity (parent), at = parent;
   mach_port_t own_root = root_path_identity ("/");
   struct ascent ascent = { 0 };
-  bool crossed = false, is_top = false, is_public = false;
+  bool crossed = false, is_top = false, has_own_root = false;
 
   if (mach_port_mod_refs (mach_task_self (), at, MACH_PORT_RIGHT_SEND, 1) != KERN_SUCCESS)
     at = MACH_PORT_NULL;
@@ -95,7 +95,7 @@ ascend (mach_port_t root, mach_port_t parent)
       mach_port_t above = root_file_identity (at);
 
       is_top = above == here && !crossed; /* the root of the whole tree is its own parent */
-      is_public |= here == own_root; /* the top can be that of a chroot, or of another machine */
+      has_own_root |= here == own_root;
       drop_port (here);
       here = above;
       ascent.crossings += crossed;
@@ -103,7 +103,9 @@ ascend (mach_port_t root, mach_port_t parent)
       if (is_top && ascent.crossings == 0)
         place_find (parent, depth, &ascent.place);
     }
-  ascent.place.is_public = is_public;
+  /* The top can be that of a chroot.  Or the path goes on above this machine's root, on a machine
+     that has mounted it.  A closed directory counts there too, if that machine answers at all.  */
+  ascent.place.is_public = has_own_root && (is_top || ascent.has_root || !MACH_PORT_VALID (here));
   if (ascent.crossings > 0 && !ascent.has_root && !is_top)
     ascent.barrier = at;
   else

@@ -4,23 +4,19 @@
 #include "items.h"
 #include "limits.h"
 
-bool
-parents_have (const struct parents *parents, mach_port_t port)
+unsigned
+parents_marks (const struct parents *parents, mach_port_t port)
 {
-  return map_get (&parents->ports, port) != NULL;
+  return (uintptr_t)map_get (&parents->ports, port);
 }
 
 void
-parents_publish (struct parents *parents, mach_port_t port)
+parents_mark (struct parents *parents, mach_port_t port, unsigned marks)
 {
-  if (parents_have (parents, port))
-    map_put (&parents->public, port, parents);
-}
+  uintptr_t old = parents_marks (parents, port);
 
-bool
-parents_have_private (const struct parents *parents, mach_port_t port)
-{
-  return parents_have (parents, port) && map_get (&parents->public, port) == NULL;
+  if (old != 0)
+    map_put (&parents->ports, port, (void *)(old | marks));
 }
 
 /* Returns whether a peer holds PORT, or a message is about to give it to one.  Such a message has a
@@ -48,7 +44,6 @@ forget_unused (struct parents *parents, struct bridge *bridge)
     while ((port = ports->keys[slot]) != MACH_PORT_NULL && !is_in_use (bridge, port))
       {
         map_remove (ports, port);
-        map_remove (&parents->public, port);
         mach_port_deallocate (mach_task_self (), port);
       }
   parents->in_use = ports->used;
@@ -60,11 +55,11 @@ parents_note (struct parents *parents, struct bridge *bridge, const mach_msg_hea
   mach_port_t port = message_send_right (message, 0);
   kern_return_t result;
 
-  if (!MACH_PORT_VALID (port) || parents_have (parents, port))
+  if (!MACH_PORT_VALID (port) || parents_marks (parents, port) != 0)
     return true;
   if (parents->ports.used >= 2 * parents->in_use + PARENTS_SPARE)
     forget_unused (parents, bridge);
-  if (!map_put (&parents->ports, port, parents))
+  if (!map_put (&parents->ports, port, (void *)PARENT_NOTED))
     return false;
   result = mach_port_mod_refs (mach_task_self (), port, MACH_PORT_RIGHT_SEND, 1);
   if (result != KERN_SUCCESS)

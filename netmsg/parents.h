@@ -6,11 +6,8 @@
    itself, although its line in authorized_peers does not permit that.  Only a machine that runs
    programs of ours needs it, because they look up "..", too.
 
-   A parent is public if any user can reach it from the root directory.  It gives nothing new to a
-   peer that is served that root.
-
-   The file server can also give a parent to a program on a third machine.  That machine then
-   guards it in the same way (rights_proxy_is_entrusted).  */
+   The file server can also give a parent to a program on a third machine.  That machine then keeps
+   it from its own restricted peers (rights_proxy_is_entrusted).  */
 #ifndef NETMSG_PARENTS_H
 #define NETMSG_PARENTS_H
 
@@ -24,9 +21,17 @@
    the number.  All zero at first.  */
 struct parents
 {
-  struct map ports;  /* the keys are send rights */
-  struct map public; /* the parents that any user can reach */
-  size_t in_use;     /* how many were left when the unused ones were last forgotten */
+  struct map ports; /* send right -> its marks */
+  size_t in_use;    /* how many were left when the unused ones were last forgotten */
+};
+
+enum parent_marks {
+  PARENT_NOTED = 1,
+  /* The parent gives nothing new to a peer that is served the root directory.  Any user can reach
+     it from there, or the peer that holds it has done so.  */
+  PARENT_PUBLIC = 2,
+  /* A mount of this machine has named it.  A relayed request can have any port noted.  */
+  PARENT_OF_MOUNT = 4,
 };
 
 /* Notes the right in MESSAGE, a file_reparent or fsys_getroot request for another machine.
@@ -34,13 +39,10 @@ struct parents
 bool parents_note (struct parents *parents, struct bridge *bridge,
                    const mach_msg_header_t *message);
 
-/* Returns whether PORT is such a directory.  */
-bool parents_have (const struct parents *parents, mach_port_t port);
+/* Returns the marks of PORT; 0 if it is no such directory.  */
+unsigned parents_marks (const struct parents *parents, mach_port_t port);
 
-/* Records that the noted directory PORT is public.  Without memory it stays private.  */
-void parents_publish (struct parents *parents, mach_port_t port);
-
-/* Returns whether PORT is a noted directory, and not known to be public.  */
-bool parents_have_private (const struct parents *parents, mach_port_t port);
+/* Adds MARKS to PORT.  Does nothing if PORT is not noted, or if there is no memory.  */
+void parents_mark (struct parents *parents, mach_port_t port, unsigned marks);
 
 #endif

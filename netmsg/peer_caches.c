@@ -174,7 +174,7 @@ static bool
 is_parent (struct service *service, mach_port_t file)
 {
   bridge_enter (service->bridge);
-  bool result = parents_have (&service->parents, file);
+  bool result = parents_marks (&service->parents, file) != 0;
   bridge_leave (service->bridge);
   return result;
 }

@@ -256,8 +256,7 @@ reparent (mach_port_t dotdot, bool hidden, struct place *place)
       return MIG_SERVER_DIED;
     }
   self.place = *place;
-  if (place->is_public)
-    netmsg_public_parent (self.server, dotdot, MACH_MSG_TYPE_COPY_SEND);
+  netmsg_mount_parent (self.server, dotdot, MACH_MSG_TYPE_COPY_SEND, place->is_public);
   allow_cache (self.rooted);
   /* If the parent has died meanwhile, there is no right to keep and none to drop later.  */
   if (mach_port_mod_refs (mach_task_self (), dotdot, MACH_PORT_RIGHT_SEND, 1) == KERN_SUCCESS)

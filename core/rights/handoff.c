@@ -366,7 +366,8 @@ take_reference (struct rights *r, struct session *s, const struct frame *f, stru
   /* If this is another port than the one that moved, or nobody waits any more, the reference goes
      back.  */
   bool idle = c->moved ? !port || !identity_equal (&port->identity, &f->identity) : !c->waiting;
-  idle |= c->moved && entrusted; /* a server may have got that port from the granter */
+  /* The driver has not guarded the old port, so the granter may have given it to a server.  */
+  idle |= c->moved && entrusted;
   if (idle)
     st = import_for (r, s, f->handle, NULL, &v.import);
   else

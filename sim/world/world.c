@@ -161,6 +161,12 @@ on_trace (void *ctx, struct node *node, const char *format, ...)
 
 /* --- Nodes ------------------------------------------------------------------------ */
 
+static bool
+is_odd (void *ctx, uint32_t name)
+{
+  return name % 2 == 1;
+}
+
 void
 world_boot (struct world *w, unsigned i)
 {
@@ -171,6 +177,7 @@ world_boot (struct world *w, unsigned i)
   rights_config_default (&config);
   config.key.bytes[0] = (uint8_t)(i + 1);
   memcpy (config.secret.bytes, &epoch, sizeof epoch);
+  config.is_guarded = is_odd;
   config.window_messages = 1 + world_roll (w, WORLD_WINDOW_MAX);
   if (w->options.sealed)
     {

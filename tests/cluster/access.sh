@@ -81,6 +81,10 @@ equal "ro: nothing has changed" "$before" "$(state)"
 on 1 ": >/srv/open/victim; netmsg stop; sed '/node2/s/ user=root.*/ user=root ro/' /tmp/peers >$peers; netmsg -s /" &&
 	on 3 "netmsg stop; cp /tmp/peers $peers; netmsg -s /" && on 2 'netmsg -s /; settrans -ac /m3 netmsg node3' || bail_out "node 1 trusts only node 3"
 equal "ro: a trusted node's server cannot write for the peer" 'error 30' "$(on 2 "$raw deputy /m/srv/open /m3/servers/socket/1")"
+on 1 'settrans -a /n3 netmsg node3'
+equal "... even if the peer calls the directory a parent" 'error 30' \
+	"$(on 2 "RELAYED=/m/n3/srv $raw deputy /m/srv/open /m3/servers/socket/1")"
+on 1 'settrans -g /n3'
 on 1 "netmsg stop; sed '/node2/s| user=root.*| path=/srv/x|' /tmp/peers >$peers; netmsg -s /; mkdir /srv/open/m; settrans -a /srv/open/m netmsg node2" &&
 	on 3 "netmsg stop; sed '/node2/s/ user=root.*//' /tmp/peers >$peers; netmsg -s /; settrans -ac /m1 netmsg node1" ||
 	bail_out "node 3 reaches node 2 through node 1"

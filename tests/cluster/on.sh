@@ -102,6 +102,9 @@ contains "... does not show its processes" '^ .*- node3 ' "$(on 1 ps)"
 contains "... and lets nobody signal them" 'not permitted|No such process' "$(on 1 'kill 300002 2>&1')"
 equal "its files are still there" node3 "$(on 1 'cat /n/node3/etc/hostname')"
 
+on 3 'sed "/node1/s/ user=root.*//" /tmp/authorized_peers >/etc/netmsg/authorized_peers; netmsg stop; netmsg -s /' || bail_out "node 3 trusts only node 2"
+equal "node 1 relays, and runs no program in node 3's name" 255 "$(on 1 'on node2 on node3 true 2>/dev/null; echo $?')"
+
 on 3 'sed "s/ run=/ ro&/" /tmp/authorized_peers >/etc/netmsg/authorized_peers; netmsg stop; netmsg -s /' || bail_out "node 3 is read-only"
 equal "a program does not lead round ro" '255 node3' "$(on 1 'cd /n/node3/etc; on node3 rm hostname 2>/dev/null; echo $? $(cat hostname)')"
 contains "a node that may only read our files gets no program" '^on: node1: .* ro .* 255$' "$(on 3 'on node1 true 2>&1; echo $?' | tr '\n' ' ' | sed 's/ $//')"

@@ -13,7 +13,8 @@
                                         has; print how often that was done, and forbidden.  With
                                         DEPUTY=SERVER, try `deputy` on each forbidden right
      raw-lookup deputy DIRECTORY SERVER have a named pipe of the socket server SERVER pass on a
-                                        request to remove "victim" there
+                                        request to remove "victim" there.  With RELAYED=PATH, first
+                                        call DIRECTORY the parent of PATH
      raw-lookup bounce DIRECTORY NAME   send requests to that file with plain send rights as reply
                                         ports; print the ids of the replies, and the position
 
@@ -289,7 +290,11 @@ main (int argc, char **argv)
   if (strcmp (argv[1], "bounce") == 0)
     return chdir (argv[2]) || bounce (argv[3]);
   if (strcmp (argv[1], "deputy") == 0)
-    return say_error (use_deputy (directory, argv[3]));
+    {
+      if (getenv ("RELAYED") != NULL)
+        file_reparent (file_name_lookup (getenv ("RELAYED"), 0, 0), directory, &root);
+      return say_error (use_deputy (directory, argv[3]));
+    }
   if (strcmp (argv[1], "smuggle") == 0)
     return smuggle (directory, atoi (argv[3]));
   result = file_reparent (directory, MACH_PORT_NULL, &root);
