@@ -114,11 +114,13 @@ return_all_objects (struct saving *saving)
   return count == 0;
 }
 
-/* Sends a question to each pager that may have got changes.  Its object may have ended here.  */
-static void
+/* Sends a question to each pager that may have got changes.  Its object may have ended here.
+   False: a question could not be sent.  */
+static bool
 ask_pagers (struct saving *saving)
 {
   const struct map *proxies = &saving->bridge->proxies.by_number;
+  bool sent = true;
 
   bridge_enter (saving->bridge);
   for (size_t i = 0; i < proxies->slots; i++)
@@ -127,9 +129,10 @@ ask_pagers (struct saving *saving)
       mach_msg_header_t question = { .msgh_size = sizeof question, .msgh_id = PAGES_ARE_FOR_MANY };
 
       if (proxy != NULL && proxy->was_dirty)
-        enqueue (saving, proxy, &question);
+        sent &= enqueue (saving, proxy, &question);
     }
   bridge_leave (saving->bridge);
+  return sent;
 }
 
 /* Receives one message from REPLY.  False: the deadline has come, a pager is lost, or it had
@@ -159,7 +162,7 @@ bridge_save_pages (struct bridge *bridge, uint64_t limit_us)
 
   if (saving.reply == MACH_PORT_NULL)
     return saved && limit_us == 0;
-  ask_pagers (&saving);
+  saved &= ask_pagers (&saving);
   for (; saving.owed > 0; saving.owed--)
     saved &= await_pager (saving.reply, deadline_us);
   mach_port_mod_refs (mach_task_self (), saving.reply, MACH_PORT_RIGHT_RECEIVE, -1);
