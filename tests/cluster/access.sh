@@ -81,7 +81,7 @@ equal "ro: nothing has changed" "$before" "$(state)"
 on 1 ": >/srv/open/victim; netmsg stop; sed '/node2/s/ user=root.*/ user=root ro/' /tmp/peers >$peers; netmsg -s /" &&
 	on 3 "netmsg stop; cp /tmp/peers $peers; netmsg -s /" && on 2 'netmsg -s /; settrans -ac /m3 netmsg node3' || bail_out "node 1 trusts only node 3"
 equal "ro: a trusted node's server cannot write for the peer" 'error 30' "$(on 2 "$raw deputy /m/srv/open /m3/servers/socket/1")"
-on 1 'settrans -a /n3 netmsg node3'
+on 1 'settrans -a /n3 netmsg node3' || bail_out "node 1 mounts node 3"
 equal "... even if the peer calls the directory a parent" 'error 30' \
 	"$(on 2 "RELAYED=/m/n3/srv $raw deputy /m/srv/open /m3/servers/socket/1")"
 on 1 'settrans -g /n3'
@@ -121,7 +121,7 @@ as_other() # LABEL OPTIONS UID
 as_other "nobody by default" '' 65534
 as_other "user=1000:100" 'user=1000:100' 1000
 equal "that user's translator has a parent, on both nodes" $'plain\nplain' \
-	"$(on 2 'mkdir -p /m/srv/open/d/t /m/srv/x/moving; settrans -a /m/srv/open/d/t /hurd/tmpfs; cat /m/srv/open/d/t/../../../plain'
+	"$(on 2 'mkdir -p /m/srv/open/d/t /m/srv/x/moving; settrans -a /m/srv/open/d/t /hurd/tmpfs && cat /m/srv/open/d/t/../../../plain'
 	   on 1 'cat /srv/open/d/t/../../../plain')"
 on 1 'mkdir -m 700 /shut; mkdir -m 777 /shut/open; mv /srv/open/d/t /shut/open; rmdir /srv/open/d; cd /shut/open/t; sleep 100 &' ||
 	bail_out "root moves the translator below a closed directory"

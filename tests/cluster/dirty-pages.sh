@@ -25,15 +25,17 @@ contains "msync takes the pages out of memory if their copies might not fit" '^s
 contains "... and keeps their changes" '^wrong 0,' "$(on 1 "/tests/cluster/sweep /large $file_mib 3")"
 
 on 1 'truncate -s 4M /small' || bail_out "node 1 has a small file"
-on 2 '/tests/cluster/sweep /mnt/small 4 1 leave >/dev/null; sync; netmsg stop'
+# Node 1 ends the session, because a stop on node 2 would save the pages by itself.
+end_session() { on 1 'netmsg stop; netmsg -s /'; }
+cluster switch rate "$slow_kbit_s" >/dev/null
+on 2 '/tests/cluster/sweep /mnt/small 4 1 leave >/dev/null; sync' && end_session || bail_out "the session ends after a sync"
 contains "sync waits for the changed pages of a mount" '^wrong 0,' "$(on 1 '/tests/cluster/sweep /small 4 2; rm /small')"
 
 # has_round FILE ROUND: node 1 finds all marks of that round in FILE, and leaves those of the next.
 has_round() { on 1 "/tests/cluster/sweep $1 2 $(($2 + 1))" | grep -q '^wrong 0,'; }
 staying() { echo "(/tests/cluster/sweep $1 2 $2 stay &) | read _"; }
 on 1 'settrans -ac /inner /hurd/tmpfs 8M && truncate -s 2M /inner/f /small' || bail_out "node 1 has a second file system"
-cluster switch rate "$slow_kbit_s" >/dev/null
-on 2 "$(staying /mnt/inner/f 1); killall sweep; sync" && on 1 'netmsg stop; netmsg -s /' || bail_out "the session ends after a sync"
+on 2 "$(staying /mnt/inner/f 1); killall sweep; sync" && end_session || bail_out "the session ends after a sync"
 passes "... also of a file system inside the mount" has_round /inner/f 1
 passes "netmsg stops while changed pages travel" on 2 '/tests/cluster/sweep /mnt/small 2 1 leave; netmsg stop'
 passes "... and they arrive" has_round /small 1

@@ -291,8 +291,9 @@ main (int argc, char **argv)
     return chdir (argv[2]) || bounce (argv[3]);
   if (strcmp (argv[1], "deputy") == 0)
     {
-      if (getenv ("RELAYED") != NULL)
-        file_reparent (file_name_lookup (getenv ("RELAYED"), 0, 0), directory, &root);
+      if (getenv ("RELAYED") != NULL
+          && file_reparent (file_name_lookup (getenv ("RELAYED"), 0, 0), directory, &root) != 0)
+        return 1;
       return say_error (use_deputy (directory, argv[3]));
     }
   if (strcmp (argv[1], "smuggle") == 0)
