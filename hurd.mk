@@ -143,7 +143,7 @@ $(B)/mig/mach_debug/mach_debug.c $(B)/mig/mach_debug/mach_debug.h &:
 # start it with the library's folder in LD_LIBRARY_PATH. Set that with env, because settrans passes
 # no environment on.
 soname := libpager.so.0.3
-pager_sources := $(wildcard libpager/*.c core/pages/*.c core/base/*.c) mach/kernel_message.c mach/refusals.c
+pager_sources := $(wildcard libpager/*.c core/pages/*.c core/base/*.c) mach/kernel_message.c mach/name_port.c mach/refusals.c
 pager_objects := $(pager_sources:%.c=$(B)/pic/%.o) $(B)/pic/memory_object.o $(B)/pic/mig/mach_debug/mach_debug.o
 libpager: $(B)/lib/libpager.a $(B)/lib/$(soname)
 

@@ -19,7 +19,7 @@ VPATH = $(srcdir)
 drove = $(srcdir)/..
 own := $(patsubst $(srcdir)/%.c,%,$(wildcard $(srcdir)/*.c))
 core := $(foreach part,pages base,$(patsubst $(drove)/core/$(part)/%.c,$(part)-%,$(wildcard $(drove)/core/$(part)/*.c)))
-mach := mach-kernel_message mach-refusals
+mach := mach-kernel_message mach-name_port mach-refusals
 stubs := memory_objectServer mach_debugUser
 parts := $(own) $(core) $(mach) $(stubs)
 SRCS = $(own:=.c)

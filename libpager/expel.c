@@ -5,9 +5,10 @@
    messages would wait, too.  So the kernel is asked which pages are wired, and the others are
    discarded one by one.  A wired page itself stays as it is for the programs that map it.  */
 #include <errno.h>
-#include <mach_debug/mach_debug.h>
 
 #include "libpager/internal.h"
+#include "mach/kernel_object.h"
+#include "mach/name_port.h"
 
 struct expelled
 {
@@ -30,23 +31,13 @@ expel_page (mach_port_t control, const vm_page_info_t *page, bool wired)
   message_try (&m);
 }
 
-/* A client can call any port its name port.  Only the kernel's answer may be trusted.  */
-static bool
-names_an_object (mach_port_t name)
-{
-  enum { KERNEL_OBJECT_NAME = 16 }; /* IKOT_PAGING_NAME */
-  vm_offset_t address;
-  unsigned type;
-  return !mach_port_kernel_object (mach_task_self (), name, &type, &address)
-         && type == KERNEL_OBJECT_NAME;
-}
-
+/* A client can call any port its name port.  */
 static void
 expel (mach_port_t control, mach_port_t name, bool wired)
 {
   vm_page_info_t *pages = NULL;
   mach_msg_type_number_t count = 0;
-  if (!names_an_object (name) || mach_vm_object_pages (name, &pages, &count))
+  if (kernel_object_kind (name) != KERNEL_OBJECT_NAME || name_port_pages (name, &pages, &count))
     return;
   for (mach_msg_type_number_t i = 0; i < count; i++)
     expel_page (control, &pages[i], wired);

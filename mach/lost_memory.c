@@ -113,7 +113,7 @@ kernel_is_at (mach_port_t object)
 {
   vm_object_info_t info;
 
-  return name_port_info (object, &info) != KERN_SUCCESS || info.voi_paging_in_progress > 0;
+  return name_port_info (object, &info, NULL) != KERN_SUCCESS || info.voi_paging_in_progress > 0;
 }
 
 /* Leaves the wired pages to a thread, and waits until its call in the kernel has begun.  After the

@@ -76,7 +76,7 @@ call_kernel (mach_port_t object, mach_msg_id_t id, union call *call, unsigned co
 }
 
 kern_return_t
-name_port_info (mach_port_t object, vm_object_info_t *info)
+name_port_info (mach_port_t object, vm_object_info_t *info, mach_port_t *shadow)
 {
   union call call;
   kern_return_t result = call_kernel (object, ID_OBJECT_INFO, &call, 0);
@@ -84,6 +84,11 @@ name_port_info (mach_port_t object, vm_object_info_t *info)
   if (result != KERN_SUCCESS)
     return result;
   *info = call.reply.info;
+  if (shadow != NULL)
+    {
+      *shadow = call.reply.shadow.value;
+      call.reply.shadow.value = MACH_PORT_NULL;
+    }
   mach_msg_destroy (&call.reply.head.Head);
   return KERN_SUCCESS;
 }

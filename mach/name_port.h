@@ -4,7 +4,9 @@
    The kernel sends the receive right of an ended object's name port to the pager.  MIG's stubs
    would then wait for that pager, or for ever if the caller itself must pass the right on.  These
    functions fail with KERN_INVALID_ARGUMENT instead.  OBJECT is a send right to the name port, and
-   stays the caller's.  */
+   stays the caller's.
+
+   A mapping does not keep the name port, because the pager can destroy the object.  */
 #ifndef DR_MACH_NAME_PORT_H
 #define DR_MACH_NAME_PORT_H
 
@@ -13,8 +15,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* Calls mach_vm_object_info, and keeps no rights to the object's shadow and copy.  */
-kern_return_t name_port_info (mach_port_t object, vm_object_info_t *info);
+/* Calls mach_vm_object_info.  SHADOW may be NULL.  Otherwise the caller owns *SHADOW on success: a
+   send right to the name port of the object that OBJECT shadows, or null.  */
+kern_return_t name_port_info (mach_port_t object, vm_object_info_t *info, mach_port_t *shadow);
 
 /* Calls mach_vm_object_pages.  The caller frees *PAGES with vm_deallocate, unless *COUNT is 0, as
    after an error.  */

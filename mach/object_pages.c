@@ -25,7 +25,7 @@ count_pages (mach_port_t object)
 {
   vm_object_info_t info;
 
-  return name_port_info (object, &info) == KERN_SUCCESS ? info.voi_resident_page_count : 0;
+  return name_port_info (object, &info, NULL) == KERN_SUCCESS ? info.voi_resident_page_count : 0;
 }
 
 /* Returns the piece after the one that was flushed last, or else the first one.  */

@@ -6,6 +6,7 @@
 #include "mach/kernel_object.h"
 #include "mach/kernel_receives.h"
 #include "mach/limits.h"
+#include "mach/name_port.h"
 #include "mach/resident.h"
 #include "mach/unsent.h"
 
@@ -382,19 +383,15 @@ copy_pages (vm_address_t here, uint8_t *there, size_t bytes, bool to_object)
 static bool
 awaits_pager (vm_address_t address)
 {
-  mach_port_t self = mach_task_self (), object, shadow, copy;
+  mach_port_t self = mach_task_self (), object;
   vm_region_info_t region;
   vm_object_info_t info;
-  bool awaits = false;
+  bool awaits;
 
   if (mach_vm_region_info (self, address, &region, &object) != KERN_SUCCESS)
     return false;
-  if (mach_vm_object_info (object, &info, &shadow, &copy) == KERN_SUCCESS)
-    {
-      awaits = !(info.voi_state & VOI_STATE_PAGER_READY);
-      mach_port_deallocate (self, shadow);
-      mach_port_deallocate (self, copy);
-    }
+  awaits = name_port_info (object, &info, NULL) == KERN_SUCCESS
+           && !(info.voi_state & VOI_STATE_PAGER_READY);
   mach_port_deallocate (self, object);
   return awaits;
 }

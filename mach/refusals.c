@@ -3,6 +3,7 @@
 
 #include "mach/kernel_object.h"
 #include "mach/limits.h"
+#include "mach/name_port.h"
 
 #include <stdlib.h>
 #include <unistd.h>
@@ -86,7 +87,7 @@ clear_pages (struct refusals *refusals, struct hold *hold, bool alone)
   mach_msg_type_number_t count = 0;
   bool clear = true;
 
-  if (mach_vm_object_pages (hold->name, &pages, &count) != KERN_SUCCESS)
+  if (name_port_pages (hold->name, &pages, &count) != KERN_SUCCESS)
     {
       if (alone && !hold->shrunk)
         refusals->shrink (refusals, hold->object, hold->name);
@@ -105,15 +106,12 @@ clear_pages (struct refusals *refusals, struct hold *hold, bool alone)
 static bool
 may_end (struct refusals *refusals, struct hold *hold)
 {
-  mach_port_t shadow, copy;
   vm_object_info_t info;
 
   if (kernel_object_kind (hold->name) != KERNEL_OBJECT_NAME)
     return true;
-  if (mach_vm_object_info (hold->name, &info, &shadow, &copy) != KERN_SUCCESS)
+  if (name_port_info (hold->name, &info, NULL) != KERN_SUCCESS)
     return false;
-  mach_port_deallocate (mach_task_self (), shadow);
-  mach_port_deallocate (mach_task_self (), copy);
   bool alone = info.voi_ref_count <= OWN_REFERENCES;
   return (alone || info.voi_resident_page_count <= REFUSALS_LISTED_PAGES_MAX)
          && clear_pages (refusals, hold, alone);

@@ -5,6 +5,7 @@
 #include "mach/drop_port.h"
 #include "mach/limits.h"
 #include "mach/memory.h"
+#include "mach/name_port.h"
 
 #include <mach_debug/mach_debug.h>
 #include <setjmp.h>
@@ -71,13 +72,12 @@ is_internal (mach_port_t object, unsigned *looks)
 
   while (internal && object != MACH_PORT_NULL && *looks > 0)
     {
-      mach_port_t shadow = MACH_PORT_NULL, copy = MACH_PORT_NULL;
+      mach_port_t shadow = MACH_PORT_NULL;
       vm_object_info_t info;
 
       --*looks;
-      internal = mach_vm_object_info (object, &info, &shadow, &copy) == KERN_SUCCESS
+      internal = name_port_info (object, &info, &shadow) == KERN_SUCCESS
                  && info.voi_state & VOI_STATE_INTERNAL && is_named (info.voi_shadow, shadow);
-      drop_port (copy);
       drop_port (object);
       object = shadow;
     }

@@ -21,7 +21,11 @@ $(init_objects): $(init_build)/%.o: node/init/%.c $(wildcard node/init/*.h node/
 $(init_build)/%_server.o: $(init_build)/%_server.c $$(NODE_HEADERS) $$(NODE_HURD_HEADERS)
 	$(NODE_CC) $(init_flags) -w -c -o $@ $<
 
-$(B)/node/init.elf: $(init_objects) $(init_stubs:%=$(init_build)/%_server.o) $$(NODE_START_LIB) $$(NODE_LIBC)
+$(init_build)/name_port.o: mach/name_port.c $(wildcard mach/*.h) $$(NODE_HEADERS)
+	@mkdir -p $(@D)
+	$(NODE_CC) $(init_flags) $(WARN) -c -o $@ $<
+
+$(B)/node/init.elf: $(init_objects) $(init_build)/name_port.o $(init_stubs:%=$(init_build)/%_server.o) $$(NODE_START_LIB) $$(NODE_LIBC)
 	$(NODE_CC) -o $@ $(filter %.o %.a,$(filter-out $(NODE_LIBC),$^))
 
 node: $(B)/node/init.elf

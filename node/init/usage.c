@@ -4,6 +4,7 @@
 #include <mach_debug/mach_debug.h>
 #include "usage.h"
 #include "mach/drop_port.h"
+#include "mach/name_port.h"
 
 enum {
   PORTS_SEEN_MAX = 5000,  /* in one task; the others have as many messages */
@@ -51,16 +52,15 @@ usage_possible_bytes (mach_port_t task)
 static vm_size_t
 count_pages (mach_port_t object, mach_port_t seen[OBJECTS_SEEN_MAX])
 {
-  mach_port_t shadow, copy;
+  mach_port_t shadow;
   vm_object_info_t info;
   vm_size_t pages = 0;
 
   while (MACH_PORT_VALID (object) && seen[object % OBJECTS_SEEN_MAX] != object
-         && mach_vm_object_info (object, &info, &shadow, &copy) == KERN_SUCCESS)
+         && name_port_info (object, &info, &shadow) == KERN_SUCCESS)
     {
       if (info.voi_state & VOI_STATE_INTERNAL)
         pages += info.voi_resident_page_count;
-      drop_port (copy);
       drop_port (seen[object % OBJECTS_SEEN_MAX]);
       seen[object % OBJECTS_SEEN_MAX] = object;
       object = shadow;

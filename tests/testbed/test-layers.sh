@@ -3,7 +3,7 @@
 # The parts include only what ARCHITECTURE allows them, and each picture is made from its source as it is now.  Prints TAP.
 cd "$(dirname "$0")/../.." || exit 1
 number=0 failures=0
-echo 1..10
+echo 1..11
 
 check() # WHAT WRONG: passes if WRONG is empty
 {
@@ -29,6 +29,8 @@ check 'interpose includes core and mach only' "$(included interpose 'netmsg|libp
 check 'netmsg includes no other program' "$(included netmsg 'libpager|rpctrace|node|cluster')"
 check 'libpager includes no other program' "$(included libpager 'netmsg|rpctrace|node|cluster')"
 check 'rpctrace includes no other program' "$(included rpctrace 'netmsg|libpager|node|cluster')"
+check 'calls to name ports go through mach/name_port.h, which never waits for a pager' \
+	"$(grep -rnE '\b(mach_vm_object_(info|pages)|vm_object_sync) \(' mach interpose netmsg libpager rpctrace node cluster)"
 
 # The levels of core/rights.  A file that stands in neither list belongs to the engine.
 records='canary|claims|ending|exports|frames|imports|limits|message|names|note|port|queue|quotas|reservations|rights|route|session|state|table|transit'

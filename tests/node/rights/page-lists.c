@@ -278,6 +278,32 @@ ended_object_makes_room (void)
   return true;
 }
 
+/* A changed private copy shadows the object.  Its mapping does not keep the name port.  */
+static bool
+destroyed_object_answers_at_once (void)
+{
+  mach_port_t name, top, shadow;
+  vm_address_t copy = 0;
+  vm_object_info_t info;
+
+  if (!begin (SUPPLY_BYTES, &name))
+    return false;
+  supply (0, SUPPLY_BYTES);
+  CHECK (vm_map (mach_task_self (), &copy, PAGE_BYTES, 0, TRUE, object, 0, TRUE, VM_PROT_DEFAULT,
+                 VM_PROT_DEFAULT, VM_INHERIT_NONE)
+         == KERN_SUCCESS);
+  *(volatile char *)copy = 1;
+  CHECK (mach_vm_region_info (mach_task_self (), copy, &(vm_region_info_t){ 0 }, &top)
+         == KERN_SUCCESS);
+  CHECK (top != name);
+  for (; top != name; top = shadow)
+    CHECK (name_port_info (top, &info, &shadow) == KERN_SUCCESS);
+  CHECK (memory_object_destroy (control, KERN_FAILURE) == KERN_SUCCESS);
+  CHECK (name_port_info (name, &info, &shadow) == KERN_INVALID_ARGUMENT);
+  controls_proxy_ends (&controls, PROXY);
+  return true;
+}
+
 static bool
 withstand_hostile_objects (void)
 {
@@ -293,8 +319,9 @@ main (int argc, char **argv)
 
   if (argc == 1)
     listed_pages_max = PRETENDED_PAGES_MAX;
-  bool passed = ended_object_makes_room () && return_wired_page ()
-                && check_and_lose_unlisted_object (bytes) && withstand_hostile_objects ();
+  bool passed = ended_object_makes_room () && destroyed_object_answers_at_once ()
+                && return_wired_page () && check_and_lose_unlisted_object (bytes)
+                && withstand_hostile_objects ();
   puts (passed ? "passed" : why);
   return 0;
 }
