@@ -113,6 +113,11 @@ sessions_handle_events (struct service *running)
 {
 }
 
+void
+programs_close (struct programs *programs)
+{
+}
+
 unsigned
 programs_count (struct programs *programs)
 {

@@ -167,6 +167,7 @@ say_goodbye (void)
 {
   uint64_t latest;
 
+  programs_close (running->programs);
   end_caches ();
   bool saved = bridge_leave_pagers (running->bridge, SAVE_PAGES_US);
   latest = bridge_now () + GOODBYE_MAX_US;

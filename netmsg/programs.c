@@ -61,6 +61,7 @@ struct programs
 {
   pthread_mutex_t lock;
   struct program *first;
+  _Atomic bool closed;      /* see programs_close */
   mach_port_t spare_parent; /* an empty task without registered ports, or null */
   pthread_mutex_t exec_lock;
   mach_port_t exec; /* a send right to the exec server, a dead name, or null */
@@ -269,6 +270,12 @@ programs_end (struct programs *programs, struct program_session session)
 }
 
 /* --- starting ------------------------------------------------------------------- */
+
+void
+programs_close (struct programs *programs)
+{
+  programs->closed = true;
+}
 
 /* Makes the record of a new program.  On failure returns the error code for the peer.  */
 static int
@@ -538,6 +545,8 @@ programs_run (struct programs *programs, struct program_session asking, struct p
       || !type_is_one_right (&start->file_type) || !type_is_one_right (&start->task_type)
       || !type_is_one_int (&start->flags_type))
     return MIG_BAD_ARGUMENTS;
+  if (programs->closed)
+    return WIRE_EHOSTDOWN;
   error = add (programs, &asking, &home, limit, &program);
   if (error != 0)
     return error;

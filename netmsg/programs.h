@@ -53,6 +53,10 @@ int programs_run (struct programs *programs, struct program_session asking,
    *CODE says why.  */
 bool programs_call (struct programs *programs, mach_msg_header_t *request, int *code);
 
+/* Makes programs_run answer EHOSTDOWN from now on.  A netmsg that stops brings no more pages, so a
+   new program would only wait.  */
+void programs_close (struct programs *programs);
+
 /* Returns how many programs run for all peers together.  */
 unsigned programs_count (struct programs *programs);
 

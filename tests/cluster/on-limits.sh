@@ -93,6 +93,17 @@ on 1 'truncate -s 4M /tmp/output; on node2 /tests/cluster/sweep /tmp/output 4 1 
 cluster switch clear >/dev/null
 contains "a program's mapped output arrives before its exit status" '^wrong 0,' "$(on 1 '/tests/cluster/sweep /tmp/output 4 2')"
 
+# Node 2's netmsg stops, and waits for a pager that is suspended.
+on 1 'settrans -ac /inner /hurd/tmpfs 7M && truncate -s 1M /inner/f' &&
+	on 2 '(/tests/cluster/sweep /n/node1/inner/f 1 1 stay &) | read _' || bail_out "node 2 has changed pages"
+pager=$(on 1 ps | awk '/tmpfs 7M/ { print $1 }')
+on 1 "kill -STOP $pager" && on 2 '(netmsg stop; echo $? >/tmp/stop) >/dev/null 2>&1 & sleep 2' || bail_out "node 2 stops"
+contains "a node that stops refuses new programs" '^on: node2: the node is down' "$(on 1 60 'on node2 true 2>&1')"
+passes "... before it has stopped" on 2 'test ! -e /tmp/stop'
+on 1 "kill -KILL $pager"
+equal "netmsg stop tells that a pager has not confirmed its pages" 1 "$(on 2 "$await; await stop; cat stop")"
+on 2 'netmsg -s /; killall sweep' >/dev/null
+
 on 2 "sed -i 's/ user=root/ user=1000/; s/ run=[0-9]*/ run=1/' /etc/netmsg/authorized_peers; netmsg stop; netmsg -s /" >/dev/null ||
 	bail_out "node 2 allows one program of a user"
 within 30 prints 1 'on node2 uname -n' node2 && within 10 runs 0 || bail_out "node 2 runs programs again"
