@@ -18,9 +18,9 @@
 
 /* Items of requests.  */
 enum {
-  GETROOT_PARENT = 0, /* the directory above the file server's root */
-  GETROOT_UIDS = 1,   /* of the program that looks the root up */
-  EXEC_OLD_TASK = 1,  /* netmsg there puts a task of its own kernel in this place */
+  ITEM_PARENT = 0,   /* of fsys_getroot and file_reparent: the directory above the root */
+  GETROOT_UIDS = 1,  /* of the program that looks the root up */
+  EXEC_OLD_TASK = 1, /* netmsg there puts a task of its own kernel in this place */
 };
 
 void
@@ -126,6 +126,21 @@ misuses_parent (struct service *service, const struct member *member,
          || !message_each_right (&(struct sender){ service, member }, message, sender_may_use);
 }
 
+/* Returns whether REQUEST would make a parent of one of this machine's ports, if it went on to
+   another machine.  Restricted peers could then no longer use that port, which may be a memory
+   object that all of them share.  */
+static bool
+invents_parent (struct service *service, const struct member *member,
+                const mach_msg_header_t *request)
+{
+  if ((request->msgh_id != FILE_REPARENT && request->msgh_id != FSYS_GETROOT)
+      || (sees_all_parents (service, member) && !member->peer->read_only))
+    return false;
+  mach_port_t parent = message_send_right (request, ITEM_PARENT);
+  return MACH_PORT_VALID (parent) && !is_proxy (service, parent)
+         && parents_marks (&service->parents, parent) == 0;
+}
+
 static enum rights_trust
 trust_in (const struct service *service, const struct member *member)
 {
@@ -218,6 +233,7 @@ border_refusal (void *argument, const struct rights_key *key, const mach_msg_hea
   struct member *member = sessions_by_key (service, key);
 
   if (member == NULL || misuses_parent (service, member, request)
+      || invents_parent (service, member, request)
       || misuses_reply (service, member->peer, request))
     return WIRE_EPERM;
   count_answers (service, member, request);
@@ -336,9 +352,9 @@ guard_translators_parent (struct service *service, mach_msg_header_t *message)
   /* Without a confirmed route the peer is unknown, and path= may confine it.  */
   if (member == NULL || !sees_parents (service, member)
       || !parents_note (&service->parents, service->bridge, message))
-    keep_back (message, GETROOT_PARENT);
+    keep_back (message, ITEM_PARENT);
   else if (is_for_user_of (member, message))
-    parents_mark (&service->parents, message_send_right (message, GETROOT_PARENT), PARENT_PUBLIC);
+    parents_mark (&service->parents, message_send_right (message, ITEM_PARENT), PARENT_PUBLIC);
 }
 
 bool

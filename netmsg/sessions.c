@@ -326,12 +326,23 @@ driver_consent (void *argument, struct bridge_peer *peer, mach_msg_header_t *req
   return readonly_consent (request);
 }
 
+/* An answer can have the id of any request, because a peer chooses it: a server adds 100 to the id
+   that it has got.  */
+static bool
+is_answer (const mach_msg_header_t *message)
+{
+  return MACH_MSGH_BITS_LOCAL (message->msgh_bits) == MACH_MSG_TYPE_PORT_SEND_ONCE
+         && message->msgh_remote_port == MACH_PORT_NULL;
+}
+
 static enum bridge_passing
 driver_passing (void *argument, uint32_t number, struct proxy_note *note,
                 mach_msg_header_t *message)
 {
   enum bridge_passing passing;
 
+  if (is_answer (message))
+    return file_cache_take (argument, number, note, message); /* it may carry an open file */
   if (interrupts_concern (message))
     interrupts_acknowledge (message);
   if (border_take (argument, message) || execute_take (argument, number, message)

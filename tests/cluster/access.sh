@@ -82,7 +82,7 @@ on 1 ": >/srv/open/victim; netmsg stop; sed '/node2/s/ user=root.*/ user=root ro
 	on 3 "netmsg stop; cp /tmp/peers $peers; netmsg -s /" && on 2 'netmsg -s /; settrans -ac /m3 netmsg node3' || bail_out "node 1 trusts only node 3"
 equal "ro: a trusted node's server cannot write for the peer" 'error 30' "$(on 2 "$raw deputy /m/srv/open /m3/servers/socket/1")"
 on 1 'settrans -a /n3 netmsg node3' || bail_out "node 1 mounts node 3"
-equal "... even if the peer calls the directory a parent" 'error 30' \
+equal "... nor may the peer call the directory a parent" $'error 1\nerror 30' \
 	"$(on 2 "RELAYED=/m/n3/srv $raw deputy /m/srv/open /m3/servers/socket/1")"
 on 1 'settrans -g /n3'
 on 1 "netmsg stop; sed '/node2/s| user=root.*| path=/srv/x|' /tmp/peers >$peers; netmsg -s /; mkdir /srv/open/m; settrans -a /srv/open/m netmsg node2" &&
@@ -169,6 +169,9 @@ on 2 'netmsg -s /; mkdir /m/moving' >"$scratch/back" 2>&1 &&
 equal "path: a circle of mounts ends" $'inside\nbelow' "$(on 2 'ls /m | grep inside'; on 1 'ls /srv/open/m/m' 2>&1)"
 contains "path: the peer cannot move a directory to where it is mounted" '^done 0, forbidden [1-9]' \
 	"$(on 2 "$raw smuggle /m \$(pidof tmpfs)")"
+# These are the ids of exec_exec_paths, promise_begin and memory_object_init.
+equal "an answer with the id of a request is only an answer" 'replies 30004 472000 2200' "$(on 2 "$raw echo /m 30004,472000,2200")"
+contains "... so it earns the peer no trust" '^done 0, forbidden [1-9]' "$(on 2 "$raw smuggle /m \$(pidof tmpfs)")"
 equal "a mount takes one parent after another" 600 "$(on 1 60 ": >/tmp/crowd; $raw crowd /srv/open/m /srv/open >/tmp/crowd 2>&1 &
 	until [ -s /tmp/crowd ]; do sleep 0.1; done; cat /tmp/crowd")"
 contains "... and the peer cannot use the oldest ones" '^done 0, forbidden [1-9]' \

@@ -17,6 +17,8 @@
                                         call DIRECTORY the parent of PATH
      raw-lookup bounce DIRECTORY NAME   send requests to that file with plain send rights as reply
                                         ports; print the ids of the replies, and the position
+     raw-lookup echo DIRECTORY ID,ID... have the server there send a reply with each ID; print the
+                                        ids that arrive
 
    DIRECTORY is first made a root of its own, as netmsg does for a peer. Prints "text TEXT" (the
    start of the file found), "directory", "elsewhere NAME" (to be looked up in the caller's own
@@ -263,6 +265,32 @@ bounce (const char *name)
   return 0;
 }
 
+static int
+echo (file_t file, char *ids)
+{
+  enum { LIMIT_MS = 5000 };
+
+  printf ("replies");
+  for (char *id; (id = strsep (&ids, ",")) != NULL;)
+    {
+      mach_port_t reply = mach_reply_port ();
+      mig_reply_header_t message = { .Head = {
+                                         .msgh_bits = MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND,
+                                                                      MACH_MSG_TYPE_MAKE_SEND_ONCE),
+                                         .msgh_remote_port = file,
+                                         .msgh_local_port = reply,
+                                         .msgh_id = atoi (id) - REPLY_OFFSET,
+                                     } };
+
+      if (mach_msg (&message.Head, MACH_SEND_MSG | MACH_RCV_MSG | MACH_RCV_TIMEOUT,
+                    sizeof message.Head, sizeof message, reply, LIMIT_MS, MACH_PORT_NULL)
+          == MACH_MSG_SUCCESS)
+        printf (" %d", message.Head.msgh_id);
+    }
+  putchar ('\n');
+  return 0;
+}
+
 int
 main (int argc, char **argv)
 {
@@ -271,8 +299,9 @@ main (int argc, char **argv)
 
   if (argc != 4)
     {
-      fprintf (stderr, "usage: raw-lookup look|escape|users|parents|crowd|smuggle|deputy|bounce "
-                       "DIRECTORY NAME\n");
+      fprintf (stderr,
+               "usage: raw-lookup look|escape|users|parents|crowd|smuggle|deputy|bounce|echo "
+               "DIRECTORY NAME\n");
       return 2;
     }
   if (strcmp (argv[1], "users") == 0)
@@ -289,11 +318,12 @@ main (int argc, char **argv)
     }
   if (strcmp (argv[1], "bounce") == 0)
     return chdir (argv[2]) || bounce (argv[3]);
+  if (strcmp (argv[1], "echo") == 0)
+    return echo (directory, argv[3]);
   if (strcmp (argv[1], "deputy") == 0)
     {
-      if (getenv ("RELAYED") != NULL
-          && file_reparent (file_name_lookup (getenv ("RELAYED"), 0, 0), directory, &root) != 0)
-        return 1;
+      if (getenv ("RELAYED") != NULL)
+        say_error (file_reparent (file_name_lookup (getenv ("RELAYED"), 0, 0), directory, &root));
       return say_error (use_deputy (directory, argv[3]));
     }
   if (strcmp (argv[1], "smuggle") == 0)
