@@ -128,6 +128,7 @@ create_bridge (struct service *service, mach_port_t will, struct complaint *comp
   config.is_guarded = is_parent;
   config.is_guarded_ctx = &service->parents;
   sessions_driver (service, &driver);
+  inspect_driver (&driver);
   service->bridge = bridge_create (&config, budget_dirty_bytes (), will, &service->alloc, &driver);
   service->root_workers = workers_create (ROOT_WORKERS_MAX);
   service->exec_workers = workers_create (EXEC_WORKERS_MAX);

@@ -148,6 +148,11 @@ bool net_resolve (const struct peer *peer, unsigned short port, struct link_addr
                   struct complaint *complaint);
 void net_address_text (const struct link_address *address, char *text, size_t bytes);
 
+/* --- inspect.c: looks at the messages that arrive or leave --- */
+
+/* Adds the functions for messages to DRIVER, which sessions_driver has filled.  */
+void inspect_driver (struct bridge_driver *driver);
+
 /* --- sessions.c: connects the link with the rights engine --- */
 
 bool sessions_init (struct service *service, struct complaint *complaint);
@@ -163,6 +168,8 @@ struct member *sessions_by_key (struct service *service, const struct rights_key
 /* Returns the peer that receives from PORT, a name of a proxy port. NULL: it is no proxy port.  */
 struct member *sessions_by_port (struct service *service, mach_port_t port);
 void sessions_driver (struct service *service, struct bridge_driver *driver);
+/* Returns the session that MEMBER has now, as programs.h names it.  MEMBER NULL: this machine.  */
+struct program_session sessions_current (const struct member *member);
 
 /* --- mount.c: gets a peer's root, and gives peers ours --- */
 
