@@ -19,6 +19,7 @@ struct saving
   struct bridge *bridge;
   mach_port_t reply; /* gets the answers of pagers; MACH_PORT_NULL: none are wanted */
   size_t owed;       /* answers */
+  bool leaves;       /* each pager gets a farewell.  It would call a second one too late */
 };
 
 /* Puts MESSAGE at the end of PROXY's queue, and asks for an answer if the object was dirty.  A
@@ -71,10 +72,10 @@ return_object (struct saving *saving, mach_port_t control)
   uint32_t number = controls_proxy_of (&bridge->controls, control);
   const struct proxy *proxy = number != 0 ? proxies_by_number (&bridge->proxies, number) : NULL;
 
-  if (proxy == NULL || !(proxy->was_dirty || bridge->controls.closed))
+  if (proxy == NULL || !(proxy->was_dirty || saving->leaves))
     return true;
   bool done = controls_return_pages (&bridge->controls, control)
-              && (!bridge->controls.closed || say_farewell (saving, proxy, control));
+              && (!saving->leaves || say_farewell (saving, proxy, control));
   return done || !proxy->was_dirty;
 }
 
@@ -153,11 +154,11 @@ await_pager (mach_port_t reply, uint64_t deadline_us)
   return answer.Head.msgh_id != MACH_NOTIFY_SEND_ONCE;
 }
 
-bool
-bridge_save_pages (struct bridge *bridge, uint64_t limit_us)
+static bool
+save (struct bridge *bridge, uint64_t limit_us, bool leaves)
 {
   uint64_t deadline_us = bridge_now () + limit_us;
-  struct saving saving = { bridge, limit_us > 0 ? mach_reply_port () : MACH_PORT_NULL, 0 };
+  struct saving saving = { bridge, limit_us > 0 ? mach_reply_port () : MACH_PORT_NULL, 0, leaves };
   bool saved = return_all_objects (&saving);
 
   if (saving.reply == MACH_PORT_NULL)
@@ -170,10 +171,16 @@ bridge_save_pages (struct bridge *bridge, uint64_t limit_us)
 }
 
 bool
+bridge_save_pages (struct bridge *bridge, uint64_t limit_us)
+{
+  return save (bridge, limit_us, false);
+}
+
+bool
 bridge_leave_pagers (struct bridge *bridge, uint64_t limit_us)
 {
   bridge_enter (bridge);
   bridge->controls.closed = true;
   bridge_leave (bridge);
-  return bridge_save_pages (bridge, limit_us);
+  return save (bridge, limit_us, true);
 }

@@ -13,17 +13,6 @@
 #include <unistd.h>
 
 static bool
-background_body (const struct options *options, void (*ready) (void))
-{
-  struct complaint complaint;
-
-  if (daemon_run (options, options->argument, ready, &complaint))
-    return true;
-  fprintf (stderr, "netmsg: %s\n", complaint.text);
-  return false;
-}
-
-static bool
 ask_to_serve (mach_port_t control, const char *path, struct complaint *complaint)
 {
   netmsg_text_t why;
@@ -44,13 +33,12 @@ run_server (const struct options *options, struct complaint *complaint)
 
   if (control == MACH_PORT_NULL && options->foreground)
     return daemon_run (options, options->argument, NULL, complaint);
-  if (control == MACH_PORT_NULL && run_in_background (background_body, options))
+  if (control == MACH_PORT_NULL && start_server (options, options->argument, complaint))
     return true;
-  /* If that failed, the process has printed the reason.  */
   if (control == MACH_PORT_NULL)
     control = find_rival_server ();
   if (control == MACH_PORT_NULL)
-    exit (1);
+    return false;
   mach_port_deallocate (mach_task_self (), control);
   /* This checks that the running server's settings agree.  */
   control = find_or_start_server (options, complaint);

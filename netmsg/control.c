@@ -161,15 +161,15 @@ close_sessions (void)
 }
 
 /* Closes all sessions, so that the peers need not wait for our silence, and ends their programs
-   here.  A peer can begin a new session meanwhile.  False: changed pages may be lost.  */
-static bool
+   here.  A peer can begin a new session meanwhile.  */
+static void
 say_goodbye (void)
 {
   uint64_t latest;
 
   programs_close (running->programs);
   end_caches ();
-  bool saved = bridge_leave_pagers (running->bridge, SAVE_PAGES_US);
+  running->pages_saved = bridge_leave_pagers (running->bridge, SAVE_PAGES_US);
   latest = bridge_now () + GOODBYE_MAX_US;
   do
     {
@@ -178,7 +178,26 @@ say_goodbye (void)
     }
   while ((programs_count (running->programs) > 0 || bridge_discards_memory (running->bridge))
          && bridge_now () < latest);
-  return saved;
+}
+
+/* Ends netmsg.  REPLY is sent just before that, and may be NULL.  Several threads can come here at
+   once.  All tell the same result, and the last one exits.  */
+static _Noreturn void
+stop (mig_reply_header_t *reply)
+{
+  __atomic_add_fetch (&running->stops, 1, __ATOMIC_SEQ_CST);
+  pthread_once (&running->goodbye, say_goodbye);
+  if (reply != NULL)
+    {
+      if (!running->pages_saved && reply->Head.msgh_id == ID_NETMSG_STOP + REPLY_OFFSET)
+        reply->RetCode = WIRE_EIO;
+      mach_msg (&reply->Head, MACH_SEND_MSG | MACH_SEND_TIMEOUT, reply->Head.msgh_size, 0,
+                MACH_PORT_NULL, 0, MACH_PORT_NULL);
+    }
+  if (__atomic_sub_fetch (&running->stops, 1, __ATOMIC_SEQ_CST) == 0)
+    _exit (0);
+  for (;;)
+    pause ();
 }
 
 kern_return_t
@@ -300,13 +319,7 @@ demultiplex (mach_msg_header_t *request, mach_msg_header_t *reply)
       || (!netmsg_server (request, reply) && !fsys_server (request, reply)))
     return FALSE;
   if (ends && ((mig_reply_header_t *)reply)->RetCode == KERN_SUCCESS)
-    {
-      if (!say_goodbye () && request->msgh_id == ID_NETMSG_STOP)
-        ((mig_reply_header_t *)reply)->RetCode = WIRE_EIO;
-      mach_msg (reply, MACH_SEND_MSG | MACH_SEND_TIMEOUT, reply->msgh_size, 0, MACH_PORT_NULL, 0,
-                MACH_PORT_NULL);
-      _exit (0);
-    }
+    stop ((mig_reply_header_t *)reply);
   return TRUE;
 }
 
@@ -331,6 +344,7 @@ control_attach (struct service *service, struct complaint *complaint)
   kern_return_t result;
 
   running = service;
+  service->goodbye = (pthread_once_t)PTHREAD_ONCE_INIT;
   file_system = &control_file;
   if (!make_ports (service))
     return complain (complaint, "there are no ports left; end some programs and try again");
@@ -362,8 +376,7 @@ stop_at_signal (void *signals)
 
   while (sigwait (signals, &number) != 0)
     continue;
-  say_goodbye ();
-  _exit (0);
+  stop (NULL);
 }
 
 void

@@ -11,12 +11,10 @@
 #include <hurd.h>
 #include <mach.h>
 #include <signal.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
-#define READY_BYTE 'r'
 enum { FIND_TRIES = 10, FIND_PAUSE_US = 50000 };
 
 /* Returns CONTROL if a server answers there.  Drops the right otherwise.  */
@@ -90,65 +88,65 @@ settings_agree (mach_port_t control, const struct options *options, struct compl
   return true;
 }
 
-static int ready_pipe[2];
+static int result_pipe[2];
 
-/* Tells the waiting parent that the server is ready, and closes the pipe to it.  */
+/* Tells the waiting parent why the server has not started, and closes the pipe to it.  An empty
+   TEXT means that the server is ready.  */
+static void
+tell_parent (const char *text)
+{
+  if (write (result_pipe[1], text, strlen (text) + 1) > 0)
+    close (result_pipe[1]);
+}
+
 static void
 tell_ready (void)
 {
-  char byte = READY_BYTE;
+  tell_parent ("");
+}
 
-  if (write (ready_pipe[1], &byte, 1) == 1)
-    close (ready_pipe[1]);
+static _Noreturn void
+become_server (const struct options *options, const char *served)
+{
+  struct complaint complaint;
+
+  close (result_pipe[0]);
+  setsid ();
+  signal (SIGHUP, SIG_IGN);
+  signal (SIGPIPE, SIG_IGN);
+  if (daemon_run (options, served, tell_ready, &complaint))
+    _exit (0);
+  tell_parent (complaint.text);
+  _exit (1);
 }
 
 bool
-run_in_background (bool (*body) (const struct options *, void (*ready) (void)),
-                   const struct options *options)
+start_server (const struct options *options, const char *served, struct complaint *complaint)
 {
-  char byte = 0;
+  char text[COMPLAINT_BYTES] = "";
   ssize_t n;
   pid_t child;
 
   while (waitpid (-1, NULL, WNOHANG) > 0)
     /* A mount's program may call this often, so collect earlier children that have ended.  */
     continue;
-  if (pipe (ready_pipe) != 0)
-    {
-      fprintf (stderr, "netmsg: no pipe to a background process: %s\n", strerror (errno));
-      return false;
-    }
+  if (pipe (result_pipe) != 0)
+    return complain (complaint, "no pipe to a background process: %s", strerror (errno));
   child = fork ();
   if (child == 0)
-    {
-      close (ready_pipe[0]);
-      setsid ();
-      signal (SIGHUP, SIG_IGN);
-      signal (SIGPIPE, SIG_IGN);
-      _exit (body (options, tell_ready) ? 0 : 1);
-    }
-  close (ready_pipe[1]);
+    become_server (options, served);
+  close (result_pipe[1]);
   if (child < 0)
     {
-      close (ready_pipe[0]);
-      fprintf (stderr, "netmsg: cannot go into the background: %s\n", strerror (errno));
-      return false;
+      close (result_pipe[0]);
+      return complain (complaint, "cannot go into the background: %s", strerror (errno));
     }
-  while ((n = read (ready_pipe[0], &byte, 1)) < 0 && errno == EINTR)
+  while ((n = read (result_pipe[0], text, sizeof text - 1)) < 0 && errno == EINTR)
     continue;
-  close (ready_pipe[0]);
-  return n == 1 && byte == READY_BYTE;
-}
-
-static bool
-daemon_body (const struct options *options, void (*ready) (void))
-{
-  struct complaint complaint;
-
-  if (daemon_run (options, NULL, ready, &complaint))
-    return true;
-  fprintf (stderr, "netmsg: %s\n", complaint.text);
-  return false;
+  close (result_pipe[0]);
+  if (n <= 0)
+    return complain (complaint, "this node's netmsg has ended while it started; try again");
+  return text[0] == '\0' || complain (complaint, "%s", text);
 }
 
 mach_port_t
@@ -176,13 +174,8 @@ find_or_start_server (const struct options *options, struct complaint *complaint
       mach_port_deallocate (mach_task_self (), control);
       return MACH_PORT_NULL;
     }
-  if (!run_in_background (daemon_body, options))
-    {
-      control = find_rival_server ();
-      if (control == MACH_PORT_NULL)
-        complain (complaint, "cannot start this node's netmsg (see the line above)");
-      return control;
-    }
+  if (!start_server (options, NULL, complaint))
+    return find_rival_server ();
   control = find_server ();
   if (control == MACH_PORT_NULL)
     complain (complaint,

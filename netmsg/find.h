@@ -26,9 +26,8 @@ mach_port_t find_rival_server (void);
    defaults.  */
 mach_port_t find_or_start_server (const struct options *options, struct complaint *complaint);
 
-/* Runs BODY in a process of its own that outlives this one.  Waits until BODY calls `ready`, or
-   ends.  Returns whether it is ready.  Its complaints go to standard error.  */
-bool run_in_background (bool (*body) (const struct options *, void (*ready) (void)),
-                        const struct options *options);
+/* Starts the server in a process of its own that outlives this one, and waits until it is ready.
+   SERVED is as for daemon_run.  False: COMPLAINT has the reason.  */
+bool start_server (const struct options *options, const char *served, struct complaint *complaint);
 
 #endif

@@ -118,8 +118,11 @@ struct service
   pthread_cond_t changed; /* signalled for sessions and roots */
   struct root_request *root_requests;
 
-  sigset_t stop_signals;  /* act like `netmsg stop`; all threads block them */
-  unsigned syncs;         /* control threads that save pages; atomic */
+  sigset_t stop_signals; /* act like `netmsg stop`; all threads block them */
+  unsigned syncs;        /* control threads that save pages; atomic */
+  unsigned stops;        /* threads that end netmsg; atomic */
+  pthread_once_t goodbye;
+  bool pages_saved;       /* by the goodbye */
   mach_port_t control;    /* control port for administrators */
   mach_port_t visitor;    /* control port for other users, who may only see the status */
   mach_port_t filesystem; /* control port of the translator on /servers/netmsg */
@@ -168,8 +171,6 @@ struct member *sessions_by_key (struct service *service, const struct rights_key
 /* Returns the peer that receives from PORT, a name of a proxy port. NULL: it is no proxy port.  */
 struct member *sessions_by_port (struct service *service, mach_port_t port);
 void sessions_driver (struct service *service, struct bridge_driver *driver);
-/* Returns the session that MEMBER has now, as programs.h names it.  MEMBER NULL: this machine.  */
-struct program_session sessions_current (const struct member *member);
 
 /* --- mount.c: gets a peer's root, and gives peers ours --- */
 

@@ -45,6 +45,11 @@ passes "netmsg stop saves the changes of a running program" has_round /small 3
 # A page counts as lost only as long as another kernel maps the file.
 on 1 "$(staying /small 5)" && on 2 "$(staying /mnt/small 6)" && on 1 sync && on 2 'netmsg stop; killall sweep'
 passes "... and gives up saved pages that the program may still write" has_round /small 6
+on 2 "$(staying /mnt/small 8)" && cluster switch rate "$slow_kbit_s" >/dev/null
+equal "two stops at once both succeed" '0 0' "$(on 2 'netmsg stop & netmsg stop; a=$?; wait $!; echo $a $?; killall sweep')"
+cluster switch clear >/dev/null
+equal "three starts at once all succeed, without a word" 000 "$(on 2 '(for i in 1 2 3; do { netmsg -s /; printf $?; } & done; wait) >/tmp/starts 2>&1
+	cat /tmp/starts')"
 on 1 'killall sweep; settrans -fg /inner; rm /small'
 
 on 1 'head -c 1048576 /dev/urandom >/large' || bail_out "node 1 has a file to read"
