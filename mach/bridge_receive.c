@@ -215,7 +215,7 @@ take_from_proxy (struct bridge *bridge, struct proxy *proxy, mach_msg_header_t *
       proxy->used = true;
       unread_answered (&proxy->request);
     }
-  if (!proxy->memory && objects_is_about_memory (header->msgh_id))
+  else if (!proxy->memory && objects_is_about_memory (header->msgh_id))
     bridge_proxy_is_memory (bridge, proxy);
   if (proxy->once && header->msgh_id == MACH_NOTIFY_SEND_ONCE
       && header->msgh_size == sizeof *header)
