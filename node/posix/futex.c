@@ -58,6 +58,11 @@ static unsigned looking_threads;
 /* The time of day can be set, so a waiter reads it again after this time.  */
 enum { CLOCK_LOOK_MS = 1000 };
 
+/* A wake-up in shared anonymous memory can go astray, so a waiter reads the word again after this
+   time.  A stopped process can take it.  A fork or a write can also give the memory a new object,
+   as long as no other task has it.  */
+enum { SHARED_LOOK_MS = 1000 };
+
 /* The kernel does not tell how many threads it wakes, so the waiting ones are counted here.  Words
    whose addresses differ by a multiple of 256 bytes share a count.  So a wake-up returns a guess,
    which musl does not use.  */
@@ -246,6 +251,7 @@ wait_until (volatile int *address, int value, long until, int op)
 {
   bool file = in_file (address, op);
   bool owned = !(op & PRIVATE_FLAG) && robust_names_owner (value);
+  int shared = sharing (address);
   struct waiters *waiters = waiters_of (address, op);
   int wakes = waiters ? waiters->wakes : 0;
   volatile int *counter = file ? sleepers_begin (shared_key (address)) : NULL;
@@ -264,6 +270,7 @@ wait_until (volatile int *address, int value, long until, int op)
   do
     {
       unsigned most = file || owned        ? look_ms (address, file, looks)
+                      : shared             ? SHARED_LOOK_MS
                       : op & REALTIME_FLAG ? CLOCK_LOOK_MS
                                            : WAIT_MS_MAX;
       unsigned ms = left_ms (op, until, most);
@@ -276,7 +283,7 @@ wait_until (volatile int *address, int value, long until, int op)
         result = wait_in_file (address, value, ms, counter);
       else
         result
-            = wait_gsync (address, value, until == LONG_MAX && !owned ? 0 : ms, sharing (address));
+            = wait_gsync (address, value, until == LONG_MAX && !owned && !shared ? 0 : ms, shared);
       is_disturbed = result == -EINTR;
       if (result == -EINTR && !posix_interrupted ())
         result = 0; /* the kernel ended the wait for another reason: a spurious wake-up */

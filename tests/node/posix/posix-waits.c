@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <poll.h>
 #include <pthread.h>
+#include <semaphore.h>
 #include <signal.h>
 #include <sys/mman.h>
 #include <sys/resource.h>
@@ -87,6 +88,71 @@ test_dead_owner (void)
   check (error == EOWNERDEAD, "a lock without time to wait finds a dead owner", "%d", error);
 }
 
+enum { SHARED_BYTES = 65536, WAKE_LIMIT_S = 10 };
+
+static sem_t *
+new_semaphore (void)
+{
+  sem_t *semaphore
+      = mmap (NULL, SHARED_BYTES, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+
+  sem_init (semaphore, 1, 0);
+  return semaphore;
+}
+
+static pid_t
+fork_waiter (sem_t *semaphore)
+{
+  pid_t child = fork ();
+
+  if (child == 0)
+    {
+      alarm (WAKE_LIMIT_S);
+      _exit (sem_wait (semaphore));
+    }
+  usleep (SETTLE_US);
+  return child;
+}
+
+static void
+test_stopped_waiter (void)
+{
+  sem_t *semaphore = new_semaphore ();
+  pid_t first = fork_waiter (semaphore), second = fork_waiter (semaphore);
+  int status;
+
+  kill (first, SIGSTOP);
+  waitpid (first, NULL, WUNTRACED);
+  sem_post (semaphore);
+  waitpid (second, &status, 0);
+  check (status == 0, "a stopped waiter keeps no other one asleep", "status %#x", status);
+  kill (first, SIGKILL);
+  waitpid (first, NULL, 0);
+}
+
+static void *
+take (void *semaphore)
+{
+  sem_wait (semaphore);
+  return NULL;
+}
+
+static void
+test_copied_word (void)
+{
+  sem_t *semaphore = new_semaphore ();
+  FILE *file = tmpfile ();
+  pthread_t thread;
+
+  pthread_create (&thread, NULL, take, semaphore);
+  usleep (SETTLE_US);
+  write (fileno (file), semaphore, SHARED_BYTES);
+  sem_post (semaphore);
+  int error = pthread_timedjoin_np (thread, NULL, &(struct timespec){ time (NULL) + WAKE_LIMIT_S });
+  check (error == 0, "a waiter wakes after its memory was written to a file", "%d", error);
+  fclose (file);
+}
+
 static void
 test_far_timer (void)
 {
@@ -120,6 +186,8 @@ main (void)
   test_temporary_mask ();
   test_disabled_cancellation ();
   test_dead_owner ();
+  test_stopped_waiter ();
+  test_copied_word ();
   test_far_timer ();
   test_queue_limit ();
   return check_result ("posix-waits");
