@@ -32,10 +32,9 @@ static long
 apply_to_path (int dirfd, const char *path, int flags, const struct change *change)
 {
   mach_port_t port;
-  int error
-      = flags & ~(AT_SYMLINK_NOFOLLOW | AT_EMPTY_PATH)
-            ? HURD_EINVAL
-            : path_lookup (dirfd, path, flags & AT_SYMLINK_NOFOLLOW ? HURD_O_NOLINK : 0, 0, &port);
+  int error = flags & ~(AT_SYMLINK_NOFOLLOW | AT_EMPTY_PATH)
+                  ? HURD_EINVAL
+                  : path_lookup_at (dirfd, path, flags, 0, &port);
 
   if (error)
     return posix_error (error);
@@ -84,8 +83,6 @@ sys_fchown (int fd, unsigned uid, unsigned gid)
 long
 sys_fchownat (int dirfd, const char *path, unsigned uid, unsigned gid, int flags)
 {
-  if (flags & AT_EMPTY_PATH && path && path[0] == '\0')
-    return sys_fchown (dirfd, uid, gid);
   return apply_to_path (dirfd, path, flags,
                         &(struct change){ CHANGE_OWNER, .uid = uid, .gid = gid });
 }

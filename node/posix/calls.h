@@ -43,6 +43,7 @@ CALL1 (set_tid_address, volatile int *)
 CALL0 (gettid)
 CALL1 (exit, int)
 CALL0 (sched_yield)
+CALL2 (getcpu, unsigned *, unsigned *)
 CALL3 (sched_getaffinity, int, size_t, void *)
 CALL3 (sched_setaffinity, int, size_t, const void *)
 

@@ -174,6 +174,9 @@ void posix_files_forget_kept (void);
 /* Looks up PATH, which begins at DIRFD or, for AT_FDCWD, at the current directory.  HURD_FLAGS and
    MODE are dir_lookup's.  On success *PORT is a new right of the caller's.  */
 int path_lookup (int dirfd, const char *path, int hurd_flags, unsigned mode, mach_port_t *port);
+/* The same for a call that creates nothing.  It obeys AT_EMPTY_PATH and AT_SYMLINK_NOFOLLOW in
+   AT_FLAGS.  */
+int path_lookup_at (int dirfd, const char *path, int at_flags, int hurd_flags, mach_port_t *port);
 /* If PATH names a descriptor of this process, such as /dev/fd/3, returns its number as text.
    Otherwise returns NULL.  */
 const char *path_of_own_descriptor (const char *path);

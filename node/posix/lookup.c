@@ -200,7 +200,10 @@ open_descriptor (const char *number, int flags, mach_port_t *result)
   port = open_port->port;
   refer_port (port);
   open_port_put (open_port);
-  return open_again (port, flags, result);
+  if (!(flags & HURD_O_CREAT && flags & HURD_O_EXCL))
+    return open_again (port, flags, result);
+  drop_port (port);
+  return HURD_EEXIST;
 }
 
 /* The part of a path that has not been sent to a server yet.  */
@@ -494,6 +497,15 @@ path_lookup (int dirfd, const char *path, int flags, unsigned mode, mach_port_t 
     return open_descriptor (number, flags & ~LOOKUP_TO_SEND, port);
   error = lookup_in_proc (path, flags, port);
   return error == HURD_ENOENT ? lookup_part (dirfd, path, strlen (path), flags, mode, port) : error;
+}
+
+int
+path_lookup_at (int dirfd, const char *path, int at_flags, int flags, mach_port_t *port)
+{
+  if (at_flags & AT_EMPTY_PATH && path && path[0] == '\0')
+    return starting_point (dirfd, path, port);
+  return path_lookup (dirfd, path, flags | (at_flags & AT_SYMLINK_NOFOLLOW ? HURD_O_NOLINK : 0), 0,
+                      port);
 }
 
 /* Tells whether PATH begins at a descriptor that is not known as a directory.  */

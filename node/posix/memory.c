@@ -290,6 +290,26 @@ move_pages (unsigned long from, size_t old_size, size_t new_size)
   return to;
 }
 
+/* Returns the new address of the private anonymous memory at AT.  */
+static long
+grow (unsigned long at, size_t old_size, size_t new_size, bool may_move)
+{
+  vm_offset_t tail = at + old_size;
+  struct region old;
+  long result = at;
+
+  if (!region_from (at, &old))
+    return -EFAULT;
+  if (syscall_vm_map (mach_task_self (), &tail, new_size - old_size, 0, FALSE, MACH_PORT_NULL, 0,
+                      FALSE, old_size >= APART_BYTES_MIN ? VM_PROT_ALL : VM_PROT_DEFAULT,
+                      VM_PROT_ALL, VM_INHERIT_COPY)
+      != KERN_SUCCESS)
+    result = may_move ? move_pages (at, old_size, new_size) : -ENOMEM;
+  if (result >= 0 && !(old.prot & VM_PROT_WRITE) && old.end >= at + old_size)
+    vm_protect (mach_task_self (), result, new_size, FALSE, old.prot);
+  return result;
+}
+
 long
 sys_mremap (void *address, size_t old_length, size_t new_length, int flags, void *wanted)
 {
@@ -310,13 +330,7 @@ sys_mremap (void *address, size_t old_length, size_t new_length, int flags, void
     return -ENOMEM;
   if (!limits_allow_memory (0, new_size - old_size, true))
     return -ENOMEM;
-  vm_offset_t tail = at + old_size;
-  if (syscall_vm_map (mach_task_self (), &tail, new_size - old_size, 0, FALSE, MACH_PORT_NULL, 0,
-                      FALSE, old_size >= APART_BYTES_MIN ? VM_PROT_ALL : VM_PROT_DEFAULT,
-                      VM_PROT_ALL, VM_INHERIT_COPY)
-      == KERN_SUCCESS)
-    return at;
-  return flags & MREMAP_MAYMOVE ? move_pages (at, old_size, new_size) : -ENOMEM;
+  return grow (at, old_size, new_size, flags & MREMAP_MAYMOVE);
 }
 
 /* Tells whether any memory from START to END is a private copy of a file, or of the program.  */

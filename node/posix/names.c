@@ -215,7 +215,7 @@ sys_linkat (int old_dirfd, const char *old_path, int new_dirfd, const char *new_
   int lookup_flags = LOOKUP_TO_SEND | (flags & AT_SYMLINK_FOLLOW ? 0 : HURD_O_NOLINK);
   int error = flags & ~(AT_SYMLINK_FOLLOW | AT_EMPTY_PATH)
                   ? HURD_EINVAL
-                  : path_lookup (old_dirfd, old_path, lookup_flags, 0, &file);
+                  : path_lookup_at (old_dirfd, old_path, flags, lookup_flags, &file);
 
   if (error)
     return posix_error (error);

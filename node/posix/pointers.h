@@ -39,6 +39,7 @@ POINTERS (getresuid, OUT (0, unsigned), OUT (1, unsigned), OUT (2, unsigned))
 POINTERS (getresgid, OUT (0, unsigned), OUT (1, unsigned), OUT (2, unsigned))
 POINTERS (sched_setaffinity, IN_MANY (2, 1, char))
 POINTERS (sched_getaffinity, OUT_MANY (2, 1, char))
+POINTERS (getcpu, MAY_OUT (0, unsigned), MAY_OUT (1, unsigned))
 POINTERS (mincore, OUT (2, char))
 
 /* io.c */

@@ -215,16 +215,20 @@ limits_allow_process (void)
   return count < resource_limits[RLIMIT_NPROC].rlim_cur;
 }
 
-/* Returns the offset of the next write; -1 if PORT is not a regular file.  */
+/* Returns where a write begins; -1 if PORT is not a regular file.  OFFSET is negative unless the
+   program has named one.  */
 static long
-write_position (mach_port_t port)
+write_position (mach_port_t port, long offset)
 {
   io_statbuf_t status;
   loff_t position;
   int modes = 0;
 
-  if (PERSISTENT (io_stat (port, &status)) || !S_ISREG (status.st_mode)
-      || PERSISTENT (io_get_openmodes (port, &modes)))
+  if (PERSISTENT (io_stat (port, &status)) || !S_ISREG (status.st_mode))
+    return -1;
+  if (offset >= 0)
+    return offset;
+  if (PERSISTENT (io_get_openmodes (port, &modes)))
     return -1;
   if (modes & HURD_O_APPEND)
     return status.st_size;
@@ -238,8 +242,8 @@ limits_write (mach_port_t port, size_t size, long offset)
 
   if (most == RLIM_INFINITY || size == 0)
     return size;
-  if (offset < 0)
-    offset = write_position (port);
+  if (offset < 0 || offset + size > most)
+    offset = write_position (port, offset);
   if (offset < 0)
     return size;
   if ((rlim_t)offset >= most)

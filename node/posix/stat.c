@@ -70,7 +70,7 @@ sys_newfstatat (int dirfd, const char *path, struct stat *result, int flags)
         return sys_fstat (dirfd, result);
       path = ".";
     }
-  error = path_lookup (dirfd, path, flags & AT_SYMLINK_NOFOLLOW ? HURD_O_NOLINK : 0, 0, &port);
+  error = path_lookup_at (dirfd, path, flags, 0, &port);
   if (error)
     return posix_error (error);
   error = stat_port (port, result);
@@ -187,7 +187,7 @@ sys_faccessat2 (int dirfd, const char *path, int mode, int flags)
 
   if (mode & ~(R_OK | W_OK | X_OK) || flags & ~(AT_EACCESS | AT_SYMLINK_NOFOLLOW | AT_EMPTY_PATH))
     return -EINVAL;
-  error = path_lookup (dirfd, path, flags & AT_SYMLINK_NOFOLLOW ? HURD_O_NOLINK : 0, 0, &port);
+  error = path_lookup_at (dirfd, path, flags, 0, &port);
   if (error)
     return posix_error (error);
   error = check_access (port, &allowed);

@@ -130,6 +130,16 @@ sys_sched_getaffinity (int pid, size_t size, void *mask)
 
 /* All threads run on processor 0.  */
 long
+sys_getcpu (unsigned *processor, unsigned *memory_node)
+{
+  if (processor)
+    *processor = 0;
+  if (memory_node)
+    *memory_node = 0;
+  return 0;
+}
+
+long
 sys_sched_setaffinity (int id, size_t size, const void *mask)
 {
   return size > 0 && *(const char *)mask & 1 ? 0 : -EINVAL;

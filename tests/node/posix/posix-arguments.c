@@ -51,6 +51,7 @@ test_missing_memory (void)
   socketpair (AF_UNIX, SOCK_DGRAM, 0, pair);
   wants (ioctl (pair[0], FIONREAD, nowhere), EFAULT, "FIONREAD-without-memory");
   wants (syscall (SYS_sched_getaffinity, 0, 128, nowhere), EFAULT, "affinity-without-memory");
+  wants (syscall (SYS_getcpu, nowhere, NULL), EFAULT, "getcpu-without-memory");
   wants (sendmsg (pair[0], &message, 0), EFAULT, "sendmsg-without-a-name");
   wants (writev (fd, &over_the_end, 1), EFAULT, "writev-over-the-end");
   write (pair[1], page, 100);

@@ -150,6 +150,8 @@ file_size (void)
     return 3;
   if (ftruncate (fd, FILE_BYTES + 1) != -1 || errno != EFBIG || signals != 2)
     return 4;
+  if (pwrite (open ("/dev/null", O_WRONLY), "x", 1, FILE_BYTES) != 1)
+    return 6;
   return write (1, "", 0) == 0 && pwrite (fd, "x", 1, 0) == 1 ? 0 : 5;
 }
 

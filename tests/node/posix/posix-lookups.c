@@ -254,6 +254,25 @@ test_mount_point (void)
   close (covered);
 }
 
+static void
+test_empty_path (void)
+{
+  int fd = open ("/tmp/first", O_RDWR | O_CREAT, 0600);
+  struct stat status = { 0 };
+
+  check (linkat (fd, "", AT_FDCWD, "/tmp/second", AT_EMPTY_PATH) == 0
+             && faccessat (fd, "", R_OK, AT_EMPTY_PATH) == 0
+             && fchownat (fd, "", 5, 5, AT_EMPTY_PATH) == 0
+             && utimensat (fd, "", (struct timespec[]){ { 7 }, { 7 } }, AT_EMPTY_PATH) == 0
+             && stat ("/tmp/second", &status) == 0 && status.st_uid == 5 && status.st_mtime == 7,
+         "AT_EMPTY_PATH needs no lookup", "errno %d", errno);
+  check (open ("/dev/fd/1", O_WRONLY | O_CREAT | O_EXCL, 0600) < 0 && errno == EEXIST,
+         "the name of a descriptor exists already", "errno %d", errno);
+  unlink ("/tmp/first");
+  unlink ("/tmp/second");
+  close (fd);
+}
+
 int
 main (void)
 {
@@ -268,6 +287,7 @@ main (void)
   test_handler ("/tmp/slow/file", "a handled signal ends a lookup");
   test_handler ("/tmp/asleep/file", "... also while the translator starts");
   test_mount_point ();
+  test_empty_path ();
   test_default_action ("/tmp/slow/file");
   test_crowd ("/tmp/slow/file");
   test_periodic_signal ();

@@ -265,6 +265,24 @@ test_random (void)
          "random-differs-in-child", "the same");
 }
 
+/* The page behind the mapping is in use at first, so the mapping moves.  */
+static void
+test_growing_keeps_protection (void)
+{
+  enum { BYTES = 4096 };
+
+  for (int moves = 1; moves >= 0; moves--)
+    {
+      char *at = mmap (NULL, 2 * BYTES, PROT_READ, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+
+      if (!moves)
+        munmap (at + BYTES, BYTES);
+      at = mremap (at, BYTES, 2 * BYTES, moves ? MREMAP_MAYMOVE : 0);
+      check (at != MAP_FAILED && getrandom (at + BYTES, 1, 0) < 0 && errno == EFAULT,
+             "mremap-keeps-protection", "errno %d", errno);
+    }
+}
+
 int
 main (void)
 {
@@ -272,6 +290,7 @@ main (void)
   test_malloc ();
   test_free_gives_back ();
   test_mmap ();
+  test_growing_keeps_protection ();
   test_file_mapping ();
   test_fork ();
   test_crashes ();
