@@ -214,6 +214,8 @@ bridge_judge (struct bridge *bridge, const struct rights_action *action, const s
   struct treatment treatment = { 0 };
   mach_port_t name = action->to.name;
 
+  if (action->source != 0 && pager_init_is_forged (action->message))
+    return (struct treatment){ .refusal = MIG_BAD_ARGUMENTS };
   if (action->source != 0 && action->to.disposition == WIRE_SEND_ONCE)
     treatment.refusal = answer_refusal (bridge, action, given);
   if (action->to.disposition != WIRE_SEND || action->to.reference == WIRE_DEAD)

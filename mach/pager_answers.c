@@ -206,3 +206,11 @@ pager_request_is_forged (const struct wire_message *message)
       return true;
   return false;
 }
+
+bool
+pager_init_is_forged (const struct wire_message *message)
+{
+  enum { MEMORY_OBJECT_INIT = 2200 };
+
+  return message->id == MEMORY_OBJECT_INIT && pager_request_is_forged (message);
+}

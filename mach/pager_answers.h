@@ -22,6 +22,11 @@ bool pager_answer_passes (struct controls *controls, const mach_msg_header_t *me
    The pager's answers would not be checked.  */
 bool pager_request_is_forged (const struct wire_message *message);
 
+/* Returns whether MESSAGE is such a request, and is memory_object_init.  No port may get that, not
+   even a proxy.  If it left this machine again, netmsg would think that the object has no pages
+   (controls.h).  */
+bool pager_init_is_forged (const struct wire_message *message);
+
 /* Returns whether ID is a message that pagers send to kernels.  */
 bool pager_is_answer (mach_msg_id_t id);
 

@@ -234,6 +234,26 @@ a_peer_cannot_speak_for_the_kernel (void)
   return end_object ();
 }
 
+/* The object's port visits the box's node, with a second memory_object_init in its queue.  The last
+   supply would stop the kernel.  */
+static bool
+a_peer_cannot_begin_an_object_again (void)
+{
+  int32_t place;
+
+  CHECK (begin_object () && supply (0, PAGE_BYTES, false) == KERN_SUCCESS);
+  message_begin (&message, INIT);
+  message_add_right (&message, control, MACH_MSG_TYPE_COPY_SEND);
+  message_add_right (&message, name, MACH_MSG_TYPE_COPY_SEND);
+  CHECK (message_send_disposed (&message, object, MACH_MSG_TYPE_MAKE_SEND, MACH_PORT_NULL, 0)
+         == MACH_MSG_SUCCESS);
+  CHECK (keep (box, object, MACH_MSG_TYPE_MOVE_RECEIVE, &place));
+  CHECK (give (box, place, MACH_MSG_TYPE_MOVE_RECEIVE, &object));
+  CHECK (!kernel_sends (INIT, SHORT_MS));
+  CHECK (supply (0, PAGE_BYTES, true) == MIG_BAD_ARGUMENTS);
+  return end_object ();
+}
+
 static bool
 an_objects_ports_take_no_other_calls (void)
 {
@@ -461,6 +481,7 @@ const struct test pager_tests[] = {
   TEST_OF_NODES (an_endless_range_is_refused),
   TEST_OF_NODES (a_change_that_would_fail_is_refused),
   TEST_OF_NODES (a_peer_cannot_speak_for_the_kernel),
+  TEST_OF_NODES (a_peer_cannot_begin_an_object_again),
   TEST_OF_NODES (an_objects_ports_take_no_other_calls),
   TEST_OF_NODES (replies_go_to_the_pagers_machine_only),
   TEST_OF_NODES (a_pager_is_reached_while_its_own_kernel_ends_the_object),
