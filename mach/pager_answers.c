@@ -24,7 +24,7 @@ enum {
    kernel add pages without asking (VM_EXTERNAL_LARGE_SIZE).  */
 enum { UNAVAILABLE_AT_START_BYTES_MAX = 8192 };
 
-/* An argument of these messages.  The kernel itself refuses wrong types.  */
+/* An argument of these messages.  The kernel itself refuses wrong types, except for a reply port.  */
 struct pager_argument
 {
   mach_msg_type_t type;
@@ -38,6 +38,15 @@ arguments_of (const mach_msg_header_t *message, size_t count)
   return message->msgh_size >= sizeof *message + count * sizeof (struct pager_argument)
              ? (const struct pager_argument *)(message + 1)
              : NULL;
+}
+
+/* The kernel accepts any type here, and panics when it replies to a number or a receive right.  It
+   refuses the type of a right in a message that is not complex.  */
+static bool
+is_reply_port (const struct pager_argument *argument)
+{
+  return MACH_MSG_TYPE_PORT_ANY_SEND (argument->type.msgt_name) && argument->type.msgt_inline
+         && argument->type.msgt_number == 1;
 }
 
 /* The kernel rounds a range up to whole pages, so that must not overflow either.  */
@@ -80,11 +89,11 @@ answer_without_data_passes (struct controls *controls, const mach_msg_header_t *
 static bool
 lock_passes (struct controls *controls, const mach_msg_header_t *message)
 {
-  enum { OFFSET, BYTES, RETURN, FLUSH, LOCK, COUNT };
+  enum { OFFSET, BYTES, RETURN, FLUSH, LOCK, REPLY_TO, COUNT };
   const struct pager_argument *arguments = arguments_of (message, COUNT);
   mach_port_t port = message->msgh_remote_port;
 
-  if (arguments == NULL)
+  if (arguments == NULL || !is_reply_port (&arguments[REPLY_TO]))
     return false;
   uint64_t offset = arguments[OFFSET].value, bytes = arguments[BYTES].value;
   if (!is_range (offset, bytes, PAGER_LOCK_BYTES_MAX)
@@ -106,7 +115,7 @@ supply_passes (struct controls *controls, const mach_msg_header_t *message)
   mach_port_t port = message->msgh_remote_port;
 
   if (arguments == NULL || !(message->msgh_bits & MACH_MSGH_BITS_COMPLEX)
-      || arguments[DATA].type.msgt_inline)
+      || arguments[DATA].type.msgt_inline || !is_reply_port (&arguments[REPLY_TO]))
     return false;
   uint64_t offset = arguments[OFFSET].value, bytes = arguments[DATA].type.msgt_number;
   if (bytes == 0 || offset % vm_page_size != 0 || !is_range (offset, bytes, PAGER_ANSWER_BYTES_MAX)
@@ -131,6 +140,16 @@ attributes_pass (struct controls *controls, const mach_msg_header_t *message)
 
   return arguments != NULL && (uint32_t)arguments[STRATEGY].value <= MEMORY_OBJECT_COPY_TEMPORARY
          && (uint32_t)arguments[STRATEGY].value != MEMORY_OBJECT_COPY_CALL;
+}
+
+static bool
+change_passes (struct controls *controls, const mach_msg_header_t *message)
+{
+  enum { MAY_CACHE, STRATEGY, REPLY_TO, COUNT };
+  const struct pager_argument *arguments = arguments_of (message, COUNT);
+
+  return arguments != NULL && is_reply_port (&arguments[REPLY_TO])
+         && attributes_pass (controls, message);
 }
 
 /* vm_object_sync is a lock request to the name port.  It has no order with the messages to the
@@ -163,8 +182,9 @@ check_of (mach_msg_id_t id)
     case DATA_SUPPLY:
       return supply_passes;
     case READY:
-    case CHANGE_ATTRIBUTES:
       return attributes_pass;
+    case CHANGE_ATTRIBUTES:
+      return change_passes;
     case DESTROY:
       return destroy_passes;
     case OBJECT_SYNC:

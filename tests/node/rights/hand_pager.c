@@ -2,6 +2,7 @@
 #include "hand_pager.h"
 
 mach_port_t object, control, name;
+enum reply_to_lie reply_to_lie;
 
 bool
 kernel_sends (mach_msg_id_t id, unsigned timeout_ms)
@@ -62,7 +63,12 @@ add_boolean (boolean_t value)
 static void
 add_reply_to (bool wanted)
 {
-  message_add_right (&message, wanted ? object : MACH_PORT_NULL, MACH_MSG_TYPE_MAKE_SEND_ONCE);
+  if (reply_to_lie == REPLY_TO_NUMBER)
+    add_word (PAGE_BYTES);
+  else if (reply_to_lie == REPLY_TO_RECEIVE)
+    message_add_right (&message, new_port (), MACH_MSG_TYPE_MOVE_RECEIVE);
+  else
+    message_add_right (&message, wanted ? object : MACH_PORT_NULL, MACH_MSG_TYPE_MAKE_SEND_ONCE);
 }
 
 void

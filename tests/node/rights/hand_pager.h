@@ -26,6 +26,9 @@ enum {
 /* The object's receive right, and the kernel's two ports for it.  */
 extern mach_port_t object, control, name;
 
+/* The last argument of the requests that can ask for a reply.  */
+extern enum reply_to_lie { REPLY_TO_HONEST, REPLY_TO_NUMBER, REPLY_TO_RECEIVE } reply_to_lie;
+
 /* Makes the object and has the box map it.  The second undoes that.  */
 bool begin_object (void);
 bool end_object (void);

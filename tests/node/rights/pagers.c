@@ -220,6 +220,22 @@ a_change_that_would_fail_is_refused (void)
   return end_object ();
 }
 
+static bool
+a_reply_port_must_take_messages (void)
+{
+  int refused = 0;
+
+  CHECK (begin_object ());
+  for (reply_to_lie = REPLY_TO_RECEIVE; reply_to_lie != REPLY_TO_HONEST; reply_to_lie--)
+    {
+      refused += flush (0, PAGE_BYTES) == MIG_BAD_ARGUMENTS;
+      refused += supply (0, PAGE_BYTES, true) == MIG_BAD_ARGUMENTS;
+      refused += change (control, false, MEMORY_OBJECT_COPY_DELAY) == MIG_BAD_ARGUMENTS;
+    }
+  CHECK (refused == 6);
+  return end_object ();
+}
+
 /* The box stands for a pager of that node, whose answers nobody would check.  */
 static bool
 a_peer_cannot_speak_for_the_kernel (void)
@@ -480,6 +496,7 @@ const struct test pager_tests[] = {
   TEST_OF_NODES (a_stand_in_ends_with_the_last_peers_right),
   TEST_OF_NODES (an_endless_range_is_refused),
   TEST_OF_NODES (a_change_that_would_fail_is_refused),
+  TEST_OF_NODES (a_reply_port_must_take_messages),
   TEST_OF_NODES (a_peer_cannot_speak_for_the_kernel),
   TEST_OF_NODES (a_peer_cannot_begin_an_object_again),
   TEST_OF_NODES (an_objects_ports_take_no_other_calls),
