@@ -88,6 +88,11 @@ task_is_local (mach_port_t task)
 }
 
 void
+suspend_doomed (void)
+{
+}
+
+void
 end_task (mach_port_t task)
 {
   terminate_task (task, 0);

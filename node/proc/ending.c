@@ -8,16 +8,17 @@
 enum {
   ENDING_LIMIT_MS = 60000, /* a machine that is silent for so long is lost */
   WAIT_MS = 10,            /* for the end of an executed task; it nearly always ends at once */
+  SUSPEND_MS = 200,        /* the same for the suspension of killed tasks */
 };
 
-/* The thread that ends a task, and the one that may wait for it, each hold this record.  */
+/* The thread that ends or suspends tasks, and the one that may wait for it, each hold this record.  */
 struct ending
 {
-  mach_port_t task;
   pthread_mutex_t lock;
   pthread_cond_t over;
   bool is_over;
-  unsigned holders;
+  unsigned holders, count;
+  mach_port_t tasks[]; /* send rights; only `suspend` gets more than one */
 };
 
 bool
@@ -34,12 +35,10 @@ drop (struct ending *ending)
 }
 
 static void *
-terminate (void *argument)
+finish (struct ending *ending)
 {
-  struct ending *ending = argument;
-
-  terminate_task (ending->task, ENDING_LIMIT_MS);
-  mach_port_deallocate (mach_task_self (), ending->task);
+  for (unsigned i = 0; i < ending->count; i++)
+    mach_port_deallocate (mach_task_self (), ending->tasks[i]);
   pthread_mutex_lock (&ending->lock);
   ending->is_over = true;
   pthread_cond_signal (&ending->over);
@@ -49,13 +48,100 @@ terminate (void *argument)
 }
 
 static void *
+terminate (void *argument)
+{
+  struct ending *ending = argument;
+
+  terminate_task (ending->tasks[0], ENDING_LIMIT_MS);
+  return finish (ending);
+}
+
+static void *
 empty_and_terminate (void *argument)
 {
   struct ending *ending = argument;
 
-  if (task_is_local (ending->task))
-    empty_task (ending->task);
+  if (task_is_local (ending->tasks[0]))
+    empty_task (ending->tasks[0]);
   return terminate (ending);
+}
+
+static void *
+suspend (void *argument)
+{
+  struct ending *ending = argument;
+
+  for (unsigned i = 0; i < ending->count; i++)
+    task_suspend (ending->tasks[i]);
+  return finish (ending);
+}
+
+/* Returns a record with room for so many TASKS, or NULL.  */
+static struct ending *
+new_ending (unsigned tasks)
+{
+  struct ending *ending = malloc (sizeof *ending + tasks * sizeof *ending->tasks);
+
+  if (!ending)
+    return NULL;
+  *ending = (struct ending){ .lock = PTHREAD_MUTEX_INITIALIZER, .holders = 2 };
+  timed_condition_init (&ending->over);
+  return ending;
+}
+
+/* Leaves out a task that has ended.  */
+static void
+add_task (struct ending *ending, mach_port_t task)
+{
+  if (mach_port_mod_refs (mach_task_self (), task, MACH_PORT_RIGHT_SEND, 1) == KERN_SUCCESS)
+    ending->tasks[ending->count++] = task;
+}
+
+/* Starts a thread for WORK.  False: there is no task or no thread, and ENDING is freed.  */
+static bool
+start (struct ending *ending, void *(*work) (void *ending))
+{
+  pthread_t thread;
+
+  if (ending->count > 0 && pthread_create (&thread, NULL, work, ending) == 0)
+    {
+      pthread_detach (thread);
+      return true;
+    }
+  ending->holders = 1;
+  finish (ending);
+  return false;
+}
+
+/* Waits at most MS for ENDING's thread, and drops the record.  */
+static void
+await (struct ending *ending, unsigned ms)
+{
+  struct timespec until = time_in_ms (ms);
+
+  pthread_mutex_lock (&ending->lock);
+  while (!ending->is_over && pthread_cond_timedwait (&ending->over, &ending->lock, &until) == 0)
+    ;
+  pthread_mutex_unlock (&ending->lock);
+  drop (ending);
+}
+
+void
+suspend_doomed (void)
+{
+  unsigned count = 0;
+
+  for (const struct process *each = proc_server.processes; each; each = each->next)
+    count += each->is_doomed;
+  struct ending *ending = new_ending (count);
+  if (!ending)
+    return;
+  for (const struct process *each = proc_server.processes; each; each = each->next)
+    if (each->is_doomed && !each->is_ending && !MACH_PORT_VALID (each->machine)
+        && task_is_local (each->task))
+      add_task (ending, each->task);
+  if (start (ending, suspend))
+    await (ending, SUSPEND_MS);
 }
 
 /* Starts a thread that ends TASK with END.  Returns a record that the caller must drop, or NULL if
@@ -63,25 +149,13 @@ empty_and_terminate (void *argument)
 static struct ending *
 begin (mach_port_t task, void *(*end) (void *ending))
 {
-  struct ending *ending;
-  pthread_t thread;
+  struct ending *ending = new_ending (1);
 
-  if (mach_port_mod_refs (mach_task_self (), task, MACH_PORT_RIGHT_SEND, 1) != KERN_SUCCESS)
-    return NULL; /* it has ended */
-  ending = malloc (sizeof *ending);
   if (ending)
-    {
-      *ending = (struct ending){ .task = task, .lock = PTHREAD_MUTEX_INITIALIZER, .holders = 2 };
-      timed_condition_init (&ending->over);
-      if (pthread_create (&thread, NULL, end, ending) == 0)
-        {
-          pthread_detach (thread);
-          return ending;
-        }
-      free (ending);
-    }
+    add_task (ending, task);
+  if (ending && start (ending, end))
+    return ending;
   terminate_task (task, 0);
-  mach_port_deallocate (mach_task_self (), task);
   return NULL;
 }
 
@@ -107,7 +181,6 @@ void
 end_executed_task (mach_port_t old_task, mach_port_t new_task)
 {
   struct ending *ending;
-  struct timespec until;
 
   if (!task_is_local (old_task) || !task_is_local (new_task))
     {
@@ -115,12 +188,6 @@ end_executed_task (mach_port_t old_task, mach_port_t new_task)
       return;
     }
   ending = begin (old_task, terminate);
-  if (!ending)
-    return;
-  until = time_in_ms (WAIT_MS);
-  pthread_mutex_lock (&ending->lock);
-  while (!ending->is_over && pthread_cond_timedwait (&ending->over, &ending->lock, &until) == 0)
-    ;
-  pthread_mutex_unlock (&ending->lock);
-  drop (ending);
+  if (ending)
+    await (ending, WAIT_MS);
 }

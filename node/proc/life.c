@@ -44,6 +44,23 @@ end_by (struct process *process, int signal)
     }
 }
 
+static void
+kill_doomed (void)
+{
+  struct process *process = proc_server.processes;
+
+  suspend_doomed ();
+  while (process)
+    if (process->is_doomed && process->life != LIFE_ZOMBIE)
+      {
+        process->is_doomed = false;
+        end_by (process, HURD_SIGKILL);
+        process = proc_server.processes; /* end_by may have freed others */
+      }
+    else
+      process = process->next;
+}
+
 kern_return_t
 S_proc_kill (mach_port_t port, pid_t pid)
 {
@@ -52,7 +69,8 @@ S_proc_kill (mach_port_t port, pid_t pid)
 
   if (!process)
     return self && process_is_zombie (pid) ? 0 : HURD_ESRCH;
-  end_by (process, HURD_SIGKILL);
+  process->is_doomed = true;
+  kill_doomed ();
   return 0;
 }
 
@@ -68,26 +86,17 @@ kern_return_t
 S_proc_kill_group (mach_port_t port, pid_t group)
 {
   const struct process *self = process_of_port (port);
-  struct process *process = proc_server.processes;
   int error = HURD_ESRCH;
 
   if (!self)
     return HURD_EOPNOTSUPP;
-  for (struct process *each = process; each; each = each->next)
+  for (struct process *each = proc_server.processes; each; each = each->next)
     if (is_meant (each, self, group))
       {
         each->is_doomed = true;
         error = 0;
       }
-  while (process)
-    if (process->is_doomed && process->life != LIFE_ZOMBIE)
-      {
-        process->is_doomed = false;
-        end_by (process, HURD_SIGKILL);
-        process = proc_server.processes; /* end_by may have freed others */
-      }
-    else
-      process = process->next;
+  kill_doomed ();
   return error;
 }
 

@@ -54,7 +54,7 @@ struct process
   bool new_program;     /* after an exec, until the new task has told its message port */
   bool exit_marked;     /* STATUS is set */
   bool killed;          /* ... by proc_kill, and not by the process itself */
-  bool is_doomed;       /* proc_kill_group is about to end it */
+  bool is_doomed;       /* SIGKILL is about to end it */
   bool is_ending;       /* a thread of this server ends the task */
   bool change_reported; /* the parent knows that it was stopped or continued */
   bool continued;
@@ -213,6 +213,9 @@ bool task_is_local (mach_port_t task);
    The kernel waits until the threads of a task of this machine have stopped, and one that wires a
    page of a silent pager never stops.  The right stays the caller's.  */
 void end_task (mach_port_t task);
+/* Suspends the local tasks of all processes with `is_doomed`, and waits a moment for that.
+   Otherwise a killed shell could see its child's end, and run its next command.  */
+void suspend_doomed (void);
 /* The same for the old task of a process that has executed a program.  Waits a moment for its end,
    so that the two do not run side by side.  But a new task on another machine runs already.  */
 void end_executed_task (mach_port_t old_task, mach_port_t new_task);

@@ -368,6 +368,11 @@ task_is_local (mach_port_t task)
 }
 
 void
+suspend_doomed (void)
+{
+}
+
+void
 end_task (mach_port_t task)
 {
   terminate_task (task, 0);
