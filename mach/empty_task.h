@@ -5,6 +5,28 @@
 
 #include <mach.h>
 #include <mach/vm_param.h>
+#include <stddef.h>
+
+/* Brings the threads of the suspended TASK out of the kernel.  The kernel ends threads in order, and
+   spins for ever if a later one is suspended inside a call about an earlier one.  The second thread
+   is usually the signal thread.  It goes first, because thread_abort can wait for its call.  */
+static inline void
+abort_threads (mach_port_t task)
+{
+  thread_array_t threads = NULL;
+  mach_msg_type_number_t count = 0;
+
+  if (task_threads (task, &threads, &count) != KERN_SUCCESS)
+    return;
+  for (mach_msg_type_number_t i = 0; i < count; i++)
+    {
+      thread_t thread = threads[count >= 2 && i < 2 ? 1 - i : i];
+
+      thread_abort (thread);
+      mach_port_deallocate (mach_task_self (), thread);
+    }
+  vm_deallocate (mach_task_self (), (vm_address_t)threads, count * sizeof *threads);
+}
 
 /* Stops TASK, a task of this kernel, and takes its memory away.  Call this before task_terminate.
    The kernel cannot end a thread for which it reads a page of a silent pager, until that page is
@@ -12,8 +34,10 @@
 static inline void
 empty_task (mach_port_t task)
 {
-  if (task_suspend (task) == KERN_SUCCESS)
-    vm_deallocate (task, VM_MIN_ADDRESS, VM_MAX_ADDRESS - VM_MIN_ADDRESS);
+  if (task_suspend (task) != KERN_SUCCESS)
+    return;
+  vm_deallocate (task, VM_MIN_ADDRESS, VM_MAX_ADDRESS - VM_MIN_ADDRESS);
+  abort_threads (task);
 }
 
 #endif
