@@ -36,7 +36,7 @@ process_signal_self (int signal)
   mach_port_t port = signal_state.message_port;
 
   mach_port_insert_right (mach_task_self (), port, port, MACH_MSG_TYPE_MAKE_SEND);
-  msg_sig_post (port, hurd_signal (signal), 0, process_task ());
+  msg_sig_post (port, hurd_signal (signal), SIGNAL_CODE_TAKEN, process_task ());
   drop_port (port);
 }
 

@@ -137,6 +137,7 @@ sys_exit_group (int status)
     fd_drop_all ();
   /* Another thread may be forking.  It holds this lock until the child runs.  */
   posix_lock (&signal_state.lock);
+  signal_hold_kicks ();
   if (ends_early)
     leave_slot ();
   if (posix_process.proc)

@@ -79,8 +79,10 @@ bool process_lives (int pid);
 /* Finds the group and the session of process PID, whose home node is another one.  Returns 0, or an
    error of spread_job_ids.  HURD_ESRCH: PID is no such process.  */
 int process_job_ids_elsewhere (int pid, int *group, int *session);
-/* Sends SIGNAL to this process through its signal thread.  Returns when the signal is posted.  */
+/* Sends SIGNAL to this process through its signal thread.  Returns when the signal is posted.
+   SIGNAL is 0, or a stop signal that the caller has taken.  A SIGCONT since then cancels it.  */
 void process_signal_self (int signal);
+enum { SIGNAL_CODE_TAKEN = 0x10000 }; /* marks that function's msg_sig_post */
 
 /* ---- signal_state.c */
 /* Return and set the ignored signals, which exec hands on.  */

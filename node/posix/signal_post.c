@@ -19,7 +19,11 @@ static struct posix_thread *threads;
 /* Also held while a link of that list changes.  A fault and _Fork search the list with this lock
    alone: the faulting thread may hold musl's.  No other lock is taken under it.  */
 static posix_lock_t links_lock;
-static bool is_given_up; /* a taker has blocked its signal since signal_hand_on last looked */
+static bool is_given_up;    /* a taker has blocked its signal since signal_hand_on last looked */
+static unsigned kicks;      /* that are under way; atomic */
+static bool are_kicks_held; /* atomic */
+
+enum { KICK_LOOKS_MAX = 100, KICK_LOOK_MS = 10 };
 
 static void replace_takers (const struct posix_thread *ended);
 
@@ -57,7 +61,8 @@ void
 signal_only_thread (struct posix_thread *thread)
 {
   threads = NULL;
-  links_lock = 0; /* a fork copies it as it was */
+  links_lock = kicks = 0; /* a fork copies them as they were */
+  are_kicks_held = false;
   posix_thread_begins (thread);
 }
 
@@ -77,6 +82,7 @@ signal_die (int signal)
 
   if (posix_process.proc)
     process_tell_end (status ? status : HURD_SIGKILL, false);
+  signal_hold_kicks ();
   for (;;)
     task_terminate (mach_task_self ());
 }
@@ -102,13 +108,10 @@ judge (int signal)
 }
 
 /* Makes THREAD notice a signal.  A thread that computes is interrupted where it is, and a blocking
-   call is ended.  In any other call the thread itself looks for signals at the end.  The threads of
-   a stopped process are told when it continues.  */
+   call is ended.  In any other call the thread itself looks for signals at the end.  */
 static void
-kick (struct posix_thread *thread)
+kick_now (struct posix_thread *thread)
 {
-  if (thread == posix_self () || signal_state.stopped)
-    return;
   if (__atomic_load_n (&thread->interruptible, __ATOMIC_SEQ_CST))
     {
       posix_interrupt (thread);
@@ -121,6 +124,46 @@ kick (struct posix_thread *thread)
   if (!__atomic_load_n (&thread->in_system, __ATOMIC_SEQ_CST))
     signal_inject (thread);
   thread_resume (thread->thread);
+}
+
+/* The threads of a stopped process are told when it continues.  */
+static void
+kick (struct posix_thread *thread)
+{
+  __atomic_add_fetch (&kicks, 1, __ATOMIC_SEQ_CST);
+  if (thread != posix_self () && !signal_state.stopped
+      && !__atomic_load_n (&are_kicks_held, __ATOMIC_SEQ_CST))
+    kick_now (thread);
+  __atomic_sub_fetch (&kicks, 1, __ATOMIC_SEQ_CST);
+}
+
+static void
+kick_all_takers (void)
+{
+  __tl_lock ();
+  for (struct posix_thread *at = threads; at; at = at->next)
+    if (signals_deliverable_to (at))
+      kick (at);
+  __tl_unlock ();
+}
+
+/* The wait has a limit, because a kick can wait for a silent pager.  */
+void
+signal_hold_kicks (void)
+{
+  if (signal_is_only_thread ())
+    return;
+  __atomic_store_n (&are_kicks_held, true, __ATOMIC_SEQ_CST);
+  for (int looks = 0; looks < KICK_LOOKS_MAX && __atomic_load_n (&kicks, __ATOMIC_SEQ_CST) > 0;
+       looks++)
+    thread_switch (MACH_PORT_NULL, SWITCH_WAIT, KICK_LOOK_MS);
+}
+
+void
+signal_allow_kicks (void)
+{
+  if (__atomic_exchange_n (&are_kicks_held, false, __ATOMIC_SEQ_CST))
+    kick_all_takers ();
 }
 
 /* Finds the thread for SIGNAL: one that waits for it in sigwait, else the oldest thread that does
@@ -479,6 +522,7 @@ signal_continue_process (void)
 
   posix_lock (&signal_state.lock);
   signal_pending_forget (SIGNALS_STOPPING);
+  signal_state.stop_is_taken = false;
   if (signal_state.stopped)
     {
       if (posix_process.proc)
@@ -488,11 +532,6 @@ signal_continue_process (void)
   was_stopped = signal_state.stopped;
   signal_state.stopped = false;
   posix_unlock (&signal_state.lock);
-  if (!was_stopped)
-    return;
-  __tl_lock ();
-  for (struct posix_thread *at = threads; at; at = at->next)
-    if (signals_deliverable_to (at))
-      kick (at);
-  __tl_unlock ();
+  if (was_stopped)
+    kick_all_takers ();
 }

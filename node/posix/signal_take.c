@@ -40,6 +40,8 @@ take_one (struct taken *taken)
     {
       struct kernel_sigaction *action = &signal_state.actions[signal];
 
+      if (SIGNAL_BIT (signal) & SIGNALS_STOPPING)
+        signal_state.stop_is_taken = true;
       taken->signal = signal;
       taken->action = *action;
       taken->mask_before = self->blocked_signals;

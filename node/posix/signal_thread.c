@@ -125,6 +125,8 @@ posix_S_msg_sig_post (mach_port_t port, mach_port_t reply, mach_msg_type_name_t 
     return HURD_EINVAL;
   if (!is_permitted (signal, reference))
     return HURD_EPERM;
+  if (code == SIGNAL_CODE_TAKEN && !signal_state.stop_is_taken)
+    signal = 0; /* SIGCONT has overtaken this stop */
   error = arrived (&(siginfo_t){ .si_signo = signal });
   if (error == 0)
     drop_port (reference);
@@ -451,6 +453,7 @@ signal_thread_exec_begins (void)
   posix_lock (&at_work);
   signal_state.execs++;
   posix_unlock (&at_work);
+  signal_hold_kicks ();
 }
 
 void
@@ -460,6 +463,7 @@ signal_thread_exec_failed (void)
   if (--signal_state.execs == 0 && posix_process.proc)
     proc_exec_failed (posix_process.proc);
   posix_unlock (&at_work);
+  signal_allow_kicks ();
   signal_thread_wake ();
 }
 

@@ -74,9 +74,15 @@ vfork_begin (const jmp_buf parent)
   mach_port_t port;
 
   posix_pace_fork ();
-  if (!is_possible () || !make_child (&child, &port))
+  if (!is_possible ())
     return false;
+  /* If the parent stopped from here on, nobody would take the child's signals.  */
   signal_thread_pause ();
+  if (!make_child (&child, &port))
+    {
+      signal_thread_go_on ();
+      return false;
+    }
   memcpy (kept.caller, parent, sizeof kept.caller);
   kept.thread = *posix_self ();
   kept.process = posix_process;

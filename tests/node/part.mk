@@ -8,6 +8,7 @@ $(node_tests): $(B)/node/root/tests/%: tests/node/posix/%.c $(wildcard tests/nod
 	@mkdir -p $(@D)
 	$(NODE_CC) -std=gnu11 -O2 $(WARN) -I. -Itests/node/posix -Inode/posix/include $(node_test_flags) -o $@ $<
 $(B)/node/root/tests/posix-events: private node_test_flags := -Wl,--wrap=mach_port_allocate
+$(B)/node/root/tests/posix-moments: private node_test_flags := -Wl,--wrap=mach_port_insert_right
 $(B)/node/root/tests/posix-side-effects: private node_test_flags := -Wl,--wrap=thread_resume
 $(B)/node/root/tests/posix-pending: private node_test_flags := -Wl,--wrap=task_get_special_port
 

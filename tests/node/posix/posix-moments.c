@@ -1,0 +1,213 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* A process can be stopped, continued or ended at any moment.  Each test tries many moments.  */
+#define _GNU_SOURCE
+#include <pthread.h>
+#include <sched.h>
+#include <semaphore.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <sys/mman.h>
+#include <sys/wait.h>
+#include <unistd.h>
+#include "check.h"
+#include "silent.h"
+
+enum { ROUNDS = 60, YIELDS_MAX = 20, LOOK_US = 1000, LOOKS_MAX = 1000 };
+
+static volatile struct
+{
+  unsigned steps, failures;
+  bool is_continued;
+} *seen;
+
+static void
+ignore (int number)
+{
+}
+
+static void
+await_child (pid_t child)
+{
+  int status = -1;
+
+  seen->failures += child < 0 || waitpid (child, &status, 0) != child || status != 0;
+}
+
+static void
+step_fork (void)
+{
+  pid_t child = fork ();
+
+  if (child == 0)
+    _exit (0);
+  await_child (child);
+}
+
+static void
+step_vfork (void)
+{
+  pid_t child = vfork ();
+
+  if (child == 0)
+    _exit (execl ("/bin/true", "true", NULL));
+  await_child (child);
+}
+
+static void
+let_others_run (void)
+{
+  for (int left = rand () % YIELDS_MAX; left > 0; left--)
+    sched_yield ();
+}
+
+static bool
+makes_progress (void)
+{
+  unsigned wanted = seen->steps + 2;
+
+  for (int looks = 0; seen->steps < wanted && looks < LOOKS_MAX; looks++)
+    usleep (LOOK_US);
+  let_others_run ();
+  return seen->steps >= wanted;
+}
+
+/* Starts a process group that repeats STEP.  */
+static pid_t
+start (void (*step) (void))
+{
+  pid_t child = fork ();
+
+  if (child == 0)
+    {
+      setpgid (0, 0);
+      for (signal (SIGCHLD, ignore);; seen->steps++)
+        step ();
+    }
+  makes_progress ();
+  return child;
+}
+
+static void
+test_stop_in_vfork (void)
+{
+  pid_t group = start (step_vfork);
+  int round = 0;
+
+  while (round < ROUNDS && kill (-group, SIGSTOP) == 0 && kill (-group, SIGCONT) == 0
+         && makes_progress ())
+    round++;
+  check (round == ROUNDS, "a group continues after a stop in vfork", "no progress in round %d",
+         round);
+  kill (-group, SIGKILL);
+  status_in_time (group);
+}
+
+static bool stops;
+
+typeof (mach_port_insert_right) __real_mach_port_insert_right, __wrap_mach_port_insert_right;
+
+/* The C library calls this when a thread has taken a stop.  The parent sends SIGCONT just then.  */
+kern_return_t
+__wrap_mach_port_insert_right (task_t task, mach_port_t name, mach_port_t right,
+                               mach_msg_type_name_t type)
+{
+  for (; stops && !seen->is_continued; seen->steps++)
+    sched_yield ();
+  return __real_mach_port_insert_right (task, name, right, type);
+}
+
+static void
+stop_and_exit (void)
+{
+  stops = true;
+  _exit (raise (SIGTSTP));
+}
+
+static void
+test_overtaken_stop (void)
+{
+  pid_t child = start (stop_and_exit);
+  int status = -1;
+
+  kill (child, SIGCONT);
+  seen->is_continued = true;
+  waitpid (child, &status, WUNTRACED);
+  check (status == 0, "SIGCONT cancels a stop that is under way", "status %#x", status);
+}
+
+/* Returns whether SIGKILL has ended the group in each round.  */
+static bool
+can_be_killed (void (*step) (void))
+{
+  for (int round = 0; round < ROUNDS; round++)
+    {
+      pid_t group = start (step);
+
+      if (kill (-group, SIGKILL) != 0 || status_in_time (group) != SIGKILL)
+        return false;
+    }
+  return true;
+}
+
+static void *
+interrupt_main (void *unused)
+{
+  for (;; seen->steps++)
+    {
+      kill (getpid (), SIGCHLD);
+      sched_yield ();
+    }
+  return NULL;
+}
+
+static void
+be_interrupted (void)
+{
+  sem_t never;
+
+  sem_init (&never, 0, 0);
+  pthread_create (&(pthread_t){ 0 }, NULL, interrupt_main, NULL);
+  for (;;)
+    sem_wait (&never);
+}
+
+static void *
+exit_soon (void *unused)
+{
+  makes_progress ();
+  seen->steps += 2; /* for the parent */
+  _exit (getpid () % 2 ? execl ("/bin/true", "true", NULL) : 0);
+}
+
+static void
+exit_beside_interrupts (void)
+{
+  pthread_create (&(pthread_t){ 0 }, NULL, exit_soon, NULL);
+  be_interrupted ();
+}
+
+static void
+test_exit (void)
+{
+  int round = 0;
+
+  while (round < ROUNDS && status_in_time (start (exit_beside_interrupts)) == 0)
+    round++;
+  check (round == ROUNDS, "a thread can exit or exec while another one is interrupted", "round %d",
+         round);
+}
+
+int
+main (void)
+{
+  setlinebuf (stdout);
+  seen = mmap (NULL, sizeof *seen, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+  test_overtaken_stop ();
+  test_stop_in_vfork ();
+  check (can_be_killed (step_fork), "SIGKILL ends a process that gets SIGCHLD", "it stays");
+  check (seen->failures == 0, "a killed group sees no failures", "%u", seen->failures);
+  check (can_be_killed (be_interrupted), "SIGKILL ends a thread that interrupts another",
+         "it stays");
+  test_exit ();
+  return check_result ("posix-moments");
+}
