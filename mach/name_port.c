@@ -4,6 +4,7 @@
 #include "mach/kernel_object.h"
 #include "mach/unsent.h"
 
+#include <mach/mig_errors.h>
 #include <mach/mig_support.h>
 
 /* Of mach_debug.defs and gnumach.defs.  */
