@@ -403,7 +403,10 @@ sys_execve (const char *path, char *const *argv, char *const *envp)
       if (error)
         sysv_return ();
       while (error == 0 && posix_process.vforked == MACH_PORT_NULL)
-        task_terminate (mach_task_self ()); /* the new task runs in place of this one */
+        { /* the new task runs in place of this one */
+          signal_hold_kicks ();
+          task_terminate (mach_task_self ());
+        }
     }
   release (&arguments);
   release (&environment);

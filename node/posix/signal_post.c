@@ -137,16 +137,6 @@ kick (struct posix_thread *thread)
   __atomic_sub_fetch (&kicks, 1, __ATOMIC_SEQ_CST);
 }
 
-static void
-kick_all_takers (void)
-{
-  __tl_lock ();
-  for (struct posix_thread *at = threads; at; at = at->next)
-    if (signals_deliverable_to (at))
-      kick (at);
-  __tl_unlock ();
-}
-
 /* The wait has a limit, because a kick can wait for a silent pager.  */
 void
 signal_hold_kicks (void)
@@ -157,13 +147,6 @@ signal_hold_kicks (void)
   for (int looks = 0; looks < KICK_LOOKS_MAX && __atomic_load_n (&kicks, __ATOMIC_SEQ_CST) > 0;
        looks++)
     thread_switch (MACH_PORT_NULL, SWITCH_WAIT, KICK_LOOK_MS);
-}
-
-void
-signal_allow_kicks (void)
-{
-  if (__atomic_exchange_n (&are_kicks_held, false, __ATOMIC_SEQ_CST))
-    kick_all_takers ();
 }
 
 /* Finds the thread for SIGNAL: one that waits for it in sigwait, else the oldest thread that does
@@ -532,6 +515,11 @@ signal_continue_process (void)
   was_stopped = signal_state.stopped;
   signal_state.stopped = false;
   posix_unlock (&signal_state.lock);
-  if (was_stopped)
-    kick_all_takers ();
+  if (!was_stopped)
+    return;
+  __tl_lock ();
+  for (struct posix_thread *at = threads; at; at = at->next)
+    if (signals_deliverable_to (at))
+      kick (at);
+  __tl_unlock ();
 }

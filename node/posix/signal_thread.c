@@ -453,7 +453,6 @@ signal_thread_exec_begins (void)
   posix_lock (&at_work);
   signal_state.execs++;
   posix_unlock (&at_work);
-  signal_hold_kicks ();
 }
 
 void
@@ -463,7 +462,6 @@ signal_thread_exec_failed (void)
   if (--signal_state.execs == 0 && posix_process.proc)
     proc_exec_failed (posix_process.proc);
   posix_unlock (&at_work);
-  signal_allow_kicks ();
   signal_thread_wake ();
 }
 

@@ -116,12 +116,10 @@ struct posix_thread *signal_thread_of_port (mach_port_t thread);
 void signal_die (int signal) __attribute__ ((noreturn));
 /* Stop and continue all threads but the caller, which is the signal thread.  */
 void signal_stop_process (int signal);
+void signal_continue_process (void);
 /* Keeps threads from interrupting each other, before the task ends.  The kernel could not end it
    in the middle of that (mach/empty_task.h).  */
 void signal_hold_kicks (void);
-/* Undoes that, and tells the threads of the signals that have come meanwhile.  */
-void signal_allow_kicks (void);
-void signal_continue_process (void);
 /* Returns the siginfo of SIGNAL if this process sends it with kill or raise.  */
 siginfo_t signal_info_from_self (int signal);
 

@@ -48,10 +48,8 @@ finish (struct ending *ending)
 }
 
 static void *
-terminate (void *argument)
+terminate (struct ending *ending)
 {
-  struct ending *ending = argument;
-
   terminate_task (ending->tasks[0], ENDING_LIMIT_MS);
   return finish (ending);
 }
@@ -63,6 +61,16 @@ empty_and_terminate (void *argument)
 
   if (task_is_local (ending->tasks[0]))
     empty_task (ending->tasks[0]);
+  return terminate (ending);
+}
+
+static void *
+abort_and_terminate (void *argument)
+{
+  struct ending *ending = argument;
+
+  if (task_is_local (ending->tasks[0]) && task_suspend (ending->tasks[0]) == KERN_SUCCESS)
+    abort_threads (ending->tasks[0]);
   return terminate (ending);
 }
 
@@ -184,10 +192,10 @@ end_executed_task (mach_port_t old_task, mach_port_t new_task)
 
   if (!task_is_local (old_task) || !task_is_local (new_task))
     {
-      end_without_waiting (old_task, terminate);
+      end_without_waiting (old_task, abort_and_terminate);
       return;
     }
-  ending = begin (old_task, terminate);
+  ending = begin (old_task, abort_and_terminate);
   if (ending)
     await (ending, WAIT_MS);
 }

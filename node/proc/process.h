@@ -213,12 +213,12 @@ bool task_is_local (mach_port_t task);
    The kernel waits until the threads of a task of this machine have stopped, and one that wires a
    page of a silent pager never stops.  The right stays the caller's.  */
 void end_task (mach_port_t task);
-/* Suspends the local tasks of all processes with `is_doomed`, and waits a moment for that.
-   Otherwise a killed shell could see its child's end, and run its next command.  */
-void suspend_doomed (void);
 /* The same for the old task of a process that has executed a program.  Waits a moment for its end,
    so that the two do not run side by side.  But a new task on another machine runs already.  */
 void end_executed_task (mach_port_t old_task, mach_port_t new_task);
+/* Suspends the local tasks of all processes with `is_doomed`, and waits a moment for that.
+   Otherwise a killed shell could see its child's end, and run its next command.  */
+void suspend_doomed (void);
 
 /* ---- orphans.c */
 /* Tells whether nobody outside of GROUP, in its session, can continue its processes.  */

@@ -61,9 +61,9 @@ let_others_run (void)
 }
 
 static bool
-makes_progress (void)
+makes_progress (unsigned steps_before)
 {
-  unsigned wanted = seen->steps + 2;
+  unsigned wanted = steps_before + 2;
 
   for (int looks = 0; seen->steps < wanted && looks < LOOKS_MAX; looks++)
     usleep (LOOK_US);
@@ -75,6 +75,7 @@ makes_progress (void)
 static pid_t
 start (void (*step) (void))
 {
+  unsigned steps = seen->steps;
   pid_t child = fork ();
 
   if (child == 0)
@@ -83,7 +84,7 @@ start (void (*step) (void))
       for (signal (SIGCHLD, ignore);; seen->steps++)
         step ();
     }
-  makes_progress ();
+  makes_progress (steps);
   return child;
 }
 
@@ -94,7 +95,7 @@ test_stop_in_vfork (void)
   int round = 0;
 
   while (round < ROUNDS && kill (-group, SIGSTOP) == 0 && kill (-group, SIGCONT) == 0
-         && makes_progress ())
+         && makes_progress (seen->steps))
     round++;
   check (round == ROUNDS, "a group continues after a stop in vfork", "no progress in round %d",
          round);
@@ -174,8 +175,7 @@ be_interrupted (void)
 static void *
 exit_soon (void *unused)
 {
-  makes_progress ();
-  seen->steps += 2; /* for the parent */
+  makes_progress (seen->steps);
   _exit (getpid () % 2 ? execl ("/bin/true", "true", NULL) : 0);
 }
 
@@ -205,7 +205,7 @@ main (void)
   test_overtaken_stop ();
   test_stop_in_vfork ();
   check (can_be_killed (step_fork), "SIGKILL ends a process that gets SIGCHLD", "it stays");
-  check (seen->failures == 0, "a killed group sees no failures", "%u", seen->failures);
+  check (seen->failures == 0, "a stopped or killed group sees no failures", "%u", seen->failures);
   check (can_be_killed (be_interrupted), "SIGKILL ends a thread that interrupts another",
          "it stays");
   test_exit ();
