@@ -169,22 +169,24 @@ node_tests()
 	own_run=''
 }
 
+lone_scenario=traced-tests	# needs a whole processor, so it runs when the lanes have ended
+
 # Long scenarios come first. Otherwise the lanes would wait for one of them at the end.
 scenarios()
 {
 	if [ -n "${DROVE_QUICK:-}" ]; then
 		echo "$quick_scenarios"
 	else
-		basename -s .sh tests/cluster/rpctrace*.sh tests/cluster/*.sh
+		basename -s .sh tests/cluster/rpctrace*.sh tests/cluster/*.sh | grep -vx "$lone_scenario"
 	fi
 }
 
 # Runs scenarios that no lane has begun yet, in this lane's own run folder.
-cluster_tests() # RUN
+cluster_tests() # RUN [SCENARIO]
 {
 	local name log status
 	own_run=$1
-	for name in $(scenarios); do
+	for name in ${2:-$(scenarios)}; do
 		mkdir "$taken/$name" 2>/dev/null || continue
 		log=$logs/test/cluster-$name.log
 		DROVE_RUN=$own_run timeout -k 5 "$scenario_limit_s" bash "tests/cluster/$name.sh" >"$log" 2>&1 </dev/null 3>&- &
@@ -225,6 +227,7 @@ test_everything()
 	host_tests
 	wait "$side_pid" || count_results 'the side lanes' "$results" 0 0 0 "ended with status $?"
 	side_pid=''
+	[ -n "${DROVE_QUICK:-}" ] || cluster_tests "$B/run-test" "$lone_scenario"
 	show_failures
 	read -r passed failed skipped < <(counted)
 	say "$passed passed, $failed failed, $skipped skipped"

@@ -151,10 +151,6 @@ equal "a pager knows the kernel's ports by one name each" 'pager: 2 of 2 names a
 	"$(on 1 "rpctrace -o /tmp/o $t/rpctrace-pager" 2>&1)"
 equal "waiting messages keep more references than the kernel counts" 'references: 48 intact, none left' \
 	"$(on 1 60 "rpctrace -o /tmp/o $t/rpctrace-references" 2>&1)"
-for program in posix-files posix-pipes libpager; do
-	out=$(on 1 60 "TRACED=1 rpctrace -o /tmp/o /tests/$program >/tmp/out 2>&1; echo status \$?; grep -cE '^(PASS|ok)' /tmp/out; grep -E '^(FAIL|not ok)' /tmp/out" 2>&1)
-	contains "$program passes traced: $(xargs <<<"$out")" '^status 0 [1-9][0-9]*$' "$(grep -v '^pid' <<<"$out" | xargs)"
-done
 
 # --- one of the two ends
 out=$(on 1 "rpctrace -o /tmp/o sh -c 'kill -9 \$\$'; echo \$?; tail -n 1 /tmp/o" 2>&1)
