@@ -42,7 +42,8 @@ next_entry (const char *data, size_t size, size_t *at, const struct hurd_dirent 
   return true;
 }
 
-/* Converts as many entries as fit into BUFFER.  Returns how many were read from DATA.  */
+/* Converts as many entries as fit into BUFFER.  Returns how many were read from DATA, or
+   -EFAULT.  */
 static int
 convert_entries (const char *data, size_t data_size, int count, int first, char *buffer,
                  size_t size, long *used)
@@ -59,6 +60,8 @@ convert_entries (const char *data, size_t data_size, int count, int first, char 
 
       if (length > size - *used)
         break;
+      if (!posix_guarded_write_all (to, length))
+        return *used > 0 ? done : -EFAULT;
       done++;
       if (from->d_ino == 0) /* a removed name left this entry empty */
         continue;
@@ -106,6 +109,8 @@ read_entries (struct open_port *open_port, char *buffer, size_t size)
   done = convert_entries (data, data_size, count, open_port->directory_entry, buffer, size, &used);
   if (data_size > 0)
     vm_deallocate (mach_task_self (), (vm_address_t)data, data_size);
+  if (done < 0)
+    return done;
   if (done > INT_MAX - open_port->directory_entry)
     return -EOVERFLOW;
   open_port->directory_entry += done;
@@ -389,8 +394,7 @@ sys_getcwd (char *buffer, size_t size)
     return error == NOT_BELOW_ROOT ? -ENOENT : posix_error (error);
   if (length > size)
     return -ERANGE;
-  memcpy (buffer, path + start, length);
-  return length;
+  return posix_guarded_result (buffer, path + start, length);
 }
 
 /* ---- chroot */

@@ -15,6 +15,7 @@
 #include <string.h>
 #include <sys/syscall.h>
 #include <x86intrin.h>
+#include "guard.h"
 #include "chacha.h"
 #include "files.h"
 
@@ -179,12 +180,19 @@ posix_entropy_after_fork (void)
   pool.mixed = false; /* the old key stays, as one more input */
 }
 
-enum { FLAGS_KNOWN = 7 }; /* they change nothing: the node always has random numbers */
+enum {
+  FLAGS_KNOWN = 7,           /* they change nothing: the node always has random numbers */
+  CALL_MAX_BYTES = 32 << 20, /* signal handlers wait for the end of the call */
+};
 
 long
 sys_getrandom (void *buffer, size_t size, unsigned flags)
 {
   if (flags & ~FLAGS_KNOWN)
     return -EINVAL;
+  if (size > CALL_MAX_BYTES)
+    size = CALL_MAX_BYTES;
+  if (!posix_guarded_write_all (buffer, size))
+    return -EFAULT;
   return generate (buffer, size) ? (long)size : -EAGAIN;
 }

@@ -8,6 +8,7 @@
 #include "epoll.h"
 #include "files.h"
 #include "guard.h"
+#include "guard.h"
 #include "prototypes.h"
 #include <limits.h>
 #include <string.h>
@@ -269,6 +270,8 @@ report (struct epoll *epoll, const struct wait *wait, struct epoll_event *events
 
       if (!watched)
         continue;
+      if (!posix_guarded_write_all (events + found, sizeof *events))
+        return found > 0 ? found : -EFAULT;
       events[found++] = (struct epoll_event){ .events = got, .data = watched->data };
       epoll->next = watched - epoll->watched + 1;
       if (!(watched->events & (EPOLLET | EPOLLONESHOT)))

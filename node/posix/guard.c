@@ -74,6 +74,12 @@ posix_guarded_read (const void *address)
   return posix_guarded_copy (&byte, address, 1) == 0;
 }
 
+long
+posix_guarded_result (void *to, const void *from, size_t size)
+{
+  return posix_guarded_copy (to, from, size) == 0 ? (long)size : -EFAULT;
+}
+
 static bool
 touch_all (char *address, size_t size, bool writes)
 {

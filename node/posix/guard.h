@@ -13,6 +13,10 @@
 /* Copies SIZE bytes.  Returns how many bytes at the end were not copied, so 0 is success.  */
 size_t posix_guarded_copy (void *to, const void *from, size_t size);
 
+/* Copies the SIZE bytes of a call's result to the program's buffer TO.  Returns SIZE or
+   -EFAULT.  */
+long posix_guarded_result (void *to, const void *from, size_t size);
+
 /* Moves the *SIZE bytes that a MIG stub has received at DATA to OWN, the buffer that the stub was
    given.  Cuts them to ROOM bytes, and frees other memory.  False: the server's pager has
    failed.  */

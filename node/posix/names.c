@@ -9,6 +9,7 @@
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 #include <hurd/fs.h>
@@ -338,12 +339,11 @@ sys_mknod (const char *path, unsigned mode, unsigned long device)
 }
 
 static int
-check_link (mach_port_t port)
+check_link (mach_port_t port, io_statbuf_t *status)
 {
-  io_statbuf_t status;
-  int error = PERSISTENT (io_stat (port, &status));
+  int error = PERSISTENT (io_stat (port, status));
 
-  return error ? error : S_ISLNK (status.st_mode) ? 0 : HURD_EINVAL;
+  return error ? error : S_ISLNK (status->st_mode) ? 0 : HURD_EINVAL;
 }
 
 int
@@ -351,10 +351,13 @@ read_link_port (mach_port_t port, char *buffer, size_t size, long *length)
 {
   data_t data = buffer;
   mach_msg_type_number_t got = size;
-  int error = check_link (port);
+  io_statbuf_t status;
+  int error = check_link (port, &status);
 
   if (error)
     return error;
+  if (!posix_guarded_write_all (buffer, MIN (size, (size_t)status.st_size)))
+    return HURD_EFAULT; /* MIG's stub would copy without a guard */
   error = PERSISTENT (io_read (port, &data, &got, 0, size));
   if (error)
     return error;
@@ -368,12 +371,13 @@ read_link_port (mach_port_t port, char *buffer, size_t size, long *length)
 int
 read_link (int dirfd, const char *path, char *buffer, size_t size, long *length)
 {
+  io_statbuf_t status;
   mach_port_t port;
   int error = path_lookup (dirfd, path, HURD_O_NOLINK, 0, &port);
 
   if (error)
     return error;
-  error = check_link (port);
+  error = check_link (port, &status);
   drop_port (port);
   if (error == 0) /* PATH may name another file by now */
     error = path_lookup (dirfd, path, HURD_O_READ | HURD_O_NOLINK | HURD_O_NONBLOCK, 0, &port);
@@ -404,16 +408,11 @@ sys_readlinkat (int dirfd, const char *path, char *buffer, size_t size)
       error = term_get_nodename (port, name);
       drop_port (port);
       length = strnlen (name, size < sizeof name ? size : sizeof name);
-      memcpy (buffer, name, length);
-      return error ? -EINVAL : length;
+      return error ? -EINVAL : posix_guarded_result (buffer, name, length);
     }
   string_t program;
   if (path && proc_program_path (path, program) == 0)
-    {
-      length = strnlen (program, size);
-      memcpy (buffer, program, length);
-      return length;
-    }
+    return posix_guarded_result (buffer, program, strnlen (program, size));
   error = read_link (dirfd, path, buffer, size, &length);
   return error ? posix_error (error) : length;
 }

@@ -16,10 +16,12 @@
 #include <sys/sysinfo.h>
 #include <sys/time.h>
 #include <sys/times.h>
+#include <sys/uio.h>
 #include <sys/utsname.h>
 
 enum {
   POINTERS_MAX = 4,
+  ARRAY_MAX_BYTES = IOV_MAX * sizeof (struct iovec), /* the longest array that a call reads */
   ONE = 15 /* ONE: the pointer leads to one object, no argument counts them */
 };
 
@@ -37,6 +39,7 @@ struct pointer
 #define OUT(n, type) { WRITE, false, n, ONE, sizeof (type) }
 #define MAY_OUT(n, type) { WRITE, true, n, ONE, sizeof (type) }
 #define IN_MANY(n, m, type) { READ, false, n, m, sizeof (type) }
+#define MAY_IN_MANY(n, m, type) { READ, true, n, m, sizeof (type) }
 #define OUT_MANY(n, m, type) { WRITE, false, n, m, sizeof (type) }
 
 enum place {
@@ -58,17 +61,22 @@ static const struct pointer lists[][POINTERS_MAX] = {
 #undef POINTERS
 };
 
-/* Tells whether the memory of POINTER can be used.  For a large buffer, and for any buffer that
-   receives bytes, only the first byte is checked.  A program may pass a length that is too large,
-   and still never receive that much.  */
+/* Returns how many bytes of COUNT objects at POINTER must exist.  A program may pass a length that
+   is too large, and still never receive that much.  So the calls themselves guard the bytes that
+   they return, and long data that they send.  */
+static size_t
+needed_bytes (const struct pointer *pointer, unsigned long count)
+{
+  if (pointer->size > 1)
+    return count <= ARRAY_MAX_BYTES / pointer->size ? count * pointer->size : 1;
+  return pointer->kind == READ && count <= POSIX_PAGE_SIZE ? count : 1;
+}
+
 static bool
 is_there (const struct pointer *pointer, const long a[6])
 {
   char *address = (char *)a[pointer->argument];
   unsigned long count = pointer->count == ONE ? 1 : (unsigned long)a[pointer->count];
-  bool whole = count <= POSIX_PAGE_SIZE / pointer->size
-               && !(pointer->kind == WRITE && pointer->count != ONE && pointer->size == 1);
-  char *last = whole ? address + count * pointer->size - 1 : address;
 
   if (count == 0 || (pointer->may_be_null && !address))
     return true;
@@ -77,9 +85,9 @@ is_there (const struct pointer *pointer, const long a[6])
     case STRING:
       return posix_guarded_string (address, PATH_MAX);
     case READ:
-      return posix_guarded_read (address) && (last == address || posix_guarded_read (last));
+      return posix_guarded_read_all (address, needed_bytes (pointer, count));
     case WRITE:
-      return posix_guarded_write (address) && (last == address || posix_guarded_write (last));
+      return posix_guarded_write_all (address, needed_bytes (pointer, count));
     default:
       return true;
     }

@@ -10,8 +10,8 @@
                         argument M is the number of elements
     MAY_...             the argument may also be NULL
 
-   Of a large buffer only the first byte is checked, because programs may pass a length that is too
-   large.  */
+   Only the first byte is checked of a long buffer, and of any buffer that receives bytes.  The call
+   must touch the rest through guard.h.  */
 
 /* memory.c, clock.c, threads.c, entropy.c, identity.c */
 POINTERS (clock_gettime, OUT (1, struct timespec))
@@ -38,7 +38,7 @@ POINTERS (setgroups, IN_MANY (1, 0, unsigned))
 POINTERS (getresuid, OUT (0, unsigned), OUT (1, unsigned), OUT (2, unsigned))
 POINTERS (getresgid, OUT (0, unsigned), OUT (1, unsigned), OUT (2, unsigned))
 POINTERS (sched_setaffinity, IN_MANY (2, 1, char))
-POINTERS (sched_getaffinity, OUT_MANY (2, 1, char))
+POINTERS (sched_getaffinity, OUT (2, long))
 POINTERS (getcpu, MAY_OUT (0, unsigned), MAY_OUT (1, unsigned))
 POINTERS (mincore, OUT (2, char))
 
@@ -143,10 +143,8 @@ POINTERS (timerfd_gettime, OUT (1, struct itimerspec))
 POINTERS (poll, OUT_MANY (0, 1, struct pollfd))
 POINTERS (ppoll, OUT_MANY (0, 1, struct pollfd), MAY_IN (2, struct timespec),
           MAY_IN (3, unsigned long))
-POINTERS (select, MAY_OUT (1, long), MAY_OUT (2, long), MAY_OUT (3, long),
-          MAY_IN (4, struct timeval))
-POINTERS (pselect6, MAY_OUT (1, long), MAY_OUT (2, long), MAY_OUT (3, long),
-          MAY_IN (4, struct timespec))
+POINTERS (select, MAY_IN (4, struct timeval))
+POINTERS (pselect6, MAY_IN (4, struct timespec), MAY_IN (5, long[2]))
 
 /* sockets.c, socket_data.c, socket_options.c */
 POINTERS (socketpair, OUT (3, int[2]))
@@ -158,7 +156,7 @@ POINTERS (accept, MAY_OUT (1, sa_family_t), MAY_OUT (2, socklen_t))
 POINTERS (accept4, MAY_OUT (1, sa_family_t), MAY_OUT (2, socklen_t))
 POINTERS (getsockname, OUT (1, sa_family_t), OUT (2, socklen_t))
 POINTERS (getpeername, OUT (1, sa_family_t), OUT (2, socklen_t))
-POINTERS (sendto, IN_MANY (1, 2, char), MAY_IN (4, sa_family_t))
+POINTERS (sendto, IN_MANY (1, 2, char), MAY_IN_MANY (4, 5, char))
 POINTERS (recvfrom, OUT_MANY (1, 2, char), MAY_OUT (4, sa_family_t), MAY_OUT (5, socklen_t))
 POINTERS (sendmsg, IN (1, struct msghdr))
 POINTERS (recvmsg, OUT (1, struct msghdr))

@@ -463,8 +463,8 @@ do_wait (struct waited *waited, struct pollfd *fds, unsigned count, long timeout
 /* UNASKED: SELECT_* to ask for besides the wanted ones.  FIRST and EDGES: null, or as in
    poll_with_port.  */
 static int
-do_poll (struct open_port *first, struct pollfd *fds, int *edges, unsigned count, long timeout_ns,
-         int unasked)
+do_poll (struct open_port *first, struct pollfd *fds, int *edges, unsigned long count,
+         long timeout_ns, int unasked)
 {
   vm_address_t memory = 0;
   struct waited few[16] = { { 0 } }, *waited = few;

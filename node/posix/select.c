@@ -2,8 +2,10 @@
 /* select, built on poll: converts the sets to a list of descriptors.  */
 #define _GNU_SOURCE
 #include "files.h"
+#include "guard.h"
 #include "prototypes.h"
 #include <poll.h>
+#include <sys/param.h>
 #include <sys/select.h>
 #include <sys/time.h>
 
@@ -11,6 +13,13 @@ static bool
 is_in (const fd_set *set, int fd)
 {
   return set && FD_ISSET (fd, set);
+}
+
+/* A program need only provide the words of SET that have descriptors below LIMIT.  */
+static bool
+is_there (fd_set *set, int limit)
+{
+  return !set || posix_guarded_write_all (set, howmany (limit, NFDBITS) * sizeof (fd_mask));
 }
 
 static int
@@ -50,7 +59,12 @@ do_select (int limit, fd_set *reads, fd_set *writes, fd_set *others, const struc
 
   if (limit < 0)
     return -EINVAL;
-  count = list_sets (limit > FD_SETSIZE ? FD_SETSIZE : limit, reads, writes, others, fds);
+  if (limit > FD_SETSIZE)
+    limit = FD_SETSIZE;
+  if (!is_there (reads, limit) || !is_there (writes, limit) || !is_there (others, limit)
+      || (mask && !posix_guarded_read_all (mask, sizeof *mask)))
+    return -EFAULT;
+  count = list_sets (limit, reads, writes, others, fds);
   result = poll_with_mask (fds, count, timeout, mask, 0);
   if (result < 0)
     return result;

@@ -252,9 +252,19 @@ address_name (struct open_port *socket, mach_port_t port, struct sockaddr *name,
   drop_port (port);
   if (error)
     return error;
-  memcpy (name, full, length < *size ? length : *size);
+  if (posix_guarded_copy (name, full, length < *size ? length : *size) != 0)
+    return HURD_EFAULT;
   *size = length;
   return 0;
+}
+
+bool
+address_tell (struct open_port *socket, mach_port_t port, struct sockaddr *name, socklen_t *size)
+{
+  if (socket && name && size)
+    return address_name (socket, port, name, size) != HURD_EFAULT;
+  drop_port (port);
+  return true;
 }
 
 /* Reads the option NAME of SOCKET, a value of SIZE bytes.  */

@@ -178,16 +178,6 @@ segment_size (const char *control, size_t size)
   return item.level == IPPROTO_UDP && item.type == UDP_GRO ? item.value : 0;
 }
 
-static void
-finish_address (struct open_port *socket, mach_port_t address, struct sockaddr *name,
-                socklen_t *name_size)
-{
-  if (name && name_size)
-    address_name (socket, address, name, name_size);
-  else
-    drop_port (address);
-}
-
 /* Receives into BUFFER.  NAME may be null.  *FLAGS has musl's numbers, before and after.  The
    caller owns the received RIGHTS.  */
 static long
@@ -208,8 +198,7 @@ receive_data (struct open_port *socket, void *buffer, size_t size, int *flags,
         return posix_error (result_error (error));
       *segment = segment_size (batch.control, batch.control_size);
       *flags = flags_to_musl (batch.flags);
-      finish_address (socket, batch.address, name, name_size);
-      return batch.size;
+      return address_tell (socket, batch.address, name, name_size) ? (long)batch.size : -EFAULT;
     }
   if (size > TRANSFER_MAX_BYTES)
     size = TRANSFER_MAX_BYTES;
@@ -229,8 +218,7 @@ receive_data (struct open_port *socket, void *buffer, size_t size, int *flags,
   missing = posix_guarded_copy (buffer, data, got);
   if (given && data != own_data)
     vm_deallocate (mach_task_self (), (vm_address_t)data, given);
-  finish_address (socket, address, name, name_size);
-  if (missing)
+  if (!address_tell (socket, address, name, name_size) || missing)
     return -EFAULT;
   if (*flags & MSG_TRUNC && out_flags & HURD_MSG_TRUNC && HURD_MSG_WHOLE_BYTES (out_flags) > got)
     got = HURD_MSG_WHOLE_BYTES (out_flags);
@@ -321,8 +309,7 @@ total_size (const struct msghdr *message, bool written)
   if (message->msg_iovlen < 0 || message->msg_iovlen > IOV_MAX)
     return -EMSGSIZE;
   if (message->msg_iovlen > 0
-      && (!posix_guarded_read (parts)
-          || !posix_guarded_read ((const char *)(parts + message->msg_iovlen) - 1)
+      && (!posix_guarded_read_all (parts, message->msg_iovlen * sizeof *parts)
           || !posix_parts_are_there (parts, message->msg_iovlen, written)))
     return -EFAULT;
   for (int i = 0; i < message->msg_iovlen; i++)
@@ -386,7 +373,8 @@ sys_sendmsg (int fd, const struct msghdr *message, int flags)
 
   if (size < 0)
     return size;
-  if (message->msg_name && message->msg_namelen && !posix_guarded_read (message->msg_name))
+  if (message->msg_name && message->msg_namelen <= SOCKET_ADDRESS_MAX_BYTES
+      && !posix_guarded_read_all (message->msg_name, message->msg_namelen))
     return -EFAULT;
   result = socket_rights_take (message, &rights);
   if (result)

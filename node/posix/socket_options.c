@@ -136,9 +136,7 @@ sys_getsockopt (int fd, int level, int option, void *value, socklen_t *size)
 
       if (*size > sizeof number)
         *size = sizeof number;
-      if (result == 0)
-        memcpy (value, &number, *size);
-      return result;
+      return result == 0 && posix_guarded_copy (value, &number, *size) != 0 ? -EFAULT : result;
     }
   struct open_port *socket = fd_get (fd);
   char own[OPTION_MAX_BYTES], *data = own;
@@ -155,10 +153,9 @@ sys_getsockopt (int fd, int level, int option, void *value, socklen_t *size)
   if (!posix_take_answer (own, sizeof own, data, &got))
     return -EIO;
   got = fix_value (level, option, own, got);
-  memcpy (value, own, got < *size ? got : *size);
   if (got < *size)
     *size = got;
-  return 0;
+  return posix_guarded_copy (value, own, *size) == 0 ? 0 : -EFAULT;
 }
 
 bool

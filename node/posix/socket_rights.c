@@ -40,8 +40,7 @@ socket_rights_take (const struct msghdr *message, struct socket_rights *rights)
   rights->count = 0;
   if (!message->msg_control || message->msg_controllen == 0)
     return 0;
-  if (!posix_guarded_read (message->msg_control)
-      || !posix_guarded_read ((const char *)message->msg_control + message->msg_controllen - 1))
+  if (!posix_guarded_read_all (message->msg_control, message->msg_controllen))
     return -EFAULT;
   for (struct cmsghdr *item = CMSG_FIRSTHDR (message); item && error == 0;
        item = CMSG_NXTHDR ((struct msghdr *)message, item))

@@ -311,18 +311,14 @@ accepted (mach_port_t connection, mach_port_t peer, struct sockaddr *name, sockl
 {
   long fd = install (connection, flags);
   struct open_port *socket = fd >= 0 ? fd_get (fd) : NULL;
+  bool is_told = address_tell (socket, peer, name, size);
 
-  if (!socket || !name || !size)
-    {
-      drop_port (peer);
-    }
-  else
-    {
-      address_name (socket, peer, name, size);
-    }
   if (socket)
     open_port_put (socket);
-  return fd;
+  if (is_told)
+    return fd;
+  sys_close (fd);
+  return -EFAULT;
 }
 
 long

@@ -39,6 +39,10 @@ int address_port (struct open_port *socket, const struct sockaddr *name, socklen
    becomes the full length.  A null port has no name, and *SIZE becomes 0.  */
 int address_name (struct open_port *socket, mach_port_t port, struct sockaddr *name,
                   socklen_t *size);
+/* The same for a call that has succeeded, and may tell a peer's name.  Only drops PORT if another
+   argument is null.  False: NAME's memory is missing.  */
+bool address_tell (struct open_port *socket, mach_port_t port, struct sockaddr *name,
+                   socklen_t *size);
 /* Makes an address port for the local socket SOCKET, which others see as NAME.  SIZE is that of a
    struct sockaddr_un at most.  The caller owns *PORT.  */
 int address_make_local (mach_port_t socket, const void *name, socklen_t size, mach_port_t *port);

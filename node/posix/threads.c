@@ -123,8 +123,7 @@ sys_sched_getaffinity (int pid, size_t size, void *mask)
     return -EINVAL;
   if (pid && sys_sched_getscheduler (pid) < 0)
     return -ESRCH;
-  memset (mask, 0, size);
-  *(char *)mask = 1;
+  *(long *)mask = 1; /* musl clears the rest */
   return sizeof (long);
 }
 

@@ -6,11 +6,13 @@
 #include <fcntl.h>
 #include <grp.h>
 #include <limits.h>
+#include <netinet/in.h>
 #include <poll.h>
 #include <sched.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/epoll.h>
 #include <sys/file.h>
 #include <sys/ioctl.h>
 #include <sys/mman.h>
@@ -58,6 +60,57 @@ test_missing_memory (void)
   wants (recv (pair[0], page + PAGE - 10, 100, 0), EFAULT, "recv-over-the-end");
   wants (prctl (PR_GET_NAME, nowhere), EFAULT, "prctl-without-memory");
   close (pair[0]), close (pair[1]), close (fd);
+}
+
+/* Each buffer begins in good memory, and ends in a page that is missing.  */
+static void
+test_half_buffers (void)
+{
+  enum { PAGES = 3, PARTS = PAGES * PAGE / sizeof (struct iovec), HALF = 4, WHOLE = 100 };
+  char *start
+      = mmap (NULL, (PAGES + 1) * PAGE, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+  char *end = start + PAGES * PAGE;
+  void *half = end - HALF;
+  struct sockaddr_in address = { AF_INET, 0, { htonl (INADDR_LOOPBACK) } };
+  struct iovec part = { start, 1 };
+  struct msghdr message
+      = { .msg_iov = &part, .msg_iovlen = 1, .msg_name = half, .msg_namelen = sizeof address };
+  struct epoll_event event = { EPOLLOUT };
+  socklen_t size = sizeof address;
+  int udp = socket (AF_INET, SOCK_DGRAM, 0), epoll = epoll_create1 (0), root = open ("/", O_RDONLY);
+
+  mprotect (end, PAGE, PROT_NONE);
+  wants (syscall (SYS_getrandom, half, WHOLE, 0), EFAULT, "getrandom-into-half-a-buffer");
+  wants (syscall (SYS_sched_getaffinity, 0, WHOLE, half), EFAULT, "affinity-into-half-a-buffer");
+  wants (syscall (SYS_getdents64, root, half, WHOLE), EFAULT, "getdents-into-half-a-buffer");
+  chdir ("/servers");
+  wants (syscall (SYS_getcwd, half, WHOLE), EFAULT, "getcwd-into-half-a-buffer");
+  symlink (name, "/tmp/half");
+  wants (readlink ("/tmp/half", half, WHOLE), EFAULT, "readlink-into-half-a-buffer");
+  wants (readlink ("/proc/self/exe", half, WHOLE), EFAULT, "own-name-into-half-a-buffer");
+  check (readlink ("/tmp/half", end - strlen (name), PAGE) == (long)strlen (name),
+         "readlink-into-just-enough", "%s", strerror (errno));
+  unlink ("/tmp/half");
+
+  wants (readv (root, (struct iovec *)start + 1, PARTS), EFAULT, "readv-of-half-a-list");
+  wants (poll ((struct pollfd *)(end - PAGE), FD_SETSIZE, 0), EFAULT, "poll-of-half-a-list");
+  wants (select (FD_SETSIZE, (fd_set *)(end - sizeof (long)), NULL, NULL, &(struct timeval){ 0 }),
+         EFAULT, "select-of-half-a-set");
+  epoll_ctl (epoll, EPOLL_CTL_ADD, udp, &event);
+  wants (epoll_wait (epoll, half, INT_MAX, 0), EFAULT, "epoll_wait-into-half-a-buffer");
+
+  bind (udp, (struct sockaddr *)&address, size);
+  wants (getsockname (udp, half, &size), EFAULT, "getsockname-into-half-a-buffer");
+  wants (getsockopt (udp, SOL_SOCKET, SO_RCVTIMEO, half, &size), EFAULT,
+         "getsockopt-into-half-a-buffer");
+  getsockname (udp, (struct sockaddr *)&address, &size);
+  memcpy (half, &address, HALF);
+  wants (sendto (udp, "", 1, 0, half, size), EFAULT, "sendto-half-a-name");
+  wants (sendmsg (udp, &message, 0), EFAULT, "sendmsg-to-half-a-name");
+  sendto (udp, "", 1, 0, (struct sockaddr *)&address, size);
+  wants (recvfrom (udp, start, 1, 0, half, &size), EFAULT, "recvfrom-into-half-a-name");
+  close (udp), close (epoll), close (root);
+  munmap (start, (PAGES + 1) * PAGE);
 }
 
 static void
@@ -167,6 +220,7 @@ int
 main (void)
 {
   test_missing_memory ();
+  test_half_buffers ();
   test_flags ();
   test_memory ();
   test_lengths ();
