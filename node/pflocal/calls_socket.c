@@ -309,7 +309,12 @@ S_socket_getopt (mach_port_t port, mach_port_t reply, mach_msg_type_name_t reply
     case HURD_SO_SNDTIMEO:
       return put_time (*value, count, user->socket->write_timeout_ns);
     case HURD_SO_ERROR:
-      break; /* errors are returned at once, so none is pending */
+      if (user->socket->in && user->socket->in->reset)
+        {
+          number = HURD_ECONNRESET;
+          user->socket->in->reset = false;
+        }
+      break;
     default:
       return HURD_ENOPROTOOPT;
     }

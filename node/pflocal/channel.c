@@ -275,10 +275,12 @@ channel_read (struct channel *channel, char *to, size_t room, bool peek, struct 
   *cut = false;
   if (cargo)
     *cargo = (struct cargo){ 0 };
-  if (channel->reader_gone)
-    return 0;
-  if (!channel->first)
-    return channel->writer_gone ? 0 : EAGAIN;
+  if (channel->reader_gone || !channel->first)
+    {
+      int error = channel->reset ? ECONNRESET : channel_is_ready_to_read (channel) ? 0 : EAGAIN;
+      channel->reset = false;
+      return error;
+    }
   if (!peek)
     {
       channel->touched = true;

@@ -34,6 +34,7 @@ struct channel
   bool packets;     /* a read returns one packet at most */
   bool reader_gone; /* a write returns EPIPE */
   bool writer_gone; /* a read returns 0 once the channel is empty */
+  bool reset;       /* the writer was closed with unread input, and no call has reported that */
   bool touched;     /* has changed since the waiting requests were last tried; the user clears it */
   unsigned writes, reads; /* counts of the calls that moved data */
   struct segment *first, *last;
@@ -63,7 +64,7 @@ bool channel_is_ready_to_read (const struct channel *channel);
 /* Reads up to ROOM bytes, and stops where a cargo begins or ends.  The rest of a packet is dropped,
    and *CUT becomes true.  The cargo is moved to CARGO, or dropped if CARGO is NULL.  With PEEK
    everything stays in the channel, and CARGO gets nothing.  Returns 0 and *GIVEN, which is 0 at the
-   end of the data; or EAGAIN.  */
+   end of the data; or EAGAIN.  After a reset, the first read at the end returns ECONNRESET.  */
 int channel_read (struct channel *channel, char *to, size_t room, bool peek, struct cargo *cargo,
                   size_t *given, bool *cut);
 

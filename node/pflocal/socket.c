@@ -155,9 +155,19 @@ socket_ref (struct socket *socket)
   return socket;
 }
 
+/* Makes the peer of SOCKET, which is about to be closed, fail with ECONNRESET.  */
+static void
+reset_peer (struct socket *socket)
+{
+  if (socket->out && socket->type != TYPE_DATAGRAM && !socket->is_pipe)
+    socket->out->reset = true;
+}
+
 static void
 hang_up (struct socket *socket)
 {
+  if (socket->in && socket->in->first)
+    reset_peer (socket);
   if (socket->in)
     {
       socket->in->reader_gone = socket->in->touched = true;
@@ -196,7 +206,10 @@ socket_drop (struct socket *socket)
   else
     hang_up (socket);
   for (unsigned i = 0; i < socket->backlog_count; i++)
-    socket_drop (socket->backlog[i]);
+    {
+      reset_peer (socket->backlog[i]);
+      socket_drop (socket->backlog[i]);
+    }
   free (socket->backlog);
   free (socket->counter);
   socket_forget_name (socket);
@@ -504,6 +517,8 @@ socket_select (struct socket *socket, int request)
     ready |= HURD_SELECT_WRITE;
   if (!is_pipe && in && (in->writer_gone || in->reader_gone))
     ready |= HURD_SELECT_INPUT_ENDED;
+  if (in && in->reset)
+    ready |= HURD_SELECT_ERROR;
   note_changes (socket);
   return edges_answer (&socket->edges, request, ready);
 }

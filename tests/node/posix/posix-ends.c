@@ -377,6 +377,52 @@ test_long_message (void)
   wait (NULL);
 }
 
+/* Returns a socket of TYPE whose peer has sent "x", and was closed with unread data.  */
+static int
+reset_socket (int type)
+{
+  int pair[2];
+
+  socketpair (AF_UNIX, type, 0, pair);
+  write (pair[0], "unread", 6);
+  write (pair[1], "x", 1);
+  close (pair[1]);
+  events_of (pair[0], 0);
+  return pair[0];
+}
+
+static void
+test_reset (void)
+{
+  struct sockaddr_un name = { AF_UNIX, "/tmp/ends-reset" };
+  int fd = reset_socket (SOCK_STREAM), error = 0;
+  short seen = events_of (fd, POLLIN);
+  char byte;
+
+  check (seen == (POLLIN | POLLHUP | POLLERR), "unread-data-resets-the-peer", "%#x", seen);
+  check (write (fd, "x", 1) < 0 && errno == EPIPE && read (fd, &byte, 1) == 1
+             && read (fd, &byte, 1) < 0 && errno == ECONNRESET,
+         "... behind-its-input", "errno %d", errno);
+  check (read (fd, &byte, 1) == 0 && events_of (fd, 0) == POLLHUP, "... once", "errno %d", errno);
+  close (fd);
+  fd = reset_socket (SOCK_SEQPACKET);
+  getsockopt (fd, SOL_SOCKET, SO_ERROR, &error, &(socklen_t){ sizeof error });
+  check (error == ECONNRESET && recv (fd, &byte, 1, 0) == 1 && recv (fd, &byte, 1, 0) == 0,
+         "... SO_ERROR-takes-the-reset", "error %d", error);
+  close (fd);
+
+  int listener = socket (AF_UNIX, SOCK_STREAM, 0);
+  fd = socket (AF_UNIX, SOCK_STREAM, 0);
+  bind (listener, (struct sockaddr *)&name, sizeof name);
+  listen (listener, 1);
+  connect (fd, (struct sockaddr *)&name, sizeof name);
+  close (listener);
+  check (recv (fd, &byte, 1, 0) < 0 && errno == ECONNRESET, "a-closed-listener-resets-its-backlog",
+         "errno %d", errno);
+  close (fd);
+  unlink (name.sun_path);
+}
+
 int
 main (void)
 {
@@ -385,6 +431,7 @@ main (void)
 
   signal (SIGPIPE, SIG_IGN);
   test_hangups ();
+  test_reset ();
   test_directions ();
   test_wrong_ends ();
   test_reply_address ();
