@@ -19,6 +19,7 @@
 #include "node/tmpfs/lookup.h"
 #include "promise_notify.h"
 #include <hurd/fs_notify.h>
+#include <hurd/io.h>
 
 #undef exit
 
@@ -248,6 +249,13 @@ socket_create_address (mach_port_t family, int kind, const char *name, mach_msg_
                        mach_port_t *address)
 {
   return socket_fabricate_address (family, kind, address);
+}
+
+kern_return_t
+io_stat (mach_port_t address, io_statbuf_t *status)
+{
+  *status = (io_statbuf_t){ .st_mtim.tv_sec = 1 };
+  return translator_fails ? HURD_EINTR : KERN_SUCCESS;
 }
 
 /* --- Mach ------------------------------------------------------------------------------------- */

@@ -93,6 +93,8 @@ try_write (struct parked *request, struct channel *out)
         bytes = PFLOCAL_ATOMIC_BYTES;
       error_t error = hurd_from_errno (channel_write (out, rest, bytes, &request->cargo, &taken));
       request->done += taken;
+      if (taken && request->socket->end)
+        clock_gettime (CLOCK_REALTIME, &request->socket->end->fifo->written);
       /* If some bytes were written before the error, the answer is their number.  */
       if (error == HURD_EAGAIN && !(request->never_waits && request->done))
         return error;
@@ -203,6 +205,8 @@ attempt_read (struct parked *request)
   if (!buffer)
     return HURD_ENOMEM;
   error_t error = hurd_from_errno (channel_read (in, buffer, room, false, NULL, &given, &cut));
+  if (given && request->socket->end)
+    clock_gettime (CLOCK_REALTIME, &request->socket->end->fifo->read);
   if (!error
       && io_read_reply (request->reply, request->reply_type, 0, buffer,
                         (mach_msg_type_number_t)given))

@@ -93,11 +93,19 @@ S_io_select_timeout (mach_port_t port, mach_port_t reply, mach_msg_type_name_t r
   return parked_start (&request);
 }
 
+/* The address of a named pipe tells its file server the times of the last read and write.  */
 kern_return_t
 S_io_stat (mach_port_t port, mach_port_t reply, mach_msg_type_name_t reply_type, io_statbuf_t *info)
 {
   struct user *user = user_of (port);
+  const struct address *address = address_of (port);
   memset (info, 0, sizeof (*info));
+  if (address && address->fifo)
+    {
+      info->st_atim = address->fifo->read;
+      info->st_mtim = address->fifo->written;
+      return 0;
+    }
   info->st_fstype = HURD_FSTYPE_SOCKET;
   info->st_nlink = 1;
   info->st_blksize = PFLOCAL_ATOMIC_BYTES;

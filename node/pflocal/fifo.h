@@ -7,6 +7,8 @@
 #ifndef PFLOCAL_FIFO_H
 #define PFLOCAL_FIFO_H
 
+#include <time.h>
+
 #include "socket.h"
 
 struct fifo
@@ -15,6 +17,7 @@ struct fifo
   struct channel *channel;
   unsigned readers, writers;           /* ends that are open now */
   unsigned readers_ever, writers_ever; /* how many ends were ever opened */
+  struct timespec read, written;       /* when data last moved; 0 before that.  See S_io_stat */
 };
 
 /* A socket that is an end of a named pipe has this in addition.  */

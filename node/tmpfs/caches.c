@@ -304,11 +304,12 @@ S_promise_begin (open_t root, mach_port_t reply, mach_msg_type_name_t reply_type
 }
 
 /* Tells whether all that can be known of NODE is told to the caches before it changes.  Kernels
-   change a mapped file, and translators come and go, without a request to us.  */
+   change a mapped file, programs use a named pipe, and translators come and go, without a request
+   to us.  */
 static bool
 is_steady (const struct node *node)
 {
-  return !node->filemap && !node->translator && !node->passive;
+  return !node->filemap && !S_ISFIFO (node->mode) && !node->translator && !node->passive;
 }
 
 /* Returns the number of the cache that knows SECRET, or 0.  */
@@ -418,7 +419,7 @@ S_promise_lookup (open_t start, mach_port_t reply, mach_msg_type_name_t reply_ty
         {
           if (wants_contents && promise.granted)
             *whole = open_read_whole (found, contents, PROMISE_CONTENTS_BYTES, contents_bytes);
-          S_io_stat (found, MACH_PORT_NULL, 0, status);
+          node_status (open_node (found), status);
         }
       open_release (found);
     }

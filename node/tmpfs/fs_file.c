@@ -133,6 +133,8 @@ set_times (open_t open, struct timespec accessed, struct timespec modified)
     return error;
   /* Pages that kernels have written until now must not set the time later.  */
   error = filemap_sync_all (open_node (open), true);
+  if (!error) /* nor must earlier writes to a named pipe */
+    error = fifo_update_times (open_node (open), MACH_PORT_NULL);
   /* The owner may have changed meanwhile.  A lost page (EIO) cannot change the time later.  */
   if (!error || error == HURD_EIO)
     error = check_times (open, accessed, modified);

@@ -9,19 +9,16 @@
 #include "io_S.h"
 #include "filemap.h"
 #include "limits.h"
-#include "objects.h"
+#include "lookup.h"
 
 enum { DIRECTORY_ENTRY_BYTES = 32 };
 enum {
   SETTABLE_MODES = HURD_O_APPEND | HURD_O_NONBLOCK | HURD_O_ASYNC | HURD_O_FSYNC | HURD_O_NOATIME
 };
 
-kern_return_t
-S_io_stat (open_t open, mach_port_t reply, mach_msg_type_name_t reply_type, io_statbuf_t *info)
+void
+node_status (const struct node *node, io_statbuf_t *info)
 {
-  if (!open)
-    return HURD_EOPNOTSUPP;
-  const struct node *node = open_node (open);
   memset (info, 0, sizeof (*info));
   info->st_fstype = HURD_FSTYPE_MEMFS;
   info->st_fsid = server.filesystem_id;
@@ -47,7 +44,15 @@ S_io_stat (open_t open, mach_port_t reply, mach_msg_type_name_t reply_type, io_s
   info->st_blocks = (int64_t)node_blocks (node);
   info->st_author = node->author;
   info->st_flags = node->flags;
-  return 0;
+}
+
+kern_return_t
+S_io_stat (open_t open, mach_port_t reply, mach_msg_type_name_t reply_type, io_statbuf_t *info)
+{
+  error_t error = open ? fifo_update_times (open_node (open), reply) : HURD_EOPNOTSUPP;
+  if (!error)
+    node_status (open_node (open), info);
+  return error;
 }
 
 static error_t
@@ -229,10 +234,11 @@ S_identity_status (mach_port_t file, mach_port_t *identity, mach_msg_type_name_t
   open_t open = object && object->kind == OBJECT_OPEN ? (open_t)object : NULL;
 
   *type = MACH_MSG_TYPE_MAKE_SEND;
-  *identity = open ? identity_of (&open_node (open)->identity) : MACH_PORT_NULL;
-  if (open && !*identity)
-    return HURD_ENFILE;
-  return S_io_stat (open, MACH_PORT_NULL, 0, status);
+  if (!open)
+    return HURD_EOPNOTSUPP;
+  *identity = identity_of (&open_node (open)->identity);
+  node_status (open_node (open), status);
+  return *identity ? 0 : HURD_ENFILE;
 }
 
 kern_return_t

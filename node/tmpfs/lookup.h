@@ -75,6 +75,10 @@ error_t lookup_open (struct node *node, struct surroundings *around, struct ids 
 /* (sockets.c) Opens the named pipe NODE.  The result is a port of the local socket server.  */
 error_t fifo_open (struct node *node, struct surroundings *around, struct ids *ids, int flags,
                    struct lookup_result *result);
+/* (sockets.c) If NODE is a named pipe, gives it the times of its last read and write, which only
+   the local socket server sees.  The lock is released meanwhile.  CLIENT is the request's reply
+   port, or null.  Returns 0, HURD_EINTR or HURD_EUSERS.  */
+error_t fifo_update_times (struct node *node, mach_port_t client);
 /* Return the owner and the group of a new node in DIRECTORY.  */
 uint32_t lookup_new_uid (const struct ids *ids);
 uint32_t lookup_new_gid (const struct ids *ids, const struct node *directory);

@@ -278,6 +278,8 @@ bool open_read_whole (open_t open, char *data, size_t max, mach_msg_type_number_
 struct user_pager_info;
 error_t node_begin_write (struct node *node, open_t open, mach_port_t client,
                           struct user_pager_info **map);
+/* Fills *INFO without releasing the lock.  The times of a named pipe may be old.  */
+void node_status (const struct node *node, io_statbuf_t *info);
 /* Gives back the conch of OPEN's file, if OPEN has it.  */
 void conch_give_back (open_t open);
 

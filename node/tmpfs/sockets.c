@@ -4,6 +4,7 @@
 #include <string.h>
 #include <hurd.h>
 #include <hurd/fsys.h>
+#include <hurd/io.h>
 #include <hurd/socket.h>
 #include <hurd_abi.h>
 
@@ -132,6 +133,44 @@ fifo_open (struct node *node, struct surroundings *around, struct ids *ids, int 
   mach_port_deallocate (mach_task_self (), right);
   result->port_type = MACH_MSG_TYPE_MOVE_SEND;
   return error;
+}
+
+static int64_t
+ns_of (struct timespec time)
+{
+  return time.tv_sec * 1000000000ll + time.tv_nsec;
+}
+
+/* Sets *TIME to TOLD, unless that was *SEEN before: utimens may have replaced it since.  */
+static void
+take_time (struct timespec *time, int64_t *seen_ns, struct timespec told)
+{
+  if (ns_of (told) == 0 || ns_of (told) == *seen_ns)
+    return;
+  *seen_ns = ns_of (told);
+  *time = told;
+}
+
+error_t
+fifo_update_times (struct node *node, mach_port_t client)
+{
+  mach_port_t address = node->address;
+  struct lookup_wait wait = { .client = client };
+  io_statbuf_t told;
+  if (!S_ISFIFO (node->mode) || !address)
+    return 0;
+  right_refer (address);
+  error_t error = lookup_call_begin (&wait, (const void *)(uintptr_t)address);
+  if (!error)
+    error = lookup_call_end (&wait, io_stat (address, &told));
+  mach_port_deallocate (mach_task_self (), address);
+  if (error) /* a dead server has no times to tell */
+    return error == HURD_EINTR || error == HURD_EUSERS ? error : 0;
+  take_time (&node->accessed, &node->pipe.read_ns, told.st_atim);
+  take_time (&node->modified, &node->pipe.written_ns, told.st_mtim);
+  if (ns_of (told.st_mtim) > ns_of (node->changed))
+    node->changed = told.st_mtim;
+  return 0;
 }
 
 kern_return_t

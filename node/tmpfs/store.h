@@ -35,6 +35,10 @@ struct node
     struct file_pages pages;
     struct directory names;
     char *target;
+    struct
+    {
+      int64_t read_ns, written_ns;
+    } pipe; /* the server's: the last times that fifo_update_times has taken over */
   };
   char *passive; /* the arguments of the passive translator; each ends with a zero byte */
   uint32_t passive_bytes;

@@ -263,6 +263,34 @@ test_slow_file_server (void)
   system ("settrans -fg slow; rm slow");
 }
 
+static void
+test_times (void)
+{
+  const struct timespec old[2] = { { 7 }, { 7 } };
+  struct stat before, after = { 0 };
+  char byte;
+
+  renew_pipe ();
+  int fd = open (pipe_name, O_RDWR);
+  utimensat (AT_FDCWD, pipe_name, old, 0);
+  stat (pipe_name, &before); /* a mount could keep this answer */
+  usleep (20000);            /* for a coarse clock */
+  write (fd, "x", 1);
+  check (stat (pipe_name, &after) == 0 && after.st_mtime >= before.st_ctime && after.st_atime == 7
+             && memcmp (&after.st_ctim, &before.st_ctim, sizeof after.st_ctim) != 0,
+         "write-sets-the-times", "modified at %ld", after.st_mtime);
+  read (fd, &byte, 1);
+  check (fstat (fd, &after) == 0 && after.st_atime >= before.st_ctime, "read-sets-the-time",
+         "read at %ld", after.st_atime);
+  write (fd, "x", 1);
+  check (futimens (fd, old) == 0 && fstat (fd, &after) == 0 && after.st_mtime == 7,
+         "futimens-overrides-a-write", "modified at %ld", after.st_mtime);
+  write (fd, "x", 1);
+  close (fd);
+  check (stat (pipe_name, &after) == 0 && after.st_mtime >= before.st_ctime,
+         "the-times-outlast-the-ends", "modified at %ld", after.st_mtime);
+}
+
 int
 main (int argc, char **argv)
 {
@@ -276,6 +304,7 @@ main (int argc, char **argv)
   unsigned names = count_names ();
   test_without_waiting ();
   test_file ();
+  test_times ();
   test_waiting ();
   test_broken ();
   test_records ();
