@@ -233,6 +233,16 @@ fd_get_named (int fd)
 {
   return fd_get (fd);
 }
+long
+fd_close_on_exec (int fd, int set)
+{
+  return fd == FD ? 0 : -EBADF;
+}
+int
+machine_lookup_to (const char *path, int flags, mach_port_t *port)
+{
+  return HURD_ENOENT;
+}
 int
 proc_file_make (const char *path, mach_port_t *file)
 {

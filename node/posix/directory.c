@@ -2,6 +2,7 @@
 /* Reads directories, and changes and names the current directory.  */
 #define _GNU_SOURCE
 #include "guard.h"
+#include "fd_paths.h"
 #include "files.h"
 #include "prototypes.h"
 #include <dirent.h>
@@ -129,7 +130,8 @@ sys_getdents64 (int fd, void *buffer, size_t size)
   if (!open_port)
     return -EBADF;
   do
-    result = read_entries (open_port, buffer, size);
+    result
+        = (open_port->lists_descriptors ? fd_folder_read : read_entries) (open_port, buffer, size);
   while (result == ALL_EMPTY);
   open_port_put (open_port);
   return result;

@@ -33,6 +33,7 @@ struct open_port
   bool passes_credentials; /* SO_PASSCRED */
   bool names_only;         /* O_PATH: it names a file, but does not open it */
   bool is_directory;       /* it has O_DIRECTORY, or getdents has read from it */
+  bool lists_descriptors;  /* it is /dev/fd */
   bool was_read;           /* so it is open for reading, and is no directory */
   int directory_entry;     /* index of the next entry for getdents */
   uint64_t locked_inode;   /* of its file, if the process may have locked through it; or 0 */
@@ -177,9 +178,6 @@ int path_lookup (int dirfd, const char *path, int hurd_flags, unsigned mode, mac
 /* The same for a call that creates nothing.  It obeys AT_EMPTY_PATH and AT_SYMLINK_NOFOLLOW in
    AT_FLAGS.  */
 int path_lookup_at (int dirfd, const char *path, int at_flags, int hurd_flags, mach_port_t *port);
-/* If PATH names a descriptor of this process, such as /dev/fd/3, returns its number as text.
-   Otherwise returns NULL.  */
-const char *path_of_own_descriptor (const char *path);
 /* A path's last name and its directory, for calls that make, move or remove names.  */
 struct last_name
 {

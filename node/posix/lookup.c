@@ -2,6 +2,7 @@
 /* Looks up path names by the Hurd's dir_lookup and its retries, and keeps the current and the root
    directory.  */
 #define _GNU_SOURCE
+#include "fd_paths.h"
 #include "files.h"
 #include "proc_files.h"
 #include "process.h"
@@ -186,20 +187,28 @@ open_again (mach_port_t port, int flags, mach_port_t *result)
   return error;
 }
 
-/* Opens the file of descriptor NUMBER again, with FLAGS.  */
-static int
-open_descriptor (const char *number, int flags, mach_port_t *result)
+/* Gets a new reference to the port of FD.  False: FD is not open.  */
+static bool
+port_of_descriptor (int fd, mach_port_t *port)
 {
-  char *end;
-  long fd = strtol (number, &end, 10);
-  struct open_port *open_port = *end == '\0' && end != number ? fd_get_named (fd) : NULL;
-  mach_port_t port;
+  struct open_port *open_port = fd_get_named (fd);
 
   if (!open_port)
-    return HURD_ENOENT;
-  port = open_port->port;
-  refer_port (port);
+    return false;
+  *port = open_port->port;
+  refer_port (*port);
   open_port_put (open_port);
+  return true;
+}
+
+/* Opens the file of FD again, with FLAGS.  */
+static int
+open_descriptor (int fd, int flags, mach_port_t *result)
+{
+  mach_port_t port;
+
+  if (!port_of_descriptor (fd, &port))
+    return HURD_ENOENT;
   if (!(flags & HURD_O_CREAT && flags & HURD_O_EXCL))
     return open_again (port, flags, result);
   drop_port (port);
@@ -325,14 +334,19 @@ follow_names (mach_port_t from, struct remains remains, int flags, unsigned mode
         error = descent_add (descent, found);
       if (retry == FS_RETRY_MAGICAL)
         {
-          const char *number = strncmp (retry_name, "fd/", 3) == 0
-                                   ? retry_name + 3
-                                   : path_of_own_descriptor (retry_name);
+          const char *rest;
+          int fd = strncmp (retry_name, "fd/", 3) == 0 ? fd_of_name (retry_name + 3, &rest)
+                                                       : fd_of_path (AT_FDCWD, retry_name, &rest);
 
           drop_port (found);
           directory = MACH_PORT_NULL;
-          if (number && last && may_be_own)
-            return open_descriptor (number, flags, result);
+          if (fd >= 0 && may_be_own && rest[0] == '\0' && last)
+            return open_descriptor (fd, flags, result);
+          if (fd >= 0 && may_be_own && port_of_descriptor (fd, &directory))
+            {
+              path = rest;
+              continue;
+            }
           if (strcmp (retry_name, "tty") == 0 && last && may_be_own)
             return controlling_open (flags, result);
           if (retry_name[0] != '/')
@@ -388,25 +402,12 @@ lookup_from (mach_port_t from, const char *path, int flags, unsigned mode, mach_
 static int
 starting_point (int dirfd, const char *path, mach_port_t *directory)
 {
-  struct open_port *open_port;
-
   if (path[0] == '/')
-    {
-      *directory = root_directory ();
-    }
+    *directory = root_directory ();
   else if (dirfd == AT_FDCWD)
-    {
-      *directory = current_directory ();
-    }
-  else
-    {
-      open_port = fd_get_named (dirfd);
-      if (!open_port)
-        return HURD_EBADF;
-      *directory = open_port->port;
-      refer_port (*directory);
-      open_port_put (open_port);
-    }
+    *directory = current_directory ();
+  else if (!port_of_descriptor (dirfd, directory))
+    return HURD_EBADF;
   return MACH_PORT_VALID (*directory) ? 0 : HURD_ENOENT;
 }
 
@@ -416,17 +417,22 @@ lookup_part (int dirfd, const char *path, size_t length, int flags, unsigned mod
              mach_port_t *port)
 {
   mach_port_t directory;
-  int error = starting_point (dirfd, path, &directory);
-  size_t slashes = skip_slashes (path) - path;
+  const char *names, *end = path + length;
+  int fd = fd_of_path (dirfd, path, &names), error;
 
+  if (fd >= 0 && names < end) /* NAMES keeps its slash, which asks for a directory */
+    error = port_of_descriptor (fd, &directory) ? 0 : HURD_ENOENT;
+  else
+    {
+      error = starting_point (dirfd, path, &directory);
+      names = skip_slashes (path) < end ? skip_slashes (path) : end;
+    }
   if (error)
     return error;
-  if (slashes > length)
-    slashes = length;
-  error = lookup_names (directory, (struct remains){ path + slashes, length - slashes }, flags,
-                        mode & ~current_umask (), port);
+  mode &= ~current_umask ();
+  error = lookup_names (directory, (struct remains){ names, end - names }, flags, mode, port);
   if (error == HURD_ENAMETOOLONG)
-    error = lookup_by_names (directory, path, length, flags, mode & ~current_umask (), port);
+    error = lookup_by_names (directory, names, end - names, flags, mode, port);
   drop_port (directory);
   return error;
 }
@@ -439,22 +445,6 @@ check_path (const char *path)
   if (path[0] == '\0')
     return HURD_ENOENT;
   return strnlen (path, PATH_MAX) == PATH_MAX ? HURD_ENAMETOOLONG : 0;
-}
-
-const char *
-path_of_own_descriptor (const char *path)
-{
-  static const char *const folders[] = { "/dev/fd/", "/proc/self/fd/" },
-                           *const streams[] = { "/dev/stdin", "/dev/stdout", "/dev/stderr" },
-                           *const numbers[] = { "0", "1", "2" };
-
-  for (int i = 0; i < 2; i++)
-    if (strncmp (path, folders[i], strlen (folders[i])) == 0)
-      return path + strlen (folders[i]);
-  for (int i = 0; i < 3; i++)
-    if (strcmp (path, streams[i]) == 0)
-      return numbers[i];
-  return NULL;
 }
 
 /* Not inline, because most lookups do not need this stack.  */
@@ -489,12 +479,15 @@ int
 path_lookup (int dirfd, const char *path, int flags, unsigned mode, mach_port_t *port)
 {
   int error = check_path (path);
-  const char *number = error ? NULL : path_of_own_descriptor (path);
+  const char *rest;
 
   if (error)
     return error;
-  if (number)
-    return open_descriptor (number, flags & ~LOOKUP_TO_SEND, port);
+  int fd = fd_of_path (dirfd, path, &rest);
+  if (fd >= 0 && rest[0] == '\0')
+    return open_descriptor (fd, flags & ~LOOKUP_TO_SEND, port);
+  if (path_is_fd_folder (dirfd, path))
+    return machine_lookup_to (FD_FOLDER_STAND_IN, flags, port);
   error = lookup_in_proc (path, flags, port);
   return error == HURD_ENOENT ? lookup_part (dirfd, path, strlen (path), flags, mode, port) : error;
 }

@@ -2,6 +2,7 @@
 /* Makes, moves and removes names of files.  */
 #define _GNU_SOURCE
 #include "guard.h"
+#include "fd_paths.h"
 #include "files.h"
 #include "proc_files.h"
 #include "prototypes.h"
@@ -392,13 +393,14 @@ long
 sys_readlinkat (int dirfd, const char *path, char *buffer, size_t size)
 {
   mach_port_t port;
+  const char *rest;
   long length = 0;
   int error;
 
   if (size == 0)
     return -EINVAL;
   /* ttyname asks for the name of a descriptor.  Only terminals have one.  */
-  if (path && path_of_own_descriptor (path))
+  if (path && fd_of_path (dirfd, path, &rest) >= 0 && rest[0] == '\0')
     {
       string_t name = "";
 

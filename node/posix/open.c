@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Opening files.  */
 #define _GNU_SOURCE
+#include "fd_paths.h"
 #include "files.h"
 #include "process.h"
 #include "prototypes.h"
@@ -66,15 +67,17 @@ open_reserved (int dirfd, const char *path, int flags, unsigned mode)
       drop_port (port);
       return posix_error (error);
     }
+  bool lists = path_is_fd_folder (dirfd, path);
   fd = fd_install (port, flags & O_CLOEXEC, 0);
   bool device = strncmp (path, "/dev/", 5) == 0;
-  if (fd >= 0 && (flags & (O_DIRECTORY | O_PATH) || device))
+  if (fd >= 0 && (flags & (O_DIRECTORY | O_PATH) || device || lists))
     {
       struct open_port *open_port = fd_get (fd);
 
       if (open_port)
         {
-          open_port->is_directory = flags & O_DIRECTORY;
+          open_port->is_directory = flags & O_DIRECTORY || lists;
+          open_port->lists_descriptors = lists;
           open_port->names_only = flags & O_PATH;
           open_port->may_be_terminal = device;
           if (device && !(flags & (O_NOCTTY | O_PATH | O_DIRECTORY)))

@@ -2,6 +2,7 @@
 /* Tests wrong arguments of system calls: memory that is missing, flags that do not exist,
    descriptors of the wrong kind.  Also a few small calls that have no other test.  */
 #define _GNU_SOURCE
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <grp.h>
@@ -216,6 +217,58 @@ test_identity (void)
          "%s", thread_name);
 }
 
+/* Closes the descriptors from FIRST on that FOLDER lists.  Returns their number, or -1.  */
+static int
+close_listed (const char *folder, int first)
+{
+  DIR *listing = opendir (folder);
+  const struct dirent *entry;
+  struct stat status;
+  int count = 0;
+
+  if (!listing)
+    return -1;
+  while ((entry = readdir (listing)))
+    if (atoi (entry->d_name) >= first && fstatat (dirfd (listing), entry->d_name, &status, 0) == 0)
+      count += close (atoi (entry->d_name)) == 0;
+  closedir (listing);
+  return count;
+}
+
+static void
+test_listed_descriptors (void)
+{
+  enum { FIRST = 500, COUNT = 200 }; /* readdir needs several calls for them */
+
+  for (char **folder = (char *[]){ "/dev/fd", "/proc/self/fd/", NULL }; *folder; folder++)
+    {
+      for (int i = 0; i < COUNT; i++)
+        dup2 (STDERR_FILENO, FIRST + 2 * i);
+      int count = close_listed (*folder, FIRST);
+      check (count == COUNT && close_listed (*folder, FIRST) == 0, "descriptors-are-listed",
+             "%s has %d", *folder, count);
+    }
+}
+
+static void
+test_below_descriptors (void)
+{
+  int folder = open ("/tmp", O_PATH), file = open (name, O_RDONLY);
+
+  dup2 (folder, 40), dup2 (file, 41);
+  check (mkdir ("/dev/fd/40/below", 0700) == 0 && symlink ("/dev/fd/40", "/tmp/below/link") == 0
+             && rename ("/proc/self/fd/40/below", "/dev/fd/40/moved") == 0
+             && access ("/tmp/moved/link/moved", F_OK) == 0
+             && readlink ("/dev/fd/40/moved/link", (char[16]){ 0 }, 16) == 10,
+         "a-path-goes-on-below-a-descriptor", "%s", strerror (errno));
+  check (access ("/dev/fd/41/", F_OK) < 0 && errno == ENOTDIR && mkdir ("/dev/fd/41/x", 0) < 0
+             && errno == ENOTDIR && access ("/dev/fd/42/tmp", F_OK) < 0 && errno == ENOENT,
+         "... of-a-directory-only", "%s", strerror (errno));
+  unlink ("/tmp/moved/link");
+  rmdir ("/tmp/moved");
+  close (folder), close (file), close (40), close (41);
+}
+
 int
 main (void)
 {
@@ -225,6 +278,8 @@ main (void)
   test_memory ();
   test_lengths ();
   test_descriptors ();
+  test_listed_descriptors ();
+  test_below_descriptors ();
   test_identity ();
   unlink (name);
   return check_result ("posix-arguments");
