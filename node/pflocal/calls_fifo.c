@@ -18,12 +18,14 @@ enum {
 };
 
 static error_t
-hand_out_end (struct socket *end, mach_port_t *port, mach_msg_type_name_t *type)
+hand_out_end (struct socket *end, int flags, mach_port_t *port, mach_msg_type_name_t *type)
 {
   struct user *user;
   error_t error = user_make (end, end->restricted, &user);
   if (error)
     return error;
+  user->is_reopened = end->is_pipe;
+  user->nonblocking = flags & HURD_O_NONBLOCK;
   *port = user->object.port;
   *type = MACH_MSG_TYPE_MAKE_SEND;
   return 0;
@@ -39,7 +41,7 @@ fifo_get_end (struct address *address, mach_port_t file, int flags, bool restric
   error_t error = fifo_end_make (address, file, flags, restricted, &end);
   if (error)
     return error;
-  error = hand_out_end (end, port, type);
+  error = hand_out_end (end, flags, port, type);
   if (error)
     end->end->file = MACH_PORT_NULL; /* the request still owns the right, and is destroyed */
   socket_drop (end);
@@ -47,6 +49,7 @@ fifo_get_end (struct address *address, mach_port_t file, int flags, bool restric
   return error;
 }
 
+/* A pipe without a name is opened again as /dev/fd/N.  It stays the same end.  */
 kern_return_t
 S_dir_lookup (mach_port_t port, mach_port_t reply, mach_msg_type_name_t reply_type,
               const_string_t path, int flags, mode_t mode, retry_type *retry, string_t retry_name,
@@ -54,14 +57,14 @@ S_dir_lookup (mach_port_t port, mach_port_t reply, mach_msg_type_name_t reply_ty
 {
   struct user *user = user_of (port);
   struct socket *end;
-  if (!user || !user->socket->end)
+  if (!user || !(user->socket->end || user->socket->is_pipe))
     return HURD_EOPNOTSUPP;
   if (path[0])
     return HURD_ENOTDIR;
   *retry = FS_RETRY_NORMAL;
   *retry_name = 0;
-  if (!(flags & (HURD_O_READ | HURD_O_WRITE)))
-    return hand_out_end (user->socket, made, made_type);
+  if (user->socket->is_pipe || !(flags & (HURD_O_READ | HURD_O_WRITE)))
+    return hand_out_end (user->socket, flags, made, made_type);
   error_t error = fifo_end_open (user->socket, flags, &end);
   if (error)
     return error;

@@ -128,9 +128,9 @@ set_modes (mach_port_t port, int set, int clear)
   if (!user)
     return HURD_EOPNOTSUPP;
   if (clear & HURD_O_NONBLOCK)
-    user->socket->nonblocking = false;
+    *user_nonblocking (user) = false;
   if (set & HURD_O_NONBLOCK)
-    user->socket->nonblocking = true;
+    *user_nonblocking (user) = true;
   return 0;
 }
 
@@ -162,7 +162,7 @@ S_io_get_openmodes (mach_port_t port, mach_port_t reply, mach_msg_type_name_t re
   if (!user)
     return HURD_EOPNOTSUPP;
   const struct socket *socket = user->socket;
-  *bits = socket->nonblocking ? HURD_O_NONBLOCK : 0;
+  *bits = *user_nonblocking (user) ? HURD_O_NONBLOCK : 0;
   if (socket->end)
     *bits |= socket->end->modes & (HURD_O_READ | HURD_O_WRITE);
   else
@@ -202,9 +202,12 @@ duplicate (mach_port_t port, mach_port_t *made, mach_msg_type_name_t *made_type)
   if (!user)
     return HURD_EOPNOTSUPP;
   error_t error = user_make (user->socket, user->socket->restricted, &twin);
-  if (!error)
-    *made = twin->object.port;
-  return error;
+  if (error)
+    return error;
+  twin->is_reopened = user->is_reopened;
+  twin->nonblocking = user->nonblocking;
+  *made = twin->object.port;
+  return 0;
 }
 
 kern_return_t

@@ -151,8 +151,9 @@ demultiplex (mach_msg_header_t *request, mach_msg_header_t *reply)
       mig_reply_setup (request, reply);
       ((mig_reply_header_t *)reply)->RetCode = HURD_EUSERS;
     }
-  else if (!io_server (request, reply) && !(end ? fs_server : socket_server) (request, reply)
-           && !interrupt_server (request, reply) && !fsys_server (request, reply))
+  else if (!io_server (request, reply) && !(!end && socket_server (request, reply))
+           && !(user && fs_server (request, reply)) && !interrupt_server (request, reply)
+           && !fsys_server (request, reply))
     ((mig_reply_header_t *)reply)->RetCode = MIG_BAD_ID;
   return true;
 }

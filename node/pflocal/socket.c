@@ -236,6 +236,12 @@ user_make (struct socket *socket, bool restricted, struct user **made)
   return 0;
 }
 
+bool *
+user_nonblocking (struct user *user)
+{
+  return user->is_reopened ? &user->nonblocking : &user->socket->nonblocking;
+}
+
 void
 user_close (struct user *user)
 {

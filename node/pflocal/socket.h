@@ -66,8 +66,9 @@ struct user
 {
   struct object object;
   struct socket *socket;
-  unsigned travels;       /* how many times the port is in the data of sockets (travel.h) */
-  struct user *next_over; /* in travel.c's list */
+  bool is_reopened, nonblocking; /* a pipe that was opened again has an O_NONBLOCK of its own */
+  unsigned travels;              /* how many times the port is in the data of sockets (travel.h) */
+  struct user *next_over;        /* in travel.c's list */
 };
 
 /* Makes a socket; the caller owns the reference.  All restricted sockets together may have half of
@@ -81,6 +82,8 @@ void socket_drop (struct socket *socket); /* the last reference closes the conne
 /* Makes another port of SOCKET, for a reply that makes a send right.  A RESTRICTED port counts
    like a restricted socket.  */
 error_t user_make (struct socket *socket, bool restricted, struct user **made);
+/* Returns the O_NONBLOCK flag that applies to USER.  */
+bool *user_nonblocking (struct user *user);
 /* Destroys the port, and ends the requests that wait on it.  */
 void user_close (struct user *user);
 

@@ -423,6 +423,26 @@ test_reset (void)
   unlink (name.sun_path);
 }
 
+static void
+test_reopened_pipe (void)
+{
+  char path[32], byte;
+  int pair[2];
+
+  pipe (pair);
+  snprintf (path, sizeof path, "/dev/fd/%d", pair[0]);
+  int again = open (path, O_RDONLY | O_NONBLOCK);
+  check (fcntl (again, F_GETFL) & O_NONBLOCK && !(fcntl (pair[0], F_GETFL) & O_NONBLOCK)
+             && read (again, &byte, 1) < 0 && errno == EAGAIN,
+         "a-reopened-pipe-has-its-own-O_NONBLOCK", "errno %d", errno);
+  close (pair[0]);
+  check (write (pair[1], "x", 1) == 1 && read (again, &byte, 1) == 1, "... and-is-a-reader",
+         "errno %d", errno);
+  close (again);
+  check (events_of (pair[1], 0) == POLLERR, "... until-it-is-closed", "errno %d", errno);
+  close (pair[1]);
+}
+
 int
 main (void)
 {
@@ -434,6 +454,7 @@ main (void)
   test_reset ();
   test_directions ();
   test_wrong_ends ();
+  test_reopened_pipe ();
   test_reply_address ();
   test_all_of_it ();
   test_time_limit ();
