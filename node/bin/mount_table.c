@@ -141,7 +141,8 @@ mount_table_set (const char *node, char **program, bool started)
   FILE *old, *new = NULL;
 
   lock (folder);
-  old = setmntent (TABLE, "r");
+  /* By its plain path the table would lack mounts that were renamed, and may come back.  */
+  old = setmntent (FOLDER "/./mounts", "r");
   snprintf (name, sizeof name, TABLE ".%d", (int)getpid ());
   if (directory != NULL && old != NULL)
     new = setmntent (name, "w");

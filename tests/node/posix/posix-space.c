@@ -84,6 +84,35 @@ test_renaming (void)
   close (fd);
 }
 
+static bool
+is_listed (const char *point)
+{
+  char command[64];
+
+  snprintf (command, sizeof command, "grep -q ' %s ' /proc/mounts", point);
+  return system (command) == 0;
+}
+
+static void
+test_mount_table (void)
+{
+  int made = system ("mkdir 'a b' idle && settrans idle /hurd/tmpfs && settrans -a a* /hurd/tmpfs"
+                     " && pidof tmpfs | xargs -n 1 | sort -n | tail -n 1 >pid");
+  int tries = 0;
+
+  check (!made && is_listed ("/tmp/space/a.040b"), "a mount is listed", "status %#x", made);
+  check (!rename ("a b", "c") && !is_listed ("/tmp/space/a.040b") && system ("df >/dev/null") == 0
+             && !rename ("c", "a b") && is_listed ("/tmp/space/a.040b"),
+         "... but not by a path that it has left", "errno %d", errno);
+  system ("kill -KILL $(cat pid)");
+  while (is_listed ("/tmp/space/a.040b") && ++tries < TRIES)
+    usleep (PAUSE_US);
+  check (tries < TRIES, "... nor after its translator was killed", "it is");
+  check (is_listed ("/") && is_listed ("/tmp/space") && is_listed ("/tmp/space/idle"),
+         "... while the others stay", "one is missing");
+  system ("settrans idle; rm -r idle 'a b' pid");
+}
+
 int
 main (int argc, char **argv)
 {
@@ -94,6 +123,7 @@ main (int argc, char **argv)
     return 1;
   check (system ("df . | grep -q '^/hurd/tmpfs '") == 0, "df shows no option or size as a name",
          "it does");
+  test_mount_table ();
   test_ended_programs ();
   test_renaming ();
   chdir ("/");
