@@ -17,6 +17,7 @@ CALL1 (umask, int)
 CALL3 (open, const char *, int, unsigned)
 CALL4 (openat, int, const char *, int, unsigned)
 CALL2 (creat, const char *, unsigned)
+CALL2 (memfd_create, const char *, unsigned)
 
 /* io.c */
 CALL3 (read, int, void *, size_t)
@@ -27,6 +28,8 @@ CALL3 (readv, int, const struct iovec *, int)
 CALL3 (writev, int, const struct iovec *, int)
 CALL4 (preadv, int, const struct iovec *, int, long)
 CALL4 (pwritev, int, const struct iovec *, int, long)
+CALL6 (preadv2, int, const struct iovec *, int, long, long, int)
+CALL6 (pwritev2, int, const struct iovec *, int, long, long, int)
 
 /* seek.c, sync.c */
 CALL3 (lseek, int, long, int)

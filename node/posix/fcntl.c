@@ -9,12 +9,14 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <sys/file.h>
+#include <sys/stat.h>
 #include <hurd/fs.h>
 #include <hurd/identity.h>
 #include <hurd/io.h>
 #include <hurd/process_identity.h>
 
 enum { CLOSE_LIMIT_MS = 1000 }; /* for the server of a file that may have no locks */
+enum { PIPE_BYTES = 64 << 10 }; /* PFLOCAL_CHANNEL_BYTES; posix-ends compares them */
 
 /* The open modes that F_SETFL can change, as on Linux.  */
 #define HURD_CHANGEABLE (HURD_O_APPEND | HURD_O_NONBLOCK | HURD_O_ASYNC | HURD_O_NOATIME)
@@ -300,6 +302,20 @@ owner (mach_port_t port, int command, int *pid)
                                           : PERSISTENT (io_mod_owner (port, *pid)));
 }
 
+/* Returns the size of the pipe PORT, which never changes.  A pipe may be larger than WANTED.  */
+static long
+pipe_size (mach_port_t port, unsigned wanted)
+{
+  io_statbuf_t status;
+  int error = PERSISTENT (io_stat (port, &status));
+
+  if (error)
+    return posix_error (error);
+  if (!S_ISFIFO (status.st_mode))
+    return -EBADF;
+  return wanted > PIPE_BYTES ? -EPERM : PIPE_BYTES;
+}
+
 static long
 port_command (struct open_port *open_port, int command, long argument)
 {
@@ -329,6 +345,10 @@ port_command (struct open_port *open_port, int command, long argument)
     case F_SETOWN:
       result = owner (port, command, &pid);
       return result == 0 && command == F_GETOWN ? pid : result;
+    case F_GETPIPE_SZ:
+      return pipe_size (port, 0);
+    case F_SETPIPE_SZ:
+      return pipe_size (port, argument);
     default:
       return -EINVAL;
     }

@@ -22,6 +22,7 @@
 #define SHORT_ANSWER_BYTES 2048 /* MIG's stubs receive longer data out of line */
 /* The terminal has another foreground group now, which may not be ours.  */
 #define ASK_AGAIN (-1000)
+#define KNOWN_RWF (RWF_HIPRI | RWF_DSYNC | RWF_SYNC)
 #define ZEROES_BYTES 65536
 #define GATHER_MAX_BYTES 4096 /* longer vectors are gathered in memory from vm_allocate */
 
@@ -436,6 +437,43 @@ long
 sys_pwritev (int fd, const struct iovec *parts, int count, long offset)
 {
   return transfer_parts (fd, parts, count, offset, true, write_parts);
+}
+
+/* HIGH is the upper half of OFFSET on 32-bit machines.  */
+long
+sys_preadv2 (int fd, const struct iovec *parts, int count, long offset, long high, int flags)
+{
+  if (flags & ~KNOWN_RWF)
+    return -EOPNOTSUPP;
+  return transfer_parts (fd, parts, count, offset, offset != AT_FILE_POSITION, read_parts);
+}
+
+/* Like fsync, but a signal does not end it: the program would write its data again.  */
+static long
+sync_written (int fd)
+{
+  struct open_port *open_port = fd_get (fd);
+  int error = 0;
+
+  if (!open_port)
+    return -EBADF;
+  if (has_type (open_port->port, S_IFREG))
+    error = INTERRUPTIBLE_UNLESS (true, file_sync (open_port->port, 1, 0));
+  open_port_put (open_port);
+  return posix_error (error);
+}
+
+long
+sys_pwritev2 (int fd, const struct iovec *parts, int count, long offset, long high, int flags)
+{
+  long written, synced = 0;
+
+  if (flags & ~KNOWN_RWF)
+    return -EOPNOTSUPP;
+  written = transfer_parts (fd, parts, count, offset, offset != AT_FILE_POSITION, write_parts);
+  if (written > 0 && flags & (RWF_DSYNC | RWF_SYNC))
+    synced = sync_written (fd);
+  return synced ? synced : written;
 }
 
 long

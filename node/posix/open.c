@@ -7,6 +7,7 @@
 #include "prototypes.h"
 #include <fcntl.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <hurd/fs.h>
 #include <hurd/io.h>
@@ -112,4 +113,20 @@ long
 sys_creat (const char *path, unsigned mode)
 {
   return sys_openat (AT_FDCWD, path, O_WRONLY | O_CREAT | O_TRUNC, mode);
+}
+
+/* The file lies on the machine where the program runs.  NAME is not kept.  MFD_ALLOW_SEALING is
+   accepted, because programs go on when fcntl refuses their seals.  */
+long
+sys_memfd_create (const char *name, unsigned flags)
+{
+  mach_port_t folder, file;
+  int error = flags & ~(MFD_CLOEXEC | MFD_ALLOW_SEALING) ? HURD_EINVAL
+                                                         : machine_lookup ("/dev/shm", &folder);
+
+  if (error)
+    return posix_error (error);
+  error = PERSISTENT (dir_mkfile (folder, HURD_O_READ | HURD_O_WRITE, 0777, &file));
+  drop_port (folder);
+  return error ? posix_error (error) : fd_install (file, flags & MFD_CLOEXEC, 0);
 }

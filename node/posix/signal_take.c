@@ -256,10 +256,12 @@ may_end_early (long number)
     case SYS_readv:
     case SYS_pread64:
     case SYS_preadv:
+    case SYS_preadv2:
     case SYS_write:
     case SYS_writev:
     case SYS_pwrite64:
     case SYS_pwritev:
+    case SYS_pwritev2:
     case SYS_open:
     case SYS_openat:
     case SYS_creat:
@@ -300,6 +302,7 @@ has_socket_limit (long number, int fd)
     {
     case SYS_read:
     case SYS_readv:
+    case SYS_preadv2:
     case SYS_recvfrom:
     case SYS_recvmsg:
     case SYS_recvmmsg:
@@ -308,6 +311,7 @@ has_socket_limit (long number, int fd)
       return socket_has_time_limit (fd, SO_RCVTIMEO);
     case SYS_write:
     case SYS_writev:
+    case SYS_pwritev2:
     case SYS_sendto:
     case SYS_sendmsg:
     case SYS_sendmmsg:

@@ -269,6 +269,31 @@ test_below_descriptors (void)
   close (folder), close (file), close (40), close (41);
 }
 
+static void
+test_memory_file (void)
+{
+  int fd = memfd_create ("test", MFD_CLOEXEC);
+  char *shared = ftruncate (fd, 2) ? NULL : mmap (0, 2, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
+  char byte = 0;
+  struct iovec part = { &byte, 1 };
+  struct stat status;
+
+  if (shared)
+    *shared = 'a';
+  check (fstat (fd, &status) == 0 && status.st_nlink == 0 && fcntl (fd, F_GETFD) == FD_CLOEXEC
+             && pread (fd, &byte, 1, 0) == 1 && byte == 'a',
+         "memfd_create", "%s", strerror (errno));
+  check (memfd_create ("test", 1 << 20) < 0 && errno == EINVAL, "... checks-its-flags", "%s",
+         strerror (errno));
+  check (pwritev2 (fd, &part, 1, 1, RWF_DSYNC) == 1 && shared[1] == 'a'
+             && preadv2 (fd, &part, 1, -1, RWF_HIPRI) == 1 && lseek (fd, 0, SEEK_CUR) == 1,
+         "pwritev2-and-preadv2", "%s", strerror (errno));
+  check (preadv2 (fd, &part, 1, 0, 1 << 20) < 0 && errno == EOPNOTSUPP, "... check-their-flags",
+         "%s", strerror (errno));
+  munmap (shared, 2);
+  close (fd);
+}
+
 int
 main (void)
 {
@@ -277,6 +302,7 @@ main (void)
   test_flags ();
   test_memory ();
   test_lengths ();
+  test_memory_file ();
   test_descriptors ();
   test_listed_descriptors ();
   test_below_descriptors ();

@@ -443,6 +443,23 @@ test_reopened_pipe (void)
   close (pair[1]);
 }
 
+static void
+test_pipe_size (void)
+{
+  static char bytes[LONG_BYTES];
+  int pair[2], other = socket (AF_UNIX, SOCK_STREAM, 0);
+
+  pipe2 (pair, O_NONBLOCK);
+  long size = fcntl (pair[0], F_GETPIPE_SZ);
+  check (write (pair[1], bytes, sizeof bytes) == size, "F_GETPIPE_SZ", "%ld", size);
+  check (fcntl (pair[1], F_SETPIPE_SZ, size) == size, "F_SETPIPE_SZ", "errno %d", errno);
+  check (fcntl (pair[1], F_SETPIPE_SZ, 1 << 30) < 0 && errno == EPERM, "... has-a-limit",
+         "errno %d", errno);
+  check (fcntl (other, F_GETPIPE_SZ) < 0 && errno == EBADF, "... and-needs-a-pipe", "errno %d",
+         errno);
+  close (pair[0]), close (pair[1]), close (other);
+}
+
 int
 main (void)
 {
@@ -453,6 +470,7 @@ main (void)
   test_hangups ();
   test_reset ();
   test_directions ();
+  test_pipe_size ();
   test_wrong_ends ();
   test_reopened_pipe ();
   test_reply_address ();
