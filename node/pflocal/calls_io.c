@@ -115,8 +115,13 @@ S_io_stat (mach_port_t port, mach_port_t reply, mach_msg_type_name_t reply_type,
     return is_family (port) || is_control (port) ? 0 : HURD_EOPNOTSUPP;
   const struct socket *socket = user->socket;
   info->st_ino = (uintptr_t)socket >> 4;
-  if (socket->is_pipe)
-    info->st_mode = S_IFIFO | 0600;
+  const struct attributes *attributes = socket_attributes (user->socket);
+  info->st_mode = (socket->is_pipe ? S_IFIFO : S_IFSOCK) | attributes->mode;
+  info->st_uid = attributes->uid;
+  info->st_gid = attributes->gid;
+  info->st_atim = attributes->accessed;
+  info->st_mtim = attributes->modified;
+  info->st_ctim = attributes->changed;
   info->st_size = socket->in ? (int64_t)channel_readable (socket->in) : 0;
   return 0;
 }

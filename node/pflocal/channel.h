@@ -9,6 +9,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "attributes.h"
+
 /* The rights and the address that a message carries besides its data.  */
 struct cargo
 {
@@ -38,7 +40,8 @@ struct channel
   bool touched;     /* has changed since the waiting requests were last tried; the user clears it */
   unsigned writes, reads; /* counts of the calls that moved data */
   struct segment *first, *last;
-  size_t bytes; /* bytes in the channel, limited by PFLOCAL_CHANNEL_BYTES */
+  size_t bytes;                 /* bytes in the channel, limited by PFLOCAL_CHANNEL_BYTES */
+  struct attributes attributes; /* of a pipe, for both ends; only the user touches them */
   void (*drop_cargo) (struct cargo *cargo); /* frees cargo that was not read */
 };
 

@@ -41,7 +41,7 @@ $(B)/node/root/tests/cluster/exchange: tests/node/pflocal/exchange.c $$(NODE_LIB
 node_root_files += $(B)/node/root/tests/pflocal-test $(B)/node/root/tests/cluster/exchange
 
 # Tests on the host, of the files that call nothing of Mach's.
-$(B)/host/tests/pflocal-channel: tests/node/pflocal/test_channel.c node/pflocal/channel.c node/pflocal/channel.h node/pflocal/limits.h
+$(B)/host/tests/pflocal-channel: tests/node/pflocal/test_channel.c node/pflocal/channel.c node/pflocal/channel.h node/pflocal/attributes.h node/pflocal/limits.h
 	@mkdir -p $(@D)
 	$(CC) -std=gnu11 -O2 -g -fsanitize=address,undefined $(WARN) -Inode/pflocal -Wl,--wrap=malloc -o $@ $(filter %.c,$^) -lcmocka
 

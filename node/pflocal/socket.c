@@ -135,6 +135,7 @@ socket_make (enum socket_type type, bool restricted)
   socket->references = 1;
   socket->restricted = restricted;
   socket->type = type;
+  socket->attributes.mode = 0777;
   if (type == TYPE_DATAGRAM)
     {
       socket->in = channel_make (true, cargo_drop);
@@ -425,6 +426,8 @@ socket_shut (struct socket *socket, int direction)
     socket->is_muted = socket->touched = true; /* others may write to the same channel */
   else if (direction != SHUT_READING && socket->out)
     socket->out->writer_gone = socket->out->touched = true;
+  if (pipe)
+    socket_attributes (socket)->mode = 0600;
   return 0;
 }
 
@@ -447,6 +450,14 @@ static bool
 is_writing_end (const struct socket *socket)
 {
   return socket->end ? !socket->in : socket->is_pipe && socket->in && socket->in->reader_gone;
+}
+
+struct attributes *
+socket_attributes (struct socket *socket)
+{
+  if (!socket->is_pipe)
+    return &socket->attributes;
+  return &(is_writing_end (socket) ? socket->out : socket->in)->attributes;
 }
 
 static bool

@@ -51,8 +51,9 @@ struct socket
   int64_t read_timeout_ns, write_timeout_ns; /* 0: a request waits for ever */
   bool touched;
   struct edges edges;
-  unsigned in_seen, out_seen; /* the changes of the channels that EDGES knows of */
-  unsigned waiting;           /* requests, see parked.c */
+  unsigned in_seen, out_seen;   /* the changes of the channels that EDGES knows of */
+  unsigned waiting;             /* requests, see parked.c */
+  struct attributes attributes; /* see socket_attributes */
   pid_t owner;
   pid_t process, peer_process; /* as HURD_SO_PEERCRED tells */
   unsigned reached_in;         /* for travel.c */
@@ -79,6 +80,8 @@ bool socket_claim (bool restricted, size_t bytes);
 void socket_release (bool restricted, size_t bytes);
 struct socket *socket_ref (struct socket *socket);
 void socket_drop (struct socket *socket); /* the last reference closes the connection */
+/* Returns the attributes of SOCKET.  The two ends of a pipe share them.  */
+struct attributes *socket_attributes (struct socket *socket);
 /* Makes another port of SOCKET, for a reply that makes a send right.  A RESTRICTED port counts
    like a restricted socket.  */
 error_t user_make (struct socket *socket, bool restricted, struct user **made);

@@ -188,6 +188,7 @@ bind_local (struct open_port *socket, const struct sockaddr_un *name, socklen_t 
 {
   char path[sizeof name->sun_path + 1] = "";
   size_t length = size - offsetof (struct sockaddr_un, sun_path);
+  io_statbuf_t status;
   mach_port_t address;
   int error;
 
@@ -197,11 +198,14 @@ bind_local (struct open_port *socket, const struct sockaddr_un *name, socklen_t 
   memcpy (path, name->sun_path, length);
   if (path[0] == '\0')
     return HURD_EOPNOTSUPP; /* one of Linux's abstract names */
-  error = address_make_local (socket->port, name, size, &address);
+  /* A program can restrict the file by fchmod before bind.  */
+  error = io_stat (socket->port, &status);
+  if (error == 0)
+    error = address_make_local (socket->port, name, size, &address);
   if (error)
     return error;
-  error = path_make_translated (AT_FDCWD, path, 0777 & ~current_umask (), HURD_IFSOCK_TRANSLATOR,
-                                sizeof HURD_IFSOCK_TRANSLATOR, address);
+  error = path_make_translated (AT_FDCWD, path, status.st_mode & 0777 & ~current_umask (),
+                                HURD_IFSOCK_TRANSLATOR, sizeof HURD_IFSOCK_TRANSLATOR, address);
   if (error == HURD_EEXIST)
     error = HURD_EADDRINUSE;
   if (error == 0)

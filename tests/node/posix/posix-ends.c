@@ -460,6 +460,27 @@ test_pipe_size (void)
   close (pair[0]), close (pair[1]), close (other);
 }
 
+static void
+test_attributes (void)
+{
+  const struct timespec times[2] = { { .tv_nsec = UTIME_NOW }, { 7 } };
+  struct sockaddr_un name = { AF_UNIX, "/tmp/ends-private" };
+  int pair[2], fd = socket (AF_UNIX, SOCK_STREAM, 0);
+  struct stat status = { 0 };
+
+  pipe (pair);
+  check (fchmod (pair[0], 0640) == 0 && futimens (pair[0], times) == 0
+             && fchown (pair[0], -1, 5) == 0 && fstat (pair[1], &status) == 0
+             && status.st_mode == (S_IFIFO | 0640) && status.st_uid == 0 && status.st_gid == 5
+             && status.st_atime > 7 && status.st_mtime == 7,
+         "the-ends-of-a-pipe-share-attributes", "errno %d, mode %o", errno, status.st_mode);
+  check (fchmod (fd, 0600) == 0 && bind (fd, (struct sockaddr *)&name, sizeof name) == 0
+             && stat (name.sun_path, &status) == 0 && status.st_mode == (S_IFSOCK | 0600),
+         "bind-uses-the-mode-of-the-socket", "errno %d, mode %o", errno, status.st_mode);
+  close (pair[0]), close (pair[1]), close (fd);
+  unlink (name.sun_path);
+}
+
 int
 main (void)
 {
@@ -474,6 +495,7 @@ main (void)
   test_wrong_ends ();
   test_reopened_pipe ();
   test_reply_address ();
+  test_attributes ();
   test_all_of_it ();
   test_time_limit ();
   test_time_limit_under_signals ();
