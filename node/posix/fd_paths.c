@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #define _GNU_SOURCE
 #include "fd_paths.h"
+#include "guard.h"
 #include <dirent.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -85,6 +86,8 @@ fd_folder_read (struct open_port *folder, char *buffer, size_t size)
 
       if (fd_close_on_exec (fd, -1) == -EBADF)
         continue;
+      if (!posix_guarded_write_all (entry, ENTRY_BYTES))
+        return -EFAULT;
       entry->d_ino = entry->d_off = fd + 1;
       entry->d_reclen = ENTRY_BYTES;
       entry->d_type = DT_UNKNOWN;

@@ -15,8 +15,8 @@ int fd_of_name (const char *names, const char **rest);
 int fd_of_path (int dirfd, const char *path, const char **rest);
 /* Tells whether PATH, which begins at DIRFD, names the folder of all descriptors.  */
 bool path_is_fd_folder (int dirfd, const char *path);
-/* Serves getdents64 for FOLDER, which has lists_descriptors.  Returns the bytes in BUFFER, or
-   -EINVAL if SIZE has no room for an entry.  */
+/* Serves getdents64 for FOLDER, which has lists_descriptors.  Returns the bytes in BUFFER,
+   -EFAULT, or -EINVAL if SIZE has no room for an entry.  */
 long fd_folder_read (struct open_port *folder, char *buffer, size_t size);
 
 #endif

@@ -84,6 +84,9 @@ test_half_buffers (void)
   wants (syscall (SYS_getrandom, half, WHOLE, 0), EFAULT, "getrandom-into-half-a-buffer");
   wants (syscall (SYS_sched_getaffinity, 0, WHOLE, half), EFAULT, "affinity-into-half-a-buffer");
   wants (syscall (SYS_getdents64, root, half, WHOLE), EFAULT, "getdents-into-half-a-buffer");
+  int descriptors = open ("/dev/fd", O_RDONLY);
+  wants (syscall (SYS_getdents64, descriptors, half, WHOLE), EFAULT, "... also of /dev/fd");
+  close (descriptors);
   chdir ("/servers");
   wants (syscall (SYS_getcwd, half, WHOLE), EFAULT, "getcwd-into-half-a-buffer");
   symlink (name, "/tmp/half");
