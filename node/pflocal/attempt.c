@@ -72,6 +72,8 @@ try_write (struct parked *request, struct channel *out)
     return no_channel (request->socket);
   if (request->socket->is_muted)
     return HURD_EPIPE;
+  if (!socket_may_send (request->socket, out))
+    return HURD_EPERM;
   if (request->socket->far_peer && !request->to)
     {
       socket_renew (request->socket, HURD_SELECT_WRITE); /* as in S_socket_send */

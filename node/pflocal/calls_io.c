@@ -61,7 +61,7 @@ S_io_readable (mach_port_t port, mach_port_t reply, mach_msg_type_name_t reply_t
   struct user *user = user_of (port);
   if (!user)
     return HURD_EOPNOTSUPP;
-  *amount = user->socket->in ? channel_readable (user->socket->in) : 0;
+  *amount = socket_readable (user->socket);
   return 0;
 }
 

@@ -240,8 +240,9 @@ kern_return_t
 S_socket_whatis_address (mach_port_t port, mach_port_t reply, mach_msg_type_name_t reply_type,
                          int *type, data_t *name, mach_msg_type_number_t *name_count)
 {
-  /* The address on the wire: a length byte, a family byte and an empty path.  */
-  static const char nameless[] = { 3, HURD_AF_LOCAL, 0 };
+  /* The address on the wire: a length byte and a family byte.  An empty path would look like one of
+     Linux's abstract names.  */
+  static const char nameless[] = { 2, HURD_AF_LOCAL };
   const struct address *address = address_of (port);
   if (!address)
     return HURD_EOPNOTSUPP;

@@ -42,6 +42,9 @@ struct channel
   struct segment *first, *last;
   size_t bytes;                 /* bytes in the channel, limited by PFLOCAL_CHANNEL_BYTES */
   struct attributes attributes; /* of a pipe, for both ends; only the user touches them */
+  /* The input of the only datagram socket that may write here, or NULL.  Only the user touches it,
+     and keeps that channel alive.  */
+  const struct channel *only_from;
   void (*drop_cargo) (struct cargo *cargo); /* frees cargo that was not read */
 };
 

@@ -172,6 +172,7 @@ hang_up (struct socket *socket)
   if (socket->in)
     {
       socket->in->reader_gone = socket->in->touched = true;
+      socket->in->only_from = NULL;
       channel_empty (socket->in); /* rights in it would stay as long as the other side */
       channel_drop (socket->in);
     }
@@ -265,6 +266,8 @@ socket_pair (struct socket *one, struct socket *other)
     {
       one->out = channel_ref (other->in);
       other->out = channel_ref (one->in);
+      one->in->only_from = other->in;
+      other->in->only_from = one->in;
     }
   else
     {
@@ -290,15 +293,25 @@ socket_pair (struct socket *one, struct socket *other)
   return 0;
 }
 
-/* Makes the datagram socket CLIENT write to OUT, and takes the reference over.  */
+/* Makes the datagram socket CLIENT write to OUT, and takes the reference over.  CLIENT then takes
+   datagrams only from the socket that reads OUT.  A peer that IS_FAR sends through a new socket each
+   time, so CLIENT must take all.  */
 static void
-redirect (struct socket *client, struct channel *out)
+redirect (struct socket *client, struct channel *out, bool is_far)
 {
   channel_drop (client->out);
   client->out = out;
+  client->in->only_from = is_far ? NULL : out;
+  client->in->touched = true;
   forget_peer (client);
   client->connected = true;
   socket_renew (client, HURD_SELECT_WRITE);
+}
+
+bool
+socket_may_send (const struct socket *sender, const struct channel *to)
+{
+  return !to->only_from || to->only_from == sender->in;
 }
 
 static error_t
@@ -306,7 +319,9 @@ connect_datagram (struct socket *client, struct address *address)
 {
   if (address->bound->type != TYPE_DATAGRAM)
     return HURD_EPROTOTYPE;
-  redirect (client, channel_ref (address->bound->in));
+  if (!socket_may_send (client, address->bound->in))
+    return HURD_EPERM;
+  redirect (client, channel_ref (address->bound->in), false);
   client->peer_name = address_ref (address);
   return 0;
 }
@@ -323,7 +338,7 @@ socket_connect_far (struct socket *client, mach_port_t address)
   struct channel *unused = channel_make (true, cargo_drop);
   if (!unused)
     return HURD_ENOMEM;
-  redirect (client, unused);
+  redirect (client, unused, true);
   client->far_peer = address;
   return 0;
 }
@@ -431,6 +446,12 @@ socket_shut (struct socket *socket, int direction)
   return 0;
 }
 
+static bool
+is_writing_end (const struct socket *socket)
+{
+  return socket->end ? !socket->in : socket->is_pipe && socket->in && socket->in->reader_gone;
+}
+
 /* Returns HURD_SELECT_HANGUP or HURD_SELECT_ERROR if neither side can send any more, else 0.  */
 static int
 socket_hangup (const struct socket *socket)
@@ -439,17 +460,18 @@ socket_hangup (const struct socket *socket)
   bool reads = in && !in->reader_gone, writes = out && !out->writer_gone;
   if (socket->end && !fifo_other_side_came (socket))
     return 0;
-  if (writes && !reads && out->reader_gone)
-    return HURD_SELECT_ERROR; /* the writing end of a pipe */
-  if (reads && in->writer_gone && (!writes || out->reader_gone))
-    return HURD_SELECT_HANGUP;
-  return socket->connected && !reads && !writes ? HURD_SELECT_HANGUP : 0;
+  if (socket->type == TYPE_DATAGRAM)
+    return !reads && socket->is_muted ? HURD_SELECT_HANGUP : 0;
+  if ((reads && !in->writer_gone) || (writes && !out->reader_gone) || !(in || out))
+    return 0;
+  return is_writing_end (socket) ? HURD_SELECT_ERROR : HURD_SELECT_HANGUP;
 }
 
-static bool
-is_writing_end (const struct socket *socket)
+size_t
+socket_readable (const struct socket *socket)
 {
-  return socket->end ? !socket->in : socket->is_pipe && socket->in && socket->in->reader_gone;
+  const struct channel *channel = is_writing_end (socket) ? socket->out : socket->in;
+  return channel ? channel_readable (channel) : 0;
 }
 
 struct attributes *

@@ -80,6 +80,10 @@ bool socket_claim (bool restricted, size_t bytes);
 void socket_release (bool restricted, size_t bytes);
 struct socket *socket_ref (struct socket *socket);
 void socket_drop (struct socket *socket); /* the last reference closes the connection */
+/* Tells whether SENDER may write to TO.  A connected datagram socket hears only its peer.  */
+bool socket_may_send (const struct socket *sender, const struct channel *to);
+/* Returns the bytes that a read can get.  Both ends of a pipe tell the same.  */
+size_t socket_readable (const struct socket *socket);
 /* Returns the attributes of SOCKET.  The two ends of a pipe share them.  */
 struct attributes *socket_attributes (struct socket *socket);
 /* Makes another port of SOCKET, for a reply that makes a send right.  A RESTRICTED port counts

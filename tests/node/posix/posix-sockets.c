@@ -9,6 +9,7 @@
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/mman.h>
 #include <sys/socket.h>
 #include <sys/un.h>
@@ -416,6 +417,54 @@ test_abstract_name (void)
   close (fd);
 }
 
+static void
+test_connected_datagrams (void)
+{
+  struct sockaddr_un names[2]
+      = { { AF_UNIX, "/tmp/datagrams-0" }, { AF_UNIX, "/tmp/datagrams-1" } };
+  struct sockaddr *first = (struct sockaddr *)&names[0], *second = (struct sockaddr *)&names[1];
+  int receiver = socket (AF_UNIX, SOCK_DGRAM | SOCK_NONBLOCK, 0);
+  int peer = socket (AF_UNIX, SOCK_DGRAM, 0), stranger = socket (AF_UNIX, SOCK_DGRAM, 0);
+  char byte = 0;
+
+  bind (receiver, first, sizeof *names);
+  bind (peer, second, sizeof *names);
+  connect (stranger, first, sizeof *names);
+  connect (receiver, second, sizeof *names);
+  check (write (stranger, "s", 1) < 0 && errno == EPERM
+             && sendto (stranger, "s", 1, 0, first, sizeof *names) < 0 && errno == EPERM
+             && connect (stranger, first, sizeof *names) < 0 && errno == EPERM,
+         "connected-datagram-socket-refuses-strangers", "%s", strerror (errno));
+  sendto (peer, "p", 1, 0, first, sizeof *names);
+  check (read (receiver, &byte, 1) == 1 && byte == 'p', "... and hears its peer", "%c", byte);
+  close (receiver), close (peer), close (stranger);
+  unlink (names[0].sun_path), unlink (names[1].sun_path);
+}
+
+static void
+test_local_states (void)
+{
+  struct sockaddr_un name;
+  socklen_t size = sizeof name;
+  int pair[2], bytes = 0;
+
+  socketpair (AF_UNIX, SOCK_STREAM, 0, pair);
+  check (getsockname (pair[0], (struct sockaddr *)&name, &size) == 0
+             && size == sizeof (sa_family_t),
+         "socket-without-a-name", "%u bytes", size);
+  shutdown (pair[0], SHUT_RD);
+  shutdown (pair[1], SHUT_RD);
+  struct pollfd ended = { pair[0], 0, 0 };
+  check (poll (&ended, 1, 0) == 1 && ended.revents == POLLHUP, "hangup-when-nobody-reads", "%#x",
+         ended.revents);
+  close (pair[0]), close (pair[1]);
+  pipe (pair);
+  write (pair[1], "abc", 3);
+  check (ioctl (pair[1], FIONREAD, &bytes) == 0 && bytes == 3, "writer-sees-what-is-unread", "%d",
+         bytes);
+  close (pair[0]), close (pair[1]);
+}
+
 int
 main (void)
 {
@@ -425,6 +474,8 @@ main (void)
   test_accept ();
   test_local ();
   test_local_datagrams ();
+  test_connected_datagrams ();
+  test_local_states ();
   test_send_buffer ();
   test_local_wait_for_all ();
   test_no_position ();
