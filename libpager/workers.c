@@ -5,6 +5,7 @@
    mach/workers.h has a pool of threads, too.  libpager does not use it, because it must also build
    in the Hurd's own tree, with core/pages alone.  */
 #include <errno.h>
+#include <mach/mig_errors.h>
 
 #include "libpager/internal.h"
 

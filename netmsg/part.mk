@@ -48,7 +48,7 @@ netmsg_stubs := netmsg_user netmsg_server fsys_server
 netmsg_stub_objects := $(netmsg_stubs:%=$(netmsg_generated)/%.o)
 netmsg_headers := $(netmsg_stubs:%=$(netmsg_generated)/%.h)
 netmsg_cflags = -std=gnu11 $(NODE_FEW_CALLS) -g -flto -mgeneral-regs-only -fno-strict-aliasing -D_GNU_SOURCE -I. -I$(netmsg_generated) \
-	-I$(B)/node/libsodium/include $(WARN)
+	-DALSO_FOR_THE_HURD -I$(B)/node/libsodium/include $(WARN)
 
 $(netmsg_generated)/netmsg_user.c $(netmsg_generated)/netmsg_user.h &: netmsg/netmsg.defs $(MIG_READY)
 	@mkdir -p $(@D)

@@ -6,13 +6,17 @@
 #include <mach_init.h>
 #include <mach/mach_types.h>
 #include <mach/message.h>
-#include <mach/notify.h>
-#include <mach/mig_errors.h>
-#include <mach/mig_support.h>
 #include <mach/mach_traps.h>
 #include <mach/mach_interface.h>
 #include <mach/mach_port.h>
 #include <mach/mach_host.h>
+
+/* glibc's <mach.h> lacks these.  The parts that also run on a Hurd must include them themselves.  */
+#ifndef ALSO_FOR_THE_HURD
+#include <mach/notify.h>
+#include <mach/mig_errors.h>
+#include <mach/mig_support.h>
+#endif
 
 /* Receives messages from RCV_NAME for ever, calls DEMUX for each, and sends the reply. Returns only
    when receiving fails, with its error. mach_msg_server_timeout also returns MACH_RCV_TIMED_OUT,

@@ -10,6 +10,7 @@
 
 #include <fcntl.h>
 #include <hurd.h>
+#include <mach/mig_errors.h>
 #include <pthread.h>
 #include <string.h>
 #include <sys/file.h>
