@@ -9,6 +9,7 @@
 #include "mach/give.h"
 #include "mach/kernel_object.h"
 #include "mach/limits.h"
+#include "mach/memory_ids.h"
 
 #include <mach/mig_errors.h>
 #include <stdlib.h>

@@ -4,6 +4,7 @@
 #include "mach/kernel_object.h"
 #include "mach/kernel_receives.h"
 #include "mach/limits.h"
+#include "mach/memory_ids.h"
 #include "mach/pager_answers.h"
 
 #include <mach/mig_errors.h>

@@ -7,14 +7,6 @@
 #include "mach/bridge_internal.h"
 #include "mach/give.h"
 
-/* Of mach.defs.  */
-enum {
-  ID_MEMORY_OBJECT_DATA_UNAVAILABLE = 2039,
-  ID_MEMORY_OBJECT_DATA_ERROR = 2090,
-  ID_MEMORY_OBJECT_DESTROY = 2092,
-  ID_MEMORY_OBJECT_DATA_SUPPLY = 2093,
-};
-
 /* The treatment of a message, besides sending it.  */
 struct treatment
 {

@@ -4,12 +4,12 @@
 #include "mach/flush.h"
 #include "mach/kernel_object.h"
 #include "mach/limits.h"
+#include "mach/memory_ids.h"
 #include "mach/timed_wait.h"
 
 #include <stdlib.h>
 
-/* Of memory_object.defs.  Both messages bring the control port and then the name port.  */
-enum { ID_INIT = 2200, ID_TERMINATE = 2201 };
+/* memory_object_init and memory_object_terminate bring these rights.  */
 enum { CONTROL_RIGHT, NAME_RIGHT, RIGHTS };
 
 /* A record owns a send right to the control port, and one to the name port.  */
@@ -122,9 +122,10 @@ controls_see_off (struct controls *controls, uint32_t proxy, const struct wire_m
 
   if (message->rights_count != RIGHTS || rights[CONTROL_RIGHT].reference != WIRE_LOCAL)
     return;
-  if (message->id == ID_INIT && rights[NAME_RIGHT].reference == WIRE_LOCAL)
+  if (message->id == ID_MEMORY_OBJECT_INIT && rights[NAME_RIGHT].reference == WIRE_LOCAL)
     begin (controls, proxy, rights[CONTROL_RIGHT].name, rights[NAME_RIGHT].name);
-  else if (message->id == ID_TERMINATE && rights[CONTROL_RIGHT].disposition == WIRE_RECEIVE)
+  else if (message->id == ID_MEMORY_OBJECT_TERMINATE
+           && rights[CONTROL_RIGHT].disposition == WIRE_RECEIVE)
     forget (controls, rights[CONTROL_RIGHT].name);
 }
 

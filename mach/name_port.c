@@ -2,13 +2,14 @@
 #include "mach/name_port.h"
 
 #include "mach/kernel_object.h"
+#include "mach/memory_ids.h"
 #include "mach/unsent.h"
 
 #include <mach/mig_errors.h>
 #include <mach/mig_support.h>
 
-/* Of mach_debug.defs and gnumach.defs.  */
-enum { ID_OBJECT_INFO = 3020, ID_OBJECT_PAGES = 3021, ID_OBJECT_SYNC = 4208 };
+/* Of mach_debug.defs.  */
+enum { ID_OBJECT_INFO = 3020, ID_OBJECT_PAGES = 3021 };
 enum { ARGUMENTS_MAX = 5 };
 
 struct argument
@@ -120,5 +121,5 @@ name_port_flush (mach_port_t object, uint64_t from, uint64_t to, bool returns)
                           argument (MACH_MSG_TYPE_BOOLEAN, 32, FALSE), /* should_iosync */
                       } };
 
-  return call_kernel (object, ID_OBJECT_SYNC, &call, ARGUMENTS_MAX);
+  return call_kernel (object, ID_VM_OBJECT_SYNC, &call, ARGUMENTS_MAX);
 }

@@ -6,6 +6,7 @@
 #include "mach/kernel_object.h"
 #include "mach/kernel_receives.h"
 #include "mach/limits.h"
+#include "mach/memory_ids.h"
 #include "mach/name_port.h"
 #include "mach/resident.h"
 #include "mach/unsent.h"
@@ -15,17 +16,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-
-/* Messages of kernels to pagers (memory_object.defs).  Kernels also use these numbers among
-   themselves.  */
-enum {
-  ID_FIRST = 2200,
-  ID_INIT = 2200,
-  ID_DATA_REQUEST = 2203,
-  ID_DATA_UNLOCK = 2204,
-  ID_DATA_RETURN = 2208,
-  ID_LAST = 2299,
-};
 
 #define PAGES_AT_ONCE_MAX 64
 #define CLUSTER_PAGES 8 /* of a read-only object, which are supplied together */
@@ -58,7 +48,7 @@ objects_init (struct objects *objects)
 bool
 objects_is_about_memory (int32_t id)
 {
-  return id >= ID_FIRST && id <= ID_LAST;
+  return id >= ID_MEMORY_OBJECT_FIRST && id <= ID_MEMORY_OBJECT_LAST;
 }
 
 /* Returns whether NAME is known to be a task's port, and has no stand-in.  */
@@ -109,7 +99,8 @@ remember_pager (struct objects *objects, mach_port_t name, enum receiver receive
 bool
 objects_look_at (struct objects *objects, mach_port_t name, int32_t id)
 {
-  return objects_is_about_memory (id) && (id == ID_INIT || !is_plain_pager (objects, name));
+  return objects_is_about_memory (id)
+         && (id == ID_MEMORY_OBJECT_INIT || !is_plain_pager (objects, name));
 }
 
 /* --- stand-ins -------------------------------------------------------------------------------- */
@@ -499,21 +490,21 @@ answer (struct stand_in *stand_in, const mach_msg_header_t *message, bool own_co
     return;
   switch (message->msgh_id)
     {
-    case ID_INIT:
+    case ID_MEMORY_OBJECT_INIT:
       message_ready (&reply, request.control, false, MEMORY_OBJECT_COPY_DELAY);
       send_answer (&request, &reply);
       break;
-    case ID_DATA_REQUEST:
+    case ID_MEMORY_OBJECT_DATA_REQUEST:
       supply (stand_in, &request);
       break;
-    case ID_DATA_UNLOCK:
+    case ID_MEMORY_OBJECT_DATA_UNLOCK:
       /* no message can refuse a page that the kernel has, so take it away: the kernel then sends a
          request, which is refused */
       message_lock (&reply, request.control, request.numbers[0], request.numbers[1],
                     MEMORY_OBJECT_RETURN_NONE, true, VM_PROT_NO_CHANGE, MACH_PORT_NULL);
       send_answer (&request, &reply);
       break;
-    case ID_DATA_RETURN:
+    case ID_MEMORY_OBJECT_DATA_RETURN:
       if (request.dirty && are_pages (request.numbers[0], request.bytes))
         transfer (stand_in, request.numbers[0], (uint8_t *)request.data, request.bytes, true);
       break;
@@ -532,7 +523,7 @@ objects_take (struct objects *objects, struct given *given, bool own_control)
   if (!objects_is_about_memory (given->message->msgh_id))
     return false;
   stand_in = enter (objects, name);
-  if (stand_in == NULL && given->message->msgh_id == ID_INIT)
+  if (stand_in == NULL && given->message->msgh_id == ID_MEMORY_OBJECT_INIT)
     stand_in = decide (objects, name, &receiver);
   else if (stand_in == NULL && is_plain_pager (objects, name))
     return false;

@@ -4,21 +4,10 @@
 #include "mach/kernel_object.h"
 #include "mach/kernel_receives.h"
 #include "mach/limits.h"
+#include "mach/memory_ids.h"
 #include "mach/objects.h"
 
 #include <stddef.h>
-
-/* Of mach.defs and gnumach.defs.  */
-enum {
-  DATA_UNAVAILABLE = 2039,
-  LOCK_REQUEST = 2044,
-  DATA_ERROR = 2090,
-  DESTROY = 2092,
-  DATA_SUPPLY = 2093,
-  READY = 2094,
-  CHANGE_ATTRIBUTES = 2095,
-  OBJECT_SYNC = 4208,
-};
 
 /* memory_object_data_unavailable for more than this from offset 0 is no answer.  It makes the
    kernel add pages without asking (VM_EXTERNAL_LARGE_SIZE).  */
@@ -69,7 +58,7 @@ answer_without_data_passes (struct controls *controls, const mach_msg_header_t *
 {
   enum { OFFSET, BYTES, COUNT };
   const struct pager_argument *arguments = arguments_of (message, COUNT);
-  bool refused = message->msgh_id == DATA_ERROR;
+  bool refused = message->msgh_id == ID_MEMORY_OBJECT_DATA_ERROR;
 
   if (arguments == NULL)
     return false;
@@ -174,20 +163,20 @@ check_of (mach_msg_id_t id)
 {
   switch (id)
     {
-    case DATA_UNAVAILABLE:
-    case DATA_ERROR:
+    case ID_MEMORY_OBJECT_DATA_UNAVAILABLE:
+    case ID_MEMORY_OBJECT_DATA_ERROR:
       return answer_without_data_passes;
-    case LOCK_REQUEST:
+    case ID_MEMORY_OBJECT_LOCK_REQUEST:
       return lock_passes;
-    case DATA_SUPPLY:
+    case ID_MEMORY_OBJECT_DATA_SUPPLY:
       return supply_passes;
-    case READY:
+    case ID_MEMORY_OBJECT_READY:
       return attributes_pass;
-    case CHANGE_ATTRIBUTES:
+    case ID_MEMORY_OBJECT_CHANGE_ATTRIBUTES:
       return change_passes;
-    case DESTROY:
+    case ID_MEMORY_OBJECT_DESTROY:
       return destroy_passes;
-    case OBJECT_SYNC:
+    case ID_VM_OBJECT_SYNC:
       return sync_passes;
     default:
       return NULL;
@@ -210,7 +199,8 @@ pager_answer_passes (struct controls *controls, const mach_msg_header_t *message
   /* A task receives from these, and may give the numbers any meaning.  If the kernel does, it
      refuses the message, and only a failed change harms it.  */
   if (kernel_object_may_be_a_tasks (kind))
-    return message->msgh_id != CHANGE_ATTRIBUTES || !kernel_receives (message->msgh_remote_port);
+    return message->msgh_id != ID_MEMORY_OBJECT_CHANGE_ATTRIBUTES
+           || !kernel_receives (message->msgh_remote_port);
   return kind == KERNEL_OBJECT_CONTROL && !controls->closed && check (controls, message);
 }
 
@@ -230,7 +220,5 @@ pager_request_is_forged (const struct wire_message *message)
 bool
 pager_init_is_forged (const struct wire_message *message)
 {
-  enum { MEMORY_OBJECT_INIT = 2200 };
-
-  return message->id == MEMORY_OBJECT_INIT && pager_request_is_forged (message);
+  return message->id == ID_MEMORY_OBJECT_INIT && pager_request_is_forged (message);
 }

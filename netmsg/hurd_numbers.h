@@ -9,7 +9,6 @@
 /* The ids of requests.  */
 enum {
   TASK_TERMINATE = 2008,
-  MEMORY_OBJECT_INIT = 2200,
   HURD_REQUEST_FIRST = 20000,
   HURD_REQUEST_LAST = 39999,
   FILE_EXEC = 20000,

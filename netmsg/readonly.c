@@ -6,25 +6,10 @@
 #include "core/cache/promise_types.h"
 #include "hurd_numbers.h"
 #include "items.h"
+#include "mach/memory_ids.h"
 
 #include <stddef.h>
 #include <string.h>
-
-enum {
-  MEMORY_OBJECT_TERMINATE = 2201,
-  MEMORY_OBJECT_DATA_REQUEST = 2203,
-  MEMORY_OBJECT_LOCK_COMPLETED = 2206,
-  MEMORY_OBJECT_SUPPLY_COMPLETED = 2207,
-  MEMORY_OBJECT_CHANGE_COMPLETED = 2209,
-  /* The peer's answers to this machine's kernel, which maps a file of the peer's.  */
-  MEMORY_OBJECT_DATA_UNAVAILABLE = 2039,
-  MEMORY_OBJECT_LOCK_REQUEST = 2044,
-  MEMORY_OBJECT_DATA_ERROR = 2090,
-  MEMORY_OBJECT_DESTROY = 2092,
-  MEMORY_OBJECT_DATA_SUPPLY = 2093,
-  MEMORY_OBJECT_READY = 2094,
-  MEMORY_OBJECT_CHANGE_ATTRIBUTES = 2095,
-};
 
 /* Reads the start of a dir_lookup request.  False: it has another layout, whose flags would be
    elsewhere.  */
@@ -122,12 +107,12 @@ readonly_allows (const mach_msg_header_t *message)
     case IO_IDENTITY:
     case IO_SELECT_TIMEOUT:
     case INTERRUPT_OPERATION:
-    case MEMORY_OBJECT_INIT:
-    case MEMORY_OBJECT_TERMINATE:
-    case MEMORY_OBJECT_DATA_REQUEST:
-    case MEMORY_OBJECT_LOCK_COMPLETED:
-    case MEMORY_OBJECT_SUPPLY_COMPLETED:
-    case MEMORY_OBJECT_CHANGE_COMPLETED:
+    case ID_MEMORY_OBJECT_INIT:
+    case ID_MEMORY_OBJECT_TERMINATE:
+    case ID_MEMORY_OBJECT_DATA_REQUEST:
+    case ID_MEMORY_OBJECT_LOCK_COMPLETED:
+    case ID_MEMORY_OBJECT_SUPPLY_COMPLETED:
+    case ID_MEMORY_OBJECT_CHANGE_COMPLETED:
     case PROMISE_LOOKUP:
     case PROMISE_RETURNED:
     case PROMISE_RECALL:
@@ -135,13 +120,14 @@ readonly_allows (const mach_msg_header_t *message)
     case IDENTITY_STATUS:
     case IDENTITY_OF_SERVER:
     case IDENTITY_SERVES:
-    case MEMORY_OBJECT_DATA_UNAVAILABLE:
-    case MEMORY_OBJECT_LOCK_REQUEST:
-    case MEMORY_OBJECT_DATA_ERROR:
-    case MEMORY_OBJECT_DESTROY:
-    case MEMORY_OBJECT_DATA_SUPPLY:
-    case MEMORY_OBJECT_READY:
-    case MEMORY_OBJECT_CHANGE_ATTRIBUTES:
+    /* The peer's answers to this machine's kernel, which maps a file of the peer's.  */
+    case ID_MEMORY_OBJECT_DATA_UNAVAILABLE:
+    case ID_MEMORY_OBJECT_LOCK_REQUEST:
+    case ID_MEMORY_OBJECT_DATA_ERROR:
+    case ID_MEMORY_OBJECT_DESTROY:
+    case ID_MEMORY_OBJECT_DATA_SUPPLY:
+    case ID_MEMORY_OBJECT_READY:
+    case ID_MEMORY_OBJECT_CHANGE_ATTRIBUTES:
       return true;
     default:
       return false;
