@@ -107,7 +107,7 @@ begin (struct scene *s)
   for (unsigned i = 0; i < PEER_PORTS; i++)
     s->peer_port[i] = new_port (s->peer);
   dr_assert (mk_allocate (s->self, MK_PORT_SET, &set) == MK_SUCCESS);
-  proxies_init (&s->proxies, set);
+  proxies_init (&s->proxies, set, MACH_PORT_NULL);
   for (unsigned i = 0; i < PROXIES; i++)
     {
       struct proxy *proxy = proxies_create (&s->proxies, FIRST_PROXY + i, false);

@@ -278,7 +278,6 @@ bridge_create (const struct rights_config *config, uint64_t dirty_bytes_max, mac
   pthread_mutex_init (&bridge->lock, NULL);
   objects_init (&bridge->objects);
   bridge->refusals = (struct refusals){ touch_byte, shrink_object, PTHREAD_MUTEX_INITIALIZER };
-  bridge->will = will;
   bridge->alloc = *alloc;
   bridge->driver = *driver;
   bridge->message_bytes_max = config->message_bytes_max;
@@ -297,7 +296,7 @@ bridge_create (const struct rights_config *config, uint64_t dirty_bytes_max, mac
       || mach_port_move_member (mach_task_self (), will, bridge->set) != KERN_SUCCESS
       || rights_create (config, alloc, &bridge->rights) != DR_OK)
     return NULL;
-  proxies_init (&bridge->proxies, bridge->set);
+  proxies_init (&bridge->proxies, bridge->set, will);
   return bridge_start_receiving (bridge) ? bridge : NULL;
 }
 

@@ -2,6 +2,7 @@
 /* Carries out the rights engine's actions in the kernel.  */
 #include "mach/bridge_internal.h"
 
+#include "mach/drop_port.h"
 #include "mach/lost_memory.h"
 
 #include <mach/notify.h>
@@ -110,7 +111,21 @@ void
 bridge_proxy_is_memory (struct bridge *bridge, struct proxy *proxy)
 {
   proxy->memory = true;
-  memory_set_will (proxy->port, bridge->will);
+  memory_set_will (proxy->port, bridge->proxies.will);
+}
+
+/* The receive right of an object that this kernel maps has left the machine, and PROXY has its
+   place.  */
+static void
+adopt_memory (struct bridge *bridge, struct proxy *proxy)
+{
+  mach_port_t object = bridge_make_send (bridge, proxy->port);
+  mach_port_t name = object != MACH_PORT_NULL ? memory_name_port (object) : MACH_PORT_NULL;
+
+  bridge_proxy_is_memory (bridge, proxy);
+  proxy->was_dirty = controls_begin (&bridge->controls, proxy->number, name);
+  drop_port (name);
+  drop_port (object);
 }
 
 static void
@@ -126,7 +141,7 @@ make_proxy (struct bridge *bridge, const struct rights_action *action)
   else if (!proxy->once)
     bridge_request_no_senders (bridge, proxy, action->sync);
   if (proxy != NULL && action->kind == RIGHTS_PROXY_ADOPT && memory_is_mapped (proxy->port))
-    bridge_proxy_is_memory (bridge, proxy);
+    adopt_memory (bridge, proxy);
 }
 
 static void

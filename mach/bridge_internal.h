@@ -45,9 +45,8 @@ struct bridge
   uint64_t unlooked_bytes;    /* of peers' messages since the last look at the free memory */
   uint64_t shortages;         /* how often such a look has found that a shortage begins */
   bool is_short;              /* the result of the last look */
-  mach_port_t set;            /* port set: all proxies, `notices` and `will` */
+  mach_port_t set;            /* port set: all proxies, `notices` and the will */
   mach_port_t notices;        /* receives notifications about local names */
-  mach_port_t will;           /* see bridge_create */
   mach_port_t stage;          /* for give_own */
   struct watches watches;     /* local names to watch soon */
   struct map destinations;    /* local name -> enum destination, as far as known */

@@ -206,6 +206,16 @@ answer_refusal (struct bridge *bridge, const struct rights_action *action,
   return refused ? MIG_BAD_ARGUMENTS : 0;
 }
 
+/* Returns the port of ACTION if its receive right is just arriving, or MACH_PORT_NULL.  */
+static mach_port_t
+arriving_port (const struct bridge *bridge, const struct rights_action *action)
+{
+  const struct proxy *proxy
+      = action->always ? proxies_by_number (&bridge->proxies, action->to.proxy) : NULL;
+
+  return proxy != NULL ? proxy->port : MACH_PORT_NULL;
+}
+
 struct treatment
 bridge_judge (struct bridge *bridge, const struct rights_action *action, const struct given *given)
 {
@@ -215,7 +225,8 @@ bridge_judge (struct bridge *bridge, const struct rights_action *action, const s
   struct treatment treatment = { 0 };
   mach_port_t name = action->to.name;
 
-  if (action->source != 0 && pager_init_is_forged (action->message))
+  if (action->source != 0
+      && pager_request_is_forged (action->message, arriving_port (bridge, action)))
     return (struct treatment){ .refusal = MIG_BAD_ARGUMENTS };
   if (action->source != 0 && action->to.disposition == WIRE_SEND_ONCE)
     treatment.refusal = answer_refusal (bridge, action, given);
@@ -225,11 +236,12 @@ bridge_judge (struct bridge *bridge, const struct rights_action *action, const s
     treatment.refusal = bridge->driver.refusal (bridge->driver.ctx, &action->key, given->message);
   if (treatment.refusal == BRIDGE_ASK_ME || treatment.refusal == BRIDGE_ASK_UNORDERED)
     ask_driver (bridge, action, count, &treatment);
+  if (local && pager_is_answer (action->message->id))
+    controls_recognize (&bridge->controls, name);
   if (local)
     count_kernels_messages (bridge, name);
   if (local && treatment.refusal == 0
       && (is_wrong_call (bridge, name, action->message->id)
-          || pager_request_is_forged (action->message)
           || (action->source != 0 && !count_kernels_replies (bridge, action))
           || !pager_answer_passes (&bridge->controls, given->message)))
     treatment.refusal = MIG_BAD_ARGUMENTS;

@@ -72,10 +72,7 @@ finish_closing (struct bridge *bridge, struct proxy *proxy)
 {
   proxies_receive (&bridge->proxies, proxy, false);
   if (proxy->memory)
-    {
-      controls_proxy_ends (&bridge->controls, proxy->number);
-      memory_set_will (proxy->port, MACH_PORT_NULL);
-    }
+    controls_proxy_closes (&bridge->controls, proxy->number);
   mach_port_insert_right (mach_task_self (), proxy->port, proxy->port, MACH_MSG_TYPE_MAKE_SEND);
   rights_proxy_closed (bridge->rights, bridge_now (), proxy->number, proxy->port);
 }
@@ -242,6 +239,22 @@ take_name_notice (struct bridge *bridge, mach_msg_header_t *header)
   mach_port_deallocate (mach_task_self (), notice->not_port);
 }
 
+/* Handles a message to the will.  It brings the port of a memory object that has moved here from
+   another machine, and was about to die.  */
+static void
+take_bequest (struct bridge *bridge, mach_msg_header_t *header)
+{
+  mach_port_t object = memory_bequest (header);
+
+  if (object == MACH_PORT_NULL)
+    {
+      refuse_message (header);
+      return;
+    }
+  controls_object_is_lost (&bridge->controls, object);
+  memory_is_lost (bridge->lost_memory, object, &(struct page_history){ 0 });
+}
+
 struct receiving
 {
   struct bridge *bridge;
@@ -268,6 +281,8 @@ receive (void *argument)
       proxy = proxies_by_port (&bridge->proxies, header->msgh_local_port);
       if (header->msgh_local_port == bridge->notices)
         take_name_notice (bridge, header);
+      else if (header->msgh_local_port == bridge->proxies.will)
+        take_bequest (bridge, header);
       else if (proxy == NULL || proxy->destroyed)
         refuse_message (header);
       else if (header->msgh_local_port == proxy->notify)

@@ -12,11 +12,15 @@
 /* memory_object_init and memory_object_terminate bring these rights.  */
 enum { CONTROL_RIGHT, NAME_RIGHT, RIGHTS };
 
-/* A record owns a send right to the control port, and one to the name port.  */
+enum { NO_PROXY = 0 }; /* the object's receive right is on this machine */
+
+/* A record owns a send right to the name port, and one to its key.  The key is the control port, or
+   the name port until controls_recognize gets the control port.  */
 struct control
 {
   mach_port_t name;
-  uint32_t proxy; /* number of the memory object's proxy */
+  vm_offset_t address; /* of the object in the kernel */
+  uint32_t proxy;      /* number of the memory object's proxy */
   /* The kernel has no page in this range.  A pager that reads ahead fills it from below.  */
   uint64_t gap_from, gap_to;
   struct page_history history;
@@ -38,6 +42,12 @@ forget (struct controls *controls, mach_port_t port)
   free (control);
 }
 
+static bool
+has_ended (const struct control *control)
+{
+  return kernel_object_kind (control->name) != KERNEL_OBJECT_NAME;
+}
+
 /* Ends the records of PROXY: all, or those whose objects have ended.  */
 static void
 forget_of_proxy (struct controls *controls, uint32_t proxy, bool all)
@@ -48,8 +58,7 @@ forget_of_proxy (struct controls *controls, uint32_t proxy, bool all)
     {
       const struct control *control = records->keys[i] != 0 ? records->values[i] : NULL;
 
-      if (control != NULL && control->proxy == proxy
-          && (all || kernel_object_kind (records->keys[i]) != KERNEL_OBJECT_CONTROL))
+      if (control != NULL && control->proxy == proxy && (all || has_ended (control)))
         forget (controls, records->keys[i]); /* another record may move to this slot */
       else
         i++;
@@ -86,33 +95,145 @@ controls_history (const struct controls *controls, uint32_t proxy, struct page_h
     }
 }
 
+static void
+narrow_gap (struct control *control, uint64_t from, uint64_t to)
+{
+  if (from < control->gap_to && to > control->gap_from)
+    control->gap_from = to < control->gap_to ? to : control->gap_to;
+}
+
+/* A page that is busy and has no data only holds a place: it is requested, or on its way out.  */
+static bool
+is_present (const vm_page_info_t *page)
+{
+  return !(page->vpi_state & VPI_STATE_BUSY
+           && page->vpi_state & (VPI_STATE_ABSENT | VPI_STATE_FICTITIOUS));
+}
+
+static bool
+can_be_returned (const vm_page_info_t *page)
+{
+  return page->vpi_wire_count == 0
+         && (page->vpi_state & (VPI_STATE_PRECIOUS | VPI_STATE_DIRTY)
+             || !(page->vpi_page_lock & VM_PROT_WRITE));
+}
+
+/* Replaces all that CONTROL knows about its pages by the kernel's list.  Without a list, any page
+   may be present or refused.  */
+static void
+learn_pages (struct controls *controls, struct control *control)
+{
+  control->history = (struct page_history){ 0 };
+  struct object_pages list = object_pages_list (control->name, &control->history, true);
+
+  control->gap_from = control->stuck_until_us = 0;
+  control->gap_to = list.too_many ? 0 : UINT64_MAX;
+  if (list.too_many)
+    {
+      ranges_add (&control->history.answered, 0, UINT64_MAX);
+      ranges_add (&control->history.refused, 0, UINT64_MAX);
+      return;
+    }
+  for (const vm_page_info_t *page = list.pages; page < list.pages + list.count; page++)
+    if (is_present (page))
+      {
+        uint64_t from = page->vpi_offset, to = from + vm_page_size;
+
+        ranges_add (page->vpi_state & VPI_STATE_ERROR ? &control->history.refused
+                                                      : &control->history.answered,
+                    from, to);
+        narrow_gap (control, from, to);
+      }
+  controls->dirty_bytes -= control->dirty_bytes;
+  control->dirty_bytes = (uint64_t)object_pages_choose (&list, can_be_returned) * vm_page_size;
+  controls->dirty_bytes += control->dirty_bytes;
+  object_pages_free (&list);
+}
+
 static bool
 add_reference (mach_port_t port)
 {
   return mach_port_mod_refs (mach_task_self (), port, MACH_PORT_RIGHT_SEND, 1) == KERN_SUCCESS;
 }
 
-/* Any task can send memory_object_init, and a relay sends the ports of another kernel.  */
-static void
-begin (struct controls *controls, uint32_t proxy, mach_port_t port, mach_port_t name)
+/* Makes PORT a key of CONTROL.  False: nothing has changed.  */
+static bool
+enter (struct controls *controls, mach_port_t port, struct control *control)
 {
+  if (!add_reference (port))
+    return false;
+  if (map_put (&controls->records, port, control))
+    return true;
+  mach_port_deallocate (mach_task_self (), port);
+  return false;
+}
+
+/* Returns the key of the record whose object has PORT as its port of this KIND, or
+   MACH_PORT_NULL.  */
+static mach_port_t
+key_of (const struct map *records, mach_port_t port, unsigned kind)
+{
+  vm_offset_t address = kernel_object_address (port, kind);
+
+  for (size_t i = 0; address != 0 && i < records->slots; i++)
+    {
+      const struct control *control = records->keys[i] != 0 ? records->values[i] : NULL;
+
+      if (control != NULL && control->address == address && !has_ended (control))
+        return records->keys[i];
+    }
+  return MACH_PORT_NULL;
+}
+
+/* Returns the record of the object with the name port NAME.  A new one has no proxy.  NULL: NAME is
+   no such port of this kernel, or there is no memory.  */
+static struct control *
+find_or_make (struct controls *controls, mach_port_t name)
+{
+  vm_offset_t address = kernel_object_address (name, KERNEL_OBJECT_NAME);
+  mach_port_t key = key_of (&controls->records, name, KERNEL_OBJECT_NAME);
   struct control *control;
 
-  forget_of_proxy (controls, proxy, false);
-  if (map_get (&controls->records, port) != NULL
-      || kernel_object_kind (port) != KERNEL_OBJECT_CONTROL
-      || kernel_object_kind (name) != KERNEL_OBJECT_NAME || !add_reference (port))
-    return;
+  if (key != MACH_PORT_NULL)
+    return map_get (&controls->records, key);
+  if (address == 0 || !add_reference (name))
+    return NULL;
   control = malloc (sizeof *control);
-  if (control == NULL || !map_put (&controls->records, port, control))
+  if (control == NULL || !enter (controls, name, control))
     {
       free (control);
-      mach_port_deallocate (mach_task_self (), port);
-      return;
+      mach_port_deallocate (mach_task_self (), name);
+      return NULL;
     }
-  *control = (struct control){ .name = add_reference (name) ? name : MACH_PORT_NULL,
-                               .proxy = proxy,
-                               .gap_to = UINT64_MAX };
+  *control = (struct control){ .name = name, .address = address, .proxy = NO_PROXY };
+  return control;
+}
+
+bool
+controls_begin (struct controls *controls, uint32_t proxy, mach_port_t name)
+{
+  forget_of_proxy (controls, proxy, false);
+  forget_of_proxy (controls, NO_PROXY, false);
+  struct control *control = find_or_make (controls, name);
+
+  if (control == NULL)
+    return false;
+  control->proxy = proxy;
+  learn_pages (controls, control);
+  return control->dirty_bytes > 0;
+}
+
+void
+controls_recognize (struct controls *controls, mach_port_t port)
+{
+  if (map_get (&controls->records, port) != NULL)
+    return;
+  mach_port_t key = key_of (&controls->records, port, KERNEL_OBJECT_CONTROL);
+
+  if (key == MACH_PORT_NULL || !enter (controls, port, map_get (&controls->records, key)))
+    return;
+  map_remove (&controls->records, key);
+  mach_port_deallocate (mach_task_self (), key);
 }
 
 void
@@ -120,13 +241,54 @@ controls_see_off (struct controls *controls, uint32_t proxy, const struct wire_m
 {
   const struct wire_right *rights = message->rights;
 
-  if (message->rights_count != RIGHTS || rights[CONTROL_RIGHT].reference != WIRE_LOCAL)
+  if (message->rights_count != RIGHTS || rights[CONTROL_RIGHT].reference != WIRE_LOCAL
+      || rights[NAME_RIGHT].reference != WIRE_LOCAL)
     return;
-  if (message->id == ID_MEMORY_OBJECT_INIT && rights[NAME_RIGHT].reference == WIRE_LOCAL)
-    begin (controls, proxy, rights[CONTROL_RIGHT].name, rights[NAME_RIGHT].name);
-  else if (message->id == ID_MEMORY_OBJECT_TERMINATE
-           && rights[CONTROL_RIGHT].disposition == WIRE_RECEIVE)
-    forget (controls, rights[CONTROL_RIGHT].name);
+  if (message->id == ID_MEMORY_OBJECT_INIT)
+    {
+      mach_port_t name = rights[NAME_RIGHT].name;
+
+      /* Any task can send this message, so it changes no record.  */
+      if (key_of (&controls->records, name, KERNEL_OBJECT_NAME) == MACH_PORT_NULL)
+        controls_begin (controls, proxy, name);
+      controls_recognize (controls, rights[CONTROL_RIGHT].name);
+    }
+  else if (message->id == ID_MEMORY_OBJECT_TERMINATE)
+    for (unsigned i = 0; i < RIGHTS; i++)
+      if (rights[i].disposition == WIRE_RECEIVE)
+        forget (controls, rights[i].name);
+}
+
+void
+controls_proxy_closes (struct controls *controls, uint32_t proxy)
+{
+  const struct map *records = &controls->records;
+
+  forget_of_proxy (controls, proxy, false);
+  for (size_t i = 0; i < records->slots; i++)
+    {
+      struct control *control = records->keys[i] != 0 ? records->values[i] : NULL;
+
+      if (control == NULL || control->proxy != proxy)
+        continue;
+      control->proxy = NO_PROXY;
+      control->history = (struct page_history){ 0 };
+    }
+}
+
+void
+controls_object_is_lost (struct controls *controls, mach_port_t object)
+{
+  forget (controls, key_of (&controls->records, object, KERNEL_OBJECT_MEMORY));
+}
+
+/* Returns PORT's record if netmsg sees all answers of its pager.  NULL otherwise.  */
+static struct control *
+watched (const struct controls *controls, mach_port_t port)
+{
+  struct control *control = map_get (&controls->records, port);
+
+  return control != NULL && control->proxy != NO_PROXY ? control : NULL;
 }
 
 uint32_t
@@ -145,30 +307,15 @@ controls_name_of (const struct controls *controls, mach_port_t port)
   return control->name;
 }
 
-static void
-narrow_gap (struct control *control, uint64_t from, uint64_t to)
-{
-  if (from < control->gap_to && to > control->gap_from)
-    control->gap_from = to < control->gap_to ? to : control->gap_to;
-}
-
 void
 controls_answered (struct controls *controls, mach_port_t port, uint64_t from, uint64_t to)
 {
-  struct control *control = map_get (&controls->records, port);
+  struct control *control = watched (controls, port);
 
   if (control == NULL)
     return;
   ranges_add (&control->history.answered, from, to);
   narrow_gap (control, from, to);
-}
-
-/* A page that is busy and has no data only holds a place: it is requested, or on its way out.  */
-static bool
-is_present (const vm_page_info_t *page)
-{
-  return !(page->vpi_state & VPI_STATE_BUSY
-           && page->vpi_state & (VPI_STATE_ABSENT | VPI_STATE_FICTITIOUS));
 }
 
 /* Asks the kernel, and brings CONTROL up to date: the gap begins at FROM.  Returns the offset of
@@ -211,8 +358,8 @@ controls_shrink (struct controls *controls, mach_port_t name)
     {
       struct control *control = records->keys[i] != 0 ? records->values[i] : NULL;
 
-      if (control != NULL && control->name == name
-          && kernel_object_kind (name) == KERNEL_OBJECT_NAME)
+      if (control != NULL && control->name == name && control->proxy != NO_PROXY
+          && !has_ended (control))
         look (control, 0);
     }
 }
@@ -220,7 +367,7 @@ controls_shrink (struct controls *controls, mach_port_t name)
 bool
 controls_lacks_pages (struct controls *controls, mach_port_t port, uint64_t from, uint64_t to)
 {
-  struct control *control = map_get (&controls->records, port);
+  struct control *control = watched (controls, port);
 
   if (control == NULL)
     return false;
@@ -235,7 +382,7 @@ controls_lacks_pages (struct controls *controls, mach_port_t port, uint64_t from
 bool
 controls_may_lock (struct controls *controls, mach_port_t port, uint64_t from, uint64_t to)
 {
-  struct control *control = map_get (&controls->records, port);
+  struct control *control = watched (controls, port);
 
   return control != NULL
          && (!ranges_overlap (&control->history.refused, from, to) || look (control, from) >= to);
@@ -246,7 +393,7 @@ controls_may_lock (struct controls *controls, mach_port_t port, uint64_t from, u
 bool
 controls_admit_refusal (struct controls *controls, mach_port_t port, uint64_t from, uint64_t to)
 {
-  struct control *control = map_get (&controls->records, port);
+  struct control *control = watched (controls, port);
 
   if (control == NULL)
     return false;
@@ -261,14 +408,6 @@ controls_admit_refusal (struct controls *controls, mach_port_t port, uint64_t fr
 }
 
 /* --- dirty pages --- */
-
-static bool
-can_be_returned (const vm_page_info_t *page)
-{
-  return page->vpi_wire_count == 0
-         && (page->vpi_state & (VPI_STATE_PRECIOUS | VPI_STATE_DIRTY)
-             || !(page->vpi_page_lock & VM_PROT_WRITE));
-}
 
 /* Returns the record with most dirty pages that is not stuck, or NULL.  Stores in *STUCK_BYTES the
    dirty bytes of those that are.  */
@@ -311,6 +450,24 @@ return_dirty_pages (struct controls *controls, struct control *control, uint64_t
   object_pages_free (&list);
 }
 
+/* The pages of an object without a proxy would only wait in its port, where nobody counts them.  So
+   they stay, but a pager of this machine may have taken some.  Those that it has added are not the
+   peers' concern.  */
+static void
+count_kept_pages (struct controls *controls, struct control *control)
+{
+  struct object_pages list = object_pages_list (control->name, &control->history, true);
+  uint64_t bytes = (uint64_t)object_pages_choose (&list, can_be_returned) * vm_page_size;
+
+  if (!list.too_many && bytes < control->dirty_bytes)
+    {
+      controls->dirty_bytes -= control->dirty_bytes - bytes;
+      control->dirty_bytes = bytes;
+    }
+  control->stuck_until_us = monotonic_us () + DIRTY_STUCK_US;
+  object_pages_free (&list);
+}
+
 /* Has dirty pages returned, so that BYTES more fit.  False: CONTROL is stuck, and they do not.  */
 static bool
 make_room (struct controls *controls, const struct control *control, uint64_t bytes)
@@ -325,7 +482,10 @@ make_room (struct controls *controls, const struct control *control, uint64_t by
       if (next == NULL
           || (stuck_bytes > 0 && controls->dirty_bytes - stuck_bytes <= DIRTY_SPARE_BYTES))
         break;
-      return_dirty_pages (controls, next, goal);
+      if (next->proxy == NO_PROXY)
+        count_kept_pages (controls, next);
+      else
+        return_dirty_pages (controls, next, goal);
     }
   return now_us >= control->stuck_until_us || controls->dirty_bytes + bytes <= most;
 }

@@ -12,6 +12,11 @@
    Only messages to a control port add pages to its object, and the bridge delivers them one at a
    time.  So the result of a check holds until the message is delivered.
 
+   A record learns its first pages from the kernel, so a false memory_object_init cannot mislead it.
+   The record outlasts a move of the object's receive right to this machine.  It has no proxy then,
+   and a pager here can change the pages unseen.  So no check of pages succeeds until the right
+   leaves again, and the record asks the kernel anew.
+
    A page counts as dirty if it is changed, precious or writable.  The kernel cannot just drop such a
    page.  The kernel returns dirty pages when memory is so short that netmsg cannot run, or all at
    once when a mapping ends.  So netmsg counts them, and makes the kernel return them earlier.
@@ -40,6 +45,20 @@ struct controls
 void controls_see_off (struct controls *controls, uint32_t proxy,
                        const struct wire_message *message);
 
+/* Tells that PROXY stands for the object with the name port NAME, which stays the caller's.
+   Returns whether PROXY takes over dirty pages.  */
+bool controls_begin (struct controls *controls, uint32_t proxy, mach_port_t name);
+
+/* Lets the other functions find a record by PORT, if that is its control port.  PORT stays the
+   caller's.  */
+void controls_recognize (struct controls *controls, mach_port_t port);
+
+/* Tells that the receive right of PROXY arrives on this machine.  Its dirty pages stay counted.  */
+void controls_proxy_closes (struct controls *controls, uint32_t proxy);
+
+/* Ends the record of the memory object OBJECT, which has no proxy.  OBJECT stays the caller's.  */
+void controls_object_is_lost (struct controls *controls, mach_port_t object);
+
 /* Ends the records that began at PROXY, because no more messages leave through it.  */
 void controls_proxy_ends (struct controls *controls, uint32_t proxy);
 
@@ -47,28 +66,28 @@ void controls_proxy_ends (struct controls *controls, uint32_t proxy);
 void controls_history (const struct controls *controls, uint32_t proxy,
                        struct page_history *history);
 
-/* Returns the number of the proxy of PORT's memory object; 0 if PORT has no record.  */
+/* Returns the number of the proxy of PORT's memory object; 0 if PORT has no record or no proxy.  */
 uint32_t controls_proxy_of (const struct controls *controls, mach_port_t port);
 
 /* Returns the name port of PORT's object, which stays the record's.  PORT must have a record.  */
 mach_port_t controls_name_of (const struct controls *controls, mach_port_t port);
 
 /* Takes pages of the object with the name port NAME out of memory, until the kernel can list the
-   others (object_pages.h).  Does nothing if the object has no record.  */
+   others (object_pages.h).  Does nothing if the object has no proxy.  */
 void controls_shrink (struct controls *controls, mach_port_t name);
 
 /* Tells that the kernel gets pages in the range.  */
 void controls_answered (struct controls *controls, mach_port_t port, uint64_t from, uint64_t to);
 
 /* Tells that the pager is about to refuse the range.  False: a flush of netmsg's could meet these
-   pages, because it is pending (flush.h) or PORT has no record, as that of a lost object.  */
+   pages, because it is pending (flush.h) or PORT has no proxy, as that of a lost object.  */
 bool controls_admit_refusal (struct controls *controls, mach_port_t port, uint64_t from,
                              uint64_t to);
 
-/* Returns whether the kernel has no page in the range.  False also if PORT has no record.  */
+/* Returns whether the kernel has no page in the range.  False also if PORT has no proxy.  */
 bool controls_lacks_pages (struct controls *controls, mach_port_t port, uint64_t from, uint64_t to);
 
-/* Returns whether no page in the range is refused.  False also if PORT has no record.  */
+/* Returns whether no page in the range is refused.  False also if PORT has no proxy.  */
 bool controls_may_lock (struct controls *controls, mach_port_t port, uint64_t from, uint64_t to);
 
 /* Tells that BYTES more of PORT's object are about to become dirty.  If all objects together would
@@ -80,12 +99,12 @@ bool controls_admit_dirty (struct controls *controls, mach_port_t port, uint64_t
 /* Returns whether PORT has a record whose object may have dirty pages.  */
 bool controls_is_dirty (const struct controls *controls, mach_port_t port);
 
-/* Returns the names of the *COUNT control ports that have a record, without new references.  The
+/* Returns the names of the *COUNT ports that are the records' keys, without new references.  The
    caller frees the array.  NULL: there is no memory.  */
 mach_port_t *controls_list (const struct controls *controls, size_t *count);
 
 /* Has the kernel return the dirty pages of PORT's object that are not wired.  Once `closed` is set,
-   the kernel must give up all pages.  False: some are left.  PORT must have a record.  */
+   the kernel must give up all pages.  False: some are left.  PORT must have a proxy.  */
 bool controls_return_pages (struct controls *controls, mach_port_t port);
 
 #endif

@@ -126,11 +126,12 @@ give_receive (struct builder *builder, const struct wire_right *right)
 
   if (proxy == NULL)
     return MACH_PORT_DEAD;
-  if (proxy->memory)
+  /* The will stays with a mapped port, so its pages are discarded wherever it dies.  */
+  bool mapped = proxy->memory && memory_is_mapped (proxy->port);
+  if (proxy->memory && !mapped)
     memory_set_will (proxy->port, MACH_PORT_NULL);
   /* A kernel that maps the port is a sender, whatever the peer says.  */
-  port = proxies_release (builder->proxies, proxy,
-                          !state->senders && !(proxy->memory && memory_is_mapped (proxy->port)));
+  port = proxies_release (builder->proxies, proxy, !state->senders && !mapped);
   mach_port_set_qlimit (mach_task_self (), port,
                         state->queue_limit < MACH_PORT_QLIMIT_MAX ? state->queue_limit
                                                                   : MACH_PORT_QLIMIT_MAX);

@@ -39,20 +39,35 @@ kernel_object_may_be_a_tasks (unsigned kind)
          || kind == KERNEL_OBJECT_MEMORY_ENDING;
 }
 
-/* Returns whether CONTROL is the local kernel's control port for the memory object OBJECT.  Any
+/* Returns the kernel's address of the memory object for which NAME is the port of this KIND.  0:
+   NAME is of another kind.  A later object can have the same address.  */
+static inline vm_offset_t
+kernel_object_address (mach_port_t name, unsigned kind)
+{
+  unsigned found = KERNEL_OBJECT_NONE;
+  vm_offset_t address = 0;
+
+  mach_port_kernel_object (mach_task_self (), name, &found, &address);
+  return found == kind ? address : 0;
+}
+
+/* Returns whether PORT is the local kernel's port of this KIND for the memory object OBJECT.  Any
    program can get a true control port, for an object that it pages itself.  */
+static inline bool
+kernel_object_is_of (mach_port_t port, unsigned kind, mach_port_t object)
+{
+  /* OBJECT is asked first.  PORT existed before that, so it cannot belong to a later object at the
+     same address.  */
+  vm_offset_t mapped = kernel_object_address (object, KERNEL_OBJECT_MEMORY);
+
+  return mapped != 0 && kernel_object_address (port, kind) == mapped;
+}
+
+/* Returns whether CONTROL is the local kernel's control port for the memory object OBJECT.  */
 static inline bool
 kernel_object_controls (mach_port_t control, mach_port_t object)
 {
-  unsigned kind;
-  vm_offset_t mapped, controlled;
-
-  /* OBJECT is asked first.  CONTROL existed before that, so it cannot belong to a later object at
-     the same address.  */
-  return mach_port_kernel_object (mach_task_self (), object, &kind, &mapped) == KERN_SUCCESS
-         && kind == KERNEL_OBJECT_MEMORY
-         && mach_port_kernel_object (mach_task_self (), control, &kind, &controlled) == KERN_SUCCESS
-         && kind == KERNEL_OBJECT_CONTROL && controlled == mapped;
+  return kernel_object_is_of (control, KERNEL_OBJECT_CONTROL, object);
 }
 
 #endif

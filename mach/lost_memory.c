@@ -59,9 +59,8 @@ struct lost
   unsigned wired; /* pages at the front of the list */
 };
 
-/* Finds the name port of the object's pages, by mapping the object for a moment.  */
-static bool
-find_object (struct lost *lost)
+mach_port_t
+memory_name_port (mach_port_t port)
 {
   vm_address_t window = 0, address;
   vm_size_t bytes;
@@ -69,21 +68,29 @@ find_object (struct lost *lost)
   vm_inherit_t inheritance;
   boolean_t shared;
   vm_offset_t offset;
+  mach_port_t name;
   kern_return_t result;
 
+  if (vm_map (mach_task_self (), &window, vm_page_size, 0, TRUE, port, 0, FALSE, VM_PROT_READ,
+              VM_PROT_READ, VM_INHERIT_NONE)
+      != KERN_SUCCESS)
+    return MACH_PORT_NULL;
+  address = window;
+  result = vm_region (mach_task_self (), &address, &bytes, &protection, &most, &inheritance,
+                      &shared, &name, &offset);
+  vm_deallocate (mach_task_self (), window, vm_page_size);
+  return result == KERN_SUCCESS ? name : MACH_PORT_NULL;
+}
+
+static bool
+find_object (struct lost *lost)
+{
   if (mach_port_insert_right (mach_task_self (), lost->port, lost->port, MACH_MSG_TYPE_MAKE_SEND)
       != KERN_SUCCESS)
     return false;
-  result = vm_map (mach_task_self (), &window, vm_page_size, 0, TRUE, lost->port, 0, FALSE,
-                   VM_PROT_READ, VM_PROT_READ, VM_INHERIT_NONE);
+  lost->object = memory_name_port (lost->port);
   mach_port_deallocate (mach_task_self (), lost->port);
-  if (result != KERN_SUCCESS)
-    return false;
-  address = window;
-  result = vm_region (mach_task_self (), &address, &bytes, &protection, &most, &inheritance,
-                      &shared, &lost->object, &offset);
-  vm_deallocate (mach_task_self (), window, vm_page_size);
-  return result == KERN_SUCCESS && MACH_PORT_VALID (lost->object);
+  return MACH_PORT_VALID (lost->object);
 }
 
 static void
@@ -165,4 +172,19 @@ memory_is_lost (struct workers *workers, mach_port_t port, const struct page_his
   lost->port = port;
   lost->history = *history;
   workers_submit (workers, &lost->job);
+}
+
+/* A program that has got the receive right can take the will's send-once right, and send
+   anything.  */
+mach_port_t
+memory_bequest (const mach_msg_header_t *message)
+{
+  const mach_port_destroyed_notification_t *notice = (const void *)message;
+
+  if (message->msgh_id == MACH_NOTIFY_PORT_DESTROYED && message->msgh_size == sizeof *notice
+      && message->msgh_bits & MACH_MSGH_BITS_COMPLEX && message->msgh_remote_port == MACH_PORT_NULL
+      && notice->not_type.msgt_name == MACH_MSG_TYPE_PORT_RECEIVE && notice->not_type.msgt_inline
+      && notice->not_type.msgt_number == 1 && memory_is_mapped (notice->not_port))
+    return notice->not_port;
+  return MACH_PORT_NULL;
 }

@@ -18,9 +18,20 @@
    right.  */
 bool memory_is_mapped (mach_port_t port);
 
+/* Returns the kernel's name port for the mapped object to which PORT is a send right.  The caller
+   owns the result, which is a send right.  MACH_PORT_NULL: the object could not be mapped for
+   that.  */
+mach_port_t memory_name_port (mach_port_t port);
+
 /* Has the kernel send our receive right PORT to WILL, also ours, instead of destroying it.  Another
-   task can then discard the pages after our end.  WILL null: withdraws that.  */
+   task can then discard the pages after our end.  The request stays with the port if a program gets
+   the right.  WILL null: withdraws that.  */
 void memory_set_will (mach_port_t port, mach_port_t will);
+
+/* Returns the receive right of a mapped object that MESSAGE, which came to a will, brings.  MESSAGE
+   then has nothing else.  MACH_PORT_NULL: MESSAGE brings no such right, and the caller destroys
+   it.  */
+mach_port_t memory_bequest (const mach_msg_header_t *message);
 
 /* Takes over the receive right PORT, for which memory_is_mapped returned true.  A thread of WORKERS
    discards the pages and then destroys the right, despite a will.  HISTORY is copied.  Never

@@ -5,6 +5,7 @@
 #include "mach/kernel_receives.h"
 #include "mach/limits.h"
 #include "mach/memory_ids.h"
+#include "mach/name_port.h"
 #include "mach/objects.h"
 
 #include <stddef.h>
@@ -204,21 +205,34 @@ pager_answer_passes (struct controls *controls, const mach_msg_header_t *message
   return kind == KERNEL_OBJECT_CONTROL && !controls->closed && check (controls, message);
 }
 
+/* Returns whether the kernel can have sent the request ID with its own PORT, of this KIND, to
+   OBJECT.  It sends memory_object_init only before the object is ready.  */
+static bool
+fits_object (int32_t id, mach_port_t port, unsigned kind, mach_port_t object)
+{
+  vm_object_info_t info;
+
+  if (kind == KERNEL_OBJECT_CONTROL)
+    return kernel_object_controls (port, object);
+  return id == ID_MEMORY_OBJECT_INIT && kernel_object_is_of (port, KERNEL_OBJECT_NAME, object)
+         && name_port_info (port, &info, NULL) == KERN_SUCCESS
+         && !(info.voi_state & VOI_STATE_PAGER_READY);
+}
+
 bool
-pager_request_is_forged (const struct wire_message *message)
+pager_request_is_forged (const struct wire_message *message, mach_port_t arriving)
 {
   if (!objects_is_about_memory (message->id))
     return false;
   for (const struct wire_right *right = message->rights;
        right < message->rights + message->rights_count; right++)
-    if (right->reference == WIRE_LOCAL
-        && !kernel_object_may_be_a_tasks (kernel_object_kind (right->name)))
-      return true;
-  return false;
-}
+    {
+      unsigned kind
+          = right->reference == WIRE_LOCAL ? kernel_object_kind (right->name) : KERNEL_OBJECT_NONE;
 
-bool
-pager_init_is_forged (const struct wire_message *message)
-{
-  return message->id == ID_MEMORY_OBJECT_INIT && pager_request_is_forged (message);
+      if (!kernel_object_may_be_a_tasks (kind)
+          && !fits_object (message->id, right->name, kind, arriving))
+        return true;
+    }
+  return false;
 }

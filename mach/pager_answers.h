@@ -18,14 +18,10 @@
    ports would then look like memory objects, and the kernel panics when a program maps one.  */
 bool pager_answer_passes (struct controls *controls, const mach_msg_header_t *message);
 
-/* Returns whether MESSAGE of a peer asks a pager of this machine to answer this machine's kernel.
-   The pager's answers would not be checked.  */
-bool pager_request_is_forged (const struct wire_message *message);
-
-/* Returns whether MESSAGE is such a request, and is memory_object_init.  No port may get that, not
-   even a proxy.  If it left this machine again, netmsg would think that the object has no pages
-   (controls.h).  */
-bool pager_init_is_forged (const struct wire_message *message);
+/* Returns whether MESSAGE of a peer asks a pager to answer this machine's kernel.  A pager of this
+   machine would do so unchecked.  ARRIVING is the port in whose queue MESSAGE moves here, or
+   MACH_PORT_NULL.  It may bring back the kernel's own requests about that port.  */
+bool pager_request_is_forged (const struct wire_message *message, mach_port_t arriving);
 
 /* Returns whether ID is a message that pagers send to kernels.  */
 bool pager_is_answer (mach_msg_id_t id);

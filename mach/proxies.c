@@ -6,9 +6,9 @@
 #include <stdlib.h>
 
 void
-proxies_init (struct proxies *proxies, mach_port_t set)
+proxies_init (struct proxies *proxies, mach_port_t set, mach_port_t will)
 {
-  *proxies = (struct proxies){ .set = set };
+  *proxies = (struct proxies){ .set = set, .will = will };
 }
 
 void

@@ -56,14 +56,16 @@ struct proxies
 {
   struct map by_number, by_port;
   mach_port_t set;
+  mach_port_t will; /* gets the ports of memory objects instead of their end (lost_memory.h) */
   /* Receive rights in the port set; nobody has rights to them.  */
   mach_port_t spare[PROXIES_SPARE_MAX];
   unsigned spares;
   struct proxy *destroyed;
 };
 
-/* Initialises an empty table.  SET is the port set for the proxies.  */
-void proxies_init (struct proxies *proxies, mach_port_t set);
+/* Initialises an empty table.  SET is the port set for the proxies.  SET and WILL stay the
+   caller's.  */
+void proxies_init (struct proxies *proxies, mach_port_t set, mach_port_t will);
 
 /* Frees the table, but not the ports.  */
 void proxies_free (struct proxies *proxies);

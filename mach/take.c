@@ -104,17 +104,23 @@ take_right (struct taken *taken, const struct proxies *proxies, uint32_t name, u
   return right;
 }
 
-/* Takes back a notification request.  Its send-once right becomes a right of the message.  */
+/* Takes back a notification request.  Its send-once right becomes a right of the message.  But a
+   request for WILL, which may be null, is netmsg's own and stays.  */
 static struct wire_right
-take_back_request (mach_port_t port, mach_msg_id_t kind)
+take_back_request (mach_port_t port, mach_msg_id_t kind, mach_port_t will)
 {
   struct wire_right right = { .disposition = WIRE_SEND_ONCE };
   mach_port_t previous = MACH_PORT_NULL;
 
   if (mach_port_request_notification (mach_task_self (), port, kind, 0, MACH_PORT_NULL,
                                       MACH_MSG_TYPE_MAKE_SEND_ONCE, &previous)
-          == KERN_SUCCESS
-      && MACH_PORT_VALID (previous))
+          != KERN_SUCCESS
+      || !MACH_PORT_VALID (previous))
+    return right;
+  if (will != MACH_PORT_NULL && send_once_leads_to (previous, will))
+    mach_port_request_notification (mach_task_self (), port, kind, 0, previous,
+                                    MACH_MSG_TYPE_MOVE_SEND_ONCE, &previous);
+  else
     {
       right.reference = send_once_leads_to (previous, port) ? WIRE_ITSELF : WIRE_LOCAL;
       right.name = previous;
@@ -123,7 +129,7 @@ take_back_request (mach_port_t port, mach_msg_id_t kind)
 }
 
 static void
-take_receive (struct wire_receive *state, mach_port_t port)
+take_receive (struct wire_receive *state, mach_port_t port, mach_port_t will)
 {
   mach_port_status_t status = { .mps_qlimit = MACH_PORT_QLIMIT_DEFAULT };
 
@@ -132,9 +138,9 @@ take_receive (struct wire_receive *state, mach_port_t port)
   state->send_onces = status.mps_sorights;
   state->no_senders.disposition = state->port_destroyed.disposition = WIRE_SEND_ONCE;
   if (status.mps_nsrequest)
-    state->no_senders = take_back_request (port, MACH_NOTIFY_NO_SENDERS);
+    state->no_senders = take_back_request (port, MACH_NOTIFY_NO_SENDERS, MACH_PORT_NULL);
   if (status.mps_pdrequest)
-    state->port_destroyed = take_back_request (port, MACH_NOTIFY_PORT_DESTROYED);
+    state->port_destroyed = take_back_request (port, MACH_NOTIFY_PORT_DESTROYED, will);
   state->senders = status.mps_srights || status.mps_msgcount > 0
                    || state->send_onces > wire_requests_to_itself (state);
 }
@@ -157,7 +163,7 @@ take_item (struct taken *taken, const struct proxies *proxies, const struct wire
       if (message->rights[*right].reference == WIRE_LOCAL)
         {
           message->rights[*right].receive = *receive;
-          take_receive (&message->receives[(*receive)++], name);
+          take_receive (&message->receives[(*receive)++], name, proxies->will);
         }
     }
   if (!item->is_inline && item->number > 0)

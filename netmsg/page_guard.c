@@ -23,15 +23,20 @@ stand_apart (process_t process)
   proc_mark_important (process);
 }
 
+static bool
+receive_notice (mach_port_t port, mach_port_destroyed_notification_t *notice)
+{
+  return mach_msg (&notice->not_header, MACH_RCV_MSG, 0, sizeof *notice, port, 0, MACH_PORT_NULL)
+         == MACH_MSG_SUCCESS;
+}
+
 /* Receives a notification from PORT.  Returns the receive right that it brings, or null.  */
 static mach_port_t
 next_destroyed (mach_port_t port)
 {
   mach_port_destroyed_notification_t notice;
 
-  return mach_msg (&notice.not_header, MACH_RCV_MSG, 0, sizeof notice, port, 0, MACH_PORT_NULL)
-                     == MACH_MSG_SUCCESS
-                 && notice.not_header.msgh_id == MACH_NOTIFY_PORT_DESTROYED
+  return receive_notice (port, &notice) && notice.not_header.msgh_id == MACH_NOTIFY_PORT_DESTROYED
              ? notice.not_port
              : MACH_PORT_NULL;
 }
@@ -62,12 +67,15 @@ discard_all (struct workers *workers, mach_port_t will)
   while (mach_port_get_receive_status (mach_task_self (), will, &status) == KERN_SUCCESS
          && status.mps_sorights > 0)
     {
-      mach_port_t proxy = next_destroyed (will);
+      mach_port_destroyed_notification_t notice;
 
-      if (proxy != MACH_PORT_NULL && memory_is_mapped (proxy))
-        memory_is_lost (workers, proxy, &unknown);
-      else if (proxy != MACH_PORT_NULL)
-        mach_port_mod_refs (mach_task_self (), proxy, MACH_PORT_RIGHT_RECEIVE, -1);
+      if (!receive_notice (will, &notice))
+        continue;
+      mach_port_t object = memory_bequest (&notice.not_header);
+      if (object != MACH_PORT_NULL)
+        memory_is_lost (workers, object, &unknown);
+      else
+        mach_msg_destroy (&notice.not_header);
     }
   while (workers_are_busy (workers))
     usleep (BUSY_PAUSE_US);

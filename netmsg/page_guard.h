@@ -11,8 +11,9 @@
 #include <mach.h>
 
 /* Starts the guard, and returns the receive right of the will, which the caller owns.  Call it
-   before the first thread starts.  The guard ends by itself after the caller.  MACH_PORT_NULL:
-   there was no port or no process, and the caller must end.  */
+   before the first thread starts.  The guard ends by itself after the caller, once no program has
+   the receive right of such an object.  MACH_PORT_NULL: there was no port or no process, and the
+   caller must end.  */
 mach_port_t page_guard_start (void);
 
 #endif

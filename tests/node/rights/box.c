@@ -199,6 +199,24 @@ do_receive (void)
 }
 
 static bool
+do_take_right (void)
+{
+  static struct message taken;
+  mach_msg_type_name_t disposition;
+  mach_port_t right;
+  int place;
+
+  if (!next_place (&place) || message_receive (&taken, box.kept[place], 0) != MACH_MSG_SUCCESS
+      || !message_next_right (&taken, &right, &disposition))
+    return false;
+  message_add_int (&answer, 0);
+  message_add_right (&answer, right, disposition);
+  while (message_next_right (&taken, &right, &disposition))
+    keep (right, disposition);
+  return true;
+}
+
+static bool
 do_send (void)
 {
   struct message *message = malloc (sizeof *message);
@@ -412,6 +430,8 @@ serve_request (mach_msg_id_t id)
       return do_event ();
     case BOX_RECEIVE:
       return do_receive ();
+    case BOX_TAKE_RIGHT:
+      return do_take_right ();
     case BOX_SEND:
       return do_send ();
     case BOX_NAMES:

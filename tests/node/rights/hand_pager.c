@@ -1,6 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hand_pager.h"
 
+#include "core/pages/many.h"
+
+#include <signal.h>
+#include <unistd.h>
+
 mach_port_t object, control, name;
 enum reply_to_lie reply_to_lie;
 
@@ -17,13 +22,28 @@ kernel_sends (mach_msg_id_t id, unsigned timeout_ms)
 }
 
 bool
-answer_init (void)
+take_question (void)
+{
+  CHECK (kernel_sends (PAGES_ARE_FOR_MANY, WAIT_MS));
+  mach_msg_destroy (&message.header);
+  return true;
+}
+
+bool
+take_init (void)
 {
   mach_msg_type_name_t disposition;
 
   CHECK (kernel_sends (INIT, WAIT_MS));
   CHECK (message_next_right (&message, &control, &disposition));
   CHECK (message_next_right (&message, &name, &disposition));
+  return true;
+}
+
+bool
+answer_init (void)
+{
+  CHECK (take_init ());
   CHECK (memory_object_ready (control, FALSE, MEMORY_OBJECT_COPY_DELAY) == KERN_SUCCESS);
   return true;
 }
@@ -152,4 +172,35 @@ change (mach_port_t to, bool may_cache, int32_t strategy)
   message_add_int (&message, strategy);
   add_reply_to (true);
   return result_of (to);
+}
+
+bool
+leave_request (int page)
+{
+  CHECK (ask_ints (box, BOX_TOUCH, 0, NULL, 2, page, BOX_READS));
+  CHECK (kernel_sends (DATA_REQUEST, WAIT_MS));
+  mach_msg_destroy (&message.header);
+  return ask_ints (box, BOX_END_TOUCHES, 0, NULL, 0);
+}
+
+bool
+leave_refusal (int page)
+{
+  CHECK (leave_request (page));
+  CHECK (refuse (page * PAGE_BYTES, PAGE_BYTES) == KERN_SUCCESS);
+  return true;
+}
+
+bool
+becomes_an_error (int page)
+{
+  int32_t signal = 0;
+
+  for (int ms = 0; signal == 0 && ms < WAIT_MS; ms += SHORT_MS)
+    {
+      usleep (SHORT_MS * 1000);
+      CHECK (ask_ints (box, BOX_PROBE, 1, &signal, 1, page));
+    }
+  CHECK (signal == SIGBUS);
+  return true;
 }

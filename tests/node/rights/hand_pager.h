@@ -34,8 +34,18 @@ bool begin_object (void);
 bool end_object (void);
 /* Waits for a message of the kernel with this ID, and leaves it in `message`.  Destroys others.  */
 bool kernel_sends (mach_msg_id_t id, unsigned timeout_ms);
-/* Takes the kernel's memory_object_init, and keeps its two rights.  */
+/* Takes netmsg's question whether the pager serves many kernels, and does not answer.  */
+bool take_question (void);
+/* Take the kernel's memory_object_init, and keep its two rights.  The second answers it.  */
+bool take_init (void);
 bool answer_init (void);
+
+/* Makes the kernel wait for PAGE, although the thread that asked is gone.  */
+bool leave_request (int page);
+/* Also refuses PAGE.  The refusal stays in the kernel, because no thread takes it.  */
+bool leave_refusal (int page);
+/* Waits until a reader of PAGE gets SIGBUS.  */
+bool becomes_an_error (int page);
 
 /* These write `message`.  */
 void begin_range (mach_msg_id_t id, uint64_t offset, uint64_t bytes);

@@ -278,6 +278,30 @@ ended_object_makes_room (void)
   return true;
 }
 
+/* Returned pages would only wait in the object's port.  */
+static bool
+moved_object_stays_counted (void)
+{
+  mach_port_t name;
+  vm_object_info_t info;
+
+  controls.dirty_bytes_max = SUPPLY_BYTES;
+  if (!begin (SUPPLY_BYTES, &name))
+    return false;
+  CHECK (controls_admit_dirty (&controls, control, SUPPLY_BYTES));
+  supply (0, SUPPLY_BYTES);
+  controls_proxy_closes (&controls, PROXY);
+  CHECK (!controls_admit_dirty (&controls, control, PAGE_BYTES));
+  CHECK (controls.dirty_bytes == SUPPLY_BYTES
+         && name_port_info (name, &info, NULL) == KERN_SUCCESS);
+  CHECK (info.voi_resident_page_count == SUPPLY_BYTES / PAGE_BYTES);
+  CHECK (controls_begin (&controls, PROXY, name) && controls.dirty_bytes == SUPPLY_BYTES);
+  CHECK (controls_admit_dirty (&controls, control, PAGE_BYTES));
+  CHECK (controls.dirty_bytes == PAGE_BYTES);
+  controls_proxy_ends (&controls, PROXY);
+  return true;
+}
+
 /* A changed private copy shadows the object.  Its mapping does not keep the name port.  */
 static bool
 destroyed_object_answers_at_once (void)
@@ -317,11 +341,12 @@ main (int argc, char **argv)
 {
   uint64_t bytes = (argc > 1 ? atol (argv[1]) : 1) << 20;
 
+  bool passed = moved_object_stays_counted ();
   if (argc == 1)
     listed_pages_max = PRETENDED_PAGES_MAX;
-  bool passed = ended_object_makes_room () && destroyed_object_answers_at_once ()
-                && return_wired_page () && check_and_lose_unlisted_object (bytes)
-                && withstand_hostile_objects ();
+  passed = passed && ended_object_makes_room () && destroyed_object_answers_at_once ()
+           && return_wired_page () && check_and_lose_unlisted_object (bytes)
+           && withstand_hostile_objects ();
   puts (passed ? "passed" : why);
   return 0;
 }

@@ -41,25 +41,6 @@ a_supply_with_a_reply_must_bring_new_pages (void)
   return end_object ();
 }
 
-/* The kernel waits for the page, but the thread that asked is gone.  */
-static bool
-leave_request (int page)
-{
-  CHECK (ask_ints (box, BOX_TOUCH, 0, NULL, 2, page, BOX_READS));
-  CHECK (kernel_sends (DATA_REQUEST, WAIT_MS));
-  mach_msg_destroy (&message.header);
-  return ask_ints (box, BOX_END_TOUCHES, 0, NULL, 0);
-}
-
-/* The refusal stays in the kernel, because no thread takes it.  */
-static bool
-leave_refusal (int page)
-{
-  CHECK (leave_request (page));
-  CHECK (refuse (page * PAGE_BYTES, PAGE_BYTES) == KERN_SUCCESS);
-  return true;
-}
-
 static bool
 a_refused_page_cannot_be_locked (void)
 {
@@ -93,20 +74,6 @@ a_cached_object_ends_after_a_refusal (void)
   CHECK (kernel_sends (TERMINATE, WAIT_MS));
   mach_msg_destroy (&message.header);
   return end_object ();
-}
-
-static bool
-becomes_an_error (int page)
-{
-  int32_t signal = 0;
-
-  for (int ms = 0; signal == 0 && ms < WAIT_MS; ms += SHORT_MS)
-    {
-      usleep (SHORT_MS * 1000);
-      CHECK (ask_ints (box, BOX_PROBE, 1, &signal, 1, page));
-    }
-  CHECK (signal == SIGBUS);
-  return true;
 }
 
 /* Page 0 is wired, so it stays.  */
