@@ -2,10 +2,12 @@
 #include "border.h"
 
 #include "core/cache/promise_types.h"
+#include "core/pages/many.h"
 #include "file_answers.h"
 #include "hurd_numbers.h"
 #include "interrupts.h"
 #include "items.h"
+#include "mach/farewell.h"
 #include "mach/pager_answers.h"
 #include "mach/objects.h"
 #include "peer_caches.h"
@@ -72,8 +74,8 @@ sees_all_parents (const struct service *service, const struct member *member)
          || runs_our_programs (member);
 }
 
-/* Returns whether RIGHT is a third machine's parent that this machine must keep from MEMBER.  That
-   machine itself may name it, and so may a peer whose programs would get it here anyway.  */
+/* Returns whether RIGHT is a third machine's parent that this machine must keep from MEMBER.  A
+   peer whose programs would get it here anyway may name it.  */
 static bool
 is_withheld (struct service *service, const struct member *member, mach_port_t right)
 {
@@ -81,8 +83,7 @@ is_withheld (struct service *service, const struct member *member, mach_port_t r
 
   return bridge_note (service->bridge, right, &proxy) != NULL
          && rights_proxy_is_entrusted (bridge_rights (service->bridge), proxy)
-         && (member == NULL
-             || !(may_run (member->peer) || member == sessions_by_port (service, right)));
+         && (member == NULL || !may_run (member->peer));
 }
 
 /* Returns whether MEMBER, which may be NULL and does not see all parents, may use RIGHT.  */
@@ -91,6 +92,9 @@ may_use (struct service *service, const struct member *member, mach_port_t right
 {
   unsigned marks = parents_marks (&service->parents, right);
 
+  /* Messages to this right go to the peer, so it gains nothing by naming it.  */
+  if (member != NULL && member == sessions_by_port (service, right))
+    return true;
   if (is_withheld (service, member, right))
     return false;
   if (member == NULL || !sees_parents (service, member))
@@ -113,6 +117,15 @@ sender_may_use (void *argument, mach_port_t right)
   return may_use (sender->service, sender->member, right);
 }
 
+/* No directory serves these messages.  So they may go to a parent, since any program can call a
+   memory object one.  */
+static bool
+is_for_pager (const mach_msg_header_t *message)
+{
+  return objects_is_about_memory (message->msgh_id) || message->msgh_id == PAGES_ARE_FOR_MANY
+         || message->msgh_id == FAREWELL_ID;
+}
+
 /* Returns whether MEMBER, which may be NULL, must not use a right in MESSAGE.  A request can also
    use a directory that is only its argument, as dir_rename does.  */
 static bool
@@ -121,14 +134,14 @@ misuses_parent (struct service *service, const struct member *member,
 {
   if (member != NULL && sees_all_parents (service, member))
     return false;
-  return !may_use (service, member, message->msgh_remote_port)
+  return !(is_for_pager (message) || may_use (service, member, message->msgh_remote_port))
          || !may_use (service, member, message->msgh_local_port)
          || !message_each_right (&(struct sender){ service, member }, message, sender_may_use);
 }
 
 /* Returns whether REQUEST would make a parent of one of this machine's ports, if it went on to
-   another machine.  Restricted peers could then no longer use that port, which may be a memory
-   object that all of them share.  */
+   another machine.  Restricted peers could then no longer use that port, which all of them may
+   share.  */
 static bool
 invents_parent (struct service *service, const struct member *member,
                 const mach_msg_header_t *request)

@@ -28,6 +28,12 @@ refused() # TEXT WHY COMMAND
 	fails_with "$1" 2 "$2" "$3"
 }
 
+# Has a program of node 1 call PATH, or its memory object, the parent of another machine's DIRECTORY.
+invent() # DIRECTORY PATH
+{
+	[ "$(on 1 "($raw invent $1 $2 &) | head -n 1")" = 'error 0' ] || bail_out "node 1 calls $2 a parent"
+}
+
 # Prints all that must not have changed.
 state() { on 1 'ls -l /srv | grep -v " open$"; cat /srv/plain /srv/secret'; }
 
@@ -84,7 +90,10 @@ equal "ro: a trusted node's server cannot write for the peer" 'error 30' "$(on 2
 on 1 'settrans -a /n3 netmsg node3' || bail_out "node 1 mounts node 3"
 equal "... nor may the peer call the directory a parent" $'error 1\nerror 30' \
 	"$(on 2 "RELAYED=/m/n3/srv $raw deputy /m/srv/open /m3/servers/socket/1")"
-on 1 'settrans -g /n3'
+on 1 'settrans -g /n3; settrans -a /n3 netmsg node2' && invent /n3/tmp /srv/open
+equal "... nor does a parent that no mount has named lead round ro" 'done 0 victim' \
+	"$(on 2 "RO=1 DEPUTY=/m3/servers/socket/1 $raw smuggle /m \$(pidof tmpfs)" | cut -d , -f 1) $(on 1 'cd /srv/open; ls victim; cd /')"
+on 1 'kill $(pidof raw-lookup); settrans -g /n3'
 on 1 "netmsg stop; sed '/node2/s| user=root.*| path=/srv/x|' /tmp/peers >$peers; netmsg -s /; mkdir /srv/open/m; settrans -a /srv/open/m netmsg node2" &&
 	on 3 "netmsg stop; sed '/node2/s/ user=root.*//' /tmp/peers >$peers; netmsg -s /; settrans -ac /m1 netmsg node1" ||
 	bail_out "node 3 reaches node 2 through node 1"
@@ -172,6 +181,9 @@ contains "path: the peer cannot move a directory to where it is mounted" '^done 
 # These are the ids of exec_exec_paths, promise_begin and memory_object_init.
 equal "an answer with the id of a request is only an answer" 'replies 30004 472000 2200' "$(on 2 "$raw echo /m 30004,472000,2200")"
 contains "... so it earns the peer no trust" '^done 0, forbidden [1-9]' "$(on 2 "$raw smuggle /m \$(pidof tmpfs)")"
+on 2 'echo its own >/tmp/own' && invent /srv/open/m/tmp /srv/x/inside && invent /srv/open/m/tmp /srv/open/m/tmp/own
+equal "path: the peer maps a file whose memory object is called a parent" 'text inside' "$(on 2 "timeout 10 $raw map /m inside")"
+equal "... and pages such a file of its own" 'text its own' "$(on 1 "timeout 10 $raw map /srv/open/m/tmp own; kill \$(pidof raw-lookup)")"
 equal "a mount takes one parent after another" 600 "$(on 1 60 ": >/tmp/crowd; $raw crowd /srv/open/m /srv/open >/tmp/crowd 2>&1 &
 	until [ -s /tmp/crowd ]; do sleep 0.1; done; cat /tmp/crowd")"
 contains "... and the peer cannot use the oldest ones" '^done 0, forbidden [1-9]' \

@@ -1,24 +1,23 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Sends directory requests that no library would send, as a hostile peer can.
 
-     raw-lookup look DIRECTORY NAME     send one dir_lookup with NAME unchanged
-     raw-lookup escape DIRECTORY NAME   the same from an open directory that was moved upwards
-     raw-lookup users DIRECTORY COUNT   ask the translator there for its root, as so many users
-     raw-lookup parents DIRECTORY ABOVE ask it twice for its root as it appears in the directory
-                                        ABOVE, and then as it appears after chroot to ABOVE; print
-                                        whether the second and the third answer are the first port
-     raw-lookup crowd DIRECTORY ABOVE   ask it for its root with many ports for ABOVE, and keep the
-                                        first answers; print how many it got, and wait for a signal
-     raw-lookup smuggle DIRECTORY PID   rename "moving" there into each send right that process PID
-                                        has; print how often that was done, and forbidden.  With
-                                        DEPUTY=SERVER, try `deputy` on each forbidden right
-     raw-lookup deputy DIRECTORY SERVER have a named pipe of the socket server SERVER pass on a
-                                        request to remove "victim" there.  With RELAYED=PATH, first
-                                        call DIRECTORY the parent of PATH
-     raw-lookup bounce DIRECTORY NAME   send requests to that file with plain send rights as reply
-                                        ports; print the ids of the replies, and the position
-     raw-lookup echo DIRECTORY ID,ID... have the server there send a reply with each ID; print the
-                                        ids that arrive
+     raw-lookup look DIRECTORY NAME     send one dir_lookup with NAME unchanged raw-lookup escape
+   DIRECTORY NAME   the same from an open directory that was moved upwards raw-lookup users
+   DIRECTORY COUNT   ask the translator there for its root, as so many users raw-lookup parents
+   DIRECTORY ABOVE ask it twice for its root as it appears in the directory ABOVE, and then as it
+   appears after chroot to ABOVE; print whether the second and the third answer are the first port
+   raw-lookup crowd DIRECTORY ABOVE   ask it for its root with many ports for ABOVE, and keep the
+   first answers; print how many it got, and wait for a signal raw-lookup smuggle DIRECTORY PID
+   rename "moving" there into each send right that process PID has; print how often that was done,
+   and forbidden.  With DEPUTY=SERVER, try `deputy` on each forbidden right.  With RO=1, EROFS
+   counts as forbidden too raw-lookup deputy DIRECTORY SERVER have a named pipe of the socket server
+   SERVER pass on a request to remove "victim" there.  With RELAYED=PATH, first call DIRECTORY the
+   parent of PATH raw-lookup bounce DIRECTORY NAME   send requests to that file with plain send
+   rights as reply ports; print the ids of the replies, and the position raw-lookup echo DIRECTORY
+   ID,ID... have the server there send a reply with each ID; print the ids that arrive raw-lookup
+   invent DIRECTORY PATH   call PATH the parent of DIRECTORY, or its memory object if it has one;
+   print the result, and wait for a signal raw-lookup map DIRECTORY NAME      map that file, and
+   print its start
 
    DIRECTORY is first made a root of its own, as netmsg does for a peer. Prints "text TEXT" (the
    start of the file found), "directory", "elsewhere NAME" (to be looked up in the caller's own
@@ -35,9 +34,11 @@
 #include <hurd/process.h>
 #include <hurd/socket.h>
 #include <mach.h>
+#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -201,6 +202,13 @@ use_deputy (file_t directory, const char *server)
   return result != KERN_SUCCESS ? result : dir_unlink (end, "victim");
 }
 
+static bool
+is_forbidden (kern_return_t result)
+{
+  return ERROR_NUMBER (result) == EPERM
+         || (getenv ("RO") != NULL && ERROR_NUMBER (result) == EROFS);
+}
+
 /* A file server has the directories in which other machines have mounted it.  */
 static int
 smuggle (file_t directory, pid_t server)
@@ -217,10 +225,10 @@ smuggle (file_t directory, pid_t server)
       {
         kern_return_t result = dir_rename (directory, "moving", right, "moved", 0);
 
-        if (ERROR_NUMBER (result) == EPERM && getenv ("DEPUTY") != NULL)
+        if (is_forbidden (result) && getenv ("DEPUTY") != NULL)
           result = use_deputy (right, getenv ("DEPUTY"));
         done += result == KERN_SUCCESS;
-        forbidden += ERROR_NUMBER (result) == EPERM;
+        forbidden += is_forbidden (result);
       }
   printf ("done %u, forbidden %u\n", done, forbidden);
   return 0;
@@ -291,6 +299,29 @@ echo (file_t file, char *ids)
   return 0;
 }
 
+static int
+invent (file_t directory, const char *path)
+{
+  file_t file = file_name_lookup (path, O_RDONLY, 0), root;
+  mach_port_t readable, writable;
+
+  say_error (file_reparent (
+      directory, io_map (file, &readable, &writable) == KERN_SUCCESS ? readable : file, &root));
+  fflush (stdout);
+  return pause ();
+}
+
+static int
+map (const char *name)
+{
+  const char *text = mmap (NULL, TEXT_BYTES_MAX, PROT_READ, MAP_SHARED, open (name, O_RDONLY), 0);
+
+  if (text == MAP_FAILED)
+    return say_error (errno);
+  printf ("text %.*s\n", (int)strcspn (text, "\n"), text);
+  return 0;
+}
+
 int
 main (int argc, char **argv)
 {
@@ -300,8 +331,8 @@ main (int argc, char **argv)
   if (argc != 4)
     {
       fprintf (stderr,
-               "usage: raw-lookup look|escape|users|parents|crowd|smuggle|deputy|bounce|echo "
-               "DIRECTORY NAME\n");
+               "usage: raw-lookup look|escape|users|parents|crowd|smuggle|deputy|bounce|echo|"
+               "invent|map DIRECTORY NAME\n");
       return 2;
     }
   if (strcmp (argv[1], "users") == 0)
@@ -318,6 +349,10 @@ main (int argc, char **argv)
     }
   if (strcmp (argv[1], "bounce") == 0)
     return chdir (argv[2]) || bounce (argv[3]);
+  if (strcmp (argv[1], "map") == 0)
+    return chdir (argv[2]) || map (argv[3]);
+  if (strcmp (argv[1], "invent") == 0)
+    return invent (directory, argv[3]);
   if (strcmp (argv[1], "echo") == 0)
     return echo (directory, argv[3]);
   if (strcmp (argv[1], "deputy") == 0)
