@@ -30,6 +30,13 @@ posix_guarded_write_all (void *address, size_t size)
   return true;
 }
 
+long
+posix_guarded_result (void *to, const void *from, size_t size)
+{
+  memcpy (to, from, size);
+  return size;
+}
+
 /* This program has one thread.  */
 struct posix_thread *
 posix_self (void)
