@@ -93,6 +93,16 @@ sort_both (struct mk_port *plain, struct mk_port *other)
   sort_messages (other);
 }
 
+/* Makes a port set give out the messages of OTHER when it gives out those of PLAIN.  The interposed
+   kernel has carried more messages, so its next one still comes behind these.  */
+static void
+take_same_turns (struct mk_port *plain, struct mk_port *other)
+{
+  struct mk_kmsg *o = other->head;
+  for (const struct mk_kmsg *p = plain->head; p != NULL && o != NULL; p = p->next, o = o->next)
+    o->arrival = p->arrival;
+}
+
 /* Calls VISIT for each port that one task receives from on both sides.  */
 static void
 each_port (struct side side[SIDES], void (*visit) (struct mk_port *plain, struct mk_port *other))
@@ -115,6 +125,7 @@ concede (struct side side[SIDES])
   each_port (side, sort_both);
   each_port (side, use_send_onces); /* which may cause notifications */
   each_port (side, sort_both);
+  each_port (side, take_same_turns);
 }
 
 bool
