@@ -5,7 +5,6 @@
    Earlier send-once rights to that port may exist.  For each of them we keep a send-once right to
    the new port, and the message goes on by that.  */
 #include "interpose/canary.h"
-#include "interpose/limits.h"
 #include "interpose/notification_requests.h"
 #include "interpose/ports_internal.h"
 
@@ -129,15 +128,13 @@ adopted_earlier_dead (struct ports *ports, struct proxy *proxy)
   adopted_earlier_used (ports, proxy);
 }
 
-/* Returns whether PROXY must stay with its port for now.  A task that is leaving is about to get
-   PROXY's port back.  And a message that carries the receive right of its own destination would
-   move that port ahead of itself for ever, unless it meets a young proxy.  */
+/* Returns whether PROXY's port is about to return to a task that is leaving.  */
 static bool
-must_stay (const struct ports *ports, const struct proxy *proxy)
+returns_soon (const struct proxy *proxy)
 {
   const struct holder *home = proxy->known->home;
 
-  return (home->leaving && !home->outside) || ports->tick - proxy->since < YOUNG_TICKS;
+  return home->leaving && !home->outside;
 }
 
 bool
@@ -148,7 +145,7 @@ adopted_more_to_come (struct ports *ports, struct proxy *proxy)
   if (mach_port_get_receive_status (mach_task_self (), proxy->port, &status) != KERN_SUCCESS
       || (status.mps_msgcount == 0 && status.mps_sorights == 0))
     return false;
-  if (status.mps_msgcount == 0 && proxy->earlier_count > 0 && !must_stay (ports, proxy)
+  if (status.mps_msgcount == 0 && proxy->earlier_count > 0 && !returns_soon (proxy)
       && home_waits_for_no_senders (proxy->known))
     keep_earlier_send_onces (ports, proxy);
   else
@@ -175,7 +172,6 @@ adopt (struct ports *ports, struct known_port *known, mach_port_t name, struct h
       && status.mps_qlimit == 0)
     mach_port_set_qlimit (mach_task_self (), name, 1);
   proxy->port = name;
-  proxy->since = ports->tick;
   proxy_link (ports, proxy, known, from);
   make_earlier_send_onces (proxy, known->port);
   while (mach_port_allocate (mach_task_self (), MACH_PORT_RIGHT_RECEIVE, &proxy->notify)

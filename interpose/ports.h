@@ -108,10 +108,12 @@ struct proxy
   uint32_t extra;     /* our own send rights to PORT, to be dropped or handed out */
   bool dropping;      /* it is in the list of proxies with extra rights */
   bool paused;        /* we do not receive from it now */
-  unsigned since;     /* the tick in which it was adopted, or made for a send-once right */
+  unsigned since;     /* the tick in which it was made for a send-once right */
 
   /* Adopted proxies.  */
   bool lingers; /* it has no senders, but messages or send-once rights are left */
+  /* The message that moved PORT came to a proxy with one chase less; see translate_rights.c.  */
+  unsigned chases;
   mach_port_t *earlier;
   uint32_t earlier_count;
   mach_port_t earlier_port; /* the receive right to which they lead */

@@ -96,9 +96,11 @@ pass (struct interposer *interposer, struct known_port *known, struct holder *fr
       mach_port_t send_once, bool recalled, mach_msg_header_t *header)
 {
   struct ports *ports = &interposer->ports;
+  const struct proxy *proxy = send_once != MACH_PORT_NULL ? ports_proxy_of (known, from) : NULL;
   struct translation translation;
 
   translation_begin (&translation, interposer, header);
+  translation.chases = proxy != NULL ? proxy->chases : 0;
   translation.from = from;
   translation.owner = from == ports->exec_view ? ports->outside : from;
   translation.to = translation.body_to = known->home;
@@ -219,6 +221,7 @@ answer_came (struct interposer *interposer, struct proxy *proxy, mach_msg_header
   struct translation translation;
 
   translation_begin (&translation, interposer, header);
+  translation.chases = proxy->chases;
   translation.from = proxy->holder;
   translation.to = translation.body_to = proxy->origin;
   /* A task that is leaving gets the answer when it has its own rights back.  */

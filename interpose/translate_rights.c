@@ -187,14 +187,28 @@ ends_bare_port (const struct translation *translation, mach_port_t name)
          && (known == NULL || known->bare);
 }
 
+/* Returns whether the message seems to carry the receive right of its own destination.
+
+   Each move of that port puts one more proxy before it, so the message would chase the port for
+   ever.  We cannot see where a send-once right leads, and the proxies may be another interposer's.
+   So the port stops moving after some chases.  The kernel then finds the circle, and destroys the
+   message.  */
+static bool
+chases_own_port (const struct translation *translation)
+{
+  return translation->chases >= CHASES_MAX;
+}
+
 static struct replacement
 replace_receive (struct translation *translation, mach_port_t name, struct holder *to,
                  uint64_t *key)
 {
   struct interposer *interposer = translation->interposer;
   struct replacement replacement = { AS_IT_IS, name };
+  struct proxy *adopted;
 
-  if ((translation->from->outside && to->outside) || ends_bare_port (translation, name))
+  if ((translation->from->outside && to->outside) || ends_bare_port (translation, name)
+      || chases_own_port (translation))
     {
       *key = passing_key (translation);
       return replacement;
@@ -213,6 +227,8 @@ replace_receive (struct translation *translation, mach_port_t name, struct holde
     }
   replacement.how = BY_RECEIVE;
   replacement.name = move_receive (interposer, name, translation->owner, to, &replacement.known);
+  if ((adopted = ports_proxy_at (&interposer->ports, name)) != NULL)
+    adopted->chases = translation->chases + 1;
   if (replacement.known != NULL)
     pin (translation, replacement.known);
   *key = replacement.known != NULL ? replacement.known->key : passing_key (translation);
