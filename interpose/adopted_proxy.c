@@ -263,6 +263,49 @@ ports_change_home (struct ports *ports, mach_port_t name, struct holder *from, s
 }
 
 void
+ports_drop_send_right (struct ports *ports, struct known_port *known)
+{
+  request_drop (known->port, MACH_NOTIFY_DEAD_NAME);
+  mach_port_mod_refs (mach_task_self (), known->port, MACH_PORT_RIGHT_SEND, -(int)known->urefs);
+  map_remove (&ports->known, known->port);
+  known->port = known->home_name = MACH_PORT_NULL;
+  known->urefs = 0;
+  known->kind = PORT_OF_TASK;
+}
+
+/* --- proxies that linger --- */
+
+/* Returns a proxy that lingers for HOME's port NAME, or NULL.  */
+static struct proxy *
+find_lingering (const struct ports *ports, const struct holder *home, mach_port_t name)
+{
+  for (size_t i = 0; ports->lingering > 0 && i < ports->proxies.slots; i++)
+    {
+      struct proxy *proxy = ports->proxies.keys[i] != 0 ? ports->proxies.values[i] : NULL;
+
+      if (proxy != NULL && proxy->lingers && proxy->known->home == home
+          && proxy->known->home_name == name)
+        return proxy;
+    }
+  return NULL;
+}
+
+void
+adopted_before_request (struct ports *ports, const struct holder *home, mach_port_t name)
+{
+  struct proxy *proxy = find_lingering (ports, home, name);
+  mach_port_status_t status;
+
+  if (proxy == NULL
+      || mach_port_get_receive_status (mach_task_self (), proxy->port, &status) != KERN_SUCCESS
+      || status.mps_srights)
+    return;
+  proxy->known->home_name = MACH_PORT_NULL; /* the kernel does not know of the request yet */
+  proxy_no_senders (ports, proxy, status.mps_mscount);
+  ports_clean (ports);
+}
+
+void
 adopted_ask_lingering (struct ports *ports)
 {
   for (size_t i = 0; ports->lingering > 0 && i < ports->proxies.slots; i++)

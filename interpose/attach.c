@@ -26,16 +26,15 @@ struct attaching
 
 /* --- rights ------------------------------------------------------------------------- */
 
-/* Returns whether NAME is a port to which no other task has a right.  Such a port must stay as it
-   is. If we made a send right to it and dropped it, the task would get a no-senders notification,
-   and destroy the port.  When the task sends a right to it, we see it as a new port.  */
+/* Returns whether NAME is a port to which no send or send-once right leads.  Such a port stays as
+   it is.  When the task sends a right to it, we see it as a new port.  */
 static bool
 is_not_handed_out (mach_port_t task, mach_port_t name)
 {
   mach_port_status_t status;
 
   return mach_port_get_receive_status (task, name, &status) == KERN_SUCCESS && !status.mps_srights
-         && status.mps_msgcount == 0 && (status.mps_nsrequest || status.mps_sorights == 0);
+         && status.mps_sorights == 0;
 }
 
 static void
@@ -57,8 +56,6 @@ replace_requests (struct attaching *attaching, mach_port_t name)
     return;
   for (unsigned i = 0; i < sizeof kinds / sizeof *kinds; i++)
     {
-      if (kinds[i] == MACH_NOTIFY_NO_SENDERS && status.mps_sorights > 0)
-        continue; /* the request's right leads to the port itself */
       notify = request_take (attaching->task, name, kinds[i]);
       stand_between (attaching, &notify);
       request_put (attaching->task, name, kinds[i],
@@ -99,6 +96,8 @@ attach_receive (void *ctx, mach_port_t name, mach_port_type_t type)
   queue_make_send_onces (&known->waiting, port, PORT_ROOM);
   mach_port_set_qlimit (mach_task_self (), port, PORT_ROOM);
   relay_pass_waiting (interposer, known);
+  if (state.no_senders != MACH_PORT_NULL && !state.status.mps_srights)
+    ports_drop_send_right (ports, known);
   exchange_give_receive (attaching->task, name, port, &state);
   exchange_give_requests (attaching->task, name, &state);
 }

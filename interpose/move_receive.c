@@ -175,10 +175,11 @@ move_receive (struct interposer *interposer, mach_port_t name, struct holder *fr
       replace_request (interposer, to, &destroyed);
       replace_no_senders (interposer, to, name, &no_senders);
     }
-  /* A no-senders request may wait for the port's first send right, which must not be ours.  */
   *known = NULL;
   if (no_senders == MACH_PORT_NULL || status.mps_srights || status.mps_sorights > 0)
     port = replace_port (interposer, name, from, to, known);
+  if (no_senders != MACH_PORT_NULL && !status.mps_srights && *known != NULL)
+    ports_drop_send_right (&interposer->ports, *known);
   mach_port_set_qlimit (self, port, status.mps_qlimit);
   request_put (self, port, MACH_NOTIFY_NO_SENDERS, request_sync (&status), no_senders);
   request_put (self, port, MACH_NOTIFY_PORT_DESTROYED, 0, destroyed);

@@ -61,7 +61,7 @@ enum port_kind { PORT_UNKNOWN, PORT_OF_TASK, PORT_OF_KERNEL };
 struct known_port
 {
   uint64_t key;
-  mach_port_t port;       /* our name for it */
+  mach_port_t port;       /* our name for it; null after ports_drop_send_right */
   uint32_t urefs;         /* our user references of that name */
   struct holder *home;    /* the holder with the receive right; counted as a use */
   mach_port_t home_name;  /* the home's own name for it if the home was attached; otherwise null */
@@ -206,6 +206,16 @@ typedef void ports_drain (void *ctx, struct known_port *known, mach_port_t name,
 struct known_port *ports_change_home (struct ports *ports, mach_port_t name, struct holder *from,
                                       struct holder *to, mach_port_t *port, ports_drain *drain,
                                       void *ctx);
+
+/* Drops our send right to KNOWN, which had no senders before ports_change_home.  Its receive right
+   is still ours.  A no-senders request may wait for the port's first send right, and the end of
+   ours must not answer it.  KNOWN has no name afterwards, and ends soon.  */
+void ports_drop_send_right (struct ports *ports, struct known_port *known);
+
+/* Prepares for HOME's request for a notification about its port NAME.  If we are the port's only
+   sender, we drop our right now, because the kernel would answer a no-senders request at once.
+   Only the leader may call this.  */
+void adopted_before_request (struct ports *ports, const struct holder *home, mach_port_t name);
 
 /* --- proxies --- */
 

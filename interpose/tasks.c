@@ -4,6 +4,7 @@
 #include "interpose/message_ids.h"
 #include "interpose/move_receive.h"
 #include "interpose/stop_task.h"
+#include "interpose/threads.h"
 #include "mach/kernel_object.h"
 
 #include <mach/task_special_ports.h>
@@ -330,13 +331,16 @@ tasks_prepare_request (struct interposer *interposer, struct translation *transl
                        struct known_port *known)
 {
   const mach_msg_header_t *header = translation->header;
-  int32_t id = header->msgh_id;
+  int32_t id = header->msgh_id, name;
 
   translation->from->creator = NULL;
   translation->from->abandoned = false;
   /* When this call reaches the kernel, a task that is leaving has its own rights back.  */
   if (known->task_of != NULL && id == ID_PORT_INSERT_RIGHT)
     translation->body_to = known->task_of->leaving ? interposer->ports.outside : known->task_of;
+  if (id == ID_PORT_REQUEST_NOTIFICATION && known->task_of != NULL && threads_is_leader (interposer)
+      && number (header, 0, &name))
+    adopted_before_request (&interposer->ports, known->task_of, (mach_port_t)name);
   if (id == ID_THREAD_TERMINATE_RELEASE && known->thread_of != NULL)
     stop_for_good (&interposer->ports, known, translation->from);
   translation->exec_task = exec_task_of (&interposer->ports, header, translation->from);
