@@ -9,6 +9,7 @@
 #include "interpose/exchange_name.h"
 #include "interpose/move_receive.h"
 #include "interpose/notification_requests.h"
+#include "interpose/refill_port.h"
 #include "interpose/stop_task.h"
 #include "interpose/tasks.h"
 #include "mach/kernel_object.h"
@@ -93,9 +94,7 @@ attach_receive (void *ctx, mach_port_t name, mach_port_type_t type)
   known->hidden = interposer->watcher.writes_to (interposer->watcher.ctx, old);
   /* Messages that the task has sent to itself must stay before later ones.  */
   queue_put_before (&known->waiting, &change.waiting);
-  queue_make_send_onces (&known->waiting, port, PORT_ROOM);
-  mach_port_set_qlimit (mach_task_self (), port, PORT_ROOM);
-  relay_pass_waiting (interposer, known);
+  refill_port (interposer, known, PORT_ROOM);
   if (state.no_senders != MACH_PORT_NULL && !state.status.mps_srights)
     ports_drop_send_right (ports, known);
   exchange_give_receive (attaching->task, name, port, &state);

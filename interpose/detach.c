@@ -3,6 +3,7 @@
 #include "interpose/claim_task.h"
 #include "interpose/detaching.h"
 #include "interpose/recall_once.h"
+#include "interpose/refill_port.h"
 #include "interpose/stop_task.h"
 #include "interpose/tasks.h"
 
@@ -194,10 +195,7 @@ put_back_messages (struct detaching *detaching, struct taken *taken)
     put_back_private (detaching, taken);
   else
     {
-      queue_make_send_onces (&known->waiting, taken->port, taken->room);
-      mach_port_set_qlimit (mach_task_self (), taken->port, taken->room);
-      known->held = false;
-      relay_pass_waiting (detaching->interposer, known);
+      refill_port (detaching->interposer, known, taken->room);
       known->pins--;
       ports_look_later (&detaching->interposer->ports, known);
     }

@@ -3,6 +3,7 @@
 
 #include "interpose/notification_requests.h"
 #include "interpose/recall_once.h"
+#include "interpose/refill_port.h"
 #include "interpose/stop_task.h"
 #include "mach/send_once.h"
 
@@ -74,7 +75,7 @@ drain_change_home (void *ctx, struct known_port *known, mach_port_t name, mach_p
    be taken out of the port, and put in again after older ones.  Meanwhile:
    - if TO is a task, it is stopped;
    - the outside finds the port full.  Only messages by send-once rights and the kernel's come in,
-   and these have no order with others;
+     and refill_port puts these last;
    - no thread is handling a message that came to PROXY.  Such messages wait in KNOWN's queue.
 
    Returns false if TO has a thread that cannot be stopped.  Messages that TO sends now may then
@@ -136,7 +137,7 @@ replace_port (struct interposer *interposer, mach_port_t name, struct holder *fr
               struct holder *to, struct known_port **known)
 {
   struct ports *ports = &interposer->ports;
-  mach_port_t self = mach_task_self (), port = MACH_PORT_NULL;
+  mach_port_t port = MACH_PORT_NULL;
   struct change_of_home change = { ports, from, to };
   struct known_port *before = ports_known_at (ports, name);
   struct proxy *proxy = before != NULL ? ports_proxy_of (before, to) : NULL;
@@ -150,10 +151,7 @@ replace_port (struct interposer *interposer, mach_port_t name, struct holder *fr
   drain_home_port (interposer, before, from, name, &change.waiting);
   *known = ports_change_home (ports, name, from, to, &port, drain_change_home, &change);
   queue_put_before (&(*known)->waiting, &change.waiting);
-  queue_make_send_onces (&(*known)->waiting, port, room);
-  mach_port_set_qlimit (self, port, room);
-  (*known)->held = false;
-  relay_pass_waiting (interposer, *known);
+  refill_port (interposer, *known, room);
   if (proxy != NULL)
     let_in (interposer, before, stopped);
   holder_unuse (ports, to);

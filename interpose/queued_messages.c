@@ -14,6 +14,27 @@ queue_init (struct message_queue *queue)
   *queue = (struct message_queue){ .last = &queue->first };
 }
 
+static void
+append (struct message_queue *queue, struct queued_message *queued)
+{
+  queued->next = NULL;
+  *queue->last = queued;
+  queue->last = &queued->next;
+  queue->count++;
+}
+
+static struct queued_message *
+unlink_at (struct message_queue *queue, struct queued_message **link)
+{
+  struct queued_message *queued = *link;
+
+  *link = queued->next;
+  if (*link == NULL)
+    queue->last = link;
+  queue->count--;
+  return queued;
+}
+
 void
 queue_put (struct message_queue *queue, const mach_msg_header_t *header, struct holder *from,
            mach_port_t send_once)
@@ -26,24 +47,25 @@ queue_put (struct message_queue *queue, const mach_msg_header_t *header, struct 
   holder_use (from);
   memcpy (&queued->header, header, header->msgh_size);
   repeated_rights_drop (header);
-  *queue->last = queued;
-  queue->last = &queued->next;
-  queue->count++;
+  append (queue, queued);
 }
 
 struct queued_message *
 queue_take (struct message_queue *queue)
 {
-  struct queued_message *queued = queue->first;
+  struct queued_message *queued;
 
-  if (queued == NULL)
-    return NULL;
-  queue->first = queued->next;
   if (queue->first == NULL)
-    queue->last = &queue->first;
-  queue->count--;
+    return NULL;
+  queued = unlink_at (queue, &queue->first);
   repeated_rights_restore (&queued->header);
   return queued;
+}
+
+void
+queue_move (struct message_queue *queue, struct queued_message **link, struct message_queue *to)
+{
+  append (to, unlink_at (queue, link));
 }
 
 void

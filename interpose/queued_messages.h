@@ -38,6 +38,10 @@ void queue_put (struct message_queue *queue, const mach_msg_header_t *header, st
 /* Takes the first message, or returns NULL.  The caller frees it with queued_free.  */
 struct queued_message *queue_take (struct message_queue *queue);
 
+/* Moves the message at LINK, a link of QUEUE, to the end of TO.  */
+void queue_move (struct message_queue *queue, struct queued_message **link,
+                 struct message_queue *to);
+
 /* Frees the memory of QUEUED, not its rights.  */
 void queued_free (struct ports *ports, struct queued_message *queued);
 
