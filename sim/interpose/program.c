@@ -4,6 +4,7 @@
 #include "core/base/random.h"
 #include "sim/interpose/messages.h"
 #include "sim/interpose/world.h"
+#include "sim/kernel/internal.h"
 
 enum { NAMES_MAX = 256, RIGHTS_MAX = 4, PORTS_MAX = 24 };
 
@@ -105,8 +106,9 @@ choose_right (struct chooser *c, uint32_t type)
   return right;
 }
 
+/* Returns whether the port NAME has no room for a message after AHEAD more.  */
 static bool
-is_full (struct chooser *c, struct machine_task *const tasks[], mk_name name)
+is_full (struct chooser *c, struct machine_task *const tasks[], mk_name name, unsigned ahead)
 {
   uintptr_t port = mk_port_identity (c->space, name);
   for (unsigned t = 0; t < TASKS_MAX; t++)
@@ -117,9 +119,40 @@ is_full (struct chooser *c, struct machine_task *const tasks[], mk_name name)
       for (size_t i = 0; i < count && i < NAMES_MAX; i++)
         if (mk_port_identity (tasks[t]->space, names[i]) == port
             && mk_get_receive_status (tasks[t]->space, names[i], &status) == MK_SUCCESS)
-          return status.msgcount >= status.qlimit;
+          return status.msgcount + ahead >= status.qlimit;
     }
   return true; /* the receive right is in a message */
+}
+
+static bool
+needs_room (const struct mk_message *m)
+{
+  return m->remote.disposition != MK_MOVE_SEND_ONCE && m->remote.disposition != MK_MAKE_SEND_ONCE;
+}
+
+/* Returns 1 if sending RIGHT deletes its name, and the port-deleted notification goes to PORT.  */
+static unsigned
+notifies (struct chooser *c, struct mk_message_right right, const struct mk_port *port)
+{
+  const struct mk_entry *entry = mk_lookup (c->space, right.name);
+  if (entry == NULL || entry->request == NULL || entry->request->notify != port)
+    return 0;
+  return right.disposition == MK_MOVE_SEND_ONCE
+         || (right.disposition == MK_MOVE_RECEIVE && !(entry->type & MK_TYPE_SEND))
+         || (right.disposition == MK_MOVE_SEND && !(entry->type & MK_TYPE_RECEIVE)
+             && entry->urefs == 1);
+}
+
+/* Counts the notifications that sending M causes to M's own port.  GNU Mach sends them before it
+   looks for room, so M can have to wait behind them.  The model looks first.  */
+static unsigned
+notifications_ahead (struct chooser *c, const struct mk_message *m)
+{
+  const struct mk_port *port = mk_lookup (c->space, m->remote.name)->port;
+  unsigned count = notifies (c, m->remote, port) + notifies (c, m->local, port);
+  for (size_t i = 0; i < m->rights; i++)
+    count += notifies (c, m->right[i], port);
+  return count;
 }
 
 static void
@@ -129,8 +162,7 @@ choose_message (struct chooser *c, struct machine_task *const tasks[], struct op
   m->remote = choose_right (c, MK_TYPE_SEND | MK_TYPE_SEND_ONCE | MK_TYPE_RECEIVE);
   if (m->remote.disposition == MK_NONE || m->remote.disposition == MK_MOVE_RECEIVE
       || machine_is_kernel_port (c->task->machine, c->space, m->remote.name)
-      || (m->remote.disposition != MK_MOVE_SEND_ONCE && m->remote.disposition != MK_MAKE_SEND_ONCE
-          && is_full (c, tasks, m->remote.name)))
+      || (needs_room (m) && is_full (c, tasks, m->remote.name, 0)))
     return;
   o->verb = SEND;
   m->id = (int32_t)below (c, 1000) + 1000;
@@ -151,6 +183,8 @@ choose_message (struct chooser *c, struct machine_task *const tasks[], struct op
     }
   m->bytes = sizeof (uint32_t);
   memcpy (m->data, &(uint32_t){ (uint32_t)below (c, 1000000) }, sizeof (uint32_t));
+  if (needs_room (m) && is_full (c, tasks, m->remote.name, notifications_ahead (c, m)))
+    o->verb = NOTHING;
 }
 
 /* --- calls of the kernel ---------------------------------------------------------------------- */
