@@ -2,6 +2,7 @@
 #include "interpose/move_receive.h"
 
 #include "interpose/notification_requests.h"
+#include "interpose/ports_internal.h"
 #include "interpose/recall_once.h"
 #include "interpose/refill_port.h"
 #include "interpose/stop_task.h"
@@ -58,12 +59,26 @@ drain_home_port (struct interposer *interposer, struct known_port *known, struct
   known->pins--;
 }
 
+/* Drops the send-once rights to PORT by which QUEUE's messages would go on.  PORT becomes a proxy,
+   so these messages would come to us again, behind later ones.  PORT gets a probe for each.  */
+static void
+drop_send_onces_to (struct ports *ports, struct message_queue *queue, mach_port_t port)
+{
+  for (struct queued_message *queued = queue->first; queued != NULL; queued = queued->next)
+    if (queued->send_once != MACH_PORT_NULL && send_once_leads_to (queued->send_once, port))
+      {
+        send_once_discard (ports, queued->send_once);
+        queued->send_once = MACH_PORT_NULL;
+      }
+}
+
 void
 drain_change_home (void *ctx, struct known_port *known, mach_port_t name, mach_port_t port,
                    bool adopted)
 {
   struct change_of_home *change = ctx;
 
+  drop_send_onces_to (change->ports, &known->waiting, name);
   drain_port (change->ports, &change->waiting, change->from, name, true, 0);
   if (port != MACH_PORT_NULL)
     drain_port (change->ports, &known->waiting, change->to, port, adopted, 0);

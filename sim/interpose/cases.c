@@ -281,6 +281,126 @@ port_of_ended_task (void)
   receive_id (THIRD, taken, ID_FIRST);
 }
 
+/* --- send-once rights from before the trace --------------------------------------------------- */
+
+static mk_name
+make_send_once (unsigned home, mk_name receive, unsigned holder)
+{
+  mk_name once;
+  dr_assert (mk_extract_right (space (home), receive, MK_MAKE_SEND_ONCE, space (holder), &once)
+             == MK_SUCCESS);
+  return once;
+}
+
+static void
+send_once (unsigned t, mk_name to, int32_t id)
+{
+  send_message (t, &(struct mk_message){ .id = id, .remote = { to, MK_MOVE_SEND_ONCE } });
+}
+
+/* Returns a port of TRACED to which only a send-once right of OTHER leads.  */
+static struct named_port
+new_reply_port (void)
+{
+  struct named_port port;
+  dr_assert (mk_allocate (space (TRACED), MK_RECEIVE, &port.receive) == MK_SUCCESS);
+  port.send = make_send_once (TRACED, port.receive, OTHER);
+  return port;
+}
+
+/* Returns such a port with a no-senders request that waits for the first sender.  */
+static struct named_port
+new_awaiting_port (void)
+{
+  struct named_port port = new_reply_port ();
+  mk_name previous;
+  dr_assert (mk_request_notification (space (TRACED), port.receive, MK_NOTIFY_NO_SENDERS, 1,
+                                      port.receive, MK_MAKE_SEND_ONCE, &previous)
+             == MK_SUCCESS);
+  return port;
+}
+
+/* Checks that the request of HOME's PORT still waits, and that the first sender ends it.  */
+static void
+expect_first_sender (unsigned home, struct named_port port)
+{
+  uint64_t until_ns = coroutines_time_ns () + 2 * PROCESSES_LINGER_NS;
+  while (coroutines_time_ns () < until_ns)
+    let_run ();
+  send_once (OTHER, port.send, ID_FIRST);
+  receive_id (home, port.receive, ID_FIRST);
+  send_message (home,
+                &(struct mk_message){ .id = ID_SECOND, .remote = { port.receive, MK_MAKE_SEND } });
+  receive_id (home, port.receive, ID_SECOND);
+  receive_id (home, port.receive, MK_NOTIFY_NO_SENDERS);
+}
+
+static void
+attach_before_first_sender (void)
+{
+  struct named_port port = new_awaiting_port ();
+  send_once (OTHER, make_send_once (TRACED, port.receive, OTHER), ID_SECOND);
+  attach (TRACED);
+  receive_id (TRACED, port.receive, ID_SECOND);
+  expect_first_sender (TRACED, port);
+}
+
+static void
+move_before_first_sender (void)
+{
+  struct named_port port = new_awaiting_port (), third = new_port (THIRD, TRACED, 1);
+  attach (THIRD);
+  send_message (TRACED, &(struct mk_message){ .id = ID_FIRST,
+                                              .remote = { third.send, MK_COPY_SEND },
+                                              .rights = 1,
+                                              .right = { { port.receive, MK_MOVE_RECEIVE } } });
+  port.receive = receive_id (THIRD, third.receive, ID_FIRST).right[0].name;
+  expect_first_sender (THIRD, port);
+}
+
+static void
+no_senders_at_once (void)
+{
+  struct named_port port = new_reply_port ();
+  struct machine_call call = { port.receive, MK_NOTIFY_NO_SENDERS };
+  struct mk_message request = { .id = MACHINE_REQUEST_NOTIFICATION,
+                                .remote = { NAME_SELF, MK_COPY_SEND },
+                                .local = { NAME_REPLY, MK_MAKE_SEND_ONCE },
+                                .rights = 1,
+                                .right = { { port.receive, MK_MAKE_SEND_ONCE } },
+                                .bytes = sizeof call };
+  struct mk_receive_status status;
+  memcpy (request.data, &call, sizeof call);
+  attach (TRACED);
+  send_message (TRACED, &request);
+  receive_id (TRACED, NAME_REPLY, MACHINE_REQUEST_NOTIFICATION + REPLY_OFFSET);
+  dr_assert (mk_get_receive_status (space (TRACED), port.receive, &status) == MK_SUCCESS);
+  dr_assert (!status.nsrequest);
+  receive_id (TRACED, port.receive, MK_NOTIFY_NO_SENDERS);
+}
+
+/* Another message comes at each turn of the interposer that detaches.  */
+static void
+send_once_during_detach (void)
+{
+  enum { MESSAGES = 200 };
+  struct named_port port = new_port (TRACED, OTHER, 1);
+  mk_name once[MESSAGES];
+  for (unsigned i = 0; i < MESSAGES; i++)
+    once[i] = make_send_once (TRACED, port.receive, OTHER);
+  attach (TRACED);
+  dr_assert (processes_detach (&processes));
+  for (int32_t i = 0; i < MESSAGES; i++)
+    {
+      send_once (OTHER, once[i], ID_FIRST + i);
+      for (unsigned turn = 0; turn < 4; turn++)
+        let_run ();
+    }
+  rest ();
+  for (int32_t i = 0; i < MESSAGES; i++)
+    receive_id (TRACED, port.receive, ID_FIRST + i);
+}
+
 /* --- calls that last -------------------------------------------------------------------------- */
 
 static void
@@ -386,6 +506,10 @@ static const struct
   { "mark-exec-of-ended-task", mark_exec_of_ended_task },
   { "pid-of-ended-task", pid_of_ended_task },
   { "port-of-ended-task", port_of_ended_task },
+  { "attach-before-first-sender", attach_before_first_sender },
+  { "move-before-first-sender", move_before_first_sender },
+  { "no-senders-at-once", no_senders_at_once },
+  { "send-once-during-detach", send_once_during_detach },
   { "many-waits", many_waits },
   { "many-lasting-calls", many_lasting_calls },
   { "wait-without-threads", wait_without_threads },
