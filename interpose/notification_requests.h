@@ -8,13 +8,15 @@
 #include <stdbool.h>
 
 /* Cancels TASK's request for notification KIND about NAME.  Returns the send-once right of the
-   request, which the caller owns, or null if there was no request.  */
+   request, which the caller owns, or null if there was no request.  The right can be
+   MACH_PORT_DEAD.  */
 mach_port_t request_take (mach_port_t task, mach_port_t name, mach_msg_id_t kind);
 
 /* Cancels such a request of ours and drops its send-once right.  */
 void request_drop (mach_port_t name, mach_msg_id_t kind);
 
-/* Makes such a request, and consumes NOTIFY, a send-once right.  NOTIFY null: does nothing.  */
+/* Makes such a request, and consumes NOTIFY, a send-once right that may be dead.  NOTIFY null: does
+   nothing.  */
 void request_put (mach_port_t task, mach_port_t name, mach_msg_id_t kind, mach_port_mscount_t sync,
                   mach_port_t notify);
 

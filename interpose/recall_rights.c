@@ -62,8 +62,10 @@ recall (struct detaching *detaching, mach_port_t name, struct own_send_once *own
         }
     }
   recall_end (interposer);
-  if (name != MACH_PORT_NULL || own->leads_to == NULL)
+  if (name != MACH_PORT_NULL)
     return name;
+  if (own->leads_to == NULL) /* the probe died with its port */
+    return MACH_PORT_DEAD;
   kept = memory_or_wait (sizeof *kept);
   *kept = *own;
   kept->next = detaching->own;

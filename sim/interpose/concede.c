@@ -8,32 +8,6 @@
 
 enum { MESSAGES_MAX = 256 };
 
-static void
-forget_request (struct mk_port **request)
-{
-  if (*request == NULL || (*request)->active)
-    return;
-  mk_port_release (*request);
-  *request = NULL;
-}
-
-static void
-forget_dead_requests (struct machine *machine)
-{
-  for (struct machine_task *task = machine->tasks; task != NULL; task = task->next)
-    for (mk_name name = 1; task->space != NULL && name < task->space->entries; name++)
-      {
-        struct mk_entry *entry = &task->space->entry[name];
-        if (entry->request != NULL && !entry->request->notify->active)
-          mk_port_release (mk_dncancel (entry));
-        if (entry->type & MK_TYPE_RECEIVE)
-          {
-            forget_request (&entry->port->nsrequest);
-            forget_request (&entry->port->pdrequest);
-          }
-      }
-}
-
 /* Makes the messages in PLAIN such by send-once rights that are it in OTHER.  */
 static void
 use_send_onces (struct mk_port *plain, struct mk_port *other)
@@ -120,8 +94,6 @@ each_port (struct side side[SIDES], void (*visit) (struct mk_port *plain, struct
 void
 concede (struct side side[SIDES])
 {
-  for (unsigned s = 0; s < SIDES; s++)
-    forget_dead_requests (side[s].machine);
   each_port (side, sort_both);
   each_port (side, use_send_onces); /* which may cause notifications */
   each_port (side, sort_both);

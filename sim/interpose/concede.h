@@ -6,7 +6,6 @@
      some overtake messages that it has in its hands.
    - A message that waits for a task may have become one by a send-once right.  Then it does not
      count as a sender any more.
-   - A request for a notification that nobody can receive may be forgotten.
    - A port set may serve its members in another order.  Mach promises an order only within each
      port (the manual, "Message Receive").  */
 #ifndef SIM_INTERPOSE_CONCEDE_H
