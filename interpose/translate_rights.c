@@ -187,6 +187,16 @@ ends_bare_port (const struct translation *translation, mach_port_t name)
          && (known == NULL || known->bare);
 }
 
+/* Returns the holder that has had the receive right NAME.  That need not be the sender: the kernel
+   sends the right in a port-destroyed notification.  */
+static struct holder *
+last_home (const struct translation *translation, mach_port_t name)
+{
+  const struct known_port *known = ports_known_at (&translation->interposer->ports, name);
+
+  return known != NULL ? known->home : translation->owner;
+}
+
 /* Returns whether the message seems to carry the receive right of its own destination.
 
    Each move of that port puts one more proxy before it, so the message would chase the port for
@@ -226,7 +236,8 @@ replace_receive (struct translation *translation, mach_port_t name, struct holde
       return replacement;
     }
   replacement.how = BY_RECEIVE;
-  replacement.name = move_receive (interposer, name, translation->owner, to, &replacement.known);
+  replacement.name
+      = move_receive (interposer, name, last_home (translation, name), to, &replacement.known);
   if ((adopted = ports_proxy_at (&interposer->ports, name)) != NULL)
     adopted->chases = translation->chases + 1;
   if (replacement.known != NULL)
