@@ -291,13 +291,15 @@ release (struct interposer *interposer, struct known_port *known)
 }
 
 /* Keeps calls that use the task's names from the kernel while names are exchanged.  Calls that have
-   begun end first.  All others wait, even those that were received already.  */
+   begun end first, and their answers reach the task: these can carry its rights.  All other calls
+   wait, even those that were received already.  */
 static void
 hold_calls (struct interposer *interposer, const struct holder *holder)
 {
   any_kernel_port (interposer, holder, hold);
   while (interposer->naming > 0)
     relay_give_way (interposer);
+  recall_fence (interposer);
 }
 
 static bool
