@@ -94,7 +94,7 @@ attach_receive (void *ctx, mach_port_t name, mach_port_type_t type)
   known->hidden = interposer->watcher.writes_to (interposer->watcher.ctx, old);
   /* Messages that the task has sent to itself must stay before later ones.  */
   queue_put_before (&known->waiting, &change.waiting);
-  refill_port (interposer, known, PORT_ROOM);
+  refill_port (interposer, known, false);
   if (state.no_senders != MACH_PORT_NULL && !state.status.mps_srights)
     ports_drop_send_right (ports, known);
   exchange_give_receive (attaching->task, name, port, &state);

@@ -157,7 +157,7 @@ come_home (struct detaching *detaching, struct taken *taken)
   /* Later messages of the outside must come after its earlier ones.  */
   if (proxy != NULL)
     mach_port_set_qlimit (mach_task_self (), proxy->port, 0);
-  taken->room = proxy != NULL ? 0 : PORT_ROOM;
+  taken->shared = proxy != NULL;
   ports_change_home (ports, taken->port, change->from, change->to, &port, drain_change_home,
                      change);
   /* The oldest messages are those in the task's own port.  Those in our queue come next, then those
@@ -195,7 +195,7 @@ put_back_messages (struct detaching *detaching, struct taken *taken)
     put_back_private (detaching, taken);
   else
     {
-      refill_port (detaching->interposer, known, taken->room);
+      refill_port (detaching->interposer, known, taken->shared);
       known->pins--;
       ports_look_later (&detaching->interposer->ports, known);
     }

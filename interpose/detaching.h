@@ -17,7 +17,7 @@ struct taken
   struct name_state state;
   struct change_of_home *change; /* of a receive right: its messages; NULL: another right */
   struct known_port *known;      /* of a receive right: the port, if others know it by us */
-  unsigned room;                 /* for messages in the port that returns to the task */
+  bool shared;                   /* the outside can send to the port that returns to the task */
 };
 
 /* A send-once right to one of the task's own ports.  It is made when that port has returned.  */

@@ -157,7 +157,7 @@ replace_port (struct interposer *interposer, mach_port_t name, struct holder *fr
   struct known_port *before = ports_known_at (ports, name);
   struct proxy *proxy = before != NULL ? ports_proxy_of (before, to) : NULL;
   struct known_port *stopped = NULL;
-  unsigned room = proxy != NULL && to->outside ? 0 : PORT_ROOM;
+  bool shared = proxy != NULL && to->outside;
 
   queue_init (&change.waiting);
   holder_use (to);
@@ -166,7 +166,7 @@ replace_port (struct interposer *interposer, mach_port_t name, struct holder *fr
   drain_home_port (interposer, before, from, name, &change.waiting);
   *known = ports_change_home (ports, name, from, to, &port, drain_change_home, &change);
   queue_put_before (&(*known)->waiting, &change.waiting);
-  refill_port (interposer, *known, room);
+  refill_port (interposer, *known, shared);
   if (proxy != NULL)
     let_in (interposer, before, stopped);
   holder_unuse (ports, to);

@@ -95,13 +95,12 @@ queue_put_before (struct message_queue *queue, struct message_queue *earlier)
 }
 
 void
-queue_make_send_onces (struct message_queue *queue, mach_port_t port, unsigned room)
+queue_make_send_onces (struct message_queue *queue, mach_port_t port)
 {
   mach_msg_type_name_t type;
-  unsigned place = 0;
 
   for (struct queued_message *queued = queue->first; queued != NULL; queued = queued->next)
-    if ((place++ >= room || queued->by_send_once) && queued->send_once == MACH_PORT_NULL)
+    if (queued->by_send_once && queued->send_once == MACH_PORT_NULL)
       mach_port_extract_right (mach_task_self (), port, MACH_MSG_TYPE_MAKE_SEND_ONCE,
                                &queued->send_once, &type);
 }

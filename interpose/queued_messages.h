@@ -48,9 +48,8 @@ void queued_free (struct ports *ports, struct queued_message *queued);
 /* Puts all messages of EARLIER before those of QUEUE.  EARLIER must not be used again.  */
 void queue_put_before (struct message_queue *queue, struct message_queue *earlier);
 
-/* Makes send-once rights to PORT, whose receive right is ours, for some messages of QUEUE: those
-   that came by such a right, and all after the first ROOM ones.  A message by a send-once right
-   needs no room.  */
-void queue_make_send_onces (struct message_queue *queue, mach_port_t port, unsigned room);
+/* Makes send-once rights to PORT, whose receive right is ours, for the messages of QUEUE that came
+   by such a right.  */
+void queue_make_send_onces (struct message_queue *queue, mach_port_t port);
 
 #endif

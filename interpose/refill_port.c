@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A queue limit does not stop messages by send-once rights, nor the kernel's.  Such an *intruder*
-   can come between the waiting messages while we send them.  The port then has too many messages.
-   We receive all of them, and send them again in the right order.
+/* A new message of the outside can come between the waiting messages while we send them.  The port
+   then has too many messages, because of this *intruder*.  We receive all of them, and send them
+   again in the right order.
 
    No field of a message can mark it as ours.  So we know our messages by a digest of their id and
    data.  An intruder can only change places with a message that has the same id and data.  */
@@ -80,8 +80,9 @@ has_more_than (mach_port_t port, uint32_t count)
          && status.mps_msgcount > count;
 }
 
-/* Puts PORT's intruders behind the COUNT messages of DIGESTS, and frees DIGESTS.  More intruders
-   can come meanwhile, so this repeats.  */
+/* Puts PORT's intruders behind the COUNT messages of DIGESTS, and frees DIGESTS.  The queue limit
+   0 keeps most senders out meanwhile.  It does not stop send-once rights or the kernel, so this
+   repeats.  */
 static void
 restore_order (struct interposer *interposer, mach_port_t port, uint64_t *digests, uint32_t count)
 {
@@ -92,6 +93,7 @@ restore_order (struct interposer *interposer, mach_port_t port, uint64_t *digest
       struct message_queue queue;
       struct queued_message *queued;
 
+      mach_port_set_qlimit (mach_task_self (), port, 0);
       queue_init (&queue);
       drain_port (ports, &queue, ports->outside, port, true, 0);
       sort_intruders_last (&queue, digests, count);
@@ -108,15 +110,17 @@ restore_order (struct interposer *interposer, mach_port_t port, uint64_t *digest
 }
 
 void
-refill_port (struct interposer *interposer, struct known_port *known, unsigned room)
+refill_port (struct interposer *interposer, struct known_port *known, bool shared)
 {
   uint32_t count = known->waiting.count;
-  uint64_t *digests = room == 0 && count > 0 ? digest_queue (&known->waiting) : NULL;
+  uint64_t *digests = shared && count > 0 ? digest_queue (&known->waiting) : NULL;
 
-  queue_make_send_onces (&known->waiting, known->port, room);
-  mach_port_set_qlimit (mach_task_self (), known->port, room);
+  queue_make_send_onces (&known->waiting, known->port);
+  mach_port_set_qlimit (mach_task_self (), known->port, PORT_ROOM);
   known->held = false;
+  known->refilling = true;
   relay_pass_waiting (interposer, known);
+  known->refilling = false;
   if (digests != NULL)
     restore_order (interposer, known->port, digests, count);
 }

@@ -5,10 +5,10 @@
 
 #include "interpose/relay.h"
 
-/* Sends all messages that wait for KNOWN, whose receive right is ours and stays ours.  ROOM becomes
-   the port's queue limit; the other messages go by send-once rights.  With ROOM 0 the port is one
-   to which the outside sends, and its new messages come behind the waiting ones.  Releases the lock
+/* Sends all messages that wait for KNOWN, whose receive right is ours and stays ours.  Those that
+   find no room go by send-once rights.  SHARED: the outside can send to the port meanwhile; its new
+   messages come behind the waiting ones.  Changes the port's queue limit.  Releases the lock
    meanwhile.  */
-void refill_port (struct interposer *interposer, struct known_port *known, unsigned room);
+void refill_port (struct interposer *interposer, struct known_port *known, bool shared);
 
 #endif

@@ -138,12 +138,26 @@ send_unsent (struct interposer *interposer)
     }
 }
 
+/* Sends HEADER, which the kernel has given back, by a send-once right.  KNOWN is full, and its
+   receive right is ours.  */
+static void
+send_past_limit (struct interposer *interposer, struct known_port *known, mach_msg_header_t *header)
+{
+  repeated_rights_restore (header);
+  known->urefs++; /* the send right by which it was to go */
+  header->msgh_bits
+      = (header->msgh_bits & ~MACH_MSGH_BITS_REMOTE_MASK) | MACH_MSG_TYPE_MAKE_SEND_ONCE;
+  send_at_once (interposer, header);
+}
+
 static void
 send_to_task (struct interposer *interposer, struct known_port *known, mach_msg_header_t *header)
 {
   mach_msg_return_t result = send_if_room (header);
 
-  if (result == MACH_SEND_TIMED_OUT)
+  if (result == MACH_SEND_TIMED_OUT && known->refilling)
+    send_past_limit (interposer, known, header);
+  else if (result == MACH_SEND_TIMED_OUT)
     {
       struct unsent *unsent = memory_or_wait (sizeof *unsent + header->msgh_size);
 
