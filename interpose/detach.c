@@ -166,24 +166,6 @@ come_home (struct detaching *detaching, struct taken *taken)
   taken->port = port;
 }
 
-/* Puts messages back into a port that nobody else knows.  Most of them are answers.  The rights in
-   them are proxies of ours.  */
-static void
-put_back_private (struct detaching *detaching, struct taken *taken)
-{
-  struct queued_message *queued;
-
-  detaching_fetch (detaching, taken);
-  mach_port_set_qlimit (mach_task_self (), taken->port, PORT_ROOM);
-  for (unsigned place = 0; (queued = queue_take (&taken->change->waiting)) != NULL; place++)
-    {
-      relay_put_back (detaching->interposer, queued, taken->port,
-                      queued->by_send_once || place >= PORT_ROOM ? MACH_MSG_TYPE_MAKE_SEND_ONCE
-                                                                 : MACH_MSG_TYPE_MAKE_SEND);
-      queued_free (&detaching->interposer->ports, queued);
-    }
-}
-
 static void
 put_back_messages (struct detaching *detaching, struct taken *taken)
 {
@@ -192,7 +174,10 @@ put_back_messages (struct detaching *detaching, struct taken *taken)
   if (taken->change == NULL)
     return;
   if (known == NULL)
-    put_back_private (detaching, taken);
+    {
+      detaching_fetch (detaching, taken);
+      refill_private_port (detaching->interposer, &taken->change->waiting, taken->port);
+    }
   else
     {
       refill_port (detaching->interposer, known, taken->shared);

@@ -173,6 +173,26 @@ replace_port (struct interposer *interposer, mach_port_t name, struct holder *fr
   return port;
 }
 
+bool
+move_keeps_port (const struct ports *ports, mach_port_t name, const struct holder *from,
+                 const struct holder *to)
+{
+  const struct known_port *known = ports_known_at (ports, name);
+
+  return from->leaving && !from->outside && to->outside && (known == NULL || known->home->outside);
+}
+
+/* Gives the messages in PORT, which FROM has not received, the outside's names.  */
+static void
+keep_port (struct interposer *interposer, mach_port_t port, struct holder *from)
+{
+  struct message_queue queue;
+
+  queue_init (&queue);
+  drain_port (&interposer->ports, &queue, from, port, true, 0);
+  refill_private_port (interposer, &queue, port);
+}
+
 mach_port_t
 move_receive (struct interposer *interposer, mach_port_t name, struct holder *from,
               struct holder *to, struct known_port **known)
@@ -189,7 +209,9 @@ move_receive (struct interposer *interposer, mach_port_t name, struct holder *fr
       replace_no_senders (interposer, to, name, &no_senders);
     }
   *known = NULL;
-  if (no_senders == MACH_PORT_NULL || status.mps_srights || status.mps_sorights > 0)
+  if (move_keeps_port (&interposer->ports, name, from, to))
+    keep_port (interposer, name, from);
+  else if (no_senders == MACH_PORT_NULL || status.mps_srights || status.mps_sorights > 0)
     port = replace_port (interposer, name, from, to, known);
   if (no_senders != MACH_PORT_NULL && !status.mps_srights && *known != NULL)
     ports_drop_send_right (&interposer->ports, *known);

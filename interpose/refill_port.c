@@ -124,3 +124,18 @@ refill_port (struct interposer *interposer, struct known_port *known, bool share
   if (digests != NULL)
     restore_order (interposer, known->port, digests, count);
 }
+
+void
+refill_private_port (struct interposer *interposer, struct message_queue *queue, mach_port_t port)
+{
+  struct queued_message *queued;
+
+  mach_port_set_qlimit (mach_task_self (), port, PORT_ROOM);
+  for (unsigned place = 0; (queued = queue_take (queue)) != NULL; place++)
+    {
+      relay_put_back (interposer, queued, port,
+                      queued->by_send_once || place >= PORT_ROOM ? MACH_MSG_TYPE_MAKE_SEND_ONCE
+                                                                 : MACH_MSG_TYPE_MAKE_SEND);
+      queued_free (&interposer->ports, queued);
+    }
+}

@@ -11,4 +11,10 @@
    meanwhile.  */
 void refill_port (struct interposer *interposer, struct known_port *known, bool shared);
 
+/* Puts QUEUE's messages back into PORT, a receive right of ours that only a leaving task knows.
+   Their rights get the outside's names.  Changes the port's queue limit.  Releases the lock
+   meanwhile.  */
+void refill_private_port (struct interposer *interposer, struct message_queue *queue,
+                          mach_port_t port);
+
 #endif

@@ -194,7 +194,9 @@ last_home (const struct translation *translation, mach_port_t name)
 {
   const struct known_port *known = ports_known_at (&translation->interposer->ports, name);
 
-  return known != NULL ? known->home : translation->owner;
+  if (known == NULL || (known->home->outside && translation->owner->leaving))
+    return translation->owner; /* a leaving task's own ports count as the outside's */
+  return known->home;
 }
 
 /* Returns whether the message seems to carry the receive right of its own destination.
@@ -216,6 +218,7 @@ replace_receive (struct translation *translation, mach_port_t name, struct holde
   struct interposer *interposer = translation->interposer;
   struct replacement replacement = { AS_IT_IS, name };
   struct proxy *adopted;
+  struct holder *from;
 
   if ((translation->from->outside && to->outside) || ends_bare_port (translation, name)
       || chases_own_port (translation))
@@ -223,7 +226,9 @@ replace_receive (struct translation *translation, mach_port_t name, struct holde
       *key = passing_key (translation);
       return replacement;
     }
-  if (is_own_receive (translation, name, to))
+  from = last_home (translation, name);
+  if (!move_keeps_port (&interposer->ports, name, from, to)
+      && is_own_receive (translation, name, to))
     {
       replacement.known = ports_known_at (&interposer->ports, name);
       *key = replacement.known != NULL ? replacement.known->key : passing_key (translation);
@@ -236,8 +241,7 @@ replace_receive (struct translation *translation, mach_port_t name, struct holde
       return replacement;
     }
   replacement.how = BY_RECEIVE;
-  replacement.name
-      = move_receive (interposer, name, last_home (translation, name), to, &replacement.known);
+  replacement.name = move_receive (interposer, name, from, to, &replacement.known);
   if ((adopted = ports_proxy_at (&interposer->ports, name)) != NULL)
     adopted->chases = translation->chases + 1;
   if (replacement.known != NULL)
