@@ -149,7 +149,7 @@ replace_no_senders (struct interposer *interposer, struct holder *holder, mach_p
 /* Does the work of move_receive, except for the port's queue limit and its requests.  */
 static mach_port_t
 replace_port (struct interposer *interposer, mach_port_t name, struct holder *from,
-              struct holder *to, struct known_port **known)
+              struct holder *to, unsigned chases, struct known_port **known)
 {
   struct ports *ports = &interposer->ports;
   mach_port_t port = MACH_PORT_NULL;
@@ -166,7 +166,10 @@ replace_port (struct interposer *interposer, mach_port_t name, struct holder *fr
   drain_home_port (interposer, before, from, name, &change.waiting);
   *known = ports_change_home (ports, name, from, to, &port, drain_change_home, &change);
   queue_put_before (&(*known)->waiting, &change.waiting);
+  ports_proxy_at (ports, name)->chases = chases + 1;
+  (*known)->chases = chases;
   refill_port (interposer, *known, shared);
+  (*known)->chases = 0;
   if (proxy != NULL)
     let_in (interposer, before, stopped);
   holder_unuse (ports, to);
@@ -195,7 +198,7 @@ keep_port (struct interposer *interposer, mach_port_t port, struct holder *from)
 
 mach_port_t
 move_receive (struct interposer *interposer, mach_port_t name, struct holder *from,
-              struct holder *to, struct known_port **known)
+              struct holder *to, unsigned chases, struct known_port **known)
 {
   mach_port_t self = mach_task_self (), port = name;
   mach_port_t no_senders = request_take (self, name, MACH_NOTIFY_NO_SENDERS);
@@ -212,7 +215,7 @@ move_receive (struct interposer *interposer, mach_port_t name, struct holder *fr
   if (move_keeps_port (&interposer->ports, name, from, to))
     keep_port (interposer, name, from);
   else if (no_senders == MACH_PORT_NULL || status.mps_srights || status.mps_sorights > 0)
-    port = replace_port (interposer, name, from, to, known);
+    port = replace_port (interposer, name, from, to, chases, known);
   if (no_senders != MACH_PORT_NULL && !status.mps_srights && *known != NULL)
     ports_drop_send_right (&interposer->ports, *known);
   mach_port_set_qlimit (self, port, status.mps_qlimit);

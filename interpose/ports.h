@@ -74,10 +74,11 @@ struct known_port
   bool bare;   /* no holder gets a proxy for it */
   bool hidden; /* the watcher writes there, and gets none of these messages */
   bool busy, translating, held;
-  bool draining;  /* a thread is passing the waiting messages on */
-  bool refilling; /* its receive right is ours, so no message may wait for room */
-  bool listed;    /* ports_clean will look at it */
-  uint32_t pins;  /* while this is not 0, neither the port nor its proxies are freed */
+  bool draining;   /* a thread is passing the waiting messages on */
+  bool refilling;  /* its receive right is ours, so no message may wait for room */
+  bool listed;     /* ports_clean will look at it */
+  uint32_t pins;   /* while this is not 0, neither the port nor its proxies are freed */
+  unsigned chases; /* while refilling: those of the message that moves the port */
   struct message_queue waiting;
   struct known_port *next_listed;
 };

@@ -100,7 +100,7 @@ pass (struct interposer *interposer, struct known_port *known, struct holder *fr
   struct translation translation;
 
   translation_begin (&translation, interposer, header);
-  translation.chases = proxy != NULL ? proxy->chases : 0;
+  translation.chases = proxy != NULL && !known->refilling ? proxy->chases : known->chases;
   translation.from = from;
   translation.owner = from == ports->exec_view ? ports->outside : from;
   translation.to = translation.body_to = known->home;

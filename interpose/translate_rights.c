@@ -199,7 +199,8 @@ last_home (const struct translation *translation, mach_port_t name)
   return known->home;
 }
 
-/* Returns whether the message seems to carry the receive right of its own destination.
+/* Returns whether the message seems to carry the receive right of its own destination, perhaps
+   inside another port.
 
    Each move of that port puts one more proxy before it, so the message would chase the port for
    ever.  We cannot see where a send-once right leads, and the proxies may be another interposer's.
@@ -217,7 +218,6 @@ replace_receive (struct translation *translation, mach_port_t name, struct holde
 {
   struct interposer *interposer = translation->interposer;
   struct replacement replacement = { AS_IT_IS, name };
-  struct proxy *adopted;
   struct holder *from;
 
   if ((translation->from->outside && to->outside) || ends_bare_port (translation, name)
@@ -241,9 +241,8 @@ replace_receive (struct translation *translation, mach_port_t name, struct holde
       return replacement;
     }
   replacement.how = BY_RECEIVE;
-  replacement.name = move_receive (interposer, name, from, to, &replacement.known);
-  if ((adopted = ports_proxy_at (&interposer->ports, name)) != NULL)
-    adopted->chases = translation->chases + 1;
+  replacement.name
+      = move_receive (interposer, name, from, to, translation->chases, &replacement.known);
   if (replacement.known != NULL)
     pin (translation, replacement.known);
   *key = replacement.known != NULL ? replacement.known->key : passing_key (translation);

@@ -21,7 +21,7 @@ struct translation
   struct holder *exec_task;  /* the task in which the message asks to execute a program, or NULL */
   struct known_port *target; /* the port that gets the request; NULL: it is an answer */
   bool recalled;             /* its send-once rights are passed on as they are */
-  unsigned chases;           /* of the proxy to which it came by a send-once right; or 0 */
+  unsigned chases;           /* how often it may have moved its own destination */
 
   /* Results.  */
   bool circular;  /* it carries TARGET's receive right, so nobody could receive it */
