@@ -121,8 +121,10 @@ let_in (struct interposer *interposer, struct known_port *known, struct known_po
   ports_look_later (&interposer->ports, stopped);
 }
 
-void
-replace_request (struct interposer *interposer, struct holder *holder, mach_port_t *request)
+/* Replaces *REQUEST, which ORIGIN has had, by HOLDER's right to a proxy.  */
+static void
+pass_request (struct interposer *interposer, struct holder *holder, struct holder *origin,
+              mach_port_t *request)
 {
   struct ports *ports = &interposer->ports;
   mach_msg_type_name_t type;
@@ -130,12 +132,19 @@ replace_request (struct interposer *interposer, struct holder *holder, mach_port
 
   if (!MACH_PORT_VALID (*request))
     return;
-  proxy = ports_send_once_proxy (ports, *request, holder, ports->outside);
+  proxy = ports_send_once_proxy (ports, *request, holder, origin);
+  proxy->request_moved = true;
   proxy->hidden = true; /* the notification is shown where it arrives */
   while (mach_port_extract_right (mach_task_self (), proxy->port, MACH_MSG_TYPE_MAKE_SEND_ONCE,
                                   request, &type)
          != KERN_SUCCESS)
     relay_give_way (interposer);
+}
+
+void
+replace_request (struct interposer *interposer, struct holder *holder, mach_port_t *request)
+{
+  pass_request (interposer, holder, interposer->ports.outside, request);
 }
 
 void
@@ -206,11 +215,12 @@ move_receive (struct interposer *interposer, mach_port_t name, struct holder *fr
   mach_port_status_t status = { .mps_qlimit = MACH_PORT_QLIMIT_DEFAULT };
 
   mach_port_get_receive_status (self, name, &status);
+  /* The notification brings the port back with TO's names in its messages.  A task that is leaving
+     must not leave more proxies behind.  */
+  if (!from->leaving || from->outside)
+    pass_request (interposer, to, from, &destroyed);
   if (from->outside && !to->outside)
-    {
-      replace_request (interposer, to, &destroyed);
-      replace_no_senders (interposer, to, name, &no_senders);
-    }
+    replace_no_senders (interposer, to, name, &no_senders);
   *known = NULL;
   if (move_keeps_port (&interposer->ports, name, from, to))
     keep_port (interposer, name, from);

@@ -131,8 +131,9 @@ struct proxy
   int32_t request;          /* the request's message id, or 0 */
   bool hidden;              /* the watcher was not told of the request */
   struct kernel_call *call; /* one of our threads is sending the request to the kernel; or NULL */
-  bool interrupted;         /* we have answered; the other answer may still come to PORT */
-  bool watched;             /* a dead-name notification is requested */
+  bool request_moved; /* it is for a notification request that has come from ORIGIN with its port */
+  bool interrupted;   /* we have answered; the other answer may still come to PORT */
+  bool watched;       /* a dead-name notification is requested */
   struct proxy *younger, *older; /* of those that are not watched yet */
 };
 

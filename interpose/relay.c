@@ -222,6 +222,8 @@ answer_came (struct interposer *interposer, struct proxy *proxy, mach_msg_header
 
   translation_begin (&translation, interposer, header);
   translation.chases = proxy->chases;
+  translation.brings_port_back = header->msgh_id == MACH_NOTIFY_PORT_DESTROYED
+                                 && proxy->holder->outside && !proxy->request_moved;
   translation.from = proxy->holder;
   translation.to = translation.body_to = proxy->origin;
   /* A task that is leaving gets the answer when it has its own rights back.  */

@@ -5,7 +5,6 @@
 #include "interpose/message_ids.h"
 #include "interpose/move_receive.h"
 
-#include <mach/notify.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -167,13 +166,11 @@ is_own_receive (const struct translation *translation, mach_port_t name, const s
 {
   const struct ports *ports = &translation->interposer->ports;
   const struct known_port *known = ports_known_at (ports, name);
-  bool was_kept = translation->header->msgh_id == MACH_NOTIFY_PORT_DESTROYED
-                  && translation->from->outside
-                  && translation->target == NULL; /* otherwise it can be older than the trace */
 
   if (known != NULL)
     return known->home == to;
-  return (translation->owner == to || was_kept) && ports_proxy_at (ports, name) == NULL;
+  return (translation->owner == to || translation->brings_port_back)
+         && ports_proxy_at (ports, name) == NULL;
 }
 
 /* Returns whether the kernel gives up the bare port NAME with this message.  The pager must get it

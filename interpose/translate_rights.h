@@ -22,6 +22,7 @@ struct translation
   struct known_port *target; /* the port that gets the request; NULL: it is an answer */
   bool recalled;             /* its send-once rights are passed on as they are */
   unsigned chases;           /* how often it may have moved its own destination */
+  bool brings_port_back;     /* a port-destroyed notification for a port that has not left TO */
 
   /* Results.  */
   bool circular;  /* it carries TARGET's receive right, so nobody could receive it */
