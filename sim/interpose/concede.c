@@ -99,20 +99,3 @@ concede (struct side side[SIDES])
   each_port (side, sort_both);
   each_port (side, take_same_turns);
 }
-
-bool
-can_be_interposed (const struct side *side, unsigned t)
-{
-  const struct mk_task *space = side->task[t]->space;
-  for (mk_name name = 1; space != NULL && name < space->entries; name++)
-    {
-      const struct mk_port *port = space->entry[name].port;
-      bool own;
-      if (!(space->entry[name].type & MK_TYPE_RECEIVE) || port->nsrequest == NULL)
-        continue;
-      own = port->nsrequest == port;
-      if (port->srights == 0 && (port->sorights > own || port->msgcount > 0))
-        return false;
-    }
-  return true;
-}

@@ -15,11 +15,4 @@
 
 void concede (struct side side[SIDES]);
 
-/* Returns whether task T can be interposed now.  It cannot if one of its ports has a no-senders
-   request that waits for the first sender, while others know the port.  The interposer would be
-   that sender.
-
-   The Hurd's servers have no such ports, except for a moment.  */
-bool can_be_interposed (const struct side *side, unsigned t);
-
 #endif

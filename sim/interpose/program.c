@@ -59,16 +59,6 @@ is_moved (const struct chooser *c, mk_name name)
   return false;
 }
 
-/* An interposer would be the first sender of a port that has only send-once rights
-   (concede.h).  */
-static bool
-can_move (struct chooser *c, mk_name name)
-{
-  struct mk_receive_status s;
-  return mk_get_receive_status (c->space, name, &s) == MK_SUCCESS
-         && (!s.nsrequest || s.srights || s.sorights == 0);
-}
-
 /* Chooses a way to send NAME's right.  A name from which a right is moved appears once in a
    message.  */
 static enum mk_disposition
@@ -82,7 +72,7 @@ choose_way (struct chooser *c, mk_name name)
       ways[count++] = MK_MAKE_SEND;
       ways[count++] = MK_MAKE_SEND_ONCE;
       ways[count++] = MK_MAKE_SEND_ONCE;
-      if (!is_moved (c, name) && can_move (c, name))
+      if (!is_moved (c, name))
         ways[count++] = MK_MOVE_RECEIVE;
     }
   if (type & (MK_TYPE_SEND | MK_TYPE_DEAD_NAME))

@@ -190,11 +190,10 @@ check (struct world *w)
 
 /* Lets interposers begin or end, if the step says so.  */
 static void
-interpose (struct world *w, const struct turn *turn, bool may_attach)
+interpose (struct world *w, const struct turn *turn)
 {
   struct machine_task *task = w->side[INTERPOSED].task[turn->task];
-  if (turn->attach && may_attach && task->space != NULL
-      && processes_attach (&w->processes, task, turn->chance))
+  if (turn->attach && task->space != NULL && processes_attach (&w->processes, task, turn->chance))
     trace (w, "  an interposer attaches to task %u\n", turn->task);
   if (turn->detach && processes_detach (&w->processes))
     trace (w, "  the interposers detach\n");
@@ -204,11 +203,10 @@ static void
 operate (struct world *w, const struct operation *o, const struct turn *turn)
 {
   char text[SIDES][TEXT_BYTES / 4], what[TEXT_BYTES / 2];
-  bool may_attach = can_be_interposed (&w->side[PLAIN], turn->task);
   program_describe (o, what);
   side_do (&w->side[PLAIN], o, text[PLAIN]);
   trace (w, "  %s: %s\n", what, text[PLAIN]);
-  interpose (w, turn, may_attach && can_be_interposed (&w->side[PLAIN], turn->task));
+  interpose (w, turn);
   side_do (&w->side[INTERPOSED], o, text[INTERPOSED]);
   if (strcmp (text[PLAIN], text[INTERPOSED]) != 0)
     violate (w, "answers", "%s: %s; interposed: %s", what, text[PLAIN], text[INTERPOSED]);
