@@ -184,18 +184,6 @@ ends_bare_port (const struct translation *translation, mach_port_t name)
          && (known == NULL || known->bare);
 }
 
-/* Returns the holder that has had the receive right NAME.  That need not be the sender: the kernel
-   sends the right in a port-destroyed notification.  */
-static struct holder *
-last_home (const struct translation *translation, mach_port_t name)
-{
-  const struct known_port *known = ports_known_at (&translation->interposer->ports, name);
-
-  if (known == NULL || (known->home->outside && translation->owner->leaving))
-    return translation->owner; /* a leaving task's own ports count as the outside's */
-  return known->home;
-}
-
 /* Returns whether the message seems to carry the receive right of its own destination, perhaps
    inside another port.
 
@@ -215,7 +203,7 @@ replace_receive (struct translation *translation, mach_port_t name, struct holde
 {
   struct interposer *interposer = translation->interposer;
   struct replacement replacement = { AS_IT_IS, name };
-  struct holder *from;
+  struct holder *from = translation->owner;
 
   if ((translation->from->outside && to->outside) || ends_bare_port (translation, name)
       || chases_own_port (translation))
@@ -223,7 +211,6 @@ replace_receive (struct translation *translation, mach_port_t name, struct holde
       *key = passing_key (translation);
       return replacement;
     }
-  from = last_home (translation, name);
   if (!move_keeps_port (&interposer->ports, name, from, to)
       && is_own_receive (translation, name, to))
     {
