@@ -368,6 +368,7 @@ exchange_rights (struct interposer *interposer, struct holder *holder)
   recall_make_own (&detaching);
   for (size_t i = 0; i < detaching.count; i++)
     put_back_messages (&detaching, &detaching.taken[i]);
+  map_free (&interposer->ports.missing_probes);
   give_all (&detaching);
   interposer->recalling = false;
 }

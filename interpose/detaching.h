@@ -29,6 +29,7 @@ struct own_send_once
   uint8_t *body;
   struct wire_item item;
   uint32_t index;
+  bool is_taken; /* RIGHT is in a struct taken, so it stays until the messages are back */
 };
 
 struct detaching

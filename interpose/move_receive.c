@@ -10,6 +10,17 @@
 
 #include <mach/notify.h>
 
+/* Makes up for the send-once right to PORT that PROBE has used up, if a leaving task misses it.  */
+static void
+replace_missing (const struct ports *ports, const struct probe *probe, mach_port_t port)
+{
+  mach_port_t *place = map_get (&ports->missing_probes, (uint32_t)probe->number);
+  mach_msg_type_name_t type;
+
+  if (place != NULL)
+    mach_port_extract_right (mach_task_self (), port, MACH_MSG_TYPE_MAKE_SEND_ONCE, place, &type);
+}
+
 bool
 drain_port (const struct ports *ports, struct message_queue *queue, struct holder *sender,
             mach_port_t port, bool adopted, int32_t without)
@@ -25,6 +36,8 @@ drain_port (const struct ports *ports, struct message_queue *queue, struct holde
       bool probe = probe_is (ports, header);
 
       probed |= probe;
+      if (probe)
+        replace_missing (ports, (const struct probe *)header, port);
       if (probe || (without != 0 && header->msgh_id == without)
           || (!adopted && MACH_MSGH_BITS_LOCAL (header->msgh_bits) == MACH_MSG_TYPE_PORT_SEND_ONCE))
         mach_msg_destroy (receiver.buffer);

@@ -142,8 +142,11 @@ struct ports
   struct map proxies;    /* by receive right */
   struct map known;      /* by send right */
   struct map send_onces; /* proxies, by send-once right */
-  mach_port_t set;       /* port set: all proxies, and NOTICES */
-  mach_port_t notices;   /* dead-name notifications and probes */
+  /* While a task leaves: by a probe's number, the place for the right that the probe has used up.
+     drain_port makes another right if it finds the probe.  */
+  struct map missing_probes;
+  mach_port_t set;     /* port set: all proxies, and NOTICES */
+  mach_port_t notices; /* dead-name notifications and probes */
   struct holder *holders;
   struct holder *outside;
   struct holder *exec_view; /* the outside too, for the exec server's use of process ports */

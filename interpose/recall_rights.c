@@ -49,6 +49,7 @@ recall (struct detaching *detaching, mach_port_t name, struct own_send_once *own
   struct interposer *interposer = detaching->interposer;
   const struct holder *origin = detaching->holder;
   struct own_send_once *kept;
+  uint32_t number;
 
   while (origin == detaching->holder && MACH_PORT_VALID (name)
          && !leads_to_carried (detaching, name))
@@ -61,11 +62,17 @@ recall (struct detaching *detaching, mach_port_t name, struct own_send_once *own
           detaching->patience_ms -= RECALL_LOOK_MS;
         }
     }
+  number = (uint32_t)interposer->recall.wanted;
   recall_end (interposer);
   if (name != MACH_PORT_NULL)
     return name;
-  if (own->leads_to == NULL) /* the probe died with its port */
-    return MACH_PORT_DEAD;
+  /* The probe has died with its port, or it waits in a port inside a carried one.  */
+  if (own->leads_to == NULL)
+    {
+      if (own->is_taken)
+        ports_map_put (&interposer->ports.missing_probes, number, own->right);
+      return MACH_PORT_DEAD;
+    }
   kept = memory_or_wait (sizeof *kept);
   *kept = *own;
   kept->next = detaching->own;
@@ -73,11 +80,22 @@ recall (struct detaching *detaching, mach_port_t name, struct own_send_once *own
   return MACH_PORT_NULL;
 }
 
+/* Recalls *NAME, a part of a struct taken.  */
 static void
 recall_at (struct detaching *detaching, mach_port_t *name, const struct taken *likely)
 {
+  struct own_send_once own = { .right = name, .likely = likely, .is_taken = true };
+
   if (MACH_PORT_VALID (*name))
-    *name = recall (detaching, *name, &(struct own_send_once){ .right = name, .likely = likely });
+    *name = recall (detaching, *name, &own);
+}
+
+/* Recalls *NAME, a part of a message.  */
+static void
+recall_sent (struct detaching *detaching, mach_port_t *name)
+{
+  if (MACH_PORT_VALID (*name))
+    *name = recall (detaching, *name, &(struct own_send_once){ .right = name });
 }
 
 /* Recalls the send-once rights of OWN.item, a part of a message's body.  */
@@ -93,7 +111,7 @@ recall_item (struct detaching *detaching, struct own_send_once own)
           = array != NULL ? MACH_PORT_NULL : wire_get_port (own.body, &own.item, own.index);
 
       if (array != NULL)
-        recall_at (detaching, &array[own.index], NULL);
+        recall_sent (detaching, &array[own.index]);
       else if (MACH_PORT_VALID (name))
         wire_set_port (own.body, &own.item, own.index, recall (detaching, name, &own));
     }
@@ -110,7 +128,7 @@ recall_in_message (struct detaching *detaching, struct queued_message *queued)
     return;
   queued->recalled = true;
   if (MACH_MSGH_BITS_REMOTE (header->msgh_bits) == MACH_MSG_TYPE_PORT_SEND_ONCE)
-    recall_at (detaching, &header->msgh_remote_port, NULL);
+    recall_sent (detaching, &header->msgh_remote_port);
   if (!(header->msgh_bits & MACH_MSGH_BITS_COMPLEX))
     return;
   wire_walk (&walk, own.body, header->msgh_size - WIRE_HEADER_BYTES);
