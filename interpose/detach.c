@@ -275,6 +275,18 @@ release (struct interposer *interposer, struct known_port *known)
   return false;
 }
 
+/* Returns whether the answer to a call about HOLDER's task has not passed us yet.  */
+static bool
+awaits_answer (const struct ports *ports, const struct holder *holder)
+{
+  const struct map *send_onces = &ports->send_onces;
+
+  for (size_t i = 0; i < send_onces->slots; i++)
+    if (send_onces->keys[i] != 0 && ((const struct proxy *)send_onces->values[i])->about == holder)
+      return true;
+  return false;
+}
+
 /* Keeps calls that use the task's names from the kernel while names are exchanged.  Calls that have
    begun end first, and their answers reach the task: these can carry its rights.  All other calls
    wait, even those that were received already.  */
@@ -284,7 +296,8 @@ hold_calls (struct interposer *interposer, const struct holder *holder)
   any_kernel_port (interposer, holder, hold);
   while (interposer->naming > 0)
     relay_give_way (interposer);
-  recall_fence (interposer);
+  if (awaits_answer (&interposer->ports, holder))
+    recall_fence (interposer);
 }
 
 static bool
