@@ -375,6 +375,7 @@ exchange_rights (struct interposer *interposer, struct holder *holder)
   holder->leaving = true;
   take_all (&detaching);
   recall_rights (&detaching);
+  holder->recalled = true;
   stop_senders (&detaching);
   for (size_t i = 0; i < detaching.count; i++)
     come_home (&detaching, &detaching.taken[i]);

@@ -204,7 +204,7 @@ move_keeps_port (const struct ports *ports, mach_port_t name, const struct holde
 {
   const struct known_port *known = ports_known_at (ports, name);
 
-  return from->leaving && !from->outside && to->outside && (known == NULL || known->home->outside);
+  return from->recalled && !from->outside && to->outside && (known == NULL || known->home->outside);
 }
 
 /* Gives the messages in PORT, which FROM has not received, the outside's names.  */

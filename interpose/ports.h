@@ -41,6 +41,7 @@ struct holder
   bool dead;       /* the task has ended */
   bool tracked;    /* the task's own rights are replaced by ours */
   bool leaving;    /* the task is getting its rights back; a right that we do not know is its own */
+  bool recalled;   /* and its send-once rights have been recalled */
   uint32_t number; /* the watcher's; 0: none */
   int32_t pid;     /* 0: not known */
   struct known_port *task; /* its kernel port; may be freed if OUTSIDE or DEAD is set */

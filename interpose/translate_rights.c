@@ -144,6 +144,9 @@ replace_send_once (struct translation *translation, mach_port_t name, struct hol
 {
   struct replacement replacement = { BY_SEND_ONCE, name };
 
+  /* recall_rights may still find the message.  It would use up a right that leads to no proxy.  */
+  if (translation->to->leaving && !translation->to->recalled)
+    to = translation->to;
   if (translation->recalled || (translation->from->outside && to->outside)
       || (translation->from != to
           && translation->owner == to)) /* a task has asked for its own right */
