@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Shared by ports.c, send_once.c and adopted_proxy.c.  */
+/* Details of ports.h, for the files that make and end proxies.  */
 #ifndef INTERPOSE_PORTS_INTERNAL_H
 #define INTERPOSE_PORTS_INTERNAL_H
 

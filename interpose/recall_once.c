@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "interpose/recall_once.h"
 
+#include "interpose/ports_internal.h"
 #include "interpose/threads.h"
 
 #include <time.h>
@@ -84,6 +85,19 @@ recall_fence (struct interposer *interposer)
     pthread_cond_wait (&interposer->changed, &interposer->lock);
 }
 
+/* Sets whether drain_port replaces the wanted probe's right.  Another thread can find that probe in
+   a port that moves.  */
+static void
+expect_drained (struct interposer *interposer, bool expect)
+{
+  struct map *missing = &interposer->ports.missing_probes;
+
+  if (expect)
+    ports_map_put (missing, (uint32_t)interposer->recall.wanted, &interposer->recall.found);
+  else
+    map_remove (missing, (uint32_t)interposer->recall.wanted);
+}
+
 /* Our ports get messages in the order in which they were sent.  So if the fence comes before the
    probe, the probe went elsewhere, unless another interposer passes it on.  */
 mach_port_t
@@ -98,9 +112,11 @@ recall_once (struct interposer *interposer, mach_port_t name, const struct holde
   recall->wanted = ++recall->last;
   if (!probe_send (&interposer->ports, name, recall->wanted))
     return name;
+  expect_drained (interposer, true);
   number = send_fence (interposer);
   while (!recall->came && recall->fenced < number)
     pthread_cond_wait (&interposer->changed, &interposer->lock);
+  expect_drained (interposer, false);
   *origin = recall->origin;
   return recall->found;
 }
@@ -108,9 +124,11 @@ recall_once (struct interposer *interposer, mach_port_t name, const struct holde
 mach_port_t
 recall_later (struct interposer *interposer, const struct holder **origin)
 {
+  expect_drained (interposer, true);
   pthread_mutex_unlock (&interposer->lock);
   nanosleep (&(struct timespec){ 0, RECALL_LOOK_MS * 1000000 }, NULL);
   pthread_mutex_lock (&interposer->lock);
+  expect_drained (interposer, false);
   *origin = interposer->recall.origin;
   return interposer->recall.found;
 }
