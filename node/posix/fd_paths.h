@@ -5,11 +5,12 @@
 
 #include "files.h"
 
-/* A descriptor of /dev/fd has the port of this empty directory of the machine.  */
+/* A descriptor of /dev/fd has the port of this empty directory.  It lies below the process's own
+   root, or its ".." would lead out of a changed root.  */
 #define FD_FOLDER_STAND_IN "/var/empty"
 
-/* Returns the number that is the first name in NAMES, or -1.  Then *REST is what follows it: empty,
-   or a slash and more.  */
+/* Returns the number that is the first name in NAMES, or -1.  *REST is the text behind a number:
+   empty, or a slash and more.  */
 int fd_of_name (const char *names, const char **rest);
 /* The same for the descriptor that PATH names or leads through.  PATH begins at DIRFD.  */
 int fd_of_path (int dirfd, const char *path, const char **rest);

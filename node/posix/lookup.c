@@ -201,6 +201,27 @@ port_of_descriptor (int fd, mach_port_t *port)
   return true;
 }
 
+/* Opens the stand-in for the folder of all descriptors.  LOOKUP_TO_SEND keeps links from leading
+   back to a descriptor, and so to this function.  */
+static int
+open_fd_folder (int flags, mach_port_t *port)
+{
+  return lookup_from (MACH_PORT_NULL, &FD_FOLDER_STAND_IN[1], flags | LOOKUP_TO_SEND, 0, port);
+}
+
+/* Like port_of_descriptor, for a path that goes on below /dev/fd/N.  Such a path could leave a
+   changed root, so the root must have the folder.  */
+static bool
+enter_descriptor (int fd, mach_port_t *port)
+{
+  mach_port_t folder;
+
+  if (open_fd_folder (0, &folder))
+    return false;
+  drop_port (folder);
+  return port_of_descriptor (fd, port);
+}
+
 /* Opens the file of FD again, with FLAGS.  */
 static int
 open_descriptor (int fd, int flags, mach_port_t *result)
@@ -342,7 +363,7 @@ follow_names (mach_port_t from, struct remains remains, int flags, unsigned mode
           directory = MACH_PORT_NULL;
           if (fd >= 0 && may_be_own && rest[0] == '\0' && last)
             return open_descriptor (fd, flags, result);
-          if (fd >= 0 && may_be_own && port_of_descriptor (fd, &directory))
+          if (fd >= 0 && may_be_own && enter_descriptor (fd, &directory))
             {
               path = rest;
               continue;
@@ -421,7 +442,7 @@ lookup_part (int dirfd, const char *path, size_t length, int flags, unsigned mod
   int fd = fd_of_path (dirfd, path, &names), error;
 
   if (fd >= 0 && names < end) /* NAMES keeps its slash, which asks for a directory */
-    error = port_of_descriptor (fd, &directory) ? 0 : HURD_ENOENT;
+    error = enter_descriptor (fd, &directory) ? 0 : HURD_ENOENT;
   else
     {
       error = starting_point (dirfd, path, &directory);
@@ -487,7 +508,7 @@ path_lookup (int dirfd, const char *path, int flags, unsigned mode, mach_port_t 
   if (fd >= 0 && rest[0] == '\0')
     return open_descriptor (fd, flags & ~LOOKUP_TO_SEND, port);
   if (path_is_fd_folder (dirfd, path))
-    return machine_lookup_to (FD_FOLDER_STAND_IN, flags, port);
+    return open_fd_folder (flags, port);
   error = lookup_in_proc (path, flags, port);
   return error == HURD_ENOENT ? lookup_part (dirfd, path, strlen (path), flags, mode, port) : error;
 }

@@ -421,12 +421,26 @@ is_root (const char *path)
          && root.st_ino == status.st_ino;
 }
 
+/* OUTSIDE is a directory of the old root.  */
+static void
+stay_out_of_descriptors (int outside)
+{
+  dup2 (outside, 40);
+  check (symlink ("/dev/fd/40/jail", "/link") == 0 && error_of (access ("/link", F_OK)) == ENOENT
+             && error_of (access ("/dev/fd/40/jail", F_OK)) == ENOENT,
+         "... has-no-path-below-a-descriptor", "%m");
+  check (error_of (access ("/dev/fd", F_OK)) == ENOENT, "... nor-a-list-of-them", "%m");
+  mkdir ("/var", 0755), mkdir ("/var/empty", 0755);
+  check (chdir ("/dev/fd") == 0 && is_root ("../../.."), "... unless-it-has-the-folder", "%m");
+  chdir ("/mount");
+}
+
 /* The current directory is "jail/inner".  */
 static void
 live_in_new_root (void)
 {
   char path[PATH_MAX] = "";
-  int ends[2], status = -1;
+  int ends[2], status = -1, outside = open ("../..", O_PATH);
 
   check (chroot ("..") == 0 && is_root ("/..") && is_root ("/inner/../.."), "chroot", "%m");
   check (is_root ("../..") && getcwd (path, sizeof path) && strcmp (path, "/inner") == 0,
@@ -439,6 +453,7 @@ live_in_new_root (void)
     _exit (execl ("/program", "program", "confined", NULL));
   wait (&status);
   check (status == 0, "... and-programs", "status %#x", status);
+  stay_out_of_descriptors (outside);
   check (chroot ("/inner") == 0 && !is_root (".") && is_root ("../inner"),
          "... leaves-a-directory-outside", "%m");
 }
