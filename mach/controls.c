@@ -156,7 +156,7 @@ add_reference (mach_port_t port)
   return mach_port_mod_refs (mach_task_self (), port, MACH_PORT_RIGHT_SEND, 1) == KERN_SUCCESS;
 }
 
-/* Makes PORT a key of CONTROL.  False: nothing has changed.  */
+/* Makes PORT a key of CONTROL, with a new reference.  False: nothing has changed.  */
 static bool
 enter (struct controls *controls, mach_port_t port, struct control *control)
 {
@@ -450,9 +450,9 @@ return_dirty_pages (struct controls *controls, struct control *control, uint64_t
   object_pages_free (&list);
 }
 
-/* The pages of an object without a proxy would only wait in its port, where nobody counts them.  So
-   they stay, but a pager of this machine may have taken some.  Those that it has added are not the
-   peers' concern.  */
+/* Counts the dirty pages of an object without a proxy anew.  The kernel keeps them, because
+   returned pages would wait in the object's port, where nobody counts them.  The count never grows
+   here: the pages of a local pager are not the peers' concern.  */
 static void
 count_kept_pages (struct controls *controls, struct control *control)
 {

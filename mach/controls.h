@@ -17,8 +17,8 @@
    and a pager here can change the pages unseen.  So no check of pages succeeds until the right
    leaves again, and the record asks the kernel anew.
 
-   A page counts as dirty if it is changed, precious or writable.  The kernel cannot just drop such a
-   page.  The kernel returns dirty pages when memory is so short that netmsg cannot run, or all at
+   A page counts as dirty if it is changed, precious or writable.  The kernel cannot just drop such
+   a page.  The kernel returns dirty pages when memory is so short that netmsg cannot run, or all at
    once when a mapping ends.  So netmsg counts them, and makes the kernel return them earlier.
 
    Offsets are in bytes.  A range is from FROM up to TO, without TO.  The caller holds the bridge's
@@ -35,7 +35,7 @@
 /* All zero at first, except dirty_bytes_max.  */
 struct controls
 {
-  struct map records;                    /* name of a control port -> struct control */
+  struct map records;                    /* control port, or name port -> struct control */
   uint64_t dirty_bytes, dirty_bytes_max; /* of all records */
   bool closed; /* netmsg stops, so the kernel gets no more messages from pagers */
 };
@@ -46,7 +46,7 @@ void controls_see_off (struct controls *controls, uint32_t proxy,
                        const struct wire_message *message);
 
 /* Tells that PROXY stands for the object with the name port NAME, which stays the caller's.
-   Returns whether PROXY takes over dirty pages.  */
+   Returns whether the object has dirty pages already.  False also if no record can be made.  */
 bool controls_begin (struct controls *controls, uint32_t proxy, mach_port_t name);
 
 /* Lets the other functions find a record by PORT, if that is its control port.  PORT stays the
@@ -59,10 +59,10 @@ void controls_proxy_closes (struct controls *controls, uint32_t proxy);
 /* Ends the record of the memory object OBJECT, which has no proxy.  OBJECT stays the caller's.  */
 void controls_object_is_lost (struct controls *controls, mach_port_t object);
 
-/* Ends the records that began at PROXY, because no more messages leave through it.  */
+/* Ends the records of PROXY, because no more messages leave through it.  */
 void controls_proxy_ends (struct controls *controls, uint32_t proxy);
 
-/* Stores in *HISTORY what the records that began at PROXY know.  */
+/* Stores in *HISTORY all that the records of PROXY know.  */
 void controls_history (const struct controls *controls, uint32_t proxy,
                        struct page_history *history);
 

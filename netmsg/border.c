@@ -117,8 +117,8 @@ sender_may_use (void *argument, mach_port_t right)
   return may_use (sender->service, sender->member, right);
 }
 
-/* No directory serves these messages.  So they may go to a parent, since any program can call a
-   memory object one.  */
+/* Any program can declare a memory object to be a parent.  Requests for a pager may still go to
+   that port, because no directory serves them.  */
 static bool
 is_for_pager (const mach_msg_header_t *message)
 {

@@ -294,8 +294,8 @@ socket_pair (struct socket *one, struct socket *other)
 }
 
 /* Makes the datagram socket CLIENT write to OUT, and takes the reference over.  CLIENT then takes
-   datagrams only from the socket that reads OUT.  A peer that IS_FAR sends through a new socket each
-   time, so CLIENT must take all.  */
+   datagrams only from the socket that reads OUT.  A peer that IS_FAR sends through a new socket
+   each time, so CLIENT must take all.  */
 static void
 redirect (struct socket *client, struct channel *out, bool is_far)
 {

@@ -8,7 +8,6 @@
 #include "epoll.h"
 #include "files.h"
 #include "guard.h"
-#include "guard.h"
 #include "prototypes.h"
 #include <limits.h>
 #include <string.h>
