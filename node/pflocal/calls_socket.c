@@ -122,6 +122,8 @@ S_socket_bind (mach_port_t port, mach_port_t reply, mach_msg_type_name_t reply_t
     return error;
   if (!address)
     return HURD_EADDRNOTAVAIL;
+  if (address->is_none)
+    return HURD_EAFNOSUPPORT;
   if (address->taken)
     return HURD_EADDRINUSE;
   if (user->socket->name && user->socket->name->name)
@@ -221,7 +223,12 @@ S_socket_create_address (mach_port_t server, mach_port_t reply, mach_msg_type_na
                          int type, const_data_t name, mach_msg_type_number_t name_count,
                          mach_port_t *address, mach_msg_type_name_t *address_type)
 {
-  return make_named (server, type, name, name_count, address, address_type);
+  if (type != HURD_AF_UNSPEC)
+    return make_named (server, type, name, name_count, address, address_type);
+  error_t error = make_named (server, HURD_AF_LOCAL, NULL, 0, address, address_type);
+  if (!error)
+    address_of (*address)->is_none = true;
+  return error;
 }
 
 /* Makes the address of a named pipe.  A file server that runs as root must not pass it on to

@@ -308,6 +308,16 @@ redirect (struct socket *client, struct channel *out, bool is_far)
   socket_renew (client, HURD_SELECT_WRITE);
 }
 
+static error_t
+disconnect (struct socket *client)
+{
+  if (client->type != TYPE_DATAGRAM)
+    return HURD_EAFNOSUPPORT;
+  redirect (client, NULL, false);
+  client->connected = false;
+  return 0;
+}
+
 bool
 socket_may_send (const struct socket *sender, const struct channel *to)
 {
@@ -348,6 +358,8 @@ socket_connect_to (struct socket *client, struct address *address)
 {
   struct socket *listener = address->bound, *server;
   struct address *client_name;
+  if (address->is_none)
+    return disconnect (client);
   if (!listener)
     return HURD_ECONNREFUSED;
   if (client->type == TYPE_DATAGRAM)
@@ -423,7 +435,7 @@ socket_shut (struct socket *socket, int direction)
 {
   bool pipe = direction & HURD_SHUT_PIPE;
   direction &= ~HURD_SHUT_PIPE;
-  if (direction < SHUT_READING || direction > SHUT_BOTH)
+  if (direction < SHUT_READING || direction > SHUT_BOTH || (pipe && socket->type != TYPE_STREAM))
     return HURD_EINVAL;
   if (socket->listening)
     {

@@ -343,6 +343,7 @@ enum hurd_signal {
 
 /* An address in a message begins with a byte for its length and one for its family.  The rest is as
    in musl's sockaddr.  */
+#define HURD_AF_UNSPEC 0
 #define HURD_AF_LOCAL 1
 #define HURD_AF_INET 2
 #define HURD_AF_INET6 26

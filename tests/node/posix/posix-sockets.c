@@ -437,6 +437,9 @@ test_connected_datagrams (void)
          "connected-datagram-socket-refuses-strangers", "%s", strerror (errno));
   sendto (peer, "p", 1, 0, first, sizeof *names);
   check (read (receiver, &byte, 1) == 1 && byte == 'p', "... and hears its peer", "%c", byte);
+  check (connect (receiver, &(struct sockaddr){ AF_UNSPEC }, sizeof (struct sockaddr)) == 0
+             && write (receiver, "r", 1) < 0 && write (stranger, "s", 1) == 1,
+         "... until it is disconnected", "%s", strerror (errno));
   close (receiver), close (peer), close (stranger);
   unlink (names[0].sun_path), unlink (names[1].sun_path);
 }
