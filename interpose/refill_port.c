@@ -10,6 +10,7 @@
 #include "core/wire/wire.h"
 #include "interpose/move_receive.h"
 
+#include <stdint.h>
 #include <stdlib.h>
 
 #define FNV_PRIME UINT64_C (0x100000001b3)
@@ -128,14 +129,19 @@ refill_port (struct interposer *interposer, struct known_port *known, bool share
 void
 refill_private_port (struct interposer *interposer, struct message_queue *queue, mach_port_t port)
 {
+  uint32_t count = queue->count;
   struct queued_message *queued;
+  uint64_t *digests;
 
+  if (count == 0)
+    return;
+  digests = digest_queue (queue);
   mach_port_set_qlimit (mach_task_self (), port, PORT_ROOM);
-  for (unsigned place = 0; (queued = queue_take (queue)) != NULL; place++)
+  while ((queued = queue_take (queue)) != NULL)
     {
       relay_put_back (interposer, queued, port,
-                      queued->by_send_once || place >= PORT_ROOM ? MACH_MSG_TYPE_MAKE_SEND_ONCE
-                                                                 : MACH_MSG_TYPE_MAKE_SEND);
+                      queued->by_send_once ? MACH_MSG_TYPE_MAKE_SEND_ONCE : MACH_MSG_TYPE_MAKE_SEND);
       queued_free (&interposer->ports, queued);
     }
+  restore_order (interposer, port, digests, count);
 }

@@ -11,9 +11,10 @@
    meanwhile.  */
 void refill_port (struct interposer *interposer, struct known_port *known, bool shared);
 
-/* Puts QUEUE's messages back into PORT, a receive right of ours that only a leaving task knows.
-   Their rights get the outside's names.  Changes the port's queue limit.  Releases the lock
-   meanwhile.  */
+/* Puts QUEUE's messages back into PORT, a leaving task's receive right that is ours now.  The
+   outside has no proxy for PORT, but may have got a right to PORT itself; its new messages come
+   behind QUEUE's.  The rights in QUEUE's messages get the outside's names.  May change the port's
+   queue limit.  Releases the lock meanwhile.  */
 void refill_private_port (struct interposer *interposer, struct message_queue *queue,
                           mach_port_t port);
 

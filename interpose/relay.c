@@ -209,7 +209,7 @@ relay_put_back (struct interposer *interposer, struct queued_message *queued, ma
   translation.to = translation.body_to = interposer->ports.outside;
   translation.recalled = queued->recalled;
   translate (&translation, port, disposition);
-  send_at_once (interposer, &queued->header);
+  send_to_own_port (interposer, &queued->header);
   translation_end (&translation);
 }
 

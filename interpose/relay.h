@@ -69,8 +69,8 @@ void relay_pass_soon (struct interposer *interposer, struct known_port *known);
    were none.  */
 bool relay_end_waits (struct interposer *interposer, const struct holder *holder);
 
-/* Puts QUEUED back into PORT, from which it came.  Only the home knew PORT, whose receive right is
-   ours now.  The message's rights get the outside's names.  */
+/* Puts QUEUED back into PORT, from which it came.  PORT's receive right is ours.  DISPOSITION makes
+   the right by which the message goes if it finds room.  Its rights get the outside's names.  */
 void relay_put_back (struct interposer *interposer, struct queued_message *queued, mach_port_t port,
                      mach_msg_type_name_t disposition);
 

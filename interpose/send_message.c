@@ -138,16 +138,22 @@ send_unsent (struct interposer *interposer)
     }
 }
 
-/* Sends HEADER, which the kernel has given back, by a send-once right.  KNOWN is full, and its
-   receive right is ours.  */
-static void
-send_past_limit (struct interposer *interposer, struct known_port *known, mach_msg_header_t *header)
+void
+send_to_own_port (struct interposer *interposer, mach_msg_header_t *header)
 {
-  repeated_rights_restore (header);
-  known->urefs++; /* the send right by which it was to go */
-  header->msgh_bits
-      = (header->msgh_bits & ~MACH_MSGH_BITS_REMOTE_MASK) | MACH_MSG_TYPE_MAKE_SEND_ONCE;
-  send_at_once (interposer, header);
+  mach_msg_return_t result = send_if_room (header);
+
+  if (result == MACH_SEND_TIMED_OUT)
+    {
+      repeated_rights_restore (header);
+      /* The kernel has given back the send right by which the message was to go.  */
+      mach_port_deallocate (mach_task_self (), header->msgh_remote_port);
+      header->msgh_bits
+          = (header->msgh_bits & ~MACH_MSGH_BITS_REMOTE_MASK) | MACH_MSG_TYPE_MAKE_SEND_ONCE;
+      send_at_once (interposer, header);
+    }
+  else if (result != MACH_MSG_SUCCESS)
+    send_nowhere (interposer, header);
 }
 
 static void
@@ -155,9 +161,7 @@ send_to_task (struct interposer *interposer, struct known_port *known, mach_msg_
 {
   mach_msg_return_t result = send_if_room (header);
 
-  if (result == MACH_SEND_TIMED_OUT && known->refilling)
-    send_past_limit (interposer, known, header);
-  else if (result == MACH_SEND_TIMED_OUT)
+  if (result == MACH_SEND_TIMED_OUT)
     {
       struct unsent *unsent = memory_or_wait (sizeof *unsent + header->msgh_size);
 
@@ -370,7 +374,9 @@ send_request (struct interposer *interposer, struct known_port *known,
 {
   mach_msg_header_t *header = translation->header;
 
-  if (ports_kind (known) != PORT_OF_KERNEL)
+  if (known->refilling)
+    send_to_own_port (interposer, header);
+  else if (ports_kind (known) != PORT_OF_KERNEL)
     send_to_task (interposer, known, header);
   else if (has_send_once_reply (header))
     send_counted (interposer, known, translation);

@@ -36,6 +36,14 @@ let_run (void)
     coroutines_pass_time ();
 }
 
+/* Lets the interposer make a few calls, so that it is faster than a task that sends in between.  */
+static void
+let_run_briefly (void)
+{
+  for (unsigned turn = 0; turn < 4; turn++)
+    let_run ();
+}
+
 static void
 rest (void)
 {
@@ -379,7 +387,8 @@ no_senders_at_once (void)
   receive_id (TRACED, port.receive, MK_NOTIFY_NO_SENDERS);
 }
 
-/* Another message comes at each turn of the interposer that detaches.  */
+/* --- messages that come all through a detach -------------------------------------------------- */
+
 static void
 send_once_during_detach (void)
 {
@@ -393,11 +402,31 @@ send_once_during_detach (void)
   for (int32_t i = 0; i < MESSAGES; i++)
     {
       send_once (OTHER, once[i], ID_FIRST + i);
-      for (unsigned turn = 0; turn < 4; turn++)
-        let_run ();
+      let_run_briefly ();
     }
   rest ();
   for (int32_t i = 0; i < MESSAGES; i++)
+    receive_id (TRACED, port.receive, ID_FIRST + i);
+}
+
+/* OTHER gets its right from the kernel, so the interposer does not stand before the port.  */
+static void
+fill_private_port_during_detach (void)
+{
+  struct named_port port;
+  int32_t sent = 0;
+  attach (TRACED);
+  port = new_port (TRACED, OTHER, MACH_PORT_QLIMIT_MAX);
+  while (sent < (int32_t)MACH_PORT_QLIMIT_MAX)
+    send_id (OTHER, port.send, ID_FIRST + sent++);
+  dr_assert (processes_detach (&processes));
+  while (processes_are_busy (&processes))
+    {
+      struct mk_message next = { .id = ID_FIRST + sent, .remote = { port.send, MK_COPY_SEND } };
+      sent += mk_send (space (OTHER), &next) == MK_SUCCESS;
+      let_run_briefly ();
+    }
+  for (int32_t i = 0; i < sent; i++)
     receive_id (TRACED, port.receive, ID_FIRST + i);
 }
 
@@ -510,6 +539,7 @@ static const struct
   { "move-before-first-sender", move_before_first_sender },
   { "no-senders-at-once", no_senders_at_once },
   { "send-once-during-detach", send_once_during_detach },
+  { "fill-private-port-during-detach", fill_private_port_during_detach },
   { "many-waits", many_waits },
   { "many-lasting-calls", many_lasting_calls },
   { "wait-without-threads", wait_without_threads },
