@@ -83,13 +83,15 @@ has_more_than (mach_port_t port, uint32_t count)
 
 /* Puts PORT's intruders behind the COUNT messages of DIGESTS, and frees DIGESTS.  The queue limit
    0 keeps most senders out meanwhile.  It does not stop send-once rights or the kernel, so this
-   repeats.  */
+   repeats.  Each round takes longer than the last, so a steady sender would win for ever.  After
+   INTRUDERS_MAX intruders the order stays as it is.  */
 static void
 restore_order (struct interposer *interposer, mach_port_t port, uint64_t *digests, uint32_t count)
 {
   struct ports *ports = &interposer->ports;
+  uint32_t most = count + INTRUDERS_MAX;
 
-  while (has_more_than (port, count))
+  while (count < most && has_more_than (port, count))
     {
       struct message_queue queue;
       struct queued_message *queued;
@@ -140,7 +142,8 @@ refill_private_port (struct interposer *interposer, struct message_queue *queue,
   while ((queued = queue_take (queue)) != NULL)
     {
       relay_put_back (interposer, queued, port,
-                      queued->by_send_once ? MACH_MSG_TYPE_MAKE_SEND_ONCE : MACH_MSG_TYPE_MAKE_SEND);
+                      queued->by_send_once ? MACH_MSG_TYPE_MAKE_SEND_ONCE
+                                           : MACH_MSG_TYPE_MAKE_SEND);
       queued_free (&interposer->ports, queued);
     }
   restore_order (interposer, port, digests, count);

@@ -12,6 +12,7 @@
 #include "sim/interpose/posix_threads.h"
 #include "sim/interpose/processes.h"
 #include "sim/interpose/side.h"
+#include "sim/kernel/internal.h"
 
 enum { TURNS_MAX = 200000, ID_FIRST = 100, ID_SECOND };
 enum { TRACED, OTHER, THIRD };
@@ -430,6 +431,33 @@ fill_private_port_during_detach (void)
     receive_id (TRACED, port.receive, ID_FIRST + i);
 }
 
+/* Sends as GNU Mach itself does, which ignores the queue limit.  */
+static void
+send_as_kernel (mk_name to, int32_t id)
+{
+  struct mk_port *port = mk_lookup (space (OTHER), to)->port;
+  uint32_t limit = port->qlimit;
+  port->qlimit = port->msgcount + 1;
+  send_id (OTHER, to, id);
+  port->qlimit = limit;
+}
+
+static void
+kernel_sends_during_detach (void)
+{
+  struct named_port port = new_port (TRACED, OTHER, 1);
+  for (unsigned i = 0; i < 20; i++)
+    send_as_kernel (port.send, ID_FIRST);
+  attach (TRACED);
+  dr_assert (processes_detach (&processes));
+  while (processes_are_busy (&processes))
+    {
+      send_as_kernel (port.send, ID_SECOND);
+      let_run_briefly ();
+    }
+  receive_id (TRACED, port.receive, ID_FIRST);
+}
+
 /* --- calls that last -------------------------------------------------------------------------- */
 
 static void
@@ -540,6 +568,7 @@ static const struct
   { "no-senders-at-once", no_senders_at_once },
   { "send-once-during-detach", send_once_during_detach },
   { "fill-private-port-during-detach", fill_private_port_during_detach },
+  { "kernel-sends-during-detach", kernel_sends_during_detach },
   { "many-waits", many_waits },
   { "many-lasting-calls", many_lasting_calls },
   { "wait-without-threads", wait_without_threads },
