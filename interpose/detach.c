@@ -384,6 +384,9 @@ exchange_rights (struct interposer *interposer, struct holder *holder)
     put_back_messages (&detaching, &detaching.taken[i]);
   map_free (&interposer->ports.missing_probes);
   give_all (&detaching);
+  /* Our rights to the task's old ports make us a sender of its new ones.  They must end before the
+     task's held calls go on, because these may ask for no-senders.  */
+  ports_drop_extras (&interposer->ports);
   interposer->recalling = false;
 }
 
