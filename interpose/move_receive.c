@@ -9,6 +9,7 @@
 #include "mach/send_once.h"
 
 #include <mach/notify.h>
+#include <stdint.h>
 
 /* Makes up for the send-once right to PORT that PROBE has used up, if a leaving task misses it.  */
 static void
@@ -21,20 +22,33 @@ replace_missing (const struct ports *ports, const struct probe *probe, mach_port
     mach_port_extract_right (mach_task_self (), port, MACH_MSG_TYPE_MAKE_SEND_ONCE, place, &type);
 }
 
+static uint32_t
+count_messages (mach_port_t port)
+{
+  mach_port_status_t status = { 0 };
+
+  mach_port_get_receive_status (mach_task_self (), port, &status);
+  return status.mps_msgcount;
+}
+
 bool
 drain_port (const struct ports *ports, struct message_queue *queue, struct holder *sender,
             mach_port_t port, bool adopted, int32_t without)
 {
   struct receiver receiver;
+  uint32_t taken = 0, most = UINT32_MAX;
   bool probed = false;
 
   if (!receiver_init (&receiver))
     return false;
-  while (receiver_next (&receiver, port, MACH_RCV_TIMEOUT, 0) == MACH_MSG_SUCCESS)
+  while (taken < most && receiver_next (&receiver, port, MACH_RCV_TIMEOUT, 0) == MACH_MSG_SUCCESS)
     {
       const mach_msg_header_t *header = receiver.buffer;
       bool probe = probe_is (ports, header);
 
+      /* Senders can be faster than we are, so the port may never be empty.  */
+      if (++taken == DRAIN_UNCOUNTED)
+        most = taken + count_messages (port);
       probed |= probe;
       if (probe)
         replace_missing (ports, (const struct probe *)header, port);

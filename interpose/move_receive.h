@@ -30,9 +30,9 @@ void replace_no_senders (struct interposer *interposer, struct holder *holder, m
                          mach_port_t *request);
 
 /* Receives all messages from PORT, a receive right of ours in no port set, and puts them into QUEUE
-   as sent by SENDER.  Drops probes and messages with the id WITHOUT.  If PORT was not ADOPTED, also
-   drops the one message that may have come by a send-once right: the end of our own notification
-   request. Returns whether there was a probe.  */
+   as sent by SENDER.  Messages that come meanwhile may stay in PORT.  Drops probes and messages
+   with the id WITHOUT.  If PORT was not ADOPTED, also drops the one message that may have come by a
+   send-once right: the end of our own notification request.  Returns whether there was a probe.  */
 bool drain_port (const struct ports *ports, struct message_queue *queue, struct holder *sender,
                  mach_port_t port, bool adopted, int32_t without);
 

@@ -388,7 +388,7 @@ no_senders_at_once (void)
   receive_id (TRACED, port.receive, MK_NOTIFY_NO_SENDERS);
 }
 
-/* --- messages that come all through a detach -------------------------------------------------- */
+/* --- messages that come all the time ---------------------------------------------------------- */
 
 static void
 send_once_during_detach (void)
@@ -418,14 +418,13 @@ fill_private_port_during_detach (void)
   int32_t sent = 0;
   attach (TRACED);
   port = new_port (TRACED, OTHER, MACH_PORT_QLIMIT_MAX);
-  while (sent < (int32_t)MACH_PORT_QLIMIT_MAX)
-    send_id (OTHER, port.send, ID_FIRST + sent++);
   dr_assert (processes_detach (&processes));
   while (processes_are_busy (&processes))
     {
       struct mk_message next = { .id = ID_FIRST + sent, .remote = { port.send, MK_COPY_SEND } };
-      sent += mk_send (space (OTHER), &next) == MK_SUCCESS;
-      let_run_briefly ();
+      for (; mk_send (space (OTHER), &next) == MK_SUCCESS; next.id++)
+        sent++;
+      let_run ();
     }
   for (int32_t i = 0; i < sent; i++)
     receive_id (TRACED, port.receive, ID_FIRST + i);
@@ -442,20 +441,24 @@ send_as_kernel (mk_name to, int32_t id)
   port->qlimit = limit;
 }
 
+/* The port is never empty during the attach, and gets more and more messages during the detach.  */
 static void
-kernel_sends_during_detach (void)
+kernel_keeps_sending (void)
 {
   struct named_port port = new_port (TRACED, OTHER, 1);
-  for (unsigned i = 0; i < 20; i++)
-    send_as_kernel (port.send, ID_FIRST);
-  attach (TRACED);
+  const struct mk_port *original = mk_lookup (space (OTHER), port.send)->port;
+  unsigned sent = 0;
+  dr_assert (processes_attach (&processes, side.task[TRACED], 0));
+  for (; processes_are_busy (&processes); let_run ())
+    for (; original->msgcount < 200; sent++)
+      send_as_kernel (port.send, ID_FIRST);
   dr_assert (processes_detach (&processes));
-  while (processes_are_busy (&processes))
+  for (; processes_are_busy (&processes); sent++)
     {
       send_as_kernel (port.send, ID_SECOND);
       let_run_briefly ();
     }
-  receive_id (TRACED, port.receive, ID_FIRST);
+  dr_assert (original->msgcount == sent);
 }
 
 /* --- calls that last -------------------------------------------------------------------------- */
@@ -568,7 +571,7 @@ static const struct
   { "no-senders-at-once", no_senders_at_once },
   { "send-once-during-detach", send_once_during_detach },
   { "fill-private-port-during-detach", fill_private_port_during_detach },
-  { "kernel-sends-during-detach", kernel_sends_during_detach },
+  { "kernel-keeps-sending", kernel_keeps_sending },
   { "many-waits", many_waits },
   { "many-lasting-calls", many_lasting_calls },
   { "wait-without-threads", wait_without_threads },
