@@ -30,7 +30,7 @@
    others leave.  */
 #define KERNEL_CALLS_MAX 2048
 
-/* Messages that fit into a port while nobody else can send to it.  */
+/* The queue limit of a port while we put its waiting messages in.  */
 #define PORT_ROOM MACH_PORT_QLIMIT_MAX
 
 #endif

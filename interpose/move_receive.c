@@ -148,7 +148,7 @@ let_in (struct interposer *interposer, struct known_port *known, struct known_po
   ports_look_later (&interposer->ports, stopped);
 }
 
-/* Replaces *REQUEST, which ORIGIN has had, by HOLDER's right to a proxy.  */
+/* Replaces *REQUEST, a send-once right that moves from ORIGIN to HOLDER, by one to a proxy.  */
 static void
 pass_request (struct interposer *interposer, struct holder *holder, struct holder *origin,
               mach_port_t *request)
@@ -242,8 +242,8 @@ move_receive (struct interposer *interposer, mach_port_t name, struct holder *fr
   mach_port_status_t status = { .mps_qlimit = MACH_PORT_QLIMIT_DEFAULT };
 
   mach_port_get_receive_status (self, name, &status);
-  /* The notification brings the port back with TO's names in its messages.  A task that is leaving
-     must not leave more proxies behind.  */
+  /* A port-destroyed notification brings the port back with TO's names in its messages.  A task
+     that is leaving must not leave more proxies behind.  */
   if (!from->leaving || from->outside)
     pass_request (interposer, to, from, &destroyed);
   if (from->outside && !to->outside)

@@ -9,13 +9,13 @@
 /* FROM sends the receive right NAME, which has come to us, to TO.  Returns the receive right that
    TO gets instead; the caller owns it.  *KNOWN is the port, or NULL if we keep no record.  The
    messages that wait for the port are in the returned right already, because TO can send there
-   without us from now on.  CHASES is that of the message's translation.  Releases the lock
-   meanwhile.  */
+   without us from now on.  CHASES counts how often the message may have moved its own
+   destination.  Releases the lock meanwhile.  */
 mach_port_t move_receive (struct interposer *interposer, mach_port_t name, struct holder *from,
                           struct holder *to, unsigned chases, struct known_port **known);
 
-/* Returns whether move_receive returns NAME itself, because FROM is leaving and no other holder
-   has a proxy for the port.  FROM's own send rights to the port stay as they are, too.  */
+/* Returns whether move_receive returns NAME itself, because FROM is leaving and the outside
+   has no proxy for the port.  FROM's own send rights to the port stay as they are, too.  */
 bool move_keeps_port (const struct ports *ports, mach_port_t name, const struct holder *from,
                       const struct holder *to);
 

@@ -41,7 +41,7 @@ struct holder
   bool dead;       /* the task has ended */
   bool tracked;    /* the task's own rights are replaced by ours */
   bool leaving;    /* the task is getting its rights back; a right that we do not know is its own */
-  bool recalled;   /* and its send-once rights have been recalled */
+  bool recalled;   /* the leaving task's send-once rights have been recalled */
   uint32_t number; /* the watcher's; 0: none */
   int32_t pid;     /* 0: not known */
   struct known_port *task; /* its kernel port; may be freed if OUTSIDE or DEAD is set */
@@ -79,7 +79,7 @@ struct known_port
   bool refilling;  /* its receive right is ours, so no message may wait for room */
   bool listed;     /* ports_clean will look at it */
   uint32_t pins;   /* while this is not 0, neither the port nor its proxies are freed */
-  unsigned chases; /* while refilling: those of the message that moves the port */
+  unsigned chases; /* while refilling: the chases of the message that moves the port */
   struct message_queue waiting;
   struct known_port *next_listed;
 };
@@ -115,7 +115,8 @@ struct proxy
 
   /* Adopted proxies.  */
   bool lingers; /* it has no senders, but messages or send-once rights are left */
-  /* The message that moved PORT came to a proxy with one chase less; see translate_rights.c.  */
+  /* Counts the moves in a row that end with PORT's.  Each was by a message to the port that moved
+     before.  See chases_own_port in translate_rights.c.  */
   unsigned chases;
   mach_port_t *earlier;
   uint32_t earlier_count;
@@ -132,9 +133,9 @@ struct proxy
   int32_t request;          /* the request's message id, or 0 */
   bool hidden;              /* the watcher was not told of the request */
   struct kernel_call *call; /* one of our threads is sending the request to the kernel; or NULL */
-  bool request_moved; /* it is for a notification request that has come from ORIGIN with its port */
-  bool interrupted;   /* we have answered; the other answer may still come to PORT */
-  bool watched;       /* a dead-name notification is requested */
+  bool request_moved;       /* it stands for a notification request that moved with its port */
+  bool interrupted;         /* we have answered; the other answer may still come to PORT */
+  bool watched;             /* a dead-name notification is requested */
   struct proxy *younger, *older; /* of those that are not watched yet */
 };
 
