@@ -105,9 +105,9 @@ void pager_offer_page (struct pager *pager, int precious, int write_lock, vm_off
 
 /* Returns why the page at ADDRESS was last refused (EIO, EDQUOT, ENOSPC, or EROFS on a read-only
    port), or 0 if it was supplied since.  A server whose own access to the object has faulted learns
-   the reason in this way, since the kernel does not tell it.  Only 16 refusals are kept for pages that
-   are over 4 MiB behind all supplied ones.  Further such pages share the last error, until a page
-   near them is supplied.  */
+   the reason in this way, since the kernel does not tell it.  Only 16 refusals are kept for pages
+   that are over 4 MiB behind all supplied ones.  Further such pages share the last error, until a
+   page near them is supplied.  */
 error_t pager_get_error (struct pager *pager, vm_address_t address);
 
 /* Copies *SIZE bytes between OTHER and OFFSET of the memory object MEMOBJ, which is PAGER's.  PROT

@@ -7,9 +7,10 @@
 #include <mach/vm_param.h>
 #include <stddef.h>
 
-/* Brings the threads of the suspended TASK out of the kernel.  The kernel ends threads in order, and
-   spins for ever if a later one is suspended inside a call about an earlier one.  The second thread
-   is usually the signal thread.  It goes first, because thread_abort can wait for its call.  */
+/* Brings the threads of the suspended TASK out of the kernel.  The kernel ends threads in order,
+   and spins for ever if a later one is suspended inside a call about an earlier one.  The second
+   thread is usually the signal thread.  It goes first, because thread_abort can wait for its
+   call.  */
 static inline void
 abort_threads (mach_port_t task)
 {

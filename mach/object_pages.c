@@ -55,7 +55,8 @@ note_waste (struct page_history *history, uint64_t since_us)
   history->waste_paid_us += (monotonic_us () - since_us) * SHRINK_WASTE_PART;
 }
 
-/* Only the time for nearly empty pieces is limited.  A pager has to send the pages of the others.  */
+/* Only the time for nearly empty pieces is limited.  A pager has to send the pages of the
+   others.  */
 struct object_pages
 object_pages_list (mach_port_t object, struct page_history *history, bool returns)
 {

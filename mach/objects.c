@@ -451,7 +451,8 @@ supply_pages (struct stand_in *stand_in, const struct request *request, uint64_t
 }
 
 /* Read-only objects are mostly programs, so the neighbours of a page are needed soon.  The kernel
-   ignores the rest of a supply from the first page that it has.  So the wanted page comes first.  */
+   ignores the rest of a supply from the first page that it has.  So the wanted page comes
+   first.  */
 static void
 supply (struct stand_in *stand_in, const struct request *request)
 {

@@ -14,7 +14,8 @@
    kernel add pages without asking (VM_EXTERNAL_LARGE_SIZE).  */
 enum { UNAVAILABLE_AT_START_BYTES_MAX = 8192 };
 
-/* An argument of these messages.  The kernel itself refuses wrong types, except for a reply port.  */
+/* An argument of these messages.  The kernel itself refuses wrong types, except for a reply
+   port.  */
 struct pager_argument
 {
   mach_msg_type_t type;

@@ -9,8 +9,8 @@
    when the object has no refused page.  If no other mapping is left, the thread touches the refused
    pages itself.  An object therefore ends up to REFUSALS_LOOK_MS late.
 
-   There is one hold for each object at most.  The thread ends with the last hold.  Any thread may call the
-   functions.  */
+   There is one hold for each object at most.  The thread ends with the last hold.  Any thread may
+   call the functions.  */
 #ifndef DR_MACH_REFUSALS_H
 #define DR_MACH_REFUSALS_H
 

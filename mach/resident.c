@@ -63,8 +63,8 @@ is_named (vm_offset_t address, mach_port_t name)
   return address == 0 || name != MACH_PORT_NULL;
 }
 
-/* Returns whether the kernel has made OBJECT and all objects that it shadows.  The right is used up.
-   Each object takes one of *LOOKS.  */
+/* Returns whether the kernel has made OBJECT and all objects that it shadows.  The right is used
+   up.  Each object takes one of *LOOKS.  */
 static bool
 is_internal (mach_port_t object, unsigned *looks)
 {

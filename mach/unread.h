@@ -43,7 +43,8 @@ struct unread_request
 void unread_begin (struct unread *unread, uint64_t shortage);
 
 /* Counts a message of BYTES.  PORT is a number above 0 that only its destination ever has.
-   QUEUES: the message needs room in that port's queue.  Otherwise it proves nothing about others.  */
+   QUEUES: the message needs room in that port's queue.  Otherwise it proves nothing about
+   others.  */
 void unread_add (struct unread *unread, uint64_t port, uint64_t bytes, bool queues);
 
 /* The same for a message with a reply right.  Pass the result to unread_answered when that right is

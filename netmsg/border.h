@@ -30,8 +30,8 @@ bool border_takes_answer (void *service, const struct rights_key *key,
    may not do with our directories (root.h).  The right stays the caller's.  */
 bool border_takes_root (struct service *service, const struct member *member, mach_port_t root);
 
-/* Checks MESSAGE, a request that is about to go to another machine, and takes rights out of it that the
-   machine must not have.  True: MESSAGE must not go at all; it is answered and consumed.  */
+/* Checks MESSAGE, a request that is about to go to another machine, and takes rights out of it that
+   the machine must not have.  True: MESSAGE must not go at all; it is answered and consumed.  */
 bool border_take (struct service *service, mach_msg_header_t *message);
 
 /* Answers MESSAGE, which was received from a proxy, with ERROR, and destroys it.  Returns true.  */

@@ -156,7 +156,8 @@ void file_writes_finish (struct file_caches *caches, const struct pending *pendi
 
 /* --- file_changes.c --- */
 
-/* Returns the promises that MESSAGE, a request to the file of NOTE, would make the server recall.  */
+/* Returns the promises that MESSAGE, a request to the file of NOTE, would make the server
+   recall.  */
 void file_changes_announce (struct file_caches *caches, struct file_cache *cache, uint32_t proxy,
                             const struct proxy_note *note, const mach_msg_header_t *message);
 /* Looks at MESSAGE, the answer to PENDING, and sends it on to the program.  */

@@ -121,8 +121,9 @@ file_caches_doubt (struct file_caches *caches, const struct rights_key *home)
       }
 }
 
-/* Tells whether the program relies on the newest state of all files when MESSAGE is answered.  After
-   a lock it expects the changes of the last owner, and after a sync those of its mappings.  */
+/* Tells whether the program relies on the newest state of all files when MESSAGE is answered.
+   After a lock it expects the changes of the last owner, and after a sync those of its
+   mappings.  */
 static bool
 needs_newest (const mach_msg_header_t *message)
 {

@@ -5,7 +5,8 @@
    the kernel shows to readers.  The lookup that opens a file brings its contents, up to
    PROMISE_CONTENTS_BYTES.  Other rooms are filled piece by piece as programs read.  When a program
    reads on from where it has stopped, the next pieces are fetched before it asks.  A room holds the
-   whole file, if that fits into the memory.  Otherwise it holds a part, and moves on with the reader.
+   whole file, if that fits into the memory.  Otherwise it holds a part, and moves on with the
+   reader.
 
    Contents are kept while the server promises the file (core/cache/answers.h).  So the length of
    a file does not change while it has a room.  */

@@ -24,8 +24,8 @@ interrupts_concern (const mach_msg_header_t *message)
   return ON_HURD && message->msgh_id == INTERRUPT_OPERATION;
 }
 
-/* Answers MESSAGE, which was received from a proxy, with success, if it has a send-once reply right.
-   MESSAGE then lacks that right.  The caller still sends it to the peer.  */
+/* Answers MESSAGE, which was received from a proxy, with success, if it has a send-once reply
+   right.  MESSAGE then lacks that right.  The caller still sends it to the peer.  */
 void interrupts_acknowledge (mach_msg_header_t *message);
 
 /* The driver's `consent` for a peer's REQUEST to a local server; see mach/bridge.h.  Interrupts the

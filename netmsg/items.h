@@ -41,8 +41,8 @@ bool message_item (const mach_msg_header_t *message, unsigned index, struct wire
 /* Returns the send right in item number INDEX, which stays MESSAGE's, or MACH_PORT_NULL.  */
 mach_port_t message_send_right (const mach_msg_header_t *message, unsigned index);
 
-/* Calls ACT for each send right in MESSAGE's body, until it returns false.  Returns whether it never
-   did.  The rights stay MESSAGE's.  */
+/* Calls ACT for each send right in MESSAGE's body, until it returns false.  Returns whether it
+   never did.  The rights stay MESSAGE's.  */
 bool message_each_right (void *ctx, const mach_msg_header_t *message,
                          bool (*act) (void *ctx, mach_port_t right));
 

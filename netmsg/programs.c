@@ -444,9 +444,9 @@ transfer (mach_msg_header_t *message, mach_msg_option_t option, mach_msg_size_t 
     }
 }
 
-/* As programs_call.  DELIVERY has brought REQUEST from a peer, or is NULL.  A request that is refused
-   as late still goes to the exec server.  It keeps its slot until that server answers, so a silent
-   server soon gets no more programs.  */
+/* As programs_call.  DELIVERY has brought REQUEST from a peer, or is NULL.  A request that is
+   refused as late still goes to the exec server.  It keeps its slot until that server answers, so a
+   silent server soon gets no more programs.  */
 static bool
 call (struct programs *programs, mach_msg_header_t *request, struct delivery *delivery,
       struct placed_start *placed, int *code)

@@ -185,9 +185,9 @@ pass_on_the_rest (struct tracing *tracing)
 }
 
 /* A signal that ended or stopped this process would do the same to everything that is traced.
-   A kill of all processes sends one, and so does a trace that is as long as a file may be.  The process
-   that the user started heeds signals.  SIGTTOU is ignored, so that this process can write from the
-   background.  */
+   A kill of all processes sends one, and so does a trace that is as long as a file may be.  The
+   process that the user started heeds signals.  SIGTTOU is ignored, so that this process can write
+   from the background.  */
 static void
 ignore_signals (void)
 {

@@ -64,9 +64,9 @@ serve (struct stand_ins *all, mach_msg_header_t *message)
     requests_serve_fault (all, stand_in, message);
 }
 
-/* Blocks the usual signals for a job, and stores the earlier mask in BEFORE.  The agent inherits the
-   new mask, because it must outlive the job.  The caller needs it, too: a process that dies in fork
-   leaves a child that never runs and never ends.  */
+/* Blocks the usual signals for a job, and stores the earlier mask in BEFORE.  The agent inherits
+   the new mask, because it must outlive the job.  The caller needs it, too: a process that dies in
+   fork leaves a child that never runs and never ends.  */
 static void
 block_job_signals (sigset_t *before)
 {

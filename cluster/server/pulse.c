@@ -27,8 +27,8 @@ tell_server (mach_msg_id_t id)
   return now_us () - start;
 }
 
-/* The kernel gives even a starving thread a moment now and then.  That moment ends with the thread's
-   next request.  So the thread tries until it has the processor back at once.  */
+/* The kernel gives even a starving thread a moment now and then.  That moment ends with the
+   thread's next request.  So the thread tries until it has the processor back at once.  */
 static void *
 beat (void *unused)
 {

@@ -295,8 +295,8 @@ session_keys_at (const struct session *s)
   return s->current.created + and_quarter (s, s->config->rekey_us);
 }
 
-/* Keys cannot be renewed during a cut, so they last longer if a long silence is allowed.  The limits
-   of the ciphers count datagrams, and do not depend on this time.  */
+/* Keys cannot be renewed during a cut, so they last longer if a long silence is allowed.  The
+   limits of the ciphers count datagrams, and do not depend on this time.  */
 static uint64_t
 keys_end_at (const struct session *s)
 {

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Counts an engine's records, and keeps them few while memory is short.  budget.h has the rules.  */
+/* Counts an engine's records, and keeps them few while memory is short.  budget.h has the
+   rules.  */
 #include "core/pages/internal.h"
 
 enum { OVERHEAD_BYTES = 16 }; /* the allocator's own, for each allocation, roughly */

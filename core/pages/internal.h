@@ -439,8 +439,8 @@ void client_forget (struct pages *p, unsigned place, bool lost);
 /* Counts one client less.  After the last one, lost pages are valid again: no client can have seen
    the lost data.  */
 void client_count_down (struct pages *p);
-/* Adds the pages to C's refused range.  In that range LOCKs are shorter, nothing is read or unlocked
-   ahead, and the library's offers are dropped.  */
+/* Adds the pages to C's refused range.  In that range LOCKs are shorter, nothing is read or
+   unlocked ahead, and the library's offers are dropped.  */
 void client_refused_beyond (struct client *c, uint64_t first, uint64_t count);
 /* Returns whether PLACE may have been refused page NUMBER, and has not asked for it since.  */
 bool client_was_refused (const struct pages *p, unsigned place, uint64_t number);
@@ -514,7 +514,8 @@ const struct dr_slice *page_data (const struct page *page);
    changed.  */
 bool page_commit (struct pages *p, struct page *page, struct want want,
                   struct pages_action *action);
-/* Notes that PLACE has confirmed an offer after TOOK_US.  If that is long, its window is halved.  */
+/* Notes that PLACE has confirmed an offer after TOOK_US.  If that is long, its window is
+   halved.  */
 void window_note_confirmation (struct pages *p, unsigned place, uint64_t took_us);
 /* Notes that PLACE asks for page NUMBER, and whether it nears the end of what was read ahead.  */
 void read_on_note (struct pages *p, unsigned place, uint64_t number);

@@ -53,7 +53,8 @@
 #define PAGES_REQUEST_PAGES_MAX 1024u       /* pages in one request, unlock or return */
 #define PAGES_WAITING_MAX 16384u /* a client that waits for so many pages may ask for no more */
 /* While the store reads or unlocks so many pages, further ones wait in the engine.  The engine
-   forgets those when their client leaves; an action cannot be taken back.  A test build has fewer.  */
+   forgets those when their client leaves; an action cannot be taken back.  A test build has
+   fewer.  */
 #ifndef PAGES_AT_STORE_MAX
 #define PAGES_AT_STORE_MAX 16384u
 #endif
@@ -100,8 +101,8 @@ struct pages_config
 };
 /* Sets the defaults: pages of 4096 bytes, extent 0, no caching, copy strategy DELAY (2), no
    eviction notices, a fence of 20 ms, a retry after 10 ms, no budget, 64 sure states, and the
-   Hurd's EIO, EIO, EROFS, EIO.  The caller must choose limit_us and ahead_pages, and may choose hold_us; libpager's values are in
-   libpager/pager_extra.h.  */
+   Hurd's EIO, EIO, EROFS, EIO.  The caller must choose limit_us and ahead_pages, and may choose
+   hold_us; libpager's values are in libpager/pager_extra.h.  */
 void pages_config_default (struct pages_config *config);
 /* Creates the engine of one memory object, and stores it in *PAGES.  The caller frees it with
    pages_destroy.  DR_INVALID: page_bytes, ahead_pages or limit_us is 0.  DR_NO_MEMORY: nothing was

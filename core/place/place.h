@@ -120,7 +120,8 @@ void place_free (struct place *place);
 enum dr_status place_job (struct place *place, uint64_t now, uint64_t job);
 /* Tells that JOB has ended, or needs no slot any more.  Unknown jobs are ignored.  */
 void place_job_ended (struct place *place, uint64_t now, uint64_t job);
-/* Returns whether the engine keeps slot GRANT of PEER as a spare, so that a job may start there.  */
+/* Returns whether the engine keeps slot GRANT of PEER as a spare, so that a job may start
+   there.  */
 bool place_keeps (const struct place *place, uint32_t peer, uint64_t grant);
 
 /* --- This node's slots --- */

@@ -17,8 +17,8 @@
 /* Ports that we name to it.  It still counts those that we have released, until it gets the
    release.  */
 #define DEFAULT_PORTS_HELD (DEFAULT_PORTS_NAMED / 4 * 3)
-/* Ports of one third node that we hold by its word.  They also count among those that their home node
-   names to us, so one peer may use only a part of that limit.  */
+/* Ports of one third node that we hold by its word.  They also count among those that their home
+   node names to us, so one peer may use only a part of that limit.  */
 #define DEFAULT_PORTS_PASSED (DEFAULT_PORTS_HELD / 4)
 #define DEFAULT_WAITING_MESSAGES 65536 /* its messages that wait here, */
 #define DEFAULT_WAITING_BYTES \

@@ -5,7 +5,8 @@
 
 #include "core/rights/state.h"
 
-/* A message takes memory besides its contents: for itself, and for each of its slots and regions.  */
+/* A message takes memory besides its contents: for itself, and for each of its slots and
+   regions.  */
 #define MESSAGE_OVERHEAD_BYTES 496u
 #define MESSAGE_SLOT_BYTES 32u
 

@@ -21,7 +21,8 @@ bool proxy_retirable (const struct port *port);
 /* Returns whether the driver should receive nothing more from the proxy now.  */
 bool proxy_should_pause (const struct rights *r, const struct port *port);
 
-/* Returns whether rights_answers_go_to holds for PORT.  A peer cannot order it for another node.  */
+/* Returns whether rights_answers_go_to holds for PORT.  A peer cannot order it for another
+   node.  */
 bool proxy_gets_answers (const struct port *port);
 
 /* Acts on a no-senders notification, which may be stale: see rights_no_senders.  */

@@ -444,7 +444,8 @@ send_marker (struct rights *r, struct port *port, struct message *m, struct righ
 
 /* Sends credits that are nearly due together with a message.  Alone they would wake up the peer
    between a request and its reply.  A PATIENT message takes all of them along, because they delay
-   nobody.  A program's end causes such a message, and its files are released only with their credits.  */
+   nobody.  A program's end causes such a message, and its files are released only with their
+   credits.  */
 static void
 take_credits_along (struct rights *r, struct session *s, bool patient)
 {

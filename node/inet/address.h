@@ -24,8 +24,8 @@ struct address
   struct address *next_in_bucket;
 };
 
-/* Returns the address IP and PORT, both in network byte order.  If too many are in use, an old one's
-   port dies.  NULL: there is no memory.  */
+/* Returns the address IP and PORT, both in network byte order.  If too many are in use, an old
+   one's port dies.  NULL: there is no memory.  */
 struct address *address_of (uint32_t ip, uint16_t port);
 /* Notes that a request has brought a send right to our address port.  These rights are dropped many
    at a time.  */

@@ -24,8 +24,8 @@ call_release_new (struct call *call)
 }
 
 /* Handles a no-senders notification.  Any sender of a socket's port can send such a message too, so
-   the kernel is asked whether it is true.  Asking requests a notification, which other ports must not
-   get.  */
+   the kernel is asked whether it is true.  Asking requests a notification, which other ports must
+   not get.  */
 static void
 no_senders (struct object *object)
 {

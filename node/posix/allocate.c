@@ -20,7 +20,8 @@ has_room (int fd, long bytes)
 }
 
 /* Makes the file as long as OFFSET + LENGTH, with memory for all new bytes.  So a full file system
-   is an error here, and not a SIGBUS later.  Holes that the file already has stay, but must fit.  */
+   is an error here, and not a SIGBUS later.  Holes that the file already has stay, but must
+   fit.  */
 long
 sys_fallocate (int fd, int mode, long offset, long length)
 {

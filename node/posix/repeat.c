@@ -9,8 +9,8 @@
    program did stays done.
 
    The common input may have been partly read at the first start.  If it has moved since, the reader
-   is unknown: it may be the lost program, or an xargs that reads on while its jobs run.  No position
-   is right for both, so the program does not run again.  */
+   is unknown: it may be the lost program, or an xargs that reads on while its jobs run.  No
+   position is right for both, so the program does not run again.  */
 #define _GNU_SOURCE
 #include "files.h"
 #include "process.h"

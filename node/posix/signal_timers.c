@@ -25,8 +25,8 @@ struct timer
   /* CLOCK, except for a relative time on CLOCK_REALTIME.  That runs on CLOCK_MONOTONIC, because a
      change of the date must not move it.  */
   int runs_on;
-  /* The thread whose clock CLOCK is, with a reference; or null.  Finding it again would take the lock
-     of the list of threads, which comes before signal_state.lock.  */
+  /* The thread whose clock CLOCK is, with a reference; or null.  Finding it again would take the
+     lock of the list of threads, which comes before signal_state.lock.  */
   mach_port_t thread;
   struct kernel_sigevent event;
   long next_ns, interval_ns; /* on the clock RUNS_ON; NEXT_NS is 0 if the timer is not armed */

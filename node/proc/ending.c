@@ -11,7 +11,8 @@ enum {
   SUSPEND_MS = 200,        /* the same for the suspension of killed tasks */
 };
 
-/* The thread that ends or suspends tasks, and the one that may wait for it, each hold this record.  */
+/* The thread that ends or suspends tasks, and the one that may wait for it, each hold this
+   record.  */
 struct ending
 {
   pthread_mutex_t lock;

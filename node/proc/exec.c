@@ -423,7 +423,8 @@ serve (void *unused)
 }
 
 /* Only one thread serves the boot ports.  A second one could destroy a port while the first has a
-   request from it.  That request could then get the rights of the next task with this port name.  */
+   request from it.  That request could then get the rights of the next task with this port
+   name.  */
 static void *
 serve_boot_ports (void *unused)
 {

@@ -45,8 +45,8 @@ void cache_listed (struct node *directory);
 void cache_forget (struct node *node);
 
 /* Makes sure that OPEN's file has all bytes that were written to it: waits until no cache has
-   borrowed it.  Each request to an open file calls this first.  Errors are those of cache_break, and
-   HURD_EBADF if OPEN was closed meanwhile.  */
+   borrowed it.  Each request to an open file calls this first.  Errors are those of cache_break,
+   and HURD_EBADF if OPEN was closed meanwhile.  */
 error_t cache_collect (open_t open);
 
 /* Returns the view of OPEN, never 0.  All files that are found from OPEN have the same.  */

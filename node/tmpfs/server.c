@@ -100,7 +100,8 @@ object_of (const mach_msg_header_t *request)
              : object_of_port (request->msgh_local_port);
 }
 
-/* Fetches the writes that a cache has gathered for the file of OBJECT, before request ID sees it.  */
+/* Fetches the writes that a cache has gathered for the file of OBJECT, before request ID sees
+   it.  */
 static error_t
 collect_writes (struct object *object, mach_msg_id_t id)
 {

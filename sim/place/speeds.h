@@ -21,7 +21,8 @@ struct speeds
   uint32_t count;
 };
 
-/* Returns when NODE has done the work that it begins at NOW, and that takes a fast node WORK_US.  */
+/* Returns when NODE has done the work that it begins at NOW, and that takes a fast node
+   WORK_US.  */
 uint64_t speeds_end (const struct speeds *speeds, uint32_t node, uint64_t now, uint64_t work_us);
 
 #endif

@@ -61,7 +61,8 @@ struct world
   uint64_t last_job;  /* when the last job arrives */
   uint32_t jobs_open; /* neither ended nor lost */
   uint64_t total_us, ended;
-  /* Looking at all nodes takes long.  No deadline, and no violation of S3, is before these times.  */
+  /* Looking at all nodes takes long.  No deadline, and no violation of S3, is before these
+     times.  */
   uint64_t no_deadline_before, no_idling_before;
   bool failed;
 };

@@ -11,7 +11,8 @@
 #include <mach/mach_port.h>
 #include <mach/mach_host.h>
 
-/* glibc's <mach.h> lacks these.  The parts that also run on a Hurd must include them themselves.  */
+/* glibc's <mach.h> lacks these.  The parts that also run on a Hurd must include them
+   themselves.  */
 #ifndef ALSO_FOR_THE_HURD
 #include <mach/notify.h>
 #include <mach/mig_errors.h>

@@ -160,7 +160,8 @@ no_sending_before_the_news (void **state)
   world_free (&w);
 }
 
-/* A failed attempt must mean that the peer is away now, because callers may have joined it late.  */
+/* A failed attempt must mean that the peer is away now, because callers may have joined it
+   late.  */
 static void
 peer_that_comes_back_late (void **state)
 {

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* gathered-writes MOUNT PLAIN: both are the same directory of another machine, in a small file
    system.  PLAIN is mounted without a cache, so it shows what the server has.  Makes many small
-   writes below MOUNT.  Prints "gathered-writes: ok" if PLAIN always shows all that have returned.  */
+   writes below MOUNT.  Prints "gathered-writes: ok" if PLAIN always shows all that have
+   returned.  */
 #define _GNU_SOURCE
 #include <errno.h>
 #include <fcntl.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* stale-slot PROGRAM...: runs PROGRAM as spread does, and poses as the spread server.  The first job
-   gets a slot that node 2 has taken back.  If it asks again, it gets a slot of node 3.  */
+/* stale-slot PROGRAM...: runs PROGRAM as spread does, and poses as the spread server.  The first
+   job gets a slot that node 2 has taken back.  If it asks again, it gets a slot of node 3.  */
 #include "spread_reply_user.h"
 
 #include <hurd.h>

@@ -104,7 +104,8 @@ touch (void *at)
   return *(volatile char *)at ? NULL : at;
 }
 
-/* The budget lasts for one false kernel.  The true one has a page fault for each of many threads.  */
+/* The budget lasts for one false kernel.  The true one has a page fault for each of many
+   threads.  */
 static void
 short_budget (void)
 {

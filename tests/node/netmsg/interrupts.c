@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* netmsg's treatment of interrupt_operation on a GNU/Hurd.  The bare node has no ext2fs.  So a thread
-   takes that name, counts the interrupts, and passes all other requests on to a file of tmpfs.  */
+/* netmsg's treatment of interrupt_operation on a GNU/Hurd.  The bare node has no ext2fs.  So a
+   thread takes that name, counts the interrupts, and passes all other requests on to a file of
+   tmpfs.  */
 #include "netmsg/interrupts.h"
 
 #include "netmsg/file_answers.h"

@@ -150,7 +150,8 @@ kern_return_t __wrap_task_get_special_port (task_t task, int which, mach_port_t 
 
 static bool signals_in_exec;
 
-/* exec calls this when it refuses signals already.  The linker leads it here (tests/node/part.mk).  */
+/* exec calls this when it refuses signals already.  The linker leads it here
+   (tests/node/part.mk).  */
 kern_return_t
 __wrap_task_get_special_port (task_t task, int which, mach_port_t *port)
 {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* unread BOX MIB: sends receive rights to a port that the box never reads.  Then sends MIB mebibytes
-   to their ports, one to each.  Prints whether the session outlived that.  */
+/* unread BOX MIB: sends receive rights to a port that the box never reads.  Then sends MIB
+   mebibytes to their ports, one to each.  Prints whether the session outlived that.  */
 #include "steps.h"
 
 #include <fcntl.h>
