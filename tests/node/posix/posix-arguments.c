@@ -113,7 +113,16 @@ test_half_buffers (void)
   wants (sendmsg (udp, &message, 0), EFAULT, "sendmsg-to-half-a-name");
   sendto (udp, "", 1, 0, (struct sockaddr *)&address, size);
   wants (recvfrom (udp, start, 1, 0, half, &size), EFAULT, "recvfrom-into-half-a-name");
-  close (udp), close (epoll), close (root);
+
+  int listener = socket (AF_INET, SOCK_STREAM, 0), client = socket (AF_INET, SOCK_STREAM, 0);
+  address.sin_port = 0;
+  bind (listener, (struct sockaddr *)&address, size);
+  listen (listener, 1);
+  getsockname (listener, (struct sockaddr *)&address, &size);
+  connect (client, (struct sockaddr *)&address, size);
+  wants (accept (listener, half, &size), EFAULT, "accept-into-half-a-name");
+  check (read (client, start, 1) == 0, "... closes-the-connection", "%s", strerror (errno));
+  close (udp), close (epoll), close (root), close (listener), close (client);
   munmap (start, (PAGES + 1) * PAGE);
 }
 

@@ -425,8 +425,9 @@ is_root (const char *path)
 static void
 stay_out_of_descriptors (int outside)
 {
-  dup2 (outside, 40);
-  check (symlink ("/dev/fd/40/jail", "/link") == 0 && error_of (access ("/link", F_OK)) == ENOENT
+  check (dup2 (outside, 40) == 40 && faccessat (40, "jail", F_OK, 0) == 0
+             && symlink ("/dev/fd/40/jail", "/link") == 0
+             && error_of (access ("/link", F_OK)) == ENOENT
              && error_of (access ("/dev/fd/40/jail", F_OK)) == ENOENT,
          "... has-no-path-below-a-descriptor", "%m");
   check (error_of (access ("/dev/fd", F_OK)) == ENOENT, "... nor-a-list-of-them", "%m");

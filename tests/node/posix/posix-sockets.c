@@ -16,6 +16,9 @@
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
+#include <hurd.h>
+#include <hurd/socket.h>
+#include <hurd_abi.h>
 #include "check.h"
 #include "names.h"
 
@@ -444,6 +447,20 @@ test_connected_datagrams (void)
   unlink (names[0].sun_path), unlink (names[1].sun_path);
 }
 
+/* The server expects both channels in a pipe, but a disconnected socket has only one.  */
+static void
+test_datagrams_make_no_pipe (void)
+{
+  int pair[2];
+
+  socketpair (AF_UNIX, SOCK_DGRAM, 0, pair);
+  mach_port_t port = getdport (pair[0]);
+  int error = socket_shutdown (port, SHUT_RD | HURD_SHUT_PIPE);
+  check (error == HURD_EINVAL, "datagram-socket-becomes-no-pipe", "error %#x", error);
+  mach_port_deallocate (mach_task_self (), port);
+  close (pair[0]), close (pair[1]);
+}
+
 static void
 test_local_states (void)
 {
@@ -478,6 +495,7 @@ main (void)
   test_local ();
   test_local_datagrams ();
   test_connected_datagrams ();
+  test_datagrams_make_no_pipe ();
   test_local_states ();
   test_send_buffer ();
   test_local_wait_for_all ();
