@@ -63,8 +63,7 @@ sys_clock_settime (int clock, const struct timespec *time)
   mach_port_t host;
   int error;
 
-  if (clock != CLOCK_REALTIME || time->tv_sec < 0 || time->tv_nsec < 0
-      || time->tv_nsec >= NS_PER_SECOND)
+  if (clock != CLOCK_REALTIME || !posix_is_time (time))
     return -EINVAL;
   if (get_privileged_ports (&host, NULL))
     return -EPERM;
@@ -114,8 +113,7 @@ posix_sleep_until (long until_ns)
 long
 sys_clock_nanosleep (int clock, int flags, const struct timespec *time, struct timespec *remaining)
 {
-  if (clock == CLOCK_THREAD_CPUTIME_ID || clock_ns (clock) < 0 || time->tv_nsec < 0
-      || time->tv_nsec >= NS_PER_SECOND || time->tv_sec < 0)
+  if (clock == CLOCK_THREAD_CPUTIME_ID || clock_ns (clock) < 0 || !posix_is_time (time))
     return -EINVAL;
   long ns = posix_timespec_ns (time);
   if (flags & TIMER_ABSTIME)

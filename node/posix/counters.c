@@ -77,12 +77,6 @@ get_timer (mach_port_t port, struct itimerspec *to)
   return 0;
 }
 
-static bool
-is_time (const struct timespec *time)
-{
-  return time->tv_sec >= 0 && time->tv_nsec >= 0 && time->tv_nsec < NS_PER_SECOND;
-}
-
 long
 sys_timerfd_settime (int fd, int flags, const struct itimerspec *new, struct itimerspec *old)
 {
@@ -90,7 +84,7 @@ sys_timerfd_settime (int fd, int flags, const struct itimerspec *new, struct iti
   struct hurd_timer timer;
   long result;
 
-  if (!is_time (&new->it_value) || !is_time (&new->it_interval)
+  if (!posix_is_time (&new->it_value) || !posix_is_time (&new->it_interval)
       || flags & ~(TFD_TIMER_ABSTIME | TFD_TIMER_CANCEL_ON_SET))
     return -EINVAL;
   open_port = fd_get (fd);

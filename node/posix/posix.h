@@ -142,6 +142,13 @@ void *posix_shared_page (size_t bytes);
 /* ---- clock.c */
 /* Later than any clock gets.  Two of them can be added without overflow.  */
 #define POSIX_NEVER_NS (LONG_MAX / 2)
+/* Tells whether TIME is not negative, and has less than a second of nanoseconds.  */
+static inline bool
+posix_is_time (const struct timespec *time)
+{
+  return time->tv_sec >= 0 && time->tv_nsec >= 0 && time->tv_nsec < NS_PER_SECOND;
+}
+
 /* Converts TIME, which is not negative, to nanoseconds; at most POSIX_NEVER_NS.  */
 long posix_timespec_ns (const struct timespec *time);
 /* Waits until posix_monotonic_ns() is at least UNTIL_NS.  Returns 0 or -EINTR.  */

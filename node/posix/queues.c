@@ -222,7 +222,7 @@ wait_for_change (const struct queue *queue, volatile int *counter, int seen,
 
   if (queue->flags & O_NONBLOCK)
     return -EAGAIN;
-  if (until && (until->tv_sec < 0 || until->tv_nsec < 0 || until->tv_nsec >= NS_PER_SECOND))
+  if (until && !posix_is_time (until))
     return -EINVAL;
   result = sys_futex (counter, FUTEX_WAIT_TIME_OF_DAY, seen, until, NULL, 0);
   return result == -EINTR || result == -ETIMEDOUT ? result : 0;

@@ -188,9 +188,7 @@ sys_rt_sigtimedwait (const unsigned long *set, siginfo_t *info, const struct tim
   siginfo_t accepted;
   long end = 0, result;
 
-  if (size != sizeof (long)
-      || (timeout
-          && (timeout->tv_sec < 0 || timeout->tv_nsec < 0 || timeout->tv_nsec >= NS_PER_SECOND)))
+  if (size != sizeof (long) || (timeout && !posix_is_time (timeout)))
     return -EINVAL;
   if (timeout)
     end = posix_monotonic_ns () + timeout->tv_nsec

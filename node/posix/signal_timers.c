@@ -276,12 +276,6 @@ sys_timer_gettime (int id, struct itimerspec *value)
   return 0;
 }
 
-static bool
-is_good_time (const struct timespec *time)
-{
-  return time->tv_sec >= 0 && time->tv_nsec >= 0 && time->tv_nsec < NS_PER_SECOND;
-}
-
 /* Converts TIME.  A very long time becomes one that does not overflow when it is added.  */
 static long
 ns_of (const struct timespec *time)
@@ -297,7 +291,7 @@ sys_timer_settime (int id, int flags, const struct itimerspec *new, struct itime
   struct timer *timer;
   long next = ns_of (&new->it_value);
 
-  if (!is_good_time (&new->it_value) || !is_good_time (&new->it_interval))
+  if (!posix_is_time (&new->it_value) || !posix_is_time (&new->it_interval))
     return -EINVAL;
   timer = lock_timer (id);
   if (!timer)
@@ -354,7 +348,7 @@ sys_setitimer (int which, const struct itimerval *new, struct itimerval *old)
   struct timer *timer;
   long next_ns;
 
-  if (which < 0 || which >= FIRST_CREATED || !is_good_time (&next) || !is_good_time (&interval))
+  if (which < 0 || which >= FIRST_CREATED || !posix_is_time (&next) || !posix_is_time (&interval))
     return -EINVAL;
   if (old)
     sys_getitimer (which, old);

@@ -316,7 +316,7 @@ sys_semtimedop (int id, struct sembuf *given, size_t count, const struct timespe
     return -E2BIG;
   if (limit)
     {
-      if (limit->tv_sec < 0 || limit->tv_nsec < 0 || limit->tv_nsec >= NS_PER_SECOND)
+      if (!posix_is_time (limit))
         return -EINVAL;
       until_ns = posix_monotonic_ns () + posix_timespec_ns (limit);
     }
