@@ -13,6 +13,7 @@
 #include "fuzz/machine/ports.h"
 
 #include "node/posix/poll.c"
+#include "node/posix/poll_rounds.c"
 
 int LLVMFuzzerTestOneInput (const uint8_t *data, size_t size);
 
@@ -35,6 +36,11 @@ fd_get_named (int fd)
 void
 open_port_put (struct open_port *port)
 {
+}
+int
+epoll_nest_wait (struct waited *waited, struct pollfd *fds, unsigned count, long timeout_ns)
+{
+  abort (); /* no descriptor is one of epoll */
 }
 void
 posix_interruptible_begin (void)
@@ -162,7 +168,7 @@ LLVMFuzzerTestOneInput (const uint8_t *data, size_t size)
   int ready = (int)sys_poll (fds, count, data[0] & 128 ? 0 : TIMEOUT_MS), found = 0, asked = 0;
   for (unsigned i = 0; i < count; i++)
     {
-      asked += wanted_types (fds[i].events) != 0;
+      asked += poll_types (fds[i].events) != 0;
       dr_assert ((fds[i].revents & ~(fds[i].events | (POLLERR | POLLHUP))) == 0);
       found += fds[i].revents != 0;
       drop_port (opened[i].port);

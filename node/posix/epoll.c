@@ -6,41 +6,14 @@
    the next request repeats.  The server then waits for another event; see edges.h.  */
 #define _GNU_SOURCE
 #include "epoll.h"
-#include "files.h"
+#include "epoll_list.h"
 #include "guard.h"
+#include "poll_rounds.h"
 #include "prototypes.h"
 #include <limits.h>
 #include <string.h>
-#include <sys/epoll.h>
 #include <sys/stat.h>
 #include <hurd/io.h>
-
-enum {
-  WATCHED_MAX = FD_MAX - 1, /* poll also gets the epoll descriptor */
-  EVENT_BITS = 0xffff,      /* the others are flags; the events have poll's numbers */
-};
-
-struct watched
-{
-  int fd;
-  unsigned serial;  /* of its open port */
-  unsigned events;  /* 0 after the last event, as with EPOLLONESHOT */
-  unsigned version; /* answers count only if their request was made for this version */
-  int stamp;        /* with EPOLLET: of the last reported event, or 0 */
-  mach_port_t port; /* the stamp's origin, without a reference; a connect can replace it */
-  epoll_data_t data;
-};
-
-struct epoll
-{
-  posix_lock_t lock;
-  int count, next; /* events of descriptor NEXT are reported first */
-  int waiting;     /* threads in epoll_wait */
-  int outdated;    /* those of them that have read the list before the last change */
-  unsigned changes;
-  unsigned version; /* the newest one in WATCHED */
-  struct watched watched[WATCHED_MAX];
-};
 
 void
 epoll_free (struct epoll *epoll)
@@ -170,15 +143,20 @@ sys_epoll_ctl (int epoll_fd, int operation, int fd, struct epoll_event *event)
   struct open_port *own = fd_get (epoll_fd), *other = fd_get (fd);
   bool wants_edges = operation != EPOLL_CTL_DEL && event && event->events & EPOLLET;
   bool wakes = false;
-  long result = -EINVAL;
+  long result;
 
   if (!own || !other)
     result = -EBADF;
   else if ((wants_edges && !poll_has_edges (other))
            || (operation == EPOLL_CTL_ADD && !other->has_edges && !can_wait (other)))
     result = -EPERM;
-  else if (own->epoll && !other->epoll && operation >= EPOLL_CTL_ADD && operation <= EPOLL_CTL_MOD
-           && (event || operation == EPOLL_CTL_DEL))
+  else if (!own->epoll || own == other || operation < EPOLL_CTL_ADD || operation > EPOLL_CTL_MOD
+           || (!event && operation != EPOLL_CTL_DEL))
+    result = -EINVAL;
+  else if (operation == EPOLL_CTL_ADD && other->epoll
+           && epoll_nest_is_too_deep (own->epoll, other->epoll))
+    result = -ELOOP;
+  else
     {
       other->was_watched = true;
       posix_lock (&own->epoll->lock);
@@ -228,6 +206,21 @@ update (struct epoll *epoll)
     }
 }
 
+unsigned
+epoll_wait_begin (struct epoll *epoll)
+{
+  epoll->waiting++;
+  update (epoll);
+  return epoll->changes;
+}
+
+void
+epoll_wait_end (struct epoll *epoll, unsigned changes)
+{
+  epoll->waiting--;
+  epoll->outdated -= changes != epoll->changes;
+}
+
 static void
 list (const struct epoll *epoll, struct wait *wait)
 {
@@ -240,7 +233,7 @@ list (const struct epoll *epoll, struct wait *wait)
 
       wait->fds[i] = (struct pollfd){ .fd = watched->events ? watched->fd : -1,
                                       .events = watched->events & EVENT_BITS };
-      wait->edges[i] = watched->events & EPOLLET ? HURD_SELECT_EDGE | watched->stamp : 0;
+      wait->edges[i] = watched_edge (watched);
       wait->versions[i] = watched->version;
     }
 }
@@ -283,10 +276,10 @@ report (struct epoll *epoll, const struct wait *wait, struct epoll_event *events
   return found;
 }
 
-/* Empties the counter.  Fills it again if a thread still waits with an old list, so that this
-   thread wakes too.  The check comes last, because the list can change during the read.  */
-static void
-empty_counter (struct epoll *epoll, mach_port_t counter)
+/* Fills the counter again if a thread still waits with an old list, so that this thread wakes too.
+   The check comes last, because the list can change during the read.  */
+void
+epoll_empty_counter (struct epoll *epoll, mach_port_t counter)
 {
   uint64_t number;
   data_t data = (data_t)&number;
@@ -313,9 +306,7 @@ wait_once (struct open_port *own, struct wait *wait, long end_ns, struct epoll_e
   if (left > 0)
     time = (struct timespec){ left / NS_PER_SECOND, left % NS_PER_SECOND };
   posix_lock (&epoll->lock);
-  epoll->waiting++;
-  changes = epoll->changes;
-  update (epoll);
+  changes = epoll_wait_begin (epoll);
   list (epoll, wait);
   posix_unlock (&epoll->lock);
 
@@ -324,13 +315,12 @@ wait_once (struct open_port *own, struct wait *wait, long end_ns, struct epoll_e
   *late = result == 0 || (end_ns != LONG_MAX && left <= 0); /* the counter may stay full */
 
   posix_lock (&epoll->lock);
-  epoll->waiting--;
-  epoll->outdated -= changes != epoll->changes;
+  epoll_wait_end (epoll, changes);
   if (result > 0)
     result = report (epoll, wait, events, most);
   posix_unlock (&epoll->lock);
   if (wait->fds[0].revents && result >= 0)
-    empty_counter (epoll, own->port);
+    epoll_empty_counter (epoll, own->port);
   return result;
 }
 

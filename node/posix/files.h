@@ -103,10 +103,6 @@ long poll_with_mask (struct pollfd *fds, unsigned long count, const struct times
    stamp.  An answer replaces it with the new stamp, or with 0.  */
 long poll_with_port (struct open_port *first, struct pollfd *fds, int *edges, unsigned count,
                      const struct timespec *timeout);
-/* Asks whether the server of OPEN_PORT gives the stamps that EPOLLET needs.  Also true if the
-   server is dead, or does not answer in time.  Answers without stamps repeat an event, but lose
-   none.  */
-bool poll_has_edges (struct open_port *open_port);
 /* Sets the signal mask for a wait, unless MASK is null.  Returns the mask BEFORE.  */
 unsigned long poll_mask_begin (const unsigned long *mask);
 /* Runs the handlers that MASK allows, and restores BEFORE.  Returns the wait's RESULT, or -EINTR in

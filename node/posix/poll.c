@@ -1,464 +1,17 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* poll, built on io_select.
-
-   Each descriptor takes a request.  If this process waits, each request has a reply port of its
-   own, in one port set, and poll waits for the first reply.  At the end the reply ports are
-   destroyed.  A server whose late reply finds a dead port forgets the request.
-
-   A server answers such a request only when the descriptor is ready, so silence proves nothing.  A
-   direct question is answered at once.  poll asks directly if it may not wait, if a signal has
-   ended the wait, and if a descriptor has had no chance to answer for some time.  */
+/* poll and ppoll: finds the ports of the descriptors, and sets the signal mask.  */
 #define _GNU_SOURCE
-#include "files.h"
+#include "epoll.h"
+#include "poll_rounds.h"
 #include "prototypes.h"
 #include "signals.h"
-#include <limits.h>
-#include <poll.h>
-#include <string.h>
 #include <time.h>
-#include <hurd_abi.h>
-#include <hurd/io.h>
-
-enum {
-  SELECT_ID = 21012,
-  SELECT_TIMEOUT_ID = 21031,
-  SELECT_REPLY_ID = 21112,
-  SELECT_TIMEOUT_REPLY_ID = 21131,
-  POLL_AT_ONCE_MAX = FD_MAX,
-  SHORT_WAIT_NS = 100 * NS_PER_MS,       /* a server may need longer to answer */
-  ANSWER_LIMIT_NS = 1000 * NS_PER_MS,    /* for a direct question; then the server is late */
-  LATE_ANSWER_LIMIT_NS = 20 * NS_PER_MS, /* the same for a late server */
-  PAUSE_PER_QUESTION
-  = 4,            /* the next direct question waits so many times as long as this one took */
-  RESEND_MS = 10, /* after a server had no room for a request */
-};
-#define LATE_NS (5 * NS_PER_SECOND) /* then a late server gets the whole time again */
-#define FOREVER (-1l)
 
 /* poll reports these even if the program does not ask for them.  select does not.  */
 #define SELECT_UNASKED HURD_SELECT_ENDS
 
-struct waited
-{
-  struct open_port *open_port;
-  int types; /* SELECT_* to ask for; 0: ask nothing */
-  int stamp; /* of the answer */
-  mach_port_t reply;
-  enum { QUESTION_NONE, QUESTION_UNSENT, QUESTION_SENT } question; /* that has no answer yet */
-};
-
-/* One question to the server of each descriptor.  */
-struct round
-{
-  struct waited *waited;
-  struct pollfd *fds;
-  unsigned count;
-  mach_port_t set; /* of the reply ports */
-  bool is_direct;  /* servers answer at once, even if the descriptor is not ready */
-  long begin_ns;   /* of a direct round */
-  long end_ns;     /* of another round, or FOREVER */
-};
-
 /* Longer waits have no limit.  */
 #define FOREVER_SECONDS (3600l * 24 * 365)
-
-static int
-wanted_types (short events)
-{
-  return (events & (POLLIN | POLLRDNORM) ? SELECT_READ : 0)
-         | (events & (POLLOUT | POLLWRNORM) ? SELECT_WRITE : 0)
-         | (events & POLLPRI ? SELECT_URG : 0) | (events & POLLRDHUP ? HURD_SELECT_INPUT_END : 0);
-}
-
-static short
-found_events (int types, short wanted)
-{
-  short events = (types & SELECT_READ ? POLLIN | POLLRDNORM : 0)
-                 | (types & SELECT_WRITE ? POLLOUT | POLLWRNORM : 0)
-                 | (types & SELECT_URG ? POLLPRI : 0)
-                 | (types & HURD_SELECT_INPUT_ENDED ? POLLRDHUP : 0);
-
-  return (events & wanted) | (types & HURD_SELECT_HANGUP ? POLLHUP : 0)
-         | (types & HURD_SELECT_ERROR ? POLLERR : 0);
-}
-
-/* Converts the answer of io_select.  An object that does not know the request, such as a directory,
-   is always ready.  Other errors are POLLERR.  */
-static short
-events_of (int error, int types, short wanted)
-{
-  if (error == 0)
-    return found_events (types, wanted);
-  if (error == HURD_EOPNOTSUPP || error == MIG_BAD_ID)
-    return found_events (SELECT_READ | SELECT_WRITE, wanted);
-  return POLLERR;
-}
-
-/* ---- questions and answers */
-
-struct select_request
-{
-  mach_msg_header_t head;
-  union
-  {
-    struct select_types
-    {
-      mach_msg_type_t type;
-      int types, padding;
-    } waiting;
-    struct
-    {
-      mach_msg_type_t type;
-      struct timespec until;
-      struct select_types wanted;
-    } direct;
-  };
-};
-
-struct select_reply
-{
-  mig_reply_header_t head;
-  mach_msg_type_t type;
-  int types;
-  char room[64]; /* for a trailer, or for an error reply of another layout */
-};
-
-static mach_msg_type_t
-inline_type (unsigned name, unsigned bits, unsigned number)
-{
-  return (mach_msg_type_t){
-    .msgt_name = name, .msgt_size = bits, .msgt_number = number, .msgt_inline = TRUE
-  };
-}
-
-/* A server that waits gets no time limit: it would compare one with the time of day of its own
-   machine.  This process counts the time.  */
-static void
-make_request (struct select_request *request, const struct waited *waited, bool is_direct)
-{
-  struct select_types wanted = { inline_type (MACH_MSG_TYPE_INTEGER_32, 32, 1), waited->types };
-
-  *request = (struct select_request){
-    .head = { .msgh_bits = MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND, MACH_MSG_TYPE_MAKE_SEND_ONCE),
-              .msgh_size = is_direct ? sizeof *request : sizeof request->head + sizeof wanted,
-              .msgh_remote_port = waited->open_port->port,
-              .msgh_local_port = waited->reply,
-              .msgh_id = is_direct ? SELECT_TIMEOUT_ID : SELECT_ID },
-    .direct = { inline_type (MACH_MSG_TYPE_INTEGER_64, 64, 2), { 0 }, wanted },
-  };
-  if (!is_direct)
-    request->waiting = wanted;
-}
-
-static void
-drop_reply_port (struct waited *waited)
-{
-  if (waited->reply != MACH_PORT_NULL)
-    mach_port_mod_refs (mach_task_self (), waited->reply, MACH_PORT_RIGHT_RECEIVE, -1);
-  waited->reply = MACH_PORT_NULL;
-}
-
-static bool
-make_reply_port (struct waited *waited, mach_port_t set)
-{
-  if (mach_port_allocate (mach_task_self (), MACH_PORT_RIGHT_RECEIVE, &waited->reply) == 0)
-    return mach_port_move_member (mach_task_self (), waited->reply, set) == 0;
-  waited->reply = MACH_PORT_NULL;
-  return false;
-}
-
-/* Sends the question about descriptor I.  MIG's stubs would wait for room in the queue of a stopped
-   server.  If the server dies, the kernel reports the end of the reply right.  */
-static void
-ask (const struct round *round, unsigned i)
-{
-  struct waited *waited = &round->waited[i];
-  struct select_request request;
-  mach_msg_return_t result = KERN_NO_SPACE;
-
-  if (waited->reply != MACH_PORT_NULL || make_reply_port (waited, round->set))
-    {
-      make_request (&request, waited, round->is_direct);
-      result = mach_msg (&request.head, MACH_SEND_MSG | MACH_SEND_TIMEOUT, request.head.msgh_size,
-                         0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
-    }
-  waited->question = result == MACH_MSG_SUCCESS      ? QUESTION_SENT
-                     : result == MACH_SEND_TIMED_OUT ? QUESTION_UNSENT
-                                                     : QUESTION_NONE;
-  if (waited->question == QUESTION_NONE)
-    round->fds[i].revents = POLLERR;
-  if (waited->question != QUESTION_UNSENT)
-    return;
-  /* The kernel has returned both rights.  The end of the reply right must send no message.  */
-  drop_reply_port (waited);
-  drop_port (request.head.msgh_local_port);
-  drop_port (request.head.msgh_remote_port);
-}
-
-/* Checks the layout of a reply.  A reply with an error code may end after the code.  */
-static bool
-is_select_reply (const struct select_reply *reply)
-{
-  mach_msg_size_t size = reply->head.Head.msgh_size;
-
-  if (reply->head.Head.msgh_id != SELECT_REPLY_ID
-      && reply->head.Head.msgh_id != SELECT_TIMEOUT_REPLY_ID)
-    return false;
-  return size >= sizeof reply->head
-         && (reply->head.RetCode != 0 || size >= offsetof (struct select_reply, room));
-}
-
-static void
-take_answer (const struct round *round, unsigned i, const struct select_reply *reply)
-{
-  struct waited *waited = &round->waited[i];
-  struct pollfd *fd = &round->fds[i];
-
-  waited->question = QUESTION_NONE;
-  waited->open_port->late_until_ns = 0;
-  if (!is_select_reply (reply))
-    fd->revents = POLLERR;
-  else if (reply->head.RetCode == HURD_EINTR)
-    ask (round, i); /* a signal to another process that shares the descriptor ends all requests */
-  else if (reply->head.RetCode == HURD_EUSERS)
-    waited->question = QUESTION_UNSENT;
-  else if (fd->revents == 0) /* a descriptor's first answer counts */
-    {
-      fd->revents = events_of (reply->head.RetCode, reply->types, fd->events);
-      waited->stamp = reply->head.RetCode ? 0 : reply->types & HURD_SELECT_STAMP;
-    }
-}
-
-/* Receives one reply and stores its events.  Returns an IPC error code if none came within
-   TIMEOUT_MS, which may be FOREVER.  */
-static mach_msg_return_t
-receive (const struct round *round, long timeout_ms)
-{
-  struct select_reply reply;
-  mach_msg_return_t result
-      = mach_msg (&reply.head.Head, MACH_RCV_MSG | (timeout_ms == FOREVER ? 0 : MACH_RCV_TIMEOUT),
-                  0, sizeof reply, round->set, timeout_ms, MACH_PORT_NULL);
-
-  /* A bad reply of one server does not end the wait for the others.  */
-  if (result == MACH_RCV_TOO_LARGE)
-    return MACH_MSG_SUCCESS;
-  if (result != MACH_MSG_SUCCESS)
-    return result;
-  for (unsigned i = 0; i < round->count; i++)
-    if (round->waited[i].reply == reply.head.Head.msgh_local_port)
-      {
-        take_answer (round, i, &reply);
-        break;
-      }
-  mach_msg_destroy (&reply.head.Head); /* the reply may contain rights that nobody asked for */
-  return MACH_MSG_SUCCESS;
-}
-
-/* ---- rounds */
-
-static unsigned
-count_ready (const struct pollfd *fds, unsigned count)
-{
-  unsigned ready = 0;
-
-  for (unsigned i = 0; i < count; i++)
-    ready += fds[i].revents != 0;
-  return ready;
-}
-
-/* Returns until when ROUND waits for more answers: a monotonic time or FOREVER.  0: it is over.  */
-static long
-end_of_round (const struct round *round)
-{
-  long end_ns = 0;
-
-  if (!round->is_direct)
-    return count_ready (round->fds, round->count) ? 0 : round->end_ns;
-  for (unsigned i = 0; i < round->count; i++)
-    if (round->waited[i].question != QUESTION_NONE)
-      {
-        if (round->waited[i].open_port->late_until_ns <= round->begin_ns)
-          return round->begin_ns + ANSWER_LIMIT_NS;
-        end_ns = round->begin_ns + LATE_ANSWER_LIMIT_NS;
-      }
-  return end_ns;
-}
-
-/* Returns how many milliseconds to wait for the next answer, or FOREVER.  */
-static long
-wait_ms (const struct round *round, long end_ns)
-{
-  long left_ms
-      = end_ns == FOREVER ? LONG_MAX : (end_ns - posix_monotonic_ns () + NS_PER_MS - 1) / NS_PER_MS;
-
-  for (unsigned i = 0; i < round->count && left_ms > RESEND_MS; i++)
-    if (round->waited[i].question == QUESTION_UNSENT)
-      left_ms = RESEND_MS;
-  return left_ms == LONG_MAX ? FOREVER : left_ms < 0 ? 0 : left_ms;
-}
-
-static void
-send_unsent (const struct round *round)
-{
-  for (unsigned i = 0; i < round->count; i++)
-    if (round->waited[i].question == QUESTION_UNSENT)
-      ask (round, i);
-}
-
-static mach_msg_return_t
-receive_interruptibly (const struct round *round, long timeout_ms)
-{
-  mach_msg_return_t result;
-
-  posix_interruptible_begin ();
-  result = posix_signals_deliverable () ? MACH_RCV_INTERRUPTED : receive (round, timeout_ms);
-  posix_interruptible_end ();
-  return result;
-}
-
-/* Sends the questions, and receives answers until the round is over.  False if a signal ended it.
-   No signal ends a direct round, or frequent signals would hide all answers of a slow server.  */
-static bool
-collect (const struct round *round)
-{
-  long end_ns;
-
-  send_unsent (round);
-  while ((end_ns = end_of_round (round)) != 0)
-    {
-      long timeout_ms = wait_ms (round, end_ns);
-      mach_msg_return_t result = round->is_direct ? receive (round, timeout_ms)
-                                                  : receive_interruptibly (round, timeout_ms);
-
-      if (result == MACH_RCV_INTERRUPTED && posix_signals_deliverable ())
-        return false;
-      if (result == MACH_MSG_SUCCESS || result == MACH_RCV_INTERRUPTED)
-        continue;
-      /* The kernel counts a tick that has begun as a whole one.  */
-      if (result != MACH_RCV_TIMED_OUT || (end_ns != FOREVER && posix_monotonic_ns () >= end_ns))
-        break;
-      send_unsent (round);
-    }
-  while (!round->is_direct && receive (round, 0) == MACH_MSG_SUCCESS)
-    ;
-  return true;
-}
-
-/* Runs ROUND.  Returns the number of ready descriptors; if there are none, 0 or -errno.  */
-static int
-run_round (struct round *round)
-{
-  int result = -ENOMEM, ready;
-
-  if (mach_port_allocate (mach_task_self (), MACH_PORT_RIGHT_PORT_SET, &round->set) == 0)
-    {
-      for (unsigned i = 0; i < round->count; i++)
-        round->waited[i].question = round->waited[i].types ? QUESTION_UNSENT : QUESTION_NONE;
-      result = collect (round) ? 0 : -EINTR;
-      for (unsigned i = 0; i < round->count; i++)
-        drop_reply_port (&round->waited[i]);
-      mach_port_mod_refs (mach_task_self (), round->set, MACH_PORT_RIGHT_PORT_SET, -1);
-    }
-  ready = count_ready (round->fds, round->count);
-  return ready ? ready : result;
-}
-
-/* Asks all servers directly.  A descriptor that is ready is asked so in the next poll, too.  */
-static int
-ask_directly (struct waited *waited, struct pollfd *fds, unsigned count)
-{
-  struct round round = { waited, fds, count, .is_direct = true, .begin_ns = posix_monotonic_ns () };
-  int result = run_round (&round);
-  long now_ns = posix_monotonic_ns (), pause_ns = (now_ns - round.begin_ns) * PAUSE_PER_QUESTION;
-
-  if (pause_ns < SHORT_WAIT_NS)
-    pause_ns = SHORT_WAIT_NS;
-  for (unsigned i = 0; i < count; i++)
-    if (waited[i].types)
-      {
-        waited[i].open_port->ask_at_ns = fds[i].revents ? now_ns : now_ns + pause_ns;
-        if (waited[i].question != QUESTION_NONE && now_ns - round.begin_ns >= ANSWER_LIMIT_NS)
-          waited[i].open_port->late_until_ns = now_ns + LATE_NS;
-      }
-  return result;
-}
-
-/* A signal can end a wait before the server of a ready descriptor has answered.  */
-static int
-ask_after_signal (struct waited *waited, struct pollfd *fds, unsigned count)
-{
-  int found = ask_directly (waited, fds, count);
-
-  return found > 0 ? found : -EINTR;
-}
-
-/* A ready descriptor has ended the wait that began at BEGIN_NS.  If that always happens, the
-   answers of slower servers always come too late.  Clears the types of all descriptors but those
-   that need a direct question now.  Returns whether there are any.  */
-static bool
-keep_overdue (struct waited *waited, unsigned count, long begin_ns)
-{
-  long now_ns = posix_monotonic_ns ();
-  bool found = false;
-
-  for (unsigned i = 0; i < count; i++)
-    {
-      struct open_port *port = waited[i].open_port;
-
-      if (!waited[i].types)
-        continue;
-      if (waited[i].question == QUESTION_NONE || now_ns - begin_ns > SHORT_WAIT_NS)
-        port->ask_at_ns = 0;
-      else if (port->ask_at_ns == 0)
-        port->ask_at_ns = now_ns + SHORT_WAIT_NS;
-      if (port->ask_at_ns == 0 || now_ns < port->ask_at_ns)
-        waited[i].types = 0;
-      found |= waited[i].types != 0;
-    }
-  return found;
-}
-
-static long
-sleep_interruptibly (long timeout_ns)
-{
-  return timeout_ns == FOREVER ? sys_pause ()
-                               : posix_sleep_until (posix_monotonic_ns () + timeout_ns);
-}
-
-/* Waits for the events.  If there is no server to ask, only the time counts; closed descriptors are
-   reported at once.  A short wait may end before any answer has come.  Then each server is asked
-   directly.  Otherwise a program that waits in short steps would never see the events of a busy
-   machine.  */
-static int
-do_wait (struct waited *waited, struct pollfd *fds, unsigned count, long timeout_ns)
-{
-  struct round round = { waited, fds, count, .end_ns = FOREVER };
-  unsigned asked = 0, ready = count_ready (fds, count);
-  long begin_ns;
-  int found;
-
-  for (unsigned i = 0; i < count; i++)
-    asked += waited[i].types != 0;
-  if (asked == 0)
-    return ready ? (int)ready : timeout_ns == 0 ? 0 : (int)sleep_interruptibly (timeout_ns);
-  if (ready || timeout_ns == 0)
-    return ask_directly (waited, fds, count);
-  if (asked == 1 && timeout_ns == FOREVER)
-    {
-      found = run_round (&round); /* it needs no clock */
-      return found == -EINTR ? ask_after_signal (waited, fds, count) : found;
-    }
-  begin_ns = posix_monotonic_ns ();
-  if (timeout_ns != FOREVER)
-    round.end_ns = begin_ns + timeout_ns;
-  found = run_round (&round);
-  if (found == -EINTR)
-    return ask_after_signal (waited, fds, count);
-  if (found > 0 ? keep_overdue (waited, count, begin_ns)
-                : found == 0 && timeout_ns != FOREVER && timeout_ns <= SHORT_WAIT_NS)
-    return ask_directly (waited, fds, count);
-  return found;
-}
 
 /* UNASKED: SELECT_* to ask for besides the wanted ones.  FIRST and EDGES: null, or as in
    poll_with_port.  */
@@ -468,9 +21,9 @@ do_poll (struct open_port *first, struct pollfd *fds, int *edges, unsigned long 
 {
   vm_address_t memory = 0;
   struct waited few[16] = { { 0 } }, *waited = few;
-  int result = 0;
+  bool has_epoll = false;
 
-  if (count > POLL_AT_ONCE_MAX)
+  if (count > FD_MAX)
     return -EINVAL;
   if (count > sizeof few / sizeof *few)
     {
@@ -486,13 +39,12 @@ do_poll (struct open_port *first, struct pollfd *fds, int *edges, unsigned long 
       waited[i].open_port = first && i == 0 ? first : fd_get_named (fds[i].fd);
       if (!waited[i].open_port)
         fds[i].revents = POLLNVAL;
-      else if (!first && waited[i].open_port->epoll && wanted_types (fds[i].events) & SELECT_READ)
-        result = -EINVAL; /* pflocal does not know an epoll's events */
+      else if (waited[i].open_port->epoll && !(first && i == 0))
+        has_epoll = true;
       else
-        waited[i].types = wanted_types (fds[i].events) | unasked | (edges ? edges[i] : 0);
+        waited[i].types = poll_types (fds[i].events) | unasked | (edges ? edges[i] : 0);
     }
-  if (result == 0)
-    result = do_wait (waited, fds, count, timeout_ns);
+  int result = (has_epoll ? epoll_nest_wait : poll_wait) (waited, fds, count, timeout_ns);
   for (unsigned i = 0; edges && i < count; i++)
     edges[i] = waited[i].stamp;
   for (unsigned i = first ? 1 : 0; i < count; i++)
@@ -511,12 +63,6 @@ timespec_ns (const struct timespec *t)
   return t->tv_sec >= FOREVER_SECONDS ? FOREVER : t->tv_sec * NS_PER_SECOND + t->tv_nsec;
 }
 
-static bool
-is_bad_time (const struct timespec *time)
-{
-  return time && (time->tv_sec < 0 || time->tv_nsec < 0 || time->tv_nsec >= NS_PER_SECOND);
-}
-
 long
 sys_poll (struct pollfd *fds, unsigned long count, int timeout_ms)
 {
@@ -529,19 +75,6 @@ poll_with_port (struct open_port *first, struct pollfd *fds, int *edges, unsigne
                 const struct timespec *timeout)
 {
   return do_poll (first, fds, edges, count, timespec_ns (timeout), SELECT_UNASKED);
-}
-
-bool
-poll_has_edges (struct open_port *open_port)
-{
-  struct waited waited = { .open_port = open_port, .types = HURD_SELECT_EDGE };
-  struct pollfd found = { 0 };
-
-  if (!open_port->has_edges)
-    ask_directly (&waited, &found, 1);
-  if (waited.stamp)
-    open_port->has_edges = true;
-  return open_port->has_edges || waited.question != QUESTION_NONE || found.revents & POLLERR;
 }
 
 /* ---- ppoll: another signal mask during the wait */
@@ -578,7 +111,7 @@ long
 poll_with_mask (struct pollfd *fds, unsigned long count, const struct timespec *timeout,
                 const unsigned long *mask, int unasked)
 {
-  if (is_bad_time (timeout))
+  if (timeout && !posix_is_time (timeout))
     return -EINVAL;
   unsigned long before = poll_mask_begin (mask);
 

@@ -254,8 +254,6 @@ test_refusals (void)
 {
   check (!watch (open ("/dev/null", O_RDWR), ALL) && errno == EPERM, "/dev/null has no edges",
          "errno %d", errno);
-  check (poll (&(struct pollfd){ .fd = epoll, .events = POLLIN }, 1, 0) < 0 && errno == EINVAL,
-         "poll refuses an epoll descriptor", "errno %d", errno);
 }
 
 int

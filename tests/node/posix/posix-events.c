@@ -327,6 +327,54 @@ test_signalfd (void)
   sigprocmask (SIG_UNBLOCK, &set, NULL);
 }
 
+static void
+test_poll_of_epoll (void)
+{
+  int counter = eventfd (0, 0), full = eventfd (1, 0);
+  pthread_t thread;
+  epoll = epoll_create1 (0);
+  struct pollfd wait = { .fd = epoll, .events = POLLIN | POLLOUT };
+  watch (EPOLL_CTL_ADD, counter, EPOLLIN | EPOLLET);
+  check (poll (&wait, 1, 0) == 0 && poll (&wait, 1, 20) == 0, "an idle epoll is not ready",
+         "events 0x%x, errno %d", wait.revents, errno);
+  add (counter, 1);
+  check (poll (&wait, 1, WAIT_MS) == 1 && wait.revents == POLLIN && is_ready (epoll, POLLIN),
+         "... an event makes it readable", "events 0x%x, errno %d", wait.revents, errno);
+  check (next (counter, 0) == EPOLLIN && poll (&wait, 1, 0) == 0, "... until epoll_wait takes it",
+         "events 0x%x, errno %d", wait.revents, errno);
+  pthread_create (&thread, NULL, watch_later, &full);
+  check (poll (&wait, 1, WAIT_MS) == 1 && next (full, 0) == EPOLLIN,
+         "... poll sees a descriptor that is added meanwhile", "errno %d", errno);
+  pthread_join (thread, NULL);
+  close (counter), close (full), close (epoll);
+}
+
+static void
+test_epoll_of_epoll (void)
+{
+  enum { CHAIN = 6 };
+  int chain[CHAIN], counter = eventfd (0, 0), made = 0;
+  for (int i = 0; i < CHAIN; i++)
+    {
+      epoll = chain[i] = epoll_create1 (0);
+      made += watch (EPOLL_CTL_ADD, i ? chain[i - 1] : counter, EPOLLIN);
+    }
+  check (made == CHAIN - 1 && errno == ELOOP, "a chain of epolls has a limit", "%d, errno %d", made,
+         errno);
+  epoll = chain[0];
+  check (!watch (EPOLL_CTL_ADD, chain[1], EPOLLIN) && errno == ELOOP
+             && !watch (EPOLL_CTL_ADD, epoll, EPOLLIN) && errno == EINVAL,
+         "... is no circle", "errno %d", errno);
+  epoll = chain[CHAIN - 2];
+  check (next (chain[CHAIN - 3], 0) == 0 && add (counter, 1)
+             && next (chain[CHAIN - 3], WAIT_MS) == EPOLLIN && take (counter) == 1
+             && next (chain[CHAIN - 3], 0) == 0,
+         "... passes on events", "errno %d", errno);
+  for (int i = 0; i < CHAIN; i++)
+    close (chain[i]);
+  close (counter);
+}
+
 int
 main (void)
 {
@@ -337,5 +385,7 @@ main (void)
   test_close_during_wait ();
   test_two_waiters ();
   test_signalfd ();
+  test_poll_of_epoll ();
+  test_epoll_of_epoll ();
   return check_result ("posix-events");
 }
