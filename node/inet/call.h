@@ -67,6 +67,6 @@ kern_return_t option_get (struct socket *socket, int level, int option, void *va
                           size_t *length);
 kern_return_t option_set (struct socket *socket, int level, int option, const void *value,
                           size_t length);
-enum { option_value_bytes_max = 16 };
+enum { option_value_bytes_max = 128 };
 
 #endif

@@ -3,6 +3,7 @@
 #include "call.h"
 #include <string.h>
 #include <hurd_abi.h>
+#include <lwip/netif.h>
 #include "mach/datagram_records.h"
 
 enum {
@@ -56,6 +57,31 @@ put_time (void *value, size_t *length, uint64_t ms)
   return KERN_SUCCESS;
 }
 
+_Static_assert (HURD_INTERFACES_MAX * sizeof (struct hurd_interface) <= option_value_bytes_max,
+                "all interfaces fit into one value");
+
+static kern_return_t
+put_interfaces (char *value, size_t *length)
+{
+  *length = 0;
+  for (u8_t index = 1; index <= HURD_INTERFACES_MAX; index++)
+    {
+      const struct netif *netif = netif_get_by_index (index);
+      if (!netif)
+        continue;
+      struct hurd_interface told = { .index = index,
+                                     .mtu_bytes = netif->mtu ? netif->mtu : UINT16_MAX,
+                                     .address = netif_ip4_addr (netif)->addr,
+                                     .netmask = netif_ip4_netmask (netif)->addr,
+                                     .is_loopback = !(netif->flags & NETIF_FLAG_ETHERNET) };
+      memcpy (told.name, netif->name, sizeof netif->name);
+      memcpy (told.hardware_address, netif->hwaddr, sizeof told.hardware_address);
+      memcpy (value + *length, &told, sizeof told);
+      *length += sizeof told;
+    }
+  return KERN_SUCCESS;
+}
+
 static u8_t
 flag_of (int option)
 {
@@ -85,6 +111,8 @@ get_socket_option (struct socket *socket, int option, void *value, size_t *lengt
         /* The error is the Hurd's code, like all errors in messages.  */
         return put_int (value, length, socket_take_error (socket));
       }
+    case HURD_SO_INTERFACES:
+      return put_interfaces (value, length);
     case HURD_SO_ACCEPTCONN:
       return put_int (value, length, socket->state == socket_listening);
     case HURD_SO_RCVBUF:

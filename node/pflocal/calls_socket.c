@@ -4,6 +4,7 @@
 #include <string.h>
 #include <hurd_abi.h>
 
+#include "abstract.h"
 #include "limits.h"
 #include "lookups.h"
 #include "node/heap/rights.h"
@@ -107,7 +108,7 @@ S_socket_connect (mach_port_t port, mach_port_t reply, mach_msg_type_name_t repl
   if (!address)
     return HURD_EADDRNOTAVAIL;
   struct parked request = parked_request (user, WAIT_CONNECT, reply, reply_type);
-  request.to = address_ref (address);
+  request.to = address_ref (abstract_resolve (user->socket, address));
   mach_port_deallocate (mach_task_self (), to);
   return parked_start (&request);
 }
@@ -128,6 +129,9 @@ S_socket_bind (mach_port_t port, mach_port_t reply, mach_msg_type_name_t reply_t
     return HURD_EADDRINUSE;
   if (user->socket->name && user->socket->name->name)
     return HURD_EINVAL;
+  error = abstract_add (user->socket, address);
+  if (error)
+    return error;
   socket_forget_name (user->socket); /* made for somebody who asked for the name before */
   address->bound = user->socket;
   address->taken = true;
@@ -183,7 +187,8 @@ S_socket_peername (mach_port_t port, mach_port_t reply, mach_msg_type_name_t rep
 }
 
 /* Makes an address port for a local socket.  The socket's name is a file, and the file's server
-   keeps the port.  NAME, of NAME_BYTES, is only what others are told; there may be none.  */
+   keeps the port.  NAME, of NAME_BYTES, is only what others are told, unless it is abstract.  There
+   may be none.  */
 static kern_return_t
 make_named (mach_port_t server, int type, const char *name, size_t name_bytes, mach_port_t *port,
             mach_msg_type_name_t *port_type)
@@ -443,7 +448,7 @@ S_socket_send (mach_port_t port, mach_port_t reply, mach_msg_type_name_t reply_t
   request.cargo = cargo;
   if (address)
     {
-      request.to = address_ref (address);
+      request.to = address_ref (abstract_resolve (user->socket, address));
       mach_port_deallocate (mach_task_self (), to);
     }
   return parked_start (&request);

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <hurd_abi.h>
 
+#include "abstract.h"
 #include "fifo.h"
 #include "limits.h"
 #include "node/heap/heap.h"
@@ -96,7 +97,10 @@ socket_forget_name (struct socket *socket)
   if (!socket->name)
     return;
   if (socket->name->bound == socket)
-    socket->name->bound = NULL;
+    {
+      abstract_remove (socket->name);
+      socket->name->bound = NULL;
+    }
   address_drop (socket->name);
   socket->name = NULL;
 }

@@ -32,8 +32,9 @@ struct address
   bool trusted; /* only a file server of root has the port, so the ids in its requests are true */
   bool taken;   /* it was bound once; by a second bind a client could pose as the server */
   bool is_none; /* of the family AF_UNSPEC: a connect to it ends a datagram socket's connection */
-  struct socket *bound; /* no reference; NULL if no socket has this address */
-  struct fifo *fifo;    /* one reference; NULL until somebody uses it as a pipe */
+  struct socket *bound;          /* no reference; NULL if no socket has this address */
+  struct fifo *fifo;             /* one reference; NULL until somebody uses it as a pipe */
+  struct address *next_abstract; /* in abstract.c's list */
 };
 
 struct socket

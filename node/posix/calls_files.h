@@ -195,5 +195,6 @@ CALL6 (sendto, int, const void *, size_t, int, const struct sockaddr *, socklen_
 CALL6 (recvfrom, int, void *, size_t, int, struct sockaddr *, socklen_t *)
 CALL3 (sendmsg, int, const struct msghdr *, int)
 CALL3 (recvmsg, int, struct msghdr *, int)
+CALL5 (recvmmsg, int, struct mmsghdr *, unsigned, int, struct timespec *)
 CALL5 (setsockopt, int, int, int, const void *, socklen_t)
 CALL5 (getsockopt, int, int, int, void *, socklen_t *)

@@ -18,6 +18,7 @@ struct itimerval;
 struct kernel_sigaction;
 struct kernel_sigevent;
 struct mask_argument;
+struct mmsghdr;
 struct mq_attr;
 struct rlimit;
 struct rusage;

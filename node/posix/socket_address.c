@@ -133,9 +133,9 @@ musl_family (int family)
 }
 
 /* Finds the address port of a local socket's name: the name is a file, and its file server returns
-   the port.  */
+   the port.  An abstract name has no file, and the server of SOCKET resolves it.  */
 static int
-local_port (const struct sockaddr_un *name, socklen_t size, mach_port_t *port)
+local_port (mach_port_t socket, const struct sockaddr_un *name, socklen_t size, mach_port_t *port)
 {
   char path[sizeof name->sun_path + 1] = "";
   size_t length = size - offsetof (struct sockaddr_un, sun_path);
@@ -146,7 +146,7 @@ local_port (const struct sockaddr_un *name, socklen_t size, mach_port_t *port)
     return HURD_EINVAL;
   memcpy (path, name->sun_path, length);
   if (path[0] == '\0')
-    return HURD_ECONNREFUSED; /* no socket has an abstract name */
+    return address_make_local (socket, name, size, port);
   error = path_lookup (AT_FDCWD, path, 0, 0, &file);
   if (error)
     return error;
@@ -169,7 +169,7 @@ address_port (struct open_port *socket, const struct sockaddr *name, socklen_t s
     return HURD_EINVAL;
   if (name->sa_family == AF_UNIX)
     {
-      error = local_port ((const struct sockaddr_un *)name, size, port);
+      error = local_port (socket->port, (const struct sockaddr_un *)name, size, port);
       if (error == 0 && cache)
         remember (cache, *port, name, size);
       return error;
@@ -267,17 +267,6 @@ address_tell (struct open_port *socket, mach_port_t port, struct sockaddr *name,
   return true;
 }
 
-/* Reads the option NAME of SOCKET, a value of SIZE bytes.  */
-static int
-get_option (mach_port_t socket, int name, void *value, size_t size)
-{
-  data_t data = value;
-  mach_msg_type_number_t got = size;
-  int error = socket_getopt (socket, HURD_SOL_SOCKET, name, &data, &got);
-
-  return error ? error : posix_take_answer (value, size, data, &got) ? 0 : HURD_EIO;
-}
-
 /* Gives STAND_IN the name of SOCKET, if it has one.  The name's file still leads to SOCKET.  */
 static int
 copy_name (mach_port_t socket, mach_port_t stand_in, bool *has_name)
@@ -306,7 +295,7 @@ static int
 copy_time_limit (mach_port_t socket, mach_port_t stand_in, int option)
 {
   struct hurd_timeval limit = { 0 };
-  int error = get_option (socket, option, &limit, sizeof limit);
+  int error = socket_get_option (socket, option, &limit, &(size_t){ sizeof limit });
 
   if (error || (limit.seconds == 0 && limit.microseconds == 0))
     return error;
@@ -329,7 +318,7 @@ copy_limits (mach_port_t socket, mach_port_t stand_in, bool only_sends)
 int
 socket_make_stand_in (mach_port_t socket, mach_port_t address, struct stand_in *made)
 {
-  int type = 0, error = get_option (socket, HURD_SO_TYPE, &type, sizeof type);
+  int type = 0, error = socket_get_option (socket, HURD_SO_TYPE, &type, &(size_t){ sizeof type });
   bool has_name = false;
 
   if (error == 0)

@@ -10,6 +10,7 @@
 #include <netinet/in.h>
 #include <netinet/udp.h>
 #include <string.h>
+#include <sys/param.h>
 #include <hurd/io.h>
 #include <hurd/socket.h>
 
@@ -230,12 +231,8 @@ static bool
 is_stream (struct open_port *socket)
 {
   int type = 0;
-  data_t value = (char *)&type;
-  mach_msg_type_number_t size = sizeof type;
-  int error = socket_getopt (socket->port, HURD_SOL_SOCKET, HURD_SO_TYPE, &value, &size);
+  int error = socket_get_option (socket->port, HURD_SO_TYPE, &type, &(size_t){ sizeof type });
 
-  if (error == 0 && value != (char *)&type)
-    vm_deallocate (mach_task_self (), (vm_address_t)value, size);
   return error == 0 && type == SOCK_STREAM;
 }
 
@@ -462,4 +459,35 @@ sys_recvmsg (int fd, struct msghdr *message, int flags)
     }
   open_port_put (socket);
   return result;
+}
+
+/* As on Linux, TIMEOUT does not end a wait: it is checked after each message.  */
+long
+sys_recvmmsg (int fd, struct mmsghdr *messages, unsigned count, int flags, struct timespec *timeout)
+{
+  const bool waits_once = flags & MSG_WAITFORONE;
+  unsigned done = 0;
+
+  if (timeout && !posix_is_time (timeout))
+    return -EINVAL;
+  const long begin_ns = posix_monotonic_ns (), limit_ns = timeout ? posix_timespec_ns (timeout) : 0;
+  for (flags &= ~MSG_WAITFORONE; done < count && done < IOV_MAX;)
+    {
+      long size = posix_guarded_write_all (&messages[done], sizeof *messages)
+                      ? sys_recvmsg (fd, &messages[done].msg_hdr, flags)
+                      : -EFAULT;
+
+      if (size < 0)
+        return done > 0 ? done : size;
+      messages[done++].msg_len = size;
+      if (waits_once)
+        flags |= MSG_DONTWAIT;
+      if (!timeout)
+        continue;
+      long left_ns = MAX (limit_ns - (posix_monotonic_ns () - begin_ns), 0);
+      *timeout = (struct timespec){ left_ns / NS_PER_SECOND, left_ns % NS_PER_SECOND };
+      if (left_ns == 0)
+        break;
+    }
+  return done;
 }

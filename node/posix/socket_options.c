@@ -158,6 +158,21 @@ sys_getsockopt (int fd, int level, int option, void *value, socklen_t *size)
   return posix_guarded_copy (value, own, *size) == 0 ? 0 : -EFAULT;
 }
 
+int
+socket_get_option (mach_port_t socket, int option, void *value, size_t *size)
+{
+  data_t data = value;
+  mach_msg_type_number_t got = *size;
+  int error = socket_getopt (socket, HURD_SOL_SOCKET, option, &data, &got);
+
+  if (error)
+    return error;
+  if (!posix_take_answer (value, *size, data, &got))
+    return HURD_EIO;
+  *size = got;
+  return 0;
+}
+
 bool
 socket_has_time_limit (int fd, int option)
 {

@@ -7,6 +7,7 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/random.h>
 #include <sys/stat.h>
 #include <sys/un.h>
 #include <hurd/fs.h>
@@ -180,6 +181,38 @@ sys_pipe (int *fds)
 
 /* ---- naming */
 
+static int
+bind_abstract (mach_port_t socket, const struct sockaddr_un *name, socklen_t size)
+{
+  mach_port_t address;
+  int error = address_make_local (socket, name, size, &address);
+
+  if (error)
+    return error;
+  error = socket_bind (socket, address);
+  drop_port (address);
+  return error;
+}
+
+/* Chooses an abstract name of five hexadecimal digits, as Linux does.  */
+static int
+bind_to_any_name (mach_port_t socket)
+{
+  struct sockaddr_un name = { .sun_family = AF_UNIX };
+  unsigned number = 0;
+  int error;
+
+  sys_getrandom (&number, sizeof number, GRND_NONBLOCK);
+  do
+    {
+      int digits = sprintf (name.sun_path + 1, "%05x", number++ & 0xfffff);
+
+      error = bind_abstract (socket, &name, offsetof (struct sockaddr_un, sun_path) + 1 + digits);
+    }
+  while (error == HURD_EADDRINUSE);
+  return error;
+}
+
 /* Makes the file that names a local socket.  The file server stores the socket's address port.
    That port belongs to this node's socket server, so programs of this node connect here, wherever
    the file is.  */
@@ -192,12 +225,13 @@ bind_local (struct open_port *socket, const struct sockaddr_un *name, socklen_t 
   mach_port_t address;
   int error;
 
-  if (size < offsetof (struct sockaddr_un, sun_path) || length == 0
-      || length > sizeof name->sun_path)
+  if (length > sizeof name->sun_path)
     return HURD_EINVAL;
+  if (length == 0)
+    return bind_to_any_name (socket->port);
   memcpy (path, name->sun_path, length);
   if (path[0] == '\0')
-    return HURD_EOPNOTSUPP; /* one of Linux's abstract names */
+    return bind_abstract (socket->port, name, size);
   /* A program can restrict the file by fchmod before bind.  */
   error = io_stat (socket->port, &status);
   if (error == 0)

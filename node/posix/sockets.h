@@ -26,9 +26,20 @@ int socket_make (int domain, int type, int protocol, mach_port_t *socket);
 int socket_write_elsewhere (mach_port_t socket, const void *data, size_t size, vm_size_t *amount);
 
 /* ---- socket_options.c */
+/* Reads OPTION, a HURD_SO_*, of SOCKET into VALUE.  *SIZE is the room in bytes, and then the length
+   of the value.  Returns 0 or a Hurd error code.  */
+int socket_get_option (mach_port_t socket, int option, void *value, size_t *size);
 /* Tells whether FD is a socket with the limit OPTION: SO_RCVTIMEO or SO_SNDTIMEO.  It asks the
    server, because another process may have set the limit.  False if the answer is late.  */
 bool socket_has_time_limit (int fd, int option);
+
+/* ---- interfaces.c */
+/* Tells whether the ioctl REQUEST is one for interfaces_control.  */
+bool interfaces_serve (unsigned request);
+/* Serves such an ioctl for the machine where the program runs.  ARGUMENT is the program's, and may
+   be missing.  Returns 0 or a Hurd error code: ENOTTY if SOCKET is none, ENODEV for an unknown
+   interface.  */
+int interfaces_control (mach_port_t socket, unsigned request, void *argument);
 
 /* ---- socket_address.c */
 /* Gets the address port for NAME from the server of SOCKET.  *PORT is a new reference of the

@@ -7,6 +7,7 @@
 #include "process.h"
 #include "prototypes.h"
 #include "signals.h"
+#include "sockets.h"
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
@@ -409,7 +410,9 @@ sys_ioctl (int fd, unsigned request, void *argument)
                                : PERSISTENT (io_clear_some_openmodes (open_port->port, bits));
       break;
     default:
-      error = terminal_error (control (open_port->port, request, argument));
+      error = interfaces_serve (request)
+                  ? interfaces_control (open_port->port, request, argument)
+                  : terminal_error (control (open_port->port, request, argument));
     }
   open_port_put (open_port);
   return posix_error (error);

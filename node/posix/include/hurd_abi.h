@@ -375,6 +375,17 @@ enum { HURD_COUNTER_PLAIN, HURD_COUNTER_SEMAPHORE, HURD_COUNTER_REALTIME, HURD_C
 /* Of any local socket.  Setting it tells the pid of the process that connects or listens with it.
    Returned is the pid that the other side has told, or 0.  */
 #define HURD_SO_PEERCRED 0x7002
+/* Of any network socket: the machine's interfaces, as an array.  */
+#define HURD_SO_INTERFACES 0x7003
+enum { HURD_INTERFACES_MAX = 4 };
+struct hurd_interface
+{
+  char name[8];
+  uint32_t index, mtu_bytes;
+  uint32_t address, netmask; /* in network byte order */
+  uint8_t hardware_address[6];
+  uint16_t is_loopback;
+};
 struct hurd_timer
 {
   int64_t first_ns, interval_ns; /* FIRST_NS 0: stopped */

@@ -408,16 +408,29 @@ test_send_buffer (void)
 }
 
 static void
-test_abstract_name (void)
+test_recvmmsg (void)
 {
-  struct sockaddr_un name = { AF_UNIX, "\0abstract" };
-  int fd = socket (AF_UNIX, SOCK_STREAM, 0);
+  char bytes[3][8];
+  struct iovec parts[3];
+  struct mmsghdr messages[3];
+  int pair[2];
 
-  check (bind (fd, (struct sockaddr *)&name, sizeof name) < 0 && errno == EOPNOTSUPP,
-         "abstract-names-are-refused", "errno %d", errno);
-  check (connect (fd, (struct sockaddr *)&name, sizeof name) < 0 && errno == ECONNREFUSED,
-         "... so-nobody-listens-there", "errno %d", errno);
-  close (fd);
+  for (int i = 0; i < 3; i++)
+    {
+      parts[i] = (struct iovec){ bytes[i], sizeof bytes[i] };
+      messages[i] = (struct mmsghdr){ .msg_hdr = { .msg_iov = &parts[i], .msg_iovlen = 1 } };
+    }
+  socketpair (AF_UNIX, SOCK_DGRAM, 0, pair);
+  write (pair[0], "one", 3), write (pair[0], "three", 5);
+  check (recvmmsg (pair[1], messages, 3, MSG_WAITFORONE, NULL) == 2 && messages[0].msg_len == 3
+             && messages[1].msg_len == 5 && memcmp (bytes[1], "three", 5) == 0,
+         "recvmmsg-takes-the-waiting-datagrams", "errno %d", errno);
+  check (recvmmsg (pair[1], messages, 3, MSG_DONTWAIT, NULL) < 0 && errno == EAGAIN,
+         "... fails-without-any", "errno %d", errno);
+  write (pair[0], "one", 3), write (pair[0], "three", 5);
+  check (recvmmsg (pair[1], messages, 3, 0, &(struct timespec){ 0 }) == 1,
+         "... ends-when-its-time-is-over", "errno %d", errno);
+  close (pair[0]), close (pair[1]);
 }
 
 static void
@@ -503,6 +516,6 @@ main (void)
   test_pipe_is_no_socket ();
   test_errors ();
   test_no_sigio ();
-  test_abstract_name ();
+  test_recvmmsg ();
   return check_result ("posix-sockets");
 }
