@@ -10,6 +10,7 @@
 #include <sys/utsname.h>
 #include <hurd/fs.h>
 #include <hurd/io.h>
+#include <mach/mach_host.h>
 #include <mach/vm_statistics.h>
 #include "files.h"
 #include "guard.h"
@@ -69,6 +70,20 @@ sys_sethostname (const char *name, size_t size)
   return posix_error (error);
 }
 
+/* The kernel's averages are over 5, 30 and 60 s.  */
+static void
+get_loads (unsigned long loads[3])
+{
+  struct host_load_info info = { 0 };
+  mach_msg_type_number_t count = HOST_LOAD_INFO_COUNT;
+  mach_port_t host = mach_host_self ();
+
+  host_info (host, HOST_LOAD_INFO, (host_info_t)&info, &count);
+  mach_port_deallocate (mach_task_self (), host);
+  for (int i = 0; i < 3; i++)
+    loads[i] = ((unsigned long)info.avenrun[i] << SI_LOAD_SHIFT) / LOAD_SCALE;
+}
+
 long
 sys_sysinfo (struct sysinfo *out)
 {
@@ -77,6 +92,7 @@ sys_sysinfo (struct sysinfo *out)
   if (vm_statistics (mach_task_self (), &pages))
     return -EFAULT;
   out->uptime = posix_monotonic_ns () / NS_PER_SECOND;
+  get_loads (out->loads);
   out->mem_unit = 1;
   out->freeram = (unsigned long)pages.free_count * pages.pagesize;
   out->totalram = ((unsigned long)pages.free_count + pages.active_count + pages.inactive_count

@@ -81,13 +81,34 @@ set_nice (mach_port_t task, int *nice)
   return task_priority (task, USUAL_PRIORITY + *nice, TRUE) ? -EACCES : 0;
 }
 
+/* As on Linux, the id of one of the caller's threads selects that thread alone.  */
+static mach_port_t
+selected_thread (int which, int who)
+{
+  return which == PRIO_PROCESS && who != 0 && who != sys_getpid () ? posix_port_of_tid (who)
+                                                                   : MACH_PORT_NULL;
+}
+
+static long
+ask_thread_nice (mach_port_t thread, int *nice)
+{
+  struct thread_basic_info info;
+  mach_msg_type_number_t count = THREAD_BASIC_INFO_COUNT;
+
+  if (thread_info (thread, THREAD_BASIC_INFO, (thread_info_t)&info, &count))
+    return -ESRCH;
+  *nice = info.base_priority - USUAL_PRIORITY;
+  return 0;
+}
+
 /* Like Linux's system call, returns 20 minus the nice value, so that results are never
    negative.  */
 long
 sys_getpriority (int which, int who)
 {
   int nice = NICE_MAX;
-  long error = each_task (which, who, ask_nice, &nice);
+  mach_port_t thread = selected_thread (which, who);
+  long error = thread ? ask_thread_nice (thread, &nice) : each_task (which, who, ask_nice, &nice);
 
   return error ? error : PRIO_MAX - nice;
 }
@@ -99,6 +120,9 @@ sys_setpriority (int which, int who, int nice)
     nice = NICE_MAX;
   if (nice < 0)
     nice = 0; /* the lowest that there is, as POSIX wants */
+  mach_port_t thread = selected_thread (which, who);
+  if (thread)
+    return thread_priority (thread, USUAL_PRIORITY + nice, FALSE) ? -EACCES : 0;
   return each_task (which, who, set_nice, &nice);
 }
 

@@ -88,6 +88,22 @@ write_meminfo (struct text *text)
              "SwapTotal:             0 kB\nSwapFree:              0 kB\n");
 }
 
+/* The numbers of threads and the last pid are not known.  */
+static void
+write_loadavg (struct text *text)
+{
+  struct sysinfo info;
+
+  sys_sysinfo (&info);
+  for (int i = 0; i < 3; i++)
+    {
+      unsigned long hundredths = info.loads[i] * 100 >> SI_LOAD_SHIFT;
+
+      put (text, "%lu.%02lu ", hundredths / 100, hundredths % 100);
+    }
+  put (text, "0/0 0\n");
+}
+
 /* The second number is the time without work, which is not known.  */
 static void
 write_uptime (struct text *text)
@@ -175,6 +191,7 @@ static const struct
   const char *name;
   void (*write) (struct text *text);
 } of_machine[] = { { "cpuinfo", write_cpuinfo },
+                   { "loadavg", write_loadavg },
                    { "meminfo", write_meminfo },
                    { "uptime", write_uptime },
                    { "version", write_version } },

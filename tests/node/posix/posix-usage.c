@@ -188,6 +188,14 @@ test_thread_timer_under_signals (void)
   check (status == 0, "... while-signals-come", "status %d; -1 means that it hangs", status);
 }
 
+static void *
+lower_thread (void *nice)
+{
+  if (setpriority (PRIO_PROCESS, gettid (), 5) == 0)
+    *(int *)nice = getpriority (PRIO_PROCESS, gettid ());
+  return NULL;
+}
+
 static void
 test_priority (void)
 {
@@ -206,6 +214,12 @@ test_priority (void)
   check (before == 0 && WIFEXITED (status) && WEXITSTATUS (status) == 7
              && getpriority (PRIO_PROCESS, 0) == 0,
          "nice", "%d before, status %#x", before, status);
+  pthread_t thread;
+  int own = -1;
+  pthread_create (&thread, NULL, lower_thread, &own);
+  pthread_join (thread, NULL);
+  check (own == 5 && getpriority (PRIO_PROCESS, gettid ()) == 0, "a thread's own nice value", "%d",
+         own);
 }
 
 /* The most memory of a child is known after its end.  */
@@ -330,6 +344,20 @@ test_times_in_sigchld (void)
   sigprocmask (SIG_UNBLOCK, &signals, NULL);
 }
 
+/* The kernel counts the threads that can run once a second, and this one is among them.  */
+static void
+test_load (void)
+{
+  double load = 0, told = 0;
+
+  for (time_t end = time (NULL) + 10;
+       getloadavg (&load, 1) == 1 && load < 0.1 && time (NULL) < end;)
+    compute ();
+  FILE *file = fopen ("/proc/loadavg", "r");
+  check (load >= 0.1 && file && fscanf (file, "%lf", &told) == 1 && told > 0, "load", "%.2f, %.2f",
+         load, told);
+}
+
 int
 main (int argc, char **argv)
 {
@@ -352,5 +380,6 @@ main (int argc, char **argv)
   test_freed_memory ();
   test_times_in_sigchld ();
   test_priority ();
+  test_load ();
   return check_result ("posix-usage");
 }
