@@ -282,7 +282,10 @@ border_refusal (void *argument, const struct rights_key *key, const mach_msg_hea
     return BRIDGE_ASK_UNORDERED;
   if (!member->peer->read_only || readonly_allows (request))
     return 0;
-  return readonly_depends (request) ? BRIDGE_ASK_ME : WIRE_EROFS;
+  if (!readonly_depends (request))
+    return WIRE_EROFS;
+  /* A lookup can wait for a translator further down, which must not hold up its directory.  */
+  return request->msgh_id == DIR_LOOKUP ? BRIDGE_ASK_UNORDERED : BRIDGE_ASK_ME;
 }
 
 bool

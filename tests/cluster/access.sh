@@ -66,6 +66,12 @@ refused "ro: changing the mode of /dev/null" "$erofs" 'chmod 600 /m/dev/null'
 equal "a file of node 1 runs on node 2, by a request to the file" node2 "$(on 2 "/tests/cluster/file-exec /m/bin/hostname")"
 contains "... which must be a program" '^error' "$(on 2 "/tests/cluster/file-exec /m/srv/plain")"
 equal "... and node 1 takes no such request" 'error 0x40000001' "$(on 2 "/tests/cluster/file-exec --plain /m/bin/hostname")"
+on 1 'mkdir /slow; settrans -a /slow /hurd/tmpfs; kill -STOP $(pidof tmpfs | xargs -n 1 | sort -n | tail -n 1)' &&
+	on 2 '( (echo new >/m/slow/new) 2>/dev/null &)' || bail_out "node 2 asks a silent translator"
+asks_slow() { on 1 'netmsg status -d' | grep -q '^peer node2 .* threads 1'; }
+within 10 asks_slow || bail_out "node 1 waits for that translator"
+passes "ro: an open for writing that waits holds up no other lookup" on 2 'timeout -s KILL 10 ls /m/etc'
+on 1 'kill -KILL $(pidof tmpfs | xargs -n 1 | sort -n | tail -n 1)'
 refused "ro: writing to a device that keeps data" "$erofs" 'echo text >/m/dev/console'
 # Node 1 relays all that node 2 finds on node 3 through node 1, whether node 3 knows node 2 or not.
 relayed() # LABEL COMMAND-OF-NODE-3
