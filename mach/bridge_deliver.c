@@ -367,6 +367,7 @@ bridge_deliver (struct bridge *bridge, const struct rights_action *action)
   mach_msg_type_name_t disposition;
   mach_port_t to = destination (bridge, action, &disposition);
   struct bridge_peer *peer = bridge_sender_of (bridge, action);
+  uint64_t caused_bytes = bridge_caused_bytes (bridge, action);
   const struct proxy *object;
   struct treatment treatment;
   struct given given;
@@ -386,7 +387,8 @@ bridge_deliver (struct bridge *bridge, const struct rights_action *action)
     }
   treatment = bridge_judge (bridge, action, &given);
   if (treatment.refusal == 0 && peer != NULL
-      && !bridge_admits (bridge, action, peer, !treatment.asks && !treatment.in_kernel))
+      && !bridge_admits (bridge, action, peer, caused_bytes,
+                         !treatment.asks && !treatment.in_kernel))
     treatment.refusal = KERN_RESOURCE_SHORTAGE;
   if (treatment.refusal != 0)
     refuse_now (bridge, action, &given, treatment.refusal);

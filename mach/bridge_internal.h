@@ -87,10 +87,14 @@ void bridge_deliver (struct bridge *bridge, const struct rights_action *action);
 /* Returns whether less than 1 / PART of the machine's memory is free or in the kernel's cache.  */
 bool bridge_memory_is_short (const struct bridge *bridge, unsigned part);
 
-/* Counts the message of ACTION among the unread ones of PEER, its sender.  QUEUES: the message goes
-   straight to its port.  False: the message must be refused.  */
+/* Returns about how many bytes the message of ACTION makes others send to ports of this machine.
+   Call it before the message is built.  */
+uint64_t bridge_caused_bytes (const struct bridge *bridge, const struct rights_action *action);
+
+/* Counts the message of ACTION among the unread ones of PEER, its sender, with its CAUSED_BYTES.
+   QUEUES: the message goes straight to its port.  False: the message must be refused.  */
 bool bridge_admits (struct bridge *bridge, const struct rights_action *action,
-                    struct bridge_peer *peer, bool queues);
+                    struct bridge_peer *peer, uint64_t caused_bytes, bool queues);
 
 /* Try the messages again whose queue was full, if it is time, and return when that is.  */
 void bridge_room_tick (struct bridge *bridge);

@@ -3,6 +3,7 @@
 #include "mach/bridge_internal.h"
 
 #include "mach/kernel_object.h"
+#include "mach/memory_ids.h"
 
 #include <mach/gnumach.h>
 
@@ -30,6 +31,40 @@ kernel_bytes (const struct wire_message *message)
   for (uint32_t i = 0; i < message->regions_count; i++)
     bytes += round_page (message->regions[i].bytes);
   return bytes;
+}
+
+/* The kernel returns dirty pages to their object's port.  No proxy counts them once that receive
+   right is on this machine.  */
+static uint64_t
+returnable_bytes (const struct bridge *bridge, const struct rights_action *action)
+{
+  const struct wire_message *message = action->message;
+  uint64_t bytes = 0;
+
+  if (message->id == ID_MEMORY_OBJECT_DATA_SUPPLY && action->to.reference == WIRE_LOCAL
+      && controls_has_moved_here (&bridge->controls, action->to.name))
+    bytes += kernel_bytes (message);
+  for (uint32_t i = 0; message->receives_count > 0 && i < message->rights_count; i++)
+    {
+      const struct wire_right *right = &message->rights[i];
+      const struct proxy *proxy
+          = right->disposition == WIRE_RECEIVE && right->reference == WIRE_PROXY
+                ? proxies_by_number (&bridge->proxies, right->proxy)
+                : NULL;
+
+      if (proxy != NULL && proxy->memory)
+        bytes += controls_dirty_bytes_of (&bridge->controls, proxy->port);
+    }
+  return bytes;
+}
+
+uint64_t
+bridge_caused_bytes (const struct bridge *bridge, const struct rights_action *action)
+{
+  const struct wire_right *reply = &action->message->reply;
+  bool replies_here = reply->disposition == WIRE_SEND && reply->reference == WIRE_LOCAL;
+
+  return (replies_here ? vm_page_size : 0) + returnable_bytes (bridge, action);
 }
 
 /* Notes a message of BYTES.  Returns whether the memory was short at the last look.  */
@@ -85,26 +120,29 @@ count (struct bridge *bridge, const struct rights_action *action, struct unread 
 
 bool
 bridge_admits (struct bridge *bridge, const struct rights_action *action, struct bridge_peer *peer,
-               bool queues)
+               uint64_t caused_bytes, bool queues)
 {
-  uint64_t bytes = kernel_bytes (action->message);
+  /* Replies do not count, because this machine has asked for them.  */
+  uint64_t bytes = action->to.disposition == WIRE_SEND ? kernel_bytes (action->message) : 0;
 
   if (peer->flooding_session == action->source)
     return false;
-  /* Replies do not count, because this machine has asked for them.  */
-  if (action->to.disposition != WIRE_SEND || !in_shortage (bridge, bytes))
+  if (bytes + caused_bytes == 0 || !in_shortage (bridge, bytes + caused_bytes))
     return true;
   unread_begin (&peer->unread, bridge->shortages);
-  if (has_known_receiver (bridge, action, &peer->unread))
-    return true;
+  if (bytes > 0 && has_known_receiver (bridge, action, &peer->unread))
+    bytes = 0;
   /* A refusal needs a new look, because the shortage may be over.  */
-  if (peer->unread.bytes + bytes > bridge->memory_bytes / UNREAD_MEMORY_PART
+  if (bytes + caused_bytes > 0
+      && peer->unread.bytes + bytes + caused_bytes > bridge->memory_bytes / UNREAD_MEMORY_PART
       && in_shortage (bridge, UNREAD_LOOK_BYTES))
     {
       if (action->source > peer->flooding_session)
         peer->flooding_session = action->source;
       return false;
     }
-  count (bridge, action, &peer->unread, bytes, queues && !action->always);
+  unread_add_elsewhere (&peer->unread, caused_bytes);
+  if (bytes > 0)
+    count (bridge, action, &peer->unread, bytes, queues && !action->always);
   return true;
 }

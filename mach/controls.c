@@ -512,6 +512,23 @@ controls_is_dirty (const struct controls *controls, mach_port_t port)
   return control != NULL && control->dirty_bytes > 0;
 }
 
+bool
+controls_has_moved_here (const struct controls *controls, mach_port_t port)
+{
+  const struct control *control = map_get (&controls->records, port);
+
+  return control != NULL && control->proxy == NO_PROXY;
+}
+
+uint64_t
+controls_dirty_bytes_of (const struct controls *controls, mach_port_t object)
+{
+  mach_port_t key = key_of (&controls->records, object, KERNEL_OBJECT_MEMORY);
+  const struct control *control = key != MACH_PORT_NULL ? map_get (&controls->records, key) : NULL;
+
+  return control != NULL ? control->dirty_bytes : 0;
+}
+
 mach_port_t *
 controls_list (const struct controls *controls, size_t *count)
 {

@@ -99,6 +99,12 @@ bool controls_admit_dirty (struct controls *controls, mach_port_t port, uint64_t
 /* Returns whether PORT has a record whose object may have dirty pages.  */
 bool controls_is_dirty (const struct controls *controls, mach_port_t port);
 
+/* Returns whether PORT has a record whose object's receive right is on this machine.  */
+bool controls_has_moved_here (const struct controls *controls, mach_port_t port);
+
+/* Returns the bytes in the dirty pages of the memory object OBJECT; 0 if it has no record.  */
+uint64_t controls_dirty_bytes_of (const struct controls *controls, mach_port_t object);
+
 /* Returns the names of the *COUNT ports that are the records' keys, without new references.  The
    caller frees the array.  NULL: there is no memory.  */
 mach_port_t *controls_list (const struct controls *controls, size_t *count);

@@ -228,9 +228,11 @@ pager_request_is_forged (const struct wire_message *message, mach_port_t arrivin
   for (const struct wire_right *right = message->rights;
        right < message->rights + message->rights_count; right++)
     {
-      unsigned kind
-          = right->reference == WIRE_LOCAL ? kernel_object_kind (right->name) : KERNEL_OBJECT_NONE;
-
+      if (right->reference != WIRE_LOCAL)
+        continue;
+      if (message->id == ID_MEMORY_OBJECT_DATA_REQUEST && arriving == MACH_PORT_NULL)
+        return true;
+      unsigned kind = kernel_object_kind (right->name);
       if (!kernel_object_may_be_a_tasks (kind)
           && !fits_object (message->id, right->name, kind, arriving))
         return true;

@@ -56,6 +56,12 @@ unread_answered (struct unread_request *request)
 }
 
 void
+unread_add_elsewhere (struct unread *unread, uint64_t bytes)
+{
+  unread->bytes += bytes;
+}
+
+void
 unread_forget (struct unread *unread, uint64_t port)
 {
   unread->bytes -= take_port (unread, port);

@@ -53,6 +53,9 @@ struct unread_request unread_add_request (struct unread *unread, uint64_t port, 
                                           bool queues);
 void unread_answered (struct unread_request *request);
 
+/* Counts BYTES that others send because of a message.  Nothing shows that they are read.  */
+void unread_add_elsewhere (struct unread *unread, uint64_t bytes);
+
 /* Forgets the messages to PORT, whose receiver is known to take them.  */
 void unread_forget (struct unread *unread, uint64_t port);
 

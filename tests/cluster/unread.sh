@@ -21,6 +21,17 @@ passes "after a second try, the node has still ended no program" on 1 'pidof box
 contains "another peer writes more than its limit meanwhile, because that is received" '^32\+0 records out' \
 	"$(on 3 60 'dd if=/dev/zero of=/mnt/dev/null bs=1M count=32 iflag=fullblock 2>&1')"
 equal "... and keeps its session" "$session" "$(session_of_node3)"
+unread_kib() { on 1 'netmsg status -d' | sed -n 's/^peer node3 .* \([0-9]*\) KiB unread.*/\1/p' | grep . || echo 0; }
+counts() # TEXT KIB MODE
+{
+	local before
+	before=$(unread_kib)
+	on 3 "/tests/cluster/unread /mnt/box $3" >"$scratch/mode" 2>&1 || bail_out "unread $3" "$scratch/mode"
+	passes "$1" test "$(unread_kib)" -ge $((before + $2))
+}
+counts "replies that a peer orders for a port of the node count" 512 replies
+counts "so do the dirty pages of a memory object that moves there, and further ones" 512 pages
+equal "a peer cannot have a pager send pages to a port of the node" refused "$(on 3 '/tests/cluster/unread /mnt/box pager')"
 on 1 'killall box'
 is_served() { on 2 'dd if=/dev/zero of=/mnt/dev/null bs=1M count=2 iflag=fullblock'; }
 passes "the first peer is served again when the ports have ended" within 20 is_served

@@ -1,14 +1,21 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* unread BOX MIB: sends receive rights to a port that the box never reads.  Then sends MIB
-   mebibytes to their ports, one to each.  Prints whether the session outlived that.  */
-#include "steps.h"
+   mebibytes to their ports, one to each.  Prints whether the session outlived that.
+
+   With a word in place of MIB, others are to fill such a port:
+     replies  the box sends 128 replies to it
+     pages    it is a memory object with 256 KiB of precious pages, and gets as many again
+     pager    a pager is asked to send a page to it; prints whether netmsg refused that  */
+#include "hand_pager.h"
 
 #include <fcntl.h>
 #include <hurd.h>
+#include <mach/mig_errors.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
-enum { PORTS = 512, MEBIBYTE = 1 << 20 };
+enum { PORTS = 512, MEBIBYTE = 1 << 20, REPLIES = 128, SUPPLIES = 8 };
 
 /* Stores send rights in PORTS.  */
 static bool
@@ -41,6 +48,83 @@ send_mebibyte (mach_port_t port)
   return true;
 }
 
+/* Returns in *PORT a send right to a port of the box that nobody reads.  */
+static bool
+port_of_box (mach_port_t *port)
+{
+  mach_msg_type_name_t disposition;
+  int32_t place;
+
+  CHECK (ask_ints (box, BOX_NEW, 1, &place, 0));
+  return message_next_right (&message, port, &disposition);
+}
+
+static bool
+order_replies (void)
+{
+  mach_port_t port;
+
+  CHECK (port_of_box (&port));
+  for (int i = 0; i < REPLIES; i++)
+    {
+      mach_msg_header_t request = {
+        .msgh_bits = MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND, MACH_MSG_TYPE_COPY_SEND),
+        .msgh_remote_port = box,
+        .msgh_local_port = port,
+        .msgh_id = BOX_ECHO,
+      };
+
+      CHECK (
+          mach_msg (&request, MACH_SEND_MSG, sizeof request, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL)
+          == MACH_MSG_SUCCESS);
+    }
+  return an_empty_message_is_answered ();
+}
+
+static bool
+supply_precious (int first)
+{
+  const size_t bytes = BOX_MAPPED_PAGES * PAGE_BYTES;
+
+  for (int i = first; i < first + SUPPLIES; i++)
+    CHECK (supply_as (i * bytes, bytes, false, VM_PROT_NONE, true) == KERN_SUCCESS);
+  return true;
+}
+
+static bool
+move_dirty_object (void)
+{
+  int32_t place;
+
+  CHECK (begin_object () && supply_precious (0));
+  CHECK (keep (box, object, MACH_MSG_TYPE_MOVE_RECEIVE, &place));
+  return supply_precious (SUPPLIES);
+}
+
+/* The box stands for the pager.  */
+static bool
+order_page (void)
+{
+  mach_port_t port;
+
+  CHECK (port_of_box (&port));
+  message_begin (&message, DATA_REQUEST);
+  message_add_right (&message, port, MACH_MSG_TYPE_COPY_SEND);
+  puts (result_of (box) == MIG_BAD_ARGUMENTS ? "refused" : "passed on");
+  return true;
+}
+
+static int
+have_others_send (const char *word)
+{
+  if (strcmp (word, "replies") == 0 ? order_replies ()
+      : strcmp (word, "pages") == 0 ? move_dirty_object ()
+                                    : order_page ())
+    return 0;
+  fprintf (stderr, "unread BOX %s: %s\n", word, why);
+  return 2;
+}
+
 int
 main (int argc, char **argv)
 {
@@ -49,6 +133,8 @@ main (int argc, char **argv)
   int mib = 0;
 
   box = argc == 3 ? file_name_lookup (argv[1], O_RDONLY, 0) : MACH_PORT_NULL;
+  if (argc == 3 && atoi (argv[2]) == 0)
+    return have_others_send (argv[2]);
   if (!hide_ports (ports))
     {
       fprintf (stderr, "unread BOX MIB: %s\n", why);
