@@ -222,8 +222,7 @@ is_dots (const char *name)
 /* Tells whether NAME in PARENT is CHILD.  NUMBER is the inode number in the directory entry.  For a
    mount that is the number of the directory below it, so the mount is looked up and asked.  */
 static bool
-is_child (mach_port_t parent, const char *name, uint64_t number, struct place parent_place,
-          struct place child)
+is_child (mach_port_t parent, const char *name, uint64_t number, bool is_mount, struct place child)
 {
   struct place place;
   mach_port_t port;
@@ -231,7 +230,7 @@ is_child (mach_port_t parent, const char *name, uint64_t number, struct place pa
 
   if (number == 0 || is_dots (name))
     return false;
-  if (parent_place.filesystem == child.filesystem)
+  if (!is_mount)
     return number == child.number;
   if (lookup_from (parent, name, HURD_O_NOLINK, 0, &port) != 0)
     return false;
@@ -242,8 +241,7 @@ is_child (mach_port_t parent, const char *name, uint64_t number, struct place pa
 
 /* Finds a name in PATH that leads from PARENT to CHILD.  */
 static bool
-name_from_path (mach_port_t parent, struct place parent_place, struct place child, const char *path,
-                char *name)
+name_from_path (mach_port_t parent, struct place child, const char *path, char *name)
 {
   while (path != NULL && *(path += strspn (path, "/")) != '\0')
     {
@@ -253,7 +251,7 @@ name_from_path (mach_port_t parent, struct place parent_place, struct place chil
         {
           memcpy (name, path, length);
           name[length] = '\0';
-          if (is_child (parent, name, child.number, parent_place, child))
+          if (is_child (parent, name, child.number, true, child))
             return true;
         }
       path += length;
@@ -263,7 +261,7 @@ name_from_path (mach_port_t parent, struct place parent_place, struct place chil
 
 /* Finds the NAME of CHILD among the entries of PARENT.  */
 static int
-scan_names (mach_port_t parent, struct place parent_place, struct place child, char *name)
+scan_names (mach_port_t parent, bool is_mount, struct place child, char *name)
 {
   for (int first = 0;;)
     {
@@ -285,7 +283,7 @@ scan_names (mach_port_t parent, struct place parent_place, struct place child, c
           /* The server may have sent a name without a zero byte at its end.  */
           memcpy (name, entry->d_name, entry->d_namlen);
           name[entry->d_namlen] = '\0';
-          found = is_child (parent, name, entry->d_ino, parent_place, child);
+          found = is_child (parent, name, entry->d_ino, is_mount, child);
         }
       if (size > 0)
         vm_deallocate (mach_task_self (), (vm_address_t)data, size);
@@ -300,29 +298,29 @@ scan_names (mach_port_t parent, struct place parent_place, struct place child, c
 /* Finds the NAME of the mount CHILD in PARENT.  Every mount in PARENT may have to be asked, so the
    names in chdir's argument and in the shell's PWD are tried first.  */
 static int
-name_of_mount (mach_port_t parent, struct place parent_place, struct place child, char *name)
+name_of_mount (mach_port_t parent, struct place child, char *name)
 {
-  if (name_from_path (parent, parent_place, child, last_path, name)
-      || name_from_path (parent, parent_place, child, getenv ("PWD"), name))
+  if (name_from_path (parent, child, last_path, name)
+      || name_from_path (parent, child, getenv ("PWD"), name))
     return 0;
-  return scan_names (parent, parent_place, child, name);
+  return scan_names (parent, true, child, name);
 }
 
 /* Finds the NAME of CHILD in PARENT.  The machine of another mount may be dead, so the first look
    waits for no mount for long.  */
 static int
-name_in_parent (mach_port_t parent, struct place parent_place, struct place child, char *name)
+name_in_parent (mach_port_t parent, bool is_mount, struct place child, char *name)
 {
   unsigned limit_ms = posix_self ()->request_limit_ms;
   int error;
 
-  if (parent_place.filesystem == child.filesystem)
-    return scan_names (parent, parent_place, child, name);
+  if (!is_mount)
+    return scan_names (parent, is_mount, child, name);
   posix_self ()->request_limit_ms = MOUNT_LIMIT_MS;
-  error = name_of_mount (parent, parent_place, child, name);
+  error = name_of_mount (parent, child, name);
   posix_self ()->request_limit_ms = limit_ms;
   if (error)
-    error = name_of_mount (parent, parent_place, child, name);
+    error = name_of_mount (parent, child, name);
   /* A mount whose lookup a signal has ended may be CHILD.  */
   return error == HURD_ENOENT && posix_signal_came () ? HURD_EINTR : error;
 }
@@ -341,36 +339,70 @@ prepend (char *buffer, size_t *start, const char *name)
   return 0;
 }
 
-/* Writes the path from ROOT to DIRECTORY to the end of BUFFER.  Takes DIRECTORY over.  Returns 0,
-   an error of the Hurd, or NOT_BELOW_ROOT.  */
+/* Replaces *DIRECTORY by the directory above it, opened for reading.  *CROSSED: the step has left a
+   mount.  The numbers of the file systems would not show that for a mount of this machine itself.
+   After an error *DIRECTORY is as before.  */
+static int
+go_up (mach_port_t *directory, bool *crossed)
+{
+  char rest[HURD_NAME_SIZE];
+  mach_port_t found = MACH_PORT_NULL, parent = MACH_PORT_NULL;
+  retry_type retry;
+  int error = FORSAKABLE (dir_lookup (*directory, "..", HURD_O_READ, 0, &retry, rest, &found));
+
+  if (error || !MACH_PORT_VALID (found))
+    return error ? error : HURD_EIO;
+  *crossed = retry != FS_RETRY_NORMAL;
+  if (*crossed)
+    {
+      error = lookup_from (found, "", HURD_O_READ, 0, &parent);
+      drop_port (found);
+      if (error)
+        return error;
+    }
+  drop_port (*directory);
+  *directory = *crossed ? parent : found;
+  return 0;
+}
+
+/* Writes the path from ROOT to DIRECTORY to the end of BUFFER.  A mount of this machine itself
+   shows ROOT once more; WHOLE: the path includes that mount.  Takes DIRECTORY over.  Returns 0, an
+   error of the Hurd, or NOT_BELOW_ROOT.  */
 #define NOT_BELOW_ROOT INT_MIN
 static int
-path_to_root (mach_port_t directory, struct place root, char *buffer, size_t *start)
+path_to_root (mach_port_t directory, struct place root, bool whole, char *buffer, size_t *start)
 {
   struct place here, above;
+  size_t at_root = SIZE_MAX; /* the last *START that was a path from ROOT */
   int error = place_of (directory, &here);
 
-  while (error == 0 && !same_place (here, root))
+  while (error == 0)
     {
       char name[NAME_BYTES];
-      mach_port_t parent = MACH_PORT_NULL;
+      bool is_root = same_place (here, root), crossed;
 
-      error = lookup_from (directory, "..", HURD_O_READ, 0, &parent);
-      if (error)
+      if (is_root)
+        at_root = *start;
+      if (is_root && !whole)
         break;
-      drop_port (directory);
-      directory = parent;
-      error = place_of (parent, &above);
-      if (error == 0 && same_place (above, here))
+      error = go_up (&directory, &crossed);
+      if (error || (is_root && !crossed))
+        break;
+      error = place_of (directory, &above);
+      if (error == 0 && !crossed && same_place (above, here))
         error = NOT_BELOW_ROOT;
       if (error == 0)
-        error = name_in_parent (parent, above, here, name);
+        error = name_in_parent (directory, crossed || above.filesystem != here.filesystem, here,
+                                name);
       if (error == 0)
         error = prepend (buffer, start, name);
       here = above;
     }
   drop_port (directory);
-  return error;
+  if (at_root == SIZE_MAX || error == HURD_EINTR)
+    return error;
+  *start = at_root;
+  return 0;
 }
 
 long
@@ -388,7 +420,7 @@ sys_getcwd (char *buffer, size_t size)
   if (error)
     drop_port (here);
   else
-    error = path_to_root (here, root, path, &start);
+    error = path_to_root (here, root, true, path, &start);
   if (error == 0 && path[start] == '\0')
     path[--start] = '/';
   length = sizeof path - start;
@@ -437,7 +469,7 @@ confine_current_directory (mach_port_t root, mach_port_t *confined)
     return 0;
   path[start] = '\0';
   prepend (path, &start, "."); /* as in enter */
-  error = path_to_root (here, top, path, &start);
+  error = path_to_root (here, top, false, path, &start);
   if (error)
     return error == NOT_BELOW_ROOT ? 0 : error;
   return lookup_from (root, path + start + 1, HURD_O_NOTRANS, 0, confined);

@@ -246,6 +246,7 @@ refused "a directory: writing" 'Is a directory|directory' 'echo new >/m'
 # A machine can mount itself, without a line in its own authorized_peers.
 passes "a machine mounts itself" on 1 "sed -i '/node1/d' $peers; netmsg stop; netmsg -s /; mkdir -p /self/below; settrans -ac /self /hurd/netmsg localhost"
 equal "... and finds its files" "node1 $(on 1 'echo $(ls /srv)')" "$(on 1 'echo $(cat /self/etc/hostname) $(ls /self/srv)')"
+equal "... and knows where it is" '/self /self/srv' "$(on 1 '(cd /self; /bin/pwd -P; cd srv; /bin/pwd -P) | xargs')"
 passes "... and writes to them" on 1 'echo by-itself >/self/srv/open/itself && grep -q by-itself /srv/open/itself'
 equal "... but no second mount inside" below "$(on 1 'ls /self/self')"
 equal "... so find ends" '/etc/hostname /self/etc/hostname' "$(on 1 100 'echo $(find / -path '*/etc/hostname' | sort)')"
@@ -268,6 +269,8 @@ files_in_ring() { on 1 'timeout 20 find /ring -type f 2>/dev/null' | sort | sed 
 equal "find ends in a circle of three partly served machines" '1 2 3 1 2 3' "$(files_in_ring)"
 fails_with "... and says why" 1 'loop|levels' 'cat /ring/next/next/next/next/next/next/1'
 passes "a path may leave a mount and enter it again" on 1 'cat /ring/next/../next/../next/../next/../next/2'
+on 1 'mkdir /ring/in /srv/open/m; settrans -a /srv/open/m netmsg localhost' || bail_out "node 1 mounts one of its folders"
+equal "getcwd works in a machine's mount of its own folder" /srv/open/m/in "$(on 1 '(cd /srv/open/m/in; /bin/pwd -P)')"
 on 1 'chmod 700 /ring; settrans -g /ring/next; settrans -a /ring/next netmsg localhost' || bail_out "node 1 mounts a closed directory in itself"
 equal "find ends in a circle that others may not search" '1 1 1 1' "$(files_in_ring)"
 
