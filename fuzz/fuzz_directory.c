@@ -115,18 +115,6 @@ dir_lookup (mach_port_t directory, const char *path, int flags, mode_t mode, ret
   return 0;
 }
 
-kern_return_t
-io_identity (mach_port_t file, mach_port_t *identity, mach_port_t *filesystem, ino64_t *number)
-{
-  error_t error = begin_call (file);
-  if (error)
-    return error;
-  *identity = next_right ();
-  *filesystem = next_right ();
-  *number = 0;
-  return 0;
-}
-
 int
 read_link_port (mach_port_t port, char *buffer, size_t size, long *length)
 {

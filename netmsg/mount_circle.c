@@ -4,6 +4,7 @@
 #include "mach/drop_port.h"
 #include "netmsg/limits.h"
 #include "root.h"
+#include "system.h"
 
 #include <hurd/fs.h>
 #include <hurd/io.h>
@@ -77,6 +78,17 @@ place_find (mach_port_t directory, unsigned depth, struct place *place)
   return false;
 }
 
+/* An identity port that comes through a relay has a second name, as beyond a peer with `ro`.  The
+   bare node's file systems have random numbers, so there the status tells a file, too.  */
+static bool
+has_status (mach_port_t file, const io_statbuf_t *wanted)
+{
+  io_statbuf_t status;
+
+  return io_stat (file, &status) == KERN_SUCCESS && status.st_fsid == wanted->st_fsid
+         && status.st_ino == wanted->st_ino;
+}
+
 struct ascent
 ascend (mach_port_t root, mach_port_t parent)
 {
@@ -84,6 +96,8 @@ ascend (mach_port_t root, mach_port_t parent)
   mach_port_t own_root = root_path_identity ("/");
   struct ascent ascent = { 0 };
   bool crossed = false, is_top = false, has_own_root = false;
+  io_statbuf_t status;
+  bool by_status = !ON_HURD && io_stat (root, &status) == KERN_SUCCESS;
 
   if (mach_port_mod_refs (mach_task_self (), at, MACH_PORT_RIGHT_SEND, 1) != KERN_SUCCESS)
     at = MACH_PORT_NULL;
@@ -99,7 +113,8 @@ ascend (mach_port_t root, mach_port_t parent)
       drop_port (here);
       here = above;
       ascent.crossings += crossed;
-      ascent.has_root = ascent.crossings > 0 && here == wanted;
+      ascent.has_root
+          = ascent.crossings > 0 && (here == wanted || (by_status && has_status (at, &status)));
       if (is_top && ascent.crossings == 0)
         place_find (parent, depth, &ascent.place);
     }

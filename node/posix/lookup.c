@@ -274,35 +274,26 @@ next_names (struct remains *remains, char *names)
 struct descent
 {
   unsigned count;
-  mach_port_t roots[LOOKUP_HOPS_MAX]; /* send rights from io_identity; null: not known */
+  uint64_t roots[LOOKUP_HOPS_MAX]; /* made of the numbers of file system and file; 0: not known */
 };
 
 enum { UNCHECKED_MOUNTS = 2 }; /* usual paths have no more, so they need no further request */
 
-static void
-descent_clear (struct descent *descent)
-{
-  while (descent->count > 0)
-    drop_port (descent->roots[--descent->count]);
-}
-
-/* Adds ROOT, which stays the caller's.  Returns 0, EINTR, or ELOOP if ROOT lies below itself.  */
+/* Adds ROOT, which stays the caller's.  Returns 0, EINTR, or ELOOP if ROOT lies below itself.  An
+   identity port would not show that, because each relay gives it another name.  */
 static int
 descent_add (struct descent *descent, mach_port_t root)
 {
-  mach_port_t identity = MACH_PORT_NULL, file_system = MACH_PORT_NULL;
-  ino64_t number;
-  int error = 0;
+  io_statbuf_t status;
+  int error
+      = descent->count < UNCHECKED_MOUNTS ? HURD_ENOENT : FORSAKABLE (io_stat (root, &status));
+  uint64_t number = error ? 0 : status.st_fsid << 32 ^ status.st_ino;
 
-  if (descent->count >= UNCHECKED_MOUNTS
-      && FORSAKABLE (io_identity (root, &identity, &file_system, &number)) == HURD_EINTR)
-    error = HURD_EINTR;
-  drop_port (file_system);
   for (unsigned i = 0; i < descent->count; i++)
-    if (MACH_PORT_VALID (identity) && descent->roots[i] == identity)
-      error = HURD_ELOOP;
-  descent->roots[descent->count++] = identity;
-  return error;
+    if (number != 0 && descent->roots[i] == number)
+      return HURD_ELOOP;
+  descent->roots[descent->count++] = number;
+  return error == HURD_EINTR ? error : 0;
 }
 
 static int lookup_in_proc (const char *path, int flags, mach_port_t *port);
@@ -311,8 +302,9 @@ static int lookup_in_proc (const char *path, int flags, mach_port_t *port);
    is true once `directory' is another port than FROM.  */
 static int
 follow_names (mach_port_t from, struct remains remains, int flags, unsigned mode,
-              struct descent *descent, mach_port_t *result)
+              mach_port_t *result)
 {
+  struct descent descent;
   char names[2][HURD_NAME_SIZE];
   const char *path = names[1];
   mach_port_t directory = MACH_PORT_VALID (from) ? from : root_directory ();
@@ -320,6 +312,7 @@ follow_names (mach_port_t from, struct remains remains, int flags, unsigned mode
   bool may_be_own = !(flags & LOOKUP_TO_SEND);
   int error = next_names (&remains, names[1]);
 
+  descent.count = 0;
   flags &= ~LOOKUP_TO_SEND;
   for (int hops = 0; error == 0; hops++)
     {
@@ -350,9 +343,9 @@ follow_names (mach_port_t from, struct remains remains, int flags, unsigned mode
       owned = true;
       path = retry_name;
       if (retry != FS_RETRY_NORMAL)
-        descent_clear (descent); /* ".." or a link has left a mount */
+        descent.count = 0; /* ".." or a link has left a mount */
       else if (retry_name[0] != '\0' && MACH_PORT_VALID (found))
-        error = descent_add (descent, found);
+        error = descent_add (&descent, found);
       if (retry == FS_RETRY_MAGICAL)
         {
           const char *rest;
@@ -400,23 +393,10 @@ follow_names (mach_port_t from, struct remains remains, int flags, unsigned mode
   return error;
 }
 
-static int
-lookup_names (mach_port_t from, struct remains remains, int flags, unsigned mode,
-              mach_port_t *result)
-{
-  struct descent descent;
-  int error;
-
-  descent.count = 0;
-  error = follow_names (from, remains, flags, mode, &descent, result);
-  descent_clear (&descent);
-  return error;
-}
-
 int
 lookup_from (mach_port_t from, const char *path, int flags, unsigned mode, mach_port_t *result)
 {
-  return lookup_names (from, (struct remains){ path, strlen (path) }, flags, mode, result);
+  return follow_names (from, (struct remains){ path, strlen (path) }, flags, mode, result);
 }
 
 /* Returns the directory where PATH starts, with a new reference.  */
@@ -451,7 +431,7 @@ lookup_part (int dirfd, const char *path, size_t length, int flags, unsigned mod
   if (error)
     return error;
   mode &= ~current_umask ();
-  error = lookup_names (directory, (struct remains){ names, end - names }, flags, mode, port);
+  error = follow_names (directory, (struct remains){ names, end - names }, flags, mode, port);
   if (error == HURD_ENAMETOOLONG)
     error = lookup_by_names (directory, names, end - names, flags, mode, port);
   drop_port (directory);

@@ -269,6 +269,16 @@ files_in_ring() { on 1 'timeout 20 find /ring -type f 2>/dev/null' | sort | sed 
 equal "find ends in a circle of three partly served machines" '1 2 3 1 2 3' "$(files_in_ring)"
 fails_with "... and says why" 1 'loop|levels' 'cat /ring/next/next/next/next/next/next/1'
 passes "a path may leave a mount and enter it again" on 1 'cat /ring/next/../next/../next/../next/../next/2'
+# Each machine relays for the one before it, so the same directory has a new port in each round.
+for k in 1 2 3; do
+	on "$k" "netmsg stop; sed 's/ user=root/ ro/' /tmp/peers >$peers; netmsg -s /" || bail_out "node $k lets its peers read"
+done
+passes "a mount finds a circle of machines with ro" on 1 \
+	'test -e /ring/next/ring/next/ring/3 && test ! -e /ring/next/ring/next/ring/next/ring/1'
+for k in 1 2 3; do
+	on "$k" 'netmsg -s /ring' || bail_out "node $k serves a part again"
+done
+fails_with "... and a lookup ends one that no mount can see" 1 'loop|levels' 'ls /ring/next/next/next/next/next/next/1'
 on 1 'mkdir /ring/in /srv/open/m; settrans -a /srv/open/m netmsg localhost' || bail_out "node 1 mounts one of its folders"
 equal "getcwd works in a machine's mount of its own folder" /srv/open/m/in "$(on 1 '(cd /srv/open/m/in; /bin/pwd -P)')"
 on 1 'chmod 700 /ring; settrans -g /ring/next; settrans -a /ring/next netmsg localhost' || bail_out "node 1 mounts a closed directory in itself"
