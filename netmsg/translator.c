@@ -30,9 +30,10 @@
 #include <string.h>
 #include <unistd.h>
 
-#define THREADS_READY 16  /* started at once; more follow when all of them wait for the host */
-#define THREADS_MAX 1024  /* one of them never waits for the host, so the mount can be removed */
-#define USER_CHECKS_MAX 4 /* threads that may wait for an ordinary user's directory */
+#define THREADS_READY 16   /* started at once; more follow when all of them wait for the host */
+#define THREADS_MAX 1024   /* one of them never waits for the host, so the mount can be removed */
+#define USER_CHECKS_MAX 4  /* threads that may wait for an ordinary user's directory */
+#define ROOT_CHECKS_MAX 16 /* ... and for an administrator's */
 #define REQUEST_BYTES_MAX 16384
 #define RESTRICTED_IDS_MAX 32 /* more are not remembered */
 
@@ -56,7 +57,7 @@ static struct translator
   mach_port_t life;           /* a port that dies with this program */
   bool hidden;                /* `rooted` is not the root but the file below the mount */
   bool unchecked;             /* nobody has looked whether `rooted` must be hidden */
-  unsigned checks;            /* threads that check an ordinary user's directory for a circle */
+  unsigned checks[2];         /* threads that look for a circle: for users, for administrators */
   unsigned waiting;           /* threads that may wait for the host; atomic */
   unsigned threads;           /* that serve requests; atomic */
   bool asking;                /* a thread asks for the root */
@@ -269,22 +270,22 @@ reparent (mach_port_t dotdot, bool hidden, struct place *place)
    come through the same directory.  If the path to DOTDOT already leads through the root (see
    mount_circle.h), the file below the mount is shown instead.
 
-   An ordinary user can make a DOTDOT that never answers.  So at most USER_CHECKS_MAX threads check
-   such directories at the same time.  Other requests of ordinary users get the root unchecked.  */
+   Any user can make a DOTDOT that never answers, and so can a peer that reads as root.  So only a
+   few threads check at the same time.  Other requests get the root unchecked.  */
 static kern_return_t
 root_below (mach_port_t dotdot, bool administrator, mach_port_t *rooted)
 {
-  bool looks = administrator || self.checks < USER_CHECKS_MAX;
+  bool looks = self.checks[administrator] < (administrator ? ROOT_CHECKS_MAX : USER_CHECKS_MAX);
 
   if (dotdot != self.dotdot || !is_alive (self.rooted) || (self.unchecked && looks))
     {
       struct place place = { 0 };
       bool same, hidden;
 
-      self.checks += looks && !administrator;
+      self.checks[administrator] += looks;
       same = looks && is_last_parent (dotdot);
       hidden = looks && !same && must_hide (dotdot, &place);
-      self.checks -= looks && !administrator;
+      self.checks[administrator] -= looks;
       if (!same)
         {
           kern_return_t result = reparent (dotdot, hidden, &place);

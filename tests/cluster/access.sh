@@ -96,6 +96,9 @@ equal "ro: a trusted node's server cannot write for the peer" 'error 30' "$(on 2
 on 1 'settrans -a /n3 netmsg node3' || bail_out "node 1 mounts node 3"
 equal "... nor may the peer call the directory a parent" $'error 1\nerror 30' \
 	"$(on 2 "RELAYED=/m/n3/srv $raw deputy /m/srv/open /m3/servers/socket/1")"
+[ "$(on 2 "($raw silent /m n3 &) | head -n 1")" = 'error 0' ] || bail_out "node 2 enters that mount from a silent parent"
+equal "ro: a peer's silent parent keeps nobody from a mount" node3 "$(on 1 'timeout -s KILL 10 cat /n3/etc/hostname')"
+on 2 'kill $(pidof raw-lookup)'
 on 1 'settrans -g /n3; settrans -a /n3 netmsg node2' && invent /n3/tmp /srv/open
 equal "... nor does a parent that no mount has named lead round ro" 'done 0 victim' \
 	"$(on 2 "RO=1 DEPUTY=/m3/servers/socket/1 $raw smuggle /m \$(pidof tmpfs)" | cut -d , -f 1) $(on 1 'cd /srv/open; ls victim; cd /')"

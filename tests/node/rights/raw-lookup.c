@@ -1,23 +1,29 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Sends directory requests that no library would send, as a hostile peer can.
 
-     raw-lookup look DIRECTORY NAME     send one dir_lookup with NAME unchanged raw-lookup escape
-   DIRECTORY NAME   the same from an open directory that was moved upwards raw-lookup users
-   DIRECTORY COUNT   ask the translator there for its root, as so many users raw-lookup parents
-   DIRECTORY ABOVE ask it twice for its root as it appears in the directory ABOVE, and then as it
-   appears after chroot to ABOVE; print whether the second and the third answer are the first port
-   raw-lookup crowd DIRECTORY ABOVE   ask it for its root with many ports for ABOVE, and keep the
-   first answers; print how many it got, and wait for a signal raw-lookup smuggle DIRECTORY PID
-   rename "moving" there into each send right that process PID has; print how often that was done,
-   and forbidden.  With DEPUTY=SERVER, try `deputy` on each forbidden right.  With RO=1, EROFS
-   counts as forbidden too raw-lookup deputy DIRECTORY SERVER have a named pipe of the socket server
-   SERVER pass on a request to remove "victim" there.  With RELAYED=PATH, first call DIRECTORY the
-   parent of PATH raw-lookup bounce DIRECTORY NAME   send requests to that file with plain send
-   rights as reply ports; print the ids of the replies, and the position raw-lookup echo DIRECTORY
-   ID,ID... have the server there send a reply with each ID; print the ids that arrive raw-lookup
-   invent DIRECTORY PATH   call PATH the parent of DIRECTORY, or its memory object if it has one;
-   print the result, and wait for a signal raw-lookup map DIRECTORY NAME      map that file, and
-   print its start
+   raw-lookup VERB DIRECTORY ARGUMENT, where VERB and ARGUMENT are:
+
+     look NAME      send one dir_lookup with NAME unchanged
+     escape NAME    the same from an open directory that was moved upwards
+     users COUNT    ask the translator there for its root, as so many users
+     parents ABOVE  ask it twice for its root as it appears in the directory ABOVE, and then as it
+                    appears after chroot to ABOVE; print whether the second and the third answer
+                    are the first port
+     crowd ABOVE    ask it for its root with many ports for ABOVE, and keep the first answers;
+                    print how many it got, and wait for a signal
+     smuggle PID    rename "moving" there into each send right that process PID has; print how
+                    often that was done, and forbidden.  With DEPUTY=SERVER, try `deputy` on each
+                    forbidden right.  With RO=1, EROFS counts as forbidden too
+     deputy SERVER  have a named pipe of the socket server SERVER pass on a request to remove
+                    "victim" there.  With RELAYED=PATH, first call DIRECTORY the parent of PATH
+     bounce NAME    send requests to that file with plain send rights as reply ports; print the
+                    ids of the replies, and the position
+     echo ID,ID...  have the server there send a reply with each ID; print the ids that arrive
+     invent PATH    call PATH the parent of DIRECTORY, or its memory object if it has one; print
+                    the result, and wait for a signal
+     silent NAME    give DIRECTORY a parent that never answers, and look NAME up many times at
+                    once; print a result, and wait for a signal
+     map NAME       map that file, and print its start
 
    DIRECTORY is first made a root of its own, as netmsg does for a peer. Prints "text TEXT" (the
    start of the file found), "directory", "elsewhere NAME" (to be looked up in the caller's own
@@ -46,6 +52,7 @@
 #define TEXT_BYTES_MAX 60
 #define CROWD_ROOTS 600
 #define CROWD_ROOTS_KEPT 4
+#define SILENT_LOOKUPS 100 /* more than tmpfs lets wait for one translator */
 #define ERROR_NUMBER(result) ((result) & 0x3fff)
 
 static int
@@ -312,6 +319,41 @@ invent (file_t directory, const char *path)
 }
 
 static int
+look_below_silence (file_t directory, const char *name)
+{
+  mach_port_t silent = new_port (), reply = mach_reply_port (), root = MACH_PORT_NULL;
+  io_statbuf_t status;
+
+  file_reparent (directory, silent, &root);
+  for (int i = 0; i < SILENT_LOOKUPS; i++)
+    {
+      struct
+      {
+        mach_msg_header_t header;
+        mach_msg_type_t name_type;
+        string_t name;
+        struct int_item flags, mode;
+      } request = {
+        .header
+        = { .msgh_bits = MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND, MACH_MSG_TYPE_MAKE_SEND_ONCE),
+            .msgh_remote_port = root,
+            .msgh_local_port = reply,
+            .msgh_id = DIR_LOOKUP },
+        .name_type = ITEM_TYPE (MACH_MSG_TYPE_STRING_C, 8, sizeof (string_t)),
+        .flags = int_item (0),
+        .mode = int_item (0),
+      };
+
+      strncpy (request.name, name, sizeof request.name - 1);
+      mach_msg (&request.header, MACH_SEND_MSG, sizeof request, 0, MACH_PORT_NULL, 0,
+                MACH_PORT_NULL);
+    }
+  say_error (io_stat (root, &status));
+  fflush (stdout);
+  return pause ();
+}
+
+static int
 map (const char *name)
 {
   const char *text = mmap (NULL, TEXT_BYTES_MAX, PROT_READ, MAP_SHARED, open (name, O_RDONLY), 0);
@@ -332,7 +374,7 @@ main (int argc, char **argv)
     {
       fprintf (stderr,
                "usage: raw-lookup look|escape|users|parents|crowd|smuggle|deputy|bounce|echo|"
-               "invent|map DIRECTORY NAME\n");
+               "invent|silent|map DIRECTORY NAME\n");
       return 2;
     }
   if (strcmp (argv[1], "users") == 0)
@@ -353,6 +395,8 @@ main (int argc, char **argv)
     return chdir (argv[2]) || map (argv[3]);
   if (strcmp (argv[1], "invent") == 0)
     return invent (directory, argv[3]);
+  if (strcmp (argv[1], "silent") == 0)
+    return look_below_silence (directory, argv[3]);
   if (strcmp (argv[1], "echo") == 0)
     return echo (directory, argv[3]);
   if (strcmp (argv[1], "deputy") == 0)
