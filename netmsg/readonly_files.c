@@ -12,6 +12,8 @@
 #include <hurd/io.h>
 #include <mach.h>
 #include <mach/mig_errors.h>
+#include <stddef.h>
+#include <stdint.h>
 #include <string.h>
 
 #define FLAGS_OF_NAMES \
@@ -100,6 +102,16 @@ ask_server (const mach_msg_header_t *request, struct report *report)
   return WIRE_EIO;
 }
 
+/* Turns REPORT, an error of file_check_access, into the answer that the file can be read.  */
+static void
+allow_reading (struct report *report)
+{
+  report->head.Head.msgh_size = offsetof (struct report, allowed) + sizeof (uintptr_t);
+  report->head.RetCode = KERN_SUCCESS;
+  report->type = report->head.RetCodeType;
+  report->allowed = WIRE_O_READ;
+}
+
 /* Answers REQUEST as the server does, but says that nothing can be written.  */
 static int
 answer_read_only (mach_msg_header_t *request)
@@ -108,7 +120,10 @@ answer_read_only (mach_msg_header_t *request)
   mach_msg_header_t *header = &report.head.Head;
   int error = ask_server (request, &report);
 
-  if (error != 0)
+  /* Pipes and sockets do not know the request, and a C library then takes them for writable.  */
+  if (request->msgh_id == FILE_CHECK_ACCESS && (error == WIRE_EOPNOTSUPP || error == MIG_BAD_ID))
+    allow_reading (&report);
+  else if (error != 0)
     return error;
   if (request->msgh_id == FILE_STATFS)
     report.space.f_flag |= WIRE_ST_RDONLY;
