@@ -191,23 +191,24 @@ seek_here (struct file_caches *caches, struct file_cache *cache, struct proxy_no
 {
   const struct seek_request *request = (const struct seek_request *)message;
   struct asker asker;
-  uint64_t length;
-  int64_t position = 0;
+  uint64_t length = 0;
+  int64_t position;
+  int whence;
+  bool claims;
 
-  if (message->msgh_size != sizeof *request || (message->msgh_bits & MACH_MSGH_BITS_COMPLEX)
-      || (uint32_t)request->whence.number > SEEK_END)
+  if (message->msgh_size != sizeof *request || (message->msgh_bits & MACH_MSGH_BITS_COMPLEX))
     return leave_position (caches, note);
-  if (request->whence.number == SEEK_CUR)
-    position = note->position;
-  if (request->whence.number == SEEK_END)
-    {
-      if (!file_contents_length (cache, note, &length))
-        return leave_position (caches, note);
-      position = (int64_t)length;
-    }
+  whence = request->whence.number;
+  claims = whence == WIRE_SEEK_CLAIM && (note->flags & WIRE_O_READ);
+  if (whence != SEEK_SET && whence != SEEK_CUR
+      && !((whence == SEEK_END || claims) && file_contents_length (cache, note, &length)))
+    return leave_position (caches, note);
+  position = whence == SEEK_SET ? 0 : whence == SEEK_END ? (int64_t)length : note->position;
   asker = asker_of (message);
   if (__builtin_add_overflow (position, (int64_t)request->offset.number, &position) || position < 0)
     answer_error (&asker, WIRE_EINVAL);
+  else if (claims && (uint64_t)position > length)
+    answer_error (&asker, WIRE_ENXIO);
   else
     {
       note->position = position;

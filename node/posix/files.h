@@ -35,6 +35,7 @@ struct open_port
   bool is_directory;       /* it has O_DIRECTORY, or getdents has read from it */
   bool lists_descriptors;  /* it is /dev/fd */
   bool was_read;           /* so it is open for reading, and is no directory */
+  bool refuses_claims;     /* its server does not serve HURD_SEEK_CLAIM for it */
   int directory_entry;     /* index of the next entry for getdents */
   uint64_t locked_inode;   /* of its file, if the process may have locked through it; or 0 */
   mach_port_t lock_owner;  /* a send right: its server knows the process by it; null until needed */

@@ -122,6 +122,51 @@ read_parts (mach_port_t port, const struct iovec *parts, int count, size_t size,
     }
 }
 
+/* Returns how many bytes lie behind the position of PORT, or 0 if that is not known.  */
+static size_t
+bytes_left (mach_port_t port)
+{
+  io_statbuf_t status;
+  loff_t position;
+
+  return PERSISTENT (io_stat (port, &status)) == 0
+                 && PERSISTENT (io_seek (port, 0, SEEK_CUR, &position)) == 0
+                 && status.st_size > position
+             ? (size_t)(status.st_size - position)
+             : 0;
+}
+
+/* Reads SIZE bytes, which need several requests, at the position.  Others may share the position.
+   So this claims the bytes first: it moves the position behind them, in one step.  */
+static long
+read_claimed (struct open_port *open_port, const struct iovec *parts, int count, size_t size)
+{
+  mach_port_t port = open_port->port;
+  loff_t end = 0;
+  long got;
+  int error;
+
+  while ((error = TRANSFER (port, io_seek (port, size, HURD_SEEK_CLAIM, &end))) == HURD_ENXIO)
+    {
+      size_t left = bytes_left (port);
+
+      if (left <= TRANSFER_MAX_BYTES)
+        return read_once (port, parts, count, 0, size, AT_FILE_POSITION);
+      if (left >= size) /* the server contradicts itself, or the position has moved back */
+        return read_parts (port, parts, count, size, AT_FILE_POSITION);
+      size = left;
+    }
+  if (error == HURD_EINTR || error == MACH_SEND_INTERRUPTED)
+    return posix_error (error);
+  open_port->refuses_claims = error || end < (loff_t)size; /* some devices take any seek */
+  if (open_port->refuses_claims)
+    return read_parts (port, parts, count, size, AT_FILE_POSITION);
+  got = read_parts (port, parts, count, size, end - size);
+  if (got != (long)size) /* an error, or the file has shrunk */
+    PERSISTENT (io_seek (port, (got > 0 ? got : 0) - (loff_t)size, SEEK_CUR, &end));
+  return got;
+}
+
 /* Writes SIZE bytes, or fewer if the object takes no more.  */
 static long
 write_port (mach_port_t port, const void *buffer, size_t size, loff_t offset)
@@ -371,8 +416,11 @@ transfer_parts (int fd, const struct iovec *parts, int count, loff_t offset, boo
           result = run == read_parts ? read_signals (open_port, parts) : -EINVAL;
           break;
         }
+      if (result == 0 && run == read_parts && !positioned && size > TRANSFER_MAX_BYTES
+          && !open_port->refuses_claims)
+        result = read_claimed (open_port, parts, count, size);
       /* Some programs end with a read of 0 bytes.  After a successful read it needs no request.  */
-      if (result == 0 && (size > 0 || run != read_parts || !open_port->was_read))
+      else if (result == 0 && (size > 0 || run != read_parts || !open_port->was_read))
         result = run (run == read_parts ? open_port->port : record_locks_writer (open_port), parts,
                       count, size, offset);
     }

@@ -324,6 +324,13 @@ S_io_seek (open_t open, mach_port_t reply, mach_msg_type_name_t reply_type, loff
     case 2:
       base = (int64_t)filemap_size (description->node);
       break;
+    case HURD_SEEK_CLAIM:
+      if (!S_ISREG (description->node->mode) || !(description->flags & HURD_O_READ))
+        return HURD_EINVAL;
+      base = description->offset;
+      if (offset > (int64_t)filemap_size (description->node) - base)
+        return HURD_ENXIO;
+      break;
     default:
       return HURD_EINVAL;
     }

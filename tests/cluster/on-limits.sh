@@ -27,6 +27,8 @@ equal "sockets belong to the node" there "$(on 1 60 'on node2 nc -l -p 7000 >/tm
 	until echo there | nc node2 7000 2>/dev/null; do sleep 0.1; done; wait; cat /tmp/got')"
 equal "a lock excludes the other node" '1 0' \
 	"$(on 1 'flock /tmp/lock on node2 flock -n /tmp/lock true; echo $?; on node2 flock -n /tmp/lock true; echo $?' | xargs)"
+equal "long reads of a shared open file do not mix" 'whole whole' \
+	"$(on 1 '/tests/cluster/shared-reads /tmp/long; on node2 /tests/cluster/shared-reads /tmp/long; rm /tmp/long' | xargs)"
 wakes=/tests/cluster/rpctrace-wakes
 equal "rpctrace does not follow a program to another node" 'wakes: 1 interrupted, 1 woken 0' \
 	"$(on 1 "rpctrace -o /tmp/trace on node2 $wakes; grep -c 'task 2' /tmp/trace" 2>&1 | xargs)"

@@ -298,6 +298,10 @@ enum hurd_init_int {
    requests waits.  */
 #define HURD_EXIT_TIDY 1
 
+/* The node's own `whence' for io_seek, for a read that takes several requests.  Like SEEK_CUR, but
+   ENXIO if the new position would lie behind the end.  Only for regular files that may be read.  */
+#define HURD_SEEK_CLAIM 0x100
+
 /* Becomes the parent of orphans.  */
 #define HURD_PID_INIT 1
 
