@@ -111,6 +111,17 @@ usage_note (struct process *process)
 }
 
 void
+usage_ask (struct process *process)
+{
+}
+
+bool
+usage_answer (const mach_msg_header_t *request)
+{
+  return false;
+}
+
+void
 usage_end_task (struct process *process)
 {
 }

@@ -31,6 +31,8 @@ end_by (struct process *process, int signal)
 {
   if (!process->exit_marked)
     {
+      if (MACH_PORT_VALID (process->machine) && !process->asks_machine)
+        usage_ask (process);
       usage_note (process);
       process->status = signal;
       process->exit_marked = process->killed = true; /* no other task can take it over now */

@@ -241,6 +241,8 @@ S_proc_tell_usage (mach_port_t port, loff_t user_us, loff_t system_us, loff_t re
 
   if (!process || user_us < 0 || system_us < 0)
     return HURD_EINVAL;
+  if (process->killed) /* the answers to usage_ask count instead */
+    return 0;
   if (!MACH_PORT_VALID (process->machine)) /* the kernel knows the times, but not the peak */
     {
       if (process->ended_tasks.resident < resident_kib)

@@ -72,7 +72,8 @@ struct process
   uint64_t program;              /* the number that owners.c has given its present program, or 0 */
   unsigned waits;                /* how many requests of this process wait, see wait.c */
   struct usage ended_tasks, task_usage, children; /* see usage.c */
-  vm_address_t argv, envp;                        /* addresses in the task; 0 if unknown */
+  unsigned usage_answers;  /* that its task on another machine still owes; see usage_ask */
+  vm_address_t argv, envp; /* addresses in the task; 0 if unknown */
   char executable[HURD_NAME_SIZE];
   char next_executable[HURD_NAME_SIZE]; /* of the program that the process is about to execute */
   /* A send right to a port of the machine where the process runs; null means this machine.  */
@@ -239,6 +240,11 @@ void wait_cancel (struct process *process, int error);
 /* ---- usage.c.  The kernel knows a task's processor time only while the task lives.  */
 /* Notes the processor time of the task of PROCESS.  Called when the task may be about to end.  */
 void usage_note (struct process *process);
+/* Asks the task of PROCESS, which runs on another machine and is about to be killed, what it has
+   used.  Does not wait.  The answers come before the news of the task's death, as a rule.  */
+void usage_ask (struct process *process);
+/* Handles such an answer, whose rights stay the caller's.  False if REQUEST is something else.  */
+bool usage_answer (const mach_msg_header_t *request);
 /* Like usage_note, and PROCESS gets another task then.  */
 void usage_end_task (struct process *process);
 /* Fills in RUSAGE with the time of CHILD and its children.  */

@@ -29,6 +29,7 @@ equal "a lock excludes the other node" '1 0' \
 	"$(on 1 'flock /tmp/lock on node2 flock -n /tmp/lock true; echo $?; on node2 flock -n /tmp/lock true; echo $?' | xargs)"
 equal "long reads of a shared open file do not mix" 'whole whole' \
 	"$(on 1 '/tests/cluster/shared-reads /tmp/long; on node2 /tests/cluster/shared-reads /tmp/long; rm /tmp/long' | xargs)"
+equal "wait reports what a killed program has used" counted "$(on 1 'on node2 /tests/cluster/killed-usage')"
 wakes=/tests/cluster/rpctrace-wakes
 equal "rpctrace does not follow a program to another node" 'wakes: 1 interrupted, 1 woken 0' \
 	"$(on 1 "rpctrace -o /tmp/trace on node2 $wakes; grep -c 'task 2' /tmp/trace" 2>&1 | xargs)"
