@@ -32,6 +32,9 @@
 #define PFLOCAL_SEARCH_PAUSE_FACTOR 9
 #define PFLOCAL_SEARCH_PAUSE_MS_MAX 1000
 
+/* The time of day can be set, so a timer reads it again after this time.  */
+#define PFLOCAL_CLOCK_LOOK_NS 1000000000
+
 /* All sockets and their data may use one fourth of the machine's memory.  */
 #define PFLOCAL_MEMORY_PART 4u
 #define PFLOCAL_MEMORY_BYTES_UNKNOWN (32u << 20) /* if the machine's memory is unknown */

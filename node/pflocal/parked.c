@@ -262,7 +262,9 @@ timer_left_ns (const struct parked *request)
 {
   const struct counter *counter = request->socket->counter;
   bool reads = request->kind == WAIT_READ || request->flags & HURD_SELECT_READ;
-  return counter && reads ? counter_left_ns (counter) : -1;
+  int64_t left = counter && reads ? counter_left_ns (counter) : -1;
+  return left > PFLOCAL_CLOCK_LOOK_NS && counter->clock == CLOCK_REALTIME ? PFLOCAL_CLOCK_LOOK_NS
+                                                                          : left;
 }
 
 static void

@@ -6,8 +6,10 @@
 #include <hurd/io.h>
 #include <pthread.h>
 #include <semaphore.h>
+#include <stdint.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <sys/timerfd.h>
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
@@ -132,6 +134,19 @@ static int
 wait_mutex (const struct timespec *until)
 {
   return pthread_mutex_timedlock (&taken, until) == ETIMEDOUT ? 0 : -1;
+}
+
+static int
+wait_timer (const struct timespec *until)
+{
+  int fd = timerfd_create (CLOCK_REALTIME, 0);
+  uint64_t rings = 0;
+
+  if (timerfd_settime (fd, TFD_TIMER_ABSTIME, &(struct itimerspec){ .it_value = *until }, NULL)
+      == 0)
+    read (fd, &rings, sizeof rings);
+  close (fd);
+  return rings == 1 ? 0 : -1;
 }
 
 static int
@@ -261,5 +276,6 @@ main (int argc, char **argv)
   test_clock_set_back ();
   test_moved_wait ("semaphore-follows-the-clock-back", wait_semaphore, 1, -1);
   test_moved_wait ("condition-follows-the-clock-forward", wait_condition, HOUR, HOUR);
+  test_moved_wait ("timerfd-follows-the-clock-forward", wait_timer, HOUR, HOUR);
   return check_result ("posix-clocks");
 }
