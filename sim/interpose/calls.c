@@ -231,8 +231,10 @@ mach_port_kernel_object (mach_port_t task, mach_port_t name, unsigned *type, vm_
 kern_return_t
 mach_port_dnrequest_info (mach_port_t task, mach_port_t name, unsigned *room, unsigned *used)
 {
-  const struct mk_entry *entry = mk_lookup (caller ()->space, name);
+  const struct mk_entry *entry;
 
+  SPACE (task);
+  entry = mk_lookup (space, name);
   if (entry == NULL || !(entry->type & MK_TYPE_RECEIVE))
     return KERN_INVALID_RIGHT;
   *used = 0;

@@ -24,11 +24,26 @@ put_type (uint8_t *at, unsigned name, unsigned bits, uint32_t number, bool is_in
   return at + sizeof type;
 }
 
+/* The numbers of a call are separate items, as in MIG's messages.  */
+enum { CALL_NUMBERS = sizeof (struct machine_call) / sizeof (uint32_t), NUMBER_ITEM_BYTES = 16 };
+
+static uint8_t *
+put_call (uint8_t *at, const struct mk_message *m)
+{
+  memset (at, 0, CALL_NUMBERS * NUMBER_ITEM_BYTES);
+  for (size_t i = 0; i < CALL_NUMBERS; i++, at += NUMBER_ITEM_BYTES)
+    memcpy (put_type (at, MACH_MSG_TYPE_INTEGER_32, 32, 1, true), m->data + i * sizeof (uint32_t),
+            sizeof (uint32_t));
+  return at;
+}
+
 static uint8_t *
 put_data (uint8_t *at, const struct mk_message *m)
 {
   if (m->bytes == 0)
     return at;
+  if (m->bytes == sizeof (struct machine_call))
+    return put_call (at, m);
   if (m->bytes == DATA_PAIR)
     {
       static const struct mk_message zero = { .bytes = sizeof (uint32_t) };
@@ -89,12 +104,31 @@ write_message (mach_msg_header_t *header, const struct mk_message *m)
 
 /* --- to the kernel ---------------------------------------------------------------------------- */
 
+/* False: BODY does not begin with the numbers of a call.  */
+static bool
+read_call (const uint8_t *body, size_t bytes, struct mk_message *m)
+{
+  struct wire_walk walk;
+  struct wire_item item;
+
+  wire_walk (&walk, body, bytes);
+  for (size_t i = 0; i < CALL_NUMBERS; i++)
+    {
+      if (!wire_next (&walk, &item) || item.name != MACH_MSG_TYPE_INTEGER_32
+          || item.bytes != sizeof (uint32_t))
+        return false;
+      memcpy (m->data + i * sizeof (uint32_t), body + item.data_offset, sizeof (uint32_t));
+    }
+  m->bytes = sizeof (struct machine_call);
+  return true;
+}
+
 static void
 read_data (const uint8_t *body, size_t bytes, struct mk_message *m)
 {
   mach_msg_type_t type;
 
-  if (bytes < sizeof type)
+  if (bytes < sizeof type || read_call (body, bytes, m))
     return;
   memcpy (&type, body, sizeof type);
   if (type.msgt_name == MACH_MSG_TYPE_INTEGER_32 && type.msgt_size == 32 && type.msgt_number == 1)

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Messages of the model kernel in the layout that programs see.
 
-   Data of 4 bytes is one number.  Other data is bytes, but DATA_PLAIN of them are what an
-   interposer sends to itself: they have no type.  */
+   Data of 4 bytes is one number, and a struct machine_call is four.  Other data is bytes, but
+   DATA_PLAIN of them are what an interposer sends to itself: they have no type.  */
 #ifndef SIM_INTERPOSE_MESSAGES_H
 #define SIM_INTERPOSE_MESSAGES_H
 
