@@ -5,6 +5,7 @@
    Names outside the task do not change either.  For a port of the task's, we keep the receive right
    to which others send, and the task gets another one.  interpose_detach_all gives the first one
    back.  */
+#include "interpose/circles.h"
 #include "interpose/claim_task.h"
 #include "interpose/exchange_name.h"
 #include "interpose/move_receive.h"
@@ -74,6 +75,7 @@ attach_receive (void *ctx, mach_port_t name, mach_port_type_t type)
   mach_port_t old, port = MACH_PORT_NULL;
   struct known_port *known;
   struct name_state state;
+  bool is_circle;
 
   if (!(type & MACH_PORT_TYPE_RECEIVE))
     return;
@@ -84,6 +86,7 @@ attach_receive (void *ctx, mach_port_t name, mach_port_type_t type)
     }
   if ((old = exchange_take_receive (attaching->task, name, type, &state)) == MACH_PORT_NULL)
     return;
+  is_circle = circle_drop_request (ports, &state.port_destroyed, old);
   stand_between (attaching, &state.port_destroyed);
   stand_between (attaching, &state.dead_name);
   replace_no_senders (interposer, attaching->holder, old, &state.no_senders);
@@ -97,6 +100,8 @@ attach_receive (void *ctx, mach_port_t name, mach_port_type_t type)
   refill_port (interposer, known, false);
   if (state.no_senders != MACH_PORT_NULL && !state.status.mps_srights)
     ports_drop_send_right (ports, known);
+  if (is_circle)
+    state.port_destroyed = circle_new_request (port);
   exchange_give_receive (attaching->task, name, port, &state);
   exchange_give_requests (attaching->task, name, &state);
 }

@@ -15,9 +15,7 @@ interpose_new (const struct interpose_watcher *watcher, bool follow)
   interposer->follow = follow;
   pthread_mutex_init (&interposer->lock, NULL);
   pthread_cond_init (&interposer->changed, NULL);
-  if (!ports_init (&interposer->ports)
-      || mach_port_allocate (mach_task_self (), MACH_PORT_RIGHT_RECEIVE, &interposer->stage)
-             != KERN_SUCCESS)
+  if (!ports_init (&interposer->ports))
     return NULL;
   interposer->ports.died = watcher->right_died;
   interposer->ports.ctx = watcher->ctx;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "interpose/move_receive.h"
 
+#include "interpose/circles.h"
 #include "interpose/notification_requests.h"
 #include "interpose/ports_internal.h"
 #include "interpose/recall_once.h"
@@ -240,8 +241,10 @@ move_receive (struct interposer *interposer, mach_port_t name, struct holder *fr
   mach_port_t no_senders = request_take (self, name, MACH_NOTIFY_NO_SENDERS);
   mach_port_t destroyed = request_take (self, name, MACH_NOTIFY_PORT_DESTROYED);
   mach_port_status_t status = { .mps_qlimit = MACH_PORT_QLIMIT_DEFAULT };
+  bool is_circle;
 
   mach_port_get_receive_status (self, name, &status);
+  is_circle = circle_drop_request (&interposer->ports, &destroyed, name);
   /* A port-destroyed notification brings the port back with TO's names in its messages.  A task
      that is leaving must not leave more proxies behind.  */
   if (!from->leaving || from->outside)
@@ -257,6 +260,7 @@ move_receive (struct interposer *interposer, mach_port_t name, struct holder *fr
     ports_drop_send_right (&interposer->ports, *known);
   mach_port_set_qlimit (self, port, status.mps_qlimit);
   request_put (self, port, MACH_NOTIFY_NO_SENDERS, request_sync (&status), no_senders);
-  request_put (self, port, MACH_NOTIFY_PORT_DESTROYED, 0, destroyed);
+  request_put (self, port, MACH_NOTIFY_PORT_DESTROYED, 0,
+               is_circle ? circle_new_request (port) : destroyed);
   return port;
 }

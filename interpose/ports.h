@@ -131,6 +131,7 @@ struct proxy
   struct holder *owner;     /* rights in the answer that we do not know belong to this holder */
   struct holder *about;     /* the request was made to this task, or NULL */
   int32_t request;          /* the request's message id, or 0 */
+  mach_port_t destroyed;    /* the request is for the port-destroyed notification of this name */
   bool hidden;              /* the watcher was not told of the request */
   struct kernel_call *call; /* one of our threads is sending the request to the kernel; or NULL */
   bool request_moved;       /* it stands for a notification request that moved with its port */

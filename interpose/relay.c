@@ -89,6 +89,19 @@ relay_end_waits (struct interposer *interposer, const struct holder *holder)
 
 /* --- requests --------------------------------------------------------------------------------- */
 
+/* Destroys HEADER, a received message whose port has died.  */
+static void
+discard (struct interposer *interposer, mach_msg_header_t *header)
+{
+  struct translation translation;
+
+  translation_begin (&translation, interposer, header);
+  translation.is_doomed = true;
+  translate (&translation, MACH_PORT_NULL, 0);
+  send_nowhere (header);
+  translation_end (&translation);
+}
+
 /* Passes HEADER on to KNOWN.  If SEND_ONCE is not null, the message is sent by it and does not wait
    for room.  */
 static void
@@ -124,8 +137,8 @@ pass (struct interposer *interposer, struct known_port *known, struct holder *fr
     translation.reply->hidden = true;
   if (header->msgh_id == ID_INTERRUPT_OPERATION && known->task_of != NULL)
     relay_end_waits (interposer, known->task_of);
-  if (translation.circular)
-    send_nowhere (interposer, header);
+  if (translation.is_doomed)
+    send_nowhere (header);
   else
     send_request (interposer, known, &translation);
   translation_end (&translation);
@@ -159,7 +172,7 @@ relay_pass_waiting (struct interposer *interposer, struct known_port *known)
       known->draining = true;
       if (known->dead)
         {
-          mach_msg_destroy (&queued->header);
+          discard (interposer, &queued->header);
           if (queued->send_once != MACH_PORT_NULL)
             mach_port_deallocate (mach_task_self (), queued->send_once);
         }
@@ -209,7 +222,7 @@ relay_put_back (struct interposer *interposer, struct queued_message *queued, ma
   translation.to = translation.body_to = interposer->ports.outside;
   translation.recalled = queued->recalled;
   translate (&translation, port, disposition);
-  send_to_own_port (interposer, &queued->header);
+  send_to_own_port (&queued->header);
   translation_end (&translation);
 }
 
@@ -233,7 +246,10 @@ answer_came (struct interposer *interposer, struct proxy *proxy, mach_msg_header
   translate (&translation, send_once_of (proxy), MACH_MSG_TYPE_MOVE_SEND_ONCE);
   if (!proxy->hidden)
     tell_watcher (interposer, &translation, proxy->key);
-  send_at_once (interposer, header);
+  if (translation.is_doomed)
+    send_nowhere (header);
+  else
+    send_at_once (header);
   translation_end (&translation);
   send_once_used (&interposer->ports, proxy);
 }
@@ -246,7 +262,7 @@ request_came (struct interposer *interposer, struct proxy *proxy, mach_msg_heade
 
   if (known->dead)
     {
-      mach_msg_destroy (header);
+      discard (interposer, header);
       return;
     }
   send_once = MACH_MSGH_BITS_LOCAL (header->msgh_bits) == MACH_MSG_TYPE_PORT_SEND_ONCE
@@ -297,7 +313,7 @@ late_message_came (struct interposer *interposer, mach_msg_header_t *header)
   struct known_port *known = ports_known_at (&interposer->ports, header->msgh_local_port);
 
   dr_assert (known == NULL || known->dead || probe_is (&interposer->ports, header));
-  mach_msg_destroy (header);
+  discard (interposer, header);
 }
 
 static bool

@@ -51,7 +51,6 @@ struct interposer
   struct workers *senders; /* wait for room in full ports */
   struct workers *passers; /* pass on what waited for something else */
   unsigned naming;         /* threads in the kernel with a call that uses a task's names */
-  mach_port_t stage;       /* a port of ours that no other task uses */
   struct recall recall;
   bool recalling; /* no proxy may be paused */
 };

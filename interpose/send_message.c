@@ -2,40 +2,42 @@
 #include "interpose/send_message.h"
 
 #include "interpose/message_ids.h"
+#include "interpose/ports_internal.h"
 #include "interpose/repeated_rights.h"
 #include "interpose/threads.h"
 #include "mach/reply.h"
-#include "mach/unsent.h"
 
 #include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
 
-/* Destroys HEADER, which the kernel did not take, so that its rights were neither made nor moved.
-   It is first sent to a port of our own.  Then it can be destroyed like a message in the queue of a
-   port that died.  */
+/* The kernel destroys HEADER, in a port of ours that ends.  mach_msg_destroy would turn our send
+   right to a carried port into a dead name, even if a port-destroyed notification saves that
+   port.  */
 void
-send_nowhere (struct interposer *interposer, mach_msg_header_t *header)
+send_nowhere (mach_msg_header_t *header)
 {
-  mach_msg_bits_t bits = header->msgh_bits;
-  mach_port_t to = header->msgh_remote_port;
+  mach_msg_type_name_t by = MACH_MSGH_BITS_REMOTE (header->msgh_bits);
+  mach_port_t self = mach_task_self (), grave;
 
-  if (MACH_MSGH_BITS_REMOTE (bits) == MACH_MSG_TYPE_MOVE_SEND_ONCE && MACH_PORT_VALID (to))
-    mach_port_deallocate (mach_task_self (), to); /* a dead name */
-  header->msgh_bits = (bits & ~MACH_MSGH_BITS_REMOTE_MASK) | MACH_MSG_TYPE_MAKE_SEND_ONCE;
-  header->msgh_remote_port = interposer->stage;
-  if (mach_msg (header, MACH_SEND_MSG | MACH_RCV_MSG, header->msgh_size, header->msgh_size,
-                interposer->stage, 0, MACH_PORT_NULL)
-      == MACH_MSG_SUCCESS)
-    mach_msg_destroy (header);
+  if ((by == MACH_MSG_TYPE_MOVE_SEND_ONCE || by == MACH_MSG_TYPE_MOVE_SEND)
+      && MACH_PORT_VALID (header->msgh_remote_port))
+    mach_port_deallocate (self, header->msgh_remote_port);
+  while (mach_port_allocate (self, MACH_PORT_RIGHT_RECEIVE, &grave) != KERN_SUCCESS)
+    wait_for_resources ();
+  header->msgh_bits
+      = (header->msgh_bits & ~MACH_MSGH_BITS_REMOTE_MASK) | MACH_MSG_TYPE_MAKE_SEND_ONCE;
+  header->msgh_remote_port = grave;
+  mach_msg (header, MACH_SEND_MSG, header->msgh_size, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
+  mach_port_mod_refs (self, grave, MACH_PORT_RIGHT_RECEIVE, -1);
 }
 
 void
-send_at_once (struct interposer *interposer, mach_msg_header_t *header)
+send_at_once (mach_msg_header_t *header)
 {
   if (mach_msg (header, MACH_SEND_MSG, header->msgh_size, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL)
       != MACH_MSG_SUCCESS)
-    send_nowhere (interposer, header);
+    send_nowhere (header);
 }
 
 /* --- to a task ---------------------------------------------------------------------------- */
@@ -68,7 +70,7 @@ end_unsent (struct unsent *unsent, mach_msg_return_t result)
   struct known_port *known = unsent->known;
 
   if (result != MACH_MSG_SUCCESS)
-    unsent_destroy (&unsent->header, result);
+    send_nowhere (&unsent->header);
   free (unsent);
   known->busy = false;
   return known;
@@ -139,7 +141,7 @@ send_unsent (struct interposer *interposer)
 }
 
 void
-send_to_own_port (struct interposer *interposer, mach_msg_header_t *header)
+send_to_own_port (mach_msg_header_t *header)
 {
   mach_msg_return_t result = send_if_room (header);
 
@@ -150,10 +152,10 @@ send_to_own_port (struct interposer *interposer, mach_msg_header_t *header)
       mach_port_deallocate (mach_task_self (), header->msgh_remote_port);
       header->msgh_bits
           = (header->msgh_bits & ~MACH_MSGH_BITS_REMOTE_MASK) | MACH_MSG_TYPE_MAKE_SEND_ONCE;
-      send_at_once (interposer, header);
+      send_at_once (header);
     }
   else if (result != MACH_MSG_SUCCESS)
-    send_nowhere (interposer, header);
+    send_nowhere (header);
 }
 
 static void
@@ -173,7 +175,7 @@ send_to_task (struct interposer *interposer, struct known_port *known, mach_msg_
       call_sender (interposer);
     }
   else if (result != MACH_MSG_SUCCESS)
-    send_nowhere (interposer, header);
+    send_nowhere (header);
 }
 
 /* --- to the kernel -------------------------------------------------------------------------- */
@@ -301,7 +303,7 @@ send_to_kernel (struct interposer *interposer, struct known_port *known,
   if (call.reply_dead)
     forget_reply_port (header);
   if (result != MACH_MSG_SUCCESS)
-    send_nowhere (interposer, header);
+    send_nowhere (header);
   if (reply == MACH_PORT_NULL)
     {
       known->busy = false;
@@ -320,15 +322,15 @@ has_send_once_reply (const mach_msg_header_t *header)
 
 /* Answers the request HEADER in place of the kernel, and destroys it.  */
 static void
-refuse_call (struct interposer *interposer, mach_msg_header_t *header)
+refuse_call (mach_msg_header_t *header)
 {
   mig_reply_header_t reply
       = reply_with_code (header->msgh_id, header->msgh_local_port,
                          MACH_MSGH_BITS_LOCAL (header->msgh_bits), KERN_RESOURCE_SHORTAGE);
 
-  send_at_once (interposer, &reply.Head);
+  send_at_once (&reply.Head);
   forget_reply_port (header);
-  send_nowhere (interposer, header);
+  send_nowhere (header);
 }
 
 /* Returns whether the calling thread may stay in the kernel for a call of FROM.  A leader that is
@@ -356,7 +358,7 @@ send_counted (struct interposer *interposer, struct known_port *known,
 
   if (!spare_thread (interposer, from, kind))
     {
-      refuse_call (interposer, translation->header);
+      refuse_call (translation->header);
       return;
     }
   holder_use (from);
@@ -375,7 +377,7 @@ send_request (struct interposer *interposer, struct known_port *known,
   mach_msg_header_t *header = translation->header;
 
   if (known->refilling)
-    send_to_own_port (interposer, header);
+    send_to_own_port (header);
   else if (ports_kind (known) != PORT_OF_KERNEL)
     send_to_task (interposer, known, header);
   else if (has_send_once_reply (header))
@@ -383,5 +385,5 @@ send_request (struct interposer *interposer, struct known_port *known,
   else if (header->msgh_id != ID_GSYNC_WAIT)
     send_to_kernel (interposer, known, translation);
   else /* such a wait would hold up all later calls to the port, and nothing could end it */
-    send_nowhere (interposer, header);
+    send_nowhere (header);
 }

@@ -16,13 +16,13 @@ void send_request (struct interposer *interposer, struct known_port *known,
 void send_unsent (struct interposer *interposer);
 
 /* Sends HEADER, which needs no room because it goes by a send-once right.  */
-void send_at_once (struct interposer *interposer, mach_msg_header_t *header);
+void send_at_once (mach_msg_header_t *header);
 
 /* Sends HEADER to a port whose receive right is ours.  If the port is full, HEADER goes by a
    send-once right, because nobody would make room.  */
-void send_to_own_port (struct interposer *interposer, mach_msg_header_t *header);
+void send_to_own_port (mach_msg_header_t *header);
 
 /* Destroys HEADER, a translated message that cannot be sent, with its rights.  */
-void send_nowhere (struct interposer *interposer, mach_msg_header_t *header);
+void send_nowhere (mach_msg_header_t *header);
 
 #endif

@@ -6,7 +6,9 @@
 #include "interpose/stop_task.h"
 #include "interpose/threads.h"
 #include "mach/kernel_object.h"
+#include "mach/send_once.h"
 
+#include <mach/notify.h>
 #include <mach/task_special_ports.h>
 #include <mach/thread_special_ports.h>
 #include <string.h>
@@ -326,6 +328,30 @@ is_new_task (const struct interposer *interposer, const struct holder *from, mac
          || kernel_object_kind (right) == KERNEL_OBJECT_TASK;
 }
 
+/* Returns the name for which HEADER requests a port-destroyed notification, or null.  */
+static mach_port_t
+destroyed_name (const mach_msg_header_t *header)
+{
+  int32_t name, kind;
+
+  return header->msgh_id == ID_PORT_REQUEST_NOTIFICATION && number (header, 0, &name)
+                 && number (header, 1, &kind) && kind == MACH_NOTIFY_PORT_DESTROYED
+             ? (mach_port_t)name
+             : MACH_PORT_NULL;
+}
+
+/* TRANSLATION's message brings or returns the port-destroyed request of HOME's port NAME, which may
+   be null.  Such a request gets no proxy if it leads to the port itself (circles.h).  */
+static void
+note_own_request (struct translation *translation, const struct holder *home, mach_port_t name)
+{
+  mach_port_t request = name != MACH_PORT_NULL ? first_right (translation->header) : MACH_PORT_NULL;
+
+  if (MACH_PORT_VALID (request) && home->tracked && !home->dead
+      && send_once_leads_into (request, home->task->port, name))
+    translation->own_request = request;
+}
+
 void
 tasks_prepare_request (struct interposer *interposer, struct translation *translation,
                        struct known_port *known)
@@ -341,6 +367,8 @@ tasks_prepare_request (struct interposer *interposer, struct translation *transl
   if (id == ID_PORT_REQUEST_NOTIFICATION && known->task_of != NULL && threads_is_leader (interposer)
       && number (header, 0, &name))
     adopted_before_request (&interposer->ports, known->task_of, (mach_port_t)name);
+  if (known->task_of == translation->from)
+    note_own_request (translation, known->task_of, destroyed_name (header));
   if (id == ID_THREAD_TERMINATE_RELEASE && known->thread_of != NULL)
     stop_for_good (&interposer->ports, known, translation->from);
   translation->exec_task = exec_task_of (&interposer->ports, header, translation->from);
@@ -382,6 +410,7 @@ tasks_note_request (struct interposer *interposer, struct translation *translati
   if (reply == NULL)
     return;
   reply->request = id;
+  reply->destroyed = destroyed_name (translation->header);
   if (id == ID_PROC_TASK2PID || id == ID_PROC_NEW_CHILD)
     reply->about = translation->about != NULL ? translation->about->task_of : NULL;
   else
@@ -406,6 +435,10 @@ tasks_prepare_answer (struct interposer *interposer, struct translation *transla
     return;
   switch (proxy->request)
     {
+    case ID_PORT_REQUEST_NOTIFICATION:
+      if (proxy->about == proxy->origin)
+        note_own_request (translation, proxy->about, proxy->destroyed);
+      break;
     case ID_TASK_CREATE:
       if (interposer->follow)
         task_created (interposer, proxy->origin, first_right (header));

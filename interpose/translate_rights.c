@@ -2,6 +2,7 @@
 #include "interpose/translate_rights.h"
 
 #include "interpose/canary.h"
+#include "interpose/circles.h"
 #include "interpose/message_ids.h"
 #include "interpose/move_receive.h"
 
@@ -147,7 +148,8 @@ replace_send_once (struct translation *translation, mach_port_t name, struct hol
   /* recall_rights may still find the message.  It would use up a right that leads to no proxy.  */
   if (translation->to->leaving && !translation->to->recalled)
     to = translation->to;
-  if (translation->recalled || (translation->from->outside && to->outside)
+  if (translation->recalled || name == translation->own_request
+      || (translation->from->outside && to->outside)
       || (translation->from != to
           && translation->owner == to)) /* a task has asked for its own right */
     {
@@ -191,7 +193,7 @@ ends_bare_port (const struct translation *translation, mach_port_t name)
    inside another port.
 
    Each move of that port puts one more proxy before it, so the message would chase the port for
-   ever.  We cannot see where a send-once right leads, and the proxies may be another interposer's.
+   ever.  circle_is_closed does not look into ports, and the proxies may be another interposer's.
    So the port stops moving after some chases.  The kernel then finds the circle, and destroys the
    message.  */
 static bool
@@ -221,12 +223,6 @@ replace_receive (struct translation *translation, mach_port_t name, struct holde
       *key = replacement.known != NULL ? replacement.known->key : passing_key (translation);
       return replacement;
     }
-  if (translation->target != NULL && translation->target->port == name)
-    {
-      translation->circular = true;
-      *key = translation->target->key;
-      return replacement;
-    }
   replacement.how = BY_RECEIVE;
   replacement.name
       = move_receive (interposer, name, from, to, translation->chases, &replacement.known);
@@ -243,6 +239,11 @@ replace (struct translation *translation, mach_port_t name, uint8_t disposition,
   *key = name == MACH_PORT_NULL ? 0 : INTERPOSE_KEY_DEAD;
   if (!MACH_PORT_VALID (name))
     return (struct replacement){ AS_IT_IS, name };
+  if (translation->is_doomed)
+    {
+      *key = passing_key (translation);
+      return (struct replacement){ AS_IT_IS, name };
+    }
   switch (disposition)
     {
     case WIRE_RECEIVE:
@@ -488,6 +489,8 @@ translate (struct translation *translation, mach_port_t destination,
   mach_port_t reply_name;
   uint64_t *moved = NULL;
 
+  if (circle_is_closed (&translation->interposer->ports, header, translation->target, destination))
+    translation->is_doomed = true;
   if (complex)
     translate_receives (translation, &moved);
   reply = replace (translation, header->msgh_remote_port, received_as, translation->to, false,

@@ -23,9 +23,11 @@ struct translation
   bool recalled;             /* its send-once rights are passed on as they are */
   unsigned chases;           /* how often it may have moved its own destination */
   bool brings_port_back;     /* a port-destroyed notification for a port that has not left TO */
+  mach_port_t own_request;   /* a send-once right that stays as it is (circles.h), or null */
+  /* Nobody will receive it, so its rights stay as they are.  translate sets this for a circle.  */
+  bool is_doomed;
 
   /* Results.  */
-  bool circular;  /* it carries TARGET's receive right, so nobody could receive it */
   uint64_t *keys; /* of the rights in the body */
   uint32_t keys_count, keys_room;
   uint64_t reply_key;

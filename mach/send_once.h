@@ -8,24 +8,24 @@
 #include <mach_debug/mach_debug.h>
 #include <stdbool.h>
 
-/* Returns how many dead-name notifications are requested on PORT, whose receive right we have.  */
+/* Returns how many dead-name notifications are requested on PORT, a receive right of TASK.  */
 static inline unsigned
-dead_name_requests (mach_port_t port)
+dead_name_requests (mach_port_t task, mach_port_t port)
 {
   unsigned room, used = 0;
 
-  mach_port_dnrequest_info (mach_task_self (), port, &room, &used);
+  mach_port_dnrequest_info (task, port, &room, &used);
   return used;
 }
 
-/* Returns whether the send-once RIGHT leads to PORT, whose receive right we have.  No call tells
+/* Returns whether our send-once RIGHT leads to PORT, a receive right of TASK.  No call tells
    this.  But a request for the right's death is counted at the port to which the right leads.
    RIGHT must have no such request.  Both rights stay the caller's.  False also if the kernel has no
    port for the request.  */
 static inline bool
-send_once_leads_to (mach_port_t right, mach_port_t port)
+send_once_leads_into (mach_port_t right, mach_port_t task, mach_port_t port)
 {
-  unsigned before = dead_name_requests (port);
+  unsigned before = dead_name_requests (task, port);
   mach_port_t notify, previous = MACH_PORT_NULL;
   bool leads = false;
 
@@ -35,7 +35,7 @@ send_once_leads_to (mach_port_t right, mach_port_t port)
                                       MACH_MSG_TYPE_MAKE_SEND_ONCE, &previous)
       == KERN_SUCCESS)
     {
-      leads = dead_name_requests (port) == before + 1;
+      leads = dead_name_requests (task, port) == before + 1;
       mach_port_request_notification (mach_task_self (), right, MACH_NOTIFY_DEAD_NAME, 0,
                                       MACH_PORT_NULL, MACH_MSG_TYPE_MAKE_SEND_ONCE, &previous);
     }
@@ -43,6 +43,13 @@ send_once_leads_to (mach_port_t right, mach_port_t port)
     mach_port_deallocate (mach_task_self (), previous);
   mach_port_mod_refs (mach_task_self (), notify, MACH_PORT_RIGHT_RECEIVE, -1);
   return leads;
+}
+
+/* The same for a receive right of our own.  */
+static inline bool
+send_once_leads_to (mach_port_t right, mach_port_t port)
+{
+  return send_once_leads_into (right, mach_task_self (), port);
 }
 
 #endif

@@ -151,6 +151,8 @@ equal "a pager knows the kernel's ports by one name each" 'pager: 2 of 2 names a
 	"$(on 1 "rpctrace -o /tmp/o $t/rpctrace-pager" 2>&1)"
 equal "waiting messages keep more references than the kernel counts" 'references: 48 intact, none left' \
 	"$(on 1 60 "rpctrace -o /tmp/o $t/rpctrace-references" 2>&1)"
+equal "a message that carries its own destination ends at once" 'circles: at once, at once' \
+	"$(on 1 "rpctrace -o /tmp/o $t/rpctrace-circles" 2>&1)"
 
 # --- one of the two ends
 out=$(on 1 "rpctrace -o /tmp/o sh -c 'kill -9 \$\$'; echo \$?; tail -n 1 /tmp/o" 2>&1)
