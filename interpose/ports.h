@@ -223,6 +223,7 @@ void ports_drop_send_right (struct ports *ports, struct known_port *known);
 
 /* Prepares for HOME's request for a notification about its port NAME.  If we are the port's only
    sender, we drop our right now, because the kernel would answer a no-senders request at once.
+   A rename of NAME needs the same, because we do not recognise later requests.
    Only the leader may call this.  */
 void adopted_before_request (struct ports *ports, const struct holder *home, mach_port_t name);
 

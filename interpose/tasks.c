@@ -364,8 +364,8 @@ tasks_prepare_request (struct interposer *interposer, struct translation *transl
   /* When this call reaches the kernel, a task that is leaving has its own rights back.  */
   if (known->task_of != NULL && id == ID_PORT_INSERT_RIGHT)
     translation->body_to = known->task_of->leaving ? interposer->ports.outside : known->task_of;
-  if (id == ID_PORT_REQUEST_NOTIFICATION && known->task_of != NULL && threads_is_leader (interposer)
-      && number (header, 0, &name))
+  if ((id == ID_PORT_REQUEST_NOTIFICATION || id == ID_PORT_RENAME) && known->task_of != NULL
+      && threads_is_leader (interposer) && number (header, 0, &name))
     adopted_before_request (&interposer->ports, known->task_of, (mach_port_t)name);
   if (known->task_of == translation->from)
     note_own_request (translation, known->task_of, destroyed_name (header));
