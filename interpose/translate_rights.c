@@ -489,7 +489,9 @@ translate (struct translation *translation, mach_port_t destination,
   mach_port_t reply_name;
   uint64_t *moved = NULL;
 
-  if (circle_is_closed (&translation->interposer->ports, header, translation->target, destination))
+  if (circle_is_closed (&translation->interposer->ports, header, translation->target,
+                        destination_disposition == MACH_MSG_TYPE_MOVE_SEND_ONCE ? destination
+                                                                                : MACH_PORT_NULL))
     translation->is_doomed = true;
   if (complex)
     translate_receives (translation, &moved);
