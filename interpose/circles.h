@@ -9,13 +9,14 @@
 
 #include "interpose/ports.h"
 
-/* Does what send_once_leads_into does, but confirms a yes.  Another task's dead-name request for PORT
-   can deceive one look, and a false circle would cost a message.  */
+/* Does what send_once_leads_into does, but confirms a yes.  Another task's dead-name request for
+   PORT can deceive one look, and a false circle would cost a message.  */
 bool circle_leads_to (mach_port_t right, mach_port_t task, mach_port_t port);
 
 /* Returns whether HEADER, as received, carries the receive right of the port at which it would
    arrive in the end.  It goes to TARGET, or by the send-once right SEND_ONCE if TARGET is NULL.
-   SEND_ONCE may be null.  All rights stay the caller's.  Misses a circle through several ports or another interposer.  */
+   SEND_ONCE may be null.  All rights stay the caller's.  Misses a circle through several ports or
+   another interposer.  */
 bool circle_is_closed (struct ports *ports, const mach_msg_header_t *header,
                        const struct known_port *target, mach_port_t send_once);
 
