@@ -20,8 +20,8 @@ bool circle_leads_to (mach_port_t right, mach_port_t task, mach_port_t port);
 bool circle_is_closed (struct ports *ports, const mach_msg_header_t *header,
                        const struct known_port *target, mach_port_t send_once);
 
-/* Drops *REQUEST, the port-destroyed request of PORT, if it leads to PORT itself.  PORT gets a probe
-   then, and *REQUEST becomes null.  Returns whether that has happened.  The caller has PORT's
+/* Drops *REQUEST, the port-destroyed request of PORT, if it leads to PORT itself.  PORT gets a
+   probe then, and *REQUEST becomes null.  Returns whether that has happened.  The caller has PORT's
    receive right, and is about to replace the port.
 
    Such a notification is a circle.  Behind a proxy it would let PORT outlive the other rights of an
