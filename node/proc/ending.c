@@ -22,6 +22,8 @@ struct ending
   mach_port_t tasks[]; /* send rights; only `suspend` gets more than one */
 };
 
+static mach_port_t left_tasks; /* receive right; see leave_task */
+
 bool
 task_is_local (mach_port_t task)
 {
@@ -153,6 +155,46 @@ suspend_doomed (void)
     await (ending, SUSPEND_MS);
 }
 
+/* Ends the tasks for which there was no thread, one after the other.  */
+static void *
+end_left_tasks (void *unused)
+{
+  mach_msg_header_t order;
+
+  for (;;)
+    if (mach_msg (&order, MACH_RCV_MSG, 0, sizeof order, left_tasks, 0, MACH_PORT_NULL) == 0
+        && MACH_PORT_VALID (order.msgh_remote_port))
+      {
+        empty_task (order.msgh_remote_port);
+        task_terminate (order.msgh_remote_port);
+        mach_port_deallocate (mach_task_self (), order.msgh_remote_port);
+      }
+  return NULL;
+}
+
+bool
+ending_prepare (void)
+{
+  pthread_t thread;
+
+  left_tasks = mach_reply_port ();
+  return left_tasks != MACH_PORT_NULL && pthread_create (&thread, NULL, end_left_tasks, NULL) == 0;
+}
+
+/* Hands the local TASK to end_left_tasks, in the place of a reply port.  That needs no memory of
+   this server, and a message to a send-once right never waits.  */
+static void
+leave_task (mach_port_t task)
+{
+  mach_msg_header_t order = {
+    .msgh_bits = MACH_MSGH_BITS (MACH_MSG_TYPE_MAKE_SEND_ONCE, MACH_MSG_TYPE_COPY_SEND),
+    .msgh_remote_port = left_tasks,
+    .msgh_local_port = task,
+  };
+
+  mach_msg (&order, MACH_SEND_MSG, sizeof order, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
+}
+
 /* Starts a thread that ends TASK with END.  Returns a record that the caller must drop, or NULL if
    there is nothing to wait for.  */
 static struct ending *
@@ -164,7 +206,10 @@ begin (mach_port_t task, void *(*end) (void *ending))
     add_task (ending, task);
   if (ending && start (ending, end))
     return ending;
-  terminate_task (task, 0);
+  if (task_is_local (task))
+    leave_task (task);
+  else
+    terminate_task (task, 0);
   return NULL;
 }
 

@@ -143,6 +143,8 @@ main (int argc, char **argv)
       return strcmp (argv[1], "--help") == 0 ? 0 : 2;
     }
   make_ports ();
+  if (!ending_prepare ())
+    die ("start a thread", HURD_EAGAIN);
   greet_first_task ();
   register_self ();
   for (;;)

@@ -207,6 +207,8 @@ void spare_end (struct process *process);
 void process_faulted (mach_port_t port);
 
 /* ---- ending.c */
+/* Starts the thread that ends tasks when no other thread can be made.  False: that has failed.  */
+bool ending_prepare (void);
 /* Returns whether TASK is a task of this machine's kernel.  A process can name any other port as
    its task, and so can another machine.  */
 bool task_is_local (mach_port_t task);

@@ -15,6 +15,7 @@
 #include "names.h"
 #include "request_limit.h"
 #include "silent.h"
+#include "tasks.h"
 
 enum {
   EXECS = 500, /* with more at a time, the exec server waits for 2 s only */
@@ -156,6 +157,31 @@ test_kill (void)
 {
   check_kill ("SIGKILL ends a program for which the kernel awaits a page", send_page);
   check_kill ("... and one whose futex awaits a page", wait_for_word);
+}
+
+/* The process server gets no stack for a new thread, because all but a few of its addresses are in
+   use.  */
+static void
+test_kill_without_threads (void)
+{
+  enum { PIECES_MAX = 256, STACK_BYTES = 128 << 10, FREE_BYTES = 96 << 10 };
+  vm_address_t pieces[PIECES_MAX] = { 0 };
+  vm_size_t sizes[PIECES_MAX], bytes = (vm_size_t)1 << 46;
+  task_t server = task_of ("/hurd/proc");
+  int count = 0;
+
+  while (bytes >= STACK_BYTES && count < PIECES_MAX)
+    if (vm_allocate (server, &pieces[count], bytes, TRUE) == KERN_SUCCESS)
+      sizes[count++] = bytes;
+    else
+      bytes /= 2;
+  vm_deallocate (server, pieces[0] + STACK_BYTES, FREE_BYTES);
+  check_kill ("... also if the process server can make no thread", send_page);
+  vm_deallocate (server, pieces[0], STACK_BYTES);
+  pieces[0] += STACK_BYTES + FREE_BYTES;
+  sizes[0] -= STACK_BYTES + FREE_BYTES;
+  while (count-- > 0)
+    vm_deallocate (server, pieces[count], sizes[count]);
 }
 
 static pid_t
@@ -431,6 +457,7 @@ main (int argc, char **argv)
   test_full_queue ();
   test_stop ();
   test_kill ();
+  test_kill_without_threads ();
   test_exec ();
   return check_result ("posix-silent");
 }
