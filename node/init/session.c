@@ -37,6 +37,7 @@ become_process (void)
     posix_files_start (&posix_startup);
   if (posix_process_start)
     posix_process_start (&posix_startup);
+  getpid (); /* the C library ignores signals once it knows that this is process 1 */
 }
 
 /* Opens the console as descriptors 0, 1 and 2. Returns false if that fails.  */

@@ -94,6 +94,8 @@ judge (int signal)
 {
   const struct kernel_sigaction *action = &signal_state.actions[signal];
 
+  if (posix_process.pid == HURD_PID_INIT)
+    return VERDICT_IGNORE; /* the node needs init, which has no handlers */
   if (signal == SIGKILL)
     return VERDICT_DIE;
   if (signal == SIGSTOP)

@@ -46,6 +46,13 @@ end_by (struct process *process, int signal)
     }
 }
 
+/* Process 1 takes no SIGKILL, as on Linux.  */
+static void
+doom (struct process *process)
+{
+  process->is_doomed = process != proc_server.init;
+}
+
 static void
 kill_doomed (void)
 {
@@ -71,7 +78,7 @@ S_proc_kill (mach_port_t port, pid_t pid)
 
   if (!process)
     return self && process_is_zombie (pid) ? 0 : HURD_ESRCH;
-  process->is_doomed = true;
+  doom (process);
   kill_doomed ();
   return 0;
 }
@@ -95,7 +102,7 @@ S_proc_kill_group (mach_port_t port, pid_t group)
   for (struct process *each = proc_server.processes; each; each = each->next)
     if (is_meant (each, self, group))
       {
-        each->is_doomed = true;
+        doom (each);
         error = 0;
       }
   kill_doomed ();

@@ -17,9 +17,10 @@ pid_is_used (pid_t pid)
 enum { FEW_TRIES = 16, ZOMBIES_FREED = 64 };
 
 /* Frees some zombies of the parent that has most of them, so that others can start programs.  */
-static bool
-free_zombies (pid_t first)
+static void
+free_zombies (void)
 {
+  const pid_t first = proc_server.node * HURD_PIDS_OF_NODE;
   static unsigned short zombies[PROC_PID_MAX + 1];
   const struct process *parent = NULL;
   struct process *next;
@@ -43,7 +44,6 @@ free_zombies (pid_t first)
       process_free (p);
       freed++;
     }
-  return freed > 0;
 }
 
 /* Returns a free pid after a look at all processes, or 0 if there is none.  */
@@ -84,18 +84,25 @@ next_pid (void)
       if (!pid_is_used (first + proc_server.last_pid))
         return first + proc_server.last_pid;
     }
-  pid_t found = search_pid (first);
-  return found || !free_zombies (first) ? found : search_pid (first);
+  return search_pid (first);
 }
 
+/* Makes room for a child of PARENT.  False: PARENT has too many children.  */
 static bool
-has_too_many (const struct process *parent)
+make_room (const struct process *parent)
 {
-  int children = 0;
+  int children = 0, zombies = 0;
 
   for (const struct process *p = proc_server.processes; p; p = p->next)
-    children += p->parent == parent;
-  return children >= PROC_CHILDREN_MAX;
+    {
+      children += p->parent == parent;
+      zombies += p->life == LIFE_ZOMBIE;
+    }
+  if (children >= PROC_CHILDREN_MAX)
+    return false;
+  if (zombies >= PROC_ZOMBIES_MAX)
+    free_zombies ();
+  return true;
 }
 
 static mach_port_t
@@ -122,7 +129,7 @@ inherit_arguments (struct process *child, const struct process *parent)
 struct process *
 process_create (mach_port_t task, struct process *parent, bool declared)
 {
-  struct process *process = declared && has_too_many (parent) ? NULL : calloc (1, sizeof *process);
+  struct process *process = declared && !make_room (parent) ? NULL : calloc (1, sizeof *process);
 
   if (!process)
     return NULL;
@@ -277,6 +284,19 @@ process_died (struct process *process)
     process_ended (process, HURD_SIGKILL);
 }
 
+/* Drops everything of PROCESS that a zombie does not have.  */
+static void
+release (struct process *process)
+{
+  drop (&process->task);
+  drop (&process->message_port);
+  machine_forget (process);
+  spare_end (process);
+  process_drop_identity (process);
+  wait_message_port (process);
+  wait_cancel (process, HURD_ESRCH);
+}
+
 void
 process_ended (struct process *process, int signal)
 {
@@ -287,13 +307,7 @@ process_ended (struct process *process, int signal)
   process->change_reported = false;
   if (process->vforked && (process->killed || !process->exit_marked))
     post_end_of_vforked (process);
-  drop (&process->task);
-  drop (&process->message_port);
-  machine_forget (process);
-  spare_end (process);
-  process_drop_identity (process);
-  wait_message_port (process);
-  wait_cancel (process, HURD_ESRCH);
+  release (process);
   orphans_of (process);
   process_leave_children (process);
   if (!process->parent || !process->child_declared)
@@ -350,15 +364,12 @@ process_free (struct process *process)
   *link = process->next;
   if (process == proc_server.init)
     proc_server.init = NULL;
-  drop (&process->task);
-  drop (&process->message_port);
-  machine_stop_asking (process);
-  machine_forget (process);
-  spare_end (process);
-  process_drop_identity (process);
-  wait_message_port (process);
-  wait_cancel (process, HURD_ESRCH);
-  process_leave_children (process);
+  if (process->life != LIFE_ZOMBIE)
+    {
+      machine_stop_asking (process);
+      release (process);
+      process_leave_children (process);
+    }
   mach_port_mod_refs (mach_task_self (), process->port, MACH_PORT_RIGHT_RECEIVE, -1);
   free (process);
 }

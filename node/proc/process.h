@@ -15,7 +15,9 @@
 #include "canary.h"
 
 #define PROC_PID_MAX 32768
-#define PROC_CHILDREN_MAX 2048   /* of one process, with those that it has not waited for */
+#define PROC_CHILDREN_MAX 2048 /* of one process, with those that it has not waited for */
+/* Of all processes together.  Each takes 4 KiB, and slows down every request.  */
+#define PROC_ZOMBIES_MAX (PROC_CHILDREN_MAX + 256)
 #define PROC_WAITS_MAX 1024      /* requests of one process that wait */
 #define PROC_LOCK_SERVERS_MAX 64 /* file servers that know one process as an owner of locks */
 #define PROC_TICK_US 10000       /* the unit of clock_t */

@@ -27,6 +27,7 @@ enum {
   PAGE_BYTES = 4096,
   ANSWER_MS = 10000,
   CHILDREN = 40000, /* more than there are process ids */
+  ZOMBIES = 300,    /* with as many as one process can have, more than the node keeps */
   WAITS = 3000,     /* for one process's children */
   SELECTS = 2000,   /* on one socket */
   PROC_WAIT_ID = 24020,
@@ -77,24 +78,68 @@ programs_start (void)
 
 /* ---- process server */
 
-/* Any port can be named as a task, and each child has a process id.  */
+/* Makes up to COUNT children that end at once.  Returns their number.  Any port can be named as a
+   task.  */
+static int
+make_zombies (mach_port_t parent, int count)
+{
+  int made = 0;
+
+  for (int error = 0; made < count && error == 0; made += error == 0)
+    {
+      mach_port_t task = new_port ();
+
+      error = proc_child (parent, task);
+      drop_port (task);
+    }
+  return made;
+}
+
+static int
+count_group (void)
+{
+  pid_t *pids = NULL;
+  unsigned count = 0;
+
+  proc_getpgrppids (getproc (), 0, &pids, &count);
+  return count;
+}
+
+/* Each child has a process id, and each zombie slows the process server down.  */
 static void
 test_children (void)
 {
-  mach_port_t task = new_port (), process = MACH_PORT_NULL;
-  int made = 0, error = proc_task2proc (getproc (), task, &process);
+  mach_port_t task = new_port (), other = MACH_PORT_NULL;
+  int made, more;
+  pid_t pid;
 
-  check (error != 0, "a-port-is-no-process", "");
-  drop_port (task);
-  for (error = 0; made < CHILDREN && error == 0; made += error == 0)
-    {
-      pid_t pid;
+  check (proc_task2proc (getproc (), task, &other) != 0, "a-port-is-no-process", "");
+  setpgid (0, 0);
+  proc_new_child (getproc (), task, MACH_PORT_NULL, MACH_MSG_TYPE_COPY_SEND, &pid, &other);
+  made = make_zombies (getproc (), CHILDREN);
+  check (made < CHILDREN, "a-process-has-not-all-children", "%d", made);
+  check (count_group () == made + 2, "one-parent-loses-no-status", "%d", count_group ());
+  more = make_zombies (other, ZOMBIES);
+  check (more == ZOMBIES && count_group () < made + more, "zombies-have-a-limit", "%d of %d + %d",
+         count_group (), made, more);
+}
 
-      task = new_port ();
-      error = proc_new_child (getproc (), task, MACH_PORT_NULL, MACH_MSG_TYPE_COPY_SEND, &pid,
-                              &process);
-    }
-  check (error != 0, "a-process-has-not-all-children", "%d", made);
+/* Without process 1, nobody would start the console's shell or end a program that takes all
+   memory.  */
+static void
+test_first_process (void)
+{
+  static const int signals[] = { SIGSTOP, SIGHUP, SIGTERM, SIGSEGV, SIGKILL };
+  struct task_basic_info info = { 0 };
+  mach_msg_type_number_t count = TASK_BASIC_INFO_COUNT;
+  task_t task = MACH_PORT_NULL;
+  int failed = proc_pid2task (getproc (), HURD_PID_INIT, &task);
+
+  for (size_t i = 0; i < sizeof signals / sizeof *signals; i++)
+    failed |= kill (HURD_PID_INIT, signals[i]);
+  check (!failed && task_info (task, TASK_BASIC_INFO, (task_info_t)&info, &count) == 0
+             && info.suspend_count == 0 && getpgid (HURD_PID_INIT) == HURD_PID_INIT,
+         "process-1-ignores-signals", "");
 }
 
 static void
@@ -238,5 +283,6 @@ main (void)
   int status = -1;
   waitpid (pid, &status, 0);
   check (status == 0 && programs_start (), "others-start-programs", "status %#x", status);
+  test_first_process ();
   return check_result ("posix-enemies");
 }
