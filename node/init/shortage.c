@@ -37,6 +37,8 @@ enum {
   MESSAGES_MANY = 1000, /* waiting for one task; nobody can tell how long they are */
   MESSAGES_FEW = 2,     /* so many replies may wait for any stopped program */
   MESSAGE_GUESS_BYTES = 1 << 20,
+  PORTS_FEW = 48,              /* any program may have so many */
+  PORT_GUESS_BYTES = 64 << 10, /* that a server keeps for a further one: a full pipe */
   THREADS_MANY = 5000,
   EMPTY_MANY = 64,       /* tasks without threads */
   SUDDEN_PERCENT = 3,    /* growth of the kernel's memory, which a program must have caused */
@@ -176,13 +178,21 @@ kept_bytes (mach_port_t task)
 }
 
 /* Returns kept_bytes, and a guess for the messages that wait for TASK.  message_bytes can miss
-   them, because it counts a shared page many times.  */
+   them, because it counts a shared page many times.
+
+   The servers' limits together exceed the memory, and init cannot end a server.  So when the last
+   memory goes, this also guesses what the servers keep in the pipes and sockets of TASK.  */
 static vm_size_t
 suspected_bytes (mach_port_t task)
 {
   vm_size_t ports, messages = usage_messages (task, &ports);
+  vm_size_t bytes = kept_bytes (task);
 
-  return kept_bytes (task) + (messages > MESSAGES_FEW ? messages * MESSAGE_GUESS_BYTES : 0);
+  if (messages > MESSAGES_FEW)
+    bytes += messages * MESSAGE_GUESS_BYTES;
+  if (memory.last_are_free && ports > PORTS_FEW && ports != USAGE_COUNTLESS && !is_important (task))
+    bytes += (ports - PORTS_FEW) * PORT_GUESS_BYTES;
+  return bytes;
 }
 
 /* Stores in BYTES how much memory each of COUNT tasks uses, as BYTES_OF tells.  Returns the

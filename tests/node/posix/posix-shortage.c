@@ -4,11 +4,14 @@
 #define _GNU_SOURCE
 #include <fcntl.h>
 #include <hurd.h>
+#include <hurd/fs.h>
+#include <hurd/fsys.h>
 #include <hurd/process.h>
 #include <mach.h>
 #include <signal.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/statvfs.h>
 #include <sys/sysinfo.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -21,6 +24,8 @@ enum {
   REQUEST_BYTES = 32 << 20,
   ENOUGH_PERCENT = 22, /* with so much free memory, no program is ended yet */
   LAST_PERCENT = 12,   /* with less, any program is */
+  TIGHT_PERCENT = 15,
+  PIPE_BYTES = 64 << 10,
   SLOWLY_US = 20000,
   SMALL_PROGRAMS_MAX = 400,
   GIFT_BYTES = 4 << 20,
@@ -297,6 +302,48 @@ fill_disk (void)
 }
 
 static void
+resize_disk (unsigned long bytes)
+{
+  mach_port_t control = MACH_PORT_NULL;
+  char option[64];
+
+  file_getcontrol (getcrdir (), &control);
+  fsys_set_options (control, option, sprintf (option, "--max-bytes=%lu", bytes) + 1, false);
+}
+
+/* The data lies in the socket server.  */
+static void
+take_in_pipes (void)
+{
+  static char bytes[PIPE_BYTES];
+  int ends[2];
+
+  while (pipe (ends) == 0 && write (ends[1], bytes, sizeof bytes) > 0)
+    close (ends[1]);
+  _exit (1);
+}
+
+/* Each server keeps its own limit, but the limits together exceed the machine's memory.  A larger
+   disk stands for the other servers here.  */
+static void
+test_pipes (int full_disk)
+{
+  static char bytes[PIECE_BYTES] = { 1 };
+  off_t end = lseek (full_disk, 0, SEEK_END);
+  struct statvfs disk;
+  struct sysinfo now;
+
+  fstatvfs (full_disk, &disk);
+  resize_disk (2 * disk.f_blocks * disk.f_frsize);
+  while (sysinfo (&now) == 0 && now.freeram > now.totalram / 100 * TIGHT_PERCENT
+         && write (full_disk, bytes, sizeof bytes) > 0)
+    ;
+  test_ended (take_in_pipes, "a program that fills the last memory with pipes is ended");
+  ftruncate (full_disk, end);
+  resize_disk (disk.f_blocks * disk.f_frsize);
+}
+
+static void
 test_memory_returns (int full_disk)
 {
   off_t bytes = lseek (full_disk, 0, SEEK_END);
@@ -327,6 +374,7 @@ main (void)
   test_many_small ("one of many small programs is ended beside a full disk");
   test_ended (take_from_children, "a program that keeps the pages of others is ended");
   test_ended (take_in_messages, "a program that keeps its pages in messages is ended");
+  test_pipes (fd);
   test_ended (take_ports, "a program that takes the kernel's memory is ended");
   test_memory_returns (fd);
   close (fd);
