@@ -7,9 +7,9 @@
 #include "core/wire/wire.h"
 #include "hurd_numbers.h"
 #include "items.h"
-#include "mach/empty_task.h"
 #include "mach/reply.h"
 #include "netmsg/limits.h"
+#include "program_tasks.h"
 #include "system.h"
 
 #include <hurd.h>
@@ -17,7 +17,6 @@
 #include <mach/mig_errors.h>
 #include <pthread.h>
 #include <stdlib.h>
-#include <unistd.h>
 
 #define EXEC_SERVER "/servers/exec"
 
@@ -31,8 +30,6 @@ enum {
   FLAG_FAR
   = 0x10000, /* the process server is on another machine; a Hurd's exec server ignores it */
   FLAG_REFUSABLE = 0x20000, /* the bare node's HURD_EXEC_REFUSABLE */
-  KILL_ROUNDS_MAX = 100,    /* a task may make another one while it is being ended */
-  KILL_PAUSE_US = 1000,
 };
 
 /* The start of both requests: rights to the file and to the old task, and flags.  */
@@ -83,93 +80,6 @@ programs_create (void)
 }
 
 /* --- ending --------------------------------------------------------------------- */
-
-static bool
-belongs (mach_port_t task, mach_port_t port)
-{
-  mach_port_t *registered = NULL;
-  mach_msg_type_number_t count = 0;
-  bool found = false;
-
-  if (mach_ports_lookup (task, &registered, &count) != KERN_SUCCESS)
-    return false;
-  for (unsigned i = 0; i < count; i++)
-    if (MACH_PORT_VALID (registered[i]))
-      {
-        found = found || registered[i] == port;
-        mach_port_deallocate (mach_task_self (), registered[i]);
-      }
-  vm_deallocate (mach_task_self (), (vm_address_t)registered, count * sizeof *registered);
-  return found;
-}
-
-/* Returns a send right to the kernel's port for all tasks, or MACH_PORT_NULL.  */
-static mach_port_t
-all_tasks (void)
-{
-  mach_port_t host = MACH_PORT_NULL, name = MACH_PORT_NULL, set = MACH_PORT_NULL;
-
-  if (get_privileged_ports (&host, NULL) != 0)
-    return MACH_PORT_NULL;
-  if (processor_set_default (mach_host_self (), &name) == KERN_SUCCESS)
-    host_processor_set_priv (host, name, &set);
-  mach_port_deallocate (mach_task_self (), host);
-  if (name != MACH_PORT_NULL)
-    mach_port_deallocate (mach_task_self (), name);
-  return set;
-}
-
-/* Ends the task ARGUMENT and drops the right to it.  */
-static void *
-end_task (void *argument)
-{
-  mach_port_t task = (mach_port_t)(uintptr_t)argument;
-
-  empty_task (task);
-  task_terminate (task);
-  mach_port_deallocate (mach_task_self (), task);
-  return NULL;
-}
-
-/* Ends the tasks that have registered PORT.  False: there was none.  Each has its own thread: the
-   kernel waits for a task that waits for a page of a silent pager.  */
-static bool
-end_tasks (mach_port_t set, mach_port_t port)
-{
-  pthread_t thread;
-  mach_port_t *tasks = NULL;
-  mach_msg_type_number_t count = 0;
-  bool found = false;
-
-  if (processor_set_tasks (set, &tasks, &count) != KERN_SUCCESS)
-    return false;
-  for (unsigned i = 0; i < count; i++)
-    {
-      if (belongs (tasks[i], port))
-        {
-          found = true;
-          if (pthread_create (&thread, NULL, end_task, (void *)(uintptr_t)tasks[i]) == 0)
-            {
-              pthread_detach (thread);
-              continue; /* the thread has the right */
-            }
-        }
-      mach_port_deallocate (mach_task_self (), tasks[i]);
-    }
-  vm_deallocate (mach_task_self (), (vm_address_t)tasks, count * sizeof *tasks);
-  return found;
-}
-
-static void
-end_program (mach_port_t port)
-{
-  mach_port_t set = all_tasks ();
-
-  for (int i = 0; i < KILL_ROUNDS_MAX && set != MACH_PORT_NULL && end_tasks (set, port); i++)
-    usleep (KILL_PAUSE_US);
-  if (set != MACH_PORT_NULL)
-    mach_port_deallocate (mach_task_self (), set);
-}
 
 static bool
 has_tasks (const struct program *program)
@@ -225,7 +135,7 @@ end_one (struct programs *programs)
     return false;
   program->ending = true;
   pthread_mutex_unlock (&programs->lock);
-  end_program (program->port);
+  program_tasks_end (program->port);
   pthread_mutex_lock (&programs->lock);
   program->ending = program->over = false;
   forget_ended (programs);
@@ -406,7 +316,43 @@ struct placed_start
   const struct program *program;
   mach_port_t parent;
   mach_msg_header_t asked; /* the request's header; the local port is null after the answer */
+  /* The request while netmsg still has its rights, or NULL; and how it came.  */
+  mach_msg_header_t *unsent;
+  struct delivery *delivery;
 };
+
+/* Drops the rights and the memory in the body of REQUEST, by a send to a port that then ends.
+   mach_msg_destroy would also free memory that REQUEST has only borrowed.  False: REQUEST is as
+   before.  */
+static bool
+drop_body (mach_msg_header_t *request)
+{
+  mach_msg_header_t header = *request;
+  mach_port_t port;
+  bool sent;
+
+  if (mach_port_allocate (mach_task_self (), MACH_PORT_RIGHT_RECEIVE, &port) != KERN_SUCCESS)
+    return false;
+  request->msgh_bits = MACH_MSGH_BITS_COMPLEX | MACH_MSGH_BITS (MACH_MSG_TYPE_MAKE_SEND, 0);
+  request->msgh_remote_port = port;
+  request->msgh_local_port = MACH_PORT_NULL;
+  sent = mach_msg (request, MACH_SEND_MSG, header.msgh_size, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL)
+         == MACH_MSG_SUCCESS;
+  mach_port_mod_refs (mach_task_self (), port, MACH_PORT_RIGHT_RECEIVE, -1);
+  *request = header;
+  if (sent)
+    request->msgh_bits &= ~MACH_MSGH_BITS_COMPLEX;
+  return sent;
+}
+
+static void
+refuse_unsent (struct placed_start *placed)
+{
+  answer (&placed->asked, WIRE_EAGAIN);
+  if (drop_body (placed->unsent))
+    bridge_rights_gone (placed->delivery);
+  placed->unsent = NULL;
+}
 
 /* Refuses the program, unless the exec server has made its task.  A later task inherits no port,
    and the exec server abandons it.  So the program never runs twice.  The home node cannot decide
@@ -417,7 +363,9 @@ struct placed_start
 static void
 refuse_late (struct placed_start *placed)
 {
-  if (clear_parent (placed->parent) && !has_tasks (placed->program))
+  if (placed->unsent != NULL)
+    refuse_unsent (placed);
+  else if (clear_parent (placed->parent) && !has_tasks (placed->program))
     answer (&placed->asked, WIRE_EAGAIN);
 }
 
@@ -445,8 +393,7 @@ transfer (mach_msg_header_t *message, mach_msg_option_t option, mach_msg_size_t 
 }
 
 /* As programs_call.  DELIVERY has brought REQUEST from a peer, or is NULL.  A request that is
-   refused as late still goes to the exec server.  It keeps its slot until that server answers, so a
-   silent server soon gets no more programs.  */
+   refused as late still goes to the exec server.  */
 static bool
 call (struct programs *programs, mach_msg_header_t *request, struct delivery *delivery,
       struct placed_start *placed, int *code)
@@ -497,6 +444,29 @@ programs_call (struct programs *programs, mach_msg_header_t *request, int *code)
   return call (programs, request, NULL, NULL, code);
 }
 
+/* Waits until the exec server answers a question.  A request in the queue of a silent server would
+   keep the job's pipes open, and netmsg could not take it back.  Only the slot stays taken during
+   the wait, so a silent server soon gets no more programs.  False: REQUEST was refused
+   meanwhile.  */
+static bool
+await_server (struct programs *programs, mach_msg_header_t *request, struct placed_start *placed)
+{
+  mach_msg_header_t question = { .msgh_size = sizeof question, .msgh_id = IO_GET_OPENMODES };
+  mach_port_t slot = programs_port (request, PROGRAM_SLOT);
+  bool has_slot
+      = mach_port_mod_refs (mach_task_self (), slot, MACH_PORT_RIGHT_SEND, 1) == KERN_SUCCESS;
+  bool in_time;
+  int code;
+
+  placed->unsent = request;
+  call (programs, &question, NULL, placed, &code);
+  in_time = placed->unsent != NULL;
+  placed->unsent = NULL;
+  if (has_slot)
+    mach_port_deallocate (mach_task_self (), slot);
+  return in_time;
+}
+
 /* The exec server answers when the program runs, or cannot.  */
 static void
 started (struct programs *programs, struct program *program)
@@ -538,7 +508,7 @@ programs_run (struct programs *programs, struct program_session asking, struct p
   struct program *program = NULL;
   struct placed_start placed;
   mach_port_t parent;
-  int code, error;
+  int code = WIRE_EAGAIN, error;
   bool sent, is_placed;
 
   if (request->msgh_size < sizeof *start || !(request->msgh_bits & MACH_MSGH_BITS_COMPLEX)
@@ -564,13 +534,15 @@ programs_run (struct programs *programs, struct program_session asking, struct p
   is_placed = PARENT_STAYS_OURS && programs_port (request, PROGRAM_SLOT) != MACH_PORT_NULL;
   if (is_placed)
     start->flags |= FLAG_REFUSABLE;
-  placed = (struct placed_start){ program, parent, *request };
-  sent = call (programs, request, delivery, is_placed ? &placed : NULL, &code);
+  placed = (struct placed_start){ program, parent, *request, NULL, delivery };
+  sent = (!is_placed || await_server (programs, request, &placed))
+         && call (programs, request, delivery, is_placed ? &placed : NULL, &code);
   request->msgh_local_port = placed.asked.msgh_local_port;
   return_parent (programs, parent);
   started (programs, program);
   if (!sent)
     return code;
-  answer (request, code);
+  /* The home node would take the exec server's timeout for its own, and not run the job.  */
+  answer (request, is_placed && code == MACH_RCV_TIMED_OUT ? WIRE_EAGAIN : code);
   return WIRE_EIO; /* the request goes no further */
 }

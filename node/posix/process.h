@@ -43,7 +43,8 @@ bool vfork_begin (const jmp_buf parent);
    them.  Another machine sends its answer only with later messages, and the parent would wait for
    that.  So the request also ends when the process server ends the child's empty task.  The first
    function returns USUAL for the second.  That returns 0 if the task has ended, otherwise
-   ERROR.  */
+   ERROR.  If the machine takes the request and stays silent, the child ends as if that machine were
+   lost.  */
 mach_port_t vfork_exec_begins (void);
 int vfork_exec_ends (mach_port_t usual, int error);
 

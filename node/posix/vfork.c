@@ -12,6 +12,7 @@
 #include "process.h"
 #include "files.h"
 #include "prototypes.h"
+#include "request_limit.h"
 #include "resources.h"
 #include "robust.h"
 #include "signals.h"
@@ -22,6 +23,8 @@
 #include <mach/notify.h>
 #include <hurd/process.h>
 #include <hurd/process_identity.h>
+
+enum { START_LIMIT_MS = 90000 }; /* on another node; its exec server needs a minute at most */
 
 /* The parent's state.  */
 static struct
@@ -179,6 +182,7 @@ vfork_exec_begins (void)
     }
   usual = posix_self ()->reply_port;
   posix_self ()->reply_port = port;
+  posix_limit_requests (START_LIMIT_MS);
   return usual;
 }
 
@@ -189,12 +193,20 @@ vfork_exec_ends (mach_port_t usual, int error)
 
   if (usual == MACH_PORT_NULL)
     return error;
+  posix_limit_requests (0);
   posix_self ()->reply_port = usual;
   if (port != MACH_PORT_NULL)
     mach_port_mod_refs (mach_task_self (), port, MACH_PORT_RIGHT_RECEIVE, -1);
-  if (notify_of_end (MACH_PORT_NULL))
+  if (!notify_of_end (MACH_PORT_NULL))
+    {
+      drop_port (posix_process.vforked); /* the notification's reference */
+      return 0;
+    }
+  if (error != MACH_RCV_TIMED_OUT)
     return error;
-  drop_port (posix_process.vforked); /* the notification's reference */
+  /* The program may run already, so it must not start anywhere else.  */
+  proc_mark_exit (posix_process.proc, HURD_SIGLOST, 0);
+  task_terminate (posix_process.vforked);
   return 0;
 }
 

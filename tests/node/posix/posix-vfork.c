@@ -14,6 +14,7 @@
 #include <unistd.h>
 #include "check.h"
 #include "names.h"
+#include "silent.h"
 
 enum { RUNS = 30, FILES_LIMIT = 100, ANSWER_MS = 3000 };
 
@@ -437,6 +438,45 @@ test_group_signal (void)
   close (news[0]);
 }
 
+static mach_port_t silent_node;
+
+typeof (mach_msg_trap) __real_mach_msg_trap, __wrap_mach_msg_trap;
+
+/* The C library's limit for a start on another node is too long for a test.  */
+mach_msg_return_t
+__wrap_mach_msg_trap (mach_msg_header_t *message, mach_msg_option_t option, mach_msg_size_t size,
+                      mach_msg_size_t room, mach_port_t port, mach_msg_timeout_t limit_ms,
+                      mach_port_t notify)
+{
+  if (option & MACH_SEND_MSG && silent_node && message->msgh_remote_port == silent_node)
+    limit_ms = SILENT_LOOK_MS;
+  return __real_mach_msg_trap (message, option, size, room, port, limit_ms, notify);
+}
+
+static void
+test_silent_node (void)
+{
+  pid_t parent = fork ();
+  int status;
+
+  if (parent == 0)
+    {
+      silent_node = silent_port ();
+      pid_t pid = vfork ();
+      if (pid == 0)
+        {
+          setmachine (silent_node);
+          execl ("/bin/true", "true", NULL);
+          _exit (1);
+        }
+      _exit (status_of (pid) != SIGPWR);
+    }
+  status = status_in_time (parent);
+  check (status == 0, "a child ends if its node never starts the program", "0x%x", status);
+  if (status == -1 && kill (parent, SIGKILL) == 0)
+    status_of (parent);
+}
+
 int
 main (void)
 {
@@ -452,6 +492,7 @@ main (void)
   test_killed_parent ();
   test_group_signal ();
   test_killed_execs ();
+  test_silent_node ();
   test_fork_inside ();
   test_threads ();
   test_leaks ();
