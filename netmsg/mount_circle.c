@@ -4,12 +4,13 @@
 #include "mach/drop_port.h"
 #include "netmsg/limits.h"
 #include "root.h"
-#include "system.h"
 
 #include <hurd/fs.h>
 #include <hurd/io.h>
 #include <mach.h>
 #include <string.h>
+
+#define RANDOM_FSID_MIN (1u << 30) /* of the bare node's tmpfs; no pid is that high */
 
 /* Returns in *ABOVE the directory to which PATH, made of "..", leads.  The caller owns the right.
    *CROSSED becomes true if that directory belongs to another file system.  A file server shows this
@@ -79,7 +80,8 @@ place_find (mach_port_t directory, unsigned depth, struct place *place)
 }
 
 /* An identity port that comes through a relay has a second name, as beyond a peer with `ro`.  The
-   bare node's file systems have random numbers, so there the status tells a file, too.  */
+   bare node's file systems have random numbers, so there the status tells a file, too.  A Hurd's
+   file system has its server's pid, which is often the same on two machines.  */
 static bool
 has_status (mach_port_t file, const io_statbuf_t *wanted)
 {
@@ -97,7 +99,7 @@ ascend (mach_port_t root, mach_port_t parent)
   struct ascent ascent = { 0 };
   bool crossed = false, is_top = false, has_own_root = false;
   io_statbuf_t status;
-  bool by_status = !ON_HURD && io_stat (root, &status) == KERN_SUCCESS;
+  bool by_status = io_stat (root, &status) == KERN_SUCCESS && status.st_fsid >= RANDOM_FSID_MIN;
 
   if (mach_port_mod_refs (mach_task_self (), at, MACH_PORT_RIGHT_SEND, 1) != KERN_SUCCESS)
     at = MACH_PORT_NULL;

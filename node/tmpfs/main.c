@@ -116,7 +116,8 @@ prepare (void)
   server.store.tell = watchers_tell;
   if (getrandom (&server.filesystem_id, sizeof (server.filesystem_id), 0) < 0)
     server.filesystem_id = (uint32_t)now ().tv_nsec;
-  server.filesystem_id &= INT32_MAX;
+  /* netmsg/mount_circle.c knows a random number by this high bit.  */
+  server.filesystem_id = (server.filesystem_id & INT32_MAX) | 1u << 30;
   return error;
 }
 

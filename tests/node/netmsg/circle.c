@@ -1,0 +1,69 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* A mount's search for a circle, with the numbers of a GNU/Hurd's file systems.  This program
+   stands for the file servers.  The mount's parent lies below the top of another file system.  That
+   top and the mount's root have the same status, but different identity ports.  */
+#include "netmsg/mount_circle.h"
+
+#include "netmsg/root.h"
+#include "tests/node/new_port.h"
+#include "tests/node/posix/check.h"
+
+#include <hurd.h>
+#include <hurd/fs.h>
+#include <hurd/io.h>
+
+enum { EXT2FS_PID = 5, EXT2FS_ROOT = 2 };
+
+__typeof__ (io_stat) __real_io_stat, __wrap_io_stat;
+__typeof__ (dir_lookup) __wrap_dir_lookup;
+
+static mach_port_t top;
+static uint64_t file_system;
+
+mach_port_t
+root_file_identity (mach_port_t file)
+{
+  mach_port_mod_refs (mach_task_self (), file, MACH_PORT_RIGHT_SEND, 1);
+  return file;
+}
+
+mach_port_t
+root_path_identity (const char *path)
+{
+  return MACH_PORT_NULL;
+}
+
+kern_return_t
+__wrap_dir_lookup (mach_port_t directory, const char *path, int flags, mode_t mode,
+                   retry_type *retry, char *rest, mach_port_t *found)
+{
+  *retry = directory == top ? FS_RETRY_NORMAL : FS_RETRY_REAUTH;
+  *found = root_file_identity (top);
+  return KERN_SUCCESS;
+}
+
+kern_return_t
+__wrap_io_stat (mach_port_t file, io_statbuf_t *status)
+{
+  *status = (io_statbuf_t){ .st_fsid = file_system, .st_ino = EXT2FS_ROOT };
+  return KERN_SUCCESS;
+}
+
+static bool
+finds_circle (uint64_t number)
+{
+  file_system = number;
+  return ascend (new_port (), new_port ()).has_root;
+}
+
+int
+main (void)
+{
+  io_statbuf_t tmpfs = { 0 };
+
+  top = new_port ();
+  __real_io_stat (getcrdir (), &tmpfs);
+  check (finds_circle (tmpfs.st_fsid), "the status of tmpfs shows a circle", "it does not");
+  check (!finds_circle (EXT2FS_PID), "two machines' disks are no circle", "the mount is hidden");
+  return check_result ("netmsg-circle");
+}
