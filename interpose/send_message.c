@@ -11,6 +11,27 @@
 #include <stdlib.h>
 #include <string.h>
 
+static void
+forget_reply_port (mach_msg_header_t *header)
+{
+  header->msgh_bits &= ~MACH_MSGH_BITS_LOCAL_MASK;
+  header->msgh_local_port = MACH_PORT_NULL;
+}
+
+/* Destroys HEADER, for which the kernel has no room.  The header alone still goes to its port, so
+   that the kernel ends the reply right.  */
+static void
+destroy_long (mach_msg_header_t *header)
+{
+  mach_msg_header_t alone = *header;
+
+  alone.msgh_bits &= ~MACH_MSGH_BITS_COMPLEX;
+  mach_msg (&alone, MACH_SEND_MSG, sizeof alone, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
+  forget_reply_port (header);
+  header->msgh_remote_port = MACH_PORT_NULL;
+  mach_msg_destroy (header);
+}
+
 /* The kernel destroys HEADER, in a port of ours that ends.  mach_msg_destroy would turn our send
    right to a carried port into a dead name, even if a port-destroyed notification saves that
    port.  */
@@ -28,7 +49,9 @@ send_nowhere (mach_msg_header_t *header)
   header->msgh_bits
       = (header->msgh_bits & ~MACH_MSGH_BITS_REMOTE_MASK) | MACH_MSG_TYPE_MAKE_SEND_ONCE;
   header->msgh_remote_port = grave;
-  mach_msg (header, MACH_SEND_MSG, header->msgh_size, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
+  if (mach_msg (header, MACH_SEND_MSG, header->msgh_size, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL)
+      == MACH_SEND_NO_BUFFER)
+    destroy_long (header);
   mach_port_mod_refs (self, grave, MACH_PORT_RIGHT_RECEIVE, -1);
 }
 
@@ -233,13 +256,6 @@ send_and_free_memory (mach_msg_header_t *header)
   while (result == MACH_SEND_INTERRUPTED);
   set_memory (header, result == MACH_MSG_SUCCESS ? MEMORY_IS_FREED : MEMORY_GOES);
   return result;
-}
-
-static void
-forget_reply_port (mach_msg_header_t *header)
-{
-  header->msgh_bits &= ~MACH_MSGH_BITS_LOCAL_MASK;
-  header->msgh_local_port = MACH_PORT_NULL;
 }
 
 /* Notes that CALL begins.  A caller that waits for the answer keeps its requests in order itself.

@@ -153,6 +153,9 @@ equal "waiting messages keep more references than the kernel counts" 'references
 	"$(on 1 60 "rpctrace -o /tmp/o $t/rpctrace-references" 2>&1)"
 equal "a message that carries its own destination ends at once" 'circles: at once, at once' \
 	"$(on 1 "rpctrace -o /tmp/o $t/rpctrace-circles" 2>&1)"
+[ "${DROVE_MEMORY_MB:-0}" -lt 1400 ] ||
+	contains "a long message ends even if the kernel has no room for it" 'no-room: the reply right has ended' \
+		"$(on 1 60 "rpctrace -e mach_port_destroy -o /tmp/o $t/rpctrace-no-room" 2>&1)"
 
 # --- one of the two ends
 out=$(on 1 "rpctrace -o /tmp/o sh -c 'kill -9 \$\$'; echo \$?; tail -n 1 /tmp/o" 2>&1)
