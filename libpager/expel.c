@@ -78,8 +78,12 @@ expel_others (mach_port_t control, mach_port_t name)
       return;
     }
   *e = (struct expelled){ control, name };
-  if (refer (name) && !requests_thread (run, e))
-    return;
+  if (refer (name))
+    {
+      if (!requests_thread (run, e))
+        return;
+      mach_port_deallocate (mach_task_self (), name);
+    }
   mach_port_deallocate (mach_task_self (), control);
   free (e);
 }
