@@ -70,7 +70,8 @@ sys_sethostname (const char *name, size_t size)
   return posix_error (error);
 }
 
-/* The kernel's averages are over 5, 30 and 60 s.  */
+/* The kernel's averages are over 5, 30 and 60 s.  Debian's kernel copies them as 64-bit numbers, so
+   its answer has the first, a zero, and the second.  */
 static void
 get_loads (unsigned long loads[3])
 {
@@ -80,6 +81,8 @@ get_loads (unsigned long loads[3])
 
   host_info (host, HOST_LOAD_INFO, (host_info_t)&info, &count);
   mach_port_deallocate (mach_task_self (), host);
+  if (info.avenrun[1] == 0)
+    info.avenrun[1] = info.avenrun[2];
   for (int i = 0; i < 3; i++)
     loads[i] = ((unsigned long)info.avenrun[i] << SI_LOAD_SHIFT) / LOAD_SCALE;
 }

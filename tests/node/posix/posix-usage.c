@@ -356,6 +356,9 @@ test_load (void)
   FILE *file = fopen ("/proc/loadavg", "r");
   check (load >= 0.1 && file && fscanf (file, "%lf", &told) == 1 && told > 0, "load", "%.2f, %.2f",
          load, told);
+  double all[3] = { 0 };
+  getloadavg (all, 3);
+  check (all[1] > 0 && all[2] > 0, "... over longer times", "%.2f, %.2f", all[1], all[2]);
 }
 
 int
