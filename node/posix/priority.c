@@ -89,15 +89,16 @@ selected_thread (int which, int who)
                                                                    : MACH_PORT_NULL;
 }
 
+/* While a thread gives way to others, the kernel keeps its own priority in another member.  */
 static long
 ask_thread_nice (mach_port_t thread, int *nice)
 {
-  struct thread_basic_info info;
-  mach_msg_type_number_t count = THREAD_BASIC_INFO_COUNT;
+  struct thread_sched_info info;
+  mach_msg_type_number_t count = THREAD_SCHED_INFO_COUNT;
 
-  if (thread_info (thread, THREAD_BASIC_INFO, (thread_info_t)&info, &count))
+  if (thread_info (thread, THREAD_SCHED_INFO, (thread_info_t)&info, &count))
     return -ESRCH;
-  *nice = info.base_priority - USUAL_PRIORITY;
+  *nice = (info.depressed ? info.depress_priority : info.base_priority) - USUAL_PRIORITY;
   return 0;
 }
 

@@ -15,6 +15,7 @@
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
+#include <mach/mach_traps.h>
 #include "check.h"
 
 enum { BUSY_MS = 400, LEAST_MS = 200, MEMORY_KIB = 20000 };
@@ -194,6 +195,30 @@ lower_thread (void *nice)
   if (setpriority (PRIO_PROCESS, gettid (), 5) == 0)
     *(int *)nice = getpriority (PRIO_PROCESS, gettid ());
   return NULL;
+}
+
+/* The C library gives way like this while another thread has one of its locks.  */
+static void *
+give_way (void *id)
+{
+  for (*(volatile int *)id = gettid (); *(volatile int *)id;)
+    swtch_pri (0);
+  return NULL;
+}
+
+static void
+test_priority_while_giving_way (void)
+{
+  volatile int id = 0;
+  pthread_t thread;
+
+  pthread_create (&thread, NULL, give_way, (void *)&id);
+  while (!id)
+    sched_yield ();
+  int nice = getpriority (PRIO_PROCESS, id);
+  id = 0;
+  pthread_join (thread, NULL);
+  check (nice == 0, "... while it gives way", "%d", nice);
 }
 
 static void
@@ -383,6 +408,7 @@ main (int argc, char **argv)
   test_freed_memory ();
   test_times_in_sigchld ();
   test_priority ();
+  test_priority_while_giving_way ();
   test_load ();
   return check_result ("posix-usage");
 }
