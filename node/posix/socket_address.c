@@ -267,12 +267,13 @@ address_tell (struct open_port *socket, mach_port_t port, struct sockaddr *name,
   return true;
 }
 
-/* Gives STAND_IN the name of SOCKET, if it has one.  The name's file still leads to SOCKET.  */
+/* Gives STAND_IN the name of SOCKET, if it has one.  The name's file still leads to SOCKET.  An
+   abstract name counts for *HAS_NAME, but stays on its own node.  */
 static int
 copy_name (mach_port_t socket, mach_port_t stand_in, bool *has_name)
 {
   char name[SOCKET_ADDRESS_MAX_BYTES] = "";
-  socklen_t size;
+  socklen_t size = 0;
   mach_port_t address;
   int error = socket_name (socket, &address);
 
@@ -280,8 +281,8 @@ copy_name (mach_port_t socket, mach_port_t stand_in, bool *has_name)
     return error;
   error = ask_name (address, name, &size);
   drop_port (address);
-  *has_name = name[offsetof (struct sockaddr_un, sun_path)] != '\0';
-  if (error || !*has_name)
+  *has_name = size > offsetof (struct sockaddr_un, sun_path);
+  if (error || name[offsetof (struct sockaddr_un, sun_path)] == '\0')
     return error;
   error = address_make_local (stand_in, name, size, &address);
   if (error)

@@ -129,6 +129,16 @@ try_names (void)
   EXPECT (send (fd, "e", 1, MSG_NOSIGNAL) < 0 && errno == EPIPE);
 }
 
+static void
+try_abstract_name (void)
+{
+  int fd = socket (AF_UNIX, SOCK_DGRAM, 0);
+
+  EXPECT (bind (fd, AT ("\0asker")) == 0 && connect (fd, AT ("echo")) == 0);
+  EXPECT (send (fd, "a", 1, 0) == 1);
+  EXPECT (sendto (fd, "b", 1, 0, AT ("\0asker")) == 1 && is_answered (fd, 'b'));
+}
+
 static int
 with_limit (int type, int option)
 {
@@ -178,6 +188,7 @@ try (const char *what)
   else
     {
       try_names ();
+      try_abstract_name ();
       try_end ();
     }
   return puts ("ok") < 0;
