@@ -87,6 +87,12 @@ task_is_local (mach_port_t task)
   return true;
 }
 
+bool
+ending_prepare (void)
+{
+  return true;
+}
+
 void
 suspend_doomed (void)
 {
