@@ -309,6 +309,8 @@ process_ended (struct process *process, int signal)
     post_end_of_vforked (process);
   release (process);
   orphans_of (process);
+  if (process == proc_server.init)
+    proc_server.init = NULL; /* its children get no other parent */
   process_leave_children (process);
   if (!process->parent || !process->child_declared)
     {
@@ -362,8 +364,6 @@ process_free (struct process *process)
   while (*link != process)
     link = &(*link)->next;
   *link = process->next;
-  if (process == proc_server.init)
-    proc_server.init = NULL;
   if (process->life != LIFE_ZOMBIE)
     {
       machine_stop_asking (process);
