@@ -311,15 +311,21 @@ resize_disk (unsigned long bytes)
   fsys_set_options (control, option, sprintf (option, "--max-bytes=%lu", bytes) + 1, false);
 }
 
-/* The data lies in the socket server.  */
+/* The data lies in the socket server.  The last memory goes slowly, because that server cannot free
+   the data once it waits for a page.  */
 static void
 take_in_pipes (void)
 {
   static char bytes[PIPE_BYTES];
+  struct sysinfo now;
   int ends[2];
 
   while (pipe (ends) == 0 && write (ends[1], bytes, sizeof bytes) > 0)
-    close (ends[1]);
+    {
+      close (ends[1]);
+      if (sysinfo (&now) == 0 && now.freeram < now.totalram / 100 * LAST_PERCENT)
+        usleep (SLOWLY_US);
+    }
   _exit (1);
 }
 
