@@ -9,11 +9,12 @@
 #include "limits.h"
 
 struct channel *
-channel_make (bool packets, void (*drop_cargo) (struct cargo *cargo))
+channel_make (struct channel_pool *pool, bool packets, void (*drop_cargo) (struct cargo *cargo))
 {
   struct channel *channel = calloc (1, sizeof (*channel));
   if (!channel)
     return NULL;
+  channel->pool = pool;
   channel->references = 1;
   channel->packets = packets;
   channel->drop_cargo = drop_cargo;
@@ -54,6 +55,7 @@ remove_first (struct channel *channel)
     channel->last = NULL;
   if (has_cargo (&segment->cargo))
     channel->drop_cargo (&segment->cargo);
+  channel->pool->bytes -= segment->room;
   free (segment);
 }
 
@@ -73,10 +75,17 @@ channel_drop (struct channel *channel)
   free (channel);
 }
 
+static size_t
+capacity (const struct channel *channel)
+{
+  return channel->pool->bytes > channel->pool->plenty_bytes ? PFLOCAL_CROWDED_CHANNEL_BYTES
+                                                            : PFLOCAL_CHANNEL_BYTES;
+}
+
 bool
 channel_has_room (const struct channel *channel, size_t bytes)
 {
-  return channel->bytes + bytes + extra (channel->packets, NULL) <= PFLOCAL_CHANNEL_BYTES;
+  return channel->bytes + bytes + extra (channel->packets, NULL) <= capacity (channel);
 }
 
 static struct segment *
@@ -86,6 +95,7 @@ append (struct channel *channel, size_t room)
   if (!segment)
     return NULL;
   *segment = (struct segment){ .room = room };
+  channel->pool->bytes += room;
   if (channel->last)
     channel->last->next = segment;
   else
@@ -159,19 +169,22 @@ channel_write (struct channel *channel, const char *data, size_t bytes, struct c
                size_t *taken)
 {
   bool whole = channel->packets || has_cargo (cargo);
+  const size_t most = capacity (channel);
   *taken = 0;
   if (channel->reader_gone || channel->writer_gone)
     return EPIPE;
   if (whole && bytes + extra (true, cargo) > PFLOCAL_CHANNEL_BYTES)
     return EMSGSIZE;
+  if (whole && bytes + extra (true, cargo) > most)
+    return ENOBUFS;
   if (!bytes && !whole)
     return 0;
   if ((whole || bytes <= PFLOCAL_ATOMIC_BYTES)
-      && channel->bytes + bytes + extra (whole, cargo) > PFLOCAL_CHANNEL_BYTES)
+      && channel->bytes + bytes + extra (whole, cargo) > most)
     return EAGAIN;
-  size_t room = PFLOCAL_CHANNEL_BYTES - channel->bytes;
-  if (!room)
+  if (channel->bytes >= most)
     return EAGAIN;
+  size_t room = most - channel->bytes;
   channel->touched = true;
   channel->writes++;
   if (whole)

@@ -30,8 +30,17 @@ struct segment
   char data[];
 };
 
+/* The memory of many channels.  While it is above PLENTY_BYTES, each of them holds only
+   PFLOCAL_CROWDED_CHANNEL_BYTES.  So unread data cannot take the machine's last memory, and every
+   channel that is read still moves.  */
+struct channel_pool
+{
+  size_t bytes, plenty_bytes;
+};
+
 struct channel
 {
+  struct channel_pool *pool;
   unsigned references;
   bool packets;     /* a read returns one packet at most */
   bool reader_gone; /* a write returns EPIPE */
@@ -48,9 +57,9 @@ struct channel
   void (*drop_cargo) (struct cargo *cargo); /* frees cargo that was not read */
 };
 
-struct channel *
-channel_make (bool packets,
-              void (*drop_cargo) (struct cargo *cargo)); /* NULL if there is no memory */
+/* Returns NULL if there is no memory.  POOL must outlast the channel.  */
+struct channel *channel_make (struct channel_pool *pool, bool packets,
+                              void (*drop_cargo) (struct cargo *cargo));
 struct channel *channel_ref (struct channel *channel);
 void channel_drop (struct channel *channel); /* CHANNEL may be NULL */
 /* Drops all data that was not read.  */
@@ -61,7 +70,7 @@ bool channel_has_room (const struct channel *channel, size_t bytes);
 /* Writes as much of DATA as there is room for.  A packet, a write of at most PFLOCAL_ATOMIC_BYTES
    and one with a CARGO are written completely or not at all.  CARGO may be NULL; it is moved if
    anything is written.  Returns 0 and *TAKEN, or EAGAIN (no room now), EPIPE, EMSGSIZE (will never
-   fit) or ENOMEM.  */
+   fit), ENOBUFS (too long for a crowded pool) or ENOMEM.  */
 int channel_write (struct channel *channel, const char *data, size_t bytes, struct cargo *cargo,
                    size_t *taken);
 /* Returns how many bytes one read would return: of packets, those of the first.  */

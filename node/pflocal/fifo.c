@@ -8,12 +8,12 @@
 enum { BOTH_MODES = HURD_O_READ | HURD_O_WRITE };
 
 static struct fifo *
-fifo_make (void)
+fifo_make (bool restricted)
 {
   struct fifo *fifo = calloc (1, sizeof (*fifo));
   if (!fifo)
     return NULL;
-  fifo->channel = channel_make (false, cargo_drop);
+  fifo->channel = socket_channel_make (false, restricted);
   if (!fifo->channel)
     {
       free (fifo);
@@ -57,7 +57,7 @@ fifo_end_make (struct address *address, mach_port_t file, int modes, bool restri
                struct socket **made)
 {
   if (!address->fifo)
-    address->fifo = fifo_make ();
+    address->fifo = fifo_make (restricted);
   if (!address->fifo)
     return HURD_ENOMEM;
   *made = closed_end (address->fifo, file, modes & BOTH_MODES, restricted);

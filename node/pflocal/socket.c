@@ -123,11 +123,20 @@ socket_release (bool restricted, size_t bytes)
   restricted_bytes -= restricted ? bytes : 0;
 }
 
+struct channel *
+socket_channel_make (bool packets, bool restricted)
+{
+  static struct channel_pool pools[2];
+
+  pools[restricted].plenty_bytes = heap.max * PFLOCAL_MEMORY_PART / PFLOCAL_PLENTY_PART;
+  return channel_make (&pools[restricted], packets, cargo_drop);
+}
+
 struct socket *
 socket_make (enum socket_type type, bool restricted)
 {
-  /* Claims memory for the socket's whole buffer.  So a write never fails because other programs
-     have many sockets.  */
+  /* Claims memory for the socket's whole buffer.  So no write to a stream fails because other
+     programs have many sockets.  */
   if (!socket_claim (restricted, PFLOCAL_CHANNEL_BYTES))
     return NULL;
   struct socket *socket = calloc (1, sizeof (*socket));
@@ -142,7 +151,7 @@ socket_make (enum socket_type type, bool restricted)
   socket->attributes.mode = 0777;
   if (type == TYPE_DATAGRAM)
     {
-      socket->in = channel_make (true, cargo_drop);
+      socket->in = socket_channel_make (true, restricted);
       if (!socket->in)
         {
           socket_release (restricted, PFLOCAL_CHANNEL_BYTES);
@@ -276,8 +285,9 @@ socket_pair (struct socket *one, struct socket *other)
   else
     {
       bool packets = one->type == TYPE_PACKETS;
-      struct channel *there = channel_make (packets, cargo_drop),
-                     *back = channel_make (packets, cargo_drop);
+      bool restricted = one->restricted || other->restricted;
+      struct channel *there = socket_channel_make (packets, restricted),
+                     *back = socket_channel_make (packets, restricted);
       if (!there || !back)
         {
           channel_drop (there);
@@ -349,7 +359,7 @@ socket_connect_far (struct socket *client, mach_port_t address)
   if (!rights_may_be_kept (&address, 1))
     return HURD_ETOOMANYREFS;
   /* Never written to; other code expects OUT in a connected socket.  */
-  struct channel *unused = channel_make (true, cargo_drop);
+  struct channel *unused = socket_channel_make (true, client->restricted);
   if (!unused)
     return HURD_ENOMEM;
   redirect (client, unused, true);

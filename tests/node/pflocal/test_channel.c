@@ -30,6 +30,7 @@ one_right (uint32_t right)
   return cargo;
 }
 
+static struct channel_pool pool = { .plenty_bytes = 2 * PFLOCAL_CHANNEL_BYTES };
 static struct channel *channel;
 static char buffer[1 << 17];
 static size_t moved;
@@ -39,7 +40,7 @@ static int
 start_stream (void **state)
 {
   dropped = 0;
-  channel = channel_make (false, drop);
+  channel = channel_make (&pool, false, drop);
   return !channel;
 }
 
@@ -47,7 +48,7 @@ static int
 start_packets (void **state)
 {
   dropped = 0;
-  channel = channel_make (true, drop);
+  channel = channel_make (&pool, true, drop);
   return !channel;
 }
 
@@ -55,7 +56,7 @@ static int
 finish (void **state)
 {
   channel_drop (channel);
-  return 0;
+  return pool.bytes != 0;
 }
 
 static void
@@ -202,6 +203,27 @@ nothing_is_taken_without_memory (void **state)
   assert_int_equal (moved, 0);
 }
 
+static void
+a_crowded_pool_leaves_little_room (void **state)
+{
+  struct channel *hoards[4];
+  for (int i = 0; i < 4; i++)
+    {
+      hoards[i] = channel_make (&pool, false, drop);
+      assert_int_equal (channel_write (hoards[i], buffer, sizeof buffer, NULL, &moved), 0);
+      assert_int_equal (moved, i < 3 ? PFLOCAL_CHANNEL_BYTES : PFLOCAL_CROWDED_CHANNEL_BYTES);
+    }
+  assert_int_equal (channel_read (hoards[0], buffer, 1, false, NULL, &moved, &cut), 0);
+  assert_int_equal (channel_write (hoards[0], buffer, sizeof buffer, NULL, &moved), EAGAIN);
+  assert_true (channel_has_room (channel, PFLOCAL_ATOMIC_BYTES));
+  assert_int_equal (channel_write (channel, buffer, PFLOCAL_ATOMIC_BYTES, NULL, &moved), 0);
+  assert_false (channel_has_room (channel, PFLOCAL_ATOMIC_BYTES));
+  assert_int_equal (channel_write (channel, buffer, 10000, NULL, &moved), ENOBUFS);
+  for (int i = 0; i < 4; i++)
+    channel_drop (hoards[i]);
+  assert_int_equal (channel_write (channel, buffer, 10000, NULL, &moved), 0);
+}
+
 int
 main (void)
 {
@@ -213,6 +235,7 @@ main (void)
     cmocka_unit_test_setup_teardown (unread_rights_are_dropped, start_stream, finish),
     cmocka_unit_test_setup_teardown (packets_keep_their_ends, start_packets, finish),
     cmocka_unit_test_setup_teardown (packets_are_bounded, start_packets, finish),
+    cmocka_unit_test_setup_teardown (a_crowded_pool_leaves_little_room, start_packets, finish),
     cmocka_unit_test_setup_teardown (nothing_is_taken_without_memory, start_packets, finish),
   };
   return cmocka_run_group_tests_name ("pflocal channel", tests, NULL, NULL);

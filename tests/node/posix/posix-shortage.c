@@ -24,7 +24,8 @@ enum {
   REQUEST_BYTES = 32 << 20,
   ENOUGH_PERCENT = 22, /* with so much free memory, no program is ended yet */
   LAST_PERCENT = 12,   /* with less, any program is */
-  TIGHT_PERCENT = 15,
+  TIGHT_PERCENT = 14,
+  PIPES_PERCENT = 5,
   PIPE_BYTES = 64 << 10,
   SLOWLY_US = 20000,
   SMALL_PROGRAMS_MAX = 400,
@@ -311,26 +312,46 @@ resize_disk (unsigned long bytes)
   fsys_set_options (control, option, sprintf (option, "--max-bytes=%lu", bytes) + 1, false);
 }
 
-/* The data lies in the socket server.  The last memory goes slowly, because that server cannot free
-   the data once it waits for a page.  */
+/* The data lies in the socket server.  Returns its bytes.  */
+static size_t
+fill_pipes (void)
+{
+  static char bytes[PIPE_BYTES];
+  size_t sum = 0;
+  long written;
+  int ends[2];
+
+  while (pipe2 (ends, O_NONBLOCK) == 0 && (written = write (ends[1], bytes, sizeof bytes)) > 0)
+    {
+      sum += written;
+      close (ends[1]);
+    }
+  return sum;
+}
+
 static void
 take_in_pipes (void)
 {
-  static char bytes[PIPE_BYTES];
-  struct sysinfo now;
-  int ends[2];
-
-  while (pipe (ends) == 0 && write (ends[1], bytes, sizeof bytes) > 0)
-    {
-      close (ends[1]);
-      if (sysinfo (&now) == 0 && now.freeram < now.totalram / 100 * LAST_PERCENT)
-        usleep (SLOWLY_US);
-    }
+  fill_pipes ();
+  usleep (SILENT_LIMIT_MS * 1000);
   _exit (1);
 }
 
-/* Each server keeps its own limit, but the limits together exceed the machine's memory.  A larger
-   disk stands for the other servers here.  */
+static void
+test_pipes_shrink (void)
+{
+  struct sysinfo now;
+  int status = -1;
+
+  sysinfo (&now);
+  if (fork () == 0)
+    _exit (fill_pipes () * 100 / now.totalram);
+  wait (&status);
+  check (WIFEXITED (status) && WEXITSTATUS (status) <= PIPES_PERCENT,
+         "a program's pipes hold only a small part of the memory", "%d %%", WEXITSTATUS (status));
+}
+
+/* Beside a larger disk, even the little that pipes hold can be the machine's last memory.  */
 static void
 test_pipes (int full_disk)
 {
@@ -369,6 +390,7 @@ main (void)
   int status = 0, fd;
   pid_t pid;
 
+  test_pipes_shrink ();
   test_ended (take_all, "a program that takes all memory is ended");
   test_unstoppable ();
   test_important ();
