@@ -153,7 +153,7 @@ measure_registers (void)
   __atomic_store_n (&posix_saved_bytes, bytes, __ATOMIC_RELEASE);
 }
 
-void
+void __attribute__ ((noipa))
 signal_inject (struct posix_thread *thread)
 {
   struct i386_thread_state state;
@@ -190,8 +190,20 @@ signal_inject (struct posix_thread *thread)
     thread->in_system = 0;
 }
 
-kern_return_t
-signal_suspend_thread (mach_port_t thread)
+/* ---- Suspending a thread.  These functions and signal_inject exist once, so that rehearse runs their code.  */
+
+static void __attribute__ ((noipa))
+suspend_and_inject (struct posix_thread *thread)
+{
+  if (thread_suspend (thread->thread) != KERN_SUCCESS)
+    return;
+  if (!__atomic_load_n (&thread->in_system, __ATOMIC_SEQ_CST))
+    signal_inject (thread);
+  thread_resume (thread->thread);
+}
+
+static kern_return_t __attribute__ ((noipa))
+suspend_and_abort (mach_port_t thread)
 {
   struct i386_thread_state state;
   mach_msg_type_number_t count = i386_THREAD_STATE_COUNT;
@@ -201,4 +213,37 @@ signal_suspend_thread (mach_port_t thread)
       && !is_after_trap (state.rip))
     thread_abort (thread);
   return error;
+}
+
+/* A thread that is suspended in a page fault keeps that page busy.  If the caller's next
+   instruction lay there, both would wait for ever.  So the first caller brings its code into memory,
+   by trying it on a thread that never runs.  */
+static void
+rehearse (void)
+{
+  static bool is_done;
+  struct posix_thread idle = { 0 };
+
+  if (__atomic_load_n (&is_done, __ATOMIC_ACQUIRE)
+      || thread_create (mach_task_self (), &idle.thread) != KERN_SUCCESS)
+    return;
+  suspend_and_inject (&idle);
+  suspend_and_abort (idle.thread);
+  thread_terminate (idle.thread);
+  mach_port_deallocate (mach_task_self (), idle.thread);
+  __atomic_store_n (&is_done, true, __ATOMIC_RELEASE);
+}
+
+void
+signal_interrupt_thread (struct posix_thread *thread)
+{
+  rehearse ();
+  suspend_and_inject (thread);
+}
+
+kern_return_t
+signal_suspend_thread (mach_port_t thread)
+{
+  rehearse ();
+  return suspend_and_abort (thread);
 }

@@ -119,13 +119,8 @@ kick_now (struct posix_thread *thread)
       posix_interrupt (thread);
       return;
     }
-  if (__atomic_load_n (&thread->in_system, __ATOMIC_SEQ_CST))
-    return;
-  if (thread_suspend (thread->thread) != KERN_SUCCESS)
-    return;
   if (!__atomic_load_n (&thread->in_system, __ATOMIC_SEQ_CST))
-    signal_inject (thread);
-  thread_resume (thread->thread);
+    signal_interrupt_thread (thread);
 }
 
 /* The threads of a stopped process are told when it continues.  */

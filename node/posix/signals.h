@@ -191,6 +191,8 @@ void signal_call_handler (void (*handler) (int), siginfo_t *info, void *context)
 /* Makes THREAD take its signals before it continues.  THREAD is suspended and was computing, not in
    a system call.  */
 void signal_inject (struct posix_thread *thread);
+/* Suspends THREAD for signal_inject, unless it has entered a system call by then.  */
+void signal_interrupt_thread (struct posix_thread *thread);
 /* Like thread_suspend, but takes THREAD out of a page fault; it faults again later.  The fault
    would keep its page busy for all processes that run the same program.  */
 kern_return_t signal_suspend_thread (mach_port_t thread);
