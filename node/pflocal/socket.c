@@ -135,8 +135,8 @@ socket_channel_make (bool packets, bool restricted)
 struct socket *
 socket_make (enum socket_type type, bool restricted)
 {
-  /* Claims memory for the socket's whole buffer.  So no write to a stream fails because other
-     programs have many sockets.  */
+  /* Claims memory for the socket's whole buffer.  So a write never lacks memory because other
+     programs have many sockets.  A crowded pool can still refuse a long message.  */
   if (!socket_claim (restricted, PFLOCAL_CHANNEL_BYTES))
     return NULL;
   struct socket *socket = calloc (1, sizeof (*socket));

@@ -190,7 +190,8 @@ signal_inject (struct posix_thread *thread)
     thread->in_system = 0;
 }
 
-/* ---- Suspending a thread.  These functions and signal_inject exist once, so that rehearse runs their code.  */
+/* ---- Suspending a thread.  These functions and signal_inject exist once, so that rehearse runs
+   their code.  */
 
 static void __attribute__ ((noipa))
 suspend_and_inject (struct posix_thread *thread)
@@ -216,8 +217,8 @@ suspend_and_abort (mach_port_t thread)
 }
 
 /* A thread that is suspended in a page fault keeps that page busy.  If the caller's next
-   instruction lay there, both would wait for ever.  So the first caller brings its code into memory,
-   by trying it on a thread that never runs.  */
+   instruction lay there, both would wait for ever.  So the first caller brings its code into
+   memory, by trying it on a thread that never runs.  */
 static void
 rehearse (void)
 {
