@@ -239,7 +239,25 @@ send_lock (mach_port_t port, int command, flock_t *record, mach_port_t owner, bo
       TAKING (port, file_record_lock (port, command, record, owner, MACH_MSG_TYPE_COPY_SEND)));
 }
 
-/* The same for a lock that belongs to the process, if the server knows such locks.  */
+/* The unlocks may arrive late, because nobody can lock through this open file any more.  */
+void
+open_file_locks_end (const struct open_port *closed)
+{
+  flock_t all = { .l_type = HURD_F_UNLCK };
+  unsigned before_ms;
+
+  if (!closed->is_unshared || (!closed->has_flock && !closed->has_own_ranges))
+    return;
+  before_ms = posix_self ()->request_limit_ms;
+  posix_limit_requests (CLOSE_LIMIT_MS);
+  if (closed->has_flock)
+    PERSISTENT (file_lock (closed->port, HURD_LOCK_UN));
+  if (closed->has_own_ranges)
+    send_lock (closed->port, HURD_F_SETLK64, &all, MACH_PORT_NULL, false);
+  posix_limit_requests (before_ms);
+}
+
+/* Like send_lock, for a lock that belongs to the process, if the server knows such locks.  */
 static int
 send_process_lock (struct open_port *open_port, int command, flock_t *record, bool may_wait)
 {
@@ -284,6 +302,8 @@ record_lock (struct open_port *open_port, int command, struct flock *lock)
               : send_lock (open_port->port, hurd_command, &record, MACH_PORT_NULL, may_wait);
   if (error)
     return error == HURD_EOPNOTSUPP || error == MIG_BAD_ID ? -ENOLCK : posix_error (error);
+  if (!is_of_process && hurd_command != HURD_F_GETLK64)
+    open_port->has_own_ranges = true;
   if (hurd_command == HURD_F_GETLK64 && record.l_type == HURD_F_UNLCK)
     lock->l_type = F_UNLCK; /* POSIX: nothing else changes */
   else if (hurd_command == HURD_F_GETLK64)
@@ -392,6 +412,8 @@ sys_flock (int fd, int operation)
     return -EBADF;
   error = INTERRUPTIBLE_UNLESS (operation & (LOCK_NB | LOCK_UN),
                                 TAKING (open_port->port, file_lock (open_port->port, operation)));
+  if (error == 0)
+    open_port->has_flock = !(operation & LOCK_UN);
   open_port_put (open_port);
   return error == HURD_EOPNOTSUPP ? -ENOLCK : posix_error (error);
 }

@@ -109,43 +109,47 @@ fd_after_fork (void)
 void
 open_port_put (struct open_port *open_port)
 {
-  mach_port_t port = MACH_PORT_NULL, former = MACH_PORT_NULL, lock_owner = MACH_PORT_NULL;
-  mach_port_t writer = MACH_PORT_NULL;
-  struct address_cache *addresses = NULL;
-  struct socket_batch *batch = NULL;
-  struct queue *queue = NULL;
-  struct epoll *epoll = NULL;
-  struct signal_reader *signals = NULL;
+  struct open_port closed;
 
   posix_lock (&table.lock);
-  if (--open_port->references == 0)
+  if (--open_port->references > 0)
     {
-      port = open_port->port;
-      former = open_port->former;
-      lock_owner = open_port->lock_owner;
-      writer = open_port->writer;
-      addresses = open_port->addresses;
-      batch = open_port->batch;
-      queue = open_port->queue;
-      epoll = open_port->epoll;
-      signals = open_port->signals;
-      memset (open_port, 0, sizeof *open_port);
+      posix_unlock (&table.lock);
+      return;
+    }
+  closed = *open_port;
+  memset (open_port, 0, sizeof *open_port);
+  posix_unlock (&table.lock);
+  open_file_locks_end (&closed);
+  if (closed.addresses)
+    address_cache_free (closed.addresses);
+  if (closed.batch)
+    socket_batch_free (closed.batch);
+  if (closed.queue)
+    queue_free (closed.queue);
+  if (closed.epoll)
+    epoll_free (closed.epoll);
+  if (closed.signals)
+    signalfd_free (closed.signals);
+  drop_port (closed.port);
+  drop_port (closed.former);
+  drop_port (closed.lock_owner);
+  drop_port (closed.writer);
+}
+
+mach_port_t
+fd_share (int fd)
+{
+  mach_port_t port = MACH_PORT_NULL;
+
+  posix_lock (&table.lock);
+  if (is_open (fd))
+    {
+      table.fds[fd].open_port->is_unshared = false;
+      refer_port (port = table.fds[fd].open_port->port);
     }
   posix_unlock (&table.lock);
-  if (addresses)
-    address_cache_free (addresses);
-  if (batch)
-    socket_batch_free (batch);
-  if (queue)
-    queue_free (queue);
-  if (epoll)
-    epoll_free (epoll);
-  if (signals)
-    signalfd_free (signals);
-  drop_port (port);
-  drop_port (former);
-  drop_port (lock_owner);
-  drop_port (writer);
+  return port;
 }
 
 /* Makes all threads in epoll_wait read their lists again.  */
@@ -256,8 +260,8 @@ fd_end_reservation (void)
   posix_unlock (&table.lock);
 }
 
-long
-fd_install (mach_port_t port, bool close_on_exec, int lowest)
+static long
+install (mach_port_t port, bool close_on_exec, int lowest, bool is_unshared)
 {
   struct open_port *open_port = NULL;
   int fd;
@@ -268,12 +272,27 @@ fd_install (mach_port_t port, bool close_on_exec, int lowest)
   if (fd >= 0)
     open_port = new_open_port (port);
   if (open_port)
-    set_descriptor (fd, open_port, close_on_exec);
+    {
+      open_port->is_unshared = is_unshared;
+      set_descriptor (fd, open_port, close_on_exec);
+    }
   posix_unlock (&table.lock);
   if (open_port)
     return fd;
   drop_port (port);
   return -EMFILE;
+}
+
+long
+fd_install (mach_port_t port, bool close_on_exec, int lowest)
+{
+  return install (port, close_on_exec, lowest, false);
+}
+
+long
+fd_install_opened (mach_port_t port, bool close_on_exec)
+{
+  return install (port, close_on_exec, 0, true);
 }
 
 /* Frees FD, and returns its reference.  NULL: FD is not open.  */
@@ -460,6 +479,7 @@ fd_table_for_exec (unsigned *count)
   for (int fd = 0; fd < table.fds_end; fd++)
     if (table.fds[fd].open_port && !table.fds[fd].close_on_exec)
       {
+        table.fds[fd].open_port->is_unshared = false; /* the parent of a vfork goes on */
         ports[fd] = table.fds[fd].open_port->port;
         *count = fd + 1;
       }
@@ -552,7 +572,10 @@ void
 fd_table_lock (void)
 {
   posix_lock (&table.lock);
+  for (int i = 0; i < table.open_ports_end; i++)
+    table.open_ports[i].is_unshared = false;
 }
+
 void
 fd_table_unlock (void)
 {

@@ -36,6 +36,9 @@ struct open_port
   bool lists_descriptors;  /* it is /dev/fd */
   bool was_read;           /* so it is open for reading, and is no directory */
   bool refuses_claims;     /* its server does not serve HURD_SEEK_CLAIM for it */
+  bool is_unshared;        /* this process has opened the file, and has given it to no other */
+  bool has_flock;          /* this process has set a lock of the open file by flock */
+  bool has_own_ranges;     /* the same by F_OFD_SETLK */
   int directory_entry;     /* index of the next entry for getdents */
   uint64_t locked_inode;   /* of its file, if the process may have locked through it; or 0 */
   mach_port_t lock_owner;  /* a send right: its server knows the process by it; null until needed */
@@ -70,6 +73,11 @@ void fd_end_reservation (void);
 /* Makes the lowest free descriptor from LOWEST on stand for PORT, a send right.  Takes PORT over,
    also on failure.  Returns the descriptor or -EMFILE.  */
 long fd_install (mach_port_t port, bool close_on_exec, int lowest);
+/* The same for a file that this process has just opened.  */
+long fd_install_opened (mach_port_t port, bool close_on_exec);
+/* Returns a new send right to FD's port, which the caller may give to another process.  Null if FD
+   is not open.  */
+mach_port_t fd_share (int fd);
 /* Returns the ports of all descriptors that stay open over an exec, indexed by descriptor; *COUNT
    is the array's length.  If the process may have record locks, the files that exec closes follow
    from FD_MAX on.  The rights are borrowed.  The caller frees the array, which has room for
@@ -88,7 +96,8 @@ void fd_table_start (const mach_port_t *ports, unsigned count);
 /* For vfork: save the table, and restore it.  The second call closes what the child has opened.  */
 void fd_table_keep (void);
 void fd_table_return (void);
-/* For fork: between these calls no other thread changes the table.  */
+/* For fork: between these calls no other thread changes the table.  All files count as shared from
+   then on.  */
 void fd_table_lock (void);
 void fd_table_unlock (void);
 /* The process has another controlling terminal now, or none.  */
@@ -132,6 +141,10 @@ void record_locks_close (const struct open_port *closed);
 /* Releases all record locks of a process that exits, and waits at most 1 s for that.  Another
    machine would hear of the end later than the parent does.  No other thread may run.  */
 void record_locks_exit (void);
+/* Ends the locks that belong to the open file of CLOSED, unless another process may have that file.
+   Waits at most 1 s for each kind of lock.  The server would hear of the file's end only later, and
+   could refuse the next lock meanwhile.  */
+void open_file_locks_end (const struct open_port *closed);
 /* Returns the port for this process's changes to the file, which stays OPEN_PORT's.  After the
    first write lock that is a port of identity_writer, so the changes cannot outlast a lost
    lock.  */

@@ -87,17 +87,10 @@ file_name_split (const char *name, char **last)
 file_t
 getdport (int fd)
 {
-  struct open_port *open_port = fd_get_named (fd);
-  mach_port_t port;
+  mach_port_t port = fd_share (fd);
 
-  if (!open_port)
-    {
-      errno = EBADF;
-      return MACH_PORT_NULL;
-    }
-  port = open_port->port;
-  refer_port (port);
-  open_port_put (open_port);
+  if (port == MACH_PORT_NULL)
+    errno = EBADF;
   return port;
 }
 

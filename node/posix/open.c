@@ -57,7 +57,7 @@ open_reserved (int dirfd, const char *path, int flags, unsigned mode)
   if ((flags & O_TMPFILE) == O_TMPFILE)
     {
       error = open_nameless (dirfd, path, flags, mode, &port);
-      return error ? posix_error (error) : fd_install (port, flags & O_CLOEXEC, 0);
+      return error ? posix_error (error) : fd_install_opened (port, flags & O_CLOEXEC);
     }
   error = path_lookup (dirfd, path, hurd_flags, mode, &port);
   if (error)
@@ -69,7 +69,7 @@ open_reserved (int dirfd, const char *path, int flags, unsigned mode)
       return posix_error (error);
     }
   bool lists = path_is_fd_folder (dirfd, path);
-  fd = fd_install (port, flags & O_CLOEXEC, 0);
+  fd = fd_install_opened (port, flags & O_CLOEXEC);
   bool device = strncmp (path, "/dev/", 5) == 0;
   if (fd >= 0 && (flags & (O_DIRECTORY | O_PATH) || device || lists))
     {

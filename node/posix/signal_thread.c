@@ -173,14 +173,12 @@ kern_return_t
 posix_S_msg_get_fd (mach_port_t port, mach_port_t reference, int fd, mach_port_t *result,
                     mach_msg_type_name_t *type)
 {
-  struct open_port *open_port = reference == process_task () ? fd_get_named (fd) : NULL;
-
-  if (!open_port)
-    return reference == process_task () ? HURD_EBADF : HURD_EPERM;
-  refer_port (open_port->port);
-  *result = open_port->port;
+  if (reference != process_task ())
+    return HURD_EPERM;
+  *result = fd_share (fd);
+  if (*result == MACH_PORT_NULL)
+    return HURD_EBADF;
   *type = MACH_MSG_TYPE_MOVE_SEND;
-  open_port_put (open_port);
   drop_port (reference);
   return 0;
 }

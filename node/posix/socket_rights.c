@@ -9,17 +9,14 @@
 static long
 take_one (int fd, struct socket_rights *rights)
 {
-  struct open_port *open_port;
+  mach_port_t port;
 
   if (rights->count == RIGHTS_MAX)
     return -EINVAL;
-  open_port = fd_get_named (fd);
-  if (!open_port)
+  port = fd_share (fd);
+  if (port == MACH_PORT_NULL)
     return -EBADF;
-  mach_port_t port = open_port->port; /* connect may replace it at any time */
-  refer_port (port);
   rights->ports[rights->count++] = port;
-  open_port_put (open_port);
   return 0;
 }
 

@@ -54,8 +54,7 @@ contains "SIGKILL ends a program there that waits for a silent pager" '^PASSED' 
 passes "the home node learns how much memory a program has used" \
 	test "$(on 1 'time -f %M on node2 lua -e "s = string.rep(1, 8 << 20) os.exit()" 2>&1')" -ge 8192
 read -r refusals still_open <<<"$(on 1 60 'on node2 /tests/cluster/relock /tmp/relock')"
-# tmpfs waits 5 ms for the end of the file. A busy machine misses that now and then.
-passes "a lock ends when a program there closes its file" test "$refusals" -le 4
+equal "a lock ends when a program there closes its file" 0 "$refusals"
 equal "a child's files are closed when wait returns" 0 "$still_open"
 equal "killed by a signal" 143 "$(on 1 'on node3 sleep 100 & sleep 2; kill $!; wait $!; echo $?' | tail -n 1)"
 contains "ps on any node shows where a program runs" '[0-9]+ .*node3 .*sleep 100' \

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* relock FILE: tests that open files end in time.  Prints how many of 20 locks of FILE were refused
-   right after the close of the open file that had the lock.  Then prints how many of 20 children
-   still had a socket open when `wait' returned.  */
+/* relock FILE: tests that open files end in time.  Prints how many of 20 locks of FILE were
+   refused right after the close of the open file that had the lock.  Then prints how many of 20
+   children still had a socket open when `wait' returned.  */
+#define _GNU_SOURCE
 #include <fcntl.h>
 #include <stdio.h>
 #include <sys/file.h>
@@ -9,16 +10,28 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-enum { ROUNDS = 20 };
+enum { LOCK_ROUNDS = 10, CHILDREN = 20 };
 
 static int
-is_refused_after_close (const char *name)
+try_flock (int fd)
+{
+  return flock (fd, LOCK_EX | LOCK_NB);
+}
+
+static int
+try_range (int fd)
+{
+  return fcntl (fd, F_OFD_SETLK, &(struct flock){ .l_type = F_WRLCK });
+}
+
+static int
+is_refused_after_close (const char *name, int (*try_lock) (int fd))
 {
   int first = open (name, O_RDWR | O_CREAT, 0600), second = open (name, O_RDWR);
-  int failed = flock (first, LOCK_EX);
+  int failed = try_lock (first);
 
   close (first);
-  failed |= flock (second, LOCK_EX | LOCK_NB);
+  failed |= try_lock (second);
   close (second);
   return failed != 0;
 }
@@ -45,9 +58,12 @@ main (int argc, char **argv)
 {
   int refused = 0, still_open = 0;
 
-  for (int i = 0; i < ROUNDS; i++)
-    refused += is_refused_after_close (argv[1]);
-  for (int i = 0; i < ROUNDS; i++)
+  for (int i = 0; i < LOCK_ROUNDS; i++)
+    {
+      refused += is_refused_after_close (argv[1], try_flock);
+      refused += is_refused_after_close (argv[1], try_range);
+    }
+  for (int i = 0; i < CHILDREN; i++)
     still_open += is_open_after_wait ();
   printf ("%d %d\n", refused, still_open);
   return 0;

@@ -4,8 +4,10 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
+#include <spawn.h>
 #include <string.h>
 #include <sys/file.h>
+#include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
 #include "check.h"
@@ -270,6 +272,110 @@ test_entered_directory (void)
   close (two);
 }
 
+/* Opens the file and sets both kinds of lock that belong to the open file.  */
+static int
+open_locked (void)
+{
+  int fd = open (name, O_RDWR);
+
+  flock (fd, LOCK_EX);
+  lock (fd, F_OFD_SETLK, F_WRLCK, 0, 0);
+  return fd;
+}
+
+/* Returns how many of open_locked's two locks bar another open file.  */
+static int
+count_locks (void)
+{
+  int fd = open (name, O_RDWR);
+  int count
+      = refused (flock (fd, LOCK_EX | LOCK_NB)) + refused (lock (fd, F_OFD_SETLK, F_WRLCK, 0, 0));
+
+  close (fd);
+  return count;
+}
+
+/* Closes FD, which CHILD has too, or a message in the socket HOLDER.  Then ends that holder.  */
+static void
+check_still_locked (int fd, pid_t child, int holder, const char *what)
+{
+  int count;
+
+  close (fd);
+  count = count_locks ();
+  check (count == 2, what, "%d of 2 locks are left", count);
+  if (child > 0 && kill (child, SIGKILL) == 0)
+    waitpid (child, NULL, 0);
+  close (holder);
+}
+
+static void
+send_descriptor (int socket, int fd)
+{
+  char room[CMSG_SPACE (sizeof fd)] __attribute__ ((aligned (8))) = { 0 };
+  struct iovec byte = { "", 1 };
+  struct msghdr message
+      = { .msg_iov = &byte, .msg_iovlen = 1, .msg_control = room, .msg_controllen = sizeof room };
+  struct cmsghdr *item = CMSG_FIRSTHDR (&message);
+
+  item->cmsg_len = CMSG_LEN (sizeof fd);
+  item->cmsg_level = SOL_SOCKET;
+  item->cmsg_type = SCM_RIGHTS;
+  memcpy (CMSG_DATA (item), &fd, sizeof fd);
+  sendmsg (socket, &message, 0);
+}
+
+static void
+test_shared_open_files (void)
+{
+  int fd = open_locked (), ends[2];
+  pid_t child;
+
+  check_still_locked (fd, -1, dup (fd), "a-duplicate-keeps-the-locks");
+  fd = open_locked ();
+  if ((child = fork ()) == 0)
+    _exit (pause ());
+  check_still_locked (fd, child, -1, "a-child-keeps-them");
+  fd = open_locked ();
+  posix_spawnp (&child, "sleep", NULL, NULL, (char *[]){ "sleep", "100", NULL }, environ);
+  check_still_locked (fd, child, -1, "a-spawned-program-keeps-them");
+  fd = open_locked ();
+  socketpair (AF_UNIX, SOCK_STREAM, 0, ends);
+  send_descriptor (ends[0], fd);
+  close (ends[0]);
+  check_still_locked (fd, -1, ends[1], "a-message-keeps-them");
+  close (open_locked ()); /* waits until the socket server has dropped the message */
+}
+
+/* Between machines, the server hears late that an open file has ended.  Here it does not hear that
+   at all, because each send right has a further reference.  */
+static int
+count_locks_after_close (void)
+{
+  int fd = open_locked ();
+  mach_port_t *names;
+  mach_port_type_t *types;
+  mach_msg_type_number_t count;
+
+  if (mach_port_names (mach_task_self (), &names, &count, &types, &count))
+    return 3;
+  while (count--)
+    mach_port_mod_refs (mach_task_self (), names[count], MACH_PORT_RIGHT_SEND, 1);
+  close (fd);
+  return count_locks ();
+}
+
+static void
+test_unshared_open_file (void)
+{
+  int status = -1;
+
+  if (fork () == 0)
+    _exit (count_locks_after_close ());
+  wait (&status);
+  check (status == 0, "close-itself-ends-an-open-file's-locks", "status %#x", status);
+}
+
 static void
 test_highest_byte (void)
 {
@@ -385,6 +491,8 @@ main (int argc, char **argv)
   test_many_bytes ();
   test_highest_byte ();
   test_entered_directory ();
+  test_shared_open_files ();
+  test_unshared_open_file ();
   test_other_descriptors (argv[0]);
   test_false_file ();
   unlink (name);
