@@ -125,6 +125,8 @@ enum {
 #define WIRE_S_IPTRANS 010000000 /* in st_mode: the file has a passive translator, */
 #define WIRE_S_IATRANS 020000000 /* ... an active one */
 
+#define WIRE_FSID_RANDOM (1u << 30) /* the bare node's HURD_FSID_RANDOM: only tmpfs reaches it */
+
 #define WIRE_ST_RDONLY 1 /* in f_flag of file_statfs */
 
 #define WIRE_AF_LOCAL 1

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "mount_circle.h"
 
+#include "hurd_numbers.h"
 #include "mach/drop_port.h"
 #include "netmsg/limits.h"
 #include "root.h"
@@ -9,8 +10,6 @@
 #include <hurd/io.h>
 #include <mach.h>
 #include <string.h>
-
-#define RANDOM_FSID_MIN (1u << 30) /* of the bare node's tmpfs; no pid is that high */
 
 /* Returns in *ABOVE the directory to which PATH, made of "..", leads.  The caller owns the right.
    *CROSSED becomes true if that directory belongs to another file system.  A file server shows this
@@ -99,7 +98,7 @@ ascend (mach_port_t root, mach_port_t parent)
   struct ascent ascent = { 0 };
   bool crossed = false, is_top = false, has_own_root = false;
   io_statbuf_t status;
-  bool by_status = io_stat (root, &status) == KERN_SUCCESS && status.st_fsid >= RANDOM_FSID_MIN;
+  bool by_status = io_stat (root, &status) == KERN_SUCCESS && status.st_fsid >= WIRE_FSID_RANDOM;
 
   if (mach_port_mod_refs (mach_task_self (), at, MACH_PORT_RIGHT_SEND, 1) != KERN_SUCCESS)
     at = MACH_PORT_NULL;

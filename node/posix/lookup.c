@@ -287,7 +287,8 @@ descent_add (struct descent *descent, mach_port_t root)
   io_statbuf_t status;
   int error
       = descent->count < UNCHECKED_MOUNTS ? HURD_ENOENT : FORSAKABLE (io_stat (root, &status));
-  uint64_t number = error ? 0 : status.st_fsid << 32 ^ status.st_ino;
+  bool is_unique = !error && status.st_fsid >= HURD_FSID_RANDOM;
+  uint64_t number = is_unique ? status.st_fsid << 32 ^ status.st_ino : 0;
 
   for (unsigned i = 0; i < descent->count; i++)
     if (number != 0 && descent->roots[i] == number)

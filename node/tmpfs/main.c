@@ -116,8 +116,7 @@ prepare (void)
   server.store.tell = watchers_tell;
   if (getrandom (&server.filesystem_id, sizeof (server.filesystem_id), 0) < 0)
     server.filesystem_id = (uint32_t)now ().tv_nsec;
-  /* netmsg/mount_circle.c knows a random number by this high bit.  */
-  server.filesystem_id = (server.filesystem_id & INT32_MAX) | 1u << 30;
+  server.filesystem_id = (server.filesystem_id & INT32_MAX) | HURD_FSID_RANDOM;
   return error;
 }
 

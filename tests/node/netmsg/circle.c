@@ -1,16 +1,20 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* A mount's search for a circle, with the numbers of a GNU/Hurd's file systems.  This program
    stands for the file servers.  The mount's parent lies below the top of another file system.  That
-   top and the mount's root have the same status, but different identity ports.  */
+   top and the mount's root have the same status, but different identity ports.  The C library's
+   lookup gets such a root for each name of a path.  */
 #include "netmsg/mount_circle.h"
 
 #include "netmsg/root.h"
 #include "tests/node/new_port.h"
 #include "tests/node/posix/check.h"
 
+#include <errno.h>
+#include <fcntl.h>
 #include <hurd.h>
 #include <hurd/fs.h>
 #include <hurd/io.h>
+#include <string.h>
 
 enum { EXT2FS_PID = 5, EXT2FS_ROOT = 2 };
 
@@ -37,6 +41,9 @@ kern_return_t
 __wrap_dir_lookup (mach_port_t directory, const char *path, int flags, mode_t mode,
                    retry_type *retry, char *rest, mach_port_t *found)
 {
+  const char *slash = strchr (path, '/');
+
+  strcpy (rest, slash != NULL ? slash + 1 : "");
   *retry = directory == top ? FS_RETRY_NORMAL : FS_RETRY_REAUTH;
   *found = root_file_identity (top);
   return KERN_SUCCESS;
@@ -56,6 +63,16 @@ finds_circle (uint64_t number)
   return ascend (new_port (), new_port ()).has_root;
 }
 
+/* Returns the error of a lookup through five mounts, or 0.  */
+static int
+descend (uint64_t number)
+{
+  int fd = openport (root_file_identity (top), O_RDONLY);
+
+  file_system = number;
+  return openat (fd, "1/2/3/4/5/file", O_PATH) < 0 ? errno : 0;
+}
+
 int
 main (void)
 {
@@ -65,5 +82,7 @@ main (void)
   __real_io_stat (getcrdir (), &tmpfs);
   check (finds_circle (tmpfs.st_fsid), "the status of tmpfs shows a circle", "it does not");
   check (!finds_circle (EXT2FS_PID), "two machines' disks are no circle", "the mount is hidden");
+  check (descend (tmpfs.st_fsid) == ELOOP, "a lookup ends a circle of tmpfs", "%m");
+  check (descend (EXT2FS_PID) == 0, "... but passes several machines' disks", "%m");
   return check_result ("netmsg-circle");
 }
