@@ -59,8 +59,10 @@ S_fsys_getroot (fsys_t fsys, mach_port_t dotdot, const_idarray_t uids,
                 mach_msg_type_number_t gid_count, int flags, retry_type *retry, string_t retry_name,
                 mach_port_t *file, mach_msg_type_name_t *file_type)
 {
+  bool is_root = includes_root (uids, uid_count),
+       only_reads = is_root && uids[0] == WIRE_UID_READER;
   struct requester requester
-      = { uids, gids, uid_count, gid_count, includes_root (uids, uid_count), flags };
+      = { uids, gids, uid_count, gid_count, is_root && !only_reads, only_reads, flags };
   struct opened opened = { FS_RETRY_NORMAL, retry_name, MACH_PORT_NULL, MACH_MSG_TYPE_MOVE_SEND };
   kern_return_t result;
 

@@ -14,7 +14,8 @@ struct requester
 {
   const unsigned *uids, *gids;
   unsigned uid_count, gid_count;
-  bool administrator; /* uid 0 is among them */
+  bool administrator; /* uid 0 is among them, without WIRE_UID_READER */
+  bool reads_as_root; /* both are among them */
   int flags;          /* how to open the root: WIRE_O_...  */
 };
 

@@ -3,6 +3,7 @@
 
 #include "hurd_numbers.h"
 #include "mach/drop_port.h"
+#include "system.h"
 
 #include <ctype.h>
 #include <errno.h>
@@ -87,6 +88,19 @@ root_for_self (const char *served, mach_port_t *root, struct complaint *complain
   return make_root (file, served, root, complaint);
 }
 
+/* Returns in *RESTRICTED a right to FILE with the access of PEER's user.  The bare node's quotas do
+   not bind root, so a peer that only reads as root gets a mark.  FILE stays the caller's.  */
+static kern_return_t
+restrict_to_peer (mach_port_t file, const struct peer *peer, unsigned uid, unsigned gid,
+                  mach_port_t *restricted)
+{
+  unsigned marked[] = { WIRE_UID_READER, uid };
+
+  if (!ON_HURD && peer->read_only && uid == 0)
+    return io_restrict_auth (file, restricted, marked, 2, &gid, 1);
+  return io_restrict_auth (file, restricted, &uid, 1, &gid, 1);
+}
+
 bool
 root_for_peer (const struct peer *peer, const char *served, mach_port_t *root, unsigned *uid,
                struct complaint *complaint)
@@ -101,7 +115,7 @@ root_for_peer (const struct peer *peer, const char *served, mach_port_t *root, u
   file = file_name_lookup (path, OPEN_FOR_NOTHING, 0);
   if (file == MACH_PORT_NULL)
     return complain (complaint, "cannot serve %s: %s", path, strerror (errno));
-  result = io_restrict_auth (file, &restricted, uid, 1, &gid, 1);
+  result = restrict_to_peer (file, peer, *uid, gid, &restricted);
   mach_port_deallocate (mach_task_self (), file);
   if (result != KERN_SUCCESS)
     return complain (complaint, "cannot serve %s as user %u: %s", path, *uid,

@@ -270,8 +270,8 @@ reparent (mach_port_t dotdot, bool hidden, struct place *place)
    come through the same directory.  If the path to DOTDOT already leads through the root (see
    mount_circle.h), the file below the mount is shown instead.
 
-   Any user can make a DOTDOT that never answers, and so can a peer that reads as root.  So only a
-   few threads check at the same time.  Other requests get the root unchecked.  */
+   Any user can make a DOTDOT that never answers, and so can a peer.  So only a few threads
+   check at the same time.  Other requests get the root unchecked.  */
 static kern_return_t
 root_below (mach_port_t dotdot, bool administrator, mach_port_t *rooted)
 {
@@ -349,6 +349,18 @@ restrict_root (const struct requester *requester, mach_port_t *file)
              : mach_port_mod_refs (mach_task_self (), *file, MACH_PORT_RIGHT_SEND, 1);
 }
 
+/* Tells whether the requester gets ROOT as it is.  A peer that reads as root keeps its mark
+   (WIRE_UID_READER) only with tmpfs.  Another server could take all access away for it.  */
+static bool
+gets_whole_root (const struct requester *requester, mach_port_t root)
+{
+  io_statbuf_t status;
+
+  return requester->administrator
+         || (requester->reads_as_root && io_stat (root, &status) == KERN_SUCCESS
+             && status.st_fsid < WIRE_FSID_RANDOM);
+}
+
 static bool
 is_gone (kern_return_t result)
 {
@@ -384,7 +396,7 @@ open_root (mach_port_t dotdot, const struct requester *requester, struct opened 
   if (reached)
     {
       result = root_below (dotdot, requester->administrator, &opened->file);
-      if (result == KERN_SUCCESS && !requester->administrator)
+      if (result == KERN_SUCCESS && !gets_whole_root (requester, opened->file))
         result = restrict_root (requester, &opened->file);
       flags |= self.hidden ? WIRE_O_NOTRANS : 0;
     }

@@ -44,9 +44,9 @@ call_getroot (struct call *call)
   mach_port_t dotdot = request_take_port (&call->request);
   if (dotdot != MACH_PORT_NULL)
     mach_port_deallocate (mach_task_self (), dotdot);
-  bool is_root = request_array_has (&call->request, 0); /* the user ids */
-  request_skip_array (&call->request);                  /* the group ids */
-  request_int (&call->request);                         /* flags */
+  bool is_root = request_ids_are_root (&call->request);
+  request_skip_array (&call->request); /* the group ids */
+  request_int (&call->request);        /* flags */
   if (!request_end (&call->request))
     return MIG_BAD_ARGUMENTS;
   if (call->object->kind != object_control)

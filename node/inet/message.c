@@ -2,6 +2,7 @@
 #include "message.h"
 #include <assert.h>
 #include <string.h>
+#include <hurd_abi.h>
 
 /* Returns the room that an item's data takes: a multiple of 8 bytes.  */
 static size_t
@@ -118,7 +119,7 @@ request_data (struct request *request)
 }
 
 bool
-request_array_has (struct request *request, uint32_t value)
+request_ids_are_root (struct request *request)
 {
   void *body = NULL;
   mach_msg_type_t *type = next_item (request, &body);
@@ -128,10 +129,7 @@ request_array_has (struct request *request, uint32_t value)
       return false;
     }
   const uint32_t *values = type->msgt_inline || !type->msgt_number ? body : *(void **)body;
-  for (unsigned i = 0; i < type->msgt_number; i++)
-    if (values[i] == value)
-      return true;
-  return false;
+  return hurd_ids_are_root (values, type->msgt_number);
 }
 
 size_t

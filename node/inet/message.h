@@ -39,8 +39,8 @@ void request_two_u64 (struct request *request, uint64_t value[2]);
 /* Takes a send right, which the caller owns.  */
 mach_port_t request_take_port (struct request *request);
 struct request_data request_data (struct request *request);
-/* Reads an array of 32-bit integers.  Returns whether VALUE is in it.  */
-bool request_array_has (struct request *request, uint32_t value);
+/* Reads an array of user ids.  Returns whether they are an administrator's.  */
+bool request_ids_are_root (struct request *request);
 /* Skips an array of rights or integers.  Returns its length.  */
 size_t request_skip_array (struct request *request);
 /* Returns whether all items were read and had the right types.  */

@@ -36,21 +36,36 @@ ids_make (const uint32_t *users, uint32_t user_count, const uint32_t *groups, ui
   return ids;
 }
 
-struct ids *
-ids_restrict (const struct ids *held, const uint32_t *users, uint32_t user_count,
-              const uint32_t *groups, uint32_t group_count)
+static bool
+contains (const uint32_t *list, uint32_t count, uint32_t id)
 {
-  if (ids_are_root (held))
+  for (uint32_t i = 0; i < count; i++)
+    if (list[i] == id)
+      return true;
+  return false;
+}
+
+struct ids *
+ids_restrict (struct ids *held, const uint32_t *users, uint32_t user_count, const uint32_t *groups,
+              uint32_t group_count)
+{
+  bool is_root = ids_are_root (held);
+  if (!is_root && contains (users, user_count, IDS_READER) && contains (users, user_count, 0))
+    return ids_ref (held);
+  if (ids_are_unlimited (held))
     return ids_make (users, user_count, groups, group_count);
   /* Repeated ids are left out, so that a user cannot make opens larger.  */
-  struct ids *ids = ids_allocate (held->user_count, held->group_count);
+  struct ids *ids = is_root ? ids_allocate (user_count + 1, group_count)
+                            : ids_allocate (held->user_count, held->group_count);
   if (!ids)
     return NULL;
+  if (ids_user (held) == IDS_READER)
+    ids->users[ids->user_count++] = IDS_READER;
   for (uint32_t i = 0; i < user_count; i++)
-    if (ids_have_user (held, users[i]) && !ids_have_user (ids, users[i]))
+    if ((is_root || ids_have_user (held, users[i])) && !ids_have_user (ids, users[i]))
       ids->users[ids->user_count++] = users[i];
   for (uint32_t i = 0; i < group_count; i++)
-    if (ids_have_group (held, groups[i]) && !ids_have_group (ids, groups[i]))
+    if ((is_root || ids_have_group (held, groups[i])) && !ids_have_group (ids, groups[i]))
       ids->groups[ids->group_count++] = groups[i];
   return ids;
 }
@@ -70,15 +85,6 @@ ids_drop (struct ids *ids)
     free (ids);
 }
 
-static bool
-contains (const uint32_t *list, uint32_t count, uint32_t id)
-{
-  for (uint32_t i = 0; i < count; i++)
-    if (list[i] == id)
-      return true;
-  return false;
-}
-
 bool
 ids_have_user (const struct ids *ids, uint32_t user)
 {
@@ -95,6 +101,12 @@ bool
 ids_are_root (const struct ids *ids)
 {
   return ids_have_user (ids, 0);
+}
+
+bool
+ids_are_unlimited (const struct ids *ids)
+{
+  return ids_are_root (ids) && ids_user (ids) != IDS_READER;
 }
 
 unsigned
@@ -145,5 +157,5 @@ ids_user (const struct ids *ids)
 bool
 ids_may_add (const struct ids *ids, struct share share, unsigned most)
 {
-  return ids_are_root (ids) ? share.all < most : share.all + share.own / 3 < most / 2;
+  return ids_are_unlimited (ids) ? share.all < most : share.all + share.own / 3 < most / 2;
 }

@@ -24,8 +24,9 @@ enum { MAY_EXECUTE = 1, MAY_WRITE = 2, MAY_READ = 4 };
    more than TMPFS_IDS_MAX.  */
 struct ids *ids_make (const uint32_t *users, uint32_t user_count, const uint32_t *groups,
                       uint32_t group_count);
-/* Like ids_make, but keeps only those of the wanted ids that HELD has.  User 0 may have any.  */
-struct ids *ids_restrict (const struct ids *held, const uint32_t *users, uint32_t user_count,
+/* Like ids_make, but keeps only those of the wanted ids that HELD has.  User 0 may have any.
+   IDS_READER stays if HELD has it.  A user who asks for it and for user 0 keeps all of HELD.  */
+struct ids *ids_restrict (struct ids *held, const uint32_t *users, uint32_t user_count,
                           const uint32_t *groups, uint32_t group_count);
 struct ids *ids_ref (struct ids *ids);
 void ids_drop (struct ids *ids);
@@ -33,6 +34,11 @@ void ids_drop (struct ids *ids);
 bool ids_have_user (const struct ids *ids, uint32_t user);
 bool ids_have_group (const struct ids *ids, uint32_t group);
 bool ids_are_root (const struct ids *ids);
+
+/* HURD_UID_READER.  It is the first user, so all that has it counts for one user's quotas.  */
+#define IDS_READER 0xffffffffu
+/* Tells whether IDS are root's, without IDS_READER.  No quota binds them.  */
+bool ids_are_unlimited (const struct ids *ids);
 
 enum { IDS_NOBODY = 65534 };
 /* Returns the first user of IDS.  IDS_NOBODY: IDS is NULL, or has no user.  */

@@ -7,6 +7,8 @@
 #include "limits.h"
 #include "objects.h"
 
+_Static_assert (IDS_READER == HURD_UID_READER, "access.h cannot include hurd_abi.h");
+
 struct account
 {
   struct account *next;
@@ -40,7 +42,7 @@ error_t
 account_charge (const struct ids *ids, struct account **charged)
 {
   *charged = NULL;
-  if (ids_are_root (ids))
+  if (ids_are_unlimited (ids))
     return 0;
   uint32_t user = ids->user_count ? ids_user (ids) : 0;
   struct account **link = link_to (user);

@@ -186,7 +186,7 @@ may_add_lock (const struct record_locks *locks, const struct ids *ids, bool wait
 {
   struct share here = { 0, locks->held_count }, anywhere = { 0 }, waiting = { 0, locks_waiting };
   uint32_t user = ids_user (ids);
-  if (ids_are_root (ids))
+  if (ids_are_unlimited (ids))
     return true; /* locks_set and park keep the limits */
   for (const struct record_locks *each = all_locks; each; each = each->next)
     {

@@ -383,7 +383,7 @@ S_io_map (open_t open, mach_port_t reply, mach_msg_type_name_t reply_type, mach_
     return HURD_EBADF;
   if (!S_ISREG (open_node (open)->mode))
     return HURD_EOPNOTSUPP;
-  if (heap_is_scarce () && !ids_are_root (open->ids))
+  if (heap_is_scarce () && !ids_are_unlimited (open->ids))
     return HURD_ENOMEM;
   mach_port_t right;
   bool runs = !writes && (open->description->flags & HURD_O_EXEC);

@@ -74,6 +74,14 @@ within 10 asks_slow || bail_out "node 1 waits for that translator"
 passes "ro: an open for writing that waits holds up no other lookup" on 2 'timeout -s KILL 10 ls /m/etc'
 on 1 'kill -KILL $(pidof tmpfs | xargs -n 1 | sort -n | tail -n 1)'
 refused "ro: writing to a device that keeps data" "$erofs" 'echo text >/m/dev/console'
+refused "ro: taking the console's input" "$eacces" 'true </m/dev/console'
+hoard=/tests/cluster/hoard
+some='^[1-9][0-9]* locks, [1-9][0-9]* opens$'
+on 1 'mkdir /small && settrans -a /small /hurd/tmpfs --max-bytes=1m && : >/small/file && chmod 600 /small/file' &&
+	[[ $(on 2 120 "($hoard /m/small/file &) | head -n 1") =~ $some ]] || bail_out "node 2 takes all locks and opens that it gets"
+contains "ro: the machine's own root can still lock and open" "$some" \
+	"$(on 1 60 "($hoard /small/file &) | head -n 1; killall hoard; settrans -fg /small")"
+on 2 'killall hoard'
 # Node 1 relays all that node 2 finds on node 3 through node 1, whether node 3 knows node 2 or not.
 relayed() # LABEL COMMAND-OF-NODE-3
 {
@@ -84,6 +92,7 @@ relayed() # LABEL COMMAND-OF-NODE-3
 	refused "ro, $1: creating" "$erofs" 'echo new >/m/n3/srv/new'
 	refused "ro, $1: unlinking" "$erofs" 'rm -f /m/n3/srv/third'
 	[ "$1" != relayed ] || equal "ro, $1: node 3 does not reply directly" 'replies, position 0' "$(on 2 "$raw bounce /m/n3/srv third")"
+	refused "ro, $1: node 3 knows a reader, and keeps its console" "$eacces" 'true </m/n3/dev/console'
 	equal "ro, $1: nothing has changed" 'third third' "$(on 3 'echo $(ls /srv) $(cat /srv/third)')"
 	passes "$1: node 1 itself can write there" on 1 'echo fourth >/n3/srv/third; settrans -g /n3'
 }

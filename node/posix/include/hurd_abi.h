@@ -504,10 +504,17 @@ int hurd_signal_to_musl (int hurd_signal_number);
 int hurd_wait_status_to_musl (int status);
 int hurd_wait_status (int musl_status);
 
+/* No user has this id.  netmsg puts it before the ids of a peer that is root but may only read.
+   tmpfs leaves that peer root's permissions, and binds it by a user's quotas.  The other servers
+   take it for an ordinary user.  */
+#define HURD_UID_READER 0xffffffffu
+
 /* Returns whether IDS, user ids as they come with fsys_getroot, are an administrator's.  */
 static inline _Bool
 hurd_ids_are_root (const unsigned *ids, unsigned count)
 {
+  if (count > 0 && ids[0] == HURD_UID_READER)
+    return 0;
   while (count > 0 && ids[count - 1] != 0)
     count--;
   return count > 0;

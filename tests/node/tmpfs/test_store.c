@@ -253,6 +253,23 @@ who_may (void **state)
   ids_drop (none);
 }
 
+static void
+a_reader_keeps_its_mark (void **state)
+{
+  uint32_t alice[] = { 1 }, marked[] = { IDS_READER, 0 };
+  struct ids *reader = ids_make (marked, 2, NULL, 0), *user = ids_make (alice, 1, NULL, 0);
+  struct ids *as_root = ids_restrict (reader, marked + 1, 1, NULL, 0);
+  struct ids *as_alice = ids_restrict (reader, alice, 1, NULL, 0);
+  struct ids *again = ids_restrict (as_alice, alice, 1, NULL, 0);
+  struct ids *relayed = ids_restrict (user, marked, 2, NULL, 0);
+  assert_true (ids_are_root (as_root) && !ids_are_unlimited (as_root));
+  assert_true (ids_user (again) == IDS_READER && ids_have_user (again, 1) && !ids_are_root (again));
+  assert_true (ids_have_user (relayed, 1) && !ids_are_root (relayed));
+  struct ids *all[] = { reader, user, as_root, as_alice, again, relayed };
+  for (size_t i = 0; i < sizeof all / sizeof all[0]; i++)
+    ids_drop (all[i]);
+}
+
 int
 main (void)
 {
@@ -268,6 +285,7 @@ main (void)
     TEST (names_have_limits),
     TEST (writing_until_it_is_full),
     TEST (who_may),
+    TEST (a_reader_keeps_its_mark),
   };
   return cmocka_run_group_tests_name ("tmpfs store", tests, NULL, NULL);
 }
