@@ -167,6 +167,17 @@ io_stat (mach_port_t file, io_statbuf_t *status)
   return 0;
 }
 
+kern_return_t
+io_identity (mach_port_t file, mach_port_t *identity, mach_port_t *filesystem, ino64_t *number)
+{
+  error_t error = begin_call (file);
+  if (error)
+    return error;
+  *identity = next_right ();
+  *filesystem = next_right ();
+  return 0;
+}
+
 /* --- Around ----------------------------------------------------------------------------------- */
 
 void
