@@ -250,7 +250,7 @@ answer_receive (struct parked *request, const char *data, size_t bytes, struct c
 }
 
 /* Tells whether a receive with MSG_WAITALL has to wait for more data.  It does not wait for more
-   than half of what a channel holds.  */
+   than half of what a channel holds, nor for a channel that may take no more.  */
 static bool
 wants_more (const struct parked *request)
 {
@@ -259,7 +259,7 @@ wants_more (const struct parked *request)
       = request->bytes < PFLOCAL_CHANNEL_BYTES / 2 ? request->bytes : PFLOCAL_CHANNEL_BYTES / 2;
   return (request->flags & HURD_MSG_WAITALL) && !(request->flags & HURD_MSG_PEEK)
          && request->socket->type == TYPE_STREAM && !request->never_waits && !in->writer_gone
-         && !in->reader_gone && in->bytes < wanted;
+         && !in->reader_gone && in->bytes < wanted && !channel_is_cramped (in);
 }
 
 static error_t

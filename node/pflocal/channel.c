@@ -55,7 +55,7 @@ remove_first (struct channel *channel)
     channel->last = NULL;
   if (has_cargo (&segment->cargo))
     channel->drop_cargo (&segment->cargo);
-  channel->pool->bytes -= segment->room;
+  channel->pool->bytes -= sizeof (*segment) + segment->room;
   free (segment);
 }
 
@@ -75,17 +75,23 @@ channel_drop (struct channel *channel)
   free (channel);
 }
 
-static size_t
-capacity (const struct channel *channel)
+size_t
+channel_capacity (const struct channel_pool *pool)
 {
-  return channel->pool->bytes > channel->pool->plenty_bytes ? PFLOCAL_CROWDED_CHANNEL_BYTES
-                                                            : PFLOCAL_CHANNEL_BYTES;
+  return pool->bytes > pool->plenty_bytes ? PFLOCAL_CROWDED_CHANNEL_BYTES : PFLOCAL_CHANNEL_BYTES;
+}
+
+bool
+channel_is_cramped (const struct channel *channel)
+{
+  return channel && channel->first && channel_capacity (channel->pool) < PFLOCAL_CHANNEL_BYTES;
 }
 
 bool
 channel_has_room (const struct channel *channel, size_t bytes)
 {
-  return channel->bytes + bytes + extra (channel->packets, NULL) <= capacity (channel);
+  return channel->bytes + bytes + extra (channel->packets, NULL)
+         <= channel_capacity (channel->pool);
 }
 
 static struct segment *
@@ -95,7 +101,7 @@ append (struct channel *channel, size_t room)
   if (!segment)
     return NULL;
   *segment = (struct segment){ .room = room };
-  channel->pool->bytes += room;
+  channel->pool->bytes += sizeof (*segment) + room;
   if (channel->last)
     channel->last->next = segment;
   else
@@ -169,7 +175,7 @@ channel_write (struct channel *channel, const char *data, size_t bytes, struct c
                size_t *taken)
 {
   bool whole = channel->packets || has_cargo (cargo);
-  const size_t most = capacity (channel);
+  const size_t most = channel_capacity (channel->pool);
   *taken = 0;
   if (channel->reader_gone || channel->writer_gone)
     return EPIPE;

@@ -30,9 +30,9 @@ struct segment
   char data[];
 };
 
-/* The memory of many channels.  While it is above PLENTY_BYTES, each of them holds only
-   PFLOCAL_CROWDED_CHANNEL_BYTES.  So unread data cannot take the machine's last memory, and every
-   channel that is read still moves.  */
+/* The memory of many channels, and of the writes that wait for them.  While it is above
+   PLENTY_BYTES, each channel holds only PFLOCAL_CROWDED_CHANNEL_BYTES.  So unread data cannot take
+   the machine's last memory, and every channel that is read still moves.  */
 struct channel_pool
 {
   size_t bytes, plenty_bytes;
@@ -65,6 +65,11 @@ void channel_drop (struct channel *channel); /* CHANNEL may be NULL */
 /* Drops all data that was not read.  */
 void channel_empty (struct channel *channel);
 
+/* Returns how many bytes a channel of POOL may hold now.  */
+size_t channel_capacity (const struct channel_pool *pool);
+/* Tells whether CHANNEL has data, and may hold less than usual.  Other channels can change that
+   without touching this one.  CHANNEL may be NULL.  */
+bool channel_is_cramped (const struct channel *channel);
 /* Tells whether BYTES can be written at once.  */
 bool channel_has_room (const struct channel *channel, size_t bytes);
 /* Writes as much of DATA as there is room for.  A packet, a write of at most PFLOCAL_ATOMIC_BYTES

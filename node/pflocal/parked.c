@@ -40,10 +40,16 @@ release (struct parked *request)
 }
 
 static size_t
+data_bytes (const struct parked *request)
+{
+  return request->data ? request->bytes : 0;
+}
+
+static size_t
 room_of (const struct parked *request)
 {
   const struct cargo *cargo = &request->cargo;
-  return sizeof (*request) + (request->data ? request->bytes : 0) + cargo->control_bytes
+  return sizeof (*request) + data_bytes (request) + cargo->control_bytes
          + cargo->right_count * sizeof *cargo->rights;
 }
 
@@ -65,6 +71,7 @@ finish (struct parked *request, error_t error)
   if (error)
     answer_ended (request, error);
   socket_release (request->socket->restricted, request->claimed_bytes);
+  socket_pool (request->socket->restricted)->bytes -= data_bytes (request);
   request->socket->waiting--;
   line.restricted_count -= request->socket->restricted;
   release (request);
@@ -171,6 +178,7 @@ park (const struct parked *request)
     }
   *waiting = *request;
   waiting->claimed_bytes = room_of (request);
+  socket_pool (restricted)->bytes += data_bytes (waiting);
   if (data)
     memcpy (data, request->data, request->bytes);
   waiting->data = data;
@@ -212,7 +220,7 @@ parked_request (struct user *user, enum wait_kind kind, mach_port_t reply,
 static void
 shorten (struct parked *request)
 {
-  size_t most = request->done + PFLOCAL_CHANNEL_BYTES;
+  size_t most = request->done + channel_capacity (socket_pool (request->socket->restricted));
   if (request->data && request->socket->type == TYPE_STREAM && request->bytes > most)
     request->bytes = most;
 }
@@ -228,12 +236,27 @@ has_unsafe_reply (const struct parked *request)
          && (!selects || !rights_may_be_kept (&request->reply, 1));
 }
 
+static bool
+is_cramped (const struct parked *request)
+{
+  return channel_is_cramped (request->socket->in) || channel_is_cramped (request->socket->out)
+         || (request->to && request->to->bound && channel_is_cramped (request->to->bound->in));
+}
+
+static error_t
+try_once (struct parked *request)
+{
+  error_t error = attempt (request);
+  request->was_cramped = error == HURD_EAGAIN && is_cramped (request);
+  return error;
+}
+
 kern_return_t
 parked_start (struct parked *request)
 {
   request->request_id = current_request.id;
   request->seqno = current_request.seqno;
-  error_t error = has_unsafe_reply (request) ? HURD_EINVAL : attempt (request);
+  error_t error = has_unsafe_reply (request) ? HURD_EINVAL : try_once (request);
   bool waits = error == HURD_EAGAIN && !request->never_waits;
   if (waits)
     shorten (request);
@@ -303,12 +326,12 @@ parked_retry (void)
             line.may_be_timed = true;
           if (timer_left_ns (request) == 0)
             request->socket->touched = true; /* later requests find that it has rung already */
-          if (late || was_touched (request))
+          if (late || was_touched (request) || request->was_cramped != is_cramped (request))
             {
               /* A client may have died while it waited.  It must not receive data.  */
-              error = client_is_dead (request) ? HURD_EINTR : attempt (request);
+              error = client_is_dead (request) ? HURD_EINTR : try_once (request);
               tried = true;
-              again = again || error != HURD_EAGAIN;
+              again = again || late || error != HURD_EAGAIN;
             }
           if (error == HURD_EAGAIN && !late)
             {

@@ -29,6 +29,7 @@ struct parked
   mach_msg_id_t request_id;
   mach_port_seqno_t seqno;
   bool never_waits; /* answer EWOULDBLOCK instead of waiting */
+  bool was_cramped; /* at the last try; see channel_is_cramped */
   char *data;       /* of a write; from malloc once the request waits */
   size_t bytes, done;
   struct cargo cargo;

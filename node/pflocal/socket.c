@@ -123,13 +123,19 @@ socket_release (bool restricted, size_t bytes)
   restricted_bytes -= restricted ? bytes : 0;
 }
 
-struct channel *
-socket_channel_make (bool packets, bool restricted)
+struct channel_pool *
+socket_pool (bool restricted)
 {
   static struct channel_pool pools[2];
 
   pools[restricted].plenty_bytes = heap.max * PFLOCAL_MEMORY_PART / PFLOCAL_PLENTY_PART;
-  return channel_make (&pools[restricted], packets, cargo_drop);
+  return &pools[restricted];
+}
+
+struct channel *
+socket_channel_make (bool packets, bool restricted)
+{
+  return channel_make (socket_pool (restricted), packets, cargo_drop);
 }
 
 struct socket *

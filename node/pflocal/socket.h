@@ -77,7 +77,9 @@ struct user
 /* Makes a socket; the caller owns the reference.  All restricted sockets together may have half of
    the memory.  NULL if there is no memory.  */
 struct socket *socket_make (enum socket_type type, bool restricted);
-/* Makes a channel in the pool of root, or of RESTRICTED users.  NULL if there is no memory.  */
+/* Returns the pool of root, or of RESTRICTED users.  */
+struct channel_pool *socket_pool (bool restricted);
+/* Makes a channel in that pool.  NULL if there is no memory.  */
 struct channel *socket_channel_make (bool packets, bool restricted);
 /* Counts BYTES for a socket, and stops counting them.  False: there is not so much memory.  */
 bool socket_claim (bool restricted, size_t bytes);

@@ -30,7 +30,7 @@ one_right (uint32_t right)
   return cargo;
 }
 
-static struct channel_pool pool = { .plenty_bytes = 2 * PFLOCAL_CHANNEL_BYTES };
+static struct channel_pool pool = { .plenty_bytes = 5 * PFLOCAL_CHANNEL_BYTES / 2 };
 static struct channel *channel;
 static char buffer[1 << 17];
 static size_t moved;
@@ -224,6 +224,21 @@ a_crowded_pool_leaves_little_room (void **state)
   assert_int_equal (channel_write (channel, buffer, 10000, NULL, &moved), 0);
 }
 
+static void
+empty_packets_crowd_the_pool (void **state)
+{
+  struct channel *hoards[3];
+  for (int i = 0; i < 3; i++)
+    {
+      hoards[i] = channel_make (&pool, true, drop);
+      while (channel_write (hoards[i], NULL, 0, NULL, &moved) == 0)
+        continue;
+    }
+  assert_false (channel_has_room (channel, PFLOCAL_CROWDED_CHANNEL_BYTES));
+  for (int i = 0; i < 3; i++)
+    channel_drop (hoards[i]);
+}
+
 int
 main (void)
 {
@@ -236,6 +251,7 @@ main (void)
     cmocka_unit_test_setup_teardown (packets_keep_their_ends, start_packets, finish),
     cmocka_unit_test_setup_teardown (packets_are_bounded, start_packets, finish),
     cmocka_unit_test_setup_teardown (a_crowded_pool_leaves_little_room, start_packets, finish),
+    cmocka_unit_test_setup_teardown (empty_packets_crowd_the_pool, start_packets, finish),
     cmocka_unit_test_setup_teardown (nothing_is_taken_without_memory, start_packets, finish),
   };
   return cmocka_run_group_tests_name ("pflocal channel", tests, NULL, NULL);

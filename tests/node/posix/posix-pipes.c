@@ -12,13 +12,22 @@
 #include <sys/select.h>
 #include <sys/socket.h>
 #include <sys/statfs.h>
+#include <sys/sysinfo.h>
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
 #include "check.h"
 #include "names.h"
+#include "silent.h"
 
-enum { THROUGH_BYTES = 3 << 20, LOOPS = 100 };
+enum {
+  THROUGH_BYTES = 3 << 20,
+  LOOPS = 100,
+  PIPE_BYTES = 64 << 10,
+  PIECE_BYTES = 10000, /* more than a crowded pipe holds */
+  CROWD_MAX = 1000,
+  IO_WRITE = 21000,
+};
 
 static double
 seconds (void)
@@ -232,6 +241,141 @@ test_receive_all (void)
   close (ends[0]), close (ends[1]);
 }
 
+/* Fills pipes until new ones hold less.  Stores their reading ends, and returns their number.  */
+static int
+crowd_pipes (int *readers)
+{
+  static char data[PIPE_BYTES];
+  ssize_t written = sizeof data;
+  int count = 0, ends[2];
+
+  while (written == sizeof data && count < CROWD_MAX && pipe2 (ends, O_NONBLOCK) == 0)
+    {
+      written = write (ends[1], data, sizeof data);
+      close (ends[1]);
+      readers[count++] = ends[0];
+    }
+  return count;
+}
+
+/* Returns how many bytes wait in FD, once these are LEAST or the time is over.  */
+static int
+await_bytes (int fd, int least)
+{
+  int bytes = 0;
+
+  for (int ms = 0; ioctl (fd, FIONREAD, &bytes) == 0 && bytes < least && ms < SILENT_LIMIT_MS;
+       ms += SILENT_LOOK_MS)
+    usleep (SILENT_LOOK_MS * 1000);
+  return bytes;
+}
+
+static void *
+write_piece (void *fd)
+{
+  static char data[PIECE_BYTES];
+
+  return (void *)write ((long)fd, data, sizeof data);
+}
+
+/* Requests wait while the pipes shrink, and while they grow again.  */
+static void
+test_crowd (void)
+{
+  static char data[2 * PIECE_BYTES];
+  int readers[CROWD_MAX], pair[2], ends[2];
+  pthread_t sender, writer;
+
+  socketpair (AF_UNIX, SOCK_STREAM, 0, pair);
+  write (pair[1], data, PIECE_BYTES);
+  pid_t pid = fork ();
+  if (pid == 0)
+    _exit (recv (pair[0], data, sizeof data, MSG_WAITALL) != sizeof data);
+  int count = crowd_pipes (readers);
+  pthread_create (&sender, NULL, write_piece, (void *)(long)pair[1]);
+  int status = status_in_time (pid);
+  check (status == 0, "MSG_WAITALL beside many full pipes", "status %d; -1: it hangs", status);
+  if (status == -1 && kill (pid, SIGKILL) == 0)
+    waitpid (pid, NULL, 0);
+
+  pipe (ends);
+  pthread_create (&writer, NULL, write_piece, (void *)(long)ends[1]);
+  int before = await_bytes (ends[0], 1);
+  while (count > 0)
+    close (readers[--count]);
+  int after = await_bytes (ends[0], PIECE_BYTES);
+  check (before < PIECE_BYTES && after == PIECE_BYTES, "a write goes on when those are closed",
+         "%d bytes, then %d", before, after);
+
+  read (ends[0], data, sizeof data);
+  recv (pair[0], data, sizeof data, MSG_DONTWAIT);
+  pthread_join (writer, NULL);
+  pthread_join (sender, NULL);
+  close (ends[0]), close (ends[1]), close (pair[0]), close (pair[1]);
+}
+
+/* Asks FILE to take as much as a pipe holds, and does not wait for the answer.  */
+static void
+ask_write (mach_port_t file, mach_port_t reply)
+{
+  static char data[PIPE_BYTES];
+  struct
+  {
+    mach_msg_header_t head;
+    mach_msg_type_t data_type;
+    char *data;
+    mach_msg_type_t offset_type;
+    long offset;
+  } request = {
+    { .msgh_bits = MACH_MSGH_BITS_COMPLEX
+                   | MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND, MACH_MSG_TYPE_MAKE_SEND_ONCE),
+      .msgh_remote_port = file,
+      .msgh_local_port = reply,
+      .msgh_id = IO_WRITE },
+    { .msgt_name = MACH_MSG_TYPE_CHAR,
+      .msgt_size = 8,
+      .msgt_number = sizeof data,
+      .msgt_longform = TRUE },
+    data,
+    { .msgt_name = MACH_MSG_TYPE_INTEGER_64,
+      .msgt_size = 64,
+      .msgt_number = 1,
+      .msgt_inline = TRUE },
+    -1,
+  };
+
+  mach_msg (&request.head, MACH_SEND_MSG, sizeof request, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
+}
+
+/* The requests bring an eighth of the machine's memory to a few pipes.  */
+static void
+test_waiting_writes (void)
+{
+  enum { WRITES_OF_PIPE = 200 };
+  mach_port_t reply = silent_port ();
+  int ends[CROWD_MAX][2], count = 0, unread = 0;
+  struct sysinfo before, after;
+
+  sysinfo (&before);
+  for (size_t sum = 0; sum < before.totalram / 8; sum += WRITES_OF_PIPE * PIPE_BYTES)
+    {
+      pipe (ends[count]);
+      mach_port_t file = getdport (ends[count][1]);
+      for (int i = 0; i < WRITES_OF_PIPE; i++)
+        ask_write (file, reply);
+      ioctl (ends[count++][1], FIONREAD, &unread); /* the server has seen the requests */
+      mach_port_deallocate (mach_task_self (), file);
+    }
+  sysinfo (&after);
+  check (unread > 0 && after.freeram + after.totalram / 12 > before.freeram,
+         "writes that wait hold a small part of the memory",
+         "%d bytes in the last pipe; %lu bytes free, then %lu", unread, before.freeram,
+         after.freeram);
+  while (count-- > 0)
+    close (ends[count][0]), close (ends[count][1]);
+  mach_port_destroy (mach_task_self (), reply);
+}
+
 static void
 nothing (int signal)
 {
@@ -311,8 +455,10 @@ main (void)
   test_file_system ();
   test_poll ();
   test_receive_all ();
+  test_crowd ();
   test_interrupted_write ();
   test_cancelled_writes ();
   test_leaks ();
+  test_waiting_writes ();
   return check_result ("posix-pipes");
 }
