@@ -87,18 +87,19 @@ next_pid (void)
   return search_pid (first);
 }
 
-/* Makes room for a child of PARENT.  False: PARENT has too many children.  */
+/* Makes room for a child of PARENT with TASK.  False: there are too many.  */
 static bool
-make_room (const struct process *parent)
+make_room (const struct process *parent, mach_port_t task)
 {
-  int children = 0, zombies = 0;
+  int all = 0, children = 0, zombies = 0;
 
   for (const struct process *p = proc_server.processes; p; p = p->next)
     {
+      all++;
       children += p->parent == parent;
       zombies += p->life == LIFE_ZOMBIE;
     }
-  if (children >= PROC_CHILDREN_MAX)
+  if (children >= PROC_CHILDREN_MAX || (all >= PROC_PROCESSES_MANY && !task_is_local (task)))
     return false;
   if (zombies >= PROC_ZOMBIES_MAX)
     free_zombies ();
@@ -129,7 +130,8 @@ inherit_arguments (struct process *child, const struct process *parent)
 struct process *
 process_create (mach_port_t task, struct process *parent, bool declared)
 {
-  struct process *process = declared && !make_room (parent) ? NULL : calloc (1, sizeof *process);
+  struct process *process
+      = declared && !make_room (parent, task) ? NULL : calloc (1, sizeof *process);
 
   if (!process)
     return NULL;

@@ -18,6 +18,9 @@
 #define PROC_CHILDREN_MAX 2048 /* of one process, with those that it has not waited for */
 /* Of all processes together.  Each takes 4 KiB, and slows down every request.  */
 #define PROC_ZOMBIES_MAX (PROC_CHILDREN_MAX + 256)
+/* With so many processes and zombies, only a task of this kernel becomes a further one.  Such tasks
+   need memory, but any port can pose as a task of another machine.  */
+#define PROC_PROCESSES_MANY (PROC_ZOMBIES_MAX + 512)
 #define PROC_WAITS_MAX 1024      /* requests of one process that wait */
 #define PROC_LOCK_SERVERS_MAX 64 /* file servers that know one process as an owner of locks */
 #define PROC_TICK_US 10000       /* the unit of clock_t */

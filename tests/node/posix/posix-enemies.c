@@ -28,6 +28,7 @@ enum {
   ANSWER_MS = 10000,
   CHILDREN = 40000, /* more than there are process ids */
   ZOMBIES = 300,    /* with as many as one process can have, more than the node keeps */
+  LIVING = 600,     /* with those zombies, more processes than it keeps */
   WAITS = 3000,     /* for one process's children */
   SELECTS = 2000,   /* on one socket */
   PROC_WAIT_ID = 24020,
@@ -122,6 +123,12 @@ test_children (void)
   more = make_zombies (other, ZOMBIES);
   check (more == ZOMBIES && count_group () < made + more, "zombies-have-a-limit", "%d of %d + %d",
          count_group (), made, more);
+  for (more = 0; more < LIVING && proc_child (other, new_port ()) == 0;)
+    more++;
+  check (more < LIVING, "processes-elsewhere-have-a-limit", "%d", more);
+  check (task_create (mach_task_self (), FALSE, &task) == 0 && proc_child (other, task) == 0,
+         "... and-local-ones-still-begin", "");
+  task_terminate (task);
 }
 
 /* Without process 1, nobody would start the console's shell or end a program that takes all
