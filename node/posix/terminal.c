@@ -301,6 +301,8 @@ control (mach_port_t port, unsigned long request, void *argument)
     case TCSETSF:
       convert_to_hurd (argument, &t);
       return set_modes (port, request, &t);
+    case TIOCOUTQ:
+      return tioctl_tiocoutq (port, argument);
     case TIOCGWINSZ:
       return tioctl_tiocgwinsz (port, argument);
     case TIOCSWINSZ:
@@ -348,6 +350,7 @@ argument_is_there (unsigned request, void *argument)
   switch (request)
     {
     case FIONREAD:
+    case TIOCOUTQ:
     case TIOCGPGRP:
     case TIOCGPTN:
     case TIOCGSID:

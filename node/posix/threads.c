@@ -141,6 +141,8 @@ sys_getcpu (unsigned *processor, unsigned *memory_node)
 long
 sys_sched_setaffinity (int id, size_t size, const void *mask)
 {
+  if (id && sys_sched_getscheduler (id) < 0)
+    return -ESRCH;
   return size > 0 && *(const char *)mask & 1 ? 0 : -EINVAL;
 }
 

@@ -545,6 +545,12 @@ test_clone (void)
   check (setpgid (-1, getpgrp ()) == -1 && errno == ESRCH && setuid (getuid ()) == 0
              && sched_getscheduler (0) == SCHED_OTHER,
          "small-calls", "%s", strerror (errno));
+  cpu_set_t set;
+  check (sched_getaffinity (getppid (), sizeof set, &set) == 0
+             && sched_setaffinity (getppid (), sizeof set, &set) == 0
+             && sched_setaffinity (child, sizeof set, &set) == -1 && errno == ESRCH
+             && sched_getaffinity (child, sizeof set, &set) == -1 && errno == ESRCH,
+         "affinity-needs-a-process", "%s", strerror (errno));
 }
 
 int

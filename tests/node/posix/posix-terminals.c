@@ -456,6 +456,18 @@ test_empty_reads (void)
   close_pair ();
 }
 
+static void
+test_output_count (void)
+{
+  int before = -1, after = -1;
+  open_pair ();
+  write (slave, "abc", 3);
+  ioctl (slave, TIOCOUTQ, &before);
+  check (reads (master, "abc") && ioctl (slave, TIOCOUTQ, &after) == 0 && before == 3 && after == 0,
+         "TIOCOUTQ", "%d, then %d", before, after);
+  close_pair ();
+}
+
 /* Anybody can get such an open.  Its requests must not fill the terminal's queue.  */
 static void
 test_select_without_access (void)
@@ -576,6 +588,7 @@ main (void)
   test_leader ();
   test_setsid ();
   test_empty_reads ();
+  test_output_count ();
   test_select_without_access ();
   test_pin_without_access ();
   test_ended_sessions ();
