@@ -24,7 +24,8 @@ static struct
   unsigned count;
   unsigned restricted_count; /* of those that wait for restricted sockets */
   unsigned sweep_at;
-  bool may_be_timed; /* false: no request has a deadline or waits for a counter */
+  bool may_be_timed; /* false: no request has a deadline or waits for a timer */
+  bool is_settled;   /* the last message was a select, and has changed nothing */
 } line = { .end = &line.first, .sweep_at = PFLOCAL_PARKED_SWEEP_MIN };
 
 /* ---- the list of waiting requests */
@@ -68,6 +69,7 @@ answer_ended (struct parked *request, error_t error)
 static void
 finish (struct parked *request, error_t error)
 {
+  line.is_settled = false;
   if (error)
     answer_ended (request, error);
   socket_release (request->socket->restricted, request->claimed_bytes);
@@ -155,6 +157,13 @@ most_crowded (void)
   return most;
 }
 
+static bool
+is_timed (const struct parked *request)
+{
+  const struct counter *counter = request->socket->counter;
+  return request->deadline_ns >= 0 || (counter && counter->is_timer);
+}
+
 static error_t
 park (const struct parked *request)
 {
@@ -186,7 +195,7 @@ park (const struct parked *request)
   *line.end = waiting;
   line.end = &waiting->next;
   line.count++;
-  line.may_be_timed = true;
+  line.may_be_timed |= is_timed (waiting);
   line.restricted_count += restricted;
   waiting->socket->waiting++;
   return 0;
@@ -225,15 +234,20 @@ shorten (struct parked *request)
     request->bytes = most;
 }
 
+static bool
+selects (const struct parked *request)
+{
+  return request->kind == WAIT_SELECT || request->kind == WAIT_SELECT_UNTIL;
+}
+
 /* Only a send-once right always takes an answer.  If sending fails, the kernel gives the answer's
    data and rights back, and MIG's stubs do not free them.  The answer to a select has neither, and
    glibc asks for it with a send right.  */
 static bool
 has_unsafe_reply (const struct parked *request)
 {
-  bool selects = request->kind == WAIT_SELECT || request->kind == WAIT_SELECT_UNTIL;
   return request->reply_type == MACH_MSG_TYPE_PORT_SEND
-         && (!selects || !rights_may_be_kept (&request->reply, 1));
+         && (!selects (request) || !rights_may_be_kept (&request->reply, 1));
 }
 
 static bool
@@ -256,6 +270,7 @@ parked_start (struct parked *request)
 {
   request->request_id = current_request.id;
   request->seqno = current_request.seqno;
+  line.is_settled = selects (request);
   error_t error = has_unsafe_reply (request) ? HURD_EINVAL : try_once (request);
   bool waits = error == HURD_EAGAIN && !request->never_waits;
   if (waits)
@@ -311,7 +326,9 @@ parked_for_each_cargo (void (*visit) (const struct cargo *cargo))
 void
 parked_retry (void)
 {
-  bool again = true, tried = false;
+  /* A poll sends a select for each descriptor, so these must not each cost a walk.  */
+  bool again = !line.is_settled || line.may_be_timed, tried = false;
+  line.is_settled = false;
   while (again)
     {
       again = line.may_be_timed = false;
@@ -322,8 +339,7 @@ parked_retry (void)
           error_t error = HURD_EAGAIN;
           if (late && request->kind == WAIT_RECEIVE)
             request->flags &= ~HURD_MSG_WAITALL; /* what has come is the answer */
-          if (request->deadline_ns >= 0 || request->socket->counter)
-            line.may_be_timed = true;
+          line.may_be_timed |= is_timed (request);
           if (timer_left_ns (request) == 0)
             request->socket->touched = true; /* later requests find that it has rung already */
           if (late || was_touched (request) || request->was_cramped != is_cramped (request))
