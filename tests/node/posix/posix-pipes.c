@@ -26,6 +26,7 @@ enum {
   PIPE_BYTES = 64 << 10,
   PIECE_BYTES = 10000, /* more than a crowded pipe holds */
   CROWD_MAX = 1000,
+  SHRUNKEN_PIPES = 16, /* they hold more than the test reads meanwhile */
   IO_WRITE = 21000,
 };
 
@@ -246,12 +247,11 @@ static int
 crowd_pipes (int *readers)
 {
   static char data[PIPE_BYTES];
-  ssize_t written = sizeof data;
-  int count = 0, ends[2];
+  int count = 0, shrunken = 0, ends[2];
 
-  while (written == sizeof data && count < CROWD_MAX && pipe2 (ends, O_NONBLOCK) == 0)
+  while (shrunken < SHRUNKEN_PIPES && count < CROWD_MAX && pipe2 (ends, O_NONBLOCK) == 0)
     {
-      written = write (ends[1], data, sizeof data);
+      shrunken += write (ends[1], data, sizeof data) != sizeof data;
       close (ends[1]);
       readers[count++] = ends[0];
     }

@@ -8,6 +8,7 @@
 #include <hurd/fsys.h>
 #include <hurd/process.h>
 #include <mach.h>
+#include <mach/gnumach.h>
 #include <signal.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -24,7 +25,7 @@ enum {
   REQUEST_BYTES = 32 << 20,
   ENOUGH_PERCENT = 22, /* with so much free memory, no program is ended yet */
   LAST_PERCENT = 12,   /* with less, any program is */
-  TIGHT_PERCENT = 14,
+  TIGHT_PERCENT = 15,  /* pipes take more than the difference */
   PIPES_PERCENT = 5,
   PIPE_BYTES = 64 << 10,
   SLOWLY_US = 20000,
@@ -351,6 +352,18 @@ test_pipes_shrink (void)
          "a program's pipes hold only a small part of the memory", "%d %%", WEXITSTATUS (status));
 }
 
+/* Like init, this counts the kernel's cache as available.  Earlier programs decide its size.  */
+static bool
+is_tight (void)
+{
+  struct vm_cache_statistics files = { 0 };
+  struct sysinfo now;
+
+  sysinfo (&now);
+  vm_cache_statistics (mach_task_self (), &files);
+  return now.freeram + files.cache_count * vm_page_size <= now.totalram / 100 * TIGHT_PERCENT;
+}
+
 /* Beside a larger disk, even the little that pipes hold can be the machine's last memory.  */
 static void
 test_pipes (int full_disk)
@@ -358,12 +371,10 @@ test_pipes (int full_disk)
   static char bytes[PIECE_BYTES] = { 1 };
   off_t end = lseek (full_disk, 0, SEEK_END);
   struct statvfs disk;
-  struct sysinfo now;
 
   fstatvfs (full_disk, &disk);
   resize_disk (2 * disk.f_blocks * disk.f_frsize);
-  while (sysinfo (&now) == 0 && now.freeram > now.totalram / 100 * TIGHT_PERCENT
-         && write (full_disk, bytes, sizeof bytes) > 0)
+  while (!is_tight () && write (full_disk, bytes, sizeof bytes) > 0)
     ;
   test_ended (take_in_pipes, "a program that fills the last memory with pipes is ended");
   ftruncate (full_disk, end);
