@@ -21,7 +21,10 @@
 /* With so many processes and zombies, only a task of this kernel becomes a further one.  Such tasks
    need memory, but any port can pose as a task of another machine.  */
 #define PROC_PROCESSES_MANY (PROC_ZOMBIES_MAX + 512)
-#define PROC_WAITS_MAX 1024      /* requests of one process that wait */
+#define PROC_WAITS_MAX 1024 /* requests of one process that wait */
+/* While so many wait in all, a process gets no more than a few.  Each slows down every exit.  */
+#define PROC_WAITS_MANY 2048
+#define PROC_WAITS_FEW 4
 #define PROC_LOCK_SERVERS_MAX 64 /* file servers that know one process as an owner of locks */
 #define PROC_TICK_US 10000       /* the unit of clock_t */
 #define PROC_NODE_MAX 10000

@@ -82,6 +82,18 @@ is_of (struct waiter *waiter, void *cookie)
   return waiter->who == cookie;
 }
 
+static bool
+has_too_many (const struct process *who)
+{
+  unsigned all = 0;
+
+  if (who->waits < PROC_WAITS_FEW)
+    return false;
+  for (const struct waiter *waiter = waiters; waiter; waiter = waiter->next)
+    all++;
+  return who->waits >= PROC_WAITS_MAX || all >= PROC_WAITS_MANY;
+}
+
 static int
 add_waiter (enum wanted wanted, struct process *who, pid_t pid, int options, mach_port_t reply,
             mach_msg_type_name_t reply_type)
@@ -91,7 +103,7 @@ add_waiter (enum wanted wanted, struct process *who, pid_t pid, int options, mac
   if (!MACH_PORT_VALID (reply) || who->life == LIFE_ZOMBIE)
     return HURD_EINVAL; /* no reply can be sent, or its end could come while waiters are served */
   /* The oldest request's thread probably waits no longer.  */
-  if (who->waits >= PROC_WAITS_MAX && (waiter = take (is_of, who)))
+  if (has_too_many (who) && (waiter = take (is_of, who)))
     end_waiter (waiter, HURD_EAGAIN);
   waiter = malloc (sizeof *waiter);
   if (!waiter)

@@ -26,11 +26,12 @@
 enum {
   PAGE_BYTES = 4096,
   ANSWER_MS = 10000,
-  CHILDREN = 40000, /* more than there are process ids */
-  ZOMBIES = 300,    /* with as many as one process can have, more than the node keeps */
-  LIVING = 600,     /* with those zombies, more processes than it keeps */
-  WAITS = 3000,     /* for one process's children */
-  SELECTS = 2000,   /* on one socket */
+  CHILDREN = 40000,    /* more than there are process ids */
+  ZOMBIES = 300,       /* with as many as one process can have, more than the node keeps */
+  LIVING = 600,        /* with those zombies, more processes than it keeps */
+  WAITS = 3000,        /* for one process's children */
+  ALLOWED_WAITS = 600, /* one process may have so many */
+  SELECTS = 2000,      /* on one socket */
   PROC_WAIT_ID = 24020,
 };
 
@@ -149,8 +150,9 @@ test_first_process (void)
          "process-1-ignores-signals", "");
 }
 
+/* Sends COUNT requests to wait for a child of PROCESS.  */
 static void
-test_waits (void)
+ask_waits (mach_port_t process, mach_port_t reply, int count)
 {
   struct
   {
@@ -162,30 +164,58 @@ test_waits (void)
   } request = { .head = { .msgh_bits
                           = MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND, MACH_MSG_TYPE_MAKE_SEND_ONCE),
                           .msgh_size = sizeof request,
-                          .msgh_remote_port = getproc (),
-                          .msgh_local_port = new_port (),
                           .msgh_id = PROC_WAIT_ID },
                 .pid_type = { .msgt_name = MACH_MSG_TYPE_INTEGER_32,
                               .msgt_size = 32,
                               .msgt_number = 1,
                               .msgt_inline = TRUE },
                 .pid = -1 };
-  mach_port_t reply = request.head.msgh_local_port;
+
+  request.options_type = request.pid_type;
+  for (int i = 0; i < count; i++)
+    {
+      request.head.msgh_remote_port = process;
+      request.head.msgh_local_port = reply;
+      mach_msg (&request.head, MACH_SEND_MSG, sizeof request, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
+    }
+  getpgid (HURD_PID_INIT); /* the server has seen the requests */
+}
+
+/* Makes a process that leaves many requests waiting, and ends it.  Calls itself for the OTHERS
+   meanwhile.  Returns how many requests of the last process were answered.  */
+static int
+wait_in_many (int others)
+{
+  mach_port_t task = new_port (), child = new_port (), reply = new_port (), process;
+  pid_t pid;
+
+  proc_new_child (getproc (), task, MACH_PORT_NULL, MACH_MSG_TYPE_COPY_SEND, &pid, &process);
+  proc_child (process, child);
+  ask_waits (process, reply, ALLOWED_WAITS);
+  int answered = others ? wait_in_many (others - 1) : count_messages (reply, 0);
+  drop_port (reply);
+  drop_port (child);
+  drop_port (task);
+  waitpid (pid, NULL, 0);
+  return answered;
+}
+
+static void
+test_waits (void)
+{
+  mach_port_t reply = new_port ();
   pid_t child = fork ();
   int answered;
 
   if (child == 0)
     for (;;)
       pause ();
-  request.options_type = request.pid_type;
-  for (int i = 0; i < WAITS; i++)
-    {
-      request.head.msgh_remote_port = getproc ();
-      request.head.msgh_local_port = reply;
-      mach_msg (&request.head, MACH_SEND_MSG, sizeof request, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
-    }
+  ask_waits (getproc (), reply, WAITS);
   answered = count_messages (reply, 500);
   check (answered > 0 && answered < WAITS, "waits-without-end", "%d answers", answered);
+  answered = wait_in_many (1);
+  check (answered > 0 && answered < ALLOWED_WAITS, "... also-in-many-processes", "%d answers",
+         answered);
   drop_port (reply);
   kill (child, SIGKILL);
   waitpid (child, NULL, 0);
