@@ -304,7 +304,7 @@ static bool
 has_calls (struct interposer *interposer, struct known_port *known)
 {
   mach_port_status_t status;
-  bool waits = known->waiting.first != NULL;
+  bool waits = known->waiting.first != NULL || known->fenced > 0;
 
   if (known->dead)
     return false;

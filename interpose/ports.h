@@ -49,6 +49,7 @@ struct holder
      pointer does not count in USES.  */
   struct holder *creator;
   bool abandoned;             /* the creator has ended without starting the task */
+  bool used_send_once;        /* that message may still be under way (call_order.h) */
   uint32_t uses;              /* proxies, ports and queued messages that point here */
   unsigned calls[CALL_KINDS]; /* our threads that are in the kernel for this holder */
 };
@@ -75,6 +76,7 @@ struct known_port
   bool bare;   /* no holder gets a proxy for it */
   bool hidden; /* the watcher writes there, and gets none of these messages */
   bool busy, translating, held;
+  unsigned fenced; /* queues of calls to it that wait for a fence (call_order.h) */
   bool draining;   /* a thread is passing the waiting messages on */
   bool refilling;  /* its receive right is ours, so no message may wait for room */
   bool listed;     /* ports_clean will look at it */

@@ -56,9 +56,8 @@ recall_notice (struct interposer *interposer, const mach_msg_header_t *header)
   pthread_cond_broadcast (&interposer->changed);
 }
 
-/* Sends a probe to the notices and returns its number.  */
-static uint64_t
-send_fence (struct interposer *interposer)
+uint64_t
+recall_send_fence (struct interposer *interposer)
 {
   uint64_t number;
   mach_msg_type_name_t type;
@@ -80,7 +79,7 @@ recall_fence (struct interposer *interposer)
 
   if (threads_is_leader (interposer)) /* the leader handles one message at a time */
     return;
-  number = send_fence (interposer);
+  number = recall_send_fence (interposer);
   while (interposer->recall.fenced < number)
     pthread_cond_wait (&interposer->changed, &interposer->lock);
 }
@@ -113,7 +112,7 @@ recall_once (struct interposer *interposer, mach_port_t name, const struct holde
   if (!probe_send (&interposer->ports, name, recall->wanted))
     return name;
   expect_drained (interposer, true);
-  number = send_fence (interposer);
+  number = recall_send_fence (interposer);
   while (!recall->came && recall->fenced < number)
     pthread_cond_wait (&interposer->changed, &interposer->lock);
   expect_drained (interposer, false);

@@ -23,6 +23,10 @@ mach_port_t recall_once (struct interposer *interposer, mach_port_t name,
 mach_port_t recall_later (struct interposer *interposer, const struct holder **origin);
 void recall_end (struct interposer *interposer);
 
+/* Sends a fence, a probe to the notices, and returns its number.  It arrives behind all messages
+   that are in our ports now.  May release the lock meanwhile.  */
+uint64_t recall_send_fence (struct interposer *interposer);
+
 /* Waits until all messages that were received before have been handled.  Releases the lock
    meanwhile.  */
 void recall_fence (struct interposer *interposer);

@@ -2,6 +2,7 @@
 #include "interpose/relay.h"
 
 #include "core/base/status.h"
+#include "interpose/call_order.h"
 #include "interpose/message_ids.h"
 #include "interpose/recall_once.h"
 #include "interpose/send_message.h"
@@ -233,6 +234,7 @@ answer_came (struct interposer *interposer, struct proxy *proxy, mach_msg_header
 {
   struct translation translation;
 
+  call_order_note_send_once (interposer, proxy->holder);
   translation_begin (&translation, interposer, header);
   translation.chases = proxy->chases;
   translation.brings_port_back = header->msgh_id == MACH_NOTIFY_PORT_DESTROYED
@@ -254,32 +256,42 @@ answer_came (struct interposer *interposer, struct proxy *proxy, mach_msg_header
   send_once_used (&interposer->ports, proxy);
 }
 
+void
+relay_request (struct interposer *interposer, struct known_port *known, struct holder *from,
+               struct proxy *proxy, mach_port_t send_once, mach_msg_header_t *header)
+{
+  if (!known->dead && is_passable (known) && known->waiting.first == NULL)
+    {
+      pass (interposer, known, from, send_once, false, header);
+      if (known->waiting.first != NULL) /* others came during the translation */
+        relay_pass_waiting (interposer, known);
+      return;
+    }
+  queue_put (&known->waiting, header, from, send_once);
+  if (known->waiting.count >= WAITING_PAUSE && !interposer->recalling && proxy != NULL)
+    proxy_pause (&interposer->ports, proxy, true);
+  if (!known->busy)
+    relay_pass_waiting (interposer, known);
+}
+
 static void
 request_came (struct interposer *interposer, struct proxy *proxy, mach_msg_header_t *header)
 {
   struct known_port *known = proxy->known;
-  mach_port_t send_once;
+  mach_port_t send_once = MACH_PORT_NULL;
 
   if (known->dead)
     {
       discard (interposer, header);
       return;
     }
-  send_once = MACH_MSGH_BITS_LOCAL (header->msgh_bits) == MACH_MSG_TYPE_PORT_SEND_ONCE
-                  ? proxy_earlier_send_once (proxy)
-                  : MACH_PORT_NULL;
-  if (is_passable (known) && known->waiting.first == NULL)
+  if (MACH_MSGH_BITS_LOCAL (header->msgh_bits) == MACH_MSG_TYPE_PORT_SEND_ONCE)
     {
-      pass (interposer, known, proxy->holder, send_once, false, header);
-      if (known->waiting.first != NULL) /* others came during the translation */
-        relay_pass_waiting (interposer, known);
-      return;
+      send_once = proxy_earlier_send_once (proxy);
+      call_order_note_send_once (interposer, proxy->holder);
     }
-  queue_put (&known->waiting, header, proxy->holder, send_once);
-  if (known->waiting.count >= WAITING_PAUSE && !interposer->recalling)
-    proxy_pause (&interposer->ports, proxy, true);
-  if (!known->busy)
-    relay_pass_waiting (interposer, known);
+  if (!call_order_hold (interposer, known, proxy->holder, header))
+    relay_request (interposer, known, proxy->holder, proxy, send_once, header);
 }
 
 static void
@@ -331,7 +343,10 @@ notice_came (struct interposer *interposer, const mach_msg_header_t *header)
   if (header->msgh_id == MACH_NOTIFY_DEAD_NAME)
     name_died (interposer, ((const mach_dead_name_notification_t *)header)->not_port);
   else
-    recall_notice (interposer, header);
+    {
+      recall_notice (interposer, header);
+      call_order_after_fence (interposer);
+    }
 }
 
 void

@@ -15,6 +15,7 @@
 
 #include <pthread.h>
 
+struct fenced_calls;
 struct leader;
 struct unsent;
 
@@ -53,10 +54,19 @@ struct interposer
   unsigned naming;         /* threads in the kernel with a call that uses a task's names */
   struct recall recall;
   bool recalling; /* no proxy may be paused */
+
+  struct fenced_calls *fenced_calls; /* see call_order.h */
+  unsigned send_onces_came;          /* counts the messages by send-once rights */
 };
 
 /* Handles HEADER, which was received, and consumes its rights and memory.  */
 void relay_message (struct interposer *interposer, mach_msg_header_t *header);
+
+/* Passes HEADER, a received request of FROM, on to KNOWN, or makes it wait for its turn.  It goes
+   by SEND_ONCE if that is not null.  Consumes that right, and HEADER's rights and memory.  PROXY,
+   unless NULL, is paused if too many messages wait.  Releases the lock meanwhile.  */
+void relay_request (struct interposer *interposer, struct known_port *known, struct holder *from,
+                    struct proxy *proxy, mach_port_t send_once, mach_msg_header_t *header);
 
 /* Sends the messages that wait for KNOWN, as long as it has room.  A call in the kernel may take
    long; relay_pass_soon leaves that to another thread.  Releases the lock meanwhile.  */
