@@ -25,9 +25,8 @@ circle_leads_to (mach_port_t right, mach_port_t task, mach_port_t port)
   return true;
 }
 
-/* Returns the proxy that the send-once right RIGHT leads to, or NULL.  */
-static const struct proxy *
-proxy_behind (const struct ports *ports, mach_port_t right)
+const struct proxy *
+circle_proxy_behind (const struct ports *ports, mach_port_t right)
 {
   for (size_t i = 0; i < ports->proxies.slots; i++)
     if (ports->proxies.keys[i] != 0
@@ -45,7 +44,7 @@ arrives_at (struct ports *ports, mach_port_t right, mach_port_t port)
     {
       mach_port_t watch = request_take (mach_task_self (), right, MACH_NOTIFY_DEAD_NAME);
       bool arrives = circle_leads_to (right, mach_task_self (), port);
-      const struct proxy *proxy = arrives ? NULL : proxy_behind (ports, right);
+      const struct proxy *proxy = arrives ? NULL : circle_proxy_behind (ports, right);
 
       request_put (mach_task_self (), right, MACH_NOTIFY_DEAD_NAME, 1, watch);
       if (proxy == NULL)

@@ -13,6 +13,10 @@
    PORT can deceive one look, and a false circle would cost a message.  */
 bool circle_leads_to (mach_port_t right, mach_port_t task, mach_port_t port);
 
+/* Returns the proxy that RIGHT leads to, or NULL.  RIGHT is a send-once right without a dead-name
+   request, and stays the caller's.  Costs some calls for each proxy.  */
+const struct proxy *circle_proxy_behind (const struct ports *ports, mach_port_t right);
+
 /* Returns whether HEADER, as received, carries the receive right of the port at which it would
    arrive in the end.  It goes to TARGET, or by the send-once right SEND_ONCE if TARGET is NULL.
    SEND_ONCE may be null.  All rights stay the caller's.  Misses a circle through several ports or

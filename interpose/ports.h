@@ -137,6 +137,7 @@ struct proxy
   bool hidden;              /* the watcher was not told of the request */
   struct kernel_call *call; /* one of our threads is sending the request to the kernel; or NULL */
   bool request_moved;       /* it stands for a notification request that moved with its port */
+  bool was_request;         /* SEND_ONCE was a notification request of the holder */
   bool interrupted;         /* we have answered; the other answer may still come to PORT */
   bool watched;             /* a dead-name notification is requested */
   struct proxy *younger, *older; /* of those that are not watched yet */

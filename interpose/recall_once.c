@@ -1,10 +1,28 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "interpose/recall_once.h"
 
+#include "interpose/circles.h"
+#include "interpose/notification_requests.h"
 #include "interpose/ports_internal.h"
 #include "interpose/threads.h"
 
+#include <mach/notify.h>
 #include <time.h>
+
+/* Returns the holder that made the right behind PROXY, a proxy for a send-once right.  The kernel
+   gives a notification request back in an answer, so the right seems to be the outside's.  It
+   counts as the task's own if it leads to another such proxy.  */
+static const struct holder *
+origin_of (const struct ports *ports, const struct proxy *proxy)
+{
+  const struct proxy *next;
+
+  if (!proxy->was_request)
+    return proxy->origin;
+  request_drop (proxy->send_once, MACH_NOTIFY_DEAD_NAME);
+  next = circle_proxy_behind (ports, proxy->send_once);
+  return next != NULL && next->known == NULL ? proxy->holder : proxy->origin;
+}
 
 /* Finds another right to the port that PROXY leads to.  The wanted probe came to PROXY.  */
 static void
@@ -16,7 +34,7 @@ find_right (struct interposer *interposer, struct proxy *proxy)
   if (proxy->known == NULL)
     {
       recall->found = send_once_of (proxy);
-      recall->origin = proxy->origin;
+      recall->origin = origin_of (&interposer->ports, proxy);
       send_once_used (&interposer->ports, proxy);
       return;
     }

@@ -436,7 +436,8 @@ tasks_prepare_answer (struct interposer *interposer, struct translation *transla
   switch (proxy->request)
     {
     case ID_PORT_REQUEST_NOTIFICATION:
-      if (proxy->about == proxy->origin)
+      translation->returns_request = proxy->about == proxy->origin;
+      if (translation->returns_request)
         note_own_request (translation, proxy->about, proxy->destroyed);
       break;
     case ID_TASK_CREATE:

@@ -159,6 +159,7 @@ replace_send_once (struct translation *translation, mach_port_t name, struct hol
     }
   replacement.proxy
       = ports_send_once_proxy (&translation->interposer->ports, name, to, translation->from);
+  replacement.proxy->was_request = translation->returns_request;
   *key = replacement.proxy->key;
   return replacement;
 }

@@ -23,6 +23,7 @@ struct translation
   bool recalled;             /* its send-once rights are passed on as they are */
   unsigned chases;           /* how often it may have moved its own destination */
   bool brings_port_back;     /* a port-destroyed notification for a port that has not left TO */
+  bool returns_request;      /* the kernel gives TO one of its notification requests back */
   mach_port_t own_request;   /* a send-once right that stays as it is (circles.h), or null */
   /* Nobody will receive it, so its rights stay as they are.  translate sets this for a circle.  */
   bool is_doomed;
