@@ -29,9 +29,11 @@ run (struct shared *shared, struct world_options options, uint64_t count)
         break;
       sum.steps += last->steps;
       sum.attached += last->attached;
+      sum.repeated += last->repeated;
     }
   last->steps = sum.steps;
   last->attached = sum.attached;
+  last->repeated = sum.repeated;
   shared->over = true;
 }
 

@@ -13,12 +13,13 @@
 enum { STEPS_DEFAULT = 100 };
 
 static const char usage[]
-    = "Usage: sim-interpose [--seed S] [--worlds N] [--steps N] [--trace]\n"
+    = "Usage: sim-interpose [--seed S] [--worlds N] [--steps N] [--strict] [--trace]\n"
       "Runs N worlds (default 1000) with the seeds S, S+1, ... (default 1).  In each, tasks run "
       "the\n"
       "same program on two machines.  On the second one interposers attach to them and detach.\n"
       "The tasks must see the same on both, and no interposer may be needed in the end.\n\n"
       "  --steps N      steps of the program, up to 4096 (default 100)\n"
+      "  --strict       also report a call that overtakes an untraced task's message\n"
       "  --trace        print every step (best with --worlds 1)\n"
       "  --keep LIST    run only these steps; what sim-interpose prints as the shortest run\n"
       "  --case NAME    run this world of sim/interpose/cases.c instead\n"
@@ -85,7 +86,7 @@ tell (struct settings *s, struct world_result *result)
           (unsigned long long)o->seed, o->steps);
   if (o->skip != NULL)
     print_steps (o);
-  printf (" --trace\n");
+  printf ("%s --trace\n", o->strict ? " --strict" : "");
 }
 
 int
@@ -101,6 +102,7 @@ main (int argc, char **argv)
     { "seed", .number = &s.options.seed },
     { "worlds", .number = &s.worlds, .min = 1 },
     { "steps", .number = &steps, .min = 1, .max = STEPS_MAX },
+    { "strict", .flag = &s.options.strict },
     { "trace", .flag = &trace },
     { "keep", .text = &keep },
     { "case", .text = &name },
@@ -125,7 +127,10 @@ main (int argc, char **argv)
       tell (&s, &result);
       return 1;
     }
-  printf ("sim-interpose: %llu worlds, %u steps, %u tasks interposed; nobody saw a difference\n",
+  printf ("sim-interpose: %llu worlds, %u steps, %u tasks interposed; nobody saw a difference",
           (unsigned long long)held, result.steps, result.attached);
+  if (result.repeated > 0)
+    printf (", except for calls that overtook an untraced task's message: %u", result.repeated);
+  printf ("\n");
   return 0;
 }

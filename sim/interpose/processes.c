@@ -8,6 +8,7 @@
 #include "interpose/relay.h"
 #include "sim/interpose/coroutines.h"
 #include "sim/interpose/posix_threads.h"
+#include "sim/kernel/internal.h"
 
 struct process
 {
@@ -190,5 +191,57 @@ processes_linger (const struct processes *processes)
     if (processes->all[i] != NULL && processes->all[i]->interposer != NULL
         && processes->all[i]->interposer->ports.lingering > 0)
       return true;
+  return false;
+}
+
+/* --- the way of a message --------------------------------------------------------------------- */
+
+static const struct mk_port *
+port_at (struct mk_task *space, mk_name name)
+{
+  const struct mk_entry *entry = mk_lookup (space, name);
+  return entry != NULL ? entry->port : NULL;
+}
+
+/* Returns the process that receives from PORT, or NULL.  PORT may be NULL.  */
+static const struct process *
+receiver_of (const struct processes *processes, const struct mk_port *port)
+{
+  for (unsigned i = 0; port != NULL && i < PROCESSES_MAX; i++)
+    if (processes->all[i] != NULL && processes->all[i]->task->space == port->receiver)
+      return processes->all[i];
+  return NULL;
+}
+
+/* Returns whether a message to PORT passes another process than OWN, which may be NULL.  */
+static bool
+passes_other (const struct processes *processes, const struct process *own,
+              const struct mk_port *port)
+{
+  for (unsigned hops = 0; hops < HOPS_MAX; hops++)
+    {
+      const struct process *process = receiver_of (processes, port);
+      const struct proxy *proxy;
+      if (process == NULL || process != own)
+        return process != NULL;
+      if ((proxy = ports_proxy_at (&own->interposer->ports, port->receiver_name)) == NULL)
+        return false;
+      port = port_at (own->task->space,
+                      proxy->known != NULL ? proxy->known->port : proxy->send_once);
+    }
+  return false;
+}
+
+bool
+processes_pass_for_outside (const struct processes *processes, const struct machine_task *task,
+                            int32_t id)
+{
+  const struct machine *machine = processes->machine;
+  const struct process *own = receiver_of (processes, port_at (machine->own, task->self));
+  for (const struct mk_port *port = machine->kernel->ports; port != NULL; port = port->next)
+    for (const struct mk_kmsg *m = port->head; m != NULL; m = m->next)
+      if (m->id == id && m->destination.disposition == MK_MOVE_SEND_ONCE
+          && passes_other (processes, own, port))
+        return true;
   return false;
 }

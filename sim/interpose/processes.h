@@ -38,4 +38,9 @@ bool processes_all_left (const struct processes *processes);
 /* Returns whether an interposer waits for PROCESSES_LINGER_NS before it asks the kernel again.  */
 bool processes_linger (const struct processes *processes);
 
+/* Returns whether an interposer has not yet received a message ID, whose send-once right leads
+   through an interposer that does not interpose TASK.  */
+bool processes_pass_for_outside (const struct processes *processes, const struct machine_task *task,
+                                 int32_t id);
+
 #endif

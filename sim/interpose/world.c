@@ -22,6 +22,11 @@ struct world
   struct side side[SIDES];
   struct processes processes;
   unsigned turns; /* that the interposers had in this step */
+
+  /* Calls that overtake a message (world.h), in this step.  */
+  bool may_overtake; /* the next call would */
+  bool overtook;     /* a call did */
+  bool waits;        /* the task waits instead */
 };
 
 /* A step does one of these things to the interposers.  */
@@ -199,6 +204,24 @@ interpose (struct world *w, const struct turn *turn)
     trace (w, "  the interposers detach\n");
 }
 
+/* Does O on the interposed side, and notes whether O overtakes a message or can be overtaken.  */
+static void
+do_interposed (struct world *w, const struct operation *o, char *text)
+{
+  const struct machine_task *task = w->side[INTERPOSED].task[o->task];
+  if (o->verb != NOTHING && w->may_overtake)
+    {
+      if (w->waits)
+        rest (w);
+      w->overtook = !w->waits;
+      w->may_overtake = false;
+    }
+  side_do (&w->side[INTERPOSED], o, text);
+  if (o->verb == SEND)
+    w->may_overtake = processes_pass_for_outside (&w->processes, task, o->message.id)
+                      || processes_pass_for_outside (&w->processes, task, MK_NOTIFY_PORT_DESTROYED);
+}
+
 static void
 operate (struct world *w, const struct operation *o, const struct turn *turn)
 {
@@ -207,7 +230,7 @@ operate (struct world *w, const struct operation *o, const struct turn *turn)
   side_do (&w->side[PLAIN], o, text[PLAIN]);
   trace (w, "  %s: %s\n", what, text[PLAIN]);
   interpose (w, turn);
-  side_do (&w->side[INTERPOSED], o, text[INTERPOSED]);
+  do_interposed (w, o, text[INTERPOSED]);
   if (strcmp (text[PLAIN], text[INTERPOSED]) != 0)
     violate (w, "answers", "%s: %s; interposed: %s", what, text[PLAIN], text[INTERPOSED]);
 }
@@ -272,6 +295,7 @@ step (struct world *w, unsigned number)
   struct operation o;
   struct sent first;
   w->turns = 0;
+  w->may_overtake = w->overtook = false;
   turn.attach = dr_random (&random) % 24 == 0;
   turn.detach = dr_random (&random) % 24 == 0;
   turn.task = (unsigned)(dr_random (&random) % TASKS_MAX);
@@ -292,6 +316,7 @@ static void
 finish (struct world *w)
 {
   w->turns = 0;
+  w->may_overtake = w->overtook = false;
   trace (w, "end: the interposers detach\n");
   processes_detach (&w->processes);
   settle (w);
@@ -305,8 +330,10 @@ finish (struct world *w)
     violate (w, "end", "an interposer is still needed after all tasks have ended");
 }
 
-bool
-world_run (const struct world_options *options, struct world_result *result)
+/* Runs the world once.  No call overtakes in the steps that WAITS marks.  Returns whether the world
+   broke by a difference in a step in which a call overtook.  */
+static bool
+run_once (const struct world_options *options, const bool *waits, struct world_result *result)
 {
   struct world w = { .options = options, .result = result };
   *result = (struct world_result){ 0 };
@@ -320,7 +347,10 @@ world_run (const struct world_options *options, struct world_result *result)
   processes_begin (&w.processes, w.side[INTERPOSED].machine);
   for (; result->steps < options->steps && !is_broken (&w); result->steps++)
     if (options->skip == NULL || !options->skip[result->steps])
-      step (&w, result->steps);
+      {
+        w.waits = waits[result->steps];
+        step (&w, result->steps);
+      }
   if (!is_broken (&w))
     finish (&w);
   result->attached = w.processes.attached;
@@ -328,5 +358,23 @@ world_run (const struct world_options *options, struct world_result *result)
   for (unsigned s = 0; s < SIDES; s++)
     side_end (&w.side[s]);
   processes_end (&w.processes);
-  return !is_broken (&w);
+  return w.overtook
+         && (strcmp (result->violated, "answers") == 0 || strcmp (result->violated, "names") == 0);
+}
+
+bool
+world_run (const struct world_options *options, struct world_result *result)
+{
+  bool waits[STEPS_MAX] = { false };
+  unsigned repeated = 0;
+  while (run_once (options, waits, result) && !options->strict)
+    {
+      waits[result->steps - 1] = true;
+      repeated++;
+      if (options->trace != NULL)
+        fprintf (options->trace, "a call overtook a message; again, and step %u waits\n",
+                 result->steps - 1);
+    }
+  result->repeated = repeated;
+  return result->violated[0] == '\0';
 }

@@ -1,6 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* One program runs on two machines.  On the second one interposers come and go.  No task may see a
-   difference, and an interposer that has left must leave nothing behind.  */
+   difference, and an interposer that has left must leave nothing behind.
+
+   One difference cannot be prevented (doc/limits.md, "Ports that move").  A task sends by a
+   send-once right that leads through an interposer, and that interposer does not interpose the
+   task.  Or the kernel sends a port-destroyed notification by such a right, during the task's send.
+   The task's next call then *overtakes* the message.  If the step with such a call shows a
+   difference, the world runs again, and the task waits before that call.  Then all must hold.  */
 #ifndef SIM_INTERPOSE_WORLD_H
 #define SIM_INTERPOSE_WORLD_H
 
@@ -18,11 +24,13 @@ struct world_options
   unsigned steps;
   const bool *skip; /* the steps to leave out, or NULL */
   FILE *trace;      /* or NULL */
+  bool strict;      /* no world runs again */
 };
 
 struct world_result
 {
   unsigned steps, attached; /* ATTACHED counts tasks */
+  unsigned repeated;        /* steps that made the world run again */
   char violated[16];
   char what[TEXT_BYTES];
 };
