@@ -239,7 +239,8 @@ send_lock (mach_port_t port, int command, flock_t *record, mach_port_t owner, bo
       TAKING (port, file_record_lock (port, command, record, owner, MACH_MSG_TYPE_COPY_SEND)));
 }
 
-/* The unlocks may arrive late, because nobody can lock through this open file any more.  */
+/* The unlocks may arrive late, because nobody can lock through this open file any more.  No signal
+   interrupts them: an interrupted request would wait for its answer without a time limit.  */
 void
 open_file_locks_end (const struct open_port *closed)
 {
@@ -253,7 +254,8 @@ open_file_locks_end (const struct open_port *closed)
   if (closed->has_flock)
     PERSISTENT (file_lock (closed->port, HURD_LOCK_UN));
   if (closed->has_own_ranges)
-    send_lock (closed->port, HURD_F_SETLK64, &all, MACH_PORT_NULL, false);
+    PERSISTENT (file_record_lock (closed->port, HURD_F_SETLK64, &all, MACH_PORT_NULL,
+                                  MACH_MSG_TYPE_COPY_SEND));
   posix_limit_requests (before_ms);
 }
 

@@ -36,7 +36,7 @@ struct open_port
   bool lists_descriptors;  /* it is /dev/fd */
   bool was_read;           /* so it is open for reading, and is no directory */
   bool refuses_claims;     /* its server does not serve HURD_SEEK_CLAIM for it */
-  bool is_unshared;        /* this process has opened the file, and has given it to no other */
+  bool is_unshared;        /* this process has opened the file; no other has it, nor a mapping */
   bool has_flock;          /* this process has set a lock of the open file by flock */
   bool has_own_ranges;     /* the same by F_OFD_SETLK */
   int directory_entry;     /* index of the next entry for getdents */
@@ -141,7 +141,7 @@ void record_locks_close (const struct open_port *closed);
 /* Releases all record locks of a process that exits, and waits at most 1 s for that.  Another
    machine would hear of the end later than the parent does.  No other thread may run.  */
 void record_locks_exit (void);
-/* Ends the locks that belong to the open file of CLOSED, unless another process may have that file.
+/* Ends the locks that belong to the open file of CLOSED, if it is unshared.
    Waits at most 1 s for each kind of lock.  The server would hear of the file's end only later, and
    could refuse the next lock meanwhile.  */
 void open_file_locks_end (const struct open_port *closed);

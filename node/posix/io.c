@@ -553,7 +553,10 @@ posix_file_map (int fd, mach_port_t *rd, mach_port_t *wr, mach_port_t *file)
   error = PERSISTENT (io_map (open_port->port, rd, wr));
   if (error == 0 && file
       && mach_port_mod_refs (mach_task_self (), open_port->port, MACH_PORT_RIGHT_SEND, 1) == 0)
-    *file = open_port->port;
+    {
+      *file = open_port->port;
+      open_port->is_unshared = false; /* the mapping keeps the file's locks after a close */
+    }
   open_port_put (open_port);
   return posix_error (error);
 }

@@ -5,9 +5,12 @@
 #include <fcntl.h>
 #include <signal.h>
 #include <spawn.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
+#include <sys/mman.h>
 #include <sys/socket.h>
+#include <sys/time.h>
 #include <sys/wait.h>
 #include <unistd.h>
 #include "check.h"
@@ -330,8 +333,13 @@ test_shared_open_files (void)
 {
   int fd = open_locked (), ends[2];
   pid_t child;
+  void *page;
 
   check_still_locked (fd, -1, dup (fd), "a-duplicate-keeps-the-locks");
+  fd = open_locked ();
+  page = mmap (NULL, 1, PROT_READ, MAP_SHARED, fd, 0);
+  check_still_locked (fd, -1, -1, "a-shared-mapping-keeps-them");
+  munmap (page, 1);
   fd = open_locked ();
   if ((child = fork ()) == 0)
     _exit (pause ());
@@ -374,6 +382,46 @@ test_unshared_open_file (void)
     _exit (count_locks_after_close ());
   wait (&status);
   check (status == 0, "close-itself-ends-an-open-file's-locks", "status %#x", status);
+}
+
+static void
+take_signal (int signal)
+{
+}
+
+/* Locks a file of SERVER, stops SERVER, and closes the file while signals come.  */
+static int
+close_under_signals (const char *path, pid_t server)
+{
+  int fd = open (path, O_RDWR | O_CREAT, 0600);
+  struct timeval period = { 0, 20000 };
+
+  if (lock (fd, F_OFD_SETLK, F_WRLCK, 0, 0) != 0 || kill (server, SIGSTOP) != 0)
+    return 1;
+  signal (SIGALRM, take_signal);
+  setitimer (ITIMER_REAL, &(struct itimerval){ period, period }, NULL);
+  return close (fd);
+}
+
+static void
+test_stopped_server (void)
+{
+  FILE *shell = popen ("settrans -ac /tmp/stopped /hurd/tmpfs && pidof tmpfs | xargs -n 1"
+                       " | sort -n | tail -n 1",
+                       "r");
+  pid_t server = 0, child;
+  int status = -1;
+
+  if (fscanf (shell, "%d", &server) == 1)
+    {
+      if ((child = fork ()) == 0)
+        _exit (close_under_signals ("/tmp/stopped/file", server));
+      status = status_in_time (child);
+      kill (server, SIGCONT);
+    }
+  check (status == 0, "signals-do-not-make-close-wait-for-a-silent-server", "status %#x", status);
+  pclose (shell);
+  system ("settrans -fg /tmp/stopped; rm /tmp/stopped");
 }
 
 static void
@@ -494,6 +542,7 @@ main (int argc, char **argv)
   test_shared_open_files ();
   test_unshared_open_file ();
   test_other_descriptors (argv[0]);
+  test_stopped_server ();
   test_false_file ();
   unlink (name);
   return check_result ("posix-locks");
