@@ -163,18 +163,7 @@ io_stat (mach_port_t file, io_statbuf_t *status)
   memset (status, 0, sizeof *status);
   status->st_mode = what & 128 ? S_IFREG : S_IFDIR;
   status->st_ino = what % 8;
-  status->st_fsid = HURD_FSID_RANDOM - 1 + what / 8 % 4; /* the first one is not random */
-  return 0;
-}
-
-kern_return_t
-io_identity (mach_port_t file, mach_port_t *identity, mach_port_t *filesystem, ino64_t *number)
-{
-  error_t error = begin_call (file);
-  if (error)
-    return error;
-  *identity = next_right ();
-  *filesystem = next_right ();
+  status->st_fsid = what / 8 % 4;
   return 0;
 }
 

@@ -75,6 +75,9 @@ struct bridge_driver
      REPLY instead of sending MESSAGE.  May be NULL.  */
   bool (*take_memory) (void *ctx, const struct rights_key *key, mach_port_t reply,
                        const struct wire_message *message);
+  /* The first look at MESSAGE of the peer KEY, also if this node only relays it.  The function may
+     change inline data in it.  */
+  void (*arriving) (void *ctx, const struct rights_key *key, mach_msg_header_t *message);
   /* Returns the record of the peer KEY, or NULL if it is not known.  */
   struct bridge_peer *(*peer) (void *ctx, const struct rights_key *key);
   /* Returns whether the peer KEY may send ANSWER, which has rights but no reply port.  */

@@ -385,6 +385,8 @@ bridge_deliver (struct bridge *bridge, const struct rights_action *action)
       rights_delivered (bridge->rights, bridge_now (), action->ticket, RIGHTS_UNDELIVERABLE);
       return;
     }
+  if (action->source != 0)
+    bridge->driver.arriving (bridge->driver.ctx, &action->key, given.message);
   treatment = bridge_judge (bridge, action, &given);
   if (treatment.refusal == 0 && peer != NULL
       && !bridge_admits (bridge, action, peer, caused_bytes,

@@ -3,6 +3,7 @@
 #include "service.h"
 
 #include "border.h"
+#include "device_numbers.h"
 #include "execute.h"
 #include "file_answers.h"
 #include "file_cache.h"
@@ -158,9 +159,18 @@ driver_take_memory (void *argument, const struct rights_key *key, mach_port_t re
   return file_contents_arrive (argument, key, reply, message);
 }
 
+static void
+driver_arriving (void *argument, const struct rights_key *key, mach_msg_header_t *message)
+{
+  const struct service *service = argument;
+
+  device_numbers_translate (message, key->bytes, service->keys.public);
+}
+
 void
 inspect_driver (struct bridge_driver *driver)
 {
+  driver->arriving = driver_arriving;
   driver->takes_answer = border_takes_answer;
   driver->refusal = border_refusal;
   driver->consent = driver_consent;

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "mount_circle.h"
 
-#include "hurd_numbers.h"
 #include "mach/drop_port.h"
 #include "netmsg/limits.h"
 #include "root.h"
@@ -79,8 +78,7 @@ place_find (mach_port_t directory, unsigned depth, struct place *place)
 }
 
 /* An identity port that comes through a relay has a second name, as beyond a peer with `ro`.  The
-   bare node's file systems have random numbers, so there the status tells a file, too.  A Hurd's
-   file system has its server's pid, which is often the same on two machines.  */
+   status tells a file by every route (device_numbers.h).  */
 static bool
 has_status (mach_port_t file, const io_statbuf_t *wanted)
 {
@@ -98,7 +96,7 @@ ascend (mach_port_t root, mach_port_t parent)
   struct ascent ascent = { 0 };
   bool crossed = false, is_top = false, has_own_root = false;
   io_statbuf_t status;
-  bool by_status = io_stat (root, &status) == KERN_SUCCESS && status.st_fsid >= WIRE_FSID_RANDOM;
+  bool by_status = io_stat (root, &status) == KERN_SUCCESS;
 
   if (mach_port_mod_refs (mach_task_self (), at, MACH_PORT_RIGHT_SEND, 1) != KERN_SUCCESS)
     at = MACH_PORT_NULL;

@@ -110,7 +110,7 @@ $(hurd_only_tests): $(B)/node/root/tests/netmsg-%: tests/node/netmsg/%.c tests/n
 			netmsg/socket_names core/wire/walk core/base/status)
 	@mkdir -p $(@D)
 	$(B)/node/cc $(netmsg_cflags) $(link_options) -o $@ $(filter %.c %.o,$^)
-$(B)/node/root/tests/netmsg-circle: $(B)/node/netmsg/netmsg/mount_circle.o
+$(B)/node/root/tests/netmsg-circle: $(patsubst %,$(B)/node/netmsg/netmsg/%.o,mount_circle device_numbers)
 $(B)/node/root/tests/netmsg-circle: private link_options := -Wl,--wrap=io_stat,--wrap=dir_lookup
 
 # The lying peer is linked with the engines' sources, to use their internal functions.

@@ -350,7 +350,8 @@ restrict_root (const struct requester *requester, mach_port_t *file)
 }
 
 /* Tells whether the requester gets ROOT as it is.  A peer that reads as root keeps its mark
-   (WIRE_UID_READER) only with tmpfs.  Another server could take all access away for it.  */
+   (WIRE_UID_READER) only with tmpfs.  Another server could take all access away for it.  The lower
+   half of the device number is the server's own (device_numbers.h).  */
 static bool
 gets_whole_root (const struct requester *requester, mach_port_t root)
 {
@@ -358,7 +359,7 @@ gets_whole_root (const struct requester *requester, mach_port_t root)
 
   return requester->administrator
          || (requester->reads_as_root && io_stat (root, &status) == KERN_SUCCESS
-             && status.st_fsid < WIRE_FSID_RANDOM);
+             && (uint32_t)status.st_fsid < WIRE_FSID_RANDOM);
 }
 
 static bool

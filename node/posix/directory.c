@@ -195,7 +195,6 @@ sys_fchdir (int fd)
 struct place
 {
   uint64_t filesystem, number;
-  mach_port_t port; /* borrowed; set only while the numbers are not enough to find this mount */
 };
 
 static int
@@ -212,29 +211,6 @@ static bool
 same_place (struct place a, struct place b)
 {
   return a.filesystem == b.filesystem && a.number == b.number;
-}
-
-/* Returns a send right to the identity port of FILE, which the caller owns, or null.  */
-static mach_port_t
-identity_of (mach_port_t file)
-{
-  mach_port_t identity, filesystem;
-  ino64_t number;
-
-  if (FORSAKABLE (io_identity (file, &identity, &filesystem, &number)) != 0)
-    return MACH_PORT_NULL;
-  drop_port (filesystem);
-  return identity;
-}
-
-static bool
-same_identity (mach_port_t a, mach_port_t b)
-{
-  mach_port_t first = identity_of (a), second = identity_of (b);
-
-  drop_port (first);
-  drop_port (second);
-  return MACH_PORT_VALID (first) && first == second;
 }
 
 static bool
@@ -258,8 +234,7 @@ is_child (mach_port_t parent, const char *name, uint64_t number, bool is_mount, 
     return number == child.number;
   if (lookup_from (parent, name, HURD_O_NOLINK, 0, &port) != 0)
     return false;
-  same = place_of (port, &place) == 0 && same_place (place, child)
-         && (child.port == MACH_PORT_NULL || same_identity (port, child.port));
+  same = place_of (port, &place) == 0 && same_place (place, child);
   drop_port (port);
   return same;
 }
@@ -331,14 +306,16 @@ name_of_mount (mach_port_t parent, struct place child, char *name)
   return scan_names (parent, true, child, name);
 }
 
-/* Finds the NAME of the mount CHILD in PARENT.  The machine of another mount may be dead, so the
-   first look waits for no mount for long.  */
+/* Finds the NAME of CHILD in PARENT.  The machine of another mount may be dead, so the first look
+   waits for no mount for long.  */
 static int
-name_in_parent (mach_port_t parent, struct place child, char *name)
+name_in_parent (mach_port_t parent, bool is_mount, struct place child, char *name)
 {
   unsigned limit_ms = posix_self ()->request_limit_ms;
   int error;
 
+  if (!is_mount)
+    return scan_names (parent, is_mount, child, name);
   posix_self ()->request_limit_ms = MOUNT_LIMIT_MS;
   error = name_of_mount (parent, child, name);
   posix_self ()->request_limit_ms = limit_ms;
@@ -346,19 +323,6 @@ name_in_parent (mach_port_t parent, struct place child, char *name)
     error = name_of_mount (parent, child, name);
   /* A mount whose lookup a signal has ended may be CHILD.  */
   return error == HURD_ENOENT && posix_signal_came () ? HURD_EINTR : error;
-}
-
-/* Finds the NAME of the mount CHILD in PARENT.  PORT is CHILD's, and stays the caller's.  The roots
-   of two GNU/Hurds often have the same numbers, so their identity ports decide.  A relay can give
-   such a port a second name, and then the numbers must do.  */
-static int
-name_of_root (mach_port_t parent, struct place child, mach_port_t port, char *name)
-{
-  struct place exact = { child.filesystem, child.number, port };
-  int error
-      = child.filesystem < HURD_FSID_RANDOM ? name_in_parent (parent, exact, name) : HURD_ENOENT;
-
-  return error == HURD_ENOENT ? name_in_parent (parent, child, name) : error;
 }
 
 /* Puts "/NAME" in front of the path that begins at *START in BUFFER.  */
@@ -375,28 +339,30 @@ prepend (char *buffer, size_t *start, const char *name)
   return 0;
 }
 
-/* Opens the directory above DIRECTORY for reading.  On success the caller owns *PARENT.  *CROSSED:
-   the step has left a mount.  The numbers of the file systems would not show that for a mount of
-   this machine itself.  */
+/* Replaces *DIRECTORY by the directory above it, opened for reading.  *CROSSED: the step has left a
+   mount.  The numbers of the file systems would not show that for a mount of this machine itself.
+   After an error *DIRECTORY is as before.  */
 static int
-go_up (mach_port_t directory, mach_port_t *parent, bool *crossed)
+go_up (mach_port_t *directory, bool *crossed)
 {
   char rest[HURD_NAME_SIZE];
-  mach_port_t found = MACH_PORT_NULL;
+  mach_port_t found = MACH_PORT_NULL, parent = MACH_PORT_NULL;
   retry_type retry;
-  int error = FORSAKABLE (dir_lookup (directory, "..", HURD_O_READ, 0, &retry, rest, &found));
+  int error = FORSAKABLE (dir_lookup (*directory, "..", HURD_O_READ, 0, &retry, rest, &found));
 
   if (error || !MACH_PORT_VALID (found))
     return error ? error : HURD_EIO;
   *crossed = retry != FS_RETRY_NORMAL;
-  if (!*crossed)
+  if (*crossed)
     {
-      *parent = found;
-      return 0;
+      error = lookup_from (found, "", HURD_O_READ, 0, &parent);
+      drop_port (found);
+      if (error)
+        return error;
     }
-  error = lookup_from (found, "", HURD_O_READ, 0, parent);
-  drop_port (found);
-  return error;
+  drop_port (*directory);
+  *directory = *crossed ? parent : found;
+  return 0;
 }
 
 /* Writes the path from ROOT to DIRECTORY to the end of BUFFER.  A mount of this machine itself
@@ -407,40 +373,31 @@ static int
 path_to_root (mach_port_t directory, struct place root, bool whole, char *buffer, size_t *start)
 {
   struct place here, above;
-  mach_port_t child = MACH_PORT_NULL; /* the last DIRECTORY */
-  size_t at_root = SIZE_MAX;          /* the last *START that was a path from ROOT */
+  size_t at_root = SIZE_MAX; /* the last *START that was a path from ROOT */
   int error = place_of (directory, &here);
 
   while (error == 0)
     {
       char name[NAME_BYTES];
       bool is_root = same_place (here, root), crossed;
-      mach_port_t parent;
 
       if (is_root)
         at_root = *start;
       if (is_root && !whole)
         break;
-      error = go_up (directory, &parent, &crossed);
-      if (error)
-        break;
-      drop_port (child);
-      child = directory;
-      directory = parent;
-      if (is_root && !crossed)
+      error = go_up (&directory, &crossed);
+      if (error || (is_root && !crossed))
         break;
       error = place_of (directory, &above);
       if (error == 0 && !crossed && same_place (above, here))
         error = NOT_BELOW_ROOT;
       if (error == 0)
-        error = crossed || above.filesystem != here.filesystem
-                    ? name_of_root (directory, here, child, name)
-                    : scan_names (directory, false, here, name);
+        error = name_in_parent (directory, crossed || above.filesystem != here.filesystem, here,
+                                name);
       if (error == 0)
         error = prepend (buffer, start, name);
       here = above;
     }
-  drop_port (child);
   drop_port (directory);
   if (at_root == SIZE_MAX || error == HURD_EINTR)
     return error;

@@ -287,8 +287,8 @@ descent_add (struct descent *descent, mach_port_t root)
   io_statbuf_t status;
   int error
       = descent->count < UNCHECKED_MOUNTS ? HURD_ENOENT : FORSAKABLE (io_stat (root, &status));
-  bool is_unique = !error && status.st_fsid >= HURD_FSID_RANDOM;
-  uint64_t number = is_unique ? status.st_fsid << 32 ^ status.st_ino : 0;
+  const uint64_t scatter = 0x9e3779b97f4a7c15;
+  uint64_t number = error ? 0 : status.st_fsid * scatter + status.st_ino;
 
   for (unsigned i = 0; i < descent->count; i++)
     if (number != 0 && descent->roots[i] == number)

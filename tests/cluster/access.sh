@@ -75,6 +75,10 @@ passes "ro: an open for writing that waits holds up no other lookup" on 2 'timeo
 on 1 'kill -KILL $(pidof tmpfs | xargs -n 1 | sort -n | tail -n 1)'
 refused "ro: writing to a device that keeps data" "$erofs" 'echo text >/m/dev/console'
 refused "ro: taking the console's input" "$eacces" 'true </m/dev/console'
+# The terminal server numbers its files by its pid, as a GNU/Hurd's servers do.
+device() { on "$1" "stat -c %d $2/dev/pts"; }
+equal "a server's pid gets its machine's number in st_dev" "$(device 1 '') 1" \
+	"$(device 2 /m | { read -r number; echo $((number & 0xffffffff)) $((number >> 32 > 0)); })"
 hoard=/tests/cluster/hoard
 some='^[1-9][0-9]* locks, [1-9][0-9]* opens$'
 on 1 'mkdir /small && settrans -a /small /hurd/tmpfs --max-bytes=1m && : >/small/file && chmod 600 /small/file' &&
@@ -93,11 +97,19 @@ relayed() # LABEL COMMAND-OF-NODE-3
 	refused "ro, $1: unlinking" "$erofs" 'rm -f /m/n3/srv/third'
 	[ "$1" != relayed ] || equal "ro, $1: node 3 does not reply directly" 'replies, position 0' "$(on 2 "$raw bounce /m/n3/srv third")"
 	refused "ro, $1: node 3 knows a reader, and keeps its console" "$eacces" 'true </m/n3/dev/console'
+	equal "ro, $1: node 3's st_dev is the same by each route" "$(device 1 /n3)" "$(device 2 /m/n3)"
+	passes "... and has another machine's number" test $(($(device 2 /m/n3) >> 32)) != $(($(device 2 /m) >> 32))
 	equal "ro, $1: nothing has changed" 'third third' "$(on 3 'echo $(ls /srv) $(cat /srv/third)')"
 	passes "$1: node 1 itself can write there" on 1 'echo fourth >/n3/srv/third; settrans -g /n3'
 }
 relayed relayed true
 relayed "relayed to a stranger" "sed -i '/node2/d' $peers"
+on 2 'netmsg -s /dev' &&
+	on 3 "netmsg stop; sed '/node1/s/ user=root.*/ user=root ro/' /tmp/peers >$peers; netmsg -s /; settrans -ac /srv/dev netmsg node2" &&
+	on 1 'settrans -a /n3 netmsg node3' || bail_out "node 2 reaches its own files through two relays"
+equal "ro: a machine's own st_dev comes home as it was" "$(device 2 '')" "$(device 2 /m/n3/srv)"
+on 1 'settrans -g /n3'
+on 3 'settrans -g /srv/dev; rm /srv/dev'
 equal "ro: nothing has changed" "$before" "$(state)"
 
 on 1 ": >/srv/open/victim; netmsg stop; sed '/node2/s/ user=root.*/ user=root ro/' /tmp/peers >$peers; netmsg -s /" &&

@@ -235,7 +235,7 @@ struct hurd_timeval
 #define HURD_FSTYPE_MEMFS 0x19
 
 /* A st_fsid from here on is random, so it tells a file system from those of all machines.  A lower
-   one is the pid of its server, which is often the same on two machines.  */
+   one is the pid of its server.  On other machines, netmsg adds an upper half to that.  */
 #define HURD_FSID_RANDOM (1u << 30)
 
 #define HURD_SYMLINK_TRANSLATOR "/hurd/symlink"

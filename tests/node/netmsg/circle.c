@@ -2,10 +2,12 @@
 /* A mount's search for a circle, with the numbers of a GNU/Hurd's file systems.  This program
    stands for the file servers.  The mount's parent lies below the top of another file system.  That
    top and the mount's root have the same status, but different identity ports.  The C library's
-   lookup gets such a root for each name of a path.  Its getcwd meets two real mounts that have the
-   same status.  */
+   lookup gets such a root for each name of a path.  Each status comes from one machine, or from
+   another one each time.  */
 #include "netmsg/mount_circle.h"
 
+#include "netmsg/device_numbers.h"
+#include "netmsg/file_messages.h"
 #include "netmsg/root.h"
 #include "tests/node/new_port.h"
 #include "tests/node/posix/check.h"
@@ -15,18 +17,16 @@
 #include <hurd.h>
 #include <hurd/fs.h>
 #include <hurd/io.h>
-#include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 enum { EXT2FS_PID = 5, EXT2FS_ROOT = 2 };
 
 __typeof__ (io_stat) __real_io_stat, __wrap_io_stat;
-__typeof__ (dir_lookup) __real_dir_lookup, __wrap_dir_lookup;
+__typeof__ (dir_lookup) __wrap_dir_lookup;
 
 static mach_port_t top;
-static uint64_t file_system; /* 0: the real servers answer */
-static io_statbuf_t tmpfs;   /* of the root directory */
+static uint64_t file_system;
+static uint32_t machine, next_machine; /* stands for a key; its step from one status to the next */
 
 mach_port_t
 root_file_identity (mach_port_t file)
@@ -47,8 +47,6 @@ __wrap_dir_lookup (mach_port_t directory, const char *path, int flags, mode_t mo
 {
   const char *slash = strchr (path, '/');
 
-  if (file_system == 0)
-    return __real_dir_lookup (directory, path, flags, mode, retry, rest, found);
   strcpy (rest, slash != NULL ? slash + 1 : "");
   *retry = directory == top ? FS_RETRY_NORMAL : FS_RETRY_REAUTH;
   *found = root_file_identity (top);
@@ -58,15 +56,21 @@ __wrap_dir_lookup (mach_port_t directory, const char *path, int flags, mode_t mo
 kern_return_t
 __wrap_io_stat (mach_port_t file, io_statbuf_t *status)
 {
-  if (file_system == 0)
-    {
-      kern_return_t result = __real_io_stat (file, status);
+  const uint32_t own = 0;
+  struct
+  {
+    mach_msg_header_t header;
+    struct int_item result;
+    mach_msg_type_t type;
+    io_statbuf_t status;
+  } reply = { { .msgh_size = sizeof reply, .msgh_id = IO_STAT + REPLY_OFFSET },
+              int_item (0),
+              ITEM_TYPE (MACH_MSG_TYPE_INTEGER_64, 64, sizeof *status / 8),
+              { .st_fsid = file_system, .st_ino = EXT2FS_ROOT } };
 
-      if (status->st_fsid != tmpfs.st_fsid)
-        status->st_fsid = EXT2FS_PID;
-      return result;
-    }
-  *status = (io_statbuf_t){ .st_fsid = file_system, .st_ino = EXT2FS_ROOT };
+  machine += next_machine;
+  device_numbers_translate (&reply.header, (uint8_t *)&machine, (const uint8_t *)&own);
+  *status = reply.status;
   return KERN_SUCCESS;
 }
 
@@ -87,36 +91,20 @@ descend (uint64_t number)
   return openat (fd, "1/2/3/4/5/file", O_PATH) < 0 ? errno : 0;
 }
 
-/* Tells whether getcwd finds PATH.  fchdir leaves it no hint.  */
-static bool
-knows_way_to (const char *path)
-{
-  char found[64];
-
-  return fchdir (open (path, O_RDONLY)) == 0 && getcwd (found, sizeof found) != NULL
-         && strcmp (found, path) == 0;
-}
-
-static void
-test_neighbours (void)
-{
-  file_system = 0;
-  system ("for d in /tmp/twins/a /tmp/twins/b; do mkdir -p $d; settrans -a $d /hurd/tmpfs; done");
-  check (knows_way_to ("/tmp/twins/a") && knows_way_to ("/tmp/twins/b"),
-         "getcwd tells two machines' disks apart", "it names the other mount");
-  chdir ("/");
-  system ("settrans -fg /tmp/twins/a; settrans -fg /tmp/twins/b; rm -r /tmp/twins");
-}
-
 int
 main (void)
 {
+  io_statbuf_t tmpfs = { 0 };
+
   top = new_port ();
   __real_io_stat (getcrdir (), &tmpfs);
+  next_machine = 1;
   check (finds_circle (tmpfs.st_fsid), "the status of tmpfs shows a circle", "it does not");
   check (!finds_circle (EXT2FS_PID), "two machines' disks are no circle", "the mount is hidden");
   check (descend (tmpfs.st_fsid) == ELOOP, "a lookup ends a circle of tmpfs", "%m");
   check (descend (EXT2FS_PID) == 0, "... but passes several machines' disks", "%m");
-  test_neighbours ();
+  next_machine = 0;
+  check (finds_circle (EXT2FS_PID), "one machine's disk shows a circle", "it does not");
+  check (descend (EXT2FS_PID) == ELOOP, "... which a lookup ends", "%m");
   return check_result ("netmsg-circle");
 }
