@@ -97,6 +97,9 @@ try_write (struct parked *request, struct channel *out)
       request->done += taken;
       if (taken && request->socket->end)
         clock_gettime (CLOCK_REALTIME, &request->socket->end->fifo->written);
+      /* A crowded pool can take the room away and give it back, without any read.  */
+      if (error == HURD_EAGAIN && !channel_has_room (out, PFLOCAL_ATOMIC_BYTES))
+        edges_renew (&request->socket->edges, HURD_SELECT_WRITE);
       /* If some bytes were written before the error, the answer is their number.  */
       if (error == HURD_EAGAIN && !(request->never_waits && request->done))
         return error;

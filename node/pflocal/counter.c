@@ -34,6 +34,7 @@ ring (struct counter *counter)
     return;
   int64_t times = counter->interval_ns ? 1 + late / counter->interval_ns : 1;
   counter->value += (uint64_t)times;
+  counter->touched = true;
   counter->next_ns = counter->interval_ns ? counter->next_ns + times * counter->interval_ns : 0;
 }
 

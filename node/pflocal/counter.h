@@ -14,8 +14,9 @@ struct counter
   uint64_t value; /* at most COUNTER_MAX */
   bool takes_one; /* a read takes 1, not all */
   bool is_timer;
-  bool takes_dates;             /* an absolute time is a time of day */
-  clockid_t clock;              /* of a timer */
+  bool touched;     /* has rung since the waiting requests were last tried; the user clears it */
+  bool takes_dates; /* an absolute time is a time of day */
+  clockid_t clock;  /* of a timer */
   int64_t next_ns, interval_ns; /* on that clock; NEXT_NS is 0 if the timer is stopped */
 };
 #define COUNTER_MAX (UINT64_MAX - 1)

@@ -288,7 +288,7 @@ was_touched (const struct parked *request)
 {
   const struct socket *socket = request->socket;
   return socket->touched || (socket->in && socket->in->touched)
-         || (socket->out && socket->out->touched)
+         || (socket->out && socket->out->touched) || (socket->counter && socket->counter->touched)
          || (request->to
              && (!request->to->bound || request->to->bound->touched
                  || (request->to->bound->in && request->to->bound->in->touched)));
@@ -313,6 +313,8 @@ untouch (struct socket *socket)
     socket->in->touched = false;
   if (socket->out)
     socket->out->touched = false;
+  if (socket->counter)
+    socket->counter->touched = false;
 }
 
 void
@@ -322,7 +324,8 @@ parked_for_each_cargo (void (*visit) (const struct cargo *cargo))
     visit (&request->cargo);
 }
 
-/* An answered request may make another one possible, so this repeats until nothing changes.  */
+/* An answered request, or a part of a write, may make another request possible.  So this repeats
+   until nothing changes.  */
 void
 parked_retry (void)
 {
@@ -340,14 +343,14 @@ parked_retry (void)
           if (late && request->kind == WAIT_RECEIVE)
             request->flags &= ~HURD_MSG_WAITALL; /* what has come is the answer */
           line.may_be_timed |= is_timed (request);
-          if (timer_left_ns (request) == 0)
-            request->socket->touched = true; /* later requests find that it has rung already */
-          if (late || was_touched (request) || request->was_cramped != is_cramped (request))
+          if (late || timer_left_ns (request) == 0 || was_touched (request)
+              || request->was_cramped != is_cramped (request))
             {
+              size_t done = request->done;
               /* A client may have died while it waited.  It must not receive data.  */
               error = client_is_dead (request) ? HURD_EINTR : try_once (request);
               tried = true;
-              again = again || late || error != HURD_EAGAIN;
+              again = again || late || error != HURD_EAGAIN || request->done != done;
             }
           if (error == HURD_EAGAIN && !late)
             {

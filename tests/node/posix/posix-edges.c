@@ -249,6 +249,58 @@ test_timer_of_two (void)
   check (woken == 2, "a timer wakes all that wait for it", "%d of 2", woken);
 }
 
+/* timerfd_gettime can be the first to find that the timer has rung.  */
+static void
+test_watched_timer (void)
+{
+  enum { TRIES = 10, RING_NS = 40000000 };
+  int timer = timerfd_create (CLOCK_MONOTONIC, 0), status = 0;
+
+  for (int i = 0; i < TRIES && status == 0; i++)
+    {
+      struct itimerspec left = { .it_value = { 0, RING_NS } };
+      if (fork () == 0)
+        {
+          alarm (WAIT_MS / 1000);
+          _exit (read (timer, bytes, sizeof bytes) <= 0);
+        }
+      timerfd_settime (timer, 0, &left, NULL);
+      while (timerfd_gettime (timer, &left) == 0 && left.it_value.tv_nsec)
+        continue;
+      wait (&status);
+    }
+  check (status == 0, "a timer wakes its reader while another process looks at it", "status %#x",
+         status);
+}
+
+/* The pauses put the select before the write in the server.  Each other order gives an event
+   too.  */
+static void
+test_part_of_write (void)
+{
+  enum { PAUSE_US = 100000 };
+  int ends[2];
+
+  pipe (ends);
+  write (ends[1], bytes, sizeof bytes);
+  watch (ends[0], EPOLLIN);
+  next (WAIT_MS);
+  if (fork () == 0)
+    {
+      usleep (PAUSE_US);
+      _exit (write (ends[1], bytes, sizeof bytes / 2) < 0);
+    }
+  if (fork () == 0)
+    {
+      usleep (2 * PAUSE_US);
+      _exit (read (ends[0], bytes, sizeof bytes / 4) < 0);
+    }
+  check (comes (EPOLLIN), "a part of a waiting write is an event", "none came");
+  read (ends[0], bytes, sizeof bytes / 2);
+  while (wait (NULL) > 0)
+    continue;
+}
+
 static void
 test_refusals (void)
 {
@@ -275,6 +327,8 @@ main (void)
   test_passed_descriptor ();
   test_counters ();
   test_timer_of_two ();
+  test_watched_timer ();
+  test_part_of_write ();
   test_refusals ();
   return check_result ("posix-edges");
 }

@@ -8,6 +8,7 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/epoll.h>
 #include <sys/ioctl.h>
 #include <sys/select.h>
 #include <sys/socket.h>
@@ -314,6 +315,27 @@ test_crowd (void)
   close (ends[0]), close (ends[1]), close (pair[0]), close (pair[1]);
 }
 
+/* The pipes shrink and grow again between two calls of epoll_wait.  */
+static void
+test_edge_after_crowd (void)
+{
+  static char data[PIECE_BYTES];
+  struct epoll_event event = { .events = EPOLLOUT | EPOLLET };
+  int readers[CROWD_MAX], ends[2], epoll = epoll_create1 (0);
+
+  pipe2 (ends, O_NONBLOCK);
+  write (ends[1], data, sizeof data);
+  epoll_ctl (epoll, EPOLL_CTL_ADD, ends[1], &event);
+  epoll_wait (epoll, &event, 1, SILENT_LIMIT_MS);
+  int count = crowd_pipes (readers);
+  long written = write (ends[1], data, sizeof data);
+  while (count > 0)
+    close (readers[--count]);
+  check (written == -1 && epoll_wait (epoll, &event, 1, SILENT_LIMIT_MS) == 1,
+         "EPOLLET tells a refused writer that its pipe has grown", "%ld bytes written", written);
+  close (epoll), close (ends[0]), close (ends[1]);
+}
+
 /* Asks FILE to take as much as a pipe holds, and does not wait for the answer.  */
 static void
 ask_write (mach_port_t file, mach_port_t reply)
@@ -456,6 +478,7 @@ main (void)
   test_poll ();
   test_receive_all ();
   test_crowd ();
+  test_edge_after_crowd ();
   test_interrupted_write ();
   test_cancelled_writes ();
   test_leaks ();
