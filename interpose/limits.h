@@ -10,7 +10,6 @@
 #define SPARE_PROXIES_MAX 256 /* used ports that are kept for the next proxies */
 #define IDLE_LEADERS_MAX 8    /* threads that are kept for the next send that lasts long */
 #define SENDERS_MAX 512       /* threads that wait for room in a port, each with one message */
-#define PASSERS_MAX 16        /* threads that pass on what waited for something else than room */
 #define WAITING_PAUSE 2  /* messages that wait for one port before its senders have to wait too */
 #define WAITING_RESUME 0 /* messages that wait when its senders may go on */
 #define UREFS_KEPT_MAX 1000     /* user references of one right; the kernel counts up to 65534 */
@@ -31,6 +30,10 @@
 /* Most threads in gsync_wait, and most in other kernel calls.  One task may use half of what the
    others leave.  */
 #define KERNEL_CALLS_MAX 2048
+
+/* Most threads that pass on what waited for something else than room.  Each call that stays in the
+   kernel may keep one of them, and 16 are left then.  */
+#define PASSERS_MAX (2 * KERNEL_CALLS_MAX + 16)
 
 /* The queue limit of a port while we put its waiting messages in.  */
 #define PORT_ROOM MACH_PORT_QLIMIT_MAX

@@ -213,6 +213,16 @@ relay_pass_soon (struct interposer *interposer, struct known_port *known)
 }
 
 void
+relay_hand_over (struct interposer *interposer, struct known_port *known)
+{
+  known->draining = false;
+  if (known->waiting.first != NULL)
+    relay_pass_soon (interposer, known);
+  else if (!known->held)
+    resume_senders (interposer, known);
+}
+
+void
 relay_put_back (struct interposer *interposer, struct queued_message *queued, mach_port_t port,
                 mach_msg_type_name_t disposition)
 {

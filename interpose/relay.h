@@ -73,6 +73,10 @@ void relay_request (struct interposer *interposer, struct known_port *known, str
 void relay_pass_waiting (struct interposer *interposer, struct known_port *known);
 void relay_pass_soon (struct interposer *interposer, struct known_port *known);
 
+/* Lets other messages reach KNOWN while the calling thread makes a call that may last.  One of them
+   may be the only one that can end the call.  */
+void relay_hand_over (struct interposer *interposer, struct known_port *known);
+
 /* Ends the waits (gsync_wait) of threads of HOLDER's task, which are calls through us.  The
    threads return, check their condition, and wait again if necessary.  Returns false if there
    were none.  */

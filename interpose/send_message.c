@@ -267,9 +267,7 @@ begin_call (struct interposer *interposer, struct kernel_call *call, struct know
   known->busy = translation->reply == NULL;
   if (translation->reply == NULL)
     return;
-  known->draining = false;
-  if (known->waiting.first != NULL)
-    relay_pass_soon (interposer, known);
+  relay_hand_over (interposer, known);
   if (!is_quick (translation->header->msgh_id))
     call->thread = threads_get_self ();
   translation->reply->call = call;

@@ -143,6 +143,8 @@ out=$(on 1 60 ": >/tmp/out; $t/rpctrace-waits /tmp/enough >/tmp/out & $(await be
 	: >/tmp/enough; until grep wrong /tmp/out; do sleep 0.2; done" 2>&1)
 contains "rpctrace does not attach to a task that cannot be stopped" '^rpctrace: process [0-9]+ cannot be stopped: .* status 125 ' "$(xargs <<<"$out")"
 contains "and the task continues" '^waits: [1-9][0-9]* calls, 0 wrong, 0 waits over$' "$out"
+equal "waits that have lined up in the tracer do not keep their wake-up out" 'queued: 20 rounds, 40 woken' \
+	"$(on 1 60 "rpctrace -o /tmp/o $t/rpctrace-queued" 2>&1)"
 out=$(on 1 60 "mkfifo /tmp/crowd; rpctrace -o /tmp/o sh -c '$t/rpctrace-crowd; echo >/tmp/crowd; read _ </tmp/crowd' & read _ </tmp/crowd
 	portinfo \$(ps | sed -n \"s/^ *\([0-9]*\) *\$! .*[r]pctrace -o .*/\1/p\" | tail -n 1) | tail -n 1; echo >/tmp/crowd; wait \$!" 2>&1)
 # Ports of the program that has just ended can still be there.
