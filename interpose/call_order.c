@@ -67,20 +67,18 @@ call_order_hold (struct interposer *interposer, struct known_port *known, struct
   return true;
 }
 
-/* Passes CALLS on, and frees it.  */
+/* Passes CALLS on, and frees it.  All of them join the port's queue first: this thread may meet a
+   call there that lasts, and then another thread must find them.  */
 static void
 pass_calls (struct interposer *interposer, struct fenced_calls *calls)
 {
   struct known_port *known = calls->known;
-  struct queued_message *queued;
 
-  while ((queued = queue_take (&calls->queue)) != NULL)
-    {
-      relay_request (interposer, known, queued->from, NULL, MACH_PORT_NULL, &queued->header);
-      queued_free (&interposer->ports, queued);
-    }
+  while (calls->queue.first != NULL)
+    queue_move (&calls->queue, &calls->queue.first, &known->waiting);
   free (calls);
   known->fenced--;
+  relay_pass_waiting (interposer, known);
   known->pins--;
   ports_look_later (&interposer->ports, known);
 }

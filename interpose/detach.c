@@ -272,6 +272,8 @@ release (struct interposer *interposer, struct known_port *known)
 {
   known->held = false;
   pause_senders (interposer, known, false);
+  if (known->waiting.first != NULL) /* a dead port, too, is only freed without messages */
+    relay_pass_soon (interposer, known);
   return false;
 }
 
@@ -311,8 +313,6 @@ has_calls (struct interposer *interposer, struct known_port *known)
   for (struct proxy *proxy = known->proxies; proxy != NULL && !waits; proxy = proxy->next)
     waits = mach_port_get_receive_status (mach_task_self (), proxy->port, &status) == KERN_SUCCESS
             && status.mps_msgcount > 0;
-  if (waits && !known->busy && known->waiting.first != NULL)
-    relay_pass_soon (interposer, known);
   return waits;
 }
 

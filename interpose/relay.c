@@ -266,24 +266,6 @@ answer_came (struct interposer *interposer, struct proxy *proxy, mach_msg_header
   send_once_used (&interposer->ports, proxy);
 }
 
-void
-relay_request (struct interposer *interposer, struct known_port *known, struct holder *from,
-               struct proxy *proxy, mach_port_t send_once, mach_msg_header_t *header)
-{
-  if (!known->dead && is_passable (known) && known->waiting.first == NULL)
-    {
-      pass (interposer, known, from, send_once, false, header);
-      if (known->waiting.first != NULL) /* others came during the translation */
-        relay_pass_waiting (interposer, known);
-      return;
-    }
-  queue_put (&known->waiting, header, from, send_once);
-  if (known->waiting.count >= WAITING_PAUSE && !interposer->recalling && proxy != NULL)
-    proxy_pause (&interposer->ports, proxy, true);
-  if (!known->busy)
-    relay_pass_waiting (interposer, known);
-}
-
 static void
 request_came (struct interposer *interposer, struct proxy *proxy, mach_msg_header_t *header)
 {
@@ -301,7 +283,20 @@ request_came (struct interposer *interposer, struct proxy *proxy, mach_msg_heade
       call_order_note_send_once (interposer, proxy->holder);
     }
   if (!call_order_hold (interposer, known, proxy->holder, header))
-    relay_request (interposer, known, proxy->holder, proxy, send_once, header);
+    {
+      if (is_passable (known) && known->waiting.first == NULL)
+        {
+          pass (interposer, known, proxy->holder, send_once, false, header);
+          if (known->waiting.first != NULL) /* others came during the translation */
+            relay_pass_waiting (interposer, known);
+          return;
+        }
+      queue_put (&known->waiting, header, proxy->holder, send_once);
+    }
+  if (known->waiting.count >= WAITING_PAUSE && !interposer->recalling)
+    proxy_pause (&interposer->ports, proxy, true);
+  if (!known->busy)
+    relay_pass_waiting (interposer, known);
 }
 
 static void

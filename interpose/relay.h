@@ -62,12 +62,6 @@ struct interposer
 /* Handles HEADER, which was received, and consumes its rights and memory.  */
 void relay_message (struct interposer *interposer, mach_msg_header_t *header);
 
-/* Passes HEADER, a received request of FROM, on to KNOWN, or makes it wait for its turn.  It goes
-   by SEND_ONCE if that is not null.  Consumes that right, and HEADER's rights and memory.  PROXY,
-   unless NULL, is paused if too many messages wait.  Releases the lock meanwhile.  */
-void relay_request (struct interposer *interposer, struct known_port *known, struct holder *from,
-                    struct proxy *proxy, mach_port_t send_once, mach_msg_header_t *header);
-
 /* Sends the messages that wait for KNOWN, as long as it has room.  A call in the kernel may take
    long; relay_pass_soon leaves that to another thread.  Releases the lock meanwhile.  */
 void relay_pass_waiting (struct interposer *interposer, struct known_port *known);

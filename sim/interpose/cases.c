@@ -9,6 +9,7 @@
 #include "interpose/message_ids.h"
 #include "sim/interpose/coroutines.h"
 #include "sim/interpose/messages.h"
+#include "sim/interpose/moments.h"
 #include "sim/interpose/posix_threads.h"
 #include "sim/interpose/processes.h"
 #include "sim/interpose/side.h"
@@ -576,6 +577,8 @@ static const struct
   { "many-lasting-calls", many_lasting_calls },
   { "wait-without-threads", wait_without_threads },
   { "wait-without-reply-port", wait_without_reply_port },
+  { "fence-behind-waits", moments_fence_behind_waits },
+  { "end-during-detach", moments_end_during_detach },
 };
 
 void
