@@ -25,7 +25,7 @@ struct posix_process posix_process = { .pid = 2 };
 static struct client client;
 static bool has_task;
 static mk_name our_task;
-static struct open_port opened;
+static mach_port_t opened;
 static struct posix_thread only_thread;
 
 /* --- The rest of the library ------------------------------------------------------------------ */
@@ -117,10 +117,6 @@ sys_getpid (void)
 {
   return posix_process.pid;
 }
-void
-open_port_put (struct open_port *port)
-{
-}
 
 static mach_port_t
 give_away (void)
@@ -140,17 +136,14 @@ root_directory (void)
   return give_away ();
 }
 
-struct open_port *
-fd_get (int fd)
+mach_port_t
+fd_share (int fd)
 {
   dr_assert (has_task);
-  return fd >= 0 && fd < FDS ? &opened : NULL;
-}
-
-struct open_port *
-fd_get_named (int fd)
-{
-  return fd_get (fd);
+  if (fd < 0 || fd >= FDS)
+    return MACH_PORT_NULL;
+  refer_port (opened);
+  return opened;
 }
 
 kern_return_t
@@ -294,14 +287,14 @@ begin (void)
   client_give (&client, signal_state.message_port, MK_MAKE_SEND);
   if (has_task)
     client_give (&client, our_task, MK_MAKE_SEND);
-  opened = (struct open_port){ .port = client_right_to_own (&client, 1) };
+  opened = client_right_to_own (&client, 1);
 }
 
 static void
 end (void)
 {
   client_end (&client);
-  mach_port_deallocate (MACHINE_SELF, opened.port);
+  mach_port_deallocate (MACHINE_SELF, opened);
   mk_mod_refs (machine_task (), signal_state.message_port, MK_RECEIVE, -1);
   mk_mod_refs (machine_task (), our_task, MK_RECEIVE, -1);
   machine_end ();
