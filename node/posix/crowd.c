@@ -10,7 +10,9 @@
 #include <sys/param.h>
 #include <sys/syscall.h>
 #include <hurd/process.h>
+#include <mach/gnumach.h>
 #include <mach/mach_host.h>
+#include <mach/vm_statistics.h>
 
 enum {
   TASK_BYTES = 448 << 10, /* a machine is crowded if it has less memory for each task */
@@ -23,6 +25,9 @@ enum {
   SLOW_ANSWER_MS = 100,
   PAUSE_PER_ANSWER = 40, /* times the duration of a slow answer */
   PAUSE_MAX_MS = 20000,
+  SHORT_PERCENT = 16, /* with less free memory, init ends programs */
+  SHORT_TASKS = 64,   /* fewer cannot fork faster than init ends them */
+  SHORT_PAUSE_MS = 2000,
 };
 
 static struct
@@ -35,6 +40,7 @@ static struct
 struct census
 {
   long tasks, load;
+  uint64_t memory_bytes;
   long room; /* for more tasks until the machine is crowded; negative if it has too many */
 };
 
@@ -57,6 +63,7 @@ take_census (void)
   drop_port (host);
   return (struct census){ .tasks = set.task_count,
                           .load = set.load_average / LOAD_SCALE,
+                          .memory_bytes = machine.memory_size,
                           .room = (long)(machine.memory_size / TASK_BYTES) - set.task_count };
 }
 
@@ -87,21 +94,55 @@ pause_ms (long load)
   return MIN (MAX (for_server, for_load), PAUSE_MAX_MS);
 }
 
+static void
+rest_ms (long ms)
+{
+  struct timespec rest = { ms / 1000, ms % 1000 * NS_PER_MS };
+
+  while (ms > 0 && posix_syscall (SYS_nanosleep, (long)&rest, (long)&rest, 0, 0, 0, 0) == -EINTR)
+    ;
+}
+
+/* The kernel's cache counts as free memory.  */
+static bool
+memory_is_short (const struct census *now)
+{
+  struct vm_statistics pages;
+  struct vm_cache_statistics files;
+
+  if (now->tasks < SHORT_TASKS || vm_statistics (mach_task_self (), &pages)
+      || vm_cache_statistics (mach_task_self (), &files))
+    return false;
+  return ((uint64_t)pages.free_count + files.cache_count) * vm_page_size
+         < now->memory_bytes / 100 * SHORT_PERCENT;
+}
+
+/* New children would take the memory faster than init frees it, and the machine would stop.  */
+static void
+await_memory (const struct census *now)
+{
+  if (!memory_is_short (now) || group_is_small ())
+    return;
+  for (long ms = 0; ms < PAUSE_MAX_MS && memory_is_short (now); ms += SHORT_PAUSE_MS)
+    rest_ms (SHORT_PAUSE_MS);
+}
+
 /* The kernel prefers new threads, and the more so the higher the load is.  A stream of new
    processes would keep all others from running.  So late parents wait.  The parent that began the
    work is not late: it starts many busy children without a pause.  */
 void
 posix_pace_fork (void)
 {
-  if (parent.was_refused || (parent.has_forked && !parent.is_late))
+  if (parent.was_refused)
     return;
   struct census now = take_census ();
-  parent.has_forked = true;
-  parent.is_late = now.tasks >= MANY_TASKS;
-  long ms = parent.is_late ? pause_ms (now.load) : 0;
-  struct timespec rest = { ms / 1000, ms % 1000 * NS_PER_MS };
-  while (ms > 0 && posix_syscall (SYS_nanosleep, (long)&rest, (long)&rest, 0, 0, 0, 0) == -EINTR)
-    ;
+  if (!parent.has_forked || parent.is_late)
+    {
+      parent.has_forked = true;
+      parent.is_late = now.tasks >= MANY_TASKS;
+      rest_ms (parent.is_late ? pause_ms (now.load) : 0);
+    }
+  await_memory (&now);
 }
 
 bool
