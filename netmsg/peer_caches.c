@@ -8,6 +8,7 @@
 #include "notices.h"
 #include "root.h"
 #include "service.h"
+#include "system.h"
 
 #include <fcntl.h>
 #include <hurd.h>
@@ -186,7 +187,8 @@ step (struct walk *walk, const char *name, int flags)
   string_t padded = "", retry_name;
   mach_port_t file;
   retry_type retry;
-  int error = dir_lookup (walk->file, strcpy (padded, name), flags, 0, &retry, retry_name, &file);
+  int asked = ON_HURD ? flags : flags | PROMISE_OPEN_FOR_CACHE;
+  int error = dir_lookup (walk->file, strcpy (padded, name), asked, 0, &retry, retry_name, &file);
 
   move_to (walk, error == 0 ? file : MACH_PORT_NULL);
   return error != 0 ? error == WIRE_ENOENT

@@ -22,6 +22,10 @@ enum {
 #define PROMISE_NAME_BYTES 1024
 #define PROMISE_CONTENTS_BYTES 24576
 
+/* A flag of dir_lookup: a cache will keep the open, and can do without it.  tmpfs answers ENFILE
+   while opens are scarce.  The Hurd's servers do not know the flag.  */
+#define PROMISE_OPEN_FOR_CACHE 0x40000000
+
 typedef char promise_name_t[PROMISE_NAME_BYTES];
 typedef const char *const_promise_name_t;
 typedef char promise_contents_t[PROMISE_CONTENTS_BYTES];

@@ -399,6 +399,8 @@ lookup_open (struct node *node, struct surroundings *around, struct ids *ids, in
       result->port_type = MACH_MSG_TYPE_COPY_SEND;
       return 0;
     }
+  if (flags & PROMISE_OPEN_FOR_CACHE && !ids_are_unlimited (ids) && accounts_are_scarce ())
+    return HURD_ENFILE;
   error_t error = made ? 0 : lookup_check_open (node, ids, flags);
   if (!error && (flags & HURD_O_TRUNC) && S_ISREG (node->mode) && !made)
     error = truncate_all (node);

@@ -68,14 +68,15 @@ on 1 'mkdir /s/one /s/two && : >/s/one/f && ln /s/one/f /s/two/f' && [ "$(on 2 "
 	on 1 'settrans /s/one/f /hurd/fifo' || bail_out "a file that node 2 has listed becomes a pipe"
 equal "all directories of a file show its new type" pp "$(on 2 "$types")"
 
-on 1 'mkdir /s/many && cd /s/many && for i in $(seq 220); do : >$i; done' || bail_out "node 1 makes many files"
+make_many() { on 1 'mkdir /s/many && cd /s/many && for i in $(seq 220); do : >$i; done' || bail_out "node 1 makes many files"; }
+make_many
 equal "a cache does not use up its user's opens" 220 "$(on 2 60 'ls -ln /m/many | grep -c ^-')"
 
 on 1 'echo old >/s/f' && on 2 'cat /m/f /m/f; test ! -e /m/g' >/dev/null || bail_out "node 2 caches a file"
 on 1 'settrans -fg /s; settrans -ac /s /hurd/tmpfs && echo new >/s/f && echo made >/s/g'
 equal "a server that restarts has promised nothing" 'new made' "$(on 2 'cat /m/f /m/g' | xargs)"
 
-serve_new --no-promises
+serve_new '--no-promises --max-bytes=4m'
 equal "without promises, a machine sees its own changes at once" 'same-files: ok' \
 	"$(on 2 90 '/tests/cluster/same-files 2 25 /m/d /plain/d')"
 on 1 'mkdir -p /s/a/b && echo 1 >/s/a/b/f && ln -s b /s/a/link'
@@ -90,6 +91,9 @@ before=$(counted 'of [0-9]+ questions')
 on 2 'for i in $(seq 50); do test -s /m/a/c/f; done'
 passes "... and unchanged files are answered from memory" test $(($(counted 'of [0-9]+ questions') - before)) -gt 80
 contains "netmsg status tells of the notices" 'by notices of changes' "$(on 2 'netmsg status')"
+make_many
+equal "that cache does not use up its user's opens either, by two names for each file" '90 90 220' \
+	"$(on 2 60 'for d in many/?? many/./?? many; do ls -ln /m/$d | grep -c ^-; done' | xargs)"
 
 serve_new ''
 on 1 'echo 1 >/s/f; sleep 1' && on 2 'cat /m/f; exec 3>/m/d/kept; for i in $(seq 9); do echo $i >&3; done; netmsg stop; exec 3>&-' >/dev/null
