@@ -169,6 +169,15 @@ bridge_note (struct bridge *bridge, mach_port_t port, uint32_t *number)
   return &proxy->note;
 }
 
+void
+bridge_close_on_arrival (struct bridge *bridge, mach_port_t port)
+{
+  struct proxy *proxy = proxies_by_port (&bridge->proxies, port);
+
+  if (proxy != NULL)
+    proxy->arrives_closed = true;
+}
+
 unsigned
 bridge_spare_ports (const struct bridge *bridge)
 {

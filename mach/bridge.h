@@ -173,6 +173,10 @@ bool bridge_has_room (struct bridge *bridge, mach_port_t port);
    note lives as long as the proxy, so do not keep it.  NULL: PORT is no proxy port.  */
 struct proxy_note *bridge_note (struct bridge *bridge, mach_port_t port, uint32_t *number);
 
+/* Gives the port of the proxy PORT a queue limit of 0 if its receive right comes to this machine.
+   No budget could count what a peer has asked a server to send there.  */
+void bridge_close_on_arrival (struct bridge *bridge, mach_port_t port);
+
 /* Makes a send right to the proxy PORT, which the caller owns.  MACH_PORT_NULL: PORT is no proxy
    port, or the kernel has no room.  */
 mach_port_t bridge_make_send (struct bridge *bridge, mach_port_t port);

@@ -387,6 +387,7 @@ bridge_deliver (struct bridge *bridge, const struct rights_action *action)
     }
   if (action->source != 0)
     bridge->driver.arriving (bridge->driver.ctx, &action->key, given.message);
+  bridge_note_refill (bridge, action, caused_bytes);
   treatment = bridge_judge (bridge, action, &given);
   if (treatment.refusal == 0 && peer != NULL
       && !bridge_admits (bridge, action, peer, caused_bytes,

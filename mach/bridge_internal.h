@@ -91,6 +91,11 @@ bool bridge_memory_is_short (const struct bridge *bridge, unsigned part);
    Call it before the message is built.  */
 uint64_t bridge_caused_bytes (const struct bridge *bridge, const struct rights_action *action);
 
+/* Notes the message of ACTION, with its CAUSED_BYTES, if it is this machine's own and its port is
+   just arriving.  It then counts for the peer that brings the receive right.  */
+void bridge_note_refill (struct bridge *bridge, const struct rights_action *action,
+                         uint64_t caused_bytes);
+
 /* Counts the message of ACTION among the unread ones of PEER, its sender, with its CAUSED_BYTES.
    QUEUES: the message goes straight to its port.  False: the message must be refused.  */
 bool bridge_admits (struct bridge *bridge, const struct rights_action *action,

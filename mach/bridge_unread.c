@@ -33,10 +33,10 @@ kernel_bytes (const struct wire_message *message)
   return bytes;
 }
 
-/* The kernel returns dirty pages to their object's port.  No proxy counts them once that receive
-   right is on this machine.  */
+/* No proxy counts for a port once its receive right is on this machine.  Returns the bytes of the
+   messages that wait in such ports, and of the dirty pages that the kernel will return to them.  */
 static uint64_t
-returnable_bytes (const struct bridge *bridge, const struct rights_action *action)
+moved_bytes (const struct bridge *bridge, const struct rights_action *action)
 {
   const struct wire_message *message = action->message;
   uint64_t bytes = 0;
@@ -52,6 +52,8 @@ returnable_bytes (const struct bridge *bridge, const struct rights_action *actio
                 ? proxies_by_number (&bridge->proxies, right->proxy)
                 : NULL;
 
+      if (proxy != NULL)
+        bytes += proxy->refill_bytes;
       if (proxy != NULL && proxy->memory)
         bytes += controls_dirty_bytes_of (&bridge->controls, proxy->port);
     }
@@ -64,7 +66,20 @@ bridge_caused_bytes (const struct bridge *bridge, const struct rights_action *ac
   const struct wire_right *reply = &action->message->reply;
   bool replies_here = reply->disposition == WIRE_SEND && reply->reference == WIRE_LOCAL;
 
-  return (replies_here ? vm_page_size : 0) + returnable_bytes (bridge, action);
+  return (replies_here ? vm_page_size : 0) + moved_bytes (bridge, action);
+}
+
+/* bridge_admits counts a peer's own messages.  */
+void
+bridge_note_refill (struct bridge *bridge, const struct rights_action *action,
+                    uint64_t caused_bytes)
+{
+  struct proxy *proxy = action->always && action->source == 0
+                            ? proxies_by_number (&bridge->proxies, action->to.proxy)
+                            : NULL;
+
+  if (proxy != NULL)
+    proxy->refill_bytes += kernel_bytes (action->message) + caused_bytes;
 }
 
 /* Notes a message of BYTES.  Returns whether the memory was short at the last look.  */

@@ -21,6 +21,7 @@
 /* Items of requests.  */
 enum {
   ITEM_PARENT = 0,   /* of fsys_getroot and file_reparent: the directory above the root */
+  ITEM_WATCHER = 0,  /* of file_notice_changes and dir_notice_changes */
   GETROOT_UIDS = 1,  /* of the program that looks the root up */
   EXEC_OLD_TASK = 1, /* netmsg there puts a task of its own kernel in this place */
 };
@@ -218,6 +219,30 @@ misuses_reply (struct service *service, const struct peer *peer, const mach_msg_
          && !is_proxy (service, request->msgh_local_port);
 }
 
+/* Keeps PORT from taking messages on this machine, if it is MEMBER's own.  False: it is not.  */
+static bool
+close_own_port (struct service *service, const struct member *member, mach_port_t port)
+{
+  if (sessions_by_port (service, port) != member)
+    return false;
+  bridge_close_on_arrival (service->bridge, port);
+  return true;
+}
+
+/* A server's notices and answers count in a peer's budget only on their way to that peer.  So their
+   ports must not take them here.  False: REQUEST orders notices for a foreign port.  */
+static bool
+keep_orders_countable (struct service *service, const struct member *member,
+                       const mach_msg_header_t *request)
+{
+  if (may_run (member->peer))
+    return true;
+  if (is_for_server (request) && replies_to_send_right (request))
+    close_own_port (service, member, request->msgh_local_port);
+  return (request->msgh_id != FILE_NOTICE_CHANGES && request->msgh_id != DIR_NOTICE_CHANGES)
+         || close_own_port (service, member, message_send_right (request, ITEM_WATCHER));
+}
+
 static void
 count_answers_to (struct service *service, const struct member *member, mach_port_t port)
 {
@@ -246,8 +271,8 @@ border_refusal (void *argument, const struct rights_key *key, const mach_msg_hea
   struct member *member = sessions_by_key (service, key);
 
   if (member == NULL || misuses_parent (service, member, request)
-      || invents_parent (service, member, request)
-      || misuses_reply (service, member->peer, request))
+      || invents_parent (service, member, request) || misuses_reply (service, member->peer, request)
+      || !keep_orders_countable (service, member, request))
     return WIRE_EPERM;
   count_answers (service, member, request);
   /* All programs of this machine write to the page, and trust it.  */

@@ -5,17 +5,25 @@
    With a word in place of MIB, others are to fill such a port:
      replies  the box sends 128 replies to it
      pages    it is a memory object with 256 KiB of precious pages, and gets as many again
-     pager    a pager is asked to send a page to it; prints whether netmsg refused that  */
+     pager    a pager is asked to send a page to it; prints whether netmsg refused that
+     notices  a file server is asked to send notices to it, and to a port that then moves to the
+              box twice; prints whether netmsg refused the first, and whether the second got one
+     waiting  256 messages of the box wait for a full reply port, which then moves to the box;
+              prints its queue limit there  */
 #include "hand_pager.h"
+
+#include "netmsg/hurd_numbers.h"
 
 #include <fcntl.h>
 #include <hurd.h>
+#include <hurd/fs.h>
 #include <mach/mig_errors.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
-enum { PORTS = 512, MEBIBYTE = 1 << 20, REPLIES = 128, SUPPLIES = 8 };
+enum { PORTS = 512, MEBIBYTE = 1 << 20, REPLIES = 128, SUPPLIES = 8, WAITING = 256 };
 
 /* Stores send rights in PORTS.  */
 static bool
@@ -114,12 +122,61 @@ order_page (void)
   return true;
 }
 
+/* The standard input is a file of the box's node.  */
+static bool
+order_notices (void)
+{
+  mach_port_t file = getdport (0), own = new_pair (), port;
+  int32_t place, id, value;
+
+  CHECK (port_of_box (&port));
+  bool refused = file_notice_changes (file, port, MACH_MSG_TYPE_COPY_SEND) == WIRE_EPERM;
+  CHECK (file_notice_changes (file, own, MACH_MSG_TYPE_COPY_SEND) == KERN_SUCCESS);
+  CHECK (arrived (own, WAIT_MS, &value) != 0);
+  CHECK (keep (box, own, MACH_MSG_TYPE_MOVE_RECEIVE, &place));
+  CHECK (give (box, place, MACH_MSG_TYPE_MOVE_RECEIVE, &own));
+  mach_port_set_qlimit (mach_task_self (), own, MACH_PORT_QLIMIT_MAX);
+  CHECK (keep (box, own, MACH_MSG_TYPE_MOVE_RECEIVE, &place));
+  CHECK (fchmod (0, 0600) == 0);
+  CHECK (ask_ints (box, BOX_RECEIVE, 1, &id, 2, place, 0));
+  printf ("%s, %s\n", refused ? "refused" : "passed on", id == 0 ? "no notice" : "a notice");
+  return true;
+}
+
+/* netmsg takes all messages for a port that was named as a server's reply port.  */
+static bool
+move_port_with_waiting_messages (void)
+{
+  mach_port_t own = new_pair ();
+  mach_msg_header_t request = {
+    .msgh_bits = MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND, MACH_MSG_TYPE_COPY_SEND),
+    .msgh_remote_port = getdport (0),
+    .msgh_local_port = own,
+    .msgh_id = IO_READABLE,
+  };
+  mach_port_status_t status;
+  int32_t place, value;
+
+  CHECK (keep (box, own, MACH_MSG_TYPE_COPY_SEND, &place));
+  CHECK (mach_msg (&request, MACH_SEND_MSG, sizeof request, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL)
+         == MACH_MSG_SUCCESS);
+  CHECK (arrived (own, WAIT_MS, &value) != 0);
+  CHECK (ask_ints (box, BOX_SEND, 0, NULL, 4, place, ID_PLAIN, 0, WAITING));
+  CHECK (keep (box, own, MACH_MSG_TYPE_MOVE_RECEIVE, &place));
+  CHECK (give (box, place, MACH_MSG_TYPE_MOVE_RECEIVE, &own));
+  CHECK (mach_port_get_receive_status (mach_task_self (), own, &status) == KERN_SUCCESS);
+  printf ("queue limit %u\n", status.mps_qlimit);
+  return true;
+}
+
 static int
 have_others_send (const char *word)
 {
-  if (strcmp (word, "replies") == 0 ? order_replies ()
-      : strcmp (word, "pages") == 0 ? move_dirty_object ()
-                                    : order_page ())
+  if (strcmp (word, "replies") == 0   ? order_replies ()
+      : strcmp (word, "pages") == 0   ? move_dirty_object ()
+      : strcmp (word, "notices") == 0 ? order_notices ()
+      : strcmp (word, "waiting") == 0 ? move_port_with_waiting_messages ()
+                                      : order_page ())
     return 0;
   fprintf (stderr, "unread BOX %s: %s\n", word, why);
   return 2;
