@@ -110,8 +110,8 @@ break_number (uint64_t number)
       if (!promises_held (state.promises, number))
         continue;
       caches.breaks++;
-      error_t error = server_wait_for (&state.changed, TMPFS_CACHE_LOOK_MS);
-      if (error && error != HURD_ETIMEDOUT)
+      error_t error = server_may_go_on (server_wait_for (&state.changed, TMPFS_CACHE_LOOK_MS));
+      if (error)
         return error;
       now = server_now_us ();
       carry_out (now);

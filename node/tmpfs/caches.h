@@ -28,7 +28,8 @@ struct caches
 extern struct caches caches;
 
 /* Makes sure that no cache answers for NODE, to which the caller has a reference.  Waits until all
-   caches have forgotten it or are lost.  HURD_EUSERS if too many requests wait.  */
+   caches have forgotten it or are lost.  HURD_EUSERS if too many requests wait, HURD_EINTR if
+   the client leaves meanwhile.  */
 error_t cache_break (struct node *node);
 
 /* The same before NAME appears in DIRECTORY or disappears.  Caches may go on answering for the

@@ -385,7 +385,7 @@ begin_change (struct node *node, struct user_pager_info **changed)
       error_t error = is_crowded (map) ? HURD_EUSERS : 0;
       map->waiting++;
       if (!error)
-        error = server_wait_on (&maps.changed);
+        error = server_may_go_on (server_wait_on (&maps.changed));
       map->waiting--;
       drop_pager (map->pager);
       if (error)

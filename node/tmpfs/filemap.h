@@ -51,7 +51,7 @@ error_t filemap_sync_everything (bool wait);
 uint32_t filemap_losses (const struct node *node);
 
 /* Between these two calls no other request changes the size or the data of NODE.
-   filemap_begin_change WAITS, and returns HURD_EUSERS if too many requests wait.  Without a pager
+   filemap_begin_change WAITS, and has the errors of cache_break.  Without a pager
    both do nothing, and *MAP is NULL.  */
 error_t filemap_begin_change (struct node *node, struct user_pager_info **map);
 void filemap_end_change (struct user_pager_info *map);

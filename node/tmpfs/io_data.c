@@ -232,9 +232,9 @@ await_conch (struct node *node, open_t open, mach_port_t client)
       error_t error = lookup_wait_begin (&wait, node);
       if (error)
         return error;
-      error = server_wait_for (&conch_free, (unsigned)(until - now) / 1000 + 1);
+      error = server_may_go_on (server_wait_for (&conch_free, (unsigned)(until - now) / 1000 + 1));
       lookup_wait_end (&wait);
-      if (error && error != HURD_ETIMEDOUT)
+      if (error)
         return error;
       if (wait.ended)
         return HURD_EINTR;

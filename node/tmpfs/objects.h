@@ -199,6 +199,12 @@ unsigned server_waits_left (void);
 error_t server_wait_on (pthread_cond_t *changed);
 /* The same for at most MS milliseconds; then HURD_ETIMEDOUT.  */
 error_t server_wait_for (pthread_cond_t *changed, unsigned ms);
+/* Tells whether CLIENT, the reply port of a request or null, has died.  */
+bool client_has_left (mach_port_t client);
+/* Returns 0 if the request may go on to its change after a wait with the result WAITED.  Otherwise
+   returns that error, or HURD_EINTR if the client has left.  A killed process must change nothing
+   after its locks have ended, or after its parent has seen its end.  */
+error_t server_may_go_on (error_t waited);
 /* For threads that do not serve requests.  */
 void server_lock (void);
 void server_unlock (void);

@@ -37,6 +37,7 @@ struct worker
 {
   struct worker *next; /* of those that wait */
   uint32_t user;
+  mach_port_t client; /* the reply port; null if the request counts without its client */
 };
 static __thread struct worker self;
 
@@ -183,6 +184,22 @@ server_asked_by (const struct ids *ids)
   self.user = ids_user (ids);
 }
 
+bool
+client_has_left (mach_port_t client)
+{
+  mach_port_type_t type;
+  return client != MACH_PORT_NULL
+         && (mach_port_type (mach_task_self (), client, &type) || type & MACH_PORT_TYPE_DEAD_NAME);
+}
+
+error_t
+server_may_go_on (error_t waited)
+{
+  if (waited && waited != HURD_ETIMEDOUT)
+    return waited;
+  return client_has_left (self.client) ? HURD_EINTR : 0;
+}
+
 static error_t
 begin_waiting (void)
 {
@@ -296,6 +313,8 @@ handle (mach_msg_header_t *request, mach_msg_header_t *reply, bool *answered)
   pthread_mutex_lock (&pool.lock);
   pool.idle--;
   server_asked_by (NULL);
+  /* Gathered writes have returned to their programs already.  */
+  self.client = request->msgh_id == PROMISE_WRITE ? MACH_PORT_NULL : request->msgh_remote_port;
   *answered = demultiplex (request, reply);
   if (*answered && reply->msgh_bits & MACH_MSGH_BITS_COMPLEX)
     hold_rights (reply);

@@ -9,15 +9,6 @@
 
 static struct lookup_wait *waits;
 
-static bool
-client_waits (const struct lookup_wait *wait)
-{
-  mach_port_type_t type;
-  return wait->client == MACH_PORT_NULL
-         || (mach_port_type (mach_task_self (), wait->client, &type) == 0
-             && !(type & MACH_PORT_TYPE_DEAD_NAME));
-}
-
 static void
 end (struct lookup_wait *wait)
 {
@@ -32,7 +23,7 @@ void
 lookup_waits_end_idle (void)
 {
   for (struct lookup_wait *wait = waits; wait; wait = wait->next)
-    if (!wait->ended && !client_waits (wait))
+    if (!wait->ended && client_has_left (wait->client))
       end (wait);
 }
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A second server, whose standard error has no reader, loses a cache and reports that.  */
+/* A second server, whose standard error has no reader, loses a cache and reports that.  A client
+   leaves while its change waits for that cache.  */
 #include "check.h"
 
 #include <unistd.h>
@@ -8,7 +9,7 @@
 #include "core/cache/promise_types.h"
 #include "start_translator.h"
 
-enum { WAIT_MS = 10000, ITEMS_MAX = 4, ANSWER_BYTES = 32 << 10 };
+enum { WAIT_MS = 10000, ITEMS_MAX = 4, ANSWER_BYTES = 32 << 10, DIR_MKDIR = 20020 };
 
 struct item
 {
@@ -25,6 +26,7 @@ static struct
 
 static fsys_t second_control;
 static file_t second_root;
+static mach_port_t cache;
 static error_t prepared;
 
 static struct item
@@ -55,7 +57,8 @@ call (mach_msg_id_t id, mach_msg_bits_t complex, unsigned count)
 static error_t
 take_promise (void)
 {
-  message.items[0] = item (MACH_MSG_TYPE_MAKE_SEND, 64, 1, mach_reply_port ());
+  cache = mach_reply_port ();
+  message.items[0] = item (MACH_MSG_TYPE_MAKE_SEND, 64, 1, cache);
   message.items[1] = item (MACH_MSG_TYPE_INTEGER_64, 64, 1, 1);
   error_t error = call (PROMISE_BEGIN, MACH_MSGH_BITS_COMPLEX, 2);
   if (error)
@@ -65,6 +68,35 @@ take_promise (void)
   message.items[2] = item (MACH_MSG_TYPE_INTEGER_32, 32, 1, 0);
   message.items[3] = item (MACH_MSG_TYPE_STRING_C, 8, sizeof "f", 'f');
   return call (PROMISE_LOOKUP, 0, 4);
+}
+
+/* Asks for a directory "f", and destroys the reply port as the end of a process does.  The recall
+   shows that the request waits.  */
+static error_t
+ask_and_leave (void)
+{
+  mach_port_t reply = mach_reply_port ();
+  struct
+  {
+    mach_msg_header_t header;
+    mach_msg_type_t name_type;
+    string_t name;
+    struct item mode;
+  } request = {
+    { .msgh_bits = MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND, MACH_MSG_TYPE_MAKE_SEND_ONCE),
+      .msgh_remote_port = second_root,
+      .msgh_local_port = reply,
+      .msgh_id = DIR_MKDIR },
+    item (MACH_MSG_TYPE_STRING_C, 8, sizeof (string_t), 0).type,
+    "f",
+    item (MACH_MSG_TYPE_INTEGER_32, 32, 1, 0755),
+  };
+
+  mach_msg (&request.header, MACH_SEND_MSG, sizeof request, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
+  error_t error = mach_msg (&message.header, MACH_RCV_MSG | MACH_RCV_TIMEOUT, 0, sizeof message,
+                            cache, WAIT_MS, MACH_PORT_NULL);
+  mach_port_destroy (mach_task_self (), reply);
+  return error;
 }
 
 void
@@ -87,13 +119,16 @@ lost_cache_prepare (char *program)
   second_control = start.control;
   prepared = fsys_getroot (second_control, MACH_PORT_NULL, MACH_MSG_TYPE_COPY_SEND, root, 1, root,
                            1, HURD_O_READ, &retry, name, &second_root)
-                 ?: take_promise ();
+                 ?: take_promise () ?: ask_and_leave ();
 }
 
 void
 test_lost_cache (void)
 {
+  error_t error = prepared ?: dir_mkdir (second_root, "f", 0755);
+
   CHECK_OK ("a server whose standard error has no reader survives a lost cache",
-            prepared ?: make_file (second_root, "f", "x"));
+            error == HURD_EEXIST ? 0 : error);
+  CHECK_OK ("a change that waits ends with its client", error);
   fsys_goaway (second_control, HURD_FSYS_GOAWAY_FORCE);
 }
