@@ -250,11 +250,15 @@ has_unsafe_reply (const struct parked *request)
          && (!selects (request) || !rights_may_be_kept (&request->reply, 1));
 }
 
+/* Looks only at the channel whose room matters to REQUEST.  The socket's other channels can belong
+   to another pool, and would hide a change.  */
 static bool
 is_cramped (const struct parked *request)
 {
-  return channel_is_cramped (request->socket->in) || channel_is_cramped (request->socket->out)
-         || (request->to && request->to->bound && channel_is_cramped (request->to->bound->in));
+  if (request->to)
+    return request->to->bound && channel_is_cramped (request->to->bound->in);
+  return channel_is_cramped (request->kind == WAIT_RECEIVE ? request->socket->in
+                                                           : request->socket->out);
 }
 
 static error_t

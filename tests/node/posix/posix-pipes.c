@@ -4,6 +4,9 @@
 #include <aio.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <hurd/fs.h>
+#include <hurd/fsys.h>
+#include <hurd/socket.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdlib.h>
@@ -14,6 +17,7 @@
 #include <sys/socket.h>
 #include <sys/statfs.h>
 #include <sys/sysinfo.h>
+#include <sys/un.h>
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
@@ -243,14 +247,51 @@ test_receive_all (void)
   close (ends[0]), close (ends[1]);
 }
 
-/* Fills pipes until new ones hold less.  Stores their reading ends, and returns their number.  */
 static int
-crowd_pipes (int *readers)
+pipe_of_root (int ends[2])
+{
+  return pipe2 (ends, O_NONBLOCK);
+}
+
+/* Makes a socket pair of TYPE for a user other than root.  */
+static int
+pair_of_user (int type, int ends[2])
+{
+  mach_port_t file = file_name_lookup ("/servers/socket/1", O_NOTRANS, 0);
+  mach_port_t control = MACH_PORT_NULL, family = MACH_PORT_NULL, ports[2] = { 0 };
+  uid_t user = 1000;
+  retry_type retry;
+  string_t name;
+
+  file_get_translator_cntl (file, &control);
+  fsys_getroot (control, MACH_PORT_NULL, MACH_MSG_TYPE_COPY_SEND, &user, 1, &user, 1, 0, &retry,
+                name, &family);
+  for (int i = 0; i < 2; i++)
+    socket_create (family, type, 0, &ports[i]);
+  int error = socket_connect2 (ports[0], ports[1]);
+  for (int i = 0; i < 2; i++)
+    ends[i] = openport (ports[i], 0);
+  mach_port_deallocate (mach_task_self (), family);
+  mach_port_deallocate (mach_task_self (), control);
+  mach_port_deallocate (mach_task_self (), file);
+  return error;
+}
+
+static int
+stream_of_user (int ends[2])
+{
+  return pair_of_user (SOCK_STREAM, ends) || fcntl (ends[1], F_SETFL, O_NONBLOCK);
+}
+
+/* Fills pipes from MAKE until new ones hold less.  Stores their reading ends, and returns their
+   number.  */
+static int
+crowd_pipes (int (*make) (int ends[2]), int *readers)
 {
   static char data[PIPE_BYTES];
   int count = 0, shrunken = 0, ends[2];
 
-  while (shrunken < SHRUNKEN_PIPES && count < CROWD_MAX && pipe2 (ends, O_NONBLOCK) == 0)
+  while (shrunken < SHRUNKEN_PIPES && count < CROWD_MAX && make (ends) == 0)
     {
       shrunken += write (ends[1], data, sizeof data) != sizeof data;
       close (ends[1]);
@@ -292,7 +333,7 @@ test_crowd (void)
   pid_t pid = fork ();
   if (pid == 0)
     _exit (recv (pair[0], data, sizeof data, MSG_WAITALL) != sizeof data);
-  int count = crowd_pipes (readers);
+  int count = crowd_pipes (pipe_of_root, readers);
   pthread_create (&sender, NULL, write_piece, (void *)(long)pair[1]);
   int status = status_in_time (pid);
   check (status == 0, "MSG_WAITALL beside many full pipes", "status %d; -1: it hangs", status);
@@ -327,13 +368,47 @@ test_edge_after_crowd (void)
   write (ends[1], data, sizeof data);
   epoll_ctl (epoll, EPOLL_CTL_ADD, ends[1], &event);
   epoll_wait (epoll, &event, 1, SILENT_LIMIT_MS);
-  int count = crowd_pipes (readers);
+  int count = crowd_pipes (pipe_of_root, readers);
   long written = write (ends[1], data, sizeof data);
   while (count > 0)
     close (readers[--count]);
   check (written == -1 && epoll_wait (epoll, &event, 1, SILENT_LIMIT_MS) == 1,
          "EPOLLET tells a refused writer that its pipe has grown", "%ld bytes written", written);
   close (epoll), close (ends[0]), close (ends[1]);
+}
+
+/* Root's sockets grow again, but the sender's own input stays in the users' crowded pool.  */
+static void
+test_two_crowds (void)
+{
+  static char data[PIECE_BYTES];
+  const struct sockaddr_un place = { AF_UNIX, "/tmp/pipes.crowds" };
+  int of_root[CROWD_MAX], of_user[CROWD_MAX], pair[2], receiver = socket (AF_UNIX, SOCK_DGRAM, 0);
+
+  bind (receiver, (struct sockaddr *)&place, sizeof place);
+  pair_of_user (SOCK_DGRAM, pair);
+  write (pair[1], data, 1);
+  long sent = sendto (pair[0], data, sizeof data, 0, (struct sockaddr *)&place, sizeof place);
+  int roots = crowd_pipes (pipe_of_root, of_root), users = crowd_pipes (stream_of_user, of_user);
+  pid_t pid = fork ();
+  if (pid == 0)
+    {
+      while (roots > 0)
+        close (of_root[--roots]);
+      _exit (sendto (pair[0], data, 1, 0, (struct sockaddr *)&place, sizeof place) != 1);
+    }
+  usleep (300000); /* for the child to begin its wait */
+  while (roots > 0)
+    close (of_root[--roots]);
+  int status = status_in_time (pid);
+  check (sent == sizeof data && status == 0, "a user's datagram goes on when root's sockets grow",
+         "%ld bytes sent, then status %d; -1: it hangs", sent, status);
+  if (status == -1 && kill (pid, SIGKILL) == 0)
+    waitpid (pid, NULL, 0);
+  close (receiver), close (pair[0]), close (pair[1]);
+  while (users > 0)
+    close (of_user[--users]);
+  unlink (place.sun_path);
 }
 
 /* Asks FILE to take as much as a pipe holds, and does not wait for the answer.  */
@@ -479,6 +554,7 @@ main (void)
   test_receive_all ();
   test_crowd ();
   test_edge_after_crowd ();
+  test_two_crowds ();
   test_interrupted_write ();
   test_cancelled_writes ();
   test_leaks ();
