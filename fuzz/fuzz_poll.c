@@ -12,6 +12,8 @@
 #include "fuzz/machine/memory.h"
 #include "fuzz/machine/ports.h"
 
+kern_return_t thread_switch (mach_port_t thread, int option, mach_msg_timeout_t time);
+
 #include "node/posix/poll.c"
 #include "node/posix/poll_rounds.c"
 
@@ -99,6 +101,12 @@ signals_take_and_restore (unsigned long mask)
 {
 }
 
+kern_return_t
+thread_switch (mach_port_t thread, int option, mach_msg_timeout_t time)
+{
+  return KERN_SUCCESS;
+}
+
 static unsigned
 next_byte (void)
 {
@@ -163,6 +171,7 @@ LLVMFuzzerTestOneInput (const uint8_t *data, size_t size)
   for (unsigned i = 0; i < count; i++)
     {
       opened[i] = (struct open_port){ .port = client_right_to_own (&server, i) };
+      opened[i].server = (struct port_server){ i % 3, i % 2 ? AF_UNIX : 0 };
       fds[i] = (struct pollfd){ .fd = (int)i, .events = data[1 + i], .revents = -1 };
     }
   int ready = (int)sys_poll (fds, count, data[0] & 128 ? 0 : TIMEOUT_MS), found = 0, asked = 0;

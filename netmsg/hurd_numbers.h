@@ -107,6 +107,8 @@ enum {
 
 #define WIRE_SEEK_CLAIM 0x100 /* the bare node's HURD_SEEK_CLAIM */
 
+#define WIRE_SELECT_NEAR 0x80 /* the bare node's HURD_SELECT_NEAR */
+
 #define WIRE_O_READ 0x0001
 #define WIRE_O_WRITE 0x0002
 #define WIRE_O_EXEC 0x0004

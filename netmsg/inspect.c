@@ -9,6 +9,7 @@
 #include "file_cache.h"
 #include "hurd_numbers.h"
 #include "interrupts.h"
+#include "items.h"
 #include "peer_caches.h"
 #include "permission.h"
 #include "programs.h"
@@ -159,12 +160,31 @@ driver_take_memory (void *argument, const struct rights_key *key, mach_port_t re
   return file_contents_arrive (argument, key, reply, message);
 }
 
+/* The bare node's poll waits for each server that calls itself near.  A peer's servers are not.  */
+static void
+clear_near (mach_msg_header_t *message)
+{
+  struct
+  {
+    mig_reply_header_t head;
+    mach_msg_type_t type;
+    int types;
+  } *reply = (void *)message;
+
+  if ((message->msgh_id == IO_SELECT + REPLY_OFFSET
+       || message->msgh_id == IO_SELECT_TIMEOUT + REPLY_OFFSET)
+      && message->msgh_size >= sizeof *reply && type_is_one_int (&reply->head.RetCodeType)
+      && type_is_one_int (&reply->type))
+    reply->types &= ~WIRE_SELECT_NEAR;
+}
+
 static void
 driver_arriving (void *argument, const struct rights_key *key, mach_msg_header_t *message)
 {
   const struct service *service = argument;
 
   device_numbers_translate (message, key->bytes, service->keys.public);
+  clear_near (message);
 }
 
 void

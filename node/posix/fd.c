@@ -181,6 +181,7 @@ open_port_replace (struct open_port *open_port, mach_port_t port)
   former = open_port->former;
   open_port->former = open_port->port;
   open_port->port = port;
+  open_port->server = (struct port_server){ SERVER_UNKNOWN };
   posix_unlock (&table.lock);
   drop_port (former);
   if (open_port->was_watched)
@@ -261,7 +262,8 @@ fd_end_reservation (void)
 }
 
 static long
-install (mach_port_t port, bool close_on_exec, int lowest, bool is_unshared)
+install (mach_port_t port, bool close_on_exec, int lowest, bool is_unshared,
+         struct port_server server)
 {
   struct open_port *open_port = NULL;
   int fd;
@@ -274,6 +276,7 @@ install (mach_port_t port, bool close_on_exec, int lowest, bool is_unshared)
   if (open_port)
     {
       open_port->is_unshared = is_unshared;
+      open_port->server = server;
       set_descriptor (fd, open_port, close_on_exec);
     }
   posix_unlock (&table.lock);
@@ -286,13 +289,19 @@ install (mach_port_t port, bool close_on_exec, int lowest, bool is_unshared)
 long
 fd_install (mach_port_t port, bool close_on_exec, int lowest)
 {
-  return install (port, close_on_exec, lowest, false);
+  return install (port, close_on_exec, lowest, false, (struct port_server){ SERVER_UNKNOWN });
 }
 
 long
 fd_install_opened (mach_port_t port, bool close_on_exec)
 {
-  return install (port, close_on_exec, 0, true);
+  return install (port, close_on_exec, 0, true, (struct port_server){ SERVER_UNKNOWN });
+}
+
+long
+fd_install_socket (mach_port_t port, bool close_on_exec, struct port_server server)
+{
+  return install (port, close_on_exec, 0, false, server);
 }
 
 /* Frees FD, and returns its reference.  NULL: FD is not open.  */

@@ -17,6 +17,13 @@ struct flock;
 struct address_cache; /* socket_address.c */
 struct socket_batch;  /* socket_batch.c */
 
+/* The server of an open port, as far as poll knows it.  */
+struct port_server
+{
+  enum { SERVER_UNKNOWN, SERVER_NEAR, SERVER_FAR } distance; /* NEAR: on this machine */
+  int domain; /* the server is /servers/socket/DOMAIN; 0 if that is not known */
+};
+
 /* The port that descriptors stand for; dup makes descriptors share it.  Each descriptor and each
    running call has one reference.  So a port stays usable in a call while another thread closes the
    descriptor.  */
@@ -45,6 +52,7 @@ struct open_port
   mach_port_t writer; /* see record_locks_writer; null: not asked for; dead: the server has none */
   long ask_at_ns;     /* from then on, poll asks the server directly; 0: no time is set */
   long late_until_ns; /* until then, poll waits only briefly for the server's answer */
+  struct port_server server;
   struct address_cache *addresses;
   struct socket_batch *batch;
   struct queue *queue;           /* of a message queue */
@@ -75,6 +83,8 @@ void fd_end_reservation (void);
 long fd_install (mach_port_t port, bool close_on_exec, int lowest);
 /* The same for a file that this process has just opened.  */
 long fd_install_opened (mach_port_t port, bool close_on_exec);
+/* The same for a socket of SERVER.  */
+long fd_install_socket (mach_port_t port, bool close_on_exec, struct port_server server);
 /* Returns a new send right to FD's port, which the caller may give to another process.  Null if FD
    is not open.  */
 mach_port_t fd_share (int fd);

@@ -7,7 +7,10 @@
 
    A server answers such a request only when the descriptor is ready, so silence proves nothing.  A
    direct question is answered at once.  poll asks directly if it may not wait, if a signal has
-   ended the wait, and if a descriptor has had no chance to answer for some time.  */
+   ended the wait, and if a descriptor has had no chance to answer for some time.
+
+   Programs expect to hear of all descriptors that were ready before the call.  So after the first
+   reply, poll also waits for the near servers, which are those of this machine.  */
 #define _GNU_SOURCE
 #include "poll_rounds.h"
 #include "prototypes.h"
@@ -15,7 +18,9 @@
 #include <limits.h>
 #include <poll.h>
 #include <string.h>
+#include <sys/socket.h>
 #include <time.h>
+#include <mach/thread_switch.h>
 #include <hurd_abi.h>
 #include <hurd/io.h>
 
@@ -28,8 +33,9 @@ enum {
   ANSWER_LIMIT_NS = 1000 * NS_PER_MS,    /* for a direct question; then the server is late */
   LATE_ANSWER_LIMIT_NS = 20 * NS_PER_MS, /* the same for a late server */
   PAUSE_PER_QUESTION
-  = 4,            /* the next direct question waits so many times as long as this one took */
-  RESEND_MS = 10, /* after a server had no room for a request */
+  = 4,              /* the next direct question waits so many times as long as this one took */
+  RESEND_MS = 10,   /* after a server had no room for a request */
+  GIVE_WAY_MS = 20, /* to other threads, one of which may have an optional answer */
 };
 #define LATE_NS (5 * NS_PER_SECOND) /* then a late server gets the whole time again */
 
@@ -129,7 +135,9 @@ make_request (struct select_request *request, const struct waited *waited, bool 
               .msgh_id = is_direct ? SELECT_TIMEOUT_ID : SELECT_ID },
     .direct = { inline_type (MACH_MSG_TYPE_INTEGER_64, 64, 2), { 0 }, wanted },
   };
-  if (!is_direct)
+  if (is_direct)
+    request->direct.wanted.types |= HURD_SELECT_NEAR;
+  else
     request->waiting = wanted;
 }
 
@@ -178,6 +186,13 @@ ask (const struct round *round, unsigned i)
   drop_port (request.head.msgh_remote_port);
 }
 
+static bool
+is_one_int (mach_msg_type_t type)
+{
+  return type.msgt_name == MACH_MSG_TYPE_INTEGER_32 && type.msgt_size == 32 && type.msgt_number == 1
+         && type.msgt_inline && !type.msgt_longform;
+}
+
 /* Checks the layout of a reply.  A reply with an error code may end after the code.  */
 static bool
 is_select_reply (const struct select_reply *reply)
@@ -188,7 +203,9 @@ is_select_reply (const struct select_reply *reply)
       && reply->head.Head.msgh_id != SELECT_TIMEOUT_REPLY_ID)
     return false;
   return size >= sizeof reply->head
-         && (reply->head.RetCode != 0 || size >= offsetof (struct select_reply, room));
+         && (reply->head.RetCode != 0
+             || (size >= offsetof (struct select_reply, room)
+                 && is_one_int (reply->head.RetCodeType) && is_one_int (reply->type)));
 }
 
 static void
@@ -209,6 +226,9 @@ take_answer (const struct round *round, unsigned i, const struct select_reply *r
     {
       fd->revents = events_of (reply->head.RetCode, reply->types, fd->events);
       waited->stamp = reply->head.RetCode ? 0 : reply->types & HURD_SELECT_STAMP;
+      if (round->is_direct && reply->head.RetCode == 0)
+        waited->open_port->server.distance
+            = reply->types & HURD_SELECT_NEAR ? SERVER_NEAR : SERVER_FAR;
     }
 }
 
@@ -258,7 +278,7 @@ end_of_round (const struct round *round)
   if (!round->is_direct)
     return count_ready (round->fds, round->count) ? 0 : round->end_ns;
   for (unsigned i = 0; i < round->count; i++)
-    if (round->waited[i].question != QUESTION_NONE)
+    if (round->waited[i].question != QUESTION_NONE && !round->waited[i].is_optional)
       {
         if (round->waited[i].open_port->late_until_ns <= round->begin_ns)
           return round->begin_ns + ANSWER_LIMIT_NS;
@@ -299,6 +319,95 @@ receive_interruptibly (const struct round *round, long timeout_ms)
   return result;
 }
 
+static void
+receive_arrived (const struct round *round)
+{
+  while (receive (round, 0) == MACH_MSG_SUCCESS)
+    ;
+}
+
+static bool
+lacks_optional_answer (const struct round *round)
+{
+  for (unsigned i = 0; i < round->count; i++)
+    if (round->waited[i].is_optional && round->waited[i].question != QUESTION_NONE)
+      return true;
+  return false;
+}
+
+/* Lets the near servers among the optional ones answer.  The kernel runs this thread again as soon
+   as no other one can run, so a far or silent server causes no delay.  */
+static void
+receive_optional (const struct round *round)
+{
+  if (lacks_optional_answer (round))
+    receive_arrived (round);
+  if (!lacks_optional_answer (round))
+    return;
+  thread_switch (MACH_PORT_NULL, SWITCH_OPTION_DEPRESS, GIVE_WAY_MS);
+  receive_arrived (round);
+  for (unsigned i = 0; i < round->count; i++)
+    if (round->waited[i].is_optional)
+      {
+        struct port_server *server = &round->waited[i].open_port->server;
+
+        if (server->distance == SERVER_NEAR) /* another descriptor of the port has the answer */
+          round->waited[i].is_optional = false;
+        else
+          server->distance = SERVER_FAR;
+      }
+}
+
+static bool
+is_late (const struct open_port *port)
+{
+  return port->late_until_ns != 0 && posix_monotonic_ns () < port->late_until_ns;
+}
+
+static bool
+is_in_line (const struct waited *waited, int domain)
+{
+  return waited->question == QUESTION_SENT && waited->open_port->server.distance == SERVER_NEAR
+         && waited->open_port->server.domain == domain;
+}
+
+static int ask_directly (struct waited *waited, struct pollfd *fds, unsigned count);
+
+/* Waits until the socket server of DOMAIN has seen all questions of ROUND.  That server takes its
+   requests in order, so one direct question is enough for any number of descriptors.  */
+static void
+catch_up (const struct round *round, int domain)
+{
+  struct waited last = { .types = HURD_SELECT_NEAR };
+
+  for (unsigned i = 0; i < round->count; i++)
+    if (is_in_line (&round->waited[i], domain))
+      {
+        last.open_port = round->waited[i].open_port;
+        if (is_late (last.open_port))
+          return;
+      }
+  if (!last.open_port)
+    return;
+  ask_directly (&last, &(struct pollfd){ 0 }, 1);
+  receive_arrived (round);
+  for (unsigned i = 0; i < round->count; i++)
+    {
+      struct waited *waited = &round->waited[i];
+
+      if (!is_in_line (waited, domain))
+        continue;
+      if (last.question == QUESTION_NONE)
+        waited->question = QUESTION_KEPT;
+      else /* the server is late for all its descriptors, and this poll asks it no more */
+        {
+          waited->types = 0;
+          waited->open_port->ask_at_ns = last.open_port->ask_at_ns;
+          waited->open_port->late_until_ns = last.open_port->late_until_ns;
+        }
+    }
+}
+
 /* Sends the questions, and receives answers until the round is over.  False if a signal ended it.
    No signal ends a direct round, or frequent signals would hide all answers of a slow server.  */
 static bool
@@ -307,6 +416,7 @@ collect (const struct round *round)
   long end_ns;
 
   send_unsent (round);
+  receive_optional (round);
   while ((end_ns = end_of_round (round)) != 0)
     {
       long timeout_ms = wait_ms (round, end_ns);
@@ -322,8 +432,14 @@ collect (const struct round *round)
         break;
       send_unsent (round);
     }
-  while (!round->is_direct && receive (round, 0) == MACH_MSG_SUCCESS)
-    ;
+  if (round->is_direct)
+    return true;
+  receive_arrived (round);
+  if (count_ready (round->fds, round->count))
+    {
+      catch_up (round, AF_UNIX);
+      catch_up (round, AF_INET);
+    }
   return true;
 }
 
@@ -375,11 +491,13 @@ ask_after_signal (struct waited *waited, struct pollfd *fds, unsigned count)
   return found > 0 ? found : -EINTR;
 }
 
-/* A ready descriptor has ended the wait that began at BEGIN_NS.  If that always happens, the
-   answers of slower servers always come too late.  Clears the types of all descriptors but those
-   that need a direct question now.  Returns whether there are any.  */
+/* A ready descriptor has ended the wait that began at BEGIN_NS.  Clears the types of all
+   descriptors but those that need a direct question now.  Returns whether there are any.
+
+   A near server is asked unless it is late.  An unknown one gets one chance to say that it is near.
+   The others are asked when they are overdue, or their answers might always come too late.  */
 static bool
-keep_overdue (struct waited *waited, unsigned count, long begin_ns)
+keep_unheard (struct waited *waited, unsigned count, long begin_ns)
 {
   long now_ns = posix_monotonic_ns ();
   bool found = false;
@@ -394,8 +512,12 @@ keep_overdue (struct waited *waited, unsigned count, long begin_ns)
         port->ask_at_ns = 0;
       else if (port->ask_at_ns == 0)
         port->ask_at_ns = now_ns + SHORT_WAIT_NS;
-      if (port->ask_at_ns == 0 || now_ns < port->ask_at_ns)
+      bool is_overdue = port->ask_at_ns != 0 && now_ns >= port->ask_at_ns;
+      bool is_heard = waited[i].question == QUESTION_NONE || waited[i].question == QUESTION_KEPT;
+      if (!is_overdue && (is_heard || port->server.distance == SERVER_FAR || is_late (port)))
         waited[i].types = 0;
+      else if (!is_overdue && port->server.distance == SERVER_UNKNOWN)
+        waited[i].is_optional = true;
       found |= waited[i].types != 0;
     }
   return found;
@@ -437,7 +559,7 @@ poll_wait (struct waited *waited, struct pollfd *fds, unsigned count, long timeo
   found = run_round (&round);
   if (found == -EINTR)
     return ask_after_signal (waited, fds, count);
-  if (found > 0 ? keep_overdue (waited, count, begin_ns)
+  if (found > 0 ? keep_unheard (waited, count, begin_ns)
                 : found == 0 && timeout_ns != FOREVER && timeout_ns <= SHORT_WAIT_NS)
     return ask_directly (waited, fds, count);
   return found;

@@ -15,7 +15,9 @@ struct waited
   int types; /* SELECT_* to ask for; 0: ask nothing */
   int stamp; /* of the answer */
   mach_port_t reply;
-  enum { QUESTION_NONE, QUESTION_UNSENT, QUESTION_SENT } question; /* that has no answer yet */
+  /* The question that has no answer yet.  KEPT: the server has seen it, and waits for an event.  */
+  enum { QUESTION_NONE, QUESTION_UNSENT, QUESTION_SENT, QUESTION_KEPT } question;
+  bool is_optional; /* a direct round does not wait for the answer */
 };
 
 /* Returns the SELECT_* that stand for poll's EVENTS.  */

@@ -42,7 +42,7 @@ domain_server (int domain, mach_port_t *server)
 
 /* Makes a descriptor for SOCKET and takes SOCKET over.  */
 static long
-install (mach_port_t socket, int type)
+install (mach_port_t socket, int type, struct port_server server)
 {
   if (type & SOCK_NONBLOCK)
     {
@@ -54,7 +54,7 @@ install (mach_port_t socket, int type)
           return posix_error (error);
         }
     }
-  return fd_install (socket, type & SOCK_CLOEXEC, 0);
+  return fd_install_socket (socket, type & SOCK_CLOEXEC, server);
 }
 
 int
@@ -76,7 +76,8 @@ sys_socket (int domain, int type, int protocol)
   mach_port_t socket;
   int error = socket_make (domain, type & ~(SOCK_NONBLOCK | SOCK_CLOEXEC), protocol, &socket);
 
-  return error ? posix_error (error) : install (socket, type);
+  return error ? posix_error (error)
+               : install (socket, type, (struct port_server){ SERVER_NEAR, domain });
 }
 
 /* Tells the server that this process uses the local socket SOCKET, for the other side's
@@ -119,16 +120,17 @@ create_pair (int domain, int type, int protocol, bool is_pipe, mach_port_t pair[
 }
 
 static long
-install_pair (mach_port_t pair[2], int type, int *fds)
+install_pair (mach_port_t pair[2], int domain, int type, int *fds)
 {
-  long first = install (pair[0], type), second;
+  const struct port_server server = { SERVER_NEAR, domain };
+  long first = install (pair[0], type, server), second;
 
   if (first < 0)
     {
       drop_port (pair[1]);
       return first;
     }
-  second = install (pair[1], type);
+  second = install (pair[1], type, server);
   if (second < 0)
     {
       sys_close (first);
@@ -145,7 +147,7 @@ sys_socketpair (int domain, int type, int protocol, int *fds)
   mach_port_t pair[2];
   int error = create_pair (domain, type & ~(SOCK_NONBLOCK | SOCK_CLOEXEC), protocol, false, pair);
 
-  return error ? posix_error (error) : install_pair (pair, type, fds);
+  return error ? posix_error (error) : install_pair (pair, domain, type, fds);
 }
 
 /* A pipe is a pair of local sockets, each shut down one way. */
@@ -170,7 +172,7 @@ sys_pipe2 (int *fds, int flags)
       drop_port (pair[1]);
       return posix_error (error);
     }
-  return install_pair (pair, type, fds);
+  return install_pair (pair, AF_UNIX, type, fds);
 }
 
 long
@@ -345,9 +347,9 @@ sys_listen (int fd, int backlog)
    peer's name.  */
 static long
 accepted (mach_port_t connection, mach_port_t peer, struct sockaddr *name, socklen_t *size,
-          int flags)
+          int flags, struct port_server server)
 {
-  long fd = install (connection, flags);
+  long fd = install (connection, flags, server);
   struct open_port *socket = fd >= 0 ? fd_get (fd) : NULL;
   bool is_told = address_tell (socket, peer, name, size);
 
@@ -372,8 +374,8 @@ sys_accept4 (int fd, struct sockaddr *name, socklen_t *size, int flags)
   error = fd_reserve () ? INTERRUPTIBLE (TAKING (socket->port,
                                                  socket_accept (socket->port, &connection, &peer)))
                         : HURD_EMFILE;
+  result = error ? refused (error) : accepted (connection, peer, name, size, flags, socket->server);
   open_port_put (socket);
-  result = error ? refused (error) : accepted (connection, peer, name, size, flags);
   fd_end_reservation ();
   return result;
 }

@@ -356,7 +356,7 @@ S_io_select (open_t open, mach_port_t reply, mach_msg_type_name_t reply_type, in
 {
   if (!open)
     return HURD_EOPNOTSUPP;
-  *select_type &= HURD_SELECT_READ | HURD_SELECT_WRITE;
+  *select_type &= HURD_SELECT_READ | HURD_SELECT_WRITE | HURD_SELECT_NEAR;
   return 0;
 }
 

@@ -7,6 +7,7 @@
 #ifndef POSIX_EDGES_H
 #define POSIX_EDGES_H
 
+#include <stdbool.h>
 #include <hurd_abi.h>
 
 enum {
@@ -36,10 +37,11 @@ edges_answer (struct edges *edges, int request, int ready)
   int wanted = (request & (HURD_SELECT_READ | HURD_SELECT_WRITE))
                | (request & HURD_SELECT_ENDS ? EDGES_ENDS : 0)
                | (request & HURD_SELECT_INPUT_END ? HURD_SELECT_INPUT_ENDED : 0);
+  int near = request & HURD_SELECT_NEAR;
 
   ready &= wanted;
   if (!(request & HURD_SELECT_EDGE))
-    return ready;
+    return ready | near;
   int fresh = ready & ~edges->counted;
   edges->counted = (edges->counted & ~wanted) | ready;
   edges->reads += (fresh & HURD_SELECT_READ) != 0;
@@ -49,7 +51,8 @@ edges_answer (struct edges *edges, int request, int ready)
   unsigned sum = edges->ends + (wanted & HURD_SELECT_READ ? edges->reads : 0)
                  + (wanted & HURD_SELECT_WRITE ? edges->writes : 0);
   int stamp = (int)(sum % (HURD_SELECT_STAMP / HURD_SELECT_STAMP_ONE) + 1) * HURD_SELECT_STAMP_ONE;
-  return !wanted || (ready && stamp != (request & HURD_SELECT_STAMP)) ? ready | stamp : 0;
+  bool is_news = !wanted || (ready && stamp != (request & HURD_SELECT_STAMP));
+  return is_news ? ready | stamp | near : near;
 }
 
 #endif

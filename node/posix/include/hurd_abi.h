@@ -213,6 +213,9 @@ struct hurd_timeval
 #define HURD_SELECT_EDGE 0x40
 #define HURD_SELECT_STAMP 0x7ffff800
 #define HURD_SELECT_STAMP_ONE 0x800
+/* NEAR is always true, so a request with it never waits.  netmsg clears it in the answers of other
+   machines.  */
+#define HURD_SELECT_NEAR 0x80
 
 /* file_set_translator's flags.  */
 #define HURD_FS_TRANS_FORCE 1

@@ -4,10 +4,12 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <hurd/io.h>
+#include <hurd_abi.h>
 #include <mach/thread_switch.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdlib.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <time.h>
@@ -24,6 +26,7 @@ enum {
   PERIOD_MS = 5, /* of a frequent signal */
   SHORT_LIMIT_MS = 100,
   HANDLER_RUNS = 20,
+  LOW_PRIORITY = 45, /* below that of programs */
 };
 
 static bool refused, given_up;
@@ -255,6 +258,49 @@ poll_slow_server (void)
   return fds[1].revents != POLLIN;
 }
 
+/* Gives PRIORITY to all threads of the server NAME.  Returns the first thread's former one.  */
+static int
+set_priority (const char *name, int priority)
+{
+  struct thread_sched_info info = { 0 };
+  unsigned size = THREAD_SCHED_INFO_COUNT, count = 0;
+  thread_t *threads = NULL;
+
+  if (task_threads (task_of (name), &threads, &count) == KERN_SUCCESS)
+    thread_info (threads[0], THREAD_SCHED_INFO, (thread_info_t)&info, &size);
+  for (unsigned i = 0; i < count; i++)
+    thread_priority (threads[i], priority, FALSE);
+  return info.base_priority;
+}
+
+/* Returns a bit for each kind of descriptor that poll has left out.  */
+static int
+poll_all_ready (void)
+{
+  enum { KINDS = 4, COUNT = 3 * KINDS };
+  struct pollfd fds[COUNT];
+  int ends[2], missed = 0;
+
+  for (struct pollfd *fd = fds; fd < fds + COUNT; fd += KINDS)
+    {
+      pipe (ends);
+      fd[0] = (struct pollfd){ open ("/bin/true", O_RDONLY), POLLIN };
+      fd[1] = (struct pollfd){ ends[1], POLLOUT };
+      fd[2] = (struct pollfd){ socket (AF_INET, SOCK_DGRAM, 0), POLLOUT };
+      fd[3] = (struct pollfd){ posix_openpt (O_RDWR | O_NOCTTY), POLLOUT };
+      /* A server of an opened file says in its first direct answer that it is near.  */
+      poll (&fd[0], 1, 0);
+      poll (&fd[3], 1, 0);
+    }
+  for (int round = 0; round < 4; round++)
+    {
+      poll (fds, COUNT, round % 2 ? -1 : SILENT_LIMIT_MS);
+      for (int i = 0; i < COUNT; i++)
+        missed |= (fds[i].revents != fds[i].events) << i % KINDS;
+    }
+  return missed;
+}
+
 static void
 nothing (int number)
 {
@@ -414,6 +460,31 @@ test_in_child (const char *name, int (*work) (void))
   check (status == 0, name, "status %#x", status);
 }
 
+/* The kernel lowers the priority of a server that has computed much.  */
+static void
+test_poll_of_busy_servers (void)
+{
+  static const char *const servers[] = { "/hurd/pflocal", "/hurd/inet", "/hurd/terminal" };
+  int priorities[sizeof servers / sizeof *servers];
+
+  for (unsigned i = 0; i < sizeof servers / sizeof *servers; i++)
+    priorities[i] = set_priority (servers[i], LOW_PRIORITY);
+  test_in_child ("poll reports all ready descriptors of this machine", poll_all_ready);
+  for (unsigned i = 0; i < sizeof servers / sizeof *servers; i++)
+    set_priority (servers[i], priorities[i]);
+}
+
+/* The root directory is on another machine.  */
+static void
+test_far_answer (void)
+{
+  int types = HURD_SELECT_READ | HURD_SELECT_NEAR;
+  int error = io_select (getcrdir (), mig_get_reply_port (), SILENT_LIMIT_MS, &types);
+
+  check (error == 0 && types == HURD_SELECT_READ, "another machine's server is not near",
+         "error %#x, types %#x", error, types);
+}
+
 static void
 test_full_queue (void)
 {
@@ -436,7 +507,7 @@ test_full_queue (void)
          error, before, count_names ());
 }
 
-/* With an argument, only SIGKILL is tested.  tests/cluster/on.sh runs that on another node.  */
+/* With an argument, the program runs on another node; see tests/cluster/on.sh.  */
 int
 main (int argc, char **argv)
 {
@@ -444,6 +515,7 @@ main (int argc, char **argv)
   if (argc > 1)
     {
       test_kill ();
+      test_far_answer ();
       return check_result ("posix-silent");
     }
   test_in_child ("poll hears a slow server beside a ready descriptor", poll_slow_server);
@@ -454,6 +526,7 @@ main (int argc, char **argv)
   test_in_child ("... and they do not renew the time limit of a message", time_out_under_signals);
   test_in_child ("... nor do their handlers leave ports behind", request_in_handlers);
   test_in_child ("a handled SIGINT ends a lookup at a silent server", interrupt_lookup);
+  test_poll_of_busy_servers ();
   test_full_queue ();
   test_stop ();
   test_kill ();
