@@ -170,12 +170,12 @@ bridge_note (struct bridge *bridge, mach_port_t port, uint32_t *number)
 }
 
 void
-bridge_close_on_arrival (struct bridge *bridge, mach_port_t port)
+bridge_note_order (struct bridge *bridge, mach_port_t port)
 {
   struct proxy *proxy = proxies_by_port (&bridge->proxies, port);
 
   if (proxy != NULL)
-    proxy->arrives_closed = true;
+    proxy->has_orders = true;
 }
 
 unsigned

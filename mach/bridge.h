@@ -173,9 +173,10 @@ bool bridge_has_room (struct bridge *bridge, mach_port_t port);
    note lives as long as the proxy, so do not keep it.  NULL: PORT is no proxy port.  */
 struct proxy_note *bridge_note (struct bridge *bridge, mach_port_t port, uint32_t *number);
 
-/* Gives the port of the proxy PORT a queue limit of 0 if its receive right comes to this machine.
-   No budget could count what a peer has asked a server to send there.  */
-void bridge_close_on_arrival (struct bridge *bridge, mach_port_t port);
+/* Notes that a peer has asked a server to send messages to PORT, if that is a proxy port.  If its
+   receive right comes to this machine, a full queue counts as unread for the peer that brings
+   it.  */
+void bridge_note_order (struct bridge *bridge, mach_port_t port);
 
 /* Makes a send right to the proxy PORT, which the caller owns.  MACH_PORT_NULL: PORT is no proxy
    port, or the kernel has no room.  */

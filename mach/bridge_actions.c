@@ -128,17 +128,6 @@ adopt_memory (struct bridge *bridge, struct proxy *proxy)
   drop_port (object);
 }
 
-/* A peer could otherwise undo bridge_close_on_arrival, by taking the port away and bringing it
-   back.  */
-static bool
-is_closed (mach_port_t port)
-{
-  mach_port_status_t status;
-
-  return mach_port_get_receive_status (mach_task_self (), port, &status) == KERN_SUCCESS
-         && status.mps_qlimit == 0;
-}
-
 static void
 make_proxy (struct bridge *bridge, const struct rights_action *action)
 {
@@ -151,10 +140,7 @@ make_proxy (struct bridge *bridge, const struct rights_action *action)
     bridge->driver.log (bridge->driver.ctx, "no port for proxy %u", action->proxy);
   else if (!proxy->once)
     bridge_request_no_senders (bridge, proxy, action->sync);
-  if (proxy == NULL || action->kind != RIGHTS_PROXY_ADOPT)
-    return;
-  proxy->arrives_closed = is_closed (proxy->port);
-  if (memory_is_mapped (proxy->port))
+  if (proxy != NULL && action->kind == RIGHTS_PROXY_ADOPT && memory_is_mapped (proxy->port))
     adopt_memory (bridge, proxy);
 }
 

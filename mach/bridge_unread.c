@@ -34,7 +34,7 @@ kernel_bytes (const struct wire_message *message)
 }
 
 /* No proxy counts for a port once its receive right is on this machine.  Returns the bytes of the
-   messages that wait in such ports, and of the dirty pages that the kernel will return to them.  */
+   messages that wait in such ports, and of those that servers and the kernel will send there.  */
 static uint64_t
 moved_bytes (const struct bridge *bridge, const struct rights_action *action)
 {
@@ -54,6 +54,8 @@ moved_bytes (const struct bridge *bridge, const struct rights_action *action)
 
       if (proxy != NULL)
         bytes += proxy->refill_bytes;
+      if (proxy != NULL && proxy->has_orders)
+        bytes += MACH_PORT_QLIMIT_MAX * vm_page_size;
       if (proxy != NULL && proxy->memory)
         bytes += controls_dirty_bytes_of (&bridge->controls, proxy->port);
     }

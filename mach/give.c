@@ -130,11 +130,11 @@ give_receive (struct builder *builder, const struct wire_right *right)
   bool mapped = proxy->memory && memory_is_mapped (proxy->port);
   if (proxy->memory && !mapped)
     memory_set_will (proxy->port, MACH_PORT_NULL);
-  mach_port_msgcount_t limit = proxy->arrives_closed ? 0 : state->queue_limit;
   /* A kernel that maps the port is a sender, whatever the peer says.  */
   port = proxies_release (builder->proxies, proxy, !state->senders && !mapped);
   mach_port_set_qlimit (mach_task_self (), port,
-                        limit < MACH_PORT_QLIMIT_MAX ? limit : MACH_PORT_QLIMIT_MAX);
+                        state->queue_limit < MACH_PORT_QLIMIT_MAX ? state->queue_limit
+                                                                  : MACH_PORT_QLIMIT_MAX);
   request_notification (port, MACH_NOTIFY_NO_SENDERS, 1, builder, &state->no_senders);
   request_notification (port, MACH_NOTIFY_PORT_DESTROYED, 0, builder, &state->port_destroyed);
   return port;

@@ -45,7 +45,7 @@ struct proxy
   bool destroyed;              /* only the name is left; see proxies_destroy */
   bool memory;                 /* a kernel has sent it a request for a memory object */
   bool was_dirty;              /* this kernel has had dirty pages of that object (controls.h) */
-  bool arrives_closed;         /* see bridge_close_on_arrival */
+  bool has_orders;             /* see bridge_note_order */
   uint64_t refill_bytes;       /* of this machine's messages that wait in it for its new receiver */
   struct proxy_note note;
   struct unread_request request; /* send-once proxy: the message whose reply port it is */

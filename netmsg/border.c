@@ -219,18 +219,8 @@ misuses_reply (struct service *service, const struct peer *peer, const mach_msg_
          && !is_proxy (service, request->msgh_local_port);
 }
 
-/* Keeps PORT from taking messages on this machine, if it is MEMBER's own.  False: it is not.  */
-static bool
-close_own_port (struct service *service, const struct member *member, mach_port_t port)
-{
-  if (sessions_by_port (service, port) != member)
-    return false;
-  bridge_close_on_arrival (service->bridge, port);
-  return true;
-}
-
-/* A server's notices and answers count in a peer's budget only on their way to that peer.  So their
-   ports must not take them here.  False: REQUEST orders notices for a foreign port.  */
+/* A server's notices and answers count in no budget if they go to a port of this machine.  So this
+   notes the proxies that are to get them.  False: REQUEST orders notices for a local port.  */
 static bool
 keep_orders_countable (struct service *service, const struct member *member,
                        const mach_msg_header_t *request)
@@ -238,9 +228,12 @@ keep_orders_countable (struct service *service, const struct member *member,
   if (may_run (member->peer))
     return true;
   if (is_for_server (request) && replies_to_send_right (request))
-    close_own_port (service, member, request->msgh_local_port);
-  return (request->msgh_id != FILE_NOTICE_CHANGES && request->msgh_id != DIR_NOTICE_CHANGES)
-         || close_own_port (service, member, message_send_right (request, ITEM_WATCHER));
+    bridge_note_order (service->bridge, request->msgh_local_port);
+  if (request->msgh_id != FILE_NOTICE_CHANGES && request->msgh_id != DIR_NOTICE_CHANGES)
+    return true;
+  mach_port_t watcher = message_send_right (request, ITEM_WATCHER);
+  bridge_note_order (service->bridge, watcher);
+  return is_proxy (service, watcher);
 }
 
 static void

@@ -33,9 +33,8 @@ counts "replies that a peer orders for a port of the node count" 512 replies
 counts "so do the dirty pages of a memory object that moves there, and further ones" 512 pages
 on 1 ': >/tmp/watched' || bail_out "node 1 has a file"
 counts "so do the node's messages that wait for a port when it moves there" 768 'waiting </mnt/tmp/watched'
-equal "... and that reply port takes no further answers" 'queue limit 0' "$(cat "$scratch/mode")"
-equal "a peer cannot have notices sent to a port of the node, nor to one that it moves there" 'refused, no notice' \
-	"$(on 3 '/tests/cluster/unread /mnt/box notices </mnt/tmp/watched')"
+counts "so does the room for notices in ports that move there" 448 'notices </mnt/tmp/watched'
+equal "... which go on getting them; the node's own port is refused" 'refused, a notice' "$(cat "$scratch/mode")"
 equal "a peer cannot have a pager send pages to a port of the node" refused "$(on 3 '/tests/cluster/unread /mnt/box pager')"
 on 1 'killall box'
 is_served() { on 2 'dd if=/dev/zero of=/mnt/dev/null bs=1M count=2 iflag=fullblock'; }

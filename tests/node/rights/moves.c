@@ -2,6 +2,9 @@
 /* Tests receive rights that move, and rights that are passed on to a third node.  */
 #include "steps.h"
 
+#include <fcntl.h>
+#include <hurd.h>
+#include <hurd/fs.h>
 #include <signal.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -44,6 +47,24 @@ a_receive_right_comes_home_under_its_name (void)
   for (int i = 0; i < 5; i++)
     CHECK (arrived (port, WAIT_MS, &value) == ID_PLAIN && value == i);
   CHECK (clear (box));
+  drop (port);
+  destroy_receive (port);
+  return true;
+}
+
+static bool
+a_port_comes_home_with_its_new_queue_limit (void)
+{
+  mach_port_t port = new_pair ();
+  mach_port_status_t status;
+  int32_t place;
+
+  mach_port_set_qlimit (mach_task_self (), port, 0);
+  CHECK (keep (box, port, MACH_MSG_TYPE_MOVE_RECEIVE, &place));
+  CHECK (ask_ints (box, BOX_LIMIT, 0, NULL, 2, place, 2));
+  CHECK (give (box, place, MACH_MSG_TYPE_MOVE_RECEIVE, &port));
+  CHECK (mach_port_get_receive_status (mach_task_self (), port, &status) == KERN_SUCCESS);
+  CHECK (status.mps_qlimit == 2 && clear (box));
   drop (port);
   destroy_receive (port);
   return true;
@@ -210,6 +231,22 @@ a_receive_right_moves_on_to_a_third_node (void)
   return true;
 }
 
+/* A relay's request looks the same to the file's node.  */
+static bool
+notices_of_changes_reach_a_third_node (void)
+{
+  mach_port_t file = file_name_lookup (box_path, O_NOTRANS, 0), watcher;
+  mach_msg_type_name_t disposition;
+  int32_t place, id;
+
+  CHECK (ask_ints (third, BOX_NEW, 1, &place, 0));
+  CHECK (message_next_right (&message, &watcher, &disposition));
+  CHECK (file_notice_changes (file, watcher, MACH_MSG_TYPE_MOVE_SEND) == KERN_SUCCESS);
+  CHECK (ask_ints (third, BOX_RECEIVE, 1, &id, 2, place, WAIT_MS) && id != 0);
+  drop (file);
+  return clear (third);
+}
+
 /* Returns the wait status of a child that reads PAGE.  */
 static int
 status_of_reader (vm_address_t page)
@@ -253,6 +290,7 @@ a_mapped_object_that_has_moved_becomes_an_error_when_it_dies (void)
 const struct test move_tests[] = {
   TEST (a_receive_right_moves_with_its_queue),
   TEST (a_receive_right_comes_home_under_its_name),
+  TEST_OF_NODES (a_port_comes_home_with_its_new_queue_limit),
   TEST (no_senders_requested_before_the_move_still_comes),
   TEST_OF_NODES (no_senders_comes_to_the_moved_port_itself),
   TEST (no_senders_follows_the_last_message_of_a_moved_port),
@@ -261,6 +299,7 @@ const struct test move_tests[] = {
   TEST (a_right_moved_to_the_port_it_is_sent_to),
   TEST_OF_NODES (a_right_passed_on_to_a_third_node_is_direct_and_the_same),
   TEST_OF_NODES (a_receive_right_moves_on_to_a_third_node),
+  TEST_OF_NODES (notices_of_changes_reach_a_third_node),
   TEST_OF_NODES (a_mapped_object_that_has_moved_becomes_an_error_when_it_dies),
   { NULL, NULL, false },
 };

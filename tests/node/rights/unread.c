@@ -6,10 +6,9 @@
      replies  the box sends 128 replies to it
      pages    it is a memory object with 256 KiB of precious pages, and gets as many again
      pager    a pager is asked to send a page to it; prints whether netmsg refused that
-     notices  a file server is asked to send notices to it, and to a port that then moves to the
-              box twice; prints whether netmsg refused the first, and whether the second got one
-     waiting  256 messages of the box wait for a full reply port, which then moves to the box;
-              prints its queue limit there  */
+     notices  a file server is asked to send notices to it, and to 8 ports that then move to the
+              box; prints whether netmsg refused the first, and whether the last got a notice
+     waiting  256 messages of the box wait for a full reply port, which then moves to the box  */
 #include "hand_pager.h"
 
 #include "netmsg/hurd_numbers.h"
@@ -24,6 +23,7 @@
 #include <sys/stat.h>
 
 enum { PORTS = 512, MEBIBYTE = 1 << 20, REPLIES = 128, SUPPLIES = 8, WAITING = 256 };
+enum { WATCHERS = 8 };
 
 /* Stores send rights in PORTS.  */
 static bool
@@ -126,19 +126,21 @@ order_page (void)
 static bool
 order_notices (void)
 {
-  mach_port_t file = getdport (0), own = new_pair (), port;
+  mach_port_t file = getdport (0), port;
   int32_t place, id, value;
 
   CHECK (port_of_box (&port));
   bool refused = file_notice_changes (file, port, MACH_MSG_TYPE_COPY_SEND) == WIRE_EPERM;
-  CHECK (file_notice_changes (file, own, MACH_MSG_TYPE_COPY_SEND) == KERN_SUCCESS);
-  CHECK (arrived (own, WAIT_MS, &value) != 0);
-  CHECK (keep (box, own, MACH_MSG_TYPE_MOVE_RECEIVE, &place));
-  CHECK (give (box, place, MACH_MSG_TYPE_MOVE_RECEIVE, &own));
-  mach_port_set_qlimit (mach_task_self (), own, MACH_PORT_QLIMIT_MAX);
-  CHECK (keep (box, own, MACH_MSG_TYPE_MOVE_RECEIVE, &place));
+  for (int i = 0; i < WATCHERS; i++)
+    {
+      mach_port_t own = new_pair ();
+
+      CHECK (file_notice_changes (file, own, MACH_MSG_TYPE_COPY_SEND) == KERN_SUCCESS);
+      CHECK (arrived (own, WAIT_MS, &value) != 0);
+      CHECK (keep (box, own, MACH_MSG_TYPE_MOVE_RECEIVE, &place));
+    }
   CHECK (fchmod (0, 0600) == 0);
-  CHECK (ask_ints (box, BOX_RECEIVE, 1, &id, 2, place, 0));
+  CHECK (ask_ints (box, BOX_RECEIVE, 1, &id, 2, place, WAIT_MS));
   printf ("%s, %s\n", refused ? "refused" : "passed on", id == 0 ? "no notice" : "a notice");
   return true;
 }
@@ -154,7 +156,6 @@ move_port_with_waiting_messages (void)
     .msgh_local_port = own,
     .msgh_id = IO_READABLE,
   };
-  mach_port_status_t status;
   int32_t place, value;
 
   CHECK (keep (box, own, MACH_MSG_TYPE_COPY_SEND, &place));
@@ -162,11 +163,7 @@ move_port_with_waiting_messages (void)
          == MACH_MSG_SUCCESS);
   CHECK (arrived (own, WAIT_MS, &value) != 0);
   CHECK (ask_ints (box, BOX_SEND, 0, NULL, 4, place, ID_PLAIN, 0, WAITING));
-  CHECK (keep (box, own, MACH_MSG_TYPE_MOVE_RECEIVE, &place));
-  CHECK (give (box, place, MACH_MSG_TYPE_MOVE_RECEIVE, &own));
-  CHECK (mach_port_get_receive_status (mach_task_self (), own, &status) == KERN_SUCCESS);
-  printf ("queue limit %u\n", status.mps_qlimit);
-  return true;
+  return keep (box, own, MACH_MSG_TYPE_MOVE_RECEIVE, &place);
 }
 
 static int
