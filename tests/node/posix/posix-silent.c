@@ -288,10 +288,14 @@ poll_all_ready (void)
       fd[1] = (struct pollfd){ ends[1], POLLOUT };
       fd[2] = (struct pollfd){ socket (AF_INET, SOCK_DGRAM, 0), POLLOUT };
       fd[3] = (struct pollfd){ posix_openpt (O_RDWR | O_NOCTTY), POLLOUT };
-      /* A server of an opened file says in its first direct answer that it is near.  */
+      /* A server of an opened file says in its first direct answer that it is near.  The terminal
+         must not be ready in that answer, or the next poll would ask it directly anyway.  */
       poll (&fd[0], 1, 0);
-      poll (&fd[3], 1, 0);
+      poll (&(struct pollfd){ fd[3].fd, POLLIN }, 1, 0);
     }
+  /* A wait for a socket server would also let the terminal server run.  */
+  if (poll ((struct pollfd[]){ fds[0], fds[COUNT - 1] }, 2, -1) != 2)
+    return 1 << 3;
   for (int round = 0; round < 4; round++)
     {
       poll (fds, COUNT, round % 2 ? -1 : SILENT_LIMIT_MS);
