@@ -10,7 +10,9 @@
    ended the wait, and if a descriptor has had no chance to answer for some time.
 
    Programs expect to hear of all descriptors that were ready before the call.  So after the first
-   reply, poll also waits for the near servers, which are those of this machine.  */
+   reply, poll also waits for the near servers, which are those of this machine.  The server of a
+   socket that this process has made counts as near.  Any other server is unknown until it gets a
+   direct question.  A near one then answers with HURD_SELECT_NEAR.  */
 #define _GNU_SOURCE
 #include "poll_rounds.h"
 #include "prototypes.h"
@@ -35,7 +37,7 @@ enum {
   PAUSE_PER_QUESTION
   = 4,              /* the next direct question waits so many times as long as this one took */
   RESEND_MS = 10,   /* after a server had no room for a request */
-  GIVE_WAY_MS = 20, /* to other threads, one of which may have an optional answer */
+  GIVE_WAY_MS = 20, /* the longest time that other threads get for an optional answer */
 };
 #define LATE_NS (5 * NS_PER_SECOND) /* then a late server gets the whole time again */
 
@@ -335,8 +337,9 @@ lacks_optional_answer (const struct round *round)
   return false;
 }
 
-/* Lets the near servers among the optional ones answer.  The kernel runs this thread again as soon
-   as no other one can run, so a far or silent server causes no delay.  */
+/* Gives the processor to other threads, so that unknown servers of this machine can answer.  A
+   server that still has not answered counts as far.  An idle machine runs this thread again at
+   once; a busy one takes GIVE_WAY_MS.  That happens once for each open port.  */
 static void
 receive_optional (const struct round *round)
 {
@@ -364,6 +367,7 @@ is_late (const struct open_port *port)
   return port->late_until_ns != 0 && posix_monotonic_ns () < port->late_until_ns;
 }
 
+/* Returns whether the near socket server of DOMAIN has an unanswered question of WAITED.  */
 static bool
 is_in_line (const struct waited *waited, int domain)
 {
@@ -494,8 +498,9 @@ ask_after_signal (struct waited *waited, struct pollfd *fds, unsigned count)
 /* A ready descriptor has ended the wait that began at BEGIN_NS.  Clears the types of all
    descriptors but those that need a direct question now.  Returns whether there are any.
 
-   A near server is asked unless it is late.  An unknown one gets one chance to say that it is near.
-   The others are asked when they are overdue, or their answers might always come too late.  */
+   A near server is asked unless it is late.  An unknown one is asked too, but its answer is
+   optional.  Any server is asked when its ask_at_ns has come.  Otherwise the answers of a slow
+   server could always come too late.  */
 static bool
 keep_unheard (struct waited *waited, unsigned count, long begin_ns)
 {

@@ -213,8 +213,8 @@ struct hurd_timeval
 #define HURD_SELECT_EDGE 0x40
 #define HURD_SELECT_STAMP 0x7ffff800
 #define HURD_SELECT_STAMP_ONE 0x800
-/* NEAR is always true, so a request with it never waits.  netmsg clears it in the answers of other
-   machines.  */
+/* Asks whether the server is on the client's machine.  A server that knows NEAR answers at once and
+   repeats the bit.  netmsg clears it in the answers of other machines.  */
 #define HURD_SELECT_NEAR 0x80
 
 /* file_set_translator's flags.  */
