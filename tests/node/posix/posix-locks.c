@@ -406,8 +406,8 @@ close_under_signals (const char *path, pid_t server)
 static void
 test_stopped_server (void)
 {
-  FILE *shell = popen ("settrans -ac /tmp/stopped /hurd/tmpfs && pidof tmpfs | xargs -n 1"
-                       " | sort -n | tail -n 1",
+  FILE *shell = popen ("old=$(pidof tmpfs); settrans -ac /tmp/stopped /hurd/tmpfs"
+                       " && echo $old $(pidof tmpfs) | xargs -n 1 | sort | uniq -u",
                        "r");
   pid_t server = 0, child;
   int status = -1;
