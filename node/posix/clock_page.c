@@ -20,6 +20,7 @@
 #include <mach/time_value.h>
 #include "guard.h"
 #include "files.h"
+#include "machine_page.h"
 #include <hurd/io.h>
 
 enum {
@@ -36,9 +37,9 @@ static struct
 {
   volatile int state;
   const volatile mapped_time_value_t *page;
-  mach_port_t object;    /* the page's memory object */
-  volatile long *latest; /* monotonic: the latest time that any process has told */
-  long own_latest;       /* the same for this process alone, where there is no shared page */
+  mach_port_t object; /* the page's memory object */
+  struct machine_page *shared;
+  struct machine_page own; /* stands in where there is no shared page */
   mach_port_t host;
 
   /* Guarded by `lock', which nobody waits for. */
@@ -46,7 +47,7 @@ static struct
   long first_ns, tick_ns; /* uptime at the first tick and at the last one */
   uint64_t first_counter,
       tick_counter; /* the processor's counter when each of them was first seen */
-} now = { .latest = &now.own_latest };
+} now = { .shared = &now.own };
 
 void
 posix_clock_after_fork (void)
@@ -54,6 +55,12 @@ posix_clock_after_fork (void)
   now.page = NULL;
   now.lock = 0;
   now.state = UNTRIED;
+}
+
+void
+posix_clock_without_pages (void)
+{
+  now.state = MISSING;
 }
 
 static mach_port_t
@@ -115,10 +122,10 @@ open_pages (void)
   page = map (time, VM_PROT_READ, VM_INHERIT_NONE);
   if (page && is_of_this_kernel (page))
     {
-      void *latest = map (shared, VM_PROT_READ | VM_PROT_WRITE, VM_INHERIT_SHARE);
+      void *writable = map (shared, VM_PROT_READ | VM_PROT_WRITE, VM_INHERIT_SHARE);
 
-      if (latest)
-        now.latest = latest;
+      if (writable)
+        now.shared = writable;
       now.object = time;
       time = MACH_PORT_NULL;
     }
@@ -274,14 +281,14 @@ read_clocks (long *offset)
 
   for (;;)
     {
-      long latest = __atomic_load_n (now.latest, __ATOMIC_ACQUIRE);
+      long latest = __atomic_load_n (&now.shared->latest_ns, __ATOMIC_ACQUIRE);
       long tick_ns = last_tick (mapped);
       if (offset)
         *offset = read_offset (mapped, &tick_ns);
       long ns = mapped ? tick_ns + into_tick (tick_ns) : tick_ns;
       if (latest >= ns && latest - tick_ns <= INTERPOLATED_MAX_NS)
         return latest;
-      if (__atomic_compare_exchange_n (now.latest, &latest, ns, false, __ATOMIC_ACQ_REL,
+      if (__atomic_compare_exchange_n (&now.shared->latest_ns, &latest, ns, false, __ATOMIC_ACQ_REL,
                                        __ATOMIC_RELAXED))
         return ns;
     }
@@ -296,11 +303,15 @@ posix_monotonic_ns (void)
 void *
 posix_shared_page (size_t bytes)
 {
-  bool shared = page () && now.latest != &now.own_latest;
+  bool shared = page () && now.shared != &now.own;
 
-  return shared && bytes <= PAGE_BYTES - SHARED_START
-             ? (char *)(unsigned long)now.latest + SHARED_START
-             : NULL;
+  return shared && bytes <= PAGE_BYTES - SHARED_START ? (char *)now.shared + SHARED_START : NULL;
+}
+
+long
+posix_culled_ns (void)
+{
+  return page () ? __atomic_load_n (&now.shared->culled_ns, __ATOMIC_RELAXED) : 0;
 }
 
 long

@@ -10,9 +10,7 @@
 #include <sys/param.h>
 #include <sys/syscall.h>
 #include <hurd/process.h>
-#include <mach/gnumach.h>
 #include <mach/mach_host.h>
-#include <mach/vm_statistics.h>
 
 enum {
   TASK_BYTES = 448 << 10, /* a machine is crowded if it has less memory for each task */
@@ -25,9 +23,7 @@ enum {
   SLOW_ANSWER_MS = 100,
   PAUSE_PER_ANSWER = 40, /* times the duration of a slow answer */
   PAUSE_MAX_MS = 20000,
-  SHORT_PERCENT = 16, /* with less free memory, init ends programs */
-  SHORT_TASKS = 64,   /* fewer cannot fork faster than init ends them */
-  SHORT_PAUSE_MS = 2000,
+  CULL_PAUSE_MS = 10000, /* after init has ended one of many small programs */
 };
 
 static struct
@@ -40,7 +36,6 @@ static struct
 struct census
 {
   long tasks, load;
-  uint64_t memory_bytes;
   long room; /* for more tasks until the machine is crowded; negative if it has too many */
 };
 
@@ -63,7 +58,6 @@ take_census (void)
   drop_port (host);
   return (struct census){ .tasks = set.task_count,
                           .load = set.load_average / LOAD_SCALE,
-                          .memory_bytes = machine.memory_size,
                           .room = (long)(machine.memory_size / TASK_BYTES) - set.task_count };
 }
 
@@ -103,28 +97,23 @@ rest_ms (long ms)
     ;
 }
 
-/* The kernel's cache counts as free memory.  */
 static bool
-memory_is_short (const struct census *now)
+init_is_culling (void)
 {
-  struct vm_statistics pages;
-  struct vm_cache_statistics files;
+  long culled_ns = posix_culled_ns (), now_ns = posix_tick_ns ();
 
-  if (now->tasks < SHORT_TASKS || vm_statistics (mach_task_self (), &pages)
-      || vm_cache_statistics (mach_task_self (), &files))
-    return false;
-  return ((uint64_t)pages.free_count + files.cache_count) * vm_page_size
-         < now->memory_bytes / 100 * SHORT_PERCENT;
+  return culled_ns > 0 && culled_ns <= now_ns && now_ns - culled_ns < CULL_PAUSE_MS * NS_PER_MS;
 }
 
-/* New children would take the memory faster than init frees it, and the machine would stop.  */
+/* A large group would replace its members as fast as init ends them for memory.  Nothing else could
+   run then.  */
 static void
-await_memory (const struct census *now)
+await_end_of_cull (void)
 {
-  if (!memory_is_short (now) || group_is_small ())
+  if (!init_is_culling () || (!parent.has_large_group && group_is_small ()))
     return;
-  for (long ms = 0; ms < PAUSE_MAX_MS && memory_is_short (now); ms += SHORT_PAUSE_MS)
-    rest_ms (SHORT_PAUSE_MS);
+  for (long ms = 0; ms < PAUSE_MAX_MS && init_is_culling (); ms += CULL_PAUSE_MS)
+    rest_ms (CULL_PAUSE_MS);
 }
 
 /* The kernel prefers new threads, and the more so the higher the load is.  A stream of new
@@ -133,16 +122,13 @@ await_memory (const struct census *now)
 void
 posix_pace_fork (void)
 {
-  if (parent.was_refused)
+  await_end_of_cull ();
+  if (parent.was_refused || (parent.has_forked && !parent.is_late))
     return;
   struct census now = take_census ();
-  if (!parent.has_forked || parent.is_late)
-    {
-      parent.has_forked = true;
-      parent.is_late = now.tasks >= MANY_TASKS;
-      rest_ms (parent.is_late ? pause_ms (now.load) : 0);
-    }
-  await_memory (&now);
+  parent.has_forked = true;
+  parent.is_late = now.tasks >= MANY_TASKS;
+  rest_ms (parent.is_late ? pause_ms (now.load) : 0);
 }
 
 bool

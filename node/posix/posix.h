@@ -136,9 +136,14 @@ long posix_realtime_ns (void);
 long posix_tick_ns (void);
 /* Makes the child of a fork map the kernel's clock anew.  */
 void posix_clock_after_fork (void);
+/* Makes this process ask the kernel for the time, and use no page that others share.  Call it
+   before the process has files.  */
+void posix_clock_without_pages (void);
 /* Returns memory for BYTES in the page that all processes of the node can write.  Null if there is
    no such page, or no room.  */
 void *posix_shared_page (size_t bytes);
+/* Returns culled_ns of machine_page.h, or 0 if the process has no shared page.  */
+long posix_culled_ns (void);
 /* ---- clock.c */
 /* Later than any clock gets.  Two of them can be added without overflow.  */
 #define POSIX_NEVER_NS (LONG_MAX / 2)
