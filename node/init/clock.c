@@ -1,14 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* /dev/time: the page in which the kernel keeps the time, as a file to map for reading.  To map for
    writing there is a page that all processes of the node share.  node/posix keeps the latest time
-   there that any of them has told (clock_page.c), and who waits for a lock (sleepers.c).  The
-   translator is this task.  */
+   there that any of them has told (clock_page.c), and who waits for a lock (sleepers.c).
+   machine_page.h describes its beginning.  The translator is this task.  */
+#include <time.h>
 #include <device/device.h>
 #include <hurd/fs.h>
 #include <hurd/io.h>
 #include <mach/mach4.h>
 #include <mach/mach_host.h>
 #include <hurd_abi.h>
+#include <machine_page.h>
 #include "init.h"
 #include "control_server.h"
 
@@ -19,7 +21,8 @@ enum { CLOCK_BYTES = 4096 };
 static struct
 {
   mach_port_t control, file;
-  mach_port_t page, shared; /* proxies of the kernel's page, and of the page of zeroes */
+  mach_port_t page, shared;    /* proxies of the kernel's page, and of the page of zeroes */
+  struct machine_page *mapped; /* the second of these, or null */
 } clock_node;
 
 /* Makes a memory object that leads to OBJECT's page, and allows at most PROTECTION.  */
@@ -52,7 +55,7 @@ make_shared_page (void)
     error = vm_map (mach_task_self (), &kept, CLOCK_BYTES, 0, TRUE, object, 0, FALSE,
                     VM_PROT_READ | VM_PROT_WRITE, VM_PROT_READ | VM_PROT_WRITE, VM_INHERIT_NONE);
   /* When memory is short, the file server cannot bring the page back.  Every reader of the clock
-     would wait, and so would the thread that frees memory.  */
+     would wait.  */
   if (!error)
     error = vm_wire (boot.host_priv, mach_task_self (), kept, CLOCK_BYTES,
                      VM_PROT_READ | VM_PROT_WRITE);
@@ -60,6 +63,28 @@ make_shared_page (void)
     error = make_proxy (object, VM_PROT_READ | VM_PROT_WRITE, &clock_node.shared);
   if (error)
     report ("clocks of two processes can differ by a tick: error 0x%x", error);
+  else
+    clock_node.mapped = (struct machine_page *)kept;
+}
+
+static vm_size_t
+write_cull_time (mach_port_t self)
+{
+  struct timespec now;
+
+  if (clock_node.mapped && clock_gettime (CLOCK_MONOTONIC, &now) == 0)
+    __atomic_store_n (&clock_node.mapped->culled_ns, now.tv_sec * 1000000000l + now.tv_nsec,
+                      __ATOMIC_RELAXED);
+  return 0;
+}
+
+/* The write can wait although the page is wired.  Another task keeps the page busy while it waits
+   for a page table.  */
+void
+clock_note_cull (void)
+{
+  if (!errand_waits_for (mach_task_self ()))
+    errand_run_briefly (write_cull_time, mach_task_self ());
 }
 
 void

@@ -1,13 +1,20 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Calls about a task for which the kernel may wait without end.  Helper threads make them.  One
-   helper is always spare, because a new thread cannot start when no memory is free.  */
+   helper is always spare, because a new thread cannot start when no memory is free.
+
+   Helpers go before all other threads, but only while the caller waits for them.  task_terminate
+   spins until no other call uses the task's threads, and an ordinary thread may have to finish
+   such a call first.  */
 #include <semaphore.h>
 #include <mach/mach_host.h>
 #include <mach/thread_info.h>
 #include "init.h"
 #include "mach/timed_wait.h"
 
-enum { HELPERS_MAX = 64, PATIENCE_MS = 100 };
+enum {
+  HELPERS_MAX = 512, /* each ended task can keep one until a tenth of the memory is free */
+  PATIENCE_MS = 100,
+};
 
 struct helper
 {
@@ -16,29 +23,39 @@ struct helper
   mach_port_t task; /* a send right during an errand, otherwise null */
   vm_size_t (*call) (mach_port_t task);
   vm_size_t result;
+  bool gives_way; /* it has the usual priority */
 };
 
 static struct helper helpers[HELPERS_MAX];
 static unsigned helper_count;
-static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* guards each helper's `task' */
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* guards `task' and `gives_way' */
 static pthread_cond_t done;
 
+/* Makes no call while it has the lock.  A helper that gives way could keep it for seconds.  */
 static void *
 help (void *argument)
 {
   struct helper *helper = argument;
+  mach_port_t thread = mach_thread_self ();
 
-  helper->thread = mach_thread_self ();
   caller_goes_first ();
+  pthread_mutex_lock (&lock);
+  helper->thread = thread;
+  bool is_late = helper->gives_way;
+  pthread_mutex_unlock (&lock);
+  if (is_late)
+    thread_gives_way (thread);
   for (;;)
     if (sem_wait (&helper->asked) == 0)
       {
-        helper->result = helper->call (helper->task);
+        mach_port_t task = helper->task;
+
+        helper->result = helper->call (task);
         pthread_mutex_lock (&lock);
-        mach_port_deallocate (mach_task_self (), helper->task);
         helper->task = MACH_PORT_NULL;
-        pthread_cond_signal (&done);
         pthread_mutex_unlock (&lock);
+        pthread_cond_signal (&done);
+        mach_port_deallocate (mach_task_self (), task);
       }
   return NULL;
 }
@@ -74,22 +91,28 @@ is_running (mach_port_t thread)
          && info.run_state == TH_STATE_RUNNING;
 }
 
-/* Returns HELPER's result, or 0 if the kernel lets it wait.  The lock is held.  */
+/* Returns HELPER's result, or 0 if that takes too long.  IS_PATIENT: it may take any time while
+   HELPER keeps running.  The lock is held.  */
 static vm_size_t
-await (struct helper *helper)
+await (struct helper *helper, bool is_patient)
 {
   while (helper->task != MACH_PORT_NULL)
     {
       struct timespec until = time_in_ms (PATIENCE_MS);
 
-      if (pthread_cond_timedwait (&done, &lock, &until) != 0 && !is_running (helper->thread))
+      if (pthread_cond_timedwait (&done, &lock, &until) != 0
+          && !(is_patient && is_running (helper->thread)))
         break;
     }
-  return helper->task == MACH_PORT_NULL ? helper->result : 0;
+  if (helper->task == MACH_PORT_NULL)
+    return helper->result;
+  helper->gives_way = true;
+  thread_gives_way (helper->thread);
+  return 0;
 }
 
-vm_size_t
-errand_run (vm_size_t (*call) (mach_port_t task), mach_port_t task)
+static vm_size_t
+hand_over (vm_size_t (*call) (mach_port_t task), mach_port_t task, bool is_patient)
 {
   struct helper *helper;
   vm_size_t result = 0;
@@ -99,15 +122,30 @@ errand_run (vm_size_t (*call) (mach_port_t task), mach_port_t task)
   if (helper && MACH_PORT_VALID (task)
       && mach_port_mod_refs (mach_task_self (), task, MACH_PORT_RIGHT_SEND, 1) == KERN_SUCCESS)
     {
+      if (helper->gives_way)
+        thread_goes_first (helper->thread);
+      helper->gives_way = false;
       helper->task = task;
       helper->call = call;
       sem_post (&helper->asked);
       if (!helper_of (MACH_PORT_NULL))
         add_helper ();
-      result = await (helper);
+      result = await (helper, is_patient);
     }
   pthread_mutex_unlock (&lock);
   return result;
+}
+
+vm_size_t
+errand_run (vm_size_t (*call) (mach_port_t task), mach_port_t task)
+{
+  return hand_over (call, task, true);
+}
+
+void
+errand_run_briefly (vm_size_t (*call) (mach_port_t task), mach_port_t task)
+{
+  hand_over (call, task, false);
 }
 
 bool

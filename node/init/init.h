@@ -59,6 +59,8 @@ boolean_t log_demux (mach_msg_header_t *request, mach_msg_header_t *reply);
 
 /* ---- clock.c: /dev/time, the kernel's page with the time.  */
 void clock_prepare (void);
+/* Tells all processes that init is just ending one of many small programs.  Uses errands.  */
+void clock_note_cull (void);
 boolean_t clock_demux (mach_msg_header_t *request, mach_msg_header_t *reply);
 kern_return_t clock_map (mach_port_t object, mach_port_t *readable,
                          mach_msg_type_name_t *readable_type, mach_port_t *writable,
@@ -84,10 +86,14 @@ void release_tasks (mach_port_t *tasks, mach_msg_type_number_t count);
    the node's servers, and a program that computes must not make each request wait for the end of
    its time slice.  Threads that the servers make later have the usual priority.  */
 void servers_go_first (void);
-/* Gives the calling thread the kernel's last pages, and the servers' priority for ever.  The
+/* Gives the calling thread the kernel's last pages, and the servers' priority, fixed.  The
    priority of an ordinary thread falls while it works, so hundreds of programs can keep it waiting
    for seconds.  */
 void caller_goes_first (void);
+/* Gives THREAD that priority alone.  The right stays the caller's.  */
+void thread_goes_first (mach_port_t thread);
+/* Gives THREAD the usual priority again.  The right stays the caller's.  */
+void thread_gives_way (mach_port_t thread);
 
 /* ---- errands.c.  One thread only may use these.  */
 void errands_prepare (void);
@@ -95,15 +101,22 @@ void errands_prepare (void);
    thread wait; the call goes on then.  Also 0 if TASK has ended, or too many calls wait.  The right
    stays the caller's.  */
 vm_size_t errand_run (vm_size_t (*call) (mach_port_t task), mach_port_t task);
+/* The same, but waits only briefly even if the thread keeps running.  */
+void errand_run_briefly (vm_size_t (*call) (mach_port_t task), mach_port_t task);
 /* Returns whether such a call about TASK still goes on.  */
 bool errand_waits_for (mach_port_t task);
+
+/* ---- ending.c */
+/* Ends TASK by errands.  If the kernel lets them wait, TASK ends later, but usually loses its
+   memory at once.  The right stays the caller's.  */
+void end_task (mach_port_t task);
 
 /* ---- abandoned.c */
 /* Ends each task that has no thread and no right, and whose parent has ended.  Uses errands.  */
 void end_abandoned_tasks (void);
 
 /* ---- shortage.c */
-/* From now on the largest program is ended when no memory is left.  The programs that run already
+/* From now on programs are ended when little memory is left.  The programs that run already
    are spared: they are the node's servers.  */
 void shortage_prepare (void);
 /* From now on other programs are ended before TASK, while they have more memory together.  True:

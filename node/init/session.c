@@ -27,6 +27,8 @@ become_process (void)
   ports[HURD_INIT_PORT_CRDIR] = boot.root;
   ports[HURD_INIT_PORT_PROC] = boot.proc;
   mach_port_mod_refs (mach_task_self (), boot.proc, MACH_PORT_RIGHT_SEND, 1);
+  /* A task can keep a shared page busy while it waits for memory, which only init can free.  */
+  posix_clock_without_pages ();
   posix_startup = (struct posix_startup){
     .ports = ports,
     .port_count = HURD_INIT_PORT_MAX,

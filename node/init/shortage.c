@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Ends the largest program before the machine has no more memory.  The kernel would let every task
-   wait for a free page, and none would come.  */
+/* Ends programs when the machine has little memory left.  The kernel would let every task wait for
+   a free page, and none would come.  */
 #include <pthread.h>
 #include <stdatomic.h>
 #include <time.h>
@@ -11,7 +11,6 @@
 #include <hurd_abi.h>
 #include "init.h"
 #include "usage.h"
-#include "mach/empty_task.h"
 
 enum {
   LOOK_MS = 50,
@@ -129,14 +128,6 @@ shortage_mark_important (mach_port_t task)
         return true;
       }
   return false;
-}
-
-static vm_size_t
-terminate (mach_port_t task)
-{
-  empty_task (task);
-  task_terminate (task);
-  return 0;
 }
 
 /* Returns how many messages wait for TASK.  A few count only if nothing else explains the
@@ -277,7 +268,7 @@ end_busiest (const mach_port_t *tasks, unsigned count, unsigned most)
     }
   if (busiest_us == 0 || !may_end (tasks[busiest]))
     return false;
-  errand_run (terminate, tasks[busiest]);
+  end_task (tasks[busiest]);
   report ("little memory is left; ended the program that filled the kernel's");
   memory.usual = memory.kernel;
   return true;
@@ -297,9 +288,29 @@ end_empty (const mach_port_t *tasks, unsigned count, unsigned most)
     return false;
   for (unsigned i = 0; i < count; i++)
     if (is_empty[i])
-      errand_run (terminate, tasks[i]);
+      end_task (tasks[i]);
   report ("little memory is left; ended %u tasks without threads", empty);
   return true;
+}
+
+/* Returns the index of the youngest task that has at least half the average of BYTES.  Important
+   tasks are left out, and one of the others must have memory.  The kernel lists TASKS by age.  */
+static unsigned
+youngest_of_crowd (const mach_port_t *tasks, unsigned count, const vm_size_t *bytes)
+{
+  vm_size_t sum = 0;
+  unsigned members = 0, youngest = 0;
+
+  for (unsigned i = 0; i < count; i++)
+    if (bytes[i] > 0 && !is_important (tasks[i]))
+      {
+        sum += bytes[i];
+        members++;
+      }
+  for (unsigned i = 0; i < count; i++)
+    if (2 * bytes[i] * members >= sum && !is_important (tasks[i]))
+      youngest = i;
+  return youngest;
 }
 
 /* Returns the index of the task that is to end: the one with most BYTES.  An important task is
@@ -321,9 +332,13 @@ choose (const mach_port_t *tasks, unsigned count, const vm_size_t *bytes)
   return chosen;
 }
 
-/* Ends the largest of COUNT tasks, whose sizes are in BYTES, until SURPLUS bytes are gone.  Returns
-   whether it ended any.  It ends more than MOST only while memory is missing, because the machine
-   may stand still until the next count.  */
+/* Ends the largest of COUNT tasks, whose sizes are in BYTES, until SURPLUS bytes are gone or
+   enough memory is free.  Returns whether it ended any.  It ends more than MOST only while memory
+   is missing, because the machine may stand still until the next count.
+
+   If no program is large, a crowd of small ones has the memory.  A shell is as large as they are,
+   and its end helps nobody.  So the crowd loses its youngest members.  The others pause before they
+   fork again (node/posix/crowd.c).  */
 static bool
 end_measured (const mach_port_t *tasks, unsigned count, vm_size_t *bytes, vm_size_t surplus,
               unsigned most)
@@ -333,18 +348,24 @@ end_measured (const mach_port_t *tasks, unsigned count, vm_size_t *bytes, vm_siz
 
   for (n = 0; ended < surplus && (n < most || (memory.last_are_free && ended < enough)); n++)
     {
-      unsigned largest = choose (tasks, count, bytes);
+      unsigned chosen = choose (tasks, count, bytes);
 
-      if (count == 0 || bytes[largest] == 0)
+      if (count == 0 || bytes[chosen] == 0 || !memory.few_are_free)
         break;
-      errand_run (terminate, tasks[largest]);
-      ended += bytes[largest];
-      bytes[largest] = 0;
+      bool is_crowd
+          = bytes[chosen] < memory_bytes / 100 * LARGE_PERCENT && !is_important (tasks[chosen]);
+      if (is_crowd)
+        chosen = youngest_of_crowd (tasks, count, bytes);
+      end_task (tasks[chosen]);
+      if (is_crowd)
+        clock_note_cull ();
+      ended += bytes[chosen];
+      bytes[chosen] = 0;
       look_at_memory ();
     }
   if (n > 0)
-    report ("little memory is left; ended the largest program%s, which had %lu MiB",
-            n > 1 ? "s" : "", (unsigned long)(ended >> 20));
+    report ("little memory is left; ended %u program%s, which had %lu MiB", n, n > 1 ? "s" : "",
+            (unsigned long)(ended >> 20));
   return n > 0;
 }
 
@@ -398,7 +419,7 @@ end_above (const mach_port_t *tasks, unsigned count, vm_size_t (*bytes_of) (mach
   if (!any)
     return false;
   chosen = choose (tasks, count, bytes);
-  errand_run (terminate, tasks[chosen]);
+  end_task (tasks[chosen]);
   report ("very little memory is left; ended a program that took %lu MiB",
           (unsigned long)(bytes[chosen] >> 20));
   return true;

@@ -82,13 +82,11 @@ servers_go_first (void)
 /* POLICY_FIXEDPRI is allowed only for a moment, because a program with a fixed priority could keep
    all others from running.  */
 void
-caller_goes_first (void)
+thread_goes_first (mach_port_t thread)
 {
   static pthread_mutex_t policy_lock = PTHREAD_MUTEX_INITIALIZER;
-  mach_port_t thread = mach_thread_self (), control;
+  mach_port_t control = default_processors ();
 
-  thread_wire (boot.host_priv, thread, TRUE);
-  control = default_processors ();
   prefer (thread, control);
   pthread_mutex_lock (&policy_lock);
   processor_set_policy_enable (control, POLICY_FIXEDPRI);
@@ -96,5 +94,21 @@ caller_goes_first (void)
   processor_set_policy_disable (control, POLICY_FIXEDPRI, FALSE);
   pthread_mutex_unlock (&policy_lock);
   mach_port_deallocate (mach_task_self (), control);
+}
+
+void
+thread_gives_way (mach_port_t thread)
+{
+  thread_policy (thread, POLICY_TIMESHARE, 0);
+  thread_priority (thread, USUAL_PRIORITY, FALSE);
+}
+
+void
+caller_goes_first (void)
+{
+  mach_port_t thread = mach_thread_self ();
+
+  thread_wire (boot.host_priv, thread, TRUE);
+  thread_goes_first (thread);
   mach_port_deallocate (mach_task_self (), thread);
 }

@@ -18,7 +18,9 @@ outlast() # TEXT CONDITION COMMAND
 	passes "... and one kill ends them all" within 60 is_calm
 }
 
+shell=$(on 1 'echo $$')
+outlast "programs that fork and take memory use it up" is_short '/tests/cluster/swarm fat'
+equal "... and the console still has its shell" "$shell" "$(on 1 'echo $$')"
 outlast "programs that fork and execute get EAGAIN" is_refused '/tests/cluster/swarm exec'
 outlast "programs that fork on another node get EAGAIN" is_refused 'on node2 /tests/cluster/swarm fork'
-outlast "larger programs use up the memory first" is_short '/tests/cluster/swarm fat'
 finish

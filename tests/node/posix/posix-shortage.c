@@ -30,6 +30,8 @@ enum {
   PIPE_BYTES = 64 << 10,
   SLOWLY_US = 20000,
   SMALL_PROGRAMS_MAX = 400,
+  STAMPEDE_PROGRAMS = 40,
+  STAMPEDE_PIECES = 16,
   GIFT_BYTES = 4 << 20,
   WIDE_BYTES = 1 << 30,
   SHARERS = 12,
@@ -207,6 +209,18 @@ test_hidden_behind_sharers (void)
   munmap (shared, SHARED_BYTES);
 }
 
+/* Forks a process group of its own.  In a large group, the parent would pause after init has ended
+   a child.  */
+static pid_t
+fork_group (void)
+{
+  pid_t pid = fork ();
+
+  if (pid > 0)
+    setpgid (pid, pid);
+  return pid;
+}
+
 /* Starts small programs until one is ended.  */
 static void
 test_many_small (const char *name)
@@ -217,10 +231,10 @@ test_many_small (const char *name)
 
   while (ended == 0 && count < SMALL_PROGRAMS_MAX && pipe (ready) == 0)
     {
-      if ((pids[count++] = fork ()) == 0)
+      if ((pids[count++] = fork_group ()) == 0)
         {
-          take_piece ();
-          take_piece ();
+          for (int pieces = count == 1 ? 3 : 2; pieces > 0; pieces--)
+            take_piece ();
           close (ready[1]);
           pause ();
         }
@@ -230,9 +244,38 @@ test_many_small (const char *name)
       ended = waitpid (-1, &status, WNOHANG);
     }
   check (ended > 0 && status == SIGKILL, name, "%u live", count);
+  check (ended != pids[0] && waitpid (pids[0], NULL, WNOHANG) == 0,
+         "... but not the oldest, which is a little larger", "%u live", count);
   while (count-- > 0)
     if (pids[count] > 0 && pids[count] != ended && kill (pids[count], SIGKILL) == 0)
       waitpid (pids[count], NULL, 0);
+}
+
+/* The programs take the last page before init has ended enough of them.  The kernel cannot stop
+   those that then wait for a page.  */
+static void
+test_stampede (void)
+{
+  int start[2], status;
+  unsigned killed = 0, finished = 0;
+
+  pipe (start);
+  for (int i = 0; i < STAMPEDE_PROGRAMS; i++)
+    if (fork_group () == 0)
+      {
+        close (start[1]);
+        read (start[0], &status, 1);
+        for (int pieces = 0; pieces < STAMPEDE_PIECES; pieces++)
+          take_piece ();
+        _exit (0);
+      }
+  close (start[0]);
+  close (start[1]);
+  for (; wait (&status) > 0; finished += status == 0)
+    killed += status == SIGKILL;
+  check (killed > 0 && killed + finished == STAMPEDE_PROGRAMS,
+         "programs that all wait for a free page are ended", "%u killed, %u finished", killed,
+         finished);
 }
 
 /* The important program is the largest, but the others have more together.  */
@@ -411,6 +454,7 @@ main (void)
   test_hidden_beside_stopped ();
   test_hidden_behind_sharers ();
   test_many_small ("one of many small programs is ended beside a full disk");
+  test_stampede ();
   test_ended (take_from_children, "a program that keeps the pages of others is ended");
   test_ended (take_in_messages, "a program that keeps its pages in messages is ended");
   test_pipes (fd);
