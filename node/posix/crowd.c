@@ -24,6 +24,7 @@ enum {
   PAUSE_PER_ANSWER = 40, /* times the duration of a slow answer */
   PAUSE_MAX_MS = 20000,
   CULL_PAUSE_MS = 10000, /* after init has ended one of many small programs */
+  CULL_TASKS = 32,       /* with fewer, a parent does not look for that: the look opens a file */
 };
 
 static struct
@@ -31,6 +32,7 @@ static struct
   bool has_forked, was_refused;
   bool has_large_group; /* kept while the machine is crowded, to spare the process server */
   bool is_late;         /* the machine has had MANY_TASKS at each fork of this process */
+  long tasks;           /* of the machine, at the last fork */
 } parent;
 
 struct census
@@ -110,7 +112,8 @@ init_is_culling (void)
 static void
 await_end_of_cull (void)
 {
-  if (!init_is_culling () || (!parent.has_large_group && group_is_small ()))
+  if (parent.tasks < CULL_TASKS || !init_is_culling ()
+      || (!parent.has_large_group && group_is_small ()))
     return;
   for (long ms = 0; ms < PAUSE_MAX_MS && init_is_culling (); ms += CULL_PAUSE_MS)
     rest_ms (CULL_PAUSE_MS);
@@ -134,8 +137,10 @@ posix_pace_fork (void)
 bool
 crowd_allows_process (void)
 {
-  long room = take_census ().room;
+  struct census now = take_census ();
+  long room = now.room;
 
+  parent.tasks = now.tasks;
   parent.has_large_group
       = room <= 0 && (parent.has_large_group || (room > -RESERVED_TASKS && !group_is_small ()));
   bool refuses = parent.has_large_group || room <= -RESERVED_TASKS;
