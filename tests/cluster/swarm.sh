@@ -18,7 +18,7 @@ outlast() # TEXT CONDITION COMMAND
 	passes "... and one kill ends them all" within 60 is_calm
 }
 
-shell=$(on 1 'echo $$')
+shell=$(on 1 'echo $$') && [ -n "$shell" ] || bail_out "node 1's shell tells its pid"
 outlast "programs that fork and take memory use it up" is_short '/tests/cluster/swarm fat'
 equal "... and the console still has its shell" "$shell" "$(on 1 'echo $$')"
 outlast "programs that fork and execute get EAGAIN" is_refused '/tests/cluster/swarm exec'
