@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Calls about a task for which the kernel may wait without end.  Helper threads make them.  One
-   helper is always spare, because a new thread cannot start when no memory is free.
+   helper is always spare, because a new thread starts late on a busy machine.
 
    Helpers go before all other threads, but only while the caller waits for them.  task_terminate
    spins until no other call uses the task's threads, and an ordinary thread may have to finish

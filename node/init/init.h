@@ -101,7 +101,7 @@ void errands_prepare (void);
    thread wait; the call goes on then.  Also 0 if TASK has ended, or too many calls wait.  The right
    stays the caller's.  */
 vm_size_t errand_run (vm_size_t (*call) (mach_port_t task), mach_port_t task);
-/* The same, but waits only briefly even if the thread keeps running.  */
+/* The same without a result.  Waits only briefly, even if the thread keeps running.  */
 void errand_run_briefly (vm_size_t (*call) (mach_port_t task), mach_port_t task);
 /* Returns whether such a call about TASK still goes on.  */
 bool errand_waits_for (mach_port_t task);
