@@ -395,9 +395,14 @@ test_two_crowds (void)
     {
       while (roots > 0)
         close (of_root[--roots]);
+      if (sendto (pair[0], data, 1, MSG_DONTWAIT, (struct sockaddr *)&place, sizeof place) >= 0)
+        _exit (2);
+      raise (SIGSTOP);
       _exit (sendto (pair[0], data, 1, 0, (struct sockaddr *)&place, sizeof place) != 1);
     }
-  usleep (300000); /* for the child to begin its wait */
+  waitid (P_PID, pid, &(siginfo_t){ 0 }, WSTOPPED | WEXITED | WNOWAIT);
+  kill (pid, SIGCONT);
+  usleep (300000); /* for the child's one request to arrive */
   while (roots > 0)
     close (of_root[--roots]);
   int status = status_in_time (pid);
