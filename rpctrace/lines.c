@@ -183,7 +183,7 @@ make (struct lines *lines, const struct options *options, int fd)
 }
 
 void
-lines_tell_loss (struct lines *lines, void (*lost) (void *ctx), void *ctx)
+lines_tell_loss (struct lines *lines, void (*lost) (void *ctx, int error), void *ctx)
 {
   output_tell_loss (lines->output, lost, ctx);
 }

@@ -31,6 +31,7 @@ struct front
   int program_status; /* -1: it has not ended */
   int interrupted_by; /* the last signal of the terminal's that the program got too, or 0 */
   int stopped_by;     /* the signal that ended the tracing, or 0 */
+  bool done;          /* the tracing has ended */
   bool hurried;       /* a second signal came while the tasks were getting their rights back */
   /* The signals' actions and the blocked signals at the start.  The program gets them back.  */
   struct sigaction before[CAUGHT], pipe_before;
@@ -135,13 +136,18 @@ program_ended (struct front *front, int status)
 }
 
 static bool
-is_for_program (const struct front *front, int signal_number)
+program_runs (const struct front *front)
 {
-  return front->program != 0 && front->program_status == -1
-         && (signal_number == SIGINT || signal_number == SIGQUIT);
+  return front->program != 0 && front->program_status == -1;
 }
 
-/* Returns false if the tracing process ended without a word.  */
+static bool
+is_for_program (const struct front *front, int signal_number)
+{
+  return program_runs (front) && (signal_number == SIGINT || signal_number == SIGQUIT);
+}
+
+/* Returns false if the tracing process ended without a word.  After a good end, its word may still be unread.  */
 static bool
 children_ended (struct front *front)
 {
@@ -150,7 +156,7 @@ children_ended (struct front *front)
   while ((pid = waitpid (-1, &status, WNOHANG)) > 0)
     if (pid == front->program)
       program_ended (front, status);
-    else if (pid == front->tracer)
+    else if (pid == front->tracer && status != 0 && !front->done)
       {
         if (WIFSIGNALED (status))
           fail ("the process that traces was killed: what was traced has lost its rights");
@@ -159,23 +165,27 @@ children_ended (struct front *front)
   return true;
 }
 
-/* Waits until the tracing process is done.  Returns false if it failed.  */
+/* Waits until the tracing process is done.  If it was done early because it could not write, waits
+   for the program too.  Returns false if the tracing process failed.  */
 static bool
 wait_for_tracing (struct front *front)
 {
   ssize_t got;
   char word;
 
-  for (;;)
+  while (!front->done || (program_runs (front) && front->stopped_by == 0))
     {
       got = read (front->report[0], &word, 1);
       if (got < 0 && errno == EINTR)
         continue;
       if (got != 1)
         return false;
-      if (word == REPORT_DONE)
-        return true;
-      if (word == REPORT_CHILD)
+      /* As under strace, the program gets the signal that would have ended the tracer.  */
+      if (word == REPORT_UNREAD && program_runs (front) && front->stopped_by == 0)
+        kill (front->program, SIGPIPE);
+      if (word == REPORT_DONE || word == REPORT_UNREAD)
+        front->done = true;
+      else if (word == REPORT_CHILD)
         {
           if (!children_ended (front))
             return false;
@@ -190,6 +200,7 @@ wait_for_tracing (struct front *front)
       else
         stop_tracing (front, word);
     }
+  return true;
 }
 
 static int

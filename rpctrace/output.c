@@ -20,9 +20,9 @@ struct output
   pthread_mutex_t lock;
   pthread_cond_t filled, emptied;
   int fd;
-  const char *name;         /* of the file; NULL: standard error */
-  bool broken;              /* a write has failed */
-  void (*lost) (void *ctx); /* called once then, if not NULL */
+  const char *name;                    /* of the file; NULL: standard error */
+  int error;                           /* of the write that has failed, or 0 */
+  void (*lost) (void *ctx, int error); /* called once then, if not NULL */
   void *lost_ctx;
   bool writing;
   bool flushing;
@@ -37,11 +37,11 @@ struct output
 
 /* Called without the lock: the server of standard error may be traced.  */
 static void
-say_broken (const struct output *output)
+say_broken (const struct output *output, int error)
 {
   if (output->name != NULL)
     fprintf (stderr, "rpctrace: %s: %s: the rest of the trace is missing\n", output->name,
-             strerror (errno));
+             strerror (error));
 }
 
 /* The lock is held, and there is something to write.  */
@@ -51,6 +51,7 @@ write_some (struct output *output)
   size_t bytes = output->count, batch = output->name != NULL ? BATCH_BYTES : SMALL_BATCH_BYTES;
   char *from = output->ring + output->first;
   ssize_t done;
+  int error;
 
   if (bytes > OUTPUT_BYTES_MAX - output->first)
     bytes = OUTPUT_BYTES_MAX - output->first;
@@ -66,13 +67,14 @@ write_some (struct output *output)
     }
   else if (done < 0 && errno == EINTR)
     done = 0;
-  else if (done < 0 && !output->broken)
-    say_broken (output);
+  error = done < 0 ? errno : 0;
+  if (error != 0 && output->error == 0)
+    say_broken (output, error);
   pthread_mutex_lock (&output->lock);
   output->writing = false;
-  if (done < 0)
-    output->broken = true;
-  if (output->broken)
+  if (output->error == 0)
+    output->error = error;
+  if (output->error != 0)
     done = bytes;
   if (done == 0)
     return;
@@ -105,13 +107,13 @@ write_all (void *argument)
       if (output->name != NULL)
         wait_for_more (output);
       write_some (output);
-      if (output->broken && output->lost != NULL)
+      if (output->error != 0 && output->lost != NULL)
         {
-          void (*lost) (void *ctx) = output->lost;
+          void (*lost) (void *ctx, int error) = output->lost;
 
           output->lost = NULL;
           pthread_mutex_unlock (&output->lock);
-          lost (output->lost_ctx);
+          lost (output->lost_ctx, output->error);
           pthread_mutex_lock (&output->lock);
         }
     }
@@ -119,7 +121,7 @@ write_all (void *argument)
 }
 
 void
-output_tell_loss (struct output *output, void (*lost) (void *ctx), void *ctx)
+output_tell_loss (struct output *output, void (*lost) (void *ctx, int error), void *ctx)
 {
   pthread_mutex_lock (&output->lock);
   output->lost = lost;

@@ -7,6 +7,7 @@
 #include "rpctrace/lines.h"
 #include "rpctrace/resident_program.h"
 
+#include <errno.h>
 #include <hurd.h>
 #include <hurd/process.h>
 #include <pthread.h>
@@ -26,6 +27,7 @@ struct tracing
   uint64_t root_key;
   int control;
   atomic_bool program_ended, stop;
+  atomic_bool reader_gone; /* the output is a pipe that nobody reads */
 };
 
 /* --- beginning --- */
@@ -40,6 +42,8 @@ listen_to_control (void *argument)
   do
     {
       got = read (tracing->control, &word, 1);
+      if (got < 0 && errno == EBADF)
+        break; /* the tracing is over: see close_files */
       if (got == 1 && word == CONTROL_PROGRAM_ENDED)
         tracing->program_ended = true;
       if (got == 0)
@@ -113,10 +117,11 @@ start_program (struct tracing *tracing, int pid, int go)
 
 /* Nobody reads the trace any more, as after `rpctrace -p PID 2>&1 | head'.  */
 static void
-stop (void *ctx)
+stop (void *ctx, int error)
 {
   struct tracing *tracing = ctx;
 
+  tracing->reader_gone = error == EPIPE;
   tracing->stop = true;
   interpose_wake (tracing->interposer);
 }
@@ -133,8 +138,7 @@ begin (struct tracing *tracing, const struct options *options, int pid, int go)
   if (tracing->interposer == NULL
       || pthread_create (&thread, NULL, listen_to_control, tracing) != 0)
     return fail ("there are no ports or threads left; end some programs and try again");
-  if (options->pid != 0)
-    lines_tell_loss (tracing->lines, stop, tracing);
+  lines_tell_loss (tracing->lines, stop, tracing);
   know_root (tracing);
   make_program_resident ();
   return options->pid != 0 ? attach (tracing, options->pid) : start_program (tracing, pid, go);
@@ -247,7 +251,8 @@ trace_process (const struct options *options, int pid, int go, int control, int 
   if (tracing.root != NULL)
     interpose_forget_port (tracing.interposer, tracing.root);
   /* The process that the user started may have ended.  */
-  ssize_t unused = write (report, &(char){ REPORT_DONE }, 1);
+  char word = tracing.reader_gone && options->output == NULL ? REPORT_UNREAD : REPORT_DONE;
+  ssize_t unused = write (report, &word, 1);
   (void)unused;
   close_files ();
   pass_on_the_rest (&tracing);

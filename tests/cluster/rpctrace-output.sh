@@ -18,6 +18,13 @@ contains "a reader that stands still does not hang the program" '^loud: 750 call
 contains "it is told how many lines are missing" '^loud: read [1-9][0-9]* calls, [1-9][0-9]* lines missing$' "$out"
 contains "and a second signal ends rpctrace before it has read them" '^143$' "$out"
 
+# The lines cannot be written any more.
+equal "when the reader has ended, the program gets SIGPIPE" 141 \
+	"$(on 1 "(rpctrace sh -c 'while :; do : </etc/hostname; done'; echo \$? >/tmp/status) 2>&1 | head -n 1 >/dev/null; cat /tmp/status")"
+equal "with a full disk, rpctrace waits for the program, and not for its daemon" 3 \
+	"$(on 1 ": >/tmp/out; rpctrace -o /dev/full sh -c 'sleep 100 & echo \$! >/tmp/pid; until [ -s /tmp/out ]; do :; done; sleep 0.3; exit 3' 2>/tmp/out
+		echo \$?; kill \$(cat /tmp/pid)")"
+
 # The reader depends on the traced program.
 contains "a traced program that reads the trace itself, later, does not hang" '^loud: read [1-9][0-9]* calls, [1-9][0-9]* lines missing$' \
 	"$(on 1 60 "$loud self 650" 2>&1)"
