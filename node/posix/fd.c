@@ -521,10 +521,6 @@ fd_table_start (const mach_port_t *ports, unsigned count)
       struct open_port *open_port;
       mach_port_t port = ports[fd];
 
-      /* A descriptor whose server has died stays open.  Otherwise the program's next file would get
-         its number, and its output.  */
-      if (port == MACH_PORT_DEAD)
-        mach_port_allocate (mach_task_self (), MACH_PORT_RIGHT_DEAD_NAME, &port);
       if (!MACH_PORT_VALID (port))
         continue;
       open_port = new_open_port (port);

@@ -329,7 +329,8 @@ follow_names (mach_port_t from, struct remains remains, int flags, unsigned mode
         }
       if (!MACH_PORT_VALID (directory))
         {
-          error = HURD_ENOENT; /* this task has no file system yet */
+          /* Null: this task has no file system yet.  A dead server says nothing about the name.  */
+          error = directory == MACH_PORT_NULL ? HURD_ENOENT : HURD_EIO;
           break;
         }
       error = request_lookup (directory, path, last ? flags : 0, mode, &retry, retry_name, &found);

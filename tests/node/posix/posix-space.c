@@ -107,10 +107,21 @@ test_mount_table (void)
   system ("kill -KILL $(cat pid)");
   while (is_listed ("/tmp/space/a.040b") && ++tries < TRIES)
     usleep (PAUSE_US);
-  check (tries < TRIES, "... nor after its translator was killed", "it is");
+  check (tries < TRIES, "a mount is not listed after its translator was killed", "it is");
   check (is_listed ("/") && is_listed ("/tmp/space") && is_listed ("/tmp/space/idle"),
          "... while the others stay", "one is missing");
   system ("settrans idle; rm -r idle 'a b' pid");
+}
+
+/* The shell waits until the server is dead, and then starts a new program.  */
+static void
+test_dead_directory (void)
+{
+  check (!system ("mkdir dead && settrans -a dead /hurd/tmpfs && cd dead && : >file"
+                  " && settrans -fg /tmp/space/dead && while [ -e file ]; do :; done"
+                  " && rm -f file 2>&1 | grep -q 'I/O error'"),
+         "a program that inherits a dead directory does not take its files for removed", "it does");
+  rmdir ("dead");
 }
 
 int
@@ -124,6 +135,7 @@ main (int argc, char **argv)
   check (system ("df . | grep -q '^/hurd/tmpfs '") == 0, "df shows no option or size as a name",
          "it does");
   test_mount_table ();
+  test_dead_directory ();
   test_ended_programs ();
   test_renaming ();
   chdir ("/");
