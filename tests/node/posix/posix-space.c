@@ -104,13 +104,18 @@ test_mount_table (void)
   check (!rename ("a b", "c") && !is_listed ("/tmp/space/a.040b") && system ("df >/dev/null") == 0
              && !rename ("c", "a b") && is_listed ("/tmp/space/a.040b"),
          "... but not by a path that it has left", "errno %d", errno);
+  check (!system ("mv 'a b' c && df c/. | grep -q ' /tmp/space/c$'; s=$?; mv c 'a b'; exit $s"),
+         "df finds a mount that the table lacks", "it does not");
+  check (!system ("mkdir late && settrans late /hurd/tmpfs && kill -STOP $(cat pid)"
+                  " && timeout 20 df late | grep -q ' /tmp/space/late$'"),
+         "... and does not ask another mount, which may be silent", "it does");
   system ("kill -KILL $(cat pid)");
   while (is_listed ("/tmp/space/a.040b") && ++tries < TRIES)
     usleep (PAUSE_US);
   check (tries < TRIES, "a mount is not listed after its translator was killed", "it is");
   check (is_listed ("/") && is_listed ("/tmp/space") && is_listed ("/tmp/space/idle"),
          "... while the others stay", "one is missing");
-  system ("settrans idle; rm -r idle 'a b' pid");
+  system ("settrans idle; settrans late; rm -r idle late 'a b' pid");
 }
 
 /* The shell waits until the server is dead, and then starts a new program.  */
