@@ -139,6 +139,8 @@ main (int argc, char **argv)
     return 1;
   check (system ("df . | grep -q '^/hurd/tmpfs '") == 0, "df shows no option or size as a name",
          "it does");
+  check (!system ("[ \"$(du /bin/busybox)\" = \"$(du -k /bin/busybox)\" ]"),
+         "du counts in KiB, as df does", "it does not");
   test_mount_table ();
   test_dead_directory ();
   test_ended_programs ();
