@@ -25,6 +25,8 @@ $(B)/node/root/bin/settrans: $(bin_dir)/settrans.o $(bin_dir)/mount_table.o $(NO
 
 $(B)/node/root/bin/portinfo $(B)/node/root/bin/fsysopts $(B)/node/root/bin/showtrans: $(B)/node/root/bin/%: $(bin_dir)/%.o $$(NODE_LIBC)
 	@mkdir -p $(@D)
-	$(NODE_CC) -o $@ $<
+	$(NODE_CC) -o $@ $(filter %.o,$^)
+
+$(B)/node/root/bin/settrans $(B)/node/root/bin/showtrans: $(bin_dir)/open_below.o
 
 node_root_files += $(B)/node/root/bin/settrans $(B)/node/root/bin/portinfo $(B)/node/root/bin/fsysopts $(B)/node/root/bin/showtrans

@@ -13,6 +13,7 @@
 #include <hurd_abi.h>
 
 #include "mount_table.h"
+#include "open_below.h"
 #include "start_translator.h"
 
 enum { TIMEOUT_SECONDS = 60, ARGUMENT_BYTES_MAX = 16384, BUSY_TRIES = 5, CLOSING_US = 50000 };
@@ -49,7 +50,7 @@ usage (const char *problem)
 static file_t
 open_node (int flags)
 {
-  return file_name_lookup (wish.node, flags | O_NOTRANS | (wish.create ? O_CREAT : 0), 0666);
+  return open_below (wish.node, flags | (wish.create ? O_CREAT : 0));
 }
 
 /* Opens the node below the translator, as the translator asks.  */
@@ -147,10 +148,12 @@ start_and_set (void)
     }
   io_statbuf_t below;
   bool directory = !io_stat (node, &below) && S_ISDIR (below.st_mode);
+  /* The next access starts a passive translator again, so its mount stays.  */
+  bool stays = directory && below.st_mode & HURD_S_IPTRANS && !wish.passive && !starts;
   int result = set (node, starts ? start.control : MACH_PORT_NULL);
   if (result && starts)
     fsys_goaway (start.control, FSYS_GOAWAY_FORCE);
-  if (!result && directory)
+  if (!result && directory && !stays)
     mount_table_set (wish.node, wish.program, starts);
   return result;
 }

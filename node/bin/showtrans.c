@@ -10,6 +10,8 @@
 #include <hurd/fs.h>
 #include <hurd_abi.h>
 
+#include "open_below.h"
+
 static const char help[]
     = "usage: showtrans [OPTION...] FILE...\n"
       "Print the passive translator of each FILE: the program that the first access starts.\n"
@@ -64,7 +66,7 @@ show (const char *path)
   char own[2048];
   data_t text = own;
   mach_msg_type_number_t size = sizeof own;
-  file_t file = file_name_lookup (path, O_NOTRANS | O_NOLINK, 0);
+  file_t file = open_below (path, O_NOLINK);
   if (!MACH_PORT_VALID (file))
     {
       fprintf (stderr, "showtrans: %s: %s\n", path, strerror (errno));

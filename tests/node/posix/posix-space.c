@@ -109,13 +109,17 @@ test_mount_table (void)
   check (!system ("mkdir late && settrans late /hurd/tmpfs && kill -STOP $(cat pid)"
                   " && timeout 20 df late | grep -q ' /tmp/space/late$'"),
          "... and does not ask another mount, which may be silent", "it does");
+  check (!system ("settrans -g late") && is_listed ("/tmp/space/late"),
+         "a passive mount stays listed when its translator has gone away", "it does not");
+  check (!system ("showtrans -s late/ && settrans late/ && ! showtrans -s late"),
+         "showtrans and settrans take a slash behind a mount point", "they do not");
   system ("kill -KILL $(cat pid)");
   while (is_listed ("/tmp/space/a.040b") && ++tries < TRIES)
     usleep (PAUSE_US);
   check (tries < TRIES, "a mount is not listed after its translator was killed", "it is");
   check (is_listed ("/") && is_listed ("/tmp/space") && is_listed ("/tmp/space/idle"),
          "... while the others stay", "one is missing");
-  system ("settrans idle; settrans late; rm -r idle late 'a b' pid");
+  system ("settrans idle; rm -r idle late 'a b' pid");
 }
 
 /* The shell waits until the server is dead, and then starts a new program.  */
