@@ -12,7 +12,8 @@ struct lines;
    Returns NULL after it has said why.  */
 struct lines *lines_open (const struct options *options, struct interpose_watcher *watcher);
 
-/* Has LOST called once, by another thread, when nobody can read the lines any more.  ERROR is the errno of the write.  */
+/* Has LOST called once, by another thread, when nobody can read the lines any more.  ERROR is
+   the errno of the write.  */
 void lines_tell_loss (struct lines *lines, void (*lost) (void *ctx, int error), void *ctx);
 
 /* KEY is the file PATH.  No watcher's function may run meanwhile.  */

@@ -147,7 +147,8 @@ is_for_program (const struct front *front, int signal_number)
   return program_runs (front) && (signal_number == SIGINT || signal_number == SIGQUIT);
 }
 
-/* Returns false if the tracing process ended without a word.  After a good end, its word may still be unread.  */
+/* Returns false if the tracing process has failed.  After a good end, its last word may still be
+   unread.  */
 static bool
 children_ended (struct front *front)
 {

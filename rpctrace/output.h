@@ -15,7 +15,8 @@ struct output;
    memory or thread left.  */
 struct output *output_new (int fd, const char *name);
 
-/* Has LOST called once, by the output's thread, when the file takes no more.  ERROR is the errno of the write.  */
+/* Has LOST called once, by the output's thread, when the file takes no more.  ERROR is the errno of
+   the write.  */
 void output_tell_loss (struct output *output, void (*lost) (void *ctx, int error), void *ctx);
 
 /* Writes TEXT, a line or a part of one.  Parts of one line follow each other.  If there is no room
