@@ -86,6 +86,7 @@ serve_call (volatile int *cancel, long number, long a, long b, long c, long d, l
         {
           self->handled = self->is_put_off = self->has_forsaken = 0;
           self->restarts = restarts++;
+          self->in_use = NULL;
         }
       bool is_cancelled = cancel && *cancel;
       result = is_cancelled ? -EINTR : calls[number](arguments);

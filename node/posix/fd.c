@@ -60,6 +60,8 @@ fd_get_named (int fd)
       found->references++;
     }
   posix_unlock (&table.lock);
+  if (!posix_self ()->in_use)
+    posix_self ()->in_use = found;
   return found;
 }
 
@@ -111,6 +113,8 @@ open_port_put (struct open_port *open_port)
 {
   struct open_port closed;
 
+  if (posix_self ()->in_use == open_port)
+    posix_self ()->in_use = NULL;
   posix_lock (&table.lock);
   if (--open_port->references > 0)
     {

@@ -153,7 +153,7 @@ start_child (mach_port_t child, jmp_buf environment, char *stack, int *pid)
     error = thread_create (child, &thread);
   if (error)
     return error;
-  error = posix_thread_setup (thread, (void *)longjmp, stack, __pthread_self (), (long)environment,
+  error = posix_thread_setup (thread, (void *)_longjmp, stack, __pthread_self (), (long)environment,
                               1);
   if (error == 0)
     error = copy_rights (child, thread);

@@ -36,6 +36,16 @@ floating_point_load (const struct floating_point *state)
   __asm__ volatile ("ldmxcsr %0\n\tfldcw %1" : : "m"(state->mxcsr), "m"(state->control));
 }
 
+struct open_port;
+
+/* A request whose answer is late, so that its thread runs handlers meanwhile.  See jump.c.  */
+struct late_request
+{
+  unsigned long frame;         /* the handlers are called from this stack address; 0: none run */
+  mach_port_t reply_port;      /* a receive right */
+  struct open_port *open_port; /* the system call's reference, or null */
+};
+
 struct posix_thread
 {
   mach_port_t thread;      /* this thread's kernel port, one reference */
@@ -79,6 +89,8 @@ struct posix_thread
   mach_port_t takes_from; /* see TAKING in files.h; borrowed, or null */
   int is_withdrawn;       /* a stop has asked that port's server to end the request */
   int insists;            /* requests are interrupted as soon as they are sent; see posix_insist */
+  struct open_port *in_use; /* the running call has a reference to it from fd_get; or null */
+  struct late_request late;
 };
 
 /* Returns how long THREAD waits for an answer while a signal waits for its handler.  A request that

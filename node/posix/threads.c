@@ -294,6 +294,8 @@ static void __attribute__ ((noreturn))
 leave (void *stack_to_free, size_t stack_size)
 {
   vm_offset_t address = 0;
+  if (posix_self ()->late.frame)
+    signal_end_late_request ();
   posix_thread_ends (posix_self ());
   robust_thread_ends (posix_self ());
   fd_end_reservation (); /* a signal handler may have left open or accept */
@@ -382,6 +384,7 @@ posix_thread_after_fork (void)
   self->interrupted = 0;
   self->tid = last_tid = 0;
   self->owns_shared = false;
+  self->late = (struct late_request){ 0 };
   posix_clock_after_fork ();
   posix_entropy_after_fork ();
 }

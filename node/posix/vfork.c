@@ -220,7 +220,7 @@ vfork_executed (void)
   pid = become_parent (&signal);
   if (signal)
     sys_kill (pid, signal); /* it came during the exec, and is for the new program */
-  longjmp (parent, pid);
+  _longjmp (parent, pid);
 }
 
 void
@@ -238,7 +238,7 @@ vfork_exit (int status, int signal)
   pid = become_parent (&pending);
   if (error == HURD_EBUSY && signal) /* the exec succeeded all the same */
     sys_kill (pid, pending ? pending : signal);
-  longjmp (parent, pid);
+  _longjmp (parent, pid);
 }
 
 void

@@ -85,12 +85,18 @@ static bool
 run_handlers (struct posix_thread *self)
 {
   mach_port_t awaited = self->reply_port;
+  struct open_port *in_use = self->in_use;
   int forsakes = self->forsakes;
   bool restart;
 
   self->reply_port = MACH_PORT_NULL;
   self->forsakes = 0;
+  if (self->in_system)
+    self->late
+        = (struct late_request){ (unsigned long)__builtin_frame_address (0), awaited, in_use };
   restart = signals_take (NULL);
+  self->late = (struct late_request){ 0 };
+  self->in_use = in_use;
   posix_restore_reply_port (self, awaited);
   self->forsakes = forsakes;
   return restart;

@@ -6,6 +6,7 @@
 #include <hurd/process_identity.h>
 #include <poll.h>
 #include <pty.h>
+#include <setjmp.h>
 #include <signal.h>
 #include <sys/mman.h>
 #include <sys/resource.h>
@@ -283,6 +284,79 @@ test_exec_of_pipe (void)
          status);
 }
 
+static sigjmp_buf before_write;
+static struct message late_write;
+static volatile bool ended_early;
+
+static bool
+is_write_ended (void)
+{
+  mach_port_type_t type = 0;
+
+  mach_port_type (mach_task_self (), late_write.head.msgh_remote_port, &type);
+  return type == MACH_PORT_TYPE_DEAD_NAME;
+}
+
+/* The first jump stays inside the handler, so it must not end the call.  */
+static void
+jump_twice (int number)
+{
+  jmp_buf inside;
+
+  if (setjmp (inside) == 0)
+    longjmp (inside, 1);
+  ended_early = is_write_ended ();
+  siglongjmp (before_write, 1);
+}
+
+static void
+end_thread (int number)
+{
+  pthread_exit (NULL);
+}
+
+/* Tells whether close ends the file FD, whose write a handler has left.  */
+static bool
+closes (int fd)
+{
+  mach_port_t port = getdport (fd);
+  mach_port_urefs_t references = 0;
+
+  close (fd);
+  mach_port_get_refs (mach_task_self (), port, MACH_PORT_RIGHT_SEND, &references);
+  return references == 1 && is_write_ended () && !ended_early;
+}
+
+static void *
+write_late (void *fd)
+{
+  char stack[SIGSTKSZ]; /* it lies above the call */
+
+  sigaltstack (&(stack_t){ .ss_sp = stack, .ss_size = sizeof stack }, NULL);
+  if (sigsetjmp (before_write, 1) == 0)
+    write (*(int *)fd, "x", 1);
+  return (void *)closes (*(int *)fd);
+}
+
+/* The server never answers, so HANDLER runs in the middle of the write.  */
+static void
+test_leaving_late_call (void (*handler) (int), int flags, const char *name)
+{
+  mach_port_t port = silent_port ();
+  int fd = openport (port, 0);
+  pthread_t writer;
+  void *closed;
+
+  sigaction (SIGUSR1, &(struct sigaction){ .sa_handler = handler, .sa_flags = flags }, NULL);
+  pthread_create (&writer, NULL, write_late, &fd);
+  receive (port, &late_write, SILENT_LIMIT_MS);
+  pthread_kill (writer, SIGUSR1);
+  pthread_join (writer, &closed);
+  check (handler == end_thread ? closes (fd) : closed != NULL, name, "ended %d, early %d",
+         is_write_ended (), ended_early);
+  signal (SIGUSR1, SIG_DFL);
+}
+
 int
 main (int argc, char **argv)
 {
@@ -296,6 +370,11 @@ main (int argc, char **argv)
   test_relative_timer ();
   test_stack_in_frame ();
   test_exec_of_pipe ();
+  test_leaving_late_call (jump_twice, 0,
+                          "close ends a file after a handler has jumped out of its write");
+  test_leaving_late_call (jump_twice, SA_ONSTACK,
+                          "the same holds for a handler on the alternate stack");
+  test_leaving_late_call (end_thread, 0, "the same holds for a handler that ends its thread");
   test_fork_in_exec (true, "an exec leaves no half-made child of another thread");
   test_fork_in_exec (false, "a fork waits until another thread's exec has failed");
   return check_result ("posix-side-effects");
