@@ -271,7 +271,7 @@ bridge_execute (struct bridge *bridge, const struct rights_action *action)
       make_proxy (bridge, action);
       break;
     case RIGHTS_LOCAL_WATCH:
-      if (!watches_add (&bridge->watches, action->name, bridge_now ())
+      if (!(action->lazy && watches_add (&bridge->watches, action->name, bridge_now ()))
           && !watch (bridge, action->name))
         bridge_name_died (bridge, action->name);
       break;

@@ -99,12 +99,12 @@ hash (const struct rights_secret *key, const void *data, size_t bytes, struct ri
   crypto_generichash (out->bytes, sizeof out->bytes, data, bytes, key->bytes, sizeof key->bytes);
 }
 
-/* A lock can end with the last right to its open file.  The next owner must not wait for netmsg's
-   housekeeping.  */
+/* A lock can end with the last right to its open file, or with the port that stands for its
+   process.  The next owner must not wait for netmsg's housekeeping.  */
 static bool
 sets_lock (int32_t id)
 {
-  return id == FILE_LOCK || id == FILE_RECORD_LOCK;
+  return id == FILE_LOCK || id == FILE_RECORD_LOCK || id == PROC_LOCK_OWNER + REPLY_OFFSET;
 }
 
 static bool

@@ -137,6 +137,7 @@ proxy_emit (struct rights *r, struct port *port, struct rights_action *a, uint32
       if (!port->urefs)
         return NOTHING;
       a->kind = RIGHTS_LOCAL_WATCH;
+      a->lazy = !port->end_awaited;
       break;
     case PORT_PAUSE:
       if (!port->created || port->state != STATE_PROXY || port->arriving > ARRIVING_CLOSE

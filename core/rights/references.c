@@ -44,6 +44,7 @@ references_death_emit (struct rights *r, struct export *e, struct rights_action 
       f.type = FRAME_DEAD;
       if (!emit_frame (r, a, e->session->id, 0, &f))
         return NO_MEMORY;
+      a->lazy &= !e->port->end_awaited;
       e->told_dead = true;
       e->work.bits &= ~(uint32_t)(EXPORT_DEAD | EXPORT_MOVED);
       if (e->count == 0)

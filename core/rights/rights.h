@@ -139,8 +139,9 @@ struct rights_config
      anybody can predict.  */
   void (*hash) (const struct rights_secret *key, const void *data, size_t bytes,
                 struct rights_secret *out);
-  /* Tells whether a message with ID makes others wait for its port to lose its senders.  The
-     credits and the release of such a port are not delayed.  NULL: no message does.  */
+  /* Tells whether a message with ID makes others wait for its port to lose its senders, or for
+     the death of a local port that it names.  The credits, the release and the death of such a
+     port are not delayed.  NULL: no message does.  */
   bool (*makes_end_awaited) (int32_t id);
   /* Returns how many bytes the answer to a peer's REQUEST can have, or 0 if it is short or not
      known.  REQUEST has passed wire_check.  NULL: nothing is known of any answer.  */
@@ -419,8 +420,8 @@ enum rights_action_kind {
      of queued messages.  Ignore an unknown number.  */
   RIGHTS_PROXY_DESTROY,
   /* Request a dead-name notification for `name`.  If it is dead already, call
-     rights_local_dead.  The driver may wait a little first and then ask rights_watches: most
-     names are gone by then.  */
+     rights_local_dead.  If `lazy`, the driver may wait a little first and then ask
+     rights_watches: most names are gone by then.  */
   RIGHTS_LOCAL_WATCH,
   /* Give back `count` user references of `name` by mach_port_deallocate.  It is a send right, a
      send-once right or a dead name.  If it is a send-once right, the kernel notifies its

@@ -95,6 +95,8 @@ own_right (struct rights *r, struct message *m, uint32_t slot)
     {
       if (port->urefs == 0 && port->state == STATE_HOME)
         work_add (r, &port->work, PORT_WATCH);
+      if (port->state == STATE_HOME && !port->once)
+        port_note_message (r, port, m->wire.id);
       port->urefs++;
     }
   else

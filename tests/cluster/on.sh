@@ -56,6 +56,8 @@ passes "the home node learns how much memory a program has used" \
 read -r refusals still_open <<<"$(on 1 60 'on node2 /tests/cluster/relock /tmp/relock')"
 equal "a lock ends when a program there closes its file" 0 "$refusals"
 equal "a child's files are closed when wait returns" 0 "$still_open"
+equal "a killed child's record lock on another machine has ended when wait returns" 0 \
+	"$(on 1 60 '/tests/cluster/relock /n/node2/tmp/relock killed')"
 equal "killed by a signal" 143 "$(on 1 'on node3 sleep 100 & sleep 2; kill $!; wait $!; echo $?' | tail -n 1)"
 contains "ps on any node shows where a program runs" '[0-9]+ .*node3 .*sleep 100' \
 	"$(on 1 60 'on node3 sleep 100 & for try in 1 2 3 4 5; do sleep 2; on node2 ps >/tmp/ps; grep -q "node3 .*sleep 100" /tmp/ps && break; done

@@ -122,6 +122,25 @@ an_awaited_end_is_not_delayed (void **state)
     }
 }
 
+/* The only frame that hurries tells of the death.  */
+static void
+an_awaited_death_is_not_delayed (void **state)
+{
+  for (int awaited = 0; awaited < 2; awaited++)
+    {
+      struct world *w = run_new (7, &(struct run){ .makes_end_awaited = awaited ? always : NULL });
+      struct port *q = task_allocate (w, 0, 1);
+      struct port *b = run_pass (w, 0, 1, 1, q, MAKE_SEND);
+      uint64_t urgent = w->urgent_frames;
+      task_drop (w, 0, 1, q, WIRE_RECEIVE);
+      while (world_step (w))
+        ;
+      assert_false (b->live);
+      assert_int_equal (w->urgent_frames - urgent, awaited);
+      finish (w);
+    }
+}
+
 static void
 send_once_dies_once (void **state)
 {
@@ -538,6 +557,7 @@ main (void)
     cmocka_unit_test (no_chain_through_the_node_between),
     cmocka_unit_test (no_senders_when_the_last_one_goes),
     cmocka_unit_test (an_awaited_end_is_not_delayed),
+    cmocka_unit_test (an_awaited_death_is_not_delayed),
     cmocka_unit_test (send_once_dies_once),
     cmocka_unit_test (death_is_seen),
     cmocka_unit_test (a_lost_node_is_death),

@@ -1,9 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* relock FILE: tests that open files end in time.  Prints how many of 20 locks of FILE were
    refused right after the close of the open file that had the lock.  Then prints how many of 20
-   children still had a socket open when `wait' returned.  */
+   children still had a socket open when `wait' returned.
+
+   relock FILE killed: prints how many of 10 children still had a record lock of FILE when `wait'
+   had told of their death by a signal.  */
 #define _GNU_SOURCE
 #include <fcntl.h>
+#include <signal.h>
 #include <stdio.h>
 #include <sys/file.h>
 #include <sys/socket.h>
@@ -53,11 +57,47 @@ is_open_after_wait (void)
   return is_open;
 }
 
+/* The parent keeps the open file, so the lock can end only with its process.  */
+static int
+is_locked_after_kill (int fd, int signal)
+{
+  int ready[2], is_locked;
+  char byte;
+  pid_t child;
+
+  if (pipe (ready))
+    return 1;
+  if ((child = fork ()) == 0)
+    {
+      if (lockf (fd, F_LOCK, 0) == 0 && write (ready[1], "", 1) == 1)
+        pause ();
+      _exit (1);
+    }
+  close (ready[1]);
+  is_locked = read (ready[0], &byte, 1) != 1;
+  close (ready[0]);
+  kill (child, signal);
+  wait (NULL);
+  return is_locked || lockf (fd, F_TEST, 0) != 0;
+}
+
+static int
+count_locks_of_killed (const char *name)
+{
+  int fd = open (name, O_RDWR | O_CREAT, 0600), locked = 0;
+
+  for (int i = 0; i < LOCK_ROUNDS; i++)
+    locked += is_locked_after_kill (fd, i % 2 ? SIGKILL : SIGTERM);
+  return locked;
+}
+
 int
 main (int argc, char **argv)
 {
   int refused = 0, still_open = 0;
 
+  if (argc > 2)
+    return printf ("%d\n", count_locks_of_killed (argv[1])) < 0;
   for (int i = 0; i < LOCK_ROUNDS; i++)
     {
       refused += is_refused_after_close (argv[1], try_flock);
