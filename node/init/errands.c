@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Calls about a task for which the kernel may wait without end.  Helper threads make them.  One
-   helper is always spare, because a new thread starts late on a busy machine.
+/* Calls about a task for which the kernel may wait without end.  Helper threads make them.  musl
+   does not know these threads: pthread_create would wait for a fork of init, which may itself wait
+   for a free page.
 
    Helpers go before all other threads, but only while the caller waits for them.  task_terminate
    spins until no other call uses the task's threads, and an ordinary thread may have to finish
@@ -8,12 +9,14 @@
 #include <semaphore.h>
 #include <mach/mach_host.h>
 #include <mach/thread_info.h>
+#include "posix.h"
 #include "init.h"
 #include "mach/timed_wait.h"
 
 enum {
   HELPERS_MAX = 512, /* each ended task can keep one until a tenth of the memory is free */
   PATIENCE_MS = 100,
+  STACK_BYTES = 64 << 10,
 };
 
 struct helper
@@ -28,23 +31,16 @@ struct helper
 
 static struct helper helpers[HELPERS_MAX];
 static unsigned helper_count;
-static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* guards `task' and `gives_way' */
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* guards each helper's `task' */
 static pthread_cond_t done;
 
 /* Makes no call while it has the lock.  A helper that gives way could keep it for seconds.  */
-static void *
+static void
 help (void *argument)
 {
   struct helper *helper = argument;
-  mach_port_t thread = mach_thread_self ();
 
-  caller_goes_first ();
-  pthread_mutex_lock (&lock);
-  helper->thread = thread;
-  bool is_late = helper->gives_way;
-  pthread_mutex_unlock (&lock);
-  if (is_late)
-    thread_gives_way (thread);
+  thread_wire (boot.host_priv, posix_self ()->thread, TRUE);
   for (;;)
     if (sem_wait (&helper->asked) == 0)
       {
@@ -57,18 +53,18 @@ help (void *argument)
         pthread_cond_signal (&done);
         mach_port_deallocate (mach_task_self (), task);
       }
-  return NULL;
 }
 
 static void
 add_helper (void)
 {
   struct helper *helper = &helpers[helper_count];
-  pthread_t thread;
 
-  if (helper_count < HELPERS_MAX && sem_init (&helper->asked, 0, 0) == 0
-      && pthread_create (&thread, NULL, help, helper) == 0)
-    helper_count++;
+  if (helper_count == HELPERS_MAX || sem_init (&helper->asked, 0, 0) != 0
+      || posix_service_thread (help, helper, STACK_BYTES, &helper->thread) != KERN_SUCCESS)
+    return;
+  thread_goes_first (helper->thread);
+  helper_count++;
 }
 
 /* Returns the first helper that works on TASK, or NULL.  The lock is held.  */
@@ -118,6 +114,8 @@ hand_over (vm_size_t (*call) (mach_port_t task), mach_port_t task, bool is_patie
   vm_size_t result = 0;
 
   pthread_mutex_lock (&lock);
+  if (!helper_of (MACH_PORT_NULL))
+    add_helper ();
   helper = helper_of (MACH_PORT_NULL);
   if (helper && MACH_PORT_VALID (task)
       && mach_port_mod_refs (mach_task_self (), task, MACH_PORT_RIGHT_SEND, 1) == KERN_SUCCESS)
@@ -128,8 +126,6 @@ hand_over (vm_size_t (*call) (mach_port_t task), mach_port_t task, bool is_patie
       helper->task = task;
       helper->call = call;
       sem_post (&helper->asked);
-      if (!helper_of (MACH_PORT_NULL))
-        add_helper ();
       result = await (helper, is_patient);
     }
   pthread_mutex_unlock (&lock);
@@ -161,6 +157,4 @@ void
 errands_prepare (void)
 {
   timed_condition_init (&done);
-  add_helper ();
-  add_helper ();
 }

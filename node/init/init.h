@@ -90,7 +90,8 @@ void servers_go_first (void);
    priority of an ordinary thread falls while it works, so hundreds of programs can keep it waiting
    for seconds.  */
 void caller_goes_first (void);
-/* Gives THREAD that priority alone.  The right stays the caller's.  */
+/* Gives THREAD that priority alone.  The right stays the caller's.  One thread only may call these
+   two functions.  */
 void thread_goes_first (mach_port_t thread);
 /* Gives THREAD the usual priority again.  The right stays the caller's.  */
 void thread_gives_way (mach_port_t thread);

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* All tasks of the node, and the priority of its servers.  */
-#include <pthread.h>
 #include <mach/mach_host.h>
 #include <mach/policy.h>
 #include <mach/thread_info.h>
@@ -84,15 +83,12 @@ servers_go_first (void)
 void
 thread_goes_first (mach_port_t thread)
 {
-  static pthread_mutex_t policy_lock = PTHREAD_MUTEX_INITIALIZER;
   mach_port_t control = default_processors ();
 
   prefer (thread, control);
-  pthread_mutex_lock (&policy_lock);
   processor_set_policy_enable (control, POLICY_FIXEDPRI);
   thread_policy (thread, POLICY_FIXEDPRI, QUANTUM_MS);
   processor_set_policy_disable (control, POLICY_FIXEDPRI, FALSE);
-  pthread_mutex_unlock (&policy_lock);
   mach_port_deallocate (mach_task_self (), control);
 }
 

@@ -12,12 +12,15 @@
 #include <signal.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/param.h>
+#include <sys/socket.h>
 #include <sys/statvfs.h>
 #include <sys/sysinfo.h>
 #include <sys/wait.h>
 #include <unistd.h>
 #include "check.h"
 #include "silent.h"
+#include "tasks.h"
 
 enum {
   PIECE_BYTES = 1 << 20,
@@ -145,27 +148,77 @@ test_ended (void (*take) (void), const char *name)
          name, "status %x", status);
 }
 
-/* The kernel cannot end the largest program before the page comes.  */
-static void
-test_unstoppable (void)
+/* Like init, this counts the kernel's cache as available.  Earlier programs decide its size.  */
+static unsigned
+available_percent (void)
 {
-  mach_port_t pager = silent_port (), control;
-  char *page = map_silent (pager, &control);
-  struct message request;
+  struct vm_cache_statistics files = { 0 };
   struct sysinfo now;
+
+  sysinfo (&now);
+  vm_cache_statistics (mach_task_self (), &files);
+  return howmany ((now.freeram + files.cache_count * vm_page_size) * 100, now.totalram);
+}
+
+/* Starts a program that leaves PERCENT of the memory.  The kernel cannot end it before the caller
+   supplies a page to *CONTROL.  */
+static pid_t
+start_unstoppable (unsigned percent, mach_port_t *control)
+{
+  mach_port_t pager = silent_port ();
+  char *page = map_silent (pager, control);
+  struct message request;
   pid_t pid = fork ();
 
   if (pid == 0)
     {
-      while (sysinfo (&now) == 0 && now.freeram > now.totalram / 100 * ENOUGH_PERCENT)
+      while (available_percent () > percent)
         take_piece ();
       wire_page (page);
       pause ();
     }
   receive (pager, &request, SILENT_LIMIT_MS);
-  test_ended (take_slowly, "a program is ended while the kernel waits for a larger one");
+  return pid;
+}
+
+static void *
+make_init_fork (void *unused)
+{
+  fsys_forward (file_name_lookup ("/servers/startup", 0, 0), silent_port (),
+                MACH_MSG_TYPE_COPY_SEND, "/bin/true", sizeof "/bin/true");
+  return NULL;
+}
+
+/* The kernel cannot end the largest program, so init needs another thread.  Meanwhile a fork of
+   init waits, as it does for a free page, and keeps the C library's locks.  This test comes first,
+   because init keeps its threads.  */
+static void
+test_unstoppable (void)
+{
+  mach_port_t control, server = task_of ("/hurd/proc");
+  pid_t large = start_unstoppable (ENOUGH_PERCENT, &control), small;
+  int ends[2];
+  char byte = 0;
+
+  socketpair (AF_UNIX, SOCK_STREAM, 0, ends);
+  if ((small = fork ()) == 0)
+    {
+      write (ends[1], &byte, 1);
+      read (ends[1], &byte, 1);
+      take_slowly ();
+    }
+  close (ends[1]);
+  read (ends[0], &byte, 1);
+  bool is_suspended = task_suspend (server) == KERN_SUCCESS;
+  start_thread (make_init_fork, NULL);
+  write (ends[0], &byte, 1);
+  read (ends[0], &byte, 1);
+  task_resume (server);
+  close (ends[0]);
+  check (is_suspended && status_in_time (small) == SIGKILL,
+         "a program is ended while the kernel waits for a larger one, and init forks", "it lives");
   supply_zeroes (control);
-  check (status_in_time (pid) == SIGKILL, "... and the larger one afterwards", "it lives");
+  check (status_in_time (large) == SIGKILL, "... and the larger one afterwards", "it lives");
 }
 
 /* A reply waits for a stopped program.  That message does not hold the missing memory.  */
@@ -346,16 +399,6 @@ fill_disk (void)
   return fd;
 }
 
-static void
-resize_disk (unsigned long bytes)
-{
-  mach_port_t control = MACH_PORT_NULL;
-  char option[64];
-
-  file_getcontrol (getcrdir (), &control);
-  fsys_set_options (control, option, sprintf (option, "--max-bytes=%lu", bytes) + 1, false);
-}
-
 /* The data lies in the socket server.  Returns its bytes.  */
 static size_t
 fill_pipes (void)
@@ -395,33 +438,17 @@ test_pipes_shrink (void)
          "a program's pipes hold only a small part of the memory", "%d %%", WEXITSTATUS (status));
 }
 
-/* Like init, this counts the kernel's cache as available.  Earlier programs decide its size.  */
-static bool
-is_tight (void)
-{
-  struct vm_cache_statistics files = { 0 };
-  struct sysinfo now;
-
-  sysinfo (&now);
-  vm_cache_statistics (mach_task_self (), &files);
-  return now.freeram + files.cache_count * vm_page_size <= now.totalram / 100 * TIGHT_PERCENT;
-}
-
-/* Beside a larger disk, even the little that pipes hold can be the machine's last memory.  */
+/* Even the little that pipes hold can be the machine's last memory.  */
 static void
-test_pipes (int full_disk)
+test_pipes (void)
 {
-  static char bytes[PIECE_BYTES] = { 1 };
-  off_t end = lseek (full_disk, 0, SEEK_END);
-  struct statvfs disk;
+  mach_port_t control;
+  pid_t large = start_unstoppable (TIGHT_PERCENT, &control);
 
-  fstatvfs (full_disk, &disk);
-  resize_disk (2 * disk.f_blocks * disk.f_frsize);
-  while (!is_tight () && write (full_disk, bytes, sizeof bytes) > 0)
-    ;
   test_ended (take_in_pipes, "a program that fills the last memory with pipes is ended");
-  ftruncate (full_disk, end);
-  resize_disk (disk.f_blocks * disk.f_frsize);
+  supply_zeroes (control);
+  kill (large, SIGKILL);
+  waitpid (large, NULL, 0);
 }
 
 static void
@@ -444,9 +471,9 @@ main (void)
   int status = 0, fd;
   pid_t pid;
 
+  test_unstoppable ();
   test_pipes_shrink ();
   test_ended (take_all, "a program that takes all memory is ended");
-  test_unstoppable ();
   test_important ();
   fd = fill_disk ();
   test_requests ();
@@ -457,7 +484,7 @@ main (void)
   test_stampede ();
   test_ended (take_from_children, "a program that keeps the pages of others is ended");
   test_ended (take_in_messages, "a program that keeps its pages in messages is ended");
-  test_pipes (fd);
+  test_pipes ();
   test_ended (take_ports, "a program that takes the kernel's memory is ended");
   test_memory_returns (fd);
   close (fd);
