@@ -281,3 +281,9 @@ heap_machine_bytes (void)
 {
   return 0;
 }
+
+uint64_t
+heap_spare_bytes (void)
+{
+  return 0;
+}

@@ -32,8 +32,9 @@ bool heap_is_scarce (void);
 
 /* (memory.c) The machine's memory in bytes; 0 if the kernel does not tell.  */
 uint64_t heap_machine_bytes (void);
-/* (memory.c) How much of it is free now, in bytes.  */
-uint64_t heap_free_bytes (void);
+/* (memory.c) The bytes that a server can take now, so that a quarter of the memory stays free.
+   Programs and the other servers need that rest: a machine without free pages stands still.  */
+uint64_t heap_spare_bytes (void);
 
 /* Counted forms of malloc and its like. They return NULL also when the reserve is used up.  */
 void *heap_malloc (size_t bytes);

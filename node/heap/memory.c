@@ -3,6 +3,8 @@
 
 #include <mach.h>
 
+enum { KEPT_PART = 4 };
+
 uint64_t
 heap_machine_bytes (void)
 {
@@ -15,11 +17,12 @@ heap_machine_bytes (void)
 }
 
 uint64_t
-heap_free_bytes (void)
+heap_spare_bytes (void)
 {
-  vm_statistics_data_t statistics;
-
-  return vm_statistics (mach_task_self (), &statistics) == KERN_SUCCESS
-             ? (uint64_t)statistics.free_count * statistics.pagesize
-             : 0;
+  struct vm_statistics memory;
+  if (vm_statistics (mach_task_self (), &memory))
+    return 0;
+  uint64_t free_bytes = (uint64_t)memory.free_count * memory.pagesize;
+  uint64_t kept = heap_machine_bytes () / KEPT_PART;
+  return free_bytes > kept ? free_bytes - kept : 0;
 }

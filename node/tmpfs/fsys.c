@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <hurd_abi.h>
 
 #include "fsys_S.h"
@@ -31,6 +32,17 @@ option_take (const char *option)
   return option_take_size (option + sizeof (max_bytes) - 1);
 }
 
+/* Returns the largest size that --max-bytes can set now.  A larger disk would take the machine's
+   last memory before it is full.  */
+static uint64_t
+largest_size (void)
+{
+  uint64_t memory = heap_machine_bytes ();
+  if (!memory)
+    return UINT64_MAX;
+  return MAX (MAX (server.bytes_max, memory / TMPFS_SMALL_PART), heap.used + heap_spare_bytes ());
+}
+
 error_t
 option_take_size (const char *number)
 {
@@ -50,6 +62,8 @@ option_take_size (const char *number)
     }
   if (*end || !bytes)
     return HURD_EINVAL;
+  uint64_t largest = largest_size ();
+  bytes = MIN (bytes, largest);
   server.bytes_max = bytes;
   server.store.pool.pages_max = bytes / TMPFS_PAGE_BYTES;
   heap.max = bytes;

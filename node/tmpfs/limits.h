@@ -8,6 +8,8 @@
 /* A free page stays in memory until its whole arena is free.  Such pages count as used, except for
    one arena's worth and this part of --max-bytes.  */
 #define TMPFS_IDLE_PAGES_PART 16u
+/* --max-bytes can give this part of the machine's memory even while none is spare.  */
+#define TMPFS_SMALL_PART 32u
 /* Files, and all that the server stores about them and its clients, are limited by --max-bytes.
    main.c chooses its default, or this if the memory is unknown.  */
 #define TMPFS_BYTES_MAX_UNKNOWN (256ull << 20)

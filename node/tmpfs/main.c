@@ -18,7 +18,7 @@ static const char help[]
     = "usage: settrans -ac NODE /hurd/tmpfs [[--max-bytes=]N[k|m|g]] [--no-promises] [--debug]\n"
       "A file system in memory.\n"
       "  --max-bytes=N   hold at most so many bytes of file data (default: half of the\n"
-      "                  machine's memory, or less if a quarter would not stay free)\n"
+      "                  machine's memory); less if a quarter would not stay free\n"
       "  --no-promises   let no change wait for the caches of other machines; see netmsg(8)\n"
       "  --debug         let fsys_get_options tell counts of opens, nodes, ports and paging\n"
       "As the first file system of a machine, started by its init:\n"
@@ -72,15 +72,13 @@ node_dying (struct store *store, struct node *node)
   address_clear (node);
 }
 
-/* Returns the default of --max-bytes: half of the memory, or less if a quarter would not stay free.
-   A machine without free pages stands still.  */
+/* Returns the default of --max-bytes: half of the memory, or less if that is not spare.  */
 static uint64_t
 default_bytes_max (void)
 {
-  uint64_t memory = heap_machine_bytes (), most = heap_free_bytes ();
+  uint64_t memory = heap_machine_bytes (), most = heap_spare_bytes ();
   if (!memory)
     return TMPFS_BYTES_MAX_UNKNOWN;
-  most = most > memory / 4 ? most - memory / 4 : 0;
   return most < memory / 2 ? most : memory / 2;
 }
 

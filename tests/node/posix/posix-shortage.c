@@ -2,6 +2,7 @@
 /* A program that takes all memory of the machine, or of its kernel, is ended.  The others go
    on.  */
 #define _GNU_SOURCE
+#include <errno.h>
 #include <fcntl.h>
 #include <hurd.h>
 #include <hurd/fs.h>
@@ -399,6 +400,16 @@ fill_disk (void)
   return fd;
 }
 
+static void
+resize_disk (unsigned long bytes)
+{
+  mach_port_t control = MACH_PORT_NULL;
+  char option[64];
+
+  file_getcontrol (getcrdir (), &control);
+  fsys_set_options (control, option, sprintf (option, "--max-bytes=%lu", bytes) + 1, false);
+}
+
 /* The data lies in the socket server.  Returns its bytes.  */
 static size_t
 fill_pipes (void)
@@ -452,6 +463,26 @@ test_pipes (void)
 }
 
 static void
+test_huge_disk (int full_disk)
+{
+  static char bytes[PIECE_BYTES] = { 1 };
+  off_t end = lseek (full_disk, 0, SEEK_END);
+  struct statvfs disk;
+
+  fstatvfs (full_disk, &disk);
+  resize_disk (4 * disk.f_blocks * disk.f_frsize);
+  while (write (full_disk, bytes, sizeof bytes) > 0)
+    ;
+  int error = errno;
+  unsigned left = available_percent ();
+  check (error == ENOSPC && left >= ENOUGH_PERCENT,
+         "a disk that is to be larger than the memory is full in time", "errno %d, %u %% left",
+         error, left);
+  ftruncate (full_disk, end);
+  resize_disk (disk.f_blocks * disk.f_frsize);
+}
+
+static void
 test_memory_returns (int full_disk)
 {
   off_t bytes = lseek (full_disk, 0, SEEK_END);
@@ -485,6 +516,7 @@ main (void)
   test_ended (take_from_children, "a program that keeps the pages of others is ended");
   test_ended (take_in_messages, "a program that keeps its pages in messages is ended");
   test_pipes ();
+  test_huge_disk (fd);
   test_ended (take_ports, "a program that takes the kernel's memory is ended");
   test_memory_returns (fd);
   close (fd);
