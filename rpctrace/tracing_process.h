@@ -13,9 +13,9 @@
 /* Traces, and returns the exit status.
 
    PID is the process of -p, or the child that will execute the program when it reads a byte from GO
-   (-1: there is none).  Tracing ends when CONTROL does, or when the lines cannot be written.  REPORT
-   is told when all tasks have their rights back and all lines are written.  After that only answers
-   that are still to come are passed on.  */
+   (-1: there is none).  Tracing ends when CONTROL does, or when the lines cannot be written.
+   REPORT is told when all tasks have their rights back and all lines are written.  After that only
+   answers that are still to come are passed on.  */
 int trace_process (const struct options *options, int pid, int go, int control, int report);
 
 #endif
