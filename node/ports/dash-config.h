@@ -18,6 +18,7 @@
 #define HAVE_STRTOD 1
 #define HAVE_STRTOIMAX 1
 #define HAVE_STRTOUMAX 1
+#define HAVE_ST_MTIM 1
 #define HAVE_SYSCONF 1
 #define HAVE_GETOPTS 1
 #define SIZEOF_INTMAX_T 8
