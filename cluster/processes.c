@@ -75,11 +75,7 @@ read_arguments (process_t process, task_t task, char *command)
     return;
   for (int i = 0; i < ARGUMENTS_MAX && used < sizeof found - 1; i++)
     {
-      vm_address_t at = argv + i * sizeof string;
-
-      /* Some programs replace the null that ends the arguments.  The environment follows it.  */
-      if ((at < envp && at + sizeof string >= envp)
-          || peek (task, at, &string, sizeof string) < sizeof string || !string)
+      if (peek (task, argv + i * sizeof string, &string, sizeof string) < sizeof string || !string)
         break;
       if (i > 0)
         found[used++] = ' ';

@@ -66,7 +66,8 @@ struct posix_startup
   vm_size_t stack_size;    /* bytes; 0 if the kernel has started the task */
 };
 extern struct posix_startup posix_startup;
-/* main's argv.  */
+/* A copy of main's argv, for ps and /proc.  Programs reorder and replace the pointers of their
+   own argv.  */
 extern char **posix_argv;
 /* Called before main, in this order, when libc works.  Each takes its rights out of the arrays.
    Both are weak: a program without files or processes is linked without them.  */

@@ -73,6 +73,19 @@ pages (size_t size)
   return (void *)address;
 }
 
+/* Returns room for a vector of ARGC arguments and ENVC variables.  The copy of argv lies behind
+   it, so that both mostly share one page.  */
+static unsigned long *
+new_vector (size_t argc, size_t envc)
+{
+  size_t words = 1 + (argc + 1) + (envc + 1) + AUX_WORDS;
+  unsigned long *vector = pages ((words + argc + 1) * sizeof *vector);
+
+  vector[0] = argc;
+  posix_argv = (char **)(vector + words);
+  return vector;
+}
+
 /* Makes the vector of a task that the boot script started.  Its command line is NAME HOST-PRIV
    DEVICE-MASTER WORD...  The second and third word are names of ports, in decimal; main does not
    see them.  */
@@ -89,8 +102,7 @@ boot_vector (unsigned long *stack)
       posix_boot_device_master = strtoul (argv[2], NULL, 10);
       hidden = 2;
     }
-  unsigned long *vector = pages ((argc + 3 + AUX_WORDS) * sizeof *vector), *slot = vector;
-  *slot++ = argc - hidden;
+  unsigned long *vector = new_vector (argc - hidden, 0), *slot = vector + 1;
   for (long i = 0; i < argc; i++)
     if (i == 0 || i > hidden)
       *slot++ = (unsigned long)argv[i];
@@ -152,9 +164,8 @@ exec_vector (mach_port_t bootstrap)
   if (envp_size)
     envp[envp_size - 1] = '\0';
 
-  size_t words = 3 + count_strings (argv, argv_size) + count_strings (envp, envp_size) + AUX_WORDS;
-  unsigned long *vector = pages (words * sizeof *vector);
-  vector[0] = count_strings (argv, argv_size);
+  unsigned long *vector
+      = new_vector (count_strings (argv, argv_size), count_strings (envp, envp_size));
   unsigned long *slot = put_strings (vector + 1, argv, argv_size);
   put_auxv (put_strings (slot, envp, envp_size));
   return vector;
@@ -201,6 +212,6 @@ posix_start (unsigned long *stack, int (*entry) (int, char **, char **))
       = MACH_PORT_VALID (bootstrap) ? exec_vector (bootstrap) : boot_vector (stack);
   if (MACH_PORT_VALID (bootstrap))
     mach_port_deallocate (mach_task_self_, bootstrap);
-  posix_argv = (char **)(vector + 1);
+  memcpy (posix_argv, vector + 1, vector[0] * sizeof *vector);
   __libc_start_main (entry, vector[0], (char **)(vector + 1), NULL, NULL, NULL);
 }

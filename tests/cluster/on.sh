@@ -83,6 +83,9 @@ equal "ps shows the processes of all nodes" 'node2 sleep 201 node2 sleep 202 nod
 equal "nodes -w shows them, again and again" 2 "$(on 1 'nodes -w | grep -m 2 "^node2  *up .* sleep.2" | wc -l')"
 equal "ps shows one process, and fails if there is none" "COMMAND 202 1" \
 	"$(on 1 "ps -p $(pid 202); ps 299999 >/dev/null; echo \$?" | awk '{ print $NF }' | xargs)"
+equal "ps shows the arguments that a program got, even if it has changed its argv" cat \
+	"$(on 1 'mkfifo /tmp/in /tmp/out; exec 3<>/tmp/in 4<>/tmp/out; on node2 cat <&3 >&4 &
+		echo >&3; read _ <&4; ps -p $!; kill $!; rm /tmp/in /tmp/out' | awk 'NR == 2 { print $NF }')"
 equal "only the home node answers for a pid" 1 \
 	"$(on 1 "mv /n/node2 /n/node9 && { kill -0 $(pid 201) 2>/dev/null; echo \$?; mv /n/node9 /n/node2; }")"
 ids="/tests/cluster/job-ids $(pid 201); /tests/cluster/job-ids 299999"
