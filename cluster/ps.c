@@ -4,6 +4,7 @@
 
 #include <ctype.h>
 #include <hurd.h>
+#include <hurd_abi.h>
 #include <limits.h>
 #include <pthread.h>
 #include <stdbool.h>
@@ -68,6 +69,16 @@ choose (struct choice *choice, char *word)
   return *word == '\0';
 }
 
+/* Returns whether CHOICE can include a process of another home node.  */
+static bool
+needs_others (const struct choice *choice)
+{
+  for (unsigned i = 0; i < choice->count; i++)
+    if (choice->pids[i] / HURD_PIDS_OF_NODE != getpid () / HURD_PIDS_OF_NODE)
+      return true;
+  return choice->count == 0;
+}
+
 static void
 show (const struct process_facts *facts, const char *home, struct choice *choice)
 {
@@ -125,7 +136,7 @@ main (int argc, char **argv)
         fputs (help, strcmp (argv[i], "--help") == 0 ? stdout : stderr);
         return strcmp (argv[i], "--help") == 0 ? 0 : 2;
       }
-  if (pthread_create (&thread, NULL, ask_others, &home_count))
+  if (!needs_others (&choice) || pthread_create (&thread, NULL, ask_others, &home_count))
     thread = NULL;
   error = processes_look (proc, PATIENCE_MS, &facts, &count);
   if (error)

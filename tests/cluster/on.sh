@@ -135,6 +135,7 @@ contains "ps has a line for a node that does not answer" '^ .*- node2 .*does not
 at_most "... and does not wait long" 5 $(($(now_ms) - start))
 contains "so has kill" 'Host is down' "$(on 1 'kill 200002 2>&1')"
 contains "... but a node that refuses signals does not count as down" 'not permitted' "$(on 1 'kill 300002 2>&1')"
+equal "ps does not ask the dead node about a process of this node" 2 "$(on 1 'ps -p $$ | wc -l')"
 lost() { on 1 'cat /tmp/lost' >"$scratch/lost" 2>/dev/null; }
 passes "the parent learns that the node is lost" within $((peer_timeout_s + slack_s)) lost
 equal "... and not that the program was killed" 158 "$(cat "$scratch/lost")"
