@@ -133,34 +133,6 @@ test_dead_directory (void)
   rmdir ("dead");
 }
 
-/* Without the right options in node/ports, these commands do something else and give no error.  */
-static void
-test_commands (void)
-{
-  static const struct
-  {
-    const char *name, *command;
-  } cases[] = {
-    { "awk's system runs its command", "[ \"$(awk 'BEGIN { print system (\"exit 3\") }')\" = 3 ]" },
-    { "ls prints a name in UTF-8 as it is", ": >\u00e9\u4e2d && [ -f \"$(ls)\" ]" },
-    { "sync FILE asks that file", ": >a && sync a && ! sync missing 2>/dev/null" },
-    { "diff compares directories", "mkdir b c && cp a b && cp a c && diff -r b c" },
-    { "rm -v names its files", "rm -v b/a | grep -q b/a" },
-    { "tr knows equivalence classes", "[ $(echo a= | tr -d '[=a=]') = = ]" },
-  };
-  const struct timespec early[2] = { { 1, 1 }, { 1, 1 } }, late[2] = { { 1, 2 }, { 1, 2 } };
-
-  if (mkdir ("commands", 0700) || chdir ("commands"))
-    exit (1);
-  for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++)
-    check (!system (cases[i].command), cases[i].name, "%s", cases[i].command);
-  check (!utimensat (AT_FDCWD, "b", early, 0) && !utimensat (AT_FDCWD, "c", late, 0)
-             && !system ("[ c -nt b ] && [ b -ot c ]"),
-         "the shell compares times within one second", "it does not");
-  chdir ("..");
-  system ("rm -r commands");
-}
-
 int
 main (int argc, char **argv)
 {
@@ -171,9 +143,6 @@ main (int argc, char **argv)
     return 1;
   check (system ("df . | grep -q '^/hurd/tmpfs '") == 0, "df shows no option or size as a name",
          "it does");
-  check (!system ("[ \"$(du /bin/busybox)\" = \"$(du -k /bin/busybox)\" ]"),
-         "du counts in KiB, as df does", "it does not");
-  test_commands ();
   test_mount_table ();
   test_dead_directory ();
   test_ended_programs ();

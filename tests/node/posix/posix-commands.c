@@ -1,0 +1,45 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The node's commands have the options that scripts expect (node/ports).  Without them, several
+   commands do something else and give no error.  */
+#include <fcntl.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+#include "check.h"
+
+/* Later cases use the files of earlier ones.  */
+static const struct
+{
+  const char *name, *command;
+} cases[] = {
+  { "awk's system runs its command", "[ \"$(awk 'BEGIN { print system (\"exit 3\") }')\" = 3 ]" },
+  { "ls prints a name in UTF-8 as it is", ": >\u00e9\u4e2d && [ -f \"$(ls)\" ]" },
+  { "du counts in KiB, as df does", "[ \"$(du /bin/busybox)\" = \"$(du -k /bin/busybox)\" ]" },
+  { "sync FILE asks that file", ": >a && sync a && ! sync missing 2>/dev/null" },
+  { "diff compares directories", "mkdir b c && cp a b && cp a c && diff -r b c" },
+  { "rm -v names its files", "rm -v b/a | grep -q b/a" },
+  { "tr knows equivalence classes", "[ $(echo a= | tr -d '[=a=]') = = ]" },
+  { "patch applies the output of diff",
+    "seq 3 >old; seq 2 4 >new; diff -u old new >d; patch old <d >/dev/null && cmp old new" },
+  { "install sets a mode", "install -D -m 750 a e/a && [ $(stat -c %a e/a) = 750 ]" },
+  { "tar leaves out names", "[ $(tar -cf - --exclude=old old new | tar -tf -) = new ]" },
+  { "find knows the links of a file", "ln new twin && [ $(find . -samefile new | wc -l) = 2 ]" },
+  { "uname names the system", "[ \"$(uname -o)\" = Drove ]" },
+};
+
+int
+main (void)
+{
+  const struct timespec early[2] = { { 1, 1 }, { 1, 1 } }, late[2] = { { 1, 2 }, { 1, 2 } };
+
+  if (mkdir ("/tmp/commands", 0700) || chdir ("/tmp/commands"))
+    return 1;
+  for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++)
+    check (!system (cases[i].command), cases[i].name, "%s", cases[i].command);
+  check (!utimensat (AT_FDCWD, "b", early, 0) && !utimensat (AT_FDCWD, "c", late, 0)
+             && !system ("[ c -nt b ] && [ b -ot c ]"),
+         "the shell compares times within one second", "it does not");
+  chdir ("/");
+  system ("rm -r /tmp/commands");
+  return check_result ("posix-commands");
+}
