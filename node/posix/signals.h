@@ -184,12 +184,12 @@ void *signal_stack_top (const struct posix_thread *thread, int signal, unsigned 
 void signal_stack_probe (void);
 /* Returns what sigaltstack reports to a thread with this STACK_POINTER.  */
 stack_t signal_stack_state (unsigned long stack_pointer);
+/* Calls HANDLER, on the alternate stack if its action asks for that.  */
+void signal_call_handler (void (*handler) (int), siginfo_t *info, void *context);
 
 /* ---- jump.c */
 /* Drops the rights of the thread's late request, to which its handler will not return.  */
 void signal_end_late_request (void);
-/* Calls HANDLER, on the alternate stack if its action asks for that.  */
-void signal_call_handler (void (*handler) (int), siginfo_t *info, void *context);
 
 /* ---- signal_async.c */
 /* Makes THREAD take its signals before it continues.  THREAD is suspended and was computing, not in
