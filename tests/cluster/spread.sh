@@ -103,16 +103,12 @@ within 10 idle '0/2 0/2 0/2'
 four_slots() { [ "$(on 1 'spread -n')" = 4 ]; }
 on 1 'settrans -afg /n/node3' || bail_out "node 3 has no mount"
 passes "the slots of a node without a mount do not count" within 5 four_slots
-# A stall of the host can make node 1 slow. A job then waits only 2 s, as spread(1) says.
-for _ in 1 2 3; do
-	begun=$(on 1 60 ': >/tmp/begun
-		setsid sh -c "echo \$\$ >/tmp/pid; exec spread make -j6 -f /tmp/busy.mk" >/dev/null 2>&1 &
-		until sed -n 4p /tmp/begun | grep -q ^; do sleep 0.2; done; sleep 2; wc -l </tmp/begun
-		read pid </tmp/pid; kill -KILL -$pid')
-	within 10 idle '0/2 0/2'
-	[ "$begun" != 4 ] || break
-done
-equal "... and further jobs wait for the four slots" 4 "$begun"
+# The jobs only compute. Requests to a server could make node 1 slow, and a job then waits only 2 s.
+equal "... and further jobs wait for the four slots" 4 "$(on 1 60 ': >/tmp/begun
+	setsid sh -c "echo \$\$ >/tmp/pid; exec spread make -j6 -f /tmp/busy.mk" >/dev/null 2>&1 &
+	until sed -n 4p /tmp/begun | grep -q ^; do sleep 0.2; done; sleep 2; wc -l </tmp/begun
+	read pid </tmp/pid; kill -KILL -$pid')"
+within 10 idle '0/2 0/2'
 contains "... and it gets no programs" '^node1( node2)?$' "$(six 'sleep 1')"
 equal "... but it still has all slots for its own" 6 "$(on 3 'spread -n')"
 contains "on says that the node has no mount" "mount the node's root there" "$(on 1 'on node3 true 2>&1')"
