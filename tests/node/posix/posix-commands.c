@@ -14,7 +14,8 @@ static const struct
 } cases[] = {
   { "awk's system runs its command", "[ \"$(awk 'BEGIN { print system (\"exit 3\") }')\" = 3 ]" },
   { "ls prints a name in UTF-8 as it is", ": >\u00e9\u4e2d && [ -f \"$(ls)\" ]" },
-  { "du counts in KiB, as df does", "[ \"$(du /bin/busybox)\" = \"$(du -k /bin/busybox)\" ]" },
+  { "du counts in KiB, as df does",
+    "size=$(du /bin/busybox) && [ \"${size:?}\" = \"$(du -k /bin/busybox)\" ]" },
   { "sync FILE asks that file", ": >a && sync a && ! sync missing 2>/dev/null" },
   { "diff compares directories", "mkdir b c && cp a b && cp a c && diff -r b c" },
   { "rm -v names its files", "rm -v b/a | grep -q b/a" },
