@@ -1,0 +1,486 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The tests for the patches of GNU Mach on x86_64.  The argument names one test.  The program
+   prints "passed" if the kernel has the patch.  Otherwise most tests STOP THE MACHINE, so run them
+   in a virtual one.  They need no privilege.
+
+   On a GNU/Hurd: gcc gnumach-test.c -lmachuser -lpthread.
+   For the bare node: build/node/cc gnumach-test.c.  */
+#include <mach.h>
+#include <mach/mach4.h>
+#include <mach/machine/mach_i386.h>
+#include <mach/mig_errors.h>
+#include <mach/thread_switch.h>
+#include <pthread.h>
+#include <signal.h>
+#include <stdbool.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+enum { OBJECT_INIT = 2200, OBJECT_TERMINATE = 2201, DATA_REQUEST = 2203, LOCK_COMPLETED = 2206 };
+enum { CHANGE_ATTRIBUTES = 2095 };
+enum { TRAP_FLAG = 0x100, NT_FLAG = 0x4000 };
+enum { THREAD_SWITCH_TRAP = -61, FIRST_UNKNOWN_TRAP = -130 };
+enum { MARK = 42, MESSAGE_BYTES = 512, SOON_MS = 2000, MOMENT_US = 200000 };
+
+#define PASSED "passed"
+
+/* ---- the processor ---- */
+
+/* Calls FAULT in a child.  Returns the signal that ends the child, or 0.  */
+static int
+fatal_signal (void (*fault) (void))
+{
+  int status;
+  pid_t child = fork ();
+
+  if (child == 0)
+    {
+      fault ();
+      _exit (0);
+    }
+  return waitpid (child, &status, 0) == child && WIFSIGNALED (status) ? WTERMSIG (status) : 0;
+}
+
+/* Makes the system call NUMBER with three arguments, while the processor has FLAGS set.  */
+static long
+call_with_flags (long flags, long number, long first, long second, long third)
+{
+  __asm__ volatile ("sub $128, %%rsp; xor %%r10d, %%r10d; xor %%r8d, %%r8d; xor %%r9d, %%r9d\n"
+                    "pushf; pushf; or %[flags], (%%rsp); popf\n"
+                    "syscall\n"
+                    "popf; add $128, %%rsp"
+                    : "+a"(number)
+                    : [flags] "b"(flags), "D"(first), "S"(second), "d"(third)
+                    : "rcx", "r8", "r9", "r10", "r11", "memory");
+  return number;
+}
+
+static const char *
+null_message (void)
+{
+  return mach_msg (NULL, MACH_SEND_MSG, sizeof (mach_msg_header_t), 0, MACH_PORT_NULL, 0,
+                   MACH_PORT_NULL)
+                 == MACH_SEND_INVALID_DATA
+             ? PASSED
+             : "the message is not refused";
+}
+
+static void
+call_bad_pointer (void)
+{
+  void (*volatile bad) (void) = (void (*) (void))0x4000000000000000;
+
+  bad ();
+}
+
+static const char *
+bad_pointer (void)
+{
+  return fatal_signal (call_bad_pointer) ? PASSED : "the program goes on";
+}
+
+static void
+step_into_call (void)
+{
+  call_with_flags (TRAP_FLAG, THREAD_SWITCH_TRAP, MACH_PORT_NULL, SWITCH_OPTION_NONE, 0);
+}
+
+static const char *
+trap_flag (void)
+{
+  return fatal_signal (step_into_call) == SIGTRAP ? PASSED : "the program gets no SIGTRAP";
+}
+
+static const char *
+nt_flag (void)
+{
+  call_with_flags (NT_FLAG, THREAD_SWITCH_TRAP, MACH_PORT_NULL, SWITCH_OPTION_WAIT, 50);
+  return PASSED;
+}
+
+static void
+call_unknown_trap (void)
+{
+  call_with_flags (0, FIRST_UNKNOWN_TRAP, 0, 0, 0);
+}
+
+static void
+call_lowest_trap (void)
+{
+  call_with_flags (0, INT32_MIN, 0, 0, 0);
+}
+
+static const char *
+unknown_trap (void)
+{
+  return fatal_signal (call_unknown_trap) == SIGILL && fatal_signal (call_lowest_trap) == SIGILL
+             ? PASSED
+             : "the program gets no SIGILL";
+}
+
+/* ---- wrong ports ---- */
+
+static mach_port_t
+make_port (void)
+{
+  mach_port_t port;
+
+  mach_port_allocate (mach_task_self (), MACH_PORT_RIGHT_RECEIVE, &port);
+  mach_port_insert_right (mach_task_self (), port, port, MACH_MSG_TYPE_MAKE_SEND);
+  return port;
+}
+
+static const char *
+io_perm (void)
+{
+  return i386_io_perm_modify (mach_task_self (), make_port (), TRUE) == KERN_INVALID_ARGUMENT
+             ? PASSED
+             : "the port is not refused";
+}
+
+/* ---- a memory manager ---- */
+
+/* A memory object of one page.  This program is its manager.  */
+struct object
+{
+  mach_port_t port, control;
+  volatile char *page;
+};
+
+/* Receives message number ID at PORT, and returns the send right that comes first in it.
+   MACH_PORT_NULL: it did not come.  */
+static mach_port_t
+receive (mach_port_t port, int id)
+{
+  struct
+  {
+    mach_msg_header_t header;
+    mach_msg_type_t type;
+    mach_port_t first;
+    char rest[MESSAGE_BYTES];
+  } message;
+
+  while (mach_msg (&message.header, MACH_RCV_MSG | MACH_RCV_TIMEOUT, 0, sizeof message, port,
+                   SOON_MS, MACH_PORT_NULL)
+         == MACH_MSG_SUCCESS)
+    if (message.header.msgh_id == id)
+      return message.first;
+  return MACH_PORT_NULL;
+}
+
+/* Returns NULL on failure.  */
+static char *
+map_page (mach_port_t object, vm_prot_t access)
+{
+  vm_address_t address = 0;
+
+  vm_map (mach_task_self (), &address, vm_page_size, 0, TRUE, object, 0, FALSE, access, access,
+          VM_INHERIT_NONE);
+  return (char *)address;
+}
+
+static struct object
+make_object (void)
+{
+  struct object object = { .port = make_port () };
+
+  object.page = map_page (object.port, VM_PROT_READ);
+  object.control = receive (object.port, OBJECT_INIT);
+  memory_object_ready (object.control, FALSE, MEMORY_OBJECT_COPY_NONE);
+  return object;
+}
+
+static void
+supply (const struct object *object, mach_port_t reply)
+{
+  vm_address_t page;
+
+  vm_allocate (mach_task_self (), &page, vm_page_size, TRUE);
+  memset ((char *)page, MARK, vm_page_size);
+  memory_object_data_supply (object->control, 0, page, vm_page_size, TRUE, VM_PROT_NONE, FALSE,
+                             reply);
+}
+
+/* A thread that reads the page of an object.  */
+struct reader
+{
+  const struct object *object;
+  pthread_t thread;
+  volatile mach_port_t port;
+  volatile int seen;
+};
+
+static void *
+read_page (void *argument)
+{
+  struct reader *reader = argument;
+
+  reader->port = mach_thread_self ();
+  reader->seen = *reader->object->page;
+  return NULL;
+}
+
+/* Returns when READER waits for its page.  */
+static void
+start_reader (struct reader *reader)
+{
+  pthread_create (&reader->thread, NULL, read_page, reader);
+  receive (reader->object->port, DATA_REQUEST);
+}
+
+static const char *
+flush_refused (void)
+{
+  struct object object = make_object ();
+  struct reader reader = { &object };
+
+  start_reader (&reader);
+  thread_suspend (reader.port);
+  memory_object_data_error (object.control, 0, vm_page_size, KERN_FAILURE);
+  memory_object_lock_request (object.control, 0, vm_page_size, MEMORY_OBJECT_RETURN_NONE, TRUE,
+                              VM_PROT_NO_CHANGE, MACH_PORT_NULL);
+  thread_resume (reader.port);
+
+  /* The flush has made the kernel forget the refusal.  */
+  if (receive (object.port, DATA_REQUEST) == MACH_PORT_NULL)
+    return "the page is not requested again";
+  supply (&object, MACH_PORT_NULL);
+  pthread_join (reader.thread, NULL);
+  return reader.seen == MARK ? PASSED : "the page has other contents";
+}
+
+static const char *
+unmap_refused (void)
+{
+  struct object object = make_object ();
+  struct reader reader = { &object };
+
+  start_reader (&reader);
+  thread_terminate (reader.port);
+  memory_object_data_error (object.control, 0, vm_page_size, KERN_FAILURE);
+  vm_deallocate (mach_task_self (), (vm_address_t)object.page, vm_page_size);
+  return receive (object.port, OBJECT_TERMINATE) ? PASSED : "the object does not end";
+}
+
+static const char *
+empty_supply (void)
+{
+  memory_object_data_supply (make_object ().control, 0, 0, 0, FALSE, VM_PROT_NONE, FALSE,
+                             MACH_PORT_NULL);
+  return PASSED;
+}
+
+/* The program passes a memory_object_lock_completed on to its task's port.  */
+static const char *
+pager_message (void)
+{
+  struct
+  {
+    mach_msg_header_t header;
+    char rest[MESSAGE_BYTES];
+  } message;
+  struct object object = make_object ();
+  mach_port_t reply = make_port ();
+
+  memory_object_lock_request (object.control, 0, vm_page_size, MEMORY_OBJECT_RETURN_NONE, FALSE,
+                              VM_PROT_NO_CHANGE, reply);
+  if (mach_msg (&message.header, MACH_RCV_MSG | MACH_RCV_TIMEOUT, 0, sizeof message, reply, SOON_MS,
+                MACH_PORT_NULL)
+      || message.header.msgh_id != LOCK_COMPLETED)
+    return "the lock is not completed";
+  message.header.msgh_bits = MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND, 0) | MACH_MSGH_BITS_COMPLEX;
+  message.header.msgh_remote_port = mach_task_self ();
+  message.header.msgh_local_port = MACH_PORT_NULL;
+  mach_msg (&message.header, MACH_SEND_MSG, message.header.msgh_size, 0, MACH_PORT_NULL, 0,
+            MACH_PORT_NULL);
+  return PASSED;
+}
+
+static void *
+destroy_object (void *object)
+{
+  memory_object_destroy (((struct object *)object)->control, KERN_FAILURE);
+  return NULL;
+}
+
+/* The kernel sends memory_object_init to a port that it receives from itself.  */
+static const char *
+map_control (void)
+{
+  struct object object = make_object ();
+  struct reader reader = { &object };
+  pthread_t destroyer;
+
+  start_reader (&reader);
+  pthread_create (&destroyer, NULL, destroy_object, &object);
+  usleep (MOMENT_US);
+  vm_deallocate (mach_task_self (), (vm_address_t)map_page (object.control, VM_PROT_READ),
+                 vm_page_size);
+  thread_terminate (reader.port);
+  pthread_join (destroyer, NULL);
+  return receive (object.port, OBJECT_TERMINATE) ? PASSED : "the object does not end";
+}
+
+/* Sends memory_object_change_attributes with a reply port of any TYPE.  */
+static kern_return_t
+change_attributes (mach_port_t control, mach_msg_type_name_t type, uintptr_t reply_to)
+{
+  const mach_msg_type_t number = {
+    .msgt_name = MACH_MSG_TYPE_INTEGER_32, .msgt_size = 32, .msgt_number = 1, .msgt_inline = TRUE
+  };
+  struct
+  {
+    mach_msg_header_t header;
+    struct
+    {
+      mach_msg_type_t type;
+      uintptr_t value;
+    } items[3];
+  } message
+      = { { .msgh_bits = MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND, MACH_MSG_TYPE_MAKE_SEND_ONCE)
+                         | MACH_MSGH_BITS_COMPLEX,
+            .msgh_remote_port = control,
+            .msgh_local_port = mach_reply_port (),
+            .msgh_id = CHANGE_ATTRIBUTES },
+          { { number, FALSE }, { number, MEMORY_OBJECT_COPY_NONE }, { number, reply_to } } };
+
+  message.items[0].type.msgt_name = MACH_MSG_TYPE_BOOLEAN;
+  message.items[2].type.msgt_name = type;
+  message.items[2].type.msgt_size = 64;
+  return mach_msg (&message.header, MACH_SEND_MSG | MACH_RCV_MSG, sizeof message, sizeof message,
+                   message.header.msgh_local_port, 0, MACH_PORT_NULL)
+             ?: ((mig_reply_header_t *)&message)->RetCode;
+}
+
+static const char *
+reply_type (void)
+{
+  mach_port_t control = make_object ().control;
+
+  if (change_attributes (control, MACH_MSG_TYPE_MAKE_SEND, make_port ()) != KERN_SUCCESS)
+    return "a send right is refused";
+  if (change_attributes (control, MACH_MSG_TYPE_INTEGER_64, MARK) != KERN_INVALID_ARGUMENT)
+    return "a number is not refused";
+  if (change_attributes (control, MACH_MSG_TYPE_MOVE_RECEIVE, make_port ())
+      != KERN_INVALID_ARGUMENT)
+    return "a receive right is not refused";
+  return PASSED;
+}
+
+/* Tells whether PORT has one message, and its send-once right is in that message.  */
+static bool
+has_one_answer (mach_port_t port)
+{
+  mach_port_status_t status;
+
+  return mach_port_get_receive_status (mach_task_self (), port, &status) == KERN_SUCCESS
+         && status.mps_msgcount == 1 && status.mps_sorights == 1;
+}
+
+static const char *
+reply_twice (void)
+{
+  struct object object = make_object ();
+  mach_port_t changed = make_port (), supplied = make_port ();
+
+  memory_object_change_attributes (object.control, FALSE, -1, changed);
+  supply (&object, MACH_PORT_NULL);
+  supply (&object, supplied);
+  return !has_one_answer (changed)    ? "memory_object_change_attributes uses its right twice"
+         : !has_one_answer (supplied) ? "memory_object_data_supply uses its right twice"
+                                      : PASSED;
+}
+
+static mach_port_t
+make_proxy (mach_port_t object, vm_prot_t access)
+{
+  mach_port_t proxy = MACH_PORT_NULL;
+  rpc_vm_offset_t zero = 0;
+  rpc_vm_size_t bytes = vm_page_size;
+
+  memory_object_create_proxy (mach_task_self (), access, &object, MACH_MSG_TYPE_COPY_SEND, 1, &zero,
+                              1, &zero, 1, &bytes, 1, &proxy);
+  return proxy;
+}
+
+static const char *
+proxy_of_proxy (void)
+{
+  mach_port_t read_only = make_proxy (make_object ().port, VM_PROT_READ);
+  char *page = map_page (make_proxy (read_only, VM_PROT_ALL), VM_PROT_READ | VM_PROT_WRITE);
+
+  if (page == NULL)
+    return "the proxy cannot be mapped";
+  return vm_protect (mach_task_self (), (vm_address_t)page, vm_page_size, FALSE, VM_PROT_WRITE)
+                 == KERN_PROTECTION_FAILURE
+             ? PASSED
+             : "the page can be written";
+}
+
+/* ---- tasks ---- */
+
+static void *
+make_child (void *parent)
+{
+  task_t child;
+
+  if (task_create (*(task_t *)parent, TRUE, &child) == KERN_SUCCESS)
+    task_terminate (child);
+  return NULL;
+}
+
+/* task_create copies the parent's page, and so waits for the manager.  */
+static const char *
+parent_ends (void)
+{
+  struct object object = make_object ();
+  vm_address_t address = vm_page_size;
+  pthread_t maker;
+  task_t parent;
+
+  task_create (mach_task_self (), FALSE, &parent);
+  vm_map (parent, &address, vm_page_size, 0, TRUE, object.port, 0, FALSE, VM_PROT_READ,
+          VM_PROT_READ, VM_INHERIT_COPY);
+  pthread_create (&maker, NULL, make_child, &parent);
+  if (receive (object.port, DATA_REQUEST) == MACH_PORT_NULL)
+    return "task_create does not wait";
+  task_terminate (parent);
+  supply (&object, MACH_PORT_NULL);
+  pthread_join (maker, NULL);
+  return PASSED;
+}
+
+static const struct test
+{
+  const char *name;
+  const char *(*run) (void);
+} tests[] = {
+  { "null-message", null_message },   { "bad-pointer", bad_pointer },
+  { "trap-flag", trap_flag },         { "nt-flag", nt_flag },
+  { "unknown-trap", unknown_trap },   { "io-perm", io_perm },
+  { "flush-refused", flush_refused }, { "unmap-refused", unmap_refused },
+  { "empty-supply", empty_supply },   { "pager-message", pager_message },
+  { "map-control", map_control },     { "reply-type", reply_type },
+  { "reply-twice", reply_twice },     { "proxy-of-proxy", proxy_of_proxy },
+  { "parent-ends", parent_ends },     { NULL },
+};
+
+int
+main (int argc, char **argv)
+{
+  for (const struct test *test = tests; argc == 2 && test->name; test++)
+    if (strcmp (argv[1], test->name) == 0)
+      {
+        const char *result = test->run ();
+
+        puts (result);
+        return strcmp (result, PASSED) != 0;
+      }
+  fprintf (stderr, "usage: %s TEST\nA test can stop this machine. The tests are:\n", argv[0]);
+  for (const struct test *test = tests; test->name; test++)
+    fprintf (stderr, "  %s\n", test->name);
+  return 2;
+}
