@@ -111,9 +111,9 @@ jobs_forget (void)
   return false;
 }
 
-/* Tells whether no other thread wants the processor.  */
+/* Takes the lowest priority, and tells whether this thread had the processor back at once.  */
 static bool
-processor_is_idle (void)
+yield_is_quick (void)
 {
   static mach_port_t self;
   uint64_t start = now_us ();
@@ -123,6 +123,14 @@ processor_is_idle (void)
   thread_switch (MACH_PORT_NULL, SWITCH_OPTION_DEPRESS, DEPRESSION_MS);
   thread_depress_abort (self);
   return now_us () - start < IDLE_US;
+}
+
+/* Tells whether no other thread wants the processor.  The next tick of the clock ends a yield, so
+   one yield can be quick on a busy processor, too.  The second then has a whole tick before it.  */
+static bool
+processor_is_idle (void)
+{
+  return yield_is_quick () && yield_is_quick ();
 }
 
 /* A slow node is never idle, and all other nodes may be slow, too.  */
