@@ -167,6 +167,12 @@ is_odd (void *ctx, uint32_t name)
   return name % 2 == 1;
 }
 
+static bool
+is_any_message (int32_t id)
+{
+  return true;
+}
+
 void
 world_boot (struct world *w, unsigned i)
 {
@@ -178,6 +184,8 @@ world_boot (struct world *w, unsigned i)
   config.key.bytes[0] = (uint8_t)(i + 1);
   memcpy (config.secret.bytes, &epoch, sizeof epoch);
   config.is_guarded = is_odd;
+  if (w->options.awaited)
+    config.makes_end_awaited = is_any_message;
   config.window_messages = 1 + world_roll (w, WORLD_WINDOW_MAX);
   if (w->options.sealed)
     {
