@@ -85,27 +85,34 @@ home_problem (const struct home *home)
   return why[home->state];
 }
 
-static void
-read_names (void)
+/* Notes the WANTED nodes.  Returns the number of all nodes.  */
+static unsigned
+read_names (bool (*wanted) (const char *name))
 {
   DIR *directory = opendir (NODES);
   const struct dirent *entry;
+  unsigned skipped = 0;
 
   while (directory && count < HOMES_MAX && (entry = readdir (directory)))
-    if (entry->d_name[0] != '.')
+    if (entry->d_name[0] == '.')
+      continue;
+    else if (wanted == NULL || wanted (entry->d_name))
       strcpy (answers[count++].name, entry->d_name);
+    else
+      skipped++;
   if (directory)
     closedir (directory);
+  return count + skipped;
 }
 
 struct home *
-homes_ask (unsigned *home_count)
+homes_ask (bool (*wanted) (const char *name), unsigned *home_count)
 {
+  unsigned all = read_names (wanted);
   pthread_t thread;
 
   timed_condition_init (&answered);
   own = file_name_lookup (SERVER, 0, 0);
-  read_names ();
   qsort (answers, count, sizeof answers[0], by_name);
   pthread_mutex_lock (&lock);
   for (unsigned i = 0; i < count; i++)
@@ -114,7 +121,7 @@ homes_ask (unsigned *home_count)
         pthread_detach (thread);
         missing++;
       }
-  wait_for_answers (count, &missing, &answered, &lock);
+  wait_for_answers (all, &missing, &answered, &lock);
   *home_count = 0;
   for (unsigned i = 0; i < count; i++)
     if (own == MACH_PORT_NULL || answers[i].server != own)

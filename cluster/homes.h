@@ -20,10 +20,11 @@ struct home
   unsigned count;
 };
 
-/* Asks all other nodes at the same time for their processes, and returns what is known after a
-   moment, in the order of the names.  The memory and the rights are never freed, because other
-   threads may still wait.  So the caller ends with _exit.  */
-struct home *homes_ask (unsigned *count);
+/* Asks the other nodes at the same time for their processes, and returns what is known after a
+   moment, in the order of the names.  WANTED chooses the nodes by their names; NULL chooses all.
+   The memory and the rights are never freed, because other threads may still wait.  So the caller
+   ends with _exit.  */
+struct home *homes_ask (bool (*wanted) (const char *name), unsigned *count);
 /* Returns why HOME has listed nothing, as words that follow its name.  NULL: it has answered.  */
 const char *home_problem (const struct home *home);
 /* Sends SIGNAL to the process or process group PID of HOME.  Returns 0 or an errno.  */

@@ -142,7 +142,7 @@ signal_program (process_t proc, const pid_t *pids, unsigned count, const char *n
       }
   if (!homes)
     {
-      homes = homes_ask (&home_count);
+      homes = homes_ask (NULL, &home_count);
       for (unsigned i = 0; i < home_count && !quiet; i++)
         if (homes[i].state != HOME_ANSWERED)
           fprintf (stderr, "killall: %s %s; its processes get no signal\n", homes[i].name,

@@ -122,7 +122,8 @@ add_program (struct node *node, const char *name)
 static void
 add_program_on (const char *node, const char *name)
 {
-  if (strcmp (name, "init") == 0 || strcmp (name, "netmsg") == 0)
+  if (strcmp (name, "init") == 0 || strcmp (name, "netmsg") == 0
+      || strcmp (name, "page-guard") == 0)
     return; /* servers, although they are not in /hurd */
   for (unsigned i = 0; name[0] && i < count; i++)
     if (strcmp (nodes[i].name, node) == 0)
@@ -181,7 +182,7 @@ static void *
 find_other_programs (void *unused)
 {
   unsigned home_count;
-  const struct home *homes = homes_ask (&home_count);
+  const struct home *homes = homes_ask (NULL, &home_count);
 
   for (const struct home *home = homes; home < homes + home_count; home++)
     for (const struct process_facts *facts = home->processes; facts < home->processes + home->count;

@@ -26,7 +26,7 @@ main (int argc, char **argv)
       fputs (help, argc < 2 ? stderr : stdout);
       return argc < 2 ? 2 : 0;
     }
-  if (processes_look (getproc (), PATIENCE_MS, &facts, &count))
+  if (processes_look (getproc (), NULL, PATIENCE_MS, &facts, &count))
     {
       fprintf (stderr, "pidof: the process server does not answer; restart this node\n");
       return 1;
@@ -41,6 +41,5 @@ main (int argc, char **argv)
         }
   if (found)
     printf ("\n");
-  fflush (stdout);
-  _exit (found ? 0 : 1); /* threads may still wait for a process */
+  _exit (fflush (stdout) != 0 || !found); /* threads may still wait for a process */
 }

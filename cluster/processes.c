@@ -349,19 +349,24 @@ make_listing (process_t proc, unsigned count)
 }
 
 error_t
-processes_look (process_t proc, unsigned patience_ms, struct process_facts **facts, unsigned *count)
+processes_look (process_t proc, bool (*wanted) (pid_t), unsigned patience_ms,
+                struct process_facts **facts, unsigned *count)
 {
   pid_t *pids = NULL;
   mach_msg_type_number_t pid_count = 0;
   struct listing *listing;
   vm_address_t copy = 0;
   error_t error = proc_getallpids (proc, &pids, &pid_count);
+  unsigned kept = 0;
   bool last;
 
   if (error)
     return error;
-  listing = make_listing (proc, pid_count);
-  if (listing == NULL || vm_allocate (mach_task_self (), &copy, pid_count * sizeof **facts, TRUE))
+  for (unsigned i = 0; i < pid_count; i++)
+    if (wanted == NULL || wanted (pids[i]))
+      pids[kept++] = pids[i];
+  listing = make_listing (proc, kept);
+  if (listing == NULL || vm_allocate (mach_task_self (), &copy, kept * sizeof **facts, TRUE))
     error = NO_MEMORY;
   if (error == 0)
     {
@@ -369,14 +374,14 @@ processes_look (process_t proc, unsigned patience_ms, struct process_facts **fac
       look_at_all (listing, pids);
       wait_for_all (listing, patience_ms);
       mark_silent (listing);
-      memcpy ((void *)copy, listing->facts, pid_count * sizeof **facts);
+      memcpy ((void *)copy, listing->facts, kept * sizeof **facts);
       listing->abandoned = true;
       last = listing->threads == 0;
       pthread_mutex_unlock (&listing->lock);
       if (last)
         free_listing (listing);
       *facts = (struct process_facts *)copy;
-      *count = pid_count;
+      *count = kept;
     }
   else if (listing != NULL)
     free_listing (listing);

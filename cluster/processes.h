@@ -5,6 +5,7 @@
 
 #include <mach.h>
 #include <hurd/process.h>
+#include <stdbool.h>
 #include <stdint.h>
 
 enum { PROCESS_NODE_BYTES = 64, PROCESS_PROGRAM_BYTES = 64, PROCESS_COMMAND_BYTES = 512 };
@@ -20,11 +21,12 @@ struct process_facts
   char command[PROCESS_COMMAND_BYTES]; /* the arguments */
 };
 
-/* Looks at all processes of the process server PROC.  The call waits at most PATIENCE_MS for
-   processes on other nodes, and for those whose memory does not come.  Facts that are not known by
-   then are missing.  On success *FACTS is memory from vm_allocate, which the caller frees.  Returns
-   0 or an error of the process server.  */
-error_t processes_look (process_t proc, unsigned patience_ms, struct process_facts **facts,
-                        unsigned *count);
+/* Looks at the processes of the process server PROC for which WANTED returns true, or at all if
+   WANTED is NULL.  The call waits at most PATIENCE_MS for processes on other nodes, and for those
+   whose memory does not come.  Facts that are not known by then are missing.  On success *FACTS is
+   memory from vm_allocate, which the caller frees.  Returns 0 or an error of the process
+   server.  */
+error_t processes_look (process_t proc, bool (*wanted) (pid_t), unsigned patience_ms,
+                        struct process_facts **facts, unsigned *count);
 
 #endif

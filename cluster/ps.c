@@ -49,46 +49,60 @@ show_text (const char *text, int width)
 }
 
 /* The processes that the user has named.  If there are none, all are shown.  */
-struct choice
-{
-  pid_t pids[CHOSEN_MAX];
-  unsigned count;
-  bool found;
-};
+static pid_t chosen[CHOSEN_MAX];
+static unsigned chosen_count;
+static bool found;
 
 /* Adds the pids in the argument WORD.  False: it is neither pids nor options.  */
 static bool
-choose (struct choice *choice, char *word)
+choose (char *word)
 {
+  if (*word == '\0')
+    return false;
   word += strspn (word, "-aefjlpuxwAH");
-  while (isdigit ((unsigned char)*word) && choice->count < CHOSEN_MAX)
+  while (isdigit ((unsigned char)*word) && chosen_count < CHOSEN_MAX)
     {
-      choice->pids[choice->count++] = strtol (word, &word, 10);
+      long pid = strtol (word, &word, 10);
+
+      if (pid > INT_MAX)
+        return false;
+      chosen[chosen_count++] = pid;
       word += strspn (word, ", ");
     }
   return *word == '\0';
 }
 
-/* Returns whether CHOICE can include a process of another home node.  */
 static bool
-needs_others (const struct choice *choice)
+is_chosen (pid_t pid)
 {
-  for (unsigned i = 0; i < choice->count; i++)
-    if (choice->pids[i] / HURD_PIDS_OF_NODE != getpid () / HURD_PIDS_OF_NODE)
+  for (unsigned i = 0; i < chosen_count; i++)
+    if (chosen[i] == pid)
       return true;
-  return choice->count == 0;
+  return chosen_count == 0;
+}
+
+/* Returns whether NAME is the home of a chosen process, and not the home of this one.  */
+static bool
+is_chosen_home (const char *name)
+{
+  for (unsigned i = 0; i < chosen_count; i++)
+    {
+      int number = chosen[i] / HURD_PIDS_OF_NODE;
+      char home[PROCESS_NODE_BYTES];
+
+      snprintf (home, sizeof home, "node%d", number);
+      if (number != getpid () / HURD_PIDS_OF_NODE && strcmp (home, name) == 0)
+        return true;
+    }
+  return chosen_count == 0;
 }
 
 static void
-show (const struct process_facts *facts, const char *home, struct choice *choice)
+show (const struct process_facts *facts, const char *home)
 {
-  bool wanted = choice->count == 0;
-
-  for (unsigned i = 0; i < choice->count; i++)
-    wanted |= choice->pids[i] == facts->pid;
-  if (!wanted)
+  if (!is_chosen (facts->pid))
     return;
-  choice->found = true;
+  found = true;
   printf ("%7d %7d %7d %3u %7lu %4lu.%02lu ", facts->pid, facts->parent, facts->group,
           facts->threads, facts->resident_kb, facts->centiseconds / 100, facts->centiseconds % 100);
   show_text (facts->node[0] ? facts->node : home, 8);
@@ -98,10 +112,10 @@ show (const struct process_facts *facts, const char *home, struct choice *choice
 }
 
 static void
-show_home (const struct home *home, struct choice *choice)
+show_home (const struct home *home)
 {
   for (unsigned i = 0; i < home->count; i++)
-    show (&home->processes[i], home->name, choice);
+    show (&home->processes[i], home->name);
   if (home->state != HOME_ANSWERED)
     printf ("%7s %7s %7s %3s %7s %7s %-8s (%s %s)\n", "-", "-", "-", "-", "-", "-", home->name,
             home->name, home_problem (home));
@@ -113,7 +127,7 @@ ask_others (void *argument)
 {
   static struct home *homes;
 
-  homes = homes_ask (argument);
+  homes = homes_ask (is_chosen_home, argument);
   return &homes;
 }
 
@@ -125,20 +139,24 @@ main (int argc, char **argv)
   struct home *homes = NULL;
   unsigned count = 0, home_count = 0;
   char home[NAME_MAX + 1];
-  struct choice choice = { .count = 0 };
   pthread_t thread;
   void *answer;
   error_t error;
 
   for (int i = 1; i < argc; i++)
-    if (!choose (&choice, argv[i]))
+    if (!choose (argv[i]))
       {
         fputs (help, strcmp (argv[i], "--help") == 0 ? stdout : stderr);
         return strcmp (argv[i], "--help") == 0 ? 0 : 2;
       }
-  if (!needs_others (&choice) || pthread_create (&thread, NULL, ask_others, &home_count))
+  if (chosen_count == 0 && argc > 1 && strchr (argv[argc - 1], 'p'))
+    {
+      fputs ("ps: -p needs a PID\n", stderr);
+      return 2;
+    }
+  if (pthread_create (&thread, NULL, ask_others, &home_count))
     thread = NULL;
-  error = processes_look (proc, PATIENCE_MS, &facts, &count);
+  error = processes_look (proc, is_chosen, PATIENCE_MS, &facts, &count);
   if (error)
     {
       fprintf (stderr, "ps: cannot list the processes: %s\n", strerror (hurd_to_errno (error)));
@@ -150,9 +168,13 @@ main (int argc, char **argv)
   printf ("%7s %7s %7s %3s %7s %7s %-8s COMMAND\n", "PID", "PPID", "PGRP", "TH", "RSS", "TIME",
           "NODE");
   for (unsigned i = 0; i < count; i++)
-    show (&facts[i], home, &choice);
+    show (&facts[i], home);
   for (unsigned i = 0; i < home_count; i++)
-    show_home (&homes[i], &choice);
-  fflush (stdout);
-  _exit (!choice.found); /* threads may still wait for a node */
+    show_home (&homes[i]);
+  if (fflush (stdout) != 0 || ferror (stdout))
+    {
+      perror ("ps: cannot write the list");
+      _exit (1);
+    }
+  _exit (!found); /* threads may still wait for a node */
 }

@@ -152,7 +152,7 @@ S_node_processes (mach_port_t door, data_t *processes, mach_msg_type_number_t *b
 
   if (door != server.door)
     return HURD_EPERM;
-  error = processes_look (proc, LOOK_MS, &facts, &count);
+  error = processes_look (proc, NULL, LOOK_MS, &facts, &count);
   drop_port (proc);
   if (error)
     return error;

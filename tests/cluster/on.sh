@@ -83,6 +83,11 @@ equal "ps shows the processes of all nodes" 'node2 sleep 201 node2 sleep 202 nod
 equal "nodes -w shows them, again and again" 2 "$(on 1 'nodes -w | grep -m 2 "^node2  *up .* sleep.2" | wc -l')"
 equal "ps shows one process, and fails if there is none" "COMMAND 202 1" \
 	"$(on 1 "ps -p $(pid 202); ps 299999 >/dev/null; echo \$?" | awk '{ print $NF }' | xargs)"
+equal "... also if the pid is missing, empty or too large, or the output is lost" '2 2 2 1' \
+	"$(on 1 '(ps -p >&2; echo $?; ps "" >&2; echo $?; ps 4295067298 >&2; echo $?; ps $$ >/dev/full; echo $?) 2>/dev/null' | xargs)"
+equal "... and asks no other process, whose node could be silent" '1 0' \
+	"$(on 1 'for pid in $$ 199999; do rpctrace -e task_threads ps -p $pid 2>&1 | grep -c ">task_threads"; done' | xargs)"
+equal "nodes leaves out netmsg's page guard" 0 "$(on 1 'nodes | grep -c page-guard')"
 equal "ps shows the arguments that a program got, even if it has changed its argv" cat \
 	"$(on 1 'mkfifo /tmp/in /tmp/out; exec 3<>/tmp/in 4<>/tmp/out; on node2 cat <&3 >&4 &
 		echo >&3; read _ <&4; ps -p $!; kill $!; rm /tmp/in /tmp/out' | awk 'NR == 2 { print $NF }')"
@@ -135,7 +140,7 @@ contains "ps has a line for a node that does not answer" '^ .*- node2 .*does not
 at_most "... and does not wait long" 5 $(($(now_ms) - start))
 contains "so has kill" 'Host is down' "$(on 1 'kill 200002 2>&1')"
 contains "... but a node that refuses signals does not count as down" 'not permitted' "$(on 1 'kill 300002 2>&1')"
-equal "ps does not ask the dead node about a process of this node" 2 "$(on 1 'ps -p $$ | wc -l')"
+equal "ps does not ask the dead node about processes of other nodes" 2 "$(on 1 'ps -p $$,399999 | grep -v node3 | wc -l')"
 lost() { on 1 'cat /tmp/lost' >"$scratch/lost" 2>/dev/null; }
 passes "the parent learns that the node is lost" within $((peer_timeout_s + slack_s)) lost
 equal "... and not that the program was killed" 158 "$(cat "$scratch/lost")"
