@@ -80,10 +80,7 @@ S_proc_new_child (mach_port_t port, mach_port_t task, mach_port_t message_port, 
   child->vforked = MACH_PORT_VALID (message_port);
   child->unborn = !child->vforked;
   if (child->vforked)
-    { /* the child's task is empty, so no arguments are there */
-      child->message_port = message_port;
-      child->argv = child->envp = 0;
-    }
+    child->message_port = message_port;
   strcpy (child->executable, process_of_port (port)->executable);
   *pid = child->pid;
   *proc = child->port;

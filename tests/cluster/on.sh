@@ -87,6 +87,8 @@ equal "... also if the pid is missing, empty or too large, or the output is lost
 	"$(on 1 '(ps -p >&2; echo $?; ps "" >&2; echo $?; ps 4295067298 >&2; echo $?; ps $$ >/dev/full; echo $?) 2>/dev/null' | xargs)"
 equal "... and asks no other process, whose node could be silent" '1 0' \
 	"$(on 1 'for pid in $$ 199999; do rpctrace -e task_threads ps -p $pid 2>&1 | grep -c ">task_threads"; done' | xargs)"
+equal "ps shows the arguments of a daemon that was forked after a vfork" 1 \
+	"$(on 1 'timeout 77 ps | grep -c " 1 .* [t]imeout 77 ps"')"
 equal "nodes leaves out netmsg's page guard" 0 "$(on 1 'nodes | grep -c page-guard')"
 equal "ps shows the arguments that a program got, even if it has changed its argv" cat \
 	"$(on 1 'mkfifo /tmp/in /tmp/out; exec 3<>/tmp/in 4<>/tmp/out; on node2 cat <&3 >&4 &
