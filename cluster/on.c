@@ -108,12 +108,26 @@ execute_shell (char **words)
   remote_execute (all);
 }
 
+/* Returns whether WORD is a command of the shell that no program replaces.  */
+static bool
+is_shell_word (const char *word)
+{
+  static const char *const words[]
+      = { ".",  ":",    "case", "cd",   "command", "eval",   "exec",  "exit",  "export", "for",
+          "if", "read", "set",  "trap", "type",    "ulimit", "umask", "unset", "until",  "while" };
+
+  for (size_t i = 0; i < sizeof words / sizeof *words; i++)
+    if (strcmp (word, words[i]) == 0)
+      return true;
+  return false;
+}
+
 /* Returns whether WORD cannot be the name of a program, but only the start of a shell command.  */
 static bool
 needs_shell (const char *word)
 {
-  return (word[strspn (word, PLAIN_CHARACTERS)] != '\0' || strcmp (word, "cd") == 0)
-         && access (word, X_OK) != 0;
+  return is_shell_word (word)
+         || (word[strspn (word, PLAIN_CHARACTERS)] != '\0' && access (word, X_OK) != 0);
 }
 
 /* Becomes the program. Returns the exit status if that fails.  */

@@ -17,6 +17,7 @@ equal "the machine is node 2" node2 "$(on 1 'on node2 uname -n')"
 equal "the files are those of node 1" node1 "$(on 1 'on node2 cat /etc/hostname')"
 equal "a shell command, as ssh takes it" 'node2 /tmp 0027' "$(on 1 'cd /tmp; umask 27; on node2 "echo \$(uname -n) \$PWD \$(umask)"')"
 equal "... also in several words" '/etc 1' "$(on 1 'on node2 cd /etc \; pwd; on node2 X=1 env | sed -n s/^X=//p' | xargs)"
+equal "... or as a word that only the shell knows" '3 /bin/ls' "$(on 1 'on node2 exit 3; echo $?; on node2 command -v ls' | xargs)"
 equal "ssh's options" 'node2 node2 0 left' "$(on 1 'on -x -o BatchMode=yes -l root node2 uname -n; on root@node2 -- uname -n
 	echo left | (on node2 -n wc -c; cat)' | xargs)"
 refused "... but no other user" nobody@node2 'on: nobody: a program keeps its user; run on as that user'
