@@ -105,8 +105,6 @@ path_of (const char *node)
   size_t end = strlen (node), begin;
   char *folder, *parent, *path = NULL;
 
-  while (end > 1 && node[end - 1] == '/')
-    end--;
   for (begin = end; begin > 0 && node[begin - 1] != '/'; begin--)
     ;
   if (end == begin || (end - begin <= 2 && strspn (node + begin, ".") >= end - begin))
@@ -114,9 +112,7 @@ path_of (const char *node)
   folder = begin > 0 ? strndup (node, begin) : strdup (".");
   parent = folder != NULL ? realpath (folder, NULL) : NULL;
   if (parent != NULL
-      && asprintf (&path, "%s%s%.*s", parent, strcmp (parent, "/") ? "/" : "", (int)(end - begin),
-                   node + begin)
-             < 0)
+      && asprintf (&path, "%s%s%s", parent, strcmp (parent, "/") ? "/" : "", node + begin) < 0)
     path = NULL;
   free (folder);
   free (parent);

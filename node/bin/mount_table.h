@@ -6,8 +6,9 @@
 
 #include <stdbool.h>
 
-/* Records that PROGRAM, with its arguments, serves the directory NODE. PROGRAM NULL removes the
-   entry. STARTED: PROGRAM runs already. Does nothing if the caller may not change the table.  */
+/* Records that PROGRAM, with its arguments, serves a file system at NODE, a result of node_path.
+   PROGRAM NULL removes the entry. STARTED: PROGRAM runs already. Does nothing if the caller may not
+   change the table.  */
 void mount_table_set (const char *node, char **program, bool started);
 
 #endif

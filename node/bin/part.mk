@@ -27,6 +27,6 @@ $(B)/node/root/bin/portinfo $(B)/node/root/bin/fsysopts $(B)/node/root/bin/showt
 	@mkdir -p $(@D)
 	$(NODE_CC) -o $@ $(filter %.o,$^)
 
-$(B)/node/root/bin/settrans $(B)/node/root/bin/showtrans: $(bin_dir)/open_below.o
+$(B)/node/root/bin/settrans $(B)/node/root/bin/showtrans: $(bin_dir)/node_path.o
 
 node_root_files += $(B)/node/root/bin/settrans $(B)/node/root/bin/portinfo $(B)/node/root/bin/fsysopts $(B)/node/root/bin/showtrans

@@ -13,7 +13,7 @@
 #include <hurd_abi.h>
 
 #include "mount_table.h"
-#include "open_below.h"
+#include "node_path.h"
 #include "start_translator.h"
 
 enum { TIMEOUT_SECONDS = 60, ARGUMENT_BYTES_MAX = 16384, BUSY_TRIES = 5, CLOSING_US = 50000 };
@@ -21,6 +21,7 @@ enum { TIMEOUT_SECONDS = 60, ARGUMENT_BYTES_MAX = 16384, BUSY_TRIES = 5, CLOSING
 static const char help[]
     = "usage: settrans [OPTION...] NODE [PROGRAM ARGUMENT...]\n"
       "Put a translator on NODE. Without PROGRAM, remove the translator.\n"
+      "If NODE is a symbolic link, its target is meant.\n"
       "  -a           start PROGRAM now (active)\n"
       "  -p           remember PROGRAM in the node: the first access starts it (passive; the "
       "default)\n"
@@ -50,7 +51,7 @@ usage (const char *problem)
 static file_t
 open_node (int flags)
 {
-  return open_below (wish.node, flags | (wish.create ? O_CREAT : 0));
+  return file_name_lookup (wish.node, flags | O_NOTRANS | (wish.create ? O_CREAT : 0), 0666);
 }
 
 /* Opens the node below the translator, as the translator asks.  */
@@ -127,6 +128,15 @@ set (file_t node, fsys_t control)
   return 1;
 }
 
+/* Tells whether PROGRAM serves a file system even on a plain file, such as -c makes.  */
+static bool
+is_file_system (char **program)
+{
+  const char *name = program ? strrchr (program[0], '/') + 1 : "";
+
+  return strcmp (name, "netmsg") == 0 || strcmp (name, "tmpfs") == 0;
+}
+
 static int
 start_and_set (void)
 {
@@ -147,14 +157,16 @@ start_and_set (void)
       return 1;
     }
   io_statbuf_t below;
-  bool directory = !io_stat (node, &below) && S_ISDIR (below.st_mode);
+  if (io_stat (node, &below))
+    below.st_mode = 0;
+  bool mounts = S_ISDIR (below.st_mode) || is_file_system (wish.program);
   /* The next access starts a passive translator again, so its mount stays.  */
-  bool stays = directory && below.st_mode & HURD_S_IPTRANS && !wish.passive && !starts;
+  bool stays = below.st_mode & HURD_S_IPTRANS && !wish.passive && !starts;
   int result = set (node, starts ? start.control : MACH_PORT_NULL);
   if (result && starts)
     fsys_goaway (start.control, FSYS_GOAWAY_FORCE);
-  if (!result && directory && !stays)
-    mount_table_set (wish.node, wish.program, starts);
+  if (!result && !stays)
+    mount_table_set (wish.node, mounts ? wish.program : NULL, starts && mounts);
   return result;
 }
 
@@ -251,7 +263,11 @@ main (int argc, char **argv)
     }
   if (optind == argc)
     return usage ("NODE is missing");
-  wish.node = argv[optind];
+  if (!(wish.node = node_path (argv[optind])))
+    {
+      fprintf (stderr, "settrans: %s: %s\n", argv[optind], strerror (errno));
+      return 1;
+    }
   wish.program = optind + 1 < argc ? argv + optind + 1 : NULL;
   /* The file system starts passive translators, and has no PATH. It needs the absolute path.  */
   if (wish.program && !(wish.program[0] = program_path (wish.program[0])))

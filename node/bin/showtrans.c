@@ -2,15 +2,17 @@
 /* showtrans: prints the passive translator of files.  */
 #include <ctype.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <stdbool.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 #include <hurd.h>
 #include <hurd/fs.h>
 #include <hurd_abi.h>
 
-#include "open_below.h"
+#include "node_path.h"
 
 static const char help[]
     = "usage: showtrans [OPTION...] FILE...\n"
@@ -66,7 +68,10 @@ show (const char *path)
   char own[2048];
   data_t text = own;
   mach_msg_type_number_t size = sizeof own;
-  file_t file = open_below (path, O_NOLINK);
+  /* A symbolic link shows its own translator, unless a slash follows it.  */
+  char *node = *path && path[strlen (path) - 1] == '/' ? node_path (path) : strdup (path);
+  file_t file = node ? file_name_lookup (node, O_NOTRANS | O_NOLINK, 0) : MACH_PORT_NULL;
+  free (node);
   if (!MACH_PORT_VALID (file))
     {
       fprintf (stderr, "showtrans: %s: %s\n", path, strerror (errno));

@@ -113,13 +113,22 @@ test_mount_table (void)
          "a passive mount stays listed when its translator has gone away", "it does not");
   check (!system ("showtrans -s late/ && settrans late/ && ! showtrans -s late"),
          "showtrans and settrans take a slash behind a mount point", "they do not");
+  check (!system ("ln -s late/ near && ln -s /tmp/space/near far && settrans -a far /hurd/tmpfs")
+             && is_listed ("/tmp/space/late"),
+         "settrans follows symbolic links to a mount point", "it does not");
+  check (!system ("settrans -g far/ && settrans far /hurd/tmpfs && showtrans far/ | grep -q tmpfs"
+                  " && settrans far && ! showtrans -s late"),
+         "... also to remove a mount, or to set a passive one", "it does not");
+  check (!system ("settrans -ac made /hurd/tmpfs") && is_listed ("/tmp/space/made")
+             && !system ("settrans -g made/"),
+         "a mount is listed if settrans has made its node", "it is not");
   system ("kill -KILL $(cat pid)");
   while (is_listed ("/tmp/space/a.040b") && ++tries < TRIES)
     usleep (PAUSE_US);
   check (tries < TRIES, "a mount is not listed after its translator was killed", "it is");
   check (is_listed ("/") && is_listed ("/tmp/space") && is_listed ("/tmp/space/idle"),
          "... while the others stay", "one is missing");
-  system ("settrans idle; rm -r idle late 'a b' pid");
+  system ("settrans idle; rm -r idle late near far made 'a b' pid");
 }
 
 /* The shell waits until the server is dead, and then starts a new program.  */
