@@ -18,19 +18,18 @@ image_directories := bin sbin etc hurd dev/pts dev/shm dev/mqueue tmp root home 
 $(B)/node/base.tar $(B)/node/tests.tar &: node/image/part.mk node/image/assemble $(image_plain:%=node/image/%) $$(sort $$(node_root_files)) $(B)/node/busybox/applets.txt
 	node/image/assemble $(B)/node/base.tar $(B)/node/tests.tar $(B)/node/busybox/applets.txt "$(image_directories)" "$(image_plain)" "$(patsubst $(B)/node/root/%,%,$(sort $(node_root_files)))"
 
-# devel.tar: the ramdisk of nodes that compile programs. It has GNU make, tcc, the C library and its
-# headers, and makes booting a little slower.
+# devel.tar: the ramdisk of nodes that compile programs. It has GNU make, tcc, ar, the C library and
+# its headers, and makes booting a little slower.
 devel_dir := $(B)/node/devel
 devel_libraries := crt1.o crti.o crtn.o libc.a libm.a libpthread.a librt.a libdl.a libutil.a
 
-$(B)/node/devel.tar: $(B)/node/root/bin/make $(B)/node/root/bin/tcc $(B)/node/tcc/libtcc1.a node/image/part.mk $$(NODE_LIBC) \
+$(B)/node/devel.tar: $(addprefix $(B)/node/root/bin/,ar make tcc) $(B)/node/tcc/libtcc1.a node/image/part.mk $$(NODE_LIBC) \
 		node/ports/tcc-sections.ld
 	rm -rf $(devel_dir)
 	mkdir -p $(devel_dir)/bin $(devel_dir)/usr/lib
-	for program in make tcc; do strip -o $(devel_dir)/bin/$$program $(B)/node/root/bin/$$program || exit 1; done
+	for program in ar make tcc; do strip -o $(devel_dir)/bin/$$program $(B)/node/root/bin/$$program || exit 1; done
 	ln -s tcc $(devel_dir)/bin/cc
-	printf '%s\n' '#!/bin/sh' 'exec tcc -ar "$$@"' >$(devel_dir)/bin/ar
-	chmod 755 $(devel_dir)/bin/ar
+	ln -s ar $(devel_dir)/bin/ranlib
 	cp -r $(B)/node/sysroot/include $(devel_dir)/usr/
 	cp $(devel_libraries:%=$(B)/node/sysroot/lib/%) $(B)/node/tcc/libtcc1.a $(devel_dir)/usr/lib/
 	ld -r -T node/ports/tcc-sections.ld -o $(devel_dir)/posix.o $(B)/node/posix.o

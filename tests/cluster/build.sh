@@ -12,6 +12,15 @@ equal "nothing is built twice" "make: 'primes' is up to date." "$(on 1 'cd /buil
 equal "a changed header builds all that includes it" 'cc -Wall -c -o main.o main.c
 cc -Wall -c -o sieve.o sieve.c' "$(on 1 'cd /build && sleep 1 && touch sieve.h && make | grep -- -c | tr -s " "')"
 
+equal "ar replaces one member of a library and keeps the others" 'a_name_of_many_letters_1.o a_name_of_many_letters_2.o 42' \
+	"$(on 1 'cd /tmp; a=a_name_of_many_letters_1 b=a_name_of_many_letters_2
+	echo "int a = 40;" >$a.c; echo "int b = 1;" >$b.c; cc -c $a.c $b.c; ar rc lib.a $a.o $b.o
+	echo "int b = 2;" >$b.c; cc -c $b.c; ar r lib.a $b.o; ranlib lib.a; ar t lib.a
+	echo "extern int a, b; int main (void) { return a + b; }" >sum.c; cc -o sum sum.c lib.a; ./sum; echo $?' | xargs)"
+equal "... and takes members out, but leaves a file alone that is no library" 'a_name_of_many_letters_2.o 1' \
+	"$(on 1 'cd /tmp; a=a_name_of_many_letters_1.o; mv $a old; ar x lib.a $a; cmp $a old; ar d lib.a $a; ar t lib.a
+	ar r sum.c old 2>/dev/null; echo $?' | xargs)"
+
 equal "make stops at an error" '2' "$(on 1 'cd /build && make wrong >/tmp/log 2>&1; echo $?')"
 contains "... and shows it" "broken.c:1: error: 'nothing' undeclared" "$(on 1 'cat /tmp/log')"
 equal "... before the next goal" no "$(on 1 'test -e /build/after && echo yes || echo no')"
