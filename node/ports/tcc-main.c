@@ -3,6 +3,9 @@
 #define _GNU_SOURCE
 #include <stdint.h>
 #include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 static ssize_t
@@ -38,6 +41,36 @@ tcc_fdopen (int fd, const char *mode)
   return file;
 }
 
+/* The object file or program that tcc has begun last.  NULL: there is none, or it is a device.  */
+static char *output;
+
+/* tcc removes the old file PATH before it writes its output there.  /dev/null must stay.  */
+int
+tcc_unlink (const char *path)
+{
+  struct stat status;
+
+  free (output);
+  output = NULL;
+  if (stat (path, &status) == 0 && !S_ISREG (status.st_mode))
+    return 0;
+  output = strdup (path);
+  return unlink (path);
+}
+
+/* tcc checks no write, so this function ends it after an error.  It removes the output, which make
+   would otherwise take for finished.  */
+int
+tcc_fclose (FILE *file)
+{
+  if (!ferror (file) && fclose (file) == 0)
+    return 0;
+  perror ("tcc: error: cannot write the output");
+  if (output)
+    unlink (output);
+  exit (1);
+}
+
 #define ONE_SOURCE 0
 #include "tcc.h"
 
@@ -49,5 +82,27 @@ new_static (void)
   return state;
 }
 
+/* The program would get a second C library, which nothing has started.  */
+static int
+refuse_to_run (TCCState *state, int argc, char **argv)
+{
+  fputs ("tcc: -run does not work on this system; write the program to a file with -o\n", stderr);
+  return 1;
+}
+
 #define tcc_new new_static
+#define tcc_run refuse_to_run
+#define main tcc_main
 #include "tcc.c"
+#undef main
+
+int
+main (int argc, char **argv)
+{
+  int status = tcc_main (argc, argv);
+
+  if (fflush (stdout) == 0 && !ferror (stdout))
+    return status;
+  perror ("tcc: error: cannot write the output");
+  return 1;
+}

@@ -21,6 +21,13 @@ equal "... and takes members out, but leaves a file alone that is no library" 'a
 	"$(on 1 'cd /tmp; a=a_name_of_many_letters_1.o; mv $a old; ar x lib.a $a; cmp $a old; ar d lib.a $a; ar t lib.a
 	ar r sum.c old 2>/dev/null; echo $?' | xargs)"
 
+equal "cc does not replace a device" '0 device' \
+	"$(on 1 'cc -o /dev/null /tmp/sum.c /tmp/a_*.c; echo $?; [ -c /dev/null ] && echo device' | xargs)"
+equal "cc fails on a full disk, and leaves no file that make would believe" '1 1 1 full' \
+	"$(on 1 'settrans -ac /small /hurd/tmpfs 1M; cd /small; exec 2>/tmp/log; cat /dev/zero >full
+	cc -c /tmp/sum.c; echo $?; cc /tmp/sum.c /tmp/a_*.c; echo $?; cc -E /tmp/sum.c >>full; echo $?; ls' | xargs)"
+contains "cc refuses to run a program in its own memory" '^tcc: -run ' "$(on 1 'cc -run /tmp/sum.c 2>&1')"
+
 equal "make stops at an error" '2' "$(on 1 'cd /build && make wrong >/tmp/log 2>&1; echo $?')"
 contains "... and shows it" "broken.c:1: error: 'nothing' undeclared" "$(on 1 'cat /tmp/log')"
 equal "... before the next goal" no "$(on 1 'test -e /build/after && echo yes || echo no')"
