@@ -73,7 +73,9 @@ main (int argc, char **argv)
       return 0;
     }
   argv += repeats;
-  if (argc < 2 || argv[1][0] == '-')
+  if (argc >= 2 && strcmp (argv[1], "--") == 0)
+    argv++;
+  if (argc < 2 || argv[1] == NULL || argv[1][0] == '-')
     {
       fprintf (stderr, "spread: which PROGRAM? See spread --help\n");
       return STATUS_USAGE;

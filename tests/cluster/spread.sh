@@ -32,6 +32,7 @@ all: ; for goal in six; do $(MAKE) $$goal; done
 six: 1 2 3 4 5 6
 1 2 3 4 5 6: ; uname -n; sleep 2
 END'
+equal "-- ends the options" 'a b' "$(on 1 'spread -- echo a; spread -r -- echo b' | xargs)"
 contains "a recursive make behind another program uses several nodes" '^node. node.' \
 	"$(on 1 'spread nice make -s -j6 -C /tmp | sort -u | xargs')"
 contains "spread says when it cannot place" '^spread: all programs stay' "$(on 1 'on node2 spread true 2>&1')"
