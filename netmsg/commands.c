@@ -62,7 +62,7 @@ run_status (const struct options *options, struct complaint *complaint)
                      wire_error_text (result));
   fwrite (report, 1, bytes, stdout);
   vm_deallocate (mach_task_self (), (vm_address_t)report, bytes);
-  return fflush (stdout) == 0 || complain (complaint, "cannot write the status to standard output");
+  return true;
 }
 
 bool

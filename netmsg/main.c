@@ -34,7 +34,7 @@ run_keygen (const struct options *options)
     return fail (&complaint);
   key_to_text (keys.public, text);
   puts (text);
-  return fflush (stdout) == 0 ? 0 : 1;
+  return 0;
 }
 
 static int
@@ -79,18 +79,10 @@ run_on_mach (const struct options *options)
 #endif
 }
 
-int
-main (int argc, char **argv)
+static int
+run (struct options *options)
 {
-  struct complaint complaint;
-  struct options options;
-
-  if (!options_parse (argc, argv, &options, &complaint))
-    {
-      fail (&complaint);
-      return EXIT_USAGE;
-    }
-  switch (options.verb)
+  switch (options->verb)
     {
     case VERB_HELP:
       fputs (options_help, stdout);
@@ -99,10 +91,29 @@ main (int argc, char **argv)
       puts ("netmsg (Drove) " NETMSG_VERSION);
       return 0;
     case VERB_KEYGEN:
-      return run_keygen (&options);
+      return run_keygen (options);
     case VERB_CHECK:
-      return run_check (&options);
+      return run_check (options);
     default:
-      return run_on_mach (&options);
+      return run_on_mach (options);
     }
+}
+
+int
+main (int argc, char **argv)
+{
+  struct complaint complaint;
+  struct options options;
+  int status;
+
+  if (!options_parse (argc, argv, &options, &complaint))
+    {
+      fail (&complaint);
+      return EXIT_USAGE;
+    }
+  status = run (&options);
+  if (status != 0 || (fflush (stdout) == 0 && !ferror (stdout)))
+    return status;
+  perror ("netmsg: cannot write the output");
+  return 1;
 }

@@ -39,6 +39,12 @@ static const struct
   { "tsort orders pairs", "[ \"$(echo b c a b | tsort | xargs)\" = 'a b c' ]" },
   { "split takes a size in blocks", "head -c 513 /bin/ls | split -b 1b && [ $(wc -c <xab) = 1 ]" },
   { "df counts inodes", "df -i . | grep -q Inodes" },
+  { "commands fail if their output is lost",
+    "exec 2>/dev/null >/dev/full; ! ls && ! grep 2 new && ! find . && ! awk 1 new" },
+  { "... also if it goes to a file that they have opened",
+    "! awk '{ print >\"/dev/full\" }' new 2>/dev/null" },
+  { "... but not if only a warning is lost", "echo a | xargs -t true 2>/dev/full" },
+  { "netmsg fails if a new public key is lost", "! netmsg keygen key >/dev/full 2>/dev/null" },
   { "uname names the system", "[ \"$(uname -o)\" = Drove ]" },
 };
 
