@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* ar and ranlib: keep object files in a library, in the format of GNU ar.  */
+/* ar and ranlib: keep object files in a library, in the format of GNU ar.
+
+   The node's other sources have no usable ar.  tcc's drops the members that it is not given, and
+   busybox's writes no index and cannot read tcc's libraries.  */
 #define _GNU_SOURCE
 #include <ar.h>
 #include <elf.h>
