@@ -2,7 +2,10 @@
 /* A message queue is a file in /dev/mqueue that all its users map.
 
    The file's lock keeps the users apart.  The slots are always consistent, because a message comes
-   or goes by one assignment, to its `order'.  */
+   or goes by one assignment, to its `order'.
+
+   Only root may enter /dev/mqueue.  A sender signals the process that the file names, so a peer
+   that acts as another user could have any process killed.  */
 #ifndef POSIX_QUEUE_FILE_H
 #define POSIX_QUEUE_FILE_H
 

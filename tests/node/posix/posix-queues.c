@@ -3,6 +3,7 @@
 #define _GNU_SOURCE
 #include <errno.h>
 #include <fcntl.h>
+#include <hurd/io.h>
 #include <mqueue.h>
 #include <signal.h>
 #include <string.h>
@@ -355,6 +356,20 @@ test_exec (void)
   mq_unlink (other_name);
 }
 
+/* A peer that acts as another user gets such a root directory.  A queue's file names the process
+   and the signal for mq_notify, so its writer could have a sender kill any process.  */
+static void
+test_other_user (void)
+{
+  mach_port_t root = MACH_PORT_NULL;
+  uid_t user[] = { 1000 };
+
+  io_restrict_auth (getcrdir (), &root, user, 1, user, 1);
+  check (file_name_lookup_under (root, "dev", O_READ, 0) != MACH_PORT_NULL
+             && file_name_lookup_under (root, "dev/mqueue/forged", O_CREAT, 0600) == MACH_PORT_NULL,
+         "another-user-cannot-forge-a-queue", "");
+}
+
 int
 main (int argc, char **argv)
 {
@@ -370,5 +385,6 @@ main (int argc, char **argv)
   test_threads ();
   test_exec ();
   test_slow_owner ();
+  test_other_user ();
   return check_result ("posix-queues");
 }
