@@ -79,6 +79,8 @@ try_write (struct parked *request, struct channel *out)
       socket_renew (request->socket, HURD_SELECT_WRITE); /* as in S_socket_send */
       return HURD_EADDRNOTAVAIL;
     }
+  if (request->socket->type == TYPE_DATAGRAM)
+    out->from_restricted |= request->socket->restricted;
   if (request->socket->type == TYPE_DATAGRAM && request->socket->name && !request->cargo.sender)
     request->cargo.sender = address_ref (request->socket->name);
   do

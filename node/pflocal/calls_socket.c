@@ -282,6 +282,16 @@ put_time (data_t value, mach_msg_type_number_t *count, int64_t ns)
   return 0;
 }
 
+static error_t
+put_credentials (data_t value, mach_msg_type_number_t *count, const struct socket *socket)
+{
+  const struct hurd_credentials other
+      = { socket->peer_process, socket->in && socket->in->from_restricted ? HURD_UID_NOBODY : 0 };
+  memcpy (value, &other, sizeof (other));
+  *count = sizeof (other);
+  return 0;
+}
+
 kern_return_t
 S_socket_getopt (mach_port_t port, mach_port_t reply, mach_msg_type_name_t reply_type, int level,
                  int option, data_t *value, mach_msg_type_number_t *count)
@@ -315,8 +325,7 @@ S_socket_getopt (mach_port_t port, mach_port_t reply, mach_msg_type_name_t reply
       number = PFLOCAL_BUFFER_BYTES;
       break;
     case HURD_SO_PEERCRED:
-      number = user->socket->peer_process;
-      break;
+      return put_credentials (*value, count, user->socket);
     case HURD_SO_RCVTIMEO:
       return put_time (*value, count, user->socket->read_timeout_ns);
     case HURD_SO_SNDTIMEO:

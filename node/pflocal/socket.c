@@ -305,6 +305,8 @@ socket_pair (struct socket *one, struct socket *other)
       other->out = back;
       one->in = channel_ref (back);
     }
+  one->in->from_restricted |= other->restricted;
+  other->in->from_restricted |= one->restricted;
   one->peer_process = other->process;
   other->peer_process = one->process;
   one->connected = other->connected = true;
@@ -407,6 +409,7 @@ socket_connect_to (struct socket *client, struct address *address)
       socket_drop (server);
       return error;
     }
+  client->in->from_restricted = listener->restricted; /* SERVER only counts as the client's */
   client->peer_name = address_ref (address);
   server->name = address_ref (address);
   server->peer_name = address_ref (client_name);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #define _GNU_SOURCE
 #include "guard.h"
+#include "socket_rights.h"
 #include "sockets.h"
 #include "prototypes.h"
 #include <string.h>
@@ -83,8 +84,8 @@ sys_setsockopt (int fd, int level, int option, const void *value, socklen_t size
   return error == MIG_BAD_ID ? -ENOTSOCK : posix_error (error);
 }
 
-/* Converts the value of SO_ERROR, which travels as the Hurd's error code, and of SO_PEERCRED, which
-   is only a pid: each process is root.  VALUE has room for OPTION_MAX_BYTES.  Returns its size.  */
+/* Converts the value of SO_ERROR, which travels as the Hurd's error code, and of SO_PEERCRED.
+   VALUE has room for OPTION_MAX_BYTES.  Returns its size.  */
 static socklen_t
 fix_value (int level, int option, void *value, socklen_t size)
 {
@@ -95,7 +96,7 @@ fix_value (int level, int option, void *value, socklen_t size)
   memcpy (&number, value, sizeof number);
   if (option == HURD_SO_PEERCRED)
     {
-      memcpy (value, &(struct ucred){ .pid = number }, sizeof (struct ucred));
+      socket_credentials_convert (value, value, size);
       return sizeof (struct ucred);
     }
   if (option != HURD_SO_ERROR)

@@ -3,6 +3,7 @@
 #include "socket_rights.h"
 #include "files.h"
 #include "guard.h"
+#include "sockets.h"
 #include <string.h>
 #include <hurd/socket.h>
 
@@ -96,6 +97,15 @@ socket_rights_install (struct msghdr *message, struct socket_rights *rights, boo
   return installed < rights->count ? MSG_CTRUNC : 0;
 }
 
+void
+socket_credentials_convert (void *to, const void *answer, size_t size)
+{
+  struct hurd_credentials other = { 0, HURD_UID_NOBODY };
+
+  memcpy (&other, answer, size < sizeof other ? size : sizeof other);
+  memcpy (to, &(struct ucred){ other.pid, other.user, other.user }, sizeof (struct ucred));
+}
+
 /* The sender of a datagram to a socket without a connection is not known.  Its pid is 0, as that of
    a process in another container on Linux.  */
 int
@@ -103,19 +113,17 @@ socket_credentials_add (struct open_port *socket, struct msghdr *message, size_t
 {
   size_t used = message->msg_controllen;
   struct cmsghdr *item = (struct cmsghdr *)((char *)message->msg_control + used);
-  int pid = 0;
-  data_t value = (data_t)&pid;
-  mach_msg_type_number_t size = sizeof pid;
+  struct hurd_credentials other;
+  size_t size = sizeof other;
 
   if (room - used < CMSG_SPACE (sizeof (struct ucred)))
     return MSG_CTRUNC;
-  socket_getopt (socket->port, HURD_SOL_SOCKET, HURD_SO_PEERCRED, &value, &size);
-  if (value != (data_t)&pid)
-    vm_deallocate (mach_task_self (), (vm_address_t)value, size);
+  if (socket_get_option (socket->port, HURD_SO_PEERCRED, &other, &size) != 0)
+    size = 0;
   *item = (struct cmsghdr){ .cmsg_len = CMSG_LEN (sizeof (struct ucred)),
                             .cmsg_level = SOL_SOCKET,
                             .cmsg_type = SCM_CREDENTIALS };
-  memcpy (CMSG_DATA (item), &(struct ucred){ .pid = pid }, sizeof (struct ucred));
+  socket_credentials_convert (CMSG_DATA (item), &other, size);
   message->msg_controllen = used + CMSG_SPACE (sizeof (struct ucred));
   return 0;
 }

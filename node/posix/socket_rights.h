@@ -28,7 +28,11 @@ void socket_rights_drop (struct socket_rights *rights);
 int socket_rights_install (struct msghdr *message, struct socket_rights *rights,
                            bool close_on_exec);
 
-/* Adds the pid of the other side to MESSAGE (SCM_CREDENTIALS), which has ROOM bytes for control
+/* Writes the struct ucred for ANSWER to TO, which may be the same memory.  ANSWER has SIZE bytes of
+   HURD_SO_PEERCRED's value.  Without a user in it, the other side is nobody.  */
+void socket_credentials_convert (void *to, const void *answer, size_t size);
+
+/* Adds the other side's ids to MESSAGE (SCM_CREDENTIALS), which has ROOM bytes for control
    data and may have rights already.  Returns MSG_CTRUNC if there is no room, else 0.  */
 int socket_credentials_add (struct open_port *socket, struct msghdr *message, size_t room);
 

@@ -384,8 +384,14 @@ enum hurd_signal {
 enum { HURD_COUNTER_PLAIN, HURD_COUNTER_SEMAPHORE, HURD_COUNTER_REALTIME, HURD_COUNTER_MONOTONIC };
 #define HURD_SO_TIMER 0x7001
 /* Of any local socket.  Setting it tells the pid of the process that connects or listens with it.
-   Returned is the pid that the other side has told, or 0.  */
+   Returned is a struct hurd_credentials.  */
 #define HURD_SO_PEERCRED 0x7002
+struct hurd_credentials
+{
+  int pid;       /* that the other side has told, or 0 */
+  unsigned user; /* root, or nobody if the other side may be another user */
+};
+enum { HURD_UID_NOBODY = 65534 };
 /* Of any network socket: the machine's interfaces, as an array.  */
 #define HURD_SO_INTERFACES 0x7003
 enum { HURD_INTERFACES_MAX = 4 };

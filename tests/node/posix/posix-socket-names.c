@@ -94,6 +94,65 @@ test_socket_of_another_node (void)
   check (use (bind, stranger, "taken", 5) == EACCES, "... and takes none", "errno %d", errno);
 }
 
+/* Returns the user that FD tells for the other side, if the group is the same; else -1.  */
+static int
+other_user (int fd)
+{
+  struct ucred other = { .gid = 1 };
+
+  getsockopt (fd, SOL_SOCKET, SO_PEERCRED, &other, &(socklen_t){ sizeof other });
+  return other.uid == other.gid ? (int)other.uid : -1;
+}
+
+/* Returns the user that comes with the next datagram of FD, or -1.  */
+static int
+sending_user (int fd)
+{
+  _Alignas (struct cmsghdr) char control[CMSG_SPACE (sizeof (struct ucred))];
+  struct msghdr message = { .msg_iov = &(struct iovec){ &(char){ 0 }, 1 },
+                            .msg_iovlen = 1,
+                            .msg_control = control,
+                            .msg_controllen = sizeof control };
+
+  setsockopt (fd, SOL_SOCKET, SO_PASSCRED, &(int){ 1 }, sizeof (int));
+  if (recvmsg (fd, &message, MSG_DONTWAIT) != 1 || !CMSG_FIRSTHDR (&message))
+    return -1;
+  return ((struct ucred *)CMSG_DATA (CMSG_FIRSTHDR (&message)))->uid;
+}
+
+/* Connects to SERVER as another node does, whose user may be nobody.  */
+static int
+connect_as_stranger (int server, int type)
+{
+  mach_port_t address = MACH_PORT_NULL, made = MACH_PORT_NULL;
+
+  socket_name (getdport (server), &address);
+  socket_create (address, type, 0, &made);
+  socket_connect (made, address);
+  return openport (made, 0);
+}
+
+static void
+test_user_of_another_node (void)
+{
+  enum { NOBODY = 65534 };
+  int server = local (SOCK_STREAM), receiver = local (SOCK_DGRAM), own = local (SOCK_DGRAM);
+
+  listen (server, 4);
+  int stranger = connect_as_stranger (server, SOCK_STREAM), accepted = accept (server, NULL, NULL);
+  write (accepted, "x", 1);
+  check (other_user (accepted) == NOBODY && other_user (stranger) == 0,
+         "another node does not connect as root", "users %d and %d", other_user (accepted),
+         other_user (stranger));
+  use (bind, receiver, "users", 5);
+  use (connect, own, "users", 5);
+  write (own, "x", 1);
+  int first = sending_user (receiver);
+  write (connect_as_stranger (receiver, SOCK_DGRAM), "x", 1);
+  int second = sending_user (receiver);
+  check (first == 0 && second == NOBODY, "... or send as root", "users %d and %d", first, second);
+}
+
 static in_addr_t
 number_of (const struct sockaddr *address)
 {
@@ -140,6 +199,7 @@ main (void)
   test_streams ();
   test_datagrams ();
   test_socket_of_another_node ();
+  test_user_of_another_node ();
   test_interfaces ();
   return check_result ("posix-socket-names");
 }
