@@ -70,6 +70,11 @@ fsys_startup (mach_port_t bootstrap, int flags, mach_port_t control, mach_msg_ty
   return KERN_FAILURE;
 }
 
+bool
+signals_leader_is_true (mach_port_t leader, pid_t pid)
+{
+  return true;
+}
 void
 signals_send (struct session *session, int target, int hurd_signal)
 {

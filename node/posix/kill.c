@@ -169,16 +169,35 @@ leave_to_server (int pid, const siginfo_t *info, int error)
                            info->si_code, info->si_pid, info->si_uid, 0);
 }
 
-/* Sends a signal to process PID.  CTTY is null, or the right that proves that the signal comes from
-   the process's terminal.  The process may be executing a program: its new task does not get
-   the messages of the old one.  So if the old task refuses the signal or dies without an answer,
-   the signal is sent again.  */
+/* A terminal that sends a signal.  */
+struct sending_terminal
+{
+  int session;
+  mach_port_t ctty; /* proves to a process that the signal comes from its terminal */
+};
+
+/* The process server sends a kept signal with a proof that every process believes.  So the check
+   of the receiver is not enough.  */
+static bool
+may_signal (const struct sending_terminal *terminal, int pid)
+{
+  int session;
+
+  return !terminal
+         || (proc_getsid (posix_process.proc, pid, &session) == 0 && session == terminal->session);
+}
+
+/* Sends a signal to process PID.  TERMINAL is null if the caller sends it for itself.  The process
+   may be executing a program: its new task does not get the messages of the old one.  So if the
+   old task refuses the signal or dies without an answer, the signal is sent again.  */
 static int
-send_signal (int pid, const siginfo_t *info, mach_port_t ctty)
+send_signal (int pid, const siginfo_t *info, const struct sending_terminal *terminal)
 {
   mach_port_t task, before = MACH_PORT_NULL;
   int error = 0, waits = 0;
 
+  if (!may_signal (terminal, pid))
+    return HURD_EPERM;
   if (info->si_signo == SIGKILL)
     return proc_kill (posix_process.proc, pid);
   for (;;)
@@ -205,7 +224,7 @@ send_signal (int pid, const siginfo_t *info, mach_port_t ctty)
       drop_port (before);
       before = task;
       error = info->si_signo
-                  ? post_to_message_port (pid, task, ctty != MACH_PORT_NULL ? ctty : task, info)
+                  ? post_to_message_port (pid, task, terminal ? terminal->ctty : task, info)
                   : 0;
       if (error == HURD_EBUSY && !signal_can_be_kept (info) && waits++ < EXEC_WAITS_MAX)
         {
@@ -255,13 +274,13 @@ free_members (const struct members *members)
 }
 
 /* Sends INFO to each process of GROUP; 0 is the caller's.  With TO_ALL, sends it to all processes
-   but the caller and the servers instead.  Succeeds if one of them got the signal.  CTTY: see
-   send_signal.
+   but the caller and the servers instead.  Succeeds if one of them got the signal.  TERMINAL:
+   see send_signal.
 
    A member may fork before the signal reaches it, so the group is listed again.  A child that was
    forked afterwards has inherited the signal's stamp, and ignores the signal.  */
 static long
-send_to_group (int group, bool to_all, siginfo_t *info, mach_port_t ctty)
+send_to_group (int group, bool to_all, siginfo_t *info, const struct sending_terminal *terminal)
 {
   struct members known = { 0 };
   int result = HURD_ESRCH;
@@ -283,13 +302,13 @@ send_to_group (int group, bool to_all, siginfo_t *info, mach_port_t ctty)
         {
           int pid = now.pids[i];
 
-          me |= pid == sys_getpid () && !to_all;
+          me |= pid == sys_getpid () && !to_all && may_signal (terminal, pid);
           /* The servers are in init's session.  */
           if (pid == sys_getpid () || is_member (&known, pid)
               || (to_all && (pid <= HURD_PID_INIT || sys_getsid (pid) == HURD_PID_INIT)))
             continue;
           has_grown = true;
-          error = send_signal (pid, info, ctty);
+          error = send_signal (pid, info, terminal);
           if (result)
             result = error;
         }
@@ -414,20 +433,21 @@ sys_kill (int pid, int signal)
   if (is_elsewhere (pid))
     return posix_error (signal_elsewhere (pid, &info));
   if (pid > 0)
-    return posix_error (send_signal (pid, &info, MACH_PORT_NULL));
+    return posix_error (send_signal (pid, &info, NULL));
   if (signal == SIGKILL)
     return kill_group (-pid, &info);
-  return send_to_group (-pid, pid == -1, &info, MACH_PORT_NULL);
+  return send_to_group (-pid, pid == -1, &info, NULL);
 }
 
 long
-posix_signal_from_terminal (int pid, int signal, mach_port_t ctty)
+posix_signal_from_terminal (int pid, int signal, int session, mach_port_t ctty)
 {
+  const struct sending_terminal terminal = { session, ctty };
   siginfo_t info = { .si_signo = signal, .si_code = SI_KERNEL };
 
   if (pid > 0)
-    return posix_error (send_signal (pid, &info, ctty));
-  return send_to_group (-pid, false, &info, ctty);
+    return posix_error (send_signal (pid, &info, &terminal));
+  return send_to_group (-pid, false, &info, &terminal);
 }
 
 /* SI_CODE must be negative in a signal to another process: only kill and the kernel use the
@@ -447,7 +467,7 @@ sys_rt_sigqueueinfo (int pid, int signal, const siginfo_t *given)
   if (pid <= 0 || !posix_process.proc)
     return -ESRCH;
   return posix_error (is_elsewhere (pid) ? signal_elsewhere (pid, &info)
-                                         : send_signal (pid, &info, MACH_PORT_NULL));
+                                         : send_signal (pid, &info, NULL));
 }
 
 long

@@ -184,9 +184,10 @@ long posix_file_read_at (int fd, void *buffer, size_t size, long offset);
 long posix_file_extend (int fd, long end);
 
 /* ---- kill.c */
-/* For the server of a terminal: sends SIGNAL to process PID, or to process group -PID.  Processes
-   take it if CTTY belongs to their controlling terminal.  */
-long posix_signal_from_terminal (int pid, int signal, mach_port_t ctty);
+/* For the server of a terminal: sends SIGNAL to process PID, or to process group -PID.  Only the
+   processes of SESSION get it.  They take it if CTTY belongs to their controlling terminal.  CTTY
+   stays the caller's.  */
+long posix_signal_from_terminal (int pid, int signal, int session, mach_port_t ctty);
 
 /* ---- entropy.c */
 /* Fills BUFFER with SIZE random bytes.  Without a good source they are distinct but not secret.

@@ -11,7 +11,8 @@
    may follow it.  */
 #define CONSOLE_STALL_MS 10000
 #define PTYS_MAX 256
-#define PTYS_OF_USER_MAX 64 /* an administrator may have all */
+#define PTYS_OF_USER_MAX 64   /* an administrator may have all */
+#define PTYS_OF_USERS_MAX 192 /* all other users together */
 /* Sessions that are over and still send signals, each in a thread.  They count for the owner of the
    terminal.  The limits leave room for closing all terminals at once.  */
 #define ENDED_SESSIONS_OF_USER_MAX PTYS_OF_USER_MAX

@@ -23,17 +23,20 @@ put (void *terminal, const char *bytes, size_t count)
     pty->output[(pty->output_start + pty->output_count++) % PTY_OUTPUT_BYTES] = bytes[i];
 }
 
-/* Returns a free number, or -1 if OWNER has too many already.  */
+/* Returns a free number, or -1 if CREATOR may have no further one.  */
 static int
 free_number (uid_t creator)
 {
-  int number = -1, count = 0;
+  int number = -1, count = 0, of_users = 0;
   for (int i = PTYS_MAX - 1; i >= 0; i--)
     if (!numbers[i])
       number = i;
     else
-      count += numbers[i]->creator == creator;
-  return creator == 0 || count < PTYS_OF_USER_MAX ? number : -1;
+      {
+        count += numbers[i]->creator == creator;
+        of_users += numbers[i]->creator != 0;
+      }
+  return creator == 0 || (count < PTYS_OF_USER_MAX && of_users < PTYS_OF_USERS_MAX) ? number : -1;
 }
 
 static void
@@ -200,6 +203,9 @@ open_name (const struct open *folder, const char *name, int flags, mach_port_t *
     return HURD_EEXIST;
   if (strcmp (name, "ptmx") != 0)
     return open_slave (folder, name, flags, port);
+  /* A peer that is listed `ro' can open for reading, but must make nothing.  */
+  if ((flags & USES) == HURD_O_READ && folder->user != 0)
+    return HURD_EACCES;
   if (flags & USES)
     return make_pty (folder, flags, port);
   return open_make (&(struct open){ .side = SIDE_CLONE, .user = folder->user }, port);

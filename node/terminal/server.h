@@ -145,6 +145,7 @@ struct session
   mach_port_t leader;        /* send right; dies with the session's leader */
   struct terminal *terminal; /* NULL when the session is over */
   pid_t leader_pid;
+  bool has_true_leader; /* see signals_leader_is_true */
   uid_t owner;          /* of the terminal */
   int foreground;       /* process group */
   struct wanted_signals /* for signals.c: signals that are to be sent, as bits */
@@ -173,7 +174,11 @@ void session_check (struct session *session);
 void session_free (struct session *session);
 
 /* ---- signals.c */
-/* Sends the signal to TARGET, a pid or a negated process group.  Never waits.  */
+/* Asks the process server whether LEADER is the identity of process PID.  A peer can name any pid,
+   and a process of another home node is unknown here.  LEADER stays the caller's.  */
+bool signals_leader_is_true (mach_port_t leader, pid_t pid);
+/* Sends the signal to TARGET, a pid or a negated process group.  Only members of SESSION get it,
+   and only if its leader is true.  Never waits.  */
 void signals_send (struct session *session, int target, int hurd_signal);
 /* Calls session_free, now or when the last signal is sent.  */
 void signals_finish (struct session *session);

@@ -85,6 +85,7 @@ session_claim (const struct open *open, mach_port_t leader, pid_t pid, mach_port
       return HURD_EINVAL;
     }
   session->leader = leader;
+  session->has_true_leader = signals_leader_is_true (leader, pid);
   session->owner = owner;
   session->leader_pid = session->foreground = pid;
   session->terminal = terminal;

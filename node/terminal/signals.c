@@ -3,6 +3,9 @@
    to take a signal delays only those of its own terminal.  */
 #include <pthread.h>
 #include <string.h>
+#include <hurd.h>
+#include <hurd/process.h>
+#include <hurd/process_identity.h>
 #include <hurd_abi.h>
 #include "posix.h"
 #include "server.h"
@@ -63,7 +66,8 @@ send_signals (void *context)
   while ((signal = take (session, &target)))
     {
       pthread_mutex_unlock (&mutex);
-      posix_signal_from_terminal (target, hurd_signal_to_musl (signal), session->ctty);
+      posix_signal_from_terminal (target, hurd_signal_to_musl (signal), session->leader_pid,
+                                  session->ctty);
       pthread_mutex_lock (&mutex);
     }
   session->is_sending = false;
@@ -76,10 +80,24 @@ send_signals (void *context)
   return NULL;
 }
 
+bool
+signals_leader_is_true (mach_port_t leader, pid_t pid)
+{
+  mach_port_t own = getproc (), process = MACH_PORT_NULL, identity = MACH_PORT_NULL;
+  bool is_true = proc_pid2proc (own, pid, &process) == 0 && proc_identity (process, &identity) == 0
+                 && identity == leader;
+  mach_port_deallocate (mach_task_self (), identity);
+  mach_port_deallocate (mach_task_self (), process);
+  mach_port_deallocate (mach_task_self (), own);
+  return is_true;
+}
+
 void
 signals_send (struct session *session, int target, int hurd_signal)
 {
   pthread_t thread;
+  if (!session->has_true_leader)
+    return;
   pthread_mutex_lock (&mutex);
   want (session, target, hurd_signal);
   if (!session->is_sending && pthread_create (&thread, NULL, send_signals, session) == 0)

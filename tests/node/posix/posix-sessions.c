@@ -7,9 +7,12 @@
 #include <hurd/io.h>
 #include <hurd/process.h>
 #include <hurd/term.h>
+#include <hurd/terminal.h>
+#include <hurd/tioctl.h>
 #include <hurd_abi.h>
 #include <pty.h>
 #include <signal.h>
+#include <string.h>
 #include <sys/ioctl.h>
 #include <sys/stat.h>
 #include <sys/ttydefaults.h>
@@ -18,7 +21,7 @@
 #include "check.h"
 #include "silent.h"
 
-enum { MANY = 2000, SETTLE_US = 100000 };
+enum { MANY = 2000, SETTLE_US = 100000, USER = 1000, USERS = 5 };
 
 static int master, slave;
 static char name[64];
@@ -154,6 +157,101 @@ test_control (void)
          "tcflow-sends-the-stop-key", "errno %d", errno);
 }
 
+/* Returns /dev/pts as a peer gets it that acts as USER.  */
+static mach_port_t
+folder_of (uid_t user)
+{
+  mach_port_t folder = MACH_PORT_NULL;
+
+  io_restrict_auth (file_name_lookup ("/dev/pts", O_RDONLY, 0), &folder, &user, 1, NULL, 0);
+  return folder;
+}
+
+/* Returns MACH_PORT_NULL if the server refuses.  */
+static mach_port_t
+open_below (mach_port_t folder, const char *entry, int flags)
+{
+  mach_port_t port;
+  retry_type retry;
+  string_t rest, path = "";
+
+  return dir_lookup (folder, strcpy (path, entry), flags, 0, &retry, rest, &port) ? 0 : port;
+}
+
+/* Claims a new terminal in the name of PID, hangs it up, and waits for its last signal.  */
+static void
+hang_up_as (pid_t pid)
+{
+  mach_port_t folder = folder_of (USER), ctty = MACH_PORT_NULL, notices = mach_reply_port (), old;
+  mach_port_t own = open_below (folder, "ptmx", HURD_O_READ | HURD_O_WRITE);
+  struct message notice;
+  string_t path = "/";
+
+  term_get_peername (own, path);
+  terminal_claim (open_below (folder, strrchr (path, '/') + 1, HURD_O_READ), silent_port (),
+                  MACH_MSG_TYPE_COPY_SEND, pid, &ctty);
+  mach_port_request_notification (mach_task_self (), ctty, MACH_NOTIFY_DEAD_NAME, 1, notices,
+                                  MACH_MSG_TYPE_MAKE_SEND_ONCE, &old);
+  mach_port_deallocate (mach_task_self (), own);
+  check (receive (notices, &notice, SILENT_LIMIT_MS), "session-of-a-false-leader-ends", "%s", path);
+}
+
+/* A process would refuse such signals, but the process server vouches for those that find its port
+   full.  So no message may be sent at all.  */
+static void
+test_other_session (void)
+{
+  mach_port_t messages = silent_port (), process = MACH_PORT_NULL, old;
+  struct message message;
+  struct stat status;
+  sigset_t resized;
+  int ready[2];
+
+  pipe (ready);
+  pid_t other = fork ();
+  if (other == 0)
+    _exit (setsid () < 0 || write (ready[1], "", 1) < 0 || sleep (30));
+  read (ready[0], &(char){ 0 }, 1);
+  proc_pid2proc (getproc (), other, &process);
+  proc_setmsgport (process, messages, &old);
+  hang_up_as (other);
+  check (!receive (messages, &message, 0), "false-leader-sends-no-signal", "it does");
+  while (receive (messages, &message, 0))
+    continue;
+  fstat (slave, &status);
+  sigemptyset (&resized);
+  sigaddset (&resized, SIGWINCH);
+  sigprocmask (SIG_BLOCK, &resized, NULL);
+  tioctl_tiocspgrp (getdport (slave), other);
+  ioctl (master, TIOCSWINSZ, &(struct winsize){ .ws_row = 2 });
+  tioctl_tiocspgrp (getdport (slave), getpgid (status.st_dev)); /* the server's own pid */
+  write (master, "\003", 1);
+  tioctl_tiocspgrp (getdport (slave), getpid ());
+  ioctl (master, TIOCSWINSZ, &(struct winsize){ .ws_row = 3 });
+  check (sigwaitinfo (&resized, NULL) == SIGWINCH && !receive (messages, &message, 0),
+         "foreign-foreground-gets-no-signal", "it does");
+  check (isatty (slave), "... nor does the server itself", "errno %d", errno);
+  kill (other, SIGKILL);
+}
+
+static void
+test_terminals_of_users (void)
+{
+  static mach_port_t held[MANY];
+  int count = 0;
+
+  check (!open_below (folder_of (USER), "ptmx", HURD_O_READ), "reader-makes-no-terminal",
+         "it does");
+  for (uid_t user = USER; user < USER + USERS; user++)
+    for (mach_port_t folder = folder_of (user);
+         count < MANY && (held[count] = open_below (folder, "ptmx", HURD_O_READ | HURD_O_WRITE));)
+      count++;
+  check (count > 100 && close (open ("/dev/ptmx", O_RDWR)) == 0, "users-leave-terminals-to-root",
+         "they have %d", count);
+  while (count > 0)
+    mach_port_deallocate (mach_task_self (), held[--count]);
+}
+
 int
 main (void)
 {
@@ -170,5 +268,7 @@ main (void)
   test_owner ();
   test_opens ();
   test_waiting_signals ();
+  test_other_session ();
+  test_terminals_of_users ();
   return check_result ("posix-sessions");
 }

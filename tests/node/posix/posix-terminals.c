@@ -6,6 +6,7 @@
 #include <hurd/fs.h>
 #include <hurd/io.h>
 #include <hurd/process.h>
+#include <hurd/process_identity.h>
 #include <hurd/term.h>
 #include <hurd/terminal.h>
 #include <hurd/tioctl.h>
@@ -501,36 +502,36 @@ test_pin_without_access (void)
   mach_port_deallocate (mach_task_self (), port);
 }
 
-/* Returns the slave of a new pseudo-terminal of USER's.  */
-static mach_port_t
-slave_of_user (void)
+/* Claims a new pseudo-terminal of USER's for LEADER, and hangs it up.  */
+static int
+claim_and_hang_up (mach_port_t leader)
 {
   const int flags = HURD_O_READ | HURD_O_WRITE;
-  mach_port_t folder = MACH_PORT_NULL, port = MACH_PORT_NULL;
+  mach_port_t folder = MACH_PORT_NULL, own = MACH_PORT_NULL, port = MACH_PORT_NULL, ctty;
   retry_type retry;
   string_t rest, path = "/";
   io_restrict_auth (file_name_lookup ("/dev/pts", O_RDONLY, 0), &folder, &(uid_t){ USER }, 1, NULL,
                     0);
-  dir_lookup (folder, "ptmx", flags, 0, &retry, rest, &port);
-  term_get_peername (port, path);
+  dir_lookup (folder, "ptmx", flags, 0, &retry, rest, &own);
+  term_get_peername (own, path);
   dir_lookup (folder, strrchr (path, '/') + 1, flags, 0, &retry, rest, &port);
-  return port;
+  int error = terminal_claim (port, leader, MACH_MSG_TYPE_COPY_SEND, getpid (), &ctty);
+  mach_port_deallocate (mach_task_self (), port);
+  mach_port_deallocate (mach_task_self (), own);
+  return error;
 }
 
 /* Begins and ends sessions whose SIGHUP finds no answer.  Returns how many the server allows.  */
 static int
 claim_many (void)
 {
-  mach_port_t terminal = slave_of_user (), unused;
+  mach_port_t leader = MACH_PORT_NULL, unused;
   int count = 0, error = 0;
-  setpgid (0, 0);
+  setsid ();
+  proc_identity (getproc (), &leader);
   proc_setmsgport (getproc (), MACH_PORT_NULL, &unused);
   for (; count < CLAIMS && !error; count++)
-    {
-      mach_port_t leader = mach_reply_port ();
-      error = terminal_claim (terminal, leader, MACH_MSG_TYPE_MAKE_SEND, getpid (), &unused);
-      mach_port_destroy (mach_task_self (), leader);
-    }
+    error = claim_and_hang_up (leader);
   return error && error != HURD_EAGAIN ? 0 : count;
 }
 
