@@ -172,7 +172,7 @@ contains "a traced program is killed in the middle" '^137$' "$out"
 # Prints the pid of the process that the user started. Its child, which does the tracing, looks the
 # same in ps.
 front() { echo "ps | sed -n 's/^ *\([0-9]*\) .*[r]pctrace -o .tmp.o .*/\1/p' | head -n 1"; }
-work_pid="ps | grep -v 'rpctrace -o' | sed -n 's/^ *\([0-9]*\) .*rpctrace-work until 3\$/\1/p'"
+work_pid='pidof rpctrace-work' # on a busy machine, ps can leave out the arguments
 await_work='until grep -q begun /tmp/work; do sleep 0.1; done; sleep 1'
 work_result='until grep "^work: .* rounds" /tmp/work; do sleep 0.1; done'
 for signal in TERM KILL; do
