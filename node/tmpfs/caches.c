@@ -235,6 +235,16 @@ cache_collect (open_t open)
   return error;
 }
 
+bool
+cache_take_loss (open_t open)
+{
+  struct description *description = open->description;
+  bool lost = description->lacks_writes || description->lent_stamp;
+  description->lacks_writes = false;
+  description->lent_stamp = 0;
+  return lost;
+}
+
 void
 cache_died (mach_port_t port)
 {
@@ -474,6 +484,7 @@ static void
 lend (open_t file, uint64_t holder, uint64_t *number, uint64_t *stamp, uint64_t *lease_us,
       uint64_t *room_bytes, uint64_t *end)
 {
+  struct description *description = file->description;
   struct node *node = open_node (file);
   *number = node->number;
   *stamp = 0;
@@ -484,14 +495,15 @@ lend (open_t file, uint64_t holder, uint64_t *number, uint64_t *stamp, uint64_t 
            now = server_now_us ();
   if (!holder || !can_be_lent (file) || !is_steady (node) || node->text || node->conch
       || file->loan_bytes || *end > TMPFS_FILE_BYTES_MAX
-      || (uint64_t)file->description->offset > node->size || !heap_claim (bytes))
+      || (uint64_t)description->offset > node->size || !heap_claim (bytes))
     return;
   *stamp = promises_lend (state.promises, now, holder, node->number);
   if (*stamp)
     {
       file->loan_bytes = bytes;
-      file->lent_us = now;
-      file->lent_stamp = *stamp;
+      description->lacks_writes |= description->lent_stamp != 0;
+      description->lent_us = now;
+      description->lent_stamp = *stamp;
       node->promised = true;
     }
   else
@@ -529,6 +541,7 @@ S_promise_write (open_t file, mach_port_t reply, mach_msg_type_name_t reply_type
   vm_size_t written = 0;
   if (!file || !state.promises)
     return HURD_EOPNOTSUPP;
+  struct description *description = file->description;
   bool was_lent = promises_loan_back (state.promises, number_of (number), open_node (file)->number,
                                       old_stamp);
   /* Opens may have used the heap's reserve meanwhile.  The loan still gets what was kept for
@@ -541,8 +554,8 @@ S_promise_write (open_t file, mach_port_t reply, mach_msg_type_name_t reply_type
     }
   pthread_cond_broadcast (&state.changed);
   heap.max += excess;
-  age_us = was_lent && file->lent_stamp == old_stamp
-               ? MIN (age_us, server_now_us () - file->lent_us)
+  age_us = was_lent && description->lent_stamp == old_stamp
+               ? MIN (age_us, server_now_us () - description->lent_us)
                : 0;
   error_t error = bytes ? S_io_write (file, reply, reply_type, data, bytes, offset, &written) : 0;
   heap.max -= excess;
@@ -550,6 +563,8 @@ S_promise_write (open_t file, mach_port_t reply, mach_msg_type_name_t reply_type
     date_back (open_node (file), age_us);
   if (error || written < bytes)
     return error ? error : HURD_ENOSPC;
+  if (description->lent_stamp == old_stamp)
+    description->lent_stamp = 0;
   lend (file, again ? number_of (number) : 0, node, stamp, lease_us, room_bytes, end);
   return 0;
 }

@@ -50,6 +50,10 @@ void cache_forget (struct node *node);
    and HURD_EBADF if OPEN was closed meanwhile.  */
 error_t cache_collect (open_t open);
 
+/* Returns whether a loan of OPEN's file description has ended without its bytes since the last
+   call.  The lock must not be released between cache_collect and this.  */
+bool cache_take_loss (open_t open);
+
 /* Returns the view of OPEN, never 0.  All files that are found from OPEN have the same.  */
 uint64_t cache_view_of (open_t open);
 

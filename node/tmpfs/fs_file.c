@@ -251,6 +251,8 @@ S_file_sync (open_t open, mach_port_t reply, mach_msg_type_name_t reply_type, in
   mode_t mode = open_node (open)->mode;
   if (!S_ISREG (mode) && !S_ISDIR (mode))
     return HURD_EINVAL;
+  if (cache_take_loss (open))
+    return HURD_EIO;
   error_t error = filemap_sync_all (open_node (open), wait);
   if (error && error != HURD_EIO)
     return error;

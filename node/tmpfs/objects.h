@@ -52,7 +52,10 @@ struct description
   int64_t offset;
   bool is_writing; /* a write at OFFSET waits for kernels, and will move OFFSET */
   pid_t owner;
-  uint32_t losses; /* filemap_losses at the open, or at the last file_sync */
+  uint32_t losses;     /* filemap_losses at the open, or at the last file_sync */
+  uint64_t lent_stamp; /* of the last loan, until its bytes are in the file; then 0 */
+  uint64_t lent_us;    /* when that loan began */
+  bool lacks_writes;   /* the bytes of an earlier loan were missing when a later one began */
 };
 
 /* The state of an open that comes from identity_writer.  All zero for other opens.  */
@@ -74,8 +77,6 @@ struct open
   struct writer writer;
   uint64_t view;          /* equal for opens with the same rights and surroundings; 0: not known */
   uint64_t loan_bytes;    /* memory that is kept free for the writes that a cache gathers */
-  uint64_t lent_stamp;    /* of the last loan through this open */
-  uint64_t lent_us;       /* when that loan began */
   uint64_t conch_used_us; /* while it has the conch: the time of its last request */
   bool lost_conch;        /* its changes fail with ENOLCK, until it asks for the conch again */
   bool told_translator;   /* the translator got it from translator_parent */

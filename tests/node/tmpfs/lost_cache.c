@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* A second server, whose standard error has no reader, loses a cache and reports that.  A client
-   leaves while its change waits for that cache.  */
+   leaves while its change waits for that cache.  Other caches end while they have borrowed a
+   file.  */
 #include "check.h"
 
 #include <unistd.h>
@@ -53,14 +54,21 @@ call (mach_msg_id_t id, mach_msg_bits_t complex, unsigned count)
              ?: (error_t)message.items[0].value;
 }
 
-/* Poses as a cache that never answers, and gets the promise that there is no file "f".  */
+/* Poses as a cache of MACHINE that never answers.  Item 1 of MESSAGE gets the cache's number.  */
 static error_t
-take_promise (void)
+begin_cache (uint64_t machine)
 {
   cache = mach_reply_port ();
   message.items[0] = item (MACH_MSG_TYPE_MAKE_SEND, 64, 1, cache);
-  message.items[1] = item (MACH_MSG_TYPE_INTEGER_64, 64, 1, 1);
-  error_t error = call (PROMISE_BEGIN, MACH_MSGH_BITS_COMPLEX, 2);
+  message.items[1] = item (MACH_MSG_TYPE_INTEGER_64, 64, 1, machine);
+  return call (PROMISE_BEGIN, MACH_MSGH_BITS_COMPLEX, 2);
+}
+
+/* Gets the promise that there is no file "f".  */
+static error_t
+take_promise (void)
+{
+  error_t error = begin_cache (1);
   if (error)
     return error;
   message.items[0] = message.items[1]; /* the cache's number */
@@ -99,6 +107,47 @@ ask_and_leave (void)
   return error;
 }
 
+/* Borrows FILE for a new cache of MACHINE, which then ends without a promise_write.  */
+static error_t
+lose_loan (file_t file, uint64_t machine)
+{
+  error_t error = begin_cache (machine);
+  struct item number = message.items[1];
+
+  message.items[0] = number;
+  message.items[1] = item (MACH_MSG_TYPE_COPY_SEND, 64, 1, file);
+  error = error ?: call (PROMISE_BORROW, MACH_MSGH_BITS_COMPLEX, 2);
+  if (error || message.items[2].value == 0) /* the loan's stamp */
+    return error ?: HURD_EBUSY;
+  message.header = (mach_msg_header_t){ .msgh_bits = MACH_MSG_TYPE_COPY_SEND,
+                                        .msgh_remote_port = second_root,
+                                        .msgh_id = PROMISE_RETURNED };
+  message.items[0] = number;
+  message.items[1] = message.items[2] = item (MACH_MSG_TYPE_INTEGER_64, 64, 1, PROMISE_EVERYTHING);
+  return mach_msg (&message.header, MACH_SEND_MSG, sizeof message.header + 3 * sizeof (struct item),
+                   0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
+}
+
+static void
+test_lost_loan (void)
+{
+  file_t file = MACH_PORT_NULL, duplicate = MACH_PORT_NULL, other = MACH_PORT_NULL;
+  retry_type retry;
+  string_t name;
+
+  CHECK_OK ("a cache ends while it has borrowed a file",
+            dir_lookup (second_root, "lent", HURD_O_WRITE | HURD_O_CREAT, 0600, &retry, name, &file)
+                ?: dir_lookup (second_root, "lent", HURD_O_WRITE, 0, &retry, name, &other)
+                ?: io_duplicate (file, &duplicate) ?: lose_loan (file, 2));
+  CHECK_OK ("another open of that file has lost no write", file_sync (other, 1, 0));
+  check_equal ("fsync of the lent open file tells of the loss", file_sync (duplicate, 1, 0),
+               HURD_EIO);
+  CHECK_OK ("... once", file_sync (file, 1, 0));
+  mach_port_deallocate (mach_task_self (), file);
+  mach_port_deallocate (mach_task_self (), duplicate);
+  mach_port_deallocate (mach_task_self (), other);
+}
+
 void
 lost_cache_prepare (char *program)
 {
@@ -130,5 +179,6 @@ test_lost_cache (void)
   CHECK_OK ("a server whose standard error has no reader survives a lost cache",
             error == HURD_EEXIST ? 0 : error);
   CHECK_OK ("a change that waits ends with its client", error);
+  test_lost_loan ();
   fsys_goaway (second_control, HURD_FSYS_GOAWAY_FORCE);
 }
