@@ -56,6 +56,21 @@ marked (struct session *s, struct export *e, const struct frame *f)
     e->unflushed = e->early = false;
 }
 
+/* Tells whether a marker from the peer of E goes into the queue.  If not, it is answered at once,
+   and its sender's next messages can come by another route.  */
+static bool
+waits_its_turn (const struct port *port, const struct export *e)
+{
+  /* A peer that has used us as its relay has earlier messages among our own.  */
+  if (port->state != STATE_HOME && (!port->arriving || e->unflushed))
+    return true;
+  /* Our own marker may be behind this one.  The refill keeps the order of the queue.  */
+  if (port->arriving && port->arriving < ARRIVING_REFILL)
+    return false;
+  /* The messages of other peers can pass those of this one.  */
+  return queue_has (port, e->session);
+}
+
 static enum dr_status
 take_flush (struct rights *r, struct session *s, const struct frame *f)
 {
@@ -67,11 +82,7 @@ take_flush (struct rights *r, struct session *s, const struct frame *f)
     return DR_PEER_FAULT;
   if (port->state == STATE_DEAD)
     return DR_OK;
-  /* At home, the peer's next messages may come by another route and would pass those in the queue.
-     While the receive right arrives, a peer that used us as its relay must wait for its own earlier
-     messages.  Others must not wait, because our own marker may be behind theirs.  */
-  if ((port->state == STATE_HOME && !queue_has (port, s))
-      || (port->arriving && (own || !e->unflushed)))
+  if ((own && port->arriving) || !waits_its_turn (port, e))
     {
       struct frame done = { .type = FRAME_FLUSHED, .id = f->count };
       struct note *note = note_new (r, s->id, 0, &done);
