@@ -223,7 +223,8 @@ out=$(on 1 "rm -f /tmp/o; sleep 100 & s=\$!; rpctrace -o /tmp/o -p \$s &
 contains "nor does killall -9 rpctrace" 'detached .* status 143$' "$(xargs <<<"$out")"
 out=$(on 1 "script -q -c 'stty tostop; rpctrace -e proc_mark_exit true' /dev/null" 2>&1)
 contains "a terminal that stops writers in the background shows the trace" 'proc_mark_exit' "$out"
-equal "rpctrace without standard input, and without any standard file" '/ 0 0' \
+# ls fails with 2 if its output is closed. rpctrace's own failure would be 125.
+equal "rpctrace without standard input, and without any standard file" '/ 0 2' \
 	"$(on 1 'rpctrace -o /tmp/o ls -d / <&-; echo $?; rpctrace ls -d / <&- >&- 2>&-; echo $?' 2>&1 | xargs)"
 
 # When tracing ends, messages with rights and requests for notifications wait in ports of each kind.
