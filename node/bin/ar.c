@@ -5,6 +5,7 @@
    busybox's writes no index and cannot read tcc's libraries.  */
 #define _GNU_SOURCE
 #include <ar.h>
+#include <ctype.h>
 #include <elf.h>
 #include <endian.h>
 #include <err.h>
@@ -28,6 +29,8 @@ static const char help[]
       "  s   write the index, as ranlib does\n"
       "v names each member; c and u change nothing.\n"
       "Exit status: 0 success, 1 failure, 2 wrong usage.\n";
+
+#define TIME_MAX 999999999999LL /* the head of a member has room for 12 digits */
 
 struct member
 {
@@ -79,6 +82,24 @@ find (const char *name)
   return link;
 }
 
+/* Returns the name in TEXT, in new memory.  It ends at a slash, or else before the last blanks.  */
+static char *
+copy_name (const char *text)
+{
+  size_t length = strcspn (text, "/");
+
+  if (text[length] != '/')
+    while (length > 0 && text[length - 1] == ' ')
+      length--;
+  return allocated (strndup (text, length));
+}
+
+static _Noreturn void
+fail_damaged (const char *path)
+{
+  errx (1, "%s: the library is damaged; remove it", path);
+}
+
 /* A member is called "NAME/", or "/OFFSET" if its name is in the member "//".  Other names that
    begin with a slash belong to the index.  */
 static void
@@ -98,19 +119,24 @@ read_library (const char *path, bool may_be_missing)
   while ((got = fread (&head, 1, sizeof head, file)) > 0)
     {
       if (got < sizeof head || memcmp (head.ar_fmag, ARFMAG, 2) != 0 || atol (head.ar_size) < 0)
-        errx (1, "%s: the library is damaged; remove it", path);
+        fail_damaged (path);
       struct member member = { .size = atol (head.ar_size), .time = atoll (head.ar_date) };
       const char *name = allocated (strndup (head.ar_name, sizeof head.ar_name));
-      size_t offset;
 
       member.bytes = read_bytes (file, path, member.size);
       if (member.size % 2)
         getc (file);
       if (name[0] == '/' && name[1] == '/')
         long_names = member.bytes;
-      else if (sscanf (name, "/%zu", &offset) == 1 && offset < strlen (long_names))
-        name = long_names + offset;
-      member.name = allocated (strndup (name, strcspn (name, "/")));
+      else if (name[0] == '/' && isdigit ((unsigned char)name[1]))
+        {
+          size_t offset = atol (name + 1);
+
+          if (offset >= strlen (long_names))
+            fail_damaged (path);
+          name = long_names + offset;
+        }
+      member.name = copy_name (name);
       if (member.name[0])
         *(*find (NULL) = allocated (malloc (sizeof member))) = member;
     }
@@ -171,6 +197,8 @@ room (size_t size)
 static void
 write_member (FILE *file, const char *name, long long time, const char *bytes, size_t size)
 {
+  if (time < 0 || time > TIME_MAX)
+    time = 0;
   fprintf (file, "%-16s%-12lld%-6d%-6d%-8o%-10zu" ARFMAG, name, time, 0, 0, 0644, size);
   fwrite (bytes, 1, size, file);
   if (size % 2)
@@ -242,12 +270,15 @@ write_library (const char *path)
 {
   const char *target = realpath (path, NULL) ?: path;
   struct stat old;
+  bool exists = stat (target, &old) == 0;
   char *new;
   FILE *file;
 
+  if (exists && !S_ISREG (old.st_mode))
+    errx (1, "%s: it is no regular file", path);
   if (asprintf (&new, "%s.%d", target, (int)getpid ()) < 0 || !(file = fopen (new, "w")))
     err (1, "%s", path);
-  if (stat (target, &old) == 0)
+  if (exists)
     fchmod (fileno (file), old.st_mode & 0777);
   write_members (file);
   if (ferror (file) || fclose (file) || rename (new, target))

@@ -20,6 +20,14 @@ equal "ar replaces one member of a library and keeps the others" 'a_name_of_many
 equal "... and takes members out, but leaves a file alone that is no library" 'a_name_of_many_letters_2.o 1' \
 	"$(on 1 'cd /tmp; a=a_name_of_many_letters_1.o; mv $a old; ar x lib.a $a; cmp $a old; ar d lib.a $a; ar t lib.a
 	ar r sum.c old 2>/dev/null; echo $?' | xargs)"
+equal "ar does not replace a device" '1 device' \
+	"$(on 1 'ar rc /dev/null /tmp/old 2>/tmp/log; echo $?; [ -c /dev/null ] && echo device' | xargs)"
+# Defines the command `library NAME TIME', which writes a library with one empty member.
+library='cd /tmp; library() { printf "!<arch>\n%-16s%-12s0     0     644     0         \140\n" $1 $2 >odd.a; }'
+equal "ar knows a name without a slash, as in Debian's packages" plain "$(on 1 "$library; library plain 0; ar t odd.a plain")"
+equal "ar keeps a library whole whose time fills its field" late \
+	"$(on 1 "$library; library late/ 999999999999; ranlib odd.a; ar t odd.a")"
+contains "ar drops no member whose long name is lost" damaged "$(on 1 "$library; library /9 0; ranlib odd.a 2>&1")"
 
 equal "cc does not replace a device" '0 device' \
 	"$(on 1 'cc -o /dev/null /tmp/sum.c /tmp/a_*.c; echo $?; [ -c /dev/null ] && echo device' | xargs)"
