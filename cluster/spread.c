@@ -70,7 +70,10 @@ main (int argc, char **argv)
     {
       slots = server != MACH_PORT_NULL ? count_slots (server) : 0;
       printf ("%d\n", slots > 0 ? slots : 1);
-      return 0;
+      if (fflush (stdout) == 0 && !ferror (stdout))
+        return 0;
+      perror ("spread: cannot write the output");
+      return 1;
     }
   argv += repeats;
   if (argc >= 2 && strcmp (argv[1], "--") == 0)

@@ -17,6 +17,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "output.h"
+
 static const char help[]
     = "usage: ar [-]OPERATION[csuv] LIBRARY [FILE...]\n"
       "  or:  ranlib LIBRARY...\n"
@@ -400,7 +402,5 @@ main (int argc, char **argv)
     use_members (operation, word + 1, verbose);
   if (strchr ("dqr", operation))
     write_library (*word);
-  if (fflush (stdout) || ferror (stdout))
-    err (1, "standard output");
-  return 0;
+  return output_finish (0);
 }

@@ -7,6 +7,8 @@
 #include <hurd/fsys.h>
 #include <hurd_abi.h>
 
+#include "output.h"
+
 enum { OPTION_BYTES_MAX = 4096 };
 
 static int
@@ -27,7 +29,7 @@ show (file_t file, const char *name)
   for (size_t i = 0; i < count; i += strnlen (data + i, count - i) + 1)
     printf ("%s%.*s", i ? " " : "", (int)(count - i), data + i);
   putchar ('\n');
-  return 0;
+  return output_finish (0);
 }
 
 static int

@@ -23,7 +23,8 @@ $(B)/node/root/bin/settrans: $(bin_dir)/settrans.o $(bin_dir)/mount_table.o $(NO
 	@mkdir -p $(@D)
 	$(NODE_CC) -o $@ $(filter %.o,$^)
 
-$(addprefix $(B)/node/root/bin/,ar fsysopts portinfo showtrans): $(B)/node/root/bin/%: $(bin_dir)/%.o $$(NODE_LIBC)
+$(addprefix $(B)/node/root/bin/,ar fsysopts portinfo showtrans): $(B)/node/root/bin/%: $(bin_dir)/%.o $(bin_dir)/output.o \
+		$$(NODE_LIBC)
 	@mkdir -p $(@D)
 	$(NODE_CC) -o $@ $(filter %.o,$^)
 

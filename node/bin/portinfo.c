@@ -7,6 +7,8 @@
 #include <hurd/process.h>
 #include <mach_debug/mach_debug.h>
 
+#include "output.h"
+
 static const char help[]
     = "usage: portinfo [-s] [PID]\n"
       "List the port rights of process PID, or of portinfo itself. Each line shows a name and\n"
@@ -146,5 +148,5 @@ main (int argc, char **argv)
           return 1;
         }
     }
-  return list (task, sums_only);
+  return output_finish (list (task, sums_only));
 }

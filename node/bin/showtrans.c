@@ -13,6 +13,7 @@
 #include <hurd_abi.h>
 
 #include "node_path.h"
+#include "output.h"
 
 static const char help[]
     = "usage: showtrans [OPTION...] FILE...\n"
@@ -134,5 +135,5 @@ main (int argc, char **argv)
   for (; optind < argc; optind++)
     if (!show (argv[optind]))
       result = 1;
-  return result;
+  return output_finish (result);
 }

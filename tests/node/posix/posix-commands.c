@@ -45,6 +45,11 @@ static const struct
     "! awk '{ print >\"/dev/full\" }' new 2>/dev/null" },
   { "... but not if only a warning is lost", "echo a | xargs -t true 2>/dev/full" },
   { "netmsg fails if a new public key is lost", "! netmsg keygen key >/dev/full 2>/dev/null" },
+  { "showtrans fails if its output is lost",
+    "settrans -c idle /hurd/tmpfs && ! showtrans idle >/dev/full 2>&1 && settrans idle" },
+  { "... and so does fsysopts", "! fsysopts / >/dev/full 2>&1" },
+  { "... and portinfo", "! portinfo >/dev/full 2>&1" },
+  { "... and spread -n", "! spread -n >/dev/full 2>&1" },
   { "uname names the system", "[ \"$(uname -o)\" = Drove ]" },
 };
 
