@@ -1,0 +1,71 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* One sender's messages keep their order when their route changes (R1).  */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdlib.h>
+
+#include <cmocka.h>
+
+#include "run.h"
+
+enum { OLD_HOME, SENDER, NEW_HOME };
+enum { EARLY_MESSAGES = 3, WORLDS = 20 };
+
+static void
+block_old_home (struct world *w, bool blocked)
+{
+  rights_session_blocked (w->nodes[NEW_HOME].rights, w->nodes[NEW_HOME].session[OLD_HOME], blocked);
+}
+
+static void
+send_and_settle (struct world *w, struct port *port)
+{
+  assert_true (task_send (w, SENDER, 0, port, kmsg_new (w, SENDER, 0)));
+  world_settle (w);
+}
+
+/* The sender's marker comes while the receive right waits at its new home.  Then the right is
+   delivered, and the messages that the old home has passed on wait again.  */
+static void
+run_world (uint64_t seed)
+{
+  struct world *w = run_new (seed, &(struct run){ 0 });
+  struct port *port = task_allocate (w, OLD_HOME, 1), *root = w->nodes[NEW_HOME].root;
+  struct port *held = run_pass (w, OLD_HOME, 1, SENDER, port, MAKE_SEND);
+  struct kmsg *carrier = kmsg_new (w, OLD_HOME, 1);
+  int task;
+
+  for (int i = 0; i < EARLY_MESSAGES; i++)
+    send_and_settle (w, held);
+  block_old_home (w, true);
+  kmsg_add (carrier, w, OLD_HOME, 1, port, MOVE_RECEIVE);
+  assert_true (task_send (w, OLD_HOME, 1, run_way (w, OLD_HOME, NEW_HOME, &task), carrier));
+  world_settle (w);
+  send_and_settle (w, held);
+
+  block_old_home (w, false);
+  while (root->queued == 0)
+    assert_true (world_step (w));
+  block_old_home (w, true);
+  world_settle (w);
+  block_old_home (w, false);
+  run_life (w, &(struct run){ .operations = 0 });
+  assert_string_equal (run_end (w) ?: "in order", "in order");
+}
+
+static void
+a_new_route_does_not_pass_a_blocked_one (void **state)
+{
+  for (uint64_t seed = 1; seed <= WORLDS; seed++)
+    run_world (seed);
+}
+
+int
+main (void)
+{
+  const struct CMUnitTest tests[] = {
+    cmocka_unit_test (a_new_route_does_not_pass_a_blocked_one),
+  };
+  return cmocka_run_group_tests_name ("rights: order", tests, NULL, NULL);
+}
