@@ -123,6 +123,7 @@ set (file_t node, fsys_t control)
     return 0;
   fprintf (stderr, "settrans: %s: %s\n", wish.node,
            error == HURD_EBUSY && wish.exclusive ? "it already has a translator"
+           : error == HURD_EBUSY && wish.force   ? "its translator refuses to end"
            : error == HURD_EBUSY                 ? "its translator is in use; -f ends it anyway"
                                                  : strerror (hurd_to_errno (error)));
   return 1;
