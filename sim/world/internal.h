@@ -37,6 +37,7 @@ struct session
   uint64_t id[2];          /* this end's engine knows the session by this number */
   struct frame *frames[2]; /* sent by this end, oldest first */
   struct frame *stuck[2];  /* the frame that must be delivered next, or NULL */
+  bool blocked[2];         /* this end's engine was told that the session is blocked */
 };
 
 struct port_record

@@ -5,6 +5,8 @@
 
 #include <stdlib.h>
 
+enum { BLOCK_ODDS = 6, UNBLOCK_ODDS = 12 }; /* one in so many looks at a session does that */
+
 static struct session *
 live_session (struct world *w, unsigned a, unsigned b)
 {
@@ -295,6 +297,26 @@ carry (struct world *w, struct session *s, unsigned end)
   return p != NULL && carry_frame (w, s, end, p);
 }
 
+/* Blocks or unblocks an end of S at random, as a link does whose queue fills and drains.  Returns
+   whether it did.  */
+static bool
+change_block (struct world *w, struct session *s)
+{
+  if (!w->options.narrow)
+    return false;
+  unsigned end = w->calm ? s->blocked[1] : world_roll (w, 2);
+  struct node *node = w->node[s->node[end]].node;
+  if (!s->known[end]
+      || (w->calm ? !s->blocked[end] : world_roll (w, s->blocked[end] ? UNBLOCK_ODDS : BLOCK_ODDS)))
+    return false;
+  s->blocked[end] = !s->blocked[end];
+  world_trace (w, "node %u: the session with %u %s", s->node[end], s->node[1 - end],
+               s->blocked[end] ? "is blocked" : "has room");
+  rights_session_blocked (node_engine (node), s->id[end], s->blocked[end]);
+  node_run (node, w->now);
+  return true;
+}
+
 bool
 network_step (struct world *w)
 {
@@ -311,7 +333,7 @@ network_step (struct world *w)
       if (s->used && s->up && !did)
         {
           unsigned end = world_roll (w, 2);
-          did = carry (w, s, end) || carry (w, s, 1 - end);
+          did = change_block (w, s) || carry (w, s, end) || carry (w, s, 1 - end);
         }
     }
   return did;
