@@ -75,6 +75,7 @@ rights_each_queue (const struct rights *r,
       st.origin = port->identity.origin;
       st.epoch = port->identity.seal;
       st.serial = port->identity.serial;
+      st.handle = port->handle;
       st.state = state_shown (port);
       st.once = port->once;
       st.name = port->name;

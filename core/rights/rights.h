@@ -485,6 +485,7 @@ struct rights_queue_status
 {
   struct rights_key origin; /* this node's identity of the port: the node that made it, */
   uint64_t epoch, serial;   /* its seal for this node, and its number there */
+  uint64_t handle;          /* this node's name for the port to peers */
   enum rights_port_state state;
   bool once;
   uint32_t name, proxy;   /* of the local right, or of the proxy; 0: none */

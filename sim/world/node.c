@@ -99,11 +99,13 @@ node_proxy_named (struct node *node, mk_name name)
   return NULL;
 }
 
+/* Looks for the port with a kernel's identity PORT, or else for the one with HANDLE.  */
 struct search
 {
   struct node *node;
   uintptr_t port;
-  struct rights_key named_by;
+  uint64_t handle;
+  struct node_naming found;
 };
 
 static void
@@ -111,16 +113,25 @@ search_visit (void *ctx, const struct rights_queue_status *q)
 {
   struct search *s = ctx;
   struct proxy *proxy = q->proxy != 0 ? node_proxy (s->node, q->proxy) : NULL;
-  if (proxy != NULL && mk_port_identity (s->node->task, proxy->name) == s->port)
-    s->named_by = q->origin;
+  if (s->port == 0 ? q->handle == s->handle
+                   : proxy != NULL && mk_port_identity (s->node->task, proxy->name) == s->port)
+    s->found = (struct node_naming){ q->origin.bytes[0], q->serial };
 }
 
-struct rights_key
-node_named_by (struct node *node, uintptr_t port)
+struct node_naming
+node_naming_of_port (struct node *node, uintptr_t port)
 {
   struct search s = { .node = node, .port = port };
   rights_each_queue (node->engine, search_visit, &s);
-  return s.named_by;
+  return s.found;
+}
+
+struct node_naming
+node_naming_of_handle (struct node *node, uint64_t handle)
+{
+  struct search s = { .node = node, .handle = handle };
+  rights_each_queue (node->engine, search_visit, &s);
+  return s.found;
 }
 
 static void

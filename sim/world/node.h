@@ -45,9 +45,16 @@ void node_use_regions (struct node *);
 struct mk *node_kernel (struct node *);
 struct mk_task *node_task (struct node *);
 struct rights *node_engine (struct node *);
-/* Returns the node that named the port to this one: the port's own node, or a relay.  PORT is what
-   mk_port_identity says.  All bytes are 0 if the port is on this node.  */
-struct rights_key node_named_by (struct node *, uintptr_t port);
+/* Tells which node has named a port to this one: the port's own node, or a relay.  */
+struct node_naming
+{
+  unsigned by;     /* that node's number plus 1; 0: this node has no record of the port */
+  uint64_t handle; /* of the port at that node */
+};
+/* PORT is what mk_port_identity says.  Only proxies are found.  */
+struct node_naming node_naming_of_port (struct node *, uintptr_t port);
+/* HANDLE is this node's name for the port to its peers.  */
+struct node_naming node_naming_of_handle (struct node *, uint64_t handle);
 /* Returns the number of calls into the engine and actions out of it so far.  */
 uint64_t node_events (const struct node *);
 

@@ -38,13 +38,26 @@ tasks_forget (struct task *t)
       t->names[name] = 0;
 }
 
+enum { RELAYS_MAX = 12 }; /* so many digits of tasks_relay fit into its result */
+
 unsigned
 tasks_relay (struct world *w, struct task *t, mk_name name)
 {
   if (!w->unreachable)
     return 0;
-  uint8_t by = node_named_by (w->node[t->node].node, mk_port_identity (t->mk, name)).bytes[0];
-  return by == w->port[t->names[name]].maker + 1 ? 0 : by;
+  struct node_naming naming
+      = node_naming_of_port (w->node[t->node].node, mk_port_identity (t->mk, name));
+  unsigned relays = 0;
+  for (int hop = 0; hop < RELAYS_MAX && naming.by != 0 && naming.by <= w->options.nodes; hop++)
+    {
+      struct node_naming next = node_naming_of_handle (w->node[naming.by - 1].node, naming.handle);
+      if (next.by == naming.by)
+        next.by = 0;
+      if (next.by != 0 || naming.by != w->port[t->names[name]].maker + 1)
+        relays = relays * (WORLD_NODES_MAX + 1) + naming.by;
+      naming = next;
+    }
+  return relays;
 }
 
 void

@@ -13,8 +13,9 @@ bool tasks_is_root (struct world *, struct task *, mk_name);
 mk_name tasks_some_name (struct world *, struct task *, uint32_t types);
 
 /* Returns 0 if the node of the task knows the port NAME by the port's own identity.  Otherwise a
-   relay named the port, and this returns the relay's number.  A relay gives the port one more name,
-   and messages by two names have no order (ARCHITECTURE.md, R2).  */
+   relay named the port, and may itself know it from a relay.  The result then has a digit for each
+   of them.  Each chain of relays gives the port one more name, and messages by two names have no
+   order (ARCHITECTURE.md, R2).  */
 unsigned tasks_relay (struct world *, struct task *, mk_name);
 
 /* tasks_send.c */
