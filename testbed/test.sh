@@ -49,9 +49,11 @@ show_failures()
 	done <"$failures"
 }
 
+# Counts the lines that begin with PATTERN. A message of the kernel can leave a carriage return in
+# front of a line.
 count_lines() # PATTERN LOG
 {
-	grep -cE "$1" "$2" 2>/dev/null || :
+	grep -acE $'^\r*'"($1)" "$2" 2>/dev/null || :
 }
 
 ending() # STATUS LIMIT_S
@@ -72,9 +74,9 @@ counted() # prints how many passed, failed and were skipped
 count_tap() # NAME LOG STATUS LIMIT_S
 {
 	local good bad skip plan complaint
-	good=$(grep -E '^ok ' "$2" | grep -vc '# SKIP')
-	bad=$(grep -E '^not ok ' "$2" | grep -vc '# SKIP')
-	skip=$(count_lines '^(not )?ok .*# SKIP' "$2")
+	good=$(($(count_lines 'ok ' "$2") - $(count_lines 'ok .*# SKIP' "$2")))
+	bad=$(($(count_lines 'not ok ' "$2") - $(count_lines 'not ok .*# SKIP' "$2")))
+	skip=$(count_lines '(not )?ok .*# SKIP' "$2")
 	complaint=$(ending "$3" "$4")
 	# A status below 124 only repeats the failures that were counted.
 	[ "$bad" = 0 ] || [ "$3" -ge 124 ] || complaint=''
@@ -130,10 +132,9 @@ start_test_node()
 count_node_program() # NAME LOG STATUS
 {
 	local good bad skip complaint
-	# A message of the kernel in between can leave a carriage return in front of a line.
-	good=$(count_lines $'^\r*(PASS|ok [0-9])' "$2")
-	bad=$(count_lines $'^\r*(FAIL|not ok [0-9])' "$2")
-	skip=$(count_lines '^SKIP' "$2")
+	good=$(count_lines 'PASS|ok [0-9]' "$2")
+	bad=$(count_lines 'FAIL|not ok [0-9]' "$2")
+	skip=$(count_lines SKIP "$2")
 	complaint=$(ending "$3" "$node_test_limit_s")
 	[ "$3" != 125 ] || complaint='the node died'
 	[ "$bad" = 0 ] || [ "$3" -ge 124 ] || complaint=''

@@ -31,6 +31,7 @@ counts() # TEXT WANTED FUNCTION STATUS; the program's output on stdin
 counts 'all passed' '2 0 0' count_tap 0 <<<$'1..2\nok 1 - a\nok 2 - b\n# ok - group'
 counts 'one failed' '1 1 0' count_tap 1 <<<$'1..2\nok 1 - a\nnot ok 2 - b'
 counts "cmocka's skip is a skip" '1 0 1' count_tap 0 <<<$'1..2\nok 1 - a\nnot ok 2 # SKIP b'
+counts "the kernel's line hides no result" '1 1 0' count_tap 1 <<<$'kernel\n\rok 1 - a\n\rnot ok 2 - b\n1..2'
 counts 'silence fails' '0 1 0' count_tap 0 </dev/null
 counts 'a crash after success fails' '1 1 0' count_tap 139 <<<$'1..1\nok 1 - a'
 counts 'a crash after a failure is one more' '0 2 0' count_tap 139 <<<'not ok 1 - a'
@@ -44,4 +45,4 @@ counts 'a dead node fails' '1 1 0' count_node_program 125 <<<'PASS a'
 counts 'a node program that hangs fails' '1 1 0' count_node_program 124 <<<'PASS a'
 counts 'only skips: nothing passed' '0 0 1' count_node_program 0 <<<'SKIP a'
 echo "1..$number"
-[ "$wrong" = 0 ] && [ "$number" = 15 ]
+[ "$wrong" = 0 ] && [ "$number" = 16 ]
