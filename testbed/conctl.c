@@ -3,6 +3,7 @@
    connection at a time, and lets others wait without an answer. So a lock file protects the
    console.  */
 #define _GNU_SOURCE
+#include "kernel_lines.h"
 #include "marks.h"
 
 #include <errno.h>
@@ -44,6 +45,7 @@ struct console
   int fd;
   uint64_t deadline_ms;
   char nonce[NONCE_BYTES + 1];
+  struct kernel_lines kernel_lines;
   struct marks marks;
 };
 
@@ -110,6 +112,23 @@ type (struct console *c, const char *text, size_t length)
     }
 }
 
+static void
+to_marks (void *context, const char *bytes, size_t count)
+{
+  struct console *c = context;
+  marks_feed (&c->marks, bytes, count);
+}
+
+/* A line of the kernel is not the command's output, but may tell why the command fails. The kernel's
+   report of an interrupt never does: it comes once after each boot.  */
+static void
+show_kernel_line (void *context, const char *line, size_t count)
+{
+  struct console *c = context;
+  if (c->marks.state == MARKS_OUTPUT && !memmem (line, count, "intnull(", strlen ("intnull(")))
+    fprintf (stderr, "%.*s\n", (int)count, line);
+}
+
 /* Reads the console, at most until END_MS. Returns false when that time has passed.  */
 static bool
 listen_until (struct console *c, uint64_t end_ms)
@@ -123,10 +142,13 @@ listen_until (struct console *c, uint64_t end_ms)
     return true;
   ssize_t n = read (c->fd, bytes, sizeof bytes);
   if (n == 0 || (n < 0 && errno != EINTR && errno != EAGAIN))
-    fail (STATUS_NODE_GONE, "the node has ended", "");
+    {
+      kernel_lines_end (&c->kernel_lines);
+      fail (STATUS_NODE_GONE, "the node has ended", "");
+    }
   if (n > 0)
     {
-      marks_feed (&c->marks, bytes, n);
+      kernel_lines_feed (&c->kernel_lines, bytes, n);
       fflush (stdout);
     }
   return true;
@@ -215,6 +237,7 @@ static void
 interrupt (struct console *c)
 {
   char key = KEY_INTERRUPT;
+  kernel_lines_end (&c->kernel_lines);
   c->marks.output = to_nowhere;
   c->deadline_ms = now_ms () + INTERRUPT_WAIT_MS;
   type (c, &key, 1);
@@ -343,7 +366,8 @@ usage (FILE *out)
       "       conctl SOCKET attach\n"
       "run     run a command in a subshell on the node, without input.  conctl prints its output\n"
       "        at once and exits with its status, or with 124 if the time is over, 125 if the\n"
-      "        node has ended or is not up, 126 if the console is in use\n"
+      "        node has ended or is not up, 126 if the console is in use.  Messages of init\n"
+      "        and other servers on the kernel's console go to standard error\n"
       "wait    wait until a shell answers on the console\n"
       "attach  use the console by hand; ^] leaves\n",
       out);
@@ -382,7 +406,10 @@ main (int argc, char **argv)
       usage (stderr);
       return STATUS_USAGE;
     }
-  struct console c = { .deadline_ms = now_ms () + timeout_s * 1000 };
+  struct console c = {
+    .deadline_ms = now_ms () + timeout_s * 1000,
+    .kernel_lines = { .kernel = show_kernel_line, .terminal = to_marks, .context = &c },
+  };
   open_console (&c, argv[0]);
   if (is_run)
     return run (&c, argv[2]);

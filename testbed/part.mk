@@ -27,7 +27,7 @@ testbed_san = $(patsubst %,$(B)/host/san/testbed/%.o,$(1))
 
 $(B)/host/san/switch: $(call testbed_san,switch-main $(testbed_switch))
 $(B)/host/san/guard: $(call testbed_san,guard)
-$(B)/host/san/conctl: $(call testbed_san,conctl marks)
+$(B)/host/san/conctl: $(call testbed_san,conctl kernel_lines marks)
 testbed_san_programs := $(addprefix $(B)/host/san/,switch guard conctl)
 $(testbed_san_programs):
 	$(CC) $(SAN) -o $@ $^
@@ -35,7 +35,8 @@ $(testbed_san_programs):
 $(B)/host/tests/test-impair: $(B)/host/san/tests/testbed/test-impair.o $(call testbed_san,impair)
 $(B)/host/tests/test-switch: $(B)/host/san/tests/testbed/test-switch.o $(call testbed_san,$(testbed_switch))
 $(B)/host/tests/test-marks: $(B)/host/san/tests/testbed/test-marks.o $(call testbed_san,marks)
-testbed_programs := $(addprefix $(B)/host/tests/,test-impair test-switch test-marks)
+$(B)/host/tests/test-kernel-lines: $(B)/host/san/tests/testbed/test-kernel-lines.o $(call testbed_san,kernel_lines)
+testbed_programs := $(addprefix $(B)/host/tests/,test-impair test-switch test-marks test-kernel-lines)
 $(testbed_programs):
 	@mkdir -p $(@D)
 	$(CC) $(SAN) -o $@ $^ -lcmocka
@@ -46,7 +47,7 @@ $(B)/host/guard $(B)/host/mkdata: $(B)/host/%: $(B)/host/testbed/%.o
 $(B)/host/spray: $(B)/host/testbed/spray.o $(B)/host/testbed/port.o
 	$(CC) -o $@ $^
 
-$(B)/host/conctl: $(B)/host/testbed/conctl.o $(B)/host/testbed/marks.o
+$(B)/host/conctl: $(patsubst %,$(B)/host/testbed/%.o,conctl kernel_lines marks)
 	$(CC) -o $@ $^
 
 testbed_scripts := $(addprefix $(B)/host/tests/,test-conctl test-switch-program test-counting test-cluster \

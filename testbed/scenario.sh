@@ -94,19 +94,14 @@ finish()
 
 now_ms() { echo $((${EPOCHREALTIME/./} / 1000)); }
 
-# Runs a command on a node, for at most 30 s unless told otherwise. The output comes over the
-# console. There the kernel reports once, soon after boot, that nobody handled an interrupt; that
-# text is removed, also from the middle of a line.
+# Runs a command on a node, for at most 30 s unless told otherwise.
 on() # K [SECONDS] COMMAND
-(
-	k=$1 limit=30
+{
+	local k=$1 limit=30
 	shift
 	[ $# = 1 ] || { limit=$1; shift; }
-	set -o pipefail
-	timeout -k 5 $((limit + 20)) testbed/cluster --run "$run" run "$k" "$limit" "$1" |
-		sed -uE -e ':again' -e '${/^\r*intnull\([0-9]*\)\r*$/d}' \
-			-e '/intnull\([0-9]*\)\r*$/{$!N;s/\r*intnull\([0-9]*\)\r*\n?\r*//;b again' -e '}'
-)
+	timeout -k 5 $((limit + 20)) testbed/cluster --run "$run" run "$k" "$limit" "$1"
+}
 
 # Reports whether a command failed with exactly one line of output that matches PATTERN.
 fails_with() # TEXT K PATTERN COMMAND

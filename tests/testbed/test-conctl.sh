@@ -43,6 +43,9 @@ check 'several lines' $'a\nb' "$(run $'echo a\necho b')"
 long=$(seq -s ' ' 2000)
 check 'a long command' "$long" "$(run "echo '$long'")"
 check 'much output' "$(seq 20000 | sha256sum)" "$(run 'seq 20000' | sha256sum)"
+# The terminal puts a CR in front of each LF, so this line ends as the kernel's do.
+check 'a line of the kernel is no output' 'ok 1' "$(run 'printf "oinit: ended\n\rk 1"')"
+check '... but goes to standard error' 'init: ended' "$(cat "$dir/err")"
 "$bin/conctl" "$dir/sock" run --timeout 1 'sleep 30' 2>"$dir/err"
 check 'a timeout' 124 $?
 check 'an interrupted command leaves a usable shell' again "$(run 'echo again')"
