@@ -139,11 +139,16 @@ boot() # N [OPTION...]
 	cluster up "$@" "${inputs[@]}" --watch $$ >"$scratch/boot" 2>&1 || bail_out "the cluster boots" "$scratch/boot"
 }
 
+# Boots N nodes. Node 1 has 16 MiB of random data as /srv/big, the same at each boot.
 boot_with_data() # N
 {
-	[ -s "$B/demo/node1.tar" ] || bail_out "the demo's data is built: make demo-data"
-	boot "$1" --input "1:$B/demo/node1.tar" --input "2:$B/demo/node2.tar"
+	mkdir "$scratch/srv" && "$B/host/mkdata" $((16 << 20)) 64 >"$scratch/srv/big" &&
+		tar -C "$scratch" --format=ustar --owner=0 --group=0 --numeric-owner -cf "$scratch/srv.tar" srv ||
+		bail_out "this machine makes the data: make demo-data"
+	boot "$1" --input "1:$scratch/srv.tar"
 }
+
+big_sum() { sha256sum <"$scratch/srv/big" | cut -c 1-64; }
 
 serve() # K [OPTION...]
 {
@@ -158,5 +163,3 @@ mount_on() # K [OPTION ]HOST
 		[ "$(on "$1" 'cat /mnt/etc/hostname' 2>>"$scratch/mount")" = "${2##* }" ] ||
 		bail_out "node $1 mounts $2" "$scratch/mount"
 }
-
-big_sum() { sed -n 's/ .*big$//p' "$B/demo/2/srv/sums"; }

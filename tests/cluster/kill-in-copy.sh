@@ -11,7 +11,7 @@ on 2 "$counter make >/dev/null; ($counter watch 1; echo status \$?) >/tmp/watche
 	until grep -qs watching /tmp/watched; do sleep 0.1; done" || bail_out "node 2 maps a file"
 
 # The network is so slow that the copy cannot be complete when the node dies.
-cluster switch rate 40000 >/dev/null
+cluster switch rate 10000 >/dev/null
 on 2 '(cp /mnt/srv/big /tmp/big 2>/tmp/cp.err; echo $? >/tmp/cp.status) >/dev/null 2>&1 &
 	until [ -s /tmp/big ]; do sleep 0.1; done' || bail_out "the copy begins"
 cluster kill 1

@@ -6,7 +6,7 @@
 boot_with_data 2
 serve 1
 mount_on 2 node1
-cluster switch rate 60000 >/dev/null
+cluster switch rate 15000 >/dev/null	# a copy takes 9 s
 
 frames_cut() { cluster switch stats | sed -n 's/.* cut=\([0-9]*\) .*/\1/p'; }
 

@@ -39,7 +39,7 @@ fails_with "node 3, nobody to node 2, does not read it through node 2" 3 'Permis
 equal "node 2, root to node 1, reads it" secret "$(on 2 'cat /n1/srv/secret')"
 equal ".. leads back to node 2" from2 "$(on 3 'cat /n2/n1/../srv/name')"
 equal "find shows each machine once on each route" '/n1/n2/srv /n1/srv /n2/n1/srv /n2/srv /srv' \
-	"$(on 3 200 'echo $(find / -name srv | sort)')"
+	"$(on 3 200 'echo $(find / -name bin -prune -o -name srv -print | sort)')"
 fails_with "the end of a circle takes no file" 1 'Permission denied' 'echo lost >/n2/n1/lost'
 on 2 'mkdir -p /near/below; settrans -a /near netmsg --nesting=0 node1' || bail_out "node 2 mounts node 1 once more"
 equal "--nesting hides a mount behind another one" $'from1\nbelow' "$(on 2 'cat /near/srv/name'; on 3 'ls /n2/near' 2>&1)"
