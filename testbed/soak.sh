@@ -11,6 +11,9 @@ soak_fuzz_s=60
 # The simulators, each with the number of worlds in a batch.
 soak_simulators='sim:20000 sim-pages:200000 sim-interpose:10000 sim-cache:10000 sim-place:2000'
 
+# The scenarios repeat their random parts more often than the tests have time for.
+soak_counts='DROVE_RPCTRACE_TIMES=20 DROVE_RPCTRACE_ROOT_TIMES=10 DROVE_RPCTRACE_CALLS=100000'
+
 new_seed() { od -An -N6 -tu8 /dev/urandom | tr -d ' '; }
 
 soak_note() # TEXT
@@ -75,11 +78,12 @@ soak_scenario() # SCRIPT
 {
 	local name log seed
 	name=$(basename "$1" .sh) log=$logs/soak-cluster.log seed=$(new_seed)
-	if DROVE_SWITCH_SEED=$seed DROVE_RUN=$B/run-soak run_limited 900 "$log" bash "$1" &&
+	# shellcheck disable=SC2086 # the counts are meant to be split
+	if DROVE_SWITCH_SEED=$seed DROVE_RUN=$B/run-soak run_limited 900 "$log" env $soak_counts bash "$1" &&
 			! grep -q '^not ok' "$log"; then
 		soak_note "cluster $name: $(grep -c '^ok' "$log") passed"
 	else
-		keep_finding "cluster-$name" "$log" "DROVE_SWITCH_SEED=$seed bash $1"
+		keep_finding "cluster-$name" "$log" "DROVE_SWITCH_SEED=$seed $soak_counts bash $1"
 	fi
 	testbed/cluster --run "$B/run-soak" down >/dev/null 2>&1
 }
