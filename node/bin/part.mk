@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# The node's small commands that use the Hurd's protocols, and ar for devel.tar.
+# The node's small commands that use the Hurd's protocols.
 
 bin_dir := $(B)/node/bin
 bin_cflags := -std=gnu11 -O2 $(WARN) -Inode/bin -Inode/posix/include -I$(bin_dir)
@@ -23,7 +23,7 @@ $(B)/node/root/bin/settrans: $(bin_dir)/settrans.o $(bin_dir)/mount_table.o $(NO
 	@mkdir -p $(@D)
 	$(NODE_CC) -o $@ $(filter %.o,$^)
 
-$(addprefix $(B)/node/root/bin/,ar fsysopts portinfo showtrans): $(B)/node/root/bin/%: $(bin_dir)/%.o $(bin_dir)/output.o \
+$(addprefix $(B)/node/root/bin/,fsysopts portinfo showtrans): $(B)/node/root/bin/%: $(bin_dir)/%.o $(bin_dir)/output.o \
 		$$(NODE_LIBC)
 	@mkdir -p $(@D)
 	$(NODE_CC) -o $@ $(filter %.o,$^)

@@ -27,7 +27,9 @@ library='cd /tmp; library() { printf "!<arch>\n%-16s%-12s0     0     644     0  
 equal "ar knows a name without a slash, as in Debian's packages" plain "$(on 1 "$library; library plain 0; ar t odd.a plain")"
 equal "ar keeps a library whole whose time fills its field" late \
 	"$(on 1 "$library; library late/ 999999999999; ranlib odd.a; ar t odd.a")"
-contains "ar drops no member whose long name is lost" damaged "$(on 1 "$library; library /9 0; ranlib odd.a 2>&1")"
+equal "ar drops no member whose long name is lost" same \
+	"$(on 1 "$library; library /9 0; cp odd.a before; ranlib odd.a; cmp odd.a before && echo same")"
+equal "ar knows the modifiers that build systems use" old "$(on 1 'cd /tmp; ar rcsD new.a old && ar t new.a')"
 
 equal "cc does not replace a device" '0 device' \
 	"$(on 1 'cc -o /dev/null /tmp/sum.c /tmp/a_*.c; echo $?; [ -c /dev/null ] && echo device' | xargs)"
