@@ -12,7 +12,7 @@ cluster_programs := $(addprefix $(B)/node/root/bin/,on killall nodes pidof ps sp
 $(B)/node/root/bin/on: $(cluster_dir)/remote.o
 $(B)/node/root/bin/nodes: $(cluster_dir)/server/status_user.o
 $(addprefix $(B)/node/root/bin/,killall nodes ps): $(cluster_dir)/homes.o $(cluster_dir)/server/processes_user.o
-$(addprefix $(B)/node/root/bin/,killall pidof ps): $(cluster_dir)/processes.o
+$(addprefix $(B)/node/root/bin/,killall ps): $(cluster_dir)/processes.o
 $(cluster_programs): $(B)/node/root/bin/%: $(cluster_dir)/%.o $$(NODE_LIBC)
 	@mkdir -p $(@D)
 	$(NODE_CC) -o $@ $(filter %.o,$^)

@@ -1,24 +1,37 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* pidof: prints the pids of the processes that run a program.  */
-#include "processes.h"
-
 #include <hurd.h>
+#include <hurd/process.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
-enum { PATIENCE_MS = 1000 };
-
 static const char help[] = "usage: pidof PROGRAM...\n"
                            "Print the pids of this node's processes that run PROGRAM.\n"
                            "Exit status: 0 if there is one, else 1.\n";
 
+/* Returns whether process PID runs one of the PROGRAMS.  The process server knows that even if the
+   process runs on a silent node.  */
+static bool
+runs (process_t proc, pid_t pid, char **programs)
+{
+  string_t file = "";
+
+  if (proc_get_exe (proc, pid, file))
+    return false;
+  const char *slash = strrchr (file, '/');
+  while (*programs && strcmp (slash ? slash + 1 : file, *programs) != 0)
+    programs++;
+  return *programs != NULL;
+}
+
 int
 main (int argc, char **argv)
 {
-  struct process_facts *facts = NULL;
-  unsigned count = 0;
+  process_t proc = getproc ();
+  pid_t *pids = NULL;
+  mach_msg_type_number_t count = 0;
   bool found = false;
 
   if (argc < 2 || strcmp (argv[1], "--help") == 0)
@@ -26,20 +39,18 @@ main (int argc, char **argv)
       fputs (help, argc < 2 ? stderr : stdout);
       return argc < 2 ? 2 : 0;
     }
-  if (processes_look (getproc (), NULL, PATIENCE_MS, &facts, &count))
+  if (proc_getallpids (proc, &pids, &count))
     {
       fprintf (stderr, "pidof: the process server does not answer; restart this node\n");
       return 1;
     }
   for (unsigned i = count; i > 0; i--) /* the newest first, as elsewhere */
-    for (int name = 1; name < argc; name++)
-      if (facts[i - 1].pid != getpid () && strcmp (facts[i - 1].program, argv[name]) == 0)
-        {
-          printf (found ? " %d" : "%d", (int)facts[i - 1].pid);
-          found = true;
-          break;
-        }
+    if (pids[i - 1] != getpid () && runs (proc, pids[i - 1], argv + 1))
+      {
+        printf (found ? " %d" : "%d", (int)pids[i - 1]);
+        found = true;
+      }
   if (found)
     printf ("\n");
-  _exit (fflush (stdout) != 0 || !found); /* threads may still wait for a process */
+  return fflush (stdout) != 0 || !found;
 }

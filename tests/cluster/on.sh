@@ -143,6 +143,8 @@ contains "ps has a line for a node that does not answer" '^ .*- node2 .*does not
 at_most "... and does not wait long" 5 $(($(now_ms) - start))
 contains "so has kill" 'Host is down' "$(on 1 'kill 200002 2>&1')"
 contains "... but a node that refuses signals does not count as down" 'not permitted' "$(on 1 'kill 300002 2>&1')"
+equal "pidof asks only the process server, so it waits for no node" proc_get_exe \
+	"$(on 1 'rpctrace -o /tmp/calls pidof sleep >/dev/null; grep -oE "proc_get_exe|proc_pid2task" /tmp/calls | sort -u')"
 equal "ps does not ask the dead node about processes of other nodes" 2 "$(on 1 'ps -p $$,399999 | grep -v node3 | wc -l')"
 lost() { on 1 'cat /tmp/lost' >"$scratch/lost" 2>/dev/null; }
 passes "the parent learns that the node is lost" within $((peer_timeout_s + slack_s)) lost
