@@ -110,12 +110,12 @@ S_proc_kill_group (mach_port_t port, pid_t group)
 }
 
 void
-process_faulted (mach_port_t port)
+process_faulted (mach_port_t port, int signal)
 {
   struct process *process = process_of_port (port);
 
   if (process && process->life != LIFE_ZOMBIE)
-    end_by (process, HURD_SIGSEGV);
+    end_by (process, signal);
 }
 
 kern_return_t

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <mach/exception.h>
 #include <mach/task_special_ports.h>
 #include <hurd/startup.h>
 
@@ -19,6 +20,27 @@ die (const char *what, int error)
 {
   fprintf (stderr, "proc: cannot %s (error 0x%x)\n", what, error);
   exit (1);
+}
+
+/* Returns the signal for the exception in REQUEST.  A program whose file is lost has no code left
+   that could tell it.  */
+static int
+signal_of_fault (const mach_msg_header_t *request)
+{
+  const struct
+  {
+    mach_msg_header_t head;
+    struct
+    {
+      mach_msg_type_t type;
+      _Alignas (uintptr_t) int value;
+    } thread, task, exception, code;
+  } *fault = (const void *)request;
+  bool is_lost
+      = request->msgh_size >= sizeof *fault && fault->exception.value == EXC_BAD_ACCESS
+        && (fault->code.value == KERN_MEMORY_ERROR || fault->code.value == KERN_MEMORY_FAILURE);
+
+  return is_lost ? HURD_SIGBUS : HURD_SIGSEGV;
 }
 
 /* Ends the process of TASK.  The notification carries a reference to the dead name.  */
@@ -60,7 +82,7 @@ demux (mach_msg_header_t *request, mach_msg_header_t *reply)
     }
   if (request->msgh_id == EXCEPTION_RAISE_ID)
     {
-      process_faulted (request->msgh_local_port);
+      process_faulted (request->msgh_local_port, signal_of_fault (request));
       mach_msg_destroy (request);
       ((mig_reply_header_t *)reply)->RetCode = MIG_NO_REPLY;
       return TRUE;

@@ -210,9 +210,9 @@ bool spare_return (struct process *process);
 void spare_end (struct process *process);
 
 /* ---- life.c */
-/* Ends the process of PORT, as if by SIGSEGV.  The kernel has sent PORT a fault of the process's
+/* Ends the process of PORT, as if by SIGNAL.  The kernel has sent PORT a fault of the process's
    signal thread.  */
-void process_faulted (mach_port_t port);
+void process_faulted (mach_port_t port, int signal);
 
 /* ---- ending.c */
 /* Starts the thread that ends tasks when no other thread can be made.  False: that has failed.  */

@@ -263,6 +263,7 @@ server_serve (void)
     mach_msg_header_t head;
     mach_dead_name_notification_t dead;
     mig_reply_header_t reply;
+    char exception[128]; /* no world sends one, but the compiler sees that demux reads it */
   } request = { 0 }, reply = { 0 };
   if (mk_receive (machine_task (), proc_server.port_set, &m) != MK_SUCCESS)
     return false;
