@@ -2,9 +2,10 @@
 /* The time now.
 
    The kernel keeps the time in a page that /dev/time offers to map.  Before the page can be
-   opened, and where there is none, an RPC asks the kernel.  Both step by whole ticks.  Between
-   two ticks the processor's counter tells how much of the tick has passed, as soon as a few
-   ticks have shown how fast the counter runs.
+   opened, and where there is none, an RPC asks the kernel.  The page steps by whole ticks.  So
+   does the RPC, unless the kernel has an HPET.  Between two ticks of the page, the processor's
+   counter tells how much of the tick has passed, as soon as a few ticks have shown how fast the
+   counter runs.
 
    Each process learns that speed by itself, so two processes disagree a little about the time
    within a tick.  /dev/time therefore has a second page, which all processes write: the latest
@@ -102,7 +103,7 @@ is_of_this_kernel (const void *page)
   if (host_get_uptime64 (host (), &before) || posix_guarded_copy (&seen, page, sizeof seen)
       || host_get_uptime64 (host (), &after))
     return false;
-  return ns_of (&before) <= ns_of (&seen.uptime_value)
+  return ns_of (&before) - POSIX_TICK_NS < ns_of (&seen.uptime_value)
          && ns_of (&seen.uptime_value) <= ns_of (&after);
 }
 
@@ -179,7 +180,8 @@ read_value (const volatile time_value64_t *value, const volatile int64_t *check)
   return ns_of (&copy);
 }
 
-/* Returns the uptime at the last tick.  Asks the kernel if MAPPED is null.  */
+/* Returns the uptime at the last tick.  Asks the kernel if MAPPED is null; the answer may then
+   include a part of the next tick.  */
 static long
 last_tick (const volatile mapped_time_value_t *mapped)
 {
@@ -248,29 +250,35 @@ into_tick (long tick_ns)
   return into < INTERPOLATED_MAX_NS ? into : INTERPOLATED_MAX_NS;
 }
 
-/* Returns how far the time of day is ahead of the uptime.  *TICK_NS is the uptime at the last tick.
-   The kernel steps both clocks at once, so both are read again if a tick came in between.  */
+/* Returns how far the time of day is ahead of the uptime.  *TICK_NS is the result of last_tick, and
+   is read again.  The kernel steps both clocks at once, so both are read again if a tick came in
+   between.
+
+   The answers of an RPC may differ each time.  But the caller adds the offset to *TICK_NS, which
+   gives the kernel's own time of day.  So the offset must be exact only if the caller may add it to
+   LATEST_NS instead.  */
 static long
-read_offset (const volatile mapped_time_value_t *mapped, long *tick_ns)
+read_offset (const volatile mapped_time_value_t *mapped, long latest_ns, long *tick_ns)
 {
   time_value64_t time;
-  long before, offset;
+  long before, time_ns;
 
   do
     {
       before = *tick_ns;
       if (mapped)
-        offset = read_value (&mapped->time_value, &mapped->check_seconds64) - before;
+        time_ns = read_value (&mapped->time_value, &mapped->check_seconds64);
       else
-        offset = host_get_time64 (host (), &time) ? 0 : ns_of (&time) - before;
+        time_ns = host_get_time64 (host (), &time) ? before : ns_of (&time);
       *tick_ns = last_tick (mapped);
     }
-  while (*tick_ns != before);
-  return offset;
+  while (*tick_ns != before
+         && (mapped || (before < latest_ns && latest_ns - before <= INTERPOLATED_MAX_NS)));
+  return time_ns - *tick_ns;
 }
 
 /* Returns the monotonic time.  If OFFSET is not null, *OFFSET becomes the time of day minus the
-   monotonic time.  It changes only when the clock is set, so neither clock goes back.
+   monotonic time.  Neither clock goes back, unless the time of day is set.
 
    Any process can write the shared page, so its latest time is believed only if it is less than a
    tick ahead of the last tick.  It is read before the tick: a true one always passes.  */
@@ -284,7 +292,7 @@ read_clocks (long *offset)
       long latest = __atomic_load_n (&now.shared->latest_ns, __ATOMIC_ACQUIRE);
       long tick_ns = last_tick (mapped);
       if (offset)
-        *offset = read_offset (mapped, &tick_ns);
+        *offset = read_offset (mapped, latest, &tick_ns);
       long ns = mapped ? tick_ns + into_tick (tick_ns) : tick_ns;
       if (latest >= ns && latest - tick_ns <= INTERPOLATED_MAX_NS)
         return latest;

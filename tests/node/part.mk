@@ -7,6 +7,7 @@ node_tests := $(patsubst tests/node/posix/%.c,$(B)/node/root/tests/%,$(wildcard 
 $(node_tests): $(B)/node/root/tests/%: tests/node/posix/%.c $(wildcard tests/node/*.h tests/node/posix/*.h) $$(NODE_LIBC) $$(NODE_HURD_HEADERS)
 	@mkdir -p $(@D)
 	$(NODE_CC) -std=gnu11 -O2 $(WARN) -I. -Itests/node/posix -Inode/posix/include $(node_test_flags) -o $@ $<
+$(B)/node/root/tests/posix-clocks: private node_test_flags := -Wl,--wrap=host_get_uptime64
 $(B)/node/root/tests/posix-cold-pages: private node_test_flags := -Wl,--wrap=thread_get_state
 $(B)/node/root/tests/posix-events: private node_test_flags := -Wl,--wrap=mach_port_allocate
 $(B)/node/root/tests/posix-moments: private node_test_flags := -Wl,--wrap=mach_port_insert_right

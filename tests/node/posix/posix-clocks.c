@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests clocks.  No process tells an earlier time than any process has told before, and a wait does
-   not end too soon.  With an argument this program is the child of the second test.  */
+   not end too soon.  With an argument this program is the child of a test.  */
 #include <errno.h>
 #include <hurd.h>
 #include <hurd/io.h>
+#include <mach/mach_host.h>
 #include <pthread.h>
 #include <semaphore.h>
 #include <stdint.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/timerfd.h>
@@ -14,6 +16,7 @@
 #include <time.h>
 #include <unistd.h>
 #include "check.h"
+#include "node/posix/posix.h"
 
 enum {
   WATCH_SECONDS = 4,
@@ -21,7 +24,8 @@ enum {
   EXCHANGES = 200,
   WAITS = 8,
   WAIT_NS = 23000000,
-  HOUR = 3600
+  HOUR = 3600,
+  FINE_ANSWERS_MAX = 100
 };
 
 static struct timespec
@@ -256,15 +260,48 @@ test_page_of_kernel (void)
          "page-of-the-kernel-is-read-only", "it is not");
 }
 
+static int fine_answers = -1; /* how many there were; negative: the kernel's own answers count */
+
+kern_return_t __real_host_get_uptime64 (mach_port_t host, time_value64_t *uptime);
+kern_return_t __wrap_host_get_uptime64 (mach_port_t host, time_value64_t *uptime);
+
+/* A kernel with an HPET tells the time between two ticks, although its page does not.  */
+kern_return_t
+__wrap_host_get_uptime64 (mach_port_t host, time_value64_t *uptime)
+{
+  kern_return_t error = __real_host_get_uptime64 (host, uptime);
+
+  if (fine_answers >= 0)
+    uptime->nanoseconds += ++fine_answers;
+  if (fine_answers > FINE_ANSWERS_MAX)
+    _exit (1);
+  return error;
+}
+
+/* Returns 0 if a new process can use such a kernel's clock, with its page or without.  */
+static int
+read_fine_clock (bool has_page)
+{
+  fine_answers = 0;
+  if (!has_page)
+    posix_clock_without_pages ();
+  now (CLOCK_REALTIME);
+  return has_page && !posix_shared_page (0);
+}
+
 int
 main (int argc, char **argv)
 {
+  if (argc > 2)
+    return read_fine_clock (strcmp (argv[2], "page") == 0);
   if (argc > 1)
     return answer_times ();
   alarm (120);
   sem_init (&semaphore, 0, 0);
   pthread_mutex_lock (&taken);
   test_page_of_kernel ();
+  check (system ("/tests/posix-clocks fine page") == 0, "page-of-a-finer-clock", "it is not used");
+  check (system ("/tests/posix-clocks fine calls") == 0, "calls-of-a-finer-clock", "no end");
   test_wait ("sleep-until-time-of-day", CLOCK_REALTIME, sleep_time_of_day);
   test_wait ("sleep-until-uptime", CLOCK_MONOTONIC, sleep_uptime);
   test_wait ("condition-until", CLOCK_REALTIME, wait_condition);
