@@ -39,6 +39,11 @@ void
 open_port_put (struct open_port *port)
 {
 }
+short
+queue_events (const struct queue *queue)
+{
+  abort ();
+}
 int
 epoll_nest_wait (struct waited *waited, struct pollfd *fds, unsigned count, long timeout_ns)
 {

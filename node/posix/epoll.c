@@ -133,7 +133,7 @@ can_wait (const struct open_port *open_port)
 {
   io_statbuf_t status;
 
-  return PERSISTENT (io_stat (open_port->port, &status)) != 0
+  return open_port->queue || PERSISTENT (io_stat (open_port->port, &status)) != 0
          || !(S_ISREG (status.st_mode) || S_ISDIR (status.st_mode));
 }
 

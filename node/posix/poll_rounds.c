@@ -16,6 +16,7 @@
 #define _GNU_SOURCE
 #include "poll_rounds.h"
 #include "prototypes.h"
+#include "queues.h"
 #include "signals.h"
 #include <limits.h>
 #include <poll.h>
@@ -158,6 +159,17 @@ make_reply_port (struct waited *waited, mach_port_t set)
     return mach_port_move_member (mach_task_self (), waited->reply, set) == 0;
   waited->reply = MACH_PORT_NULL;
   return false;
+}
+
+/* No server knows the state of a message queue.  Its question stays unsent while the queue is not
+   ready, so the round looks again after RESEND_MS.  */
+static void
+look_at_queue (const struct round *round, unsigned i)
+{
+  struct pollfd *fd = &round->fds[i];
+
+  fd->revents |= queue_events (round->waited[i].open_port->queue) & (fd->events | POLLERR);
+  round->waited[i].question = fd->revents || round->is_direct ? QUESTION_NONE : QUESTION_UNSENT;
 }
 
 /* Sends the question about descriptor I.  MIG's stubs would wait for room in the queue of a stopped
@@ -307,7 +319,7 @@ send_unsent (const struct round *round)
 {
   for (unsigned i = 0; i < round->count; i++)
     if (round->waited[i].question == QUESTION_UNSENT)
-      ask (round, i);
+      (round->waited[i].open_port->queue ? look_at_queue : ask) (round, i);
 }
 
 static mach_msg_return_t

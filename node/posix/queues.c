@@ -10,6 +10,7 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <mqueue.h>
+#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -61,6 +62,25 @@ count_messages (const struct queue *queue)
   for (int i = 0; i < queue->messages_max; i++)
     count += slot_at (queue, i)->order != 0;
   return count;
+}
+
+/* Takes no lock.  That would write to the file, and take its page from other machines.  */
+short
+queue_events (const struct queue *queue)
+{
+  const short in = POLLIN | POLLRDNORM, out = POLLOUT | POLLWRNORM;
+  const char *slot = (char *)queue->file->slots;
+  short events = 0;
+
+  for (int i = 0; i < queue->messages_max && events != (in | out); i++)
+    {
+      struct slot head;
+
+      if (posix_guarded_copy (&head, slot + i * slot_bytes (queue->message_bytes), sizeof head))
+        return POLLERR;
+      events |= head.order ? in : out;
+    }
+  return events;
 }
 
 /* ---- opening */

@@ -5,8 +5,10 @@
 #include <fcntl.h>
 #include <hurd/io.h>
 #include <mqueue.h>
+#include <poll.h>
 #include <signal.h>
 #include <string.h>
+#include <sys/epoll.h>
 #include <sys/mman.h>
 #include <sys/wait.h>
 #include <time.h>
@@ -370,6 +372,48 @@ test_other_user (void)
          "another-user-cannot-forge-a-queue", "");
 }
 
+static int
+events_now (mqd_t queue)
+{
+  struct pollfd asked = { queue, POLLIN | POLLOUT };
+
+  poll (&asked, 1, 0);
+  return asked.revents;
+}
+
+static void
+test_poll (void)
+{
+  struct epoll_event event = { .events = EPOLLIN };
+  int epoll = epoll_create1 (0);
+  char text[BYTES];
+
+  mq_unlink (name);
+  mqd_t queue = mq_open (name, O_CREAT | O_RDWR, 0600, &size);
+  mq_unlink (name);
+  check (events_now (queue) == POLLOUT && poll (&(struct pollfd){ queue, POLLIN }, 1, TICK_MS) == 0,
+         "an-empty-queue-is-not-readable", "events %#x", events_now (queue));
+  pid_t child = fork ();
+  if (child == 0)
+    {
+      usleep (3 * TICK_MS * 1000);
+      for (int i = 0; i < ROOM; i++)
+        mq_send (queue, "", 0, 0);
+      _exit (0);
+    }
+  check (epoll_ctl (epoll, EPOLL_CTL_ADD, queue, &event) == 0
+             && epoll_wait (epoll, &event, 1, -1) == 1 && event.events == EPOLLIN,
+         "epoll-waits-for-a-message", "errno %d", errno);
+  waitpid (child, NULL, 0);
+  check (events_now (queue) == POLLIN, "a-full-queue-is-not-writable", "events %#x",
+         events_now (queue));
+  mq_receive (queue, text, sizeof text, NULL);
+  check (events_now (queue) == (POLLIN | POLLOUT), "a-queue-with-room-and-messages", "events %#x",
+         events_now (queue));
+  close (epoll);
+  mq_close (queue);
+}
+
 int
 main (int argc, char **argv)
 {
@@ -386,5 +430,6 @@ main (int argc, char **argv)
   test_exec ();
   test_slow_owner ();
   test_other_user ();
+  test_poll ();
   return check_result ("posix-queues");
 }
