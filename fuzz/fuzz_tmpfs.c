@@ -64,6 +64,12 @@ server_uncleared (size_t bytes)
   return NULL;
 }
 
+uint64_t
+server_report_usage (uint64_t bytes)
+{
+  return 0;
+}
+
 int
 mach_print (const char *text)
 {

@@ -116,9 +116,15 @@ void end_task (mach_port_t task);
 /* Ends each task that has no thread and no right, and whose parent has ended.  Uses errands.  */
 void end_abandoned_tasks (void);
 
+/* ---- disks.c */
+/* Returns whether TASK is a file system that keeps its files in memory.  The right stays the
+   caller's.  */
+bool is_disk (mach_port_t task);
+boolean_t disk_server (mach_msg_header_t *request, mach_msg_header_t *reply);
+
 /* ---- shortage.c */
 /* From now on programs are ended when little memory is left.  The programs that run already
-   are spared: they are the node's servers.  */
+   are spared: they are the node's servers.  So are disks.  */
 void shortage_prepare (void);
 /* From now on other programs are ended before TASK, while they have more memory together.  True:
    the right is used up.  False: TASK is important already, or too many others are.  */

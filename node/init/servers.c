@@ -124,7 +124,8 @@ demux (mach_msg_header_t *request, mach_msg_header_t *reply)
       || translators_demux (request, reply))
     return TRUE;
   if (request->msgh_local_port == answers.bootstrap)
-    return boot_server (request, reply) || startup_server (request, reply);
+    return boot_server (request, reply) || startup_server (request, reply)
+           || disk_server (request, reply);
   return startup_demux (request, reply);
 }
 

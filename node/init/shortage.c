@@ -97,7 +97,7 @@ is_protected (mach_port_t task)
   for (unsigned i = 0; i < spared.count; i++)
     if (spared.tasks[i] == task)
       return true;
-  return task == mach_task_self () || errand_waits_for (task);
+  return task == mach_task_self () || is_disk (task) || errand_waits_for (task);
 }
 
 static bool

@@ -156,7 +156,8 @@ boolean_t
 translators_demux (mach_msg_header_t *request, mach_msg_header_t *reply)
 {
   bool known = request->msgh_local_port == control
-               && (control_server (request, reply) || forward_server (request, reply));
+               && (control_server (request, reply) || forward_server (request, reply)
+                   || disk_server (request, reply));
   if (known && ((mig_reply_header_t *)reply)->RetCode == MIG_NO_REPLY)
     mach_msg_destroy_memory (request);
   return known;

@@ -229,6 +229,7 @@ S_file_statfs (open_t open, mach_port_t reply, mach_msg_type_name_t reply_type,
 {
   if (!open)
     return HURD_EOPNOTSUPP;
+  size_adjust ();
   uint64_t left = heap.used < heap.max ? heap.max - heap.used : 0;
   memset (info, 0, sizeof (*info));
   info->f_type = HURD_FSTYPE_MEMFS;

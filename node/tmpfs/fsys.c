@@ -68,6 +68,8 @@ option_take_size (const char *number)
   server.store.pool.pages_max = bytes / TMPFS_PAGE_BYTES;
   heap.max = bytes;
   heap.reserve = bytes / TMPFS_RESERVE_PART;
+  server.size.withheld_bytes = 0;
+  size_adjust ();
   return 0;
 }
 

@@ -10,6 +10,10 @@
 #define TMPFS_IDLE_PAGES_PART 16u
 /* --max-bytes can give this part of the machine's memory even while none is spare.  */
 #define TMPFS_SMALL_PART 32u
+/* The disk asks how much room the machine has after each change by this part of the memory.  It can
+   always hold so much.  */
+#define TMPFS_SIZE_STEP_PART 512u
+#define TMPFS_INIT_MS 200u /* for init's answer */
 /* Files, and all that the server stores about them and its clients, are limited by --max-bytes.
    main.c chooses its default, or this if the memory is unknown.  */
 #define TMPFS_BYTES_MAX_UNKNOWN (256ull << 20)
@@ -53,16 +57,17 @@
 #define TMPFS_LOCK_CYCLE_STEPS_MAX 4096u /* examined when looking for a deadlock */
 #define TMPFS_LOCK_CYCLE_OWNERS_MAX 64u
 #define TMPFS_CLOSING_US 5000u /* a lock of an open file may be about to end: see await_closing */
-#define TMPFS_TRANSLATORS_MAX 4096u   /* active ones; one more is ENOSPC */
-#define TMPFS_WATCHERS_MAX 64u        /* of one node; one more is ENOSPC */
-#define TMPFS_WATCHERS_ALL_MAX 16384u /* of all nodes */
-#define TMPFS_WATCHERS_PART 32u       /* of the space for files, at most */
-#define TMPFS_WATCHER_BYTES 256u      /* roughly the kernel's record of its right */
-#define TMPFS_CACHES_MAX 64u          /* on other machines */
-#define TMPFS_MACHINE_CACHES_MAX 16u  /* on one of them */
-#define TMPFS_PROMISES_MAX 100000u    /* to all of them; one needs some 80 bytes */
-#define TMPFS_CACHE_LEASE_MS 5000u    /* a cache answers for so long without asking */
-#define TMPFS_CACHE_ANSWER_MS 1000u   /* a cache that needs longer gets no more promises */
+#define TMPFS_TRANSLATORS_MAX 4096u     /* active ones; one more is ENOSPC */
+#define TMPFS_WATCHERS_MAX 64u          /* of one node; one more is ENOSPC */
+#define TMPFS_WATCHERS_ALL_MAX 16384u   /* of all nodes */
+#define TMPFS_WATCHERS_PART 32u         /* of the space for files, at most */
+#define TMPFS_WATCHER_BYTES 256u        /* roughly the kernel's record of its right */
+#define TMPFS_CACHES_MAX 64u            /* on other machines */
+#define TMPFS_MACHINE_CACHES_MAX 16u    /* on one of them */
+#define TMPFS_PROMISES_MAX 100000u      /* to all of them; one needs some 80 bytes */
+#define TMPFS_PROMISE_SPACE_BYTES 2048u /* --max-bytes allows one promise for so many bytes */
+#define TMPFS_CACHE_LEASE_MS 5000u      /* a cache answers for so long without asking */
+#define TMPFS_CACHE_ANSWER_MS 1000u     /* a cache that needs longer gets no more promises */
 #define TMPFS_CACHE_CALM_MS \
   1000u /* a file that a cache had to forget is not promised for so long */
 #define TMPFS_CACHE_PAUSE_MS 30000u /* a machine that was lost gets no promises for so long */

@@ -4,10 +4,13 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/random.h>
+#include <hurd.h>
 #include <hurd/fsys.h>
 #include <hurd_abi.h>
+#include <request_limit.h>
 
 #include "caches.h"
+#include "disk.h"
 #include "filemap.h"
 #include "fsys_options.h"
 #include "limits.h"
@@ -28,6 +31,12 @@ static const char help[]
       "  --device-master-port=N RAMDISK...\n"
       "                  N is the name of a right to the device master port in this task;\n"
       "                  the archives on the ramdisks (rd0 rd1 ...) are unpacked in order\n";
+
+static struct
+{
+  mach_port_t port;      /* serves disk.defs; null if there is none */
+  uint64_t others_bytes; /* its last answer */
+} init;
 
 static void *
 take_memory (void *context, size_t bytes)
@@ -76,7 +85,7 @@ node_dying (struct store *store, struct node *node)
 static uint64_t
 default_bytes_max (void)
 {
-  uint64_t memory = heap_machine_bytes (), most = heap_spare_bytes ();
+  uint64_t memory = server.size.memory_bytes, most = heap_spare_bytes ();
   if (!memory)
     return TMPFS_BYTES_MAX_UNKNOWN;
   return most < memory / 2 ? most : memory / 2;
@@ -86,6 +95,31 @@ void *
 server_uncleared (size_t bytes)
 {
   return uncleared_allocate (server.host_priv, bytes);
+}
+
+uint64_t
+server_report_usage (uint64_t bytes)
+{
+  uint64_t others;
+  posix_limit_requests (TMPFS_INIT_MS);
+  if (MACH_PORT_VALID (init.port) && !disk_report (init.port, mach_task_self (), bytes, &others))
+    init.others_bytes = others;
+  posix_limit_requests (0);
+  return init.others_bytes;
+}
+
+/* init is the parent of the first file system, which has no files of another one.  */
+static void
+find_init (bool is_first)
+{
+  if (is_first)
+    task_get_bootstrap_port (mach_task_self (), &init.port);
+  else
+    {
+      file_t machine = getmachine ();
+      init.port = file_name_lookup_under (machine, "servers/startup", 0, 0);
+      mach_port_deallocate (mach_task_self (), machine);
+    }
 }
 
 static error_t
@@ -100,6 +134,7 @@ prepare (void)
     error = object_make (&notify, OBJECT_NOTIFY, false);
   if (!error)
     error = object_make (&control, OBJECT_CONTROL, true);
+  server.size.memory_bytes = heap_machine_bytes ();
   server.bytes_max = heap.max = default_bytes_max ();
   heap.reserve = heap.max / TMPFS_RESERVE_PART;
   if (!error)
@@ -190,6 +225,8 @@ main (int argc, char **argv)
       devices_make (&server.store);
       mach_port_deallocate (mach_task_self (), device_master);
     }
+  find_init (MACH_PORT_VALID (device_master));
+  size_adjust ();
   error = start_up ();
   if (error)
     {

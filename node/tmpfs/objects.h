@@ -95,6 +95,13 @@ struct server
   uint64_t opens;
   uint64_t objects;
   uint64_t bytes_max;
+  struct
+  {
+    uint64_t memory_bytes;   /* heap_machine_bytes at the start; later results waver */
+    uint64_t withheld_bytes; /* of bytes_max; heap.max is the rest */
+    uint64_t reported_bytes; /* heap.used at the last size_adjust */
+    uint64_t step_bytes;     /* a larger change needs another one */
+  } size;
   uint32_t filesystem_id;
   bool debug, no_promises;
   struct
@@ -113,6 +120,18 @@ extern struct server server;
 
 /* (main.c) Returns memory of uncleared_allocate, or NULL.  The caller must fill all of it.  */
 void *server_uncleared (size_t bytes);
+/* (main.c) Tells init that this disk has BYTES of memory.  Returns how much the machine's other
+   disks have.  If init does not answer in time, its last answer counts.  */
+uint64_t server_report_usage (uint64_t bytes);
+
+/* ---- size.c.  The caller has the lock, and keeps it.  */
+
+/* Sets heap.max to the part of --max-bytes that the machine has room for.  */
+void size_adjust (void);
+/* These call size_adjust if its last result may be too wrong.  */
+void size_before_request (void);
+void size_before_write (size_t bytes);
+void size_after_change (void);
 
 /* ---- objects.c: ports and their objects.  Errors are the Hurd's.  */
 

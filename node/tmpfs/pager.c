@@ -90,9 +90,11 @@ error_t
 pager_unlock_page (struct user_pager_info *map, vm_offset_t page)
 {
   server_lock ();
+  size_before_request ();
   bool room = page < page_end (map->node->size)
               && file_pages_reserve (&server.store.pool, &map->node->pages, page, TMPFS_PAGE_BYTES)
                      == TMPFS_PAGE_BYTES;
+  size_after_change ();
   server_unlock ();
   return room ? 0 : ENOSPC;
 }

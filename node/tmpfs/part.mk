@@ -7,7 +7,7 @@ tmpfs_sources := $(wildcard node/tmpfs/*.c)
 tmpfs_engine := core/cache/promises core/cache/promise_table core/wire/walk core/base/alloc core/base/status
 tmpfs_stubs := fs_S io_S fsys_S ifsock_S interrupt_S promise_S identity_S
 tmpfs_objects := $(tmpfs_sources:node/tmpfs/%.c=$(tmpfs_dir)/%.o) $(tmpfs_stubs:%=$(tmpfs_dir)/%.o) \
-	$(tmpfs_engine:%=$(tmpfs_dir)/%.o) $(tmpfs_dir)/promise_notify.o
+	$(tmpfs_engine:%=$(tmpfs_dir)/%.o) $(tmpfs_dir)/promise_notify.o $(tmpfs_dir)/disk.o
 tmpfs_cflags := -std=gnu11 -O2 -mgeneral-regs-only $(WARN) $(NODE_HEAP_COUNTED) -I. -Inode/tmpfs -Inode/posix/include -I$(tmpfs_dir)
 
 $(tmpfs_dir)/%_S.c $(tmpfs_dir)/%_S.h &: node/defs/hurd/%.defs node/defs/hurd/hurd_types.defs node/tmpfs/translation.h $(MIG_READY)
@@ -22,8 +22,14 @@ $(tmpfs_dir)/promise_notify.c $(tmpfs_dir)/promise_notify.h &: core/cache/promis
 	@mkdir -p $(@D)
 	tools/mig user core/cache/promise_notify.defs $(tmpfs_dir)/promise_notify.c $(tmpfs_dir)/promise_notify.h
 
+$(tmpfs_dir)/disk.c $(tmpfs_dir)/disk.h &: node/init/disk.defs $(MIG_READY)
+	@mkdir -p $(@D)
+	tools/mig user node/init/disk.defs $(tmpfs_dir)/disk.c $(tmpfs_dir)/disk.h
+
+$(tmpfs_dir)/main.o: $(tmpfs_dir)/disk.h
+
 .SECONDEXPANSION:
-$(tmpfs_dir)/promise_notify.o: $(tmpfs_dir)/promise_notify.c $$(NODE_HEADERS)
+$(tmpfs_dir)/promise_notify.o $(tmpfs_dir)/disk.o: %.o: %.c $$(NODE_HEADERS)
 	$(NODE_CC) $(tmpfs_cflags) -w -c -o $@ $<
 
 $(tmpfs_engine:%=$(tmpfs_dir)/%.o): $(tmpfs_dir)/%.o: %.c $(wildcard core/cache/*.h core/wire/*.h core/base/*.h) $$(NODE_HEADERS)

@@ -315,9 +315,11 @@ handle (mach_msg_header_t *request, mach_msg_header_t *reply, bool *answered)
   server_asked_by (NULL);
   /* Gathered writes have returned to their programs already.  */
   self.client = request->msgh_id == PROMISE_WRITE ? MACH_PORT_NULL : request->msgh_remote_port;
+  size_before_request ();
   *answered = demultiplex (request, reply);
   if (*answered && reply->msgh_bits & MACH_MSGH_BITS_COMPLEX)
     hold_rights (reply);
+  size_after_change ();
   pool.idle++;
   pthread_mutex_unlock (&pool.lock);
 }

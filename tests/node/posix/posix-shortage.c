@@ -11,6 +11,7 @@
 #include <mach.h>
 #include <mach/gnumach.h>
 #include <signal.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/param.h>
@@ -31,6 +32,7 @@ enum {
   LAST_PERCENT = 12,   /* with less, any program is */
   TIGHT_PERCENT = 15,  /* pipes take more than the difference */
   PIPES_PERCENT = 5,
+  SECOND_PERCENT = 35, /* the size of a second disk */
   PIPE_BYTES = 64 << 10,
   SLOWLY_US = 20000,
   SMALL_PROGRAMS_MAX = 400,
@@ -387,17 +389,48 @@ test_requests (void)
   check (status == 0, "requests cannot fill a server with memory", "status %x", status);
 }
 
-/* Leaves so little memory that the ports need a few seconds only.  */
+/* Writes to FD until that fails.  Returns the error.  */
 static int
-fill_disk (void)
+fill (int fd)
 {
   static char bytes[PIECE_BYTES] = { 1 };
-  int fd = open ("/tmp/posix-shortage", O_RDWR | O_CREAT, 0600);
 
-  unlink ("/tmp/posix-shortage");
-  while (write (fd, bytes, sizeof bytes) == sizeof bytes)
+  while (write (fd, bytes, sizeof bytes) > 0)
     ;
-  return fd;
+  return errno;
+}
+
+/* The sizes of two disks leave too little memory.  ROOT_FILE fills the root disk.  */
+static void
+test_two_disks (int root_file)
+{
+  struct sysinfo now;
+  struct statvfs alone, beside, after;
+  char command[80], first = 0;
+
+  sysinfo (&now);
+  fstatvfs (root_file, &alone);
+  sprintf (command, "settrans -ac /tmp/second /hurd/tmpfs %lu",
+           now.totalram / 100 * SECOND_PERCENT);
+  system (command);
+  int fd = open ("/tmp/second/file", O_RDWR | O_CREAT, 0600);
+  fill (fd);
+  int error = fill (root_file);
+  unsigned left = available_percent ();
+  fstatvfs (root_file, &beside);
+  check (error == ENOSPC && left >= ENOUGH_PERCENT && beside.f_blocks < alone.f_blocks,
+         "a disk beside a full one is full in time", "errno %d, %u %% left", error, left);
+  test_ended (take_all, "a program is ended beside two full disks");
+  check (pread (fd, &first, 1, 0) == 1 && first == 1, "... and not the larger server of a disk",
+         "errno %d", errno);
+  ftruncate (fd, 0);
+  close (fd);
+  fill (root_file);
+  fstatvfs (root_file, &after);
+  check (after.f_blocks * 100 >= alone.f_blocks * 99 && after.f_bfree < after.f_blocks / 100,
+         "a disk gets the room that another one has freed", "%lu of %lu blocks", after.f_blocks,
+         alone.f_blocks);
+  system ("settrans -fg /tmp/second; rm /tmp/second");
 }
 
 static void
@@ -465,15 +498,12 @@ test_pipes (void)
 static void
 test_huge_disk (int full_disk)
 {
-  static char bytes[PIECE_BYTES] = { 1 };
   off_t end = lseek (full_disk, 0, SEEK_END);
   struct statvfs disk;
 
   fstatvfs (full_disk, &disk);
   resize_disk (4 * disk.f_blocks * disk.f_frsize);
-  while (write (full_disk, bytes, sizeof bytes) > 0)
-    ;
-  int error = errno;
+  int error = fill (full_disk);
   unsigned left = available_percent ();
   check (error == ENOSPC && left >= ENOUGH_PERCENT,
          "a disk that is to be larger than the memory is full in time", "errno %d, %u %% left",
@@ -506,7 +536,10 @@ main (void)
   test_pipes_shrink ();
   test_ended (take_all, "a program that takes all memory is ended");
   test_important ();
-  fd = fill_disk ();
+  fd = open ("/tmp/posix-shortage", O_RDWR | O_CREAT, 0600);
+  unlink ("/tmp/posix-shortage");
+  test_two_disks (fd);
+  fill (fd); /* with so little memory left, the tests need a few seconds only */
   test_requests ();
   test_ended (wait_and_take_slowly, "a program that waits for a page is ended beside a full disk");
   test_hidden_beside_stopped ();

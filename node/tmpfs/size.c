@@ -1,0 +1,67 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Shares the machine's memory with its other disks, whose sizes together may exceed it.
+
+   All disks together can always have half of the memory.  init ends programs to make that true.
+   Beyond that, a disk grows only while a quarter of the memory stays free.  So heap.max can be less
+   than --max-bytes, and `df' then shows a smaller disk.  */
+#include <sys/param.h>
+
+#include "limits.h"
+#include "objects.h"
+
+static uint64_t
+rest (uint64_t whole, uint64_t taken)
+{
+  return whole - MIN (whole, taken);
+}
+
+/* Returns how much this disk may hold now, on a machine with MEMORY bytes.  */
+static uint64_t
+possible_bytes (uint64_t memory)
+{
+  uint64_t others = server_report_usage (heap.used), spare = heap_spare_bytes ();
+  uint64_t sure = MAX (rest (memory / 2, others), server.size.step_bytes);
+  /* A page of posix_fallocate counts as free memory until it is written.  */
+  uint64_t unpromised = rest (memory / 4 * 3, others);
+
+  return MAX (sure, spare ? MIN (heap.used + spare, unpromised) : 0);
+}
+
+void
+size_adjust (void)
+{
+  uint64_t memory = server.size.memory_bytes;
+  if (!memory)
+    return;
+  server.size.step_bytes = memory / TMPFS_SIZE_STEP_PART;
+  server.size.reported_bytes = heap.used;
+  /* The limit does not fall below the contents: the reserve above it must stay usable.  */
+  uint64_t kept = MIN (heap.used, server.bytes_max - server.size.withheld_bytes);
+  uint64_t possible = possible_bytes (memory);
+  uint64_t withheld = rest (server.bytes_max, MAX (possible, kept));
+  heap.max += server.size.withheld_bytes - withheld; /* a loan may have raised it for a moment */
+  server.size.withheld_bytes = withheld;
+}
+
+void
+size_before_request (void)
+{
+  if (server.size.withheld_bytes && heap.used + server.size.step_bytes > heap.max)
+    size_adjust ();
+}
+
+void
+size_before_write (size_t bytes)
+{
+  if (bytes > server.size.step_bytes)
+    size_adjust ();
+}
+
+void
+size_after_change (void)
+{
+  uint64_t reported = server.size.reported_bytes;
+
+  if (MAX (heap.used, reported) - MIN (heap.used, reported) > server.size.step_bytes)
+    size_adjust ();
+}
