@@ -58,6 +58,29 @@ head_of (const struct promise_table *table, uint64_t node)
   return &table->chains[promise_table_hash (node) & (table->chain_count - 1)];
 }
 
+static void
+chain (struct promise_table *table, struct promise *promise)
+{
+  promise->next = *head_of (table, promise->node);
+  *head_of (table, promise->node) = promise;
+}
+
+void
+promise_table_resize (struct promise_table *table, uint32_t promises_max)
+{
+  uint32_t count = chains_for (promises_max);
+  struct promise **chains = dr_alloc_array (&table->alloc, count, sizeof *chains);
+  if (!chains)
+    return;
+  dr_free_bytes (&table->alloc, table->chains, table->chain_count * sizeof *chains);
+  table->chains = chains;
+  table->chain_count = count;
+  for (struct promise *promise = table->standing.oldest; promise; promise = promise->newer)
+    chain (table, promise);
+  for (struct promise *promise = table->recalled.oldest; promise; promise = promise->newer)
+    chain (table, promise);
+}
+
 struct promise *
 promise_table_chain (const struct promise_table *table, uint64_t node)
 {
@@ -81,8 +104,7 @@ promise_table_add (struct promise_table *table, uint64_t holder, uint64_t node)
     return NULL;
   promise->holder = holder;
   promise->node = node;
-  promise->next = *head_of (table, node);
-  *head_of (table, node) = promise;
+  chain (table, promise);
   append (&table->standing, promise);
   return promise;
 }

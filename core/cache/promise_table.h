@@ -45,6 +45,9 @@ bool promise_table_init (struct promise_table *table, uint32_t promises_max,
 /* Frees the memory of TABLE and all its promises.  */
 void promise_table_finish (struct promise_table *table);
 
+/* Fits TABLE to about PROMISES_MAX promises.  Nothing changes if there is no memory.  */
+void promise_table_resize (struct promise_table *table, uint32_t promises_max);
+
 /* Returns a hash of NODE.  Its low bits serve as an index.  */
 uint64_t promise_table_hash (uint64_t node);
 

@@ -76,6 +76,13 @@ promises_free (struct promises *p)
   dr_free_bytes (&alloc, p, sizeof *p);
 }
 
+void
+promises_set_max (struct promises *p, uint32_t promises_max)
+{
+  p->config.promises_max = promises_max;
+  promise_table_resize (&p->table, promises_max);
+}
+
 static void
 forget (struct promises *p, struct promise *promise)
 {

@@ -79,6 +79,8 @@ struct promises;
 struct promises *promises_new (const struct promises_config *config, const struct dr_alloc *alloc);
 /* PROMISES may be NULL.  */
 void promises_free (struct promises *promises);
+/* Changes promises_max.  Promises beyond it stand until new grants make room.  */
+void promises_set_max (struct promises *promises, uint32_t promises_max);
 
 /* Returns the number of a new holder on MACHINE.  0: there are too many, or the machine was lost a
    short time ago.  */

@@ -258,18 +258,32 @@ cache_died (mach_port_t port)
 
 /* --- The requests of promise.defs --- */
 
+/* Promises count against the space for files, so readers get only a small part of it.  */
+static uint32_t
+promises_max (void)
+{
+  return MIN (server.bytes_max / TMPFS_PROMISE_SPACE_BYTES, TMPFS_PROMISES_MAX);
+}
+
+void
+cache_follow_size (void)
+{
+  if (state.promises)
+    promises_set_max (state.promises, promises_max ());
+}
+
 static bool
 have_promises (void)
 {
-  static const struct promises_config config = { .holders_max = TMPFS_CACHES_MAX,
-                                                 .machine_holders_max = TMPFS_MACHINE_CACHES_MAX,
-                                                 .promises_max = TMPFS_PROMISES_MAX,
-                                                 .lease_us = TMPFS_CACHE_LEASE_MS * 1000,
-                                                 .answer_us = TMPFS_CACHE_ANSWER_MS * 1000,
-                                                 .calm_us = TMPFS_CACHE_CALM_MS * 1000,
-                                                 .again_us = 2 * TMPFS_CACHE_LOOK_MS * 1000,
-                                                 .pause_us = TMPFS_CACHE_PAUSE_MS * 1000,
-                                                 .loan_us = TMPFS_CACHE_LOAN_MS * 1000 };
+  const struct promises_config config = { .holders_max = TMPFS_CACHES_MAX,
+                                          .machine_holders_max = TMPFS_MACHINE_CACHES_MAX,
+                                          .promises_max = promises_max (),
+                                          .lease_us = TMPFS_CACHE_LEASE_MS * 1000,
+                                          .answer_us = TMPFS_CACHE_ANSWER_MS * 1000,
+                                          .calm_us = TMPFS_CACHE_CALM_MS * 1000,
+                                          .again_us = 2 * TMPFS_CACHE_LOOK_MS * 1000,
+                                          .pause_us = TMPFS_CACHE_PAUSE_MS * 1000,
+                                          .loan_us = TMPFS_CACHE_LOAN_MS * 1000 };
   static const struct dr_alloc memory = { get_memory, free_memory, NULL };
   if (!state.promises)
     state.promises = promises_new (&config, &memory);
@@ -338,7 +352,7 @@ struct grant
   uint64_t *nodes;
   mach_msg_type_number_t count;
   bool missing; /* the last name */
-  bool scarce;  /* a cache would keep the open, and its user has few left */
+  bool scarce;  /* a cache would keep the open, and few are left */
   bool granted;
 };
 
@@ -348,6 +362,15 @@ static bool
 is_being_filled (const struct node *directory, uint64_t now)
 {
   return directory->number == state.changing && now < state.changing_until_us;
+}
+
+/* Tells whether a cache should not keep OPEN.  Root has no quota, but its caches are readers
+   too.  */
+static bool
+opens_are_scarce (open_t open)
+{
+  return server.opens * TMPFS_OPEN_BYTES > heap.reserve
+         || (open->account && accounts_are_scarce ());
 }
 
 /* Promises the nodes of TRACE.  */
@@ -423,7 +446,7 @@ S_promise_lookup (open_t start, mach_port_t reply, mach_msg_type_name_t reply_ty
     {
       *view = cache_view_of (start);
       promise.missing = *error == HURD_ENOENT;
-      promise.scarce = found && found->account && accounts_are_scarce ();
+      promise.scarce = found && opens_are_scarce (found);
       grant (&promise, &trace);
       if (found)
         {

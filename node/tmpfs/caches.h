@@ -59,5 +59,7 @@ uint64_t cache_view_of (open_t open);
 
 /* Handles the death of PORT, which may be a cache's.  */
 void cache_died (mach_port_t port);
+/* Fits the number of promises to --max-bytes, which has changed.  */
+void cache_follow_size (void);
 
 #endif

@@ -7,6 +7,7 @@
 #include <sys/param.h>
 #include <hurd_abi.h>
 
+#include "caches.h"
 #include "fsys_S.h"
 #include "fsys_options.h"
 #include "filemap.h"
@@ -65,6 +66,8 @@ option_take_size (const char *number)
   uint64_t largest = largest_size ();
   bytes = MIN (bytes, largest);
   server.bytes_max = bytes;
+  heap.max = MAX (heap.max, bytes);
+  cache_follow_size (); /* it needs room before it frees some */
   server.store.pool.pages_max = bytes / TMPFS_PAGE_BYTES;
   heap.max = bytes;
   heap.reserve = bytes / TMPFS_RESERVE_PART;

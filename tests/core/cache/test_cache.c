@@ -308,6 +308,12 @@ too_many_promises (void **state)
                        PROMISES_UNKNOWN - 1);
       refused += !granted;
       send_recalls (promises, now, &port);
+      if (name % 1000 == 0)
+        { /* a table of another size has the same promises */
+          promises_set_max (promises, 1);
+          assert_int_equal (promises_held (promises, name), granted);
+          promises_set_max (promises, config.promises_max);
+        }
       if (name % 2)
         return_recalled (promises, now, &port);
       promises_count (promises, &counts);

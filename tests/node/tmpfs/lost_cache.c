@@ -1,16 +1,20 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* A second server, whose standard error has no reader, loses a cache and reports that.  A client
    leaves while its change waits for that cache.  Other caches end while they have borrowed a
-   file.  */
+   file.  A cache that only reads asks a small file system for all that it can get.  */
 #include "check.h"
 
+#include <stdio.h>
+#include <string.h>
 #include <unistd.h>
 #include <mach.h>
 
 #include "core/cache/promise_types.h"
 #include "start_translator.h"
 
-enum { WAIT_MS = 10000, ITEMS_MAX = 4, ANSWER_BYTES = 32 << 10, DIR_MKDIR = 20020 };
+enum { WAIT_MS = 10000, ITEMS_MAX = 8, ANSWER_BYTES = 32 << 10, DIR_MKDIR = 20020 };
+enum { ITEM_PORT = 1, ITEM_GRANTED = 7 }; /* in the answer to promise_lookup */
+enum { READER_OPENS = 300, READER_NAMES = 1000 };
 
 struct item
 {
@@ -64,18 +68,23 @@ begin_cache (uint64_t machine)
   return call (PROMISE_BEGIN, MACH_MSGH_BITS_COMPLEX, 2);
 }
 
+/* Looks up NAME, of at most 7 bytes, for the cache NUMBER.  */
+static error_t
+ask_for (struct item number, const char *name)
+{
+  message.items[0] = number;
+  message.items[1] = item (MACH_MSG_TYPE_INTEGER_32, 32, 1, HURD_O_READ);
+  message.items[2] = item (MACH_MSG_TYPE_INTEGER_32, 32, 1, 0);
+  message.items[3] = item (MACH_MSG_TYPE_STRING_C, 8, strlen (name) + 1, 0);
+  strcpy ((char *)&message.items[3].value, name);
+  return call (PROMISE_LOOKUP, 0, 4);
+}
+
 /* Gets the promise that there is no file "f".  */
 static error_t
 take_promise (void)
 {
-  error_t error = begin_cache (1);
-  if (error)
-    return error;
-  message.items[0] = message.items[1]; /* the cache's number */
-  message.items[1] = item (MACH_MSG_TYPE_INTEGER_32, 32, 1, HURD_O_READ);
-  message.items[2] = item (MACH_MSG_TYPE_INTEGER_32, 32, 1, 0);
-  message.items[3] = item (MACH_MSG_TYPE_STRING_C, 8, sizeof "f", 'f');
-  return call (PROMISE_LOOKUP, 0, 4);
+  return begin_cache (1) ?: ask_for (message.items[1], "f");
 }
 
 /* Asks for a directory "f", and destroys the reply port as the end of a process does.  The recall
@@ -148,6 +157,43 @@ test_lost_loan (void)
   mach_port_deallocate (mach_task_self (), other);
 }
 
+static long
+used_percent (void)
+{
+  fsys_statfsbuf_t disk = { .f_blocks = 1 };
+
+  file_statfs (second_root, &disk);
+  return 100 - disk.f_bfree * 100 / disk.f_blocks;
+}
+
+/* Like netmsg, the cache keeps a file open only if it is promised.  */
+static void
+test_reader (void)
+{
+  static const char size[] = "--max-bytes=256k";
+  char name[sizeof (uint64_t)];
+  file_t kept[READER_OPENS];
+  int count = 0;
+
+  CHECK_OK ("a small file system gets a cache",
+            fsys_set_options (second_control, size, sizeof size, 0) ?: begin_cache (3));
+  struct item number = message.items[1];
+  for (int i = 0; i < READER_OPENS && ask_for (number, "empty") == 0; i++)
+    if ((int)message.items[ITEM_GRANTED].value)
+      kept[count++] = message.items[ITEM_PORT].value;
+    else
+      file_close (message.items[ITEM_PORT].value);
+  CHECK ("... whose opens leave the space to files", count > 0 && used_percent () < 33);
+  for (int i = 0; i < READER_NAMES; i++)
+    {
+      snprintf (name, sizeof name, "%d", i);
+      ask_for (number, name);
+    }
+  CHECK ("... and so do its promises", used_percent () < 40);
+  while (count > 0)
+    file_close (kept[--count]);
+}
+
 void
 lost_cache_prepare (char *program)
 {
@@ -180,5 +226,7 @@ test_lost_cache (void)
             error == HURD_EEXIST ? 0 : error);
   CHECK_OK ("a change that waits ends with its client", error);
   test_lost_loan ();
+  make_file (second_root, "empty", "");
+  test_reader ();
   fsys_goaway (second_control, HURD_FSYS_GOAWAY_FORCE);
 }
