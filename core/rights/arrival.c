@@ -174,11 +174,10 @@ arrival_accepted (struct rights *r, struct session *s, const struct frame *f)
   enum dr_status st = import_accept (r, s, f->handle, port, &i);
   if (st)
     return st;
-  bool ours = port && port->leaving && port->leaving_to == s->id;
-  if (ours)
+  if (port)
     transit_end (r, port);
   import_named (r, i);
-  if (!ours)
+  if (!port)
     return DR_OK;
   if (i->tombstone)
     port_end (r, port);

@@ -99,11 +99,18 @@ may_have_receive_right (const struct session *s, const struct port *port)
   return !port->leaving || port->leaving_to == s->id;
 }
 
-static enum dr_status
-resolve_receive (struct rights *r, struct session *s, const struct desc *d, struct resolved *v)
+struct identity
+desc_receive_identity (const struct rights *r, const struct desc *d)
 {
   struct identity identity = d->identity;
   identity.seal = name_seal (r, &d->secret, &r->config.key);
+  return identity;
+}
+
+static enum dr_status
+resolve_receive (struct rights *r, struct session *s, const struct desc *d, struct resolved *v)
+{
+  struct identity identity = desc_receive_identity (r, d);
   struct port *port = port_by_identity (r, &identity);
 
   if (port && port->resolving)

@@ -27,6 +27,8 @@ enum dr_status desc_resolve_name (struct rights *r, struct session *s, uint64_t 
                                   const struct identity *identity, bool once, struct resolved *out);
 enum dr_status desc_resolve (struct rights *r, struct session *s, const struct desc *d,
                              struct resolved *out);
+/* Returns the identity by which this node knows the port of the receive right D.  */
+struct identity desc_receive_identity (const struct rights *r, const struct desc *d);
 /* Forgets what was resolved.  */
 void resolved_undo (struct rights *r, struct resolved *v);
 void resolved_commit (struct rights *r, struct session *s, const struct desc *d,

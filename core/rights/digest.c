@@ -93,7 +93,7 @@ put_export (struct digest *d, const struct export *e)
   put_number (d, e->waiting);
   put_number (d, e->owed_messages);
   put_number (d, e->told_dead | e->moved << 1 | e->unflushed << 4 | e->early << 5
-                     | (uint64_t)e->work.bits << 8);
+                     | e->old_holder << 6 | (uint64_t)e->work.bits << 8);
   LIST_EACH (h, &e->deferred, struct deferred, node)
     d->absorb (d->ctx, h->frame->data, h->frame->bytes);
 }
@@ -125,6 +125,7 @@ put_port (struct digest *d, const struct port *port)
   put_number (d, port->token);
   put_number (d, port->refill);
   put_number (d, port->leaving_to);
+  put_number (d, port->back_early ? port->carrier : 0);
   put_number (d, port->arriving == ARRIVING_FLUSH && !port->brought_by);
   put_number (d, port->route ? port->route->session->id : 0);
   put_number (d, port->next_route ? port->next_route->session->id : 0);

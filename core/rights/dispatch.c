@@ -100,7 +100,11 @@ dispatch_held (struct rights *r, struct export *e)
 
   e->work.bits &= ~(uint32_t)EXPORT_DEFERRED;
   if (list_empty (&e->deferred))
-    return NOTHING;
+    {
+      if (e->work.bits)
+        work_add (r, &e->work, 0);
+      return NOTHING;
+    }
   /* The budget is checked again, and the frame must not count against itself.  */
   deferred_count (r, s, h, false);
   enum dr_status st = s->at_fault ? DR_PEER_FAULT : dispatch (r, s, stream, h->frame);

@@ -61,6 +61,14 @@ export_defer_frame (struct rights *r, struct export *e, struct dr_buf *frame)
 }
 
 void
+exports_wake_deferred (struct rights *r, const struct port *port)
+{
+  LIST_EACH (e, &port->exports, struct export, in_port)
+    if (!list_empty (&e->deferred))
+      work_add (r, &e->work, EXPORT_DEFERRED);
+}
+
+void
 deferred_free (struct rights *r, struct session *s, struct deferred *h)
 {
   s->deferred--;
@@ -116,13 +124,20 @@ export_returned (struct rights *r, struct export *e, uint64_t count)
     work_add (r, &e->work, EXPORT_MOVED);
 }
 
+bool
+export_comes_later (const struct export *e)
+{
+  /* The giver brings the port's queue, which is older than all that waits here.  */
+  return !e->giving && (e->unflushed || e->old_holder);
+}
+
 void
 exports_end_arrival (struct port *port)
 {
   LIST_EACH (e, &port->exports, struct export, in_port)
     {
       e->unflushed |= e->early;
-      e->early = e->giving = false;
+      e->early = e->giving = e->old_holder = false;
     }
 }
 

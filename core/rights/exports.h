@@ -28,6 +28,9 @@ struct export
   /* The peer has sent messages while the receive right was arriving; sets `unflushed` when it is
      here.  */
   bool early;
+  /* The peer held the port before the receive right began to arrive.  Its messages may have reached
+     the port by another route, when the port was here before.  */
+  bool old_holder;
   uint8_t moved; /* enum moved */
 };
 enum { EXPORT_DEAD = 1, EXPORT_FORGET = 2, EXPORT_MOVED = 4, EXPORT_DEFERRED = 8 };
@@ -56,6 +59,9 @@ void export_free (struct rights *r, struct export *e);
 void export_end (struct rights *r, struct export *e);
 /* Takes back COUNT references.  It may free the export.  */
 void export_returned (struct rights *r, struct export *e, uint64_t count);
+/* Returns whether earlier messages of the peer may wait in `out`, while the receive right arrives.
+   Its new messages and markers must then go behind these.  */
+bool export_comes_later (const struct export *e);
 /* The arrival of PORT's receive right is over.  Peers that have sent messages meanwhile now use
    this node as their route.  */
 void exports_end_arrival (struct port *port);
@@ -67,6 +73,8 @@ bool export_credit_is_urgent (const struct rights *r, const struct export *e);
 /* Keeps a frame of the peer until a third node has answered, with a reference of its own.  Returns
    DR_NO_MEMORY if it cannot.  */
 enum dr_status export_defer_frame (struct rights *r, struct export *e, struct dr_buf *frame);
+/* Has all such frames decoded again that wait at PORT.  */
+void exports_wake_deferred (struct rights *r, const struct port *port);
 /* Puts H into the backlog of S, or takes it out.  */
 void deferred_count (struct rights *r, struct session *s, struct deferred *h, bool counted);
 /* Frees a frame that waits no more.  */

@@ -56,13 +56,23 @@ marked (struct session *s, struct export *e, const struct frame *f)
     e->unflushed = e->early = false;
 }
 
+/* The marker of the node KEY has passed all that waits in `out`, so that node has nothing there.
+   It may hold our own earlier messages, which must come first.  */
+static void
+marker_came_first (struct rights *r, struct port *port, const struct rights_key *key)
+{
+  struct export *e = export_find (port, session_of_key (r, key));
+  if (e)
+    e->old_holder = false;
+}
+
 /* Tells whether a marker from the peer of E goes into the queue.  If not, it is answered at once,
    and its sender's next messages can come by another route.  */
 static bool
 waits_its_turn (const struct port *port, const struct export *e)
 {
   /* A peer that has used us as its relay has earlier messages among our own.  */
-  if (port->state != STATE_HOME && (!port->arriving || e->unflushed))
+  if (port->state != STATE_HOME && (!port->arriving || export_comes_later (e)))
     return true;
   /* Our own marker may be behind this one.  The refill keeps the order of the queue.  */
   if (port->arriving && port->arriving < ARRIVING_REFILL)
@@ -97,6 +107,7 @@ take_flush (struct rights *r, struct session *s, const struct frame *f)
           port_touch (r, port);
         }
       marked (s, e, f);
+      marker_came_first (r, port, &f->key);
       return DR_OK;
     }
   struct message *m = marker_new (r, &f->key, f->id, f->count);
@@ -104,7 +115,7 @@ take_flush (struct rights *r, struct session *s, const struct frame *f)
     return DR_NO_MEMORY;
   m->source = s->id;
   m->from = s->key;
-  m->later = port->arriving && e->unflushed;
+  m->later = port->arriving && export_comes_later (e);
   marker_backlog_enter (r, e, m);
   marked (s, e, f);
   queue_append (r, port, m);

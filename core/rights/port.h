@@ -72,6 +72,7 @@ struct port
 
   uint64_t leaving_to;        /* the session in which the receive right was sent; 0: not sent */
   bool leaving;               /* the receive right is in a message to a peer */
+  bool back_early;            /* see transit_back_early; the frame waits at `carrier` */
   uint8_t arriving;           /* enum arriving */
   bool closing;               /* the driver is closing the proxy */
   uint32_t refill;            /* earlier messages that are yet to go into the port */

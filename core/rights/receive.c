@@ -160,6 +160,21 @@ must_ask (struct arrival *v)
   return st;
 }
 
+/* Returns whether the message brings back a receive right whose leaving is not confirmed yet.  */
+static bool
+is_back_early (struct arrival *v)
+{
+  for (uint32_t i = 0; i < v->slots; i++)
+    if (v->descs[i].kind == DESC_RECEIVE)
+      {
+        struct identity identity = desc_receive_identity (v->r, &v->descs[i]);
+        struct port *port = port_by_identity (v->r, &identity);
+        if (port && transit_back_early (port, v->s, v->head.handle))
+          return true;
+      }
+  return false;
+}
+
 static enum dr_status
 arrival_resolve (struct arrival *v)
 {
@@ -224,6 +239,7 @@ note_carrier (struct arrival *v, struct port *port)
 {
   if (port->arriving)
     arrival_refuse (v->r, port);
+  transit_end (v->r, port); /* it needs the old carrier */
   port->carrier = (v->dead ? v->dead : v->dest)->handle;
   port->brought_by = v->m;
 }
@@ -266,7 +282,7 @@ arrival_commit (struct arrival *v)
       v->export->waiting++;
       if (port->arriving && port->arriving < ARRIVING_HANDED)
         {
-          m->later = v->export->unflushed;
+          m->later = export_comes_later (v->export);
           v->export->early = true;
         }
       else
@@ -310,7 +326,7 @@ receive_message (struct rights *r, struct session *s, struct dr_buf *frame)
   else if (!read_descs (&v) || !read_contents (&v))
     st = DR_PEER_FAULT;
   else if (!(st = must_ask (&v)))
-    st = arrival_resolve (&v);
+    st = is_back_early (&v) ? DR_AGAIN : arrival_resolve (&v);
   if (st)
     arrival_undo (&v);
   else

@@ -4,7 +4,7 @@
 
    If a message brings a right to a port of a third node, only that node can say what the right is.
    The message waits for that answer, and so do later messages of this peer to the same port.  Other
-   messages do not wait.  */
+   messages do not wait.  A receive right that comes back too early waits in the same way.  */
 #ifndef DR_RIGHTS_RECEIVE_H
 #define DR_RIGHTS_RECEIVE_H
 

@@ -64,7 +64,7 @@ route_changed (struct rights *r, struct port *port)
 {
   if (port->arriving == ARRIVING_FLUSH)
     {
-      /* Our messages on the old route are lost with it.  */
+      /* Our marker is lost with the old route.  */
       route_end_flush (r, port);
       port->next_route = NULL;
       port->arriving = ARRIVING_CLOSE;

@@ -36,9 +36,12 @@ transit_send (struct port *port, struct session *s)
 void
 transit_end (struct rights *r, struct port *port)
 {
+  struct port *waits = port->back_early ? port_by_handle (r, port->carrier) : NULL;
+  if (waits)
+    exports_wake_deferred (r, waits);
   if (port->leaving_to)
     session_passed (r, port->leaving_to, 1);
-  port->leaving = false;
+  port->leaving = port->back_early = false;
   port->leaving_to = 0;
   list_remove (&port->leaving_node);
 }
@@ -55,9 +58,21 @@ transit_arrive (struct rights *r, struct port *port)
       queue_credit (r, port, m);
       m->later = true;
     }
+  LIST_EACH (e, &port->exports, struct export, in_port)
+    e->old_holder = true;
   if (port->route && !port->next_route)
     route_flush (r, port);
   port_touch (r, port);
+}
+
+bool
+transit_back_early (struct port *port, const struct session *s, uint64_t at)
+{
+  if (!port->leaving_to || port->leaving_to == s->id || (port->back_early && port->carrier != at))
+    return false;
+  port->back_early = true;
+  port->carrier = at;
+  return true;
 }
 
 bool

@@ -25,9 +25,10 @@ static struct
   uint64_t session[PEERS], root, now_us;
   unsigned sent[PEERS][FRAME_LAST + 1];     /* frames to each peer, by type */
   struct frame last[PEERS][FRAME_LAST + 1]; /* the last of them */
-  unsigned delivered;
-  uint32_t reply_proxy;          /* of the last delivered message */
-  uint32_t closed_name;          /* of the last proxy that was closed */
+  unsigned delivered, dropped;              /* messages, and user references of local names */
+  uint32_t reply_proxy;                     /* of the last delivered message */
+  uint32_t adopted_proxy;                   /* of the last receive right that left */
+  uint32_t closed_name;                     /* of the last proxy that was closed */
   struct rights_action *stopped; /* if not NULL, a DELIVER is stored here and does not end */
   size_t allocations, used_bytes;
 } node;
@@ -91,6 +92,10 @@ act (void)
                         0);
     else if (a.kind == RIGHTS_CONNECT)
       rights_connect_failed (node.rights, node.now_us, &a.key);
+    else if (a.kind == RIGHTS_LOCAL_DROP)
+      node.dropped += a.count;
+    else if (a.kind == RIGHTS_PROXY_ADOPT)
+      node.adopted_proxy = a.proxy;
     else if (a.kind == RIGHTS_PROXY_CLOSE)
       rights_proxy_closed (node.rights, node.now_us, a.proxy,
                            node.closed_name = ROOT_NAME + a.proxy);
