@@ -98,6 +98,7 @@ struct flow
   uid destination;
   unsigned relay;
   uint32_t sent, received;
+  uint32_t by_old_names; /* so many were sent before the task got its newest name for the port */
 };
 
 struct world_node

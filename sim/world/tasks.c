@@ -51,7 +51,7 @@ tasks_relay (struct world *w, struct task *t, mk_name name)
   for (int hop = 0; hop < RELAYS_MAX && naming.by != 0 && naming.by <= w->options.nodes; hop++)
     {
       struct node_naming next = node_naming_of_handle (w->node[naming.by - 1].node, naming.handle);
-      if (next.by == naming.by)
+      if (next.by == naming.by && next.handle == naming.handle)
         next.by = 0;
       if (next.by != 0 || naming.by != w->port[t->names[name]].maker + 1)
         relays = relays * (WORLD_NODES_MAX + 1) + naming.by;
@@ -83,6 +83,8 @@ tasks_learn (struct world *w, struct task *t, mk_name name, uid u, bool once, bo
   if (t->names[name] != 0 && t->names[name] != u)
     world_violate (w, "R2", "task %u: name %u denotes port %u, and now also %u", t->number, name,
                    t->names[name], u);
+  if (t->names[name] == 0 && !once)
+    dense_note_new_name (w, t, u);
   t->names[name] = u;
   t->doubtful[name] = false;
   if (once)
@@ -130,6 +132,8 @@ tasks_is_root (struct world *w, struct task *t, mk_name name)
 mk_name
 tasks_some_name (struct world *w, struct task *t, uint32_t types)
 {
+  if (w->options.dense)
+    return dense_some_name (w, t, types);
   mk_name start = 1 + world_roll (w, WORLD_NAMES_MAX - 1);
   for (mk_name i = 0; i < WORLD_NAMES_MAX - 1; i++)
     {
@@ -276,7 +280,7 @@ some_task (struct world *w)
       /* Prefer the hostile node's tasks: the more ports it knows, the more it can lie about.  */
       if (w->options.hostile && world_roll (w, 3) == 0)
         n = &w->node[w->options.nodes - 1];
-      struct task *t = i == WORLD_TASKS_MAX ? &n->root : &n->task[i];
+      struct task *t = i == WORLD_TASKS_MAX || w->options.dense ? &n->root : &n->task[i];
       if (!t->used && t != &n->root)
         tasks_start (w, (unsigned)(n - w->node), t);
       if (t->used)
@@ -324,7 +328,9 @@ tasks_step (struct world *w)
   switch (world_roll (w, 12))
     {
     case 0:
-      if (mk_allocate (t->mk, MK_RECEIVE, &name) == MK_SUCCESS && name < WORLD_NAMES_MAX)
+      if (w->options.dense && dense_has_movable (w, t))
+        drop (w, t);
+      else if (mk_allocate (t->mk, MK_RECEIVE, &name) == MK_SUCCESS && name < WORLD_NAMES_MAX)
         {
           t->names[name] = tasks_new_uid (w, t->node);
           t->doubtful[name] = false;
@@ -349,7 +355,11 @@ tasks_step (struct world *w)
     case 7:
     case 8:
       name = tasks_some_name (w, t, MK_TYPE_RECEIVE);
-      if (name != MK_NULL && w->now >= t->deaf_until)
+      if (name == MK_NULL || w->now < t->deaf_until)
+        break;
+      if (w->options.dense)
+        dense_receive (w, t);
+      else
         tasks_receive (w, t, name);
       break;
     default:

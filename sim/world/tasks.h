@@ -36,4 +36,24 @@ void tasks_came_back (struct world *, struct task *, uid to, const struct mk_mes
 /* tasks_receive.c: receives one message and checks it.  Returns false if there was none.  */
 bool tasks_receive (struct world *, struct task *, mk_name);
 
+/* tasks_dense.c */
+/* Gives each name the same chance.  The search of other worlds, from a random start, nearly always
+   finds the lowest name.  That one leads to the task's own node.  */
+mk_name dense_some_name (struct world *, struct task *, uint32_t types);
+/* Returns whether the task receives from a port that it may send away.  */
+bool dense_has_movable (struct world *, struct task *);
+/* Receives one message, from any port of the task that has one.  */
+void dense_receive (struct world *, struct task *);
+/* The task has got a name for the port that it did not have.  */
+void dense_note_new_name (struct world *, struct task *, uid);
+/* Returns whether the task must not send the message, because it could meet a known limit.  These
+   are a ring behind a full port, and a message that overtakes those by an earlier name
+   (doc/limits.md, "Ports that move").  Other worlds avoid nothing.  */
+bool dense_avoids (struct world *, struct task *, const struct mk_message *);
+/* Returns whether the receive right of U must not go to the port TO, for that reason.  */
+bool dense_avoids_ring (struct world *, uid u, uid to);
+/* Returns whether the message may be out of order, in a dense world.  That is so if its port has
+   moved, and a session has ended or a relay has named the port (doc/limits.md).  */
+bool dense_lost_order (const struct world *, const struct sent *);
+
 #endif

@@ -95,7 +95,7 @@ check_message (struct world *w, struct task *t, mk_name name, uid u, const struc
   if (s->destination != u)
     world_violate (w, "R1", "message %llu for port %u came to port %u", (unsigned long long)tag,
                    s->destination, u);
-  if (s->sequence != 0 && !doubtful)
+  if (s->sequence != 0 && !doubtful && !dense_lost_order (w, s))
     {
       struct flow *flow = tasks_flow (w, s->task, u, s->relay);
       if (s->sequence <= flow->received)

@@ -19,7 +19,7 @@ tasks_flow (struct world *w, uint32_t task, uid destination, unsigned relay)
       w->flow = realloc (w->flow, w->flows_room * sizeof *w->flow);
       dr_assert (w->flow != NULL);
     }
-  w->flow[w->flows] = (struct flow){ task, destination, relay, 0, 0 };
+  w->flow[w->flows] = (struct flow){ task, destination, relay, 0, 0, 0 };
   return &w->flow[w->flows++];
 }
 
@@ -77,7 +77,7 @@ some_disposition (struct world *w, struct task *t, mk_name name, bool may_move)
         break;
       case 5:
         if ((type & MK_TYPE_RECEIVE) && may_move && !root && w->options.moves
-            && world_roll (w, 3) == 0)
+            && (w->options.dense || world_roll (w, 3) == 0))
           return MK_MOVE_RECEIVE;
         break;
       }
@@ -115,6 +115,8 @@ record_of (struct task *t, struct mk_message_right right)
 bool
 tasks_send (struct world *w, struct task *t, struct mk_message *m)
 {
+  if (dense_avoids (w, t, m))
+    return false;
   bool once = m->remote.disposition == MK_MOVE_SEND_ONCE;
   uid u = t->names[m->remote.name];
   uint64_t tag = new_tag (w), data = tasks_tag (tag);

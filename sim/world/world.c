@@ -122,7 +122,7 @@ on_root_came (void *ctx, struct node *node, mk_name name)
         world_violate (w, "R1", "a root was refused");
       return;
     }
-  struct task *t = &n->task[0];
+  struct task *t = w->options.dense ? &n->root : &n->task[0];
   if (!t->used || n->root_epoch != w->node[n->root_peer].epoch)
     {
       mk_deallocate (node_task (node), name);
@@ -391,6 +391,20 @@ left_out (const struct world *w)
   return t != NULL && t->replay && t->keep[w->step] == 0;
 }
 
+/* Lets a task, the network or a node take a step.  A message to another node needs several steps,
+   so the tasks of a dense world wait longer.  */
+static void
+act (struct world *w)
+{
+  unsigned who = world_roll (w, w->options.dense ? 5 : 3);
+  if (who == 0)
+    tasks_step (w);
+  else if (who % 2 == 1)
+    network_step (w);
+  else
+    nodes_step (w);
+}
+
 static void
 live (struct world *w)
 {
@@ -401,17 +415,7 @@ live (struct world *w)
       if (left_out (w))
         continue;
       if (world_turn (w, TURN_DO))
-        switch (world_roll (w, 3))
-          {
-          case 0:
-            tasks_step (w);
-            break;
-          case 1:
-            network_step (w);
-            break;
-          default:
-            nodes_step (w);
-          }
+        act (w);
       fault (w);
       if (world_turn (w, TURN_TIME))
         world_pass_time (w, world_roll (w, 2 * STEP_US));

@@ -32,6 +32,9 @@ struct world_options
   /* A node asks only the next one for its root port, so that other sessions exist only where rights
      need them.  */
   bool sparse;
+  /* Few tasks pass few ports around, mostly to other nodes.  So hand-offs and moves of one port
+     cross each other, which is rare otherwise.  */
+  bool dense;
   bool sealed;         /* identities of ports cannot be guessed, as on a real node */
   bool hostile;        /* the last node breaks the protocol */
   bool mute;           /* the hostile node answers nothing */
