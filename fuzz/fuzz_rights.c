@@ -88,7 +88,8 @@ int
 LLVMFuzzerTestOneInput (const uint8_t *data, size_t size)
 {
   struct scene s = { 0 };
-  struct node_world asks = { &s, on_send, on_connect, on_root, on_root_came, on_wrong, on_trace };
+  struct node_world asks
+      = { &s, on_send, on_connect, on_root, on_root_came, on_wrong, on_trace, NULL };
   struct rights_config config;
   rights_config_default (&config);
   config.key.bytes[0] = 2;

@@ -83,7 +83,8 @@ on_trace (void *ctx, struct node *node, const char *format, ...)
 static void
 open_end (struct end *e, uint8_t number)
 {
-  struct node_world asks = { e, on_send, on_connect, on_root, on_root_came, on_wrong, on_trace };
+  struct node_world asks
+      = { e, on_send, on_connect, on_root, on_root_came, on_wrong, on_trace, NULL };
   struct rights_config rights;
   struct link_config link;
   rights_config_default (&rights);

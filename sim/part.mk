@@ -85,22 +85,22 @@ $(B)/host/tests/sim-arena: tests/sim/explore/test_arena.c sim/explore/arena.c si
 
 host-tests: $(B)/host/tests/sim-arena
 
-# Canaries: engines with one deliberate fault each. The test fails if neither the explorer nor the
-# simulator catches one.
-CANARIES := 1 2 3 4 5 6 7 8 9
-EXPLORED_CANARIES := 1 2 3 4 5 6
 CANARY_SRC := $(sort $(wildcard core/wire/*.c core/rights/*.c sim/kernel/*.c sim/world/*.c))
 CANARY_LIB := $(B)/host/core/link.a $(B)/host/core/base.a
-CANARY_CFLAGS = -std=gnu11 -O1 -fno-strict-aliasing -I$(top) -DRIGHTS_CANARY=$*
 
-$(B)/host/canary/sim-%: $(CANARY_SRC) $(SIM_PROGRAM_SRC) $(CANARY_LIB) $(wildcard core/*/*.h sim/*/*.h sim/*.h) sim/part.mk
+# Canaries: an engine with deliberate faults, of which each run has one. sim/test-rights fails if
+# one is not caught.
+$(B)/host/canary/rights.o: sim/canary.c $(sort $(wildcard core/rights/*.c)) $(wildcard core/*/*.h) sim/part.mk
 	@mkdir -p $(@D)
-	$(CC) $(CANARY_CFLAGS) -o $@ $(SIM_PROGRAM_SRC) $(CANARY_SRC) $(CANARY_LIB) -lsodium
+	$(CC) -std=gnu11 -O1 -fno-strict-aliasing -I$(top) -DRIGHTS_CANARIES -r -o $@ $(filter %.c,$^)
 
-$(B)/host/canary/explore-%: $(CANARY_SRC) $(CANARY_LIB) $(wildcard sim/explore/*.c core/*/*.h sim/*/*.h) sim/part.mk
-	@mkdir -p $(@D)
-	$(CC) $(CANARY_CFLAGS) $(SIM_WRAP) -o $@ $(sort $(wildcard sim/explore/*.c)) $(CANARY_SRC) \
-		$(CANARY_LIB) -lsodium
+CANARY_ENGINE := $(B)/host/canary/rights.o $(B)/host/sim/kernel.a $(B)/host/core/wire.a $(CANARY_LIB)
+
+$(B)/host/canary/sim: $(call sim_obj,$(SIM_WORLD_SRC)) $(CANARY_ENGINE)
+	$(CC) -o $@ $^ -lsodium
+
+$(B)/host/canary/explore: $(EXPLORE_OBJ) $(CANARY_ENGINE)
+	$(CC) $(SIM_WRAP) -o $@ $^ -lsodium
 
 # An engine whose counters start just before they wrap.
 $(B)/host/canary/sim-late: $(CANARY_SRC) $(SIM_PROGRAM_SRC) $(CANARY_LIB) $(wildcard core/*/*.h sim/*/*.h sim/*.h) sim/part.mk
@@ -120,8 +120,8 @@ $(B)/host/canary/explore-san: $(SIM_SAN_SRC) $(wildcard sim/explore/*.c core/*/*
 	$(CC) -std=gnu11 -O1 -g -fno-omit-frame-pointer -fsanitize=address,undefined \
 		-fno-sanitize-recover=all $(SIM_WRAP) -I$(top) -o $@ $(sort $(wildcard sim/explore/*.c)) $(SIM_SAN_SRC) -lsodium
 
-$(B)/host/tests/sim-rights: sim/test-rights $(B)/host/canary/explore-san $(B)/host/canary/sim-late $(B)/host/canary/sim-san $(foreach n,$(CANARIES),$(B)/host/canary/sim-$(n)) \
-		$(foreach n,$(EXPLORED_CANARIES),$(B)/host/canary/explore-$(n)) \
+$(B)/host/tests/sim-rights: sim/test-rights $(B)/host/canary/explore-san $(B)/host/canary/sim-late $(B)/host/canary/sim-san \
+		$(B)/host/canary/sim $(B)/host/canary/explore \
 		$(B)/host/bin/sim $(B)/host/bin/explore
 	@mkdir -p $(@D)
 	cp $< $@

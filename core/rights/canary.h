@@ -1,12 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Deliberate faults.  The simulator and the explorer must catch each of them. -DRIGHTS_CANARY=N
-   compiles one in; no product has any.  */
+/* Deliberate faults.  The simulator and the explorer must catch each of them. -DRIGHTS_CANARIES
+   compiles them in, and sim/canary.c chooses one at the start; no product has any.  */
 #ifndef DR_RIGHTS_CANARY_H
 #define DR_RIGHTS_CANARY_H
 
-#ifndef RIGHTS_CANARY
-#define RIGHTS_CANARY 0
-#endif
 enum canary {
   CANARY_RELEASE = 1, /* a release gives all references back, whatever it counts */
   CANARY_PIN,         /* a hand-off does not pin the import that it hands off */
@@ -16,8 +13,18 @@ enum canary {
   CANARY_SEND_ONCE,   /* a send-once right is lost when its holder's node dies */
   CANARY_SEAL,        /* all nodes know a port by one identity, so each can pose as its home node */
   CANARY_WAIT,        /* a message overtakes one that waits for a third node's answer */
-  CANARY_CRASH        /* a release of three or more references ends the process */
+  CANARY_CRASH,       /* a release of three or more references ends the process */
+  CANARY_NAME,        /* a known port gets a second proxy when another node names it */
+  CANARY_OWN_REQUEST, /* a moved port's own request keeps its old home node as a sender */
+  CANARY_DEATH,       /* the holders of a port are not told of its death */
+  CANARY_LEAK,        /* the record of a grant is never freed */
+  CANARY_SENDER       /* a message that outlives its session is delivered in nobody's name */
 };
-#define CANARY(which) (RIGHTS_CANARY == CANARY_##which)
+#ifdef RIGHTS_CANARIES
+extern enum canary rights_canary;
+#define CANARY(which) (rights_canary == CANARY_##which)
+#else
+#define CANARY(which) 0
+#endif
 
 #endif

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "core/rights/deliver.h"
 
+#include "core/rights/canary.h"
 #include "core/rights/ending.h"
 #include "core/rights/exports.h"
 #include "core/rights/proxy.h"
@@ -160,7 +161,8 @@ deliver_one (struct rights *r, struct port *port, struct message *m, struct righ
   a->ticket = m->ticket;
   a->message = &m->wire;
   a->source = m->source;
-  a->key = m->from;
+  if (!CANARY (SENDER) || session_find (r, m->source))
+    a->key = m->from;
   a->from_former_home = m->from_former_home;
   a->handle = port->handle;
   a->to.disposition = m->wire.used;

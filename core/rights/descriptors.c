@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "core/rights/descriptors.h"
 
+#include "core/rights/canary.h"
 #include "core/rights/ending.h"
 #include "core/rights/names.h"
 #include "core/rights/transit.h"
@@ -35,7 +36,7 @@ desc_resolve_name (struct rights *r, struct session *s, uint64_t handle,
       v->port = i->port;
       return DR_OK;
     }
-  port = once ? NULL : port_by_identity (r, identity);
+  port = once || CANARY (NAME) ? NULL : port_by_identity (r, identity);
   if (!port)
     port = port_make (r, identity, STATE_PROXY, once);
   if (!port)

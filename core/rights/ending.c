@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "core/rights/ending.h"
 
+#include "core/rights/canary.h"
 #include "core/rights/claims.h"
 #include "core/rights/exports.h"
 #include "core/rights/imports.h"
@@ -105,7 +106,7 @@ port_end (struct rights *r, struct port *port)
   dr_table_remove (&r->tokens, &port->by_token);
   dr_table_remove (&r->identities, &port->by_identity);
   LIST_EACH (e, &port->exports, struct export, in_port)
-    if (e->count && !e->told_dead)
+    if (e->count && !e->told_dead && !CANARY (DEATH))
       work_add (r, &e->work, EXPORT_DEAD);
   while (!list_empty (&port->claims))
     claim_set_port (CONTAINER (port->claims.next, struct claim, in_port), NULL);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "core/rights/grants.h"
 
+#include "core/rights/canary.h"
 #include "core/rights/exports.h"
 
 /* Counts one peer's pending claims that name one granter.  It exists while there are any.  */
@@ -34,7 +35,8 @@ grant_free (struct rights *r, struct grant *g)
     s->grants_count--;
   list_remove (&g->node);
   dr_table_remove (&r->grant_ids, &g->by_id);
-  FREE (r, g);
+  if (!CANARY (LEAK))
+    FREE (r, g);
 }
 
 /* Several nodes may claim the same hand-off.  All but one of them lie, or were lied to.  */

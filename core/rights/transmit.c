@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "core/rights/transmit.h"
 
+#include "core/rights/canary.h"
 #include "core/rights/descriptors.h"
 #include "core/rights/ending.h"
 #include "core/rights/proxy.h"
@@ -223,7 +224,7 @@ transmit_message (struct rights *r, uint32_t proxy, const struct wire_message *w
     {
       /* The notification for a request that we destroyed; see own_receive.  */
       port->unmade--;
-      port->onces -= port->onces > 0;
+      port->onces -= port->onces > 0 && !CANARY (OWN_REQUEST);
       if (w->body.buf)
         dr_buf_drop (w->body.buf);
       for (uint32_t i = 0; i < w->regions_count; i++)

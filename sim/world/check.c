@@ -149,6 +149,13 @@ return_visit (struct world *w, struct task *t, mk_name name, uint32_t type, uid 
                    to);
 }
 
+/* Returns the promise that is broken if the live port U looks dead.  */
+static const char *
+false_death (const struct world *w, uid u)
+{
+  return w->port[u].known ? "T2" : "R1";
+}
+
 static void
 rest_visit (struct world *w, struct task *t, mk_name name, uint32_t type, uid u, void *arg)
 {
@@ -160,7 +167,8 @@ rest_visit (struct world *w, struct task *t, mk_name name, uint32_t type, uid u,
     world_violate (w, "R5", "task %u: name %u still looks alive, but port %u is dead", t->number,
                    name, u);
   if (alive && !w->faults && (type & MK_TYPE_DEAD_NAME))
-    world_violate (w, "R1", "task %u: name %u is dead, but port %u lives", t->number, name, u);
+    world_violate (w, false_death (w, u), "task %u: name %u is dead, but port %u lives", t->number,
+                   name, u);
   if ((type & MK_TYPE_RECEIVE) && !(type & MK_TYPE_SEND) && w->port[u].requested
       && !anyone_has (w, u, MK_TYPE_SEND))
     {
@@ -242,7 +250,8 @@ check_at_rest (struct world *w)
   for (size_t u = 1; u < w->ports && !w->faults; u++)
     if (w->port[u].said_dead && !world_tainted (w, (uid)u)
         && anyone_has (w, (uid)u, MK_TYPE_RECEIVE))
-      world_violate (w, "R1", "a task got a dead right for the live port %zu", u);
+      world_violate (w, false_death (w, (uid)u), "a task got a dead right for the live port %zu",
+                     u);
   for (size_t i = 0; i < w->sents && !w->faults; i++)
     if (!w->sent[i].received && !w->sent[i].lost && !w->sent[i].doubtful && w->sent[i].sequence != 0
         && !w->sent[i].seen && !world_tainted (w, w->sent[i].destination)

@@ -14,6 +14,7 @@
 #define WORLD_TASKS_MAX 3u  /* on each node, besides its root task */
 #define WORLD_NAMES_MAX 64u /* names of one task; a task that runs out of them ends */
 #define WORLD_SESSIONS_MAX 24u
+#define WORLD_MET_MAX 32u
 #define WORLD_RIGHTS_MAX 3u /* in one message of a task */
 #define WORLD_WINDOW_MAX 4u /* messages; the largest window of any node */
 
@@ -101,9 +102,16 @@ struct flow
   uint32_t by_old_names; /* so many were sent before the task got its newest name for the port */
 };
 
+struct met
+{
+  uint64_t session;
+  unsigned peer;
+};
+
 struct world_node
 {
   struct node *node;
+  struct met met[WORLD_MET_MAX]; /* the peers of its newest sessions */
   uint64_t epoch;
   struct task root, task[WORLD_TASKS_MAX];
   uid root_uid;
@@ -183,6 +191,8 @@ world_turn (struct world *w, enum turn kind)
 
 /* world.c */
 void world_boot (struct world *, unsigned node);
+/* Records that the engine of NODE has a new session with PEER.  */
+void world_met (struct world *, unsigned node, uint64_t session, unsigned peer);
 /* The node loses its whole state and starts again.  */
 void world_crash (struct world *, unsigned node);
 /* Absorbs what the checkers remember: the messages sent and received, and the fate of each

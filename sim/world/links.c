@@ -276,6 +276,7 @@ session_up (struct world *w, unsigned i, unsigned peer, const struct link_event 
       link_close (w->links->node[i].link, e->peer, false, w->now);
       return;
     }
+  world_met (w, i, e->id, peer);
   struct link_end *other = &w->links->node[peer].end[i];
   e->up = true;
   e->number = event->session;

@@ -123,6 +123,7 @@ bring_up (struct world *w, struct session *s, unsigned end)
       w->unreachable = true;
     }
   s->known[end] = true;
+  world_met (w, s->node[end], s->id[end], s->node[1 - end]);
   world_trace (w, "node %u: session %llu with %u is up", s->node[end],
                (unsigned long long)s->number, s->node[1 - end]);
   node_run (self->node, w->now);

@@ -310,6 +310,8 @@ execute (struct node *node, const struct rights_action *action, uint64_t now)
       {
         struct delivery *d = calloc (1, sizeof *d), **p = &node->deliveries;
         dr_assert (d != NULL);
+        if (node->world.delivers != NULL)
+          node->world.delivers (node->world.ctx, node, action);
         d->action = *action;
         while (*p != NULL)
           p = &(*p)->next;

@@ -32,6 +32,8 @@ struct node_world
   void (*wrong) (void *ctx, struct node *, const char *what);
   void (*trace) (void *ctx, struct node *, const char *format, ...)
       __attribute__ ((format (printf, 3, 4)));
+  /* Shows each DELIVER action.  May be NULL.  */
+  void (*delivers) (void *ctx, struct node *, const struct rights_action *);
 };
 
 /* Creates a node with its kernel and engine.  WORLD is copied.  The netmsg task is the kernel's

@@ -89,7 +89,8 @@ dense_avoids (struct world *w, struct task *t, const struct mk_message *m)
   if (!w->options.dense)
     return false;
   for (size_t i = 0; i < m->rights; i++)
-    if (m->right[i].disposition == MK_MOVE_RECEIVE && dense_avoids_ring (w, t->names[m->right[i].name], u))
+    if (m->right[i].disposition == MK_MOVE_RECEIVE
+        && dense_avoids_ring (w, t->names[m->right[i].name], u))
       return true;
   return may_overtake (w, t, u);
 }

@@ -73,7 +73,8 @@ request_return (struct world *w, struct task *t, mk_name name, mk_name notify)
       = tasks_type (t, notify) & MK_TYPE_RECEIVE ? MK_MAKE_SEND_ONCE : MK_MOVE_SEND_ONCE;
   mk_name previous = MK_NULL;
   /* Two ports that go to each other would die as a ring, without a notification.  */
-  if (u == to || w->port[to].back_of != 0 || w->port[to].back_to == u || dense_avoids_ring (w, u, to))
+  if (u == to || w->port[to].back_of != 0 || w->port[to].back_to == u
+      || dense_avoids_ring (w, u, to))
     return;
   if (mk_request_notification (t->mk, name, MK_NOTIFY_PORT_DESTROYED, 0, notify, how, &previous)
       != MK_SUCCESS)

@@ -159,6 +159,24 @@ on_trace (void *ctx, struct node *node, const char *format, ...)
   world_trace (w, "node %u: netmsg: %s", index_of (w, node), text);
 }
 
+void
+world_met (struct world *w, unsigned node, uint64_t session, unsigned peer)
+{
+  w->node[node].met[session % WORLD_MET_MAX] = (struct met){ session, peer };
+}
+
+/* netmsg judges a message by the key of its sender, also after the session has ended.  */
+static void
+on_delivers (void *ctx, struct node *node, const struct rights_action *action)
+{
+  struct world *w = ctx;
+  unsigned i = index_of (w, node);
+  const struct met *met = &w->node[i].met[action->source % WORLD_MET_MAX];
+  if (action->source != 0 && met->session == action->source
+      && action->key.bytes[0] != met->peer + 1)
+    world_violate (w, "T1", "node %u delivers a message of node %u in another name", i, met->peer);
+}
+
 /* --- Nodes ------------------------------------------------------------------------ */
 
 static bool
@@ -178,7 +196,8 @@ world_boot (struct world *w, unsigned i)
 {
   struct world_node *n = &w->node[i];
   uint64_t epoch = n->epoch + 1;
-  struct node_world asks = { w, on_send, on_connect, on_root, on_root_came, on_wrong, on_trace };
+  struct node_world asks
+      = { w, on_send, on_connect, on_root, on_root_came, on_wrong, on_trace, on_delivers };
   struct rights_config config;
   rights_config_default (&config);
   config.key.bytes[0] = (uint8_t)(i + 1);
