@@ -162,6 +162,8 @@ rest_visit (struct world *w, struct task *t, mk_name name, uint32_t type, uid u,
   if (world_tainted (w, u) || t->doubtful[name]
       || (hostile_silent (w) && world_hostile (w, t->node)))
     return;
+  if (dense_has_lost_names (w) && (type & (MK_TYPE_SEND | MK_TYPE_RECEIVE)))
+    tasks_check_one_name (w, t, name);
   bool alive = anyone_has (w, u, MK_TYPE_RECEIVE);
   if (!alive && (type & (MK_TYPE_SEND | MK_TYPE_SEND_ONCE)))
     world_violate (w, "R5", "task %u: name %u still looks alive, but port %u is dead", t->number,

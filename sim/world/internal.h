@@ -279,6 +279,11 @@ bool tasks_drain (struct world *);
 /* Task T got NAME, a right to port UID.  ONCE: a send-once right.  DOUBTFUL: the hostile node may
    have named another port.  */
 void tasks_learn (struct world *, struct task *, mk_name, uid, bool once, bool doubtful);
+/* Checks that the task has no other name for the port of NAME (R2).  */
+void tasks_check_one_name (struct world *, struct task *, mk_name);
+/* Returns whether a name may have lost its route and not be dead yet, in a dense world.  Its port
+   can get a second name meanwhile (doc/limits.md).  So R2 is checked at rest.  */
+bool dense_has_lost_names (const struct world *);
 /* Cancels the port-destroyed request on NAME.  */
 void tasks_cancel_return (struct world *, struct task *, mk_name);
 /* Forgets names that no longer exist.  */

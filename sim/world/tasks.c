@@ -61,6 +61,18 @@ tasks_relay (struct world *w, struct task *t, mk_name name)
 }
 
 void
+tasks_check_one_name (struct world *w, struct task *t, mk_name name)
+{
+  uid u = t->names[name];
+  for (mk_name other = 1; other < WORLD_NAMES_MAX; other++)
+    if (other != name && t->names[other] == u && !t->doubtful[other]
+        && (tasks_type (t, other) & (MK_TYPE_SEND | MK_TYPE_RECEIVE))
+        && tasks_relay (w, t, other) == tasks_relay (w, t, name))
+      world_violate (w, "R2", "task %u: port %u has the names %u and %u", t->number, u, other,
+                     name);
+}
+
+void
 tasks_learn (struct world *w, struct task *t, mk_name name, uid u, bool once, bool doubtful)
 {
   if (name >= WORLD_NAMES_MAX)
@@ -87,14 +99,8 @@ tasks_learn (struct world *w, struct task *t, mk_name name, uid u, bool once, bo
     dense_note_new_name (w, t, u);
   t->names[name] = u;
   t->doubtful[name] = false;
-  if (once)
-    return;
-  for (mk_name other = 1; other < WORLD_NAMES_MAX; other++)
-    if (other != name && t->names[other] == u && !t->doubtful[other]
-        && (tasks_type (t, other) & (MK_TYPE_SEND | MK_TYPE_RECEIVE))
-        && tasks_relay (w, t, other) == tasks_relay (w, t, name))
-      world_violate (w, "R2", "task %u: port %u has the names %u and %u", t->number, u, other,
-                     name);
+  if (!once && !dense_has_lost_names (w))
+    tasks_check_one_name (w, t, name);
 }
 
 void

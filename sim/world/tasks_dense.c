@@ -100,3 +100,9 @@ dense_lost_order (const struct world *w, const struct sent *s)
 {
   return w->options.dense && w->port[s->destination].moves > 0 && (w->faults || s->relay != 0);
 }
+
+bool
+dense_has_lost_names (const struct world *w)
+{
+  return w->options.dense && w->faults;
+}
