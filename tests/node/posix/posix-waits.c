@@ -180,12 +180,45 @@ test_queue_limit (void)
   check (queued == limit.rlim_cur, "as many signals wait as the limit tells", "%u", queued);
 }
 
+/* The waiter must not sleep for ever when the mutex's memory is gone.  */
+static void
+test_lost_mutex (void)
+{
+  int fd = memfd_create ("mutex", 0), status = 0;
+  pthread_mutexattr_t attributes;
+  pthread_mutex_t *mutex;
+  pid_t waiter;
+
+  ftruncate (fd, sizeof *mutex);
+  mutex = mmap (NULL, sizeof *mutex, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
+  pthread_mutexattr_init (&attributes);
+  pthread_mutexattr_setpshared (&attributes, PTHREAD_PROCESS_SHARED);
+  pthread_mutexattr_setprotocol (&attributes, PTHREAD_PRIO_INHERIT);
+  pthread_mutex_init (mutex, &attributes);
+  if ((waiter = fork ()) == 0)
+    _exit (pthread_mutex_lock (mutex));
+  waitpid (waiter, NULL, 0);
+  if ((waiter = fork ()) == 0)
+    {
+      alarm (20);
+      _exit (pthread_mutex_lock (mutex));
+    }
+  usleep (SETTLE_US);
+  ftruncate (fd, 0);
+  waitpid (waiter, &status, 0);
+  check (WIFSIGNALED (status) && WTERMSIG (status) == SIGBUS, "a waiter for a lost mutex faults",
+         "status %#x", status);
+  munmap (mutex, sizeof *mutex);
+  close (fd);
+}
+
 int
 main (void)
 {
   test_temporary_mask ();
   test_disabled_cancellation ();
   test_dead_owner ();
+  test_lost_mutex ();
   test_stopped_waiter ();
   test_copied_word ();
   test_far_timer ();
