@@ -167,7 +167,8 @@ map_object (unsigned long address, size_t size, int prot, int flags, int fd, lon
   return result;
 }
 
-/* Maps a private copy of a file whose server has no memory object.  */
+/* Maps a private copy of a file whose server has no memory object.  A shared mapping is refused: a
+   copy would not follow the file.  */
 static long
 map_by_reading (unsigned long address, size_t size, int prot, int flags, int fd, long offset)
 {
@@ -216,9 +217,8 @@ sys_mmap (void *hint, size_t length, int prot, int flags, int fd, long offset)
   bool unsupported = result == -ENODEV || result == -EOPNOTSUPP || result == -ENOSYS;
   if (unsupported && is_zero_device (fd))
     return map_anonymous (address, size, prot, flags | MAP_ANONYMOUS);
-  if (unsupported && !(flags & MAP_SHARED && prot & PROT_WRITE)
-      && sys_lseek (fd, 0, SEEK_CUR) != -ESPIPE)
-    return map_by_reading (address, size, prot, (flags & ~MAP_SHARED) | MAP_PRIVATE, fd, offset);
+  if (unsupported && !(flags & MAP_SHARED) && sys_lseek (fd, 0, SEEK_CUR) != -ESPIPE)
+    return map_by_reading (address, size, prot, flags, fd, offset);
   return unsupported ? -ENODEV : result;
 }
 

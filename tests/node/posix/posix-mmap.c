@@ -358,6 +358,10 @@ test_refusals (void)
          "mmap-of-a-pipe", "errno %d", errno);
   close (ends[0]);
   close (ends[1]);
+  ends[0] = open ("/dev/urandom", O_RDONLY);
+  check (mmap (NULL, PAGE, PROT_READ, MAP_SHARED, ends[0], 0) == MAP_FAILED && errno == ENODEV,
+         "a-shared-mapping-is-no-copy", "errno %d", errno);
+  close (ends[0]);
   check (mlock (pages, 3 * PAGE) == 0, "mlock", "errno %d", errno);
   munmap ((char *)pages + PAGE, PAGE);
   errno = 0;
