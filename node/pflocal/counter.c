@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 static int64_t
 clock_ns (clockid_t clock)
@@ -25,6 +26,13 @@ counter_make (int kind)
   return counter;
 }
 
+/* Returns the time LATER_NS after NS, at most HURD_NEVER_NS.  */
+static int64_t
+time_after (int64_t ns, int64_t later_ns)
+{
+  return ns + MIN (later_ns, HURD_NEVER_NS - ns);
+}
+
 /* Adds 1 for each time that the timer has rung.  */
 static void
 ring (struct counter *counter)
@@ -35,7 +43,8 @@ ring (struct counter *counter)
   int64_t times = counter->interval_ns ? 1 + late / counter->interval_ns : 1;
   counter->value += (uint64_t)times;
   counter->touched = true;
-  counter->next_ns = counter->interval_ns ? counter->next_ns + times * counter->interval_ns : 0;
+  int64_t last = counter->next_ns + (times - 1) * counter->interval_ns;
+  counter->next_ns = counter->interval_ns ? time_after (last, counter->interval_ns) : 0;
 }
 
 bool
@@ -79,23 +88,30 @@ counter_left_ns (const struct counter *counter)
   return left < 0 ? 0 : left;
 }
 
-/* Sums of such times do not overflow.  */
+/* Returns when TIMER first rings, on this machine's CLOCK.  A time before that clock's start counts
+   as its first moment.  */
 static int64_t
-at_most_never (int64_t ns)
+first_ring_ns (const struct hurd_timer *timer, clockid_t clock)
 {
-  return ns < INT64_MAX / 4 ? ns : INT64_MAX / 4;
+  int64_t callers_now = clock == CLOCK_REALTIME ? timer->date_ns : timer->uptime_ns;
+  if (!timer->is_absolute)
+    return time_after (clock_ns (clock), timer->first_ns);
+  if (!callers_now)
+    return MIN (timer->first_ns, HURD_NEVER_NS);
+  int64_t ns = time_after (clock_ns (clock), timer->first_ns - callers_now);
+  return MAX (ns, 1);
 }
 
 int
 counter_set_timer (struct counter *counter, const struct hurd_timer *timer)
 {
-  if (!counter->is_timer || timer->first_ns < 0 || timer->interval_ns < 0)
+  if (!counter->is_timer || timer->first_ns < 0 || timer->interval_ns < 0 || timer->uptime_ns < 0
+      || timer->date_ns < 0)
     return EINVAL;
   counter->clock = counter->takes_dates && timer->is_absolute ? CLOCK_REALTIME : CLOCK_MONOTONIC;
-  int64_t now = timer->is_absolute ? 0 : clock_ns (counter->clock);
   counter->value = 0;
-  counter->interval_ns = at_most_never (timer->interval_ns);
-  counter->next_ns = timer->first_ns ? now + at_most_never (timer->first_ns) : 0;
+  counter->interval_ns = MIN (timer->interval_ns, HURD_NEVER_NS);
+  counter->next_ns = timer->first_ns ? first_ring_ns (timer, counter->clock) : 0;
   return 0;
 }
 

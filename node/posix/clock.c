@@ -5,33 +5,50 @@
 #include <time.h>
 #include <sys/time.h>
 #include <hurd.h>
+#include <hurd_abi.h>
 #include <mach/mach_host.h>
 #include "posix.h"
 
 enum { LOOK_MS_MAX = 1000 };
 
+/* The clock cannot be set to the year 2200 or later, so it never reaches HURD_NEVER_NS.  */
+#define DATE_END_S 7258118400
+
 long
 posix_timespec_ns (const struct timespec *time)
 {
-  return time->tv_sec >= POSIX_NEVER_NS / NS_PER_SECOND
-             ? POSIX_NEVER_NS
+  return time->tv_sec >= HURD_NEVER_NS / NS_PER_SECOND
+             ? HURD_NEVER_NS
              : time->tv_sec * NS_PER_SECOND + time->tv_nsec;
 }
 
-static long
-clock_ns (int clock)
+int
+posix_plain_clock (int clock)
 {
   switch (clock)
     {
     case CLOCK_REALTIME:
     case CLOCK_REALTIME_COARSE:
-      return posix_realtime_ns ();
+    case CLOCK_REALTIME_ALARM:
+    case CLOCK_TAI: /* as on a Linux that nobody has told of leap seconds */
+      return CLOCK_REALTIME;
     case CLOCK_MONOTONIC:
     case CLOCK_MONOTONIC_RAW:
     case CLOCK_MONOTONIC_COARSE:
     case CLOCK_BOOTTIME:
-      return posix_monotonic_ns ();
+    case CLOCK_BOOTTIME_ALARM:
+      return CLOCK_MONOTONIC;
     }
+  return clock;
+}
+
+static long
+clock_ns (int clock)
+{
+  if (posix_plain_clock (clock) == CLOCK_REALTIME)
+    return posix_realtime_ns ();
+  if (posix_plain_clock (clock) == CLOCK_MONOTONIC)
+    return posix_monotonic_ns ();
   return posix_processor_clock_ns (clock);
 }
 
@@ -55,7 +72,8 @@ sys_clock_getres (int clock, struct timespec *out)
   return 0;
 }
 
-/* Any process may set the clock: the process server gives the host's privileged port to each.  */
+/* Any process on its home node may set the clock: the process server gives it the host's privileged
+   port.  */
 long
 sys_clock_settime (int clock, const struct timespec *time)
 {
@@ -63,7 +81,7 @@ sys_clock_settime (int clock, const struct timespec *time)
   mach_port_t host;
   int error;
 
-  if (clock != CLOCK_REALTIME || !posix_is_time (time))
+  if (clock != CLOCK_REALTIME || !posix_is_time (time) || time->tv_sec >= DATE_END_S)
     return -EINVAL;
   if (get_privileged_ports (&host, NULL))
     return -EPERM;
@@ -118,7 +136,7 @@ sys_clock_nanosleep (int clock, int flags, const struct timespec *time, struct t
   long ns = posix_timespec_ns (time);
   if (flags & TIMER_ABSTIME)
     return sleep_until (clock, ns);
-  if (clock == CLOCK_REALTIME)
+  if (posix_plain_clock (clock) == CLOCK_REALTIME)
     clock = CLOCK_MONOTONIC;
   long until = clock_ns (clock) + ns, result = sleep_until (clock, until);
   if (result && remaining)

@@ -146,8 +146,9 @@ void *posix_shared_page (size_t bytes);
 /* Returns culled_ns of machine_page.h, or 0 if the process has no shared page.  */
 long posix_culled_ns (void);
 /* ---- clock.c */
-/* Later than any clock gets.  Two of them can be added without overflow.  */
-#define POSIX_NEVER_NS (LONG_MAX / 2)
+/* Returns the clock that always shows the same time as CLOCK: CLOCK_REALTIME, CLOCK_MONOTONIC, or
+   else CLOCK itself.  */
+int posix_plain_clock (int clock);
 /* Tells whether TIME is not negative, and has less than a second of nanoseconds.  */
 static inline bool
 posix_is_time (const struct timespec *time)
@@ -155,7 +156,7 @@ posix_is_time (const struct timespec *time)
   return time->tv_sec >= 0 && time->tv_nsec >= 0 && time->tv_nsec < NS_PER_SECOND;
 }
 
-/* Converts TIME, which is not negative, to nanoseconds; at most POSIX_NEVER_NS.  */
+/* Converts TIME, which is not negative, to nanoseconds; at most HURD_NEVER_NS.  */
 long posix_timespec_ns (const struct timespec *time);
 /* Waits until posix_monotonic_ns() is at least UNTIL_NS.  Returns 0 or -EINTR.  */
 long posix_sleep_until (long until_ns);

@@ -8,6 +8,7 @@
 #include "usage.h"
 #include <limits.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/time.h>
 #include <time.h>
 
@@ -102,8 +103,9 @@ expire (struct timer *timer, long now, siginfo_t *info)
 {
   int id = timer - timers;
   long times = timer->interval_ns ? 1 + (now - timer->next_ns) / timer->interval_ns : 1;
+  long last = timer->next_ns + (times - 1) * timer->interval_ns;
 
-  set_next (timer, timer->interval_ns ? timer->next_ns + times * timer->interval_ns : 0);
+  set_next (timer, timer->interval_ns ? last + MIN (timer->interval_ns, HURD_NEVER_NS - last) : 0);
   if (times > INT_MAX)
     times = (long)INT_MAX + 1; /* the first one is no overrun */
   memset (info, 0, sizeof *info);
@@ -202,8 +204,8 @@ sys_timer_create (int clock, const struct kernel_sigevent *event, int *id)
       {
         timers[i] = (struct timer){
           .in_use = true,
-          .clock = clock,
-          .runs_on = clock,
+          .clock = posix_plain_clock (clock),
+          .runs_on = posix_plain_clock (clock),
           .thread = thread,
           .event = event ? *event
                          : (struct kernel_sigevent){ { .sival_int = i }, SIGALRM, SIGEV_SIGNAL, 0 },
@@ -276,20 +278,11 @@ sys_timer_gettime (int id, struct itimerspec *value)
   return 0;
 }
 
-/* Converts TIME.  A very long time becomes one that does not overflow when it is added.  */
-static long
-ns_of (const struct timespec *time)
-{
-  return time->tv_sec >= LONG_MAX / NS_PER_SECOND / 2
-             ? LONG_MAX / 2
-             : time->tv_sec * NS_PER_SECOND + time->tv_nsec;
-}
-
 long
 sys_timer_settime (int id, int flags, const struct itimerspec *new, struct itimerspec *old)
 {
   struct timer *timer;
-  long next = ns_of (&new->it_value);
+  long next = posix_timespec_ns (&new->it_value);
 
   if (!posix_is_time (&new->it_value) || !posix_is_time (&new->it_interval))
     return -EINVAL;
@@ -298,7 +291,7 @@ sys_timer_settime (int id, int flags, const struct itimerspec *new, struct itime
     return -EINVAL;
   if (old)
     *old = (struct itimerspec){ timespec_of (timer->interval_ns), timespec_of (left_ns (timer)) };
-  timer->interval_ns = ns_of (&new->it_interval);
+  timer->interval_ns = posix_timespec_ns (&new->it_interval);
   timer->overrun = 0;
   timer->runs_on
       = timer->clock == CLOCK_REALTIME && !(flags & TIMER_ABSTIME) ? CLOCK_MONOTONIC : timer->clock;
@@ -352,13 +345,15 @@ sys_setitimer (int which, const struct itimerval *new, struct itimerval *old)
     return -EINVAL;
   if (old)
     sys_getitimer (which, old);
-  next_ns = ns_of (&next) ? ns_of (&next) + now_ns (interval_timers[which].clock) : 0;
+  next_ns = posix_timespec_ns (&next)
+                ? posix_timespec_ns (&next) + now_ns (interval_timers[which].clock)
+                : 0;
   timer = &timers[which];
   posix_lock (&signal_state.lock);
   timer->clock = timer->runs_on = interval_timers[which].clock;
   timer->event
       = (struct kernel_sigevent){ .signal = interval_timers[which].signal, .notify = SIGEV_SIGNAL };
-  timer->interval_ns = ns_of (&interval);
+  timer->interval_ns = posix_timespec_ns (&interval);
   set_next (timer, next_ns);
   posix_unlock (&signal_state.lock);
   signal_thread_wake ();

@@ -69,6 +69,8 @@ equal "... and does not call a node with 80 programs silent" 'listed 0' \
 	awk '$7 == "node2" && $1 < 200000 { listed++ } /does not answer/ { silent++ }
 		END { print (listed >= 80 ? "listed" : "only " listed + 0), silent + 0 }')"
 
+equal "an inherited timer takes a time by the clock of the program's node" '60 60' \
+	"$(on 1 'c=/tests/posix-clocks; $c give on node2 $c take' | xargs)"
 robust='/tests/cluster/robust /n/node1/tmp/mutex'
 on 1 "on node2 $robust hold >/tmp/owner & until [ -s /tmp/owner ]; do sleep 0.1; done" || bail_out "node 2 locks a mutex"
 equal "a robust mutex excludes a process with another home" 'Operation timed out' "$(on 2 "$robust 1")"

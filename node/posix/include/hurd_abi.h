@@ -407,7 +407,11 @@ struct hurd_timer
 {
   int64_t first_ns, interval_ns; /* FIRST_NS 0: stopped */
   int64_t is_absolute;           /* FIRST_NS is a time of the clock, and not from now on */
+  /* The caller's clocks, if the server may run on another machine; otherwise 0.  */
+  int64_t uptime_ns, date_ns;
 };
+/* A time in the year 2223, which no clock reaches.  An uptime can be added without overflow.  */
+#define HURD_NEVER_NS 8000000000000000000
 
 #define HURD_MSG_OOB 0x0001
 #define HURD_MSG_PEEK 0x0002

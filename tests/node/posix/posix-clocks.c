@@ -1,13 +1,20 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests clocks.  No process tells an earlier time than any process has told before, and a wait does
-   not end too soon.  With an argument this program is the child of a test.  */
+   not end too soon.  With arguments this program is a helper:
+
+   posix-clocks child: the child of the second test.
+   posix-clocks fine page|calls: reads the clock of a kernel that tells the time between ticks.
+   posix-clocks give PROGRAM...: runs PROGRAM with two timers, while the clock is an hour ahead.
+   posix-clocks take: sets those timers for an hour later, and prints their minutes.  */
 #include <errno.h>
 #include <hurd.h>
 #include <hurd/io.h>
 #include <mach/mach_host.h>
 #include <pthread.h>
 #include <semaphore.h>
+#include <signal.h>
 #include <stdint.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -24,8 +31,10 @@ enum {
   EXCHANGES = 200,
   WAITS = 8,
   WAIT_NS = 23000000,
+  MINUTE = 60,
   HOUR = 3600,
-  FINE_ANSWERS_MAX = 100
+  FINE_ANSWERS_MAX = 100,
+  GIVEN_TIMER = 10 /* plus the number of its clock */
 };
 
 static struct timespec
@@ -185,7 +194,7 @@ test_wait (const char *name, clockid_t clock, int (*wait_until) (const struct ti
 }
 
 static void
-move_clock (int seconds)
+move_clock (long seconds)
 {
   struct timespec time = now (CLOCK_REALTIME);
 
@@ -233,6 +242,67 @@ test_moved_wait (const char *name, int (*wait_until) (const struct timespec *), 
          "it ended early");
   pthread_join (thread, NULL);
   move_clock (-move_s);
+}
+
+static int
+wait_signal_timer (const struct timespec *until)
+{
+  struct sigevent event = { .sigev_notify = SIGEV_SIGNAL, .sigev_signo = SIGUSR1 };
+  sigset_t set;
+  timer_t timer;
+
+  sigemptyset (&set);
+  sigaddset (&set, SIGUSR1);
+  sigprocmask (SIG_BLOCK, &set, NULL);
+  if (timer_create (CLOCK_TAI, &event, &timer)
+      || timer_settime (timer, TIMER_ABSTIME, &(struct itimerspec){ *until, *until }, NULL))
+    return -1;
+  sigwaitinfo (&set, NULL);
+  return timer_delete (timer);
+}
+
+static void
+test_far_future (void)
+{
+  const struct timespec year_2199 = { 7226582400 }, year_2300 = { 10413792000 };
+  long ahead_s = year_2199.tv_sec - now (CLOCK_REALTIME).tv_sec;
+
+  move_clock (ahead_s);
+  test_wait ("sleep-in-2199", CLOCK_REALTIME, sleep_time_of_day);
+  test_wait ("semaphore-in-2199", CLOCK_REALTIME, wait_semaphore);
+  test_wait ("timerfd-in-2199", CLOCK_REALTIME, wait_timer);
+  test_wait ("timer-in-2199", CLOCK_REALTIME, wait_signal_timer);
+  check (clock_settime (CLOCK_REALTIME, &year_2300) < 0 && errno == EINVAL, "no-clock-for-2300",
+         "it was set");
+  move_clock (-ahead_s);
+}
+
+static int
+give_timers (char **program)
+{
+  for (int clock = CLOCK_REALTIME; clock <= CLOCK_MONOTONIC; clock++)
+    dup2 (timerfd_create (clock, 0), GIVEN_TIMER + clock);
+  move_clock (HOUR);
+  if (fork () == 0)
+    _exit (execvp (program[0], program));
+  wait (NULL);
+  move_clock (-HOUR);
+  return 0;
+}
+
+static int
+take_timers (void)
+{
+  for (int clock = CLOCK_REALTIME; clock <= CLOCK_MONOTONIC; clock++)
+    {
+      struct itimerspec time = { .it_value = now (clock) };
+
+      time.it_value.tv_sec += HOUR;
+      if (timerfd_settime (GIVEN_TIMER + clock, TFD_TIMER_ABSTIME, &time, NULL) == 0
+          && timerfd_gettime (GIVEN_TIMER + clock, &time) == 0)
+        printf ("%ld\n", (time.it_value.tv_sec + MINUTE / 2) / MINUTE);
+    }
+  return 0;
 }
 
 /* Tells whether a mapping of OBJECT can be made writable.  */
@@ -293,9 +363,10 @@ int
 main (int argc, char **argv)
 {
   if (argc > 2)
-    return read_fine_clock (strcmp (argv[2], "page") == 0);
+    return strcmp (argv[1], "give") == 0 ? give_timers (argv + 2)
+                                         : read_fine_clock (strcmp (argv[2], "page") == 0);
   if (argc > 1)
-    return answer_times ();
+    return strcmp (argv[1], "take") == 0 ? take_timers () : answer_times ();
   alarm (120);
   sem_init (&semaphore, 0, 0);
   pthread_mutex_lock (&taken);
@@ -314,5 +385,6 @@ main (int argc, char **argv)
   test_moved_wait ("semaphore-follows-the-clock-back", wait_semaphore, 1, -1);
   test_moved_wait ("condition-follows-the-clock-forward", wait_condition, HOUR, HOUR);
   test_moved_wait ("timerfd-follows-the-clock-forward", wait_timer, HOUR, HOUR);
+  test_far_future ();
   return check_result ("posix-clocks");
 }
