@@ -119,13 +119,12 @@ to_marks (void *context, const char *bytes, size_t count)
   marks_feed (&c->marks, bytes, count);
 }
 
-/* A line of the kernel is not the command's output, but may tell why the command fails. The kernel's
-   report of an interrupt never does: it comes once after each boot.  */
+/* A line of the kernel is not the command's output, but may tell why the command fails.  */
 static void
 show_kernel_line (void *context, const char *line, size_t count)
 {
   struct console *c = context;
-  if (c->marks.state == MARKS_OUTPUT && !memmem (line, count, "intnull(", strlen ("intnull(")))
+  if (c->marks.state == MARKS_OUTPUT)
     fprintf (stderr, "%.*s\n", (int)count, line);
 }
 
@@ -366,8 +365,8 @@ usage (FILE *out)
       "       conctl SOCKET attach\n"
       "run     run a command in a subshell on the node, without input.  conctl prints its output\n"
       "        at once and exits with its status, or with 124 if the time is over, 125 if the\n"
-      "        node has ended or is not up, 126 if the console is in use.  Messages of init\n"
-      "        and other servers on the kernel's console go to standard error\n"
+      "        node has ended or is not up, 126 if the console is in use.  Lines that\n"
+      "        init, tmpfs and inet have the kernel print go to standard error\n"
       "wait    wait until a shell answers on the console\n"
       "attach  use the console by hand; ^] leaves\n",
       out);

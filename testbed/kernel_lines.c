@@ -1,12 +1,17 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tells the kernel's lines on a console from the terminal's.  */
+#define _GNU_SOURCE
 #include "kernel_lines.h"
 
 #include <stdbool.h>
 #include <string.h>
 
-/* The kernel reports an interrupt that nobody handles. The others call mach_print.  */
-static const char *const beginnings[] = { "intnull(", "init: ", "tmpfs: ", "inet: " };
+/* The kernel reports an interrupt that nobody handles, once after each boot.  */
+#define INTERRUPT "intnull("
+#define INTERRUPT_END ")\r\n\r"
+
+/* The servers among these call mach_print.  */
+static const char *const beginnings[] = { INTERRUPT, "init: ", "tmpfs: ", "inet: " };
 
 enum { END_BYTES = 3 }; /* CR LF CR */
 
@@ -27,6 +32,16 @@ drop (struct kernel_lines *k, size_t count)
 {
   k->held_count -= count;
   memmove (k->held, k->held + count, k->held_count);
+}
+
+/* Removes the report of an interrupt as soon as it is complete. It can lie inside any other line.  */
+static void
+drop_interrupt (struct kernel_lines *k)
+{
+  const char *report = memmem (k->held, k->held_count, INTERRUPT, strlen (INTERRUPT));
+  size_t end = strlen (INTERRUPT_END);
+  if (report && !memcmp (k->held + k->held_count - end, INTERRUPT_END, end))
+    k->held_count = report - k->held;
 }
 
 /* Passes on the first held byte, or the kernel's line that it begins. Returns false if only later
@@ -61,6 +76,7 @@ kernel_lines_feed (struct kernel_lines *k, const char *bytes, size_t count)
   for (size_t i = 0; i < count; i++)
     {
       k->held[k->held_count++] = bytes[i];
+      drop_interrupt (k);
       while (k->held_count > 0 && pass_first (k))
         ;
     }

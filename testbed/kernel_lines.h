@@ -3,7 +3,8 @@
 
    The kernel prints past the terminal server, for itself and for init and other servers. Such a
    line can come at any moment, even in the middle of a command's line or of a mark. It has a known
-   beginning, and ends with CR LF CR. The terminal server ends a line with CR LF.  */
+   beginning, and ends with CR LF CR. The terminal server ends a line with CR LF. The kernel's
+   report of an unhandled interrupt tells a user nothing, and is dropped.  */
 #ifndef DROVE_TESTBED_KERNEL_LINES_H
 #define DROVE_TESTBED_KERNEL_LINES_H
 

@@ -61,7 +61,20 @@ a_kernel_line_can_come_anywhere (void **state)
 static void
 kernel_lines_follow_each_other (void **state)
 {
-  check ("aintnull(15)\r\n\rtmpfs: late\r\n\r\r\n", "a\r\n", "intnull(15)|tmpfs: late|");
+  check ("ainit: one\r\n\rtmpfs: two\r\n\r\r\n", "a\r\n", "init: one|tmpfs: two|");
+}
+
+static void
+an_interrupt_leaves_no_trace (void **state)
+{
+  static const char text[] = "tmpfs: no size\r\nok 1\r\n\r\n@";
+  for (int at = 0; text[at]; at++)
+    {
+      char input[TEXT_BYTES];
+      snprintf (input, sizeof input, "%.*sintnull(15)\r\n\r%s", at, text, text + at);
+      check (input, text, "");
+    }
+  check ("init: enintnull(15)\r\n\rded\r\n\r#", "#", "init: ended|");
 }
 
 static void
@@ -95,6 +108,7 @@ main (void)
   const struct CMUnitTest tests[] = {
     cmocka_unit_test (a_kernel_line_can_come_anywhere),
     cmocka_unit_test (kernel_lines_follow_each_other),
+    cmocka_unit_test (an_interrupt_leaves_no_trace),
     cmocka_unit_test (a_program_may_begin_a_line_as_the_kernel_does),
     cmocka_unit_test (a_long_line_is_not_held),
   };
