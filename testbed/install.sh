@@ -3,7 +3,7 @@
 # Installs packages, fetches sources and builds. Sourced after progress.sh.
 
 target_packages='gnumach-image-1.8-amd64-up gnumach-dev mig-x86-64-gnu'
-target_sources='musl lwip libsodium dash busybox sqlite3 lua5.4 zlib'
+target_sources='musl lwip libsodium dash busybox sqlite3 lua5.4 zlib make tcc binutils'
 
 # Only one make at a time may run in this tree.
 locked_make() { flock -w 600 "$B/.lock" make -j"$(nproc)" "$@"; }

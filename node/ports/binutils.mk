@@ -6,7 +6,7 @@ binutils_tree := $(B)/node/binutils
 binutils_source := $(abspath $(B)/src/binutils)
 binutils_log = >>$(abspath $(binutils_tree))/build.log 2>&1 || { tail -20 $(abspath $(binutils_tree))/build.log >&2; exit 1; }
 # Debian has patched arlex.l. The unpatched scanner is good enough, and needs no flex.
-binutils_make_options := MAKEINFO=true -o $(binutils_source)/binutils/arlex.l
+binutils_make_options = CC=$(abspath $(NODE_CC)) MAKEINFO=true -o $(binutils_source)/binutils/arlex.l
 
 # Compiled here, and linked by a rule of its own: libc changes more often than binutils.
 $(binutils_tree)/.compiled: $(B)/src/.binutils node/ports/binutils.mk $(NODE_HEADERS) | $(NODE_LIBC)
