@@ -73,7 +73,7 @@ bool export_credit_is_urgent (const struct rights *r, const struct export *e);
 /* Keeps a frame of the peer until a third node has answered, with a reference of its own.  Returns
    DR_NO_MEMORY if it cannot.  */
 enum dr_status export_defer_frame (struct rights *r, struct export *e, struct dr_buf *frame);
-/* Has all such frames decoded again that wait at PORT.  */
+/* Wakes all frames that wait at PORT, so that they are decoded again.  */
 void exports_wake_deferred (struct rights *r, const struct port *port);
 /* Puts H into the backlog of S, or takes it out.  */
 void deferred_count (struct rights *r, struct session *s, struct deferred *h, bool counted);

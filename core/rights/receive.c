@@ -239,7 +239,7 @@ note_carrier (struct arrival *v, struct port *port)
 {
   if (port->arriving)
     arrival_refuse (v->r, port);
-  transit_end (v->r, port); /* it needs the old carrier */
+  transit_end (v->r, port); /* wakes the frames at the old carrier */
   port->carrier = (v->dead ? v->dead : v->dest)->handle;
   port->brought_by = v->m;
 }

@@ -17,9 +17,10 @@ void transit_send (struct port *port, struct session *s);
 void transit_end (struct rights *r, struct port *port);
 /* Begins the arrival of the port's receive right, which a message brings.  */
 void transit_arrive (struct rights *r, struct port *port);
-/* Returns whether a frame of S to the handle AT must wait, because it brings back the receive right
-   before the node to which we sent it has said ACCEPT.  Only that gives us the route on which a
-   marker finds a forgery.  transit_end wakes the frame.  Frames wait at one handle only.  */
+/* Returns whether a frame of S to the handle AT must wait for an ACCEPT.  The frame brings back a
+   receive right that we have sent to another node.  That node's ACCEPT gives us a route, and our
+   marker needs the route to find a forgery.  transit_end wakes the frame.  Frames wait at one
+   handle only.  */
 bool transit_back_early (struct port *port, const struct session *s, uint64_t at);
 /* Returns whether the arriving receive right may be a forgery.  That is so if it has not come from
    the node on our route, and our marker is still under way.  */

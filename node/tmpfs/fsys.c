@@ -66,8 +66,9 @@ option_take_size (const char *number)
   uint64_t largest = largest_size ();
   bytes = MIN (bytes, largest);
   server.bytes_max = bytes;
+  /* The new table of promises is made before the old one is freed.  */
   heap.max = MAX (heap.max, bytes);
-  cache_follow_size (); /* it needs room before it frees some */
+  cache_follow_size ();
   server.store.pool.pages_max = bytes / TMPFS_PAGE_BYTES;
   heap.max = bytes;
   heap.reserve = bytes / TMPFS_RESERVE_PART;
