@@ -12,7 +12,8 @@
 #include "core/cache/promise_types.h"
 #include "start_translator.h"
 
-enum { WAIT_MS = 10000, ITEMS_MAX = 8, ANSWER_BYTES = 32 << 10, DIR_MKDIR = 20020 };
+enum { WAIT_MS = 10000, PAUSE_MS = 20 };
+enum { ITEMS_MAX = 8, ANSWER_BYTES = 32 << 10, DIR_MKDIR = 20020 };
 enum { ITEM_PORT = 1, ITEM_GRANTED = 7 }; /* in the answer to promise_lookup */
 enum { READER_OPENS = 300, READER_NAMES = 1000 };
 
@@ -166,6 +167,22 @@ used_percent (void)
   return 100 - disk.f_bfree * 100 / disk.f_blocks;
 }
 
+/* Waits until the cache NUMBER gets a promise for NAME.  For a moment after a change, the server
+   gives none.  */
+static bool
+await_promise (struct item number, const char *name)
+{
+  for (int ms = 0; ms < WAIT_MS; ms += PAUSE_MS)
+    {
+      ask_for (number, name);
+      mach_port_deallocate (mach_task_self (), message.items[ITEM_PORT].value);
+      if ((int)message.items[ITEM_GRANTED].value)
+        return true;
+      usleep (PAUSE_MS * 1000);
+    }
+  return false;
+}
+
 /* Like netmsg, the cache keeps a file open only if it is promised.  */
 static void
 test_reader (void)
@@ -178,6 +195,8 @@ test_reader (void)
   CHECK_OK ("a small file system gets a cache",
             fsys_set_options (second_control, size, sizeof size, 0) ?: begin_cache (3));
   struct item number = message.items[1];
+  CHECK ("... and gives it promises",
+         await_promise (number, "empty") && await_promise (number, "none"));
   for (int i = 0; i < READER_OPENS && ask_for (number, "empty") == 0; i++)
     if ((int)message.items[ITEM_GRANTED].value)
       kept[count++] = message.items[ITEM_PORT].value;
