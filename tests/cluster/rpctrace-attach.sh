@@ -1,12 +1,12 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# rpctrace attaches to a busy process and detaches, 5 times, and 3 times to the root file server.
+# rpctrace attaches to a busy process and detaches, 8 times, and 6 times to the root file server.
 # Then it traces the file server while that serves another machine, which also runs a program from
 # there. In the end it traces many calls.
 # DROVE_RPCTRACE_TIMES, DROVE_RPCTRACE_ROOT_TIMES and DROVE_RPCTRACE_CALLS set larger numbers.
 . "$(dirname "$0")/../../testbed/scenario.sh"
 t=/tests/cluster
-times=${DROVE_RPCTRACE_TIMES:-5} root_times=${DROVE_RPCTRACE_ROOT_TIMES:-3} calls=${DROVE_RPCTRACE_CALLS:-20000}
+times=${DROVE_RPCTRACE_TIMES:-8} root_times=${DROVE_RPCTRACE_ROOT_TIMES:-6} calls=${DROVE_RPCTRACE_CALLS:-50000}
 boot 2
 serve 1
 mount_on 2 node1
