@@ -36,6 +36,7 @@ boolean_t node_fs_server (mach_msg_header_t *request, mach_msg_header_t *reply);
 
 #define EXEC_THREADS_MAX 1000    /* limits the programs that are read at the same time */
 #define EXEC_THREADS_READY 8     /* started at once, so that few are made later */
+#define EXEC_THREAD_IDLE_MS 1000 /* a later thread ends after so long without a request */
 #define EXEC_FDS_UNCHECKED 16    /* so few cannot overflow a count of references; see below */
 #define EXEC_BYTES_MAX (2 << 20) /* of one request's arguments, environment and other arrays */
 /* How long each step of a request may wait: for the file, for the new task, and for the process
@@ -378,18 +379,21 @@ demux (mach_msg_header_t *request, mach_msg_header_t *reply)
   return startup_demux (request, reply);
 }
 
-static void *serve (void *unused);
+static void *serve_until_idle (void *unused);
 
 static void
-add_thread (void)
+add_thread (void *(*run) (void *))
 {
   pthread_t thread;
 
   if (__atomic_add_fetch (&server.threads, 1, __ATOMIC_RELAXED) <= EXEC_THREADS_MAX)
     {
       __atomic_add_fetch (&server.idle, 1, __ATOMIC_RELAXED);
-      if (pthread_create (&thread, NULL, serve, NULL) == 0)
-        return;
+      if (pthread_create (&thread, NULL, run, NULL) == 0)
+        {
+          pthread_detach (thread);
+          return;
+        }
       __atomic_sub_fetch (&server.idle, 1, __ATOMIC_RELAXED);
     }
   __atomic_sub_fetch (&server.threads, 1, __ATOMIC_RELAXED);
@@ -403,7 +407,7 @@ take_request (mach_msg_header_t *request, mach_msg_header_t *reply)
   boolean_t known;
 
   if (__atomic_sub_fetch (&server.idle, 1, __ATOMIC_RELAXED) == 0)
-    add_thread ();
+    add_thread (serve_until_idle);
   known = demux (request, reply);
   __atomic_add_fetch (&server.idle, 1, __ATOMIC_RELAXED);
   return known;
@@ -420,6 +424,37 @@ static void *
 serve (void *unused)
 {
   cannot_receive (mach_msg_server (take_request, REQUEST_SIZE, server.port_set));
+}
+
+/* Returns whether the calling thread may end, and then no longer counts it.  The last idle thread
+   must stay.  */
+static bool
+leave_if_spare (void)
+{
+  int idle = __atomic_load_n (&server.idle, __ATOMIC_RELAXED);
+
+  while (idle > 1)
+    if (__atomic_compare_exchange_n (&server.idle, &idle, idle - 1, false, __ATOMIC_RELAXED,
+                                     __ATOMIC_RELAXED))
+      {
+        __atomic_sub_fetch (&server.threads, 1, __ATOMIC_RELAXED);
+        return true;
+      }
+  return false;
+}
+
+/* Each thread keeps some 30 KiB of the machine's memory, so those of a burst must end.  */
+static void *
+serve_until_idle (void *unused)
+{
+  int error;
+
+  while ((error = mach_msg_server_timeout (take_request, REQUEST_SIZE, server.port_set,
+                                           MACH_RCV_TIMEOUT, EXEC_THREAD_IDLE_MS))
+         == MACH_RCV_TIMED_OUT)
+    if (leave_if_spare ())
+      return NULL;
+  cannot_receive (error);
 }
 
 /* Only one thread serves the boot ports.  A second one could destroy a port while the first has a
@@ -491,6 +526,6 @@ main (int argc, char **argv)
     }
   server.threads = server.idle = 1;
   for (int i = 1; i < EXEC_THREADS_READY; i++)
-    add_thread ();
+    add_thread (serve);
   serve (NULL);
 }

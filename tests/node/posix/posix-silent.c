@@ -21,6 +21,7 @@
 
 enum {
   EXECS = 500, /* with more at a time, the exec server waits for 2 s only */
+  BURST_EXECS = 60,
   IO_MAP = 21018,
   SLOW_ANSWER_US = 30000,
   PERIOD_MS = 5, /* of a frequent signal */
@@ -89,6 +90,48 @@ answer_map (mach_msg_header_t *request, mach_port_t pager)
 }
 
 /* The file answers as a real program does, but its memory object never gets ready.  */
+static unsigned
+threads_of (task_t task)
+{
+  thread_t *threads = NULL;
+  unsigned count = 0;
+
+  task_threads (task, &threads, &count);
+  for (unsigned i = 0; i < count; i++)
+    mach_port_deallocate (mach_task_self (), threads[i]);
+  vm_deallocate (mach_task_self (), (vm_address_t)threads, count * sizeof *threads);
+  return count;
+}
+
+/* init cannot end the exec server.  So the stacks of its threads would be lost to the machine.  */
+static void
+test_threads_after_burst (void)
+{
+  task_t server = task_of ("/hurd/exec");
+  int status = -1;
+  pid_t pid = fork ();
+
+  if (pid == 0)
+    {
+      mach_port_t file = silent_port ();
+      struct message request;
+
+      for (int i = 0; i < BURST_EXECS; i++)
+        {
+          start_thread (execute, &file);
+          receive (file, &request, SILENT_LIMIT_MS); /* gets no answer */
+        }
+      _exit (threads_of (server) < BURST_EXECS);
+    }
+  waitpid (pid, &status, 0);
+  for (int ms = 0; ms < SILENT_LIMIT_MS && threads_of (server) > BURST_EXECS / 3;
+       ms += SILENT_LOOK_MS)
+    usleep (SILENT_LOOK_MS * 1000);
+  check (status == 0 && threads_of (server) <= BURST_EXECS / 3,
+         "the exec server ends the threads that a burst of requests needed",
+         "status %x, %u threads", status, threads_of (server));
+}
+
 static void
 test_exec (void)
 {
@@ -535,6 +578,7 @@ main (int argc, char **argv)
   test_stop ();
   test_kill ();
   test_kill_without_threads ();
+  test_threads_after_burst ();
   test_exec ();
   return check_result ("posix-silent");
 }
