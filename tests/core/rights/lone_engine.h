@@ -225,6 +225,24 @@ port_of (enum peer peer, uint64_t handle, uint8_t disposition)
   return d;
 }
 
+/* A task sends the receive right NAME to the proxy DEST, with this request for NO_SENDERS.  */
+static inline void
+send_receive_right_to (uint32_t dest, uint32_t name, struct wire_right no_senders)
+{
+  uint32_t body[4] = { WIRE_RECEIVE | 64u << 8 | 1u << 29, 1 }; /* one right, inline */
+  struct wire_right right = { WIRE_LOCAL, WIRE_RECEIVE, .name = name };
+  struct wire_receive receive = { .queue_limit = 5, .senders = true, .no_senders = no_senders };
+  struct wire_message m = { .complex = true,
+                            .used = WIRE_SEND,
+                            .body = { buf_of ((uint8_t *)body, sizeof body), 0, sizeof body },
+                            .rights = &right,
+                            .rights_count = 1,
+                            .receives = &receive,
+                            .receives_count = 1 };
+  assert_int_equal (rights_message (node.rights, node.now_us, dest, &m), DR_OK);
+  act ();
+}
+
 /* Sends a right to a port of HOME to the peer TO.  Returns the number of the hand-off.  */
 static inline uint64_t
 hand_off (enum peer home, enum peer to)

@@ -255,20 +255,9 @@ begin_as_home (void)
 static void
 send_with_request (enum peer peer, struct wire_right no_senders)
 {
-  uint32_t body[4] = { WIRE_RECEIVE | 64u << 8 | 1u << 29, 1 }; /* one right, inline */
   struct desc dest = port_of (peer, OTHER_HANDLE, WIRE_SEND);
-  struct wire_right right = { WIRE_LOCAL, WIRE_RECEIVE, .name = node.closed_name };
-  struct wire_receive receive = { .queue_limit = 5, .senders = true, .no_senders = no_senders };
-  struct wire_message m = { .complex = true,
-                            .used = WIRE_SEND,
-                            .body = { buf_of ((uint8_t *)body, sizeof body), 0, sizeof body },
-                            .rights = &right,
-                            .rights_count = 1,
-                            .receives = &receive,
-                            .receives_count = 1 };
   assert_int_equal (give_message (peer, &dest, 0, 0), DR_OK);
-  assert_int_equal (rights_message (node.rights, node.now_us, node.reply_proxy, &m), DR_OK);
-  act ();
+  send_receive_right_to (node.reply_proxy, node.closed_name, no_senders);
 }
 
 static void

@@ -36,21 +36,10 @@ static void
 a_receive_right_goes_to_a_former_relay (void **state)
 {
   enum { HANDLE = 6, OURS = 50 };
-  static const uint32_t body[4] = { WIRE_RECEIVE | 64u << 8 | 1u << 29, 1 };
   struct rights_counts counts;
   begin ((struct rights_budget){ 0 });
   uint32_t dest = proxy_of (HONEST, 5), relayed = proxy_of (HONEST, HANDLE);
-  struct wire_right right = { WIRE_LOCAL, WIRE_RECEIVE, .name = OURS };
-  struct wire_receive receive = { .queue_limit = 5, .senders = true };
-  struct wire_message m = { .complex = true,
-                            .used = WIRE_SEND,
-                            .body = { buf_of ((uint8_t *)body, sizeof body), 0, sizeof body },
-                            .rights = &right,
-                            .rights_count = 1,
-                            .receives = &receive,
-                            .receives_count = 1 };
-  assert_int_equal (rights_message (node.rights, node.now_us, dest, &m), DR_OK);
-  act ();
+  send_receive_right_to (dest, OURS, (struct wire_right){ 0 });
   struct rights_queue_status moved = { 0 };
   rights_each_queue (node.rights, note_leaving, &moved);
   struct frame accept = { .type = FRAME_ACCEPT,
