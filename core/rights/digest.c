@@ -92,8 +92,7 @@ put_export (struct digest *d, const struct export *e)
   put_number (d, e->giving);
   put_number (d, e->waiting);
   put_number (d, e->owed_messages);
-  put_number (d, e->told_dead | e->moved << 1 | e->unflushed << 4 | e->early << 5
-                     | e->old_holder << 6 | (uint64_t)e->work.bits << 8);
+  put_number (d, e->told_dead | e->moved << 1 | e->old_holder << 4 | (uint64_t)e->work.bits << 8);
   LIST_EACH (h, &e->deferred, struct deferred, node)
     d->absorb (d->ctx, h->frame->data, h->frame->bytes);
 }

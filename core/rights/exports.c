@@ -128,17 +128,14 @@ bool
 export_comes_later (const struct export *e)
 {
   /* The giver brings the port's queue, which is older than all that waits here.  */
-  return !e->giving && (e->unflushed || e->old_holder);
+  return !e->giving && e->old_holder;
 }
 
 void
 exports_end_arrival (struct port *port)
 {
   LIST_EACH (e, &port->exports, struct export, in_port)
-    {
-      e->unflushed |= e->early;
-      e->early = e->giving = e->old_holder = false;
-    }
+    e->giving = e->old_holder = false;
 }
 
 bool

@@ -24,12 +24,8 @@ struct export
   bool told_dead;
   bool gave_port; /* the receive right has come from this peer */
   bool giving;    /* the right that arrives now is from this peer */
-  bool unflushed; /* the peer has sent messages here, and no marker after them */
-  /* The peer has sent messages while the receive right was arriving; sets `unflushed` when it is
-     here.  */
-  bool early;
-  /* The peer held the port before the receive right began to arrive.  Its messages may have reached
-     the port by another route, when the port was here before.  */
+  /* The peer held the port before the receive right began to arrive.  Its messages may wait in
+     `out`: it has used us as its relay, or the port was here before.  */
   bool old_holder;
   uint8_t moved; /* enum moved */
 };
@@ -62,8 +58,7 @@ void export_returned (struct rights *r, struct export *e, uint64_t count);
 /* Returns whether earlier messages of the peer may wait in `out`, while the receive right arrives.
    Its new messages and markers must then go behind these.  */
 bool export_comes_later (const struct export *e);
-/* The arrival of PORT's receive right is over.  Peers that have sent messages meanwhile now use
-   this node as their route.  */
+/* The arrival of PORT's receive right is over.  */
 void exports_end_arrival (struct port *port);
 /* Owes the peer room for one more message, of BYTES bytes.  */
 void export_owe_credit (struct rights *r, struct export *e, uint64_t bytes);

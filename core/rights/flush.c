@@ -12,8 +12,9 @@
 enum emitted
 flush_emit (struct rights *r, struct port *port, struct rights_action *a)
 {
-  struct frame f
-      = { .type = FRAME_FLUSH, .count = port->token, .key = r->config.key, .id = port->token };
+  struct frame f = {
+    .type = FRAME_FLUSH, .count = port->token, .seal = port->identity.seal, .id = port->token
+  };
 
   port->work.bits &= ~(uint32_t)PORT_FLUSH;
   if (!port->by_token.linked || !port->route)
@@ -48,22 +49,14 @@ flush_answer_emit (struct rights *r, struct port *port, struct rights_action *a)
   return NOTHING;
 }
 
-/* If the marker is the peer's own, the peer uses this route no more.  */
+/* A marker with SEAL has passed all that waits in `out`, so its first sender has nothing there.
+   That node may hold our own earlier messages, which must come first.  */
 static void
-marked (struct session *s, struct export *e, const struct frame *f)
+marker_came_first (struct rights *r, struct port *port, uint64_t seal)
 {
-  if (key_equal (&s->key, &f->key))
-    e->unflushed = e->early = false;
-}
-
-/* The marker of the node KEY has passed all that waits in `out`, so that node has nothing there.
-   It may hold our own earlier messages, which must come first.  */
-static void
-marker_came_first (struct rights *r, struct port *port, const struct rights_key *key)
-{
-  struct export *e = export_find (port, session_of_key (r, key));
-  if (e)
-    e->old_holder = false;
+  LIST_EACH (e, &port->exports, struct export, in_port)
+    if (e->old_holder && port_identity_for (r, port, &e->session->key).seal == seal)
+      e->old_holder = false;
 }
 
 /* Tells whether a marker from the peer of E goes into the queue.  If not, it is answered at once,
@@ -86,7 +79,7 @@ take_flush (struct rights *r, struct session *s, const struct frame *f)
 {
   struct port *port = port_by_handle (r, f->handle);
   struct export *e = port ? export_find (port, s) : NULL;
-  bool own = key_equal (&f->key, &r->config.key);
+  bool own = port && f->seal == port->identity.seal;
 
   if (!e || e->count == 0 || port->once || !session_has_room (r, s, 0))
     return DR_PEER_FAULT;
@@ -106,18 +99,16 @@ take_flush (struct rights *r, struct session *s, const struct frame *f)
           port->arriving = ARRIVING_CLOSE;
           port_touch (r, port);
         }
-      marked (s, e, f);
-      marker_came_first (r, port, &f->key);
+      marker_came_first (r, port, f->seal);
       return DR_OK;
     }
-  struct message *m = marker_new (r, &f->key, f->id, f->count);
+  struct message *m = marker_new (r, f->seal, f->id, f->count);
   if (!m)
     return DR_NO_MEMORY;
   m->source = s->id;
   m->from = s->key;
-  m->later = port->arriving && export_comes_later (e);
+  m->later = export_comes_later (e);
   marker_backlog_enter (r, e, m);
-  marked (s, e, f);
   queue_append (r, port, m);
   return DR_OK;
 }

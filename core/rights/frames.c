@@ -170,7 +170,8 @@ enum {
   HAS_LOCATION = 128,
   HAS_DESC = 256,
   HAS_CREDITS = 512,
-  KNOWN = 1024
+  HAS_SEAL = 1024,
+  KNOWN = 2048
 };
 
 static unsigned
@@ -183,7 +184,7 @@ fields_of (uint8_t type)
     case FRAME_ONCE_GONE:
       return KNOWN | HAS_HANDLE;
     case FRAME_FLUSH:
-      return KNOWN | HAS_HANDLE | HAS_COUNT | HAS_KEY | HAS_ID;
+      return KNOWN | HAS_HANDLE | HAS_COUNT | HAS_SEAL | HAS_ID;
     case FRAME_GRANT:
       return KNOWN | HAS_HANDLE | HAS_KEY | HAS_ID;
     case FRAME_UNGRANT:
@@ -243,6 +244,8 @@ frame_write (const struct frame *f, uint8_t *to)
     dr_out_u64 (&out, f->count);
   if (has & HAS_KEY)
     write_key (&out, &f->key);
+  if (has & HAS_SEAL)
+    dr_out_u64 (&out, f->seal);
   if (has & HAS_ID)
     dr_out_u64 (&out, f->id);
   if (has & HAS_FLAG)
@@ -285,6 +288,8 @@ frame_read (const uint8_t *data, size_t bytes, struct frame *f)
     f->count = dr_in_u64 (&in);
   if (has & HAS_KEY)
     read_key (&in, &f->key);
+  if (has & HAS_SEAL)
+    f->seal = dr_in_u64 (&in);
   if (has & HAS_ID)
     f->id = dr_in_u64 (&in);
   if (has & HAS_FLAG)

@@ -97,6 +97,7 @@ struct frame
   uint64_t count;
   uint64_t id; /* handoff, ticket, token or request */
   struct rights_key key;
+  uint64_t seal;
   uint32_t error;
   bool flag;
   struct identity identity;

@@ -49,13 +49,13 @@ message_new (struct rights *r, uint32_t rights, uint32_t regions, uint32_t recei
 }
 
 struct message *
-marker_new (struct rights *r, const struct rights_key *key, uint64_t token, uint64_t hop)
+marker_new (struct rights *r, uint64_t seal, uint64_t token, uint64_t hop)
 {
   struct message *m = allocate (r, 0, 0, 0);
   if (!m)
     return NULL;
   m->kind = MESSAGE_MARKER;
-  m->marker_key = *key;
+  m->marker_seal = seal;
   m->marker_token = token;
   m->marker_hop = hop;
   return m;

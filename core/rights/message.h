@@ -42,11 +42,10 @@ struct message
   struct dr_entry by_ticket;
   uint64_t ticket;
   struct port *dest; /* the destination of a marker, or during delivery; NULL for a root */
-  /* For a marker: the node that sent it first, that node's token, and the number by which its last
+  /* For a marker: the seal and the token of the node that sent it first, and the number by which its last
      sender knows it, who gets the answer.  When we have passed it on, `hop` is our own number for
      it.  */
-  struct rights_key marker_key;
-  uint64_t marker_token, marker_hop;
+  uint64_t marker_seal, marker_token, marker_hop;
   struct dr_entry by_hop;
   uint64_t hop;
   struct import *route; /* the import that the marker was sent to; pinned */
@@ -55,8 +54,7 @@ struct message
 /* Return NULL if there is no memory.  */
 struct message *message_new (struct rights *r, uint32_t rights, uint32_t regions,
                              uint32_t receives);
-struct message *marker_new (struct rights *r, const struct rights_key *key, uint64_t token,
-                            uint64_t hop);
+struct message *marker_new (struct rights *r, uint64_t seal, uint64_t token, uint64_t hop);
 /* Returns the size of M itself.  Its contents have BYTES.  */
 uint64_t message_cost (const struct message *m, uint64_t bytes);
 /* Returns the bytes that M counts in windows.  That is the most that it can count in a backlog.  */

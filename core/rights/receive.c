@@ -280,13 +280,7 @@ arrival_commit (struct arrival *v)
     {
       m->credit = true;
       v->export->waiting++;
-      if (port->arriving && port->arriving < ARRIVING_HANDED)
-        {
-          m->later = export_comes_later (v->export);
-          v->export->early = true;
-        }
-      else
-        v->export->unflushed = true;
+      m->later = export_comes_later (v->export);
       if (port_has_route (port))
         work_add (r, &v->export->work, EXPORT_MOVED);
     }

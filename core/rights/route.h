@@ -6,6 +6,9 @@
    Only then does the sender use the new route.  If the receive right comes to the sender's own
    node, the marker comes back to its sender.
 
+   A marker names its first sender by the seal by which that node knows the port.  Other holders do
+   not know that seal, so they cannot speak in that node's name.
+
    The answer takes the marker's route back, from node to node.  So the home node need not know the
    first sender, and each node believes an answer only from the node to which it sent the
    marker.  */

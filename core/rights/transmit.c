@@ -430,7 +430,7 @@ send_marker (struct rights *r, struct port *port, struct message *m, struct righ
   struct frame f = { .type = FRAME_FLUSH,
                      .handle = port->route->handle,
                      .count = r->last_id + 1,
-                     .key = m->marker_key,
+                     .seal = m->marker_seal,
                      .id = m->marker_token };
   /* The answer to the port's earlier marker will wake it.  */
   if (port->route->session->markers >= SESSION_WINDOW_MARKERS && !list_empty (&port->passed))

@@ -203,6 +203,7 @@ forger_invent (struct forger *c, uint8_t bytes[FORGER_BYTES_MAX], uint64_t *stre
   f.key.bytes[0] = (uint8_t)(1 + node % (c->nodes - 1));
   f.at.home.bytes[0] = f.key.bytes[0];
   f.identity = some_port (c);
+  f.seal = f.identity.seal;
   f.at.number = guess (c);
   f.credits[0] = (struct credit){ guess (c), 1, 256 };
   *stream = f.type < FRAME_CREDIT ? f.handle : 0;

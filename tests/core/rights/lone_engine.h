@@ -212,6 +212,14 @@ passed_on (enum peer home, uint64_t handoff)
   };
 }
 
+/* Returns the seal by which PEER knows a port whose secret is zero.  */
+static inline uint64_t
+seal_of (enum peer peer)
+{
+  struct rights_key key = key_of (peer);
+  return name_seal (node.rights, &(struct rights_secret){ 0 }, &key);
+}
+
 /* Returns a right to the port HANDLE of PEER.  The port's secret is zero.  */
 static inline struct desc
 port_of (enum peer peer, uint64_t handle, uint8_t disposition)
@@ -220,8 +228,7 @@ port_of (enum peer peer, uint64_t handle, uint8_t disposition)
                     .disposition = disposition,
                     .handle = handle,
                     .queue_limit = 5 };
-  uint64_t seal = name_seal (node.rights, &d.secret, &node.config.key);
-  d.identity = (struct identity){ key_of (peer), seal, handle };
+  d.identity = (struct identity){ key_of (peer), seal_of (SELF), handle };
   return d;
 }
 

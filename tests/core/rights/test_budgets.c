@@ -10,7 +10,7 @@ frames_behind_a_message_that_waits (void **state)
   enum { MARKERS = 30000, PORTS = 10000 };
   clock_t limit = clock () + 2 * CLOCKS_PER_SEC;
   begin ((struct rights_budget){ 0 });
-  struct frame flush = { .type = FRAME_FLUSH, .handle = node.root, .key = key_of (HOSTILE) };
+  struct frame flush = { .type = FRAME_FLUSH, .handle = node.root };
   assert_int_equal (give_stuck_message (5, WIRE_RIGHTS_MAX), DR_OK);
   for (int i = 0; i < MARKERS; i++)
     {
@@ -258,7 +258,7 @@ a_message_that_is_longer_than_the_budget (void **state)
   struct desc none = { 0 };
   struct rights_action stopped;
   begin ((struct rights_budget){ .waiting_bytes_max = BUDGET_BYTES });
-  struct frame flush = { .type = FRAME_FLUSH, .handle = node.root, .key = key_of (HONEST) };
+  struct frame flush = { .type = FRAME_FLUSH, .handle = node.root };
   assert_int_equal (give_long_message (HONEST, passed_on (STRANGER, 1), RIGHTS), DR_OK);
   assert_int_equal (give_message (HONEST, &none, 0, 0), DR_OK);
   assert_int_equal (give_frame (HONEST, (struct frame){ .type = FRAME_RELAY_FAILED, .id = 1 }), 0);

@@ -176,15 +176,13 @@ static void
 a_second_receive_right_is_no_fault (void **state)
 {
   struct rights_action delivery = { 0 };
-  struct rights_secret secret = { 0 };
-  struct rights_key third = key_of (THIRD);
   begin ((struct rights_budget){ 0 });
   give_receive_right (HOSTILE);
   node.stopped = &delivery;
   give_receive_right (THIRD);
   const struct frame *accept = &node.last[THIRD][FRAME_ACCEPT];
   assert_int_equal (accept->identity.serial, HANDLE);
-  assert_int_equal (accept->identity.seal, name_seal (node.rights, &secret, &third));
+  assert_int_equal (accept->identity.seal, seal_of (THIRD));
   assert_int_equal (node.last[THIRD][FRAME_DEAD].handle, accept->handle);
   assert_int_equal (node.sent[HOSTILE][FRAME_DEAD], 0);
   assert_int_equal (delivery.message->rights[0].reference, WIRE_DEAD);
@@ -292,6 +290,15 @@ give_empty (enum peer peer, uint64_t handle)
   node.root = root;
 }
 
+static void
+hand_to_hostile (enum peer granter, uint64_t handle)
+{
+  struct frame grant = { .type = FRAME_GRANT, .handle = handle, .key = key_of (HOSTILE), .id = 1 };
+  struct frame claim
+      = { .type = FRAME_CLAIM, .key = key_of (granter), .count = SESSION_NUMBER, .id = 1 };
+  assert_false (give_frame (granter, grant) || give_frame (HOSTILE, claim));
+}
+
 /* The port visits PEER, and begins to arrive again.  A message of its old queue is still here.  */
 static void
 visit (enum peer peer)
@@ -383,11 +390,27 @@ static void
 an_old_holder_comes_first_after_its_marker (void **state)
 {
   uint64_t handle = begin_as_home ();
-  struct frame marker = { .type = FRAME_FLUSH, .handle = handle, .key = key_of (HONEST) };
+  struct frame marker = { .type = FRAME_FLUSH, .handle = handle, .seal = seal_of (HONEST) };
   visit (THIRD);
   assert_int_equal (give_frame (THIRD, marker), DR_OK);
   give_empty (HONEST, handle);
   end_with_marker (THIRD, THIRD, node.session[HONEST]);
+}
+
+/* The hostile peer gets its right during the arrival, so its markers are answered at once.  It can
+   also have the giver pass one on.  */
+static void
+a_holder_cannot_mark_for_another (void **state)
+{
+  uint64_t handle = begin_as_home ();
+  struct frame marker = {
+    .type = FRAME_FLUSH, .handle = handle, .seal = seal_of (HOSTILE), .key = key_of (HONEST)
+  };
+  visit (THIRD);
+  hand_to_hostile (THIRD, handle);
+  assert_false (give_frame (HOSTILE, marker) || give_frame (THIRD, marker));
+  give_empty (HONEST, handle);
+  end_with_marker (THIRD, THIRD, 0);
 }
 
 /* The giver has sent no marker if it knows the port by a relay's name, too.  */
@@ -422,10 +445,7 @@ a_holder_cannot_notify (void **state)
 {
   struct rights_action delivery = { 0 };
   uint64_t handle = begin_as_home ();
-  struct frame grant = { .type = FRAME_GRANT, .handle = handle, .key = key_of (HOSTILE), .id = 1 };
-  struct frame claim
-      = { .type = FRAME_CLAIM, .key = key_of (HONEST), .count = SESSION_NUMBER, .id = 1 };
-  assert_false (give_frame (HONEST, grant) || give_frame (HOSTILE, claim));
+  hand_to_hostile (HONEST, handle);
   node.stopped = &delivery;
   give_empty (HOSTILE, handle);
   assert_int_equal (delivery.source, node.session[HOSTILE]);
@@ -539,6 +559,7 @@ main (void)
     cmocka_unit_test (a_needless_waking_loses_no_death),
     cmocka_unit_test (an_old_holder_does_not_pass_the_old_queue),
     cmocka_unit_test (an_old_holder_comes_first_after_its_marker),
+    cmocka_unit_test (a_holder_cannot_mark_for_another),
     cmocka_unit_test (the_giver_brings_the_head_of_the_queue),
     cmocka_unit_test (only_the_new_home_node_accepts),
     cmocka_unit_test (a_holder_cannot_notify),

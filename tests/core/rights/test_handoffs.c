@@ -282,8 +282,7 @@ static void
 only_the_next_node_answers_a_passed_marker (void **state)
 {
   begin ((struct rights_budget){ 0 });
-  struct frame marker
-      = { .type = FRAME_FLUSH, .handle = relay_for (THIRD, HONEST), .key = key_of (THIRD) };
+  struct frame marker = { .type = FRAME_FLUSH, .handle = relay_for (THIRD, HONEST) };
   assert_int_equal (give_frame (THIRD, marker), DR_OK);
   struct frame answer = { .type = FRAME_FLUSHED, .id = node.last[HONEST][FRAME_FLUSH].count };
   assert_int_equal (give_frame (HOSTILE, answer), DR_OK);
@@ -394,7 +393,7 @@ markers_of_ended_sessions_wait_for_a_full_link (void **state)
 {
   enum { MOST = 8, SESSIONS = 3 };
   struct rights_counts counts;
-  struct frame marker = { .type = FRAME_FLUSH, .key = key_of (HOSTILE) };
+  struct frame marker = { .type = FRAME_FLUSH };
   begin ((struct rights_budget){ .waiting_messages_max = MOST });
   uint32_t proxy = hold_port (HONEST);
   rights_session_blocked (node.rights, node.session[HONEST], true);

@@ -227,7 +227,7 @@ receive_rights_pass_a_long_queue (void **state)
   begin ((struct rights_budget){ 0 });
   struct desc slots[4] = { [1] = port_of (HONEST, 5, WIRE_RECEIVE) };
   assert_int_equal (give_message (HONEST, slots, 1, 1), DR_OK);
-  struct frame flush = { .type = FRAME_FLUSH, .handle = node.root, .key = key_of (HOSTILE) };
+  struct frame flush = { .type = FRAME_FLUSH, .handle = node.root };
   assert_int_equal (give_stuck_message (5, 1), DR_OK);
   for (int i = 0; i < MARKERS; i++)
     assert_int_equal (give_frame (HOSTILE, flush), DR_OK);
@@ -250,9 +250,7 @@ markers_through_a_relay (void **state)
   begin ((struct rights_budget){ 0 });
   struct frame f = { .type = FRAME_RELAY, .id = hand_off (HONEST, HOSTILE) };
   assert_int_equal (give_frame (HOSTILE, f), DR_OK);
-  f = (struct frame){ .type = FRAME_FLUSH,
-                      .handle = node.last[HOSTILE][FRAME_RELAYED].handle,
-                      .key = key_of (HOSTILE) };
+  f = (struct frame){ .type = FRAME_FLUSH, .handle = node.last[HOSTILE][FRAME_RELAYED].handle };
   for (uint32_t i = 0; i < node.config.budget.waiting_messages_max; i++)
     assert_int_equal (give_frame (HOSTILE, f), DR_OK);
   assert_int_equal (give_frame (HOSTILE, f), DR_PEER_FAULT);
@@ -273,7 +271,7 @@ a_marker_for_each_port (void **state)
   begin ((struct rights_budget){ .waiting_messages_max = PORTS - 1000 });
   struct wire_message m = { .used = WIRE_SEND, .reply = { WIRE_PROXY, WIRE_SEND } };
   struct frame credit = { .type = FRAME_CREDIT, .credits_count = 1, .credits = { { 5, 1 } } };
-  struct frame flush = { .type = FRAME_FLUSH, .key = key_of (HOSTILE) };
+  struct frame flush = { .type = FRAME_FLUSH };
   uint32_t dest = proxy_of (HONEST, 5);
   for (uint32_t i = 0; i < PORTS; i++)
     {
@@ -315,7 +313,7 @@ fill_and_return (struct rights_budget budget, bool markers)
   node.stopped = &stopped;
   for (int i = 0; i < 2; i++)
     assert_int_equal (give_message (HONEST, &none, 0, 0), DR_OK);
-  struct frame flush = { .type = FRAME_FLUSH, .handle = node.root, .key = key_of (HOSTILE) };
+  struct frame flush = { .type = FRAME_FLUSH, .handle = node.root };
   for (uint64_t round = 0, handle = 5; round < 5; round++)
     {
       assert_int_equal (give_stuck_message (handle, 1), DR_OK);
