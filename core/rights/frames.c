@@ -327,7 +327,8 @@ message_head_write (struct dr_out *out, const struct message_head *h)
 {
   dr_out_u8 (out, FRAME_MESSAGE);
   dr_out_u8 (out, h->complex);
-  dr_out_u16 (out, 0);
+  dr_out_u8 (out, h->homed);
+  dr_out_u8 (out, 0);
   dr_out_u32 (out, (uint32_t)h->id);
   dr_out_u64 (out, h->handle);
   dr_out_u64 (out, h->ticket);
@@ -342,8 +343,10 @@ message_head_read (struct dr_in *in, struct message_head *h)
 {
   uint8_t type = dr_in_u8 (in);
   uint8_t complex = dr_in_u8 (in);
-  uint16_t zero = dr_in_u16 (in);
+  uint8_t homed = dr_in_u8 (in);
+  uint8_t zero = dr_in_u8 (in);
   h->complex = complex;
+  h->homed = homed;
   h->id = (int32_t)dr_in_u32 (in);
   h->handle = dr_in_u64 (in);
   h->ticket = dr_in_u64 (in);
@@ -351,7 +354,7 @@ message_head_read (struct dr_in *in, struct message_head *h)
   h->rights = dr_in_u32 (in);
   h->regions = dr_in_u32 (in);
   h->receives = dr_in_u32 (in);
-  return !in->bad && type == FRAME_MESSAGE && complex <= 1 && zero == 0 && h->handle != 0
-         && h->body_bytes <= WIRE_BODY_BYTES_MAX && h->rights <= WIRE_RIGHTS_MAX
+  return !in->bad && type == FRAME_MESSAGE && complex <= 1 && homed <= 1 && zero == 0
+         && h->handle != 0 && h->body_bytes <= WIRE_BODY_BYTES_MAX && h->rights <= WIRE_RIGHTS_MAX
          && h->regions <= WIRE_REGIONS_MAX && h->receives <= WIRE_RECEIVES_MAX;
 }

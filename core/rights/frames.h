@@ -126,6 +126,7 @@ bool desc_read (struct dr_in *in, struct desc *desc);
 struct message_head
 {
   bool complex;
+  bool homed; /* the sender's proxy for the destination once was the port itself */
   int32_t id;
   uint64_t handle;
   uint64_t ticket; /* the receiver answers with TAKEN; 0: no answer */

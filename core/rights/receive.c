@@ -280,7 +280,8 @@ arrival_commit (struct arrival *v)
     {
       m->credit = true;
       v->export->waiting++;
-      m->later = export_comes_later (v->export);
+      /* The giver may know the port by our name as a relay, too.  */
+      m->later = export_comes_later (v->export) || (v->export->giving && !v->head.homed);
       if (port_has_route (port))
         work_add (r, &v->export->work, EXPORT_MOVED);
     }

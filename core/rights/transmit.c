@@ -370,6 +370,7 @@ parcel_write (struct rights *r, struct session *s, struct import *route, struct 
 {
   struct dr_out out = dr_out (p->head->data, p->head->bytes);
   struct message_head head = { .complex = m->wire.complex,
+                               .homed = route->port->homed,
                                .id = m->wire.id,
                                .handle = route->handle,
                                .ticket = p->taken ? p->taken->id : 0,

@@ -53,7 +53,7 @@ bool dense_avoids (struct world *, struct task *, const struct mk_message *);
 /* Returns whether the receive right of U must not go to the port TO, for that reason.  */
 bool dense_avoids_ring (struct world *, uid u, uid to);
 /* Returns whether the message may be out of order, in a dense world.  That is so if its port has
-   moved, and a session has ended or a relay has named the port (doc/limits.md).  */
+   moved, and a session has ended (doc/limits.md).  */
 bool dense_lost_order (const struct world *, const struct sent *);
 
 #endif

@@ -98,7 +98,7 @@ dense_avoids (struct world *w, struct task *t, const struct mk_message *m)
 bool
 dense_lost_order (const struct world *w, const struct sent *s)
 {
-  return w->options.dense && w->port[s->destination].moves > 0 && (w->faults || s->relay != 0);
+  return w->options.dense && w->port[s->destination].moves > 0 && w->faults;
 }
 
 bool

@@ -30,6 +30,7 @@ static struct
   uint32_t adopted_proxy;                   /* of the last receive right that left */
   uint32_t closed_name;                     /* of the last proxy that was closed */
   struct rights_action *stopped; /* if not NULL, a DELIVER is stored here and does not end */
+  bool never_homed;              /* peers send as holders that never had the port */
   size_t allocations, used_bytes;
 } node;
 
@@ -146,6 +147,7 @@ give_message (enum peer peer, const struct desc *slots, uint32_t rights, uint32_
   struct dr_out out = dr_out (data, sizeof data);
   struct message_head head = { .handle = node.root,
                                .complex = rights > 0,
+                               .homed = !node.never_homed,
                                .rights = rights,
                                .receives = receives,
                                .body_bytes = rights * (WIRE_ITEM_BYTES + WIRE_INLINE_PORT_BYTES) };

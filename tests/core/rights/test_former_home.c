@@ -413,7 +413,7 @@ a_holder_cannot_mark_for_another (void **state)
   end_with_marker (THIRD, THIRD, 0);
 }
 
-/* The giver has sent no marker if it knows the port by a relay's name, too.  */
+/* The giver is an old holder too, and has sent no marker.  */
 static void
 the_giver_brings_the_head_of_the_queue (void **state)
 {
@@ -422,6 +422,17 @@ the_giver_brings_the_head_of_the_queue (void **state)
   visit (HONEST);
   give_empty (HONEST, handle);
   end_with_marker (HONEST, HONEST, node.session[HONEST]);
+}
+
+/* Its earlier messages by that name wait here.  */
+static void
+the_giver_has_used_us_as_its_relay (void **state)
+{
+  uint64_t handle = begin_as_home ();
+  visit (HONEST);
+  node.never_homed = true;
+  give_empty (HONEST, handle);
+  end_with_marker (HONEST, HONEST, 0);
 }
 
 static void
@@ -561,6 +572,7 @@ main (void)
     cmocka_unit_test (an_old_holder_comes_first_after_its_marker),
     cmocka_unit_test (a_holder_cannot_mark_for_another),
     cmocka_unit_test (the_giver_brings_the_head_of_the_queue),
+    cmocka_unit_test (the_giver_has_used_us_as_its_relay),
     cmocka_unit_test (only_the_new_home_node_accepts),
     cmocka_unit_test (a_holder_cannot_notify),
     cmocka_unit_test (a_confined_peer_does_not_learn_the_new_home),
