@@ -172,6 +172,13 @@ claim_set_port (struct claim *c, struct port *port)
 }
 
 void
+claims_leave_port (struct port *port)
+{
+  LIST_EACH (c, &port->claims, struct claim, in_port)
+    claim_set_port (c, NULL);
+}
+
+void
 claim_set_deadline (struct rights *r, struct claim *c, uint64_t at)
 {
   list_remove (&c->timed);

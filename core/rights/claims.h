@@ -80,6 +80,8 @@ void claim_take (struct rights *r, struct claim *c);
 
 /* Has the claim look for a new route to PORT.  NULL: it ends, or the port is dead.  */
 void claim_set_port (struct claim *c, struct port *port);
+/* No claim looks for a route to PORT any more.  Late answers are given back.  */
+void claims_leave_port (struct port *port);
 /* Sets the time at which the claim has waited long enough:  RIGHTS_NEVER, or later than all
    deadlines set before.  */
 void claim_set_deadline (struct rights *r, struct claim *c, uint64_t at);

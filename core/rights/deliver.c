@@ -2,6 +2,7 @@
 #include "core/rights/deliver.h"
 
 #include "core/rights/canary.h"
+#include "core/rights/claims.h"
 #include "core/rights/ending.h"
 #include "core/rights/exports.h"
 #include "core/rights/proxy.h"
@@ -33,6 +34,8 @@ hand_over (struct rights *r, struct port *port)
   port->adopted = false;
   port->onces = 0;
   port->route = port->next_route = NULL;
+  /* They ask former home nodes, whose routes lead back to us.  */
+  claims_leave_port (port);
   exports_end_arrival (port);
   if (!list_empty (&port->in))
     work_add (r, &port->work, PORT_DELIVER);

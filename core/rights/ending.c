@@ -108,8 +108,7 @@ port_end (struct rights *r, struct port *port)
   LIST_EACH (e, &port->exports, struct export, in_port)
     if (e->count && !e->told_dead && !CANARY (DEATH))
       work_add (r, &e->work, EXPORT_DEAD);
-  while (!list_empty (&port->claims))
-    claim_set_port (CONTAINER (port->claims.next, struct claim, in_port), NULL);
+  claims_leave_port (port);
   port_wake_blocked (r);
   port_touch (r, port);
 }

@@ -162,6 +162,44 @@ a_port_moves_to_a_silent_node (void **state)
   move_to_a_silent_node (true);
 }
 
+/* The honest peer sends us the receive right of its port 5.  Returns our handle for the port.  */
+static uint64_t
+give_receive_right (void)
+{
+  struct desc slots[4] = { [1] = port_of (HONEST, 5, WIRE_RECEIVE) };
+  assert_int_equal (give_message (HONEST, slots, 1, 1), DR_OK);
+  return node.last[HONEST][FRAME_ACCEPT].handle;
+}
+
+static void
+return_marker (uint64_t handle)
+{
+  struct frame marker = node.last[HONEST][FRAME_FLUSH];
+  marker.handle = handle;
+  assert_int_equal (give_frame (HONEST, marker), DR_OK);
+}
+
+/* The port was at the third node before it came to us, so that node's route may lead to us.  */
+static void
+a_claim_is_answered_after_the_port_was_here (void **state)
+{
+  begin ((struct rights_budget){ 0 });
+  struct identity identity = port_of (HONEST, 5, WIRE_SEND).identity;
+  struct frame moved = { .type = FRAME_MOVED, .handle = 5, .id = 7, .at = location_of (THIRD) };
+  struct frame accept = { .type = FRAME_ACCEPT, .handle = 5, .identity = identity };
+  struct frame late = {
+    .type = FRAME_CLAIMED, .handle = 9, .key = key_of (HONEST), .id = 7, .identity = identity
+  };
+  proxy_of (HONEST, 5);
+  assert_int_equal (give_frame (HONEST, moved), DR_OK);
+  return_marker (give_receive_right ());
+  send_receive_right_to (proxy_of (HONEST, 6), node.closed_name, (struct wire_right){ 0 });
+  assert_false (give_frame (HONEST, accept) || give_frame (THIRD, late));
+  assert_int_equal (node.sent[HONEST][FRAME_FLUSH], 1);
+  assert_int_equal (node.sent[THIRD][FRAME_RELEASE], 1);
+  end ();
+}
+
 enum { FIRST_PASSED = 100 }; /* a handle */
 
 /* GRANTER passes on rights to COUNT new ports of the honest node.  Returns whether we claimed them,
@@ -370,6 +408,7 @@ main (void)
     cmocka_unit_test (a_receive_right_goes_to_a_former_relay),
     cmocka_unit_test (claims_that_are_never_answered),
     cmocka_unit_test (a_port_moves_to_a_silent_node),
+    cmocka_unit_test (a_claim_is_answered_after_the_port_was_here),
     cmocka_unit_test (many_ports_of_an_honest_node),
     cmocka_unit_test (a_peer_denies_the_senders_of_a_moving_port),
     cmocka_unit_test (receive_rights_pass_a_long_queue),
