@@ -93,12 +93,7 @@ take_flush (struct rights *r, struct session *s, const struct frame *f)
         return DR_NO_MEMORY;
       note_post (r, note);
       if (own && port->arriving == ARRIVING_FLUSH && f->id == port->token)
-        {
-          route_end_flush (r, port);
-          port->next_route = NULL;
-          port->arriving = ARRIVING_CLOSE;
-          port_touch (r, port);
-        }
+        route_end_arrival_flush (r, port);
       marker_came_first (r, port, f->seal);
       return DR_OK;
     }

@@ -37,7 +37,7 @@ queue_append (struct rights *r, struct port *port, struct message *m)
   port->in_count++;
   /* Nothing is delivered until the receive right is in its place.  But our own marker may come
      behind these messages, and they must not use up the window before it.  */
-  if (port->arriving && port->arriving < ARRIVING_HANDED)
+  if (port->arriving == ARRIVING_FLUSH)
     queue_credit (r, port, m);
   if (!behind)
     work_add (r, &port->work, PORT_DELIVER);

@@ -7,6 +7,7 @@
 #include "core/rights/handoff.h"
 #include "core/rights/queue.h"
 #include "core/rights/reservations.h"
+#include "core/rights/route.h"
 #include "core/rights/transit.h"
 
 /* A message frame that is being decoded.  */
@@ -293,6 +294,10 @@ arrival_commit (struct arrival *v)
       message_bury (r, v->dead, m);
       return;
     }
+  /* A queue that is too long to wait here would end the session.  That is worse than disorder.  */
+  if (port->arriving == ARRIVING_FLUSH && v->export->giving && !transit_in_doubt (port)
+      && session_is_half_full (r, v->s))
+    route_end_arrival_flush (r, port);
   m->answer_bytes = reservation_bytes (r, m);
   queue_append (r, port, m);
 }

@@ -22,6 +22,15 @@ route_end_flush (struct rights *r, struct port *port)
   port->work.bits &= ~(uint32_t)PORT_FLUSH;
 }
 
+void
+route_end_arrival_flush (struct rights *r, struct port *port)
+{
+  route_end_flush (r, port);
+  port->next_route = NULL;
+  port->arriving = ARRIVING_CLOSE;
+  port_touch (r, port);
+}
+
 struct port *
 route_by_token (const struct rights *r, uint64_t token)
 {
@@ -63,12 +72,7 @@ void
 route_changed (struct rights *r, struct port *port)
 {
   if (port->arriving == ARRIVING_FLUSH)
-    {
-      /* Our marker is lost with the old route.  */
-      route_end_flush (r, port);
-      port->next_route = NULL;
-      port->arriving = ARRIVING_CLOSE;
-    }
+    route_end_arrival_flush (r, port); /* our marker is lost with the old route */
   else if (!port->arriving)
     {
       if (!port->next_route)

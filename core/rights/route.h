@@ -28,6 +28,8 @@ void route_tell_holders (struct rights *r, struct port *port);
 /* Begins a flush, with a new token.  */
 void route_flush (struct rights *r, struct port *port);
 void route_end_flush (struct rights *r, struct port *port);
+/* The arriving receive right of PORT waits no longer for our marker.  */
+void route_end_arrival_flush (struct rights *r, struct port *port);
 /* Returns the port whose flush has this token, or NULL.  */
 struct port *route_by_token (const struct rights *r, uint64_t token);
 

@@ -39,6 +39,13 @@ session_has_room (const struct rights *r, const struct session *s, uint64_t byte
 }
 
 bool
+session_is_half_full (const struct rights *r, const struct session *s)
+{
+  return s->backlog >= r->config.budget.waiting_messages_max / 2
+         || s->backlog_bytes >= r->config.budget.waiting_bytes_max / 2;
+}
+
+bool
 session_passes_enough (const struct rights *r, const struct session *s)
 {
   return s->passing >= r->config.budget.ports_held_max;

@@ -77,6 +77,8 @@ struct location session_location (const struct session *home, const struct sessi
 
 /* Returns whether the peer's budget allows another frame of BYTES to wait here.  */
 bool session_has_room (const struct rights *r, const struct session *s, uint64_t bytes);
+/* Returns whether the peer's messages that wait take half of its budget.  */
+bool session_is_half_full (const struct rights *r, const struct session *s);
 /* Returns whether the peer has so many unconfirmed rights that more of them must wait.  */
 bool session_passes_enough (const struct rights *r, const struct session *s);
 /* COUNT more rights are on their way to the peer.  */

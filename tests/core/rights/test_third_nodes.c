@@ -200,6 +200,55 @@ a_claim_is_answered_after_the_port_was_here (void **state)
   end ();
 }
 
+/* The honest peer sends to our HANDLE for as long as it gets credits, but at most MOST messages.
+   Returns their number.  */
+static unsigned
+send_while_credited (uint64_t handle, unsigned most)
+{
+  unsigned sent = 0, credits = 0;
+  node.root = handle;
+  node.sent[HONEST][FRAME_CREDIT] = 0;
+  for (; sent < most && sent == credits; sent++)
+    {
+      assert_int_equal (give_message (HONEST, &(struct desc){ 0 }, 0, 0), DR_OK);
+      node.now_us += node.config.credit_us;
+      rights_tick (node.rights, node.now_us);
+      act ();
+      credits = node.sent[HONEST][FRAME_CREDIT];
+    }
+  return sent;
+}
+
+static void
+senders_wait_with_the_receive_right (void **state)
+{
+  struct rights_action full;
+  begin ((struct rights_budget){ 0 });
+  proxy_of (HONEST, 5);
+  send_while_credited (node.root, 1);
+  node.stopped = &full;
+  assert_int_equal (give_message (THIRD, &(struct desc){ 0 }, 0, 0), DR_OK);
+  node.stopped = NULL;
+  uint64_t handle = give_receive_right ();
+  return_marker (handle);
+  assert_int_equal (send_while_credited (handle, 100), 1);
+  rights_delivered (node.rights, node.now_us, full.ticket, RIGHTS_DELIVERED);
+  end ();
+}
+
+static void
+a_moving_queue_exceeds_the_budget (void **state)
+{
+  enum { MOST = 100 };
+  begin ((struct rights_budget){ .waiting_messages_max = MOST });
+  proxy_of (HONEST, 5);
+  uint64_t handle = give_receive_right ();
+  assert_int_equal (send_while_credited (handle, 2 * MOST), 2 * MOST);
+  return_marker (handle);
+  assert_int_equal (node.delivered, 2 + 2 * MOST);
+  end ();
+}
+
 enum { FIRST_PASSED = 100 }; /* a handle */
 
 /* GRANTER passes on rights to COUNT new ports of the honest node.  Returns whether we claimed them,
@@ -409,6 +458,8 @@ main (void)
     cmocka_unit_test (claims_that_are_never_answered),
     cmocka_unit_test (a_port_moves_to_a_silent_node),
     cmocka_unit_test (a_claim_is_answered_after_the_port_was_here),
+    cmocka_unit_test (senders_wait_with_the_receive_right),
+    cmocka_unit_test (a_moving_queue_exceeds_the_budget),
     cmocka_unit_test (many_ports_of_an_honest_node),
     cmocka_unit_test (a_peer_denies_the_senders_of_a_moving_port),
     cmocka_unit_test (receive_rights_pass_a_long_queue),
