@@ -108,6 +108,18 @@ desc_receive_identity (const struct rights *r, const struct desc *d)
   return identity;
 }
 
+/* Takes the reference that comes with a receive right.  If we have no route yet, our marker goes to
+   HANDLE, and comes back behind the port's queue.  */
+static enum dr_status
+resolve_old_home (struct rights *r, struct session *s, uint64_t handle, struct port *port,
+                  struct resolved *v)
+{
+  const struct import *i = import_find (r, s, handle);
+  if (handle == 0 || (i && i->once))
+    return DR_PEER_FAULT;
+  return import_accept (r, s, handle, port, &v->import);
+}
+
 static enum dr_status
 resolve_receive (struct rights *r, struct session *s, const struct desc *d, struct resolved *v)
 {
@@ -128,6 +140,8 @@ resolve_receive (struct rights *r, struct session *s, const struct desc *d, stru
   port->homed = true;
   enum dr_status st = export_ensure (r, port, s, &v->export);
   port_touch (r, port);
+  if (!st && d->senders)
+    st = resolve_old_home (r, s, d->handle, second ? NULL : port, v);
   if (st)
     return st;
   struct frame f = { .type = FRAME_ACCEPT,
@@ -216,12 +230,17 @@ relay_for (const struct port *port, const struct session *s)
 }
 
 enum dr_status
-offer_ensure (struct rights *r, struct session *s, const struct wire_right *right,
-              struct port *port, struct offer *o)
+offer_ensure (struct rights *r, struct session *s, struct message *m, uint32_t slot,
+              struct offer *o)
 {
+  const struct wire_right *w = message_slot (m, slot);
+  struct port *port = m->ports[slot];
+
   memset (o, 0, sizeof *o);
-  if (!port || port->state == STATE_DEAD || right->disposition == WIRE_RECEIVE)
+  if (!port || port->state == STATE_DEAD)
     return DR_OK;
+  if (w->disposition == WIRE_RECEIVE)
+    return m->wire.receives[w->receive].senders ? export_ensure (r, port, s, &o->export) : DR_OK;
   if (ours_to_name (port))
     return export_ensure (r, port, s, &o->export);
   if ((o->pin = import_of (port, s)))
@@ -251,6 +270,7 @@ describe_receive (struct session *s, const struct message *m, uint32_t state, st
   d->kind = DESC_RECEIVE;
   d->identity = port->identity;
   d->secret = port->secret;
+  d->handle = port->handle;
   d->senders = m->wire.receives[state].senders;
   d->queue_limit = m->wire.receives[state].queue_limit;
   transit_send (port, s);
@@ -275,13 +295,14 @@ offer_commit (struct rights *r, struct session *s, struct message *m, uint32_t s
   m->ports[slot] = NULL;
   port->refs--;
   port_touch (r, port);
+  if (o->export)
+    o->export->count++;
   if (port->state == STATE_DEAD)
     d->kind = DESC_DEAD;
   else if (w->disposition == WIRE_RECEIVE)
     describe_receive (s, m, w->receive, port, d);
   else if (o->export)
     {
-      o->export->count++;
       d->handle = port->handle;
       if (!port->once)
         d->identity = port_identity_for (r, port, &s->key);

@@ -15,7 +15,7 @@
 struct resolved
 {
   struct port *port;     /* NULL: the right is NULL or DEAD */
-  struct import *import; /* MINE: the import that counts the reference */
+  struct import *import; /* MINE, RECEIVE: the import that counts the reference */
   struct claim *claim;   /* OTHER: the claim, which was answered */
   struct note *note;     /* RECEIVE: the ACCEPT frame */
   struct export *export; /* RECEIVE: the sender's references */
@@ -43,8 +43,8 @@ struct offer
 };
 /* DR_AGAIN: the port has no route yet, so it has no name for others.  DR_LIMIT: the peer holds too
    many ports.  */
-enum dr_status offer_ensure (struct rights *r, struct session *s, const struct wire_right *right,
-                             struct port *port, struct offer *out);
+enum dr_status offer_ensure (struct rights *r, struct session *s, struct message *m, uint32_t slot,
+                             struct offer *out);
 void offer_undo (struct rights *r, struct offer *o);
 void offer_commit (struct rights *r, struct session *s, struct message *m, uint32_t slot,
                    struct offer *o, struct desc *d);

@@ -117,7 +117,7 @@ put_port (struct digest *d, const struct port *port)
   put_number (d, port->created | port->adopted << 1 | port->idle << 2 | port->paused << 3
                      | port->used << 4 | port->given << 5 | port->resolving << 6
                      | port->leaving << 7 | port->closing << 8 | port->armed << 9
-                     | port->end_awaited << 10 | port->arriving << 16
+                     | port->end_awaited << 10 | port->unflushed << 11 | port->arriving << 16
                      | (uint64_t)port->work.bits << 32);
   put_number (d, port->onces | (uint64_t)port->making << 32);
   put_number (d, port->unmade);

@@ -25,7 +25,7 @@ struct export
   bool gave_port; /* the receive right has come from this peer */
   bool giving;    /* the right that arrives now is from this peer */
   /* The peer held the port before the receive right began to arrive.  Its messages may wait in
-     `out`: it has used us as its relay, or the port was here before.  */
+     `out`: it has used us as its relay, or the port was here before.  See also comes_later.  */
   bool old_holder;
   uint8_t moved; /* enum moved */
 };

@@ -54,6 +54,14 @@ read_location (struct dr_in *in, struct location *at)
   dr_in_copy (in, at->address.data, bytes);
 }
 
+static bool
+read_flag (struct dr_in *in)
+{
+  uint8_t flag = dr_in_u8 (in);
+  in->bad |= flag > 1;
+  return flag;
+}
+
 void
 desc_write (struct dr_out *out, const struct desc *d)
 {
@@ -82,6 +90,8 @@ desc_write (struct dr_out *out, const struct desc *d)
       dr_out_copy (out, d->secret.bytes, RIGHTS_SECRET_BYTES);
       dr_out_u8 (out, d->senders);
       dr_out_u32 (out, d->queue_limit);
+      if (d->senders)
+        dr_out_u64 (out, d->handle);
       break;
     default:
       break;
@@ -144,13 +154,10 @@ desc_read (struct dr_in *in, struct desc *d)
       read_key (in, &d->identity.origin);
       d->identity.serial = dr_in_u64 (in);
       dr_in_copy (in, d->secret.bytes, RIGHTS_SECRET_BYTES);
-      {
-        uint8_t senders = dr_in_u8 (in);
-        if (senders > 1)
-          return false;
-        d->senders = senders;
-      }
+      d->senders = read_flag (in);
       d->queue_limit = dr_in_u32 (in);
+      if (d->senders)
+        d->handle = dr_in_u64 (in);
       break;
     default:
       return false;
@@ -266,6 +273,7 @@ frame_write (const struct frame *f, uint8_t *to)
           dr_out_u64 (&out, f->credits[i].handle);
           dr_out_u32 (&out, f->credits[i].messages);
           dr_out_u64 (&out, f->credits[i].bytes);
+          dr_out_u8 (&out, f->credits[i].passed_on);
         }
     }
   dr_assert (!out.bad);
@@ -293,12 +301,7 @@ frame_read (const uint8_t *data, size_t bytes, struct frame *f)
   if (has & HAS_ID)
     f->id = dr_in_u64 (&in);
   if (has & HAS_FLAG)
-    {
-      uint8_t flag = dr_in_u8 (&in);
-      if (flag > 1)
-        return false;
-      f->flag = flag;
-    }
+    f->flag = read_flag (&in);
   if (has & HAS_ERROR)
     f->error = dr_in_u32 (&in);
   if (has & HAS_IDENTITY)
@@ -317,6 +320,7 @@ frame_read (const uint8_t *data, size_t bytes, struct frame *f)
           f->credits[i].handle = dr_in_u64 (&in);
           f->credits[i].messages = dr_in_u32 (&in);
           f->credits[i].bytes = dr_in_u64 (&in);
+          f->credits[i].passed_on = read_flag (&in);
         }
     }
   return dr_in_done (&in);
@@ -342,11 +346,9 @@ bool
 message_head_read (struct dr_in *in, struct message_head *h)
 {
   uint8_t type = dr_in_u8 (in);
-  uint8_t complex = dr_in_u8 (in);
-  uint8_t homed = dr_in_u8 (in);
+  h->complex = read_flag (in);
+  h->homed = read_flag (in);
   uint8_t zero = dr_in_u8 (in);
-  h->complex = complex;
-  h->homed = homed;
   h->id = (int32_t)dr_in_u32 (in);
   h->handle = dr_in_u64 (in);
   h->ticket = dr_in_u64 (in);
@@ -354,7 +356,7 @@ message_head_read (struct dr_in *in, struct message_head *h)
   h->rights = dr_in_u32 (in);
   h->regions = dr_in_u32 (in);
   h->receives = dr_in_u32 (in);
-  return !in->bad && type == FRAME_MESSAGE && complex <= 1 && homed <= 1 && zero == 0
-         && h->handle != 0 && h->body_bytes <= WIRE_BODY_BYTES_MAX && h->rights <= WIRE_RIGHTS_MAX
+  return !in->bad && type == FRAME_MESSAGE && zero == 0 && h->handle != 0
+         && h->body_bytes <= WIRE_BODY_BYTES_MAX && h->rights <= WIRE_RIGHTS_MAX
          && h->regions <= WIRE_REGIONS_MAX && h->receives <= WIRE_RECEIVES_MAX;
 }

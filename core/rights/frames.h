@@ -16,7 +16,7 @@ enum frame_type {
   FRAME_GRANT,       /* handle, key, handoff: the node of that key will claim */
   FRAME_UNGRANT,     /* handle, handoff: no node will claim */
   /* The other frames go on stream 0.  */
-  FRAME_CREDIT = 16,   /* n, n times (handle, messages, bytes) */
+  FRAME_CREDIT = 16,   /* n, n times (handle, messages, bytes, passed on) */
   FRAME_DEAD,          /* handle: the port is dead */
   FRAME_FORGET,        /* handle: after DEAD, the peer has given back all references */
   FRAME_TAKEN,         /* ticket: the rights of that message are counted */
@@ -65,7 +65,7 @@ enum desc_kind {
   DESC_MINE_FOREIGN, /* a port that the sender names and another node made: handle, identity */
   DESC_YOURS,        /* a port that the receiver named: the receiver's handle */
   DESC_OTHER,        /* a port of a third node: location, handoff */
-  DESC_RECEIVE,      /* a receive right: identity without seal, secret, state */
+  DESC_RECEIVE,      /* a receive right: identity without seal, secret, state, handle */
   DESC_ITSELF,       /* as a notification request of a receive right: the port itself */
 };
 #define DESC_BYTES_MAX 192u
@@ -89,6 +89,7 @@ struct credit
   uint64_t handle;
   uint32_t messages;
   uint64_t bytes;
+  bool passed_on; /* by a former home node: they may not be in the port yet */
 };
 struct frame
 {

@@ -57,7 +57,7 @@ enum dr_status import_ensure (struct rights *r, struct session *s, uint64_t hand
    port.  */
 enum dr_status import_for (struct rights *r, struct session *s, uint64_t handle, struct port *port,
                            struct import **i);
-/* As import_for, for the HANDLE by which S has accepted the receive right of PORT.  If S was a
+/* As import_for, for the HANDLE by which S accepts or gives the receive right of PORT.  If S was a
    relay, we know HANDLE as another live port already.  Both ports then keep an import, as twins.
    Each twin counts its own references, and import_find returns the newer one.  */
 enum dr_status import_accept (struct rights *r, struct session *s, uint64_t handle,

@@ -60,6 +60,7 @@ struct port
   struct import *next_route; /* the route after the flush */
   uint64_t token;            /* of the flush under way */
   uint32_t refs;             /* message slots that name the port */
+  bool unflushed;            /* a former home node may still have messages of ours */
   bool end_awaited;          /* see makes_end_awaited in rights.h */
   bool resolving;            /* the frame being decoded brings the receive right */
   bool counted;              /* only while message_backlog_enter runs */

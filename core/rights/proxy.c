@@ -5,6 +5,7 @@
 #include "core/rights/ending.h"
 #include "core/rights/exports.h"
 #include "core/rights/imports.h"
+#include "core/rights/route.h"
 
 bool
 proxy_unknown (const struct port *port)
@@ -42,7 +43,7 @@ proxy_retirable (const struct port *port)
 {
   if (port->state != STATE_PROXY || port->once || !port->idle || port->making || !port_quiet (port)
       || !list_empty (&port->exports) || port->leaving || port->arriving || port->next_route
-      || port->urefs || port->drop || port->onces)
+      || port->by_token.linked || port->urefs || port->drop || port->onces)
     return false;
   LIST_EACH (i, &port->imports, struct import, in_port)
     if (i->pins || i->unacked)
@@ -80,6 +81,12 @@ emit_retire (struct rights *r, struct port *port, struct rights_action *a)
   if (!proxy_retirable (port))
     {
       port->work.bits &= ~(uint32_t)PORT_RETIRE;
+      return NOTHING;
+    }
+  /* A later right could lead straight to the home node, and its messages would pass ours.  */
+  if (port->unflushed && port->route)
+    {
+      route_flush (r, port);
       return NOTHING;
     }
   if (!list_empty (&port->imports))

@@ -245,6 +245,17 @@ note_carrier (struct arrival *v, struct port *port)
   port->brought_by = v->m;
 }
 
+/* Returns whether the message goes behind those in `out`, while its port arrives.  Only a former
+   home node can bring messages that must come first.  */
+static bool
+comes_later (struct arrival *v)
+{
+  if (v->head.homed || !v->dest->arriving || v->dest->arriving == ARRIVING_HANDED)
+    return export_comes_later (v->export);
+  v->export->old_holder = true; /* its markers must not pass this message */
+  return true;
+}
+
 static void
 arrival_commit (struct arrival *v)
 {
@@ -281,8 +292,7 @@ arrival_commit (struct arrival *v)
     {
       m->credit = true;
       v->export->waiting++;
-      /* The giver may know the port by our name as a relay, too.  */
-      m->later = export_comes_later (v->export) || (v->export->giving && !v->head.homed);
+      m->later = comes_later (v);
       if (port_has_route (port))
         work_add (r, &v->export->work, EXPORT_MOVED);
     }

@@ -71,8 +71,9 @@ references_credit_emit (struct rights *r, struct session *s, struct rights_actio
     {
       if (f.credits_count == FRAME_CREDITS_MAX)
         break;
+      bool passed_on = e->port->homed && e->port->state == STATE_PROXY;
       f.credits[f.credits_count++]
-          = (struct credit){ e->port->handle, e->owed_messages, e->owed_bytes };
+          = (struct credit){ e->port->handle, e->owed_messages, e->owed_bytes, passed_on };
     }
   if (f.credits_count == 0)
     {
@@ -130,6 +131,8 @@ take_credits (struct rights *r, struct session *s, const struct frame *f)
     {
       const struct credit *c = &f->credits[n];
       struct import *i = import_find (r, s, c->handle);
+      if (i && i->port && i->port->route == i)
+        i->port->unflushed |= c->passed_on;
       if (i && i->twin)
         credit_twins (r, i, c);
       else if (i)

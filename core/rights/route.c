@@ -11,6 +11,7 @@ route_flush (struct rights *r, struct port *port)
   dr_table_remove (&r->tokens, &port->by_token);
   /* If a peer could predict the token, it could send us our own marker back.  */
   port->token = name_number (r);
+  port->unflushed = false;
   dr_table_add (&r->tokens, &r->alloc, &port->by_token, dr_table_mix (port->token, 0));
   work_add (r, &port->work, PORT_FLUSH);
 }

@@ -6,6 +6,10 @@
    Only then does the sender use the new route.  If the receive right comes to the sender's own
    node, the marker comes back to its sender.
 
+   A node forgets a route when it releases the port, but its messages may still be on that route.
+   So it first sends a marker, if a former home node has credited them.  And a receive right brings
+   a route through the old home node, so that the new one can wait for the port's whole queue.
+
    A marker names its first sender by the seal by which that node knows the port.  Other holders do
    not know that seal, so they cannot speak in that node's name.
 

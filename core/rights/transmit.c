@@ -299,7 +299,7 @@ parcel_offers (struct rights *r, struct session *s, struct message *m, struct pa
     return DR_NO_MEMORY;
   for (uint32_t i = 0; i < m->slots; i++)
     {
-      enum dr_status st = offer_ensure (r, s, message_slot (m, i), m->ports[i], &p->offers[i]);
+      enum dr_status st = offer_ensure (r, s, m, i, &p->offers[i]);
       if (st)
         return st;
       p->pins += p->offers[i].pin != NULL;

@@ -106,6 +106,7 @@ write_message (uint8_t bytes[FORGER_BYTES_MAX], uint64_t handle, const struct de
   struct message_head head = { .id = 500,
                                .handle = handle,
                                .complex = true,
+                               .homed = d->senders,
                                .rights = 1,
                                .receives = d->kind == DESC_RECEIVE,
                                .body_bytes = 16 };
@@ -133,6 +134,7 @@ forger_message (struct forger *c, uint8_t bytes[FORGER_BYTES_MAX], uint64_t hand
   d.disposition = d.kind == DESC_RECEIVE ? WIRE_RECEIVE : WIRE_SEND;
   d.identity = some_port (c);
   d.handle = own_handle (c);
+  d.senders = world_roll (c->world, 2);
   d.handoff = 1000000 + 1000 * guess (c) + guess (c);
   d.at.home.bytes[0] = (uint8_t)(home + 1);
   d.at.number = guess (c);
@@ -205,7 +207,7 @@ forger_invent (struct forger *c, uint8_t bytes[FORGER_BYTES_MAX], uint64_t *stre
   f.identity = some_port (c);
   f.seal = f.identity.seal;
   f.at.number = guess (c);
-  f.credits[0] = (struct credit){ guess (c), 1, 256 };
+  f.credits[0] = (struct credit){ guess (c), 1, 256, f.id % 2 };
   *stream = f.type < FRAME_CREDIT ? f.handle : 0;
   return frame_write (&f, bytes);
 }

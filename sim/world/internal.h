@@ -99,7 +99,6 @@ struct flow
   uid destination;
   unsigned relay;
   uint32_t sent, received;
-  uint32_t by_old_names; /* so many were sent before the task got its newest name for the port */
 };
 
 struct met

@@ -95,8 +95,6 @@ tasks_learn (struct world *w, struct task *t, mk_name name, uid u, bool once, bo
   if (t->names[name] != 0 && t->names[name] != u)
     world_violate (w, "R2", "task %u: name %u denotes port %u, and now also %u", t->number, name,
                    t->names[name], u);
-  if (t->names[name] == 0 && !once)
-    dense_note_new_name (w, t, u);
   t->names[name] = u;
   t->doubtful[name] = false;
   if (!once && !dense_has_lost_names (w))

@@ -44,11 +44,8 @@ mk_name dense_some_name (struct world *, struct task *, uint32_t types);
 bool dense_has_movable (struct world *, struct task *);
 /* Receives one message, from any port of the task that has one.  */
 void dense_receive (struct world *, struct task *);
-/* The task has got a name for the port that it did not have.  */
-void dense_note_new_name (struct world *, struct task *, uid);
-/* Returns whether the task must not send the message, because it could meet a known limit.  These
-   are a ring behind a full port, and a message that overtakes those by an earlier name
-   (doc/limits.md, "Ports that move").  Other worlds avoid nothing.  */
+/* Returns whether the task must not send the message, because it could close a ring behind a full
+   port (doc/limits.md, "Ports that move").  Other worlds avoid nothing.  */
 bool dense_avoids (struct world *, struct task *, const struct mk_message *);
 /* Returns whether the receive right of U must not go to the port TO, for that reason.  */
 bool dense_avoids_ring (struct world *, uid u, uid to);

@@ -36,25 +36,6 @@ dense_receive (struct world *w, struct task *t)
     }
 }
 
-void
-dense_note_new_name (struct world *w, struct task *t, uid u)
-{
-  for (size_t i = 0; w->options.dense && i < w->flows; i++)
-    if (w->flow[i].task == t->number && w->flow[i].destination == u)
-      w->flow[i].by_old_names = w->flow[i].sent;
-}
-
-/* Returns whether a message that T sent by an earlier name may still be at a former home of U.  */
-static bool
-may_overtake (struct world *w, struct task *t, uid u)
-{
-  for (size_t i = 0; w->port[u].moves > 0 && i < w->flows; i++)
-    if (w->flow[i].task == t->number && w->flow[i].destination == u
-        && w->flow[i].received < w->flow[i].by_old_names)
-      return true;
-  return false;
-}
-
 /* Returns the destination of the message that has the receive right of U, or 0.  */
 static uid
 carrier_of (struct world *w, uid u)
@@ -86,13 +67,11 @@ bool
 dense_avoids (struct world *w, struct task *t, const struct mk_message *m)
 {
   uid u = t->names[m->remote.name];
-  if (!w->options.dense)
-    return false;
   for (size_t i = 0; i < m->rights; i++)
     if (m->right[i].disposition == MK_MOVE_RECEIVE
         && dense_avoids_ring (w, t->names[m->right[i].name], u))
       return true;
-  return may_overtake (w, t, u);
+  return false;
 }
 
 bool

@@ -19,7 +19,7 @@ tasks_flow (struct world *w, uint32_t task, uid destination, unsigned relay)
       w->flow = realloc (w->flow, w->flows_room * sizeof *w->flow);
       dr_assert (w->flow != NULL);
     }
-  w->flow[w->flows] = (struct flow){ task, destination, relay, 0, 0, 0 };
+  w->flow[w->flows] = (struct flow){ task, destination, relay, 0, 0 };
   return &w->flow[w->flows++];
 }
 

@@ -249,6 +249,64 @@ a_moving_queue_exceeds_the_budget (void **state)
   end ();
 }
 
+/* We have no right to the port, nor has the third node until the port arrives.  But earlier
+   messages of both may be in the port's queue.  */
+static void
+a_moved_queue_comes_first (void **state)
+{
+  struct rights_action first = { 0 };
+  struct frame grant = { .type = FRAME_GRANT, .key = key_of (THIRD), .id = 1 };
+  struct frame claim
+      = { .type = FRAME_CLAIM, .key = key_of (HONEST), .count = SESSION_NUMBER, .id = 1 };
+  begin ((struct rights_budget){ 0 });
+  struct desc slots[4] = { [1] = port_of (HONEST, 5, WIRE_RECEIVE) }, none = { 0 };
+  slots[1].senders = true;
+  assert_int_equal (give_message (HONEST, slots, 1, 1), DR_OK);
+  assert_int_equal (node.delivered, 0);
+  node.root = grant.handle = node.last[HONEST][FRAME_ACCEPT].handle;
+  assert_false (give_frame (HONEST, grant) || give_frame (THIRD, claim));
+  node.never_homed = true;
+  assert_int_equal (give_message (THIRD, &none, 0, 0), DR_OK);
+  node.never_homed = false;
+  assert_int_equal (give_message (HONEST, &none, 0, 0), DR_OK);
+  node.stopped = &first;
+  return_marker (node.root);
+  assert_int_equal (first.source, node.session[HONEST]);
+  rights_delivered (node.rights, node.now_us, first.ticket, RIGHTS_DELIVERED);
+  end ();
+}
+
+static void
+a_holder_waits_for_messages_that_were_passed_on (void **state)
+{
+  struct frame credit
+      = { .type = FRAME_CREDIT, .credits_count = 1, .credits = { { 5, 1, .passed_on = true } } };
+  begin ((struct rights_budget){ 0 });
+  uint32_t proxy = proxy_of (HONEST, 5);
+  send_empty (proxy, 1);
+  rights_no_senders (node.rights, node.now_us, proxy, 1);
+  assert_int_equal (give_frame (HONEST, credit), DR_OK);
+  assert_int_equal (node.sent[HONEST][FRAME_RELEASE], 0);
+  struct frame answer = { .type = FRAME_FLUSHED, .id = node.last[HONEST][FRAME_FLUSH].count };
+  assert_int_equal (give_frame (HONEST, answer), DR_OK);
+  assert_int_equal (node.sent[HONEST][FRAME_RELEASE], 1);
+  end ();
+}
+
+static void
+only_a_former_home_node_credits_as_passed_on (void **state)
+{
+  begin ((struct rights_budget){ 0 });
+  uint32_t dest = proxy_of (THIRD, 5);
+  uint64_t handle = give_receive_right ();
+  send_while_credited (handle, 1);
+  assert_false (node.last[HONEST][FRAME_CREDIT].credits[0].passed_on);
+  send_receive_right_to (dest, node.closed_name, (struct wire_right){ 0 });
+  send_while_credited (handle, 1);
+  assert_true (node.last[HONEST][FRAME_CREDIT].credits[0].passed_on);
+  end ();
+}
+
 enum { FIRST_PASSED = 100 }; /* a handle */
 
 /* GRANTER passes on rights to COUNT new ports of the honest node.  Returns whether we claimed them,
@@ -460,6 +518,9 @@ main (void)
     cmocka_unit_test (a_claim_is_answered_after_the_port_was_here),
     cmocka_unit_test (senders_wait_with_the_receive_right),
     cmocka_unit_test (a_moving_queue_exceeds_the_budget),
+    cmocka_unit_test (a_moved_queue_comes_first),
+    cmocka_unit_test (a_holder_waits_for_messages_that_were_passed_on),
+    cmocka_unit_test (only_a_former_home_node_credits_as_passed_on),
     cmocka_unit_test (many_ports_of_an_honest_node),
     cmocka_unit_test (a_peer_denies_the_senders_of_a_moving_port),
     cmocka_unit_test (receive_rights_pass_a_long_queue),
