@@ -193,6 +193,8 @@ take_before (struct node *node, const struct delivery *handed, uint32_t number)
     if (d != handed && !d->taken && names_proxy (d, number)
         && translate_back (d->action.message, &m))
       {
+        if (!d->installed)
+          install_receives (node, d);
         build_delivery (node, d, &m);
         take_rights (node, d, &m);
       }
