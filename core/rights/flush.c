@@ -12,14 +12,15 @@
 enum emitted
 flush_emit (struct rights *r, struct port *port, struct rights_action *a)
 {
-  struct frame f = {
-    .type = FRAME_FLUSH, .count = port->token, .seal = port->identity.seal, .id = port->token
-  };
+  struct frame f = { .type = FRAME_FLUSH, .count = port->token, .id = port->token };
 
   port->work.bits &= ~(uint32_t)PORT_FLUSH;
   if (!port->by_token.linked || !port->route)
     return NOTHING;
   f.handle = port->route->handle;
+  /* The seal says that no message follows on this route.  Before a release, one still can.  */
+  if (port->next_route || port->arriving)
+    f.seal = port->identity.seal;
   if (emit_frame (r, a, port->route->session->id, f.handle, &f))
     return EMITTED;
   port->work.bits |= PORT_FLUSH;

@@ -287,6 +287,7 @@ a_holder_waits_for_messages_that_were_passed_on (void **state)
   rights_no_senders (node.rights, node.now_us, proxy, 1);
   assert_int_equal (give_frame (HONEST, credit), DR_OK);
   assert_int_equal (node.sent[HONEST][FRAME_RELEASE], 0);
+  assert_int_equal (node.last[HONEST][FRAME_FLUSH].seal, 0); /* we may use this route again */
   struct frame answer = { .type = FRAME_FLUSHED, .id = node.last[HONEST][FRAME_FLUSH].count };
   assert_int_equal (give_frame (HONEST, answer), DR_OK);
   assert_int_equal (node.sent[HONEST][FRAME_RELEASE], 1);
