@@ -12,7 +12,7 @@ enum frame_type {
   FRAME_MESSAGE = 1, /* a Mach message */
   FRAME_RELEASE,     /* handle, count: references given back */
   FRAME_ONCE_GONE,   /* handle: the send-once right was destroyed unused */
-  FRAME_FLUSH,       /* handle, hop, first sender's key, token: a marker behind earlier messages */
+  FRAME_FLUSH,       /* handle, hop, first sender's seal, token: a marker behind earlier messages */
   FRAME_GRANT,       /* handle, key, handoff: the node of that key will claim */
   FRAME_UNGRANT,     /* handle, handoff: no node will claim */
   /* The other frames go on stream 0.  */

@@ -42,9 +42,9 @@ struct message
   struct dr_entry by_ticket;
   uint64_t ticket;
   struct port *dest; /* the destination of a marker, or during delivery; NULL for a root */
-  /* For a marker: the seal and the token of the node that sent it first, and the number by which its last
-     sender knows it, who gets the answer.  When we have passed it on, `hop` is our own number for
-     it.  */
+  /* For a marker: the seal and the token of the node that sent it first, and the number by which
+     its last sender knows it.  That sender gets the answer.  When we have passed it on, `hop` is
+     our own number for it.  */
   uint64_t marker_seal, marker_token, marker_hop;
   struct dr_entry by_hop;
   uint64_t hop;
