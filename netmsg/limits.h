@@ -18,6 +18,13 @@
 #define DEFAULT_SILENCE_SECONDS 10 /* a peer that is silent for so long is dead; --timeout */
 #define MOUNT_REPORT_MS 200        /* a mount waits so long for room in its standard error */
 
+/* Hand-offs wait so long for a connection to their home node, all of them together.  Then they use
+   a relay, while the attempt goes on.  The second time holds if hand-offs have just waited for that
+   node in vain.  It lets one handshake find a node that is back.  */
+#define RELAY_AFTER_US 5000000
+#define RELAY_AGAIN_AFTER_US 400000
+#define RELAY_REMEMBERED_US 60000000 /* from the end of the failed attempt */
+
 /* Limits of one peer: the memory that this machine keeps for it, in shares.  A share is 1/16 of the
    machine's memory, but at least 16 MiB and at most 64 MiB.  The number of ports is in
    core/rights/limits.h, that of threads in mach/workers.h.  */

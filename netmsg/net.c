@@ -156,8 +156,9 @@ earliest_deadline (const struct service *service)
 {
   uint64_t by_link = link_deadline (service->link);
   uint64_t by_bridge = bridge_deadline (service->bridge);
+  uint64_t earliest = by_link < by_bridge ? by_link : by_bridge;
 
-  return by_link < by_bridge ? by_link : by_bridge;
+  return service->relays_at != 0 && service->relays_at < earliest ? service->relays_at : earliest;
 }
 
 struct batch
@@ -538,6 +539,7 @@ timer_thread (void *argument)
       bridge_tick (service->bridge);
       sessions_check_budgets (service);
       sessions_handle_events (service);
+      sessions_check_relays (service);
       /* bridge_settle may bring the next deadline nearer, which must not signal this thread */
       service->timer_deadline = 0;
       bridge_settle (service->bridge);

@@ -48,6 +48,8 @@ struct member
   uint64_t session; /* the engine's number; 0: no session */
   bool connecting;  /* exactly one LINK_UP or LINK_FAILED will come */
   uint64_t attempts_failed;
+  uint64_t relay_at; /* hand-offs wait for this attempt until then; 0: none has asked for it */
+  uint64_t unreachable_until; /* the last failure of such an attempt is remembered until then */
   struct waiting_send *waiting, **waiting_last;
   size_t waiting_bytes;           /* without the first one, which may be a long request */
   uint64_t bytes_taken, taken_at; /* see budget_excess */
@@ -110,6 +112,7 @@ struct service
   struct link_address kept_to;
 
   uint64_t budgets_at;     /* when to check budgets again */
+  uint64_t relays_at;      /* no member's coming `relay_at` is earlier; 0: there is none */
   uint64_t timer_deadline; /* when the timer thread will wake */
   uint64_t turn_ends;      /* when it must stop sending, to tick again; 0: it sleeps */
   bool unsent;             /* sending was stopped so, and it must not sleep */
@@ -165,6 +168,8 @@ void sessions_retry_held (struct service *service);
 void sessions_end (struct service *service, struct member *member, bool fault);
 /* Closes the sessions of peers that exceed their budget.  */
 void sessions_check_budgets (struct service *service);
+/* Sends hand-offs to their relays if they have waited long enough for a connection.  */
+void sessions_check_relays (struct service *service);
 void sessions_connect (struct service *service, struct member *member);
 struct member *sessions_by_number (struct service *service, uint64_t session);
 struct member *sessions_by_key (struct service *service, const struct rights_key *key);

@@ -239,6 +239,29 @@ sessions_connect (struct service *service, struct member *member)
     member->attempts_failed++;
 }
 
+/* Ends the wait of the hand-offs for MEMBER if its time has come, or else has the timer do so.  */
+static void
+check_relay (struct service *service, struct member *member)
+{
+  struct rights_key key = key_of (member);
+
+  if (bridge_now () >= member->relay_at)
+    rights_connect_failed (bridge_rights (service->bridge), bridge_now (), &key);
+  else if (service->relays_at == 0 || member->relay_at < service->relays_at)
+    service->relays_at = member->relay_at;
+}
+
+void
+sessions_check_relays (struct service *service)
+{
+  if (service->relays_at == 0 || bridge_now () < service->relays_at)
+    return;
+  service->relays_at = 0;
+  for (size_t i = 0; i < service->peers.count; i++)
+    if (service->members[i].relay_at != 0)
+      check_relay (service, &service->members[i]);
+}
+
 static void
 driver_connect (void *argument, const struct rights_key *key, const struct rights_address *address)
 {
@@ -255,8 +278,12 @@ driver_connect (void *argument, const struct rights_key *key, const struct right
   memcpy (to.data, address->data, sizeof to.data);
   link_peer_hint (member->link, &to);
   sessions_connect (service, member);
-  if (member->session == 0 && !member->connecting)
-    rights_connect_failed (bridge_rights (service->bridge), bridge_now (), key);
+  if (member->connecting && member->relay_at == 0)
+    member->relay_at
+        = bridge_now ()
+          + (bridge_now () < member->unreachable_until ? RELAY_AGAIN_AFTER_US : RELAY_AFTER_US);
+  if (member->session == 0)
+    check_relay (service, member);
 }
 
 static struct bridge_peer *
@@ -295,6 +322,7 @@ session_up (struct service *service, struct member *member, const struct link_ev
   memcpy (address.data, event->address.data, sizeof address.data);
   net_address_text (&event->address, text, sizeof text);
   member->connecting = false;
+  member->relay_at = member->unreachable_until = 0;
   drop_held (member);
   if (rights_session_up (bridge_rights (service->bridge), bridge_now (), &key, event->session,
                          &address, &member->session)
@@ -363,6 +391,9 @@ connect_failed (struct service *service, struct member *member)
 
   member->connecting = false;
   member->attempts_failed++;
+  if (member->relay_at != 0)
+    member->unreachable_until = bridge_now () + RELAY_REMEMBERED_US;
+  member->relay_at = 0;
   rights_connect_failed (bridge_rights (service->bridge), bridge_now (), &key);
   service_log (service, "%s: no answer", member->peer->name);
   pthread_cond_broadcast (&service->changed);

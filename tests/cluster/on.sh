@@ -108,6 +108,15 @@ equal "sigqueue brings its value to a process of another home" 'value 42' \
 	"$(on 1 "/tests/cluster/sigqueue $receiver 42 && until grep value /n/node2/tmp/queued; do sleep 0.1; done")"
 passes "killall reaches all nodes" on 1 'killall sleep; while ps | grep "[s]leep 20"; do sleep 0.2; done'
 
+# Nodes 2 and 3 have no session, and cannot reach each other.  A wait for each right would take 100 s.
+on 3 'for i in 0 1 2 3 4 5 6 7 8 9; do echo $i >/tmp/far$i; done; netmsg stop' && cluster switch cut 2-3 >/dev/null &&
+	on 3 'netmsg -s /' || bail_out "node 3 is cut off from node 2"
+start=$(now_ms)
+equal "node 1 relays between them" '0 1 2 3 4 5 6 7 8 9' "$(on 1 120 'on node2 cat /n/node3/tmp/far?' | xargs)"
+at_most "... and only the first right waits for that" 40 $(($(now_ms) - start))
+cluster switch heal >/dev/null
+passes "... and new rights need no relay when the link is back" within 20 on 1 'on node2 on node3 true'
+
 # A peer that may run nothing.
 on 3 'cd /etc/netmsg; cp authorized_peers /tmp; sed -i "s/ run=[0-9]*//" authorized_peers; netmsg stop; netmsg -s /' || bail_out "node 3 allows no programs"
 refused "a node that allows no programs" node3 \

@@ -71,6 +71,10 @@ sessions_check_budgets (struct service *all)
 {
 }
 void
+sessions_check_relays (struct service *all)
+{
+}
+void
 sessions_handle_events (struct service *all)
 {
 }
