@@ -18,6 +18,7 @@ static const struct
   /* The kernel sends notifications to send-once rights, which this table does not concern.  The
      bridge also lets those pass that follow a moved port.  */
   { MACH_NOTIFY_FIRST, MACH_NOTIFY_LAST, PERMISSION_NOBODY },
+  { 2644, 2644, PERMISSION_RUN },       /* host_set_time64: the bare node's init sets the clock */
   { 20000, 20000, PERMISSION_NOBODY },  /* file_exec: the file's machine would run the program */
   { 20034, 20034, PERMISSION_NOBODY },  /* file_exec_paths; see execute.h */
   { 22008, 22008, PERMISSION_RUN },     /* fsys_forward: the bare node's init starts a translator */

@@ -13,6 +13,7 @@
 #include <machine_page.h>
 #include "init.h"
 #include "control_server.h"
+#include "date_server.h"
 
 boolean_t control_server (mach_msg_header_t *request, mach_msg_header_t *reply);
 
@@ -124,6 +125,12 @@ clock_map (mach_port_t object, mach_port_t *readable, mach_msg_type_name_t *read
   *writable = clock_node.shared;
   *readable_type = *writable_type = MACH_MSG_TYPE_COPY_SEND;
   return 0;
+}
+
+kern_return_t
+S_date_set (mach_port_t server, time_value64_t time)
+{
+  return host_set_time64 (boot.host_priv, time);
 }
 
 kern_return_t

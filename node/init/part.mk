@@ -4,7 +4,7 @@
 .SECONDEXPANSION:
 init_build := $(B)/node/init
 init_objects := $(patsubst node/init/%.c,$(init_build)/%.o,$(wildcard node/init/*.c))
-init_stubs := boot log startup control forward disk
+init_stubs := boot log startup control forward disk date
 init_flags := -std=gnu11 -O2 -mgeneral-regs-only -I. -Inode/init -Inode/posix -Inode/posix/include -Inode/proc -I$(init_build)
 init_defs_startup := node/defs/hurd/startup.defs
 init_defs_control := node/proc/control.defs

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* /servers/startup starts passive translators. File servers cannot do that themselves: the first
-   one is no process, and a fork would copy all files in memory. */
+   one is no process, and a fork would copy all files in memory.  It also sets the clock. */
 #include <errno.h>
 #include <fcntl.h>
 #include <pthread.h>
@@ -16,6 +16,7 @@
 #include "forward_server.h"
 
 boolean_t control_server (mach_msg_header_t *request, mach_msg_header_t *reply);
+boolean_t date_server (mach_msg_header_t *request, mach_msg_header_t *reply);
 boolean_t forward_server (mach_msg_header_t *request, mach_msg_header_t *reply);
 
 enum { ARGUMENTS_MAX = 256, CANNOT_EXECUTE = 126, LOOK_LIMIT_MS = 10000 };
@@ -157,7 +158,7 @@ translators_demux (mach_msg_header_t *request, mach_msg_header_t *reply)
 {
   bool known = request->msgh_local_port == control
                && (control_server (request, reply) || forward_server (request, reply)
-                   || disk_server (request, reply));
+                   || disk_server (request, reply) || date_server (request, reply));
   if (known && ((mig_reply_header_t *)reply)->RetCode == MIG_NO_REPLY)
     mach_msg_destroy_memory (request);
   return known;

@@ -7,7 +7,7 @@
 #include <hurd.h>
 #include <hurd_abi.h>
 #include <mach/mach_host.h>
-#include "posix.h"
+#include "files.h"
 
 enum { LOOK_MS_MAX = 1000 };
 
@@ -72,21 +72,21 @@ sys_clock_getres (int clock, struct timespec *out)
   return 0;
 }
 
-/* Any process on its home node may set the clock: the process server gives it the host's privileged
-   port.  */
+/* Sets the clock of the machine where the program runs.  Its init takes the kernel's request from
+   root (node/init/date.defs).  */
 long
 sys_clock_settime (int clock, const struct timespec *time)
 {
   time_value64_t value = { time->tv_sec, time->tv_nsec };
-  mach_port_t host;
+  mach_port_t init;
   int error;
 
   if (clock != CLOCK_REALTIME || !posix_is_time (time) || time->tv_sec >= DATE_END_S)
     return -EINVAL;
-  if (get_privileged_ports (&host, NULL))
+  if (machine_lookup ("/servers/startup", &init))
     return -EPERM;
-  error = host_set_time64 (host, value);
-  mach_port_deallocate (mach_task_self (), host);
+  error = PERSISTENT (host_set_time64 (init, value));
+  drop_port (init);
   return error ? -EPERM : 0;
 }
 

@@ -108,6 +108,9 @@ equal "sigqueue brings its value to a process of another home" 'value 42' \
 	"$(on 1 "/tests/cluster/sigqueue $receiver 42 && until grep value /n/node2/tmp/queued; do sleep 0.1; done")"
 passes "killall reaches all nodes" on 1 'killall sleep; while ps | grep "[s]leep 20"; do sleep 0.2; done'
 
+passes "on sets the clock of the other node" on 1 'on node3 date -s @$(($(date +%s) + 1000)) >/dev/null &&
+	[ $(on node3 date +%s) -gt $(($(date +%s) + 500)) ] && on node3 date -s @$(date +%s)'
+
 # Nodes 2 and 3 have no session, and cannot reach each other.  A wait for each right would take 100 s.
 on 3 'for i in 0 1 2 3 4 5 6 7 8 9; do echo $i >/tmp/far$i; done; netmsg stop' && cluster switch cut 2-3 >/dev/null &&
 	on 3 'netmsg -s /' || bail_out "node 3 is cut off from node 2"
@@ -136,6 +139,7 @@ contains "a node that may only read our files gets no program" '^on: node1: .* r
 # program by way of node 3, which refuses signals.
 on 3 'sed "s/ user=root/ user=1000/" /tmp/authorized_peers >/etc/netmsg/authorized_peers; netmsg stop; netmsg -s /
 	settrans -ag /servers/spread /hurd/spread 0' || bail_out "node 3 runs programs as a user"
+contains "a peer that is not root sets no clock" 'not permitted' "$(on 1 'on node3 date -s @$(date +%s) 2>&1')"
 on 1 'cd /tmp; settrans -ag /servers/spread /hurd/spread 0; spread -n >/dev/null
 	cat >jobs <<\END
 (until [ -s job ]; do sh -c "[ \$(uname -n) = node2 ] && echo \$\$ >job && exec sleep 300"; s=$?; done; echo $s >signalled) &
