@@ -13,6 +13,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <hurd.h>
+#include <mach.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -26,7 +27,7 @@
 struct lines
 {
   struct output *output;
-  mach_port_t output_port;
+  mach_port_t output_port; /* only a name: a reference would keep the file open after close */
   struct trace_defs *defs;
   struct trace_filter *filter;
   struct trace_names *names;
@@ -179,6 +180,7 @@ make (struct lines *lines, const struct options *options, int fd)
   lines->tracer
       = tracer_new (&dr_heap, &settings, lines->defs, lines->filter, lines->names, now_us ());
   lines->output_port = getdport (fd);
+  mach_port_deallocate (mach_task_self (), lines->output_port);
   return lines->tracer != NULL || fail ("out of memory");
 }
 

@@ -170,12 +170,14 @@ end_output (struct tracing *tracing)
   lines_flush (tracing->lines);
 }
 
-/* Nobody has to wait for the end of a file that this process does not use any more.  */
+/* This process may stay for long.  It must keep no pipe open and no mount busy.  */
 static void
 close_files (void)
 {
   for (int fd = 0; fd < FILES_MAX; fd++)
     close (fd);
+  int unused = chdir ("/");
+  (void)unused;
 }
 
 static void

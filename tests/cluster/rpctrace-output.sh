@@ -25,6 +25,14 @@ equal "with a full disk, rpctrace waits for the program, and not for its daemon"
 	"$(on 1 ": >/tmp/out; rpctrace -o /dev/full sh -c 'sleep 100 & echo \$! >/tmp/pid; until [ -s /tmp/out ]; do :; done; sleep 0.3; exit 3' 2>/tmp/out
 		echo \$?; kill \$(cat /tmp/pid)")"
 
+# Tracing ends in the middle of a write, so rpctrace's child stays for the answer.
+on 1 'settrans -ac /busy /hurd/tmpfs 1M && mkfifo /tmp/held' || bail_out "the node has a second disk"
+passes "the reader does not wait for a call that is still under way" on 1 '(cd /busy
+	rpctrace -e proc_mark_exit sh -c "cd /; exec dd if=/dev/zero bs=200k count=1 >&3 2>/dev/null" &
+	dd bs=1 count=1 <&3 >/dev/null; kill $!; wait) 3<>/tmp/held 2>&1 | timeout 20 cat'
+passes "... and rpctrace's directory does not stay busy" within 10 on 1 'settrans -g /busy'
+on 1 'killall dd'
+
 # The reader depends on the traced program.
 contains "a traced program that reads the trace itself, later, does not hang" '^loud: read [1-9][0-9]* calls, [1-9][0-9]* lines missing$' \
 	"$(on 1 60 "$loud self 650" 2>&1)"
