@@ -12,10 +12,11 @@
 #include <mach.h>
 #include <signal.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
-enum { FIND_TRIES = 10, FIND_PAUSE_US = 50000 };
+enum { FIND_TRIES = 10, FIND_PAUSE_US = 50000, INHERITED_FILES_MAX = 1024 };
 
 /* Returns CONTROL if a server answers there.  Drops the right otherwise.  */
 static mach_port_t
@@ -99,10 +100,43 @@ tell_parent (const char *text)
     close (result_pipe[1]);
 }
 
+/* The server has read its files, so it need not keep its starter's directory busy.  */
 static void
 tell_ready (void)
 {
+  int unused = chdir ("/");
+
+  (void)unused;
   tell_parent ("");
+}
+
+/* Tells whether the server keeps its standard error.  A pipe's reader would wait for its end.  */
+static bool
+keeps_errors (const struct options *options)
+{
+  struct stat status;
+
+  return result_pipe[1] != STDERR_FILENO && fstat (STDERR_FILENO, &status) == 0
+         && (options->debug || !(S_ISFIFO (status.st_mode) || S_ISSOCK (status.st_mode)));
+}
+
+/* Closes the starter's files, so that its pipes and locks end with it.  */
+static void
+close_inherited (const struct options *options)
+{
+  int errors = keeps_errors (options) ? STDERR_FILENO : -1;
+  int fd = fcntl (result_pipe[1], F_DUPFD, STDERR_FILENO + 1);
+
+  if (fd < 0)
+    return;
+  result_pipe[1] = fd;
+  for (fd = 0; fd < INHERITED_FILES_MAX; fd++)
+    if (fd != errors && fd != result_pipe[1])
+      close (fd);
+  while ((fd = open ("/dev/null", O_RDWR)) >= 0 && fd <= STDERR_FILENO)
+    continue;
+  if (fd >= 0)
+    close (fd);
 }
 
 static _Noreturn void
@@ -111,6 +145,7 @@ become_server (const struct options *options, const char *served)
   struct complaint complaint;
 
   close (result_pipe[0]);
+  close_inherited (options);
   setsid ();
   signal (SIGHUP, SIG_IGN);
   signal (SIGPIPE, SIG_IGN);

@@ -10,13 +10,16 @@
 
 #define BUSY_PAUSE_US 10000
 
-/* Takes another name and another session, so that `killall netmsg` and the terminal miss us.  */
+/* Takes another name and another session, so that `killall netmsg` and the terminal miss us.
+   Leaves the current directory, which would stay busy.  */
 static void
 stand_apart (process_t process)
 {
   static const string_t name = "page-guard";
   static const char *const arguments[] = { name, NULL };
+  int unused = chdir ("/");
 
+  (void)unused;
   setsid ();
   proc_set_exe (process, (char *)name);
   proc_set_arg_locations (process, (vm_address_t)arguments, (vm_address_t)&arguments[1]);

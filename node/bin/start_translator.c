@@ -2,9 +2,11 @@
 #include "start_translator.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
@@ -33,6 +35,17 @@ S_fsys_startup (mach_port_t bootstrap, int flags, mach_port_t control, mach_port
   return 0;
 }
 
+/* Keeps only standard error, as on the Hurd.  The starter's pipes and locks must end with it.  */
+static void
+close_inherited (void)
+{
+  syscall (SYS_close_range, STDERR_FILENO + 1, ~0u, 0);
+  close (STDIN_FILENO);
+  close (STDOUT_FILENO);
+  open ("/dev/null", O_RDONLY);
+  dup2 (STDERR_FILENO, STDOUT_FILENO);
+}
+
 static void
 be_the_translator (const struct translator_start *start, mach_port_t bootstrap)
 {
@@ -41,6 +54,7 @@ be_the_translator (const struct translator_start *start, mach_port_t bootstrap)
   /* In a process group of its own the translator does not get the terminal's signals, and can
      outlive the command that started it.  */
   setpgid (0, 0);
+  close_inherited ();
   execv (start->arguments[0], start->arguments);
   fprintf (stderr, "%s: %s\n", start->arguments[0], strerror (errno));
   _exit (CANNOT_EXECUTE);

@@ -20,7 +20,8 @@ struct translator_start
 };
 
 /* Returns NULL when START->control is set. Otherwise returns the reason, as text for the user. A
-   program that does not answer in time is killed.  */
+   program that does not answer in time is killed.  Of the caller's descriptors, the program gets
+   only standard error.  */
 const char *translator_start (struct translator_start *start);
 
 #endif

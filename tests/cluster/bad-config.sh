@@ -69,7 +69,11 @@ on 1 '/bench/netbench udp-server 2345 >/dev/null 2>&1 & echo $! >/tmp/pid
 	until /bench/netbench udp-client 127.0.0.1 2345 1 1 >/dev/null 2>&1; do sleep 0.1; done' || bail_out "a program has the port"
 fails_with "the port is in use" 1 '(2345.*(in use|used)|in use.*2345)' 'netmsg -s /'
 on 1 'kill $(cat /tmp/pid); until grep -q "^sockets 0" /servers/socket/2; do sleep 0.1; done' || bail_out "the port is free"
-serve 1
+# Programs that stay in the background get a pipe in several places.
+passes "netmsg keeps no pipe of its starter open" \
+	on 1 'settrans -ac /busy /hurd/tmpfs 1M && cd /busy && netmsg -s / 2>&1 9>&1 | timeout 10 cat'
+passes "... and no directory busy" within 10 on 1 'settrans -g /busy'
+passes "a translator keeps only its standard error" on 1 'settrans -ac /idle /hurd/tmpfs 1M 9>&1 | timeout 10 cat && [ -d /idle ]'
 mount_on 2 node1
 equal "the service goes on" node1 "$(on 2 'cat /mnt/etc/hostname')"
 
