@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <poll.h>
 #include <pthread.h>
+#include <sched.h>
 #include <semaphore.h>
 #include <signal.h>
 #include <sys/mman.h>
@@ -187,7 +188,7 @@ test_lost_mutex (void)
   int fd = memfd_create ("mutex", 0), status = 0;
   pthread_mutexattr_t attributes;
   pthread_mutex_t *mutex;
-  pid_t waiter;
+  pid_t owner, waiter;
 
   ftruncate (fd, sizeof *mutex);
   mutex = mmap (NULL, sizeof *mutex, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
@@ -195,17 +196,21 @@ test_lost_mutex (void)
   pthread_mutexattr_setpshared (&attributes, PTHREAD_PROCESS_SHARED);
   pthread_mutexattr_setprotocol (&attributes, PTHREAD_PRIO_INHERIT);
   pthread_mutex_init (mutex, &attributes);
-  if ((waiter = fork ()) == 0)
-    _exit (pthread_mutex_lock (mutex));
-  waitpid (waiter, NULL, 0);
+  if ((owner = fork ()) == 0)
+    _exit (pthread_mutex_lock (mutex) || raise (SIGSTOP));
+  waitpid (owner, NULL, WUNTRACED);
   if ((waiter = fork ()) == 0)
     {
       alarm (20);
       _exit (pthread_mutex_lock (mutex));
     }
-  usleep (SETTLE_US);
+  /* The futex call makes the lock's word negative.  Before that call, any touch would fault.  */
+  while (mutex->__u.__vi[1] >= 0 && waitpid (waiter, NULL, WNOHANG) == 0)
+    sched_yield ();
   ftruncate (fd, 0);
   waitpid (waiter, &status, 0);
+  kill (owner, SIGKILL);
+  waitpid (owner, NULL, 0);
   check (WIFSIGNALED (status) && WTERMSIG (status) == SIGBUS, "a waiter for a lost mutex faults",
          "status %#x", status);
   munmap (mutex, sizeof *mutex);
