@@ -48,6 +48,12 @@ posix_limit_all_requests (unsigned limit_ms)
 {
 }
 
+bool
+posix_request_time_is_over (void)
+{
+  return false;
+}
+
 void
 posix_limit_requests (unsigned limit_ms)
 {
@@ -220,6 +226,14 @@ kern_return_t
 __wrap_vm_write (mach_port_t task, vm_address_t address, vm_offset_t data, vm_size_t bytes)
 {
   return fails () ? KERN_FAILURE : __real_vm_write (whose (task), address, data, bytes);
+}
+
+kern_return_t __real_mach_memory_copy (void *to, const void *from, vm_size_t bytes);
+
+kern_return_t
+__wrap_mach_memory_copy (void *to, const void *from, vm_size_t bytes)
+{
+  return fails () ? KERN_MEMORY_ERROR : __real_mach_memory_copy (to, from, bytes);
 }
 
 mach_msg_return_t

@@ -55,7 +55,7 @@ fuzz_flags_proc := $(fuzz_flags_exec) -Dclock_gettime=fuzz_clock
 fuzz_sources_exec := $(fuzz_client) $(patsubst %,fuzz/machine/%.c,mig file) node/musl/mach/msg_server.c \
 	$(patsubst %,node/proc/%.c,new_task startup_table startup_serve image elf_load elf_source load_budget) \
 	$(patsubst %,$(fuzz_mig)/proc/%_server.c,exec exec_startup control node_io node_fs)
-fuzz_flags_exec += -Wl,--wrap=vm_allocate,--wrap=vm_protect,--wrap=vm_write
+fuzz_flags_exec += -Wl,--wrap=vm_allocate,--wrap=vm_protect,--wrap=vm_write,--wrap=mach_memory_copy
 fuzz_terminal_stubs := $(patsubst %,$(fuzz_mig)/terminal/%_server.c,io select tioctl tioctl_high term terminal fs control interrupt)
 fuzz_sources_terminal := $(fuzz_client) $(patsubst %,fuzz/machine/%.c,mig clock) $(patsubst %,node/terminal/%.c,calls data line opens parked pts session) \
 	$(fuzz_terminal_stubs)

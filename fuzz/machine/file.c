@@ -220,6 +220,7 @@ vm_map (mach_port_t task, vm_address_t *address, vm_size_t bytes, vm_address_t m
   if (bytes > MACHINE_OWN_BYTES_MAX)
     return KERN_NO_SPACE;
   *address = (vm_address_t)machine_own_new (bytes);
+  memcpy ((void *)*address, &program, bytes < program_bytes ? bytes : program_bytes);
   machine_own_foreign ((void *)*address);
   return KERN_SUCCESS;
 }

@@ -16,7 +16,7 @@ struct block
   uint8_t *at;
   size_t pages, left;
   bool *there;
-  bool foreign; /* its pager never answers */
+  bool foreign; /* only mach_memory_copy may touch it */
 };
 
 struct written
@@ -234,6 +234,11 @@ vm_protect (mach_port_t task, vm_address_t address, vm_size_t bytes, boolean_t m
             vm_prot_t protection)
 {
   struct machine_range *r = other_at (address);
+  if (task == MACHINE_SELF)
+    {
+      dr_assert (find ((const uint8_t *)address)->foreign && protection == VM_PROT_READ);
+      return KERN_SUCCESS;
+    }
   dr_assert (task == MACHINE_OTHER && !maximum && r != NULL && r->start == address
              && r->bytes == bytes);
   if (out_of_memory ())
@@ -270,9 +275,12 @@ kern_return_t
 mach_memory_copy (void *to, const void *from, vm_size_t bytes)
 {
   const struct block *b = find (from);
-  if (b != NULL && b->foreign)
-    return KERN_MEMORY_ERROR;
+  bool foreign = b != NULL && b->foreign;
+  if (foreign)
+    ASAN_UNPOISON_MEMORY_REGION (b->at, b->pages * MACHINE_PAGE_BYTES);
   memcpy (to, from, bytes);
+  if (foreign)
+    machine_own_foreign (b->at);
   return KERN_SUCCESS;
 }
 

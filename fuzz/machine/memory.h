@@ -35,7 +35,8 @@ void machine_memory_begin (unsigned calls);
 size_t machine_own_pages (void);
 /* Allocates zeroed memory of ours; never fails.  */
 void *machine_own_new (size_t bytes);
-/* MEMORY, from machine_own_new, belongs to a pager that never answers.  */
+/* MEMORY, from machine_own_new, belongs to a pager that can fail.  Only mach_memory_copy may
+   touch it.  */
 void machine_own_foreign (void *memory);
 
 /* Begins a new other task, without memory.  */

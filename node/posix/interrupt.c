@@ -103,6 +103,12 @@ posix_limit_all_requests (unsigned limit_ms)
   posix_self ()->requests_until_ns = limit_ms ? posix_monotonic_ns () + limit_ms * NS_PER_MS : 0;
 }
 
+bool
+posix_request_time_is_over (void)
+{
+  return posix_self ()->requests_until_ns && posix_request_limit_ms () == 1;
+}
+
 unsigned
 posix_request_limit_ms (void)
 {

@@ -2,7 +2,6 @@
 #include "image.h"
 #include <pthread.h>
 #include <stdlib.h>
-#include <string.h>
 #include <hurd_abi.h>
 #include <hurd/fs.h>
 #include <hurd/io.h>
@@ -23,29 +22,15 @@
 #define FETCH_END_MS 60000 /* then a fetch is given up */
 #define NEAR_US 1000       /* a page of this machine's own file servers comes within this time */
 
-/* The pieces of a mapped file that are read: its header, its program headers and the ends of
-   writable segments.  */
-#define PIECES_MAX 6
-#define PIECE_MAX_BYTES 4096
-
-struct piece
-{
-  uint64_t offset;
-  size_t size;
-  char *bytes;
-};
-
 struct image
 {
   vm_address_t pages; /* the whole file, read or mapped */
   uint64_t size;
-  /* The rest is for a mapped file.  PAGES only keeps the object's pages in the kernel's cache
+  bool settled; /* the file has not changed for a while */
+  /* The rest is for a mapped file.  PAGES also keeps the object's pages in the kernel's cache
      between two runs of the program.  */
   mach_port_t object; /* null if the file was read */
   mach_port_t file;
-  pthread_mutex_t lock; /* guards the pieces */
-  unsigned piece_count;
-  struct piece pieces[PIECES_MAX];
 };
 
 /* ---- files that are read as a whole */
@@ -263,64 +248,35 @@ image_fetch (const struct image *image)
   pthread_mutex_unlock (&fetches.lock);
 }
 
+/* ---- loading from a mapped file */
+
+/* Reads from the memory object, because io_read could tell a newer version of the file.  */
 static int
-give (const char *bytes, size_t size, vm_address_t *data, size_t *got)
-{
-  int error = vm_allocate (mach_task_self (), data, size, TRUE);
-
-  if (error)
-    return error;
-  memcpy ((void *)*data, bytes, size);
-  *got = size;
-  return 0;
-}
-
-/* BYTES are from the file's server, and may have any pager.  */
-static void
-keep_piece (struct image *image, uint64_t offset, const char *bytes, size_t size)
-{
-  char *copy = size <= PIECE_MAX_BYTES ? malloc (size) : NULL;
-
-  if (!copy || mach_memory_copy (copy, bytes, size))
-    {
-      free (copy);
-      return;
-    }
-  pthread_mutex_lock (&image->lock);
-  if (image->piece_count < PIECES_MAX)
-    {
-      image->pieces[image->piece_count++] = (struct piece){ offset, size, copy };
-      copy = NULL;
-    }
-  pthread_mutex_unlock (&image->lock);
-  free (copy);
-}
-
-static int
-read_piece (void *cookie, uint64_t offset, size_t want, vm_address_t *data, size_t *got)
+read_mapped (void *cookie, uint64_t offset, size_t want, vm_address_t *data, size_t *got)
 {
   struct image *image = cookie;
-  data_t bytes = NULL;
-  mach_msg_type_number_t count = 0;
-  const struct piece *found = NULL;
   int error;
 
   *got = 0;
-  pthread_mutex_lock (&image->lock);
-  for (unsigned i = 0; i < image->piece_count; i++)
-    if (image->pieces[i].offset == offset && image->pieces[i].size >= want)
-      found = &image->pieces[i];
-  pthread_mutex_unlock (&image->lock);
-  if (found) /* pieces never change or move, so no lock is needed */
-    return give (found->bytes, want, data, got);
-  error = io_read (image->file, &bytes, &count, offset, want);
+  if (offset >= image->size)
+    return 0;
+  if (want > image->size - offset)
+    want = image->size - offset;
+  error = vm_allocate (mach_task_self (), data, want, TRUE);
   if (error)
     return error;
-  if (count >= want)
-    keep_piece (image, offset, bytes, want);
-  *data = (vm_address_t)bytes;
-  *got = count;
-  return 0;
+  if (mach_memory_copy ((void *)*data, (const char *)image->pages + offset, want) == KERN_SUCCESS)
+    {
+      *got = want;
+      return 0;
+    }
+  vm_deallocate (mach_task_self (), *data, want);
+  vm_protect (mach_task_self (), image->pages + offset, want, FALSE, VM_PROT_READ);
+  if (posix_request_time_is_over ())
+    return KERN_MEMORY_ERROR;
+  /* The pager has refused the page.  A file that is being written can have been shorter just when
+     its object was made.  */
+  return !image->settled && image_is_there (image) ? HURD_ETXTBSY : HURD_EIO;
 }
 
 static int
@@ -329,21 +285,23 @@ map_pages (void *cookie, uint64_t offset, size_t size, mach_port_t task, vm_addr
 {
   struct image *image = cookie;
 
+  if (offset + size > round_page (image->size))
+    return HURD_ENOEXEC;
   return mach_memory_map (task, address, size, image->object, offset, protection);
 }
 
 /* ---- both kinds */
 
 struct image *
-image_make (mach_port_t file, uint64_t size, bool may_read)
+image_make (mach_port_t file, uint64_t size, bool settled)
 {
   struct image *image = calloc (1, sizeof *image);
 
   if (!image)
     return NULL;
-  pthread_mutex_init (&image->lock, NULL);
   image->size = size;
-  if (map (image, file) || (may_read && fill (image, file)))
+  image->settled = settled;
+  if (map (image, file) || (settled && fill (image, file)))
     return image;
   free (image);
   return NULL;
@@ -386,8 +344,6 @@ image_free (struct image *image)
   load_budget_release (image_bytes (image));
   drop_port (image->object);
   drop_port (image->file);
-  for (unsigned i = 0; i < image->piece_count; i++)
-    free (image->pieces[i].bytes);
   free (image);
 }
 
@@ -395,7 +351,7 @@ struct elf_source
 image_source (struct image *image)
 {
   if (MACH_PORT_VALID (image->object))
-    return (struct elf_source){ .read = read_piece, .map = map_pages, .cookie = image };
+    return (struct elf_source){ .read = read_mapped, .map = map_pages, .cookie = image };
   return (struct elf_source){ .read = read_kept, .cookie = image };
 }
 

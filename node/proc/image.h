@@ -5,8 +5,10 @@
    Tasks get virtual copies.  So all tasks that run a program share the physical pages of its text.
    (An emulator also translates the code only once.)  The pages of a mapped file are read when a
    task touches them, except that a short file of another machine is fetched as a whole.  Their
-   pager may be slow or fail, so only a thread of its own touches them in the exec server.  The
-   server uses io_read to get the few pieces that it needs for loading, and keeps those.  */
+   pager may be slow or fail, so the exec server touches them only with mach_memory_copy.
+
+   tmpfs never changes the memory object of a program.  The headers come from that object too, so a
+   program starts from one version of its file.  */
 #ifndef DROVE_IMAGE_H
 #define DROVE_IMAGE_H
 
@@ -23,9 +25,9 @@
 struct image;
 
 /* Makes the image of FILE, which has SIZE bytes and stays the caller's.  NULL if there is no
-   memory, or if the file can neither be mapped nor, if MAY_READ, read as a whole.  A file that is
-   read needs room in the budget of load_budget.h.  */
-struct image *image_make (mach_port_t file, uint64_t size, bool may_read);
+   memory, or if the file can neither be mapped nor read as a whole.  Only a SETTLED file is
+   read: one that has not changed for a while.  It needs room in the budget of load_budget.h.  */
+struct image *image_make (mach_port_t file, uint64_t size, bool settled);
 /* Gets all pages of a mapped image if its file is on another machine.  Waits for half a second at
    most.  */
 void image_fetch (const struct image *image);

@@ -38,7 +38,8 @@ struct kept_image
 {
   struct kept_image *next;
   struct version version;
-  struct image *image;
+  struct image *image;        /* NULL: the program is read from FILE, and nothing is kept */
+  mach_port_t file;           /* the right belongs to the request */
   int users;                  /* programs that are being loaded from it */
   time_t last_use, next_look; /* on the monotonic clock; see find_due */
   bool kept;                  /* still in the list */
@@ -65,8 +66,8 @@ same_version (const struct version *a, const struct version *b)
          && same_time (a->changed, b->changed);
 }
 
-/* Asks FILE for its version.  Its identity is a new reference.  False if the file does not
-   tell; then only `special' may be set.  */
+/* Asks FILE for its version.  Its identity is a new reference, or null.  False if the file does not
+   tell its status.  */
 static bool
 ask_version (mach_port_t file, struct version *version)
 {
@@ -93,16 +94,14 @@ ask_version (mach_port_t file, struct version *version)
                                    || status.st_mtim.tv_sec > now.tv_sec + IMAGE_SETTLED_SECONDS,
                                (status.st_mode & S_IROTH) != 0,
                                !S_ISREG (status.st_mode) };
-  if (MACH_PORT_VALID (identity) && status.st_size > 0 && !version->special)
-    return true;
-  drop_port (identity);
-  return false;
+  return true;
 }
 
 static void
 free_kept (struct kept_image *old)
 {
-  image_free (old->image);
+  if (old->image)
+    image_free (old->image);
   drop_port (old->version.identity);
   free (old);
 }
@@ -317,39 +316,42 @@ find_claimed (const struct claimed_version *claimed)
   return found;
 }
 
-/* Makes the image of FILE.  NULL if the file has changed meanwhile.  On success the image owns the
-   identity in VERSION.  */
-static struct kept_image *
-make (mach_port_t file, const struct version *version)
+/* Tells whether FILE still seems to have the contents of VERSION.  A new name or mode does not
+   count.  */
+static bool
+is_unwritten (mach_port_t file, const struct version *version)
 {
-  struct kept_image *new = calloc (1, sizeof *new);
-  struct version after = { 0 };
-  bool same;
+  io_statbuf_t status;
 
-  if (!new)
-    return NULL;
-  new->image = image_make (file, version->size, version->settled);
-  if (!new->image)
-    {
-      free (new);
-      return NULL;
-    }
-  new->version = *version;
-  new->users = 1;
-  same = ask_version (file, &after) && same_version (&after, version);
-  drop_port (after.identity);
-  if (same)
-    return new;
-  image_free (new->image);
-  free (new);
-  return NULL;
+  return io_stat (file, &status) == 0 && status.st_size == version->size
+         && same_time (status.st_mtim, version->modified);
 }
 
-/* A read from a pipe or a terminal would wait, and take the input of other programs.  */
+/* Reads from a file without an image.  */
 static int
-refuse_read (void *cookie, uint64_t offset, size_t want, vm_address_t *data, size_t *got)
+read_unwritten (void *cookie, uint64_t offset, size_t want, vm_address_t *data, size_t *got)
 {
-  return HURD_EACCES;
+  struct kept_image *used = cookie;
+  struct elf_source source = elf_source_file (&used->file);
+  int error = source.read (source.cookie, offset, want, data, got);
+
+  if (error || is_unwritten (used->file, &used->version))
+    return error;
+  vm_deallocate (mach_task_self (), *data, *got);
+  return HURD_ETXTBSY;
+}
+
+static int
+refuse_read (void *error, uint64_t offset, size_t want, vm_address_t *data, size_t *got)
+{
+  return (long)error;
+}
+
+/* Returns a source whose reads fail with ERROR.  */
+static struct elf_source
+refusal (int error)
+{
+  return (struct elf_source){ .read = refuse_read, .cookie = (void *)(long)error };
 }
 
 /* Tells whether FILE is an open for reading of the file with VERSION.  Only the server of the
@@ -361,58 +363,99 @@ is_readable_open (mach_port_t file, const struct version *version)
   return identity_confirm (version->identity, file, MACH_MSG_TYPE_COPY_SEND) == 0;
 }
 
+/* Returns the kept image of VERSION, with one more user, if FILE permits to read it.  */
+static struct kept_image *
+find_permitted (mach_port_t file, const struct version *version)
+{
+  struct kept_image *image;
+
+  pthread_mutex_lock (&cache.lock);
+  image = find (version);
+  pthread_mutex_unlock (&cache.lock);
+  /* The caller can read the program from the new task.  */
+  if (!image || image->version.open || is_readable_open (file, &image->version))
+    return image;
+  image_cache_done (image);
+  return NULL;
+}
+
+/* Keeps the image of NEW if other programs may run it.  Its file must really be the one that it
+   claims to be.  */
+static void
+consider (struct kept_image *new)
+{
+  bool kept = new->version.settled &&new->version.size
+                  <= IMAGE_KEPT_FILE_MAX_BYTES &&is_readable_open (new->file, &new->version)
+              && !image_crowds_disk (new->image);
+
+  pthread_mutex_lock (&cache.lock);
+  if (kept)
+    {
+      keep (new);
+      watch ();
+    }
+  trim ();
+  pthread_mutex_unlock (&cache.lock);
+}
+
+/* Makes the image of NEW's file if it can, and returns the source for loading the program.  */
+static struct elf_source
+make_source (struct kept_image *new, bool placed)
+{
+  const struct version *version = &new->version;
+  struct version after = { 0 };
+
+  /* A read from a pipe or a terminal would wait, and take the input of other programs.  */
+  if (version->special)
+    return refusal (HURD_EACCES);
+  if (version->size <= 0)
+    return refusal (HURD_ENOEXEC);
+  if (MACH_PORT_VALID (version->identity))
+    new->image = image_make (new->file, version->size, version->settled);
+  if (!new->image)
+    return (struct elf_source){ .read = read_unwritten, .cookie = new };
+  if (!ask_version (new->file, &after))
+    return refusal (HURD_EIO);
+  bool same = same_version (&after, version), was_read = image_bytes (new->image) > 0;
+  drop_port (after.identity);
+  /* A mapped image is whole even if the times have changed.  Mapping itself can change them: it
+     brings back the pages that a finished writer has left in its kernel.  */
+  if (after.size != version->size || (was_read && !same_time (after.modified, version->modified)))
+    return refusal (HURD_ETXTBSY);
+  if (version->size <= (placed ? IMAGE_FETCH_PLACED_MAX_BYTES : IMAGE_FETCH_MAX_BYTES))
+    image_fetch (new->image);
+  if (same)
+    consider (new);
+  return image_source (new->image);
+}
+
 struct elf_source
 image_cache_source (mach_port_t *file, const struct claimed_version *claimed,
                     struct kept_image **used)
 {
-  struct version version = { 0 };
-  struct kept_image *image;
+  struct version version;
 
   pthread_mutex_lock (&cache.lock);
-  image = *used = find_claimed (claimed);
+  *used = find_claimed (claimed);
   pthread_mutex_unlock (&cache.lock);
-  if (image)
-    return image_source (image->image);
+  if (*used)
+    return image_source ((*used)->image);
   if (!ask_version (*file, &version))
-    return version.special ? (struct elf_source){ .read = refuse_read } : elf_source_file (file);
-  pthread_mutex_lock (&cache.lock);
-  image = find (&version);
-  pthread_mutex_unlock (&cache.lock);
-  if (image)
+    return elf_source_file (file);
+  *used = find_permitted (*file, &version);
+  if (*used)
     {
       drop_port (version.identity); /* the image has a reference of its own */
-      /* The caller can read the program from the new task.  */
-      if (!image->version.open && !is_readable_open (*file, &image->version))
-        {
-          image_cache_done (image);
-          return elf_source_file (file);
-        }
+      return image_source ((*used)->image);
     }
-  else
+  *used = malloc (sizeof **used);
+  if (!*used)
     {
-      image = make (*file, &version);
-      if (!image)
-        {
-          drop_port (version.identity);
-          return elf_source_file (file);
-        }
-      if (version.size <= (claimed->placed ? IMAGE_FETCH_PLACED_MAX_BYTES : IMAGE_FETCH_MAX_BYTES))
-        image_fetch (image->image);
-      /* Another program may run the kept image.  So FILE must really be the file that it claims to
-         be.  */
-      bool kept = version.settled && version.size <= IMAGE_KEPT_FILE_MAX_BYTES
-                  && is_readable_open (*file, &version) && !image_crowds_disk (image->image);
-      pthread_mutex_lock (&cache.lock);
-      if (kept)
-        {
-          keep (image);
-          watch ();
-        }
-      trim ();
-      pthread_mutex_unlock (&cache.lock);
+      drop_port (version.identity);
+      return refusal (HURD_ENOMEM);
     }
-  *used = image;
-  return image_source (image->image);
+  **used = (struct kept_image){ .version = version, .file = *file, .users = 1 };
+  return make_source (*used, claimed->placed);
 }
 
 void

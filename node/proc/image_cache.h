@@ -26,7 +26,8 @@ struct claimed_version
 };
 
 /* Returns a source for FILE, which stays the caller's.  After the last use of the source the
-   caller passes *USED to image_cache_done; it may be NULL.
+   caller passes *USED to image_cache_done; it may be NULL.  The source gives one version of the
+   file.  If it cannot, because the file is being written, its reads fail with HURD_ETXTBSY.
 
    FILE is not asked if a kept image has the CLAIMED version, and everybody may read it.  So a
    program that claims something false gets nothing that it could not read before.  Any other

@@ -1,9 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Programs that never start cannot make the exec server use memory without a limit.  */
+/* Programs that never start cannot make the exec server use memory without a limit.  A program
+   whose file changes during the exec starts as a whole, or not at all.  */
 #include <elf.h>
 #include <fcntl.h>
+#include <hurd/fs.h>
 #include <hurd_abi.h>
 #include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include "check.h"
 #include "silent.h"
@@ -116,7 +120,8 @@ copy_of_true (void)
   return file;
 }
 
-/* Serves PORT as a program's file, but answers a read with very much untouched memory.  */
+/* Serves PORT as a program's file without a memory object.  Answers a read with very much untouched
+   memory.  */
 static void *
 read_too_much (void *port)
 {
@@ -133,13 +138,20 @@ read_too_much (void *port)
                         .msgt_longform = TRUE,
                         .msgt_deallocate = TRUE } };
 
-  while (receive ((long)port, &request, SILENT_LIMIT_MS) && request.head.msgh_id != IO_READ)
-    forward (&request.head, real);
-  vm_allocate (mach_task_self (), &reply.data, reply.type.msgt_number, TRUE);
-  mig_reply_setup (&request.head, &reply.head.Head);
-  reply.head.Head.msgh_bits |= MACH_MSGH_BITS_COMPLEX;
-  reply.head.RetCode = 0;
-  mach_msg (&reply.head.Head, MACH_SEND_MSG, sizeof reply, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
+  while (receive ((long)port, &request, SILENT_LIMIT_MS))
+    if (request.head.msgh_id == IO_MAP)
+      mach_msg_destroy (&request.head);
+    else if (request.head.msgh_id != IO_READ)
+      forward (&request.head, real);
+    else
+      {
+        vm_allocate (mach_task_self (), &reply.data, reply.type.msgt_number, TRUE);
+        mig_reply_setup (&request.head, &reply.head.Head);
+        reply.head.Head.msgh_bits |= MACH_MSGH_BITS_COMPLEX;
+        reply.head.RetCode = 0;
+        mach_msg (&reply.head.Head, MACH_SEND_MSG, sizeof reply, 0, MACH_PORT_NULL, 0,
+                  MACH_PORT_NULL);
+      }
   return NULL;
 }
 
@@ -285,10 +297,106 @@ test_stalled_loads (const char *name, mach_port_t real, mach_msg_id_t last)
     usleep (SILENT_LOOK_MS * 1000);
 }
 
-int
-main (void)
+/* ---- a file that changes during its exec */
+
+enum { REFUSED = 100, BREAKPOINT = 0xcc };
+
+static struct change
 {
+  bool shortens, refuses_map;
+  int requests_before; /* negative after the change */
+} *change;
+
+static void
+change_program (void)
+{
+  int fd = open (PROGRAM, O_WRONLY);
+  off_t size = lseek (fd, 0, SEEK_END);
+
+  if (change->shortens)
+    ftruncate (fd, size / 2);
+  else
+    pwrite (fd, memset (malloc (size), BREAKPOINT, size), size, 0);
+}
+
+static void *
+pose_as_changing (void *port)
+{
+  struct message request;
+  mach_port_t real;
+  retry_type retry;
+  string_t name = PROGRAM;
+
+  dir_lookup (getcrdir (), name, HURD_O_READ | HURD_O_EXEC, 0, &retry, name, &real);
+  while (receive ((long)port, &request, SILENT_LIMIT_MS))
+    {
+      if (change->requests_before-- == 0)
+        change_program ();
+      if (request.head.msgh_id == IO_MAP && change->refuses_map)
+        mach_msg_destroy (&request.head);
+      else
+        forward (&request.head, real);
+    }
+  return NULL;
+}
+
+/* Runs a copy of this program, whose BYTES are in `data'.  Returns its status.  */
+static int
+run_changing_program (size_t bytes)
+{
+  int fd = open (PROGRAM, O_WRONLY | O_CREAT | O_EXCL, 0755), status = -1;
+
+  write (fd, data, bytes);
+  futimens (fd, (struct timespec[]){ { 0, UTIME_OMIT }, { time (NULL) - 1 } });
+  close (fd);
+  pid_t pid = fork ();
+  if (pid == 0)
+    {
+      mach_port_t file = silent_port ();
+
+      start_thread (pose_as_changing, (void *)(long)file);
+      int error = exec_file (file, mach_task_self (), getproc ());
+      while (!error)
+        pause ();
+      _exit (error == HURD_ENOEXEC || error == HURD_ETXTBSY ? REFUSED : 1);
+    }
+  waitpid (pid, &status, 0);
+  unlink (PROGRAM);
+  return status;
+}
+
+/* Changes the file before each of the exec server's requests in turn.  The last run has no
+   change.  */
+static void
+test_changing_file (const char *name, struct change how)
+{
+  size_t bytes = fread (data, 1, sizeof data, fopen ("/tests/posix-unstarted", "r"));
+  int moment = 0, status;
+
+  change = mmap (NULL, sizeof *change, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+  do
+    {
+      *change = how;
+      change->requests_before = moment++;
+      status = run_changing_program (bytes);
+    }
+  while (change->requests_before < 0 && (status == 0 || WEXITSTATUS (status) == REFUSED));
+  check (status == 0 && moment > 2, name, "status %#x at request %d", status, moment);
+}
+
+int
+main (int argc, char **argv)
+{
+  static volatile int last_data = 1; /* lies in a page that the exec server reads */
+
+  if (strcmp (argv[0], "true") == 0)
+    return last_data != 1;
   alarm (60);
+  test_changing_file ("a program that is overwritten starts whole or not at all",
+                      (struct change){ 0 });
+  test_changing_file ("... or shortened", (struct change){ .shortens = true });
+  test_changing_file ("... or overwritten without a memory object",
+                      (struct change){ .refuses_map = true });
   test_long_answer ();
   test_stalled_loads ("files that stall share a limit in exec", long_program (true), IO_READ);
   test_stalled_loads ("so do tasks that stall", long_program (false), VM_WRITE);
