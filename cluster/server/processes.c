@@ -188,6 +188,17 @@ is_alive (int pid)
   return error == 0;
 }
 
+static bool
+owner_has_died (int thread)
+{
+  process_t proc = getproc ();
+  int died;
+  error_t error = proc_owner_died (proc, thread, &died);
+
+  drop_port (proc);
+  return error == 0 && died;
+}
+
 static int
 find_job_ids (struct process_request *request)
 {
@@ -208,6 +219,8 @@ serve_here (struct process_request *request)
     return find_job_ids (request);
   if (request->signal != 0 && number == 0)
     return HURD_EINVAL;
+  if (asks_for_life (request) && request->value != 0)
+    return owner_has_died (request->value) ? HURD_EDIED : 0;
   if (asks_for_life (request))
     return is_alive (pid) ? 0 : HURD_ESRCH;
   info.si_pid = request->sender;
@@ -262,19 +275,19 @@ static pthread_mutex_t questions_lock = PTHREAD_MUTEX_INITIALIZER;
    slow line all of them do, so each serves the next callers.  The same lock protects them.  */
 static struct late_answer
 {
-  int pid, result;
+  int pid, thread, result;
   uint64_t until_us;
 } late_answers[LATE_ANSWERS_MAX];
 static unsigned late_count; /* since the start */
 
 static int
-late_answer (int pid)
+late_answer (int pid, int thread)
 {
   for (unsigned age = 1; age <= LATE_ANSWERS_MAX; age++)
     {
       const struct late_answer *late = &late_answers[(late_count - age) % LATE_ANSWERS_MAX];
 
-      if (late->pid == pid && monotonic_us () < late->until_us)
+      if (late->pid == pid && late->thread == thread && monotonic_us () < late->until_us)
         return late->result;
     }
   return HURD_EINPROGRESS;
@@ -342,7 +355,7 @@ ask_node (void *argument)
   pthread_cond_signal (&question->answer);
   if (question->abandoned && asks_for_life (&question->request))
     late_answers[late_count++ % LATE_ANSWERS_MAX]
-        = (struct late_answer){ question->request.pid, result,
+        = (struct late_answer){ question->request.pid, question->request.value, result,
                                 monotonic_us () + LATE_ANSWER_MS * 1000 };
   if (question->abandoned)
     free_question (question);
@@ -385,8 +398,9 @@ serve_at (const char *node, struct process_request *request)
   while (started && !question->answered
          && pthread_cond_timedwait (&question->answer, &questions_lock, &until) == 0)
     continue;
-  result = !question->answered && asks_for_life (request) ? late_answer (request->pid)
-                                                          : question->result;
+  result = !question->answered && asks_for_life (request)
+               ? late_answer (request->pid, request->value)
+               : question->result;
   if (question->answered)
     *request = question->request;
   question->abandoned = started && !question->answered;

@@ -30,24 +30,6 @@ result (int error, mach_port_t port)
   return MACH_PORT_NULL;
 }
 
-/* Runs LOOKUP as posix_syscall runs a system call: signals are taken at the end, and an interrupted
-   lookup starts again.  */
-#define AS_CALL(lookup)                                                    \
-  ({                                                                       \
-    int error_;                                                            \
-    do                                                                     \
-      {                                                                    \
-        if (posix_self ()->in_system++ == 0)                               \
-          posix_self ()->handled = 0;                                      \
-        error_ = (lookup);                                                 \
-        posix_self ()->in_system--;                                        \
-        if (posix_self ()->in_system == 0 && posix_signals_deliverable ()) \
-          signals_take (NULL);                                             \
-      }                                                                    \
-    while (error_ == HURD_EINTR);                                          \
-    error_;                                                                \
-  })
-
 file_t
 file_name_lookup (const char *name, int flags, mode_t mode)
 {

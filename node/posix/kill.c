@@ -418,6 +418,14 @@ process_lives (int pid)
   return !(is_lost && result == -EHOSTDOWN) && result != -ESRCH;
 }
 
+bool
+process_owner_died_elsewhere (int pid, int thread)
+{
+  siginfo_t question = { .si_code = SI_KERNEL, .si_value.sival_ptr = (void *)(long)thread };
+
+  return pid > 0 && thread && is_elsewhere (pid) && signal_elsewhere (pid, &question) == HURD_EDIED;
+}
+
 long
 sys_kill (int pid, int signal)
 {

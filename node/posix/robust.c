@@ -6,16 +6,21 @@
    mutex asks the process server from time to time whether that owner has died.  If so, the waiter
    marks the word as Linux does, and musl returns EOWNERDEAD for a robust mutex.
 
-   A process server knows its own processes only, wherever they run.  A waiter with another home
-   node learns of the death after a process of the owner's home has waited for the mutex.  */
+   A process server knows its own processes only, wherever they run.  So the owner of a robust mutex
+   writes its pid beside the word, and a waiter with another home node asks the home of that pid.
+   An old pid there does no harm, because an unknown thread counts as alive.  */
 #define _GNU_SOURCE
 #include "robust.h"
+#include "guard.h"
 #include "process.h"
 #include "pthread_impl.h"
+#include "signals.h"
 #include <hurd/process_identity.h>
 
 enum { TID_FLAG = 1 << 29, TID_BITS = (1 << 30) - 1 };
 enum { ROBUST_AND_SHARED = 4 | 128 }; /* in the type of musl's mutex */
+
+#define OWNER_PID __u.__vi[3] /* a member of the mutex that musl does not use */
 
 #define OWNER_DIED 0x40000000u
 #define HAS_WAITERS 0x80000000u
@@ -71,37 +76,73 @@ robust_names_owner (int value)
   return (value & TID_FLAG) != 0 && (value & TID_BITS) != TID_BITS;
 }
 
+static bool
+is_robust (const pthread_mutex_t *mutex)
+{
+  return (mutex->_m_type & ROBUST_AND_SHARED) == ROBUST_AND_SHARED;
+}
+
+/* Returns the pid beside the word at ADDRESS, or 0.  The word need not be part of a mutex.  */
+static int
+owner_pid (volatile int *address)
+{
+  pthread_mutex_t mutex;
+  const char *start = (const char *)address - offsetof (pthread_mutex_t, _m_lock);
+
+  return posix_guarded_copy (&mutex, start, sizeof mutex) == 0 && is_robust (&mutex)
+             ? mutex.OWNER_PID
+             : 0;
+}
+
 bool
 robust_free_word (volatile int *address, int value)
 {
-  int mark = ((unsigned)value & HAS_WAITERS) | OWNER_DIED, died;
+  int mark = ((unsigned)value & HAS_WAITERS) | OWNER_DIED, thread = value & TID_BITS, died;
 
-  return posix_process.proc && proc_owner_died (posix_process.proc, value & TID_BITS, &died) == 0
-         && died
+  return posix_process.proc && proc_owner_died (posix_process.proc, thread, &died) == 0
+         && (died || process_owner_died_elsewhere (owner_pid (address), thread))
          && __atomic_compare_exchange_n (address, &value, mark, false, __ATOMIC_ACQ_REL,
                                          __ATOMIC_RELAXED);
 }
 
-/* Replaces musl's weak symbol.  A thread that never waits must learn of the death, too.  */
-int
-pthread_mutex_trylock (pthread_mutex_t *mutex)
+/* Locks the robust MUTEX by LOCK, which gives the error BUSY while another thread owns it.  A
+   thread that never waits must learn of the owner's death, too.  */
+static int
+lock_robust (pthread_mutex_t *mutex, int (*lock) (pthread_mutex_t *, const struct timespec *),
+             const struct timespec *until, int busy)
 {
-  int error = __pthread_mutex_trylock (mutex);
+  int pid = sys_getpid (), error = lock (mutex, until);
 
-  if (error == EBUSY && (mutex->_m_type & ROBUST_AND_SHARED) == ROBUST_AND_SHARED
-      && robust_free_word (&mutex->_m_lock, mutex->_m_lock))
-    error = __pthread_mutex_trylock (mutex);
+  if (error == busy && AS_CALL (robust_free_word (&mutex->_m_lock, mutex->_m_lock)))
+    error = lock (mutex, until);
+  if (error == 0 || error == EOWNERDEAD)
+    mutex->OWNER_PID = pid;
   return error;
 }
 
-/* The same for a thread whose time is over before it waits.  */
+static int
+lock_at_once (pthread_mutex_t *mutex, const struct timespec *unused)
+{
+  return __pthread_mutex_trylock (mutex);
+}
+
+/* These three replace musl's weak symbols.  */
+int
+pthread_mutex_trylock (pthread_mutex_t *mutex)
+{
+  return is_robust (mutex) ? lock_robust (mutex, lock_at_once, NULL, EBUSY)
+                           : __pthread_mutex_trylock (mutex);
+}
+
 int
 pthread_mutex_timedlock (pthread_mutex_t *mutex, const struct timespec *until)
 {
-  int error = __pthread_mutex_timedlock (mutex, until);
+  return is_robust (mutex) ? lock_robust (mutex, __pthread_mutex_timedlock, until, ETIMEDOUT)
+                           : __pthread_mutex_timedlock (mutex, until);
+}
 
-  if (error == ETIMEDOUT && (mutex->_m_type & ROBUST_AND_SHARED) == ROBUST_AND_SHARED
-      && robust_free_word (&mutex->_m_lock, mutex->_m_lock))
-    error = __pthread_mutex_timedlock (mutex, until);
-  return error;
+int
+pthread_mutex_lock (pthread_mutex_t *mutex)
+{
+  return is_robust (mutex) ? pthread_mutex_timedlock (mutex, NULL) : __pthread_mutex_lock (mutex);
 }

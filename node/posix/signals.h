@@ -222,6 +222,24 @@ void signal_thread_exec_begins (void);
 /* The exec has failed: signals are taken as before.  */
 void signal_thread_exec_failed (void);
 
+/* Runs REQUEST as posix_syscall runs a system call: signals are taken at the end, and an
+   interrupted request starts again.  */
+#define AS_CALL(request)                                                   \
+  ({                                                                       \
+    int error_;                                                            \
+    do                                                                     \
+      {                                                                    \
+        if (posix_self ()->in_system++ == 0)                               \
+          posix_self ()->handled = 0;                                      \
+        error_ = (request);                                                \
+        posix_self ()->in_system--;                                        \
+        if (posix_self ()->in_system == 0 && posix_signals_deliverable ()) \
+          signals_take (NULL);                                             \
+      }                                                                    \
+    while (error_ == HURD_EINTR);                                          \
+    error_;                                                                \
+  })
+
 /* ---- signal_timers.c */
 /* Tells whether this process has timers.  */
 bool signal_timers_exist (void);

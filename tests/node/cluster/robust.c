@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* robust FILE hold: makes a robust mutex in FILE, locks it, prints its pid and waits.
-   robust FILE SECONDS: tries to lock the mutex for so long, and prints the result.  */
+   robust FILE SECONDS: tries to lock the mutex for so long, and prints the result.
+   robust FILE try: the same without a wait.  */
 #include <fcntl.h>
 #include <pthread.h>
 #include <stdio.h>
@@ -30,6 +31,8 @@ main (int argc, char **argv)
       dprintf (STDOUT_FILENO, "%d\n", getpid ());
       pause ();
     }
+  if (strcmp (argv[2], "try") == 0)
+    return puts (strerror (pthread_mutex_trylock (mutex))) < 0;
   clock_gettime (CLOCK_REALTIME, &until);
   until.tv_sec += atoi (argv[2]);
   puts (strerror (pthread_mutex_timedlock (mutex, &until)));
