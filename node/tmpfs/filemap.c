@@ -212,19 +212,6 @@ filemap_confirm (struct node *node)
   return 0;
 }
 
-/* Gives NODE another change time if a client keeps its contents, even within one clock tick.  */
-static void
-end_confirmation (struct node *node)
-{
-  long before_ns = node->changed.tv_nsec;
-  if (!node->confirmed)
-    return;
-  node->confirmed = false;
-  node_changed (&server.store, node);
-  if (node->changed.tv_nsec == before_ns)
-    node->changed.tv_nsec ^= 1;
-}
-
 error_t
 filemap_right (struct node *node, bool writable, mach_port_t *right)
 {
@@ -236,8 +223,8 @@ filemap_right (struct node *node, bool writable, mach_port_t *right)
     error = HURD_EOPNOTSUPP;
   if (error)
     return error;
-  if (writable)
-    end_confirmation (node);
+  if (writable && node->confirmed)
+    node_changed (&server.store, node);
   *right = send_right (node->filemap, writable);
   if (*right != MACH_PORT_NULL)
     return 0;

@@ -33,8 +33,8 @@ error_t filemap_right (struct node *node, bool writable, mach_port_t *right);
 error_t filemap_text (struct node *node, mach_port_t *right);
 
 /* Notes that a client may keep NODE's contents as long as NODE's times stay the same.  Kernels
-   write to a mapped file without a request, so the next writable memory object sets the change
-   time.  HURD_EBUSY if NODE has such an object now.  */
+   write to a mapped file without a request, so from now on each writable memory object sets the
+   change time.  HURD_EBUSY if NODE has such an object now.  */
 error_t filemap_confirm (struct node *node);
 
 /* Writes the pages in this range that kernels have changed to the store.  WAITS.  HURD_EUSERS if

@@ -68,11 +68,25 @@ tell (struct store *store, struct node *node, struct change change)
     store->tell (node, &change);
 }
 
+enum { CHANGES_IN_TICK_MAX = 1000000, LAST_NS = 999999999 };
+
+/* The clock steps by ticks.  So a confirmed node gets one nanosecond more for each change within a
+   tick.  */
+static void
+set_change_time (struct node *node, struct timespec now)
+{
+  long ahead_ns = node->changed.tv_nsec - now.tv_nsec;
+  if (node->confirmed && node->changed.tv_sec == now.tv_sec && ahead_ns >= 0
+      && ahead_ns < CHANGES_IN_TICK_MAX && node->changed.tv_nsec < LAST_NS)
+    now.tv_nsec += ahead_ns + 1;
+  node->changed = now;
+}
+
 void
 node_changed (struct store *store, struct node *node)
 {
   tell (store, node, (struct change){ CHANGE_ATTRIBUTES });
-  node->changed = store->now ();
+  set_change_time (node, store->now ());
 }
 
 static void
@@ -196,7 +210,8 @@ node_set_size (struct store *store, struct node *node, uint64_t size)
   tell (store, node,
         (struct change){ size > node->size ? CHANGE_LONGER : CHANGE_SHORTER, .end = size });
   node->size = size;
-  node->modified = node->changed = store->now ();
+  node->modified = store->now ();
+  set_change_time (node, node->modified);
   return 0;
 }
 
@@ -225,7 +240,8 @@ write_or_reserve (struct store *store, struct node *node, uint64_t offset, const
       tell (store, node, (struct change){ CHANGE_LONGER, .end = node->size });
     }
   tell (store, node, (struct change){ CHANGE_WRITTEN, .start = offset, .end = offset + *written });
-  node->modified = node->changed = store->now ();
+  node->modified = store->now ();
+  set_change_time (node, node->modified);
   return 0;
 }
 

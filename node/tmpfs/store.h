@@ -52,7 +52,7 @@ struct node
       *text;                /* the server's: the pager for programs that run this file, or NULL */
   uint32_t losses;          /* the server's: filemap_losses of earlier pagers */
   bool promised;            /* the server's: a cache on another machine may know this node */
-  bool confirmed;           /* the server's: see filemap_confirm */
+  bool confirmed;           /* each change needs a new change time; see filemap_confirm */
   struct open *conch;       /* the server's: the only port that may write now, or NULL */
   struct watcher *watchers; /* the server's: they get notices of changes; or NULL */
   /* The server's: the list of the directories whose entries a cache may know.  */

@@ -3,6 +3,7 @@
 #define _GNU_SOURCE
 #include <errno.h>
 #include <fcntl.h>
+#include <hurd/identity.h>
 #include <hurd/io.h>
 #include <stdlib.h>
 #include <sys/mman.h>
@@ -79,6 +80,30 @@ test_times_stay (void)
          "a read after a write to a mapped file changes no time", "it does");
   check (ftruncate (fd, 1) == 0 && read_keeps_times (fd), "... nor after a truncation", "it does");
   munmap (at, PAGE);
+}
+
+/* The exec server knows a kept program by its times, and `cp -p' restores the older of them.  */
+static void
+test_confirmed_times (void)
+{
+  enum { CHANGES = 100 };
+  int fd = new_file (), unseen = 0, error;
+  mach_port_t identity;
+  io_statbuf_t status;
+  struct stat before, after;
+
+  error = identity_status (getdport (fd), &identity, &status)
+          || identity_confirm (identity, getdport (fd), MACH_MSG_TYPE_COPY_SEND);
+  for (int i = 0; i < CHANGES; i++)
+    {
+      fstat (fd, &before);
+      pwrite (fd, &i, sizeof i, 0);
+      futimens (fd, (struct timespec[]){ before.st_atim, before.st_mtim });
+      fstat (fd, &after);
+      unseen += !memcmp (&before.st_ctim, &after.st_ctim, sizeof after.st_ctim);
+    }
+  check (!error && unseen == 0, "each change of a kept program gives it another change time",
+         "%d do not", unseen);
 }
 
 struct item
@@ -307,6 +332,7 @@ main (int argc, char **argv)
   test_long_program ();
   test_forget_and_grow ();
   test_times_stay ();
+  test_confirmed_times ();
   test_lost_page ();
   test_size_follows_data ();
   test_position_during_write (false, "a write that waits does not undo a seek");
