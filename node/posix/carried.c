@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "carried.h"
+#include "files.h"
 #include "process.h"
 #include "prototypes.h"
 #include "signals.h"
@@ -17,6 +18,7 @@ carried_put (int *ints, int nicer)
 {
   struct carried carried = {
     .usage = { usage_at_end (), usage_carried.children },
+    .clocks = posix_clock_to_carry (machine_is_elsewhere ()),
     .blocked = posix_self ()->blocked_signals,
     .ignored = signals_ignored (),
     .pending = signal_state.pending | posix_self ()->pending_signals,
@@ -88,6 +90,7 @@ carried_take (const int *ints, unsigned count)
   if (count < CARRIED_INT_MAX)
     return;
   memcpy (&carried, ints + INIT_INT_MAX, sizeof carried);
+  posix_clock_take (&carried.clocks);
   if (carried.signal_count <= (count - CARRIED_INT_MAX) / SIGNAL_INTS)
     take_signals (ints + CARRIED_INT_MAX, carried.signal_count);
   memcpy (resource_limits, carried.limits, sizeof carried.limits);

@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Resource limits, processor time, priority, interval timers and signals on their way through exec.
-   They travel in exec's array of integers, behind the numbers that the Hurd defines.  */
+/* Resource limits, processor time, priority, clocks, interval timers and signals on their way
+   through exec.  They travel in exec's array of integers, behind the Hurd's own numbers.  */
 #ifndef POSIX_CARRIED_H
 #define POSIX_CARRIED_H
 
 #include <sys/time.h>
 #include <hurd/hurd_types.h>
 
+#include "posix.h"
 #include "resources.h"
 #include "usage.h"
 
@@ -14,6 +15,7 @@ struct carried
 {
   struct rlimit limits[RLIM_NLIMITS];
   struct usage_carried usage;
+  struct carried_clocks clocks;
   struct itimerval timers[ITIMER_PROF + 1]; /* what is left of each */
   /* Signals, which the Hurd's numbers cannot name beyond 32.  */
   unsigned long blocked, ignored, pending;

@@ -87,7 +87,10 @@ sys_clock_settime (int clock, const struct timespec *time)
     return -EPERM;
   error = PERSISTENT (host_set_time64 (init, value));
   drop_port (init);
-  return error ? -EPERM : 0;
+  if (error)
+    return -EPERM;
+  posix_clock_was_set ();
+  return 0;
 }
 
 long

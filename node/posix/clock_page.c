@@ -13,10 +13,15 @@
 
    The kernel's page is mapped with VM_INHERIT_NONE: the kernel loses its own mapping of it when
    a task that inherited one ends.  A fork's child maps it anew, from the memory object, whose
-   right it has inherited. */
+   right it has inherited.
+
+   A program that comes from another node can find clocks that are behind those it has seen.  Its
+   own clocks then get a lead, which its descendants inherit.  */
 #define _GNU_SOURCE
 #include <fcntl.h>
 #include <limits.h>
+#include <stdlib.h>
+#include <sys/param.h>
 #include <x86intrin.h>
 #include <mach/time_value.h>
 #include "guard.h"
@@ -30,7 +35,9 @@ enum {
   CALIBRATION_TICKS = 8,
   INTERPOLATED_MAX_NS
   = POSIX_TICK_NS - 100000, /* shorter than a tick, even if the clock is being slowed */
-  TICK_DRIFT_PART = 8
+  TICK_DRIFT_PART = 8,
+  OFFSET_TRIES_MAX = 3,
+  SET_MIN_NS = 1000000000 /* a smaller step of the time of day ends no lead */
 };
 enum page_state { UNTRIED, TRYING, MAPPED, MISSING };
 
@@ -42,6 +49,7 @@ static struct
   struct machine_page *shared;
   struct machine_page own; /* stands in where there is no shared page */
   mach_port_t host;
+  struct clock_lead lead;
 
   /* Guarded by `lock', which nobody waits for. */
   volatile int lock;
@@ -277,8 +285,8 @@ read_offset (const volatile mapped_time_value_t *mapped, long latest_ns, long *t
   return time_ns - *tick_ns;
 }
 
-/* Returns the monotonic time.  If OFFSET is not null, *OFFSET becomes the time of day minus the
-   monotonic time.  Neither clock goes back, unless the time of day is set.
+/* Returns the uptime.  If OFFSET is not null, *OFFSET becomes the time of day minus the
+   uptime.  Neither clock goes back, unless the time of day is set.
 
    Any process can write the shared page, so its latest time is believed only if it is less than a
    tick ahead of the last tick.  It is read before the tick: a true one always passes.  */
@@ -303,9 +311,15 @@ read_clocks (long *offset)
 }
 
 long
-posix_monotonic_ns (void)
+posix_uptime_ns (void)
 {
   return read_clocks (NULL);
+}
+
+long
+posix_monotonic_ns (void)
+{
+  return read_clocks (NULL) + now.lead.monotonic_ns;
 }
 
 void *
@@ -328,10 +342,24 @@ posix_tick_ns (void)
   return last_tick (page ());
 }
 
+static const volatile mapped_time_value_t *
+page_without_files (void)
+{
+  return __atomic_load_n (&now.state, __ATOMIC_ACQUIRE) == MAPPED ? now.page : NULL;
+}
+
 long
 posix_tick_without_files_ns (void)
 {
-  return last_tick (__atomic_load_n (&now.state, __ATOMIC_ACQUIRE) == MAPPED ? now.page : NULL);
+  return last_tick (page_without_files ());
+}
+
+/* Returns the lead of the time of day.  OFFSET is the result of read_offset.  The lead ends when
+   somebody sets this node's clock.  */
+static long
+date_lead (long offset)
+{
+  return labs (offset - now.lead.boot_date_ns) < SET_MIN_NS ? now.lead.date_ns : 0;
 }
 
 long
@@ -339,5 +367,69 @@ posix_realtime_ns (void)
 {
   long offset, ns = read_clocks (&offset);
 
-  return ns + offset;
+  return ns + offset + date_lead (offset);
+}
+
+/* ---- the lead */
+
+bool
+posix_clock_leads (void)
+{
+  return now.lead.monotonic_ns || now.lead.date_ns;
+}
+
+/* Returns the uptime at the last tick, and stores the result of read_offset in *OFFSET.  Opens no
+   file, because the machine's root directory is the next node's before a move.  */
+static long
+read_tick (long *offset)
+{
+  const volatile mapped_time_value_t *mapped = page_without_files ();
+  long tick_ns = last_tick (mapped);
+
+  /* A pause between two requests makes the offset wrong by that time.  */
+  for (int tries = 0; tries < OFFSET_TRIES_MAX; tries++)
+    {
+      long before = tick_ns;
+
+      *offset = read_offset (mapped, 0, &tick_ns);
+      if (tick_ns - before < SET_MIN_NS / 4)
+        break;
+    }
+  return tick_ns;
+}
+
+struct carried_clocks
+posix_clock_to_carry (bool moves)
+{
+  struct carried_clocks carried = { .lead = now.lead };
+  long offset = 0;
+
+  if (moves)
+    {
+      long latest_ns = read_tick (&offset) + INTERPOLATED_MAX_NS;
+
+      carried.monotonic_ns = latest_ns + now.lead.monotonic_ns;
+      carried.date_ns = latest_ns + offset + date_lead (offset);
+    }
+  return carried;
+}
+
+void
+posix_clock_take (const struct carried_clocks *carried)
+{
+  long offset = 0, tick_ns;
+
+  now.lead = carried->lead;
+  if (carried->monotonic_ns == 0)
+    return;
+  tick_ns = read_tick (&offset);
+  now.lead = (struct clock_lead){ .monotonic_ns = MAX (carried->monotonic_ns - tick_ns, 0),
+                                  .date_ns = MAX (carried->date_ns - tick_ns - offset, 0),
+                                  .boot_date_ns = offset };
+}
+
+void
+posix_clock_was_set (void)
+{
+  now.lead.date_ns = 0;
 }

@@ -94,7 +94,7 @@ sys_timerfd_settime (int fd, int flags, const struct itimerspec *new, struct iti
                                .interval_ns = posix_timespec_ns (&new->it_interval),
                                .is_absolute = flags & TFD_TIMER_ABSTIME };
   result = old ? get_timer (open_port->port, old) : 0;
-  if (open_port->server.distance != SERVER_NEAR)
+  if (open_port->server.distance != SERVER_NEAR || posix_clock_leads ())
     {
       timer.uptime_ns = posix_monotonic_ns ();
       timer.date_ns = posix_realtime_ns ();

@@ -94,7 +94,7 @@ sys_sysinfo (struct sysinfo *out)
   memset (out, 0, sizeof *out);
   if (vm_statistics (mach_task_self (), &pages))
     return -EFAULT;
-  out->uptime = posix_monotonic_ns () / NS_PER_SECOND;
+  out->uptime = posix_uptime_ns () / NS_PER_SECOND;
   get_loads (out->loads);
   out->mem_unit = 1;
   out->freeram = (unsigned long)pages.free_count * pages.pagesize;

@@ -128,7 +128,29 @@ bool posix_signal_came (void);
 
 /* ---- clock_page.c */
 #define POSIX_TICK_NS 10000000l /* the length of a tick of the kernel's clock */
-/* Returns the nanoseconds since boot.  This clock never goes back within a process.  */
+/* The nanoseconds by which a process's clocks are ahead of its node's.  */
+struct clock_lead
+{
+  long monotonic_ns, date_ns;
+  long boot_date_ns; /* the node's time of day minus its uptime, when the lead began */
+};
+/* The clocks on their way through exec.  */
+struct carried_clocks
+{
+  struct clock_lead lead;
+  long monotonic_ns, date_ns; /* the process has seen no later times; 0 if it stays on its node */
+};
+/* Returns the clocks for the next program, which MOVES to another node or not.  */
+struct carried_clocks posix_clock_to_carry (bool moves);
+/* Makes this program's clocks go on from CARRIED.  No other thread runs yet.  */
+void posix_clock_take (const struct carried_clocks *carried);
+/* Tells whether a clock of this process can differ from its node's.  */
+bool posix_clock_leads (void);
+/* Ends the lead of the time of day, which this process has just set.  */
+void posix_clock_was_set (void);
+/* Returns the nanoseconds since this node's boot.  */
+long posix_uptime_ns (void);
+/* Returns the uptime plus its lead.  This clock never goes back within a process.  */
 long posix_monotonic_ns (void);
 /* Returns the time of day, in nanoseconds since 1970.  */
 long posix_realtime_ns (void);

@@ -108,7 +108,7 @@ write_loadavg (struct text *text)
 static void
 write_uptime (struct text *text)
 {
-  long hundredths = posix_monotonic_ns () / (NS_PER_SECOND / 100);
+  long hundredths = posix_uptime_ns () / (NS_PER_SECOND / 100);
 
   put (text, "%ld.%02ld 0.00\n", hundredths / 100, hundredths % 100);
 }

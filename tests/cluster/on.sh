@@ -71,6 +71,8 @@ equal "... and does not call a node with 80 programs silent" 'listed 0' \
 
 equal "an inherited timer takes a time by the clock of the program's node" '60 60' \
 	"$(on 1 'c=/tests/posix-clocks; $c give on node2 $c take' | xargs)"
+contains "the clocks do not step back on another node" '^PASSED' \
+	"$(on 1 60 'c=/tests/posix-clocks; $c lead /n/node2 env $c follow' | grep '^PASSED\|FAIL' | xargs)"
 robust='/tests/cluster/robust /n/node1/tmp/mutex'
 on 1 "on node2 $robust hold >/tmp/owner & until [ -s /tmp/owner ]; do sleep 0.1; done" || bail_out "node 2 locks a mutex"
 equal "a robust mutex excludes a process with another home" 'Operation timed out' "$(on 2 "$robust 1")"

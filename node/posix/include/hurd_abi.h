@@ -407,7 +407,7 @@ struct hurd_timer
 {
   int64_t first_ns, interval_ns; /* FIRST_NS 0: stopped */
   int64_t is_absolute;           /* FIRST_NS is a time of the clock, and not from now on */
-  /* The caller's clocks, if the server may run on another machine; otherwise 0.  */
+  /* The caller's clocks, if they may differ from the server's; otherwise 0.  */
   int64_t uptime_ns, date_ns;
 };
 /* A time in the year 2223, which no clock reaches.  An uptime can be added without overflow.  */

@@ -4,11 +4,14 @@
 
    posix-clocks child: the child of the second test.
    posix-clocks fine page|calls: reads the clock of a kernel that tells the time between ticks.
-   posix-clocks give PROGRAM...: runs PROGRAM with two timers, while the clock is an hour ahead.
-   posix-clocks take: sets those timers for an hour later, and prints their minutes.  */
+   posix-clocks give PROGRAM...: runs PROGRAM with two timers, while the clock is an hour behind.
+   posix-clocks take: sets those timers for an hour later, and prints their minutes.
+   posix-clocks lead NODE PROGRAM...: runs PROGRAM there, while both clocks here are an hour ahead.
+   posix-clocks follow: tests that PROGRAM's clocks go on from there.  */
 #include <errno.h>
 #include <hurd.h>
 #include <hurd/io.h>
+#include <hurd/process_identity.h>
 #include <mach/mach_host.h>
 #include <pthread.h>
 #include <semaphore.h>
@@ -282,11 +285,11 @@ give_timers (char **program)
 {
   for (int clock = CLOCK_REALTIME; clock <= CLOCK_MONOTONIC; clock++)
     dup2 (timerfd_create (clock, 0), GIVEN_TIMER + clock);
-  move_clock (HOUR);
+  move_clock (-HOUR);
   if (fork () == 0)
     _exit (execvp (program[0], program));
   wait (NULL);
-  move_clock (-HOUR);
+  move_clock (HOUR);
   return 0;
 }
 
@@ -331,6 +334,7 @@ test_page_of_kernel (void)
 }
 
 static int fine_answers = -1; /* how many there were; negative: the kernel's own answers count */
+static int extra_uptime_s;
 
 kern_return_t __real_host_get_uptime64 (mach_port_t host, time_value64_t *uptime);
 kern_return_t __wrap_host_get_uptime64 (mach_port_t host, time_value64_t *uptime);
@@ -341,6 +345,7 @@ __wrap_host_get_uptime64 (mach_port_t host, time_value64_t *uptime)
 {
   kern_return_t error = __real_host_get_uptime64 (host, uptime);
 
+  uptime->seconds += extra_uptime_s;
   if (fine_answers >= 0)
     uptime->nanoseconds += ++fine_answers;
   if (fine_answers > FINE_ANSWERS_MAX)
@@ -359,9 +364,66 @@ read_fine_clock (bool has_page)
   return has_page && !posix_shared_page (0);
 }
 
+static long
+now_ns (clockid_t clock)
+{
+  struct timespec time = now (clock);
+
+  return time.tv_sec * 1000000000l + time.tv_nsec;
+}
+
+static const char *const told[] = { [CLOCK_REALTIME] = "DATE_NS", [CLOCK_MONOTONIC] = "UPTIME_NS" };
+
+/* Runs PROGRAM on the node with the root directory NODE.  No other program of this node may come
+   between, because it would see the true uptime.  */
+static int
+lead (const char *node, char **program)
+{
+  char text[32];
+
+  move_clock (HOUR);
+  if (fork () == 0)
+    {
+      posix_clock_without_pages ();
+      extra_uptime_s = HOUR;
+      for (int clock = CLOCK_REALTIME; clock <= CLOCK_MONOTONIC; clock++)
+        {
+          snprintf (text, sizeof text, "%ld", now_ns (clock));
+          setenv (told[clock], text, 1);
+        }
+      mach_port_t root = file_name_lookup (node, 0, 0);
+      proc_set_machine (getproc (), strrchr (node, '/') + 1, root, MACH_MSG_TYPE_COPY_SEND);
+      setmachine (root);
+      _exit (execvp (program[0], program));
+    }
+  wait (NULL);
+  move_clock (-HOUR);
+  return 0;
+}
+
+static int
+follow (void)
+{
+  for (int clock = CLOCK_REALTIME; clock <= CLOCK_MONOTONIC; clock++)
+    {
+      long passed_s = (now_ns (clock) - atol (getenv (told[clock]))) / 1000000000;
+
+      check (now_ns (clock) >= atol (getenv (told[clock])) && passed_s < HOUR / 2, told[clock],
+             "%ld s have passed", passed_s);
+    }
+  alarm (30);
+  test_wait ("sleep-until-uptime", CLOCK_MONOTONIC, sleep_uptime);
+  test_wait ("timerfd-until", CLOCK_REALTIME, wait_timer);
+  return check_result ("follow");
+}
+
 int
 main (int argc, char **argv)
 {
+  if (argc > 3 && strcmp (argv[1], "lead") == 0)
+    return lead (argv[2], argv + 3);
+  if (argc > 1 && strcmp (argv[1], "follow") == 0)
+    return follow ();
   if (argc > 2)
     return strcmp (argv[1], "give") == 0 ? give_timers (argv + 2)
                                          : read_fine_clock (strcmp (argv[2], "page") == 0);
