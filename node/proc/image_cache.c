@@ -379,30 +379,29 @@ find_permitted (mach_port_t file, const struct version *version)
   return NULL;
 }
 
-/* Keeps the image of NEW if other programs may run it.  Its file must really be the one that it
+/* Keeps the image of MADE if other programs may run it.  Its file must really be the one that it
    claims to be.  */
 static void
-consider (struct kept_image *new)
+consider (struct kept_image *made)
 {
-  bool kept = new->version.settled &&new->version.size
-                  <= IMAGE_KEPT_FILE_MAX_BYTES &&is_readable_open (new->file, &new->version)
-              && !image_crowds_disk (new->image);
+  bool kept = made->version.settled && made->version.size <= IMAGE_KEPT_FILE_MAX_BYTES
+              && is_readable_open (made->file, &made->version) && !image_crowds_disk (made->image);
 
   pthread_mutex_lock (&cache.lock);
   if (kept)
     {
-      keep (new);
+      keep (made);
       watch ();
     }
   trim ();
   pthread_mutex_unlock (&cache.lock);
 }
 
-/* Makes the image of NEW's file if it can, and returns the source for loading the program.  */
+/* Makes the image of MADE's file if it can, and returns the source for loading the program.  */
 static struct elf_source
-make_source (struct kept_image *new, bool placed)
+make_source (struct kept_image *made, bool placed)
 {
-  const struct version *version = &new->version;
+  const struct version *version = &made->version;
   struct version after = { 0 };
 
   /* A read from a pipe or a terminal would wait, and take the input of other programs.  */
@@ -411,22 +410,22 @@ make_source (struct kept_image *new, bool placed)
   if (version->size <= 0)
     return refusal (HURD_ENOEXEC);
   if (MACH_PORT_VALID (version->identity))
-    new->image = image_make (new->file, version->size, version->settled);
-  if (!new->image)
-    return (struct elf_source){ .read = read_unwritten, .cookie = new };
-  if (!ask_version (new->file, &after))
+    made->image = image_make (made->file, version->size, version->settled);
+  if (!made->image)
+    return (struct elf_source){ .read = read_unwritten, .cookie = made };
+  if (!ask_version (made->file, &after))
     return refusal (HURD_EIO);
-  bool same = same_version (&after, version), was_read = image_bytes (new->image) > 0;
+  bool same = same_version (&after, version), was_read = image_bytes (made->image) > 0;
   drop_port (after.identity);
   /* A mapped image is whole even if the times have changed.  Mapping itself can change them: it
      brings back the pages that a finished writer has left in its kernel.  */
   if (after.size != version->size || (was_read && !same_time (after.modified, version->modified)))
     return refusal (HURD_ETXTBSY);
   if (version->size <= (placed ? IMAGE_FETCH_PLACED_MAX_BYTES : IMAGE_FETCH_MAX_BYTES))
-    image_fetch (new->image);
+    image_fetch (made->image);
   if (same)
-    consider (new);
-  return image_source (new->image);
+    consider (made);
+  return image_source (made->image);
 }
 
 struct elf_source
