@@ -89,7 +89,6 @@ answer_map (mach_msg_header_t *request, mach_port_t pager)
   mach_msg (&reply.head.Head, MACH_SEND_MSG, sizeof reply, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
 }
 
-/* The file answers as a real program does, but its memory object never gets ready.  */
 static unsigned
 threads_of (task_t task)
 {
@@ -132,6 +131,7 @@ test_threads_after_burst (void)
          "status %x, %u threads", status, threads_of (server));
 }
 
+/* The file answers as a real program does, but its memory object never gets ready.  */
 static void
 test_exec (void)
 {
