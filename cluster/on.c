@@ -56,7 +56,7 @@ refused (const char *node)
     case EPERM:
       return fail (STATUS_NO_NODE, node,
                    "this node may not run programs there; in its authorized_peers, our line needs "
-                   "run=N and no ro");
+                   "run=N and no ro, and the two nodes must reach each other directly");
     case EROFS:
       return fail (STATUS_NO_NODE, node,
                    "it may only read here, and a program needs more; remove ro from its line in "

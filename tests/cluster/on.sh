@@ -130,7 +130,7 @@ passes "... and new rights need no relay when the link is back" within 20 on 1 '
 # A peer that may run nothing.
 on 3 'cd /etc/netmsg; cp authorized_peers /tmp; sed -i "s/ run=[0-9]*//" authorized_peers; netmsg stop; netmsg -s /' || bail_out "node 3 allows no programs"
 refused "a node that allows no programs" node3 \
-	'on: node3: this node may not run programs there; in its authorized_peers, our line needs run=N and no ro'
+	'on: node3: this node may not run programs there; in its authorized_peers, our line needs run=N and no ro, and the two nodes must reach each other directly'
 contains "... does not show its processes" '^ .*- node3 ' "$(on 1 ps)"
 contains "... and lets nobody signal them" 'not permitted|No such process' "$(on 1 'kill 300002 2>&1')"
 equal "its files are still there" node3 "$(on 1 'cat /n/node3/etc/hostname')"
