@@ -18,7 +18,8 @@ flush_emit (struct rights *r, struct port *port, struct rights_action *a)
   if (!port->by_token.linked || !port->route)
     return NOTHING;
   f.handle = port->route->handle;
-  /* The seal says that no message follows on this route.  Before a release, one still can.  */
+  /* The seal says that we leave this route.  A marker before a release has none: a task can still
+     get a right, and send more on this route.  */
   if (port->next_route || port->arriving)
     f.seal = port->identity.seal;
   if (emit_frame (r, a, port->route->session->id, f.handle, &f))
