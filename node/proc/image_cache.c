@@ -411,12 +411,16 @@ make_source (struct kept_image *made, bool placed)
     return refusal (HURD_ENOEXEC);
   if (MACH_PORT_VALID (version->identity))
     made->image = image_make (made->file, version->size, version->settled);
-  if (!made->image)
-    return (struct elf_source){ .read = read_unwritten, .cookie = made };
   if (!ask_version (made->file, &after))
     return refusal (HURD_EIO);
-  bool same = same_version (&after, version), was_read = image_bytes (made->image) > 0;
+  bool same = same_version (&after, version);
   drop_port (after.identity);
+  if (!made->image)
+    {
+      made->version.modified = after.modified; /* even a failed mapping can change it; see below */
+      return (struct elf_source){ .read = read_unwritten, .cookie = made };
+    }
+  bool was_read = image_bytes (made->image) > 0;
   /* A mapped image is whole even if the times have changed.  Mapping itself can change them: it
      brings back the pages that a finished writer has left in its kernel.  */
   if (after.size != version->size || (was_read && !same_time (after.modified, version->modified)))
