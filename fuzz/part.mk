@@ -26,7 +26,7 @@ fuzz_mach_flags := -w -fno-strict-aliasing -D_GNU_SOURCE -Ifuzz/include -Inode/d
 # For servers of the node, whose headers have the Hurd's numbers.
 fuzz_server_flags := $(filter-out -D_GNU_SOURCE,$(fuzz_mach_flags)) -Inode/posix/include -DMIG_EOPNOTSUPP=0x4000002d
 fuzz_sources_archive := node/init/archive.c core/base/status.c
-fuzz_sources_elf := fuzz/machine/memory.c node/proc/elf_load.c node/proc/load_budget.c core/base/status.c
+fuzz_sources_elf := fuzz/machine/memory.c fuzz/machine/allocate.c node/proc/elf_load.c node/proc/load_budget.c core/base/status.c
 fuzz_mig := $(B)/host/fuzz-mig
 fuzz_machine := fuzz/machine/memory.c fuzz/machine/ports.c $(sort $(wildcard sim/kernel/*.c))
 fuzz_sources_take := $(fuzz_machine) $(FUZZ_CORE) $(patsubst %,mach/%.c,take memory proxies map)
@@ -52,7 +52,7 @@ fuzz_sources_proc := $(fuzz_client) $(patsubst %,fuzz/machine/%.c,mig clock) nod
 	$(patsubst %,$(fuzz_mig)/proc/%.c,process_server process_identity_server interrupt_server process_reply_user) node/posix/abi_files.c
 fuzz_flags_exec := $(fuzz_server_flags) -D_GNU_SOURCE -Inode/proc -I$(fuzz_mig)/proc
 fuzz_flags_proc := $(fuzz_flags_exec) -Dclock_gettime=fuzz_clock
-fuzz_sources_exec := $(fuzz_client) $(patsubst %,fuzz/machine/%.c,mig file) node/musl/mach/msg_server.c \
+fuzz_sources_exec := $(fuzz_client) $(patsubst %,fuzz/machine/%.c,allocate mig file) node/musl/mach/msg_server.c \
 	$(patsubst %,node/proc/%.c,new_task startup_table startup_serve image elf_load elf_source load_budget) \
 	$(patsubst %,$(fuzz_mig)/proc/%_server.c,exec exec_startup control node_io node_fs)
 fuzz_flags_exec += -Wl,--wrap=vm_allocate,--wrap=vm_protect,--wrap=vm_write,--wrap=mach_memory_copy

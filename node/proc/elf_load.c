@@ -4,6 +4,7 @@
 #include <string.h>
 #include <hurd_abi.h>
 #include <libc_version.h>
+#include "allocate.h"
 #include "load_budget.h"
 
 /* Reads exactly SIZE bytes into BUFFER.  HURD_ENOEXEC if the file ends before that.  */
@@ -68,7 +69,7 @@ copy_piece (mach_port_t task, const struct elf_source *source, uint64_t offset,
 {
   size_t pages = round_page (size);
   vm_address_t window = 0;
-  int error = vm_allocate (mach_task_self (), &window, pages, TRUE);
+  int error = allocate_apart (&window, pages);
 
   if (error)
     return error;

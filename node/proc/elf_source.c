@@ -2,6 +2,7 @@
 #include "elf_load.h"
 #include <string.h>
 #include <hurd/io.h>
+#include "allocate.h"
 
 static int
 read_memory (void *cookie, uint64_t offset, size_t want, vm_address_t *data, size_t *got)
@@ -15,7 +16,7 @@ read_memory (void *cookie, uint64_t offset, size_t want, vm_address_t *data, siz
   if (want > memory->size - offset)
     want = memory->size - offset;
   *data = 0;
-  error = vm_allocate (mach_task_self (), data, want, TRUE);
+  error = allocate_apart (data, want);
   if (error)
     return error;
   memcpy ((void *)*data, (const char *)memory->image + offset, want);

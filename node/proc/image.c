@@ -5,6 +5,7 @@
 #include <hurd_abi.h>
 #include <hurd/fs.h>
 #include <hurd/io.h>
+#include "allocate.h"
 #include "load_budget.h"
 #include "mach/drop_port.h"
 #include "mach/timed_wait.h"
@@ -61,7 +62,7 @@ fill (struct image *image, mach_port_t file)
 {
   if (image->size > IMAGE_READ_MAX_BYTES || !load_budget_claim (image->size))
     return false;
-  if (vm_allocate (mach_task_self (), &image->pages, image->size, TRUE) == KERN_SUCCESS)
+  if (allocate_apart (&image->pages, image->size) == KERN_SUCCESS)
     {
       if (read_all (file, image->pages, image->size))
         return true;
@@ -262,7 +263,7 @@ read_mapped (void *cookie, uint64_t offset, size_t want, vm_address_t *data, siz
     return 0;
   if (want > image->size - offset)
     want = image->size - offset;
-  error = vm_allocate (mach_task_self (), data, want, TRUE);
+  error = allocate_apart (data, want);
   if (error)
     return error;
   if (mach_memory_copy ((void *)*data, (const char *)image->pages + offset, want) == KERN_SUCCESS)

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "new_task.h"
+#include "allocate.h"
 #include "startup_table.h"
 #include <string.h>
 #include <mach/mach4.h>
@@ -12,7 +13,7 @@ startup_copy (const void *bytes, size_t size)
 {
   vm_address_t copy = 0;
 
-  if (size == 0 || vm_allocate (mach_task_self (), &copy, size, TRUE) != KERN_SUCCESS)
+  if (size == 0 || allocate_apart (&copy, size) != KERN_SUCCESS)
     return NULL;
   memcpy ((void *)copy, bytes, size);
   return (void *)copy;

@@ -5,7 +5,7 @@
 proc_build := $(B)/node/proc
 proc_server_objects := proc process machine spare wait post identity life groups orphans owners ending usage
 exec_server_objects := exec image image_cache reassign
-start_objects := elf_load elf_source load_budget new_task startup_table startup_serve
+start_objects := allocate elf_load elf_source load_budget new_task startup_table startup_serve
 
 proc_stub_flags_process := -DSERVERPREFIX=S_
 proc_stub_flags_exec := -DSERVERPREFIX=S_ -DSERVERCOPY

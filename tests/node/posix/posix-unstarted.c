@@ -85,6 +85,25 @@ exec_in (mach_port_t task, const char *arguments, size_t bytes, mach_port_t fd)
                           MACH_MSG_TYPE_COPY_SEND, 0, NULL, 0, NULL, 0, NULL, 0);
 }
 
+/* Returns how many writable mappings of TASK have BYTES.  */
+static unsigned
+count_mappings (task_t task, vm_size_t bytes)
+{
+  unsigned count = 0;
+  vm_size_t size;
+  vm_prot_t protection, most;
+  vm_inherit_t inheritance;
+  boolean_t shared;
+  mach_port_t name;
+  vm_offset_t offset;
+
+  for (vm_address_t at = 0;
+       !vm_region (task, &at, &size, &protection, &most, &inheritance, &shared, &name, &offset);
+       at += size)
+    count += protection & VM_PROT_WRITE && size == bytes;
+  return count;
+}
+
 static void
 test_waiting_programs (void)
 {
@@ -101,7 +120,11 @@ test_waiting_programs (void)
   error = exec_in (task, too_long, sizeof too_long, MACH_PORT_NULL);
   check (error == HURD_E2BIG, "exec limits the arguments of one program", "error %#x", error);
   for (int i = 0; i < LONG_PROGRAMS; i++)
-    exec_in (task, data, sizeof data, MACH_PORT_NULL);
+    exec_in (task, data, sizeof data - vm_page_size, MACH_PORT_NULL);
+  /* The kernel frees no page of joined blocks before the last block is unmapped.  */
+  unsigned apart = count_mappings (task_of ("/hurd/exec"), sizeof data - vm_page_size);
+  check (apart >= LONG_PROGRAMS / 4, "... and can free the arguments of each program alone",
+         "%u lie apart", apart);
   for (int ms = 0; (error = exec_in (task, data, sizeof data, MACH_PORT_NULL)) == HURD_ENOMEM
                    && ms < SILENT_LIMIT_MS / 2;
        ms += SILENT_LOOK_MS)
