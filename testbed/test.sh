@@ -153,12 +153,11 @@ node_tests()
 	programs=$(on_test_node 30 'cd /tests && for t in *; do [ -f "$t" ] && [ -x "$t" ] && echo "$t"; done; :' \
 		2>"$logs/test/node-list.log") || programs=''
 	[ -n "$programs" ] || count_results "node: list of /tests" "$logs/test/node-list.log" 0 0 0 'no programs found'
-	# posix-shortage uses up the kernel's memory, and the kernel keeps a part of it. Its bounds
-	# also expect the free memory of a new node. So it comes last, and gets a new node.
+	# posix-shortage uses up the kernel's memory, and the kernel keeps a part of it. So it comes last.
+	# Its bounds then also notice memory that the servers have kept from the other programs.
 	programs="$(grep -vx posix-shortage <<<"$programs") $(grep -x posix-shortage <<<"$programs")"
 	for name in $programs; do
 		log=$logs/test/node-$name.log
-		[ "$name" != posix-shortage ] || start_test_node
 		on_test_node "$node_test_limit_s" "/tests/$name" >"$log" 2>&1
 		status=$?
 		count_node_program "$name" "$log" "$status"
