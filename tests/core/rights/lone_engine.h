@@ -234,13 +234,13 @@ port_of (enum peer peer, uint64_t handle, uint8_t disposition)
   return d;
 }
 
-/* A task sends the receive right NAME to the proxy DEST, with this request for NO_SENDERS.  */
+/* A task sends the receive right NAME to the proxy DEST.  RECEIVE is the moving port's state.  */
 static inline void
-send_receive_right_to (uint32_t dest, uint32_t name, struct wire_right no_senders)
+send_receive_right_to (uint32_t dest, uint32_t name, struct wire_receive receive)
 {
   uint32_t body[4] = { WIRE_RECEIVE | 64u << 8 | 1u << 29, 1 }; /* one right, inline */
   struct wire_right right = { WIRE_LOCAL, WIRE_RECEIVE, .name = name };
-  struct wire_receive receive = { .queue_limit = 5, .senders = true, .no_senders = no_senders };
+  receive.queue_limit = 5;
   struct wire_message m = { .complex = true,
                             .used = WIRE_SEND,
                             .body = { buf_of ((uint8_t *)body, sizeof body), 0, sizeof body },

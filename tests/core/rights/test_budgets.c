@@ -371,21 +371,10 @@ messages_in_ports_that_wait (void **state)
 static uint64_t
 send_receive_right (uint64_t handle, struct desc *right)
 {
-  static const uint32_t body[4] = { WIRE_RECEIVE | 64u << 8 | 1u << 29, 1 };
   struct desc slots[4]
       = { port_of (HOSTILE, 1, WIRE_SEND), port_of (HOSTILE, handle, WIRE_RECEIVE) };
   assert_int_equal (give_message (HOSTILE, slots, 1, 1), DR_OK);
-  struct wire_right moved = { WIRE_LOCAL, WIRE_RECEIVE, .name = node.closed_name };
-  struct wire_receive receive = { .queue_limit = 5 };
-  struct wire_message m = { .complex = true,
-                            .used = WIRE_SEND,
-                            .body = { buf_of ((uint8_t *)body, sizeof body), 0, sizeof body },
-                            .rights = &moved,
-                            .rights_count = 1,
-                            .receives = &receive,
-                            .receives_count = 1 };
-  assert_int_equal (rights_message (node.rights, node.now_us, node.reply_proxy, &m), DR_OK);
-  act ();
+  send_receive_right_to (node.reply_proxy, node.closed_name, (struct wire_receive){ 0 });
   *right = slots[1];
   return node.last[HOSTILE][FRAME_ACCEPT].handle;
 }

@@ -255,7 +255,8 @@ send_with_request (enum peer peer, struct wire_right no_senders)
 {
   struct desc dest = port_of (peer, OTHER_HANDLE, WIRE_SEND);
   assert_int_equal (give_message (peer, &dest, 0, 0), DR_OK);
-  send_receive_right_to (node.reply_proxy, node.closed_name, no_senders);
+  send_receive_right_to (node.reply_proxy, node.closed_name,
+                         (struct wire_receive){ .senders = true, .no_senders = no_senders });
 }
 
 static void

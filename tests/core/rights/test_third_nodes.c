@@ -39,7 +39,7 @@ a_receive_right_goes_to_a_former_relay (void **state)
   struct rights_counts counts;
   begin ((struct rights_budget){ 0 });
   uint32_t dest = proxy_of (HONEST, 5), relayed = proxy_of (HONEST, HANDLE);
-  send_receive_right_to (dest, OURS, (struct wire_right){ 0 });
+  send_receive_right_to (dest, OURS, (struct wire_receive){ .senders = true });
   struct rights_queue_status moved = { 0 };
   rights_each_queue (node.rights, note_leaving, &moved);
   struct frame accept = { .type = FRAME_ACCEPT,
@@ -193,7 +193,8 @@ a_claim_is_answered_after_the_port_was_here (void **state)
   proxy_of (HONEST, 5);
   assert_int_equal (give_frame (HONEST, moved), DR_OK);
   return_marker (give_receive_right ());
-  send_receive_right_to (proxy_of (HONEST, 6), node.closed_name, (struct wire_right){ 0 });
+  send_receive_right_to (proxy_of (HONEST, 6), node.closed_name,
+                         (struct wire_receive){ .senders = true });
   assert_false (give_frame (HONEST, accept) || give_frame (THIRD, late));
   assert_int_equal (node.sent[HONEST][FRAME_FLUSH], 1);
   assert_int_equal (node.sent[THIRD][FRAME_RELEASE], 1);
@@ -302,7 +303,7 @@ only_a_former_home_node_credits_as_passed_on (void **state)
   uint64_t handle = give_receive_right ();
   send_while_credited (handle, 1);
   assert_false (node.last[HONEST][FRAME_CREDIT].credits[0].passed_on);
-  send_receive_right_to (dest, node.closed_name, (struct wire_right){ 0 });
+  send_receive_right_to (dest, node.closed_name, (struct wire_receive){ .senders = true });
   send_while_credited (handle, 1);
   assert_true (node.last[HONEST][FRAME_CREDIT].credits[0].passed_on);
   end ();
