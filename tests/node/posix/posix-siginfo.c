@@ -243,6 +243,18 @@ test_stacks (void)
 
 /* ---- children */
 
+/* pause would sleep for ever if the signal came just after the look at CAUGHT.  */
+static void
+await_sigchld (void)
+{
+  sigset_t set = only (SIGCHLD), old;
+
+  sigprocmask (SIG_BLOCK, &set, &old);
+  while (!caught)
+    sigsuspend (&old);
+  sigprocmask (SIG_SETMASK, &old, NULL);
+}
+
 static void
 test_children (void)
 {
@@ -253,8 +265,7 @@ test_children (void)
   child = fork ();
   if (child == 0)
     _exit (7);
-  while (!caught)
-    pause ();
+  await_sigchld ();
   check (last.si_code == CLD_EXITED && last.si_pid == child && last.si_status == 7, "CLD_EXITED",
          "code %d, pid %d, status %d", last.si_code, last.si_pid, last.si_status);
   waitpid (child, NULL, 0);
@@ -277,8 +288,7 @@ test_children (void)
     ;
   check (WIFSIGNALED (status) && WTERMSIG (status) == SIGTERM, "signal-of-a-suspended-task",
          "status 0x%x", status);
-  while (!caught)
-    pause ();
+  await_sigchld ();
   check (last.si_code == CLD_KILLED && last.si_status == SIGTERM, "CLD_KILLED",
          "code %d, status %d", last.si_code, last.si_status);
   signal (SIGCHLD, SIG_DFL);
