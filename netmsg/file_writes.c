@@ -68,6 +68,25 @@ read_small_write (const mach_msg_header_t *message, struct small_write *write)
   return true;
 }
 
+/* The bare node's close asks whether a file has gathered writes, and then waits for them.  */
+enum close_step { CLOSE_NONE, CLOSE_ASKS, CLOSE_WAITS };
+
+static enum close_step
+read_close_step (const mach_msg_header_t *message)
+{
+  const struct
+  {
+    mach_msg_header_t header;
+    struct int_item waits, scope;
+  } *sync = (const void *)message;
+
+  if (message->msgh_id != FILE_SYNC || message->msgh_size != sizeof *sync
+      || !MACH_PORT_VALID (message->msgh_remote_port) || !type_is_one_int (&sync->waits.type)
+      || !type_is_one_int (&sync->scope.type) || sync->scope.number != WIRE_SYNC_GATHERED)
+    return CLOSE_NONE;
+  return sync->waits.number ? CLOSE_WAITS : CLOSE_ASKS;
+}
+
 static struct borrowed *
 find_borrowed (const struct file_caches *caches, uint32_t proxy)
 {
@@ -321,7 +340,8 @@ file_writes_ready (struct file_caches *caches, uint32_t proxy, const struct prox
   if (ends_all_loans (message))
     return caches->borrowed == NULL;
   if (note->lender == 0 || !read_small_write (message, &write))
-    return !note->borrowed || message->msgh_id != FILE_SYNC;
+    return !note->borrowed || message->msgh_id != FILE_SYNC
+           || read_close_step (message) == CLOSE_ASKS;
   if (note->borrowed)
     return fits (find_borrowed (caches, proxy), &write);
   return note->small_writes < FILE_WRITES_BEFORE_LOAN
@@ -438,20 +458,28 @@ file_writes_take (struct file_caches *caches, uint32_t proxy, struct proxy_note 
   struct borrowed *borrowed = note->borrowed ? find_borrowed (caches, proxy) : NULL;
   struct small_write write;
   bool is_small = note->lender != 0 && read_small_write (message, &write);
-  bool fails
-      = note->write_error != 0 && (message->msgh_id == IO_WRITE || message->msgh_id == FILE_SYNC);
+  bool is_unsaved = borrowed != NULL && (borrowed->unsaved || borrowed->loan.bytes);
+  enum close_step step = read_close_step (message);
+  bool has_result
+      = (note->write_error != 0 && (message->msgh_id == IO_WRITE || message->msgh_id == FILE_SYNC))
+        || (step == CLOSE_WAITS && !is_unsaved);
   struct asker asker;
 
   count_write (note, is_small);
-  if (!fails && !(is_small && fits (borrowed, &write)))
+  if (step != CLOSE_ASKS && !has_result && !(is_small && fits (borrowed, &write)))
     {
       if (borrowed != NULL)
         let_pass (caches, proxy);
       return false;
     }
   asker = asker_of (message);
-  if (fails)
-    answer_error (&asker, note->write_error);
+  if (step == CLOSE_ASKS)
+    answer_error (&asker, is_unsaved || note->write_error != 0 ? WIRE_EINPROGRESS : 0);
+  else if (has_result)
+    {
+      answer_error (&asker, note->write_error);
+      note->write_error = 0;
+    }
   else
     {
       memcpy (borrowed->request.data + loan_gather (&borrowed->loan, write.offset, write.bytes),
@@ -460,7 +488,6 @@ file_writes_take (struct file_caches *caches, uint32_t proxy, struct proxy_note 
       borrowed->cache->gathered++;
       answer_number (&asker, write.bytes);
     }
-  note->write_error = 0;
   message->msgh_local_port = MACH_PORT_NULL;
   mach_msg_destroy (message);
   return true;

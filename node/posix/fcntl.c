@@ -15,7 +15,6 @@
 #include <hurd/io.h>
 #include <hurd/process_identity.h>
 
-enum { CLOSE_LIMIT_MS = 1000 }; /* for the server of a file that may have no locks */
 enum { PIPE_BYTES = 64 << 10 }; /* PFLOCAL_CHANNEL_BYTES; posix-ends compares them */
 
 /* The open modes that F_SETFL can change, as on Linux.  */

@@ -94,6 +94,7 @@ fd_after_fork (void)
     {
       struct open_port *each = &table.open_ports[i];
 
+      each->has_written = false;
       each->locked_inode = 0; /* the locks stay the parent's */
       drop_port (each->lock_owner);
       drop_port (each->writer);
@@ -337,14 +338,20 @@ fd_drop_all (void)
 }
 
 /* Gives back the reference of a descriptor that was closed.  A thread in epoll_wait has one too,
-   and would keep the file open.  */
-static void
-finish_close (struct open_port *open_port)
+   and would keep the file open.  Returns the error of gathered writes if REPORTS, or else 0.  */
+static long
+finish_close (struct open_port *open_port, bool reports)
 {
+  long result = 0;
+
   record_locks_close (open_port);
   if (open_port->was_watched)
     wake_epolls ();
+  /* A shell closes a duplicate after each redirection, which must not cost a round trip.  */
+  if (reports && open_port->references == 1)
+    result = sync_gathered_writes (open_port);
   open_port_put (open_port);
+  return result;
 }
 
 long
@@ -352,10 +359,7 @@ sys_close (int fd)
 {
   struct open_port *open_port = take_descriptor (fd);
 
-  if (!open_port)
-    return -EBADF;
-  finish_close (open_port);
-  return 0;
+  return open_port ? finish_close (open_port, true) : -EBADF;
 }
 
 long
@@ -396,7 +400,7 @@ duplicate (int fd, int new_fd, int lowest, bool close_on_exec)
     }
   posix_unlock (&table.lock);
   if (old)
-    finish_close (old);
+    finish_close (old, false);
   return result;
 }
 

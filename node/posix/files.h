@@ -12,6 +12,7 @@
 #define OPEN_PORTS_SPARE 64 /* further entries, for ports that only running calls still use */
 #define TRANSFER_MAX_BYTES (1ul << 20) /* of one io_read or io_write request */
 #define LOOKUP_HOPS_MAX 64             /* requests for one path; one more is ELOOP */
+#define CLOSE_LIMIT_MS 1000            /* close waits so long for the answer to a question */
 
 struct flock;
 struct address_cache; /* socket_address.c */
@@ -42,6 +43,7 @@ struct open_port
   bool is_directory;       /* it has O_DIRECTORY, or getdents has read from it */
   bool lists_descriptors;  /* it is /dev/fd */
   bool was_read;           /* so it is open for reading, and is no directory */
+  bool has_written;        /* this process has, since its last fsync */
   bool refuses_claims;     /* its server does not serve HURD_SEEK_CLAIM for it */
   bool is_unshared;        /* this process has opened the file; no other has it, nor a mapping */
   bool has_flock;          /* this process has set a lock of the open file by flock */
@@ -112,6 +114,12 @@ void fd_table_lock (void);
 void fd_table_unlock (void);
 /* The process has another controlling terminal now, or none.  */
 void fd_forget_terminals (void);
+
+/* ---- sync.c */
+/* Waits for the writes to the file of CLOSED that netmsg has gathered.  Returns 0, their error as
+   -errno, or -EIO if the file's server is lost.  The caller has a reference, and gives it back
+   next.  A handler that jumps out of the wait does that in its place.  */
+long sync_gathered_writes (struct open_port *closed);
 
 /* ---- poll.c */
 /* Serves ppoll.  TIMEOUT and MASK may be null.  UNASKED: SELECT_* to ask for besides the wanted

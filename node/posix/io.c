@@ -427,6 +427,8 @@ transfer_parts (int fd, const struct iovec *parts, int count, loff_t offset, boo
   while (result == ASK_AGAIN);
   if (run == read_parts && result > 0)
     open_port->was_read = true;
+  else if (result > 0)
+    open_port->has_written = true;
   open_port_put (open_port);
   return result;
 }

@@ -2,7 +2,30 @@
 /* Asks file servers to store what they have.  */
 #include "files.h"
 #include "prototypes.h"
+#include "request_limit.h"
 #include <hurd/fs.h>
+
+/* The first question has a time limit, because a silent local server must not hold up close.  */
+long
+sync_gathered_writes (struct open_port *closed)
+{
+  struct posix_thread *self = posix_self ();
+  const unsigned before_ms = self->request_limit_ms;
+  const bool is_socket = closed->server.domain != 0;
+  int error;
+
+  if (!closed->has_written || is_socket)
+    return 0;
+  posix_limit_requests (CLOSE_LIMIT_MS);
+  error = file_sync (closed->port, 0, HURD_SYNC_GATHERED);
+  posix_limit_requests (before_ms);
+  if (error == MACH_SEND_INVALID_DEST || error == MIG_SERVER_DIED)
+    return -EIO;
+  if (error != HURD_EINPROGRESS)
+    return 0;
+  self->in_use = closed;
+  return posix_error (INTERRUPTIBLE_UNLESS (true, file_sync (closed->port, 1, HURD_SYNC_GATHERED)));
+}
 
 static long
 sync_fd (int fd, bool data_only)
@@ -12,7 +35,10 @@ sync_fd (int fd, bool data_only)
 
   if (!open_port)
     return -EBADF;
+  bool had_written = __atomic_exchange_n (&open_port->has_written, false, __ATOMIC_SEQ_CST);
   error = INTERRUPTIBLE (file_sync (open_port->port, 1, data_only));
+  if (error && had_written)
+    open_port->has_written = true;
   open_port_put (open_port);
   return error == HURD_EOPNOTSUPP || error == MIG_BAD_ID ? -EINVAL : posix_error (error);
 }

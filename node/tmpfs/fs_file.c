@@ -252,6 +252,8 @@ S_file_sync (open_t open, mach_port_t reply, mach_msg_type_name_t reply_type, in
   mode_t mode = open_node (open)->mode;
   if (!S_ISREG (mode) && !S_ISDIR (mode))
     return HURD_EINVAL;
+  if (omit_metadata == HURD_SYNC_GATHERED && !wait)
+    return 0; /* only netmsg gathers */
   if (cache_take_loss (open))
     return HURD_EIO;
   error_t error = filemap_sync_all (open_node (open), wait);

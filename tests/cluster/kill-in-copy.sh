@@ -11,6 +11,8 @@ on 2 "$counter make >/dev/null; ($counter watch 1; echo status \$?) >/tmp/watche
 	until grep -qs watching /tmp/watched; do sleep 0.1; done" || bail_out "node 2 maps a file"
 on 2 '(/mnt/bin/sh -c "echo runs; while :; do sleep 1; done"; echo status $?) >/tmp/far 2>&1 &
 	until grep -qs runs /tmp/far; do sleep 0.1; done' || bail_out "node 2 runs a program of node 1"
+on 2 '/tests/cluster/lost-writes /mnt/tmp >/tmp/closed 2>&1 &
+	until [ -s /tmp/closed ]; do sleep 0.1; done' || bail_out "node 2 writes to files"
 
 # The network is so slow that the copy cannot be complete when the node dies.
 cluster switch rate 10000 >/dev/null
@@ -23,6 +25,8 @@ at_most "the copy ends within the configured time" $((peer_timeout_s + slack_s))
 contains "memory of the dead node is a bus error, not old data" 'status 135$' \
 	"$(on 2 'until grep status /tmp/watched; do sleep 0.1; done; sleep 0.2')"
 contains "... and so is the code of its program" 'status 135$' "$(on 2 'until grep status /tmp/far; do sleep 0.1; done')"
+equal "close tells of writes that may be lost" 'in time: ok synced: ok unsynced: EIO' \
+	"$(on 2 'until grep -q unsynced /tmp/closed; do sleep 0.1; done; xargs </tmp/closed')"
 contains "the copy ends with an error" '^[1-9]' "$(on 2 'cat /tmp/cp.status')"
 contains "the error is one line" '^1$' "$(on 2 'wc -l </tmp/cp.err' | tr -d ' ')"
 contains "a part of the file was copied" '^[1-9][0-9]*$' "$(on 2 'wc -c </tmp/big' | tr -d ' ')"

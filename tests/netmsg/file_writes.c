@@ -148,6 +148,20 @@ program_calls (int id)
   return program_sends (&message);
 }
 
+static int
+program_closes (bool waits)
+{
+  struct
+  {
+    mach_msg_header_t header;
+    struct int_item waits, scope;
+  } sync = { header_of (FILE_SYNC, sizeof sync), int_item (waits), int_item (WIRE_SYNC_GATHERED) };
+
+  assert_int_equal (file_writes_ready (&caches, PROXY, &note, &sync.header),
+                    !waits || caches.borrowed == NULL);
+  return program_sends (&sync.header);
+}
+
 static void
 time_passes (uint64_t us)
 {
@@ -234,6 +248,24 @@ a_loss_never_asks_for_another_try (void **state)
     }
 }
 
+static void
+close_needs_no_request_of_its_own (void **state)
+{
+  assert_int_equal (program_closes (false), WIRE_EINPROGRESS);
+  server_answers (0);
+  assert_int_equal (program_closes (true), 0);
+  assert_int_equal (program_closes (false), 0);
+}
+
+static void
+close_hears_of_refused_bytes (void **state)
+{
+  assert_int_equal (program_closes (true), PASSED_ON);
+  server_answers (WIRE_EROFS);
+  assert_int_equal (program_closes (false), WIRE_EINPROGRESS);
+  assert_int_equal (program_closes (true), WIRE_EROFS);
+}
+
 int
 main (void)
 {
@@ -242,6 +274,8 @@ main (void)
     cmocka_unit_test_setup (fsync_hears_of_a_server_that_stays_crowded, gather_and_send),
     cmocka_unit_test_setup (the_bytes_never_follow_a_later_request, gather_and_send),
     cmocka_unit_test (a_loss_never_asks_for_another_try),
+    cmocka_unit_test_setup (close_needs_no_request_of_its_own, gather_and_send),
+    cmocka_unit_test_setup (close_hears_of_refused_bytes, gather_and_send),
   };
 
   return cmocka_run_group_tests (tests, NULL, NULL);

@@ -309,6 +309,10 @@ enum hurd_init_int {
    ENXIO if the new position would lie behind the end.  Only for regular files that may be read.  */
 #define HURD_SEEK_CLAIM 0x100
 
+/* The node's own `omit_metadata' for file_sync: only the writes that netmsg has gathered are meant.
+   Without `wait', netmsg answers at once: EINPROGRESS if their result is still to be told.  */
+#define HURD_SYNC_GATHERED 0x100
+
 /* Becomes the parent of orphans.  */
 #define HURD_PID_INIT 1
 
