@@ -183,6 +183,8 @@ S_file_set_translator (open_t open, mach_port_t reply, mach_msg_type_name_t repl
     return error;
   if (sets_passive)
     error = set_passive (node, open->ids, passive_flags, passive, passive_count);
+  if (!error && (sets_active || sets_passive))
+    passive_cancel (node);
   /* On success the node owns ACTIVE.  On an error ACTIVE is freed with the request.  */
   if (error && sets_active && MACH_PORT_VALID (active))
     right_refer (active);

@@ -279,6 +279,9 @@ void address_clear (struct node *node);
 /* ---- passive.c */
 /* Handles a no-senders notification of the bootstrap port OBJECT.  */
 void passive_ended (struct object *object);
+/* (passive.c) Gives up NODE's program that has not reported yet, if there is one.  Its bootstrap
+   port dies.  Waiting calls of passive_start return 0, so their lookups examine NODE again.  */
+void passive_cancel (const struct node *node);
 
 /* ---- locks (fs_locks.c) */
 /* Removes the locks of DESCRIPTION, whose last port is gone.  */

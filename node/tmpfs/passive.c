@@ -3,7 +3,10 @@
 
    init starts the program, like all programs of the node's own.  The program then sends
    fsys_startup to its bootstrap port, which belongs to tmpfs.  If that port loses its senders
-   first, the program has ended.  */
+   first, the program has ended.
+
+   Lookups fail while the program is late, and start no second one.  Otherwise each lookup could
+   leave one more process behind.  */
 #include <stdlib.h>
 #include <string.h>
 #include <hurd.h>
@@ -21,6 +24,7 @@ struct start
   struct object object; /* the program's bootstrap port */
   struct node *node;    /* one reference */
   unsigned lookups;     /* how many wait for the program */
+  uint64_t late_at_us;
   bool over;
   error_t error;
   struct start *next;
@@ -56,6 +60,7 @@ start_make (struct node *node)
       return NULL;
     }
   start->node = node;
+  start->late_at_us = server_now_us () + TMPFS_START_MS * 1000ull;
   node_ref (node);
   start->next = starts;
   starts = start;
@@ -150,15 +155,24 @@ passive_start (struct node *node, mach_port_t client)
     {
       while (!start->over && !wait.ended && !error)
         {
-          error = server_wait_for (&changed, TMPFS_START_MS);
-          if (error == HURD_ETIMEDOUT)
-            finish (start, error);
+          uint64_t now_us = server_now_us ();
+          error = now_us < start->late_at_us
+                      ? server_wait_for (&changed, (start->late_at_us - now_us) / 1000 + 1)
+                      : HURD_ETIMEDOUT;
         }
       lookup_wait_end (&wait);
       error = start->over ? start->error : error ? error : HURD_EINTR;
     }
   leave (start);
   return error;
+}
+
+void
+passive_cancel (const struct node *node)
+{
+  struct start *start = find (node);
+  if (start)
+    finish (start, 0);
 }
 
 void

@@ -62,6 +62,10 @@ equal "the first access starts it" node1 "$(on 2 'cat /far/etc/hostname')"
 equal "it goes, and the next access starts it again" node1 "$(on 2 'settrans -fg /far; cat /far/etc/hostname')"
 contains "a program that is not there" 'No such file' "$(on 2 'settrans -c /bad /hurd/missing; cat /bad/x 2>&1')"
 contains "a program that ends at once" 'cat: ' "$(on 2 'settrans -c /ends /bin/true; cat /ends/x 2>&1')"
+equal "a program that never reports can be replaced, also for a lookup that waits" node1 \
+	"$(on 2 'settrans -c /mute /bin/sh -c "echo \$\$ >/tmp/mute; exec sleep 100"; cat /mute/etc/hostname &
+		until [ -s /tmp/mute ]; do sleep 0.1; done; settrans /mute netmsg node1; wait $!
+		kill $(cat /tmp/mute); settrans -f /mute')"
 equal "a node without a program is a file again" '' "$(on 2 'settrans /bad && cat /bad')"
 passes "a program that has run does not keep its file system" on 2 'settrans -ac /own /hurd/tmpfs && cp /bin/busybox /own/true
 	sleep 3; /own/true && settrans -g /own && test ! -e /own/true'
