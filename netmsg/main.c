@@ -3,6 +3,7 @@
 
    With NETMSG_KEYS_ONLY this is a tool for the host that creates keys and checks the
    configuration.  */
+#include "core/link/limits.h"
 #include "keys.h"
 #include "options.h"
 #include "peers.h"
@@ -13,7 +14,6 @@
 #include <stdio.h>
 
 #define EXIT_USAGE 2
-#define NETMSG_VERSION "1"
 
 static int
 fail (const struct complaint *complaint)
@@ -88,7 +88,7 @@ run (struct options *options)
       fputs (options_help, stdout);
       return 0;
     case VERB_VERSION:
-      puts ("netmsg (Drove) " NETMSG_VERSION);
+      printf ("netmsg (Drove) %u\n", LINK_VERSION);
       return 0;
     case VERB_KEYGEN:
       return run_keygen (options);
