@@ -77,32 +77,47 @@ place_find (mach_port_t directory, unsigned depth, struct place *place)
   return false;
 }
 
-/* An identity port that comes through a relay has a second name, as beyond a peer with `ro`.  The
-   status tells a file by every route (device_numbers.h).  */
+/* The root of a mount.  Its host is asked only for a path that crosses another mount.  */
+struct sought_root
+{
+  mach_port_t file, identity;
+  bool is_asked, has_status;
+  io_statbuf_t status;
+};
+
+/* Tells whether FILE, which has the identity port IDENTITY, is ROOT.  An identity port that comes
+   through a relay has a second name, as beyond a peer with `ro`.  The status tells a file by every
+   route (device_numbers.h).  */
 static bool
-has_status (mach_port_t file, const io_statbuf_t *wanted)
+is_root (struct sought_root *root, mach_port_t file, mach_port_t identity)
 {
   io_statbuf_t status;
 
-  return io_stat (file, &status) == KERN_SUCCESS && status.st_fsid == wanted->st_fsid
-         && status.st_ino == wanted->st_ino;
+  if (!root->is_asked)
+    {
+      root->is_asked = true;
+      root->identity = root_file_identity (root->file);
+      root->has_status = io_stat (root->file, &root->status) == KERN_SUCCESS;
+    }
+  if (MACH_PORT_VALID (identity) && identity == root->identity)
+    return true;
+  return root->has_status && io_stat (file, &status) == KERN_SUCCESS
+         && status.st_fsid == root->status.st_fsid && status.st_ino == root->status.st_ino;
 }
 
 struct ascent
 ascend (mach_port_t root, mach_port_t parent)
 {
-  mach_port_t wanted = root_file_identity (root), here = root_file_identity (parent), at = parent;
+  struct sought_root sought = { .file = root };
+  mach_port_t here = root_file_identity (parent), at = parent;
   mach_port_t own_root = root_path_identity ("/");
   struct ascent ascent = { 0 };
   bool crossed = false, is_top = false, has_own_root = false;
-  io_statbuf_t status;
-  bool by_status = io_stat (root, &status) == KERN_SUCCESS;
 
   if (mach_port_mod_refs (mach_task_self (), at, MACH_PORT_RIGHT_SEND, 1) != KERN_SUCCESS)
     at = MACH_PORT_NULL;
-  for (unsigned depth = 0;
-       depth < PATH_DEPTH_MAX && MACH_PORT_VALID (here) && MACH_PORT_VALID (wanted)
-       && !ascent.has_root && !is_top && go_up (&at, &crossed);
+  for (unsigned depth = 0; depth < PATH_DEPTH_MAX && MACH_PORT_VALID (here) && !ascent.has_root
+                           && !is_top && go_up (&at, &crossed);
        depth++, crossed = false)
     {
       mach_port_t above = root_file_identity (at);
@@ -112,8 +127,7 @@ ascend (mach_port_t root, mach_port_t parent)
       drop_port (here);
       here = above;
       ascent.crossings += crossed;
-      ascent.has_root
-          = ascent.crossings > 0 && (here == wanted || (by_status && has_status (at, &status)));
+      ascent.has_root = ascent.crossings > 0 && is_root (&sought, at, here);
       if (is_top && ascent.crossings == 0)
         place_find (parent, depth, &ascent.place);
     }
@@ -125,7 +139,7 @@ ascend (mach_port_t root, mach_port_t parent)
   else
     drop_port (at);
   drop_port (here);
-  drop_port (wanted);
+  drop_port (sought.identity);
   drop_port (own_root);
   return ascent;
 }

@@ -215,8 +215,7 @@ contains "... so it earns the peer no trust" '^done 0, forbidden [1-9]' "$(on 2 
 on 2 'echo its own >/tmp/own' && invent /srv/open/m/tmp /srv/x/inside && invent /srv/open/m/tmp /srv/open/m/tmp/own
 equal "path: the peer maps a file whose memory object is called a parent" 'text inside' "$(on 2 "timeout 10 $raw map /m inside")"
 equal "... and pages such a file of its own" 'text its own' "$(on 1 "timeout 10 $raw map /srv/open/m/tmp own; kill \$(pidof raw-lookup)")"
-equal "a mount takes one parent after another" 600 "$(on 1 60 ": >/tmp/crowd; $raw crowd /srv/open/m /srv/open >/tmp/crowd 2>&1 &
-	until [ -s /tmp/crowd ]; do sleep 0.1; done; cat /tmp/crowd")"
+equal "a mount takes one parent after another" 600 "$(on 1 60 "($raw crowd /srv/open/m /srv/open 2>&1 &) | head -n 1")"
 contains "... and the peer cannot use the oldest ones" '^done 0, forbidden [1-9]' \
 	"$(on 2 "$raw smuggle /m \$(pidof tmpfs)")"
 on 1 'kill $(pidof raw-lookup); settrans -g /srv/open/m'
