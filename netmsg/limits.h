@@ -134,7 +134,9 @@
 
 /* Gathered writes.  */
 #define FILE_SMALL_WRITE_BYTES 8192
-#define FILE_WRITES_BEFORE_LOAN 3    /* small ones in a row; fewer are not worth the round trip */
+/* Small ones in a row; fewer are not worth the round trip.  The bare node's close relies on at
+   least HURD_WRITES_UNGATHERED.  */
+#define FILE_WRITES_BEFORE_LOAN 3
 #define FILE_WRITES_AFTER_REFUSAL 64 /* so many more, if the server did not lend the file */
 #define FILE_GATHER_US 100000        /* gathered bytes leave after this time at the latest */
 /* A crowded server gets gathered bytes again for so long.  fsync waits longer, to see a loss.  */

@@ -94,7 +94,7 @@ fd_after_fork (void)
     {
       struct open_port *each = &table.open_ports[i];
 
-      each->has_written = false;
+      each->may_be_gathered = false;
       each->locked_inode = 0; /* the locks stay the parent's */
       drop_port (each->lock_owner);
       drop_port (each->writer);

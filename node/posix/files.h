@@ -43,7 +43,8 @@ struct open_port
   bool is_directory;       /* it has O_DIRECTORY, or getdents has read from it */
   bool lists_descriptors;  /* it is /dev/fd */
   bool was_read;           /* so it is open for reading, and is no directory */
-  bool has_written;        /* this process has, since its last fsync */
+  bool may_be_gathered;    /* netmsg may have gathered a write since this process's last fsync */
+  uint8_t first_writes;    /* counted up to HURD_WRITES_UNGATHERED */
   bool refuses_claims;     /* its server does not serve HURD_SEEK_CLAIM for it */
   bool is_unshared;        /* this process has opened the file; no other has it, nor a mapping */
   bool has_flock;          /* this process has set a lock of the open file by flock */
@@ -116,6 +117,8 @@ void fd_table_unlock (void);
 void fd_forget_terminals (void);
 
 /* ---- sync.c */
+/* Notes a successful write to OPEN_PORT, for sync_gathered_writes.  */
+void sync_note_write (struct open_port *open_port);
 /* Waits for the writes to the file of CLOSED that netmsg has gathered.  Returns 0, their error as
    -errno, or -EIO if the file's server is lost.  The caller has a reference, and gives it back
    next.  A handler that jumps out of the wait does that in its place.  */

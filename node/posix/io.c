@@ -428,7 +428,7 @@ transfer_parts (int fd, const struct iovec *parts, int count, loff_t offset, boo
   if (run == read_parts && result > 0)
     open_port->was_read = true;
   else if (result > 0)
-    open_port->has_written = true;
+    sync_note_write (open_port);
   open_port_put (open_port);
   return result;
 }

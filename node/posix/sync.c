@@ -5,16 +5,26 @@
 #include "request_limit.h"
 #include <hurd/fs.h>
 
+void
+sync_note_write (struct open_port *open_port)
+{
+  const bool is_socket = open_port->server.domain != 0;
+
+  if (open_port->is_unshared && open_port->first_writes < HURD_WRITES_UNGATHERED)
+    open_port->first_writes++;
+  else if (!is_socket)
+    open_port->may_be_gathered = true;
+}
+
 /* The first question has a time limit, because a silent local server must not hold up close.  */
 long
 sync_gathered_writes (struct open_port *closed)
 {
   struct posix_thread *self = posix_self ();
   const unsigned before_ms = self->request_limit_ms;
-  const bool is_socket = closed->server.domain != 0;
   int error;
 
-  if (!closed->has_written || is_socket)
+  if (!closed->may_be_gathered)
     return 0;
   posix_limit_requests (CLOSE_LIMIT_MS);
   error = file_sync (closed->port, 0, HURD_SYNC_GATHERED);
@@ -35,10 +45,10 @@ sync_fd (int fd, bool data_only)
 
   if (!open_port)
     return -EBADF;
-  bool had_written = __atomic_exchange_n (&open_port->has_written, false, __ATOMIC_SEQ_CST);
+  bool was_unsure = __atomic_exchange_n (&open_port->may_be_gathered, false, __ATOMIC_SEQ_CST);
   error = INTERRUPTIBLE (file_sync (open_port->port, 1, data_only));
-  if (error && had_written)
-    open_port->has_written = true;
+  if (error && was_unsure)
+    open_port->may_be_gathered = true;
   open_port_put (open_port);
   return error == HURD_EOPNOTSUPP || error == MIG_BAD_ID ? -EINVAL : posix_error (error);
 }

@@ -312,6 +312,8 @@ enum hurd_init_int {
 /* The node's own `omit_metadata' for file_sync: only the writes that netmsg has gathered are meant.
    Without `wait', netmsg answers at once: EINPROGRESS if their result is still to be told.  */
 #define HURD_SYNC_GATHERED 0x100
+/* netmsg gathers none of the first writes to an open file: FILE_WRITES_BEFORE_LOAN.  */
+#define HURD_WRITES_UNGATHERED 3
 
 /* Becomes the parent of orphans.  */
 #define HURD_PID_INIT 1
