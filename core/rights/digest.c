@@ -89,7 +89,7 @@ put_export (struct digest *d, const struct export *e)
 {
   put_number (d, e->session->id);
   put_number (d, e->count);
-  put_number (d, e->giving);
+  put_number (d, e->giving | e->homed << 1);
   put_number (d, e->waiting);
   put_number (d, e->owed_messages);
   put_number (d, e->told_dead | e->moved << 1 | e->old_holder << 4 | (uint64_t)e->work.bits << 8);

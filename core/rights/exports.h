@@ -23,6 +23,7 @@ struct export
   uint32_t claims;      /* open claims for which the first of these frames waits */
   bool told_dead;
   bool gave_port; /* the receive right has come from this peer */
+  bool homed;     /* the peer has said in a message that it is a former home node */
   bool giving;    /* the right that arrives now is from this peer */
   /* The peer held the port before the receive right began to arrive.  Its messages may wait in
      `out`: it has used us as its relay, or the port was here before.  See also comes_later.  */

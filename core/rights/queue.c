@@ -19,6 +19,19 @@ queue_credit (struct rights *r, struct port *port, struct message *m)
   export_owe_credit (r, e, message_weight (m));
 }
 
+void
+queue_credit_all (struct rights *r, struct export *e)
+{
+  struct list *in = &e->port->in;
+  /* Usually only the last message lacks its credit.  */
+  for (struct list *node = in->prev; node != in && e->waiting && !e->told_dead; node = node->prev)
+    {
+      struct message *m = CONTAINER (node, struct message, node);
+      if (m->source == e->session->id)
+        queue_credit (r, e->port, m);
+    }
+}
+
 /* Returns whether the last message of the queue is from the sender of M.  */
 static bool
 follows_own (const struct port *port, const struct message *m)
@@ -35,10 +48,6 @@ queue_append (struct rights *r, struct port *port, struct message *m)
 
   list_append (&port->in, &m->node);
   port->in_count++;
-  /* Nothing is delivered until the receive right is in its place.  But our own marker may come
-     behind these messages, and they must not use up the window before it.  */
-  if (port->arriving == ARRIVING_FLUSH)
-    queue_credit (r, port, m);
   if (!behind)
     work_add (r, &port->work, PORT_DELIVER);
 }

@@ -23,6 +23,8 @@ void queue_end_refilled (struct rights *r, struct port *port);
 bool queue_receives_ready (const struct message *m);
 /* Gives the sender of M room for another message of this size.  */
 void queue_credit (struct rights *r, struct port *port, struct message *m);
+/* The same for all messages of the peer of E in the queue.  */
+void queue_credit_all (struct rights *r, struct export *e);
 /* Limits what outlives the session S, which has ended.  Its waiting messages and markers are
    destroyed if they do not fit into one budget with those of the peer's earlier sessions.  So are
    those whose receive rights still wait for another peer, and those behind them.  */

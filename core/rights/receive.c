@@ -245,15 +245,28 @@ note_carrier (struct arrival *v, struct port *port)
   port->brought_by = v->m;
 }
 
-/* Returns whether the message goes behind those in `out`, while its port arrives.  Only a former
-   home node can bring messages that must come first.  */
+/* Returns whether the message goes behind those in `out`, while its port arrives.  Only the
+   port's queue must come first, and the receive right waits for it.  */
 static bool
 comes_later (struct arrival *v)
 {
-  if (v->head.homed || !v->dest->arriving || v->dest->arriving == ARRIVING_HANDED)
+  if (!v->dest->arriving || v->dest->arriving == ARRIVING_HANDED
+      || (v->head.homed && (v->export->gave_port || transit_brings_queue (v->export))))
     return export_comes_later (v->export);
   v->export->old_holder = true; /* its markers must not pass this message */
   return true;
+}
+
+/* Nothing is delivered until the receive right is in its place.  But our marker may be behind the
+   peer's messages, so they must not use up its window.  */
+static void
+draw_queue (struct arrival *v)
+{
+  /* A queue that is too long to wait here would end the session.  That is worse than disorder.  */
+  if (v->export->giving && !transit_in_doubt (v->dest) && session_is_half_full (v->r, v->s))
+    route_end_arrival_flush (v->r, v->dest);
+  else
+    queue_credit_all (v->r, v->export);
 }
 
 static void
@@ -292,6 +305,7 @@ arrival_commit (struct arrival *v)
     {
       m->credit = true;
       v->export->waiting++;
+      v->export->homed |= v->head.homed;
       m->later = comes_later (v);
       if (port_has_route (port))
         work_add (r, &v->export->work, EXPORT_MOVED);
@@ -304,12 +318,10 @@ arrival_commit (struct arrival *v)
       message_bury (r, v->dead, m);
       return;
     }
-  /* A queue that is too long to wait here would end the session.  That is worse than disorder.  */
-  if (port->arriving == ARRIVING_FLUSH && v->export->giving && !transit_in_doubt (port)
-      && session_is_half_full (r, v->s))
-    route_end_arrival_flush (r, port);
   m->answer_bytes = reservation_bytes (r, m);
   queue_append (r, port, m);
+  if (port->arriving == ARRIVING_FLUSH && transit_brings_queue (v->export))
+    draw_queue (v);
 }
 
 enum dr_status

@@ -84,6 +84,14 @@ transit_in_doubt (const struct port *port)
   return !e || !e->giving;
 }
 
+/* If our marker has gone straight to the giver, it comes straight back.  Otherwise any former home
+   node can be the last one on its route.  */
+bool
+transit_brings_queue (const struct export *e)
+{
+  return e->giving || (e->homed && (e->port->next_route || transit_in_doubt (e->port)));
+}
+
 /* Returns the port at which the receive right of PORT waits, or NULL.  */
 static const struct port *
 carrier_of (const struct rights *r, const struct port *port)

@@ -25,6 +25,9 @@ bool transit_back_early (struct port *port, const struct session *s, uint64_t at
 /* Returns whether the arriving receive right may be a forgery.  That is so if it has not come from
    the node on our route, and our marker is still under way.  */
 bool transit_in_doubt (const struct port *port);
+/* Returns whether the peer of E can bring the queue of its arriving port, and our marker behind
+   that queue.  */
+bool transit_brings_queue (const struct export *e);
 /* Returns whether the frame being decoded closes a ring of receive rights.  It does if it brings
    the receive right of its destination DEST, or of a port at which that right waits.  */
 bool transit_closes_ring (const struct rights *r, const struct port *dest);

@@ -1,0 +1,113 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* A port arrives from one peer, while another peer sends to it.  Neither can harm the other.  */
+#include "lone_engine.h"
+
+enum { PORT = 5, OTHER_PORT = 7, BUDGET_MESSAGES = 100 };
+
+/* GIVER sends us the receive right of its port, and lets HOLDER claim the port here.  Our marker is
+   still under way.  The peers' next messages go to that port.  */
+static void
+begin_arrival (enum peer giver, enum peer holder)
+{
+  struct desc slots[4] = { [1] = port_of (giver, PORT, WIRE_RECEIVE) };
+  struct frame grant = { .type = FRAME_GRANT, .key = key_of (holder), .id = 1 };
+  struct frame claim
+      = { .type = FRAME_CLAIM, .key = key_of (giver), .count = SESSION_NUMBER, .id = 1 };
+  slots[1].senders = true;
+  assert_int_equal (give_message (giver, slots, 1, 1), DR_OK);
+  node.root = grant.handle = node.last[giver][FRAME_ACCEPT].handle;
+  assert_false (give_frame (giver, grant) || give_frame (holder, claim));
+}
+
+static void
+return_marker (enum peer giver)
+{
+  struct frame marker = node.last[giver][FRAME_FLUSH];
+  marker.handle = node.root;
+  assert_int_equal (give_frame (giver, marker), DR_OK);
+}
+
+/* The holder says that it is a former home node, and that its message belongs to the port's queue.
+   That message never gets ready.  */
+static void
+a_holder_cannot_stop_the_arrival (void **state)
+{
+  begin ((struct rights_budget){ 0 });
+  begin_arrival (HONEST, HOSTILE);
+  assert_int_equal (give_stuck_message (OTHER_PORT, 1), DR_OK);
+  return_marker (HONEST);
+  assert_int_equal (node.delivered, 1);
+  end ();
+}
+
+/* The honest peer sends one message.  Returns for how many messages it then gets a credit.  */
+static unsigned
+send_for_credits (void)
+{
+  struct credit *credit = node.last[HONEST][FRAME_CREDIT].credits;
+  credit->messages = 0;
+  assert_int_equal (give_message (HONEST, &(struct desc){ 0 }, 0, 0), DR_OK);
+  node.now_us += node.config.credit_us;
+  rights_tick (node.rights, node.now_us);
+  act ();
+  return credit->messages;
+}
+
+/* Our route leads to the third node, so the hostile peer's receive right will be in doubt.  */
+static void
+hold_port_from_third_node (void)
+{
+  struct desc right = port_of (HOSTILE, PORT, WIRE_SEND);
+  right.kind = DESC_MINE_FOREIGN;
+  assert_int_equal (give_message (THIRD, &right, 0, 0), DR_OK);
+}
+
+/* The holder sends as long as it gets credits, and must stay within its budget.  */
+static void
+send_beside_silent_giver (bool in_doubt, bool former_home)
+{
+  begin ((struct rights_budget){ .waiting_messages_max = BUDGET_MESSAGES });
+  if (in_doubt)
+    hold_port_from_third_node ();
+  begin_arrival (HOSTILE, HONEST);
+  node.never_homed = !former_home;
+  for (int i = 0; send_for_credits (); i++)
+    assert_in_range (i, 0, BUDGET_MESSAGES);
+  end ();
+}
+
+static void
+a_silent_giver_ends_no_holders_session (void **state)
+{
+  send_beside_silent_giver (false, false);
+  send_beside_silent_giver (false, true);
+  send_beside_silent_giver (true, false);
+}
+
+/* The former home node has two names for the port, and cannot tell for which one a credit is.  */
+static void
+a_former_home_node_keeps_its_window_for_our_marker (void **state)
+{
+  begin ((struct rights_budget){ 0 });
+  hold_port_from_third_node ();
+  begin_arrival (HOSTILE, HONEST);
+  unsigned credits = 0;
+  for (int i = 0; i < 3; i++)
+    {
+      node.never_homed = i != 1;
+      credits += send_for_credits ();
+    }
+  assert_int_equal (credits, 3);
+  end ();
+}
+
+int
+main (void)
+{
+  const struct CMUnitTest tests[] = {
+    cmocka_unit_test (a_holder_cannot_stop_the_arrival),
+    cmocka_unit_test (a_silent_giver_ends_no_holders_session),
+    cmocka_unit_test (a_former_home_node_keeps_its_window_for_our_marker),
+  };
+  return cmocka_run_group_tests_name ("rights: arrival", tests, NULL, NULL);
+}
