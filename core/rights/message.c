@@ -143,6 +143,11 @@ message_backlog_leave (struct rights *r, struct message *m)
   /* The peer may have released the port since, and got it again.  */
   if (e)
     e->markers -= e->markers > 0;
+  if (s && m->credited)
+    {
+      s->credited--;
+      s->credited_bytes -= m->backlog_bytes;
+    }
   if (s && m->extra)
     s->extra_markers--;
   else if (s)

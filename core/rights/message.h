@@ -32,6 +32,7 @@ struct message
   uint64_t backlog_bytes; /* ... with so many bytes */
   bool from_former_home;  /* see struct rights_action */
   bool credit;            /* the source waits for a credit */
+  bool credited;          /* it counts in `credited` of that backlog's session */
   uint64_t answer_bytes;  /* to reserve before it is delivered */
   uint64_t charged_bytes; /* to the session ASKED_BY */
   uint64_t asked_by;      /* session whose peer waits for this answer; 0: it is no answer */

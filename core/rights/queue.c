@@ -14,6 +14,12 @@ queue_credit (struct rights *r, struct port *port, struct message *m)
   m->credit = false;
   if (!e || e->told_dead)
     return;
+  m->credited = m->backlog_of != 0;
+  if (m->credited)
+    {
+      s->credited++;
+      s->credited_bytes += m->backlog_bytes;
+    }
   e->waiting -= e->waiting > 0;
   port_note_message (r, port, m->wire.id);
   export_owe_credit (r, e, message_weight (m));

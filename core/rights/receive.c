@@ -263,7 +263,8 @@ static void
 draw_queue (struct arrival *v)
 {
   /* A queue that is too long to wait here would end the session.  That is worse than disorder.  */
-  if (v->export->giving && !transit_in_doubt (v->dest) && session_is_half_full (v->r, v->s))
+  if (v->export->giving && !transit_in_doubt (v->dest)
+      && !session_may_credit (v->r, v->s, v->m->backlog_bytes))
     route_end_arrival_flush (v->r, v->dest);
   else
     queue_credit_all (v->r, v->export);

@@ -38,11 +38,19 @@ session_has_room (const struct rights *r, const struct session *s, uint64_t byte
          && counted < r->config.budget.waiting_bytes_max;
 }
 
-bool
-session_is_half_full (const struct rights *r, const struct session *s)
+static bool
+fits_part (const struct rights *r, uint64_t messages, uint64_t bytes, unsigned part)
 {
-  return s->backlog >= r->config.budget.waiting_messages_max / 2
-         || s->backlog_bytes >= r->config.budget.waiting_bytes_max / 2;
+  return messages < r->config.budget.waiting_messages_max / part
+         && bytes < r->config.budget.waiting_bytes_max / part;
+}
+
+/* The peer's windows can fill half of the budget, so a quarter fits beside them.  */
+bool
+session_may_credit (const struct rights *r, const struct session *s, uint64_t bytes)
+{
+  return fits_part (r, s->backlog, s->backlog_bytes, 2)
+         || fits_part (r, s->credited + 1, s->credited_bytes + bytes, 4);
 }
 
 bool

@@ -60,7 +60,8 @@ struct session
   uint32_t backlog;       /* messages of the peer that wait here */
   uint32_t extra_markers; /* the peer's markers that wait here beside the backlog */
   uint64_t backlog_bytes;
-  uint64_t long_bytes; /* of its long messages; see WAITING_LONG_PART */
+  uint64_t credited, credited_bytes; /* the backlog's part that no window limits: moving queues */
+  uint64_t long_bytes;               /* of its long messages; see WAITING_LONG_PART */
   uint64_t unready_in; /* the last search of a queue that met an unready message of the peer */
   uint32_t deferred;   /* frames of the peer that wait for a third node's answer */
   uint32_t roots;      /* the peer's unanswered requests for a root */
@@ -77,8 +78,9 @@ struct location session_location (const struct session *home, const struct sessi
 
 /* Returns whether the peer's budget allows another frame of BYTES to wait here.  */
 bool session_has_room (const struct rights *r, const struct session *s, uint64_t bytes);
-/* Returns whether the peer's messages that wait take half of its budget.  */
-bool session_is_half_full (const struct rights *r, const struct session *s);
+/* Returns whether a waiting message of BYTES may get its credit before it is delivered.  It may
+   not if the backlog takes half of the budget, and its credited part would take a quarter.  */
+bool session_may_credit (const struct rights *r, const struct session *s, uint64_t bytes);
 /* Returns whether the peer has so many unconfirmed rights that more of them must wait.  */
 bool session_passes_enough (const struct rights *r, const struct session *s);
 /* COUNT more rights are on their way to the peer.  */
