@@ -289,6 +289,10 @@ border_refusal (void *argument, const struct rights_key *key, const mach_msg_hea
     }
   if (!member->peer->read_only && !may_run (member->peer) && permission_names_program (request))
     return WIRE_EPERM;
+  /* An administrator needs no consent, which a message in a moving port could not get.  */
+  if ((root_is_concerned (request) || permission_wants_control (request))
+      && peer_is_root (member->peer) && !member->peer->read_only)
+    return 0;
   if (root_is_concerned (request) && is_confined (service, member)
       && (!member->peer->read_only || readonly_allows (request)))
     return BRIDGE_ASK_ME;

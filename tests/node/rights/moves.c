@@ -32,6 +32,22 @@ a_receive_right_moves_with_its_queue (void)
   return true;
 }
 
+/* Only an administrator may send this request, and the peer is one.  */
+static bool
+a_request_for_a_control_port_moves_with_its_port (void)
+{
+  enum { ID_FILE_GETCONTROL = 20011 };
+  mach_port_t port = new_pair ();
+  int32_t place, id;
+
+  message_begin (&message, ID_FILE_GETCONTROL);
+  CHECK (message_send (&message, port, MACH_PORT_NULL, WAIT_MS) == MACH_MSG_SUCCESS);
+  CHECK (keep (box, port, MACH_MSG_TYPE_MOVE_RECEIVE, &place));
+  CHECK (ask_ints (box, BOX_RECEIVE, 1, &id, 2, place, WAIT_MS) && id == ID_FILE_GETCONTROL);
+  drop (port);
+  return clear (box);
+}
+
 static bool
 a_receive_right_comes_home_under_its_name (void)
 {
@@ -289,6 +305,7 @@ a_mapped_object_that_has_moved_becomes_an_error_when_it_dies (void)
 
 const struct test move_tests[] = {
   TEST (a_receive_right_moves_with_its_queue),
+  TEST_OF_NODES (a_request_for_a_control_port_moves_with_its_port),
   TEST (a_receive_right_comes_home_under_its_name),
   TEST_OF_NODES (a_port_comes_home_with_its_new_queue_limit),
   TEST (no_senders_requested_before_the_move_still_comes),
