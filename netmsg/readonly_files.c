@@ -15,18 +15,29 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #define FLAGS_OF_NAMES \
   (WIRE_O_NOLINK | WIRE_O_NOTRANS) /* these flags choose the file, not how it is opened */
 
 /* Devices that accept all written data and keep none.  */
-static const char *const sinks[] = { "/dev/null", "/dev/zero", "/dev/full" };
+static const struct
+{
+  const char *path;
+  unsigned number; /* st_rdev on a bare node */
+} sinks[] = { { "/dev/null", 0x103 }, { "/dev/zero", 0x105 }, { "/dev/full", 0x107 } };
 
+/* The bare node's tmpfs serves these devices by their numbers, on any machine and under any name.
+   Those of a GNU/Hurd are known only by their paths on this machine.  */
 static bool
 is_sink (mach_port_t file)
 {
+  io_statbuf_t status;
+  bool numbered = io_stat (file, &status) == KERN_SUCCESS && status.st_fstype == FSTYPE_MEMFS
+                  && S_ISCHR (status.st_mode);
+
   for (size_t i = 0; i < sizeof sinks / sizeof sinks[0]; i++)
-    if (root_file_is (file, sinks[i]))
+    if (numbered ? status.st_rdev == sinks[i].number : root_file_is (file, sinks[i].path))
       return true;
   return false;
 }

@@ -93,6 +93,8 @@ relayed() # LABEL COMMAND-OF-NODE-3
 		on 1 'mkdir -p /n3; settrans -ac /n3 netmsg node3' >"$scratch/third" 2>&1 || bail_out "node 1 mounts node 3" "$scratch/third"
 	equal "ro, $1: reading" third "$(on 2 60 'cat /m/n3/srv/third')"
 	refused "ro, $1: writing" "$erofs" 'echo new >/m/n3/srv/third'
+	passes "ro, $1: /dev/null takes what is written" on 2 'echo text >/m/n3/dev/null && test -w /m/n3/dev/null'
+	refused "ro, $1: /dev/random does not" "$erofs" 'echo text >/m/n3/dev/random'
 	refused "ro, $1: creating" "$erofs" 'echo new >/m/n3/srv/new'
 	refused "ro, $1: unlinking" "$erofs" 'rm -f /m/n3/srv/third'
 	[ "$1" != relayed ] || equal "ro, $1: node 3 does not reply directly" 'replies, position 0' "$(on 2 "$raw bounce /m/n3/srv third")"
