@@ -12,6 +12,7 @@
 #include "guard.h"
 #include "prototypes.h"
 #include "regions.h"
+#include "remap.h"
 #include "resources.h"
 #include "usage.h"
 #include "mapped_output.h"
@@ -47,8 +48,8 @@ key_of (mach_port_t file, long offset)
 }
 
 /* Maps OBJECT.  If *ADDRESS is a hint only and is in use, the kernel chooses another address.
-   OBJECT belongs to FILE; the table of shared memory takes FILE over if the mapping is shared and
-   succeeds.  */
+   OBJECT belongs to FILE; on success the table of shared memory takes FILE over if the mapping is
+   shared, and OBJECT otherwise.  */
 static kern_return_t
 map (unsigned long *address, size_t size, int flags, mach_port_t object, mach_port_t file,
      long offset, vm_prot_t prot, vm_prot_t max_prot)
@@ -76,7 +77,9 @@ map (unsigned long *address, size_t size, int flags, mach_port_t object, mach_po
                                             is_shared ? VM_INHERIT_SHARE : VM_INHERIT_COPY);
       if (error == KERN_SUCCESS)
         {
-          if ((is_shared || is_copy) && !shared_add (at, at + size, file, key, kind))
+          struct range_source source = { kind, is_copy ? object : file, offset - at };
+
+          if ((is_shared || is_copy) && !shared_add (at, at + size, source, key))
             {
               syscall_vm_deallocate (mach_task_self (), at, size);
               return KERN_RESOURCE_SHORTAGE;
@@ -158,8 +161,10 @@ map_object (unsigned long address, size_t size, int prot, int flags, int fd, lon
                : error == KERN_NO_SPACE || error == KERN_RESOURCE_SHORTAGE ? -ENOMEM
                : error                                                     ? posix_error (error)
                                                                            : (long)address;
-      if (!error)
+      if (!error && flags & MAP_SHARED)
         file = MACH_PORT_NULL;
+      else if (!error)
+        readable = MACH_PORT_NULL;
     }
   drop_port (readable);
   drop_port (writable);
@@ -300,6 +305,8 @@ grow (unsigned long at, size_t old_size, size_t new_size, bool may_move)
 
   if (!region_from (at, &old))
     return -EFAULT;
+  if (!limits_allow_memory (0, new_size - old_size, true))
+    return -ENOMEM;
   if (syscall_vm_map (mach_task_self (), &tail, new_size - old_size, 0, FALSE, MACH_PORT_NULL, 0,
                       FALSE, old_size >= APART_BYTES_MIN ? VM_PROT_ALL : VM_PROT_DEFAULT,
                       VM_PROT_ALL, VM_INHERIT_COPY)
@@ -316,7 +323,7 @@ sys_mremap (void *address, size_t old_length, size_t new_length, int flags, void
   unsigned long at = (unsigned long)address;
   size_t old_size = POSIX_PAGE_ROUND (old_length), new_size = POSIX_PAGE_ROUND (new_length);
 
-  if (at & (POSIX_PAGE_SIZE - 1) || new_size == 0 || flags & MREMAP_FIXED)
+  if (at & (POSIX_PAGE_SIZE - 1) || old_size == 0 || new_size == 0 || flags & MREMAP_FIXED)
     return -EINVAL;
   if (new_size <= old_size)
     {
@@ -326,16 +333,27 @@ sys_mremap (void *address, size_t old_length, size_t new_length, int flags, void
     }
   if (!is_mapped (at, old_size))
     return -EFAULT;
-  if (shared_overlaps (at, at + old_size, false)) /* only private anonymous memory can grow */
-    return -ENOMEM;
-  if (!limits_allow_memory (0, new_size - old_size, true))
-    return -ENOMEM;
-  return grow (at, old_size, new_size, flags & MREMAP_MAYMOVE);
+
+  struct range_source source = { .port = MACH_PORT_NULL };
+  unsigned long end = at + old_size;
+  bool is_listed = shared_source (at, &end, &source);
+  long result;
+
+  if (end < at + old_size)
+    result = -EFAULT; /* several mappings */
+  else if (!is_listed)
+    result = grow (at, old_size, new_size, flags & MREMAP_MAYMOVE);
+  else if (source.port == MACH_PORT_NULL) /* no right names shared anonymous memory */
+    result = -ENOMEM;
+  else
+    result = remap_grow (at, old_size, new_size, flags & MREMAP_MAYMOVE, &source);
+  drop_port (source.port);
+  return result;
 }
 
-/* Tells whether any memory from START to END is a private copy of a file, or of the program.  */
+/* Tells whether any memory from START to END is a copy of the program's file.  */
 static bool
-has_file_copy (vm_address_t start, vm_address_t end)
+overlaps_program (vm_address_t start, vm_address_t end)
 {
   const Elf64_Phdr *segment = (const void *)getauxval (AT_PHDR);
 
@@ -343,7 +361,7 @@ has_file_copy (vm_address_t start, vm_address_t end)
     if (segment->p_type == PT_LOAD && segment->p_vaddr < end
         && segment->p_vaddr + segment->p_filesz > start)
       return true;
-  return shared_overlaps (start, end, true);
+  return false;
 }
 
 /* Puts fresh pages at START in one step, so that no other thread finds a hole.  False: the memory
@@ -361,35 +379,50 @@ copy_zeroes (vm_address_t start, vm_size_t size)
   return good;
 }
 
-/* Replaces the private memory between START and END by zeroes.  */
+/* Replaces the private memory of AT by zeroes.  */
+static long
+clear_region (struct region at)
+{
+  vm_size_t size = at.end - at.start;
+
+  if (copy_zeroes (at.start, size))
+    return 0;
+  syscall_vm_deallocate (mach_task_self (), at.start, size);
+  return syscall_vm_map (mach_task_self (), &at.start, size, 0, FALSE, MACH_PORT_NULL, 0, FALSE,
+                         at.prot, at.max_prot, at.inheritance)
+             ? -ENOMEM
+             : 0;
+}
+
+/* Drops the changes to the private memory between START and END.  */
 static long
 forget_pages (vm_address_t start, vm_address_t end)
 {
-  while (start < end)
+  long result = 0;
+
+  for (struct region at; result == 0 && start < end; start = at.end)
     {
-      struct region at;
+      struct range_source source = { .port = MACH_PORT_NULL };
 
       if (!region_from (start, &at) || at.start > start)
         return -ENOMEM;
-      vm_size_t size = (at.end < end ? at.end : end) - start;
-      if (at.inheritance == VM_INHERIT_SHARE || copy_zeroes (start, size))
-        {
-          start += size;
-          continue;
-        }
-      syscall_vm_deallocate (mach_task_self (), start, size);
-      if (syscall_vm_map (mach_task_self (), &start, size, 0, FALSE, MACH_PORT_NULL, 0, FALSE,
-                          at.prot, at.max_prot, at.inheritance))
-        return -ENOMEM;
-      start += size;
+      at.start = start;
+      at.end = at.end < end ? at.end : end;
+      if (at.inheritance == VM_INHERIT_SHARE)
+        continue;
+      if (shared_source (start, &at.end, &source) && source.kind == RANGE_COPY)
+        result = remap_refresh (start, at.end - start, at.prot, &source);
+      else
+        result = clear_region (at);
+      drop_port (source.port);
     }
-  return 0;
+  return result;
 }
 
 enum { ADVICE_MAX = 25 }; /* Linux's last one */
 
-/* Only MADV_DONTNEED has an effect: the program must find zeroes afterwards.  A private copy of
-   a file would have to be read again, so it is refused.  */
+/* Only MADV_DONTNEED has an effect: the program must find zeroes afterwards, or the file's
+   contents.  The program's own segments are refused: the process has no right to their file.  */
 long
 sys_madvise (void *address, size_t length, int advice)
 {
@@ -406,7 +439,7 @@ sys_madvise (void *address, size_t length, int advice)
     return -ENOMEM;
   if (advice != MADV_DONTNEED || start == end)
     return 0;
-  return has_file_copy (start, end) ? -EINVAL : forget_pages (start, end);
+  return overlaps_program (start, end) ? -EINVAL : forget_pages (start, end);
 }
 
 /* The node has no swap space, so all memory counts as resident.  */

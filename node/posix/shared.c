@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "shared.h"
 #include "files.h"
+#include <sys/param.h>
 
 /* The table has a spin lock, because futexes read it in any situation.  */
 static struct
@@ -11,10 +12,9 @@ static struct
   struct range
   {
     unsigned long start, end;
-    mach_port_t file;  /* null for anonymous memory and copies */
+    struct range_source source;
     unsigned key_base; /* a word's key is this plus its address */
     bool locked;       /* by mlock */
-    enum range_kind kind : 8;
   } ranges[SHARED_RANGES_MAX];
 } shared;
 
@@ -59,8 +59,8 @@ shared_kind (const volatile void *address)
   lock ();
   for (unsigned i = 0; i < shared.count && kind == POSIX_PRIVATE; i++)
     if (at >= shared.ranges[i].start && at < shared.ranges[i].end
-        && shared.ranges[i].kind != RANGE_COPY)
-      kind = shared.ranges[i].file != MACH_PORT_NULL ? POSIX_SHARED_FILE : POSIX_SHARED_HERE;
+        && shared.ranges[i].source.kind != RANGE_COPY)
+      kind = shared.ranges[i].source.port != MACH_PORT_NULL ? POSIX_SHARED_FILE : POSIX_SHARED_HERE;
   unlock ();
   return kind;
 }
@@ -83,40 +83,45 @@ shared_key (const volatile void *address)
 }
 
 bool
-shared_overlaps (unsigned long start, unsigned long end, bool only_copies)
+shared_add (unsigned long start, unsigned long end, struct range_source source, unsigned key)
+{
+  lock ();
+  bool room = shared.count < SHARED_RANGES_MAX;
+  if (room)
+    shared.ranges[shared.count++]
+        = (struct range){ start, end, source, key - (unsigned)start, shared.locks_new };
+  unlock ();
+  return room;
+}
+
+static void
+refer_source (const struct range *range)
+{
+  if (MACH_PORT_VALID (range->source.port))
+    refer_port (range->source.port);
+}
+
+bool
+shared_source (unsigned long start, unsigned long *end, struct range_source *source)
 {
   bool found = false;
 
   if (!shared.count)
     return false;
   lock ();
-  for (unsigned i = 0; i < shared.count && !found; i++)
-    found = (shared.ranges[i].kind == RANGE_COPY || !only_copies) && shared.ranges[i].end > start
-            && shared.ranges[i].start < end;
+  for (const struct range *range = shared.ranges; range < shared.ranges + shared.count && !found;
+       range++)
+    if (range->start > start)
+      *end = MIN (*end, range->start);
+    else if (range->end > start)
+      {
+        *end = MIN (*end, range->end);
+        *source = range->source;
+        refer_source (range);
+        found = true;
+      }
   unlock ();
   return found;
-}
-
-bool
-shared_add (unsigned long start, unsigned long end, mach_port_t file, unsigned key,
-            enum range_kind kind)
-{
-  lock ();
-  bool room = shared.count < SHARED_RANGES_MAX;
-  if (room)
-    shared.ranges[shared.count++]
-        = (struct range){ start, end, file, key - (unsigned)start, shared.locks_new, kind };
-  unlock ();
-  return room;
-}
-
-static void
-ref_file (mach_port_t file)
-{
-  if (MACH_PORT_VALID (file)
-      && mach_port_mod_refs (mach_task_self (), file, MACH_PORT_RIGHT_SEND, 1)
-             == KERN_INVALID_RIGHT)
-    mach_port_mod_refs (mach_task_self (), file, MACH_PORT_RIGHT_DEAD_NAME, 1);
 }
 
 /* Makes RANGE end at AT, and adds the rest as a range of its own.  Returns false and changes
@@ -126,7 +131,7 @@ cut (struct range *range, unsigned long at)
 {
   if (shared.count == SHARED_RANGES_MAX)
     return false;
-  ref_file (range->file);
+  refer_source (range);
   shared.ranges[shared.count] = *range;
   shared.ranges[shared.count++].start = at;
   range->end = at;
@@ -158,12 +163,33 @@ shared_remove (unsigned long start, unsigned long end)
         }
       else
         {
-          drop_port (range->file);
+          drop_port (range->source.port);
           *range = shared.ranges[--shared.count];
           i--;
         }
     }
   unlock ();
+}
+
+bool
+shared_move (unsigned long start, unsigned long end, unsigned long to, size_t size)
+{
+  bool moved = false;
+
+  lock ();
+  for (struct range *range = shared.ranges; range < shared.ranges + shared.count && !moved; range++)
+    if (range->start < start && range->end >= end)
+      cut (range, start); /* the rest follows later in the loop */
+    else if (range->start == start && (range->end == end || (range->end > end && cut (range, end))))
+      {
+        range->start = to;
+        range->end = to + size;
+        range->source.offset_base += start - to;
+        range->key_base += start - to;
+        moved = true;
+      }
+  unlock ();
+  return moved;
 }
 
 /* If the table is full, whole ranges change.  */
@@ -218,10 +244,10 @@ lowest_with_file (unsigned long start, unsigned long end, bool only_output)
     return found;
   lock ();
   for (const struct range *range = shared.ranges; range < shared.ranges + shared.count; range++)
-    if (range->file != MACH_PORT_NULL && range->end > start && range->start < found.start
-        && (!only_output || range->kind == RANGE_OUTPUT))
+    if (range->source.port != MACH_PORT_NULL && range->end > start && range->start < found.start
+        && (only_output ? range->source.kind == RANGE_OUTPUT : range->source.kind != RANGE_COPY))
       found = *range;
-  ref_file (found.file);
+  refer_source (&found);
   unlock ();
   return found;
 }
@@ -232,7 +258,7 @@ shared_next_file (unsigned long *start, unsigned long end)
   struct range found = lowest_with_file (*start, end, false);
 
   *start = found.end;
-  return found.file;
+  return found.source.port;
 }
 
 mach_port_t
@@ -242,5 +268,5 @@ shared_next_output (unsigned long *start, unsigned long *end)
 
   *start = found.start > *start ? found.start : *start;
   *end = found.end < *end ? found.end : *end;
-  return found.file;
+  return found.source.port;
 }

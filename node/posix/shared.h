@@ -23,18 +23,29 @@ enum range_kind {
   RANGE_COPY,   /* a private mapping of a file */
 };
 
+/* What a range shows.  */
+struct range_source
+{
+  enum range_kind kind;
+  /* A send right to the file; null for anonymous memory.  A copy has the memory object instead, so
+     it does not keep its file open.  */
+  mach_port_t port;
+  unsigned long offset_base; /* a byte's offset in the file is this plus its address */
+};
+
 enum posix_sharing shared_kind (const volatile void *address);
 /* Returns a number for the word at ADDRESS in a mapped file.  It is the same for all mappings of
    that word, in all processes.  Two words rarely have the same.  */
 unsigned shared_key (const volatile void *address);
-/* Adds the range from START to END.  FILE is a send right to the mapped file, or null for anonymous
-   memory and copies.  The table takes FILE over on success.  False if the table is full.
-   KEY is that of the word at START.  */
-bool shared_add (unsigned long start, unsigned long end, mach_port_t file, unsigned key,
-                 enum range_kind kind);
-/* Tells whether the table lists any memory from START to END.  ONLY_COPIES: shared memory does
-   not count.  */
-bool shared_overlaps (unsigned long start, unsigned long end, bool only_copies);
+/* Adds the range from START to END.  The table takes SOURCE's right over on success.  False if the
+   table is full.  KEY is that of the word at START.  */
+bool shared_add (unsigned long start, unsigned long end, struct range_source source, unsigned key);
+/* Tells whether the table lists the memory at START.  If so, fills in *SOURCE, with a new reference
+   of the caller's.  Lowers *END to the first address for which the answer would differ.  */
+bool shared_source (unsigned long start, unsigned long *end, struct range_source *source);
+/* Notes that the memory from START to END now begins at TO, and has SIZE bytes.  False if it does
+   not lie in one range, or if the table is full.  */
+bool shared_move (unsigned long start, unsigned long end, unsigned long to, size_t size);
 /* Removes the range from START to END.  */
 void shared_remove (unsigned long start, unsigned long end);
 /* Notes that the memory from START to END is locked by mlock, or no longer.  msync needs this.  */

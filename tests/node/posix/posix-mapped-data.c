@@ -46,11 +46,65 @@ test_forget_and_grow (void)
   madvise (data, PAGE, MADV_DONTNEED);
   check (*copy == 'f' && *data == 'd', "copies of files do not become zeroes", "%d, %d", *copy,
          *data);
-  check (mremap (copy, PAGE, 2 * PAGE, MREMAP_MAYMOVE) == MAP_FAILED,
-         "a copy does not grow by zeroes", "it has grown");
+  copy = mremap (copy, PAGE, 2 * PAGE, MREMAP_MAYMOVE);
+  check (copy != MAP_FAILED && copy[PAGE] == 'f', "a copy does not grow by zeroes", "errno %d",
+         errno);
   mmap (copy, PAGE, READ_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_FIXED, -1, 0);
   check (madvise (copy, PAGE, MADV_DONTNEED) == 0, "a replaced copy is forgotten", "errno %d",
          errno);
+}
+
+/* Maps a closed file whose pages begin with 'a', 'b' and so on.  Its last page lies behind the
+   end.  */
+static char *
+map_letters (int pages, int prot, int flags)
+{
+  int fd = open ("/tmp", O_TMPFILE | O_RDWR, 0600);
+
+  for (int i = 0; i < pages - 1; i++)
+    pwrite (fd, &(char){ 'a' + i }, 1, i * PAGE);
+  char *at = mmap (NULL, pages * PAGE, prot, flags, fd, 0);
+  close (fd);
+  return at;
+}
+
+/* The second page of a mapping moves away, and then grows where it is.  */
+static void
+test_growth (int flags, const char *name)
+{
+  char *all = map_letters (5, READ_WRITE, flags);
+
+  all[PAGE] = 'B';
+  bool stays = mremap (all + PAGE, PAGE, 2 * PAGE, 0) == MAP_FAILED && errno == ENOMEM;
+  char *at = mremap (all + PAGE, PAGE, 4 * PAGE, MREMAP_MAYMOVE);
+  check (stays && at != MAP_FAILED && at[0] == 'B' && at[PAGE] == 'c', name, "errno %d", errno);
+  if (at == MAP_FAILED)
+    return;
+  at[PAGE] = 'C';
+  check (all[2 * PAGE] == (flags == MAP_SHARED ? 'C' : 'c') && msync (at, 3 * PAGE, MS_SYNC) == 0
+             && msync (all + PAGE, PAGE, MS_SYNC) < 0,
+         "... and keeps its kind", "%c", all[2 * PAGE]);
+  munmap (at + PAGE, 3 * PAGE);
+  check (mremap (at, PAGE, 2 * PAGE, 0) == at && mremap (at, 2 * PAGE, 4 * PAGE, 0) == at
+             && at[0] == 'B' && at[2 * PAGE] == 'd',
+         "... also twice in place", "errno %d", errno);
+  munmap (at, 4 * PAGE);
+  munmap (all, 5 * PAGE);
+}
+
+static void
+test_forgotten_changes (void)
+{
+  char *at = map_letters (4, READ_WRITE, MAP_PRIVATE);
+
+  at[0] = at[PAGE] = at[2 * PAGE] = 'x';
+  mprotect (at + PAGE, PAGE, PROT_READ);
+  check (madvise (at + PAGE, 3 * PAGE, MADV_DONTNEED) == 0 && at[0] == 'x' && at[PAGE] == 'b'
+             && at[2 * PAGE] == 'c',
+         "MADV_DONTNEED shows a copy's file again", "errno %d", errno);
+  check (getentropy (at + PAGE, 1) < 0 && getentropy (at + 2 * PAGE, 1) == 0,
+         "... with the same protection", "errno %d", errno);
+  munmap (at, 4 * PAGE);
 }
 
 /* Returns whether a read leaves the times of FD alone, in a later tick of the clock.  */
@@ -331,6 +385,9 @@ main (int argc, char **argv)
   test_patched_program (true, "... also if the program ran while it was mapped");
   test_long_program ();
   test_forget_and_grow ();
+  test_growth (MAP_SHARED, "a shared mapping of a file grows");
+  test_growth (MAP_PRIVATE, "a private mapping of a file grows");
+  test_forgotten_changes ();
   test_times_stay ();
   test_confirmed_times ();
   test_lost_page ();
