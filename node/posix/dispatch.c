@@ -88,10 +88,11 @@ serve_call (volatile int *cancel, long number, long a, long b, long c, long d, l
           self->restarts = restarts++;
           self->in_use = NULL;
         }
+      const unsigned urgent_before = self->urgent_signals;
       bool is_cancelled = cancel && *cancel;
       result = is_cancelled ? -EINTR : calls[number](arguments);
       again = result == -EINTR && !is_cancelled && self->in_system == 1
-              && signals_restart_call (number, arguments[0]);
+              && signals_restart_call (number, arguments[0], urgent_before);
       if (--self->in_system == 0 && posix_signals_deliverable ())
         signals_take (NULL);
       /* A relative time limit would begin again.  musl takes this for a wake-up, and computes what

@@ -157,9 +157,14 @@ static int
 request_lookup (mach_port_t directory, const char *path, int flags, unsigned mode,
                 retry_type *retry, char *retry_name, mach_port_t *found)
 {
-  if (flags & (HURD_O_CREAT | HURD_O_TRUNC) || may_open_pipe (path, flags))
-    return INTERRUPTIBLE (dir_lookup (directory, path, flags, mode, retry, retry_name, found));
-  return FORSAKABLE (dir_lookup (directory, path, flags, mode, retry, retry_name, found));
+  if (!(flags & (HURD_O_CREAT | HURD_O_TRUNC)) && !may_open_pipe (path, flags))
+    return FORSAKABLE (dir_lookup (directory, path, flags, mode, retry, retry_name, found));
+  bool follows_late_request = posix_self ()->handled;
+  int error = INTERRUPTIBLE (dir_lookup (directory, path, flags, mode, retry, retry_name, found));
+  /* A handler has run during an earlier request for this path, so the lookup is given up here.  */
+  if (error == HURD_EINTR && follows_late_request && !may_open_pipe (path, flags))
+    posix_self ()->has_forsaken = true;
+  return error;
 }
 
 /* Opens PORT's object again with FLAGS; *RESULT is PORT itself if the server cannot do that.

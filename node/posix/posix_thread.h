@@ -91,6 +91,7 @@ struct posix_thread
   int insists;            /* requests are interrupted as soon as they are sent; see posix_insist */
   struct open_port *in_use; /* the running call has a reference to it from fd_get; or null */
   struct late_request late;
+  unsigned urgent_signals; /* how often a handler for one of SIGNALS_URGENT has run */
 };
 
 /* Returns how long THREAD waits for an answer while a signal waits for its handler.  A request that

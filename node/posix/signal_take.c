@@ -188,6 +188,7 @@ take_all (struct i386_thread_state *registers, const unsigned long *mask)
         take_all (registers, NULL); /* these signals interrupt the handler before it begins */
       mask = NULL;
       posix_self ()->sigints += taken.signal == SIGINT;
+      posix_self ()->urgent_signals += !!(SIGNAL_BIT (taken.signal) & SIGNALS_URGENT);
       run_handler (&taken, registers);
     }
   return restart;
@@ -324,7 +325,7 @@ has_socket_limit (long number, int fd)
 }
 
 bool
-signals_restart_call (long number, long first_argument)
+signals_restart_call (long number, long first_argument, unsigned urgent_before)
 {
   const struct posix_thread *self = posix_self ();
   const bool has_forsaken = self->has_forsaken;
@@ -334,6 +335,10 @@ signals_restart_call (long number, long first_argument)
   /* The user's ^C ends any call whose server is silent, as on an interruptible NFS mount.  */
   if (!restart && has_forsaken && self->sigints != sigints)
     return false;
+  /* Programs expect EINTR only from the open of a pipe or a terminal, not from a slow lookup.  */
+  if (has_forsaken && self->urgent_signals == urgent_before
+      && (number == SYS_open || number == SYS_openat || number == SYS_creat))
+    return true;
   if (restart && !self->is_put_off)
     {
       if (has_socket_limit (number, first_argument))

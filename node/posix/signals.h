@@ -29,6 +29,10 @@ enum { SIGNAL_MAX = 64, SIGNALS_PENDING_MAX = 1024 };
 /* The signals that are ignored by default.  */
 #define SIGNALS_IGNORED \
   (SIGNAL_BIT (SIGCHLD) | SIGNAL_BIT (SIGURG) | SIGNAL_BIT (SIGWINCH) | SIGNAL_BIT (SIGCONT))
+/* The signals that tell a program to give up.  Only these end an open whose server is silent.  */
+#define SIGNALS_URGENT                                                                     \
+  (SIGNAL_BIT (SIGALRM) | SIGNAL_BIT (SIGHUP) | SIGNAL_BIT (SIGINT) | SIGNAL_BIT (SIGQUIT) \
+   | SIGNAL_BIT (SIGTERM))
 
 /* The struct that musl passes to rt_sigaction.  */
 struct kernel_sigaction
@@ -172,8 +176,8 @@ bool signals_take (struct i386_thread_state *registers);
    Further signals stay pending if both MASK and the first handler block them.  */
 void signals_take_and_restore (unsigned long mask);
 /* Takes the signals that have interrupted system call NUMBER.  True if the call must be made
-   again.  */
-bool signals_restart_call (long number, long first_argument);
+   again.  URGENT_BEFORE is the thread's urgent_signals from the start of the call.  */
+bool signals_restart_call (long number, long first_argument, unsigned urgent_before);
 
 /* ---- signal_stack.c */
 /* Returns the end of the stack for SIGNAL's handler, if THREAD must change to another stack than

@@ -18,6 +18,7 @@
 #include <time.h>
 #include <unistd.h>
 #include "check.h"
+#include "silent.h"
 
 enum { CROWD = 250 }; /* more than the file server has threads to wait with */
 /* A signal gives a request up after 0.5 s.  The handler runs once for each such request.  */
@@ -231,6 +232,50 @@ test_signal_before_restart (void)
   close (fd);
 }
 
+/* Passes the requests to the port *ARGUMENT on to /tmp.  The first one waits until its sender has
+   handled a signal.  */
+static void *
+answer_after_handler (void *argument)
+{
+  const mach_port_t port = *(mach_port_t *)argument;
+  union
+  {
+    mach_msg_header_t head;
+    char room[2048];
+  } request;
+  while (mach_msg (&request.head, MACH_RCV_MSG, 0, sizeof request, port, 0, MACH_PORT_NULL)
+         == MACH_MSG_SUCCESS)
+    {
+      if (ticks == 0)
+        pthread_kill (reader, SIGCHLD);
+      while (ticks == 0)
+        usleep (PERIOD_US);
+      if (MACH_PORT_VALID (request.head.msgh_remote_port))
+        forward (&request.head, file_name_lookup ("/tmp", 0, 0));
+    }
+  return NULL;
+}
+
+/* The link makes the lookup need a second request.  */
+static void
+test_slow_open (int flags, const char *name)
+{
+  static mach_port_t port;
+  port = silent_port ();
+  int directory = openport (port, O_RDONLY);
+  ticks = 0;
+  reader = pthread_self ();
+  symlink ("/etc/passwd", "/tmp/late");
+  sigaction (SIGCHLD, &(struct sigaction){ .sa_handler = tick }, NULL);
+  start_thread (answer_after_handler, &port);
+  int fd = openat (directory, "late", flags, 0600);
+  check (fd >= 0 && ticks == 1, name, "errno %d after %d signals", errno, ticks);
+  signal (SIGCHLD, SIG_DFL);
+  unlink ("/tmp/late");
+  close (fd);
+  close (directory);
+}
+
 /* /tmp/slow has a translator.  */
 static void
 test_mount_point (void)
@@ -292,5 +337,7 @@ main (void)
   test_crowd ("/tmp/slow/file");
   test_periodic_signal ();
   test_signal_before_restart ();
+  test_slow_open (O_RDONLY, "SIGCHLD does not end the open of a slow server's file");
+  test_slow_open (O_RDONLY | O_CREAT, "... nor one that may create the file");
   return check_result ("posix-lookups");
 }
