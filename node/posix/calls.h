@@ -41,6 +41,7 @@ CALL2 (sched_rr_get_interval, int, struct timespec *)
 CALL6 (futex, volatile int *, int, int, const struct timespec *, volatile int *, int)
 CALL1 (set_tid_address, volatile int *)
 CALL0 (gettid)
+CALL5 (prctl, int, unsigned long, unsigned long, unsigned long, unsigned long)
 CALL1 (exit, int)
 CALL0 (sched_yield)
 CALL2 (getcpu, unsigned *, unsigned *)
@@ -79,7 +80,6 @@ CALL3 (setresgid, unsigned, unsigned, unsigned)
 CALL3 (getresuid, unsigned *, unsigned *, unsigned *)
 CALL3 (getresgid, unsigned *, unsigned *, unsigned *)
 CALL2 (setgroups, size_t, const unsigned *)
-CALL5 (prctl, int, unsigned long, unsigned long, unsigned long, unsigned long)
 
 /* files, processes, signals, sockets, poll */
 #include "calls_files.h"

@@ -4,7 +4,6 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/prctl.h>
 #include <sys/syscall.h>
 #include <sys/sysinfo.h>
 #include <sys/utsname.h>
@@ -14,8 +13,6 @@
 #include <mach/vm_statistics.h>
 #include "files.h"
 #include "guard.h"
-
-enum { THREAD_NAME_BYTES = 16 };
 
 /* Reads the first word of /etc/hostname; "drove" if there is none.  */
 static void
@@ -207,27 +204,4 @@ long
 sys_setgroups (size_t count, const unsigned *groups)
 {
   return count == 0 || (count == 1 && groups[0] == 0) ? 0 : -EPERM;
-}
-
-/* The only option is the thread's name.  All threads share one.  */
-long
-sys_prctl (int option, unsigned long a, unsigned long b, unsigned long c, unsigned long d)
-{
-  static char name[THREAD_NAME_BYTES];
-
-  switch (option)
-    {
-    case PR_SET_NAME:
-      if (!posix_guarded_string ((const char *)a, sizeof name))
-        return -EFAULT;
-      strncpy (name, (const char *)a, sizeof name - 1);
-      return 0;
-    case PR_GET_NAME:
-      if (!posix_guarded_write_all ((void *)a, sizeof name))
-        return -EFAULT;
-      memcpy ((void *)a, name, sizeof name);
-      return 0;
-    default:
-      return -EINVAL;
-    }
 }

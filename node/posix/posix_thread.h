@@ -16,6 +16,7 @@
 enum { HANDLED_RESTART = 1, HANDLED_END = 2 };
 
 enum { THREAD_INJECTED = -1 }; /* for in_system */
+enum { THREAD_NAME_BYTES = 16 };
 
 /* The rounding modes and exception masks, which a new thread or process inherits.  */
 struct floating_point
@@ -92,6 +93,11 @@ struct posix_thread
   struct open_port *in_use; /* the running call has a reference to it from fd_get; or null */
   struct late_request late;
   unsigned urgent_signals; /* how often a handler for one of SIGNALS_URGENT has run */
+  struct thread_name
+  {
+    int is_set;                   /* otherwise the thread has the program's name */
+    char text[THREAD_NAME_BYTES]; /* the last byte stays 0, so readers need no lock */
+  } name;
 };
 
 /* Returns how long THREAD waits for an answer while a signal waits for its handler.  A request that

@@ -5,10 +5,12 @@
 #include <stdarg.h>
 #include <string.h>
 #include <stdint.h>
+#include <sys/prctl.h>
 #include <unistd.h>
 #include <mach/machine/thread_status.h>
 #include <mach/gnumach.h>
 #include "files.h"
+#include "guard.h"
 #include "posix.h"
 #include "process.h"
 #include "robust.h"
@@ -240,6 +242,7 @@ __clone (int (*function) (void *), void *stack, int flags, void *argument, ...)
   posix->tid = new_tid ();
   posix->clear_tid = clear_tid;
   posix->has_own_stack = true;
+  posix->name = posix_self ()->name;
   posix->blocked_signals = posix_self ()->blocked_signals;
   floating_point_save (&posix->inherited);
   if (flags & CLONE_PARENT_SETTID)
@@ -255,6 +258,61 @@ __clone (int (*function) (void *), void *stack, int flags, void *argument, ...)
       return -EAGAIN;
     }
   return tid;
+}
+
+/* ---- The names of threads */
+
+static void
+set_name (struct thread_name *name, const char *text)
+{
+  strncpy (name->text, text, THREAD_NAME_BYTES - 1);
+  name->is_set = true;
+}
+
+static void
+get_name (const struct thread_name *name, char *text)
+{
+  strncpy (text, name->is_set ? name->text : program_invocation_short_name, THREAD_NAME_BYTES);
+  text[THREAD_NAME_BYTES - 1] = '\0';
+}
+
+int
+pthread_setname_np (pthread_t thread, const char *text)
+{
+  if (strnlen (text, THREAD_NAME_BYTES) == THREAD_NAME_BYTES)
+    return ERANGE;
+  set_name (&posix_of (thread)->name, text);
+  return 0;
+}
+
+int
+pthread_getname_np (pthread_t thread, char *text, size_t size)
+{
+  if (size < THREAD_NAME_BYTES)
+    return ERANGE;
+  get_name (&posix_of (thread)->name, text);
+  return 0;
+}
+
+/* The only option is the thread's name.  */
+long
+sys_prctl (int option, unsigned long a, unsigned long b, unsigned long c, unsigned long d)
+{
+  switch (option)
+    {
+    case PR_SET_NAME:
+      if (!posix_guarded_string ((const char *)a, THREAD_NAME_BYTES))
+        return -EFAULT;
+      set_name (&posix_self ()->name, (const char *)a);
+      return 0;
+    case PR_GET_NAME:
+      if (!posix_guarded_write_all ((void *)a, THREAD_NAME_BYTES))
+        return -EFAULT;
+      get_name (&posix_self ()->name, (char *)a);
+      return 0;
+    default:
+      return -EINVAL;
+    }
 }
 
 /* ---- The end of a thread

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests threads: mutexes, condition variables, thread-local storage, cancellation, and leaks.  */
+#define _GNU_SOURCE
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -8,6 +9,7 @@
 #include <semaphore.h>
 #include <signal.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/mman.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
@@ -565,6 +567,38 @@ test_crowd (bool forks)
   munmap (other, sizeof *other);
 }
 
+static bool
+has_name (pthread_t thread, const char *wanted)
+{
+  char name[16];
+  return pthread_getname_np (thread, name, sizeof name) == 0 && strcmp (name, wanted) == 0;
+}
+
+static void *
+rename_self (void *turn_to_run)
+{
+  sem_wait (turn_to_run);
+  check (has_name (pthread_self (), "worker"), "name-from-another-thread", "it has another");
+  pthread_setname_np (pthread_self (), "done");
+  return NULL;
+}
+
+static void
+test_thread_names (void)
+{
+  pthread_t thread;
+  sem_t turn_to_run;
+  sem_init (&turn_to_run, 0, 0);
+  check (has_name (pthread_self (), "posix-threads"), "name-of-the-program", "it has another");
+  pthread_setname_np (pthread_self (), "first");
+  pthread_create (&thread, NULL, rename_self, &turn_to_run);
+  check (has_name (thread, "first"), "name-is-inherited", "it has another");
+  pthread_setname_np (thread, "worker");
+  sem_post (&turn_to_run);
+  pthread_join (thread, NULL);
+  check (has_name (pthread_self (), "first"), "name-is-not-shared", "it has changed");
+}
+
 int
 main (void)
 {
@@ -577,6 +611,7 @@ main (void)
   test_cancel ("cancel-sleep", &never);
   test_cancel_race ();
   test_keys ();
+  test_thread_names ();
   test_shared_mutex ("shared-normal-mutex", PTHREAD_MUTEX_NORMAL, false);
   test_shared_mutex ("shared-recursive-mutex", PTHREAD_MUTEX_RECURSIVE, false);
   test_shared_mutex ("shared-error-checking-mutex", PTHREAD_MUTEX_ERRORCHECK, false);
