@@ -12,7 +12,7 @@ image_plain := $(shell cd node/image && find etc proc -type f)
 # init starts these servers from the archive.
 node_root_files += $(B)/node/root/hurd/proc $(B)/node/root/hurd/exec $(B)/node/root/hurd/terminal
 
-image_directories := bin sbin etc hurd dev/pts dev/shm dev/mqueue tmp root home mnt servers servers/socket var var/empty var/tmp run
+image_directories := bin sbin etc hurd dev/pts dev/shm dev/mqueue tmp root home mnt servers servers/socket usr/bin var var/empty var/tmp run
 
 .SECONDEXPANSION:
 $(B)/node/base.tar $(B)/node/tests.tar &: node/image/part.mk node/image/assemble $(image_plain:%=node/image/%) $$(sort $$(node_root_files)) $(B)/node/busybox/applets.txt

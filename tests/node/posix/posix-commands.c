@@ -50,6 +50,8 @@ static const struct
   { "... and so does fsysopts", "! fsysopts / >/dev/full 2>&1" },
   { "... and portinfo", "! portinfo >/dev/full 2>&1" },
   { "... and spread -n", "! spread -n >/dev/full 2>&1" },
+  { "a script finds its interpreter by env", "printf '#!/usr/bin/env sh\\necho runs' >script && "
+                                             "chmod +x script && [ \"$(./script)\" = runs ]" },
   { "uname names the system", "[ \"$(uname -o)\" = Drove ]" },
 };
 
