@@ -206,10 +206,10 @@ port_of_descriptor (int fd, mach_port_t *port)
   return true;
 }
 
-/* Opens the stand-in for the folder of all descriptors.  LOOKUP_TO_SEND keeps links from leading
+/* Opens the stand-in for /dev/fd or /proc/PID.  LOOKUP_TO_SEND keeps links from leading
    back to a descriptor, and so to this function.  */
 static int
-open_fd_folder (int flags, mach_port_t *port)
+open_empty_folder (int flags, mach_port_t *port)
 {
   return lookup_from (MACH_PORT_NULL, &FD_FOLDER_STAND_IN[1], flags | LOOKUP_TO_SEND, 0, port);
 }
@@ -221,7 +221,7 @@ enter_descriptor (int fd, mach_port_t *port)
 {
   mach_port_t folder;
 
-  if (open_fd_folder (0, &folder))
+  if (open_empty_folder (0, &folder))
     return false;
   drop_port (folder);
   return port_of_descriptor (fd, port);
@@ -462,6 +462,8 @@ open_in_proc (const char *path, int flags, mach_port_t *port)
   char program[HURD_NAME_SIZE];
   int error;
 
+  if (proc_is_process_folder (path))
+    return open_empty_folder (flags, port);
   if (proc_program_path (path, program) == 0)
     return lookup_part (AT_FDCWD, program, strlen (program), flags, 0, port);
   error = flags & HURD_O_WRITE ? HURD_ENOENT : proc_file_make (path, port);
@@ -495,7 +497,7 @@ path_lookup (int dirfd, const char *path, int flags, unsigned mode, mach_port_t 
   if (fd >= 0 && rest[0] == '\0')
     return open_descriptor (fd, flags & ~LOOKUP_TO_SEND, port);
   if (path_is_fd_folder (dirfd, path))
-    return open_fd_folder (flags, port);
+    return open_empty_folder (flags, port);
   error = lookup_in_proc (path, flags, port);
   return error == HURD_ENOENT ? lookup_part (dirfd, path, strlen (path), flags, mode, port) : error;
 }

@@ -340,7 +340,8 @@ write_mounts (struct text *text)
 
 /* ---- */
 
-/* If PATH is "/proc/PID/NAME", returns NAME and stores the pid.  Otherwise returns NULL.  */
+/* If PATH is "/proc/PID/NAME", returns NAME and stores the pid.  NAME is empty for the folder
+   itself.  Otherwise returns NULL.  */
 static const char *
 name_of_process (const char *path, int *pid)
 {
@@ -348,8 +349,19 @@ name_of_process (const char *path, int *pid)
 
   if (strncmp (path, FOLDER, strlen (FOLDER)) != 0)
     return NULL;
-  *pid = strncmp (end, "self/", 5) == 0 ? (end += 4, sys_getpid ()) : strtol (end, &end, 10);
-  return *pid > 0 && *end == '/' ? end + 1 : NULL;
+  long number = strncmp (end, "self", 4) == 0 ? (end += 4, sys_getpid ()) : strtol (end, &end, 10);
+  *pid = number;
+  return number > 0 && number == *pid && (*end == '/' || *end == '\0') ? end + strspn (end, "/")
+                                                                       : NULL;
+}
+
+bool
+proc_is_process_folder (const char *path)
+{
+  int pid, group;
+  const char *name = name_of_process (path, &pid);
+
+  return name && name[0] == '\0' && proc_getpgrp (posix_process.proc, pid, &group) == 0;
 }
 
 /* Makes a file without a name.  Its right is the caller's.  */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The files in /proc that the C library writes.  The functions return Hurd error codes: ENOENT if
-   PATH is no such file.  */
+/* The files in /proc that the C library writes.  Errors are Hurd error codes: ENOENT if PATH is no
+   such file.  */
 #ifndef POSIX_PROC_FILES_H
 #define POSIX_PROC_FILES_H
 
@@ -11,5 +11,7 @@ int proc_file_make (const char *path, mach_port_t *file);
 /* If PATH is /proc/PID/exe, writes the path of that process's program to PROGRAM, which has
    HURD_NAME_SIZE bytes.  */
 int proc_program_path (const char *path, char *program);
+/* Tells whether PATH is /proc/self, or /proc/PID for a process or zombie of our home node.  */
+bool proc_is_process_folder (const char *path);
 
 #endif

@@ -52,6 +52,8 @@ static const struct
   { "... and spread -n", "! spread -n >/dev/full 2>&1" },
   { "a script finds its interpreter by env", "printf '#!/usr/bin/env sh\\necho runs' >script && "
                                              "chmod +x script && [ \"$(./script)\" = runs ]" },
+  { "/proc has a folder for a process as long as it exists",
+    "ended=$(sh -c 'echo $$') && [ -d /proc/$$ ] && [ -d /proc/self/ ] && [ ! -e /proc/$ended ]" },
   { "uname names the system", "[ \"$(uname -o)\" = Drove ]" },
 };
 

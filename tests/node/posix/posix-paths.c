@@ -288,6 +288,10 @@ test_proc (void)
   check (status == 5 << 8, "... of-a-relative-link", "status 0x%x", status);
   snprintf (pid, sizeof pid, "Pid:\t%d\n", getpid ());
   check (has_line ("/proc/self/status", pid), "proc-self-status", "errno %d", errno);
+  char *program = realpath ("/proc/self/exe", NULL);
+  check (program && strcmp (program, "/tests/posix-paths") == 0, "realpath-of-own-program",
+         "errno %d", errno);
+  free (program);
   check (has_line ("/proc/self/maps", "00400000-"), "proc-self-maps", "errno %d", errno);
   check (has_line ("/proc/cpuinfo", "model name") && has_line ("/proc/meminfo", "MemFree:")
              && has_line ("/proc/uptime", ".") && has_line ("/proc/version", "Drove"),
