@@ -2,6 +2,7 @@
 /* The node's commands have the options that scripts expect (node/ports).  Without them, several
    commands do something else and give no error.  */
 #include <fcntl.h>
+#include <netdb.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -69,6 +70,8 @@ main (void)
   check (!utimensat (AT_FDCWD, "b", early, 0) && !utimensat (AT_FDCWD, "c", late, 0)
              && !system ("[ c -nt b ] && [ b -ot c ]"),
          "the shell compares times within one second", "it does not");
+  const struct servent *service = getservbyname ("http", "tcp");
+  check (service && service->s_port == htons (80), "common ports have names", "http has none");
   chdir ("/");
   system ("rm -r /tmp/commands");
   return check_result ("posix-commands");
