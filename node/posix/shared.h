@@ -23,7 +23,7 @@ enum range_kind {
   RANGE_COPY,   /* a private mapping of a file */
 };
 
-/* What a range shows.  */
+/* The origin of a range's contents.  */
 struct range_source
 {
   enum range_kind kind;
