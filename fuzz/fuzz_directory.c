@@ -243,6 +243,12 @@ proc_file_make (const char *path, mach_port_t *file)
 {
   return HURD_ENOENT;
 }
+bool
+proc_is_process_folder (const char *path)
+{
+  return false;
+}
+
 int
 proc_program_path (const char *path, char *program)
 {
