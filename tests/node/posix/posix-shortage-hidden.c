@@ -1,0 +1,240 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* A program takes memory that its size does not show: in the kernel, in messages or in a server.
+   It is ended, and the others go on.  */
+#define _GNU_SOURCE
+#include <string.h>
+#include "shortage.h"
+
+enum {
+  REQUEST_BYTES = 32 << 20,
+  TIGHT_PERCENT = 15, /* pipes take enough of that for init to end any program */
+  PIPES_PERCENT = 5,
+  PIPE_BYTES = 64 << 10,
+  GIFT_BYTES = 4 << 20,
+  WIDE_BYTES = 1 << 30,
+  SHARERS = 12,
+  SHARED_BYTES = 8 << 20
+};
+
+static void
+wait_and_take_slowly (void)
+{
+  wait_in_kernel (silent_port (), send_page);
+  take_slowly ();
+}
+
+/* The kernel keeps the unmapped pages.  */
+static void
+take_and_hide (void)
+{
+  for (;; usleep (SLOWLY_US))
+    munmap (take_piece () + PAGE_BYTES, PIECE_BYTES - 2 * PAGE_BYTES);
+}
+
+/* Children touch the pages and end.  This program never touches them.  */
+static void
+take_from_children (void)
+{
+  for (;;)
+    {
+      vm_address_t pages = 0;
+
+      vm_allocate (mach_task_self (), &pages, GIFT_BYTES, TRUE);
+      vm_inherit (mach_task_self (), pages, GIFT_BYTES, VM_INHERIT_SHARE);
+      if (fork () == 0)
+        {
+          memset ((void *)pages, 1, GIFT_BYTES);
+          _exit (0);
+        }
+      wait (NULL);
+      vm_inherit (mach_task_self (), pages, GIFT_BYTES, VM_INHERIT_NONE);
+    }
+}
+
+/* The pages wait in messages.  The wide address space could explain them.  */
+static void
+take_in_messages (void)
+{
+  vm_address_t unused = 0;
+
+  vm_allocate (mach_task_self (), &unused, WIDE_BYTES, TRUE);
+  for (;; usleep (SLOWLY_US))
+    {
+      struct
+      {
+        mach_msg_header_t head;
+        mach_msg_type_t type;
+        char *data;
+      } message = { { .msgh_bits = MACH_MSGH_BITS_COMPLEX | MACH_MSG_TYPE_COPY_SEND,
+                      .msgh_remote_port = silent_port () },
+                    { .msgt_name = MACH_MSG_TYPE_BYTE,
+                      .msgt_size = 8,
+                      .msgt_number = PIECE_BYTES,
+                      .msgt_deallocate = TRUE },
+                    take_piece () };
+
+      mach_msg (&message.head, MACH_SEND_MSG, sizeof message, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
+    }
+}
+
+/* Each port uses a little of the kernel's memory, and none of the program's.  */
+static void
+take_ports (void)
+{
+  mach_port_t port;
+
+  for (;;)
+    mach_port_allocate (mach_task_self (), MACH_PORT_RIGHT_RECEIVE, &port);
+}
+
+/* A reply waits for a stopped program.  That message does not hold the missing memory.  */
+static void
+test_hidden_beside_stopped (void)
+{
+  pid_t stopped = fork ();
+
+  if (stopped == 0)
+    _exit (raise (SIGSTOP));
+  waitpid (stopped, NULL, WUNTRACED);
+  test_ended (take_and_hide, "a program whose size does not show its memory is ended");
+  check (kill (stopped, SIGCONT) == 0 && status_in_time (stopped) == 0,
+         "... and not a stopped one beside it", "it has ended");
+}
+
+/* Other programs share their pages.  So the sum of all sizes explains the memory in use.  */
+static void
+test_hidden_behind_sharers (void)
+{
+  char *shared
+      = mmap (NULL, SHARED_BYTES, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+  pid_t sharers[SHARERS];
+  int alive = 0;
+
+  for (int i = 0; i < SHARERS; i++)
+    {
+      sharers[i] = fork ();
+      if (sharers[i] == 0)
+        {
+          memset (shared, 1, SHARED_BYTES);
+          raise (SIGSTOP);
+          _exit (0);
+        }
+      waitpid (sharers[i], NULL, WUNTRACED);
+    }
+  test_ended (take_and_hide, "... also if shared pages make the others look large");
+  for (int i = 0; i < SHARERS; i++)
+    alive += kill (sharers[i], SIGCONT) == 0 && status_in_time (sharers[i]) == 0;
+  check (alive == SHARERS, "... and the others go on", "%d do", alive);
+  munmap (shared, SHARED_BYTES);
+}
+
+static int refusal;
+
+static void *
+bring_memory (void *file)
+{
+  static char untouched[REQUEST_BYTES];
+
+  __atomic_store_n (&refusal, ask_exec (*(mach_port_t *)file, untouched, sizeof untouched),
+                    __ATOMIC_SEQ_CST);
+  return NULL;
+}
+
+/* The memory costs its sender nothing.  The exec server keeps it while it waits for the file.  */
+static void
+test_requests (void)
+{
+  pid_t pid = fork ();
+  int status = 0;
+
+  if (pid == 0)
+    for (mach_port_t file = silent_port ();;)
+      {
+        struct message question;
+
+        start_thread (bring_memory, &file);
+        while (!receive (file, &question, SILENT_LOOK_MS))
+          if (__atomic_load_n (&refusal, __ATOMIC_SEQ_CST))
+            _exit (refusal != KERN_RESOURCE_SHORTAGE);
+      }
+  waitpid (pid, &status, 0);
+  check (status == 0, "requests cannot fill a server with memory", "status %x", status);
+}
+
+/* The data lies in the socket server.  Returns its bytes.  */
+static size_t
+fill_pipes (void)
+{
+  static char bytes[PIPE_BYTES];
+  size_t sum = 0;
+  long written;
+  int ends[2];
+
+  while (pipe2 (ends, O_NONBLOCK) == 0 && (written = write (ends[1], bytes, sizeof bytes)) > 0)
+    {
+      sum += written;
+      close (ends[1]);
+    }
+  return sum;
+}
+
+static void
+take_in_pipes (void)
+{
+  fill_pipes ();
+  usleep (SILENT_LIMIT_MS * 1000);
+  _exit (1);
+}
+
+static void
+test_pipes_shrink (void)
+{
+  struct sysinfo now;
+  int status = -1;
+
+  sysinfo (&now);
+  if (fork () == 0)
+    _exit (fill_pipes () * 100 / now.totalram);
+  wait (&status);
+  check (WIFEXITED (status) && WEXITSTATUS (status) <= PIPES_PERCENT,
+         "a program's pipes hold only a small part of the memory", "%d %%", WEXITSTATUS (status));
+}
+
+/* Even the little that pipes hold can be the machine's last memory.  */
+static void
+test_pipes (void)
+{
+  mach_port_t control;
+  pid_t large = start_unstoppable (TIGHT_PERCENT, &control);
+
+  test_ended (take_in_pipes, "a program that fills the last memory with pipes is ended");
+  supply_zeroes (control);
+  kill (large, SIGKILL);
+  waitpid (large, NULL, 0);
+}
+
+int
+main (void)
+{
+  int status = 0, disk;
+  pid_t pid;
+
+  test_pipes_shrink ();
+  disk = fill_root_disk ();
+  test_requests ();
+  test_ended (wait_and_take_slowly, "a program that waits for a page is ended beside a full disk");
+  test_hidden_beside_stopped ();
+  test_hidden_behind_sharers ();
+  test_ended (take_from_children, "a program that keeps the pages of others is ended");
+  test_ended (take_in_messages, "a program that keeps its pages in messages is ended");
+  test_pipes ();
+  test_ended (take_ports, "a program that takes the kernel's memory is ended");
+  close (disk);
+  pid = fork ();
+  if (pid == 0)
+    _exit (7);
+  waitpid (pid, &status, 0);
+  check (WIFEXITED (status) && WEXITSTATUS (status) == 7, "... and others start as before",
+         "status %x", status);
+  return check_result ("posix-shortage-hidden");
+}
