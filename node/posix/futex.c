@@ -320,9 +320,10 @@ wake (volatile int *address, int op, int count)
 
   if (in_file (address, op))
     {
+      /* A sleeper that sees the new number leaves at once, so the sleepers are counted first.  */
+      woken = sleepers_wake (shared_key (address), count);
       if (waiters)
         __atomic_add_fetch (&waiters->wakes, 1, __ATOMIC_SEQ_CST);
-      woken = sleepers_wake (shared_key (address), count);
     }
   else
     {
