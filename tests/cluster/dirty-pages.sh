@@ -33,19 +33,29 @@ contains "sync waits for the changed pages of a mount" '^wrong 0,' "$(on 1 '/tes
 
 # has_round FILE ROUND: node 1 finds all marks of that round in FILE, and leaves those of the next.
 has_round() { on 1 "/tests/cluster/sweep $1 2 $(($2 + 1))" | grep -q '^wrong 0,'; }
-staying() { echo "(/tests/cluster/sweep $1 2 $2 stay &) | read _"; }
+# stay K FILE ROUND: a program on node K leaves the marks of that round, and keeps its mapping.
+# Each page takes several round trips if another kernel has it.
+stay()
+{
+	on "$1" 180 "(/tests/cluster/sweep $2 2 $3 stay &) | read _" || bail_out "node $1 writes round $3 to $2"
+}
 on 1 'settrans -ac /inner /hurd/tmpfs 8M && truncate -s 2M /inner/f /small' || bail_out "node 1 has a second file system"
-on 2 "$(staying /mnt/inner/f 1); killall sweep; sync" && end_session || bail_out "the session ends after a sync"
+stay 2 /mnt/inner/f 1
+on 2 'killall sweep; sync' && end_session || bail_out "the session ends after a sync"
 passes "... also of a file system inside the mount" has_round /inner/f 1
 passes "netmsg stops while changed pages travel" on 2 '/tests/cluster/sweep /mnt/small 2 1 leave; netmsg stop'
 passes "... and they arrive" has_round /small 1
 cluster switch clear >/dev/null
-on 2 "$(staying /mnt/small 3); netmsg stop; killall sweep"
+stay 2 /mnt/small 3
+on 2 'netmsg stop; killall sweep'
 passes "netmsg stop saves the changes of a running program" has_round /small 3
 # A page counts as lost only as long as another kernel maps the file.
-on 1 "$(staying /small 5)" && on 2 "$(staying /mnt/small 6)" && on 1 sync && on 2 'netmsg stop; killall sweep'
+stay 1 /small 5
+stay 2 /mnt/small 6
+on 1 sync && on 2 'netmsg stop; killall sweep'
 passes "... and gives up saved pages that the program may still write" has_round /small 6
-on 2 "$(staying /mnt/small 8)" && cluster switch rate "$slow_kbit_s" >/dev/null
+stay 2 /mnt/small 8
+cluster switch rate "$slow_kbit_s" >/dev/null
 equal "two stops at once both succeed" '0 0' "$(on 2 'netmsg stop & netmsg stop; a=$?; wait $!; echo $a $?; killall sweep')"
 cluster switch clear >/dev/null
 equal "three starts at once all succeed, without a word" 000 "$(on 2 '(for i in 1 2 3; do { netmsg -s /; printf $?; } & done; wait) >/tmp/starts 2>&1
