@@ -105,6 +105,7 @@ close_proxy (struct bridge *bridge, struct proxy *proxy)
   cancel_no_senders (proxy);
   proxies_receive (&bridge->proxies, proxy, true);
   bridge_mark (bridge, proxy, MARKER_CLOSE, 0);
+  proxy->closed = true;
 }
 
 void

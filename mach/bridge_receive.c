@@ -148,11 +148,12 @@ take_notice (struct bridge *bridge, struct proxy *proxy, const mach_msg_header_t
   return false;
 }
 
-/* Handles a notification at the notify port of an adopted proxy.  */
+/* Handles a notification at the notify port of an adopted proxy.  A closed proxy gets no marker,
+   because a task would receive it.  */
 static void
 take_own_notice (struct bridge *bridge, struct proxy *proxy, mach_msg_header_t *header)
 {
-  if (header->msgh_id == MACH_NOTIFY_NO_SENDERS
+  if (header->msgh_id == MACH_NOTIFY_NO_SENDERS && !proxy->closed
       && header->msgh_size == sizeof (mach_no_senders_notification_t))
     bridge_mark (bridge, proxy, MARKER_NO_SENDERS,
                  ((mach_no_senders_notification_t *)header)->not_count);

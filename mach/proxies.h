@@ -42,6 +42,7 @@ struct proxy
   bool wanted;                 /* the engine wants its messages */
   bool received_from;          /* the port is in the port set */
   struct proxy **suspended_by; /* a message of it is being prepared; see proxies_suspend */
+  bool closed;                 /* messages that come from now on are for its next receiver */
   bool destroyed;              /* only the name is left; see proxies_destroy */
   bool memory;                 /* a kernel has sent it a request for a memory object */
   bool was_dirty;              /* this kernel has had dirty pages of that object (controls.h) */

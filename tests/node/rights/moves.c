@@ -157,6 +157,62 @@ no_senders_waits_for_the_first_send_right_of_a_moved_port (void)
   return true;
 }
 
+static mach_port_t
+send_once_right (mach_port_t port)
+{
+  mach_port_t right = MACH_PORT_NULL;
+  mach_msg_type_name_t disposition;
+
+  mach_port_extract_right (mach_task_self (), port, MACH_MSG_TYPE_MAKE_SEND_ONCE, &right,
+                           &disposition);
+  return right;
+}
+
+/* Sends the receive right of PORT by the send-once right TO, which ignores the queue limit.  */
+static bool
+put_in (mach_port_t to, mach_port_t port)
+{
+  message_begin (&message, ID_PLAIN + 1);
+  message_add_right (&message, port, MACH_MSG_TYPE_MOVE_RECEIVE);
+  return message_send_disposed (&message, to, MACH_MSG_TYPE_MOVE_SEND_ONCE, MACH_PORT_NULL, WAIT_MS)
+         == MACH_MSG_SUCCESS;
+}
+
+/* Receives from PORT until the message of put_in comes.  */
+static bool
+take_out (mach_port_t port, mach_port_t *inner)
+{
+  mach_msg_type_name_t disposition;
+
+  do
+    CHECK (message_receive (&message, port, WAIT_MS) == MACH_MSG_SUCCESS);
+  while (message.header.msgh_id == ID_PLAIN);
+  return message_next_right (&message, inner, &disposition);
+}
+
+/* The inner ports wait for the full one, and so never leave this node.  netmsg then gives the
+   innermost one back just when it hears that this port has no send rights.  */
+static bool
+a_port_that_stays_gets_no_message_of_netmsg (void)
+{
+  mach_port_t full = new_pair (), middle = new_port (), inner = new_port ();
+  mach_port_t to_full = send_once_right (full), to_inner = send_once_right (inner);
+  int32_t place, value;
+
+  CHECK (keep (box, full, MACH_MSG_TYPE_MOVE_RECEIVE, &place));
+  while (send_value (full, 0, SHORT_MS) == MACH_MSG_SUCCESS)
+    continue;
+  CHECK (put_in (send_once_right (middle), inner) && put_in (to_full, middle));
+  CHECK (give (box, place, MACH_MSG_TYPE_MOVE_RECEIVE, &full));
+  CHECK (take_out (full, &middle) && take_out (middle, &inner));
+  drop (to_inner);
+  CHECK (arrived (inner, WAIT_MS, &value) == MACH_NOTIFY_SEND_ONCE);
+  mach_port_destroy (mach_task_self (), full);
+  destroy_receive (middle);
+  destroy_receive (inner);
+  return clear (box);
+}
+
 /* One notification waits in the port's queue when it moves.  The other comes afterwards.  */
 static bool
 notifications_follow_their_port (void)
@@ -312,6 +368,7 @@ const struct test move_tests[] = {
   TEST_OF_NODES (no_senders_comes_to_the_moved_port_itself),
   TEST (no_senders_follows_the_last_message_of_a_moved_port),
   TEST_OF_NODES (no_senders_waits_for_the_first_send_right_of_a_moved_port),
+  TEST_OF_NODES (a_port_that_stays_gets_no_message_of_netmsg),
   TEST_OF_NODES (notifications_follow_their_port),
   TEST (a_right_moved_to_the_port_it_is_sent_to),
   TEST_OF_NODES (a_right_passed_on_to_a_third_node_is_direct_and_the_same),
