@@ -190,7 +190,6 @@ proxies_destroy (struct proxies *proxies, struct proxy *proxy, bool keep)
   else
     mach_port_mod_refs (mach_task_self (), proxy->port, MACH_PORT_RIGHT_RECEIVE, -1);
   map_remove (&proxies->by_number, proxy->number);
-  drop_notify (proxies, proxy);
   proxy->destroyed = true;
   proxy->next = proxies->destroyed;
   proxies->destroyed = proxy;
@@ -206,6 +205,7 @@ proxies_bury (struct proxies *proxies)
       proxies->destroyed = proxy->next;
       map_remove (&proxies->by_port, proxy->port);
       mach_port_deallocate (mach_task_self (), proxy->port);
+      drop_notify (proxies, proxy);
       free (proxy);
     }
 }

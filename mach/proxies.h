@@ -96,6 +96,7 @@ void proxies_resume (struct proxies *proxies, struct proxy *proxy);
 
 /* Destroys the receive right, and its holders get dead names.  A thread may have received a message
    from it and not looked at it yet.  So the name stays in use, as a dead name, until proxies_bury.
+   The notify port stays until then for the same reason.
    KEEP: the receive right is only taken out of the set, and the caller destroys it.  */
 void proxies_destroy (struct proxies *proxies, struct proxy *proxy, bool keep);
 

@@ -2,6 +2,8 @@
 /* Tests receive rights that move, and rights that are passed on to a third node.  */
 #include "steps.h"
 
+#include "mach/proxies.h"
+
 #include <fcntl.h>
 #include <hurd.h>
 #include <hurd/fs.h>
@@ -213,6 +215,28 @@ a_port_that_stays_gets_no_message_of_netmsg (void)
   return clear (box);
 }
 
+/* netmsg's receive thread may have a notification for the proxy of a moved port, while another
+   thread ends that proxy and makes the next one.  */
+static bool
+a_new_proxy_gets_no_notification_of_an_ended_one (void)
+{
+  struct proxies proxies;
+  struct proxy *ended, *next;
+  mach_port_t set, notified;
+
+  CHECK (mach_port_allocate (mach_task_self (), MACH_PORT_RIGHT_PORT_SET, &set) == KERN_SUCCESS);
+  proxies_init (&proxies, set, MACH_PORT_NULL);
+  CHECK ((ended = proxies_adopt (&proxies, 1, new_port ())) != NULL);
+  notified = ended->notify;
+  proxies_destroy (&proxies, ended, false);
+  CHECK ((next = proxies_create (&proxies, 2, false)) != NULL);
+  CHECK (proxies_by_port (&proxies, notified) != next);
+  proxies_destroy (&proxies, next, false);
+  proxies_bury (&proxies);
+  proxies_free (&proxies);
+  return mach_port_destroy (mach_task_self (), set) == KERN_SUCCESS;
+}
+
 /* One notification waits in the port's queue when it moves.  The other comes afterwards.  */
 static bool
 notifications_follow_their_port (void)
@@ -369,6 +393,7 @@ const struct test move_tests[] = {
   TEST (no_senders_follows_the_last_message_of_a_moved_port),
   TEST_OF_NODES (no_senders_waits_for_the_first_send_right_of_a_moved_port),
   TEST_OF_NODES (a_port_that_stays_gets_no_message_of_netmsg),
+  TEST (a_new_proxy_gets_no_notification_of_an_ended_one),
   TEST_OF_NODES (notifications_follow_their_port),
   TEST (a_right_moved_to_the_port_it_is_sent_to),
   TEST_OF_NODES (a_right_passed_on_to_a_third_node_is_direct_and_the_same),
