@@ -107,6 +107,17 @@ proxies_create (struct proxies *proxies, uint32_t number, bool once)
   return proxy;
 }
 
+/* A proxy does not learn when the port's new receiver raises the queue limit.  */
+static void
+make_room (mach_port_t port)
+{
+  mach_port_status_t status;
+
+  if (mach_port_get_receive_status (mach_task_self (), port, &status) == KERN_SUCCESS
+      && status.mps_qlimit == 0)
+    mach_port_set_qlimit (mach_task_self (), port, 1);
+}
+
 struct proxy *
 proxies_adopt (struct proxies *proxies, uint32_t number, mach_port_t port)
 {
@@ -121,6 +132,7 @@ proxies_adopt (struct proxies *proxies, uint32_t number, mach_port_t port)
           && map_put (&proxies->by_port, notify, proxy))
         {
           proxy->notify = notify;
+          make_room (port);
           return proxy;
         }
       mach_port_mod_refs (mach_task_self (), notify, MACH_PORT_RIGHT_RECEIVE, -1);

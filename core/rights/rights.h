@@ -400,8 +400,8 @@ enum rights_action_kind {
      no-senders with sync `sync`.  */
   RIGHTS_PROXY_CREATE,
   /* The receive right `name`, which came in a message, is now `proxy`.  Do not receive from it
-     before PROXY_RESUME.  Request no-senders with sync `sync`.  Do not change its queue limit and
-     its make-send count.  */
+     before PROXY_RESUME.  Request no-senders with sync `sync`.  Raise a queue limit of 0 to 1.
+     Change no other limit, and not its make-send count.  */
   RIGHTS_PROXY_ADOPT,
   /* Request no-senders again, with sync `sync`.  */
   RIGHTS_PROXY_ARM,

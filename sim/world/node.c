@@ -169,6 +169,15 @@ arm (struct node *node, struct proxy *proxy, uint32_t sync)
     mk_deallocate (node->task, previous);
 }
 
+/* A proxy does not learn when the port's new receiver raises the queue limit.  */
+static void
+make_room (struct node *node, mk_name name)
+{
+  struct mk_receive_status status;
+  if (mk_get_receive_status (node->task, name, &status) == MK_SUCCESS && status.qlimit == 0)
+    mk_set_qlimit (node->task, name, 1);
+}
+
 static void
 close_proxy (struct node *node, struct proxy *proxy, uint64_t now)
 {
@@ -335,6 +344,7 @@ execute (struct node *node, const struct rights_action *action, uint64_t now)
                                        .name = action->name,
                                        .notify = name,
                                        .paused = true });
+      make_room (node, action->name);
       arm (node, node_proxy (node, action->proxy), action->sync);
       trace (node, "proxy %u adopted, name %u", action->proxy, action->name);
       break;

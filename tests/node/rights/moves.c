@@ -89,6 +89,21 @@ a_port_comes_home_with_its_new_queue_limit (void)
 }
 
 static bool
+a_port_that_left_with_no_room_takes_messages_later (void)
+{
+  mach_port_t port = new_pair ();
+  int32_t place, id;
+
+  mach_port_set_qlimit (mach_task_self (), port, 0);
+  CHECK (keep (box, port, MACH_MSG_TYPE_MOVE_RECEIVE, &place));
+  CHECK (ask_ints (box, BOX_LIMIT, 0, NULL, 2, place, 2));
+  CHECK (send_value (port, 0, WAIT_MS) == MACH_MSG_SUCCESS);
+  CHECK (ask_ints (box, BOX_RECEIVE, 1, &id, 2, place, WAIT_MS) && id == ID_PLAIN);
+  drop (port);
+  return clear (box);
+}
+
+static bool
 no_senders_requested_before_the_move_still_comes (void)
 {
   mach_port_t port = new_pair (), notices = new_port ();
@@ -388,6 +403,7 @@ const struct test move_tests[] = {
   TEST_OF_NODES (a_request_for_a_control_port_moves_with_its_port),
   TEST (a_receive_right_comes_home_under_its_name),
   TEST_OF_NODES (a_port_comes_home_with_its_new_queue_limit),
+  TEST (a_port_that_left_with_no_room_takes_messages_later),
   TEST (no_senders_requested_before_the_move_still_comes),
   TEST_OF_NODES (no_senders_comes_to_the_moved_port_itself),
   TEST (no_senders_follows_the_last_message_of_a_moved_port),
