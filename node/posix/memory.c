@@ -79,6 +79,8 @@ map (unsigned long *address, size_t size, int flags, mach_port_t object, mach_po
         {
           struct range_source source = { kind, is_copy ? object : file, offset - at };
 
+          if (!region_confirm (at, size, object))
+            return HURD_EIO;
           if ((is_shared || is_copy) && !shared_add (at, at + size, source, key))
             {
               syscall_vm_deallocate (mach_task_self (), at, size);

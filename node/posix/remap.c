@@ -13,10 +13,7 @@ map_like (const struct region *like, vm_address_t *at, size_t size, mach_port_t 
                       like->inheritance != VM_INHERIT_SHARE, like->prot, like->max_prot,
                       like->inheritance))
     return -ENOMEM;
-  if (!port_is_dead (object)) /* the kernel maps zeroes for a dead name */
-    return 0;
-  syscall_vm_deallocate (mach_task_self (), *at, size);
-  return -EIO;
+  return region_confirm (*at, size, object) ? 0 : -EIO;
 }
 
 /* Replaces the private pages at TO, whose protection is PROT.  Other threads find no hole.  */

@@ -223,6 +223,42 @@ test_lost_page (void)
          "errno %d", errno);
 }
 
+/* Poses as the server of FILE.  It answers io_map, and is lost at the next request.  */
+static void *
+serve_until_lost (void *file)
+{
+  mach_port_t port = *(mach_port_t *)file, object = silent_port ();
+  struct message request;
+  struct
+  {
+    mach_msg_header_t head;
+    struct item items[3];
+  } reply = { .items = { item (MACH_MSG_TYPE_INTEGER_32, 0), item (MACH_MSG_TYPE_COPY_SEND, object),
+                         item (MACH_MSG_TYPE_COPY_SEND, object) } };
+
+  receive (port, &request, SILENT_LIMIT_MS);
+  reply.head.msgh_bits = MACH_MSGH_BITS_COMPLEX | MACH_MSGH_BITS (MACH_MSG_TYPE_MOVE_SEND_ONCE, 0);
+  reply.head.msgh_remote_port = request.head.msgh_remote_port;
+  reply.head.msgh_id = request.head.msgh_id + 100;
+  mach_msg (&reply.head, MACH_SEND_MSG, sizeof reply, 0, 0, 0, 0);
+  receive (port, &request, SILENT_LIMIT_MS);
+  mach_port_mod_refs (mach_task_self (), object, MACH_PORT_RIGHT_RECEIVE, -1);
+  mach_port_mod_refs (mach_task_self (), port, MACH_PORT_RIGHT_RECEIVE, -1);
+  mach_msg_destroy (&request.head);
+  return NULL;
+}
+
+static void
+test_loss_during_mmap (void)
+{
+  mach_port_t file = silent_port ();
+
+  start_thread (serve_until_lost, &file);
+  void *at = mmap (NULL, PAGE, READ_WRITE, MAP_SHARED, openport (file, 0), 0);
+  check (at == MAP_FAILED && errno == EIO, "mmap fails if the file's server is lost meanwhile",
+         "address %p, errno %d", at, errno);
+}
+
 /* The append waits for a kernel that does not return the page.  */
 static void
 test_size_follows_data (void)
@@ -391,6 +427,7 @@ main (int argc, char **argv)
   test_times_stay ();
   test_confirmed_times ();
   test_lost_page ();
+  test_loss_during_mmap ();
   test_size_follows_data ();
   test_position_during_write (false, "a write that waits does not undo a seek");
   test_position_during_write (true, "... or a read");
