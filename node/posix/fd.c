@@ -273,6 +273,7 @@ install (mach_port_t port, bool close_on_exec, int lowest, bool is_unshared,
   struct open_port *open_port = NULL;
   int fd;
 
+  posix_keep_dead_file (&port);
   posix_lock (&table.lock);
   set_reserved (false);
   fd = lowest_free (lowest);

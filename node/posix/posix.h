@@ -73,6 +73,10 @@ extern char **posix_argv;
    Both are weak: a program without files or processes is linked without them.  */
 void posix_files_start (const struct posix_startup *) __attribute__ ((__weak__));
 void posix_process_start (const struct posix_startup *) __attribute__ ((__weak__));
+/* Gives a name to a received file whose server has died, so that its use fails with EIO.  A
+   descriptor would otherwise count as free, and a directory as empty or as the root.  The caller
+   owns the right in *PORT, before and after.  */
+void posix_keep_dead_file (mach_port_t *port);
 /* Prints on the kernel's console, for programs without another output.  */
 void posix_debug (const char *format, ...) __attribute__ ((format (printf, 1, 2)));
 

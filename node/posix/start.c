@@ -171,10 +171,8 @@ exec_vector (mach_port_t bootstrap)
   return vector;
 }
 
-/* Gives a name to a file whose server has died, so that its use fails with EIO.  A descriptor would
-   otherwise be free for the program's next file.  A directory would seem to have no files.  */
-static void
-keep_dead_file (mach_port_t *port)
+void
+posix_keep_dead_file (mach_port_t *port)
 {
   if (*port == MACH_PORT_DEAD)
     mach_port_allocate (mach_task_self (), MACH_PORT_RIGHT_DEAD_NAME, port);
@@ -187,10 +185,10 @@ static __attribute__ ((used)) void
 start_subjects (void)
 {
   for (unsigned fd = 0; fd < posix_startup.fd_count; fd++)
-    keep_dead_file (&posix_startup.fds[fd]);
+    posix_keep_dead_file (&posix_startup.fds[fd]);
   for (unsigned i = 0; i < posix_startup.port_count; i++)
     if (i == INIT_PORT_CWDIR || i == INIT_PORT_CRDIR)
-      keep_dead_file (&posix_startup.ports[i]);
+      posix_keep_dead_file (&posix_startup.ports[i]);
   if (posix_files_start)
     posix_files_start (&posix_startup);
   if (posix_process_start)

@@ -5,6 +5,7 @@
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
@@ -142,6 +143,41 @@ test_dead_directory (void)
   rmdir ("dead");
 }
 
+/* The server dies while the descriptor waits in the socket.  */
+static void
+test_received_dead_directory (void)
+{
+  union
+  {
+    struct cmsghdr head;
+    char room[CMSG_SPACE (sizeof (int))];
+  } rights = {
+    { .cmsg_len = CMSG_LEN (sizeof (int)), .cmsg_level = SOL_SOCKET, .cmsg_type = SCM_RIGHTS }
+  };
+  struct msghdr message = { .msg_iov = &(struct iovec){ &(char){ 0 }, 1 },
+                            .msg_iovlen = 1,
+                            .msg_control = &rights,
+                            .msg_controllen = sizeof rights };
+  int *fd = (int *)CMSG_DATA (&rights.head), ends[2], here = open (".", O_RDONLY);
+  struct stat status;
+
+  system ("mkdir dead && settrans -a dead /hurd/tmpfs");
+  *fd = open ("dead", O_RDONLY | O_CLOEXEC);
+  socketpair (AF_UNIX, SOCK_STREAM, 0, ends);
+  sendmsg (ends[0], &message, 0);
+  system ("settrans -fg dead");
+  while (fstat (*fd, &status) == 0)
+    usleep (10000);
+  *fd = -1;
+  recvmsg (ends[1], &message, 0);
+  int error = fstatat (*fd, "file", &status, 0) < 0 ? errno : 0;
+  check (error == EIO, "... nor does a program that receives one", "errno %d", error);
+  error = fchdir (*fd) < 0 ? errno : 0;
+  check (error == EIO, "... and fchdir does not take it for the root", "errno %d", error);
+  fchdir (here);
+  rmdir ("dead");
+}
+
 int
 main (int argc, char **argv)
 {
@@ -154,6 +190,7 @@ main (int argc, char **argv)
          "it does");
   test_mount_table ();
   test_dead_directory ();
+  test_received_dead_directory ();
   test_ended_programs ();
   test_renaming ();
   chdir ("/");
