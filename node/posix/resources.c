@@ -254,28 +254,22 @@ limits_write (mach_port_t port, size_t size, long offset)
   return size < most - offset ? size : most - offset;
 }
 
-/* Sends SIGXCPU at the soft limit, and again after each further second.  */
+/* Sends SIGXCPU at the soft limit, and moves that limit to the next second, as Linux does.  */
 long
 limits_check_processor_time (long most_ms)
 {
-  static rlim_t next_warning; /* seconds; 0: the soft limit is next */
   struct rlimit limit = resource_limits[RLIMIT_CPU];
 
   if (limit.rlim_cur == RLIM_INFINITY)
-    {
-      next_warning = 0;
-      return most_ms;
-    }
+    return most_ms;
   struct processor_time used = usage_of_self ();
   rlim_t seconds = (used.user_us + used.system_us) / US_PER_SECOND;
   if (seconds >= limit.rlim_max)
     signal_post (&(siginfo_t){ .si_signo = SIGKILL, .si_code = SI_KERNEL });
-  if (next_warning < limit.rlim_cur)
-    next_warning = limit.rlim_cur;
-  if (seconds >= next_warning)
-    {
-      next_warning = seconds + 1;
-      signal_post (&(siginfo_t){ .si_signo = SIGXCPU, .si_code = SI_KERNEL });
-    }
+  /* The program may just have set another limit.  */
+  if (seconds >= limit.rlim_cur
+      && __atomic_compare_exchange_n (&resource_limits[RLIMIT_CPU].rlim_cur, &limit.rlim_cur,
+                                      seconds + 1, false, __ATOMIC_RELAXED, __ATOMIC_RELAXED))
+    signal_post (&(siginfo_t){ .si_signo = SIGXCPU, .si_code = SI_KERNEL });
   return most_ms < 0 || most_ms > LOOK_MS ? LOOK_MS : most_ms;
 }

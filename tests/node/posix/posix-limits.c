@@ -233,6 +233,21 @@ processor_time (void)
   return WIFSIGNALED (status) && WTERMSIG (status) == SIGKILL ? 0 : 1;
 }
 
+/* A new limit counts at once, although an earlier one has put the next SIGXCPU further off.  */
+static int
+lowered_processor_time (void)
+{
+  signal (SIGXCPU, count_signal);
+  for (int round = 1; round <= 2; round++)
+    {
+      if (set (RLIMIT_CPU, 0, RLIM_INFINITY))
+        return 1;
+      for (int looks = 0; signals < round && looks < 1000; looks++)
+        usleep (10000);
+    }
+  return signals == 2 ? 0 : 2;
+}
+
 /* Each limit can be lowered and raised again, also those that nothing enforces.  */
 static int
 kept (void)
@@ -341,6 +356,7 @@ main (int argc, char **argv)
   in_child ("reserved-memory-is-no-data", reserved_memory);
   in_child ("processes", processes);
   in_child ("processor-time", processor_time);
+  in_child ("lowered-processor-time", lowered_processor_time);
   in_child ("stack-size", stack_size);
   in_child ("pending-signals", pending_signals);
   in_child ("queue-size", queue_size);
