@@ -309,13 +309,18 @@ grow (unsigned long at, size_t old_size, size_t new_size, bool may_move)
     return -EFAULT;
   if (!limits_allow_memory (0, new_size - old_size, true))
     return -ENOMEM;
+  bool is_protected = !(old.prot & VM_PROT_WRITE) && join_regions (at, at + old_size, &old);
+  if (is_protected) /* the kernel copies only from memory that can be read */
+    vm_protect (mach_task_self (), at, old_size, FALSE, old.prot | VM_PROT_READ);
   if (syscall_vm_map (mach_task_self (), &tail, new_size - old_size, 0, FALSE, MACH_PORT_NULL, 0,
                       FALSE, old_size >= APART_BYTES_MIN ? VM_PROT_ALL : VM_PROT_DEFAULT,
                       VM_PROT_ALL, VM_INHERIT_COPY)
       != KERN_SUCCESS)
     result = may_move ? move_pages (at, old_size, new_size) : -ENOMEM;
-  if (result >= 0 && !(old.prot & VM_PROT_WRITE) && old.end >= at + old_size)
+  if (is_protected && result >= 0)
     vm_protect (mach_task_self (), result, new_size, FALSE, old.prot);
+  else if (is_protected)
+    vm_protect (mach_task_self (), at, old_size, FALSE, old.prot);
   return result;
 }
 

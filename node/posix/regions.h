@@ -41,4 +41,18 @@ region_confirm (vm_address_t at, vm_size_t size, mach_port_t object)
   return false;
 }
 
+/* Describes the mapped memory from START to END as one region.  False if its protection varies.  */
+static inline bool
+join_regions (vm_address_t start, vm_address_t end, struct region *all)
+{
+  if (!region_from (start, all))
+    return false;
+  for (struct region next = *all; next.end < end;)
+    if (!region_from (next.end, &next) || next.prot != all->prot)
+      return false;
+  all->start = start;
+  all->end = end;
+  return true;
+}
+
 #endif

@@ -57,6 +57,18 @@ grow_in_place (const struct region *old, size_t new_size, mach_port_t object, vm
   return -ENOMEM;
 }
 
+/* The kernel copies only from memory that can be read.  */
+static long
+copy_changes (const struct region *old, vm_address_t to)
+{
+  const size_t size = old->end - old->start;
+
+  vm_protect (mach_task_self (), old->start, size, FALSE, old->prot | VM_PROT_READ);
+  long result = replace_pages (old->start, size, to, old->prot);
+  vm_protect (mach_task_self (), old->start, size, FALSE, old->prot);
+  return result;
+}
+
 static long
 grow_elsewhere (const struct region *old, size_t new_size, mach_port_t object, vm_offset_t offset)
 {
@@ -66,7 +78,7 @@ grow_elsewhere (const struct region *old, size_t new_size, mach_port_t object, v
 
   if (result)
     return result;
-  if ((old->inheritance != VM_INHERIT_SHARE && replace_pages (old->start, old_size, to, old->prot))
+  if ((old->inheritance != VM_INHERIT_SHARE && copy_changes (old, to))
       || !shared_move (old->start, old->end, to, new_size))
     {
       syscall_vm_deallocate (mach_task_self (), to, new_size);
@@ -74,20 +86,6 @@ grow_elsewhere (const struct region *old, size_t new_size, mach_port_t object, v
     }
   syscall_vm_deallocate (mach_task_self (), old->start, old_size);
   return to;
-}
-
-/* Describes the mapped memory from START to END as one region.  False if its protection varies.  */
-static bool
-join_regions (vm_address_t start, vm_address_t end, struct region *all)
-{
-  if (!region_from (start, all))
-    return false;
-  for (struct region next = *all; next.end < end;)
-    if (!region_from (next.end, &next) || next.prot != all->prot)
-      return false;
-  all->start = start;
-  all->end = end;
-  return true;
 }
 
 long

@@ -93,6 +93,21 @@ test_growth (int flags, const char *name)
 }
 
 static void
+test_growth_without_access (int flags, const char *name)
+{
+  char *all = map_letters (3, READ_WRITE, flags);
+
+  all[0] = 'A';
+  mprotect (all, 3 * PAGE, PROT_NONE);
+  char *at = mremap (all, PAGE, 2 * PAGE, MREMAP_MAYMOVE);
+  check (at != MAP_FAILED && write (STDOUT_FILENO, at, 1) < 0 && mprotect (at, PAGE, PROT_READ) == 0
+             && at[0] == 'A',
+         name, "errno %d", errno);
+  munmap (at, 2 * PAGE);
+  munmap (all + PAGE, 2 * PAGE);
+}
+
+static void
 test_forgotten_changes (void)
 {
   char *at = map_letters (4, READ_WRITE, MAP_PRIVATE);
@@ -423,6 +438,8 @@ main (int argc, char **argv)
   test_forget_and_grow ();
   test_growth (MAP_SHARED, "a shared mapping of a file grows");
   test_growth (MAP_PRIVATE, "a private mapping of a file grows");
+  test_growth_without_access (MAP_PRIVATE, "a copy with PROT_NONE moves");
+  test_growth_without_access (MAP_PRIVATE | MAP_ANONYMOUS, "anonymous memory with PROT_NONE moves");
   test_forgotten_changes ();
   test_times_stay ();
   test_confirmed_times ();

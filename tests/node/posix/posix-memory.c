@@ -275,11 +275,15 @@ test_growing_keeps_protection (void)
     {
       char *at = mmap (NULL, 2 * BYTES, PROT_READ, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
 
+      (void)*(volatile char *)at; /* a page in use keeps the kernel from joining the two parts */
       if (!moves)
         munmap (at + BYTES, BYTES);
       at = mremap (at, BYTES, 2 * BYTES, moves ? MREMAP_MAYMOVE : 0);
       check (at != MAP_FAILED && getrandom (at + BYTES, 1, 0) < 0 && errno == EFAULT,
              "mremap-keeps-protection", "errno %d", errno);
+      at = mremap (at, 2 * BYTES, 3 * BYTES, MREMAP_MAYMOVE);
+      check (at != MAP_FAILED && getrandom (at + 2 * BYTES, 1, 0) < 0 && errno == EFAULT,
+             "mremap-keeps-protection-twice", "errno %d", errno);
     }
 }
 
