@@ -141,10 +141,20 @@ program_runs (const struct front *front)
   return front->program != 0 && front->program_status == -1;
 }
 
+/* A daemon may leave our process group without a fork.  The terminal's signals miss it then.  */
+static bool
+has_left_job (int program)
+{
+  int group = getpgid (program);
+
+  return group > 0 && group != getpgrp ();
+}
+
 static bool
 is_for_program (const struct front *front, int signal_number)
 {
-  return program_runs (front) && (signal_number == SIGINT || signal_number == SIGQUIT);
+  return program_runs (front) && (signal_number == SIGINT || signal_number == SIGQUIT)
+         && !has_left_job (front->program);
 }
 
 /* Returns false if the tracing process has failed.  After a good end, its last word may still be

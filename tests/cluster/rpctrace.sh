@@ -198,6 +198,9 @@ contains "when only the program's child is left, ^C ends the tracing, and the st
 contains "while the program runs, ^C does not end the tracing" \
 	"^traced yet status 4 $goes_on" "$(leaves 'mkfifo /tmp/fin; read _ </tmp/fin; exit 4' 'until [ -p /tmp/fin ]; do sleep 0.1; done
 		kill -INT $r; sleep 1; kill -0 $r && echo traced yet; echo >/tmp/fin; sleep 2; kill -QUIT $r')"
+contains "^C ends the tracing of a program that has left the job, and so would never get it" "^status 130 $goes_on" \
+	"$(on 1 40 ": >/tmp/work; rpctrace -o /tmp/o setsid $t/rpctrace-work until 3 >/tmp/work 2>&1 & r=\$!; $(await begun /tmp/work)
+		kill -INT \$r; wait \$r; echo status \$?; kill \$($work_pid); $work_result; grep -c detached /tmp/o" 2>&1 | xargs)"
 # A terminal gets a real ^C. It hangs up when rpctrace has ended.
 on 1 40 ": >/tmp/work; ($await_work; until ps | grep -q '[0-9]  *sleep 77'; do sleep 0.1; done; printf '\003'; sleep 1) |
 	script -q -c \"rpctrace -o /tmp/o sh -c 'nohup $t/rpctrace-work until 3 >/tmp/work 2>&1 & exec sleep 77'\" /dev/null" >/dev/null 2>&1
