@@ -105,7 +105,8 @@ set_passive (struct node *node, const struct ids *ids, int flags, const char *ar
   return error;
 }
 
-/* Asks the old translator to end, unless the flags say that it shall keep running.  */
+/* Asks the old translator to end, unless the flags say that it shall keep running.  That can take
+   any time, and the client or the translator may be gone afterwards.  */
 static error_t
 end_old (struct node *node, int active_flags, int goaway_flags, mach_port_t client)
 {
@@ -115,7 +116,10 @@ end_old (struct node *node, int active_flags, int goaway_flags, mach_port_t clie
   right_refer (old);
   node_ref (node);
   error_t error = translator_goaway (old, goaway_flags, client);
-  /* The node may have another translator by now, so none is removed here.  */
+  if (!error)
+    error = server_may_go_on (0);
+  if (!error && node->translator && node->translator != old)
+    error = HURD_EBUSY; /* nobody has asked this one to end */
   node_drop (&server.store, node);
   mach_port_deallocate (mach_task_self (), old);
   return error;

@@ -8,6 +8,11 @@
 #include <unistd.h>
 #include "check.h"
 
+/* Puts a disk on the node "disk", and stops its server, whose pid is then $old.  */
+#define STOPPED_DISK                                                                    \
+  "settrans -ac disk /bin/sh -c 'echo $$ >pid; exec /hurd/tmpfs' && old=$(cat pid) && " \
+  "kill -STOP $old && "
+
 /* Later cases use the files of earlier ones.  */
 static const struct
 {
@@ -51,6 +56,10 @@ static const struct
   { "... and so does fsysopts", "! fsysopts / >/dev/full 2>&1" },
   { "... and portinfo", "! portinfo >/dev/full 2>&1" },
   { "... and spread -n", "! spread -n >/dev/full 2>&1" },
+  { "a killed settrans does not remove a later translator",
+    STOPPED_DISK "! timeout 1 settrans -g disk && settrans -oa disk /hurd/tmpfs && : >disk/a && "
+                 "kill -9 $old && while [ -e /proc/$old ]; do sleep 0.1; done && "
+                 "[ -e disk/a ] && settrans -fg disk" },
   { "a script finds its interpreter by env", "printf '#!/usr/bin/env sh\\necho runs' >script && "
                                              "chmod +x script && [ \"$(./script)\" = runs ]" },
   { "/proc has a folder for a process as long as it exists",
