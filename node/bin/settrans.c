@@ -11,6 +11,7 @@
 #include <hurd/fsys.h>
 #include <hurd/io.h>
 #include <hurd_abi.h>
+#include <request_limit.h>
 
 #include "mount_table.h"
 #include "node_path.h"
@@ -28,9 +29,10 @@ static const char help[]
       "  -c           create NODE if it is missing\n"
       "  -x           fail if NODE has a translator\n"
       "  -g           ask an active translator to go away\n"
-      "  -f           with -g: even if it is in use\n"
+      "  -f           with -g: even if it is in use, or does not answer\n"
       "  -o           leave the old active translator running\n"
-      "  -t SECONDS   wait so long for PROGRAM to start (default 60; 0: for ever)\n"
+      "  -t SECONDS   wait so long for PROGRAM to start, and with -f for the old translator\n"
+      "               to end (default 60; 0: for ever)\n"
       "Exit status: 0 success, 1 failure, 2 wrong usage.\n";
 
 static struct
@@ -112,12 +114,23 @@ set (file_t node, fsys_t control)
 
   for (int try = 0; try < BUSY_TRIES; try++)
     {
+      bool may_detach = wish.force && !(active_flags & FS_TRANS_ORPHAN);
+
+      posix_limit_requests (may_detach ? wish.timeout_s * 1000 : 0);
       error = file_set_translator (node, passive_flags, active_flags,
                                    wish.force ? FSYS_GOAWAY_FORCE : 0, arguments,
                                    (mach_msg_type_number_t)bytes, control, MACH_MSG_TYPE_COPY_SEND);
-      if (error != HURD_EBUSY || wish.exclusive || try == BUSY_TRIES - 1)
+      posix_limit_requests (0);
+      if (error == MACH_RCV_TIMED_OUT)
+        {
+          fprintf (stderr, "settrans: %s: its translator does not answer, and is left running\n",
+                   wish.node);
+          active_flags |= FS_TRANS_ORPHAN;
+        }
+      else if (error != HURD_EBUSY || wish.exclusive || try == BUSY_TRIES - 1)
         break;
-      forget_programs ();
+      else
+        forget_programs ();
     }
   if (!error)
     return 0;

@@ -60,6 +60,9 @@ static const struct
     STOPPED_DISK "! timeout 1 settrans -g disk && settrans -oa disk /hurd/tmpfs && : >disk/a && "
                  "kill -9 $old && while [ -e /proc/$old ]; do sleep 0.1; done && "
                  "[ -e disk/a ] && settrans -fg disk" },
+  { "settrans -f removes a silent translator",
+    STOPPED_DISK "timeout 20 settrans -t 2 -fg disk 2>/dev/null && [ -f disk ]; "
+                 "status=$?; kill -9 $old; exit $status" },
   { "a script finds its interpreter by env", "printf '#!/usr/bin/env sh\\necho runs' >script && "
                                              "chmod +x script && [ \"$(./script)\" = runs ]" },
   { "/proc has a folder for a process as long as it exists",
