@@ -105,13 +105,23 @@ objects_look_at (struct objects *objects, mach_port_t name, int32_t id)
 
 /* --- stand-ins -------------------------------------------------------------------------------- */
 
+/* Fails if OBJECT is dead.  The kernel maps zeroes for a dead name.  */
 static kern_return_t
 map_object (mach_port_t object, vm_offset_t offset, vm_size_t bytes, vm_prot_t access,
             vm_address_t *address)
 {
+  mach_port_type_t type;
+
   *address = 0;
-  return vm_map (mach_task_self (), address, bytes, 0, TRUE, object, offset, FALSE, access, access,
-                 VM_INHERIT_NONE);
+  kern_return_t error = vm_map (mach_task_self (), address, bytes, 0, TRUE, object, offset, FALSE,
+                                access, access, VM_INHERIT_NONE);
+  if (error != KERN_SUCCESS)
+    return error;
+  if (mach_port_type (mach_task_self (), object, &type) == KERN_SUCCESS
+      && !(type & MACH_PORT_TYPE_DEAD_NAME))
+    return KERN_SUCCESS;
+  vm_deallocate (mach_task_self (), *address, bytes);
+  return KERN_INVALID_RIGHT;
 }
 
 /* Ends one use of the stand-in.  The caller holds the lock.  */

@@ -104,7 +104,7 @@ $(cache_tests): $(B)/node/root/tests/cluster/%: tests/node/cache/%.c $(B)/node/s
 	@mkdir -p $(@D)
 	$(B)/node/cc -std=gnu11 -O2 -g $(WARN) -o $@ $<
 
-hurd_only_tests := $(patsubst %,$(B)/node/root/tests/netmsg-%,interrupts sockets circle)
+hurd_only_tests := $(patsubst %,$(B)/node/root/tests/netmsg-%,interrupts sockets circle stand-in)
 $(hurd_only_tests): $(B)/node/root/tests/netmsg-%: tests/node/netmsg/%.c tests/node/posix/check.h \
 		$(patsubst %,$(B)/node/netmsg/%.o,netmsg/interrupts netmsg/file_server netmsg/file_answers netmsg/items \
 			netmsg/socket_names core/wire/walk core/base/status)
@@ -112,6 +112,8 @@ $(hurd_only_tests): $(B)/node/root/tests/netmsg-%: tests/node/netmsg/%.c tests/n
 	$(B)/node/cc $(netmsg_cflags) $(link_options) -o $@ $(filter %.c %.o,$^)
 $(B)/node/root/tests/netmsg-circle: $(patsubst %,$(B)/node/netmsg/netmsg/%.o,mount_circle device_numbers)
 $(B)/node/root/tests/netmsg-circle: private link_options := -Wl,--wrap=io_stat,--wrap=dir_lookup
+$(B)/node/root/tests/netmsg-stand-in: tests/node/posix/silent.h \
+	$(patsubst %,$(B)/node/netmsg/mach/%.o,objects give kernel_message kernel_receives map name_port resident)
 
 # The lying peer is linked with the engines' sources, to use their internal functions.
 liar_sources := tests/node/rights/liar.c $(wildcard core/base/*.c core/link/*.c) core/rights/frames.c core/wire/walk.c core/wire/zeros.c \

@@ -1,0 +1,105 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* A stand-in whose pager has died, before netmsg has heard of that.  The main thread is netmsg and
+   the other machine's kernel.  A second thread is the pager.  */
+#include "core/pages/many.h"
+#include "mach/memory_ids.h"
+#include "mach/objects.h"
+#include "tests/node/posix/check.h"
+#include "tests/node/posix/silent.h"
+
+#include <mach/mig_errors.h>
+#include <stdlib.h>
+
+/* The control port, an offset, a length and the access.  */
+struct request
+{
+  mach_msg_header_t head;
+  struct
+  {
+    mach_msg_type_t type;
+    uint64_t value;
+  } items[4];
+};
+
+static mach_port_t object, far_control;
+
+/* Receives from the object until the message ID comes.  */
+static void
+await (mach_msg_id_t id, struct message *request)
+{
+  while (receive (object, request, SILENT_LIMIT_MS) && request->head.msgh_id != id)
+    mach_msg_destroy (&request->head);
+}
+
+/* Serves one kernel, and supplies the first page for which that kernel asks.  */
+static void *
+serve_one_page (void *unused)
+{
+  struct message request;
+
+  await (PAGES_ARE_FOR_MANY, &request);
+  mig_reply_header_t no = {
+    .Head = { .msgh_bits = MACH_MSGH_BITS (MACH_MSG_TYPE_MOVE_SEND_ONCE, 0),
+              .msgh_remote_port = request.head.msgh_remote_port,
+              .msgh_id = PAGES_ARE_FOR_MANY + 100 },
+    .RetCodeType = { MACH_MSG_TYPE_INTEGER_32, 32, .msgt_number = 1, .msgt_inline = TRUE },
+    .RetCode = MIG_BAD_ID,
+  };
+  mach_msg (&no.Head, MACH_SEND_MSG, sizeof no, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
+  await (ID_MEMORY_OBJECT_INIT, &request);
+  mach_port_t control = request.right.name;
+  memory_object_ready (control, FALSE, MEMORY_OBJECT_COPY_DELAY);
+  await (ID_MEMORY_OBJECT_DATA_REQUEST, &request);
+  supply_zeroes (control);
+  return NULL;
+}
+
+/* Gives the stand-in the other kernel's message ID for the page at OFFSET.  Returns the id of the
+   answer, or 0.  */
+static mach_msg_id_t
+answer_to (struct objects *objects, mach_msg_id_t id, uint64_t offset)
+{
+  const mach_msg_type_t number
+      = { MACH_MSG_TYPE_INTEGER_64, 64, .msgt_number = 1, .msgt_inline = TRUE };
+  struct request *request = malloc (sizeof *request); /* the stand-in frees it */
+  struct message answer;
+
+  *request = (struct request){
+    { .msgh_bits = MACH_MSGH_BITS_COMPLEX | MACH_MSGH_BITS (MACH_MSG_TYPE_MOVE_SEND, 0),
+      .msgh_size = sizeof *request,
+      .msgh_remote_port = object,
+      .msgh_id = id },
+    { { { MACH_MSG_TYPE_MOVE_SEND, 64, .msgt_number = 1, .msgt_inline = TRUE }, far_control },
+      { number, offset },
+      { number, vm_page_size },
+      { number, VM_PROT_READ } },
+  };
+  return objects_take (objects, &(struct given){ .message = &request->head, .owned = true }, true)
+                 && receive (far_control, &answer, SILENT_LIMIT_MS)
+             ? answer.head.msgh_id
+             : 0;
+}
+
+int
+main (void)
+{
+  enum { MESSAGES = 3 }; /* each owns a reference to both ports */
+  struct objects objects;
+  mach_msg_id_t id;
+
+  object = silent_port ();
+  far_control = silent_port ();
+  mach_port_mod_refs (mach_task_self (), object, MACH_PORT_RIGHT_SEND, MESSAGES);
+  mach_port_mod_refs (mach_task_self (), far_control, MACH_PORT_RIGHT_SEND, MESSAGES);
+  objects_init (&objects);
+  start_thread (serve_one_page, NULL);
+  id = answer_to (&objects, ID_MEMORY_OBJECT_INIT, 0);
+  check (id == ID_MEMORY_OBJECT_READY, "a pager for one kernel gets a stand-in", "answer %d", id);
+  id = answer_to (&objects, ID_MEMORY_OBJECT_DATA_REQUEST, 0);
+  check (id == ID_MEMORY_OBJECT_DATA_SUPPLY, "the stand-in supplies a page", "answer %d", id);
+  mach_port_mod_refs (mach_task_self (), object, MACH_PORT_RIGHT_RECEIVE, -1);
+  id = answer_to (&objects, ID_MEMORY_OBJECT_DATA_REQUEST, vm_page_size);
+  check (id == ID_MEMORY_OBJECT_DATA_ERROR, "... and refuses the next one when the pager is dead",
+         "answer %d", id);
+  return check_result ("netmsg-stand-in");
+}
