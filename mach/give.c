@@ -2,6 +2,7 @@
 #include "mach/give.h"
 
 #include "mach/bridge.h"
+#include "mach/dead_port.h"
 #include "mach/limits.h"
 #include "mach/lost_memory.h"
 #include "mach/memory.h"
@@ -463,11 +464,7 @@ cut_before (struct given *given, const struct wire_item *last)
 static bool
 is_worth_waiting (const mach_msg_header_t *message)
 {
-  mach_port_type_t type;
-
-  return MACH_PORT_VALID (message->msgh_remote_port)
-         && mach_port_type (mach_task_self (), message->msgh_remote_port, &type) == KERN_SUCCESS
-         && !(type & MACH_PORT_TYPE_DEAD_NAME);
+  return MACH_PORT_VALID (message->msgh_remote_port) && !port_is_dead (message->msgh_remote_port);
 }
 
 /* A lack of room for a long array destroys half of the message.  So ask for the room first, and

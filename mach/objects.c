@@ -2,6 +2,7 @@
 #include "mach/objects.h"
 
 #include "core/pages/many.h"
+#include "mach/dead_port.h"
 #include "mach/kernel_message.h"
 #include "mach/kernel_object.h"
 #include "mach/kernel_receives.h"
@@ -110,16 +111,11 @@ static kern_return_t
 map_object (mach_port_t object, vm_offset_t offset, vm_size_t bytes, vm_prot_t access,
             vm_address_t *address)
 {
-  mach_port_type_t type;
-
   *address = 0;
   kern_return_t error = vm_map (mach_task_self (), address, bytes, 0, TRUE, object, offset, FALSE,
                                 access, access, VM_INHERIT_NONE);
-  if (error != KERN_SUCCESS)
+  if (error != KERN_SUCCESS || !port_is_dead (object))
     return error;
-  if (mach_port_type (mach_task_self (), object, &type) == KERN_SUCCESS
-      && !(type & MACH_PORT_TYPE_DEAD_NAME))
-    return KERN_SUCCESS;
   vm_deallocate (mach_task_self (), *address, bytes);
   return KERN_INVALID_RIGHT;
 }

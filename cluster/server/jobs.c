@@ -165,7 +165,7 @@ jobs_expire (void)
     return;
   for (size_t i = 0; i < JOBS_MAX; i++)
     if (jobs[i].id != 0 && !jobs[i].answered
-        && (now >= jobs[i].since + JOB_WAIT_MAX_US || right_is_dead (jobs[i].reply)))
+        && (now >= jobs[i].since + JOB_WAIT_MAX_US || port_is_dead (jobs[i].reply)))
       refuse (&jobs[i]);
   job = oldest ();
   if (job == NULL)

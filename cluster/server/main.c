@@ -56,15 +56,6 @@ make_port (void)
   return MACH_PORT_NULL;
 }
 
-bool
-right_is_dead (mach_port_t right)
-{
-  mach_port_type_t type;
-
-  return mach_port_type (mach_task_self (), right, &type) != KERN_SUCCESS
-         || (type & MACH_PORT_TYPE_DEAD_NAME);
-}
-
 void
 destroy_port (mach_port_t port)
 {

@@ -72,7 +72,7 @@ answer (mach_msg_header_t *request)
     char room[REPLY_BYTES];
   } reply;
 
-  if (right_is_dead (request->msgh_remote_port))
+  if (port_is_dead (request->msgh_remote_port))
     { /* the caller has given up, and expects no effect */
       mach_msg_destroy (request);
       return;

@@ -12,6 +12,7 @@
 #define DROVE_SPREAD_SERVER_H
 
 #include "core/place/place.h"
+#include "mach/dead_port.h"
 #include "mach/drop_port.h"
 
 #include <mach.h>
@@ -75,8 +76,6 @@ extern struct server server;
 uint64_t now_us (void);
 /* Makes a receive right in the server's port set. MACH_PORT_NULL: there is none.  */
 mach_port_t make_port (void);
-/* Tells whether RIGHT is a dead name, or no right at all.  */
-bool right_is_dead (mach_port_t right);
 void destroy_port (mach_port_t port);
 /* Sends the answer to REQUEST, unless REPLY says that it comes later.  */
 void send_reply (mach_msg_header_t *request, mig_reply_header_t *reply);

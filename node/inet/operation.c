@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <hurd_abi.h>
+#include "mach/dead_port.h"
 #include "node/heap/rights.h"
 #include "port.h"
 #include "address.h"
@@ -192,20 +193,12 @@ unlink_operation (struct socket *socket, struct operation **link)
 
 /* ---- callers that died ------------------------------------------------------------ */
 
-static bool
-caller_is_dead (const struct operation *operation)
-{
-  mach_port_type_t type;
-  kern_return_t error = mach_port_type (mach_task_self (), operation->reply_port, &type);
-  return error || (type & MACH_PORT_TYPE_DEAD_NAME);
-}
-
 static void
 sweep_socket (struct socket *socket)
 {
   for (struct operation **link = &socket->waiting; *link;)
     {
-      if (!caller_is_dead (*link))
+      if (!port_is_dead ((*link)->reply_port))
         {
           link = &(*link)->next;
           continue;

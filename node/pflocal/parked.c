@@ -11,6 +11,7 @@
 #include "fs_reply.h"
 #include "io_reply.h"
 #include "limits.h"
+#include "mach/dead_port.h"
 #include "node/heap/heap.h"
 #include "node/heap/rights.h"
 #include "socket_reply.h"
@@ -82,14 +83,6 @@ finish (struct parked *request, error_t error)
   line.count--;
 }
 
-static bool
-client_is_dead (const struct parked *request)
-{
-  mach_port_type_t type;
-  return mach_port_type (mach_task_self (), request->reply, &type) != KERN_SUCCESS
-         || (type & MACH_PORT_TYPE_DEAD_NAME);
-}
-
 /* Removes each request from the list for which ENDS returns true.  */
 static void
 walk (bool (*ends) (struct parked *request, void *context), void *context)
@@ -113,7 +106,7 @@ static bool
 dies (struct parked *request, void *error)
 {
   *(error_t *)error = 0;
-  if (!client_is_dead (request))
+  if (!port_is_dead (request->reply))
     return false;
   give_up_reply (request);
   return true;
@@ -352,7 +345,7 @@ parked_retry (void)
             {
               size_t done = request->done;
               /* A client may have died while it waited.  It must not receive data.  */
-              error = client_is_dead (request) ? HURD_EINTR : try_once (request);
+              error = port_is_dead (request->reply) ? HURD_EINTR : try_once (request);
               tried = true;
               again = again || late || error != HURD_EAGAIN || request->done != done;
             }

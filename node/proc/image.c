@@ -7,6 +7,7 @@
 #include <hurd/io.h>
 #include "allocate.h"
 #include "load_budget.h"
+#include "mach/dead_port.h"
 #include "mach/drop_port.h"
 #include "mach/timed_wait.h"
 #include "request_limit.h"
@@ -308,18 +309,11 @@ image_make (mach_port_t file, uint64_t size, bool settled)
   return NULL;
 }
 
-static bool
-is_dead (mach_port_t right)
-{
-  mach_port_type_t type;
-
-  return mach_port_type (mach_task_self (), right, &type) || (type & MACH_PORT_TYPE_DEAD_NAME);
-}
-
 bool
 image_is_there (const struct image *image)
 {
-  return !MACH_PORT_VALID (image->object) || (!is_dead (image->object) && !is_dead (image->file));
+  return !MACH_PORT_VALID (image->object)
+         || (!port_is_dead (image->object) && !port_is_dead (image->file));
 }
 
 bool

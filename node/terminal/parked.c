@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
+#include "mach/dead_port.h"
 #include "node/heap/rights.h"
 #include "server.h"
 
@@ -93,9 +94,7 @@ send_select (const struct parked *parked, int types)
 static bool
 alive (const struct parked *parked)
 {
-  mach_port_type_t type;
-  return !mach_port_type (mach_task_self (), parked->reply, &type)
-         && !(type & MACH_PORT_TYPE_DEAD_NAME);
+  return !port_is_dead (parked->reply);
 }
 
 static void

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include <stdlib.h>
 #include <hurd_abi.h>
+#include "mach/dead_port.h"
 #include "server.h"
 
 static struct session *sessions;
@@ -17,9 +18,7 @@ session_of (mach_port_t ctty)
 static bool
 leader_has_ended (const struct session *session)
 {
-  mach_port_type_t type;
-  return mach_port_type (mach_task_self (), session->leader, &type)
-         || type & MACH_PORT_TYPE_DEAD_NAME;
+  return port_is_dead (session->leader);
 }
 
 void

@@ -17,6 +17,7 @@
 #include "limits.h"
 #include "lock_owners.h"
 #include "locks.h"
+#include "mach/dead_port.h"
 #include "objects.h"
 
 /* Everything that the reply to a waiting request needs.  */
@@ -98,9 +99,7 @@ static bool
 is_forsaken (const struct lock_wait *wait)
 {
   const struct parked *parked = wait->reply;
-  mach_port_type_t type;
-  return mach_port_type (mach_task_self (), parked->reply, &type)
-         || (type & MACH_PORT_TYPE_DEAD_NAME);
+  return port_is_dead (parked->reply);
 }
 
 static void

@@ -8,6 +8,7 @@
 
 #include "fs_S.h"
 #include "limits.h"
+#include "mach/dead_port.h"
 #include "objects.h"
 
 struct watcher
@@ -80,9 +81,8 @@ static unsigned
 count_living (struct node *node)
 {
   unsigned count = 0;
-  mach_port_type_t type;
   for (struct watcher **link = &node->watchers; *link;)
-    if (mach_port_type (mach_task_self (), (*link)->port, &type) || type & MACH_PORT_TYPE_DEAD_NAME)
+    if (port_is_dead ((*link)->port))
       remove_watcher (link);
     else
       {

@@ -18,6 +18,7 @@
 #include "io_S.h"
 #include "limits.h"
 #include "lookup.h"
+#include "mach/dead_port.h"
 #include "mach/timed_wait.h"
 #include "promise_S.h"
 
@@ -187,9 +188,7 @@ server_asked_by (const struct ids *ids)
 bool
 client_has_left (mach_port_t client)
 {
-  mach_port_type_t type;
-  return client != MACH_PORT_NULL
-         && (mach_port_type (mach_task_self (), client, &type) || type & MACH_PORT_TYPE_DEAD_NAME);
+  return client != MACH_PORT_NULL && port_is_dead (client);
 }
 
 error_t

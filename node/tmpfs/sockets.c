@@ -11,6 +11,7 @@
 #include "ifsock_S.h"
 #include "limits.h"
 #include "lookup.h"
+#include "mach/dead_port.h"
 
 /* Asks the local socket server for an address.  CONTROL is its control port.  If that is null, the
    server is looked up by its usual name, because it may belong to another file system.  The
@@ -69,10 +70,7 @@ address_clear (struct node *node)
 static void
 forget_if_dead (struct node *node)
 {
-  mach_port_type_t type;
-  if (node->address
-      && (mach_port_type (mach_task_self (), node->address, &type)
-          || (type & MACH_PORT_TYPE_DEAD_NAME)))
+  if (node->address && port_is_dead (node->address))
     address_clear (node);
 }
 
