@@ -69,6 +69,7 @@ kern_return_t mach_port_request_notification (mach_port_t task, mach_port_t name
                                               mach_port_mscount_t sync, mach_port_t notify,
                                               mach_msg_type_name_t disposition,
                                               mach_port_t *previous);
+kern_return_t mach_port_set_qlimit (mach_port_t task, mach_port_t name, mach_port_msgcount_t limit);
 kern_return_t mach_port_type (mach_port_t task, mach_port_t name, mach_port_type_t *type);
 
 kern_return_t task_get_special_port (mach_port_t task, int which, mach_port_t *port);

@@ -90,6 +90,12 @@ mach_port_get_receive_status (mach_port_t task, mach_port_t name, mach_port_stat
 }
 
 kern_return_t
+mach_port_set_qlimit (mach_port_t task, mach_port_t name, mach_port_msgcount_t limit)
+{
+  return mk_set_qlimit (self, name, limit);
+}
+
+kern_return_t
 mach_port_get_refs (mach_port_t task, mach_port_t name, mach_port_right_t right,
                     mach_port_urefs_t *references)
 {

@@ -12,7 +12,6 @@ kern_return_t mach_port_extract_right (mach_port_t task, mach_port_t name,
                                        mach_msg_type_name_t disposition, mach_port_t *right,
                                        mach_msg_type_name_t *type);
 kern_return_t mach_port_set_mscount (mach_port_t task, mach_port_t name, mach_port_mscount_t count);
-kern_return_t mach_port_set_qlimit (mach_port_t task, mach_port_t name, mach_port_msgcount_t limit);
 kern_return_t mach_port_set_seqno (mach_port_t task, mach_port_t name, mach_port_seqno_t seqno);
 
 kern_return_t task_resume (mach_port_t task);
