@@ -123,7 +123,8 @@ set (file_t node, fsys_t control)
       posix_limit_requests (0);
       if (error == MACH_RCV_TIMED_OUT)
         {
-          fprintf (stderr, "settrans: %s: its translator does not answer, and is left running\n",
+          fprintf (stderr,
+                   "settrans: %s: its translator does not answer, and runs until you kill it\n",
                    wish.node);
           active_flags |= FS_TRANS_ORPHAN;
         }

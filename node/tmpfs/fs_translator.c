@@ -119,7 +119,7 @@ end_old (struct node *node, int active_flags, int goaway_flags, mach_port_t clie
   if (!error)
     error = server_may_go_on (0);
   if (!error && node->translator && node->translator != old)
-    error = HURD_EBUSY; /* nobody has asked this one to end */
+    error = HURD_EBUSY; /* nobody has asked the new translator to end */
   node_drop (&server.store, node);
   mach_port_deallocate (mach_task_self (), old);
   return error;
