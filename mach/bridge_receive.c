@@ -34,8 +34,9 @@ step_out_for_a_moment (struct bridge *bridge)
   rights_tick (bridge->rights, bridge_now ());
 }
 
-void
-bridge_pass_on (struct bridge *bridge, uint32_t number, mach_msg_header_t *header)
+/* False: the message was destroyed.  */
+static bool
+give_to_engine (struct bridge *bridge, uint32_t number, mach_msg_header_t *header)
 {
   struct taken taken;
   enum dr_status status;
@@ -45,8 +46,7 @@ bridge_pass_on (struct bridge *bridge, uint32_t number, mach_msg_header_t *heade
   if (status != DR_OK)
     {
       refuse_message (header);
-      rights_send_once_gone (bridge->rights, bridge_now (), number);
-      return;
+      return false;
     }
   taken.message.patient = bridge->driver.patient != NULL && bridge->driver.patient (header);
   while ((status = rights_message (bridge->rights, bridge_now (), number, &taken.message))
@@ -59,10 +59,33 @@ bridge_pass_on (struct bridge *bridge, uint32_t number, mach_msg_header_t *heade
       take_done (&taken);
     }
   else
-    {
-      take_destroy (&taken);
-      rights_send_once_gone (bridge->rights, bridge_now (), number);
-    }
+    take_destroy (&taken);
+  return status == DR_OK;
+}
+
+/* A moved port can have send-once rights from before its move.  The engine counts them until each
+   has brought a message, so a lost message becomes the kernel's notification.  */
+void
+bridge_report_loss (struct bridge *bridge, uint32_t number, mach_msg_bits_t bits)
+{
+  const struct proxy *proxy = proxies_by_number (&bridge->proxies, number);
+  mach_msg_header_t notification = { .msgh_bits = MACH_MSGH_BITS (0, MACH_MSG_TYPE_PORT_SEND_ONCE),
+                                     .msgh_size = sizeof notification,
+                                     .msgh_id = MACH_NOTIFY_SEND_ONCE };
+
+  if (proxy == NULL || proxy->notify == MACH_PORT_NULL)
+    rights_send_once_gone (bridge->rights, bridge_now (), number);
+  else if (MACH_MSGH_BITS_LOCAL (bits) == MACH_MSG_TYPE_PORT_SEND_ONCE)
+    give_to_engine (bridge, number, &notification);
+}
+
+void
+bridge_pass_on (struct bridge *bridge, uint32_t number, mach_msg_header_t *header)
+{
+  mach_msg_bits_t bits = header->msgh_bits;
+
+  if (!give_to_engine (bridge, number, header))
+    bridge_report_loss (bridge, number, bits);
 }
 
 /* Ends the closing of a proxy.  All queued messages were passed on, and no more can come with a

@@ -22,10 +22,11 @@
 static void
 lose (struct bridge *bridge, const struct proxy *proxy, mach_msg_header_t *message, const char *why)
 {
+  mach_msg_bits_t bits = message->msgh_bits;
+
   bridge->driver.log (bridge->driver.ctx, "a message was lost: %s", why);
   mach_msg_destroy (message);
-  if (proxy->once)
-    rights_send_once_gone (bridge->rights, bridge_now (), proxy->number);
+  bridge_report_loss (bridge, proxy->number, bits);
 }
 
 /* Passes the message on, or destroys it.  *PROXY is NULL if the proxy was destroyed, and with it

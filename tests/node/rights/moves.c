@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests receive rights that move, and rights that are passed on to a third node.  */
+#include "paged.h"
 #include "steps.h"
 
 #include "mach/proxies.h"
@@ -183,6 +184,29 @@ send_once_right (mach_port_t port)
   mach_port_extract_right (mach_task_self (), port, MACH_MSG_TYPE_MAKE_SEND_ONCE, &right,
                            &disposition);
   return right;
+}
+
+/* The send-once right was made before the move, so it counts as a sender until it ends.  */
+static bool
+no_senders_comes_after_a_lost_message_by_a_send_once_right (void)
+{
+  mach_port_t port = new_pair (), once = send_once_right (port), notices = new_port ();
+  vm_address_t address;
+  struct paged *paged = paged_new (PAGED_FAILS, vm_page_size, &address);
+  int32_t place, id;
+
+  request_notice (port, MACH_NOTIFY_NO_SENDERS, notices);
+  CHECK (paged != NULL && keep (box, port, MACH_MSG_TYPE_MOVE_RECEIVE, &place));
+  message_begin (&message, ID_PLAIN);
+  message_add_memory (&message, (void *)address, vm_page_size, false);
+  CHECK (message_send_disposed (&message, once, MACH_MSG_TYPE_MOVE_SEND_ONCE, MACH_PORT_NULL, 0)
+         == MACH_MSG_SUCCESS);
+  drop (port);
+  CHECK (ask_ints (box, BOX_RECEIVE, 1, &id, 2, place, WAIT_MS) && id == MACH_NOTIFY_SEND_ONCE);
+  CHECK (arrived (notices, WAIT_MS, &id) == MACH_NOTIFY_NO_SENDERS);
+  CHECK (paged_end (paged, WAIT_MS));
+  destroy_receive (notices);
+  return clear (box);
 }
 
 /* Sends the receive right of PORT by the send-once right TO, which ignores the queue limit.  */
@@ -408,6 +432,7 @@ const struct test move_tests[] = {
   TEST_OF_NODES (no_senders_comes_to_the_moved_port_itself),
   TEST (no_senders_follows_the_last_message_of_a_moved_port),
   TEST_OF_NODES (no_senders_waits_for_the_first_send_right_of_a_moved_port),
+  TEST_OF_NODES (no_senders_comes_after_a_lost_message_by_a_send_once_right),
   TEST_OF_NODES (a_port_that_stays_gets_no_message_of_netmsg),
   TEST (a_new_proxy_gets_no_notification_of_an_ended_one),
   TEST_OF_NODES (notifications_follow_their_port),
