@@ -125,8 +125,8 @@ enum bridge_passing bridge_show (struct bridge *bridge, struct proxy *proxy,
                                  mach_msg_header_t *message);
 /* Gives the driver its last look at MESSAGE, of proxy NUMBER, and passes it on.  */
 void bridge_see_off (struct bridge *bridge, uint32_t number, mach_msg_header_t *message);
-/* Tells the engine that a message of proxy NUMBER was destroyed.  BITS are those of its header.  The
-   port's receiver gets a notification if the message came by a send-once right.  */
+/* Tells the engine that a message of proxy NUMBER was destroyed.  BITS are those of its header.
+   The port's receiver gets a notification if the message came by a send-once right.  */
 void bridge_report_loss (struct bridge *bridge, uint32_t number, mach_msg_bits_t bits);
 
 /* Requests a no-senders notification for PROXY.  */

@@ -153,8 +153,9 @@ node_tests()
 	programs=$(on_test_node 30 'cd /tests && for t in *; do [ -f "$t" ] && [ -x "$t" ] && echo "$t"; done; :' \
 		2>"$logs/test/node-list.log") || programs=''
 	[ -n "$programs" ] || count_results "node: list of /tests" "$logs/test/node-list.log" 0 0 0 'no programs found'
-	# The tests of shortages use up the kernel's memory, and the kernel keeps a part of it. So they come
-	# last. Their bounds then also notice memory that the servers have kept from the other programs.
+	# The tests of shortages use up the kernel's memory, and the kernel keeps a part of it.
+	# So they come last. Their bounds then also notice memory that the servers have kept from the
+	# other programs.
 	programs="$(grep -v ^posix-shortage <<<"$programs") $(grep ^posix-shortage <<<"$programs")"
 	for name in $programs; do
 		log=$logs/test/node-$name.log
