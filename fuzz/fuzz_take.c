@@ -32,7 +32,7 @@ enum {
   FAR_BYTES_MAX = 1 << 14,
   NAMES_MAX = 128,
 };
-enum event { COMPLEX = 1, PEER_ENDS = 2, PROXY_ENDS = 4, REFUSED = 8, ONCE = 16 };
+enum event { COMPLEX = 1, PEER_ENDS = 2, PROXY_ENDS = 4, REFUSED = 8, ONCE = 16, ARRIVES = 32 };
 /* The way in which a right is made.  */
 enum making {
   IS_NULL,
@@ -365,6 +365,21 @@ end_proxy (struct scene *s)
   proxies_destroy (&s->proxies, proxies_by_number (&s->proxies, FIRST_PROXY), false);
 }
 
+/* The receive right of the last proxy arrives while TAKEN waits for the engine.  */
+static void
+arrive (struct scene *s, struct taken *taken)
+{
+  enum { LAST_PROXY = FIRST_PROXY + PROXIES - 1 };
+  mk_name port = proxies_release (&s->proxies, proxies_by_number (&s->proxies, LAST_PROXY), false);
+
+  take_look_up_proxies (taken, &s->proxies);
+  for (uint32_t i = 0; i <= taken->message.rights_count; i++)
+    {
+      const struct wire_right *right = i ? &taken->message.rights[i - 1] : &taken->message.reply;
+      dr_assert (right->name != port || right->reference == WIRE_LOCAL);
+    }
+}
+
 static void
 serve (struct scene *s, mach_msg_header_t *header, const uint8_t *data, struct came *came)
 {
@@ -374,6 +389,8 @@ serve (struct scene *s, mach_msg_header_t *header, const uint8_t *data, struct c
   bool failed = data[1] > 0 && allocations_left == 0;
   allocations_left = 0;
   dr_assert (status == DR_OK || (status == DR_NO_MEMORY && failed));
+  if (status == DR_OK && (data[0] & ARRIVES))
+    arrive (s, &taken);
   if (status != DR_OK)
     destroy_came (came);
   else if (data[0] & REFUSED)

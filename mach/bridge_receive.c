@@ -52,7 +52,10 @@ give_to_engine (struct bridge *bridge, uint32_t number, mach_msg_header_t *heade
   while ((status = rights_message (bridge->rights, bridge_now (), number, &taken.message))
              == DR_LIMIT
          || status == DR_NO_MEMORY)
-    step_out_for_a_moment (bridge);
+    {
+      step_out_for_a_moment (bridge);
+      take_look_up_proxies (&taken, &bridge->proxies);
+    }
   if (status == DR_OK)
     {
       controls_see_off (&bridge->controls, number, &taken.message);

@@ -21,12 +21,11 @@ allocate (struct taken *taken, const struct wire_needs *needs, size_t body_bytes
   message->rights = dr_alloc_array (alloc, needs->rights + 1, sizeof *message->rights);
   message->regions = dr_alloc_array (alloc, needs->regions + 1, sizeof *message->regions);
   message->receives = dr_alloc_array (alloc, needs->receives + 1, sizeof *message->receives);
-  taken->proxy_uses = dr_alloc_array (alloc, needs->rights + 1, sizeof *taken->proxy_uses);
   message->rights_count = needs->rights;
   message->regions_count = needs->regions;
   taken->needs = *needs;
   return message->body.buf != NULL && message->rights != NULL && message->regions != NULL
-         && message->receives != NULL && taken->proxy_uses != NULL;
+         && message->receives != NULL;
 }
 
 static void
@@ -39,7 +38,6 @@ free_arrays (struct taken *taken)
   dr_free_bytes (taken->alloc, message->regions, (needs->regions + 1) * sizeof *message->regions);
   dr_free_bytes (taken->alloc, message->receives,
                  (needs->receives + 1) * sizeof *message->receives);
-  dr_free_bytes (taken->alloc, taken->proxy_uses, (needs->rights + 1) * sizeof *taken->proxy_uses);
 }
 
 /* Makes a buffer for each out-of-line item.  The buffers do not own the memory yet.  */
@@ -80,27 +78,28 @@ unwrap_regions (struct taken *taken)
       memory_unwrap (taken->message.regions[i].buf);
 }
 
+/* Returns whether RIGHT is a send right of ours, to a proxy or to any other port.  */
+static bool
+is_named_send (const struct wire_right *right)
+{
+  return right->disposition == WIRE_SEND && right->name != MACH_PORT_NULL;
+}
+
 static struct wire_right
-take_right (struct taken *taken, const struct proxies *proxies, uint32_t name, uint8_t disposition)
+take_right (const struct proxies *proxies, uint32_t name, uint8_t disposition)
 {
   struct wire_right right = { .disposition = disposition };
-  struct proxy *proxy;
 
-  if (name == MACH_PORT_NULL)
-    right.reference = WIRE_NULL;
-  else if (name == MACH_PORT_DEAD)
-    right.reference = WIRE_DEAD;
-  else if (disposition == WIRE_SEND && (proxy = proxies_by_port (proxies, name)) != NULL)
+  if (!MACH_PORT_VALID (name))
     {
-      right.reference = proxy->destroyed ? WIRE_DEAD : WIRE_PROXY;
-      right.proxy = proxy->destroyed ? 0 : proxy->number;
-      taken->proxy_uses[taken->proxy_uses_count++] = name;
+      right.reference = name == MACH_PORT_NULL ? WIRE_NULL : WIRE_DEAD;
+      return right;
     }
-  else
-    {
-      right.reference = WIRE_LOCAL;
-      right.name = name;
-    }
+  const struct proxy *proxy = disposition == WIRE_SEND ? proxies_by_port (proxies, name) : NULL;
+  right.name = name;
+  right.reference = proxy == NULL ? WIRE_LOCAL : proxy->destroyed ? WIRE_DEAD : WIRE_PROXY;
+  if (right.reference == WIRE_PROXY)
+    right.proxy = proxy->number;
   return right;
 }
 
@@ -157,7 +156,7 @@ take_item (struct taken *taken, const struct proxies *proxies, const struct wire
     {
       uint32_t name = wire_get_name (body, item, i);
 
-      message->rights[*right] = take_right (taken, proxies, name, item->disposition);
+      message->rights[*right] = take_right (proxies, name, item->disposition);
       if (item->disposition != WIRE_RECEIVE)
         continue;
       if (message->rights[*right].reference == WIRE_LOCAL)
@@ -221,9 +220,24 @@ take_message (struct taken *taken, const mach_msg_header_t *header, const struct
       return DR_NO_MEMORY;
     }
   /* a received header has the reply port as its remote port */
-  taken->message.reply = take_right (taken, proxies, fields.remote_name, fields.remote_disposition);
+  taken->message.reply = take_right (proxies, fields.remote_name, fields.remote_disposition);
   take_rights (taken, proxies);
   return DR_OK;
+}
+
+/* Returns the reply port if SLOT is 0, and otherwise a right of the body.  */
+static struct wire_right *
+slot_of (struct taken *taken, uint32_t slot)
+{
+  return slot == 0 ? &taken->message.reply : &taken->message.rights[slot - 1];
+}
+
+void
+take_look_up_proxies (struct taken *taken, const struct proxies *proxies)
+{
+  for (uint32_t slot = 0; slot <= taken->message.rights_count; slot++)
+    if (is_named_send (slot_of (taken, slot)))
+      *slot_of (taken, slot) = take_right (proxies, slot_of (taken, slot)->name, WIRE_SEND);
 }
 
 static void
@@ -237,8 +251,9 @@ drop_buffers (struct taken *taken)
 static void
 drop_proxy_uses (struct taken *taken)
 {
-  for (uint32_t i = 0; i < taken->proxy_uses_count; i++)
-    mach_port_deallocate (mach_task_self (), taken->proxy_uses[i]);
+  for (uint32_t slot = 0; slot <= taken->message.rights_count; slot++)
+    if (is_named_send (slot_of (taken, slot)) && slot_of (taken, slot)->reference != WIRE_LOCAL)
+      mach_port_deallocate (mach_task_self (), slot_of (taken, slot)->name);
 }
 
 void

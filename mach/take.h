@@ -9,12 +9,9 @@
 
 struct taken
 {
-  struct wire_message message;
+  struct wire_message message; /* a right to a proxy keeps its `name`, with one user reference */
   const struct dr_alloc *alloc;
   struct wire_needs needs; /* the sizes of the arrays */
-  /* Names of proxies' ports in the message, with one user reference each.  */
-  uint32_t *proxy_uses;
-  uint32_t proxy_uses_count;
 };
 
 /* Converts the received message HEADER, whose rights and memory the caller owns.  On DR_OK they
@@ -23,6 +20,10 @@ struct taken
    message is malformed.  DR_NO_MEMORY: nothing has changed.  */
 enum dr_status take_message (struct taken *taken, const mach_msg_header_t *header,
                              const struct proxies *proxies, const struct dr_alloc *alloc);
+
+/* Finds out anew which send rights lead to proxies.  Call it if PROXIES may have changed since
+   take_message: a proxy becomes an ordinary port when its receive right arrives.  */
+void take_look_up_proxies (struct taken *taken, const struct proxies *proxies);
 
 /* Frees what the engine has not taken over, after it accepted the message.  */
 void take_done (struct taken *taken);

@@ -22,6 +22,17 @@ take_request (struct node *node, mk_name name, int32_t id)
   return right;
 }
 
+/* Finds out whether the send right RIGHT leads to a proxy.  */
+static void
+look_up_proxy (struct node *node, struct wire_right *right)
+{
+  if (right->disposition != WIRE_SEND || right->name == MK_NULL)
+    return;
+  const struct proxy *proxy = node_proxy_named (node, right->name);
+  right->reference = proxy != NULL ? WIRE_PROXY : WIRE_LOCAL;
+  right->proxy = proxy != NULL ? proxy->number : 0;
+}
+
 static void
 refer (struct node *node, struct mk_message_right from, struct translated *t, struct wire_right *to)
 {
@@ -30,13 +41,6 @@ refer (struct node *node, struct mk_message_right from, struct translated *t, st
   if (to->reference != WIRE_LOCAL)
     return;
   to->name = from.name;
-  struct proxy *proxy
-      = from.disposition == MK_MOVE_SEND ? node_proxy_named (node, from.name) : NULL;
-  if (proxy != NULL)
-    {
-      to->reference = WIRE_PROXY;
-      to->proxy = proxy->number;
-    }
   if (from.disposition == MK_MOVE_RECEIVE)
     {
       struct mk_receive_status status = { 0 };
@@ -93,6 +97,9 @@ offer (struct node *node, uint32_t number, struct translated *t, uint64_t now)
   t->wire.rights = t->rights;
   t->wire.receives = t->receives;
   t->wire.regions = t->regions;
+  look_up_proxy (node, &t->wire.reply);
+  for (uint32_t i = 0; i < t->wire.rights_count; i++)
+    look_up_proxy (node, &t->rights[i]);
   node->events++;
   enum dr_status status = rights_message (node->engine, now, number, &t->wire);
   if (status == DR_NO_MEMORY || status == DR_LIMIT)
