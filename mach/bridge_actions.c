@@ -108,6 +108,22 @@ close_proxy (struct bridge *bridge, struct proxy *proxy)
   proxy->closed = true;
 }
 
+/* Each spare can put a notification into the port, so it counts like a message that waits.  */
+static void
+make_spare (struct bridge *bridge, const struct rights_action *action)
+{
+  struct proxy *proxy = proxies_by_number (&bridge->proxies, action->proxy);
+  mach_port_t name = MACH_PORT_NULL;
+  mach_msg_type_name_t type;
+
+  if (proxy != NULL
+      && mach_port_extract_right (mach_task_self (), proxy->port, MACH_MSG_TYPE_MAKE_SEND_ONCE,
+                                  &name, &type)
+             == KERN_SUCCESS)
+    proxy->refill_bytes += vm_page_size;
+  rights_spare_made (bridge->rights, action->cookie, name);
+}
+
 void
 bridge_proxy_is_memory (struct bridge *bridge, struct proxy *proxy)
 {
@@ -270,6 +286,9 @@ bridge_execute (struct bridge *bridge, const struct rights_action *action)
     case RIGHTS_PROXY_CREATE:
     case RIGHTS_PROXY_ADOPT:
       make_proxy (bridge, action);
+      break;
+    case RIGHTS_PROXY_SPARE:
+      make_spare (bridge, action);
       break;
     case RIGHTS_LOCAL_WATCH:
       if (!(action->lazy && watches_add (&bridge->watches, action->name, bridge_now ()))

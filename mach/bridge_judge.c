@@ -169,8 +169,8 @@ count_kernels_replies (struct bridge *bridge, const struct rights_action *action
   return counted;
 }
 
-/* Notifications that were requested before a port moved come to its former home node.  That node
-   passes them on by a send right.  */
+/* Notifications that were requested before a port moved come to its former home node.  They can
+   arrive here by a send right.  */
 static bool
 is_forwarded_notification (const struct rights_action *action)
 {

@@ -140,7 +140,8 @@ bridge_admits (struct bridge *bridge, const struct rights_action *action, struct
                uint64_t caused_bytes, bool queues)
 {
   /* Replies do not count, because this machine has asked for them.  */
-  uint64_t bytes = action->to.disposition == WIRE_SEND ? kernel_bytes (action->message) : 0;
+  uint64_t bytes
+      = action->to.disposition == WIRE_SEND || action->always ? kernel_bytes (action->message) : 0;
 
   if (peer->flooding_session == action->source)
     return false;

@@ -26,13 +26,15 @@ arrival_step (struct rights *r, struct port *port)
         work_add (r, &port->work, PORT_CLOSE);
       break;
     case ARRIVING_REFILL:
-      if (port->refill == 0 && !port->delivering)
+      if (port->delivering)
+        break;
+      if (port->refill || port->onces_elsewhere)
+        work_add (r, &port->work, port->refill ? PORT_DELIVER : PORT_SPARES);
+      else
         {
           port->arriving = ARRIVING_READY;
           port_wake_carrier (r, port);
         }
-      else if (!port->delivering)
-        work_add (r, &port->work, PORT_DELIVER);
       break;
     default:
       break;
@@ -108,6 +110,9 @@ arrival_closed (struct rights *r, struct port *port, uint32_t name)
   if (port->arriving == ARRIVING_CLOSING)
     {
       splice (r, port);
+      /* Our own send-once rights lead to the port itself again.  */
+      port->onces_elsewhere
+          = port->onces_arriving > port->onces ? port->onces_arriving - port->onces : 0;
       port->arriving = ARRIVING_REFILL;
       work_add (r, &port->work, PORT_WATCH);
     }
@@ -154,7 +159,7 @@ arrival_refuse (struct rights *r, struct port *port)
     if (e->giving)
       disown (r, e);
   exports_end_arrival (port);
-  work_add (r, &port->work, PORT_DELIVER);
+  work_add (r, &port->work, PORT_DELIVER | PORT_SPARES);
   route_changed (r, port);
 }
 

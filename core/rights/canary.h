@@ -15,7 +15,7 @@ enum canary {
   CANARY_WAIT,        /* a message overtakes one that waits for a third node's answer */
   CANARY_CRASH,       /* a release of three or more references ends the process */
   CANARY_NAME,        /* a known port gets a second proxy when another node names it */
-  CANARY_OWN_REQUEST, /* a moved port's own request keeps its old home node as a sender */
+  CANARY_SPARES,      /* a send-once right from before a move keeps its node as a sender */
   CANARY_DEATH,       /* the holders of a port are not told of its death */
   CANARY_LEAK,        /* the record of a grant is never freed */
   CANARY_SENDER       /* a message that outlives its session is delivered in nobody's name */

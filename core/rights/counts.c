@@ -29,6 +29,8 @@ state_shown (const struct port *port)
     return RIGHTS_AT_HOME;
   if (port->leaving)
     return RIGHTS_LEAVING;
+  if (port->is_remnant)
+    return RIGHTS_IMPORTED;
   if (!port->route)
     return RIGHTS_CLAIMING;
   if (port->next_route)

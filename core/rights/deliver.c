@@ -8,6 +8,7 @@
 #include "core/rights/proxy.h"
 #include "core/rights/queue.h"
 #include "core/rights/reservations.h"
+#include "core/rights/spares.h"
 
 /* --- Filling in names --------------------------------------------------------------- */
 
@@ -37,8 +38,7 @@ hand_over (struct rights *r, struct port *port)
   /* They ask former home nodes, whose routes lead back to us.  */
   claims_leave_port (port);
   exports_end_arrival (port);
-  if (!list_empty (&port->in))
-    work_add (r, &port->work, PORT_DELIVER);
+  work_add (r, &port->work, PORT_DELIVER | PORT_SPARES);
 }
 
 /* Counts a send right that is made from the proxy.  If the last no-senders notification has come,
@@ -155,11 +155,12 @@ deliver_marker (struct rights *r, struct port *port, struct message *m, struct r
 static enum emitted
 deliver_one (struct rights *r, struct port *port, struct message *m, struct rights_action *a)
 {
+  bool by_old_right = !port->once && m->wire.used == WIRE_SEND_ONCE;
+
   queue_remove (r, port, m);
   deliver_fill (r, m);
   port->delivering = m;
   deliver_ticket (r, m, port);
-  m->wire.used = port->once ? WIRE_SEND_ONCE : WIRE_SEND;
   a->kind = RIGHTS_DELIVER;
   a->ticket = m->ticket;
   a->message = &m->wire;
@@ -168,27 +169,32 @@ deliver_one (struct rights *r, struct port *port, struct message *m, struct righ
     a->key = m->from;
   a->from_former_home = m->from_former_home;
   a->handle = port->handle;
-  a->to.disposition = m->wire.used;
+  a->to.disposition = port->once ? WIRE_SEND_ONCE : WIRE_SEND;
+  a->always = port->is_spare;
   if (port->state == STATE_DEAD)
-    {
-      a->to.reference = WIRE_DEAD;
-      return EMITTED;
-    }
-  if (port->state == STATE_HOME)
+    a->to.reference = WIRE_DEAD;
+  else if (port->state == STATE_HOME)
     {
       a->to.reference = WIRE_LOCAL;
       a->to.name = port->name;
       if (port->once)
         dr_table_remove (&r->names, &port->by_name);
-      return EMITTED;
     }
-  a->to.reference = WIRE_PROXY;
-  a->to.proxy = port->proxy;
-  m->always = a->always = port->arriving != ARRIVING_NOT;
-  if (!m->always)
+  else
+    {
+      a->to.reference = WIRE_PROXY;
+      a->to.proxy = port->proxy;
+      m->always = a->always = port->arriving != ARRIVING_NOT;
+    }
+  if (by_old_right)
+    spares_deliver (r, port, a);
+  m->wire.used = a->to.disposition;
+  if (a->to.reference == WIRE_PROXY && !m->always)
     {
       m->relay_proxy = port->proxy;
-      make (r, port);
+      m->relay_once = a->always;
+      if (!m->relay_once)
+        make (r, port);
     }
   return EMITTED;
 }
@@ -315,7 +321,12 @@ dest_done (struct rights *r, struct port *port, struct message *m, bool made)
 {
   port->delivering = NULL;
   if (m->relay_proxy && m->relay_proxy == port->proxy)
-    make_done (r, port, made);
+    {
+      if (!m->relay_once)
+        make_done (r, port, made);
+      else if (!made && port->onces)
+        port->onces--;
+    }
   if (port->once)
     {
       port->urefs = 0;

@@ -199,6 +199,7 @@ resolved_commit (struct rights *r, struct session *s, const struct desc *d, stru
       v->export->count++;
       v->export->gave_port = v->export->giving = true;
       v->port->resolving = false;
+      v->port->onces_arriving = d->send_onces;
       if (v->port->state == STATE_DEAD)
         work_add (r, &v->export->work, EXPORT_DEAD);
       else
@@ -272,6 +273,7 @@ describe_receive (struct session *s, const struct message *m, uint32_t state, st
   d->secret = port->secret;
   d->handle = port->handle;
   d->senders = m->wire.receives[state].senders;
+  d->send_onces = port->onces_arriving;
   d->queue_limit = m->wire.receives[state].queue_limit;
   transit_send (port, s);
 }

@@ -90,7 +90,7 @@ put_export (struct digest *d, const struct export *e)
   put_number (d, e->session->id);
   put_number (d, e->count);
   put_number (d, e->giving | e->homed << 1);
-  put_number (d, e->waiting);
+  put_number (d, e->waiting | (uint64_t)e->spares_wanted << 32);
   put_number (d, e->owed_messages);
   put_number (d, e->told_dead | e->moved << 1 | e->old_holder << 4 | (uint64_t)e->work.bits << 8);
   LIST_EACH (h, &e->deferred, struct deferred, node)
@@ -104,6 +104,7 @@ put_import (struct digest *d, const struct import *i)
   put_number (d, i->handle);
   put_number (d, i->count);
   put_number (d, i->pins);
+  put_identity (d, i->remnant);
   put_number (d, i->unacked);
   put_number (d, i->once | i->tombstone << 1 | i->twins_turn << 2 | (uint64_t)i->work.bits << 8);
 }
@@ -117,10 +118,13 @@ put_port (struct digest *d, const struct port *port)
   put_number (d, port->created | port->adopted << 1 | port->idle << 2 | port->paused << 3
                      | port->used << 4 | port->given << 5 | port->resolving << 6
                      | port->leaving << 7 | port->closing << 8 | port->armed << 9
-                     | port->end_awaited << 10 | port->unflushed << 11 | port->arriving << 16
+                     | port->end_awaited << 10 | port->unflushed << 11 | port->is_spare << 12
+                     | port->is_remnant << 13 | port->arriving << 16
                      | (uint64_t)port->work.bits << 32);
   put_number (d, port->onces | (uint64_t)port->making << 32);
-  put_number (d, port->unmade);
+  put_number (d, port->unmade | (uint64_t)port->onces_elsewhere << 32);
+  put_number (d, port->onces_arriving);
+  put_identity (d, port->spare);
   put_number (d, port->token);
   put_number (d, port->refill);
   put_number (d, port->leaving_to);

@@ -9,6 +9,7 @@
 #include "core/rights/receive.h"
 #include "core/rights/references.h"
 #include "core/rights/root.h"
+#include "core/rights/spares.h"
 #include "core/rights/update.h"
 
 static enum dr_status
@@ -30,6 +31,9 @@ take_control (struct rights *r, struct session *s, uint64_t stream, const struct
       return flush_frame (r, s, f);
     case FRAME_ACCEPT:
       return arrival_accepted (r, s, f);
+    case FRAME_SPARES_WANTED:
+    case FRAME_SPARE:
+      return spares_frame (r, s, f);
     case FRAME_GRANT:
     case FRAME_UNGRANT:
     case FRAME_CLAIM:

@@ -93,6 +93,9 @@ port_end (struct rights *r, struct port *port)
       port->delivering = NULL;
     }
   reservation_end (r, port);
+  port_drop_spares (r, port);
+  if (port->spare_of)
+    port_touch (r, port->spare_of);
   bury_lines (r, port);
   end_markers (r, port);
   queue_end_refilled (r, port);
@@ -120,6 +123,15 @@ port_once_unused (struct rights *r, struct port *port)
     LIST_EACH (i, &port->imports, struct import, in_port)
       work_add (r, &i->work, IMPORT_GIVE_BACK);
   port_end (r, port);
+}
+
+uint32_t
+port_drop_spares (struct rights *r, struct port *port)
+{
+  uint32_t count = 0;
+  for (struct port *spare; (spare = port_take_spare (r, port)); count++)
+    port_once_unused (r, spare);
+  return count;
 }
 
 void

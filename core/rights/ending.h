@@ -10,6 +10,8 @@
 void port_end (struct rights *r, struct port *port);
 /* Ends a send-once right that was in a message and was not used.  */
 void port_once_unused (struct rights *r, struct port *port);
+/* Ends the spares of the port (spares.h), and returns their number.  */
+uint32_t port_drop_spares (struct rights *r, struct port *port);
 /* Ends M, which is in no list, because its destination PORT is dead.  */
 void message_bury (struct rights *r, struct port *port, struct message *m);
 /* Ends the notification requests of M's receive right number STATE, which arrives dead.  */

@@ -13,6 +13,7 @@
 #include "core/rights/reservations.h"
 #include "core/rights/root.h"
 #include "core/rights/route.h"
+#include "core/rights/spares.h"
 #include "core/rights/transmit.h"
 #include "core/rights/update.h"
 
@@ -40,6 +41,7 @@ rights_config_default (struct rights_config *config)
   config->budget.ports_named_max = DEFAULT_PORTS_NAMED;
   config->budget.ports_held_max = DEFAULT_PORTS_HELD;
   config->budget.ports_passed_max = DEFAULT_PORTS_PASSED;
+  config->budget.spares_max = DEFAULT_SPARES;
   config->budget.waiting_messages_max = DEFAULT_WAITING_MESSAGES;
   config->budget.waiting_bytes_max = DEFAULT_WAITING_BYTES;
   config->budget.reserved_bytes_max = DEFAULT_RESERVED_BYTES;
@@ -104,6 +106,9 @@ port_emit (struct rights *r, struct port *port, struct rights_action *a)
           break;
         case PORT_ANSWER:
           e = flush_answer_emit (r, port, a);
+          break;
+        case PORT_SPARES:
+          e = spares_emit (r, port, a);
           break;
         case PORT_TELL:
           port->work.bits &= ~(uint32_t)PORT_TELL;

@@ -13,6 +13,7 @@
 #include "core/rights/reservations.h"
 #include "core/rights/root.h"
 #include "core/rights/route.h"
+#include "core/rights/spares.h"
 #include "core/rights/transmit.h"
 #include "core/rights/update.h"
 
@@ -109,6 +110,7 @@ end_imports (struct rights *r, struct session *s)
   claims_lose_session (r, s);
   LIST_EACH (i, &s->imports, struct import, in_session)
     {
+      import_await_no_spares (r, i);
       if (i->port)
         import_lost (r, i);
       import_free (r, i);
@@ -305,6 +307,13 @@ rights_proxy_closed (struct rights *r, uint64_t now, uint32_t proxy, uint32_t na
   r->now = now;
   if (port)
     arrival_closed (r, port, name);
+  engine_clean_up (r);
+}
+
+void
+rights_spare_made (struct rights *r, uint64_t cookie, uint32_t name)
+{
+  spares_made (r, cookie, name);
   engine_clean_up (r);
 }
 

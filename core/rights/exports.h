@@ -19,8 +19,9 @@ struct export
   uint32_t markers; /* the peer's markers at the port that are not answered */
   uint32_t owed_messages;
   uint64_t owed_bytes;
-  struct list deferred; /* struct deferred: frames that wait for a third node's answer */
-  uint32_t claims;      /* open claims for which the first of these frames waits */
+  struct list deferred;   /* struct deferred: frames that wait for a third node's answer */
+  uint32_t claims;        /* open claims for which the first of these frames waits */
+  uint32_t spares_wanted; /* by the peer, and not sent yet; see spares.h */
   bool told_dead;
   bool gave_port; /* the receive right has come from this peer */
   bool homed;     /* the peer has said in a message that it is a former home node */

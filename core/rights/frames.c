@@ -91,7 +91,10 @@ desc_write (struct dr_out *out, const struct desc *d)
       dr_out_u8 (out, d->senders);
       dr_out_u32 (out, d->queue_limit);
       if (d->senders)
-        dr_out_u64 (out, d->handle);
+        {
+          dr_out_u64 (out, d->handle);
+          dr_out_u32 (out, d->send_onces);
+        }
       break;
     default:
       break;
@@ -157,7 +160,10 @@ desc_read (struct dr_in *in, struct desc *d)
       d->senders = read_flag (in);
       d->queue_limit = dr_in_u32 (in);
       if (d->senders)
-        d->handle = dr_in_u64 (in);
+        {
+          d->handle = dr_in_u64 (in);
+          d->send_onces = dr_in_u32 (in);
+        }
       break;
     default:
       return false;
@@ -196,6 +202,10 @@ fields_of (uint8_t type)
       return KNOWN | HAS_HANDLE | HAS_KEY | HAS_ID;
     case FRAME_UNGRANT:
       return KNOWN | HAS_HANDLE | HAS_ID;
+    case FRAME_SPARES_WANTED:
+      return KNOWN | HAS_HANDLE | HAS_COUNT | HAS_SEAL;
+    case FRAME_SPARE:
+      return KNOWN | HAS_HANDLE | HAS_ID | HAS_FLAG;
     case FRAME_CREDIT:
       return KNOWN | HAS_CREDITS;
     case FRAME_DEAD:
@@ -332,7 +342,7 @@ message_head_write (struct dr_out *out, const struct message_head *h)
   dr_out_u8 (out, FRAME_MESSAGE);
   dr_out_u8 (out, h->complex);
   dr_out_u8 (out, h->homed);
-  dr_out_u8 (out, 0);
+  dr_out_u8 (out, h->once);
   dr_out_u32 (out, (uint32_t)h->id);
   dr_out_u64 (out, h->handle);
   dr_out_u64 (out, h->ticket);
@@ -340,6 +350,8 @@ message_head_write (struct dr_out *out, const struct message_head *h)
   dr_out_u32 (out, h->rights);
   dr_out_u32 (out, h->regions);
   dr_out_u32 (out, h->receives);
+  if (h->once)
+    dr_out_u64 (out, h->seal);
 }
 
 bool
@@ -348,7 +360,7 @@ message_head_read (struct dr_in *in, struct message_head *h)
   uint8_t type = dr_in_u8 (in);
   h->complex = read_flag (in);
   h->homed = read_flag (in);
-  uint8_t zero = dr_in_u8 (in);
+  h->once = read_flag (in);
   h->id = (int32_t)dr_in_u32 (in);
   h->handle = dr_in_u64 (in);
   h->ticket = dr_in_u64 (in);
@@ -356,7 +368,8 @@ message_head_read (struct dr_in *in, struct message_head *h)
   h->rights = dr_in_u32 (in);
   h->regions = dr_in_u32 (in);
   h->receives = dr_in_u32 (in);
-  return !in->bad && type == FRAME_MESSAGE && zero == 0 && h->handle != 0
-         && h->body_bytes <= WIRE_BODY_BYTES_MAX && h->rights <= WIRE_RIGHTS_MAX
-         && h->regions <= WIRE_REGIONS_MAX && h->receives <= WIRE_RECEIVES_MAX;
+  h->seal = h->once ? dr_in_u64 (in) : 0;
+  return !in->bad && type == FRAME_MESSAGE && h->handle != 0 && h->body_bytes <= WIRE_BODY_BYTES_MAX
+         && h->rights <= WIRE_RIGHTS_MAX && h->regions <= WIRE_REGIONS_MAX
+         && h->receives <= WIRE_RECEIVES_MAX;
 }

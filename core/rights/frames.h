@@ -15,6 +15,7 @@ enum frame_type {
   FRAME_FLUSH,       /* handle, hop, first sender's seal, token: a marker behind earlier messages */
   FRAME_GRANT,       /* handle, key, handoff: the node of that key will claim */
   FRAME_UNGRANT,     /* handle, handoff: no node will claim */
+  FRAME_SPARES_WANTED, /* handle, count, the receiver's seal: see spares.h */
   /* The other frames go on stream 0.  */
   FRAME_CREDIT = 16,   /* n, n times (handle, messages, bytes, passed on) */
   FRAME_DEAD,          /* handle: the port is dead */
@@ -35,7 +36,8 @@ enum frame_type {
   FRAME_UNCLAIM,       /* granter's key, handoff: the claimant has stopped waiting */
   FRAME_CLAIM_REFUSED, /* granter's key, handoff: the granter must be the relay */
   FRAME_ENTRUSTED,     /* as CLAIMED, for a guarded port that the granter must not use */
-  FRAME_LAST = FRAME_ENTRUSTED
+  FRAME_SPARE,         /* handle, the spare's handle or 0, last: one reference to the spare */
+  FRAME_LAST = FRAME_SPARE
 };
 
 #define FRAME_CONTROL_BYTES_MAX 256u
@@ -80,6 +82,7 @@ struct desc
   uint64_t handoff;
   struct rights_secret secret; /* for RECEIVE */
   bool senders;                /* for RECEIVE */
+  uint32_t send_onces;         /* for RECEIVE with `senders`: on all nodes, but those of ITSELF */
   uint32_t queue_limit;
 };
 
@@ -123,13 +126,15 @@ bool desc_read (struct dr_in *in, struct desc *desc);
      - the size of each region, as a u64
      - zeros up to a multiple of 8
      - the body, and the contents of the regions.  */
-#define MESSAGE_HEAD_BYTES 40u
+#define MESSAGE_HEAD_BYTES_MAX 48u
 struct message_head
 {
   bool complex;
   bool homed; /* the sender's proxy for the destination once was the port itself */
+  bool once;  /* the message came to that proxy by a send-once right */
   int32_t id;
   uint64_t handle;
+  uint64_t seal;   /* if `once`: the receiver's, which only a former home node knows */
   uint64_t ticket; /* the receiver answers with TAKEN; 0: no answer */
   uint32_t body_bytes, rights, regions, receives;
 };

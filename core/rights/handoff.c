@@ -62,8 +62,7 @@ handoff_moved_emit (struct rights *r, struct export *e, struct rights_action *a)
   if (session_passes_enough (r, e->session))
     {
       /* The peer learns it later.  Until then this node passes its messages on.  */
-      list_remove (&port->blocked);
-      list_append (&r->blocked, &port->blocked);
+      port_block (r, port);
       return NOTHING;
     }
   struct handoff *h = handoff_new (r, e->session, port->route);

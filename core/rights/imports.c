@@ -215,6 +215,25 @@ import_unpin (struct rights *r, struct import *i)
 }
 
 void
+import_await_spares (struct import *i, struct port *remnant)
+{
+  i->remnant = remnant;
+  i->pins++;
+  remnant->refs++;
+}
+
+void
+import_await_no_spares (struct rights *r, struct import *i)
+{
+  if (!i->remnant)
+    return;
+  i->remnant->refs--;
+  port_touch (r, i->remnant);
+  i->remnant = NULL;
+  import_unpin (r, i);
+}
+
+void
 import_named (struct rights *r, struct import *i)
 {
   i->count++;

@@ -17,7 +17,8 @@ struct import
   struct work work;
   struct port *port;
   struct session *session;
-  struct import *twin; /* another import of the same handle, or NULL; see import_accept */
+  struct import *twin;  /* another import of the same handle, or NULL; see import_accept */
+  struct port *remnant; /* waits for the peer's spares (spares.h), and pins the import; or NULL */
   uint64_t handle;
   uint64_t count;      /* references: how often the port was named to us, less our releases */
   struct quota *quota; /* in which it counts, if a hand-off made it; else NULL */
@@ -70,6 +71,10 @@ void import_sent (struct import *i, uint64_t bytes);
 void import_credited (struct import *i, uint32_t messages, uint64_t bytes);
 /* Takes one pin off.  The last one may have the import's references given back.  */
 void import_unpin (struct rights *r, struct import *i);
+/* Begin and end the wait of REMNANT for the spares of the import's port.  It has a reference
+   meanwhile.  The second function does nothing if no remnant waits.  */
+void import_await_spares (struct import *i, struct port *remnant);
+void import_await_no_spares (struct rights *r, struct import *i);
 /* Counts a reference: the peer has named the port to us.  */
 void import_named (struct rights *r, struct import *i);
 /* Returns whether nothing needs the import's references any more.  */

@@ -39,7 +39,8 @@ struct message
   /* While the receive right arrives: deliver it after the messages of `out`.  */
   bool later;
   bool always;          /* it is being delivered with `always` */
-  uint32_t relay_proxy; /* the proxy from which a send right was made for the delivery; 0: none */
+  bool relay_once;      /* the right from `relay_proxy` is a send-once right */
+  uint32_t relay_proxy; /* the proxy from which a right was made for the delivery; 0: none */
   struct dr_entry by_ticket;
   uint64_t ticket;
   struct port *dest; /* the destination of a marker, or during delivery; NULL for a root */

@@ -3,6 +3,7 @@
 
 #include "core/rights/canary.h"
 #include "core/rights/names.h"
+#include "core/rights/quotas.h"
 
 static uint64_t
 identity_hash (const struct rights *r, const struct identity *i)
@@ -173,13 +174,61 @@ port_quiet (const struct port *port)
 }
 
 void
+port_add_spare (struct port *port, struct port *spare)
+{
+  spare->spare = port->spare;
+  spare->spare_of = port;
+  spare->refs++;
+  port->spare = spare;
+}
+
+static struct port *
+pop_spare (struct rights *r, struct port *port)
+{
+  struct port *spare = port->spare;
+
+  port->spare = spare->spare;
+  spare->spare = spare->spare_of = NULL;
+  spare->refs--;
+  port_touch (r, spare);
+  if (port->quota)
+    quota_give_back (r, port->quota);
+  if (!port->spare)
+    port->quota = NULL;
+  return spare;
+}
+
+struct port *
+port_first_spare (struct rights *r, struct port *port)
+{
+  if (port->once)
+    return NULL;
+  while (port->spare && port->spare->state == STATE_DEAD)
+    pop_spare (r, port);
+  return port->spare;
+}
+
+struct port *
+port_take_spare (struct rights *r, struct port *port)
+{
+  return port_first_spare (r, port) ? pop_spare (r, port) : NULL;
+}
+
+void
+port_block (struct rights *r, struct port *port)
+{
+  list_remove (&port->blocked);
+  list_append (&r->blocked, &port->blocked);
+}
+
+void
 port_wake_blocked (struct rights *r)
 {
   while (!list_empty (&r->blocked))
     {
       struct port *port = CONTAINER (r->blocked.next, struct port, blocked);
       list_remove (&port->blocked);
-      work_add (r, &port->work, PORT_TRANSMIT | PORT_TELL);
+      work_add (r, &port->work, PORT_TRANSMIT | PORT_TELL | PORT_SPARES);
     }
 }
 

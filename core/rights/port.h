@@ -13,7 +13,7 @@ enum arriving /* steps of a receive right that comes to a node with a proxy for 
   ARRIVING_FLUSH,   /* older messages of this node are still under way */
   ARRIVING_CLOSE,   /* the driver has yet to close and empty the proxy */
   ARRIVING_CLOSING, /* the driver is closing the proxy */
-  ARRIVING_REFILL,  /* earlier messages go into the port first */
+  ARRIVING_REFILL,  /* earlier messages go into the port, and its spares are made */
   ARRIVING_READY,   /* the message with the receive right can be delivered */
   ARRIVING_HANDED   /* that message is being delivered */
 };
@@ -29,7 +29,8 @@ struct port
   uint64_t handle; /* our name for the port to peers */
   bool homed;      /* the receive right is or was here, so `secret` is known */
   bool once;
-  uint8_t state; /* enum port_state */
+  bool is_spare, is_remnant; /* see spares.h */
+  uint8_t state;             /* enum port_state */
 
   /* The local right (STATE_HOME), or the name of an adopted proxy.  */
   uint32_t name;
@@ -46,12 +47,19 @@ struct port
   bool paused;     /* the driver was told to pause */
   bool used;       /* send-once proxy: its message has come */
   bool given;      /* send-once proxy: its send-once right was made */
-  uint64_t asker;  /* the session of rights_answers_go_to, or 0 */
-  uint32_t onces;  /* adopted proxy: existing send-once rights to it */
-  uint32_t unmade; /* of these, requests that we destroy; the kernel notifies the port of each */
   uint32_t makes;  /* send rights ever made from the proxy */
   uint32_t making; /* of these, rights whose delivery is not yet confirmed */
 
+  /* Send-once rights from before a move; see spares.h.  */
+  uint32_t onces;           /* to the adopted proxy, with the messages that they have queued */
+  uint32_t unmade;          /* further ones that we destroy; the kernel notifies the port of each */
+  uint32_t onces_elsewhere; /* on other nodes, and without a spare here */
+  uint32_t onces_arriving;  /* on all nodes, as the giver of the receive right has counted them */
+  struct port *spare;       /* the port's first spare, or the next one after this spare */
+  struct port *spare_of;    /* the port that keeps this spare; NULL: none */
+  struct quota *quota;      /* in which the spares of a home node count; else NULL */
+
+  uint64_t asker;                  /* the session of rights_answers_go_to, or 0 */
   struct reservation *reservation; /* send-once proxy: the room for the answer; may be NULL */
 
   struct list exports, imports;
@@ -94,7 +102,8 @@ enum {
   PORT_RETIRE = 512,
   PORT_DESTROY = 1024,
   PORT_ANSWER = 2048,
-  PORT_TELL = 4096
+  PORT_TELL = 4096,
+  PORT_SPARES = 8192
 };
 
 /* Makes a port.  With IDENTITY NULL it is a port of this node, which gets a secret and an identity.
@@ -129,7 +138,15 @@ bool port_quiet (const struct port *port);
 /* Notes that a message with ID travels to PORT, from this node or from a peer.  */
 void port_note_message (const struct rights *r, struct port *port, int32_t id);
 
-/* Lets the ports in `blocked` try again to send, and to tell their holders where they have moved.
+/* Lets PORT keep SPARE.  */
+void port_add_spare (struct port *port, struct port *spare);
+/* Return the first live spare of PORT, or NULL.  port_take_spare also takes it from PORT.  */
+struct port *port_first_spare (struct rights *r, struct port *port);
+struct port *port_take_spare (struct rights *r, struct port *port);
+
+/* Puts the port into `blocked`.  */
+void port_block (struct rights *r, struct port *port);
+/* Lets the ports in `blocked` try again to send, to give spares, and to tell their holders where they have moved.
    The first message of each names a port that had no route, was not ready, or was one port too many
    for the peer.  */
 void port_wake_blocked (struct rights *r);

@@ -6,6 +6,7 @@
 #include "core/rights/exports.h"
 #include "core/rights/imports.h"
 #include "core/rights/route.h"
+#include "core/rights/spares.h"
 
 bool
 proxy_unknown (const struct port *port)
@@ -41,9 +42,10 @@ proxy_create (struct rights *r, struct port *port, struct rights_action *a)
 bool
 proxy_retirable (const struct port *port)
 {
-  if (port->state != STATE_PROXY || port->once || !port->idle || port->making || !port_quiet (port)
-      || !list_empty (&port->exports) || port->leaving || port->arriving || port->next_route
-      || port->by_token.linked || port->urefs || port->drop || port->onces)
+  if (port->state != STATE_PROXY || port->once || port->is_remnant || !port->idle || port->making
+      || !port_quiet (port) || !list_empty (&port->exports) || port->leaving || port->arriving
+      || port->next_route || port->by_token.linked || port->urefs || port->drop
+      || (port->onces && CANARY (SPARES)))
     return false;
   LIST_EACH (i, &port->imports, struct import, in_port)
     if (i->pins || i->unacked)
@@ -89,6 +91,8 @@ emit_retire (struct rights *r, struct port *port, struct rights_action *a)
       route_flush (r, port);
       return NOTHING;
     }
+  if (port->onces && port->route)
+    return spares_ask (r, port, a);
   if (!list_empty (&port->imports))
     {
       struct import *i = CONTAINER (port->imports.next, struct import, in_port);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "core/rights/quotas.h"
 
-/* Each quota has a claim or an import.  Both are in one table, which has at most two buckets for
+/* Each quota has a claim, an import or a spare.  Both are in one table, which has at most two buckets for
    each entry.  */
 _Static_assert (sizeof (struct quota) + 2 * 2 * sizeof (struct dr_entry *) <= RIGHTS_TABLE_BYTES,
                 "a quota fits into the bound on memory for its claim or import");

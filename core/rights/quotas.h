@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* A quota counts the ports of one home node that one granter has passed on to us: our claims, and
    the imports that they made.  It exists while it counts any, so it outlives the granter's
-   sessions.  Each home node has its own, because a home node can keep its claims open.  */
+   sessions.  Each home node has its own, because a home node can keep its claims open.
+
+   With this node as the home node, a quota counts the spares of the granter's ports (spares.h).  */
 #ifndef DR_RIGHTS_QUOTAS_H
 #define DR_RIGHTS_QUOTAS_H
 

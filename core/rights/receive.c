@@ -94,7 +94,7 @@ read_contents (struct arrival *v)
     w->regions[i] = slice_of (v, w->regions[i].bytes);
   w->id = v->head.id;
   w->complex = v->head.complex;
-  w->used = WIRE_SEND;
+  w->used = v->head.once && v->head.seal == v->dest->identity.seal ? WIRE_SEND_ONCE : WIRE_SEND;
   v->m->bytes = message_cost (v->m, sum);
   return dr_in_done (&v->in) && wire_check (w) == DR_OK;
 }

@@ -181,6 +181,7 @@ make_tombstone (struct rights *r, struct import *i)
   bool known = port && (port->route == i || port->next_route == i);
   import_detach (r, i);
   i->tombstone = true;
+  import_await_no_spares (r, i);
   if (i->count)
     work_add (r, &i->work, IMPORT_GIVE_BACK);
   if (port)

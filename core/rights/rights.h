@@ -32,7 +32,7 @@
      - RIGHTS_BASE_BYTES
      - RIGHTS_SESSION_BYTES for each session
      - RIGHTS_PORT_BYTES for each port that a peer holds from this node, or this node from a peer,
-       or that a waiting message names
+       or that a waiting message names, and for each spare and each remnant (spares.h)
      - RIGHTS_HOLDER_BYTES for each such peer of each such port
      - RIGHTS_PENDING_BYTES for each hand-off, claim, grant, returned right and reserved answer,
        for each unanswered request for a root, and for each control frame that waits for rights_next
@@ -71,8 +71,8 @@
 
 #define RIGHTS_BASE_BYTES 4096u
 #define RIGHTS_SESSION_BYTES 512u
-#define RIGHTS_PORT_BYTES 576u
-#define RIGHTS_HOLDER_BYTES 152u
+#define RIGHTS_PORT_BYTES 616u
+#define RIGHTS_HOLDER_BYTES 160u
 #define RIGHTS_PENDING_BYTES 288u
 #define RIGHTS_MESSAGE_BYTES 1024u
 #define RIGHTS_TABLE_BYTES 64u
@@ -118,6 +118,9 @@ struct rights_budget
   /* Ports that we hold from one third node because the peer passed them on, with our open claims of
      such ports.  The peer must be the relay for further ones.  */
   uint32_t ports_passed_max;
+  /* Spare send-once rights (spares.h) for the ports whose receive rights the peer has sent here.
+     Further send-once rights die when their node has no send right to the port any more.  */
+  uint32_t spares_max;
   /* Messages and markers of the peer that wait here.  Up to ports_held_max further markers may
      wait, at most two for each port.  */
   uint32_t waiting_messages_max;
@@ -163,7 +166,7 @@ struct rights_config
 };
 /* Sets every field but key, secret and the functions.  The defaults are 16 messages, 1 MiB, 20 ms,
    5 s and 1 GiB.  The budget of each peer is 128 Ki ports that it names, 96 Ki that it holds, 24 Ki
-   that it passes on, 65536 messages, 256 MiB of them, and 64 MiB reserved.  */
+   that it passes on, 16 Ki spares, 65536 messages, 256 MiB of them, and 64 MiB reserved.  */
 void rights_config_default (struct rights_config *config);
 
 /* Creates the engine of one node, and stores it in *RIGHTS.  The caller frees it with
@@ -310,6 +313,10 @@ void rights_abandon (struct rights *rights, uint64_t now, uint32_t proxy);
 void rights_marked (struct rights *rights, uint64_t now, uint32_t proxy, uint64_t cookie);
 void rights_proxy_closed (struct rights *rights, uint64_t now, uint32_t proxy, uint32_t name);
 
+/* Answers PROXY_SPARE, before any other call.  NAME is the new send-once right, which the engine
+   owns from now on, or 0 if the driver could not make one.  */
+void rights_spare_made (struct rights *rights, uint64_t cookie, uint32_t name);
+
 /* Reports a dead-name notification for NAME.  The notification carries a user reference of its own:
    the driver gives it back after this call.  */
 void rights_local_dead (struct rights *rights, uint64_t now, uint32_t name);
@@ -372,6 +379,7 @@ enum rights_action_kind {
      The destination is one of:
        - LOCAL send: COPY_SEND.
        - LOCAL send-once: MOVE_SEND_ONCE.  If the send failed, the driver destroys the right.
+         With `always`, no task has made the right, so the message is not an answer.
        - PROXY send: MAKE_SEND, which counts as a send right made.
        - PROXY with `always`: MAKE_SEND_ONCE, which ignores the queue limit and never blocks.
        - DEAD: the driver destroys the message, as the kernel does.
@@ -417,6 +425,9 @@ enum rights_action_kind {
      from the proxy no more: later messages (`always`) are for the task that will get the receive
      right.  */
   RIGHTS_PROXY_CLOSE,
+  /* Make a send-once right from the proxy, and call rights_spare_made with `cookie`.  The proxy is
+     adopted or closed.  */
+  RIGHTS_PROXY_SPARE,
   /* Destroy the receive right.  The kernel gives its holders dead names, and notifies the senders
      of queued messages.  Ignore an unknown number.  */
   RIGHTS_PROXY_DESTROY,

@@ -7,7 +7,7 @@
 #include "core/rights/route.h"
 
 void
-transit_leave (struct rights *r, struct port *port, uint32_t send_onces)
+transit_leave (struct rights *r, struct port *port)
 {
   dr_table_remove (&r->proxies, &port->by_proxy);
   port->arriving = ARRIVING_NOT;
@@ -18,7 +18,6 @@ transit_leave (struct rights *r, struct port *port, uint32_t send_onces)
   port->idle = false;
   port->armed = true;
   port->makes = port->making = 0;
-  port->onces = send_onces;
   port->leaving = true;
   port->leaving_to = 0;
   list_append (&r->leaving, &port->leaving_node);

@@ -8,9 +8,8 @@
 #include "core/rights/port.h"
 #include "core/rights/session.h"
 
-/* Makes a proxy of the port, whose receive right a task has sent us.  SEND_ONCES send-once rights
-   to it exist.  */
-void transit_leave (struct rights *r, struct port *port, uint32_t send_onces);
+/* Makes a proxy of the port, whose receive right a task has sent us.  */
+void transit_leave (struct rights *r, struct port *port);
 /* The port's receive right goes to the peer of S in a message that is being sent.  */
 void transit_send (struct port *port, struct session *s);
 /* Ends the port's leaving: the receive right has arrived, or stays here.  */

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "core/rights/transmit.h"
 
-#include "core/rights/canary.h"
 #include "core/rights/descriptors.h"
 #include "core/rights/ending.h"
 #include "core/rights/proxy.h"
@@ -44,7 +43,7 @@ intern_right (struct rights *r, struct message *m, uint32_t slot)
   if (w->reference == WIRE_PROXY)
     {
       port = port_by_proxy (r, w->proxy);
-      if (!port || port->state == STATE_DEAD || port->once)
+      if (!port || port->state == STATE_DEAD || port->once || port->is_remnant)
         {
           w->reference = WIRE_DEAD;
           port = NULL;
@@ -65,14 +64,17 @@ intern_right (struct rights *r, struct message *m, uint32_t slot)
   return DR_OK;
 }
 
-/* Takes over a receive right.  Its notification requests to the port itself are made again on
-   the other node.  Here their send-once rights are destroyed, and the kernel notifies the port
-   of each.  */
+/* Takes over a receive right.  Its notification requests to the port itself and its spares are made
+   again on the other node.  Here their send-once rights are destroyed, and the kernel notifies the
+   port of each.  */
 static void
 own_receive (struct rights *r, struct port *port, const struct wire_receive *state)
 {
-  transit_leave (r, port, state->send_onces);
-  port->unmade = wire_requests_to_itself (state);
+  transit_leave (r, port);
+  port->onces_elsewhere = port_drop_spares (r, port);
+  port->unmade = wire_requests_to_itself (state) + port->onces_elsewhere;
+  port->onces = state->send_onces > port->unmade ? state->send_onces - port->unmade : 0;
+  port->onces_arriving = port->onces + port->onces_elsewhere;
 }
 
 /* Takes over the right in SLOT, after everything that can fail.  */
@@ -222,9 +224,8 @@ transmit_message (struct rights *r, uint32_t proxy, const struct wire_message *w
     return DR_SESSION_OVER;
   if (port->unmade && w->used == WIRE_SEND_ONCE && w->id == NOTIFY_SEND_ONCE && !w->rights_count)
     {
-      /* The notification for a request that we destroyed; see own_receive.  */
+      /* The notification for a right that we destroyed; see own_receive.  */
       port->unmade--;
-      port->onces -= port->onces > 0 && !CANARY (OWN_REQUEST);
       if (w->body.buf)
         dr_buf_drop (w->body.buf);
       for (uint32_t i = 0; i < w->regions_count; i++)
@@ -309,7 +310,8 @@ parcel_offers (struct rights *r, struct session *s, struct message *m, struct pa
   return enough && passes ? DR_LIMIT : DR_OK;
 }
 
-_Static_assert (MESSAGE_HEAD_BYTES + (1 + WIRE_RIGHTS_MAX + 2 * WIRE_RECEIVES_MAX) * DESC_BYTES_MAX
+_Static_assert (MESSAGE_HEAD_BYTES_MAX
+                        + (1 + WIRE_RIGHTS_MAX + 2 * WIRE_RECEIVES_MAX) * DESC_BYTES_MAX
                         + WIRE_REGIONS_MAX * 8 + 8
                     <= RIGHTS_HEAD_BYTES_MAX,
                 "as the link is told");
@@ -317,7 +319,7 @@ _Static_assert (MESSAGE_HEAD_BYTES + (1 + WIRE_RIGHTS_MAX + 2 * WIRE_RECEIVES_MA
 static enum dr_status
 parcel_memory (struct rights *r, struct message *m, struct parcel *p)
 {
-  size_t head = MESSAGE_HEAD_BYTES + (size_t)m->slots * DESC_BYTES_MAX
+  size_t head = MESSAGE_HEAD_BYTES_MAX + (size_t)m->slots * DESC_BYTES_MAX
                 + (size_t)m->wire.regions_count * 8 + 8;
   if (p->pins)
     {
@@ -378,6 +380,9 @@ parcel_write (struct rights *r, struct session *s, struct import *route, struct 
                                .rights = m->wire.rights_count,
                                .regions = m->wire.regions_count,
                                .receives = m->wire.receives_count };
+  head.once = route->port->adopted && m->wire.used == WIRE_SEND_ONCE;
+  if (head.once)
+    head.seal = port_identity_for (r, route->port, &s->key).seal;
   message_head_write (&out, &head);
   for (uint32_t i = 0; i < m->slots; i++)
     {
@@ -479,8 +484,7 @@ send_message (struct rights *r, struct port *port, struct message *m, struct rig
       /* The message waits for a route, or until the peer gives back or confirms some port.  */
       if (st == DR_AGAIN || st == DR_LIMIT)
         {
-          list_remove (&port->blocked);
-          list_append (&r->blocked, &port->blocked);
+          port_block (r, port);
           return NOTHING;
         }
       return NO_MEMORY;

@@ -6,6 +6,7 @@
 #include "core/rights/exports.h"
 #include "core/rights/imports.h"
 #include "core/rights/proxy.h"
+#include "core/rights/spares.h"
 
 #define SURPLUS_REFS 256u /* user references kept before the rest is given back */
 
@@ -74,6 +75,8 @@ port_update (struct rights *r, struct port *port)
           port_once_unused (r, port);
           return;
         }
+      if (port->is_remnant)
+        spares_use (r, port);
       release_imports (r, port);
       if (free_name)
         give_name_back (r, port, 0);

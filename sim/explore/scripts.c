@@ -205,6 +205,22 @@ const struct script scripts[] = {
     false,
     { [A] = { { WATCH, P }, { GIVE, P, B }, { MOVE, P, B }, { SEND, P } },
       [B] = { { MOVE, P, A }, { DROP, P } } } },
+  { "a watched port moves, and keeps a send-once right",
+    2,
+    false,
+    { [A] = { { WATCH, P }, { GIVE, P, B }, { GIVE_ONCE, P, B }, { MOVE, P, B } },
+      [B] = { { DROP, P } } } },
+  { "a send-once right is used while its port moves away and home",
+    2,
+    false,
+    { [A] = { { GIVE_ONCE, P, B }, { GIVE_ONCE, P, B }, { MOVE, P, B } },
+      [B] = { { MOVE, P, A }, { USE_ONCE, P } } } },
+  { "a send-once right follows its port over two moves",
+    3,
+    false,
+    { [A] = { { GIVE_ONCE, P, C }, { MOVE, P, B } },
+      [B] = { { MOVE, P, C } },
+      [C] = { { USE_ONCE, P } } } },
   { "a holder poses as the home",
     3,
     true,
@@ -254,6 +270,7 @@ watch (struct world *w, struct task *t, uid u)
   mk_request_notification (t->mk, name, MK_NOTIFY_NO_SENDERS, status.mscount + 1, name,
                            MK_MAKE_SEND_ONCE, &previous);
   w->port[u].requested = true;
+  w->port[u].onces++;
   return true;
 }
 

@@ -156,6 +156,20 @@ false_death (const struct world *w, uid u)
   return w->port[u].known ? "T2" : "R1";
 }
 
+/* Each send-once right brings exactly one message or notification.  So the home node must have one
+   right to the port for each that has brought nothing yet, however often the port has moved.
+   A port that came back may have been in a ring, where the kernel drops such rights silently.  */
+static void
+check_onces (struct world *w, struct task *t, mk_name name, uid u)
+{
+  struct mk_receive_status status;
+  mk_get_receive_status (t->mk, name, &status);
+  if (!w->faults && !w->options.hostile && !w->port[u].came_back && status.msgcount == 0
+      && status.sorights != w->port[u].onces)
+    world_violate (w, "R1", "port %u has %u send-once rights, and awaits %d messages by them", u,
+                   status.sorights, (int)w->port[u].onces);
+}
+
 static void
 rest_visit (struct world *w, struct task *t, mk_name name, uint32_t type, uid u, void *arg)
 {
@@ -171,18 +185,16 @@ rest_visit (struct world *w, struct task *t, mk_name name, uint32_t type, uid u,
   if (alive && !w->faults && (type & MK_TYPE_DEAD_NAME))
     world_violate (w, false_death (w, u), "task %u: name %u is dead, but port %u lives", t->number,
                    name, u);
+  if (type & MK_TYPE_RECEIVE)
+    check_onces (w, t, name, u);
   if ((type & MK_TYPE_RECEIVE) && !(type & MK_TYPE_SEND) && w->port[u].requested
       && !anyone_has (w, u, MK_TYPE_SEND))
     {
       struct mk_receive_status status;
       mk_get_receive_status (t->mk, name, &status);
-      /* A send-once right from before a move keeps the route to the new home node open, and a route
-         counts as a sender (ARCHITECTURE.md, R3).  */
-      bool bound
-          = w->port[u].back_of != 0 || w->port[u].notified || anyone_has (w, u, MK_TYPE_SEND_ONCE);
       /* A silent node that may have a right to the port never gives it back.  */
       bool kept = hostile_silent (w) && w->port[u].known;
-      if (status.nsrequest && status.srights && !kept && (w->port[u].moves == 0 || !bound))
+      if (status.nsrequest && status.srights && !kept)
         world_violate (w, "R3",
                        "port %u (node %u, task %u, name %u) has no sender anywhere, and nobody "
                        "was told",

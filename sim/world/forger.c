@@ -91,9 +91,9 @@ bool
 forger_answers (const uint8_t *frame, size_t bytes)
 {
   static const uint8_t types[] = {
-    FRAME_CREDIT,       FRAME_FORGET,        FRAME_TAKEN,   FRAME_CLAIMED,
-    FRAME_CLAIM_FAILED, FRAME_CLAIM_REFUSED, FRAME_DONE,    FRAME_RELAYED,
-    FRAME_RELAY_FAILED, FRAME_ACCEPT,        FRAME_FLUSHED, FRAME_ENTRUSTED,
+    FRAME_CREDIT,        FRAME_FORGET,    FRAME_TAKEN,   FRAME_CLAIMED,      FRAME_CLAIM_FAILED,
+    FRAME_CLAIM_REFUSED, FRAME_DONE,      FRAME_RELAYED, FRAME_RELAY_FAILED, FRAME_ACCEPT,
+    FRAME_FLUSHED,       FRAME_ENTRUSTED, FRAME_SPARE,
   };
   return bytes > 0 && memchr (types, frame[0], sizeof types) != NULL;
 }
@@ -107,6 +107,8 @@ write_message (uint8_t bytes[FORGER_BYTES_MAX], uint64_t handle, const struct de
                                .handle = handle,
                                .complex = true,
                                .homed = d->senders,
+                               .once = d->send_onces == 1,
+                               .seal = d->identity.seal,
                                .rights = 1,
                                .receives = d->kind == DESC_RECEIVE,
                                .body_bytes = 16 };
@@ -135,6 +137,7 @@ forger_message (struct forger *c, uint8_t bytes[FORGER_BYTES_MAX], uint64_t hand
   d.identity = some_port (c);
   d.handle = own_handle (c);
   d.senders = world_roll (c->world, 2);
+  d.send_onces = world_roll (c->world, 3);
   d.handoff = 1000000 + 1000 * guess (c) + guess (c);
   d.at.home.bytes[0] = (uint8_t)(home + 1);
   d.at.number = guess (c);
@@ -192,9 +195,9 @@ size_t
 forger_invent (struct forger *c, uint8_t bytes[FORGER_BYTES_MAX], uint64_t *stream)
 {
   static const uint8_t types[] = {
-    FRAME_CLAIM,   FRAME_CLAIM,  FRAME_UNCLAIM, FRAME_UNGRANT, FRAME_FLUSHED,
-    FRAME_FLUSHED, FRAME_CREDIT, FRAME_MOVED,   FRAME_ACCEPT,  FRAME_ACCEPT,
-    FRAME_DEAD,    FRAME_DEAD,   FRAME_FLUSH,
+    FRAME_CLAIM,   FRAME_CLAIM,  FRAME_UNCLAIM, FRAME_UNGRANT,       FRAME_FLUSHED,
+    FRAME_FLUSHED, FRAME_CREDIT, FRAME_MOVED,   FRAME_ACCEPT,        FRAME_ACCEPT,
+    FRAME_DEAD,    FRAME_DEAD,   FRAME_FLUSH,   FRAME_SPARES_WANTED, FRAME_SPARE,
   };
   unsigned node = world_roll (c->world, c->nodes);
   struct frame f = { .type = types[world_roll (c->world, sizeof types)], .credits_count = 1 };

@@ -46,9 +46,10 @@ struct port_record
   unsigned maker;      /* the node that made the port */
   unsigned node;       /* where the port was made, or last received */
   bool destroyed;      /* by a task, or because its node crashed */
+  bool came_back;      /* by a port-destroyed request */
   bool said_dead;      /* a task got a dead right for the port */
   bool requested;      /* a no-senders request is open */
-  bool notified;       /* it is the target of a dead-name request */
+  uint32_t onces;      /* send-once rights that tasks have made, and that have brought nothing */
   uint32_t moves;      /* how often its receive right was sent */
   uid back_to;         /* the port that gets this one when it is destroyed; 0: none */
   uid back_of;         /* the port that comes here when it is destroyed; 0: none */
@@ -61,6 +62,7 @@ struct sent_right
 {
   uid uid;
   bool null, once, receive;
+  bool made;     /* a new send-once right */
   bool doubtful; /* the sender's name was doubtful */
   uint8_t array;
 };
@@ -69,6 +71,7 @@ struct sent
 {
   uint32_t task; /* the sender's number */
   uid destination;
+  bool once;      /* by a send-once right */
   unsigned relay; /* see tasks_relay */
   /* Counts the messages from this task to this port by this relay; 0: not counted.  */
   uint32_t sequence;

@@ -300,6 +300,27 @@ crowded (struct task *t)
   return mk_names (t->mk, names, WORLD_NAMES_MAX) > WORLD_NAMES_MAX - 12;
 }
 
+/* Leaves T with one more send-once right, or with one send right less.  */
+static void
+once_step (struct world *w, struct task *t)
+{
+  bool makes = world_roll (w, 2);
+  mk_name name = tasks_some_name (w, t, makes ? MK_TYPE_RECEIVE : MK_TYPE_SEND), once;
+  if (name == MK_NULL || tasks_is_root (w, t, name))
+    return;
+  uid u = t->names[name];
+  world_trace (w, "task %u %s right to port %u", t->number,
+               makes ? "makes a send-once" : "drops a send", u);
+  if (!makes)
+    mk_deallocate (t->mk, name);
+  else if (mk_extract_right (t->mk, name, MK_MAKE_SEND_ONCE, t->mk, &once) == MK_SUCCESS)
+    {
+      w->port[u].onces++;
+      tasks_learn (w, t, once, u, true, t->doubtful[name]);
+    }
+  tasks_forget (t);
+}
+
 void
 tasks_step (struct world *w)
 {
@@ -311,6 +332,8 @@ tasks_step (struct world *w)
     wide_step (w, t);
   if (w->options.returns && world_roll (w, 8) == 0 && world_turn (w, TURN_RETURN))
     tasks_want_back (w, t);
+  if (w->options.onces && world_roll (w, 6) == 0 && world_turn (w, TURN_ONCE))
+    once_step (w, t);
   if (!world_turn (w, TURN_TASK))
     return;
   if ((crowded (t) || world_roll (w, 400) == 0) && !root)

@@ -91,6 +91,7 @@ check_message (struct world *w, struct task *t, mk_name name, uid u, const struc
                    "message %llu came, and what it carries came back as if it were destroyed",
                    (unsigned long long)tag);
   s->received = true;
+  w->port[u].onces -= s->once;
   w->result->messages++;
   if (s->destination != u)
     world_violate (w, "R1", "message %llu for port %u came to port %u", (unsigned long long)tag,
@@ -131,9 +132,9 @@ tasks_receive (struct world *w, struct task *t, mk_name name)
   if (result != MK_SUCCESS)
     return false;
   uid u = t->names[m.local.name];
-  /* A notification is recognized by its size.  If it followed a moved port, it arrives by a send
-     right, not by a send-once right.  */
+  /* A notification is recognized by its size.  Messages of tasks can come by send-once rights too.  */
   bool kernel = m.bytes != sizeof (uint64_t);
+  w->port[u].onces -= kernel;
   if (kernel && (world_tainted (w, u) || (w->port[u].known && m.id == 500)))
     hostile_message (w, t, &m);
   else if (kernel && m.id == MK_NOTIFY_NO_SENDERS)

@@ -20,17 +20,19 @@ tasks_request (struct world *w, struct task *t)
       if (mk_request_notification (t->mk, name, MK_NOTIFY_NO_SENDERS, status.mscount + 1, name,
                                    MK_MAKE_SEND_ONCE, &previous)
           == MK_SUCCESS)
-        port->requested = true;
+        {
+          port->requested = true;
+          port->onces++;
+        }
     }
   else
     {
       mk_name notify = tasks_some_name (w, t, MK_TYPE_RECEIVE);
-      if (notify != MK_NULL)
-        {
-          mk_request_notification (t->mk, name, MK_NOTIFY_DEAD_NAME, 0, notify, MK_MAKE_SEND_ONCE,
-                                   &previous);
-          w->port[t->names[notify]].notified = true;
-        }
+      if (notify != MK_NULL
+          && mk_request_notification (t->mk, name, MK_NOTIFY_DEAD_NAME, 0, notify,
+                                      MK_MAKE_SEND_ONCE, &previous)
+                 == MK_SUCCESS)
+        w->port[t->names[notify]].onces++;
     }
   if (previous != MK_NULL)
     mk_deallocate (t->mk, previous);
@@ -83,6 +85,7 @@ request_return (struct world *w, struct task *t, mk_name name, mk_name notify)
                t->number, u, to);
   if (previous != MK_NULL && previous != MK_DEAD)
     world_violate (w, "R1", "port %u had a port-destroyed request that nobody made", u);
+  w->port[to].onces += how == MK_MAKE_SEND_ONCE;
   w->port[u].back_to = to;
   w->port[u].back_moves = w->port[to].moves;
   w->port[to].back_of = u;
@@ -171,6 +174,7 @@ tasks_came_back (struct world *w, struct task *t, uid to, const struct mk_messag
   /* The make-send count was reset, as by a move.  */
   w->port[u].moves++;
   w->port[u].destroyed = false;
+  w->port[u].came_back = true;
   lose_messages (w, u);
   tasks_learn (w, t, name, u, false, world_tainted (w, u));
   if (name >= WORLD_NAMES_MAX)

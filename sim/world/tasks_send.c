@@ -107,6 +107,7 @@ record_of (struct task *t, struct mk_message_right right)
     .array = right.array,
     .uid = t->names[right.name],
     .doubtful = t->doubtful[right.name],
+    .made = right.disposition == MK_MAKE_SEND_ONCE,
     .once = right.disposition == MK_MAKE_SEND_ONCE || right.disposition == MK_MOVE_SEND_ONCE,
     .receive = right.disposition == MK_MOVE_RECEIVE,
   };
@@ -122,6 +123,7 @@ tasks_send (struct world *w, struct task *t, struct mk_message *m)
   uint64_t tag = new_tag (w), data = tasks_tag (tag);
   struct sent record = { .task = t->number,
                          .destination = u,
+                         .once = once,
                          .relay = tasks_relay (w, t, m->remote.name),
                          .seen = world_hostile (w, t->node) || t->doubtful[m->remote.name],
                          .rights = (unsigned)m->rights,
@@ -152,6 +154,7 @@ tasks_send (struct world *w, struct task *t, struct mk_message *m)
   for (unsigned i = 0; i <= record.rights; i++)
     {
       struct sent_right r = i < record.rights ? record.right[i] : record.reply;
+      w->port[r.uid].onces += r.made;
       if (!r.null)
         world_trace (w, "  with a %s right to port %u%s",
                      r.receive ? "receive"

@@ -29,11 +29,12 @@ enum turn {
   TURN_DEAF,
   TURN_TIME,
   TURN_RETURN, /* an operation on receive rights that come back */
+  TURN_ONCE,   /* a task makes a send-once right, or drops a send right */
   TURNS
 };
 
 /* One letter for each kind, in their order, for lists of turns to keep.  */
-#define TURN_LETTERS "dworsuay.xecmhlftb"
+#define TURN_LETTERS "dworsuay.xecmhlftbn"
 
 struct turns
 {

@@ -35,6 +35,7 @@ struct world_options
   /* Few tasks pass few ports around, mostly to other nodes.  So hand-offs and moves of one port
      cross each other, which is rare otherwise.  */
   bool dense;
+  bool onces;          /* ports have many send-once rights, and few send rights */
   bool sealed;         /* identities of ports cannot be guessed, as on a real node */
   bool hostile;        /* the last node breaks the protocol */
   bool mute;           /* the hostile node answers nothing */

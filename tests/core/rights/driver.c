@@ -143,6 +143,16 @@ proxy_close (struct node *n, uint32_t proxy)
 }
 
 static void
+make_spare (struct node *n, const struct rights_action *a)
+{
+  struct kright k;
+  struct wire_right spare;
+  right_make (&k, driver_proxy_port (n, a->proxy), WIRE_SEND_ONCE);
+  driver_copy_out (n, &k, &spare, NULL);
+  rights_spare_made (n->rights, a->cookie, spare.name);
+}
+
+static void
 proxy_destroy (struct node *n, uint32_t proxy)
 {
   struct proxy *x = &n->proxies[proxy];
@@ -230,8 +240,9 @@ static void
 trace_action (struct node *n, const struct rights_action *a)
 {
   static const char *const names[]
-      = { "?",      "SEND", "CONNECT", "DELIVER", "CREATE", "ADOPT", "ARM",         "PAUSE",
-          "RESUME", "MARK", "CLOSE",   "DESTROY", "WATCH",  "DROP",  "ROOT_WANTED", "ROOT" };
+      = { "?",       "SEND",  "CONNECT", "DELIVER",     "CREATE", "ADOPT",
+          "ARM",     "PAUSE", "RESUME",  "MARK",        "CLOSE",  "SPARE",
+          "DESTROY", "WATCH", "DROP",    "ROOT_WANTED", "ROOT" };
   struct port *p = a->proxy ? driver_proxy_port (n, a->proxy) : NULL;
   if (a->kind == RIGHTS_SEND)
     return;
@@ -316,6 +327,9 @@ node_action (struct node *n, const struct rights_action *a)
       break;
     case RIGHTS_PROXY_CLOSE:
       proxy_close (n, a->proxy);
+      break;
+    case RIGHTS_PROXY_SPARE:
+      make_spare (n, a);
       break;
     case RIGHTS_PROXY_DESTROY:
       proxy_destroy (n, a->proxy);

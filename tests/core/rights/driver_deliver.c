@@ -213,6 +213,8 @@ delivery_try (struct node *n, struct delivery *d)
       p->sends++; /* the header's right exists until the message is received */
     }
   struct kmsg *m = rebuild (n, a->message);
+  if (a->always)
+    m->used = WIRE_SEND_ONCE;
   port_enqueue (n->w, p, m);
   if (a->to.reference == WIRE_PROXY && !a->always)
     {

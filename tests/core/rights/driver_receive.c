@@ -62,12 +62,10 @@ driver_copy_out (struct node *n, struct kright *k, struct wire_right *out, struc
       e->receive = true;
       p->receiver = DAEMON;
       v->queue_limit = p->limit;
-      v->senders = p->sends > 0 || p->queued;
+      v->senders = p->sends > 0 || p->onces > 0 || p->queued;
       v->send_onces = (uint32_t)p->onces;
       for (struct kmsg *q = p->first; q; q = q->next)
         v->send_onces += q->used == WIRE_SEND_ONCE;
-      if (v->send_onces && k->ghost >= 0)
-        n->w->ghosts[k->ghost].once_bound = true;
       if (p->no_senders)
         {
           struct kright ns = { p->no_senders, false, WIRE_SEND_ONCE, -1 };
@@ -98,7 +96,7 @@ build (struct node *n, struct kmsg *m, struct outgoing *o)
   struct dr_buf *body = dr_buf_new (&n->w->alloc, bytes);
 
   memset (o, 0, sizeof *o);
-  o->w.id = 42;
+  o->w.id = m->kind == SEND_ONCE_GONE ? 71 : 42; /* MACH_NOTIFY_SEND_ONCE, or any other */
   o->w.complex = true;
   o->w.used = m->used;
   o->w.rights = o->rights;

@@ -76,6 +76,7 @@ static void
 notify (struct world *w, struct port *to, struct kmsg *m)
 {
   to->onces--;
+  m->used = WIRE_SEND_ONCE;
   port_enqueue (w, to, m);
 }
 

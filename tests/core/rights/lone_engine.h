@@ -16,7 +16,7 @@
 #include "core/rights/names.h"
 
 enum peer { HOSTILE, HONEST, THIRD, PEERS, STRANGER = PEERS, SELF };
-enum { ROOT_NAME = 100, SESSION_NUMBER = 9, START_US = 1000 };
+enum { ROOT_NAME = 100, FIRST_SPARE_NAME = 1000000, SESSION_NUMBER = 9, START_US = 1000 };
 
 static struct
 {
@@ -26,6 +26,7 @@ static struct
   unsigned sent[PEERS][FRAME_LAST + 1];     /* frames to each peer, by type */
   struct frame last[PEERS][FRAME_LAST + 1]; /* the last of them */
   unsigned delivered, dropped;              /* messages, and user references of local names */
+  uint32_t spares;                          /* that were made */
   uint32_t reply_proxy;                     /* of the last delivered message */
   uint32_t adopted_proxy;                   /* of the last receive right that left */
   uint32_t closed_name;                     /* of the last proxy that was closed */
@@ -100,6 +101,8 @@ act (void)
     else if (a.kind == RIGHTS_PROXY_CLOSE)
       rights_proxy_closed (node.rights, node.now_us, a.proxy,
                            node.closed_name = ROOT_NAME + a.proxy);
+    else if (a.kind == RIGHTS_PROXY_SPARE)
+      rights_spare_made (node.rights, a.cookie, FIRST_SPARE_NAME + node.spares++);
     else if (a.kind == RIGHTS_PROXY_MARK)
       rights_marked (node.rights, node.now_us, a.proxy, a.cookie);
     else if (a.kind == RIGHTS_DELIVER && node.stopped)

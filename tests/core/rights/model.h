@@ -135,7 +135,6 @@ struct ghost
   uint64_t sent, received;
   uint64_t last_seq[NODES * TASKS];
   bool wants, fired; /* no-senders was requested, and reported */
-  bool once_bound;   /* moved while it had send-once rights, which delay no-senders */
   uint64_t makes, fired_makes;
 };
 

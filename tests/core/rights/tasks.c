@@ -238,8 +238,7 @@ check_no_senders (struct world *w)
   for (int i = 0; i < w->ports_count; i++)
     {
       struct port *p = &w->ports[i];
-      if (p->live && p->receiver >= 0 && p->no_senders && p->mscount > 0
-          && !w->ghosts[p->ghost].once_bound)
+      if (p->live && p->receiver >= 0 && p->no_senders && p->mscount > 0)
         {
           fprintf (stderr, "port %d: sends %d mscount %u\n", p->ghost, p->sends, p->mscount);
           FAIL (w, "no-senders was not reported");

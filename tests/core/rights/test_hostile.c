@@ -481,7 +481,7 @@ truncations (void **state)
   struct frame f, g;
   for (int type = FRAME_RELEASE; type <= FRAME_LAST; type++)
     {
-      if (type > FRAME_UNGRANT && type < FRAME_CREDIT)
+      if (type > FRAME_SPARES_WANTED && type < FRAME_CREDIT)
         continue;
       memset (&f, 0, sizeof f);
       f.type = (uint8_t)type;

@@ -242,7 +242,7 @@ send_body (const uint8_t *body, size_t bytes, bool complex, const struct wire_ne
                                .rights = needs->rights,
                                .regions = needs->regions };
   struct dr_buf *buffer
-      = dr_buf_new (&dr_heap, MESSAGE_HEAD_BYTES + (1 + needs->rights) * DESC_BYTES_MAX
+      = dr_buf_new (&dr_heap, MESSAGE_HEAD_BYTES_MAX + (1 + needs->rights) * DESC_BYTES_MAX
                                   + needs->regions * 8 + 8 + bytes + needs->region_bytes);
   struct dr_out out = dr_out (buffer->data, buffer->bytes);
 
@@ -318,7 +318,7 @@ many_rights (unsigned count)
   for (; count > 0 && !down; count--)
     {
       struct dr_buf *buffer
-          = dr_buf_new (&dr_heap, MESSAGE_HEAD_BYTES + (1 + RIGHTS_MAX) * DESC_BYTES_MAX);
+          = dr_buf_new (&dr_heap, MESSAGE_HEAD_BYTES_MAX + (1 + RIGHTS_MAX) * DESC_BYTES_MAX);
       struct dr_out out = dr_out (buffer->data, buffer->bytes);
 
       message_head_write (&out, &head);
@@ -378,7 +378,8 @@ static void
 request (uint64_t to, int32_t id, const void *body, size_t bytes, uint8_t answer)
 {
   struct message_head head = { .id = id, .handle = to, .body_bytes = bytes };
-  struct dr_buf *buffer = dr_buf_new (&dr_heap, MESSAGE_HEAD_BYTES + DESC_BYTES_MAX + 8 + bytes);
+  struct dr_buf *buffer
+      = dr_buf_new (&dr_heap, MESSAGE_HEAD_BYTES_MAX + DESC_BYTES_MAX + 8 + bytes);
   struct dr_out out = dr_out (buffer->data, buffer->bytes);
 
   memset (buffer->data, 0, buffer->bytes);

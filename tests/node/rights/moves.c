@@ -186,7 +186,76 @@ send_once_right (mach_port_t port)
   return right;
 }
 
-/* The send-once right was made before the move, so it counts as a sender until it ends.  */
+/* Sends VALUE by the send-once right ONCE.  */
+static bool
+send_value_once (mach_port_t once, int32_t value)
+{
+  message_begin (&message, ID_PLAIN);
+  message_add_int (&message, value);
+  return message_send_disposed (&message, once, MACH_MSG_TYPE_MOVE_SEND_ONCE, MACH_PORT_NULL, 0)
+         == MACH_MSG_SUCCESS;
+}
+
+/* Makes a port with three send-once rights, and moves it to the third node by way of the box.  The
+   port then has no send right.  */
+static bool
+move_far_with_onces (mach_port_t onces[3], int32_t *there)
+{
+  mach_port_t port = new_pair (), notices = new_port ();
+  int32_t place, third_place, value;
+
+  for (int i = 0; i < 3; i++)
+    onces[i] = send_once_right (port);
+  request_notice (port, MACH_NOTIFY_NO_SENDERS, notices);
+  CHECK (keep (box, port, MACH_MSG_TYPE_MOVE_RECEIVE, &place));
+  CHECK (keep (box, third, MACH_MSG_TYPE_COPY_SEND, &third_place));
+  CHECK (ask_ints (box, BOX_PASS, 1, there, 3, place, third_place, MACH_MSG_TYPE_MOVE_RECEIVE));
+  drop (port);
+  CHECK (arrived (notices, WAIT_MS, &value) == MACH_NOTIFY_NO_SENDERS);
+  destroy_receive (notices);
+  return true;
+}
+
+/* One right is used, one is destroyed, and one outlives the port.  */
+static bool
+send_once_rights_of_a_moved_port_are_no_senders (void)
+{
+  mach_port_t onces[3], notices = new_port ();
+  int32_t there, answer[2];
+
+  CHECK (move_far_with_onces (onces, &there) && send_value_once (onces[0], 7));
+  CHECK (ask_ints (third, BOX_RECEIVE, 2, answer, 2, there, WAIT_MS));
+  CHECK (answer[0] == ID_PLAIN && answer[1] == 7);
+  drop (onces[1]);
+  CHECK (ask_ints (third, BOX_RECEIVE, 1, answer, 2, there, WAIT_MS));
+  CHECK (answer[0] == MACH_NOTIFY_SEND_ONCE);
+  request_notice (onces[2], MACH_NOTIFY_DEAD_NAME, notices);
+  CHECK (clear (box) && clear (third));
+  CHECK (arrived (notices, WAIT_MS, answer) == MACH_NOTIFY_DEAD_NAME);
+  mach_port_destroy (mach_task_self (), onces[2]);
+  destroy_receive (notices);
+  return true;
+}
+
+/* The task keeps a send right, so its send-once right leads to the port itself again.  */
+static bool
+a_port_comes_home_with_just_its_own_send_once_right (void)
+{
+  mach_port_t port = new_pair (), once = send_once_right (port);
+  mach_port_status_t status;
+  int32_t place, value;
+
+  CHECK (keep (box, port, MACH_MSG_TYPE_MOVE_RECEIVE, &place));
+  CHECK (give (box, place, MACH_MSG_TYPE_MOVE_RECEIVE, &port));
+  CHECK (mach_port_get_receive_status (mach_task_self (), port, &status) == KERN_SUCCESS);
+  CHECK (status.mps_sorights == 1 && status.mps_msgcount == 0);
+  CHECK (send_value_once (once, 7) && arrived (port, WAIT_MS, &value) == ID_PLAIN && value == 7);
+  drop (port);
+  destroy_receive (port);
+  return clear (box);
+}
+
+/* netmsg cannot read the message, so the port gets the kernel's notification for its right.  */
 static bool
 no_senders_comes_after_a_lost_message_by_a_send_once_right (void)
 {
@@ -432,6 +501,8 @@ const struct test move_tests[] = {
   TEST_OF_NODES (no_senders_comes_to_the_moved_port_itself),
   TEST (no_senders_follows_the_last_message_of_a_moved_port),
   TEST_OF_NODES (no_senders_waits_for_the_first_send_right_of_a_moved_port),
+  TEST_OF_NODES (send_once_rights_of_a_moved_port_are_no_senders),
+  TEST_OF_NODES (a_port_comes_home_with_just_its_own_send_once_right),
   TEST_OF_NODES (no_senders_comes_after_a_lost_message_by_a_send_once_right),
   TEST_OF_NODES (a_port_that_stays_gets_no_message_of_netmsg),
   TEST (a_new_proxy_gets_no_notification_of_an_ended_one),

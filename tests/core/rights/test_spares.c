@@ -1,0 +1,201 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Spare send-once rights (core/rights/spares.h), with peers that lie about them, ask for too many,
+   or vanish.  The simulator covers honest nodes.  */
+#include "lone_engine.h"
+
+#include "core/rights/port.h"
+
+enum { PORT = 5, OTHER_PORT = 6, NEW_HANDLE = 7, SPARE_HANDLE = 8, MOVING_NAME = 50 };
+
+/* GIVER sends us the receive right of its port HANDLE, which has ONCES send-once rights.  Returns
+   our handle for the port.  */
+static uint64_t
+receive_port (enum peer giver, uint64_t handle, uint32_t onces)
+{
+  struct desc slots[4] = { [1] = port_of (giver, handle, WIRE_RECEIVE) };
+  slots[1].senders = true;
+  slots[1].send_onces = onces;
+  assert_int_equal (give_message (giver, slots, 1, 1), DR_OK);
+  struct frame marker = node.last[giver][FRAME_FLUSH];
+  marker.handle = node.last[giver][FRAME_ACCEPT].handle;
+  assert_int_equal (give_frame (giver, marker), DR_OK);
+  return marker.handle;
+}
+
+static enum dr_status
+ask (enum peer peer, uint64_t handle, uint64_t count, uint64_t seal)
+{
+  return give_frame (peer, (struct frame){ FRAME_SPARES_WANTED, handle, count, .seal = seal });
+}
+
+/* Sends an empty message to HANDLE, as one that came by a send-once right.  Returns the kind of
+   right by which the engine delivers it.  */
+static uint8_t
+send_by_old_right (enum peer peer, uint64_t handle, uint64_t seal)
+{
+  uint8_t data[MESSAGE_HEAD_BYTES_MAX + 8] = { 0 };
+  struct dr_out out = dr_out (data, sizeof data);
+  struct rights_action delivery = { 0 };
+
+  message_head_write (&out, &(struct message_head){ .handle = handle, .once = true, .seal = seal });
+  node.stopped = &delivery;
+  assert_int_equal (give (peer, handle, buf_of (data, sizeof data)), DR_OK);
+  node.stopped = NULL;
+  rights_delivered (node.rights, node.now_us, delivery.ticket, RIGHTS_DELIVERED);
+  return delivery.to.disposition;
+}
+
+static void
+a_mere_holder_gets_no_spare (void **state)
+{
+  begin ((struct rights_budget){ 0 });
+  uint64_t port = receive_port (HONEST, PORT, 2);
+  struct frame grant = { FRAME_GRANT, port, .key = key_of (HOSTILE), .id = 1 };
+  struct frame claim = { FRAME_CLAIM, .key = key_of (HONEST), .count = SESSION_NUMBER, .id = 1 };
+  assert_false (give_frame (HONEST, grant) || give_frame (HOSTILE, claim));
+
+  assert_int_equal (send_by_old_right (HOSTILE, port, seal_of (HOSTILE)), WIRE_SEND);
+  assert_int_equal (ask (HOSTILE, port, 2, seal_of (HOSTILE)), DR_OK);
+  assert_int_equal (node.sent[HOSTILE][FRAME_SPARE], 1);
+  assert_int_equal (node.last[HOSTILE][FRAME_SPARE].id, 0);
+
+  assert_int_equal (send_by_old_right (HONEST, port, seal_of (SELF)), WIRE_SEND_ONCE);
+  assert_int_equal (ask (HONEST, port, 1, seal_of (SELF)), DR_OK);
+  assert_int_not_equal (node.last[HONEST][FRAME_SPARE].id, 0);
+  end ();
+}
+
+/* The hostile peer's first port outlives its session, because the third node holds it.  */
+static void
+spares_count_for_their_giver_across_sessions (void **state)
+{
+  begin ((struct rights_budget){ 0 });
+  uint32_t most = node.config.budget.spares_max;
+  uint64_t port = receive_port (HOSTILE, PORT, UINT32_MAX);
+  struct frame grant = { FRAME_GRANT, port, .key = key_of (THIRD), .id = 1 };
+  struct frame claim = { FRAME_CLAIM, .key = key_of (HOSTILE), .count = SESSION_NUMBER, .id = 1 };
+  assert_false (give_frame (HOSTILE, grant) || give_frame (THIRD, claim));
+  assert_int_equal (node.spares, most);
+  meet (HOSTILE);
+  receive_port (HOSTILE, OTHER_PORT, UINT32_MAX);
+  assert_int_equal (node.spares, most);
+  receive_port (HONEST, PORT, 3);
+  assert_int_equal (node.spares, most + 3);
+  end ();
+}
+
+/* The peer may hold three ports: the root, the moved port and one spare.  */
+static void
+spares_wait_for_room_at_their_holder (void **state)
+{
+  begin ((struct rights_budget){ .ports_held_max = 3 });
+  uint64_t port = receive_port (HONEST, PORT, 2);
+  assert_int_equal (ask (HONEST, port, 2, seal_of (SELF)), DR_OK);
+  assert_int_equal (node.sent[HONEST][FRAME_SPARE], 1);
+  assert_int_equal (ask (HONEST, port, 2, seal_of (SELF)), DR_PEER_FAULT);
+  struct frame gone = { FRAME_ONCE_GONE, node.last[HONEST][FRAME_SPARE].id };
+  assert_int_equal (give_frame (HONEST, gone), DR_OK);
+  assert_int_equal (node.sent[HONEST][FRAME_SPARE], 2);
+  assert_true (node.last[HONEST][FRAME_SPARE].flag);
+  end ();
+}
+
+static void
+the_spares_of_a_lost_node_are_destroyed (void **state)
+{
+  begin ((struct rights_budget){ 0 });
+  receive_port (HONEST, PORT, 3);
+  unsigned dropped = node.dropped;
+  meet (HONEST);
+  assert_int_equal (node.dropped - dropped, 3 + 1); /* and the engine's own send right */
+  end ();
+}
+
+/* --- On the former home node ---------------------------------------------------------------- */
+
+/* A task sends a port with one send-once right to the honest peer.  The proxy loses its senders,
+   and asks for a spare.  Returns the proxy.  */
+static uint32_t
+leave_remnant (void)
+{
+  struct desc dest = port_of (HONEST, PORT, WIRE_SEND);
+  assert_int_equal (give_message (HONEST, &dest, 0, 0), DR_OK);
+  send_receive_right_to (node.reply_proxy, MOVING_NAME,
+                         (struct wire_receive){ .senders = true, .send_onces = 1 });
+  struct port *port = port_by_name (node.rights, MOVING_NAME);
+  struct rights_key peer = key_of (HONEST);
+  struct frame accept = { FRAME_ACCEPT, NEW_HANDLE, .identity = port->identity };
+  uint64_t seal = port_identity_for (node.rights, port, &peer).seal;
+  assert_int_equal (give_frame (HONEST, (struct frame){ FRAME_RELEASE, port->handle, 1 }), DR_OK);
+  assert_int_equal (give_frame (HONEST, accept), DR_OK);
+  rights_no_senders (node.rights, node.now_us, node.adopted_proxy, 0);
+  act ();
+  assert_int_equal (node.last[HONEST][FRAME_SPARES_WANTED].count, 1);
+  assert_int_equal (node.last[HONEST][FRAME_SPARES_WANTED].seal, seal);
+  assert_int_equal (node.sent[HONEST][FRAME_RELEASE], 0);
+  return node.adopted_proxy;
+}
+
+static void
+a_message_waits_for_its_spare (void **state)
+{
+  struct wire_message m = { .used = WIRE_SEND_ONCE };
+  struct frame spare = { FRAME_SPARE, NEW_HANDLE, .id = SPARE_HANDLE, .flag = true };
+  begin ((struct rights_budget){ 0 });
+  uint32_t remnant = leave_remnant ();
+  assert_int_equal (rights_message (node.rights, node.now_us, remnant, &m), DR_OK);
+  act ();
+  assert_int_equal (node.sent[HONEST][FRAME_MESSAGE], 1);
+  assert_int_equal (give_frame (HONEST, spare), DR_OK);
+  assert_int_equal (node.sent[HONEST][FRAME_MESSAGE], 2);
+  assert_int_equal (node.last[HONEST][FRAME_RELEASE].handle, NEW_HANDLE);
+  assert_null (port_by_proxy (node.rights, remnant));
+  end ();
+}
+
+/* The old send-once right must become a dead name, whichever way its spare fails to come.  */
+static void
+a_remnant_ends_without_spares (void **state)
+{
+  const struct frame answers[]
+      = { { FRAME_SPARE, NEW_HANDLE, .flag = true }, { FRAME_DEAD, NEW_HANDLE }, { 0 } };
+  for (size_t i = 0; i < sizeof answers / sizeof *answers; i++)
+    {
+      begin ((struct rights_budget){ 0 });
+      uint32_t remnant = leave_remnant ();
+      assert_non_null (port_by_proxy (node.rights, remnant));
+      if (answers[i].type)
+        assert_int_equal (give_frame (HONEST, answers[i]), DR_OK);
+      else
+        meet (HONEST);
+      assert_null (port_by_proxy (node.rights, remnant));
+      end ();
+    }
+}
+
+static void
+a_spare_of_another_peer_is_given_back (void **state)
+{
+  struct frame spare = { FRAME_SPARE, NEW_HANDLE, .id = SPARE_HANDLE, .flag = true };
+  begin ((struct rights_budget){ 0 });
+  uint32_t remnant = leave_remnant ();
+  assert_int_equal (give_frame (HOSTILE, spare), DR_OK);
+  assert_int_equal (node.last[HOSTILE][FRAME_ONCE_GONE].handle, SPARE_HANDLE);
+  assert_non_null (port_by_proxy (node.rights, remnant));
+  end ();
+}
+
+int
+main (void)
+{
+  const struct CMUnitTest tests[] = {
+    cmocka_unit_test (a_mere_holder_gets_no_spare),
+    cmocka_unit_test (spares_count_for_their_giver_across_sessions),
+    cmocka_unit_test (spares_wait_for_room_at_their_holder),
+    cmocka_unit_test (the_spares_of_a_lost_node_are_destroyed),
+    cmocka_unit_test (a_message_waits_for_its_spare),
+    cmocka_unit_test (a_remnant_ends_without_spares),
+    cmocka_unit_test (a_spare_of_another_peer_is_given_back),
+  };
+  return cmocka_run_group_tests_name ("rights: spares", tests, NULL, NULL);
+}
