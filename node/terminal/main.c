@@ -40,13 +40,11 @@ notified (mach_msg_header_t *request)
   if (MACH_MSGH_BITS_LOCAL (request->msgh_bits) != MACH_MSG_TYPE_PORT_SEND_ONCE)
     return false;
   struct open *open = open_find (request->msgh_local_port);
-  struct session *session = session_of (request->msgh_local_port);
   if (request->msgh_id == MACH_NOTIFY_DEAD_NAME)
-    { /* it carries a reference to the dead name */
-      mach_port_deallocate (mach_task_self (),
-                            ((mach_dead_name_notification_t *)request)->not_port);
-      if (session)
-        session_check (session);
+    {
+      mach_port_t leader = ((mach_dead_name_notification_t *)request)->not_port;
+      sessions_leader_died (leader);
+      mach_port_deallocate (mach_task_self (), leader); /* the notice carries a reference */
     }
   else if (open && request->msgh_id == MACH_NOTIFY_NO_SENDERS
            && mach_port_has_no_senders (open->port))

@@ -168,8 +168,8 @@ void session_signal (void *terminal, int hurd_signal);
 /* Ends the session of TERMINAL, if there is one.  Its foreground group gets SIGHUP.  If HANGS_UP,
    its leader gets that, too, and both get SIGCONT.  */
 void session_end (struct terminal *terminal, bool hangs_up);
-/* Ends SESSION if its leader has ended.  */
-void session_check (struct session *session);
+/* Ends the sessions of LEADER, a dead name.  */
+void sessions_leader_died (mach_port_t leader);
 /* Frees SESSION when its last signal is sent.  */
 void session_free (struct session *session);
 

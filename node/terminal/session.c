@@ -21,11 +21,23 @@ leader_has_ended (const struct session *session)
   return port_is_dead (session->leader);
 }
 
-void
+/* Ends SESSION if its leader has ended.  */
+static void
 session_check (struct session *session)
 {
   if (session->terminal && leader_has_ended (session))
     session_end (session->terminal, false);
+}
+
+void
+sessions_leader_died (mach_port_t leader)
+{
+  for (struct session *session = sessions, *next; session; session = next)
+    {
+      next = session->next;
+      if (session->leader == leader)
+        session_end (session->terminal, false);
+    }
 }
 
 static void
@@ -35,7 +47,8 @@ free_ctty (mach_port_t ctty)
   mach_port_mod_refs (mach_task_self (), ctty, MACH_PORT_RIGHT_RECEIVE, -1);
 }
 
-/* Makes the session's port, with a send right for signals.  It is told when LEADER dies.  */
+/* Makes the session's port, with a send right for signals.  The notice of LEADER's death goes to
+   the control port, because it carries a reference that must not be lost with a session.  */
 static kern_return_t
 make_ctty (mach_port_t leader, mach_port_t *ctty)
 {
@@ -44,7 +57,7 @@ make_ctty (mach_port_t leader, mach_port_t *ctty)
   if (error)
     return error;
   mach_port_insert_right (task, *ctty, *ctty, MACH_MSG_TYPE_MAKE_SEND);
-  error = mach_port_request_notification (task, leader, MACH_NOTIFY_DEAD_NAME, 0, *ctty,
+  error = mach_port_request_notification (task, leader, MACH_NOTIFY_DEAD_NAME, 0, server.control,
                                           MACH_MSG_TYPE_MAKE_SEND_ONCE, &old);
   if (error)
     free_ctty (*ctty);

@@ -178,22 +178,48 @@ open_below (mach_port_t folder, const char *entry, int flags)
   return dir_lookup (folder, strcpy (path, entry), flags, 0, &retry, rest, &port) ? 0 : port;
 }
 
-/* Claims a new terminal in the name of PID, hangs it up, and waits for its last signal.  */
-static void
-hang_up_as (pid_t pid)
+/* Claims a new terminal for LEADER, in the name of PID.  Returns its master side.  NOTICES hears of
+   the session's end.  */
+static mach_port_t
+claim_as (mach_port_t leader, pid_t pid, mach_port_t notices)
 {
-  mach_port_t folder = folder_of (USER), ctty = MACH_PORT_NULL, notices = mach_reply_port (), old;
+  mach_port_t folder = folder_of (USER), ctty = MACH_PORT_NULL, old;
   mach_port_t own = open_below (folder, "ptmx", HURD_O_READ | HURD_O_WRITE);
-  struct message notice;
   string_t path = "/";
 
   term_get_peername (own, path);
-  terminal_claim (open_below (folder, strrchr (path, '/') + 1, HURD_O_READ), silent_port (),
+  terminal_claim (open_below (folder, strrchr (path, '/') + 1, HURD_O_READ), leader,
                   MACH_MSG_TYPE_COPY_SEND, pid, &ctty);
   mach_port_request_notification (mach_task_self (), ctty, MACH_NOTIFY_DEAD_NAME, 1, notices,
                                   MACH_MSG_TYPE_MAKE_SEND_ONCE, &old);
-  mach_port_deallocate (mach_task_self (), own);
-  check (receive (notices, &notice, SILENT_LIMIT_MS), "session-of-a-false-leader-ends", "%s", path);
+  return own;
+}
+
+/* Claims a new terminal, hangs it up, and waits for its last signal.  */
+static void
+hang_up_as (mach_port_t leader, pid_t pid, const char *label)
+{
+  mach_port_t notices = mach_reply_port ();
+  struct message notice;
+
+  mach_port_deallocate (mach_task_self (), claim_as (leader, pid, notices));
+  check (receive (notices, &notice, SILENT_LIMIT_MS), label, "it stays");
+}
+
+/* The notice of a leader's death must not be lost with a session.  It carries a reference, so the
+   server would keep the dead name for ever.  */
+static void
+test_notice_of_leader (void)
+{
+  mach_port_t leader = silent_port (), notices = mach_reply_port ();
+  mach_port_t first = claim_as (leader, getpid (), notices);
+  struct message notice;
+
+  hang_up_as (leader, getpid (), "second-session-of-a-leader-ends");
+  mach_port_destroy (mach_task_self (), leader);
+  check (receive (notices, &notice, SILENT_LIMIT_MS), "... and the first ends with the leader",
+         "it stays");
+  mach_port_deallocate (mach_task_self (), first);
 }
 
 /* A process would refuse such signals, but the process server vouches for those that find its port
@@ -214,7 +240,7 @@ test_other_session (void)
   read (ready[0], &(char){ 0 }, 1);
   proc_pid2proc (getproc (), other, &process);
   proc_setmsgport (process, messages, &old);
-  hang_up_as (other);
+  hang_up_as (silent_port (), other, "session-of-a-false-leader-ends");
   check (!receive (messages, &message, 0), "false-leader-sends-no-signal", "it does");
   while (receive (messages, &message, 0))
     continue;
@@ -269,6 +295,7 @@ main (void)
   test_opens ();
   test_waiting_signals ();
   test_other_session ();
+  test_notice_of_leader ();
   test_terminals_of_users ();
   return check_result ("posix-sessions");
 }
