@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* settrans: puts a translator on a node, or removes it.  */
+#include <signal.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/wait.h>
 #include <unistd.h>
 #include <hurd.h>
 #include <hurd/fs.h>
@@ -178,8 +180,11 @@ start_and_set (void)
   /* The next access starts a passive translator again, so its mount stays.  */
   bool stays = below.st_mode & HURD_S_IPTRANS && !wish.passive && !starts;
   int result = set (node, starts ? start.control : MACH_PORT_NULL);
-  if (result && starts)
-    fsys_goaway (start.control, FSYS_GOAWAY_FORCE);
+  if (result && starts && fsys_goaway (start.control, FSYS_GOAWAY_FORCE))
+    {
+      kill (start.pid, SIGKILL); /* some translators always refuse */
+      waitpid (start.pid, NULL, 0);
+    }
   if (!result && !stays)
     mount_table_set (wish.node, mounts ? wish.program : NULL, starts && mounts);
   return result;
