@@ -75,6 +75,7 @@ struct scene
   mk_name names[NAMES_MAX];    /* ours before the message */
   uint32_t refs[NAMES_MAX];
   size_t names_count;
+  unsigned returning; /* receive rights in the message that have a port-destroyed request */
 };
 
 /* The message as the kernel describes it; the caller owns it unless it is taken.  */
@@ -167,6 +168,7 @@ receive_right (struct scene *s, uint8_t making)
   if (making & WITH_NO_SENDERS)
     mk_request_notification (s->peer, name, MK_NOTIFY_NO_SENDERS, 1, s->peer_port[0],
                              MK_MAKE_SEND_ONCE, &previous);
+  s->returning += (making & WITH_DESTROYED) != 0;
   if (making & WITH_DESTROYED)
     mk_request_notification (s->peer, name, MK_NOTIFY_PORT_DESTROYED, 0, s->peer_port[1],
                              MK_MAKE_SEND_ONCE, &previous);
@@ -380,6 +382,19 @@ arrive (struct scene *s, struct taken *taken)
     }
 }
 
+/* Destroys TAKEN.  Each port-destroyed request in it must bring its port back to the peer.  */
+static void
+destroy_taken (struct scene *s, struct taken *taken)
+{
+  struct mk_message notice;
+  unsigned returned = 0;
+
+  take_destroy (taken);
+  while (s->peer != NULL && mk_receive (s->peer, s->peer_port[1], &notice) == MK_SUCCESS)
+    returned += notice.id == MK_NOTIFY_PORT_DESTROYED;
+  dr_assert (s->peer == NULL || returned == s->returning);
+}
+
 static void
 serve (struct scene *s, mach_msg_header_t *header, const uint8_t *data, struct came *came)
 {
@@ -394,7 +409,7 @@ serve (struct scene *s, mach_msg_header_t *header, const uint8_t *data, struct c
   if (status != DR_OK)
     destroy_came (came);
   else if (data[0] & REFUSED)
-    take_destroy (&taken);
+    destroy_taken (s, &taken);
   else
     use_taken (&taken, came);
 }

@@ -263,30 +263,40 @@ take_done (struct taken *taken)
   free_arrays (taken);
 }
 
+/* Undoes take_back_request.  A moved port's make-send count is 0, so no-senders does not come at
+   once.  */
 static void
-destroy_right (const struct wire_right *right)
+request_again (mach_port_t port, mach_msg_id_t kind, const struct wire_right *request)
 {
-  if (right->reference != WIRE_LOCAL && right->reference != WIRE_ITSELF)
+  mach_port_t previous = MACH_PORT_NULL;
+
+  if (request->name != MACH_PORT_NULL)
+    mach_port_request_notification (mach_task_self (), port, kind, kind == MACH_NOTIFY_NO_SENDERS,
+                                    request->name, MACH_MSG_TYPE_MOVE_SEND_ONCE, &previous);
+}
+
+/* A receive right gets its requests back first, because one of them can save the port.  */
+static void
+destroy_right (const struct wire_message *message, const struct wire_right *right)
+{
+  if (right->reference != WIRE_LOCAL)
     return;
-  if (right->disposition == WIRE_RECEIVE)
-    mach_port_mod_refs (mach_task_self (), right->name, MACH_PORT_RIGHT_RECEIVE, -1);
-  else
-    mach_port_deallocate (mach_task_self (), right->name);
+  if (right->disposition != WIRE_RECEIVE)
+    {
+      mach_port_deallocate (mach_task_self (), right->name);
+      return;
+    }
+  const struct wire_receive *state = &message->receives[right->receive];
+  request_again (right->name, MACH_NOTIFY_NO_SENDERS, &state->no_senders);
+  request_again (right->name, MACH_NOTIFY_PORT_DESTROYED, &state->port_destroyed);
+  mach_port_mod_refs (mach_task_self (), right->name, MACH_PORT_RIGHT_RECEIVE, -1);
 }
 
 void
 take_destroy (struct taken *taken)
 {
-  const struct wire_message *message = &taken->message;
-
-  destroy_right (&message->reply);
-  for (uint32_t i = 0; i < message->rights_count; i++)
-    destroy_right (&message->rights[i]);
-  for (uint32_t i = 0; i < message->receives_count; i++)
-    {
-      destroy_right (&message->receives[i].no_senders);
-      destroy_right (&message->receives[i].port_destroyed);
-    }
+  for (uint32_t slot = 0; slot <= taken->message.rights_count; slot++)
+    destroy_right (&taken->message, slot_of (taken, slot));
   drop_buffers (taken);
   take_done (taken);
 }

@@ -275,7 +275,7 @@ enum dr_status rights_frame (struct rights *rights, uint64_t now, uint64_t sessi
 
    DR_INVALID: wire_check rejects the message, or it is longer than message_bytes_max.
    DR_SESSION_OVER: the proxy does not exist any more.  In both cases the driver destroys the
-   message and its rights, as the kernel would.  DR_NO_MEMORY: repeat the call later.  Look up
+   message and its rights, as the kernel would; a receive right gets its requests back first.  DR_NO_MEMORY: repeat the call later.  Look up
    the PROXY rights again first, because a DELIVER may have handed their proxies over.  */
 enum dr_status rights_message (struct rights *rights, uint64_t now, uint32_t proxy,
                                const struct wire_message *message);

@@ -58,15 +58,30 @@ refer (struct node *node, struct mk_message_right from, struct translated *t, st
     }
 }
 
-void
-node_drop_right (struct node *node, struct wire_right right)
+/* Undoes take_request.  */
+static void
+request_again (struct node *node, mk_name name, int32_t id, struct wire_right request)
 {
-  if (right.reference != WIRE_LOCAL && right.reference != WIRE_ITSELF)
+  mk_name previous;
+  if (request.name != MK_NULL)
+    mk_request_notification (node->task, name, id, id == MK_NOTIFY_NO_SENDERS, request.name,
+                             MK_MOVE_SEND_ONCE, &previous);
+}
+
+static void
+destroy_right (struct node *node, const struct translated *t, struct wire_right right)
+{
+  if (right.reference != WIRE_LOCAL)
     return;
-  if (right.disposition == WIRE_RECEIVE)
-    mk_mod_refs (node->task, right.name, MK_RECEIVE, -1);
-  else
-    mk_deallocate (node->task, right.name);
+  if (right.disposition != WIRE_RECEIVE)
+    {
+      mk_deallocate (node->task, right.name);
+      return;
+    }
+  request_again (node, right.name, MK_NOTIFY_NO_SENDERS, t->receives[right.receive].no_senders);
+  request_again (node, right.name, MK_NOTIFY_PORT_DESTROYED,
+                 t->receives[right.receive].port_destroyed);
+  mk_mod_refs (node->task, right.name, MK_RECEIVE, -1);
 }
 
 /* Drops what the driver still owns of T.  TAKEN: the engine took the message with its rights.  */
@@ -80,14 +95,8 @@ node_settle (struct node *node, struct translated *t, bool taken)
       if (right->reference == WIRE_PROXY)
         mk_deallocate (node->task, right->name);
       else if (!taken)
-        node_drop_right (node, *right);
+        destroy_right (node, t, *right);
     }
-  if (!taken)
-    for (uint32_t i = 0; i < t->wire.receives_count; i++)
-      {
-        node_drop_right (node, t->receives[i].no_senders);
-        node_drop_right (node, t->receives[i].port_destroyed);
-      }
 }
 
 /* Gives T to the engine.  Returns false if the engine has no room; then the caller keeps T.  */
