@@ -108,20 +108,18 @@ close_proxy (struct bridge *bridge, struct proxy *proxy)
   proxy->closed = true;
 }
 
-/* Each spare can put a notification into the port, so it counts like a message that waits.  */
+/* A spare right can leave a notification in its port.  So it counts like an unread message.  */
 static void
 make_spare (struct bridge *bridge, const struct rights_action *action)
 {
-  struct proxy *proxy = proxies_by_number (&bridge->proxies, action->proxy);
+  const struct proxy *proxy = proxies_by_number (&bridge->proxies, action->proxy);
   mach_port_t name = MACH_PORT_NULL;
   mach_msg_type_name_t type;
 
-  if (proxy != NULL
-      && mach_port_extract_right (mach_task_self (), proxy->port, MACH_MSG_TYPE_MAKE_SEND_ONCE,
-                                  &name, &type)
-             == KERN_SUCCESS)
-    proxy->refill_bytes += vm_page_size;
-  rights_spare_made (bridge->rights, action->cookie, name);
+  if (proxy != NULL && bridge_admits_spare (bridge, action))
+    mach_port_extract_right (mach_task_self (), proxy->port, MACH_MSG_TYPE_MAKE_SEND_ONCE, &name,
+                             &type);
+  rights_spare_made (bridge->rights, action->proxy, action->cookie, name);
 }
 
 void

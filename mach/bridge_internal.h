@@ -100,6 +100,8 @@ void bridge_note_refill (struct bridge *bridge, const struct rights_action *acti
    QUEUES: the message goes straight to its port.  False: the message must be refused.  */
 bool bridge_admits (struct bridge *bridge, const struct rights_action *action,
                     struct bridge_peer *peer, uint64_t caused_bytes, bool queues);
+/* The same for the spare right that ACTION asks for.  */
+bool bridge_admits_spare (struct bridge *bridge, const struct rights_action *action);
 
 /* Try the messages again whose queue was full, if it is time, and return when that is.  */
 void bridge_room_tick (struct bridge *bridge);

@@ -206,6 +206,17 @@ answer_refusal (struct bridge *bridge, const struct rights_action *action,
   return refused ? MIG_BAD_ARGUMENTS : 0;
 }
 
+/* A peer's message goes by a spare right (core/rights/spares.h).  No task has given that right to
+   the peer, so its line must allow the message.  */
+static int
+spare_refusal (struct bridge *bridge, const struct rights_action *action, const struct given *given)
+{
+  bool refused = !is_forwarded_notification (action)
+                 && bridge->driver.refusal (bridge->driver.ctx, &action->key, given->message) != 0;
+
+  return refused ? MIG_BAD_ARGUMENTS : answer_refusal (bridge, action, given);
+}
+
 /* Returns the port of ACTION if its receive right is just arriving, or MACH_PORT_NULL.  */
 static mach_port_t
 arriving_port (const struct bridge *bridge, const struct rights_action *action)
@@ -229,7 +240,8 @@ bridge_judge (struct bridge *bridge, const struct rights_action *action, const s
       && pager_request_is_forged (action->message, arriving_port (bridge, action)))
     return (struct treatment){ .refusal = MIG_BAD_ARGUMENTS };
   if (action->source != 0 && action->to.disposition == WIRE_SEND_ONCE)
-    treatment.refusal = answer_refusal (bridge, action, given);
+    treatment.refusal = action->always ? spare_refusal (bridge, action, given)
+                                       : answer_refusal (bridge, action, given);
   if (action->to.disposition != WIRE_SEND || action->to.reference == WIRE_DEAD)
     return treatment;
   if (action->source != 0 && !is_forwarded_notification (action))

@@ -2,6 +2,7 @@
 /* Keeps a peer from filling the machine's memory with messages that nobody receives (unread.h).  */
 #include "mach/bridge_internal.h"
 
+#include "mach/bridge_judge.h"
 #include "mach/kernel_object.h"
 #include "mach/memory_ids.h"
 
@@ -163,4 +164,12 @@ bridge_admits (struct bridge *bridge, const struct rights_action *action, struct
   if (bytes > 0)
     count (bridge, action, &peer->unread, bytes, queues && !action->always);
   return true;
+}
+
+bool
+bridge_admits_spare (struct bridge *bridge, const struct rights_action *action)
+{
+  struct bridge_peer *peer = bridge_sender_of (bridge, action);
+
+  return peer == NULL || bridge_admits (bridge, action, peer, vm_page_size, false);
 }

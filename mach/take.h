@@ -28,7 +28,8 @@ void take_look_up_proxies (struct taken *taken, const struct proxies *proxies);
 /* Frees what the engine has not taken over, after it accepted the message.  */
 void take_done (struct taken *taken);
 
-/* Destroys the message with all its rights as the kernel would, after the engine refused it for good.  */
+/* Destroys the message and its rights as the kernel would, after the engine refused it for
+   good.  */
 void take_destroy (struct taken *taken);
 
 #endif

@@ -25,8 +25,8 @@
      third nodes' ports that it is passing on  128 Ki                  session closed
      ports that we hold from one third node    24 Ki                   it becomes the relay
        because it passed them on
-     spare rights for the ports that it has    16 Ki                   their send-once rights can
-       sent here                                                       die
+     spare rights for the ports that it has    4096                    no-senders comes later
+       sent here
      its grants of our ports                   128 Ki                  it becomes the relay
      its claims that wait for a grant          128 Ki, and a part of   the claim fails
                                                that for each granter

@@ -123,7 +123,8 @@ put_port (struct digest *d, const struct port *port)
                      | (uint64_t)port->work.bits << 32);
   put_number (d, port->onces | (uint64_t)port->making << 32);
   put_number (d, port->unmade | (uint64_t)port->onces_elsewhere << 32);
-  put_number (d, port->onces_arriving);
+  put_number (d, port->onces_arriving | (uint64_t)port->spares_due << 32);
+  put_identity (d, port->parent);
   put_identity (d, port->spare);
   put_number (d, port->token);
   put_number (d, port->refill);

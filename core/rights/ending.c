@@ -94,8 +94,9 @@ port_end (struct rights *r, struct port *port)
     }
   reservation_end (r, port);
   port_drop_spares (r, port);
-  if (port->spare_of)
-    port_touch (r, port->spare_of);
+  port_drop_parent (r, port);
+  if (port->keeper)
+    port_touch (r, port->keeper);
   bury_lines (r, port);
   end_markers (r, port);
   queue_end_refilled (r, port);

@@ -311,9 +311,9 @@ rights_proxy_closed (struct rights *r, uint64_t now, uint32_t proxy, uint32_t na
 }
 
 void
-rights_spare_made (struct rights *r, uint64_t cookie, uint32_t name)
+rights_spare_made (struct rights *r, uint32_t proxy, uint64_t cookie, uint32_t name)
 {
-  spares_made (r, cookie, name);
+  spares_made (r, port_by_proxy (r, proxy), cookie, name);
   engine_clean_up (r);
 }
 

@@ -205,7 +205,7 @@ fields_of (uint8_t type)
     case FRAME_SPARES_WANTED:
       return KNOWN | HAS_HANDLE | HAS_COUNT | HAS_SEAL;
     case FRAME_SPARE:
-      return KNOWN | HAS_HANDLE | HAS_ID | HAS_FLAG;
+      return KNOWN | HAS_HANDLE | HAS_ID;
     case FRAME_CREDIT:
       return KNOWN | HAS_CREDITS;
     case FRAME_DEAD:

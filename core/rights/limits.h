@@ -20,7 +20,7 @@
 /* Ports of one third node that we hold by its word.  They also count among those that their home
    node names to us, so one peer may use only a part of that limit.  */
 #define DEFAULT_PORTS_PASSED (DEFAULT_PORTS_HELD / 4)
-#define DEFAULT_SPARES 16384 /* spare send-once rights for the ports that it has sent here */
+#define DEFAULT_SPARES 4096 /* spare send-once rights for the ports that it has sent here */
 #define DEFAULT_WAITING_MESSAGES 65536 /* its messages that wait here, */
 #define DEFAULT_WAITING_BYTES \
   (UINT64_C (256) << 20) /* and their length; netmsg sets BUDGET_WAITING_SHARES instead */

@@ -177,7 +177,7 @@ void
 port_add_spare (struct port *port, struct port *spare)
 {
   spare->spare = port->spare;
-  spare->spare_of = port;
+  spare->keeper = port;
   spare->refs++;
   port->spare = spare;
 }
@@ -188,7 +188,7 @@ pop_spare (struct rights *r, struct port *port)
   struct port *spare = port->spare;
 
   port->spare = spare->spare;
-  spare->spare = spare->spare_of = NULL;
+  spare->spare = spare->keeper = NULL;
   spare->refs--;
   port_touch (r, spare);
   if (port->quota)
@@ -215,6 +215,25 @@ port_take_spare (struct rights *r, struct port *port)
 }
 
 void
+port_keep_parent (struct port *remnant, struct port *parent)
+{
+  remnant->parent = parent;
+  parent->keeper = remnant;
+  parent->refs++;
+}
+
+void
+port_drop_parent (struct rights *r, struct port *remnant)
+{
+  if (!remnant->parent)
+    return;
+  remnant->parent->keeper = NULL;
+  remnant->parent->refs--;
+  port_touch (r, remnant->parent);
+  remnant->parent = NULL;
+}
+
+void
 port_block (struct rights *r, struct port *port)
 {
   list_remove (&port->blocked);
@@ -228,7 +247,7 @@ port_wake_blocked (struct rights *r)
     {
       struct port *port = CONTAINER (r->blocked.next, struct port, blocked);
       list_remove (&port->blocked);
-      work_add (r, &port->work, PORT_TRANSMIT | PORT_TELL | PORT_SPARES);
+      work_add (r, &port->work, PORT_TRANSMIT | PORT_TELL);
     }
 }
 

@@ -55,9 +55,11 @@ struct port
   uint32_t unmade;          /* further ones that we destroy; the kernel notifies the port of each */
   uint32_t onces_elsewhere; /* on other nodes, and without a spare here */
   uint32_t onces_arriving;  /* on all nodes, as the giver of the receive right has counted them */
+  uint32_t spares_due;      /* remnant: spares that it has asked for, and has not got */
   struct port *spare;       /* the port's first spare, or the next one after this spare */
-  struct port *spare_of;    /* the port that keeps this spare; NULL: none */
-  struct quota *quota;      /* in which the spares of a home node count; else NULL */
+  struct port *parent; /* remnant: the record from which it has split; NULL: not needed any more */
+  struct port *keeper; /* has this record as a spare or as its parent; NULL: none */
+  struct quota *quota; /* in which the spares of a home node count; else NULL */
 
   uint64_t asker;                  /* the session of rights_answers_go_to, or 0 */
   struct reservation *reservation; /* send-once proxy: the room for the answer; may be NULL */
@@ -86,7 +88,7 @@ struct port
   bool closing;               /* the driver is closing the proxy */
   uint32_t refill;            /* earlier messages that are yet to go into the port */
   uint64_t carrier;           /* handle of the port at which the arriving receive right waits */
-  struct message *brought_by; /* until the proxy closes: has that right; NULL: it was destroyed */
+  struct message *brought_by; /* until the hand-over: has that right; NULL: it was destroyed */
   struct list refilled;       /* see queue_keep_refilled */
 };
 enum {
@@ -138,15 +140,18 @@ bool port_quiet (const struct port *port);
 /* Notes that a message with ID travels to PORT, from this node or from a peer.  */
 void port_note_message (const struct rights *r, struct port *port, int32_t id);
 
-/* Lets PORT keep SPARE.  */
+/* Adds SPARE to the spares of PORT, with a reference.  */
 void port_add_spare (struct port *port, struct port *spare);
 /* Return the first live spare of PORT, or NULL.  port_take_spare also takes it from PORT.  */
 struct port *port_first_spare (struct rights *r, struct port *port);
 struct port *port_take_spare (struct rights *r, struct port *port);
+/* Give REMNANT a reference to PARENT, and take it away if there is one.  */
+void port_keep_parent (struct port *remnant, struct port *parent);
+void port_drop_parent (struct rights *r, struct port *remnant);
 
 /* Puts the port into `blocked`.  */
 void port_block (struct rights *r, struct port *port);
-/* Lets the ports in `blocked` try again to send, to give spares, and to tell their holders where they have moved.
+/* Lets the ports in `blocked` try again to send, and to tell their holders where they have moved.
    The first message of each names a port that had no route, was not ready, or was one port too many
    for the peer.  */
 void port_wake_blocked (struct rights *r);

@@ -231,6 +231,8 @@ static bool
 was_home (const struct session *s, const struct port *port)
 {
   const struct export *e = port->homed ? export_find (port, s) : NULL;
+  if (port->is_spare) /* no other node gets one */
+    return true;
   return e && (e->gave_port || key_equal (&port->identity.origin, &s->key));
 }
 

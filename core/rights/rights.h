@@ -71,7 +71,7 @@
 
 #define RIGHTS_BASE_BYTES 4096u
 #define RIGHTS_SESSION_BYTES 512u
-#define RIGHTS_PORT_BYTES 616u
+#define RIGHTS_PORT_BYTES 624u
 #define RIGHTS_HOLDER_BYTES 160u
 #define RIGHTS_PENDING_BYTES 288u
 #define RIGHTS_MESSAGE_BYTES 1024u
@@ -119,7 +119,7 @@ struct rights_budget
      such ports.  The peer must be the relay for further ones.  */
   uint32_t ports_passed_max;
   /* Spare send-once rights (spares.h) for the ports whose receive rights the peer has sent here.
-     Further send-once rights die when their node has no send right to the port any more.  */
+     Further send-once rights count as senders.  */
   uint32_t spares_max;
   /* Messages and markers of the peer that wait here.  Up to ports_held_max further markers may
      wait, at most two for each port.  */
@@ -166,7 +166,7 @@ struct rights_config
 };
 /* Sets every field but key, secret and the functions.  The defaults are 16 messages, 1 MiB, 20 ms,
    5 s and 1 GiB.  The budget of each peer is 128 Ki ports that it names, 96 Ki that it holds, 24 Ki
-   that it passes on, 16 Ki spares, 65536 messages, 256 MiB of them, and 64 MiB reserved.  */
+   that it passes on, 4096 spares, 65536 messages, 256 MiB of them, and 64 MiB reserved.  */
 void rights_config_default (struct rights_config *config);
 
 /* Creates the engine of one node, and stores it in *RIGHTS.  The caller frees it with
@@ -275,8 +275,9 @@ enum dr_status rights_frame (struct rights *rights, uint64_t now, uint64_t sessi
 
    DR_INVALID: wire_check rejects the message, or it is longer than message_bytes_max.
    DR_SESSION_OVER: the proxy does not exist any more.  In both cases the driver destroys the
-   message and its rights, as the kernel would; a receive right gets its requests back first.  DR_NO_MEMORY: repeat the call later.  Look up
-   the PROXY rights again first, because a DELIVER may have handed their proxies over.  */
+   message and its rights, as the kernel would.  A receive right gets its requests back first.
+   DR_NO_MEMORY: repeat the call later.  Look up the PROXY rights again first, because a DELIVER may
+   have handed their proxies over.  */
 enum dr_status rights_message (struct rights *rights, uint64_t now, uint32_t proxy,
                                const struct wire_message *message);
 
@@ -314,8 +315,8 @@ void rights_marked (struct rights *rights, uint64_t now, uint32_t proxy, uint64_
 void rights_proxy_closed (struct rights *rights, uint64_t now, uint32_t proxy, uint32_t name);
 
 /* Answers PROXY_SPARE, before any other call.  NAME is the new send-once right, which the engine
-   owns from now on, or 0 if the driver could not make one.  */
-void rights_spare_made (struct rights *rights, uint64_t cookie, uint32_t name);
+   owns from now on, or 0 if the driver could not or would not make one.  */
+void rights_spare_made (struct rights *rights, uint32_t proxy, uint64_t cookie, uint32_t name);
 
 /* Reports a dead-name notification for NAME.  The notification carries a user reference of its own:
    the driver gives it back after this call.  */
@@ -426,7 +427,7 @@ enum rights_action_kind {
      right.  */
   RIGHTS_PROXY_CLOSE,
   /* Make a send-once right from the proxy, and call rights_spare_made with `cookie`.  The proxy is
-     adopted or closed.  */
+     adopted or closed.  If `source` is not 0, the peer `key` of that session has asked for it.  */
   RIGHTS_PROXY_SPARE,
   /* Destroy the receive right.  The kernel gives its holders dead names, and notifies the senders
      of queued messages.  Ignore an unknown number.  */

@@ -5,6 +5,8 @@
 #include "core/rights/ending.h"
 #include "core/rights/exports.h"
 #include "core/rights/imports.h"
+#include "core/rights/queue.h"
+#include "core/rights/transit.h"
 
 /* Has the driver make the right of SPARE from the proxy of PORT.  */
 static enum emitted
@@ -17,18 +19,22 @@ make_right (const struct port *port, const struct port *spare, struct rights_act
 }
 
 void
-spares_made (struct rights *r, uint64_t cookie, uint32_t name)
+spares_made (struct rights *r, struct port *port, uint64_t cookie, uint32_t name)
 {
   struct port *spare = port_by_handle (r, cookie);
 
-  dr_assert (spare && spare->is_spare && !spare->name);
-  if (name == WIRE_NAME_NULL)
+  dr_assert (port && spare && spare->is_spare && !spare->name);
+  if (name != WIRE_NAME_NULL)
     {
-      port_end (r, spare);
+      port_set_name (r, spare, name);
+      spare->urefs = 1;
       return;
     }
-  port_set_name (r, spare, name);
-  spare->urefs = 1;
+  port_end (r, spare);
+  if (!port->arriving)
+    port->onces--; /* undoes stand_in */
+  port->onces_elsewhere = 0;
+  port_touch (r, port);
 }
 
 static struct port *
@@ -42,21 +48,11 @@ spare_new (struct rights *r)
 
 /* --- The home node -------------------------------------------------------------------------- */
 
-/* Returns the node that has sent the arriving receive right.  Without a session, that is we.  */
-static const struct rights_key *
-giver_of (const struct rights *r, const struct port *port)
-{
-  LIST_EACH (e, &port->exports, struct export, in_port)
-    if (e->giving)
-      return &e->session->key;
-  return &r->config.key;
-}
-
-/* Counts one more spare of PORT in its giver's budget.  */
+/* Counts one more spare of PORT in the budget of the node that has sent the receive right.  */
 static enum dr_status
 charge_giver (struct rights *r, struct port *port)
 {
-  const struct rights_key *giver = giver_of (r, port);
+  const struct rights_key *giver = &port->brought_by->from;
   struct quota *q = port->spare ? port->quota : quota_find (r, giver, &r->config.key);
 
   if ((q ? q->count : 0) >= r->config.budget.spares_max)
@@ -86,11 +82,13 @@ stock (struct rights *r, struct port *port, struct rights_action *a)
     }
   port->onces_elsewhere--;
   port_add_spare (port, spare);
+  a->source = port->brought_by->backlog_of;
+  a->key = port->brought_by->from;
   return make_right (port, spare, a);
 }
 
-/* A former home node has no spares.  It makes a right to its proxy instead, which then is one of
-   its own old rights.  Returns whether PORT may do that.  */
+/* A node destroys its spares when the port leaves.  It makes rights to its proxy instead, which
+   then count among its own old rights.  Returns whether PORT may make another one.  */
 static bool
 stands_in (const struct port *port)
 {
@@ -105,21 +103,21 @@ stand_in (struct port *port)
 }
 
 void
-spares_deliver (struct rights *r, struct port *port, struct rights_action *a)
+spares_deliver (struct rights *r, struct port *port, struct rights_action *delivery)
 {
   struct port *spare = port->state == STATE_HOME ? port_take_spare (r, port) : NULL;
 
   if (spare)
     {
-      a->always = true;
-      a->to.disposition = WIRE_SEND_ONCE;
-      a->to.name = spare->name;
+      delivery->always = true;
+      delivery->to.disposition = WIRE_SEND_ONCE;
+      delivery->to.name = spare->name;
       spare->urefs = 0;
       port_end (r, spare);
     }
   else if (stands_in (port))
     {
-      a->always = true;
+      delivery->always = true;
       stand_in (port);
     }
   else if (port->arriving == ARRIVING_REFILL && port->onces_elsewhere)
@@ -131,29 +129,21 @@ static enum emitted
 give (struct rights *r, struct export *e, struct rights_action *a)
 {
   struct port *port = e->port;
-  bool makes = stands_in (port);
-  struct port *spare = makes ? spare_new (r) : port_first_spare (r, port);
-  struct frame f = { .type = FRAME_SPARE,
-                     .handle = port->handle,
-                     .id = spare ? spare->handle : 0,
-                     .flag = !spare || e->spares_wanted == 1 };
+  bool room = e->session->exports_count < r->config.budget.ports_held_max;
+  bool makes = room && stands_in (port);
+  struct port *spare = makes ? spare_new (r) : room ? port_first_spare (r, port) : NULL;
+  struct frame f = { .type = FRAME_SPARE, .handle = port->handle, .id = spare ? spare->handle : 0 };
   struct export *given;
 
-  if (makes && !spare)
-    return NO_MEMORY;
-  enum dr_status st = spare ? export_ensure (r, spare, e->session, &given) : DR_OK;
-  if (st == DR_LIMIT)
-    {
-      port_block (r, port);
-      return NOTHING;
-    }
   if (spare)
     port_touch (r, spare); /* frees the export if there is no note */
-  struct note *note = st ? NULL : note_new (r, e->session->id, 0, &f);
+  if (spare ? export_ensure (r, spare, e->session, &given) != DR_OK : makes)
+    return NO_MEMORY;
+  struct note *note = note_new (r, e->session->id, 0, &f);
   if (!note)
     return NO_MEMORY;
   note_post (r, note);
-  e->spares_wanted = f.flag ? 0 : e->spares_wanted - 1;
+  e->spares_wanted = spare ? e->spares_wanted - 1 : 0;
   work_add (r, &port->work, PORT_SPARES);
   if (!spare)
     return NOTHING;
@@ -197,7 +187,7 @@ take_wanted (struct rights *r, struct session *s, const struct frame *f)
   /* Only a former home node knows our seal.  Any other holder would take the spares of others.  */
   if (f->seal != port->identity.seal)
     {
-      struct frame none = { .type = FRAME_SPARE, .handle = f->handle, .flag = true };
+      struct frame none = { .type = FRAME_SPARE, .handle = f->handle };
       struct note *note = note_new (r, s->id, 0, &none);
       note_post (r, note);
       return note ? DR_OK : DR_NO_MEMORY;
@@ -209,45 +199,76 @@ take_wanted (struct rights *r, struct session *s, const struct frame *f)
 
 /* --- A former home node --------------------------------------------------------------------- */
 
+/* Moves the adopted proxy of PORT to REMNANT, which keeps PORT until it has all its spares.  */
+static void
+split (struct rights *r, struct port *port, struct port *remnant)
+{
+  remnant->is_remnant = remnant->created = remnant->adopted = true;
+  remnant->proxy = port->proxy;
+  remnant->paused = port->paused;
+  remnant->makes = port->makes;
+  remnant->unmade = port->unmade;
+  remnant->onces = remnant->spares_due = port->onces;
+  dr_table_remove (&r->proxies, &port->by_proxy);
+  dr_table_add (&r->proxies, &r->alloc, &remnant->by_proxy, dr_table_mix (remnant->proxy, 0));
+  port_set_name (r, remnant, port->name);
+  port_forget_name (r, port);
+  port->created = port->adopted = false;
+  port->proxy = port->makes = port->unmade = port->onces = 0;
+  port_keep_parent (remnant, port);
+}
+
 enum emitted
 spares_ask (struct rights *r, struct port *port, struct rights_action *a)
 {
   struct import *route = port->route;
+  struct port *remnant = port_make (r, NULL, STATE_PROXY, false);
   struct frame f = { .type = FRAME_SPARES_WANTED,
                      .handle = route->handle,
                      .count = port->onces,
                      .seal = port_identity_for (r, port, &route->session->key).seal };
 
-  if (!emit_frame (r, a, route->session->id, route->handle, &f))
+  if (!remnant || !emit_frame (r, a, route->session->id, route->handle, &f))
     return NO_MEMORY;
-  /* No task has a name for the port, so a later right to it may get a new proxy.  */
-  port->is_remnant = true;
-  dr_table_remove (&r->identities, &port->by_identity);
-  import_await_spares (route, port);
-  LIST_EACH (i, &port->imports, struct import, in_port)
-    {
-      import_detach (r, i);
-      work_add (r, &i->work, IMPORT_GIVE_BACK);
-    }
+  split (r, port, remnant);
+  import_await_spares (route, remnant);
   return EMITTED;
+}
+
+/* Lets M go to TO, as if a task had sent it there.  TO may be at home again.  */
+static void
+pass_on (struct rights *r, struct message *m, struct port *to)
+{
+  port_touch (r, to);
+  if (to->state == STATE_HOME || to->arriving >= ARRIVING_REFILL)
+    {
+      transit_stay (r, to, m);
+      queue_append (r, to, m);
+      return;
+    }
+  list_append (&to->out, &m->node);
+  to->out_count++;
+  to->used = to->once;
+  work_add (r, &to->work, PORT_TRANSMIT);
 }
 
 void
 spares_use (struct rights *r, struct port *remnant)
 {
-  while (port_first_spare (r, remnant) && !list_empty (&remnant->out))
+  bool awaits = remnant->refs > 0;
+
+  if (remnant->parent && (remnant->spares_due == 0 || remnant->parent->state == STATE_DEAD))
+    port_drop_parent (r, remnant);
+  LIST_EACH (m, &remnant->out, struct message, node)
     {
       struct port *spare = port_take_spare (r, remnant);
-      struct list *message = remnant->out.next;
-
-      list_remove (message);
+      if (!spare && (awaits || !remnant->parent))
+        break;
+      list_remove (&m->node);
       remnant->out_count--;
-      list_append (&spare->out, message);
-      spare->out_count++;
-      spare->used = true;
-      work_add (r, &spare->work, PORT_TRANSMIT);
+      pass_on (r, m, spare ? spare : remnant->parent);
     }
-  if (!remnant->spare && remnant->refs == 0)
+  if (!awaits && (remnant->onces == 0 || !(port_first_spare (r, remnant) || remnant->parent)))
     port_end (r, remnant);
 }
 
@@ -268,10 +289,11 @@ take_spare (struct rights *r, struct session *s, const struct frame *f)
     asked = asked->twin;
   if (!asked || !asked->remnant)
     return DR_OK;
-  if (v.port && asked->remnant->state != STATE_DEAD)
-    port_add_spare (asked->remnant, v.port);
-  port_touch (r, asked->remnant);
-  if (f->flag)
+  struct port *remnant = asked->remnant;
+  if (v.port && remnant->state != STATE_DEAD)
+    port_add_spare (remnant, v.port);
+  port_touch (r, remnant);
+  if (f->id == 0 || --remnant->spares_due == 0)
     import_await_no_spares (r, asked);
   return DR_OK;
 }

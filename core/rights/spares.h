@@ -3,14 +3,17 @@
 
    A send-once right that was made before a move leads to the adopted proxy on the former home node.
    That node must be able to reach the port, but a reference to the port counts as a send right.
-   So each new home node makes one *spare* send-once right for each such right, while it has the
-   receive right.  A spare ends in one of four ways:
+   So each new home node makes one *spare* send-once right for each old one, while it has the
+   receive right.  It keeps a spare until the port dies, or one of these things happens:
 
-     - A message by an old right comes, and the home node delivers it by a spare.
-     - The proxy on a former home node loses its last sender.  That node gives its references back,
-       and gets a spare for each of its rights.  The proxy is a *remnant* from then on.
+     - A message by an old right comes, and the home node delivers it by the spare.
+     - The proxy on a former home node loses its last sender, and becomes a *remnant*.  That node
+       gets a spare for each of its old rights, and gives its references back.
      - The port moves on.  The node destroys its spares, and drops the kernel's notifications.
-     - No peer holds the port any more, so the old rights were lost.  The kernel reports each.  */
+     - No peer holds the port any more, so the old rights were lost.  The kernel reports each.
+
+   A budget can leave a remnant with too few spares.  Its node then keeps the references.  So
+   no-senders comes late, but no message is lost.  */
 #ifndef DR_RIGHTS_SPARES_H
 #define DR_RIGHTS_SPARES_H
 
@@ -20,16 +23,17 @@
 
 /* Makes one spare for a port that arrives, or gives one to a peer that has asked for it.  */
 enum emitted spares_emit (struct rights *r, struct port *port, struct rights_action *a);
-/* Acts on rights_spare_made.  */
-void spares_made (struct rights *r, uint64_t cookie, uint32_t name);
+/* Acts on rights_spare_made for the proxy PORT.  */
+void spares_made (struct rights *r, struct port *port, uint64_t cookie, uint32_t name);
 
-/* Lets the delivery A to PORT use a send-once right, because its sender has used one.  A stays as
-   it is if the port has no spare or no right elsewhere.  */
-void spares_deliver (struct rights *r, struct port *port, struct rights_action *a);
+/* Lets DELIVERY to PORT use a send-once right, because the message's sender has used one.  Changes
+   nothing if PORT has not provided for that right.  */
+void spares_deliver (struct rights *r, struct port *port, struct rights_action *delivery);
 
-/* Asks the node on the route for spares, and makes a remnant of the proxy PORT.  */
+/* Asks the node on PORT's route for spares.  The adopted proxy goes to a new record, the remnant.
+   No task has a name for the port, so a later right to it may get a new proxy.  */
 enum emitted spares_ask (struct rights *r, struct port *port, struct rights_action *a);
-/* Passes the messages of a remnant to its spares.  Ends it when no spare is left or can come.  */
+/* Passes the messages of a remnant on.  Ends it when it has no right or no route left.  */
 void spares_use (struct rights *r, struct port *remnant);
 
 /* Acts on SPARES_WANTED and SPARE.  */

@@ -380,7 +380,7 @@ parcel_write (struct rights *r, struct session *s, struct import *route, struct 
                                .rights = m->wire.rights_count,
                                .regions = m->wire.regions_count,
                                .receives = m->wire.receives_count };
-  head.once = route->port->adopted && m->wire.used == WIRE_SEND_ONCE;
+  head.once = route->port->homed && m->wire.used == WIRE_SEND_ONCE;
   if (head.once)
     head.seal = port_identity_for (r, route->port, &s->key).seal;
   message_head_write (&out, &head);

@@ -164,8 +164,10 @@ check_onces (struct world *w, struct task *t, mk_name name, uid u)
 {
   struct mk_receive_status status;
   mk_get_receive_status (t->mk, name, &status);
-  if (!w->faults && !w->options.hostile && !w->port[u].came_back && status.msgcount == 0
-      && status.sorights != w->port[u].onces)
+  if (w->faults || w->options.hostile || w->port[u].came_back || status.msgcount > 0)
+    return;
+  if (w->options.scarce ? (int)status.sorights > (int)w->port[u].onces
+                        : status.sorights != w->port[u].onces)
     world_violate (w, "R1", "port %u has %u send-once rights, and awaits %d messages by them", u,
                    status.sorights, (int)w->port[u].onces);
 }
@@ -194,6 +196,8 @@ rest_visit (struct world *w, struct task *t, mk_name name, uint32_t type, uid u,
       mk_get_receive_status (t->mk, name, &status);
       /* A silent node that may have a right to the port never gives it back.  */
       bool kept = hostile_silent (w) && w->port[u].known;
+      /* Beyond the budget of spare rights, a send-once right counts as a sender.  */
+      kept |= w->options.scarce && w->port[u].onces != 0;
       if (status.nsrequest && status.srights && !kept)
         world_violate (w, "R3",
                        "port %u (node %u, task %u, name %u) has no sender anywhere, and nobody "
@@ -267,8 +271,9 @@ check_at_rest (struct world *w)
       world_violate (w, false_death (w, (uid)u), "a task got a dead right for the live port %zu",
                      u);
   for (size_t i = 0; i < w->sents && !w->faults; i++)
-    if (!w->sent[i].received && !w->sent[i].lost && !w->sent[i].doubtful && w->sent[i].sequence != 0
-        && !w->sent[i].seen && !world_tainted (w, w->sent[i].destination)
+    if (!w->sent[i].received && !w->sent[i].lost && !w->sent[i].doubtful
+        && (w->sent[i].sequence != 0 || w->sent[i].once) && !w->sent[i].seen
+        && !world_tainted (w, w->sent[i].destination)
         && anyone_has (w, w->sent[i].destination, MK_TYPE_RECEIVE))
       world_violate (w, "R1", "message %zu to the live port %u never came", i,
                      w->sent[i].destination);

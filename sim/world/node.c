@@ -387,7 +387,7 @@ execute (struct node *node, const struct rights_action *action, uint64_t now)
         case RIGHTS_PROXY_SPARE:
           mk_extract_right (node->task, proxy->name, MK_MAKE_SEND_ONCE, node->task, &name);
           trace (node, "spare of proxy %u, name %u", action->proxy, name);
-          rights_spare_made (node->engine, action->cookie, name);
+          rights_spare_made (node->engine, action->proxy, action->cookie, name);
           break;
         case RIGHTS_PROXY_DESTROY:
           trace (node, "proxy %u destroyed", action->proxy);

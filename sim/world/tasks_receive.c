@@ -132,7 +132,7 @@ tasks_receive (struct world *w, struct task *t, mk_name name)
   if (result != MK_SUCCESS)
     return false;
   uid u = t->names[m.local.name];
-  /* A notification is recognized by its size.  Messages of tasks can come by send-once rights too.  */
+  /* A notification is recognized by its size, because tasks use send-once rights too.  */
   bool kernel = m.bytes != sizeof (uint64_t);
   w->port[u].onces -= kernel;
   if (kernel && (world_tainted (w, u) || (w->port[u].known && m.id == 500)))

@@ -36,6 +36,7 @@ struct world_options
      cross each other, which is rare otherwise.  */
   bool dense;
   bool onces;          /* ports have many send-once rights, and few send rights */
+  bool scarce;         /* a node makes only two spare rights for each peer */
   bool sealed;         /* identities of ports cannot be guessed, as on a real node */
   bool hostile;        /* the last node breaks the protocol */
   bool mute;           /* the hostile node answers nothing */

@@ -149,7 +149,7 @@ make_spare (struct node *n, const struct rights_action *a)
   struct wire_right spare;
   right_make (&k, driver_proxy_port (n, a->proxy), WIRE_SEND_ONCE);
   driver_copy_out (n, &k, &spare, NULL);
-  rights_spare_made (n->rights, a->cookie, spare.name);
+  rights_spare_made (n->rights, a->proxy, a->cookie, spare.name);
 }
 
 static void

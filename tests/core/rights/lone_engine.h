@@ -102,7 +102,7 @@ act (void)
       rights_proxy_closed (node.rights, node.now_us, a.proxy,
                            node.closed_name = ROOT_NAME + a.proxy);
     else if (a.kind == RIGHTS_PROXY_SPARE)
-      rights_spare_made (node.rights, a.cookie, FIRST_SPARE_NAME + node.spares++);
+      rights_spare_made (node.rights, a.proxy, a.cookie, FIRST_SPARE_NAME + node.spares++);
     else if (a.kind == RIGHTS_PROXY_MARK)
       rights_marked (node.rights, node.now_us, a.proxy, a.cookie);
     else if (a.kind == RIGHTS_DELIVER && node.stopped)

@@ -22,6 +22,16 @@ receive_port (enum peer giver, uint64_t handle, uint32_t onces)
   return marker.handle;
 }
 
+/* A task sends the receive right NAME, whose port has ONCES send-once rights, to PEER.  */
+static void
+send_port_to (enum peer peer, uint32_t name, uint32_t onces)
+{
+  struct desc dest = port_of (peer, PORT, WIRE_SEND);
+  assert_int_equal (give_message (peer, &dest, 0, 0), DR_OK);
+  send_receive_right_to (node.reply_proxy, name,
+                         (struct wire_receive){ .senders = true, .send_onces = onces });
+}
+
 static enum dr_status
 ask (enum peer peer, uint64_t handle, uint64_t count, uint64_t seal)
 {
@@ -65,16 +75,21 @@ a_mere_holder_gets_no_spare (void **state)
   end ();
 }
 
-/* The hostile peer's first port outlives its session, because the third node holds it.  */
+/* The third node claims the hostile peer's port, which then outlives that peer's sessions.  */
+static void
+hold_for_ever (uint64_t port)
+{
+  struct frame grant = { FRAME_GRANT, port, .key = key_of (THIRD), .id = 1 };
+  struct frame claim = { FRAME_CLAIM, .key = key_of (HOSTILE), .count = SESSION_NUMBER, .id = 1 };
+  assert_false (give_frame (HOSTILE, grant) || give_frame (THIRD, claim));
+}
+
 static void
 spares_count_for_their_giver_across_sessions (void **state)
 {
   begin ((struct rights_budget){ 0 });
   uint32_t most = node.config.budget.spares_max;
-  uint64_t port = receive_port (HOSTILE, PORT, UINT32_MAX);
-  struct frame grant = { FRAME_GRANT, port, .key = key_of (THIRD), .id = 1 };
-  struct frame claim = { FRAME_CLAIM, .key = key_of (HOSTILE), .count = SESSION_NUMBER, .id = 1 };
-  assert_false (give_frame (HOSTILE, grant) || give_frame (THIRD, claim));
+  hold_for_ever (receive_port (HOSTILE, PORT, UINT32_MAX));
   assert_int_equal (node.spares, most);
   meet (HOSTILE);
   receive_port (HOSTILE, OTHER_PORT, UINT32_MAX);
@@ -84,20 +99,38 @@ spares_count_for_their_giver_across_sessions (void **state)
   end ();
 }
 
-/* The peer may hold three ports: the root, the moved port and one spare.  */
+/* The session ends while the port's queue is still to come.  */
 static void
-spares_wait_for_room_at_their_holder (void **state)
+spares_count_for_a_giver_that_has_gone (void **state)
 {
-  begin ((struct rights_budget){ .ports_held_max = 3 });
-  uint64_t port = receive_port (HONEST, PORT, 2);
-  assert_int_equal (ask (HONEST, port, 2, seal_of (SELF)), DR_OK);
-  assert_int_equal (node.sent[HONEST][FRAME_SPARE], 1);
-  assert_int_equal (ask (HONEST, port, 2, seal_of (SELF)), DR_PEER_FAULT);
-  struct frame gone = { FRAME_ONCE_GONE, node.last[HONEST][FRAME_SPARE].id };
-  assert_int_equal (give_frame (HONEST, gone), DR_OK);
-  assert_int_equal (node.sent[HONEST][FRAME_SPARE], 2);
-  assert_true (node.last[HONEST][FRAME_SPARE].flag);
+  begin ((struct rights_budget){ 0 });
+  struct desc slots[4] = { [1] = port_of (HOSTILE, OTHER_PORT, WIRE_RECEIVE) };
+  slots[1].senders = true;
+  slots[1].send_onces = UINT32_MAX;
+  hold_for_ever (receive_port (HOSTILE, PORT, UINT32_MAX));
+  assert_int_equal (give_message (HOSTILE, slots, 1, 1), DR_OK);
+  meet (HOSTILE);
+  assert_int_equal (node.delivered, 2);
+  assert_int_equal (node.spares, node.config.budget.spares_max);
   end ();
+}
+
+/* The peer may hold four ports: the root, the moved port and two spares.  The node answers so also
+   after the port has left, when it makes each right for the peer.  */
+static void
+a_peer_gets_only_the_spares_that_it_may_hold (void **state)
+{
+  for (int leaves = 0; leaves < 2; leaves++)
+    {
+      begin ((struct rights_budget){ .ports_held_max = 4 });
+      uint64_t port = receive_port (HONEST, PORT, 3);
+      if (leaves)
+        send_port_to (THIRD, node.closed_name, 3);
+      assert_int_equal (ask (HONEST, port, 3, seal_of (SELF)), DR_OK);
+      assert_int_equal (node.sent[HONEST][FRAME_SPARE], 3);
+      assert_int_equal (node.last[HONEST][FRAME_SPARE].id, 0);
+      end ();
+    }
 }
 
 static void
@@ -118,10 +151,7 @@ the_spares_of_a_lost_node_are_destroyed (void **state)
 static uint32_t
 leave_remnant (void)
 {
-  struct desc dest = port_of (HONEST, PORT, WIRE_SEND);
-  assert_int_equal (give_message (HONEST, &dest, 0, 0), DR_OK);
-  send_receive_right_to (node.reply_proxy, MOVING_NAME,
-                         (struct wire_receive){ .senders = true, .send_onces = 1 });
+  send_port_to (HONEST, MOVING_NAME, 1);
   struct port *port = port_by_name (node.rights, MOVING_NAME);
   struct rights_key peer = key_of (HONEST);
   struct frame accept = { FRAME_ACCEPT, NEW_HANDLE, .identity = port->identity };
@@ -140,7 +170,7 @@ static void
 a_message_waits_for_its_spare (void **state)
 {
   struct wire_message m = { .used = WIRE_SEND_ONCE };
-  struct frame spare = { FRAME_SPARE, NEW_HANDLE, .id = SPARE_HANDLE, .flag = true };
+  struct frame spare = { FRAME_SPARE, NEW_HANDLE, .id = SPARE_HANDLE };
   begin ((struct rights_budget){ 0 });
   uint32_t remnant = leave_remnant ();
   assert_int_equal (rights_message (node.rights, node.now_us, remnant, &m), DR_OK);
@@ -153,19 +183,35 @@ a_message_waits_for_its_spare (void **state)
   end ();
 }
 
-/* The old send-once right must become a dead name, whichever way its spare fails to come.  */
 static void
-a_remnant_ends_without_spares (void **state)
+a_remnant_without_spares_keeps_its_reference (void **state)
 {
-  const struct frame answers[]
-      = { { FRAME_SPARE, NEW_HANDLE, .flag = true }, { FRAME_DEAD, NEW_HANDLE }, { 0 } };
-  for (size_t i = 0; i < sizeof answers / sizeof *answers; i++)
+  struct wire_message m = { .used = WIRE_SEND_ONCE };
+  struct frame credit = { FRAME_CREDIT, .credits_count = 1, .credits = { { NEW_HANDLE, 1 } } };
+  begin ((struct rights_budget){ 0 });
+  uint32_t remnant = leave_remnant ();
+  assert_int_equal (give_frame (HONEST, (struct frame){ FRAME_SPARE, NEW_HANDLE }), DR_OK);
+  assert_int_equal (node.sent[HONEST][FRAME_RELEASE], 0);
+  assert_int_equal (rights_message (node.rights, node.now_us, remnant, &m), DR_OK);
+  assert_int_equal (give_frame (HONEST, credit), DR_OK);
+  assert_int_equal (node.sent[HONEST][FRAME_MESSAGE], 2);
+  assert_int_equal (give_frame (HONEST, credit), DR_OK);
+  assert_int_equal (node.last[HONEST][FRAME_RELEASE].handle, NEW_HANDLE);
+  assert_null (port_by_proxy (node.rights, remnant));
+  end ();
+}
+
+/* The old send-once right must become a dead name.  */
+static void
+a_remnant_ends_with_its_port_or_its_session (void **state)
+{
+  for (int dies = 0; dies < 2; dies++)
     {
       begin ((struct rights_budget){ 0 });
       uint32_t remnant = leave_remnant ();
       assert_non_null (port_by_proxy (node.rights, remnant));
-      if (answers[i].type)
-        assert_int_equal (give_frame (HONEST, answers[i]), DR_OK);
+      if (dies)
+        assert_int_equal (give_frame (HONEST, (struct frame){ FRAME_DEAD, NEW_HANDLE }), DR_OK);
       else
         meet (HONEST);
       assert_null (port_by_proxy (node.rights, remnant));
@@ -174,9 +220,21 @@ a_remnant_ends_without_spares (void **state)
 }
 
 static void
+a_spare_too_many_is_given_back (void **state)
+{
+  begin ((struct rights_budget){ 0 });
+  leave_remnant ();
+  for (uint64_t id = SPARE_HANDLE; id <= SPARE_HANDLE + 1; id++)
+    assert_int_equal (give_frame (HONEST, (struct frame){ FRAME_SPARE, NEW_HANDLE, .id = id }), 0);
+  assert_int_equal (node.sent[HONEST][FRAME_ONCE_GONE], 1);
+  assert_int_equal (node.last[HONEST][FRAME_ONCE_GONE].handle, SPARE_HANDLE + 1);
+  end ();
+}
+
+static void
 a_spare_of_another_peer_is_given_back (void **state)
 {
-  struct frame spare = { FRAME_SPARE, NEW_HANDLE, .id = SPARE_HANDLE, .flag = true };
+  struct frame spare = { FRAME_SPARE, NEW_HANDLE, .id = SPARE_HANDLE };
   begin ((struct rights_budget){ 0 });
   uint32_t remnant = leave_remnant ();
   assert_int_equal (give_frame (HOSTILE, spare), DR_OK);
@@ -191,10 +249,13 @@ main (void)
   const struct CMUnitTest tests[] = {
     cmocka_unit_test (a_mere_holder_gets_no_spare),
     cmocka_unit_test (spares_count_for_their_giver_across_sessions),
-    cmocka_unit_test (spares_wait_for_room_at_their_holder),
+    cmocka_unit_test (spares_count_for_a_giver_that_has_gone),
+    cmocka_unit_test (a_peer_gets_only_the_spares_that_it_may_hold),
     cmocka_unit_test (the_spares_of_a_lost_node_are_destroyed),
     cmocka_unit_test (a_message_waits_for_its_spare),
-    cmocka_unit_test (a_remnant_ends_without_spares),
+    cmocka_unit_test (a_remnant_without_spares_keeps_its_reference),
+    cmocka_unit_test (a_remnant_ends_with_its_port_or_its_session),
+    cmocka_unit_test (a_spare_too_many_is_given_back),
     cmocka_unit_test (a_spare_of_another_peer_is_given_back),
   };
   return cmocka_run_group_tests_name ("rights: spares", tests, NULL, NULL);

@@ -237,6 +237,24 @@ send_once_rights_of_a_moved_port_are_no_senders (void)
   return true;
 }
 
+/* No task of the third node has given the right to this node, so the message is no answer.  */
+static bool
+an_old_send_once_right_brings_no_forbidden_request (void)
+{
+  enum { ID_PROC_GETPRIVPORTS = 24004 };
+  mach_port_t onces[3];
+  int32_t there, id;
+
+  CHECK (move_far_with_onces (onces, &there));
+  message_begin (&message, ID_PROC_GETPRIVPORTS);
+  CHECK (message_send_disposed (&message, onces[0], MACH_MSG_TYPE_MOVE_SEND_ONCE, MACH_PORT_NULL, 0)
+         == MACH_MSG_SUCCESS);
+  CHECK (ask_ints (third, BOX_RECEIVE, 1, &id, 2, there, WAIT_MS) && id == MACH_NOTIFY_SEND_ONCE);
+  drop (onces[1]);
+  drop (onces[2]);
+  return clear (box) && clear (third);
+}
+
 /* The task keeps a send right, so its send-once right leads to the port itself again.  */
 static bool
 a_port_comes_home_with_just_its_own_send_once_right (void)
@@ -502,6 +520,7 @@ const struct test move_tests[] = {
   TEST (no_senders_follows_the_last_message_of_a_moved_port),
   TEST_OF_NODES (no_senders_waits_for_the_first_send_right_of_a_moved_port),
   TEST_OF_NODES (send_once_rights_of_a_moved_port_are_no_senders),
+  TEST_OF_NODES (an_old_send_once_right_brings_no_forbidden_request),
   TEST_OF_NODES (a_port_comes_home_with_just_its_own_send_once_right),
   TEST_OF_NODES (no_senders_comes_after_a_lost_message_by_a_send_once_right),
   TEST_OF_NODES (a_port_that_stays_gets_no_message_of_netmsg),
