@@ -105,10 +105,20 @@ set_passive (struct node *node, const struct ids *ids, int flags, const char *ar
   return error;
 }
 
+/* Recalls the promises that a new translator of NODE breaks.  Its directories show its type.  */
+static error_t
+prepare_change (struct node *node, const struct ids *ids)
+{
+  error_t error = cache_break_type (node);
+  /* The owner may have changed meanwhile.  */
+  return error ? error : hurd_from_errno (access_check_owner (node, ids));
+}
+
 /* Asks the old translator to end, unless the flags say that it shall keep running.  That can take
    any time, and the client or the translator may be gone afterwards.  */
 static error_t
-end_old (struct node *node, int active_flags, int goaway_flags, mach_port_t client)
+end_old (struct node *node, const struct ids *ids, int active_flags, int goaway_flags,
+         mach_port_t client)
 {
   mach_port_t old = node->translator;
   if (!old || (active_flags & HURD_FS_TRANS_ORPHAN))
@@ -118,20 +128,14 @@ end_old (struct node *node, int active_flags, int goaway_flags, mach_port_t clie
   error_t error = translator_goaway (old, goaway_flags, client);
   if (!error)
     error = server_may_go_on (0);
+  if (!error) /* the node may have been promised meanwhile */
+    error = prepare_change (node, ids);
+  /* No wait may follow this check.  */
   if (!error && node->translator && node->translator != old)
     error = HURD_EBUSY; /* nobody has asked the new translator to end */
   node_drop (&server.store, node);
   mach_port_deallocate (mach_task_self (), old);
   return error;
-}
-
-/* Recalls the promises that a new translator of NODE breaks.  Its directories show its type.  */
-static error_t
-prepare_change (struct node *node, const struct ids *ids)
-{
-  error_t error = cache_break_type (node);
-  /* The owner may have changed meanwhile.  */
-  return error ? error : hurd_from_errno (access_check_owner (node, ids));
 }
 
 static error_t
@@ -142,9 +146,7 @@ set_active (struct node *node, const struct ids *ids, int flags, int goaway_flag
     return HURD_EBUSY;
   if ((flags & HURD_FS_TRANS_EXCL) && node->translator)
     return HURD_EBUSY;
-  error_t error = end_old (node, flags, goaway_flags, client);
-  if (!error) /* the node may have been promised meanwhile */
-    error = prepare_change (node, ids);
+  error_t error = end_old (node, ids, flags, goaway_flags, client);
   if (!error && MACH_PORT_VALID (active) && !node->translator && !ids_are_root (ids)
       && translators_are_scarce ())
     error = HURD_ENOSPC;

@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* A second server, whose standard error has no reader, loses a cache and reports that.  A client
    leaves while its change waits for that cache.  Other caches end while they have borrowed a
-   file.  A cache that only reads asks a small file system for all that it can get.  */
+   file.  A cache that only reads asks a small file system for all that it can get.  Two new
+   translators of one node wait for the same cache.  */
 #include "check.h"
 
+#include <pthread.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -59,6 +61,14 @@ call (mach_msg_id_t id, mach_msg_bits_t complex, unsigned count)
              ?: (error_t)message.items[0].value;
 }
 
+/* MESSAGE gets the next message of PORT.  */
+static error_t
+receive (mach_port_t port)
+{
+  return mach_msg (&message.header, MACH_RCV_MSG | MACH_RCV_TIMEOUT, 0, sizeof message, port,
+                   WAIT_MS, MACH_PORT_NULL);
+}
+
 /* Poses as a cache of MACHINE that never answers.  Item 1 of MESSAGE gets the cache's number.  */
 static error_t
 begin_cache (uint64_t machine)
@@ -111,10 +121,22 @@ ask_and_leave (void)
   };
 
   mach_msg (&request.header, MACH_SEND_MSG, sizeof request, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
-  error_t error = mach_msg (&message.header, MACH_RCV_MSG | MACH_RCV_TIMEOUT, 0, sizeof message,
-                            cache, WAIT_MS, MACH_PORT_NULL);
+  error_t error = receive (cache);
   mach_port_destroy (mach_task_self (), reply);
   return error;
+}
+
+/* Returns all promises of the cache NUMBER.  */
+static error_t
+end_cache (struct item number)
+{
+  message.header = (mach_msg_header_t){ .msgh_bits = MACH_MSG_TYPE_COPY_SEND,
+                                        .msgh_remote_port = second_root,
+                                        .msgh_id = PROMISE_RETURNED };
+  message.items[0] = number;
+  message.items[1] = message.items[2] = item (MACH_MSG_TYPE_INTEGER_64, 64, 1, PROMISE_EVERYTHING);
+  return mach_msg (&message.header, MACH_SEND_MSG, sizeof message.header + 3 * sizeof (struct item),
+                   0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
 }
 
 /* Borrows FILE for a new cache of MACHINE, which then ends without a promise_write.  */
@@ -129,13 +151,7 @@ lose_loan (file_t file, uint64_t machine)
   error = error ?: call (PROMISE_BORROW, MACH_MSGH_BITS_COMPLEX, 2);
   if (error || message.items[2].value == 0) /* the loan's stamp */
     return error ?: HURD_EBUSY;
-  message.header = (mach_msg_header_t){ .msgh_bits = MACH_MSG_TYPE_COPY_SEND,
-                                        .msgh_remote_port = second_root,
-                                        .msgh_id = PROMISE_RETURNED };
-  message.items[0] = number;
-  message.items[1] = message.items[2] = item (MACH_MSG_TYPE_INTEGER_64, 64, 1, PROMISE_EVERYTHING);
-  return mach_msg (&message.header, MACH_SEND_MSG, sizeof message.header + 3 * sizeof (struct item),
-                   0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
+  return end_cache (number);
 }
 
 static void
@@ -181,6 +197,77 @@ await_promise (struct item number, const char *name)
       usleep (PAUSE_MS * 1000);
     }
   return false;
+}
+
+static file_t translated;
+
+static error_t
+set_translator (mach_port_t translator)
+{
+  return file_set_translator (translated, 0, HURD_FS_TRANS_SET, 0, NULL, 0, translator,
+                              MACH_MSG_TYPE_MAKE_SEND);
+}
+
+static void *
+replace_translator (void *unused)
+{
+  return (void *)(long)set_translator (mach_reply_port ());
+}
+
+/* Gets a promise for the entries of the directory NAME.  Stores the cache's *NUMBER.  */
+static error_t
+cache_directory (const char *name, struct item *number)
+{
+  error_t error = begin_cache (4);
+  file_t directory = file_open (second_root, name, HURD_O_READ, 0);
+  data_t entries = message.rest;
+  mach_msg_type_number_t bytes = sizeof message.rest;
+  int count;
+
+  *number = message.items[1];
+  if (!error && !await_promise (*number, name))
+    error = HURD_ETIMEDOUT;
+  error = error ?: dir_readdir (directory, &entries, &bytes, 0, -1, 0, &count);
+  file_close (directory);
+  return error;
+}
+
+/* Two requests have asked the old translator to end.  Meanwhile a cache lists the directory, so
+   both must wait again.  */
+static void
+test_two_translators (void)
+{
+  enum { REQUESTS = 2 };
+  mach_port_t old = mach_reply_port ();
+  mig_reply_header_t answers[REQUESTS];
+  pthread_t threads[REQUESTS];
+  struct item number = { 0 };
+  int successes = 0, refusals = 0;
+
+  dir_mkdir (second_root, "listed", 0755);
+  translated = file_open (second_root, "listed/node", HURD_O_CREAT, 0600);
+  error_t error = set_translator (old);
+  for (int i = 0; i < REQUESTS; i++)
+    {
+      pthread_create (&threads[i], NULL, replace_translator, NULL);
+      error = error ?: receive (old);
+      mig_reply_setup (&message.header, &answers[i].Head);
+      answers[i].RetCode = 0;
+    }
+  error = error ?: cache_directory ("listed", &number);
+  for (int i = 0; i < REQUESTS; i++)
+    mach_msg (&answers[i].Head, MACH_SEND_MSG, sizeof answers[i], 0, MACH_PORT_NULL, 0,
+              MACH_PORT_NULL);
+  CHECK_OK ("two new translators wait for a cache", error ?: receive (cache) ?: end_cache (number));
+  for (int i = 0; i < REQUESTS; i++)
+    {
+      void *result;
+      pthread_join (threads[i], &result);
+      successes += !result;
+      refusals += (long)result == HURD_EBUSY;
+    }
+  CHECK ("... and the second does not replace the first", successes == 1 && refusals == 1);
+  file_close (translated);
 }
 
 /* Like netmsg, the cache keeps a file open only if it is promised.  */
@@ -245,6 +332,7 @@ test_lost_cache (void)
             error == HURD_EEXIST ? 0 : error);
   CHECK_OK ("a change that waits ends with its client", error);
   test_lost_loan ();
+  test_two_translators ();
   make_file (second_root, "empty", "");
   test_reader ();
   fsys_goaway (second_control, HURD_FSYS_GOAWAY_FORCE);
