@@ -5,6 +5,8 @@
 
 #include "posix.h"
 #include "lock.h"
+#include "mach/dead_port.h"
+#include "mach/drop_port.h"
 #include <hurd_abi.h>
 
 #define FD_MAX 1024                 /* descriptors of one process */
@@ -279,12 +281,6 @@ long machine_read (const char *path, void *buffer, size_t size);
 long read_from_start (mach_port_t port, void *buffer, size_t size);
 
 /* ---- helpers */
-static inline void
-drop_port (mach_port_t port)
-{
-  if (MACH_PORT_VALID (port))
-    mach_port_deallocate (mach_task_self (), port);
-}
 
 /* Adds one reference to PORT.  If its server has died, PORT is a dead name and that is counted,
    because the caller will drop it all the same.  */
@@ -293,15 +289,6 @@ refer_port (mach_port_t port)
 {
   if (mach_port_mod_refs (mach_task_self (), port, MACH_PORT_RIGHT_SEND, 1) != KERN_SUCCESS)
     mach_port_mod_refs (mach_task_self (), port, MACH_PORT_RIGHT_DEAD_NAME, 1);
-}
-
-/* Tells whether the object that RIGHT leads to is gone.  */
-static inline bool
-port_is_dead (mach_port_t right)
-{
-  mach_port_type_t type;
-
-  return mach_port_type (mach_task_self (), right, &type) || type & MACH_PORT_TYPE_DEAD_NAME;
 }
 
 /* A server answers HURD_EUSERS if it has no thread for one more request that waits.  It has done

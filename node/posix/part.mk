@@ -4,6 +4,7 @@
 .SECONDEXPANSION:
 posix_sources := $(wildcard node/posix/*.c)
 posix_objects := $(posix_sources:node/posix/%.c=$(B)/node/posix/%.o)
+posix_mach_headers := $(patsubst %,mach/%.h,dead_port drop_port)
 
 # These files need musl's internal headers (struct pthread).
 posix_musl := $(B)/node/musl
@@ -15,10 +16,10 @@ $(posix_internal:%=$(B)/node/posix/%.o): posix_extra = -D_XOPEN_SOURCE=700 -I$(p
 # These are left out: they have assembly outside of functions, whose names the optimizer cannot see.
 posix_with_assembly := guard interrupt signal_async signal_stack start vfork
 
-$(B)/node/posix/%.o: node/posix/%.c $(wildcard node/posix/*.h node/posix/include/*.h) $(NODE_HEADERS) $$(NODE_HURD_HEADERS)
+$(B)/node/posix/%.o: node/posix/%.c $(wildcard node/posix/*.h node/posix/include/*.h) $(posix_mach_headers) $(NODE_HEADERS) $$(NODE_HURD_HEADERS)
 	@mkdir -p $(@D)
 	$(B)/node/cc -std=gnu11 -O2 -mgeneral-regs-only -ffunction-sections -fdata-sections $(if $(filter $*,$(posix_with_assembly)),,-flto) \
-		$(WARN) $(posix_extra) -Inode/posix -Inode/posix/include -c -o $@ $<
+		$(WARN) $(posix_extra) -Inode/posix -Inode/posix/include -iquote . -c -o $@ $<
 
 # The stubs of the requests that the signal thread serves.  Their names begin with posix_, because a
 # program may serve the same interfaces.
