@@ -2,11 +2,11 @@
 #include "mach/objects.h"
 
 #include "core/pages/many.h"
-#include "mach/dead_port.h"
 #include "mach/kernel_message.h"
 #include "mach/kernel_object.h"
 #include "mach/kernel_receives.h"
 #include "mach/limits.h"
+#include "mach/mapping.h"
 #include "mach/memory_ids.h"
 #include "mach/name_port.h"
 #include "mach/resident.h"
@@ -106,20 +106,6 @@ objects_look_at (struct objects *objects, mach_port_t name, int32_t id)
 
 /* --- stand-ins -------------------------------------------------------------------------------- */
 
-/* Fails if OBJECT is dead.  The kernel maps zeroes for a dead name.  */
-static kern_return_t
-map_object (mach_port_t object, vm_offset_t offset, vm_size_t bytes, vm_prot_t access,
-            vm_address_t *address)
-{
-  *address = 0;
-  kern_return_t error = vm_map (mach_task_self (), address, bytes, 0, TRUE, object, offset, FALSE,
-                                access, access, VM_INHERIT_NONE);
-  if (error != KERN_SUCCESS || !port_is_dead (object))
-    return error;
-  vm_deallocate (mach_task_self (), *address, bytes);
-  return KERN_INVALID_RIGHT;
-}
-
 /* Ends one use of the stand-in.  The caller holds the lock.  */
 static void
 leave (struct stand_in *stand_in)
@@ -161,8 +147,8 @@ make (struct objects *objects, mach_port_t name, vm_prot_t access)
     stand_in->object = name;
   /* the kernel refuses the mapping, or reduces its access, if the object does not allow it */
   if (stand_in->object != MACH_PORT_NULL
-      && (map_object (name, 0, vm_page_size, access, &stand_in->anchor) == KERN_SUCCESS
-          || map_object (name, 0, vm_page_size, access = VM_PROT_READ, &stand_in->anchor)
+      && (mapping_make (name, 0, vm_page_size, access, &stand_in->anchor) == KERN_SUCCESS
+          || mapping_make (name, 0, vm_page_size, access = VM_PROT_READ, &stand_in->anchor)
                  == KERN_SUCCESS))
     stand_in->access = access;
   stand_in->ready = kernel_object_kind (name) == KERNEL_OBJECT_PAGER_PROXY;
@@ -417,7 +403,7 @@ transfer (struct stand_in *stand_in, uint64_t offset, uint8_t *data, size_t byte
   size_t done;
 
   if ((stand_in->access & access) != access || !is_ready (stand_in)
-      || map_object (stand_in->object, offset, bytes, access, &window) != KERN_SUCCESS)
+      || mapping_make (stand_in->object, offset, bytes, access, &window) != KERN_SUCCESS)
     return 0;
   done = copy_pages (window, data, bytes, to_object);
   vm_deallocate (mach_task_self (), window, bytes);

@@ -10,6 +10,7 @@
 #include <hurd/io.h>
 #include "files.h"
 #include "guard.h"
+#include "mach/mapping.h"
 #include "prototypes.h"
 #include "regions.h"
 #include "remap.h"
@@ -79,7 +80,7 @@ map (unsigned long *address, size_t size, int flags, mach_port_t object, mach_po
         {
           struct range_source source = { kind, is_copy ? object : file, offset - at };
 
-          if (!region_confirm (at, size, object))
+          if (!mapping_confirm (mach_task_self (), at, size, object))
             return HURD_EIO;
           if ((is_shared || is_copy) && !shared_add (at, at + size, source, key))
             {

@@ -30,17 +30,6 @@ region_from (vm_address_t address, struct region *region)
   return true;
 }
 
-/* Checks the new mapping of OBJECT at AT, because the kernel maps zeroes for a dead name.  Returns
-   false and unmaps SIZE bytes if the object is lost.  OBJECT is null for anonymous memory.  */
-static inline bool
-region_confirm (vm_address_t at, vm_size_t size, mach_port_t object)
-{
-  if (object == MACH_PORT_NULL || !port_is_dead (object))
-    return true;
-  syscall_vm_deallocate (mach_task_self (), at, size);
-  return false;
-}
-
 /* Describes the mapped memory from START to END as one region.  False if its protection varies.  */
 static inline bool
 join_regions (vm_address_t start, vm_address_t end, struct region *all)

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "remap.h"
+#include "mach/mapping.h"
 #include "regions.h"
 #include "resources.h"
 #include <hurd/io.h>
@@ -13,7 +14,7 @@ map_like (const struct region *like, vm_address_t *at, size_t size, mach_port_t 
                       like->inheritance != VM_INHERIT_SHARE, like->prot, like->max_prot,
                       like->inheritance))
     return -ENOMEM;
-  return region_confirm (*at, size, object) ? 0 : -EIO;
+  return mapping_confirm (mach_task_self (), *at, size, object) ? 0 : -EIO;
 }
 
 /* Replaces the private pages at TO, whose protection is PROT.  Other threads find no hole.  */

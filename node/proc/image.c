@@ -9,6 +9,7 @@
 #include "load_budget.h"
 #include "mach/dead_port.h"
 #include "mach/drop_port.h"
+#include "mach/mapping.h"
 #include "mach/timed_wait.h"
 #include "request_limit.h"
 
@@ -107,10 +108,8 @@ map (struct image *image, mach_port_t file)
   if (image->size > IMAGE_MAP_MAX_BYTES || io_map (file, &readable, &writable))
     return false;
   drop_port (writable);
-  image->pages = 0;
   if (!MACH_PORT_VALID (readable)
-      || vm_map (mach_task_self (), &image->pages, round_page (image->size), 0, TRUE, readable, 0,
-                 FALSE, VM_PROT_READ, VM_PROT_READ, VM_INHERIT_NONE))
+      || mapping_make (readable, 0, round_page (image->size), VM_PROT_READ, &image->pages))
     {
       drop_port (readable);
       return false;
@@ -191,12 +190,10 @@ static void *
 run_fetch (void *argument)
 {
   struct fetch *fetch = argument;
-  vm_address_t pages = 0;
+  vm_address_t pages;
 
   posix_limit_all_requests (FETCH_END_MS);
-  if (vm_map (mach_task_self (), &pages, round_page (fetch->size), 0, TRUE, fetch->object, 0, FALSE,
-              VM_PROT_READ, VM_PROT_READ, VM_INHERIT_NONE)
-      == KERN_SUCCESS)
+  if (mapping_make (fetch->object, 0, round_page (fetch->size), VM_PROT_READ, &pages) == 0)
     {
       touch_all ((const char *)pages, fetch->size);
       vm_deallocate (mach_task_self (), pages, round_page (fetch->size));
@@ -286,10 +283,12 @@ map_pages (void *cookie, uint64_t offset, size_t size, mach_port_t task, vm_addr
            vm_prot_t protection)
 {
   struct image *image = cookie;
+  int error;
 
   if (offset + size > round_page (image->size))
     return HURD_ENOEXEC;
-  return mach_memory_map (task, address, size, image->object, offset, protection);
+  error = mach_memory_map (task, address, size, image->object, offset, protection);
+  return error || mapping_confirm (task, address, size, image->object) ? error : HURD_EIO;
 }
 
 /* ---- both kinds */

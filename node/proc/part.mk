@@ -38,7 +38,7 @@ $(proc_build)/usage.o: $(proc_build)/task_times_user.h
 
 proc_cc = $(NODE_CC) -std=gnu11 -O2 -mgeneral-regs-only -ffunction-sections -I. -Inode/proc -Inode/posix/include -I$(proc_build)
 
-$(proc_build)/%.o: node/proc/%.c $(wildcard node/proc/*.h node/posix/include/*.h) $(proc_stub_headers) $$(NODE_HEADERS) $$(NODE_HURD_HEADERS)
+$(proc_build)/%.o: node/proc/%.c $(wildcard node/proc/*.h node/posix/include/*.h mach/*.h) $(proc_stub_headers) $$(NODE_HEADERS) $$(NODE_HURD_HEADERS)
 	$(proc_cc) $(WARN) -c -o $@ $<
 
 $(proc_build)/%_server.o: $(proc_build)/%_server.c $$(NODE_HEADERS) $$(NODE_HURD_HEADERS)

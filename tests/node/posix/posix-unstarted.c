@@ -193,6 +193,18 @@ test_long_answer (void)
          "exec touches only the bytes that it has asked for", "error %#x, %ld bytes", error, bytes);
 }
 
+/* Returns the header of a program whose table of SEGMENTS follows at once.  */
+static Elf64_Ehdr
+elf_header (int segments)
+{
+  return (Elf64_Ehdr){ .e_ident = { ELFMAG0, ELFMAG1, ELFMAG2, ELFMAG3, ELFCLASS64, ELFDATA2LSB },
+                       .e_type = ET_EXEC,
+                       .e_machine = EM_X86_64,
+                       .e_phoff = sizeof (Elf64_Ehdr),
+                       .e_phentsize = sizeof (Elf64_Phdr),
+                       .e_phnum = segments };
+}
+
 /* Returns a program without a name, whose only segment has LOAD_BYTES.  The exec server reads an
    OLD file as a whole.  */
 static mach_port_t
@@ -202,12 +214,7 @@ long_program (bool old)
   {
     Elf64_Ehdr header;
     Elf64_Phdr segment;
-  } start = { { .e_ident = { ELFMAG0, ELFMAG1, ELFMAG2, ELFMAG3, ELFCLASS64, ELFDATA2LSB },
-                .e_type = ET_EXEC,
-                .e_machine = EM_X86_64,
-                .e_phoff = sizeof (Elf64_Ehdr),
-                .e_phentsize = sizeof (Elf64_Phdr),
-                .e_phnum = 1 },
+  } start = { elf_header (1),
               { PT_LOAD, .p_vaddr = MEGABYTE, .p_filesz = LOAD_BYTES, .p_memsz = LOAD_BYTES } };
   int fd = fileno (tmpfile ());
 
@@ -320,6 +327,88 @@ test_stalled_loads (const char *name, mach_port_t real, mach_msg_id_t last)
     usleep (SILENT_LOOK_MS * 1000);
 }
 
+/* ---- a memory object that dies during the exec */
+
+/* Serves PAGER as a program of one page.  Only its second segment is mapped from the file.  */
+static void *
+supply_program (void *pager)
+{
+  struct
+  {
+    Elf64_Ehdr header;
+    Elf64_Phdr segments[2];
+  } *page = mmap (NULL, vm_page_size, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+  struct message request;
+
+  page->header = elf_header (2);
+  page->segments[0] = (Elf64_Phdr){ PT_LOAD, .p_vaddr = MEGABYTE, .p_memsz = 1 };
+  page->segments[1] = (Elf64_Phdr){ PT_LOAD, .p_vaddr = 2 * MEGABYTE, .p_filesz = 1, .p_memsz = 1 };
+  receive ((long)pager, &request, SILENT_LIMIT_MS);
+  memory_object_ready (request.right.name, FALSE, MEMORY_OBJECT_COPY_DELAY);
+  receive ((long)pager, &request, SILENT_LIMIT_MS);
+  memory_object_data_supply (request.right.name, 0, (vm_address_t)page, vm_page_size, FALSE,
+                             VM_PROT_NONE, FALSE, MACH_PORT_NULL);
+  return NULL;
+}
+
+static void
+answer_map (mach_msg_header_t *request, mach_port_t object)
+{
+  const mach_msg_type_t type = {
+    .msgt_name = MACH_MSG_TYPE_COPY_SEND, .msgt_size = 64, .msgt_number = 1, .msgt_inline = TRUE
+  };
+  struct
+  {
+    mig_reply_header_t head;
+    struct
+    {
+      mach_msg_type_t type;
+      long port;
+    } objects[2];
+  } reply = { .objects = { { type, object }, { type, MACH_PORT_NULL } } };
+
+  mig_reply_setup (request, &reply.head.Head);
+  reply.head.Head.msgh_bits |= MACH_MSGH_BITS_COMPLEX;
+  reply.head.RetCode = 0;
+  mach_msg (&reply.head.Head, MACH_SEND_MSG, sizeof reply, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
+}
+
+/* Serves PORT as a task, and as a file whose memory object dies at the first segment.  */
+static void *
+pose_as_dying (void *port)
+{
+  mach_port_t pager = silent_port ();
+  int fd = fileno (tmpfile ());
+  struct message request;
+
+  ftruncate (fd, vm_page_size);
+  start_thread (supply_program, (void *)(long)pager);
+  while (receive ((long)port, &request, SILENT_LIMIT_MS))
+    {
+      if (request.head.msgh_id == VM_ALLOCATE)
+        mach_port_mod_refs (mach_task_self (), pager, MACH_PORT_RIGHT_RECEIVE, -1);
+      if (request.head.msgh_id == IO_MAP)
+        answer_map (&request.head, pager);
+      else if (request.head.msgh_id <= VM_MAP)
+        answer_as_task (&request.head, (long)port);
+      else
+        forward (&request.head, getdport (fd));
+    }
+  return NULL;
+}
+
+/* The kernel maps zeroes for a dead name.  */
+static void
+test_dying_object (void)
+{
+  mach_port_t port = silent_port ();
+
+  start_thread (pose_as_dying, (void *)(long)port);
+  int error = exec_file (port, port, MACH_PORT_NULL);
+  check (error == HURD_EIO, "a program whose memory object dies does not start", "error %#x",
+         error);
+}
+
 /* ---- a file that changes during its exec */
 
 enum { REFUSED = 100, BREAKPOINT = 0xcc };
@@ -420,6 +509,7 @@ main (int argc, char **argv)
   test_changing_file ("... or shortened", (struct change){ .shortens = true });
   test_changing_file ("... or overwritten without a memory object",
                       (struct change){ .refuses_map = true });
+  test_dying_object ();
   test_long_answer ();
   test_stalled_loads ("files that stall share a limit in exec", long_program (true), IO_READ);
   test_stalled_loads ("so do tasks that stall", long_program (false), VM_WRITE);
