@@ -52,7 +52,7 @@ allow_lookup (mach_port_t directory, struct dir_lookup_start *request)
   string_t retry_name;
   retry_type retry;
   kern_return_t result;
-  bool here, writes = flags & (WIRE_O_WRITE | WIRE_O_TRUNC | WIRE_O_APPEND);
+  bool here, writes = flags & (WIRE_O_WRITE | WIRE_O_TRUNC);
 
   request->name[NAME_BYTES - 1] = 0;
   result
