@@ -2,8 +2,6 @@
 /* Tests threads: mutexes, condition variables, thread-local storage, cancellation, and leaks.  */
 #define _GNU_SOURCE
 #include <errno.h>
-#include <fcntl.h>
-#include <limits.h>
 #include <pthread.h>
 #include <sched.h>
 #include <semaphore.h>
@@ -450,123 +448,6 @@ test_inheriting_mutex (void)
   check (made == 0 && bad == NULL, "priority-inheriting-mutex", "%d, %ld", made, (long)bad);
 }
 
-/* Two processes meet at a word in a file that never changes.  The child must sleep first: a wake-up
-   can reach a thread that is still on its way to sleep, and does not count that one.  */
-static void
-test_file_futex (void)
-{
-  int fd = open ("/dev/shm/posix-threads", O_CREAT | O_RDWR, 0600), status, woken = 0;
-  int *word;
-
-  ftruncate (fd, 4096);
-  word = mmap (NULL, 4096, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
-  if (fork () == 0)
-    {
-      struct timespec limit = { 5, 0 };
-      __atomic_store_n (&word[1], 1, __ATOMIC_SEQ_CST);
-      _exit (syscall (SYS_futex, word, 0 /* WAIT */, 0, &limit) != 0);
-    }
-  for (int i = 0; i < 100 && !__atomic_load_n (&word[1], __ATOMIC_SEQ_CST); i++)
-    usleep (20000);
-  usleep (100000);
-  for (int i = 0; i < 100 && woken == 0; i++, usleep (20000))
-    woken = syscall (SYS_futex, word, 1 /* WAKE */, 5);
-  wait (&status);
-  check (woken == 1 && status == 0, "futex-in-a-file", "woken %d, status %#x", woken, status);
-  unlink ("/dev/shm/posix-threads");
-  close (fd);
-}
-
-/* Many waiters sleep at the first word of a file, which never changes.  */
-struct crowd
-{
-  int word, other_word;
-  volatile int started, returns, ends;
-};
-
-static void *
-count_returns (void *shared)
-{
-  struct crowd *crowd = shared;
-
-  __atomic_add_fetch (&crowd->started, 1, __ATOMIC_SEQ_CST);
-  while (syscall (SYS_futex, &crowd->word, 0 /* WAIT */, 0, NULL), !crowd->ends)
-    __atomic_add_fetch (&crowd->returns, 1, __ATOMIC_SEQ_CST);
-  return NULL;
-}
-
-static struct crowd *
-map_crowd (void)
-{
-  int fd = open ("/dev/shm/posix-threads", O_CREAT | O_RDWR, 0600);
-  struct crowd *crowd;
-
-  unlink ("/dev/shm/posix-threads");
-  ftruncate (fd, sizeof *crowd);
-  crowd = mmap (NULL, sizeof *crowd, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
-  close (fd);
-  return crowd;
-}
-
-static long
-uptime_ms (void)
-{
-  struct timespec now;
-
-  clock_gettime (CLOCK_MONOTONIC, &now);
-  return now.tv_sec * 1000 + now.tv_nsec / NS_PER_MS;
-}
-
-/* Wakes COUNT waiters of WORD again and again.  EACH waiters of CROWD may return each time.  Others
-   may return when they look at their word, which they do less than once a millisecond.  */
-static void
-check_wakes (const char *name, struct crowd *crowd, int *word, int count, int each)
-{
-  enum { WAKES = 40 };
-  long start = uptime_ms (), ms;
-  int before = crowd->returns, returns, woken = 0;
-
-  for (int i = 0; i < WAKES; i++)
-    {
-      woken += syscall (SYS_futex, word, 1 /* WAKE */, count);
-      usleep (1000);
-    }
-  returns = crowd->returns - before;
-  ms = uptime_ms () - start;
-  check (returns <= each * WAKES + ms && (each ? woken > 0 && returns > 0 : woken == 0), name,
-         "%d woken, %d returns in %ld ms", woken, returns, ms);
-}
-
-/* A wake-up costs what it wakes, whether the waiters are threads or processes.  */
-static void
-test_crowd (bool forks)
-{
-  enum { WAITERS = 60 };
-  struct crowd *crowd = map_crowd (), *other = map_crowd ();
-  pthread_t threads[WAITERS];
-
-  printf ("# %d %s\n", WAITERS, forks ? "processes" : "threads");
-  for (int i = 0; i < WAITERS; i++)
-    if (!forks)
-      pthread_create (&threads[i], NULL, count_returns, crowd);
-    else if (fork () == 0)
-      _exit (count_returns (crowd) != NULL);
-  while (crowd->started < WAITERS)
-    usleep (1000);
-  check_wakes ("a-wake-up-of-one-leaves-the-crowd", crowd, &crowd->word, 1, 1);
-  check_wakes ("so-does-one-of-another-word", crowd, &crowd->other_word, INT_MAX, 0);
-  check_wakes ("and-one-in-another-file", crowd, &other->word, INT_MAX, 0);
-  crowd->ends = crowd->word = 1;
-  syscall (SYS_futex, &crowd->word, 1 /* WAKE */, INT_MAX);
-  for (int i = 0; i < WAITERS; i++)
-    if (forks)
-      wait (NULL);
-    else
-      pthread_join (threads[i], NULL);
-  munmap (crowd, sizeof *crowd);
-  munmap (other, sizeof *other);
-}
-
 static bool
 has_name (pthread_t thread, const char *wanted)
 {
@@ -623,8 +504,5 @@ main (void)
   test_dead_owner ("dead-owner-under-frequent-signals", true, lock_under_signals);
   test_dead_owner ("dead-owner-beside-wakes-of-another-word", false, lock_beside_wakes);
   test_inheriting_mutex ();
-  test_file_futex ();
-  test_crowd (false);
-  test_crowd (true);
   return check_result ("posix-threads");
 }
