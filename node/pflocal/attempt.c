@@ -123,7 +123,9 @@ attempt_count (struct parked *request)
   struct counter *counter = request->socket->counter;
   uint64_t number;
   kern_return_t failed;
-  if (request->bytes < sizeof (number))
+  /* After a short count, the C library would send the rest of a long write, number by number.  */
+  if (request->bytes < sizeof (number)
+      || (request->kind == WAIT_WRITE && request->bytes > sizeof (number)))
     return HURD_EINVAL;
   if (request->kind == WAIT_WRITE)
     {

@@ -53,6 +53,10 @@ test_eventfd (void)
          "... is full", "errno %d", errno);
   check (!add (fd, UINT64_MAX) && errno == EINVAL && read (fd, &byte, 1) < 0 && errno == EINVAL,
          "... refuses other sizes", "errno %d", errno);
+  take (fd);
+  check (write (fd, (uint64_t[]){ 1, 2 }, 2 * sizeof (uint64_t)) < 0 && errno == EINVAL
+             && !is_ready (fd, POLLIN),
+         "... and a write of several numbers", "errno %d", errno);
   close (fd);
   fd = eventfd (2, EFD_SEMAPHORE);
   check (take (fd) == 1 && take (fd) == 1 && !is_ready (fd, POLLIN), "semaphore", "errno %d",
