@@ -285,8 +285,8 @@ attempt_receive (struct parked *request)
     return HURD_ENOMEM;
   size_t whole = channel_readable (in);
   error_t error = hurd_from_errno (channel_read (in, buffer, room, peek, &cargo, &given, &cut));
-  if (peek && !in->reader_gone && in->first && in->first->cargo.sender)
-    cargo.sender = address_ref (in->first->cargo.sender);
+  if (peek && in->first && (given || in->packets) && !travel_copy (&cargo, &in->first->cargo))
+    error = HURD_ENOMEM;
   if (!error)
     answer_receive (request, buffer, given, &cargo, cut ? HURD_MSG_TRUNCATED (whole) : 0);
   free (buffer);

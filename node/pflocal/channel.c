@@ -294,7 +294,7 @@ channel_read (struct channel *channel, char *to, size_t room, bool peek, struct 
   *cut = false;
   if (cargo)
     *cargo = (struct cargo){ 0 };
-  if (channel->reader_gone || !channel->first)
+  if (!channel->first)
     {
       int error = channel->reset ? ECONNRESET : channel_is_ready_to_read (channel) ? 0 : EAGAIN;
       channel->reset = false;

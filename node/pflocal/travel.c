@@ -2,6 +2,8 @@
 #include "travel.h"
 
 #include <stddef.h>
+#include <stdlib.h>
+#include <string.h>
 
 #include "attempt.h"
 #include "limits.h"
@@ -45,6 +47,46 @@ travel_end (struct cargo *cargo)
       mach_port_insert_right (mach_task_self (), port, port, MACH_MSG_TYPE_MAKE_SEND);
       user->travels--;
     }
+}
+
+/* Returns BYTES of DATA in memory from malloc.  NULL if BYTES is 0, or if there is no memory.  */
+static void *
+duplicate (const void *data, size_t bytes)
+{
+  void *copy = bytes ? malloc (bytes) : NULL;
+  return copy ? memcpy (copy, data, bytes) : NULL;
+}
+
+/* Adds a reference to RIGHT, which travels.  Its port may have died on the way.  */
+static void
+refer (mach_port_t right)
+{
+  struct user *user = user_of (right);
+  if (user)
+    user->travels++;
+  else if (mach_port_mod_refs (mach_task_self (), right, MACH_PORT_RIGHT_SEND, 1))
+    mach_port_mod_refs (mach_task_self (), right, MACH_PORT_RIGHT_DEAD_NAME, 1);
+}
+
+bool
+travel_copy (struct cargo *copy, const struct cargo *cargo)
+{
+  struct cargo made = *cargo;
+  made.rights = duplicate (cargo->rights, cargo->right_count * sizeof *cargo->rights);
+  made.control = duplicate (cargo->control, cargo->control_bytes);
+  if ((made.right_count && !made.rights) || (made.control_bytes && !made.control))
+    {
+      free (made.rights);
+      free (made.control);
+      return false;
+    }
+  for (unsigned i = 0; i < made.right_count; i++)
+    if (MACH_PORT_VALID (made.rights[i]))
+      refer (made.rights[i]);
+  if (made.sender)
+    address_ref (made.sender);
+  *copy = made;
+  return true;
 }
 
 /* A socket is not closed at once: what it holds may be another one, and so on.  */

@@ -14,6 +14,9 @@
 void travel_begin (struct cargo *cargo);
 /* The rights in CARGO are about to leave with a reply.  Makes the send rights again.  */
 void travel_end (struct cargo *cargo);
+/* Makes *COPY another cargo like CARGO, with references of its own.  False: there is no memory, and
+   *COPY is unchanged.  */
+bool travel_copy (struct cargo *copy, const struct cargo *cargo);
 /* Drops a right that travelled and was not received.  */
 void travel_drop (mach_port_t right);
 /* No program has a right to USER any more.  Returns whether it travels; then it is closed

@@ -290,16 +290,16 @@ send_descriptor (int socket, int descriptor)
   return sendmsg (socket, &message, 0);
 }
 
-/* Receives a descriptor; -1 if none came.  */
+/* Receives a descriptor with recvmsg's FLAGS; -1 if none came.  */
 static int
-receive_descriptor (int socket)
+receive_descriptor (int socket, int flags)
 {
   char room[CMSG_SPACE (sizeof (int))], byte;
   struct iovec part = { &byte, 1 };
   struct msghdr message
       = { .msg_iov = &part, .msg_iovlen = 1, .msg_control = room, .msg_controllen = sizeof room };
   int descriptor = -1;
-  if (recvmsg (socket, &message, 0) != 1)
+  if (recvmsg (socket, &message, flags) != 1)
     return -1;
   struct cmsghdr *item = CMSG_FIRSTHDR (&message);
   if (item && item->cmsg_level == SOL_SOCKET && item->cmsg_type == SCM_RIGHTS)
@@ -318,7 +318,7 @@ test_descriptors (void)
   if (child == 0)
     {
       close (ends[0]), close (ends[1]), close (pair[0]);
-      int got = receive_descriptor (pair[1]);
+      int got = receive_descriptor (pair[1], 0);
       _exit (got >= 0 && write (got, "passed", 6) == 6 ? 0 : 1);
     }
   check_equal ("send a descriptor", send_descriptor (pair[0], ends[1]), 1);
@@ -338,6 +338,43 @@ test_descriptors (void)
   close (ends[1]), close (pair[0]), close (pair[1]);
   check_equal ("lost sockets end", read (ends[0], text, 6), 0);
   close (ends[0]);
+}
+
+/* A pipe is a port of the same server, and a file is not.  */
+static void
+test_peek_gives_descriptors (int type)
+{
+  int pair[2], ends[2], file = open ("/dev/zero", O_WRONLY), written = 0;
+  char text[8];
+  socketpair (AF_UNIX, type, 0, pair);
+  pipe (ends);
+  send_descriptor (pair[0], ends[1]);
+  send_descriptor (pair[0], file);
+  close (ends[1]), close (file);
+  for (int i = 0; i < 6; i++)
+    {
+      int got = receive_descriptor (pair[1], i % 3 < 2 ? MSG_PEEK : 0);
+      written += write (got, "x", 1) == 1;
+      close (got);
+    }
+  check_equal ("each peek gives the descriptor, and so does the receive", written, 6);
+  CHECK ("... whose file ends with the last one",
+         read (ends[0], text, sizeof text) == 3 && read (ends[0], text, sizeof text) == 0);
+  close (ends[0]), close (pair[0]), close (pair[1]);
+}
+
+static void
+test_shutdown_keeps_input (int type)
+{
+  int pair[2];
+  char text[8];
+  socketpair (AF_UNIX, type, 0, pair);
+  write (pair[0], "early", 5);
+  shutdown (pair[1], SHUT_RD);
+  check_equal ("no data comes after SHUT_RD", write (pair[0], "late", 4), -1);
+  check_equal ("... but earlier data is read", read (pair[1], text, sizeof text), 5);
+  check_equal ("... and then the end", read (pair[1], text, sizeof text), 0);
+  close (pair[0]), close (pair[1]);
 }
 
 /* Returns how long it takes to make and close many ports of PORT's socket.  */
@@ -404,6 +441,10 @@ main (void)
   test_peek_tells_sender ();
   test_dead_reader ();
   test_descriptors ();
+  test_peek_gives_descriptors (SOCK_STREAM);
+  test_peek_gives_descriptors (SOCK_DGRAM);
+  test_shutdown_keeps_input (SOCK_STREAM);
+  test_shutdown_keeps_input (SOCK_DGRAM);
   test_many_closes ();
   printf ("pflocal-test: %u passed, %u failed\n", passed, failed);
   return failed || !passed;
