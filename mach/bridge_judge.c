@@ -224,7 +224,7 @@ arriving_port (const struct bridge *bridge, const struct rights_action *action)
   const struct proxy *proxy
       = action->always ? proxies_by_number (&bridge->proxies, action->to.proxy) : NULL;
 
-  return proxy != NULL ? proxy->port : MACH_PORT_NULL;
+  return proxy != NULL && proxy->closed ? proxy->port : MACH_PORT_NULL;
 }
 
 struct treatment

@@ -190,9 +190,17 @@ take_own_notice (struct bridge *bridge, struct proxy *proxy, mach_msg_header_t *
 enum bridge_passing
 bridge_show (struct bridge *bridge, struct proxy *proxy, mach_msg_header_t *message)
 {
-  return bridge->driver.passing == NULL
-             ? BRIDGE_PASS_ON
-             : bridge->driver.passing (bridge->driver.ctx, proxy->number, &proxy->note, message);
+  uint32_t number = proxy->number;
+  mach_msg_bits_t bits = message->msgh_bits;
+  bool adopted = proxy->notify != MACH_PORT_NULL;
+  enum bridge_passing passing
+      = bridge->driver.passing == NULL
+            ? BRIDGE_PASS_ON
+            : bridge->driver.passing (bridge->driver.ctx, number, &proxy->note, message);
+
+  if (passing == BRIDGE_TAKEN && adopted)
+    bridge_report_loss (bridge, number, bits);
+  return passing;
 }
 
 void

@@ -210,8 +210,11 @@ misuses_reply (struct service *service, const struct peer *peer, const mach_msg_
   if (!permission_reply_is_harmless (request)
       || pager_is_answer ((uint32_t)request->msgh_id + REPLY_OFFSET))
     return true;
-  /* A third node would reply directly, with rights for which `ro` does not hold.  */
-  if (peer->read_only && is_proxy (service, request->msgh_remote_port))
+  /* A third node would reply directly, with rights for which `ro` does not hold.  Nobody
+     can tell where a send-once right leads.  */
+  if (peer->read_only
+      && (is_proxy (service, request->msgh_remote_port)
+          || MACH_MSGH_BITS_REMOTE (request->msgh_bits) == MACH_MSG_TYPE_MOVE_SEND_ONCE))
     return true;
   /* Replies to a local port count in no budget.  A peer's programs could use that memory
      anyway.  */

@@ -5,6 +5,7 @@
 #include "core/rights/exports.h"
 #include "core/rights/imports.h"
 #include "core/rights/proxy.h"
+#include "core/rights/remnant.h"
 #include "core/rights/route.h"
 #include "core/rights/transit.h"
 
@@ -188,6 +189,8 @@ arrival_accepted (struct rights *r, struct session *s, const struct frame *f)
     port_end (r, port);
   else
     {
+      if (port->nested && port->onces)
+        remnant_delay (r, port);
       route_tell_holders (r, port);
       if (port->out_count)
         work_add (r, &port->work, PORT_TRANSMIT);

@@ -42,6 +42,8 @@ bool
 rights_proxy_home (const struct rights *r, uint32_t proxy, struct rights_key *home)
 {
   const struct port *port = port_by_proxy (r, proxy);
+  if (port && port->is_remnant)
+    port = port->spare;
   if (!port || !port->route)
     return false;
   *home = port->route->session->key;

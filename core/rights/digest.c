@@ -89,7 +89,7 @@ put_export (struct digest *d, const struct export *e)
 {
   put_number (d, e->session->id);
   put_number (d, e->count);
-  put_number (d, e->giving | e->homed << 1);
+  put_number (d, e->giving | e->homed << 1 | e->takes_spares << 2);
   put_number (d, e->waiting | (uint64_t)e->spares_wanted << 32);
   put_number (d, e->owed_messages);
   put_number (d, e->told_dead | e->moved << 1 | e->old_holder << 4 | (uint64_t)e->work.bits << 8);
@@ -106,7 +106,8 @@ put_import (struct digest *d, const struct import *i)
   put_number (d, i->pins);
   put_identity (d, i->remnant);
   put_number (d, i->unacked);
-  put_number (d, i->once | i->tombstone << 1 | i->twins_turn << 2 | (uint64_t)i->work.bits << 8);
+  put_number (d, i->once | i->tombstone << 1 | i->twins_turn << 2 | i->offer << 3
+                     | (uint64_t)i->work.bits << 8);
 }
 
 static void
@@ -124,7 +125,8 @@ put_port (struct digest *d, const struct port *port)
   put_number (d, port->onces | (uint64_t)port->making << 32);
   put_number (d, port->unmade | (uint64_t)port->onces_elsewhere << 32);
   put_number (d, port->onces_arriving | (uint64_t)port->spares_due << 32);
-  put_identity (d, port->parent);
+  put_number (d, port->nested);
+  put_due (d, list_linked (&port->delayed) ? port->delayed_until : 0);
   put_identity (d, port->spare);
   put_number (d, port->token);
   put_number (d, port->refill);

@@ -8,6 +8,7 @@
 #include "core/rights/handoff.h"
 #include "core/rights/receive.h"
 #include "core/rights/references.h"
+#include "core/rights/remnant.h"
 #include "core/rights/root.h"
 #include "core/rights/spares.h"
 #include "core/rights/update.h"
@@ -31,9 +32,12 @@ take_control (struct rights *r, struct session *s, uint64_t stream, const struct
       return flush_frame (r, s, f);
     case FRAME_ACCEPT:
       return arrival_accepted (r, s, f);
+    case FRAME_SPARES_QUERY:
     case FRAME_SPARES_WANTED:
-    case FRAME_SPARE:
       return spares_frame (r, s, f);
+    case FRAME_SPARES_OFFER:
+    case FRAME_SPARE:
+      return remnant_frame (r, s, f);
     case FRAME_GRANT:
     case FRAME_UNGRANT:
     case FRAME_CLAIM:

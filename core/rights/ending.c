@@ -94,9 +94,9 @@ port_end (struct rights *r, struct port *port)
     }
   reservation_end (r, port);
   port_drop_spares (r, port);
-  port_drop_parent (r, port);
-  if (port->keeper)
-    port_touch (r, port->keeper);
+  /* All spares of a remnant lead to one port.  Dead ones would count in no budget.  */
+  if (port->keeper && port->keeper->is_remnant)
+    port_end (r, port->keeper);
   bury_lines (r, port);
   end_markers (r, port);
   queue_end_refilled (r, port);

@@ -10,6 +10,7 @@
 #include "core/rights/limits.h"
 #include "core/rights/proxy.h"
 #include "core/rights/references.h"
+#include "core/rights/remnant.h"
 #include "core/rights/reservations.h"
 #include "core/rights/root.h"
 #include "core/rights/route.h"
@@ -63,9 +64,10 @@ rights_create (const struct rights_config *config, const struct dr_alloc *alloc,
   r->last_proxy = FIRST_PROXY;
   r->last_session = r->last_handle = r->last_ticket = r->last_id = FIRST_NUMBER;
   r->retry_at = RIGHTS_NEVER;
-  struct list *lists[] = { &r->sessions, &r->ports,  &r->handoffs, &r->claims,  &r->grants,
-                           &r->pendings, &r->notes,  &r->roots,    &r->work,    &r->touched,
-                           &r->timed,    &r->doomed, &r->blocked,  &r->waiting, &r->leaving };
+  struct list *lists[]
+      = { &r->sessions, &r->ports,   &r->handoffs, &r->claims,  &r->grants, &r->pendings,
+          &r->notes,    &r->roots,   &r->work,     &r->touched, &r->timed,  &r->doomed,
+          &r->blocked,  &r->waiting, &r->leaving,  &r->delayed };
   for (size_t i = 0; i < sizeof lists / sizeof *lists; i++)
     list_init (lists[i]);
   for (size_t i = 0; i < CONNECTING_LISTS; i++)
@@ -237,6 +239,7 @@ rights_tick (struct rights *r, uint64_t now)
   if (now >= r->retry_at)
     r->retry_at = RIGHTS_NEVER;
   handoff_tick (r);
+  remnants_tick (r);
   LIST_EACH (s, &r->sessions, struct session, node)
     {
       if (!list_empty (&s->owing) && now >= s->credit_at)
@@ -252,6 +255,8 @@ rights_deadline (const struct rights *r)
   uint64_t at = r->retry_at, claims = handoff_deadline (r);
   if (claims < at)
     at = claims;
+  if (remnants_deadline (r) < at)
+    at = remnants_deadline (r);
   LIST_EACH (s, &r->sessions, struct session, node)
     {
       uint64_t lapse = reservations_deadline (s);

@@ -21,7 +21,8 @@ struct export
   uint64_t owed_bytes;
   struct list deferred;   /* struct deferred: frames that wait for a third node's answer */
   uint32_t claims;        /* open claims for which the first of these frames waits */
-  uint32_t spares_wanted; /* by the peer, and not sent yet; see spares.h */
+  uint32_t spares_wanted; /* about so many spares (spares.h) the peer awaits an answer */
+  bool takes_spares;      /* the answer is the spares themselves, not an offer */
   bool told_dead;
   bool gave_port; /* the receive right has come from this peer */
   bool homed;     /* the peer has said in a message that it is a former home node */

@@ -202,8 +202,11 @@ fields_of (uint8_t type)
       return KNOWN | HAS_HANDLE | HAS_KEY | HAS_ID;
     case FRAME_UNGRANT:
       return KNOWN | HAS_HANDLE | HAS_ID;
+    case FRAME_SPARES_QUERY:
     case FRAME_SPARES_WANTED:
       return KNOWN | HAS_HANDLE | HAS_COUNT | HAS_SEAL;
+    case FRAME_SPARES_OFFER:
+      return KNOWN | HAS_HANDLE | HAS_FLAG;
     case FRAME_SPARE:
       return KNOWN | HAS_HANDLE | HAS_ID;
     case FRAME_CREDIT:

@@ -15,7 +15,8 @@ enum frame_type {
   FRAME_FLUSH,       /* handle, hop, first sender's seal, token: a marker behind earlier messages */
   FRAME_GRANT,       /* handle, key, handoff: the node of that key will claim */
   FRAME_UNGRANT,     /* handle, handoff: no node will claim */
-  FRAME_SPARES_WANTED, /* handle, count, the receiver's seal: see spares.h */
+  FRAME_SPARES_QUERY,  /* handle, count, the receiver's seal: are there so many spares? */
+  FRAME_SPARES_WANTED, /* the same fields: the sender takes them; see spares.h */
   /* The other frames go on stream 0.  */
   FRAME_CREDIT = 16,   /* n, n times (handle, messages, bytes, passed on) */
   FRAME_DEAD,          /* handle: the port is dead */
@@ -36,6 +37,7 @@ enum frame_type {
   FRAME_UNCLAIM,       /* granter's key, handoff: the claimant has stopped waiting */
   FRAME_CLAIM_REFUSED, /* granter's key, handoff: the granter must be the relay */
   FRAME_ENTRUSTED,     /* as CLAIMED, for a guarded port that the granter must not use */
+  FRAME_SPARES_OFFER,  /* handle, there are enough */
   FRAME_SPARE,         /* handle, the spare's handle or 0: one reference to the spare */
   FRAME_LAST = FRAME_SPARE
 };

@@ -198,6 +198,7 @@ import_free (struct rights *r, struct import *i)
       if (!i->twin->by_handle.linked)
         enter (r, i->twin);
     }
+  i->session->spares -= i->is_spare;
   i->session->imports_count--;
   r->imports_count--;
   FREE (r, i);
@@ -220,6 +221,8 @@ import_await_spares (struct import *i, struct port *remnant)
   i->remnant = remnant;
   i->pins++;
   remnant->refs++;
+  remnant->spares_due = remnant->onces;
+  i->session->spares += remnant->spares_due;
 }
 
 void
@@ -227,6 +230,8 @@ import_await_no_spares (struct rights *r, struct import *i)
 {
   if (!i->remnant)
     return;
+  i->session->spares -= i->remnant->spares_due;
+  i->remnant->spares_due = 0;
   i->remnant->refs--;
   port_touch (r, i->remnant);
   i->remnant = NULL;

@@ -26,11 +26,15 @@ struct import
   uint32_t unacked;    /* messages sent, and not yet credited */
   uint64_t unacked_bytes;
   bool once, tombstone;
+  bool is_spare;   /* it counts in the session's `spares` */
+  uint8_t offer;   /* enum spares_offer */
   bool entrusted;  /* see rights_proxy_is_entrusted */
   bool relayed;    /* the peer is a relay, not the home node */
   bool twins_turn; /* the twin is the first to get the next credit */
 };
 enum { IMPORT_GIVE_BACK = 1 };
+/* The peer's answer to our SPARES_QUERY.  */
+enum spares_offer { OFFER_UNKNOWN, OFFER_AWAITED, OFFER_MADE, OFFER_REFUSED };
 
 /* Rights of one message that returned to their home node.  The imports stay pinned until the peer
    has counted them.  */

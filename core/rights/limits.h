@@ -28,6 +28,10 @@
 #define WAITING_LONG_PART 4
 #define DEFAULT_RESERVED_BYTES (UINT64_C (64) << 20) /* for answers, in each of three reserves */
 
+/* A port that leaves inside another moving port keeps its proxy so long.  The two may form a ring.
+   Only that proxy lets this node notice the ring, which would otherwise move for ever.  */
+#define REMNANT_DELAY_US 5000000
+
 /* Reservations for answers (reservations.h).  */
 #define RESERVATION_US 2000000 /* until one lapses */
 #define ANSWER_BYTES_MIN 4096u /* a shorter answer counts as this long */

@@ -70,6 +70,7 @@ port_free (struct rights *r, struct port *port)
   list_remove (&port->blocked);
   list_remove (&port->waiting);
   list_remove (&port->leaving_node);
+  list_remove (&port->delayed);
   dr_table_remove (&r->handles, &port->by_handle);
   dr_table_remove (&r->identities, &port->by_identity);
   dr_table_remove (&r->names, &port->by_name);
@@ -182,11 +183,13 @@ port_add_spare (struct port *port, struct port *spare)
   port->spare = spare;
 }
 
-static struct port *
-pop_spare (struct rights *r, struct port *port)
+struct port *
+port_take_spare (struct rights *r, struct port *port)
 {
-  struct port *spare = port->spare;
+  struct port *spare = port->once ? NULL : port->spare;
 
+  if (!spare)
+    return NULL;
   port->spare = spare->spare;
   spare->spare = spare->keeper = NULL;
   spare->refs--;
@@ -196,41 +199,6 @@ pop_spare (struct rights *r, struct port *port)
   if (!port->spare)
     port->quota = NULL;
   return spare;
-}
-
-struct port *
-port_first_spare (struct rights *r, struct port *port)
-{
-  if (port->once)
-    return NULL;
-  while (port->spare && port->spare->state == STATE_DEAD)
-    pop_spare (r, port);
-  return port->spare;
-}
-
-struct port *
-port_take_spare (struct rights *r, struct port *port)
-{
-  return port_first_spare (r, port) ? pop_spare (r, port) : NULL;
-}
-
-void
-port_keep_parent (struct port *remnant, struct port *parent)
-{
-  remnant->parent = parent;
-  parent->keeper = remnant;
-  parent->refs++;
-}
-
-void
-port_drop_parent (struct rights *r, struct port *remnant)
-{
-  if (!remnant->parent)
-    return;
-  remnant->parent->keeper = NULL;
-  remnant->parent->refs--;
-  port_touch (r, remnant->parent);
-  remnant->parent = NULL;
 }
 
 void

@@ -18,6 +18,9 @@ enum arriving /* steps of a receive right that comes to a node with a proxy for 
   ARRIVING_HANDED   /* that message is being delivered */
 };
 
+/* In place of a port's number of send-once rights: some node has had no spare for one.  */
+#define ONCES_TOO_MANY UINT32_MAX
+
 struct port
 {
   struct list node; /* in rights.ports */
@@ -30,6 +33,7 @@ struct port
   bool homed;      /* the receive right is or was here, so `secret` is known */
   bool once;
   bool is_spare, is_remnant; /* see spares.h */
+  bool nested;               /* its receive right has left in a message to an adopted proxy */
   uint8_t state;             /* enum port_state */
 
   /* The local right (STATE_HOME), or the name of an adopted proxy.  */
@@ -57,9 +61,11 @@ struct port
   uint32_t onces_arriving;  /* on all nodes, as the giver of the receive right has counted them */
   uint32_t spares_due;      /* remnant: spares that it has asked for, and has not got */
   struct port *spare;       /* the port's first spare, or the next one after this spare */
-  struct port *parent; /* remnant: the record from which it has split; NULL: not needed any more */
-  struct port *keeper; /* has this record as a spare or as its parent; NULL: none */
-  struct quota *quota; /* in which the spares of a home node count; else NULL */
+  struct port *keeper;      /* has this record as a spare; NULL: none */
+  struct quota *quota;      /* in which the spares of a home node count; else NULL */
+
+  struct list delayed; /* in rights.delayed: see remnant_delay */
+  uint64_t delayed_until;
 
   uint64_t asker;                  /* the session of rights_answers_go_to, or 0 */
   struct reservation *reservation; /* send-once proxy: the room for the answer; may be NULL */
@@ -142,12 +148,8 @@ void port_note_message (const struct rights *r, struct port *port, int32_t id);
 
 /* Adds SPARE to the spares of PORT, with a reference.  */
 void port_add_spare (struct port *port, struct port *spare);
-/* Return the first live spare of PORT, or NULL.  port_take_spare also takes it from PORT.  */
-struct port *port_first_spare (struct rights *r, struct port *port);
+/* Takes the first spare from PORT, and returns it.  NULL: there is none.  */
 struct port *port_take_spare (struct rights *r, struct port *port);
-/* Give REMNANT a reference to PARENT, and take it away if there is one.  */
-void port_keep_parent (struct port *remnant, struct port *parent);
-void port_drop_parent (struct rights *r, struct port *remnant);
 
 /* Puts the port into `blocked`.  */
 void port_block (struct rights *r, struct port *port);

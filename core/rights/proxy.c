@@ -5,8 +5,8 @@
 #include "core/rights/ending.h"
 #include "core/rights/exports.h"
 #include "core/rights/imports.h"
+#include "core/rights/remnant.h"
 #include "core/rights/route.h"
-#include "core/rights/spares.h"
 
 bool
 proxy_unknown (const struct port *port)
@@ -40,12 +40,12 @@ proxy_create (struct rights *r, struct port *port, struct rights_action *a)
 }
 
 bool
-proxy_retirable (const struct port *port)
+proxy_retirable (const struct rights *r, const struct port *port)
 {
   if (port->state != STATE_PROXY || port->once || port->is_remnant || !port->idle || port->making
       || !port_quiet (port) || !list_empty (&port->exports) || port->leaving || port->arriving
       || port->next_route || port->by_token.linked || port->urefs || port->drop
-      || (port->onces && CANARY (SPARES)))
+      || (port->onces && port->route && !remnant_can_begin (r, port)))
     return false;
   LIST_EACH (i, &port->imports, struct import, in_port)
     if (i->pins || i->unacked)
@@ -80,7 +80,7 @@ proxy_should_pause (const struct rights *r, const struct port *port)
 static enum emitted
 emit_retire (struct rights *r, struct port *port, struct rights_action *a)
 {
-  if (!proxy_retirable (port))
+  if (!proxy_retirable (r, port))
     {
       port->work.bits &= ~(uint32_t)PORT_RETIRE;
       return NOTHING;
@@ -92,7 +92,7 @@ emit_retire (struct rights *r, struct port *port, struct rights_action *a)
       return NOTHING;
     }
   if (port->onces && port->route)
-    return spares_ask (r, port, a);
+    return remnant_emit (r, port, a);
   if (!list_empty (&port->imports))
     {
       struct import *i = CONTAINER (port->imports.next, struct import, in_port);

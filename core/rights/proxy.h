@@ -16,8 +16,9 @@ bool proxy_unknown (const struct port *port);
 /* Makes PORT known to the driver by one action: CREATE, or the ADOPT that it needs.  */
 void proxy_create (struct rights *r, struct port *port, struct rights_action *a);
 
-/* Returns whether neither this node nor a peer can use the proxy any more.  */
-bool proxy_retirable (const struct port *port);
+/* Returns whether neither this node nor a peer can use the proxy any more, except by send-once
+   rights for which it can become a remnant.  */
+bool proxy_retirable (const struct rights *r, const struct port *port);
 /* Returns whether the driver should receive nothing more from the proxy now.  */
 bool proxy_should_pause (const struct rights *r, const struct port *port);
 

@@ -231,7 +231,7 @@ static bool
 was_home (const struct session *s, const struct port *port)
 {
   const struct export *e = port->homed ? export_find (port, s) : NULL;
-  if (port->is_spare) /* no other node gets one */
+  if (port->is_spare) /* only a former home node gets a spare */
     return true;
   return e && (e->gave_port || key_equal (&port->identity.origin, &s->key));
 }

@@ -70,8 +70,8 @@
 #define RIGHTS_NEVER UINT64_MAX
 
 #define RIGHTS_BASE_BYTES 4096u
-#define RIGHTS_SESSION_BYTES 512u
-#define RIGHTS_PORT_BYTES 624u
+#define RIGHTS_SESSION_BYTES 520u
+#define RIGHTS_PORT_BYTES 640u
 #define RIGHTS_HOLDER_BYTES 160u
 #define RIGHTS_PENDING_BYTES 288u
 #define RIGHTS_MESSAGE_BYTES 1024u
@@ -119,7 +119,7 @@ struct rights_budget
      such ports.  The peer must be the relay for further ones.  */
   uint32_t ports_passed_max;
   /* Spare send-once rights (spares.h) for the ports whose receive rights the peer has sent here.
-     Further send-once rights count as senders.  */
+     Our remnants take as many from the peer.  Further send-once rights count as senders.  */
   uint32_t spares_max;
   /* Messages and markers of the peer that wait here.  Up to ports_held_max further markers may
      wait, at most two for each port.  */
@@ -461,7 +461,7 @@ struct rights_action
   const struct wire_message *message;
   struct wire_right to;
   bool always;
-  bool from_former_home; /* DELIVER: the source has made the port, or has sent it here */
+  bool from_former_home; /* DELIVER: the source made the port, sent it here, or has a spare */
   uint64_t source;
   uint64_t handle;
   uint32_t proxy;

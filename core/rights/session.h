@@ -54,6 +54,7 @@ struct session
   uint32_t passing; /* rights on their way to the peer, which it has not confirmed */
   uint32_t unacked; /* messages to all of the peer's ports that it has not credited */
   uint32_t markers; /* passed on to the peer, and not answered */
+  uint32_t spares;  /* the peer's spares (spares.h) that our remnants have or await */
   uint64_t unacked_bytes;
   uint64_t answer_bytes; /* of answers to the peer that are not sent yet */
   struct reserve reserves[RESERVES];

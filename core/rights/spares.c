@@ -1,12 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "core/rights/spares.h"
 
-#include "core/rights/descriptors.h"
 #include "core/rights/ending.h"
 #include "core/rights/exports.h"
-#include "core/rights/imports.h"
-#include "core/rights/queue.h"
-#include "core/rights/transit.h"
+#include "core/rights/quotas.h"
 
 /* Has the driver make the right of SPARE from the proxy of PORT.  */
 static enum emitted
@@ -16,6 +13,15 @@ make_right (const struct port *port, const struct port *spare, struct rights_act
   a->proxy = port->proxy;
   a->cookie = spare->handle;
   return EMITTED;
+}
+
+/* The port lacks spares.  No node can tell for which rights, so nobody gets an offer any more.  */
+static void
+give_up (struct rights *r, struct port *port)
+{
+  port->onces_arriving = ONCES_TOO_MANY;
+  port->onces_elsewhere = 0;
+  port_touch (r, port);
 }
 
 void
@@ -30,11 +36,12 @@ spares_made (struct rights *r, struct port *port, uint64_t cookie, uint32_t name
       spare->urefs = 1;
       return;
     }
+  if (port->arriving)
+    port_take_spare (r, port);
+  else
+    port->onces--; /* undoes use_own_proxy */
   port_end (r, spare);
-  if (!port->arriving)
-    port->onces--; /* undoes stand_in */
-  port->onces_elsewhere = 0;
-  port_touch (r, port);
+  give_up (r, port);
 }
 
 static struct port *
@@ -46,16 +53,15 @@ spare_new (struct rights *r)
   return spare;
 }
 
-/* --- The home node -------------------------------------------------------------------------- */
-
-/* Counts one more spare of PORT in the budget of the node that has sent the receive right.  */
+/* Counts one more spare of PORT in the budget of the node that has sent the receive right.
+   DR_LIMIT: the port's missing spares do not all fit.  */
 static enum dr_status
 charge_giver (struct rights *r, struct port *port)
 {
   const struct rights_key *giver = &port->brought_by->from;
   struct quota *q = port->spare ? port->quota : quota_find (r, giver, &r->config.key);
 
-  if ((q ? q->count : 0) >= r->config.budget.spares_max)
+  if ((q ? q->count : 0) + (uint64_t)port->onces_elsewhere > r->config.budget.spares_max)
     return DR_LIMIT;
   if (q)
     q->count++;
@@ -74,12 +80,12 @@ stock (struct rights *r, struct port *port, struct rights_action *a)
 
   if (st == DR_NO_MEMORY)
     return NO_MEMORY;
-  port_touch (r, port);
   if (st == DR_LIMIT)
     {
-      port->onces_elsewhere = 0;
+      give_up (r, port);
       return NOTHING;
     }
+  port_touch (r, port);
   port->onces_elsewhere--;
   port_add_spare (port, spare);
   a->source = port->brought_by->backlog_of;
@@ -90,13 +96,13 @@ stock (struct rights *r, struct port *port, struct rights_action *a)
 /* A node destroys its spares when the port leaves.  It makes rights to its proxy instead, which
    then count among its own old rights.  Returns whether PORT may make another one.  */
 static bool
-stands_in (const struct port *port)
+can_use_own_proxy (const struct port *port)
 {
   return port->state == STATE_PROXY && port->adopted && !port->arriving && port->onces_elsewhere;
 }
 
 static void
-stand_in (struct port *port)
+use_own_proxy (struct port *port)
 {
   port->onces_elsewhere--;
   port->onces++;
@@ -115,13 +121,30 @@ spares_deliver (struct rights *r, struct port *port, struct rights_action *deliv
       spare->urefs = 0;
       port_end (r, spare);
     }
-  else if (stands_in (port))
+  else if (can_use_own_proxy (port))
     {
       delivery->always = true;
-      stand_in (port);
+      use_own_proxy (port);
     }
   else if (port->arriving == ARRIVING_REFILL && port->onces_elsewhere)
     port->onces_elsewhere--;
+}
+
+/* Tells the peer of E whether it would get the spares about which it has asked.  */
+static enum emitted
+offer (struct rights *r, struct export *e, struct rights_action *a)
+{
+  const struct port *port = e->port;
+  uint64_t held = (uint64_t)e->session->exports_count + e->spares_wanted;
+  struct frame f = { .type = FRAME_SPARES_OFFER, .handle = port->handle };
+
+  f.flag = (port->spare || can_use_own_proxy (port)) && port->onces_arriving != ONCES_TOO_MANY
+           && held <= r->config.budget.ports_held_max;
+  if (!emit_frame (r, a, e->session->id, 0, &f))
+    return NO_MEMORY;
+  e->spares_wanted = 0;
+  work_add (r, &e->port->work, PORT_SPARES);
+  return EMITTED;
 }
 
 /* Sends the peer of E its next spare, or tells it that there is none.  */
@@ -130,8 +153,8 @@ give (struct rights *r, struct export *e, struct rights_action *a)
 {
   struct port *port = e->port;
   bool room = e->session->exports_count < r->config.budget.ports_held_max;
-  bool makes = room && stands_in (port);
-  struct port *spare = makes ? spare_new (r) : room ? port_first_spare (r, port) : NULL;
+  bool makes = room && can_use_own_proxy (port);
+  struct port *spare = makes ? spare_new (r) : room ? port->spare : NULL;
   struct frame f = { .type = FRAME_SPARE, .handle = port->handle, .id = spare ? spare->handle : 0 };
   struct export *given;
 
@@ -154,7 +177,7 @@ give (struct rights *r, struct export *e, struct rights_action *a)
       port_take_spare (r, port);
       return NOTHING;
     }
-  stand_in (port);
+  use_own_proxy (port);
   return make_right (port, spare, a);
 }
 
@@ -169,137 +192,32 @@ spares_emit (struct rights *r, struct port *port, struct rights_action *a)
   else if (port->state == STATE_HOME || (port->state == STATE_PROXY && !port->arriving))
     LIST_EACH (e, &port->exports, struct export, in_port)
       if (emitted == NOTHING && e->spares_wanted && !e->told_dead)
-        emitted = give (r, e, a);
+        emitted = e->takes_spares ? give (r, e, a) : offer (r, e, a);
   if (emitted == NO_MEMORY)
     port->work.bits |= PORT_SPARES;
   return emitted;
 }
 
-static enum dr_status
-take_wanted (struct rights *r, struct session *s, const struct frame *f)
+enum dr_status
+spares_frame (struct rights *r, struct session *s, const struct frame *f)
 {
   struct port *port = port_by_handle (r, f->handle);
   struct export *e = port ? export_find (port, s) : NULL;
+  bool takes = f->type == FRAME_SPARES_WANTED;
 
-  if (!e || e->count == 0 || port->once || e->spares_wanted || f->count == 0
+  if (!e || e->count == 0 || port->once || (e->spares_wanted && e->takes_spares) || f->count == 0
       || f->count > UINT32_MAX)
     return DR_PEER_FAULT;
   /* Only a former home node knows our seal.  Any other holder would take the spares of others.  */
   if (f->seal != port->identity.seal)
     {
-      struct frame none = { .type = FRAME_SPARE, .handle = f->handle };
+      struct frame none = { .type = takes ? FRAME_SPARE : FRAME_SPARES_OFFER, .handle = f->handle };
       struct note *note = note_new (r, s->id, 0, &none);
       note_post (r, note);
       return note ? DR_OK : DR_NO_MEMORY;
     }
   e->spares_wanted = (uint32_t)f->count;
+  e->takes_spares = takes;
   work_add (r, &port->work, PORT_SPARES);
   return DR_OK;
-}
-
-/* --- A former home node --------------------------------------------------------------------- */
-
-/* Moves the adopted proxy of PORT to REMNANT, which keeps PORT until it has all its spares.  */
-static void
-split (struct rights *r, struct port *port, struct port *remnant)
-{
-  remnant->is_remnant = remnant->created = remnant->adopted = true;
-  remnant->proxy = port->proxy;
-  remnant->paused = port->paused;
-  remnant->makes = port->makes;
-  remnant->unmade = port->unmade;
-  remnant->onces = remnant->spares_due = port->onces;
-  dr_table_remove (&r->proxies, &port->by_proxy);
-  dr_table_add (&r->proxies, &r->alloc, &remnant->by_proxy, dr_table_mix (remnant->proxy, 0));
-  port_set_name (r, remnant, port->name);
-  port_forget_name (r, port);
-  port->created = port->adopted = false;
-  port->proxy = port->makes = port->unmade = port->onces = 0;
-  port_keep_parent (remnant, port);
-}
-
-enum emitted
-spares_ask (struct rights *r, struct port *port, struct rights_action *a)
-{
-  struct import *route = port->route;
-  struct port *remnant = port_make (r, NULL, STATE_PROXY, false);
-  struct frame f = { .type = FRAME_SPARES_WANTED,
-                     .handle = route->handle,
-                     .count = port->onces,
-                     .seal = port_identity_for (r, port, &route->session->key).seal };
-
-  if (!remnant || !emit_frame (r, a, route->session->id, route->handle, &f))
-    return NO_MEMORY;
-  split (r, port, remnant);
-  import_await_spares (route, remnant);
-  return EMITTED;
-}
-
-/* Lets M go to TO, as if a task had sent it there.  TO may be at home again.  */
-static void
-pass_on (struct rights *r, struct message *m, struct port *to)
-{
-  port_touch (r, to);
-  if (to->state == STATE_HOME || to->arriving >= ARRIVING_REFILL)
-    {
-      transit_stay (r, to, m);
-      queue_append (r, to, m);
-      return;
-    }
-  list_append (&to->out, &m->node);
-  to->out_count++;
-  to->used = to->once;
-  work_add (r, &to->work, PORT_TRANSMIT);
-}
-
-void
-spares_use (struct rights *r, struct port *remnant)
-{
-  bool awaits = remnant->refs > 0;
-
-  if (remnant->parent && (remnant->spares_due == 0 || remnant->parent->state == STATE_DEAD))
-    port_drop_parent (r, remnant);
-  LIST_EACH (m, &remnant->out, struct message, node)
-    {
-      struct port *spare = port_take_spare (r, remnant);
-      if (!spare && (awaits || !remnant->parent))
-        break;
-      list_remove (&m->node);
-      remnant->out_count--;
-      pass_on (r, m, spare ? spare : remnant->parent);
-    }
-  if (!awaits && (remnant->onces == 0 || !(port_first_spare (r, remnant) || remnant->parent)))
-    port_end (r, remnant);
-}
-
-/* A spare for which no remnant waits is given back, like a right that has reached no task.  */
-static enum dr_status
-take_spare (struct rights *r, struct session *s, const struct frame *f)
-{
-  struct identity identity = { s->key, 0, f->id };
-  struct resolved v = { 0 };
-  enum dr_status st = f->id ? desc_resolve_name (r, s, f->id, &identity, true, &v) : DR_OK;
-
-  if (st)
-    return st;
-  if (v.import)
-    import_named (r, v.import);
-  struct import *asked = import_find (r, s, f->handle);
-  if (asked && !asked->remnant)
-    asked = asked->twin;
-  if (!asked || !asked->remnant)
-    return DR_OK;
-  struct port *remnant = asked->remnant;
-  if (v.port && remnant->state != STATE_DEAD)
-    port_add_spare (remnant, v.port);
-  port_touch (r, remnant);
-  if (f->id == 0 || --remnant->spares_due == 0)
-    import_await_no_spares (r, asked);
-  return DR_OK;
-}
-
-enum dr_status
-spares_frame (struct rights *r, struct session *s, const struct frame *f)
-{
-  return f->type == FRAME_SPARE ? take_spare (r, s, f) : take_wanted (r, s, f);
 }

@@ -54,7 +54,8 @@ struct rights
   uint32_t last_proxy;
 
   struct list sessions, ports, handoffs, claims, grants, pendings, notes, roots;
-  struct list timed;                        /* claims with a deadline, the next one first */
+  struct list timed;   /* claims with a deadline, the next one first */
+  struct list delayed; /* ports that may not become remnants yet, the next one first */
   struct list connecting[CONNECTING_LISTS]; /* claims that wait for a session, by their home node */
   struct list work, touched, doomed, blocked, waiting, leaving;
   struct dr_table session_ids, identities, names, proxies, handles, tokens, hops;

@@ -74,12 +74,13 @@ own_receive (struct rights *r, struct port *port, const struct wire_receive *sta
   port->onces_elsewhere = port_drop_spares (r, port);
   port->unmade = wire_requests_to_itself (state) + port->onces_elsewhere;
   port->onces = state->send_onces > port->unmade ? state->send_onces - port->unmade : 0;
-  port->onces_arriving = port->onces + port->onces_elsewhere;
+  if (port->onces_arriving != ONCES_TOO_MANY)
+    port->onces_arriving = port->onces + port->onces_elsewhere;
 }
 
-/* Takes over the right in SLOT, after everything that can fail.  */
+/* Takes over the right in SLOT of a message to DEST, after everything that can fail.  */
 static void
-own_right (struct rights *r, struct message *m, uint32_t slot)
+own_right (struct rights *r, const struct port *dest, struct message *m, uint32_t slot)
 {
   struct wire_right *w = message_slot (m, slot);
   struct port *port = m->ports[slot];
@@ -103,7 +104,10 @@ own_right (struct rights *r, struct message *m, uint32_t slot)
       port->urefs++;
     }
   else
-    own_receive (r, port, &m->wire.receives[w->receive]);
+    {
+      own_receive (r, port, &m->wire.receives[w->receive]);
+      port->nested = dest->adopted;
+    }
   port_touch (r, port);
 }
 
@@ -263,7 +267,7 @@ transmit_message (struct rights *r, uint32_t proxy, const struct wire_message *w
   charge_peer (r, port, m);
   reservation_answered (port);
   for (uint32_t i = 0; i < m->slots; i++)
-    own_right (r, m, i);
+    own_right (r, port, m, i);
   port->used = port->once;
   if (port->onces && w->used == WIRE_SEND_ONCE)
     port->onces--;
@@ -380,7 +384,7 @@ parcel_write (struct rights *r, struct session *s, struct import *route, struct 
                                .rights = m->wire.rights_count,
                                .regions = m->wire.regions_count,
                                .receives = m->wire.receives_count };
-  head.once = route->port->homed && m->wire.used == WIRE_SEND_ONCE;
+  head.once = route->port->adopted && m->wire.used == WIRE_SEND_ONCE;
   if (head.once)
     head.seal = port_identity_for (r, route->port, &s->key).seal;
   message_head_write (&out, &head);

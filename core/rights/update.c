@@ -6,7 +6,7 @@
 #include "core/rights/exports.h"
 #include "core/rights/imports.h"
 #include "core/rights/proxy.h"
-#include "core/rights/spares.h"
+#include "core/rights/remnant.h"
 
 #define SURPLUS_REFS 256u /* user references kept before the rest is given back */
 
@@ -76,13 +76,13 @@ port_update (struct rights *r, struct port *port)
           return;
         }
       if (port->is_remnant)
-        spares_use (r, port);
+        remnant_update (r, port);
       release_imports (r, port);
       if (free_name)
         give_name_back (r, port, 0);
       if (port->created && port->paused != proxy_should_pause (r, port))
         work_add (r, &port->work, PORT_PAUSE);
-      if (proxy_retirable (port))
+      if (proxy_retirable (r, port))
         work_add (r, &port->work, PORT_RETIRE);
       break;
 

@@ -158,16 +158,17 @@ false_death (const struct world *w, uid u)
 
 /* Each send-once right brings exactly one message or notification.  So the home node must have one
    right to the port for each that has brought nothing yet, however often the port has moved.
-   A port that came back may have been in a ring, where the kernel drops such rights silently.  */
+   A port that came back may have saved others from a ring, where the kernel drops such rights
+   silently.  */
 static void
 check_onces (struct world *w, struct task *t, mk_name name, uid u)
 {
   struct mk_receive_status status;
   mk_get_receive_status (t->mk, name, &status);
-  if (w->faults || w->options.hostile || w->port[u].came_back || status.msgcount > 0)
+  if (w->faults || w->options.hostile || status.msgcount > 0)
     return;
-  if (w->options.scarce ? (int)status.sorights > (int)w->port[u].onces
-                        : status.sorights != w->port[u].onces)
+  if (w->options.scarce || w->came_back ? (int)status.sorights > (int)w->port[u].onces
+                                        : status.sorights != w->port[u].onces)
     world_violate (w, "R1", "port %u has %u send-once rights, and awaits %d messages by them", u,
                    status.sorights, (int)w->port[u].onces);
 }

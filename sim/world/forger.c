@@ -91,9 +91,10 @@ bool
 forger_answers (const uint8_t *frame, size_t bytes)
 {
   static const uint8_t types[] = {
-    FRAME_CREDIT,        FRAME_FORGET,    FRAME_TAKEN,   FRAME_CLAIMED,      FRAME_CLAIM_FAILED,
-    FRAME_CLAIM_REFUSED, FRAME_DONE,      FRAME_RELAYED, FRAME_RELAY_FAILED, FRAME_ACCEPT,
-    FRAME_FLUSHED,       FRAME_ENTRUSTED, FRAME_SPARE,
+    FRAME_CREDIT,       FRAME_FORGET,        FRAME_TAKEN,   FRAME_CLAIMED,
+    FRAME_CLAIM_FAILED, FRAME_CLAIM_REFUSED, FRAME_DONE,    FRAME_RELAYED,
+    FRAME_RELAY_FAILED, FRAME_ACCEPT,        FRAME_FLUSHED, FRAME_ENTRUSTED,
+    FRAME_SPARES_OFFER, FRAME_SPARE,
   };
   return bytes > 0 && memchr (types, frame[0], sizeof types) != NULL;
 }
@@ -195,9 +196,10 @@ size_t
 forger_invent (struct forger *c, uint8_t bytes[FORGER_BYTES_MAX], uint64_t *stream)
 {
   static const uint8_t types[] = {
-    FRAME_CLAIM,   FRAME_CLAIM,  FRAME_UNCLAIM, FRAME_UNGRANT,       FRAME_FLUSHED,
-    FRAME_FLUSHED, FRAME_CREDIT, FRAME_MOVED,   FRAME_ACCEPT,        FRAME_ACCEPT,
-    FRAME_DEAD,    FRAME_DEAD,   FRAME_FLUSH,   FRAME_SPARES_WANTED, FRAME_SPARE,
+    FRAME_CLAIM,   FRAME_CLAIM,        FRAME_UNCLAIM,       FRAME_UNGRANT,
+    FRAME_FLUSHED, FRAME_FLUSHED,      FRAME_CREDIT,        FRAME_MOVED,
+    FRAME_ACCEPT,  FRAME_ACCEPT,       FRAME_DEAD,          FRAME_DEAD,
+    FRAME_FLUSH,   FRAME_SPARES_QUERY, FRAME_SPARES_WANTED, FRAME_SPARE,
   };
   unsigned node = world_roll (c->world, c->nodes);
   struct frame f = { .type = types[world_roll (c->world, sizeof types)], .credits_count = 1 };

@@ -46,7 +46,6 @@ struct port_record
   unsigned maker;      /* the node that made the port */
   unsigned node;       /* where the port was made, or last received */
   bool destroyed;      /* by a task, or because its node crashed */
-  bool came_back;      /* by a port-destroyed request */
   bool said_dead;      /* a task got a dead right for the port */
   bool requested;      /* a no-senders request is open */
   uint32_t onces;      /* send-once rights that tasks have made, and that have brought nothing */
@@ -165,6 +164,7 @@ struct world
   struct links *links; /* NULL: network.c carries whole frames */
   struct hostile *hostile;
   uint32_t port_moves; /* receive rights sent so far */
+  bool came_back;      /* some port has come back by its port-destroyed request */
   uint32_t tasks;
   struct port_record *port; /* indexed by uid */
   size_t ports, ports_room;

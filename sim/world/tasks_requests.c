@@ -6,6 +6,8 @@
    port is on its way to any other port.  */
 #include "sim/world/tasks.h"
 
+enum { NESTING_MAX = 8 }; /* of ports in the queues of others; a ring has no end */
+
 void
 tasks_request (struct world *w, struct task *t)
 {
@@ -152,6 +154,22 @@ lose_messages (struct world *w, uid u)
       }
 }
 
+/* Counts a move for each port inside U, down to DEPTH.  U may have saved them from a
+   ring.  */
+static void
+move_inner_ports (struct world *w, uid u, size_t depth)
+{
+  for (size_t i = 0; i < w->sents && depth > 0; i++)
+    for (unsigned k = 0; k < w->sent[i].rights; k++)
+      {
+        const struct sent *s = &w->sent[i];
+        if (s->destination != u || s->received || s->lost || !s->right[k].receive)
+          continue;
+        w->port[s->right[k].uid].moves++;
+        move_inner_ports (w, s->right[k].uid, depth - 1);
+      }
+}
+
 void
 tasks_came_back (struct world *w, struct task *t, uid to, const struct mk_message *m)
 {
@@ -174,8 +192,9 @@ tasks_came_back (struct world *w, struct task *t, uid to, const struct mk_messag
   /* The make-send count was reset, as by a move.  */
   w->port[u].moves++;
   w->port[u].destroyed = false;
-  w->port[u].came_back = true;
+  w->came_back = true;
   lose_messages (w, u);
+  move_inner_ports (w, u, NESTING_MAX);
   tasks_learn (w, t, name, u, false, world_tainted (w, u));
   if (name >= WORLD_NAMES_MAX)
     return;

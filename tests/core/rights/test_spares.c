@@ -3,6 +3,7 @@
    or vanish.  The simulator covers honest nodes.  */
 #include "lone_engine.h"
 
+#include "core/rights/limits.h"
 #include "core/rights/port.h"
 
 enum { PORT = 5, OTHER_PORT = 6, NEW_HANDLE = 7, SPARE_HANDLE = 8, MOVING_NAME = 50 };
@@ -38,6 +39,17 @@ ask (enum peer peer, uint64_t handle, uint64_t count, uint64_t seal)
   return give_frame (peer, (struct frame){ FRAME_SPARES_WANTED, handle, count, .seal = seal });
 }
 
+/* Returns whether the engine offers PEER so many spares.  */
+static bool
+offers (enum peer peer, uint64_t handle, uint64_t count, uint64_t seal)
+{
+  unsigned before = node.sent[peer][FRAME_SPARES_OFFER];
+  struct frame query = { FRAME_SPARES_QUERY, handle, count, .seal = seal };
+  assert_int_equal (give_frame (peer, query), DR_OK);
+  assert_int_equal (node.sent[peer][FRAME_SPARES_OFFER], before + 1);
+  return node.last[peer][FRAME_SPARES_OFFER].flag;
+}
+
 /* Sends an empty message to HANDLE, as one that came by a send-once right.  Returns the kind of
    right by which the engine delivers it.  */
 static uint8_t
@@ -65,11 +77,13 @@ a_mere_holder_gets_no_spare (void **state)
   assert_false (give_frame (HONEST, grant) || give_frame (HOSTILE, claim));
 
   assert_int_equal (send_by_old_right (HOSTILE, port, seal_of (HOSTILE)), WIRE_SEND);
+  assert_false (offers (HOSTILE, port, 2, seal_of (HOSTILE)));
   assert_int_equal (ask (HOSTILE, port, 2, seal_of (HOSTILE)), DR_OK);
   assert_int_equal (node.sent[HOSTILE][FRAME_SPARE], 1);
   assert_int_equal (node.last[HOSTILE][FRAME_SPARE].id, 0);
 
   assert_int_equal (send_by_old_right (HONEST, port, seal_of (SELF)), WIRE_SEND_ONCE);
+  assert_true (offers (HONEST, port, 1, seal_of (SELF)));
   assert_int_equal (ask (HONEST, port, 1, seal_of (SELF)), DR_OK);
   assert_int_not_equal (node.last[HONEST][FRAME_SPARE].id, 0);
   end ();
@@ -89,10 +103,10 @@ spares_count_for_their_giver_across_sessions (void **state)
 {
   begin ((struct rights_budget){ 0 });
   uint32_t most = node.config.budget.spares_max;
-  hold_for_ever (receive_port (HOSTILE, PORT, UINT32_MAX));
+  hold_for_ever (receive_port (HOSTILE, PORT, most));
   assert_int_equal (node.spares, most);
   meet (HOSTILE);
-  receive_port (HOSTILE, OTHER_PORT, UINT32_MAX);
+  assert_false (offers (HOSTILE, receive_port (HOSTILE, OTHER_PORT, 1), 1, seal_of (SELF)));
   assert_int_equal (node.spares, most);
   receive_port (HONEST, PORT, 3);
   assert_int_equal (node.spares, most + 3);
@@ -106,8 +120,8 @@ spares_count_for_a_giver_that_has_gone (void **state)
   begin ((struct rights_budget){ 0 });
   struct desc slots[4] = { [1] = port_of (HOSTILE, OTHER_PORT, WIRE_RECEIVE) };
   slots[1].senders = true;
-  slots[1].send_onces = UINT32_MAX;
-  hold_for_ever (receive_port (HOSTILE, PORT, UINT32_MAX));
+  slots[1].send_onces = 1;
+  hold_for_ever (receive_port (HOSTILE, PORT, node.config.budget.spares_max));
   assert_int_equal (give_message (HOSTILE, slots, 1, 1), DR_OK);
   meet (HOSTILE);
   assert_int_equal (node.delivered, 2);
@@ -126,6 +140,8 @@ a_peer_gets_only_the_spares_that_it_may_hold (void **state)
       uint64_t port = receive_port (HONEST, PORT, 3);
       if (leaves)
         send_port_to (THIRD, node.closed_name, 3);
+      assert_true (offers (HONEST, port, 2, seal_of (SELF)));
+      assert_false (offers (HONEST, port, 3, seal_of (SELF)));
       assert_int_equal (ask (HONEST, port, 3, seal_of (SELF)), DR_OK);
       assert_int_equal (node.sent[HONEST][FRAME_SPARE], 3);
       assert_int_equal (node.last[HONEST][FRAME_SPARE].id, 0);
@@ -146,24 +162,40 @@ the_spares_of_a_lost_node_are_destroyed (void **state)
 
 /* --- On the former home node ---------------------------------------------------------------- */
 
-/* A task sends a port with one send-once right to the honest peer.  The proxy loses its senders,
-   and asks for a spare.  Returns the proxy.  */
-static uint32_t
-leave_remnant (void)
+/* The honest peer accepts the port NAME as HANDLE, and gives back its reference.  */
+static void
+accept_port (uint32_t name, uint64_t handle)
 {
-  send_port_to (HONEST, MOVING_NAME, 1);
-  struct port *port = port_by_name (node.rights, MOVING_NAME);
-  struct rights_key peer = key_of (HONEST);
-  struct frame accept = { FRAME_ACCEPT, NEW_HANDLE, .identity = port->identity };
-  uint64_t seal = port_identity_for (node.rights, port, &peer).seal;
+  struct port *port = port_by_name (node.rights, name);
+  struct frame accept = { FRAME_ACCEPT, handle, .identity = port->identity };
   assert_int_equal (give_frame (HONEST, (struct frame){ FRAME_RELEASE, port->handle, 1 }), DR_OK);
   assert_int_equal (give_frame (HONEST, accept), DR_OK);
+}
+
+/* A task sends a port with ONCES send-once rights to the honest peer, and the proxy loses its
+   senders.  Returns the proxy.  */
+static uint32_t
+leave_with_onces (uint32_t onces)
+{
+  send_port_to (HONEST, MOVING_NAME, onces);
+  accept_port (MOVING_NAME, NEW_HANDLE);
   rights_no_senders (node.rights, node.now_us, node.adopted_proxy, 0);
   act ();
-  assert_int_equal (node.last[HONEST][FRAME_SPARES_WANTED].count, 1);
-  assert_int_equal (node.last[HONEST][FRAME_SPARES_WANTED].seal, seal);
   assert_int_equal (node.sent[HONEST][FRAME_RELEASE], 0);
   return node.adopted_proxy;
+}
+
+/* The same, and the proxy takes the offered spares.  */
+static uint32_t
+leave_remnant (uint32_t onces)
+{
+  uint32_t proxy = leave_with_onces (onces);
+  struct frame offer = { FRAME_SPARES_OFFER, NEW_HANDLE, .flag = true };
+  assert_int_equal (give_frame (HOSTILE, offer), DR_OK);
+  assert_int_equal (node.sent[HONEST][FRAME_SPARES_WANTED], 0);
+  assert_int_equal (give_frame (HONEST, offer), DR_OK);
+  assert_int_equal (node.last[HONEST][FRAME_SPARES_WANTED].count, onces);
+  return proxy;
 }
 
 static void
@@ -172,7 +204,7 @@ a_message_waits_for_its_spare (void **state)
   struct wire_message m = { .used = WIRE_SEND_ONCE };
   struct frame spare = { FRAME_SPARE, NEW_HANDLE, .id = SPARE_HANDLE };
   begin ((struct rights_budget){ 0 });
-  uint32_t remnant = leave_remnant ();
+  uint32_t remnant = leave_remnant (1);
   assert_int_equal (rights_message (node.rights, node.now_us, remnant, &m), DR_OK);
   act ();
   assert_int_equal (node.sent[HONEST][FRAME_MESSAGE], 1);
@@ -184,19 +216,62 @@ a_message_waits_for_its_spare (void **state)
 }
 
 static void
-a_remnant_without_spares_keeps_its_reference (void **state)
+a_proxy_without_an_offer_keeps_its_reference (void **state)
 {
   struct wire_message m = { .used = WIRE_SEND_ONCE };
   struct frame credit = { FRAME_CREDIT, .credits_count = 1, .credits = { { NEW_HANDLE, 1 } } };
   begin ((struct rights_budget){ 0 });
-  uint32_t remnant = leave_remnant ();
-  assert_int_equal (give_frame (HONEST, (struct frame){ FRAME_SPARE, NEW_HANDLE }), DR_OK);
+  uint32_t proxy = leave_with_onces (1);
+  assert_int_equal (give_frame (HONEST, (struct frame){ FRAME_SPARES_OFFER, NEW_HANDLE }), DR_OK);
   assert_int_equal (node.sent[HONEST][FRAME_RELEASE], 0);
-  assert_int_equal (rights_message (node.rights, node.now_us, remnant, &m), DR_OK);
+  assert_int_equal (rights_message (node.rights, node.now_us, proxy, &m), DR_OK);
   assert_int_equal (give_frame (HONEST, credit), DR_OK);
   assert_int_equal (node.sent[HONEST][FRAME_MESSAGE], 2);
   assert_int_equal (give_frame (HONEST, credit), DR_OK);
   assert_int_equal (node.last[HONEST][FRAME_RELEASE].handle, NEW_HANDLE);
+  assert_null (port_by_proxy (node.rights, proxy));
+  end ();
+}
+
+/* The two ports may form a ring; see REMNANT_DELAY_US.  */
+static void
+a_port_inside_a_moving_port_keeps_its_proxy_for_a_while (void **state)
+{
+  begin ((struct rights_budget){ 0 });
+  send_port_to (HONEST, MOVING_NAME, 0);
+  accept_port (MOVING_NAME, NEW_HANDLE);
+  send_receive_right_to (node.adopted_proxy, MOVING_NAME + 1,
+                         (struct wire_receive){ .senders = true, .send_onces = 1 });
+  accept_port (MOVING_NAME + 1, NEW_HANDLE + 1);
+  rights_no_senders (node.rights, node.now_us, node.adopted_proxy, 0);
+  act ();
+  assert_int_equal (node.sent[HONEST][FRAME_SPARES_QUERY], 0);
+  assert_true (rights_deadline (node.rights) <= node.now_us + REMNANT_DELAY_US);
+  rights_tick (node.rights, node.now_us += REMNANT_DELAY_US);
+  act ();
+  assert_int_equal (node.sent[HONEST][FRAME_SPARES_QUERY], 1);
+  end ();
+}
+
+/* Otherwise a hostile peer's ports could fill this node's budget at the honest peer.  */
+static void
+a_node_asks_one_peer_only_for_so_many_spares (void **state)
+{
+  begin ((struct rights_budget){ 0 });
+  leave_with_onces (node.config.budget.spares_max + 1);
+  assert_int_equal (node.sent[HONEST][FRAME_SPARES_QUERY], 0);
+  end ();
+}
+
+/* The remnant would keep the dead spare's record, which counts in no budget.  */
+static void
+a_remnant_ends_with_any_of_its_spares (void **state)
+{
+  begin ((struct rights_budget){ 0 });
+  uint32_t remnant = leave_remnant (2);
+  for (uint64_t id = SPARE_HANDLE; id <= SPARE_HANDLE + 1; id++)
+    assert_int_equal (give_frame (HONEST, (struct frame){ FRAME_SPARE, NEW_HANDLE, .id = id }), 0);
+  assert_int_equal (give_frame (HONEST, (struct frame){ FRAME_DEAD, SPARE_HANDLE }), DR_OK);
   assert_null (port_by_proxy (node.rights, remnant));
   end ();
 }
@@ -208,7 +283,7 @@ a_remnant_ends_with_its_port_or_its_session (void **state)
   for (int dies = 0; dies < 2; dies++)
     {
       begin ((struct rights_budget){ 0 });
-      uint32_t remnant = leave_remnant ();
+      uint32_t remnant = leave_remnant (1);
       assert_non_null (port_by_proxy (node.rights, remnant));
       if (dies)
         assert_int_equal (give_frame (HONEST, (struct frame){ FRAME_DEAD, NEW_HANDLE }), DR_OK);
@@ -223,7 +298,7 @@ static void
 a_spare_too_many_is_given_back (void **state)
 {
   begin ((struct rights_budget){ 0 });
-  leave_remnant ();
+  leave_remnant (1);
   for (uint64_t id = SPARE_HANDLE; id <= SPARE_HANDLE + 1; id++)
     assert_int_equal (give_frame (HONEST, (struct frame){ FRAME_SPARE, NEW_HANDLE, .id = id }), 0);
   assert_int_equal (node.sent[HONEST][FRAME_ONCE_GONE], 1);
@@ -236,7 +311,7 @@ a_spare_of_another_peer_is_given_back (void **state)
 {
   struct frame spare = { FRAME_SPARE, NEW_HANDLE, .id = SPARE_HANDLE };
   begin ((struct rights_budget){ 0 });
-  uint32_t remnant = leave_remnant ();
+  uint32_t remnant = leave_remnant (1);
   assert_int_equal (give_frame (HOSTILE, spare), DR_OK);
   assert_int_equal (node.last[HOSTILE][FRAME_ONCE_GONE].handle, SPARE_HANDLE);
   assert_non_null (port_by_proxy (node.rights, remnant));
@@ -253,8 +328,11 @@ main (void)
     cmocka_unit_test (a_peer_gets_only_the_spares_that_it_may_hold),
     cmocka_unit_test (the_spares_of_a_lost_node_are_destroyed),
     cmocka_unit_test (a_message_waits_for_its_spare),
-    cmocka_unit_test (a_remnant_without_spares_keeps_its_reference),
+    cmocka_unit_test (a_proxy_without_an_offer_keeps_its_reference),
     cmocka_unit_test (a_remnant_ends_with_its_port_or_its_session),
+    cmocka_unit_test (a_port_inside_a_moving_port_keeps_its_proxy_for_a_while),
+    cmocka_unit_test (a_node_asks_one_peer_only_for_so_many_spares),
+    cmocka_unit_test (a_remnant_ends_with_any_of_its_spares),
     cmocka_unit_test (a_spare_too_many_is_given_back),
     cmocka_unit_test (a_spare_of_another_peer_is_given_back),
   };

@@ -255,6 +255,26 @@ an_old_send_once_right_brings_no_forbidden_request (void)
   return clear (box) && clear (third);
 }
 
+/* This node's netmsg answers the request by itself, because its file is on this machine.  */
+static bool
+an_old_send_once_right_ends_with_a_refused_request (void)
+{
+  enum { ID_DIR_LINK = 20023 };
+  mach_port_t onces[3], reply = new_port (), file = file_name_lookup ("/etc/hostname", O_RDONLY, 0);
+  int32_t there, id;
+
+  CHECK (move_far_with_onces (onces, &there));
+  message_begin (&message, ID_DIR_LINK);
+  message_add_right (&message, file, MACH_MSG_TYPE_MOVE_SEND);
+  CHECK (message_send_disposed (&message, onces[0], MACH_MSG_TYPE_MOVE_SEND_ONCE, reply, 0)
+         == MACH_MSG_SUCCESS);
+  CHECK (ask_ints (third, BOX_RECEIVE, 1, &id, 2, there, WAIT_MS) && id == MACH_NOTIFY_SEND_ONCE);
+  drop (onces[1]);
+  drop (onces[2]);
+  destroy_receive (reply);
+  return clear (box) && clear (third);
+}
+
 /* The task keeps a send right, so its send-once right leads to the port itself again.  */
 static bool
 a_port_comes_home_with_just_its_own_send_once_right (void)
@@ -521,6 +541,7 @@ const struct test move_tests[] = {
   TEST_OF_NODES (no_senders_waits_for_the_first_send_right_of_a_moved_port),
   TEST_OF_NODES (send_once_rights_of_a_moved_port_are_no_senders),
   TEST_OF_NODES (an_old_send_once_right_brings_no_forbidden_request),
+  TEST_OF_NODES (an_old_send_once_right_ends_with_a_refused_request),
   TEST_OF_NODES (a_port_comes_home_with_just_its_own_send_once_right),
   TEST_OF_NODES (no_senders_comes_after_a_lost_message_by_a_send_once_right),
   TEST_OF_NODES (a_port_that_stays_gets_no_message_of_netmsg),
