@@ -382,6 +382,8 @@ bridge_deliver (struct bridge *bridge, const struct rights_action *action)
     {
       bridge->driver.log (bridge->driver.ctx, "out of memory: a message of %zu bytes was lost",
                           action->message->body.bytes);
+      if (disposition == MACH_MSG_TYPE_MOVE_SEND_ONCE && MACH_PORT_VALID (to))
+        mach_port_deallocate (mach_task_self (), to);
       rights_delivered (bridge->rights, bridge_now (), action->ticket, RIGHTS_UNDELIVERABLE);
       return;
     }

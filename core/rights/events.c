@@ -185,6 +185,8 @@ review_routes (struct rights *r, struct session *s)
         if (!s->blocked && i->port->out_count)
           work_add (r, &i->port->work, PORT_TRANSMIT);
         port_touch (r, i->port);
+        if (i->port->keeper)
+          port_touch (r, i->port->keeper);
       }
 }
 

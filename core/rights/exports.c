@@ -10,13 +10,20 @@ export_find (const struct port *port, const struct session *s)
   return NULL;
 }
 
+bool
+exports_have_room (const struct rights *r, const struct session *s, bool for_spare)
+{
+  const struct rights_budget *budget = &r->config.budget;
+  return s->exports_count < (uint64_t)budget->ports_held_max + (for_spare ? budget->spares_max : 0);
+}
+
 enum dr_status
 export_ensure (struct rights *r, struct port *port, struct session *s, struct export **out)
 {
   struct export *e = export_find (port, s);
   if (!e)
     {
-      if (s->exports_count >= r->config.budget.ports_held_max)
+      if (!exports_have_room (r, s, port->is_spare))
         return DR_LIMIT;
       e = NEW (r, struct export);
       if (!e)
@@ -98,7 +105,7 @@ export_free (struct rights *r, struct export *e)
 void
 export_end (struct rights *r, struct export *e)
 {
-  if (e->session->exports_count >= r->config.budget.ports_held_max)
+  if (!exports_have_room (r, e->session, false))
     port_wake_blocked (r);
   export_free (r, e);
 }

@@ -48,6 +48,9 @@ struct deferred
 
 /* Returns the peer's export of the port, or NULL.  */
 struct export *export_find (const struct port *port, const struct session *s);
+/* Returns whether the peer may hold one more port.  Spares have room beyond that limit, because a
+   remnant that waits for them cannot go back (spares.h).  */
+bool exports_have_room (const struct rights *r, const struct session *s, bool for_spare);
 /* Finds or makes the peer's export of the port.  A new one counts nothing yet, and is freed at the
    end of the event if that stays so.  DR_LIMIT: the peer holds too many ports.  */
 enum dr_status export_ensure (struct rights *r, struct port *port, struct session *s,

@@ -37,7 +37,7 @@ enum frame_type {
   FRAME_UNCLAIM,       /* granter's key, handoff: the claimant has stopped waiting */
   FRAME_CLAIM_REFUSED, /* granter's key, handoff: the granter must be the relay */
   FRAME_ENTRUSTED,     /* as CLAIMED, for a guarded port that the granter must not use */
-  FRAME_SPARES_OFFER,  /* handle, there are enough */
+  FRAME_SPARES_OFFER,  /* handle, no old right lacks a spare */
   FRAME_SPARE,         /* handle, the spare's handle or 0: one reference to the spare */
   FRAME_LAST = FRAME_SPARE
 };

@@ -77,10 +77,11 @@ remnant_emit (struct rights *r, struct port *port, struct rights_action *a)
   return EMITTED;
 }
 
+/* While the session is blocked, the messages stay and the proxy pauses.  */
 void
 remnant_update (struct rights *r, struct port *remnant)
 {
-  while (remnant->spare && !list_empty (&remnant->out))
+  while (remnant->spare && !list_empty (&remnant->out) && !remnant->spare->route->session->blocked)
     {
       struct port *spare = port_take_spare (r, remnant);
       struct list *message = remnant->out.next;

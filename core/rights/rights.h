@@ -113,7 +113,7 @@ struct rights_budget
      a grant each have this limit too.  doc/protocol.md says what happens beyond it.  */
   uint32_t ports_named_max;
   /* Ports that we named to the peer, and as many rights on their way that it has not confirmed.
-     Messages with more rights wait.  */
+     Messages with more rights wait.  The peer may hold spares_max spares besides.  */
   uint32_t ports_held_max;
   /* Ports that we hold from one third node because the peer passed them on, with our open claims of
      such ports.  The peer must be the relay for further ones.  */
@@ -427,7 +427,7 @@ enum rights_action_kind {
      right.  */
   RIGHTS_PROXY_CLOSE,
   /* Make a send-once right from the proxy, and call rights_spare_made with `cookie`.  The proxy is
-     adopted or closed.  If `source` is not 0, the peer `key` of that session has asked for it.  */
+     adopted or closed.  If `source` is not 0, the right counts in the budget of the peer `key`.  */
   RIGHTS_PROXY_SPARE,
   /* Destroy the receive right.  The kernel gives its holders dead names, and notifies the senders
      of queued messages.  Ignore an unknown number.  */

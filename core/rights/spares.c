@@ -130,16 +130,14 @@ spares_deliver (struct rights *r, struct port *port, struct rights_action *deliv
     port->onces_elsewhere--;
 }
 
-/* Tells the peer of E whether it would get the spares about which it has asked.  */
+/* Tells the peer of E whether each old right to the port has a spare.  */
 static enum emitted
 offer (struct rights *r, struct export *e, struct rights_action *a)
 {
   const struct port *port = e->port;
-  uint64_t held = (uint64_t)e->session->exports_count + e->spares_wanted;
   struct frame f = { .type = FRAME_SPARES_OFFER, .handle = port->handle };
 
-  f.flag = (port->spare || can_use_own_proxy (port)) && port->onces_arriving != ONCES_TOO_MANY
-           && held <= r->config.budget.ports_held_max;
+  f.flag = (port->spare || can_use_own_proxy (port)) && port->onces_arriving != ONCES_TOO_MANY;
   if (!emit_frame (r, a, e->session->id, 0, &f))
     return NO_MEMORY;
   e->spares_wanted = 0;
@@ -152,7 +150,7 @@ static enum emitted
 give (struct rights *r, struct export *e, struct rights_action *a)
 {
   struct port *port = e->port;
-  bool room = e->session->exports_count < r->config.budget.ports_held_max;
+  bool room = exports_have_room (r, e->session, true);
   bool makes = room && can_use_own_proxy (port);
   struct port *spare = makes ? spare_new (r) : room ? port->spare : NULL;
   struct frame f = { .type = FRAME_SPARE, .handle = port->handle, .id = spare ? spare->handle : 0 };
@@ -178,6 +176,8 @@ give (struct rights *r, struct export *e, struct rights_action *a)
       return NOTHING;
     }
   use_own_proxy (port);
+  a->source = e->session->id;
+  a->key = e->session->key;
   return make_right (port, spare, a);
 }
 

@@ -26,7 +26,7 @@ static struct
   unsigned sent[PEERS][FRAME_LAST + 1];     /* frames to each peer, by type */
   struct frame last[PEERS][FRAME_LAST + 1]; /* the last of them */
   unsigned delivered, dropped;              /* messages, and user references of local names */
-  uint32_t spares;                          /* that were made */
+  uint32_t spares, charged_spares;          /* that were made; those that count for a peer */
   uint32_t reply_proxy;                     /* of the last delivered message */
   uint32_t adopted_proxy;                   /* of the last receive right that left */
   uint32_t closed_name;                     /* of the last proxy that was closed */
@@ -102,7 +102,10 @@ act (void)
       rights_proxy_closed (node.rights, node.now_us, a.proxy,
                            node.closed_name = ROOT_NAME + a.proxy);
     else if (a.kind == RIGHTS_PROXY_SPARE)
-      rights_spare_made (node.rights, a.proxy, a.cookie, FIRST_SPARE_NAME + node.spares++);
+      {
+        node.charged_spares += a.source != 0;
+        rights_spare_made (node.rights, a.proxy, a.cookie, FIRST_SPARE_NAME + node.spares++);
+      }
     else if (a.kind == RIGHTS_PROXY_MARK)
       rights_marked (node.rights, node.now_us, a.proxy, a.cookie);
     else if (a.kind == RIGHTS_DELIVER && node.stopped)

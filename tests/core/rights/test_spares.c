@@ -129,22 +129,23 @@ spares_count_for_a_giver_that_has_gone (void **state)
   end ();
 }
 
-/* The peer may hold four ports: the root, the moved port and two spares.  The node answers so also
-   after the port has left, when it makes each right for the peer.  */
+/* The peer may hold two ports, the root and the moved port, and the spares besides.  The node
+   answers so also after the port has left, when it makes each right for the peer.  */
 static void
-a_peer_gets_only_the_spares_that_it_may_hold (void **state)
+spares_have_their_own_room_at_a_peer (void **state)
 {
   for (int leaves = 0; leaves < 2; leaves++)
     {
-      begin ((struct rights_budget){ .ports_held_max = 4 });
-      uint64_t port = receive_port (HONEST, PORT, 3);
+      begin ((struct rights_budget){ .ports_held_max = 2 });
+      uint32_t most = node.config.budget.spares_max;
+      uint64_t port = receive_port (HONEST, PORT, most);
       if (leaves)
-        send_port_to (THIRD, node.closed_name, 3);
-      assert_true (offers (HONEST, port, 2, seal_of (SELF)));
-      assert_false (offers (HONEST, port, 3, seal_of (SELF)));
-      assert_int_equal (ask (HONEST, port, 3, seal_of (SELF)), DR_OK);
-      assert_int_equal (node.sent[HONEST][FRAME_SPARE], 3);
-      assert_int_equal (node.last[HONEST][FRAME_SPARE].id, 0);
+        send_port_to (THIRD, node.closed_name, most);
+      assert_true (offers (HONEST, port, most, seal_of (SELF)));
+      assert_int_equal (ask (HONEST, port, most, seal_of (SELF)), DR_OK);
+      assert_int_equal (node.sent[HONEST][FRAME_SPARE], most);
+      assert_int_not_equal (node.last[HONEST][FRAME_SPARE].id, 0);
+      assert_int_equal (node.charged_spares, most * (1 + leaves));
       end ();
     }
 }
@@ -212,6 +213,25 @@ a_message_waits_for_its_spare (void **state)
   assert_int_equal (node.sent[HONEST][FRAME_MESSAGE], 2);
   assert_int_equal (node.last[HONEST][FRAME_RELEASE].handle, NEW_HANDLE);
   assert_null (port_by_proxy (node.rights, remnant));
+  end ();
+}
+
+static void
+a_remnant_pauses_while_its_session_is_blocked (void **state)
+{
+  struct wire_message m = { .used = WIRE_SEND_ONCE };
+  begin ((struct rights_budget){ 0 });
+  uint32_t remnant = leave_remnant (2);
+  for (uint64_t id = SPARE_HANDLE; id <= SPARE_HANDLE + 1; id++)
+    assert_int_equal (give_frame (HONEST, (struct frame){ FRAME_SPARE, NEW_HANDLE, .id = id }), 0);
+  rights_session_blocked (node.rights, node.session[HONEST], true);
+  assert_int_equal (rights_message (node.rights, node.now_us, remnant, &m), DR_OK);
+  act ();
+  assert_true (port_by_proxy (node.rights, remnant)->paused);
+  rights_session_blocked (node.rights, node.session[HONEST], false);
+  act ();
+  assert_false (port_by_proxy (node.rights, remnant)->paused);
+  assert_int_equal (node.sent[HONEST][FRAME_MESSAGE], 2);
   end ();
 }
 
@@ -325,9 +345,10 @@ main (void)
     cmocka_unit_test (a_mere_holder_gets_no_spare),
     cmocka_unit_test (spares_count_for_their_giver_across_sessions),
     cmocka_unit_test (spares_count_for_a_giver_that_has_gone),
-    cmocka_unit_test (a_peer_gets_only_the_spares_that_it_may_hold),
+    cmocka_unit_test (spares_have_their_own_room_at_a_peer),
     cmocka_unit_test (the_spares_of_a_lost_node_are_destroyed),
     cmocka_unit_test (a_message_waits_for_its_spare),
+    cmocka_unit_test (a_remnant_pauses_while_its_session_is_blocked),
     cmocka_unit_test (a_proxy_without_an_offer_keeps_its_reference),
     cmocka_unit_test (a_remnant_ends_with_its_port_or_its_session),
     cmocka_unit_test (a_port_inside_a_moving_port_keeps_its_proxy_for_a_while),
