@@ -177,44 +177,83 @@ wait_for_room (struct bridge *bridge, const struct rights_action *action, struct
   struct delivery *delivery = new_delivery (bridge, action->ticket, given);
   struct bridge_peer *peer = bridge_sender_of (bridge, action);
 
+  delivery->peer = peer;
   if (action->message->rights_count > BRIDGE_THREAD_RIGHTS_MAX
       || !workers_offer (bridge->senders, peer != NULL ? &peer->sends : NULL, &delivery->job))
     try_later (bridge, delivery);
 }
 
+/* Returns the time until which the sender of DELIVERY has used up its share of tries.  */
+static uint64_t *
+tries_used_until (struct bridge *bridge, const struct delivery *delivery)
+{
+  return delivery->peer != NULL ? &delivery->peer->tries_until : &bridge->tries_until;
+}
+
+/* Counts a try in vain that began at BEGAN.  The kernel has copied the whole message in and out,
+   and netmsg has served nobody meanwhile.  */
+static void
+charge_try (uint64_t *used_until, uint64_t began)
+{
+  uint64_t cost = (bridge_now () - began) * BRIDGE_ROOM_PART;
+
+  if (*used_until < began)
+    *used_until = began;
+  *used_until += cost < BRIDGE_ROOM_PAUSE_US_MAX ? cost : BRIDGE_ROOM_PAUSE_US_MAX;
+}
+
+/* Tries to send DELIVERY, which is in no list.  False: its port is still full.  */
+static bool
+try_again (struct bridge *bridge, struct delivery *delivery)
+{
+  struct timespec pause = { 0, NO_MEMORY_PAUSE_NS };
+  uint64_t began = bridge_now ();
+  mach_msg_return_t result;
+
+  give_unpark (&delivery->given);
+  result = give_try (&delivery->given);
+  if (result == MACH_SEND_TIMED_OUT)
+    {
+      while (!give_park (&delivery->given))
+        nanosleep (&pause, NULL);
+      charge_try (tries_used_until (bridge, delivery), began);
+      return false;
+    }
+  if (result != MACH_MSG_SUCCESS)
+    give_destroy (&delivery->given);
+  delivered (bridge, delivery->ticket);
+  free (delivery);
+  return true;
+}
+
 void
 bridge_room_tick (struct bridge *bridge)
 {
-  struct timespec pause = { 0, NO_MEMORY_PAUSE_NS };
-  struct delivery *delivery, *tried = NULL; /* the first message that was tried again in vain */
+  struct delivery **link = &bridge->roomless, *delivery;
+  struct delivery *tried = NULL; /* the first message that was tried again in vain */
   uint64_t now = bridge_now ();
+  int tries = 0;
 
   if (now < bridge->room_at)
     return;
-  bridge->room_at = now + BRIDGE_ROOM_US;
-  for (int tries = 0; tries < BRIDGE_ROOM_TRIES_MAX && (delivery = bridge->roomless) != tried;
-       tries++)
+  while (tries < BRIDGE_ROOM_TRIES_MAX && (delivery = *link) != tried)
     {
-      mach_msg_return_t result;
-
-      give_unpark (&delivery->given);
-      result = give_try (&delivery->given);
-      bridge->roomless = delivery->next;
-      if (bridge->roomless == NULL)
-        bridge->roomless_last = &bridge->roomless;
-      if (result == MACH_SEND_TIMED_OUT)
+      if (*tries_used_until (bridge, delivery) >= now + BRIDGE_ROOM_US)
         {
-          while (!give_park (&delivery->given))
-            nanosleep (&pause, NULL);
-          try_later (bridge, delivery);
-          tried = tried != NULL ? tried : delivery;
+          link = &delivery->next;
           continue;
         }
-      if (result != MACH_MSG_SUCCESS)
-        give_destroy (&delivery->given);
-      delivered (bridge, delivery->ticket);
-      free (delivery);
+      tries++;
+      *link = delivery->next;
+      if (*link == NULL)
+        bridge->roomless_last = link;
+      if (!try_again (bridge, delivery))
+        {
+          try_later (bridge, delivery);
+          tried = tried != NULL ? tried : delivery;
+        }
     }
+  bridge->room_at = bridge_now () + BRIDGE_ROOM_US;
 }
 
 uint64_t

@@ -29,6 +29,8 @@
 #define BRIDGE_KEPT_RIGHTS_MAX 8192 /* in messages that the driver has taken */
 #define BRIDGE_ROOM_US 20000        /* interval between tries */
 #define BRIDGE_ROOM_TRIES_MAX 64    /* messages in one round of tries */
+#define BRIDGE_ROOM_PART 4          /* one peer's tries in vain may take this part of the time */
+#define BRIDGE_ROOM_PAUSE_US_MAX 2000000 /* one try delays the next by so long at most */
 
 /* Messages whose out-of-line memory may wait for a pager.  */
 #define BRIDGE_TOUCHERS_MAX 512          /* threads that wait for such memory */

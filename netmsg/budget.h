@@ -39,6 +39,8 @@
        the exec server's port takes it
        in one request                          1100                    the request fails
      its requests to run programs that wait    256                     the request fails
+     time for trying its messages to full      1/4                     they are tried later
+       ports again
      threads that its messages or lookups use  half of what the other  the messages or lookups wait
                                                peers leave free */
 #ifndef NETMSG_BUDGET_H

@@ -439,11 +439,13 @@ full_queues_of_all_threads_hold_up_nobody (void)
   return clear (box);
 }
 
-/* Waiting messages hold more references to one right than the kernel can count.  */
+/* Waiting messages hold more references to one right than the kernel can count.  Each try to send
+   one takes long, but other calls still get their turn.  */
 static bool
 a_crowd_of_rights_waits_for_full_queues (void)
 {
   enum { QUEUES = 6, ROOM = 5, RIGHTS = 16384 };
+  long usual_ms = some_calls_ms ();
   static mach_port_t crowd[RIGHTS];
   mach_port_t target, right[QUEUES];
   mach_msg_type_name_t disposition;
@@ -463,6 +465,8 @@ a_crowd_of_rights_waits_for_full_queues (void)
       message_add_int (&message, ROOM);
       message_add_rights (&message, crowd, RIGHTS, MACH_MSG_TYPE_COPY_SEND, false);
       CHECK (message_send (&message, right[i], MACH_PORT_NULL, WAIT_MS) == MACH_MSG_SUCCESS);
+      if (i + 1 == QUEUES / 2) /* all of them would fill the session's window */
+        CHECK (calls_stay_fast (usual_ms));
     }
   usleep (SHORT_MS * 1000); /* until all messages have arrived and wait */
   for (int i = 0; i < QUEUES; i++)

@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "steps.h"
 
+#include "tests/node/clock.h"
+
 #include <stdarg.h>
 #include <stdio.h>
+#include <unistd.h>
 
 mach_port_t box, third;
 const char *box_path;
@@ -168,5 +171,28 @@ an_empty_message_is_answered (void)
   CHECK (message_call (&message, box, WAIT_MS) == MACH_MSG_SUCCESS);
   CHECK (message.header.msgh_id == BOX_ECHO + 100);
   CHECK (message.header.msgh_size == sizeof message.header);
+  return true;
+}
+
+long
+some_calls_ms (void)
+{
+  enum { CALLS = 10 };
+  long began_ms = now_ms ();
+
+  for (int i = 0; i < CALLS; i++)
+    if (!an_empty_message_is_answered ())
+      return WAIT_MS;
+  return now_ms () - began_ms;
+}
+
+bool
+calls_stay_fast (long usual_ms)
+{
+  enum { SLOWER = 5, TRIES = 10 };
+
+  usleep (SHORT_MS * 1000);
+  for (int tries = 1; some_calls_ms () > SLOWER * usual_ms + SHORT_MS; tries++)
+    CHECK (tries < TRIES);
   return true;
 }

@@ -76,6 +76,11 @@ void request_notice (mach_port_t name, mach_msg_id_t kind, mach_port_t to);
 /* Returns the number of port names in this task.  */
 int32_t names_here (void);
 
+/* Returns how many milliseconds the box needs for some empty calls, or WAIT_MS if one fails.  */
+long some_calls_ms (void);
+/* Lets earlier messages arrive.  Then checks that those calls need not much more than USUAL_MS.  */
+bool calls_stay_fast (long usual_ms);
+
 /* A test, which others also use to check that the box answers while something waits.  */
 bool an_empty_message_is_answered (void);
 
