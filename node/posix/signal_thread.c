@@ -483,12 +483,13 @@ signal_thread_announce (void)
 static void
 take_exceptions (void)
 {
+  /* The signal thread cannot serve a fault of its own.  The process server ends the process.
+     This comes first, because the program's file can be lost between any two calls.  */
+  thread_set_special_port (signal_state.thread, THREAD_EXCEPTION_PORT, posix_process.proc);
   mach_port_insert_right (mach_task_self (), signal_state.exception_port,
                           signal_state.exception_port, MACH_MSG_TYPE_MAKE_SEND);
   task_set_special_port (mach_task_self (), TASK_EXCEPTION_PORT, signal_state.exception_port);
   drop_port (signal_state.exception_port);
-  /* The signal thread cannot serve a fault of its own.  The process server ends the process.  */
-  thread_set_special_port (signal_state.thread, THREAD_EXCEPTION_PORT, posix_process.proc);
 }
 
 void

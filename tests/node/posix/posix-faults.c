@@ -414,6 +414,22 @@ unmap_code (void)
   munmap (__executable_start, etext - __executable_start);
 }
 
+static bool loses_code_at_start;
+
+kern_return_t __real_task_set_special_port (mach_port_t task, int which, mach_port_t port);
+kern_return_t __wrap_task_set_special_port (mach_port_t task, int which, mach_port_t port);
+
+/* The code goes just when a new process has begun to serve its own exceptions.  */
+kern_return_t
+__wrap_task_set_special_port (mach_port_t task, int which, mach_port_t port)
+{
+  kern_return_t result = __real_task_set_special_port (task, which, port);
+
+  if (loses_code_at_start && task == mach_task_self () && which == TASK_EXCEPTION_PORT)
+    unmap_code ();
+  return result;
+}
+
 static void
 end_thread (void)
 {
@@ -427,6 +443,11 @@ test_ends_without_library (void)
 
   check (WIFSIGNALED (status) && WTERMSIG (status) == SIGSEGV, "a-process-without-code-ends",
          "status %#x", status);
+  loses_code_at_start = true;
+  status = status_after (end_thread);
+  loses_code_at_start = false;
+  check (WIFSIGNALED (status) && WTERMSIG (status) == SIGSEGV,
+         "a-process-that-loses-its-code-at-the-start-ends", "status %#x", status);
   status = status_after (end_thread);
   check (WIFEXITED (status) && WEXITSTATUS (status) == 7, "a-process-ends-with-its-last-thread",
          "status %#x", status);
