@@ -74,10 +74,14 @@ run_stop (const struct options *options, struct complaint *complaint)
   if (control == MACH_PORT_NULL)
     return complain (complaint, "no netmsg runs on this node, so there is nothing to stop");
   result = netmsg_stop (control);
+  /* The server answers before it exits, and the exit can take long on a busy machine.  */
+  bool lingers = (result == KERN_SUCCESS || result == WIRE_EIO) && !await_server_end (control);
   mach_port_deallocate (mach_task_self (), control);
   if (result == WIRE_EIO)
     return complain (complaint,
                      "stopped, but changes to mapped files of other machines may be lost");
+  if (lingers)
+    return complain (complaint, "this node's netmsg does not end; end it with: kill -KILL");
   return result == KERN_SUCCESS
          || complain (complaint, "cannot stop this node's netmsg: %s; run this command as root",
                       wire_error_text (result));

@@ -57,6 +57,8 @@ kern_return_t
 S_netmsg_settings (mach_port_t control, int *port, int *silence_seconds, netmsg_text_t key_file,
                    netmsg_text_t peers_file)
 {
+  if (__atomic_load_n (&running->stopping, __ATOMIC_SEQ_CST))
+    return WIRE_ESHUTDOWN;
   *port = running->options->port;
   *silence_seconds = running->options->silence_seconds;
   snprintf (key_file, NETMSG_TEXT_BYTES, "%s", running->options->key_file);
@@ -185,6 +187,7 @@ say_goodbye (void)
 static _Noreturn void
 stop (mig_reply_header_t *reply)
 {
+  __atomic_store_n (&running->stopping, true, __ATOMIC_SEQ_CST);
   __atomic_add_fetch (&running->stops, 1, __ATOMIC_SEQ_CST);
   pthread_once (&running->goodbye, say_goodbye);
   if (reply != NULL)

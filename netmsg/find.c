@@ -6,6 +6,9 @@
 #include "netmsg_user.h"
 #include "system.h"
 
+#include "mach/dead_port.h"
+#include "netmsg/limits.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <hurd.h>
@@ -16,19 +19,35 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-enum { FIND_TRIES = 10, FIND_PAUSE_US = 50000, INHERITED_FILES_MAX = 1024 };
+enum { FIND_TRIES = 10, FIND_PAUSE_US = 50000, END_PAUSE_US = 10000, INHERITED_FILES_MAX = 1024 };
 
-/* Returns CONTROL if a server answers there.  Drops the right otherwise.  */
+bool
+await_server_end (mach_port_t control)
+{
+  for (long waited_us = 0; waited_us < STOP_WAIT_US; waited_us += END_PAUSE_US)
+    {
+      if (port_is_dead (control))
+        return true;
+      usleep (END_PAUSE_US);
+    }
+  return false;
+}
+
+/* Returns CONTROL if a server answers there.  Drops the right otherwise.  With AWAITS_END, a server
+   that stops first gets the time to end.  */
 static mach_port_t
-if_served (mach_port_t control)
+if_served (mach_port_t control, bool awaits_end)
 {
   netmsg_text_t key_file, peers_file;
+  kern_return_t result;
   int port, seconds;
 
   if (control == MACH_PORT_NULL)
     return MACH_PORT_NULL;
   /* a plain file, or a node whose server has died, does not answer this */
-  if (netmsg_settings (control, &port, &seconds, key_file, peers_file) == KERN_SUCCESS)
+  result = netmsg_settings (control, &port, &seconds, key_file, peers_file);
+  if (result == KERN_SUCCESS
+      || (result == WIRE_ESHUTDOWN && !(awaits_end && await_server_end (control))))
     return control;
   mach_port_deallocate (mach_task_self (), control);
   return MACH_PORT_NULL;
@@ -37,21 +56,21 @@ if_served (mach_port_t control)
 mach_port_t
 find_server (void)
 {
-  return if_served (file_name_lookup (CONTROL_FILE, O_RDONLY, 0));
+  return if_served (file_name_lookup (CONTROL_FILE, O_RDONLY, 0), true);
 }
 
 mach_port_t
 find_machine_server (void)
 {
 #if ON_HURD
-  return find_server ();
+  mach_port_t control = file_name_lookup (CONTROL_FILE, O_RDONLY, 0);
 #else
   mach_port_t machine = getmachine ();
   mach_port_t control = file_name_lookup_under (machine, "." CONTROL_FILE, O_RDONLY, 0);
 
   mach_port_deallocate (mach_task_self (), machine);
-  return if_served (control);
 #endif
+  return if_served (control, false);
 }
 
 /* Checks that the running server has the settings in OPTIONS.  It cannot change them, so

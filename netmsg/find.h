@@ -10,12 +10,16 @@
 #define CONTROL_FILE "/servers/netmsg"
 
 /* Returns a send right to the running server's control port, or MACH_PORT_NULL.  The caller owns
-   the right.  */
+   the right.  If the server has begun to stop, the function waits for its end.  */
 mach_port_t find_server (void);
 
-/* The same for the machine where this program runs.  Under `on`, find_server finds the server of
-   the home node.  */
+/* The same for the machine where this program runs, and without that wait.  Under `on`, find_server
+   finds the server of the home node.  */
 mach_port_t find_machine_server (void);
+
+/* Waits until the server of CONTROL has ended, which frees its UDP port and CONTROL_FILE.  False:
+   it is still there after STOP_WAIT_US.  */
+bool await_server_end (mach_port_t control);
 
 /* Like find_server, after the start of a server has failed.  Another process may be starting one
    just now, so the function waits a moment for it.  */

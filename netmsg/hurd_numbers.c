@@ -21,6 +21,7 @@ static const struct
   { WIRE_EROFS, "read-only" },
   { WIRE_EOPNOTSUPP, "not supported" },
   { WIRE_ERRNO (48), "address in use" },
+  { WIRE_ESHUTDOWN, "it is stopping" },
   { WIRE_ERRNO (60), "timed out" },
   { WIRE_EHOSTDOWN, "host is down" },
   { 0x10000003, "the server is gone" },     /* MACH_SEND_INVALID_DEST */

@@ -153,5 +153,6 @@
 #define SAVE_PAGES_US 30000000 /* for changed pages to reach their pagers, at a sync or stop */
 #define GOODBYE_US 50000       /* time for the last datagrams to leave */
 #define GOODBYE_MAX_US 1000000 /* ... and for the peers' programs to end */
+#define STOP_WAIT_US (2 * SAVE_PAGES_US) /* for the end of a server that stops */
 
 #endif

@@ -124,6 +124,7 @@ struct service
   sigset_t stop_signals; /* act like `netmsg stop`; all threads block them */
   unsigned syncs;        /* control threads that save pages; atomic */
   unsigned stops;        /* threads that end netmsg; atomic */
+  bool stopping;         /* since the first of them began; atomic */
   pthread_once_t goodbye;
   bool pages_saved;       /* by the goodbye */
   mach_port_t control;    /* control port for administrators */

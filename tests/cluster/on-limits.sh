@@ -105,9 +105,11 @@ on 1 'settrans -ac /inner /hurd/tmpfs 7M && truncate -s 1M /inner/f' &&
 pager=$(on 1 ps | awk '/tmpfs 7M/ { print $1 }')
 on 1 "kill -STOP $pager" && on 2 '(netmsg stop; echo $? >/tmp/stop) >/dev/null 2>&1 & sleep 2' || bail_out "node 2 stops"
 contains "a node that stops refuses new programs" '^on: node2: the node is down' "$(on 1 60 'on node2 true 2>&1')"
+on 2 '(netmsg -s /; echo $? >/tmp/start) >/dev/null 2>&1 &'
 passes "... before it has stopped" on 2 'test ! -e /tmp/stop'
 on 1 "kill -KILL $pager"
 equal "netmsg stop tells that a pager has not confirmed its pages" 1 "$(on 2 "$await; await stop; cat stop")"
+contains "a start during the stop makes a new netmsg" '^serving +/' "$(on 2 "$await; await start; netmsg status")"
 on 2 'netmsg -s /; killall sweep' >/dev/null
 
 on 2 "sed -i 's/ user=root/ user=1000/; s/ run=[0-9]*/ run=1/' /etc/netmsg/authorized_peers; netmsg stop; netmsg -s /" >/dev/null ||
