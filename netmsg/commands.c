@@ -81,7 +81,7 @@ run_stop (const struct options *options, struct complaint *complaint)
     return complain (complaint,
                      "stopped, but changes to mapped files of other machines may be lost");
   if (lingers)
-    return complain (complaint, "this node's netmsg does not end; end it with: kill -KILL");
+    return complain (complaint, "this node's netmsg does not end; send it SIGKILL");
   return result == KERN_SUCCESS
          || complain (complaint, "cannot stop this node's netmsg: %s; run this command as root",
                       wire_error_text (result));
