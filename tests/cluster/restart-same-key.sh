@@ -46,6 +46,6 @@ took=$(($(now_ms) - start))
 equal "$users users of a mount whose host is gone get an error" "$users" "$told"
 at_most "$users users of a mount whose host is gone wait for it together" $((2 * (peer_timeout_s + slack_s))) "$took"
 
-equal "netmsg stop waits until a slow server has ended" 111 "$(on 2 120 'netmsg stop; (while :; do :; done) &
-	for i in 1 2 3; do nice -n 19 netmsg -s / && netmsg stop; netmsg status >/dev/null 2>&1; printf $?; done; kill $!')"
+equal "netmsg stop waits until a slow server has ended" 000 "$(on 2 120 'netmsg stop; (while :; do :; done) &
+	for i in 1 2 3; do nice -n 19 netmsg -s / && netmsg stop && ! netmsg status >/dev/null 2>&1; printf $?; done; kill $!')"
 finish

@@ -64,6 +64,7 @@ static const struct
     STOPPED_DISK "timeout 20 settrans -t 2 -fg disk 2>/dev/null && [ -f disk ]; "
                  "status=$?; kill -9 $old; exit $status" },
   { "settrans ends a translator that it could not set",
+    "rm pid && "
     "! settrans -fga /dev/pts /bin/sh -c 'echo $$ >pid; exec /hurd/terminal pts' 2>/dev/null && "
     "new=$(cat pid) && [ ! -e /proc/$new ]" },
   { "a script finds its interpreter by env", "printf '#!/usr/bin/env sh\\necho runs' >script && "
