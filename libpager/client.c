@@ -2,6 +2,11 @@
 /* Clients.  A client is one kernel's use of one memory object.  */
 #include "libpager/internal.h"
 
+enum { MACHINES = 1024 }; /* machines whose numbers differ by this share their count */
+
+/* The extra clients of each machine (core/pages/budget.h), for all pagers.  Atomic.  */
+static uint32_t extras[MACHINES];
+
 /* --- New clients, and finding them -------------------------------------------------------- */
 
 /* Has the kernel tell the client's death port when the control port dies.  Only the kernel has a
@@ -20,9 +25,20 @@ ask_for_death (struct client *client)
     mach_port_deallocate (mach_task_self (), old);
 }
 
+bool
+client_fits (const struct pager *pager, uint32_t machine)
+{
+  struct pages_census census
+      = { .clients = pager->statistics.clients,
+          .machine_extras = __atomic_load_n (&extras[machine % MACHINES], __ATOMIC_RELAXED) };
+  for (const struct client *client = pager->clients; client; client = client->next)
+    census.own_clients += client->machine == machine;
+  return pages_budget_admits (&libpager_budget, &census);
+}
+
 void
-client_add (struct pager *pager, struct port_info *object, uint32_t number, mach_port_t control,
-            mach_port_t name, struct side_port *death, bool read_only)
+client_add (struct pager *pager, struct port_info *object, uint32_t number, uint32_t machine,
+            mach_port_t control, mach_port_t name, struct side_port *death)
 {
   struct client *client = sure_alloc (sizeof *client);
   client->pager = pager;
@@ -31,13 +47,16 @@ client_add (struct pager *pager, struct port_info *object, uint32_t number, mach
   client->object = object;
   client->control = control;
   client->name = name;
-  client->read_only = read_only;
+  client->machine = machine;
+  client->extra = pager->clients != NULL;
+  client->read_only = object != &pager->port;
   client->death = death;
   death->client = number;
   client->line.job.run = line_run;
   client->next = pager->clients;
   pager->clients = client;
   pages_budget_join (&libpager_budget, pager->statistics.clients++);
+  __atomic_add_fetch (&extras[machine % MACHINES], client->extra, __ATOMIC_RELAXED);
   ask_for_death (client);
 }
 
@@ -104,6 +123,7 @@ client_end (struct client *client)
     at = &(*at)->next;
   *at = client->next;
   pages_budget_leave (&libpager_budget, --pager->statistics.clients);
+  __atomic_sub_fetch (&extras[client->machine % MACHINES], client->extra, __ATOMIC_RELAXED);
   forget_death (client);
   mach_port_deallocate (mach_task_self (), client->control);
   if (MACH_PORT_VALID (client->name))

@@ -161,6 +161,9 @@ struct pager
   /* During a burst, a send right that keeps the port's name beyond pager_shutdown.  Only the thread
      that receives from the port uses this member.  */
   mach_port_t burst;
+  /* The machine of the next client (mach/newcomer.h): of the pager's port, and of the read-only
+     one.  Only the thread that receives from a port uses its entry.  */
+  uint32_t newcomers[2];
 
   struct pager *next_armed, **armed_at; /* protected by the lock of `requests` */
   uint64_t deadline;
@@ -252,6 +255,8 @@ struct client
   uint32_t number;
   struct port_info *object;  /* the pager's port, or its read-only one */
   mach_port_t control, name; /* send rights, or dead names */
+  uint32_t machine;
+  bool extra; /* it has joined other clients, and counts for its machine */
   bool read_only;
   bool gone;               /* later messages from it are ignored */
   struct side_port *death; /* NULL: its message has come */
@@ -260,9 +265,11 @@ struct client
 };
 
 /* The caller of these holds the pager's lock.  */
+/* Returns whether the budget has room for another client of MACHINE (mach/newcomer.h).  */
+bool client_fits (const struct pager *pager, uint32_t machine);
 /* Adds a client, and takes over the rights CONTROL and NAME, and the port DEATH.  */
-void client_add (struct pager *pager, struct port_info *object, uint32_t number,
-                 mach_port_t control, mach_port_t name, struct side_port *death, bool read_only);
+void client_add (struct pager *pager, struct port_info *object, uint32_t number, uint32_t machine,
+                 mach_port_t control, mach_port_t name, struct side_port *death);
 struct client *client_by_control (struct pager *pager, mach_port_t control);
 struct client *client_by_number (struct pager *pager, uint32_t number);
 /* Ends a client after its last message.  The caller holds no lock.  */

@@ -3,12 +3,12 @@
    it returns 0, it owns everything in the message.  */
 #include <errno.h>
 
-#include "core/pages/many.h"
 #include "libpager/internal.h"
 #include "libpager/mig.h"
 #include "mach/drop_port.h"
 #include "mach/farewell.h"
 #include "mach/kernel_object.h"
+#include "mach/newcomer.h"
 #include "memory_object_S.h"
 
 #ifndef MACH_MSG_TYPE_PROTECTED_PAYLOAD
@@ -102,22 +102,25 @@ libpager_memory_object_init (libpager_object_t object, mach_port_t control, mach
   struct side_port *death;
   enum dr_status status;
   uint32_t number;
+  if (!pager)
+    return EOPNOTSUPP;
+  uint32_t machine = pager->newcomers[read_only];
+  pager->newcomers[read_only] = NEWCOMER_LOCAL;
   /* No kernel's control port is one of our own ports.  Such a client would never die, and our own
      send right would keep the pager alive.  */
-  if (!pager || !MACH_PORT_VALID (control) || is_ours (control))
+  if (!MACH_PORT_VALID (control) || is_ours (control))
     return EOPNOTSUPP;
   death = is_new (control) ? side_port_sure (pager, OBJECT_DEATH) : NULL;
   engine_enter (pager);
   pager->statistics.inits++;
   if (page_bytes != vm_page_size || !death)
     status = DR_INVALID;
-  else if (!pages_budget_admits (&libpager_budget, pager->statistics.clients)
-           && !kernel_object_controls (control, object->port_right))
+  else if (!client_fits (pager, machine) && !kernel_object_controls (control, object->port_right))
     status = DR_LIMIT;
   else
     UNTIL_MEMORY (pager, status, pages_init (pager->pages, now_us (), read_only, &number));
   if (status == DR_OK)
-    client_add (pager, object, number, control, name, death, read_only);
+    client_add (pager, object, number, machine, control, name, death);
   else
     {
       if (death)
@@ -393,12 +396,16 @@ notification (struct side_port *side, struct pager *pager, const mach_msg_header
   return true;
 }
 
-/* Returns whether netmsg asks if the object may be mapped by another machine's kernel.  */
+/* Handles netmsg's question whether another machine's kernel may map the object.  False: INP is
+   something else.  */
 static bool
-is_asked_for_many (struct port_info *object, const mach_msg_header_t *inp)
+take_question (struct port_info *object, const mach_msg_header_t *inp)
 {
   bool read_only;
-  return inp->msgh_id == PAGES_ARE_FOR_MANY && pager_of (object, &read_only);
+  struct pager *pager = inp->msgh_id == PAGES_ARE_FOR_MANY ? pager_of (object, &read_only) : NULL;
+  if (pager)
+    pager->newcomers[read_only] = newcomer_machine (inp);
+  return pager != NULL;
 }
 
 static int
@@ -407,7 +414,7 @@ serve (struct port_info *object, mach_msg_header_t *inp, mach_msg_header_t *outp
   mig_routine_t routine = libpager_memory_object_server_routine (inp);
   if (routine)
     routine (inp, outp);
-  else if (is_simple (inp) && is_asked_for_many (object, inp))
+  else if (is_simple (inp) && take_question (object, inp))
     ((mig_reply_header_t *)outp)->RetCode = KERN_SUCCESS;
   else if (is_farewell (inp))
     ((mig_reply_header_t *)outp)->RetCode = take_farewell (object, (struct farewell *)inp);

@@ -26,6 +26,7 @@ struct bridge_peer
   struct job_owner calls, sends;
   uint32_t asking_rights; /* in its requests with many rights that wait for the driver's consent */
   uint32_t postponed;     /* such requests that wait until `asking_rights` has room */
+  uint32_t machine;       /* its number for pagers (newcomer.h); 0 until it is needed */
   uint64_t tries_until;   /* until then it has used up its share of tries for full ports */
   struct unread unread;
   /* The latest session that has exceeded the limit on `unread`, or 0.  The bridge refuses its

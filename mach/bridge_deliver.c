@@ -10,6 +10,7 @@
 #include "mach/kernel_object.h"
 #include "mach/limits.h"
 #include "mach/memory_ids.h"
+#include "mach/newcomer.h"
 
 #include <mach/mig_errors.h>
 #include <stdlib.h>
@@ -25,6 +26,7 @@ struct delivery
   struct given given;       /* a parked message */
   bool asks;                /* the driver must consent first */
   bool for_objects;         /* its port is no proxy, so it may get a stand-in */
+  uint32_t machine;         /* see objects_take */
   bool own_control;         /* see objects_take */
   uint32_t asking_rights;   /* 0 if it has few; see start_asking */
   struct delivery *next;    /* next message without a thread */
@@ -61,7 +63,8 @@ send_on (struct delivery *delivery)
     empty_task (given->to); /* the sender would need two round trips for this */
   if (refusal != 0)
     give_refuse (given, refusal);
-  else if (!(delivery->for_objects && objects_take (&bridge->objects, given, delivery->own_control))
+  else if (!(delivery->for_objects
+             && objects_take (&bridge->objects, given, delivery->machine, delivery->own_control))
            && give_wait (given) != MACH_MSG_SUCCESS)
     give_destroy (given);
 }
@@ -282,6 +285,17 @@ destination (const struct bridge *bridge, const struct rights_action *action,
   return to->reference == WIRE_LOCAL ? to->name : MACH_PORT_DEAD;
 }
 
+/* Returns the number by which pagers know PEER, which may be NULL.  */
+static uint32_t
+machine_of (struct bridge *bridge, struct bridge_peer *peer)
+{
+  if (peer == NULL)
+    return NEWCOMER_LOCAL;
+  if (peer->machine == NEWCOMER_LOCAL)
+    peer->machine = ++bridge->last_machine;
+  return peer->machine;
+}
+
 static void
 deliver_by_thread (struct bridge *bridge, const struct rights_action *action, struct given *given,
                    const struct treatment *treatment)
@@ -294,6 +308,7 @@ deliver_by_thread (struct bridge *bridge, const struct rights_action *action, st
   delivery->asking_rights = treatment->asking_rights;
   delivery->own_control = action->message->rights_count > 0
                           && bridge_leads_to_sender (bridge, action, action->message->rights);
+  delivery->machine = machine_of (bridge, peer);
   delivery->peer = peer;
   if (treatment->unordered)
     {

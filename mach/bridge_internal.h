@@ -29,6 +29,7 @@ struct bridge
   struct delivery *postponed;  /* such requests that wait until `asking_rights` has room */
   uint64_t room_at;            /* when the messages in `roomless` are tried again */
   uint64_t tries_until;        /* as in struct bridge_peer, for messages of no peer */
+  uint32_t last_machine;       /* the greatest `machine` of a peer */
   struct workers *touchers;    /* wait for the pagers of received memory */
   struct workers *preparers;   /* wait for the driver or the kernel, but never for a pager */
   struct workers *lost_memory; /* discard lost memory */

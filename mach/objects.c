@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "mach/objects.h"
 
-#include "core/pages/many.h"
 #include "mach/kernel_message.h"
 #include "mach/kernel_object.h"
 #include "mach/kernel_receives.h"
@@ -9,6 +8,7 @@
 #include "mach/mapping.h"
 #include "mach/memory_ids.h"
 #include "mach/name_port.h"
+#include "mach/newcomer.h"
 #include "mach/resident.h"
 #include "mach/unsent.h"
 
@@ -188,22 +188,29 @@ struct answer
   uint8_t more[64];
 };
 
-/* Asks OBJECT whether it serves many kernels.  The answer comes to REPLY.  */
+/* Asks OBJECT whether it serves many kernels, and announces one of MACHINE.  The answer comes to
+   REPLY.  */
 static mach_msg_return_t
-ask (mach_port_t object, mach_port_t reply)
+ask (mach_port_t object, uint32_t machine, mach_port_t reply)
 {
-  mach_msg_header_t request = {
-    .msgh_bits = MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND, MACH_MSG_TYPE_MAKE_SEND_ONCE),
-    .msgh_size = sizeof request,
-    .msgh_remote_port = object,
-    .msgh_local_port = reply,
-    .msgh_id = PAGES_ARE_FOR_MANY,
+  struct newcomer request = {
+    .header = { .msgh_bits = MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND, MACH_MSG_TYPE_MAKE_SEND_ONCE),
+                .msgh_size = sizeof request,
+                .msgh_remote_port = object,
+                .msgh_local_port = reply,
+                .msgh_id = PAGES_ARE_FOR_MANY },
+    .type = { .msgt_name = MACH_MSG_TYPE_INTEGER_64,
+              .msgt_size = 64,
+              .msgt_number = 1,
+              .msgt_inline = TRUE },
+    .machine = machine,
   };
-  mach_msg_return_t result = mach_msg (&request, MACH_SEND_MSG | MACH_SEND_TIMEOUT, sizeof request,
-                                       0, MACH_PORT_NULL, PAGER_ANSWER_MS, MACH_PORT_NULL);
+  mach_msg_return_t result
+      = mach_msg (&request.header, MACH_SEND_MSG | MACH_SEND_TIMEOUT, sizeof request, 0,
+                  MACH_PORT_NULL, PAGER_ANSWER_MS, MACH_PORT_NULL);
 
   if (result == MACH_SEND_TIMED_OUT || result == MACH_SEND_INTERRUPTED)
-    unsent_destroy (&request, result);
+    unsent_destroy (&request.header, result);
   return result;
 }
 
@@ -217,13 +224,13 @@ says (const struct answer *answer, kern_return_t code)
 /* Finds out whether OBJECT serves many kernels.  A pager that does not answer is none that we know,
    so it needs no stand-in.  */
 static enum receiver
-receiver_of (mach_port_t object)
+receiver_of (mach_port_t object, uint32_t machine)
 {
   mach_port_t reply = mach_reply_port ();
   struct answer answer;
   enum receiver receiver = RECEIVER_TASK;
 
-  if (ask (object, reply) == MACH_MSG_SUCCESS
+  if (ask (object, machine, reply) == MACH_MSG_SUCCESS
       && mach_msg (&answer.head.Head, MACH_RCV_MSG | MACH_RCV_TIMEOUT, 0, sizeof answer, reply,
                    PAGER_ANSWER_MS, MACH_PORT_NULL)
              == MACH_MSG_SUCCESS)
@@ -241,7 +248,7 @@ receiver_of (mach_port_t object)
 /* Decides about a kernel that asks for the object for the first time.  Sets *RECEIVER if the kernel
    may use the object itself.  Otherwise returns its stand-in; NULL: the kernel gets nothing.  */
 static struct stand_in *
-decide (struct objects *objects, mach_port_t object, enum receiver *receiver)
+decide (struct objects *objects, mach_port_t object, uint32_t machine, enum receiver *receiver)
 {
   unsigned type = kernel_object_kind (object);
 
@@ -249,7 +256,7 @@ decide (struct objects *objects, mach_port_t object, enum receiver *receiver)
     return make (objects, object, VM_PROT_READ);
   if (!kernel_object_may_be_a_tasks (type))
     return NULL;
-  *receiver = receiver_of (object);
+  *receiver = receiver_of (object, machine);
   /* The kernel panics if netmsg maps a kernel port that is no device's memory object.  */
   if (*receiver != RECEIVER_NONE || (type != KERNEL_OBJECT_MEMORY && kernel_receives (object)))
     return NULL;
@@ -507,7 +514,7 @@ answer (struct stand_in *stand_in, const mach_msg_header_t *message, bool own_co
 }
 
 bool
-objects_take (struct objects *objects, struct given *given, bool own_control)
+objects_take (struct objects *objects, struct given *given, uint32_t machine, bool own_control)
 {
   mach_port_t name = given->message->msgh_remote_port;
   struct stand_in *stand_in;
@@ -517,7 +524,7 @@ objects_take (struct objects *objects, struct given *given, bool own_control)
     return false;
   stand_in = enter (objects, name);
   if (stand_in == NULL && given->message->msgh_id == ID_MEMORY_OBJECT_INIT)
-    stand_in = decide (objects, name, &receiver);
+    stand_in = decide (objects, name, machine, &receiver);
   else if (stand_in == NULL && is_plain_pager (objects, name))
     return false;
   else if (stand_in == NULL && !kernel_receives (name))

@@ -11,10 +11,10 @@ _Static_assert ((sizeof (struct page) + sizeof (struct waiter) + 2 * OVERHEAD_BY
                     < PAGES_CLIENT_BYTES,
                 "a client has paid for the pages that it may always wait for, and for its LOCKs");
 
-static bool
-has_used (const struct pages_budget *budget, uint64_t part)
+static uint64_t
+used_bytes (const struct pages_budget *budget)
 {
-  return __atomic_load_n (&budget->used_bytes, __ATOMIC_RELAXED) >= budget->max_bytes / part;
+  return __atomic_load_n (&budget->used_bytes, __ATOMIC_RELAXED);
 }
 
 static void
@@ -27,9 +27,11 @@ charge (struct pages_budget *budget, int64_t bytes)
 /* --- Clients ------------------------------------------------------------------------ */
 
 bool
-pages_budget_admits (const struct pages_budget *budget, uint32_t clients)
+pages_budget_admits (const struct pages_budget *budget, const struct pages_census *census)
 {
-  return !clients || !has_used (budget, clients < PAGES_FEW_CLIENTS ? 1 : 2);
+  uint64_t used = used_bytes (budget), own = (uint64_t)census->machine_extras * PAGES_CLIENT_BYTES;
+  uint64_t left = budget->max_bytes > used ? budget->max_bytes - used : 0;
+  return !census->clients || (census->own_clients < PAGES_FEW_CLIENTS ? own / 4 : own * 2) < left;
 }
 
 void
@@ -99,7 +101,7 @@ put_bytes (struct pages *p, void *at, size_t bytes)
 bool
 memory_is_short (const struct pages *p)
 {
-  return p->config.budget && has_used (p->config.budget, 2);
+  return p->config.budget && used_bytes (p->config.budget) >= p->config.budget->max_bytes / 2;
 }
 
 bool

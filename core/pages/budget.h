@@ -15,9 +15,13 @@
        its pages.  That is a *thinning*.  A client's requests are held back until it has answered.
        Another client may pass such a request once, and keeps that page in further thinnings.
        Further thinnings do not ask the clients that are held back.
-     - An object that has PAGES_FEW_CLIENTS gets no more.
-   When all of the budget is used, an object gets only its first client.  The driver also admits
-   the local kernel beyond the budget, because the server needs that kernel for its own writes.  */
+
+   A client that joins an object which has others is an *extra* one, and costs PAGES_CLIENT_BYTES.
+   One machine's extra clients always leave room for those of other machines: they may use four
+   fifths of what the others leave free.  A machine that has PAGES_FEW_CLIENTS at an object is a
+   relay or a liar.  It gets further ones there only up to a third, so that memory is not short.
+   The driver also admits the local kernel beyond the budget, because the server needs that kernel
+   for its own writes.  */
 #ifndef DR_PAGES_BUDGET_H
 #define DR_PAGES_BUDGET_H
 
@@ -28,16 +32,24 @@
 #define PAGES_SURE_LOCKS 24u
 #define PAGES_CLIENT_BYTES (32u << 10) /* so many records, and the driver's own of a client */
 #define PAGES_OWN_BYTES (16u << 10)
-#define PAGES_FEW_CLIENTS 64u
+#define PAGES_FEW_CLIENTS 4u
 
 struct pages_budget
 {
   uint64_t used_bytes, max_bytes;
 };
 
-/* Returns whether an object that has CLIENTS may get another one.  The driver counts its clients,
-   because it may keep one long after DROP.  */
-bool pages_budget_admits (const struct pages_budget *budget, uint32_t clients);
+/* The numbers that decide about a new client.  The driver counts the clients, because it may keep
+   one long after DROP.  */
+struct pages_census
+{
+  uint32_t clients;        /* of the object */
+  uint32_t own_clients;    /* those of them that have the new client's machine */
+  uint32_t machine_extras; /* that machine's extra clients, of all objects */
+};
+
+/* Returns whether an object may get another client.  */
+bool pages_budget_admits (const struct pages_budget *budget, const struct pages_census *census);
 /* Count a client that begins, and one that ends, while its object has OTHERS.  */
 void pages_budget_join (struct pages_budget *budget, uint32_t others);
 void pages_budget_leave (struct pages_budget *budget, uint32_t others);

@@ -342,27 +342,30 @@ true_kernel_needs_no_budget (void **state)
   stop (&h);
 }
 
+/* Adds extra clients of one machine until one is refused, to objects at which that machine has
+   OWN_CLIENTS.  Returns their number.  */
 static uint32_t
-crowd (void)
+crowd (uint32_t own_clients)
 {
-  uint32_t clients = 0;
-  while (pages_budget_admits (&budget, clients))
-    pages_budget_join (&budget, clients++);
-  return clients;
+  struct pages_census census = { .clients = 1 + own_clients, .own_clients = own_clients };
+  for (; pages_budget_admits (&budget, &census); census.machine_extras++)
+    pages_budget_join (&budget, 1);
+  return census.machine_extras;
 }
 
 static void
-crowd_at_one_object_leaves_half (void **state)
+crowd_of_one_machine_leaves_room (void **state)
 {
-  enum { HALF = 3 * (PAGES_FEW_CLIENTS - 1) };
-  static const uint32_t expected[]
-      = { 1 + HALF, PAGES_FEW_CLIENTS, PAGES_FEW_CLIENTS, PAGES_FEW_CLIENTS, 1 };
-  budget.max_bytes = 2 * HALF * PAGES_CLIENT_BYTES;
-  for (unsigned i = 0; i < 5; i++)
-    assert_int_equal (crowd (), expected[i]);
-  for (unsigned i = 0; i < 5; i++)
-    for (uint32_t clients = expected[i]; clients;)
-      pages_budget_leave (&budget, --clients);
+  enum { ALL = 750 };
+  budget.max_bytes = ALL * PAGES_CLIENT_BYTES;
+  assert_int_equal (crowd (PAGES_FEW_CLIENTS), ALL / 3);
+  assert_int_equal (crowd (PAGES_FEW_CLIENTS - 1), (ALL - ALL / 3) * 4 / 5);
+  assert_int_equal (crowd (0), (ALL - ALL / 3) / 5 * 4 / 5);
+  while (crowd (0))
+    continue;
+  assert_true (pages_budget_admits (&budget, &(struct pages_census){ .machine_extras = ALL }));
+  for (unsigned i = 0; i < ALL; i++)
+    pages_budget_leave (&budget, 1);
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown (name, reset, is_used)
@@ -374,7 +377,7 @@ main (void)
     TEST (groups_of_readers_are_limited),       TEST (groups_by_returns_are_limited),
     TEST (true_kernel_outlasts_a_thinning),     TEST (client_that_waits_for_much_is_dropped),
     TEST (client_that_splits_locks_is_dropped), TEST (true_kernel_needs_no_budget),
-    TEST (crowd_at_one_object_leaves_half),     TEST (split_locks_win_no_time),
+    TEST (crowd_of_one_machine_leaves_room),    TEST (split_locks_win_no_time),
     TEST (true_kernel_with_many_runs_is_kept),  TEST (silent_liar_keeps_no_page_from_others),
     TEST (slow_kernel_is_passed_once),
   };

@@ -1,21 +1,29 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* false-kernel FILE: treats FILE, of another machine, as a memory object.  The control port takes
    no messages, and its receive right travels along.  Then asks FILE for a page, and for something
-   else.  Prints whether the last answer came.  */
+   else.  Prints whether the last answer came.
+
+   false-kernel --crowd FILE: poses as more idle kernels than the budget of FILE's server allows.
+   Prints a line when the server has decided about all, and then waits for a signal.  */
 #include <hurd.h>
+#include <hurd/io.h>
 #include <mach/mig_errors.h>
 #include <stdbool.h>
 #include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+#include <fcntl.h>
 
 enum {
   MEMORY_OBJECT_INIT = 2200,
   MEMORY_OBJECT_DATA_REQUEST = 2203,
   UNKNOWN_REQUEST = 39999,
-  ANSWER_MS = 20000
+  ANSWER_MS = 20000,
+  CROWD = 2500
 };
 
 static mach_msg_type_t
-one_right (mach_msg_type_name_t how)
+one_item (mach_msg_type_name_t how)
 {
   return (mach_msg_type_t){ .msgt_name = how, .msgt_size = 64, .msgt_number = 1, .msgt_inline = 1 };
 }
@@ -35,9 +43,9 @@ send_init (mach_port_t object)
     .head = { .msgh_bits = MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND, 0) | MACH_MSGH_BITS_COMPLEX,
               .msgh_remote_port = object,
               .msgh_id = MEMORY_OBJECT_INIT },
-    .send_type = one_right (MACH_MSG_TYPE_MAKE_SEND),
+    .send_type = one_item (MACH_MSG_TYPE_MAKE_SEND),
     .send.name = control,
-    .receive_type = one_right (MACH_MSG_TYPE_MOVE_RECEIVE),
+    .receive_type = one_item (MACH_MSG_TYPE_MOVE_RECEIVE),
     .receive.name = control,
   };
 
@@ -47,11 +55,37 @@ send_init (mach_port_t object)
 }
 
 static bool
+send_sound_init (mach_port_t object, mach_port_t name)
+{
+  struct
+  {
+    mach_msg_header_t head;
+    mach_msg_type_t control_type;
+    mach_port_name_inlined_t control;
+    mach_msg_type_t name_type;
+    mach_port_name_inlined_t name;
+    mach_msg_type_t page_type;
+    uint64_t page_bytes;
+  } init = {
+    .head = { .msgh_bits = MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND, 0) | MACH_MSGH_BITS_COMPLEX,
+              .msgh_remote_port = object,
+              .msgh_id = MEMORY_OBJECT_INIT },
+    .control_type = one_item (MACH_MSG_TYPE_MAKE_SEND),
+    .control.name = mach_reply_port (),
+    .name_type = one_item (MACH_MSG_TYPE_MAKE_SEND),
+    .name.name = name,
+    .page_type = one_item (MACH_MSG_TYPE_INTEGER_64),
+    .page_bytes = vm_page_size,
+  };
+
+  return mach_msg (&init.head, MACH_SEND_MSG, sizeof init, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL)
+         == MACH_MSG_SUCCESS;
+}
+
+static bool
 ask_for_page (mach_port_t object)
 {
-  const mach_msg_type_t number = {
-    .msgt_name = MACH_MSG_TYPE_INTEGER_64, .msgt_size = 64, .msgt_number = 1, .msgt_inline = 1
-  };
+  const mach_msg_type_t number = one_item (MACH_MSG_TYPE_INTEGER_64);
   struct
   {
     mach_msg_header_t head;
@@ -66,7 +100,7 @@ ask_for_page (mach_port_t object)
     .head = { .msgh_bits = MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND, 0) | MACH_MSGH_BITS_COMPLEX,
               .msgh_remote_port = object,
               .msgh_id = MEMORY_OBJECT_DATA_REQUEST },
-    .control_type = one_right (MACH_MSG_TYPE_MAKE_SEND),
+    .control_type = one_item (MACH_MSG_TYPE_MAKE_SEND),
     .control.name = mach_reply_port (),
     .offset = { number, 0 },
     .bytes = { number, vm_page_size },
@@ -94,9 +128,28 @@ answers (mach_port_t server)
          == MACH_MSG_SUCCESS;
 }
 
+static int
+crowd (const char *path)
+{
+  mach_port_t file = file_name_lookup (path, O_READ, 0), name = mach_reply_port (), object,
+              writable;
+
+  if (io_map (file, &object, &writable) != KERN_SUCCESS)
+    return 2;
+  for (unsigned i = 0; i < CROWD; i++)
+    if (!send_sound_init (object, name))
+      return 2;
+  puts (answers (object) ? "answered" : "silent");
+  fflush (stdout);
+  return pause ();
+}
+
 int
 main (int argc, char **argv)
 {
+  if (argc == 3 && strcmp (argv[1], "--crowd") == 0)
+    return crowd (argv[2]);
+
   mach_port_t file = argc == 2 ? file_name_lookup (argv[1], 0, 0) : MACH_PORT_NULL;
 
   if (file == MACH_PORT_NULL || !send_init (file) || !ask_for_page (file))

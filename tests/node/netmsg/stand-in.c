@@ -74,7 +74,8 @@ answer_to (struct objects *objects, mach_msg_id_t id, uint64_t offset)
       { number, vm_page_size },
       { number, VM_PROT_READ } },
   };
-  return objects_take (objects, &(struct given){ .message = &request->head, .owned = true }, true)
+  return objects_take (objects, &(struct given){ .message = &request->head, .owned = true }, 1,
+                       true)
                  && receive (far_control, &answer, SILENT_LIMIT_MS)
              ? answer.head.msgh_id
              : 0;

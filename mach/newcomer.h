@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The message by which netmsg tells a pager which machine sends the next memory_object_init.
+
+   A pager cannot see where a client's messages come from.  It must know that, or one machine's
+   false kernels could use up the budget for all clients (core/pages/budget.h).  netmsg asks
+   PAGES_ARE_FOR_MANY before each memory_object_init of a peer, so this is a longer form of that
+   request.  No message of a peer comes between the two.  */
+#ifndef DR_MACH_NEWCOMER_H
+#define DR_MACH_NEWCOMER_H
+
+#include "core/pages/many.h"
+
+#include <mach.h>
+#include <stdint.h>
+
+#define NEWCOMER_LOCAL 0 /* the machine of a client that netmsg has not announced */
+
+struct newcomer
+{
+  mach_msg_header_t header;
+  mach_msg_type_t type;
+  uint64_t machine; /* netmsg's number for the peer; it outlasts a session */
+};
+
+/* Returns the machine that the request PAGES_ARE_FOR_MANY announces, or NEWCOMER_LOCAL.  */
+static inline uint32_t
+newcomer_machine (const mach_msg_header_t *request)
+{
+  const struct newcomer *newcomer = (const struct newcomer *)request;
+
+  return request->msgh_size == sizeof *newcomer ? (uint32_t)newcomer->machine : NEWCOMER_LOCAL;
+}
+
+#endif
