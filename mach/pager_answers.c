@@ -230,7 +230,8 @@ pager_request_is_forged (const struct wire_message *message, mach_port_t arrivin
     {
       if (right->reference != WIRE_LOCAL)
         continue;
-      if (message->id == ID_MEMORY_OBJECT_DATA_REQUEST && arriving == MACH_PORT_NULL)
+      if ((message->id == ID_MEMORY_OBJECT_DATA_REQUEST || message->id == ID_MEMORY_OBJECT_INIT)
+          && arriving == MACH_PORT_NULL)
         return true;
       unsigned kind = kernel_object_kind (right->name);
       if (!kernel_object_may_be_a_tasks (kind)

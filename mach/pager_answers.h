@@ -20,8 +20,9 @@ bool pager_answer_passes (struct controls *controls, const mach_msg_header_t *me
 
 /* Returns whether MESSAGE of a peer asks a pager to answer this machine's kernel.  A pager of this
    machine would do so unchecked.  Nor may a peer ask for pages for any other port of this machine,
-   where they would count in no budget.  ARRIVING is the port in whose queue MESSAGE moves here, or
-   MACH_PORT_NULL.  It may bring back the kernel's own requests about that port.  */
+   where they would count in no budget.  Nor may it make such a port a pager's client, which would
+   outlast the session.  ARRIVING is the port in whose queue MESSAGE moves here, or MACH_PORT_NULL.
+   It may bring back the kernel's own requests about that port.  */
 bool pager_request_is_forged (const struct wire_message *message, mach_port_t arriving);
 
 /* Returns whether ID is a message that pagers send to kernels.  */

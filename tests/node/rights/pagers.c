@@ -217,6 +217,16 @@ a_peer_cannot_speak_for_the_kernel (void)
   return end_object ();
 }
 
+/* Such a client would last as long as the box's port, and keep its pager after the session.  */
+static bool
+a_peer_cannot_make_a_local_port_a_client (void)
+{
+  message_begin (&message, INIT);
+  message_add_right (&message, box, MACH_MSG_TYPE_COPY_SEND);
+  CHECK (result_of (box) == MIG_BAD_ARGUMENTS);
+  return true;
+}
+
 /* The object's port visits the box's node, with a second memory_object_init in its queue.  The last
    supply would stop the kernel.  */
 static bool
@@ -465,6 +475,7 @@ const struct test pager_tests[] = {
   TEST_OF_NODES (a_change_that_would_fail_is_refused),
   TEST_OF_NODES (a_reply_port_must_take_messages),
   TEST_OF_NODES (a_peer_cannot_speak_for_the_kernel),
+  TEST_OF_NODES (a_peer_cannot_make_a_local_port_a_client),
   TEST_OF_NODES (a_peer_cannot_begin_an_object_again),
   TEST_OF_NODES (an_objects_ports_take_no_other_calls),
   TEST_OF_NODES (replies_go_to_the_pagers_machine_only),
