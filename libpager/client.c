@@ -25,15 +25,15 @@ ask_for_death (struct client *client)
     mach_port_deallocate (mach_task_self (), old);
 }
 
-bool
-client_fits (const struct pager *pager, uint32_t machine)
+struct pages_census
+client_census (const struct pager *pager, uint32_t machine)
 {
   struct pages_census census
       = { .clients = pager->statistics.clients,
           .machine_extras = __atomic_load_n (&extras[machine % MACHINES], __ATOMIC_RELAXED) };
   for (const struct client *client = pager->clients; client; client = client->next)
     census.own_clients += client->machine == machine;
-  return pages_budget_admits (&libpager_budget, &census);
+  return census;
 }
 
 void

@@ -265,8 +265,8 @@ struct client
 };
 
 /* The caller of these holds the pager's lock.  */
-/* Returns whether the budget has room for another client of MACHINE (mach/newcomer.h).  */
-bool client_fits (const struct pager *pager, uint32_t machine);
+/* Counts the clients that decide about a new one of MACHINE (mach/newcomer.h).  */
+struct pages_census client_census (const struct pager *pager, uint32_t machine);
 /* Adds a client, and takes over the rights CONTROL and NAME, and the port DEATH.  */
 void client_add (struct pager *pager, struct port_info *object, uint32_t number, uint32_t machine,
                  mach_port_t control, mach_port_t name, struct side_port *death);

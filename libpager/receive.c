@@ -93,6 +93,27 @@ is_new (mach_port_t right)
 
 /* --- Beginning and end ---------------------------------------------------------------- */
 
+/* Makes a client of MACHINE in the engine, and stores its NUMBER.  DR_LIMIT: the budget has no room
+   for it.  The local kernel needs no room, and belongs to no crowd.  */
+static enum dr_status
+admit (struct pager *pager, struct port_info *object, mach_port_t control, uint32_t machine,
+       uint32_t *number)
+{
+  struct pages_census census = client_census (pager, machine);
+  bool fits = pages_budget_admits (&libpager_budget, &census);
+  unsigned traits = object != &pager->port ? PAGES_READ_ONLY : 0;
+  enum dr_status status;
+  if ((!fits || census.own_clients >= PAGES_FEW_CLIENTS)
+      && !kernel_object_controls (control, object->port_right))
+    {
+      if (!fits)
+        return DR_LIMIT;
+      traits |= PAGES_IN_CROWD;
+    }
+  UNTIL_MEMORY (pager, status, pages_init (pager->pages, now_us (), traits, number));
+  return status;
+}
+
 kern_return_t
 libpager_memory_object_init (libpager_object_t object, mach_port_t control, mach_port_t name,
                              vm_size_t page_bytes)
@@ -115,10 +136,8 @@ libpager_memory_object_init (libpager_object_t object, mach_port_t control, mach
   pager->statistics.inits++;
   if (page_bytes != vm_page_size || !death)
     status = DR_INVALID;
-  else if (!client_fits (pager, machine) && !kernel_object_controls (control, object->port_right))
-    status = DR_LIMIT;
   else
-    UNTIL_MEMORY (pager, status, pages_init (pager->pages, now_us (), read_only, &number));
+    status = admit (pager, object, control, machine, &number);
   if (status == DR_OK)
     client_add (pager, object, number, machine, control, name, death);
   else

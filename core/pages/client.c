@@ -36,14 +36,15 @@ new_number (struct pages *p)
 }
 
 enum dr_status
-pages_init (struct pages *p, uint64_t now, bool read_only, uint32_t *number)
+pages_init (struct pages *p, uint64_t now, unsigned traits, uint32_t *number)
 {
-  unsigned place = 0;
+  unsigned place = traits & PAGES_IN_CROWD ? PAGES_KEPT_PLACES : 0;
   p->now = now;
   if (p->ended)
     return DR_SESSION_OVER;
   struct client client = { .number = new_number (p),
-                           .read_only = read_only,
+                           .read_only = traits & PAGES_READ_ONLY,
+                           .in_crowd = traits & PAGES_IN_CROWD,
                            .expected = PAGES_NEVER,
                            .window = 1,
                            .heard = now };

@@ -181,7 +181,7 @@ struct ask
 struct client
 {
   uint32_t number; /* 0: the place is free */
-  bool read_only, ready;
+  bool read_only, in_crowd, ready;
   enum pages_drop leaving; /* nonzero: the client is gone, and DROP is yet to be sent */
   uint64_t taken; /* if it leaves because it is silent: its pages before this one are locked */
   uint32_t refused_records;         /* and it waits for none of the first so many in `active` */
@@ -468,7 +468,8 @@ void page_forget_holder (struct pages *p, struct page *page, unsigned place);
 void waiters_remove (struct pages *p, struct page *page, unsigned place, bool with_page,
                      bool without);
 void waiter_pop (struct pages *p, struct page *page);
-/* If the first waiter is held back, puts one before it that is not, and has had no turn yet.  */
+/* The first waiter may be held back, or may not have confirmed an offer of the page.  Then this puts
+   one before it that can be served, and has had no turn yet.  */
 void waiters_pass (const struct pages *p, struct page *page);
 bool client_refuse (struct pages *p, unsigned place, uint64_t offset, uint64_t length,
                     int32_t error);

@@ -46,8 +46,9 @@
 #ifndef PAGES_PLACES
 #define PAGES_PLACES 64u
 #endif
-#define PAGES_LIMITS_OF_WRITER 60u /* see limit_us */
-#define PAGES_RUN_MAX 64u          /* pages in one action, except calls' LOCKs and STORE_READs */
+#define PAGES_KEPT_PLACES ((PAGES_PLACES + 3) / 4) /* the first ones; no crowd gets them */
+#define PAGES_LIMITS_OF_WRITER 60u                 /* see limit_us */
+#define PAGES_RUN_MAX 64u /* pages in one action, except calls' LOCKs and STORE_READs */
 #define PAGES_LOCK_MAX (UINT64_C (1) << 20) /* pages in one LOCK of a call */
 #define PAGES_AHEAD_MAX 1024u               /* pages in one STORE_READ */
 #define PAGES_REQUEST_PAGES_MAX 1024u       /* pages in one request, unlock or return */
@@ -120,10 +121,19 @@ enum dr_status pages_set_extent (struct pages *pages, uint64_t extent);
 
 /* --- Events from kernels ----------------------------------------------------------- */
 
-/* memory_object_init.  Stores the new client's number in *CLIENT; READY follows.  READ_ONLY: the
-   message came to the read-only port, so the client never gets write access and nothing that it
-   returns is used.  DR_SESSION_OVER: the object was shut down.  */
-enum dr_status pages_init (struct pages *pages, uint64_t now, bool read_only, uint32_t *client);
+/* The traits of a client, as bits.  */
+enum {
+  /* The client uses the read-only port.  It never gets write access, and nothing that it returns is
+     used.  */
+  PAGES_READ_ONLY = 1,
+  /* The client is one of many from the same machine.  They may all be false and silent, so they
+     leave PAGES_KEPT_PLACES to other clients.  */
+  PAGES_IN_CROWD = 2
+};
+
+/* memory_object_init of a client with TRAITS.  Stores its number in *CLIENT; READY follows.
+   DR_SESSION_OVER: the object was shut down.  */
+enum dr_status pages_init (struct pages *pages, uint64_t now, unsigned traits, uint32_t *client);
 
 /* memory_object_data_request for LENGTH bytes at OFFSET.  ACCESS is PAGES_READ or both bits.
    DR_INVALID: these are not whole pages, or too many, or the client has too many requests

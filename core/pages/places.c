@@ -5,13 +5,18 @@
    asks for a page without a place gets the place of one that has no pages.  If all have pages, the
    client that has been quiet for longest is asked to return its own.  Others are asked after it,
    until there is a place.  So no client can keep others out: one that does not answer is dropped
-   within the time limit.  */
+   within the time limit.
+
+   Thousands of silent clients could still use up that limit again and again.  So the clients of a
+   crowd never get the kept places, and other clients pass them in the line to take these.  */
 #include "core/pages/internal.h"
 
 enum {
   YIELD_US = 5000,    /* how long a client may take to yield before the next one is asked */
   REQUESTS_MAX = 1024 /* requests that a client may make without a place; a kernel makes 50 */
 };
+
+#define KEPT_PLACES (bit_of (PAGES_KEPT_PLACES) - 1)
 
 /* --- Lists ---------------------------------------------------------------------- */
 
@@ -248,11 +253,11 @@ is_asked (const struct pages *p, unsigned place)
   return p->clients[place].first_ask;
 }
 
-/* Asks clients to yield, because no place is free.  */
+/* Asks clients to yield, because only the places in CLOSED may be free.  */
 static void
-ask_for_place (struct pages *p, const struct use *use)
+ask_for_place (struct pages *p, const struct use *use, uint64_t closed)
 {
-  uint64_t others = ~use->has; /* a client that has just got a place gets a page first */
+  uint64_t others = closed | ~use->has; /* a client that has just got a place gets a page first */
   for (unsigned place = 0; place < PAGES_PLACES; place++)
     if (p->clients[place].yields || p->clients[place].leaving)
       others |= bit_of (place);
@@ -268,26 +273,26 @@ ask_for_place (struct pages *p, const struct use *use)
       p->hungry = true;
 }
 
-/* Returns a place that is free or whose client has no pages. -1: there is none yet.  */
+/* Returns a place for C that is free or whose client has no pages. -1: there is none yet.  */
 static int
-find_place (struct pages *p)
+find_place (struct pages *p, const struct client *c)
 {
+  uint64_t closed = c->in_crowd ? KEPT_PLACES : 0;
   for (unsigned place = 0; place < PAGES_PLACES; place++)
-    if (!p->clients[place].number)
+    if (!p->clients[place].number && !(closed & bit_of (place)))
       return (int)place;
   struct use use = use_of_places (p);
-  int place = quietest (p, CANARY (CANARY_PLACE_IN_USE) ? use.busy & ~use.has : use.busy);
+  int place
+      = quietest (p, closed | (CANARY (CANARY_PLACE_IN_USE) ? use.busy & ~use.has : use.busy));
   if (place < 0)
-    ask_for_place (p, &use);
+    ask_for_place (p, &use, closed);
   return place;
 }
 
-/* Gives the place to the first client that waits.  The client that had it is then without a
-   place.  */
+/* Gives the place to EACH, which waits.  The client that had it is then without a place.  */
 static void
-change_places (struct pages *p, unsigned place)
+change_places (struct pages *p, struct placeless *each, unsigned place)
 {
-  struct placeless *each = p->line.first;
   struct client before = p->clients[place];
   unlink_from (&p->line, each);
   if (before.number)
@@ -309,13 +314,31 @@ change_places (struct pages *p, unsigned place)
   list_by_state (p, each);
 }
 
-static void
-nobody_yields (struct pages *p)
+/* Gives a place to EACH, which may be NULL.  False: there is none.  */
+static bool
+seat (struct pages *p, struct placeless *each)
 {
-  for (unsigned place = 0; place < PAGES_PLACES; place++)
+  int place = each ? find_place (p, &each->client) : -1;
+  if (place >= 0)
+    change_places (p, each, (unsigned)place);
+  return place >= 0;
+}
+
+static struct placeless *
+first_outside_crowd (const struct pages *p)
+{
+  struct placeless *each = p->line.first;
+  while (each && each->client.in_crowd)
+    each = each->next;
+  return each;
+}
+
+/* Lets the clients in the first COUNT places keep them.  */
+static void
+stop_yielding (struct pages *p, unsigned count)
+{
+  for (unsigned place = 0; place < count; place++)
     p->clients[place].yields = false;
-  p->yielding = false;
-  p->yield_at = p->now;
 }
 
 static void
@@ -341,15 +364,22 @@ tell_next (struct pages *p, struct pages_action *a)
 bool
 places_next (struct pages *p, struct pages_action *a)
 {
-  int place;
   if (p->untold.first)
     {
       tell_next (p, a);
       return true;
     }
-  while (p->line.first && !p->closing && (place = find_place (p)) >= 0)
-    change_places (p, (unsigned)place);
+  while (p->line.first && !p->closing
+         && (seat (p, p->line.first)
+             || (p->line.first->client.in_crowd && seat (p, first_outside_crowd (p)))))
+    continue;
   if (p->yielding && (!p->line.first || p->closing))
-    nobody_yields (p);
+    {
+      stop_yielding (p, PAGES_PLACES);
+      p->yielding = false;
+      p->yield_at = p->now;
+    }
+  else if (p->yielding && !first_outside_crowd (p))
+    stop_yielding (p, PAGES_KEPT_PLACES);
   return false;
 }

@@ -47,10 +47,13 @@ join (struct world *w, unsigned k)
 {
   struct kernel *kernel = &w->kernel[k];
   bool read_only = w->options.read_only && k == w->options.kernels - 1;
+  /* Kernels beyond the number of places are a crowd, if the number of pages is odd.  */
+  bool in_crowd = k >= PAGES_PLACES && w->options.pages % 2;
+  unsigned traits = (read_only ? PAGES_READ_ONLY : 0) | (in_crowd ? PAGES_IN_CROWD : 0);
   /* Report dropped kernels first.  Otherwise the checkers cannot tell whether any kernel was
      left.  */
   driver_drain (w);
-  if (pages_init (w->pages, w->now, read_only, &kernel->client) != DR_OK)
+  if (pages_init (w->pages, w->now, traits, &kernel->client) != DR_OK)
     return;
   kernel->joined = true;
   kernel->read_only = read_only;

@@ -78,14 +78,20 @@ next (struct harness *h)
 }
 
 uint32_t
-join (struct harness *h, bool read_only)
+join_as (struct harness *h, unsigned traits)
 {
   uint32_t client;
-  assert_int_equal (pages_init (h->pages, h->now, read_only, &client), DR_OK);
+  assert_int_equal (pages_init (h->pages, h->now, traits, &client), DR_OK);
   next (h);
   assert_int_equal (h->a.kind, PAGES_READY);
   assert_int_equal (h->a.client, client);
   return client;
+}
+
+uint32_t
+join (struct harness *h, bool read_only)
+{
+  return join_as (h, read_only ? PAGES_READ_ONLY : 0);
 }
 
 /* --- Events --------------------------------------------------------------------- */

@@ -41,6 +41,7 @@ struct harness
 void start (struct harness *h, void (*change) (struct pages_config *config));
 void stop (struct harness *h);                     /* fails the test if memory is left */
 uint32_t join (struct harness *h, bool read_only); /* expects READY, too */
+uint32_t join_as (struct harness *h, unsigned traits);
 
 void request (struct harness *h, uint32_t client, uint64_t page, unsigned access);
 void unlock (struct harness *h, uint32_t client, uint64_t page);

@@ -159,7 +159,7 @@ crowd (uint64_t seed)
     {
       for (unsigned k = 0; k < CLIENTS; k++)
         if (!c.client[k])
-          pages_init (c.h.pages, c.h.now, k == 2, &c.client[k]);
+          pages_init (c.h.pages, c.h.now, k == 2 ? PAGES_READ_ONLY : 0, &c.client[k]);
       say_anything (&c);
       take_actions (&c);
     }

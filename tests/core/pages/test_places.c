@@ -92,6 +92,65 @@ silent_clients_keep_nobody_out (void **state)
   stop (&h);
 }
 
+/* The crowd has pages in all its places, and more of it waits for those.  */
+static void
+silent_crowd_delays_nobody (void **state)
+{
+  struct harness h;
+  uint32_t crowd[PAGES_PLACES], more;
+  start (&h, long_limit);
+  for (unsigned i = 0; i < PAGES_PLACES; i++)
+    {
+      crowd[i] = join_as (&h, PAGES_IN_CROWD);
+      if (i < PAGES_PLACES - PAGES_KEPT_PLACES)
+        get (&h, crowd[i], 3, PAGES_READ, 7);
+      at (&h, h.now + 1);
+    }
+  for (unsigned i = PAGES_PLACES - PAGES_KEPT_PLACES; i < PAGES_PLACES; i++)
+    request (&h, crowd[i], 3, PAGES_READ);
+  expect_lock (&h, crowd[0], 3, 1, PAGES_RETURN_ALL, true, PAGES_PROT_NO_CHANGE, true);
+  for (unsigned i = 0; i < PAGES_KEPT_PLACES; i++)
+    join (&h, false);
+  more = join (&h, false);
+  request (&h, more, 5,
+           PAGES_READ); /* it passes the crowd, and takes the place of an idle kernel */
+  expect_lock (&h, crowd[1], 3, 1, PAGES_RETURN_ALL, true, PAGES_PROT_NO_CHANGE, true);
+  expect_load (&h, 5, 1);
+  loaded (&h, 5, 1, 9);
+  expect_supply (&h, more, 5, 1, PAGES_WRITE, 9);
+  expect_nothing (&h);
+  stop (&h);
+}
+
+/* A kernel was asked for its kept place, and then only the crowd waits.  */
+static void
+kept_place_is_not_yielded_to_crowd (void **state)
+{
+  enum { CROWD = PAGES_PLACES - PAGES_KEPT_PLACES };
+  struct harness h;
+  uint32_t client[PAGES_PLACES], more;
+  start (&h, long_limit);
+  for (unsigned i = 0; i < PAGES_PLACES; i++)
+    {
+      client[i] = join_as (&h, i < CROWD ? PAGES_IN_CROWD : 0);
+      get (&h, client[i], 3, PAGES_READ, 7);
+      at (&h, h.now + 1);
+    }
+  more = join (&h, false);
+  request (&h, join_as (&h, PAGES_IN_CROWD), 5, PAGES_READ);
+  request (&h, more, 5, PAGES_READ);
+  for (unsigned i = 0; i <= CROWD; i++)
+    {
+      at (&h, h.now + 5000);
+      expect_lock (&h, client[i], 3, 1, PAGES_RETURN_ALL, true, PAGES_PROT_NO_CHANGE, true);
+    }
+  pages_terminate (h.pages, h.now, more);
+  expect_drop (&h, more, PAGES_TERMINATED);
+  completed (&h, client[CROWD], 3, 1);
+  get (&h, client[CROWD], 6, PAGES_READ, 9);
+  stop (&h);
+}
+
 static void
 clients_without_places_hear_what_all_hear (void **state)
 {
@@ -120,6 +179,8 @@ main (void)
     cmocka_unit_test (idle_clients_keep_nobody_out),
     cmocka_unit_test (clients_with_pages_make_room),
     cmocka_unit_test (silent_clients_keep_nobody_out),
+    cmocka_unit_test (silent_crowd_delays_nobody),
+    cmocka_unit_test (kept_place_is_not_yielded_to_crowd),
     cmocka_unit_test (clients_without_places_hear_what_all_hear),
   };
   return cmocka_run_group_tests (tests, NULL, NULL);

@@ -73,6 +73,32 @@ full_queues (void)
          "a pager is still there");
 }
 
+/* More false kernels than places ask for a page, and never give it back.  */
+static void
+silent_crowd (void)
+{
+  enum { KERNELS = 70 };
+  struct world w;
+  mach_port_t control[KERNELS], name = mach_reply_port ();
+  world_begin (&w, 4, false);
+  after_inits (w.pager, 1);
+  for (unsigned i = 0; i < KERNELS; i++)
+    {
+      control[i] = mach_reply_port ();
+      memory_object_init (w.object, control[i], name, vm_page_size);
+      memory_object_data_request (w.object, control[i], 0, vm_page_size, VM_PROT_READ);
+    }
+  AWAIT (statistics_of (w.pager).requests >= KERNELS);
+  char byte = byte_at (w.at + vm_page_size);
+  unsigned lost = (unsigned)statistics_of (w.pager).lost_clients;
+  check (byte == 'b' && lost == 0, "a true kernel need not wait until a silent crowd is dropped",
+         "%c, %u dropped", byte, lost);
+  for (unsigned i = 0; i < KERNELS; i++)
+    mach_port_mod_refs (mach_task_self (), control[i], MACH_PORT_RIGHT_RECEIVE, -1);
+  mach_port_mod_refs (mach_task_self (), name, MACH_PORT_RIGHT_RECEIVE, -1);
+  check (world_end (&w), "the pager ends after the crowd", "the pager is still there");
+}
+
 /* A program that asks for pages and does not take them can use only so much memory.  */
 static void
 unread_pages (void)
@@ -358,6 +384,7 @@ test_kernels (void)
 {
   shared_control ();
   full_queues ();
+  silent_crowd ();
   unread_pages ();
   short_budget ();
   local_kernel_needs_no_budget ();
