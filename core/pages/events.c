@@ -40,10 +40,11 @@ waiter_pop (struct pages *p, struct page *page)
 void
 waiters_pass (const struct pages *p, struct page *page)
 {
-  if (!page->first || !(p->held_back & bit_of (page->first->place)))
+  uint64_t blocked = p->held_back | page->offered;
+  if (!page->first || !(blocked & bit_of (page->first->place)))
     return;
   struct waiter *before = page->first, *w;
-  while ((w = before->next) && (p->held_back | page->served) & bit_of (w->place))
+  while ((w = before->next) && (blocked | page->served) & bit_of (w->place))
     before = w;
   if (!w)
     return;

@@ -359,6 +359,26 @@ offered_page_can_be_taken_back (void **state)
 }
 
 static void
+unconfirmed_offer_delays_no_reader (void **state)
+{
+  struct harness h;
+  start (&h, reading_ahead);
+  uint32_t a = join (&h, false), b = join (&h, false);
+  get (&h, a, 0, PAGES_READ, 100);
+  request (&h, a, 1, PAGES_READ);
+  expect_load (&h, 1, 2);
+  loaded (&h, 1, 2, 101);
+  expect_supply (&h, a, 1, 2, PAGES_WRITE, 101);
+  request (&h, a, 2, PAGES_READ); /* this request waits for the confirmation */
+  expect_nothing (&h);
+  request (&h, b, 2, PAGES_READ);
+  expect_supply (&h, b, 2, 1, PAGES_WRITE, 102);
+  assert_int_equal (pages_supply_completed (h.pages, h.now, a, PAGE, 2 * PAGE, 2 * PAGE), DR_OK);
+  expect_nothing (&h);
+  stop (&h);
+}
+
+static void
 library_offers_pages (void **state)
 {
   struct harness h;
@@ -401,6 +421,7 @@ main (void)
     cmocka_unit_test (sequential_faults_read_ahead),
     cmocka_unit_test (long_run_that_was_read_goes_out_in_parts),
     cmocka_unit_test (offered_page_can_be_taken_back),
+    cmocka_unit_test (unconfirmed_offer_delays_no_reader),
     cmocka_unit_test (library_offers_pages),
   };
   return cmocka_run_group_tests (tests, NULL, NULL);
