@@ -11,4 +11,11 @@ $(B)/host/tests/mach_pool-threads: tests/mach/test_pool.c mach/pool.c mach/pool.
 	@mkdir -p $(@D)
 	$(CC) $(MACH_TEST_CFLAGS) $(TSAN) -o $@ $(filter %.c,$^) -lcmocka -lpthread
 
-host-tests: $(addprefix $(B)/host/tests/mach_,pool ranges unread watches workers pool-threads)
+# Calls that the test never reaches stay unresolved.
+$(B)/host/tests/mach_bridge_receive: tests/mach/test_bridge_receive.c mach/bridge_receive.c mach/take.c mach/map.c \
+		$(wildcard core/base/*.c core/wire/*.c core/*/*.h mach/*.h) $(MIG_READY) mach/part.mk
+	@mkdir -p $(@D)
+	$(CC) -std=gnu11 -O1 -I$(top) $(SAN) $(fuzz_mach_flags) -no-pie -Wl,--unresolved-symbols=ignore-all \
+		-o $@ $(filter-out mach/bridge_receive.c,$(filter %.c,$^)) -lcmocka
+
+host-tests: $(addprefix $(B)/host/tests/mach_,pool ranges unread watches workers pool-threads bridge_receive)

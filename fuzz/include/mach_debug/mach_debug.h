@@ -4,6 +4,7 @@
 #define FUZZ_MACH_DEBUG_H
 
 #include <mach.h>
+#include <mach_debug/vm_info.h>
 
 kern_return_t mach_port_dnrequest_info (mach_port_t task, mach_port_t name, unsigned *room,
                                         unsigned *used);
