@@ -143,6 +143,12 @@ start=$(now_ms)
 passes "a file changes that node 2 has in its cache" on 1 20 'echo newer >/srv/open/told'
 at_most "... soon" $((3 + slack_s)) $(($(now_ms) - start))
 contains "... and node 2 had a promise" 'questions answered, [1-9]' "$(on 2 'netmsg status')"
+# A send-once right can lead to a third node's server, which would reply directly.  The box answers
+# with a request, io_seek (21002).  The kernel reports a refused message as 71.
+on 1 '(/tests/cluster/box /box &) | read _' || bail_out "node 1 has a box"
+equal "ro: a message by a send-once right may not have a plain reply right" 'replies 471100 71' \
+	"$(on 2 "$raw echo /m/box 471100,21002")"
+on 1 'killall box; settrans -g /box; rm /box'
 on 2 "sed -i '/node1/s/ ro\$//' $peers"
 before=$(state)
 

@@ -502,9 +502,14 @@ serve (void)
 
   if (id == FSYS_GETROOT)
     answer_getroot ();
-  else if (id == BOX_ECHO || id == BOX_ECHO_AS_DESTROY)
+  else if (id == BOX_ECHO || id == BOX_ECHO_AS_DESTROY || id == BOX_ECHO_AS_SEEK)
     {
       address_answer (&request);
+      if (id == BOX_ECHO_AS_SEEK)
+        {
+          request.header.msgh_bits |= MACH_MSGH_BITS (0, MACH_MSG_TYPE_MAKE_SEND);
+          request.header.msgh_local_port = box.events;
+        }
       send_answer (&request);
     }
   else if (id > BOX_ECHO && id < BOX_LAST)

@@ -38,6 +38,9 @@ enum box_request {
 /* Like BOX_ECHO, but the answer has the id of memory_object_destroy.  */
 enum { BOX_ECHO_AS_DESTROY = 1992 };
 
+/* Like BOX_ECHO, but the answer has the id of io_seek, and a send right as its reply port.  */
+enum { BOX_ECHO_AS_SEEK = 20902 };
+
 enum box_touch { BOX_READS, BOX_WRITES, BOX_WRITES_COPY, BOX_TOUCHES };
 
 #define BOX_MAPPED_PAGES 8
