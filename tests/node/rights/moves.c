@@ -175,17 +175,6 @@ no_senders_waits_for_the_first_send_right_of_a_moved_port (void)
   return true;
 }
 
-static mach_port_t
-send_once_right (mach_port_t port)
-{
-  mach_port_t right = MACH_PORT_NULL;
-  mach_msg_type_name_t disposition;
-
-  mach_port_extract_right (mach_task_self (), port, MACH_MSG_TYPE_MAKE_SEND_ONCE, &right,
-                           &disposition);
-  return right;
-}
-
 /* Sends VALUE by the send-once right ONCE.  */
 static bool
 send_value_once (mach_port_t once, int32_t value)

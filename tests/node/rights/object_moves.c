@@ -2,6 +2,8 @@
 /* Tests a memory object whose receive right moves to the node that maps it, and away again.  */
 #include "hand_pager.h"
 
+#include "core/rights/limits.h"
+
 #include <mach/mig_errors.h>
 #include <unistd.h>
 
@@ -158,6 +160,52 @@ a_moved_object_brings_no_request_about_another (void)
   return end_object ();
 }
 
+/* Has the box send the receive right at PLACE to FULL, a port without room.  Earlier messages use up
+   the port's window, so the right stays with the box's netmsg.  */
+static bool
+begin_to_give (int32_t place, mach_port_t full)
+{
+  int32_t full_place;
+
+  CHECK (keep (box, full, MACH_MSG_TYPE_MAKE_SEND, &full_place));
+  CHECK (ask_ints (box, BOX_SEND, 0, NULL, 4, full_place, ID_PLAIN, 0, DEFAULT_WINDOW_MESSAGES));
+  message_begin (&message, BOX_GIVE);
+  message_add_int (&message, place);
+  message_add_int (&message, MACH_MSG_TYPE_MOVE_RECEIVE);
+  message.header.msgh_bits = MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND, MACH_MSG_TYPE_MAKE_SEND);
+  message.header.msgh_remote_port = box;
+  message.header.msgh_local_port = full;
+  CHECK (mach_msg (&message.header, MACH_SEND_MSG, message.header.msgh_size, 0, MACH_PORT_NULL, 0,
+                   MACH_PORT_NULL)
+         == MACH_MSG_SUCCESS);
+  return an_empty_message_is_answered ();
+}
+
+/* Only the queue of an arriving port may ask for pages for a port of the box's node.  A message by
+   an old send-once right to a leaving port looks much the same there.  */
+static bool
+a_leaving_object_takes_no_request_for_that_node (void)
+{
+  mach_port_t port = new_pair (), once = send_once_right (port), full = new_port ();
+  int32_t place, value;
+
+  mach_port_set_qlimit (mach_task_self (), full, 0);
+  CHECK (keep (box, port, MACH_MSG_TYPE_MOVE_RECEIVE, &place) && begin_to_give (place, full));
+  message_begin (&message, DATA_REQUEST);
+  message_add_right (&message, box, MACH_MSG_TYPE_COPY_SEND);
+  CHECK (message_send_disposed (&message, once, MACH_MSG_TYPE_MOVE_SEND_ONCE, MACH_PORT_NULL, 0)
+         == MACH_MSG_SUCCESS);
+  CHECK (an_empty_message_is_answered ());
+  mach_port_set_qlimit (mach_task_self (), full, 1);
+  do
+    CHECK (message_receive (&message, full, WAIT_MS) == MACH_MSG_SUCCESS);
+  while (message.header.msgh_id == ID_PLAIN);
+  CHECK (arrived (port, WAIT_MS, &value) == MACH_NOTIFY_SEND_ONCE);
+  mach_port_destroy (mach_task_self (), port);
+  destroy_receive (full);
+  return clear (box);
+}
+
 static bool
 a_moved_object_becomes_an_error_when_it_dies (void)
 {
@@ -178,6 +226,7 @@ const struct test object_move_tests[] = {
   TEST_OF_NODES (a_moved_object_was_mapped_at_its_home),
   TEST_OF_NODES (a_moved_object_forgets_nothing_at_a_second_init),
   TEST_OF_NODES (a_moved_object_brings_no_request_about_another),
+  TEST_OF_NODES (a_leaving_object_takes_no_request_for_that_node),
   TEST_OF_NODES (a_moved_object_becomes_an_error_when_it_dies),
   { NULL, NULL, false },
 };

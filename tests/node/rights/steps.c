@@ -41,6 +41,17 @@ new_pair (void)
   return port;
 }
 
+mach_port_t
+send_once_right (mach_port_t port)
+{
+  mach_port_t right = MACH_PORT_NULL;
+  mach_msg_type_name_t disposition;
+
+  mach_port_extract_right (mach_task_self (), port, MACH_MSG_TYPE_MAKE_SEND_ONCE, &right,
+                           &disposition);
+  return right;
+}
+
 void
 destroy_receive (mach_port_t port)
 {

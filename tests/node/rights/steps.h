@@ -55,6 +55,7 @@ mach_port_t new_port (void);
 
 /* Returns a receive right that has a send right under the same name.  */
 mach_port_t new_pair (void);
+mach_port_t send_once_right (mach_port_t port);
 void destroy_receive (mach_port_t port);
 void drop (mach_port_t port);
 unsigned refs (mach_port_t port, mach_port_right_t right);

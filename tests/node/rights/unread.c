@@ -8,7 +8,8 @@
      pager    a pager is asked to send a page to it; prints whether netmsg refused that
      notices  a file server is asked to send notices to it, and to 8 ports that then move to the
               box; prints whether netmsg refused the first, and whether the last got a notice
-     waiting  256 messages of the box wait for a full reply port, which then moves to the box  */
+     waiting  256 messages of the box wait for a full reply port, which then moves to the box
+     spares   it has 128 send-once rights, each of which could leave a notification in it  */
 #include "hand_pager.h"
 
 #include "netmsg/hurd_numbers.h"
@@ -23,7 +24,7 @@
 #include <sys/stat.h>
 
 enum { PORTS = 512, MEBIBYTE = 1 << 20, REPLIES = 128, SUPPLIES = 8, WAITING = 256 };
-enum { WATCHERS = 8 };
+enum { WATCHERS = 8, ONCES = 128 };
 
 /* Stores send rights in PORTS.  */
 static bool
@@ -166,6 +167,22 @@ move_port_with_waiting_messages (void)
   return keep (box, own, MACH_MSG_TYPE_MOVE_RECEIVE, &place);
 }
 
+/* The port dies before its rights do, so they bring no message that would count.  */
+static bool
+move_port_with_send_once_rights (void)
+{
+  mach_port_t own = new_pair (), notices = new_port ();
+  int32_t place, value;
+
+  for (int i = 0; i < ONCES; i++)
+    CHECK (send_once_right (own) != MACH_PORT_NULL);
+  request_notice (own, MACH_NOTIFY_DEAD_NAME, notices);
+  CHECK (keep (box, own, MACH_MSG_TYPE_MOVE_RECEIVE, &place));
+  CHECK (ask_ints (box, BOX_DESTROY, 0, NULL, 1, place));
+  CHECK (arrived (notices, WAIT_MS, &value) == MACH_NOTIFY_DEAD_NAME);
+  return true;
+}
+
 static int
 have_others_send (const char *word)
 {
@@ -173,6 +190,7 @@ have_others_send (const char *word)
       : strcmp (word, "pages") == 0   ? move_dirty_object ()
       : strcmp (word, "notices") == 0 ? order_notices ()
       : strcmp (word, "waiting") == 0 ? move_port_with_waiting_messages ()
+      : strcmp (word, "spares") == 0  ? move_port_with_send_once_rights ()
                                       : order_page ())
     return 0;
   fprintf (stderr, "unread BOX %s: %s\n", word, why);
