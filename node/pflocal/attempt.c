@@ -105,7 +105,7 @@ try_write (struct parked *request, struct channel *out)
       /* If some bytes were written before the error, the answer is their number.  */
       if (error == HURD_EAGAIN && !(request->never_waits && request->done))
         return error;
-      if (error == HURD_EPIPE && request->socket->type == TYPE_DATAGRAM)
+      if (error == HURD_EPIPE && request->socket->type == TYPE_DATAGRAM && out->is_closed)
         return HURD_ECONNREFUSED;
       if (error && !request->done)
         return error;

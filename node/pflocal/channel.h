@@ -54,6 +54,7 @@ struct channel
   /* The input of the only datagram socket that may write here, or NULL.  Only the user touches it,
      and keeps that channel alive.  */
   const struct channel *only_from;
+  bool is_closed;       /* the reading socket has ended; only the user touches it */
   bool from_restricted; /* a writer may not be root's; only the user touches it */
   void (*drop_cargo) (struct cargo *cargo); /* frees cargo that was not read */
 };

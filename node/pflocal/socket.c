@@ -190,7 +190,7 @@ hang_up (struct socket *socket)
     reset_peer (socket);
   if (socket->in)
     {
-      socket->in->reader_gone = socket->in->touched = true;
+      socket->in->is_closed = socket->in->reader_gone = socket->in->touched = true;
       socket->in->only_from = NULL;
       channel_empty (socket->in); /* rights in it would stay as long as the other side */
       channel_drop (socket->in);

@@ -193,7 +193,7 @@ write_port (mach_port_t port, const void *buffer, size_t size, loff_t offset)
       if (error == HURD_EADDRNOTAVAIL)
         error = socket_write_elsewhere (port, (char *)buffer + done, part, &amount);
       if (error == HURD_EPIPE && (done == 0 || has_type (port, S_IFIFO)))
-        signal_raise_self (SIGPIPE);
+        socket_raise_broken_pipe (port);
       if (error)
         return done > 0 ? (long)done : posix_error (error);
       if (amount == 0 || amount > part)

@@ -100,6 +100,22 @@ socket_write_elsewhere (mach_port_t socket, const void *data, size_t size, vm_si
   return send_to_far_peer (socket, 0, data, size, &(struct socket_rights){ 0 }, amount);
 }
 
+static bool
+has_type (mach_port_t socket, int wanted)
+{
+  int type = 0;
+  int error = socket_get_option (socket, HURD_SO_TYPE, &type, &(size_t){ sizeof type });
+
+  return error == 0 && type == wanted;
+}
+
+void
+socket_raise_broken_pipe (mach_port_t port)
+{
+  if (!has_type (port, SOCK_DGRAM))
+    signal_raise_self (SIGPIPE);
+}
+
 static long
 send_part (struct open_port *socket, const void *data, size_t size, int flags,
            const struct sockaddr *name, socklen_t name_size, struct socket_rights *rights)
@@ -125,7 +141,7 @@ send_part (struct open_port *socket, const void *data, size_t size, int flags,
   if (!error && amount > size)
     error = HURD_EIO; /* the caller would go on behind its buffer */
   if (error == HURD_EPIPE && !(flags & MSG_NOSIGNAL))
-    signal_raise_self (SIGPIPE);
+    socket_raise_broken_pipe (socket->port);
   return error ? posix_error (result_error (error)) : (long)amount;
 }
 
@@ -227,15 +243,6 @@ receive_data (struct open_port *socket, void *buffer, size_t size, int *flags,
   return got;
 }
 
-static bool
-is_stream (struct open_port *socket)
-{
-  int type = 0;
-  int error = socket_get_option (socket->port, HURD_SO_TYPE, &type, &(size_t){ sizeof type });
-
-  return error == 0 && type == SOCK_STREAM;
-}
-
 /* Like receive_data.  With MSG_WAITALL a server may answer with a part; the rest is
    received here.  */
 static long
@@ -246,7 +253,7 @@ receive_all (struct open_port *socket, void *buffer, size_t size, int *flags, st
   long done = receive_data (socket, buffer, size, flags, name, name_size, segment, rights);
 
   if (!(asked & MSG_WAITALL) || asked & (MSG_PEEK | MSG_DONTWAIT) || done <= 0
-      || (size_t)done >= size || rights->count > 0 || !is_stream (socket))
+      || (size_t)done >= size || rights->count > 0 || !has_type (socket->port, SOCK_STREAM))
     return done;
   while ((size_t)done < size)
     {

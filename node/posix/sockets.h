@@ -24,6 +24,9 @@ int socket_make (int domain, int type, int protocol, mach_port_t *socket);
 /* Writes a datagram to the peer of SOCKET, whose server has refused that with EADDRNOTAVAIL.
    Returns 0 and the *AMOUNT of bytes, or a Hurd error code.  */
 int socket_write_elsewhere (mach_port_t socket, const void *data, size_t size, vm_size_t *amount);
+/* Raises SIGPIPE after a write to PORT has failed with EPIPE, unless PORT is a datagram socket.
+   PORT may be any file.  */
+void socket_raise_broken_pipe (mach_port_t port);
 
 /* ---- socket_options.c */
 /* Reads OPTION, a HURD_SO_*, of SOCKET into VALUE.  *SIZE is the room in bytes, and then the length

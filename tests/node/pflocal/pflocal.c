@@ -372,8 +372,26 @@ test_shutdown_keeps_input (int type)
   write (pair[0], "early", 5);
   shutdown (pair[1], SHUT_RD);
   check_equal ("no data comes after SHUT_RD", write (pair[0], "late", 4), -1);
+  check_equal ("... is EPIPE", errno, EPIPE);
   check_equal ("... but earlier data is read", read (pair[1], text, sizeof text), 5);
   check_equal ("... and then the end", read (pair[1], text, sizeof text), 0);
+  close (pair[0]), close (pair[1]);
+}
+
+static void
+test_refused_datagrams (void)
+{
+  int pair[2];
+  sigset_t set, old;
+  sigemptyset (&set);
+  sigaddset (&set, SIGPIPE);
+  sigprocmask (SIG_BLOCK, &set, &old);
+  socketpair (AF_UNIX, SOCK_DGRAM, 0, pair);
+  shutdown (pair[1], SHUT_RDWR);
+  CHECK ("a refused datagram raises no SIGPIPE",
+         write (pair[0], "x", 1) == -1 && send (pair[1], "x", 1, 0) == -1
+             && sigtimedwait (&set, NULL, &(struct timespec){ 0 }) == -1);
+  sigprocmask (SIG_SETMASK, &old, NULL);
   close (pair[0]), close (pair[1]);
 }
 
@@ -445,6 +463,7 @@ main (void)
   test_peek_gives_descriptors (SOCK_DGRAM);
   test_shutdown_keeps_input (SOCK_STREAM);
   test_shutdown_keeps_input (SOCK_DGRAM);
+  test_refused_datagrams ();
   test_many_closes ();
   printf ("pflocal-test: %u passed, %u failed\n", passed, failed);
   return failed || !passed;
