@@ -485,6 +485,7 @@ sys_tkill (int tid, int signal)
 
   if (tid <= 0 || signal < 0 || signal > SIGNAL_MAX)
     return -EINVAL;
+  info.si_code = SI_TKILL;
   return signal_post_thread (tid, signal ? &info : NULL);
 }
 

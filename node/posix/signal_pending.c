@@ -9,7 +9,11 @@
 #include <limits.h>
 #include <string.h>
 
-enum { FIRST_QUEUED = 32 };
+enum {
+  FIRST_QUEUED = 32,
+  FIRST_REAL_TIME = 35, /* SIGRTMIN; musl needs the three before it */
+  RESERVE = 128,        /* entries for the signals that no sender can repeat, such as a timer's */
+};
 
 /* Signals that the processor causes.  They are taken first: the thread cannot go on before
    that.  */
@@ -24,7 +28,7 @@ struct pending
   siginfo_t info;
 };
 
-static struct pending room[SIGNALS_PENDING_MAX];
+static struct pending room[SIGNALS_PENDING_MAX + RESERVE];
 static unsigned room_used;     /* entries of `room' that have ever been used */
 static struct pending *unused; /* the free ones among them */
 static struct pending *first;
@@ -36,7 +40,7 @@ take_place (void)
 
   if (place)
     unused = place->next;
-  else if (room_used < SIGNALS_PENDING_MAX)
+  else if (room_used < sizeof room / sizeof *room)
     place = &room[room_used++];
   return place;
 }
@@ -65,6 +69,17 @@ find (struct posix_thread *target, int signal, struct pending **from)
   return from;
 }
 
+/* Returns how many signals may be pending before INFO's gets no entry.  */
+static rlim_t
+limit_for (const siginfo_t *info)
+{
+  if (info->si_signo < FIRST_REAL_TIME || info->si_code == SI_TIMER)
+    return RLIM_INFINITY;
+  return info->si_code == SI_QUEUE || info->si_code == SI_TKILL
+             ? resource_limits[RLIMIT_SIGPENDING].rlim_cur
+             : SIGNALS_PENDING_MAX;
+}
+
 enum signal_posted
 signal_pending_add (struct posix_thread *target, const siginfo_t *info)
 {
@@ -77,16 +92,13 @@ signal_pending_add (struct posix_thread *target, const siginfo_t *info)
     return SIGNAL_MERGED;
   for (; *end; end = &(*end)->next)
     count++;
-  if (info->si_signo >= FIRST_QUEUED && info->si_code == SI_QUEUE
-      && count >= resource_limits[RLIMIT_SIGPENDING].rlim_cur)
-    return SIGNAL_NO_ROOM;
-  entry = take_place ();
+  entry = count < limit_for (info) ? take_place () : NULL;
   if (entry)
     {
       *entry = (struct pending){ NULL, target, *info };
       *end = entry;
     }
-  else if (info->si_signo >= FIRST_QUEUED && info->si_code != SI_USER)
+  else if (info->si_signo >= FIRST_REAL_TIME && info->si_code != SI_USER)
     return SIGNAL_NO_ROOM;
   __atomic_or_fetch (set, bit, __ATOMIC_SEQ_CST);
   return SIGNAL_POSTED;

@@ -124,7 +124,7 @@ void signal_continue_process (void);
 /* Keeps threads from interrupting each other, before the task ends.  The kernel could not end it
    in the middle of that (mach/empty_task.h).  */
 void signal_hold_kicks (void);
-/* Returns the siginfo of SIGNAL if this process sends it with kill or raise.  */
+/* Returns the siginfo of SIGNAL if this process sends it with kill.  */
 siginfo_t signal_info_from_self (int signal);
 
 /* ---- signal_pending.c.  The caller holds signal_state.lock.  fork.c and vfork.c do not need it:

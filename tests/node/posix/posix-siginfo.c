@@ -101,6 +101,39 @@ test_queue (void)
          last.si_code, last.si_pid);
 }
 
+static void *
+sleep_for_ever (void *unused)
+{
+  for (;;)
+    pause ();
+  return NULL;
+}
+
+/* No sender can repeat these signals, so a full queue must not refuse them.  */
+static void
+test_beside_full_queue (void)
+{
+  sigset_t set = only (SIGRTMIN + 1), old;
+  struct sigevent event = { .sigev_notify = SIGEV_SIGNAL, .sigev_signo = SIGRTMIN + 1 };
+  siginfo_t info = { 0 };
+  pthread_t thread;
+  timer_t timer;
+
+  sigprocmask (SIG_BLOCK, &set, &old);
+  timer_create (CLOCK_MONOTONIC, &event, &timer);
+  timer_settime (timer, 0, &(struct itimerspec){ .it_value.tv_nsec = 1 }, NULL);
+  sigtimedwait (&set, &info, &(struct timespec){ 10 });
+  check (info.si_code == SI_TIMER, "timer-beside-a-full-queue", "code %d", info.si_code);
+  timer_delete (timer);
+  sigprocmask (SIG_SETMASK, &old, NULL);
+  handle (SIGUSR1, 0, note);
+  kill (getpid (), SIGUSR1);
+  check (last.si_pid == getpid (), "siginfo-beside-a-full-queue", "from %d", last.si_pid);
+  pthread_create (&thread, NULL, sleep_for_ever, NULL);
+  check (pthread_cancel (thread) == 0 && pthread_join (thread, NULL) == 0,
+         "cancel-beside-a-full-queue", "refused");
+}
+
 static void
 test_full_queue (void)
 {
@@ -112,6 +145,8 @@ test_full_queue (void)
   while (sent < 100000 && sigqueue (getpid (), SIGRTMIN, (union sigval){ .sival_int = sent }) == 0)
     sent++;
   check (sent >= 32 && sent < 100000 && errno == EAGAIN, "full-queue", "%d, errno %d", sent, errno);
+  check (raise (SIGRTMIN) == -1 && errno == EAGAIN, "raise-to-a-full-queue", "errno %d", errno);
+  test_beside_full_queue ();
   while (sigtimedwait (&set, &info, &(struct timespec){ 0 }) == SIGRTMIN
          && info.si_value.sival_int == taken)
     taken++;
@@ -230,6 +265,8 @@ test_stacks (void)
   handle (SIGUSR1, SA_ONSTACK, look_at_stack);
   raise (SIGUSR1);
   check (caught == 1 && was_on_stack, "SA_ONSTACK", "%d", caught);
+  check (last.si_code == SI_TKILL && last.si_pid == getpid (), "SI_TKILL", "code %d from %d",
+         last.si_code, last.si_pid);
   handle (SIGSEGV, SA_ONSTACK, leave_from_stack);
   for (int i = 0; i < 2; i++)
     if (sigsetjmp (place, 1) == 0)
