@@ -21,11 +21,14 @@ enum {
   XSAVE_FIRST_BYTES = 576, /* x87, SSE and the header */
   XSAVE_PARTS = 0xe7,      /* x87, SSE, AVX and AVX-512 */
   XSAVE_PART_AVX = 2,
+  HYPERVISOR_LEAF = 0x40000000,
 };
 
-/* For posix_signal_entry: the parts that xsave saves, or 0 if only fxsave works; and the room for
-   them.  The room is 0 before the first signal.  */
+/* For posix_signal_entry: the parts that xsave saves, or 0 if only fxsave works; whether the upper
+   halves of the AVX registers follow fxsave's data; and the room for all.  The room is 0 before the
+   first signal.  */
 unsigned posix_saved_parts;
+bool posix_saves_halves;
 unsigned long posix_saved_bytes;
 
 /* The interrupted thread starts here.  RDI points to its saved registers, in the thread's
@@ -48,8 +51,18 @@ __asm__ (".text\n"
          "	test %r12d, %r12d\n"
          "	jnz 1f\n"
          "	fxsave (%rsp)\n"
-         "	call posix_signal_async\n"
+         "	cmpb $0, posix_saves_halves(%rip)\n"
+         "	je 3f\n"
+         "	.irp n, 0,1,2,3,4,5,6,7,8,9,10,11,12,13,14,15\n"
+         "	vextractf128 $1, %ymm\\n, 512+16*\\n(%rsp)\n"
+         "	.endr\n"
+         "3:	call posix_signal_async\n"
          "	fxrstor (%rsp)\n"
+         "	cmpb $0, posix_saves_halves(%rip)\n"
+         "	je 2f\n"
+         "	.irp n, 0,1,2,3,4,5,6,7,8,9,10,11,12,13,14,15\n"
+         "	vinsertf128 $1, 512+16*\\n(%rsp), %ymm\\n, %ymm\\n\n"
+         "	.endr\n"
          "	jmp 2f\n"
          "1:	lea 512(%rsp), %rdi\n" /* xrstor needs zeroes in the rest of the header */
          "	xor %eax, %eax\n"
@@ -130,6 +143,17 @@ is_in_mach_msg (unsigned long rip)
   return rip >= (unsigned long)mach_msg_trap && rip < (unsigned long)mach_msg_trap + STUB_BYTES_MAX;
 }
 
+/* The kernel loads a thread's floating point registers at their first use, which traps.  Under
+   QEMU's emulation, xsave and xrstor do not trap.  They would use another thread's registers.  */
+static bool
+xsave_misses_trap (void)
+{
+  unsigned unused, name[3];
+
+  __cpuid (HYPERVISOR_LEAF, unused, name[0], name[1], name[2]);
+  return memcmp (name, "TCGTCGTCGTCG", sizeof name) == 0;
+}
+
 /* Asks the processor which registers the kernel has enabled.  Threads may do so at once.  */
 static void
 measure_registers (void)
@@ -149,7 +173,8 @@ measure_registers (void)
         __cpuid_count (XSAVE_LEAF, part, size, offset, unused, unused);
         bytes = offset + size > bytes ? offset + size : bytes;
       }
-  posix_saved_parts = parts;
+  posix_saved_parts = xsave_misses_trap () ? 0 : parts;
+  posix_saves_halves = parts >> XSAVE_PART_AVX & 1;
   __atomic_store_n (&posix_saved_bytes, bytes, __ATOMIC_RELEASE);
 }
 

@@ -425,6 +425,19 @@ use_floating_point (int number)
   caught = 1;
 }
 
+static volatile int has_filled_registers;
+
+/* Signals the thread WAITER while the processor's registers are this thread's.  */
+static void *
+take_registers_and_signal (void *waiter)
+{
+  while (!has_filled_registers)
+    usleep (1000);
+  fesetround (FE_TOWARDZERO);
+  pthread_kill (waiter, SIGALRM);
+  return NULL;
+}
+
 /* Waits for the handler with a full x87 stack, and with ones in the upper half of an AVX register.
    Returns whether both are unchanged afterwards.  */
 static bool
@@ -432,21 +445,23 @@ keeps_registers (void)
 {
   const bool has_avx = __builtin_cpu_supports ("avx");
   long upper = -1;
+  pthread_t sender;
   int sum;
 
   caught = 0;
-  ualarm (50000, 0);
+  pthread_create (&sender, NULL, take_registers_and_signal, pthread_self ());
   if (has_avx)
     __asm__ volatile ("vcmptrueps %%ymm7, %%ymm7, %%ymm7" : : : "xmm7");
-  __asm__ volatile (".rept 8; fld1; .endr\n"
-                    "1: cmpl $0, %1; je 1b\n"
+  __asm__ volatile (".rept 8; fld1; .endr; movl $1, %1\n"
+                    "1: cmpl $0, %2; je 1b\n"
                     ".rept 7; faddp; .endr; fistpl %0"
-                    : "=m"(sum)
+                    : "=m"(sum), "=m"(has_filled_registers)
                     : "m"(caught));
   if (has_avx)
     __asm__ volatile ("vextractf128 $1, %%ymm7, %%xmm7; vmovq %%xmm7, %0" : "=r"(upper) : : "xmm7");
   else
     printf ("# no AVX\n");
+  pthread_join (sender, NULL);
   return upper == -1 && sum == 8;
 }
 
