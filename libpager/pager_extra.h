@@ -21,9 +21,9 @@ void pager_set_defaults (uint64_t hold_us, unsigned limit_ms, unsigned ahead_pag
 /* Limits the memory for the records of all pagers to about BYTES; by default there is no limit.
    The server must count the rest itself: PAGER_OWN_BYTES for each pager, and 4 bytes for each page
    of its object.  When half of BYTES is used, nothing is read ahead, and a client that waits for
-   more pages than a true kernel does is dropped.  Beyond that, objects that have kernels may refuse
-   further ones.  They never refuse the local kernel, which may exceed BYTES by 32 KiB for each
-   object.  Call it while no pager is in use.  */
+   more pages than a true kernel does is dropped.  Further kernels of objects that have one share
+   BYTES, also if that half is in use.  The local kernel is never refused, and may exceed BYTES by
+   32 KiB for each object.  Call it while no pager is in use.  */
 void pager_set_budget (uint64_t bytes);
 
 /* Optional callback.  Reads LENGTH bytes at OFFSET, of which at least the first page was requested.

@@ -26,10 +26,18 @@ charge (struct pages_budget *budget, int64_t bytes)
 
 /* --- Clients ------------------------------------------------------------------------ */
 
+static void
+charge_clients (struct pages_budget *budget, int64_t bytes)
+{
+  charge (budget, bytes);
+  __atomic_add_fetch (&budget->client_bytes, (uint64_t)bytes, __ATOMIC_RELAXED);
+}
+
 bool
 pages_budget_admits (const struct pages_budget *budget, const struct pages_census *census)
 {
-  uint64_t used = used_bytes (budget), own = (uint64_t)census->machine_extras * PAGES_CLIENT_BYTES;
+  uint64_t used = __atomic_load_n (&budget->client_bytes, __ATOMIC_RELAXED);
+  uint64_t own = (uint64_t)census->machine_extras * PAGES_CLIENT_BYTES;
   uint64_t left = budget->max_bytes > used ? budget->max_bytes - used : 0;
   return !census->clients || (census->own_clients < PAGES_FEW_CLIENTS ? own / 4 : own * 2) < left;
 }
@@ -37,13 +45,13 @@ pages_budget_admits (const struct pages_budget *budget, const struct pages_censu
 void
 pages_budget_join (struct pages_budget *budget, uint32_t others)
 {
-  charge (budget, others ? PAGES_CLIENT_BYTES : 0);
+  charge_clients (budget, others ? PAGES_CLIENT_BYTES : 0);
 }
 
 void
 pages_budget_leave (struct pages_budget *budget, uint32_t others)
 {
-  charge (budget, others ? -(int64_t)PAGES_CLIENT_BYTES : 0);
+  charge_clients (budget, others ? -(int64_t)PAGES_CLIENT_BYTES : 0);
 }
 
 /* --- Memory ------------------------------------------------------------------------- */

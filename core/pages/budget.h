@@ -20,6 +20,8 @@
    One machine's extra clients always leave room for those of other machines: they may use four
    fifths of what the others leave free.  A machine that has PAGES_FEW_CLIENTS at an object is a
    relay or a liar.  It gets further ones there only up to a third, so that memory is not short.
+   Records do not count for these shares, or one machine's requests could use up the rest.  So
+   earlier records and the clients together can exceed the budget by half.
    The driver also admits the local kernel beyond the budget, because the server needs that kernel
    for its own writes.  */
 #ifndef DR_PAGES_BUDGET_H
@@ -37,6 +39,7 @@
 struct pages_budget
 {
   uint64_t used_bytes, max_bytes;
+  uint64_t client_bytes; /* the part of used_bytes that extra clients cost */
 };
 
 /* The numbers that decide about a new client.  The driver counts the clients, because it may keep

@@ -368,6 +368,18 @@ crowd_of_one_machine_leaves_room (void **state)
     pages_budget_leave (&budget, 1);
 }
 
+/* Nobody knows whose requests have caused a record, so records count in no machine's share.  */
+static void
+records_keep_no_machine_out (void **state)
+{
+  struct harness h;
+  start (&h, with_budget);
+  cause_thinning (&h);
+  budget.max_bytes = budget.used_bytes;
+  assert_true (pages_budget_admits (&budget, &(struct pages_census){ .clients = 1 }));
+  stop (&h);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown (name, reset, is_used)
 
 int
@@ -379,7 +391,7 @@ main (void)
     TEST (client_that_splits_locks_is_dropped), TEST (true_kernel_needs_no_budget),
     TEST (crowd_of_one_machine_leaves_room),    TEST (split_locks_win_no_time),
     TEST (true_kernel_with_many_runs_is_kept),  TEST (silent_liar_keeps_no_page_from_others),
-    TEST (slow_kernel_is_passed_once),
+    TEST (slow_kernel_is_passed_once),          TEST (records_keep_no_machine_out),
   };
   return cmocka_run_group_tests (tests, NULL, NULL);
 }
