@@ -94,22 +94,17 @@ is_new (mach_port_t right)
 /* --- Beginning and end ---------------------------------------------------------------- */
 
 /* Makes a client of MACHINE in the engine, and stores its NUMBER.  DR_LIMIT: the budget has no room
-   for it.  The local kernel needs no room, and belongs to no crowd.  */
+   for it.  The LOCAL kernel needs no room, and belongs to no crowd.  */
 static enum dr_status
-admit (struct pager *pager, struct port_info *object, mach_port_t control, uint32_t machine,
-       uint32_t *number)
+admit (struct pager *pager, bool read_only, bool local, uint32_t machine, uint32_t *number)
 {
   struct pages_census census = client_census (pager, machine);
-  bool fits = pages_budget_admits (&libpager_budget, &census);
-  unsigned traits = object != &pager->port ? PAGES_READ_ONLY : 0;
+  unsigned traits = read_only ? PAGES_READ_ONLY : 0;
   enum dr_status status;
-  if ((!fits || census.own_clients >= PAGES_FEW_CLIENTS)
-      && !kernel_object_controls (control, object->port_right))
-    {
-      if (!fits)
-        return DR_LIMIT;
-      traits |= PAGES_IN_CROWD;
-    }
+  if (!local && !pages_budget_admits (&libpager_budget, &census))
+    return DR_LIMIT;
+  if (!local && census.own_clients >= PAGES_FEW_CLIENTS)
+    traits |= PAGES_IN_CROWD;
   UNTIL_MEMORY (pager, status, pages_init (pager->pages, now_us (), traits, number));
   return status;
 }
@@ -125,8 +120,11 @@ libpager_memory_object_init (libpager_object_t object, mach_port_t control, mach
   uint32_t number;
   if (!pager)
     return EOPNOTSUPP;
-  uint32_t machine = pager->newcomers[read_only];
-  pager->newcomers[read_only] = NEWCOMER_LOCAL;
+  /* The local kernel can come between netmsg's question and the client that it announces.  */
+  bool local = MACH_PORT_VALID (control) && kernel_object_controls (control, object->port_right);
+  uint32_t machine = local ? NEWCOMER_LOCAL : pager->newcomers[read_only];
+  if (!local)
+    pager->newcomers[read_only] = NEWCOMER_LOCAL;
   /* No kernel's control port is one of our own ports.  Such a client would never die, and our own
      send right would keep the pager alive.  */
   if (!MACH_PORT_VALID (control) || is_ours (control))
@@ -137,7 +135,7 @@ libpager_memory_object_init (libpager_object_t object, mach_port_t control, mach
   if (page_bytes != vm_page_size || !death)
     status = DR_INVALID;
   else
-    status = admit (pager, object, control, machine, &number);
+    status = admit (pager, read_only, local, machine, &number);
   if (status == DR_OK)
     client_add (pager, object, number, machine, control, name, death);
   else
@@ -422,8 +420,8 @@ take_question (struct port_info *object, const mach_msg_header_t *inp)
 {
   bool read_only;
   struct pager *pager = inp->msgh_id == PAGES_ARE_FOR_MANY ? pager_of (object, &read_only) : NULL;
-  if (pager)
-    pager->newcomers[read_only] = newcomer_machine (inp);
+  if (pager && newcomer_is_announced (inp))
+    pager->newcomers[read_only] = ((const struct newcomer *)inp)->machine;
   return pager != NULL;
 }
 

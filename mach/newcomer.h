@@ -11,6 +11,7 @@
 #include "core/pages/many.h"
 
 #include <mach.h>
+#include <stdbool.h>
 #include <stdint.h>
 
 #define NEWCOMER_LOCAL 0 /* the machine of a client that netmsg has not announced */
@@ -22,13 +23,15 @@ struct newcomer
   uint64_t machine; /* netmsg's number for the peer; it outlasts a session */
 };
 
-/* Returns the machine that the request PAGES_ARE_FOR_MANY announces, or NEWCOMER_LOCAL.  */
-static inline uint32_t
-newcomer_machine (const mach_msg_header_t *request)
+/* Returns whether the request PAGES_ARE_FOR_MANY is a struct newcomer.  A server's error reply has
+   the same size, and a peer could direct one to the pager.  */
+static inline bool
+newcomer_is_announced (const mach_msg_header_t *request)
 {
   const struct newcomer *newcomer = (const struct newcomer *)request;
 
-  return request->msgh_size == sizeof *newcomer ? (uint32_t)newcomer->machine : NEWCOMER_LOCAL;
+  return request->msgh_size == sizeof *newcomer
+         && newcomer->type.msgt_name == MACH_MSG_TYPE_INTEGER_64;
 }
 
 #endif

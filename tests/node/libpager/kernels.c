@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests programs that pretend to be kernels.  Any program that may map a file can send its memory
    object the messages of a kernel.  */
+#include "mach/newcomer.h"
 #include "memory_object_user.h"
 #include "world.h"
 
@@ -218,6 +219,61 @@ local_kernel_needs_no_budget (void)
   pager_set_budget (UINT64_MAX);
 }
 
+/* Asks netmsg's question in its long form, about MACHINE, or else in its short form.  */
+static void
+announce (mach_port_t object, uint32_t machine)
+{
+  struct newcomer question = {
+    .header = { .msgh_bits = MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND, 0),
+                .msgh_remote_port = object,
+                .msgh_id = PAGES_ARE_FOR_MANY },
+    .type = { .msgt_name = MACH_MSG_TYPE_INTEGER_64,
+              .msgt_size = 64,
+              .msgt_number = 1,
+              .msgt_inline = TRUE },
+    .machine = machine,
+  };
+  mach_msg (&question.header, MACH_SEND_MSG, machine ? sizeof question : sizeof question.header, 0,
+            MACH_PORT_NULL, 0, MACH_PORT_NULL);
+}
+
+/* A machine has used up its share.  Local messages come between netmsg's question and that
+   machine's next client.  */
+static void
+client_keeps_its_machine (void)
+{
+  enum { MACHINE = 7, INITS = 12, BUDGET_BYTES = 512 << 10 };
+  struct world w = { .pages = 1 };
+  mach_port_t control[INITS], name = mach_reply_port ();
+  unsigned clients = 0;
+  /* The kernel maps a port of rpctrace's instead of the object.  */
+  if (getenv ("TRACED"))
+    return;
+  pager_set_budget (BUDGET_BYTES);
+  store_init (&w.store, w.pages);
+  w.pager = pager_create (&w.store, bucket, FALSE, MEMORY_OBJECT_COPY_DELAY, false);
+  w.object = world_object (w.pager);
+  for (unsigned i = 0; i < INITS; i++)
+    {
+      announce (w.object, MACHINE);
+      if (i == INITS - 2)
+        {
+          clients = after_inits (w.pager, i).clients;
+          w.at = world_map (w.object, w.pages, READ_WRITE);
+        }
+      else if (i == INITS - 1)
+        announce (w.object, NEWCOMER_LOCAL);
+      memory_object_init (w.object, control[i] = mach_reply_port (), name, vm_page_size);
+    }
+  unsigned more = after_inits (w.pager, INITS + 1).clients - clients;
+  check (more == 1, "local messages do not change a client's machine", "%u more clients", more);
+  for (unsigned i = 0; i < INITS; i++)
+    mach_port_mod_refs (mach_task_self (), control[i], MACH_PORT_RIGHT_RECEIVE, -1);
+  mach_port_mod_refs (mach_task_self (), name, MACH_PORT_RIGHT_RECEIVE, -1);
+  check (world_end (&w), "the pager ends after that machine", "the pager is still there");
+  pager_set_budget (UINT64_MAX);
+}
+
 /* The server receives nothing from the object for three times the limit.  */
 static void
 busy_server (void)
@@ -388,6 +444,7 @@ test_kernels (void)
   unread_pages ();
   short_budget ();
   local_kernel_needs_no_budget ();
+  client_keeps_its_machine ();
   busy_server ();
   slow_receiver ();
   wired_page ();
