@@ -77,12 +77,12 @@ mach_print (const char *text)
 }
 
 error_t
-filemap_right (struct node *node, bool writable, mach_port_t *object)
+filemap_right (struct node *node, const struct ids *ids, bool writable, mach_port_t *object)
 {
   return HURD_EOPNOTSUPP;
 }
 error_t
-filemap_text (struct node *node, mach_port_t *object)
+filemap_text (struct node *node, const struct ids *ids, mach_port_t *object)
 {
   return HURD_EOPNOTSUPP;
 }

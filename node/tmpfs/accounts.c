@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Counts the opens of users other than root, so that readers cannot fill the file system.  */
+/* Counts the opens and the mapped files of users other than root, so that readers cannot fill the
+   file system.  */
 #include <stdlib.h>
 #include <sys/param.h>
 #include <hurd_abi.h>
@@ -14,6 +15,7 @@ struct account
   struct account *next;
   uint32_t user; /* 0 for opens without a user, such as the parents of translators */
   unsigned records;
+  uint64_t pager_bytes;
 };
 
 static struct account **
@@ -68,4 +70,38 @@ account_release (struct account *account)
     return;
   *link_to (account->user) = account->next;
   free (account);
+}
+
+/* A user leaves a quarter of the free space, as in ids_may_add.  The first few pagers need none, so
+   that programs run in a full file system.  */
+static bool
+pager_fits (const struct account *account, uint64_t bytes)
+{
+  uint64_t own = account->pager_bytes + bytes;
+  return own <= heap.reserve / 4 || heap.used + bytes + own / 3 <= heap.max;
+}
+
+bool
+account_charge_pager (const struct ids *ids, uint64_t bytes, struct pager_charge *charge)
+{
+  struct account *account;
+  if (account_charge (ids, &account))
+    return false;
+  if (account && !pager_fits (account, bytes))
+    {
+      account_release (account);
+      return false;
+    }
+  if (account)
+    account->pager_bytes += bytes;
+  *charge = (struct pager_charge){ account, bytes };
+  return true;
+}
+
+void
+account_release_pager (struct pager_charge charge)
+{
+  if (charge.account)
+    charge.account->pager_bytes -= charge.bytes;
+  account_release (charge.account);
 }

@@ -37,12 +37,18 @@ filemap_start (void)
 
 /* ---- making a memory object */
 
-/* Counts the memory that MAP's pager may need for a file of SIZE bytes.  False: there is no
-   more.  */
+/* Returns the memory that a pager may need for a file of SIZE bytes.  */
+static uint64_t
+pager_bytes (uint64_t size)
+{
+  return PAGER_OWN_BYTES + size / TMPFS_PAGE_BYTES * TMPFS_PAGER_PAGE_BYTES;
+}
+
+/* Counts that memory for MAP.  False: there is no more.  */
 static bool
 claim (struct user_pager_info *map, uint64_t size)
 {
-  uint64_t bytes = PAGER_OWN_BYTES + size / TMPFS_PAGE_BYTES * TMPFS_PAGER_PAGE_BYTES;
+  uint64_t bytes = pager_bytes (size);
   if (bytes <= map->claimed)
     return true;
   /* Programs run in a full file system.  But a long file, or one that grows, gets no reserve: it
@@ -63,17 +69,17 @@ set_filemap (struct node *node, struct user_pager_info *map)
 }
 
 static struct user_pager_info *
-filemap_make (struct node *node)
+filemap_make (struct node *node, const struct ids *ids)
 {
   struct user_pager_info *map = calloc (1, sizeof (*map));
   if (!map)
     return NULL;
   map->node = node;
-  map->pager = claim (map, node->size)
-                   ? pager_create (map, maps.bucket, FALSE, MEMORY_OBJECT_COPY_DELAY, FALSE)
-                   : NULL;
+  if (account_charge_pager (ids, pager_bytes (node->size), &map->charge) && claim (map, node->size))
+    map->pager = pager_create (map, maps.bucket, FALSE, MEMORY_OBJECT_COPY_DELAY, FALSE);
   if (!map->pager)
     {
+      account_release_pager (map->charge);
       heap_release (map->claimed);
       free (map);
       return NULL;
@@ -158,14 +164,14 @@ leave_text (struct node *node, bool emptied)
 }
 
 static error_t
-make_text (struct node *node)
+make_text (struct node *node, const struct ids *ids)
 {
   struct node *copy;
   int error = node_make (&server.store, S_IFREG, 0, 0, &copy);
   if (error)
     return hurd_from_errno (error);
   copy->size = filemap_size (node);
-  struct user_pager_info *map = filemap_make (copy);
+  struct user_pager_info *map = filemap_make (copy, ids);
   node_drop (&server.store, copy);
   if (!map)
     return HURD_ENOMEM;
@@ -176,7 +182,7 @@ make_text (struct node *node)
 }
 
 error_t
-filemap_text (struct node *node, mach_port_t *right)
+filemap_text (struct node *node, const struct ids *ids, mach_port_t *right)
 {
   error_t error = filemap_sync (node, 0, node->size);
   if (error)
@@ -186,7 +192,7 @@ filemap_text (struct node *node, mach_port_t *right)
   if (*right != MACH_PORT_NULL)
     return 0;
   node->text = NULL; /* its pager is about to end */
-  error = make_text (node);
+  error = make_text (node, ids);
   if (error)
     return error;
   own = node->text->pager;
@@ -213,7 +219,7 @@ filemap_confirm (struct node *node)
 }
 
 error_t
-filemap_right (struct node *node, bool writable, mach_port_t *right)
+filemap_right (struct node *node, const struct ids *ids, bool writable, mach_port_t *right)
 {
   /* While there is a pager, no cache gets new promises.  */
   error_t error = writable ? cache_break (node) : 0;
@@ -229,7 +235,7 @@ filemap_right (struct node *node, bool writable, mach_port_t *right)
   if (*right != MACH_PORT_NULL)
     return 0;
   /* There is no pager, or its last thread is about to end it and waits for the lock.  */
-  struct user_pager_info *map = filemap_make (node);
+  struct user_pager_info *map = filemap_make (node, ids);
   if (!map)
     return HURD_ENOMEM;
   *right = send_right (map, writable);
@@ -548,6 +554,7 @@ pager_clear_user_data (struct user_pager_info *map)
       node_drop (&server.store, map->source);
     }
   node_drop (&server.store, map->node);
+  account_release_pager (map->charge);
   heap_release (map->claimed);
   free (map);
   server_end_if_forgotten ();

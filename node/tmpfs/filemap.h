@@ -24,13 +24,13 @@
 error_t filemap_start (void);
 
 /* Gets a memory object for the regular file NODE.  *RIGHT is a new send right of the caller's.  If
-   WRITABLE, mappings of the object can be written.  */
-error_t filemap_right (struct node *node, bool writable, mach_port_t *right);
+   WRITABLE, mappings of the object can be written.  A new pager counts for the user with IDS.  */
+error_t filemap_right (struct node *node, const struct ids *ids, bool writable, mach_port_t *right);
 
 /* Gets a memory object for running NODE as a program.  *RIGHT is a new send right of the caller's.
    The object's contents never change: before NODE changes, the object gets a copy of the old
    contents.  If there is no room for that, the change fails with HURD_ETXTBSY.  */
-error_t filemap_text (struct node *node, mach_port_t *right);
+error_t filemap_text (struct node *node, const struct ids *ids, mach_port_t *right);
 
 /* Notes that a client may keep NODE's contents as long as NODE's times stay the same.  Kernels
    write to a mapped file without a request, so from now on each writable memory object sets the

@@ -387,8 +387,8 @@ S_io_map (open_t open, mach_port_t reply, mach_msg_type_name_t reply_type, mach_
     return HURD_ENOMEM;
   mach_port_t right;
   bool runs = !writes && (open->description->flags & HURD_O_EXEC);
-  error_t error = runs ? filemap_text (open_node (open), &right)
-                       : filemap_right (open_node (open), writes, &right);
+  error_t error = runs ? filemap_text (open_node (open), open->ids, &right)
+                       : filemap_right (open_node (open), open->ids, writes, &right);
   if (error)
     return error;
   if (reads && writes && mach_port_mod_refs (mach_task_self (), right, MACH_PORT_RIGHT_SEND, 1))

@@ -182,6 +182,16 @@ bool accounts_are_scarce (void);
 /* Undoes one account_charge.  ACCOUNT may be NULL.  */
 void account_release (struct account *account);
 
+struct pager_charge
+{
+  struct account *account; /* of the user who has mapped the file first, or NULL */
+  uint64_t bytes;
+};
+/* Counts a new pager of BYTES for IDS, and stores that in *CHARGE.  False: the user has too many.  */
+bool account_charge_pager (const struct ids *ids, uint64_t bytes, struct pager_charge *charge);
+/* Undoes one account_charge_pager.  CHARGE may be all zero.  */
+void account_release_pager (struct pager_charge charge);
+
 /* ---- opens.c */
 
 /* Makes surroundings with one reference.  Consumes SHADOW_PARENT and ROOT_PARENT, also on

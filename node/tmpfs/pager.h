@@ -19,8 +19,9 @@ struct user_pager_info
   struct node *source;
   struct pager *pager;
   uint64_t claimed; /* bytes of memory that the pager may need, as heap.h counts them */
-  bool writable;    /* kernels may have changed pages */
-  bool changing;    /* a request is changing the file, see filemap_begin_change */
+  struct pager_charge charge;
+  bool writable; /* kernels may have changed pages */
+  bool changing; /* a request is changing the file, see filemap_begin_change */
   /* While that request changes bytes at the end of the file, readers get only this size.  */
   uint64_t readable_size;
   bool hides_end;

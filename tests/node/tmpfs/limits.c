@@ -13,6 +13,14 @@ limit (const char *option)
   return fsys_set_options (control, (char *)option, strlen (option) + 1, 0);
 }
 
+static long
+free_blocks (void)
+{
+  fsys_statfsbuf_t room = { 0 };
+  file_statfs (as_root, &room);
+  return room.f_bfree;
+}
+
 /* Returns a name of 200 bytes that contains NUMBER.  */
 static const char *
 name_of (int number)
@@ -81,22 +89,35 @@ test_opens_without_end (void)
   file_close (opens[0]);
 }
 
+/* Maps further files, which DIRECTORY opens with FLAGS.  Returns the error that ended this.  */
+static error_t
+map_without_end (file_t directory, int flags, mach_port_t (*maps)[2], int *made)
+{
+  error_t error = 0;
+  while (!error && *made < MAPS_MAX)
+    {
+      file_t file = file_open (directory, name_of (*made), flags, 0);
+      error = io_map (file, &maps[*made][0], &maps[*made][1]);
+      file_close (file);
+      *made += !error;
+    }
+  return error;
+}
+
 static void
 test_maps_without_end (void)
 {
   static mach_port_t maps[MAPS_MAX][2];
   int made = 0;
-  error_t error = 0;
   for (int i = 0; i < MAPS_MAX; i++)
     make_file (as_root, name_of (i), "");
-  while (!error && made < MAPS_MAX)
-    {
-      file_t file = file_open (as_root, name_of (made), HURD_O_READ | HURD_O_WRITE, 0);
-      error = io_map (file, &maps[made][0], &maps[made][1]);
-      file_close (file);
-      made += !error;
-    }
-  check_equal ("maps without end", error, HURD_ENOMEM);
+  long empty = free_blocks ();
+  check_equal ("a user's maps without end", map_without_end (as_user, HURD_O_READ, maps, &made),
+               HURD_ENOMEM);
+  CHECK ("... take most of the space", free_blocks () < empty / 2);
+  CHECK ("... but leave some to files", free_blocks () > empty / 5);
+  check_equal ("maps without end",
+               map_without_end (as_root, HURD_O_READ | HURD_O_WRITE, maps, &made), HURD_ENOMEM);
   while (made-- > 0)
     {
       file_close (maps[made][0]);
@@ -165,14 +186,6 @@ test_mapped_hole (void)
   file_close (filler);
   dir_unlink (as_root, "sparse");
   dir_unlink (as_root, "filler");
-}
-
-static long
-free_blocks (void)
-{
-  fsys_statfsbuf_t room = { 0 };
-  file_statfs (as_root, &room);
-  return room.f_bfree;
 }
 
 /* Gives FILE a long passive translator, or removes it.  Returns whether that failed.  */
