@@ -43,7 +43,7 @@ equal "a request to run a program must have its flags in their place" 'error 0xf
 	"$(on 1 '/tests/cluster/file-exec --no-flags /n/node2/bin/true')"
 equal "a false kernel does not block a server of node 2" 'answered' \
 	"$(on 1 '/tests/cluster/false-kernel /n/node2/servers/spread')"
-equal "one machine's idle false kernels keep no other machine from mapping a file" 'answered text shared' "$(on 1 90 "$await"'
+equal "one machine's false kernels keep no other machine from mapping a file" 'answered text shared' "$(on 1 90 "$await"'
 	echo shared >crowded; /tests/cluster/false-kernel --crowd crowded >crowd & await crowd; cat crowd
 	on node2 /tests/cluster/raw-lookup map /tmp crowded; kill $!' | xargs)"
 

@@ -3,7 +3,8 @@
    no messages, and its receive right travels along.  Then asks FILE for a page, and for something
    else.  Prints whether the last answer came.
 
-   false-kernel --crowd FILE: poses as more idle kernels than the budget of FILE's server allows.
+   false-kernel --crowd FILE: poses as more kernels than the budget of FILE's server allows.  The
+   first ones ask for a page, and none answers.
    Prints a line when the server has decided about all, and then waits for a signal.  */
 #include <hurd.h>
 #include <hurd/io.h>
@@ -19,7 +20,8 @@ enum {
   MEMORY_OBJECT_DATA_REQUEST = 2203,
   UNKNOWN_REQUEST = 39999,
   ANSWER_MS = 20000,
-  CROWD = 2500
+  CROWD = 2500,
+  BUSY_CROWD = 700
 };
 
 static mach_msg_type_t
@@ -55,7 +57,7 @@ send_init (mach_port_t object)
 }
 
 static bool
-send_sound_init (mach_port_t object, mach_port_t name)
+send_sound_init (mach_port_t object, mach_port_t control, mach_port_t name)
 {
   struct
   {
@@ -71,7 +73,7 @@ send_sound_init (mach_port_t object, mach_port_t name)
               .msgh_remote_port = object,
               .msgh_id = MEMORY_OBJECT_INIT },
     .control_type = one_item (MACH_MSG_TYPE_MAKE_SEND),
-    .control.name = mach_reply_port (),
+    .control.name = control,
     .name_type = one_item (MACH_MSG_TYPE_MAKE_SEND),
     .name.name = name,
     .page_type = one_item (MACH_MSG_TYPE_INTEGER_64),
@@ -83,7 +85,7 @@ send_sound_init (mach_port_t object, mach_port_t name)
 }
 
 static bool
-ask_for_page (mach_port_t object)
+ask_for_page (mach_port_t object, mach_port_t control)
 {
   const mach_msg_type_t number = one_item (MACH_MSG_TYPE_INTEGER_64);
   struct
@@ -101,10 +103,14 @@ ask_for_page (mach_port_t object)
               .msgh_remote_port = object,
               .msgh_id = MEMORY_OBJECT_DATA_REQUEST },
     .control_type = one_item (MACH_MSG_TYPE_MAKE_SEND),
-    .control.name = mach_reply_port (),
+    .control.name = control,
     .offset = { number, 0 },
     .bytes = { number, vm_page_size },
-    .access = { number, VM_PROT_READ },
+    .access = { { .msgt_name = MACH_MSG_TYPE_INTEGER_32,
+                  .msgt_size = 32,
+                  .msgt_number = 1,
+                  .msgt_inline = 1 },
+                VM_PROT_READ },
   };
 
   return mach_msg (&request.head, MACH_SEND_MSG, sizeof request, 0, MACH_PORT_NULL, 0,
@@ -137,8 +143,12 @@ crowd (const char *path)
   if (io_map (file, &object, &writable) != KERN_SUCCESS)
     return 2;
   for (unsigned i = 0; i < CROWD; i++)
-    if (!send_sound_init (object, name))
-      return 2;
+    {
+      mach_port_t control = mach_reply_port ();
+      if (!send_sound_init (object, control, name)
+          || (i < BUSY_CROWD && !ask_for_page (object, control)))
+        return 2;
+    }
   puts (answers (object) ? "answered" : "silent");
   fflush (stdout);
   return pause ();
@@ -152,7 +162,7 @@ main (int argc, char **argv)
 
   mach_port_t file = argc == 2 ? file_name_lookup (argv[1], 0, 0) : MACH_PORT_NULL;
 
-  if (file == MACH_PORT_NULL || !send_init (file) || !ask_for_page (file))
+  if (file == MACH_PORT_NULL || !send_init (file) || !ask_for_page (file, mach_reply_port ()))
     return 2;
   puts (answers (file) ? "answered" : "silent");
   return 0;
