@@ -120,11 +120,18 @@ sys_signalfd4 (int fd, const unsigned long *set, size_t size, int flags)
 static struct signalfd_siginfo
 convert (const siginfo_t *info)
 {
-  struct signalfd_siginfo to = { .ssi_signo = info->si_signo,
-                                 .ssi_code = info->si_code,
-                                 .ssi_pid = info->si_pid,
-                                 .ssi_uid = info->si_uid };
+  struct signalfd_siginfo to = { .ssi_signo = info->si_signo, .ssi_code = info->si_code };
 
+  if (info->si_code == SI_TIMER)
+    {
+      to.ssi_tid = info->si_timerid;
+      to.ssi_overrun = info->si_overrun;
+    }
+  else
+    {
+      to.ssi_pid = info->si_pid;
+      to.ssi_uid = info->si_uid;
+    }
   if (info->si_signo == SIGCHLD)
     {
       to.ssi_status = info->si_status;

@@ -283,6 +283,26 @@ test_two_waiters (void)
   close (epoll);
 }
 
+/* The timer was due long ago, so its first signal has overruns.  */
+static void
+test_signalfd_of_timer (void)
+{
+  struct signalfd_siginfo got = { 0 };
+  sigset_t set = { 0 };
+  timer_t timer;
+  sigaddset (&set, SIGRTMIN);
+  sigprocmask (SIG_BLOCK, &set, NULL);
+  int fd = signalfd (-1, &set, SFD_NONBLOCK);
+  timer_create (CLOCK_REALTIME, &(struct sigevent){ .sigev_signo = SIGRTMIN }, &timer);
+  timer_settime (timer, TIMER_ABSTIME, &(struct itimerspec){ { 100 }, { time (NULL) - 250 } },
+                 NULL);
+  poll (&(struct pollfd){ .fd = fd, .events = POLLIN }, 1, WAIT_MS);
+  check (read (fd, &got, sizeof got) == sizeof got && got.ssi_overrun == 2 && got.ssi_uid == 0,
+         "signalfd tells a timer's overruns", "%u, user %u", got.ssi_overrun, got.ssi_uid);
+  timer_delete (timer);
+  close (fd);
+}
+
 static void
 test_signalfd (void)
 {
@@ -389,6 +409,7 @@ main (void)
   test_close_during_wait ();
   test_two_waiters ();
   test_signalfd ();
+  test_signalfd_of_timer ();
   test_poll_of_epoll ();
   test_epoll_of_epoll ();
   return check_result ("posix-events");
