@@ -30,6 +30,7 @@ enum { START_LIMIT_MS = 90000 }; /* on another node; its exec server needs a min
 static struct
 {
   jmp_buf caller;
+  struct floating_point floating_point;
   struct posix_thread thread;
   struct posix_process process;
   struct signal_state signals;
@@ -87,6 +88,7 @@ vfork_begin (const jmp_buf parent)
       return false;
     }
   memcpy (kept.caller, parent, sizeof kept.caller);
+  floating_point_save (&kept.floating_point);
   kept.thread = *posix_self ();
   kept.process = posix_process;
   kept.signals = signal_state;
@@ -119,6 +121,7 @@ restore_thread (void)
   kept.thread.reply_port = self->reply_port;
   kept.thread.tid = self->tid;
   *self = kept.thread;
+  floating_point_load (&kept.floating_point);
 }
 
 /* Makes the process the parent again.  Returns the child's pid, and in *SIGNAL one that the child

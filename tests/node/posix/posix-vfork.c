@@ -3,6 +3,7 @@
 #define _GNU_SOURCE
 #include <errno.h>
 #include <fcntl.h>
+#include <fenv.h>
 #include <pthread.h>
 #include <signal.h>
 #include <stdlib.h>
@@ -34,6 +35,25 @@ status_of (pid_t pid)
   int status = -1;
 
   return waitpid (pid, &status, 0) == pid ? status : -1;
+}
+
+/* A handler starts with the default rounding, and this one never returns.  */
+static void
+test_rounding (void)
+{
+  pid_t pid;
+
+  fesetround (FE_UPWARD);
+  pid = vfork ();
+  if (pid == 0)
+    {
+      signal (SIGUSR1, _exit);
+      kill (getpid (), SIGUSR1);
+      _exit (0);
+    }
+  check (WEXITSTATUS (status_of (pid)) == SIGUSR1 && fegetround () == FE_UPWARD,
+         "the-parent-keeps-its-rounding", "%#x", fegetround ());
+  fesetround (FE_TONEAREST);
 }
 
 static void
@@ -484,6 +504,7 @@ main (void)
   test_pending ();
   test_files ();
   test_signal_state ();
+  test_rounding ();
   test_exec ();
   test_deaths ();
   test_blocked_child (SIGTERM, false);
