@@ -18,23 +18,28 @@ enum { HANDLED_RESTART = 1, HANDLED_END = 2 };
 enum { THREAD_INJECTED = -1 }; /* for in_system */
 enum { THREAD_NAME_BYTES = 16 };
 
-/* The rounding modes and exception masks, which a new thread or process inherits.  */
+/* The rounding modes, exception masks and flags, which a new thread or process inherits.  */
 struct floating_point
 {
   unsigned mxcsr;
-  unsigned short control;
+  unsigned short control, status; /* of the x87 unit */
 };
 
 static inline void
 floating_point_save (struct floating_point *state)
 {
-  __asm__ volatile ("stmxcsr %0\n\tfnstcw %1" : "=m"(state->mxcsr), "=m"(state->control));
+  __asm__ volatile ("stmxcsr %0\n\tfnstcw %1\n\tfnstsw %2"
+                    : "=m"(state->mxcsr), "=m"(state->control), "=m"(state->status));
 }
 
+/* Also empties the x87 stack, as it is at any call.  */
 static inline void
 floating_point_load (const struct floating_point *state)
 {
-  __asm__ volatile ("ldmxcsr %0\n\tfldcw %1" : : "m"(state->mxcsr), "m"(state->control));
+  enum { ALL_TAGS_EMPTY = 0xffff };
+  const unsigned x87[7] = { state->control, state->status, ALL_TAGS_EMPTY };
+
+  __asm__ volatile ("fninit\n\tldmxcsr %0\n\tfldenv %1" : : "m"(state->mxcsr), "m"(x87));
 }
 
 struct open_port;

@@ -480,6 +480,34 @@ test_floating_point (void)
   fesetround (FE_TONEAREST);
 }
 
+static void *
+has_divided_by_zero (void *unused)
+{
+  return (void *)(long)fetestexcept (FE_DIVBYZERO);
+}
+
+/* A long double sets the flags of the x87 unit, not those of SSE.  */
+static void
+test_inherited_flags (void)
+{
+  volatile long double number = 0;
+  pthread_t thread;
+  void *in_thread;
+  int status = -1;
+  pid_t child;
+
+  feclearexcept (FE_ALL_EXCEPT);
+  number = 1 / number;
+  pthread_create (&thread, NULL, has_divided_by_zero, NULL);
+  pthread_join (thread, &in_thread);
+  child = fork ();
+  if (child == 0)
+    _exit (!has_divided_by_zero (NULL));
+  waitpid (child, &status, 0);
+  check (in_thread && status == 0, "exception-flags-are-inherited", "thread %p, child 0x%x",
+         in_thread, status);
+}
+
 int
 main (void)
 {
@@ -493,5 +521,6 @@ main (void)
   test_timers ();
   test_timers_share_signal ();
   test_floating_point ();
+  test_inherited_flags ();
   return check_result ("posix-siginfo");
 }
