@@ -12,7 +12,7 @@
 enum {
   FIRST_QUEUED = 32,
   FIRST_REAL_TIME = 35, /* SIGRTMIN; musl needs the three before it */
-  RESERVE = 128,        /* entries for the signals that no sender can repeat, such as a timer's */
+  RESERVE = 128,        /* entries for the signals that no sender can repeat, such as a fault's */
 };
 
 /* Signals that the processor causes.  They are taken first: the thread cannot go on before
@@ -28,7 +28,7 @@ struct pending
   siginfo_t info;
 };
 
-static struct pending room[SIGNALS_PENDING_MAX + RESERVE];
+static struct pending room[SIGNALS_PENDING_MAX + RESERVE + TIMERS_MAX];
 static unsigned room_used;     /* entries of `room' that have ever been used */
 static struct pending *unused; /* the free ones among them */
 static struct pending *first;
@@ -73,8 +73,10 @@ find (struct posix_thread *target, int signal, struct pending **from)
 static rlim_t
 limit_for (const siginfo_t *info)
 {
-  if (info->si_signo < FIRST_REAL_TIME || info->si_code == SI_TIMER)
-    return RLIM_INFINITY;
+  if (info->si_code == SI_TIMER)
+    return RLIM_INFINITY; /* the room has an entry for each timer */
+  if (info->si_signo < FIRST_REAL_TIME)
+    return SIGNALS_PENDING_MAX + RESERVE;
   return info->si_code == SI_QUEUE || info->si_code == SI_TKILL
              ? resource_limits[RLIMIT_SIGPENDING].rlim_cur
              : SIGNALS_PENDING_MAX;

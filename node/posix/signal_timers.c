@@ -13,7 +13,6 @@
 #include <time.h>
 
 enum {
-  TIMERS_MAX = 64,
   FIRST_CREATED = ITIMER_PROF + 1, /* the numbers below are setitimer's timers */
   WAIT_MS_MAX = 3600000,
   REALTIME_WAIT_MS_MAX = 1000, /* the time of day may be set meanwhile */

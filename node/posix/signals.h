@@ -21,7 +21,7 @@
 #include "lock.h"
 #include <hurd_abi.h>
 
-enum { SIGNAL_MAX = 64, SIGNALS_PENDING_MAX = 1024 };
+enum { SIGNAL_MAX = 64, SIGNALS_PENDING_MAX = 1024, TIMERS_MAX = 64 };
 #define SIGNAL_BIT(n) (1ul << ((n) - 1))
 #define SIGNALS_UNBLOCKABLE (SIGNAL_BIT (SIGKILL) | SIGNAL_BIT (SIGSTOP))
 #define SIGNALS_STOPPING \

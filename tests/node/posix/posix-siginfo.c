@@ -134,6 +134,39 @@ test_beside_full_queue (void)
          "cancel-beside-a-full-queue", "refused");
 }
 
+/* Each standard signal can be pending once for each thread, so these can fill any reserve.  */
+static void
+test_timer_beside_threads (void)
+{
+  enum { THREADS = 12 };
+  sigset_t set = only (SIGRTMIN + 1), all, old;
+  struct sigevent event = { .sigev_notify = SIGEV_SIGNAL, .sigev_signo = SIGRTMIN + 1 };
+  siginfo_t info = { 0 };
+  pthread_t threads[THREADS];
+  timer_t timer;
+
+  sigfillset (&all);
+  sigprocmask (SIG_BLOCK, &all, &old);
+  for (int i = 0; i < THREADS; i++)
+    {
+      pthread_create (&threads[i], NULL, sleep_for_ever, NULL);
+      for (int number = 1; number <= SIGSYS; number++)
+        if (number != SIGKILL && number != SIGSTOP)
+          pthread_kill (threads[i], number);
+    }
+  timer_create (CLOCK_MONOTONIC, &event, &timer);
+  timer_settime (timer, 0, &(struct itimerspec){ .it_value.tv_nsec = 1 }, NULL);
+  sigtimedwait (&set, &info, &(struct timespec){ 10 });
+  check (info.si_code == SI_TIMER, "timer-beside-the-signals-of-threads", "code %d", info.si_code);
+  timer_delete (timer);
+  for (int i = 0; i < THREADS; i++)
+    {
+      pthread_cancel (threads[i]);
+      pthread_join (threads[i], NULL);
+    }
+  sigprocmask (SIG_SETMASK, &old, NULL);
+}
+
 static void
 test_full_queue (void)
 {
@@ -147,6 +180,7 @@ test_full_queue (void)
   check (sent >= 32 && sent < 100000 && errno == EAGAIN, "full-queue", "%d, errno %d", sent, errno);
   check (raise (SIGRTMIN) == -1 && errno == EAGAIN, "raise-to-a-full-queue", "errno %d", errno);
   test_beside_full_queue ();
+  test_timer_beside_threads ();
   while (sigtimedwait (&set, &info, &(struct timespec){ 0 }) == SIGRTMIN
          && info.si_value.sival_int == taken)
     taken++;
