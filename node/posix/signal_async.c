@@ -7,7 +7,7 @@
 #include <string.h>
 #include <mach/machine/thread_status.h>
 
-void posix_signal_async (struct i386_thread_state *registers);
+unsigned long posix_signal_async (struct i386_thread_state *registers);
 mach_msg_return_t mach_msg_trap (mach_msg_header_t *, mach_msg_option_t, mach_msg_size_t,
                                  mach_msg_size_t, mach_port_t, mach_msg_timeout_t, mach_port_t);
 
@@ -34,7 +34,7 @@ unsigned long posix_saved_bytes;
 /* The interrupted thread starts here.  RDI points to its saved registers, in the thread's
    descriptor.  The thread itself copies them and the floating point state to its stack.  So if the
    stack has no room left, the fault is this thread's own.  At the end, iretq restores all registers
-   at once.  */
+   at once.  But if posix_signal_async returns a stack pointer, the thread starts again there.  */
 __asm__ (".text\n"
          ".globl posix_signal_entry\n"
          "posix_signal_entry:\n"
@@ -57,6 +57,7 @@ __asm__ (".text\n"
          "	vextractf128 $1, %ymm\\n, 512+16*\\n(%rsp)\n"
          "	.endr\n"
          "3:	call posix_signal_async\n"
+         "	mov %rax, %r13\n"
          "	fxrstor (%rsp)\n"
          "	cmpb $0, posix_saves_halves(%rip)\n"
          "	je 2f\n"
@@ -73,10 +74,14 @@ __asm__ (".text\n"
          "	xsave (%rsp)\n"
          "	mov %rbx, %rdi\n"
          "	call posix_signal_async\n"
+         "	mov %rax, %r13\n"
          "	mov %r12d, %eax\n"
          "	xor %edx, %edx\n"
          "	xrstor (%rsp)\n"
          "2:	mov %rbx, %rdi\n"
+         "	test %r13, %r13\n"
+         "	cmovnz %r13, %rsp\n"
+         "	jnz posix_signal_entry\n"
          "	mov %rbx, %rsp\n"
          "	sub $40, %rsp\n"
          "	mov 128(%rdi), %rax\n	mov %rax, 0(%rsp)\n"  /* rip */
@@ -110,7 +115,15 @@ LIES_AT (rfl, 144);
 LIES_AT (ursp, 152);
 LIES_AT (ss, 160);
 
-void
+static unsigned long
+below_red_zone (unsigned long stack_pointer)
+{
+  return (stack_pointer - RED_ZONE_BYTES) & -64ul;
+}
+
+/* Takes the thread's signals.  Returns 0, or the stack pointer for the next handler if that must
+   not run on the alternate stack.  Then the thread still counts as inside of a system call.  */
+unsigned long
 posix_signal_async (struct i386_thread_state *registers)
 {
   struct posix_thread *self = posix_self ();
@@ -119,9 +132,12 @@ posix_signal_async (struct i386_thread_state *registers)
     {
       self->in_system = 1;
       signals_take (registers);
+      if (signal_stack_is_wrong (registers->ursp))
+        return below_red_zone (registers->ursp);
       self->in_system = 0;
     }
   while (posix_signals_deliverable ());
+  return 0;
 }
 
 /* Tells whether the thread is in a system call of the kernel, or has just returned from one.  */
@@ -205,7 +221,7 @@ signal_inject (struct posix_thread *thread)
   thread->signal_registers = state;
   state.rip = (unsigned long)posix_signal_entry;
   state.rdi = (unsigned long)&thread->signal_registers;
-  state.ursp = (top ? (unsigned long)top : state.ursp - RED_ZONE_BYTES) & -64ul;
+  state.ursp = top ? (unsigned long)top & -64ul : below_red_zone (state.ursp);
   state.rfl &= ~(unsigned long)TRACE_AND_DIRECTION;
   /* Until the thread has saved its registers, it can take no other signal and no fault.  */
   thread->in_system = THREAD_INJECTED;

@@ -38,6 +38,21 @@ signal_stack_top (const struct posix_thread *thread, int signal, unsigned long s
   return (char *)stack->ss_sp + stack->ss_size;
 }
 
+bool
+signal_stack_is_wrong (unsigned long stack_pointer)
+{
+  const struct posix_thread *self = posix_self ();
+  const stack_t *stack = &self->signal_stack;
+
+  /* Code that ran just above the alternate stack has no other room for a handler.  */
+  if (!is_on_stack (stack, (unsigned long)__builtin_frame_address (0))
+      || stack_pointer - (unsigned long)stack->ss_sp <= stack->ss_size + CALL_STACK_BYTES)
+    return false;
+  const struct kernel_sigaction *next
+      = &signal_state.actions[signal_pending_next (self, signals_deliverable_to (self))];
+  return next->handler != SIG_DFL && next->handler != SIG_IGN && !(next->flags & SA_ONSTACK);
+}
+
 void
 signal_stack_probe (void)
 {

@@ -26,16 +26,18 @@ is_ignored (int signal, const struct kernel_sigaction *action)
   return action->handler == SIG_DFL && SIGNAL_BIT (signal) & SIGNALS_IGNORED;
 }
 
-/* Removes the next signal that the thread can take, and sets the mask for its handler.  */
+/* Removes the next signal that the thread can take, and sets the mask for its handler.  A
+   signal stays pending if posix_signal_entry must first return to the stack of REGISTERS.  */
 static bool
-take_one (struct taken *taken)
+take_one (struct taken *taken, const struct i386_thread_state *registers)
 {
   struct posix_thread *self = posix_self ();
-  int signal;
+  int signal = 0;
 
   posix_lock (&signal_state.lock);
-  signal
-      = signal_pending_take (signals_deliverable_to (self) & ~self->blocked_signals, &taken->info);
+  if (!registers || !signal_stack_is_wrong (registers->ursp))
+    signal = signal_pending_take (signals_deliverable_to (self) & ~self->blocked_signals,
+                                  &taken->info);
   if (signal)
     {
       struct kernel_sigaction *action = &signal_state.actions[signal];
@@ -171,7 +173,7 @@ take_all (struct i386_thread_state *registers, const unsigned long *mask)
   struct taken taken;
   bool restart = true;
 
-  while (take_one (&taken))
+  while (take_one (&taken, registers))
     {
       if (is_ignored (taken.signal, &taken.action))
         continue;

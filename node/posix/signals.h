@@ -183,6 +183,9 @@ bool signals_restart_call (long number, long first_argument, unsigned urgent_bef
 /* Returns the end of the stack for SIGNAL's handler, if THREAD must change to another stack than
    that of STACK_POINTER; otherwise NULL.  */
 void *signal_stack_top (const struct posix_thread *thread, int signal, unsigned long stack_pointer);
+/* Tells whether the caller must leave the alternate stack before it takes its next signal.  The
+   interrupted code had STACK_POINTER.  */
+bool signal_stack_is_wrong (unsigned long stack_pointer);
 /* Reads the stack that a system call will need, if SIGSEGV would be handled on another stack.  An
    overflow then happens before the call.  No handler can run in a call: it may hold a lock.  */
 void signal_stack_probe (void);

@@ -214,6 +214,49 @@ test_overflows (void)
   test_overflow_in_call ("overflow-in-other-calls-is-handled", use_process_calls);
 }
 
+static volatile int first_flags = -1, second_flags = -1;
+
+static int
+stack_flags (void)
+{
+  stack_t now;
+
+  sigaltstack (NULL, &now);
+  return now.ss_flags;
+}
+
+static void
+raise_second (int number)
+{
+  first_flags = stack_flags ();
+  raise (SIGUSR2);
+}
+
+static void
+note_second (int number)
+{
+  second_flags = stack_flags ();
+}
+
+/* The second handler may need far more than the alternate stack has.  */
+static void
+test_handler_after_handler (void)
+{
+  struct sigaction first = { .sa_handler = raise_second, .sa_flags = SA_ONSTACK };
+  double kept = 0.5;
+
+  make_stack (SIGSTKSZ);
+  sigaltstack (&(stack_t){ .ss_sp = stack, .ss_size = SIGSTKSZ }, NULL);
+  sigfillset (&first.sa_mask);
+  sigaction (SIGTRAP, &first, NULL);
+  signal (SIGUSR2, note_second);
+  __asm__ volatile ("int3" : "+x"(kept) : : "memory");
+  check (first_flags == SS_ONSTACK && second_flags == 0 && kept == 0.5,
+         "the-next-handler-leaves-the-alternate-stack", "flags %d, then %d", first_flags,
+         second_flags);
+  sigaltstack (&(stack_t){ .ss_flags = SS_DISABLE }, NULL);
+}
+
 int
 main (void)
 {
@@ -222,5 +265,6 @@ main (void)
   test_handler ();
   test_asynchronous_write ();
   test_overflows ();
+  test_handler_after_handler ();
   return check_result ("posix-stacks");
 }
