@@ -269,14 +269,14 @@ report_crash (int signal, long address, const struct i386_thread_state *state)
 }
 
 /* Makes TARGET run its handler for the fault, or ends the process.  A thread cannot run a handler
-   if it faulted in a system call, or while it was saving its registers.  A child of vfork ends by
-   the default action, which its thread takes in place of a handler.  */
+   if it faulted IN_SYSTEM: in a system call, or while it was saving its registers.  A child of vfork
+   ends by the default action, which its thread takes in place of a handler.  */
 static void
-take_fault (struct posix_thread *target, const siginfo_t *info, long address,
+take_fault (struct posix_thread *target, bool in_system, const siginfo_t *info, long address,
             const struct i386_thread_state *state)
 {
   struct kernel_sigaction *action = &signal_state.actions[info->si_signo];
-  bool can_take = target && !target->in_system,
+  bool can_take = target && !in_system,
        handles = action->handler != SIG_DFL && action->handler != SIG_IGN && can_take
                  && !(target->blocked_signals & SIGNAL_BIT (info->si_signo));
 
@@ -308,11 +308,11 @@ take_fault (struct posix_thread *target, const siginfo_t *info, long address,
    takes that signal first, and faults again.  Another thread may be injecting it at this moment, so
    the thread may still have its old registers.  */
 static bool
-takes_signal_first (const struct posix_thread *target, const struct i386_thread_state *state)
+takes_signal_first (const struct posix_thread *target, int in_system,
+                    const struct i386_thread_state *state)
 {
   return state->rip == (unsigned long)posix_signal_entry
-         || (target && target->in_system == THREAD_INJECTED
-             && target->signal_registers.rip == state->rip);
+         || (in_system == THREAD_INJECTED && target->signal_registers.rip == state->rip);
 }
 
 /* Serves an exception.  The thread waits in the kernel until the reply, and then goes on as
@@ -331,8 +331,10 @@ posix_S_exception_raise (mach_port_t port, mach_port_t thread, mach_port_t task,
       thread_get_state (thread, i386_REGS_SEGS_STATE, (thread_state_t)&state, &count);
       siginfo_t info = info_of_exception (exception, code, subcode, state.rip);
       struct posix_thread *target = signal_thread_of_port (thread);
-      if (!takes_signal_first (target, &state))
-        take_fault (target, &info, subcode, &state);
+      /* Read once: an injection between two looks would pass for a fault in a system call.  */
+      int in_system = target ? __atomic_load_n (&target->in_system, __ATOMIC_SEQ_CST) : 0;
+      if (!takes_signal_first (target, in_system, &state))
+        take_fault (target, in_system, &info, subcode, &state);
     }
   drop_port (thread);
   drop_port (task);
