@@ -343,6 +343,8 @@ lock_owned (volatile int *address, int op, const struct timespec *timeout)
 
   if (!posix_guarded_write ((void *)address) || !is_readable (timeout))
     return -EFAULT;
+  if (!(op & PRIVATE_FLAG))
+    robust_thread_locks (); /* musl lists a thread only when it finds a mutex free */
   long until = deadline (op, timeout);
   for (;;)
     {

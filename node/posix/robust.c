@@ -25,17 +25,23 @@ enum { ROBUST_AND_SHARED = 4 | 128 }; /* in the type of musl's mutex */
 #define OWNER_DIED 0x40000000u
 #define HAS_WAITERS 0x80000000u
 
-long
-sys_set_robust_list (void *head, size_t size)
+void
+robust_thread_locks (void)
 {
   struct posix_thread *self = posix_self ();
 
-  if (head && !self->owns_shared && posix_process.proc)
-    {
-      self->owns_shared = proc_add_owner (posix_process.proc, self->tid) == 0;
-      if (!self->owns_shared)
-        __pthread_self ()->robust_list.off = 0; /* musl calls again at the next lock */
-    }
+  if (self->owns_shared || !posix_process.proc)
+    return;
+  self->owns_shared = proc_add_owner (posix_process.proc, self->tid) == 0;
+  if (!self->owns_shared)
+    __pthread_self ()->robust_list.off = 0; /* musl calls again at the next lock */
+}
+
+long
+sys_set_robust_list (void *head, size_t size)
+{
+  if (head)
+    robust_thread_locks ();
   return 0;
 }
 

@@ -419,6 +419,36 @@ test_dead_owner (const char *name, bool executes, int (*take) (pthread_mutex_t *
   check (first == EOWNERDEAD && second == 0, name, "told %d, then %d", first, second);
 }
 
+/* A process waits for its first mutex, which inherits priorities, and is killed with it.  */
+static void
+test_dead_heir (void)
+{
+  pthread_mutex_t *robust
+      = mmap (NULL, sizeof *robust, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+  pthread_mutexattr_t attributes;
+  int error;
+  pid_t child;
+
+  pthread_mutexattr_init (&attributes);
+  pthread_mutexattr_setpshared (&attributes, PTHREAD_PROCESS_SHARED);
+  pthread_mutexattr_setrobust (&attributes, PTHREAD_MUTEX_ROBUST);
+  pthread_mutexattr_setprotocol (&attributes, PTHREAD_PRIO_INHERIT);
+  pthread_mutex_init (robust, &attributes);
+  pthread_mutex_lock (robust);
+  child = fork ();
+  if (child == 0)
+    {
+      pthread_mutex_lock (robust);
+      raise (SIGKILL);
+    }
+  while (robust->__u.__vi[1] > 0) /* a waiter makes the lock's word negative */
+    usleep (1000);
+  pthread_mutex_unlock (robust);
+  waitpid (child, NULL, 0);
+  error = pthread_mutex_trylock (robust);
+  check (error == EOWNERDEAD, "dead-owner-of-inheriting-mutex", "told %d", error);
+}
+
 static void *
 lock_twice (void *given)
 {
@@ -503,6 +533,7 @@ main (void)
   test_dead_owner ("owner-executes", true, lock_patiently);
   test_dead_owner ("dead-owner-under-frequent-signals", true, lock_under_signals);
   test_dead_owner ("dead-owner-beside-wakes-of-another-word", false, lock_beside_wakes);
+  test_dead_heir ();
   test_inheriting_mutex ();
   return check_result ("posix-threads");
 }
