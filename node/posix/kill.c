@@ -5,6 +5,7 @@
 #include "files.h"
 #include "prototypes.h"
 #include "signals.h"
+#include <limits.h>
 #include <hurd/msg.h>
 #include <hurd/process.h>
 #include <hurd/process_identity.h>
@@ -419,11 +420,12 @@ process_lives (int pid)
 }
 
 bool
-process_owner_died_elsewhere (int pid, int thread)
+process_owner_died_elsewhere (int home, int thread)
 {
+  int pid = home > 0 && home <= INT_MAX / HURD_PIDS_OF_NODE ? home * HURD_PIDS_OF_NODE : 0;
   siginfo_t question = { .si_code = SI_KERNEL, .si_value.sival_ptr = (void *)(long)thread };
 
-  return pid > 0 && thread && is_elsewhere (pid) && signal_elsewhere (pid, &question) == HURD_EDIED;
+  return thread && is_elsewhere (pid) && signal_elsewhere (pid, &question) == HURD_EDIED;
 }
 
 long

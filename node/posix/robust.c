@@ -7,8 +7,9 @@
    marks the word as Linux does, and musl returns EOWNERDEAD for a robust mutex.
 
    A process server knows its own processes only, wherever they run.  So the owner of a robust mutex
-   writes its pid beside the word, and a waiter with another home node asks the home of that pid.
-   An old pid there does no harm, because an unknown thread counts as alive.  */
+   notes its home node beside the word, and a waiter with another home asks that node.  The owner
+   can die before it has written the note.  The waiter then asks all homes whose threads have ever
+   tried the mutex.  A wrong home does no harm, because an unknown thread counts as alive.  */
 #define _GNU_SOURCE
 #include "robust.h"
 #include "guard.h"
@@ -20,7 +21,11 @@
 enum { TID_FLAG = 1 << 29, TID_BITS = (1 << 30) - 1 };
 enum { ROBUST_AND_SHARED = 4 | 128 }; /* in the type of musl's mutex */
 
-#define OWNER_PID __u.__vi[3] /* a member of the mutex that musl does not use */
+/* Two members of the mutex that musl does not use.  */
+#define OWNER_NOTE __u.__vi[3] /* the owner's home node, above the lowest bits of its id */
+#define HOMES __u.__vi[4]      /* a bit for each home node from 1 to HOMES_MAX */
+
+enum { NOTE_TID_WIDTH = 16, NOTE_TID_BITS = (1 << NOTE_TID_WIDTH) - 1, HOMES_MAX = 32 };
 
 #define OWNER_DIED 0x40000000u
 #define HAS_WAITERS 0x80000000u
@@ -88,16 +93,30 @@ is_robust (const pthread_mutex_t *mutex)
   return (mutex->_m_type & ROBUST_AND_SHARED) == ROBUST_AND_SHARED;
 }
 
-/* Returns the pid beside the word at ADDRESS, or 0.  The word need not be part of a mutex.  */
-static int
-owner_pid (volatile int *address)
+static unsigned
+bit_of_home (int home)
+{
+  return home >= 1 && home <= HOMES_MAX ? 1u << (home - 1) : 0;
+}
+
+/* Tells whether another home node knows that THREAD, the owner of the word at ADDRESS, has died.
+   The word need not be part of a mutex.  */
+static bool
+died_elsewhere (volatile int *address, int thread)
 {
   pthread_mutex_t mutex;
   const char *start = (const char *)address - offsetof (pthread_mutex_t, _m_lock);
 
-  return posix_guarded_copy (&mutex, start, sizeof mutex) == 0 && is_robust (&mutex)
-             ? mutex.OWNER_PID
-             : 0;
+  if (posix_guarded_copy (&mutex, start, sizeof mutex) != 0 || !is_robust (&mutex)
+      || (mutex._m_lock & TID_BITS) != thread)
+    return false;
+  if ((mutex.OWNER_NOTE & NOTE_TID_BITS) == (thread & NOTE_TID_BITS)
+      && mutex.OWNER_NOTE >> NOTE_TID_WIDTH != 0)
+    return process_owner_died_elsewhere (mutex.OWNER_NOTE >> NOTE_TID_WIDTH, thread);
+  for (int home = 1; home <= HOMES_MAX; home++)
+    if (mutex.HOMES & bit_of_home (home) && process_owner_died_elsewhere (home, thread))
+      return true;
+  return false;
 }
 
 bool
@@ -105,8 +124,9 @@ robust_free_word (volatile int *address, int value)
 {
   int mark = ((unsigned)value & HAS_WAITERS) | OWNER_DIED, thread = value & TID_BITS, died;
 
-  return posix_process.proc && proc_owner_died (posix_process.proc, thread, &died) == 0
-         && (died || process_owner_died_elsewhere (owner_pid (address), thread))
+  return robust_names_owner (value) && posix_process.proc
+         && proc_owner_died (posix_process.proc, thread, &died) == 0
+         && (died || died_elsewhere (address, thread))
          && __atomic_compare_exchange_n (address, &value, mark, false, __ATOMIC_ACQ_REL,
                                          __ATOMIC_RELAXED);
 }
@@ -117,12 +137,15 @@ static int
 lock_robust (pthread_mutex_t *mutex, int (*lock) (pthread_mutex_t *, const struct timespec *),
              const struct timespec *until, int busy)
 {
-  int pid = sys_getpid (), error = lock (mutex, until);
+  int home = sys_getpid () / HURD_PIDS_OF_NODE, error;
 
+  if (bit_of_home (home) & ~mutex->HOMES)
+    __atomic_or_fetch (&mutex->HOMES, bit_of_home (home), __ATOMIC_SEQ_CST);
+  error = lock (mutex, until);
   if (error == busy && AS_CALL (robust_free_word (&mutex->_m_lock, mutex->_m_lock)))
     error = lock (mutex, until);
   if (error == 0 || error == EOWNERDEAD)
-    mutex->OWNER_PID = pid;
+    mutex->OWNER_NOTE = home << NOTE_TID_WIDTH | (sys_gettid () & NOTE_TID_BITS);
   return error;
 }
 

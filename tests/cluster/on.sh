@@ -77,9 +77,10 @@ robust='/tests/cluster/robust /n/node1/tmp/mutex'
 on 1 "on node2 $robust hold >/tmp/owner & until [ -s /tmp/owner ]; do sleep 0.1; done" || bail_out "node 2 locks a mutex"
 equal "a robust mutex excludes a process with another home" 'Operation timed out' "$(on 2 "$robust 1")"
 contains "... and tells that its owner died on another machine" '^Previous owner died$' "$(on 1 "kill -9 \$(cat /tmp/owner); $robust 20")"
-for wait in 20 try; do
-	owner=$(on 1 "rm /tmp/owner /tmp/mutex; ($robust hold >/tmp/owner &); until [ -s /tmp/owner ]; do sleep 0.1; done; cat /tmp/owner")
-	equal "... also to a process with another home ($wait)" 'Resource busy Previous owner died' \
+for kind in 'hold 20' 'hold try' 'take 20'; do
+	read -r hold wait <<<"$kind"
+	owner=$(on 1 "rm /tmp/owner /tmp/mutex; ($robust $hold >/tmp/owner &); until [ -s /tmp/owner ]; do sleep 0.1; done; cat /tmp/owner")
+	equal "... also to a process with another home ($kind)" 'Resource busy Previous owner died' \
 		"$(on 2 "$robust try; kill -9 $owner; while kill -0 $owner 2>/dev/null; do sleep 0.1; done; $robust $wait" | xargs)"
 done
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* robust FILE hold: makes a robust mutex in FILE, locks it, prints its pid and waits.
+   robust FILE take: the same, but leaves the mutex as if the lock's call had not ended yet.
    robust FILE SECONDS: tries to lock the mutex for so long, and prints the result.
    robust FILE try: the same without a wait.  */
 #include <fcntl.h>
@@ -21,13 +22,15 @@ main (int argc, char **argv)
   if (ftruncate (fd, sizeof *mutex))
     return 2;
   mutex = mmap (NULL, sizeof *mutex, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
-  if (strcmp (argv[2], "hold") == 0)
+  if (strcmp (argv[2], "hold") == 0 || strcmp (argv[2], "take") == 0)
     {
       pthread_mutexattr_init (&attributes);
       pthread_mutexattr_setpshared (&attributes, PTHREAD_PROCESS_SHARED);
       pthread_mutexattr_setrobust (&attributes, PTHREAD_MUTEX_ROBUST);
       pthread_mutex_init (mutex, &attributes);
       pthread_mutex_lock (mutex);
+      if (strcmp (argv[2], "take") == 0)
+        mutex->__u.__vi[3] = 0; /* the owner's note; see node/posix/robust.c */
       dprintf (STDOUT_FILENO, "%d\n", getpid ());
       pause ();
     }
