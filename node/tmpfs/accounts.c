@@ -18,6 +18,12 @@ struct account
   uint64_t pager_bytes;
 };
 
+static uint32_t
+user_of (const struct ids *ids)
+{
+  return ids->user_count ? ids_user (ids) : 0;
+}
+
 static struct account **
 link_to (uint32_t user)
 {
@@ -46,7 +52,7 @@ account_charge (const struct ids *ids, struct account **charged)
   *charged = NULL;
   if (ids_are_unlimited (ids))
     return 0;
-  uint32_t user = ids->user_count ? ids_user (ids) : 0;
+  uint32_t user = user_of (ids);
   struct account **link = link_to (user);
   struct share share = { *link ? (*link)->records : 0, server.accounts.records };
   if (heap_is_scarce () || !ids_may_add (ids, share, 2 * records_max ())) /* users get half */
@@ -74,28 +80,31 @@ account_release (struct account *account)
 
 /* A user leaves a quarter of the free space, as in ids_may_add.  The first few pagers need none, so
    that programs run in a full file system.  */
-static bool
-pager_fits (const struct account *account, uint64_t bytes)
+bool
+account_pager_fits (const struct ids *ids, uint64_t bytes)
 {
-  uint64_t own = account->pager_bytes + bytes;
+  if (ids_are_unlimited (ids))
+    return true;
+  const struct account *account = *link_to (user_of (ids));
+  uint64_t own = (account ? account->pager_bytes : 0) + bytes;
   return own <= heap.reserve / 4 || heap.used + bytes + own / 3 <= heap.max;
 }
 
 bool
 account_charge_pager (const struct ids *ids, uint64_t bytes, struct pager_charge *charge)
 {
-  struct account *account;
-  if (account_charge (ids, &account))
+  if (!account_pager_fits (ids, bytes) || account_charge (ids, &charge->account))
     return false;
-  if (account && !pager_fits (account, bytes))
-    {
-      account_release (account);
-      return false;
-    }
-  if (account)
-    account->pager_bytes += bytes;
-  *charge = (struct pager_charge){ account, bytes };
+  account_grow_pager (charge, bytes);
   return true;
+}
+
+void
+account_grow_pager (struct pager_charge *charge, uint64_t bytes)
+{
+  charge->bytes += bytes;
+  if (charge->account)
+    charge->account->pager_bytes += bytes;
 }
 
 void

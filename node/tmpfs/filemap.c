@@ -133,7 +133,8 @@ send_right (struct user_pager_info *map, bool writable)
 /* ---- the memory objects of running programs */
 
 /* Gives running programs the old contents, before NODE's data or size changes.  If EMPTIED, NODE
-   loses all its pages anyway, so they are moved and not copied.  */
+   loses all its pages anyway, so they are moved and not copied.  They count for the user who has
+   mapped the program.  That user's quota must not stop the writer, so it binds only later maps.  */
 static error_t
 leave_text (struct node *node, bool emptied)
 {
@@ -157,6 +158,7 @@ leave_text (struct node *node, bool emptied)
       file_pages_cut (&server.store.pool, kept, 0);
       return HURD_ETXTBSY;
     }
+  account_grow_pager (&text->charge, kept->pages * TMPFS_PAGE_BYTES);
   text->source = NULL;
   node->text = NULL;
   node_drop (&server.store, node);
@@ -192,14 +194,17 @@ filemap_text (struct node *node, const struct ids *ids, mach_port_t *right)
   if (*right != MACH_PORT_NULL)
     return 0;
   node->text = NULL; /* its pager is about to end */
+  /* Kernels with a writable mapping change the file without a request, so the old contents are
+     copied now.  */
+  bool copies = node->filemap && node->filemap->writable;
+  if (copies && !account_pager_fits (ids, node->pages.pages * TMPFS_PAGE_BYTES))
+    return HURD_ENOMEM;
   error = make_text (node, ids);
   if (error)
     return error;
   own = node->text->pager;
   *right = send_right (node->text, false);
-  /* Kernels with a writable mapping change the file without a request, so the old contents are
-     copied now.  */
-  if (node->filemap && node->filemap->writable)
+  if (copies)
     error = leave_text (node, false);
   drop_pager (own); /* the send rights keep the pager from here on */
   if (!error && *right == MACH_PORT_NULL)

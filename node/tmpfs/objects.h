@@ -187,9 +187,13 @@ struct pager_charge
   struct account *account; /* of the user who has mapped the file first, or NULL */
   uint64_t bytes;
 };
-/* Counts a new pager of BYTES for IDS, and stores that in *CHARGE.  False: the user has too many.  */
+/* Returns whether the pagers of the user with IDS may take BYTES more.  */
+bool account_pager_fits (const struct ids *ids, uint64_t bytes);
+/* Counts a new pager of BYTES for IDS in *CHARGE, which is zero.  False: the user has too many.  */
 bool account_charge_pager (const struct ids *ids, uint64_t bytes, struct pager_charge *charge);
-/* Undoes one account_charge_pager.  CHARGE may be all zero.  */
+/* Adds BYTES to *CHARGE, even beyond the user's quota.  */
+void account_grow_pager (struct pager_charge *charge, uint64_t bytes);
+/* Undoes all that CHARGE has counted.  It may be all zero.  */
 void account_release_pager (struct pager_charge charge);
 
 /* ---- opens.c */

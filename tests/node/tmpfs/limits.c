@@ -104,6 +104,50 @@ map_without_end (file_t directory, int flags, mach_port_t (*maps)[2], int *made)
   return error;
 }
 
+/* Maps FILE as a program until that fails, and returns the error.  Each map keeps a copy of the
+   file: because WRITER, if it is a right, changes the file, or because kernels may change it.  */
+static error_t
+run_without_end (file_t file, file_t writer, mach_port_t *texts, int *made)
+{
+  mach_port_t none;
+  vm_size_t written;
+  error_t error = 0;
+  while (!error && *made < MAPS_MAX && !(error = io_map (file, &texts[*made], &none)))
+    {
+      ++*made;
+      error = writer ? io_write (writer, "x", 1, 0, &written) : 0;
+    }
+  return error;
+}
+
+static void
+test_copies_without_end (bool mapped)
+{
+  static char contents[256 << 10];
+  static mach_port_t texts[MAPS_MAX];
+  mach_port_t objects[2] = { MACH_PORT_NULL, MACH_PORT_NULL };
+  vm_size_t written;
+  int made = 0;
+  file_t writer = file_open (as_root, "program", HURD_O_READ | HURD_O_WRITE | HURD_O_CREAT, 0755),
+         file = file_open (as_user, "program", HURD_O_READ | HURD_O_EXEC, 0);
+  CHECK_OK ("a program", io_write (writer, contents, sizeof (contents), 0, &written));
+  if (mapped)
+    CHECK_OK ("... is mapped", io_map (writer, &objects[0], &objects[1]));
+  long empty = free_blocks ();
+  check_equal ("a user's copies of it without end",
+               run_without_end (file, mapped ? MACH_PORT_NULL : writer, texts, &made), HURD_ENOMEM);
+  CHECK ("... take most of the space", free_blocks () < empty / 2);
+  CHECK ("... but leave some to files", free_blocks () > empty / 8);
+  while (made > 0)
+    file_close (texts[--made]);
+  file_close (objects[0]);
+  file_close (objects[1]);
+  file_close (file);
+  file_close (writer);
+  dir_unlink (as_root, "program");
+  server_count_settled ("maps", 0);
+}
+
 static void
 test_maps_without_end (void)
 {
@@ -265,6 +309,8 @@ test_limits (void)
   server_count_settled ("opens", 2);
   test_holes ();
   test_chain_of_opens ();
+  test_copies_without_end (false);
+  test_copies_without_end (true);
   CHECK_OK ("--max-bytes=512k", limit ("--max-bytes=512k"));
   test_identities_without_end ();
   test_mapped_hole ();
