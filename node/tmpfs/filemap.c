@@ -206,7 +206,9 @@ filemap_text (struct node *node, const struct ids *ids, mach_port_t *right)
   *right = send_right (node->text, false);
   if (copies)
     error = leave_text (node, false);
-  drop_pager (own); /* the send rights keep the pager from here on */
+  if (error)
+    node->text = NULL; /* its pager ends a moment later, and no other request may get it */
+  drop_pager (own);    /* the send rights keep the pager from here on */
   if (!error && *right == MACH_PORT_NULL)
     error = HURD_ENOMEM;
   if (error && *right != MACH_PORT_NULL)

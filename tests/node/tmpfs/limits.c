@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests a file system that is full of names, link targets, opens or mapped files.  */
+#include <mach.h>
+#include <mach/mig_errors.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -140,6 +142,65 @@ test_copies_without_end (bool mapped)
   CHECK ("... but leave some to files", free_blocks () > empty / 8);
   while (made > 0)
     file_close (texts[--made]);
+  file_close (objects[0]);
+  file_close (objects[1]);
+  file_close (file);
+  file_close (writer);
+  dir_unlink (as_root, "program");
+  server_count_settled ("maps", 0);
+}
+
+/* Has the server find several requests to map FILE at once.  Returns whether all fail.  */
+static bool
+all_maps_fail (file_t file)
+{
+  enum { IO_MAP = 21018, REQUESTS = 4, ANSWER_MS = 20000 };
+  mach_port_t reply = mach_reply_port ();
+  int refused = 0;
+  task_suspend (server_task);
+  for (int i = 0; i < REQUESTS; i++)
+    {
+      mach_msg_header_t request
+          = { .msgh_bits = MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND, MACH_MSG_TYPE_MAKE_SEND_ONCE),
+              .msgh_remote_port = file,
+              .msgh_local_port = reply,
+              .msgh_id = IO_MAP };
+      mach_msg (&request, MACH_SEND_MSG, sizeof (request), 0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
+    }
+  task_resume (server_task);
+  for (int i = 0; i < REQUESTS; i++)
+    {
+      mig_reply_header_t answer; /* too short for a success, which the kernel then destroys */
+      refused += !mach_msg (&answer.Head, MACH_RCV_MSG | MACH_RCV_TIMEOUT, 0, sizeof (answer),
+                            reply, ANSWER_MS, MACH_PORT_NULL)
+                 && answer.RetCode != 0;
+    }
+  mach_port_destroy (mach_task_self (), reply);
+  return refused == REQUESTS;
+}
+
+/* Kernels may change the program, and the disk has no room for a copy.  */
+static void
+test_program_without_copy (void)
+{
+  enum { PRIORITY_LOWEST = 63 };
+  static char contents[1200 << 10];
+  struct task_basic_info before;
+  mach_msg_type_number_t count = TASK_BASIC_INFO_COUNT;
+  mach_port_t objects[2] = { MACH_PORT_NULL, MACH_PORT_NULL };
+  vm_size_t written;
+  file_t writer = file_open (as_root, "program", HURD_O_READ | HURD_O_WRITE | HURD_O_CREAT, 0755),
+         file = file_open (as_root, "program", HURD_O_READ | HURD_O_EXEC, 0);
+  CHECK_OK ("a long program", io_write (writer, contents, sizeof (contents), 0, &written));
+  CHECK_OK ("... is mapped", io_map (writer, &objects[0], &objects[1]));
+  bool refused = true;
+  task_info (server_task, TASK_BASIC_INFO, (task_info_t)&before, &count);
+  /* Now no thread of the server goes first, so a refused pager ends after the next request.  */
+  CHECK_OK ("... the server is nice", task_priority (server_task, PRIORITY_LOWEST, TRUE));
+  for (int i = 0; i < 10 && refused; i++)
+    refused = all_maps_fail (file);
+  task_priority (server_task, before.base_priority, TRUE);
+  CHECK ("... and cannot run, even for requests that come at once", refused);
   file_close (objects[0]);
   file_close (objects[1]);
   file_close (file);
@@ -309,8 +370,6 @@ test_limits (void)
   server_count_settled ("opens", 2);
   test_holes ();
   test_chain_of_opens ();
-  test_copies_without_end (false);
-  test_copies_without_end (true);
   CHECK_OK ("--max-bytes=512k", limit ("--max-bytes=512k"));
   test_identities_without_end ();
   test_mapped_hole ();
@@ -318,5 +377,9 @@ test_limits (void)
   test_names_without_end ();
   test_opens_without_end ();
   test_maps_without_end ();
+  test_program_without_copy ();
+  CHECK_OK ("--max-bytes=4m", limit ("--max-bytes=4m"));
+  test_copies_without_end (false);
+  test_copies_without_end (true);
   CHECK_OK ("--max-bytes=64m", limit ("--max-bytes=64m"));
 }
