@@ -230,6 +230,7 @@ test_maps_without_end (void)
     }
   for (int i = 0; i < MAPS_MAX; i++)
     dir_unlink (as_root, (char *)name_of (i));
+  server_count_settled ("maps", 0);
 }
 
 /* An identity is a port that lasts as long as its file.  */
