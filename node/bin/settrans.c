@@ -30,7 +30,8 @@ static const char help[]
       "default)\n"
       "  -c           create NODE if it is missing\n"
       "  -x           fail if NODE has a translator\n"
-      "  -g           ask an active translator to go away\n"
+      "  -g           ask an active translator to go away; a passive one is still\n"
+      "               remembered, unless -p or PROGRAM is given\n"
       "  -f           with -g: even if it is in use, or does not answer\n"
       "  -o           leave the old active translator running\n"
       "  -t SECONDS   wait so long for PROGRAM to start, and with -f for the old translator\n"
@@ -292,7 +293,7 @@ main (int argc, char **argv)
   /* The file system starts passive translators, and has no PATH. It needs the absolute path.  */
   if (wish.program && !(wish.program[0] = program_path (wish.program[0])))
     return 1;
-  if (!wish.active && !wish.goaway)
+  if (!wish.active && (wish.program || !wish.goaway))
     wish.passive = true;
   return start_and_set ();
 }

@@ -56,6 +56,8 @@ static const struct
   { "... and so does fsysopts", "! fsysopts / >/dev/full 2>&1" },
   { "... and portinfo", "! portinfo >/dev/full 2>&1" },
   { "... and spread -n", "! spread -n >/dev/full 2>&1" },
+  { "settrans -g with a program sets it",
+    "settrans -cfg idle /hurd/tmpfs && showtrans idle | grep -q tmpfs && settrans idle" },
   { "a killed settrans does not remove a later translator",
     STOPPED_DISK "! timeout 1 settrans -g disk && settrans -oa disk /hurd/tmpfs && : >disk/a && "
                  "kill -9 $old && while [ -e /proc/$old ]; do sleep 0.1; done && "
