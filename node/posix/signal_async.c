@@ -216,8 +216,8 @@ signal_inject (struct posix_thread *thread)
     }
   if (!__atomic_load_n (&posix_saved_bytes, __ATOMIC_ACQUIRE))
     measure_registers ();
-  top = signal_stack_top (thread, signal_pending_next (thread, signals_deliverable_to (thread)),
-                          state.ursp);
+  top = signal_stack_entry (thread, signal_pending_next (thread, signals_deliverable_to (thread)),
+                            state.ursp);
   thread->signal_registers = state;
   state.rip = (unsigned long)posix_signal_entry;
   state.rdi = (unsigned long)&thread->signal_registers;
@@ -271,6 +271,7 @@ rehearse (void)
     return;
   suspend_and_inject (&idle);
   suspend_and_abort (idle.thread);
+  signal_stack_has_room ((unsigned long)&idle);
   thread_terminate (idle.thread);
   mach_port_deallocate (mach_task_self (), idle.thread);
   __atomic_store_n (&is_done, true, __ATOMIC_RELEASE);

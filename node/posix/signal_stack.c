@@ -2,6 +2,7 @@
 /* The stacks that signal handlers run on: the thread's own, or the one that sigaltstack named.  */
 #define _GNU_SOURCE
 #include "signals.h"
+#include "regions.h"
 
 enum { CALL_STACK_BYTES = 8192 }; /* enough for nearly every system call */
 
@@ -27,7 +28,9 @@ is_on_stack (const stack_t *stack, unsigned long stack_pointer)
   return stack_pointer - (unsigned long)stack->ss_sp <= stack->ss_size && stack->ss_size > 0;
 }
 
-void *
+/* Returns the end of the stack for SIGNAL's handler, if THREAD must change to another stack than
+   that of STACK_POINTER; otherwise NULL.  */
+static void *
 signal_stack_top (const struct posix_thread *thread, int signal, unsigned long stack_pointer)
 {
   const stack_t *stack = &thread->signal_stack;
@@ -36,6 +39,32 @@ signal_stack_top (const struct posix_thread *thread, int signal, unsigned long s
       || is_on_stack (stack, stack_pointer))
     return NULL;
   return (char *)stack->ss_sp + stack->ss_size;
+}
+
+/* Asks the kernel, because the signal thread may not fault.  */
+bool __attribute__ ((noipa))
+signal_stack_has_room (unsigned long stack_pointer)
+{
+  struct region at = { .end = stack_pointer - CALL_STACK_BYTES };
+
+  do
+    {
+      vm_address_t address = at.end;
+
+      if (!region_from (address, &at) || at.start > address || !(at.prot & VM_PROT_WRITE))
+        return false;
+    }
+  while (at.end < stack_pointer);
+  return true;
+}
+
+void *
+signal_stack_entry (const struct posix_thread *thread, int signal, unsigned long stack_pointer)
+{
+  void *top = signal_stack_top (thread, signal, stack_pointer),
+       *for_overflow = signal_stack_top (thread, SIGSEGV, stack_pointer);
+
+  return top || !for_overflow || signal_stack_has_room (stack_pointer) ? top : for_overflow;
 }
 
 bool
@@ -50,7 +79,8 @@ signal_stack_is_wrong (unsigned long stack_pointer)
     return false;
   const struct kernel_sigaction *next
       = &signal_state.actions[signal_pending_next (self, signals_deliverable_to (self))];
-  return next->handler != SIG_DFL && next->handler != SIG_IGN && !(next->flags & SA_ONSTACK);
+  return next->handler != SIG_DFL && next->handler != SIG_IGN && !(next->flags & SA_ONSTACK)
+         && signal_stack_has_room (stack_pointer);
 }
 
 void

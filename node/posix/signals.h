@@ -180,9 +180,13 @@ void signals_take_and_restore (unsigned long mask);
 bool signals_restart_call (long number, long first_argument, unsigned urgent_before);
 
 /* ---- signal_stack.c */
-/* Returns the end of the stack for SIGNAL's handler, if THREAD must change to another stack than
-   that of STACK_POINTER; otherwise NULL.  */
-void *signal_stack_top (const struct posix_thread *thread, int signal, unsigned long stack_pointer);
+/* Tells whether a signal can be delivered below STACK_POINTER without an overflow.  */
+bool signal_stack_has_room (unsigned long stack_pointer);
+/* Returns the end of the stack on which the interrupted THREAD takes SIGNAL; NULL for the stack of
+   STACK_POINTER.  If that is nearly full, any signal uses the alternate stack of SIGSEGV.  An
+   overflow during the delivery could not be handled.  */
+void *signal_stack_entry (const struct posix_thread *thread, int signal,
+                          unsigned long stack_pointer);
 /* Tells whether the caller must leave the alternate stack before it takes its next signal.  The
    interrupted code had STACK_POINTER.  */
 bool signal_stack_is_wrong (unsigned long stack_pointer);

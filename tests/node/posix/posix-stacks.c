@@ -8,10 +8,12 @@
 #include <poll.h>
 #include <pthread.h>
 #include <signal.h>
+#include <stdbool.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
+#include <sys/time.h>
 #include <sys/wait.h>
 #include <unistd.h>
 #include "check.h"
@@ -257,6 +259,66 @@ test_handler_after_handler (void)
   sigaltstack (&(stack_t){ .ss_flags = SS_DISABLE }, NULL);
 }
 
+static volatile bool has_waited;
+
+static void
+leave_after_wait (int signal)
+{
+  _exit (has_waited ? 0 : 2);
+}
+
+/* Computes at the end of its stack until SIGUSR2's handler has run.  Then overflows the stack.  */
+static void *
+wait_at_stack_end (void *unused)
+{
+  enum { LEFT_BYTES = 1024, TICK_US = 20000 };
+  pthread_attr_t attributes;
+  sigset_t none;
+  size_t size;
+  void *end;
+
+  make_stack (SIGSTKSZ);
+  sigaltstack (&(stack_t){ .ss_sp = stack, .ss_size = SIGSTKSZ }, NULL);
+  pthread_getattr_np (pthread_self (), &attributes);
+  pthread_attr_getstack (&attributes, &end, &size);
+  sigemptyset (&none);
+  pthread_sigmask (SIG_SETMASK, &none, NULL);
+  setitimer (ITIMER_REAL, &(struct itimerval){ { 0, TICK_US }, { 0, TICK_US } }, NULL);
+
+  volatile char filler[(char *)__builtin_frame_address (0) - (char *)end - LEFT_BYTES];
+  filler[0] = 0;
+  for (second_flags = -1; second_flags == -1;)
+    ;
+  has_waited = true;
+  ((volatile char *)end)[-1] = filler[0];
+  return NULL;
+}
+
+static void
+test_signal_at_stack_end (const char *name, void (*handler) (int), int flags)
+{
+  int status = -1;
+
+  if (fork () == 0)
+    {
+      struct sigaction tick = { .sa_handler = handler, .sa_flags = flags };
+      pthread_t thread;
+
+      sigfillset (&tick.sa_mask);
+      sigprocmask (SIG_SETMASK, &tick.sa_mask, NULL);
+      sigaction (SIGALRM, &tick, NULL);
+      signal (SIGUSR2, note_second);
+      sigaction (SIGSEGV,
+                 &(struct sigaction){ .sa_handler = leave_after_wait, .sa_flags = SA_ONSTACK },
+                 NULL);
+      pthread_create (&thread, NULL, wait_at_stack_end, NULL);
+      pthread_join (thread, NULL);
+      _exit (1);
+    }
+  wait (&status);
+  check (status == 0, name, "status %#x", status);
+}
+
 int
 main (void)
 {
@@ -266,5 +328,7 @@ main (void)
   test_asynchronous_write ();
   test_overflows ();
   test_handler_after_handler ();
+  test_signal_at_stack_end ("overflow-beside-a-signal-is-handled", note_second, 0);
+  test_signal_at_stack_end ("overflow-beside-a-second-signal-is-handled", raise_second, SA_ONSTACK);
   return check_result ("posix-stacks");
 }
