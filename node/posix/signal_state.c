@@ -208,6 +208,9 @@ sys_rt_sigtimedwait (const unsigned long *set, siginfo_t *info, const struct tim
     }
   __atomic_store_n (&self->awaited_signals, 0, __ATOMIC_SEQ_CST);
   signal_give_up (self, self->blocked_signals);
+  /* Programs expect SI_USER here after raise, because glibc reports that.  */
+  if (result > 0 && accepted.si_code == SI_TKILL)
+    accepted.si_code = SI_USER;
   if (result > 0 && info)
     *info = accepted;
   return result;

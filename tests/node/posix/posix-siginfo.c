@@ -101,6 +101,19 @@ test_queue (void)
          last.si_code, last.si_pid);
 }
 
+static void
+test_accepted_raise (void)
+{
+  sigset_t set = only (SIGUSR2), old;
+  siginfo_t info = { .si_code = SI_KERNEL };
+
+  sigprocmask (SIG_BLOCK, &set, &old);
+  raise (SIGUSR2);
+  sigtimedwait (&set, &info, &(struct timespec){ 0 });
+  check (info.si_code == SI_USER, "accepted-raise-is-SI_USER", "code %d", info.si_code);
+  sigprocmask (SIG_SETMASK, &old, NULL);
+}
+
 static void *
 sleep_for_ever (void *unused)
 {
@@ -547,6 +560,7 @@ main (void)
 {
   setvbuf (stdout, NULL, _IOLBF, 0);
   test_queue ();
+  test_accepted_raise ();
   test_full_queue ();
   test_wait ();
   test_faults ();
