@@ -90,6 +90,9 @@ silent_crowd (void)
       memory_object_data_request (w.object, control[i], 0, vm_page_size, VM_PROT_READ);
     }
   AWAIT (statistics_of (w.pager).requests >= KERNELS);
+  struct pager_statistics s = statistics_of (w.pager);
+  check (s.clients == KERNELS + 1 && s.requests >= KERNELS, "a crowd has asked for a page",
+         "%u clients, %u requests", s.clients, (unsigned)s.requests);
   char byte = byte_at (w.at + vm_page_size);
   unsigned lost = (unsigned)statistics_of (w.pager).lost_clients;
   check (byte == 'b' && lost == 0, "a true kernel need not wait until a silent crowd is dropped",
