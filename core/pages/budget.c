@@ -11,12 +11,6 @@ _Static_assert ((sizeof (struct page) + sizeof (struct waiter) + 2 * OVERHEAD_BY
                     < PAGES_CLIENT_BYTES,
                 "a client has paid for the pages that it may always wait for, and for its LOCKs");
 
-static uint64_t
-used_bytes (const struct pages_budget *budget)
-{
-  return __atomic_load_n (&budget->used_bytes, __ATOMIC_RELAXED);
-}
-
 static void
 charge (struct pages_budget *budget, int64_t bytes)
 {
@@ -39,7 +33,9 @@ pages_budget_admits (const struct pages_budget *budget, const struct pages_censu
   uint64_t used = __atomic_load_n (&budget->client_bytes, __ATOMIC_RELAXED);
   uint64_t own = (uint64_t)census->machine_extras * PAGES_CLIENT_BYTES;
   uint64_t left = budget->max_bytes > used ? budget->max_bytes - used : 0;
-  return !census->clients || (census->own_clients < PAGES_FEW_CLIENTS ? own / 4 : own * 2) < left;
+  bool below_four_fifths = own / 4 < left, below_third = own * 2 < left; /* of own + left */
+  return !census->clients
+         || (census->own_clients < PAGES_FEW_CLIENTS ? below_four_fifths : below_third);
 }
 
 void
@@ -109,7 +105,8 @@ put_bytes (struct pages *p, void *at, size_t bytes)
 bool
 memory_is_short (const struct pages *p)
 {
-  return p->config.budget && used_bytes (p->config.budget) >= p->config.budget->max_bytes / 2;
+  const struct pages_budget *budget = p->config.budget;
+  return budget && __atomic_load_n (&budget->used_bytes, __ATOMIC_RELAXED) >= budget->max_bytes / 2;
 }
 
 bool
