@@ -98,6 +98,24 @@ client_death (struct side_port *death, struct pager *pager)
   side_port_end (death);
 }
 
+/* A kernel has a send right to its object until its last message.  Anybody can forge the
+   notification, so only the port's status counts.  */
+void
+clients_no_senders (struct pager *pager, struct port_info *object)
+{
+  mach_port_status_t status;
+  engine_enter (pager);
+  if (!mach_port_get_receive_status (mach_task_self (), object->port_right, &status)
+      && !status.mps_srights && !status.mps_msgcount)
+    for (struct client *client = pager->clients; client; client = client->next)
+      if (client->object == object && !client->gone)
+        {
+          client->gone = true;
+          pages_client_dead (pager->pages, now_us (), client->number);
+        }
+  engine_leave (pager);
+}
+
 /* Takes the request for the notification back, unless its message has come.  The caller holds the
    pager's lock.  */
 static void

@@ -83,6 +83,7 @@ create_engine (struct pager *pager, bool may_cache, int copy_strategy, bool noti
   config.hold_us = hold_us;
   config.budget = &libpager_budget;
   config.limit_us = (uint64_t)libpager_answer_ms * 1000;
+  config.debt_max_us = config.limit_us / PAGER_DEBT_PART;
   /* With eviction notices the user changes the meaning of pages, so no page may come
      unrequested.  */
   config.ahead_pages = notify ? 1 : ahead_pages;

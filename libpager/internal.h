@@ -278,6 +278,9 @@ void client_end (struct client *client);
 /* Handles the only message that DEATH, a port of OBJECT_DEATH, ever gets, and frees the port.
    PAGER is its pager, or NULL.  The caller holds no lock.  */
 void client_death (struct side_port *death, struct pager *pager);
+/* Ends the clients of OBJECT, a port of PAGER, if nobody can send to it any more.  A false kernel's
+   control port may never die.  The caller holds no lock.  */
+void clients_no_senders (struct pager *pager, struct port_info *object);
 
 /* --- Lines (line.c) ------------------------------------------------------------------ */
 

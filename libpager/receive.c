@@ -105,7 +105,9 @@ admit (struct pager *pager, bool read_only, bool local, uint32_t machine, uint32
     return DR_LIMIT;
   if (!local && census.own_clients >= PAGES_FEW_CLIENTS)
     traits |= PAGES_IN_CROWD;
-  UNTIL_MEMORY (pager, status, pages_init (pager->pages, now_us (), traits, number));
+  UNTIL_MEMORY (
+      pager, status,
+      pages_init (pager->pages, now_us (), traits, local ? PAGES_OWN_KERNEL : machine, number));
   return status;
 }
 
@@ -407,7 +409,11 @@ notification (struct side_port *side, struct pager *pager, const mach_msg_header
       client_death (side, pager);
     }
   else if (side->kind == OBJECT_READ_ONLY && inp->msgh_id == MACH_NOTIFY_NO_SENDERS)
-    readers_notified (side);
+    {
+      if (pager)
+        clients_no_senders (pager, &side->port);
+      readers_notified (side);
+    }
   else
     return false;
   return true;
@@ -429,6 +435,8 @@ static int
 serve (struct port_info *object, mach_msg_header_t *inp, mach_msg_header_t *outp)
 {
   mig_routine_t routine = libpager_memory_object_server_routine (inp);
+  if (inp->msgh_id == MACH_NOTIFY_NO_SENDERS && object->class == libpager_class)
+    clients_no_senders ((struct pager *)object, object);
   if (routine)
     routine (inp, outp);
   else if (is_simple (inp) && take_question (object, inp))

@@ -153,12 +153,6 @@ owes_answer (const struct client *c, const struct call *call)
   return false;
 }
 
-static void
-poke (struct pages *p, struct page *page, void *ctx)
-{
-  page_poke (p, page);
-}
-
 void
 thinning_release (struct pages *p, struct call *call)
 {
@@ -170,7 +164,7 @@ thinning_release (struct pages *p, struct call *call)
     return;
   call->holds_back &= ~answered;
   p->held_back &= ~answered;
-  map_each_active (p, 0, map_pages (p), poke, NULL);
+  map_poke_all (p);
 }
 
 void

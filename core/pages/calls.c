@@ -206,12 +206,12 @@ pages_shutdown (struct pages *p, uint64_t now, uint64_t cookie)
 }
 
 bool
-calls_return_all (struct pages *p, unsigned place)
+calls_return_all (struct pages *p, uint64_t places)
 {
   struct call *call;
   if (new_call (p, CALL_RETURN, 0, map_pages (p), 0, &call) != DR_OK)
     return false;
-  call->todo = bit_of (place);
+  call->todo = places;
   return true;
 }
 
@@ -274,6 +274,10 @@ ask_client (struct pages *p, struct call *call, unsigned place, struct pages_act
   if (call->paced & bit_of (place))
     ask->sent = call->began; /* or a liar could delay the call anew with each few LOCKs */
   ask->call = call;
+  /* The server waits for its calls, as when it shortens a file.  And no pause may end while a LOCK
+     is under way: the client's requests would block the lines of all those pages.  */
+  if (call->cookie || client_is_paused (p, place))
+    debt_await (p, place, ask);
   ask->split = more && count < PAGES_LOCK_MAX && (p->clients[place].refused || call->thins);
   p->clients[place].split_asks += ask->split;
   call->owed++;

@@ -36,13 +36,14 @@ new_number (struct pages *p)
 }
 
 enum dr_status
-pages_init (struct pages *p, uint64_t now, unsigned traits, uint32_t *number)
+pages_init (struct pages *p, uint64_t now, unsigned traits, uint32_t machine, uint32_t *number)
 {
   unsigned place = traits & PAGES_IN_CROWD ? PAGES_KEPT_PLACES : 0;
   p->now = now;
   if (p->ended)
     return DR_SESSION_OVER;
   struct client client = { .number = new_number (p),
+                           .machine = machine,
                            .read_only = traits & PAGES_READ_ONLY,
                            .in_crowd = traits & PAGES_IN_CROWD,
                            .expected = PAGES_NEVER,
@@ -107,6 +108,8 @@ ask_end (struct pages *p, unsigned place, struct ask *ask)
   unlink_ask (c, ask);
   c->asks_without_reply -= !ask->reply;
   c->split_asks -= ask->split;
+  if (ask->awaited)
+    debt_answered (p, place);
   if (ask->call)
     ask->call->owed--;
   put_bytes (p, ask, sizeof *ask);
@@ -170,12 +173,6 @@ split_ask (struct pages *p, unsigned place, struct ask *a)
   a->count = run;
   a->pending = (a->pending >> skip) & (UINT64_MAX >> (64 - run));
   return true;
-}
-
-static uint64_t
-sooner (uint64_t a, uint64_t b)
-{
-  return a < b ? a : b;
 }
 
 static uint64_t
@@ -265,6 +262,7 @@ uint64_t
 pages_deadline (const struct pages *p)
 {
   uint64_t at = p->hungry ? p->now + p->config.retry_us : PAGES_NEVER;
+  at = sooner (at, debts_deadline (p));
   if (p->line.first && p->yield_at > p->now)
     at = sooner (at, p->yield_at);
   if (p->first[LIST_HOLD])

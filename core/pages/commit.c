@@ -195,7 +195,9 @@ static uint32_t
 read_ahead (struct pages *p, unsigned place, uint64_t number, uint32_t most)
 {
   uint32_t count = 0;
-  if (most && (memory_is_short (p) || store_is_full (p) || lags (p, place)))
+  if (most
+      && (memory_is_short (p) || store_is_full (p) || lags (p, place)
+          || client_is_paused (p, place)))
     most = 0;
   for (; count < most; count++)
     {

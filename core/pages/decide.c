@@ -138,7 +138,8 @@ static struct want
 decide_waiter (const struct pages *p, const struct page *page)
 {
   const struct waiter *w = page->first;
-  if (p->held_back & bit_of (w->place) || in_doubt (p, page, w->place))
+  if (p->held_back & bit_of (w->place) || client_is_paused (p, w->place)
+      || in_doubt (p, page, w->place))
     return (struct want){ WANT_NOTHING };
   int32_t error = objection (p, page, w);
   if (p->closing && !error)
@@ -161,7 +162,7 @@ may_offer (const struct pages *p, const struct page *page)
   unsigned place = page->ahead - 1u;
   /* An offer answers the requests that cross it.  Requests that are kept would be answered
      twice.  */
-  if (p->clients[place].yields || p->clients[place].first_request)
+  if (p->clients[place].yields || p->clients[place].first_request || client_is_paused (p, place))
     return false;
   return page->fresh.buf && !page->s.writer && !page->s.lost && !page->s.bad
          && !(page->s.readers & bit_of (place)) && !in_doubt (p, page, place);

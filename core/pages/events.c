@@ -37,14 +37,15 @@ waiter_pop (struct pages *p, struct page *page)
   waiter_free (p, w);
 }
 
-void
-waiters_pass (const struct pages *p, struct page *page)
+/* If the first waiter is in the set BLOCKED, this moves another one to the front: the first that is
+   neither in BLOCKED nor in EXCEPT.  */
+static void
+pass (struct page *page, uint64_t blocked, uint64_t except)
 {
-  uint64_t blocked = p->held_back | page->offered;
   if (!page->first || !(blocked & bit_of (page->first->place)))
     return;
   struct waiter *before = page->first, *w;
-  while ((w = before->next) && (blocked | page->served) & bit_of (w->place))
+  while ((w = before->next) && (blocked | except) & bit_of (w->place))
     before = w;
   if (!w)
     return;
@@ -53,6 +54,17 @@ waiters_pass (const struct pages *p, struct page *page)
     page->last = before;
   w->next = page->first;
   page->first = w;
+}
+
+void
+waiters_pass (const struct pages *p, struct page *page)
+{
+  uint64_t paused = 0;
+  for (const struct waiter *w = page->first; w; w = w->next)
+    if (client_is_paused (p, w->place))
+      paused |= bit_of (w->place);
+  pass (page, paused, 0);
+  pass (page, p->held_back | page->offered, page->served | paused);
 }
 
 /* Removes PLACE's waiter if it has the page and WITH_PAGE is set, or if it does not and WITHOUT is

@@ -174,6 +174,7 @@ struct ask
   bool reply;       /* the kernel will send a reply; otherwise the data itself is the answer */
   bool split;       /* for CALL: a refused or spared page keeps the LOCK from covering more */
   bool fence;       /* an empty LOCK with a reply is yet to be sent */
+  bool awaited;     /* a writer waits for the answer, and the time adds to a debt */
   uint64_t sent;
   struct call *call; /* for CALL and ATTRIBUTES */
 };
@@ -181,6 +182,7 @@ struct ask
 struct client
 {
   uint32_t number; /* 0: the place is free */
+  uint32_t machine;
   bool read_only, in_crowd, ready;
   enum pages_drop leaving; /* nonzero: the client is gone, and DROP is yet to be sent */
   uint64_t taken; /* if it leaves because it is silent: its pages before this one are locked */
@@ -251,6 +253,16 @@ struct refusal
   int32_t error;
 };
 
+/* The time for which a machine's read-only clients have kept writers waiting (debts.c).  */
+struct debt
+{
+  struct debt *next;
+  uint32_t machine;
+  uint32_t awaited; /* number of asks; the debt grows while there is one */
+  uint64_t us;      /* at the time debts_at */
+  bool paused;
+};
+
 struct pages
 {
   struct pages_config config;
@@ -296,6 +308,8 @@ struct pages
   uint64_t held_back; /* clients that owe a thinning an answer */
   struct refusal *first_refusal, *last_refusal;
   uint64_t waiters;
+  struct debt *debts;
+  uint64_t debts_at;
 
   struct dr_slice run[PAGES_RUN_MAX]; /* of the last action */
 };
@@ -322,6 +336,12 @@ static inline uint64_t
 bit_of (unsigned place)
 {
   return (uint64_t)1 << place;
+}
+
+static inline uint64_t
+sooner (uint64_t a, uint64_t b)
+{
+  return a < b ? a : b;
 }
 
 static inline uint64_t
@@ -392,6 +412,7 @@ struct page *map_activate (struct pages *p, uint64_t number);
 /* Put the page at the end of the run list, and take it out.  */
 void page_poke (struct pages *p, struct page *page);
 void page_unpoke (struct pages *p, struct page *page);
+void map_poke_all (struct pages *p);
 void page_hold (struct pages *p, struct page *page, uint64_t until);
 void page_unhold (struct pages *p, struct page *page);
 /* Put the page at the end of the line for the store, and take it out.  A page keeps its turn.  */
@@ -462,6 +483,21 @@ void requests_free (struct pages *p, struct client *c);
 /* Returns one action for a client without a place, or gives free places to clients that wait.  */
 bool places_next (struct pages *p, struct pages_action *action);
 
+/* --- debts.c ----------------------------------------------------------------- */
+
+/* Returns whether PLACE gets no pages, because of its machine's debt.  */
+bool client_is_paused (const struct pages *p, unsigned place);
+/* Notes that a writer waits for ASK of PLACE.  If this sets `awaited`, call debt_answered when ASK
+   ends.  */
+void debt_await (struct pages *p, unsigned place, struct ask *ask);
+void debt_answered (struct pages *p, unsigned place);
+/* Calls debt_await for the asks that keep writers from PAGE, for which nothing can be done now.  */
+void debts_note_wait (struct pages *p, const struct page *page);
+/* Begins and ends the pauses that are due.  debts_deadline tells when the next one is.  */
+void debts_update (struct pages *p);
+uint64_t debts_deadline (const struct pages *p);
+void debts_free (struct pages *p);
+
 /* --- events.c ------------------------------------------------------------------ */
 
 void page_forget_holder (struct pages *p, struct page *page, unsigned place);
@@ -469,7 +505,7 @@ void waiters_remove (struct pages *p, struct page *page, unsigned place, bool wi
                      bool without);
 void waiter_pop (struct pages *p, struct page *page);
 /* The first waiter may be held back, or may not have confirmed an offer of the page.  Then this puts
-   one before it that can be served, and has had no turn yet.  */
+   one before it that can be served, and has had no turn yet.  All waiters pass a paused one.  */
 void waiters_pass (const struct pages *p, struct page *page);
 bool client_refuse (struct pages *p, unsigned place, uint64_t offset, uint64_t length,
                     int32_t error);
@@ -530,8 +566,8 @@ bool calls_next (struct pages *p, struct pages_action *action);
 void calls_note_error (struct pages *p, uint64_t number, int32_t error);
 /* Records that PLACE has given up all its pages in the range.  */
 void range_forget_holder (struct pages *p, uint64_t first, uint64_t count, unsigned place);
-/* Asks PLACE to return all its pages.  False: no memory.  */
-bool calls_return_all (struct pages *p, unsigned place);
+/* Asks the clients in the set PLACES to return all their pages.  False: no memory.  */
+bool calls_return_all (struct pages *p, uint64_t places);
 /* Returns the next LOCK that takes pages from PLACE, which is silent and leaves.  */
 bool calls_take_next (struct pages *p, unsigned place, struct pages_action *action);
 

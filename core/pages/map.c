@@ -266,6 +266,18 @@ page_unpoke (struct pages *p, struct page *page)
 }
 
 /* Sorts by time from the end, because times come mostly in order.  */
+static void
+poke (struct pages *p, struct page *page, void *ctx)
+{
+  page_poke (p, page);
+}
+
+void
+map_poke_all (struct pages *p)
+{
+  map_each_active (p, 0, map_pages (p), poke, NULL);
+}
+
 void
 page_hold (struct pages *p, struct page *page, uint64_t until)
 {

@@ -74,6 +74,7 @@ pages_destroy (struct pages *p)
       requests_free (p, &p->clients[place]);
     }
   placeless_free_all (p);
+  debts_free (p);
   free_calls (p);
   while (p->first_refusal)
     {
@@ -169,14 +170,15 @@ client_next (struct pages *p, unsigned place, struct pages_action *a)
 static void
 page_rest (struct pages *p, struct page *page)
 {
-  if (page->ahead && !page->reading && !page->first)
+  bool wanted = page->first && !client_is_paused (p, page->first->place);
+  if (page->ahead && !page->reading && !wanted)
     {
       page_set_ahead (p, page, NOBODY);
       page_poke (p, page);
       return;
     }
   /* The record may wait long for a client's answer.  The store has the data, too.  */
-  if (!page->first && !page->ahead && !page->hold_until)
+  if (!wanted && !page->ahead && !page->hold_until)
     slice_clear (&page->fresh);
   if (page_idle (page))
     page_settle (p, page);
@@ -212,6 +214,7 @@ page_next (struct pages *p, struct pages_action *a)
           p->hungry = true;
           return false;
         }
+      debts_note_wait (p, page);
       page_undefer (p, page);
       page_unpoke (p, page);
       page_rest (p, page);
@@ -234,6 +237,7 @@ bool
 pages_next (struct pages *p, struct pages_action *a)
 {
   thinning_begin (p);
+  debts_update (p);
   if (control_next (p, a) || (p->first_call && calls_next (p, a)) || page_next (p, a))
     return true;
   /* A call may have waited for a page that needs nothing now, or may have dropped clients.  */

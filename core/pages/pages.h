@@ -88,6 +88,9 @@ struct pages_config
   /* A client that owes an answer for so long is dropped.  The time begins again when the client
      returns a page that it could write, up to PAGES_LIMITS_OF_WRITER times as long in all.  */
   uint64_t limit_us;
+  /* A machine whose read-only clients have kept writers waiting for so long must pause (debts.c).
+     0: no machine must.  */
+  uint64_t debt_max_us;
   uint64_t retry_us; /* delay of the next try after a lack of memory */
   /* Most pages read for one request, up to PAGES_AHEAD_MAX; 1: no reading ahead.  A client gets
      fewer while it needs more than a tenth of limit_us to confirm them.  */
@@ -103,7 +106,7 @@ struct pages_config
 /* Sets the defaults: pages of 4096 bytes, extent 0, no caching, copy strategy DELAY (2), no
    eviction notices, a fence of 20 ms, a retry after 10 ms, no budget, 64 sure states, and the
    Hurd's EIO, EIO, EROFS, EIO.  The caller must choose limit_us and ahead_pages, and may choose
-   hold_us; libpager's values are in libpager/pager_extra.h.  */
+   hold_us and debt_max_us; libpager's values are in libpager/pager_extra.h.  */
 void pages_config_default (struct pages_config *config);
 /* Creates the engine of one memory object, and stores it in *PAGES.  The caller frees it with
    pages_destroy.  DR_INVALID: page_bytes, ahead_pages or limit_us is 0.  DR_NO_MEMORY: nothing was
@@ -131,9 +134,13 @@ enum {
   PAGES_IN_CROWD = 2
 };
 
-/* memory_object_init of a client with TRAITS.  Stores its number in *CLIENT; READY follows.
+#define PAGES_OWN_KERNEL UINT32_MAX /* as a MACHINE: the server's kernel, which never pauses */
+
+/* memory_object_init of a client with TRAITS.  MACHINE is any number that the clients of one
+   machine share.  Stores the client's number in *CLIENT; READY follows.
    DR_SESSION_OVER: the object was shut down.  */
-enum dr_status pages_init (struct pages *pages, uint64_t now, unsigned traits, uint32_t *client);
+enum dr_status pages_init (struct pages *pages, uint64_t now, unsigned traits, uint32_t machine,
+                           uint32_t *client);
 
 /* memory_object_data_request for LENGTH bytes at OFFSET.  ACCESS is PAGES_READ or both bits.
    DR_INVALID: these are not whole pages, or too many, or the client has too many requests
@@ -222,7 +229,8 @@ int32_t pages_get_error (const struct pages *pages, uint64_t offset);
 /* Tells the engine the time.  Call pages_next afterwards.  */
 void pages_tick (struct pages *pages, uint64_t now);
 /* Returns when to call pages_tick, and then pages_next, at the latest.  The time may have passed;
-   PAGES_NEVER means that no call is needed.  */
+   PAGES_NEVER means that no call is needed.  P8 holds only if the driver keeps the engine until
+   then, even without clients.  */
 uint64_t pages_deadline (const struct pages *pages);
 /* Returns whether a pages_tick at NOW would drop a client as silent.  */
 bool pages_finds_silence (const struct pages *pages, uint64_t now);
@@ -287,7 +295,8 @@ bool pages_next (struct pages *pages, struct pages_action *action);
 struct pages_counts
 {
   uint64_t clients, sets, active, waiters, asks, calls;
-  uint64_t faults;       /* messages so far that broke the protocol */
+  uint64_t debts, paused; /* machines that have kept writers waiting; those that must pause */
+  uint64_t faults;        /* messages so far that broke the protocol */
   uint64_t lost_writers; /* clients so far that died or fell silent while they could write a page */
   uint64_t bytes;        /* allocated, without the data of pages */
 };

@@ -269,7 +269,7 @@ ask_for_place (struct pages *p, const struct use *use, uint64_t closed)
     }
   for (unsigned place = 0; place < PAGES_PLACES; place++)
     if (p->clients[place].yields && use->has & ~use->held & bit_of (place) && !is_asked (p, place)
-        && !calls_return_all (p, place))
+        && !calls_return_all (p, bit_of (place)))
       p->hungry = true;
 }
 

@@ -33,6 +33,11 @@ pages_count (const struct pages *p, struct pages_counts *counts)
                                    .bytes = p->bytes + sizeof *p };
   for (const struct call *c = p->first_call; c; c = c->next)
     counts->calls++;
+  for (const struct debt *debt = p->debts; debt; debt = debt->next)
+    {
+      counts->debts++;
+      counts->paused += debt->paused;
+    }
 }
 
 static uint32_t
@@ -149,7 +154,8 @@ put_client (const struct digest *d, const struct client *c)
   for (const struct ask *a = c->first_ask; a; a = a->next)
     {
       put (d, (uint64_t)1 << 63 | (uint64_t)a->kind << 48 | (uint64_t)a->reply << 47
-                  | (uint64_t)a->fence << 46 | a->count << 16 | a->first);
+                  | (uint64_t)a->fence << 46 | (uint64_t)a->awaited << 45 | a->count << 16
+                  | a->first);
       put (d, a->pending);
       put (d, d->p->now - a->sent);
       put (d, ask_deadline (d->p, c, a) - a->sent);
@@ -192,6 +198,12 @@ pages_digest (const struct pages *p, void (*each) (void *ctx, uint64_t word), vo
       put (&d, c->todo);
       put (&d, (uint64_t)c->stage << 34 | (uint64_t)c->marked << 33
                    | (uint64_t)(c->cookie != 0) << 32 | (uint32_t)c->error);
+    }
+  for (const struct debt *debt = p->debts; debt; debt = debt->next)
+    {
+      put (&d, (uint64_t)debt->machine << 1 | debt->paused);
+      put (&d, debt->us);
+      put (&d, p->now - p->debts_at);
     }
   for (const struct refusal *r = p->first_refusal; r; r = r->next)
     {

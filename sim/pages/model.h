@@ -139,7 +139,7 @@ struct options
   unsigned memory_fails; /* one in this many allocations fails; 0: none */
   bool deaths, silence, leaving, calls, evictions, read_only, notify, unlocks;
   bool shortages; /* other objects use up the budget from time to time */
-  uint64_t hold_us, limit_us;
+  uint64_t hold_us, limit_us, debt_max_us;
   unsigned ahead;
   struct noted *noted; /* the choices made, to replay a part of them; or NULL */
   FILE *trace;
@@ -150,6 +150,7 @@ struct result
   char violated[8]; /* "P1" to "P7" or "memory"; "" if nothing was violated */
   char what[160];
   uint64_t steps, events, messages, accesses, engine_faults;
+  uint64_t passes; /* times that a kernel was served before a paused one */
 };
 
 /* The number of times that the explorer may still make each kind of choice.  */

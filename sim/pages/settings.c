@@ -11,6 +11,7 @@ options_of (uint64_t seed, unsigned kernels, unsigned steps)
   uint64_t bits = seed * 0x9e3779b97f4a7c15u;
   bits ^= bits >> 32;
   static const uint64_t holds[] = { 0, 20, 100, 0 };
+  static const uint64_t debts[] = { 0, 1, 50, 2000 };
   static const unsigned aheads[] = { 1, 1, 2, 8 };
   struct options o = {
     .seed = seed,
@@ -32,6 +33,7 @@ options_of (uint64_t seed, unsigned kernels, unsigned steps)
     .ahead = aheads[bits >> 28 & 3],
     .shortages = (bits >> 30 & 7) == 7,
     .limit_us = 20000,
+    .debt_max_us = debts[bits >> 33 & 3],
   };
   return o;
 }

@@ -53,7 +53,7 @@ join (struct world *w, unsigned k)
   /* Report dropped kernels first.  Otherwise the checkers cannot tell whether any kernel was
      left.  */
   driver_drain (w);
-  if (pages_init (w->pages, w->now, traits, &kernel->client) != DR_OK)
+  if (pages_init (w->pages, w->now, traits, k, &kernel->client) != DR_OK)
     return;
   kernel->joined = true;
   kernel->read_only = read_only;
@@ -71,6 +71,7 @@ world_begin (struct world *w)
   config.hold_us = o->hold_us;
   config.fence_us = 200;
   config.limit_us = o->limit_us;
+  config.debt_max_us = o->debt_max_us;
   config.retry_us = 10;
   config.ahead_pages = o->ahead;
   config.notify_on_evict = o->notify;
@@ -396,6 +397,8 @@ check_empty (struct world *w)
                      (unsigned long long)c.clients, (unsigned long long)c.active,
                      (unsigned long long)c.waiters, (unsigned long long)c.asks,
                      (unsigned long long)c.calls);
+  if (c.debts)
+    world_violation (w, "P8", "a debt has never ended");
   if (c.faults)
     world_violation (w, "P3", "%llu messages were taken for faults", (unsigned long long)c.faults);
 }

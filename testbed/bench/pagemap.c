@@ -82,7 +82,7 @@ main (void)
   if (pages_create (&config, &alloc, &pages) != DR_OK)
     return 1;
   for (unsigned k = 0; k < KERNELS; k++)
-    if (pages_init (pages, now, 0, &kernel[k]) != DR_OK)
+    if (pages_init (pages, now, 0, k, &kernel[k]) != DR_OK)
       return 1;
   for (uint64_t page = 0; page < PAGES; page += RUN)
     for (unsigned k = 0; k < KERNELS; k++)

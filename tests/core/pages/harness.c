@@ -81,7 +81,7 @@ uint32_t
 join_as (struct harness *h, unsigned traits)
 {
   uint32_t client;
-  assert_int_equal (pages_init (h->pages, h->now, traits, &client), DR_OK);
+  assert_int_equal (pages_init (h->pages, h->now, traits, h->machine, &client), DR_OK);
   next (h);
   assert_int_equal (h->a.kind, PAGES_READY);
   assert_int_equal (h->a.client, client);

@@ -32,6 +32,7 @@ struct harness
   size_t in_use, allocations, fail_at; /* fail_at: number of the allocation that fails; 0: none */
   struct pages *pages;
   uint64_t now;
+  uint32_t machine;                 /* of the clients that join */
   struct pages_action a;            /* the latest one, whose slices have been dropped */
   uint64_t versions[PAGES_RUN_MAX]; /* of the pages that came with it */
   unsigned messages;                /* in both directions, without READY and DROP */

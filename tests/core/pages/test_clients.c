@@ -388,7 +388,7 @@ shutdown_returns_refuses_and_drops (void **state)
   expect_drop (&h, b, PAGES_SHUT);
   expect_wake (&h, 1, 0);
   uint32_t c;
-  assert_int_equal (pages_init (h.pages, h.now, 0, &c), DR_SESSION_OVER);
+  assert_int_equal (pages_init (h.pages, h.now, 0, 0, &c), DR_SESSION_OVER);
   stop (&h);
 }
 

@@ -18,6 +18,7 @@ small (struct pages_config *config)
   config->extent = PAGES;
   config->ahead_pages = 4;
   config->hold_us = 5;
+  config->debt_max_us = HOLD;
 }
 
 static void
@@ -159,7 +160,7 @@ crowd (uint64_t seed)
     {
       for (unsigned k = 0; k < CLIENTS; k++)
         if (!c.client[k])
-          pages_init (c.h.pages, c.h.now, k == 2 ? PAGES_READ_ONLY : 0, &c.client[k]);
+          pages_init (c.h.pages, c.h.now, k == 2 ? PAGES_READ_ONLY : 0, k, &c.client[k]);
       say_anything (&c);
       take_actions (&c);
     }

@@ -90,8 +90,8 @@ scenario (struct harness *h)
 {
   uint32_t a, b;
   unsigned supplies = 0;
-  REPEAT (pages_init (h->pages, h->now, 0, &a));
-  REPEAT (pages_init (h->pages, h->now, 0, &b));
+  REPEAT (pages_init (h->pages, h->now, 0, 0, &a));
+  REPEAT (pages_init (h->pages, h->now, 0, 0, &b));
   for (uint64_t n = 0; n < 20; n++)
     {
       REPEAT (pages_data_request (h->pages, h->now, a, n * PAGE, PAGE, PAGES_READ));

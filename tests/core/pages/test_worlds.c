@@ -14,7 +14,7 @@ enum { WORLDS = 3000 };
 static void
 seeded_worlds_keep_p1_to_p7 (void **state)
 {
-  uint64_t accesses = 0, messages = 0;
+  uint64_t accesses = 0, messages = 0, passes = 0;
   unsigned deaths = 0, silences = 0, holds = 0, memory = 0, ahead = 0, shortages = 0;
   for (uint64_t seed = 1; seed <= WORLDS; seed++)
     {
@@ -24,6 +24,7 @@ seeded_worlds_keep_p1_to_p7 (void **state)
         fail_msg ("seed %llu violates %s: %s", (unsigned long long)seed, r.violated, r.what);
       accesses += r.accesses;
       messages += r.messages;
+      passes += r.passes;
       deaths += o.deaths;
       silences += o.silence;
       holds += o.hold_us != 0;
@@ -34,7 +35,7 @@ seeded_worlds_keep_p1_to_p7 (void **state)
   print_message ("%d worlds, %llu accesses, %llu messages\n", WORLDS, (unsigned long long)accesses,
                  (unsigned long long)messages);
   assert_true (accesses > 50 * WORLDS);
-  assert_true (deaths && silences && holds && memory && ahead && shortages);
+  assert_true (deaths && silences && holds && memory && ahead && shortages && passes);
 }
 
 /* Seeds that have broken a promise.  */

@@ -103,6 +103,37 @@ silent_crowd (void)
   check (world_end (&w), "the pager ends after the crowd", "the pager is still there");
 }
 
+/* Each of some silent readers has one page of a write.  The writer waits for all of them at once,
+   so they are all gone when the first page is written.  */
+static void
+silent_readers (void)
+{
+  enum { KERNELS = 4, LIMIT_MS = 1000 };
+  struct world w;
+  mach_port_t control[KERNELS], name = mach_reply_port ();
+  pager_set_defaults (PAGER_HOLD_US, LIMIT_MS, 1);
+  world_begin (&w, KERNELS, false);
+  mach_port_t read_only = pager_create_ro_port (w.pager);
+  for (unsigned i = 0; i < KERNELS; i++)
+    {
+      memory_object_init (read_only, control[i] = mach_reply_port (), name, vm_page_size);
+      memory_object_data_request (read_only, control[i], i * vm_page_size, vm_page_size,
+                                  VM_PROT_READ);
+    }
+  AWAIT (statistics_of (w.pager).supplies == KERNELS);
+  bool wrote = poke (w.at, 'X');
+  AWAIT (statistics_of (w.pager).lost_clients == KERNELS);
+  unsigned lost = (unsigned)statistics_of (w.pager).lost_clients;
+  check (wrote && lost == KERNELS, "a machine's silent readers delay a writer only once",
+         "%u dropped", lost);
+  for (unsigned i = 0; i < KERNELS; i++)
+    mach_port_destroy (mach_task_self (), control[i]);
+  mach_port_destroy (mach_task_self (), name);
+  mach_port_deallocate (mach_task_self (), read_only);
+  check (world_end (&w), "the pager ends after their pause", "the pager is still there");
+  pager_set_defaults (PAGER_HOLD_US, PAGER_KERNEL_ANSWER_MS, PAGER_AHEAD_PAGES);
+}
+
 /* A program that asks for pages and does not take them can use only so much memory.  */
 static void
 unread_pages (void)
@@ -126,6 +157,25 @@ unread_pages (void)
   mach_port_mod_refs (mach_task_self (), control, MACH_PORT_RIGHT_RECEIVE, -1);
   mach_port_mod_refs (mach_task_self (), name, MACH_PORT_RIGHT_RECEIVE, -1);
   check (world_end (&w), "the pager ends after it", "the pager is still there");
+}
+
+/* A false kernel can name a control port that outlives it, such as a third machine's.  */
+static void
+client_without_object (void)
+{
+  struct world w;
+  mach_port_t control[2] = { mach_reply_port (), mach_reply_port () }, name = mach_reply_port ();
+  world_begin (&w, 1, false);
+  mach_port_t read_only = pager_create_ro_port (w.pager);
+  memory_object_init (w.object, control[0], name, vm_page_size);
+  memory_object_init (read_only, control[1], name, vm_page_size);
+  unsigned clients = after_inits (w.pager, 3).clients;
+  mach_port_deallocate (mach_task_self (), read_only);
+  check (world_end (&w) && clients == 3, "clients end when their object has no senders",
+         "%u had joined", clients);
+  for (unsigned i = 0; i < 2; i++)
+    mach_port_destroy (mach_task_self (), control[i]);
+  mach_port_destroy (mach_task_self (), name);
 }
 
 static void *
@@ -444,6 +494,8 @@ test_kernels (void)
   shared_control ();
   full_queues ();
   silent_crowd ();
+  silent_readers ();
+  client_without_object ();
   unread_pages ();
   short_budget ();
   local_kernel_needs_no_budget ();
