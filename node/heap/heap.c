@@ -53,16 +53,24 @@ static struct
 
 struct heap heap = { .max = UINT64_MAX / 2, .reserve = 0 };
 
-static uint64_t
-used (void)
+uint64_t
+heap_counted (void)
 {
-  return __atomic_load_n (&heap.used, __ATOMIC_RELAXED);
+  uint64_t used = __atomic_load_n (&heap.used, __ATOMIC_RELAXED);
+  return used - MIN (used, heap.allowance);
+}
+
+uint64_t
+heap_room (void)
+{
+  uint64_t counted = heap_counted ();
+  return heap.max - MIN (heap.max, counted);
 }
 
 static bool
 fits (size_t bytes, uint64_t limit)
 {
-  return used () < limit && bytes <= limit - used ();
+  return heap_counted () < limit && bytes <= limit - heap_counted ();
 }
 
 static bool
@@ -89,7 +97,7 @@ heap_claim_reserve (size_t bytes)
 bool
 heap_is_scarce (void)
 {
-  return used () > heap.max + heap.reserve / 2;
+  return heap_counted () > heap.max + heap.reserve / 2;
 }
 
 void

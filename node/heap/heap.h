@@ -14,9 +14,14 @@
 struct heap
 {
   uint64_t used, max, reserve; /* bytes */
+  uint64_t allowance;          /* bytes of `used` that the server limits by other means */
 };
 extern struct heap heap;
 
+/* Returns the bytes that count against MAX and the reserve: all but the allowance.  */
+uint64_t heap_counted (void);
+/* Returns the bytes that are left below MAX.  */
+uint64_t heap_room (void);
 /* Returns whether a block of BYTES would exceed MAX, and finds no hole that is counted already.  */
 bool heap_is_full (size_t bytes);
 /* Counts BYTES that do not come from malloc. Returns false, and counts nothing, if they exceed

@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Counts the opens and the mapped files of users other than root, so that readers cannot fill the
-   file system.  */
+/* Counts the memory that users other than root can take without writing to the disk.
+
+   Users must be able to read a full disk, and readers must not be able to fill one.  So a little of
+   each kind lies outside the disk's size, in heap.allowance.  Opens never get more than that.  The
+   other kinds get more only while they leave a quarter of the free space.  */
 #include <stdlib.h>
 #include <sys/param.h>
 #include <hurd_abi.h>
@@ -14,8 +17,7 @@ struct account
 {
   struct account *next;
   uint32_t user; /* 0 for opens without a user, such as the parents of translators */
-  unsigned records;
-  uint64_t pager_bytes;
+  uint64_t bytes[CHARGE_KINDS];
 };
 
 static uint32_t
@@ -33,84 +35,92 @@ link_to (uint32_t user)
   return link;
 }
 
-static unsigned
-records_max (void)
+/* Returns how many bytes of KIND can lie outside the disk's size.  */
+static uint64_t
+allowance_of (enum charge_kind kind)
 {
-  uint64_t most = heap.max / TMPFS_USER_OPENS_PART / TMPFS_OPEN_BYTES;
-  return MIN (MAX (most, TMPFS_USER_OPENS_MIN), INT32_MAX);
+  if (kind == CHARGE_OPEN)
+    return MAX (heap.max / TMPFS_USER_OPENS_PART, TMPFS_USER_OPENS_MIN * TMPFS_OPEN_BYTES);
+  return server.bytes_max / (kind == CHARGE_PAGER ? TMPFS_USER_PAGERS_PART : TMPFS_USER_PORTS_PART);
+}
+
+static void
+count (struct account *account, enum charge_kind kind, int64_t bytes)
+{
+  account->bytes[kind] += bytes;
+  server.accounts.bytes[kind] += bytes;
+  heap.allowance = 0;
+  for (enum charge_kind each = 0; each < CHARGE_KINDS; each++)
+    heap.allowance += MIN (server.accounts.bytes[each], allowance_of (each));
+}
+
+/* Returns the bytes of ACCOUNT that may take space from files.  ACCOUNT may be NULL.  */
+static uint64_t
+space_of (const struct account *account)
+{
+  return account ? account->bytes[CHARGE_PAGER] + account->bytes[CHARGE_PORT] : 0;
 }
 
 bool
 accounts_are_scarce (void)
 {
-  return server.accounts.records > records_max () / 2;
+  return server.accounts.bytes[CHARGE_OPEN] > allowance_of (CHARGE_OPEN) / 2;
 }
 
-error_t
-account_charge (const struct ids *ids, struct account **charged)
+/* A user who has three times the rest has left a quarter, as in ids_may_add.  */
+bool
+account_fits (const struct ids *ids, enum charge_kind kind, uint64_t bytes)
+{
+  if (ids_are_unlimited (ids))
+    return true;
+  if (heap_is_scarce ())
+    return false;
+  const struct account *account = *link_to (user_of (ids));
+  uint64_t own = account ? account->bytes[kind] : 0;
+  if (kind == CHARGE_OPEN)
+    return server.accounts.bytes[kind] + bytes + own / 3 <= allowance_of (kind);
+  return own + bytes <= allowance_of (kind)
+         || bytes + (space_of (account) + bytes) / 3 <= heap_room ();
+}
+
+bool
+account_charge (const struct ids *ids, enum charge_kind kind, uint64_t bytes,
+                struct account **charged)
 {
   *charged = NULL;
   if (ids_are_unlimited (ids))
-    return 0;
-  uint32_t user = user_of (ids);
-  struct account **link = link_to (user);
-  struct share share = { *link ? (*link)->records : 0, server.accounts.records };
-  if (heap_is_scarce () || !ids_may_add (ids, share, 2 * records_max ())) /* users get half */
-    return HURD_ENFILE;
-  if (!*link && !(*link = calloc (1, sizeof (**link))))
-    return HURD_ENFILE;
-  (*link)->user = user;
-  (*link)->records++;
-  server.accounts.records++;
+    return true;
+  struct account **link = link_to (user_of (ids));
+  if (!account_fits (ids, kind, bytes) || (!*link && !(*link = calloc (1, sizeof (**link)))))
+    return false;
+  (*link)->user = user_of (ids);
+  count (*link, kind, bytes);
   *charged = *link;
-  return 0;
+  return true;
 }
 
 void
-account_release (struct account *account)
+account_grow (struct account *account, enum charge_kind kind, uint64_t bytes)
+{
+  if (account)
+    count (account, kind, bytes);
+}
+
+void
+account_release (struct account *account, enum charge_kind kind, uint64_t bytes)
 {
   if (!account)
     return;
-  server.accounts.records--;
-  if (--account->records)
+  count (account, kind, -(int64_t)bytes);
+  if (account->bytes[CHARGE_OPEN] || space_of (account))
     return;
   *link_to (account->user) = account->next;
   free (account);
 }
 
-/* A user leaves a quarter of the free space, as in ids_may_add.  The first few pagers need none, so
-   that programs run in a full file system.  */
 bool
-account_pager_fits (const struct ids *ids, uint64_t bytes)
+locks_leave_room (const struct ids *ids, unsigned records)
 {
-  if (ids_are_unlimited (ids))
-    return true;
-  const struct account *account = *link_to (user_of (ids));
-  uint64_t own = (account ? account->pager_bytes : 0) + bytes;
-  return own <= heap.reserve / 4 || heap.used + bytes + own / 3 <= heap.max;
-}
-
-bool
-account_charge_pager (const struct ids *ids, uint64_t bytes, struct pager_charge *charge)
-{
-  if (!account_pager_fits (ids, bytes) || account_charge (ids, &charge->account))
-    return false;
-  account_grow_pager (charge, bytes);
-  return true;
-}
-
-void
-account_grow_pager (struct pager_charge *charge, uint64_t bytes)
-{
-  charge->bytes += bytes;
-  if (charge->account)
-    charge->account->pager_bytes += bytes;
-}
-
-void
-account_release_pager (struct pager_charge charge)
-{
-  if (charge.account)
-    charge.account->pager_bytes -= charge.bytes;
-  account_release (charge.account);
+  return ids_are_unlimited (ids) || records < TMPFS_USER_LOCKS_MIN
+         || records * TMPFS_LOCK_BYTES <= heap_room ();
 }

@@ -22,6 +22,7 @@ struct caches caches;
 static struct
 {
   struct promises *promises; /* NULL until there is a cache */
+  uint64_t bytes;            /* that `promises` has allocated */
   struct
   {
     uint64_t number; /* 0: none */
@@ -42,15 +43,19 @@ prepare_state (void)
   timed_condition_init (&state.changed);
 }
 
+/* Readers cause promises, so these leave half of the free space.  */
 static void *
 get_memory (void *context, size_t bytes)
 {
-  return heap_is_full (bytes) ? NULL : malloc (bytes);
+  void *memory = state.bytes + 2 * bytes <= heap_room () ? malloc (bytes) : NULL;
+  state.bytes += memory ? bytes : 0;
+  return memory;
 }
 
 static void
 free_memory (void *context, void *memory, size_t bytes)
 {
+  state.bytes -= bytes;
   free (memory);
 }
 
@@ -569,7 +574,7 @@ S_promise_write (open_t file, mach_port_t reply, mach_msg_type_name_t reply_type
                                       old_stamp);
   /* Opens may have used the heap's reserve meanwhile.  The loan still gets what was kept for
      it.  */
-  uint64_t excess = was_lent && heap.used > heap.max ? heap.used - heap.max : 0;
+  uint64_t excess = was_lent && heap_counted () > heap.max ? heap_counted () - heap.max : 0;
   if (!promises_lent (state.promises, open_node (file)->number))
     {
       heap_release (file->loan_bytes);

@@ -75,11 +75,12 @@ filemap_make (struct node *node, const struct ids *ids)
   if (!map)
     return NULL;
   map->node = node;
-  if (account_charge_pager (ids, pager_bytes (node->size), &map->charge) && claim (map, node->size))
+  map->charged = pager_bytes (node->size);
+  if (account_charge (ids, CHARGE_PAGER, map->charged, &map->account) && claim (map, node->size))
     map->pager = pager_create (map, maps.bucket, FALSE, MEMORY_OBJECT_COPY_DELAY, FALSE);
   if (!map->pager)
     {
-      account_release_pager (map->charge);
+      account_release (map->account, CHARGE_PAGER, map->charged);
       heap_release (map->claimed);
       free (map);
       return NULL;
@@ -158,7 +159,8 @@ leave_text (struct node *node, bool emptied)
       file_pages_cut (&server.store.pool, kept, 0);
       return HURD_ETXTBSY;
     }
-  account_grow_pager (&text->charge, kept->pages * TMPFS_PAGE_BYTES);
+  text->charged += kept->pages * TMPFS_PAGE_BYTES;
+  account_grow (text->account, CHARGE_PAGER, kept->pages * TMPFS_PAGE_BYTES);
   text->source = NULL;
   node->text = NULL;
   node_drop (&server.store, node);
@@ -197,7 +199,7 @@ filemap_text (struct node *node, const struct ids *ids, mach_port_t *right)
   /* Kernels with a writable mapping change the file without a request, so the old contents are
      copied now.  */
   bool copies = node->filemap && node->filemap->writable;
-  if (copies && !account_pager_fits (ids, node->pages.pages * TMPFS_PAGE_BYTES))
+  if (copies && !account_fits (ids, CHARGE_PAGER, node->pages.pages * TMPFS_PAGE_BYTES))
     return HURD_ENOMEM;
   error = make_text (node, ids);
   if (error)
@@ -561,7 +563,7 @@ pager_clear_user_data (struct user_pager_info *map)
       node_drop (&server.store, map->source);
     }
   node_drop (&server.store, map->node);
-  account_release_pager (map->charge);
+  account_release (map->account, CHARGE_PAGER, map->charged);
   heap_release (map->claimed);
   free (map);
   server_end_if_forgotten ();

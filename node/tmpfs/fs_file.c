@@ -230,7 +230,7 @@ S_file_statfs (open_t open, mach_port_t reply, mach_msg_type_name_t reply_type,
   if (!open)
     return HURD_EOPNOTSUPP;
   size_adjust ();
-  uint64_t left = heap.used < heap.max ? heap.max - heap.used : 0;
+  uint64_t left = heap_room ();
   memset (info, 0, sizeof (*info));
   info->f_type = HURD_FSTYPE_MEMFS;
   info->f_bsize = info->f_frsize = TMPFS_PAGE_BYTES;
@@ -313,7 +313,9 @@ S_file_reparent (open_t open, mach_port_t reply, mach_msg_type_name_t reply_type
     return HURD_ENOMEM;
   error_t error = HURD_ENOMEM;
   if (surroundings_within (around, description->around))
-    error = account_charge (open->ids, &around->account);
+    error = account_charge (open->ids, CHARGE_OPEN, TMPFS_OPEN_BYTES, &around->account)
+                ? 0
+                : HURD_ENFILE;
   if (!error)
     error = open_make (description->node, description->flags, around, open->ids, &made);
   surroundings_drop (around);

@@ -198,7 +198,8 @@ may_add_lock (const struct record_locks *locks, const struct ids *ids, bool wait
       for (const struct lock_wait *wait = each->waiting; wait; wait = wait->next)
         waiting.own += wait->wanted.user == user;
     }
-  return ids_may_add (ids, here, TMPFS_LOCKS_HELD_MAX)
+  return locks_leave_room (ids, anywhere.own + waiting.own)
+         && ids_may_add (ids, here, TMPFS_LOCKS_HELD_MAX)
          && ids_may_add (ids, anywhere, TMPFS_LOCKS_ALL_MAX)
          && (!waits || ids_may_add (ids, waiting, TMPFS_LOCKS_WAITING_MAX));
 }

@@ -20,7 +20,9 @@ struct watcher
   natural_t tick;   /* of the last notice */
   uint32_t user;
   bool of_names; /* it gets dir_changed, not file_changed */
+  struct account *account;
 };
+enum { CHARGED_BYTES = TMPFS_WATCHER_BYTES + 2 * sizeof (struct watcher) }; /* with its block */
 
 /* The watchers of all nodes.  */
 static struct
@@ -38,6 +40,7 @@ remove_watcher (struct watcher **link)
   all.list[watcher->index]->index = watcher->index;
   mach_port_deallocate (mach_task_self (), watcher->port);
   heap_release (TMPFS_WATCHER_BYTES);
+  account_release (watcher->account, CHARGE_PORT, CHARGED_BYTES);
   free (watcher);
 }
 
@@ -92,8 +95,7 @@ count_living (struct node *node)
   return count;
 }
 
-/* Tells whether IDS may watch NODE.  The watchers are few, so that readers cannot fill the file
-   system.  Each call removes the dead ones of NODE and of another node first.  */
+/* Tells whether IDS may watch NODE.  Each call removes the dead watchers of NODE and of another node first.  */
 static bool
 has_room (struct node *node, const struct ids *ids)
 {
@@ -122,13 +124,15 @@ add_watcher (open_t open, mach_port_t port, bool of_names)
   if (!has_room (node, open->ids) || !heap_claim (TMPFS_WATCHER_BYTES))
     return HURD_ENOSPC;
   struct watcher *watcher = malloc (sizeof (*watcher));
-  if (!watcher)
+  struct account *account;
+  if (!watcher || !account_charge (open->ids, CHARGE_PORT, CHARGED_BYTES, &account))
     {
+      free (watcher);
       heap_release (TMPFS_WATCHER_BYTES);
       return HURD_ENOSPC;
     }
-  *watcher = (struct watcher){ node->watchers,       node,    all.count, port, 0,
-                               ids_user (open->ids), of_names };
+  *watcher = (struct watcher){ node->watchers,       node,     all.count, port, 0,
+                               ids_user (open->ids), of_names, account };
   all.list[all.count++] = watcher;
   node->watchers = watcher;
   tell (watcher, of_names ? (int)DIR_CHANGED_NULL : (int)FILE_CHANGED_NULL, &(struct change){ 0 });

@@ -204,6 +204,18 @@ identity_of (uint32_t *slot)
   return *slot;
 }
 
+/* The identity of a file counts for the user who has asked first.  */
+static mach_port_t
+file_identity (open_t open)
+{
+  struct node *node = open_node (open);
+  if (!node->identity
+      && account_charge (open->ids, CHARGE_PORT, TMPFS_PORT_BYTES, &node->identity_account)
+      && !identity_of (&node->identity))
+    account_release (node->identity_account, CHARGE_PORT, TMPFS_PORT_BYTES);
+  return node->identity;
+}
+
 mach_port_t
 server_identity (void)
 {
@@ -217,7 +229,7 @@ S_io_identity (open_t open, mach_port_t reply, mach_msg_type_name_t reply_type,
 {
   if (!open)
     return HURD_EOPNOTSUPP;
-  *file_port = identity_of (&open_node (open)->identity);
+  *file_port = file_identity (open);
   *system_port = server_identity ();
   if (!*file_port || !*system_port)
     return HURD_ENFILE;
@@ -236,7 +248,7 @@ S_identity_status (mach_port_t file, mach_port_t *identity, mach_msg_type_name_t
   *type = MACH_MSG_TYPE_MAKE_SEND;
   if (!open)
     return HURD_EOPNOTSUPP;
-  *identity = identity_of (&open_node (open)->identity);
+  *identity = file_identity (open);
   node_status (open_node (open), status);
   return *identity ? 0 : HURD_ENFILE;
 }

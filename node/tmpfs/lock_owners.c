@@ -106,7 +106,7 @@ may_add_owner (const struct ids *ids)
   struct share share = { 0, server.lock_owners.count };
   for (const struct lock_owner *owner = server.lock_owners.first; owner; owner = owner->next)
     share.own += owner->user == ids_user (ids);
-  return ids_may_add (ids, share, TMPFS_LOCK_OWNERS_MAX);
+  return locks_leave_room (ids, share.own) && ids_may_add (ids, share, TMPFS_LOCK_OWNERS_MAX);
 }
 
 struct lock_owner *

@@ -77,6 +77,7 @@ node_dying (struct store *store, struct node *node)
     {
       mach_port_mod_refs (task, node->identity, MACH_PORT_RIGHT_RECEIVE, -1);
       heap_release (TMPFS_PORT_BYTES);
+      account_release (node->identity_account, CHARGE_PORT, TMPFS_PORT_BYTES);
     }
   address_clear (node);
 }

@@ -94,7 +94,7 @@ object_destroy (struct object *object)
 bool
 node_port_claim (void)
 {
-  return heap.used < heap.max + heap.reserve / TMPFS_NODE_PORTS_PART
+  return heap_counted () < heap.max + heap.reserve / TMPFS_NODE_PORTS_PART
          && heap_claim_reserve (TMPFS_PORT_BYTES);
 }
 

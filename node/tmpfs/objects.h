@@ -84,6 +84,14 @@ struct open
 typedef struct open *open_t;
 typedef struct object *control_t;
 
+/* The kinds of memory that a user's account counts (accounts.c).  */
+enum charge_kind {
+  CHARGE_OPEN,  /* opens, and roots that file_reparent has made */
+  CHARGE_PAGER, /* mapped files, and copies of programs */
+  CHARGE_PORT,  /* watchers and identities */
+  CHARGE_KINDS
+};
+
 struct server
 {
   struct store store;
@@ -113,7 +121,7 @@ struct server
   struct
   {
     struct account *first;
-    unsigned records; /* of all together */
+    uint64_t bytes[CHARGE_KINDS]; /* of all together */
   } accounts;
 };
 extern struct server server;
@@ -174,27 +182,21 @@ void right_release (mach_port_t right);
 
 /* ---- accounts.c */
 
-/* Counts one open or reparented root for IDS, and stores their account in *CHARGED.  That is NULL
-   for root, and after an error.  HURD_ENFILE: the user has too many, or memory is scarce.  */
-error_t account_charge (const struct ids *ids, struct account **charged);
+/* Tells whether the user with IDS may take BYTES more of KIND.  */
+bool account_fits (const struct ids *ids, enum charge_kind kind, uint64_t bytes);
+/* Counts BYTES of KIND for IDS, and stores their account in *CHARGED.  That is NULL for root, and
+   after a failure.  False: they do not fit.  The caller then claims the memory from the heap.  */
+bool account_charge (const struct ids *ids, enum charge_kind kind, uint64_t bytes,
+                     struct account **charged);
+/* Counts BYTES more, even if they do not fit.  ACCOUNT may be NULL.  */
+void account_grow (struct account *account, enum charge_kind kind, uint64_t bytes);
+/* Gives BYTES back, and frees ACCOUNT with its last ones.  ACCOUNT may be NULL.  */
+void account_release (struct account *account, enum charge_kind kind, uint64_t bytes);
 /* Tells whether users have more than half of the opens that they may have together.  */
 bool accounts_are_scarce (void);
-/* Undoes one account_charge.  ACCOUNT may be NULL.  */
-void account_release (struct account *account);
-
-struct pager_charge
-{
-  struct account *account; /* of the user who has mapped the file first, or NULL */
-  uint64_t bytes;
-};
-/* Returns whether the pagers of the user with IDS may take BYTES more.  */
-bool account_pager_fits (const struct ids *ids, uint64_t bytes);
-/* Counts a new pager of BYTES for IDS in *CHARGE, which is zero.  False: the user has too many.  */
-bool account_charge_pager (const struct ids *ids, uint64_t bytes, struct pager_charge *charge);
-/* Adds BYTES to *CHARGE, even beyond the user's quota.  */
-void account_grow_pager (struct pager_charge *charge, uint64_t bytes);
-/* Undoes all that CHARGE has counted.  It may be all zero.  */
-void account_release_pager (struct pager_charge charge);
+/* Tells whether the disk has room for another lock of IDS, who have RECORDS already.  The same
+   holds for owners of locks.  No account counts these, because locks split and merge.  */
+bool locks_leave_room (const struct ids *ids, unsigned records);
 
 /* ---- opens.c */
 

@@ -83,7 +83,7 @@ surroundings_drop (struct surroundings *around)
       release_parents (around->shadow_parent, around->root_parent);
       if (around->shadow_root)
         node_drop (&server.store, around->shadow_root);
-      account_release (around->account);
+      account_release (around->account, CHARGE_OPEN, TMPFS_OPEN_BYTES);
       free (around);
       around = outer;
     }
@@ -117,18 +117,26 @@ description_drop (struct description *description)
   free (description);
 }
 
+/* Returns the most memory that an open with IDS needs.  The heap rounds up by a quarter.  */
+static uint64_t
+open_bytes (const struct ids *ids)
+{
+  unsigned count = ids->user_count + ids->group_count;
+  return TMPFS_OPEN_BYTES + (count > TMPFS_OPEN_IDS ? count * sizeof *ids->users * 5 / 4 : 0);
+}
+
 error_t
 open_share (struct description *description, struct ids *ids, open_t *made)
 {
   open_t open = malloc (sizeof (*open));
   if (!open)
     return HURD_ENFILE;
-  error_t error = account_charge (ids, &open->account);
-  if (!error)
+  error_t error = HURD_ENFILE;
+  if (account_charge (ids, CHARGE_OPEN, open_bytes (ids), &open->account))
     error = object_make (&open->object, OBJECT_OPEN, true);
   if (error)
     {
-      account_release (open->account);
+      account_release (open->account, CHARGE_OPEN, open_bytes (ids));
       free (open);
       return error;
     }
@@ -166,7 +174,7 @@ open_release (open_t open)
     return;
   description_drop (open->description);
   heap_release (open->loan_bytes);
-  account_release (open->account);
+  account_release (open->account, CHARGE_OPEN, open_bytes (open->ids));
   ids_drop (open->ids);
   free (open);
   if (--server.opens == 0)

@@ -18,10 +18,11 @@ struct user_pager_info
      own until the file changes.  */
   struct node *source;
   struct pager *pager;
-  uint64_t claimed; /* bytes of memory that the pager may need, as heap.h counts them */
-  struct pager_charge charge;
-  bool writable; /* kernels may have changed pages */
-  bool changing; /* a request is changing the file, see filemap_begin_change */
+  uint64_t claimed;        /* bytes of memory that the pager may need, as heap.h counts them */
+  struct account *account; /* of the user who has mapped the file first, or NULL */
+  uint64_t charged;        /* bytes in that account */
+  bool writable;           /* kernels may have changed pages */
+  bool changing;           /* a request is changing the file, see filemap_begin_change */
   /* While that request changes bytes at the end of the file, readers get only this size.  */
   uint64_t readable_size;
   bool hides_end;

@@ -24,7 +24,7 @@ possible_bytes (uint64_t memory)
   /* A page of posix_fallocate counts as free memory until it is written.  */
   uint64_t unpromised = rest (memory / 4 * 3, others);
 
-  return MAX (sure, spare ? MIN (heap.used + spare, unpromised) : 0);
+  return MAX (sure, spare ? MIN (heap_counted () + spare, unpromised) : 0);
 }
 
 void
@@ -36,7 +36,7 @@ size_adjust (void)
   server.size.step_bytes = memory / TMPFS_SIZE_STEP_PART;
   server.size.reported_bytes = heap.used;
   /* The limit does not fall below the contents: the reserve above it must stay usable.  */
-  uint64_t kept = MIN (heap.used, server.bytes_max - server.size.withheld_bytes);
+  uint64_t kept = MIN (heap_counted (), server.bytes_max - server.size.withheld_bytes);
   uint64_t possible = possible_bytes (memory);
   uint64_t withheld = rest (server.bytes_max, MAX (possible, kept));
   heap.max += server.size.withheld_bytes - withheld; /* a loan may have raised it for a moment */
@@ -46,7 +46,7 @@ size_adjust (void)
 void
 size_before_request (void)
 {
-  if (server.size.withheld_bytes && heap.used + server.size.step_bytes > heap.max)
+  if (server.size.withheld_bytes && heap_room () < server.size.step_bytes)
     size_adjust ();
 }
 

@@ -461,7 +461,7 @@ make_renamed (const struct node *from, const struct directory_entry *old, struct
   size_t growth = (length > old->length ? length - old->length : 0)
                   + (to != from ? directory_growth (&to->names) : 0);
   if (growth && heap_is_full (sizeof *old + length + 1)
-      && heap.used + growth > heap.max + heap.reserve / TMPFS_RENAMES_PART)
+      && heap_counted () + growth > heap.max + heap.reserve / TMPFS_RENAMES_PART)
     return NULL;
   if (to != from && directory_make_room (&to->names))
     return NULL;

@@ -42,12 +42,13 @@ struct node
   };
   char *passive; /* the arguments of the passive translator; each ends with a zero byte */
   uint32_t passive_bytes;
-  uint32_t translator;         /* the server's: the control port of the active translator, or 0 */
-  uint32_t identity;           /* the server's: the port that io_identity returns, or 0 */
-  uint32_t address;            /* the server's: the address port of a local socket, or 0 */
-  struct record_locks *locks;  /* the server's: locks of file_record_lock, or NULL */
-  struct record_locks *flocks; /* the server's: locks of file_lock, or NULL */
-  struct user_pager_info *filemap; /* the server's: the pager, if the file is mapped, or NULL */
+  uint32_t translator; /* the server's: the control port of the active translator, or 0 */
+  uint32_t identity;   /* the server's: the port that io_identity returns, or 0 */
+  uint32_t address;    /* the server's: the address port of a local socket, or 0 */
+  struct account *identity_account; /* the server's: counts that identity; or NULL */
+  struct record_locks *locks;       /* the server's: locks of file_record_lock, or NULL */
+  struct record_locks *flocks;      /* the server's: locks of file_lock, or NULL */
+  struct user_pager_info *filemap;  /* the server's: the pager, if the file is mapped, or NULL */
   struct user_pager_info
       *text;                /* the server's: the pager for programs that run this file, or NULL */
   uint32_t losses;          /* the server's: filemap_losses of earlier pagers */

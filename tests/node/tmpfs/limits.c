@@ -233,6 +233,66 @@ test_maps_without_end (void)
   server_count_settled ("maps", 0);
 }
 
+/* Lets the user watch, identify and lock the file NUMBER as far as the server allows.  Returns the
+   open file, which keeps the locks.  */
+static file_t
+take_records (int number, mach_port_t watcher)
+{
+  enum { RECORDS_PER_FILE = 8 };
+  mach_port_t identity, system;
+  ino64_t serial;
+  file_t file = file_open (as_user, name_of (number), HURD_O_READ, 0);
+  if (!io_identity (file, &identity, &system, &serial))
+    {
+      file_close (identity);
+      file_close (system);
+    }
+  for (int i = 0; i < RECORDS_PER_FILE; i++)
+    {
+      flock_t lock = { .l_type = HURD_F_RDLCK, .l_start = 2 * i, .l_len = 1 };
+      file_notice_changes (file, watcher, MACH_MSG_TYPE_MAKE_SEND);
+      file_record_lock (file, HURD_F_SETLK64, &lock, MACH_PORT_NULL, MACH_MSG_TYPE_COPY_SEND);
+    }
+  return file;
+}
+
+/* A reader takes all that it can get, of a disk that has LEFT free blocks.  */
+static void
+test_reader_of_nearly_full_disk (long left)
+{
+  enum { FILES = 150 };
+  static const char page[4096];
+  static mach_port_t maps[MAPS_MAX][2];
+  static file_t opens[OPENS_MAX];
+  mach_port_t watcher = mach_reply_port ();
+  int mapped = 0, opened = 0, pages = 0;
+  vm_size_t written;
+  file_t filler;
+  for (int i = 0; i < FILES; i++)
+    make_file (as_root, name_of (i), "");
+  dir_mkfile (as_root, HURD_O_WRITE, 0600, &filler);
+  while (free_blocks () > left && !io_write (filler, page, sizeof page, -1, &written))
+    continue;
+  map_without_end (as_user, HURD_O_READ, maps, &mapped);
+  for (; opened < FILES; opened++)
+    opens[opened] = take_records (opened, watcher);
+  open_without_end (as_user, opens, &opened);
+  CHECK ("a user maps and opens files of a nearly full disk", mapped > 0 && opened > FILES);
+  while (!io_write (filler, page, sizeof page, -1, &written))
+    pages++;
+  CHECK ("... and leaves room to writers", pages >= left / 8);
+  while (opened > 0)
+    file_close (opens[--opened]);
+  while (mapped > 0)
+    file_close (maps[--mapped][0]);
+  mach_port_destroy (mach_task_self (), watcher);
+  file_close (filler);
+  for (int i = 0; i < FILES; i++)
+    dir_unlink (as_root, (char *)name_of (i));
+  server_count_settled ("maps", 0);
+  server_count_settled ("opens", 2);
+}
+
 /* An identity is a port that lasts as long as its file.  */
 static void
 test_identities_without_end (void)
@@ -382,5 +442,7 @@ test_limits (void)
   CHECK_OK ("--max-bytes=4m", limit ("--max-bytes=4m"));
   test_copies_without_end (false);
   test_copies_without_end (true);
+  test_reader_of_nearly_full_disk (120);
+  test_reader_of_nearly_full_disk (16);
   CHECK_OK ("--max-bytes=64m", limit ("--max-bytes=64m"));
 }
