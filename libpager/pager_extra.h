@@ -11,7 +11,7 @@
    time in which the server's machine is out of memory does not count, up to 12 such limits.  */
 #define PAGER_KERNEL_ANSWER_MS 10000
 /* A machine that may only read must pause when it has kept writers waiting for this part of that
-   time, in all.  It returns the object's pages, and gets none for as long as the writers waited.  */
+   time, in all.  It returns the object's pages, and gets none for a third of their wait.  */
 #define PAGER_DEBT_PART 10
 #define PAGER_OWN_BYTES (64u << 10) /* see pager_set_budget */
 #define PAGER_AHEAD_PAGES 256       /* most pages that are read at once */

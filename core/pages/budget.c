@@ -144,21 +144,12 @@ thinning_begin (struct pages *p)
   p->sets_made = 0;
 }
 
-static bool
-owes_answer (const struct client *c, const struct call *call)
-{
-  for (const struct ask *a = c->first_ask; a; a = a->next)
-    if (a->call == call)
-      return true;
-  return false;
-}
-
 void
 thinning_release (struct pages *p, struct call *call)
 {
   uint64_t answered = 0;
   for (unsigned place = 0; place < PAGES_PLACES; place++)
-    if (call->holds_back & ~call->todo & bit_of (place) && !owes_answer (&p->clients[place], call))
+    if (call->holds_back & bit_of (place) && !call_waits_for (p, call, place))
       answered |= bit_of (place);
   if (!answered)
     return;

@@ -236,6 +236,15 @@ calls_take_next (struct pages *p, unsigned place, struct pages_action *a)
   return true;
 }
 
+bool
+call_waits_for (const struct pages *p, const struct call *call, unsigned place)
+{
+  for (const struct ask *a = call->owed ? p->clients[place].first_ask : NULL; a; a = a->next)
+    if (a->call == call)
+      return true;
+  return call->todo & bit_of (place);
+}
+
 void
 calls_note_error (struct pages *p, uint64_t number, int32_t error)
 {
@@ -274,10 +283,6 @@ ask_client (struct pages *p, struct call *call, unsigned place, struct pages_act
   if (call->paced & bit_of (place))
     ask->sent = call->began; /* or a liar could delay the call anew with each few LOCKs */
   ask->call = call;
-  /* The server waits for its calls, as when it shortens a file.  And no pause may end while a LOCK
-     is under way: the client's requests would block the lines of all those pages.  */
-  if (call->cookie || client_is_paused (p, place))
-    debt_await (p, place, ask);
   ask->split = more && count < PAGES_LOCK_MAX && (p->clients[place].refused || call->thins);
   p->clients[place].split_asks += ask->split;
   call->owed++;

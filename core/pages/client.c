@@ -108,8 +108,6 @@ ask_end (struct pages *p, unsigned place, struct ask *ask)
   unlink_ask (c, ask);
   c->asks_without_reply -= !ask->reply;
   c->split_asks -= ask->split;
-  if (ask->awaited)
-    debt_answered (p, place);
   if (ask->call)
     ask->call->owed--;
   put_bytes (p, ask, sizeof *ask);
@@ -148,6 +146,15 @@ ask_offers (const struct pages *p, unsigned place)
     for (uint64_t open = a->kind == ASK_OFFER ? a->pending : 0; open; open &= open - 1)
       count++;
   return count;
+}
+
+bool
+client_is_asked (const struct pages *p, unsigned place)
+{
+  for (const struct call *call = p->first_call; call; call = call->next)
+    if (call->todo & bit_of (place))
+      return true;
+  return p->clients[place].first_ask;
 }
 
 /* Cuts A down to its first run of open pages, and makes another ask of the rest.  Between them may

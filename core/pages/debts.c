@@ -2,8 +2,9 @@
 /* Limits the time for which a machine that may only read keeps writers waiting (P8).
 
    limit_us bounds one answer, but a writer needs one for each page.  So the time in which a writer
-   waits for a machine's read-only clients adds up to that machine's *debt*.  All debts fall at the
-   same speed while writers wait for no such machine.  So machines gain nothing by taking turns.
+   waits for a machine's read-only clients adds up to that machine's *debt*.  Debts fall only while
+   writers wait for no such machine, so machines gain nothing by taking turns.  They fall faster
+   than they grow, so that a reader and a writer can share a page equally without a debt.
 
    A machine whose debt reaches debt_max_us is *paused*.  Its read-only clients return all their
    pages at once, and get none until the debt is 0.  An honest machine loses nothing but time.  */
@@ -29,26 +30,26 @@ static bool
 writers_wait (const struct pages *p)
 {
   for (const struct debt *debt = p->debts; debt; debt = debt->next)
-    if (debt->awaited)
+    if (debt->grows)
       return true;
   return false;
 }
 
-/* Brings all debts up to the present.  Call it before any `awaited` changes.  */
+/* Brings all debts up to the present.  */
 static void
 count_time (struct pages *p)
 {
   uint64_t passed = p->now - p->debts_at;
   bool falls = !writers_wait (p);
   for (struct debt *debt = p->debts; debt; debt = debt->next)
-    if (debt->awaited)
+    if (debt->grows)
       debt->us += passed;
     else if (falls)
-      debt->us -= sooner (debt->us, passed);
+      debt->us -= sooner (debt->us, passed * PAGES_DEBT_FALL);
   p->debts_at = p->now;
 }
 
-/* --- Answers that writers wait for ----------------------------------------------------- */
+/* --- Obstacles --------------------------------------------------------------------------- */
 
 static bool
 may_have_debt (const struct pages *p, const struct client *c)
@@ -56,63 +57,79 @@ may_have_debt (const struct pages *p, const struct client *c)
   return p->config.debt_max_us && c->read_only && c->machine != PAGES_OWN_KERNEL;
 }
 
-void
-debt_await (struct pages *p, unsigned place, struct ask *ask)
+/* A writer waits for the holders of the page, and for the clients before it in the line.  A program
+   often reads a page before it writes, so each request of a client that may write counts.  */
+static uint64_t
+obstacles_of (const struct pages *p, const struct page *page)
 {
-  const struct client *c = &p->clients[place];
-  if (ask->awaited || !may_have_debt (p, c))
-    return;
-  count_time (p);
-  struct debt *debt = debt_of (p, c);
-  if (!debt)
+  uint64_t earlier = 0, before = 0, holders = 0, obstacles = 0;
+  for (const struct waiter *w = page->first; w; w = w->next)
+    if (!p->clients[w->place].read_only)
+      {
+        before = earlier;
+        holders |= w->access & PAGES_WRITE ? page->s.readers : 0;
+      }
+    else if (!client_is_paused (p, w->place))
+      earlier |= bit_of (w->place);
+  for (uint64_t left = before | holders; left; left &= left - 1)
     {
-      debt = get_bytes (p, sizeof *debt);
-      if (!debt)
-        return; /* limit_us still bounds this wait */
+      unsigned place = (unsigned)__builtin_ctzll (left);
+      if (page_in_doubt (p, page, place))
+        obstacles |= bit_of (place);
+    }
+  return obstacles | (before & p->held_back) | (holders & page->held);
+}
+
+void
+debts_note_page (struct pages *p, struct page *page)
+{
+  uint64_t obstacles = obstacles_of (p, page);
+  for (uint64_t changed = obstacles ^ page->obstacles; changed; changed &= changed - 1)
+    {
+      unsigned place = (unsigned)__builtin_ctzll (changed);
+      p->blocked_pages[place] += obstacles & bit_of (place) ? 1 : -1;
+    }
+  page->obstacles = obstacles;
+}
+
+/* The server counts as a writer while it waits for a call, as when it shortens a file.  */
+static bool
+is_obstacle (const struct pages *p, unsigned place)
+{
+  for (const struct call *call = p->first_call; call; call = call->next)
+    if (call->cookie && call_waits_for (p, call, place))
+      return true;
+  return p->blocked_pages[place];
+}
+
+/* Without memory there is no debt, and only limit_us bounds this wait.  */
+static void
+let_grow (struct pages *p, const struct client *c)
+{
+  struct debt *debt = debt_of (p, c);
+  if (!debt && (debt = get_bytes (p, sizeof *debt)))
+    {
       *debt = (struct debt){ .next = p->debts, .machine = c->machine };
       p->debts = debt;
     }
-  debt->awaited++;
-  ask->awaited = true;
+  if (debt)
+    debt->grows = true;
 }
 
 void
-debt_answered (struct pages *p, unsigned place)
+debts_find_obstacles (struct pages *p)
 {
-  count_time (p);
-  debt_of (p, &p->clients[place])->awaited--;
-}
-
-static bool
-is_about (const struct ask *ask, uint64_t number)
-{
-  return number >= ask->first && number - ask->first < ask->count
-         && (ask->kind == ASK_CALL || ask->pending >> (number - ask->first) & 1);
-}
-
-/* A writer waits for the holders of the page, and for the clients before it in the line.  A program
-   often reads a page before it writes, so each request of a client that may write counts.  */
-void
-debts_note_wait (struct pages *p, const struct page *page)
-{
-  uint64_t before = 0, obstacles = 0;
-  for (const struct waiter *w = page->first; w; w = w->next)
-    if (!p->clients[w->place].read_only)
-      obstacles |= before | (w->access & PAGES_WRITE ? page->s.readers : 0);
-    else if (!client_is_paused (p, w->place))
-      before |= bit_of (w->place);
-  for (unsigned place = 0; obstacles; place++, obstacles >>= 1)
-    if (obstacles & 1 && may_have_debt (p, &p->clients[place]))
-      for (struct ask *ask = p->clients[place].first_ask; ask; ask = ask->next)
-        if (is_about (ask, page->number)
-            || (before & bit_of (place) && ask->call && ask->call->thins))
-          debt_await (p, place, ask);
+  for (struct debt *debt = p->debts; debt; debt = debt->next)
+    debt->grows = false;
+  for (unsigned place = 0; place < PAGES_PLACES && !p->closing; place++)
+    if (p->clients[place].number && may_have_debt (p, &p->clients[place]) && is_obstacle (p, place))
+      let_grow (p, &p->clients[place]);
 }
 
 /* --- Pauses ------------------------------------------------------------------------------ */
 
-static void
-pause_machine (struct pages *p, struct debt *debt)
+static uint64_t
+places_of (const struct pages *p, const struct debt *debt)
 {
   uint64_t places = 0;
   for (unsigned place = 0; place < PAGES_PLACES; place++)
@@ -121,7 +138,24 @@ pause_machine (struct pages *p, struct debt *debt)
       if (c->number && !c->leaving && debt_of (p, c) == debt)
         places |= bit_of (place);
     }
-  debt->paused = calls_return_all (p, places);
+  return places;
+}
+
+/* A pause lasts until the machine has returned its pages.  Its requests would otherwise block the
+   lines of all those pages.  */
+static bool
+still_returns (const struct pages *p, const struct debt *debt)
+{
+  for (uint64_t left = debt->paused ? places_of (p, debt) : 0; left; left &= left - 1)
+    if (client_is_asked (p, (unsigned)__builtin_ctzll (left)))
+      return true;
+  return false;
+}
+
+static void
+pause_machine (struct pages *p, struct debt *debt)
+{
+  debt->paused = calls_return_all (p, places_of (p, debt));
   p->hungry |= !debt->paused;
   map_poke_all (p);
 }
@@ -141,7 +175,7 @@ debts_update (struct pages *p)
 {
   count_time (p);
   for (struct debt **link = &p->debts, *debt; (debt = *link);)
-    if (!debt->awaited && (!debt->us || p->closing))
+    if (p->closing || (!debt->us && !debt->grows && !still_returns (p, debt)))
       end_debt (p, link);
     else
       {
@@ -159,9 +193,9 @@ debts_deadline (const struct pages *p)
   uint64_t left = PAGES_NEVER, most = p->config.debt_max_us;
   bool falls = !writers_wait (p);
   for (const struct debt *debt = p->debts; debt; debt = debt->next)
-    if (falls)
-      left = sooner (left, debt->us);
-    else if (debt->awaited && !debt->paused && debt->us < most)
+    if (!debt->grows && (debt->us ? falls : !still_returns (p, debt)))
+      left = sooner (left, (debt->us + PAGES_DEBT_FALL - 1) / PAGES_DEBT_FALL);
+    else if (debt->grows && !debt->paused && debt->us < most)
       left = sooner (left, most - debt->us);
   return left == PAGES_NEVER ? left : p->debts_at + left;
 }

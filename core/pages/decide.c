@@ -26,10 +26,8 @@ store_busy (const struct page *page)
   return page->reading || page->writing || page->unlocking;
 }
 
-/* Returns whether PLACE owes an answer that tells what it has of the page.  Anything new for PLACE
-   must wait until then.  */
-static bool
-in_doubt (const struct pages *p, const struct page *page, unsigned place)
+bool
+page_in_doubt (const struct pages *p, const struct page *page, unsigned place)
 {
   return (page->flushing | page->offered) & bit_of (place)
          || ask_covers (p, place, page->number, true);
@@ -47,7 +45,7 @@ revoke_writer (const struct pages *p, const struct page *page, bool flush)
 {
   unsigned place = page->s.writer - 1u;
   struct want want = { .place = (uint8_t)place, .write = true };
-  if (page->lowering || in_doubt (p, page, place) || held (p, page, place))
+  if (page->lowering || page_in_doubt (p, page, place) || held (p, page, place))
     return want;
   want.kind = flush ? WANT_FLUSH : WANT_LOWER;
   /* A page that a sync has cleaned looks like one whose writer became a reader.  */
@@ -66,7 +64,7 @@ static struct want
 revoke_readers (const struct pages *p, const struct page *page, uint64_t others)
 {
   for (unsigned place = 0; others; place++, others >>= 1)
-    if (others & 1 && !in_doubt (p, page, place) && !held (p, page, place))
+    if (others & 1 && !page_in_doubt (p, page, place) && !held (p, page, place))
       return (struct want){ .kind = WANT_FLUSH, .place = (uint8_t)place, .reply = true };
   return (struct want){ WANT_NOTHING };
 }
@@ -139,7 +137,7 @@ decide_waiter (const struct pages *p, const struct page *page)
 {
   const struct waiter *w = page->first;
   if (p->held_back & bit_of (w->place) || client_is_paused (p, w->place)
-      || in_doubt (p, page, w->place))
+      || page_in_doubt (p, page, w->place))
     return (struct want){ WANT_NOTHING };
   int32_t error = objection (p, page, w);
   if (p->closing && !error)
@@ -165,7 +163,7 @@ may_offer (const struct pages *p, const struct page *page)
   if (p->clients[place].yields || p->clients[place].first_request || client_is_paused (p, place))
     return false;
   return page->fresh.buf && !page->s.writer && !page->s.lost && !page->s.bad
-         && !(page->s.readers & bit_of (place)) && !in_doubt (p, page, place);
+         && !(page->s.readers & bit_of (place)) && !page_in_doubt (p, page, place);
 }
 
 struct want

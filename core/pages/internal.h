@@ -129,8 +129,8 @@ struct page
   struct
   {
     struct page *next, *prev;
-    bool listed;
   } in[PAGE_LISTS];
+  bool listed[PAGE_LISTS];
   uint32_t number, index; /* of the page; of this record in `active` */
   struct state s;
 
@@ -145,7 +145,8 @@ struct page
 
   bool reading, read_stale, unlocking, writing;
   struct waiter *first, *last;
-  uint64_t served; /* clients that had their turn while others went on waiting */
+  uint64_t served;    /* clients that had their turn while others went on waiting */
+  uint64_t obstacles; /* clients that keep a writer from the page */
 
   struct dr_slice unsaved; /* to be written to the store */
   struct dr_slice saving;  /* being written to the store */
@@ -174,7 +175,6 @@ struct ask
   bool reply;       /* the kernel will send a reply; otherwise the data itself is the answer */
   bool split;       /* for CALL: a refused or spared page keeps the LOCK from covering more */
   bool fence;       /* an empty LOCK with a reply is yet to be sent */
-  bool awaited;     /* a writer waits for the answer, and the time adds to a debt */
   uint64_t sent;
   struct call *call; /* for CALL and ATTRIBUTES */
 };
@@ -258,9 +258,8 @@ struct debt
 {
   struct debt *next;
   uint32_t machine;
-  uint32_t awaited; /* number of asks; the debt grows while there is one */
-  uint64_t us;      /* at the time debts_at */
-  bool paused;
+  uint64_t us; /* at the time debts_at */
+  bool grows, paused;
 };
 
 struct pages
@@ -310,6 +309,7 @@ struct pages
   uint64_t waiters;
   struct debt *debts;
   uint64_t debts_at;
+  uint32_t blocked_pages[PAGES_PLACES]; /* number of pages with each place in `obstacles` */
 
   struct dr_slice run[PAGES_RUN_MAX]; /* of the last action */
 };
@@ -451,6 +451,8 @@ uint32_t ask_offers (const struct pages *p, unsigned place);
 /* Returns whether a call's LOCK that covers the page is under way to PLACE.  FLUSH: one that takes
    the page away; otherwise one that only cleans it.  */
 bool ask_covers (const struct pages *p, unsigned place, uint64_t number, bool flush);
+/* Returns whether PLACE owes any answer, or a call is yet to ask it.  */
+bool client_is_asked (const struct pages *p, unsigned place);
 void client_drop (struct pages *p, unsigned place, enum pages_drop reason);
 /* Returns the next action for PLACE, which is leaving.  The last one is DROP.  */
 void client_leave_next (struct pages *p, unsigned place, struct pages_action *action);
@@ -487,12 +489,10 @@ bool places_next (struct pages *p, struct pages_action *action);
 
 /* Returns whether PLACE gets no pages, because of its machine's debt.  */
 bool client_is_paused (const struct pages *p, unsigned place);
-/* Notes that a writer waits for ASK of PLACE.  If this sets `awaited`, call debt_answered when ASK
-   ends.  */
-void debt_await (struct pages *p, unsigned place, struct ask *ask);
-void debt_answered (struct pages *p, unsigned place);
-/* Calls debt_await for the asks that keep writers from PAGE, for which nothing can be done now.  */
-void debts_note_wait (struct pages *p, const struct page *page);
+/* Sets PAGE's `obstacles`.  Call it before the page leaves the run list.  */
+void debts_note_page (struct pages *p, struct page *page);
+/* Decides which debts grow from now on.  Call it after debts_update, when no action is left.  */
+void debts_find_obstacles (struct pages *p);
 /* Begins and ends the pauses that are due.  debts_deadline tells when the next one is.  */
 void debts_update (struct pages *p);
 uint64_t debts_deadline (const struct pages *p);
@@ -504,8 +504,8 @@ void page_forget_holder (struct pages *p, struct page *page, unsigned place);
 void waiters_remove (struct pages *p, struct page *page, unsigned place, bool with_page,
                      bool without);
 void waiter_pop (struct pages *p, struct page *page);
-/* The first waiter may be held back, or may not have confirmed an offer of the page.  Then this puts
-   one before it that can be served, and has had no turn yet.  All waiters pass a paused one.  */
+/* The first waiter may be held back, or may not have confirmed an offer of the page.  Then this
+   puts one before it that can be served, and has had no turn yet.  All pass a paused waiter.  */
 void waiters_pass (const struct pages *p, struct page *page);
 bool client_refuse (struct pages *p, unsigned place, uint64_t offset, uint64_t length,
                     int32_t error);
@@ -541,6 +541,9 @@ struct want
 };
 
 struct want page_decide (const struct pages *p, const struct page *page);
+/* Returns whether PLACE owes an answer that tells what it has of the page.  Anything new for PLACE
+   must wait until then.  */
+bool page_in_doubt (const struct pages *p, const struct page *page, unsigned place);
 bool page_idle (const struct page *page);
 /* Returns the newest version that a kernel returned.  NULL: the store has it.  */
 const struct dr_slice *page_data (const struct page *page);
@@ -563,6 +566,8 @@ bool read_on_next (struct pages *p, unsigned place, struct pages_action *action)
 
 /* Returns one action of a call, if there is any.  */
 bool calls_next (struct pages *p, struct pages_action *action);
+/* Returns whether PLACE is yet to be asked for CALL, or to answer.  */
+bool call_waits_for (const struct pages *p, const struct call *call, unsigned place);
 void calls_note_error (struct pages *p, uint64_t number, int32_t error);
 /* Records that PLACE has given up all its pages in the range.  */
 void range_forget_holder (struct pages *p, uint64_t first, uint64_t count, unsigned place);

@@ -233,9 +233,9 @@ static void
 enlist (struct pages *p, enum page_list list, struct page *prev, struct page *page)
 {
   struct page **link = prev ? &prev->in[list].next : &p->first[list], *next = *link;
-  if (page->in[list].listed)
+  if (page->listed[list])
     return;
-  page->in[list].listed = true;
+  page->listed[list] = true;
   page->in[list].prev = prev;
   page->in[list].next = next;
   *link = page;
@@ -246,9 +246,9 @@ static void
 delist (struct pages *p, enum page_list list, struct page *page)
 {
   struct page *prev = page->in[list].prev, *next = page->in[list].next;
-  if (!page->in[list].listed)
+  if (!page->listed[list])
     return;
-  page->in[list].listed = false;
+  page->listed[list] = false;
   *(prev ? &prev->in[list].next : &p->first[list]) = next;
   *(next ? &next->in[list].prev : &p->last[list]) = prev;
 }
@@ -265,7 +265,6 @@ page_unpoke (struct pages *p, struct page *page)
   delist (p, LIST_RUN, page);
 }
 
-/* Sorts by time from the end, because times come mostly in order.  */
 static void
 poke (struct pages *p, struct page *page, void *ctx)
 {
@@ -278,6 +277,7 @@ map_poke_all (struct pages *p)
   map_each_active (p, 0, map_pages (p), poke, NULL);
 }
 
+/* Sorts by time from the end, because times come mostly in order.  */
 void
 page_hold (struct pages *p, struct page *page, uint64_t until)
 {

@@ -200,6 +200,7 @@ page_next (struct pages *p, struct pages_action *a)
   while ((page = page_in_turn (p)))
     {
       waiters_pass (p, page);
+      debts_note_page (p, page);
       struct want want = page_decide (p, page);
       if ((want.kind == WANT_LOAD || want.kind == WANT_UNLOCK) && store_is_full (p))
         {
@@ -214,7 +215,6 @@ page_next (struct pages *p, struct pages_action *a)
           p->hungry = true;
           return false;
         }
-      debts_note_wait (p, page);
       page_undefer (p, page);
       page_unpoke (p, page);
       page_rest (p, page);
@@ -241,5 +241,8 @@ pages_next (struct pages *p, struct pages_action *a)
   if (control_next (p, a) || (p->first_call && calls_next (p, a)) || page_next (p, a))
     return true;
   /* A call may have waited for a page that needs nothing now, or may have dropped clients.  */
-  return p->first_call && (calls_next (p, a) || control_next (p, a) || page_next (p, a));
+  if (p->first_call && (calls_next (p, a) || control_next (p, a) || page_next (p, a)))
+    return true;
+  debts_find_obstacles (p);
+  return false;
 }

@@ -65,6 +65,7 @@
 #ifndef PAGES_EXACT_STATES_MAX
 #define PAGES_EXACT_STATES_MAX 256u
 #endif
+#define PAGES_DEBT_FALL 3u /* a debt falls so many times as fast as it grows (debts.c) */
 #define PAGES_NEVER UINT64_MAX
 
 /* Mach's numbers.  */

@@ -244,15 +244,6 @@ quietest (const struct pages *p, uint64_t except)
   return found;
 }
 
-static bool
-is_asked (const struct pages *p, unsigned place)
-{
-  for (const struct call *call = p->first_call; call; call = call->next)
-    if (call->todo & bit_of (place))
-      return true;
-  return p->clients[place].first_ask;
-}
-
 /* Asks clients to yield, because only the places in CLOSED may be free.  */
 static void
 ask_for_place (struct pages *p, const struct use *use, uint64_t closed)
@@ -268,8 +259,8 @@ ask_for_place (struct pages *p, const struct use *use, uint64_t closed)
       p->yield_at = p->now + YIELD_US;
     }
   for (unsigned place = 0; place < PAGES_PLACES; place++)
-    if (p->clients[place].yields && use->has & ~use->held & bit_of (place) && !is_asked (p, place)
-        && !calls_return_all (p, bit_of (place)))
+    if (p->clients[place].yields && use->has & ~use->held & bit_of (place)
+        && !client_is_asked (p, place) && !calls_return_all (p, bit_of (place)))
       p->hungry = true;
 }
 

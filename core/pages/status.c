@@ -119,7 +119,7 @@ put_page (const struct digest *d, const struct page *page)
   put (d, page->flushing);
   put (d, page->offered);
   put (d, page->held);
-  put (d, page->in[LIST_HOLD].listed ? page->hold_until - d->p->now : PAGES_NEVER);
+  put (d, page->listed[LIST_HOLD] ? page->hold_until - d->p->now : PAGES_NEVER);
   put (d, (uint64_t)page->lowering | (uint64_t)page->ahead << 8 | (uint64_t)page->ahead_locked << 21
               | (uint64_t)page->evicted << 16 | (uint64_t)page->reading << 17
               | (uint64_t)page->read_stale << 18 | (uint64_t)page->unlocking << 19
@@ -154,8 +154,7 @@ put_client (const struct digest *d, const struct client *c)
   for (const struct ask *a = c->first_ask; a; a = a->next)
     {
       put (d, (uint64_t)1 << 63 | (uint64_t)a->kind << 48 | (uint64_t)a->reply << 47
-                  | (uint64_t)a->fence << 46 | (uint64_t)a->awaited << 45 | a->count << 16
-                  | a->first);
+                  | (uint64_t)a->fence << 46 | a->count << 16 | a->first);
       put (d, a->pending);
       put (d, d->p->now - a->sent);
       put (d, ask_deadline (d->p, c, a) - a->sent);
@@ -201,7 +200,7 @@ pages_digest (const struct pages *p, void (*each) (void *ctx, uint64_t word), vo
     }
   for (const struct debt *debt = p->debts; debt; debt = debt->next)
     {
-      put (&d, (uint64_t)debt->machine << 1 | debt->paused);
+      put (&d, (uint64_t)debt->machine << 2 | (uint64_t)debt->grows << 1 | debt->paused);
       put (&d, debt->us);
       put (&d, p->now - p->debts_at);
     }

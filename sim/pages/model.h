@@ -147,7 +147,7 @@ struct options
 
 struct result
 {
-  char violated[8]; /* "P1" to "P7" or "memory"; "" if nothing was violated */
+  char violated[8]; /* "P1" to "P8" or "memory"; "" if nothing was violated */
   char what[160];
   uint64_t steps, events, messages, accesses, engine_faults;
   uint64_t passes; /* times that a kernel was served before a paused one */

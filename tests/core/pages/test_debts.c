@@ -5,6 +5,7 @@
 #include <sys/param.h>
 
 enum { DEBT_MAX = LIMIT / 10, FILE_PAGES = 400, WRITE_US = 50, READERS = 12, ANSWERS_MAX = 4096 };
+enum { BOUND_US = PAGES_DEBT_FALL * FILE_PAGES * WRITE_US + DEBT_MAX + LIMIT };
 
 static void
 with_debts (struct pages_config *config)
@@ -39,14 +40,12 @@ slow_reader_pauses_and_goes_on (void **state)
   expect_lock (&h, reader, 0, 2, PAGES_RETURN_ALL, true, PAGES_PROT_NO_CHANGE, true);
   completed (&h, reader, 0, 1);
   expect_lock (&h, writer, 0, 1, GRANT);
-  at (&h, h.now + DEBT_MAX); /* the return of all pages counts too */
-  completed (&h, reader, 0, 2);
   request (&h, reader, 1, PAGES_READ);
   expect_nothing (&h);
   get (&h, other, 1, PAGES_READ, 1);
-  get (&h, other, 1, PAGES_READ, 1);
-  assert_int_equal (pages_deadline (h.pages), h.now + 2 * DEBT_MAX);
-  at (&h, h.now + 2 * DEBT_MAX);
+  at (&h, h.now + DEBT_MAX);
+  get (&h, other, 1, PAGES_READ, 1); /* the debt is 0, but the reader still has pages */
+  completed (&h, reader, 0, 2);
   expect_load (&h, 1, 1);
   loaded (&h, 1, 1, 1);
   expect_supply (&h, reader, 1, 1, PAGES_WRITE, 1);
@@ -188,15 +187,35 @@ writer_waits_us (struct attack attack, void (*configure) (struct pages_config *)
 static void
 no_attack_exceeds_the_bound (void **state)
 {
-  static const uint64_t answers_us[] = { 3 * WRITE_US, DEBT_MAX - 1, LIMIT - 1, 2 * LIMIT };
+  static const uint64_t answers_us[] = { 5 * WRITE_US, DEBT_MAX - 1, LIMIT - 1, 2 * LIMIT };
   for (unsigned machines = 1; machines <= 3; machines++)
     for (unsigned i = 0; i < sizeof answers_us / sizeof *answers_us; i++)
       for (unsigned kind = 0; kind < 4; kind++)
         {
           struct attack attack = { machines, answers_us[i], kind & 1, kind & 2 };
           assert_in_range (writer_waits_us (attack, attack.offers ? with_offers : with_debts),
-                           DEBT_MAX, machines * (FILE_PAGES * WRITE_US + DEBT_MAX + LIMIT));
+                           DEBT_MAX, machines * BOUND_US);
         }
+}
+
+static void
+with_hold (struct pages_config *config)
+{
+  with_debts (config);
+  config->hold_us = 5 * WRITE_US;
+}
+
+static void
+minimum_hold_counts_as_waiting (void **state)
+{
+  assert_in_range (writer_waits_us ((struct attack){ 1, 1 }, with_hold), DEBT_MAX, BOUND_US);
+}
+
+static void
+reader_with_an_equal_share_never_pauses (void **state)
+{
+  assert_int_equal (writer_waits_us ((struct attack){ 1, WRITE_US }, with_debts),
+                    FILE_PAGES * WRITE_US);
 }
 
 /* Shows that the readers above do harm.  */
@@ -213,6 +232,8 @@ main (void)
     cmocka_unit_test (slow_reader_pauses_and_goes_on),
     cmocka_unit_test (own_kernel_never_pauses),
     cmocka_unit_test (no_attack_exceeds_the_bound),
+    cmocka_unit_test (minimum_hold_counts_as_waiting),
+    cmocka_unit_test (reader_with_an_equal_share_never_pauses),
     cmocka_unit_test (without_debts_each_page_costs_the_limit),
   };
   return cmocka_run_group_tests (tests, NULL, NULL);
