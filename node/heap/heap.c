@@ -30,7 +30,11 @@ enum {
 struct block
 {
   struct slab *slab;
-  struct block *next_hole;
+  union
+  {
+    struct block *next_hole;
+    bool exempt; /* while the block is in use */
+  };
 };
 
 struct slab
@@ -224,9 +228,21 @@ heap_malloc (size_t bytes)
   if (fits (bytes, heap.max + heap.reserve) || has_counted_hole (size_class))
     block = slab ? take_hole (slab) : cut_block (size_class, bytes);
   if (block)
-    count_block (block->slab, 1);
+    {
+      block->exempt = false;
+      count_block (block->slab, 1);
+    }
   pthread_mutex_unlock (&slabs.lock);
   return block ? block + 1 : NULL;
+}
+
+void
+heap_exempt (void *memory)
+{
+  struct block *block = (struct block *)memory - 1;
+  if (!block->exempt)
+    heap.allowance += block->slab->block_bytes;
+  block->exempt = true;
 }
 
 void
@@ -239,6 +255,8 @@ heap_free (void *memory)
   pthread_mutex_lock (&slabs.lock);
   bool is_newest = slab == slabs.newest[slab->size_class];
   bool ends = slab->blocks == 1 && (!is_newest || slab->cut_bytes > KEPT_BYTES_MAX);
+  if (block->exempt)
+    heap.allowance -= slab->block_bytes;
   make_hole (block);
   if (ends)
     {

@@ -46,5 +46,8 @@ void *heap_malloc (size_t bytes);
 void *heap_calloc (size_t count, size_t bytes);
 void *heap_realloc (void *memory, size_t bytes);
 void heap_free (void *memory);
+/* Adds MEMORY, of heap_malloc, to the allowance until it is freed.  A second call does nothing.
+   The server's own lock must guard the allowance, also when MEMORY is freed.  */
+void heap_exempt (void *memory);
 
 #endif

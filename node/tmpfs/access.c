@@ -8,12 +8,14 @@
 
 #include "limits.h"
 
+/* There are only two sizes, because a client can leave holes of each size in the heap.  */
 static struct ids *
 ids_allocate (uint32_t users, uint32_t groups)
 {
   if (users > TMPFS_IDS_MAX || groups > TMPFS_IDS_MAX)
     return NULL;
-  struct ids *ids = malloc (sizeof (*ids) + (users + groups) * sizeof (uint32_t));
+  size_t room = users + groups > TMPFS_IDS_FEW ? 2 * TMPFS_IDS_MAX : TMPFS_IDS_FEW;
+  struct ids *ids = malloc (sizeof (*ids) + room * sizeof (uint32_t));
   if (!ids)
     return NULL;
   ids->references = 1;
@@ -67,7 +69,9 @@ ids_restrict (struct ids *held, const uint32_t *users, uint32_t user_count, cons
   for (uint32_t i = 0; i < group_count; i++)
     if ((is_root || ids_have_group (held, groups[i])) && !ids_have_group (ids, groups[i]))
       ids->groups[ids->group_count++] = groups[i];
-  return ids;
+  struct ids *fitted = ids_make (ids->users, ids->user_count, ids->groups, ids->group_count);
+  ids_drop (ids);
+  return fitted;
 }
 
 struct ids *

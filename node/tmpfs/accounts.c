@@ -44,14 +44,17 @@ allowance_of (enum charge_kind kind)
   return server.bytes_max / (kind == CHARGE_PAGER ? TMPFS_USER_PAGERS_PART : TMPFS_USER_PORTS_PART);
 }
 
+/* The bytes of opens are only an upper bound, so opens.c adds their true size to the allowance.  */
 static void
 count (struct account *account, enum charge_kind kind, int64_t bytes)
 {
+  uint64_t *all = server.accounts.bytes;
   account->bytes[kind] += bytes;
-  server.accounts.bytes[kind] += bytes;
-  heap.allowance = 0;
-  for (enum charge_kind each = 0; each < CHARGE_KINDS; each++)
-    heap.allowance += MIN (server.accounts.bytes[each], allowance_of (each));
+  all[kind] += bytes;
+  heap.allowance -= server.accounts.allowance;
+  server.accounts.allowance = MIN (all[CHARGE_PAGER], allowance_of (CHARGE_PAGER))
+                              + MIN (all[CHARGE_PORT], allowance_of (CHARGE_PORT));
+  heap.allowance += server.accounts.allowance;
 }
 
 /* Returns the bytes of ACCOUNT that may take space from files.  ACCOUNT may be NULL.  */
@@ -67,7 +70,7 @@ accounts_are_scarce (void)
   return server.accounts.bytes[CHARGE_OPEN] > allowance_of (CHARGE_OPEN) / 2;
 }
 
-/* A user who has three times the rest has left a quarter, as in ids_may_add.  */
+/* A third of the user's own bytes must stay free.  That is a quarter of what was free before.  */
 bool
 account_fits (const struct ids *ids, enum charge_kind kind, uint64_t bytes)
 {

@@ -313,9 +313,7 @@ S_file_reparent (open_t open, mach_port_t reply, mach_msg_type_name_t reply_type
     return HURD_ENOMEM;
   error_t error = HURD_ENOMEM;
   if (surroundings_within (around, description->around))
-    error = account_charge (open->ids, CHARGE_OPEN, TMPFS_OPEN_BYTES, &around->account)
-                ? 0
-                : HURD_ENFILE;
+    error = surroundings_charge (around, open->ids);
   if (!error)
     error = open_make (description->node, description->flags, around, open->ids, &made);
   surroundings_drop (around);

@@ -22,7 +22,7 @@ struct watcher
   bool of_names; /* it gets dir_changed, not file_changed */
   struct account *account;
 };
-enum { CHARGED_BYTES = TMPFS_WATCHER_BYTES + 2 * sizeof (struct watcher) }; /* with its block */
+enum { CHARGED_BYTES = TMPFS_WATCHER_BYTES + sizeof (struct watcher) };
 
 /* The watchers of all nodes.  */
 static struct
@@ -95,7 +95,8 @@ count_living (struct node *node)
   return count;
 }
 
-/* Tells whether IDS may watch NODE.  Each call removes the dead watchers of NODE and of another node first.  */
+/* Tells whether IDS may watch NODE.  Each call removes the dead watchers of NODE and of
+   another node first.  */
 static bool
 has_room (struct node *node, const struct ids *ids)
 {

@@ -43,16 +43,17 @@
 #define TMPFS_PASSIVE_BYTES_MAX 16384u     /* of a passive translator's arguments */
 #define TMPFS_REPARENTED_DEPTH_MAX 64u     /* roots within roots, which file_reparent makes */
 #define TMPFS_IDS_MAX 256u                 /* user or group ids of one open */
+#define TMPFS_IDS_FEW 16u /* user and group ids together; more make an open large */
 /* The opens of all users other than root get this part of the space in addition; one more is
    ENFILE.  A root that file_reparent has made counts as another open.  */
 #define TMPFS_USER_OPENS_PART 16u
-#define TMPFS_USER_OPENS_MIN 256u  /* in a small file system */
-#define TMPFS_OPEN_BYTES 1024u     /* roughly, with its port */
-#define TMPFS_OPEN_IDS 16u         /* fit into that; further ids count extra */
-#define TMPFS_USER_PAGERS_PART 32u /* in addition, for these users' first mapped files */
-#define TMPFS_USER_PORTS_PART 64u  /* in addition, for their first watchers and identities */
-#define TMPFS_USER_LOCKS_MIN 64u   /* for each of them, even in a full file system */
-#define TMPFS_LOCK_BYTES 192u      /* roughly, of a file's first lock or of one that waits */
+#define TMPFS_USER_OPENS_MIN 256u    /* in a small file system */
+#define TMPFS_OPEN_BYTES 1024u       /* roughly, with its port */
+#define TMPFS_LARGE_OPEN_BYTES 8192u /* with many ids, and the hole that they can leave */
+#define TMPFS_USER_PAGERS_PART 32u   /* in addition, for these users' first mapped files */
+#define TMPFS_USER_PORTS_PART 64u    /* in addition, for their first watchers and identities */
+#define TMPFS_USER_LOCKS_MIN 64u     /* for each of them, even in a full file system */
+#define TMPFS_LOCK_BYTES 192u        /* roughly, of a file's first lock or of one that waits */
 /* One more is ENOLCK.  An unlock compares all that wait for a file with all locks on it.  Users
    other than root get only a part of the locks and of the watchers: see ids_may_add.  */
 #define TMPFS_LOCKS_HELD_MAX 1024u       /* on one file */

@@ -122,6 +122,7 @@ struct server
   {
     struct account *first;
     uint64_t bytes[CHARGE_KINDS]; /* of all together */
+    uint64_t allowance;           /* the part of heap.allowance for pagers and ports */
   } accounts;
 };
 extern struct server server;
@@ -185,7 +186,7 @@ void right_release (mach_port_t right);
 /* Tells whether the user with IDS may take BYTES more of KIND.  */
 bool account_fits (const struct ids *ids, enum charge_kind kind, uint64_t bytes);
 /* Counts BYTES of KIND for IDS, and stores their account in *CHARGED.  That is NULL for root, and
-   after a failure.  False: they do not fit.  The caller then claims the memory from the heap.  */
+   after a failure.  False: they do not fit.  This claims no memory from the heap.  */
 bool account_charge (const struct ids *ids, enum charge_kind kind, uint64_t bytes,
                      struct account **charged);
 /* Counts BYTES more, even if they do not fit.  ACCOUNT may be NULL.  */
@@ -207,6 +208,8 @@ struct surroundings *surroundings_make (struct node *shadow_root, mach_port_t sh
 /* Makes OUTER the surroundings of AROUND, which is new.  False if they would be nested too
    deeply.  */
 bool surroundings_within (struct surroundings *around, struct surroundings *outer);
+/* Counts AROUND as an open of IDS.  HURD_ENFILE: the user has too many.  */
+error_t surroundings_charge (struct surroundings *around, const struct ids *ids);
 void surroundings_drop (struct surroundings *around);
 /* Opens NODE.  The new open takes references of its own to NODE, AROUND and IDS.  */
 error_t open_make (struct node *node, int flags, struct surroundings *around, struct ids *ids,

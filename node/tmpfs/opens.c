@@ -71,6 +71,22 @@ surroundings_within (struct surroundings *around, struct surroundings *outer)
   return true;
 }
 
+/* Returns the part of heap.allowance that AROUND's right to its parent has.  */
+static uint64_t
+parent_allowance (const struct surroundings *around)
+{
+  return around->account && around->shadow_parent ? TMPFS_PORT_BYTES : 0;
+}
+
+error_t
+surroundings_charge (struct surroundings *around, const struct ids *ids)
+{
+  if (!account_charge (ids, CHARGE_OPEN, TMPFS_OPEN_BYTES, &around->account))
+    return HURD_ENFILE;
+  heap.allowance += parent_allowance (around);
+  return 0;
+}
+
 void
 surroundings_drop (struct surroundings *around)
 {
@@ -83,6 +99,7 @@ surroundings_drop (struct surroundings *around)
       release_parents (around->shadow_parent, around->root_parent);
       if (around->shadow_root)
         node_drop (&server.store, around->shadow_root);
+      heap.allowance -= parent_allowance (around);
       account_release (around->account, CHARGE_OPEN, TMPFS_OPEN_BYTES);
       free (around);
       around = outer;
@@ -117,12 +134,22 @@ description_drop (struct description *description)
   free (description);
 }
 
-/* Returns the most memory that an open with IDS needs.  The heap rounds up by a quarter.  */
 static uint64_t
 open_bytes (const struct ids *ids)
 {
-  unsigned count = ids->user_count + ids->group_count;
-  return TMPFS_OPEN_BYTES + (count > TMPFS_OPEN_IDS ? count * sizeof *ids->users * 5 / 4 : 0);
+  return ids->user_count + ids->group_count > TMPFS_IDS_FEW ? TMPFS_LARGE_OPEN_BYTES
+                                                            : TMPFS_OPEN_BYTES;
+}
+
+/* A user's quota limits OPEN, so its memory takes no space from files.  */
+static void
+exempt (open_t open)
+{
+  heap.allowance += TMPFS_PORT_BYTES;
+  heap_exempt (open);
+  heap_exempt (open->ids);
+  heap_exempt (open->description);
+  heap_exempt (open->description->around);
 }
 
 error_t
@@ -148,6 +175,8 @@ open_share (struct description *description, struct ids *ids, open_t *made)
   open->description = description;
   open->ids = ids_ref (ids);
   description->references++;
+  if (open->account)
+    exempt (open);
   server.opens++;
   *made = open;
   return 0;
@@ -188,6 +217,8 @@ open_close (open_t open)
     translator_parent_closed (open);
   conch_give_back (open);
   object_destroy (&open->object);
+  if (open->account)
+    heap.allowance -= TMPFS_PORT_BYTES;
   open_release (open);
 }
 

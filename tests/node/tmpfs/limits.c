@@ -3,6 +3,7 @@
 #include <mach.h>
 #include <mach/mig_errors.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "check.h"
@@ -81,7 +82,9 @@ test_opens_without_end (void)
 {
   static file_t opens[OPENS_MAX];
   int made = 0;
+  long empty = free_blocks ();
   check_equal ("a user's opens without end", open_without_end (as_user, opens, &made), HURD_ENFILE);
+  CHECK ("... neither take space nor give any", labs (free_blocks () - empty) <= 1);
   CHECK_OK ("... leave some to the administrator", open_error (as_root, ".", HURD_O_READ));
   check_equal ("opens without end", open_without_end (as_root, opens, &made), HURD_ENFILE);
   while (made > 0)
