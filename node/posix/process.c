@@ -274,7 +274,8 @@ wait_for_one (int pid, int options, int *status, int *child, struct rusage *usag
     usage_fill (usage, time_of_child (&told));
   if (error == 0 && !(options & HURD_WNOWAIT) && (WIFEXITED (*status) || WIFSIGNALED (*status)))
     {
-      usage_child_ended (time_of_child (&told));
+      if (!(options & HURD_WFORGET))
+        usage_child_ended (time_of_child (&told));
       /* The child's SIGCHLD was sent before the status, and must be pending when wait returns.  */
       if ((signal_state.actions[SIGCHLD].handler != SIG_DFL
            || posix_self ()->blocked_signals & SIGNAL_BIT (SIGCHLD))
@@ -292,8 +293,9 @@ wait_child (int pid, int options, int *status, int *child, struct rusage *usage)
   int error;
 
   do
-    error = wait_for_one (pid, options, status, child, usage);
-  while (error == 0 && !(options & HURD_WNOWAIT) && signal_children_are_forgotten ()
+    error = wait_for_one (pid, options | (signal_children_are_forgotten () ? HURD_WFORGET : 0),
+                          status, child, usage);
+  while (error == 0 && signal_children_are_forgotten ()
          && (WIFEXITED (*status) || WIFSIGNALED (*status)));
   return error;
 }

@@ -82,7 +82,9 @@ forget_children (void)
   int status, code, pid;
 
   while (posix_process.proc
-         && proc_wait (posix_process.proc, -1, HURD_WNOHANG, &status, &code, &usage, &pid) == 0)
+         && proc_wait (posix_process.proc, -1, HURD_WNOHANG | HURD_WFORGET, &status, &code, &usage,
+                       &pid)
+                == 0)
     ;
 }
 

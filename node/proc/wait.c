@@ -169,6 +169,11 @@ look (struct process *who, pid_t pid, int options, int *status, int *sigcode, ru
   *sigcode = child->sigcode;
   *pid_status = child->pid;
   usage_tell (child, used);
+  if (options & HURD_WFORGET && child->life == LIFE_ZOMBIE)
+    {
+      process_free (child);
+      return 0;
+    }
   if (options & HURD_WNOWAIT || CANARY (TWICE))
     return 0;
   child->change_reported = true;

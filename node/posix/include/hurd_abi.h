@@ -300,6 +300,9 @@ enum hurd_init_int {
 #define HURD_WEXITED 0x04
 #define HURD_WCONTINUED 0x08
 #define HURD_WNOWAIT 0x10
+/* The node's own option, for a parent that ignores SIGCHLD.  An ended child is removed even with
+   HURD_WNOWAIT, and its processor time does not count for the parent.  */
+#define HURD_WFORGET 0x100
 
 /* The node's own `sigcode' for proc_mark_exit: the process has closed its files, and none of its
    requests waits.  */

@@ -92,6 +92,31 @@ compute_in_grandchild (void)
   wait (NULL);
 }
 
+/* If SIGCHLD is ignored, a child's time counts neither for its parent nor for its grandparent.  */
+static void
+test_forgotten_child (const char *name, int options)
+{
+  struct rusage usage = { 0 };
+  int status = -1;
+
+  if (fork () == 0)
+    {
+      signal (SIGCHLD, SIG_IGN);
+      if (fork () == 0)
+        {
+          compute ();
+          _exit (0);
+        }
+      if (waitid (P_ALL, 0, &(siginfo_t){ 0 }, options) == 0)
+        _exit (2);
+      getrusage (RUSAGE_CHILDREN, &usage);
+      _exit (used_ms (&usage) != 0);
+    }
+  wait4 (-1, &status, 0, &usage);
+  check (status == 0 && used_ms (&usage) < BUSY_MS, name, "status %#x, %ld ms", status,
+         used_ms (&usage));
+}
+
 static void
 compute_after_exec (void)
 {
@@ -399,6 +424,8 @@ main (int argc, char **argv)
   test_child ("time-of-killed-child", compute, true);
   test_child ("time-of-grandchild", compute_in_grandchild, false);
   test_child ("time-after-exec", compute_after_exec, false);
+  test_forgotten_child ("no-time-of-forgotten-child", WEXITED);
+  test_forgotten_child ("... and no status with WNOWAIT", WEXITED | WNOWAIT);
   test_thread ();
   test_thread_timer ();
   test_fast_timer ();
