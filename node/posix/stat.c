@@ -97,21 +97,20 @@ stat_channel (mach_port_t port, struct stat *status)
          && (S_ISFIFO (status->st_mode) || S_ISSOCK (status->st_mode));
 }
 
-/* Describes the file system of a pipe or socket as Linux does: only its type, and lengths.  Returns
-   false for other files.  */
-static bool
-statfs_of_channel (mach_port_t port, struct statfs *to)
+/* Describes the file system of a server that stores no files, such as a terminal's.  As on Linux,
+   it has no blocks.  Only those of pipes and sockets have a type.  */
+static int
+statfs_without_files (mach_port_t port, struct statfs *to)
 {
   enum { PIPE_FS = 0x50495045, SOCKET_FS = 0x534f434b };
   struct stat status;
 
-  if (!stat_channel (port, &status))
-    return false;
-  *to = (struct statfs){ .f_type = S_ISFIFO (status.st_mode) ? PIPE_FS : SOCKET_FS,
-                         .f_bsize = POSIX_PAGE_SIZE,
+  *to = (struct statfs){ .f_bsize = POSIX_PAGE_SIZE,
                          .f_frsize = POSIX_PAGE_SIZE,
                          .f_namelen = NAME_MAX };
-  return true;
+  if (stat_channel (port, &status))
+    to->f_type = S_ISFIFO (status.st_mode) ? PIPE_FS : SOCKET_FS;
+  return 0;
 }
 
 static int
@@ -121,7 +120,8 @@ statfs_port (mach_port_t port, struct statfs *to)
   int error = PERSISTENT (file_statfs (port, &from));
 
   if (error)
-    return statfs_of_channel (port, to) ? 0 : error;
+    return error == HURD_EOPNOTSUPP || error == MIG_BAD_ID ? statfs_without_files (port, to)
+                                                           : error;
   *to = (struct statfs){
     .f_type = from.f_type,
     .f_bsize = from.f_bsize,

@@ -45,6 +45,7 @@ static const struct
   { "tsort orders pairs", "[ \"$(echo b c a b | tsort | xargs)\" = 'a b c' ]" },
   { "split takes a size in blocks", "head -c 513 /bin/ls | split -b 1b && [ $(wc -c <xab) = 1 ]" },
   { "df counts inodes", "df -i . | grep -q Inodes" },
+  { "... and knows the terminals", "df /dev/pts /dev/ptmx >/dev/null" },
   { "commands fail if their output is lost",
     "exec 2>/dev/null >/dev/full; ! ls && ! grep 2 new && ! find . && ! awk 1 new" },
   { "... also if it goes to a file that they have opened",
