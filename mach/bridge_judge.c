@@ -5,6 +5,7 @@
 #include "mach/kernel_receives.h"
 #include "mach/limits.h"
 #include "mach/memory_ids.h"
+#include "mach/newcomer.h"
 #include "mach/pager_answers.h"
 
 #include <mach/mig_errors.h>
@@ -237,7 +238,8 @@ bridge_judge (struct bridge *bridge, const struct rights_action *action, const s
   mach_port_t name = action->to.name;
 
   if (action->source != 0
-      && pager_request_is_forged (action->message, arriving_port (bridge, action)))
+      && (newcomer_is_announced (given->message)
+          || pager_request_is_forged (action->message, arriving_port (bridge, action))))
     return (struct treatment){ .refusal = MIG_BAD_ARGUMENTS };
   if (action->source != 0 && action->to.disposition == WIRE_SEND_ONCE)
     treatment.refusal = action->always ? spare_refusal (bridge, action, given)

@@ -4,7 +4,7 @@
    A pager cannot see where a client's messages come from.  It must know that, or one machine's
    false kernels could use up the budget for all clients (core/pages/budget.h).  netmsg asks
    PAGES_ARE_FOR_MANY before each memory_object_init of a peer, so this is a longer form of that
-   request.  No message of a peer comes between the two.  */
+   request.  No message of a peer comes between the two, and no peer may send this form.  */
 #ifndef DR_MACH_NEWCOMER_H
 #define DR_MACH_NEWCOMER_H
 
@@ -23,14 +23,14 @@ struct newcomer
   uint64_t machine; /* netmsg's number for the peer; it outlasts a session */
 };
 
-/* Returns whether the request PAGES_ARE_FOR_MANY is a struct newcomer.  A server's error reply has
-   the same size, and a peer could direct one to the pager.  */
+/* Returns whether REQUEST is a struct newcomer.  A server's error reply has the same size, and a
+   peer could direct one to the pager.  */
 static inline bool
 newcomer_is_announced (const mach_msg_header_t *request)
 {
   const struct newcomer *newcomer = (const struct newcomer *)request;
 
-  return request->msgh_size == sizeof *newcomer
+  return request->msgh_id == PAGES_ARE_FOR_MANY && request->msgh_size == sizeof *newcomer
          && newcomer->type.msgt_name == MACH_MSG_TYPE_INTEGER_64;
 }
 

@@ -227,6 +227,16 @@ a_peer_cannot_make_a_local_port_a_client (void)
   return true;
 }
 
+/* The peer's next client would count for another machine.  */
+static bool
+a_peer_cannot_name_its_machine (void)
+{
+  message_begin (&message, PAGES_ARE_FOR_MANY);
+  message_add (&message, MACH_MSG_TYPE_INTEGER_64, 64, 1, &(uint64_t){ 1 });
+  CHECK (result_of (box) == MIG_BAD_ARGUMENTS);
+  return true;
+}
+
 /* The object's port visits the box's node, with a second memory_object_init in its queue.  The last
    supply would stop the kernel.  */
 static bool
@@ -476,6 +486,7 @@ const struct test pager_tests[] = {
   TEST_OF_NODES (a_reply_port_must_take_messages),
   TEST_OF_NODES (a_peer_cannot_speak_for_the_kernel),
   TEST_OF_NODES (a_peer_cannot_make_a_local_port_a_client),
+  TEST_OF_NODES (a_peer_cannot_name_its_machine),
   TEST_OF_NODES (a_peer_cannot_begin_an_object_again),
   TEST_OF_NODES (an_objects_ports_take_no_other_calls),
   TEST_OF_NODES (replies_go_to_the_pagers_machine_only),
