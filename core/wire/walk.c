@@ -95,8 +95,6 @@ wire_next (struct wire_walk *walk, struct wire_item *item)
       if (item->element_bits != (item->is_inline ? 64 : 32))
         return stop (walk);
     }
-  if (!item->is_inline && item->bytes > WIRE_REGION_BYTES_MAX)
-    return stop (walk);
 
   size_t left = walk->bytes - item->data_offset;
   uint64_t takes = item->is_inline ? item->bytes : 8;
@@ -123,7 +121,8 @@ wire_measure (const void *body, size_t bytes, bool complex, struct wire_needs *n
   wire_walk (&walk, body, bytes);
   while (wire_next (&walk, &item))
     {
-      if (!item.is_inline && ++out_of_line > WIRE_REGIONS_MAX)
+      if (!item.is_inline
+          && (++out_of_line > WIRE_REGIONS_MAX || item.bytes > WIRE_REGION_BYTES_MAX))
         return DR_INVALID;
       if (item.ports)
         {

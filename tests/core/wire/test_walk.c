@@ -154,6 +154,23 @@ refused (void **state)
     }
 }
 
+/* The kernel delivers such a message, so its receiver must find all rights in it.  */
+static void
+a_long_region_hides_no_right (void **state)
+{
+  struct body b = { { 0 }, 0 };
+  struct wire_walk walk;
+  struct wire_item it;
+  struct wire_needs needs;
+
+  item (&b, 8, 8 * 4096, WIRE_REGION_BYTES_MAX / 4096 + 1, false, false, &word, 8);
+  item (&b, WIRE_SEND, 64, 1, true, false, &word, 8);
+  assert_int_equal (wire_measure (b.bytes, b.size, true, &needs), DR_INVALID);
+  wire_walk (&walk, b.bytes, b.size);
+  assert_true (wire_next (&walk, &it));
+  assert_true (wire_next (&walk, &it) && it.ports);
+}
+
 /* The kernel refuses such sizes, for simple and complex messages.  */
 static void
 odd_sizes (void **state)
@@ -246,6 +263,7 @@ main (void)
     cmocka_unit_test (few_items_are_out_of_line),
     cmocka_unit_test (cut_anywhere),
     cmocka_unit_test (refused),
+    cmocka_unit_test (a_long_region_hides_no_right),
     cmocka_unit_test (odd_sizes),
     cmocka_unit_test (neutral),
     cmocka_unit_test (header),
