@@ -310,7 +310,7 @@ bridge_create (const struct rights_config *config, uint64_t dirty_bytes_max, mac
 }
 
 bool
-bridge_keep_rights (struct bridge *bridge, uint32_t count)
+bridge_keep_rights (struct bridge *bridge, uint64_t count)
 {
   if (bridge->kept_rights + count > BRIDGE_KEPT_RIGHTS_MAX)
     return false;
@@ -319,7 +319,7 @@ bridge_keep_rights (struct bridge *bridge, uint32_t count)
 }
 
 void
-bridge_release_rights (struct bridge *bridge, uint32_t count)
+bridge_release_rights (struct bridge *bridge, uint64_t count)
 {
   bridge->kept_rights -= count;
 }

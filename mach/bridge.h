@@ -144,8 +144,8 @@ void bridge_rights_gone (struct delivery *delivery);
 
 /* Count COUNT rights of a message that the driver keeps for a while, and end that.  The kernel
    counts only so many references to a name.  False: too many are kept, and nothing has changed.  */
-bool bridge_keep_rights (struct bridge *bridge, uint32_t count);
-void bridge_release_rights (struct bridge *bridge, uint32_t count);
+bool bridge_keep_rights (struct bridge *bridge, uint64_t count);
+void bridge_release_rights (struct bridge *bridge, uint64_t count);
 
 /* Has the kernel return its changed pages of other machines' memory objects, except wired ones.
    Waits up to LIMIT_US for the pagers, and returns whether all have confirmed them.  With a limit

@@ -6,6 +6,7 @@
 #include "forward.h"
 #include "hurd_numbers.h"
 #include "mach/refuse.h"
+#include "mach/resident.h"
 #include "own_right.h"
 #include "programs.h"
 #include "service.h"
@@ -29,7 +30,7 @@ struct execution
   struct job job;
   const struct service *service;
   struct asker asker;
-  uint32_t rights; /* in the request */
+  uint64_t cost; /* see cost_of */
   struct own_right file;
   struct exec_request request;
 };
@@ -71,9 +72,18 @@ execute (struct job *job)
 
   answer_error (&work->asker, call_exec_server (work));
   bridge_enter (work->service->bridge);
-  bridge_release_rights (work->service->bridge, work->rights);
+  bridge_release_rights (work->service->bridge, work->cost);
   bridge_leave (work->service->bridge);
   free (work);
+}
+
+/* Returns the rights that REQUEST keeps while it waits, including its reply right.  Each page
+   counts as a right, so that the same limit bounds the memory.  */
+static uint64_t
+cost_of (const mach_msg_header_t *request)
+{
+  return 1 + refuse_count_rights (request)
+         + (request->msgh_size + resident_bytes (request)) / vm_page_size;
 }
 
 bool
@@ -88,8 +98,8 @@ execute_take (struct service *service, uint32_t number, mach_msg_header_t *messa
       || !MACH_PORT_VALID (message->msgh_remote_port)
       || (work = calloc (1, sizeof *work + rest)) == NULL)
     return false;
-  work->rights = refuse_count_rights (message);
-  if (!bridge_keep_rights (service->bridge, work->rights))
+  work->cost = cost_of (message);
+  if (!bridge_keep_rights (service->bridge, work->cost))
     {
       free (work);
       return border_refuse (message, WIRE_EAGAIN);

@@ -66,6 +66,7 @@ refused "ro: changing the mode of /dev/null" "$erofs" 'chmod 600 /m/dev/null'
 # Programs of a GNU/Hurd ask the server of a file to execute it. Node 2 may run no programs on node 1.
 equal "a file of node 1 runs on node 2, by a request to the file" node2 "$(on 2 "/tests/cluster/file-exec /m/bin/hostname")"
 contains "... which must be a program" '^error' "$(on 2 "/tests/cluster/file-exec /m/srv/plain")"
+equal "... and netmsg counts the request's memory" 'error 0x40000023' "$(on 2 "/tests/cluster/file-exec --long /m/bin/hostname")"
 equal "... and node 1 takes no such request" 'error 0x40000001' "$(on 2 "/tests/cluster/file-exec --plain /m/bin/hostname")"
 on 1 'mkdir /slow; settrans -a /slow /hurd/tmpfs; kill -STOP $(pidof tmpfs | xargs -n 1 | sort -n | tail -n 1)' &&
 	on 2 '( (echo new >/m/slow/new) 2>/dev/null &)' || bail_out "node 2 asks a silent translator"

@@ -6,6 +6,8 @@
 
    file-exec --no-flags FILE: asks the file's machine to run it, with an empty item for the flags.
 
+   file-exec --long FILE: sends a request with 48 MiB of memory.
+
    All print the error code, if there is one.  */
 #include <hurd.h>
 #include <hurd/fs.h>
@@ -15,6 +17,7 @@
 #include <unistd.h>
 
 enum { FILE_EXEC_PATHS = 20034, EXEC_EXEC_PATHS = 30004, DESCRIPTORS = 3, STRINGS_BYTES = 4096 };
+enum { LONG_BYTES = 48 << 20 };
 
 static int
 execute (file_t file, char **arguments)
@@ -99,6 +102,18 @@ ask_without_flags (file_t file)
   return ask (file, EXEC_EXEC_PATHS, &message, sizeof message.request);
 }
 
+static int
+ask_with_much_memory (file_t file)
+{
+  static const string_t path = "long";
+  vm_address_t memory = 0;
+
+  vm_allocate (mach_task_self (), &memory, LONG_BYTES, TRUE);
+  return file_exec_paths (file, mach_task_self (), EXEC_NEWTASK, path, path, (char *)memory,
+                          LONG_BYTES, "", 0, NULL, MACH_MSG_TYPE_COPY_SEND, 0, NULL,
+                          MACH_MSG_TYPE_COPY_SEND, 0, NULL, 0, NULL, 0, NULL, 0);
+}
+
 int
 main (int argc, char **argv)
 {
@@ -112,6 +127,7 @@ main (int argc, char **argv)
     }
   error = !has_option                        ? execute (file, argv + 1)
           : strcmp (argv[1], "--plain") == 0 ? ask_plainly (file)
+          : strcmp (argv[1], "--long") == 0  ? ask_with_much_memory (file)
                                              : ask_without_flags (file);
   while (error == 0)
     pause (); /* the new task runs in place of this one */
