@@ -14,6 +14,13 @@
 
 #define STRING_BYTES 1024
 
+bool
+asker_may_wait (const mach_msg_header_t *message)
+{
+  return MACH_PORT_VALID (message->msgh_remote_port)
+         && MACH_MSGH_BITS_REMOTE (message->msgh_bits) == MACH_MSG_TYPE_PORT_SEND_ONCE;
+}
+
 struct asker
 asker_of (mach_msg_header_t *message)
 {

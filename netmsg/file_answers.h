@@ -28,6 +28,10 @@ struct file_question
   uint8_t bytes[FILE_QUESTION_BYTES];
 };
 
+/* Returns whether a cache may keep the reply right of MESSAGE until a server answers.  Only a
+   send-once right has a name of its own, whose count of references cannot overflow.  */
+bool asker_may_wait (const mach_msg_header_t *message);
+
 /* Takes the reply right out of MESSAGE.  */
 struct asker asker_of (mach_msg_header_t *message);
 

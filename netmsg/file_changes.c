@@ -163,8 +163,7 @@ file_cache_leaving (struct service *service, uint32_t number, struct proxy_note 
 
   if (file_writes_take (service->file_caches, number, note, message))
     return true;
-  if (MACH_PORT_VALID (message->msgh_remote_port)
-      && MACH_MSGH_BITS_REMOTE (message->msgh_bits) == MACH_MSG_TYPE_PORT_SEND_ONCE)
+  if (asker_may_wait (message))
     watch_answer (service->file_caches, file_cache_find (service->file_caches, cache), message);
   return false;
 }

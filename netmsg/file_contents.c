@@ -423,9 +423,7 @@ file_contents_finish (struct file_caches *caches, struct file_cache *cache,
   else if (pending->offset != -1 || note->since != 0)
     answer_waiting (caches, cache, note, pending, room, data, count,
                     (uintptr_t)data - (uintptr_t)message > message->msgh_size);
-  else if (asker->disposition == MACH_MSG_TYPE_PORT_SEND_ONCE)
-    ask (caches, pending, asker->reply, -1, pending->amount); /* the server has the position now */
   else
-    answer_error (asker, WIRE_EIO);
+    ask (caches, pending, asker->reply, -1, pending->amount); /* the server has the position now */
   mach_msg_destroy (message);
 }

@@ -224,9 +224,8 @@ file_open_take (struct file_caches *caches, struct file_cache *cache, uint32_t p
   switch (message->msgh_id)
     {
     case IO_READ:
-      return MACH_PORT_VALID (message->msgh_remote_port)
-                 ? read_here (caches, cache, proxy, note, message)
-                 : leave_position (caches, note);
+      return asker_may_wait (message) ? read_here (caches, cache, proxy, note, message)
+                                      : leave_position (caches, note);
     case IO_SEEK:
       return MACH_PORT_VALID (message->msgh_remote_port) ? seek_here (caches, cache, note, message)
                                                          : leave_position (caches, note);

@@ -221,12 +221,14 @@ take_request (struct service *service, struct file_cache *cache, uint32_t number
   switch (message->msgh_id)
     {
     case DIR_LOOKUP:
-      return take_lookup (service->file_caches, cache, number, note, message);
+      return asker_may_wait (message)
+             && take_lookup (service->file_caches, cache, number, note, message);
     case IO_STAT:
     case DIR_READDIR:
     case FILE_CHECK_ACCESS:
     case IDENTITY_STATUS:
-      return take_ordinary (service->file_caches, cache, number, note, message);
+      return asker_may_wait (message)
+             && take_ordinary (service->file_caches, cache, number, note, message);
     case IO_MAP:
     case IO_READ:
       file_cache_accessed (cache, note->view, note->node);
