@@ -78,11 +78,32 @@ give_port_back (struct file_caches *caches, mach_port_t port)
     mach_port_mod_refs (mach_task_self (), port, MACH_PORT_RIGHT_RECEIVE, -1);
 }
 
+static bool
+list_pending (struct file_caches *caches, struct file_cache *cache, struct pending *pending)
+{
+  if (!map_put (&caches->pending, pending->port, pending))
+    return false;
+  if (cache != NULL)
+    cache->pending++;
+  return true;
+}
+
+static void
+unlist_pending (struct file_caches *caches, const struct pending *pending)
+{
+  struct file_cache *cache = file_cache_find (caches, pending->cache);
+
+  map_remove (&caches->pending, pending->port);
+  if (cache != NULL)
+    cache->pending--;
+}
+
 struct pending *
 file_cache_pending (struct file_caches *caches, struct file_cache *cache, enum pending_kind kind,
                     mach_port_t *reply)
 {
-  struct pending *pending = malloc (sizeof *pending);
+  bool has_room = cache == NULL || cache->pending < FILE_CACHE_PENDING_MAX;
+  struct pending *pending = has_room ? malloc (sizeof *pending) : NULL;
   mach_msg_type_name_t type;
 
   if (pending == NULL)
@@ -97,7 +118,7 @@ file_cache_pending (struct file_caches *caches, struct file_cache *cache, enum p
                                    reply, &type)
           == KERN_SUCCESS)
         {
-          if (map_put (&caches->pending, pending->port, pending))
+          if (list_pending (caches, cache, pending))
             return pending;
           mach_port_deallocate (mach_task_self (), *reply);
         }
@@ -387,7 +408,7 @@ end_forsaken (struct file_caches *caches)
           || mach_port_type (self, pending->asker.reply, &type) != KERN_SUCCESS
           || !(type & MACH_PORT_TYPE_DEAD_NAME))
         continue;
-      map_remove (&caches->pending, pending->port);
+      unlist_pending (caches, pending);
       mach_port_mod_refs (self, pending->port, MACH_PORT_RIGHT_RECEIVE, -1);
       mach_port_deallocate (self, pending->asker.reply);
       free (pending);
@@ -405,7 +426,7 @@ take_message (struct file_caches *caches, mach_msg_header_t *message)
     cache = cache->next;
   if (pending != NULL)
     {
-      map_remove (&caches->pending, port);
+      unlist_pending (caches, pending);
       give_port_back (caches, port);
       pending->port = MACH_PORT_NULL;
       take_answer (caches, pending, message);

@@ -37,6 +37,7 @@ struct file_cache
   bool by_notices;
   bool ending;       /* it ends as soon as it has no borrowed file */
   unsigned borrowed; /* number of files */
+  unsigned pending;  /* number of its questions that have no answer yet */
   /* Send rights to the latest current directories of programs, or null.  They keep the proxies, so
      the next program finds their notes.  */
   mach_port_t directories[FILE_CACHE_DIRECTORIES_MAX];
@@ -235,7 +236,7 @@ void file_cache_release (struct file_cache *cache);
 void file_cache_begin (struct file_caches *caches, struct file_cache *cache);
 
 /* Makes a record of a question, and in *REPLY a send-once right for its answer.  CACHE may be NULL.
-   NULL: no memory or no port.  */
+   NULL: no memory, no port, or CACHE has too many questions.  */
 struct pending *file_cache_pending (struct file_caches *caches, struct file_cache *cache,
                                     enum pending_kind kind, mach_port_t *reply);
 

@@ -100,14 +100,14 @@ file_changes_announce (struct file_caches *caches, struct file_cache *cache, uin
 
 /* --- After a change --- */
 
-/* Tells whether a cache of HOME's files lives by notices.  */
-static bool
-has_cache_by_notices (const struct file_caches *caches, const struct rights_key *home)
+/* Returns a cache of HOME's files that lives by notices, or NULL.  */
+static struct file_cache *
+cache_by_notices (const struct file_caches *caches, const struct rights_key *home)
 {
-  for (const struct file_cache *cache = caches->first; cache != NULL; cache = cache->next)
+  for (struct file_cache *cache = caches->first; cache != NULL; cache = cache->next)
     if (cache->by_notices && file_cache_is_of (cache, home))
-      return true;
-  return false;
+      return cache;
+  return NULL;
 }
 
 void
@@ -142,9 +142,9 @@ watch_answer (struct file_caches *caches, struct file_cache *cache, mach_msg_hea
 
   if (!(may_gather || needs_newest (message))
       || !bridge_home (caches->service->bridge, message->msgh_local_port, &home)
-      || !(may_gather || has_cache_by_notices (caches, &home)))
+      || (!may_gather && (cache = cache_by_notices (caches, &home)) == NULL))
     return;
-  pending = file_cache_pending (caches, may_gather ? cache : NULL, PENDING_CHANGE, &reply);
+  pending = file_cache_pending (caches, cache, PENDING_CHANGE, &reply);
   if (pending == NULL)
     {
       file_caches_doubt (caches, &home);
@@ -172,8 +172,11 @@ void
 file_changes_finish (struct file_caches *caches, const struct pending *pending,
                      mach_msg_header_t *message)
 {
+  const struct file_cache *cache = file_cache_find (caches, pending->cache);
+
   file_caches_doubt (caches, &pending->home);
-  file_writes_allow (caches->service, pending->cache,
-                     message_send_right (message, LOOKUP_RESULT_ITEM));
+  if (cache != NULL && !cache->by_notices)
+    file_writes_allow (caches->service, pending->cache,
+                       message_send_right (message, LOOKUP_RESULT_ITEM));
   answer_received (&pending->asker, message);
 }

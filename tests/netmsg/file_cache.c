@@ -89,7 +89,7 @@ mach_port_request_notification (mach_port_t task, mach_port_t name, mach_msg_id_
   return KERN_SUCCESS;
 }
 
-/* These two fail, so no cache asks for promises.  */
+/* This fails, so no cache asks for promises.  */
 kern_return_t
 mach_port_insert_right (mach_port_t task, mach_port_t name, mach_port_t right,
                         mach_msg_type_name_t type)
@@ -101,7 +101,8 @@ kern_return_t
 mach_port_extract_right (mach_port_t task, mach_port_t name, mach_msg_type_name_t wanted,
                          mach_port_t *right, mach_msg_type_name_t *type)
 {
-  return KERN_FAILURE;
+  *right = name;
+  return KERN_SUCCESS;
 }
 
 static void *
@@ -181,6 +182,30 @@ a_file_of_another_machine_never_joins (void **state)
   assert_false (gets_cache (ROOT, FOREIGN, MOUNT));
 }
 
+static void
+unanswered_questions_are_limited_for_each_cache (void **state)
+{
+  struct pending *asked[FILE_CACHE_PENDING_MAX + 1];
+  mach_port_t reply;
+
+  assert_true (gets_cache (ROOT, ROOT, OTHER_MOUNT) && gets_cache (ROOT + 1, ROOT + 1, MOUNT));
+  struct file_cache *silent = caches.first, *other = silent->next;
+  for (unsigned i = 0; i <= FILE_CACHE_PENDING_MAX; i++)
+    {
+      give_port_back (&caches, PORTS + i); /* each question needs a port of its own */
+      asked[i] = file_cache_pending (&caches, i < FILE_CACHE_PENDING_MAX ? silent : other,
+                                     PENDING_LOOKUP, &reply);
+      assert_non_null (asked[i]);
+    }
+  assert_null (file_cache_pending (&caches, silent, PENDING_LOOKUP, &reply));
+  for (unsigned i = 0; i <= FILE_CACHE_PENDING_MAX; i++)
+    {
+      unlist_pending (&caches, asked[i]);
+      free (asked[i]);
+    }
+  assert_int_equal (silent->pending, 0);
+}
+
 int
 main (void)
 {
@@ -189,6 +214,7 @@ main (void)
     cmocka_unit_test_teardown (many_new_roots_use_bounded_memory, end_all),
     cmocka_unit_test_teardown (a_host_that_keeps_a_loan_open_gets_no_second_cache, end_all),
     cmocka_unit_test_teardown (a_file_of_another_machine_never_joins, end_all),
+    cmocka_unit_test_teardown (unanswered_questions_are_limited_for_each_cache, end_all),
   };
 
   caches.service = &service;
