@@ -407,6 +407,8 @@ dying (struct store *store, struct node *node)
   watchers_end (node);
   if (node->translator)
     translator_set (node, MACH_PORT_NULL);
+  if (node->identity)
+    account_release (node->identity_account, CHARGE_PORT, TMPFS_PORT_BYTES);
   drop_identity (node->identity);
   address_clear (node);
 }
@@ -453,6 +455,7 @@ end (void)
   dr_assert (server.opens == 0);
   store_free (&server.store);
   dr_assert (server.store.pool.pages_used == 0);
+  dr_assert (server.accounts.first == NULL && heap.allowance == 0);
   drop_identity (server.identity);
   object_destroy (&control);
   object_destroy (&notices);

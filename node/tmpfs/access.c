@@ -15,7 +15,7 @@ ids_allocate (uint32_t users, uint32_t groups)
   if (users > TMPFS_IDS_MAX || groups > TMPFS_IDS_MAX)
     return NULL;
   size_t room = users + groups > TMPFS_IDS_FEW ? 2 * TMPFS_IDS_MAX : TMPFS_IDS_FEW;
-  struct ids *ids = malloc (sizeof (*ids) + room * sizeof (uint32_t));
+  struct ids *ids = heap_malloc (sizeof (*ids) + room * sizeof (uint32_t));
   if (!ids)
     return NULL;
   ids->references = 1;
@@ -86,7 +86,7 @@ ids_drop (struct ids *ids)
 {
   assert (ids->references);
   if (--ids->references == 0)
-    free (ids);
+    heap_free (ids);
 }
 
 bool

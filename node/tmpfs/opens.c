@@ -41,7 +41,7 @@ surroundings_make (struct node *shadow_root, mach_port_t shadow_parent, mach_por
 {
   if (!keep_parents (shadow_parent, root_parent))
     return NULL;
-  struct surroundings *around = malloc (sizeof (*around));
+  struct surroundings *around = heap_malloc (sizeof (*around));
   if (!around)
     {
       release_parents (shadow_parent, root_parent);
@@ -101,7 +101,7 @@ surroundings_drop (struct surroundings *around)
         node_drop (&server.store, around->shadow_root);
       heap.allowance -= parent_allowance (around);
       account_release (around->account, CHARGE_OPEN, TMPFS_OPEN_BYTES);
-      free (around);
+      heap_free (around);
       around = outer;
     }
 }
@@ -109,7 +109,7 @@ surroundings_drop (struct surroundings *around)
 static struct description *
 description_make (struct node *node, int flags, struct surroundings *around)
 {
-  struct description *description = calloc (1, sizeof (*description));
+  struct description *description = heap_calloc (1, sizeof (*description));
   if (!description)
     return NULL;
   description->references = 1;
@@ -131,7 +131,7 @@ description_drop (struct description *description)
   record_locks_close (description);
   surroundings_drop (description->around);
   node_closed (&server.store, description->node);
-  free (description);
+  heap_free (description);
 }
 
 static uint64_t
@@ -155,7 +155,7 @@ exempt (open_t open)
 error_t
 open_share (struct description *description, struct ids *ids, open_t *made)
 {
-  open_t open = malloc (sizeof (*open));
+  open_t open = heap_malloc (sizeof (*open));
   if (!open)
     return HURD_ENFILE;
   error_t error = HURD_ENFILE;
@@ -164,7 +164,7 @@ open_share (struct description *description, struct ids *ids, open_t *made)
   if (error)
     {
       account_release (open->account, CHARGE_OPEN, open_bytes (ids));
-      free (open);
+      heap_free (open);
       return error;
     }
   open->references = 1;
@@ -205,7 +205,7 @@ open_release (open_t open)
   heap_release (open->loan_bytes);
   account_release (open->account, CHARGE_OPEN, open_bytes (open->ids));
   ids_drop (open->ids);
-  free (open);
+  heap_free (open);
   if (--server.opens == 0)
     server_end_if_forgotten ();
 }
