@@ -127,8 +127,8 @@ silent_readers (void)
   check (wrote && lost == KERNELS, "a machine's silent readers delay a writer only once",
          "%u dropped", lost);
   for (unsigned i = 0; i < KERNELS; i++)
-    mach_port_destroy (mach_task_self (), control[i]);
-  mach_port_destroy (mach_task_self (), name);
+    mach_port_mod_refs (mach_task_self (), control[i], MACH_PORT_RIGHT_RECEIVE, -1);
+  mach_port_mod_refs (mach_task_self (), name, MACH_PORT_RIGHT_RECEIVE, -1);
   mach_port_deallocate (mach_task_self (), read_only);
   check (world_end (&w), "the pager ends after their pause", "the pager is still there");
   pager_set_defaults (PAGER_HOLD_US, PAGER_KERNEL_ANSWER_MS, PAGER_AHEAD_PAGES);
@@ -174,8 +174,8 @@ client_without_object (void)
   check (world_end (&w) && clients == 3, "clients end when their object has no senders",
          "%u had joined", clients);
   for (unsigned i = 0; i < 2; i++)
-    mach_port_destroy (mach_task_self (), control[i]);
-  mach_port_destroy (mach_task_self (), name);
+    mach_port_mod_refs (mach_task_self (), control[i], MACH_PORT_RIGHT_RECEIVE, -1);
+  mach_port_mod_refs (mach_task_self (), name, MACH_PORT_RIGHT_RECEIVE, -1);
 }
 
 static void *
