@@ -422,7 +422,8 @@ serve (void *unused)
           sizeof request, signal_state.port_set, wait_ms < 0 ? 0 : wait_ms, MACH_PORT_NULL);
 
       posix_lock (&at_work);
-      if (result == MACH_MSG_SUCCESS)
+      if (!mach_msg_arrived_broken (result, (mach_msg_header_t *)request)
+          && result == MACH_MSG_SUCCESS)
         serve_one ((mach_msg_header_t *)request, (mig_reply_header_t *)reply);
       signal_timers_ring ();
       posix_unlock (&at_work);

@@ -78,7 +78,8 @@ next_item (char *at, const char *end, struct item *item)
                   "one form of descriptor");
   item->name = type->msgt_name;
   item->size_bits = type->msgt_size;
-  item->count = type->msgt_number;
+  /* The kernel clears the size of an array that finds no room, but not its number.  */
+  item->count = type->msgt_size != 0 ? type->msgt_number : 0;
   item->is_inline = type->msgt_inline;
   item->data = at + sizeof *type;
   item->length = (item->size_bits * item->count + 7) / 8;
