@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "mach/receive.h"
 
+#include "core/wire/wire.h"
+
+#include <mach/notify.h>
 #include <stdlib.h>
 
 /* The error code without the bits that tell which resource was short.  */
@@ -43,6 +46,42 @@ grow (struct receiver *receiver)
   return true;
 }
 
+/* Destroys the part of MESSAGE that has arrived.  An array of rights that found no room has no
+   address and no size, so the walk stops there.  mach_msg_destroy must not read that array.  */
+static void
+destroy_broken (mach_msg_header_t *message)
+{
+  uint8_t *at = (uint8_t *)(message + 1), *end = (uint8_t *)message + message->msgh_size;
+  struct wire_walk walk;
+  struct wire_item item;
+
+  for (;;)
+    {
+      wire_walk (&walk, at, end - at);
+      while (wire_next (&walk, &item))
+        continue;
+      at += walk.at;
+      if ((size_t)(end - at) < sizeof (mach_msg_type_t) + sizeof (vm_address_t))
+        break;
+      *(mach_msg_type_t *)at = (mach_msg_type_t){ .msgt_name = MACH_MSG_TYPE_BYTE };
+    }
+  mach_msg_destroy (message);
+}
+
+/* Replaces the header of a LOST message by the notification that its send-once right has ended.
+   False: it came by a send right.  */
+static bool
+make_notification (mach_msg_header_t *lost)
+{
+  if (MACH_MSGH_BITS_LOCAL (lost->msgh_bits) != MACH_MSG_TYPE_PORT_SEND_ONCE)
+    return false;
+  lost->msgh_bits = MACH_MSGH_BITS (0, MACH_MSG_TYPE_PORT_SEND_ONCE);
+  lost->msgh_size = sizeof *lost;
+  lost->msgh_remote_port = MACH_PORT_NULL;
+  lost->msgh_id = MACH_NOTIFY_SEND_ONCE;
+  return true;
+}
+
 mach_msg_return_t
 receiver_next (struct receiver *receiver, mach_port_t from, mach_msg_option_t option,
                mach_msg_timeout_t timeout_ms)
@@ -54,20 +93,20 @@ receiver_next (struct receiver *receiver, mach_port_t from, mach_msg_option_t op
       mach_msg_return_t result = mach_msg (receiver->buffer, MACH_RCV_MSG | keep | option, 0,
                                            receiver->bytes, from, timeout_ms, MACH_PORT_NULL);
 
-      keep = MACH_RCV_LARGE;
-      if (result == MACH_MSG_SUCCESS)
-        return result;
-      if (result == MACH_RCV_TOO_LARGE)
+      if (result == MACH_RCV_TOO_LARGE && keep)
         {
           if (!grow (receiver))
             keep = 0; /* the next receive destroys the message */
           continue;
         }
+      keep = MACH_RCV_LARGE;
       if (result == MACH_RCV_INTERRUPTED)
         continue;
       if (ERROR_KIND (result) == MACH_RCV_BODY_ERROR)
-        mach_msg_destroy (receiver->buffer); /* the part that has arrived */
-      else if (ERROR_KIND (result) != MACH_RCV_HEADER_ERROR)
+        destroy_broken (receiver->buffer);
+      else if (ERROR_KIND (result) != MACH_RCV_HEADER_ERROR && result != MACH_RCV_TOO_LARGE)
         return result;
+      if (make_notification (receiver->buffer))
+        return MACH_MSG_SUCCESS;
     }
 }

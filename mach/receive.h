@@ -22,7 +22,8 @@ void receiver_free (struct receiver *receiver);
 /* Waits for a message on FROM, a receive right or a port set.  If OPTION has MACH_RCV_TIMEOUT, it
    waits at most TIMEOUT_MS.  On success the message is in receiver->buffer until the next call, and
    the caller owns its rights and memory.  A message that cannot be received completely is destroyed
-   and skipped.  An error is MACH_RCV_TIMED_OUT, or concerns FROM itself.  */
+   and skipped.  If it came by a send-once right, the caller gets a send-once notification instead.
+   An error is MACH_RCV_TIMED_OUT, or concerns FROM itself.  */
 mach_msg_return_t receiver_next (struct receiver *receiver, mach_port_t from,
                                  mach_msg_option_t option, mach_msg_timeout_t timeout_ms);
 

@@ -5,6 +5,7 @@
 #include "paged.h"
 
 #include "core/wire/wire.h"
+#include "tests/node/too_much.h"
 
 #include <fcntl.h>
 #include <hurd.h>
@@ -185,6 +186,22 @@ a_failing_pager_in_an_answer_is_reported (void)
       == 0);
   CHECK (ask_ints (box, BOX_RECEIVE, 1, &id, 2, place, WAIT_MS) && id == MACH_NOTIFY_SEND_ONCE);
   CHECK (paged_end (paged, WAIT_MS));
+  return clear (box);
+}
+
+static bool
+an_answer_without_room_is_reported (void)
+{
+  mach_msg_type_name_t disposition;
+  mach_port_t once;
+  int32_t place, id;
+
+  CHECK (ask_ints (box, BOX_NEW, 1, &place, 0));
+  CHECK (message_next_right (&message, &once, &disposition));
+  drop (once);
+  CHECK (give (box, place, MACH_MSG_TYPE_MAKE_SEND_ONCE, &once));
+  CHECK (send_too_much (once, MACH_MSG_TYPE_MOVE_SEND_ONCE, MACH_PORT_NULL) == MACH_MSG_SUCCESS);
+  CHECK (ask_ints (box, BOX_RECEIVE, 1, &id, 2, place, WAIT_MS / 2) && id == MACH_NOTIFY_SEND_ONCE);
   return clear (box);
 }
 
@@ -440,6 +457,13 @@ is_lost_untouched (size_t bytes, size_t inline_bytes)
   return true;
 }
 
+/* The next message is longer than netmsg's buffer only if no long one has come before.  */
+static bool
+an_overlong_message_is_lost_alone (void)
+{
+  return send_long (box, MACH_PORT_NULL, 0, 0, RECEIVE_BYTES_MAX) && every_inline_type_survives ();
+}
+
 static bool
 too_much_memory_in_one_message (void)
 {
@@ -563,6 +587,7 @@ too_many_rights_in_all_messages (void)
 
 const struct test memory_tests[] = {
   TEST (an_empty_message_is_answered),
+  TEST_OF_NODES (an_overlong_message_is_lost_alone),
   TEST (every_inline_type_survives),
   TEST (one_byte_out_of_line),
   TEST (a_page_less_one_byte_out_of_line),
@@ -578,6 +603,7 @@ const struct test memory_tests[] = {
   TEST (a_silent_pager_does_not_hold_up_a_memory_object),
   TEST (nor_does_a_pager_that_destroys_its_object),
   TEST (a_port_dies_while_its_message_waits),
+  TEST_OF_NODES (an_answer_without_room_is_reported),
   TEST_OF_NODES (too_much_memory_in_one_message),
   TEST_OF_NODES (too_much_memory_in_all_messages),
   TEST_OF_NODES (too_much_inline_in_one_message),
