@@ -98,7 +98,7 @@ ask (struct file_caches *caches, const struct pending *pending, mach_port_t repl
 }
 
 /* Fetches BYTES of READ's file from FROM on.  ROOM may be NULL.  If READ has an asker, that gets an
-   answer later.  False: there is no memory, and READ's asker still waits.  */
+   answer later.  False: file_cache_pending has failed, and READ's asker still waits.  */
 static bool
 fetch (struct file_caches *caches, struct file_cache *cache, const struct pending *read,
        const struct file_room *room, uint64_t from, uint64_t bytes)
@@ -266,7 +266,7 @@ wait_for_pieces (struct file_caches *caches, struct file_cache *cache,
   return true;
 }
 
-/* Asks the server for the bytes of READ.  ROOM may be NULL.  False: there is no memory, and READ's
+/* Asks the server for the bytes of READ.  ROOM may be NULL.  False: fetch has failed, and READ's
    asker still waits.  */
 static bool
 answer_later (struct file_caches *caches, struct file_cache *cache, struct proxy_note *note,

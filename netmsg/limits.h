@@ -122,7 +122,7 @@
 #define FILE_FETCHES_AHEAD_MAX 16           /* ... so many at a time */
 #define FILE_FETCHES_TOGETHER 4 /* begin at once, because their requests then share a datagram */
 #define FILE_OPENS_SPARE_MAX 4  /* opens of one file that are kept for the next readers */
-#define FILE_CACHE_PENDING_MAX 1024u /* unanswered questions; further ones pass it by */
+#define FILE_CACHE_PENDING_MAX 1024u /* unanswered questions; further ones are not cached */
 #define FILE_CACHE_PORTS 8192u       /* files that it keeps open on the other machine */
 #define FILE_MEMORY_KEPT_MAX 65536u  /* the longest answer of a directory */
 #define FILE_CACHE_PAUSE_US \
