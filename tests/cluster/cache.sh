@@ -29,7 +29,8 @@ on 2 "$cached"'flock 3 3<$f' || bail_out "node 2 locks that file"
 passes "... and its lock ends with that user" within 3 on 1 'flock -n 3 3</tmp/reused'
 before=$(counted 'questions answered')
 equal "requests whose reply port is a plain send right are answered" 40 "$(on 2 '/tests/cluster/plain-reply /n/node1/tmp/reused 20')"
-passes "... but the cache does not take them" test $(($(counted 'questions answered') - before)) -lt 20
+taken=$(($(counted 'questions answered') - before))
+passes "... but the cache does not take them" test "$before" -gt 0 -a "$taken" -ge 0 -a "$taken" -lt 20
 on 1 'for at in 0 16777213 4294967293 4311744509; do printf "<$at>" | dd of=/tmp/huge bs=1 seek=$at conv=notrunc; done 2>/dev/null'
 equal "a file that is longer than the cache" '<4294967293><4311744509>' \
 	"$(on 2 90 'dd if=/n/node1/tmp/huge bs=1000000 skip=4294 2>/dev/null | tr -d "\0"')"
