@@ -6,6 +6,8 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <unistd.h>
+#include <stdlib.h>
+#include <string.h>
 
 mach_port_t box, third;
 const char *box_path;
@@ -205,5 +207,27 @@ calls_stay_fast (long usual_ms)
   usleep (SHORT_MS * 1000);
   for (int tries = 1; some_calls_ms () > SLOWER * usual_ms + SHORT_MS; tries++)
     CHECK (tries < TRIES);
+  return true;
+}
+
+bool
+send_bytes (mach_port_t to, mach_port_t reply, vm_address_t address, size_t bytes,
+            size_t inline_bytes)
+{
+  mach_msg_type_t type = { .msgt_name = MACH_MSG_TYPE_BYTE,
+                           .msgt_size = 8,
+                           .msgt_number = inline_bytes,
+                           .msgt_inline = TRUE };
+  struct message *whole = calloc (1, sizeof *whole + inline_bytes);
+  mach_msg_return_t result;
+
+  CHECK (whole != NULL);
+  message_begin (whole, BOX_ECHO);
+  message_add_memory (whole, (void *)address, bytes, false);
+  memcpy (whole->bytes + whole->header.msgh_size, &type, sizeof type);
+  whole->header.msgh_size += sizeof type + inline_bytes;
+  result = message_send (whole, to, reply, WAIT_MS);
+  free (whole);
+  CHECK (result == MACH_MSG_SUCCESS);
   return true;
 }

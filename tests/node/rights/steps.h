@@ -28,7 +28,7 @@ struct test
 #define TEST_OF_NODES(name) { #name, name, true }
 #define TEST_OF_LARGE_NODES(name) { #name, name, true, true }
 
-extern const struct test memory_tests[], send_tests[], move_tests[], pager_tests[],
+extern const struct test memory_tests[], no_room_tests[], send_tests[], move_tests[], pager_tests[],
     object_move_tests[], large_tests[];
 
 /* Makes everything that later calls and threads keep. Call it once, before names are counted.  */
@@ -84,5 +84,9 @@ bool calls_stay_fast (long usual_ms);
 
 /* A test, which others also use to check that the box answers while something waits.  */
 bool an_empty_message_is_answered (void);
+
+/* Sends BYTES at ADDRESS out of line, and INLINE_BYTES of zeros, which may exceed `message`.  */
+bool send_bytes (mach_port_t to, mach_port_t reply, vm_address_t address, size_t bytes,
+                 size_t inline_bytes);
 
 #endif
