@@ -89,16 +89,16 @@ $(B)/%.o: %.c
 	@mkdir -p $(@D)
 	$(compile) -Wextra -Wno-unused-parameter -Wno-missing-field-initializers -MMD -MP -c -o $@ $<
 
-# Mended stubs call mach_msg_destroy, which only <mach.h> declares.
+# Mended stubs call mach_msg_destroy and whole_msg.
 $(B)/mig/%.o: $(B)/mig/%.c
-	$(compile) -include mach.h -w -c -o $@ $<
+	$(compile) -include mach/whole.h -w -c -o $@ $<
 
 # $(call make_stubs,DEFINITIONS,PREPROCESSOR-FLAGS) OUTPUTS... runs MIG. A pipe between the two
 # programs would hide that the preprocessor does not find a header.
 make_stubs = printf '\#include <%s>\n' $(1) | $(CC) -E -x c $(SYSTEM_CPPFLAGS) -I. $(2) - >$@.defs && \
 	$(MIGCOM) <$@.defs -list /dev/null
 # $(call mend_stubs,FILE) makes the stubs in FILE safe against a hostile client or server.
-mend_stubs = awk -f tools/mig.awk $(1) >$(1).new && mv $(1).new $(1)
+mend_stubs = awk -f tools/mig.awk $(1) >$(1).new && sed 's/= mach_msg(/= whole_msg(/' $(1).new >$(1)
 
 $(B)/mig/netmsg_user.c $(B)/mig/netmsg_user.h &: netmsg/netmsg.defs tools/mig.awk
 	@mkdir -p $(@D)

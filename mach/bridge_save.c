@@ -9,6 +9,7 @@
 #include "mach/farewell.h"
 #include "mach/kernel_object.h"
 #include "mach/reply.h"
+#include "mach/whole.h"
 
 #include <mach/notify.h>
 #include <stdlib.h>
@@ -144,8 +145,8 @@ await_pager (mach_port_t reply, uint64_t deadline_us)
   uint64_t now_us = bridge_now ();
   mig_reply_header_t answer = { 0 };
 
-  if (mach_msg (&answer.Head, MACH_RCV_MSG | MACH_RCV_TIMEOUT, 0, sizeof answer, reply,
-                now_us < deadline_us ? (deadline_us - now_us) / 1000 : 0, MACH_PORT_NULL)
+  if (whole_msg (&answer.Head, MACH_RCV_MSG | MACH_RCV_TIMEOUT, 0, sizeof answer, reply,
+                 now_us < deadline_us ? (deadline_us - now_us) / 1000 : 0, MACH_PORT_NULL)
       != MACH_MSG_SUCCESS)
     return false;
   mach_msg_destroy (&answer.Head);

@@ -4,6 +4,7 @@
 #include "mach/kernel_object.h"
 #include "mach/reply.h"
 #include "mach/unsent.h"
+#include "mach/whole.h"
 
 enum { ID_VM_STATISTICS = 2030 }; /* changes nothing, and fails on all but a living task */
 
@@ -20,7 +21,7 @@ kernel_answers (mach_port_t name, mach_port_t reply)
               .msgh_local_port = reply,
               .msgh_id = ID_VM_STATISTICS,
           } };
-  mach_msg_return_t result = mach_msg (
+  mach_msg_return_t result = whole_msg (
       &message.Head, MACH_SEND_MSG | MACH_SEND_TIMEOUT | MACH_RCV_MSG | MACH_RCV_TIMEOUT,
       sizeof message.Head, sizeof message, reply, 0, MACH_PORT_NULL);
 

@@ -4,6 +4,7 @@
 #include "mach/kernel_object.h"
 #include "mach/memory_ids.h"
 #include "mach/unsent.h"
+#include "mach/whole.h"
 
 #include <mach/mig_errors.h>
 #include <mach/mig_support.h>
@@ -63,8 +64,8 @@ call_kernel (mach_port_t object, mach_msg_id_t id, union call *call, unsigned co
     .msgh_local_port = reply,
     .msgh_id = id,
   };
-  result = mach_msg (header, MACH_SEND_MSG | MACH_SEND_TIMEOUT | MACH_RCV_MSG | MACH_RCV_TIMEOUT,
-                     header->msgh_size, sizeof *call, reply, 0, MACH_PORT_NULL);
+  result = whole_msg (header, MACH_SEND_MSG | MACH_SEND_TIMEOUT | MACH_RCV_MSG | MACH_RCV_TIMEOUT,
+                      header->msgh_size, sizeof *call, reply, 0, MACH_PORT_NULL);
   if (result == MACH_SEND_TIMED_OUT)
     unsent_destroy (header, result);
   if (result != MACH_MSG_SUCCESS)

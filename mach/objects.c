@@ -11,6 +11,7 @@
 #include "mach/newcomer.h"
 #include "mach/resident.h"
 #include "mach/unsent.h"
+#include "mach/whole.h"
 
 #include <mach/mig_errors.h>
 #include <mach_debug/mach_debug.h>
@@ -231,8 +232,8 @@ receiver_of (mach_port_t object, uint32_t machine)
   enum receiver receiver = RECEIVER_TASK;
 
   if (ask (object, machine, reply) == MACH_MSG_SUCCESS
-      && mach_msg (&answer.head.Head, MACH_RCV_MSG | MACH_RCV_TIMEOUT, 0, sizeof answer, reply,
-                   PAGER_ANSWER_MS, MACH_PORT_NULL)
+      && whole_msg (&answer.head.Head, MACH_RCV_MSG | MACH_RCV_TIMEOUT, 0, sizeof answer, reply,
+                    PAGER_ANSWER_MS, MACH_PORT_NULL)
              == MACH_MSG_SUCCESS)
     {
       if (says (&answer, KERN_SUCCESS))

@@ -1,13 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "mach/receive.h"
 
-#include "core/wire/wire.h"
+#include "mach/whole.h"
 
 #include <mach/notify.h>
 #include <stdlib.h>
-
-/* The error code without the bits that tell which resource was short.  */
-#define ERROR_KIND(result) ((result) & ~MACH_MSG_MASK)
 
 bool
 receiver_init (struct receiver *receiver)
@@ -46,28 +43,6 @@ grow (struct receiver *receiver)
   return true;
 }
 
-/* Destroys the part of MESSAGE that has arrived.  An array of rights that found no room has no
-   address and no size, so the walk stops there.  mach_msg_destroy must not read that array.  */
-static void
-destroy_broken (mach_msg_header_t *message)
-{
-  uint8_t *at = (uint8_t *)(message + 1), *end = (uint8_t *)message + message->msgh_size;
-  struct wire_walk walk;
-  struct wire_item item;
-
-  for (;;)
-    {
-      wire_walk (&walk, at, end - at);
-      while (wire_next (&walk, &item))
-        continue;
-      at += walk.at;
-      if ((size_t)(end - at) < sizeof (mach_msg_type_t) + sizeof (vm_address_t))
-        break;
-      *(mach_msg_type_t *)at = (mach_msg_type_t){ .msgt_name = MACH_MSG_TYPE_BYTE };
-    }
-  mach_msg_destroy (message);
-}
-
 /* Replaces the header of a LOST message by the notification that its send-once right has ended.
    False: it came by a send right.  */
 static bool
@@ -90,8 +65,8 @@ receiver_next (struct receiver *receiver, mach_port_t from, mach_msg_option_t op
 
   for (;;)
     {
-      mach_msg_return_t result = mach_msg (receiver->buffer, MACH_RCV_MSG | keep | option, 0,
-                                           receiver->bytes, from, timeout_ms, MACH_PORT_NULL);
+      mach_msg_return_t result = whole_msg (receiver->buffer, MACH_RCV_MSG | keep | option, 0,
+                                            receiver->bytes, from, timeout_ms, MACH_PORT_NULL);
 
       if (result == MACH_RCV_TOO_LARGE && keep)
         {
@@ -102,9 +77,7 @@ receiver_next (struct receiver *receiver, mach_port_t from, mach_msg_option_t op
       keep = MACH_RCV_LARGE;
       if (result == MACH_RCV_INTERRUPTED)
         continue;
-      if (ERROR_KIND (result) == MACH_RCV_BODY_ERROR)
-        destroy_broken (receiver->buffer);
-      else if (ERROR_KIND (result) != MACH_RCV_HEADER_ERROR && result != MACH_RCV_TOO_LARGE)
+      if (!whole_had_no_room (result) && result != MACH_RCV_TOO_LARGE)
         return result;
       if (make_notification (receiver->buffer))
         return MACH_MSG_SUCCESS;

@@ -13,6 +13,7 @@
 
 #include "file_cache_internal.h"
 #include "items.h"
+#include "mach/whole.h"
 #include "service.h"
 
 #include <mach/mig_errors.h>
@@ -298,8 +299,8 @@ send_position (struct service *service, uint32_t proxy, mach_port_t file, int64_
       file_cache_ask (service->file_caches, proxy, file, reply, &request.header, IO_SEEK,
                       sizeof request, false);
       bridge_leave (service->bridge);
-      result = mach_msg (&answer.header, MACH_RCV_MSG | MACH_RCV_TIMEOUT, 0, sizeof answer, port,
-                         FILE_POSITION_MS, MACH_PORT_NULL);
+      result = whole_msg (&answer.header, MACH_RCV_MSG | MACH_RCV_TIMEOUT, 0, sizeof answer, port,
+                          FILE_POSITION_MS, MACH_PORT_NULL);
       if (result == MACH_MSG_SUCCESS)
         mach_msg_destroy (&answer.header);
       if (answer.reply.RetCode == WIRE_EUSERS)

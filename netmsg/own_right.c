@@ -4,6 +4,7 @@
 #include "file_answers.h"
 #include "hurd_numbers.h"
 #include "items.h"
+#include "mach/whole.h"
 #include "service.h"
 
 struct own_right
@@ -35,8 +36,8 @@ own_right_await (const struct service *service, const struct own_right *asked, m
   unsigned limit_ms = (service->options->silence_seconds + 1) * 1000;
   struct wire_item more;
   union reply answer;
-  int error = mach_msg (&answer.head.Head, MACH_RCV_MSG | MACH_RCV_TIMEOUT, 0, sizeof answer,
-                        asked->reply, limit_ms, MACH_PORT_NULL);
+  int error = whole_msg (&answer.head.Head, MACH_RCV_MSG | MACH_RCV_TIMEOUT, 0, sizeof answer,
+                         asked->reply, limit_ms, MACH_PORT_NULL);
 
   mach_port_mod_refs (mach_task_self (), asked->reply, MACH_PORT_RIGHT_RECEIVE, -1);
   *right = MACH_PORT_NULL;

@@ -3,6 +3,7 @@
 #include "readonly.h"
 
 #include "hurd_numbers.h"
+#include "mach/whole.h"
 #include "readonly_requests.h"
 #include "root.h"
 
@@ -99,8 +100,8 @@ ask_server (const mach_msg_header_t *request, struct report *report)
     .msgh_local_port = reply,
     .msgh_id = request->msgh_id,
   };
-  result = mach_msg (header, MACH_SEND_MSG | MACH_RCV_MSG, sizeof *header, sizeof *report, reply, 0,
-                     MACH_PORT_NULL);
+  result = whole_msg (header, MACH_SEND_MSG | MACH_RCV_MSG, sizeof *header, sizeof *report, reply,
+                      0, MACH_PORT_NULL);
   mach_port_mod_refs (mach_task_self (), reply, MACH_PORT_RIGHT_RECEIVE, -1);
   if (result != MACH_MSG_SUCCESS)
     return WIRE_EIO;

@@ -6,6 +6,7 @@
 #include "hurd_numbers.h"
 #include "items.h"
 #include "mach/drop_port.h"
+#include "mach/whole.h"
 #include "netmsg/limits.h"
 #include "own_right.h"
 #include "service.h"
@@ -64,8 +65,8 @@ meet_user (const struct reauthentication *work, mach_port_t auth, mach_port_t po
                 MACH_PORT_NULL)
       != MACH_MSG_SUCCESS)
     return false;
-  if (mach_msg (&reply->head.Head, MACH_RCV_MSG | MACH_RCV_TIMEOUT, 0, sizeof *reply, work->reply,
-                REAUTH_USER_MS, MACH_PORT_NULL)
+  if (whole_msg (&reply->head.Head, MACH_RCV_MSG | MACH_RCV_TIMEOUT, 0, sizeof *reply, work->reply,
+                 REAUTH_USER_MS, MACH_PORT_NULL)
       != MACH_MSG_SUCCESS)
     return false;
   if (reply_is_good (reply, AUTH_SERVER_AUTHENTICATE))

@@ -139,6 +139,7 @@ post_to_message_port (int pid, mach_port_t task, mach_port_t proof, const siginf
     {
       result = message.reply.Head.msgh_id == SIGNAL_MESSAGE_ID + 100 ? message.reply.RetCode
                                                                      : MIG_SERVER_DIED;
+      mach_msg_destroy (&message.reply.Head);
     }
   drop_port (port);
   return result;

@@ -257,7 +257,7 @@ receive (const struct round *round, long timeout_ms)
                   0, sizeof reply, round->set, timeout_ms, MACH_PORT_NULL);
 
   /* A bad reply of one server does not end the wait for the others.  */
-  if (result == MACH_RCV_TOO_LARGE)
+  if (result == MACH_RCV_TOO_LARGE || mach_msg_arrived_broken (result, &reply.head.Head))
     return MACH_MSG_SUCCESS;
   if (result != MACH_MSG_SUCCESS)
     return result;

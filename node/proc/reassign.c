@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "reassign.h"
+#include "mach/whole.h"
 #include <mach/mig_errors.h>
 
 enum { PROC_REASSIGN = 24014, REPLY_OFFSET = 100 };
@@ -47,8 +48,8 @@ reassign_end (mach_port_t answer, mach_msg_timeout_t limit_ms)
     mig_reply_header_t head;
     char room[64];
   } reply;
-  int error = mach_msg (&reply.head.Head, MACH_RCV_MSG | MACH_RCV_TIMEOUT, 0, sizeof reply, answer,
-                        limit_ms, MACH_PORT_NULL);
+  int error = whole_msg (&reply.head.Head, MACH_RCV_MSG | MACH_RCV_TIMEOUT, 0, sizeof reply, answer,
+                         limit_ms, MACH_PORT_NULL);
 
   if (!error)
     {

@@ -292,7 +292,11 @@ mach_msg (mach_msg_header_t *message, mach_msg_option_t option, mach_msg_size_t 
             ? insist (self, message, send_size, rcv_size, rcv_name)
             : call_kernel (self, message, option, send_size, rcv_size, rcv_name, timeout, notify);
 
-  if (result == MACH_MSG_SUCCESS && option & MACH_RCV_MSG && rcv_name == self->reply_port)
+  if (!(option & MACH_RCV_MSG) || rcv_name != self->reply_port)
+    return result;
+  if (result == MACH_MSG_SUCCESS)
     check_reply (message);
+  else if (mach_msg_arrived_broken (result, message))
+    message->msgh_size = sizeof *message; /* MIG's stubs destroy nothing, but other callers may */
   return result;
 }
