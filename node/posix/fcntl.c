@@ -316,6 +316,29 @@ record_lock (struct open_port *open_port, int command, struct flock *lock)
   return 0;
 }
 
+static bool
+stands_for (int fd, const struct open_port *open_port)
+{
+  struct open_port *found = fd_get (fd);
+
+  if (found)
+    open_port_put (found);
+  return found == open_port;
+}
+
+/* Like record_lock, through FD.  Another thread may close FD meanwhile, and its unlock can come
+   before the lock.  The process must not keep that lock, so this gives -EBADF then, as on Linux.  */
+static long
+set_lock (int fd, struct open_port *open_port, int command, struct flock *lock)
+{
+  long result = record_lock (open_port, command, lock);
+
+  if (result || is_of_open_file (command) || lock->l_type == F_UNLCK || stands_for (fd, open_port))
+    return result;
+  record_locks_close (open_port);
+  return -EBADF;
+}
+
 static long
 owner (mach_port_t port, int command, int *pid)
 {
@@ -338,7 +361,7 @@ pipe_size (mach_port_t port, unsigned wanted)
 }
 
 static long
-port_command (struct open_port *open_port, int command, long argument)
+port_command (int fd, struct open_port *open_port, int command, long argument)
 {
   mach_port_t port = open_port->port;
   int pid = argument;
@@ -361,7 +384,7 @@ port_command (struct open_port *open_port, int command, long argument)
     case F_OFD_SETLKW:
       if (!posix_guarded_read_all ((void *)argument, sizeof (struct flock)))
         return -EFAULT;
-      return record_lock (open_port, command, (struct flock *)argument);
+      return set_lock (fd, open_port, command, (struct flock *)argument);
     case F_GETOWN:
     case F_SETOWN:
       result = owner (port, command, &pid);
@@ -397,7 +420,7 @@ sys_fcntl (int fd, int command, long argument)
   open_port = command == F_GETFL ? fd_get_named (fd) : fd_get (fd);
   if (!open_port)
     return -EBADF;
-  result = open_port->names_only ? O_PATH : port_command (open_port, command, argument);
+  result = open_port->names_only ? O_PATH : port_command (fd, open_port, command, argument);
   open_port_put (open_port);
   return result;
 }

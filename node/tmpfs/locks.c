@@ -275,10 +275,9 @@ locks_note_use (struct record_locks *locks, const void *owner, const void *throu
         lock->through = through;
       }
   for (struct lock_wait *wait = locks->waiting; wait; wait = wait->next)
-    if (wait->wanted.owner == owner)
+    if (wait->wanted.owner == owner && !wait->wanted.through)
       {
-        if (!wait->wanted.through)
-          wait->wanted.user = user;
+        wait->wanted.user = user;
         wait->wanted.through = through;
       }
 }

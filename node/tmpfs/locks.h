@@ -65,8 +65,9 @@ struct lock_wait *locks_next_of (struct record_locks *locks, const void *owner);
 /* The same for the next waiting request for which TEST returns true.  */
 struct lock_wait *locks_next_that (struct record_locks *locks,
                                    bool (*test) (const struct lock_wait *wait));
-/* Notes that OWNER has locked the file through the open file THROUGH.  All its locks here and all
-   that it waits for get this value.  The new ones count against USER.  */
+/* Notes that OWNER has locked the file through the open file THROUGH.  All its locks here get this
+   value, and so does a new wait.  An older wait keeps its own open file, because it must outlast
+   the close of THROUGH.  New locks and waits count against USER.  */
 void locks_note_use (struct record_locks *locks, const void *owner, const void *through,
                      uint32_t user);
 /* Returns an owner that has last used THROUGH, or NULL.  */

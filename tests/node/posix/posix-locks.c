@@ -226,6 +226,47 @@ test_dead_waiter (void)
   close (shared), close (holder), close (third);
 }
 
+static void *
+await_first_byte (void *fd)
+{
+  return (void *)(long)(lock (*(int *)fd, F_SETLKW, F_WRLCK, 0, 1) == 0 ? 0 : errno);
+}
+
+/* Locks a byte through CLOSED and closes it, while a thread waits for another byte through AWAITED.
+   The open file BARRIER makes the thread wait.  Returns that thread's error, or 0.  */
+static int
+close_beside_waiter (int barrier, int awaited, int closed)
+{
+  pthread_t thread;
+  void *error;
+
+  lock (barrier, F_OFD_SETLK, F_WRLCK, 0, 1);
+  pthread_create (&thread, NULL, await_first_byte, &awaited);
+  usleep (100000);
+  lock (closed, F_SETLK, F_WRLCK, 1, 1);
+  close (closed);
+  usleep (100000);
+  lock (barrier, F_OFD_SETLK, F_UNLCK, 0, 1);
+  pthread_join (thread, &error);
+  return (long)error;
+}
+
+static void
+test_close_during_wait (void)
+{
+  int fd = open (name, O_RDWR), copy = dup (fd);
+  int error = close_beside_waiter (fd, copy, copy), holder = holder_for_others (fd);
+
+  check (error == EBADF && holder == 0, "a-closed-descriptor-gets-no-lock", "errno %d, held by %d",
+         error, holder);
+  lock (fd, F_SETLK, F_UNLCK, 0, 0);
+  error = close_beside_waiter (fd, fd, open (name, O_RDWR));
+  holder = holder_for_others (fd);
+  check (error == 0 && holder == getpid (), "a-wait-outlasts-another-open-file",
+         "errno %d, held by %d", error, holder);
+  close (fd);
+}
+
 /* Two owners of a shared lock want it alone.  An owner that waits gives up its old lock.  */
 static void
 test_upgrades (void)
@@ -535,6 +576,7 @@ main (int argc, char **argv)
   test_ends (argv[0]);
   test_failed_exec (argv[0]);
   test_dead_waiter ();
+  test_close_during_wait ();
   test_upgrades ();
   test_many_bytes ();
   test_highest_byte ();
