@@ -187,6 +187,11 @@ posix_question_end (unsigned limit_ms, int error)
 {
   return error;
 }
+long
+posix_tick_without_files_ns (void)
+{
+  return 0;
+}
 int
 posix_pause_for_server (void)
 {

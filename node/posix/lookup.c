@@ -12,6 +12,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <hurd/fs.h>
 #include <hurd/io.h>
@@ -192,6 +193,22 @@ open_again (mach_port_t port, int flags, mach_port_t *result)
   return error;
 }
 
+/* Like open_again, at the end of a lookup that a signal has made begin again at BEGUN_NS.  The open
+   of a named pipe was away from the pipe for up to twice the lookup's time.  So it stays longer
+   than that.  Otherwise two opens under periodic signals could always miss each other.  */
+static int
+open_patiently (mach_port_t port, int flags, long begun_ns, mach_port_t *result)
+{
+  struct posix_thread *self = posix_self ();
+  const long now_ns = posix_tick_without_files_ns ();
+  int error;
+
+  self->stays_until_ns = now_ns + MIN (3 * (now_ns - begun_ns), posix_grace_ms (self) * NS_PER_MS);
+  error = open_again (port, flags, result);
+  self->stays_until_ns = 0;
+  return error;
+}
+
 /* Gets a new reference to the port of FD.  False: FD is not open.  */
 static bool
 port_of_descriptor (int fd, mach_port_t *port)
@@ -316,6 +333,7 @@ follow_names (mach_port_t from, struct remains remains, int flags, unsigned mode
   mach_port_t directory = MACH_PORT_VALID (from) ? from : root_directory ();
   bool owned = !MACH_PORT_VALID (from);
   bool may_be_own = !(flags & LOOKUP_TO_SEND);
+  const long begun_ns = posix_self ()->restarts ? posix_tick_without_files_ns () : 0;
   int error = next_names (&remains, names[1]);
 
   descent.count = 0;
@@ -388,7 +406,8 @@ follow_names (mach_port_t from, struct remains remains, int flags, unsigned mode
               /* FS_RETRY_REAUTH asks for an exchange with an auth server.  Drove has none: the port
                  is good as it is, but it was not opened with FLAGS.  */
               if (retry == FS_RETRY_REAUTH)
-                return open_again (found, flags, result);
+                return begun_ns ? open_patiently (found, flags, begun_ns, result)
+                                : open_again (found, flags, result);
               *result = found;
               return 0;
             }

@@ -95,6 +95,7 @@ struct posix_thread
   mach_port_t takes_from; /* see TAKING in files.h; borrowed, or null */
   int is_withdrawn;       /* a stop has asked that port's server to end the request */
   int insists;            /* requests are interrupted as soon as they are sent; see posix_insist */
+  long stays_until_ns;    /* if not 0, no signal ends a request before this monotonic time */
   struct open_port *in_use; /* the running call has a reference to it from fd_get; or null */
   struct late_request late;
   unsigned urgent_signals; /* how often a handler for one of SIGNALS_URGENT has run */

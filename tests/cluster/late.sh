@@ -20,6 +20,9 @@ cluster switch clear >/dev/null
 
 cluster switch delay 20 >/dev/null || bail_out "the line is delayed"
 passes "a call of several requests ends under a fast periodic signal" on 2 "timeout 20 $late ticks /mnt/tmp/ticks"
+on 1 'mkfifo /tmp/meet1 /tmp/meet2 /tmp/meet3' || bail_out "node 1 has named pipes"
+contains "two opens of a named pipe meet after a few such signals" '^[0-6] [0-6] [0-6]$' \
+	"$(on 2 "for i in 1 2 3; do timeout 8 $late meet /mnt/tmp/meet\$i; done" | xargs)"
 cluster switch clear >/dev/null
 
 on 1 'mkfifo /tmp/pipe' && on 2 "timeout 20 $late pipe /mnt/tmp/pipe >/tmp/read & sleep 1" || bail_out "node 2 waits at a pipe"

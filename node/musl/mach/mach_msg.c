@@ -119,22 +119,19 @@ ask_to_interrupt (mach_port_t server)
     mach_msg_destroy (&interrupt);
 }
 
-/* Waits for an answer during the grace time.  Further signals do not make that time longer.  */
+/* Waits for an answer until the monotonic time END_NS, whatever signals come.  */
 static mach_msg_return_t
-receive_in_grace (struct posix_thread *self, mach_msg_header_t *message, mach_msg_size_t rcv_size,
-                  mach_port_t rcv_name)
+receive_until (struct posix_thread *self, mach_msg_header_t *message, mach_msg_size_t rcv_size,
+               mach_port_t rcv_name, long end_ns)
 {
-  mach_msg_timeout_t timeout = posix_grace_ms (self);
-  const long end_ns = end_after (timeout);
-
   for (;;)
     {
-      mach_msg_return_t result = mach_msg_trap (message, MACH_RCV_MSG | MACH_RCV_TIMEOUT, 0,
-                                                rcv_size, rcv_name, timeout, MACH_PORT_NULL);
+      mach_msg_return_t result
+          = mach_msg_trap (message, MACH_RCV_MSG | MACH_RCV_TIMEOUT, 0, rcv_size, rcv_name,
+                           left_ms (end_ns), MACH_PORT_NULL);
       if (result != MACH_RCV_INTERRUPTED)
         return result;
       self->interrupted = 0;
-      timeout = left_ms (end_ns);
     }
 }
 
@@ -146,12 +143,16 @@ static mach_msg_return_t
 interrupt_request (struct posix_thread *self, mach_port_t server, mach_msg_header_t *message,
                    mach_msg_size_t rcv_size, mach_port_t rcv_name)
 {
+  mach_msg_return_t result;
+
+  if (self->stays_until_ns
+      && (result = receive_until (self, message, rcv_size, rcv_name, self->stays_until_ns))
+             != MACH_RCV_TIMED_OUT)
+    return result;
   for (;;)
     {
-      mach_msg_return_t result;
-
       ask_to_interrupt (server);
-      result = receive_in_grace (self, message, rcv_size, rcv_name);
+      result = receive_until (self, message, rcv_size, rcv_name, end_after (posix_grace_ms (self)));
       if (result != MACH_RCV_TIMED_OUT)
         return result;
       if (self->forsakes)

@@ -7,6 +7,8 @@
      late pipe FILE    open and read the named pipe FILE under signals; print what was read
      late greet FILE   write to the named pipe FILE; fail unless a reader has begun to open it
      late ticks FILE   create and lock FILE under a signal that is faster than the line
+     late meet FILE    open both ends of the named pipe FILE under such signals; print how many
+                       signals the reader has taken until then
      late map FILE     read a mapping of FILE, for 20 s or until that is an error  */
 #include <fcntl.h>
 #include <signal.h>
@@ -80,9 +82,12 @@ count_late_locks (const char *path)
   return printf ("%d\n", late) < 0;
 }
 
+static volatile sig_atomic_t signals;
+
 static void
-ignore (int number)
+count (int number)
 {
+  signals++;
 }
 
 static int
@@ -90,17 +95,42 @@ read_pipe (const char *path)
 {
   char text[16] = "";
 
-  sigaction (SIGALRM, &(struct sigaction){ .sa_handler = ignore, .sa_flags = SA_RESTART }, NULL);
+  sigaction (SIGALRM, &(struct sigaction){ .sa_handler = count, .sa_flags = SA_RESTART }, NULL);
   setitimer (ITIMER_REAL, &(struct itimerval){ { 0, 500000 }, { 2, 0 } }, NULL);
   return read (open (path, O_RDONLY), text, sizeof text - 1) < 0 || fputs (text, stdout) < 0;
+}
+
+static void
+start_ticks (void)
+{
+  sigaction (SIGALRM, &(struct sigaction){ .sa_handler = count, .sa_flags = SA_RESTART }, NULL);
+  setitimer (ITIMER_REAL, &(struct itimerval){ { 0, 10000 }, { 0, 10000 } }, NULL);
 }
 
 static int
 lock_under_ticks (const char *path)
 {
-  sigaction (SIGALRM, &(struct sigaction){ .sa_handler = ignore, .sa_flags = SA_RESTART }, NULL);
-  setitimer (ITIMER_REAL, &(struct itimerval){ { 0, 10000 }, { 0, 10000 } }, NULL);
+  start_ticks ();
   return lockf (creat (path, 0644), F_LOCK, 0) != 0;
+}
+
+static int
+meet_under_ticks (const char *path)
+{
+  int ready[2];
+  pid_t writer = pipe (ready) < 0 ? -1 : fork ();
+
+  if (writer == 0)
+    {
+      start_ticks ();
+      close (ready[1]);
+      _exit (open (path, O_WRONLY) < 0);
+    }
+  close (ready[1]);
+  read (ready[0], &(char){ 0 }, 1);
+  usleep (30000); /* two opens in step would meet by chance */
+  start_ticks ();
+  return writer < 0 || open (path, O_RDONLY) < 0 || printf ("%d\n", signals) < 0;
 }
 
 static int
@@ -125,6 +155,8 @@ main (int argc, char **argv)
     return overtake_write (argv[2]);
   if (strcmp (argv[1], "ticks") == 0)
     return lock_under_ticks (argv[2]);
+  if (strcmp (argv[1], "meet") == 0)
+    return meet_under_ticks (argv[2]);
   if (strcmp (argv[1], "greet") == 0)
     return dprintf (open (argv[2], O_WRONLY | O_NONBLOCK), "hello\n") < 0;
   return strcmp (argv[1], "pipe") == 0 ? read_pipe (argv[2]) : read_mapping (argv[2]);
