@@ -54,10 +54,14 @@ name_seal (const struct rights *r, const struct rights_secret *secret,
   return seal;
 }
 
+/* The hash's input is longer than a handle, because peers learn the secrets of ports that move.  */
 uint64_t
 name_number (struct rights *r)
 {
-  static const struct rights_key nobody;
-  struct rights_secret secret = name_secret (r, ++r->last_id);
-  return name_seal (r, &secret, &nobody);
+  const uint64_t input[2] = { 0, ++r->last_id };
+  struct rights_secret hashed;
+  uint64_t number;
+  hash (r, &r->config.secret, input, sizeof input, &hashed);
+  memcpy (&number, hashed.bytes, sizeof number);
+  return number;
 }

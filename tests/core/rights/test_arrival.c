@@ -2,6 +2,8 @@
 /* A port arrives from one peer, while another peer sends to it.  Neither can harm the other.  */
 #include "lone_engine.h"
 
+#include "core/rights/port.h"
+
 enum { PORT = 5, OTHER_PORT = 7, BUDGET_MESSAGES = 100 };
 
 /* GIVER sends us the receive right of its port, and lets HOLDER claim the port here.  Our marker is
@@ -101,6 +103,45 @@ a_former_home_node_keeps_its_window_for_our_marker (void **state)
   end ();
 }
 
+/* A task sends the receive right of a new port to the hostile peer.  Returns the port's secret,
+   which that peer knows from now on.  */
+static struct rights_secret
+reveal_a_secret (void)
+{
+  enum { MOVING_NAME = 50 };
+  struct desc dest = port_of (HOSTILE, OTHER_PORT, WIRE_SEND);
+  assert_int_equal (give_message (HOSTILE, &dest, 0, 0), DR_OK);
+  send_receive_right_to (node.reply_proxy, MOVING_NAME, (struct wire_receive){ 0 });
+  return port_by_name (node.rights, MOVING_NAME)->secret;
+}
+
+/* A former home node forges a move again and again, and returns our marker by itself.  It guesses
+   the token from the secret of another port.  */
+static void
+a_ports_secret_tells_no_token (void **state)
+{
+  enum { FORGERIES = 20 };
+  static const struct rights_key nobody;
+  begin ((struct rights_budget){ 0 });
+  struct desc right = port_of (HONEST, PORT, WIRE_SEND);
+  struct desc forged[4] = { [1] = port_of (HONEST, PORT, WIRE_RECEIVE) };
+  struct rights_secret secret = reveal_a_secret ();
+  struct frame marker = { .type = FRAME_FLUSH,
+                          .seal = seal_of (SELF),
+                          .id = name_seal (node.rights, &secret, &nobody) };
+  assert_int_equal (give_message (HONEST, &right, 0, 0), DR_OK);
+  for (int i = 0; i < FORGERIES; i++)
+    {
+      assert_int_equal (give_message (HOSTILE, forged, 1, 1), DR_OK);
+      struct frame answer = { .type = FRAME_FLUSHED, .id = node.last[HONEST][FRAME_FLUSH].count };
+      marker.handle = node.last[HOSTILE][FRAME_ACCEPT].handle;
+      assert_false (give_frame (HOSTILE, marker) || give_frame (HONEST, answer));
+      assert_int_equal (node.sent[HONEST][FRAME_RELEASE], 0);
+    }
+  assert_int_equal (node.sent[HONEST][FRAME_FLUSH], FORGERIES);
+  end ();
+}
+
 int
 main (void)
 {
@@ -108,6 +149,7 @@ main (void)
     cmocka_unit_test (a_holder_cannot_stop_the_arrival),
     cmocka_unit_test (a_silent_giver_ends_no_holders_session),
     cmocka_unit_test (a_former_home_node_keeps_its_window_for_our_marker),
+    cmocka_unit_test (a_ports_secret_tells_no_token),
   };
   return cmocka_run_group_tests_name ("rights: arrival", tests, NULL, NULL);
 }
