@@ -226,12 +226,13 @@ arrival_undo (struct arrival *v)
   message_free (r, v->m);
 }
 
-/* Returns whether the peer of S has made PORT, or has sent its receive right here.  */
+/* Returns whether the peer of S, which sends M to PORT, is known to have had the receive right.  */
 static bool
-was_home (const struct session *s, const struct port *port)
+was_home (const struct session *s, const struct port *port, const struct message *m)
 {
   const struct export *e = port->homed ? export_find (port, s) : NULL;
-  if (port->is_spare) /* only a former home node gets a spare */
+  /* Only a former home node gets a spare, or knows the seal for a message by an old right.  */
+  if (port->is_spare || (e && m->wire.used == WIRE_SEND_ONCE))
     return true;
   return e && (e->gave_port || key_equal (&port->identity.origin, &s->key));
 }
@@ -296,7 +297,7 @@ arrival_commit (struct arrival *v)
   r->message_bytes += m->bytes;
   m->source = v->s->id;
   m->from = v->s->key;
-  m->from_former_home = was_home (v->s, port);
+  m->from_former_home = was_home (v->s, port, m);
   message_backlog_enter (r, v->s, m);
 
   if (port->once)

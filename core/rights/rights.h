@@ -461,7 +461,7 @@ struct rights_action
   const struct wire_message *message;
   struct wire_right to;
   bool always;
-  bool from_former_home; /* DELIVER: the source made the port, sent it here, or has a spare */
+  bool from_former_home; /* DELIVER: the source is known to have had the port's receive right */
   uint64_t source;
   uint64_t handle;
   uint32_t proxy;

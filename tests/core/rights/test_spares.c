@@ -63,6 +63,7 @@ send_by_old_right (enum peer peer, uint64_t handle, uint64_t seal)
   node.stopped = &delivery;
   assert_int_equal (give (peer, handle, buf_of (data, sizeof data)), DR_OK);
   node.stopped = NULL;
+  assert_int_equal (delivery.from_former_home, seal == seal_of (SELF));
   rights_delivered (node.rights, node.now_us, delivery.ticket, RIGHTS_DELIVERED);
   return delivery.to.disposition;
 }

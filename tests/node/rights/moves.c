@@ -462,6 +462,30 @@ a_receive_right_moves_on_to_a_third_node (void)
   return true;
 }
 
+/* This node has neither made the port nor sent it to its last home, and keeps a send right.  */
+static bool
+a_notification_follows_its_port_from_any_former_home (void)
+{
+  mach_port_t notices, watched = new_pair ();
+  mach_msg_type_name_t disposition;
+  int32_t place, box_place, id;
+
+  CHECK (ask_ints (box, BOX_NEW, 1, &place, 0));
+  CHECK (message_next_right (&message, &notices, &disposition));
+  CHECK (give (box, place, MACH_MSG_TYPE_MOVE_RECEIVE, &notices));
+  request_notice (watched, MACH_NOTIFY_NO_SENDERS, notices);
+  CHECK (keep (third, notices, MACH_MSG_TYPE_MOVE_RECEIVE, &place));
+  CHECK (keep (third, box, MACH_MSG_TYPE_COPY_SEND, &box_place));
+  CHECK (ask_ints (third, BOX_PASS, 1, &place, 3, place, box_place, MACH_MSG_TYPE_MOVE_RECEIVE));
+  /* Meanwhile this node's route changes to the last home.  */
+  CHECK (ask_ints (box, BOX_RECEIVE, 1, &id, 2, place, SHORT_MS) && id == 0);
+  drop (watched);
+  CHECK (ask_ints (box, BOX_RECEIVE, 1, &id, 2, place, WAIT_MS) && id == MACH_NOTIFY_NO_SENDERS);
+  drop (notices);
+  destroy_receive (watched);
+  return clear (box) && clear (third);
+}
+
 /* A relay's request looks the same to the file's node.  */
 static bool
 notices_of_changes_reach_a_third_node (void)
@@ -539,6 +563,7 @@ const struct test move_tests[] = {
   TEST (a_right_moved_to_the_port_it_is_sent_to),
   TEST_OF_NODES (a_right_passed_on_to_a_third_node_is_direct_and_the_same),
   TEST_OF_NODES (a_receive_right_moves_on_to_a_third_node),
+  TEST_OF_NODES (a_notification_follows_its_port_from_any_former_home),
   TEST_OF_NODES (notices_of_changes_reach_a_third_node),
   TEST_OF_NODES (a_mapped_object_that_has_moved_becomes_an_error_when_it_dies),
   { NULL, NULL, false },
