@@ -2,7 +2,6 @@
 #include "interpose/circles.h"
 
 #include "core/wire/wire.h"
-#include "interpose/limits.h"
 #include "interpose/notification_requests.h"
 #include "interpose/ports_internal.h"
 #include "mach/send_once.h"
@@ -11,26 +10,11 @@
 #include <stddef.h>
 #include <stdint.h>
 
-bool
-circle_leads_to (mach_port_t right, mach_port_t task, mach_port_t port)
-{
-  unsigned before;
-
-  if (!send_once_leads_into (right, task, port))
-    return false;
-  before = dead_name_requests (task, port);
-  for (unsigned look = 0; look < CIRCLE_LOOKS; look++)
-    if (!send_once_leads_into (right, task, port) || dead_name_requests (task, port) != before)
-      return false;
-  return true;
-}
-
 const struct proxy *
 circle_proxy_behind (const struct ports *ports, mach_port_t right)
 {
   for (size_t i = 0; i < ports->proxies.slots; i++)
-    if (ports->proxies.keys[i] != 0
-        && circle_leads_to (right, mach_task_self (), ports->proxies.keys[i]))
+    if (ports->proxies.keys[i] != 0 && send_once_leads_to (right, ports->proxies.keys[i]))
       return ports->proxies.values[i];
   return NULL;
 }
@@ -43,7 +27,7 @@ arrives_at (struct ports *ports, mach_port_t right, mach_port_t port)
   while (MACH_PORT_VALID (right))
     {
       mach_port_t watch = request_take (mach_task_self (), right, MACH_NOTIFY_DEAD_NAME);
-      bool arrives = circle_leads_to (right, mach_task_self (), port);
+      bool arrives = send_once_leads_to (right, port);
       const struct proxy *proxy = arrives ? NULL : circle_proxy_behind (ports, right);
 
       request_put (mach_task_self (), right, MACH_NOTIFY_DEAD_NAME, 1, watch);
@@ -93,7 +77,7 @@ circle_is_closed (struct ports *ports, const mach_msg_header_t *header,
 bool
 circle_drop_request (struct ports *ports, mach_port_t *request, mach_port_t port)
 {
-  if (!MACH_PORT_VALID (*request) || !circle_leads_to (*request, mach_task_self (), port))
+  if (!MACH_PORT_VALID (*request) || !send_once_leads_to (*request, port))
     return false;
   send_once_discard (ports, *request);
   *request = MACH_PORT_NULL;

@@ -9,10 +9,6 @@
 
 #include "interpose/ports.h"
 
-/* Does what send_once_leads_into does, but confirms a yes.  Another task's dead-name request for
-   PORT can deceive one look, and a false circle would cost a message.  */
-bool circle_leads_to (mach_port_t right, mach_port_t task, mach_port_t port);
-
 /* Returns the proxy that RIGHT leads to, or NULL.  RIGHT is a send-once right without a dead-name
    request, and stays the caller's.  Costs some calls for each proxy.  */
 const struct proxy *circle_proxy_behind (const struct ports *ports, mach_port_t right);

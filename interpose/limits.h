@@ -16,7 +16,6 @@
 #define UREFS_COUNTED_MAX 60000 /* the kernel may not have counted more in one message */
 #define CHASES_MAX 8            /* moves of a port ahead of the message that carries it */
 #define HOPS_MAX 8              /* proxies in a row at which a message keeps ahead of a call */
-#define CIRCLE_LOOKS 4          /* that confirm where a send-once right leads */
 #define INTRUDERS_MAX 256       /* new messages that are sorted behind the waiting ones of a port */
 #define DRAIN_UNCOUNTED 64      /* messages taken out of a port before we ask how many are left */
 #define STOP_S 2                /* until a task counts as one that cannot be stopped */

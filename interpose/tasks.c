@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "interpose/tasks.h"
 
-#include "interpose/circles.h"
 #include "interpose/message_ids.h"
 #include "interpose/move_receive.h"
 #include "interpose/stop_task.h"
 #include "interpose/threads.h"
 #include "mach/kernel_object.h"
+#include "mach/send_once.h"
 
 #include <mach/notify.h>
 #include <mach/task_special_ports.h>
@@ -348,7 +348,7 @@ note_own_request (struct translation *translation, const struct holder *home, ma
   mach_port_t request = name != MACH_PORT_NULL ? first_right (translation->header) : MACH_PORT_NULL;
 
   if (MACH_PORT_VALID (request) && home->tracked && !home->dead
-      && circle_leads_to (request, home->task->port, name))
+      && send_once_leads_into (request, home->task->port, name))
     translation->own_request = request;
 }
 
