@@ -35,6 +35,11 @@ fd_get_named (int fd)
 {
   return fd < FDS_MAX ? &opened[fd] : NULL;
 }
+int
+limits_descriptors (void)
+{
+  return FD_MAX;
+}
 void
 open_port_put (struct open_port *port)
 {

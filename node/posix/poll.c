@@ -4,6 +4,7 @@
 #include "epoll.h"
 #include "poll_rounds.h"
 #include "prototypes.h"
+#include "resources.h"
 #include "signals.h"
 #include <time.h>
 
@@ -66,6 +67,8 @@ timespec_ns (const struct timespec *t)
 long
 sys_poll (struct pollfd *fds, unsigned long count, int timeout_ms)
 {
+  if (count > (unsigned long)limits_descriptors ())
+    return -EINVAL;
   return do_poll (NULL, fds, NULL, count, timeout_ms < 0 ? FOREVER : timeout_ms * NS_PER_MS,
                   SELECT_UNASKED);
 }
@@ -123,5 +126,7 @@ long
 sys_ppoll (struct pollfd *fds, unsigned long count, const struct timespec *timeout,
            const unsigned long *mask, size_t size)
 {
+  if (count > (unsigned long)limits_descriptors ())
+    return -EINVAL;
   return poll_with_mask (fds, count, timeout, mask, SELECT_UNASKED);
 }

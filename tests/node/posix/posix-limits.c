@@ -3,12 +3,14 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <mqueue.h>
+#include <poll.h>
 #include <pthread.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/resource.h>
+#include <sys/select.h>
 #include <sys/sem.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
@@ -57,6 +59,28 @@ descriptors (void)
   while (dup (1) >= 0)
     ;
   return errno == EMFILE ? 0 : 3;
+}
+
+/* The limit binds the length of poll's array.  select takes all open descriptors.  */
+static int
+polled_descriptors (void)
+{
+  struct pollfd fds[DESCRIPTORS + 1] = { { 0 } };
+  const struct timespec no_wait = { 0 };
+  fd_set writable;
+  int faults = 0;
+
+  FD_ZERO (&writable);
+  for (int i = 0; i <= DESCRIPTORS; i++)
+    {
+      fds[i].fd = open ("/dev/null", O_WRONLY);
+      FD_SET (fds[i].fd, &writable);
+    }
+  set (RLIMIT_NOFILE, DESCRIPTORS, DESCRIPTORS);
+  faults |= poll (fds, DESCRIPTORS, 0) != 0 || ppoll (fds, DESCRIPTORS, &no_wait, NULL) != 0;
+  faults |= (poll (fds, DESCRIPTORS + 1, 0) != -1 || errno != EINVAL) << 1;
+  faults |= (ppoll (fds, DESCRIPTORS + 1, &no_wait, NULL) != -1 || errno != EINVAL) << 2;
+  return faults | (select (FD_SETSIZE, NULL, &writable, NULL, NULL) <= 0) << 3;
 }
 
 /* A call that fails with EMFILE leaves the file and the connection as they were.  */
@@ -346,6 +370,7 @@ main (int argc, char **argv)
            || files.rlim_max != DESCRIPTORS + 1 || getrlimit (RLIMIT_STACK, &stack)
            || stack.rlim_cur != 1 << 20 || stack.rlim_max != 2 << 20;
   in_child ("descriptors", descriptors);
+  in_child ("polled-descriptors", polled_descriptors);
   in_child ("no-descriptor-is-free", no_descriptor);
   in_child ("open-reserves-a-descriptor", open_reserves);
   in_child ("accept-reserves-a-descriptor", accept_reserves);
