@@ -59,7 +59,7 @@ make_object_resident (struct dl_phdr_info *object, size_t bytes, void *ctx)
       vm_address_t start = object->dlpi_addr + segment->p_vaddr;
 
       if (segment->p_type == PT_LOAD)
-        make_range_resident (trunc_page (start), round_page (start + segment->p_memsz));
+        make_range_resident (trunc_page (start), round_page (start + segment->p_filesz));
     }
   return 0;
 }
