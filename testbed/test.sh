@@ -87,10 +87,10 @@ count_tap() # NAME LOG STATUS LIMIT_S
 	count_results "$1" "$2" "$good" "$bad" "$skip" "$complaint"
 }
 
-# Runs the host's tests that no lane has begun yet.
-host_tests()
+# Runs the host's tests that no lane has begun yet, except those that LEFT_OUT names.
+host_tests() # [LEFT_OUT]
 {
-	local program name log status left_out=''
+	local program name log status left_out=" ${1:-} "
 	[ -z "${DROVE_QUICK:-}" ] || left_out=" $(make -s slow-host-tests) "
 	for program in "$B"/host/tests/*; do
 		[ -f "$program" ] && [ -x "$program" ] || continue
@@ -173,6 +173,7 @@ node_tests()
 }
 
 lone_scenario=traced-tests	# needs a whole processor, so it runs when the lanes have ended
+late_host_tests='sim-process sim-rights'	# use one other processor meanwhile
 
 # Long scenarios come first. Otherwise the lanes would wait for one of them at the end.
 scenarios()
@@ -208,12 +209,19 @@ cluster_tests() # RUN [SCENARIO]
 side_lanes()
 {
 	local lane
-	{ cluster_tests "$B/run-test-3"; host_tests; } &
+	{ cluster_tests "$B/run-test-3"; host_tests "$late_host_tests"; } &
 	lane=$!
-	host_tests
+	host_tests "$late_host_tests"
 	[ -z "${DROVE_QUICK:-}" ] || quick_worlds
 	cluster_tests "$B/run-test-2"
 	wait "$lane"
+}
+
+await_side_lanes()
+{
+	wait "$side_pid" || count_results 'the side lanes' "$results" 0 0 0 "ended with status $?"
+	side_pid=''
+	counted_at=$SECONDS
 }
 
 test_everything()
@@ -227,10 +235,12 @@ test_everything()
 	side_pid=$!
 	node_tests
 	cluster_tests "$B/run-test"
-	host_tests
-	wait "$side_pid" || count_results 'the side lanes' "$results" 0 0 0 "ended with status $?"
-	side_pid=''
+	host_tests "$late_host_tests"
+	await_side_lanes
+	host_tests &
+	side_pid=$!
 	[ -n "${DROVE_QUICK:-}" ] || cluster_tests "$B/run-test" "$lone_scenario"
+	await_side_lanes
 	show_failures
 	read -r passed failed skipped < <(counted)
 	say "$passed passed, $failed failed, $skipped skipped"

@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Test programs of the node pass under rpctrace, too. libpager's makes tens of thousands of calls,
-# and has time limits. So ./drove test runs this scenario alone.
+# and has time limits. So ./drove test runs no other cluster meanwhile.
 . "$(dirname "$0")/../../testbed/scenario.sh"
 boot 1
 
