@@ -98,7 +98,7 @@ $(B)/mig/%.o: $(B)/mig/%.c
 make_stubs = printf '\#include <%s>\n' $(1) | $(CC) -E -x c $(SYSTEM_CPPFLAGS) -I. $(2) - >$@.defs && \
 	$(MIGCOM) <$@.defs -list /dev/null
 # $(call mend_stubs,FILE) makes the stubs in FILE safe against a hostile client or server.
-mend_stubs = awk -f tools/mig.awk $(1) >$(1).new && sed 's/= mach_msg(/= whole_msg(/' $(1).new >$(1)
+mend_stubs = awk -v transport=whole_msg -f tools/mig.awk $(1) >$(1).new && mv $(1).new $(1)
 
 $(B)/mig/netmsg_user.c $(B)/mig/netmsg_user.h &: netmsg/netmsg.defs tools/mig.awk
 	@mkdir -p $(@D)
@@ -128,10 +128,11 @@ $(B)/mig/%_user.c $(B)/mig/%_user.h: tools/mig.awk
 	$(call mend_stubs,$(B)/mig/$*_user.c)
 
 # Signals do not interrupt these stubs, unlike those of the C library.
-$(B)/mig/exec_user.c $(B)/mig/exec_user.h &:
+$(B)/mig/exec_user.c $(B)/mig/exec_user.h &: tools/mig.awk
 	@mkdir -p $(@D)
 	$(call make_stubs,hurd/exec.defs,-DUSERPREFIX=plain_) -server /dev/null \
 		-user $(B)/mig/exec_user.c -header $(B)/mig/exec_user.h
+	$(call mend_stubs,$(B)/mig/exec_user.c)
 
 # The C library has no stubs for these calls.
 $(B)/mig/mach_debug/mach_debug.c $(B)/mig/mach_debug/mach_debug.h &:

@@ -3,6 +3,9 @@
 #  - A user stub keeps the rights and the memory of a reply that it refuses.
 #  - A server stub sends the unused bytes of strings, and its padding, as it finds them in the
 #    buffer. They are the remains of other clients' messages.
+# With -v transport=FUNCTION, user stubs call FUNCTION in place of mach_msg.
+
+transport { sub(/= mach_msg\(/, "= " transport "(") }
 
 /^}/ { has_reply = 0 }
 /^\tmig_put_reply_port\(/ { has_reply = 1 }

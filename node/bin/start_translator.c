@@ -77,8 +77,9 @@ serve_once (mach_port_t bootstrap)
     mach_msg_header_t header;
     char room[REQUEST_BYTES];
   } request, reply;
-  if (mach_msg (&request.header, MACH_RCV_MSG | MACH_RCV_TIMEOUT, 0, sizeof (request), bootstrap,
-                POLL_MS, MACH_PORT_NULL))
+  mach_msg_return_t result = mach_msg (&request.header, MACH_RCV_MSG | MACH_RCV_TIMEOUT, 0,
+                                       sizeof (request), bootstrap, POLL_MS, MACH_PORT_NULL);
+  if (mach_msg_arrived_broken (result, &request.header) || result != MACH_MSG_SUCCESS)
     return;
   if (!fsys_server (&request.header, &reply.header))
     ((mig_reply_header_t *)&reply)->RetCode = MIG_BAD_ID;
