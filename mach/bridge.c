@@ -247,7 +247,8 @@ make_ports (struct bridge *bridge)
 static uint64_t
 marker_secret (const struct rights_config *config)
 {
-  static const char purpose[] = "markers";
+  static const char purpose[]
+      = "queue markers"; /* the engine hashes only 8 or 16 bytes with this key */
   struct rights_secret hashed = config->secret;
   uint64_t secret;
 
