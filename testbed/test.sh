@@ -173,7 +173,7 @@ node_tests()
 }
 
 lone_scenario=traced-tests	# needs a whole processor, so it runs when the lanes have ended
-late_host_tests='sim-process sim-rights'	# use one other processor meanwhile
+late_host_tests='sim-process sim-rights'	# these run beside it, on another processor
 
 # Long scenarios come first. Otherwise the lanes would wait for one of them at the end.
 scenarios()
@@ -239,6 +239,7 @@ test_everything()
 	await_side_lanes
 	host_tests &
 	side_pid=$!
+	[ "$(nproc)" -gt 1 ] || wait "$side_pid"
 	[ -n "${DROVE_QUICK:-}" ] || cluster_tests "$B/run-test" "$lone_scenario"
 	await_side_lanes
 	show_failures
