@@ -18,7 +18,7 @@ dead_name_requests (mach_port_t task, mach_port_t port)
   return used;
 }
 
-/* Returns the same while the death of our RIGHT is requested too, for our port NOTIFY.  */
+/* Counts PORT's dead-name requests while our RIGHT has one, too.  That request names NOTIFY.  */
 static inline unsigned
 dead_name_requests_with (mach_port_t right, mach_port_t notify, mach_port_t task, mach_port_t port)
 {

@@ -54,7 +54,8 @@ name_seal (const struct rights *r, const struct rights_secret *secret,
   return seal;
 }
 
-/* The hash's input is longer than a handle, because peers learn the secrets of ports that move.  */
+/* The input's length differs from name_secret's, so no port's secret reveals a number.  Peers learn
+   the secrets of ports that move.  */
 uint64_t
 name_number (struct rights *r)
 {

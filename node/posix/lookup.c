@@ -193,9 +193,9 @@ open_again (mach_port_t port, int flags, mach_port_t *result)
   return error;
 }
 
-/* Like open_again, at the end of a lookup that a signal has made begin again at BEGUN_NS.  The open
-   of a named pipe was away from the pipe for up to twice the lookup's time.  So it stays longer
-   than that.  Otherwise two opens under periodic signals could always miss each other.  */
+/* Like open_again, for a lookup that was restarted at BEGUN_NS.  A restart takes an open away from
+   its named pipe for up to twice the lookup's time.  So the open now waits three times that time,
+   whatever signals come.  Otherwise two opens under periodic signals might never meet.  */
 static int
 open_patiently (mach_port_t port, int flags, long begun_ns, mach_port_t *result)
 {

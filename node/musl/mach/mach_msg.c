@@ -298,6 +298,6 @@ mach_msg (mach_msg_header_t *message, mach_msg_option_t option, mach_msg_size_t 
   if (result == MACH_MSG_SUCCESS)
     check_reply (message);
   else if (mach_msg_arrived_broken (result, message))
-    message->msgh_size = sizeof *message; /* MIG's stubs destroy nothing, but other callers may */
+    message->msgh_size = sizeof *message; /* so the caller cannot destroy the body again */
   return result;
 }
