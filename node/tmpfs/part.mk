@@ -55,7 +55,7 @@ tmpfs_test_dir := $(B)/node/tests/tmpfs
 tmpfs_test_sources := $(filter-out tests/node/tmpfs/test_%,$(wildcard tests/node/tmpfs/*.c))
 
 .SECONDEXPANSION:
-$(tmpfs_test_dir)/%.o: tests/node/tmpfs/%.c tests/node/clock.h tests/node/tmpfs/check.h node/bin/start_translator.h node/posix/include/hurd_abi.h $$(NODE_HEADERS) $$(NODE_HURD_HEADERS)
+$(tmpfs_test_dir)/%.o: tests/node/tmpfs/%.c tests/node/clock.h tests/node/tmpfs/check.h tests/node/posix/silent.h node/bin/start_translator.h node/posix/include/hurd_abi.h $$(NODE_HEADERS) $$(NODE_HURD_HEADERS)
 	@mkdir -p $(@D)
 	$(NODE_CC) -std=gnu11 -O2 $(WARN) -I. -Itests/node/tmpfs -Inode/bin -Inode/posix/include -c -o $@ $<
 

@@ -406,15 +406,44 @@ is_out_of_turn (const mach_msg_header_t *request, mach_port_t port)
   return waits;
 }
 
+/* Touches the memory of REQUEST, or puts REQUEST aside.  With WAITS, REQUEST is out of turn.  If
+   PORT is null, REQUEST cannot be put aside.  Returns what mach_msg_request_is_here does.  */
+static bool
+fetch_memory (mach_msg_header_t *request, mach_port_t port, bool waits)
+{
+  struct touch touch = { .request = request };
+  mach_msg_size_t room = request->msgh_size;
+
+  if (!waits && !posix_watch.wary_ticks)
+    {
+      if (posix_touch_run (&touch))
+        return true;
+      if (!touch.called_back)
+        {
+          refuse (request, error_of (&touch));
+          return false;
+        }
+    }
+  /* The server takes a request for each one that it leaves here, so their number stays small.  */
+  if (hand_over (request, port)
+      || (is_for_pager (request) && rights_of (request) <= KERNEL_RIGHTS_MAX
+          && keep_here (request, port)))
+    return take_ready (request, port, room);
+  /* All threads are taken, perhaps by good requests that wait for the processor.  */
+  touch = (struct touch){ .request = request };
+  if (!waits && posix_touch_run (&touch))
+    return true;
+  refuse (request, KERN_RESOURCE_SHORTAGE);
+  return false;
+}
+
 int
 mach_msg_request_is_here (mach_msg_header_t *request, mach_port_t port)
 {
-  struct touch touch = { .request = request };
   const char *at = posix_touch_body (request);
   struct memory memory;
-  mach_msg_size_t room = request->msgh_size;
   mach_port_type_t type;
-  bool waits;
+  bool waits, is_here;
 
   /* A request whose answer would go to one of our own ports would keep that port alive for
      ever.  */
@@ -429,7 +458,7 @@ mach_msg_request_is_here (mach_msg_header_t *request, mach_port_t port)
   if (request->msgh_id == READY_ID)
     {
       mach_msg_destroy (request);
-      return take_ready (request, port, room);
+      return take_ready (request, port, request->msgh_size);
     }
   if (!(request->msgh_bits & MACH_MSGH_BITS_COMPLEX))
     return TRUE;
@@ -441,25 +470,10 @@ mach_msg_request_is_here (mach_msg_header_t *request, mach_port_t port)
       refuse (request, KERN_RESOURCE_SHORTAGE);
       return FALSE;
     }
-  if (!waits && !posix_watch.wary_ticks)
-    {
-      if (posix_touch_run (&touch))
-        return TRUE;
-      if (!touch.called_back)
-        {
-          refuse (request, error_of (&touch));
-          return FALSE;
-        }
-    }
-  /* The server takes a request for each one that it leaves here, so their number stays small.  */
-  if (hand_over (request, port)
-      || (is_for_pager (request) && rights_of (request) <= KERNEL_RIGHTS_MAX
-          && keep_here (request, port)))
-    return take_ready (request, port, room);
-  /* All threads are taken, perhaps by good requests that wait for the processor.  */
-  touch = (struct touch){ .request = request };
-  if (!waits && posix_touch_run (&touch))
-    return TRUE;
-  refuse (request, KERN_RESOURCE_SHORTAGE);
-  return FALSE;
+  /* Another thread can see no-senders during the wait.  This right keeps the port and its name.  */
+  if (mach_port_insert_right (mach_task_self (), port, port, MACH_MSG_TYPE_MAKE_SEND))
+    return fetch_memory (request, MACH_PORT_NULL, waits);
+  is_here = fetch_memory (request, port, waits);
+  mach_port_deallocate (mach_task_self (), port);
+  return is_here;
 }

@@ -58,6 +58,7 @@ main (int argc, char **argv)
   test_false_descriptors ();
   test_ending_pagers ();
   test_shrinking ();
+  test_late_memory ();
   test_idle_conch (); /* before the crowd, whose requests keep the threads busy for a while */
   test_crowd ();
   test_greedy_user ();

@@ -1,0 +1,80 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* A writer closes its file while the server waits for the memory of the write.  */
+#include "tests/node/posix/silent.h"
+
+#include "check.h"
+
+enum { WRITE_ID = 21000, MAPPED_FILES = 4, ANSWER_MS = 5000 };
+
+/* Asks FILE to write the page at PAGE.  The answer comes to REPLY.  */
+static void
+send_write_request (file_t file, char *page, mach_port_t reply)
+{
+  struct
+  {
+    mach_msg_header_t head;
+    mach_msg_type_t data_type;
+    char *data;
+    mach_msg_type_t offset_type;
+    loff_t offset;
+  } request = {
+    .head = { .msgh_bits = MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND, MACH_MSG_TYPE_MAKE_SEND_ONCE)
+                           | MACH_MSGH_BITS_COMPLEX,
+              .msgh_remote_port = file,
+              .msgh_local_port = reply,
+              .msgh_id = WRITE_ID },
+    .data_type = { .msgt_name = MACH_MSG_TYPE_CHAR,
+                   .msgt_size = 8,
+                   .msgt_number = vm_page_size,
+                   .msgt_longform = TRUE },
+    .data = page,
+    .offset_type = { .msgt_name = MACH_MSG_TYPE_INTEGER_64,
+                     .msgt_size = 64,
+                     .msgt_number = 1,
+                     .msgt_inline = TRUE },
+  };
+  mach_msg (&request.head, MACH_SEND_MSG, sizeof request, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
+}
+
+static file_t
+open_nameless (void)
+{
+  file_t file = file_open (as_root, "late", HURD_O_READ | HURD_O_WRITE | HURD_O_CREAT, 0600);
+  dir_unlink (as_root, "late");
+  return file;
+}
+
+/* If the open ended meanwhile, a new memory object would get its name, and then the write.  The
+   server must have several threads, as it has after test_shrinking.  */
+void
+test_late_memory (void)
+{
+  mach_port_t pager = silent_port (), reply = mach_reply_port (), kernel;
+  mach_port_t objects[MAPPED_FILES][2] = { 0 };
+  file_t written = open_nameless (), spare = open_nameless (), mapped[MAPPED_FILES];
+  union
+  {
+    struct message any;
+    mig_reply_header_t reply;
+  } message;
+
+  for (int i = 0; i < MAPPED_FILES; i++)
+    mapped[i] = open_nameless ();
+  send_write_request (written, map_silent (pager, &kernel), reply);
+  CHECK ("the server asks for the memory of a write", receive (pager, &message.any, ANSWER_MS));
+  file_close (written);
+  file_close (spare); /* leaves its name to the reply rights of the next requests */
+  for (int i = 0; i < MAPPED_FILES; i++)
+    io_map (mapped[i], &objects[i][0], &objects[i][1]);
+  CHECK ("... and waits for it after a close", !receive (reply, &message.any, SILENT_LOOK_MS));
+  supply_zeroes (kernel);
+  CHECK ("... and then answers", receive (reply, &message.any, ANSWER_MS)
+                                     && message.any.head.msgh_id != MACH_NOTIFY_SEND_ONCE);
+  CHECK_OK ("... that it has written", message.reply.RetCode);
+  for (int i = 0; i < MAPPED_FILES; i++)
+    {
+      file_close (objects[i][0]);
+      file_close (objects[i][1]);
+      file_close (mapped[i]);
+    }
+}
