@@ -267,12 +267,6 @@ io_stat (mach_port_t address, io_statbuf_t *status)
 /* --- Mach ------------------------------------------------------------------------------------- */
 
 kern_return_t
-mach_port_set_protected_payload (mach_port_t task, mach_port_t name, uintptr_t payload)
-{
-  return 0;
-}
-
-kern_return_t
 mach_port_names (mach_port_t task, mach_port_array_t *names, mach_msg_type_number_t *names_count,
                  mach_port_type_array_t *types, mach_msg_type_number_t *types_count)
 {

@@ -33,11 +33,11 @@ fuzz_sources_take := $(fuzz_machine) $(FUZZ_CORE) $(patsubst %,mach/%.c,take mem
 fuzz_flags_take := $(fuzz_mach_flags) -Dmalloc=fuzz_malloc
 fuzz_sources_pager := fuzz/pager/threads.c fuzz/pager/kernels.c $(fuzz_machine) fuzz/machine/messages.c $(FUZZ_CORE) $(sort $(wildcard core/pages/*.c)) \
 	$(filter-out %/memcpy.c %/clock.c %/timer.c %/workers.c %/assert.c %/expel.c %/holds.c %/burst.c,$(sort $(wildcard libpager/*.c))) mach/kernel_message.c \
-	$(patsubst %,node/libports/%.c,create table notify references) $(patsubst %,node/musl/mach/%.c,request msg_destroy no_senders) \
+	$(patsubst %,node/libports/%.c,create table notify references) $(patsubst %,node/musl/mach/%.c,request msg_destroy no_senders serial) \
 	$(fuzz_mig)/memory_object_server.c $(fuzz_mig)/memory_object_user.c
 fuzz_flags_pager := $(fuzz_mach_flags) -I$(fuzz_mig) -include fuzz/machine/waits.h -Dpthread_cond_wait=machine_wait
 fuzz_tmpfs_stubs := $(patsubst %,$(fuzz_mig)/%_S.c,fs io fsys ifsock interrupt promise identity)
-fuzz_client := $(fuzz_machine) $(patsubst %,fuzz/machine/%.c,messages client) $(FUZZ_CORE) $(patsubst %,node/musl/mach/%.c,request msg_destroy no_senders)
+fuzz_client := $(fuzz_machine) $(patsubst %,fuzz/machine/%.c,messages client) $(FUZZ_CORE) $(patsubst %,node/musl/mach/%.c,request msg_destroy no_senders serial)
 fuzz_sources_inet = $(fuzz_client) fuzz/machine/clock.c $(patsubst %,node/inet/%.c,address attempt call calls_fsys calls_io calls_socket configure \
 	datagram loopback message object operation options packet_queue socket status stream) $(inet_lwip_names:%=$(inet_lwip)/%.c)
 fuzz_flags_inet = $(fuzz_mach_flags) -fno-sanitize=alignment -Inode/inet -Inode/inet/lwip -I$(inet_lwip)/include \

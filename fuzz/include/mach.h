@@ -36,6 +36,7 @@ kern_return_t mach_memory_copy (void *to, const void *from, vm_size_t bytes);
 kern_return_t mach_memory_map (mach_port_t task, vm_address_t address, vm_size_t bytes,
                                mach_port_t object, vm_offset_t offset, vm_prot_t protection);
 int mach_port_has_no_senders (mach_port_t port);
+uint32_t mach_port_new_serial (void);
 mach_msg_return_t mach_msg_server (boolean_t (*demux) (mach_msg_header_t *request,
                                                        mach_msg_header_t *reply),
                                    mach_msg_size_t max_size, mach_port_t receive_name);
@@ -65,6 +66,7 @@ kern_return_t mach_port_names (mach_port_t task, mach_port_array_t *names,
                                mach_msg_type_number_t *types_count);
 kern_return_t mach_port_set_protected_payload (mach_port_t task, mach_port_t name,
                                                uintptr_t payload);
+kern_return_t mach_port_clear_protected_payload (mach_port_t task, mach_port_t name);
 kern_return_t mach_port_request_notification (mach_port_t task, mach_port_t name, mach_msg_id_t id,
                                               mach_port_mscount_t sync, mach_port_t notify,
                                               mach_msg_type_name_t disposition,

@@ -146,3 +146,16 @@ machine_end (void)
   machine_ports_check ();
   machine_ports_end ();
 }
+
+/* The model delivers no payloads, as if a tracer had had each port.  */
+kern_return_t
+mach_port_set_protected_payload (mach_port_t task, mach_port_t name, uintptr_t payload)
+{
+  return KERN_SUCCESS;
+}
+
+kern_return_t
+mach_port_clear_protected_payload (mach_port_t task, mach_port_t name)
+{
+  return KERN_SUCCESS;
+}

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Makes buckets, classes and ports, and gives up their receive rights.  */
 #include <errno.h>
+#include <sys/param.h>
 
 #include "internal.h"
 
@@ -83,6 +84,8 @@ enter_new (struct port_class *class, struct port_bucket *bucket, size_t size, ma
   if (!port)
     return NULL;
   *port = (struct port_info){ .class = class, .bucket = bucket, .port_right = right, .hard = 1 };
+  port->payload = (uintptr_t)mach_port_new_serial () << 32 | right;
+  mach_port_set_protected_payload (mach_task_self (), right, port->payload);
   pthread_mutex_lock (&libports_lock);
   while ((class->flags | bucket->flags) & NO_ALLOC)
     pthread_cond_wait (&libports_enabled, &libports_lock);
@@ -182,6 +185,7 @@ ports_claim_right (void *object)
   if (right == MACH_PORT_NULL)
     return MACH_PORT_NULL;
   mach_port_move_member (mach_task_self (), right, MACH_PORT_NULL);
+  mach_port_clear_protected_payload (mach_task_self (), right);
   mach_port_request_notification (mach_task_self (), right, MACH_NOTIFY_NO_SENDERS, 0,
                                   MACH_PORT_NULL, MACH_MSG_TYPE_MAKE_SEND_ONCE, &old);
   if (MACH_PORT_VALID (old))
@@ -189,18 +193,27 @@ ports_claim_right (void *object)
   return right;
 }
 
+/* Counts one more send right to PORT, which IS_MADE already or will be. The kernel's count can be
+   ahead, because the server's loop makes send rights too. The lock is held.  */
+static error_t
+count_sender (struct port_info *port, bool is_made)
+{
+  mach_port_status_t status;
+  error_t error = mach_port_get_receive_status (mach_task_self (), port->port_right, &status);
+  if (error)
+    return error;
+  port->mscount = MAX (port->mscount + 1, status.mps_mscount + !is_made);
+  return expect_senders (port);
+}
+
 mach_port_t
 ports_get_right (void *object)
 {
   struct port_info *port = object;
-  mach_port_t right = MACH_PORT_NULL;
   pthread_mutex_lock (&libports_lock);
-  if (MACH_PORT_VALID (port->port_right))
-    {
-      port->mscount++;
-      if (!expect_senders (port))
-        right = port->port_right;
-    }
+  mach_port_t right = port->port_right;
+  if (!MACH_PORT_VALID (right) || count_sender (port, false))
+    right = MACH_PORT_NULL;
   pthread_mutex_unlock (&libports_lock);
   return right;
 }
@@ -208,10 +221,18 @@ ports_get_right (void *object)
 mach_port_t
 ports_get_send_right (void *object)
 {
-  mach_port_t right = ports_get_right (object);
-  if (right != MACH_PORT_NULL
-      && mach_port_insert_right (mach_task_self (), right, right, MACH_MSG_TYPE_MAKE_SEND))
-    return MACH_PORT_NULL;
+  struct port_info *port = object;
+  pthread_mutex_lock (&libports_lock);
+  mach_port_t right = port->port_right;
+  if (!MACH_PORT_VALID (right)
+      || mach_port_insert_right (mach_task_self (), right, right, MACH_MSG_TYPE_MAKE_SEND))
+    right = MACH_PORT_NULL;
+  else if (count_sender (port, true))
+    {
+      mach_port_deallocate (mach_task_self (), right);
+      right = MACH_PORT_NULL;
+    }
+  pthread_mutex_unlock (&libports_lock);
   return right;
 }
 

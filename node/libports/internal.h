@@ -22,4 +22,9 @@ struct port_info *libports_find (mach_port_t name);
 /* Returns the port after AFTER, or the first one if AFTER is NULL. NULL after the last.  */
 struct port_info *libports_each (const struct port_info *after);
 
+/* Finds the object that received MESSAGE, as ports_lookup_payload does. A port that a tracer has had
+   has lost its payload, and is found by its name. The caller does not hold the lock.  */
+struct port_info *libports_destination (struct port_bucket *bucket,
+                                        const mach_msg_header_t *message);
+
 #endif

@@ -61,7 +61,7 @@ ports_notify_server (mach_msg_header_t *inp, mach_msg_header_t *outp)
   reply->RetCode = EOPNOTSUPP;
   if (inp->msgh_bits & MACH_MSGH_BITS_COMPLEX)
     return TRUE;
-  port = ports_lookup_port (NULL, inp->msgh_local_port, NULL);
+  port = libports_destination (NULL, inp);
   if (port && inp->msgh_id == MACH_NOTIFY_NO_SENDERS)
     reply->RetCode = no_senders (port);
   else if (port && inp->msgh_id == MACH_NOTIFY_DEAD_NAME

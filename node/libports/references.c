@@ -24,9 +24,9 @@ ports_lookup_port (struct port_bucket *bucket, mach_port_t name, struct port_cla
 void *
 ports_lookup_payload (struct port_bucket *bucket, uintptr_t payload, struct port_class *class)
 {
-  struct port_info *port = (struct port_info *)payload;
   pthread_mutex_lock (&libports_lock);
-  port = port && MACH_PORT_VALID (port->port_right) ? checked (port, bucket, class) : NULL;
+  struct port_info *port = libports_find (ports_payload_get_name (payload));
+  port = port && port->payload == payload ? checked (port, bucket, class) : NULL;
   pthread_mutex_unlock (&libports_lock);
   return port;
 }
@@ -34,7 +34,15 @@ ports_lookup_payload (struct port_bucket *bucket, uintptr_t payload, struct port
 mach_port_t
 ports_payload_get_name (uintptr_t payload)
 {
-  return payload ? ((struct port_info *)payload)->port_right : MACH_PORT_NULL;
+  return (mach_port_t)payload;
+}
+
+struct port_info *
+libports_destination (struct port_bucket *bucket, const mach_msg_header_t *message)
+{
+  return MACH_MSGH_BITS_LOCAL (message->msgh_bits) == MACH_MSG_TYPE_PROTECTED_PAYLOAD
+             ? ports_lookup_payload (bucket, message->msgh_protected_payload, NULL)
+             : ports_lookup_port (bucket, message->msgh_local_port, NULL);
 }
 
 void

@@ -83,7 +83,7 @@ demux (mach_msg_header_t *inp, mach_msg_header_t *outp)
 {
   struct service *service = served;
   mig_reply_header_t *reply = (mig_reply_header_t *)outp;
-  struct port_info *port = ports_lookup_port (service->bucket, inp->msgh_local_port, NULL);
+  struct port_info *port = libports_destination (service->bucket, inp);
   struct rpc_info rpc;
   error_t error;
   if (service->many)

@@ -101,7 +101,8 @@ filemap_make (struct node *node, const struct ids *ids)
 static struct pager *
 ref_pager (const struct user_pager_info *map)
 {
-  return map ? ports_lookup_payload (maps.bucket, (uintptr_t)map->pager, NULL) : NULL;
+  const struct port_info *port = map ? (const struct port_info *)map->pager : NULL;
+  return port ? ports_lookup_payload (maps.bucket, port->payload, NULL) : NULL;
 }
 
 /* True while this thread calls libpager with the server's lock held.  pager_clear_user_data must

@@ -9,16 +9,12 @@
 
 enum { TABLE_SIZE = 1024 }; /* a power of two, because port names are small consecutive numbers */
 
-static struct
-{
-  struct object *chains[TABLE_SIZE];
-  uint32_t last_serial;
-} table;
+static struct object *chains[TABLE_SIZE];
 
 static struct object **
 chain_of (mach_port_t port)
 {
-  return &table.chains[port % TABLE_SIZE];
+  return &chains[port % TABLE_SIZE];
 }
 
 static uintptr_t
@@ -54,9 +50,7 @@ object_make (struct object *object, enum object_kind kind, bool no_senders)
   if (!heap_claim_reserve (TMPFS_PORT_BYTES))
     return HURD_ENFILE;
   object->kind = kind;
-  do
-    object->serial = ++table.last_serial;
-  while (object->serial == SERIAL_OF_IDENTITIES);
+  object->serial = mach_port_new_serial ();
   error_t error = mach_port_allocate (task, MACH_PORT_RIGHT_RECEIVE, &object->port);
   if (!error)
     {
@@ -132,7 +126,7 @@ void
 objects_for_each (void (*visit) (struct object *object, void *context), void *context)
 {
   for (unsigned chain = 0; chain < TABLE_SIZE; chain++)
-    for (struct object *object = table.chains[chain], *next; object; object = next)
+    for (struct object *object = chains[chain], *next; object; object = next)
       {
         next = object->next;
         visit (object, context);

@@ -71,6 +71,10 @@ kern_return_t mach_memory_map (mach_port_t task, vm_address_t address, vm_size_t
    itself. Anybody can send such a message, and new send rights may exist since. If there are
    senders, the notification is requested again, to PORT.  */
 int mach_port_has_no_senders (mach_port_t port);
+/* Returns a number for the upper half of a port's protected payload; the lower half is the port's
+   name. Mach reuses a name at once, while a thread may still hold a request to the old port. The
+   number is never 0, and comes again only after 2^32 - 1 calls in this task.  */
+uint32_t mach_port_new_serial (void);
 
 /* Frees all rights and all out-of-line memory of a received message.  */
 void mach_msg_destroy (mach_msg_header_t *message);

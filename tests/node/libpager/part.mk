@@ -3,7 +3,7 @@
 
 pager_test_dir := $(B)/node/tests/libpager
 pager_test_root := $(B)/node/root/tests
-pager_tests := $(pager_test_root)/libpager $(pager_test_root)/libpager-burst $(pager_test_root)/libports-threads $(pager_test_root)/cluster/pager-stall $(pager_test_root)/cluster/fault-bench $(pager_test_root)/cluster/pager-server $(pager_test_root)/cluster/pager-use
+pager_tests := $(pager_test_root)/libpager $(pager_test_root)/libpager-burst $(pager_test_root)/libports $(pager_test_root)/libports-threads $(pager_test_root)/cluster/pager-stall $(pager_test_root)/cluster/fault-bench $(pager_test_root)/cluster/pager-server $(pager_test_root)/cluster/pager-use
 pager_test_stubs := io_S fsys_S
 
 $(pager_test_stubs:%=$(pager_test_dir)/%.c): $(pager_test_dir)/%_S.c: node/defs/hurd/%.defs node/defs/hurd/hurd_types.defs $(MIG_READY)
@@ -31,6 +31,8 @@ $(pager_test_dir)/server.o: $(pager_test_stubs:%=$(pager_test_dir)/%.c)
 
 $(pager_test_root)/libpager: $(patsubst %,$(pager_test_dir)/%.o,local calls errors ends kernels world store memory_object_user)
 $(pager_test_root)/libpager-burst: $(patsubst %,$(pager_test_dir)/%.o,burst world store memory_object_user)
+$(pager_test_root)/libports: $(pager_test_dir)/ports.o
+$(pager_test_root)/libports: private pager_test_flags := -Wl,--wrap=mach_msg_request_is_here
 $(pager_test_root)/libports-threads: $(pager_test_dir)/threads.o
 $(pager_test_root)/cluster/pager-server: $(patsubst %,$(pager_test_dir)/%.o,server store $(pager_test_stubs))
 $(pager_test_root)/cluster/fault-bench: $(patsubst %,$(pager_test_dir)/%.o,fault-bench world store)
@@ -38,6 +40,6 @@ $(pager_test_root)/cluster/pager-stall: $(patsubst %,$(pager_test_dir)/%.o,stall
 $(pager_test_root)/cluster/pager-use: $(patsubst %,$(pager_test_dir)/%.o,use world store)
 $(pager_tests): $$(NODE_PAGER) $$(NODE_PORTS) $$(NODE_LIBC)
 	@mkdir -p $(@D)
-	$(NODE_CC) -o $@ $(filter %.o,$^) $(NODE_PAGER) $(NODE_PORTS)
+	$(NODE_CC) $(pager_test_flags) -o $@ $(filter %.o,$^) $(NODE_PAGER) $(NODE_PORTS)
 
 node_root_files += $(pager_tests)

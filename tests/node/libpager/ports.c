@@ -1,0 +1,114 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* libports gives a message only to the object that it was sent to, and keeps an object for a
+   promised send right.  */
+#include <errno.h>
+#include <hurd/ports.h>
+#include "tests/node/posix/check.h"
+
+enum { PLAIN_ID = 1000, ENDING_ID };
+
+static struct port_class *class;
+static struct port_bucket *bucket;
+static struct port_info *ending, *heir;
+static void *last_cleaned;
+
+static void
+clean (void *port)
+{
+  last_cleaned = port;
+}
+
+static struct port_info *
+new_port (void)
+{
+  struct port_info *port;
+  ports_create_port (class, bucket, sizeof *port, &port);
+  return port;
+}
+
+int __real_mach_msg_request_is_here (mach_msg_header_t *request, mach_port_t port);
+int __wrap_mach_msg_request_is_here (mach_msg_header_t *request, mach_port_t port);
+
+/* The server's loop calls this before libports sees REQUEST.  Any other thread could end the port
+   at that moment.  */
+int
+__wrap_mach_msg_request_is_here (mach_msg_header_t *request, mach_port_t port)
+{
+  if (request->msgh_id == ENDING_ID)
+    {
+      ports_destroy_right (ending);
+      heir = new_port ();
+    }
+  return __real_mach_msg_request_is_here (request, port);
+}
+
+static int
+accept_all (mach_msg_header_t *request, mach_msg_header_t *reply)
+{
+  ((mig_reply_header_t *)reply)->RetCode = KERN_SUCCESS;
+  ports_notify_server (request, reply);
+  return TRUE;
+}
+
+static void *
+serve (void *unused)
+{
+  ports_manage_port_operations_one_thread (bucket, accept_all, 0);
+  return NULL;
+}
+
+/* Sends PORT the request ID, and returns the server's code.  */
+static error_t
+ask (const struct port_info *port, mach_msg_id_t id)
+{
+  mig_reply_header_t message = {
+    .Head = { .msgh_bits = MACH_MSGH_BITS (MACH_MSG_TYPE_MAKE_SEND, MACH_MSG_TYPE_MAKE_SEND_ONCE),
+              .msgh_remote_port = port->port_right,
+              .msgh_local_port = mig_get_reply_port (),
+              .msgh_id = id },
+  };
+  return mach_msg (&message.Head, MACH_SEND_MSG | MACH_RCV_MSG, sizeof message.Head, sizeof message,
+                   mig_get_reply_port (), 0, MACH_PORT_NULL)
+             ?: message.RetCode;
+}
+
+static void
+test_reused_name (void)
+{
+  ending = new_port ();
+  mach_port_t name = ending->port_right;
+  error_t error = ask (ending, ENDING_ID);
+  check (heir->port_right == name, "a new port gets the name of an ended one", "it has another");
+  check (error == EOPNOTSUPP, "... but not its last request", "code %d", error);
+  error = ask (heir, PLAIN_ID);
+  check (!error, "... and serves its own", "code %d", error);
+}
+
+/* A server's loop makes send rights that libports does not count, and so does `ask'.  */
+static void
+test_promised_right (void)
+{
+  struct port_info *port = new_port (), *other = new_port ();
+  ask (port, PLAIN_ID);
+  mach_port_t name = ports_get_right (port);
+  ports_port_deref (port);
+  ask (other, PLAIN_ID); /* waits behind any notification */
+  check (last_cleaned != port, "an object waits for a promised send right", "it has ended");
+  mach_port_insert_right (mach_task_self (), name, name, MACH_MSG_TYPE_MAKE_SEND);
+  mach_port_deallocate (mach_task_self (), name);
+  ask (other, PLAIN_ID);
+  check (last_cleaned == port, "... and ends with that right", "it stays");
+}
+
+int
+main (void)
+{
+  pthread_t thread;
+
+  class = ports_create_class (clean, NULL);
+  bucket = ports_create_bucket ();
+  pthread_create (&thread, NULL, serve, NULL);
+  test_reused_name ();
+  test_promised_right ();
+  return check_result ("libports");
+}
