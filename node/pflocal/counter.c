@@ -33,11 +33,24 @@ time_after (int64_t ns, int64_t later_ns)
   return ns + MIN (later_ns, HURD_NEVER_NS - ns);
 }
 
+/* Returns the time on the timer's clock, as the process that has set the timer sees it.  */
+static int64_t
+timer_now_ns (const struct counter *counter)
+{
+  int64_t ns = clock_ns (counter->clock);
+  if (counter->clock != CLOCK_REALTIME || counter->lead.ns == 0)
+    return ns;
+  int64_t boot_date_ns = ns - clock_ns (CLOCK_MONOTONIC);
+  bool leads = counter->lead.boot_date_ns > boot_date_ns - HURD_LEAD_END_NS
+               && counter->lead.boot_date_ns < boot_date_ns + HURD_LEAD_END_NS;
+  return leads ? time_after (ns, counter->lead.ns) : ns;
+}
+
 /* Adds 1 for each time that the timer has rung.  */
 static void
 ring (struct counter *counter)
 {
-  int64_t late = counter->next_ns ? clock_ns (counter->clock) - counter->next_ns : -1;
+  int64_t late = counter->next_ns ? timer_now_ns (counter) - counter->next_ns : -1;
   if (late < 0)
     return;
   int64_t times = counter->interval_ns ? 1 + late / counter->interval_ns : 1;
@@ -84,7 +97,7 @@ counter_left_ns (const struct counter *counter)
 {
   if (!counter->next_ns)
     return -1;
-  int64_t left = counter->next_ns - clock_ns (counter->clock);
+  int64_t left = counter->next_ns - timer_now_ns (counter);
   return left < 0 ? 0 : left;
 }
 
@@ -106,9 +119,10 @@ int
 counter_set_timer (struct counter *counter, const struct hurd_timer *timer)
 {
   if (!counter->is_timer || timer->first_ns < 0 || timer->interval_ns < 0 || timer->uptime_ns < 0
-      || timer->date_ns < 0)
+      || timer->date_ns < 0 || timer->lead.ns < 0)
     return EINVAL;
   counter->clock = counter->takes_dates && timer->is_absolute ? CLOCK_REALTIME : CLOCK_MONOTONIC;
+  counter->lead = timer->lead;
   counter->value = 0;
   counter->interval_ns = MIN (timer->interval_ns, HURD_NEVER_NS);
   counter->next_ns = timer->first_ns ? first_ring_ns (timer, counter->clock) : 0;

@@ -17,6 +17,7 @@ struct counter
   bool touched;     /* has rung since the waiting requests were last tried; the user clears it */
   bool takes_dates; /* an absolute time is a time of day */
   clockid_t clock;  /* of a timer */
+  struct hurd_date_lead lead;   /* is added to CLOCK_REALTIME */
   int64_t next_ns, interval_ns; /* on that clock; NEXT_NS is 0 if the timer is stopped */
 };
 #define COUNTER_MAX (UINT64_MAX - 1)

@@ -36,8 +36,7 @@ enum {
   INTERPOLATED_MAX_NS
   = POSIX_TICK_NS - 100000, /* shorter than a tick, even if the clock is being slowed */
   TICK_DRIFT_PART = 8,
-  OFFSET_TRIES_MAX = 3,
-  SET_MIN_NS = 1000000000 /* a smaller step of the time of day ends no lead */
+  OFFSET_TRIES_MAX = 3
 };
 enum page_state { UNTRIED, TRYING, MAPPED, MISSING };
 
@@ -359,7 +358,7 @@ posix_tick_without_files_ns (void)
 static long
 date_lead (long offset)
 {
-  return labs (offset - now.lead.boot_date_ns) < SET_MIN_NS ? now.lead.date_ns : 0;
+  return labs (offset - now.lead.boot_date_ns) < HURD_LEAD_END_NS ? now.lead.date_ns : 0;
 }
 
 long
@@ -372,10 +371,10 @@ posix_realtime_ns (void)
 
 /* ---- the lead */
 
-bool
-posix_clock_leads (void)
+struct clock_lead
+posix_clock_lead (void)
 {
-  return now.lead.monotonic_ns || now.lead.date_ns;
+  return now.lead;
 }
 
 /* Returns the uptime at the last tick, and stores the result of read_offset in *OFFSET.  Opens no
@@ -392,7 +391,7 @@ read_tick (long *offset)
       long before = tick_ns;
 
       *offset = read_offset (mapped, 0, &tick_ns);
-      if (tick_ns - before < SET_MIN_NS / 4)
+      if (tick_ns - before < HURD_LEAD_END_NS / 4)
         break;
     }
   return tick_ns;

@@ -77,6 +77,20 @@ get_timer (mach_port_t port, struct itimerspec *to)
   return 0;
 }
 
+/* Notes in TIMER how this process's clocks differ from those of a server that IS_NEAR or not.  */
+static void
+describe_clocks (struct hurd_timer *timer, bool is_near)
+{
+  struct clock_lead lead = posix_clock_lead ();
+
+  if (!is_near || lead.monotonic_ns)
+    timer->uptime_ns = posix_monotonic_ns ();
+  if (is_near)
+    timer->lead = (struct hurd_date_lead){ lead.date_ns, lead.boot_date_ns };
+  else
+    timer->date_ns = posix_realtime_ns ();
+}
+
 long
 sys_timerfd_settime (int fd, int flags, const struct itimerspec *new, struct itimerspec *old)
 {
@@ -94,11 +108,7 @@ sys_timerfd_settime (int fd, int flags, const struct itimerspec *new, struct iti
                                .interval_ns = posix_timespec_ns (&new->it_interval),
                                .is_absolute = flags & TFD_TIMER_ABSTIME };
   result = old ? get_timer (open_port->port, old) : 0;
-  if (open_port->server.distance != SERVER_NEAR || posix_clock_leads ())
-    {
-      timer.uptime_ns = posix_monotonic_ns ();
-      timer.date_ns = posix_realtime_ns ();
-    }
+  describe_clocks (&timer, open_port->server.distance == SERVER_NEAR);
   if (result == 0)
     result = timer_error (socket_setopt (open_port->port, HURD_SOL_SOCKET, HURD_SO_TIMER,
                                          (data_t)&timer, sizeof timer));

@@ -148,8 +148,8 @@ struct carried_clocks
 struct carried_clocks posix_clock_to_carry (bool moves);
 /* Makes this program's clocks go on from CARRIED.  No other thread runs yet.  */
 void posix_clock_take (const struct carried_clocks *carried);
-/* Tells whether a clock of this process can differ from its node's.  */
-bool posix_clock_leads (void);
+/* Returns the lead of this process.  Its DATE_NS may count no more: see HURD_LEAD_END_NS.  */
+struct clock_lead posix_clock_lead (void);
 /* Ends the lead of the time of day, which this process has just set.  */
 void posix_clock_was_set (void);
 /* Returns the nanoseconds since this node's boot.  */

@@ -412,12 +412,21 @@ struct hurd_interface
   uint8_t hardware_address[6];
   uint16_t is_loopback;
 };
+/* The time by which a process's time of day is ahead of its node's.  */
+struct hurd_date_lead
+{
+  int64_t ns;
+  int64_t boot_date_ns; /* the node's time of day minus its uptime, when the lead began */
+};
+/* A lead ends when somebody moves the node's time of day by this much, or more.  */
+#define HURD_LEAD_END_NS 1000000000
 struct hurd_timer
 {
   int64_t first_ns, interval_ns; /* FIRST_NS 0: stopped */
   int64_t is_absolute;           /* FIRST_NS is a time of the clock, and not from now on */
   /* The caller's clocks, if they may differ from the server's; otherwise 0.  */
   int64_t uptime_ns, date_ns;
+  struct hurd_date_lead lead; /* of a caller on the server's machine, whose DATE_NS is 0 */
 };
 /* A time in the year 2223, which no clock reaches.  An uptime can be added without overflow.  */
 #define HURD_NEVER_NS 8000000000000000000

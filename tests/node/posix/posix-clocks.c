@@ -401,6 +401,23 @@ lead (const char *node, char **program)
   return 0;
 }
 
+/* Gives the node this process's time of day, which ends the lead.  */
+static void
+test_end_of_lead (void)
+{
+  int timer = timerfd_create (CLOCK_REALTIME, 0);
+  struct itimerspec time = { .it_value.tv_sec = now (CLOCK_REALTIME).tv_sec + MINUTE };
+  time_value64_t of_node;
+
+  host_get_time64 (mach_host_self (), &of_node);
+  timerfd_settime (timer, TFD_TIMER_ABSTIME, &time, NULL);
+  move_clock (0);
+  timerfd_gettime (timer, &time);
+  clock_settime (CLOCK_REALTIME, &(struct timespec){ of_node.seconds, of_node.nanoseconds });
+  check (time.it_value.tv_sec > 0 && time.it_value.tv_sec <= MINUTE, "timerfd-after-the-lead",
+         "%ld s are left", time.it_value.tv_sec);
+}
+
 static int
 follow (void)
 {
@@ -414,6 +431,7 @@ follow (void)
   alarm (30);
   test_wait ("sleep-until-uptime", CLOCK_MONOTONIC, sleep_uptime);
   test_wait ("timerfd-until", CLOCK_REALTIME, wait_timer);
+  test_end_of_lead ();
   return check_result ("follow");
 }
 
