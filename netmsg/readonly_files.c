@@ -54,7 +54,10 @@ allow_lookup (mach_port_t directory, struct dir_lookup_start *request)
   retry_type retry;
   kern_return_t result;
   bool here, writes = flags & (WIRE_O_WRITE | WIRE_O_TRUNC);
+  bool wants_new = flags & WIRE_O_CREAT && flags & WIRE_O_EXCL;
 
+  if (wants_new) /* the program would otherwise create the target of a link */
+    flags |= FLAGS_OF_NAMES;
   request->name[NAME_BYTES - 1] = 0;
   result
       = dir_lookup (directory, request->name, flags & FLAGS_OF_NAMES, 0, &retry, retry_name, &file);
@@ -62,7 +65,7 @@ allow_lookup (mach_port_t directory, struct dir_lookup_start *request)
     return result == WIRE_ENOENT && flags & WIRE_O_CREAT ? WIRE_EROFS : result;
   here = retry != FS_RETRY_MAGICAL && retry_name[0] == 0;
   request->flags = flags & ~FLAGS_THAT_CHANGE;
-  if (here && (flags & (WIRE_O_CREAT | WIRE_O_EXCL)) == (WIRE_O_CREAT | WIRE_O_EXCL))
+  if (here && wants_new)
     result = WIRE_EEXIST;
   else if (here && writes && !is_sink (file))
     result = WIRE_EROFS;

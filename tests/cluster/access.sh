@@ -11,6 +11,7 @@ on 1 'mkdir -p /srv/x/sub /srv/open && chmod 755 /srv && chmod 777 /srv/open /sr
 	echo plain >/srv/plain; echo secret >/srv/secret; chmod 600 /srv/secret
 	echo inside >/srv/x/inside; echo outside >/srv/outside
 	ln -s /etc/hostname /srv/x/absolute; ln -s ../../etc/hostname /srv/x/relative; ln -s / /srv/x/slash
+	ln -s /tmp/planted /srv/dangling
 	cp '"$peers"' /tmp/peers' || bail_out "node 1 has files"
 on 2 "cp $peers /tmp/peers" && on 3 "cp $peers /tmp/peers" || bail_out "the other nodes keep their lists"
 
@@ -50,6 +51,7 @@ refused "ro: creating" "$erofs" 'echo new >/m/srv/new'
 refused "ro: making a directory" "$erofs" 'mkdir /m/srv/dir'
 equal "ro: a name that exists is reported as such" 'made 4' "$(on 2 'cd /m/srv; mkdir -p /m/srv/open && echo made
 	{ mkdir open; ln secret plain; ln -s secret plain; mkfifo plain; } 2>&1 | grep -c "File exists"; cd /' | xargs)"
+refused "... also a link, which O_EXCL does not follow" 'File exists' 'set -C; echo new >/m/srv/dangling'
 refused "ro: unlinking" "$erofs" 'rm -f /m/srv/plain'
 refused "ro: renaming" "$erofs" 'mv /m/srv/plain /m/srv/moved'
 refused "ro: changing the mode" "$erofs" 'chmod 666 /m/srv/plain'
