@@ -308,7 +308,7 @@ border_refusal (void *argument, const struct rights_key *key, const mach_msg_hea
   if (!member->peer->read_only || readonly_allows (request))
     return 0;
   if (!readonly_depends (request))
-    return WIRE_EROFS;
+    return readonly_error (request);
   /* A lookup can wait for a translator further down, which must not hold up its directory.  */
   return request->msgh_id == DIR_LOOKUP ? BRIDGE_ASK_UNORDERED : BRIDGE_ASK_ME;
 }

@@ -8,6 +8,7 @@
 #include "items.h"
 #include "mach/memory_ids.h"
 
+#include <mach/mig_errors.h>
 #include <stddef.h>
 #include <string.h>
 
@@ -41,6 +42,18 @@ readonly_depends (const mach_msg_header_t *message)
     default:
       return false;
     }
+}
+
+/* Programs ask any descriptor whether it is a terminal or a socket.  They get the answer of a file
+   server, which does not know these requests.  */
+int
+readonly_error (const mach_msg_header_t *message)
+{
+  mach_msg_id_t id = message->msgh_id;
+  bool asks_kind = (id >= TIOCTL_FIRST && id <= TIOCTL_LAST) || id == SOCKET_NAME
+                   || id == SOCKET_PEERNAME || id == SOCKET_GETOPT;
+
+  return asks_kind ? MIG_BAD_ID : WIRE_EROFS;
 }
 
 /* The start of a file_lock or file_record_lock request.  */

@@ -15,6 +15,9 @@ bool readonly_allows (const mach_msg_header_t *message);
    readonly_consent.  */
 bool readonly_depends (const mach_msg_header_t *message);
 
+/* Returns the error code for a MESSAGE that both functions above refuse.  */
+int readonly_error (const mach_msg_header_t *message);
+
 /* Asks the file's server about REQUEST, for any time.  REQUEST is about to be sent to
    msgh_remote_port, and its answer will go to msgh_local_port.  Returns 0 if it may be sent; its
    flags may have changed.  Otherwise returns the error code for the answer.  If the answer was

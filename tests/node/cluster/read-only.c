@@ -1,9 +1,26 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Prints whether the file system of a file says that it is read-only, and whether the open file
-   takes O_NONBLOCK.  Opens the file with O_APPEND, which asks for no write access.  */
+   takes O_NONBLOCK.  Then prints "plain" if it is neither a terminal nor a socket.  Opens the file
+   with O_APPEND, which asks for no write access.  */
+#include <errno.h>
 #include <fcntl.h>
+#include <stdbool.h>
 #include <stdio.h>
+#include <sys/socket.h>
 #include <sys/statvfs.h>
+#include <termios.h>
+
+static bool
+is_plain (int fd)
+{
+  struct termios modes;
+  struct sockaddr answer;
+  socklen_t size = sizeof answer;
+
+  return tcgetattr (fd, &modes) < 0 && errno == ENOTTY && getsockname (fd, &answer, &size) < 0
+         && errno == ENOTSOCK && getpeername (fd, &answer, &size) < 0 && errno == ENOTSOCK
+         && getsockopt (fd, SOL_SOCKET, SO_TYPE, &answer, &size) < 0 && errno == ENOTSOCK;
+}
 
 int
 main (int argc, char **argv)
@@ -16,7 +33,8 @@ main (int argc, char **argv)
       perror ("read-only");
       return 1;
     }
-  printf ("%s %s\n", space.f_flag & ST_RDONLY ? "ro" : "rw",
-          fcntl (fd, F_GETFL) & O_NONBLOCK ? "nonblocking" : "blocking");
+  printf ("%s %s %s\n", space.f_flag & ST_RDONLY ? "ro" : "rw",
+          fcntl (fd, F_GETFL) & O_NONBLOCK ? "nonblocking" : "blocking",
+          is_plain (fd) ? "plain" : "odd");
   return 0;
 }
