@@ -8,6 +8,7 @@
 #include "hurd_numbers.h"
 #include "items.h"
 #include "mach/reply.h"
+#include "mach/whole.h"
 #include "netmsg/limits.h"
 #include "program_tasks.h"
 #include "system.h"
@@ -380,7 +381,7 @@ transfer (mach_msg_header_t *message, mach_msg_option_t option, mach_msg_size_t 
   for (;;)
     {
       mach_msg_return_t result
-          = mach_msg (message, option | limit, size, size, port, PLACED_START_MS, MACH_PORT_NULL);
+          = whole_msg (message, option | limit, size, size, port, PLACED_START_MS, MACH_PORT_NULL);
 
       if (result == MACH_SEND_TIMED_OUT || result == MACH_RCV_TIMED_OUT)
         {
@@ -392,17 +393,30 @@ transfer (mach_msg_header_t *message, mach_msg_option_t option, mach_msg_size_t 
     }
 }
 
+/* Receives the reply to request number ID from PORT.  Returns its code, or WIRE_EIO.  */
+static int
+await_code (mach_port_t port, mach_msg_id_t id, struct placed_start *placed)
+{
+  struct
+  {
+    mig_reply_header_t head;
+    char room[64];
+  } reply = { .head.RetCode = WIRE_EIO };
+
+  if (transfer (&reply.head.Head, MACH_RCV_MSG, sizeof reply, port, placed) != MACH_MSG_SUCCESS)
+    return WIRE_EIO;
+  int code = reply.head.Head.msgh_id == id + MIG_REPLY_OFFSET ? reply.head.RetCode : WIRE_EIO;
+  reply.head.Head.msgh_local_port = MACH_PORT_NULL;
+  mach_msg_destroy (&reply.head.Head);
+  return code;
+}
+
 /* As programs_call.  DELIVERY has brought REQUEST from a peer, or is NULL.  A request that is
    refused as late still goes to the exec server.  */
 static bool
 call (struct programs *programs, mach_msg_header_t *request, struct delivery *delivery,
       struct placed_start *placed, int *code)
 {
-  struct
-  {
-    mig_reply_header_t head;
-    char room[64];
-  } reply;
   mach_port_t sent_to = request->msgh_remote_port, answer_to = request->msgh_local_port,
               port = MACH_PORT_NULL, server = exec_server (programs);
   mach_msg_bits_t bits = request->msgh_bits;
@@ -425,9 +439,7 @@ call (struct programs *programs, mach_msg_header_t *request, struct delivery *de
     {
       if (delivery != NULL)
         bridge_rights_gone (delivery);
-      if (transfer (&reply.head.Head, MACH_RCV_MSG, sizeof reply, port, placed) == MACH_MSG_SUCCESS
-          && reply.head.Head.msgh_id == request->msgh_id + MIG_REPLY_OFFSET)
-        *code = reply.head.RetCode;
+      *code = await_code (port, request->msgh_id, placed);
       bits = MACH_MSGH_BITS (MACH_MSGH_BITS_REMOTE (bits), MACH_MSGH_BITS_LOCAL (bits));
     }
   request->msgh_bits = bits;
