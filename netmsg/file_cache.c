@@ -251,12 +251,15 @@ file_cache_end (struct file_caches *caches, struct file_cache *cache)
   file_cache_release (cache);
   if (holder != 0 && !cache->by_notices) /* or the server would wait for the end of the lease */
     send_returned (caches, cache->root, holder, PROMISE_EVERYTHING, 0);
+  /* The receiving thread may have a message for this port, so its name must stay in use.  */
+  mach_port_insert_right (mach_task_self (), cache->recalls, cache->recalls,
+                          MACH_MSG_TYPE_MAKE_SEND);
   mach_port_mod_refs (mach_task_self (), cache->recalls, MACH_PORT_RIGHT_RECEIVE, -1);
   mach_port_deallocate (mach_task_self (), cache->root);
   mach_port_deallocate (mach_task_self (), cache->mount);
   for (unsigned i = 0; i < FILE_CACHE_DIRECTORIES_MAX; i++)
     mach_port_deallocate (mach_task_self (), cache->directories[i]);
-  cache->recalls = cache->root = cache->mount = MACH_PORT_NULL;
+  cache->root = cache->mount = MACH_PORT_NULL;
   cache->ended_at = bridge_now ();
   cache->next = caches->ended;
   caches->ended = cache;
@@ -310,6 +313,7 @@ free_ended (struct file_caches *caches)
         answers_clear (cache->answers);
         file_cache_release (cache);
         answers_free (cache->answers);
+        mach_port_deallocate (mach_task_self (), cache->recalls);
         free (cache);
       }
 }
