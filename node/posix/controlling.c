@@ -5,6 +5,7 @@
 #include "files.h"
 #include "process.h"
 #include "prototypes.h"
+#include "signals.h"
 #include <hurd/process_identity.h>
 #include <hurd/term.h>
 #include <hurd/terminal.h>
@@ -15,7 +16,8 @@ controlling_set (mach_port_t ctty)
   mach_port_t old = posix_process.ctty;
 
   posix_process.ctty = ctty;
-  drop_port (old);
+  if (signal_is_only_thread ()) /* other threads use the name without a reference */
+    drop_port (old);
   fd_forget_terminals ();
 }
 

@@ -191,14 +191,47 @@ tell_version (mach_port_t file, mach_port_t *ports, int *version)
           sizeof (struct hurd_file_version));
 }
 
+/* Sends the request with the descriptors.  No other thread may fork meanwhile: its child would get
+   this function's references, and could not close these files.  */
+static int
+send_request (mach_port_t server, mach_port_t file, const char *path, struct strings *arguments,
+              struct strings *environment, mach_port_t *ports, int *ints, unsigned int_count)
+{
+  const bool holds_fds = !signal_is_only_thread (); /* another thread could close them */
+  unsigned fd_count;
+  mach_port_t *fds = fd_table_for_exec (&fd_count, holds_fds);
+  int error;
+
+  if (!fds)
+    return HURD_ENOMEM;
+#define EXECUTE()                                                                                  \
+  exec_exec_paths (server, file, MACH_MSG_TYPE_COPY_SEND, process_task (), EXEC_NEWTASK, path,     \
+                   path, arguments->bytes, arguments->used, environment->bytes, environment->used, \
+                   fds, MACH_MSG_TYPE_COPY_SEND, fd_count, ports, MACH_MSG_TYPE_COPY_SEND,         \
+                   HURD_INIT_PORT_FILE + 1, ints, int_count, NULL, 0, NULL, 0)
+  /* A signal that ends this process must not wait for the exec server.  The signal thread cannot
+     end a child of vfork, so the request itself is given up.  */
+  if (posix_process.vforked != MACH_PORT_NULL)
+    {
+      mach_port_t usual = vfork_exec_begins ();
+
+      error = vfork_exec_ends (usual, FORSAKABLE (EXECUTE ()));
+    }
+  else
+    error = EXECUTE ();
+  for (unsigned i = 0; holds_fds && i < fd_count; i++)
+    drop_port (fds[i]);
+  vm_deallocate (mach_task_self (), (vm_address_t)fds, EXEC_PORTS_MAX * sizeof *fds);
+  return error;
+}
+
 /* Asks the exec server of SEAT to execute FILE.  The message copies the rights, so they all stay
    the caller's.  */
 static int
 call_server (const struct seat *seat, mach_port_t file, const char *path, struct strings *arguments,
              struct strings *environment)
 {
-  unsigned fd_count;
-  mach_port_t *fds = fd_table_for_exec (&fd_count), bootstrap = MACH_PORT_NULL;
+  mach_port_t bootstrap = MACH_PORT_NULL;
   struct posix_thread *self = posix_self ();
   int ints[CARRIED_INT_MAX + sizeof (struct hurd_file_version) / sizeof (int)] = { 0 };
   mach_port_t lock_owner
@@ -209,8 +242,6 @@ call_server (const struct seat *seat, mach_port_t file, const char *path, struct
           [INIT_PORT_SPREAD] = spread_to_hand_on (seat), [HURD_INIT_PORT_SLOT] = seat->slot };
   int error;
 
-  if (!fds)
-    return HURD_ENOMEM;
   if (posix_process.proc)
     tell_program (path);
   signal_thread_exec_begins ();
@@ -226,33 +257,17 @@ call_server (const struct seat *seat, mach_port_t file, const char *path, struct
   tell_version (file, ports, ints + CARRIED_INT_MAX);
   unsigned int_count = sizeof ints / sizeof *ints;
   int *all_ints = carried_add_signals (ints, &int_count);
-#define EXECUTE()                                                                                  \
-  exec_exec_paths (seat->exec, file, MACH_MSG_TYPE_COPY_SEND, process_task (), EXEC_NEWTASK, path, \
-                   path, arguments->bytes, arguments->used, environment->bytes, environment->used, \
-                   fds, MACH_MSG_TYPE_COPY_SEND, fd_count, ports, MACH_MSG_TYPE_COPY_SEND,         \
-                   HURD_INIT_PORT_FILE + 1, all_ints, int_count, NULL, 0, NULL, 0)
-  /* A signal that ends this process must not wait for the exec server.  The signal thread cannot
-     end a child of vfork, so the request itself is given up.  */
-  if (posix_process.vforked != MACH_PORT_NULL)
-    {
-      mach_port_t usual = vfork_exec_begins ();
-
-      error = vfork_exec_ends (usual, FORSAKABLE (EXECUTE ()));
-    }
-  else
-    {
-      fork_forbid ();
-      error = EXECUTE ();
-      if (error)
-        fork_allow ();
-    }
+  if (posix_process.vforked == MACH_PORT_NULL)
+    fork_forbid ();
+  error = send_request (seat->exec, file, path, arguments, environment, ports, all_ints, int_count);
+  if (error && posix_process.vforked == MACH_PORT_NULL)
+    fork_allow ();
   drop_port (ports[INIT_PORT_CWDIR]);
   drop_port (ports[INIT_PORT_CRDIR]);
   drop_port (ports[HURD_INIT_PORT_FILE]);
   drop_port (bootstrap);
   if (all_ints != ints)
     vm_deallocate (mach_task_self (), (vm_address_t)all_ints, int_count * sizeof *ints);
-  vm_deallocate (mach_task_self (), (vm_address_t)fds, EXEC_PORTS_MAX * sizeof *fds);
   if (error)
     signal_thread_exec_failed ();
   return error;

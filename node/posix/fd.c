@@ -481,7 +481,7 @@ fd_may_have_locked (uint64_t inode)
 }
 
 mach_port_t *
-fd_table_for_exec (unsigned *count)
+fd_table_for_exec (unsigned *count, bool refers)
 {
   bool has_locks = fd_may_have_locked (INODE_UNKNOWN);
   vm_address_t memory = 0;
@@ -503,9 +503,12 @@ fd_table_for_exec (unsigned *count)
       }
     else if (table.fds[fd].open_port && has_locks)
       ports[closed_end++] = table.fds[fd].open_port->port;
-  posix_unlock (&table.lock);
   if (closed_end > FD_MAX)
     *count = closed_end;
+  for (unsigned i = 0; refers && i < *count; i++)
+    if (MACH_PORT_VALID (ports[i]))
+      refer_port (ports[i]);
+  posix_unlock (&table.lock);
   return ports;
 }
 

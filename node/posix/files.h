@@ -95,9 +95,9 @@ long fd_install_socket (mach_port_t port, bool close_on_exec, struct port_server
 mach_port_t fd_share (int fd);
 /* Returns the ports of all descriptors that stay open over an exec, indexed by descriptor; *COUNT
    is the array's length.  If the process may have record locks, the files that exec closes follow
-   from FD_MAX on.  The rights are borrowed.  The caller frees the array, which has room for
-   EXEC_PORTS_MAX ports, with vm_deallocate.  NULL if there is no memory.  */
-mach_port_t *fd_table_for_exec (unsigned *count);
+   from FD_MAX on.  The caller owns the rights if REFERS, and borrows them otherwise.  It frees the
+   array, which has room for EXEC_PORTS_MAX ports, with vm_deallocate.  NULL: no memory.  */
+mach_port_t *fd_table_for_exec (unsigned *count, bool refers);
 
 /* Serves F_DUPFD: returns the lowest free descriptor from LOWEST on, now a duplicate of FD, or
    -errno.  */
