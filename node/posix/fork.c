@@ -13,6 +13,7 @@
 #include "shared.h"
 #include "signalfd.h"
 #include "signals.h"
+#include "sockets.h"
 #include "sysv.h"
 #include "usage.h"
 #include "pthread_impl.h"
@@ -45,6 +46,7 @@ fork_prepare (void)
   fork_forbid ();
   sysv_fork_prepare ();
   posix_files_fork_prepare ();
+  address_fork_prepare ();
   shared_fork_prepare ();
   posix_lock (&signal_state.lock);
 }
@@ -54,6 +56,7 @@ fork_done (void)
 {
   posix_unlock (&signal_state.lock);
   shared_fork_done ();
+  address_fork_done ();
   posix_files_fork_done ();
   sysv_fork_done ();
   fork_allow ();

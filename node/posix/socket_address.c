@@ -28,10 +28,23 @@ struct remembered
 
 struct address_cache
 {
-  posix_lock_t lock;
   unsigned next; /* the entry that is replaced next */
   struct remembered entries[ADDRESSES_REMEMBERED];
 };
+
+static posix_lock_t caches_lock; /* guards all caches; no other lock is taken under it */
+
+void
+address_fork_prepare (void)
+{
+  posix_lock (&caches_lock);
+}
+
+void
+address_fork_done (void)
+{
+  posix_unlock (&caches_lock);
+}
 
 void
 address_cache_free (struct address_cache *cache)
@@ -64,7 +77,7 @@ find_port (struct address_cache *cache, const void *name, socklen_t size)
 {
   mach_port_t port = MACH_PORT_NULL;
 
-  posix_lock (&cache->lock);
+  posix_lock (&caches_lock);
   for (int i = 0; i < ADDRESSES_REMEMBERED && port == MACH_PORT_NULL; i++)
     {
       struct remembered *entry = &cache->entries[i];
@@ -76,7 +89,7 @@ find_port (struct address_cache *cache, const void *name, socklen_t size)
   if (port != MACH_PORT_NULL
       && mach_port_mod_refs (mach_task_self (), port, MACH_PORT_RIGHT_SEND, 1) != KERN_SUCCESS)
     port = MACH_PORT_NULL; /* the server has died */
-  posix_unlock (&cache->lock);
+  posix_unlock (&caches_lock);
   return port;
 }
 
@@ -85,7 +98,7 @@ find_name (struct address_cache *cache, mach_port_t port, void *name, socklen_t 
 {
   bool found = false;
 
-  posix_lock (&cache->lock);
+  posix_lock (&caches_lock);
   for (int i = 0; i < ADDRESSES_REMEMBERED && !found; i++)
     {
       struct remembered *entry = &cache->entries[i];
@@ -97,7 +110,7 @@ find_name (struct address_cache *cache, mach_port_t port, void *name, socklen_t 
           found = true;
         }
     }
-  posix_unlock (&cache->lock);
+  posix_unlock (&caches_lock);
   return found;
 }
 
@@ -110,13 +123,13 @@ remember (struct address_cache *cache, mach_port_t port, const void *name, sockl
   if (size > SOCKET_ADDRESS_MAX_BYTES
       || mach_port_mod_refs (mach_task_self (), port, MACH_PORT_RIGHT_SEND, 1) != KERN_SUCCESS)
     return;
-  posix_lock (&cache->lock);
+  posix_lock (&caches_lock);
   old = cache->entries[cache->next].port;
   cache->entries[cache->next].port = port;
   cache->entries[cache->next].size = size;
   memcpy (cache->entries[cache->next].name, name, size);
   cache->next = (cache->next + 1) % ADDRESSES_REMEMBERED;
-  posix_unlock (&cache->lock);
+  posix_unlock (&caches_lock);
   drop_port (old);
 }
 

@@ -76,6 +76,9 @@ struct stand_in
 int socket_make_stand_in (mach_port_t socket, mach_port_t address, struct stand_in *made);
 /* Drops the address ports and frees the memory.  */
 void address_cache_free (struct address_cache *cache);
+/* For fork: between these calls no other thread uses a cache of addresses.  */
+void address_fork_prepare (void);
+void address_fork_done (void);
 
 /* ---- socket_batch.c */
 struct batch_result
