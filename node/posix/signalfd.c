@@ -20,8 +20,17 @@ static struct signal_reader
 {
   volatile unsigned long set; /* 0: the entry is free */
   struct open_port *open_port;
+  mach_port_t counter; /* the open port's right, which lasts until signalfd_free */
 } readers[READERS_MAX];
 static volatile bool is_used; /* so that other programs never touch the table's memory */
+
+/* An open port can serve another file before signalfd_free is called.  In the child of a fork,
+   that call may never come.  */
+static bool
+is_open (const struct signal_reader *reader)
+{
+  return reader->set && reader->open_port->signals == reader;
+}
 
 static void
 count_up (mach_port_t counter)
@@ -45,9 +54,9 @@ signalfd_tell (unsigned long signals, unsigned long of_others)
   posix_lock (&signal_state.lock);
   signals &= signal_state.pending | posix_self ()->pending_signals | of_others;
   for (int i = 0; i < READERS_MAX; i++)
-    if (readers[i].set & signals)
+    if (readers[i].set & signals && is_open (&readers[i]))
       {
-        counters[count] = readers[i].open_port->port;
+        counters[count] = readers[i].counter;
         refer_port (counters[count++]);
       }
   posix_unlock (&signal_state.lock);
@@ -74,7 +83,7 @@ begin (struct open_port *open_port, unsigned long set)
   for (int i = 0; i < READERS_MAX && !open_port->signals; i++)
     if (readers[i].set == 0)
       {
-        readers[i] = (struct signal_reader){ set, open_port };
+        readers[i] = (struct signal_reader){ set, open_port, open_port->port };
         open_port->signals = &readers[i];
         is_used = true;
       }
@@ -176,10 +185,13 @@ signalfd_after_fork (void)
       mach_port_t counter;
       int modes;
 
+      if (!is_open (&readers[i]))
+        readers[i].set = 0;
       if (!readers[i].set || socket_make (AF_UNIX, HURD_SOCK_COUNTER, HURD_COUNTER_PLAIN, &counter))
         continue;
-      if (io_get_openmodes (readers[i].open_port->port, &modes) == 0 && modes & HURD_O_NONBLOCK)
+      if (io_get_openmodes (readers[i].counter, &modes) == 0 && modes & HURD_O_NONBLOCK)
         io_set_some_openmodes (counter, HURD_O_NONBLOCK);
+      readers[i].counter = counter;
       open_port_replace (readers[i].open_port, counter);
     }
 }
