@@ -1,0 +1,224 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Another thread acts in the middle of an exec or a fork.  The kernel gives a freed port
+   name to the next port at once.  */
+#define _GNU_SOURCE
+#include <errno.h>
+#include <fcntl.h>
+#include <mach/thread_switch.h>
+#include <netinet/in.h>
+#include <semaphore.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <sys/ioctl.h>
+#include <sys/signalfd.h>
+#include <sys/stat.h>
+#include "check.h"
+#include "silent.h"
+
+enum { FD = 9, PAUSE_US = 50000, LIMIT_S = 10, DISCARD_PORT = 9, EXEC_EXEC_PATHS = 30004 };
+
+static const char *program;
+static sem_t asked, done;
+static void (*in_exec) (void);
+static __thread bool pauses;
+
+typeof (mach_msg) __real_mach_msg, __wrap_mach_msg;
+typeof (mach_port_mod_refs) __real_mach_port_mod_refs, __wrap_mach_port_mod_refs;
+
+mach_msg_return_t
+__wrap_mach_msg (mach_msg_header_t *message, mach_msg_option_t option, mach_msg_size_t send_size,
+                 mach_msg_size_t rcv_size, mach_port_t rcv_name, mach_msg_timeout_t timeout,
+                 mach_port_t notify)
+{
+  if (option & MACH_SEND_MSG && message->msgh_id == EXEC_EXEC_PATHS)
+    {
+      sem_post (&asked);
+      sem_wait (&done);
+    }
+  return __real_mach_msg (message, option, send_size, rcv_size, rcv_name, timeout, notify);
+}
+
+/* sendto calls this while it has locked the addresses that it knows.  */
+kern_return_t
+__wrap_mach_port_mod_refs (task_t task, mach_port_t name, mach_port_right_t right,
+                           mach_port_delta_t delta)
+{
+  if (pauses)
+    {
+      pauses = false;
+      sem_post (&asked);
+      /* usleep may need the locks that fork holds.  */
+      thread_switch (MACH_PORT_NULL, SWITCH_OPTION_WAIT, PAUSE_US / 1000);
+    }
+  return __real_mach_port_mod_refs (task, name, right, delta);
+}
+
+static void
+check_child (int (*work) (void), const char *name)
+{
+  pid_t child = fork ();
+  int status = -1;
+
+  if (child == 0)
+    {
+      alarm (LIMIT_S);
+      _exit (work ());
+    }
+  waitpid (child, &status, 0);
+  check (status == 0, name, "status %#x", status);
+}
+
+/* ---- exec */
+
+static void *
+act_in_exec (void *unused)
+{
+  sem_wait (&asked);
+  in_exec ();
+  sem_post (&done);
+  return NULL;
+}
+
+/* The new program fails if FD is a directory.  */
+static int
+exec_beside (void (*action) (void))
+{
+  int file = open (program, O_RDONLY);
+
+  dup2 (file, FD);
+  close (file);
+  in_exec = action;
+  start_thread (act_in_exec, NULL);
+  execl (program, program, "new", NULL);
+  return errno;
+}
+
+static void
+close_file (void)
+{
+  close (FD);
+}
+
+static void
+open_private_directory (void)
+{
+  close (FD);
+  open ("/", O_RDONLY | O_CLOEXEC);
+}
+
+static int terminal;
+
+static void
+leave_terminal (void)
+{
+  if (ioctl (terminal, TIOCNOTTY) != 0)
+    abort ();
+}
+
+static int
+exec_beside_close (void)
+{
+  return exec_beside (close_file);
+}
+
+static int
+exec_beside_open (void)
+{
+  return exec_beside (open_private_directory);
+}
+
+static int
+exec_beside_leaving (void)
+{
+  int master = posix_openpt (O_RDWR | O_NOCTTY);
+
+  signal (SIGHUP, SIG_IGN);
+  setsid ();
+  unlockpt (master);
+  terminal = open (ptsname (master), O_RDWR);
+  return exec_beside (leave_terminal);
+}
+
+/* ---- fork */
+
+static int datagrams, signals;
+
+static int
+send_datagram (void)
+{
+  struct sockaddr_in to = { AF_INET, htons (DISCARD_PORT), { htonl (INADDR_LOOPBACK) } };
+
+  return sendto (datagrams, "", 1, 0, (struct sockaddr *)&to, sizeof to) != 1;
+}
+
+static void *
+send_slowly (void *unused)
+{
+  pauses = true;
+  send_datagram ();
+  sem_post (&done);
+  return NULL;
+}
+
+static void
+test_fork_beside_send (void)
+{
+  datagrams = socket (AF_INET, SOCK_DGRAM, 0);
+  send_datagram ();
+  start_thread (send_slowly, NULL);
+  sem_wait (&asked);
+  check_child (send_datagram, "a child can use a socket that another thread used during the fork");
+  sem_wait (&done);
+}
+
+static void *
+read_signal (void *unused)
+{
+  struct signalfd_siginfo info;
+
+  read (signals, &info, sizeof info);
+  return NULL;
+}
+
+static int
+bytes_written_by_signal (void)
+{
+  int file = fileno (tmpfile ());
+
+  raise (SIGUSR1);
+  return lseek (file, 0, SEEK_END);
+}
+
+static void
+test_closed_signalfd (void)
+{
+  sigset_t set;
+
+  sigemptyset (&set);
+  sigaddset (&set, SIGUSR1);
+  sigprocmask (SIG_BLOCK, &set, NULL);
+  signals = signalfd (-1, &set, 0);
+  start_thread (read_signal, NULL);
+  usleep (PAUSE_US);
+  close (signals);
+  check_child (bytes_written_by_signal, "a closed signalfd does not write to a child's next file");
+}
+
+int
+main (int argc, char **argv)
+{
+  struct stat status;
+
+  if (argc > 1)
+    return fstat (FD, &status) == 0 && S_ISDIR (status.st_mode);
+  program = argv[0];
+  setlinebuf (stdout);
+  sem_init (&asked, 0, 0);
+  sem_init (&done, 0, 0);
+  check_child (exec_beside_close, "exec succeeds while another thread closes a file");
+  check_child (exec_beside_open, "... and hands on no file that has O_CLOEXEC");
+  check_child (exec_beside_leaving, "exec succeeds while another thread gives up the terminal");
+  test_fork_beside_send ();
+  test_closed_signalfd ();
+  return check_result ("posix-meanwhile");
+}
