@@ -202,6 +202,8 @@ obey (struct ether_switch *s, unsigned words, char **word, struct reply *r)
       impair_seed (&s->impair, seed);
       return 1;
     }
+  if (words > 1 && (!strcmp (word[0], "heal") || !strcmp (word[0], "clear")))
+    return -1;
   if (!strcmp (word[0], "heal"))
     impair_heal (&s->impair);
   else if (!strcmp (word[0], "clear"))

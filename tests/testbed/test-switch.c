@@ -203,6 +203,8 @@ static void
 cut_and_heal (void **state)
 {
   assert_string_equal (tell ("cut 1-2"), "ok");
+  assert_memory_equal (tell ("heal 1-3"), "error: ", 7);
+  assert_memory_equal (tell ("clear 3"), "error: ", 7);
   send_frame (0, 0xff, 51);
   step ();
   assert_int_equal (receive (1), -1);
