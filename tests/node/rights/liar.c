@@ -39,6 +39,7 @@
 #define BODY_WORDS_MAX 12
 #define REGION_BYTES_MAX 100000
 #define RIGHTS_MAX 5000
+#define UNCREDITED_MAX 1024 /* messages to one port; more would be a fault (doc/protocol.md) */
 #define ID_DIR_LOOKUP 20018
 #define ID_DIR_UNLINK 20022
 #define ID_IO_READ 21001
@@ -61,6 +62,7 @@ static int down;                            /* reason why the session ended; 0 w
 static uint64_t root;                       /* the peer's handle for its root; 0 if not known */
 static uint64_t file;                       /* the same for a file that it has opened */
 static uint64_t reply = UINT64_C (1) << 40; /* our handle for the next reply right */
+static unsigned credited;                   /* messages that the peer has delivered */
 static bool deaf;                           /* ignore all datagrams that arrive */
 
 static void
@@ -102,8 +104,12 @@ heard (struct link_event *event)
     down = event->down;
   if (event->kind != LINK_MESSAGE || zeros_unpack (&dr_heap, &event->message) != DR_OK)
     return;
-  if (frame_read (event->message->data, event->message->bytes, &frame) && frame.type == FRAME_ROOT)
+  bool is_control = frame_read (event->message->data, event->message->bytes, &frame);
+  if (is_control && frame.type == FRAME_ROOT)
     root = frame.desc.handle;
+  else if (is_control && frame.type == FRAME_CREDIT)
+    for (unsigned i = 0; i < frame.credits_count; i++)
+      credited += frame.credits[i].messages;
   else
     read_answer (event->message);
   dr_buf_drop (event->message);
@@ -286,7 +292,7 @@ all_bodies (unsigned count)
   uint64_t body[BODY_WORDS_MAX];
   struct wire_needs needs;
 
-  while (count > 0 && !down)
+  for (unsigned sent = 0; sent < count && !down;)
     {
       size_t words = randombytes_uniform (BODY_WORDS_MAX + 1);
 
@@ -299,7 +305,9 @@ all_bodies (unsigned count)
           || needs.region_bytes > REGION_BYTES_MAX || needs.rights > RIGHTS_MAX)
         continue;
       send_body ((const uint8_t *)body, words * 8, true, &needs);
-      count--;
+      sent++;
+      while (sent - credited >= UNCREDITED_MAX && !down)
+        go_on (NULL, STEP_MS * 1000);
     }
 }
 
