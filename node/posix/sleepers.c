@@ -9,6 +9,7 @@
 #include "process.h"
 #include "prototypes.h"
 #include "posix.h"
+#include <string.h>
 #include <hurd/process.h>
 #include <mach/gnumach.h>
 
@@ -48,8 +49,7 @@ static struct word
 /* Threads sleep here when `words' is full.  Nobody wakes them.  */
 static volatile int spare_counter;
 
-/* The tasks that this process has woken.  Another thread may fork at any moment, so `pid' is
-   written last.  */
+/* The tasks that this process has woken.  */
 static posix_lock_t tasks_lock;
 static struct
 {
@@ -62,6 +62,8 @@ sleepers_after_fork (void)
 {
   tasks_lock = words_lock = 0;
   words_end = 0;
+  /* Another thread may have dropped one of these rights before fork copied them.  */
+  memset (tasks, 0, sizeof tasks);
 }
 
 static volatile struct listing *
