@@ -306,7 +306,8 @@ start_here (struct seat *seat, mach_port_t file, const char *path, struct string
 }
 
 /* Under `spread`, the program runs where a slot is free. If that fails for any reason, it runs
-   here.  */
+   here.  It also does if the process has other threads: they would use the servers of the slot's
+   node, and outlive the exec under `spread -r'.  */
 static int
 start_program (mach_port_t file, const char *path, struct strings *arguments,
                struct strings *environment)
@@ -316,8 +317,8 @@ start_program (mach_port_t file, const char *path, struct strings *arguments,
 
   seat.hands_out_work
       = spread_is_wanted () && spread_hands_out_work (path, environment->bytes, environment->used);
-  while (spread_is_wanted () && !seat.hands_out_work && spread_take_seat (&seat)
-         && MACH_PORT_VALID (seat.exec))
+  while (spread_is_wanted () && !seat.hands_out_work && signal_is_only_thread ()
+         && spread_take_seat (&seat) && MACH_PORT_VALID (seat.exec))
     {
       bool survives = repeat_prepare ();
       int error = call_server (&seat, file, path, arguments, environment);

@@ -50,6 +50,9 @@ equal "xargs loses a job if it reads a long file, but not if it reads a pipe" '1
 		$xargs </tmp/names 2>/dev/null; echo $?; cat /tmp/names | $xargs; echo $?' | xargs)"
 
 equal "a job whose slot was taken back runs only in the next one" node3 "$(on 1 '/tests/cluster/stale-slot sh -c "uname -n"')"
+equal "a process with two threads stays at its exec" node1 "$(on 1 '(
+	/tests/cluster/stale-slot /tests/cluster/threaded-exec /bin/uname -n >/tmp/where &
+	until [ -s /tmp/where ]; do sleep 0.1; done; kill $!; cat /tmp/where)')"
 
 # Slots lead to other nodes with this node's rights, so no peer gets any.
 equal "a program of the node gets a slot" given "$(on 1 '/tests/cluster/ask-slot /servers/spread')"
