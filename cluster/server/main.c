@@ -259,7 +259,7 @@ static bool
 can_be_served (mach_msg_return_t result, mach_msg_header_t *request)
 {
   if (mach_msg_arrived_broken (result, request) || result != MACH_MSG_SUCCESS
-      || !mach_msg_request_is_here (request, request->msgh_local_port))
+      || !mach_msg_request_is_here (request, NULL))
     return false;
   if (mach_msg_request_is_sound (request))
     return true;

@@ -30,7 +30,8 @@ void mach_msg_destroy (mach_msg_header_t *message);
 void mach_msg_destroy_memory (mach_msg_header_t *message);
 int mach_msg_request_is_sound (const mach_msg_header_t *request);
 int mach_msg_arrived_broken (mach_msg_return_t result, mach_msg_header_t *message);
-int mach_msg_request_is_here (mach_msg_header_t *request, mach_port_t port);
+typedef mach_port_t (*mach_port_holder_t) (const mach_msg_header_t *request);
+int mach_msg_request_is_here (mach_msg_header_t *request, mach_port_holder_t hold);
 kern_return_t mach_memory_claim (void *address, vm_size_t bytes);
 kern_return_t mach_memory_copy (void *to, const void *from, vm_size_t bytes);
 kern_return_t mach_memory_map (mach_port_t task, vm_address_t address, vm_size_t bytes,

@@ -262,7 +262,7 @@ vm_write (mach_port_t task, vm_address_t address, vm_offset_t data, vm_size_t by
 
 /* All memory is there.  */
 int
-mach_msg_request_is_here (mach_msg_header_t *request, mach_port_t port)
+mach_msg_request_is_here (mach_msg_header_t *request, mach_port_holder_t hold)
 {
   return TRUE;
 }

@@ -219,15 +219,23 @@ ports_get_right (void *object)
 }
 
 mach_port_t
+libports_make_send (const struct port_info *port)
+{
+  mach_port_t right = port->port_right;
+  if (!MACH_PORT_VALID (right))
+    return MACH_PORT_NULL;
+  /* This fails only if the count of references is full. The name is a send right then, too.  */
+  mach_port_insert_right (mach_task_self (), right, right, MACH_MSG_TYPE_MAKE_SEND);
+  return right;
+}
+
+mach_port_t
 ports_get_send_right (void *object)
 {
   struct port_info *port = object;
   pthread_mutex_lock (&libports_lock);
-  mach_port_t right = port->port_right;
-  if (!MACH_PORT_VALID (right)
-      || mach_port_insert_right (mach_task_self (), right, right, MACH_MSG_TYPE_MAKE_SEND))
-    right = MACH_PORT_NULL;
-  else if (count_sender (port, true))
+  mach_port_t right = libports_make_send (port);
+  if (right != MACH_PORT_NULL && count_sender (port, true))
     {
       mach_port_deallocate (mach_task_self (), right);
       right = MACH_PORT_NULL;

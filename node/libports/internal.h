@@ -22,6 +22,9 @@ struct port_info *libports_find (mach_port_t name);
 /* Returns the port after AFTER, or the first one if AFTER is NULL. NULL after the last.  */
 struct port_info *libports_each (const struct port_info *after);
 
+/* Returns a new send right to PORT without counting it, or null. The caller holds the lock.  */
+mach_port_t libports_make_send (const struct port_info *port);
+
 /* Finds the object that received MESSAGE, as ports_lookup_payload does. A port that a tracer has had
    has lost its payload, and is found by its name. The caller does not hold the lock.  */
 struct port_info *libports_destination (struct port_bucket *bucket,

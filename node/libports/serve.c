@@ -103,6 +103,20 @@ demux (mach_msg_header_t *inp, mach_msg_header_t *outp)
   return TRUE;
 }
 
+/* See mach_port_holder_t.  */
+static mach_port_t
+hold_port (const mach_msg_header_t *request)
+{
+  struct port_info *port = libports_destination (served->bucket, request);
+  if (!port)
+    return MACH_PORT_NULL;
+  pthread_mutex_lock (&libports_lock);
+  mach_port_t right = libports_make_send (port);
+  pthread_mutex_unlock (&libports_lock);
+  ports_port_deref (port);
+  return right;
+}
+
 /* Returns whether this idle thread can end. One idle thread must stay.  */
 static bool
 may_end (struct service *service)
@@ -126,8 +140,8 @@ serve (void *argument)
     service->hook ();
   for (;;)
     {
-      mach_msg_return_t result = mach_msg_server_timeout (
-          demux, 0, service->bucket->portset,
+      mach_msg_return_t result = mach_msg_server_holding (
+          demux, hold_port, 0, service->bucket->portset,
           timeout_ms && !caller ? MACH_RCV_TIMEOUT : MACH_MSG_OPTION_NONE, timeout_ms);
       if (result == MACH_RCV_TIMED_OUT && may_end (service))
         return NULL;
@@ -141,7 +155,7 @@ ports_manage_port_operations_one_thread (struct port_bucket *bucket, ports_demux
   struct service service = { .bucket = bucket, .demuxer = demuxer };
   served = &service;
   for (;;)
-    mach_msg_server_timeout (demux, 0, bucket->portset, MACH_MSG_OPTION_NONE,
+    mach_msg_server_holding (demux, hold_port, 0, bucket->portset, MACH_MSG_OPTION_NONE,
                              MACH_MSG_TIMEOUT_NONE);
 }
 

@@ -232,8 +232,7 @@ serve (void)
   bool sends = false;
   for (;;)
     {
-      bool received = exchange (request, sends)
-                      && mach_msg_request_is_here (request, request->msgh_local_port);
+      bool received = exchange (request, sends) && mach_msg_request_is_here (request, NULL);
       sends = false;
       if (received)
         {

@@ -120,7 +120,7 @@ serve (void)
         continue;
       if (result)
         die ("cannot receive", result);
-      if (!mach_msg_request_is_here (&request.header, request.header.msgh_local_port))
+      if (!mach_msg_request_is_here (&request.header, NULL))
         continue;
       mig_reply_setup (&request.header, &reply.header);
       server.touched = NULL;

@@ -403,6 +403,19 @@ may_leave (mach_msg_header_t *reply, bool sends)
   return leave;
 }
 
+/* See mach_port_holder_t.  Objects end only under the lock.  */
+static mach_port_t
+hold_port (const mach_msg_header_t *request)
+{
+  pthread_mutex_lock (&pool.lock);
+  const struct object *object = object_of (request);
+  mach_port_t port = object ? object->port : MACH_PORT_NULL;
+  if (object)
+    mach_port_insert_right (mach_task_self (), port, port, MACH_MSG_TYPE_MAKE_SEND);
+  pthread_mutex_unlock (&pool.lock);
+  return port;
+}
+
 static void *
 serve (void *stays)
 {
@@ -421,7 +434,7 @@ serve (void *stays)
   bool sends = false;
   do
     {
-      if (!exchange (request, sends) || !mach_msg_request_is_here (request, port_of (request)))
+      if (!exchange (request, sends) || !mach_msg_request_is_here (request, hold_port))
         {
           sends = false;
           continue;

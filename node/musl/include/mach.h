@@ -40,7 +40,13 @@ int mach_msg_request_is_sound (const mach_msg_header_t *request);
    that, so the server goes on.  */
 int mach_msg_arrived_broken (mach_msg_return_t result, mach_msg_header_t *message);
 
-/* Returns whether REQUEST, which was just received from PORT, can be served now.
+/* Returns a new send right to the port that has received REQUEST, or null if that port has ended.
+   The caller owns the right. Only the server can tell that port from a later one of its name.  */
+typedef mach_port_t (*mach_port_holder_t) (const mach_msg_header_t *request);
+
+/* Returns whether REQUEST, which was just received, can be served now. HOLD keeps its port alive
+   meanwhile. HOLD may be NULL if no other thread can end that port. If HOLD gives no right, the
+   sender gets MIG_BAD_ID.
 
    FALSE means that some of its out-of-line memory comes late or cannot be had. Then REQUEST no
    longer belongs to the caller. Another thread waits for the memory. When all of it is there, the
@@ -51,7 +57,12 @@ int mach_msg_arrived_broken (mach_msg_return_t result, mach_msg_header_t *messag
 
    A server's loop must call this before anything else looks at the memory or at the message's
    number. mach_msg_server does so.  */
-int mach_msg_request_is_here (mach_msg_header_t *request, mach_port_t port);
+int mach_msg_request_is_here (mach_msg_header_t *request, mach_port_holder_t hold);
+/* As mach_msg_server_timeout, with HOLD for mach_msg_request_is_here.  */
+mach_msg_return_t
+mach_msg_server_holding (boolean_t (*demux) (mach_msg_header_t *request, mach_msg_header_t *reply),
+                         mach_port_holder_t hold, mach_msg_size_t max_size, mach_port_t rcv_name,
+                         mach_msg_option_t option, mach_msg_timeout_t timeout_ms);
 /* Makes memory that another task has provided (for instance by vm_read) this task's own, so that
    later accesses need no pager. Returns KERN_MEMORY_ERROR if the memory does not come within some
    20 ms, and KERN_RESOURCE_SHORTAGE if the machine cannot spare it. Untouched pages cost the other

@@ -394,26 +394,47 @@ keep_here (mach_msg_header_t *request, mach_port_t port)
 
 /* Returns whether REQUEST has to wait for its turn.  */
 static bool
-is_out_of_turn (const mach_msg_header_t *request, mach_port_t port)
+is_out_of_turn (const mach_msg_header_t *request)
 {
   bool waits;
 
   if (!posix_watch.requests)
     return false;
   pthread_mutex_lock (&posix_watch.lock);
-  waits = waits_before (NULL, port, kernel_of (request));
+  waits = waits_before (NULL, request->msgh_local_port, kernel_of (request));
   pthread_mutex_unlock (&posix_watch.lock);
   return waits;
 }
 
-/* Touches the memory of REQUEST, or puts REQUEST aside.  With WAITS, REQUEST is out of turn.  If
-   PORT is null, REQUEST cannot be put aside.  Returns what mach_msg_request_is_here does.  */
 static bool
-fetch_memory (mach_msg_header_t *request, mach_port_t port, bool waits)
+may_have_to_wait (const mach_msg_header_t *request)
+{
+  const char *at = posix_touch_body (request);
+  struct memory memory;
+
+  return request->msgh_bits & MACH_MSGH_BITS_COMPLEX
+         && (is_out_of_turn (request) || posix_touch_next (request, &at, &memory));
+}
+
+/* Touches the memory of REQUEST, puts REQUEST aside, or replaces it by one that was put aside.
+   Returns what mach_msg_request_is_here does.  */
+static bool
+fetch_request (mach_msg_header_t *request, mach_port_t port)
 {
   struct touch touch = { .request = request };
   mach_msg_size_t room = request->msgh_size;
+  bool waits = is_out_of_turn (request);
 
+  if (request->msgh_id == READY_ID)
+    {
+      mach_msg_destroy (request);
+      return take_ready (request, port, room);
+    }
+  if (bytes_of (request) > REQUEST_BYTES_MAX || rights_of (request) > REQUEST_RIGHTS_MAX)
+    {
+      refuse (request, KERN_RESOURCE_SHORTAGE);
+      return false;
+    }
   if (!waits && !posix_watch.wary_ticks)
     {
       if (posix_touch_run (&touch))
@@ -438,12 +459,11 @@ fetch_memory (mach_msg_header_t *request, mach_port_t port, bool waits)
 }
 
 int
-mach_msg_request_is_here (mach_msg_header_t *request, mach_port_t port)
+mach_msg_request_is_here (mach_msg_header_t *request, mach_port_holder_t hold)
 {
-  const char *at = posix_touch_body (request);
-  struct memory memory;
   mach_port_type_t type;
-  bool waits, is_here;
+  mach_port_t port;
+  bool is_here;
 
   /* A request whose answer would go to one of our own ports would keep that port alive for
      ever.  */
@@ -455,25 +475,17 @@ mach_msg_request_is_here (mach_msg_header_t *request, mach_port_t port)
       return FALSE;
     }
 
-  if (request->msgh_id == READY_ID)
-    {
-      mach_msg_destroy (request);
-      return take_ready (request, port, request->msgh_size);
-    }
-  if (!(request->msgh_bits & MACH_MSGH_BITS_COMPLEX))
+  if (request->msgh_id != READY_ID && !may_have_to_wait (request))
     return TRUE;
-  waits = is_out_of_turn (request, port);
-  if (!waits && !posix_touch_next (request, &at, &memory))
-    return TRUE;
-  if (bytes_of (request) > REQUEST_BYTES_MAX || rights_of (request) > REQUEST_RIGHTS_MAX)
+  if (!hold)
+    return fetch_request (request, request->msgh_local_port);
+  port = hold (request);
+  if (port == MACH_PORT_NULL)
     {
-      refuse (request, KERN_RESOURCE_SHORTAGE);
+      refuse (request, MIG_BAD_ID);
       return FALSE;
     }
-  /* Another thread can see no-senders during the wait.  This right keeps the port and its name.  */
-  if (mach_port_insert_right (mach_task_self (), port, port, MACH_MSG_TYPE_MAKE_SEND))
-    return fetch_memory (request, MACH_PORT_NULL, waits);
-  is_here = fetch_memory (request, port, waits);
+  is_here = fetch_request (request, port);
   mach_port_deallocate (mach_task_self (), port);
   return is_here;
 }

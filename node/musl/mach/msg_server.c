@@ -73,9 +73,9 @@ resize (struct buffers *buffers, mach_msg_size_t bytes)
 }
 
 mach_msg_return_t
-mach_msg_server_timeout (boolean_t (*demux) (mach_msg_header_t *, mach_msg_header_t *),
-                         mach_msg_size_t max_size, mach_port_t rcv_name, mach_msg_option_t option,
-                         mach_msg_timeout_t timeout_ms)
+mach_msg_server_holding (boolean_t (*demux) (mach_msg_header_t *, mach_msg_header_t *),
+                         mach_port_holder_t hold, mach_msg_size_t max_size, mach_port_t rcv_name,
+                         mach_msg_option_t option, mach_msg_timeout_t timeout_ms)
 {
   struct buffers is = { 0 };
   mach_msg_return_t result = KERN_RESOURCE_SHORTAGE;
@@ -111,7 +111,7 @@ mach_msg_server_timeout (boolean_t (*demux) (mach_msg_header_t *, mach_msg_heade
         continue;
       if (result != MACH_MSG_SUCCESS)
         break;
-      if (!mach_msg_request_is_here (is.request, is.request->msgh_local_port))
+      if (!mach_msg_request_is_here (is.request, hold))
         continue;
       mig_reply_setup (is.request, is.reply);
       if (mach_msg_request_is_sound (is.request))
@@ -126,6 +126,14 @@ mach_msg_server_timeout (boolean_t (*demux) (mach_msg_header_t *, mach_msg_heade
   free (is.request);
   free (is.reply);
   return result;
+}
+
+mach_msg_return_t
+mach_msg_server_timeout (boolean_t (*demux) (mach_msg_header_t *, mach_msg_header_t *),
+                         mach_msg_size_t max_size, mach_port_t rcv_name, mach_msg_option_t option,
+                         mach_msg_timeout_t timeout_ms)
+{
+  return mach_msg_server_holding (demux, NULL, max_size, rcv_name, option, timeout_ms);
 }
 
 mach_msg_return_t

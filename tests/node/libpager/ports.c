@@ -5,11 +5,12 @@
 #include <hurd/ports.h>
 #include "tests/node/posix/check.h"
 
-enum { PLAIN_ID = 1000, ENDING_ID };
+enum { PLAIN_ID = 1000, ENDING_ID, WITH_MEMORY_ID };
 
 static struct port_class *class;
 static struct port_bucket *bucket;
 static struct port_info *ending, *heir;
+static mach_port_t stranger; /* not a port of libports */
 static void *last_cleaned;
 
 static void
@@ -26,20 +27,25 @@ new_port (void)
   return port;
 }
 
-int __real_mach_msg_request_is_here (mach_msg_header_t *request, mach_port_t port);
-int __wrap_mach_msg_request_is_here (mach_msg_header_t *request, mach_port_t port);
+int __real_mach_msg_request_is_here (mach_msg_header_t *request, mach_port_holder_t hold);
+int __wrap_mach_msg_request_is_here (mach_msg_header_t *request, mach_port_holder_t hold);
 
 /* The server's loop calls this before libports sees REQUEST.  Any other thread could end the port
    at that moment.  */
 int
-__wrap_mach_msg_request_is_here (mach_msg_header_t *request, mach_port_t port)
+__wrap_mach_msg_request_is_here (mach_msg_header_t *request, mach_port_holder_t hold)
 {
   if (request->msgh_id == ENDING_ID)
     {
       ports_destroy_right (ending);
       heir = new_port ();
     }
-  return __real_mach_msg_request_is_here (request, port);
+  else if (request->msgh_id == WITH_MEMORY_ID)
+    {
+      ports_destroy_right (ending);
+      stranger = mach_reply_port ();
+    }
+  return __real_mach_msg_request_is_here (request, hold);
 }
 
 static int
@@ -84,6 +90,35 @@ test_reused_name (void)
   check (!error, "... and serves its own", "code %d", error);
 }
 
+/* The server's loop needs a send right to the port of such a request.  */
+static void
+test_request_with_memory (void)
+{
+  struct port_info *other = new_port ();
+  mach_port_status_t status;
+
+  ending = new_port ();
+  struct
+  {
+    mach_msg_header_t head;
+    mach_msg_type_t type;
+    const char *memory;
+  } request = {
+    .head = { .msgh_bits = MACH_MSGH_BITS (MACH_MSG_TYPE_MAKE_SEND, 0) | MACH_MSGH_BITS_COMPLEX,
+              .msgh_remote_port = ending->port_right,
+              .msgh_id = WITH_MEMORY_ID },
+    .type = { .msgt_name = MACH_MSG_TYPE_CHAR, .msgt_size = 8, .msgt_number = 1 },
+    .memory = "",
+  };
+  mach_msg (&request.head, MACH_SEND_MSG, sizeof request, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
+  ask (other, PLAIN_ID);
+  check (stranger == request.head.msgh_remote_port, "a plain port gets the name of an ended one",
+         "it has another");
+  check (!mach_port_get_receive_status (mach_task_self (), stranger, &status)
+             && status.mps_mscount == 0,
+         "... and the server makes no right to it", "it did");
+}
+
 /* A server's loop makes send rights that libports does not count, and so does `ask'.  */
 static void
 test_promised_right (void)
@@ -109,6 +144,7 @@ main (void)
   bucket = ports_create_bucket ();
   pthread_create (&thread, NULL, serve, NULL);
   test_reused_name ();
+  test_request_with_memory ();
   test_promised_right ();
   return check_result ("libports");
 }

@@ -60,6 +60,8 @@ test_late_memory (void)
 
   for (int i = 0; i < MAPPED_FILES; i++)
     mapped[i] = open_nameless ();
+  usleep (SILENT_LOOK_MS * 1000); /* the opens of earlier tests end */
+  long opens = server_count ("opens");
   send_write_request (written, map_silent (pager, &kernel), reply);
   CHECK ("the server asks for the memory of a write", receive (pager, &message.any, ANSWER_MS));
   file_close (written);
@@ -67,10 +69,12 @@ test_late_memory (void)
   for (int i = 0; i < MAPPED_FILES; i++)
     io_map (mapped[i], &objects[i][0], &objects[i][1]);
   CHECK ("... and waits for it after a close", !receive (reply, &message.any, SILENT_LOOK_MS));
+  check_equal ("... and keeps that open", server_count_settled ("opens", opens - 1), opens - 1);
   supply_zeroes (kernel);
   CHECK ("... and then answers", receive (reply, &message.any, ANSWER_MS)
                                      && message.any.head.msgh_id != MACH_NOTIFY_SEND_ONCE);
-  CHECK_OK ("... that it has written", message.reply.RetCode);
+  /* Another thread of the server can end the open just before the write.  */
+  CHECK ("... for that open", !message.reply.RetCode || message.reply.RetCode == HURD_EOPNOTSUPP);
   for (int i = 0; i < MAPPED_FILES; i++)
     {
       file_close (objects[i][0]);
