@@ -3,6 +3,9 @@
 #include <assert.h>
 #include <stdlib.h>
 
+/* Nobody counts the memory of a ring.  So a longer one than this shrinks with its contents.  */
+enum { kept_capacity = 256 };
+
 static struct packet *
 place (const struct packet_queue *queue, unsigned n)
 {
@@ -10,9 +13,8 @@ place (const struct packet_queue *queue, unsigned n)
 }
 
 static bool
-grow (struct packet_queue *queue)
+resize (struct packet_queue *queue, unsigned capacity)
 {
-  unsigned capacity = queue->capacity ? 2 * queue->capacity : 16;
   if (capacity > packet_queue_packets_max)
     return false;
   struct packet *ring = malloc (capacity * sizeof *ring);
@@ -30,7 +32,7 @@ grow (struct packet_queue *queue)
 bool
 packet_queue_add (struct packet_queue *queue, struct packet packet)
 {
-  if (queue->count == queue->capacity && !grow (queue))
+  if (queue->count == queue->capacity && !resize (queue, queue->count ? 2 * queue->count : 16))
     return false;
   *place (queue, queue->count++) = packet;
   queue->bytes += packet.pbuf->tot_len;
@@ -59,6 +61,8 @@ packet_queue_drop_first (struct packet_queue *queue)
   pbuf_free (packet->pbuf);
   queue->first = (queue->first + 1) & (queue->capacity - 1);
   queue->count--;
+  if (queue->capacity > kept_capacity && queue->count <= queue->capacity / 4)
+    resize (queue, queue->capacity / 2);
 }
 
 size_t

@@ -139,6 +139,23 @@ streams_are_read_across_packets (void **state)
 }
 
 static void
+the_queue_shrinks_with_its_contents (void **state)
+{
+  enum { left = 3, ring_bytes_max = 4096 };
+  struct packet_queue queue = { 0 };
+  for (uint16_t i = 0; i < packet_queue_packets_max; i++)
+    assert_true (packet_queue_add (
+        &queue, (struct packet){ .pbuf = pbuf_alloc (PBUF_RAW, 1, PBUF_RAM), .port = i }));
+  for (uint16_t i = 0; queue.count > left; i++)
+    {
+      assert_int_equal (packet_queue_first (&queue)->port, i);
+      packet_queue_drop_first (&queue);
+    }
+  assert_in_range (queue.capacity * sizeof *queue.ring, 1, ring_bytes_max);
+  packet_queue_clear (&queue);
+}
+
+static void
 the_queue_is_bounded (void **state)
 {
   struct packet_queue queue = { 0 };
@@ -218,6 +235,7 @@ main (void)
     cmocka_unit_test (freed_memory_goes_back),
     cmocka_unit_test (packets_leave_in_order),
     cmocka_unit_test (streams_are_read_across_packets),
+    cmocka_unit_test (the_queue_shrinks_with_its_contents),
     cmocka_unit_test (the_queue_is_bounded),
     cmocka_unit_test (settings_are_checked),
     cmocka_unit_test (a_file_is_read),
