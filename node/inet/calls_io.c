@@ -46,11 +46,6 @@ call_write (struct call *call)
   struct operation operation = call_operation (call, operation_send);
   operation.data = data.bytes;
   operation.length = data.length;
-  if (data.out_of_line && data.length)
-    {
-      request_keep (&data);
-      operation.data_owner = data_out_of_line;
-    }
   return operation_start (&operation, call->reply, !user->socket->nonblocking);
 }
 

@@ -298,11 +298,6 @@ call_send (struct call *call)
   operation.has_to = has_place;
   operation.data = data.bytes;
   operation.length = data.length;
-  if (data.out_of_line && data.length)
-    {
-      request_keep (&data);
-      operation.data_owner = data_out_of_line;
-    }
   bool may_wait = !user->socket->nonblocking && !(flags & HURD_MSG_DONTWAIT);
   return operation_start (&operation, call->reply, may_wait);
 }

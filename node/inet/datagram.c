@@ -160,9 +160,10 @@ send_one (struct socket *socket, struct operation *operation, size_t length)
   struct pbuf *packet = pbuf_alloc (PBUF_TRANSPORT, (u16_t)length, PBUF_REF);
   if (!packet)
     return HURD_ENOBUFS;
-  packet->payload = (void *)(operation->data + operation->done);
+  packet->payload = (void *)operation->data;
   err_t error = send_packet (socket, operation, packet);
   pbuf_free (packet);
+  operation->data += length;
   operation->done += length;
   return error_of (error);
 }

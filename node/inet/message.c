@@ -113,9 +113,7 @@ request_data (struct request *request)
     }
   if (type->msgt_inline || !type->msgt_number)
     return (struct request_data){ .bytes = body, .length = type->msgt_number };
-  return (struct request_data){ .bytes = *(void **)body,
-                                .length = type->msgt_number,
-                                .out_of_line = type };
+  return (struct request_data){ .bytes = *(void **)body, .length = type->msgt_number };
 }
 
 bool
@@ -144,13 +142,6 @@ bool
 request_end (const struct request *request)
 {
   return !request->bad && request->at == request->end;
-}
-
-void
-request_keep (struct request_data *data)
-{
-  /* mach_msg_destroy skips an empty item.  */
-  data->out_of_line->msgt_number = 0;
 }
 
 /* ---- replies ------------------------------------------------------------ */

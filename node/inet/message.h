@@ -29,7 +29,6 @@ struct request_data
 {
   const void *bytes; /* valid until the request is discarded */
   size_t length;
-  mach_msg_type_t *out_of_line; /* type descriptor of the memory; NULL: inline */
 };
 
 void request_begin (struct request *request, mach_msg_header_t *header);
@@ -45,8 +44,6 @@ bool request_ids_are_root (struct request *request);
 size_t request_skip_array (struct request *request);
 /* Returns whether all items were read and had the right types.  */
 bool request_end (const struct request *request);
-/* Takes the out-of-line memory out of the request.  The caller frees it with vm_deallocate.  */
-void request_keep (struct request_data *data);
 
 /* A reply that is being written.  The caller provides the memory.  */
 struct reply

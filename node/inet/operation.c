@@ -45,56 +45,11 @@ operations_waiting (void)
 /* ---- waiting ----------------------------------------------------------------- */
 
 static void
-free_data (struct operation *operation)
-{
-  if (operation->data_owner == data_malloced)
-    free ((void *)operation->data);
-  else if (operation->data_owner == data_out_of_line)
-    vm_deallocate (mach_task_self (), (vm_address_t)operation->data, operation->length);
-}
-
-static size_t
-kept_bytes (const struct operation *operation)
-{
-  return operation->kind == operation_send ? operation->length : 0;
-}
-
-static void
 free_operation (struct operation *operation)
 {
-  all.kept_bytes[operation->restricted] -= kept_bytes (operation);
-  free_data (operation);
+  all.kept_bytes[operation->restricted] -= operation->kept_bytes;
   free (operation);
   all.waiting--;
-}
-
-/* Copies borrowed data, because the request's buffer is used for the next request.  */
-static bool
-own_data (struct operation *operation)
-{
-  if (operation->kind != operation_send || operation->data_owner != data_borrowed)
-    return true;
-  char *copy = malloc (operation->length + 1);
-  if (!copy)
-    return false;
-  memcpy (copy, operation->data, operation->length);
-  operation->data = copy;
-  operation->data_owner = data_malloced;
-  return true;
-}
-
-/* Cuts a long write to a stream, which waits.  The reply tells the writer how much was written, and
-   it writes the rest.  So many slow connections do not keep much memory.  */
-static void
-shorten (const struct socket *socket, struct operation *operation)
-{
-  size_t length = operation->done + socket_kept_bytes_max;
-  vm_address_t data = (vm_address_t)operation->data, cut = round_page (data + length);
-  if (socket->type != socket_stream || kept_bytes (operation) <= length)
-    return;
-  if (operation->data_owner == data_out_of_line && cut < data + operation->length)
-    vm_deallocate (mach_task_self (), cut, data + operation->length - cut);
-  operation->length = length;
 }
 
 static void
@@ -118,25 +73,28 @@ wait_in_line (struct socket *socket, struct operation *operation)
   if (operation->reply_type == MACH_MSG_TYPE_PORT_SEND
       && !rights_may_be_kept (&operation->reply_port, 1))
     return HURD_EINVAL;
-  shorten (socket, operation);
-  if (all.kept_bytes[socket->restricted] + kept_bytes (operation) > sockets_kept_bytes_max)
+  /* Only writes to streams wait with data.  A long one is cut, and the writer sends the rest again.
+     The data is copied, because a part of out-of-line memory would keep all its pages in use.  */
+  size_t bytes = LWIP_MIN (operation->length - operation->done, socket_kept_bytes_max);
+  if (all.kept_bytes[socket->restricted] + bytes > sockets_kept_bytes_max)
     return HURD_ENOBUFS;
-  struct operation *kept = malloc (sizeof *kept);
-  if (!kept || !own_data (operation))
-    {
-      free (kept);
-      return HURD_ENOMEM;
-    }
-  if (socket->waiting_count >= socket_waiting_max)
+  struct operation *kept = malloc (sizeof *kept + bytes);
+  if (!kept)
+    return HURD_ENOMEM;
+  if (socket->waiting_count
+      >= (all.waiting < sockets_waiting_many ? socket_waiting_max : socket_waiting_few))
     end_oldest (socket);
   set_deadline (socket, operation);
   *kept = *operation;
+  kept->data = bytes ? memcpy (kept + 1, operation->data, bytes) : NULL;
+  kept->length = kept->done + bytes;
+  kept->kept_bytes = bytes;
   kept->next = NULL;
   *socket->waiting_end = kept;
   socket->waiting_end = &kept->next;
   socket->waiting_count++;
   kept->restricted = socket->restricted;
-  all.kept_bytes[kept->restricted] += kept_bytes (kept);
+  all.kept_bytes[kept->restricted] += bytes;
   all.waiting++;
   return MIG_NO_REPLY;
 }
@@ -175,7 +133,6 @@ operation_start (struct operation *operation, struct reply *reply, bool may_wait
     }
   if (code == KERN_SUCCESS)
     commit_and_note_reader (socket, operation);
-  free_data (operation);
   return code;
 }
 

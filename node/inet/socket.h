@@ -40,7 +40,10 @@ enum {
   socket_keep_seconds_max = 32767, /* TCP_KEEPIDLE and TCP_KEEPINTVL, as on Linux */
   socket_keep_count_max = 127,
   socket_waiting_max
-  = 256,                 /* requests that wait for one socket; for each one more, the oldest ends */
+  = 256, /* requests that wait for one socket; for each one more, the oldest ends */
+  /* While so many requests wait for all sockets, the second number is the limit of each.  */
+  sockets_waiting_many = 12288,
+  socket_waiting_few = 8,
   socket_users_max = 16, /* ports of one socket; further duplicates share one */
   roots_max = 2048,      /* opens of the server by root, and as many by the others */
   sockets_max = 1024,
@@ -147,10 +150,10 @@ struct operation
   size_t amount;        /* bytes that the caller wants */
   struct place to;      /* datagrams: the destination */
   bool has_to;
-  const char *data; /* to send */
+  const char *data; /* the next byte to send: in the request, or behind a waiting operation */
   size_t length, done;
-  bool restricted; /* of a waiting write: as its socket */
-  enum { data_borrowed, data_malloced, data_out_of_line } data_owner;
+  size_t kept_bytes; /* of data behind a waiting operation */
+  bool restricted;   /* of a waiting write: as its socket */
   /* The data that leaves the socket when the reply was sent.  */
   size_t take_bytes;
   unsigned take_packets;
@@ -231,7 +234,8 @@ void operation_commit (struct socket *socket, struct operation *operation);
 /* ---- operation.c ---- */
 
 /* Tries the operation.  Returns the code for its reply, in which the results are written.
-   MIG_NO_REPLY: the operation waits, and owns the reply right and its data from now on.  */
+   MIG_NO_REPLY: the operation waits, and owns the reply right from now on.  The data stays the
+   caller's.  */
 kern_return_t operation_start (struct operation *operation, struct reply *reply, bool may_wait);
 /* Answers the requests that need not wait any more, because SOCKET has changed.  */
 void socket_wake (struct socket *socket);

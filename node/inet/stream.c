@@ -387,10 +387,9 @@ give_piece (struct socket *socket, struct operation *operation)
   size_t room = LWIP_MIN (tcp_sndbuf (tcp), most), piece = LWIP_MIN (left, room);
   u8_t more = piece < left ? TCP_WRITE_FLAG_MORE : 0;
   if (!piece
-      || tcp_write (tcp, operation->data + operation->done, (u16_t)piece,
-                    TCP_WRITE_FLAG_COPY | more)
-             != ERR_OK)
+      || tcp_write (tcp, operation->data, (u16_t)piece, TCP_WRITE_FLAG_COPY | more) != ERR_OK)
     return false;
+  operation->data += piece;
   operation->done += piece;
   return true;
 }

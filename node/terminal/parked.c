@@ -33,7 +33,8 @@ struct parked
   const char *data; /* to write; in memory of the same allocation */
 };
 
-static unsigned timed; /* waiting requests with a deadline */
+static size_t all_bytes; /* of the waiting requests of all terminals */
+static unsigned timed;   /* waiting requests with a deadline */
 
 static const mach_msg_type_t int_type = {
   .msgt_name = MACH_MSG_TYPE_INTEGER_32,
@@ -198,6 +199,12 @@ serve (const struct parked *parked)
   return true;
 }
 
+static size_t
+data_bytes (const struct parked *parked)
+{
+  return parked->data ? parked->amount : 0;
+}
+
 /* Removes *LINK from the queue of TERMINAL and frees it.  */
 static void
 unpark (struct terminal *terminal, struct parked **link)
@@ -207,6 +214,7 @@ unpark (struct terminal *terminal, struct parked **link)
   if (terminal->parked.end == &parked->next)
     terminal->parked.end = link;
   timed -= parked->deadline_ns != LONG_MAX;
+  all_bytes -= sizeof *parked + data_bytes (parked);
   free (parked);
   terminal->parked.count--;
 }
@@ -246,15 +254,16 @@ static kern_return_t
 park (const struct parked *wanted)
 {
   struct terminal *terminal = wanted->open->terminal;
-  size_t bytes = wanted->data ? wanted->amount : 0;
+  size_t bytes = data_bytes (wanted);
+  unsigned most = all_bytes < PARKED_PLENTY_BYTES ? PARKED_MAX : PARKED_FEW;
   /* Earlier requests are not overtaken: if this one can be answered, they were.  */
   if (serve (wanted))
     return MIG_NO_REPLY;
   if (wanted->reply_type == MACH_MSG_TYPE_PORT_SEND && !rights_may_be_kept (&wanted->reply, 1))
     return HURD_EINVAL;
-  if (terminal->parked.count >= terminal->parked.sweep_at || terminal->parked.count >= PARKED_MAX)
+  if (terminal->parked.count >= terminal->parked.sweep_at || terminal->parked.count >= most)
     sweep (terminal);
-  if (terminal->parked.count >= PARKED_MAX)
+  if (terminal->parked.count >= most)
     return HURD_EUSERS; /* the client asks again after a pause */
   struct parked *parked = malloc (sizeof *parked + bytes);
   if (!parked)
@@ -264,6 +273,7 @@ park (const struct parked *wanted)
   if (bytes > 0)
     parked->data = memcpy (parked + 1, wanted->data, bytes);
   timed += parked->deadline_ns != LONG_MAX;
+  all_bytes += sizeof *parked + bytes;
   terminal->parked.count++;
   *terminal->parked.end = parked;
   terminal->parked.end = &parked->next;
