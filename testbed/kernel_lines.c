@@ -11,7 +11,8 @@
 #define INTERRUPT_END ")\r\n\r"
 
 /* The servers among these call mach_print.  */
-static const char *const beginnings[] = { INTERRUPT, "init: ", "tmpfs: ", "inet: " };
+static const char *const beginnings[]
+    = { INTERRUPT, "init: ", "tmpfs: ", "inet: ", "no more room " };
 
 enum { END_BYTES = 3 }; /* CR LF CR */
 

@@ -122,6 +122,10 @@ void end_abandoned_tasks (void);
 bool is_disk (mach_port_t task);
 boolean_t disk_server (mach_msg_header_t *request, mach_msg_header_t *reply);
 
+/* ---- kernel_caches.c */
+/* From now on the kernel gives large idle caches back.  MEMORY_BYTES is the machine's memory.  */
+void kernel_caches_prepare (vm_size_t memory_bytes);
+
 /* ---- shortage.c */
 /* From now on programs are ended when little memory is left.  The programs that run already
    are spared: they are the node's servers.  So are disks.  */

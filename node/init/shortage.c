@@ -497,6 +497,7 @@ shortage_prepare (void)
   for (mach_msg_type_number_t i = 0; i < count && spared.count < PROTECTED_MAX; i++)
     spared.tasks[spared.count++] = tasks[i];
   errands_prepare ();
+  kernel_caches_prepare (memory_bytes);
   if (pthread_create (&thread, NULL, watch, NULL))
     report ("cannot watch the free memory");
 }

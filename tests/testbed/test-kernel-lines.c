@@ -62,6 +62,8 @@ static void
 kernel_lines_follow_each_other (void **state)
 {
   check ("ainit: one\r\n\rtmpfs: two\r\n\r\r\n", "a\r\n", "init: one|tmpfs: two|");
+  check ("nno more room in map\r\n\rinit: asked\r\n\rode", "node",
+         "no more room in map|init: asked|");
 }
 
 static void

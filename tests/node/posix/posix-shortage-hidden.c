@@ -213,6 +213,30 @@ test_pipes (void)
   waitpid (large, NULL, 0);
 }
 
+/* Each message takes a page of the kernel's memory.  Send-once rights pass the queue limit.  */
+static void
+test_kernel_memory_returns (void)
+{
+  enum { TAKEN_PART = 10, LOOKS = 150, LOOK_US = 100000 };
+  mach_port_t port = silent_port ();
+  struct sysinfo before, now;
+
+  sysinfo (&before);
+  size_t bytes = before.totalram / TAKEN_PART;
+  for (size_t taken = 0; taken < bytes; taken += PAGE_BYTES)
+    {
+      mach_msg_header_t message
+          = { .msgh_bits = MACH_MSG_TYPE_MAKE_SEND_ONCE, .msgh_remote_port = port };
+
+      mach_msg (&message, MACH_SEND_MSG, sizeof message, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
+    }
+  mach_port_destroy (mach_task_self (), port);
+  for (int i = 0; !sysinfo (&now) && now.freeram + bytes / 2 < before.freeram && i < LOOKS; i++)
+    usleep (LOOK_US);
+  check (now.freeram + bytes / 2 >= before.freeram, "the memory of destroyed messages comes back",
+         "%lu free bytes became %lu", before.freeram, now.freeram);
+}
+
 int
 main (void)
 {
@@ -221,6 +245,7 @@ main (void)
 
   test_pipes_shrink ();
   disk = fill_root_disk ();
+  test_kernel_memory_returns ();
   test_requests ();
   test_ended (wait_and_take_slowly, "a program that waits for a page is ended beside a full disk");
   test_hidden_beside_stopped ();
