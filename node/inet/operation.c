@@ -15,7 +15,7 @@
 
 static struct
 {
-  unsigned waiting;
+  unsigned waiting[2];       /* for sockets of root, and for restricted ones */
   size_t kept_bytes[2];      /* data of waiting writes to sockets of root, and to restricted ones */
   struct socket *due;        /* sockets that socket_wake_later has listed */
   uint64_t next_deadline_ms; /* not later than the first deadline */
@@ -39,7 +39,7 @@ operations_expect_reader (void)
 unsigned
 operations_waiting (void)
 {
-  return all.waiting;
+  return all.waiting[false] + all.waiting[true];
 }
 
 /* ---- waiting ----------------------------------------------------------------- */
@@ -48,8 +48,8 @@ static void
 free_operation (struct operation *operation)
 {
   all.kept_bytes[operation->restricted] -= operation->kept_bytes;
+  all.waiting[operation->restricted]--;
   free (operation);
-  all.waiting--;
 }
 
 static void
@@ -81,8 +81,8 @@ wait_in_line (struct socket *socket, struct operation *operation)
   struct operation *kept = malloc (sizeof *kept + bytes);
   if (!kept)
     return HURD_ENOMEM;
-  if (socket->waiting_count
-      >= (all.waiting < sockets_waiting_many ? socket_waiting_max : socket_waiting_few))
+  bool is_crowded = all.waiting[socket->restricted] >= sockets_waiting_many;
+  if (socket->waiting_count >= (is_crowded ? socket_waiting_few : socket_waiting_max))
     end_oldest (socket);
   set_deadline (socket, operation);
   *kept = *operation;
@@ -95,7 +95,7 @@ wait_in_line (struct socket *socket, struct operation *operation)
   socket->waiting_count++;
   kept->restricted = socket->restricted;
   all.kept_bytes[kept->restricted] += bytes;
-  all.waiting++;
+  all.waiting[kept->restricted]++;
   return MIG_NO_REPLY;
 }
 

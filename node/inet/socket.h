@@ -41,11 +41,10 @@ enum {
   socket_keep_count_max = 127,
   socket_waiting_max
   = 256, /* requests that wait for one socket; for each one more, the oldest ends */
-  /* While so many requests wait for all sockets, the second number is the limit of each.  */
-  sockets_waiting_many = 12288,
-  socket_waiting_few = 8,
-  socket_users_max = 16, /* ports of one socket; further duplicates share one */
-  roots_max = 2048,      /* opens of the server by root, and as many by the others */
+  sockets_waiting_many = 24576, /* requests for all sockets of root, or for all others */
+  socket_waiting_few = 8,       /* replaces socket_waiting_max while that many wait */
+  socket_users_max = 16,        /* ports of one socket; further duplicates share one */
+  roots_max = 2048,             /* opens of the server by root, and as many by the others */
   sockets_max = 1024,
   sockets_restricted_max = sockets_max / 2, /* of users who are not root, together */
 };
@@ -153,7 +152,7 @@ struct operation
   const char *data; /* the next byte to send: in the request, or behind a waiting operation */
   size_t length, done;
   size_t kept_bytes; /* of data behind a waiting operation */
-  bool restricted;   /* of a waiting write: as its socket */
+  bool restricted;   /* of a waiting operation: as its socket */
   /* The data that leaves the socket when the reply was sent.  */
   size_t take_bytes;
   unsigned take_packets;

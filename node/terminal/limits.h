@@ -29,7 +29,8 @@
 #define PARKED_MAX 256          /* requests that wait for one terminal */
 #define PARKED_WRITE_BYTES 1024 /* copied from a write that waits */
 #define READ_BYTES_MAX 65536    /* of one answer */
-/* While the waiting requests of all terminals take so much, only a few may wait for each.  */
+/* PARKED_FEW replaces PARKED_MAX while all waiting requests take PARKED_PLENTY_BYTES.  Root's
+   requests and those of other users count apart.  */
 #define PARKED_PLENTY_BYTES (2 << 20)
 #define PARKED_FEW 8
 

@@ -33,8 +33,8 @@ struct parked
   const char *data; /* to write; in memory of the same allocation */
 };
 
-static size_t all_bytes; /* of the waiting requests of all terminals */
-static unsigned timed;   /* waiting requests with a deadline */
+static size_t all_bytes[2]; /* of all waiting requests of root, and of other users */
+static unsigned timed;      /* waiting requests with a deadline */
 
 static const mach_msg_type_t int_type = {
   .msgt_name = MACH_MSG_TYPE_INTEGER_32,
@@ -214,7 +214,7 @@ unpark (struct terminal *terminal, struct parked **link)
   if (terminal->parked.end == &parked->next)
     terminal->parked.end = link;
   timed -= parked->deadline_ns != LONG_MAX;
-  all_bytes -= sizeof *parked + data_bytes (parked);
+  all_bytes[parked->open->user != 0] -= sizeof *parked + data_bytes (parked);
   free (parked);
   terminal->parked.count--;
 }
@@ -255,7 +255,8 @@ park (const struct parked *wanted)
 {
   struct terminal *terminal = wanted->open->terminal;
   size_t bytes = data_bytes (wanted);
-  unsigned most = all_bytes < PARKED_PLENTY_BYTES ? PARKED_MAX : PARKED_FEW;
+  unsigned most
+      = all_bytes[wanted->open->user != 0] < PARKED_PLENTY_BYTES ? PARKED_MAX : PARKED_FEW;
   /* Earlier requests are not overtaken: if this one can be answered, they were.  */
   if (serve (wanted))
     return MIG_NO_REPLY;
@@ -273,7 +274,7 @@ park (const struct parked *wanted)
   if (bytes > 0)
     parked->data = memcpy (parked + 1, wanted->data, bytes);
   timed += parked->deadline_ns != LONG_MAX;
-  all_bytes += sizeof *parked + bytes;
+  all_bytes[parked->open->user != 0] += sizeof *parked + bytes;
   terminal->parked.count++;
   *terminal->parked.end = parked;
   terminal->parked.end = &parked->next;

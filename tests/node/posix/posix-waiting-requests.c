@@ -1,22 +1,25 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Requests that wait in a server take little of the machine's memory, however many there are.  */
 #define _GNU_SOURCE
+#include <hurd/fsys.h>
+#include <hurd/fs.h>
+#include <hurd/io.h>
+#include <hurd/socket.h>
 #include <hurd_abi.h>
 #include <netinet/in.h>
 #include <pty.h>
 #include <string.h>
 #include <sys/socket.h>
-#include <sys/stat.h>
 #include "shortage.h"
 
-enum { IO_WRITE = 21000, IO_SELECT = 21012, REQUESTS_OF_FILE = 250 };
+enum { IO_WRITE = 21000, IO_SELECT = 21012, REQUESTS_OF_FILE = 250, USER = 1000 };
 
-/* Sends REQUEST to the server of FD.  The answer goes to REPLY by a send-once right.  */
+/* Sends REQUEST to FILE.  The answer goes to REPLY by a send-once right.  */
 static void
-ask (int fd, mach_msg_header_t *request, size_t bytes, mach_port_t reply)
+ask (mach_port_t file, mach_msg_header_t *request, size_t bytes, mach_port_t reply)
 {
-  request->msgh_bits |= MACH_MSGH_BITS (MACH_MSG_TYPE_MOVE_SEND, MACH_MSG_TYPE_MAKE_SEND_ONCE);
-  request->msgh_remote_port = getdport (fd);
+  request->msgh_bits |= MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND, MACH_MSG_TYPE_MAKE_SEND_ONCE);
+  request->msgh_remote_port = file;
   request->msgh_local_port = reply;
   mach_msg (request, MACH_SEND_MSG, bytes, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
 }
@@ -30,7 +33,7 @@ number_type (mach_msg_type_name_t name, unsigned bits)
 }
 
 static void
-ask_write (int fd, const char *data, size_t bytes, mach_port_t reply)
+ask_write (mach_port_t file, const char *data, size_t bytes, mach_port_t reply)
 {
   struct
   {
@@ -47,11 +50,11 @@ ask_write (int fd, const char *data, size_t bytes, mach_port_t reply)
     -1,
   };
 
-  ask (fd, &request.head, sizeof request, reply);
+  ask (file, &request.head, sizeof request, reply);
 }
 
 static void
-ask_select (int fd, mach_port_t reply)
+ask_select (mach_port_t file, mach_port_t reply)
 {
   struct
   {
@@ -61,17 +64,17 @@ ask_select (int fd, mach_port_t reply)
   } request
       = { { .msgh_id = IO_SELECT }, number_type (MACH_MSG_TYPE_INTEGER_32, 32), HURD_SELECT_READ };
 
-  ask (fd, &request.head, sizeof request, reply);
+  ask (file, &request.head, sizeof request, reply);
 }
 
-/* Returns the first error that the server of FD has sent to REPLY, or 0.  */
+/* Returns the first error that the server of FILE has sent to REPLY, or 0.  */
 static int
-first_error (int fd, mach_port_t reply)
+first_error (mach_port_t file, mach_port_t reply)
 {
   struct message answer;
   mig_reply_header_t head = { 0 };
 
-  fstat (fd, &(struct stat){ 0 }); /* the server takes the earlier requests first */
+  io_stat (file, &(io_statbuf_t){ 0 }); /* the server takes the earlier requests first */
   while (!head.RetCode && receive (reply, &answer, 0))
     memcpy (&head, &answer, sizeof head);
   return head.RetCode;
@@ -95,10 +98,10 @@ test_long_writes (void)
     {
       char *piece = take_piece ();
 
-      ask_write (fd, piece, PIECE_BYTES, reply);
+      ask_write (getdport (fd), piece, PIECE_BYTES, reply);
       munmap (piece, PIECE_BYTES);
     }
-  int error = first_error (fd, reply);
+  int error = first_error (getdport (fd), reply);
   sysinfo (&after);
   long taken = before.freeram - after.freeram;
   check (!error && taken < WRITES / 2 * PIECE_BYTES,
@@ -106,41 +109,56 @@ test_long_writes (void)
          taken);
 }
 
-/* These leave COUNT requests waiting for a new file, and return first_error.  */
+/* These leave COUNT requests waiting for a new file of USER, and return first_error.  */
 static int
-crowd_socket (int count, mach_port_t reply)
+crowd_socket (uid_t user, int count, mach_port_t reply)
 {
-  int fd = socket (AF_INET, SOCK_DGRAM, 0);
+  mach_port_t control, family, file;
+  retry_type retry;
+  string_t name;
 
+  file_get_translator_cntl (file_name_lookup ("/servers/socket/2", O_NOTRANS, 0), &control);
+  fsys_getroot (control, MACH_PORT_NULL, MACH_MSG_TYPE_COPY_SEND, &user, 1, &user, 1, 0, &retry,
+                name, &family);
+  int error = socket_create (family, SOCK_DGRAM, 0, &file);
+  if (error)
+    return error;
   while (count-- > 0)
-    ask_select (fd, reply);
-  return first_error (fd, reply);
+    ask_select (file, reply);
+  return first_error (file, reply);
 }
 
 static int
-crowd_terminal (int count, mach_port_t reply)
+crowd_terminal (uid_t user, int count, mach_port_t reply)
 {
   static char page[PAGE_BYTES] __attribute__ ((aligned (PAGE_BYTES)));
   int master, slave;
+  mach_port_t file;
 
   openpty (&master, &slave, NULL, NULL, NULL);
   tcflow (slave, TCOOFF);
+  fchown (slave, user, -1);
+  int error = io_restrict_auth (getdport (slave), &file, &user, 1, &user, 1);
+  if (error)
+    return error;
   while (count-- > 0)
-    ask_write (slave, page, sizeof page, reply);
-  return first_error (slave, reply);
+    ask_write (file, page, sizeof page, reply);
+  return first_error (file, reply);
 }
 
 static void
-test_crowd (const char *name, int (*crowd) (int count, mach_port_t reply), int files)
+test_crowd (const char *name, int (*crowd) (uid_t user, int count, mach_port_t reply), int files)
 {
   mach_port_t reply = silent_port ();
   int error = 0;
 
   while (!error && files-- > 0)
-    error = crowd (REQUESTS_OF_FILE, reply);
+    error = crowd (0, REQUESTS_OF_FILE, reply);
   check (error == HURD_EUSERS, name, "error %#x", error);
-  error = crowd (2, silent_port ());
+  error = crowd (0, 2, silent_port ());
   check (!error, "... and a few can still wait for another one", "error %#x", error);
+  error = crowd (USER, REQUESTS_OF_FILE, silent_port ());
+  check (!error, "... and root's do not count for other users", "error %#x", error);
   mach_port_destroy (mach_task_self (), reply);
 }
 
@@ -150,6 +168,6 @@ main (void)
   alarm (60);
   test_long_writes ();
   test_crowd ("only so many writes wait for all terminals", crowd_terminal, 16);
-  test_crowd ("only so many requests wait for all network sockets", crowd_socket, 64);
+  test_crowd ("only so many requests wait for all network sockets", crowd_socket, 128);
   return check_result ("posix-waiting-requests");
 }
