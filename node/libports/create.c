@@ -193,8 +193,8 @@ ports_claim_right (void *object)
   return right;
 }
 
-/* Counts one more send right to PORT, which IS_MADE already or will be. The kernel's count can be
-   ahead, because the server's loop makes send rights too. The lock is held.  */
+/* Counts one more send right to PORT. With IS_MADE, that right exists already. The kernel's count
+   can be ahead, because the server's loop makes send rights too. The lock is held.  */
 static error_t
 count_sender (struct port_info *port, bool is_made)
 {
@@ -224,7 +224,8 @@ libports_make_send (const struct port_info *port)
   mach_port_t right = port->port_right;
   if (!MACH_PORT_VALID (right))
     return MACH_PORT_NULL;
-  /* This fails only if the count of references is full. The name is a send right then, too.  */
+  /* This fails only if the count of references is full. mach_msg_destroy drops none of so many,
+     so the caller can have one of them.  */
   mach_port_insert_right (mach_task_self (), right, right, MACH_MSG_TYPE_MAKE_SEND);
   return right;
 }

@@ -25,8 +25,8 @@ struct port_info *libports_each (const struct port_info *after);
 /* Returns a new send right to PORT without counting it, or null. The caller holds the lock.  */
 mach_port_t libports_make_send (const struct port_info *port);
 
-/* Finds the object that received MESSAGE, as ports_lookup_payload does. A port that a tracer has had
-   has lost its payload, and is found by its name. The caller does not hold the lock.  */
+/* Finds the object that received MESSAGE, as ports_lookup_payload does. A port loses its payload
+   when a tracer attaches, and is then found by its name. The caller does not hold the lock.  */
 struct port_info *libports_destination (struct port_bucket *bucket,
                                         const mach_msg_header_t *message);
 

@@ -112,6 +112,7 @@ hold_port (const mach_msg_header_t *request)
     return MACH_PORT_NULL;
   pthread_mutex_lock (&libports_lock);
   mach_port_t right = libports_make_send (port);
+  port->mscount++; /* or this right would pass for one that ports_get_right has promised */
   pthread_mutex_unlock (&libports_lock);
   ports_port_deref (port);
   return right;
