@@ -406,7 +406,11 @@ notification (struct side_port *side, struct pager *pager, const mach_msg_header
     {
       if (inp->msgh_id == MACH_NOTIFY_DEAD_NAME) /* it brings a reference */
         drop_port (((const mach_dead_name_notification_t *)inp)->not_port);
-      client_death (side, pager);
+      /* Any other message was for a port that has ended, and whose name this one has now.
+         libports cannot tell the two apart if the old port has lost its payload to a tracer.  */
+      if (inp->msgh_id == MACH_NOTIFY_DEAD_NAME || inp->msgh_id == MACH_NOTIFY_SEND_ONCE
+          || inp->msgh_id == MACH_NOTIFY_PORT_DELETED)
+        client_death (side, pager);
     }
   else if (side->kind == OBJECT_READ_ONLY && inp->msgh_id == MACH_NOTIFY_NO_SENDERS)
     {
