@@ -44,6 +44,21 @@ open_nameless (void)
   return file;
 }
 
+/* Returns the server's count of opens, when those of earlier tests have ended.  */
+static long
+steady_opens (void)
+{
+  long before, opens = server_count ("opens");
+  do
+    {
+      before = opens;
+      usleep (SILENT_LOOK_MS * 1000);
+      opens = server_count ("opens");
+    }
+  while (opens != before);
+  return opens;
+}
+
 /* If the open ended meanwhile, a new memory object would get its name, and then the write.  The
    server must have several threads, as it has after test_shrinking.  */
 void
@@ -60,8 +75,7 @@ test_late_memory (void)
 
   for (int i = 0; i < MAPPED_FILES; i++)
     mapped[i] = open_nameless ();
-  usleep (SILENT_LOOK_MS * 1000); /* the opens of earlier tests end */
-  long opens = server_count ("opens");
+  long opens = steady_opens ();
   send_write_request (written, map_silent (pager, &kernel), reply);
   CHECK ("the server asks for the memory of a write", receive (pager, &message.any, ANSWER_MS));
   file_close (written);
