@@ -16,7 +16,8 @@ controlling_set (mach_port_t ctty)
   mach_port_t old = posix_process.ctty;
 
   posix_process.ctty = ctty;
-  if (signal_is_only_thread ()) /* other threads use the name without a reference */
+  /* Other threads may still use the name, so a process with threads keeps the old right.  */
+  if (signal_is_only_thread ())
     drop_port (old);
   fd_forget_terminals ();
 }

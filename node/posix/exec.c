@@ -306,8 +306,8 @@ start_here (struct seat *seat, mach_port_t file, const char *path, struct string
 }
 
 /* Under `spread`, the program runs where a slot is free. If that fails for any reason, it runs
-   here.  It also does if the process has other threads: they would use the servers of the slot's
-   node, and outlive the exec under `spread -r'.  */
+   here.  A process with other threads gets no slot: they would use the servers of the slot's node,
+   and outlive the exec under `spread -r'.  */
 static int
 start_program (mach_port_t file, const char *path, struct strings *arguments,
                struct strings *environment)

@@ -148,7 +148,7 @@ struct carried_clocks
 struct carried_clocks posix_clock_to_carry (bool moves);
 /* Makes this program's clocks go on from CARRIED.  No other thread runs yet.  */
 void posix_clock_take (const struct carried_clocks *carried);
-/* Returns the lead of this process.  Its DATE_NS may count no more: see HURD_LEAD_END_NS.  */
+/* Returns the lead of this process.  Its DATE_NS may be out of date: see HURD_LEAD_END_NS.  */
 struct clock_lead posix_clock_lead (void);
 /* Ends the lead of the time of day, which this process has just set.  */
 void posix_clock_was_set (void);

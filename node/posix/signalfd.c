@@ -24,8 +24,8 @@ static struct signal_reader
 } readers[READERS_MAX];
 static volatile bool is_used; /* so that other programs never touch the table's memory */
 
-/* An open port can serve another file before signalfd_free is called.  In the child of a fork,
-   that call may never come.  */
+/* Another file can get the struct open_port before signalfd_free is called.  In the child of a
+   fork, that call may never come.  */
 static bool
 is_open (const struct signal_reader *reader)
 {

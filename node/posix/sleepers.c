@@ -62,7 +62,8 @@ sleepers_after_fork (void)
 {
   tasks_lock = words_lock = 0;
   words_end = 0;
-  /* Another thread may have dropped one of these rights before fork copied them.  */
+  /* Another thread may have dropped one of these rights before fork copied them.  So the child
+     neither uses nor drops them, and they stay until its exec.  */
   memset (tasks, 0, sizeof tasks);
 }
 

@@ -45,8 +45,8 @@ int mach_msg_arrived_broken (mach_msg_return_t result, mach_msg_header_t *messag
 typedef mach_port_t (*mach_port_holder_t) (const mach_msg_header_t *request);
 
 /* Returns whether REQUEST, which was just received, can be served now. HOLD keeps its port alive
-   meanwhile. HOLD may be NULL if no other thread can end that port. If HOLD gives no right, the
-   sender gets MIG_BAD_ID.
+   meanwhile. HOLD may be NULL if no other thread can free the port's name. If HOLD gives no right,
+   the sender gets MIG_BAD_ID.
 
    FALSE means that some of its out-of-line memory comes late or cannot be had. Then REQUEST no
    longer belongs to the caller. Another thread waits for the memory. When all of it is there, the
