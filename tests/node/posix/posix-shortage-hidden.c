@@ -219,6 +219,7 @@ test_kernel_memory_returns (void)
 {
   enum { TAKEN_PART = 10, LOOKS = 150, LOOK_US = 100000 };
   mach_port_t port = silent_port ();
+  mach_port_status_t status = { 0 };
   struct sysinfo before, now;
 
   sysinfo (&before);
@@ -230,6 +231,9 @@ test_kernel_memory_returns (void)
 
       mach_msg (&message, MACH_SEND_MSG, sizeof message, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
     }
+  mach_port_get_receive_status (mach_task_self (), port, &status);
+  check (status.mps_msgcount >= bytes / PAGE_BYTES, "many messages wait in the kernel", "only %u",
+         status.mps_msgcount);
   mach_port_destroy (mach_task_self (), port);
   for (int i = 0; !sysinfo (&now) && now.freeram + bytes / 2 < before.freeram && i < LOOKS; i++)
     usleep (LOOK_US);

@@ -21,7 +21,9 @@ ask (mach_port_t file, mach_msg_header_t *request, size_t bytes, mach_port_t rep
   request->msgh_bits |= MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND, MACH_MSG_TYPE_MAKE_SEND_ONCE);
   request->msgh_remote_port = file;
   request->msgh_local_port = reply;
-  mach_msg (request, MACH_SEND_MSG, bytes, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
+  int error = mach_msg (request, MACH_SEND_MSG, bytes, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
+  if (error)
+    check (false, "a request is sent", "error %#x", error);
 }
 
 static mach_msg_type_t
@@ -74,7 +76,8 @@ first_error (mach_port_t file, mach_port_t reply)
   struct message answer;
   mig_reply_header_t head = { 0 };
 
-  io_stat (file, &(io_statbuf_t){ 0 }); /* the server takes the earlier requests first */
+  /* The server takes the earlier requests first.  */
+  head.RetCode = io_stat (file, &(io_statbuf_t){ 0 });
   while (!head.RetCode && receive (reply, &answer, 0))
     memcpy (&head, &answer, sizeof head);
   return head.RetCode;
