@@ -90,6 +90,26 @@ test_reused_name (void)
   check (!error, "... and serves its own", "code %d", error);
 }
 
+/* Sends the port NAME the request ID with out-of-line memory.  Makes no send right.  */
+static void
+send_memory (mach_port_t name, mach_msg_id_t id)
+{
+  struct
+  {
+    mach_msg_header_t head;
+    mach_msg_type_t type;
+    const char *memory;
+  } request = {
+    .head
+    = { .msgh_bits = MACH_MSGH_BITS (MACH_MSG_TYPE_MAKE_SEND_ONCE, 0) | MACH_MSGH_BITS_COMPLEX,
+        .msgh_remote_port = name,
+        .msgh_id = id },
+    .type = { .msgt_name = MACH_MSG_TYPE_CHAR, .msgt_size = 8, .msgt_number = 1 },
+    .memory = "",
+  };
+  mach_msg (&request.head, MACH_SEND_MSG, sizeof request, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
+}
+
 /* The server's loop needs a send right to the port of such a request.  */
 static void
 test_request_with_memory (void)
@@ -98,22 +118,10 @@ test_request_with_memory (void)
   mach_port_status_t status;
 
   ending = new_port ();
-  struct
-  {
-    mach_msg_header_t head;
-    mach_msg_type_t type;
-    const char *memory;
-  } request = {
-    .head = { .msgh_bits = MACH_MSGH_BITS (MACH_MSG_TYPE_MAKE_SEND, 0) | MACH_MSGH_BITS_COMPLEX,
-              .msgh_remote_port = ending->port_right,
-              .msgh_id = WITH_MEMORY_ID },
-    .type = { .msgt_name = MACH_MSG_TYPE_CHAR, .msgt_size = 8, .msgt_number = 1 },
-    .memory = "",
-  };
-  mach_msg (&request.head, MACH_SEND_MSG, sizeof request, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
+  mach_port_t name = ending->port_right;
+  send_memory (name, WITH_MEMORY_ID);
   ask (other, PLAIN_ID);
-  check (stranger == request.head.msgh_remote_port, "a plain port gets the name of an ended one",
-         "it has another");
+  check (stranger == name, "a plain port gets the name of an ended one", "it has another");
   check (!mach_port_get_receive_status (mach_task_self (), stranger, &status)
              && status.mps_mscount == 0,
          "... and the server makes no right to it", "it did");
@@ -129,6 +137,10 @@ test_promised_right (void)
   ports_port_deref (port);
   ask (other, PLAIN_ID); /* waits behind any notification */
   check (last_cleaned != port, "an object waits for a promised send right", "it has ended");
+  send_memory (name, PLAIN_ID);
+  ask (other, PLAIN_ID); /* waits behind that request, */
+  ask (other, PLAIN_ID); /* and behind its notification */
+  check (last_cleaned != port, "... also after the loop has held its port", "it has ended");
   mach_port_insert_right (mach_task_self (), name, name, MACH_MSG_TYPE_MAKE_SEND);
   mach_port_deallocate (mach_task_self (), name);
   ask (other, PLAIN_ID);
