@@ -141,6 +141,16 @@ is_ready (const struct waiting *own)
   return own->here && !waits_before (own, own->port, own->kernel);
 }
 
+/* Adds a reference to our send right to PORT.  A server that holds PORT may count the rights that
+   are made, so this makes one only if there is none.  Returns false if the port has died.  */
+static bool
+refer_to (mach_port_t port)
+{
+  return mach_port_mod_refs (mach_task_self (), port, MACH_PORT_RIGHT_SEND, 1) == KERN_SUCCESS
+         || mach_port_insert_right (mach_task_self (), port, port, MACH_MSG_TYPE_MAKE_SEND)
+                == KERN_SUCCESS;
+}
+
 /* Copies REQUEST, which PORT has received. Returns null if there is no memory, or no port.  */
 static struct waiting *
 copy (const mach_msg_header_t *request, mach_port_t port)
@@ -153,8 +163,7 @@ copy (const mach_msg_header_t *request, mach_port_t port)
                            .kernel = kernel_of (request),
                            .rights = rights_of (request) };
   memcpy (own->request, request, request->msgh_size);
-  if (mach_port_insert_right (mach_task_self (), port, port, MACH_MSG_TYPE_MAKE_SEND)
-      == KERN_SUCCESS)
+  if (refer_to (port))
     return own;
   free (own);
   return NULL;
@@ -378,8 +387,7 @@ keep_here (mach_msg_header_t *request, mach_port_t port)
     return false;
   while (!(own = copy (request, port)))
     {
-      if (mach_port_insert_right (mach_task_self (), port, port, MACH_MSG_TYPE_MAKE_SEND)
-          != KERN_SUCCESS)
+      if (!refer_to (port))
         return false;
       mach_port_deallocate (mach_task_self (), port);
       nanosleep (&pause, NULL);

@@ -4,14 +4,16 @@
 #include <errno.h>
 #include <hurd/ports.h>
 #include "tests/node/posix/check.h"
+#include "tests/node/posix/silent.h"
 
-enum { PLAIN_ID = 1000, ENDING_ID, WITH_MEMORY_ID };
+enum { PLAIN_ID = 1000, ENDING_ID, WITH_MEMORY_ID, LATE_ID };
 
 static struct port_class *class;
 static struct port_bucket *bucket;
 static struct port_info *ending, *heir;
 static mach_port_t stranger; /* not a port of libports */
 static void *last_cleaned;
+static _Atomic bool late_one_came;
 
 static void
 clean (void *port)
@@ -52,6 +54,8 @@ static int
 accept_all (mach_msg_header_t *request, mach_msg_header_t *reply)
 {
   ((mig_reply_header_t *)reply)->RetCode = KERN_SUCCESS;
+  if (request->msgh_id == LATE_ID)
+    late_one_came = true;
   ports_notify_server (request, reply);
   return TRUE;
 }
@@ -90,9 +94,9 @@ test_reused_name (void)
   check (!error, "... and serves its own", "code %d", error);
 }
 
-/* Sends the port NAME the request ID with out-of-line memory.  Makes no send right.  */
+/* Sends the port NAME the request ID with a byte of MEMORY.  Makes no send right.  */
 static void
-send_memory (mach_port_t name, mach_msg_id_t id)
+send_memory (mach_port_t name, mach_msg_id_t id, const char *memory)
 {
   struct
   {
@@ -105,7 +109,7 @@ send_memory (mach_port_t name, mach_msg_id_t id)
         .msgh_remote_port = name,
         .msgh_id = id },
     .type = { .msgt_name = MACH_MSG_TYPE_CHAR, .msgt_size = 8, .msgt_number = 1 },
-    .memory = "",
+    .memory = memory,
   };
   mach_msg (&request.head, MACH_SEND_MSG, sizeof request, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
 }
@@ -119,7 +123,7 @@ test_request_with_memory (void)
 
   ending = new_port ();
   mach_port_t name = ending->port_right;
-  send_memory (name, WITH_MEMORY_ID);
+  send_memory (name, WITH_MEMORY_ID, "");
   ask (other, PLAIN_ID);
   check (stranger == name, "a plain port gets the name of an ended one", "it has another");
   check (!mach_port_get_receive_status (mach_task_self (), stranger, &status)
@@ -127,7 +131,23 @@ test_request_with_memory (void)
          "... and the server makes no right to it", "it did");
 }
 
-/* A server's loop makes send rights that libports does not count, and so does `ask'.  */
+/* Sends the port NAME a request that the server puts aside.  Returns when all that follows from it
+   is served.  OTHER is any other port.  */
+static void
+send_late_memory (mach_port_t name, struct port_info *other)
+{
+  mach_port_t kernel;
+
+  send_memory (name, LATE_ID, map_silent (silent_port (), &kernel));
+  ask (other, PLAIN_ID);
+  supply_zeroes (kernel);
+  for (int ms = 0; ms < SILENT_LIMIT_MS && !late_one_came; ms += SILENT_LOOK_MS)
+    usleep (SILENT_LOOK_MS * 1000);
+  check (late_one_came, "a request with late memory is served", "it is not");
+  ask (other, PLAIN_ID);
+}
+
+/* `ask' makes a send right that libports does not count.  */
 static void
 test_promised_right (void)
 {
@@ -137,10 +157,12 @@ test_promised_right (void)
   ports_port_deref (port);
   ask (other, PLAIN_ID); /* waits behind any notification */
   check (last_cleaned != port, "an object waits for a promised send right", "it has ended");
-  send_memory (name, PLAIN_ID);
+  send_memory (name, PLAIN_ID, "");
   ask (other, PLAIN_ID); /* waits behind that request, */
   ask (other, PLAIN_ID); /* and behind its notification */
   check (last_cleaned != port, "... also after the loop has held its port", "it has ended");
+  send_late_memory (name, other);
+  check (last_cleaned != port, "... and after a request has waited for memory", "it has ended");
   mach_port_insert_right (mach_task_self (), name, name, MACH_MSG_TYPE_MAKE_SEND);
   mach_port_deallocate (mach_task_self (), name);
   ask (other, PLAIN_ID);
