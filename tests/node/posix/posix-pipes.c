@@ -24,6 +24,7 @@
 #include "check.h"
 #include "names.h"
 #include "silent.h"
+#include "tests/node/write_request.h"
 
 enum {
   THROUGH_BYTES = 3 << 20,
@@ -32,7 +33,6 @@ enum {
   PIECE_BYTES = 10000, /* more than a crowded pipe holds */
   CROWD_MAX = 1000,
   SHRUNKEN_PIPES = 16, /* they hold more than the test reads meanwhile */
-  IO_WRITE = 21000,
 };
 
 static double
@@ -416,43 +416,11 @@ test_two_crowds (void)
   unlink (place.sun_path);
 }
 
-/* Asks FILE to take as much as a pipe holds, and does not wait for the answer.  */
-static void
-ask_write (mach_port_t file, mach_port_t reply)
-{
-  static char data[PIPE_BYTES];
-  struct
-  {
-    mach_msg_header_t head;
-    mach_msg_type_t data_type;
-    char *data;
-    mach_msg_type_t offset_type;
-    long offset;
-  } request = {
-    { .msgh_bits = MACH_MSGH_BITS_COMPLEX
-                   | MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND, MACH_MSG_TYPE_MAKE_SEND_ONCE),
-      .msgh_remote_port = file,
-      .msgh_local_port = reply,
-      .msgh_id = IO_WRITE },
-    { .msgt_name = MACH_MSG_TYPE_CHAR,
-      .msgt_size = 8,
-      .msgt_number = sizeof data,
-      .msgt_longform = TRUE },
-    data,
-    { .msgt_name = MACH_MSG_TYPE_INTEGER_64,
-      .msgt_size = 64,
-      .msgt_number = 1,
-      .msgt_inline = TRUE },
-    -1,
-  };
-
-  mach_msg (&request.head, MACH_SEND_MSG, sizeof request, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
-}
-
 /* The requests bring an eighth of the machine's memory to a few pipes.  */
 static void
 test_waiting_writes (void)
 {
+  static char data[PIPE_BYTES];
   enum { WRITES_OF_PIPE = 200 };
   mach_port_t reply = silent_port ();
   int ends[CROWD_MAX][2], count = 0, unread = 0;
@@ -464,7 +432,7 @@ test_waiting_writes (void)
       pipe (ends[count]);
       mach_port_t file = getdport (ends[count][1]);
       for (int i = 0; i < WRITES_OF_PIPE; i++)
-        ask_write (file, reply);
+        ask_write (file, data, sizeof data, reply);
       ioctl (ends[count++][1], FIONREAD, &unread); /* the server has seen the requests */
       mach_port_deallocate (mach_task_self (), file);
     }

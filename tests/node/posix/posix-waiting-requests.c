@@ -11,50 +11,11 @@
 #include <string.h>
 #include <sys/socket.h>
 #include "shortage.h"
+#include "tests/node/write_request.h"
 
-enum { IO_WRITE = 21000, IO_SELECT = 21012, REQUESTS_OF_FILE = 250, USER = 1000 };
+enum { IO_SELECT = 21012, REQUESTS_OF_FILE = 250, USER = 1000 };
 
-/* Sends REQUEST to FILE.  The answer goes to REPLY by a send-once right.  */
-static void
-ask (mach_port_t file, mach_msg_header_t *request, size_t bytes, mach_port_t reply)
-{
-  request->msgh_bits |= MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND, MACH_MSG_TYPE_MAKE_SEND_ONCE);
-  request->msgh_remote_port = file;
-  request->msgh_local_port = reply;
-  int error = mach_msg (request, MACH_SEND_MSG, bytes, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
-  if (error)
-    check (false, "a request is sent", "error %#x", error);
-}
-
-static mach_msg_type_t
-number_type (mach_msg_type_name_t name, unsigned bits)
-{
-  return (mach_msg_type_t){
-    .msgt_name = name, .msgt_size = bits, .msgt_number = 1, .msgt_inline = TRUE
-  };
-}
-
-static void
-ask_write (mach_port_t file, const char *data, size_t bytes, mach_port_t reply)
-{
-  struct
-  {
-    mach_msg_header_t head;
-    mach_msg_type_t data_type;
-    const char *data;
-    mach_msg_type_t offset_type;
-    long offset;
-  } request = {
-    { .msgh_bits = MACH_MSGH_BITS_COMPLEX, .msgh_id = IO_WRITE },
-    { .msgt_name = MACH_MSG_TYPE_CHAR, .msgt_size = 8, .msgt_number = bytes, .msgt_longform = 1 },
-    data,
-    number_type (MACH_MSG_TYPE_INTEGER_64, 64),
-    -1,
-  };
-
-  ask (file, &request.head, sizeof request, reply);
-}
-
+/* Asks FILE whether it has input.  The answer goes to REPLY by a send-once right.  */
 static void
 ask_select (mach_port_t file, mach_port_t reply)
 {
@@ -63,10 +24,19 @@ ask_select (mach_port_t file, mach_port_t reply)
     mach_msg_header_t head;
     mach_msg_type_t type;
     int wanted;
-  } request
-      = { { .msgh_id = IO_SELECT }, number_type (MACH_MSG_TYPE_INTEGER_32, 32), HURD_SELECT_READ };
+  } request = {
+    { .msgh_bits = MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND, MACH_MSG_TYPE_MAKE_SEND_ONCE),
+      .msgh_remote_port = file,
+      .msgh_local_port = reply,
+      .msgh_id = IO_SELECT },
+    { .msgt_name = MACH_MSG_TYPE_INTEGER_32, .msgt_size = 32, .msgt_number = 1, .msgt_inline = 1 },
+    HURD_SELECT_READ,
+  };
+  int error = mach_msg (&request.head, MACH_SEND_MSG, sizeof request, 0, MACH_PORT_NULL, 0,
+                        MACH_PORT_NULL);
 
-  ask (file, &request.head, sizeof request, reply);
+  if (error)
+    check (false, "a request is sent", "error %#x", error);
 }
 
 /* Returns the first error that the server of FILE has sent to REPLY, or 0.  */

@@ -1,40 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* A writer closes its file while the server waits for the memory of the write.  */
 #include "tests/node/posix/silent.h"
+#include "tests/node/write_request.h"
 
 #include "check.h"
 
-enum { WRITE_ID = 21000, MAPPED_FILES = 4, ANSWER_MS = 5000 };
-
-/* Asks FILE to write the page at PAGE.  The answer comes to REPLY.  */
-static void
-send_write_request (file_t file, char *page, mach_port_t reply)
-{
-  struct
-  {
-    mach_msg_header_t head;
-    mach_msg_type_t data_type;
-    char *data;
-    mach_msg_type_t offset_type;
-    loff_t offset;
-  } request = {
-    .head = { .msgh_bits = MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND, MACH_MSG_TYPE_MAKE_SEND_ONCE)
-                           | MACH_MSGH_BITS_COMPLEX,
-              .msgh_remote_port = file,
-              .msgh_local_port = reply,
-              .msgh_id = WRITE_ID },
-    .data_type = { .msgt_name = MACH_MSG_TYPE_CHAR,
-                   .msgt_size = 8,
-                   .msgt_number = vm_page_size,
-                   .msgt_longform = TRUE },
-    .data = page,
-    .offset_type = { .msgt_name = MACH_MSG_TYPE_INTEGER_64,
-                     .msgt_size = 64,
-                     .msgt_number = 1,
-                     .msgt_inline = TRUE },
-  };
-  mach_msg (&request.head, MACH_SEND_MSG, sizeof request, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
-}
+enum { MAPPED_FILES = 4, ANSWER_MS = 5000 };
 
 static file_t
 open_nameless (void)
@@ -76,7 +47,7 @@ test_late_memory (void)
   for (int i = 0; i < MAPPED_FILES; i++)
     mapped[i] = open_nameless ();
   long opens = steady_opens ();
-  send_write_request (written, map_silent (pager, &kernel), reply);
+  ask_write (written, map_silent (pager, &kernel), vm_page_size, reply);
   CHECK ("the server asks for the memory of a write", receive (pager, &message.any, ANSWER_MS));
   file_close (written);
   file_close (spare); /* leaves its name to the reply rights of the next requests */
