@@ -39,6 +39,13 @@ within() # SECONDS COMMAND...
 	done
 }
 
+# Prints the kernel's lines about tasks that have used a name without a right. Such a task has mostly
+# released a right twice. If the name is in use again by then, another right is lost without a word.
+bogus_ports() # LOG...
+{
+	grep -ahos 'task .* a bogus port [0-9]*' "$@"
+}
+
 children_of() # PID
 {
 	local file

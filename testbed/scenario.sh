@@ -85,8 +85,16 @@ bail_out() # WHY
 	exit 1
 }
 
+# Checks the consoles of the cluster that this scenario has booted last, if any.
+check_consoles()
+{
+	[ ! -e "$scratch/boot" ] ||
+		equal "no kernel has reported a bogus port" '' "$(bogus_ports "$run"/node*/console.log*)"
+}
+
 finish()
 {
+	[ "$results" = 0 ] || check_consoles
 	echo "1..$results"
 	[ "$failures" = 0 ] && [ "$results" -gt 0 ]
 	exit
@@ -135,6 +143,7 @@ boot() # N [OPTION...]
 	for k in $(seq "$1"); do
 		inputs+=(--input "$k:$scratch/tests.tar")
 	done
+	check_consoles
 	cluster down >/dev/null 2>&1
 	cluster up "$@" "${inputs[@]}" --watch $$ >"$scratch/boot" 2>&1 || bail_out "the cluster boots" "$scratch/boot"
 }

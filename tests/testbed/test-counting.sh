@@ -43,6 +43,8 @@ counts 'a node program that fails' '1 1 0' count_node_program 1 <<<$'PASS a\nFAI
 counts 'a silent node program fails' '0 1 0' count_node_program 0 <<<'hello'
 counts 'a dead node fails' '1 1 0' count_node_program 125 <<<'PASS a'
 counts 'a node program that hangs fails' '1 1 0' count_node_program 124 <<<'PASS a'
+counts 'a right that is released twice fails' '1 1 0' count_node_program 0 \
+	<<<$'PASS a\ntask tmpfs deallocating a bogus port 7, most probably a bug.'
 counts 'only skips: nothing passed' '0 0 1' count_node_program 0 <<<'SKIP a'
 echo "1..$number"
-[ "$wrong" = 0 ] && [ "$number" = 16 ]
+[ "$wrong" = 0 ] && [ "$number" = 17 ]
