@@ -36,7 +36,8 @@ node_cluster_programs := $(patsubst tests/node/cluster/%.c,$(B)/node/root/tests/
 
 $(node_cluster_programs): $(B)/node/root/tests/cluster/%: tests/node/cluster/%.c $$(NODE_LIBC) $$(NODE_HURD_HEADERS)
 	@mkdir -p $(@D)
-	$(NODE_CC) -std=gnu11 -O2 $(WARN) -I. -I$(B)/node/cluster/server -o $@ $< $(filter %.o,$^)
+	$(NODE_CC) -std=gnu11 -O2 $(WARN) -I. -I$(B)/node/cluster/server $(node_test_flags) -o $@ $< $(filter %.o,$^)
+$(B)/node/root/tests/cluster/storm: private node_test_flags := -Inode/posix/include -Wl,--wrap=mach_msg
 $(addprefix $(B)/node/root/tests/cluster/,lost-node stale-slot): $(B)/node/cluster/server/spread_reply_user.o
 
 node_root_files += $(B)/node/root/tests/cluster/ask-startup $(node_cluster_programs)
