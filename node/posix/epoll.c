@@ -10,6 +10,7 @@
 #include "guard.h"
 #include "poll_rounds.h"
 #include "prototypes.h"
+#include "signals.h"
 #include <limits.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -25,7 +26,7 @@ void
 epoll_after_fork (struct epoll *epoll)
 {
   epoll->lock = 0;
-  epoll->waiting = epoll->outdated = 0;
+  epoll->waiting = 0;
 }
 
 bool
@@ -34,8 +35,8 @@ epoll_is_awaited (const struct epoll *epoll)
   return __atomic_load_n (&epoll->waiting, __ATOMIC_SEQ_CST) > 0;
 }
 
-static void
-fill_counter (mach_port_t counter)
+void
+epoll_wake (mach_port_t counter)
 {
   uint64_t one = 1;
   vm_size_t written;
@@ -43,17 +44,8 @@ fill_counter (mach_port_t counter)
   io_write (counter, (char *)&one, sizeof one, -1, &written);
 }
 
-void
-epoll_wake (struct epoll *epoll, mach_port_t counter)
-{
-  posix_lock (&epoll->lock);
-  epoll->changes++;
-  epoll->outdated = epoll->waiting;
-  posix_unlock (&epoll->lock);
-  fill_counter (counter);
-}
-
-/* The descriptor is a counter, which wakes the waiting threads when the list changes.  */
+/* The descriptor is a counter, whose edges wake the waiting threads when the list changes.  Nobody
+   reads the counter, so no thread or child can take a change away from another one.  */
 long
 sys_epoll_create1 (int flags)
 {
@@ -165,7 +157,7 @@ sys_epoll_ctl (int epoll_fd, int operation, int fd, struct epoll_event *event)
       posix_unlock (&own->epoll->lock);
     }
   if (wakes)
-    epoll_wake (own->epoll, own->port);
+    epoll_wake (own->port);
   if (own)
     open_port_put (own);
   if (other)
@@ -206,26 +198,26 @@ update (struct epoll *epoll)
     }
 }
 
-unsigned
+int
 epoll_wait_begin (struct epoll *epoll)
 {
   epoll->waiting++;
   update (epoll);
-  return epoll->changes;
+  return HURD_SELECT_EDGE | epoll->stamp;
 }
 
 void
-epoll_wait_end (struct epoll *epoll, unsigned changes)
+epoll_wait_end (struct epoll *epoll, int stamp)
 {
   epoll->waiting--;
-  epoll->outdated -= changes != epoll->changes;
+  if (stamp)
+    epoll->stamp = stamp;
 }
 
 static void
 list (const struct epoll *epoll, struct wait *wait)
 {
   wait->fds[0] = (struct pollfd){ .events = POLLIN };
-  wait->edges[0] = 0;
   wait->count = epoll->count + 1;
   for (int i = 1; i < wait->count; i++)
     {
@@ -276,21 +268,6 @@ report (struct epoll *epoll, const struct wait *wait, struct epoll_event *events
   return found;
 }
 
-/* Fills the counter again if a thread still waits with an old list, so that this thread wakes too.
-   The check comes last, because the list can change during the read.  */
-void
-epoll_empty_counter (struct epoll *epoll, mach_port_t counter)
-{
-  uint64_t number;
-  data_t data = (data_t)&number;
-  mach_msg_type_number_t size = sizeof number;
-
-  if (io_read (counter, &data, &size, -1, sizeof number) == 0)
-    posix_take_answer (&number, sizeof number, data, &size);
-  if (__atomic_load_n (&epoll->outdated, __ATOMIC_SEQ_CST) > 0)
-    fill_counter (counter);
-}
-
 /* Waits once, until END_NS.  Returns the number of events, 0 after a change of the list, or -errno.
    *LATE becomes true when the time is over.  */
 static long
@@ -300,28 +277,25 @@ wait_once (struct open_port *own, struct wait *wait, long end_ns, struct epoll_e
   struct epoll *epoll = own->epoll;
   long left = end_ns == LONG_MAX ? 0 : end_ns - posix_monotonic_ns ();
   struct timespec time = { .tv_sec = 0 };
-  unsigned changes;
   long result;
 
   if (left > 0)
     time = (struct timespec){ left / NS_PER_SECOND, left % NS_PER_SECOND };
   posix_lock (&epoll->lock);
-  changes = epoll_wait_begin (epoll);
+  wait->edges[0] = epoll_wait_begin (epoll);
   list (epoll, wait);
   posix_unlock (&epoll->lock);
 
   result = poll_with_port (own, wait->fds, wait->edges, wait->count,
                            end_ns == LONG_MAX ? NULL : &time);
-  *late = result == 0 || (end_ns != LONG_MAX && left <= 0); /* the counter may stay full */
+  *late = result == 0 || (end_ns != LONG_MAX && left <= 0); /* the list may keep changing */
 
   posix_lock (&epoll->lock);
-  epoll_wait_end (epoll, changes);
+  epoll_wait_end (epoll, wait->edges[0] & HURD_SELECT_STAMP);
   if (result > 0)
     result = report (epoll, wait, events, most);
   posix_unlock (&epoll->lock);
-  if (wait->fds[0].revents && result >= 0)
-    epoll_empty_counter (epoll, own->port);
-  return result;
+  return result == 0 && !*late && posix_signals_deliverable () ? -EINTR : result;
 }
 
 long

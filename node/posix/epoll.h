@@ -17,7 +17,7 @@ void epoll_after_fork (struct epoll *epoll);
 /* Tells whether a thread waits for EPOLL.  */
 bool epoll_is_awaited (const struct epoll *epoll);
 /* Makes the waiting threads read the list again.  COUNTER is the port of the epoll descriptor.  */
-void epoll_wake (struct epoll *epoll, mach_port_t counter);
+void epoll_wake (mach_port_t counter);
 /* (epoll_nest.c) Like poll_wait, if some of WAITED are epoll descriptors.  These have no types.
    Returns -ENOMEM if all their lists together are too long.  */
 int epoll_nest_wait (struct waited *waited, struct pollfd *fds, unsigned count, long timeout_ns);

@@ -25,10 +25,9 @@ struct watched
 struct epoll
 {
   posix_lock_t lock;
-  int count, next; /* events of descriptor NEXT are reported first */
-  int waiting;     /* threads that wait for its events */
-  int outdated;    /* those of them that have read the list before the last change */
-  unsigned changes;
+  int count, next;  /* events of descriptor NEXT are reported first */
+  int waiting;      /* threads that wait for its events */
+  int stamp;        /* of an answer of the counter, or 0 */
   unsigned version; /* the newest one in WATCHED */
   struct watched watched[WATCHED_MAX];
 };
@@ -41,12 +40,11 @@ watched_edge (const struct watched *watched)
 }
 
 /* These two calls surround a wait, and the caller has locked EPOLL for each.  The first brings the
-   list up to date, and returns CHANGES.  Until the second, each change of the list fills the
-   counter, which is the port of the epoll descriptor.  */
-unsigned epoll_wait_begin (struct epoll *epoll);
-void epoll_wait_end (struct epoll *epoll, unsigned changes);
-/* Empties the COUNTER of EPOLL after it has ended a wait.  EPOLL is not locked.  */
-void epoll_empty_counter (struct epoll *epoll, mach_port_t counter);
+   list up to date.  It returns the edge for a request to the counter, which is the port of the
+   epoll descriptor.  Any later change of the list answers that request.  The second call takes the
+   STAMP of the answer, or 0.  */
+int epoll_wait_begin (struct epoll *epoll);
+void epoll_wait_end (struct epoll *epoll, int stamp);
 
 /* (epoll_nest.c) Tells whether OUTER may not watch INNER, which would make a circle or too long a
    chain of epoll descriptors.  Neither is locked.  */

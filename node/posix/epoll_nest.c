@@ -19,7 +19,6 @@ struct place
   struct place *outer; /* the epoll descriptor that watches this one, or null */
   bool is_entered;     /* an epoll descriptor whose wait has begun; its counter is asked */
   bool has_event;      /* of a descriptor in its list */
-  unsigned changes;    /* of epoll_wait_begin */
 };
 
 /* The caller's descriptors come first.  Each later one has a reference, and follows its outer.  */
@@ -80,8 +79,7 @@ enter (struct nest *nest, unsigned i)
 
   posix_lock (&epoll->lock);
   place->is_entered = true;
-  place->changes = epoll_wait_begin (epoll);
-  nest->waited[i].types = SELECT_READ;
+  nest->waited[i].types = SELECT_READ | epoll_wait_begin (epoll);
   bool fits = nest->count + epoll->count <= PLACES_MAX;
   for (int k = 0; fits && k < epoll->count; k++)
     add (nest, place, &epoll->watched[k]);
@@ -97,10 +95,9 @@ leave (struct nest *nest, unsigned i)
   struct pollfd *fd = &nest->fds[i];
 
   posix_lock (&open_port->epoll->lock);
-  epoll_wait_end (open_port->epoll, nest->places[i].changes);
+  epoll_wait_end (open_port->epoll, nest->waited[i].stamp);
   posix_unlock (&open_port->epoll->lock);
-  if (fd->revents & (POLLIN | POLLRDNORM))
-    epoll_empty_counter (open_port->epoll, open_port->port);
+  nest->waited[i].stamp = 0;
   fd->revents &= POLLERR; /* the counter's server has died */
   if (nest->places[i].has_event)
     fd->revents |= fd->events & (POLLIN | POLLRDNORM);

@@ -170,7 +170,7 @@ wake_epolls (void)
         continue;
       each->references++;
       posix_unlock (&table.lock);
-      epoll_wake (each->epoll, each->port);
+      epoll_wake (each->port);
       open_port_put (each);
       posix_lock (&table.lock);
     }

@@ -411,6 +411,8 @@ transfer_parts (int fd, const struct iovec *parts, int count, loff_t offset, boo
       result = run == read_parts && (open_port->may_be_terminal || open_port->is_controlling)
                    ? posix_error (terminal_may_read (open_port))
                    : 0;
+      if (open_port->epoll)
+        result = -EINVAL;
       if (open_port->signals && size > 0)
         {
           result = run == read_parts ? read_signals (open_port, parts) : -EINVAL;

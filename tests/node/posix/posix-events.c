@@ -283,6 +283,40 @@ test_two_waiters (void)
   close (epoll);
 }
 
+/* The list changes while a thread runs WAIT and a child waits, too.  FLAGS are the descriptor's.  */
+static void
+check_change_beside_child (const char *name, void *(*wait) (void *fd), int flags)
+{
+  int fd = eventfd (1, 0), status = -1;
+  pthread_t thread;
+  void *got;
+
+  epoll = epoll_create1 (0);
+  fcntl (epoll, F_SETFL, flags);
+  pid_t child = fork ();
+  alarm (2 * WAIT_MS / 1000);
+  if (child == 0)
+    _exit (next (fd, 300) < 0);
+  pthread_create (&thread, NULL, wait, &fd);
+  usleep (100000);
+  watch (EPOLL_CTL_ADD, fd, EPOLLIN);
+  pthread_join (thread, &got);
+  waitpid (child, &status, 0);
+  alarm (0);
+  check ((long)got == EPOLLIN && status == 0, name, "events %ld, status %#x", (long)got, status);
+  close (fd);
+  close (epoll);
+}
+
+static void
+test_epoll_has_no_data (void)
+{
+  epoll = epoll_create1 (0);
+  check (eventfd_write (epoll, 1) < 0 && errno == EINVAL && take (epoll) < 0 && errno == EINVAL,
+         "an epoll descriptor cannot be written or read", "errno %d", errno);
+  close (epoll);
+}
+
 /* The timer was due long ago, so its first signal has overruns.  */
 static void
 test_signalfd_of_timer (void)
@@ -408,6 +442,9 @@ main (void)
   test_edge_of_another_thread ();
   test_close_during_wait ();
   test_two_waiters ();
+  test_epoll_has_no_data ();
+  check_change_beside_child ("a child's wait hides no change of the list", wait_slowly, O_NONBLOCK);
+  check_change_beside_child ("epoll needs no O_NONBLOCK", wait_for_event, 0);
   test_signalfd ();
   test_signalfd_of_timer ();
   test_poll_of_epoll ();
