@@ -96,6 +96,8 @@ sys_openat (int dirfd, const char *path, int flags, unsigned mode)
 
   if (flags & O_PATH)
     flags &= O_PATH | O_CLOEXEC | O_DIRECTORY | O_NOFOLLOW;
+  if (flags & O_CREAT && flags & O_DIRECTORY)
+    return -EINVAL;
   if (flags & O_CREAT && path && path[0] && path[strlen (path) - 1] == '/')
     return -EISDIR;
   result = fd_reserve () ? open_reserved (dirfd, path, flags, mode) : -EMFILE;

@@ -90,16 +90,20 @@ sys_ftruncate (int fd, long size)
 long
 sys_truncate (const char *path, long size)
 {
+  struct stat status;
   mach_port_t port;
+  long result = size < 0 ? -EINVAL : sys_stat (path, &status);
   int error;
 
-  if (size < 0)
+  if (result < 0)
+    return result;
+  if (S_ISFIFO (status.st_mode)) /* an open and a close would end its reader's input */
     return -EINVAL;
-  /* A named pipe must not wait for its reader.  */
+  /* PATH may just have become a named pipe, so the lookup must not wait for a reader.  */
   error = path_lookup (AT_FDCWD, path, HURD_O_WRITE | HURD_O_NONBLOCK, 0, &port);
   if (error)
     return error == HURD_ENXIO ? -EINVAL : posix_error (error);
-  long result = set_size (port, size);
+  result = set_size (port, size);
   drop_port (port);
   return result;
 }

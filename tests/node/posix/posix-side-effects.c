@@ -10,6 +10,7 @@
 #include <signal.h>
 #include <sys/mman.h>
 #include <sys/resource.h>
+#include <sys/stat.h>
 #include <sys/timerfd.h>
 #include <time.h>
 #include "check.h"
@@ -40,6 +41,21 @@ test_close_of_path (void)
          "the close of an O_PATH descriptor keeps locks", "type %d", lock.l_type);
   close (fd);
   unlink ("/tmp/locked");
+}
+
+static void
+test_refused_calls (void)
+{
+  const char *path = "/tmp/refused";
+
+  mkfifo (path, 0600);
+  struct pollfd reader = { open (path, O_RDONLY | O_NONBLOCK), POLLIN };
+  check (truncate (path, 0) < 0 && errno == EINVAL && poll (&reader, 1, 20) == 0,
+         "truncate does not end the input of a named pipe", "errno %d", errno);
+  close (reader.fd);
+  unlink (path);
+  check (open (path, O_CREAT | O_DIRECTORY, 0600) < 0 && unlink (path) < 0,
+         "a refused open of a directory makes no file", "errno %d", errno);
 }
 
 static void
@@ -364,6 +380,7 @@ main (int argc, char **argv)
     return execute_streams ();
   test_unstarted_thread ();
   test_close_of_path ();
+  test_refused_calls ();
   test_last_position ();
   test_empty_append ();
   test_dead_owners ();
