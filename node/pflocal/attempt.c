@@ -256,19 +256,7 @@ answer_receive (struct parked *request, const char *data, size_t bytes, struct c
   cargo_drop (cargo);
 }
 
-/* Tells whether a receive with MSG_WAITALL has to wait for more data.  It does not wait for more
-   than half of what a channel holds, nor for a channel that may take no more.  */
-static bool
-wants_more (const struct parked *request)
-{
-  const struct channel *in = request->socket->in;
-  size_t wanted
-      = request->bytes < PFLOCAL_CHANNEL_BYTES / 2 ? request->bytes : PFLOCAL_CHANNEL_BYTES / 2;
-  return (request->flags & HURD_MSG_WAITALL) && !(request->flags & HURD_MSG_PEEK)
-         && request->socket->type == TYPE_STREAM && !request->never_waits && !in->writer_gone
-         && !in->reader_gone && in->bytes < wanted && !channel_is_cramped (in);
-}
-
+/* For MSG_WAITALL, the C library asks again until it has all data.  */
 static error_t
 attempt_receive (struct parked *request)
 {
@@ -278,8 +266,6 @@ attempt_receive (struct parked *request)
   bool cut, peek = request->flags & HURD_MSG_PEEK;
   if (!in)
     return HURD_ENOTCONN;
-  if (wants_more (request))
-    return HURD_EAGAIN;
   char *buffer = read_buffer (request, &room);
   if (!buffer)
     return HURD_ENOMEM;

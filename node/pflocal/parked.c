@@ -250,8 +250,7 @@ is_cramped (const struct parked *request)
 {
   if (request->to)
     return request->to->bound && channel_is_cramped (request->to->bound->in);
-  return channel_is_cramped (request->kind == WAIT_RECEIVE ? request->socket->in
-                                                           : request->socket->out);
+  return channel_is_cramped (request->socket->out);
 }
 
 static error_t
@@ -337,8 +336,6 @@ parked_retry (void)
           struct parked *request = *link;
           bool late = request->deadline_ns >= 0 && request->deadline_ns <= now_ns ();
           error_t error = HURD_EAGAIN;
-          if (late && request->kind == WAIT_RECEIVE)
-            request->flags &= ~HURD_MSG_WAITALL; /* what has come is the answer */
           line.may_be_timed |= is_timed (request);
           if (late || timer_left_ns (request) == 0 || was_touched (request)
               || request->was_cramped != is_cramped (request))

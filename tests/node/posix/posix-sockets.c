@@ -7,6 +7,7 @@
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <poll.h>
+#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
@@ -305,6 +306,11 @@ test_local_datagrams (void)
 }
 
 static void
+do_nothing (int number)
+{
+}
+
+static void
 test_local_wait_for_all (void)
 {
   char buffer[16];
@@ -320,6 +326,12 @@ test_local_wait_for_all (void)
          "local-MSG_WAITALL-with-O_NONBLOCK", "errno %d", errno);
   write (pair[1], "abc", 3);
   fcntl (pair[0], F_SETFL, 0);
+  sigaction (SIGALRM, &(struct sigaction){ .sa_handler = do_nothing }, NULL);
+  ualarm (100000, 100000);
+  check (recv (pair[0], buffer, sizeof buffer, MSG_WAITALL) == 3, "local-MSG_WAITALL-with-a-signal",
+         "errno %d", errno);
+  ualarm (0, 0);
+  write (pair[1], "abc", 3);
   setsockopt (pair[0], SOL_SOCKET, SO_RCVTIMEO, &(struct timeval){ .tv_usec = 20000 },
               sizeof (struct timeval));
   check (recv (pair[0], buffer, sizeof buffer, MSG_WAITALL) == 3,
