@@ -467,7 +467,7 @@ socket_shut (struct socket *socket, int direction)
         socket->listening = false, socket->touched = true;
       return 0;
     }
-  if (!socket->connected)
+  if (!socket->connected && socket->type != TYPE_DATAGRAM)
     return HURD_ENOTCONN;
   socket->is_pipe = pipe;
   if (direction != SHUT_WRITING && socket->in)

@@ -74,6 +74,8 @@ test_datagrams (void)
              && sendto (server, "!", 1, 0, (struct sockaddr *)&from, size) == 1
              && read (client, &byte, 1) == 1 && byte == '!',
          "... at which answers arrive", "errno %d, size %u", errno, size);
+  check (shutdown (server, SHUT_RDWR) == 0 && recv (server, &byte, 1, 0) == 0,
+         "shutdown ends the input of a datagram socket without a peer", "errno %d", errno);
 }
 
 /* Another node makes its sockets through the address that it finds in a socket's file.  */
