@@ -200,12 +200,31 @@ address_port (struct open_port *socket, const struct sockaddr *name, socklen_t s
   return error;
 }
 
+/* Makes the path in NAME end with one null byte, if that fits, and returns NAME's new size.
+   Programs bind with any size, but take a path's length from the size that they are told.  NAME has
+   room for a struct sockaddr_un.  Other kinds of names stay as they are.  */
+static socklen_t
+trim_path (char *name, socklen_t size)
+{
+  const size_t start = offsetof (struct sockaddr_un, sun_path);
+  sa_family_t family;
+
+  memcpy (&family, name, sizeof family);
+  if (size <= start || family != AF_UNIX || name[start] == '\0')
+    return size;
+  size = start + strnlen (name + start, size - start);
+  if (size < sizeof (struct sockaddr_un))
+    name[size++] = '\0';
+  return size;
+}
+
 int
 address_make_local (mach_port_t socket, const void *name, socklen_t size, mach_port_t *port)
 {
   struct wire_address wire;
 
   memcpy (&wire, name, size);
+  size = trim_path ((char *)&wire, size); /* peers must not see the memory behind the path */
   wire.length = size;
   wire.family = HURD_AF_LOCAL;
   return socket_create_address (socket, HURD_AF_LOCAL, (char *)&wire, size, port);
@@ -265,6 +284,7 @@ address_name (struct open_port *socket, mach_port_t port, struct sockaddr *name,
   drop_port (port);
   if (error)
     return error;
+  length = trim_path (full, length);
   if (posix_guarded_copy (name, full, length < *size ? length : *size) != 0)
     return HURD_EFAULT;
   *size = length;

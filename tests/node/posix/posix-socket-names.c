@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Tests the abstract names of local sockets, and the names and addresses of network interfaces.  */
+/* Tests the names of local sockets, and the names and addresses of network interfaces.  */
 #define _GNU_SOURCE
 #include <arpa/inet.h>
 #include <errno.h>
@@ -76,6 +76,36 @@ test_datagrams (void)
          "... at which answers arrive", "errno %d, size %u", errno, size);
   check (shutdown (server, SHUT_RDWR) == 0 && recv (server, &byte, 1, 0) == 0,
          "shutdown ends the input of a datagram socket without a peer", "errno %d", errno);
+}
+
+/* Tells whether ASK gives the path PATH for FD, with its null byte and nothing more.  */
+static bool
+tells_path (int (*ask) (int, struct sockaddr *, socklen_t *), int fd, const char *path)
+{
+  struct sockaddr_un name;
+  socklen_t size = sizeof name;
+
+  memset (&name, '?', sizeof name);
+  return ask (fd, (struct sockaddr *)&name, &size) == 0
+         && size == offsetof (struct sockaddr_un, sun_path) + strlen (path) + 1
+         && strcmp (name.sun_path, path) == 0;
+}
+
+static void
+test_path (bool is_padded, const char *title)
+{
+  struct sockaddr_un name = { AF_UNIX, "/tmp/named\0secret" };
+  socklen_t size = is_padded ? sizeof name : SUN_LEN (&name);
+  int server = local (SOCK_STREAM), client = local (SOCK_STREAM);
+
+  bind (server, (struct sockaddr *)&name, size);
+  listen (server, 1);
+  connect (client, (struct sockaddr *)&name, size);
+  check (tells_path (getsockname, server, name.sun_path)
+             && tells_path (getpeername, client, name.sun_path)
+             && tells_path (getsockname, accept (server, NULL, NULL), name.sun_path),
+         title, "errno %d", errno);
+  unlink (name.sun_path);
 }
 
 /* Another node makes its sockets through the address that it finds in a socket's file.  */
@@ -200,6 +230,8 @@ main (void)
 {
   test_streams ();
   test_datagrams ();
+  test_path (true, "a socket's path ends at its null byte");
+  test_path (false, "... and gets one if it had none");
   test_socket_of_another_node ();
   test_user_of_another_node ();
   test_interfaces ();
