@@ -106,7 +106,11 @@ S_socket_connect (mach_port_t port, mach_port_t reply, mach_msg_type_name_t repl
   if (error)
     return error;
   if (!address)
-    return HURD_EADDRNOTAVAIL;
+    {
+      /* After EADDRNOTAVAIL, the C library replaces the socket by one of the address's server.  */
+      error = socket_check_connectable (user->socket);
+      return error ? error : HURD_EADDRNOTAVAIL;
+    }
   struct parked request = parked_request (user, WAIT_CONNECT, reply, reply_type);
   request.to = address_ref (abstract_resolve (user->socket, address));
   mach_port_deallocate (mach_task_self (), to);
@@ -440,7 +444,7 @@ S_socket_send (mach_port_t port, mach_port_t reply, mach_msg_type_name_t reply_t
   if (MACH_PORT_VALID (to))
     socket_renew (user->socket, HURD_SELECT_WRITE);
   if (MACH_PORT_VALID (to) && !address)
-    return HURD_EADDRNOTAVAIL;
+    return user->socket->is_muted ? HURD_EPIPE : HURD_EADDRNOTAVAIL;
   if (flags & HURD_MSG_OOB)
     return HURD_EOPNOTSUPP;
   error = load_cargo (&cargo, ports, port_count, control, control_count);

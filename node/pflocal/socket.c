@@ -376,6 +376,14 @@ socket_connect_far (struct socket *client, mach_port_t address)
 }
 
 error_t
+socket_check_connectable (const struct socket *client)
+{
+  if (client->connected && client->type != TYPE_DATAGRAM)
+    return HURD_EISCONN;
+  return client->listening ? HURD_EOPNOTSUPP : 0;
+}
+
+error_t
 socket_connect_to (struct socket *client, struct address *address)
 {
   struct socket *listener = address->bound, *server;
@@ -386,17 +394,16 @@ socket_connect_to (struct socket *client, struct address *address)
     return HURD_ECONNREFUSED;
   if (client->type == TYPE_DATAGRAM)
     return connect_datagram (client, address);
-  if (client->connected)
-    return HURD_EISCONN;
-  if (client->listening)
-    return HURD_EOPNOTSUPP;
+  error_t error = socket_check_connectable (client);
+  if (error)
+    return error;
   if (listener->type != client->type)
     return HURD_EPROTOTYPE;
   if (!listener->listening)
     return HURD_ECONNREFUSED;
   if (listener->backlog_count >= listener->backlog_limit)
     return HURD_EAGAIN;
-  error_t error = socket_get_name (client, &client_name);
+  error = socket_get_name (client, &client_name);
   if (error)
     return error;
   server = socket_make (client->type, client->restricted);

@@ -113,6 +113,9 @@ void socket_forget_name (struct socket *socket);
 
 /* Connects the two sockets in both directions.  */
 error_t socket_pair (struct socket *one, struct socket *other);
+/* Returns 0 if CLIENT may connect.  EOPNOTSUPP if it listens.  EISCONN if it is connected and is no
+   datagram socket.  */
+error_t socket_check_connectable (const struct socket *client);
 /* Connects CLIENT to the listening socket at ADDRESS.  EAGAIN if too many connections wait to be
    accepted.  */
 error_t socket_connect_to (struct socket *client, struct address *address);

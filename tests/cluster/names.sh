@@ -33,6 +33,7 @@ talk "a socket of node 1, asked through the mount" 1 /tmp/socket 2 /m/tmp/socket
 on 1 "mkdir /tmp/held; ($exchange hold /tmp/held >/tmp/held/out 2>&1 &)
 	until grep -qs listening /tmp/held/out; do sleep 0.1; done" || bail_out "node 1 has three sockets"
 try() { equal "$1" ok "$(on 2 60 "$exchange try /m/tmp/held $2")"; }
+try "a connect to another node leaves a connected or listening socket as it is" used
 try "time limits and O_NONBLOCK hold for sockets of another node" limits
 try "a datagram to another node is answered by its sender's name" names
 

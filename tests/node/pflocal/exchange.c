@@ -127,6 +127,18 @@ try_names (void)
   EXPECT (connect (fd, AT ("near")) == 0 && write (fd, "d", 1) == 1 && is_answered (near, 'd'));
   EXPECT (connect (fd, AT ("echo")) == 0 && shutdown (fd, SHUT_WR) == 0);
   EXPECT (send (fd, "e", 1, MSG_NOSIGNAL) < 0 && errno == EPIPE);
+  EXPECT (sendto (fd, "f", 1, MSG_NOSIGNAL, AT ("echo")) < 0 && errno == EPIPE);
+}
+
+static void
+try_sockets_in_use (void)
+{
+  int listener = socket (AF_UNIX, SOCK_STREAM, 0), fd = socket (AF_UNIX, SOCK_STREAM, 0);
+
+  EXPECT (bind (listener, AT ("used")) == 0 && listen (listener, 1) == 0);
+  EXPECT (connect (listener, AT ("busy")) < 0 && errno == EOPNOTSUPP);
+  EXPECT (connect (fd, AT ("used")) == 0 && connect (fd, AT ("busy")) < 0 && errno == EISCONN);
+  EXPECT (write (fd, "a", 1) == 1 && is_answered (accept (listener, NULL, NULL), 'a'));
 }
 
 static void
@@ -184,6 +196,10 @@ try (const char *what)
   if (!strcmp (what, "limits"))
     {
       try_limits ();
+    }
+  else if (!strcmp (what, "used"))
+    {
+      try_sockets_in_use ();
     }
   else
     {
