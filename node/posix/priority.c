@@ -4,6 +4,7 @@
    usual one.  SCHED_OTHER is the only scheduling policy.  */
 #define _GNU_SOURCE
 #include "process.h"
+#include "mach/drop_port.h"
 #include <sched.h>
 #include <sys/resource.h>
 #include <sys/syscall.h>
@@ -81,7 +82,8 @@ set_nice (mach_port_t task, int *nice)
   return task_priority (task, USUAL_PRIORITY + *nice, TRUE) ? -EACCES : 0;
 }
 
-/* As on Linux, the id of one of the caller's threads selects that thread alone.  */
+/* As on Linux, the id of one of the caller's threads selects that thread alone.  The caller drops
+   the right.  */
 static mach_port_t
 selected_thread (int which, int who)
 {
@@ -111,6 +113,7 @@ sys_getpriority (int which, int who)
   mach_port_t thread = selected_thread (which, who);
   long error = thread ? ask_thread_nice (thread, &nice) : each_task (which, who, ask_nice, &nice);
 
+  drop_port (thread);
   return error ? error : PRIO_MAX - nice;
 }
 
@@ -122,9 +125,11 @@ sys_setpriority (int which, int who, int nice)
   if (nice < 0)
     nice = 0; /* the lowest that there is, as POSIX wants */
   mach_port_t thread = selected_thread (which, who);
-  if (thread)
-    return thread_priority (thread, USUAL_PRIORITY + nice, FALSE) ? -EACCES : 0;
-  return each_task (which, who, set_nice, &nice);
+  if (!thread)
+    return each_task (which, who, set_nice, &nice);
+  long error = thread_priority (thread, USUAL_PRIORITY + nice, FALSE) ? -EACCES : 0;
+  drop_port (thread);
+  return error;
 }
 
 /* ---- policies */
@@ -142,7 +147,10 @@ check_process (int pid)
 static int
 process_of (int id)
 {
-  return posix_port_of_tid (id) != MACH_PORT_NULL ? 0 : id;
+  mach_port_t thread = posix_port_of_tid (id);
+
+  drop_port (thread);
+  return thread != MACH_PORT_NULL ? 0 : id;
 }
 
 long

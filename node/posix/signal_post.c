@@ -372,6 +372,8 @@ posix_port_of_tid (int tid)
   __tl_lock ();
   thread = thread_of_tid (tid);
   port = thread ? thread->thread : MACH_PORT_NULL;
+  if (thread)
+    refer_port (port);
   __tl_unlock ();
   return port;
 }

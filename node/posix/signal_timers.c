@@ -194,9 +194,10 @@ sys_timer_create (int clock, const struct kernel_sigevent *event, int *id)
   struct timespec now;
 
   if (sys_clock_gettime (clock, &now) < 0 || (event && !is_good_event (event)))
-    return -EINVAL;
-  if (thread && mach_port_mod_refs (mach_task_self (), thread, MACH_PORT_RIGHT_SEND, 1))
-    return -EINVAL; /* the thread has just ended */
+    {
+      drop_port (thread);
+      return -EINVAL;
+    }
   posix_lock (&signal_state.lock);
   for (int i = FIRST_CREATED; i < TIMERS_MAX; i++)
     if (!timers[i].in_use)

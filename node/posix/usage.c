@@ -5,6 +5,7 @@
    (exec.c).  A child's time comes with the answer to wait.  */
 #define _GNU_SOURCE
 #include "usage.h"
+#include "files.h"
 #include "lock.h"
 #include "process.h"
 #include "signals.h"
@@ -173,7 +174,10 @@ usage_thread_of_clock (int clock)
 {
   if (clock < 0 && (clock & CLOCK_KIND_MASK) == CLOCK_OF_THREAD)
     return posix_port_of_tid ((~(clock >> 3) & TID_MASK) | TID_BIT);
-  return clock == CLOCK_THREAD_CPUTIME_ID ? posix_self ()->thread : MACH_PORT_NULL;
+  if (clock != CLOCK_THREAD_CPUTIME_ID)
+    return MACH_PORT_NULL;
+  refer_port (posix_self ()->thread);
+  return posix_self ()->thread;
 }
 
 long
@@ -185,13 +189,19 @@ usage_of_thread_ns (mach_port_t thread)
 long
 posix_processor_clock_ns (int clock)
 {
-  mach_port_t thread = usage_thread_of_clock (clock);
+  mach_port_t thread;
+  long ns;
 
+  if (clock == CLOCK_THREAD_CPUTIME_ID)
+    return usage_of_thread_ns (posix_self ()->thread);
   if (clock == CLOCK_PROCESS_CPUTIME_ID)
     return clock_value (usage_of_self ());
   if (clock < 0 && (clock & CLOCK_KIND_MASK) == CLOCK_OF_PROCESS)
     return process_clock_ns (~(clock >> 3));
-  return thread != MACH_PORT_NULL ? usage_of_thread_ns (thread) : -EINVAL;
+  thread = usage_thread_of_clock (clock);
+  ns = thread != MACH_PORT_NULL ? usage_of_thread_ns (thread) : -EINVAL;
+  drop_port (thread);
+  return ns;
 }
 
 /* ---- calls */

@@ -33,8 +33,8 @@ void usage_after_fork (void);
 void usage_child_ended (struct processor_time used);
 /* Fills OUT with TIME.  The members that are not counted become 0.  */
 void usage_fill (struct rusage *out, struct processor_time time);
-/* Returns the thread whose processor time CLOCK shows, borrowed; or null.  Takes the lock of the
-   list of threads.  */
+/* Returns the thread whose processor time CLOCK shows, or null.  The caller drops the right.  Takes
+   the lock of the list of threads.  */
 mach_port_t usage_thread_of_clock (int clock);
 /* Returns the processor time of THREAD; 0 if it has ended.  Takes no lock.  */
 long usage_of_thread_ns (mach_port_t thread);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Another thread acts in the middle of an exec or a fork.  The kernel gives a freed port
-   name to the next port at once.  */
+/* Another thread acts in the middle of an exec, a fork or another call.  The kernel gives a freed
+   port name to the next port at once.  */
 #define _GNU_SOURCE
 #include <errno.h>
 #include <fcntl.h>
@@ -10,17 +10,37 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/ioctl.h>
+#include <sys/resource.h>
 #include <sys/signalfd.h>
 #include <sys/stat.h>
 #include "check.h"
 #include "silent.h"
 
 enum { FD = 9, PAUSE_US = 50000, LIMIT_S = 10, DISCARD_PORT = 9, EXEC_EXEC_PATHS = 30004 };
+enum { NEW_PORTS = 16 };
 
 static const char *program;
 static sem_t asked, done;
 static void (*in_exec) (void);
-static __thread bool pauses;
+static __thread bool pauses, ends_at_unlock, ends_at_reference;
+static mach_port_t new_ports[NEW_PORTS];
+
+/* If *WANTED, lets the thread in end_when_asked end.  New ports then take its names.  */
+static void
+end_found_thread (bool *wanted)
+{
+  if (!*wanted)
+    return;
+  *wanted = false;
+  sem_post (&asked);
+  thread_switch (MACH_PORT_NULL, SWITCH_OPTION_WAIT, PAUSE_US / 1000);
+  for (int i = 0; i < NEW_PORTS; i++)
+    {
+      mach_port_t port = new_ports[i] = mach_reply_port ();
+
+      mach_port_insert_right (mach_task_self (), port, port, MACH_MSG_TYPE_MAKE_SEND);
+    }
+}
 
 typeof (mach_msg) __real_mach_msg, __wrap_mach_msg;
 typeof (mach_port_mod_refs) __real_mach_port_mod_refs, __wrap_mach_port_mod_refs;
@@ -43,6 +63,7 @@ kern_return_t
 __wrap_mach_port_mod_refs (task_t task, mach_port_t name, mach_port_right_t right,
                            mach_port_delta_t delta)
 {
+  end_found_thread (&ends_at_reference);
   if (pauses)
     {
       pauses = false;
@@ -204,6 +225,65 @@ test_closed_signalfd (void)
   check_child (bytes_written_by_signal, "a closed signalfd does not write to a child's next file");
 }
 
+/* ---- a thread ends just after a call has found it by its id */
+
+static clockid_t found_clock;
+static pid_t found_id;
+
+void __real___tl_unlock (void), __wrap___tl_unlock (void);
+
+/* Unlocks the list of threads.  */
+void
+__wrap___tl_unlock (void)
+{
+  __real___tl_unlock ();
+  end_found_thread (&ends_at_unlock);
+}
+
+static void *
+end_when_asked (void *unused)
+{
+  pthread_getcpuclockid (pthread_self (), &found_clock);
+  found_id = gettid ();
+  sem_post (&done);
+  sem_wait (&asked);
+  return NULL;
+}
+
+static void
+start_ending_thread (bool *moment)
+{
+  start_thread (end_when_asked, NULL);
+  sem_wait (&done);
+  *moment = true;
+}
+
+static int
+make_timer_beside_end (void)
+{
+  mach_port_urefs_t references = 1;
+  timer_t timer;
+
+  start_ending_thread (&ends_at_reference);
+  timer_create (found_clock, NULL, &timer);
+  for (int i = 0; i < NEW_PORTS && references == 1; i++)
+    mach_port_get_refs (mach_task_self (), new_ports[i], MACH_PORT_RIGHT_SEND, &references);
+  return ends_at_reference || references != 1;
+}
+
+/* A request to one of the new ports would get no answer.  */
+static int
+ask_beside_end (void)
+{
+  start_ending_thread (&ends_at_unlock);
+  clock_gettime (found_clock, &(struct timespec){ 0 });
+  start_ending_thread (&ends_at_unlock);
+  getpriority (PRIO_PROCESS, found_id);
+  start_ending_thread (&ends_at_unlock);
+  setpriority (PRIO_PROCESS, found_id, 1);
+  return ends_at_unlock;
+}
+
 int
 main (int argc, char **argv)
 {
@@ -219,6 +299,8 @@ main (int argc, char **argv)
   check_child (exec_beside_open, "... and hands on no file that has O_CLOEXEC");
   check_child (exec_beside_leaving, "exec succeeds while another thread gives up the terminal");
   test_fork_beside_send ();
+  check_child (make_timer_beside_end, "a timer for a thread that ends keeps no other port");
+  check_child (ask_beside_end, "requests for a thread that ends reach no other port");
   test_closed_signalfd ();
   return check_result ("posix-meanwhile");
 }
