@@ -120,6 +120,7 @@ after_change (struct record_locks *locks)
   free (locks);
 }
 
+/* OWNER is a process or an open file.  The waits of processes through an open file end with it.  */
 static void
 end_owner (struct record_locks *locks, const void *owner)
 {
@@ -140,9 +141,13 @@ record_locks_close (struct description *description)
   end_owner (node->locks, description);
   end_owner (node->flocks, description);
   /* Nobody has this open file any more, so the processes that locked through it have closed it, or
-     their machine is lost.  A process loses its locks when it closes the file.  */
+     their machine is lost.  A process loses its locks when it closes the file.  Its waits through
+     other open files go on.  */
   while (node->locks && (owner = locks_owner_through (node->locks, description)))
-    end_owner (node->locks, owner);
+    {
+      locks_end (node->locks, owner);
+      after_change (node->locks);
+    }
 }
 
 /* ---- the end of a process */
@@ -256,8 +261,10 @@ change (struct record_locks **slot, open_t open, const void *owner, enum lock_ki
   else
     error = park (locks, owner, kind, start, end, what);
   /* An unlock by close() does not say through which open file the other threads lock.  */
-  if (kind != LOCK_NONE && (!error || error == MIG_NO_REPLY))
+  if (kind != LOCK_NONE && !error)
     locks_note_use (locks, owner, open->description, ids_user (open->ids));
+  else if (error == MIG_NO_REPLY)
+    locks_note_wait (locks, open->description, ids_user (open->ids));
   after_change (locks);
   return error;
 }

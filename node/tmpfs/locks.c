@@ -239,10 +239,10 @@ locks_next_granted (struct record_locks *locks)
 }
 
 struct lock_wait *
-locks_next_of (struct record_locks *locks, const void *owner)
+locks_next_of (struct record_locks *locks, const void *source)
 {
   for (struct lock_wait **link = &locks->waiting; *link; link = &(*link)->next)
-    if ((*link)->wanted.owner == owner)
+    if ((*link)->wanted.owner == source || (*link)->wanted.through == source)
       {
         struct lock_wait *found = *link;
         *link = found->next;
@@ -274,8 +274,13 @@ locks_note_use (struct record_locks *locks, const void *owner, const void *throu
           lock->user = user;
         lock->through = through;
       }
+}
+
+void
+locks_note_wait (struct record_locks *locks, const void *through, uint32_t user)
+{
   for (struct lock_wait *wait = locks->waiting; wait; wait = wait->next)
-    if (wait->wanted.owner == owner && !wait->wanted.through)
+    if (!wait->wanted.through)
       {
         wait->wanted.user = user;
         wait->wanted.through = through;
@@ -288,9 +293,6 @@ locks_owner_through (const struct record_locks *locks, const void *through)
   for (const struct record_lock *lock = locks->held; lock; lock = lock->next)
     if (lock->through == through)
       return lock->owner;
-  for (const struct lock_wait *wait = locks->waiting; wait; wait = wait->next)
-    if (wait->wanted.through == through)
-      return wait->wanted.owner;
   return NULL;
 }
 

@@ -59,18 +59,20 @@ int locks_wait (struct record_locks *locks, const void *owner, enum lock_kind ki
    leaves the list, and the caller frees it.  After a lock was removed, call this until it
    returns NULL.  */
 struct lock_wait *locks_next_granted (struct record_locks *locks);
-/* Removes the next waiting request of OWNER from the list and returns it, or NULL.  The caller
-   frees it.  */
-struct lock_wait *locks_next_of (struct record_locks *locks, const void *owner);
+/* Removes the next waiting request of SOURCE from the list and returns it, or NULL.  SOURCE is the
+   request's owner or its open file.  The caller frees the request.  */
+struct lock_wait *locks_next_of (struct record_locks *locks, const void *source);
 /* The same for the next waiting request for which TEST returns true.  */
 struct lock_wait *locks_next_that (struct record_locks *locks,
                                    bool (*test) (const struct lock_wait *wait));
 /* Notes that OWNER has locked the file through the open file THROUGH.  All its locks here get this
-   value, and so does a new wait.  An older wait keeps its own open file, because it must outlast
-   the close of THROUGH.  New locks and waits count against USER.  */
+   value.  New locks count against USER.  */
 void locks_note_use (struct record_locks *locks, const void *owner, const void *through,
                      uint32_t user);
-/* Returns an owner that has last used THROUGH, or NULL.  */
+/* Notes that the new wait came through the open file THROUGH, and counts against USER.  The owner's
+   locks and older waits keep their own open files, because they must outlast THROUGH.  */
+void locks_note_wait (struct record_locks *locks, const void *through, uint32_t user);
+/* Returns an owner that has set its last lock through THROUGH, or NULL.  */
 const void *locks_owner_through (const struct record_locks *locks, const void *through);
 /* Tells whether OWNER would wait for itself if it waited for this lock: it waits for another owner,
    who waits for a lock in ALL, and so on.  A search that takes too many steps returns false.  */

@@ -3,6 +3,7 @@
 #define _GNU_SOURCE
 #include <errno.h>
 #include <fcntl.h>
+#include <hurd/identity.h>
 #include <signal.h>
 #include <spawn.h>
 #include <stdlib.h>
@@ -444,6 +445,55 @@ close_under_signals (const char *path, pid_t server)
   return close (fd);
 }
 
+static __thread int closed_in_call = -1;
+static int kept_open;
+
+typeof (identity_of_server) __real_identity_of_server, __wrap_identity_of_server;
+
+/* The first lock of a descriptor calls this before its request.  Here it acts as another thread
+   could.  */
+kern_return_t
+__wrap_identity_of_server (mach_port_t file, mach_port_t *server)
+{
+  int fd = closed_in_call;
+
+  closed_in_call = -1;
+  if (fd >= 0)
+    {
+      close (fd);
+      lock (kept_open, F_SETLK, F_WRLCK, 1, 1);
+      ualarm (50000, 50000);
+    }
+  return __real_identity_of_server (file, server);
+}
+
+/* A wait begins just after its descriptor was closed, and a signal ends it.  */
+static void
+test_close_before_wait (void)
+{
+  pthread_t thread;
+  void *error;
+
+  kept_open = open (name, O_RDWR);
+  lock (kept_open, F_OFD_SETLK, F_WRLCK, 0, 1);
+  sigaction (SIGALRM, &(struct sigaction){ .sa_handler = take_signal }, NULL);
+  sighold (SIGALRM);
+  pthread_create (&thread, NULL, await_first_byte, &kept_open);
+  sigrelse (SIGALRM);
+  usleep (100000);
+  closed_in_call = open (name, O_RDWR);
+  lock (closed_in_call, F_SETLKW, F_WRLCK, 0, 1);
+  ualarm (0, 0);
+  usleep (50000);
+  signal (SIGALRM, SIG_DFL);
+  check (refused (lock (kept_open, F_OFD_SETLK, F_WRLCK, 1, 1)), "a-failed-wait-ends-no-lock",
+         "errno %d", errno);
+  lock (kept_open, F_OFD_SETLK, F_UNLCK, 0, 0);
+  pthread_join (thread, &error);
+  check (!error, "... and-no-other-wait", "errno %ld", (long)error);
+  close (kept_open);
+}
+
 static void
 test_stopped_server (void)
 {
@@ -577,6 +627,7 @@ main (int argc, char **argv)
   test_failed_exec (argv[0]);
   test_dead_waiter ();
   test_close_during_wait ();
+  test_close_before_wait ();
   test_upgrades ();
   test_many_bytes ();
   test_highest_byte ();
