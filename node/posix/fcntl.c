@@ -316,16 +316,6 @@ record_lock (struct open_port *open_port, int command, struct flock *lock)
   return 0;
 }
 
-static bool
-stands_for (int fd, const struct open_port *open_port)
-{
-  struct open_port *found = fd_get (fd);
-
-  if (found)
-    open_port_put (found);
-  return found == open_port;
-}
-
 /* Like record_lock, through FD.  Another thread may close FD meanwhile, and its unlock can come
    before the lock.  The process must not keep that lock, so this gives -EBADF then, as on Linux.  */
 static long
@@ -333,7 +323,8 @@ set_lock (int fd, struct open_port *open_port, int command, struct flock *lock)
 {
   long result = record_lock (open_port, command, lock);
 
-  if (result || is_of_open_file (command) || lock->l_type == F_UNLCK || stands_for (fd, open_port))
+  if (result || is_of_open_file (command) || lock->l_type == F_UNLCK
+      || fd_stands_for (fd, open_port))
     return result;
   record_locks_close (open_port);
   return -EBADF;

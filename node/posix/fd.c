@@ -131,7 +131,7 @@ open_port_put (struct open_port *open_port)
   if (closed.batch)
     socket_batch_free (closed.batch);
   if (closed.queue)
-    queue_free (closed.queue);
+    queue_leave (closed.queue);
   if (closed.epoll)
     epoll_free (closed.epoll);
   if (closed.signals)
@@ -140,6 +140,16 @@ open_port_put (struct open_port *open_port)
   drop_port (closed.former);
   drop_port (closed.lock_owner);
   drop_port (closed.writer);
+}
+
+bool
+fd_stands_for (int fd, const struct open_port *open_port)
+{
+  struct open_port *found = fd_get (fd);
+
+  if (found)
+    open_port_put (found);
+  return found == open_port;
 }
 
 mach_port_t
@@ -345,6 +355,8 @@ finish_close (struct open_port *open_port, bool reports)
 {
   long result = 0;
 
+  if (open_port->queue)
+    notice_end (open_port->queue);
   record_locks_close (open_port);
   if (open_port->was_watched)
     wake_epolls ();

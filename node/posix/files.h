@@ -71,6 +71,8 @@ struct open_port
 struct open_port *fd_get (int fd);
 /* Like fd_get, for calls that only need to know which file it is.  */
 struct open_port *fd_get_named (int fd);
+/* Tells whether FD still stands for OPEN_PORT, of which the caller has a reference.  */
+bool fd_stands_for (int fd, const struct open_port *open_port);
 void open_port_put (struct open_port *open_port);
 /* Counts the references again in the child of a fork, where the calls of the parent's other threads
    do not go on.  The caller has locked the table.  */

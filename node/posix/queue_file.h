@@ -53,12 +53,8 @@ struct queue
 struct queue *queue_of (int fd, struct open_port **open_port);
 /* Changes COUNTER, which waiting threads watch, and wakes them.  */
 void queue_count_up (volatile int *counter);
-/* Gives back one of the queue's users.  The last one frees it.  */
-void queue_leave (struct queue *queue);
 
 /* ---- queue_notices.c: mq_notify */
-/* Ends this process's registration, if it has one.  */
-void notice_end (struct queue *queue);
 /* Ends the registration for OPEN_PORT's queue, because a message has come.  Returns its signal.
    PID is 0 if none is to be sent.  The caller has the lock.  */
 struct kernel_sigevent notice_take (struct open_port *open_port, int *pid);

@@ -96,25 +96,31 @@ sys_mq_notify (int fd, const struct kernel_sigevent *event)
       result = set_notice (open_port, event);
       common_unlock (&queue->file->lock);
     }
-  else
-    {
-      notice_end (queue);
-    }
+  /* Another thread may have closed FD before the registration was there.  */
+  bool is_closed = result > 0 && !fd_stands_for (fd, open_port);
+  if (!event || is_closed)
+    notice_end (queue);
   open_port_put (open_port);
+  if (is_closed)
+    return -EBADF;
   return result > 0 && event->notify != SIGEV_THREAD ? 0 : result;
 }
 
 int
-posix_mq_await (int fd, long notice)
+posix_mq_await (int fd, long notice, sem_t *registered)
 {
   struct open_port *open_port;
   struct queue *queue = queue_of (fd, &open_port);
   bool waits = true, answered = false;
 
   if (!queue)
-    return false;
+    {
+      sem_post (registered);
+      return false;
+    }
   __atomic_add_fetch (&queue->users, 1, __ATOMIC_SEQ_CST);
   open_port_put (open_port); /* the program may close the queue, which ends the registration */
+  sem_post (registered);
   while (waits)
     {
       struct queue_file *file = queue->file;

@@ -264,13 +264,6 @@ queue_leave (struct queue *queue)
   vm_deallocate (mach_task_self (), (vm_address_t)queue, sizeof *queue);
 }
 
-void
-queue_free (struct queue *queue)
-{
-  notice_end (queue);
-  queue_leave (queue);
-}
-
 /* Replaces one entry FROM by TO.  */
 static void
 note_receiver (struct queue_file *file, int from, int to)

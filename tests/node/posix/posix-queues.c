@@ -3,9 +3,11 @@
 #define _GNU_SOURCE
 #include <errno.h>
 #include <fcntl.h>
+#include <hurd/identity.h>
 #include <hurd/io.h>
 #include <mqueue.h>
 #include <poll.h>
+#include <semaphore.h>
 #include <signal.h>
 #include <string.h>
 #include <sys/epoll.h>
@@ -323,6 +325,86 @@ test_threads (void)
   mq_unlink (name);
 }
 
+enum { PAUSE_US = 50000 };
+
+static bool delays_thread;
+static mqd_t closed_in_call = -1;
+
+typeof (sem_post) __real_sem_post, __wrap_sem_post;
+typeof (identity_of_server) __real_identity_of_server, __wrap_identity_of_server;
+
+/* mq_notify's thread calls this when it has registered.  */
+int
+__wrap_sem_post (sem_t *semaphore)
+{
+  bool delays = delays_thread;
+
+  delays_thread = false;
+  __real_sem_post (semaphore);
+  return delays ? usleep (PAUSE_US) : 0;
+}
+
+/* The first mq_notify of a descriptor calls this before it registers.  */
+kern_return_t
+__wrap_identity_of_server (mach_port_t file, mach_port_t *server)
+{
+  mqd_t queue = closed_in_call;
+
+  closed_in_call = -1;
+  if (queue >= 0)
+    mq_close (queue);
+  return __real_identity_of_server (file, server);
+}
+
+/* Returns an empty queue without a name.  */
+static mqd_t
+new_queue (void)
+{
+  mqd_t queue = mq_open (name, O_CREAT | O_RDWR, 0600, &size);
+
+  mq_unlink (name);
+  return queue;
+}
+
+/* Sends a message to QUEUE and closes it.  Checks that note_call runs EXPECTED times.  */
+static void
+check_calls (mqd_t queue, int expected, const char *title)
+{
+  called = 0;
+  mq_send (queue, "x", 1, 0);
+  mq_close (queue);
+  usleep (2 * PAUSE_US);
+  for (int waits = 0; waits < 100 && called < expected; waits++)
+    usleep (PAUSE_US);
+  check (called == expected, title, "%d calls", called);
+}
+
+static void
+test_close_beside_notice (void)
+{
+  struct sigevent event = { .sigev_notify = SIGEV_THREAD,
+                            .sigev_notify_function = note_call,
+                            .sigev_value.sival_int = 1 };
+  mqd_t queue = new_queue (), copy = dup (queue);
+
+  mq_notify (copy, &event);
+  usleep (PAUSE_US);
+  mq_close (copy);
+  check_calls (queue, 0, "any-close-ends-a-registration");
+
+  queue = new_queue ();
+  closed_in_call = dup (queue);
+  check (mq_notify (closed_in_call, &event) < 0 && errno == EBADF,
+         "a-closed-descriptor-gets-no-registration", "errno %d", errno);
+  check (mq_notify (queue, &event) == 0, "... and-bars-no-other", "errno %d", errno);
+  mq_close (queue);
+
+  queue = new_queue ();
+  delays_thread = true;
+  mq_notify (queue, &event);
+  check_calls (queue, 1, "a-notice-outlasts-mq_close");
+}
+
 /* Runs as a new program, whose process has registered for two queues before.  Returns 0 if no
    signal comes, and if it can register again.  */
 static int
@@ -427,6 +509,7 @@ main (int argc, char **argv)
   test_notices ();
   test_notice_beside_a_receiver ();
   test_threads ();
+  test_close_beside_notice ();
   test_exec ();
   test_slow_owner ();
   test_other_user ();

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* For SIGEV_THREAD, the thread that will call the function registers itself, and waits for the
-   message in node/posix/queues.c.  */
+   message in node/posix/queue_notices.c.  */
 #include <errno.h>
 #include <mqueue.h>
 #include <pthread.h>
@@ -9,7 +9,7 @@
 #include <stddef.h>
 #include "syscall.h"
 
-int posix_mq_await (int queue, long notice);
+int posix_mq_await (int queue, long notice, sem_t *registered);
 
 struct registration
 {
@@ -28,8 +28,10 @@ wait_for_message (void *argument)
   long notice = __syscall (SYS_mq_notify, queue, &event);
 
   registration->result = notice;
-  sem_post (&registration->done); /* the caller goes on, and REGISTRATION is gone */
-  if (notice >= 0 && posix_mq_await (queue, notice))
+  /* After the post the caller goes on, and REGISTRATION is gone.  */
+  if (notice < 0)
+    sem_post (&registration->done);
+  else if (posix_mq_await (queue, notice, &registration->done))
     event.sigev_notify_function (event.sigev_value);
   return NULL;
 }
