@@ -5,6 +5,7 @@
 #include "process.h"
 #include "prototypes.h"
 #include "sockets.h"
+#include <stdlib.h>
 #include <string.h>
 #include <sys/syscall.h>
 #include <ucontext.h>
@@ -164,6 +165,16 @@ default_action (int signal)
       posix_lock (&signal_state.lock); /* another thread may be forking */
     }
   signal_die (signal);
+}
+
+/* The process also ends if it blocks or ignores SIGABRT, or if the handler returns.  */
+void
+abort (void)
+{
+  raise (SIGABRT);
+  signals_set_mask (-1ul);
+  for (;;)
+    default_action (SIGABRT);
 }
 
 /* If MASK is not NULL, the first handler returns to that mask.  */

@@ -5,6 +5,7 @@
 #include <stdarg.h>
 #include <string.h>
 #include <stdint.h>
+#include <sys/membarrier.h>
 #include <sys/prctl.h>
 #include <unistd.h>
 #include <mach/machine/thread_status.h>
@@ -146,6 +147,30 @@ sys_sched_setaffinity (int id, size_t size, const void *mask)
   if (id && sys_sched_getscheduler (id) < 0)
     return -ESRCH;
   return size > 0 && *(const char *)mask & 1 ? 0 : -EINVAL;
+}
+
+/* Threads that share one processor see all changes of memory in order.  */
+long
+sys_membarrier (int command, int flags)
+{
+  enum {
+    BARRIER = MEMBARRIER_CMD_PRIVATE_EXPEDITED,
+    REGISTER = MEMBARRIER_CMD_REGISTER_PRIVATE_EXPEDITED
+  };
+
+  if (flags)
+    return -EINVAL;
+  if (command == MEMBARRIER_CMD_QUERY)
+    return BARRIER | REGISTER;
+  return command == BARRIER || command == REGISTER ? 0 : -EINVAL;
+}
+
+/* musl calls this to change the user's ids in each thread.  Here they belong to the process, so one
+   call is enough.  */
+void
+__synccall (void (*function) (void *), void *argument)
+{
+  function (argument);
 }
 
 kern_return_t

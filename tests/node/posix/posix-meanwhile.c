@@ -10,6 +10,7 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/ioctl.h>
+#include <sys/membarrier.h>
 #include <sys/resource.h>
 #include <sys/signalfd.h>
 #include <sys/stat.h>
@@ -17,7 +18,7 @@
 #include "silent.h"
 
 enum { FD = 9, PAUSE_US = 50000, LIMIT_S = 10, DISCARD_PORT = 9, EXEC_EXEC_PATHS = 30004 };
-enum { NEW_PORTS = 16 };
+enum { NEW_PORTS = 16, ROUNDS = 5 };
 
 static const char *program;
 static sem_t asked, done;
@@ -58,19 +59,24 @@ __wrap_mach_msg (mach_msg_header_t *message, mach_msg_option_t option, mach_msg_
   return __real_mach_msg (message, option, send_size, rcv_size, rcv_name, timeout, notify);
 }
 
+static void
+pause_if_asked (void)
+{
+  if (!pauses)
+    return;
+  pauses = false;
+  sem_post (&asked);
+  /* usleep may need the locks that fork holds.  */
+  thread_switch (MACH_PORT_NULL, SWITCH_OPTION_WAIT, PAUSE_US / 1000);
+}
+
 /* sendto calls this while it has locked the addresses that it knows.  */
 kern_return_t
 __wrap_mach_port_mod_refs (task_t task, mach_port_t name, mach_port_right_t right,
                            mach_port_delta_t delta)
 {
   end_found_thread (&ends_at_reference);
-  if (pauses)
-    {
-      pauses = false;
-      sem_post (&asked);
-      /* usleep may need the locks that fork holds.  */
-      thread_switch (MACH_PORT_NULL, SWITCH_OPTION_WAIT, PAUSE_US / 1000);
-    }
+  pause_if_asked ();
   return __real_mach_port_mod_refs (task, name, right, delta);
 }
 
@@ -284,6 +290,74 @@ ask_beside_end (void)
   return ends_at_unlock;
 }
 
+/* ---- musl's lock of the thread list, which each sender of a signal needs */
+
+typeof (_Fork) __real__Fork, __wrap__Fork;
+
+/* fork calls this while it has that lock.  */
+pid_t
+__wrap__Fork (void)
+{
+  pause_if_asked ();
+  return __real__Fork ();
+}
+
+static void *
+fork_slowly (void *unused)
+{
+  pauses = true;
+  if (fork () == 0)
+    _exit (0);
+  return NULL;
+}
+
+static void
+begin_fork (int signal)
+{
+  start_thread (fork_slowly, NULL);
+  sem_wait (&asked);
+}
+
+static void
+abort_beside_fork (void)
+{
+  signal (SIGABRT, begin_fork);
+  abort ();
+}
+
+static void *
+keep_signalling (void *unused)
+{
+  for (;;)
+    pthread_kill (pthread_self (), 0);
+  return NULL;
+}
+
+/* On Linux, musl can make every thread take part in these calls.  */
+static void
+setuid_beside_signals (void)
+{
+  start_thread (keep_signalling, NULL);
+  for (int i = 0; i < ROUNDS; i++)
+    if (usleep (1) || setuid (0) || membarrier (MEMBARRIER_CMD_PRIVATE_EXPEDITED, 0))
+      _exit (1);
+  _exit (0);
+}
+
+/* WORK ends a child.  No alarm could end that child while it hangs with the lock.  */
+static void
+check_end (void (*work) (void), int wanted, const char *name)
+{
+  pid_t child = fork ();
+
+  if (child == 0)
+    work ();
+  int status = status_in_time (child);
+  if (status == -1)
+    kill (child, SIGKILL);
+  check (status == wanted, name, "status %#x", status);
+}
+
 int
 main (int argc, char **argv)
 {
@@ -302,5 +376,7 @@ main (int argc, char **argv)
   check_child (make_timer_beside_end, "a timer for a thread that ends keeps no other port");
   check_child (ask_beside_end, "requests for a thread that ends reach no other port");
   test_closed_signalfd ();
+  check_end (abort_beside_fork, SIGABRT, "abort ends a process while another thread forks");
+  check_end (setuid_beside_signals, 0, "setuid and membarrier return beside pthread_kill");
   return check_result ("posix-meanwhile");
 }
