@@ -4,6 +4,7 @@
 #define _GNU_SOURCE
 #include "guard.h"
 #include "posix.h"
+#include "signals.h"
 #include <string.h>
 #include <mach/machine/thread_status.h>
 
@@ -45,23 +46,47 @@ static const struct
                    { guard_bytes, guard_bytes_failed },
                    { guard_write, guard_write_failed } };
 
+static bool
+get_registers (mach_port_t thread, struct i386_thread_state *state)
+{
+  mach_msg_type_number_t count = i386_THREAD_STATE_COUNT;
+
+  return thread_get_state (thread, i386_REGS_SEGS_STATE, (thread_state_t)state, &count)
+         == KERN_SUCCESS;
+}
+
+/* Makes THREAD go on at NEXT instead of FAULT.  If another thread has just injected a signal, THREAD
+   takes that first, and faults again.  */
+static void
+skip_fault (mach_port_t thread, const char *fault, const char *next)
+{
+  struct i386_thread_state state;
+
+  posix_lock (&signal_state.registers_lock);
+  if (get_registers (thread, &state) && state.rip == (unsigned long)fault)
+    {
+      state.rip = (unsigned long)next;
+      thread_set_state (thread, i386_REGS_SEGS_STATE, (thread_state_t)&state,
+                        i386_THREAD_STATE_COUNT);
+    }
+  posix_unlock (&signal_state.registers_lock);
+}
+
+/* The first look takes no lock, because a thread that faults elsewhere may hold it.  */
 bool
 posix_guard_recover (mach_port_t thread)
 {
   struct i386_thread_state state;
-  mach_msg_type_number_t count = i386_THREAD_STATE_COUNT;
 
-  if (thread_get_state (thread, i386_REGS_SEGS_STATE, (thread_state_t)&state, &count))
+  if (!get_registers (thread, &state))
     return false;
   for (size_t i = 0; i < sizeof recoveries / sizeof *recoveries; i++)
     if (state.rip == (unsigned long)recoveries[i].next)
       return true; /* thread_abort made the thread fault again, so this is the second exception */
     else if (state.rip == (unsigned long)recoveries[i].fault)
       {
-        state.rip = (unsigned long)recoveries[i].next;
-        return thread_set_state (thread, i386_REGS_SEGS_STATE, (thread_state_t)&state,
-                                 i386_THREAD_STATE_COUNT)
-               == KERN_SUCCESS;
+        skip_fault (thread, recoveries[i].fault, recoveries[i].next);
+        return true;
       }
   return false;
 }

@@ -12,7 +12,8 @@ $(B)/node/root/tests/posix-cold-pages: private node_test_flags := -Wl,--wrap=thr
 $(B)/node/root/tests/posix-events: private node_test_flags := -Wl,--wrap=mach_port_allocate
 $(B)/node/root/tests/posix-faults: private node_test_flags := -Wl,--wrap=task_set_special_port
 $(B)/node/root/tests/posix-locks: private node_test_flags := -Wl,--wrap=identity_of_server
-$(B)/node/root/tests/posix-meanwhile: private node_test_flags := -Wl,--wrap=mach_msg,--wrap=mach_port_mod_refs,--wrap=__tl_unlock,--wrap=_Fork
+$(B)/node/root/tests/posix-meanwhile: private node_test_flags := -Wl,--wrap=mach_msg,--wrap=mach_port_mod_refs,--wrap=__tl_unlock \
+	-Wl,--wrap=_Fork,--wrap=thread_set_state
 $(B)/node/root/tests/posix-queues: private node_test_flags := -Wl,--wrap=sem_post,--wrap=identity_of_server
 $(B)/node/root/tests/posix-moments: private node_test_flags := -Wl,--wrap=mach_port_insert_right
 $(B)/node/root/tests/posix-side-effects: private node_test_flags := -Wl,--wrap=thread_resume

@@ -358,6 +358,53 @@ check_end (void (*work) (void), int wanted, const char *name)
   check (status == wanted, name, "status %#x", status);
 }
 
+/* ---- a signal while the signal thread leads a thread out of a bad pointer's fault */
+
+static volatile enum { FAULT_NONE, FAULT_COMES, FAULT_IS_SERVED } fault;
+static volatile bool is_handled;
+
+typeof (thread_set_state) __real_thread_set_state, __wrap_thread_set_state;
+
+kern_return_t
+__wrap_thread_set_state (thread_t thread, int flavor, thread_state_t state,
+                         mach_msg_type_number_t count)
+{
+  if (fault == FAULT_COMES)
+    {
+      fault = FAULT_IS_SERVED;
+      thread_switch (MACH_PORT_NULL, SWITCH_OPTION_WAIT, 2 * PAUSE_US / 1000);
+    }
+  return __real_thread_set_state (thread, flavor, state, count);
+}
+
+static void
+note_signal (int signal)
+{
+  is_handled = true;
+}
+
+static void *
+signal_in_fault (void *thread)
+{
+  while (fault != FAULT_IS_SERVED)
+    usleep (1);
+  pthread_kill (thread, SIGUSR2);
+  sem_post (&done);
+  return NULL;
+}
+
+static int
+signal_beside_bad_pointer (void)
+{
+  signal (SIGUSR2, note_signal);
+  start_thread (signal_in_fault, pthread_self ());
+  fault = FAULT_COMES;
+  int error = chdir ((char *)vm_page_size) ? errno : 0;
+  sem_wait (&done);
+  usleep (1);
+  return error != EFAULT || !is_handled;
+}
+
 int
 main (int argc, char **argv)
 {
@@ -378,5 +425,6 @@ main (int argc, char **argv)
   test_closed_signalfd ();
   check_end (abort_beside_fork, SIGABRT, "abort ends a process while another thread forks");
   check_end (setuid_beside_signals, 0, "setuid and membarrier return beside pthread_kill");
+  check_child (signal_beside_bad_pointer, "a thread takes a signal that comes during an EFAULT");
   return check_result ("posix-meanwhile");
 }
