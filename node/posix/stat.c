@@ -178,6 +178,14 @@ check_access (mach_port_t port, int *allowed)
   return 0;
 }
 
+static bool
+is_on_read_only_mount (mach_port_t port)
+{
+  struct statfs space;
+
+  return statfs_port (port, &space) == 0 && space.f_flags & ST_RDONLY;
+}
+
 /* File servers know only one identity of a process, so AT_EACCESS changes nothing.  */
 long
 sys_faccessat2 (int dirfd, const char *path, int mode, int flags)
@@ -191,6 +199,8 @@ sys_faccessat2 (int dirfd, const char *path, int mode, int flags)
   if (error)
     return posix_error (error);
   error = check_access (port, &allowed);
+  if (!error && mode & W_OK && !(allowed & HURD_O_WRITE) && is_on_read_only_mount (port))
+    error = HURD_EROFS;
   drop_port (port);
   if (error)
     return posix_error (error);

@@ -60,7 +60,7 @@ refused "ro: linking" "$erofs" 'ln /m/srv/plain /m/srv/hard'
 refused "ro: a symbolic link" "$erofs" 'ln -s plain /m/srv/soft'
 equal "ro: access (2) says so" 'read' "$(on 2 'cd /m/srv; test -r plain && echo read; test -w plain && echo write')"
 equal "... also of a socket server" 'read' "$(on 2 'cd /m/servers/socket; test -r 1 && echo read; test -w 1 && echo write; cd /')"
-equal "ro: statvfs (3) says so, O_APPEND and fcntl (2) work, and a file is no terminal or socket" 'ro nonblocking plain' \
+equal "ro: statvfs (3) and the error of access (2) say so, O_APPEND and fcntl (2) work, and a file is no terminal or socket" 'ro nonblocking plain' \
 	"$(on 2 '/tests/cluster/read-only /m/srv/plain')"
 passes "ro: /dev/null takes what is written" on 2 'echo text >/m/dev/null && test -w /m/dev/null'
 refused "ro: locking others out" "$erofs" 'flock -xn /m/srv/plain true'

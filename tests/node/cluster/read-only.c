@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Prints whether the file system of a file says that it is read-only, and whether the open file
    takes O_NONBLOCK.  Then prints "plain" if it is neither a terminal nor a socket.  Opens the file
-   with O_APPEND, which asks for no write access.  */
+   with O_APPEND, which asks for no write access.  Fails if access refuses writing with another
+   error than EROFS.  */
 #include <errno.h>
 #include <fcntl.h>
 #include <stdbool.h>
@@ -9,6 +10,7 @@
 #include <sys/socket.h>
 #include <sys/statvfs.h>
 #include <termios.h>
+#include <unistd.h>
 
 static bool
 is_plain (int fd)
@@ -28,7 +30,8 @@ main (int argc, char **argv)
   int fd = open (argv[1], O_RDONLY | O_APPEND);
   struct statvfs space;
 
-  if (fd < 0 || fstatvfs (fd, &space) != 0 || fcntl (fd, F_SETFL, O_NONBLOCK) != 0)
+  if (fd < 0 || fstatvfs (fd, &space) != 0 || fcntl (fd, F_SETFL, O_NONBLOCK) != 0
+      || (access (argv[1], W_OK) != 0 && errno != EROFS))
     {
       perror ("read-only");
       return 1;
