@@ -28,11 +28,20 @@ struct bridge_peer
   uint32_t postponed;     /* such requests that wait until `asking_rights` has room */
   uint32_t machine;       /* its number for pagers (newcomer.h); 0 until it is needed */
   uint64_t tries_until;   /* until then it has used up its share of tries for full ports */
+  uint64_t parked_bytes;  /* of its messages that wait for a thread or for room */
   struct unread unread;
   /* The latest session that has exceeded the limit on `unread`, or 0.  The bridge refuses its
      messages, and the driver must end it.  */
   uint64_t flooding_session;
 };
+
+/* Returns the bytes that count against PEER while memory is short.  Parked messages have not
+   reached their receiver, so they count even if that is known to take them.  */
+static inline uint64_t
+bridge_unread_bytes (const struct bridge_peer *peer)
+{
+  return peer->unread.bytes + peer->parked_bytes;
+}
 
 #define BRIDGE_ASK_ME (-1) /* results of `refusal` */
 #define BRIDGE_ASK_UNORDERED (-2)

@@ -24,6 +24,7 @@ struct delivery
   uint64_t ticket;          /* 0: the engine does not wait for it */
   struct bridge_peer *peer; /* that sent the message; may be NULL */
   struct given given;       /* a parked message */
+  uint64_t bytes;           /* that count in `parked_bytes` of the peer */
   bool asks;                /* the driver must consent first */
   bool for_objects;         /* its port is no proxy, so it may get a stand-in */
   uint32_t machine;         /* see objects_take */
@@ -37,6 +38,17 @@ delivered (struct bridge *bridge, uint64_t ticket)
 {
   /* the rights of an owned message were made or moved, even if nobody received them */
   rights_delivered (bridge->rights, bridge_now (), ticket, RIGHTS_DELIVERED);
+}
+
+/* The bridge must be entered.  */
+static void
+end_delivery (struct bridge *bridge, struct delivery *delivery)
+{
+  if (delivery->peer != NULL)
+    delivery->peer->parked_bytes -= delivery->bytes;
+  if (delivery->ticket != 0)
+    delivered (bridge, delivery->ticket);
+  free (delivery);
 }
 
 /* Tells whether GIVEN asks this kernel to end a task.  */
@@ -138,15 +150,13 @@ deliver_waiting (struct job *job)
   send_on (delivery);
   bridge_rights_gone (delivery);
   bridge_enter (bridge);
-  if (delivery->ticket != 0)
-    delivered (bridge, delivery->ticket);
+  end_delivery (bridge, delivery);
   bridge_leave (bridge);
-  free (delivery);
 }
 
 /* Parks the message.  If there is no memory or no port, everything waits until there is.  */
 static struct delivery *
-new_delivery (struct bridge *bridge, uint64_t ticket, struct given *given)
+new_delivery (struct bridge *bridge, const struct rights_action *action, struct given *given)
 {
   struct timespec pause = { 0, NO_MEMORY_PAUSE_NS };
   struct delivery *delivery;
@@ -156,8 +166,15 @@ new_delivery (struct bridge *bridge, uint64_t ticket, struct given *given)
   while ((delivery = malloc (sizeof *delivery)) == NULL)
     nanosleep (&pause, NULL);
   *delivery = (struct delivery){
-    .job.run = deliver_waiting, .bridge = bridge, .ticket = ticket, .given = *given
+    .job.run = deliver_waiting,
+    .bridge = bridge,
+    .ticket = action->ticket,
+    .peer = bridge_sender_of (bridge, action),
+    .given = *given,
+    .bytes = bridge_message_bytes (action->message),
   };
+  if (delivery->peer != NULL)
+    delivery->peer->parked_bytes += delivery->bytes;
   return delivery;
 }
 
@@ -177,10 +194,9 @@ try_later (struct bridge *bridge, struct delivery *delivery)
 static void
 wait_for_room (struct bridge *bridge, const struct rights_action *action, struct given *given)
 {
-  struct delivery *delivery = new_delivery (bridge, action->ticket, given);
-  struct bridge_peer *peer = bridge_sender_of (bridge, action);
+  struct delivery *delivery = new_delivery (bridge, action, given);
+  struct bridge_peer *peer = delivery->peer;
 
-  delivery->peer = peer;
   if (action->message->rights_count > BRIDGE_THREAD_RIGHTS_MAX
       || !workers_offer (bridge->senders, peer != NULL ? &peer->sends : NULL, &delivery->job))
     try_later (bridge, delivery);
@@ -224,8 +240,7 @@ try_again (struct bridge *bridge, struct delivery *delivery)
     }
   if (result != MACH_MSG_SUCCESS)
     give_destroy (&delivery->given);
-  delivered (bridge, delivery->ticket);
-  free (delivery);
+  end_delivery (bridge, delivery);
   return true;
 }
 
@@ -300,8 +315,8 @@ static void
 deliver_by_thread (struct bridge *bridge, const struct rights_action *action, struct given *given,
                    const struct treatment *treatment)
 {
-  struct delivery *delivery = new_delivery (bridge, action->ticket, given);
-  struct bridge_peer *peer = bridge_sender_of (bridge, action);
+  struct delivery *delivery = new_delivery (bridge, action, given);
+  struct bridge_peer *peer = delivery->peer;
 
   delivery->asks = treatment->asks;
   delivery->for_objects = action->to.reference == WIRE_LOCAL;
@@ -309,7 +324,6 @@ deliver_by_thread (struct bridge *bridge, const struct rights_action *action, st
   delivery->own_control = action->message->rights_count > 0
                           && bridge_leads_to_sender (bridge, action, action->message->rights);
   delivery->machine = machine_of (bridge, peer);
-  delivery->peer = peer;
   if (treatment->unordered)
     {
       /* The engine may now drop its right to the port, whose name could mean another one.  */

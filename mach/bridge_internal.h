@@ -98,6 +98,9 @@ uint64_t bridge_caused_bytes (const struct bridge *bridge, const struct rights_a
 void bridge_note_refill (struct bridge *bridge, const struct rights_action *action,
                          uint64_t caused_bytes);
 
+/* Returns about how much memory MESSAGE takes while it is parked or queued.  */
+uint64_t bridge_message_bytes (const struct wire_message *message);
+
 /* Counts the message of ACTION among the unread ones of PEER, its sender, with its CAUSED_BYTES.
    QUEUES: the message goes straight to its port.  False: the message must be refused.  */
 bool bridge_admits (struct bridge *bridge, const struct rights_action *action,

@@ -21,16 +21,20 @@ bridge_memory_is_short (const struct bridge *bridge, unsigned part)
                 < bridge->memory_bytes / part;
 }
 
-/* Returns about how much memory MESSAGE takes in a queue.  The kernel uses whole pages.  */
-static uint64_t
-kernel_bytes (const struct wire_message *message)
+/* The message and each of its out-of-line items take whole pages.  */
+uint64_t
+bridge_message_bytes (const struct wire_message *message)
 {
   uint64_t bytes = round_page (WIRE_HEADER_BYTES + message->body.bytes)
                    + (uint64_t)message->rights_count * sizeof (void *)
                    + (uint64_t)message->receives_count * UNREAD_PORT_BYTES;
+  struct wire_walk walk;
+  struct wire_item item;
 
-  for (uint32_t i = 0; i < message->regions_count; i++)
-    bytes += round_page (message->regions[i].bytes);
+  wire_walk (&walk, dr_slice_data (&message->body), message->body.bytes);
+  while (message->complex && wire_next (&walk, &item))
+    if (!item.is_inline)
+      bytes += round_page (item.bytes);
   return bytes;
 }
 
@@ -44,7 +48,7 @@ moved_bytes (const struct bridge *bridge, const struct rights_action *action)
 
   if (message->id == ID_MEMORY_OBJECT_DATA_SUPPLY && action->to.reference == WIRE_LOCAL
       && controls_has_moved_here (&bridge->controls, action->to.name))
-    bytes += kernel_bytes (message);
+    bytes += bridge_message_bytes (message);
   for (uint32_t i = 0; message->receives_count > 0 && i < message->rights_count; i++)
     {
       const struct wire_right *right = &message->rights[i];
@@ -82,7 +86,7 @@ bridge_note_refill (struct bridge *bridge, const struct rights_action *action,
                             : NULL;
 
   if (proxy != NULL)
-    proxy->refill_bytes += kernel_bytes (action->message) + caused_bytes;
+    proxy->refill_bytes += bridge_message_bytes (action->message) + caused_bytes;
 }
 
 /* Notes a message of BYTES.  Returns whether the memory was short at the last look.  */
@@ -141,8 +145,9 @@ bridge_admits (struct bridge *bridge, const struct rights_action *action, struct
                uint64_t caused_bytes, bool queues)
 {
   /* Replies do not count, because this machine has asked for them.  */
-  uint64_t bytes
-      = action->to.disposition == WIRE_SEND || action->always ? kernel_bytes (action->message) : 0;
+  uint64_t bytes = action->to.disposition == WIRE_SEND || action->always
+                       ? bridge_message_bytes (action->message)
+                       : 0;
 
   if (peer->flooding_session == action->source)
     return false;
@@ -152,8 +157,9 @@ bridge_admits (struct bridge *bridge, const struct rights_action *action, struct
   if (bytes > 0 && has_known_receiver (bridge, action, &peer->unread))
     bytes = 0;
   /* A refusal needs a new look, because the shortage may be over.  */
-  if (bytes + caused_bytes > 0
-      && peer->unread.bytes + bytes + caused_bytes > bridge->memory_bytes / UNREAD_MEMORY_PART
+  if (bytes + caused_bytes + peer->parked_bytes > 0
+      && bridge_unread_bytes (peer) + bytes + caused_bytes
+             > bridge->memory_bytes / UNREAD_MEMORY_PART
       && in_shortage (bridge, UNREAD_LOOK_BYTES))
     {
       if (action->source > peer->flooding_session)

@@ -148,7 +148,7 @@ print_member (FILE *out, struct service *service, const struct member *member)
     }
   if (member->at_bridge.unread.bytes != 0)
     fprintf (out, ", %" PRIu64 " KiB unread in the last shortage",
-             member->at_bridge.unread.bytes / 1024);
+             bridge_unread_bytes (&member->at_bridge) / 1024);
   if (member->at_bridge.flooding_session != 0)
     fputs (", has lost a session for unread messages", out);
   fputc ('\n', out);

@@ -32,6 +32,7 @@ counts() # TEXT KIB MODE
 counts "replies that a peer orders for a port of the node count" 512 replies
 counts "so do the dirty pages of a memory object that moves there, and further ones" 512 pages
 counts "so do the spare rights for a port that moves there" 512 spares
+counts "so do the 64 pages of a short message, both in netmsg and for its port" 512 parked
 on 1 ': >/tmp/watched' || bail_out "node 1 has a file"
 counts "so do the node's messages that wait for a port when it moves there" 768 'waiting </mnt/tmp/watched'
 counts "so does the room for notices in ports that move there" 448 'notices </mnt/tmp/watched'

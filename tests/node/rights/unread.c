@@ -9,9 +9,11 @@
      notices  a file server is asked to send notices to it, and to 8 ports that then move to the
               box; prints whether netmsg refused the first, and whether the last got a notice
      waiting  256 messages of the box wait for a full reply port, which then moves to the box
-     spares   it has 128 send-once rights, each of which could leave a notification in it  */
+     spares   it has 128 send-once rights, each of which could leave a notification in it
+     parked   it is full, and a short message with many out-of-line items waits for it  */
 #include "hand_pager.h"
 
+#include "core/wire/wire.h"
 #include "netmsg/hurd_numbers.h"
 
 #include <fcntl.h>
@@ -183,6 +185,22 @@ move_port_with_send_once_rights (void)
   return true;
 }
 
+/* Each array takes a page in netmsg.  */
+static bool
+park_short_arrays (void)
+{
+  mach_port_t own = new_pair (), none = MACH_PORT_NULL;
+  int32_t place;
+
+  mach_port_set_qlimit (mach_task_self (), own, 0);
+  CHECK (keep (box, own, MACH_MSG_TYPE_MOVE_RECEIVE, &place));
+  message_begin (&message, ID_PLAIN);
+  for (unsigned i = 0; i < WIRE_REGIONS_MAX; i++)
+    message_add_rights (&message, &none, 1, MACH_MSG_TYPE_COPY_SEND, false);
+  CHECK (message_send (&message, own, MACH_PORT_NULL, WAIT_MS) == MACH_MSG_SUCCESS);
+  return an_empty_message_is_answered ();
+}
+
 static int
 have_others_send (const char *word)
 {
@@ -190,6 +208,7 @@ have_others_send (const char *word)
       : strcmp (word, "pages") == 0   ? move_dirty_object ()
       : strcmp (word, "notices") == 0 ? order_notices ()
       : strcmp (word, "waiting") == 0 ? move_port_with_waiting_messages ()
+      : strcmp (word, "parked") == 0  ? park_short_arrays ()
       : strcmp (word, "spares") == 0  ? move_port_with_send_once_rights ()
                                       : order_page ())
     return 0;
