@@ -154,7 +154,7 @@ deliver_waiting (struct job *job)
   bridge_leave (bridge);
 }
 
-/* Parks the message.  If there is no memory or no port, everything waits until there is.  */
+/* Parks the message, whose bytes ACTION then no longer has.  If there is no memory or no port, everything waits until there is.  */
 static struct delivery *
 new_delivery (struct bridge *bridge, const struct rights_action *action, struct given *given)
 {
@@ -175,6 +175,7 @@ new_delivery (struct bridge *bridge, const struct rights_action *action, struct 
   };
   if (delivery->peer != NULL)
     delivery->peer->parked_bytes += delivery->bytes;
+  rights_contents_copied (bridge->rights, action->ticket);
   return delivery;
 }
 

@@ -340,18 +340,15 @@ dest_done (struct rights *r, struct port *port, struct message *m, bool made)
   port_touch (r, port);
 }
 
-static struct message *
-ticket_take (struct rights *r, uint64_t ticket)
+struct message *
+deliver_find (struct rights *r, uint64_t ticket)
 {
   struct dr_entry *n = dr_table_find (&r->tickets, dr_table_mix (ticket, 0));
   for (; n; n = dr_table_more (n))
     {
       struct message *m = CONTAINER (n, struct message, by_ticket);
       if (m->ticket == ticket)
-        {
-          dr_table_remove (&r->tickets, n);
-          return m;
-        }
+        return m;
     }
   return NULL;
 }
@@ -359,9 +356,10 @@ ticket_take (struct rights *r, uint64_t ticket)
 void
 deliver_done (struct rights *r, uint64_t ticket, enum rights_result result)
 {
-  struct message *m = ticket_take (r, ticket);
+  struct message *m = deliver_find (r, ticket);
   if (!m)
     return;
+  dr_table_remove (&r->tickets, &m->by_ticket);
   dr_assert (m->kind == MESSAGE_PLAIN);
   bool made = result == RIGHTS_DELIVERED;
   /* The notification requests of a receive right were made in any case: the kernel uses them when

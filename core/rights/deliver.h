@@ -21,5 +21,7 @@ struct port *deliver_unknown (struct message *m);
 void deliver_fill (struct rights *r, struct message *m);
 /* Gives M the ticket by which the driver reports its delivery.  DEST is NULL for a root.  */
 void deliver_ticket (struct rights *r, struct message *m, struct port *dest);
+/* Returns the message that is being delivered with TICKET, or NULL.  */
+struct message *deliver_find (struct rights *r, uint64_t ticket);
 
 #endif

@@ -234,6 +234,14 @@ rights_message (struct rights *r, uint64_t now, uint32_t proxy, const struct wir
 }
 
 void
+rights_contents_copied (struct rights *r, uint64_t ticket)
+{
+  struct message *m = deliver_find (r, ticket);
+  if (m)
+    message_drop_contents (m);
+}
+
+void
 rights_delivered (struct rights *r, uint64_t now, uint64_t ticket, enum rights_result result)
 {
   r->now = now;

@@ -49,7 +49,7 @@
    must limit the messages of that proxy.
 
    The engine is not thread-safe: use one lock for each.  The bytes and arrays of a DELIVER's
-   message may be read without the lock until rights_delivered.
+   message may be read without the lock until rights_contents_copied or rights_delivered.
 
    All times are microseconds of one monotonic clock.  */
 #ifndef DR_RIGHTS_H
@@ -324,6 +324,10 @@ void rights_local_dead (struct rights *rights, uint64_t now, uint32_t name);
 
 /* Returns whether the engine would act on the death of NAME now.  */
 bool rights_watches (const struct rights *rights, uint32_t name);
+
+/* Frees the inline and out-of-line bytes of the DELIVER with TICKET, because the driver has its own
+   copy.  They count in the sender's budget until rights_delivered.  */
+void rights_contents_copied (struct rights *rights, uint64_t ticket);
 
 enum rights_result {
   RIGHTS_DELIVERED = 0, /* the kernel accepted the message: all rights in it were made or moved */

@@ -13,6 +13,12 @@ within 10 boxed || bail_out "node 1 has a box"
 session_of_node3() { on 3 'netmsg status -d' | grep -o '^peer node1 .* up .* session [0-9a-f]*'; }
 session=$(session_of_node3) || bail_out "node 3 has a session"
 
+free_mib() { on 1 'cat /proc/meminfo' | awk '/^MemFree/ { print int($2 / 1024) }'; }
+is_parked() { on 1 'netmsg status -d' | grep -q '^peer node2 .* threads 1'; }
+free=$(free_mib)
+on 2 '/tests/cluster/unread /mnt/box long' && within 30 is_parked || bail_out "8 MiB wait for a full port"
+passes "a message that waits for a full port takes its memory only once" test "$(free_mib)" -ge $((free - 13))
+
 contains "a peer that fills ports without a receiver loses its session" 'session ended' \
 	"$(on 2 120 "/tests/cluster/unread /mnt/box $DROVE_MEMORY_MB")"
 contains "... and netmsg says why" '^peer node2 .* unread messages' "$(on 1 'netmsg status -d')"

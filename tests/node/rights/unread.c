@@ -10,7 +10,8 @@
               box; prints whether netmsg refused the first, and whether the last got a notice
      waiting  256 messages of the box wait for a full reply port, which then moves to the box
      spares   it has 128 send-once rights, each of which could leave a notification in it
-     parked   it is full, and a short message with many out-of-line items waits for it  */
+     parked   it is full, and a short message with many out-of-line items waits for it
+     long     it is full, and a message of 8 MiB waits for it  */
 #include "hand_pager.h"
 
 #include "core/wire/wire.h"
@@ -201,6 +202,20 @@ park_short_arrays (void)
   return an_empty_message_is_answered ();
 }
 
+static bool
+park_long_message (void)
+{
+  static char pages[8 * MEBIBYTE];
+  mach_port_t own = new_pair ();
+  int32_t place;
+
+  mach_port_set_qlimit (mach_task_self (), own, 0);
+  CHECK (keep (box, own, MACH_MSG_TYPE_MOVE_RECEIVE, &place));
+  message_begin (&message, ID_PLAIN);
+  message_add_memory (&message, pages, sizeof pages, false);
+  return message_send (&message, own, MACH_PORT_NULL, WAIT_MS) == MACH_MSG_SUCCESS;
+}
+
 static int
 have_others_send (const char *word)
 {
@@ -209,6 +224,7 @@ have_others_send (const char *word)
       : strcmp (word, "notices") == 0 ? order_notices ()
       : strcmp (word, "waiting") == 0 ? move_port_with_waiting_messages ()
       : strcmp (word, "parked") == 0  ? park_short_arrays ()
+      : strcmp (word, "long") == 0    ? park_long_message ()
       : strcmp (word, "spares") == 0  ? move_port_with_send_once_rights ()
                                       : order_page ())
     return 0;
