@@ -446,3 +446,12 @@ LLVMFuzzerTestOneInput (const uint8_t *data, size_t size)
   free (header);
   return 0;
 }
+
+/* mach/memory.c maps only anonymous memory.  */
+kern_return_t
+vm_map (mach_port_t task, vm_address_t *address, vm_size_t bytes, vm_address_t mask,
+        boolean_t anywhere, mach_port_t object, vm_offset_t offset, boolean_t copy,
+        vm_prot_t current, vm_prot_t most, vm_inherit_t inheritance)
+{
+  return vm_allocate (task, address, bytes, anywhere);
+}

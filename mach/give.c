@@ -217,8 +217,7 @@ give_memory (const struct wire_message *from, struct given *given, uint8_t *body
         continue;
       if (lend && !item.ports && item.bytes > 0 && given->lent == NULL)
         memory = lend_memory (given, item.bytes);
-      if (item.bytes > 0 && memory == 0
-          && vm_allocate (mach_task_self (), &memory, item.bytes, TRUE) != KERN_SUCCESS)
+      if (item.bytes > 0 && memory == 0 && memory_allocate (&memory, item.bytes) != KERN_SUCCESS)
         return false;
       wire_set_address (body, &item, memory);
       if (item.ports)

@@ -47,6 +47,19 @@ memory_unwrap (struct dr_buf *buffer)
   free (buffer);
 }
 
+/* The kernel joins neighbours with equal attributes into one object, and keeps all its pages until
+   the last part is unmapped.  The alignment keeps long blocks apart from each other, and the
+   inheritance from all other memory.  */
+kern_return_t
+memory_allocate (vm_address_t *address, vm_size_t bytes)
+{
+  *address = 0;
+  if (bytes <= MEMORY_SPARE_BYTES_MAX)
+    return vm_allocate (mach_task_self (), address, bytes, TRUE);
+  return vm_map (mach_task_self (), address, bytes, -1ul >> __builtin_clzl (round_page (bytes)),
+                 TRUE, MACH_PORT_NULL, 0, FALSE, VM_PROT_DEFAULT, VM_PROT_ALL, VM_INHERIT_NONE);
+}
+
 /* --- pages for reuse -------------------------------------------------------------
 
    The first write to a fresh page costs a fault and a zeroing, which is more than decrypting its
@@ -130,8 +143,7 @@ memory_new (vm_size_t bytes)
 
   if (block == NULL)
     return NULL;
-  if (!take_spare (bytes, &spare)
-      && vm_allocate (mach_task_self (), &spare.address, spare.bytes, TRUE) != KERN_SUCCESS)
+  if (!take_spare (bytes, &spare) && memory_allocate (&spare.address, spare.bytes) != KERN_SUCCESS)
     {
       free (block);
       return NULL;

@@ -31,4 +31,8 @@ uint64_t memory_wrapped_bytes (void);
    undefined: an earlier message may be in it.  */
 struct dr_buf *memory_new (vm_size_t bytes);
 
+/* Allocates BYTES of zeros, as vm_allocate does.  The caller deallocates them, which frees the
+   pages of a long block at once.  */
+kern_return_t memory_allocate (vm_address_t *address, vm_size_t bytes);
+
 #endif
