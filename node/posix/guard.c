@@ -47,48 +47,37 @@ static const struct
                    { guard_write, guard_write_failed } };
 
 static bool
-get_registers (mach_port_t thread, struct i386_thread_state *state)
+recover (mach_port_t thread)
 {
+  struct i386_thread_state state;
   mach_msg_type_number_t count = i386_THREAD_STATE_COUNT;
 
-  return thread_get_state (thread, i386_REGS_SEGS_STATE, (thread_state_t)state, &count)
-         == KERN_SUCCESS;
-}
-
-/* Makes THREAD go on at NEXT instead of FAULT.  If another thread has just injected a signal, THREAD
-   takes that first, and faults again.  */
-static void
-skip_fault (mach_port_t thread, const char *fault, const char *next)
-{
-  struct i386_thread_state state;
-
-  posix_lock (&signal_state.registers_lock);
-  if (get_registers (thread, &state) && state.rip == (unsigned long)fault)
-    {
-      state.rip = (unsigned long)next;
-      thread_set_state (thread, i386_REGS_SEGS_STATE, (thread_state_t)&state,
-                        i386_THREAD_STATE_COUNT);
-    }
-  posix_unlock (&signal_state.registers_lock);
-}
-
-/* The first look takes no lock, because a thread that faults elsewhere may hold it.  */
-bool
-posix_guard_recover (mach_port_t thread)
-{
-  struct i386_thread_state state;
-
-  if (!get_registers (thread, &state))
+  if (thread_get_state (thread, i386_REGS_SEGS_STATE, (thread_state_t)&state, &count))
     return false;
   for (size_t i = 0; i < sizeof recoveries / sizeof *recoveries; i++)
     if (state.rip == (unsigned long)recoveries[i].next)
       return true; /* thread_abort made the thread fault again, so this is the second exception */
     else if (state.rip == (unsigned long)recoveries[i].fault)
       {
-        skip_fault (thread, recoveries[i].fault, recoveries[i].next);
-        return true;
+        state.rip = (unsigned long)recoveries[i].next;
+        return thread_set_state (thread, i386_REGS_SEGS_STATE, (thread_state_t)&state,
+                                 i386_THREAD_STATE_COUNT)
+               == KERN_SUCCESS;
       }
   return false;
+}
+
+bool
+posix_guard_recover (mach_port_t thread)
+{
+  struct posix_thread *target = signal_thread_of_port (thread);
+
+  if (!target)
+    return recover (thread); /* a service thread gets no signals */
+  posix_lock (&target->registers_lock);
+  bool recovered = recover (thread);
+  posix_unlock (&target->registers_lock);
+  return recovered;
 }
 
 bool

@@ -71,6 +71,9 @@ struct posix_thread
   /* The registers when a signal interrupted the thread, until the thread has saved them on its
      stack.  */
   struct i386_thread_state signal_registers;
+  /* A posix_lock_t.  The injection of a signal and the recovery from a guarded fault both rewrite
+     the thread's registers, and hold this lock.  No other lock is taken under it.  */
+  int registers_lock;
   /* Not 0 inside posix_syscall: the thread takes signals at the end.  THREAD_INJECTED:
      signal_inject sends it to posix_signal_entry, and it has not saved its registers yet.  */
   volatile int in_system;

@@ -281,9 +281,9 @@ void
 signal_interrupt_thread (struct posix_thread *thread)
 {
   rehearse ();
-  posix_lock (&signal_state.registers_lock);
+  posix_lock (&thread->registers_lock);
   suspend_and_inject (thread);
-  posix_unlock (&signal_state.registers_lock);
+  posix_unlock (&thread->registers_lock);
 }
 
 kern_return_t

@@ -61,7 +61,7 @@ void
 signal_only_thread (struct posix_thread *thread)
 {
   threads = NULL;
-  links_lock = signal_state.registers_lock = kicks = 0; /* a fork copies them as they were */
+  links_lock = thread->registers_lock = kicks = 0; /* a fork copies them as they were */
   are_kicks_held = false;
   posix_thread_begins (thread);
 }

@@ -53,9 +53,6 @@ struct kernel_sigevent
 struct signal_state
 {
   posix_lock_t lock;
-  /* The injection of a signal and the recovery from a guarded fault both rewrite a thread's
-     registers.  This lock keeps them apart.  No other lock is taken under it.  */
-  posix_lock_t registers_lock;
   struct kernel_sigaction actions[SIGNAL_MAX + 1];
   unsigned long pending; /* signals to the process as a whole */
   /* The taker of each signal in PENDING; NULL if any thread may take it.  Read without a lock.  */
