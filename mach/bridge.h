@@ -30,8 +30,8 @@ struct bridge_peer
   uint64_t tries_until;   /* until then it has used up its share of tries for full ports */
   uint64_t parked_bytes;  /* of its messages that wait for a thread or for room */
   struct unread unread;
-  /* The latest session that has exceeded the limit on `unread`, or 0.  The bridge refuses its
-     messages, and the driver must end it.  */
+  /* The latest session that has exceeded the limit on `unread` or failed bridge_can_copy, or 0.
+     The bridge refuses its messages, and the driver must end it.  */
   uint64_t flooding_session;
 };
 
@@ -197,6 +197,10 @@ mach_port_t bridge_make_send (struct bridge *bridge, mach_port_t port);
    False: nothing is received from PORT already, or it is no proxy port.  */
 bool bridge_suspend (struct bridge *bridge, mach_port_t port, struct proxy **suspended);
 void bridge_resume (struct bridge *bridge, struct proxy **suspended);
+
+/* Returns whether the machine can spare the memory to copy a peer's message of BYTES, as each
+   delivery does.  Always true for a short message.  */
+bool bridge_can_copy (const struct bridge *bridge, uint64_t bytes);
 
 /* Returns how many threads work for PEER's messages.  */
 unsigned bridge_threads_of (struct bridge *bridge, const struct bridge_peer *peer);

@@ -154,7 +154,8 @@ deliver_waiting (struct job *job)
   bridge_leave (bridge);
 }
 
-/* Parks the message, whose bytes ACTION then no longer has.  If there is no memory or no port, everything waits until there is.  */
+/* Parks the message, whose bytes ACTION then no longer has.  If there is no memory or no port,
+   everything waits until there is.  */
 static struct delivery *
 new_delivery (struct bridge *bridge, const struct rights_action *action, struct given *given)
 {
@@ -429,16 +430,26 @@ driver_takes (struct bridge *bridge, const struct rights_action *action)
          && bridge->driver.take_memory (bridge->driver.ctx, &action->key, action->to.name, message);
 }
 
+static enum give_data
+data_for (const struct bridge *bridge, const struct rights_action *action, struct bridge_peer *peer)
+{
+  if (peer != NULL && !bridge_admits_copy (bridge, action, peer))
+    return GIVE_ZEROS;
+  if (action->to.reference == WIRE_LOCAL && bridge_answers_fault (action->message->id))
+    return GIVE_LENT;
+  return GIVE_COPY;
+}
+
 void
 bridge_deliver (struct bridge *bridge, const struct rights_action *action)
 {
-  bool lend = action->to.reference == WIRE_LOCAL && bridge_answers_fault (action->message->id);
   mach_msg_type_name_t disposition;
   mach_port_t to = destination (bridge, action, &disposition);
   struct bridge_peer *peer = bridge_sender_of (bridge, action);
   uint64_t caused_bytes = bridge_caused_bytes (bridge, action);
   const struct proxy *object;
   struct treatment treatment;
+  enum give_data data;
   struct given given;
 
   if (driver_takes (bridge, action))
@@ -447,13 +458,19 @@ bridge_deliver (struct bridge *bridge, const struct rights_action *action)
       delivered (bridge, action->ticket);
       return;
     }
-  if (!give_build (&given, action->message, to, disposition, &bridge->proxies, lend))
+  data = data_for (bridge, action, peer);
+  if (!give_build (&given, action->message, to, disposition, &bridge->proxies, data))
     {
       bridge->driver.log (bridge->driver.ctx, "out of memory: a message of %zu bytes was lost",
                           action->message->body.bytes);
       if (disposition == MACH_MSG_TYPE_MOVE_SEND_ONCE && MACH_PORT_VALID (to))
         mach_port_deallocate (mach_task_self (), to);
       rights_delivered (bridge->rights, bridge_now (), action->ticket, RIGHTS_UNDELIVERABLE);
+      return;
+    }
+  if (data == GIVE_ZEROS)
+    {
+      refuse_now (bridge, action, &given, KERN_RESOURCE_SHORTAGE);
       return;
     }
   if (action->source != 0)

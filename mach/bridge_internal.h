@@ -101,6 +101,11 @@ void bridge_note_refill (struct bridge *bridge, const struct rights_action *acti
 /* Returns about how much memory MESSAGE takes while it is parked or queued.  */
 uint64_t bridge_message_bytes (const struct wire_message *message);
 
+/* Returns whether the message of ACTION may be copied.  False: it must be refused, and PEER, its
+   sender, loses the session.  */
+bool bridge_admits_copy (const struct bridge *bridge, const struct rights_action *action,
+                         struct bridge_peer *peer);
+
 /* Counts the message of ACTION among the unread ones of PEER, its sender, with its CAUSED_BYTES.
    QUEUES: the message goes straight to its port.  False: the message must be refused.  */
 bool bridge_admits (struct bridge *bridge, const struct rights_action *action,

@@ -9,16 +9,28 @@
 #include <mach/gnumach.h>
 
 /* The pages of files count as free, because the kernel takes them back by itself.  */
-bool
-bridge_memory_is_short (const struct bridge *bridge, unsigned part)
+static bool
+less_is_free (uint64_t bytes)
 {
   struct vm_statistics now;
   struct vm_cache_statistics files;
 
   return vm_statistics (mach_task_self (), &now) == KERN_SUCCESS
          && vm_cache_statistics (mach_task_self (), &files) == KERN_SUCCESS
-         && ((uint64_t)now.free_count + files.cache_count) * vm_page_size
-                < bridge->memory_bytes / part;
+         && ((uint64_t)now.free_count + files.cache_count) * vm_page_size < bytes;
+}
+
+bool
+bridge_memory_is_short (const struct bridge *bridge, unsigned part)
+{
+  return less_is_free (bridge->memory_bytes / part);
+}
+
+bool
+bridge_can_copy (const struct bridge *bridge, uint64_t bytes)
+{
+  return bytes <= bridge->memory_bytes / BRIDGE_LONG_PART
+         || !less_is_free (bytes + bridge->memory_bytes / BRIDGE_SHORTAGE_PART);
 }
 
 /* The message and each of its out-of-line items take whole pages.  */
@@ -140,6 +152,24 @@ count (struct bridge *bridge, const struct rights_action *action, struct unread 
     unread_add (unread, action->handle, bytes, queues);
 }
 
+static void
+note_flood (struct bridge_peer *peer, uint64_t session)
+{
+  if (session > peer->flooding_session)
+    peer->flooding_session = session;
+}
+
+bool
+bridge_admits_copy (const struct bridge *bridge, const struct rights_action *action,
+                    struct bridge_peer *peer)
+{
+  if (action->message->regions_count == 0
+      || bridge_can_copy (bridge, bridge_message_bytes (action->message)))
+    return true;
+  note_flood (peer, action->source);
+  return false;
+}
+
 bool
 bridge_admits (struct bridge *bridge, const struct rights_action *action, struct bridge_peer *peer,
                uint64_t caused_bytes, bool queues)
@@ -162,8 +192,7 @@ bridge_admits (struct bridge *bridge, const struct rights_action *action, struct
              > bridge->memory_bytes / UNREAD_MEMORY_PART
       && in_shortage (bridge, UNREAD_LOOK_BYTES))
     {
-      if (action->source > peer->flooding_session)
-        peer->flooding_session = action->source;
+      note_flood (peer, action->source);
       return false;
     }
   unread_add_elsewhere (&peer->unread, caused_bytes);

@@ -200,9 +200,10 @@ lend_memory (struct given *given, size_t bytes)
 }
 
 /* Allocates the message's out-of-line memory, page-aligned because receivers such as the kernel's
-   memory objects need whole pages.  The message owns the memory, unless LEND.  */
+   memory objects need whole pages.  The message owns the memory, unless it is lent.  */
 static bool
-give_memory (const struct wire_message *from, struct given *given, uint8_t *body, bool lend)
+give_memory (const struct wire_message *from, struct given *given, uint8_t *body,
+             enum give_data data)
 {
   struct wire_walk walk;
   struct wire_item item;
@@ -215,14 +216,14 @@ give_memory (const struct wire_message *from, struct given *given, uint8_t *body
 
       if (item.is_inline)
         continue;
-      if (lend && !item.ports && item.bytes > 0 && given->lent == NULL)
+      if (data == GIVE_LENT && !item.ports && item.bytes > 0 && given->lent == NULL)
         memory = lend_memory (given, item.bytes);
       if (item.bytes > 0 && memory == 0 && memory_allocate (&memory, item.bytes) != KERN_SUCCESS)
         return false;
       wire_set_address (body, &item, memory);
       if (item.ports)
         continue;
-      if (item.bytes > 0)
+      if (item.bytes > 0 && data != GIVE_ZEROS)
         memcpy ((void *)memory, dr_slice_data (&from->regions[region]), item.bytes);
       wire_set_item (body, &item, item.name, item.bytes > 0 && !is_lent (given, memory));
       region++;
@@ -287,7 +288,7 @@ drop_lent (struct given *given)
 
 bool
 give_build (struct given *given, const struct wire_message *message, mach_port_t to,
-            mach_msg_type_name_t disposition, struct proxies *proxies, bool lend)
+            mach_msg_type_name_t disposition, struct proxies *proxies, enum give_data data)
 {
   struct builder builder = { given, message, proxies, NULL, 0, 0 };
 
@@ -299,7 +300,7 @@ give_build (struct given *given, const struct wire_message *message, mach_port_t
     goto no_memory;
   builder.body = body_of (given->message);
   memcpy (builder.body, dr_slice_data (&message->body), message->body.bytes);
-  if (message->complex && !give_memory (message, given, builder.body, lend))
+  if (message->complex && !give_memory (message, given, builder.body, data))
     {
       free_memory (given, builder.body, message->body.bytes);
       goto no_memory;

@@ -34,11 +34,17 @@ struct given
   uint64_t retry_at; /* not 0: the kernel had no room, and is asked again at this time */
 };
 
+/* What a message gets for its out-of-line data.  */
+enum give_data {
+  GIVE_COPY,
+  GIVE_LENT,  /* a copy in borrowed pages, because the receiver probably copies it again */
+  GIVE_ZEROS, /* untouched pages, which take no memory; for a message that will be refused */
+};
+
 /* Builds MESSAGE for the right TO of kind DISPOSITION (of mach_msg).  A proxy whose receive right
-   is in the message is removed from PROXIES.  LEND: the receiver probably copies out-of-line
-   memory, so the message may borrow it.  False: no memory, and nothing has happened.  */
+   is in the message is removed from PROXIES.  False: no memory, and nothing has happened.  */
 bool give_build (struct given *given, const struct wire_message *message, mach_port_t to,
-                 mach_msg_type_name_t disposition, struct proxies *proxies, bool lend);
+                 mach_msg_type_name_t disposition, struct proxies *proxies, enum give_data data);
 
 /* Makes a built message an owned one, by sending its rights through STAGE, a port that nobody else
    uses.  */

@@ -54,6 +54,10 @@
 #define BRIDGE_HELD_BYTES_SHORT (16u << 20) /* no more is taken while memory is short: */
 #define BRIDGE_SHORTAGE_PART 6              /* less than this part of it is free */
 
+/* A peer's message is long if it exceeds this part of the memory.  Its copy may not cause such a
+   shortage.  */
+#define BRIDGE_LONG_PART 32
+
 /* Messages of peers that nobody may have received (unread.h).  */
 #define UNREAD_SHORTAGE_PART 3 /* they count while less than this part of the memory is free */
 #define UNREAD_MEMORY_PART 10  /* those of one peer may then use this part of the memory */

@@ -162,11 +162,23 @@ takes_too_little (struct service *service, struct member *member)
   return false;
 }
 
+/* A message that the bridge would refuse could use up the memory before it is complete.  */
+static bool
+sends_too_much (const struct service *service, const struct member *member)
+{
+  struct link_status status;
+
+  link_peer_status (member->link, &status);
+  return !bridge_can_copy (service->bridge, status.giant_bytes);
+}
+
 const char *
 budget_excess (struct service *service, struct member *member)
 {
   if (member->session != 0 && member->session == member->at_bridge.flooding_session)
     return "memory is short, and nobody receives its messages";
+  if (member->session != 0 && sends_too_much (service, member))
+    return "its message is too long for the free memory";
   return takes_too_little (service, member) ? "does not take what it asked for" : NULL;
 }
 

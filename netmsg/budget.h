@@ -5,6 +5,8 @@
 
      what                                      limit                   beyond it
      one message                               1/4 of the memory       it is not accepted
+       if longer than 1/32 of the memory       its copy leaves 1/6 of  session closed
+                                               the memory free
      bytes of messages that are arriving       1 share                 the peer repeats them later
      its messages that wait for their ports    4 shares, 65536         session closed
        beside them                             one of any length       session closed

@@ -152,7 +152,7 @@ hand_up (struct assembly *a, struct in_message *m)
   uint64_t charge = charge_of (m->total);
   if (is_giant (a, m->total))
     {
-      a->giant_held = false;
+      a->giant_bytes = 0;
       a->giants_ready++;
     }
   else
@@ -227,7 +227,7 @@ admit (struct assembly *a, const struct frame *f)
   uint64_t charge = charge_of (f->total);
   if (is_giant (a, f->total))
     {
-      if (a->giant_held)
+      if (a->giant_bytes > 0)
         return ASSEMBLY_FAULT;
       return a->giants_ready ? ASSEMBLY_DROPPED : ASSEMBLY_TAKEN;
     }
@@ -343,7 +343,7 @@ begin (struct assembly *a, const struct frame *f, enum assembly_result *result)
     }
   slot_of (a, f->number)->message = m;
   if (is_giant (a, f->total))
-    a->giant_held = true;
+    a->giant_bytes = f->total;
   else
     a->held += charge_of (f->total);
   return m;

@@ -218,7 +218,7 @@ link_announced (const struct link *link)
   for (uint32_t i = 0; i < link->slots; i++)
     {
       const struct session *s = link->peer[i] ? link->peer[i]->session : NULL;
-      if (s && s->path.announced && (s->assembly.held > 0 || s->assembly.giant_held))
+      if (s && s->path.announced && (s->assembly.held > 0 || s->assembly.giant_bytes > 0))
         return true;
     }
   return false;
@@ -531,6 +531,7 @@ link_peer_status (const struct link_peer *p, struct link_status *status)
   status->queue_bytes = s->queue.bytes;
   status->queue_messages = s->queue.messages;
   status->assembly_bytes = s->assembly.held + s->assembly.ready_bytes;
+  status->giant_bytes = s->assembly.giant_bytes;
   status->datagrams_sent = s->datagrams_sent;
   status->datagrams_received = s->datagrams_received;
   status->datagrams_lost = s->datagrams_lost;

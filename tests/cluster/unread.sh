@@ -44,6 +44,8 @@ counts "so do the node's messages that wait for a port when it moves there" 768 
 counts "so does the room for notices in ports that move there" 448 'notices </mnt/tmp/watched'
 equal "... which go on getting them; the node's own port is refused" 'refused, a notice' "$(cat "$scratch/mode")"
 equal "a peer cannot have a pager send pages to a port of the node" refused "$(on 3 '/tests/cluster/unread /mnt/box pager')"
+passes "a message that is too long for the free memory ends its session" on 3 '/tests/cluster/unread /mnt/box giant'
+passes "... before the node has to end a program" on 1 'pidof box && netmsg status'
 on 1 'killall box'
 is_served() { on 2 'dd if=/dev/zero of=/mnt/dev/null bs=1M count=2 iflag=fullblock'; }
 passes "the first peer is served again when the ports have ended" within 20 is_served

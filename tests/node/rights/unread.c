@@ -11,7 +11,8 @@
      waiting  256 messages of the box wait for a full reply port, which then moves to the box
      spares   it has 128 send-once rights, each of which could leave a notification in it
      parked   it is full, and a short message with many out-of-line items waits for it
-     long     it is full, and a message of 8 MiB waits for it  */
+     long     it is full, and a message of 8 MiB waits for it
+     giant    the same with 64 MiB; fails unless that ends the session  */
 #include "hand_pager.h"
 
 #include "core/wire/wire.h"
@@ -25,9 +26,10 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 enum { PORTS = 512, MEBIBYTE = 1 << 20, REPLIES = 128, SUPPLIES = 8, WAITING = 256 };
-enum { WATCHERS = 8, ONCES = 128 };
+enum { WATCHERS = 8, ONCES = 128, LONG_MIB = 8, GIANT_MIB = 64 };
 
 /* Stores send rights in PORTS.  */
 static bool
@@ -203,17 +205,31 @@ park_short_arrays (void)
 }
 
 static bool
-park_long_message (void)
+park_long_message (size_t mib)
 {
-  static char pages[8 * MEBIBYTE];
+  static char pages[GIANT_MIB * MEBIBYTE];
   mach_port_t own = new_pair ();
   int32_t place;
 
   mach_port_set_qlimit (mach_task_self (), own, 0);
   CHECK (keep (box, own, MACH_MSG_TYPE_MOVE_RECEIVE, &place));
   message_begin (&message, ID_PLAIN);
-  message_add_memory (&message, pages, sizeof pages, false);
+  message_add_memory (&message, pages, mib * MEBIBYTE, false);
   return message_send (&message, own, MACH_PORT_NULL, WAIT_MS) == MACH_MSG_SUCCESS;
+}
+
+static bool
+lose_session_by_giant (void)
+{
+  enum { PAUSE_MS = 50 };
+
+  CHECK (park_long_message (GIANT_MIB));
+  for (int ms = 0; refs (box, MACH_PORT_RIGHT_SEND) > 0; ms += PAUSE_MS)
+    {
+      CHECK (ms < WAIT_MS);
+      usleep (PAUSE_MS * 1000);
+    }
+  return true;
 }
 
 static int
@@ -224,7 +240,8 @@ have_others_send (const char *word)
       : strcmp (word, "notices") == 0 ? order_notices ()
       : strcmp (word, "waiting") == 0 ? move_port_with_waiting_messages ()
       : strcmp (word, "parked") == 0  ? park_short_arrays ()
-      : strcmp (word, "long") == 0    ? park_long_message ()
+      : strcmp (word, "long") == 0    ? park_long_message (LONG_MIB)
+      : strcmp (word, "giant") == 0   ? lose_session_by_giant ()
       : strcmp (word, "spares") == 0  ? move_port_with_send_once_rights ()
                                       : order_page ())
     return 0;
