@@ -91,7 +91,8 @@ $(B)/node/root/tests/cluster/rights-test: private link_options := -Wl,--wrap=mac
 $(B)/node/root/tests/cluster/raw-lookup: tests/node/rights/raw-lookup.c
 $(B)/node/root/tests/cluster/mirror: tests/node/rights/mirror.c tests/node/rights/message.c
 $(B)/node/root/tests/cluster/precious: $(patsubst %,tests/node/rights/%.c,precious steps message)
-$(B)/node/root/tests/cluster/unread: $(patsubst %,tests/node/rights/%.c,unread hand_pager steps message)
+$(B)/node/root/tests/cluster/unread: $(patsubst %,tests/node/rights/%.c,unread hand_pager steps message) \
+	mach/memory.c $(wildcard core/base/*.c)
 $(B)/node/root/tests/cluster/page-lists: $(patsubst %,tests/node/rights/%.c,page-lists steps message paged) \
 	$(patsubst %,mach/%.c,controls lost_memory name_port object_pages ranges flush map workers) tests/node/clock.h
 $(B)/node/root/tests/cluster/page-lists: private link_options := -Wl,--wrap=name_port_pages

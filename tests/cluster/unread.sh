@@ -18,6 +18,7 @@ is_parked() { on 1 'netmsg status -d' | grep -q '^peer node2 .* threads 1'; }
 free=$(free_mib)
 on 2 '/tests/cluster/unread /mnt/box long' && within 30 is_parked || bail_out "8 MiB wait for a full port"
 passes "a message that waits for a full port takes its memory only once" test "$(free_mib)" -ge $((free - 13))
+passes "the pages of a long block are free when it ends, though its neighbours stay" on 2 '/tests/cluster/unread /mnt/box blocks'
 
 contains "a peer that fills ports without a receiver loses its session" 'session ended' \
 	"$(on 2 120 "/tests/cluster/unread /mnt/box $DROVE_MEMORY_MB")"

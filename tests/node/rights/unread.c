@@ -12,10 +12,12 @@
      spares   it has 128 send-once rights, each of which could leave a notification in it
      parked   it is full, and a short message with many out-of-line items waits for it
      long     it is full, and a message of 8 MiB waits for it
-     giant    the same with 64 MiB; fails unless that ends the session  */
+     giant    the same with 64 MiB; fails unless that ends the session
+   The word "blocks" sends nothing.  It checks that memory_allocate keeps long blocks apart.  */
 #include "hand_pager.h"
 
 #include "core/wire/wire.h"
+#include "mach/memory.h"
 #include "netmsg/hurd_numbers.h"
 
 #include <fcntl.h>
@@ -232,6 +234,23 @@ lose_session_by_giant (void)
   return true;
 }
 
+static bool
+free_block_between_others (void)
+{
+  enum { BLOCKS = 3, BYTES = 4 * MEBIBYTE };
+  struct vm_statistics before, after;
+  vm_address_t blocks[BLOCKS];
+
+  for (int i = 0; i < BLOCKS; i++)
+    CHECK (memory_allocate (&blocks[i], BYTES) == KERN_SUCCESS);
+  memset ((void *)blocks[1], 1, BYTES);
+  CHECK (vm_statistics (mach_task_self (), &before) == KERN_SUCCESS);
+  vm_deallocate (mach_task_self (), blocks[1], BYTES);
+  CHECK (vm_statistics (mach_task_self (), &after) == KERN_SUCCESS);
+  CHECK (after.free_count - before.free_count > (int)(BYTES / 2 / vm_page_size));
+  return true;
+}
+
 static int
 have_others_send (const char *word)
 {
@@ -242,6 +261,7 @@ have_others_send (const char *word)
       : strcmp (word, "parked") == 0  ? park_short_arrays ()
       : strcmp (word, "long") == 0    ? park_long_message (LONG_MIB)
       : strcmp (word, "giant") == 0   ? lose_session_by_giant ()
+      : strcmp (word, "blocks") == 0  ? free_block_between_others ()
       : strcmp (word, "spares") == 0  ? move_port_with_send_once_rights ()
                                       : order_page ())
     return 0;
