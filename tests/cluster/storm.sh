@@ -1,7 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Threads on two nodes send random requests to the same few files. Each request must get an answer,
-# and the server must keep nothing. DROVE_STORM_S is the length of each storm, in seconds.
+# Threads on two nodes send random requests to the same few files. The server must keep nothing.
+# Each request must get an answer, except reads, writes and locks, which may wait for ever here.
+# DROVE_STORM_S is the length of each storm, in seconds.
 . "$(dirname "$0")/../../testbed/scenario.sh"
 seconds=${DROVE_STORM_S:-2} seed=${DROVE_SWITCH_SEED:-1}
 storm=/tests/cluster/storm
@@ -22,14 +23,14 @@ storms() # TEXT COMMAND
 	on 2 "$limit" "$2" >"$scratch/storm2" 2>&1
 	wait
 	for k in 1 2; do
-		contains "$1, node $k gets all answers: $(tail -n 1 "$scratch/storm$k")" \
+		contains "$1, node $k is served: $(tail -n 1 "$scratch/storm$k")" \
 			'^[1-9][0-9]* succeeded, 0 unanswered$' "$(cat "$scratch/storm$k")"
 	done
 }
 
 far="$storm /mnt/disk $seconds"
 storms "in a storm" "$far ${seed}2"
-storms "beside a storm that is killed" "$far ${seed}3 & sleep $((seconds / 2)); kill -KILL \$!; $far ${seed}4"
+storms "beside a storm that is killed" "$far ${seed}3 killed; [ \$? = 137 ] && $far ${seed}4"
 
 # The mount's cache keeps open files. Requests for which nobody has waited can still make files.
 passes "node 2 ends its session" on 2 'netmsg stop'

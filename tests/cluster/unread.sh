@@ -14,10 +14,12 @@ session_of_node3() { on 3 'netmsg status -d' | grep -o '^peer node1 .* up .* ses
 session=$(session_of_node3) || bail_out "node 3 has a session"
 
 free_mib() { on 1 'cat /proc/meminfo' | awk '/^MemFree/ { print int($2 / 1024) }'; }
-is_parked() { on 1 'netmsg status -d' | grep -q '^peer node2 .* threads 1'; }
+is_parked() { on 1 'netmsg status -d' | grep -q '^peer node2 .* threads 1\b'; }
 free=$(free_mib)
+[ -n "$free" ] || bail_out "node 1 tells its free memory"
+has_one_copy() { [ "$(free_mib)" -ge $((free - 13)) ]; }
 on 2 '/tests/cluster/unread /mnt/box long' && within 30 is_parked || bail_out "8 MiB wait for a full port"
-passes "a message that waits for a full port takes its memory only once" test "$(free_mib)" -ge $((free - 13))
+passes "a message that waits for a full port takes its memory only once" within 5 has_one_copy
 passes "the pages of a long block are free when it ends, though its neighbours stay" on 2 '/tests/cluster/unread /mnt/box blocks'
 
 contains "a peer that fills ports without a receiver loses its session" 'session ended' \

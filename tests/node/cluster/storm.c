@@ -4,6 +4,7 @@
    The threads share their open files, and close them at any moment.  They give up some requests,
    and wait for others not at all.  Any answer will do: the storm looks for servers that crash, hang
    or keep something.  It prints how many requests have succeeded, and how many got no answer.
+   With the further word "killed", the program kills itself in the middle of the storm.
 
    storm DIRECTORY: removes the files that storms have left, without starting their translators.  */
 #include <hurd.h>
@@ -13,6 +14,7 @@
 #include <hurd_abi.h>
 #include <mach.h>
 #include <pthread.h>
+#include <signal.h>
 #include <stdatomic.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -502,7 +504,7 @@ work (void *argument)
 }
 
 static void
-run_storm (struct storm *storm, unsigned seconds, unsigned seed)
+run_storm (struct storm *storm, unsigned seconds, unsigned seed, bool is_killed)
 {
   struct worker workers[THREADS];
   pthread_t drainer;
@@ -520,6 +522,8 @@ run_storm (struct storm *storm, unsigned seconds, unsigned seed)
   sleep (seconds);
   while (storm->succeeded < SUCCESSES_MIN && !storm->unanswered)
     usleep (SHORT_PATIENCE_MS * 1000);
+  if (is_killed)
+    raise (SIGKILL);
   storm->is_over = true;
   for (int i = 0; i < THREADS; i++)
     pthread_join (workers[i].thread, NULL);
@@ -548,7 +552,7 @@ main (int argc, char **argv)
 {
   static struct storm storm = { .lock = PTHREAD_MUTEX_INITIALIZER };
 
-  if (argc != 2 && argc != 4)
+  if (argc != 2 && argc != 4 && argc != 5)
     return 2;
   storm.top = file_name_lookup (argv[1], 0, 0);
   storm.drain = mach_reply_port ();
@@ -560,6 +564,6 @@ main (int argc, char **argv)
   if (argc == 2)
     remove_files (storm.top);
   else
-    run_storm (&storm, atoi (argv[2]), strtoul (argv[3], NULL, 10));
+    run_storm (&storm, atoi (argv[2]), strtoul (argv[3], NULL, 10), argc == 5);
   return storm.unanswered > 0;
 }
