@@ -154,7 +154,7 @@ deliver_waiting (struct job *job)
   bridge_leave (bridge);
 }
 
-/* Parks the message, whose bytes ACTION then no longer has.  If there is no memory or no port,
+/* Parks the message, and frees the engine's copy of its bytes.  If there is no memory or no port,
    everything waits until there is.  */
 static struct delivery *
 new_delivery (struct bridge *bridge, const struct rights_action *action, struct given *given)

@@ -174,7 +174,7 @@ bool
 bridge_admits (struct bridge *bridge, const struct rights_action *action, struct bridge_peer *peer,
                uint64_t caused_bytes, bool queues)
 {
-  /* Replies do not count, because this machine has asked for them.  */
+  /* Replies count only while they are parked, because this machine has asked for them.  */
   uint64_t bytes = action->to.disposition == WIRE_SEND || action->always
                        ? bridge_message_bytes (action->message)
                        : 0;

@@ -34,7 +34,7 @@ struct given
   uint64_t retry_at; /* not 0: the kernel had no room, and is asked again at this time */
 };
 
-/* What a message gets for its out-of-line data.  */
+/* The out-of-line data of a built message.  */
 enum give_data {
   GIVE_COPY,
   GIVE_LENT,  /* a copy in borrowed pages, because the receiver probably copies it again */

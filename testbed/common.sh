@@ -39,8 +39,8 @@ within() # SECONDS COMMAND...
 	done
 }
 
-# Prints the kernel's lines about tasks that have used a name without a right. Such a task has mostly
-# released a right twice. If the name is in use again by then, another right is lost without a word.
+# Prints the kernel's lines about tasks that have used a name without a right. Such a task has
+# probably released a right twice. That can destroy another right, which has got the name meanwhile.
 bogus_ports() # LOG...
 {
 	grep -ahos 'task .* a bogus port [0-9]*' "$@"

@@ -295,6 +295,7 @@ wait_once (struct open_port *own, struct wait *wait, long end_ns, struct epoll_e
   if (result > 0)
     result = report (epoll, wait, events, most);
   posix_unlock (&epoll->lock);
+  /* The counter of a dead server ends each wait before a signal can.  */
   return result == 0 && !*late && posix_signals_deliverable () ? -EINTR : result;
 }
 

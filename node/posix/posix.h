@@ -103,8 +103,8 @@ void posix_thread_ends (struct posix_thread *thread);
 /* The process has only THREAD: at its start, and after a fork.  */
 void signal_only_thread (struct posix_thread *thread);
 
-/* Returns the kernel port of this process's thread TID, or null.  The caller drops the right.  It
-   keeps the name from going to another port if the thread ends.  */
+/* Returns the kernel port of this process's thread TID, or null.  The caller drops the right.
+   That right keeps the name from going to another port if the thread ends.  */
 mach_port_t posix_port_of_tid (int tid);
 
 /* ---- futex.c */

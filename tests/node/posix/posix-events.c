@@ -283,7 +283,7 @@ test_two_waiters (void)
   close (epoll);
 }
 
-/* The list changes while a thread runs WAIT and a child waits, too.  FLAGS are the descriptor's.  */
+/* The list changes while a thread runs WAIT and a child waits, too.  FLAGS are for F_SETFL.  */
 static void
 check_change_beside_child (const char *name, void *(*wait) (void *fd), int flags)
 {
