@@ -97,8 +97,8 @@ mach_port_t ports_get_send_right (void *port);
    it is not in BUCKET or not of PORT_CLASS. Either may be NULL, which means any.  */
 void *ports_lookup_port (struct port_bucket *bucket, mach_port_t port,
                          struct port_class *port_class);
-/* The same by a message's protected payload. A later port of the same name does not match. Unlike on
-   the Hurd, the payload is not the object's address.  */
+/* The same by a message's protected payload. A later port of the same name does not match. Unlike
+   on the Hurd, the payload is not the object's address.  */
 void *ports_lookup_payload (struct port_bucket *bucket, uintptr_t payload,
                             struct port_class *port_class);
 mach_port_t ports_payload_get_name (uintptr_t payload);
