@@ -41,9 +41,10 @@ within() # SECONDS COMMAND...
 
 # Prints the kernel's lines about tasks that have used a name without a right. Such a task has
 # probably released a right twice. That can destroy another right, which has got the name meanwhile.
+# The conformance test is left out, because it uses wrong names on purpose.
 bogus_ports() # LOG...
 {
-	grep -ahos 'task .* a bogus port [0-9]*' "$@"
+	grep -ahos 'task .* a bogus port [0-9]*' "$@" | grep -vF '(/tests/conformance)'
 }
 
 children_of() # PID

@@ -138,8 +138,7 @@ count_node_program() # NAME LOG STATUS
 	complaint=$(ending "$3" "$node_test_limit_s")
 	[ "$3" != 125 ] || complaint='the node died'
 	[ "$bad" = 0 ] || [ "$3" -ge 124 ] || complaint=''
-	# conformance asks the kernel about wrong names on purpose.
-	[ -n "$complaint" ] || complaint=$(bogus_ports "$2" | grep -vF -m 1 '(/tests/conformance)')
+	[ -n "$complaint" ] || complaint=$(bogus_ports "$2" | head -n 1)
 	count_results "node: $1" "$2" "$good" "$bad" "$skip" "$complaint"
 }
 
