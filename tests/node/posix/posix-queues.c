@@ -371,12 +371,12 @@ static void
 check_calls (mqd_t queue, int expected, const char *title)
 {
   called = 0;
-  mq_send (queue, "x", 1, 0);
+  bool sent = mq_send (queue, "x", 1, 0) == 0;
   mq_close (queue);
   usleep (2 * PAUSE_US);
   for (int waits = 0; waits < 100 && called < expected; waits++)
     usleep (PAUSE_US);
-  check (called == expected, title, "%d calls", called);
+  check (sent && called == expected, title, "sent %d, %d calls", sent, called);
 }
 
 static void
@@ -387,7 +387,7 @@ test_close_beside_notice (void)
                             .sigev_value.sival_int = 1 };
   mqd_t queue = new_queue (), copy = dup (queue);
 
-  mq_notify (copy, &event);
+  check (mq_notify (copy, &event) == 0, "a-duplicate-can-register", "errno %d", errno);
   usleep (PAUSE_US);
   mq_close (copy);
   check_calls (queue, 0, "any-close-ends-a-registration");
