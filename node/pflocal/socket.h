@@ -88,10 +88,6 @@ struct socket *socket_ref (struct socket *socket);
 void socket_drop (struct socket *socket); /* the last reference closes the connection */
 /* Tells whether SENDER may write to TO.  A connected datagram socket hears only its peer.  */
 bool socket_may_send (const struct socket *sender, const struct channel *to);
-/* Returns the bytes that a read can get.  Both ends of a pipe tell the same.  */
-size_t socket_readable (const struct socket *socket);
-/* Returns the attributes of SOCKET.  The two ends of a pipe share them.  */
-struct attributes *socket_attributes (struct socket *socket);
 /* Makes another port of SOCKET, for a reply that makes a send right.  A RESTRICTED port counts
    like a restricted socket.  */
 error_t user_make (struct socket *socket, bool restricted, struct user **made);
@@ -129,11 +125,18 @@ struct socket *socket_next_connection (struct socket *listener);
 enum { SHUT_READING, SHUT_WRITING, SHUT_BOTH };
 /* HURD_SHUT_PIPE may be added to DIRECTION.  */
 error_t socket_shut (struct socket *socket, int direction);
+/* Frees the rights, the memory and the address of CARGO.  */
+void cargo_drop (struct cargo *cargo);
+
+/* ---- socket_status.c */
+
+/* Returns the bytes that a read can get.  Both ends of a pipe tell the same.  */
+size_t socket_readable (const struct socket *socket);
+/* Returns the attributes of SOCKET.  The two ends of a pipe share them.  */
+struct attributes *socket_attributes (struct socket *socket);
 /* Gives TYPES, which are HURD_SELECT_*, another edge, and marks SOCKET for parked_retry.  */
 void socket_renew (struct socket *socket, int types);
 /* Returns the answer to an io_select for the types in REQUEST, or 0 if it has to wait.  */
 int socket_select (struct socket *socket, int request);
-/* Frees the rights, the memory and the address of CARGO.  */
-void cargo_drop (struct cargo *cargo);
 
 #endif
