@@ -17,6 +17,7 @@
 #include "poll_rounds.h"
 #include "prototypes.h"
 #include "queues.h"
+#include "signalfd.h"
 #include "signals.h"
 #include <limits.h>
 #include <poll.h>
@@ -222,6 +223,18 @@ is_select_reply (const struct select_reply *reply)
                  && is_one_int (reply->head.RetCodeType) && is_one_int (reply->type)));
 }
 
+/* Drops the answer about descriptor I, and waits for its server's next edge.  */
+static void
+await_next_edge (const struct round *round, unsigned i)
+{
+  struct waited *waited = &round->waited[i];
+
+  round->fds[i].revents = 0;
+  waited->types = (waited->types & ~HURD_SELECT_STAMP) | HURD_SELECT_EDGE | waited->stamp;
+  if (!round->is_direct)
+    ask (round, i);
+}
+
 static void
 take_answer (const struct round *round, unsigned i, const struct select_reply *reply)
 {
@@ -243,6 +256,8 @@ take_answer (const struct round *round, unsigned i, const struct select_reply *r
       if (round->is_direct && reply->head.RetCode == 0)
         waited->open_port->server.distance
             = reply->types & HURD_SELECT_NEAR ? SERVER_NEAR : SERVER_FAR;
+      if (reply->head.RetCode == 0 && signalfd_is_empty (waited->open_port))
+        await_next_edge (round, i);
     }
 }
 

@@ -23,7 +23,7 @@ struct waited
 /* Returns the SELECT_* that stand for poll's EVENTS.  */
 int poll_types (short events);
 /* Waits for up to TIMEOUT_NS, or FOREVER, until one of COUNT ports has an event.  FDS[I] has the
-   events of WAITED[I]; if it has revents already, nothing is awaited.  The call may clear the
+   events of WAITED[I]; if it has revents already, nothing is awaited.  The call may change the
    types.  The ports stay the caller's.  Returns the number of FDS with revents, or -errno.  */
 int poll_wait (struct waited *waited, struct pollfd *fds, unsigned count, long timeout_ns);
 /* Asks whether the server of OPEN_PORT gives the stamps that EPOLLET needs.  Also true if the

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* signalfd.  The descriptor stands for a counter of the local socket server, as eventfd's does.
-   The process counts it up when it gets a signal of the set.  So poll and epoll need not know about
-   signals.  A read first takes the number, and then the pending signals.  */
+   The process counts it up when it gets a signal of the set, which wakes poll and epoll.
+   A read first takes the number, and then the pending signals.  */
 #define _GNU_SOURCE
 #include "signalfd.h"
 #include "guard.h"
@@ -65,6 +65,12 @@ signalfd_tell (unsigned long signals, unsigned long of_others)
       count_up (counters[--count]);
       drop_port (counters[count]);
     }
+}
+
+bool
+signalfd_is_empty (const struct open_port *open_port)
+{
+  return open_port->signals && !signal_pending_next (posix_self (), open_port->signals->set);
 }
 
 void

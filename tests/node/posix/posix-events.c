@@ -337,6 +337,35 @@ test_signalfd_of_timer (void)
   close (fd);
 }
 
+/* A blocking read would hang after a false event.  */
+static void
+test_signalfd_after_sigwait (void)
+{
+  struct epoll_event event = { EPOLLIN };
+  int list = epoll_create1 (0);
+  sigset_t set;
+
+  sigemptyset (&set);
+  sigaddset (&set, SIGALRM);
+  sigprocmask (SIG_BLOCK, &set, NULL);
+  struct pollfd wait = { signalfd (-1, &set, 0), POLLIN };
+  epoll_ctl (list, EPOLL_CTL_ADD, wait.fd, &event);
+  raise (SIGALRM);
+  sigwaitinfo (&set, NULL);
+  check (poll (&wait, 1, 0) == 0 && poll (&wait, 1, 20) == 0
+             && epoll_wait (list, &event, 1, 20) == 0,
+         "signalfd does not report a signal that sigwait has taken", "it is ready");
+  ualarm (50000, 0);
+  check (epoll_wait (list, &event, 1, WAIT_MS) == 1 && epoll_wait (list, &event, 1, 0) == 1
+             && poll (&wait, 1, WAIT_MS) == 1 && sigpending (&set) == 0
+             && sigismember (&set, SIGALRM),
+         "... but the next one, as long as it is pending", "errno %d", errno);
+  read (wait.fd, &(struct signalfd_siginfo){ 0 }, sizeof (struct signalfd_siginfo));
+  sigrelse (SIGALRM);
+  close (wait.fd);
+  close (list);
+}
+
 static void
 test_signalfd (void)
 {
@@ -446,6 +475,7 @@ main (void)
   check_change_beside_child ("a child's wait hides no change of the list", wait_slowly, O_NONBLOCK);
   check_change_beside_child ("epoll needs no O_NONBLOCK", wait_for_event, 0);
   test_signalfd ();
+  test_signalfd_after_sigwait ();
   test_signalfd_of_timer ();
   test_poll_of_epoll ();
   test_epoll_of_epoll ();
