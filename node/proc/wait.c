@@ -148,7 +148,8 @@ has_news (const struct process *child, int options)
 }
 
 /* Finds the oldest child with a change and reports it, so that new children cannot hide it.
-   HURD_ECHILD if no child fits PID, HURD_EWOULDBLOCK if none has changed.  */
+   HURD_ECHILD if no child fits PID, HURD_EWOULDBLOCK if none has changed.  As on Linux, a zombie
+   fits only with HURD_WEXITED: it will never stop or continue.  */
 static int
 look (struct process *who, pid_t pid, int options, int *status, int *sigcode, rusage_t *used,
       pid_t *pid_status)
@@ -157,7 +158,7 @@ look (struct process *who, pid_t pid, int options, int *status, int *sigcode, ru
   int error = HURD_ECHILD;
 
   for (struct process *each = proc_server.processes; each; each = each->next) /* newest first */
-    if (is_wanted (each, who, pid))
+    if (is_wanted (each, who, pid) && (each->life != LIFE_ZOMBIE || options & HURD_WEXITED))
       {
         error = HURD_EWOULDBLOCK;
         if (has_news (each, options))

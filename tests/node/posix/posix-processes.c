@@ -116,6 +116,8 @@ test_wait (void)
   check (waitid (P_PID, slow, &info, WEXITED | WNOWAIT) == 0 && info.si_pid == slow
              && info.si_status == 1 && info.si_code == CLD_EXITED,
          "waitid", "errno %d", errno);
+  check (waitid (P_PID, slow, &info, WSTOPPED | WCONTINUED | WNOHANG) < 0 && errno == ECHILD,
+         "waitid-for-the-stop-of-an-ended-child", "errno %d", errno);
   check (waitpid (slow, &status, 0) == slow && WEXITSTATUS (status) == 1, "wait-after-WNOWAIT",
          "errno %d", errno);
   pid_t ended[2];
