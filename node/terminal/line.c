@@ -233,12 +233,18 @@ erase_character (struct line *line)
   return true;
 }
 
+static bool
+is_blank (uint8_t byte)
+{
+  return byte == ' ' || byte == '\t';
+}
+
 static void
 erase_word (struct line *line)
 {
-  while (line->edit_count && line->edit[line->edit_count - 1] == ' ')
+  while (line->edit_count && is_blank (line->edit[line->edit_count - 1]))
     erase_character (line);
-  while (line->edit_count && line->edit[line->edit_count - 1] != ' ')
+  while (line->edit_count && !is_blank (line->edit[line->edit_count - 1]))
     erase_character (line);
 }
 
@@ -414,7 +420,13 @@ line_pause_ms (const struct line *line)
 size_t
 line_readable_count (const struct line *line)
 {
-  return has (line, HURD_LFLAG, HURD_ICANON) && !line_readable (line) ? 0 : line->ready_count;
+  size_t count = 0;
+
+  if (has (line, HURD_LFLAG, HURD_ICANON) && !line_readable (line))
+    return 0;
+  for (size_t i = 0; i < line->ready_count; i++)
+    count += line->ready[(line->ready_start + i) % line->ready_max] != LINE_END_OF_FILE;
+  return count;
 }
 
 size_t

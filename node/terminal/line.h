@@ -68,6 +68,7 @@ bool line_read_ends (const struct line *line, size_t room);
 /* Returns how long a read waits for the next byte, in milliseconds (VTIME). 0: without a limit. If
    VMIN is not 0, the time begins with the first byte.  */
 long line_pause_ms (const struct line *line);
+/* Returns how many bytes reads can get now.  */
 size_t line_readable_count (const struct line *line);
 /* Reads up to ROOM bytes of what is there; 0 means end of file.  */
 size_t line_read (struct line *line, char *bytes, size_t room);

@@ -70,6 +70,8 @@ test_canonical (void)
   check (reads ("ax\n"), "erase", "a whole character each");
   type ("one two\027three\n");
   check (reads ("one three\n"), "erase-word", "not");
+  type ("one\ttwo\t\027three\n");
+  check (reads ("one\tthree\n"), "a-tab-ends-a-word", "not");
   type ("gone\025kept\n");
   check (reads ("kept\n"), "erase-line", "not");
 }
@@ -79,6 +81,7 @@ test_end_of_file (void)
 {
   restart ();
   type ("part\004");
+  check (line_readable_count (&line) == 4, "end-of-file-is-no-byte", "it counts");
   check (reads ("part"), "end-of-file-after-text", "ends the line only");
   type ("\004");
   check (line_readable (&line) && reads (""), "end-of-file", "no empty read");
