@@ -94,6 +94,28 @@ forget (struct epoll *epoll, struct watched *watched)
   *watched = epoll->watched[--epoll->count];
 }
 
+/* Removes closed descriptors from the list, and notes replaced ports.  */
+static void
+update (struct epoll *epoll)
+{
+  for (int i = epoll->count - 1; i >= 0; i--)
+    {
+      struct watched *watched = &epoll->watched[i];
+      struct open_port *open_port = fd_get_named (watched->fd);
+
+      if (!open_port || open_port->serial != watched->serial)
+        forget (epoll, watched);
+      else if (watched->port != open_port->port)
+        {
+          watched->port = open_port->port;
+          watched->stamp = 0;
+          watched->version = ++epoll->version;
+        }
+      if (open_port)
+        open_port_put (open_port);
+    }
+}
+
 static long
 change (struct epoll *epoll, int operation, int fd, unsigned serial,
         const struct epoll_event *event)
@@ -108,12 +130,14 @@ change (struct epoll *epoll, int operation, int fd, unsigned serial,
       return 0;
     }
   if (!watched && epoll->count == WATCHED_MAX)
+    update (epoll);
+  if (!watched && epoll->count == WATCHED_MAX)
     return -ENOSPC;
   if (!watched)
     watched = &epoll->watched[epoll->count++];
   *watched = (struct watched){ .fd = fd,
                                .serial = serial,
-                               .events = event->events,
+                               .events = event->events | EPOLLERR | EPOLLHUP,
                                .version = ++epoll->version,
                                .data = event->data };
   return 0;
@@ -175,28 +199,6 @@ struct wait
   int edges[FD_MAX]; /* as in poll_with_port */
   unsigned versions[FD_MAX];
 };
-
-/* Removes closed descriptors from the list, and notes replaced ports.  */
-static void
-update (struct epoll *epoll)
-{
-  for (int i = epoll->count - 1; i >= 0; i--)
-    {
-      struct watched *watched = &epoll->watched[i];
-      struct open_port *open_port = fd_get_named (watched->fd);
-
-      if (!open_port || open_port->serial != watched->serial)
-        forget (epoll, watched);
-      else if (watched->port != open_port->port)
-        {
-          watched->port = open_port->port;
-          watched->stamp = 0;
-          watched->version = ++epoll->version;
-        }
-      if (open_port)
-        open_port_put (open_port);
-    }
-}
 
 int
 epoll_wait_begin (struct epoll *epoll)

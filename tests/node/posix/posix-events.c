@@ -337,6 +337,33 @@ test_signalfd_of_timer (void)
   close (fd);
 }
 
+static void
+test_no_wanted_events (void)
+{
+  int ends[2];
+
+  epoll = epoll_create1 (0);
+  pipe (ends);
+  write (ends[1], "x", 1);
+  check (watch (EPOLL_CTL_ADD, ends[0], 0) && next (ends[0], 0) == 0 && close (ends[1]) == 0
+             && next (ends[0], WAIT_MS) == EPOLLHUP,
+         "epoll reports a hangup even if no event is wanted", "errno %d", errno);
+  close (ends[0]);
+  close (epoll);
+}
+
+static void
+test_closed_without_wait (void)
+{
+  int left = 2 * FD_SETSIZE, fd;
+
+  epoll = epoll_create1 (0);
+  while (left > 0 && watch (EPOLL_CTL_ADD, fd = eventfd (0, 0), EPOLLIN) && close (fd) == 0)
+    left--;
+  check (left == 0, "closed descriptors do not fill the list", "errno %d", errno);
+  close (epoll);
+}
+
 /* A blocking read would hang after a false event.  */
 static void
 test_signalfd_after_sigwait (void)
@@ -474,6 +501,8 @@ main (void)
   test_epoll_has_no_data ();
   check_change_beside_child ("a child's wait hides no change of the list", wait_slowly, O_NONBLOCK);
   check_change_beside_child ("epoll needs no O_NONBLOCK", wait_for_event, 0);
+  test_no_wanted_events ();
+  test_closed_without_wait ();
   test_signalfd ();
   test_signalfd_after_sigwait ();
   test_signalfd_of_timer ();
