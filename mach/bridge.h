@@ -29,6 +29,9 @@ struct bridge_peer
   uint32_t machine;       /* its number for pagers (newcomer.h); 0 until it is needed */
   uint64_t tries_until;   /* until then it has used up its share of tries for full ports */
   uint64_t parked_bytes;  /* of its messages that wait for a thread or for room */
+  /* Its latest message that `unread` cannot forget while it waits for room.  Such a message does
+     not count in `parked_bytes` too.  */
+  uint64_t counted_ticket;
   struct unread unread;
   /* The latest session that has exceeded the limit on `unread` or failed bridge_can_copy, or 0.
      The bridge refuses its messages, and the driver must end it.  */

@@ -172,10 +172,12 @@ new_delivery (struct bridge *bridge, const struct rights_action *action, struct 
     .ticket = action->ticket,
     .peer = bridge_sender_of (bridge, action),
     .given = *given,
-    .bytes = bridge_message_bytes (action->message),
   };
-  if (delivery->peer != NULL)
-    delivery->peer->parked_bytes += delivery->bytes;
+  if (delivery->peer != NULL && delivery->peer->counted_ticket != action->ticket)
+    {
+      delivery->bytes = bridge_message_bytes (action->message);
+      delivery->peer->parked_bytes += delivery->bytes;
+    }
   rights_contents_copied (bridge->rights, action->ticket);
   return delivery;
 }

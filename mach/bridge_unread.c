@@ -139,7 +139,7 @@ has_known_receiver (struct bridge *bridge, const struct rights_action *action,
 }
 
 static void
-count (struct bridge *bridge, const struct rights_action *action, struct unread *unread,
+count (struct bridge *bridge, const struct rights_action *action, struct bridge_peer *peer,
        uint64_t bytes, bool queues)
 {
   const struct wire_right *reply = &action->message->reply;
@@ -147,9 +147,11 @@ count (struct bridge *bridge, const struct rights_action *action, struct unread 
       = reply->reference == WIRE_PROXY ? proxies_by_number (&bridge->proxies, reply->proxy) : NULL;
 
   if (proxy != NULL && proxy->once)
-    proxy->request = unread_add_request (unread, action->handle, bytes, queues);
+    proxy->request = unread_add_request (&peer->unread, action->handle, bytes, queues);
   else
-    unread_add (unread, action->handle, bytes, queues);
+    unread_add (&peer->unread, action->handle, bytes, queues);
+  if (queues)
+    peer->counted_ticket = action->ticket;
 }
 
 static void
@@ -197,7 +199,7 @@ bridge_admits (struct bridge *bridge, const struct rights_action *action, struct
     }
   unread_add_elsewhere (&peer->unread, caused_bytes);
   if (bytes > 0)
-    count (bridge, action, &peer->unread, bytes, queues && !action->always);
+    count (bridge, action, peer, bytes, queues && !action->always);
   return true;
 }
 

@@ -146,9 +146,8 @@ print_member (FILE *out, struct service *service, const struct member *member)
       fprintf (out, " cipher %s", status.aes ? "AES-256-GCM" : "ChaCha20-Poly1305");
       budget_print (out, service, member);
     }
-  if (member->at_bridge.unread.bytes != 0)
-    fprintf (out, ", %" PRIu64 " KiB unread in the last shortage",
-             bridge_unread_bytes (&member->at_bridge) / 1024);
+  if (bridge_unread_bytes (&member->at_bridge) != 0)
+    fprintf (out, ", %" PRIu64 " KiB unread", bridge_unread_bytes (&member->at_bridge) / 1024);
   if (member->at_bridge.flooding_session != 0)
     fputs (", has lost a session for unread messages", out);
   fputc ('\n', out);

@@ -20,6 +20,7 @@ free=$(free_mib)
 has_one_copy() { [ "$(free_mib)" -ge $((free - 13)) ]; }
 on 2 '/tests/cluster/unread /mnt/box long' && within 30 is_parked || bail_out "8 MiB wait for a full port"
 passes "a message that waits for a full port takes its memory only once" within 5 has_one_copy
+contains "... and netmsg shows it" '^peer node2 .* 8196 KiB unread' "$(on 1 'netmsg status -d')"
 passes "the pages of a long block are free when it ends, though its neighbours stay" on 2 '/tests/cluster/unread /mnt/box blocks'
 
 contains "a peer that fills ports without a receiver loses its session" 'session ended' \
@@ -36,12 +37,14 @@ counts() # TEXT KIB MODE
 	local before
 	before=$(unread_kib)
 	on 3 "/tests/cluster/unread /mnt/box $3" >"$scratch/mode" 2>&1 || bail_out "unread $3" "$scratch/mode"
-	passes "$1" test "$(unread_kib)" -ge $((before + $2))
+	added_kib=$(($(unread_kib) - before))
+	passes "$1" test "$added_kib" -ge "$2"
 }
 counts "replies that a peer orders for a port of the node count" 512 replies
 counts "so do the dirty pages of a memory object that moves there, and further ones" 512 pages
 counts "so do the spare rights for a port that moves there" 512 spares
-counts "so do the 64 pages of a short message, both in netmsg and for its port" 512 parked
+counts "so do the 64 pages of a short message that waits for room" 256 parked
+passes "... but only once" test "$added_kib" -lt 512
 on 1 ': >/tmp/watched' || bail_out "node 1 has a file"
 counts "so do the node's messages that wait for a port when it moves there" 768 'waiting </mnt/tmp/watched'
 counts "so does the room for notices in ports that move there" 448 'notices </mnt/tmp/watched'
