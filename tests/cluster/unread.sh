@@ -22,6 +22,8 @@ on 2 '/tests/cluster/unread /mnt/box long' && within 30 is_parked || bail_out "8
 passes "a message that waits for a full port takes its memory only once" within 5 has_one_copy
 contains "... and netmsg shows it" '^peer node2 .* 8196 KiB unread' "$(on 1 'netmsg status -d')"
 passes "the pages of a long block are free when it ends, though its neighbours stay" on 2 '/tests/cluster/unread /mnt/box blocks'
+is_behind() { on 1 'netmsg status -d' | grep -q '^peer node3 .* messages 1 waiting'; }
+on 3 '/tests/cluster/unread /mnt/box behind' && within 30 is_behind || bail_out "16 MiB wait behind the 8"
 
 contains "a peer that fills ports without a receiver loses its session" 'session ended' \
 	"$(on 2 120 "/tests/cluster/unread /mnt/box $DROVE_MEMORY_MB")"
@@ -50,6 +52,9 @@ counts "so do the node's messages that wait for a port when it moves there" 768 
 counts "so does the room for notices in ports that move there" 448 'notices </mnt/tmp/watched'
 equal "... which go on getting them; the node's own port is refused" 'refused, a notice' "$(cat "$scratch/mode")"
 equal "a peer cannot have a pager send pages to a port of the node" refused "$(on 3 '/tests/cluster/unread /mnt/box pager')"
+passes "a waiting message is dropped if the memory has become too short for its copy" on 1 '/tests/cluster/unread /box squeeze'
+has_new_session() { on 3 'cat /mnt/etc/hostname' && [ "$(session_of_node3)" != "$session" ]; }
+passes "... and its session ends" within 10 has_new_session
 passes "a message that is too long for the free memory ends its session" on 3 '/tests/cluster/unread /mnt/box giant'
 passes "... before the node has to end a program" on 1 'pidof box && netmsg status'
 on 1 'killall box'

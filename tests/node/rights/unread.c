@@ -13,6 +13,9 @@
      parked   it is full, and a short message with many out-of-line items waits for it
      long     it is full, and a message of 8 MiB waits for it
      giant    the same with 64 MiB; fails unless that ends the session
+     behind   it is the port of "long", and 16 MiB wait behind that message
+   The word "squeeze" runs on the box's node.  It takes so much memory that netmsg cannot copy those
+   16 MiB, and makes room in their port.  It fails unless netmsg frees them.
    The word "blocks" sends nothing.  It checks that memory_allocate keeps long blocks apart.  */
 #include "hand_pager.h"
 
@@ -23,6 +26,7 @@
 #include <fcntl.h>
 #include <hurd.h>
 #include <hurd/fs.h>
+#include <mach/gnumach.h>
 #include <mach/mig_errors.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -31,7 +35,8 @@
 #include <unistd.h>
 
 enum { PORTS = 512, MEBIBYTE = 1 << 20, REPLIES = 128, SUPPLIES = 8, WAITING = 256 };
-enum { WATCHERS = 8, ONCES = 128, LONG_MIB = 8, GIANT_MIB = 64 };
+enum { WATCHERS = 8, ONCES = 128, LONG_MIB = 8, BEHIND_MIB = 16, GIANT_MIB = 64 };
+enum { LONG_PLACE = 0, PAUSE_MS = 50 };
 
 /* Stores send rights in PORTS.  */
 static bool
@@ -190,15 +195,23 @@ move_port_with_send_once_rights (void)
   return true;
 }
 
+static bool
+full_port_of_box (mach_port_t *port)
+{
+  int32_t place;
+
+  *port = new_pair ();
+  mach_port_set_qlimit (mach_task_self (), *port, 0);
+  return keep (box, *port, MACH_MSG_TYPE_MOVE_RECEIVE, &place);
+}
+
 /* Each array takes a page in netmsg.  */
 static bool
 park_short_arrays (void)
 {
-  mach_port_t own = new_pair (), none = MACH_PORT_NULL;
-  int32_t place;
+  mach_port_t own, none = MACH_PORT_NULL;
 
-  mach_port_set_qlimit (mach_task_self (), own, 0);
-  CHECK (keep (box, own, MACH_MSG_TYPE_MOVE_RECEIVE, &place));
+  CHECK (full_port_of_box (&own));
   message_begin (&message, ID_PLAIN);
   for (unsigned i = 0; i < WIRE_REGIONS_MAX; i++)
     message_add_rights (&message, &none, 1, MACH_MSG_TYPE_COPY_SEND, false);
@@ -207,25 +220,66 @@ park_short_arrays (void)
 }
 
 static bool
-park_long_message (size_t mib)
+send_zeros (mach_port_t port, size_t bytes)
 {
   static char pages[GIANT_MIB * MEBIBYTE];
-  mach_port_t own = new_pair ();
-  int32_t place;
 
-  mach_port_set_qlimit (mach_task_self (), own, 0);
-  CHECK (keep (box, own, MACH_MSG_TYPE_MOVE_RECEIVE, &place));
   message_begin (&message, ID_PLAIN);
-  message_add_memory (&message, pages, mib * MEBIBYTE, false);
-  return message_send (&message, own, MACH_PORT_NULL, WAIT_MS) == MACH_MSG_SUCCESS;
+  message_add_memory (&message, pages, bytes, false);
+  return message_send (&message, port, MACH_PORT_NULL, WAIT_MS) == MACH_MSG_SUCCESS;
 }
 
 static bool
-lose_session_by_giant (void)
+park_long_message (size_t mib)
 {
-  enum { PAUSE_MS = 50 };
+  mach_port_t port;
 
-  CHECK (park_long_message (GIANT_MIB));
+  return full_port_of_box (&port) && send_zeros (port, mib * MEBIBYTE);
+}
+
+static bool
+send_behind_long_message (void)
+{
+  mach_port_t port;
+
+  return give (box, LONG_PLACE, MACH_MSG_TYPE_MAKE_SEND, &port)
+         && send_zeros (port, BEHIND_MIB * MEBIBYTE);
+}
+
+static size_t
+free_bytes (void)
+{
+  struct vm_statistics now = { 0 };
+  struct vm_cache_statistics files = { 0 };
+
+  vm_statistics (mach_task_self (), &now);
+  vm_cache_statistics (mach_task_self (), &files);
+  return (now.free_count + files.cache_count) * vm_page_size;
+}
+
+static bool
+make_room_without_memory (void)
+{
+  const size_t fifth = sysconf (_SC_PHYS_PAGES) * vm_page_size / 5;
+  vm_address_t block;
+
+  while (free_bytes () > fifth)
+    {
+      CHECK (memory_allocate (&block, MEBIBYTE) == KERN_SUCCESS);
+      memset ((void *)block, 1, MEBIBYTE);
+    }
+  CHECK (ask_ints (box, BOX_LIMIT, 0, NULL, 2, LONG_PLACE, MACH_PORT_QLIMIT_DEFAULT));
+  for (int ms = 0; free_bytes () < fifth + BEHIND_MIB * MEBIBYTE / 2; ms += PAUSE_MS)
+    {
+      CHECK (ms < WAIT_MS);
+      usleep (PAUSE_MS * 1000);
+    }
+  return true;
+}
+
+static bool
+session_ends (void)
+{
   for (int ms = 0; refs (box, MACH_PORT_RIGHT_SEND) > 0; ms += PAUSE_MS)
     {
       CHECK (ms < WAIT_MS);
@@ -260,7 +314,9 @@ have_others_send (const char *word)
       : strcmp (word, "waiting") == 0 ? move_port_with_waiting_messages ()
       : strcmp (word, "parked") == 0  ? park_short_arrays ()
       : strcmp (word, "long") == 0    ? park_long_message (LONG_MIB)
-      : strcmp (word, "giant") == 0   ? lose_session_by_giant ()
+      : strcmp (word, "giant") == 0   ? park_long_message (GIANT_MIB) && session_ends ()
+      : strcmp (word, "behind") == 0  ? send_behind_long_message ()
+      : strcmp (word, "squeeze") == 0 ? make_room_without_memory ()
       : strcmp (word, "blocks") == 0  ? free_block_between_others ()
       : strcmp (word, "spares") == 0  ? move_port_with_send_once_rights ()
                                       : order_page ())
