@@ -201,6 +201,15 @@ mach_port_t bridge_make_send (struct bridge *bridge, mach_port_t port);
 bool bridge_suspend (struct bridge *bridge, mach_port_t port, struct proxy **suspended);
 void bridge_resume (struct bridge *bridge, struct proxy **suspended);
 
+/* Makes SESSION the `flooding_session` of PEER if its messages that wait in the engine exceed its
+   limit in a shortage.  They cause no delivery, so the driver must call this regularly.  The bridge
+   must be entered.  */
+void bridge_check_waiting (struct bridge *bridge, struct bridge_peer *peer, uint64_t session);
+
+/* Calls rights_session_down.  While memory is short, few waiting messages outlive the session,
+   because a peer can begin any number of sessions.  The bridge must be entered.  */
+void bridge_session_down (struct bridge *bridge, uint64_t session);
+
 /* Returns whether the machine can spare the memory to copy a peer's message of BYTES, as each
    delivery does.  Always true for a short message.  */
 bool bridge_can_copy (const struct bridge *bridge, uint64_t bytes);

@@ -161,6 +161,29 @@ note_flood (struct bridge_peer *peer, uint64_t session)
     peer->flooding_session = session;
 }
 
+void
+bridge_check_waiting (struct bridge *bridge, struct bridge_peer *peer, uint64_t session)
+{
+  struct rights_use use;
+
+  rights_session_use (bridge->rights, session, &use);
+  if (use.waiting_bytes == 0 || !in_shortage (bridge, UNREAD_LOOK_BYTES))
+    return;
+  unread_begin (&peer->unread, bridge->shortages);
+  if (bridge_unread_bytes (peer) + use.waiting_bytes > bridge->memory_bytes / UNREAD_MEMORY_PART
+      && bridge_memory_is_short (bridge, UNREAD_WAITING_PART))
+    note_flood (peer, session);
+}
+
+void
+bridge_session_down (struct bridge *bridge, uint64_t session)
+{
+  if (bridge_memory_is_short (bridge, UNREAD_SHORTAGE_PART))
+    rights_session_down_within (bridge->rights, bridge_now (), session, UNREAD_LEFTOVER_BYTES);
+  else
+    rights_session_down (bridge->rights, bridge_now (), session);
+}
+
 bool
 bridge_admits_copy (const struct bridge *bridge, const struct rights_action *action,
                     struct bridge_peer *peer)

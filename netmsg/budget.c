@@ -175,6 +175,7 @@ sends_too_much (const struct service *service, const struct member *member)
 const char *
 budget_excess (struct service *service, struct member *member)
 {
+  bridge_check_waiting (service->bridge, &member->at_bridge, member->session);
   if (member->session != 0 && member->session == member->at_bridge.flooding_session)
     return "memory is short, and nobody receives its messages";
   if (member->session != 0 && sends_too_much (service, member))

@@ -13,10 +13,12 @@
        for one port                            1024                    session closed
        further markers, 2 for each port        96 Ki                   they count as messages
      those that its ended sessions have left   as much again           the last session's are lost
+       while less than 1/3 of memory is free   1 MiB                   the last session's are lost
      delivered ones that may be unread, while  1/10 of the memory      session closed
        less than 1/3 of the memory is free,
        with those that wait for a thread
-       or for room
+       or for room; with all that wait
+       while less than 1/4 is free
      bytes in the link's queue to it           1 share                 its requests wait
      bytes that its reads ask for, until the   1 share each for short, its further reads of that
        answer is sent, or 2 s without one      medium and long reads   length wait, and later

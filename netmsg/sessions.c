@@ -355,7 +355,7 @@ session_down (struct service *service, struct member *member)
   if (session != 0)
     programs_end (service->programs, (struct program_session){ member, session });
   if (session != 0)
-    rights_session_down (bridge_rights (service->bridge), bridge_now (), session);
+    bridge_session_down (service->bridge, session);
   pthread_cond_broadcast (&service->changed);
 }
 

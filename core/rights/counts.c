@@ -149,5 +149,6 @@ rights_session_use (struct rights *r, uint64_t session, struct rights_use *use)
   use->ports_named = s->imports_count + s->claims_count + s->grants_count + s->pendings_count;
   use->ports_held = s->exports_count;
   use->waiting_messages = s->backlog;
+  use->waiting_bytes = s->backlog_bytes;
   use->answer_bytes = s->answer_bytes;
 }

@@ -143,6 +143,13 @@ end_leaving (struct rights *r, struct session *s)
 void
 rights_session_down (struct rights *r, uint64_t now, uint64_t session)
 {
+  rights_session_down_within (r, now, session, UINT64_MAX);
+}
+
+void
+rights_session_down_within (struct rights *r, uint64_t now, uint64_t session,
+                            uint64_t leftover_bytes)
+{
   struct session *s = session_find (r, session);
   r->now = now;
   if (!s)
@@ -167,7 +174,7 @@ rights_session_down (struct rights *r, uint64_t now, uint64_t session)
   end_imports (r, s);
   end_exports (r, s);
   root_session_down (r, s);
-  queue_session_down (r, s);
+  queue_session_down (r, s, leftover_bytes);
   port_wake_blocked (r);
   port_wake_waiting (r);
   engine_clean_up (r);

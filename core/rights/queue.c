@@ -178,7 +178,7 @@ drop_waiting (struct rights *r, struct port *port, const struct session *s, bool
 }
 
 void
-queue_session_down (struct rights *r, const struct session *s)
+queue_session_down (struct rights *r, const struct session *s, uint64_t bytes_max)
 {
   const struct rights_budget *budget = &r->config.budget;
   uint64_t messages = (uint64_t)s->backlog + s->extra_markers;
@@ -196,5 +196,5 @@ queue_session_down (struct rights *r, const struct session *s)
               || (left.messages + messages <= budget->waiting_messages_max
                   && left.bytes + s->backlog_bytes <= budget->waiting_bytes_max);
   LIST_EACH (port, &r->ports, struct port, node)
-    drop_waiting (r, port, s, !fits);
+    drop_waiting (r, port, s, !fits || left.bytes + s->backlog_bytes > bytes_max);
 }

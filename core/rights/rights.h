@@ -216,6 +216,10 @@ void rights_session_trust (struct rights *rights, uint64_t session, enum rights_
    The peer's waiting messages are still delivered, unless they exceed one budget together with
    those of its earlier sessions.  An unknown SESSION is ignored.  */
 void rights_session_down (struct rights *rights, uint64_t now, uint64_t session);
+/* The same, but the waiting messages are also destroyed if they exceed LEFTOVER_BYTES together with
+   those of the peer's earlier sessions.  */
+void rights_session_down_within (struct rights *rights, uint64_t now, uint64_t session,
+                                 uint64_t leftover_bytes);
 
 /* Says that the link's send queue for this session is over its limit (BLOCKED), or has room again.
    While it is blocked, messages to the peer stay in the engine and their proxies are paused.  The
@@ -234,6 +238,7 @@ void rights_session_crowded (struct rights *rights, uint64_t session, bool crowd
 struct rights_use
 {
   uint32_t ports_named, ports_held, waiting_messages;
+  uint64_t waiting_bytes;
   uint64_t answer_bytes; /* of answers and notices that the engine holds back from the peer */
 };
 /* Fills in *USE, with zeros if there is no such session.  */

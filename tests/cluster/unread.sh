@@ -55,6 +55,9 @@ equal "a peer cannot have a pager send pages to a port of the node" refused "$(o
 passes "a waiting message is dropped if the memory has become too short for its copy" on 1 '/tests/cluster/unread /box squeeze'
 has_new_session() { on 3 'cat /mnt/etc/hostname' && [ "$(session_of_node3)" != "$session" ]; }
 passes "... and its session ends" within 10 has_new_session
+passes "messages that wait behind others end their session when memory is short" on 3 '/tests/cluster/unread /mnt/box backlog'
+waiting_bytes() { on 1 'netmsg status -d' | awk '/^rights:/ { print $NF }'; }
+passes "... and do not outlive it" test "$(waiting_bytes)" -lt $((2 << 20))
 passes "a message that is too long for the free memory ends its session" on 3 '/tests/cluster/unread /mnt/box giant'
 passes "... before the node has to end a program" on 1 'pidof box && netmsg status'
 on 1 'killall box'

@@ -13,6 +13,8 @@
      parked   it is full, and a short message with many out-of-line items waits for it
      long     it is full, and a message of 8 MiB waits for it
      giant    the same with 64 MiB; fails unless that ends the session
+     backlog  31 ports are full, and a mebibyte waits behind a short message for each; fails unless
+              that ends the session
      behind   it is the port of "long", and 16 MiB wait behind that message
    The word "squeeze" runs on the box's node.  It takes so much memory that netmsg cannot copy those
    16 MiB, and makes room in their port.  It fails unless netmsg frees them.
@@ -288,6 +290,20 @@ session_ends (void)
   return true;
 }
 
+/* All messages fit into the windows.  */
+static bool
+lose_session_by_backlog (void)
+{
+  enum { FULL_PORTS = 31 };
+  mach_port_t ports[FULL_PORTS];
+
+  for (int i = 0; i < FULL_PORTS; i++)
+    CHECK (full_port_of_box (&ports[i]) && send_value (ports[i], 0, WAIT_MS) == MACH_MSG_SUCCESS);
+  for (int i = 0; i < FULL_PORTS; i++)
+    send_zeros (ports[i], MEBIBYTE - vm_page_size); /* fails when the session has ended */
+  return session_ends ();
+}
+
 static bool
 free_block_between_others (void)
 {
@@ -316,6 +332,7 @@ have_others_send (const char *word)
       : strcmp (word, "long") == 0    ? park_long_message (LONG_MIB)
       : strcmp (word, "giant") == 0   ? park_long_message (GIANT_MIB) && session_ends ()
       : strcmp (word, "behind") == 0  ? send_behind_long_message ()
+      : strcmp (word, "backlog") == 0 ? lose_session_by_backlog ()
       : strcmp (word, "squeeze") == 0 ? make_room_without_memory ()
       : strcmp (word, "blocks") == 0  ? free_block_between_others ()
       : strcmp (word, "spares") == 0  ? move_port_with_send_once_rights ()
