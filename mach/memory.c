@@ -78,6 +78,23 @@ static struct
   unsigned count;
 } spares = { .lock = PTHREAD_MUTEX_INITIALIZER };
 
+static vm_size_t
+mapped_bytes (struct spare spare)
+{
+  return round_page (spare.bytes) | vm_page_size;
+}
+
+/* A buffer can wait for ever, and must not keep the pages of former neighbours.  Each one begins at
+   an even page and has an odd number of pages, so no two touch.  The attributes keep it apart from
+   all other memory.  */
+static bool
+map_apart (struct spare *spare)
+{
+  return vm_map (mach_task_self (), &spare->address, mapped_bytes (*spare), 2 * vm_page_size - 1,
+                 TRUE, MACH_PORT_NULL, 0, FALSE, VM_PROT_DEFAULT, VM_PROT_DEFAULT, VM_INHERIT_NONE)
+         == KERN_SUCCESS;
+}
+
 /* Finds a spare buffer of at least BYTES, but not much more.  */
 static bool
 take_spare (vm_size_t bytes, struct spare *spare)
@@ -117,7 +134,7 @@ keep_spare (struct spare spare)
       pthread_mutex_unlock (&spares.lock);
     }
   if (oldest.bytes > 0)
-    vm_deallocate (mach_task_self (), oldest.address, oldest.bytes);
+    vm_deallocate (mach_task_self (), oldest.address, mapped_bytes (oldest));
 }
 
 struct block
@@ -143,7 +160,7 @@ memory_new (vm_size_t bytes)
 
   if (block == NULL)
     return NULL;
-  if (!take_spare (bytes, &spare) && memory_allocate (&spare.address, spare.bytes) != KERN_SUCCESS)
+  if (!take_spare (bytes, &spare) && !map_apart (&spare))
     {
       free (block);
       return NULL;

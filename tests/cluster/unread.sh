@@ -21,7 +21,7 @@ has_one_copy() { [ "$(free_mib)" -ge $((free - 13)) ]; }
 on 2 '/tests/cluster/unread /mnt/box long' && within 30 is_parked || bail_out "8 MiB wait for a full port"
 passes "a message that waits for a full port takes its memory only once" within 5 has_one_copy
 contains "... and netmsg shows it" '^peer node2 .* 8196 KiB unread' "$(on 1 'netmsg status -d')"
-passes "the pages of a long block are free when it ends, though its neighbours stay" on 2 '/tests/cluster/unread /mnt/box blocks'
+passes "the pages of a block or buffer are free when it ends, though its neighbours stay" on 2 '/tests/cluster/unread /mnt/box blocks'
 is_behind() { on 1 'netmsg status -d' | grep -q '^peer node3 .* messages 1 waiting'; }
 on 3 '/tests/cluster/unread /mnt/box behind' && within 30 is_behind || bail_out "16 MiB wait behind the 8"
 

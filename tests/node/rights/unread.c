@@ -18,7 +18,7 @@
      behind   it is the port of "long", and 16 MiB wait behind that message
    The word "squeeze" runs on the box's node.  It takes so much memory that netmsg cannot copy those
    16 MiB, and makes room in their port.  It fails unless netmsg frees them.
-   The word "blocks" sends nothing.  It checks that memory_allocate keeps long blocks apart.  */
+   The word "blocks" sends nothing.  It checks that mach/memory.c keeps its blocks apart.  */
 #include "hand_pager.h"
 
 #include "core/wire/wire.h"
@@ -321,6 +321,24 @@ free_block_between_others (void)
   return true;
 }
 
+static bool
+free_buffers_beside_spare_ones (void)
+{
+  enum { FREED = 32, BUFFERS = FREED + MEMORY_SPARES_MAX, BYTES = 128 << 10 };
+  struct dr_buf *buffers[BUFFERS];
+
+  for (int i = 0; i < BUFFERS; i++)
+    {
+      CHECK ((buffers[i] = memory_new (BYTES)) != NULL);
+      memset (buffers[i]->data, 1, BYTES);
+    }
+  size_t before = free_bytes ();
+  for (int i = 0; i < BUFFERS; i++)
+    dr_buf_drop (buffers[i]);
+  CHECK (free_bytes () > before + FREED * BYTES / 2);
+  return true;
+}
+
 static int
 have_others_send (const char *word)
 {
@@ -334,9 +352,10 @@ have_others_send (const char *word)
       : strcmp (word, "behind") == 0  ? send_behind_long_message ()
       : strcmp (word, "backlog") == 0 ? lose_session_by_backlog ()
       : strcmp (word, "squeeze") == 0 ? make_room_without_memory ()
-      : strcmp (word, "blocks") == 0  ? free_block_between_others ()
-      : strcmp (word, "spares") == 0  ? move_port_with_send_once_rights ()
-                                      : order_page ())
+      : strcmp (word, "blocks") == 0
+          ? free_block_between_others () && free_buffers_beside_spare_ones ()
+      : strcmp (word, "spares") == 0 ? move_port_with_send_once_rights ()
+                                     : order_page ())
     return 0;
   fprintf (stderr, "unread BOX %s: %s\n", word, why);
   return 2;
