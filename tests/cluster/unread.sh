@@ -52,7 +52,7 @@ counts "so do the node's messages that wait for a port when it moves there" 768 
 counts "so does the room for notices in ports that move there" 448 'notices </mnt/tmp/watched'
 equal "... which go on getting them; the node's own port is refused" 'refused, a notice' "$(cat "$scratch/mode")"
 equal "a peer cannot have a pager send pages to a port of the node" refused "$(on 3 '/tests/cluster/unread /mnt/box pager')"
-passes "a waiting message is dropped if the memory has become too short for its copy" on 1 '/tests/cluster/unread /box squeeze'
+passes "a waiting message is dropped if the memory has become too short for its copy" on 1 '/tests/cluster/unread /box squeeze && pidof box'
 has_new_session() { on 3 'cat /mnt/etc/hostname' && [ "$(session_of_node3)" != "$session" ]; }
 passes "... and its session ends" within 10 has_new_session
 passes "messages that wait behind others end their session when memory is short" on 3 '/tests/cluster/unread /mnt/box backlog'
