@@ -268,7 +268,6 @@ S_proc_reassign (mach_port_t port, mach_port_t task)
     mach_port_deallocate (mach_task_self (), process->message_port);
   process->message_port = MACH_PORT_NULL;
   process->argv = process->envp = 0;
-  process->program = 0;
   process->life = LIFE_RUNNING;
   process->wants_stopped_children = true; /* exec resets the flags of SIGCHLD's action */
   strcpy (process->executable, process->next_executable);
@@ -279,8 +278,10 @@ S_proc_reassign (mach_port_t port, mach_port_t task)
     {
       if (!CANARY (OLD_TASK))
         end_executed_task (old_task, task);
+      owners_await_task (process, old_task);
       mach_port_deallocate (mach_task_self (), old_task);
     }
+  process->program = 0;
   if (!alive)
     process_died (process); /* this may free PROCESS */
   return 0;

@@ -9,6 +9,8 @@ enum { OWNERS_MAX = 1024, DEAD_LOOKS_MAX = 64 };
 static struct owner
 {
   int thread; /* 0 if the entry is free */
+  mach_port_t
+      task; /* a send right, if the task may still run although its program counts as ended */
   uint64_t program;
 } owners[OWNERS_MAX];
 
@@ -29,6 +31,33 @@ find (int thread)
     if (owners[i].thread == thread)
       return &owners[i];
   return NULL;
+}
+
+static void
+drop_task (struct owner *owner)
+{
+  if (owner->task != MACH_PORT_NULL)
+    mach_port_deallocate (mach_task_self (), owner->task);
+  owner->task = MACH_PORT_NULL;
+}
+
+void
+owners_await_task (const struct process *process, mach_port_t task)
+{
+  if (!process->program || !MACH_PORT_VALID (task))
+    return;
+  for (struct owner *each = owners; each < owners + OWNERS_MAX; each++)
+    if (each->thread && each->program == process->program && each->task == MACH_PORT_NULL
+        && mach_port_mod_refs (mach_task_self (), task, MACH_PORT_RIGHT_SEND, 1) == KERN_SUCCESS)
+      each->task = task;
+}
+
+void
+owners_task_died (mach_port_t task)
+{
+  for (struct owner *each = owners; each < owners + OWNERS_MAX; each++)
+    if (each->task == task)
+      drop_task (each);
 }
 
 /* Takes turns, so that a recent death is remembered for long.  */
@@ -56,7 +85,8 @@ S_proc_add_owner (mach_port_t port, int thread)
     return HURD_EAGAIN;
   if (!process->program)
     process->program = ++last_program;
-  *owner = (struct owner){ thread, process->program };
+  drop_task (owner);
+  *owner = (struct owner){ .thread = thread, .program = process->program };
   return 0;
 }
 
@@ -76,6 +106,6 @@ S_proc_owner_died (mach_port_t port, int thread, int *died)
   struct process *process = process_of_port (port);
   struct owner *owner = thread ? find (thread) : NULL;
 
-  *died = process && owner && is_dead (owner);
+  *died = process && owner && owner->task == MACH_PORT_NULL && is_dead (owner);
   return 0;
 }

@@ -209,6 +209,13 @@ bool spare_return (struct process *process);
 /* Ends the spare task, after PROCESS has ended.  The job of PROCESS may run again then.  */
 void spare_end (struct process *process);
 
+/* ---- owners.c.  Threads that may own shared mutexes. */
+/* Called before the program of PROCESS counts as ended.  Its threads keep their mutexes until TASK
+   is dead, because the request to end TASK may be long under way.  The right stays the caller's.  */
+void owners_await_task (const struct process *process, mach_port_t task);
+/* Notes that TASK is dead.  The dead name stays the caller's.  */
+void owners_task_died (mach_port_t task);
+
 /* ---- life.c */
 /* Ends the process of PORT, as if by SIGNAL.  The kernel has sent PORT a fault of the process's
    signal thread.  */

@@ -392,6 +392,16 @@ end_executed_task (mach_port_t old_task, mach_port_t new_task)
 }
 
 void
+owners_await_task (const struct process *process, mach_port_t task)
+{
+}
+
+void
+owners_task_died (mach_port_t task)
+{
+}
+
+void
 usage_note (struct process *process)
 {
 }

@@ -78,9 +78,16 @@ passes "a node with a new exec server gets jobs again" within 10 prints 1 'sprea
 on 1 'settrans -ag /servers/spread /hurd/spread' && within 10 prints 1 'spread -n' 4 || bail_out "node 1 has slots again"
 
 on 1 "$await"'; (on node2 "echo >begun; until [ -e go ]; do sleep 0.1; done; exit 7"; echo $? >status) >/dev/null 2>&1 & await begun'
+robust='/tests/cluster/robust /tmp/mutex'
+owner=$(on 1 "$await; (on node2 $robust hold >owner &); await owner; $robust try >/dev/null; cat owner")
 cluster switch cut 1-2 >/dev/null
-sleep 3
+sleep 3 &
+timer=$!
+equal "a killed program keeps its robust mutex while it may still run" 'Resource busy' \
+	"$(on 1 "kill -9 $owner && while kill -0 $owner 2>/dev/null; do sleep 0.1; done && $robust try")"
+wait "$timer"
 cluster switch heal >/dev/null
+equal "... and no longer" 'Previous owner died' "$(on 1 "$robust 20")"
 equal "a program outlives a cut of 3 s" 7 "$(on 1 60 "$await; echo >go; await status; cat status")"
 
 # Each job has its effect only when the network is back.
