@@ -8,9 +8,8 @@ enum { OWNERS_MAX = 1024, DEAD_LOOKS_MAX = 64 };
 
 static struct owner
 {
-  int thread; /* 0 if the entry is free */
-  mach_port_t
-      task; /* a send right, if the task may still run although its program counts as ended */
+  int thread;       /* 0 if the entry is free */
+  mach_port_t task; /* a send right, from owners_await_task until the task dies; else null */
   uint64_t program;
 } owners[OWNERS_MAX];
 
