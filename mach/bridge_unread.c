@@ -4,9 +4,11 @@
 
 #include "mach/bridge_judge.h"
 #include "mach/kernel_object.h"
+#include "mach/memory.h"
 #include "mach/memory_ids.h"
 
 #include <mach/gnumach.h>
+#include <sys/param.h>
 
 /* The pages of files count as free, because the kernel takes them back by itself.  */
 static bool
@@ -161,6 +163,15 @@ note_flood (struct bridge_peer *peer, uint64_t session)
     peer->flooding_session = session;
 }
 
+/* A short message lies in the heap, where it keeps the places of its freed neighbours from being
+   used for other lengths.  Returns the most bytes that the waiting messages of USE can so keep.  */
+static uint64_t
+pinned_bytes (const struct rights_use *use)
+{
+  return UNREAD_HEAP_NEIGHBOURS
+         * MIN (use->waiting_bytes, (uint64_t)use->waiting_messages * PAGES_FROM_BYTES);
+}
+
 void
 bridge_check_waiting (struct bridge *bridge, struct bridge_peer *peer, uint64_t session)
 {
@@ -170,8 +181,10 @@ bridge_check_waiting (struct bridge *bridge, struct bridge_peer *peer, uint64_t 
   if (use.waiting_bytes == 0 || !in_shortage (bridge, UNREAD_LOOK_BYTES))
     return;
   unread_begin (&peer->unread, bridge->shortages);
-  if (bridge_unread_bytes (peer) + use.waiting_bytes > bridge->memory_bytes / UNREAD_MEMORY_PART
-      && bridge_memory_is_short (bridge, UNREAD_WAITING_PART))
+  uint64_t bytes = bridge_unread_bytes (peer) + use.waiting_bytes;
+  uint64_t most = bridge->memory_bytes / UNREAD_MEMORY_PART;
+  if ((bytes > most && bridge_memory_is_short (bridge, UNREAD_WAITING_PART))
+      || (bytes + pinned_bytes (&use) > most && bridge_memory_is_short (bridge, UNREAD_HEAP_PART)))
     note_flood (peer, session);
 }
 

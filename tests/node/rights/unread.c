@@ -16,6 +16,8 @@
      backlog  31 ports are full, and a mebibyte waits behind a short message for each; fails unless
               that ends the session
      behind   it is the port of "long", and 16 MiB wait behind that message
+     short    8 ports are full, and 15 messages of 12 KiB wait for each
+   The word "pinch" runs on the box's node.  For a second, less than a fifth of the memory is free.
    The word "squeeze" runs on the box's node.  It takes so much memory that netmsg cannot copy those
    16 MiB, and makes room in their port.  It fails unless netmsg frees them.
    The word "blocks" sends nothing.  It checks that mach/memory.c keeps its blocks apart.  */
@@ -259,17 +261,37 @@ free_bytes (void)
   return (now.free_count + files.cache_count) * vm_page_size;
 }
 
-static bool
-make_room_without_memory (void)
+static size_t
+fifth_of_memory (void)
 {
-  const size_t fifth = sysconf (_SC_PHYS_PAGES) * vm_page_size / 5;
+  return sysconf (_SC_PHYS_PAGES) * vm_page_size / 5;
+}
+
+static bool
+leave_free (size_t bytes)
+{
   vm_address_t block;
 
-  while (free_bytes () > fifth)
+  while (free_bytes () > bytes)
     {
       CHECK (memory_allocate (&block, MEBIBYTE) == KERN_SUCCESS);
       memset ((void *)block, 1, MEBIBYTE);
     }
+  return true;
+}
+
+static bool
+pinch_memory (void)
+{
+  return leave_free (fifth_of_memory () - 2 * MEBIBYTE) && sleep (1) == 0;
+}
+
+static bool
+make_room_without_memory (void)
+{
+  const size_t fifth = fifth_of_memory ();
+
+  CHECK (leave_free (fifth));
   CHECK (ask_ints (box, BOX_LIMIT, 0, NULL, 2, LONG_PLACE, MACH_PORT_QLIMIT_DEFAULT));
   for (int ms = 0; free_bytes () < fifth + BEHIND_MIB * MEBIBYTE / 2; ms += PAUSE_MS)
     {
@@ -302,6 +324,21 @@ lose_session_by_backlog (void)
   for (int i = 0; i < FULL_PORTS; i++)
     send_zeros (ports[i], MEBIBYTE - vm_page_size); /* fails when the session has ended */
   return session_ends ();
+}
+
+static bool
+leave_short_messages (void)
+{
+  enum { FULL_PORTS = 8, MESSAGES = 15 };
+  mach_port_t port;
+
+  for (int i = 0; i < FULL_PORTS; i++)
+    {
+      CHECK (full_port_of_box (&port));
+      for (int j = 0; j < MESSAGES; j++)
+        CHECK (send_zeros (port, PAGES_FROM_BYTES - vm_page_size));
+    }
+  return true;
 }
 
 static bool
@@ -351,6 +388,8 @@ have_others_send (const char *word)
       : strcmp (word, "giant") == 0   ? park_long_message (GIANT_MIB) && session_ends ()
       : strcmp (word, "behind") == 0  ? send_behind_long_message ()
       : strcmp (word, "backlog") == 0 ? lose_session_by_backlog ()
+      : strcmp (word, "short") == 0   ? leave_short_messages ()
+      : strcmp (word, "pinch") == 0   ? pinch_memory ()
       : strcmp (word, "squeeze") == 0 ? make_room_without_memory ()
       : strcmp (word, "blocks") == 0
           ? free_block_between_others () && free_buffers_beside_spare_ones ()
