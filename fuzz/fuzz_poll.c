@@ -44,6 +44,11 @@ void
 open_port_put (struct open_port *port)
 {
 }
+bool
+signalfd_is_empty (const struct open_port *open_port)
+{
+  return false;
+}
 short
 queue_events (const struct queue *queue)
 {

@@ -230,9 +230,10 @@ await_next_edge (const struct round *round, unsigned i)
   struct waited *waited = &round->waited[i];
 
   round->fds[i].revents = 0;
+  if (round->is_direct || waited->types == 0)
+    return;
   waited->types = (waited->types & ~HURD_SELECT_STAMP) | HURD_SELECT_EDGE | waited->stamp;
-  if (!round->is_direct)
-    ask (round, i);
+  ask (round, i);
 }
 
 static void

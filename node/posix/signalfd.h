@@ -10,7 +10,7 @@ struct signal_reader;
 /* Wakes the readers of SIGNALS that are pending: for the process, for this thread, or in OF_OTHERS
    for another thread.  The caller has no locks.  */
 void signalfd_tell (unsigned long signals, unsigned long of_others);
-/* Tells whether OPEN_PORT is of signalfd, and has no signal for this thread.  Its counter can be
+/* Tells whether OPEN_PORT is a signalfd, and has no signal for this thread.  Its counter can be
    ready all the same, as after sigwait.  */
 bool signalfd_is_empty (const struct open_port *open_port);
 /* Takes pending signals, and writes as many to BUFFER as fit in SIZE bytes.  Returns the number of
