@@ -17,6 +17,8 @@ static struct owner
 static bool
 is_dead (const struct owner *owner)
 {
+  if (owner->task != MACH_PORT_NULL)
+    return false;
   for (const struct process *each = proc_server.processes; each; each = each->next)
     if (each->program == owner->program)
       return each->life == LIFE_ZOMBIE;
@@ -105,6 +107,6 @@ S_proc_owner_died (mach_port_t port, int thread, int *died)
   struct process *process = process_of_port (port);
   struct owner *owner = thread ? find (thread) : NULL;
 
-  *died = process && owner && owner->task == MACH_PORT_NULL && is_dead (owner);
+  *died = process && owner && is_dead (owner);
   return 0;
 }
