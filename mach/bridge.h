@@ -24,14 +24,12 @@ struct delivery;
 struct bridge_peer
 {
   struct job_owner calls, sends;
-  uint32_t asking_rights; /* in its requests with many rights that wait for the driver's consent */
-  uint32_t postponed;     /* such requests that wait until `asking_rights` has room */
-  uint32_t machine;       /* its number for pagers (newcomer.h); 0 until it is needed */
-  uint64_t tries_until;   /* until then it has used up its share of tries for full ports */
-  uint64_t parked_bytes;  /* of its messages that wait for a thread or for room */
-  /* Its latest message that `unread` cannot forget while it waits for room.  Such a message does
-     not count in `parked_bytes` too.  */
-  uint64_t counted_ticket;
+  uint32_t asking_rights;  /* in its requests with many rights that wait for the driver's consent */
+  uint32_t postponed;      /* such requests that wait until `asking_rights` has room */
+  uint32_t machine;        /* its number for pagers (newcomer.h); 0 until it is needed */
+  uint64_t tries_until;    /* until then it has used up its share of tries for full ports */
+  uint64_t parked_bytes;   /* of its messages that wait for a thread or for room */
+  uint64_t counted_ticket; /* of its latest message that counts in `unread` if it waits for room */
   struct unread unread;
   /* The latest session that has exceeded the limit on `unread` or failed bridge_can_copy, or 0.
      The bridge refuses its messages, and the driver must end it.  */
@@ -43,7 +41,7 @@ struct bridge_peer
 static inline uint64_t
 bridge_unread_bytes (const struct bridge_peer *peer)
 {
-  return peer->unread.bytes + peer->parked_bytes;
+  return peer->unread.bytes + peer->parked_bytes - peer->unread.parked_bytes;
 }
 
 #define BRIDGE_ASK_ME (-1) /* results of `refusal` */

@@ -25,6 +25,7 @@ struct delivery
   struct bridge_peer *peer; /* that sent the message; may be NULL */
   struct given given;       /* a parked message */
   uint64_t bytes;           /* that count in `parked_bytes` of the peer */
+  uint64_t shortage;        /* in which they count in its `unread` too, or 0 */
   bool asks;                /* the driver must consent first */
   bool for_objects;         /* its port is no proxy, so it may get a stand-in */
   uint32_t machine;         /* see objects_take */
@@ -40,12 +41,35 @@ delivered (struct bridge *bridge, uint64_t ticket)
   rights_delivered (bridge->rights, bridge_now (), ticket, RIGHTS_DELIVERED);
 }
 
+static void
+count_parked (struct delivery *delivery, uint64_t bytes)
+{
+  struct bridge_peer *peer = delivery->peer;
+
+  delivery->bytes = bytes;
+  peer->parked_bytes += bytes;
+  if (peer->counted_ticket == delivery->ticket)
+    delivery->shortage = peer->unread.shortage;
+  if (delivery->shortage != 0)
+    peer->unread.parked_bytes += bytes;
+}
+
+static void
+uncount_parked (const struct delivery *delivery)
+{
+  struct bridge_peer *peer = delivery->peer;
+
+  peer->parked_bytes -= delivery->bytes;
+  if (delivery->shortage != 0 && delivery->shortage == peer->unread.shortage)
+    peer->unread.parked_bytes -= delivery->bytes;
+}
+
 /* The bridge must be entered.  */
 static void
 end_delivery (struct bridge *bridge, struct delivery *delivery)
 {
   if (delivery->peer != NULL)
-    delivery->peer->parked_bytes -= delivery->bytes;
+    uncount_parked (delivery);
   if (delivery->ticket != 0)
     delivered (bridge, delivery->ticket);
   free (delivery);
@@ -173,11 +197,8 @@ new_delivery (struct bridge *bridge, const struct rights_action *action, struct 
     .peer = bridge_sender_of (bridge, action),
     .given = *given,
   };
-  if (delivery->peer != NULL && delivery->peer->counted_ticket != action->ticket)
-    {
-      delivery->bytes = bridge_message_bytes (action->message);
-      delivery->peer->parked_bytes += delivery->bytes;
-    }
+  if (delivery->peer != NULL)
+    count_parked (delivery, bridge_message_bytes (action->message));
   rights_contents_copied (bridge->rights, action->ticket);
   return delivery;
 }

@@ -23,8 +23,9 @@
 struct unread
 {
   uint64_t bytes;
-  uint64_t shortage; /* the number of the shortage of memory in which they were counted */
-  uint64_t turn;     /* counts the uses of `ports` */
+  uint64_t parked_bytes; /* the part of `bytes` that still waits for room in a port */
+  uint64_t shortage;     /* the number of the shortage of memory in which they were counted */
+  uint64_t turn;         /* counts the uses of `ports` */
   /* The parts of `bytes` that later messages can prove to be read.  */
   struct unread_port
   {
