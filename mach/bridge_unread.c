@@ -164,7 +164,7 @@ note_flood (struct bridge_peer *peer, uint64_t session)
 }
 
 /* A short message lies in the heap, where it keeps the places of its freed neighbours from being
-   used for other lengths.  Returns the most bytes that the waiting messages of USE can so keep.  */
+   used for other lengths.  Returns an upper bound of those places for USE, in bytes.  */
 static uint64_t
 pinned_bytes (const struct rights_use *use)
 {

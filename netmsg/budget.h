@@ -17,9 +17,11 @@
      delivered ones that may be unread, while  1/10 of the memory      session closed
        less than 1/3 of the memory is free,
        with those that wait for a thread
-       or for room; with all that wait
-       while less than 1/4 is free; with
-       their neighbours in the heap below 1/5
+       or for room
+     these with all that wait, while less      1/10 of the memory      session closed
+       than 1/4 is free
+     these with their neighbours in the heap,  1/10 of the memory      session closed
+       while less than 1/5 is free
      bytes in the link's queue to it           1 share                 its requests wait
      bytes that its reads ask for, until the   1 share each for short, its further reads of that
        answer is sent, or 2 s without one      medium and long reads   length wait, and later

@@ -61,9 +61,10 @@ passes "... and do not outlive it" test "$(waiting_bytes)" -lt $((2 << 20))
 has_many_waiting() { on 1 'netmsg status -d' | grep -q '^peer node3 .* messages 1[0-9][0-9] waiting'; }
 on 3 '/tests/cluster/unread /mnt/box short' || bail_out "node 3 sends short messages"
 passes "a hundred short messages may wait in a shortage" within 10 has_many_waiting
-session=$(session_of_node3)
-on 1 '/tests/cluster/unread /box pinch' || bail_out "node 1 has very little memory"
-passes "... but not in a severe one, because they can keep much of the heap" within 10 has_new_session
+session=$(session_of_node3) || bail_out "node 3 has a session"
+on 1 '(/tests/cluster/unread /box pinch &)'
+passes "... but not in a severe one, because they can keep much of the heap" within 20 has_new_session
+on 1 'killall unread' || bail_out "node 1 has had very little memory until now"
 passes "a message that is too long for the free memory ends its session" on 3 '/tests/cluster/unread /mnt/box giant'
 passes "... before the node has to end a program" on 1 'pidof box && netmsg status'
 on 1 'killall box'

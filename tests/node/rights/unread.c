@@ -17,7 +17,8 @@
               that ends the session
      behind   it is the port of "long", and 16 MiB wait behind that message
      short    8 ports are full, and 15 messages of 12 KiB wait for each
-   The word "pinch" runs on the box's node.  For a second, less than a fifth of the memory is free.
+   The word "pinch" runs on the box's node.  It leaves less than a fifth of the memory free, until
+   it is killed.
    The word "squeeze" runs on the box's node.  It takes so much memory that netmsg cannot copy those
    16 MiB, and makes room in their port.  It fails unless netmsg frees them.
    The word "blocks" sends nothing.  It checks that mach/memory.c keeps its blocks apart.  */
@@ -283,7 +284,7 @@ leave_free (size_t bytes)
 static bool
 pinch_memory (void)
 {
-  return leave_free (fifth_of_memory () - 2 * MEBIBYTE) && sleep (1) == 0;
+  return leave_free (fifth_of_memory () - 2 * MEBIBYTE) && pause () == 0;
 }
 
 static bool
