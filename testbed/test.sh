@@ -137,6 +137,7 @@ count_node_program() # NAME LOG STATUS
 	skip=$(count_lines SKIP "$2")
 	complaint=$(ending "$3" "$node_test_limit_s")
 	[ "$3" != 125 ] || complaint='the node died'
+	[ "$3" != 137 ] || complaint='was killed'
 	[ "$bad" = 0 ] || [ "$3" -ge 124 ] || complaint=''
 	[ -n "$complaint" ] || complaint=$(bogus_ports "$2" | head -n 1)
 	count_results "node: $1" "$2" "$good" "$bad" "$skip" "$complaint"
