@@ -213,9 +213,10 @@ test_pipes (void)
   waitpid (large, NULL, 0);
 }
 
-/* Each message takes a page of the kernel's memory.  Send-once rights pass the queue limit.  */
+/* Each message takes a page of the kernel's memory.  Send-once rights pass the queue limit.
+   The full DISK lends the memory, or init could end this program for taking it.  */
 static void
-test_kernel_memory_returns (void)
+test_kernel_memory_returns (int disk)
 {
   enum { TAKEN_PART = 10, LOOKS = 150, LOOK_US = 100000 };
   mach_port_t port = silent_port ();
@@ -224,6 +225,8 @@ test_kernel_memory_returns (void)
 
   sysinfo (&before);
   size_t bytes = before.totalram / TAKEN_PART;
+  ftruncate (disk, lseek (disk, -bytes, SEEK_END));
+  sysinfo (&before);
   for (size_t taken = 0; taken < bytes; taken += PAGE_BYTES)
     {
       mach_msg_header_t message
@@ -239,6 +242,7 @@ test_kernel_memory_returns (void)
     usleep (LOOK_US);
   check (now.freeram + bytes / 2 >= before.freeram, "the memory of destroyed messages comes back",
          "%lu free bytes became %lu", before.freeram, now.freeram);
+  fill (disk);
 }
 
 int
@@ -249,7 +253,7 @@ main (void)
 
   test_pipes_shrink ();
   disk = fill_root_disk ();
-  test_kernel_memory_returns ();
+  test_kernel_memory_returns (disk);
   test_requests ();
   test_ended (wait_and_take_slowly, "a program that waits for a page is ended beside a full disk");
   test_hidden_beside_stopped ();
