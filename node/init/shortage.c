@@ -332,13 +332,28 @@ choose (const mach_port_t *tasks, unsigned count, const vm_size_t *bytes)
   return chosen;
 }
 
+/* Ends the task with the index CHOSEN, or another in its place.  Returns the index of that task.
+
+   If the chosen program is small, a crowd of small ones has the memory.  A shell is as large as
+   they are, and its end helps nobody.  So the crowd loses its youngest member.  The others pause
+   before they fork again (node/posix/crowd.c).  */
+static unsigned
+end_chosen (const mach_port_t *tasks, unsigned count, const vm_size_t *bytes, unsigned chosen)
+{
+  bool is_crowd
+      = bytes[chosen] < memory_bytes / 100 * LARGE_PERCENT && !is_important (tasks[chosen]);
+
+  if (is_crowd)
+    chosen = youngest_of_crowd (tasks, count, bytes);
+  end_task (tasks[chosen]);
+  if (is_crowd)
+    clock_note_cull ();
+  return chosen;
+}
+
 /* Ends the largest of COUNT tasks, whose sizes are in BYTES, until SURPLUS bytes are gone or
    enough memory is free.  Returns whether it ended any.  It ends more than MOST only while memory
-   is missing, because the machine may stand still until the next count.
-
-   If no program is large, a crowd of small ones has the memory.  A shell is as large as they are,
-   and its end helps nobody.  So the crowd loses its youngest members.  The others pause before they
-   fork again (node/posix/crowd.c).  */
+   is missing, because the machine may stand still until the next count.  */
 static bool
 end_measured (const mach_port_t *tasks, unsigned count, vm_size_t *bytes, vm_size_t surplus,
               unsigned most)
@@ -352,13 +367,7 @@ end_measured (const mach_port_t *tasks, unsigned count, vm_size_t *bytes, vm_siz
 
       if (count == 0 || bytes[chosen] == 0 || !memory.few_are_free)
         break;
-      bool is_crowd
-          = bytes[chosen] < memory_bytes / 100 * LARGE_PERCENT && !is_important (tasks[chosen]);
-      if (is_crowd)
-        chosen = youngest_of_crowd (tasks, count, bytes);
-      end_task (tasks[chosen]);
-      if (is_crowd)
-        clock_note_cull ();
+      chosen = end_chosen (tasks, count, bytes, chosen);
       ended += bytes[chosen];
       bytes[chosen] = 0;
       look_at_memory ();
@@ -418,8 +427,7 @@ end_above (const mach_port_t *tasks, unsigned count, vm_size_t (*bytes_of) (mach
     any |= bytes[i] > large;
   if (!any)
     return false;
-  chosen = choose (tasks, count, bytes);
-  end_task (tasks[chosen]);
+  chosen = end_chosen (tasks, count, bytes, choose (tasks, count, bytes));
   report ("very little memory is left; ended a program that took %lu MiB",
           (unsigned long)(bytes[chosen] >> 20));
   return true;
