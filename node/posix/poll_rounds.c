@@ -17,6 +17,7 @@
 #include "poll_rounds.h"
 #include "prototypes.h"
 #include "queues.h"
+#include "select_messages.h"
 #include "signalfd.h"
 #include "signals.h"
 #include <limits.h>
@@ -29,10 +30,6 @@
 #include <hurd/io.h>
 
 enum {
-  SELECT_ID = 21012,
-  SELECT_TIMEOUT_ID = 21031,
-  SELECT_REPLY_ID = 21112,
-  SELECT_TIMEOUT_REPLY_ID = 21131,
   SHORT_WAIT_NS = 100 * NS_PER_MS,       /* a server may need longer to answer */
   ANSWER_LIMIT_NS = 1000 * NS_PER_MS,    /* for a direct question; then the server is late */
   LATE_ANSWER_LIMIT_NS = 20 * NS_PER_MS, /* the same for a late server */
@@ -89,62 +86,6 @@ events_of (int error, int types, short wanted)
 
 /* ---- questions and answers */
 
-struct select_request
-{
-  mach_msg_header_t head;
-  union
-  {
-    struct select_types
-    {
-      mach_msg_type_t type;
-      int types, padding;
-    } waiting;
-    struct
-    {
-      mach_msg_type_t type;
-      struct timespec until;
-      struct select_types wanted;
-    } direct;
-  };
-};
-
-struct select_reply
-{
-  mig_reply_header_t head;
-  mach_msg_type_t type;
-  int types;
-  char room[64]; /* for a trailer, or for an error reply of another layout */
-};
-
-static mach_msg_type_t
-inline_type (unsigned name, unsigned bits, unsigned number)
-{
-  return (mach_msg_type_t){
-    .msgt_name = name, .msgt_size = bits, .msgt_number = number, .msgt_inline = TRUE
-  };
-}
-
-/* A server that waits gets no time limit: it would compare one with the time of day of its own
-   machine.  This process counts the time.  */
-static void
-make_request (struct select_request *request, const struct waited *waited, bool is_direct)
-{
-  struct select_types wanted = { inline_type (MACH_MSG_TYPE_INTEGER_32, 32, 1), waited->types };
-
-  *request = (struct select_request){
-    .head = { .msgh_bits = MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND, MACH_MSG_TYPE_MAKE_SEND_ONCE),
-              .msgh_size = is_direct ? sizeof *request : sizeof request->head + sizeof wanted,
-              .msgh_remote_port = waited->open_port->port,
-              .msgh_local_port = waited->reply,
-              .msgh_id = is_direct ? SELECT_TIMEOUT_ID : SELECT_ID },
-    .direct = { inline_type (MACH_MSG_TYPE_INTEGER_64, 64, 2), { 0 }, wanted },
-  };
-  if (is_direct)
-    request->direct.wanted.types |= HURD_SELECT_NEAR;
-  else
-    request->waiting = wanted;
-}
-
 static void
 drop_reply_port (struct waited *waited)
 {
@@ -184,7 +125,8 @@ ask (const struct round *round, unsigned i)
 
   if (waited->reply != MACH_PORT_NULL || make_reply_port (waited, round->set))
     {
-      make_request (&request, waited, round->is_direct);
+      select_request_make (&request, waited->open_port->port, waited->reply, waited->types,
+                           round->is_direct);
       result = mach_msg (&request.head, MACH_SEND_MSG | MACH_SEND_TIMEOUT, request.head.msgh_size,
                          0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
     }
@@ -199,28 +141,6 @@ ask (const struct round *round, unsigned i)
   drop_reply_port (waited);
   drop_port (request.head.msgh_local_port);
   drop_port (request.head.msgh_remote_port);
-}
-
-static bool
-is_one_int (mach_msg_type_t type)
-{
-  return type.msgt_name == MACH_MSG_TYPE_INTEGER_32 && type.msgt_size == 32 && type.msgt_number == 1
-         && type.msgt_inline && !type.msgt_longform;
-}
-
-/* Checks the layout of a reply.  A reply with an error code may end after the code.  */
-static bool
-is_select_reply (const struct select_reply *reply)
-{
-  mach_msg_size_t size = reply->head.Head.msgh_size;
-
-  if (reply->head.Head.msgh_id != SELECT_REPLY_ID
-      && reply->head.Head.msgh_id != SELECT_TIMEOUT_REPLY_ID)
-    return false;
-  return size >= sizeof reply->head
-         && (reply->head.RetCode != 0
-             || (size >= offsetof (struct select_reply, room)
-                 && is_one_int (reply->head.RetCodeType) && is_one_int (reply->type)));
 }
 
 /* Drops the answer about descriptor I, and waits for its server's next edge.  */
@@ -244,7 +164,7 @@ take_answer (const struct round *round, unsigned i, const struct select_reply *r
 
   waited->question = QUESTION_NONE;
   waited->open_port->late_until_ns = 0;
-  if (!is_select_reply (reply))
+  if (!select_reply_is_valid (reply))
     fd->revents = POLLERR;
   else if (reply->head.RetCode == HURD_EINTR)
     ask (round, i); /* a signal to another process that shares the descriptor ends all requests */
