@@ -2,7 +2,7 @@
 /* The descriptor table.  Nothing here allocates memory: a signal handler may call open() while
    malloc is interrupted.  */
 #define _GNU_SOURCE
-#include "files.h"
+#include "fd_table.h"
 #include "epoll.h"
 #include "queues.h"
 #include "resources.h"
@@ -13,39 +13,23 @@
 #include <hurd/io.h>
 #include <string.h>
 
-struct descriptor
-{
-  struct open_port *open_port; /* NULL if the descriptor is free */
-  bool close_on_exec;
-};
-
 /* Linux's flags of close_range, which musl's headers lack.  */
 enum { CLOSE_RANGE_UNSHARE = 2, CLOSE_RANGE_CLOEXEC = 4 };
 
-static struct
-{
-  posix_lock_t lock;
-  /* The highest places that were ever in use, plus 1.  Most programs use few.  Each page of the
-     arrays that is touched costs a page fault, after each fork and each exec.  */
-  int fds_end, open_ports_end;
-  unsigned serial; /* of the newest open port */
-  int reserved;    /* so many free descriptors are kept for threads that have called fd_reserve */
-  struct descriptor fds[FD_MAX];
-  struct open_port open_ports[FD_MAX + OPEN_PORTS_SPARE];
-} table;
+struct fd_table fd_table;
 
-static void
-set_descriptor (int fd, struct open_port *open_port, bool close_on_exec)
+void
+fd_table_set (int fd, struct open_port *open_port, bool close_on_exec)
 {
-  table.fds[fd] = (struct descriptor){ open_port, close_on_exec };
-  if (fd >= table.fds_end)
-    table.fds_end = fd + 1;
+  fd_table.fds[fd] = (struct descriptor){ open_port, close_on_exec };
+  if (fd >= fd_table.fds_end)
+    fd_table.fds_end = fd + 1;
 }
 
 static bool
 is_open (int fd)
 {
-  return fd >= 0 && fd < table.fds_end && table.fds[fd].open_port;
+  return fd >= 0 && fd < fd_table.fds_end && fd_table.fds[fd].open_port;
 }
 
 struct open_port *
@@ -53,13 +37,13 @@ fd_get_named (int fd)
 {
   struct open_port *found = NULL;
 
-  posix_lock (&table.lock);
+  posix_lock (&fd_table.lock);
   if (is_open (fd))
     {
-      found = table.fds[fd].open_port;
+      found = fd_table.fds[fd].open_port;
       found->references++;
     }
-  posix_unlock (&table.lock);
+  posix_unlock (&fd_table.lock);
   if (!posix_self ()->in_use)
     posix_self ()->in_use = found;
   return found;
@@ -77,54 +61,21 @@ fd_get (int fd)
 }
 
 void
-fd_after_fork (void)
-{
-  table.reserved = posix_self ()->has_reserved_fd;
-  /* The calls of other threads held references, too.  These threads do not exist here.  */
-  for (int i = 0; i < table.open_ports_end; i++)
-    table.open_ports[i].references *= -1; /* negative: no descriptor has been found yet */
-  for (int fd = 0; fd < table.fds_end; fd++)
-    {
-      struct open_port *port = table.fds[fd].open_port;
-
-      if (port)
-        port->references = port->references < 0 ? 1 : port->references + 1;
-    }
-  for (int i = 0; i < table.open_ports_end; i++)
-    {
-      struct open_port *each = &table.open_ports[i];
-
-      each->may_be_gathered = false;
-      each->locked_inode = 0; /* the locks stay the parent's */
-      drop_port (each->lock_owner);
-      drop_port (each->writer);
-      each->lock_owner = each->writer = MACH_PORT_NULL;
-      if (each->epoll)
-        epoll_after_fork (each->epoll);
-      if (each->references >= 0)
-        continue;
-      drop_port (each->port);
-      drop_port (each->former);
-      memset (each, 0, sizeof *each);
-    }
-}
-
-void
 open_port_put (struct open_port *open_port)
 {
   struct open_port closed;
 
   if (posix_self ()->in_use == open_port)
     posix_self ()->in_use = NULL;
-  posix_lock (&table.lock);
+  posix_lock (&fd_table.lock);
   if (--open_port->references > 0)
     {
-      posix_unlock (&table.lock);
+      posix_unlock (&fd_table.lock);
       return;
     }
   closed = *open_port;
   memset (open_port, 0, sizeof *open_port);
-  posix_unlock (&table.lock);
+  posix_unlock (&fd_table.lock);
   open_file_locks_end (&closed);
   if (closed.addresses)
     address_cache_free (closed.addresses);
@@ -157,13 +108,13 @@ fd_share (int fd)
 {
   mach_port_t port = MACH_PORT_NULL;
 
-  posix_lock (&table.lock);
+  posix_lock (&fd_table.lock);
   if (is_open (fd))
     {
-      table.fds[fd].open_port->is_unshared = false;
-      refer_port (port = table.fds[fd].open_port->port);
+      fd_table.fds[fd].open_port->is_unshared = false;
+      refer_port (port = fd_table.fds[fd].open_port->port);
     }
-  posix_unlock (&table.lock);
+  posix_unlock (&fd_table.lock);
   return port;
 }
 
@@ -171,20 +122,20 @@ fd_share (int fd)
 static void
 wake_epolls (void)
 {
-  posix_lock (&table.lock);
-  for (int i = 0; i < table.open_ports_end; i++)
+  posix_lock (&fd_table.lock);
+  for (int i = 0; i < fd_table.open_ports_end; i++)
     {
-      struct open_port *each = &table.open_ports[i];
+      struct open_port *each = &fd_table.open_ports[i];
 
       if (!each->epoll || !epoll_is_awaited (each->epoll))
         continue;
       each->references++;
-      posix_unlock (&table.lock);
+      posix_unlock (&fd_table.lock);
       epoll_wake (each->port);
       open_port_put (each);
-      posix_lock (&table.lock);
+      posix_lock (&fd_table.lock);
     }
-  posix_unlock (&table.lock);
+  posix_unlock (&fd_table.lock);
 }
 
 void
@@ -192,31 +143,30 @@ open_port_replace (struct open_port *open_port, mach_port_t port)
 {
   mach_port_t former;
 
-  posix_lock (&table.lock);
+  posix_lock (&fd_table.lock);
   former = open_port->former;
   open_port->former = open_port->port;
   open_port->port = port;
   open_port->server = (struct port_server){ SERVER_UNKNOWN };
-  posix_unlock (&table.lock);
+  posix_unlock (&fd_table.lock);
   drop_port (former);
   if (open_port->was_watched)
     wake_epolls ();
 }
 
-/* Returns a free slot for PORT, or NULL.  The caller holds the table's lock.  */
-static struct open_port *
-new_open_port (mach_port_t port)
+struct open_port *
+fd_table_add_port (mach_port_t port)
 {
   for (int i = 0; i < FD_MAX + OPEN_PORTS_SPARE; i++)
     {
-      struct open_port *candidate = &table.open_ports[i];
+      struct open_port *candidate = &fd_table.open_ports[i];
 
       if (candidate->references == 0)
         {
           *candidate
-              = (struct open_port){ .port = port, .references = 1, .serial = ++table.serial };
-          if (i >= table.open_ports_end)
-            table.open_ports_end = i + 1;
+              = (struct open_port){ .port = port, .references = 1, .serial = ++fd_table.serial };
+          if (i >= fd_table.open_ports_end)
+            fd_table.open_ports_end = i + 1;
           return candidate;
         }
     }
@@ -229,18 +179,18 @@ has_room (void)
 {
   int found = 0;
 
-  for (int fd = 0; fd < limits_descriptors () && found <= table.reserved; fd++)
-    found += !table.fds[fd].open_port;
-  return found > table.reserved;
+  for (int fd = 0; fd < limits_descriptors () && found <= fd_table.reserved; fd++)
+    found += !fd_table.fds[fd].open_port;
+  return found > fd_table.reserved;
 }
 
 static int
 lowest_free (int from)
 {
-  if (table.reserved && !has_room ())
+  if (fd_table.reserved && !has_room ())
     return -1;
   for (int fd = from; fd < limits_descriptors (); fd++)
-    if (!table.fds[fd].open_port)
+    if (!fd_table.fds[fd].open_port)
       return fd;
   return -1;
 }
@@ -252,17 +202,17 @@ set_reserved (bool reserves)
 {
   struct posix_thread *self = posix_self ();
 
-  table.reserved += reserves - self->has_reserved_fd;
+  fd_table.reserved += reserves - self->has_reserved_fd;
   self->has_reserved_fd = reserves;
 }
 
 bool
 fd_reserve (void)
 {
-  posix_lock (&table.lock);
+  posix_lock (&fd_table.lock);
   set_reserved (false);
   set_reserved (has_room ());
-  posix_unlock (&table.lock);
+  posix_unlock (&fd_table.lock);
   return posix_self ()->has_reserved_fd;
 }
 
@@ -271,9 +221,9 @@ fd_end_reservation (void)
 {
   if (!posix_self ()->has_reserved_fd)
     return;
-  posix_lock (&table.lock);
+  posix_lock (&fd_table.lock);
   set_reserved (false);
-  posix_unlock (&table.lock);
+  posix_unlock (&fd_table.lock);
 }
 
 static long
@@ -284,18 +234,18 @@ install (mach_port_t port, bool close_on_exec, int lowest, bool is_unshared,
   int fd;
 
   posix_keep_dead_file (&port);
-  posix_lock (&table.lock);
+  posix_lock (&fd_table.lock);
   set_reserved (false);
   fd = lowest_free (lowest);
   if (fd >= 0)
-    open_port = new_open_port (port);
+    open_port = fd_table_add_port (port);
   if (open_port)
     {
       open_port->is_unshared = is_unshared;
       open_port->server = server;
-      set_descriptor (fd, open_port, close_on_exec);
+      fd_table_set (fd, open_port, close_on_exec);
     }
-  posix_unlock (&table.lock);
+  posix_unlock (&fd_table.lock);
   if (open_port)
     return fd;
   drop_port (port);
@@ -326,20 +276,20 @@ take_descriptor (int fd)
 {
   struct open_port *open_port = NULL;
 
-  posix_lock (&table.lock);
+  posix_lock (&fd_table.lock);
   if (is_open (fd))
     {
-      open_port = table.fds[fd].open_port;
-      table.fds[fd].open_port = NULL;
+      open_port = fd_table.fds[fd].open_port;
+      fd_table.fds[fd].open_port = NULL;
     }
-  posix_unlock (&table.lock);
+  posix_unlock (&fd_table.lock);
   return open_port;
 }
 
 void
 fd_drop_all (void)
 {
-  for (int fd = 0; fd < table.fds_end; fd++)
+  for (int fd = 0; fd < fd_table.fds_end; fd++)
     {
       struct open_port *open_port = take_descriptor (fd);
 
@@ -396,22 +346,22 @@ duplicate (int fd, int new_fd, int lowest, bool close_on_exec)
   struct open_port *old = NULL;
   long result = -EBADF;
 
-  posix_lock (&table.lock);
+  posix_lock (&fd_table.lock);
   if (is_open (fd))
     {
       if (new_fd < 0)
         new_fd = lowest_free (lowest);
       result = new_fd < 0 ? -EMFILE : new_fd;
-      if (result >= 0 && table.reserved && !is_open (new_fd) && !has_room ())
+      if (result >= 0 && fd_table.reserved && !is_open (new_fd) && !has_room ())
         result = -EMFILE; /* after Linux's EBUSY, musl would try again without a pause */
     }
   if (result >= 0)
     {
-      old = table.fds[new_fd].open_port;
-      table.fds[fd].open_port->references++;
-      set_descriptor (new_fd, table.fds[fd].open_port, close_on_exec);
+      old = fd_table.fds[new_fd].open_port;
+      fd_table.fds[fd].open_port->references++;
+      fd_table_set (new_fd, fd_table.fds[fd].open_port, close_on_exec);
     }
-  posix_unlock (&table.lock);
+  posix_unlock (&fd_table.lock);
   if (old)
     finish_close (old, false);
   return result;
@@ -463,14 +413,14 @@ fd_close_on_exec (int fd, int set)
 {
   long result = -EBADF;
 
-  posix_lock (&table.lock);
+  posix_lock (&fd_table.lock);
   if (is_open (fd))
     {
       if (set >= 0)
-        table.fds[fd].close_on_exec = set;
-      result = table.fds[fd].close_on_exec;
+        fd_table.fds[fd].close_on_exec = set;
+      result = fd_table.fds[fd].close_on_exec;
     }
-  posix_unlock (&table.lock);
+  posix_unlock (&fd_table.lock);
   return result;
 }
 
@@ -481,132 +431,25 @@ fd_may_have_locked (uint64_t inode)
 
   if (record_locks_owner () == MACH_PORT_NULL)
     return false;
-  posix_lock (&table.lock);
-  for (int i = 0; i < table.open_ports_end && !found; i++)
+  posix_lock (&fd_table.lock);
+  for (int i = 0; i < fd_table.open_ports_end && !found; i++)
     {
-      uint64_t locked = table.open_ports[i].locked_inode;
+      uint64_t locked = fd_table.open_ports[i].locked_inode;
 
       found = locked && (locked == inode || locked == INODE_UNKNOWN || inode == INODE_UNKNOWN);
     }
-  posix_unlock (&table.lock);
+  posix_unlock (&fd_table.lock);
   return found;
-}
-
-mach_port_t *
-fd_table_for_exec (unsigned *count, bool refers)
-{
-  bool has_locks = fd_may_have_locked (INODE_UNKNOWN);
-  vm_address_t memory = 0;
-  mach_port_t *ports = NULL;
-  unsigned closed_end = FD_MAX;
-
-  *count = 0;
-  if (vm_allocate (mach_task_self (), &memory, EXEC_PORTS_MAX * sizeof *ports, TRUE)
-      != KERN_SUCCESS)
-    return NULL;
-  ports = (mach_port_t *)memory;
-  posix_lock (&table.lock);
-  for (int fd = 0; fd < table.fds_end; fd++)
-    if (table.fds[fd].open_port && !table.fds[fd].close_on_exec)
-      {
-        table.fds[fd].open_port->is_unshared = false; /* the parent of a vfork goes on */
-        ports[fd] = table.fds[fd].open_port->port;
-        *count = fd + 1;
-      }
-    else if (table.fds[fd].open_port && has_locks)
-      ports[closed_end++] = table.fds[fd].open_port->port;
-  if (closed_end > FD_MAX)
-    *count = closed_end;
-  for (unsigned i = 0; refers && i < *count; i++)
-    if (MACH_PORT_VALID (ports[i]))
-      refer_port (ports[i]);
-  posix_unlock (&table.lock);
-  return ports;
-}
-
-void
-fd_end_closed_locks (const mach_port_t *ports, unsigned count)
-{
-  for (int i = 0; record_locks_owner () != MACH_PORT_NULL && i < table.open_ports_end; i++)
-    table.open_ports[i].locked_inode = INODE_UNKNOWN;
-  for (unsigned i = FD_MAX; i < count; i++)
-    {
-      if (MACH_PORT_VALID (ports[i]))
-        record_locks_close (&(struct open_port){ .port = ports[i], .locked_inode = INODE_UNKNOWN });
-      drop_port (ports[i]);
-    }
-}
-
-void
-fd_table_start (const mach_port_t *ports, unsigned count)
-{
-  for (unsigned fd = 0; fd < count && fd < FD_MAX; fd++)
-    {
-      struct open_port *open_port;
-      mach_port_t port = ports[fd];
-
-      if (!MACH_PORT_VALID (port))
-        continue;
-      open_port = new_open_port (port);
-      open_port->may_be_terminal = true;
-      set_descriptor (fd, open_port, false);
-    }
 }
 
 void
 fd_forget_terminals (void)
 {
-  posix_lock (&table.lock);
-  for (int i = 0; i < table.open_ports_end; i++)
+  posix_lock (&fd_table.lock);
+  for (int i = 0; i < fd_table.open_ports_end; i++)
     {
-      table.open_ports[i].may_be_terminal = true;
-      table.open_ports[i].is_controlling = false;
+      fd_table.open_ports[i].may_be_terminal = true;
+      fd_table.open_ports[i].is_controlling = false;
     }
-  posix_unlock (&table.lock);
-}
-
-static struct
-{
-  int end;
-  struct descriptor fds[FD_MAX];
-} kept;
-
-void
-fd_table_keep (void)
-{
-  kept.end = table.fds_end;
-  for (int fd = 0; fd < kept.end; fd++)
-    {
-      kept.fds[fd] = table.fds[fd];
-      if (kept.fds[fd].open_port)
-        kept.fds[fd].open_port->references++;
-    }
-}
-
-void
-fd_table_return (void)
-{
-  table.reserved = posix_self ()->has_reserved_fd;
-  for (int fd = 0; fd < table.fds_end; fd++)
-    {
-      struct open_port *open_port = table.fds[fd].open_port;
-
-      table.fds[fd] = fd < kept.end ? kept.fds[fd] : (struct descriptor){ NULL, false };
-      if (open_port)
-        open_port_put (open_port);
-    }
-}
-
-void
-fd_table_lock (void)
-{
-  posix_lock (&table.lock);
-  for (int i = 0; i < table.open_ports_end; i++)
-    table.open_ports[i].is_unshared = false;
-}
-
-void
-fd_table_unlock (void)
-{
-  posix_unlock (&table.lock);
+  posix_unlock (&fd_table.lock);
 }

@@ -74,9 +74,6 @@ struct open_port *fd_get_named (int fd);
 /* Tells whether FD still stands for OPEN_PORT, of which the caller has a reference.  */
 bool fd_stands_for (int fd, const struct open_port *open_port);
 void open_port_put (struct open_port *open_port);
-/* Counts the references again in the child of a fork, where the calls of the parent's other threads
-   do not go on.  The caller has locked the table.  */
-void fd_after_fork (void);
 /* Makes OPEN_PORT stand for PORT, and takes PORT over.  Running calls may still use the old port,
    which is dropped with the last reference.  */
 void open_port_replace (struct open_port *open_port, mach_port_t port);
@@ -95,30 +92,41 @@ long fd_install_socket (mach_port_t port, bool close_on_exec, struct port_server
 /* Returns a new send right to FD's port, which the caller may give to another process.  Null if FD
    is not open.  */
 mach_port_t fd_share (int fd);
-/* Returns the ports of all descriptors that stay open over an exec, indexed by descriptor; *COUNT
-   is the array's length.  If the process may have record locks, the files that exec closes follow
-   from FD_MAX on.  The caller owns the rights if REFERS, and borrows them otherwise.  It frees the
-   array, which has room for EXEC_PORTS_MAX ports, with vm_deallocate.  NULL: no memory.  */
-mach_port_t *fd_table_for_exec (unsigned *count, bool refers);
-
 /* Serves F_DUPFD: returns the lowest free descriptor from LOWEST on, now a duplicate of FD, or
    -errno.  */
 long fd_duplicate_from (int fd, int lowest, bool close_on_exec);
 /* Sets the close-on-exec flag to SET (0 or 1); a negative SET changes nothing.  Returns the flag or
    -EBADF.  */
 long fd_close_on_exec (int fd, int set);
-/* Fills the table at the start of a program.  PORTS is indexed by descriptor; takes the rights
-   over.  */
-void fd_table_start (const mach_port_t *ports, unsigned count);
-/* For vfork: save the table, and restore it.  The second call closes what the child has opened.  */
-void fd_table_keep (void);
-void fd_table_return (void);
+/* The process has another controlling terminal now, or none.  */
+void fd_forget_terminals (void);
+/* Closes all descriptors without a request to any server, before the process ends.  */
+void fd_drop_all (void);
+
+/* ---- fd_inherit.c */
 /* For fork: between these calls no other thread changes the table.  All files count as shared from
    then on.  */
 void fd_table_lock (void);
 void fd_table_unlock (void);
-/* The process has another controlling terminal now, or none.  */
-void fd_forget_terminals (void);
+/* Counts the references again in the child of a fork, where the calls of the parent's other threads
+   do not go on.  The caller has locked the table.  */
+void fd_after_fork (void);
+/* For vfork: save the table, and restore it.  The second call closes what the child has opened.  */
+void fd_table_keep (void);
+void fd_table_return (void);
+/* Returns the ports of all descriptors that stay open over an exec, indexed by descriptor; *COUNT
+   is the array's length.  If the process may have record locks, the files that exec closes follow
+   from FD_MAX on.  The caller owns the rights if REFERS, and borrows them otherwise.  It frees the
+   array, which has room for EXEC_PORTS_MAX ports, with vm_deallocate.  NULL: no memory.  */
+mach_port_t *fd_table_for_exec (unsigned *count, bool refers);
+/* Fills the table at the start of a program.  PORTS is indexed by descriptor; takes the rights
+   over.  */
+void fd_table_start (const mach_port_t *ports, unsigned count);
+/* Releases the record locks on the files that exec has closed.  The new program calls it
+   with fd_table_for_exec's array, because a failed exec must leave the locks alone.  Takes these
+   files' rights over.  From then on, all inherited files count as locked, if exec has handed on an
+   owner port.  */
+void fd_end_closed_locks (const mach_port_t *ports, unsigned count);
 
 /* ---- sync.c */
 /* Notes a successful write to OPEN_PORT, for sync_gathered_writes.  */
@@ -182,13 +190,6 @@ mach_port_t record_locks_owner (void);
 /* Sets the owner port, and takes the right over.  A new program gets the one that exec handed on; a
    fork's child starts with null.  */
 void record_locks_start (mach_port_t owner);
-/* (fd.c) Releases the record locks on the files that exec has closed.  The new program calls it
-   with fd_table_for_exec's array, because a failed exec must leave the locks alone.  Takes these
-   files' rights over.  From then on, all inherited files count as locked, if exec has handed on an
-   owner port.  */
-void fd_end_closed_locks (const mach_port_t *ports, unsigned count);
-/* Closes all descriptors without a request to any server, before the process ends.  */
-void fd_drop_all (void);
 
 /* ---- lookup.c.  Between these two calls, which surround a fork, no other thread changes the
    tables of files and directories.  */
