@@ -29,6 +29,7 @@ struct bridge_peer
   uint32_t machine;        /* its number for pagers (newcomer.h); 0 until it is needed */
   uint64_t tries_until;    /* until then it has used up its share of tries for full ports */
   uint64_t parked_bytes;   /* of its messages that wait for a thread or for room */
+  uint64_t waiting_bytes;  /* of its messages in the engine, at the last bridge_check_waiting */
   uint64_t counted_ticket; /* of its latest message that counts in `unread` if it waits for room */
   struct unread unread;
   /* The latest session that has exceeded the limit on `unread` or failed bridge_can_copy, or 0.
@@ -92,6 +93,8 @@ struct bridge_driver
   void (*arriving) (void *ctx, const struct rights_key *key, mach_msg_header_t *message);
   /* Returns the record of the peer KEY, or NULL if it is not known.  */
   struct bridge_peer *(*peer) (void *ctx, const struct rights_key *key);
+  /* Returns the record of the peer with this INDEX, from 0 on.  NULL: there are no more.  */
+  const struct bridge_peer *(*peer_at) (void *ctx, size_t index);
   /* Returns whether the peer KEY may send ANSWER, which has rights but no reply port.  */
   bool (*takes_answer) (void *ctx, const struct rights_key *key, const mach_msg_header_t *answer);
   /* Returns whether a request of the peer KEY may go to a send right: 0, or the error code for its

@@ -172,19 +172,49 @@ pinned_bytes (const struct rights_use *use)
          * MIN (use->waiting_bytes, (uint64_t)use->waiting_messages * PAGES_FROM_BYTES);
 }
 
+/* Returns the unread and waiting bytes of all peers but EXCEPT.  */
+static uint64_t
+bytes_of_others (const struct bridge *bridge, const struct bridge_peer *except)
+{
+  const struct bridge_peer *peer;
+  uint64_t bytes = 0;
+
+  for (size_t i = 0; (peer = bridge->driver.peer_at (bridge->driver.ctx, i)) != NULL; i++)
+    if (peer != except)
+      {
+        bool is_current = peer->unread.shortage == bridge->shortages;
+
+        bytes
+            += peer->waiting_bytes + (is_current ? bridge_unread_bytes (peer) : peer->parked_bytes);
+      }
+  return bytes;
+}
+
+/* Returns whether BYTES of PEER are too many beside those of the other peers.  A few peers within
+   their own limits could otherwise take all memory.  */
+static bool
+exceeds_joint_limit (const struct bridge *bridge, const struct bridge_peer *peer, uint64_t bytes)
+{
+  return bytes > bridge->memory_bytes / UNREAD_ASSURED_PART
+         && bytes + bytes_of_others (bridge, peer) > bridge->memory_bytes / UNREAD_MEMORY_PART
+         && bridge_memory_is_short (bridge, UNREAD_SEVERE_PART);
+}
+
 void
 bridge_check_waiting (struct bridge *bridge, struct bridge_peer *peer, uint64_t session)
 {
   struct rights_use use;
 
   rights_session_use (bridge->rights, session, &use);
+  peer->waiting_bytes = use.waiting_bytes;
   if (use.waiting_bytes == 0 || !in_shortage (bridge, UNREAD_LOOK_BYTES))
     return;
   unread_begin (&peer->unread, bridge->shortages);
   uint64_t bytes = bridge_unread_bytes (peer) + use.waiting_bytes;
   uint64_t most = bridge->memory_bytes / UNREAD_MEMORY_PART;
   if ((bytes > most && bridge_memory_is_short (bridge, UNREAD_WAITING_PART))
-      || (bytes + pinned_bytes (&use) > most && bridge_memory_is_short (bridge, UNREAD_HEAP_PART)))
+      || (bytes + pinned_bytes (&use) > most && bridge_memory_is_short (bridge, UNREAD_SEVERE_PART))
+      || exceeds_joint_limit (bridge, peer, bytes))
     note_flood (peer, session);
 }
 
@@ -224,10 +254,11 @@ bridge_admits (struct bridge *bridge, const struct rights_action *action, struct
   unread_begin (&peer->unread, bridge->shortages);
   if (bytes > 0 && has_known_receiver (bridge, action, &peer->unread))
     bytes = 0;
+  uint64_t total = bridge_unread_bytes (peer) + bytes + caused_bytes;
   /* A refusal needs a new look, because the shortage may be over.  */
   if (bytes + caused_bytes + peer->parked_bytes > 0
-      && bridge_unread_bytes (peer) + bytes + caused_bytes
-             > bridge->memory_bytes / UNREAD_MEMORY_PART
+      && (total > bridge->memory_bytes / UNREAD_MEMORY_PART
+          || exceeds_joint_limit (bridge, peer, total))
       && in_shortage (bridge, UNREAD_LOOK_BYTES))
     {
       note_flood (peer, action->source);

@@ -62,12 +62,14 @@
 #define UNREAD_SHORTAGE_PART 3    /* they count while less than this part of the memory is free */
 #define UNREAD_MEMORY_PART 10     /* those of one peer may then use this part of the memory */
 #define UNREAD_WAITING_PART 4     /* with less free, those that wait in the engine count too */
-#define UNREAD_HEAP_PART 5        /* with less free, their neighbours in the heap count too */
+#define UNREAD_SEVERE_PART 5      /* with less free, their neighbours in the heap count too */
 #define UNREAD_HEAP_NEIGHBOURS 31 /* musl's malloc frees up to 32 blocks only together */
 #define UNREAD_LOOK_BYTES (1u << 20) /* of messages between two looks at the free memory */
 #define UNREAD_PORT_BYTES 256        /* the kernel's record of a port */
 #define UNREAD_PORTS_MAX 64          /* ports whose messages are counted apart, for each peer */
 #define UNREAD_FADING_PART 32        /* each message takes this part off its port's count */
+/* In a severe shortage, all peers share one UNREAD_MEMORY_PART.  Each may still use this part.  */
+#define UNREAD_ASSURED_PART 64
 /* In a shortage, so many bytes of waiting messages may outlive a peer's sessions.  */
 #define UNREAD_LEFTOVER_BYTES (1u << 20)
 

@@ -22,6 +22,9 @@
        than 1/4 is free
      these with their neighbours in the heap,  1/10 of the memory      session closed
        while less than 1/5 is free
+     these without the neighbours, while less  1/64 of the memory      session closed
+       than 1/5 is free, and those of all
+       peers exceed 1/10 of the memory
      bytes in the link's queue to it           1 share                 its requests wait
      bytes that its reads ask for, until the   1 share each for short, its further reads of that
        answer is sent, or 2 s without one      medium and long reads   length wait, and later

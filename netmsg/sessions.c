@@ -294,6 +294,14 @@ driver_peer (void *argument, const struct rights_key *key)
   return member != NULL ? &member->at_bridge : NULL;
 }
 
+static const struct bridge_peer *
+driver_peer_at (void *argument, size_t index)
+{
+  const struct service *service = argument;
+
+  return index < service->peers.count ? &service->members[index].at_bridge : NULL;
+}
+
 void
 sessions_driver (struct service *service, struct bridge_driver *driver)
 {
@@ -302,6 +310,7 @@ sessions_driver (struct service *service, struct bridge_driver *driver)
     .send = driver_send,
     .connect = driver_connect,
     .peer = driver_peer,
+    .peer_at = driver_peer_at,
     .root_wanted = mount_root_wanted,
     .root_came = mount_root_came,
     .flush = net_flush,

@@ -67,6 +67,10 @@ passes "... but not in a severe one, because they can keep much of the heap" wit
 on 1 'killall unread' || bail_out "node 1 has had very little memory until now"
 passes "a message that is too long for the free memory ends its session" on 3 '/tests/cluster/unread /mnt/box giant'
 passes "... before the node has to end a program" on 1 'pidof box && netmsg status'
+within 10 on 3 'cat /mnt/etc/hostname' >/dev/null || bail_out "node 3 has a session again"
+contains "a second peer that fills ports loses its session, too" 'session ended' \
+	"$(on 3 120 "/tests/cluster/unread /mnt/box $DROVE_MEMORY_MB")"
+passes "... before the two together make the node end a program" on 1 'pidof box'
 on 1 'killall box'
 is_served() { on 2 'dd if=/dev/zero of=/mnt/dev/null bs=1M count=2 iflag=fullblock'; }
 passes "the first peer is served again when the ports have ended" within 20 is_served
