@@ -5,9 +5,11 @@
    can attach it any more.  */
 #define _GNU_SOURCE
 #include "sysv.h"
+#include "files.h"
 #include "guard.h"
 #include "lock.h"
 #include "process.h"
+#include "shared.h"
 #include <fcntl.h>
 #include <sys/mman.h>
 #include <sys/shm.h>
@@ -31,8 +33,8 @@ static struct
   posix_lock_t lock;
   struct attachment
   {
-    void *address; /* null: the entry is free */
-    size_t bytes;
+    void *address;    /* null: the entry is free */
+    mach_port_t file; /* send right; no other mapping has this open file */
     struct sysv_object *object;
   } table[SYSV_USED_MAX];
 } attached;
@@ -128,13 +130,66 @@ map_segment (const struct sysv_object *object, unsigned long address, int flags)
   return result == -EEXIST ? -EINVAL : result;
 }
 
+/* Returns whether any page of ATTACHMENT is still in its place.  Unmaps these pages if UNMAPS.  */
+static bool
+visit_pages (const struct attachment *attachment, bool unmaps)
+{
+  unsigned long start = (unsigned long)attachment->address;
+  const unsigned long until = start + POSIX_PAGE_ROUND (attachment->object->size);
+  bool found = false;
+
+  while (start < until)
+    {
+      struct range_source source = { 0 };
+      unsigned long end = until;
+      bool is_own = shared_source (start, &end, &source) && source.port == attachment->file;
+
+      drop_port (source.port);
+      if (is_own && unmaps)
+        sys_munmap ((void *)start, end - start);
+      found |= is_own;
+      start = end;
+    }
+  return found;
+}
+
+/* Gives back the references of ATTACHMENT, which has left the table.  */
+static void
+detach (const struct attachment *attachment)
+{
+  note_use (segment_of (attachment->object), -1);
+  drop_port (attachment->file);
+  sysv_close (attachment->object);
+}
+
+/* Ends the attachments that the program has unmapped or replaced.  */
+static void
+detach_unmapped (void)
+{
+  posix_lock (&attached.lock);
+  for (int i = 0; i < SYSV_USED_MAX; i++)
+    {
+      struct attachment each = attached.table[i];
+
+      if (!each.address || visit_pages (&each, false))
+        continue;
+      attached.table[i].address = NULL;
+      posix_unlock (&attached.lock);
+      detach (&each);
+      posix_lock (&attached.lock);
+    }
+  posix_unlock (&attached.lock);
+}
+
 long
 sys_shmat (int id, const void *wanted, int flags)
 {
   struct attachment *place = NULL;
   struct sysv_object *object;
-  long result = sysv_open (SYSV_SEGMENT, id, &object);
+  long result;
 
+  detach_unmapped ();
+  result = sysv_open (SYSV_SEGMENT, id, &object);
   if (result)
     return result;
   posix_lock (&attached.lock);
@@ -144,7 +199,11 @@ sys_shmat (int id, const void *wanted, int flags)
   result = place ? map_segment (object, (unsigned long)wanted, flags) : -EMFILE;
   if (result > 0)
     {
-      *place = (struct attachment){ (void *)result, object->size, object };
+      struct range_source source = { 0 };
+      unsigned long end = result + POSIX_PAGE_SIZE;
+
+      shared_source (result, &end, &source);
+      *place = (struct attachment){ (void *)result, source.port, object };
       note_use (segment_of (object), 1);
     }
   posix_unlock (&attached.lock);
@@ -158,6 +217,7 @@ sys_shmdt (const void *address)
 {
   struct attachment found = { 0 };
 
+  detach_unmapped ();
   posix_lock (&attached.lock);
   for (int i = 0; i < SYSV_USED_MAX && address && !found.address; i++)
     if (attached.table[i].address == address)
@@ -168,9 +228,8 @@ sys_shmdt (const void *address)
   posix_unlock (&attached.lock);
   if (!found.address)
     return -EINVAL;
-  sys_munmap (found.address, found.bytes);
-  note_use (segment_of (found.object), -1);
-  sysv_close (found.object);
+  visit_pages (&found, true);
+  detach (&found);
   return 0;
 }
 
@@ -258,6 +317,7 @@ sys_shmctl (int id, int command, void *buffer)
   struct sysv_object *object;
   long result;
 
+  detach_unmapped ();
   if (command == IPC_INFO || command == SHM_INFO)
     return write_limits (command, buffer);
   if (command == SHM_STAT || command == SHM_STAT_ANY)

@@ -141,6 +141,26 @@ test_attaching (void)
   check (attachments (id) == -EINVAL, "the-last-shmdt-ends-it", "%d", attachments (id));
 }
 
+static void
+test_unmapping (void)
+{
+  enum { PAGE = 4096 };
+  int id = shmget (IPC_PRIVATE, BYTES, 0600);
+  char *place = shmat (id, NULL, 0);
+
+  mmap (place + PAGE, PAGE, PROT_READ, MAP_PRIVATE | MAP_ANONYMOUS | MAP_FIXED, -1, 0);
+  check (shmdt (place) == 0 && msync (place + PAGE, PAGE, MS_ASYNC) == 0
+             && msync (place + 2 * PAGE, PAGE, MS_ASYNC) < 0,
+         "shmdt-leaves-other-memory-alone", "errno %d", errno);
+  shmat (id, place, SHM_REMAP);
+  check (shmat (id, place, SHM_REMAP) == place && attachments (id) == 1, "SHM_REMAP-detaches",
+         "%d attachments", attachments (id));
+  munmap (place, BYTES);
+  check (shmdt (place) < 0 && attachments (id) == 0, "munmap-detaches", "%d attachments",
+         attachments (id));
+  shmctl (id, IPC_RMID, NULL);
+}
+
 /* A new program has no attachments, though its process is the same.  */
 static void
 test_exec (const char *program)
@@ -500,6 +520,7 @@ main (int count, char **arguments)
     return attachments (atoi (arguments[1]));
   test_segment_names ();
   test_attaching ();
+  test_unmapping ();
   test_exec (arguments[0]);
   test_operations ();
   test_waiting ();
