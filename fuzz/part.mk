@@ -48,7 +48,7 @@ fuzz_sources_pflocal := node/heap/heap.c $(fuzz_client) $(patsubst %,fuzz/machin
 	$(filter-out %/main.c,$(sort $(wildcard node/pflocal/*.c)))
 fuzz_flags_pflocal := $(fuzz_server_flags) -include mach.h -Inode/pflocal -I$(fuzz_mig)/pflocal -Dclock_gettime=fuzz_clock
 fuzz_sources_proc := $(fuzz_client) $(patsubst %,fuzz/machine/%.c,mig clock) node/musl/mach/msg_server.c \
-	$(patsubst %,node/proc/%.c,process machine spare wait post identity life groups orphans owners) \
+	$(patsubst %,node/proc/%.c,process machine spare wait post identity life groups orphans owners lingering) \
 	$(patsubst %,$(fuzz_mig)/proc/%.c,process_server process_identity_server interrupt_server process_reply_user) node/posix/abi_files.c
 fuzz_flags_exec := $(fuzz_server_flags) -D_GNU_SOURCE -Inode/proc -I$(fuzz_mig)/proc
 fuzz_flags_proc := $(fuzz_flags_exec) -Dclock_gettime=fuzz_clock

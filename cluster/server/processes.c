@@ -176,13 +176,12 @@ asks_for_life (const struct process_request *request)
   return request->signal == 0 && request->code == SI_KERNEL;
 }
 
-/* A zombie takes signals and has a group, but it has no machine.  */
+/* kill would not tell: a zombie takes signals.  */
 static bool
 is_alive (int pid)
 {
   process_t proc = getproc ();
-  string_t machine;
-  error_t error = proc_get_machine (proc, pid, machine);
+  error_t error = proc_may_run (proc, pid);
 
   drop_port (proc);
   return error == 0;

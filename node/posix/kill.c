@@ -408,12 +408,11 @@ home_is_lost (int pid, bool silent)
 bool
 process_lives (int pid)
 {
-  string_t machine;
   long result;
   bool is_lost;
 
-  if (!is_elsewhere (pid)) /* a zombie has a group, but no machine */
-    return proc_get_machine (posix_process.proc, pid, machine) == 0;
+  if (!is_elsewhere (pid))
+    return proc_may_run (posix_process.proc, pid) == 0;
   result = posix_error (signal_elsewhere (pid, &(siginfo_t){ .si_code = SI_KERNEL }));
   is_lost = home_is_lost (pid, result == -EHOSTDOWN || result == -EINPROGRESS);
   /* A question that is still under way has not failed: the line may only be slow.  */

@@ -74,7 +74,7 @@ int controlling_open (int flags, mach_port_t *terminal);
 bool script_interpreter (mach_port_t file, char *path);
 
 /* ---- kill.c */
-/* Tells whether the process PID has not ended.  A process whose home node is silent lives, until
+/* Tells whether the process PID may still run.  A process whose home node is silent lives, until
    the caller has found that node silent for longer than a session lasts.  */
 bool process_lives (int pid);
 /* Tells whether HOME is another node's number, and that node says that THREAD has died as the

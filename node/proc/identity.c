@@ -278,7 +278,8 @@ S_proc_reassign (mach_port_t port, mach_port_t task)
     {
       if (!CANARY (OLD_TASK))
         end_executed_task (old_task, task);
-      owners_await_task (process, old_task);
+      if (process->program)
+        lingering_add (old_task, process->program, 0);
       mach_port_deallocate (mach_task_self (), old_task);
     }
   process->program = 0;

@@ -56,7 +56,7 @@ static void
 lost (struct process *process)
 {
   machine_stop_asking (process);
-  owners_await_task (process, process->task);
+  lingering_add (process->task, process->program, process->pid);
   if (process->exit_marked || !spare_return (process))
     process_ended (process, HURD_SIGLOST);
 }

@@ -8,8 +8,7 @@ enum { OWNERS_MAX = 1024, DEAD_LOOKS_MAX = 64 };
 
 static struct owner
 {
-  int thread;       /* 0 if the entry is free */
-  mach_port_t task; /* a send right, from owners_await_task until the task dies; else null */
+  int thread; /* 0 if the entry is free */
   uint64_t program;
 } owners[OWNERS_MAX];
 
@@ -17,7 +16,7 @@ static struct owner
 static bool
 is_dead (const struct owner *owner)
 {
-  if (owner->task != MACH_PORT_NULL)
+  if (lingering_has_program (owner->program))
     return false;
   for (const struct process *each = proc_server.processes; each; each = each->next)
     if (each->program == owner->program)
@@ -32,33 +31,6 @@ find (int thread)
     if (owners[i].thread == thread)
       return &owners[i];
   return NULL;
-}
-
-static void
-drop_task (struct owner *owner)
-{
-  if (owner->task != MACH_PORT_NULL)
-    mach_port_deallocate (mach_task_self (), owner->task);
-  owner->task = MACH_PORT_NULL;
-}
-
-void
-owners_await_task (const struct process *process, mach_port_t task)
-{
-  if (!process->program || !MACH_PORT_VALID (task))
-    return;
-  for (struct owner *each = owners; each < owners + OWNERS_MAX; each++)
-    if (each->thread && each->program == process->program && each->task == MACH_PORT_NULL
-        && mach_port_mod_refs (mach_task_self (), task, MACH_PORT_RIGHT_SEND, 1) == KERN_SUCCESS)
-      each->task = task;
-}
-
-void
-owners_task_died (mach_port_t task)
-{
-  for (struct owner *each = owners; each < owners + OWNERS_MAX; each++)
-    if (each->task == task)
-      drop_task (each);
 }
 
 /* Takes turns, so that a recent death is remembered for long.  */
@@ -86,7 +58,6 @@ S_proc_add_owner (mach_port_t port, int thread)
     return HURD_EAGAIN;
   if (!process->program)
     process->program = ++last_program;
-  drop_task (owner);
   *owner = (struct owner){ .thread = thread, .program = process->program };
   return 0;
 }

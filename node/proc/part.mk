@@ -3,7 +3,7 @@
 # there are servers.
 
 proc_build := $(B)/node/proc
-proc_server_objects := proc process machine spare wait post identity life groups orphans owners ending usage
+proc_server_objects := proc process machine spare wait post identity life groups orphans owners lingering ending usage
 exec_server_objects := exec image image_cache reassign
 start_objects := allocate elf_load elf_source load_budget new_task startup_table startup_serve
 

@@ -51,7 +51,7 @@ task_is_dead (mach_port_t task)
 
   if (process)
     process_died (process);
-  owners_task_died (task);
+  lingering_task_died (task);
   mach_port_deallocate (mach_task_self (), task);
 }
 

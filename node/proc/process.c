@@ -184,7 +184,7 @@ is_own_port (mach_port_t port)
 }
 
 bool
-process_set_task (struct process *process, mach_port_t task)
+process_watch_task (mach_port_t task)
 {
   mach_port_t previous = MACH_PORT_NULL;
   bool alive = MACH_PORT_VALID (task) && !is_own_port (task)
@@ -195,8 +195,14 @@ process_set_task (struct process *process, mach_port_t task)
 
   if (MACH_PORT_VALID (previous))
     mach_port_deallocate (mach_task_self (), previous);
-  process->task = task;
   return alive;
+}
+
+bool
+process_set_task (struct process *process, mach_port_t task)
+{
+  process->task = task;
+  return process_watch_task (task);
 }
 
 struct process *

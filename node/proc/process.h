@@ -21,7 +21,8 @@
 /* With so many processes and zombies, only a task of this kernel becomes a further one.  Such tasks
    need memory, but any port can pose as a task of another machine.  */
 #define PROC_PROCESSES_MANY (PROC_ZOMBIES_MAX + 512)
-#define PROC_WAITS_MAX 1024 /* requests of one process that wait */
+#define PROC_LINGERING_MAX PROC_PROCESSES_MANY /* tasks that have not ended with their programs */
+#define PROC_WAITS_MAX 1024                    /* requests of one process that wait */
 /* While so many wait in all, a process gets no more than a few.  Each slows down every exit.  */
 #define PROC_WAITS_MANY 2048
 #define PROC_WAITS_FEW 4
@@ -113,6 +114,8 @@ struct proc_server
   mach_port_t host_priv, device_master;
   struct process *processes; /* the newest comes first */
   struct process *init;
+  struct lingering *lingering;
+  unsigned lingering_count;
   pid_t last_pid;       /* without the node's part */
   int node;             /* the number of this node in its cluster, or 0 */
   int64_t next_look_ms; /* see machine_give_up */
@@ -131,6 +134,9 @@ struct process *process_create (mach_port_t task, struct process *parent, bool d
 /* Copies what the server knows about the parent's arguments.  A fork's child has them at the same
    addresses, until it executes a program.  */
 void inherit_arguments (struct process *child, const struct process *parent);
+/* Requests a notification of the death of TASK.  The right stays the caller's.  False: TASK is
+   dead, or a port of this server.  */
+bool process_watch_task (mach_port_t task);
 /* Makes TASK the task of PROCESS, takes the right over, and requests a notification of the task's
    death.  False if the task is dead: then the caller calls process_died.  */
 bool process_set_task (struct process *process, mach_port_t task);
@@ -209,12 +215,14 @@ bool spare_return (struct process *process);
 /* Ends the spare task, after PROCESS has ended.  The job of PROCESS may run again then.  */
 void spare_end (struct process *process);
 
-/* ---- owners.c.  Threads that may own shared mutexes. */
-/* Called before the program of PROCESS counts as ended.  Its threads keep their mutexes until TASK
-   is dead, because the request to end TASK may be long under way.  The right stays the caller's.  */
-void owners_await_task (const struct process *process, mach_port_t task);
+/* ---- lingering.c.  Tasks that may outlast their programs. */
+/* Notes that PROGRAM and process PID keep their locks until TASK is dead.  Each may be 0.
+   The right stays the caller's.  */
+void lingering_add (mach_port_t task, uint64_t program, pid_t pid);
 /* Notes that TASK is dead.  The dead name stays the caller's.  */
-void owners_task_died (mach_port_t task);
+void lingering_task_died (mach_port_t task);
+/* Tells whether a task of PROGRAM, which is not 0, lingers.  */
+bool lingering_has_program (uint64_t program);
 
 /* ---- life.c */
 /* Ends the process of PORT, as if by SIGNAL.  The kernel has sent PORT a fault of the process's

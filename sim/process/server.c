@@ -392,12 +392,12 @@ end_executed_task (mach_port_t old_task, mach_port_t new_task)
 }
 
 void
-owners_await_task (const struct process *process, mach_port_t task)
+lingering_add (mach_port_t task, uint64_t program, pid_t pid)
 {
 }
 
 void
-owners_task_died (mach_port_t task)
+lingering_task_died (mach_port_t task)
 {
 }
 

@@ -79,15 +79,15 @@ on 1 'settrans -ag /servers/spread /hurd/spread' && within 10 prints 1 'spread -
 
 on 1 "$await"'; (on node2 "echo >begun; until [ -e go ]; do sleep 0.1; done; exit 7"; echo $? >status) >/dev/null 2>&1 & await begun'
 robust='/tests/cluster/robust /tmp/mutex'
-owner=$(on 1 "$await; (on node2 $robust hold >owner &); await owner; $robust try >/dev/null; cat owner")
+owner=$(on 1 "$await; (on node2 $robust raise >owner &); await owner; ($robust try; $robust value) >/dev/null; cat owner")
 cluster switch cut 1-2 >/dev/null
 sleep 3 &
 timer=$!
-equal "a killed program keeps its robust mutex while it may still run" 'Resource busy' \
-	"$(on 1 "kill -9 $owner && while kill -0 $owner 2>/dev/null; do sleep 0.1; done && $robust try")"
+equal "a killed program keeps its robust mutex and its semaphore while it may still run" 'Resource busy 1' \
+	"$(on 1 "kill -9 $owner && while kill -0 $owner 2>/dev/null; do sleep 0.1; done && $robust try && $robust value" | xargs)"
 wait "$timer"
 cluster switch heal >/dev/null
-equal "... and no longer" 'Previous owner died' "$(on 1 "$robust 20")"
+equal "... and no longer" 'Previous owner died 0' "$(on 1 "$robust 20; $robust value" | xargs)"
 equal "a program outlives a cut of 3 s" 7 "$(on 1 60 "$await; echo >go; await status; cat status")"
 
 # Each job has its effect only when the network is back.
