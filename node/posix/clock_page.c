@@ -353,6 +353,12 @@ posix_tick_without_files_ns (void)
   return last_tick (page_without_files ());
 }
 
+bool
+posix_clock_is_mapped (void)
+{
+  return page_without_files () != NULL;
+}
+
 /* Returns the lead of the time of day.  OFFSET is the result of read_offset.  The lead ends when
    somebody sets this node's clock.  */
 static long

@@ -7,6 +7,7 @@
 #define POSIX_THREAD_H
 
 #include <signal.h>
+#include <stdbool.h>
 #include <mach/port.h>
 #include <mach/machine/thread_status.h>
 
@@ -130,6 +131,9 @@ unsigned posix_request_limit_ms (void);
 
 /* Like posix_tick_ns, but it asks the kernel unless the clock's page is mapped already.  */
 long posix_tick_without_files_ns (void);
+
+/* Returns whether the clock can be read without a request.  */
+bool posix_clock_is_mapped (void);
 
 /* Destroys the reply port of SELF, if it has one, and puts AWAITED in its place.  */
 void posix_restore_reply_port (struct posix_thread *self, mach_port_t awaited);

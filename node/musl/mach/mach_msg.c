@@ -181,8 +181,8 @@ mach_msg_destroy_request (mach_msg_header_t *request, mach_port_t reply_port)
   mach_msg_destroy (request);
 }
 
-/* Returns what is left of TIMEOUT after an interruption.  *END_NS is 0 before the first one.  The
-   time counts from that one, so that undisturbed calls need no clock.  */
+/* Returns what is left of TIMEOUT after an interruption.  If *END_NS is still 0, the time counts
+   from now.  So an undisturbed call makes no request for the clock.  */
 static mach_msg_timeout_t
 shorten (mach_msg_timeout_t timeout, long *end_ns)
 {
@@ -207,6 +207,10 @@ call_kernel (struct posix_thread *self, mach_msg_header_t *message, mach_msg_opt
       option |= MACH_SEND_TIMEOUT | MACH_RCV_TIMEOUT;
       timeout = limit_ms;
     }
+  /* A tracer interrupts all waits, which must not begin anew.  A caller with a deadline has read
+     the clock already.  */
+  if (!is_request && option & MACH_RCV_TIMEOUT && timeout > 0 && posix_clock_is_mapped ())
+    end_ns = end_after (timeout);
   for (;;)
     {
       mach_msg_return_t result

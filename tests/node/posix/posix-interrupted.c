@@ -49,6 +49,35 @@ test_poll_is_not_early (void)
   close (pair[0]), close (pair[1]);
 }
 
+enum { WAIT_MS = 1000, ABORT_MS = 800 };
+
+static void *
+abort_later (void *thread)
+{
+  usleep (ABORT_MS * MS);
+  thread_abort (*(mach_port_t *)thread);
+  return NULL;
+}
+
+/* rpctrace aborts all waits when it attaches or detaches.  */
+static void
+test_abort_keeps_time_limit (void)
+{
+  mach_port_t self = mach_thread_self ();
+  long begin = now_ms (), took;
+  pthread_t thread;
+  sigset_t none;
+
+  sigemptyset (&none);
+  pthread_create (&thread, NULL, abort_later, &self);
+  sigtimedwait (&none, NULL, &(struct timespec){ .tv_sec = WAIT_MS / MS });
+  took = now_ms () - begin;
+  pthread_join (thread, NULL);
+  mach_port_deallocate (mach_task_self (), self);
+  check (took >= WAIT_MS && took < WAIT_MS + ABORT_MS - 50, "an-abort-keeps-the-time-limit",
+         "%ld ms", took);
+}
+
 /* A signal to a child that reads from the pipe must not end our own wait for it.  */
 static void
 test_shared_descriptor (void)
@@ -514,6 +543,7 @@ main (int argc, char **argv)
     return executed ();
   setvbuf (stdout, NULL, _IOLBF, 0);
   test_poll_is_not_early ();
+  test_abort_keeps_time_limit ();
   test_shared_descriptor ();
   test_files_are_whole ();
   test_signals_beside_faults ();
