@@ -46,6 +46,8 @@ lead (struct interposer *interposer, struct leader *leader)
     {
       mach_msg_return_t result;
 
+      /* A right of ours would delay no-senders beyond a task's next message.  */
+      ports_drop_extras (&interposer->ports);
       ports_clean (&interposer->ports);
       pthread_mutex_unlock (&interposer->lock);
       result = receiver_next (&leader->receiver, interposer->ports.set, 0, 0);

@@ -149,6 +149,8 @@ out=$(on 1 60 "mkfifo /tmp/crowd; rpctrace -o /tmp/o sh -c '$t/rpctrace-crowd; e
 	portinfo \$(ps | sed -n \"s/^ *\([0-9]*\) *\$! .*[r]pctrace -o .*/\1/p\" | tail -n 1) | tail -n 1; echo >/tmp/crowd; wait \$!" 2>&1)
 # Ports of the program that has just ended can still be there.
 contains "the tracer keeps no names of its threads that have ended" ' 2 port-set [0-9] dead-name$' "$out"
+equal "a close has taken effect when it returns" 'closes: 30 of 30 writes refused' \
+	"$(on 1 "rpctrace -o /tmp/o $t/rpctrace-closes" 2>&1)"
 equal "a pager knows the kernel's ports by one name each" 'pager: 2 of 2 names agree' \
 	"$(on 1 "rpctrace -o /tmp/o $t/rpctrace-pager" 2>&1)"
 equal "waiting messages keep more references than the kernel counts" 'references: 48 intact, none left' \
