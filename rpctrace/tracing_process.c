@@ -2,6 +2,7 @@
 #include "rpctrace/tracing_process.h"
 
 #include "interpose/interpose.h"
+#include "mach/drop_port.h"
 #include "rpctrace/fail.h"
 #include "rpctrace/limits.h"
 #include "rpctrace/lines.h"
@@ -25,6 +26,7 @@ struct tracing
   struct lines *lines;
   struct known_port *root; /* NULL: not known */
   uint64_t root_key;
+  mach_port_t process; /* of -p; unlike its pid, this port never means another process */
   int control;
   atomic_bool program_ended, stop;
   atomic_bool reader_gone; /* the output is a pipe that nobody reads */
@@ -74,16 +76,47 @@ know_root (struct tracing *tracing)
   interpose_exclude (tracing->interposer, name_root, tracing);
 }
 
-static bool
-attach (struct tracing *tracing, int pid)
+/* Returns a right to the task of PROCESS, or null.  MACH_PORT_DEAD: that task has just ended.  */
+static mach_port_t
+task_of (mach_port_t process)
 {
   mach_port_t task;
 
+  return proc_proc2task (process, &task) == 0 ? task : MACH_PORT_NULL;
+}
+
+/* Tries to interpose the task of PID.  False: there is no such process, and *RESULT has no meaning.
+   An exec or exit can end the task meanwhile.  So a failure counts only if PID still has it.  */
+static bool
+attach_task (struct tracing *tracing, int pid, enum interpose_result *result)
+{
+  mach_port_t task = task_of (tracing->process), refused;
+
+  do
+    {
+      if (MACH_PORT_VALID (task)
+          && (*result = interpose_attach (tracing->interposer, task, pid)) == INTERPOSE_OK)
+        return true;
+      refused = task;
+      task = task_of (tracing->process);
+      drop_port (refused);
+    }
+  while (task != refused && !tracing->stop);
+  drop_port (task);
+  return MACH_PORT_VALID (task) && task == refused;
+}
+
+static bool
+attach (struct tracing *tracing, int pid)
+{
+  enum interpose_result result;
+
   if (pid == getpid () || pid == getppid ())
     return fail ("process %d is rpctrace itself; name another one", pid);
-  if (proc_pid2task (getproc (), pid, &task) != 0 || !MACH_PORT_VALID (task))
-    return fail ("there is no process %d, or it is not yours; ps lists all", pid);
-  switch (interpose_attach (tracing->interposer, task, pid))
+  if (proc_pid2proc (getproc (), pid, &tracing->process) != 0
+      || !attach_task (tracing, pid, &result))
+    return tracing->stop || fail ("there is no process %d, or it is not yours; ps lists all", pid);
+  switch (result)
     {
     case INTERPOSE_OK:
       return true;
@@ -152,6 +185,16 @@ is_over (void *ctx, unsigned tasks)
   const struct tracing *tracing = ctx;
 
   return tracing->stop || (tasks == 0 && tracing->program_ended);
+}
+
+/* Attaches to PID again if it has outlived its traced task.  That happens after an exec whose
+   request we have not seen: it was under way at the attach, or a child of vfork made it.  */
+static bool
+attach_again (struct tracing *tracing, int pid)
+{
+  enum interpose_result result;
+
+  return !tracing->stop && attach_task (tracing, pid, &result) && result == INTERPOSE_OK;
 }
 
 static void
@@ -247,7 +290,9 @@ trace_process (const struct options *options, int pid, int go, int control, int 
   if (!begin (&tracing, options, pid, go))
     return 1;
   close (STDOUT_FILENO); /* it is the program's, and its reader may wait for the end */
-  interpose_wait (tracing.interposer, is_over, &tracing);
+  do
+    interpose_wait (tracing.interposer, is_over, &tracing);
+  while (options->pid != 0 && attach_again (&tracing, pid));
   interpose_detach_all (tracing.interposer);
   end_output (&tracing);
   if (tracing.root != NULL)
