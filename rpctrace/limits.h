@@ -15,6 +15,7 @@
 #define OUTPUT_LINE_BYTES_MAX (48u << 10) /* more than a line and its later continuation */
 #define OUTPUT_DELAY_MS 100
 
+#define TASK_END_MS 20  /* for a task that may be ending, before we ask for it again */
 #define REST_LOOK_MS 10 /* between two looks whether a let-go task still needs us */
 
 #endif

@@ -92,12 +92,15 @@ attach_task (struct tracing *tracing, int pid, enum interpose_result *result)
 {
   mach_port_t task = task_of (tracing->process), refused;
 
+  if (task == MACH_PORT_NULL)
+    return false;
   do
     {
       if (MACH_PORT_VALID (task)
           && (*result = interpose_attach (tracing->interposer, task, pid)) == INTERPOSE_OK)
         return true;
       refused = task;
+      nanosleep (&(struct timespec){ 0, TASK_END_MS * 1000000 }, NULL);
       task = task_of (tracing->process);
       drop_port (refused);
     }
