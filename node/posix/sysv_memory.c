@@ -130,27 +130,35 @@ map_segment (const struct sysv_object *object, unsigned long address, int flags)
   return result == -EEXIST ? -EINVAL : result;
 }
 
-/* Returns whether any page of ATTACHMENT is still in its place.  Unmaps these pages if UNMAPS.  */
+/* Finds the lowest pages of ATTACHMENT from *START on that are still in their place.  Sets *START
+   and *END to their bounds.  False: there are none.  */
 static bool
-visit_pages (const struct attachment *attachment, bool unmaps)
+find_pages (const struct attachment *attachment, unsigned long *start, unsigned long *end)
 {
-  unsigned long start = (unsigned long)attachment->address;
-  const unsigned long until = start + POSIX_PAGE_ROUND (attachment->object->size);
-  bool found = false;
+  const unsigned long until
+      = (unsigned long)attachment->address + POSIX_PAGE_ROUND (attachment->object->size);
 
-  while (start < until)
+  for (; *start < until; *start = *end)
     {
-      struct range_source source = { 0 };
-      unsigned long end = until;
-      bool is_own = shared_source (start, &end, &source) && source.port == attachment->file;
+      struct range_source source;
 
+      *end = until;
+      if (!shared_source (*start, end, &source))
+        continue;
       drop_port (source.port);
-      if (is_own && unmaps)
-        sys_munmap ((void *)start, end - start);
-      found |= is_own;
-      start = end;
+      if (source.port == attachment->file)
+        return true;
     }
-  return found;
+  return false;
+}
+
+/* Returns the lowest address that ATTACHMENT still has, or 0.  */
+static unsigned long
+first_page (const struct attachment *attachment)
+{
+  unsigned long start = (unsigned long)attachment->address, end;
+
+  return find_pages (attachment, &start, &end) ? start : 0;
 }
 
 /* Gives back the references of ATTACHMENT, which has left the table.  */
@@ -171,7 +179,7 @@ detach_unmapped (void)
     {
       struct attachment each = attached.table[i];
 
-      if (!each.address || visit_pages (&each, false))
+      if (!each.address || first_page (&each))
         continue;
       attached.table[i].address = NULL;
       posix_unlock (&attached.lock);
@@ -212,23 +220,29 @@ sys_shmat (int id, const void *wanted, int flags)
   return result;
 }
 
+/* After SHM_REMAP, several attachments can have ADDRESS.  The one with the lowest page ends.  */
 long
 sys_shmdt (const void *address)
 {
-  struct attachment found = { 0 };
+  struct attachment found, *place = NULL;
 
   detach_unmapped ();
   posix_lock (&attached.lock);
-  for (int i = 0; i < SYSV_USED_MAX && address && !found.address; i++)
-    if (attached.table[i].address == address)
-      {
-        found = attached.table[i];
-        attached.table[i].address = NULL;
-      }
+  for (struct attachment *each = attached.table; address && each < attached.table + SYSV_USED_MAX;
+       each++)
+    if (each->address == address && (!place || first_page (each) < first_page (place)))
+      place = each;
+  if (place)
+    {
+      found = *place;
+      place->address = NULL;
+    }
   posix_unlock (&attached.lock);
-  if (!found.address)
+  if (!place)
     return -EINVAL;
-  visit_pages (&found, true);
+  for (unsigned long start = (unsigned long)address, end; find_pages (&found, &start, &end);
+       start = end)
+    sys_munmap ((void *)start, end - start);
   detach (&found);
   return 0;
 }

@@ -145,7 +145,7 @@ static void
 test_unmapping (void)
 {
   enum { PAGE = 4096 };
-  int id = shmget (IPC_PRIVATE, BYTES, 0600);
+  int id = shmget (IPC_PRIVATE, BYTES, 0600), small = shmget (IPC_PRIVATE, PAGE, 0600);
   char *place = shmat (id, NULL, 0);
 
   mmap (place + PAGE, PAGE, PROT_READ, MAP_PRIVATE | MAP_ANONYMOUS | MAP_FIXED, -1, 0);
@@ -153,8 +153,13 @@ test_unmapping (void)
              && msync (place + 2 * PAGE, PAGE, MS_ASYNC) < 0,
          "shmdt-leaves-other-memory-alone", "errno %d", errno);
   shmat (id, place, SHM_REMAP);
+  shmat (id, place, SHM_REMAP);
   check (shmat (id, place, SHM_REMAP) == place && attachments (id) == 1, "SHM_REMAP-detaches",
          "%d attachments", attachments (id));
+  shmat (small, place, SHM_REMAP);
+  check (shmdt (place) == 0 && attachments (small) == 0 && attachments (id) == 1,
+         "shmdt-ends-the-segment-at-its-address", "%d attachments", attachments (small));
+  shmctl (small, IPC_RMID, NULL);
   munmap (place, BYTES);
   check (shmdt (place) < 0 && attachments (id) == 0, "munmap-detaches", "%d attachments",
          attachments (id));
