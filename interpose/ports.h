@@ -285,6 +285,7 @@ bool probe_is (const struct ports *ports, const mach_msg_header_t *header);
 
 /* --- from time to time --- */
 
+/* Drops our own send rights to proxies.  The leader also calls this before each receive.  */
 void ports_drop_extras (struct ports *ports);
 /* Requests notifications for send-once rights that were not used soon.  */
 void send_once_watch_young (struct ports *ports);

@@ -203,8 +203,9 @@ bool bridge_suspend (struct bridge *bridge, mach_port_t port, struct proxy **sus
 void bridge_resume (struct bridge *bridge, struct proxy **suspended);
 
 /* Makes SESSION the `flooding_session` of PEER if its messages that wait in the engine exceed its
-   limit in a shortage.  They cause no delivery, so the driver must call this regularly.  The bridge
-   must be entered.  */
+   limit in a shortage.  They cause no delivery, so the driver must call this regularly.  The call
+   also updates PEER's `waiting_bytes`, so a peer without a session needs it too.  The bridge must
+   be entered.  */
 void bridge_check_waiting (struct bridge *bridge, struct bridge_peer *peer, uint64_t session);
 
 /* Calls rights_session_down.  While memory is short, few waiting messages outlive the session,

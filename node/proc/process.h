@@ -134,8 +134,8 @@ struct process *process_create (mach_port_t task, struct process *parent, bool d
 /* Copies what the server knows about the parent's arguments.  A fork's child has them at the same
    addresses, until it executes a program.  */
 void inherit_arguments (struct process *child, const struct process *parent);
-/* Requests a notification of the death of TASK.  The right stays the caller's.  False: TASK is
-   dead, or a port of this server.  */
+/* Requests a notification of the death of TASK.  The right stays the caller's.  False: none will
+   come, because TASK is not valid or is a port of this server.  */
 bool process_watch_task (mach_port_t task);
 /* Makes TASK the task of PROCESS, takes the right over, and requests a notification of the task's
    death.  False if the task is dead: then the caller calls process_died.  */

@@ -207,8 +207,8 @@ call_kernel (struct posix_thread *self, mach_msg_header_t *message, mach_msg_opt
       option |= MACH_SEND_TIMEOUT | MACH_RCV_TIMEOUT;
       timeout = limit_ms;
     }
-  /* A tracer interrupts all waits, which must not begin anew.  A caller with a deadline has read
-     the clock already.  */
+  /* A tracer interrupts all waits, which must not begin anew.  The POSIX calls with a time limit
+     have mapped the clock already.  */
   if (!is_request && option & MACH_RCV_TIMEOUT && timeout > 0 && posix_clock_is_mapped ())
     end_ns = end_after (timeout);
   for (;;)
