@@ -25,7 +25,7 @@ struct fd_table
 
 extern struct fd_table fd_table;
 
-/* The callers of these two functions hold the table's lock, or their process has only one thread.  */
+/* For these two functions, the caller holds the table's lock or is the only thread.  */
 /* Returns a new open port with one reference, which takes the send right PORT over.  NULL: the
    table is full, and PORT stays the caller's.  */
 struct open_port *fd_table_add_port (mach_port_t port);
