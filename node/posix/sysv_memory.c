@@ -170,23 +170,24 @@ detach (const struct attachment *attachment)
   sysv_close (attachment->object);
 }
 
-/* Ends the attachments that the program has unmapped or replaced.  */
+/* Ends the attachments that the program has unmapped or replaced.  Free entries take no lock,
+   because a fork's child resets the lock only if its parent has used an object.  */
 static void
 detach_unmapped (void)
 {
-  posix_lock (&attached.lock);
   for (int i = 0; i < SYSV_USED_MAX; i++)
     {
-      struct attachment each = attached.table[i];
-
-      if (!each.address || first_page (&each))
+      if (!__atomic_load_n (&attached.table[i].address, __ATOMIC_RELAXED))
         continue;
-      attached.table[i].address = NULL;
-      posix_unlock (&attached.lock);
-      detach (&each);
       posix_lock (&attached.lock);
+      struct attachment each = attached.table[i];
+      bool is_unmapped = each.address && !first_page (&each);
+      if (is_unmapped)
+        attached.table[i].address = NULL;
+      posix_unlock (&attached.lock);
+      if (is_unmapped)
+        detach (&each);
     }
-  posix_unlock (&attached.lock);
 }
 
 long

@@ -152,6 +152,7 @@ test_unmapping (void)
   check (shmdt (place) == 0 && msync (place + PAGE, PAGE, MS_ASYNC) == 0
              && msync (place + 2 * PAGE, PAGE, MS_ASYNC) < 0,
          "shmdt-leaves-other-memory-alone", "errno %d", errno);
+  /* The third attachment gets the first entry of the table, before that of SMALL.  */
   shmat (id, place, SHM_REMAP);
   shmat (id, place, SHM_REMAP);
   check (shmat (id, place, SHM_REMAP) == place && attachments (id) == 1, "SHM_REMAP-detaches",
