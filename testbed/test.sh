@@ -122,11 +122,15 @@ on_test_node() # SECONDS COMMAND
 	testbed/cluster --run "$own_run" run 1 "$1" "$2"
 }
 
+# The node gets none of the scenarios' programs. The kernel never frees a ramdisk, so they would take
+# the memory that the tests of shortages expect to be free.
 start_test_node()
 {
+	local archive=$B/node/tests-of-one-node.tar
 	testbed/cluster --run "$own_run" down >/dev/null 2>&1
-	testbed/cluster --run "$own_run" up 1 --tests --watch $$ >"$logs/test/node-boot.log" 2>&1
-}
+	tar --delete -f - ./tests/cluster <"$B/node/tests.tar" >"$archive" &&
+		testbed/cluster --run "$own_run" up 1 --input "1:$archive" --watch $$
+} >"$logs/test/node-boot.log" 2>&1
 
 # Counts the results of a node's program, which prints PASS, FAIL and SKIP lines, or TAP.
 count_node_program() # NAME LOG STATUS
