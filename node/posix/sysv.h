@@ -94,6 +94,9 @@ void sysv_unlock (struct sysv_object *object, bool changed);
 long sysv_wait (struct sysv_object *object, int seen, long until_ns);
 /* Serves IPC_SET.  STATUS is the program's pointer to a struct that begins with an ipc_perm.  */
 long sysv_set_owner (struct sysv_object *object, const void *status);
+/* Returns whether this program has ever opened an object.  Until then no caller may lock the table
+   of attachments, because sysv_after_fork would not unlock it.  */
+bool sysv_is_used (void);
 /* Between the first two calls, which surround a fork, no other thread uses the tables.  The third
    is for the child's only thread.  */
 void sysv_fork_prepare (void);

@@ -170,8 +170,8 @@ detach (const struct attachment *attachment)
   sysv_close (attachment->object);
 }
 
-/* Ends the attachments that the program has unmapped or replaced.  Free entries take no lock,
-   because a fork's child resets the lock only if its parent has used an object.  */
+/* Ends the attachments that the program has unmapped or replaced.  Free entries take no lock: see
+   sysv_is_used.  */
 static void
 detach_unmapped (void)
 {
@@ -227,6 +227,8 @@ sys_shmdt (const void *address)
 {
   struct attachment found, *place = NULL;
 
+  if (!sysv_is_used ())
+    return -EINVAL;
   detach_unmapped ();
   posix_lock (&attached.lock);
   for (struct attachment *each = attached.table; address && each < attached.table + SYSV_USED_MAX;

@@ -170,6 +170,12 @@ sysv_set_owner (struct sysv_object *object, const void *status)
   return 0;
 }
 
+bool
+sysv_is_used (void)
+{
+  return is_used;
+}
+
 void
 sysv_fork_prepare (void)
 {

@@ -12,13 +12,14 @@
 #include <sys/ioctl.h>
 #include <sys/membarrier.h>
 #include <sys/resource.h>
+#include <sys/shm.h>
 #include <sys/signalfd.h>
 #include <sys/stat.h>
 #include "check.h"
 #include "silent.h"
 
 enum { FD = 9, PAUSE_US = 50000, LIMIT_S = 10, DISCARD_PORT = 9, EXEC_EXEC_PATHS = 30004 };
-enum { NEW_PORTS = 16, ROUNDS = 5 };
+enum { NEW_PORTS = 16, ROUNDS = 5, FORKS = 12 };
 
 static const char *program;
 static sem_t asked, done;
@@ -196,6 +197,32 @@ test_fork_beside_send (void)
   sem_wait (&asked);
   check_child (send_datagram, "a child can use a socket that another thread used during the fork");
   sem_wait (&done);
+}
+
+static void *
+detach_nothing (void *unused)
+{
+  for (;;)
+    shmdt (&program);
+  return NULL;
+}
+
+static int
+fork_beside_shmdt (void)
+{
+  int status = 0;
+
+  start_thread (detach_nothing, NULL);
+  for (int i = 0; i < FORKS && status == 0; i++)
+    {
+      if (fork () == 0)
+        {
+          alarm (LIMIT_S);
+          _exit (shmdt (&program) == 0);
+        }
+      wait (&status);
+    }
+  return status != 0;
 }
 
 static void *
@@ -420,6 +447,7 @@ main (int argc, char **argv)
   check_child (exec_beside_open, "... and hands on no file that has O_CLOEXEC");
   check_child (exec_beside_leaving, "exec succeeds while another thread gives up the terminal");
   test_fork_beside_send ();
+  check_child (fork_beside_shmdt, "a child can call shmdt after a fork beside a failing one");
   check_child (make_timer_beside_end, "a timer for a thread that ends keeps no other port");
   check_child (ask_beside_end, "requests for a thread that ends reach no other port");
   test_closed_signalfd ();
