@@ -298,7 +298,7 @@ border_refusal (void *argument, const struct rights_key *key, const mach_msg_hea
     return 0;
   if (root_is_concerned (request) && is_confined (service, member)
       && (!member->peer->read_only || readonly_allows (request)))
-    return BRIDGE_ASK_ME;
+    return BRIDGE_ASK_UNORDERED;
   if (permission_wants_control (request) && !member->peer->read_only)
     return BRIDGE_ASK_ME;
   if (interrupts_concern (request) && !is_proxy (service, request->msgh_remote_port))
@@ -307,10 +307,7 @@ border_refusal (void *argument, const struct rights_key *key, const mach_msg_hea
     return BRIDGE_ASK_UNORDERED;
   if (!member->peer->read_only || readonly_allows (request))
     return 0;
-  if (!readonly_depends (request))
-    return readonly_error (request);
-  /* A lookup can wait for a translator further down, which must not hold up its directory.  */
-  return request->msgh_id == DIR_LOOKUP ? BRIDGE_ASK_UNORDERED : BRIDGE_ASK_ME;
+  return readonly_depends (request) ? BRIDGE_ASK_UNORDERED : readonly_error (request);
 }
 
 bool

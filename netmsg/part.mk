@@ -88,7 +88,7 @@ $(B)/node/root/tests/cluster/box: $(patsubst %,tests/node/rights/%.c,box mapping
 $(B)/node/root/tests/cluster/rights-test: $(patsubst %,tests/node/rights/%.c,rights memory no_room sends moves requests pagers object_moves hand_pager large steps message paged) \
 	mach/wait_for_room.c mach/proxies.c mach/map.c mach/send_once.h
 $(B)/node/root/tests/cluster/rights-test: private link_options := -Wl,--wrap=mach_port_dnrequest_info
-$(B)/node/root/tests/cluster/raw-lookup: tests/node/rights/raw-lookup.c
+$(B)/node/root/tests/cluster/raw-lookup: tests/node/rights/raw-lookup.c tests/node/rights/message.c
 $(B)/node/root/tests/cluster/mirror: tests/node/rights/mirror.c tests/node/rights/message.c
 $(B)/node/root/tests/cluster/precious: $(patsubst %,tests/node/rights/%.c,precious steps message)
 $(B)/node/root/tests/cluster/unread: $(patsubst %,tests/node/rights/%.c,unread hand_pager steps message) \

@@ -152,6 +152,9 @@ contains "... and node 2 had a promise" 'questions answered, [1-9]' "$(on 2 'net
 on 1 '(/tests/cluster/box /box &) | read _' || bail_out "node 1 has a box"
 equal "ro: a message by a send-once right may not have a plain reply right" 'replies 471100 71' \
 	"$(on 2 "$raw echo /m/box 471100,21002")"
+# These are the ids of file_check_access, io_write and file_reparent.
+equal "a port can move while netmsg asks its server about a peer's request" 'moved moved moved' \
+	"$(on 2 60 "for id in 20009 21000 20031; do $raw move /m/box \$id; done" | xargs)"
 on 1 'killall box; settrans -g /box; rm /box'
 on 2 "sed -i '/node1/s/ ro\$//' $peers"
 before=$(state)

@@ -19,6 +19,8 @@
      bounce NAME    send requests to that file with plain send rights as reply ports; print the
                     ids of the replies, and the position
      echo ID,ID...  have the server there send a reply with each ID; print the ids that arrive
+     move ID        have the box there send request ID to a port that answers nothing, and
+                    then move that port to the box; print "moved" or "stuck"
      invent PATH    call PATH the parent of DIRECTORY, or its memory object if it has one; print
                     the result, and wait for a signal
      silent NAME    give DIRECTORY a parent that never answers, and look NAME up many times at
@@ -28,6 +30,8 @@
    DIRECTORY is first made a root of its own, as netmsg does for a peer. Prints "text TEXT" (the
    start of the file found), "directory", "elsewhere NAME" (to be looked up in the caller's own
    tree) or "error N".  */
+#include "box.h"
+#include "message.h"
 #include "netmsg/file_messages.h"
 #include "tests/node/new_port.h"
 
@@ -53,6 +57,7 @@
 #define CROWD_ROOTS 600
 #define CROWD_ROOTS_KEPT 4
 #define SILENT_LOOKUPS 100 /* more than tmpfs lets wait for one translator */
+#define BOX_WAIT_MS 10000
 #define ERROR_NUMBER(result) ((result) & 0x3fff)
 
 static int
@@ -306,6 +311,38 @@ echo (file_t file, char *ids)
   return 0;
 }
 
+/* Returns the place at which BOX keeps RIGHT, or BOX_NOTHING.  */
+static int32_t
+give_to_box (mach_port_t box, mach_port_t right, mach_msg_type_name_t disposition)
+{
+  static struct message message;
+  int32_t status, place = BOX_NOTHING;
+
+  message_begin (&message, BOX_KEEP);
+  message_add_right (&message, right, disposition);
+  if (message_call (&message, box, BOX_WAIT_MS) == MACH_MSG_SUCCESS
+      && message_next_int (&message, &status))
+    message_next_int (&message, &place);
+  return place;
+}
+
+/* netmsg asks the port's server about request ID.  That question stays unanswered.  */
+static bool
+move_asked_port (mach_port_t box, int id)
+{
+  static struct message message;
+  mach_port_t port = new_port ();
+
+  message_begin (&message, BOX_SEND);
+  message_add_int (&message, give_to_box (box, port, MACH_MSG_TYPE_MOVE_SEND));
+  message_add_int (&message, id);
+  message_add_int (&message, 0);
+  message_add_int (&message, 1);
+  return message_call (&message, box, BOX_WAIT_MS) == MACH_MSG_SUCCESS
+         && message_receive (&message, port, BOX_WAIT_MS) == MACH_MSG_SUCCESS
+         && give_to_box (box, port, MACH_MSG_TYPE_MOVE_RECEIVE) != BOX_NOTHING;
+}
+
 static int
 invent (file_t directory, const char *path)
 {
@@ -374,7 +411,7 @@ main (int argc, char **argv)
     {
       fprintf (stderr,
                "usage: raw-lookup look|escape|users|parents|crowd|smuggle|deputy|bounce|echo|"
-               "invent|silent|map DIRECTORY NAME\n");
+               "move|invent|silent|map DIRECTORY NAME\n");
       return 2;
     }
   if (strcmp (argv[1], "users") == 0)
@@ -399,6 +436,8 @@ main (int argc, char **argv)
     return look_below_silence (directory, argv[3]);
   if (strcmp (argv[1], "echo") == 0)
     return echo (directory, argv[3]);
+  if (strcmp (argv[1], "move") == 0)
+    return puts (move_asked_port (directory, atoi (argv[3])) ? "moved" : "stuck") < 0;
   if (strcmp (argv[1], "deputy") == 0)
     {
       if (getenv ("RELAYED") != NULL)
