@@ -109,16 +109,10 @@ attach_task (struct tracing *tracing, int pid, enum interpose_result *result)
   return MACH_PORT_VALID (task) && task == refused;
 }
 
+/* Returns whether RESULT is a success, and tells the user if not.  */
 static bool
-attach (struct tracing *tracing, int pid)
+check_attached (int pid, enum interpose_result result)
 {
-  enum interpose_result result;
-
-  if (pid == getpid () || pid == getppid ())
-    return fail ("process %d is rpctrace itself; name another one", pid);
-  if (proc_pid2proc (getproc (), pid, &tracing->process) != 0
-      || !attach_task (tracing, pid, &result))
-    return tracing->stop || fail ("there is no process %d, or it is not yours; ps lists all", pid);
   switch (result)
     {
     case INTERPOSE_OK:
@@ -136,6 +130,19 @@ attach (struct tracing *tracing, int pid)
     default:
       return fail ("process %d cannot be stopped: a thread of it is in the kernel for good", pid);
     }
+}
+
+static bool
+attach (struct tracing *tracing, int pid)
+{
+  enum interpose_result result;
+
+  if (pid == getpid () || pid == getppid ())
+    return fail ("process %d is rpctrace itself; name another one", pid);
+  if (proc_pid2proc (getproc (), pid, &tracing->process) != 0
+      || !attach_task (tracing, pid, &result))
+    return tracing->stop || fail ("there is no process %d, or it is not yours; ps lists all", pid);
+  return check_attached (pid, result);
 }
 
 /* Traces the program that PID will execute, and lets PID do so.  */
@@ -197,7 +204,11 @@ attach_again (struct tracing *tracing, int pid)
 {
   enum interpose_result result;
 
-  return !tracing->stop && attach_task (tracing, pid, &result) && result == INTERPOSE_OK;
+  if (tracing->stop || !attach_task (tracing, pid, &result))
+    return false;
+  if (result != INTERPOSE_OK)
+    lines_flush (tracing->lines); /* the reason follows the trace */
+  return check_attached (pid, result);
 }
 
 static void

@@ -35,6 +35,9 @@ equal "rpctrace does not follow a program to another node" 'wakes: 1 interrupted
 	"$(on 1 "rpctrace -o /tmp/trace on node2 $wakes; grep -c 'task 2' /tmp/trace" 2>&1 | xargs)"
 contains "... nor attach to it there" '^rpctrace: process [0-9]+ runs on another node; .* 125$' "$(on 1 "$await"'
 	on node2 "echo >far; exec sleep 100" & await far; timeout 5 rpctrace -o trace -p $! 2>&1; echo $?; kill $!' | xargs -d '\n')"
+contains "... and tells why a trace ends when its process moves there" '^rpctrace: process [0-9]+ runs on another node; .* 0$' \
+	"$(on 1 "$await"'
+	(await moving; exec on node2 sleep 100) & timeout 20 rpctrace --no-follow -o moving -p $! 2>&1; echo $?; kill $!' | xargs -d '\n')"
 contains "... but traces it on that node" '^wakes: 1 interrupted, 1 woken [1-9]' \
 	"$(on 1 "on node2 rpctrace -e gsync_wait -o /tmp/trace $wakes; grep -c gsync_wait /tmp/trace" 2>&1 | xargs)"
 equal "many tasks that end at once do not make their node count as lost" 'killed 40 of 40' \
