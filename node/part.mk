@@ -8,7 +8,7 @@ $(B)/src/.%:
 $(B)/deb/.%:
 	tools/packages deb $*
 
-# For the servers that every message between nodes passes. After each switch of tasks, QEMU must look
+# For the programs that pass on the messages of others. After each switch of tasks, QEMU must look
 # up the target of each call and return again. So calls cost more than longer code.
 NODE_FEW_CALLS := -O2 --param max-inline-insns-auto=120 --param inline-unit-growth=300 \
 	--param large-function-growth=1000

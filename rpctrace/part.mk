@@ -4,7 +4,7 @@
 rpctrace_sources := $(wildcard rpctrace/*.c interpose/*.c core/base/*.c core/wire/*.c core/trace/*.c) mach/map.c mach/receive.c mach/workers.c \
 	$(B)/trace/builtin.c
 rpctrace_objects := $(rpctrace_sources:%.c=$(B)/node/rpctrace/%.o)
-rpctrace_cflags := -std=gnu11 -O2 -g -mgeneral-regs-only -fno-strict-aliasing -D_GNU_SOURCE -DALSO_FOR_THE_HURD -I. $(WARN)
+rpctrace_cflags = -std=gnu11 $(NODE_FEW_CALLS) -g -flto -mgeneral-regs-only -fno-strict-aliasing -D_GNU_SOURCE -DALSO_FOR_THE_HURD -I. $(WARN)
 
 $(rpctrace_objects): $(B)/node/rpctrace/%.o: %.c rpctrace/part.mk $(B)/node/sysroot/lib/libc.a
 	@mkdir -p $(@D)
@@ -14,7 +14,7 @@ $(rpctrace_objects): $(B)/node/rpctrace/%.o: %.c rpctrace/part.mk $(B)/node/sysr
 
 $(B)/node/root/bin/rpctrace: $(rpctrace_objects)
 	@mkdir -p $(@D)
-	$(B)/node/cc -o $@ $^
+	$(B)/node/cc $(NODE_FEW_CALLS) -flto-partition=one -o $@ $^
 
 node_root_files += $(B)/node/root/bin/rpctrace
 
