@@ -140,9 +140,9 @@ contains "threads that wait for ever in gsync_wait, vm_map and for a pager do no
 # The trace shows which calls wait. On a slow machine, others can wait for locks at the end, too.
 contains "nor the end of the program" '(^| )gsync_wait vm_map vm_write( |$)' "$out"
 out=$(on 1 60 ": >/tmp/out; $t/rpctrace-waits /tmp/enough >/tmp/out & $(await begun /tmp/out); rpctrace -p \$!; echo status \$?
-	: >/tmp/enough; until grep wrong /tmp/out; do sleep 0.2; done" 2>&1)
+	: >/tmp/enough; wait \$! && cat /tmp/out" 2>&1)
 contains "rpctrace does not attach to a task that cannot be stopped" '^rpctrace: process [0-9]+ cannot be stopped: .* status 125 ' "$(xargs <<<"$out")"
-contains "and the task continues" '^waits: [1-9][0-9]* calls, 0 wrong, 0 waits over$' "$out"
+contains "and the task continues to its end" '^waits: [1-9][0-9]* calls, 0 wrong, 0 waits over$' "$out"
 equal "waits that have lined up in the tracer do not keep their wake-up out" 'queued: 20 rounds, 40 woken' \
 	"$(on 1 60 "rpctrace -o /tmp/o $t/rpctrace-queued" 2>&1)"
 out=$(on 1 60 "mkfifo /tmp/crowd; rpctrace -o /tmp/o sh -c '$t/rpctrace-crowd; echo >/tmp/crowd; read _ </tmp/crowd' & read _ </tmp/crowd

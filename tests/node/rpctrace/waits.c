@@ -25,8 +25,8 @@
 enum { CALLS = 300, BEGIN_US = 300000, WAIT_MS = 10000, AT_CHILD = 0x4711, ID = 470100, PAGES = 4 };
 
 static unsigned word;
-static volatile unsigned over; /* number of waits that have ended */
-static vm_address_t silent;    /* memory whose pager never supplies a page */
+static _Atomic unsigned over; /* number of waits that have ended */
+static vm_address_t silent;   /* memory whose pager never supplies a page */
 
 static void *
 wait_for_word (void *unused)
@@ -107,6 +107,17 @@ call (int fd, mach_port_t other, unsigned number)
   return wrong;
 }
 
+/* Without a tracer, our own thread is in vm_write.  The exit would wait for it for ever.  */
+static void
+end_page_waits (struct paged *paged)
+{
+  enum { PAGE_WAITS = 2 };
+
+  paged_answer (paged);
+  while (over < PAGE_WAITS)
+    usleep (BEGIN_US / 10);
+}
+
 int
 main (int argc, char **argv)
 {
@@ -140,5 +151,8 @@ main (int argc, char **argv)
   printf ("waits: %lu calls, %lu wrong, %u waits over%s\n", calls, wrong, over,
           paged_was_asked (paged, 0) ? "" : ", but the pager was never asked");
   fflush (stdout);
-  _exit (wrong != 0 || over != 0);
+  bool has_failed = wrong != 0 || over != 0;
+  if (argc > 1)
+    end_page_waits (paged);
+  _exit (has_failed);
 }
