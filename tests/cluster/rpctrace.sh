@@ -20,6 +20,11 @@ no_tracers() { [ "$(on 1 'ps >/tmp/ps; grep -c "[r]pctrace " /tmp/ps' 2>&1)" = 0
 # Prints a command for the node that waits until FILE contains WORD.
 await() { echo "until grep -qs $1 $2; do sleep 0.1; done"; } # WORD FILE
 
+# This check comes first, because it can take ten times as long later. Each rpctrace frees a copy
+# of its code. If the kernel uses such a page without clearing it, QEMU checks each write to it.
+equal "waiting messages keep more references than the kernel counts" 'references: 48 intact, none left' \
+	"$(on 1 60 "rpctrace -o /tmp/o $t/rpctrace-references" 2>&1)"
+
 # --- output
 on 1 "printf 'greetings 987000 greet 654 987654 0 (count: i32, text: char[], pair: i64[2], far: char[], file: port, none: port)\n' >/tmp/greetings"
 out=$(on 1 "rpctrace -s 32 -i /tmp/greetings -e '!mach_port_deallocate,mach_port_mod_refs' -o /tmp/o $t/rpctrace-steps; echo status \$?
@@ -153,8 +158,6 @@ equal "a close has taken effect when it returns" 'closes: 30 of 30 writes refuse
 	"$(on 1 "rpctrace -o /tmp/o $t/rpctrace-closes" 2>&1)"
 equal "a pager knows the kernel's ports by one name each" 'pager: 2 of 2 names agree' \
 	"$(on 1 "rpctrace -o /tmp/o $t/rpctrace-pager" 2>&1)"
-equal "waiting messages keep more references than the kernel counts" 'references: 48 intact, none left' \
-	"$(on 1 60 "rpctrace -o /tmp/o $t/rpctrace-references" 2>&1)"
 equal "a message that carries its own destination ends at once" 'circles: at once, at once' \
 	"$(on 1 "rpctrace -o /tmp/o $t/rpctrace-circles" 2>&1)"
 [ "${DROVE_MEMORY_MB:-0}" -lt 1400 ] ||
