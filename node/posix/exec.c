@@ -22,7 +22,8 @@
 
 #define EXEC_SERVER "/servers/exec"
 #define SCRIPT_LINE_MAX_BYTES 256 /* of the line "#! INTERPRETER ARGUMENT" */
-#define STALE_SLOTS_MAX 3 /* that were taken back before the program came; then it runs here */
+#define STALE_SLOTS_MAX 3  /* that were taken back before the program came; then it runs here */
+#define PATH_LIMIT_MS 2000 /* for each question about the current directory's path */
 
 /* Strings that each end with a zero byte, in memory from vm_allocate.  */
 struct strings
@@ -141,15 +142,19 @@ script_interpreter (mach_port_t file, char *path)
   return true;
 }
 
-/* Tells the process server the program that follows.  /proc/PID/exe needs its full path.  */
+/* Tells the process server the program that follows.  /proc/PID/exe needs its full path.  The
+   program starts without that path if a directory above the current one is silent.  */
 static void
 tell_program (const char *path)
 {
+  const unsigned before_ms = posix_self ()->request_limit_ms;
   char full[HURD_NAME_SIZE];
   long used;
 
   path += strncmp (path, "./", 2) == 0 ? 2 : 0;
+  posix_self ()->request_limit_ms = PATH_LIMIT_MS;
   used = path[0] == '/' ? 0 : sys_getcwd (full, sizeof full - 1);
+  posix_self ()->request_limit_ms = before_ms;
 
   if (used > 0 && strlen (path) < sizeof full - used)
     {

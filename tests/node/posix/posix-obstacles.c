@@ -10,6 +10,7 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/statfs.h>
+#include <sys/wait.h>
 #include "check.h"
 #include "silent.h"
 
@@ -51,6 +52,22 @@ test_silent_mount (void)
   getcwd (path, sizeof path);
   check (!strcmp (path, FOLDER "/live"), "getcwd with a silent mount in PWD", "%s", path);
   mach_port_destroy (mach_task_self (), control);
+}
+
+/* Starts a program by a relative path, from a directory whose parent is silent.  */
+static pid_t
+start_below_silent_directory (void)
+{
+  mach_port_t directory;
+  pid_t child = fork ();
+
+  if (child != 0)
+    return child;
+  alarm (15);
+  if (file_reparent (file_name_lookup ("/bin", 0, 0), silent_port (), &directory) == 0
+      && fchdir (openport (directory, 0)) == 0)
+    execl ("./true", "true", NULL);
+  _exit (1);
 }
 
 /* Answers one request to PORT as a crowded server does, and the next ones with EROFS.  */
@@ -125,12 +142,17 @@ test_crowded_server (void)
 int
 main (void)
 {
+  pid_t child = start_below_silent_directory ();
+  int status = -1;
+
   alarm (30);
   mkdir (FOLDER, 0755);
   chdir (FOLDER);
   test_special_files ();
   test_silent_mount ();
   test_crowded_server ();
+  waitpid (child, &status, 0);
+  check (status == 0, "a program starts below a silent directory", "status %#x", status);
   system ("cd /; settrans -fg " FOLDER "/live; rm -r " FOLDER);
   return check_result ("posix-obstacles");
 }
