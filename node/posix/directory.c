@@ -307,16 +307,17 @@ name_of_mount (mach_port_t parent, struct place child, char *name)
 }
 
 /* Finds the NAME of CHILD in PARENT.  The machine of another mount may be dead, so the first look
-   waits for no mount for long.  */
+   waits for no mount for long.  The step up from CHILD has taken STEP_MS, so its own mount can need
+   that much more.  */
 static int
-name_in_parent (mach_port_t parent, bool is_mount, struct place child, char *name)
+name_in_parent (mach_port_t parent, bool is_mount, struct place child, unsigned step_ms, char *name)
 {
   unsigned limit_ms = posix_self ()->request_limit_ms;
   int error;
 
   if (!is_mount)
     return scan_names (parent, is_mount, child, name);
-  posix_self ()->request_limit_ms = MOUNT_LIMIT_MS;
+  posix_self ()->request_limit_ms = MOUNT_LIMIT_MS + step_ms;
   error = name_of_mount (parent, child, name);
   posix_self ()->request_limit_ms = limit_ms;
   if (error)
@@ -385,6 +386,7 @@ path_to_root (mach_port_t directory, struct place root, bool whole, char *buffer
         at_root = *start;
       if (is_root && !whole)
         break;
+      long began_ns = posix_tick_without_files_ns ();
       error = go_up (&directory, &crossed);
       if (error || (is_root && !crossed))
         break;
@@ -393,7 +395,7 @@ path_to_root (mach_port_t directory, struct place root, bool whole, char *buffer
         error = NOT_BELOW_ROOT;
       if (error == 0)
         error = name_in_parent (directory, crossed || above.filesystem != here.filesystem, here,
-                                name);
+                                (posix_tick_without_files_ns () - began_ns) / NS_PER_MS, name);
       if (error == 0)
         error = prepend (buffer, start, name);
       here = above;

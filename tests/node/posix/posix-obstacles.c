@@ -16,7 +16,7 @@
 
 #define FOLDER "/tmp/obstacles"
 
-enum { CALLS = 10 };
+enum { CALLS = 10, SLOW_MS = 550 };
 
 static void
 test_special_files (void)
@@ -39,18 +39,78 @@ test_special_files (void)
 }
 
 static void
+mount_port (const char *path, mach_port_t control)
+{
+  mkdir (path, 0755);
+  file_set_translator (file_name_lookup (path, 0, 0), 0, FS_TRANS_SET, 0, NULL, 0, control,
+                       MACH_MSG_TYPE_COPY_SEND);
+}
+
+static void
 test_silent_mount (void)
 {
   mach_port_t control = silent_port ();
   char path[PATH_MAX] = "";
 
-  system ("mkdir live silent && settrans -a live /hurd/tmpfs");
-  file_set_translator (file_name_lookup ("silent", 0, 0), 0, FS_TRANS_SET, 0, NULL, 0, control,
-                       MACH_MSG_TYPE_COPY_SEND);
+  system ("mkdir live && settrans -a live /hurd/tmpfs");
+  mount_port ("silent", control);
   setenv ("PWD", "/silent/live", 1);
   fchdir (open ("live", O_RDONLY));
   getcwd (path, sizeof path);
   check (!strcmp (path, FOLDER "/live"), "getcwd with a silent mount in PWD", "%s", path);
+  mach_port_destroy (mach_task_self (), control);
+}
+
+struct slow_route
+{
+  mach_port_t port, server;
+};
+
+static void *
+forward_slowly (void *argument)
+{
+  const struct slow_route *route = argument;
+  struct message request[2]; /* room for a name */
+
+  while (mach_msg (&request->head, MACH_RCV_MSG, 0, sizeof request, route->port, 0, MACH_PORT_NULL)
+         == MACH_MSG_SUCCESS)
+    {
+      usleep (SLOW_MS * 1000);
+      forward (&request->head, route->server);
+    }
+  return NULL;
+}
+
+static mach_port_t
+slow_port (mach_port_t server)
+{
+  struct slow_route *route = malloc (sizeof *route);
+
+  *route = (struct slow_route){ silent_port (), server };
+  start_thread (forward_slowly, route);
+  return route->port;
+}
+
+/* Mounts the live disk again.  The steps into that mount and out of it are slow.  */
+static void
+test_slow_mount (void)
+{
+  mach_port_t silent = silent_port (), control = MACH_PORT_NULL, top = MACH_PORT_NULL;
+  char path[PATH_MAX] = "";
+
+  mkdir (FOLDER "/far", 0755);
+  file_get_translator_cntl (file_name_lookup (FOLDER "/live", O_NOTRANS, 0), &control);
+  control = slow_port (control);
+  mount_port (FOLDER "/far/silent", silent);
+  mount_port (FOLDER "/far/slow", control);
+  file_reparent (getcwdir (), slow_port (file_name_lookup (FOLDER "/far", 0, 0)), &top);
+  setcwdir (top);
+  setenv ("PWD", "/silent/slow", 1);
+  getcwd (path, sizeof path);
+  check (!strcmp (path, FOLDER "/far/slow"), "getcwd in a slow mount beside a silent one", "%s",
+         path);
+  chdir (FOLDER);
+  mach_port_destroy (mach_task_self (), silent);
   mach_port_destroy (mach_task_self (), control);
 }
 
@@ -150,6 +210,7 @@ main (void)
   chdir (FOLDER);
   test_special_files ();
   test_silent_mount ();
+  test_slow_mount ();
   test_crowded_server ();
   waitpid (child, &status, 0);
   check (status == 0, "a program starts below a silent directory", "status %#x", status);
