@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <limits.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <hurd/fs.h>
 #include <hurd/io.h>
@@ -17,7 +18,9 @@
 #define READDIR_BYTES 8192 /* for one request */
 #define ALL_ENTRIES (-1)
 #define NAME_BYTES 256
-#define MOUNT_LIMIT_MS 500 /* getcwd asks a slower mount only if no other is the right one */
+/* getcwd waits longer than this limit for a mount only if no other is the right one.  */
+#define MOUNT_LIMIT_MIN_MS 500
+#define MOUNT_LIMIT_MAX_MS 2000
 
 static size_t
 record_size (size_t name_length)
@@ -307,8 +310,8 @@ name_of_mount (mach_port_t parent, struct place child, char *name)
 }
 
 /* Finds the NAME of CHILD in PARENT.  The machine of another mount may be dead, so the first look
-   waits for no mount for long.  The step up from CHILD has taken STEP_MS, so its own mount can need
-   that much more.  */
+   waits for no mount for long.  CHILD's mount may be as slow as the step up from it, so the limit
+   grows by that step's STEP_MS.  */
 static int
 name_in_parent (mach_port_t parent, bool is_mount, struct place child, unsigned step_ms, char *name)
 {
@@ -317,7 +320,7 @@ name_in_parent (mach_port_t parent, bool is_mount, struct place child, unsigned 
 
   if (!is_mount)
     return scan_names (parent, is_mount, child, name);
-  posix_self ()->request_limit_ms = MOUNT_LIMIT_MS + step_ms;
+  posix_self ()->request_limit_ms = MIN (MOUNT_LIMIT_MIN_MS + step_ms, MOUNT_LIMIT_MAX_MS);
   error = name_of_mount (parent, child, name);
   posix_self ()->request_limit_ms = limit_ms;
   if (error)
