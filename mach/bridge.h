@@ -100,8 +100,8 @@ struct bridge_driver
   /* Returns whether a request of the peer KEY may go to a send right: 0, or the error code for its
      answer.  BRIDGE_ASK_ME: the answer takes time, and the bridge must call `consent`.
      BRIDGE_ASK_UNORDERED: the same, and later messages to the same port need not wait for it.
-     Use that if `consent` waits for the port's server without a time limit.  Otherwise a move of the
-     port would wait for `consent`, while the server waits for the receive right.  */
+     Use that if `consent` waits for the port's server without a time limit.  Otherwise a move of
+     the port would wait for `consent`, while the server waits for the receive right.  */
   int (*refusal) (void *ctx, const struct rights_key *key, const mach_msg_header_t *request);
   /* The same question, about a request of PEER.  The bridge is not entered, and the calling thread
      may wait.  REQUEST owns its rights, as names that move on.  The function may change data in it.

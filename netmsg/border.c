@@ -301,6 +301,8 @@ border_refusal (void *argument, const struct rights_key *key, const mach_msg_hea
     return BRIDGE_ASK_UNORDERED;
   if (permission_wants_control (request) && !member->peer->read_only)
     return BRIDGE_ASK_ME;
+  /* An interrupt needs its order.  It waits without limit only for a disk server, whose ports do
+     not move.  */
   if (interrupts_concern (request) && !is_proxy (service, request->msgh_remote_port))
     return BRIDGE_ASK_ME;
   if (peer_caches_want (service, request))

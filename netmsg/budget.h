@@ -50,8 +50,8 @@
        if a request has more than 16, until
        the exec server's port takes it
        in one request                          1100                    the request fails
-     its requests that wait for a thread, to   256                     the request fails
-       run a program or to ask their server
+     its requests that wait until netmsg runs  256                     the request fails
+       their program or asks their server
      time for trying its messages to full      1/4                     they are tried later
        ports again
      threads that its messages or lookups use  half of what the other  the messages or lookups wait
