@@ -20,8 +20,8 @@ no_tracers() { [ "$(on 1 'ps >/tmp/ps; grep -c "[r]pctrace " /tmp/ps' 2>&1)" = 0
 # Prints a command for the node that waits until FILE contains WORD.
 await() { echo "until grep -qs $1 $2; do sleep 0.1; done"; } # WORD FILE
 
-# This check comes first, because it can take ten times as long later. Each rpctrace frees a copy
-# of its code. If the kernel uses such a page without clearing it, QEMU checks each write to it.
+# This check comes first, because earlier tracers can make it ten times slower. They free pages
+# whose code QEMU has translated. If the kernel reuses such a page, QEMU checks each write to it.
 equal "waiting messages keep more references than the kernel counts" 'references: 48 intact, none left' \
 	"$(on 1 60 "rpctrace -o /tmp/o $t/rpctrace-references" 2>&1)"
 

@@ -220,7 +220,8 @@ fork_beside_shmdt (void)
           alarm (LIMIT_S);
           _exit (shmdt (&program) == 0);
         }
-      wait (&status);
+      if (wait (&status) < 0)
+        return 1;
     }
   return status != 0;
 }

@@ -6,7 +6,8 @@
    pages. That memory is also sent to another task.
 
    The last line is "waits: N calls, W wrong, O waits over". O must be 0. With a file name as
-   argument, the program runs until that file exists.  */
+   argument, the program runs until that file exists. It has no tracer then, so its pager answers
+   before the exit.  */
 #include "tests/node/rights/message.h"
 #include "tests/node/rights/paged.h"
 
