@@ -35,7 +35,7 @@ struct borrowed
   struct
   {
     mach_msg_header_t header;
-    struct number_item holder, stamp, offset, again, age;
+    struct number_item holder, stamp, offset, again, age, after;
     mach_msg_type_t data_type;
     char data[PROMISE_CONTENTS_BYTES];
   } request;
@@ -208,6 +208,7 @@ give_back (struct file_caches *caches, struct borrowed *borrowed, bool again)
   request->stamp = number_item (borrowed->loan.terms.stamp);
   request->offset = number_item (borrowed->loan.offset);
   request->again = number_item (again);
+  request->after = number_item (bytes ? borrowed->written_at - borrowed->loan.asked_at : 0);
   request->data_type = ITEM_TYPE (MACH_MSG_TYPE_CHAR, 8, bytes);
   request->data_type.msgt_longform = TRUE;
   loan_ask (&borrowed->loan, bridge_now ());

@@ -16,6 +16,7 @@
 #include "promise_notify.h"
 
 #define NS_PER_SECOND UINT64_C (1000000000)
+#define TICK_US 10000 /* of the kernel's clock */
 
 struct caches caches;
 
@@ -551,6 +552,18 @@ S_promise_borrow (open_t root, mach_port_t reply, mach_msg_type_name_t reply_typ
   return error;
 }
 
+/* Returns how old the last write of DESCRIPTION's loan is at least; see promise_write.  make would
+   miss a write that got too early a time.  */
+static uint64_t
+certain_age_us (const struct description *description, uint64_t age_us, uint64_t after_us)
+{
+  uint64_t loan_us = server_now_us () - description->lent_us;
+
+  age_us = MIN (age_us, loan_us - MIN (loan_us, after_us));
+  /* Our clock may show only the start of a tick, so a part of one cannot be taken from it.  */
+  return age_us - age_us % TICK_US;
+}
+
 /* Dates the write that has just ended NODE's loan back by AGE_US.  Nobody has seen the file during
    the loan, so nobody sees its times go backwards.  */
 static void
@@ -563,8 +576,9 @@ date_back (struct node *node, uint64_t age_us)
 kern_return_t
 S_promise_write (open_t file, mach_port_t reply, mach_msg_type_name_t reply_type, uint64_t number,
                  uint64_t old_stamp, loff_t offset, uint64_t again, uint64_t age_us,
-                 const promise_contents_t data, mach_msg_type_number_t bytes, uint64_t *node,
-                 uint64_t *stamp, uint64_t *lease_us, uint64_t *room_bytes, uint64_t *end)
+                 uint64_t after_us, const promise_contents_t data, mach_msg_type_number_t bytes,
+                 uint64_t *node, uint64_t *stamp, uint64_t *lease_us, uint64_t *room_bytes,
+                 uint64_t *end)
 {
   vm_size_t written = 0;
   if (!file || !state.promises)
@@ -583,7 +597,7 @@ S_promise_write (open_t file, mach_port_t reply, mach_msg_type_name_t reply_type
   pthread_cond_broadcast (&state.changed);
   heap.max += excess;
   age_us = was_lent && description->lent_stamp == old_stamp
-               ? MIN (age_us, server_now_us () - description->lent_us)
+               ? certain_age_us (description, age_us, after_us)
                : 0;
   error_t error = bytes ? S_io_write (file, reply, reply_type, data, bytes, offset, &written) : 0;
   heap.max -= excess;

@@ -2,7 +2,7 @@
 /* A second server, whose standard error has no reader, loses a cache and reports that.  A client
    leaves while its change waits for that cache.  Other caches end while they have borrowed a
    file.  A cache that only reads asks a small file system for all that it can get.  Two new
-   translators of one node wait for the same cache.  */
+   translators of one node wait for the same cache.  A cache's clock runs at another pace.  */
 #include "check.h"
 
 #include <pthread.h>
@@ -45,13 +45,13 @@ item (unsigned name, unsigned bits, unsigned count, uint64_t value)
   };
 }
 
-/* Sends the first COUNT items of MESSAGE to the root.  MESSAGE gets the answer.  */
+/* Sends the first COUNT items of MESSAGE to FILE.  MESSAGE gets the answer.  */
 static error_t
-call (mach_msg_id_t id, mach_msg_bits_t complex, unsigned count)
+call (file_t file, mach_msg_id_t id, mach_msg_bits_t complex, unsigned count)
 {
   message.header = (mach_msg_header_t){
     .msgh_bits = complex | MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND, MACH_MSG_TYPE_MAKE_SEND_ONCE),
-    .msgh_remote_port = second_root,
+    .msgh_remote_port = file,
     .msgh_local_port = mig_get_reply_port (),
     .msgh_id = id,
   };
@@ -76,7 +76,7 @@ begin_cache (uint64_t machine)
   cache = mach_reply_port ();
   message.items[0] = item (MACH_MSG_TYPE_MAKE_SEND, 64, 1, cache);
   message.items[1] = item (MACH_MSG_TYPE_INTEGER_64, 64, 1, machine);
-  return call (PROMISE_BEGIN, MACH_MSGH_BITS_COMPLEX, 2);
+  return call (second_root, PROMISE_BEGIN, MACH_MSGH_BITS_COMPLEX, 2);
 }
 
 /* Looks up NAME, of at most 7 bytes, for the cache NUMBER.  */
@@ -88,7 +88,7 @@ ask_for (struct item number, const char *name)
   message.items[2] = item (MACH_MSG_TYPE_INTEGER_32, 32, 1, 0);
   message.items[3] = item (MACH_MSG_TYPE_STRING_C, 8, strlen (name) + 1, 0);
   strcpy ((char *)&message.items[3].value, name);
-  return call (PROMISE_LOOKUP, 0, 4);
+  return call (second_root, PROMISE_LOOKUP, 0, 4);
 }
 
 /* Gets the promise that there is no file "f".  */
@@ -139,19 +139,72 @@ end_cache (struct item number)
                    0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
 }
 
+/* Borrows FILE for a new cache of MACHINE, and stores the cache's *NUMBER.  Item 2 of MESSAGE gets
+   the loan's stamp.  */
+static error_t
+borrow (file_t file, uint64_t machine, struct item *number)
+{
+  error_t error = begin_cache (machine);
+
+  message.items[0] = *number = message.items[1];
+  message.items[1] = item (MACH_MSG_TYPE_COPY_SEND, 64, 1, file);
+  error = error ?: call (second_root, PROMISE_BORROW, MACH_MSGH_BITS_COMPLEX, 2);
+  return error ?: message.items[2].value == 0 ? HURD_EBUSY : 0;
+}
+
 /* Borrows FILE for a new cache of MACHINE, which then ends without a promise_write.  */
 static error_t
 lose_loan (file_t file, uint64_t machine)
 {
-  error_t error = begin_cache (machine);
-  struct item number = message.items[1];
+  struct item number;
 
-  message.items[0] = number;
-  message.items[1] = item (MACH_MSG_TYPE_COPY_SEND, 64, 1, file);
-  error = error ?: call (PROMISE_BORROW, MACH_MSGH_BITS_COMPLEX, 2);
-  if (error || message.items[2].value == 0) /* the loan's stamp */
-    return error ?: HURD_EBUSY;
-  return end_cache (number);
+  return borrow (file, machine, &number) ?: end_cache (number);
+}
+
+static int64_t
+modified_ns (file_t file)
+{
+  io_statbuf_t status = { 0 };
+
+  io_stat (file, &status);
+  return status.st_mtim.tv_sec * 1000000000 + status.st_mtim.tv_nsec;
+}
+
+/* Another file changes during the loan of the new file NAME.  Returns whether a promise_write with
+   AGE_US and AFTER_US gives NAME at least that time.  */
+static bool
+is_dated_after_other (const char *name, uint64_t age_us, uint64_t after_us)
+{
+  file_t file = file_open (second_root, name, HURD_O_WRITE | HURD_O_CREAT, 0600);
+  file_t other = file_open (second_root, "stamp", HURD_O_WRITE | HURD_O_CREAT, 0600);
+  struct item number;
+  vm_size_t written;
+  error_t error = borrow (file, 5, &number);
+  uint64_t numbers[] = { number.value, message.items[2].value, 0, false, age_us, after_us };
+  unsigned count = 0;
+
+  for (; count < sizeof numbers / sizeof *numbers; count++)
+    message.items[count] = item (MACH_MSG_TYPE_INTEGER_64, 64, 1, numbers[count]);
+  message.items[count] = item (MACH_MSG_TYPE_CHAR, 8, 1, 'x');
+  message.items[count++].type.msgt_longform = TRUE;
+  usleep (PAUSE_MS * 1000);
+  error = error ?: io_write (other, "x", 1, 0, &written) ?: call (file, PROMISE_WRITE, 0, count);
+  end_cache (number);
+  bool is_after = !error && modified_ns (file) >= modified_ns (other);
+  file_close (file);
+  file_close (other);
+  return is_after;
+}
+
+static void
+test_time_of_write (void)
+{
+  enum { LONG_US = 60000000, PART_OF_TICK_US = 9999 };
+
+  check_equal ("a gathered write is not too old if the server's clock has stood still",
+               is_dated_after_other ("paused", LONG_US, LONG_US), true);
+  check_equal ("... and is not dated back by a part of a tick",
+               is_dated_after_other ("recent", PART_OF_TICK_US, 0), true);
 }
 
 static void
@@ -332,6 +385,7 @@ test_lost_cache (void)
             error == HURD_EEXIST ? 0 : error);
   CHECK_OK ("a change that waits ends with its client", error);
   test_lost_loan ();
+  test_time_of_write ();
   test_two_translators ();
   make_file (second_root, "empty", "");
   test_reader ();
