@@ -161,6 +161,7 @@ lose_loan (file_t file, uint64_t machine)
   return borrow (file, machine, &number) ?: end_cache (number);
 }
 
+/* Returns 0 if the server does not tell.  */
 static int64_t
 modified_ns (file_t file)
 {
@@ -190,7 +191,7 @@ is_dated_after_other (const char *name, uint64_t age_us, uint64_t after_us)
   usleep (PAUSE_MS * 1000);
   error = error ?: io_write (other, "x", 1, 0, &written) ?: call (file, PROMISE_WRITE, 0, count);
   end_cache (number);
-  bool is_after = !error && modified_ns (file) >= modified_ns (other);
+  bool is_after = !error && modified_ns (other) > 0 && modified_ns (file) >= modified_ns (other);
   file_close (file);
   file_close (other);
   return is_after;
