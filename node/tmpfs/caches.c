@@ -8,22 +8,17 @@
 #include <hurd_abi.h>
 
 #include "core/cache/promises.h"
-#include "io_S.h"
 #include "limits.h"
 #include "lookup.h"
 #include "mach/timed_wait.h"
 #include "promise_S.h"
 #include "promise_notify.h"
 
-#define NS_PER_SECOND UINT64_C (1000000000)
-#define TICK_US 10000 /* of the kernel's clock */
-
 struct caches caches;
 
 static struct
 {
-  struct promises *promises; /* NULL until there is a cache */
-  uint64_t bytes;            /* that `promises` has allocated */
+  uint64_t bytes; /* that caches.promises has allocated */
   struct
   {
     uint64_t number; /* 0: none */
@@ -31,7 +26,6 @@ static struct
     mach_port_t port;
     bool died; /* the port */
   } all[TMPFS_CACHES_MAX];
-  pthread_cond_t changed; /* signalled when a promise has been returned */
   uint64_t last_view;
   struct node *listed; /* the directories whose entries a cache may know */
   /* The directory in which a promised name has changed last.  */
@@ -41,7 +35,7 @@ static struct
 static void __attribute__ ((constructor))
 prepare_state (void)
 {
-  timed_condition_init (&state.changed);
+  timed_condition_init (&caches.changed);
 }
 
 /* Readers cause promises, so these leave half of the free space.  */
@@ -66,10 +60,10 @@ free_memory (void *context, void *memory, size_t bytes)
 static void
 leave (unsigned slot)
 {
-  promises_leave (state.promises, server_now_us (), state.all[slot].number);
+  promises_leave (caches.promises, server_now_us (), state.all[slot].number);
   mach_port_deallocate (mach_task_self (), state.all[slot].port);
   state.all[slot].number = 0;
-  pthread_cond_broadcast (&state.changed);
+  pthread_cond_broadcast (&caches.changed);
 }
 
 static void
@@ -90,18 +84,18 @@ carry_out_one (const struct promises_action *action)
                == MACH_SEND_TIMED_OUT)
         { /* the kernel has given the message's right back */
           mach_port_deallocate (mach_task_self (), state.all[i].port);
-          promises_unsent (state.promises, action);
+          promises_unsent (caches.promises, action);
         }
     }
 }
 
-static void
-carry_out (uint64_t now)
+void
+cache_carry_out (uint64_t now)
 {
   struct promises_action action;
-  if (now >= promises_deadline (state.promises))
-    promises_tick (state.promises, now);
-  while (promises_next (state.promises, &action))
+  if (now >= promises_deadline (caches.promises))
+    promises_tick (caches.promises, now);
+  while (promises_next (caches.promises, &action))
     carry_out_one (&action);
 }
 
@@ -110,17 +104,17 @@ static error_t
 break_number (uint64_t number)
 {
   uint64_t now = server_now_us ();
-  while (!promises_change (state.promises, now, number))
+  while (!promises_change (caches.promises, now, number))
     {
-      carry_out (now);
-      if (!promises_held (state.promises, number))
+      cache_carry_out (now);
+      if (!promises_held (caches.promises, number))
         continue;
       caches.breaks++;
-      error_t error = server_may_go_on (server_wait_for (&state.changed, TMPFS_CACHE_LOOK_MS));
+      error_t error = server_may_go_on (server_wait_for (&caches.changed, TMPFS_CACHE_LOOK_MS));
       if (error)
         return error;
       now = server_now_us ();
-      carry_out (now);
+      cache_carry_out (now);
     }
   return 0;
 }
@@ -219,7 +213,7 @@ cache_break_name (struct node *directory, const char *name, size_t length)
   if (!directory->promised)
     return 0;
   uint64_t number = promise_name_number (directory->number, name, length);
-  if (promises_held (state.promises, number))
+  if (promises_held (caches.promises, number))
     {
       state.changing = directory->number;
       state.changing_until_us = server_now_us () + TMPFS_CACHE_CALM_MS * 1000;
@@ -231,7 +225,7 @@ error_t
 cache_collect (open_t open)
 {
   struct node *node = open_node (open);
-  if (!node->promised || !promises_lent (state.promises, node->number))
+  if (!node->promised || !promises_lent (caches.promises, node->number))
     return 0;
   open->references++;
   error_t error = cache_break (node);
@@ -258,7 +252,7 @@ cache_died (mach_port_t port)
     if (state.all[i].number && state.all[i].port == port)
       {
         state.all[i].died = true;
-        promises_unreachable (state.promises, state.all[i].number);
+        promises_unreachable (caches.promises, state.all[i].number);
       }
 }
 
@@ -274,8 +268,8 @@ promises_max (void)
 void
 cache_follow_size (void)
 {
-  if (state.promises)
-    promises_set_max (state.promises, promises_max ());
+  if (caches.promises)
+    promises_set_max (caches.promises, promises_max ());
 }
 
 static bool
@@ -291,9 +285,9 @@ have_promises (void)
                                           .pause_us = TMPFS_CACHE_PAUSE_MS * 1000,
                                           .loan_us = TMPFS_CACHE_LOAN_MS * 1000 };
   static const struct dr_alloc memory = { get_memory, free_memory, NULL };
-  if (!state.promises)
-    state.promises = promises_new (&config, &memory);
-  return state.promises;
+  if (!caches.promises)
+    caches.promises = promises_new (&config, &memory);
+  return caches.promises;
 }
 
 kern_return_t
@@ -310,7 +304,7 @@ S_promise_begin (open_t root, mach_port_t reply, mach_msg_type_name_t reply_type
     return HURD_EINVAL;
   if (!have_promises ())
     return HURD_ENOMEM;
-  carry_out (server_now_us ()); /* frees the slots of dead caches */
+  cache_carry_out (server_now_us ()); /* frees the slots of dead caches */
   while (slot < TMPFS_CACHES_MAX && state.all[slot].number)
     slot++;
   if (slot == TMPFS_CACHES_MAX)
@@ -324,7 +318,7 @@ S_promise_begin (open_t root, mach_port_t reply, mach_msg_type_name_t reply_type
     return HURD_EINVAL;
   if (MACH_PORT_VALID (previous))
     mach_port_deallocate (mach_task_self (), previous);
-  state.all[slot].number = promises_admit (state.promises, server_now_us (), machine);
+  state.all[slot].number = promises_admit (caches.promises, server_now_us (), machine);
   if (!state.all[slot].number)
     return HURD_EAGAIN;
   state.all[slot].died = false;
@@ -333,18 +327,14 @@ S_promise_begin (open_t root, mach_port_t reply, mach_msg_type_name_t reply_type
   return 0;
 }
 
-/* Tells whether all that can be known of NODE is told to the caches before it changes.  Kernels
-   change a mapped file, programs use a named pipe, and translators come and go, without a request
-   to us.  */
-static bool
-is_steady (const struct node *node)
+bool
+cache_is_steady (const struct node *node)
 {
   return !node->filemap && !S_ISFIFO (node->mode) && !node->translator && !node->passive;
 }
 
-/* Returns the number of the cache that knows SECRET, or 0.  */
-static uint64_t
-number_of (uint64_t secret)
+uint64_t
+cache_number_of (uint64_t secret)
 {
   for (unsigned i = 0; i < TMPFS_CACHES_MAX; i++)
     if (state.all[i].number && state.all[i].secret == secret)
@@ -387,10 +377,10 @@ grant (struct grant *grant, const struct lookup_trace *trace)
   grant->count = trace->count <= PROMISE_NODES_MAX ? trace->count : 0;
   for (unsigned i = 0; i < grant->count; i++)
     {
-      steady &= is_steady (trace->nodes[i]);
+      steady &= cache_is_steady (trace->nodes[i]);
       grant->nodes[i] = trace->numbers[i];
     }
-  if (!state.promises)
+  if (!caches.promises)
     {
       grant->stamp = PROMISES_UNKNOWN;
       return;
@@ -401,12 +391,12 @@ grant (struct grant *grant, const struct lookup_trace *trace)
   uint32_t promised = steady && !grant->scarce && grant->count > 1 ? grant->count - 1 : 0;
   if (promised > 0 && grant->missing && is_being_filled (trace->nodes[promised], now))
     promised = 0;
-  grant->stamp = promises_grant (state.promises, now, grant->number, grant->nodes + 1, promised,
+  grant->stamp = promises_grant (caches.promises, now, grant->number, grant->nodes + 1, promised,
                                  &grant->granted);
   grant->granted &= promised > 0;
   for (unsigned i = 1; grant->granted && i < grant->count; i++)
     trace->nodes[i]->promised = true;
-  carry_out (now);
+  cache_carry_out (now);
 }
 
 uint64_t
@@ -429,7 +419,7 @@ S_promise_lookup (open_t start, mach_port_t reply, mach_msg_type_name_t reply_ty
   const int changing = HURD_O_WRITE | HURD_O_CREAT | HURD_O_EXCL | HURD_O_TRUNC | HURD_O_APPEND;
   struct lookup_result result = { .name = retry_name, .port_type = MACH_MSG_TYPE_COPY_SEND };
   struct lookup_trace trace = { 0 };
-  struct grant promise = { .number = number_of (number), .nodes = nodes };
+  struct grant promise = { .number = cache_number_of (number), .nodes = nodes };
   char path[PROMISE_NAME_BYTES];
   open_t found = NULL;
   if (!start)
@@ -476,14 +466,14 @@ kern_return_t
 S_promise_returned (open_t root, mach_port_t reply, mach_msg_type_name_t reply_type,
                     uint64_t number, uint64_t node, uint64_t stamp)
 {
-  if (!root || !state.promises)
+  if (!root || !caches.promises)
     return HURD_EOPNOTSUPP;
   for (unsigned i = 0; node == PROMISE_EVERYTHING && i < TMPFS_CACHES_MAX; i++)
     if (state.all[i].number && state.all[i].secret == number)
       leave (i);
-  promises_returned (state.promises, number_of (number), node, stamp);
-  carry_out (server_now_us ());
-  pthread_cond_broadcast (&state.changed);
+  promises_returned (caches.promises, cache_number_of (number), node, stamp);
+  cache_carry_out (server_now_us ());
+  pthread_cond_broadcast (&caches.changed);
   return 0;
 }
 
@@ -495,118 +485,5 @@ S_promise_owns (open_t root, mach_port_t reply, mach_msg_type_name_t reply_type,
   if (!file)
     return HURD_EXDEV;
   mach_port_deallocate (mach_task_self (), file->object.port);
-  return 0;
-}
-
-/* --- Loans --- */
-
-static bool
-can_be_lent (open_t file)
-{
-  return S_ISREG (open_node (file)->mode)
-         && (file->description->flags & (HURD_O_WRITE | HURD_O_FSYNC)) == HURD_O_WRITE;
-}
-
-/* Lends FILE to the cache HOLDER, if a write cannot fail then.  HOLDER 0: to nobody.  The other
-   parameters are the results of promise_borrow.  */
-static void
-lend (open_t file, uint64_t holder, uint64_t *number, uint64_t *stamp, uint64_t *lease_us,
-      uint64_t *room_bytes, uint64_t *end)
-{
-  struct description *description = file->description;
-  struct node *node = open_node (file);
-  *number = node->number;
-  *stamp = 0;
-  *lease_us = TMPFS_CACHE_LEASE_MS * 1000;
-  *room_bytes = PROMISE_CONTENTS_BYTES;
-  *end = node->size + *room_bytes;
-  uint64_t bytes = *room_bytes + TMPFS_LOAN_SPARE_BYTES + *end / TMPFS_INDEX_PART,
-           now = server_now_us ();
-  if (!holder || !can_be_lent (file) || !is_steady (node) || node->text || node->conch
-      || file->loan_bytes || *end > TMPFS_FILE_BYTES_MAX
-      || (uint64_t)description->offset > node->size || !heap_claim (bytes))
-    return;
-  *stamp = promises_lend (state.promises, now, holder, node->number);
-  if (*stamp)
-    {
-      file->loan_bytes = bytes;
-      description->lacks_writes |= description->lent_stamp != 0;
-      description->lent_us = now;
-      description->lent_stamp = *stamp;
-      node->promised = true;
-    }
-  else
-    heap_release (bytes);
-  carry_out (now);
-}
-
-kern_return_t
-S_promise_borrow (open_t root, mach_port_t reply, mach_msg_type_name_t reply_type, uint64_t number,
-                  open_t file, uint64_t *node, uint64_t *stamp, uint64_t *lease_us,
-                  uint64_t *room_bytes, uint64_t *end)
-{
-  error_t error
-      = file && !can_be_lent (file) ? HURD_EINVAL : S_promise_owns (root, reply, reply_type, file);
-  if (!error)
-    lend (file, number_of (number), node, stamp, lease_us, room_bytes, end);
-  return error;
-}
-
-/* Returns how old the last write of DESCRIPTION's loan is at least; see promise_write.  make would
-   miss a write that got too early a time.  */
-static uint64_t
-certain_age_us (const struct description *description, uint64_t age_us, uint64_t after_us)
-{
-  uint64_t loan_us = server_now_us () - description->lent_us;
-
-  age_us = MIN (age_us, loan_us - MIN (loan_us, after_us));
-  /* Our clock may show only the start of a tick, so a part of one cannot be taken from it.  */
-  return age_us - age_us % TICK_US;
-}
-
-/* Dates the write that has just ended NODE's loan back by AGE_US.  Nobody has seen the file during
-   the loan, so nobody sees its times go backwards.  */
-static void
-date_back (struct node *node, uint64_t age_us)
-{
-  uint64_t ns = node->modified.tv_sec * NS_PER_SECOND + node->modified.tv_nsec - age_us * 1000;
-  node->modified = node->changed = (struct timespec){ ns / NS_PER_SECOND, ns % NS_PER_SECOND };
-}
-
-kern_return_t
-S_promise_write (open_t file, mach_port_t reply, mach_msg_type_name_t reply_type, uint64_t number,
-                 uint64_t old_stamp, loff_t offset, uint64_t again, uint64_t age_us,
-                 uint64_t after_us, const promise_contents_t data, mach_msg_type_number_t bytes,
-                 uint64_t *node, uint64_t *stamp, uint64_t *lease_us, uint64_t *room_bytes,
-                 uint64_t *end)
-{
-  vm_size_t written = 0;
-  if (!file || !state.promises)
-    return HURD_EOPNOTSUPP;
-  struct description *description = file->description;
-  bool was_lent = promises_loan_back (state.promises, number_of (number), open_node (file)->number,
-                                      old_stamp);
-  /* Opens may have used the heap's reserve meanwhile.  The loan still gets what was kept for
-     it.  */
-  uint64_t excess = was_lent && heap_counted () > heap.max ? heap_counted () - heap.max : 0;
-  if (!promises_lent (state.promises, open_node (file)->number))
-    {
-      heap_release (file->loan_bytes);
-      file->loan_bytes = 0;
-    }
-  pthread_cond_broadcast (&state.changed);
-  heap.max += excess;
-  age_us = was_lent && description->lent_stamp == old_stamp
-               ? certain_age_us (description, age_us, after_us)
-               : 0;
-  error_t error = bytes ? S_io_write (file, reply, reply_type, data, bytes, offset, &written) : 0;
-  heap.max -= excess;
-  if (written)
-    date_back (open_node (file), age_us);
-  if (error || written < bytes)
-    return error ? error : HURD_ENOSPC;
-  if (description->lent_stamp == old_stamp)
-    description->lent_stamp = 0;
-  lend (file, again ? number_of (number) : 0, node, stamp, lease_us, room_bytes, end);
   return 0;
 }

@@ -19,11 +19,15 @@
 #ifndef TMPFS_CACHES_H
 #define TMPFS_CACHES_H
 
+#include <pthread.h>
+
 #include "objects.h"
 
 struct caches
 {
-  uint64_t breaks; /* how often cache_break has waited */
+  uint64_t breaks;           /* how often cache_break has waited */
+  struct promises *promises; /* NULL until there is a cache */
+  pthread_cond_t changed;    /* signalled when a promise has been returned */
 };
 extern struct caches caches;
 
@@ -61,5 +65,16 @@ uint64_t cache_view_of (open_t open);
 void cache_died (mach_port_t port);
 /* Fits the number of promises to --max-bytes, which has changed.  */
 void cache_follow_size (void);
+
+/* ---- For loans.c */
+
+/* Returns the number that caches.promises has for the cache with SECRET; 0 if there is none.  */
+uint64_t cache_number_of (uint64_t secret);
+/* Tells whether all that can be known of NODE is told to the caches before it changes.  Kernels
+   change a mapped file, programs use a named pipe, and translators come and go, without a request
+   to us.  */
+bool cache_is_steady (const struct node *node);
+/* Carries out the actions of caches.promises.  NOW is a result of server_now_us.  */
+void cache_carry_out (uint64_t now);
 
 #endif
