@@ -6,13 +6,23 @@
    guarded data must always be consistent.
 
    On a slow line each page of the file can take seconds.  So the owner renews the lock between
-   such steps, and before it makes a change count.  A thread has one lock at a time.  */
+   such steps, and before it makes a change count.  A thread has one lock at a time.
+
+   A thread on another machine sees a change late, so it would lose each race to the threads on the
+   owner's machine.  A thread that has waited for COMMON_PATIENCE_MS therefore reserves the lock.
+   The oldest wait wins.  A reservation decides only the order, never the exclusion.  */
 #ifndef POSIX_COMMON_LOCK_H
 #define POSIX_COMMON_LOCK_H
 
 #include "posix.h"
 
 #define COMMON_LOCK_LIMIT_MS 10000
+#define COMMON_PATIENCE_MS 500
+#define COMMON_RESERVED_MS 500 /* a free lock waits so long for a thread that may be dead */
+/* A thread may wait for something that the changes do not bring.  Its turns then only slow the
+   others.  So after COMMON_TURNS_MAX turns its wait counts as new, with more patience.  */
+#define COMMON_TURNS_MAX 4
+#define COMMON_LATER_PATIENCE_MS 10000
 #define COMMON_LOCK_LOST (-ERESTART) /* a result: the caller unlocks, and begins again */
 
 /* All zeroes: nobody has the lock.  */
@@ -21,16 +31,35 @@ struct common_lock
   /* The owner's pid in the upper half, or 0.  The lower half changes whenever somebody takes,
      renews or gives up the lock.  */
   volatile long owner;
-  volatile int waiters; /* may be too many, after a process was killed */
+  volatile int waiters;     /* may be too many, after a process was killed */
+  volatile int reservation; /* a ticket and a state (common_lock.c), or 0 */
+};
+
+/* One call's wait for a change of the guarded data.  All zeroes: the call has not waited yet.  */
+struct common_wait
+{
+  int ticket;        /* the lock's count when the wait began, and a mark */
+  int counter;       /* the watched counter at that time */
+  int turns;         /* that reservations have given it */
+  long impatient_ns; /* on the monotonic clock */
 };
 
 void common_lock (struct common_lock *lock);
+/* The same for a call that uses common_await_change.  WAIT may be null.  */
+void common_lock_in_turn (struct common_lock *lock, struct common_wait *wait);
 /* Shows that the owner makes progress.  False: another thread has taken the lock, and the caller
    must change nothing more.  It stays false until the next common_lock.  */
 bool common_lock_renew (struct common_lock *lock);
 /* Copies BYTES, and renews LOCK between the pages and at the end.  Returns 0, -EFAULT or
    COMMON_LOCK_LOST.  */
 long common_lock_copy (struct common_lock *lock, void *to, const void *from, size_t bytes);
+/* The owner changes the data, and will wake the threads in common_await_change.  */
+void common_lock_note_change (struct common_lock *lock);
 void common_unlock (struct common_lock *lock);
+/* Sleeps until *COUNTER is no longer SEEN, or for less time.  The caller has just unlocked LOCK.
+   FUTEX_OP and LIMIT are for sys_futex.  Returns 0, -EINTR or -ETIMEDOUT.  After 0 the caller calls
+   common_lock_in_turn.  */
+long common_await_change (struct common_lock *lock, struct common_wait *wait, volatile int *counter,
+                          int seen, int futex_op, const struct timespec *limit);
 
 #endif

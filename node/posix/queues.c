@@ -235,17 +235,15 @@ sys_mq_unlink (const char *name)
 
 /* Waits until COUNTER is no longer SEEN.  UNTIL is a time of day, or NULL.  */
 static long
-wait_for_change (const struct queue *queue, volatile int *counter, int seen,
-                 const struct timespec *until)
+wait_for_change (const struct queue *queue, struct common_wait *wait, volatile int *counter,
+                 int seen, const struct timespec *until)
 {
-  long result;
-
   if (queue->flags & O_NONBLOCK)
     return -EAGAIN;
   if (until && !posix_is_time (until))
     return -EINVAL;
-  result = sys_futex (counter, FUTEX_WAIT_TIME_OF_DAY, seen, until, NULL, 0);
-  return result == -EINTR || result == -ETIMEDOUT ? result : 0;
+  return common_await_change (&queue->file->lock, wait, counter, seen, FUTEX_WAIT_TIME_OF_DAY,
+                              until);
 }
 
 void
@@ -325,8 +323,9 @@ find_next (const struct queue *queue)
 /* Changes COUNTER before the queue changes.  This process may be killed before it wakes the waiting
    threads, but they look at the counter by themselves.  */
 static void
-announce (volatile int *counter)
+announce (struct queue_file *file, volatile int *counter)
 {
+  common_lock_note_change (&file->lock);
   __atomic_add_fetch (counter, 1, __ATOMIC_SEQ_CST);
 }
 
@@ -337,6 +336,7 @@ send_message (struct open_port *open_port, const char *data, size_t size, unsign
   struct queue *queue = open_port->queue;
   struct queue_file *file = queue->file;
   struct kernel_sigevent event;
+  struct common_wait wait = { 0 };
   int pid = 0, seen;
   long error;
 
@@ -352,7 +352,7 @@ send_message (struct open_port *open_port, const char *data, size_t size, unsign
     {
       struct slot *slot;
 
-      common_lock (&queue->file->lock);
+      common_lock_in_turn (&queue->file->lock, &wait);
       seen = file->received;
       slot = find_free (queue);
       error = slot ? common_lock_copy (&file->lock, slot->data, data, size) : -EAGAIN;
@@ -366,7 +366,7 @@ send_message (struct open_port *open_port, const char *data, size_t size, unsign
         {
           slot->priority = priority;
           slot->bytes = size;
-          announce (&file->sent);
+          announce (file, &file->sent);
           __atomic_store_n (&slot->order, ++file->last_order, __ATOMIC_RELEASE);
           common_unlock (&queue->file->lock);
           queue_count_up (&file->sent);
@@ -376,7 +376,7 @@ send_message (struct open_port *open_port, const char *data, size_t size, unsign
         }
       common_unlock (&queue->file->lock);
       if (error == -EAGAIN)
-        error = wait_for_change (queue, &file->received, seen, until);
+        error = wait_for_change (queue, &wait, &file->received, seen, until);
       if (error && error != COMMON_LOCK_LOST)
         return error;
     }
@@ -387,6 +387,7 @@ receive_message (struct queue *queue, char *data, size_t size, unsigned *priorit
                  const struct timespec *until)
 {
   struct queue_file *file = queue->file;
+  struct common_wait wait = { 0 };
   long result = 0;
   int seen;
 
@@ -424,7 +425,7 @@ receive_message (struct queue *queue, char *data, size_t size, unsigned *priorit
         }
       if (slot)
         {
-          announce (&file->received);
+          announce (file, &file->received);
           __atomic_store_n (&slot->order, 0, __ATOMIC_RELEASE);
           common_unlock (&queue->file->lock);
           queue_count_up (&file->received);
@@ -434,8 +435,8 @@ receive_message (struct queue *queue, char *data, size_t size, unsigned *priorit
         break;
       note_receiver (file, 0, sys_getpid ());
       common_unlock (&queue->file->lock);
-      result = wait_for_change (queue, &file->sent, seen, until);
-      common_lock (&queue->file->lock);
+      result = wait_for_change (queue, &wait, &file->sent, seen, until);
+      common_lock_in_turn (&queue->file->lock, &wait);
       note_receiver (file, sys_getpid (), 0);
     }
   common_unlock (&queue->file->lock);

@@ -85,13 +85,14 @@ long sysv_last_index (enum sysv_kind kind, int *count);
    none.  A removed segment can still be opened while this process has it attached.  */
 long sysv_open (enum sysv_kind kind, int id, struct sysv_object **object);
 void sysv_close (struct sysv_object *object);
-/* Returns 0, or -EIDRM without a lock if the object was removed.  */
-long sysv_lock (struct sysv_object *object);
+/* Returns 0, or -EIDRM without a lock if the object was removed.  WAIT is that of sysv_wait, or
+   null.  */
+long sysv_lock (struct sysv_object *object, struct common_wait *wait);
 /* CHANGED wakes the threads that wait.  */
 void sysv_unlock (struct sysv_object *object, bool changed);
 /* Waits until OBJECT's count of changes is no longer SEEN, or for SYSV_LOOK_MS.  Returns 0, -EINTR,
    or -EAGAIN if the monotonic clock has reached UNTIL_NS.  */
-long sysv_wait (struct sysv_object *object, int seen, long until_ns);
+long sysv_wait (struct sysv_object *object, struct common_wait *wait, int seen, long until_ns);
 /* Serves IPC_SET.  STATUS is the program's pointer to a struct that begins with an ipc_perm.  */
 long sysv_set_owner (struct sysv_object *object, const void *status);
 /* Returns whether this program has ever opened an object.  Until then no caller may lock the table

@@ -123,9 +123,9 @@ sysv_close (struct sysv_object *object)
 }
 
 long
-sysv_lock (struct sysv_object *object)
+sysv_lock (struct sysv_object *object, struct common_wait *wait)
 {
-  common_lock (&object->file->lock);
+  common_lock_in_turn (&object->file->lock, wait);
   if (sysv_exists (object->kind, object->id))
     return 0;
   common_unlock (&object->file->lock);
@@ -136,24 +136,28 @@ void
 sysv_unlock (struct sysv_object *object, bool changed)
 {
   if (changed)
-    __atomic_add_fetch (&object->file->changes, 1, __ATOMIC_SEQ_CST);
+    {
+      common_lock_note_change (&object->file->lock);
+      __atomic_add_fetch (&object->file->changes, 1, __ATOMIC_SEQ_CST);
+    }
   common_unlock (&object->file->lock);
   if (changed)
     sys_futex (&object->file->changes, FUTEX_WAKE, INT_MAX, NULL, NULL, 0);
 }
 
 long
-sysv_wait (struct sysv_object *object, int seen, long until_ns)
+sysv_wait (struct sysv_object *object, struct common_wait *wait, int seen, long until_ns)
 {
   struct timespec limit = { 0, SYSV_LOOK_MS * NS_PER_MS };
-  long left_ns = until_ns - posix_monotonic_ns ();
+  long left_ns = until_ns - posix_monotonic_ns (), result;
 
   if (left_ns <= 0)
     return -EAGAIN;
   if (left_ns < limit.tv_nsec)
     limit.tv_nsec = left_ns;
-  return sys_futex (&object->file->changes, FUTEX_WAIT, seen, &limit, NULL, 0) == -EINTR ? -EINTR
-                                                                                         : 0;
+  result = common_await_change (&object->file->lock, wait, &object->file->changes, seen, FUTEX_WAIT,
+                                &limit);
+  return result == -EINTR ? -EINTR : 0;
 }
 
 long

@@ -221,6 +221,7 @@ long
 sys_msgsnd (int id, const long *message, size_t bytes, int flags)
 {
   struct sysv_object *object;
+  struct common_wait wait = { 0 };
   long result;
 
   if (bytes > SYSV_MESSAGE_BYTES || *message < 1)
@@ -230,7 +231,7 @@ sys_msgsnd (int id, const long *message, size_t bytes, int flags)
   result = sysv_open (SYSV_QUEUE, id, &object);
   if (result)
     return result;
-  while ((result = sysv_lock (object)) == 0)
+  while ((result = sysv_lock (object, &wait)) == 0)
     {
       int seen = object->file->changes;
 
@@ -240,7 +241,7 @@ sys_msgsnd (int id, const long *message, size_t bytes, int flags)
         continue;
       if (result != -EAGAIN || flags & IPC_NOWAIT)
         break;
-      result = sysv_wait (object, seen, LONG_MAX);
+      result = sysv_wait (object, &wait, seen, LONG_MAX);
       if (result)
         break;
     }
@@ -252,6 +253,7 @@ long
 sys_msgrcv (int id, long *message, size_t size, long type, int flags)
 {
   struct sysv_object *object;
+  struct common_wait wait = { 0 };
   long result;
 
   if ((long)size < 0 || (flags & MSG_COPY && (flags & MSG_EXCEPT || !(flags & IPC_NOWAIT))))
@@ -261,7 +263,7 @@ sys_msgrcv (int id, long *message, size_t size, long type, int flags)
   result = sysv_open (SYSV_QUEUE, id, &object);
   if (result)
     return result;
-  while ((result = sysv_lock (object)) == 0)
+  while ((result = sysv_lock (object, &wait)) == 0)
     {
       int seen = object->file->changes;
 
@@ -271,7 +273,7 @@ sys_msgrcv (int id, long *message, size_t size, long type, int flags)
         continue;
       if (result != -ENOMSG || flags & IPC_NOWAIT)
         break;
-      result = sysv_wait (object, seen, LONG_MAX);
+      result = sysv_wait (object, &wait, seen, LONG_MAX);
       if (result)
         break;
     }
@@ -292,7 +294,7 @@ write_status (struct sysv_object *object, void *buffer)
                              .msg_qbytes = bytes_max (queue),
                              .msg_lspid = queue->sender,
                              .msg_lrpid = queue->receiver };
-  long error = sysv_lock (object);
+  long error = sysv_lock (object, NULL);
 
   if (error)
     return error;

@@ -263,14 +263,15 @@ static long
 operate_until (struct sysv_object *object, const struct sembuf *operations, size_t count,
                long until_ns)
 {
+  struct common_wait wait = { 0 };
   bool awaits_zero = false;
-  unsigned zeroes = 0;
+  unsigned zeroes = 0; /* of the first operation's semaphore, when the wait began */
 
   for (;;)
     {
       const struct sembuf *failed;
       struct waiter *waiter;
-      long result = sysv_lock (object);
+      long result = sysv_lock (object, &wait);
       int seen;
 
       if (result)
@@ -291,11 +292,15 @@ operate_until (struct sysv_object *object, const struct sembuf *operations, size
           return result;
         }
       awaits_zero = count == 1 && operations->sem_op == 0;
-      zeroes = zeroes_of (object, operations);
+      if (!wait.ticket)
+        zeroes = zeroes_of (object, operations);
+      /* The usual wait has missed nothing until another thread takes the value back to 0.  */
+      if (count == 1 && operations->sem_op == -1 && zeroes == zeroes_of (object, operations))
+        wait = (struct common_wait){ 0 };
       waiter = note_waiter (set_of (object), failed);
       seen = object->file->changes;
       sysv_unlock (object, false);
-      result = sysv_wait (object, seen, until_ns);
+      result = sysv_wait (object, &wait, seen, until_ns);
       if (waiter)
         waiter->pid = 0;
       if (result)
@@ -446,7 +451,7 @@ control (struct sysv_object *object, int number, int command, unsigned long argu
     }
   if (command == SETALL && posix_guarded_copy (values, (void *)argument, bytes))
     return -EFAULT;
-  result = sysv_lock (object);
+  result = sysv_lock (object, NULL);
   if (result)
     return result;
   changed = undo_for_ended (object);

@@ -170,6 +170,13 @@ test_answers (void)
   mq_unlink ("/posix-answers");
 }
 
+static struct queue_file *
+map_queue (void)
+{
+  return mmap (NULL, sizeof (struct queue_file), PROT_READ | PROT_WRITE, MAP_SHARED,
+               open ("/dev/mqueue/posix-queues", O_RDWR), 0);
+}
+
 enum { SLOW_BYTES = 2 * POSIX_PAGE_SIZE };
 
 static mqd_t slow_queue;
@@ -196,8 +203,7 @@ test_slow_owner (void)
 
   slow_queue = mq_open (name, O_CREAT | O_RDWR | O_NONBLOCK, 0600,
                         &(struct mq_attr){ .mq_maxmsg = ROOM, .mq_msgsize = SLOW_BYTES });
-  file = mmap (NULL, sizeof *file, PROT_READ | PROT_WRITE, MAP_SHARED,
-               open ("/dev/mqueue/posix-queues", O_RDWR), 0);
+  file = map_queue ();
   mq_send (slow_queue, text, SLOW_BYTES, 0);
   mq_send (slow_queue, text, 1, 0);
   file->lock.owner = (long)getpid () << 32; /* the thread touches its buffer before it waits */
@@ -229,6 +235,34 @@ test_slow_owner (void)
   check (taken == SLOW_BYTES && (long)bytes == 1, "... and-doubles-no-message-if-it-loses-it",
          "%ld and %ld bytes", taken, (long)bytes);
   mq_close (slow_queue);
+  mq_unlink (name);
+}
+
+/* The test poses as owners that follow each other without a gap.  */
+static void
+test_busy_lock (void)
+{
+  mqd_t queue = mq_open (name, O_CREAT | O_RDWR | O_NONBLOCK, 0600, &size);
+  struct queue_file *file = map_queue ();
+  char text[BYTES];
+  pid_t child;
+
+  file->lock.owner = (long)getpid () << 32;
+  child = fork ();
+  if (child == 0)
+    _exit (mq_send (queue, "x", 1, 0));
+  for (int ms = 0; ms < SILENT_LIMIT_MS && !file->lock.reservation; ms += TICK_MS)
+    {
+      file->lock.owner++;
+      usleep (TICK_MS * 1000);
+    }
+  check (file->lock.reservation, "a-waiter-reserves-a-busy-lock", "no reservation");
+  kill (child, SIGKILL);
+  waitpid (child, NULL, 0);
+  file->lock.owner = 0;
+  mq_receive (queue, text, sizeof text, NULL);
+  check (!file->lock.reservation, "... and-loses-it-when-killed", "%#x", file->lock.reservation);
+  mq_close (queue);
   mq_unlink (name);
 }
 
@@ -512,6 +546,7 @@ main (int argc, char **argv)
   test_close_beside_notice ();
   test_exec ();
   test_slow_owner ();
+  test_busy_lock ();
   test_other_user ();
   test_poll ();
   return check_result ("posix-queues");
