@@ -19,6 +19,8 @@ enum {
   TASK_LIMIT_MS = 2000, /* for the task itself */
   EXEC_WAIT_MS = 5,     /* before a process that executes a program is sent a signal again */
   EXEC_WAITS_MAX = 400,
+  TASKS_MAX = 16,             /* of one process that end or refuse while a signal is sent */
+  TRIES_LIMIT_MS = 15000,     /* then no further try to send a signal begins */
   ANSWER_LOOK_MS = 250,       /* interval between looks whether the process is suspended */
   ANSWER_LOOKS_MAX = 20,      /* until the process has posted the signal */
   ELSEWHERE_LIMIT_MS = 10000, /* for the spread server; each request before ours may take 2 s */
@@ -189,6 +191,25 @@ may_signal (const struct sending_terminal *terminal, int pid)
          || (proc_getsid (posix_process.proc, pid, &session) == 0 && session == terminal->session);
 }
 
+struct tries
+{
+  int tasks;
+  long limit_ns;
+};
+
+/* Notes in TRIES that one has ended with ERROR.  Returns whether the signal needs another one, and
+   has had enough.  A process could get a new task for each try, or refuse each one slowly.  */
+static bool
+must_give_up (int error, struct tries *tries)
+{
+  if (error != HURD_EBUSY && error != HURD_EPERM && !is_answer_of_the_dead (error))
+    return false;
+  if (tries->limit_ns == 0)
+    tries->limit_ns = posix_monotonic_ns () + TRIES_LIMIT_MS * NS_PER_MS;
+  tries->tasks += error != HURD_EBUSY;
+  return tries->tasks > TASKS_MAX || posix_monotonic_ns () > tries->limit_ns;
+}
+
 /* Sends a signal to process PID.  TERMINAL is null if the caller sends it for itself.  The process
    may be executing a program: its new task does not get the messages of the old one.  So if the
    old task refuses the signal or dies without an answer, the signal is sent again.  */
@@ -197,6 +218,7 @@ send_signal (int pid, const siginfo_t *info, const struct sending_terminal *term
 {
   mach_port_t task, before = MACH_PORT_NULL;
   int error = 0, waits = 0;
+  struct tries tries = { 0 };
 
   if (!may_signal (terminal, pid))
     return HURD_EPERM;
@@ -228,6 +250,8 @@ send_signal (int pid, const siginfo_t *info, const struct sending_terminal *term
       error = info->si_signo
                   ? post_to_message_port (pid, task, terminal ? terminal->ctty : task, info)
                   : 0;
+      if (must_give_up (error, &tries))
+        error = HURD_EAGAIN;
       if (error == HURD_EBUSY && !signal_can_be_kept (info) && waits++ < EXEC_WAITS_MAX)
         {
           wait_for_exec ();

@@ -52,6 +52,54 @@ test_full_port (void)
          "SIGCHLD comes when the message port has room again", "signal %d", info.si_signo);
 }
 
+static struct
+{
+  mach_port_t process, messages;
+  _Atomic int left; /* changes of its task */
+} dodger = { .left = 100 };
+
+/* Gives the process a new task for each signal that awaits an answer, and drops that signal.  */
+static void *
+dodge (void *unused)
+{
+  struct message message;
+  mach_port_t task, old;
+
+  while (dodger.left > 0 && receive (dodger.messages, &message, SILENT_LIMIT_MS))
+    {
+      if (message.head.msgh_remote_port == MACH_PORT_NULL)
+        return &dodger;
+      task_create (mach_task_self (), FALSE, &task);
+      proc_reassign (dodger.process, task);
+      proc_setmsgport (dodger.process, dodger.messages, &old);
+      dodger.left--;
+      mach_msg_destroy (&message.head);
+    }
+  return NULL;
+}
+
+static void
+test_ever_new_tasks (void)
+{
+  pid_t child = fork ();
+  pthread_t thread;
+  void *from_server;
+
+  if (child == 0)
+    _exit (raise (SIGSTOP));
+  waitpid (child, NULL, WUNTRACED);
+  dodger.messages = silent_port ();
+  proc_pid2proc (getproc (), child, &dodger.process);
+  proc_setmsgport (dodger.process, dodger.messages, &(mach_port_t){ 0 });
+  pthread_create (&thread, NULL, dodge, NULL);
+  int result = kill (child, SIGTERM);
+  pthread_join (thread, &from_server);
+  check (result == 0 && from_server, "kill leaves a process with ever new tasks to the server",
+         "result %d, %d changes left", result, dodger.left);
+  kill (child, SIGKILL);
+  waitpid (child, NULL, 0);
+}
+
 /* Returns 0 if the signals of test_exec are pending, and no others.  */
 static int
 take_queued (void)
@@ -468,5 +516,6 @@ main (int argc, char **argv)
   test_fault_beside_end ();
   test_main_thread_takes ();
   test_signal_is_handed_on ();
+  test_ever_new_tasks ();
   return check_result ("posix-pending");
 }
