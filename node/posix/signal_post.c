@@ -22,6 +22,7 @@ static posix_lock_t links_lock;
 static bool is_given_up;    /* a taker has blocked its signal since signal_hand_on last looked */
 static unsigned kicks;      /* that are under way; atomic */
 static bool are_kicks_held; /* atomic */
+static bool is_in_batch;    /* only the signal thread uses this */
 
 enum { KICK_LOOKS_MAX = 100, KICK_LOOK_MS = 10 };
 
@@ -62,7 +63,7 @@ signal_only_thread (struct posix_thread *thread)
 {
   threads = NULL;
   links_lock = thread->registers_lock = kicks = 0; /* a fork copies them as they were */
-  are_kicks_held = false;
+  are_kicks_held = is_in_batch = false;
   posix_thread_begins (thread);
 }
 
@@ -127,11 +128,38 @@ kick_now (struct posix_thread *thread)
 static void
 kick (struct posix_thread *thread)
 {
+  if (posix_self ()->thread == signal_state.thread && is_in_batch)
+    return;
   __atomic_add_fetch (&kicks, 1, __ATOMIC_SEQ_CST);
   if (thread != posix_self () && !signal_state.stopped
       && !__atomic_load_n (&are_kicks_held, __ATOMIC_SEQ_CST))
     kick_now (thread);
   __atomic_sub_fetch (&kicks, 1, __ATOMIC_SEQ_CST);
+}
+
+static void
+kick_takers (void)
+{
+  __tl_lock ();
+  for (struct posix_thread *at = threads; at; at = at->next)
+    if (signals_deliverable_to (at))
+      kick (at);
+  __tl_unlock ();
+}
+
+void
+signal_batch_begin (void)
+{
+  is_in_batch = true;
+}
+
+void
+signal_batch_end (void)
+{
+  if (!is_in_batch)
+    return;
+  is_in_batch = false;
+  kick_takers ();
 }
 
 /* The wait has a limit, because a kick can wait for a silent pager.  */
@@ -514,11 +542,6 @@ signal_continue_process (void)
   was_stopped = signal_state.stopped;
   signal_state.stopped = false;
   posix_unlock (&signal_state.lock);
-  if (!was_stopped)
-    return;
-  __tl_lock ();
-  for (struct posix_thread *at = threads; at; at = at->next)
-    if (signals_deliverable_to (at))
-      kick (at);
-  __tl_unlock ();
+  if (was_stopped)
+    kick_takers ();
 }

@@ -124,9 +124,25 @@ expire (struct timer *timer, long now, siginfo_t *info)
   return true;
 }
 
+/* Like timer_now_ns, but keeps the first reading of the two common clocks in READINGS.  So a tick
+   does not part timers of one time.  */
+static long
+shared_now_ns (const struct timer *timer, long readings[2])
+{
+  long *reading = &readings[timer->runs_on == CLOCK_MONOTONIC];
+
+  if (timer->runs_on != CLOCK_REALTIME && timer->runs_on != CLOCK_MONOTONIC)
+    return timer_now_ns (timer);
+  if (*reading == 0)
+    *reading = timer_now_ns (timer);
+  return *reading;
+}
+
 void
 signal_timers_ring (void)
 {
+  long readings[2] = { 0 };
+
   if (signal_state.execs)
     return;
   for (struct timer *timer = timers; armed && timer < timers + TIMERS_MAX; timer++)
@@ -137,15 +153,18 @@ signal_timers_ring (void)
       long now;
 
       posix_lock (&signal_state.lock);
-      now = timer->next_ns ? timer_now_ns (timer) : 0;
+      now = timer->next_ns ? shared_now_ns (timer, readings) : 0;
       due = timer->next_ns && now >= timer->next_ns && expire (timer, now, &info);
       thread = timer->event.notify == SIGEV_THREAD_ID ? timer->event.thread : 0;
       posix_unlock (&signal_state.lock);
+      if (due && armed > (timer->next_ns != 0)) /* another timer may be due, too */
+        signal_batch_begin ();
       if (due && thread)
         signal_post_thread (thread, &info);
       else if (due)
         signal_post (&info);
     }
+  signal_batch_end ();
 }
 
 void

@@ -103,6 +103,10 @@ long signal_post (const siginfo_t *info);
 /* Posts INFO's signal for the thread TID of this process.  If INFO is NULL, only looks for the
    thread.  Returns 0, -EAGAIN, or -ESRCH if there is no such thread.  */
 long signal_post_thread (int tid, const siginfo_t *info);
+/* The signals that the signal thread posts in a batch wake their threads only at its end.  So a
+   sleeping thread takes all of them before its call returns.  Both calls may be repeated.  */
+void signal_batch_begin (void);
+void signal_batch_end (void);
 /* Posts SIGNAL for the calling thread, which takes it at the end of its system call.  */
 void signal_raise_self (int signal);
 /* Makes the signal thread choose another taker for each signal of SET that THREAD was to take.

@@ -14,6 +14,7 @@
 #include <sys/signalfd.h>
 #include <sys/time.h>
 #include "check.h"
+#include "mach/timed_wait.h"
 #include "node/posix/posix.h"
 #include "silent.h"
 #include "tasks.h"
@@ -149,6 +150,43 @@ test_timers (void)
   wait (&status);
   check (WEXITSTATUS (status) == SIGALRM, "exec drops a timer's signal, but not an alarm",
          "status %#x", status);
+}
+
+static _Atomic int rings;
+
+static void
+count_ring (int signal)
+{
+  rings++;
+}
+
+static void
+test_timers_together (void)
+{
+  enum { TIMERS = 40, ROUNDS = 5 };
+  const int number = SIGRTMIN + 1;
+  timer_t timers[TIMERS];
+  int whole = 0;
+
+  signal (number, count_ring);
+  for (int i = 0; i < TIMERS; i++)
+    timer_create (CLOCK_MONOTONIC, &(struct sigevent){ .sigev_signo = number }, &timers[i]);
+  for (int round = 0; round < ROUNDS; round++)
+    {
+      struct itimerspec when = { .it_value = time_in_ms (50) };
+
+      rings = 0;
+      for (int i = 0; i < TIMERS; i++)
+        timer_settime (timers[i], TIMER_ABSTIME, &when, NULL);
+      sleep (1);
+      whole += rings == TIMERS;
+      usleep (20000);
+    }
+  for (int i = 0; i < TIMERS; i++)
+    timer_delete (timers[i]);
+  /* On a busy machine, the time can come before the sleep has begun.  */
+  check (whole > ROUNDS / 2, "timers of one time all ring before a sleep returns", "in %d rounds",
+         whole);
 }
 
 static void
@@ -507,6 +545,7 @@ main (int argc, char **argv)
   test_full_port ();
   test_exec ();
   test_timers ();
+  test_timers_together ();
   test_child_ends_in_exec ();
   test_sender_leaves ();
   test_stop_after_end ();
