@@ -12,6 +12,10 @@
 
 enum { RIGHT_REFERENCES_MAX = 16384 }; /* the rest is for uses with limits of their own */
 
+/* Roughly the kernel's memory for a kept right.  The record of its port stays even after the port's
+   death, and then only the server holds it.  */
+enum { RIGHT_BYTES = 384 };
+
 /* Tells whether the server may keep the COUNT send RIGHTS, which it has already.  Each valid one
    costs a call of the kernel.  */
 static inline bool

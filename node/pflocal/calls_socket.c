@@ -410,7 +410,7 @@ load_cargo (struct cargo *cargo, const_portarray_t ports, unsigned port_count, c
 {
   if (port_count > PFLOCAL_PORTS_MAX || control_bytes > PFLOCAL_CONTROL_BYTES_MAX)
     return HURD_EMSGSIZE;
-  if (!rights_may_be_kept (ports, port_count))
+  if (!travel_has_room (cargo->restricted, port_count) || !rights_may_be_kept (ports, port_count))
     return HURD_ETOOMANYREFS;
   if (port_count && !(cargo->rights = malloc (port_count * sizeof (*cargo->rights))))
     return HURD_ENOMEM;
@@ -447,6 +447,7 @@ S_socket_send (mach_port_t port, mach_port_t reply, mach_msg_type_name_t reply_t
     return user->socket->is_muted ? HURD_EPIPE : HURD_EADDRNOTAVAIL;
   if (flags & HURD_MSG_OOB)
     return HURD_EOPNOTSUPP;
+  cargo.restricted = user->socket->restricted;
   error = load_cargo (&cargo, ports, port_count, control, control_count);
   if (error)
     return error;

@@ -16,7 +16,8 @@ struct cargo
 {
   uint32_t *rights; /* from malloc, or NULL */
   unsigned right_count;
-  char *control; /* from malloc, or NULL */
+  bool restricted; /* the rights count for users other than root */
+  char *control;   /* from malloc, or NULL */
   size_t control_bytes;
   void *sender; /* the sender's address, counted and dropped by the user of the channel */
 };

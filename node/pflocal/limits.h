@@ -6,7 +6,7 @@
 #define PFLOCAL_CHANNEL_BYTES (64u << 10) /* waiting in one direction of a connection */
 #define PFLOCAL_ATOMIC_BYTES 4096u /* PIPE_BUF: a write of at most this size is never split */
 /* A channel holds so much once the data of all channels is above this part of the machine's memory.
-   Root and the other users have such a part each.  */
+   Root and the other users have such a part each, and as much for the rights that travel.  */
 #define PFLOCAL_CROWDED_CHANNEL_BYTES (5u << 10)
 #define PFLOCAL_PLENTY_PART 32u
 #define PFLOCAL_WRITE_BYTES_MAX (1u << 20) /* of one request; a longer write is cut short */

@@ -16,9 +16,7 @@
 void
 cargo_drop (struct cargo *cargo)
 {
-  for (unsigned i = 0; i < cargo->right_count; i++)
-    if (MACH_PORT_VALID (cargo->rights[i]))
-      travel_drop (cargo->rights[i]);
+  travel_drop (cargo);
   free (cargo->rights);
   free (cargo->control);
   if (cargo->sender)

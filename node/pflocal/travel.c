@@ -8,6 +8,7 @@
 #include "attempt.h"
 #include "limits.h"
 #include "lookups.h"
+#include "node/heap/rights.h"
 #include "parked.h"
 
 static struct
@@ -18,11 +19,20 @@ static struct
   unsigned round;         /* the number of the last search */
   struct socket *reached; /* found in this search, and not looked into yet */
   struct user *over;      /* to be closed */
+  size_t rights[2];       /* in all cargoes, by their `restricted' */
 } travel;
+
+bool
+travel_has_room (bool restricted, unsigned count)
+{
+  return (travel.rights[restricted] + count) * RIGHT_BYTES
+         <= socket_pool (restricted)->plenty_bytes;
+}
 
 void
 travel_begin (struct cargo *cargo)
 {
+  travel.rights[cargo->restricted] += cargo->right_count;
   for (unsigned i = 0; i < cargo->right_count; i++)
     {
       struct user *user = user_of (cargo->rights[i]);
@@ -36,6 +46,7 @@ travel_begin (struct cargo *cargo)
 void
 travel_end (struct cargo *cargo)
 {
+  travel.rights[cargo->restricted] -= cargo->right_count;
   for (unsigned i = 0; i < cargo->right_count; i++)
     {
       mach_port_t port = cargo->rights[i];
@@ -85,13 +96,14 @@ travel_copy (struct cargo *copy, const struct cargo *cargo)
       refer (made.rights[i]);
   if (made.sender)
     address_ref (made.sender);
+  travel.rights[made.restricted] += made.right_count;
   *copy = made;
   return true;
 }
 
 /* A socket is not closed at once: what it holds may be another one, and so on.  */
-void
-travel_drop (mach_port_t right)
+static void
+drop_right (mach_port_t right)
 {
   struct user *user = user_of (right);
   if (!user)
@@ -105,6 +117,15 @@ travel_drop (mach_port_t right)
   travel.lonely--;
   user->next_over = travel.over;
   travel.over = user;
+}
+
+void
+travel_drop (const struct cargo *cargo)
+{
+  travel.rights[cargo->restricted] -= cargo->right_count;
+  for (unsigned i = 0; i < cargo->right_count; i++)
+    if (MACH_PORT_VALID (cargo->rights[i]))
+      drop_right (cargo->rights[i]);
 }
 
 bool

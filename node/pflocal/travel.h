@@ -10,6 +10,8 @@
 
 #include "socket.h"
 
+/* Tells whether COUNT more rights may travel.  Those of RESTRICTED senders count apart.  */
+bool travel_has_room (bool restricted, unsigned count);
 /* The rights in CARGO have come with a request.  Counts those to this server's sockets.  */
 void travel_begin (struct cargo *cargo);
 /* The rights in CARGO are about to leave with a reply.  Makes the send rights again.  */
@@ -17,8 +19,8 @@ void travel_end (struct cargo *cargo);
 /* Makes *COPY another cargo like CARGO, with references of its own.  False: there is no memory, and
    *COPY is unchanged.  */
 bool travel_copy (struct cargo *copy, const struct cargo *cargo);
-/* Drops a right that travelled and was not received.  */
-void travel_drop (mach_port_t right);
+/* Drops the rights in CARGO, which travelled and were not received.  */
+void travel_drop (const struct cargo *cargo);
 /* No program has a right to USER any more.  Returns whether it travels; then it is closed
    later.  */
 bool travel_without_senders (struct user *user);

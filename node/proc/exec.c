@@ -38,6 +38,7 @@ boolean_t node_fs_server (mach_msg_header_t *request, mach_msg_header_t *reply);
 #define EXEC_THREADS_READY 8     /* started at once, so that few are made later */
 #define EXEC_THREAD_IDLE_MS 1000 /* a later thread ends after so long without a request */
 #define EXEC_FDS_UNCHECKED 16    /* so few cannot overflow a count of references; see below */
+#define EXEC_RIGHTS_UNCLAIMED 16 /* in each array, so that ordinary programs need no claim */
 #define EXEC_BYTES_MAX (2 << 20) /* of one request's arguments, environment and other arrays */
 /* How long each step of a request may wait: for the file, for the new task, and for the process
    server.  The second limit holds for requests that come while half of all threads are in use.  */
@@ -70,14 +71,26 @@ now_seconds (void)
   return now.tv_sec;
 }
 
-/* Copies the data of a request.  The rights stay the request's until the new task runs.  */
+/* Returns the bytes to claim for the kernel's records of the COUNT RIGHTS in one array.  */
+static size_t
+kernel_bytes (const mach_port_t *rights, size_t count)
+{
+  size_t valid = 0;
+
+  for (size_t i = 0; i < count; i++)
+    valid += MACH_PORT_VALID (rights[i]);
+  return valid > EXEC_RIGHTS_UNCLAIMED ? (valid - EXEC_RIGHTS_UNCLAIMED) * RIGHT_BYTES : 0;
+}
+
+/* Copies the data of a request.  The rights stay the request's until the new task runs.  The
+   request's NAME_COUNT port names are not used, but take memory while it waits.  */
 static int
 copy_startup (struct startup *s, int flags, const void *argv, size_t argv_size, const void *envp,
               size_t envp_size, const mach_port_t *fds, size_t fd_count, const mach_port_t *ports,
-              size_t port_count, const int *ints, size_t int_count)
+              size_t port_count, const int *ints, size_t int_count, size_t name_count)
 {
   size_t bytes = argv_size + envp_size + fd_count * sizeof *fds + port_count * sizeof *ports
-                 + int_count * sizeof *ints;
+                 + int_count * sizeof *ints + name_count * sizeof (mach_port_t);
 
   *s = (struct startup){ 0 };
   if ((fd_count > EXEC_FDS_UNCHECKED && !rights_may_be_kept (fds, fd_count))
@@ -85,6 +98,7 @@ copy_startup (struct startup *s, int flags, const void *argv, size_t argv_size, 
     return HURD_ETOOMANYREFS;
   if (bytes > EXEC_BYTES_MAX)
     return HURD_E2BIG;
+  bytes += kernel_bytes (fds, fd_count) + kernel_bytes (ports, port_count);
   if (!startup_claim (bytes, now_seconds ()))
     return HURD_ENOMEM;
   *s = (struct startup){
@@ -290,7 +304,7 @@ S_exec_exec_paths (mach_port_t exec_port, mach_port_t file, mach_port_t old_task
   mach_port_t proc = port_count > INIT_PORT_PROC ? ports[INIT_PORT_PROC] : MACH_PORT_NULL;
   struct startup startup;
   int error = copy_startup (&startup, flags, argv, argv_size, envp, envp_size, fds, fd_count, ports,
-                            port_count, ints, int_count);
+                            port_count, ints, int_count, (size_t)dealloc_count + destroy_count);
 
   if (error == 0)
     error = start (file, old_task, proc, *absolute_path ? absolute_path : path, &startup);

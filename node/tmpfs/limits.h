@@ -92,6 +92,9 @@
 #define TMPFS_THREADS_BLOCKED_MAX (TMPFS_THREADS_MAX - 16u)
 /* If fewer of them are left, the oldest waits end.  */
 #define TMPFS_THREADS_SPARE 32u
+/* The data of one user's waiting requests gets this part of the machine's memory, for each kind of
+   wait.  */
+#define TMPFS_WAITING_DATA_PART 32u
 #define TMPFS_THREAD_STACK_BYTES (64u << 10)
 #define TMPFS_REQUEST_BYTES_MAX \
   (32u << 10) /* without out-of-line data; the kernel refuses a longer request */

@@ -227,7 +227,7 @@ struct node *open_node (open_t open);
 /* Notes that this thread serves a request of a user with IDS.  NULL: not known.  */
 void server_asked_by (const struct ids *ids);
 /* Between these two calls the lock is free, and other threads serve requests.  HURD_EUSERS if too
-   many requests wait; then the lock was not released.  */
+   many requests wait, or too much data; then the lock was not released.  */
 error_t server_wait_begin (void);
 void server_wait_end (void);
 /* Reads the monotonic clock.  */

@@ -38,7 +38,9 @@ struct worker
 {
   struct worker *next; /* of those that wait */
   uint32_t user;
-  mach_port_t client; /* the reply port; null if the request counts without its client */
+  mach_port_t client;            /* the reply port; null if the request counts without its client */
+  uint64_t data_bytes;           /* of the request's out-of-line data */
+  const pthread_cond_t *awaited; /* the kind of its wait; NULL for another task */
 };
 static __thread struct worker self;
 
@@ -199,10 +201,32 @@ server_may_go_on (error_t waited)
   return client_has_left (self.client) ? HURD_EINTR : 0;
 }
 
+/* Tells whether this request's data may wait beside that of its user's other requests.  Each kind
+   of wait has its own room, or the writes that await a conch could keep its holder out.  One
+   request of a user may be longer than that room.  */
+static bool
+data_may_wait (void)
+{
+  uint64_t room = server.size.memory_bytes / TMPFS_WAITING_DATA_PART, used = 0;
+  if (!self.user || !self.data_bytes)
+    return true;
+  for (const struct worker *each = pool.waiters; each; each = each->next)
+    if (each->user == self.user
+        && (each->awaited == self.awaited || (each->data_bytes > room && self.data_bytes > room)))
+      used += each->data_bytes;
+  return !used || used + self.data_bytes <= room;
+}
+
 static error_t
-begin_waiting (void)
+begin_waiting (const pthread_cond_t *awaited)
 {
   unsigned same = 0;
+  self.awaited = awaited;
+  if (!data_may_wait ())
+    {
+      lookup_waits_end_idle ();
+      return HURD_EUSERS;
+    }
   if (pool.waiting >= TMPFS_THREADS_BLOCKED_MAX / 4)
     lookup_waits_end_idle ();
   if (server_waits_left () < TMPFS_THREADS_SPARE)
@@ -234,7 +258,7 @@ end_waiting (void)
 error_t
 server_wait_begin (void)
 {
-  error_t error = begin_waiting ();
+  error_t error = begin_waiting (NULL);
   if (!error)
     pthread_mutex_unlock (&pool.lock);
   return error;
@@ -250,7 +274,7 @@ server_wait_end (void)
 error_t
 server_wait_on (pthread_cond_t *changed)
 {
-  error_t error = begin_waiting ();
+  error_t error = begin_waiting (changed);
   if (error)
     return error;
   pthread_cond_wait (changed, &pool.lock);
@@ -262,7 +286,7 @@ error_t
 server_wait_for (pthread_cond_t *changed, unsigned ms)
 {
   struct timespec until = time_in_ms (ms);
-  error_t error = begin_waiting ();
+  error_t error = begin_waiting (changed);
   if (error)
     return error;
   int result = pthread_cond_timedwait (changed, &pool.lock, &until);
@@ -306,6 +330,21 @@ hold_rights (mach_msg_header_t *reply)
       }
 }
 
+static uint64_t
+out_of_line_bytes (const mach_msg_header_t *request)
+{
+  struct wire_walk walk;
+  struct wire_item item;
+  uint64_t bytes = 0;
+
+  if (!(request->msgh_bits & MACH_MSGH_BITS_COMPLEX))
+    return 0;
+  wire_walk (&walk, request + 1, request->msgh_size - sizeof *request);
+  while (wire_next (&walk, &item))
+    bytes += item.is_inline ? 0 : round_page (item.bytes);
+  return bytes;
+}
+
 static void
 handle (mach_msg_header_t *request, mach_msg_header_t *reply, bool *answered)
 {
@@ -314,6 +353,7 @@ handle (mach_msg_header_t *request, mach_msg_header_t *reply, bool *answered)
   server_asked_by (NULL);
   /* Gathered writes have returned to their programs already.  */
   self.client = request->msgh_id == PROMISE_WRITE ? MACH_PORT_NULL : request->msgh_remote_port;
+  self.data_bytes = out_of_line_bytes (request);
   size_before_request ();
   *answered = demultiplex (request, reply);
   if (*answered && reply->msgh_bits & MACH_MSGH_BITS_COMPLEX)

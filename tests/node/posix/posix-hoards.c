@@ -19,6 +19,7 @@
 #include <sys/un.h>
 #include "core/place/place.h"
 #include "check.h"
+#include "hoard.h"
 #include "silent.h"
 #include "tasks.h"
 
@@ -148,12 +149,18 @@ test_untaken_data (void)
 }
 
 static int
-send_rights (int fd, int count)
+send_ports (mach_port_t socket, const mach_port_t *ports, int count)
 {
   vm_size_t sent;
 
-  return socket_send (getdport (fd), MACH_PORT_NULL, HURD_MSG_DONTWAIT, "x", 1, rights,
+  return socket_send (socket, MACH_PORT_NULL, HURD_MSG_DONTWAIT, "x", 1, ports,
                       MACH_MSG_TYPE_COPY_SEND, count, "", 0, &sent);
+}
+
+static int
+send_rights (int fd, int count)
+{
+  return send_ports (getdport (fd), rights, count);
 }
 
 static void
@@ -440,6 +447,91 @@ test_half_for_root (void)
     mach_port_deallocate (mach_task_self (), held[--count]);
 }
 
+/* Sends rights through ever more sockets of a user, until the server refuses them.  Closes the
+   sockets, and returns the number of rights, or 0 if there was no refusal.  */
+static long
+fill_with_rights (void)
+{
+  mach_port_t control, family, held[ROUNDS][2], ports[RIGHTS_OF_MESSAGE];
+  int error = HURD_EAGAIN, pairs = 0, ends[2];
+  long count = 0;
+
+  file_get_translator_cntl (file_name_lookup ("/servers/socket/1", O_NOTRANS, 0), &control);
+  get_root (control, 1000, &family);
+  for (; pairs < ROUNDS && error == HURD_EAGAIN; pairs++)
+    {
+      for (int i = 0; i < RIGHTS_OF_MESSAGE; i++)
+        ports[i] = i ? ports[0] : silent_port ();
+      socket_create (family, SOCK_STREAM, 0, &held[pairs][0]);
+      socket_create (family, SOCK_STREAM, 0, &held[pairs][1]);
+      socket_connect2 (held[pairs][0], held[pairs][1]);
+      while ((error = send_ports (held[pairs][0], ports, RIGHTS_OF_MESSAGE)) == 0)
+        count += RIGHTS_OF_MESSAGE;
+    }
+  socketpair (AF_UNIX, SOCK_STREAM, 0, ends);
+  check (send_ports (getdport (ends[0]), ports, RIGHTS_OF_MESSAGE) == 0,
+         "root sends rights beside those of a user", "it cannot");
+  for (int i = 0; i < 2 * pairs; i++)
+    mach_port_deallocate (mach_task_self (), held[i / 2][i % 2]);
+  return error == HURD_ETOOMANYREFS ? count : 0;
+}
+
+static void
+test_unread_rights (void)
+{
+  long first = fill_with_rights (), second = fill_with_rights ();
+
+  check (first > 0 && second == first, "sockets hold only so many rights, until they are closed",
+         "%ld rights, then %ld", first, second);
+}
+
+static void *
+exec_with_rights (void *context)
+{
+  static const string_t path = "silent";
+  struct hoard *hoard = context;
+  mach_port_t fds[1500], port = silent_port ();
+
+  for (size_t i = 0; i < sizeof fds / sizeof *fds; i++)
+    fds[i] = port;
+  hoard->refusal = exec_exec_paths (
+      file_name_lookup ("/servers/exec", 0, 0), hoard->silent, MACH_MSG_TYPE_COPY_SEND,
+      mach_task_self (), EXEC_NEWTASK, path, path, "", 0, "", 0, fds, MACH_MSG_TYPE_COPY_SEND,
+      sizeof fds / sizeof *fds, NULL, MACH_MSG_TYPE_COPY_SEND, 0, NULL, 0, NULL, 0, NULL, 0);
+  return NULL;
+}
+
+static void *
+exec_with_names (void *context)
+{
+  struct hoard *hoard = context;
+
+  hoard->refusal = ask_exec (hoard->silent, data, sizeof data);
+  return NULL;
+}
+
+static void *
+replace_as_user (void *context)
+{
+  struct hoard *hoard = context;
+
+  hoard->refusal = replace_translator (1000, hoard->silent, data, sizeof data);
+  return NULL;
+}
+
+static void
+test_waiting_requests (void)
+{
+  enum { MOST = 70 };
+
+  check (hoard_is_refused (exec_with_rights, MOST, HURD_ENOMEM),
+         "exec counts the rights of waiting requests", "it does not");
+  check (hoard_is_refused (exec_with_names, MOST, HURD_ENOMEM), "... and their arrays of names",
+         "it does not");
+  check (hoard_is_refused (replace_as_user, MOST, HURD_EUSERS),
+         "tmpfs counts the data of a user's waiting requests", "it does not");
+}
+
 /* A user leaves ever more requests waiting for ever more sockets.  */
 static void
 test_waiters_of_users (void)
@@ -532,6 +624,7 @@ main (void)
   rights[0] = silent_port ();
   for (int i = 1; i < REFERENCES; i++)
     rights[i] = rights[0];
+  test_waiting_requests ();
   test_terminal ();
   test_startup ();
   test_untaken_data ();
@@ -543,6 +636,7 @@ main (void)
   test_untaken_duplicate ();
   test_reply_references ();
   test_reprints ();
+  test_unread_rights ();
   test_half_for_root ();
   test_waiters_of_users ();
   test_name_of_closed_socket ();

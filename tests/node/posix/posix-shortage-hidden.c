@@ -3,6 +3,7 @@
    It is ended, and the others go on.  */
 #define _GNU_SOURCE
 #include <string.h>
+#include "hoard.h"
 #include "shortage.h"
 
 enum {
@@ -128,37 +129,22 @@ test_hidden_behind_sharers (void)
   munmap (shared, SHARED_BYTES);
 }
 
-static int refusal;
-
 static void *
-bring_memory (void *file)
+bring_memory (void *context)
 {
   static char untouched[REQUEST_BYTES];
+  struct hoard *hoard = context;
 
-  __atomic_store_n (&refusal, ask_exec (*(mach_port_t *)file, untouched, sizeof untouched),
-                    __ATOMIC_SEQ_CST);
+  hoard->refusal = replace_translator (0, hoard->silent, untouched, sizeof untouched);
   return NULL;
 }
 
-/* The memory costs its sender nothing.  The exec server keeps it while it waits for the file.  */
+/* The memory costs its sender nothing.  tmpfs keeps it while it waits for the translator.  */
 static void
 test_requests (void)
 {
-  pid_t pid = fork ();
-  int status = 0;
-
-  if (pid == 0)
-    for (mach_port_t file = silent_port ();;)
-      {
-        struct message question;
-
-        start_thread (bring_memory, &file);
-        while (!receive (file, &question, SILENT_LOOK_MS))
-          if (__atomic_load_n (&refusal, __ATOMIC_SEQ_CST))
-            _exit (refusal != KERN_RESOURCE_SHORTAGE);
-      }
-  waitpid (pid, &status, 0);
-  check (status == 0, "requests cannot fill a server with memory", "status %x", status);
+  check (hoard_is_refused (bring_memory, INT32_MAX, KERN_RESOURCE_SHORTAGE),
+         "requests cannot fill a server with memory", "no refusal for lack of memory");
 }
 
 /* The data lies in the socket server.  Returns its bytes.  */
