@@ -41,7 +41,7 @@ all_tasks (void)
 
   if (get_privileged_ports (&host, NULL) != 0)
     return MACH_PORT_NULL;
-  if (processor_set_default (mach_host_self (), &name) == KERN_SUCCESS)
+  if (processor_set_default (host, &name) == KERN_SUCCESS)
     host_processor_set_priv (host, name, &set);
   mach_port_deallocate (mach_task_self (), host);
   if (name != MACH_PORT_NULL)

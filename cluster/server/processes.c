@@ -145,13 +145,13 @@ processes_take (mach_msg_header_t *request)
 kern_return_t
 S_node_processes (mach_port_t door, data_t *processes, mach_msg_type_number_t *bytes)
 {
-  process_t proc = getproc ();
   struct process_facts *facts;
   unsigned count;
   error_t error;
 
   if (door != server.door)
     return HURD_EPERM;
+  process_t proc = getproc ();
   error = processes_look (proc, NULL, LOOK_MS, &facts, &count);
   drop_port (proc);
   if (error)

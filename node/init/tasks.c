@@ -17,7 +17,7 @@ default_processors (void)
 {
   mach_port_t set = MACH_PORT_NULL, control = MACH_PORT_NULL;
 
-  if (processor_set_default (mach_host_self (), &set) == KERN_SUCCESS)
+  if (processor_set_default (boot.host_priv, &set) == KERN_SUCCESS)
     host_processor_set_priv (boot.host_priv, set, &control);
   mach_port_deallocate (mach_task_self (), set);
   return control;
