@@ -29,6 +29,7 @@ struct bridge_peer
   uint32_t machine;        /* its number for pagers (newcomer.h); 0 until it is needed */
   uint64_t tries_until;    /* until then it has used up its share of tries for full ports */
   uint64_t parked_bytes;   /* of its messages that wait for a thread or for room */
+  uint64_t record_bytes;   /* that the engine has in the heap for these messages */
   uint64_t waiting_bytes;  /* of its messages in the engine, at the last bridge_check_waiting */
   uint64_t counted_ticket; /* of its latest message that counts in `unread` if it waits for room */
   struct unread unread;

@@ -26,6 +26,7 @@ struct delivery
   struct given given;       /* a parked message */
   uint64_t bytes;           /* that count in `parked_bytes` of the peer */
   uint64_t shortage;        /* in which they count in its `unread` too, or 0 */
+  uint64_t record_bytes;    /* that count in `record_bytes` of the peer */
   bool asks;                /* the driver must consent first */
   bool for_objects;         /* its port is no proxy, so it may get a stand-in */
   uint32_t machine;         /* see objects_take */
@@ -41,11 +42,23 @@ delivered (struct bridge *bridge, uint64_t ticket)
   rights_delivered (bridge->rights, bridge_now (), ticket, RIGHTS_DELIVERED);
 }
 
+/* Returns about how long the engine's record of MESSAGE is.  */
+static uint64_t
+record_bytes (const struct wire_message *message)
+{
+  return RIGHTS_MESSAGE_BYTES + message->rights_count * (sizeof *message->rights + sizeof (void *))
+         + message->regions_count * sizeof *message->regions
+         + message->receives_count * sizeof *message->receives;
+}
+
 static void
-count_parked (struct delivery *delivery, uint64_t bytes)
+count_parked (struct delivery *delivery, const struct wire_message *message)
 {
   struct bridge_peer *peer = delivery->peer;
+  uint64_t bytes = bridge_message_bytes (message);
 
+  delivery->record_bytes = record_bytes (message);
+  peer->record_bytes += delivery->record_bytes;
   delivery->bytes = bytes;
   peer->parked_bytes += bytes;
   if (peer->counted_ticket == delivery->ticket)
@@ -59,6 +72,7 @@ uncount_parked (const struct delivery *delivery)
 {
   struct bridge_peer *peer = delivery->peer;
 
+  peer->record_bytes -= delivery->record_bytes;
   peer->parked_bytes -= delivery->bytes;
   if (delivery->shortage != 0 && delivery->shortage == peer->unread.shortage)
     peer->unread.parked_bytes -= delivery->bytes;
@@ -198,7 +212,7 @@ new_delivery (struct bridge *bridge, const struct rights_action *action, struct 
     .given = *given,
   };
   if (delivery->peer != NULL)
-    count_parked (delivery, bridge_message_bytes (action->message));
+    count_parked (delivery, action->message);
   rights_contents_copied (bridge->rights, action->ticket);
   return delivery;
 }

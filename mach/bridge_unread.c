@@ -172,6 +172,16 @@ pinned_bytes (const struct rights_use *use)
          * MIN (use->waiting_bytes, (uint64_t)use->waiting_messages * PAGES_FROM_BYTES);
 }
 
+/* Returns whether BYTES of PEER are too many beside the records of its parked messages.  These lie
+   in the heap too, and keep the places of their neighbours.  */
+static bool
+exceeds_heap_limit (const struct bridge *bridge, const struct bridge_peer *peer, uint64_t bytes)
+{
+  return bytes + (1 + UNREAD_HEAP_NEIGHBOURS) * peer->record_bytes
+             > bridge->memory_bytes / UNREAD_MEMORY_PART
+         && bridge_memory_is_short (bridge, UNREAD_SEVERE_PART);
+}
+
 /* Returns the unread and waiting bytes of all peers but EXCEPT.  */
 static uint64_t
 bytes_of_others (const struct bridge *bridge, const struct bridge_peer *except)
@@ -213,7 +223,7 @@ bridge_check_waiting (struct bridge *bridge, struct bridge_peer *peer, uint64_t 
   uint64_t bytes = bridge_unread_bytes (peer) + use.waiting_bytes;
   uint64_t most = bridge->memory_bytes / UNREAD_MEMORY_PART;
   if ((bytes > most && bridge_memory_is_short (bridge, UNREAD_WAITING_PART))
-      || (bytes + pinned_bytes (&use) > most && bridge_memory_is_short (bridge, UNREAD_SEVERE_PART))
+      || exceeds_heap_limit (bridge, peer, bytes + pinned_bytes (&use))
       || exceeds_joint_limit (bridge, peer, bytes))
     note_flood (peer, session);
 }
@@ -258,7 +268,7 @@ bridge_admits (struct bridge *bridge, const struct rights_action *action, struct
   /* A refusal needs a new look, because the shortage may be over.  */
   if (bytes + caused_bytes + peer->parked_bytes > 0
       && (total > bridge->memory_bytes / UNREAD_MEMORY_PART
-          || exceeds_joint_limit (bridge, peer, total))
+          || exceeds_heap_limit (bridge, peer, total) || exceeds_joint_limit (bridge, peer, total))
       && in_shortage (bridge, UNREAD_LOOK_BYTES))
     {
       note_flood (peer, action->source);

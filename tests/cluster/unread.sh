@@ -62,7 +62,7 @@ has_many_waiting() { on 1 'netmsg status -d' | grep -q '^peer node3 .* messages 
 on 3 '/tests/cluster/unread /mnt/box short' || bail_out "node 3 sends short messages"
 passes "a hundred short messages may wait in a shortage" within 10 has_many_waiting
 session=$(session_of_node3) || bail_out "node 3 has a session"
-on 1 '(/tests/cluster/unread /box pinch &)'
+on 1 '(/tests/cluster/unread /box pinch >/dev/null &)'
 passes "... but not in a severe one, because they can keep much of the heap" within 20 has_new_session
 on 1 'killall unread' || bail_out "node 1 has had very little memory until now"
 passes "a message that is too long for the free memory ends its session" on 3 '/tests/cluster/unread /mnt/box giant'
@@ -74,4 +74,7 @@ passes "... before the two together make the node end a program" on 1 'pidof box
 on 1 'killall box'
 is_served() { on 2 'dd if=/dev/zero of=/mnt/dev/null bs=1M count=2 iflag=fullblock'; }
 passes "the first peer is served again when the ports have ended" within 20 is_served
+on 1 '(/tests/cluster/box /box2 &) | read _ && (/tests/cluster/unread /box2 pinch &) | read _' ||
+	bail_out "node 1 has a box, and very little memory"
+passes "the first message that waits for a port counts with its neighbours, too" on 2 '/tests/cluster/unread /mnt/box2 records'
 finish

@@ -17,6 +17,8 @@
               that ends the session
      behind   it is the port of "long", and 16 MiB wait behind that message
      short    8 ports are full, and 15 messages of 12 KiB wait for each
+     records  24 ports are full, and a message with many null rights waits for each; fails unless
+              that ends the session
    The word "pinch" runs on the box's node.  It leaves less than a fifth of the memory free, until
    it is killed.
    The word "squeeze" runs on the box's node.  It takes so much memory that netmsg cannot copy those
@@ -284,7 +286,9 @@ leave_free (size_t bytes)
 static bool
 pinch_memory (void)
 {
-  return leave_free (fifth_of_memory () - 2 * MEBIBYTE) && pause () == 0;
+  CHECK (leave_free (fifth_of_memory () - 2 * MEBIBYTE));
+  puts ("pinched");
+  return fflush (stdout) == 0 && pause () == 0;
 }
 
 static bool
@@ -343,6 +347,27 @@ leave_short_messages (void)
 }
 
 static bool
+lose_session_by_records (void)
+{
+  enum { FULL_PORTS = 24, RIGHTS = 2048, PIECES = 16 };
+  static mach_port_t none[RIGHTS];
+  mach_port_t ports[FULL_PORTS];
+
+  for (int i = 0; i < FULL_PORTS; i++)
+    CHECK (full_port_of_box (&ports[i]));
+  for (int i = 0; i < PIECES; i++) /* netmsg then knows of the shortage */
+    CHECK (send_zeros (box, UNREAD_LOOK_BYTES / PIECES));
+  CHECK (an_empty_message_is_answered ());
+  for (int i = 0; i < FULL_PORTS; i++)
+    {
+      message_begin (&message, ID_PLAIN);
+      message_add_rights (&message, none, RIGHTS, MACH_MSG_TYPE_COPY_SEND, false);
+      message_send (&message, ports[i], MACH_PORT_NULL, WAIT_MS); /* the session may be over */
+    }
+  return session_ends ();
+}
+
+static bool
 free_block_between_others (void)
 {
   enum { BLOCKS = 3, BYTES = 4 * MEBIBYTE };
@@ -390,6 +415,7 @@ have_others_send (const char *word)
       : strcmp (word, "behind") == 0  ? send_behind_long_message ()
       : strcmp (word, "backlog") == 0 ? lose_session_by_backlog ()
       : strcmp (word, "short") == 0   ? leave_short_messages ()
+      : strcmp (word, "records") == 0 ? lose_session_by_records ()
       : strcmp (word, "pinch") == 0   ? pinch_memory ()
       : strcmp (word, "squeeze") == 0 ? make_room_without_memory ()
       : strcmp (word, "blocks") == 0
