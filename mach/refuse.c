@@ -5,6 +5,7 @@
 #include "mach/bridge.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 /* An upper limit for our own references to one name: the engine's, those of one message that is
    being converted, those of messages that wait for their memory or the driver, and those of
@@ -14,6 +15,9 @@
    + (BRIDGE_CALLERS_MAX + BRIDGE_SENDERS_MAX) * (BRIDGE_THREAD_RIGHTS_MAX + 2) \
    + BRIDGE_ASKING_RIGHTS_MAX + 1000)
 #define COUNTED_REFERENCES_MAX 65534
+/* A name whose count may be too low keeps so many references beside ours.  So a smaller count is
+   exact.  */
+#define SURPLUS_REFERENCES 4096
 
 _Static_assert (OUR_REFERENCES_MAX + WIRE_RIGHTS_MAX < COUNTED_REFERENCES_MAX,
                 "what we take is counted");
@@ -33,6 +37,15 @@ refuse_count_rights (const mach_msg_header_t *message)
   return rights;
 }
 
+/* Returns how many of a name's REFERENCES a refused message may take with it.  */
+static mach_port_urefs_t
+dispensable (mach_port_urefs_t references)
+{
+  if (references < SURPLUS_REFERENCES)
+    return references;
+  return references - MIN (references, OUR_REFERENCES_MAX + SURPLUS_REFERENCES);
+}
+
 /* Gives back COUNT references that a message brought, or fewer, so that we keep our own.  */
 static void
 give_back (mach_port_t name, mach_port_urefs_t count)
@@ -42,12 +55,10 @@ give_back (mach_port_t name, mach_port_urefs_t count)
 
   for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++)
     if (mach_port_get_refs (mach_task_self (), name, kinds[i], &references) == KERN_SUCCESS
-        && references > OUR_REFERENCES_MAX)
-      {
-        references -= OUR_REFERENCES_MAX;
-        mach_port_mod_refs (mach_task_self (), name, kinds[i],
-                            -(mach_port_delta_t)(count < references ? count : references));
-      }
+        && mach_port_mod_refs (mach_task_self (), name, kinds[i],
+                               -(mach_port_delta_t)MIN (count, dispensable (references)))
+               == KERN_SUCCESS)
+      return;
 }
 
 static int

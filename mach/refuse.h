@@ -14,8 +14,8 @@
 /* Returns how many rights the body of a received MESSAGE has.  */
 uint64_t refuse_count_rights (const mach_msg_header_t *message);
 
-/* Destroys a received MESSAGE.  If it has more rights than any message that we accept, some
-   references may stay.  */
+/* Destroys a received MESSAGE.  If it has more rights than any message that we accept, a name
+   with thousands of references may keep them.  */
 void refuse_message (mach_msg_header_t *message);
 
 /* If the body of MESSAGE has more than RIGHTS rights, destroys the body and leaves an empty

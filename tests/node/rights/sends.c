@@ -254,6 +254,34 @@ a_right_is_there_too_often_at_netmsg_itself (void)
   return a_crowd_leaves_a_right_alone (netmsg, CROWD_MAX);
 }
 
+/* Sends TO a message with NUMBER rights, which are null except for one.  */
+static bool
+a_refused_crowd_loses_its_right (mach_port_t to, unsigned number)
+{
+  static mach_port_t rights[CROWD_MAX];
+  mach_port_t port = new_pair ();
+  int32_t value;
+
+  request_notice (port, MACH_NOTIFY_NO_SENDERS, port);
+  rights[0] = port;
+  message_begin (&message, ID_PLAIN);
+  message_add_rights (&message, rights, number, MACH_MSG_TYPE_MOVE_SEND, false);
+  CHECK (message_send (&message, to, MACH_PORT_NULL, WAIT_MS) == MACH_MSG_SUCCESS);
+  CHECK (arrived (port, WAIT_MS, &value) == MACH_NOTIFY_NO_SENDERS);
+  destroy_receive (port);
+  return true;
+}
+
+static bool
+netmsg_keeps_no_right_of_a_refused_crowd (void)
+{
+  mach_port_t netmsg = file_name_lookup ("/servers/netmsg", O_RDONLY, 0);
+  bool lost = a_refused_crowd_loses_its_right (netmsg, SOME_PORTS);
+
+  drop (netmsg);
+  return lost && a_refused_crowd_loses_its_right (box, CROWD_TAKEN + 1);
+}
+
 /* --- send-once rights ----------------------------------------------------------------- */
 
 static bool
@@ -567,6 +595,7 @@ const struct test send_tests[] = {
   TEST (a_right_is_there_often_in_a_message),
   TEST (a_right_is_there_too_often_in_a_message),
   TEST_OF_NODES (a_right_is_there_too_often_at_netmsg_itself),
+  TEST_OF_NODES (netmsg_keeps_no_right_of_a_refused_crowd),
   TEST (a_send_once_right_is_used_once_there),
   TEST (a_send_once_right_destroyed_there_is_reported),
   TEST (a_send_once_right_comes_back_and_works),
