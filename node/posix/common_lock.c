@@ -208,8 +208,12 @@ common_await_change (struct common_lock *lock, struct common_wait *wait, volatil
   if (seen != wait->counter && now_ns >= wait->impatient_ns)
     reserve (lock, wait->ticket);
   result = sys_futex (counter, futex_op, seen, limit, NULL, 0);
-  if (result != -EINTR && result != -ETIMEDOUT)
-    return 0;
-  end_reservation (lock, wait->ticket);
-  return result;
+  return result == -EINTR || result == -ETIMEDOUT ? result : 0;
+}
+
+void
+common_wait_end (struct common_lock *lock, const struct common_wait *wait)
+{
+  if (end_reservation (lock, wait->ticket))
+    sys_futex ((volatile int *)&lock->owner, FUTEX_WAKE, 1, NULL, NULL, 0);
 }

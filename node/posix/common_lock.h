@@ -39,8 +39,8 @@ struct common_lock
 struct common_wait
 {
   int ticket;        /* the lock's count when the wait began, and a mark */
-  int counter;       /* the watched counter at that time */
-  int turns;         /* that reservations have given it */
+  int counter;       /* the watched counter at that time; see common_wait_missed_nothing */
+  int turns;         /* counts the locks that it got by a reservation */
   long impatient_ns; /* on the monotonic clock */
 };
 
@@ -57,9 +57,19 @@ long common_lock_copy (struct common_lock *lock, void *to, const void *from, siz
 void common_lock_note_change (struct common_lock *lock);
 void common_unlock (struct common_lock *lock);
 /* Sleeps until *COUNTER is no longer SEEN, or for less time.  The caller has just unlocked LOCK.
-   FUTEX_OP and LIMIT are for sys_futex.  Returns 0, -EINTR or -ETIMEDOUT.  After 0 the caller calls
-   common_lock_in_turn.  */
+   FUTEX_OP and LIMIT are for sys_futex.  Returns 0, -EINTR or -ETIMEDOUT.  The caller goes on with
+   common_lock_in_turn or common_wait_end.  */
 long common_await_change (struct common_lock *lock, struct common_wait *wait, volatile int *counter,
                           int seen, int futex_op, const struct timespec *limit);
+/* Gives up WAIT's reservation, because its call returns.  */
+void common_wait_end (struct common_lock *lock, const struct common_wait *wait);
+
+/* Notes that the changes up to the counter's value SEEN brought nothing for WAIT's call.  The next
+   common_await_change then reserves nothing, so an idle thread does not slow the busy ones.  */
+static inline void
+common_wait_missed_nothing (struct common_wait *wait, int seen)
+{
+  wait->counter = seen;
+}
 
 #endif

@@ -378,7 +378,10 @@ send_message (struct open_port *open_port, const char *data, size_t size, unsign
       if (error == -EAGAIN)
         error = wait_for_change (queue, &wait, &file->received, seen, until);
       if (error && error != COMMON_LOCK_LOST)
-        return error;
+        {
+          common_wait_end (&file->lock, &wait);
+          return error;
+        }
     }
 }
 

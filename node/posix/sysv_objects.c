@@ -157,7 +157,10 @@ sysv_wait (struct sysv_object *object, struct common_wait *wait, int seen, long 
     limit.tv_nsec = left_ns;
   result = common_await_change (&object->file->lock, wait, &object->file->changes, seen, FUTEX_WAIT,
                                 &limit);
-  return result == -EINTR ? -EINTR : 0;
+  if (result != -EINTR)
+    return 0;
+  common_wait_end (&object->file->lock, wait);
+  return -EINTR;
 }
 
 long

@@ -25,6 +25,7 @@ struct queue_rooms
   struct sysv_file common;
   volatile unsigned end;            /* the used bytes of the room in use, plus its number: 0 or 1 */
   volatile int sender, receiver;    /* the last ones' pids */
+  volatile int received_type;       /* the lower half of the last received message's type */
   volatile long sent_s, received_s; /* the last time, in seconds since 1970 */
   volatile unsigned long bytes_max; /* of all messages; 0 means SYSV_QUEUE_BYTES */
   char rooms[2][SYSV_ROOM_BYTES] __attribute__ ((aligned (8)));
@@ -212,6 +213,7 @@ try_to_receive (struct queue_rooms *queue, long *message, size_t size, long type
   if (flags & MSG_COPY)
     return bytes;
   found->received = 1;
+  queue->received_type = type;
   queue->receiver = sys_getpid ();
   queue->received_s = posix_realtime_ns () / NS_PER_SECOND;
   return bytes;
@@ -268,6 +270,8 @@ sys_msgrcv (int id, long *message, size_t size, long type, int flags)
       int seen = object->file->changes;
 
       result = try_to_receive (rooms_of (object), message, size, type, flags);
+      if (type > 0 && !(flags & MSG_EXCEPT) && rooms_of (object)->received_type != (int)type)
+        common_wait_missed_nothing (&wait, seen);
       sysv_unlock (object, result >= 0);
       if (result == COMMON_LOCK_LOST)
         continue;

@@ -291,14 +291,14 @@ operate_until (struct sysv_object *object, const struct sembuf *operations, size
             continue;
           return result;
         }
+      seen = object->file->changes;
       awaits_zero = count == 1 && operations->sem_op == 0;
       if (!wait.ticket)
         zeroes = zeroes_of (object, operations);
       /* The usual wait has missed nothing until another thread takes the value back to 0.  */
       if (count == 1 && operations->sem_op == -1 && zeroes == zeroes_of (object, operations))
-        wait = (struct common_wait){ 0 };
+        common_wait_missed_nothing (&wait, seen);
       waiter = note_waiter (set_of (object), failed);
-      seen = object->file->changes;
       sysv_unlock (object, false);
       result = sysv_wait (object, &wait, seen, until_ns);
       if (waiter)
