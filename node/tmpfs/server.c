@@ -203,16 +203,17 @@ server_may_go_on (error_t waited)
 
 /* Tells whether this request's data may wait beside that of its user's other requests.  Each kind
    of wait has its own room, or the writes that await a conch could keep its holder out.  One
-   request of a user may be longer than that room.  */
+   request of a user may be longer than that room, and counts apart.  */
 static bool
 data_may_wait (void)
 {
   uint64_t room = server.size.memory_bytes / TMPFS_WAITING_DATA_PART, used = 0;
+  bool is_long = self.data_bytes > room;
   if (!self.user || !self.data_bytes)
     return true;
   for (const struct worker *each = pool.waiters; each; each = each->next)
-    if (each->user == self.user
-        && (each->awaited == self.awaited || (each->data_bytes > room && self.data_bytes > room)))
+    if (each->user == self.user && (each->data_bytes > room) == is_long
+        && (is_long || each->awaited == self.awaited))
       used += each->data_bytes;
   return !used || used + self.data_bytes <= room;
 }

@@ -35,9 +35,10 @@ hoard_is_refused (void *(*ask) (void *hoard), int most, int error)
   struct hoard hoard = { 0 };
   struct message question;
   pid_t pid = fork ();
+  int status;
 
   if (pid != 0)
-    return status_in_time (pid) == 0;
+    return waitpid (pid, &status, 0) == pid && status == 0;
   for (int i = 0; i < most; i++)
     {
       hoard.silent = silent_port ();

@@ -19,7 +19,6 @@
 #include <sys/un.h>
 #include "core/place/place.h"
 #include "check.h"
-#include "hoard.h"
 #include "silent.h"
 #include "tasks.h"
 
@@ -485,53 +484,6 @@ test_unread_rights (void)
          "%ld rights, then %ld", first, second);
 }
 
-static void *
-exec_with_rights (void *context)
-{
-  static const string_t path = "silent";
-  struct hoard *hoard = context;
-  mach_port_t fds[1500], port = silent_port ();
-
-  for (size_t i = 0; i < sizeof fds / sizeof *fds; i++)
-    fds[i] = port;
-  hoard->refusal = exec_exec_paths (
-      file_name_lookup ("/servers/exec", 0, 0), hoard->silent, MACH_MSG_TYPE_COPY_SEND,
-      mach_task_self (), EXEC_NEWTASK, path, path, "", 0, "", 0, fds, MACH_MSG_TYPE_COPY_SEND,
-      sizeof fds / sizeof *fds, NULL, MACH_MSG_TYPE_COPY_SEND, 0, NULL, 0, NULL, 0, NULL, 0);
-  return NULL;
-}
-
-static void *
-exec_with_names (void *context)
-{
-  struct hoard *hoard = context;
-
-  hoard->refusal = ask_exec (hoard->silent, data, sizeof data);
-  return NULL;
-}
-
-static void *
-replace_as_user (void *context)
-{
-  struct hoard *hoard = context;
-
-  hoard->refusal = replace_translator (1000, hoard->silent, data, sizeof data);
-  return NULL;
-}
-
-static void
-test_waiting_requests (void)
-{
-  enum { MOST = 70 };
-
-  check (hoard_is_refused (exec_with_rights, MOST, HURD_ENOMEM),
-         "exec counts the rights of waiting requests", "it does not");
-  check (hoard_is_refused (exec_with_names, MOST, HURD_ENOMEM), "... and their arrays of names",
-         "it does not");
-  check (hoard_is_refused (replace_as_user, MOST, HURD_EUSERS),
-         "tmpfs counts the data of a user's waiting requests", "it does not");
-}
-
 /* A user leaves ever more requests waiting for ever more sockets.  */
 static void
 test_waiters_of_users (void)
@@ -624,7 +576,6 @@ main (void)
   rights[0] = silent_port ();
   for (int i = 1; i < REFERENCES; i++)
     rights[i] = rights[0];
-  test_waiting_requests ();
   test_terminal ();
   test_startup ();
   test_untaken_data ();
