@@ -15,8 +15,8 @@
    + (BRIDGE_CALLERS_MAX + BRIDGE_SENDERS_MAX) * (BRIDGE_THREAD_RIGHTS_MAX + 2) \
    + BRIDGE_ASKING_RIGHTS_MAX + 1000)
 #define COUNTED_REFERENCES_MAX 65534
-/* A name whose count may be too low keeps so many references beside ours.  So a smaller count is
-   exact.  */
+/* The kernel may have stopped counting a name's references.  A refusal then leaves the name so many
+   more than ours.  So a count below this number is exact.  */
 #define SURPLUS_REFERENCES 4096
 
 _Static_assert (OUR_REFERENCES_MAX + WIRE_RIGHTS_MAX < COUNTED_REFERENCES_MAX,

@@ -7,7 +7,8 @@
 #include <stdint.h>
 
 /* Protocol.  */
-/* Of the whole protocol, with the frames of core/rights.  Other versions get no answer.  */
+/* Of the whole protocol, with the frames of core/rights.  Other versions get no answer.
+   The inputs in the handshake fuzzer's corpus contain this number, too.  */
 #define LINK_VERSION 4u
 #define LINK_PROLOGUE "drove link 1"
 #define LINK_TAG_BYTES 16u

@@ -19,7 +19,7 @@ enum {
   TASK_LIMIT_MS = 2000, /* for the task itself */
   EXEC_WAIT_MS = 5,     /* before a process that executes a program is sent a signal again */
   EXEC_WAITS_MAX = 400,
-  TASKS_MAX = 16,             /* of one process that end or refuse while a signal is sent */
+  TASKS_MAX = 16,             /* a signal follows its process through so many tasks */
   TRIES_LIMIT_MS = 15000,     /* then no further try to send a signal begins */
   ANSWER_LOOK_MS = 250,       /* interval between looks whether the process is suspended */
   ANSWER_LOOKS_MAX = 20,      /* until the process has posted the signal */
@@ -197,8 +197,9 @@ struct tries
   long limit_ns;
 };
 
-/* Notes in TRIES that one has ended with ERROR.  Returns whether the signal needs another one, and
-   has had enough.  A process could get a new task for each try, or refuse each one slowly.  */
+/* Counts a try to send a signal, which has ended with ERROR.  Returns true if ERROR calls for a
+   further try, but TRIES has reached a limit.  A process could get a new task for each try, or
+   refuse each try slowly.  */
 static bool
 must_give_up (int error, struct tries *tries)
 {

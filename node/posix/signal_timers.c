@@ -124,8 +124,8 @@ expire (struct timer *timer, long now, siginfo_t *info)
   return true;
 }
 
-/* Like timer_now_ns, but keeps the first reading of the two common clocks in READINGS.  So a tick
-   does not part timers of one time.  */
+/* Like timer_now_ns, but keeps the first reading of the two common clocks in READINGS.  So timers
+   with the same time ring together, even if the clock ticks meanwhile.  */
 static long
 shared_now_ns (const struct timer *timer, long readings[2])
 {

@@ -184,7 +184,7 @@ test_timers_together (void)
     }
   for (int i = 0; i < TIMERS; i++)
     timer_delete (timers[i]);
-  /* On a busy machine, the time can come before the sleep has begun.  */
+  /* On a busy machine, the time can come while the timers are still being set.  */
   check (whole > ROUNDS / 2, "timers of one time all ring before a sleep returns", "in %d rounds",
          whole);
 }
