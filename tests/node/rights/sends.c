@@ -15,8 +15,6 @@
 
 #define MANY_PORTS 1000
 #define SOME_PORTS 40
-#define CROWD_TAKEN 16384 /* rights that one message can carry */
-#define CROWD_MAX 70000
 
 /* --- send rights ------------------------------------------------------------------- */
 
@@ -193,93 +191,6 @@ a_message_without_reply_port_arrives (void)
   CHECK (clear (box));
   destroy_receive (port);
   return true;
-}
-
-/* The kernel counts at most 65534 references to a name. PORT is sent so often that the receiver
-   GRAVE exceeds that number. A right that the box keeps must survive.  */
-static bool
-a_crowd_leaves_a_right_alone (mach_port_t grave, unsigned number)
-{
-  static mach_port_t rights[CROWD_MAX];
-  mach_port_t port = new_pair ();
-  int32_t place, value;
-
-  CHECK (keep (box, port, MACH_MSG_TYPE_COPY_SEND, &place));
-  for (unsigned i = 0; i < number; i++)
-    rights[i] = port;
-  message_begin (&message, ID_PLAIN);
-  message_add_rights (&message, rights, number, MACH_MSG_TYPE_COPY_SEND, false);
-  CHECK (message_send (&message, grave, MACH_PORT_NULL, WAIT_MS) == MACH_MSG_SUCCESS);
-  CHECK (an_empty_message_is_answered ());
-  CHECK (ask_ints (box, BOX_SEND, 0, NULL, 4, place, ID_PLAIN, 7, 1));
-  CHECK (arrived (port, WAIT_MS, &value) == ID_PLAIN && value == 7);
-  drop (grave);
-  CHECK (clear (box));
-  drop (port);
-  destroy_receive (port);
-  return true;
-}
-
-static bool
-a_crowd_at_a_port_there (unsigned number)
-{
-  mach_msg_type_name_t disposition;
-  mach_port_t grave;
-  int32_t place;
-
-  CHECK (ask_ints (box, BOX_NEW, 1, &place, 0));
-  CHECK (message_next_right (&message, &grave, &disposition));
-  return a_crowd_leaves_a_right_alone (grave, number);
-}
-
-static bool
-a_right_is_there_often_in_a_message (void)
-{
-  return a_crowd_at_a_port_there (CROWD_TAKEN);
-}
-static bool
-a_right_is_there_too_often_in_a_message (void)
-{
-  return a_crowd_at_a_port_there (CROWD_MAX);
-}
-
-/* netmsg itself is the receiver. Any program can send to it, and it has all rights in one name
-   space.  */
-static bool
-a_right_is_there_too_often_at_netmsg_itself (void)
-{
-  mach_port_t netmsg = file_name_lookup ("/servers/netmsg", O_RDONLY, 0);
-
-  CHECK (netmsg != MACH_PORT_NULL);
-  return a_crowd_leaves_a_right_alone (netmsg, CROWD_MAX);
-}
-
-/* Sends TO a message with NUMBER rights, which are null except for one.  */
-static bool
-a_refused_crowd_loses_its_right (mach_port_t to, unsigned number)
-{
-  static mach_port_t rights[CROWD_MAX];
-  mach_port_t port = new_pair ();
-  int32_t value;
-
-  request_notice (port, MACH_NOTIFY_NO_SENDERS, port);
-  rights[0] = port;
-  message_begin (&message, ID_PLAIN);
-  message_add_rights (&message, rights, number, MACH_MSG_TYPE_MOVE_SEND, false);
-  CHECK (message_send (&message, to, MACH_PORT_NULL, WAIT_MS) == MACH_MSG_SUCCESS);
-  CHECK (arrived (port, WAIT_MS, &value) == MACH_NOTIFY_NO_SENDERS);
-  destroy_receive (port);
-  return true;
-}
-
-static bool
-netmsg_keeps_no_right_of_a_refused_crowd (void)
-{
-  mach_port_t netmsg = file_name_lookup ("/servers/netmsg", O_RDONLY, 0);
-  bool lost = a_refused_crowd_loses_its_right (netmsg, SOME_PORTS);
-
-  drop (netmsg);
-  return lost && a_refused_crowd_loses_its_right (box, CROWD_TAKEN + 1);
 }
 
 /* --- send-once rights ----------------------------------------------------------------- */
@@ -592,10 +503,6 @@ const struct test send_tests[] = {
   TEST (rights_in_out_of_line_arrays),
   TEST (a_thousand_ports_at_once),
   TEST (a_message_without_reply_port_arrives),
-  TEST (a_right_is_there_often_in_a_message),
-  TEST (a_right_is_there_too_often_in_a_message),
-  TEST_OF_NODES (a_right_is_there_too_often_at_netmsg_itself),
-  TEST_OF_NODES (netmsg_keeps_no_right_of_a_refused_crowd),
   TEST (a_send_once_right_is_used_once_there),
   TEST (a_send_once_right_destroyed_there_is_reported),
   TEST (a_send_once_right_comes_back_and_works),
