@@ -29,6 +29,7 @@ enum {
   UNDERLYING,
   OTHER,
   MEMORIES_MAX = 32,
+  EXACT_REFERENCES_END = 4096,
   FAR_BYTES_MAX = 1 << 16
 };
 
@@ -137,7 +138,11 @@ kern_return_t
 mach_port_mod_refs (mach_port_t task, mach_port_t name, mach_port_right_t right,
                     mach_port_delta_t change)
 {
-  dr_assert (right == MACH_PORT_RIGHT_RECEIVE || (change < 0 && name % 65535 + change > 0));
+  /* A small count is exact, so a message may take the last reference.  A large one may be too low,
+     and must still cover a message that netmsg has accepted.  */
+  long references = name % 65535, least = references < EXACT_REFERENCES_END ? 0 : WIRE_RIGHTS_MAX;
+
+  dr_assert (right == MACH_PORT_RIGHT_RECEIVE || (change < 0 && references + change >= least));
   return KERN_SUCCESS;
 }
 

@@ -55,6 +55,7 @@ give_back (mach_port_t name, mach_port_urefs_t count)
 
   for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++)
     if (mach_port_get_refs (mach_task_self (), name, kinds[i], &references) == KERN_SUCCESS
+        && dispensable (references) > 0
         && mach_port_mod_refs (mach_task_self (), name, kinds[i],
                                -(mach_port_delta_t)MIN (count, dispensable (references)))
                == KERN_SUCCESS)
