@@ -35,7 +35,7 @@ hoard_is_refused (void *(*ask) (void *hoard), int most, int error)
   struct hoard hoard = { 0 };
   struct message question;
   pid_t pid = fork ();
-  int status;
+  int status = -1;
 
   if (pid != 0)
     return waitpid (pid, &status, 0) == pid && status == 0;

@@ -2,6 +2,7 @@
 /* Signals outlast a full message port, an exec and a fork.  A stop is reported once, and never
    in place of an end.  */
 #define _GNU_SOURCE
+#include <err.h>
 #include <fcntl.h>
 #include <hurd/process.h>
 #include <hurd_abi.h>
@@ -86,6 +87,8 @@ test_ever_new_tasks (void)
   pthread_t thread;
   void *from_server;
 
+  if (child < 0)
+    err (1, "fork");
   if (child == 0)
     _exit (raise (SIGSTOP));
   waitpid (child, NULL, WUNTRACED);

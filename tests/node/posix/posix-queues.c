@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests message queues: order, limits, waiting, other processes, and mq_notify.  */
 #define _GNU_SOURCE
+#include <err.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <hurd/identity.h>
@@ -249,6 +250,8 @@ test_busy_lock (void)
 
   file->lock.owner = (long)getpid () << 32;
   child = fork ();
+  if (child < 0)
+    err (1, "fork");
   if (child == 0)
     _exit (mq_send (queue, "x", 1, 0));
   for (int ms = 0; ms < SILENT_LIMIT_MS && !file->lock.reservation; ms += TICK_MS)
