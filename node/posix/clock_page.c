@@ -329,6 +329,19 @@ posix_shared_page (size_t bytes)
   return shared && bytes <= PAGE_BYTES - SHARED_START ? (char *)now.shared + SHARED_START : NULL;
 }
 
+unsigned
+posix_machine_mark (void)
+{
+  unsigned *mark = page () ? &now.shared->mark : &now.own.mark, none = 0, chosen;
+
+  if (*mark == 0)
+    {
+      posix_random (&chosen, sizeof chosen);
+      __atomic_compare_exchange_n (mark, &none, chosen, false, __ATOMIC_SEQ_CST, __ATOMIC_RELAXED);
+    }
+  return *mark % (1u << POSIX_MACHINE_MARK_WIDTH);
+}
+
 long
 posix_culled_ns (void)
 {

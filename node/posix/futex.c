@@ -23,6 +23,7 @@
 #include "robust.h"
 #include "shared.h"
 #include "sleepers.h"
+#include "turns.h"
 
 /* gsync_wait's and gsync_wake's flags.  */
 enum { SHARED = 1, TIMED = 4, BROADCAST = 8 };
@@ -204,13 +205,25 @@ left_ms (int op, long until, unsigned most)
   return left < most ? left : most;
 }
 
+/* Returns the thread's turn if the thread is locking the word at ADDRESS, or null.  */
+static struct lock_turn *
+turn_at (const volatile int *address)
+{
+  struct lock_turn *turn = &posix_self ()->turn;
+
+  return turn->reservation && turn->word == address ? turn : NULL;
+}
+
 /* Waits for a word in a file at COUNTER (sleepers.h), for MS milliseconds at most.  */
 static long
 wait_in_file (const volatile int *address, int value, unsigned ms, volatile int *counter)
 {
   int wakes = *counter, seen;
+  struct lock_turn *turn = turn_at (address);
   long result;
 
+  if (turn)
+    turn_reserve (turn);
   if (posix_guarded_copy (&seen, (const void *)address, sizeof seen))
     return -EFAULT; /* another thread has unmapped it */
   if (seen != value)
@@ -311,6 +324,51 @@ wait_until (volatile int *address, int value, long until, int op)
   return result;
 }
 
+/* Waits while the free lock at ADDRESS is reserved for another machine.  Returns 0 or -EINTR.
+   A timeout ends the reservation, because its thread may be dead.  */
+static long
+give_way (volatile int *address, long until, int op)
+{
+  struct lock_turn *turn = turn_at (address);
+  long result = 0;
+  int seen;
+
+  if (!turn)
+    return 0;
+  while (turn_must_give_way (turn, &seen))
+    {
+      if (result == -ETIMEDOUT || result == -EFAULT)
+        {
+          turn_end_reservation (turn, seen);
+          break;
+        }
+      if (turn->gives_way_until_ns == 0)
+        turn->gives_way_until_ns
+            = posix_monotonic_ns () + left_ms (op, until, TURN_RESERVED_MS) * NS_PER_MS;
+      result = posix_monotonic_ns () < turn->gives_way_until_ns
+                   ? wait_until (turn->reservation, seen, turn->gives_way_until_ns, WAIT)
+                   : -ETIMEDOUT;
+      if (result == -EINTR)
+        return result;
+    }
+
+  bool has_waited = turn->gives_way_until_ns != 0;
+  turn->gives_way_until_ns = 0;
+  /* A signal can come during a page fault.  The caller would miss it, and sleep again.  */
+  return has_waited && posix_signal_came () ? -EINTR : 0;
+}
+
+/* Like wait_until, but a woken thread also gives way.  */
+static long
+wait_in_turn (volatile int *address, int value, long until, int op)
+{
+  long result = wait_until (address, value, until, op);
+
+  if ((result == 0 || result == -EAGAIN) && give_way (address, until, op) == -EINTR)
+    return -EINTR;
+  return result;
+}
+
 /* Wakes at least COUNT threads, if so many wait.  Returns a guess of how many, at most COUNT.  */
 static long
 wake (volatile int *address, int op, int count)
@@ -366,7 +424,7 @@ lock_owned (volatile int *address, int op, const struct timespec *timeout)
           && !__atomic_compare_exchange_n (address, &seen, marked, false, __ATOMIC_SEQ_CST,
                                            __ATOMIC_RELAXED))
         continue;
-      result = wait_until (address, marked, until, op);
+      result = wait_in_turn (address, marked, until, op);
       if (result != 0 && result != -EAGAIN)
         return result;
       waited = INT_MIN; /* others may wait, too */
@@ -398,7 +456,11 @@ sys_futex (volatile int *address, int op, int value, const struct timespec *time
     case WAIT_BITSET:
       if (!is_readable (timeout))
         return -EFAULT;
-      return wait_until (address, value, deadline (op, timeout), op);
+      return wait_in_turn (address, value, deadline (op, timeout), op);
+    case FUTEX_GIVE_WAY:
+      if (!is_readable (timeout))
+        return -EFAULT;
+      return give_way (address, deadline (op, timeout), op | REALTIME_FLAG);
     case WAKE:
     case WAKE_BITSET:
       return wake (address, op, value);

@@ -12,6 +12,7 @@
      memory.c      mmap and its relatives    shared.c      the table of shared mappings
      threads.c     clone, exit and join      futex.c       futexes
      robust.c      dead owners of mutexes    sleepers.c    wakes other processes
+     turns.c       lets machines take turns at a lock
      interrupt.c   ends blocking calls with -EINTR
      clock.c       clocks and sleeping       clock_page.c  the time now
      usage.c       processor time            priority.c    nice values and scheduling
@@ -170,6 +171,10 @@ void posix_clock_without_pages (void);
 /* Returns memory for BYTES in the page that all processes of the node can write.  Null if there is
    no such page, or no room.  */
 void *posix_shared_page (size_t bytes);
+/* Returns a random number of POSIX_MACHINE_MARK_WIDTH bits, the same in all processes that share
+   that page.  */
+#define POSIX_MACHINE_MARK_WIDTH 17
+unsigned posix_machine_mark (void);
 /* Returns culled_ns of machine_page.h, or 0 if the process has no shared page.  */
 long posix_culled_ns (void);
 /* ---- clock.c */

@@ -53,6 +53,18 @@ struct late_request
   struct open_port *open_port; /* the system call's reference, or null */
 };
 
+/* A thread's latest call for a lock that processes share.  See turns.h.  */
+struct lock_turn
+{
+  volatile int *word;        /* the futex at which musl sleeps */
+  volatile int *reservation; /* in the same lock; null outside of the call */
+  long begun_ns;             /* monotonic; 0: the thread has not slept yet */
+  long slept_ns;             /* monotonic; when its latest sleep began */
+  long gives_way_until_ns;   /* monotonic; 0: it does not give way.  Outlasts a signal.  */
+  unsigned rank;             /* of the reservation that the thread has made, or 0 */
+  bool is_semaphore;
+};
+
 struct posix_thread
 {
   mach_port_t thread;      /* this thread's kernel port, one reference */
@@ -108,6 +120,7 @@ struct posix_thread
     int is_set;                   /* otherwise the thread has the program's name */
     char text[THREAD_NAME_BYTES]; /* the last byte stays 0, so readers need no lock */
   } name;
+  struct lock_turn turn;
 };
 
 /* Returns how long THREAD waits for an answer while a signal waits for its handler.  A request that

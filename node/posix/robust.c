@@ -16,10 +16,11 @@
 #include "process.h"
 #include "pthread_impl.h"
 #include "signals.h"
+#include "turns.h"
 #include <hurd/process_identity.h>
 
 enum { TID_FLAG = 1 << 29, TID_BITS = (1 << 30) - 1 };
-enum { ROBUST_AND_SHARED = 4 | 128 }; /* in the type of musl's mutex */
+enum { ROBUST_AND_SHARED = 4 | MUTEX_IS_SHARED }; /* in the type of musl's mutex */
 
 /* Two members of the mutex that musl does not use.  */
 #define OWNER_NOTE __u.__vi[3] /* the owner's home node, above the lowest bits of its id */
@@ -166,12 +167,13 @@ pthread_mutex_trylock (pthread_mutex_t *mutex)
 int
 pthread_mutex_timedlock (pthread_mutex_t *mutex, const struct timespec *until)
 {
-  return is_robust (mutex) ? lock_robust (mutex, __pthread_mutex_timedlock, until, ETIMEDOUT)
-                           : __pthread_mutex_timedlock (mutex, until);
+  return is_robust (mutex) ? lock_robust (mutex, turn_lock_mutex, until, ETIMEDOUT)
+                           : turn_lock_mutex (mutex, until);
 }
 
 int
 pthread_mutex_lock (pthread_mutex_t *mutex)
 {
-  return is_robust (mutex) ? pthread_mutex_timedlock (mutex, NULL) : __pthread_mutex_lock (mutex);
+  return mutex->_m_type & MUTEX_IS_SHARED ? pthread_mutex_timedlock (mutex, NULL)
+                                          : __pthread_mutex_lock (mutex);
 }

@@ -129,6 +129,7 @@ run_handler (struct taken *taken, struct i386_thread_state *registers)
   int in_system = self->in_system, interruptible = self->interruptible, handled = self->handled;
   int is_put_off = self->is_put_off, restarts = self->restarts;
   mach_port_t takes_from = self->takes_from;
+  struct lock_turn turn = self->turn;
   struct float_environment environment;
   ucontext_t context;
 
@@ -136,6 +137,7 @@ run_handler (struct taken *taken, struct i386_thread_state *registers)
   reset_float_environment (&environment);
   self->in_system = self->interruptible = self->interrupted = 0;
   self->takes_from = MACH_PORT_NULL;
+  self->turn.reservation = NULL;
   signal_call_handler (taken->action.handler, &taken->info, &context);
   self->in_system = in_system;
   self->interruptible = interruptible;
@@ -143,6 +145,7 @@ run_handler (struct taken *taken, struct i386_thread_state *registers)
   self->is_put_off = is_put_off;
   self->restarts = restarts;
   self->takes_from = takes_from;
+  self->turn = turn;
   restore_float_environment (&environment);
   use_context (&context, registers);
 }

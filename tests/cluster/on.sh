@@ -83,8 +83,12 @@ for kind in 'hold 20' 'hold try' 'take 20'; do
 	equal "... also to a process with another home ($kind)" 'Resource busy Previous owner died' \
 		"$(on 2 "$robust try; kill -9 $owner; while kill -0 $owner 2>/dev/null; do sleep 0.1; done; $robust $wait" | xargs)"
 done
-equal "a thread on another node gets its turn at busy semaphores and queues" 0 \
-	"$(on 1 60 't=/tests/cluster/turns; $t keep | on node2 $t ask; echo $?' | xargs)"
+for group in queues locks; do
+	equal "a thread on another node gets its turn at busy semaphores and $group" 0 \
+		"$(on 1 60 "t=/tests/cluster/turns; \$t keep $group | on node2 \$t ask $group; echo \$?" | xargs)"
+done
+equal "the turn of a dead thread ends" 0 \
+	"$(on 1 60 't=/tests/cluster/dead-turn; on node2 $t leave && $t use; echo $?' | xargs)"
 
 # Processes whose home is another node.
 on 2 'sleep 201 & sleep 202 & on node3 sleep 203 &

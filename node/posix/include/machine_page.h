@@ -9,6 +9,7 @@ struct machine_page
 {
   long latest_ns; /* the latest time that any process has told */
   long culled_ns; /* when init last ended one of many small programs for memory; 0: never */
+  unsigned mark;  /* random; 0 until a process needs it (posix_machine_mark) */
 };
 
 #endif

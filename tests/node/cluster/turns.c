@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* turns keep | turns ask
+/* turns keep GROUP | turns ask GROUP
 
-   `keep' makes one token of each kind below.  Two threads pass it between them until the pipe is
-   closed.  `ask' takes each token a few times.  It prints the kinds for which it waits in vain.  */
+   `keep' makes one token of each kind in GROUP, which is `queues' or `locks'.  Two threads pass it
+   between them until the pipe is closed.  `ask' takes each token a few times.
+   It prints the kinds for which it waits in vain.  */
 #define _GNU_SOURCE
 #include <err.h>
 #include <errno.h>
@@ -10,14 +11,18 @@
 #include <mqueue.h>
 #include <poll.h>
 #include <pthread.h>
+#include <semaphore.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/msg.h>
+#include <sys/select.h>
 #include <sys/sem.h>
 #include <unistd.h>
 
 enum { FIRST_KEY = 0x7475726e, HOLD_US = 30000, ROUNDS = 2, LIMIT_S = 30 };
+enum { PIECE_NS = 400000000, NS_PER_S = 1000000000 };
 
 struct token
 {
@@ -87,6 +92,75 @@ receive_posix (int id)
   return mq_receive (id, &(char){ 0 }, 1, NULL) == 1;
 }
 
+/* Each of these tokens has a mapped file of its own.  Its id is the descriptor.  */
+static struct locks
+{
+  sem_t semaphore;
+  pthread_mutex_t mutex, inheriting;
+  pthread_rwlock_t rwlock;
+} *mapped[FD_SETSIZE];
+
+static bool keeps;
+
+static int
+open_locks (const char *name, key_t key)
+{
+  int id = shm_open (name, O_RDWR | O_CREAT, 0600);
+  pthread_mutexattr_t of_mutex;
+  pthread_rwlockattr_t of_rwlock;
+
+  if (id < 0 || (keeps && ftruncate (id, sizeof (struct locks))))
+    return -1;
+  mapped[id] = mmap (NULL, sizeof (struct locks), PROT_READ | PROT_WRITE, MAP_SHARED, id, 0);
+  if (mapped[id] == MAP_FAILED)
+    return -1;
+  if (!keeps)
+    return id;
+  sem_init (&mapped[id]->semaphore, true, 1);
+  pthread_mutexattr_init (&of_mutex);
+  pthread_mutexattr_setpshared (&of_mutex, PTHREAD_PROCESS_SHARED);
+  pthread_mutex_init (&mapped[id]->mutex, &of_mutex);
+  pthread_mutexattr_setrobust (&of_mutex, PTHREAD_MUTEX_ROBUST);
+  pthread_mutexattr_setprotocol (&of_mutex, PTHREAD_PRIO_INHERIT);
+  pthread_mutex_init (&mapped[id]->inheriting, &of_mutex);
+  pthread_rwlockattr_init (&of_rwlock);
+  pthread_rwlockattr_setpshared (&of_rwlock, PTHREAD_PROCESS_SHARED);
+  pthread_rwlock_init (&mapped[id]->rwlock, &of_rwlock);
+  return id;
+}
+
+#define DEFINE_CALL(name, call, member) \
+  static bool name (int id) { return call (&mapped[id]->member) == 0; }
+
+DEFINE_CALL (wait_semaphore, sem_wait, semaphore)
+DEFINE_CALL (post_semaphore, sem_post, semaphore)
+DEFINE_CALL (lock_mutex, pthread_mutex_lock, mutex)
+DEFINE_CALL (unlock_mutex, pthread_mutex_unlock, mutex)
+DEFINE_CALL (lock_inheriting, pthread_mutex_lock, inheriting)
+DEFINE_CALL (unlock_inheriting, pthread_mutex_unlock, inheriting)
+DEFINE_CALL (lock_rwlock, (keeps ? pthread_rwlock_wrlock : pthread_rwlock_rdlock), rwlock)
+DEFINE_CALL (unlock_rwlock, pthread_rwlock_unlock, rwlock)
+
+/* The asker's single calls are too short to earn a turn.  */
+static bool
+wait_in_pieces (int id)
+{
+  struct timespec until;
+
+  if (keeps)
+    return wait_semaphore (id);
+  do
+    {
+      clock_gettime (CLOCK_REALTIME, &until);
+      until.tv_sec += (until.tv_nsec + PIECE_NS) / NS_PER_S;
+      until.tv_nsec = (until.tv_nsec + PIECE_NS) % NS_PER_S;
+      if (sem_timedwait (&mapped[id]->semaphore, &until) == 0)
+        return true;
+    }
+  while (errno == ETIMEDOUT);
+  return false;
+}
+
 static void
 use (const struct token *token)
 {
@@ -116,7 +190,7 @@ ask (void *token)
 int
 main (int argc, char **argv)
 {
-  static struct token tokens[] = {
+  static struct token queues[] = {
     { "semop", open_set, lower_value, raise_value },
     { "msgrcv", open_sysv, receive_sysv, send_sysv },
     { "msgsnd", open_sysv, send_sysv, receive_sysv, true },
@@ -124,8 +198,17 @@ main (int argc, char **argv)
     { "mq_send", open_posix, send_posix, receive_posix, true },
     { NULL },
   };
-  bool keeps = argc == 2 && strcmp (argv[1], "keep") == 0;
+  static struct token locks[] = {
+    { "sem_wait", open_locks, wait_semaphore, post_semaphore, true },
+    { "sem_timedwait", open_locks, wait_in_pieces, post_semaphore, true },
+    { "mutex", open_locks, lock_mutex, unlock_mutex, true },
+    { "inheriting_mutex", open_locks, lock_inheriting, unlock_inheriting, true },
+    { "rwlock", open_locks, lock_rwlock, unlock_rwlock, true },
+    { NULL },
+  };
+  struct token *tokens = argc == 3 && strcmp (argv[2], "locks") == 0 ? locks : queues;
 
+  keeps = argc == 3 && strcmp (argv[1], "keep") == 0;
   if (!keeps && getchar () == EOF)
     errx (1, "nobody keeps the tokens");
   for (struct token *token = tokens; token->name; token++)
