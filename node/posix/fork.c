@@ -44,6 +44,7 @@ static void
 fork_prepare (void)
 {
   fork_forbid ();
+  shadows_before_fork ();
   sysv_fork_prepare ();
   posix_files_fork_prepare ();
   address_fork_prepare ();
@@ -187,6 +188,7 @@ in_child (void)
   signal_timers_after_fork ();
   vfork_after_fork ();
   crowd_after_fork ();
+  shadows_after_fork ();
   signal_state.thread = MACH_PORT_NULL;
   signal_state.common_locks = 0;
   posix_process.pid = 0;

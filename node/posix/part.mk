@@ -4,7 +4,7 @@
 .SECONDEXPANSION:
 posix_sources := $(wildcard node/posix/*.c)
 posix_objects := $(posix_sources:node/posix/%.c=$(B)/node/posix/%.o)
-posix_mach_headers := $(patsubst %,mach/%.h,dead_port drop_port mapping)
+posix_mach_headers := $(patsubst %,mach/%.h,dead_port drop_port mapping name_port)
 
 # These files need musl's internal headers (struct pthread).
 posix_musl := $(B)/node/musl
@@ -20,6 +20,11 @@ $(B)/node/posix/%.o: node/posix/%.c $(wildcard node/posix/*.h node/posix/include
 	@mkdir -p $(@D)
 	$(B)/node/cc -std=gnu11 -O2 -mgeneral-regs-only -ffunction-sections -fdata-sections $(if $(filter $*,$(posix_with_assembly)),,-flto) \
 		$(WARN) $(posix_extra) -Inode/posix -Inode/posix/include -iquote . -c -o $@ $<
+
+$(B)/node/posix/name_port.o: mach/name_port.c $(patsubst %,mach/%.h,kernel_object memory_ids name_port unsent whole) $(NODE_HEADERS)
+	@mkdir -p $(@D)
+	$(B)/node/cc -std=gnu11 -O2 -mgeneral-regs-only -ffunction-sections $(WARN) -iquote . -c -o $@ $<
+posix_objects += $(B)/node/posix/name_port.o
 
 # The stubs of the requests that the signal thread serves.  Their names begin with posix_, because a
 # program may serve the same interfaces.

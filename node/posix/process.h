@@ -34,6 +34,12 @@ process_task (void)
 void fork_forbid (void);
 void fork_allow (void);
 
+/* ---- shadows.c */
+/* Lets the kernel free old copies of this task's pages, if many have piled up.  The caller has
+   called fork_forbid, and holds no other lock.  */
+void shadows_before_fork (void);
+void shadows_after_fork (void);
+
 /* ---- vfork.c */
 /* Makes a child of vfork, and returns true in the child.  When the child has executed a program or
    has ended, the caller goes on at PARENT (see setjmp), with the child's pid.  False: the caller
