@@ -101,7 +101,7 @@ suspend_doomed (void)
 void
 end_task (mach_port_t task)
 {
-  terminate_task (task, 0);
+  terminate_task (task);
 }
 
 void

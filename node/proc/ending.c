@@ -6,9 +6,8 @@
 #include "mach/timed_wait.h"
 
 enum {
-  ENDING_LIMIT_MS = 60000, /* a machine that is silent for so long is lost */
-  WAIT_MS = 10,            /* for the end of an executed task; it nearly always ends at once */
-  SUSPEND_MS = 200,        /* the same for the suspension of killed tasks */
+  WAIT_MS = 10,     /* for the end of an executed task; it nearly always ends at once */
+  SUSPEND_MS = 200, /* the same for the suspension of killed tasks */
 };
 
 /* The thread that ends or suspends tasks, and the one that may wait for it, each hold this
@@ -53,7 +52,7 @@ finish (struct ending *ending)
 static void *
 terminate (struct ending *ending)
 {
-  terminate_task (ending->tasks[0], ENDING_LIMIT_MS);
+  terminate_task (ending->tasks[0]);
   return finish (ending);
 }
 
@@ -209,7 +208,7 @@ begin (mach_port_t task, void *(*end) (void *ending))
   if (task_is_local (task))
     leave_task (task);
   else
-    terminate_task (task, 0);
+    terminate_task (task);
   return NULL;
 }
 
@@ -218,10 +217,9 @@ end_without_waiting (mach_port_t task, void *(*end) (void *ending))
 {
   struct ending *ending;
 
-  if (!task_is_local (task) && terminate_task (task, 0))
-    return; /* the request is in the port's queue */
-  ending = begin (task, end);
-  if (ending)
+  if (!task_is_local (task))
+    terminate_task (task);
+  else if ((ending = begin (task, end)))
     drop (ending);
 }
 

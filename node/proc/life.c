@@ -37,7 +37,7 @@ end_by (struct process *process, int signal)
       process->status = signal;
       process->exit_marked = process->killed = true; /* no other task can take it over now */
     }
-  if (MACH_PORT_VALID (process->machine))
+  if (MACH_PORT_VALID (process->machine) || !task_is_local (process->task))
     machine_end_task (process, false);
   else if (!process->is_ending)
     {

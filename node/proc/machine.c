@@ -30,8 +30,8 @@ machine_inherit (struct process *child, const struct process *parent)
 
 #define TASK_TERMINATE 2008 /* the request's number in mach.defs */
 
-bool
-terminate_task (mach_port_t task, mach_msg_timeout_t limit_ms)
+void
+terminate_task (mach_port_t task)
 {
   mach_msg_header_t request = {
     .msgh_bits = MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND, 0),
@@ -40,12 +40,13 @@ terminate_task (mach_port_t task, mach_msg_timeout_t limit_ms)
     .msgh_id = TASK_TERMINATE,
   };
 
-  if (mach_msg (&request, MACH_SEND_MSG | MACH_SEND_TIMEOUT, sizeof request, 0, MACH_PORT_NULL,
-                limit_ms, MACH_PORT_NULL)
-      != MACH_SEND_TIMED_OUT)
-    return true;
-  mach_port_deallocate (mach_task_self (), request.msgh_remote_port); /* the kernel's copy */
-  return false;
+  /* MACH_SEND_NOTIFY takes one message past the limit of a full port.  If it refuses a second one,
+     the first request still waits there.  */
+  mach_msg_return_t result = mach_msg (&request, MACH_SEND_MSG | MACH_SEND_NOTIFY, sizeof request,
+                                       0, MACH_PORT_NULL, 0, proc_server.notify_port);
+
+  if (result == MACH_SEND_NOTIFY_IN_PROGRESS || result == MACH_SEND_NO_NOTIFY)
+    mach_port_deallocate (mach_task_self (), request.msgh_remote_port); /* the kernel's copy */
 }
 
 /* The request io_get_openmodes, which any server answers at once.  */
@@ -169,7 +170,7 @@ machine_end_task (struct process *process, bool tidy)
   if (!process->is_ending)
     {
       end_task (process->task);
-      process->is_ending = true;
+      process->is_ending = process->ends_soon = true;
       process->asked_ms = now_ms ();
     }
   if (tidy || process->asks_machine)
@@ -182,7 +183,7 @@ is_overdue (struct process *process, int64_t now)
   if (process->asks_machine || process->is_abandoned)
     return now - process->asked_ms > PROC_MACHINE_ANSWER_MS
            || (process->unsent_question != MACH_PORT_NULL && !send_question (process));
-  return process->is_ending && MACH_PORT_VALID (process->machine)
+  return process->ends_soon && process->life != LIFE_ZOMBIE
          && now - process->asked_ms > PROC_MACHINE_END_MS;
 }
 

@@ -56,7 +56,7 @@ struct process
   mach_port_t identity;     /* receive right; null until somebody asks for it */
   enum life life;
   bool asks_machine; /* the task is gone, and machine_answer will tell the reason */
-  int64_t asked_ms;  /* when that began, IS_ENDING or IS_ABANDONED; see machine_give_up */
+  int64_t asked_ms;  /* when that began, ENDS_SOON or IS_ABANDONED; see machine_give_up */
   /* The reply right of a question for which the machine's port had no room, or null.  */
   mach_port_t unsent_question;
   bool executed;        /* has executed a program since it was forked */
@@ -65,6 +65,7 @@ struct process
   bool killed;          /* ... by proc_kill, and not by the process itself */
   bool is_doomed;       /* SIGKILL is about to end it */
   bool is_ending;       /* a thread of this server ends the task */
+  bool ends_soon;       /* even if its task stays; see machine_end_task */
   bool change_reported; /* the parent knows that it was stopped or continued */
   bool continued;
   bool wants_stopped_children;
@@ -171,9 +172,9 @@ mach_port_t process_make_send (struct process *process);
 void machine_inherit (struct process *child, const struct process *parent);
 /* Drops the right to the machine's port, after PROCESS has ended.  */
 void machine_forget (struct process *process);
-/* Sends TASK the request to end.  The right stays the caller's.  False: TASK has taken no messages
-   for LIMIT_MS milliseconds.  */
-bool terminate_task (mach_port_t task, mach_msg_timeout_t limit_ms);
+/* Sends TASK the request to end, even if its port is full.  Only a task of this kernel makes the
+   caller wait.  The right stays the caller's.  */
+void terminate_task (mach_port_t task);
 /* Called when the task of PROCESS is gone and has not reported its exit.  If it ran on another
    machine, asks whether that machine still answers, and returns true.  Then process_ended is called
    later.  */

@@ -349,9 +349,10 @@ server_absorb (uint64_t *hash)
                               p->status, (int)p->missed_signals,         p->job ? p->job->pid : 0 };
       const mach_port_t ports[]
           = { p->port, p->task, p->message_port, p->machine, p->spare, p->spare_reply };
-      const bool flags[] = { p->child_declared, p->vforked,     p->asks_machine,    p->executed,
-                             p->new_program,    p->exit_marked, p->change_reported, p->keeps_task,
-                             p->unborn,         p->killed,      p->is_abandoned,    p->is_ending };
+      const bool flags[]
+          = { p->child_declared, p->vforked,         p->asks_machine, p->executed, p->new_program,
+              p->exit_marked,    p->change_reported, p->keeps_task,   p->unborn,   p->killed,
+              p->is_abandoned,   p->is_ending,       p->ends_soon };
       state_absorb (hash, numbers, sizeof numbers);
       state_absorb (hash, ports, sizeof ports);
       state_absorb (hash, flags, sizeof flags);
@@ -382,7 +383,7 @@ suspend_doomed (void)
 void
 end_task (mach_port_t task)
 {
-  terminate_task (task, 0);
+  terminate_task (task);
 }
 
 void

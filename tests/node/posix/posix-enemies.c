@@ -132,6 +132,29 @@ test_children (void)
   task_terminate (task);
 }
 
+/* The task's port is full, and nobody ends the task.  */
+static void
+test_deaf_task (void)
+{
+  mach_port_t task = new_port (), process;
+  mach_port_status_t queue = { 0 };
+  int status = -1;
+  pid_t pid;
+
+  mach_port_set_qlimit (mach_task_self (), task, 0);
+  if (proc_new_child (getproc (), task, MACH_PORT_NULL, MACH_MSG_TYPE_COPY_SEND, &pid, &process)
+      == 0)
+    {
+      kill (pid, SIGKILL);
+      for (int ms = 0; ms < ANSWER_MS && waitpid (pid, &status, WNOHANG) == 0; ms += 10)
+        usleep (10000);
+    }
+  check (status == SIGKILL, "a-process-with-a-false-task-can-be-killed", "status %#x", status);
+  mach_port_get_receive_status (mach_task_self (), task, &queue);
+  check (queue.mps_msgcount == 1, "a-full-port-gets-the-request-to-end", "%u", queue.mps_msgcount);
+  drop_port (task);
+}
+
 /* Without process 1, nobody would start the console's shell or end a program that takes all
    memory.  */
 static void
@@ -320,6 +343,7 @@ main (void)
   int status = -1;
   waitpid (pid, &status, 0);
   check (status == 0 && programs_start (), "others-start-programs", "status %#x", status);
+  test_deaf_task ();
   test_first_process ();
   return check_result ("posix-enemies");
 }
