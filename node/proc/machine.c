@@ -40,8 +40,8 @@ terminate_task (mach_port_t task)
     .msgh_id = TASK_TERMINATE,
   };
 
-  /* MACH_SEND_NOTIFY takes one message past the limit of a full port.  If it refuses a second one,
-     the first request still waits there.  */
+  /* MACH_SEND_NOTIFY takes one message past the limit of a full port.  The kernel refuses a second
+     one while the first waits there.  MACH_SEND_NO_NOTIFY: without memory, it sends nothing.  */
   mach_msg_return_t result = mach_msg (&request, MACH_SEND_MSG | MACH_SEND_NOTIFY, sizeof request,
                                        0, MACH_PORT_NULL, 0, proc_server.notify_port);
 

@@ -65,7 +65,7 @@ struct process
   bool killed;          /* ... by proc_kill, and not by the process itself */
   bool is_doomed;       /* SIGKILL is about to end it */
   bool is_ending;       /* a thread of this server ends the task */
-  bool ends_soon;       /* even if its task stays; see machine_end_task */
+  bool ends_soon;       /* it ends even if its task stays; see machine_end_task */
   bool change_reported; /* the parent knows that it was stopped or continued */
   bool continued;
   bool wants_stopped_children;

@@ -41,8 +41,8 @@ most (int64_t a, int64_t b)
   return a > b ? a : b;
 }
 
-/* The kernel answers at once.  But a process can pass any port as its task, so the request ends at
-   once if there is no answer.  A task on another machine is not asked.  */
+/* Only a task of this kernel is asked.  A process can pass any port as its task, and a request to a
+   full port would leave its rights with us.  */
 void
 usage_note (struct process *process)
 {
@@ -52,6 +52,7 @@ usage_note (struct process *process)
                          live_count = TASK_THREAD_TIMES_INFO_COUNT;
 
   if (!MACH_PORT_VALID (process->task) || MACH_PORT_VALID (process->machine)
+      || !task_is_local (process->task)
       || task_times_info (process->task, TASK_BASIC_INFO, (task_info_t)&ended, &ended_count)
       || ended_count < TASK_BASIC_INFO_COUNT
       || task_times_info (process->task, TASK_THREAD_TIMES_INFO, (task_info_t)&live, &live_count)

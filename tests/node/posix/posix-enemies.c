@@ -132,16 +132,16 @@ test_children (void)
   task_terminate (task);
 }
 
-/* The task's port is full, and nobody ends the task.  */
+/* Nobody ends the task, and its port has room for ROOM messages.  */
 static void
-test_deaf_task (void)
+test_deaf_task (unsigned room)
 {
   mach_port_t task = new_port (), process;
   mach_port_status_t queue = { 0 };
   int status = -1;
   pid_t pid;
 
-  mach_port_set_qlimit (mach_task_self (), task, 0);
+  mach_port_set_qlimit (mach_task_self (), task, room);
   if (proc_new_child (getproc (), task, MACH_PORT_NULL, MACH_MSG_TYPE_COPY_SEND, &pid, &process)
       == 0)
     {
@@ -151,7 +151,8 @@ test_deaf_task (void)
     }
   check (status == SIGKILL, "a-process-with-a-false-task-can-be-killed", "status %#x", status);
   mach_port_get_receive_status (mach_task_self (), task, &queue);
-  check (queue.mps_msgcount == 1, "a-full-port-gets-the-request-to-end", "%u", queue.mps_msgcount);
+  check (queue.mps_msgcount == 1, "a-false-task-gets-only-the-request-to-end",
+         "%u with room for %u", queue.mps_msgcount, room);
   drop_port (task);
 }
 
@@ -343,7 +344,8 @@ main (void)
   int status = -1;
   waitpid (pid, &status, 0);
   check (status == 0 && programs_start (), "others-start-programs", "status %#x", status);
-  test_deaf_task ();
+  test_deaf_task (0);
+  test_deaf_task (MACH_PORT_QLIMIT_DEFAULT);
   test_first_process ();
   return check_result ("posix-enemies");
 }
