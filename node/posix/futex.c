@@ -228,6 +228,8 @@ wait_in_file (const volatile int *address, int value, unsigned ms, volatile int 
     return -EFAULT; /* another thread has unmapped it */
   if (seen != value)
     return -EAGAIN;
+  if (turn)
+    turn->gives_way_until_ns = 0; /* the lock is taken, so the next turn gets its full time */
   result = wait_gsync (counter, wakes, ms, 0);
   if (result == -ETIMEDOUT)
     sleepers_renew (counter);

@@ -99,7 +99,8 @@ turn_end_reservation (const struct lock_turn *turn, int seen)
   replace_reservation (turn, seen, 0, 0);
 }
 
-/* Ends the reservation that the call has used or made, or for which a signal has made it fail.  */
+/* Ends the reservation that the call has used or made.  A call that fails while it gives way ends
+   the other machine's, because a dead thread's reservation could make each call fail.  */
 static int
 leave_turn (const struct lock_turn *turn, bool has_lock)
 {
