@@ -12,12 +12,13 @@
 #include "mach/drop_port.h"
 #include "mach/name_port.h"
 #include <limits.h>
+#include <sys/param.h>
 
-/* Between two looks, the kernel copies at least COPIES_MIN pages.  A long look lengthens that
-   pause, so that looks cost less than the copies do.  */
-enum { COPIES_MIN = 1024, COPIES_PER_OBJECT = 4, LISTED_PAGES_PER_COPY = 4 };
+/* fork looks at the chains after the kernel has copied COPIES_MIN to COPIES_MAX pages.  That number
+   grows with the work of the last look, so that looks cost less than the copies do.  */
+enum { COPIES_MIN = 1024, COPIES_MAX = 8192, COPIES_PER_OBJECT = 4, LISTED_PAGES_PER_COPY = 4 };
 enum { VERSIONS_MAX = 2 };   /* of each changed page, on average, in objects without other users */
-enum { OWN_REFERENCES = 2 }; /* to an object: that of its shadow, and that of the question */
+enum { OWN_REFERENCES = 2 }; /* to an object: its shadow or mapping has one, our call the other */
 
 static unsigned long next_look; /* a count of the task's copied pages; 0 before its first fork */
 
@@ -28,6 +29,7 @@ struct chain
   size_t pages;
   unsigned char *marks; /* a bit for each page that a shadow has */
   size_t marked;
+  size_t end;      /* no page from this one on is marked */
   size_t versions; /* pages in shadows without other users; a shadow itself counts as one */
 };
 
@@ -54,6 +56,7 @@ mark_pages (struct chain *chain, mach_port_t object, vm_offset_t offset)
       if (page >= chain->pages || list[i].vpi_state & VPI_STATE_BUSY) /* it may await a pager */
         continue;
       found++;
+      chain->end = MAX (chain->end, page + 1);
       chain->marked += !is_marked (chain, page);
       chain->marks[page / CHAR_BIT] |= 1 << page % CHAR_BIT;
     }
@@ -84,6 +87,25 @@ mark_shadows (struct chain *chain, mach_port_t object, vm_offset_t offset)
   drop_port (object);
 }
 
+/* Each write makes the kernel search a shadow for its first page that the top object lacks.  Writes
+   in the shadow's own order would take quadratic time, so the order is new each time.  */
+static void
+write_marked_pages (struct chain *chain)
+{
+  size_t period = 1, step;
+
+  while (period < chain->end)
+    period *= 2;
+  posix_random (&step, sizeof step);
+  /* With an odd step, this sequence has each number below a power of 2 once.  */
+  for (size_t page = 0; chain->marked > 0; page = (5 * page + (step | 1)) & (period - 1))
+    if (page < chain->end && is_marked (chain, page))
+      {
+        posix_guarded_write ((char *)chain->start + page * POSIX_PAGE_SIZE);
+        chain->marked--;
+      }
+}
+
 /* The right to REGION's OBJECT is used up.  */
 static void
 shorten_chain (const vm_region_info_t *region, mach_port_t object)
@@ -101,12 +123,7 @@ shorten_chain (const vm_region_info_t *region, mach_port_t object)
   struct chain chain = { region->vri_start, pages, (unsigned char *)marks };
   mark_shadows (&chain, object, region->vri_offset);
   if (chain.versions > VERSIONS_MAX * chain.marked)
-    for (size_t page = 0; chain.marked > 0; page++)
-      if (is_marked (&chain, page))
-        {
-          posix_guarded_write ((char *)chain.start + page * POSIX_PAGE_SIZE);
-          chain.marked--;
-        }
+    write_marked_pages (&chain);
   vm_deallocate (mach_task_self (), marks, bytes);
 }
 
@@ -136,7 +153,7 @@ shadows_before_fork (void)
           shorten_chain (&region, object);
           next_look += COPIES_PER_OBJECT;
         }
-      next_look += copied_pages ();
+      next_look = MIN (next_look, COPIES_MAX) + copied_pages ();
     }
 }
 
