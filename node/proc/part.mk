@@ -29,12 +29,7 @@ $(proc_build)/process_reply_user.c: node/defs/hurd/process_reply.defs node/defs/
 	tools/mig user hurd/process_reply.defs $@ $(@:.c=.h)
 $(proc_build)/process_reply_user.h: $(proc_build)/process_reply_user.c
 
-$(proc_build)/task_times_user.c: node/proc/task_times.defs $(MIG_READY)
-	@mkdir -p $(@D)
-	tools/mig user node/proc/task_times.defs $@ $(@:.c=.h)
-$(proc_build)/task_times_user.h: $(proc_build)/task_times_user.c
 $(proc_build)/image_cache.o: node/tmpfs/limits.h
-$(proc_build)/usage.o: $(proc_build)/task_times_user.h
 
 proc_cc = $(NODE_CC) -std=gnu11 -O2 -mgeneral-regs-only -ffunction-sections -I. -Inode/proc -Inode/posix/include -I$(proc_build)
 
@@ -52,7 +47,7 @@ $(NODE_START_LIB): $(start_objects:%=$(proc_build)/%.o) $(proc_build)/exec_start
 	rm -f $@
 	ar rcs $@ $^
 
-$(B)/node/root/hurd/proc: $(proc_server_objects:%=$(proc_build)/%.o) $(proc_build)/process_server.o $(proc_build)/process_identity_server.o $(proc_build)/interrupt_server.o $(proc_build)/process_reply_user.o $(proc_build)/task_times_user.o $$(NODE_LIBC)
+$(B)/node/root/hurd/proc: $(proc_server_objects:%=$(proc_build)/%.o) $(proc_build)/process_server.o $(proc_build)/process_identity_server.o $(proc_build)/interrupt_server.o $(proc_build)/process_reply_user.o $$(NODE_LIBC)
 	@mkdir -p $(@D)
 	$(NODE_CC) -o $@ $(filter %.o,$^)
 

@@ -4,7 +4,6 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <string.h>
-#include "task_times_user.h"
 
 enum { US_PER_SECOND = 1000000 };
 enum { TASK_INFO = 2012, TASK_INFO_REPLY = 2112 }; /* the numbers in mach.defs */
@@ -53,9 +52,9 @@ usage_note (struct process *process)
 
   if (!MACH_PORT_VALID (process->task) || MACH_PORT_VALID (process->machine)
       || !task_is_local (process->task)
-      || task_times_info (process->task, TASK_BASIC_INFO, (task_info_t)&ended, &ended_count)
+      || task_info (process->task, TASK_BASIC_INFO, (task_info_t)&ended, &ended_count)
       || ended_count < TASK_BASIC_INFO_COUNT
-      || task_times_info (process->task, TASK_THREAD_TIMES_INFO, (task_info_t)&live, &live_count)
+      || task_info (process->task, TASK_THREAD_TIMES_INFO, (task_info_t)&live, &live_count)
       || live_count < TASK_THREAD_TIMES_INFO_COUNT)
     return;
   int64_t resident = (int64_t)ended.resident_size / 1024;
