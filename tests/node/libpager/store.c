@@ -23,9 +23,13 @@ pager_read_page (struct user_pager_info *store, vm_offset_t page, vm_address_t *
                  int *write_lock)
 {
   unsigned n = page / vm_page_size;
+  vm_address_t data = 0;
   error_t error = EIO;
   if (store->read_delay_ms)
     usleep (store->read_delay_ms * 1000);
+  /* A call of the kernel is slow under a tracer, so the other workers must not wait for it.  */
+  if (vm_allocate (mach_task_self (), &data, vm_page_size, TRUE))
+    return ENOMEM;
   pthread_mutex_lock (&store->lock);
   if (n < store->pages)
     {
@@ -33,14 +37,13 @@ pager_read_page (struct user_pager_info *store, vm_offset_t page, vm_address_t *
       error = store->read_error[n];
       *write_lock = store->locked[n];
     }
-  if (!error)
-    {
-      *buf = 0;
-      vm_allocate (mach_task_self (), buf, vm_page_size, TRUE);
-      if (!store->untouched)
-        memcpy ((void *)*buf, store->data + page, vm_page_size);
-    }
+  if (!error && !store->untouched)
+    memcpy ((void *)data, store->data + page, vm_page_size);
   pthread_mutex_unlock (&store->lock);
+  if (error)
+    vm_deallocate (mach_task_self (), data, vm_page_size);
+  else
+    *buf = data;
   return error;
 }
 
