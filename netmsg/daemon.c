@@ -100,11 +100,15 @@ hash (const struct rights_secret *key, const void *data, size_t bytes, struct ri
 }
 
 /* A lock can end with the last right to its open file, or with the port that stands for its
-   process.  The next owner must not wait for netmsg's housekeeping.  */
+   process.  The next owner must not wait for netmsg's housekeeping.
+
+   A port that is read or written may be an end of a named pipe.  If that end outlasts its close,
+   the next open of the other side does not wait, and its data is lost.  */
 static bool
-sets_lock (int32_t id)
+makes_end_awaited (int32_t id)
 {
-  return id == FILE_LOCK || id == FILE_RECORD_LOCK || id == PROC_LOCK_OWNER + REPLY_OFFSET;
+  return id == FILE_LOCK || id == FILE_RECORD_LOCK || id == PROC_LOCK_OWNER + REPLY_OFFSET
+         || id == IO_READ || id == IO_WRITE;
 }
 
 static bool
@@ -124,7 +128,7 @@ create_bridge (struct service *service, mach_port_t will, struct complaint *comp
   memcpy (config.key.bytes, service->keys.public, sizeof config.key.bytes);
   randombytes_buf (config.secret.bytes, sizeof config.secret.bytes);
   config.hash = hash;
-  config.makes_end_awaited = sets_lock;
+  config.makes_end_awaited = makes_end_awaited;
   config.is_guarded = is_parent;
   config.is_guarded_ctx = &service->parents;
   sessions_driver (service, &driver);

@@ -12,6 +12,11 @@ equal "a pipe from node 1 to node 2" 'over there' "$(on 2 'cat /m/tmp/pipe')"
 on 1 '( (cat /tmp/pipe >/tmp/coming; mv /tmp/coming /tmp/came) &)'
 passes "a pipe from node 2 to node 1" on 2 'echo and back >/m/tmp/pipe'
 equal "... brings the text, and its end" 'and back' "$(on 1 'until [ -s /tmp/came ]; do sleep 0.1; done; cat /tmp/came')"
+# An end that outlasts its close lets the next open pass too early, and a line is lost.
+on 1 'mkfifo /tmp/ask /tmp/answer; (for i in $(seq 10); do echo $i >/tmp/ask; read line </tmp/answer; done &)' ||
+	bail_out "node 1 asks through a pipe"
+equal "two nodes take turns, and open their pipes anew for each line" "$(seq 10)" \
+	"$(on 2 "timeout 20 sh -c 'for i in \$(seq 10); do read line </m/tmp/ask; echo \$line; echo \$line >/m/tmp/answer; done'")"
 on 1 'exec 3<>/tmp/pipe; echo ready >&3; (sleep 30 &)' && cluster switch delay 20 >/dev/null || bail_out "a slow pipe has data"
 equal "a wait that is shorter than the way there sees the data" 1 "$(on 2 '/tests/cluster/ready /m/tmp/pipe')"
 cluster switch delay 500 >/dev/null
