@@ -50,8 +50,8 @@ int
 readonly_error (const mach_msg_header_t *message)
 {
   mach_msg_id_t id = message->msgh_id;
-  bool asks_kind = (id >= TIOCTL_FIRST && id <= TIOCTL_LAST) || id == SOCKET_NAME
-                   || id == SOCKET_PEERNAME || id == SOCKET_GETOPT;
+  bool asks_kind
+      = (id >= TIOCTL_FIRST && id <= TIOCTL_LAST) || (id >= SOCKET_LISTEN && id <= SOCKET_RECV);
 
   return asks_kind ? MIG_BAD_ID : WIRE_EROFS;
 }

@@ -28,6 +28,10 @@ static const struct
   unsigned number; /* st_rdev on a bare node */
 } sinks[] = { { "/dev/null", 0x103 }, { "/dev/zero", 0x105 }, { "/dev/full", 0x107 } };
 
+/* st_rdev of a bare node's /dev/tty.  tmpfs takes no data there: it sends each program to its own
+   terminal.  */
+#define OWN_TERMINAL 0x500
+
 /* The bare node's tmpfs serves these devices by their numbers, on any machine and under any name.
    Those of a GNU/Hurd are known only by their paths on this machine.  */
 static bool
@@ -40,7 +44,7 @@ is_sink (mach_port_t file)
   for (size_t i = 0; i < sizeof sinks / sizeof sinks[0]; i++)
     if (numbered ? status.st_rdev == sinks[i].number : root_file_is (file, sinks[i].path))
       return true;
-  return false;
+  return numbered && status.st_rdev == OWN_TERMINAL;
 }
 
 /* Removes the flags with which the lookup could create, empty or write a file.  Whatever happens to

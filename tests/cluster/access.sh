@@ -63,6 +63,7 @@ equal "... also of a socket server" 'read' "$(on 2 'cd /m/servers/socket; test -
 equal "ro: statvfs (3) and the error of access (2) say so, O_APPEND and fcntl (2) work, and a file is no terminal or socket" 'ro nonblocking plain' \
 	"$(on 2 '/tests/cluster/read-only /m/srv/plain')"
 passes "ro: /dev/null takes what is written" on 2 'echo text >/m/dev/null && test -w /m/dev/null'
+passes "ro: /dev/tty is the program's own terminal" on 2 'echo >/m/dev/tty && test -w /m/dev/tty'
 refused "ro: locking others out" "$erofs" 'flock -xn /m/srv/plain true'
 passes "... and reading together" on 2 'flock -sn /m/srv/plain true'
 refused "ro: changing the mode of /dev/null" "$erofs" 'chmod 600 /m/dev/null'

@@ -21,7 +21,9 @@ is_plain (int fd)
 
   return tcgetattr (fd, &modes) < 0 && errno == ENOTTY && getsockname (fd, &answer, &size) < 0
          && errno == ENOTSOCK && getpeername (fd, &answer, &size) < 0 && errno == ENOTSOCK
-         && getsockopt (fd, SOL_SOCKET, SO_TYPE, &answer, &size) < 0 && errno == ENOTSOCK;
+         && getsockopt (fd, SOL_SOCKET, SO_TYPE, &answer, &size) < 0 && errno == ENOTSOCK
+         && recv (fd, &answer, 1, 0) < 0 && errno == ENOTSOCK && shutdown (fd, SHUT_RD) < 0
+         && errno == ENOTSOCK;
 }
 
 int
