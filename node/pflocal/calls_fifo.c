@@ -11,7 +11,9 @@
 enum {
   FS_FIRST = 20000,
   FS_LAST = 20099,
+  FILE_LOCK = 20007,
   DIR_LOOKUP = 20018,
+  FILE_RECORD_LOCK = 20036,
   IO_STAT = 21013,
   IO_PATHCONF = 21028,
   IO_IDENTITY = 21029
@@ -80,6 +82,8 @@ S_dir_lookup (mach_port_t port, mach_port_t reply, mach_msg_type_name_t reply_ty
 bool
 fifo_passes_on (const struct socket *end, mach_msg_id_t request)
 {
+  if (request == FILE_LOCK || request == FILE_RECORD_LOCK)
+    return false; /* pipes have no locks */
   return (request >= FS_FIRST && request <= FS_LAST && request != DIR_LOOKUP) || request == IO_STAT
          || request == IO_PATHCONF || request == IO_IDENTITY;
 }

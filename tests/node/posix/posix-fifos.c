@@ -8,6 +8,7 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
@@ -226,6 +227,17 @@ test_records (void)
 }
 
 static void
+test_no_locks (void)
+{
+  renew_pipe ();
+  int fd = open (pipe_name, O_RDWR);
+  check (flock (fd, LOCK_EX) < 0 && errno == ENOLCK && lockf (fd, F_TLOCK, 0) < 0
+             && errno == ENOLCK,
+         "no-locks", "errno %d", errno);
+  close (fd);
+}
+
+static void
 test_removed (void)
 {
   char byte = 0;
@@ -310,6 +322,7 @@ main (int argc, char **argv)
   test_records ();
   unsigned left = settled_names (names);
   check (left <= names, "no-leak", "%u names became %u", names, left);
+  test_no_locks ();
   test_removed ();
   if (!is_remote)
     test_slow_file_server ();
