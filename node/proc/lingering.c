@@ -13,13 +13,34 @@ struct lingering
   pid_t pid;        /* 0 if the process goes on in another task */
 };
 
+static void
+forget (struct lingering **link)
+{
+  struct lingering *gone = *link;
+
+  *link = gone->next;
+  proc_server.lingering_count--;
+  mach_port_deallocate (mach_task_self (), gone->task);
+  free (gone);
+}
+
+/* A true task ends soon, so the oldest is most likely a port that only poses as one.  */
+static void
+forget_oldest (void)
+{
+  struct lingering **link = &proc_server.lingering;
+
+  while ((*link)->next)
+    link = &(*link)->next;
+  forget (link);
+}
+
 void
 lingering_add (mach_port_t task, uint64_t program, pid_t pid)
 {
   struct lingering *added;
 
-  if (proc_server.lingering_count == PROC_LINGERING_MAX || !process_watch_task (task)
-      || !(added = malloc (sizeof *added)))
+  if (!process_watch_task (task) || !(added = malloc (sizeof *added)))
     return;
   if (mach_port_mod_refs (mach_task_self (), task, MACH_PORT_RIGHT_SEND, 1) != KERN_SUCCESS)
     {
@@ -28,7 +49,8 @@ lingering_add (mach_port_t task, uint64_t program, pid_t pid)
     }
   *added = (struct lingering){ proc_server.lingering, task, program, pid };
   proc_server.lingering = added;
-  proc_server.lingering_count++;
+  if (++proc_server.lingering_count > PROC_LINGERING_MAX)
+    forget_oldest ();
 }
 
 void
@@ -38,12 +60,7 @@ lingering_task_died (mach_port_t task)
 
   while ((each = *link))
     if (each->task == task)
-      {
-        *link = each->next;
-        proc_server.lingering_count--;
-        mach_port_deallocate (mach_task_self (), task);
-        free (each);
-      }
+      forget (link);
     else
       link = &each->next;
 }

@@ -156,6 +156,27 @@ test_deaf_task (unsigned room)
   drop_port (task);
 }
 
+/* Each exec leaves a task that never ends, and whose thread may own a mutex.  */
+static void
+test_lingering_tasks (void)
+{
+  enum { TASKS = 2900, THREAD = 4711 }; /* more tasks than the server awaits */
+  static mach_port_t tasks[TASKS];
+  mach_port_t process;
+  int died = -1;
+  pid_t pid = 0;
+  int error = proc_new_child (getproc (), tasks[0] = new_port (), MACH_PORT_NULL,
+                              MACH_MSG_TYPE_COPY_SEND, &pid, &process);
+
+  for (int i = 1; i < TASKS && !error; i++)
+    error = proc_add_owner (process, THREAD) ?: proc_reassign (process, tasks[i] = new_port ());
+  proc_owner_died (getproc (), THREAD, &died);
+  check (!error && !died, "old-false-tasks-free-no-later-owner's-mutex", "error %#x", error);
+  for (int i = TASKS; i-- > 0;)
+    drop_port (tasks[i]);
+  waitpid (pid, NULL, 0);
+}
+
 /* Without process 1, nobody would start the console's shell or end a program that takes all
    memory.  */
 static void
@@ -346,6 +367,7 @@ main (void)
   check (status == 0 && programs_start (), "others-start-programs", "status %#x", status);
   test_deaf_task (0);
   test_deaf_task (MACH_PORT_QLIMIT_DEFAULT);
+  test_lingering_tasks ();
   test_first_process ();
   return check_result ("posix-enemies");
 }
