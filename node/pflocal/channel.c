@@ -45,6 +45,13 @@ extra (bool whole, const struct cargo *cargo)
   return whole ? PFLOCAL_PACKET_COST_BYTES + more : 0;
 }
 
+/* Returns how many bytes the cargo that came with SEGMENT counts in the pool.  */
+static size_t
+cargo_bytes (const struct segment *segment)
+{
+  return segment->extra ? segment->extra - PFLOCAL_PACKET_COST_BYTES : 0;
+}
+
 static void
 remove_first (struct channel *channel)
 {
@@ -55,7 +62,7 @@ remove_first (struct channel *channel)
     channel->last = NULL;
   if (has_cargo (&segment->cargo))
     channel->drop_cargo (&segment->cargo);
-  channel->pool->bytes -= sizeof (*segment) + segment->room;
+  channel->pool->bytes -= sizeof (*segment) + segment->room + cargo_bytes (segment);
   free (segment);
 }
 
@@ -127,6 +134,7 @@ write_whole (struct channel *channel, const char *data, size_t bytes, struct car
     return ENOMEM;
   segment->extra = extra (true, cargo);
   channel->bytes += segment->extra;
+  channel->pool->bytes += cargo_bytes (segment);
   fill (channel, segment, data, bytes);
   if (cargo)
     {

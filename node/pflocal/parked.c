@@ -55,6 +55,13 @@ room_of (const struct parked *request)
          + cargo->right_count * sizeof *cargo->rights;
 }
 
+/* Returns the bytes of the data and cargo with which REQUEST began to wait.  */
+static size_t
+pooled_bytes (const struct parked *request)
+{
+  return request->claimed_bytes - sizeof (*request);
+}
+
 /* Answers a request that ends before it is done.  If a part of its data was written, that is the
    answer: the client must not write it again.  */
 static void
@@ -74,7 +81,7 @@ finish (struct parked *request, error_t error)
   if (error)
     answer_ended (request, error);
   socket_release (request->socket->restricted, request->claimed_bytes);
-  socket_pool (request->socket->restricted)->bytes -= data_bytes (request);
+  socket_pool (request->socket->restricted)->bytes -= pooled_bytes (request);
   request->socket->waiting--;
   line.restricted_count -= request->socket->restricted;
   release (request);
@@ -180,7 +187,7 @@ park (const struct parked *request)
     }
   *waiting = *request;
   waiting->claimed_bytes = room_of (request);
-  socket_pool (restricted)->bytes += data_bytes (waiting);
+  socket_pool (restricted)->bytes += pooled_bytes (waiting);
   if (data)
     memcpy (data, request->data, request->bytes);
   waiting->data = data;

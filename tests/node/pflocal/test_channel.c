@@ -239,6 +239,16 @@ empty_packets_crowd_the_pool (void **state)
     channel_drop (hoards[i]);
 }
 
+static void
+control_data_counts_in_the_pool (void **state)
+{
+  enum { BYTES = PFLOCAL_CONTROL_BYTES_MAX };
+  struct cargo cargo = { .control = malloc (BYTES), .control_bytes = BYTES };
+  assert_int_equal (channel_write (channel, "xy", 2, &cargo, &moved), 0);
+  assert_true (pool.bytes > BYTES);
+  assert_int_equal (channel_read (channel, buffer, 1, false, NULL, &moved, &cut), 0);
+}
+
 int
 main (void)
 {
@@ -252,6 +262,7 @@ main (void)
     cmocka_unit_test_setup_teardown (packets_are_bounded, start_packets, finish),
     cmocka_unit_test_setup_teardown (a_crowded_pool_leaves_little_room, start_packets, finish),
     cmocka_unit_test_setup_teardown (empty_packets_crowd_the_pool, start_packets, finish),
+    cmocka_unit_test_setup_teardown (control_data_counts_in_the_pool, start_stream, finish),
     cmocka_unit_test_setup_teardown (nothing_is_taken_without_memory, start_packets, finish),
   };
   return cmocka_run_group_tests_name ("pflocal channel", tests, NULL, NULL);
