@@ -43,11 +43,11 @@ interpose_is_needed (struct interposer *interposer)
 }
 
 void
-interpose_wait (struct interposer *interposer, bool (*enough) (void *ctx, unsigned tasks),
-                void *ctx)
+interpose_wait (struct interposer *interposer, int32_t pid,
+                bool (*enough) (void *ctx, unsigned tasks), void *ctx)
 {
   pthread_mutex_lock (&interposer->lock);
-  while (!enough (ctx, tasks_count (interposer)))
+  while (!enough (ctx, tasks_count (interposer, pid)))
     pthread_cond_wait (&interposer->changed, &interposer->lock);
   pthread_mutex_unlock (&interposer->lock);
 }

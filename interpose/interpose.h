@@ -94,9 +94,9 @@ bool interpose_is_needed (struct interposer *interposer);
 
 /* Waits until ENOUGH returns true.  ENOUGH gets the number of interposed tasks that live,
    without those whose creator has ended before it started them.  It is called again when that
-   number falls, and after interpose_wake.  */
-void interpose_wait (struct interposer *interposer, bool (*enough) (void *ctx, unsigned tasks),
-                     void *ctx);
+   number falls, and after interpose_wake.  Only the tasks of PID count, unless PID is 0.  */
+void interpose_wait (struct interposer *interposer, int32_t pid,
+                     bool (*enough) (void *ctx, unsigned tasks), void *ctx);
 void interpose_wake (struct interposer *interposer);
 
 /* Runs CALL while none of the watcher's functions runs.  */

@@ -110,12 +110,13 @@ forget_creator (struct interposer *interposer, const struct holder *creator)
 }
 
 unsigned
-tasks_count (const struct interposer *interposer)
+tasks_count (const struct interposer *interposer, int32_t pid)
 {
   unsigned count = 0;
 
   for (struct holder *holder = interposer->ports.holders; holder != NULL; holder = holder->next)
-    count += holder->tracked && !holder->dead && !holder->abandoned;
+    count += holder->tracked && !holder->dead && !holder->abandoned
+             && (pid == 0 || holder->pid == pid);
   return count;
 }
 

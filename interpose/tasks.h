@@ -29,7 +29,8 @@ void tasks_let_go (struct interposer *interposer, struct holder *holder);
 /* Notes that HOLDER's task has ended.  */
 void tasks_died (struct interposer *interposer, struct holder *holder);
 
-/* Returns the number of interposed tasks that live and are not abandoned.  */
-unsigned tasks_count (const struct interposer *interposer);
+/* Returns the number of interposed tasks that live and are not abandoned.  Only those of PID
+   count, unless PID is 0.  */
+unsigned tasks_count (const struct interposer *interposer, int32_t pid);
 
 #endif

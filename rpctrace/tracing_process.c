@@ -304,9 +304,11 @@ trace_process (const struct options *options, int pid, int go, int control, int 
   if (!begin (&tracing, options, pid, go))
     return 1;
   close (STDOUT_FILENO); /* it is the program's, and its reader may wait for the end */
-  do
-    interpose_wait (tracing.interposer, is_over, &tracing);
-  while (options->pid != 0 && attach_again (&tracing, pid));
+  if (options->pid != 0)
+    do
+      interpose_wait (tracing.interposer, pid, is_over, &tracing);
+    while (attach_again (&tracing, pid));
+  interpose_wait (tracing.interposer, 0, is_over, &tracing);
   interpose_detach_all (tracing.interposer);
   end_output (&tracing);
   if (tracing.root != NULL)

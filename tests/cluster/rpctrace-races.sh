@@ -55,7 +55,7 @@ equal "attached to again and again while it has children" "forks: $forks rounds,
 out=$(on 1 ": >/tmp/o; $t/rpctrace-unseen /tmp/traced sh -c 'for i in \$(seq 50); do grep -q ^task /tmp/o && break; sleep 0.1; done; exit 7' | {
 	read p; rpctrace -e proc_mark_exit -o /tmp/o -p \$p &
 	for i in \$(seq 200); do grep -q attached /tmp/o && break; sleep 0.05; done; : >/tmp/traced; wait; cat /tmp/o; }" 2>&1)
-contains "the trace goes on after an exec whose request rpctrace has not seen" 'proc_mark_exit .status: 1792,' "$out"
+contains "the trace goes on after an exec whose request rpctrace has not seen, beside a traced child" 'proc_mark_exit .status: 1792,' "$out"
 
 # Two tracers attach at the same moment. One gets the process, and the other reports an error.
 on 1 'cat >/tmp/two <<\EOF
