@@ -70,10 +70,11 @@ $(node_sysroot)/lib/crt1.o: node/musl/crt1.S node/posix/include/libc_version.h $
 
 .SECONDEXPANSION:
 # node/posix is one object, because its table of calls needs all of it anyway.
-$(B)/node/posix.o: $$(posix_objects) node/posix/exports
+$(B)/node/posix.o: $$(posix_objects) node/posix/exports node/posix/replacements
 	$(NODE_CC) -r -nostdlib -O2 -flto -flto-partition=one -flinker-output=nolto-rel -mgeneral-regs-only \
 		-ffunction-sections -fdata-sections -o $@ $(filter %.o,$^)
-	objcopy -w $$(grep -v '^#' node/posix/exports | sed 's/.*/--keep-global-symbol=&/') $@
+	objcopy -w $$(grep -v '^#' node/posix/exports | sed 's/.*/--keep-global-symbol=&/') \
+		--keep-global-symbols=node/posix/replacements --weaken-symbols=node/posix/replacements $@
 
 # Large arrays of node/posix. They come last, so that the small variables share few pages.
 libc_large := room positions shared table timers kept attached
@@ -82,7 +83,8 @@ $(NODE_LIBC): $(B)/node/posix.o $(mach_runtime) $(mach_stubs)/libmach.a $(node_s
 	cp $(node_musl)/lib/crti.o $(node_musl)/lib/crtn.o $(@D)/
 	for name in m rt pthread crypt util xnet resolv dl; do rm -f $(@D)/lib$$name.a; ar rc $(@D)/lib$$name.a; done
 	rm -f $@ $@.new
-	printf '%s\n' 'create $@.new' 'addlib $(node_musl)/lib/libc.a' 'addlib $(mach_stubs)/libmach.a' \
+	objcopy --localize-symbols=node/posix/replacements $(node_musl)/lib/libc.a $(B)/node/musl-rest.a
+	printf '%s\n' 'create $@.new' 'addlib $(B)/node/musl-rest.a' 'addlib $(mach_stubs)/libmach.a' \
 		'addlib $(NODE_HURD_USER)' 'addmod $(B)/node/posix.o' $(mach_runtime:%='addmod %') save end | ar -M
 	objcopy $$(grep -v '^#' node/musl/hot-functions | sed 's/.*/--rename-section .text.&=.text.hot.&/') \
 		$(libc_large:%=--rename-section .bss.%=.lbss.%) $@.new

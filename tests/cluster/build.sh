@@ -31,6 +31,9 @@ equal "ar drops no member whose long name is lost" same \
 	"$(on 1 "$library; library /9 0; cp odd.a before; ranlib odd.a; cmp odd.a before && echo same")"
 equal "ar knows the modifiers that build systems use" old "$(on 1 'cd /tmp; ar rcsD new.a old && ar t new.a')"
 
+equal "a program can have its own functions in the place of the C library's" 6 \
+	"$(on 1 'cd /tmp; echo "int sem_timedwait () { return 1; } int pthread_rwlock_rdlock () { return 2; } int sys_read () { return 3; }
+	int main () { return sem_timedwait () + pthread_rwlock_rdlock () + sys_read (); }" >own.c; cc -o own own.c && ./own; echo $?')"
 equal "cc does not replace a device" '0 device' \
 	"$(on 1 'cc -o /dev/null /tmp/sum.c /tmp/a_*.c; echo $?; [ -c /dev/null ] && echo device' | xargs)"
 equal "cc fails on a full disk, and leaves no file that make would believe" '1 1 1 full' \
