@@ -296,7 +296,8 @@ make_room_without_memory (void)
 {
   const size_t fifth = fifth_of_memory ();
 
-  CHECK (leave_free (fifth));
+  /* Near a fifth, the joint limit could end the session before the copy is tried.  */
+  CHECK (leave_free (fifth + 5 * MEBIBYTE));
   CHECK (ask_ints (box, BOX_LIMIT, 0, NULL, 2, LONG_PLACE, MACH_PORT_QLIMIT_DEFAULT));
   for (int ms = 0; free_bytes () < fifth + BEHIND_MIB * MEBIBYTE / 2; ms += PAUSE_MS)
     {
