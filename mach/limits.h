@@ -73,6 +73,10 @@
 /* In a shortage, so many bytes of waiting messages may outlive a peer's sessions.  */
 #define UNREAD_LEFTOVER_BYTES (1u << 20)
 
+/* After a few notifications and markers in a row, the receive thread takes many at once.  */
+#define BRIDGE_NOTICES_FEW 16
+#define BRIDGE_NOTICES_MAX (1u << 18)
+
 /* Memory objects.  */
 #define BRIDGE_LOST_OBJECTS_MAX 4 /* objects whose lost memory is discarded at once */
 #define PAGER_ANSWER_MS 2000  /* how long a pager may take to say whether it serves many kernels */

@@ -4,6 +4,7 @@
 
 #include <fcntl.h>
 #include <hurd.h>
+#include <unistd.h>
 
 #define CROWD_SMALL 40    /* too many for netmsg's control ports */
 #define CROWD_TAKEN 16384 /* rights that one message can carry */
@@ -96,10 +97,42 @@ netmsg_keeps_no_right_of_a_refused_crowd (void)
   return lost && a_refused_crowd_loses_its_right (box, CROWD_TAKEN + 1);
 }
 
+/* Each proxy gets a notification at the same moment.  If netmsg ends the proxies while these wait,
+   the kernel's work grows with the square of their number.  */
+static bool
+very_many_proxies_end_at_once (void)
+{
+  enum { MESSAGES = 3, ARRIVAL_S = 8 };
+  static mach_port_t ports[MESSAGES * CROWD_TAKEN];
+  mach_msg_type_name_t disposition;
+  mach_port_t grave;
+  int32_t place;
+
+  CHECK (ask_ints (box, BOX_NEW, 1, &place, 0));
+  CHECK (message_next_right (&message, &grave, &disposition));
+  for (int i = 0; i < MESSAGES * CROWD_TAKEN; i++)
+    ports[i] = new_port ();
+  for (int i = 0; i < MESSAGES; i++)
+    {
+      message_begin (&message, ID_PLAIN);
+      message_add_rights (&message, ports + i * CROWD_TAKEN, CROWD_TAKEN, MACH_MSG_TYPE_MAKE_SEND,
+                          false);
+      CHECK (message_send (&message, grave, MACH_PORT_NULL, WAIT_MS) == MACH_MSG_SUCCESS);
+      CHECK (an_empty_message_is_answered ());
+    }
+  sleep (ARRIVAL_S);
+  CHECK (clear (box));
+  drop (grave);
+  for (int i = 0; i < MESSAGES * CROWD_TAKEN; i++)
+    destroy_receive (ports[i]);
+  return true;
+}
+
 const struct test crowd_tests[] = {
   TEST (a_right_is_there_often_in_a_message),
   TEST (a_right_is_there_too_often_in_a_message),
   TEST_OF_NODES (a_right_is_there_too_often_at_netmsg_itself),
   TEST_OF_NODES (netmsg_keeps_no_right_of_a_refused_crowd),
+  TEST_OF_LARGE_NODES (very_many_proxies_end_at_once),
   { NULL, NULL, false },
 };
