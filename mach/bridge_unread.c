@@ -172,6 +172,15 @@ pinned_bytes (const struct rights_use *use)
          * MIN (use->waiting_bytes, (uint64_t)use->waiting_messages * PAGES_FROM_BYTES);
 }
 
+/* The limits on the number of ports are the same on all machines, and too high for a small one.  */
+static uint64_t
+port_bytes (const struct rights_use *use)
+{
+  uint64_t ports = (uint64_t)use->ports_named + use->ports_held;
+
+  return (ports - MIN (ports, UNREAD_PORTS_FEW)) * UNREAD_PORT_RECORD_BYTES;
+}
+
 /* Returns whether BYTES of PEER are too many beside the records of its parked messages.  These lie
    in the heap too, and keep the places of their neighbours.  */
 static bool
@@ -216,15 +225,15 @@ bridge_check_waiting (struct bridge *bridge, struct bridge_peer *peer, uint64_t 
   struct rights_use use;
 
   rights_session_use (bridge->rights, session, &use);
-  peer->waiting_bytes = use.waiting_bytes;
-  if (use.waiting_bytes == 0 || !in_shortage (bridge, UNREAD_LOOK_BYTES))
+  peer->waiting_bytes = use.waiting_bytes + port_bytes (&use);
+  if (peer->waiting_bytes == 0 || !in_shortage (bridge, UNREAD_LOOK_BYTES))
     return;
   unread_begin (&peer->unread, bridge->shortages);
   uint64_t bytes = bridge_unread_bytes (peer) + use.waiting_bytes;
   uint64_t most = bridge->memory_bytes / UNREAD_MEMORY_PART;
   if ((bytes > most && bridge_memory_is_short (bridge, UNREAD_WAITING_PART))
-      || exceeds_heap_limit (bridge, peer, bytes + pinned_bytes (&use))
-      || exceeds_joint_limit (bridge, peer, bytes))
+      || exceeds_heap_limit (bridge, peer, bytes + port_bytes (&use) + pinned_bytes (&use))
+      || exceeds_joint_limit (bridge, peer, bytes + port_bytes (&use)))
     note_flood (peer, session);
 }
 

@@ -70,6 +70,9 @@
 #define UNREAD_FADING_PART 32        /* each message takes this part off its port's count */
 /* In a severe shortage, all peers share one UNREAD_MEMORY_PART.  Each may still use this part.  */
 #define UNREAD_ASSURED_PART 64
+/* In a severe shortage, a session's ports count too, beyond those of two full file caches.  */
+#define UNREAD_PORTS_FEW 16384u
+#define UNREAD_PORT_RECORD_BYTES 1024
 /* In a shortage, so many bytes of waiting messages may outlive a peer's sessions.  */
 #define UNREAD_LEFTOVER_BYTES (1u << 20)
 

@@ -177,7 +177,7 @@ budget_excess (struct service *service, struct member *member)
 {
   bridge_check_waiting (service->bridge, &member->at_bridge, member->session);
   if (member->session != 0 && member->session == member->at_bridge.flooding_session)
-    return "memory is short, and nobody receives its messages";
+    return "memory is short, and it has too many unread messages or ports";
   if (member->session != 0 && sends_too_much (service, member))
     return "its message is too long for the free memory";
   return takes_too_little (service, member) ? "does not take what it asked for" : NULL;

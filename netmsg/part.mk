@@ -123,6 +123,6 @@ liar_sources := tests/node/rights/liar.c $(wildcard core/base/*.c core/link/*.c)
 $(B)/node/root/tests/cluster/liar: $(liar_sources) $(wildcard core/*/*.h) $(NETMSG_CONFIG_HEADERS) $(B)/node/libsodium/libsodium.a
 	@mkdir -p $(@D)
 	$(B)/node/cc -std=gnu11 -O2 -g -D_GNU_SOURCE -I. -I$(B)/node/libsodium/include $(WARN) -o $@ $(liar_sources) \
-		$(B)/node/libsodium/libsodium.a
+		-Wl,--wrap=acks_add $(B)/node/libsodium/libsodium.a
 
 node_root_files += $(rights_tests) $(B)/node/root/tests/cluster/liar $(cache_tests) $(hurd_only_tests)

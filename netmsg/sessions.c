@@ -129,6 +129,13 @@ slices_bytes (const struct dr_slice *slices, uint32_t count)
   return bytes;
 }
 
+/* SEND counts as in the link's queue.  The records of a control frame are far longer than it.  */
+static size_t
+held_bytes (const struct waiting_send *send)
+{
+  return slices_bytes (send->slices, send->count) + LINK_MESSAGE_OVERHEAD_BYTES;
+}
+
 static enum dr_status
 give_link (struct service *service, struct member *member, uint64_t stream,
            const struct dr_slice *slices, uint32_t count, bool lazy)
@@ -154,7 +161,7 @@ send_waiting (struct service *service, struct member *member)
       if (member->waiting == NULL)
         member->waiting_last = &member->waiting;
       else
-        member->waiting_bytes -= slices_bytes (member->waiting->slices, member->waiting->count);
+        member->waiting_bytes -= held_bytes (member->waiting);
       drop_slices (send->slices, send->count);
       free (send);
     }
@@ -189,7 +196,7 @@ keep_send (struct service *service, struct member *member, uint64_t stream,
   if (member->waiting == NULL)
     rights_session_blocked (bridge_rights (service->bridge), member->session, true);
   else
-    member->waiting_bytes += slices_bytes (slices, count);
+    member->waiting_bytes += held_bytes (send);
   *member->waiting_last = send;
   member->waiting_last = &send->next;
 }

@@ -47,8 +47,13 @@ for try in 1 2 3 4 5; do
 	on 2 60 '/tests/cluster/liar node1 unlink-and-leave' >/dev/null
 done
 equal "a peer with the option ro cannot delete a file by ending its session" text "$(on 1 'cat /doomed')"
-on 1 "netmsg stop; sed -i 's/ ro\$//' /etc/netmsg/authorized_peers; netmsg -s /" >"$scratch/rw" 2>&1 ||
+on 1 "netmsg stop; sed -i 's/ ro\$//' /etc/netmsg/authorized_peers; netmsg -t 60 -s /" >"$scratch/rw" 2>&1 ||
 	bail_out "node 1 lets node 2 write" "$scratch/rw"
+# The link's queue takes some 30,000 answers. The others wait outside.
+on 2 100 '/tests/cluster/liar node1 many-markers 80000 >/dev/null 2>&1 &'
+has_records() { [[ $(poll) =~ \ 2[0-9]{7}\ unsent ]]; }
+passes "unsent control frames count with their records" within 40 has_records
+end_liar
 lies "a peer that may write can delete a file" up unlink
 passes "... and the file is gone" on 1 'test ! -e /doomed'
 mount_on 2 node1

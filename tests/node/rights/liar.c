@@ -64,6 +64,7 @@ static uint64_t file;                       /* the same for a file that it has o
 static uint64_t reply = UINT64_C (1) << 40; /* our handle for the next reply right */
 static unsigned credited;                   /* messages that the peer has delivered */
 static bool deaf;                           /* ignore all datagrams that arrive */
+static bool acknowledges = true;
 
 static void
 random_bytes (void *ctx, void *out, size_t bytes)
@@ -81,6 +82,16 @@ now (void)
 }
 
 /* --- the link --------------------------------------------------------------------------- */
+
+struct acks;
+bool __real_acks_add (struct acks *acks, uint64_t number);
+bool __wrap_acks_add (struct acks *acks, uint64_t number);
+
+bool
+__wrap_acks_add (struct acks *acks, uint64_t number)
+{
+  return acknowledges && __real_acks_add (acks, number);
+}
 
 /* Finds the right in an answer that contains one.  */
 static void
@@ -195,7 +206,7 @@ say_frame (const struct frame *frame)
 {
   struct dr_buf *buffer = dr_buf_new (&dr_heap, FRAME_CONTROL_BYTES_MAX);
 
-  say (0, buffer, frame_write (frame, buffer->data));
+  say (frame->type < FRAME_CREDIT ? frame->handle : 0, buffer, frame_write (frame, buffer->data));
 }
 
 static void
@@ -512,16 +523,41 @@ many_roots (unsigned count)
     ask_for_root (2 + i);
 }
 
+/* The peer keeps a tombstone for each port, until the session ends.  */
+static void
+many_deaths (unsigned count)
+{
+  for (; count > 0 && !down; count--)
+    say_frame (&(struct frame){ .type = FRAME_DEAD, .handle = count });
+  go_on (NULL, PATIENCE_US);
+}
+
+/* Acknowledges none of the markers' answers, until it is killed.  */
+static void
+many_markers (unsigned count)
+{
+  acknowledges = false;
+  for (; count > 0 && !down; count--)
+    say_frame (&(struct frame){ .type = FRAME_FLUSH, .handle = root });
+  go_on (NULL, PATIENCE_US);
+}
+
 static const struct
 {
   const char *name;
   void (*tell) (unsigned count);
 } lies[] = {
-  { "odd-size", odd_size },       { "all-bodies", all_bodies },
-  { "many-rights", many_rights }, { "many-roots", many_roots },
-  { "unlink", unlink_it },        { "unlink-and-leave", unlink_and_leave },
-  { "greedy", greedy },           { "no-credit", no_credit },
+  { "odd-size", odd_size },
+  { "all-bodies", all_bodies },
+  { "many-rights", many_rights },
+  { "many-roots", many_roots },
+  { "unlink", unlink_it },
+  { "unlink-and-leave", unlink_and_leave },
+  { "greedy", greedy },
+  { "no-credit", no_credit },
   { "full-queues", full_queues },
+  { "many-deaths", many_deaths },
+  { "many-markers", many_markers },
 };
 
 int
