@@ -59,6 +59,7 @@ bridge_run (struct bridge *bridge)
 
   while (rights_next (bridge->rights, &action))
     bridge_execute (bridge, &action);
+  bridge_request_round (bridge);
 }
 
 void

@@ -98,10 +98,9 @@ bridge_mark (struct bridge *bridge, struct proxy *proxy, enum marker_kind kind, 
              == MACH_MSG_SUCCESS);
 }
 
-static void
-close_proxy (struct bridge *bridge, struct proxy *proxy)
+void
+bridge_close_proxy (struct bridge *bridge, struct proxy *proxy)
 {
-  mach_port_set_qlimit (mach_task_self (), proxy->port, 0);
   cancel_no_senders (proxy);
   proxies_receive (&bridge->proxies, proxy, true);
   bridge_mark (bridge, proxy, MARKER_CLOSE, 0);
@@ -203,7 +202,9 @@ act_on_proxy (struct bridge *bridge, const struct rights_action *action)
       bridge_mark (bridge, proxy, MARKER_MARK, action->cookie);
       break;
     case RIGHTS_PROXY_CLOSE:
-      close_proxy (bridge, proxy);
+      mach_port_set_qlimit (mach_task_self (), proxy->port, 0);
+      if (proxies_admit_close (&bridge->proxies, proxy))
+        bridge_close_proxy (bridge, proxy);
       break;
     default:
       destroy_proxy (bridge, proxy);

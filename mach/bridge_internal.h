@@ -21,6 +21,7 @@ struct bridge
   struct rights *rights;
   struct bridge_driver driver;
   struct proxies proxies;
+  bool awaits_round; /* a message with ROUND_ID is in the port set */
   /* Send messages that the kernel runs as calls, or that the driver must consent to.  */
   struct workers *callers;
   struct workers *senders;                    /* wait for room in full queues */
@@ -79,6 +80,16 @@ struct marker
 /* Puts a marker in PROXY's queue, behind the messages that are there.  */
 void bridge_mark (struct bridge *bridge, struct proxy *proxy, enum marker_kind kind,
                   uint64_t cookie);
+
+/* Does RIGHTS_PROXY_CLOSE for PROXY, whose queue limit is 0 already.  Its marker ends the work.  */
+void bridge_close_proxy (struct bridge *bridge, struct proxy *proxy);
+
+#define ROUND_ID 470910 /* of the message to `notices` that begins a round */
+
+/* Sends that message, if the proxies need a round and none is awaited.  */
+void bridge_request_round (struct bridge *bridge);
+/* Ends and closes some of the proxies that wait for that.  Only the receive thread may call it.  */
+void bridge_run_round (struct bridge *bridge);
 
 /* Carries out one action.  */
 void bridge_execute (struct bridge *bridge, const struct rights_action *action);

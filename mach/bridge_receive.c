@@ -290,51 +290,6 @@ take_bequest (struct bridge *bridge, mach_msg_header_t *header)
   memory_is_lost (bridge->lost_memory, object, &(struct page_history){ 0 });
 }
 
-static enum outcome
-take_from_set (struct bridge *bridge, mach_msg_header_t *header)
-{
-  struct proxy *proxy = proxies_by_port (&bridge->proxies, header->msgh_local_port);
-
-  if (header->msgh_local_port == bridge->notices)
-    take_name_notice (bridge, header);
-  else if (header->msgh_local_port == bridge->proxies.will)
-    take_bequest (bridge, header);
-  else if (proxy == NULL || proxy->destroyed)
-    refuse_message (header);
-  else if (header->msgh_local_port == proxy->notify)
-    take_own_notice (bridge, proxy, header);
-  else
-    return take_from_proxy (bridge, proxy, header);
-  return OUTCOME_ORDINARY;
-}
-
-static bool
-is_notice (const mach_msg_header_t *header)
-{
-  mach_msg_id_t id = header->msgh_id;
-
-  return header->msgh_bits == MACH_MSGH_BITS (0, MACH_MSG_TYPE_PORT_SEND_ONCE)
-         && header->msgh_size <= sizeof (struct marker)
-         && (id == MARKER_ID || (id >= MACH_NOTIFY_FIRST && id <= MACH_NOTIFY_LAST));
-}
-
-/* Takes the received notice and those that wait behind it, before the engine acts on any.  The
-   kernel searches all messages of the port set for each proxy that ends.  So the end of 50,000
-   proxies can outlast a session if their notifications still wait there.  */
-static enum outcome
-take_notices (struct bridge *bridge, struct receiver *receiver)
-{
-  for (unsigned count = 0; count < BRIDGE_NOTICES_MAX && is_notice (receiver->buffer); count++)
-    {
-      if (take_from_set (bridge, receiver->buffer) == OUTCOME_REPLACED)
-        return OUTCOME_REPLACED;
-      if (receiver_next (receiver, bridge->set, MACH_RCV_TIMEOUT, 0) != MACH_MSG_SUCCESS)
-        return OUTCOME_ORDINARY;
-    }
-  bridge_settle (bridge);
-  return take_from_set (bridge, receiver->buffer);
-}
-
 struct receiving
 {
   struct bridge *bridge;
@@ -347,19 +302,30 @@ receive (void *argument)
   struct receiving *receiving = argument;
   struct bridge *bridge = receiving->bridge;
   enum outcome outcome = OUTCOME_ORDINARY;
-  unsigned notices = 0; /* in a row */
 
   while (outcome != OUTCOME_REPLACED)
     {
       mach_msg_return_t result
           = receiver_next (&receiving->receiver, bridge->set, 0, MACH_MSG_TIMEOUT_NONE);
       mach_msg_header_t *header = receiving->receiver.buffer;
+      struct proxy *proxy;
 
       dr_assert (result == MACH_MSG_SUCCESS); /* the port set lives as long as the program */
-      notices = is_notice (header) ? notices + 1 : 0;
       bridge_enter (bridge);
-      outcome = notices > BRIDGE_NOTICES_FEW ? take_notices (bridge, &receiving->receiver)
-                                             : take_from_set (bridge, header);
+      outcome = OUTCOME_ORDINARY;
+      proxy = proxies_by_port (&bridge->proxies, header->msgh_local_port);
+      if (header->msgh_local_port == bridge->notices && header->msgh_id == ROUND_ID)
+        bridge_run_round (bridge);
+      else if (header->msgh_local_port == bridge->notices)
+        take_name_notice (bridge, header);
+      else if (header->msgh_local_port == bridge->proxies.will)
+        take_bequest (bridge, header);
+      else if (proxy == NULL || proxy->destroyed)
+        refuse_message (header);
+      else if (header->msgh_local_port == proxy->notify)
+        take_own_notice (bridge, proxy, header);
+      else
+        outcome = take_from_proxy (bridge, proxy, header);
       if (outcome != OUTCOME_REPLACED)
         proxies_bury (&bridge->proxies);
       /* An answer from a cache leaves nothing to send, and moves no deadline.  */

@@ -76,9 +76,10 @@
 /* In a shortage, so many bytes of waiting messages may outlive a peer's sessions.  */
 #define UNREAD_LEFTOVER_BYTES (1u << 20)
 
-/* After a few notifications and markers in a row, the receive thread takes many at once.  */
-#define BRIDGE_NOTICES_FEW 16
-#define BRIDGE_NOTICES_MAX (1u << 18)
+/* Rounds (bridge_rounds.c).  */
+#define PROXIES_DEPARTURES_MAX 128 /* proxies that end or close between rounds, or close in one */
+#define PROXIES_DOOMED_MAX (1u << 17) /* with more, the oldest ends without a round */
+#define BRIDGE_ROUND_US 20000         /* the time in which a round ends doomed ports */
 
 /* Memory objects.  */
 #define BRIDGE_LOST_OBJECTS_MAX 4 /* objects whose lost memory is discarded at once */

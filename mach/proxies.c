@@ -9,6 +9,9 @@ void
 proxies_init (struct proxies *proxies, mach_port_t set, mach_port_t will)
 {
   *proxies = (struct proxies){ .set = set, .will = will };
+  list_init (&proxies->to_close);
+  list_init (&proxies->doomed);
+  list_init (&proxies->ended);
 }
 
 void
@@ -78,6 +81,7 @@ static void
 leave (struct proxies *proxies, struct proxy *proxy)
 {
   let_go (proxy);
+  list_remove (&proxy->node);
   map_remove (&proxies->by_number, proxy->number);
   map_remove (&proxies->by_port, proxy->port);
   drop_notify (proxies, proxy);
@@ -183,6 +187,42 @@ proxies_resume (struct proxies *proxies, struct proxy *proxy)
   update_port_set (proxies, proxy);
 }
 
+static struct proxy *
+take_first (struct list *list)
+{
+  if (list_empty (list))
+    return NULL;
+
+  struct proxy *proxy = CONTAINER (list->next, struct proxy, node);
+  list_remove (&proxy->node);
+  return proxy;
+}
+
+/* Returns whether PROXY may leave the port set without a round.  Otherwise it joins WAITING.  */
+static bool
+depart_or_wait (struct proxies *proxies, struct proxy *proxy, struct list *waiting)
+{
+  bool departs = list_empty (waiting) && proxies->departures < PROXIES_DEPARTURES_MAX;
+
+  if (departs)
+    proxies->departures++;
+  else
+    list_append (waiting, &proxy->node);
+  return departs;
+}
+
+static void
+end_port (struct proxies *proxies, struct proxy *proxy, bool keep)
+{
+  /* the send right keeps the name in use */
+  mach_port_insert_right (mach_task_self (), proxy->port, proxy->port, MACH_MSG_TYPE_MAKE_SEND);
+  if (keep)
+    mach_port_move_member (mach_task_self (), proxy->port, MACH_PORT_NULL);
+  else
+    mach_port_mod_refs (mach_task_self (), proxy->port, MACH_PORT_RIGHT_RECEIVE, -1);
+  list_append (&proxies->ended, &proxy->node);
+}
+
 void
 proxies_destroy (struct proxies *proxies, struct proxy *proxy, bool keep)
 {
@@ -195,16 +235,44 @@ proxies_destroy (struct proxies *proxies, struct proxy *proxy, bool keep)
       leave (proxies, proxy);
       return;
     }
-  /* the send right keeps the name in use */
-  mach_port_insert_right (mach_task_self (), proxy->port, proxy->port, MACH_MSG_TYPE_MAKE_SEND);
-  if (keep)
-    mach_port_move_member (mach_task_self (), proxy->port, MACH_PORT_NULL);
-  else
-    mach_port_mod_refs (mach_task_self (), proxy->port, MACH_PORT_RIGHT_RECEIVE, -1);
   map_remove (&proxies->by_number, proxy->number);
   proxy->destroyed = true;
-  proxy->next = proxies->destroyed;
-  proxies->destroyed = proxy;
+  list_remove (&proxy->node);
+  if (keep || depart_or_wait (proxies, proxy, &proxies->doomed))
+    end_port (proxies, proxy, keep);
+  else if (++proxies->doomed_count > PROXIES_DOOMED_MAX)
+    proxies_end_doomed (proxies);
+}
+
+bool
+proxies_end_doomed (struct proxies *proxies)
+{
+  struct proxy *proxy = take_first (&proxies->doomed);
+
+  if (proxy == NULL)
+    return false;
+  proxies->doomed_count--;
+  end_port (proxies, proxy, false);
+  return true;
+}
+
+bool
+proxies_admit_close (struct proxies *proxies, struct proxy *proxy)
+{
+  return depart_or_wait (proxies, proxy, &proxies->to_close);
+}
+
+struct proxy *
+proxies_next_to_close (struct proxies *proxies)
+{
+  return take_first (&proxies->to_close);
+}
+
+bool
+proxies_need_round (const struct proxies *proxies)
+{
+  return proxies->departures >= PROXIES_DEPARTURES_MAX / 2 || !list_empty (&proxies->doomed)
+         || !list_empty (&proxies->to_close);
 }
 
 void
@@ -212,9 +280,8 @@ proxies_bury (struct proxies *proxies)
 {
   struct proxy *proxy;
 
-  while ((proxy = proxies->destroyed) != NULL)
+  while ((proxy = take_first (&proxies->ended)) != NULL)
     {
-      proxies->destroyed = proxy->next;
       map_remove (&proxies->by_port, proxy->port);
       mach_port_deallocate (mach_task_self (), proxy->port);
       drop_notify (proxies, proxy);

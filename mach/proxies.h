@@ -4,6 +4,7 @@
 #ifndef DR_MACH_PROXIES_H
 #define DR_MACH_PROXIES_H
 
+#include "core/base/list.h"
 #include "mach/limits.h"
 #include "mach/map.h"
 #include "mach/unread.h"
@@ -43,7 +44,7 @@ struct proxy
   bool received_from;          /* the port is in the port set */
   struct proxy **suspended_by; /* a message of it is being prepared; see proxies_suspend */
   bool closed;                 /* messages that come from now on are for its next receiver */
-  bool destroyed;              /* only the name is left; see proxies_destroy */
+  bool destroyed;              /* the engine has forgotten it; see proxies_destroy */
   bool memory;                 /* a kernel has sent it a request for a memory object */
   bool was_dirty;              /* this kernel has had dirty pages of that object (controls.h) */
   bool has_orders;             /* see bridge_note_order */
@@ -52,7 +53,7 @@ struct proxy
   struct unread_request request; /* send-once proxy: the message whose reply port it is */
   mach_port_mscount_t kept;      /* send rights that were made for the driver */
   unsigned ignore_send_once;     /* SEND_ONCE notifications to come that we have caused ourselves */
-  struct proxy *next;            /* next destroyed proxy */
+  struct list node;              /* in `to_close`, `doomed` or `ended`, or in no list */
 };
 
 struct proxies
@@ -63,7 +64,11 @@ struct proxies
   /* Receive rights in the port set; nobody has rights to them.  */
   mach_port_t spare[PROXIES_SPARE_MAX];
   unsigned spares;
-  struct proxy *destroyed;
+  unsigned departures;  /* proxies that have ended or begun to close since the last round */
+  struct list to_close; /* proxies that a round will close */
+  struct list doomed;   /* destroyed proxies whose ports a round will end */
+  unsigned doomed_count;
+  struct list ended; /* destroyed proxies of which only the names are left */
 };
 
 /* Initialises an empty table.  SET is the port set for the proxies.  SET and WILL stay the
@@ -97,11 +102,24 @@ void proxies_resume (struct proxies *proxies, struct proxy *proxy);
 /* Destroys the receive right, and its holders get dead names.  A thread may have received a message
    from it and not looked at it yet.  So the name stays in use, as a dead name, until proxies_bury.
    The notify port stays until then for the same reason.
-   KEEP: the receive right is only taken out of the set, and the caller destroys it.  */
+   KEEP: the receive right is only taken out of the set, and the caller destroys it.
+   Without KEEP, one of many ports is only doomed.  It lives until a round (bridge_rounds.c), and
+   the caller must refuse its messages.  */
 void proxies_destroy (struct proxies *proxies, struct proxy *proxy, bool keep);
 
-/* Frees the names of destroyed proxies.  Call it when no thread can still have a message from
-   them.  */
+/* Ends the oldest doomed port.  False: there is none.  */
+bool proxies_end_doomed (struct proxies *proxies);
+
+/* Returns whether the caller may close PROXY now.  Otherwise proxies_next_to_close returns PROXY
+   later, unless it is destroyed first.  */
+bool proxies_admit_close (struct proxies *proxies, struct proxy *proxy);
+/* Takes the proxy that has waited longest for its closing.  NULL: none waits.  */
+struct proxy *proxies_next_to_close (struct proxies *proxies);
+
+/* Returns whether proxies wait for a round, or soon would.  */
+bool proxies_need_round (const struct proxies *proxies);
+
+/* Frees the names of ended ports.  Call it when no thread can still have a message from them.  */
 void proxies_bury (struct proxies *proxies);
 
 /* Removes the proxy from the table and the port set, and returns its receive right, which the
