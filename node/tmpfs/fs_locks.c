@@ -103,12 +103,19 @@ is_forsaken (const struct lock_wait *wait)
 }
 
 static void
+end_forsaken_waits (struct record_locks *locks)
+{
+  struct lock_wait *wait;
+  while ((wait = locks_next_that (locks, is_forsaken)))
+    finish (wait, HURD_EINTR);
+}
+
+static void
 after_change (struct record_locks *locks)
 {
   struct lock_wait *wait;
   /* A lock that belongs to an open file would outlive a client that cannot use it.  */
-  while ((wait = locks_next_that (locks, is_forsaken)))
-    finish (wait, HURD_EINTR);
+  end_forsaken_waits (locks);
   while ((wait = locks_next_granted (locks)))
     finish (wait, 0);
   if (!locks_are_unused (locks))
@@ -229,6 +236,19 @@ park (struct record_locks *locks, const void *owner, enum lock_kind kind, uint64
   return MIG_NO_REPLY;
 }
 
+/* Like locks_would_deadlock, but only living threads count.  An exec ends the waiting threads of a
+   process, and keeps its locks.  */
+static bool
+would_deadlock (const struct record_locks *locks, const void *owner, enum lock_kind kind,
+                uint64_t start, uint64_t end)
+{
+  if (!locks_would_deadlock (all_locks, locks, owner, kind, start, end))
+    return false;
+  for (struct record_locks *each = all_locks; each; each = each->next)
+    end_forsaken_waits (each);
+  return locks_would_deadlock (all_locks, locks, owner, kind, start, end);
+}
+
 /* Sets or removes a lock of OWNER through OPEN.  SLOT is a member of its node.  WHAT is NULL
    if the caller does not want to wait.  */
 static error_t
@@ -253,8 +273,7 @@ change (struct record_locks **slot, open_t open, const void *owner, enum lock_ki
                 : 0;
   else if (!what)
     error = HURD_EAGAIN;
-  else if (lock_owner_find (owner)
-           && locks_would_deadlock (all_locks, locks, owner, kind, start, end))
+  else if (lock_owner_find (owner) && would_deadlock (locks, owner, kind, start, end))
     error = HURD_EDEADLK;
   else if (!may_add_lock (locks, open->ids, true))
     error = HURD_ENOLCK;

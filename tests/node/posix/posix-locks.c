@@ -156,6 +156,33 @@ await_first_byte (void *fd)
   return (void *)(long)(lock (*(int *)fd, F_SETLKW, F_WRLCK, 0, 1) == 0 ? 0 : errno);
 }
 
+static void
+test_exec_beside_waiter (char *program)
+{
+  int fd = open (name, O_RDWR), ready[2];
+
+  lock (fd, F_SETLK, F_WRLCK, 0, 1);
+  pid_t pid = pipe (ready) < 0 ? -1 : fork ();
+  if (pid == 0)
+    {
+      lock (fd, F_SETLK, F_WRLCK, 1, 1);
+      start_thread (await_first_byte, &fd);
+      usleep (100000);
+      dup2 (ready[1], 9);
+      execl (program, program, "hold", NULL);
+    }
+  read (ready[0], &(char){ 0 }, 1);
+  usleep (200000); /* the old task ends a moment after the exec */
+  sigaction (SIGALRM, &(struct sigaction){ .sa_handler = take_signal }, NULL);
+  ualarm (100000, 100000);
+  int error = lock (fd, F_SETLKW, F_WRLCK, 1, 1) < 0 ? errno : 0;
+  ualarm (0, 0);
+  check (error == EINTR, "a-wait-from-before-an-exec-makes-no-deadlock", "errno %d", error);
+  end (pid);
+  signal (SIGALRM, SIG_DFL);
+  close (ready[0]), close (ready[1]), close (fd);
+}
+
 /* Locks a byte through CLOSED and closes it, while a thread waits for another byte through AWAITED.
    The open file BARRIER makes the thread wait.  Returns that thread's error, or 0.  */
 static int
@@ -345,6 +372,7 @@ main (int argc, char **argv)
   test_constant_description ();
   test_ends (argv[0]);
   test_failed_exec (argv[0]);
+  test_exec_beside_waiter (argv[0]);
   test_close_during_wait ();
   test_close_before_wait ();
   test_many_bytes ();
