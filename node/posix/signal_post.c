@@ -525,6 +525,20 @@ signal_stop_process (int signal)
     proc_mark_stop (posix_process.proc, hurd_signal (signal), 0);
 }
 
+/* Ends the stopped process if a pending signal demands that.  The signal's thread may be unable to
+   take it, because it waits for a silent server.  The caller holds signal_state.lock.  */
+static void
+die_of_pending_signal (void)
+{
+  unsigned long due = 0;
+
+  for (struct posix_thread *at = threads; at; at = at->next)
+    due |= signals_deliverable_to (at) & ~at->awaited_signals;
+  for (int signal = 1; signal <= SIGNAL_MAX; signal++)
+    if (due & SIGNAL_BIT (signal) && judge (signal) == VERDICT_DIE)
+      signal_die (signal);
+}
+
 void
 signal_continue_process (void)
 {
@@ -537,6 +551,8 @@ signal_continue_process (void)
     {
       if (posix_process.proc)
         proc_mark_cont (posix_process.proc);
+      if (posix_process.vforked == MACH_PORT_NULL)
+        die_of_pending_signal ();
       each_other_thread (thread_resume);
     }
   was_stopped = signal_state.stopped;

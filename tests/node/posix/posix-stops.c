@@ -237,6 +237,26 @@ test_silent_server (void)
          "stopped %d, status %#x", is_stopped, status);
 }
 
+static bool
+seeks_at_silent_server (int unused)
+{
+  return lseek (openport (silent_port (), 0), 0, SEEK_END) == 0;
+}
+
+/* Does what a shell does for ^Z and `kill %1'.  */
+static void
+test_end_of_stopped_job (void)
+{
+  pid_t child = start_taker (seeks_at_silent_server, -1);
+  bool is_stopped = stop (child);
+
+  kill (child, SIGTERM);
+  kill (child, SIGCONT);
+  int status = status_in_time (child);
+  check (is_stopped && status == SIGTERM, "... nor the end of a stopped process",
+         "stopped %d, status %#x", is_stopped, status);
+}
+
 /* No handler runs, so the wait does not end with EINTR.  */
 static void
 test_pending_stop (void)
@@ -271,5 +291,6 @@ main (void)
   test_background ();
   test_pending_stop ();
   test_silent_server ();
+  test_end_of_stopped_job ();
   return check_result ("posix-stops");
 }
