@@ -171,7 +171,8 @@ destroy_proxy (struct bridge *bridge, struct proxy *proxy)
     controls_proxy_ends (&bridge->controls, proxy->number);
   if (proxy->memory && !mapped)
     memory_set_will (port, MACH_PORT_NULL);
-  proxies_destroy (&bridge->proxies, proxy, mapped);
+  if (!proxies_destroy (&bridge->proxies, proxy, mapped))
+    bridge_hurry_doomed (bridge, proxy);
   if (mapped)
     memory_is_lost (bridge->lost_memory, port, &history);
 }

@@ -21,7 +21,8 @@ struct bridge
   struct rights *rights;
   struct bridge_driver driver;
   struct proxies proxies;
-  bool awaits_round; /* a message with ROUND_ID is in the port set */
+  bool awaits_round;   /* a message with ROUND_ID is in the port set */
+  uint64_t hurried_us; /* that bridge_hurry_doomed has taken since the last round */
   /* Send messages that the kernel runs as calls, or that the driver must consent to.  */
   struct workers *callers;
   struct workers *senders;                    /* wait for room in full queues */
@@ -83,6 +84,9 @@ void bridge_mark (struct bridge *bridge, struct proxy *proxy, enum marker_kind k
 
 /* Does RIGHTS_PROXY_CLOSE for PROXY, whose queue limit is 0 already.  Its marker ends the work.  */
 void bridge_close_proxy (struct bridge *bridge, struct proxy *proxy);
+
+/* Ends the doomed PROXY now if a task could notice a delay, unless BRIDGE_HURRY_US are used up.  */
+void bridge_hurry_doomed (struct bridge *bridge, struct proxy *proxy);
 
 #define ROUND_ID 470910 /* of the message to `notices` that begins a round */
 

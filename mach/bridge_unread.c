@@ -172,7 +172,8 @@ pinned_bytes (const struct rights_use *use)
          * MIN (use->waiting_bytes, (uint64_t)use->waiting_messages * PAGES_FROM_BYTES);
 }
 
-/* The limits on the number of ports are the same on all machines, and too high for a small one.  */
+/* Returns the bytes that a session's ports count in a severe shortage.  The limits on their number
+   are the same on all machines, and too high for a small one.  */
 static uint64_t
 port_bytes (const struct rights_use *use)
 {

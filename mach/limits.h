@@ -76,10 +76,12 @@
 /* In a shortage, so many bytes of waiting messages may outlive a peer's sessions.  */
 #define UNREAD_LEFTOVER_BYTES (1u << 20)
 
-/* Rounds (bridge_rounds.c).  */
-#define PROXIES_DEPARTURES_MAX 128 /* proxies that end or close between rounds, or close in one */
-#define PROXIES_DOOMED_MAX (1u << 17) /* with more, the oldest ends without a round */
-#define BRIDGE_ROUND_US 20000         /* the time in which a round ends doomed ports */
+/* Rounds (bridge_rounds.c).  So many proxies end or close between two rounds.  A round closes as
+   many.  */
+#define PROXIES_DEPARTURES_MAX 128
+#define PROXIES_DOOMED_MAX (1u << 17) /* with more doomed ports, the oldest ends without a round */
+#define BRIDGE_ROUND_US 20000         /* a round ends doomed ports for this long */
+#define BRIDGE_HURRY_US 1000000       /* between two rounds, for the end of ports that tasks hold */
 
 /* Memory objects.  */
 #define BRIDGE_LOST_OBJECTS_MAX 4 /* objects whose lost memory is discarded at once */

@@ -223,7 +223,7 @@ end_port (struct proxies *proxies, struct proxy *proxy, bool keep)
   list_append (&proxies->ended, &proxy->node);
 }
 
-void
+bool
 proxies_destroy (struct proxies *proxies, struct proxy *proxy, bool keep)
 {
   let_go (proxy);
@@ -233,27 +233,37 @@ proxies_destroy (struct proxies *proxies, struct proxy *proxy, bool keep)
       proxies_receive (proxies, proxy, true);
       proxies->spare[proxies->spares++] = proxy->port;
       leave (proxies, proxy);
-      return;
+      return true;
     }
   map_remove (&proxies->by_number, proxy->number);
   proxy->destroyed = true;
   list_remove (&proxy->node);
   if (keep || depart_or_wait (proxies, proxy, &proxies->doomed))
-    end_port (proxies, proxy, keep);
-  else if (++proxies->doomed_count > PROXIES_DOOMED_MAX)
-    proxies_end_doomed (proxies);
+    {
+      end_port (proxies, proxy, keep);
+      return true;
+    }
+  if (++proxies->doomed_count > PROXIES_DOOMED_MAX)
+    proxies_end_oldest (proxies);
+  return false;
+}
+
+void
+proxies_end_doomed (struct proxies *proxies, struct proxy *proxy)
+{
+  list_remove (&proxy->node);
+  proxies->doomed_count--;
+  end_port (proxies, proxy, false);
 }
 
 bool
-proxies_end_doomed (struct proxies *proxies)
+proxies_end_oldest (struct proxies *proxies)
 {
   struct proxy *proxy = take_first (&proxies->doomed);
 
-  if (proxy == NULL)
-    return false;
-  proxies->doomed_count--;
-  end_port (proxies, proxy, false);
-  return true;
+  if (proxy != NULL)
+    proxies_end_doomed (proxies, proxy);
+  return proxy != NULL;
 }
 
 bool

@@ -103,12 +103,14 @@ void proxies_resume (struct proxies *proxies, struct proxy *proxy);
    from it and not looked at it yet.  So the name stays in use, as a dead name, until proxies_bury.
    The notify port stays until then for the same reason.
    KEEP: the receive right is only taken out of the set, and the caller destroys it.
-   Without KEEP, one of many ports is only doomed.  It lives until a round (bridge_rounds.c), and
-   the caller must refuse its messages.  */
-void proxies_destroy (struct proxies *proxies, struct proxy *proxy, bool keep);
+   False: many proxies end together, so PROXY is only doomed.  Its port lives until a round
+   (bridge_rounds.c), and the caller must refuse its messages.  That never happens with KEEP.  */
+bool proxies_destroy (struct proxies *proxies, struct proxy *proxy, bool keep);
 
-/* Ends the oldest doomed port.  False: there is none.  */
-bool proxies_end_doomed (struct proxies *proxies);
+/* Ends the port of the doomed PROXY.  */
+void proxies_end_doomed (struct proxies *proxies, struct proxy *proxy);
+/* The same for the proxy that was doomed first.  False: none is doomed.  */
+bool proxies_end_oldest (struct proxies *proxies);
 
 /* Returns whether the caller may close PROXY now.  Otherwise proxies_next_to_close returns PROXY
    later, unless it is destroyed first.  */

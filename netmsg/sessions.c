@@ -129,7 +129,7 @@ slices_bytes (const struct dr_slice *slices, uint32_t count)
   return bytes;
 }
 
-/* SEND counts as in the link's queue.  The records of a control frame are far longer than it.  */
+/* Returns the bytes of SEND and its records.  A control frame is far shorter than its records.  */
 static size_t
 held_bytes (const struct waiting_send *send)
 {

@@ -433,13 +433,14 @@ enum rights_action_kind {
   /* Close the proxy to senders (queue limit 0), and pass in the queued messages by rights_message.
      Cancel the no-senders request and make one send right.  Then call rights_proxy_closed.  Receive
      from the proxy no more: later messages (`always`) are for the task that will get the receive
-     right.  */
+     right.  The driver may delay all but the first step.  */
   RIGHTS_PROXY_CLOSE,
   /* Make a send-once right from the proxy, and call rights_spare_made with `cookie`.  The proxy is
      adopted or closed.  If `source` is not 0, the right counts in the budget of the peer `key`.  */
   RIGHTS_PROXY_SPARE,
   /* Destroy the receive right.  The kernel gives its holders dead names, and notifies the senders
-     of queued messages.  Ignore an unknown number.  */
+     of queued messages.  Ignore an unknown number.  The driver may delay the end of the port, but
+     passes in no more of its messages.  */
   RIGHTS_PROXY_DESTROY,
   /* Request a dead-name notification for `name`.  If it is dead already, call
      rights_local_dead.  If `lazy`, the driver may wait a little first and then ask
