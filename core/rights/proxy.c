@@ -148,7 +148,8 @@ proxy_emit (struct rights *r, struct port *port, struct rights_action *a, uint32
       if (!port->urefs)
         return NOTHING;
       a->kind = RIGHTS_LOCAL_WATCH;
-      a->lazy = !port->end_awaited;
+      /* rights_watches denies a port that still arrives, and the driver asks only once.  */
+      a->lazy = !port->end_awaited && port->state == STATE_HOME;
       break;
     case PORT_PAUSE:
       if (!port->created || port->state != STATE_PROXY || port->arriving > ARRIVING_CLOSE

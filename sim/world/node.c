@@ -355,7 +355,8 @@ execute (struct node *node, const struct rights_action *action, uint64_t now)
       root_came (node, action, now);
       break;
     case RIGHTS_LOCAL_WATCH:
-      watch (node, action->name, now);
+      if (!action->lazy || rights_watches (node->engine, action->name))
+        watch (node, action->name, now);
       break;
     case RIGHTS_LOCAL_DROP:
       trace (node, "drop name %u, %u references", action->name, action->count);

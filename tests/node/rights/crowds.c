@@ -2,6 +2,8 @@
 /* Tests messages with as many rights as netmsg takes, and with more.  */
 #include "steps.h"
 
+#include "mach/proxies.h"
+
 #include <fcntl.h>
 #include <hurd.h>
 #include <unistd.h>
@@ -9,6 +11,7 @@
 #define CROWD_SMALL 40    /* too many for netmsg's control ports */
 #define CROWD_TAKEN 16384 /* rights that one message can carry */
 #define CROWD_MAX 70000
+#define CROWD_FOR_ROUNDS (3 * PROXIES_DEPARTURES_MAX) /* see mach/bridge_rounds.c */
 
 /* The kernel counts at most 65534 references to a name. PORT is sent so often that the receiver
    GRAVE exceeds that number. A right that the box keeps must survive.  */
@@ -97,6 +100,62 @@ netmsg_keeps_no_right_of_a_refused_crowd (void)
   return lost && a_refused_crowd_loses_its_right (box, CROWD_TAKEN + 1);
 }
 
+static bool
+only_few_proxies_leave_their_set_at_once (void)
+{
+  struct proxies proxies;
+  struct proxy *proxy;
+  mach_port_t set, ports[CROWD_FOR_ROUNDS];
+
+  CHECK (mach_port_allocate (mach_task_self (), MACH_PORT_RIGHT_PORT_SET, &set) == KERN_SUCCESS);
+  proxies_init (&proxies, set, MACH_PORT_NULL);
+  for (int i = 0; i < CROWD_FOR_ROUNDS; i++)
+    {
+      CHECK ((proxy = proxies_create (&proxies, 1 + i, false)) != NULL);
+      ports[i] = proxy->port;
+      CHECK (i < PROXIES_DEPARTURES_MAX || !proxies_admit_close (&proxies, proxy));
+      proxies_destroy (&proxies, proxy, false);
+    }
+  CHECK (proxies_need_round (&proxies) && proxies_next_to_close (&proxies) == NULL);
+  for (int i = 0; i < CROWD_FOR_ROUNDS; i++)
+    {
+      if (i >= PROXIES_DEPARTURES_MAX)
+        CHECK (refs (ports[i], MACH_PORT_RIGHT_RECEIVE) == 1 && proxies_end_oldest (&proxies));
+      CHECK (refs (ports[i], MACH_PORT_RIGHT_DEAD_NAME) == 1);
+    }
+  proxies_bury (&proxies);
+  proxies_free (&proxies);
+  return mach_port_destroy (mach_task_self (), set) == KERN_SUCCESS;
+}
+
+static bool
+many_ports_move_and_die_together (void)
+{
+  mach_port_t ports[CROWD_FOR_ROUNDS], notices = new_port ();
+  int32_t value;
+
+  for (int i = 0; i < CROWD_FOR_ROUNDS; i++)
+    CHECK (send_value (ports[i] = new_pair (), i, 0) == MACH_MSG_SUCCESS);
+  message_begin (&message, BOX_ECHO);
+  message_add_rights (&message, ports, CROWD_FOR_ROUNDS, MACH_MSG_TYPE_MOVE_RECEIVE, false);
+  CHECK (message_call (&message, box, WAIT_MS) == MACH_MSG_SUCCESS);
+  for (int i = 0; i < CROWD_FOR_ROUNDS; i++)
+    {
+      CHECK (arrived (ports[i], WAIT_MS, &value) == ID_PLAIN && value == i);
+      request_notice (ports[i], MACH_NOTIFY_DEAD_NAME, notices);
+    }
+  message_begin (&message, BOX_KEEP);
+  message_add_rights (&message, ports, CROWD_FOR_ROUNDS, MACH_MSG_TYPE_MOVE_RECEIVE, false);
+  CHECK (ask (box, 1, &value) && clear (box));
+  for (int i = 0; i < CROWD_FOR_ROUNDS; i++)
+    if (arrived (notices, WAIT_MS, &value) != MACH_NOTIFY_DEAD_NAME)
+      return fail ("only %d ports have died", i);
+  for (int i = 0; i < CROWD_FOR_ROUNDS; i++)
+    mach_port_destroy (mach_task_self (), ports[i]);
+  destroy_receive (notices);
+  return true;
+}
+
 /* Each proxy gets a notification at the same moment.  If netmsg ends the proxies while these wait,
    the kernel's work grows with the square of their number.  */
 static bool
@@ -133,6 +192,8 @@ const struct test crowd_tests[] = {
   TEST (a_right_is_there_too_often_in_a_message),
   TEST_OF_NODES (a_right_is_there_too_often_at_netmsg_itself),
   TEST_OF_NODES (netmsg_keeps_no_right_of_a_refused_crowd),
+  TEST_OF_NODES (only_few_proxies_leave_their_set_at_once),
+  TEST_OF_NODES (many_ports_move_and_die_together),
   TEST_OF_LARGE_NODES (very_many_proxies_end_at_once),
   { NULL, NULL, false },
 };
