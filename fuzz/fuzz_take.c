@@ -64,6 +64,21 @@ heap_give (void *ctx, void *p, size_t bytes)
 }
 static const struct dr_alloc heap = { heap_take, heap_give, NULL };
 
+/* Only destroy_carried_port sends a message, with one receive right.  */
+mach_msg_return_t
+mach_msg (mach_msg_header_t *header, mach_msg_option_t option, mach_msg_size_t send_size,
+          mach_msg_size_t receive_size, mach_port_t receive_name, mach_msg_timeout_t timeout,
+          mach_port_t notify)
+{
+  const mach_port_name_inlined_t *right = (void *)((char *)header + send_size - sizeof *right);
+  struct mk_message message = { .remote = { header->msgh_remote_port, MK_MAKE_SEND },
+                                .rights = 1,
+                                .right = { { right->name, MK_MOVE_RECEIVE } } };
+
+  dr_assert (mk_send (machine_task (), &message) == MK_SUCCESS);
+  return MACH_MSG_SUCCESS;
+}
+
 struct scene
 {
   struct mk_task *self, *peer;

@@ -502,6 +502,7 @@ bridge_deliver (struct bridge *bridge, const struct rights_action *action)
                           action->message->body.bytes);
       if (disposition == MACH_MSG_TYPE_MOVE_SEND_ONCE && MACH_PORT_VALID (to))
         mach_port_deallocate (mach_task_self (), to);
+      give_discard (action->message, &bridge->proxies);
       rights_delivered (bridge->rights, bridge_now (), action->ticket, RIGHTS_UNDELIVERABLE);
       return;
     }

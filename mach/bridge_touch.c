@@ -25,7 +25,7 @@ lose (struct bridge *bridge, const struct proxy *proxy, mach_msg_header_t *messa
   mach_msg_bits_t bits = message->msgh_bits;
 
   bridge->driver.log (bridge->driver.ctx, "a message was lost: %s", why);
-  mach_msg_destroy (message);
+  refuse_message (message);
   bridge_report_loss (bridge, proxy->number, bits);
 }
 
@@ -35,7 +35,7 @@ static void
 touched (struct bridge *bridge, struct proxy *const *proxy, mach_msg_header_t *message, bool good)
 {
   if (*proxy == NULL)
-    mach_msg_destroy (message);
+    refuse_message (message);
   else if (good)
     bridge_see_off (bridge, (*proxy)->number, message);
   else

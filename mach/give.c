@@ -2,6 +2,7 @@
 #include "mach/give.h"
 
 #include "mach/bridge.h"
+#include "mach/carried_port.h"
 #include "mach/dead_port.h"
 #include "mach/limits.h"
 #include "mach/lost_memory.h"
@@ -525,7 +526,7 @@ destroy_port (mach_port_t name, mach_msg_type_name_t disposition)
   if (!MACH_PORT_VALID (name))
     return;
   if (disposition == MACH_MSG_TYPE_MOVE_RECEIVE)
-    mach_port_mod_refs (mach_task_self (), name, MACH_PORT_RIGHT_RECEIVE, -1);
+    destroy_carried_port (name);
   else if (disposition == MACH_MSG_TYPE_MOVE_SEND || disposition == MACH_MSG_TYPE_MOVE_SEND_ONCE)
     mach_port_deallocate (mach_task_self (), name);
 }
@@ -582,4 +583,21 @@ give_refuse (struct given *given, int code)
              == MACH_MSG_SUCCESS)
     message->msgh_local_port = MACH_PORT_NULL; /* the answer has used it up */
   give_destroy (given);
+}
+
+void
+give_discard (const struct wire_message *message, struct proxies *proxies)
+{
+  struct builder builder = { .from = message, .proxies = proxies };
+
+  for (uint32_t i = 0; i <= message->rights_count; i++)
+    {
+      const struct wire_right *right
+          = i < message->rights_count ? &message->rights[i] : &message->reply;
+
+      if (right->reference == WIRE_LOCAL && right->disposition == WIRE_SEND_ONCE)
+        destroy_port (right->name, MACH_MSG_TYPE_MOVE_SEND_ONCE);
+      else if (right->reference == WIRE_PROXY && right->disposition == WIRE_RECEIVE)
+        destroy_port (give_receive (&builder, right), MACH_MSG_TYPE_MOVE_RECEIVE);
+    }
 }

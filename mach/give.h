@@ -72,4 +72,8 @@ void give_destroy (struct given *given);
 /* Answers an owned request with the error CODE, as a server does, and destroys it.  */
 void give_refuse (struct given *given, int code);
 
+/* Destroys the rights that MESSAGE would have moved, after give_build has failed for it.  That
+   leaves the state of RIGHTS_UNDELIVERABLE.  The destination stays the caller's.  */
+void give_discard (const struct wire_message *message, struct proxies *proxies);
+
 #endif

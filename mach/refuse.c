@@ -3,6 +3,7 @@
 
 #include "core/wire/wire.h"
 #include "mach/bridge.h"
+#include "mach/carried_port.h"
 
 #include <stdlib.h>
 #include <sys/param.h>
@@ -90,7 +91,7 @@ destroy_single (mach_port_t name, uint8_t disposition)
   if (MACH_PORT_VALID (name) && disposition == WIRE_SEND_ONCE)
     mach_port_deallocate (mach_task_self (), name);
   else if (MACH_PORT_VALID (name))
-    mach_port_mod_refs (mach_task_self (), name, MACH_PORT_RIGHT_RECEIVE, -1);
+    destroy_carried_port (name);
 }
 
 /* Destroys the rights and memory in the body.  NAMES has room for the names of all send rights.  If
@@ -138,9 +139,30 @@ refuse_crowd (mach_msg_header_t *message, unsigned rights)
   message->msgh_size = sizeof *message;
 }
 
+/* Leaves null rights in their places, because mach_msg_destroy must get none (carried_port.h).  */
+static void
+destroy_receive_rights (mach_msg_header_t *message)
+{
+  struct wire_walk walk;
+  struct wire_item item;
+
+  wire_walk (&walk, message + 1, message->msgh_size - sizeof *message);
+  while (wire_next (&walk, &item))
+    for (uint32_t i = 0; item.ports && item.disposition == WIRE_RECEIVE && i < item.number; i++)
+      {
+        destroy_single (wire_get_name (walk.body, &item, i), WIRE_RECEIVE);
+        if (item.is_inline)
+          wire_set_port (message + 1, &item, i, MACH_PORT_NULL);
+        else
+          ((mach_port_t *)wire_get_address (walk.body, &item))[i] = MACH_PORT_NULL;
+      }
+}
+
 void
 refuse_message (mach_msg_header_t *message)
 {
   refuse_crowd (message, WIRE_RIGHTS_MAX);
+  if (message->msgh_bits & MACH_MSGH_BITS_COMPLEX)
+    destroy_receive_rights (message);
   mach_msg_destroy (message);
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "mach/take.h"
 
+#include "mach/carried_port.h"
 #include "mach/memory.h"
 #include "mach/send_once.h"
 
@@ -289,7 +290,7 @@ destroy_right (const struct wire_message *message, const struct wire_right *righ
   const struct wire_receive *state = &message->receives[right->receive];
   request_again (right->name, MACH_NOTIFY_NO_SENDERS, &state->no_senders);
   request_again (right->name, MACH_NOTIFY_PORT_DESTROYED, &state->port_destroyed);
-  mach_port_mod_refs (mach_task_self (), right->name, MACH_PORT_RIGHT_RECEIVE, -1);
+  destroy_carried_port (right->name);
 }
 
 void

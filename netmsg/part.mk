@@ -85,7 +85,7 @@ node_root_files += $(B)/node/root/bin/netmsg
 
 # ---- tests that need several nodes; tests/cluster/rights.sh runs them
 $(B)/node/root/tests/cluster/box: $(patsubst %,tests/node/rights/%.c,box mapping message)
-$(B)/node/root/tests/cluster/rights-test: $(patsubst %,tests/node/rights/%.c,rights memory no_room sends crowds moves requests pagers object_moves hand_pager large steps message paged) \
+$(B)/node/root/tests/cluster/rights-test: $(patsubst %,tests/node/rights/%.c,rights memory no_room sends crowds moves hindered_moves requests pagers object_moves hand_pager large steps message paged) \
 	mach/wait_for_room.c mach/proxies.c mach/map.c mach/send_once.h
 $(B)/node/root/tests/cluster/rights-test: private link_options := -Wl,--wrap=mach_port_dnrequest_info
 $(B)/node/root/tests/cluster/raw-lookup: tests/node/rights/raw-lookup.c tests/node/rights/message.c
@@ -106,8 +106,8 @@ $(cache_tests): $(B)/node/root/tests/cluster/%: tests/node/cache/%.c $(B)/node/s
 	@mkdir -p $(@D)
 	$(B)/node/cc -std=gnu11 -O2 -g $(WARN) -o $@ $<
 
-hurd_only_tests := $(patsubst %,$(B)/node/root/tests/netmsg-%,interrupts sockets circle stand-in)
-$(hurd_only_tests): $(B)/node/root/tests/netmsg-%: tests/node/netmsg/%.c tests/node/posix/check.h \
+netmsg_part_tests := $(patsubst %,$(B)/node/root/tests/netmsg-%,interrupts sockets circle stand-in discard)
+$(netmsg_part_tests): $(B)/node/root/tests/netmsg-%: tests/node/netmsg/%.c tests/node/posix/check.h \
 		$(patsubst %,$(B)/node/netmsg/%.o,netmsg/interrupts netmsg/file_server netmsg/file_answers netmsg/items \
 			netmsg/socket_names core/wire/walk core/base/status)
 	@mkdir -p $(@D)
@@ -116,6 +116,7 @@ $(B)/node/root/tests/netmsg-circle: $(patsubst %,$(B)/node/netmsg/netmsg/%.o,mou
 $(B)/node/root/tests/netmsg-circle: private link_options := -Wl,--wrap=io_stat,--wrap=dir_lookup
 $(B)/node/root/tests/netmsg-stand-in: tests/node/posix/silent.h \
 	$(patsubst %,$(B)/node/netmsg/mach/%.o,objects give kernel_message kernel_receives map name_port resident)
+$(B)/node/root/tests/netmsg-discard: $(patsubst %,$(B)/node/netmsg/mach/%.o,give lost_memory map proxies refuse)
 
 # The lying peer is linked with the engines' sources, to use their internal functions.
 liar_sources := tests/node/rights/liar.c $(wildcard core/base/*.c core/link/*.c) core/rights/frames.c core/wire/walk.c core/wire/zeros.c \
@@ -125,4 +126,4 @@ $(B)/node/root/tests/cluster/liar: $(liar_sources) $(wildcard core/*/*.h) $(NETM
 	$(B)/node/cc -std=gnu11 -O2 -g -D_GNU_SOURCE -I. -I$(B)/node/libsodium/include $(WARN) -o $@ $(liar_sources) \
 		-Wl,--wrap=acks_add $(B)/node/libsodium/libsodium.a
 
-node_root_files += $(rights_tests) $(B)/node/root/tests/cluster/liar $(cache_tests) $(hurd_only_tests)
+node_root_files += $(rights_tests) $(B)/node/root/tests/cluster/liar $(cache_tests) $(netmsg_part_tests)

@@ -98,6 +98,13 @@ bury (struct node *node, struct mk_message m)
   mk_mod_refs (node->task, grave, MK_RECEIVE, -1);
 }
 
+void
+node_destroy_carried (struct node *node, mk_name name)
+{
+  bury (node, (struct mk_message){
+                  .remote.name = MK_DEAD, .rights = 1, .right = { { name, MK_MOVE_RECEIVE } } });
+}
+
 /* Takes a right out of its name, because its message has to wait.  */
 static void
 take_right (struct node *node, struct mk_message_right *right)
@@ -144,7 +151,7 @@ refuse (struct node *node, struct delivery *d, uint64_t now)
         {
           mk_name name = proxy->name;
           node_forget_proxy (node, proxy);
-          mk_mod_refs (node->task, name, MK_RECEIVE, -1);
+          node_destroy_carried (node, name);
         }
     }
   if (d->action.to.reference == WIRE_LOCAL && d->action.to.disposition == WIRE_SEND_ONCE)

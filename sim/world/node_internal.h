@@ -66,6 +66,8 @@ bool node_receive_notification (struct node *, uint64_t now);
 
 /* node_deliver.c */
 struct mk_message_right node_outgoing (struct node *, struct wire_right);
+/* Destroys the receive right NAME, as mach/carried_port.h does.  */
+void node_destroy_carried (struct node *, mk_name name);
 /* Returns true if the delivery is finished, successful or not.  */
 bool node_try_delivery (struct node *, struct delivery *, uint64_t now);
 

@@ -81,7 +81,7 @@ destroy_right (struct node *node, const struct translated *t, struct wire_right 
   request_again (node, right.name, MK_NOTIFY_NO_SENDERS, t->receives[right.receive].no_senders);
   request_again (node, right.name, MK_NOTIFY_PORT_DESTROYED,
                  t->receives[right.receive].port_destroyed);
-  mk_mod_refs (node->task, right.name, MK_RECEIVE, -1);
+  node_destroy_carried (node, right.name);
 }
 
 /* Drops what the driver still owns of T.  TAKEN: the engine took the message with its rights.  */

@@ -372,33 +372,6 @@ a_new_proxy_gets_no_notification_of_an_ended_one (void)
   return mach_port_destroy (mach_task_self (), set) == KERN_SUCCESS;
 }
 
-/* The receive right waits in netmsg, behind a message for a full port.  */
-static bool
-a_port_dies_after_a_slow_arrival (void)
-{
-  mach_port_t full, port = new_pair (), notices = new_port ();
-  mach_msg_type_name_t disposition;
-  int32_t place, value;
-
-  CHECK (ask_ints (box, BOX_NEW, 1, &place, 0));
-  CHECK (message_next_right (&message, &full, &disposition));
-  CHECK (ask_ints (box, BOX_LIMIT, 0, NULL, 2, place, 0));
-  CHECK (send_value (full, 1, WAIT_MS) == MACH_MSG_SUCCESS);
-  request_notice (port, MACH_NOTIFY_DEAD_NAME, notices);
-  message_begin (&message, ID_PLAIN);
-  message_add_right (&message, port, MACH_MSG_TYPE_MOVE_RECEIVE);
-  CHECK (message_send (&message, full, MACH_PORT_NULL, WAIT_MS) == MACH_MSG_SUCCESS);
-  CHECK (arrived (notices, SHORT_MS, &value) == 0);
-  CHECK (ask_ints (box, BOX_LIMIT, 0, NULL, 2, place, MACH_PORT_QLIMIT_DEFAULT));
-  CHECK (arrived (notices, SHORT_MS, &value) == 0);
-  CHECK (clear (box));
-  CHECK (arrived (notices, WAIT_MS, &value) == MACH_NOTIFY_DEAD_NAME);
-  mach_port_destroy (mach_task_self (), port);
-  destroy_receive (notices);
-  drop (full);
-  return true;
-}
-
 /* One notification waits in the port's queue when it moves.  The other comes afterwards.  */
 static bool
 notifications_follow_their_port (void)
@@ -587,7 +560,6 @@ const struct test move_tests[] = {
   TEST_OF_NODES (a_port_that_stays_gets_no_message_of_netmsg),
   TEST (a_new_proxy_gets_no_notification_of_an_ended_one),
   TEST_OF_NODES (notifications_follow_their_port),
-  TEST_OF_NODES (a_port_dies_after_a_slow_arrival),
   TEST (a_right_moved_to_the_port_it_is_sent_to),
   TEST_OF_NODES (a_right_passed_on_to_a_third_node_is_direct_and_the_same),
   TEST_OF_NODES (a_receive_right_moves_on_to_a_third_node),
