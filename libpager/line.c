@@ -394,6 +394,26 @@ give_up (struct client *client, bool silent)
   engine_leave (pager);
 }
 
+static uint64_t
+limit_us (void)
+{
+  return (uint64_t)libpager_answer_ms * 1000;
+}
+
+/* Returns whether CLIENT has taken no message for too long.  A kernel that has ended its object
+   takes none, but its changed pages may still be coming.  The engine limits that wait.  */
+static bool
+is_deaf (struct client *client, uint64_t now)
+{
+  uint64_t waited = now - client->line.since;
+  if (client->line.lost || waited < limit_us ())
+    return false;
+  pthread_mutex_lock (&client->pager->lock);
+  bool is_awaited = pages_awaits_client (client->pager->pages, now, client->number);
+  pthread_mutex_unlock (&client->pager->lock);
+  return !is_awaited || waited >= PAGES_LIMITS_OF_WRITER * limit_us ();
+}
+
 /* The client has not taken its message yet.  Returns whether the timer tries again.  Otherwise the
    message is dropped.  */
 static bool
@@ -402,11 +422,11 @@ try_later (struct client *client, struct outgoing *o)
   struct line *line = &client->line;
   struct pager_requests *requests = client->pager->requests;
   uint64_t now = now_us (), waited = now - line->since, delay = RETRY_FIRST_US + waited / 8;
-  if (!line->lost && waited >= (uint64_t)libpager_answer_ms * 1000)
+  bool gives_up = is_deaf (client, now);
+  if (gives_up)
     give_up (client, true);
   /* A lost client hears of its end whenever it receives again.  */
-  if ((!line->lost && waited >= (uint64_t)libpager_answer_ms * 1000)
-      || (line->lost && o->action.kind == PAGES_SUPPLY))
+  if (line->lost ? o->action.kind == PAGES_SUPPLY : gives_up)
     {
       message_drop (&line->message);
       return false;
@@ -482,12 +502,6 @@ line_run (struct job *job)
 }
 
 /* --- The timer ------------------------------------------------------------------------------ */
-
-static uint64_t
-limit_us (void)
-{
-  return (uint64_t)libpager_answer_ms * 1000;
-}
 
 uint64_t
 lines_deadline (struct pager_requests *requests, uint64_t now)

@@ -201,6 +201,15 @@ ask_deadline (const struct pages *p, const struct client *c, const struct ask *a
 }
 
 bool
+pages_awaits_client (const struct pages *p, uint64_t now, uint32_t number)
+{
+  for (const struct client *c = p->clients; c < p->clients + PAGES_PLACES; c++)
+    if (c->number == number && !c->leaving && !c->read_only)
+      return c->first_ask || (c->wrote_back && now < c->wrote_back + p->config.limit_us);
+  return false;
+}
+
+bool
 pages_finds_silence (const struct pages *p, uint64_t now)
 {
   for (const struct client *c = p->clients; c < p->clients + PAGES_PLACES; c++)

@@ -233,6 +233,9 @@ void pages_tick (struct pages *pages, uint64_t now);
    PAGES_NEVER means that no call is needed.  P8 holds only if the driver keeps the engine until
    then, even without clients.  */
 uint64_t pages_deadline (const struct pages *pages);
+/* Returns whether changed pages may be on their way from CLIENT.  That is so while a client that
+   may write owes an answer, and for limit_us after it has returned a page.  */
+bool pages_awaits_client (const struct pages *pages, uint64_t now, uint32_t client);
 /* Returns whether a pages_tick at NOW would drop a client as silent.  */
 bool pages_finds_silence (const struct pages *pages, uint64_t now);
 /* Tells that answers which came after HEARD may still wait for the driver.  A client whose time

@@ -65,6 +65,30 @@ burst_of_pages (void)
   check (world_end (&w) & world_end (&other), "both pagers end", "a pager is still there");
 }
 
+/* The control port waits in the last message of a burst, so nobody receives from it.  */
+static void
+full_control_port (void)
+{
+  enum { LIMIT_MS = 500, PAGES = 8 };
+  struct world w;
+  unsigned saved = 0;
+  pager_set_defaults (PAGER_HOLD_US, LIMIT_MS, PAGER_AHEAD_PAGES);
+  world_begin (&w, PAGES, false);
+  for (unsigned i = 0; i < PAGES; i++)
+    poke (w.at + i * vm_page_size, 'X');
+  mach_port_move_member (mach_task_self (), w.object, MACH_PORT_NULL);
+  world_unmap (w.at, PAGES);
+  for (unsigned i = 0; i < 2 * MACH_PORT_QLIMIT_DEFAULT; i++)
+    pager_sync (w.pager, 0);
+  sleep_ms (2 * LIMIT_MS);
+  mach_port_move_member (mach_task_self (), w.object, bucket->portset);
+  w.at = world_map (w.object, PAGES, READ_WRITE);
+  for (unsigned i = 0; i < PAGES; i++)
+    saved += byte_at (w.at + i * vm_page_size) == 'X';
+  check (saved == PAGES, "many syncs during a slow burst lose no page", "%u pages", saved);
+  check (world_end (&w), "the pager ends after them", "the pager is still there");
+}
+
 int
 main (void)
 {
@@ -72,5 +96,6 @@ main (void)
   if (pager_start_workers (bucket, &requests))
     return 1;
   burst_of_pages ();
+  full_control_port ();
   return check_result ("libpager-burst");
 }
