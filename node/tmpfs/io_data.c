@@ -5,6 +5,7 @@
 #include <hurd_abi.h>
 
 #include "io_S.h"
+#include "caches.h"
 #include "filemap.h"
 #include "limits.h"
 #include "lookup.h"
@@ -248,8 +249,9 @@ S_io_get_conch (open_t open, mach_port_t reply, mach_msg_type_name_t reply_type)
   error_t error = check_mode (open, HURD_O_WRITE);
   if (!error && !S_ISREG (open_node (open)->mode))
     error = HURD_EOPNOTSUPP;
-  if (!error)
-    error = await_conch (open_node (open), open, reply);
+  /* A cache can borrow the file between two holders.  Its writes must not wait for the conch.  */
+  while (!error && open_node (open)->conch && open_node (open)->conch != open)
+    error = await_conch (open_node (open), open, reply) ?: cache_collect (open);
   if (!error && open->object.port == MACH_PORT_NULL)
     error = HURD_EBADF; /* the client has died, and nobody would give the conch back */
   if (error)
