@@ -110,6 +110,7 @@ file_cache_pending (struct file_caches *caches, struct file_cache *cache, enum p
     return NULL;
   pending->kind = kind;
   pending->cache = cache != NULL ? cache->number : 0;
+  pending->holder = cache != NULL ? cache->holder : 0;
   pending->begun
       = cache != NULL ? answers_begin (cache->answers, bridge_now ()) : (struct answers_begun){ 0 };
   if (take_port (caches, &pending->port))

@@ -64,6 +64,7 @@ struct pending
   mach_port_t file;      /* its name, which may mean another port now */
   int flags;
   uint64_t view, node;
+  uint64_t holder; /* of the cache, when it asked */
   struct answers_begun begun;
   struct file_question question;
   struct rights_key home; /* of PENDING_CHANGE: the machine of the file */

@@ -409,7 +409,8 @@ finish_lookup (struct file_caches *caches, struct file_cache *cache, const struc
   if (cache != NULL && reply.promise.stamp == UINT64_MAX)
     {
       answers_clear (cache->answers);
-      file_cache_begin (caches, cache);
+      if (pending->holder == cache->holder) /* an earlier answer may have brought a new one */
+        file_cache_begin (caches, cache);
     }
   else if (cache != NULL)
     {
