@@ -22,6 +22,14 @@ backlog_handled (struct backlog *backlog, mach_port_seqno_t number)
     __atomic_store_n (&backlog->handled, number + 1, __ATOMIC_RELAXED);
 }
 
+bool
+backlog_exists (const struct pager *pager)
+{
+  mach_port_status_t status;
+  return !mach_port_get_receive_status (mach_task_self (), pager->port.port_right, &status)
+         && !is_handled (&pager->backlog, status.mps_seqno + status.mps_msgcount);
+}
+
 /* The server's loop discards some messages unseen, such as broken ones.  They count as handled when
    this message is.  A send-once right passes the limit of the queue.  */
 static void

@@ -355,6 +355,8 @@ void calls_wake (struct pager *pager, uint64_t cookie, int32_t error);
 /* (backlog.c) Gives PAGER's clients more time if their answers may wait in its ports.  Call it
    before each pages_tick, with the same NOW.  The caller holds the pager's lock.  */
 void backlog_excuse (struct pager *pager, uint64_t now);
+/* Returns whether PAGER's writable port has messages that are not handled yet.  */
+bool backlog_exists (const struct pager *pager);
 /* Notes that the message with the sequence NUMBER is handled.  The caller needs no lock.  */
 void backlog_handled (struct backlog *backlog, mach_port_seqno_t number);
 

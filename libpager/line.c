@@ -401,7 +401,7 @@ limit_us (void)
 }
 
 /* Returns whether CLIENT has taken no message for too long.  A kernel that has ended its object
-   takes none, but its changed pages may still be coming.  The engine limits that wait.  */
+   takes none, but its changed pages may still be coming.  */
 static bool
 is_deaf (struct client *client, uint64_t now)
 {
@@ -409,7 +409,8 @@ is_deaf (struct client *client, uint64_t now)
   if (client->line.lost || waited < limit_us ())
     return false;
   pthread_mutex_lock (&client->pager->lock);
-  bool is_awaited = pages_awaits_client (client->pager->pages, now, client->number);
+  bool is_awaited = (!client->read_only && backlog_exists (client->pager))
+                    || pages_awaits_client (client->pager->pages, now, client->number);
   pthread_mutex_unlock (&client->pager->lock);
   return !is_awaited || waited >= PAGES_LIMITS_OF_WRITER * limit_us ();
 }

@@ -5,6 +5,8 @@
 
 #include <errno.h>
 
+enum { LIMIT_MS = 500 }; /* for a silent kernel */
+
 /* libpager calls pager_report_extent only in a server that has this function.  */
 error_t
 pager_read_pages (struct user_pager_info *store, vm_offset_t offset, vm_size_t length,
@@ -69,7 +71,7 @@ burst_of_pages (void)
 static void
 full_control_port (void)
 {
-  enum { LIMIT_MS = 500, PAGES = 8 };
+  enum { PAGES = 8 };
   struct world w;
   unsigned saved = 0;
   pager_set_defaults (PAGER_HOLD_US, LIMIT_MS, PAGER_AHEAD_PAGES);
@@ -89,6 +91,34 @@ full_control_port (void)
   check (world_end (&w), "the pager ends after them", "the pager is still there");
 }
 
+/* The same for a supply, to which the kernel owes no answer.  */
+static void
+late_supply (void)
+{
+  struct world w;
+  mach_port_t control = mach_reply_port (), name = mach_reply_port ();
+  pager_set_defaults (PAGER_HOLD_US, LIMIT_MS, 1);
+  world_begin (&w, 3, false);
+  mach_port_set_qlimit (mach_task_self (), control, 2); /* for READY and the first page */
+  memory_object_init (w.object, control, name, vm_page_size);
+  for (unsigned i = 0; i < 2; i++)
+    {
+      memory_object_data_request (w.object, control, i * vm_page_size, vm_page_size, READ_WRITE);
+      AWAIT (statistics_of (w.pager).supplies > i);
+    }
+  mach_port_move_member (mach_task_self (), w.object, MACH_PORT_NULL);
+  memory_object_data_return (w.object, control, 0, (vm_offset_t)w.store.data + 2 * vm_page_size,
+                             vm_page_size, TRUE, FALSE);
+  sleep_ms (2 * LIMIT_MS);
+  mach_port_move_member (mach_task_self (), w.object, bucket->portset);
+  AWAIT (w.store.data[0] == 'c');
+  check (w.store.data[0] == 'c', "a supply that finds no room loses no page", "%c",
+         w.store.data[0]);
+  mach_port_mod_refs (mach_task_self (), control, MACH_PORT_RIGHT_RECEIVE, -1);
+  mach_port_mod_refs (mach_task_self (), name, MACH_PORT_RIGHT_RECEIVE, -1);
+  check (world_end (&w), "the pager ends after it", "the pager is still there");
+}
+
 int
 main (void)
 {
@@ -97,5 +127,6 @@ main (void)
     return 1;
   burst_of_pages ();
   full_control_port ();
+  late_supply ();
   return check_result ("libpager-burst");
 }
