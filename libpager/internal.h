@@ -282,7 +282,7 @@ void client_death (struct side_port *death, struct pager *pager);
    control port may never die.  The caller holds no lock.  */
 void clients_no_senders (struct pager *pager, struct port_info *object);
 
-/* --- Lines (line.c) ------------------------------------------------------------------ */
+/* --- Lines (line.c, line_timer.c) ---------------------------------------------------- */
 
 /* Queues ACTION for its client, and takes over the references of its slices.  The caller holds the
    pager's lock.  */

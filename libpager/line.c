@@ -4,27 +4,16 @@
 
    A kernel may take no messages for a while, and a program may only pretend to be a kernel.  Then
    the worker leaves the line, and the timer has it tried again later.  So clients that do not
-   receive keep no workers.
-
-   The local kernel handles a message inside mach_msg.  It can block for any time there, for
-   example until a page is no longer wired.  The timer finds such a call, has the engine drop the
-   client, and takes the object's other pages away (expel.c).  The worker is replaced: at once if
-   others wait for a worker.  */
+   receive keep no workers.  */
 #include <errno.h>
 #include <string.h>
 
-#include "libpager/internal.h"
+#include "libpager/line.h"
 
 enum {
   WAIT_MS = 100, /* how long a worker waits for room in a control port's queue */
   RETRY_FIRST_US = 5000,
   RETRY_LAST_US = 1000000,
-  SLOW_US = 200000, /* a call that takes longer needs no processor */
-  /* Data in the lines of one bucket.  Above the first limit only a line that is longer than those
-     of true kernels is cut.  */
-  BYTES_MAX = 64 << 20,
-  BYTES_MOST = 256 << 20,
-  LINE_BYTES_MAX = 4 << 20,
 };
 
 struct outgoing
@@ -208,14 +197,6 @@ client_send (struct pager *pager, const struct pages_action *action)
 
 /* --- Sending ------------------------------------------------------------------------------ */
 
-/* The caller holds the lock of REQUESTS.  */
-static void
-not_slow (struct pager_requests *requests, struct line *line)
-{
-  requests->slow -= line->slow;
-  line->slow = false;
-}
-
 /* Sends the line's message.  */
 static mach_msg_return_t
 call_kernel (struct client *client)
@@ -394,12 +375,6 @@ give_up (struct client *client, bool silent)
   engine_leave (pager);
 }
 
-static uint64_t
-limit_us (void)
-{
-  return (uint64_t)libpager_answer_ms * 1000;
-}
-
 /* Returns whether CLIENT has taken no message for too long.  A kernel that has ended its object
    takes none, but its changed pages may still be coming.  */
 static bool
@@ -500,110 +475,4 @@ line_run (struct job *job)
           return;
         }
     }
-}
-
-/* --- The timer ------------------------------------------------------------------------------ */
-
-uint64_t
-lines_deadline (struct pager_requests *requests, uint64_t now)
-{
-  uint64_t at = requests->called ? now + limit_us () : PAGES_NEVER;
-  bool late = requests_are_late (requests);
-  for (const struct client *c = requests->lines; c; c = c->line.next)
-    {
-      const struct line *line = &c->line;
-      uint64_t due = line->retry_at                    ? line->retry_at
-                     : !line->called_at || line->stuck ? PAGES_NEVER
-                     : late && !line->slow             ? line->called_at + SLOW_US
-                                                       : line->called_at + limit_us ();
-      if (due < at)
-        at = due;
-    }
-  requests->called = false;
-  requests->watched = at <= now + limit_us ();
-  return at;
-}
-
-/* Has the engine drop the client.  The caller holds the lock of REQUESTS, which this releases for a
-   while.  */
-static void
-drop_client (struct pager_requests *requests, struct client *client, bool silent)
-{
-  struct pager *pager = client->pager;
-  uint32_t number = client->number;
-  ports_port_ref (pager);
-  pthread_mutex_unlock (&requests->lock);
-  engine_enter (pager);
-  client = client_by_number (pager, number); /* it may have ended meanwhile */
-  if (client && silent)
-    pages_client_silent (pager->pages, now_us (), number);
-  else if (client)
-    {
-      client->line.skips = true;
-      pages_client_dead (pager->pages, now_us (), number);
-    }
-  engine_leave (pager);
-  ports_port_deref (pager);
-  pthread_mutex_lock (&requests->lock);
-}
-
-/* Drops the client with most data in its line, if the lines together have too much.  */
-static bool
-shorten (struct pager_requests *requests)
-{
-  struct client *longest = NULL;
-  if (requests->bytes <= BYTES_MAX)
-    return false;
-  for (struct client *c = requests->lines; c; c = c->line.next)
-    if (!c->line.cut && (!longest || c->line.bytes > longest->line.bytes))
-      longest = c;
-  if (!longest || (longest->line.bytes <= LINE_BYTES_MAX && requests->bytes <= BYTES_MOST))
-    return false;
-  longest->line.cut = longest->line.shortened;
-  longest->line.shortened = true;
-  if (longest->line.retry_at)
-    longest->line.retry_at = 1;
-  drop_client (requests, longest, !longest->line.cut);
-  return true;
-}
-
-bool
-lines_tick (struct pager_requests *requests, uint64_t now)
-{
-  if (shorten (requests))
-    return true;
-  bool late = requests_are_late (requests);
-  for (struct client *c = requests->lines; c; c = c->line.next)
-    {
-      struct line *line = &c->line;
-      if (line->retry_at && line->retry_at <= now)
-        {
-          line->retry_at = 0;
-          pthread_mutex_unlock (&requests->lock);
-          requests_submit (requests, &line->job);
-          pthread_mutex_lock (&requests->lock);
-          return true;
-        }
-      if (line->called_at && !line->stuck && now - line->called_at >= limit_us ())
-        {
-          not_slow (requests, line);
-          line->stuck = line->replaced = true;
-          requests->stuck++;
-          requests->waiting -= line->waits;
-          line->waits = false;
-          expel_others (c->control, c->name);
-          drop_client (requests, c, true);
-          return true;
-        }
-      if (late && line->called_at && !line->stuck && !line->slow
-          && now - line->called_at >= SLOW_US)
-        {
-          line->slow = true;
-          requests->slow++;
-          if (requests_staff (requests))
-            pthread_cond_signal (&requests->work);
-          late = requests_are_late (requests);
-        }
-    }
-  return false;
 }

@@ -1,0 +1,114 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The timer watches the busy lines.  It has their messages tried again, and cuts long lines.
+
+   The local kernel handles a message inside mach_msg.  It can block for any time there, for
+   example until a page is no longer wired.  The timer finds such a call, has the engine drop the
+   client, and takes the object's other pages away (expel.c).  The worker is replaced: at once if
+   others wait for a worker.  */
+#include "libpager/line.h"
+
+enum { SLOW_US = 200000 }; /* a call that takes longer needs no processor */
+
+uint64_t
+lines_deadline (struct pager_requests *requests, uint64_t now)
+{
+  uint64_t at = requests->called ? now + limit_us () : PAGES_NEVER;
+  bool late = requests_are_late (requests);
+  for (const struct client *c = requests->lines; c; c = c->line.next)
+    {
+      const struct line *line = &c->line;
+      uint64_t due = line->retry_at                    ? line->retry_at
+                     : !line->called_at || line->stuck ? PAGES_NEVER
+                     : late && !line->slow             ? line->called_at + SLOW_US
+                                                       : line->called_at + limit_us ();
+      if (due < at)
+        at = due;
+    }
+  requests->called = false;
+  requests->watched = at <= now + limit_us ();
+  return at;
+}
+
+/* Has the engine drop the client.  The caller holds the lock of REQUESTS, which this releases for a
+   while.  */
+static void
+drop_client (struct pager_requests *requests, struct client *client, bool silent)
+{
+  struct pager *pager = client->pager;
+  uint32_t number = client->number;
+  ports_port_ref (pager);
+  pthread_mutex_unlock (&requests->lock);
+  engine_enter (pager);
+  client = client_by_number (pager, number); /* it may have ended meanwhile */
+  if (client && silent)
+    pages_client_silent (pager->pages, now_us (), number);
+  else if (client)
+    {
+      client->line.skips = true;
+      pages_client_dead (pager->pages, now_us (), number);
+    }
+  engine_leave (pager);
+  ports_port_deref (pager);
+  pthread_mutex_lock (&requests->lock);
+}
+
+/* Drops the client with most data in its line, if the lines together have too much.  */
+static bool
+shorten (struct pager_requests *requests)
+{
+  struct client *longest = NULL;
+  if (requests->bytes <= BYTES_MAX)
+    return false;
+  for (struct client *c = requests->lines; c; c = c->line.next)
+    if (!c->line.cut && (!longest || c->line.bytes > longest->line.bytes))
+      longest = c;
+  if (!longest || (longest->line.bytes <= LINE_BYTES_MAX && requests->bytes <= BYTES_MOST))
+    return false;
+  longest->line.cut = longest->line.shortened;
+  longest->line.shortened = true;
+  if (longest->line.retry_at)
+    longest->line.retry_at = 1;
+  drop_client (requests, longest, !longest->line.cut);
+  return true;
+}
+
+bool
+lines_tick (struct pager_requests *requests, uint64_t now)
+{
+  if (shorten (requests))
+    return true;
+  bool late = requests_are_late (requests);
+  for (struct client *c = requests->lines; c; c = c->line.next)
+    {
+      struct line *line = &c->line;
+      if (line->retry_at && line->retry_at <= now)
+        {
+          line->retry_at = 0;
+          pthread_mutex_unlock (&requests->lock);
+          requests_submit (requests, &line->job);
+          pthread_mutex_lock (&requests->lock);
+          return true;
+        }
+      if (line->called_at && !line->stuck && now - line->called_at >= limit_us ())
+        {
+          not_slow (requests, line);
+          line->stuck = line->replaced = true;
+          requests->stuck++;
+          requests->waiting -= line->waits;
+          line->waits = false;
+          expel_others (c->control, c->name);
+          drop_client (requests, c, true);
+          return true;
+        }
+      if (late && line->called_at && !line->stuck && !line->slow
+          && now - line->called_at >= SLOW_US)
+        {
+          line->slow = true;
+          requests->slow++;
+          if (requests_staff (requests))
+            pthread_cond_signal (&requests->work);
+          late = requests_are_late (requests);
+        }
+    }
+  return false;
+}
