@@ -116,7 +116,7 @@ $(B)/node/root/tests/netmsg-circle: $(patsubst %,$(B)/node/netmsg/netmsg/%.o,mou
 $(B)/node/root/tests/netmsg-circle: private link_options := -Wl,--wrap=io_stat,--wrap=dir_lookup
 $(B)/node/root/tests/netmsg-stand-in: tests/node/posix/silent.h \
 	$(patsubst %,$(B)/node/netmsg/mach/%.o,objects give kernel_message kernel_receives map name_port resident)
-$(B)/node/root/tests/netmsg-discard: $(patsubst %,$(B)/node/netmsg/mach/%.o,give lost_memory map proxies refuse)
+$(B)/node/root/tests/netmsg-discard: $(patsubst %,$(B)/node/netmsg/mach/%.o,give_build lost_memory map proxies refuse)
 
 # The lying peer is linked with the engines' sources, to use their internal functions.
 liar_sources := tests/node/rights/liar.c $(wildcard core/base/*.c core/link/*.c) core/rights/frames.c core/wire/walk.c core/wire/zeros.c \
