@@ -467,6 +467,8 @@ posix_thread_after_fork (void)
   self->interrupted = 0;
   self->tid = last_tid = 0;
   self->owns_shared = false;
+  /* musl keeps the list of the parent's mutexes.  The child's locks would write to shared ones.  */
+  __pthread_self ()->robust_list.head = &__pthread_self ()->robust_list.head;
   self->late = (struct late_request){ 0 };
   posix_clock_after_fork ();
   posix_entropy_after_fork ();

@@ -7,6 +7,7 @@
 #include <sched.h>
 #include <semaphore.h>
 #include <signal.h>
+#include <string.h>
 #include <sys/mman.h>
 #include <sys/resource.h>
 #include <sys/wait.h>
@@ -217,12 +218,43 @@ test_lost_mutex (void)
   close (fd);
 }
 
+/* Returns a locked mutex in a page of its own.  */
+static pthread_mutex_t *
+held_mutex (void)
+{
+  pthread_mutex_t *mutex
+      = mmap (NULL, sizeof *mutex, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+  pthread_mutexattr_t kind;
+
+  pthread_mutexattr_init (&kind);
+  pthread_mutexattr_setpshared (&kind, PTHREAD_PROCESS_SHARED);
+  pthread_mutexattr_settype (&kind, PTHREAD_MUTEX_ERRORCHECK);
+  pthread_mutex_init (mutex, &kind);
+  pthread_mutex_lock (mutex);
+  return mutex;
+}
+
+static void
+test_fork_with_mutex (void)
+{
+  pthread_mutex_t *mutex = held_mutex (), before = *mutex;
+  pid_t child = fork ();
+  int status;
+
+  if (child == 0)
+    _exit (held_mutex () == NULL);
+  waitpid (child, &status, 0);
+  check (status == 0 && !memcmp (mutex, &before, sizeof before) && !pthread_mutex_unlock (mutex),
+         "a child's lock does not change the mutex that its parent holds", "status %#x", status);
+}
+
 int
 main (void)
 {
   test_temporary_mask ();
   test_disabled_cancellation ();
   test_dead_owner ();
+  test_fork_with_mutex ();
   test_lost_mutex ();
   test_stopped_waiter ();
   test_copied_word ();
