@@ -133,7 +133,7 @@ record_locks_writer (const struct open_port *open_port)
              : open_port->port;
 }
 
-/* Returns 0, also if the server gives no such port, or EINTR if MAY_WAIT.  */
+/* Returns 0, also if the server gives no such port.  Errors: ENOLCK, and EINTR if MAY_WAIT.  */
 static int
 ask_for_writer (struct open_port *open_port, bool may_wait)
 {
@@ -142,6 +142,8 @@ ask_for_writer (struct open_port *open_port, bool may_wait)
 
   if (error == 0 || error == MIG_BAD_ID || error == HURD_EOPNOTSUPP)
     keep_right (&open_port->writer, writer);
+  if (error == HURD_ENFILE || error == HURD_ENOMEM)
+    return HURD_ENOLCK;
   return error == HURD_EINTR ? error : 0;
 }
 

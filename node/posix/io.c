@@ -209,14 +209,15 @@ write_port (mach_port_t port, const void *buffer, size_t size, loff_t offset)
 /* Locks the file of PORT against other writers, so that one long write in several messages is not
    mixed with theirs.  The file server gives this lock (the "conch") to a port.  Other threads and
    processes may share PORT, so a new port of the same file takes it.  Returns that port, or null if
-   the server has no such lock.  */
+   the server has no such lock.  MACH_PORT_DEAD: the server has no room for the port.  */
 static mach_port_t
 take_conch (mach_port_t port)
 {
   mach_port_t own = MACH_PORT_NULL;
+  int error = PERSISTENT (io_duplicate (port, &own));
 
-  if (PERSISTENT (io_duplicate (port, &own)))
-    return MACH_PORT_NULL;
+  if (error)
+    return error == HURD_ENFILE || error == HURD_ENOMEM ? MACH_PORT_DEAD : MACH_PORT_NULL;
   if (TRANSFER (own, io_get_conch (own)) == 0)
     return own;
   drop_port (own);
@@ -226,7 +227,7 @@ take_conch (mach_port_t port)
 static void
 give_conch_back (mach_port_t own)
 {
-  if (own == MACH_PORT_NULL)
+  if (!MACH_PORT_VALID (own))
     return;
   PERSISTENT (io_release_conch (own));
   drop_port (own);
@@ -270,7 +271,9 @@ posix_file_extend (int fd, long end)
     return -EBADF;
   own = take_conch (record_locks_writer (open_port));
   do
-    result = add_zeroes (own != MACH_PORT_NULL ? own : record_locks_writer (open_port), end);
+    result = own == MACH_PORT_DEAD
+                 ? -ENFILE
+                 : add_zeroes (own != MACH_PORT_NULL ? own : record_locks_writer (open_port), end);
   while (result == -ENOLCK && has_lost_conch (own) && TRANSFER (own, io_get_conch (own)) == 0);
   give_conch_back (own);
   open_port_put (open_port);
@@ -283,6 +286,17 @@ appends (mach_port_t port)
   int modes;
 
   return PERSISTENT (io_get_openmodes (port, &modes)) != 0 || modes & HURD_O_APPEND;
+}
+
+/* Writes the first of PARTS that is not empty, as far as it fits into one message.  */
+static long
+write_beginning (mach_port_t port, const struct iovec *parts, loff_t offset)
+{
+  while (parts->iov_len == 0)
+    parts++;
+  return write_port (port, parts->iov_base,
+                     parts->iov_len < TRANSFER_MAX_BYTES ? parts->iov_len : TRANSFER_MAX_BYTES,
+                     offset);
 }
 
 /* Writes the parts through OWN, which has the conch; or through PORT, if OWN is null or loses it.
@@ -309,11 +323,7 @@ write_each (mach_port_t port, mach_port_t own, const struct iovec *parts, int co
         if (!has_lost_conch (own))
           return total > 0 ? total : done;
         if (appends (port))
-          return total > 0 ? total
-                           : write_port (port, parts[i].iov_base,
-                                         parts[i].iov_len < TRANSFER_MAX_BYTES ? parts[i].iov_len
-                                                                               : TRANSFER_MAX_BYTES,
-                                         offset);
+          return total > 0 ? total : write_beginning (port, parts, offset);
         own = MACH_PORT_NULL;
       }
   return total;
@@ -342,6 +352,9 @@ write_parts (mach_port_t port, const struct iovec *parts, int count, size_t size
     {
       mach_port_t own = take_conch (port);
 
+      if (own == MACH_PORT_DEAD)
+        return appends (port) ? write_beginning (port, parts, offset)
+                              : write_each (port, MACH_PORT_NULL, parts, count, offset);
       result = write_each (port, own, parts, count, offset);
       give_conch_back (own);
       return result;

@@ -2,12 +2,15 @@
 /* A small file system: its space comes back, and it can be tidied up when it is full.  */
 #include <errno.h>
 #include <fcntl.h>
+#include <hurd.h>
+#include <hurd/io.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
+#include <sys/uio.h>
 #include <unistd.h>
 #include "check.h"
 
@@ -178,6 +181,31 @@ test_received_dead_directory (void)
   rmdir ("dead");
 }
 
+/* Long writes and write locks each need a further open of their file.  */
+static void
+test_no_more_opens (void)
+{
+  static char block[MIB + 1];
+  const uid_t user = 1000;
+  mach_port_t file, another;
+
+  system ("mkdir few && settrans -a few /hurd/tmpfs 8000000");
+  int fd = open ("few/log", O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
+  fchown (fd, user, 0);
+  io_restrict_auth (getdport (fd), &file, &user, 1, NULL, 0);
+  fd = openport (file, O_WRONLY);
+  while (io_duplicate (file, &another) == 0)
+    continue;
+  long written = writev (fd, (struct iovec[]){ { block, 0 }, { block, sizeof block } }, 2);
+  check (written == MIB, "an append that cannot exclude others is one message", "%ld", written);
+  int error = posix_fallocate (fd, MIB, 2);
+  check (error == ENFILE, "... and posix_fallocate writes nothing", "error %d", error);
+  error = lockf (fd, F_TLOCK, 0) < 0 ? errno : 0;
+  check (error == ENOLCK, "... and a write lock is refused", "error %d", error);
+  close (fd);
+  system ("settrans -fg few; rmdir few");
+}
+
 int
 main (int argc, char **argv)
 {
@@ -188,6 +216,7 @@ main (int argc, char **argv)
     return 1;
   check (system ("df . | grep -q '^/hurd/tmpfs '") == 0, "df shows no option or size as a name",
          "it does");
+  test_no_more_opens ();
   test_mount_table ();
   test_dead_directory ();
   test_received_dead_directory ();
