@@ -36,13 +36,17 @@ enum {
   INTERPOLATED_MAX_NS
   = POSIX_TICK_NS - 100000, /* shorter than a tick, even if the clock is being slowed */
   TICK_DRIFT_PART = 8,
-  OFFSET_TRIES_MAX = 3
+  OFFSET_TRIES_MAX = 3,
+  OPENER_WAIT_NS = 500000000,
+  OPENER_LOOK_MS = 1
 };
 enum page_state { UNTRIED, TRYING, MAPPED, MISSING };
 
 static struct
 {
   volatile int state;
+  const struct posix_thread *opener; /* the thread that is TRYING */
+  long patient_until_ns; /* other threads wait for it until this uptime; 0: none has waited */
   const volatile mapped_time_value_t *page;
   mach_port_t object; /* the page's memory object */
   struct machine_page *shared;
@@ -62,6 +66,7 @@ posix_clock_after_fork (void)
 {
   now.page = NULL;
   now.lock = 0;
+  now.patient_until_ns = 0;
   now.state = UNTRIED;
 }
 
@@ -152,24 +157,6 @@ map_page (void)
   return now.page != NULL;
 }
 
-/* Returns the kernel's page, or null: then the caller asks the kernel.  Opening the page makes
-   system calls, which may ask for the time: they get null.  */
-static const volatile mapped_time_value_t *
-page (void)
-{
-  int expected = UNTRIED;
-  if (__atomic_load_n (&now.state, __ATOMIC_ACQUIRE) == MAPPED)
-    return now.page;
-  /* Without ports from exec this is one of the node's first servers: there are no files yet.  */
-  if (posix_startup.port_count == 0
-      || !__atomic_compare_exchange_n (&now.state, &expected, TRYING, false, __ATOMIC_ACQ_REL,
-                                       __ATOMIC_RELAXED))
-    return NULL;
-  bool mapped = map_page ();
-  __atomic_store_n (&now.state, mapped ? MAPPED : MISSING, __ATOMIC_RELEASE);
-  return mapped ? now.page : NULL;
-}
-
 /* Reads a time that the kernel may be changing.  The kernel writes the seconds, the nanoseconds and
    a copy of the seconds, so the value is whole when both seconds are equal.  */
 static long
@@ -197,6 +184,48 @@ last_tick (const volatile mapped_time_value_t *mapped)
   if (mapped)
     return read_value (&mapped->uptime_value, &mapped->check_upseconds64);
   return host_get_uptime64 (host (), &value) ? 0 : ns_of (&value);
+}
+
+static const volatile mapped_time_value_t *
+page_without_files (void)
+{
+  return __atomic_load_n (&now.state, __ATOMIC_ACQUIRE) == MAPPED ? now.page : NULL;
+}
+
+/* Waits while another thread opens the page.  Without the shared page, this thread could tell an
+   earlier time than another process has told.  The wait is limited, because the file server may be
+   silent, or may need this thread.  */
+static void
+await_opener (void)
+{
+  while (now.state == TRYING && now.opener != posix_self ())
+    {
+      long ns = last_tick (NULL);
+
+      if (now.patient_until_ns == 0)
+        now.patient_until_ns = ns + OPENER_WAIT_NS;
+      if (ns == 0 || ns >= now.patient_until_ns)
+        return;
+      thread_switch (MACH_PORT_NULL, SWITCH_WAIT, OPENER_LOOK_MS);
+    }
+}
+
+/* Returns the kernel's page, or null: then the caller asks the kernel.  Opening the page makes
+   system calls, which may ask for the time: they get null.  */
+static const volatile mapped_time_value_t *
+page (void)
+{
+  int expected = UNTRIED;
+  /* Without ports from exec this is one of the node's first servers: there are no files yet.  */
+  if (now.state == UNTRIED && posix_startup.port_count != 0
+      && __atomic_compare_exchange_n (&now.state, &expected, TRYING, false, __ATOMIC_ACQ_REL,
+                                      __ATOMIC_RELAXED))
+    {
+      now.opener = posix_self ();
+      __atomic_store_n (&now.state, map_page () ? MAPPED : MISSING, __ATOMIC_RELEASE);
+    }
+  await_opener ();
+  return page_without_files ();
 }
 
 /* ---- between two ticks */
@@ -352,12 +381,6 @@ long
 posix_tick_ns (void)
 {
   return last_tick (page ());
-}
-
-static const volatile mapped_time_value_t *
-page_without_files (void)
-{
-  return __atomic_load_n (&now.state, __ATOMIC_ACQUIRE) == MAPPED ? now.page : NULL;
 }
 
 long

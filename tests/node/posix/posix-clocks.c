@@ -3,6 +3,7 @@
    not end too soon.  With arguments this program is a helper:
 
    posix-clocks child: the child of the second test.
+   posix-clocks together: two threads make their first reading at the same time.
    posix-clocks fine page|calls: reads the clock of a kernel that tells the time between ticks.
    posix-clocks give PROGRAM...: runs PROGRAM with two timers, while the clock is an hour behind.
    posix-clocks take: sets those timers for an hour later, and prints their minutes.
@@ -123,6 +124,29 @@ test_two_processes (char *program)
       back += WEXITSTATUS (status);
     }
   check (back == 0 && errors == 0, "two-processes", "%d steps back, %d errors", back, errors);
+}
+
+static void *
+read_first (void *barrier)
+{
+  pthread_barrier_wait (barrier);
+  now (CLOCK_REALTIME);
+  return posix_shared_page (1);
+}
+
+/* A thread without the shared page can tell an earlier time than another process has told.  */
+static int
+read_together (void)
+{
+  pthread_barrier_t barrier;
+  pthread_t thread;
+  void *ours, *theirs;
+
+  pthread_barrier_init (&barrier, NULL, 2);
+  pthread_create (&thread, NULL, read_first, &barrier);
+  ours = read_first (&barrier);
+  pthread_join (thread, &theirs);
+  return ours == NULL || theirs == NULL;
 }
 
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER, taken = PTHREAD_MUTEX_INITIALIZER;
@@ -442,6 +466,8 @@ main (int argc, char **argv)
     return lead (argv[2], argv + 3);
   if (argc > 1 && strcmp (argv[1], "follow") == 0)
     return follow ();
+  if (argc > 1 && strcmp (argv[1], "together") == 0)
+    return read_together ();
   if (argc > 2)
     return strcmp (argv[1], "give") == 0 ? give_timers (argv + 2)
                                          : read_fine_clock (strcmp (argv[2], "page") == 0);
@@ -461,6 +487,7 @@ main (int argc, char **argv)
   watch ("time-of-day-never-back", CLOCK_REALTIME);
   watch ("uptime-never-back", CLOCK_MONOTONIC);
   test_two_processes (argv[0]);
+  check (system ("/tests/posix-clocks together") == 0, "first-reading-of-two-threads", "no page");
   test_clock_set_back ();
   test_moved_wait ("semaphore-follows-the-clock-back", wait_semaphore, 1, -1);
   test_moved_wait ("condition-follows-the-clock-forward", wait_condition, HOUR, HOUR);
