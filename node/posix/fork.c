@@ -8,6 +8,7 @@
 #define _GNU_SOURCE
 #include "process.h"
 #include "files.h"
+#include "regions.h"
 #include "resources.h"
 #include "prototypes.h"
 #include "shared.h"
@@ -219,6 +220,8 @@ sys_fork (void)
 
   if (!limits_allow_process ())
     return -EAGAIN;
+  if (!regions_allow_fork ())
+    return -ENOMEM;
   floating_point_save (&fp);
   fork_prepare ();
   if (setjmp (environment))

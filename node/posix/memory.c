@@ -219,6 +219,7 @@ sys_mmap (void *hint, size_t length, int prot, int flags, int fd, long offset)
     return -EINVAL;
   if (size < length)
     return -ENOMEM;
+  regions_note_change ();
   if (flags & MAP_ANONYMOUS)
     return map_anonymous (address, size, prot, flags);
   long result = map_object (address, size, prot, flags, fd, offset);
@@ -249,6 +250,7 @@ sys_munmap (void *address, size_t length)
   unsigned long start = (unsigned long)address;
   if (start & (POSIX_PAGE_SIZE - 1) || length == 0)
     return -EINVAL;
+  regions_note_change ();
   usage_before_unmapping (length);
   const unsigned long until = start + POSIX_PAGE_ROUND (length);
   int error;
@@ -275,6 +277,7 @@ sys_mprotect (void *address, size_t length, int prot)
   if (prot & PROT_WRITE && shared_kind (address) == POSIX_PRIVATE
       && !limits_allow_memory ((unsigned long)address, POSIX_PAGE_ROUND (length), true))
     return -ENOMEM;
+  regions_note_change ();
   kern_return_t error = vm_protect (mach_task_self (), (vm_offset_t)address,
                                     POSIX_PAGE_ROUND (length), FALSE, protection (prot));
   return error == KERN_PROTECTION_FAILURE ? -EACCES : error ? -ENOMEM : 0;
@@ -347,6 +350,7 @@ sys_mremap (void *address, size_t old_length, size_t new_length, int flags, void
   bool is_listed = shared_source (at, &end, &source);
   long result;
 
+  regions_note_change ();
   if (end < at + old_size)
     result = -EFAULT; /* several mappings */
   else if (!is_listed)
@@ -447,6 +451,7 @@ sys_madvise (void *address, size_t length, int advice)
     return -ENOMEM;
   if (advice != MADV_DONTNEED || start == end)
     return 0;
+  regions_note_change ();
   return overlaps_program (start, end) ? -EINVAL : forget_pages (start, end);
 }
 

@@ -44,4 +44,9 @@ join_regions (vm_address_t start, vm_address_t end, struct region *all)
   return true;
 }
 
+/* Notes a call that may add a region, or split one at both ends of a range.  */
+void regions_note_change (void);
+/* Returns whether the kernel has the memory to copy all regions.  */
+bool regions_allow_fork (void);
+
 #endif

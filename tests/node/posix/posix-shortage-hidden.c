@@ -187,6 +187,25 @@ test_pipes_shrink (void)
 }
 
 /* Even the little that pipes hold can be the machine's last memory.  */
+/* The kernel panics if it has no memory for the regions of a child.  */
+static void
+test_many_regions (void)
+{
+  enum { FREE_BYTES_PER_REGION = 700 };
+  struct sysinfo now;
+
+  sysinfo (&now);
+  size_t bytes = now.freeram / FREE_BYTES_PER_REGION * PAGE_BYTES;
+  char *pages = mmap (NULL, bytes, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+  for (size_t at = 0; at < bytes; at += 2 * PAGE_BYTES)
+    mprotect (pages + at, PAGE_BYTES, PROT_READ);
+  pid_t child = fork ();
+  if (child == 0)
+    _exit (0);
+  check (child < 0 && errno == ENOMEM, "a program with too many regions cannot fork", "%m");
+  munmap (pages, bytes);
+}
+
 static void
 test_pipes (void)
 {
@@ -248,6 +267,7 @@ main (void)
   test_ended (take_in_messages, "a program that keeps its pages in messages is ended");
   test_pipes ();
   test_ended (take_ports, "a program that takes the kernel's memory is ended");
+  test_many_regions ();
   close (disk);
   pid = fork ();
   if (pid == 0)
