@@ -83,6 +83,9 @@ fill_context (ucontext_t *context, unsigned long mask, const struct i386_thread_
             (const char *)registers + register_places[i][1], sizeof (long));
 }
 
+/* The kernel can panic at a system call with one of these flags of the processor.  */
+enum { TRAP_FLAG = 0x100, NT_FLAG = 0x4000 };
+
 /* A handler may change CONTEXT, and so the registers and the mask with which its thread goes
    on.  */
 static void
@@ -95,6 +98,8 @@ use_context (const ucontext_t *context, struct i386_thread_state *registers)
   for (int i = 0; registers && i < REGISTER_PLACES; i++)
     memcpy ((char *)registers + register_places[i][1],
             &context->uc_mcontext.gregs[register_places[i][0]], sizeof (long));
+  if (registers)
+    registers->rfl &= ~(TRAP_FLAG | NT_FLAG);
 }
 
 /* The modes and flags of the floating point units, and the top of the x87 stack.  */

@@ -77,7 +77,8 @@ sys_setsockopt (int fd, int level, int option, const void *value, socklen_t size
   else if (!convert (&level, &option))
     error = HURD_ENOPROTOOPT;
   else
-    error = socket_setopt (socket->port, level, option, (char *)value, size);
+    error = socket_setopt (socket->port, level, option, (char *)value,
+                           size < OPTION_MAX_BYTES ? size : OPTION_MAX_BYTES);
   if (error == 0 && level == IPPROTO_UDP && (option == UDP_SEGMENT || option == UDP_GRO))
     socket_batch_enable (socket);
   open_port_put (socket);

@@ -40,7 +40,8 @@ is_our_kind (const Elf64_Ehdr *header)
   return memcmp (header->e_ident, ELFMAG, SELFMAG) == 0 && header->e_ident[EI_CLASS] == ELFCLASS64
          && header->e_ident[EI_DATA] == ELFDATA2LSB && header->e_type == ET_EXEC
          && header->e_machine == EM_X86_64 && header->e_phentsize == sizeof (Elf64_Phdr)
-         && header->e_phnum > 0 && header->e_phnum <= ELF_MAX_PHDRS;
+         && header->e_phnum > 0 && header->e_phnum <= ELF_MAX_PHDRS
+         && header->e_entry < ELF_ADDRESS_LIMIT; /* the kernel can panic at a higher one */
 }
 
 static int

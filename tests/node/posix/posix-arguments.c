@@ -3,6 +3,7 @@
    descriptors of the wrong kind.  Also a few small calls that have no other test.  */
 #define _GNU_SOURCE
 #include <dirent.h>
+#include <elf.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <grp.h>
@@ -11,6 +12,7 @@
 #include <poll.h>
 #include <sched.h>
 #include <signal.h>
+#include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/epoll.h>
@@ -306,6 +308,45 @@ test_memory_file (void)
   close (fd);
 }
 
+static volatile bool is_flagged;
+
+static void
+set_nt_flag (int number, siginfo_t *info, void *context)
+{
+  ((ucontext_t *)context)->uc_mcontext.gregs[REG_EFL] |= 0x4000;
+  is_flagged = true;
+}
+
+/* Each of these would make the kernel panic.  */
+static void
+test_fatal_values (void)
+{
+  enum { FATAL_BYTES = 512 << 20 };
+  const uint64_t entry = 1ul << 62;
+  int fd = socket (AF_INET, SOCK_DGRAM, 0);
+  char *value = mmap (NULL, FATAL_BYTES, PROT_READ, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+
+  munmap (value + 4096, FATAL_BYTES - 4096);
+  check (setsockopt (fd, SOL_SOCKET, SO_REUSEADDR, value, FATAL_BYTES) == 0,
+         "only-the-beginning-of-a-long-option-is-sent", "%m");
+  close (fd);
+
+  sigaction (SIGALRM, &(struct sigaction){ .sa_sigaction = set_nt_flag, .sa_flags = SA_SIGINFO },
+             NULL);
+  ualarm (20000, 0);
+  while (!is_flagged)
+    continue;
+  check (usleep (20000) == 0, "a-handler-cannot-set-the-nt-flag", "%m");
+
+  system ("cp /tests/posix-arguments /tmp/far-entry");
+  fd = open ("/tmp/far-entry", O_WRONLY);
+  pwrite (fd, &entry, sizeof entry, offsetof (Elf64_Ehdr, e_entry));
+  close (fd);
+  check (execl ("/tmp/far-entry", "far-entry", NULL) < 0 && errno == ENOEXEC,
+         "a-program-begins-inside-its-address-space", "%m");
+  unlink ("/tmp/far-entry");
+}
+
 int
 main (void)
 {
@@ -318,6 +359,7 @@ main (void)
   test_descriptors ();
   test_listed_descriptors ();
   test_below_descriptors ();
+  test_fatal_values ();
   test_identity ();
   unlink (name);
   return check_result ("posix-arguments");
