@@ -261,6 +261,22 @@ look_at_owner (volatile int *address, int value)
   self->owner_look_ns = posix_monotonic_ns () + look_ms (address, false, 0) * NS_PER_MS;
 }
 
+static long wait_until (volatile int *address, int value, long until, int op);
+
+/* Waits for a private word that cannot be written.  Its page may be a file's, so the kernel gets a
+   copy of the word.  No wake-up reaches that, so the wait soon ends as if by one.  */
+static long
+wait_at_copy (const volatile int *address, int value, long until, int op)
+{
+  long soon = now_ns (op) + LOOK_LATER_MS * NS_PER_MS, result;
+  int copy;
+
+  if (posix_guarded_copy (&copy, (const void *)address, sizeof copy))
+    return -EFAULT;
+  result = wait_until (&copy, value, until < soon ? until : soon, op | PRIVATE_FLAG);
+  return result == -ETIMEDOUT && soon < until ? 0 : result;
+}
+
 static long
 wait_until (volatile int *address, int value, long until, int op)
 {
@@ -275,9 +291,13 @@ wait_until (volatile int *address, int value, long until, int op)
   long result;
 
   /* A private mapping of a file may not have the word's page yet.  A write makes it our own.  */
-  if (!file && !posix_guarded_write ((void *)address)
-      && !posix_guarded_read ((const void *)address))
-    return -EFAULT;
+  if (!file && !posix_guarded_write ((void *)address))
+    {
+      if (!shared)
+        return wait_at_copy (address, value, until, op);
+      if (!posix_guarded_read ((const void *)address))
+        return -EFAULT;
+    }
   if (waiters && !file)
     __atomic_add_fetch (&waiters->count, 1, __ATOMIC_SEQ_CST);
   __atomic_add_fetch (&looking_threads, file || owned, __ATOMIC_RELAXED);

@@ -38,6 +38,9 @@ test_file_futex (void)
     woken = syscall (SYS_futex, word, 1 /* WAKE */, 5);
   wait (&status);
   check (woken == 1 && status == 0, "futex-in-a-file", "woken %d, status %#x", woken, status);
+  word = mmap (NULL, 4096, PROT_READ, MAP_PRIVATE, fd, 0);
+  check (syscall (SYS_futex, word, 0 /* WAIT */, 0, &(struct timespec){ 5, 0 }) == 0,
+         "the-kernel-does-not-wait-in-a-read-only-copy", "%m");
   unlink (FILE_NAME);
   close (fd);
 }
