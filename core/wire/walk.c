@@ -106,6 +106,12 @@ wire_next (struct wire_walk *walk, struct wire_item *item)
   return true;
 }
 
+static bool
+is_allowed_region (uint64_t bytes)
+{
+  return bytes == 0 || (bytes <= WIRE_REGION_BYTES_MAX && bytes % WIRE_FATAL_REGION_BYTES != 0);
+}
+
 enum dr_status
 wire_measure (const void *body, size_t bytes, bool complex, struct wire_needs *needs)
 {
@@ -121,8 +127,7 @@ wire_measure (const void *body, size_t bytes, bool complex, struct wire_needs *n
   wire_walk (&walk, body, bytes);
   while (wire_next (&walk, &item))
     {
-      if (!item.is_inline
-          && (++out_of_line > WIRE_REGIONS_MAX || item.bytes > WIRE_REGION_BYTES_MAX))
+      if (!item.is_inline && (++out_of_line > WIRE_REGIONS_MAX || !is_allowed_region (item.bytes)))
         return DR_INVALID;
       if (item.ports)
         {

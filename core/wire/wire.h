@@ -43,6 +43,8 @@
 #define WIRE_REGIONS_MAX 64u           /* out-of-line items; even the shortest takes a page */
 #define WIRE_REGION_BYTES_MAX (UINT64_C (1) << 40)
 #define WIRE_RECEIVES_MAX 1024u /* receive rights in one message */
+/* GNU Mach panics when it destroys a region whose size is a multiple of this.  */
+#define WIRE_FATAL_REGION_BYTES (512u << 20)
 
 #define WIRE_NAME_NULL 0u         /* MACH_PORT_NULL */
 #define WIRE_NAME_DEAD UINT32_MAX /* MACH_PORT_DEAD */

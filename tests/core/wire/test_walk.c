@@ -154,6 +154,26 @@ refused (void **state)
     }
 }
 
+static enum dr_status
+measure_region (unsigned element_bits, uint32_t number)
+{
+  struct body b = { { 0 }, 0 };
+  struct wire_needs needs;
+
+  item (&b, 8, element_bits, number, false, false, &word, 8);
+  return wire_measure (b.bytes, b.size, true, &needs);
+}
+
+static void
+a_region_that_the_kernel_cannot_destroy_is_refused (void **state)
+{
+  assert_int_equal (measure_region (8, WIRE_FATAL_REGION_BYTES), DR_INVALID);
+  assert_int_equal (measure_region (16, WIRE_FATAL_REGION_BYTES), DR_INVALID);
+  assert_int_equal (measure_region (1, UINT32_MAX - 6), DR_INVALID);
+  assert_int_equal (measure_region (1, UINT32_MAX - 7), DR_OK);
+  assert_int_equal (measure_region (8, WIRE_FATAL_REGION_BYTES + 1), DR_OK);
+}
+
 /* The kernel delivers such a message, so its receiver must find all rights in it.  */
 static void
 a_long_region_hides_no_right (void **state)
@@ -264,6 +284,7 @@ main (void)
     cmocka_unit_test (cut_anywhere),
     cmocka_unit_test (refused),
     cmocka_unit_test (a_long_region_hides_no_right),
+    cmocka_unit_test (a_region_that_the_kernel_cannot_destroy_is_refused),
     cmocka_unit_test (odd_sizes),
     cmocka_unit_test (neutral),
     cmocka_unit_test (header),
