@@ -40,6 +40,13 @@ is_reply_port (const struct pager_argument *argument)
          && argument->type.msgt_number == 1;
 }
 
+static bool
+is_number (const struct pager_argument *argument)
+{
+  return !MACH_MSG_TYPE_PORT_ANY (argument->type.msgt_name) && argument->type.msgt_inline
+         && argument->type.msgt_size == 32 && argument->type.msgt_number == 1;
+}
+
 /* The kernel rounds a range up to whole pages, so that must not overflow either.  */
 static bool
 is_range (uint64_t offset, uint64_t bytes, uint64_t most)
@@ -129,7 +136,8 @@ attributes_pass (struct controls *controls, const mach_msg_header_t *message)
   enum { MAY_CACHE, STRATEGY, COUNT };
   const struct pager_argument *arguments = arguments_of (message, COUNT);
 
-  return arguments != NULL && (uint32_t)arguments[STRATEGY].value <= MEMORY_OBJECT_COPY_TEMPORARY
+  return arguments != NULL && is_number (&arguments[MAY_CACHE]) && is_number (&arguments[STRATEGY])
+         && (uint32_t)arguments[STRATEGY].value <= MEMORY_OBJECT_COPY_TEMPORARY
          && (uint32_t)arguments[STRATEGY].value != MEMORY_OBJECT_COPY_CALL;
 }
 
@@ -191,8 +199,20 @@ pager_is_answer (mach_msg_id_t id)
   return check_of (id) != NULL;
 }
 
+/* With MEMORY_OBJECT_COPY_TEMPORARY the kernel panics at the first copy.  With
+   MEMORY_OBJECT_COPY_NONE it copies all pages of a private mapping at once, however many.  */
+static void
+delay_copies (mach_msg_header_t *message)
+{
+  enum { MAY_CACHE, STRATEGY };
+
+  if (message->msgh_id == ID_MEMORY_OBJECT_READY
+      || message->msgh_id == ID_MEMORY_OBJECT_CHANGE_ATTRIBUTES)
+    ((struct pager_argument *)(message + 1))[STRATEGY].value = MEMORY_OBJECT_COPY_DELAY;
+}
+
 bool
-pager_answer_passes (struct controls *controls, const mach_msg_header_t *message)
+pager_answer_passes (struct controls *controls, mach_msg_header_t *message)
 {
   pager_check *check = check_of (message->msgh_id);
   unsigned kind
@@ -203,7 +223,10 @@ pager_answer_passes (struct controls *controls, const mach_msg_header_t *message
   if (kernel_object_may_be_a_tasks (kind))
     return message->msgh_id != ID_MEMORY_OBJECT_CHANGE_ATTRIBUTES
            || !kernel_receives (message->msgh_remote_port);
-  return kind == KERNEL_OBJECT_CONTROL && !controls->closed && check (controls, message);
+  if (kind != KERNEL_OBJECT_CONTROL || controls->closed || !check (controls, message))
+    return false;
+  delay_copies (message);
+  return true;
 }
 
 /* Returns whether the kernel can have sent the request ID with its own PORT, of this KIND, to

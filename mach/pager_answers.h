@@ -15,8 +15,9 @@
 /* Returns whether the kernel can take MESSAGE, which may be anything.  If so, the caller must
    deliver it before the next message to the same port.  But memory_object_destroy must never reach
    the kernel.  It would leave the pages mapped, and the faults waiting for ever.  The object's
-   ports would then look like memory objects, and the kernel panics when a program maps one.  */
-bool pager_answer_passes (struct controls *controls, const mach_msg_header_t *message);
+   ports would then look like memory objects, and the kernel panics when a program maps one.
+   A copy strategy in MESSAGE becomes MEMORY_OBJECT_COPY_DELAY.  */
+bool pager_answer_passes (struct controls *controls, mach_msg_header_t *message);
 
 /* Returns whether MESSAGE of a peer asks a pager to answer this machine's kernel.  A pager of this
    machine would do so unchecked.  Nor may a peer ask for pages for any other port of this machine,

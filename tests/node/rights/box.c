@@ -309,6 +309,8 @@ do_page (mach_msg_id_t id)
     return false;
   if (id == BOX_WIRE)
     message_add_int (&answer, mapping_wire (&box.mapping, page));
+  else if (id == BOX_COPY)
+    message_add_int (&answer, mapping_copy (&box.mapping, page));
   else if (id == BOX_PROBE)
     {
       signal = mapping_probe (&box.mapping, page);
@@ -441,6 +443,7 @@ serve_request (mach_msg_id_t id)
     case BOX_TOUCH:
     case BOX_PROBE:
     case BOX_WIRE:
+    case BOX_COPY:
       return do_page (id);
     case BOX_FILL_KERNEL:
       return do_fill_kernel ();

@@ -32,6 +32,7 @@ enum box_request {
   BOX_KIND,        /* place; returns its kernel_object_kind */
   BOX_END_OBJECT,  /* place of a control port; a thread calls memory_object_destroy */
   BOX_TAKE_RIGHT,  /* place; receives a waiting message there; returns its first right */
+  BOX_COPY,        /* page; the box itself makes a virtual copy of it, and frees that */
   BOX_LAST
 };
 

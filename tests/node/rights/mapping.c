@@ -69,6 +69,17 @@ mapping_wire (const struct mapping *mapping, int page)
   return result;
 }
 
+kern_return_t
+mapping_copy (const struct mapping *mapping, int page)
+{
+  mach_msg_type_number_t bytes;
+  vm_address_t copy;
+
+  return vm_read (mach_task_self (), mapping->address + page * vm_page_size, vm_page_size, &copy,
+                  &bytes)
+             ?: vm_deallocate (mach_task_self (), copy, bytes);
+}
+
 void
 mapping_end_touches (struct mapping *mapping)
 {

@@ -25,6 +25,7 @@ bool mapping_touch (struct mapping *mapping, int page, enum box_touch how);
 /* Waits for a child that reads PAGE.  Returns the signal that ended it, 0 for none, or -1.  */
 int mapping_probe (const struct mapping *mapping, int page);
 kern_return_t mapping_wire (const struct mapping *mapping, int page);
+kern_return_t mapping_copy (const struct mapping *mapping, int page);
 /* Kills the children of mapping_touch.  mapping_end also unmaps the object.  */
 void mapping_end_touches (struct mapping *mapping);
 void mapping_end (struct mapping *mapping);

@@ -187,6 +187,18 @@ a_change_that_would_fail_is_refused (void)
   return end_object ();
 }
 
+/* The kernel would panic at the first copy, and wait for its page at the second.  */
+static bool
+a_peer_cannot_choose_how_copies_are_made (void)
+{
+  CHECK (begin_object ());
+  CHECK (change (control, false, MEMORY_OBJECT_COPY_TEMPORARY) == KERN_SUCCESS);
+  CHECK (ask_ints (box, BOX_COPY, 0, NULL, 1, 0));
+  CHECK (change (control, false, MEMORY_OBJECT_COPY_NONE) == KERN_SUCCESS);
+  CHECK (ask_ints (box, BOX_COPY, 0, NULL, 1, 0));
+  return end_object ();
+}
+
 static bool
 a_reply_port_must_take_messages (void)
 {
@@ -483,6 +495,7 @@ const struct test pager_tests[] = {
   TEST_OF_NODES (a_stand_in_ends_with_the_last_peers_right),
   TEST_OF_NODES (an_endless_range_is_refused),
   TEST_OF_NODES (a_change_that_would_fail_is_refused),
+  TEST_OF_NODES (a_peer_cannot_choose_how_copies_are_made),
   TEST_OF_NODES (a_reply_port_must_take_messages),
   TEST_OF_NODES (a_peer_cannot_speak_for_the_kernel),
   TEST_OF_NODES (a_peer_cannot_make_a_local_port_a_client),
