@@ -40,7 +40,7 @@ drain_port (const struct ports *ports, struct message_queue *queue, struct holde
   uint32_t taken = 0, most = UINT32_MAX;
   bool probed = false;
 
-  if (!receiver_init (&receiver))
+  if (!receiver_init (&receiver, mach_msg_destroy))
     return false;
   while (taken < most && receiver_next (&receiver, port, MACH_RCV_TIMEOUT, 0) == MACH_MSG_SUCCESS)
     {

@@ -97,7 +97,7 @@ new_leader (struct interposer *interposer)
   pthread_attr_init (&attributes);
   pthread_attr_setdetachstate (&attributes, PTHREAD_CREATE_DETACHED);
   pthread_attr_setstacksize (&attributes, LEADER_STACK_BYTES);
-  if (receiver_init (&leader->receiver)
+  if (receiver_init (&leader->receiver, mach_msg_destroy)
       && pthread_create (&thread, &attributes, leader_main, leader) == 0)
     return leader;
   receiver_free (&leader->receiver);

@@ -249,8 +249,8 @@ take_from_proxy (struct bridge *bridge, struct proxy *proxy, mach_msg_header_t *
     }
   else if (!proxy->memory && objects_is_about_memory (header->msgh_id))
     bridge_proxy_is_memory (bridge, proxy);
-  if (proxy->once && header->msgh_id == MACH_NOTIFY_SEND_ONCE
-      && header->msgh_size == sizeof *header)
+  if (proxy->once && header->msgh_id == MACH_NOTIFY_SEND_ONCE && header->msgh_size == sizeof *header
+      && header->msgh_remote_port == MACH_PORT_NULL)
     rights_send_once_gone (bridge->rights, bridge_now (), proxy->number);
   else if (proxy->once || !by_send_once || !take_notice (bridge, proxy, header, &outcome))
     return show_and_pass_on (bridge, proxy, header);
@@ -348,7 +348,7 @@ bridge_start_receiving (struct bridge *bridge)
   if (receiving == NULL)
     return false;
   receiving->bridge = bridge;
-  if (receiver_init (&receiving->receiver))
+  if (receiver_init (&receiving->receiver, refuse_message))
     {
       if (pthread_create (&thread, NULL, receive, receiving) == 0)
         {

@@ -9,6 +9,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+/* The kernel takes a longer supply in pieces.  Each piece adds a region to our address space, which
+   would stay with the reused pages.  */
+enum { LENT_BYTES_MAX = 256 << 10 };
+
 struct builder
 {
   struct given *given;
@@ -199,7 +203,8 @@ give_memory (const struct wire_message *from, struct given *given, uint8_t *body
 
       if (item.is_inline)
         continue;
-      if (data == GIVE_LENT && !item.ports && item.bytes > 0 && given->lent == NULL)
+      if (data == GIVE_LENT && !item.ports && item.bytes > 0 && item.bytes <= LENT_BYTES_MAX
+          && given->lent == NULL)
         memory = lend_memory (given, item.bytes);
       if (item.bytes > 0 && memory == 0 && memory_allocate (&memory, item.bytes) != KERN_SUCCESS)
         return false;
@@ -261,6 +266,8 @@ give_build (struct given *given, const struct wire_message *message, mach_port_t
     goto no_memory;
   builder.body = body_of (given->message);
   memcpy (builder.body, dr_slice_data (&message->body), message->body.bytes);
+  /* A peer may have left addresses in the body, which free_memory would believe.  */
+  wire_neutral (builder.body, message->body.bytes, message->complex);
   if (message->complex && !give_memory (message, given, builder.body, data))
     {
       free_memory (given, builder.body, message->body.bytes);

@@ -26,11 +26,15 @@
 #define BRIDGE_ASKING_RIGHTS_MAX 1500 /* ... except requests for the driver's consent, together */
 #define BRIDGE_PEER_ASKING_RIGHTS_MAX \
   1100                              /* those of one peer: a process has up to 1024 descriptors */
-#define BRIDGE_KEPT_RIGHTS_MAX 8192 /* in messages that the driver has taken */
+#define BRIDGE_KEPT_RIGHTS_MAX 6000 /* in messages that the driver has taken */
 #define BRIDGE_ROOM_US 20000        /* interval between tries */
 #define BRIDGE_ROOM_TRIES_MAX 64    /* messages in one round of tries */
 #define BRIDGE_ROOM_PART 4          /* one peer's tries in vain may take this part of the time */
 #define BRIDGE_ROOM_PAUSE_US_MAX 2000000 /* one try delays the next by so long at most */
+
+/* Messages that the driver sends on without the bridge.  One of them may have so many rights.  So
+   may all together that wait for room.  */
+#define FORWARDED_RIGHTS_MAX BRIDGE_PEER_ASKING_RIGHTS_MAX
 
 /* Messages whose out-of-line memory may wait for a pager.  */
 #define BRIDGE_TOUCHERS_MAX 512          /* threads that wait for such memory */

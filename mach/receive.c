@@ -7,8 +7,9 @@
 #include <stdlib.h>
 
 bool
-receiver_init (struct receiver *receiver)
+receiver_init (struct receiver *receiver, void (*destroy) (mach_msg_header_t *))
 {
+  receiver->destroy = destroy;
   receiver->bytes = RECEIVE_BYTES_FIRST;
   receiver->buffer = malloc (RECEIVE_BYTES_FIRST);
   return receiver->buffer != NULL;
@@ -65,9 +66,10 @@ receiver_next (struct receiver *receiver, mach_port_t from, mach_msg_option_t op
 
   for (;;)
     {
-      mach_msg_return_t result = whole_msg (receiver->buffer, MACH_RCV_MSG | keep | option, 0,
-                                            receiver->bytes, from, timeout_ms, MACH_PORT_NULL);
+      mach_msg_return_t result = mach_msg (receiver->buffer, MACH_RCV_MSG | keep | option, 0,
+                                           receiver->bytes, from, timeout_ms, MACH_PORT_NULL);
 
+      whole_destroy_part (receiver->buffer, result, receiver->destroy);
       if (result == MACH_RCV_TOO_LARGE && keep)
         {
           if (!grow (receiver))

@@ -13,10 +13,12 @@ struct receiver
 {
   mach_msg_header_t *buffer;
   mach_msg_size_t bytes;
+  void (*destroy) (mach_msg_header_t *);
 };
 
-/* Allocates the first buffer.  False: no memory.  */
-bool receiver_init (struct receiver *receiver);
+/* Allocates the first buffer.  DESTROY destroys the messages that come only in part.  False: no
+   memory.  */
+bool receiver_init (struct receiver *receiver, void (*destroy) (mach_msg_header_t *));
 void receiver_free (struct receiver *receiver);
 
 /* Waits for a message on FROM, a receive right or a port set.  If OPTION has MACH_RCV_TIMEOUT, it

@@ -10,11 +10,11 @@
 
 /* An upper limit for our own references to one name: the engine's, those of one message that is
    being converted, those of messages that wait for their memory or the driver, and those of
-   messages that threads send.  */
+   messages that threads send or the driver forwards.  */
 #define OUR_REFERENCES_MAX                                                      \
   (WIRE_RIGHTS_MAX + BRIDGE_TOUCHED_RIGHTS_MAX + BRIDGE_KEPT_RIGHTS_MAX         \
    + (BRIDGE_CALLERS_MAX + BRIDGE_SENDERS_MAX) * (BRIDGE_THREAD_RIGHTS_MAX + 2) \
-   + BRIDGE_ASKING_RIGHTS_MAX + 1000)
+   + BRIDGE_ASKING_RIGHTS_MAX + 2 * FORWARDED_RIGHTS_MAX + 1000)
 #define COUNTED_REFERENCES_MAX 65534
 /* The kernel may have stopped counting a name's references.  A refusal then leaves the name so many
    more than ours.  So a count below this number is exact.  */

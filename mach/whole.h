@@ -18,7 +18,7 @@ whole_had_no_room (mach_msg_return_t result)
 }
 
 /* The kernel clears the address and the size of an array that finds no room, but not its number.
-   mach_msg_destroy would read the rights of such an array.  */
+   mach_msg_destroy would read the rights of such an array, so it becomes one of bytes.  */
 static inline void
 whole_empty_lost_arrays (mach_msg_header_t *message)
 {
@@ -28,9 +28,20 @@ whole_empty_lost_arrays (mach_msg_header_t *message)
       size_t words = ((size_t)type->msgt_number * type->msgt_size + 63) / 64;
 
       if (type->msgt_size == 0)
-        type->msgt_number = 0;
+        type->msgt_name = MACH_MSG_TYPE_BYTE;
       at += sizeof *type + (type->msgt_inline ? 8 * words : sizeof (vm_address_t));
     }
+}
+
+/* Calls DESTROY if the RESULT of a receive means that only a part of MESSAGE came.  */
+static inline void
+whole_destroy_part (mach_msg_header_t *message, mach_msg_return_t result,
+                    void (*destroy) (mach_msg_header_t *))
+{
+  if ((result & ~MACH_MSG_MASK) != MACH_RCV_BODY_ERROR)
+    return;
+  whole_empty_lost_arrays (message);
+  destroy (message);
 }
 
 /* As mach_msg, but the caller owns nothing after a receive that fails.  */
@@ -42,11 +53,7 @@ whole_msg (mach_msg_header_t *message, mach_msg_option_t option, mach_msg_size_t
   mach_msg_return_t result
       = mach_msg (message, option, send_size, rcv_size, rcv_name, timeout_ms, notify);
 
-  if ((result & ~MACH_MSG_MASK) == MACH_RCV_BODY_ERROR)
-    {
-      whole_empty_lost_arrays (message);
-      mach_msg_destroy (message);
-    }
+  whole_destroy_part (message, result, mach_msg_destroy);
   return result;
 }
 

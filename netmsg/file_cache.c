@@ -2,6 +2,7 @@
 #include "file_cache.h"
 
 #include "file_cache_internal.h"
+#include "mach/refuse.h"
 #include "mach/resident.h"
 #include "mach/timed_wait.h"
 #include "service.h"
@@ -514,7 +515,7 @@ file_cache_init (struct service *service)
   if (get_privileged_ports (&caches->host_priv, NULL) != 0)
     caches->host_priv = MACH_PORT_NULL;
   timed_condition_init (&caches->answered);
-  if (!receiver_init (&caches->receiver)
+  if (!receiver_init (&caches->receiver, refuse_message)
       || mach_port_allocate (mach_task_self (), MACH_PORT_RIGHT_PORT_SET, &caches->set)
              != KERN_SUCCESS
       || pthread_create (&thread, NULL, receive, caches) != 0)

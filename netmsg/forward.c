@@ -2,8 +2,10 @@
 #include "forward.h"
 
 #include "core/wire/wire.h"
+#include "mach/drop_port.h"
 #include "mach/map.h"
 #include "mach/receive.h"
+#include "mach/refuse.h"
 #include "mach/unsent.h"
 #include "mach/wait_for_room.h"
 #include "netmsg/limits.h"
@@ -16,8 +18,9 @@
 struct forward
 {
   mach_port_t port, to;
-  bool sending; /* a message waits for room, and nothing else is received */
-  bool over;    /* the forward has ended, except for that message */
+  bool sending;    /* a message waits for room, and nothing else is received */
+  bool over;       /* the forward has ended, except for that message */
+  uint64_t rights; /* in the latest message */
 };
 
 struct forwards
@@ -27,8 +30,18 @@ struct forwards
   mach_port_t set;     /* port set: all forwarded ports, and `notices` */
   mach_port_t notices; /* receives dead-name notifications for the rights that messages go to */
   struct workers *senders;
+  uint64_t waiting_rights; /* in the messages that wait for room */
   struct receiver receiver;
 };
+
+/* A hostile server can make several forwards lead to one right.  Only the first is in `by_to`.  */
+static void
+remove_forward (struct forwards *forwards, const struct forward *forward)
+{
+  map_remove (&forwards->by_port, forward->port);
+  if (map_get (&forwards->by_to, forward->to) == forward)
+    map_remove (&forwards->by_to, forward->to);
+}
 
 /* Ends the forward.  The caller holds the lock.  */
 static void
@@ -36,8 +49,7 @@ end (struct forwards *forwards, struct forward *forward)
 {
   if (!forward->over)
     {
-      map_remove (&forwards->by_port, forward->port);
-      map_remove (&forwards->by_to, forward->to);
+      remove_forward (forwards, forward);
       mach_port_mod_refs (mach_task_self (), forward->port, MACH_PORT_RIGHT_RECEIVE, -1);
     }
   forward->over = true;
@@ -55,6 +67,7 @@ message_went (void *ctx, void *port)
 
   pthread_mutex_lock (&forwards->lock);
   forward->sending = false;
+  forwards->waiting_rights -= forward->rights;
   if (forward->over)
     end (forwards, forward);
   else
@@ -62,18 +75,20 @@ message_went (void *ctx, void *port)
   pthread_mutex_unlock (&forwards->lock);
 }
 
-/* FORWARD's port is not received from until HEADER has gone.  Without memory the message is
+/* FORWARD's port is not received from until HEADER has gone.  If the message cannot wait, it is
    destroyed, which tells its sender.  */
 static void
 send_later (struct forwards *forwards, struct forward *forward, mach_msg_header_t *header)
 {
+  if (forwards->waiting_rights + forward->rights > FORWARDED_RIGHTS_MAX
+      || !wait_for_room (forwards->senders, header, message_went, forwards, forward))
+    {
+      unsent_destroy (header, MACH_SEND_TIMED_OUT);
+      return;
+    }
   forward->sending = true;
+  forwards->waiting_rights += forward->rights;
   mach_port_move_member (mach_task_self (), forward->port, MACH_PORT_NULL);
-  if (wait_for_room (forwards->senders, header, message_went, forwards, forward))
-    return;
-  unsent_destroy (header, MACH_SEND_TIMED_OUT);
-  forward->sending = false;
-  mach_port_move_member (mach_task_self (), forward->port, forwards->set);
 }
 
 void
@@ -97,6 +112,13 @@ pass_on (struct forwards *forwards, struct forward *forward, mach_msg_header_t *
 {
   mach_msg_return_t result;
 
+  forward->rights = refuse_count_rights (header)
+                    + (MACH_MSGH_BITS_REMOTE (header->msgh_bits) == MACH_MSG_TYPE_PORT_SEND);
+  if (forward->rights > FORWARDED_RIGHTS_MAX)
+    {
+      refuse_message (header);
+      return;
+    }
   forward_memory (header);
   header->msgh_bits
       = (header->msgh_bits & MACH_MSGH_BITS_COMPLEX)
@@ -109,6 +131,8 @@ pass_on (struct forwards *forwards, struct forward *forward, mach_msg_header_t *
     send_later (forwards, forward, header);
   else if (result != MACH_MSG_SUCCESS)
     unsent_destroy (header, result);
+  if (result == MACH_SEND_INVALID_DEST)
+    end (forwards, forward); /* see watch */
 }
 
 /* Handles a received message.  The caller holds the lock.  */
@@ -129,7 +153,7 @@ came (struct forwards *forwards, mach_msg_header_t *header)
       mach_port_deallocate (mach_task_self (), dead);
     }
   else if (forward == NULL)
-    mach_msg_destroy (header);
+    refuse_message (header);
   else if (MACH_MSGH_BITS_LOCAL (header->msgh_bits) == MACH_MSG_TYPE_PORT_SEND_ONCE)
     end (forwards, forward); /* only the kernel has such a right, for the no-senders notification */
   else
@@ -162,7 +186,7 @@ forwards_create (void)
     return NULL;
   pthread_mutex_init (&forwards->lock, NULL);
   if ((forwards->senders = workers_create (FORWARD_SENDERS_MAX)) == NULL
-      || !receiver_init (&forwards->receiver)
+      || !receiver_init (&forwards->receiver, refuse_message)
       || mach_port_allocate (self, MACH_PORT_RIGHT_PORT_SET, &forwards->set) != KERN_SUCCESS
       || mach_port_allocate (self, MACH_PORT_RIGHT_RECEIVE, &forwards->notices) != KERN_SUCCESS
       || mach_port_move_member (self, forwards->notices, forwards->set) != KERN_SUCCESS
@@ -172,30 +196,42 @@ forwards_create (void)
   return forwards;
 }
 
+/* Requests a notification of the death of TO.  A name has only one such request, and a hostile
+   server can choose a name that the bridge or a cache watches.  Their request stays then.  */
+static bool
+watch (struct forwards *forwards, mach_port_t to)
+{
+  mach_port_t self = mach_task_self (), other;
+
+  if (mach_port_request_notification (self, to, MACH_NOTIFY_DEAD_NAME, 1, forwards->notices,
+                                      MACH_MSG_TYPE_MAKE_SEND_ONCE, &other)
+      != KERN_SUCCESS)
+    return false;
+  if (MACH_PORT_VALID (other)
+      && mach_port_request_notification (self, to, MACH_NOTIFY_DEAD_NAME, 1, other,
+                                         MACH_MSG_TYPE_MOVE_SEND_ONCE, &other)
+             == KERN_SUCCESS)
+    drop_port (other);
+  return true;
+}
+
 /* Adds the forward to the tables, and requests its notifications.  The caller holds the lock.  */
 static bool
 enter (struct forwards *forwards, struct forward *forward)
 {
   mach_port_t self = mach_task_self (), previous;
 
-  if (!map_put (&forwards->by_port, forward->port, forward))
-    return false;
-  if (!map_put (&forwards->by_to, forward->to, forward))
-    {
-      map_remove (&forwards->by_port, forward->port);
-      return false;
-    }
   /* in this order, since each request may bring a notification at once */
-  if (mach_port_request_notification (self, forward->to, MACH_NOTIFY_DEAD_NAME, 1,
-                                      forwards->notices, MACH_MSG_TYPE_MAKE_SEND_ONCE, &previous)
-          == KERN_SUCCESS
+  if (map_put (&forwards->by_port, forward->port, forward)
+      && (map_get (&forwards->by_to, forward->to) != NULL
+          || map_put (&forwards->by_to, forward->to, forward))
+      && watch (forwards, forward->to)
       && mach_port_move_member (self, forward->port, forwards->set) == KERN_SUCCESS
       && mach_port_request_notification (self, forward->port, MACH_NOTIFY_NO_SENDERS, 1,
                                          forward->port, MACH_MSG_TYPE_MAKE_SEND_ONCE, &previous)
              == KERN_SUCCESS)
     return true;
-  map_remove (&forwards->by_port, forward->port);
-  map_remove (&forwards->by_to, forward->to);
+  remove_forward (forwards, forward);
   return false;
 }
 

@@ -221,7 +221,7 @@ notices_create (void)
   pthread_t thread;
 
   if (notices == NULL || pthread_mutex_init (&notices->lock, NULL) != 0
-      || !receiver_init (&notices->receiver)
+      || !receiver_init (&notices->receiver, refuse_message)
       || mach_port_allocate (mach_task_self (), MACH_PORT_RIGHT_PORT_SET, &notices->set)
              != KERN_SUCCESS
       || pthread_create (&thread, NULL, receive, notices) != 0)

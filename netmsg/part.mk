@@ -106,7 +106,7 @@ $(cache_tests): $(B)/node/root/tests/cluster/%: tests/node/cache/%.c $(B)/node/s
 	@mkdir -p $(@D)
 	$(B)/node/cc -std=gnu11 -O2 -g $(WARN) -o $@ $<
 
-netmsg_part_tests := $(patsubst %,$(B)/node/root/tests/netmsg-%,interrupts sockets circle stand-in discard)
+netmsg_part_tests := $(patsubst %,$(B)/node/root/tests/netmsg-%,interrupts sockets circle stand-in discard forwards)
 $(netmsg_part_tests): $(B)/node/root/tests/netmsg-%: tests/node/netmsg/%.c tests/node/posix/check.h \
 		$(patsubst %,$(B)/node/netmsg/%.o,netmsg/interrupts netmsg/file_server netmsg/file_answers netmsg/items \
 			netmsg/socket_names core/wire/walk core/base/status)
@@ -116,7 +116,10 @@ $(B)/node/root/tests/netmsg-circle: $(patsubst %,$(B)/node/netmsg/netmsg/%.o,mou
 $(B)/node/root/tests/netmsg-circle: private link_options := -Wl,--wrap=io_stat,--wrap=dir_lookup
 $(B)/node/root/tests/netmsg-stand-in: tests/node/posix/silent.h \
 	$(patsubst %,$(B)/node/netmsg/mach/%.o,objects give kernel_message kernel_receives map name_port resident)
-$(B)/node/root/tests/netmsg-discard: $(patsubst %,$(B)/node/netmsg/mach/%.o,give_build lost_memory map proxies refuse)
+$(B)/node/root/tests/netmsg-discard: tests/node/too_much.h $(B)/node/netmsg/core/base/buf.o \
+	$(patsubst %,$(B)/node/netmsg/mach/%.o,give_build lost_memory map proxies receive refuse)
+$(B)/node/root/tests/netmsg-forwards: tests/node/posix/silent.h $(B)/node/netmsg/netmsg/forward.o \
+	$(patsubst %,$(B)/node/netmsg/mach/%.o,map receive refuse wait_for_room workers)
 
 # The lying peer is linked with the engines' sources, to use their internal functions.
 liar_sources := tests/node/rights/liar.c $(wildcard core/base/*.c core/link/*.c) core/rights/frames.c core/wire/walk.c core/wire/zeros.c \

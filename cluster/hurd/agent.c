@@ -89,7 +89,8 @@ run (struct stand_ins *all, pid_t client, mach_port_t proxy, int report)
 
   setsid ();
   chdir ("/");
-  error = receiver_init (&receiver) ? stand_ins_init (all, client, proxy) : ENOMEM;
+  error
+      = receiver_init (&receiver, mach_msg_destroy) ? stand_ins_init (all, client, proxy) : ENOMEM;
   if (write (report, &error, sizeof error) != sizeof error || error)
     return;
   closefrom (0); /* the reader of a pipe must not wait for the agent */

@@ -226,7 +226,8 @@ transmit_message (struct rights *r, uint32_t proxy, const struct wire_message *w
 
   if (!port || port->state != STATE_PROXY || port->used)
     return DR_SESSION_OVER;
-  if (port->unmade && w->used == WIRE_SEND_ONCE && w->id == NOTIFY_SEND_ONCE && !w->rights_count)
+  if (port->unmade && w->used == WIRE_SEND_ONCE && w->id == NOTIFY_SEND_ONCE && !w->rights_count
+      && w->reply.reference == WIRE_NULL)
     {
       /* The notification for a right that we destroyed; see own_receive.  */
       port->unmade--;

@@ -8,9 +8,11 @@
 #define TOO_MUCH_BYTES ((vm_size_t)1 << 43) /* a sixteenth of an address space */
 
 /* Sends TO ever shorter regions, which fill the receiver's address space.  An array of rights
-   follows, and finds no room.  REPLY is a receive right, or null.  */
+   follows, and finds no room.  REPLY is a receive right, or null.  So is CARRIED, which moves at
+   the message's end.  */
 static inline mach_msg_return_t
-send_too_much (mach_port_t to, mach_msg_type_name_t disposition, mach_port_t reply)
+send_too_much_with (mach_port_t to, mach_msg_type_name_t disposition, mach_port_t reply,
+                    mach_port_t carried)
 {
   enum { LONGEST = 15, OF_EACH_SIZE = 3, SIZES = 22, REGIONS = LONGEST + SIZES * OF_EACH_SIZE };
   struct
@@ -21,10 +23,14 @@ send_too_much (mach_port_t to, mach_msg_type_name_t disposition, mach_port_t rep
       mach_msg_type_t type;
       vm_address_t address;
     } items[REGIONS + 1];
+    mach_msg_type_t type;
+    mach_port_name_inlined_t right;
   } all = { { .msgh_bits = MACH_MSGH_BITS_COMPLEX
                            | MACH_MSGH_BITS (disposition, reply ? MACH_MSG_TYPE_MAKE_SEND_ONCE : 0),
               .msgh_remote_port = to,
-              .msgh_local_port = reply } };
+              .msgh_local_port = reply },
+            .type = { MACH_MSG_TYPE_MOVE_RECEIVE, 64, .msgt_number = 1, .msgt_inline = TRUE },
+            .right.name = carried };
   vm_address_t zeros = 0;
   vm_size_t bytes = TOO_MUCH_BYTES;
   int error = vm_allocate (mach_task_self (), &zeros, bytes, TRUE);
@@ -47,6 +53,12 @@ send_too_much (mach_port_t to, mach_msg_type_name_t disposition, mach_port_t rep
   error = mach_msg (&all.head, MACH_SEND_MSG, sizeof all, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
   vm_deallocate (mach_task_self (), zeros, TOO_MUCH_BYTES);
   return error;
+}
+
+static inline mach_msg_return_t
+send_too_much (mach_port_t to, mach_msg_type_name_t disposition, mach_port_t reply)
+{
+  return send_too_much_with (to, disposition, reply, MACH_PORT_NULL);
 }
 
 #endif

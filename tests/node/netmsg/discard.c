@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* netmsg destroys a message that it cannot pass on, with the same effects as the kernel.  */
 #include "mach/give.h"
+#include "mach/memory.h"
+#include "mach/receive.h"
 #include "mach/refuse.h"
 #include "tests/node/posix/check.h"
+#include "tests/node/too_much.h"
 
 #include <mach/notify.h>
 
@@ -62,6 +65,54 @@ test_refusal (void)
 }
 
 static void
+test_no_room (void)
+{
+  mach_port_t port = new_pair (), proxy = new_pair (), heir = mach_reply_port (), previous;
+  struct receiver receiver;
+
+  mach_port_request_notification (mach_task_self (), port, MACH_NOTIFY_PORT_DESTROYED, 0, heir,
+                                  MACH_MSG_TYPE_MAKE_SEND_ONCE, &previous);
+  receiver_init (&receiver, refuse_message);
+  send_too_much_with (proxy, MACH_MSG_TYPE_COPY_SEND, MACH_PORT_NULL, port);
+  receiver_next (&receiver, proxy, MACH_RCV_TIMEOUT, 0);
+  check (waiting_at (heir) == MACH_NOTIFY_PORT_DESTROYED
+             && type_of (port) == MACH_PORT_TYPE_SEND_RECEIVE,
+         "... also in a message that does not fit", "type %#x", type_of (port));
+}
+
+/* This program has no memory for regions.  */
+kern_return_t
+memory_allocate (vm_address_t *address, size_t bytes)
+{
+  return KERN_NO_SPACE;
+}
+
+struct dr_buf *
+memory_new (size_t bytes)
+{
+  return NULL;
+}
+
+static void
+test_false_address (void)
+{
+  struct
+  {
+    mach_msg_type_t type;
+    vm_address_t address;
+  } item = { { MACH_MSG_TYPE_BYTE, 8, .msgt_number = 1 } };
+  struct dr_buf body = { .data = (uint8_t *)&item, .bytes = sizeof item };
+  struct wire_message message = { .complex = true, .body = { &body, 0, sizeof item } };
+  struct given given;
+
+  vm_allocate (mach_task_self (), &item.address, vm_page_size, TRUE);
+  check (!give_build (&given, &message, MACH_PORT_NULL, 0, NULL, GIVE_ZEROS)
+             && vm_allocate (mach_task_self (), &item.address, vm_page_size, FALSE)
+                    == KERN_NO_SPACE,
+         "an-address-from-a-peer-is-not-freed", "the page is gone");
+}
+
+static void
 test_no_memory (void)
 {
   enum { NUMBER = 1 };
@@ -92,6 +143,8 @@ int
 main (void)
 {
   test_refusal ();
+  test_no_room ();
+  test_false_address ();
   test_no_memory ();
   return check_result ("netmsg-discard");
 }

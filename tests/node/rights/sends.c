@@ -491,6 +491,30 @@ a_forbidden_request_cannot_pose_as_an_answer (void)
   return clear (box);
 }
 
+static bool
+a_false_notification_keeps_no_reply_right (void)
+{
+  mach_msg_type_name_t disposition;
+  mach_port_t once, reply = new_port ();
+  int32_t place, value;
+
+  CHECK (ask_ints (box, BOX_NEW, 1, &place, 0));
+  CHECK (message_next_right (&message, &once, &disposition));
+  drop (once);
+  CHECK (give (box, place, MACH_MSG_TYPE_MAKE_SEND_ONCE, &once));
+  mach_msg_header_t notice
+      = { .msgh_bits = MACH_MSGH_BITS (MACH_MSG_TYPE_MOVE_SEND_ONCE, MACH_MSG_TYPE_MAKE_SEND_ONCE),
+          .msgh_remote_port = once,
+          .msgh_local_port = reply,
+          .msgh_id = MACH_NOTIFY_SEND_ONCE };
+  CHECK (mach_msg (&notice, MACH_SEND_MSG, sizeof notice, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL)
+         == 0);
+  CHECK (clear (box));
+  CHECK (arrived (reply, WAIT_MS, &value) != 0);
+  destroy_receive (reply);
+  return true;
+}
+
 const struct test send_tests[] = {
   TEST_OF_NODES (a_forbidden_request_cannot_pose_as_an_answer),
   TEST (a_caller_learns_that_a_full_port_has_died),
@@ -514,5 +538,6 @@ const struct test send_tests[] = {
   TEST_OF_NODES (full_queues_of_all_threads_hold_up_nobody),
   TEST_OF_NODES (a_crowd_of_rights_waits_for_full_queues),
   TEST_OF_NODES (no_file_goes_to_a_directory_of_another_machine),
+  TEST (a_false_notification_keeps_no_reply_right),
   { NULL, NULL, false },
 };
