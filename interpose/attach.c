@@ -221,7 +221,6 @@ exchange_rights (struct interposer *interposer, mach_port_t task, int32_t pid)
 {
   struct attaching attaching = { interposer, NULL, task };
 
-  stop_waits (task);
   attaching.holder = tasks_track (interposer, task, pid);
   interposer->watcher.task_attached (interposer->watcher.ctx, attaching.holder->number);
   exchange_each (task, attach_receive, &attaching);
@@ -244,9 +243,13 @@ interpose_attach (struct interposer *interposer, mach_port_t task, int32_t pid)
   if ((result = stop_and_claim (task, &claim)) != INTERPOSE_OK)
     return result;
   if (is_interposed (task))
+    result = INTERPOSE_ALREADY;
+  else if (!stop_waits (task))
+    result = INTERPOSE_CANNOT_STOP;
+  if (result != INTERPOSE_OK)
     {
       go_on (task, claim);
-      return INTERPOSE_ALREADY;
+      return result;
     }
   pthread_mutex_lock (&interposer->lock);
   exchange_rights (interposer, task, pid);

@@ -350,15 +350,32 @@ receive_from_all (struct interposer *interposer, const struct holder *holder)
       pause_senders (interposer, known->values[i], false);
 }
 
+/* Stops TASK with all its threads outside the kernel.  False: TASK runs as before.  */
+static bool
+try_to_stop (mach_port_t task)
+{
+  if (!stop_task (task))
+    return false;
+  if (stop_waits (task))
+    return true;
+  task_resume (task);
+  return false;
+}
+
 /* Stops HOLDER's task.  Meanwhile messages are passed on, because the task may wait for them.
    Returns false if the task has ended.  */
 static bool
 stop (struct interposer *interposer, struct holder *holder)
 {
-  while (!holder->dead && !stop_task (holder->task->port))
+  mach_port_t task = holder->task->port;
+  bool stopped = false;
+
+  for (unsigned failures = 0; !holder->dead && !stopped; failures++)
     {
       pthread_mutex_unlock (&interposer->lock);
-      nanosleep (&(struct timespec){ STOP_S, 0 }, NULL);
+      if (failures > 0)
+        nanosleep (&(struct timespec){ STOP_S, 0 }, NULL);
+      stopped = try_to_stop (task);
       pthread_mutex_lock (&interposer->lock);
     }
   return !holder->dead;
@@ -370,7 +387,6 @@ exchange_rights (struct interposer *interposer, struct holder *holder)
   struct detaching detaching
       = { interposer, holder, holder->task->port, .patience_ms = RECALL_PATIENCE_MS };
 
-  stop_waits (detaching.task);
   receive_from_all (interposer, holder);
   holder->leaving = true;
   take_all (&detaching);

@@ -10,6 +10,7 @@
 #define SPARE_PROXIES_MAX 256 /* used ports that are kept for the next proxies */
 #define IDLE_LEADERS_MAX 8    /* threads that are kept for the next send that lasts long */
 #define SENDERS_MAX 512       /* threads that wait for room in a port, each with one message */
+#define ABORTERS_MAX 4        /* threads that interrupt calls in the kernel */
 #define WAITING_PAUSE 2  /* messages that wait for one port before its senders have to wait too */
 #define WAITING_RESUME 0 /* messages that wait when its senders may go on */
 #define UREFS_KEPT_MAX 1000     /* user references of one right; the kernel counts up to 65534 */

@@ -52,7 +52,8 @@ ports_init (struct ports *ports)
   ports->outside = ports_holder (ports, MACH_PORT_NULL);
   ports->exec_view = ports_holder (ports, MACH_PORT_NULL);
   ports->outside->uses = ports->exec_view->uses = 1;
-  return true;
+  ports->aborters = workers_create (ABORTERS_MAX);
+  return ports->aborters != NULL;
 }
 
 /* --- holders --- */

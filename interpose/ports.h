@@ -26,6 +26,7 @@
 
 #include "interpose/queued_messages.h"
 #include "mach/map.h"
+#include "mach/workers.h"
 
 #include <mach.h>
 #include <stdbool.h>
@@ -89,7 +90,9 @@ struct known_port
 /* A request that one of our threads sends to the kernel, without the lock.  */
 struct kernel_call
 {
-  mach_port_t thread; /* that thread, if the call can last; otherwise null */
+  struct job abort;
+  _Atomic bool aborting; /* that job has not ended, so the thread must begin nothing else */
+  mach_port_t thread;    /* that thread, if the call can last; otherwise null */
   /* The proxy for the answer has ended.  The kernel may not have read the request yet, so the
      proxy's name must not lead to another port.  It is a dead name, which the thread frees.  */
   bool reply_dead;
@@ -153,6 +156,7 @@ struct ports
   struct map missing_probes;
   mach_port_t set;     /* port set: all proxies, and NOTICES */
   mach_port_t notices; /* dead-name notifications and probes */
+  struct workers *aborters;
   struct holder *holders;
   struct holder *outside;
   struct holder *exec_view; /* the outside too, for the exec server's use of process ports */
@@ -171,11 +175,14 @@ struct ports
   void *ctx;
 };
 
-/* Returns false if there are no ports left.  */
+/* Returns false if there are no ports or threads left.  */
 bool ports_init (struct ports *ports);
 
 /* Returns BYTES of zeroed memory.  Waits until there is some.  */
 void *memory_or_wait (size_t bytes);
+
+/* Has another thread interrupt CALL soon, if CALL can last.  Never waits.  */
+void kernel_call_abort (struct ports *ports, struct kernel_call *call);
 
 /* --- holders --- */
 

@@ -81,7 +81,7 @@ relay_end_waits (struct interposer *interposer, const struct holder *holder)
         continue;
       any = true;
       if (proxy->call != NULL)
-        thread_abort (proxy->call->thread);
+        kernel_call_abort (&interposer->ports, proxy->call);
       else if (!proxy->interrupted) /* another interposer has the call, or it is answered already */
         answer_interrupted (proxy);
     }

@@ -295,7 +295,7 @@ send_to_kernel (struct interposer *interposer, struct known_port *known,
   mach_msg_header_t *header = translation->header;
   mach_port_t reply = translation->reply != NULL ? translation->reply->port : MACH_PORT_NULL;
   int32_t id = header->msgh_id;
-  struct kernel_call call = { MACH_PORT_NULL };
+  struct kernel_call call = { .thread = MACH_PORT_NULL };
   mach_msg_return_t result;
 
   begin_call (interposer, &call, known, translation);
@@ -310,6 +310,8 @@ send_to_kernel (struct interposer *interposer, struct known_port *known,
   result = send_and_free_memory (header);
   pthread_mutex_lock (&interposer->lock);
   interposer->naming -= uses_names (id);
+  while (call.aborting)
+    relay_give_way (interposer);
   if (threads_is_leader (interposer))
     interposer->in_kernel = false;
   if (reply != MACH_PORT_NULL)

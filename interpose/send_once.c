@@ -2,6 +2,7 @@
 /* Send-once rights.  Each has a proxy of its own, which is used once.  */
 #include "interpose/ports_internal.h"
 
+#include "interpose/abort_thread.h"
 #include "interpose/limits.h"
 
 #include <stdlib.h>
@@ -43,6 +44,27 @@ send_once_discard (struct ports *ports, mach_port_t name)
 {
   if (!probe_send (ports, name, 0))
     mach_port_deallocate (mach_task_self (), name);
+}
+
+/* --- calls whose answers are not awaited --- */
+
+static void
+abort_call (struct job *job)
+{
+  struct kernel_call *call = (struct kernel_call *)job;
+
+  abort_thread (call->thread);
+  call->aborting = false;
+}
+
+void
+kernel_call_abort (struct ports *ports, struct kernel_call *call)
+{
+  if (call->thread == MACH_PORT_NULL || call->aborting)
+    return;
+  call->aborting = true;
+  call->abort.run = abort_call;
+  workers_submit (ports->aborters, &call->abort);
 }
 
 /* --- proxies --- */
@@ -133,8 +155,8 @@ send_once_dead (struct ports *ports, struct proxy *proxy)
   proxy_destroy_ports (ports, proxy);
   free (proxy);
   /* Nobody needs the answer any more.  A call that begins after this abort fails at once.  */
-  if (call != NULL && call->thread != MACH_PORT_NULL)
-    thread_abort (call->thread);
+  if (call != NULL)
+    kernel_call_abort (ports, call);
 }
 
 /* Requests notifications only for older send-once rights.  Most are used at once, and a

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "interpose/stop_task.h"
 
+#include "interpose/abort_thread.h"
 #include "interpose/limits.h"
 #include "mach/timed_wait.h"
 
@@ -82,42 +83,46 @@ get_registers (mach_port_t thread, struct i386_thread_state *registers)
 /* glibc sends a request a second time if the wait for its reply is aborted without a signal.  The
    server would do the work twice, and the second reply would answer the thread's next call.  So the
    thread must not see the abort: it goes back to its trap, and only receives.  */
-static void
+static bool
 stop_wait (mach_port_t thread)
 {
   struct i386_thread_state registers;
   bool in_trap = get_registers (thread, &registers) && (int)registers.rax == TRAP_MACH_MSG;
 
-  if (thread_abort (thread) != KERN_SUCCESS || !in_trap || !get_registers (thread, &registers)
-      || (int)registers.rax != MACH_RCV_INTERRUPTED)
-    return;
+  if (!abort_thread (thread))
+    return false;
+  if (!in_trap || !get_registers (thread, &registers) || (int)registers.rax != MACH_RCV_INTERRUPTED)
+    return true;
   registers.rip -= SYSCALL_INSTRUCTION_BYTES;
   registers.rax = TRAP_MACH_MSG;
   registers.rsi &= ~MACH_SEND_MSG; /* the options */
   thread_set_state (thread, i386_THREAD_STATE, (thread_state_t)&registers, i386_THREAD_STATE_COUNT);
+  return true;
 }
 #else
-static void
+static bool
 stop_wait (mach_port_t thread)
 {
-  thread_abort (thread);
+  return abort_thread (thread);
 }
 #endif
 
-void
+bool
 stop_waits (mach_port_t task)
 {
   mach_msg_type_number_t count = 0;
   thread_array_t threads;
+  bool all = true;
 
   if (task_threads (task, &threads, &count) != KERN_SUCCESS)
-    return;
+    return true;
   for (mach_msg_type_number_t i = 0; i < count; i++)
     {
-      stop_wait (threads[i]);
+      all = all && stop_wait (threads[i]);
       mach_port_deallocate (mach_task_self (), threads[i]);
     }
   vm_deallocate (mach_task_self (), (vm_address_t)threads, count * sizeof *threads);
+  return all;
 }
 
 bool

@@ -16,7 +16,8 @@ bool task_has_thread (mach_port_t task, bool (*fits) (const thread_basic_info_da
 bool stop_task (mach_port_t task);
 
 /* Makes the threads of TASK, which is stopped, return from the kernel.  When TASK is resumed, each
-   repeats its call, with the rights that its names stand for then.  */
-void stop_waits (mach_port_t task);
+   repeats its call, with the rights that its names stand for then.  Returns false if a thread stays
+   in the kernel for STOP_S seconds.  The caller must not hold the lock (abort_thread.h).  */
+bool stop_waits (mach_port_t task);
 
 #endif
