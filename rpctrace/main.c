@@ -190,7 +190,7 @@ wait_for_tracing (struct front *front)
       if (got < 0 && errno == EINTR)
         continue;
       if (got != 1)
-        return false;
+        return fail ("the pipe to the process that traces has failed, so the tracing ends");
       /* As under strace, the program gets the signal that would have ended the tracer.  */
       if (word == REPORT_UNREAD && program_runs (front) && front->stopped_by == 0)
         kill (front->program, SIGPIPE);

@@ -48,11 +48,11 @@ listen_to_control (void *argument)
         break; /* the tracing is over: see close_files */
       if (got == 1 && word == CONTROL_PROGRAM_ENDED)
         tracing->program_ended = true;
-      if (got == 0)
+      if (got == 0 || (got < 0 && errno != EINTR)) /* the pipe server may have ended */
         tracing->stop = true;
       interpose_wake (tracing->interposer);
     }
-  while (got != 0);
+  while (!tracing->stop);
   return NULL;
 }
 
