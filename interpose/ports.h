@@ -137,6 +137,7 @@ struct proxy
   struct holder *about;     /* the request was made to this task, or NULL */
   int32_t request;          /* the request's message id, or 0 */
   mach_port_t destroyed;    /* the request is for the port-destroyed notification of this name */
+  bool names_task;          /* the request asks for the kind of a proxy for a local task */
   bool hidden;              /* the watcher was not told of the request */
   struct kernel_call *call; /* one of our threads is sending the request to the kernel; or NULL */
   bool request_moved;       /* it stands for a notification request that moved with its port */

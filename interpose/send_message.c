@@ -207,7 +207,7 @@ send_to_task (struct interposer *interposer, struct known_port *known, mach_msg_
 static bool
 is_quick (int32_t id)
 {
-  return id >= ID_PORT_FIRST && id <= ID_PORT_LAST;
+  return (id >= ID_PORT_FIRST && id <= ID_PORT_LAST) || id == ID_PORT_KERNEL_OBJECT;
 }
 
 static bool

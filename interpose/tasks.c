@@ -399,6 +399,44 @@ forget_home_name (struct ports *ports, const struct holder *home, const mach_msg
     }
 }
 
+/* Returns whether HEADER asks about HOLDER's proxy for another task of this kernel.  The process
+   server and netmsg must know that, to end the task safely.  HOLDER's own task is left out, because
+   a program learns from that port that it is interposed.  */
+static bool
+names_other_task (const struct ports *ports, const struct holder *holder,
+                  const mach_msg_header_t *header)
+{
+  const struct proxy *proxy;
+  mach_msg_type_name_t type;
+  mach_port_t right;
+  int32_t name;
+
+  if (!number (header, 0, &name)
+      || mach_port_extract_right (holder->task->port, name, MACH_MSG_TYPE_COPY_SEND, &right, &type)
+             != KERN_SUCCESS
+      || !MACH_PORT_VALID (right))
+    return false;
+  proxy = ports_proxy_at (ports, right);
+  mach_port_deallocate (mach_task_self (), right);
+  return proxy != NULL && proxy->known != NULL && proxy->known != holder->task
+         && kernel_object_kind (proxy->known->port) == KERNEL_OBJECT_TASK;
+}
+
+/* Makes HEADER, the answer to mach_port_kernel_object, say that the port is a task.  */
+static void
+answer_task (mach_msg_header_t *header)
+{
+  uint8_t *body = (uint8_t *)header + WIRE_HEADER_BYTES;
+  const uint32_t kind = KERNEL_OBJECT_TASK;
+  struct wire_item code, item;
+  struct wire_walk walk;
+
+  wire_walk (&walk, body, header->msgh_size - WIRE_HEADER_BYTES);
+  if (wire_next (&walk, &code) && wire_next (&walk, &item) && !item.ports && item.is_inline
+      && item.bytes == sizeof kind)
+    memcpy (body + item.data_offset, &kind, sizeof kind);
+}
+
 void
 tasks_note_request (struct interposer *interposer, struct translation *translation,
                     struct known_port *known)
@@ -421,6 +459,8 @@ tasks_note_request (struct interposer *interposer, struct translation *translati
   holder_use (reply->about);
   if (id == ID_PORT_EXTRACT_RIGHT)
     reply->owner = reply->about;
+  if (id == ID_PORT_KERNEL_OBJECT)
+    reply->names_task = names_other_task (&interposer->ports, reply->about, translation->header);
 }
 
 void
@@ -440,6 +480,10 @@ tasks_prepare_answer (struct interposer *interposer, struct translation *transla
       translation->returns_request = proxy->about == proxy->origin;
       if (translation->returns_request)
         note_own_request (translation, proxy->about, proxy->destroyed);
+      break;
+    case ID_PORT_KERNEL_OBJECT:
+      if (proxy->names_task)
+        answer_task (translation->header);
       break;
     case ID_TASK_CREATE:
       if (interposer->follow)

@@ -81,4 +81,13 @@ for other in hurd/proc hurd/tmpfs ${DROVE_RPCTRACE_PAIRS:-}; do
 	equal "hurd/exec and $other, each by a tracer, let go in the order in which they were attached to" \
 		"$used status 0 $used status 0 $used tracers 0" "$(xargs <<<"$out")"
 done
+
+out=$(on 1 "rpctrace -o /tmp/trace -p $(pid hurd/proc) & until grep -qs attached /tmp/trace; do sleep 0.05; done
+	time -f 'user %U' lua -e 'for i = 1, 1e7 do end'; kill \$!; wait \$!" 2>&1)
+contains "a traced process server knows its local tasks, and counts their time" '^user .*[1-9]' "$out"
+
+# This check is the last one, because the node has no pipes afterwards.
+out=$(on 1 "sleep 100 & rpctrace -o /tmp/last -p \$! & until grep -qs attached /tmp/last; do sleep 0.05; done
+	kill -9 $(pid hurd/pflocal); wait \$!; until grep detached /tmp/last; do sleep 0.05; done" 2>&1)
+contains "the end of the pipe server ends the tracing" '^rpctrace: the pipe .* detached' "$(xargs <<<"$out")"
 finish
