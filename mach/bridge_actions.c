@@ -162,7 +162,7 @@ static void
 destroy_proxy (struct bridge *bridge, struct proxy *proxy)
 {
   mach_port_t port = proxy->port;
-  bool mapped = proxy->memory && memory_is_mapped (port);
+  bool mapped = proxy->memory && memory_may_be_mapped (port);
   struct page_history history;
 
   if (mapped)

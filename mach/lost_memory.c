@@ -19,6 +19,14 @@ memory_is_mapped (mach_port_t port)
   return kernel_object_kind (port) == KERNEL_OBJECT_MEMORY;
 }
 
+/* The tracer can attach or detach between two questions, so PORT is asked before and after.  */
+bool
+memory_may_be_mapped (mach_port_t port)
+{
+  return memory_is_mapped (port) || kernel_object_kind (mach_task_self ()) != KERNEL_OBJECT_TASK
+         || memory_is_mapped (port);
+}
+
 void
 memory_set_will (mach_port_t port, mach_port_t will)
 {

@@ -18,6 +18,10 @@
    right.  */
 bool memory_is_mapped (mach_port_t port);
 
+/* The same, but also true while rpctrace traces the caller.  The kernel then maps a port of the
+   tracer in the place of PORT, and memory_is_mapped is always false.  */
+bool memory_may_be_mapped (mach_port_t port);
+
 /* Returns the kernel's name port for the mapped object to which PORT is a send right.  The caller
    owns the result, which is a send right.  MACH_PORT_NULL: the object could not be mapped for
    that.  */
@@ -33,7 +37,7 @@ void memory_set_will (mach_port_t port, mach_port_t will);
    it.  */
 mach_port_t memory_bequest (const mach_msg_header_t *message);
 
-/* Takes over the receive right PORT, for which memory_is_mapped returned true.  A thread of WORKERS
+/* Takes over the receive right PORT, for which memory_may_be_mapped is true.  A thread of WORKERS
    discards the pages and then destroys the right, despite a will.  HISTORY is copied.  Never
    fails and never waits.  */
 void memory_is_lost (struct workers *workers, mach_port_t port, const struct page_history *history);
