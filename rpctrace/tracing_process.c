@@ -298,6 +298,9 @@ trace_process (const struct options *options, int pid, int go, int control, int 
   ignore_signals ();
   lift_limits ();
   take_own_name ();
+  /* A traced server ends with this process, so init must end other programs first.  */
+  if (options->pid != 0)
+    proc_mark_important (getproc ());
   setpgid (0, 0); /* SIGKILL and SIGSTOP for the user's job must not reach this process */
   tracing.control = control;
   tracing.program_ended = options->pid != 0;
