@@ -148,6 +148,11 @@ out=$(on 1 60 ": >/tmp/out; $t/rpctrace-waits /tmp/enough >/tmp/out & $(await be
 	: >/tmp/enough; wait \$! && cat /tmp/out" 2>&1)
 contains "rpctrace does not attach to a task that cannot be stopped" '^rpctrace: process [0-9]+ cannot be stopped: .* status 125 ' "$(xargs <<<"$out")"
 contains "and the task continues to its end" '^waits: [1-9][0-9]* calls, 0 wrong, 0 waits over$' "$out"
+equal "a killed task's call that waits for a pager does not stop the others" 'silent: goes on' \
+	"$(on 1 "rpctrace -o /tmp/o $t/rpctrace-silent write" 2>&1)"
+out=$(on 1 ": >/tmp/out; $t/rpctrace-silent send >/tmp/out & $(await waits /tmp/out); rpctrace -p \$!
+	kill -USR1 \$!; wait \$!; cat /tmp/out" 2>&1)
+contains "a task whose message waits for a pager is refused, and continues" 'cannot be stopped: .* goes on$' "$(xargs <<<"$out")"
 equal "waits that have lined up in the tracer do not keep their wake-up out" 'queued: 20 rounds, 40 woken' \
 	"$(on 1 60 "rpctrace -o /tmp/o $t/rpctrace-queued" 2>&1)"
 out=$(on 1 60 "mkfifo /tmp/crowd; rpctrace -o /tmp/o sh -c '$t/rpctrace-crowd; echo >/tmp/crowd; read _ </tmp/crowd' & read _ </tmp/crowd
