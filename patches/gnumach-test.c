@@ -141,6 +141,31 @@ io_perm (void)
              : "the port is not refused";
 }
 
+/* ---- messages ---- */
+
+/* The region has 2^32 bits.  */
+static const char *
+long_region (void)
+{
+  enum { BYTES = 512 << 20 };
+  mach_port_t port = make_port ();
+  struct
+  {
+    mach_msg_header_t header;
+    mach_msg_type_t type;
+    vm_address_t address;
+  } message = { { .msgh_bits = MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND, 0) | MACH_MSGH_BITS_COMPLEX,
+                  .msgh_remote_port = port },
+                { .msgt_name = MACH_MSG_TYPE_BYTE, .msgt_size = 8, .msgt_number = BYTES } };
+
+  if (vm_allocate (mach_task_self (), &message.address, BYTES, TRUE)
+      || mach_msg (&message.header, MACH_SEND_MSG, sizeof message, 0, MACH_PORT_NULL, 0,
+                   MACH_PORT_NULL))
+    return "the message cannot be sent";
+  mach_port_destroy (mach_task_self (), port);
+  return PASSED;
+}
+
 /* ---- a memory manager ---- */
 
 /* A memory object of one page.  This program is its manager.  */
@@ -194,14 +219,20 @@ make_object (void)
 }
 
 static void
-supply (const struct object *object, mach_port_t reply)
+supply_at (const struct object *object, vm_offset_t offset, mach_port_t reply)
 {
   vm_address_t page;
 
   vm_allocate (mach_task_self (), &page, vm_page_size, TRUE);
   memset ((char *)page, MARK, vm_page_size);
-  memory_object_data_supply (object->control, 0, page, vm_page_size, TRUE, VM_PROT_NONE, FALSE,
+  memory_object_data_supply (object->control, offset, page, vm_page_size, TRUE, VM_PROT_NONE, FALSE,
                              reply);
+}
+
+static void
+supply (const struct object *object, mach_port_t reply)
+{
+  supply_at (object, 0, reply);
 }
 
 /* A thread that reads the page of an object.  */
@@ -420,6 +451,92 @@ proxy_of_proxy (void)
              : "the page can be written";
 }
 
+/* Destroys OBJECT, and maps a proxy of it.  PAGE is the only mapping of OBJECT, or NULL.  */
+static const char *
+map_dead (mach_port_t object, volatile char *page)
+{
+  mach_port_t proxy = make_proxy (object, VM_PROT_READ);
+
+  mach_port_destroy (mach_task_self (), object);
+  if (page != NULL)
+    vm_deallocate (mach_task_self (), (vm_address_t)page, vm_page_size);
+  return map_page (proxy, VM_PROT_READ) == NULL ? PASSED : "the proxy is not refused";
+}
+
+static const char *
+dead_object (void)
+{
+  return map_dead (make_port (), NULL);
+}
+
+static const char *
+freed_object (void)
+{
+  struct object object = make_object ();
+
+  return map_dead (object.port, object.page);
+}
+
+/* ---- copies ---- */
+
+static const char *
+copy_temporary (void)
+{
+  struct object object = make_object ();
+  volatile char *writable = map_page (object.port, VM_PROT_DEFAULT);
+  mach_msg_type_number_t bytes;
+  vm_address_t copy;
+
+  memory_object_ready (object.control, FALSE, MEMORY_OBJECT_COPY_TEMPORARY);
+  supply (&object, MACH_PORT_NULL);
+  if (vm_read (mach_task_self (), (vm_address_t)writable, vm_page_size, &copy, &bytes))
+    return "the page cannot be copied";
+  *writable = 0;
+  return *(char *)copy != MARK ? "the copy has changed"
+         : *object.page != 0   ? "the page is not shared any more"
+                               : PASSED;
+}
+
+static vm_address_t
+map_pages (mach_port_t object, int pages, boolean_t copy)
+{
+  vm_address_t address = 0;
+
+  vm_map (mach_task_self (), &address, pages * vm_page_size, 0, TRUE, object, 0, copy,
+          VM_PROT_DEFAULT, VM_PROT_ALL, VM_INHERIT_DEFAULT);
+  return address;
+}
+
+/* The first mapping has one page.  The oldest copy finds its second page in the middle copy.  */
+static const char *
+copy_size (void)
+{
+  const mach_port_t self = mach_task_self ();
+  struct object object = make_object ();
+  vm_address_t oldest, middle, neighbour;
+  volatile char *shared;
+
+  memory_object_ready (object.control, FALSE, MEMORY_OBJECT_COPY_DELAY);
+  supply_at (&object, 0, MACH_PORT_NULL);
+  supply_at (&object, vm_page_size, MACH_PORT_NULL);
+  middle = map_pages (object.port, 1, TRUE); /* the next mapping reuses this short copy */
+  oldest = map_pages (object.port, 3, TRUE);
+  shared = (char *)map_pages (object.port, 2, FALSE);
+  vm_deallocate (self, middle, vm_page_size);
+  shared[0] = 0;
+  middle = map_pages (object.port, 2, TRUE);
+  shared[vm_page_size] = 0;
+  map_pages (object.port, 2, TRUE);
+  vm_deallocate (self, middle, 2 * vm_page_size);
+
+  /* New memory beside the oldest copy makes the kernel collapse it.  */
+  neighbour = oldest + 2 * vm_page_size;
+  vm_deallocate (self, neighbour, vm_page_size);
+  if (vm_allocate (self, &neighbour, vm_page_size, FALSE))
+    return "the copy gets no neighbour";
+  return ((char *)oldest)[vm_page_size] == MARK ? PASSED : "the copy has lost a page";
+}
+
 /* ---- tasks ---- */
 
 static void *
@@ -458,14 +575,27 @@ static const struct test
   const char *name;
   const char *(*run) (void);
 } tests[] = {
-  { "null-message", null_message },   { "bad-pointer", bad_pointer },
-  { "trap-flag", trap_flag },         { "nt-flag", nt_flag },
-  { "unknown-trap", unknown_trap },   { "io-perm", io_perm },
-  { "flush-refused", flush_refused }, { "unmap-refused", unmap_refused },
-  { "empty-supply", empty_supply },   { "pager-message", pager_message },
-  { "map-control", map_control },     { "reply-type", reply_type },
-  { "reply-twice", reply_twice },     { "proxy-of-proxy", proxy_of_proxy },
-  { "parent-ends", parent_ends },     { NULL },
+  { "null-message", null_message },
+  { "bad-pointer", bad_pointer },
+  { "trap-flag", trap_flag },
+  { "nt-flag", nt_flag },
+  { "unknown-trap", unknown_trap },
+  { "io-perm", io_perm },
+  { "flush-refused", flush_refused },
+  { "unmap-refused", unmap_refused },
+  { "empty-supply", empty_supply },
+  { "pager-message", pager_message },
+  { "map-control", map_control },
+  { "reply-type", reply_type },
+  { "reply-twice", reply_twice },
+  { "proxy-of-proxy", proxy_of_proxy },
+  { "dead-object", dead_object },
+  { "freed-object", freed_object },
+  { "copy-temporary", copy_temporary },
+  { "copy-size", copy_size },
+  { "parent-ends", parent_ends },
+  { "long-region", long_region },
+  { NULL },
 };
 
 int
