@@ -11,6 +11,7 @@
 #include "files.h"
 #include "guard.h"
 #include "mach/mapping.h"
+#include "map_copy.h"
 #include "prototypes.h"
 #include "regions.h"
 #include "remap.h"
@@ -73,9 +74,11 @@ map (unsigned long *address, size_t size, int flags, mach_port_t object, mach_po
   for (;;)
     {
       vm_offset_t at = *address;
-      kern_return_t error = syscall_vm_map (mach_task_self (), &at, size, 0, !fixed, object, offset,
-                                            !is_shared && object != MACH_PORT_NULL, prot, max_prot,
-                                            is_shared ? VM_INHERIT_SHARE : VM_INHERIT_COPY);
+      kern_return_t error
+          = !is_shared && object != MACH_PORT_NULL
+                ? map_copy (&at, size, !fixed, object, offset, prot)
+                : syscall_vm_map (mach_task_self (), &at, size, 0, !fixed, object, offset, FALSE,
+                                  prot, max_prot, is_shared ? VM_INHERIT_SHARE : VM_INHERIT_COPY);
       if (error == KERN_SUCCESS)
         {
           struct range_source source = { kind, is_copy ? object : file, offset - at };

@@ -7,6 +7,7 @@
 #include "proc_files.h"
 #include "process.h"
 #include "prototypes.h"
+#include "shared.h"
 #include <cpuid.h>
 #include <fcntl.h>
 #include <stdarg.h>
@@ -147,7 +148,15 @@ write_maps (struct text *text)
          == KERN_SUCCESS;
        at += size)
     {
+      struct range_source source;
+      unsigned long end = at + size;
+
       drop_port (object);
+      if (shared_source (at, &end, &source)) /* the kernel tells a copy's offset in its shadow */
+        {
+          offset = source.offset_base + at;
+          drop_port (source.port);
+        }
       put (text, "%08lx-%08lx %c%c%c%c %08lx 00:00 0\n", at, at + size,
            allowed & VM_PROT_READ ? 'r' : '-', allowed & VM_PROT_WRITE ? 'w' : '-',
            allowed & VM_PROT_EXECUTE ? 'x' : '-', inheritance == VM_INHERIT_SHARE ? 's' : 'p',

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "remap.h"
 #include "mach/mapping.h"
+#include "map_copy.h"
 #include "regions.h"
 #include "resources.h"
 #include <hurd/io.h>
@@ -10,9 +11,10 @@ static long
 map_like (const struct region *like, vm_address_t *at, size_t size, mach_port_t object,
           vm_offset_t offset)
 {
-  if (syscall_vm_map (mach_task_self (), at, size, 0, *at == 0, object, offset,
-                      like->inheritance != VM_INHERIT_SHARE, like->prot, like->max_prot,
-                      like->inheritance))
+  if (like->inheritance != VM_INHERIT_SHARE
+          ? map_copy (at, size, *at == 0, object, offset, like->prot)
+          : syscall_vm_map (mach_task_self (), at, size, 0, *at == 0, object, offset, FALSE,
+                            like->prot, like->max_prot, like->inheritance))
     return -ENOMEM;
   return mapping_confirm (mach_task_self (), *at, size, object) ? 0 : -EIO;
 }

@@ -6,6 +6,7 @@
 #include <hurd/identity.h>
 #include <hurd/io.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
 #include "check.h"
@@ -22,6 +23,31 @@ new_file (void)
   pwrite (fd, "f", 1, 0);
   pwrite (fd, "f", 1, PAGE);
   return fd;
+}
+
+/* The oldest copy finds its second page in the middle copy, which ends.  New memory beside the
+   oldest copy makes the kernel join the two.  */
+static void
+test_copy_behind_first_mapping (int prot)
+{
+  int fd = new_file ();
+
+  mmap (NULL, PAGE, prot, MAP_PRIVATE, fd, 0);
+  volatile char *oldest = mmap (NULL, 3 * PAGE, prot, MAP_PRIVATE, fd, 0);
+  bool good = oldest[0] == 'f' && oldest[PAGE] == 'f';
+  pwrite (fd, "n", 1, 0);
+  char *middle = mmap (NULL, 2 * PAGE, prot, MAP_PRIVATE, fd, 0);
+  pwrite (fd, "n", 1, PAGE);
+  mmap (NULL, 2 * PAGE, prot, MAP_PRIVATE, fd, 0);
+  munmap (middle, 2 * PAGE);
+
+  char before = oldest[PAGE];
+  mmap ((char *)oldest + 2 * PAGE, PAGE, prot, MAP_PRIVATE | MAP_ANONYMOUS | MAP_FIXED, -1, 0);
+  char *other = mmap (NULL, 256 * PAGE, READ_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+  memset (other, 'o', 256 * PAGE);
+  check (good && oldest[PAGE] == before, "a copy keeps the pages behind its file's first mapping",
+         "protection %d: %d, then %d", prot, before, oldest[PAGE]);
+  munmap (other, 256 * PAGE);
 }
 
 static void
@@ -435,6 +461,8 @@ main (int argc, char **argv)
   test_patched_program (false, "exec sees a change through a mapping");
   test_patched_program (true, "... also if the program ran while it was mapped");
   test_long_program ();
+  test_copy_behind_first_mapping (PROT_READ);
+  test_copy_behind_first_mapping (READ_WRITE);
   test_forget_and_grow ();
   test_growth (MAP_SHARED, "a shared mapping of a file grows");
   test_growth (MAP_PRIVATE, "a private mapping of a file grows");
