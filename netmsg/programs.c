@@ -357,7 +357,8 @@ refuse_unsent (struct placed_start *placed)
 
 /* Refuses the program, unless the exec server has made its task.  A later task inherits no port,
    and the exec server abandons it.  So the program never runs twice.  The home node cannot decide
-   this, because a new task runs before the home node hears of it.
+   this, because a new task runs before the home node hears of it.  Until then the exec server keeps a
+   right to the port, so a program that has ended already still counts.
 
    The parent must stay alive.  The exec server may be waiting for memory inside task_create, and
    the kernel panics if the parent has ended by then.  */
@@ -393,7 +394,19 @@ transfer (mach_msg_header_t *message, mach_msg_option_t option, mach_msg_size_t 
     }
 }
 
-/* Receives the reply to request number ID from PORT.  Returns its code, or WIRE_EIO.  */
+/* Returns the answer for the home node of a placed job.  The home node runs the job itself unless
+   the answer is lost or late.  So an error of the exec server must not look like that.  */
+static int
+placed_code (const mig_reply_header_t *reply, mach_msg_id_t id)
+{
+  if (reply->Head.msgh_id != id + MIG_REPLY_OFFSET)
+    return MIG_SERVER_DIED;
+  return reply->RetCode == MACH_RCV_TIMED_OUT || reply->RetCode == MIG_SERVER_DIED ? WIRE_EAGAIN
+                                                                                   : reply->RetCode;
+}
+
+/* Receives the reply to request number ID from PORT.  Returns its code, or WIRE_EIO.  For a PLACED
+   job see placed_code.  */
 static int
 await_code (mach_port_t port, mach_msg_id_t id, struct placed_start *placed)
 {
@@ -406,6 +419,8 @@ await_code (mach_port_t port, mach_msg_id_t id, struct placed_start *placed)
   if (transfer (&reply.head.Head, MACH_RCV_MSG, sizeof reply, port, placed) != MACH_MSG_SUCCESS)
     return WIRE_EIO;
   int code = reply.head.Head.msgh_id == id + MIG_REPLY_OFFSET ? reply.head.RetCode : WIRE_EIO;
+  if (placed != NULL)
+    code = placed_code (&reply.head, id);
   reply.head.Head.msgh_local_port = MACH_PORT_NULL;
   mach_msg_destroy (&reply.head.Head);
   return code;
@@ -554,7 +569,6 @@ programs_run (struct programs *programs, struct program_session asking, struct p
   started (programs, program);
   if (!sent)
     return code;
-  /* The home node would take the exec server's timeout for its own, and not run the job.  */
-  answer (request, is_placed && code == MACH_RCV_TIMED_OUT ? WIRE_EAGAIN : code);
+  answer (request, code);
   return WIRE_EIO; /* the request goes no further */
 }

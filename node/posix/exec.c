@@ -215,12 +215,14 @@ send_request (mach_port_t server, mach_port_t file, const char *path, struct str
                    fds, MACH_MSG_TYPE_COPY_SEND, fd_count, ports, MACH_MSG_TYPE_COPY_SEND,         \
                    HURD_INIT_PORT_FILE + 1, ints, int_count, NULL, 0, NULL, 0)
   /* A signal that ends this process must not wait for the exec server.  The signal thread cannot
-     end a child of vfork, so the request itself is given up.  */
+     end a child of vfork, so the request itself is given up.  Nothing else interrupts it.  */
   if (posix_process.vforked != MACH_PORT_NULL)
     {
       mach_port_t usual = vfork_exec_begins ();
 
-      error = vfork_exec_ends (usual, FORSAKABLE (EXECUTE ()));
+      posix_forsaking_begin ();
+      error = posix_forsaking_end (signal_ending_vforked () ? HURD_EINTR : EXECUTE ());
+      error = vfork_exec_ends (usual, error);
     }
   else
     error = EXECUTE ();
@@ -310,7 +312,7 @@ start_here (struct seat *seat, mach_port_t file, const char *path, struct string
   return is_lost (error) ? HURD_EHOSTDOWN : error;
 }
 
-/* Under `spread`, the program runs where a slot is free. If that fails for any reason, it runs
+/* Under `spread`, the program runs where a slot is free. If it cannot begin there, it runs
    here.  A process with other threads gets no slot: they would use the servers of the slot's node,
    and outlive the exec under `spread -r'.  */
 static int
@@ -331,9 +333,16 @@ start_program (mach_port_t file, const char *path, struct strings *arguments,
       spread_leave_seat (&seat); /* the program has it now */
       if (error == 0 && !survives)
         return 0;
+      if (error == MIG_SERVER_DIED && !survives)
+        {
+          process_end_as_lost ();
+          return 0;
+        }
+      if (error && signal_ending_vforked ())
+        return error;
       if (error == 0)
         repeat_await ();
-      else if (survives) /* netmsg says EIO if the exec server ends without an answer */
+      else if (survives) /* netmsg says EIO if it cannot read the exec server's answer */
         repeat_cancel (is_lost (error) || error == HURD_EIO);
       machine_return_home ();
       if (error && (error != HURD_ESTALE || ++stale_slots == STALE_SLOTS_MAX))
@@ -435,5 +444,7 @@ sys_execve (const char *path, char *const *argv, char *const *envp)
     vfork_executed ();
   if (posix_process.vforked != MACH_PORT_NULL && port_is_dead (posix_process.vforked))
     vfork_exit (0, SIGKILL);
+  if (signal_ending_vforked ()) /* its request may be under way, so no handler may save it */
+    vfork_exit (0, signal_ending_vforked ());
   return posix_error (error);
 }

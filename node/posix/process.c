@@ -107,6 +107,14 @@ process_tell_end (int status, bool tidy)
   proc_mark_exit (posix_process.proc, status, tidy ? HURD_EXIT_TIDY : 0);
 }
 
+void
+process_end_as_lost (void)
+{
+  proc_mark_exit (posix_process.proc, HURD_SIGLOST, 0);
+  if (posix_process.vforked != MACH_PORT_NULL)
+    task_terminate (posix_process.vforked);
+}
+
 /* Drops the registered ports, by which a node counts the programs of other nodes.  So the home node
    learns of a free slot together with the exit status.  netmsg cannot find this task afterwards, so
    it must be about to end by itself.  The kernel refuses an empty array.  */

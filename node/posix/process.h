@@ -54,6 +54,11 @@ bool vfork_begin (const jmp_buf parent);
 mach_port_t vfork_exec_begins (void);
 int vfork_exec_ends (mach_port_t usual, int error);
 
+/* Ends the process by SIGPWR, because another machine has not answered its request to execute.  The
+   program may have begun there, so it must not start anywhere else.  The caller goes on as after a
+   successful exec.  */
+void process_end_as_lost (void);
+
 /* Returns to the parent: the child has executed a program.  */
 void vfork_executed (void) __attribute__ ((noreturn));
 /* Ends the child and returns to the parent.  SIGNAL is the signal that ends the child, or 0.  Then

@@ -110,6 +110,23 @@ judge (int signal)
   return SIGNAL_BIT (signal) & SIGNALS_STOPPING ? VERDICT_STOP : VERDICT_DIE;
 }
 
+/* Returns the first signal of SET that ends the process, or 0.  */
+static int
+first_fatal (unsigned long set)
+{
+  for (int signal = 1; signal <= SIGNAL_MAX; signal++)
+    if (set & SIGNAL_BIT (signal) && judge (signal) == VERDICT_DIE)
+      return signal;
+  return 0;
+}
+
+int
+signal_ending_vforked (void)
+{
+  return posix_process.vforked != MACH_PORT_NULL ? first_fatal (signals_deliverable_to (threads))
+                                                 : 0;
+}
+
 /* Makes THREAD notice a signal.  A thread that computes is interrupted where it is, and a blocking
    call is ended.  In any other call the thread itself looks for signals at the end.  */
 static void
@@ -130,6 +147,8 @@ kick (struct posix_thread *thread)
 {
   if (posix_self ()->thread == signal_state.thread && is_in_batch)
     return;
+  if (posix_process.vforked != MACH_PORT_NULL && signal_state.execs && !signal_ending_vforked ())
+    return; /* the child would give up its request, although the program may run */
   __atomic_add_fetch (&kicks, 1, __ATOMIC_SEQ_CST);
   if (thread != posix_self () && !signal_state.stopped
       && !__atomic_load_n (&are_kicks_held, __ATOMIC_SEQ_CST))
@@ -534,9 +553,8 @@ die_of_pending_signal (void)
 
   for (struct posix_thread *at = threads; at; at = at->next)
     due |= signals_deliverable_to (at) & ~at->awaited_signals;
-  for (int signal = 1; signal <= SIGNAL_MAX; signal++)
-    if (due & SIGNAL_BIT (signal) && judge (signal) == VERDICT_DIE)
-      signal_die (signal);
+  if (first_fatal (due))
+    signal_die (first_fatal (due));
 }
 
 void

@@ -120,6 +120,9 @@ bool signal_is_only_thread (void);
 /* Returns the thread of this process with the kernel port THREAD, or NULL.  The caller need not
    lock the thread list.  The result is valid only while THREAD cannot end, as in its fault.  */
 struct posix_thread *signal_thread_of_port (mach_port_t thread);
+/* Returns a pending signal that ends this child of vfork.  Returns 0 if there is none, or if the
+   process is no such child.  */
+int signal_ending_vforked (void);
 /* Ends the process as if killed by SIGNAL.  */
 void signal_die (int signal) __attribute__ ((noreturn));
 /* Stop and continue all threads but the caller, which is the signal thread.  */

@@ -205,11 +205,11 @@ vfork_exec_ends (mach_port_t usual, int error)
       drop_port (posix_process.vforked); /* the notification's reference */
       return 0;
     }
+  if (error == 0) /* the task is left if the process server has refused the new one */
+    task_terminate (posix_process.vforked);
   if (error != MACH_RCV_TIMED_OUT)
     return error;
-  /* The program may run already, so it must not start anywhere else.  */
-  proc_mark_exit (posix_process.proc, HURD_SIGLOST, 0);
-  task_terminate (posix_process.vforked);
+  process_end_as_lost ();
   return 0;
 }
 

@@ -146,9 +146,12 @@ uncopy_startup (struct startup *s)
 
 /* The kernel keeps a right to the program's slot for the new task and all tasks that it makes. So
    the slot has senders until the last of them has ended.  HURD_EAGAIN: netmsg has refused the
-   program meanwhile.  HURD_ESTALE: the spread server has taken the slot back.  */
+   program meanwhile.  HURD_ESTALE: the spread server has taken the slot back.
+
+   *MARK gets a send right to netmsg's registered port, if TASK has one.  The caller owns it, also
+   on failure.  netmsg cannot refuse the program while that port has senders.  */
 static int
-register_slot (mach_port_t task, const struct startup *startup)
+register_slot (mach_port_t task, const struct startup *startup, mach_port_t *mark)
 {
   mach_port_t *registered = NULL, ports[TASK_PORT_REGISTER_MAX];
   mach_msg_type_number_t count = 0;
@@ -169,7 +172,9 @@ register_slot (mach_port_t task, const struct startup *startup)
     error = HURD_EAGAIN;
   else
     error = mach_ports_register (task, ports, used + 1);
-  while (used > 0)
+  if (used > 0)
+    *mark = ports[0];
+  while (used > 1)
     mach_port_deallocate (mach_task_self (), ports[--used]);
   free_array (registered, count * sizeof *registered);
   return error;
@@ -253,6 +258,7 @@ start (mach_port_t file, mach_port_t old_task, mach_port_t proc, const char *pat
   struct elf_source source;
   struct late_answer late = { MACH_PORT_NULL };
   struct new_task new;
+  mach_port_t mark = MACH_PORT_NULL;
   unsigned limit_ms
       = server.threads - server.idle > EXEC_THREADS_MAX / 2 ? STEP_LIMIT_SCARCE_MS : STEP_LIMIT_MS;
   int error;
@@ -275,7 +281,7 @@ start (mach_port_t file, mach_port_t old_task, mach_port_t proc, const char *pat
   /* The new task inherited a right to its parent's exception port, which may not be its own.  */
   error = task_set_special_port (new.task, TASK_EXCEPTION_PORT, MACH_PORT_NULL);
   if (error == 0)
-    error = register_slot (new.task, startup);
+    error = register_slot (new.task, startup, &mark);
   task_set_name (new.task, (char *)path); /* the kernel prints this name in its messages */
   /* The old task ends now.  Nobody can receive an error from here on.  */
   if (error == 0 && MACH_PORT_VALID (old_task) && MACH_PORT_VALID (proc))
@@ -287,6 +293,8 @@ start (mach_port_t file, mach_port_t old_task, mach_port_t proc, const char *pat
     new_task_abandon (&new);
   serve_boot_port (new.boot_port);
   await_process (&late, limit_ms);
+  if (mark != MACH_PORT_NULL) /* kept until now, because a quick program has dropped its own */
+    mach_port_deallocate (mach_task_self (), mark);
   return error;
 }
 

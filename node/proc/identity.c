@@ -239,6 +239,13 @@ S_proc_getpids (mach_port_t port, pid_t *pid, pid_t *parent, int *orphaned)
   return 0;
 }
 
+/* A program on another machine runs before this server hears of it, so TASK may be dead.  */
+static bool
+may_take_task (const struct process *process, mach_port_t task)
+{
+  return MACH_PORT_VALID (task) || (task == MACH_PORT_DEAD && process->machine != MACH_PORT_NULL);
+}
+
 /* Gives the process to the new task.  Its process port stays the same, so all holders of that port
    still reach the process.  */
 kern_return_t
@@ -249,7 +256,7 @@ S_proc_reassign (mach_port_t port, mach_port_t task)
   bool alive;
 
   if (!process || process->life == LIFE_ZOMBIE || (process->exit_marked && !CANARY (KILLED))
-      || !MACH_PORT_VALID (task) || stub == process || process_of_port (task))
+      || !may_take_task (process, task) || stub == process || process_of_port (task))
     return HURD_EINVAL;
   if (stub)
     { /* somebody asked about the new task before this request came */

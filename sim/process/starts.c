@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The exec servers.  They make a task, give it to the process server, and let it run when the
-   process server has agreed (node/proc/exec.c).
+   process server has agreed (node/proc/exec.c).  A program from another node really runs at once.
+   That doubles the states, so only scripts with `early' have it.
 
-   That answer is necessary.  Without it, a task runs on if its process has ended and been waited
+   The answer is always necessary.  Without it, a task runs on if its process has ended and been waited
    for.  And the process counts as killed if the old task ends before the request arrives.  */
 #include "core/base/status.h"
 #include "sim/process/world.h"
@@ -20,6 +21,7 @@ start_ask (struct world *w, struct task *asking, struct task *old, unsigned node
   s->proc = old->proc;
   s->job = old->job;
   s->program = asking->next->program;
+  s->placed = asking->next->verb == SPREAD;
   asking->started = AWAITED;
 }
 
@@ -47,6 +49,24 @@ starts_end (struct world *w, unsigned node)
       forget (w, s);
 }
 
+static bool
+runs_early (const struct world *w, const struct start *s)
+{
+  return w->script->early && s->node != s->origin;
+}
+
+/* Only `spread -r' may begin a job again, once for each fault.  */
+static void
+run (struct world *w, struct start *s)
+{
+  const struct script *script = w->script;
+  unsigned faults
+      = script->crashes - w->crashes + script->cuts - w->cuts + script->silences - w->silences;
+  s->new->runs = true;
+  if (script->early && s->placed && w->runs++ > (script->repeats ? faults : 0))
+    fail (w, "job %u begins %u times", s->job, w->runs);
+}
+
 static void
 assign (struct world *w, struct start *s)
 {
@@ -55,6 +75,8 @@ assign (struct world *w, struct start *s)
   s->stage = START_ASSIGNS;
   tell ("node %u makes task %u for job %u", s->node, (unsigned)(s->new - w->task), s->job);
   ask (w, s->node, s->proc, (struct request){ REQUEST_REASSIGN, 0, &s->new->port }, &s->call);
+  if (runs_early (w, s))
+    run (w, s);
 }
 
 bool
@@ -83,12 +105,13 @@ start_step (struct world *w, struct start *s)
     case START_ASSIGNS:
       if (!answered (w, s->node, &s->call, &a))
         return false;
-      s->failed = a.error != 0;
-      if (s->failed)
+      s->failed = a.error != 0 && !runs_early (w, s);
+      if (a.error)
         task_end (w, s->new);
-      s->new->runs = true;
+      else if (!runs_early (w, s))
+        run (w, s);
       s->stage = START_DONE;
-      tell ("task %u %s", (unsigned)(s->new - w->task), s->failed ? "is not wanted" : "runs");
+      tell ("task %u %s", (unsigned)(s->new - w->task), a.error ? "is not wanted" : "runs");
       return true;
     case START_DONE:
       if (s->asking && s->asking->alive && travels && !node_answers (w, s->node)

@@ -101,7 +101,7 @@ has_outcome (struct world *w, struct task *t)
   if (t->started == AWAITED && t->place != t->node && w->node[t->place].gone)
     {
       starts_forget (w, t);
-      t->started = FAILED;
+      t->started = w->script->denies ? FAILED : UNANSWERED;
     }
   return t->started != AWAITED;
 }
@@ -141,6 +141,11 @@ has_started (struct world *w, struct task *t)
     {
       t->phase = CANCELS;
       ask_home (w, t, REQUEST_KEEP_TASK, 0, NULL);
+    }
+  else if (t->started == UNANSWERED)
+    {
+      t->phase = DIES;
+      ask_home (w, t, REQUEST_MARK_EXIT, SERVER_LOST, NULL);
     }
   else
     {

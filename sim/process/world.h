@@ -53,8 +53,10 @@ struct script
   const struct operation *actor[ACTORS_MAX];
   unsigned place[PLACES_MAX]; /* the nodes that `spread' chooses, one after the other */
   bool repeats;               /* spread -r */
-  unsigned crashes, cuts;     /* how often a node may die, or a connection may end */
-  unsigned silences;          /* how often a node may answer too late */
+  bool denies; /* a node that is lost during a start claims that the program has not begun */
+  bool early;  /* a placed program runs before its home node has agreed */
+  unsigned crashes, cuts; /* how often a node may die, or a connection may end */
+  unsigned silences;      /* how often a node may answer too late */
   /* How job 1 may end: with this exit code, by this signal, or because its node is lost.  */
   int code, signal;
   bool lost;
@@ -70,7 +72,7 @@ struct caller
   bool refused; /* the request came to a dead port */
 };
 
-enum outcome { NO_OUTCOME, AWAITED, SUCCEEDED, FAILED };
+enum outcome { NO_OUTCOME, AWAITED, SUCCEEDED, FAILED, UNANSWERED };
 
 struct task
 {
@@ -104,6 +106,7 @@ struct start
   unsigned job;
   mk_name proc;
   const struct operation *program;
+  bool placed; /* by `spread' */
   bool failed;
   struct caller call;
 };
@@ -138,6 +141,7 @@ struct world
   struct node node[NODES];
   int pid[JOBS];
   unsigned ends[JOBS]; /* how often the end of a job was reported */
+  unsigned runs;       /* how often the job of `spread' has begun */
   unsigned crashes, cuts, silences;
   size_t rights_first; /* of the process server, before anything happened */
   struct server_state server;

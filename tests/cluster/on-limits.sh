@@ -66,12 +66,14 @@ on 1 'settrans -ag /servers/spread /hurd/spread 0' && within 10 prints 1 'spread
 equal "spread does not move a program that on has placed" node1 "$(on 1 'spread on node1 uname -n')"
 
 exec_server=$(find_exec_server)
-on 1 "$await; /tests/cluster/late-file /n/node2 /bin/uname >late & await late" &&
+on 1 "$await; /tests/cluster/late-file /n/node2 /bin/true process >quick & await quick" &&
+	on 1 "$await; /tests/cluster/late-file /n/node2 /bin/uname >late & await late" &&
 	on 2 "kill -STOP $exec_server" || bail_out "node 2's exec server is stopped in the middle of a job"
 passes "a job runs at home if the exec server of its node is silent, and its pipe ends" \
 	on 1 15 'spread sh -c "/bin/uname -n && exit" | cat >>/tmp/places'
 on 2 "kill -CONT $exec_server" && within 10 runs 0
 equal "... and only there, also when that server goes on" node1 "$(on 1 'cat /tmp/places')"
+passes "... and a job that has run and ended is not refused" within 5 prints 1 'xargs </tmp/quick' 'asked not refused'
 equal "... and a job that the server had begun is refused, and never runs" 'asked refused' \
 	"$(on 1 'killall late-file; xargs </tmp/late')"
 passes "... and netmsg has not ended the task that the server uses as a parent" within 5 prints 2 /tests/cluster/empty-tasks 1

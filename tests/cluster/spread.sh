@@ -48,6 +48,10 @@ equal "... but runs again if that input has not moved" again "$(rerun late 'read
 equal "xargs loses a job if it reads a long file, but not if it reads a pipe" '125 1 2 0' \
 	"$(on 1 '(echo 1; yes "" | head -n 9000; echo 2) >/tmp/names; xargs="/tests/cluster/lost-node late xargs -n 1 /bin/echo"
 		$xargs </tmp/names 2>/dev/null; echo $?; cat /tmp/names | $xargs; echo $?' | xargs)"
+equal "without -r, a job that may have begun does not run again, after fork or vfork" '158 125' \
+	"$(on 1 'for parent in env xargs; do /tests/cluster/lost-node once $parent /bin/echo again; echo $?; done </dev/null 2>/dev/null' | xargs)"
+equal "a job that crashes before its home knows the task does not run again" 137 \
+	"$(on 1 '/tests/cluster/lost-node never env /bin/echo again </dev/null; echo $?')"
 
 equal "a job whose slot was taken back runs only in the next one" node3 "$(on 1 '/tests/cluster/stale-slot sh -c "uname -n"')"
 equal "a process with two threads stays at its exec" node1 "$(on 1 '(

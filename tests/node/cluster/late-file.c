@@ -3,13 +3,18 @@
    poses as PROGRAM's file.  The file answers only after the node has refused the program.
 
    Prints "asked" when the exec server has turned to the file, and then the node's answer.  PROGRAM
-   has the same output.  A signal must end late-file.  */
+   has the same output.  A signal must end late-file.
+
+   late-file ROOT PROGRAM process: poses as a slow process server instead.  PROGRAM has begun and
+   ended when "asked" appears.  late-file ends after the node's answer.  */
 #include "node/posix/include/hurd_abi.h"
 #include "tests/node/posix/silent.h"
 
 #include <stdio.h>
 
-static mach_port_t file, node;
+enum { SLOW_PROCESS_S = 3 }; /* longer than netmsg waits for a start */
+
+static mach_port_t file, node, process;
 static bool is_asked, is_answered;
 
 static void *
@@ -18,6 +23,7 @@ ask (void *unused)
   mach_port_t descriptors[] = { getdport (0), getdport (1) };
   mach_port_t ports[HURD_INIT_PORT_SLOT + 1] = { [INIT_PORT_CWDIR] = getcwdir (),
                                                  [INIT_PORT_CRDIR] = getcrdir (),
+                                                 [INIT_PORT_PROC] = process,
                                                  [HURD_INIT_PORT_SLOT] = silent_port () };
   int error;
 
@@ -33,23 +39,56 @@ ask (void *unused)
   return NULL;
 }
 
+static bool
+await_question (mach_port_t port, struct message *request)
+{
+  start_thread (ask, NULL);
+  if (!receive (port, request, SILENT_LIMIT_MS))
+    return false;
+  if (port == process)
+    task_terminate (request->right.name); /* the request is proc_reassign */
+  dprintf (STDOUT_FILENO, "asked\n");
+  __atomic_store_n (&is_asked, true, __ATOMIC_SEQ_CST);
+  return true;
+}
+
+static void
+await_answer (void)
+{
+  while (!__atomic_load_n (&is_answered, __ATOMIC_SEQ_CST))
+    usleep (SILENT_LOOK_MS * 1000);
+}
+
+static int
+pose_as_process (mach_port_t program)
+{
+  struct message request;
+
+  file = program;
+  process = silent_port ();
+  if (!await_question (process, &request))
+    return 1;
+  sleep (SLOW_PROCESS_S);
+  mach_msg_destroy (&request.head);
+  await_answer ();
+  return 0;
+}
+
 int
 main (int argc, char **argv)
 {
   struct message request;
 
-  if (argc != 3)
+  if (argc < 3)
     return 2;
-  mach_port_t program = file_name_lookup (argv[2], O_READ | O_EXEC, 0);
+  mach_port_t program = file_name_lookup (argv[2], O_RDONLY, 0);
   node = file_name_lookup (argv[1], 0, 0);
+  if (argc > 3)
+    return pose_as_process (program);
   file = silent_port ();
-  start_thread (ask, NULL);
-  if (!receive (file, &request, SILENT_LIMIT_MS))
+  if (!await_question (file, &request))
     return 1;
-  dprintf (STDOUT_FILENO, "asked\n");
-  __atomic_store_n (&is_asked, true, __ATOMIC_SEQ_CST);
-  while (!__atomic_load_n (&is_answered, __ATOMIC_SEQ_CST))
-    usleep (SILENT_LOOK_MS * 1000);
+  await_answer ();
   for (;;)
     {
       forward (&request.head, program);

@@ -1,11 +1,17 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* lost-node early|late PROGRAM...: runs PROGRAM as `spread -r' does, and poses as the node of its
-   first job.  That node reads two bytes of standard input if there are any, and is lost.  With
-   "early" it is lost before it has answered the request to execute.  Exits as PROGRAM does.  */
+/* lost-node WHEN PROGRAM...: runs PROGRAM as `spread -r' does, and poses as the node of its first
+   job.  That node reads two bytes of standard input if there are any, and is lost.  Exits as
+   PROGRAM does.  WHEN is one of:
+
+     late     after the node has answered the request to execute
+     early    before that answer
+     once     the same without -r
+     never    the job's task dies at once instead; the job must be PROGRAM's own process  */
 #include "spread_reply_user.h"
 #include "mach/reply.h"
 
 #include <hurd.h>
+#include <hurd/process.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
@@ -49,6 +55,16 @@ say_it_runs (void)
   request.head.msgh_remote_port = MACH_PORT_NULL;
 }
 
+static void
+give_dead_task (pid_t job)
+{
+  mach_port_t process = MACH_PORT_NULL;
+
+  proc_pid2proc (getproc (), job, &process);
+  proc_reassign (process, MACH_PORT_DEAD);
+  say_it_runs ();
+}
+
 int
 main (int argc, char **argv)
 {
@@ -58,9 +74,10 @@ main (int argc, char **argv)
 
   if (argc < 3 || mach_port_insert_right (mach_task_self (), port, port, MACH_MSG_TYPE_MAKE_SEND))
     return 2;
-  if (fork () == 0)
+  pid_t child = fork ();
+  if (child == 0)
     {
-      setspread (port, true);
+      setspread (port, strcmp (argv[1], "once") != 0);
       execvp (argv[2], argv + 2);
       _exit (127);
     }
@@ -72,7 +89,11 @@ main (int argc, char **argv)
     }
   if (strcmp (argv[1], "late") == 0)
     say_it_runs ();
+  if (strcmp (argv[1], "never") == 0)
+    give_dead_task (child);
   mach_msg_destroy (&request.head);
   mach_port_destroy (mach_task_self (), port);
-  return wait (&status) > 0 && WIFEXITED (status) ? WEXITSTATUS (status) : 1;
+  if (wait (&status) < 0)
+    return 1;
+  return WIFEXITED (status) ? WEXITSTATUS (status) : 128 + WTERMSIG (status);
 }
