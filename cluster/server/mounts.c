@@ -40,21 +40,12 @@ peer_of_mount (const struct node *node, mach_port_t root, mach_port_t exec, mach
   return peer;
 }
 
-static void
-drop_rights (struct peer *peer)
-{
-  drop_port (peer->root);
-  drop_port (peer->exec);
-  drop_port (peer->door);
-  peer->root = peer->exec = peer->door = MACH_PORT_NULL;
-}
-
-/* The peer of a removed mount gets no more jobs, but may still use our slots.  */
+/* The peer of a removed or failed mount gets no more jobs, but may still use our slots.  */
 static void
 forget_mount (struct node *node)
 {
   if (node->peer != NULL && strcmp (node->peer->mount, node->name) == 0)
-    drop_rights (node->peer);
+    peer_drop_rights (node->peer);
   drop_port (node->translator);
   node->translator = MACH_PORT_NULL;
   node->peer = NULL;
@@ -76,10 +67,7 @@ found (struct node *node, mach_port_t root, mach_port_t exec, mach_port_t door)
   if (peer != NULL)
     {
       strcpy (peer->mount, node->name);
-      drop_rights (peer);
-      peer->root = root;
-      peer->exec = exec;
-      peer->door = door;
+      peer_take_rights (peer, root, exec, door);
       root = exec = door = MACH_PORT_NULL;
       peer_greet (peer);
     }
@@ -108,7 +96,7 @@ connect_node (void *argument)
   file_get_translator_cntl (below, &translator);
   drop_port (below);
   pthread_mutex_lock (&server.lock);
-  drop_port (node->translator);
+  forget_mount (node);
   node->translator = translator;
   found (node, root, exec, door);
   run_actions ();

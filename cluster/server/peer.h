@@ -37,6 +37,10 @@ struct peer
 /* Returns the record of the peer that receives from PORT, with what it may run here.  NULL: there
    is no such peer, or it must not get the rights of our programs.  */
 struct peer *peer_of_port (mach_port_t port);
+/* Gives PEER the send rights from its mount, in place of the old ones.  PEER gets jobs until ROOT
+   or EXEC dies, or until peer_drop_rights.  */
+void peer_take_rights (struct peer *peer, mach_port_t root, mach_port_t exec, mach_port_t door);
+void peer_drop_rights (struct peer *peer);
 /* Sends GREET to the door of PEER, unless the peer is up.  */
 void peer_greet (struct peer *peer);
 

@@ -129,11 +129,20 @@ peer_down (struct peer *peer)
   place_peer_down (server.place, now_us (), peer - peers);
 }
 
+/* Asks for a call of peers_dead when RIGHT dies.  */
 static void
-peer_up (struct peer *peer, struct channel *channel, uint32_t slots)
+watch (mach_port_t right)
 {
   mach_port_t previous = MACH_PORT_NULL;
 
+  mach_port_request_notification (mach_task_self (), right, MACH_NOTIFY_DEAD_NAME, 1,
+                                  server.notices, MACH_MSG_TYPE_MAKE_SEND_ONCE, &previous);
+  drop_port (previous);
+}
+
+static void
+peer_up (struct peer *peer, struct channel *channel, uint32_t slots)
+{
   peer_down (peer);
   run_actions ();
   peer->channel = *channel;
@@ -141,18 +150,40 @@ peer_up (struct peer *peer, struct channel *channel, uint32_t slots)
   close_channel (&peer->greeted);
   close_channel (&peer->claimed);
   peer->slots = slots < SLOTS_MAX ? slots : SLOTS_MAX;
-  mach_port_request_notification (mach_task_self (), peer->channel.out, MACH_NOTIFY_DEAD_NAME, 1,
-                                  server.notices, MACH_MSG_TYPE_MAKE_SEND_ONCE, &previous);
-  drop_port (previous);
+  watch (peer->channel.out);
   place_peer_up (server.place, now_us (), peer - peers, peer->allowed);
+}
+
+void
+peer_drop_rights (struct peer *peer)
+{
+  drop_port (peer->root);
+  drop_port (peer->exec);
+  drop_port (peer->door);
+  peer->root = peer->exec = peer->door = MACH_PORT_NULL;
+}
+
+void
+peer_take_rights (struct peer *peer, mach_port_t root, mach_port_t exec, mach_port_t door)
+{
+  peer_drop_rights (peer);
+  peer->root = root;
+  peer->exec = exec;
+  peer->door = door;
+  watch (root);
+  watch (exec);
 }
 
 void
 peers_dead (mach_port_t right)
 {
   for (unsigned i = 0; i < peer_count; i++)
-    if (peers[i].channel.out == right)
-      peer_down (&peers[i]);
+    {
+      if (peers[i].channel.out == right)
+        peer_down (&peers[i]);
+      if (peers[i].root == right || peers[i].exec == right)
+        peer_drop_rights (&peers[i]);
+    }
 }
 
 struct peer *
