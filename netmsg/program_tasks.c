@@ -7,6 +7,7 @@
 #include <pthread.h>
 #include <stdbool.h>
 #include <stdint.h>
+#include <stdlib.h>
 #include <unistd.h>
 
 enum {
@@ -61,12 +62,44 @@ end_task (void *argument)
   return NULL;
 }
 
-/* Ends the tasks that have registered PORT.  False: there was none.  Each has its own thread: the
-   kernel waits for a task that waits for a page of a silent pager.  */
-static bool
-end_tasks (mach_port_t set, mach_port_t port)
+/* A task that has a thread to end it.  */
+struct doomed_task
 {
+  struct doomed_task *next;
+  mach_port_t task; /* a send right, so that no other task gets this name */
+};
+
+/* Starts a thread that ends TASK, and adds TASK to *LIST, unless it is there.  Each task has its
+   own thread: the kernel waits for a task that waits for a page of a silent pager.  True: the list
+   has taken the right.  */
+static bool
+doom (struct doomed_task **list, mach_port_t task)
+{
+  struct doomed_task *entry;
   pthread_t thread;
+
+  for (entry = *list; entry != NULL; entry = entry->next)
+    if (entry->task == task)
+      return false;
+  if (mach_port_mod_refs (mach_task_self (), task, MACH_PORT_RIGHT_SEND, 1) != KERN_SUCCESS)
+    return false;
+  entry = malloc (sizeof *entry);
+  if (entry == NULL || pthread_create (&thread, NULL, end_task, (void *)(uintptr_t)task) != 0)
+    {
+      free (entry);
+      mach_port_deallocate (mach_task_self (), task);
+      return false;
+    }
+  pthread_detach (thread);
+  *entry = (struct doomed_task){ *list, task };
+  *list = entry;
+  return true;
+}
+
+/* Ends the tasks that have registered PORT.  False: there was none.  */
+static bool
+end_tasks (mach_port_t set, mach_port_t port, struct doomed_task **doomed)
+{
   mach_port_t *tasks = NULL;
   mach_msg_type_number_t count = 0;
   bool found = false;
@@ -75,16 +108,11 @@ end_tasks (mach_port_t set, mach_port_t port)
     return false;
   for (unsigned i = 0; i < count; i++)
     {
-      if (belongs (tasks[i], port))
-        {
-          found = true;
-          if (pthread_create (&thread, NULL, end_task, (void *)(uintptr_t)tasks[i]) == 0)
-            {
-              pthread_detach (thread);
-              continue; /* the thread has the right */
-            }
-        }
-      mach_port_deallocate (mach_task_self (), tasks[i]);
+      bool is_meant = belongs (tasks[i], port);
+
+      found = found || is_meant;
+      if (!is_meant || !doom (doomed, tasks[i]))
+        mach_port_deallocate (mach_task_self (), tasks[i]);
     }
   vm_deallocate (mach_task_self (), (vm_address_t)tasks, count * sizeof *tasks);
   return found;
@@ -94,9 +122,17 @@ void
 program_tasks_end (mach_port_t port)
 {
   mach_port_t set = all_tasks ();
+  struct doomed_task *doomed = NULL, *entry;
 
-  for (int i = 0; i < KILL_ROUNDS_MAX && set != MACH_PORT_NULL && end_tasks (set, port); i++)
+  if (set == MACH_PORT_NULL)
+    return;
+  for (int i = 0; i < KILL_ROUNDS_MAX && end_tasks (set, port, &doomed); i++)
     usleep (KILL_PAUSE_US);
-  if (set != MACH_PORT_NULL)
-    mach_port_deallocate (mach_task_self (), set);
+  while ((entry = doomed) != NULL)
+    {
+      doomed = entry->next;
+      mach_port_deallocate (mach_task_self (), entry->task);
+      free (entry);
+    }
+  mach_port_deallocate (mach_task_self (), set);
 }

@@ -145,4 +145,9 @@ contains "run=1 refuses a second program" '^on: node2: as many .* as it permits'
 on 1 "sed -i 's/ user=root/ user=1000/' /etc/netmsg/authorized_peers; netmsg stop; netmsg -s /" >/dev/null ||
 	bail_out "node 2 is a user on node 1"
 passes "nodes that are not root on each other share their slots" within 10 prints 1 'spread -n' 3
+
+threads() { on 2 'ps -p $(pidof -s page-guard) | awk "END { print \$2 }" | xargs ps -p' | awk 'END { print $4 }'; } # of netmsg
+before=$(threads)
+on 1 '(on node2 /tests/posix-silent stay &) | read _ && netmsg stop && sleep 1' || bail_out "node 2 has a task that cannot end"
+passes "a task that cannot end does not use up netmsg's threads" test "$(threads)" -lt $((before + 20))
 finish

@@ -559,6 +559,12 @@ int
 main (int argc, char **argv)
 {
   setvbuf (stdout, NULL, _IOLBF, 0);
+  if (argc > 1 && strcmp (argv[1], "stay") == 0)
+    { /* the kernel cannot end this task */
+      wait_in_kernel (silent_port (), wire_page);
+      puts ("stays");
+      return pause ();
+    }
   if (argc > 1)
     {
       test_kill ();
