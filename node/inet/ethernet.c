@@ -48,6 +48,9 @@ output (struct netif *netif, struct pbuf *packet, const ip4_addr_t *to)
   return etharp_output (netif, packet, to);
 }
 
+_Static_assert ((nic_frame_bytes_max - SIZEOF_ETH_HDR - IP_HLEN) % 8 == 0,
+                "lwIP would mark two fragments of some datagrams as the last");
+
 static err_t
 set_up_netif (struct netif *netif)
 {
@@ -143,11 +146,21 @@ poses_as_us (const struct ethernet *ethernet, const struct nic_frame *frame)
              || ip4_addr_isloopback (&ip->src));
 }
 
+/* Returns whether FRAME is an IP packet without data, or a fragment behind the longest packet.
+   lwIP would join it with other fragments, and can then fail an assertion.  */
+static bool
+has_wrong_length (const struct nic_frame *frame)
+{
+  const struct ip_hdr *ip = ip_header (frame);
+  unsigned bytes = ip ? lwip_ntohs (IPH_LEN (ip)) : 0;
+  return ip && (bytes <= IPH_HL_BYTES (ip) || IPH_OFFSET_BYTES (ip) + bytes > UINT16_MAX);
+}
+
 static void
 receive (void *context, const struct nic_frame *frame)
 {
   struct ethernet *ethernet = context;
-  if (poses_as_us (ethernet, frame))
+  if (poses_as_us (ethernet, frame) || has_wrong_length (frame))
     {
       nic_give_back (ethernet->nic, frame->buffer);
       return;

@@ -15,10 +15,11 @@ inet_flags = -std=gnu11 $(NODE_FEW_CALLS) -flto -mgeneral-regs-only -fno-strict-
 $(inet_lwip_names:%=$(inet_lwip)/%.c): $(B)/src/.lwip ;
 
 # lwIP is compiled unmodified, with our own options.
+inet_options_core/tcp := -Dtcp_split_unsent_seg=port_split_segment
 .SECONDEXPANSION:
 $(inet_lwip_objects): $(B)/node/inet/lwip/%.o: $(B)/src/.lwip $(inet_headers) $$(NODE_HEADERS) node/inet/part.mk
 	@mkdir -p $(@D)
-	$(B)/node/cc $(inet_flags) -w -c -o $@ $(inet_lwip)/$*.c
+	$(B)/node/cc $(inet_flags) $(inet_options_$*) -w -c -o $@ $(inet_lwip)/$*.c
 
 $(inet_objects): $(B)/node/inet/%.o: node/inet/%.c $(B)/src/.lwip $(inet_headers) $$(NODE_HEADERS) $$(NODE_HURD_HEADERS) node/inet/part.mk
 	@mkdir -p $(@D)
@@ -41,7 +42,7 @@ inet_host_lwip := $(inet_lwip_names:%=$(B)/host/inet/lwip/%.o)
 
 $(inet_host_lwip): $(B)/host/inet/lwip/%.o: $(B)/src/.lwip $(inet_headers) node/inet/part.mk
 	@mkdir -p $(@D)
-	$(CC) $(inet_host_flags) -w -c -o $@ $(inet_lwip)/$*.c
+	$(CC) $(inet_host_flags) $(inet_options_$*) -w -c -o $@ $(inet_lwip)/$*.c
 
 inet_host_sources := tests/node/inet/test_inet.c $(addprefix node/inet/,configure.c packet_queue.c lwip/port.c)
 $(B)/host/tests/test-inet: $(inet_host_sources) $(inet_host_lwip) $(inet_headers) node/inet/part.mk

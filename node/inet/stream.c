@@ -78,6 +78,22 @@ stream_is_full (const struct socket *socket)
          || socket->input.count >= socket_segments_unread_max;
 }
 
+/* Adds DATA to the socket's input.  False: there is no memory, and DATA stays the caller's.  lwIP
+   cuts repeated bytes off a segment without freeing them, and stream_is_full does not count those.
+   So the socket keeps a copy while memory is scarce.  */
+static bool
+keep_input (struct socket *socket, struct pbuf *data)
+{
+  struct pbuf *copy
+      = port_memory_is_scarce () ? pbuf_alloc (PBUF_RAW, data->tot_len, PBUF_RAM) : NULL;
+  if (!copy)
+    return packet_queue_add (&socket->input, (struct packet){ .pbuf = data });
+  pbuf_copy_partial (data, copy->payload, data->tot_len, 0);
+  bool added = packet_queue_add (&socket->input, (struct packet){ .pbuf = copy });
+  pbuf_free (added ? data : copy);
+  return added;
+}
+
 static err_t
 received (void *argument, struct tcp_pcb *connection, struct pbuf *data, err_t error)
 {
@@ -99,8 +115,7 @@ received (void *argument, struct tcp_pcb *connection, struct pbuf *data, err_t e
     }
   /* After the peer's FIN, lwIP may end the connection without offering refused data again.  */
   bool last = connection->state >= CLOSE_WAIT;
-  if ((!last && stream_is_full (socket))
-      || !packet_queue_add (&socket->input, (struct packet){ .pbuf = data }))
+  if ((!last && stream_is_full (socket)) || !keep_input (socket, data))
     {
       if (!last)
         return ERR_MEM; /* lwIP keeps the data and offers it again */

@@ -18,7 +18,7 @@
 #include "mach_calls.h"
 
 enum {
-  nic_frame_bytes_max = 4478, /* Ethernet header and 4464 bytes: a page and its headers */
+  nic_frame_bytes_max = 4482, /* Ethernet header and 4468 bytes: a page and its headers */
   nic_buffer_bytes = 4608,
   nic_spare_receive_buffers = 512, /* besides those in the ring */
   nic_block_buffers = 256, /* one allocation, because the kernel gives at most 4 MiB at once */

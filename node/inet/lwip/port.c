@@ -9,6 +9,7 @@
 #include <time.h>
 #include <sys/random.h>
 #include <arch/cc.h>
+#include <lwip/priv/tcp_priv.h>
 #include <lwip/sys.h>
 #include "port.h"
 
@@ -176,6 +177,15 @@ port_checksum (const void *data, int length)
   sum = (sum >> 16) + (sum & 0xffff);
   sum = (sum >> 16) + (sum & 0xffff);
   return (uint16_t)((sum >> 16) + sum);
+}
+
+err_t
+port_split_segment (struct tcp_pcb *tcp, uint16_t bytes)
+{
+  err_t error = tcp_split_unsent_seg (tcp, bytes);
+  if (tcp->unsent && tcp->unsent->next)
+    TCPH_UNSET_FLAG (tcp->unsent->tcphdr, TCP_FIN);
+  return error;
 }
 
 void

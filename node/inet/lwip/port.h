@@ -42,4 +42,9 @@ port_memory_is_exhausted (void)
 }
 uint64_t port_milliseconds (void); /* monotonic */
 
+/* lwIP's timer calls this in place of tcp_split_unsent_seg (part.mk).  That function leaves a FIN
+   on both pieces, so the peer would lose the end of the stream.  */
+struct tcp_pcb;
+int8_t port_split_segment (struct tcp_pcb *tcp, uint16_t bytes);
+
 #endif

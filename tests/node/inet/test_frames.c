@@ -5,6 +5,7 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <string.h>
 #include <cmocka.h>
 #include <lwip/etharp.h>
 #include <lwip/inet_chksum.h>
@@ -96,9 +97,11 @@ arrive (struct frame *frame, uint16_t type)
 static void
 arrive_by_ip (struct frame *frame, uint32_t from, uint32_t to, uint8_t protocol, uint16_t bytes)
 {
-  frame->ip = (struct ip_hdr){
-    ._len = lwip_htons (IP_HLEN + bytes), ._proto = protocol, .src = { from }, .dest = { to }
-  };
+  frame->ip = (struct ip_hdr){ ._len = lwip_htons (IP_HLEN + bytes),
+                               ._offset = frame->ip._offset,
+                               ._proto = protocol,
+                               .src = { from },
+                               .dest = { to } };
   IPH_VHL_SET (&frame->ip, 4, IP_HLEN / 4);
   IPH_CHKSUM_SET (&frame->ip, inet_chksum (&frame->ip, IP_HLEN));
   arrive (frame, ETHTYPE_IP);
@@ -164,6 +167,19 @@ padding_takes_no_memory (void **state)
   socket_destroy (socket);
 }
 
+/* The two fragments would make an echo request.  */
+static void
+an_empty_fragment_is_dropped (void **state)
+{
+  struct frame frame = { .ip._offset = PP_HTONS (IP_MF) };
+  memcpy (frame.bytes + IP_HLEN, "\x08\x00\xf7\xff", 4);
+  arrive_by_ip (&frame, IP (10, 0, 0, 99), OWN_IP, IP_PROTO_ICMP, 8);
+  size_t before = port_memory_used ();
+  frame.ip._offset = PP_HTONS (1);
+  arrive_by_ip (&frame, IP (10, 0, 0, 99), OWN_IP, IP_PROTO_ICMP, 0);
+  assert_int_equal (port_memory_used (), before);
+}
+
 /* inet answers each datagram for a closed port, so it asks for the sender's address.  */
 static void
 absent_hosts_push_no_peer_out_of_the_arp_table (void **state)
@@ -182,6 +198,18 @@ absent_hosts_push_no_peer_out_of_the_arp_table (void **state)
   assert_true (etharp_find_addr (netif_default, &peer, &card, &found) >= 0);
 }
 
+/* Connects from PORT to LISTENER.  Returns the header for the peer's next segment.  */
+static struct tcp_hdr
+shake_hands (struct socket *listener, uint16_t port)
+{
+  struct tcp_hdr header = { lwip_htons (port), socket_local (listener).port, .wnd = 0xffff };
+  send_segment (header, TCP_SYN, 0);
+  header.ackno = lwip_htonl (tcp_active_pcbs->snd_nxt);
+  header.seqno = PP_HTONL (1);
+  send_segment (header, TCP_ACK, 0);
+  return header;
+}
+
 /* Opens connections, and sends segments of BYTES behind a gap on each.  */
 static void
 check_gaps (uint16_t bytes)
@@ -190,11 +218,7 @@ check_gaps (uint16_t bytes)
   assert_int_equal (stream_listen (listener, socket_backlog_max), 0);
   for (int i = 1; i <= socket_backlog_max; i++)
     {
-      struct tcp_hdr header = { lwip_htons (i), socket_local (listener).port, .wnd = 0xffff };
-      send_segment (header, TCP_SYN, 0);
-      header.ackno = lwip_htonl (tcp_active_pcbs->snd_nxt);
-      header.seqno = PP_HTONL (1);
-      send_segment (header, TCP_ACK, 0);
+      struct tcp_hdr header = shake_hands (listener, i);
       for (uint32_t at = 2, n = 0; at < 60000 && n < 100; at += bytes + 1, n++)
         {
           header.seqno = lwip_htonl (at);
@@ -213,6 +237,25 @@ data_behind_gaps_leaves_room_for_others (void **state)
 {
   check_gaps (1);
   check_gaps (TCP_MSS);
+}
+
+/* Only the last byte of each segment is new.  */
+static void
+repeated_data_leaves_room_for_others (void **state)
+{
+  struct socket *listener = open_bound (socket_stream);
+  void *ballast = port_malloc (port_memory_limit_bytes / 2);
+  assert_int_equal (stream_listen (listener, 1), 0);
+  struct tcp_hdr header = shake_hands (listener, 1);
+  size_t before = port_memory_used ();
+  for (uint32_t end = 2; !stream_is_full (listener->ready); end++)
+    {
+      header.seqno = lwip_htonl (end - TCP_MSS);
+      send_segment (header, TCP_ACK, TCP_MSS);
+    }
+  assert_in_range (port_memory_used () - before, 1, socket_scarce_bytes_max);
+  port_free (ballast);
+  socket_destroy (listener);
 }
 
 /* ---- connections without a socket ---- */
@@ -310,6 +353,22 @@ a_slow_reader_gets_all_of_a_closed_connection (void **state)
 }
 
 static void
+a_small_window_brings_no_early_fin (void **state)
+{
+  struct socket *listener = open_bound (socket_stream);
+  assert_int_equal (stream_listen (listener, 1), 0);
+  struct tcp_hdr header = answer_and_close (listener, 1, 200, false);
+  header.wnd = PP_HTONS (100);
+  send_segment (header, TCP_ACK, 0);
+  for (int i = 0; i < 10 * ticks_per_s && !tcp_active_pcbs->unacked; i++)
+    tcp_tmr ();
+  assert_non_null (tcp_active_pcbs->unacked);
+  assert_int_equal (TCP_TCPLEN (tcp_active_pcbs->unacked), 100);
+  assert_int_equal (TCP_TCPLEN (tcp_active_pcbs->unsent), 101);
+  abort_all ();
+}
+
+static void
 check_connections_for_root (struct socket *listener)
 {
   assert_int_equal (lwip_stats.memp[MEMP_TCP_PCB]->used, MEMP_NUM_TCP_PCB);
@@ -350,10 +409,13 @@ main (void)
   const struct CMUnitTest tests[] = {
     cmocka_unit_test (the_card_cannot_pose_as_this_machine),
     cmocka_unit_test (padding_takes_no_memory),
+    cmocka_unit_test (an_empty_fragment_is_dropped),
     cmocka_unit_test (absent_hosts_push_no_peer_out_of_the_arp_table),
     cmocka_unit_test (data_behind_gaps_leaves_room_for_others),
+    cmocka_unit_test (repeated_data_leaves_room_for_others),
     cmocka_unit_test (a_closed_connection_does_not_wait_for_ever),
     cmocka_unit_test (a_slow_reader_gets_all_of_a_closed_connection),
+    cmocka_unit_test (a_small_window_brings_no_early_fin),
     cmocka_unit_test (closed_connections_make_room_for_new_ones),
     cmocka_unit_test (half_open_connections_of_users_make_room_for_root),
   };
