@@ -54,6 +54,15 @@ is_range (uint64_t offset, uint64_t bytes, uint64_t most)
   return bytes <= most && offset <= UINT64_MAX - vm_page_size - bytes;
 }
 
+/* The kernel keeps an object for ever after a lock request with another value.  */
+static bool
+is_lock (const struct pager_argument *argument)
+{
+  vm_prot_t lock = argument->value;
+
+  return !(lock & ~VM_PROT_ALL) || lock == VM_PROT_NO_CHANGE;
+}
+
 /* LOCK is the access that a pager forbids.  */
 static bool
 allows_writing (const struct pager_argument *lock)
@@ -61,7 +70,8 @@ allows_writing (const struct pager_argument *lock)
   return !(lock->value & (VM_PROT_WRITE | VM_PROT_NO_CHANGE));
 }
 
-/* Checks memory_object_data_unavailable and memory_object_data_error.  */
+/* Checks memory_object_data_unavailable and memory_object_data_error.  A part of a page would make
+   the kernel keep the object for ever.  */
 static bool
 answer_without_data_passes (struct controls *controls, const mach_msg_header_t *message)
 {
@@ -72,7 +82,7 @@ answer_without_data_passes (struct controls *controls, const mach_msg_header_t *
   if (arguments == NULL)
     return false;
   uint64_t offset = arguments[OFFSET].value, bytes = arguments[BYTES].value;
-  if (!is_range (offset, bytes, PAGER_ANSWER_BYTES_MAX)
+  if (!is_range (offset, bytes, PAGER_ANSWER_BYTES_MAX) || bytes % vm_page_size != 0
       || (!refused && offset == 0 && bytes > UNAVAILABLE_AT_START_BYTES_MAX))
     return false;
   if (refused)
@@ -91,7 +101,7 @@ lock_passes (struct controls *controls, const mach_msg_header_t *message)
   const struct pager_argument *arguments = arguments_of (message, COUNT);
   mach_port_t port = message->msgh_remote_port;
 
-  if (arguments == NULL || !is_reply_port (&arguments[REPLY_TO]))
+  if (arguments == NULL || !is_reply_port (&arguments[REPLY_TO]) || !is_lock (&arguments[LOCK]))
     return false;
   uint64_t offset = arguments[OFFSET].value, bytes = arguments[BYTES].value;
   if (!is_range (offset, bytes, PAGER_LOCK_BYTES_MAX)
@@ -115,6 +125,8 @@ supply_passes (struct controls *controls, const mach_msg_header_t *message)
   if (arguments == NULL || !(message->msgh_bits & MACH_MSGH_BITS_COMPLEX)
       || arguments[DATA].type.msgt_inline || !is_reply_port (&arguments[REPLY_TO]))
     return false;
+  if (controls_proxy_of (controls, port) == 0 && !controls_has_moved_here (controls, port))
+    return false; /* the object is lost, and nobody would discard these pages */
   uint64_t offset = arguments[OFFSET].value, bytes = arguments[DATA].type.msgt_number;
   if (bytes == 0 || offset % vm_page_size != 0 || !is_range (offset, bytes, PAGER_ANSWER_BYTES_MAX)
       || (MACH_PORT_VALID ((mach_port_t)arguments[REPLY_TO].value)
@@ -199,6 +211,26 @@ pager_is_answer (mach_msg_id_t id)
   return check_of (id) != NULL;
 }
 
+/* Returns whether the only region in MESSAGE, if any, is a supply's bytes in whole pages.  When the
+   kernel refuses a long region of another size, it leaves the memory in our task for ever.  */
+static bool
+has_only_whole_pages (const mach_msg_header_t *message)
+{
+  bool may_have_region = message->msgh_id == ID_MEMORY_OBJECT_DATA_SUPPLY;
+  struct wire_walk walk;
+  struct wire_item item;
+
+  wire_walk (&walk, message + 1, message->msgh_size - sizeof *message);
+  while (wire_next (&walk, &item))
+    if (!item.is_inline)
+      {
+        if (!may_have_region || item.element_bits != 8 || item.bytes % vm_page_size != 0)
+          return false;
+        may_have_region = false;
+      }
+  return true;
+}
+
 /* With MEMORY_OBJECT_COPY_TEMPORARY the kernel panics at the first copy.  With
    MEMORY_OBJECT_COPY_NONE it copies all pages of a private mapping at once, however many.  */
 static void
@@ -223,7 +255,8 @@ pager_answer_passes (struct controls *controls, mach_msg_header_t *message)
   if (kernel_object_may_be_a_tasks (kind))
     return message->msgh_id != ID_MEMORY_OBJECT_CHANGE_ATTRIBUTES
            || !kernel_receives (message->msgh_remote_port);
-  if (kind != KERNEL_OBJECT_CONTROL || controls->closed || !check (controls, message))
+  if (kind != KERNEL_OBJECT_CONTROL || controls->closed || !has_only_whole_pages (message)
+      || !check (controls, message))
     return false;
   delay_copies (message);
   return true;

@@ -25,6 +25,19 @@ a_supply_must_have_whole_pages (void)
   CHECK (supply (0, PAGE_BYTES, false) == KERN_SUCCESS);
   CHECK (supply (0, 0, false) == MIG_BAD_ARGUMENTS);
   CHECK (supply (1, PAGE_BYTES, false) == MIG_BAD_ARGUMENTS);
+  CHECK (supply (0, PAGE_BYTES - 1, false) == MIG_BAD_ARGUMENTS);
+  return end_object ();
+}
+
+/* The kernel keeps a reference to the object when it refuses one of these.  */
+static bool
+an_object_ends_after_wrong_answers (void)
+{
+  CHECK (begin_object ());
+  CHECK (lack (PAGE_BYTES, 1) != KERN_SUCCESS && refuse (PAGE_BYTES, 1) != KERN_SUCCESS);
+  CHECK (lock_as (0, PAGE_BYTES, MEMORY_OBJECT_RETURN_NONE, true, -1) != KERN_SUCCESS);
+  CHECK (clear (box) && kernel_sends (TERMINATE, WAIT_MS));
+  mach_msg_destroy (&message.header);
   return end_object ();
 }
 
@@ -486,6 +499,7 @@ the_kernel_survives_random_lies (void)
 
 const struct test pager_tests[] = {
   TEST_OF_NODES (a_supply_must_have_whole_pages),
+  TEST_OF_NODES (an_object_ends_after_wrong_answers),
   TEST_OF_NODES (a_supply_with_a_reply_must_bring_new_pages),
   TEST_OF_NODES (a_refused_page_cannot_be_locked),
   TEST_OF_NODES (an_object_ends_after_refusals),
