@@ -202,20 +202,17 @@ thread_main (int (*function) (void *), void *argument)
   sys_exit (0);
 }
 
-extern volatile int __abort_lock[1];
-void __lock (volatile int *);
-void __unlock (volatile int *);
+void __post_Fork (int result);
 
-/* posix_spawn holds musl's lock for abort.  _Fork takes the same lock, so it must be free here.  */
+/* As _Fork, but posix_spawn holds musl's lock for abort already.  The parent keeps it, so no other
+   thread's child inherits posix_spawn's pipe.  */
 static int
 fork_for_spawn (void)
 {
-  int pid;
+  int pid = posix_syscall (SYS_fork, 0, 0, 0, 0, 0, 0);
 
-  __unlock (__abort_lock);
-  pid = _Fork ();
-  if (pid != 0)
-    __lock (__abort_lock);
+  if (pid == 0)
+    __post_Fork (0);
   return pid;
 }
 
