@@ -15,7 +15,8 @@
 #include <hurd/fs.h>
 #include <hurd/io.h>
 
-#define READDIR_BYTES 8192 /* for one request */
+#define READDIR_BYTES 8192  /* for one request */
+#define END_REQUESTS_MAX 64 /* to find the end of a listing */
 #define ALL_ENTRIES (-1)
 #define NAME_BYTES 256
 /* getcwd waits longer than this limit for a mount only if no other is the right one.  */
@@ -46,18 +47,19 @@ next_entry (const char *data, size_t size, size_t *at, const struct hurd_dirent 
   return true;
 }
 
-/* Converts as many entries as fit into BUFFER.  Returns how many were read from DATA, or
-   -EFAULT.  */
+/* Converts as many entries as fit into BUFFER, up to the end of FOLDER's listing.  Returns how many
+   were read from DATA, or -EFAULT.  */
 static int
-convert_entries (const char *data, size_t data_size, int count, int first, char *buffer,
-                 size_t size, long *used)
+convert_entries (const char *data, size_t data_size, int count, struct open_port *folder,
+                 char *buffer, size_t size, long *used)
 {
   const struct hurd_dirent *from;
   size_t at = 0;
-  int done = 0;
+  struct listing_end *end = &folder->listing_end;
+  int first = folder->directory_entry, done = 0;
 
   *used = 0;
-  while (done < count && next_entry (data, data_size, &at, &from))
+  while (done < count && !end->is_reached && next_entry (data, data_size, &at, &from))
     {
       struct dirent *to = (struct dirent *)(buffer + *used);
       size_t length = record_size (from->d_namlen);
@@ -76,6 +78,7 @@ convert_entries (const char *data, size_t data_size, int count, int first, char 
       memcpy (to->d_name, from->d_name, from->d_namlen);
       to->d_name[from->d_namlen] = '\0';
       *used += length;
+      end->is_reached = from->d_ino == end->inode && (long)first + done > end->index;
     }
   return done;
 }
@@ -91,6 +94,43 @@ own_entries (data_t data, size_t size)
   return false;
 }
 
+/* Moves END to the last name among the COUNT entries in DATA.  The first has the number INDEX.
+   Returns the number of the entry behind them.  */
+static int
+move_end (struct listing_end *end, int index, const char *data, size_t size, int count)
+{
+  const struct hurd_dirent *entry;
+
+  for (size_t at = 0; count-- > 0 && index < INT_MAX && next_entry (data, size, &at, &entry);
+       index++)
+    if (entry->d_ino != 0)
+      *end = (struct listing_end){ entry->d_ino, index };
+  return index;
+}
+
+/* Returns the end of DIRECTORY, whose first COUNT entries are in DATA.  DATA stays the caller's.  */
+static struct listing_end
+find_end (mach_port_t directory, data_t data, mach_msg_type_number_t size, int count)
+{
+  struct listing_end end = { 0 };
+  int next = move_end (&end, 0, data, size, count);
+
+  for (int i = 0; i < END_REQUESTS_MAX; i++)
+    {
+      size = 0;
+      if (FORSAKABLE (
+              dir_readdir (directory, &data, &size, next, ALL_ENTRIES, READDIR_BYTES, &count))
+          || !own_entries (data, size))
+        break;
+      next = move_end (&end, next, data, size, count);
+      if (size > 0)
+        vm_deallocate (mach_task_self (), (vm_address_t)data, size);
+      if (count == 0)
+        return end;
+    }
+  return (struct listing_end){ 0 };
+}
+
 /* Returns the bytes in BUFFER, or an error.  ALL_EMPTY: the answer had only empty entries.  */
 #define ALL_EMPTY LONG_MIN
 static long
@@ -100,6 +140,9 @@ read_entries (struct open_port *open_port, char *buffer, size_t size)
   mach_msg_type_number_t data_size = 0;
   int count = 0, done;
   long used;
+
+  if (open_port->listing_end.is_reached)
+    return 0;
   int error
       = FORSAKABLE (dir_readdir (open_port->port, &data, &data_size, open_port->directory_entry,
                                  ALL_ENTRIES, size < READDIR_BYTES ? READDIR_BYTES : size, &count));
@@ -110,7 +153,9 @@ read_entries (struct open_port *open_port, char *buffer, size_t size)
     return posix_error (error);
   if (!own_entries (data, data_size))
     return -EIO;
-  done = convert_entries (data, data_size, count, open_port->directory_entry, buffer, size, &used);
+  if (open_port->directory_entry == 0)
+    open_port->listing_end = find_end (open_port->port, data, data_size, count);
+  done = convert_entries (data, data_size, count, open_port, buffer, size, &used);
   if (data_size > 0)
     vm_deallocate (mach_task_self (), (vm_address_t)data, data_size);
   if (done < 0)

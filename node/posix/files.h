@@ -27,6 +27,15 @@ struct port_server
   int domain; /* the server is /servers/socket/DOMAIN; 0 if that is not known */
 };
 
+/* The last entry of a directory at the beginning of a listing.  The listing ends there, so that a
+   program does not work on its own results for ever.  */
+struct listing_end
+{
+  uint64_t inode; /* 0: unknown */
+  int index;      /* or more, if a server puts new names before it */
+  bool is_reached;
+};
+
 /* The port that descriptors stand for; dup makes descriptors share it.  Each descriptor and each
    running call has one reference.  So a port stays usable in a call while another thread closes the
    descriptor.  */
@@ -52,8 +61,9 @@ struct open_port
   bool has_flock;          /* this process has set a lock of the open file by flock */
   bool has_own_ranges;     /* the same by F_OFD_SETLK */
   int directory_entry;     /* index of the next entry for getdents */
-  uint64_t locked_inode;   /* of its file, if the process may have locked through it; or 0 */
-  mach_port_t lock_owner;  /* a send right: its server knows the process by it; null until needed */
+  struct listing_end listing_end;
+  uint64_t locked_inode;  /* of its file, if the process may have locked through it; or 0 */
+  mach_port_t lock_owner; /* a send right: its server knows the process by it; null until needed */
   mach_port_t writer; /* see record_locks_writer; null: not asked for; dead: the server has none */
   long ask_at_ns;     /* from then on, poll asks the server directly; 0: no time is set */
   long late_until_ns; /* until then, poll waits only briefly for the server's answer */

@@ -45,6 +45,7 @@ sys_lseek (int fd, long offset, int whence)
   if (open_port->is_directory && whence == SEEK_SET && offset >= 0 && offset <= INT_MAX)
     {
       open_port->directory_entry = offset;
+      open_port->listing_end.is_reached = false;
       position = offset;
       result = 0;
     }

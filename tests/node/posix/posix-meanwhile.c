@@ -2,8 +2,10 @@
 /* Another thread acts in the middle of an exec, a fork or another call.  The kernel gives a freed
    port name to the next port at once.  */
 #define _GNU_SOURCE
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <mach/thread_switch.h>
 #include <netinet/in.h>
 #include <semaphore.h>
@@ -19,12 +21,13 @@
 #include "silent.h"
 
 enum { FD = 9, PAUSE_US = 50000, LIMIT_S = 10, DISCARD_PORT = 9, EXEC_EXEC_PATHS = 30004 };
-enum { NEW_PORTS = 16, ROUNDS = 5, FORKS = 12 };
+enum { NEW_PORTS = 16, ROUNDS = 5, FORKS = 12, GSYNC_WAKE = 4205 };
 
 static const char *program;
 static sem_t asked, done;
 static void (*in_exec) (void);
 static __thread bool pauses, ends_at_unlock, ends_at_reference;
+static bool gives_way; /* a thread that frees a lock lets the waiter take it */
 static mach_port_t new_ports[NEW_PORTS];
 
 /* If *WANTED, lets the thread in end_when_asked end.  New ports then take its names.  */
@@ -52,12 +55,17 @@ __wrap_mach_msg (mach_msg_header_t *message, mach_msg_option_t option, mach_msg_
                  mach_msg_size_t rcv_size, mach_port_t rcv_name, mach_msg_timeout_t timeout,
                  mach_port_t notify)
 {
-  if (option & MACH_SEND_MSG && message->msgh_id == EXEC_EXEC_PATHS)
+  if (in_exec && option & MACH_SEND_MSG && message->msgh_id == EXEC_EXEC_PATHS)
     {
       sem_post (&asked);
       sem_wait (&done);
     }
-  return __real_mach_msg (message, option, send_size, rcv_size, rcv_name, timeout, notify);
+  bool wakes = option & MACH_SEND_MSG && message->msgh_id == GSYNC_WAKE;
+  mach_msg_return_t result
+      = __real_mach_msg (message, option, send_size, rcv_size, rcv_name, timeout, notify);
+  if (wakes && gives_way)
+    thread_switch (MACH_PORT_NULL, SWITCH_OPTION_WAIT, 1);
+  return result;
 }
 
 static void
@@ -433,6 +441,64 @@ signal_beside_bad_pointer (void)
   return error != EFAULT || !is_handled;
 }
 
+/* The children live until their parent ends.  */
+static void *
+fork_workers (void *unused)
+{
+  int ends[2];
+
+  pipe2 (ends, O_CLOEXEC);
+  for (int i = 0; i < FORKS; i++)
+    if (fork () == 0)
+      {
+        close (ends[1]);
+        _exit (read (ends[0], &(char){ 0 }, 1));
+      }
+  sem_post (&done);
+  return NULL;
+}
+
+static void
+spawn_beside_fork (void)
+{
+  gives_way = true;
+  start_thread (fork_workers, NULL);
+  while (sem_trywait (&done) != 0)
+    if (system (":") != 0)
+      _exit (1);
+  _exit (0);
+}
+
+static void
+add_name (DIR *folder, int number)
+{
+  char name[NAME_MAX];
+
+  sprintf (name, "%0100d", number);
+  symlinkat ("nothing", dirfd (folder), name);
+}
+
+/* Makes a new name for each one that a listing shows, as `find -exec cp' does.  */
+static void
+test_growing_listing (int names)
+{
+  int first = 0, second = 0;
+
+  mkdir ("/tmp/growing", 0700);
+  DIR *folder = opendir ("/tmp/growing");
+  for (int i = 2; i < names; i++)
+    add_name (folder, i);
+  while (first <= names && readdir (folder))
+    add_name (folder, names + first++);
+  for (rewinddir (folder); readdir (folder);)
+    second++;
+  check (first == names && second == 2 * names,
+         "a listing ends before the names that came meanwhile", "%d of %d, then %d", first, names,
+         second);
+  closedir (folder);
+  system ("rm -r /tmp/growing");
+}
+
 int
 main (int argc, char **argv)
 {
@@ -451,6 +517,9 @@ main (int argc, char **argv)
   check_child (fork_beside_shmdt, "a child can call shmdt after a fork beside a failing one");
   check_child (make_timer_beside_end, "a timer for a thread that ends keeps no other port");
   check_child (ask_beside_end, "requests for a thread that ends reach no other port");
+  check_end (spawn_beside_fork, 0, "posix_spawn waits for no child of another thread");
+  test_growing_listing (3);
+  test_growing_listing (150);
   test_closed_signalfd ();
   check_end (abort_beside_fork, SIGABRT, "abort ends a process while another thread forks");
   check_end (setuid_beside_signals, 0, "setuid and membarrier return beside pthread_kill");
