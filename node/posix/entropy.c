@@ -3,15 +3,13 @@
 
    The key is mixed from
     - RDRAND, if the processor has it (QEMU: -cpu max): 64 words, four times what is needed;
-    - /etc/random-seed of the node's boot image, if it exists, as soon as files can be read;
     - the time, the cycle counter, and the task's addresses and ports.  They make processes
       differ, but do not count as entropy.
 
-   Without RDRAND and a seed file the numbers are distinct but not secret.  getrandom then fails
-   with EAGAIN, so that no program makes keys from them.  A fork's child mixes its key anew.  */
+   Without RDRAND the numbers are distinct but not secret.  getrandom then fails with EAGAIN,
+   so that no program makes keys from them.  A fork's child mixes its key anew.  */
 #define _GNU_SOURCE
 #include <cpuid.h>
-#include <fcntl.h>
 #include <string.h>
 #include <sys/syscall.h>
 #include <x86intrin.h>
@@ -19,20 +17,14 @@
 #include "chacha.h"
 #include "files.h"
 
-enum {
-  WORDS = CHACHA_WORDS,
-  KEY_WORDS = CHACHA_KEY_WORDS,
-  RDRAND_WORDS = 64,
-  RDRAND_TRIES = 32,
-  SEED_BYTES_MAX = 512
-};
+enum { WORDS = CHACHA_WORDS, KEY_WORDS = CHACHA_KEY_WORDS, RDRAND_WORDS = 64, RDRAND_TRIES = 32 };
 
 static struct
 {
   volatile int lock;
   uint32_t key[KEY_WORDS];
   uint64_t blocks;
-  bool mixed, strong, seed_read;
+  bool mixed, strong;
 } pool;
 
 /* Mixes DATA into the key.  Each 32 bytes are added to the key, and ChaCha20's block function is
@@ -99,22 +91,6 @@ mix_circumstances (void)
   mix (&here, sizeof here);
 }
 
-/* Mixes in the seed file.  start.c needs random numbers before files work; the seed is read at the
-   first request after that.  */
-static void
-mix_seed_file (void)
-{
-  unsigned char seed[SEED_BYTES_MAX];
-  if (!posix_files_start || posix_startup.fd_count == 0)
-    return;
-  pool.seed_read = true;
-  long got = machine_read ("/etc/random-seed", seed, sizeof seed);
-  if (got > 0)
-    mix (seed, got);
-  if (got >= (long)sizeof pool.key)
-    pool.strong = true;
-}
-
 static void
 prepare (void)
 {
@@ -124,8 +100,6 @@ prepare (void)
       pool.strong |= has_rdrand () && mix_rdrand ();
       mix_circumstances ();
     }
-  if (!pool.seed_read)
-    mix_seed_file ();
 }
 
 static void

@@ -60,7 +60,6 @@ check 'the nodes know each other' "$(cat "$dir/build/run/node2/public-key") node
 	"$(cat "$dir/build/run/node1/files/etc/netmsg/authorized_peers")"
 key=$(cat "$dir/build/run/node1/public-key")
 check 'the ramdisk holds the key' 1 "$(tar -tf "$dir/build/run/node1/overlay.tar" | grep -c '^./etc/netmsg/key$')"
-seed=$(sha256sum <"$dir/build/run/node1/files/etc/random-seed")
 
 pid=$(cat "$dir/build/run/node1.pid")
 cluster kill 1; check 'kill' 0 $?
@@ -70,8 +69,6 @@ check 'the other node still runs' node2 "$(cluster run 2 'echo $NODE')"
 cluster start 1; check 'start' 0 $?
 check 'the node answers again' node1 "$(cluster run 1 'echo $NODE')"
 check 'with the same key' "$key" "$(cat "$dir/build/run/node1/public-key")"
-[ "$seed" != "$(sha256sum <"$dir/build/run/node1/files/etc/random-seed")" ]
-check 'with a new random seed' 0 $?
 cluster start 1 >/dev/null; check 'starting it twice fails' 1 $?
 cluster kill 3 >/dev/null; check 'killing a node that does not exist fails' 1 $?
 
