@@ -68,6 +68,8 @@ struct sysv_object
 /* Returns the id of the object with KEY.  Makes one if FLAGS say so: its file has FILE_BYTES.
    SIZE is what the caller of shmget or semget wants; an object that exists may be larger.  */
 long sysv_get (enum sysv_kind kind, key_t key, int flags, size_t size, size_t file_bytes);
+/* Maps the list of objects, unless this process has it.  Returns 0 or -errno.  */
+long sysv_find_names (void);
 /* Tells whether ID has not been removed.  */
 bool sysv_exists (enum sysv_kind kind, int id);
 /* Removes the object from the list and wakes all that wait for it.  Its memory stays until the last

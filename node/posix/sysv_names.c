@@ -97,9 +97,8 @@ make_names (void)
   return error == -EEXIST ? 0 : error;
 }
 
-/* Maps the list.  Returns 0 or -errno.  */
-static long
-find_names (void)
+long
+sysv_find_names (void)
 {
   struct names *none = NULL;
   long fd, address, error = 0;
@@ -131,13 +130,13 @@ entry_of (enum sysv_kind kind, int id)
 bool
 sysv_exists (enum sysv_kind kind, int id)
 {
-  return id > 0 && find_names () == 0 && entry_of (kind, id)->id == id;
+  return id > 0 && sysv_find_names () == 0 && entry_of (kind, id)->id == id;
 }
 
 long
 sysv_id_at (enum sysv_kind kind, int index)
 {
-  bool good = index >= 0 && index < SYSV_OBJECTS_MAX && find_names () == 0;
+  bool good = index >= 0 && index < SYSV_OBJECTS_MAX && sysv_find_names () == 0;
 
   return good && entry_of (kind, index)->id ? entry_of (kind, index)->id : -EINVAL;
 }
@@ -231,7 +230,7 @@ get (enum sysv_kind kind, key_t key, int flags, size_t size, size_t file_bytes)
 long
 sysv_get (enum sysv_kind kind, key_t key, int flags, size_t size, size_t file_bytes)
 {
-  long result = find_names ();
+  long result = sysv_find_names ();
 
   if (result)
     return result;

@@ -96,8 +96,10 @@ long
 sysv_open (enum sysv_kind kind, int id, struct sysv_object **object)
 {
   struct sysv_object *found = NULL;
-  long error = 0;
+  long error = sysv_find_names ();
 
+  if (error)
+    return error;
   posix_lock (&table_lock);
   for (int i = 0; i < SYSV_USED_MAX && !found; i++)
     if (table[i].file && table[i].kind == kind && table[i].id == id)
