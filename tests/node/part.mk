@@ -18,7 +18,7 @@ $(B)/node/root/tests/posix-queues: private node_test_flags := -Wl,--wrap=sem_pos
 $(B)/node/root/tests/posix-moments: private node_test_flags := -Wl,--wrap=mach_port_insert_right
 $(B)/node/root/tests/posix-side-effects: private node_test_flags := -Wl,--wrap=thread_resume
 $(B)/node/root/tests/posix-pending: private node_test_flags := -Wl,--wrap=task_get_special_port
-$(B)/node/root/tests/posix-vfork: private node_test_flags := -Wl,--wrap=mach_msg_trap
+$(B)/node/root/tests/posix-far-starts: private node_test_flags := -Wl,--wrap=mach_msg_trap
 
 node_root_files += $(node_tests)
 
