@@ -122,9 +122,10 @@ $(B)/node/root/tests/netmsg-forwards: tests/node/posix/silent.h $(B)/node/netmsg
 	$(patsubst %,$(B)/node/netmsg/mach/%.o,map receive refuse wait_for_room workers)
 
 # The lying peer is linked with the engines' sources, to use their internal functions.
-liar_sources := tests/node/rights/liar.c $(wildcard core/base/*.c core/link/*.c) core/rights/frames.c core/wire/walk.c core/wire/zeros.c \
-	$(patsubst %,netmsg/%.c,keys peers complaint)
-$(B)/node/root/tests/cluster/liar: $(liar_sources) $(wildcard core/*/*.h) $(NETMSG_CONFIG_HEADERS) $(B)/node/libsodium/libsodium.a
+liar_sources := tests/node/rights/liar.c tests/node/rights/liar_link.c $(wildcard core/base/*.c core/link/*.c) \
+	core/rights/frames.c core/wire/walk.c core/wire/zeros.c $(patsubst %,netmsg/%.c,keys peers complaint)
+$(B)/node/root/tests/cluster/liar: $(liar_sources) tests/node/rights/liar_link.h $(wildcard core/*/*.h) $(NETMSG_CONFIG_HEADERS) \
+		$(B)/node/libsodium/libsodium.a
 	@mkdir -p $(@D)
 	$(B)/node/cc -std=gnu11 -O2 -g -D_GNU_SOURCE -I. -I$(B)/node/libsodium/include $(WARN) -o $@ $(liar_sources) \
 		-Wl,--wrap=acks_add $(B)/node/libsodium/libsodium.a

@@ -6,35 +6,25 @@
 
    This node's own netmsg must not run. Prints "up" if the session still exists at the end.
    Otherwise prints "down" and the number of the reason (enum link_down).  */
+#include "liar_link.h"
+
 #include "core/base/heap.h"
-#include "core/link/link.h"
 #include "core/rights/frames.h"
 #include "core/wire/wire.h"
 #include "core/wire/zeros.h"
-#include "netmsg/keys.h"
-#include "netmsg/peers.h"
 
 #include <arpa/inet.h>
 #include <mach/message.h>
 #include <netinet/udp.h>
-#include <poll.h>
 #include <sodium.h>
 #include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
-#include <time.h>
 #include <unistd.h>
 
-#define KEY_FILE "/etc/netmsg/key"
-#define PEERS_FILE "/etc/netmsg/authorized_peers"
-#define PORT 2345
-#define WAIT_US 10000000      /* to get a session, and the root */
-#define SAYING_US 120000000   /* until the peer has received everything */
 #define AFTERWARDS_US 2000000 /* for the peer to detect the lie */
-#define STEP_MS 10
-#define DATAGRAM_BYTES 65536
 #define ID_OF_NOTHING 4711
 #define BODY_WORDS_MAX 12
 #define REGION_BYTES_MAX 100000
@@ -52,46 +42,11 @@
 #define ANSWERS_OF_FULL_PORT 24 /* more than its window and its queue take */
 #define HEARD_US 50000
 #define NO_CREDIT_US 25000000 /* longer than a peer can take nothing */
-#define PATIENCE_US 100000000 /* the liar ends a silent session only after this time */
 
-static struct link *link_end;
-static struct link_peer *peer;
-static struct link_address there;
-static int net;
-static int down;                            /* reason why the session ended; 0 while it exists */
 static uint64_t root;                       /* the peer's handle for its root; 0 if not known */
 static uint64_t file;                       /* the same for a file that it has opened */
 static uint64_t reply = UINT64_C (1) << 40; /* our handle for the next reply right */
 static unsigned credited;                   /* messages that the peer has delivered */
-static bool deaf;                           /* ignore all datagrams that arrive */
-static bool acknowledges = true;
-
-static void
-random_bytes (void *ctx, void *out, size_t bytes)
-{
-  randombytes_buf (out, bytes);
-}
-
-static uint64_t
-now (void)
-{
-  struct timespec time;
-
-  clock_gettime (CLOCK_MONOTONIC, &time);
-  return (uint64_t)time.tv_sec * 1000000 + time.tv_nsec / 1000 + 1;
-}
-
-/* --- the link --------------------------------------------------------------------------- */
-
-struct acks;
-bool __real_acks_add (struct acks *acks, uint64_t number);
-bool __wrap_acks_add (struct acks *acks, uint64_t number);
-
-bool
-__wrap_acks_add (struct acks *acks, uint64_t number)
-{
-  return acknowledges && __real_acks_add (acks, number);
-}
 
 /* Finds the right in an answer that contains one.  */
 static void
@@ -106,7 +61,7 @@ read_answer (const struct dr_buf *message)
     file = right.handle;
 }
 
-static void
+void
 heard (struct link_event *event)
 {
   struct frame frame;
@@ -126,80 +81,7 @@ heard (struct link_event *event)
   dr_buf_drop (event->message);
 }
 
-/* Sends and receives until *WHAT is not 0, or for US microseconds.  */
-static void
-go_on (const uint64_t *what, uint64_t us)
-{
-  static uint8_t datagram[DATAGRAM_BYTES];
-  uint64_t end = now () + us;
-  struct link_event event;
-  struct link_address to;
-  size_t bytes;
-  ssize_t came;
-
-  while ((what == NULL || *what == 0) && !down && now () < end)
-    {
-      struct pollfd readable = { net, POLLIN, 0 };
-
-      while ((bytes = link_output (link_end, now (), datagram, sizeof datagram, &to)) > 0)
-        sendto (net, datagram, bytes, 0, (struct sockaddr *)to.data, sizeof (struct sockaddr_in));
-      poll (&readable, 1, STEP_MS);
-      while (!deaf && (came = recv (net, datagram, sizeof datagram, MSG_DONTWAIT)) > 0)
-        link_input (link_end, now (), &there, datagram, came);
-      link_tick (link_end, now ());
-      while (link_event (link_end, &event))
-        heard (&event);
-    }
-}
-
-static bool
-connect_to (const char *host)
-{
-  struct sockaddr_in address = { .sin_family = AF_INET, .sin_port = htons (PORT) }, own = address;
-  struct link_config config;
-  struct complaint complaint;
-  struct link_status status;
-  struct key_pair keys;
-  struct peers peers;
-  const struct peer *listed;
-
-  if (!keys_load (KEY_FILE, &keys, &complaint) || !peers_load (PEERS_FILE, &peers, &complaint)
-      || (listed = peers_find_host (&peers, host)) == NULL
-      || inet_pton (AF_INET, listed->address, &address.sin_addr) != 1)
-    return false;
-  there.bytes = sizeof address;
-  memcpy (there.data, &address, sizeof address);
-  link_config_default (&config);
-  memcpy (config.secret_key, keys.secret, sizeof config.secret_key);
-  config.random = random_bytes;
-  config.dead_us = PATIENCE_US;
-  randombytes_buf (&config.epoch, sizeof config.epoch);
-  net = socket (AF_INET, SOCK_DGRAM, 0);
-  if (bind (net, (struct sockaddr *)&own, sizeof own) != 0
-      || link_create (&config, &dr_heap, now (), &link_end) != DR_OK
-      || link_peer_add (link_end, listed->key, &there, NULL, &peer) != DR_OK
-      || link_connect (link_end, peer, now ()) != DR_OK)
-    return false;
-  for (uint64_t end = now () + WAIT_US; now () < end; go_on (NULL, STEP_MS * 1000))
-    {
-      link_peer_status (peer, &status);
-      if (status.state == LINK_CONNECTED)
-        return true;
-    }
-  return false;
-}
-
 /* --- lies in messages ------------------------------------------------------------------------ */
-
-static void
-say (uint64_t stream, struct dr_buf *buffer, size_t bytes)
-{
-  struct dr_slice slice = { buffer, 0, bytes };
-
-  while (link_send (link_end, peer, stream, &slice, 1, now ()) == DR_LIMIT && !down)
-    go_on (NULL, STEP_MS * 1000);
-  dr_buf_drop (buffer);
-}
 
 static void
 say_frame (const struct frame *frame)
@@ -271,20 +153,6 @@ send_body (const uint8_t *body, size_t bytes, bool complex, const struct wire_ne
     dr_out_u8 (&out, 0);
   memcpy (out.at, body, bytes);
   say (root, buffer, out.at - buffer->data + bytes + needs->region_bytes);
-}
-
-/* Waits until the peer has received everything.  */
-static void
-say_out (void)
-{
-  struct link_status status;
-
-  for (uint64_t end = now () + SAYING_US; now () < end && !down; go_on (NULL, STEP_MS * 1000))
-    {
-      link_peer_status (peer, &status);
-      if (status.queue_messages == 0)
-        return;
-    }
 }
 
 static void
