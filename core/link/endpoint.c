@@ -177,6 +177,9 @@ void
 link_peer_remove (struct link *link, struct link_peer *p, uint64_t now)
 {
   link_close (link, p, false, now);
+  struct note *note = p->closing.bytes ? endpoint_note (link) : NULL;
+  if (note)
+    *note = p->closing;
   forget_events (link, p);
   link->peer[p->slot] = NULL;
   link->peers--;

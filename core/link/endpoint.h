@@ -49,6 +49,14 @@ struct half_open
   uint8_t datagram[RESPONSE_BYTES];
 };
 
+/* A small datagram that belongs to no living session.  */
+struct note
+{
+  struct link_address to;
+  uint8_t bytes;
+  uint8_t datagram[LINK_NOTE_BYTES];
+};
+
 struct link_peer
 {
   struct link *link;
@@ -64,6 +72,7 @@ struct link_peer
   struct session *session; /* alive */
   struct session *ended;   /* DOWN is still to be told */
   bool failed;             /* FAILED is still to be told */
+  struct note closing;     /* tells the peer of its last session's end; 0 bytes: none waits */
 
   bool wanted; /* we are connecting */
   bool owed;   /* link_connect's event was not taken yet */
@@ -82,14 +91,6 @@ struct link_peer
   struct link_peer *ready_next, *ready_previous; /* may have output */
   struct link_peer *event_next;                  /* may have events */
   bool in_ready, in_events;
-};
-
-/* A small datagram that belongs to no living session.  */
-struct note
-{
-  struct link_address to;
-  uint8_t bytes;
-  uint8_t datagram[LINK_NOTE_BYTES];
 };
 
 struct link

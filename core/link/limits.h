@@ -40,7 +40,7 @@
 #define LINK_ADDRESS_BUCKETS 256u
 #define LINK_ADDRESS_PER_SECOND 5u /* handshakes per host, under load */
 #define LINK_LOAD_FACTOR 8u        /* with cookies, so many times the rate at most */
-#define LINK_NOTES_MAX 16u         /* cookie replies and closings waiting to go */
+#define LINK_NOTES_MAX 16u         /* cookie replies, and closings for removed peers */
 #define LINK_NOTE_BYTES 64u
 
 /* Keys.  */

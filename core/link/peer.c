@@ -87,11 +87,11 @@ void
 peer_end_session (struct link_peer *p, enum link_down why, bool tell, bool fault)
 {
   struct session *s = p->session;
-  struct note *note = tell ? endpoint_note (p->link) : NULL;
-  if (note)
+  if (tell)
     {
-      note->to = s->address;
-      note->bytes = (uint8_t)session_close (s, fault, note->datagram);
+      p->closing.to = s->address;
+      p->closing.bytes = (uint8_t)session_close (s, fault, p->closing.datagram);
+      peer_ready (p);
     }
   p->session = NULL;
   if (p->attempt.session)
@@ -240,6 +240,14 @@ size_t
 peer_output (struct link_peer *p, uint8_t *buffer, size_t capacity, struct link_address *to)
 {
   struct session *s = p->session;
+  if (p->closing.bytes)
+    {
+      size_t bytes = p->closing.bytes;
+      p->closing.bytes = 0;
+      memcpy (buffer, p->closing.datagram, bytes);
+      *to = p->closing.to;
+      return bytes;
+    }
   if (p->attempt.active && p->attempt.unsent)
     {
       p->attempt.unsent = false;

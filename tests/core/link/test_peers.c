@@ -69,6 +69,37 @@ events_of_several (void **state)
   world_free (&w);
 }
 
+static void
+all_of_many_hear_the_end (void **state)
+{
+  enum { PEERS = 2 * LINK_NOTES_MAX };
+  struct link_peer *peers[PEERS];
+  uint8_t key[LINK_KEY_BYTES], datagram[LINK_DATAGRAM_BYTES_MAX];
+  struct link_address to;
+  unsigned closings = 0;
+  struct world w;
+
+  world_init (&w, 74, 2, NULL);
+  struct link *link = w.node[0].link;
+  for (unsigned i = 0; i < PEERS; i++)
+    {
+      world_stop (&w, 1);
+      w.node[1].config.secret_key[1]++;
+      world_start (&w, 1);
+      link_public_key (w.node[1].link, key);
+      assert_int_equal (link_peer_add (link, key, &w.node[1].address, (void *)1, &peers[i]), DR_OK);
+      w.node[0].peer[1] = peers[i];
+      w.node[0].up[1] = false;
+      world_connect (&w, 0, 1);
+    }
+  for (unsigned i = 0; i < PEERS; i++)
+    link_close (link, peers[i], false, w.now);
+  while (link_output (link, w.now, datagram, sizeof datagram, &to) > 0)
+    closings++;
+  assert_int_equal (closings, PEERS);
+  world_free (&w);
+}
+
 /* When a peer is removed, its events are dropped, wherever they are in the queue. All other events
    stay, and new ones go to the end.  */
 static void
@@ -365,17 +396,12 @@ int
 main (void)
 {
   const struct CMUnitTest tests[] = {
-    cmocka_unit_test (events_of_several),
-    cmocka_unit_test (one_goes_while_events_wait),
-    cmocka_unit_test (messages_before_the_end),
-    cmocka_unit_test (over_before_it_was_told),
-    cmocka_unit_test (taken_indices),
-    cmocka_unit_test (no_memory_to_begin),
-    cmocka_unit_test (no_memory_for_a_session),
-    cmocka_unit_test (buffers_of_the_user),
-    cmocka_unit_test (full_mesh),
-    cmocka_unit_test (peers_come_and_go),
-    cmocka_unit_test (hints_serve_once),
+    cmocka_unit_test (events_of_several),          cmocka_unit_test (all_of_many_hear_the_end),
+    cmocka_unit_test (one_goes_while_events_wait), cmocka_unit_test (messages_before_the_end),
+    cmocka_unit_test (over_before_it_was_told),    cmocka_unit_test (taken_indices),
+    cmocka_unit_test (no_memory_to_begin),         cmocka_unit_test (no_memory_for_a_session),
+    cmocka_unit_test (buffers_of_the_user),        cmocka_unit_test (full_mesh),
+    cmocka_unit_test (peers_come_and_go),          cmocka_unit_test (hints_serve_once),
   };
   return cmocka_run_group_tests (tests, NULL, NULL);
 }
