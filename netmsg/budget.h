@@ -47,6 +47,7 @@
      ports that we name to it                  96 Ki                   messages to it wait
      rights that it has not confirmed          96 Ki                   messages to it wait
      its open requests for our root            1024                    session closed
+       with those of its ended sessions        1024                    the request fails
      its programs                              run= in its line        the request fails
      rights in its requests to run programs,   1100; all peers 1500    the requests wait
        if a request has more than 16, until

@@ -187,7 +187,7 @@ struct root_answer
 {
   struct job job;
   struct service *service;
-  const struct peer *peer;
+  struct member *member;
   uint64_t session, request;
   char served[SERVED_PATH_BYTES];
 };
@@ -220,14 +220,15 @@ answer (struct job *job)
   struct service *service = work->service;
   struct complaint complaint;
   mach_port_t root = MACH_PORT_NULL;
-  struct member *member;
+  struct member *member = work->member;
   unsigned uid;
-  bool good = root_for_peer (work->peer, work->served, &root, &uid, &complaint);
+  bool good = root_for_peer (member->peer, work->served, &root, &uid, &complaint);
 
   if (!good)
-    service_log (service, "%s: %s", work->peer->name, complaint.text);
+    service_log (service, "%s: %s", member->peer->name, complaint.text);
   bridge_enter (service->bridge);
-  if (good && (member = sessions_by_number (service, work->session)) != NULL)
+  member->roots_wanted--;
+  if (good && member->session == work->session)
     member->uid = uid;
   give_root (service, work->session, work->request, root, good ? 0 : ROOT_NOT_POSSIBLE);
   bridge_leave (service->bridge);
@@ -248,13 +249,17 @@ mount_root_wanted (void *argument, uint64_t session, uint64_t request)
       give_root (service, session, request, MACH_PORT_NULL, ROOT_NOT_SERVED);
       return;
     }
-  work = malloc (sizeof *work);
+  /* The engine's limit begins anew with each session, but a lookup can outlive its session.  */
+  work = member->roots_wanted < RIGHTS_ROOTS_MAX ? malloc (sizeof *work) : NULL;
   if (work == NULL)
     {
+      service_log (service, "%s: no room for another lookup of its path; %u wait for the server",
+                   member->peer->name, member->roots_wanted);
       give_root (service, session, request, MACH_PORT_NULL, ROOT_NOT_POSSIBLE);
       return;
     }
-  *work = (struct root_answer){ { NULL, answer }, service, member->peer, session, request, "" };
+  *work = (struct root_answer){ { NULL, answer }, service, member, session, request, "" };
   strcpy (work->served, service->served);
+  member->roots_wanted++;
   workers_submit_for (service->root_workers, &member->lookups, &work->job);
 }

@@ -56,6 +56,7 @@ struct member
   uint64_t crowded_until; /* the link's bytes_sent, see budget_check_crowding; 0: it is not */
   uint64_t runs_ours_in;  /* the session in which this machine asked it to run a program */
   unsigned uid;           /* the peer's user; 0 until the peer has asked for its root */
+  unsigned roots_wanted;  /* its open requests for its root, also those of ended sessions */
   struct bridge_peer at_bridge;
   struct socket_names *socket_names; /* among its files; NULL until the first one */
   struct job_owner lookups;          /* lookups of its root */

@@ -58,4 +58,7 @@ lies "a peer that may write can delete a file" up unlink
 passes "... and the file is gone" on 1 'test ! -e /doomed'
 mount_on 2 node1
 equal "the honest netmsg of the same node is served" node1 "$(on 2 'cat /mnt/etc/hostname')"
+on 2 'netmsg stop' >/dev/null && on 1 'settrans -ac /silent /hurd/tmpfs && netmsg -s /silent &&
+	kill -STOP $(pidof tmpfs | xargs -n 1 | sort -n | tail -n 1)' >/dev/null || bail_out "node 1 serves a silent directory"
+lies "requests for a root still count after their session" refused old-roots
 finish

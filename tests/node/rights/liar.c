@@ -46,6 +46,7 @@
 static uint64_t root;                       /* the peer's handle for its root; 0 if not known */
 static uint64_t file;                       /* the same for a file that it has opened */
 static uint64_t reply = UINT64_C (1) << 40; /* our handle for the next reply right */
+static uint64_t root_error;                 /* of the latest answer to a request for the root */
 static unsigned credited;                   /* messages that the peer has delivered */
 
 /* Finds the right in an answer that contains one.  */
@@ -72,7 +73,10 @@ heard (struct link_event *event)
     return;
   bool is_control = frame_read (event->message->data, event->message->bytes, &frame);
   if (is_control && frame.type == FRAME_ROOT)
-    root = frame.desc.handle;
+    {
+      root = frame.desc.handle;
+      root_error = frame.error;
+    }
   else if (is_control && frame.type == FRAME_CREDIT)
     for (unsigned i = 0; i < frame.credits_count; i++)
       credited += frame.credits[i].messages;
@@ -391,6 +395,23 @@ many_roots (unsigned count)
     ask_for_root (2 + i);
 }
 
+/* Asks for the root as often as one session may, and once more in the next session.  Returns
+   whether the peer refuses that.  Its file server must be silent.  */
+static bool
+roots_in_two_sessions (void)
+{
+  many_roots (RIGHTS_ROOTS_MAX);
+  say_out ();
+  go_on (NULL, HEARD_US);
+  link_close (link_end, peer, false, now ());
+  go_on (NULL, WAIT_US);
+  if (root_error != 0 || !begin_session ())
+    return false;
+  ask_for_root (1);
+  go_on (&root_error, WAIT_US);
+  return root_error != 0;
+}
+
 /* The peer keeps a tombstone for each port, until the session ends.  */
 static void
 many_deaths (unsigned count)
@@ -435,6 +456,11 @@ main (int argc, char **argv)
     {
       fprintf (stderr, "liar: no session\n");
       return 1;
+    }
+  if (strcmp (argv[2], "old-roots") == 0)
+    {
+      puts (roots_in_two_sessions () ? "refused" : "not refused");
+      return 0;
     }
   ask_for_root (1);
   go_on (&root, WAIT_US);

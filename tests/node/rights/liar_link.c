@@ -76,12 +76,28 @@ go_on (const uint64_t *what, uint64_t us)
 }
 
 bool
+begin_session (void)
+{
+  struct link_status status;
+
+  down = 0;
+  if (link_connect (link_end, peer, now ()) != DR_OK)
+    return false;
+  for (uint64_t end = now () + WAIT_US; now () < end; go_on (NULL, STEP_MS * 1000))
+    {
+      link_peer_status (peer, &status);
+      if (status.state == LINK_CONNECTED)
+        return true;
+    }
+  return false;
+}
+
+bool
 connect_to (const char *host)
 {
   struct sockaddr_in address = { .sin_family = AF_INET, .sin_port = htons (PORT) }, own = address;
   struct link_config config;
   struct complaint complaint;
-  struct link_status status;
   struct key_pair keys;
   struct peers peers;
   const struct peer *listed;
@@ -100,16 +116,9 @@ connect_to (const char *host)
   net = socket (AF_INET, SOCK_DGRAM, 0);
   if (bind (net, (struct sockaddr *)&own, sizeof own) != 0
       || link_create (&config, &dr_heap, now (), &link_end) != DR_OK
-      || link_peer_add (link_end, listed->key, &there, NULL, &peer) != DR_OK
-      || link_connect (link_end, peer, now ()) != DR_OK)
+      || link_peer_add (link_end, listed->key, &there, NULL, &peer) != DR_OK)
     return false;
-  for (uint64_t end = now () + WAIT_US; now () < end; go_on (NULL, STEP_MS * 1000))
-    {
-      link_peer_status (peer, &status);
-      if (status.state == LINK_CONNECTED)
-        return true;
-    }
-  return false;
+  return begin_session ();
 }
 
 void

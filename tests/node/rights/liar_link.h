@@ -22,6 +22,8 @@ extern bool acknowledges;
 uint64_t now (void);
 /* Begins a session with HOST, by this node's key.  False: there is none.  */
 bool connect_to (const char *host);
+/* The same after that session has ended.  */
+bool begin_session (void);
 /* Sends and receives until *WHAT is not 0, or for US microseconds.  */
 void go_on (const uint64_t *what, uint64_t us);
 /* Sends the first BYTES of BUFFER, and drops it.  */
