@@ -30,7 +30,7 @@ struct bridge_peer
   uint64_t tries_until;    /* until then it has used up its share of tries for full ports */
   uint64_t parked_bytes;   /* of its messages that wait for a thread or for room */
   uint64_t record_bytes;   /* that the engine has in the heap for these messages */
-  uint64_t waiting_bytes;  /* of its messages and ports in the engine; see bridge_check_waiting */
+  uint64_t waiting_bytes;  /* of its messages, ports and transit; see bridge_check_waiting */
   uint64_t counted_ticket; /* of its latest message that counts in `unread` if it waits for room */
   struct unread unread;
   /* The latest session that has exceeded the limit on `unread` or failed bridge_can_copy, or 0.
@@ -205,11 +205,18 @@ mach_port_t bridge_make_send (struct bridge *bridge, mach_port_t port);
 bool bridge_suspend (struct bridge *bridge, mach_port_t port, struct proxy **suspended);
 void bridge_resume (struct bridge *bridge, struct proxy **suspended);
 
-/* Makes SESSION the `flooding_session` of PEER if its ports and its waiting messages exceed its
-   limit in a shortage.  They cause no delivery, so the driver must call this regularly.  The call
-   also updates PEER's `waiting_bytes`, so a peer without a session needs it too.  The bridge must
-   be entered.  */
-void bridge_check_waiting (struct bridge *bridge, struct bridge_peer *peer, uint64_t session);
+/* Further bytes that count against a peer in a severe shortage.  The driver knows them.  */
+struct bridge_transit
+{
+  uint64_t arriving_bytes; /* of its unfinished messages that lie in the heap */
+};
+
+/* Makes SESSION the `flooding_session` of PEER if its ports, its waiting messages and TRANSIT
+   exceed its limit in a shortage.  They cause no delivery, so the driver must call this regularly.
+   The call also updates PEER's `waiting_bytes`, so a peer without a session needs it too.  The
+   bridge must be entered.  */
+void bridge_check_waiting (struct bridge *bridge, struct bridge_peer *peer, uint64_t session,
+                           const struct bridge_transit *transit);
 
 /* Calls rights_session_down.  While memory is short, few waiting messages outlive the session,
    because a peer can begin any number of sessions.  The bridge must be entered.  */

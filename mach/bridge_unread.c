@@ -164,12 +164,13 @@ note_flood (struct bridge_peer *peer, uint64_t session)
 }
 
 /* A short message lies in the heap, where it keeps the places of its freed neighbours from being
-   used for other lengths.  Returns an upper bound of those places for USE, in bytes.  */
+   used for other lengths.  Returns an upper bound of those places, in bytes.  */
 static uint64_t
-pinned_bytes (const struct rights_use *use)
+pinned_bytes (const struct rights_use *use, const struct bridge_transit *transit)
 {
-  return UNREAD_HEAP_NEIGHBOURS
-         * MIN (use->waiting_bytes, (uint64_t)use->waiting_messages * PAGES_FROM_BYTES);
+  uint64_t waiting = MIN (use->waiting_bytes, (uint64_t)use->waiting_messages * PAGES_FROM_BYTES);
+
+  return UNREAD_HEAP_NEIGHBOURS * (waiting + transit->arriving_bytes);
 }
 
 /* Returns the bytes that a session's ports count in a severe shortage.  The limits on their number
@@ -221,20 +222,22 @@ exceeds_joint_limit (const struct bridge *bridge, const struct bridge_peer *peer
 }
 
 void
-bridge_check_waiting (struct bridge *bridge, struct bridge_peer *peer, uint64_t session)
+bridge_check_waiting (struct bridge *bridge, struct bridge_peer *peer, uint64_t session,
+                      const struct bridge_transit *transit)
 {
   struct rights_use use;
 
   rights_session_use (bridge->rights, session, &use);
-  peer->waiting_bytes = use.waiting_bytes + port_bytes (&use);
+  uint64_t severe_bytes = port_bytes (&use) + transit->arriving_bytes;
+  peer->waiting_bytes = use.waiting_bytes + severe_bytes;
   if (peer->waiting_bytes == 0 || !in_shortage (bridge, UNREAD_LOOK_BYTES))
     return;
   unread_begin (&peer->unread, bridge->shortages);
   uint64_t bytes = bridge_unread_bytes (peer) + use.waiting_bytes;
   uint64_t most = bridge->memory_bytes / UNREAD_MEMORY_PART;
   if ((bytes > most && bridge_memory_is_short (bridge, UNREAD_WAITING_PART))
-      || exceeds_heap_limit (bridge, peer, bytes + port_bytes (&use) + pinned_bytes (&use))
-      || exceeds_joint_limit (bridge, peer, bytes + port_bytes (&use)))
+      || exceeds_heap_limit (bridge, peer, bytes + severe_bytes + pinned_bytes (&use, transit))
+      || exceeds_joint_limit (bridge, peer, bytes + severe_bytes))
     note_flood (peer, session);
 }
 

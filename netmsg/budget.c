@@ -3,6 +3,7 @@
 
 #include "core/cache/promise_types.h"
 #include "hurd_numbers.h"
+#include "mach/memory.h"
 #include "netmsg/limits.h"
 #include "service.h"
 
@@ -172,10 +173,27 @@ sends_too_much (const struct service *service, const struct member *member)
   return !bridge_can_copy (service->bridge, status.giant_bytes);
 }
 
+_Static_assert (PAGES_FROM_BYTES <= LINK_SMALL_MESSAGE_BYTES, "only small ones lie in the heap");
+
+static struct bridge_transit
+transit_of (const struct member *member)
+{
+  struct bridge_transit transit = { 0 };
+  struct link_status status;
+
+  if (member->session == 0)
+    return transit;
+  link_peer_status (member->link, &status);
+  transit.arriving_bytes = status.assembly_small_bytes;
+  return transit;
+}
+
 const char *
 budget_excess (struct service *service, struct member *member)
 {
-  bridge_check_waiting (service->bridge, &member->at_bridge, member->session);
+  struct bridge_transit transit = transit_of (member);
+
+  bridge_check_waiting (service->bridge, &member->at_bridge, member->session, &transit);
   if (member->session != 0 && member->session == member->at_bridge.flooding_session)
     return "memory is short, and it has too many unread messages or ports";
   if (member->session != 0 && sends_too_much (service, member))

@@ -27,6 +27,7 @@
        peers exceed 1/10 of the memory
      ports beyond 16 Ki, named or held         1 KiB each, in the      session closed
                                                last two limits
+     arriving messages of up to 16 KiB         in the same two limits  session closed
      bytes in the link's queue to it           1 share                 its requests wait
      bytes that its reads ask for, until the   1 share each for short, its further reads of that
        answer is sent, or 2 s without one      medium and long reads   length wait, and later

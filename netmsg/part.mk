@@ -128,6 +128,6 @@ $(B)/node/root/tests/cluster/liar: $(liar_sources) tests/node/rights/liar_link.h
 		$(B)/node/libsodium/libsodium.a
 	@mkdir -p $(@D)
 	$(B)/node/cc -std=gnu11 -O2 -g -D_GNU_SOURCE -I. -I$(B)/node/libsodium/include $(WARN) -o $@ $(liar_sources) \
-		-Wl,--wrap=acks_add $(B)/node/libsodium/libsodium.a
+		-Wl,--wrap=acks_add,--wrap=link_frame_write $(B)/node/libsodium/libsodium.a
 
 node_root_files += $(rights_tests) $(B)/node/root/tests/cluster/liar $(cache_tests) $(netmsg_part_tests)

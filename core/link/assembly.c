@@ -40,6 +40,12 @@ charge_of (uint32_t total)
   return (uint64_t)total + LINK_MESSAGE_OVERHEAD_BYTES;
 }
 
+static uint64_t
+small_charge_of (uint32_t total)
+{
+  return total <= LINK_SMALL_MESSAGE_BYTES ? charge_of (total) : 0;
+}
+
 static bool
 is_giant (const struct assembly *a, uint32_t total)
 {
@@ -157,6 +163,7 @@ hand_up (struct assembly *a, struct in_message *m)
     }
   else
     a->held -= charge;
+  a->small_held -= small_charge_of (m->total);
   a->ready_bytes += charge;
   slot_of (a, m->number)->message = NULL;
   slot_of (a, m->number)->done = true;
@@ -346,6 +353,7 @@ begin (struct assembly *a, const struct frame *f, enum assembly_result *result)
     a->giant_bytes = f->total;
   else
     a->held += charge_of (f->total);
+  a->small_held += small_charge_of (f->total);
   return m;
 }
 

@@ -49,6 +49,7 @@ struct assembly
   struct in_slot *slot; /* for below + 1 .. below + slots */
   uint32_t slots;       /* a power of two */
   uint64_t held;        /* charges of messages not complete or waiting */
+  uint64_t small_held;  /* the part of `held` for small messages */
   uint32_t giant_bytes; /* length of the one giant message, which is not in `held`, or 0 */
   uint64_t ready_bytes; /* charges of those ready and not taken */
   uint32_t giants_ready;

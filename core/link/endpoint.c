@@ -534,6 +534,7 @@ link_peer_status (const struct link_peer *p, struct link_status *status)
   status->queue_bytes = s->queue.bytes;
   status->queue_messages = s->queue.messages;
   status->assembly_bytes = s->assembly.held + s->assembly.ready_bytes;
+  status->assembly_small_bytes = s->assembly.small_held;
   status->giant_bytes = s->assembly.giant_bytes;
   status->datagrams_sent = s->datagrams_sent;
   status->datagrams_received = s->datagrams_received;

@@ -280,6 +280,7 @@ struct link_status
   uint64_t window_bytes, flight_bytes;
   uint64_t queue_bytes, queue_messages; /* queued, and not yet acknowledged */
   uint64_t assembly_bytes;              /* begun by the peer, and not yet taken */
+  uint64_t assembly_small_bytes;        /* of these, in small messages that are not ready */
   uint64_t giant_bytes;                 /* length of a message that arrives beside them, or 0 */
   uint64_t datagrams_sent, datagrams_received;
   uint64_t datagrams_lost;     /* counted as lost; their contents were sent again */

@@ -100,6 +100,7 @@ predecessors (void **state)
                     ASSEMBLY_TAKEN); /* a repetition, which changes nothing */
   assert_int_equal (take (&b), -1);
   assert_int_equal (b.a.below, 0);
+  assert_int_equal (b.a.small_held, 2 * (5 + LINK_MESSAGE_OVERHEAD_BYTES));
   assert_int_equal (whole (&b, 1, 10, 0, 5), ASSEMBLY_TAKEN);
   assert_int_equal (b.a.below, 1);
   assert_int_equal (take (&b), 10);
@@ -111,7 +112,7 @@ predecessors (void **state)
   assert_int_equal (whole (&b, 5, 20, 4, 0), ASSEMBLY_TAKEN);
   assert_int_equal (take (&b), 20);
   assert_int_equal (b.a.below, 6);
-  assert_int_equal (b.a.held + b.a.ready_bytes, 0);
+  assert_int_equal (b.a.held + b.a.small_held + b.a.ready_bytes, 0);
   end (&b);
 }
 

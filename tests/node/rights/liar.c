@@ -40,6 +40,7 @@
 #define READS_OF_PORT 6   /* the server drops further answers, and netmsg waits 2 s for those */
 #define ANSWERS_AT_ONCE 4 /* the server drops an answer that finds five in the queue */
 #define ANSWERS_OF_FULL_PORT 24 /* more than its window and its queue take */
+#define UNFINISHED_BYTES 15000
 #define HEARD_US 50000
 #define NO_CREDIT_US 25000000 /* longer than a peer can take nothing */
 
@@ -431,6 +432,18 @@ many_markers (unsigned count)
   go_on (NULL, PATIENCE_US);
 }
 
+/* Begins COUNT short messages, and finishes none.  */
+static void
+unfinished (unsigned count)
+{
+  static const uint8_t body[UNFINISHED_BYTES];
+
+  overstates = true;
+  for (; count > 0 && !down; count--)
+    request (root, ID_OF_NOTHING, body, sizeof body, 0);
+  go_on (NULL, PATIENCE_US);
+}
+
 static const struct
 {
   const char *name;
@@ -447,6 +460,7 @@ static const struct
   { "full-queues", full_queues },
   { "many-deaths", many_deaths },
   { "many-markers", many_markers },
+  { "unfinished", unfinished },
 };
 
 int

@@ -3,6 +3,7 @@
 
 #include "core/base/heap.h"
 #include "core/link/acks.h"
+#include "core/link/packet.h"
 #include "netmsg/keys.h"
 #include "netmsg/peers.h"
 
@@ -25,6 +26,7 @@ int net;
 int down;
 bool deaf;
 bool acknowledges = true;
+bool overstates;
 
 static void
 random_bytes (void *ctx, void *out, size_t bytes)
@@ -48,6 +50,18 @@ bool
 __wrap_acks_add (struct acks *acks, uint64_t number)
 {
   return acknowledges && __real_acks_add (acks, number);
+}
+
+uint8_t *__real_link_frame_write (struct dr_out *out, const struct frame *frame);
+uint8_t *__wrap_link_frame_write (struct dr_out *out, const struct frame *frame);
+
+uint8_t *
+__wrap_link_frame_write (struct dr_out *out, const struct frame *frame)
+{
+  struct frame told = *frame;
+
+  told.total += overstates && (told.kind == FRAME_FIRST || told.kind == FRAME_MORE);
+  return __real_link_frame_write (out, &told);
 }
 
 void

@@ -17,6 +17,7 @@ extern int net;
 extern int down;  /* reason why the session ended; 0 while it exists */
 extern bool deaf; /* ignore all datagrams that arrive */
 extern bool acknowledges;
+extern bool overstates; /* a message of several datagrams announces one more byte than it has */
 
 /* Returns the time in microseconds.  */
 uint64_t now (void);
