@@ -32,6 +32,7 @@ struct bridge_peer
   uint64_t record_bytes;   /* that the engine has in the heap for these messages */
   uint64_t waiting_bytes;  /* of its messages, ports and transit; see bridge_check_waiting */
   uint64_t counted_ticket; /* of its latest message that counts in `unread` if it waits for room */
+  uint64_t dirty_session;  /* the latest one in which its pagers have had dirty pages here, or 0 */
   struct unread unread;
   /* The latest session that has exceeded the limit on `unread` or failed bridge_can_copy, or 0.
      The bridge refuses its messages, and the driver must end it.  */
@@ -205,10 +206,11 @@ mach_port_t bridge_make_send (struct bridge *bridge, mach_port_t port);
 bool bridge_suspend (struct bridge *bridge, mach_port_t port, struct proxy **suspended);
 void bridge_resume (struct bridge *bridge, struct proxy **suspended);
 
-/* Further bytes that count against a peer in a severe shortage.  The driver knows them.  */
+/* Further bytes that count against a peer in a shortage.  The driver knows them.  */
 struct bridge_transit
 {
   uint64_t arriving_bytes; /* of its unfinished messages that lie in the heap */
+  uint64_t unsent_bytes;   /* of the answers that wait for it */
 };
 
 /* Makes SESSION the `flooding_session` of PEER if its ports, its waiting messages and TRANSIT

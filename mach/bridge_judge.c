@@ -109,7 +109,7 @@ count_kernels_messages (struct bridge *bridge, mach_port_t name)
 
 /* The proxy outlasts the record of the control port NAME, while its last pages travel.  */
 static void
-note_dirty_object (struct bridge *bridge, mach_port_t name)
+note_dirty_object (struct bridge *bridge, const struct rights_action *action, mach_port_t name)
 {
   if (!controls_is_dirty (&bridge->controls, name))
     return;
@@ -117,6 +117,9 @@ note_dirty_object (struct bridge *bridge, mach_port_t name)
       = proxies_by_number (&bridge->proxies, controls_proxy_of (&bridge->controls, name));
   if (proxy != NULL)
     proxy->was_dirty = true;
+  struct bridge_peer *peer = bridge_sender_of (bridge, action);
+  if (peer != NULL && action->source > peer->dirty_session)
+    peer->dirty_session = action->source;
 }
 
 bool
@@ -260,7 +263,7 @@ bridge_judge (struct bridge *bridge, const struct rights_action *action, const s
           || !pager_answer_passes (&bridge->controls, given->message)))
     treatment.refusal = MIG_BAD_ARGUMENTS;
   if (local && pager_is_answer (action->message->id))
-    note_dirty_object (bridge, name);
+    note_dirty_object (bridge, action, name);
   /* the kernel has no call with more rights, and refuses such a message at once */
   if (local && few && treatment.refusal == 0 && !bridge_answers_fault (action->message->id))
     treatment.in_kernel = may_run_in_kernel (bridge, name)

@@ -228,12 +228,13 @@ bridge_check_waiting (struct bridge *bridge, struct bridge_peer *peer, uint64_t 
   struct rights_use use;
 
   rights_session_use (bridge->rights, session, &use);
+  uint64_t waiting_bytes = use.waiting_bytes + transit->unsent_bytes;
   uint64_t severe_bytes = port_bytes (&use) + transit->arriving_bytes;
-  peer->waiting_bytes = use.waiting_bytes + severe_bytes;
+  peer->waiting_bytes = waiting_bytes + severe_bytes;
   if (peer->waiting_bytes == 0 || !in_shortage (bridge, UNREAD_LOOK_BYTES))
     return;
   unread_begin (&peer->unread, bridge->shortages);
-  uint64_t bytes = bridge_unread_bytes (peer) + use.waiting_bytes;
+  uint64_t bytes = bridge_unread_bytes (peer) + waiting_bytes;
   uint64_t most = bridge->memory_bytes / UNREAD_MEMORY_PART;
   if ((bytes > most && bridge_memory_is_short (bridge, UNREAD_WAITING_PART))
       || exceeds_heap_limit (bridge, peer, bytes + severe_bytes + pinned_bytes (&use, transit))

@@ -9,6 +9,7 @@
 
 #include <inttypes.h>
 #include <string.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 /* Asks the kernel only once, while netmsg starts, because each message needs the answer.  */
@@ -175,27 +176,34 @@ sends_too_much (const struct service *service, const struct member *member)
 
 _Static_assert (PAGES_FROM_BYTES <= LINK_SMALL_MESSAGE_BYTES, "only small ones lie in the heap");
 
+/* Returned pages wait like answers.  They do not count in a shortage, because the end of the
+   session would lose their changes.  */
 static struct bridge_transit
-transit_of (const struct member *member)
+transit_of (struct service *service, const struct member *member)
 {
   struct bridge_transit transit = { 0 };
   struct link_status status;
+  struct rights_use use;
 
   if (member->session == 0)
     return transit;
   link_peer_status (member->link, &status);
   transit.arriving_bytes = status.assembly_small_bytes;
+  transit.unsent_bytes = unsent_bytes (service, member, &use);
+  if (member->session == member->at_bridge.dirty_session)
+    transit.unsent_bytes
+        -= MIN (transit.unsent_bytes, BUDGET_DIRTY_RETURNS * budget_dirty_bytes ());
   return transit;
 }
 
 const char *
 budget_excess (struct service *service, struct member *member)
 {
-  struct bridge_transit transit = transit_of (member);
+  struct bridge_transit transit = transit_of (service, member);
 
   bridge_check_waiting (service->bridge, &member->at_bridge, member->session, &transit);
   if (member->session != 0 && member->session == member->at_bridge.flooding_session)
-    return "memory is short, and it has too many unread messages or ports";
+    return "memory is short, and it has too many unread messages, unsent answers or ports";
   if (member->session != 0 && sends_too_much (service, member))
     return "its message is too long for the free memory";
   return takes_too_little (service, member) ? "does not take what it asked for" : NULL;

@@ -28,6 +28,9 @@
      ports beyond 16 Ki, named or held         1 KiB each, in the      session closed
                                                last two limits
      arriving messages of up to 16 KiB         in the same two limits  session closed
+     answers that wait outside the link's      they count like its     session closed
+       queue; if it has had dirty pages here,  messages in a shortage
+       only those beyond 8/3 shares
      bytes in the link's queue to it           1 share                 its requests wait
      bytes that its reads ask for, until the   1 share each for short, its further reads of that
        answer is sent, or 2 s without one      medium and long reads   length wait, and later

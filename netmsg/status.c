@@ -149,7 +149,7 @@ print_member (FILE *out, struct service *service, const struct member *member)
   if (bridge_unread_bytes (&member->at_bridge) != 0)
     fprintf (out, ", %" PRIu64 " KiB unread", bridge_unread_bytes (&member->at_bridge) / 1024);
   if (member->at_bridge.flooding_session != 0)
-    fputs (", has lost a session for unread messages or too many ports", out);
+    fputs (", has lost a session for unread messages, unsent answers or too many ports", out);
   fputc ('\n', out);
 }
 

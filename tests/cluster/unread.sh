@@ -78,14 +78,19 @@ on 1 '(/tests/cluster/box /box2 &) | read _ && (/tests/cluster/unread /box2 pinc
 	bail_out "node 1 has a box, and very little memory"
 passes "the first message that waits for a port counts with its neighbours, too" on 2 '/tests/cluster/unread /mnt/box2 records'
 node3_is() { on 1 'netmsg status -d' | grep -q "^peer node3 .* $1"; }
-on 1 'killall unread' && on 3 'netmsg stop; (/tests/cluster/liar node1 many-deaths 50000 >/tmp/liar 2>&1 &)' >/dev/null &&
+on 1 'killall unread && head -c 1000000 /bin/sqlite3 >/large' &&
+	on 2 'netmsg stop; (/tests/cluster/liar node1 hoard 54 >/tmp/liar 2>&1 &)' >/dev/null || bail_out "node 2 asks for much"
+on 3 'netmsg stop; (/tests/cluster/liar node1 many-deaths 50000 >/tmp/liar 2>&1 &)' >/dev/null &&
 	within 40 node3_is '50000 named' || bail_out "node 3 has named very many ports"
+has_unsent() { on 1 'netmsg status -d' | grep -qE '^peer node2 .* 3[5-9][0-9]{6} unsent'; }
+passes "more than a tenth of the memory may wait for a peer without a shortage" within 20 has_unsent
 # The end of another session frees memory, so each try takes what has become free.
 closed_in_shortage() # NODE
 {
 	on 1 '(/tests/cluster/unread /box2 pinch &) | read _' && on "$1" 'grep -x "down 2" /tmp/liar'
 }
 passes "very many ports end their session in a severe shortage" within 20 closed_in_shortage 3
+passes "so do answers that the peer does not take" within 10 closed_in_shortage 2
 on 3 'rm /tmp/liar; (/tests/cluster/liar node1 unfinished 100 >/tmp/liar 2>&1 &)'
 passes "so do a hundred short messages that stay unfinished" within 10 closed_in_shortage 3
 finish

@@ -349,6 +349,14 @@ no_credit (unsigned count)
   go_on (NULL, NO_CREDIT_US);
 }
 
+/* The same, for as long as the peer allows.  */
+static void
+hoard (unsigned count)
+{
+  no_credit (count);
+  go_on (NULL, PATIENCE_US);
+}
+
 /* Does not receive the answers, until it is killed.  It is never silent: the link repeats the last
    request, because it hears no acknowledgement.  */
 static void
@@ -457,6 +465,7 @@ static const struct
   { "unlink-and-leave", unlink_and_leave },
   { "greedy", greedy },
   { "no-credit", no_credit },
+  { "hoard", hoard },
   { "full-queues", full_queues },
   { "many-deaths", many_deaths },
   { "many-markers", many_markers },
