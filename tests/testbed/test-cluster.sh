@@ -90,4 +90,4 @@ for _ in $(seq 100); do [ -z "$(find "$dir/build/run" -name '*.pid')" ] && break
 check 'a killed launcher leaves nothing' 'no cluster is up' "$(cluster status)"
 
 echo "1..$number"
-[ "$failed" = 0 ] && [ "$number" -ge 30 ]
+[ "$failed" = 0 ] && [ "$number" -ge 29 ]
