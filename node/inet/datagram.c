@@ -131,7 +131,7 @@ send_udp (struct udp_pcb *udp, struct pbuf *packet, const ip_addr_t *ip, u16_t p
 static err_t
 send_packet (struct socket *socket, struct operation *operation, struct pbuf *packet)
 {
-  ip_addr_t ip = IPADDR4_INIT (operation->to.ip ? operation->to.ip : PP_HTONL (IPADDR_LOOPBACK));
+  ip_addr_t ip = IPADDR4_INIT (place_destination (operation->to));
   if (socket->type == socket_datagram)
     return operation->has_to
                ? send_udp (socket->udp, packet, &ip, lwip_ntohs (operation->to.port))

@@ -267,7 +267,7 @@ socket_bind_place (struct socket *socket, struct place place)
 kern_return_t
 socket_connect_place (struct socket *socket, struct place place)
 {
-  ip_addr_t ip = IPADDR4_INIT (place.ip);
+  ip_addr_t ip = IPADDR4_INIT (place_destination (place));
   if (socket->type == socket_stream)
     return stream_connect (socket, place);
   if (place_is_none (place))

@@ -255,4 +255,11 @@ unsigned operations_waiting (void);
 /* Tells whether a program has just taken many datagrams, and no request has had to wait since.  */
 bool operations_expect_reader (void);
 
+/* Returns the address to which packets for PLACE go.  0.0.0.0 means this machine.  */
+static inline uint32_t
+place_destination (struct place place)
+{
+  return place.ip ? place.ip : PP_HTONL (IPADDR_LOOPBACK);
+}
+
 #endif

@@ -43,6 +43,8 @@ orphan_polled (void *argument, struct tcp_pcb *orphan)
   bool is_hurried = port_memory_is_scarce () && !socket_address_is_ours (orphan->remote_ip.addr);
   u32_t limit_ms = is_hurried ? socket_orphan_scarce_ms : socket_orphan_ms;
   bool may_stay = idle_ticks <= limit_ms / TCP_SLOW_INTERVAL && !port_memory_is_exhausted ();
+  if (orphan->state == LAST_ACK) /* lwIP would drop the data after 30 s of silence */
+    orphan->tmr = tcp_ticks - 1;
   if (may_stay || !tcp_sndqueuelen (orphan))
     return ERR_OK;
   tcp_abort (orphan);
@@ -176,6 +178,7 @@ static err_t
 connected (void *argument, struct tcp_pcb *connection, err_t error)
 {
   struct socket *socket = argument;
+  connection->nrtx = 0; /* lwIP would count the repeated SYNs against the connection */
   socket->state = socket_connected;
   remember_places (socket);
   socket_wake_later (socket);
@@ -349,7 +352,7 @@ stream_connect (struct socket *socket, struct place place)
   if (!place.port)
     return HURD_EADDRNOTAVAIL;
   /* The address 0.0.0.0 means this machine.  */
-  ip_addr_t ip = IPADDR4_INIT (place.ip ? place.ip : PP_HTONL (IPADDR_LOOPBACK));
+  ip_addr_t ip = IPADDR4_INIT (place_destination (place));
   err_t error = tcp_connect (socket->tcp, &ip, lwip_ntohs (place.port), connected);
   if (error == ERR_OK)
     socket->state = socket_connecting;

@@ -80,7 +80,7 @@
 #define TCP_SND_QUEUELEN 2048
 #define TCP_SNDLOWAT (32 * 1024)
 #define TCP_SNDQUEUELOWAT 1024
-#define TCP_WND_UPDATE_THRESHOLD (64 * 1024)
+#define TCP_WND_UPDATE_THRESHOLD (32 * 1024) /* below the whole window of a peer without scaling */
 #define TCP_OVERSIZE 1460
 #define TCP_QUEUE_OOSEQ 1
 #define TCP_OOSEQ_MAX_PBUFS 512

@@ -60,7 +60,8 @@ port_segment_overruns_fin (const struct tcp_pcb *tcp, const struct tcp_hdr *head
 
 /* Returns whether the segment is out of order, and all connections together keep too much such
    data.  Its senders may never fill the gaps.  Buffers are counted, because lwIP cuts their data
-   without freeing memory.  */
+   without freeing memory.  A filled gap brings all that data past the socket's limits, so none of
+   it gets reserved memory.  */
 static inline bool
 port_segment_lacks_room (const struct tcp_pcb *tcp, const struct tcp_hdr *header,
                          const struct pbuf *data)
@@ -71,7 +72,7 @@ port_segment_lacks_room (const struct tcp_pcb *tcp, const struct tcp_hdr *header
   for (const struct tcp_pcb *each = tcp_active_pcbs; each; each = each->next)
     for (const struct tcp_seg *segment = each->ooseq; segment; segment = segment->next)
       buffers += pbuf_clen (segment->p);
-  return buffers >= port_out_of_order_buffers_max;
+  return buffers >= port_out_of_order_buffers_max || port_memory_is_reserved ();
 }
 
 /* The peer may acknowledge the byte in a window probe.  If that was the last one, lwIP's next probe
@@ -81,6 +82,19 @@ port_stop_answered_probes (struct tcp_pcb *tcp, const struct tcp_hdr *header)
 {
   if (TCP_SEQ_GT (header->ackno, tcp->lastack) && TCP_SEQ_LEQ (header->ackno, tcp->snd_nxt))
     tcp->persist_backoff = 0;
+}
+
+/* lwIP silently drops the data for a full socket, and the sender ends the connection after some
+   retransmissions.  So the receiver answers, and a sender that gets answers goes on.  */
+static inline void
+port_outlast_full_socket (struct tcp_pcb *tcp, const struct tcp_hdr *header,
+                          const struct pbuf *data)
+{
+  enum { answered_retransmissions_max = 4 }; /* this also limits the pause between them */
+  if (tcp->refused_data && tcp->rcv_ann_wnd > 0 && (data->tot_len || TCPH_FLAGS (header) & TCP_FIN))
+    tcp_send_empty_ack (tcp);
+  if (header->ackno == tcp->lastack && tcp->nrtx > answered_retransmissions_max)
+    tcp->nrtx = answered_retransmissions_max;
 }
 
 /* tcp_write cuts segments to half of the peer's largest window, and asserts that this size never
@@ -150,6 +164,7 @@ port_segment_arrives (struct tcp_pcb *tcp, const struct tcp_hdr *header,
   /* A listener has only the first fields of a connection.  */
   if (tcp->state <= SYN_SENT)
     return ERR_OK;
+  port_outlast_full_socket (tcp, header, data);
   if (port_segment_is_needless (tcp, header, data))
     return ERR_VAL;
   if (port_segment_overruns_window (tcp, header, data))

@@ -97,6 +97,11 @@ test_datagram_connection (int a, int b)
          "getpeername after connect");
   CHECK (write (a, "hello", 5) == 5 && read (b, in, sizeof in) == 5,
          "write and read on a connected socket");
+  name.sin_addr.s_addr = INADDR_ANY;
+  NEED (connect (a, (struct sockaddr *)&name, sizeof name) == 0);
+  CHECK (getpeername (a, (struct sockaddr *)&peer, &length) == 0
+             && peer.sin_addr.s_addr == htonl (INADDR_LOOPBACK),
+         "a connection to 0.0.0.0 stays on this machine");
 }
 
 /* Nobody receives at the peer's port.  */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Tests what inet refuses to strangers.  The sockets and lwIP are real.  The test stands in for the
-   card.  */
+/* Tests inet with the frames of strangers and of slow peers.  The sockets and lwIP are real.  The
+   test stands in for the card.  */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -265,8 +265,10 @@ enum { ticks_per_s = 1000 / TCP_TMR_INTERVAL, answer_bytes = 30000 };
 static void
 abort_all (void)
 {
-  while (sockets_first ())
-    socket_destroy (sockets_first ());
+  /* A listener owns its waiting connections, and is older.  */
+  for (struct socket *oldest; (oldest = sockets_first ()); socket_destroy (oldest))
+    while (oldest->next)
+      oldest = oldest->next;
   while (tcp_active_pcbs)
     tcp_abort (tcp_active_pcbs);
 }
@@ -402,6 +404,103 @@ half_open_connections_of_users_make_room_for_root (void **state)
   check_connections_for_root (listener);
 }
 
+/* ---- slow peers and full sockets ---- */
+
+static void
+pass_seconds (int seconds)
+{
+  for (int i = 0; i < seconds * ticks_per_s; i++)
+    tcp_tmr ();
+}
+
+static struct socket *
+open_listener (void)
+{
+  abort_all ();
+  struct socket *listener = open_bound (socket_stream);
+  assert_int_equal (stream_listen (listener, 1), 0);
+  return listener;
+}
+
+static void
+the_last_answer_outlasts_a_minute_of_silence (void **state)
+{
+  answer_and_close (open_listener (), 1, answer_bytes, true);
+  pass_seconds (60);
+  assert_non_null (tcp_active_pcbs);
+}
+
+static void
+a_sender_waits_for_a_peer_that_answers (void **state)
+{
+  struct socket *listener = open_listener ();
+  struct tcp_hdr header = shake_hands (listener, 1);
+  stream_try_send (listener->ready, &(struct operation){ .data = "x", .length = 1 });
+  for (int i = 0; i < 360; i++, pass_seconds (10))
+    send_segment (header, TCP_ACK, 0);
+  assert_non_null (tcp_active_pcbs);
+}
+
+/* Sends segments in order while the only connection takes them.  */
+static void
+fill_connection (struct tcp_hdr *header)
+{
+  for (struct tcp_pcb *tcp = tcp_active_pcbs; tcp->rcv_wnd > 0 && !tcp->refused_data;)
+    {
+      send_segment (*header, TCP_ACK, TCP_MSS);
+      header->seqno = lwip_htonl (tcp->rcv_nxt);
+    }
+}
+
+static void
+a_full_socket_answers (void **state)
+{
+  struct tcp_hdr header = shake_hands (open_listener (), 1);
+  void *ballast = port_malloc (port_memory_limit_bytes / 2);
+  fill_connection (&header);
+  unsigned before = lwip_stats.tcp.xmit;
+  send_segment (header, TCP_ACK, 1);
+  port_free (ballast);
+  assert_int_equal (lwip_stats.tcp.xmit, before + 1);
+}
+
+static void
+a_read_opens_a_window_without_scaling (void **state)
+{
+  struct socket *listener = open_listener ();
+  struct tcp_hdr header = shake_hands (listener, 1);
+  fill_connection (&header);
+  pass_seconds (1);
+  unsigned before = lwip_stats.tcp.xmit;
+  stream_taken (listener->ready, listener->ready->input.bytes);
+  assert_int_equal (lwip_stats.tcp.xmit, before + 1);
+}
+
+static void
+data_behind_a_gap_gets_no_reserved_memory (void **state)
+{
+  struct tcp_hdr header = shake_hands (open_listener (), 1);
+  void *ballast = port_malloc (port_memory_limit_bytes / 4 * 3);
+  header.seqno = PP_HTONL (2);
+  send_segment (header, TCP_ACK, TCP_MSS);
+  port_free (ballast);
+  assert_null (tcp_active_pcbs->ooseq);
+}
+
+static void
+a_connection_by_the_last_syn_lasts (void **state)
+{
+  struct socket *socket = open_bound (socket_stream);
+  stream_connect (socket, (struct place){ PEER_IP, PP_HTONS (1) });
+  while (socket->tcp->nrtx < TCP_SYNMAXRTX)
+    tcp_tmr ();
+  send_segment ((struct tcp_hdr){ PP_HTONS (1), socket_local (socket).port,
+                                  .ackno = lwip_htonl (socket->tcp->snd_nxt) },
+                TCP_SYN | TCP_ACK, 0);
+  pass_seconds (1);
+  assert_int_equal (socket->state, socket_connected);
+}
+
 int
 main (void)
 {
@@ -418,6 +517,12 @@ main (void)
     cmocka_unit_test (a_small_window_brings_no_early_fin),
     cmocka_unit_test (closed_connections_make_room_for_new_ones),
     cmocka_unit_test (half_open_connections_of_users_make_room_for_root),
+    cmocka_unit_test (the_last_answer_outlasts_a_minute_of_silence),
+    cmocka_unit_test (a_sender_waits_for_a_peer_that_answers),
+    cmocka_unit_test (a_full_socket_answers),
+    cmocka_unit_test (a_read_opens_a_window_without_scaling),
+    cmocka_unit_test (data_behind_a_gap_gets_no_reserved_memory),
+    cmocka_unit_test (a_connection_by_the_last_syn_lasts),
   };
   lwip_init ();
   ethernet = ethernet_open (NULL, &address, &netmask, &gateway);
