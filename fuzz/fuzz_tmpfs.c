@@ -273,13 +273,6 @@ mach_port_names (mach_port_t task, mach_port_array_t *names, mach_msg_type_numbe
   return KERN_RESOURCE_SHORTAGE;
 }
 
-kern_return_t
-mach_port_kernel_object (mach_port_t task, mach_port_t name, unsigned *type, vm_offset_t *address)
-{
-  *type = 0;
-  return 0;
-}
-
 /* The reply to a lock that had to wait.  */
 mach_msg_return_t
 mach_msg (mach_msg_header_t *message, mach_msg_option_t option, mach_msg_size_t send_size,

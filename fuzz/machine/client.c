@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "fuzz/machine/client.h"
 
+#include <mach_debug/mach_debug.h>
 #include <string.h>
 
 #include "core/base/status.h"
@@ -286,4 +287,12 @@ client_steps (struct client *client, const uint8_t *data, size_t size, unsigned 
       step (&order);
       machine_ports_check ();
     }
+}
+
+/* The client has no ports of the kernel.  */
+kern_return_t
+mach_port_kernel_object (mach_port_t task, mach_port_t name, unsigned *type, vm_offset_t *address)
+{
+  *type = 0;
+  return 0;
 }

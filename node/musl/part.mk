@@ -52,9 +52,9 @@ $(NODE_HEADERS): $(node_musl)/lib/libc.a $(mach_stubs)/.made $(mach_plain_header
 # ---- our own parts of libc.a
 mach_runtime := $(patsubst node/musl/mach/%,$(B)/node/mach/%.o,$(wildcard node/musl/mach/*.[cS]))
 
-$(B)/node/mach/%.o: node/musl/mach/% $(NODE_HEADERS) node/posix/posix_thread.h $(wildcard node/musl/mach/*.h)
+$(B)/node/mach/%.o: node/musl/mach/% $(NODE_HEADERS) node/posix/posix_thread.h mach/kernel_object.h $(wildcard node/musl/mach/*.h)
 	@mkdir -p $(@D)
-	$(NODE_CC) -std=gnu11 -O2 -mgeneral-regs-only $(WARN) -ffunction-sections -Inode/posix -c -o $@ $<
+	$(NODE_CC) -std=gnu11 -O2 -mgeneral-regs-only $(WARN) -ffunction-sections -Inode/posix -iquote . -c -o $@ $<
 
 # port_traps.c defines these calls, and uses MIG's stubs under other names.
 mach_renamed := $(foreach call,allocate deallocate insert_right mod_refs,-Dmach_port_$(call)=message_mach_port_$(call))

@@ -6,6 +6,8 @@
 #include "fifo.h"
 #include "fs_S.h"
 #include "lookups.h"
+#include "mach/kernel_object.h"
+#include "mach/unsent.h"
 #include "parked.h"
 
 enum {
@@ -39,6 +41,9 @@ fifo_get_end (struct address *address, mach_port_t file, int flags, bool restric
 {
   struct socket *end;
   if (object_find (file)) /* this server's own port would keep itself alive */
+    return HURD_EINVAL;
+  /* A control port would leave the memory of forwarded requests in this task.  */
+  if (!kernel_object_may_be_a_tasks (kernel_object_kind (file)))
     return HURD_EINVAL;
   error_t error = fifo_end_make (address, file, flags, restricted, &end);
   if (error)
@@ -108,12 +113,7 @@ fifo_pass_on (const struct socket *end, mach_msg_header_t *request)
       return false;
     }
   if (result)
-    {
-      /* Dropping the reply right tells the client that no answer will come.  */
-      if (MACH_PORT_VALID (request->msgh_local_port))
-        mach_port_deallocate (mach_task_self (), request->msgh_local_port);
-      mach_msg_destroy (request);
-    }
+    unsent_destroy (request, result);
   /* Nothing may remain in the request that could be freed again.  */
   *request = (mach_msg_header_t){ .msgh_size = sizeof (*request) };
   return true;

@@ -15,6 +15,7 @@
    kernel's end for the end of its changes. So a message of a kernel whose earlier one waits waits,
    too. None may be lost, because the kernel has already dropped the pages in it. If there is no
    thread for such a message, the receiving thread touches its memory.  */
+#include "mach/kernel_object.h"
 #include "touch.h"
 #include <stdlib.h>
 #include <string.h>
@@ -466,18 +467,26 @@ fetch_request (mach_msg_header_t *request, mach_port_t port)
   return false;
 }
 
+/* A request would keep one of our own ports alive for ever.  Some ports of the kernel would leave
+   the memory of a long reply in this task.  */
+static bool
+is_harmful_reply_port (mach_port_t port)
+{
+  mach_port_type_t type;
+
+  return mach_port_type (mach_task_self (), port, &type) == KERN_SUCCESS
+         && (type & MACH_PORT_TYPE_RECEIVE
+             || !kernel_object_may_be_a_tasks (kernel_object_kind (port)));
+}
+
 int
 mach_msg_request_is_here (mach_msg_header_t *request, mach_port_holder_t hold)
 {
-  mach_port_type_t type;
   mach_port_t port;
   bool is_here;
 
-  /* A request whose answer would go to one of our own ports would keep that port alive for
-     ever.  */
   if (MACH_MSGH_BITS_REMOTE (request->msgh_bits) == MACH_MSG_TYPE_PORT_SEND
-      && mach_port_type (mach_task_self (), request->msgh_remote_port, &type) == KERN_SUCCESS
-      && type & MACH_PORT_TYPE_RECEIVE)
+      && is_harmful_reply_port (request->msgh_remote_port))
     {
       mach_msg_destroy (request);
       return FALSE;

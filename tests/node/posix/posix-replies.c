@@ -3,10 +3,13 @@
 #define _GNU_SOURCE
 #include <errno.h>
 #include <fcntl.h>
+#include <hurd/fsys.h>
 #include <hurd/io.h>
+#include <hurd/socket.h>
 #include <netinet/in.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <sys/sysinfo.h>
 #include "check.h"
 #include "silent.h"
 
@@ -205,6 +208,50 @@ test_second_connect (void)
          "a shutdown after a refusal does not outlast the next connect", "errno %d", errno);
 }
 
+/* A control port refuses a long region, and leaves its memory in the sender for ever.  */
+static void
+test_control_port (void)
+{
+  enum { IO_READ = 21001, READS = 4, BYTES = (4 << 20) - 1 };
+  static char contents[BYTES];
+  int fd = fileno (tmpfile ());
+  mach_port_t control, address, end;
+  struct sysinfo before, after;
+  retry_type retry;
+  string_t name;
+
+  write (fd, memset (contents, 1, BYTES), BYTES);
+  map_silent (silent_port (), &control);
+  struct
+  {
+    mach_msg_header_t head;
+    struct
+    {
+      mach_msg_type_t type;
+      uint64_t value;
+    } offset, amount;
+  } request = { { .msgh_bits = MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND, MACH_MSG_TYPE_COPY_SEND),
+                  .msgh_remote_port = getdport (fd),
+                  .msgh_local_port = control,
+                  .msgh_id = IO_READ },
+                { ITEM (MACH_MSG_TYPE_INTEGER_64, 64, 1), 0 },
+                { ITEM (MACH_MSG_TYPE_INTEGER_64, 64, 1), BYTES } };
+  sysinfo (&before);
+  for (int i = 0; i < READS; i++, usleep (SILENT_LOOK_MS * 1000))
+    mach_msg (&request.head, MACH_SEND_MSG, sizeof request, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
+  fsync (fd);
+  sysinfo (&after);
+  check (after.freeram + READS / 2 * BYTES > before.freeram,
+         "a server sends no reply to a control port", "%lu free bytes became %lu", before.freeram,
+         after.freeram);
+  check (socket_fabricate_address (file_name_lookup ("/servers/socket/1", 0, 0), AF_UNIX, &address)
+                 == 0
+             && fsys_getroot (address, control, MACH_MSG_TYPE_COPY_SEND, NULL, 0, NULL, 0, 0,
+                              &retry, name, &end)
+                    != 0,
+         "... and takes none as the file of a named pipe", "it does");
+}
+
 int
 main (void)
 {
@@ -212,6 +259,7 @@ main (void)
   test_lies ();
   test_links_to_descriptors ();
   test_remains ();
+  test_control_port ();
   test_second_connect ();
   return check_result ("posix-replies");
 }
