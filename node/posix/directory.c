@@ -15,8 +15,10 @@
 #include <hurd/fs.h>
 #include <hurd/io.h>
 
-#define READDIR_BYTES 8192  /* for one request */
-#define END_REQUESTS_MAX 64 /* to find the end of a listing */
+#define READDIR_BYTES 8192 /* for one request */
+/* The requests that find the end of a listing.  A mount keeps no longer answers in its cache.  */
+#define END_REQUESTS_MAX 8
+#define END_REQUEST_BYTES 65536
 #define ALL_ENTRIES (-1)
 #define NAME_BYTES 256
 /* getcwd waits longer than this limit for a mount only if no other is the right one.  */
@@ -45,6 +47,17 @@ next_entry (const char *data, size_t size, size_t *at, const struct hurd_dirent 
   *entry = candidate;
   *at += candidate->d_reclen;
   return true;
+}
+
+static uint64_t
+hash_of (const struct hurd_dirent *entry)
+{
+  const uint64_t scatter = 0x9e3779b97f4a7c15;
+  uint64_t hash = entry->d_ino;
+
+  for (unsigned i = 0; i < entry->d_namlen; i++)
+    hash = hash * scatter + entry->d_name[i];
+  return hash;
 }
 
 /* Converts as many entries as fit into BUFFER, up to the end of FOLDER's listing.  Returns how many
@@ -78,7 +91,8 @@ convert_entries (const char *data, size_t data_size, int count, struct open_port
       memcpy (to->d_name, from->d_name, from->d_namlen);
       to->d_name[from->d_namlen] = '\0';
       *used += length;
-      end->is_reached = from->d_ino == end->inode && (long)first + done > end->index;
+      end->is_reached
+          = end->hash != 0 && (long)first + done > end->index && hash_of (from) == end->hash;
     }
   return done;
 }
@@ -104,7 +118,7 @@ move_end (struct listing_end *end, int index, const char *data, size_t size, int
   for (size_t at = 0; count-- > 0 && index < INT_MAX && next_entry (data, size, &at, &entry);
        index++)
     if (entry->d_ino != 0)
-      *end = (struct listing_end){ entry->d_ino, index };
+      *end = (struct listing_end){ hash_of (entry), index };
   return index;
 }
 
@@ -119,7 +133,7 @@ find_end (mach_port_t directory, data_t data, mach_msg_type_number_t size, int c
     {
       size = 0;
       if (FORSAKABLE (
-              dir_readdir (directory, &data, &size, next, ALL_ENTRIES, READDIR_BYTES, &count))
+              dir_readdir (directory, &data, &size, next, ALL_ENTRIES, END_REQUEST_BYTES, &count))
           || !own_entries (data, size))
         break;
       next = move_end (&end, next, data, size, count);

@@ -31,8 +31,8 @@ struct port_server
    program does not work on its own results for ever.  */
 struct listing_end
 {
-  uint64_t inode; /* 0: unknown */
-  int index;      /* or more, if a server puts new names before it */
+  uint64_t hash; /* of its name and inode number; 0: the end is unknown */
+  int index;     /* or more, if a server puts new names before it */
   bool is_reached;
 };
 
