@@ -14,6 +14,8 @@ struct aborting
   pthread_cond_t changed;
   mach_port_t thread;
   mach_port_t caller; /* the thread that calls thread_abort; null: it has not run yet */
+  bool aborted;       /* that call has returned, and was not aborted itself */
+  bool is_late;       /* the time is over */
   bool left;
 };
 
@@ -40,9 +42,14 @@ call_abort (void *argument)
 
   pthread_mutex_lock (&aborting->lock);
   aborting->caller = mach_thread_self ();
-  pthread_mutex_unlock (&aborting->lock);
-  thread_abort (aborting->thread);
-  pthread_mutex_lock (&aborting->lock);
+  /* The call also fails while THREAD itself aborts a thread.  */
+  while (!aborting->aborted && !aborting->is_late)
+    {
+      pthread_mutex_unlock (&aborting->lock);
+      kern_return_t result = thread_abort (aborting->thread);
+      pthread_mutex_lock (&aborting->lock);
+      aborting->aborted = result != KERN_ABORTED;
+    }
   leave (aborting);
   return NULL;
 }
@@ -73,11 +80,13 @@ abort_thread (mach_port_t thread)
   else
     call_abort (aborting);
   pthread_mutex_lock (&aborting->lock);
-  do
-    ended = ends_in_time (aborting);
-  while (aborting->caller == MACH_PORT_NULL);
-  if (!ended)
-    thread_abort (aborting->caller); /* its call fails, and leaves THREAD as it was */
+  while (!ends_in_time (aborting))
+    if (aborting->caller != MACH_PORT_NULL)
+      {
+        aborting->is_late = true;
+        thread_abort (aborting->caller); /* its call fails, and leaves THREAD as it was */
+      }
+  ended = aborting->aborted;
   leave (aborting);
   return ended;
 }

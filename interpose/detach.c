@@ -363,7 +363,8 @@ try_to_stop (mach_port_t task)
 }
 
 /* Stops HOLDER's task.  Meanwhile messages are passed on, because the task may wait for them.
-   Returns false if the task has ended.  */
+   The pauses grow, because each try makes the task's timeouts begin anew.  Returns false if the
+   task has ended.  */
 static bool
 stop (struct interposer *interposer, struct holder *holder)
 {
@@ -374,7 +375,7 @@ stop (struct interposer *interposer, struct holder *holder)
     {
       pthread_mutex_unlock (&interposer->lock);
       if (failures > 0)
-        nanosleep (&(struct timespec){ STOP_S, 0 }, NULL);
+        nanosleep (&(struct timespec){ STOP_S * failures, 0 }, NULL);
       stopped = try_to_stop (task);
       pthread_mutex_lock (&interposer->lock);
     }
