@@ -43,7 +43,8 @@ void pager_resume_workers (struct pager_requests *requests);
 /* --- Pagers ---------------------------------------------------------------------- */
 
 /* Creates a pager with a port in BUCKET.  The caller owns its one reference.  UPI is passed to the
-   callbacks.  Each kernel that maps the object is told MAY_CACHE and COPY_STRATEGY.
+   callbacks.  Each kernel that maps the object is told MAY_CACHE and COPY_STRATEGY.  For other
+   machines, netmsg changes the strategy to MEMORY_OBJECT_COPY_DELAY.
    NOTIFY_ON_EVICT: pager_notify_evict is called.  Returns NULL after an error, with errno ENOMEM or
    an error of Mach.  */
 struct pager *pager_create (struct user_pager_info *upi, struct port_bucket *bucket,
