@@ -62,6 +62,19 @@ no_channel (const struct socket *socket)
   return socket->end ? HURD_EBADF : HURD_ENOTCONN;
 }
 
+/* Sets *TIME to now.  The file server knows a new use of a named pipe by a new time, so *TIME also
+   changes within one tick of the clock.  */
+static void
+stamp (struct timespec *time)
+{
+  struct timespec now;
+  clock_gettime (CLOCK_REALTIME, &now);
+  if (now.tv_sec == time->tv_sec && now.tv_nsec <= time->tv_nsec && time->tv_nsec < 999999999)
+    time->tv_nsec++;
+  else
+    *time = now;
+}
+
 /* ---- attempts: 0 if the request was answered, HURD_EAGAIN if it must wait, or an error.  */
 
 static error_t
@@ -98,7 +111,7 @@ try_write (struct parked *request, struct channel *out)
       error_t error = hurd_from_errno (channel_write (out, rest, bytes, &request->cargo, &taken));
       request->done += taken;
       if (taken && request->socket->end)
-        clock_gettime (CLOCK_REALTIME, &request->socket->end->fifo->written);
+        stamp (&request->socket->end->fifo->written);
       /* A crowded pool can take the room away and give it back, without any read.  */
       if (error == HURD_EAGAIN && !channel_has_room (out, PFLOCAL_ATOMIC_BYTES))
         edges_renew (&request->socket->edges, HURD_SELECT_WRITE);
@@ -215,7 +228,7 @@ attempt_read (struct parked *request)
     return HURD_ENOMEM;
   error_t error = hurd_from_errno (channel_read (in, buffer, room, false, NULL, &given, &cut));
   if (given && request->socket->end)
-    clock_gettime (CLOCK_REALTIME, &request->socket->end->fifo->read);
+    stamp (&request->socket->end->fifo->read);
   if (!error
       && io_read_reply (request->reply, request->reply_type, 0, buffer,
                         (mach_msg_type_number_t)given))
