@@ -386,6 +386,8 @@ take_answer (struct file_caches *caches, struct pending *pending, mach_msg_heade
   struct touching *touching = NULL;
   struct member *member = needed ? sessions_by_port (caches->service, pending->file) : NULL;
 
+  if (needed) /* the rights of waiting answers would count in no limit */
+    refuse_crowd (message, 0);
   if (member != NULL)
     touching = malloc (sizeof *touching + message->msgh_size);
   if (touching == NULL)
@@ -428,6 +430,7 @@ take_message (struct file_caches *caches, mach_msg_header_t *message)
   struct pending *pending = map_get (&caches->pending, port);
   struct file_cache *cache = caches->first;
 
+  refuse_crowd (message, FILE_ANSWER_RIGHTS_MAX);
   while (cache != NULL && cache->recalls != port)
     cache = cache->next;
   if (pending != NULL)

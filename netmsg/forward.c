@@ -3,6 +3,7 @@
 
 #include "core/wire/wire.h"
 #include "mach/drop_port.h"
+#include "mach/kernel_object.h"
 #include "mach/map.h"
 #include "mach/receive.h"
 #include "mach/refuse.h"
@@ -241,7 +242,8 @@ forwards_add (struct forwards *forwards, mach_port_t port, mach_port_t to)
   struct forward *forward = malloc (sizeof *forward);
   bool good = false;
 
-  if (forward != NULL)
+  /* The bridge checks the messages to the kernel's ports, and would not see these.  */
+  if (forward != NULL && kernel_object_may_be_a_tasks (kernel_object_kind (to)))
     {
       *forward = (struct forward){ .port = port, .to = to };
       pthread_mutex_lock (&forwards->lock);

@@ -98,9 +98,13 @@ int
 main (void)
 {
   struct forwards *forwards = forwards_create ();
+  mach_port_t control;
 
   test_crowd (forwards);
   test_waiting (forwards);
   test_watch (forwards);
+  map_silent (silent_port (), &control);
+  check (!forwards_add (forwards, silent_port (), control), "no forward leads to the kernel",
+         "one does");
   return check_result ("netmsg-forwards");
 }
