@@ -4,6 +4,16 @@
 #define DR_MACH_UNSENT_H
 
 #include <mach.h>
+#include <stdbool.h>
+
+/* Returns whether the RESULT of a send is an error in the body.  The kernel has then destroyed all
+   that came before it.  It does not tell where that was, so the rest must stay.  */
+static inline bool
+unsent_is_half_gone (mach_msg_return_t result)
+{
+  return result == MACH_SEND_INVALID_MEMORY || result == MACH_SEND_INVALID_RIGHT
+         || result == MACH_SEND_INVALID_TYPE || result == MACH_SEND_MSG_TOO_SMALL;
+}
 
 /* Destroys MESSAGE, whose send failed with RESULT.  mach_msg_destroy alone is for received messages
    and leaves the reply right, so a caller would wait for ever.  */
@@ -12,10 +22,7 @@ unsent_destroy (mach_msg_header_t *message, mach_msg_return_t result)
 {
   mach_msg_type_name_t reply = MACH_MSGH_BITS_LOCAL (message->msgh_bits);
 
-  /* After an error in the body, the kernel has destroyed all that came before it.  It does not tell
-     where that was, so the rest must stay.  */
-  if (result == MACH_SEND_INVALID_MEMORY || result == MACH_SEND_INVALID_RIGHT
-      || result == MACH_SEND_INVALID_TYPE || result == MACH_SEND_MSG_TOO_SMALL)
+  if (unsent_is_half_gone (result))
     return;
   if ((result == MACH_SEND_INVALID_DEST || result == MACH_SEND_NO_BUFFER
        || result == MACH_SEND_TIMED_OUT || result == MACH_SEND_INTERRUPTED)

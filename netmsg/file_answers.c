@@ -3,6 +3,7 @@
 
 #include "file_messages.h"
 #include "items.h"
+#include "mach/unsent.h"
 #include "netmsg/limits.h"
 
 #include <hurd/hurd_types.h>
@@ -47,8 +48,10 @@ try_answer (const struct asker *asker, mach_msg_header_t *reply, size_t bytes, b
 void
 answer_with (const struct asker *asker, mach_msg_header_t *reply, size_t bytes, bool complex)
 {
-  if (try_answer (asker, reply, bytes, complex) != MACH_MSG_SUCCESS)
-    mach_msg_destroy (reply);
+  mach_msg_return_t result = try_answer (asker, reply, bytes, complex);
+
+  if (result != MACH_MSG_SUCCESS)
+    unsent_destroy (reply, result);
 }
 
 void

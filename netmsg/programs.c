@@ -8,6 +8,7 @@
 #include "hurd_numbers.h"
 #include "items.h"
 #include "mach/reply.h"
+#include "mach/unsent.h"
 #include "mach/whole.h"
 #include "netmsg/limits.h"
 #include "program_tasks.h"
@@ -337,8 +338,9 @@ drop_body (mach_msg_header_t *request)
   request->msgh_bits = MACH_MSGH_BITS_COMPLEX | MACH_MSGH_BITS (MACH_MSG_TYPE_MAKE_SEND, 0);
   request->msgh_remote_port = port;
   request->msgh_local_port = MACH_PORT_NULL;
-  sent = mach_msg (request, MACH_SEND_MSG, header.msgh_size, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL)
-         == MACH_MSG_SUCCESS;
+  mach_msg_return_t result
+      = mach_msg (request, MACH_SEND_MSG, header.msgh_size, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
+  sent = result == MACH_MSG_SUCCESS || unsent_is_half_gone (result);
   mach_port_mod_refs (mach_task_self (), port, MACH_PORT_RIGHT_RECEIVE, -1);
   *request = header;
   if (sent)
@@ -357,8 +359,8 @@ refuse_unsent (struct placed_start *placed)
 
 /* Refuses the program, unless the exec server has made its task.  A later task inherits no port,
    and the exec server abandons it.  So the program never runs twice.  The home node cannot decide
-   this, because a new task runs before the home node hears of it.  Until then the exec server keeps a
-   right to the port, so a program that has ended already still counts.
+   this, because a new task runs before the home node hears of it.  Until then the exec server
+   keeps a right to the port, so a program that has ended already still counts.
 
    The parent must stay alive.  The exec server may be waiting for memory inside task_create, and
    the kernel panics if the parent has ended by then.  */
@@ -455,8 +457,9 @@ call (struct programs *programs, mach_msg_header_t *request, struct delivery *de
       if (delivery != NULL)
         bridge_rights_gone (delivery);
       *code = await_code (port, request->msgh_id, placed);
-      bits = MACH_MSGH_BITS (MACH_MSGH_BITS_REMOTE (bits), MACH_MSGH_BITS_LOCAL (bits));
     }
+  if (result == MACH_MSG_SUCCESS || unsent_is_half_gone (result))
+    bits = MACH_MSGH_BITS (MACH_MSGH_BITS_REMOTE (bits), MACH_MSGH_BITS_LOCAL (bits));
   request->msgh_bits = bits;
   request->msgh_remote_port = sent_to;
   request->msgh_local_port = answer_to;

@@ -49,8 +49,8 @@ int programs_run (struct programs *programs, struct program_session asking,
                   struct delivery *delivery);
 
 /* Sends REQUEST to this machine's exec server, and waits for the error code of the answer.  Then
-   the rights in REQUEST's body are gone.  False: it could not be sent, and still has its rights;
-   *CODE says why.  */
+   the rights in REQUEST's body are gone.  False: it could not be sent, and the caller must destroy
+   it; *CODE says why.  */
 bool programs_call (struct programs *programs, mach_msg_header_t *request, int *code);
 
 /* Makes programs_run answer EHOSTDOWN from now on.  A netmsg that stops brings no more pages, so a

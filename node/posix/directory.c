@@ -122,7 +122,7 @@ move_end (struct listing_end *end, int index, const char *data, size_t size, int
   return index;
 }
 
-/* Returns the end of DIRECTORY, whose first COUNT entries are in DATA.  DATA stays the caller's.  */
+/* Returns the end of DIRECTORY, whose first COUNT entries are in the caller's DATA.  */
 static struct listing_end
 find_end (mach_port_t directory, data_t data, mach_msg_type_number_t size, int count)
 {

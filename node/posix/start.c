@@ -146,7 +146,7 @@ exec_vector (mach_port_t bootstrap)
                                &flags, &argv, &argv_size, &envp, &envp_size, &s->fds, &s->fd_count,
                                &s->ports, &s->port_count, &s->ints, &s->int_count);
   /* The exec server has dropped the arguments.  Without them the program could seem to succeed.  */
-  while (error == HURD_ESTALE)
+  while (error == HURD_ESTALE || error == MIG_SERVER_DIED)
     task_terminate (mach_task_self_);
   if (error)
     {

@@ -3,8 +3,9 @@
    process server has agreed (node/proc/exec.c).  A program from another node really runs at once.
    That doubles the states, so only scripts with `early' have it.
 
-   The answer is always necessary.  Without it, a task runs on if its process has ended and been waited
-   for.  And the process counts as killed if the old task ends before the request arrives.  */
+   The answer is always necessary.  Without it, a task runs on if its process has ended and been
+   waited for.  And the process counts as killed if the old task ends before the request
+   arrives.  */
 #include "core/base/status.h"
 #include "sim/process/world.h"
 

@@ -2,6 +2,7 @@
 /* mach_msg_server receives requests, has them served, and replies.  */
 #include <stdlib.h>
 #include <mach.h>
+#include "mach/unsent.h"
 
 /* Finishes a request after DEMUX has served it. Returns whether REPLY is to be sent.  */
 static boolean_t
@@ -39,9 +40,10 @@ send_reply (mach_msg_header_t *reply)
   mach_msg_option_t option = MACH_SEND_MSG;
   if (MACH_MSGH_BITS_REMOTE (reply->msgh_bits) != MACH_MSG_TYPE_MOVE_SEND_ONCE)
     option |= MACH_SEND_TIMEOUT;
-  if (mach_msg (reply, option, reply->msgh_size, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL)
-      != MACH_MSG_SUCCESS)
-    mach_msg_destroy (reply);
+  mach_msg_return_t result
+      = mach_msg (reply, option, reply->msgh_size, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
+  if (result != MACH_MSG_SUCCESS)
+    unsent_destroy (reply, result);
 }
 
 /* A longer request than LONGEST_REQUEST_BYTES is nobody's: MIG puts long data out of line.  Buffers

@@ -252,6 +252,46 @@ test_control_port (void)
          "... and takes none as the file of a named pipe", "it does");
 }
 
+/* The kernel takes the first array of this reply, and fails at the second.  */
+static boolean_t
+answer_by_half (mach_msg_header_t *request, mach_msg_header_t *reply)
+{
+  struct
+  {
+    mach_msg_type_t type;
+    vm_address_t rights;
+  } arrays[2] = { [0 ... 1].type
+                  = { MACH_MSG_TYPE_MOVE_SEND, 32, .msgt_number = 1, .msgt_deallocate = TRUE } };
+
+  vm_allocate (mach_task_self (), &arrays[0].rights, vm_page_size, TRUE);
+  arrays[1].rights = arrays[0].rights;
+  *reply = (mach_msg_header_t){ .msgh_bits = MACH_MSGH_BITS_COMPLEX
+                                             | MACH_MSGH_BITS (MACH_MSG_TYPE_MOVE_SEND_ONCE, 0),
+                                .msgh_size = sizeof *reply + sizeof arrays,
+                                .msgh_remote_port = request->msgh_remote_port };
+  memcpy (reply + 1, arrays, sizeof arrays);
+  return TRUE;
+}
+
+static void *
+serve_by_half (void *port)
+{
+  mach_msg_server (answer_by_half, 0, (uintptr_t)port);
+  return NULL;
+}
+
+static void
+test_half_sent_reply (void)
+{
+  mach_port_t server = silent_port ();
+  int modes;
+
+  start_thread (serve_by_half, (void *)(uintptr_t)server);
+  io_get_openmodes (server, &modes);
+  check (io_get_openmodes (server, &modes) == MIG_SERVER_DIED,
+         "a server outlasts a reply that the kernel takes only in part", "another result");
+}
+
 int
 main (void)
 {
@@ -260,6 +300,7 @@ main (void)
   test_links_to_descriptors ();
   test_remains ();
   test_control_port ();
+  test_half_sent_reply ();
   test_second_connect ();
   return check_result ("posix-replies");
 }
