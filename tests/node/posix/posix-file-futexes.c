@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests futexes whose words are in mapped files.  */
 #define _GNU_SOURCE
+#include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
 #include <pthread.h>
@@ -135,6 +136,46 @@ test_crowd (bool forks)
   munmap (other, sizeof *other);
 }
 
+/* The kernel keeps waiters in this many lists.  Words that lie 4 GiB apart use them all.  */
+enum { KERNEL_LISTS = 512 };
+static long next_list, timeouts;
+
+static void *
+wait_in_lists (void *unused)
+{
+  struct timespec limit = { 0, 10 * NS_PER_MS };
+
+  for (long list; (list = __atomic_fetch_add (&next_list, 1, __ATOMIC_SEQ_CST)) < KERNEL_LISTS;)
+    {
+      int *word = mmap ((void *)((KERNEL_LISTS + list) << 32), sizeof *word, PROT_READ | PROT_WRITE,
+                        MAP_PRIVATE | MAP_ANONYMOUS | MAP_FIXED, -1, 0);
+
+      if (syscall (SYS_futex, word, 0 /* WAIT */, 0, &limit) < 0 && errno == ETIMEDOUT)
+        __atomic_add_fetch (&timeouts, 1, __ATOMIC_SEQ_CST);
+      munmap (word, sizeof *word);
+    }
+  return unused;
+}
+
+/* mmap calls gsync_requeue, which can damage a list.  The next wait there stops the kernel.  */
+static void
+test_waits_after_private_mapping (void)
+{
+  enum { WAITERS = 32 };
+  pthread_t threads[WAITERS];
+  int fd = open ("/bin/sh", O_RDONLY);
+  void *copy = mmap (NULL, 1, PROT_READ, MAP_PRIVATE, fd, 0);
+
+  for (int i = 0; i < WAITERS; i++)
+    pthread_create (&threads[i], NULL, wait_in_lists, NULL);
+  for (int i = 0; i < WAITERS; i++)
+    pthread_join (threads[i], NULL);
+  check (copy != MAP_FAILED && timeouts == KERNEL_LISTS, "a-private-mapping-harms-no-wait",
+         "%ld timeouts", timeouts);
+  munmap (copy, 1);
+  close (fd);
+}
+
 int
 main (void)
 {
@@ -142,5 +183,6 @@ main (void)
   test_file_futex ();
   test_crowd (false);
   test_crowd (true);
+  test_waits_after_private_mapping ();
   return check_result ("posix-file-futexes");
 }
