@@ -11,6 +11,7 @@
 #include <sys/socket.h>
 #include <sys/sysinfo.h>
 #include "check.h"
+#include "node/posix/include/hurd_abi.h"
 #include "silent.h"
 
 enum { DIR_LOOKUP = 20018, ROUNDS = 20, SECRET = 0x5e, SECRET_BYTES = 1500, SECRET_RUN = 4 };
@@ -220,7 +221,7 @@ test_control_port (void)
   retry_type retry;
   string_t name;
 
-  write (fd, memset (contents, 1, BYTES), BYTES);
+  bool asked = write (fd, memset (contents, 1, BYTES), BYTES) == BYTES;
   map_silent (silent_port (), &control);
   struct
   {
@@ -238,17 +239,19 @@ test_control_port (void)
                 { ITEM (MACH_MSG_TYPE_INTEGER_64, 64, 1), BYTES } };
   sysinfo (&before);
   for (int i = 0; i < READS; i++, usleep (SILENT_LOOK_MS * 1000))
-    mach_msg (&request.head, MACH_SEND_MSG, sizeof request, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
-  fsync (fd);
+    asked &= mach_msg (&request.head, MACH_SEND_MSG, sizeof request, 0, MACH_PORT_NULL, 0,
+                       MACH_PORT_NULL)
+             == MACH_MSG_SUCCESS;
+  asked &= fsync (fd) == 0;
   sysinfo (&after);
-  check (after.freeram + READS / 2 * BYTES > before.freeram,
-         "a server sends no reply to a control port", "%lu free bytes became %lu", before.freeram,
-         after.freeram);
+  check (asked && after.freeram + READS / 2 * BYTES > before.freeram,
+         "a server sends no reply to a control port", "asked %d; %lu free bytes became %lu", asked,
+         before.freeram, after.freeram);
   check (socket_fabricate_address (file_name_lookup ("/servers/socket/1", 0, 0), AF_UNIX, &address)
                  == 0
              && fsys_getroot (address, control, MACH_MSG_TYPE_COPY_SEND, NULL, 0, NULL, 0, 0,
                               &retry, name, &end)
-                    != 0,
+                    == HURD_EINVAL,
          "... and takes none as the file of a named pipe", "it does");
 }
 

@@ -72,8 +72,9 @@ test_disabled_cancellation (void)
   check ((long)result == 1, "a disabled cancellation ends no read", "%ld", (long)result);
 }
 
-static void
-test_dead_owner (void)
+/* Returns a shared, robust mutex in a page of its own.  */
+static pthread_mutex_t *
+new_mutex (void)
 {
   pthread_mutex_t *mutex
       = mmap (NULL, sizeof *mutex, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
@@ -83,6 +84,14 @@ test_dead_owner (void)
   pthread_mutexattr_setpshared (&attributes, PTHREAD_PROCESS_SHARED);
   pthread_mutexattr_setrobust (&attributes, PTHREAD_MUTEX_ROBUST);
   pthread_mutex_init (mutex, &attributes);
+  return mutex;
+}
+
+static void
+test_dead_owner (void)
+{
+  pthread_mutex_t *mutex = new_mutex ();
+
   if (fork () == 0)
     _exit (pthread_mutex_lock (mutex));
   wait (NULL);
@@ -218,31 +227,18 @@ test_lost_mutex (void)
   close (fd);
 }
 
-/* Returns a locked mutex in a page of its own.  */
-static pthread_mutex_t *
-held_mutex (void)
-{
-  pthread_mutex_t *mutex
-      = mmap (NULL, sizeof *mutex, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
-  pthread_mutexattr_t kind;
-
-  pthread_mutexattr_init (&kind);
-  pthread_mutexattr_setpshared (&kind, PTHREAD_PROCESS_SHARED);
-  pthread_mutexattr_settype (&kind, PTHREAD_MUTEX_ERRORCHECK);
-  pthread_mutex_init (mutex, &kind);
-  pthread_mutex_lock (mutex);
-  return mutex;
-}
-
 static void
 test_fork_with_mutex (void)
 {
-  pthread_mutex_t *mutex = held_mutex (), before = *mutex;
+  pthread_mutex_t *mutex = new_mutex ();
+
+  pthread_mutex_lock (mutex);
+  pthread_mutex_t before = *mutex;
   pid_t child = fork ();
   int status;
 
   if (child == 0)
-    _exit (held_mutex () == NULL);
+    _exit (pthread_mutex_lock (new_mutex ()));
   waitpid (child, &status, 0);
   check (status == 0 && !memcmp (mutex, &before, sizeof before) && !pthread_mutex_unlock (mutex),
          "a child's lock does not change the mutex that its parent holds", "status %#x", status);
