@@ -2,12 +2,8 @@
 #include "interpose/abort_thread.h"
 
 #include "interpose/limits.h"
-#include "interpose/ports.h"
 #include "mach/timed_wait.h"
 
-#include <stdlib.h>
-
-/* Shared by two threads.  The last one to leave frees it.  */
 struct aborting
 {
   pthread_mutex_t lock;
@@ -16,24 +12,8 @@ struct aborting
   mach_port_t caller; /* the thread that calls thread_abort; null: it has not run yet */
   bool aborted;       /* that call has returned, and was not aborted itself */
   bool is_late;       /* the time is over */
-  bool left;
+  bool done;
 };
-
-static void
-leave (struct aborting *aborting)
-{
-  bool last = aborting->left;
-
-  aborting->left = true;
-  pthread_cond_signal (&aborting->changed);
-  pthread_mutex_unlock (&aborting->lock);
-  if (!last)
-    return;
-  mach_port_deallocate (mach_task_self (), aborting->caller);
-  pthread_cond_destroy (&aborting->changed);
-  pthread_mutex_destroy (&aborting->lock);
-  free (aborting);
-}
 
 static void *
 call_abort (void *argument)
@@ -50,7 +30,9 @@ call_abort (void *argument)
       pthread_mutex_lock (&aborting->lock);
       aborting->aborted = result != KERN_ABORTED;
     }
-  leave (aborting);
+  aborting->done = true;
+  pthread_cond_signal (&aborting->changed);
+  pthread_mutex_unlock (&aborting->lock);
   return NULL;
 }
 
@@ -59,34 +41,33 @@ ends_in_time (struct aborting *aborting)
 {
   struct timespec until = time_in_ms (STOP_S * 1000);
 
-  while (!aborting->left
+  while (!aborting->done
          && pthread_cond_timedwait (&aborting->changed, &aborting->lock, &until) == 0)
     ;
-  return aborting->left;
+  return aborting->done;
 }
 
 bool
 abort_thread (mach_port_t thread)
 {
-  struct aborting *aborting = memory_or_wait (sizeof *aborting);
+  struct aborting aborting = { .lock = PTHREAD_MUTEX_INITIALIZER, .thread = thread };
   pthread_t caller;
-  bool ended;
 
-  pthread_mutex_init (&aborting->lock, NULL);
-  timed_condition_init (&aborting->changed);
-  aborting->thread = thread;
-  if (pthread_create (&caller, NULL, call_abort, aborting) == 0)
+  timed_condition_init (&aborting.changed);
+  if (pthread_create (&caller, NULL, call_abort, &aborting) == 0)
     pthread_detach (caller);
   else
-    call_abort (aborting);
-  pthread_mutex_lock (&aborting->lock);
-  while (!ends_in_time (aborting))
-    if (aborting->caller != MACH_PORT_NULL)
+    call_abort (&aborting);
+  pthread_mutex_lock (&aborting.lock);
+  while (!ends_in_time (&aborting))
+    if (aborting.caller != MACH_PORT_NULL)
       {
-        aborting->is_late = true;
-        thread_abort (aborting->caller); /* its call fails, and leaves THREAD as it was */
+        aborting.is_late = true;
+        thread_abort (aborting.caller); /* its call fails, and leaves THREAD as it was */
       }
-  ended = aborting->aborted;
-  leave (aborting);
-  return ended;
+  pthread_mutex_unlock (&aborting.lock);
+  mach_port_deallocate (mach_task_self (), aborting.caller);
+  pthread_cond_destroy (&aborting.changed);
+  pthread_mutex_destroy (&aborting.lock);
+  return aborting.aborted;
 }
