@@ -41,16 +41,12 @@ hand_over (struct rights *r, struct port *port)
   work_add (r, &port->work, PORT_DELIVER | PORT_SPARES);
 }
 
-/* Counts a send right that is made from the proxy.  If the last no-senders notification has come,
-   another one is requested.  */
+/* Counts a send right that a delivery makes from the proxy.  */
 static void
 make (struct rights *r, struct port *port)
 {
-  port->makes++;
   port->making++;
-  if (!port->armed)
-    work_add (r, &port->work, PORT_ARM);
-  port->idle = false;
+  proxy_made (r, port);
 }
 
 /* The delivery of such a right is over.  MADE: the kernel has made the right.  */

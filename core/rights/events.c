@@ -271,7 +271,7 @@ rights_made (struct rights *r, uint32_t proxy)
 {
   struct port *port = port_by_proxy (r, proxy);
   if (port)
-    port->makes++;
+    proxy_made (r, port);
 }
 
 void

@@ -181,6 +181,15 @@ proxy_emit (struct rights *r, struct port *port, struct rights_action *a, uint32
 }
 
 void
+proxy_made (struct rights *r, struct port *port)
+{
+  port->makes++;
+  port->idle = false;
+  if (!port->armed)
+    work_add (r, &port->work, PORT_ARM);
+}
+
+void
 proxy_no_senders (struct rights *r, struct port *port, uint32_t make_send_count)
 {
   if (port->once || port->state != STATE_PROXY || port->arriving > ARRIVING_FLUSH)

@@ -26,6 +26,10 @@ bool proxy_should_pause (const struct rights *r, const struct port *port);
    node.  */
 bool proxy_gets_answers (const struct port *port);
 
+/* Counts a send right that is made from the proxy.  If the last no-senders notification has come,
+   another one is requested.  */
+void proxy_made (struct rights *r, struct port *port);
+
 /* Acts on a no-senders notification, which may be stale: see rights_no_senders.  */
 void proxy_no_senders (struct rights *r, struct port *port, uint32_t make_send_count);
 

@@ -29,6 +29,7 @@ static struct
   uint32_t spares, charged_spares;          /* that were made; those that count for a peer */
   uint32_t reply_proxy;                     /* of the last delivered message */
   uint32_t adopted_proxy;                   /* of the last receive right that left */
+  uint32_t armed_sync;                      /* of the last renewed no-senders request */
   uint32_t closed_name;                     /* of the last proxy that was closed */
   struct rights_action *stopped; /* if not NULL, a DELIVER is stored here and does not end */
   bool never_homed;              /* peers send as holders that never had the port */
@@ -98,6 +99,8 @@ act (void)
       node.dropped += a.count;
     else if (a.kind == RIGHTS_PROXY_ADOPT)
       node.adopted_proxy = a.proxy;
+    else if (a.kind == RIGHTS_PROXY_ARM)
+      node.armed_sync = a.sync;
     else if (a.kind == RIGHTS_PROXY_CLOSE)
       rights_proxy_closed (node.rights, node.now_us, a.proxy,
                            node.closed_name = ROOT_NAME + a.proxy);

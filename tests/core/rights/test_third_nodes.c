@@ -295,6 +295,25 @@ a_holder_waits_for_messages_that_were_passed_on (void **state)
   end ();
 }
 
+/* The driver does this at a sync, while the last pages of an object travel.  */
+static void
+a_right_that_the_driver_makes_keeps_an_idle_proxy (void **state)
+{
+  struct frame credit = { .type = FRAME_CREDIT, .credits_count = 1, .credits = { { 5, 1 } } };
+  begin ((struct rights_budget){ 0 });
+  uint32_t proxy = proxy_of (HONEST, 5);
+  send_empty (proxy, 1);
+  rights_no_senders (node.rights, node.now_us, proxy, 1);
+  rights_made (node.rights, proxy);
+  assert_int_equal (give_frame (HONEST, credit), DR_OK);
+  assert_int_equal (node.sent[HONEST][FRAME_RELEASE], 0);
+  assert_int_equal (node.armed_sync, 2);
+  rights_no_senders (node.rights, node.now_us, proxy, 2);
+  act ();
+  assert_int_equal (node.sent[HONEST][FRAME_RELEASE], 1);
+  end ();
+}
+
 static void
 only_a_former_home_node_credits_as_passed_on (void **state)
 {
@@ -522,6 +541,7 @@ main (void)
     cmocka_unit_test (a_moving_queue_exceeds_the_budget),
     cmocka_unit_test (a_moved_queue_comes_first),
     cmocka_unit_test (a_holder_waits_for_messages_that_were_passed_on),
+    cmocka_unit_test (a_right_that_the_driver_makes_keeps_an_idle_proxy),
     cmocka_unit_test (only_a_former_home_node_credits_as_passed_on),
     cmocka_unit_test (many_ports_of_an_honest_node),
     cmocka_unit_test (a_peer_denies_the_senders_of_a_moving_port),
