@@ -9,7 +9,9 @@
 
 enum { OBJECT_INIT = 2200, OBJECT_TERMINATE = 2201, DATA_REQUEST = 2203, LOCK_COMPLETED = 2206 };
 enum { CHANGE_ATTRIBUTES = 2095 };
-enum { MARK = 42, MESSAGE_BYTES = 512, SOON_MS = 2000 };
+enum { MARK = 42, MESSAGE_BYTES = 512, SOON_MS = 2000, MOMENT_US = 200000 };
+
+#define PASSED "passed"
 
 static mach_port_t
 make_port (void)

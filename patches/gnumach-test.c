@@ -5,6 +5,7 @@
 
    On a GNU/Hurd: gcc gnumach-test.c -lmachuser -lpthread.
    For the bare node: build/node/cc gnumach-test.c.  */
+#include "gnumach-test-gsync.h"
 #include "gnumach-test-manager.h"
 
 #include <mach/mach4.h>
@@ -22,9 +23,6 @@
 
 enum { TRAP_FLAG = 0x100, NT_FLAG = 0x4000 };
 enum { THREAD_SWITCH_TRAP = -61, FIRST_UNKNOWN_TRAP = -130 };
-enum { MOMENT_US = 200000 };
-
-#define PASSED "passed"
 
 /* ---- the processor ---- */
 
@@ -132,6 +130,12 @@ io_perm (void)
 
 /* ---- messages ---- */
 
+enum { KERNEL_REPLY_BYTES = 8192 };
+
+static const mach_msg_type_t number_type = {
+  .msgt_name = MACH_MSG_TYPE_INTEGER_32, .msgt_size = 32, .msgt_number = 1, .msgt_inline = TRUE
+};
+
 /* The region has 2^32 bits.  */
 static const char *
 long_region (void)
@@ -153,6 +157,59 @@ long_region (void)
     return "the message cannot be sent";
   mach_port_destroy (mach_task_self (), port);
   return PASSED;
+}
+
+/* The kernel takes the region in parts, and refuses it for its length.  */
+static const char *
+refused_region (void)
+{
+  enum { BYTES = 1 << 20 };
+  mach_port_t control = make_object ().control;
+  vm_address_t region;
+
+  vm_allocate (mach_task_self (), &region, BYTES, TRUE);
+  memset ((char *)region, MARK, BYTES);
+  memory_object_data_supply (control, 0, region, BYTES - 1, TRUE, VM_PROT_NONE, FALSE,
+                             MACH_PORT_NULL);
+  return vm_allocate (mach_task_self (), &region, BYTES, FALSE) ? "a part of the region stays"
+                                                                : PASSED;
+}
+
+/* Sends the request ID with NUMBER to this task.  Returns the bytes of the reply, or 0 if the
+   request fails.  */
+static size_t
+reply_bytes (int id, int number)
+{
+  struct
+  {
+    mig_reply_header_t start;
+    char rest[4 * KERNEL_REPLY_BYTES];
+  } message
+      = { { { .msgh_bits = MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND, MACH_MSG_TYPE_MAKE_SEND_ONCE),
+              .msgh_remote_port = mach_task_self (),
+              .msgh_local_port = mach_reply_port (),
+              .msgh_id = id },
+            number_type,
+            number } };
+  mach_msg_header_t *header = &message.start.Head;
+
+  if (mach_msg (header, MACH_SEND_MSG | MACH_RCV_MSG, sizeof message.start, sizeof message,
+                header->msgh_local_port, 0, MACH_PORT_NULL)
+      || message.start.RetCode)
+    return 0;
+  return header->msgh_size;
+}
+
+static const char *
+pc_samples (void)
+{
+  enum { ENABLE_SAMPLING = 4000, GET_SAMPLES = 4002, LONG_AGO = -1000 };
+
+  reply_bytes (ENABLE_SAMPLING, 0);
+  size_t bytes = reply_bytes (GET_SAMPLES, LONG_AGO);
+  return bytes == 0                   ? "the kernel gives no samples"
+         : bytes > KERNEL_REPLY_BYTES ? "the reply is longer than its buffer"
+                                      : PASSED;
 }
 
 /* ---- a memory manager ---- */
@@ -254,9 +311,6 @@ map_control (void)
 static kern_return_t
 change_attributes (mach_port_t control, mach_msg_type_name_t type, uintptr_t reply_to)
 {
-  const mach_msg_type_t number = {
-    .msgt_name = MACH_MSG_TYPE_INTEGER_32, .msgt_size = 32, .msgt_number = 1, .msgt_inline = TRUE
-  };
   struct
   {
     mach_msg_header_t header;
@@ -265,13 +319,14 @@ change_attributes (mach_port_t control, mach_msg_type_name_t type, uintptr_t rep
       mach_msg_type_t type;
       uintptr_t value;
     } items[3];
-  } message
-      = { { .msgh_bits = MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND, MACH_MSG_TYPE_MAKE_SEND_ONCE)
-                         | MACH_MSGH_BITS_COMPLEX,
-            .msgh_remote_port = control,
-            .msgh_local_port = mach_reply_port (),
-            .msgh_id = CHANGE_ATTRIBUTES },
-          { { number, FALSE }, { number, MEMORY_OBJECT_COPY_NONE }, { number, reply_to } } };
+  } message = {
+    { .msgh_bits = MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND, MACH_MSG_TYPE_MAKE_SEND_ONCE)
+                   | MACH_MSGH_BITS_COMPLEX,
+      .msgh_remote_port = control,
+      .msgh_local_port = mach_reply_port (),
+      .msgh_id = CHANGE_ATTRIBUTES },
+    { { number_type, FALSE }, { number_type, MEMORY_OBJECT_COPY_NONE }, { number_type, reply_to } }
+  };
 
   message.items[0].type.msgt_name = MACH_MSG_TYPE_BOOLEAN;
   message.items[2].type.msgt_name = type;
@@ -470,27 +525,19 @@ static const struct test
   const char *name;
   const char *(*run) (void);
 } tests[] = {
-  { "null-message", null_message },
-  { "bad-pointer", bad_pointer },
-  { "trap-flag", trap_flag },
-  { "nt-flag", nt_flag },
-  { "unknown-trap", unknown_trap },
-  { "io-perm", io_perm },
-  { "flush-refused", flush_refused },
-  { "unmap-refused", unmap_refused },
-  { "empty-supply", empty_supply },
-  { "pager-message", pager_message },
-  { "map-control", map_control },
-  { "reply-type", reply_type },
-  { "reply-twice", reply_twice },
-  { "proxy-of-proxy", proxy_of_proxy },
-  { "dead-object", dead_object },
-  { "freed-object", freed_object },
-  { "copy-temporary", copy_temporary },
-  { "copy-size", copy_size },
-  { "parent-ends", parent_ends },
-  { "long-region", long_region },
-  { NULL },
+  { "null-message", null_message },     { "bad-pointer", bad_pointer },
+  { "trap-flag", trap_flag },           { "nt-flag", nt_flag },
+  { "unknown-trap", unknown_trap },     { "io-perm", io_perm },
+  { "flush-refused", flush_refused },   { "unmap-refused", unmap_refused },
+  { "empty-supply", empty_supply },     { "pager-message", pager_message },
+  { "map-control", map_control },       { "reply-type", reply_type },
+  { "reply-twice", reply_twice },       { "proxy-of-proxy", proxy_of_proxy },
+  { "dead-object", dead_object },       { "freed-object", freed_object },
+  { "copy-temporary", copy_temporary }, { "copy-size", copy_size },
+  { "parent-ends", parent_ends },       { "long-region", long_region },
+  { "refused-region", refused_region }, { "pc-samples", pc_samples },
+  { "requeue-nobody", requeue_nobody }, { "requeue-waiters", requeue_waiters },
+  { "remote-word", remote_word },       { NULL },
 };
 
 int
