@@ -94,10 +94,12 @@ execute_take (struct service *service, uint32_t number, mach_msg_header_t *messa
   struct member *member;
 
   if ((message->msgh_id != FILE_EXEC && message->msgh_id != FILE_EXEC_PATHS)
-      || !(message->msgh_bits & MACH_MSGH_BITS_COMPLEX)
-      || !MACH_PORT_VALID (message->msgh_remote_port)
-      || (work = calloc (1, sizeof *work + rest)) == NULL)
+      || !(message->msgh_bits & MACH_MSGH_BITS_COMPLEX))
     return false;
+  /* The request has the program's task, so it must never go on to the file's machine.  */
+  if (!MACH_PORT_VALID (message->msgh_remote_port)
+      || (work = calloc (1, sizeof *work + rest)) == NULL)
+    return border_refuse (message, WIRE_ENOMEM);
   work->cost = cost_of (message);
   if (!bridge_keep_rights (service->bridge, work->cost))
     {
