@@ -35,8 +35,8 @@ destination_of (struct bridge *bridge, mach_port_t name)
   if (known != DESTINATION_UNKNOWN)
     return known;
   if (mach_port_kernel_object (mach_task_self (), name, &kind, &address) != KERN_SUCCESS)
-    known = DESTINATION_KERNEL;
-  else if (kind == KERNEL_OBJECT_CONTROL || kind == KERNEL_OBJECT_NAME)
+    return DESTINATION_KERNEL;
+  if (kind == KERNEL_OBJECT_CONTROL || kind == KERNEL_OBJECT_NAME)
     known = DESTINATION_OBJECT;
   else
     known = kind == KERNEL_OBJECT_NONE ? DESTINATION_TASK : DESTINATION_KERNEL;
