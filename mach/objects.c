@@ -147,7 +147,7 @@ make (struct objects *objects, mach_port_t name, vm_prot_t access)
   if (mach_port_mod_refs (mach_task_self (), name, MACH_PORT_RIGHT_SEND, 1) == KERN_SUCCESS)
     stand_in->object = name;
   /* the kernel refuses the mapping, or reduces its access, if the object does not allow it */
-  if (stand_in->object != MACH_PORT_NULL
+  if (stand_in->object != MACH_PORT_NULL && access != VM_PROT_NONE
       && (mapping_make (name, 0, vm_page_size, access, &stand_in->anchor) == KERN_SUCCESS
           || mapping_make (name, 0, vm_page_size, access = VM_PROT_READ, &stand_in->anchor)
                  == KERN_SUCCESS))
@@ -258,10 +258,10 @@ decide (struct objects *objects, mach_port_t object, uint32_t machine, enum rece
   if (!kernel_object_may_be_a_tasks (type))
     return NULL;
   *receiver = receiver_of (object, machine);
-  /* The kernel panics if netmsg maps a kernel port that is no device's memory object.  */
-  if (*receiver != RECEIVER_NONE || (type != KERNEL_OBJECT_MEMORY && kernel_receives (object)))
+  if (*receiver != RECEIVER_NONE)
     return NULL;
-  return make (objects, object, VM_PROT_READ | VM_PROT_WRITE);
+  /* Peers may not use a device's memory.  A mapping of any other kernel port makes it panic.  */
+  return make (objects, object, kernel_receives (object) ? VM_PROT_NONE : VM_PROT_DEFAULT);
 }
 
 /* --- messages --------------------------------------------------------------------------------- */

@@ -6,6 +6,8 @@
 #include "hand_pager.h"
 #include "paged.h"
 
+#include <device/device.h>
+#include <hurd.h>
 #include <mach/gnumach.h>
 #include <mach/mig_errors.h>
 #include <pthread.h>
@@ -309,6 +311,29 @@ replies_go_to_the_pagers_machine_only (void)
   return end_object ();
 }
 
+/* A stand-in would let peers write the kernel's clock, and leave a record there for each page.  */
+static bool
+a_device_cannot_be_mapped (void)
+{
+  mach_port_t master, device, pager;
+  dev_name_t clock = "time";
+  vm_address_t page = 0;
+  int32_t place;
+
+  CHECK (get_privileged_ports (NULL, &master) == 0);
+  CHECK (device_open (master, D_READ, clock, &device) == KERN_SUCCESS);
+  CHECK (device_map (device, VM_PROT_READ, 0, PAGE_BYTES, &pager, 0) == KERN_SUCCESS);
+  CHECK (vm_map (mach_task_self (), &page, PAGE_BYTES, 0, TRUE, pager, 0, FALSE, VM_PROT_READ,
+                 VM_PROT_READ, VM_INHERIT_NONE)
+         == KERN_SUCCESS);
+  CHECK (keep (box, pager, MACH_MSG_TYPE_MOVE_SEND, &place));
+  CHECK (ask_ints (box, BOX_MAP, 0, NULL, 1, place) && becomes_an_error (0));
+  vm_deallocate (mach_task_self (), page, PAGE_BYTES);
+  drop (device);
+  drop (master);
+  return clear (box);
+}
+
 /* --- objects that are ending.  memory_object_destroy waits as long as a fault does. ----------- */
 
 static void *
@@ -517,6 +542,7 @@ const struct test pager_tests[] = {
   TEST_OF_NODES (a_peer_cannot_begin_an_object_again),
   TEST_OF_NODES (an_objects_ports_take_no_other_calls),
   TEST_OF_NODES (replies_go_to_the_pagers_machine_only),
+  TEST_OF_NODES (a_device_cannot_be_mapped),
   TEST_OF_NODES (a_pager_is_reached_while_its_own_kernel_ends_the_object),
   TEST_OF_NODES (an_ending_name_port_is_no_pager),
   TEST_OF_NODES (a_destroyed_object_is_lost_and_can_be_mapped_again),
