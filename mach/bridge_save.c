@@ -2,7 +2,7 @@
 /* Brings this kernel's changes of other machines' memory objects to their pagers.
 
    The kernel puts the pages into the queue of the object's proxy.  A question follows them there.
-   Messages to one port keep their order, so any answer shows that the pages have arrived.  */
+   Messages to one port keep their order, so its answer shows that the pages have arrived.  */
 #include "mach/bridge_internal.h"
 
 #include "core/pages/many.h"
@@ -137,8 +137,8 @@ ask_pagers (struct saving *saving)
   return sent;
 }
 
-/* Receives one message from REPLY.  False: the deadline has come, a pager is lost, or it had
-   dropped this kernel.  */
+/* Receives one message from REPLY.  False: the deadline has come, a pager is lost, it had
+   dropped this kernel, or its machine refuses our messages.  */
 static bool
 await_pager (mach_port_t reply, uint64_t deadline_us)
 {
@@ -150,6 +150,8 @@ await_pager (mach_port_t reply, uint64_t deadline_us)
       != MACH_MSG_SUCCESS)
     return false;
   mach_msg_destroy (&answer.Head);
+  if (answer.RetCode == KERN_RESOURCE_SHORTAGE)
+    return false;
   if (answer.Head.msgh_id == FAREWELL_ID + MIG_REPLY_OFFSET)
     return answer.RetCode != FAREWELL_TOO_LATE;
   return answer.Head.msgh_id != MACH_NOTIFY_SEND_ONCE;
