@@ -207,6 +207,12 @@ parents_mark (struct parents *parents, mach_port_t port, unsigned marks)
 }
 
 bool
+file_writes_await (struct service *s, uint64_t since_us, uint64_t deadline_us)
+{
+  return true;
+}
+
+bool
 file_cache_stop (struct service *s)
 {
   return true;

@@ -78,8 +78,7 @@ run_stop (const struct options *options, struct complaint *complaint)
   bool lingers = (result == KERN_SUCCESS || result == WIRE_EIO) && !await_server_end (control);
   mach_port_deallocate (mach_task_self (), control);
   if (result == WIRE_EIO)
-    return complain (complaint,
-                     "stopped, but changes to mapped files of other machines may be lost");
+    return complain (complaint, "stopped, but changes to files of other machines may be lost");
   if (lingers)
     return complain (complaint, "this node's netmsg does not end; send it SIGKILL");
   return result == KERN_SUCCESS

@@ -151,6 +151,20 @@ end_caches (void)
   bridge_leave (running->bridge);
 }
 
+/* Sends gathered writes and changed pages to their files.  Returns whether all have arrived.  */
+static bool
+save_changes (void)
+{
+  uint64_t began = bridge_now ();
+
+  end_caches ();
+  bool saved = bridge_leave_pagers (running->bridge, SAVE_PAGES_US);
+  bridge_enter (running->bridge);
+  saved &= file_writes_await (running, began, began + SAVE_PAGES_US);
+  bridge_leave (running->bridge);
+  return saved;
+}
+
 static void
 close_sessions (void)
 {
@@ -170,8 +184,7 @@ say_goodbye (void)
   uint64_t latest;
 
   programs_close (running->programs);
-  end_caches ();
-  running->pages_saved = bridge_leave_pagers (running->bridge, SAVE_PAGES_US);
+  running->changes_saved = save_changes ();
   latest = bridge_now () + GOODBYE_MAX_US;
   do
     {
@@ -192,7 +205,7 @@ stop (mig_reply_header_t *reply)
   pthread_once (&running->goodbye, say_goodbye);
   if (reply != NULL)
     {
-      if (!running->pages_saved && reply->Head.msgh_id == ID_NETMSG_STOP + REPLY_OFFSET)
+      if (!running->changes_saved && reply->Head.msgh_id == ID_NETMSG_STOP + REPLY_OFFSET)
         reply->RetCode = WIRE_EIO;
       mach_msg (&reply->Head, MACH_SEND_MSG | MACH_SEND_TIMEOUT, reply->Head.msgh_size, 0,
                 MACH_PORT_NULL, 0, MACH_PORT_NULL);

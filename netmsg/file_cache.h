@@ -56,6 +56,10 @@ bool file_open_unused (struct service *service, struct proxy_note *note, mach_po
    it returns true: then no cache was left.  */
 bool file_cache_stop (struct service *service);
 
+/* Waits until DEADLINE_US for all gathered writes to arrive, and leaves the bridge meanwhile.
+   False: some have not, or were lost at SINCE_US or later.  Both are times of bridge_now.  */
+bool file_writes_await (struct service *service, uint64_t since_us, uint64_t deadline_us);
+
 /* Writes one line for each cache.  */
 void file_cache_print (struct service *service, FILE *out);
 

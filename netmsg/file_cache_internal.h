@@ -94,6 +94,7 @@ struct file_caches
   uint64_t looked_at;        /* see FILE_LOOK_MS */
   uint64_t last_view;        /* of the caches that live by notices */
   struct borrowed *borrowed; /* files whose writes are gathered */
+  uint64_t writes_lost_at;   /* when gathered writes were last lost */
   pthread_cond_t answered;   /* a cache has begun, or a loan has begun or ended */
 };
 

@@ -107,6 +107,12 @@ note_of (struct file_caches *caches, const struct borrowed *borrowed)
   return note != NULL && proxy == borrowed->proxy ? note : NULL;
 }
 
+static bool
+has_unsaved_bytes (const struct borrowed *borrowed)
+{
+  return borrowed->unsaved || borrowed->loan.bytes;
+}
+
 static void
 forget_borrowed (struct file_caches *caches, struct borrowed *borrowed)
 {
@@ -116,6 +122,8 @@ forget_borrowed (struct file_caches *caches, struct borrowed *borrowed)
   while (*link != borrowed)
     link = &(*link)->next;
   *link = borrowed->next;
+  if (has_unsaved_bytes (borrowed))
+    caches->writes_lost_at = bridge_now ();
   if (note != NULL)
     note->borrowed = false;
   if (borrowed->closed)
@@ -231,6 +239,8 @@ end_request (struct file_caches *caches, struct borrowed *borrowed, const struct
 {
   struct proxy_note *note = note_of (caches, borrowed);
 
+  if (error != 0 && borrowed->unsaved)
+    caches->writes_lost_at = bridge_now ();
   if (note != NULL && error != 0)
     {
       note->lender = 0;
@@ -315,6 +325,25 @@ file_writes_finish (struct file_caches *caches, const struct pending *pending,
   else
     end_request (caches, borrowed, &terms, error);
   mach_msg_destroy (message);
+}
+
+static bool
+all_are_saved (const struct file_caches *caches)
+{
+  for (const struct borrowed *each = caches->borrowed; each != NULL; each = each->next)
+    if (has_unsaved_bytes (each))
+      return false;
+  return true;
+}
+
+bool
+file_writes_await (struct service *service, uint64_t since_us, uint64_t deadline_us)
+{
+  struct file_caches *caches = service->file_caches;
+
+  while (!all_are_saved (caches) && bridge_now () < deadline_us)
+    bridge_sleep (service->bridge, &caches->answered, deadline_us);
+  return all_are_saved (caches) && caches->writes_lost_at < since_us;
 }
 
 /* --- Requests of programs --------------------------------------------------------------- */
@@ -459,7 +488,7 @@ file_writes_take (struct file_caches *caches, uint32_t proxy, struct proxy_note 
   struct borrowed *borrowed = note->borrowed ? find_borrowed (caches, proxy) : NULL;
   struct small_write write;
   bool is_small = note->lender != 0 && read_small_write (message, &write);
-  bool is_unsaved = borrowed != NULL && (borrowed->unsaved || borrowed->loan.bytes);
+  bool is_unsaved = borrowed != NULL && has_unsaved_bytes (borrowed);
   enum close_step step = read_close_step (message);
   bool has_result
       = (note->write_error != 0 && (message->msgh_id == IO_WRITE || message->msgh_id == FILE_SYNC))

@@ -153,7 +153,7 @@
 #define NOTICES_REFRESH_US 29000000 /* a cache forgets everything after this time */
 #define NOTICES_TEND_MS 1000        /* between two looks at these times */
 
-#define SAVE_PAGES_US 30000000 /* for changed pages to reach their pagers, at a sync or stop */
+#define SAVE_PAGES_US 30000000 /* for changes to reach their machines, at a sync or stop */
 #define GOODBYE_US 50000       /* time for the last datagrams to leave */
 #define GOODBYE_MAX_US 1000000 /* ... and for the peers' programs to end */
 #define STOP_WAIT_US (2 * SAVE_PAGES_US) /* for the end of a server that stops */

@@ -127,7 +127,7 @@ struct service
   unsigned stops;        /* threads that end netmsg; atomic */
   bool stopping;         /* since the first of them began; atomic */
   pthread_once_t goodbye;
-  bool pages_saved;       /* by the goodbye */
+  bool changes_saved;     /* by the goodbye */
   mach_port_t control;    /* control port for administrators */
   mach_port_t visitor;    /* control port for other users, who may only see the status */
   mach_port_t filesystem; /* control port of the translator on /servers/netmsg */

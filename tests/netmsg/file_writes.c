@@ -266,6 +266,22 @@ close_hears_of_refused_bytes (void **state)
   assert_int_equal (program_closes (true), WIRE_EROFS);
 }
 
+static void
+a_stop_waits_for_the_bytes_and_hears_of_their_loss (void **state)
+{
+  uint64_t began = now, deadline = now + PAUSE_US;
+
+  service.file_caches = &caches;
+  assert_false (file_writes_await (&service, began, deadline));
+  assert_int_equal (now, deadline);
+  server_answers (0);
+  assert_true (file_writes_await (&service, began, deadline));
+  gather_and_send (state);
+  server_answers (WIRE_EROFS);
+  assert_false (file_writes_await (&service, began, deadline));
+  assert_true (file_writes_await (&service, ++now, deadline));
+}
+
 int
 main (void)
 {
@@ -276,6 +292,7 @@ main (void)
     cmocka_unit_test (a_loss_never_asks_for_another_try),
     cmocka_unit_test_setup (close_needs_no_request_of_its_own, gather_and_send),
     cmocka_unit_test_setup (close_hears_of_refused_bytes, gather_and_send),
+    cmocka_unit_test_setup (a_stop_waits_for_the_bytes_and_hears_of_their_loss, gather_and_send),
   };
 
   return cmocka_run_group_tests (tests, NULL, NULL);
