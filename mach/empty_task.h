@@ -3,9 +3,22 @@
 #ifndef MACH_EMPTY_TASK_H
 #define MACH_EMPTY_TASK_H
 
+#include "mach/priority.h"
+
 #include <mach.h>
+#include <mach/mach_host.h>
 #include <mach/vm_param.h>
+#include <stdbool.h>
 #include <stddef.h>
+
+/* Suspends TASK for its end.  Each thread must run once more in order to end, and a nice one gets no
+   turn on a busy machine.  False: TASK has ended.  */
+static inline bool
+suspend_for_end (mach_port_t task)
+{
+  task_priority (task, USUAL_PRIORITY, TRUE);
+  return task_suspend (task) == KERN_SUCCESS;
+}
 
 /* Brings the threads of the suspended TASK out of the kernel.  The kernel ends threads in order,
    and spins for ever if a later one is suspended inside a call about an earlier one.  The second
@@ -35,7 +48,7 @@ abort_threads (mach_port_t task)
 static inline void
 empty_task (mach_port_t task)
 {
-  if (task_suspend (task) != KERN_SUCCESS)
+  if (!suspend_for_end (task))
     return;
   vm_deallocate (task, VM_MIN_ADDRESS, VM_MAX_ADDRESS - VM_MIN_ADDRESS);
   abort_threads (task);

@@ -4,10 +4,11 @@
 #include <mach/policy.h>
 #include <mach/thread_info.h>
 #include "init.h"
+#include "mach/priority.h"
 
 /* The kernel's numbers: the smaller one goes first.  The kernel's own threads go before
    SERVER_PRIORITY.  */
-enum { USUAL_PRIORITY = 25, SERVER_PRIORITY = 10 };
+enum { SERVER_PRIORITY = 10 };
 
 enum { QUANTUM_MS = 10 }; /* of a thread with a fixed priority */
 

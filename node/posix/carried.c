@@ -103,6 +103,9 @@ carried_take (const int *ints, unsigned count)
   spread_repeats = carried.spread_repeats;
   posix_process.pid = carried.pid;
   if (carried.nice > 0)
+    signal_thread_stays_prompt ();
+  /* The parent may have made this program nicer already.  */
+  if (carried.nice > 0 && carried.nice > PRIO_MAX - sys_getpriority (PRIO_PROCESS, 0))
     sys_setpriority (PRIO_PROCESS, 0, carried.nice);
   for (int which = 0; which <= ITIMER_PROF; which++)
     if (timerisset (&carried.timers[which].it_value))

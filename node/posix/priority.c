@@ -4,7 +4,9 @@
    usual one.  SCHED_OTHER is the only scheduling policy.  */
 #define _GNU_SOURCE
 #include "process.h"
+#include "signals.h"
 #include "mach/drop_port.h"
+#include "mach/priority.h"
 #include <sched.h>
 #include <sys/resource.h>
 #include <sys/syscall.h>
@@ -13,7 +15,6 @@
 #include <mach/mach_host.h>
 
 enum {
-  USUAL_PRIORITY = 25,
   NICE_MAX = PRIO_MAX - 1,
   QUANTUM_NS = 100000000,
   REAL_TIME_PRIORITY_MAX = 99, /* of SCHED_FIFO and SCHED_RR, which cannot be chosen */
@@ -76,12 +77,6 @@ ask_nice (mach_port_t task, int *nice)
   return 0;
 }
 
-static long
-set_nice (mach_port_t task, int *nice)
-{
-  return task_priority (task, USUAL_PRIORITY + *nice, TRUE) ? -EACCES : 0;
-}
-
 /* As on Linux, the id of one of the caller's threads selects that thread alone.  The caller drops
    the right.  */
 static mach_port_t
@@ -101,6 +96,29 @@ ask_thread_nice (mach_port_t thread, int *nice)
   if (thread_info (thread, THREAD_SCHED_INFO, (thread_info_t)&info, &count))
     return -ESRCH;
   *nice = (info.depressed ? info.depress_priority : info.base_priority) - USUAL_PRIORITY;
+  return 0;
+}
+
+/* Some threads of servers go before all programs.  They stay there, because no nice value would
+   bring them back.  */
+static long
+set_nice (mach_port_t task, int *nice)
+{
+  thread_array_t threads = NULL;
+  mach_msg_type_number_t count = 0;
+  int former;
+
+  if (task_priority (task, USUAL_PRIORITY + *nice, FALSE) || task_threads (task, &threads, &count))
+    return -EACCES;
+  for (unsigned i = 0; i < count; i++)
+    {
+      if (ask_thread_nice (threads[i], &former) == 0 && former >= 0)
+        thread_priority (threads[i], USUAL_PRIORITY + *nice, FALSE);
+      drop_port (threads[i]);
+    }
+  vm_deallocate (mach_task_self (), (vm_address_t)threads, count * sizeof *threads);
+  if (task == mach_task_self ())
+    signal_thread_stays_prompt ();
   return 0;
 }
 

@@ -7,10 +7,12 @@
 #include "process.h"
 #include "files.h"
 #include "guard.h"
+#include "mach/priority.h"
 #include "prototypes.h"
 #include <string.h>
 #include <sys/wait.h>
 #include <mach/exception.h>
+#include <mach/mach_host.h>
 #include <mach/machine/thread_status.h>
 #include <mach/task_special_ports.h>
 #include <mach/thread_special_ports.h>
@@ -498,6 +500,14 @@ take_exceptions (void)
 }
 
 void
+signal_thread_stays_prompt (void)
+{
+  signal_state.is_nice = true;
+  if (signal_state.thread != MACH_PORT_NULL)
+    thread_priority (signal_state.thread, USUAL_PRIORITY, FALSE);
+}
+
+void
 signal_thread_start (void)
 {
   if (signal_state.thread != MACH_PORT_NULL)
@@ -514,6 +524,8 @@ signal_thread_start (void)
   signal_state.exception_port = receive_right ();
   if (posix_service_thread (serve, NULL, SIGNAL_STACK_BYTES, &signal_state.thread) != KERN_SUCCESS)
     return;
+  if (signal_state.is_nice)
+    signal_thread_stays_prompt ();
   take_exceptions ();
   signal_thread_announce ();
 }

@@ -58,6 +58,7 @@ struct signal_state
   /* The taker of each signal in PENDING; NULL if any thread may take it.  Read without a lock.  */
   struct posix_thread *takers[SIGNAL_MAX + 1];
   bool stopped;
+  bool is_nice;              /* see signal_thread_stays_prompt */
   bool refuses_stopped;      /* SIGCHLD has SA_NOCLDSTOP */
   int execs;                 /* threads that execute a program: this task may end at any moment */
   bool stop_is_taken;        /* a thread has taken a stop signal since the last SIGCONT */
@@ -224,6 +225,9 @@ void posix_signal_entry (void);
 /* ---- signal_thread.c */
 /* Starts the signal thread, if there is none yet, and tells the process server its port.  */
 void signal_thread_start (void);
+/* Gives the usual priority to the signal thread of this process, and to those of its later forks.
+   A nice thread gets no turn on a busy machine, and no signal would end the process.  */
+void signal_thread_stays_prompt (void);
 /* Between these two calls the signal thread serves nothing.  */
 void signal_thread_pause (void);
 void signal_thread_go_on (void);

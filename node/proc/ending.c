@@ -71,7 +71,7 @@ abort_and_terminate (void *argument)
 {
   struct ending *ending = argument;
 
-  if (task_is_local (ending->tasks[0]) && task_suspend (ending->tasks[0]) == KERN_SUCCESS)
+  if (task_is_local (ending->tasks[0]) && suspend_for_end (ending->tasks[0]))
     abort_threads (ending->tasks[0]);
   return terminate (ending);
 }
