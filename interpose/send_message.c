@@ -6,6 +6,7 @@
 #include "interpose/repeated_rights.h"
 #include "interpose/threads.h"
 #include "mach/reply.h"
+#include "mach/unsent.h"
 
 #include <stddef.h>
 #include <stdlib.h>
@@ -40,6 +41,7 @@ send_nowhere (mach_msg_header_t *header)
 {
   mach_msg_type_name_t by = MACH_MSGH_BITS_REMOTE (header->msgh_bits);
   mach_port_t self = mach_task_self (), grave;
+  mach_msg_return_t result;
 
   if ((by == MACH_MSG_TYPE_MOVE_SEND_ONCE || by == MACH_MSG_TYPE_MOVE_SEND)
       && MACH_PORT_VALID (header->msgh_remote_port))
@@ -49,18 +51,30 @@ send_nowhere (mach_msg_header_t *header)
   header->msgh_bits
       = (header->msgh_bits & ~MACH_MSGH_BITS_REMOTE_MASK) | MACH_MSG_TYPE_MAKE_SEND_ONCE;
   header->msgh_remote_port = grave;
-  if (mach_msg (header, MACH_SEND_MSG, header->msgh_size, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL)
-      == MACH_SEND_NO_BUFFER)
+  result
+      = mach_msg (header, MACH_SEND_MSG, header->msgh_size, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
+  if (result == MACH_SEND_NO_BUFFER)
     destroy_long (header);
+  else if (unsent_is_half_gone (result))
+    unsent_destroy (header, result);
   mach_port_mod_refs (self, grave, MACH_PORT_RIGHT_RECEIVE, -1);
+}
+
+/* Destroys what is left of HEADER after a send with RESULT.  */
+static void
+end_send (mach_msg_header_t *header, mach_msg_return_t result)
+{
+  if (result == MACH_MSG_SUCCESS)
+    return;
+  unsent_trim (header, result);
+  send_nowhere (header);
 }
 
 void
 send_at_once (mach_msg_header_t *header)
 {
-  if (mach_msg (header, MACH_SEND_MSG, header->msgh_size, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL)
-      != MACH_MSG_SUCCESS)
-    send_nowhere (header);
+  end_send (header, mach_msg (header, MACH_SEND_MSG, header->msgh_size, 0, MACH_PORT_NULL, 0,
+                              MACH_PORT_NULL));
 }
 
 /* --- to a task ---------------------------------------------------------------------------- */
@@ -92,8 +106,7 @@ end_unsent (struct unsent *unsent, mach_msg_return_t result)
 {
   struct known_port *known = unsent->known;
 
-  if (result != MACH_MSG_SUCCESS)
-    send_nowhere (&unsent->header);
+  end_send (&unsent->header, result);
   free (unsent);
   known->busy = false;
   return known;
@@ -177,8 +190,8 @@ send_to_own_port (mach_msg_header_t *header)
           = (header->msgh_bits & ~MACH_MSGH_BITS_REMOTE_MASK) | MACH_MSG_TYPE_MAKE_SEND_ONCE;
       send_at_once (header);
     }
-  else if (result != MACH_MSG_SUCCESS)
-    send_nowhere (header);
+  else
+    end_send (header, result);
 }
 
 static void
@@ -197,8 +210,8 @@ send_to_task (struct interposer *interposer, struct known_port *known, mach_msg_
       interposer->unsent = unsent;
       call_sender (interposer);
     }
-  else if (result != MACH_MSG_SUCCESS)
-    send_nowhere (header);
+  else
+    end_send (header, result);
 }
 
 /* --- to the kernel -------------------------------------------------------------------------- */
@@ -243,8 +256,9 @@ set_memory (mach_msg_header_t *header, enum memory memory)
 
 /* Sends HEADER and frees its out-of-line memory.  If memory is given away, the kernel takes the
    pages themselves, and its RAM disk stops when it has to write such pages.  So the memory stays
-   ours during the send.  */
-static mach_msg_return_t
+   ours during the send.  False: the caller still has HEADER.  The kernel's own ports can refuse any
+   memory, so nobody knows which rights are left of a half-sent message.  */
+static bool
 send_and_free_memory (mach_msg_header_t *header)
 {
   mach_msg_return_t result;
@@ -254,8 +268,9 @@ send_and_free_memory (mach_msg_header_t *header)
     result = mach_msg (header, MACH_SEND_MSG | MACH_SEND_INTERRUPT, header->msgh_size, 0,
                        MACH_PORT_NULL, 0, MACH_PORT_NULL);
   while (result == MACH_SEND_INTERRUPTED);
-  set_memory (header, result == MACH_MSG_SUCCESS ? MEMORY_IS_FREED : MEMORY_GOES);
-  return result;
+  bool gone = result == MACH_MSG_SUCCESS || unsent_is_half_gone (result);
+  set_memory (header, gone ? MEMORY_IS_FREED : MEMORY_GOES);
+  return gone;
 }
 
 /* Notes that CALL begins.  A caller that waits for the answer keeps its requests in order itself.
@@ -296,7 +311,7 @@ send_to_kernel (struct interposer *interposer, struct known_port *known,
   mach_port_t reply = translation->reply != NULL ? translation->reply->port : MACH_PORT_NULL;
   int32_t id = header->msgh_id;
   struct kernel_call call = { .thread = MACH_PORT_NULL };
-  mach_msg_return_t result;
+  bool gone;
 
   begin_call (interposer, &call, known, translation);
   /* Other threads send too.  They must not hide from the watch that the leader is stuck.  */
@@ -307,7 +322,7 @@ send_to_kernel (struct interposer *interposer, struct known_port *known,
     }
   interposer->naming += uses_names (id);
   pthread_mutex_unlock (&interposer->lock);
-  result = send_and_free_memory (header);
+  gone = send_and_free_memory (header);
   pthread_mutex_lock (&interposer->lock);
   interposer->naming -= uses_names (id);
   while (call.aborting)
@@ -318,7 +333,7 @@ send_to_kernel (struct interposer *interposer, struct known_port *known,
     end_call (interposer, &call, reply);
   if (call.reply_dead)
     forget_reply_port (header);
-  if (result != MACH_MSG_SUCCESS)
+  if (!gone)
     send_nowhere (header);
   if (reply == MACH_PORT_NULL)
     {

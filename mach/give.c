@@ -6,10 +6,10 @@
 #include "mach/dead_port.h"
 #include "mach/limits.h"
 #include "mach/stow.h"
+#include "mach/unsent.h"
 
 #include <mach/mig_errors.h>
 #include <stdlib.h>
-#include <string.h>
 #include <time.h>
 
 static void
@@ -105,12 +105,12 @@ give_unpark (struct given *given)
 static bool
 is_long_array (const struct wire_item *item)
 {
-  return item->ports && !item->is_inline && item->number * sizeof (void *) > vm_page_size;
+  return item->ports && !item->is_inline && item->number > UNSENT_SHORT_ARRAY_RIGHTS;
 }
 
-/* Returns the bytes of the message's long arrays, and stores the last one in *LAST.  */
+/* Returns the bytes of the message's long arrays.  */
 static size_t
-long_arrays (mach_msg_header_t *message, struct wire_item *last)
+long_arrays (mach_msg_header_t *message)
 {
   struct wire_walk walk;
   struct wire_item item;
@@ -121,10 +121,7 @@ long_arrays (mach_msg_header_t *message, struct wire_item *last)
   wire_walk (&walk, body_of (message), message->msgh_size - WIRE_HEADER_BYTES);
   while (wire_next (&walk, &item))
     if (is_long_array (&item))
-      {
-        bytes += item.bytes;
-        *last = item;
-      }
+      bytes += item.bytes;
   return bytes;
 }
 
@@ -142,19 +139,6 @@ kernel_has_room (size_t bytes)
   return has_room;
 }
 
-/* The kernel found no room for a long array, and has destroyed everything before that array.
-   Leaves in the message only what begins with LAST, the last long array.  */
-static void
-cut_before (struct given *given, const struct wire_item *last)
-{
-  mach_msg_header_t *message = given->message;
-  uint8_t *body = body_of (message);
-
-  message->msgh_remote_port = message->msgh_local_port = MACH_PORT_NULL;
-  message->msgh_size -= last->offset;
-  memmove (body, body + last->offset, message->msgh_size - WIRE_HEADER_BYTES);
-}
-
 /* Returns whether a message for which the kernel has no room may arrive later.  */
 static bool
 is_worth_waiting (const mach_msg_header_t *message)
@@ -168,8 +152,7 @@ static mach_msg_return_t
 send (struct given *given, mach_msg_option_t option)
 {
   mach_msg_header_t *message = given->message;
-  struct wire_item last;
-  size_t array_bytes = long_arrays (message, &last);
+  size_t array_bytes = long_arrays (message);
   mach_msg_return_t result = MACH_SEND_NO_BUFFER;
 
   if ((array_bytes > 0 && !given->owned)
@@ -180,14 +163,13 @@ send (struct given *given, mach_msg_option_t option)
       {
         result = mach_msg (message, MACH_SEND_MSG | option, message->msgh_size, 0, MACH_PORT_NULL,
                            0, MACH_PORT_NULL);
-        if (result == MACH_SEND_TIMED_OUT || result == MACH_SEND_INTERRUPTED)
-          given->owned = true; /* the kernel had taken the message in, and returned it */
+        given->owned |= unsent_came_back (result);
       }
     while (result == MACH_SEND_INTERRUPTED);
   if (result == MACH_MSG_SUCCESS)
     forget (given);
-  else if (result == MACH_SEND_INVALID_MEMORY && array_bytes > 0)
-    cut_before (given, &last);
+  else if (given->owned && (unsent_came_back (result) || unsent_is_half_gone (result)))
+    unsent_trim (message, result);
   else if (result == MACH_SEND_NO_BUFFER && is_worth_waiting (message))
     {
       given->retry_at = bridge_now () + NO_BUFFER_PAUSE_US;

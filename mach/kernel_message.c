@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "mach/kernel_message.h"
 
+#include "mach/unsent.h"
+
 #include <string.h>
 
 enum {
@@ -120,7 +122,7 @@ message_send (struct kernel_message *m, mach_msg_timeout_t ms)
 {
   mach_msg_return_t result = mach_msg (&m->head, MACH_SEND_MSG | MACH_SEND_TIMEOUT,
                                        m->head.msgh_size, 0, MACH_PORT_NULL, ms, MACH_PORT_NULL);
-  if (result == MACH_SEND_TIMED_OUT || result == MACH_SEND_INTERRUPTED)
+  if (unsent_came_back (result) && !(result & MACH_MSG_MASK))
     {
       /* The kernel returned the message, which now owns its rights and memory.  */
       m->returned = true;
@@ -128,8 +130,10 @@ message_send (struct kernel_message *m, mach_msg_timeout_t ms)
         set_deallocate (memory_of (m));
       return MACH_SEND_TIMED_OUT;
     }
-  /* These are the only errors after which the kernel has taken nothing.  */
-  if (result == MACH_SEND_INVALID_DEST || result == MACH_SEND_INVALID_RIGHT)
+  if (unsent_came_back (result))
+    unsent_destroy (&m->head, result);
+  /* After MACH_SEND_INVALID_RIGHT nothing is left, because the right is the last item.  */
+  else if (result == MACH_SEND_INVALID_DEST || result == MACH_SEND_NO_BUFFER)
     not_taken (m);
   return result;
 }

@@ -66,10 +66,10 @@ call_kernel (mach_port_t object, mach_msg_id_t id, union call *call, unsigned co
   };
   result = whole_msg (header, MACH_SEND_MSG | MACH_SEND_TIMEOUT | MACH_RCV_MSG | MACH_RCV_TIMEOUT,
                       header->msgh_size, sizeof *call, reply, 0, MACH_PORT_NULL);
-  if (result == MACH_SEND_TIMED_OUT)
-    unsent_destroy (header, result);
   if (result != MACH_MSG_SUCCESS)
     mig_dealloc_reply_port (reply); /* an answer may still come */
+  if (unsent_came_back (result))
+    unsent_destroy (header, result);
   /* The kernel never gets the port back.  If it still has it, the answer is its own.  */
   if (kernel_object_kind (object) == KERNEL_OBJECT_NAME)
     return result != MACH_MSG_SUCCESS ? result : call->reply.head.RetCode;

@@ -17,6 +17,15 @@ whole_had_no_room (mach_msg_return_t result)
   return result == MACH_RCV_BODY_ERROR || result == MACH_RCV_HEADER_ERROR;
 }
 
+/* Returns the distance from TYPE to the next item of its message.  */
+static inline size_t
+whole_item_bytes (const mach_msg_type_t *type)
+{
+  size_t words = ((size_t)type->msgt_number * type->msgt_size + 63) / 64;
+
+  return sizeof *type + (type->msgt_inline ? 8 * words : sizeof (vm_address_t));
+}
+
 /* The kernel clears the address and the size of an array that finds no room, but not its number.
    mach_msg_destroy would read the rights of such an array, so it becomes one of bytes.  */
 static inline void
@@ -25,11 +34,10 @@ whole_empty_lost_arrays (mach_msg_header_t *message)
   for (size_t at = sizeof *message; at + sizeof (mach_msg_type_t) <= message->msgh_size;)
     {
       mach_msg_type_t *type = (mach_msg_type_t *)((char *)message + at);
-      size_t words = ((size_t)type->msgt_number * type->msgt_size + 63) / 64;
 
       if (type->msgt_size == 0)
         type->msgt_name = MACH_MSG_TYPE_BYTE;
-      at += sizeof *type + (type->msgt_inline ? 8 * words : sizeof (vm_address_t));
+      at += whole_item_bytes (type);
     }
 }
 

@@ -4,6 +4,7 @@
 #include "file_answers.h"
 #include "file_messages.h"
 #include "items.h"
+#include "mach/unsent.h"
 #include "mach/whole.h"
 
 #include <mach/mig_support.h>
@@ -30,14 +31,11 @@ call (mach_port_t server, int id, const void *body, size_t bytes, unsigned limit
   memcpy (reply->bytes + sizeof *header, body, bytes);
   result = whole_msg (header, MACH_SEND_MSG | MACH_RCV_MSG | limits, sizeof *header + bytes,
                       sizeof *reply, port, limit_ms, MACH_PORT_NULL);
-  if (result == MACH_SEND_TIMED_OUT) /* the kernel has handed the header's rights back */
-    {
-      mach_port_deallocate (mach_task_self (), header->msgh_remote_port);
-      mach_port_deallocate (mach_task_self (), header->msgh_local_port);
-    }
   if (result != MACH_MSG_SUCCESS)
     {
       mig_dealloc_reply_port (port);
+      if (unsent_came_back (result))
+        unsent_destroy (header, result);
       return result;
     }
   header->msgh_local_port = MACH_PORT_NULL;

@@ -305,11 +305,9 @@ answer (mach_msg_header_t *request, int code)
   mig_reply_header_t reply = reply_with_code (request->msgh_id, request->msgh_local_port,
                                               MACH_MSGH_BITS_LOCAL (request->msgh_bits), code);
 
-  if (!MACH_PORT_VALID (request->msgh_local_port)
-      || mach_msg (&reply.Head, MACH_SEND_MSG | MACH_SEND_TIMEOUT, sizeof reply, 0, MACH_PORT_NULL,
-                   0, MACH_PORT_NULL)
-             == MACH_MSG_SUCCESS)
-    request->msgh_local_port = MACH_PORT_NULL;
+  if (MACH_PORT_VALID (request->msgh_local_port))
+    send_or_destroy (&reply.Head, 0);
+  request->msgh_local_port = MACH_PORT_NULL;
 }
 
 /* A job that `spread' has placed here.  If netmsg refuses it, the home node runs it.  */
@@ -460,6 +458,13 @@ call (struct programs *programs, mach_msg_header_t *request, struct delivery *de
     }
   if (result == MACH_MSG_SUCCESS || unsent_is_half_gone (result))
     bits = MACH_MSGH_BITS (MACH_MSGH_BITS_REMOTE (bits), MACH_MSGH_BITS_LOCAL (bits));
+  else if (MACH_MSGH_BITS_REMOTE (request->msgh_bits) == MACH_MSG_TYPE_MOVE_SEND)
+    {
+      /* The kernel has given the request back, with two new rights in its header.  */
+      unsent_trim (request, result);
+      drop_port (request->msgh_remote_port);
+      drop_port (request->msgh_local_port);
+    }
   request->msgh_bits = bits;
   request->msgh_remote_port = sent_to;
   request->msgh_local_port = answer_to;

@@ -3,6 +3,7 @@
 #include "readonly.h"
 
 #include "hurd_numbers.h"
+#include "mach/unsent.h"
 #include "mach/whole.h"
 #include "readonly_requests.h"
 #include "root.h"
@@ -151,11 +152,9 @@ answer_read_only (mach_msg_header_t *request)
   header->msgh_bits = MACH_MSGH_BITS (MACH_MSGH_BITS_LOCAL (request->msgh_bits), 0);
   header->msgh_remote_port = request->msgh_local_port;
   header->msgh_local_port = MACH_PORT_NULL;
-  if (MACH_PORT_VALID (request->msgh_local_port)
-      && mach_msg (header, MACH_SEND_MSG | MACH_SEND_TIMEOUT, header->msgh_size, 0, MACH_PORT_NULL,
-                   0, MACH_PORT_NULL)
-             == MACH_MSG_SUCCESS)
-    request->msgh_local_port = MACH_PORT_NULL;
+  if (MACH_PORT_VALID (request->msgh_local_port))
+    send_or_destroy (header, 0);
+  request->msgh_local_port = MACH_PORT_NULL;
   return WIRE_EROFS; /* the request goes no further */
 }
 

@@ -3,6 +3,7 @@
 
 #include "core/wire/wire.h"
 #include "mach/reply.h"
+#include "mach/unsent.h"
 
 #include <string.h>
 
@@ -99,23 +100,6 @@ message_replace (mach_msg_header_t *message, mach_port_t old, mach_port_t new)
       }
 }
 
-/* Sends MESSAGE, or destroys it.  */
-static void
-send_message (mach_msg_header_t *message)
-{
-  mach_msg_return_t result
-      = mach_msg (message, MACH_SEND_MSG | MACH_SEND_TIMEOUT, message->msgh_size, 0, MACH_PORT_NULL,
-                  ROOM_WAIT_MS, MACH_PORT_NULL);
-
-  /* After other errors the kernel has taken the rights.  */
-  if (result == MACH_SEND_INVALID_DEST || result == MACH_SEND_INVALID_REPLY
-      || result == MACH_SEND_TIMED_OUT)
-    {
-      right_drop (message->msgh_local_port); /* mach_msg_destroy leaves the reply port */
-      mach_msg_destroy (message);
-    }
-}
-
 void
 message_pass_on (mach_msg_header_t *message, mach_port_t to)
 {
@@ -125,7 +109,7 @@ message_pass_on (mach_msg_header_t *message, mach_port_t to)
         | MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND, MACH_MSGH_BITS_REMOTE (message->msgh_bits));
   message->msgh_local_port = message->msgh_remote_port;
   message->msgh_remote_port = to;
-  send_message (message);
+  send_or_destroy (message, ROOM_WAIT_MS);
 }
 
 /* Destroys REQUEST, and returns the start of its reply, which has the reply port.  */
@@ -146,7 +130,7 @@ message_answer (mach_msg_header_t *request, error_t error)
   mig_reply_header_t reply = turn_into_reply (request, error);
 
   if (MACH_PORT_VALID (reply.Head.msgh_remote_port))
-    send_message (&reply.Head);
+    send_or_destroy (&reply.Head, ROOM_WAIT_MS);
 }
 
 void
@@ -171,5 +155,5 @@ message_answer_right (mach_msg_header_t *request, error_t error, mach_port_t rig
       reply.start.Head.msgh_size = sizeof reply;
     }
   if (MACH_PORT_VALID (reply.start.Head.msgh_remote_port))
-    send_message (&reply.start.Head);
+    send_or_destroy (&reply.start.Head, ROOM_WAIT_MS);
 }

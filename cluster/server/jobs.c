@@ -62,6 +62,9 @@ jobs_add (mach_port_t port, mach_msg_type_name_t type)
   static uint64_t connected_at;
   struct job *job = jobs;
 
+  /* A send right can come back from a full port under a new name, which MIG's stub hides.  */
+  if (type == MACH_MSG_TYPE_PORT_SEND)
+    return HURD_EINVAL;
   if (now_us () > connected_at + CONNECT_US)
     {
       connected_at = now_us ();

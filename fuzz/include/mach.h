@@ -53,6 +53,9 @@ int hurd_to_errno (int error);
 
 kern_return_t mach_port_allocate (mach_port_t task, mach_port_right_t right, mach_port_t *name);
 kern_return_t mach_port_deallocate (mach_port_t task, mach_port_t name);
+kern_return_t mach_port_extract_right (mach_port_t task, mach_port_t name,
+                                       mach_msg_type_name_t disposition, mach_port_t *right,
+                                       mach_msg_type_name_t *type);
 kern_return_t mach_port_get_receive_status (mach_port_t task, mach_port_t name,
                                             mach_port_status_t *status);
 kern_return_t mach_port_get_refs (mach_port_t task, mach_port_t name, mach_port_right_t right,

@@ -4,6 +4,7 @@
 #include <mach.h>
 #include <mach_debug/mach_debug.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "core/base/status.h"
 #include "fuzz/machine/memory.h"
@@ -158,4 +159,12 @@ kern_return_t
 mach_port_clear_protected_payload (mach_port_t task, mach_port_t name)
 {
   return KERN_SUCCESS;
+}
+
+/* Only mach_msg_destroy calls this, for a send-once right that no target makes in a body.  */
+kern_return_t
+mach_port_extract_right (mach_port_t task, mach_port_t name, mach_msg_type_name_t disposition,
+                         mach_port_t *right, mach_msg_type_name_t *type)
+{
+  abort ();
 }

@@ -14,7 +14,7 @@ $(init_build)/%_server.c $(init_build)/%_server.h &: $(wildcard node/init/*.defs
 	MIGFLAGS="-DSERVERPREFIX=S_" tools/mig server $(or $(init_defs_$*),node/init/$*.defs) \
 		$(init_build)/$*_server.c $(init_build)/$*_server.h
 
-$(init_objects): $(init_build)/%.o: node/init/%.c $(wildcard node/init/*.h node/proc/*.h node/posix/*.h node/posix/include/*.h) \
+$(init_objects): $(init_build)/%.o: node/init/%.c $(wildcard node/init/*.h node/proc/*.h node/posix/*.h node/posix/include/*.h mach/*.h) \
 		$(init_stubs:%=$(init_build)/%_server.h) $$(NODE_HEADERS) $$(NODE_HURD_HEADERS)
 	$(NODE_CC) $(init_flags) $(WARN) -c -o $@ $<
 

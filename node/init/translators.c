@@ -11,6 +11,7 @@
 #include <mach/task_special_ports.h>
 #include <hurd_abi.h>
 #include "init.h"
+#include "mach/unsent.h"
 #include "request_limit.h"
 #include "control_server.h"
 #include "forward_server.h"
@@ -70,9 +71,7 @@ answer (const struct request *request, error_t error)
                      .msgt_inline = TRUE },
     .RetCode = error,
   };
-  if (mach_msg (&reply.Head, MACH_SEND_MSG | MACH_SEND_TIMEOUT, sizeof reply, 0, MACH_PORT_NULL, 0,
-                MACH_PORT_NULL))
-    mach_port_deallocate (mach_task_self (), request->reply);
+  send_or_destroy (&reply.Head, 0);
 }
 
 static void

@@ -93,10 +93,12 @@ fifo_passes_on (const struct socket *end, mach_msg_id_t request)
          || request == IO_PATHCONF || request == IO_IDENTITY;
 }
 
-bool
+error_t
 fifo_pass_on (const struct socket *end, mach_msg_header_t *request)
 {
   mach_msg_header_t came = *request;
+  if (unsent_last_long_array (request) != 0)
+    return HURD_E2BIG;
   request->msgh_bits
       = MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND, MACH_MSGH_BITS_REMOTE (came.msgh_bits))
         | (came.msgh_bits & MACH_MSGH_BITS_COMPLEX);
@@ -110,11 +112,11 @@ fifo_pass_on (const struct socket *end, mach_msg_header_t *request)
       mach_port_deallocate (mach_task_self (), request->msgh_remote_port);
       came.msgh_remote_port = request->msgh_local_port;
       *request = came;
-      return false;
+      return HURD_EUSERS;
     }
   if (result)
     unsent_destroy (request, result);
   /* Nothing may remain in the request that could be freed again.  */
   *request = (mach_msg_header_t){ .msgh_size = sizeof (*request) };
-  return true;
+  return 0;
 }

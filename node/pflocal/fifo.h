@@ -60,7 +60,8 @@ error_t fifo_get_end (struct address *address, mach_port_t file, int flags, bool
 bool fifo_passes_on (const struct socket *end, mach_msg_id_t request);
 
 /* Forwards REQUEST to the pipe's file, with the right to reply.  All rights in REQUEST are
-   moved.  False: the file's queue is full, and REQUEST still has its rights.  */
-bool fifo_pass_on (const struct socket *end, mach_msg_header_t *request);
+   moved.  After an error REQUEST still has its rights.  HURD_EUSERS: the file's queue is full.
+   HURD_E2BIG: REQUEST has a long array of rights, so the kernel might take only a part.  */
+error_t fifo_pass_on (const struct socket *end, mach_msg_header_t *request);
 
 #endif

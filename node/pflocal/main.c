@@ -146,10 +146,11 @@ demultiplex (mach_msg_header_t *request, mach_msg_header_t *reply)
     }
   else if (end && fifo_passes_on (end, request->msgh_id))
     {
-      if (fifo_pass_on (end, request))
+      error_t error = fifo_pass_on (end, request);
+      if (!error)
         return false;
       mig_reply_setup (request, reply);
-      ((mig_reply_header_t *)reply)->RetCode = HURD_EUSERS;
+      ((mig_reply_header_t *)reply)->RetCode = error;
     }
   else if (!io_server (request, reply) && !(!end && socket_server (request, reply))
            && !(user && fs_server (request, reply)) && !interrupt_server (request, reply)

@@ -20,7 +20,7 @@ $(pflocal_dir)/%_reply.c $(pflocal_dir)/%_reply.h &: node/defs/hurd/%_reply.defs
 $(pflocal_stubs:%=$(pflocal_dir)/%.o): %.o: %.c $$(NODE_HEADERS) $$(NODE_HURD_HEADERS)
 	$(NODE_CC) $(pflocal_cflags) -DMIG_EOPNOTSUPP=0x4000002d -w -c -o $@ $<
 
-$(pflocal_sources:node/pflocal/%.c=$(pflocal_dir)/%.o): $(pflocal_dir)/%.o: node/pflocal/%.c $(wildcard node/pflocal/*.h) node/posix/include/hurd_abi.h node/posix/include/edges.h $(pflocal_stubs:%=$(pflocal_dir)/%.h) $$(NODE_HEADERS) $$(NODE_HURD_HEADERS)
+$(pflocal_sources:node/pflocal/%.c=$(pflocal_dir)/%.o): $(pflocal_dir)/%.o: node/pflocal/%.c $(wildcard node/pflocal/*.h mach/*.h) node/posix/include/hurd_abi.h node/posix/include/edges.h $(pflocal_stubs:%=$(pflocal_dir)/%.h) $$(NODE_HEADERS) $$(NODE_HURD_HEADERS)
 	@mkdir -p $(@D)
 	$(NODE_CC) $(pflocal_cflags) -c -o $@ $<
 

@@ -4,7 +4,7 @@
 .SECONDEXPANSION:
 posix_sources := $(wildcard node/posix/*.c)
 posix_objects := $(posix_sources:node/posix/%.c=$(B)/node/posix/%.o)
-posix_mach_headers := $(patsubst %,mach/%.h,dead_port drop_port mapping name_port)
+posix_mach_headers := $(patsubst %,mach/%.h,dead_port drop_port mapping name_port unsent whole)
 
 # These files need musl's internal headers (struct pthread).
 posix_musl := $(B)/node/musl
@@ -21,7 +21,7 @@ $(B)/node/posix/%.o: node/posix/%.c $(wildcard node/posix/*.h node/posix/include
 	$(B)/node/cc -std=gnu11 -O2 -mgeneral-regs-only -ffunction-sections -fdata-sections $(if $(filter $*,$(posix_with_assembly)),,-flto) \
 		$(WARN) $(posix_extra) -Inode/posix -Inode/posix/include -iquote . -c -o $@ $<
 
-$(B)/node/posix/name_port.o: mach/name_port.c $(patsubst %,mach/%.h,kernel_object memory_ids name_port unsent whole) $(NODE_HEADERS)
+$(B)/node/posix/name_port.o: mach/name_port.c $(patsubst %,mach/%.h,drop_port kernel_object memory_ids name_port unsent whole) $(NODE_HEADERS)
 	@mkdir -p $(@D)
 	$(B)/node/cc -std=gnu11 -O2 -mgeneral-regs-only -ffunction-sections $(WARN) -iquote . -c -o $@ $<
 posix_objects += $(B)/node/posix/name_port.o

@@ -8,6 +8,7 @@
 #include "files.h"
 #include "guard.h"
 #include "mach/priority.h"
+#include "mach/unsent.h"
 #include "prototypes.h"
 #include <string.h>
 #include <sys/wait.h>
@@ -355,19 +356,16 @@ put_back (mach_msg_header_t *message)
   mach_port_t reply = message->msgh_remote_port, port = message->msgh_local_port;
   mach_msg_bits_t bits = message->msgh_bits;
 
+  if (posix_process.vforked == MACH_PORT_NULL)
+    {
+      mach_msg_destroy (message);
+      return;
+    }
   message->msgh_bits = MACH_MSGH_BITS_OTHER (bits)
                        | MACH_MSGH_BITS (MACH_MSG_TYPE_MAKE_SEND, MACH_MSGH_BITS_REMOTE (bits));
   message->msgh_remote_port = port;
   message->msgh_local_port = reply;
-  if (posix_process.vforked != MACH_PORT_NULL
-      && mach_msg (message, MACH_SEND_MSG | MACH_SEND_TIMEOUT, message->msgh_size, 0,
-                   MACH_PORT_NULL, 0, MACH_PORT_NULL)
-             == MACH_MSG_SUCCESS)
-    return;
-  message->msgh_bits = bits;
-  message->msgh_remote_port = reply;
-  message->msgh_local_port = port;
-  mach_msg_destroy (message);
+  send_or_destroy (message, 0);
 }
 
 static void

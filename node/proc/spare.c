@@ -4,6 +4,7 @@
    parent notices nothing.  Before that, all descendants of the lost program are killed, because
    they may run on other machines.  */
 #include "process.h"
+#include "mach/unsent.h"
 #include <mach/mig_errors.h>
 #include "process_identity_server.h"
 
@@ -100,11 +101,8 @@ answer (struct process *process)
   if (process->spare_reply == MACH_PORT_NULL || !may_run_again (process))
     return;
   reply.signals = take_missed_signals (process);
-  if (MACH_PORT_VALID (process->spare_reply)
-      && mach_msg (&reply.head, MACH_SEND_MSG | MACH_SEND_TIMEOUT, sizeof reply, 0, MACH_PORT_NULL,
-                   0, MACH_PORT_NULL)
-             != MACH_MSG_SUCCESS)
-    mach_port_deallocate (mach_task_self (), process->spare_reply);
+  if (MACH_PORT_VALID (process->spare_reply))
+    send_or_destroy (&reply.head, 0);
   process->spare_reply = MACH_PORT_NULL;
 }
 

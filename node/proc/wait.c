@@ -59,8 +59,6 @@ answer_message_port (struct waiter *waiter, int error, mach_port_t message_port)
   kern_return_t sent = proc_getmsgport_reply (waiter->reply, waiter->reply_type, error,
                                               message_port, MACH_MSG_TYPE_COPY_SEND);
 
-  if (sent == MACH_SEND_TIMED_OUT && MACH_PORT_VALID (message_port))
-    mach_port_deallocate (mach_task_self (), message_port); /* the kernel returned the copy */
   if (sent != KERN_SUCCESS)
     mach_port_deallocate (mach_task_self (), waiter->reply);
 }
@@ -102,6 +100,9 @@ add_waiter (enum wanted wanted, struct process *who, pid_t pid, int options, mac
 
   if (!MACH_PORT_VALID (reply) || who->life == LIFE_ZOMBIE)
     return HURD_EINVAL; /* no reply can be sent, or its end could come while waiters are served */
+  /* A send right can come back from a full port under a new name, which MIG's stub hides.  */
+  if (reply_type == MACH_MSG_TYPE_PORT_SEND)
+    return HURD_EINVAL;
   /* The oldest request's thread probably waits no longer.  */
   if (has_too_many (who) && (waiter = take (is_of, who)))
     end_waiter (waiter, HURD_EAGAIN);

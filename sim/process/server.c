@@ -141,9 +141,12 @@ mach_msg (mach_msg_header_t *message, mach_msg_option_t option, mach_msg_size_t 
     }
 }
 
+/* The server destroys only replies without rights in their body.  */
 void
 mach_msg_destroy (mach_msg_header_t *message)
 {
+  if (MACH_PORT_VALID (message->msgh_remote_port))
+    mach_port_deallocate (mach_task_self (), message->msgh_remote_port);
 }
 
 /* --- Requests --------------------------------------------------------------------- */

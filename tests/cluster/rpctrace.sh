@@ -168,6 +168,9 @@ equal "a message that carries its own destination ends at once" 'circles: at onc
 [ "${DROVE_MEMORY_MB:-0}" -lt 1400 ] ||
 	contains "a long message ends even if the kernel has no room for it" 'no-room: the reply right has ended' \
 		"$(on 1 60 "rpctrace -e mach_port_destroy -o /tmp/o $t/rpctrace-no-room" 2>&1)"
+[ "${DROVE_MEMORY_MB:-0}" -lt 1400 ] ||
+	contains "... and so does one that the kernel takes in part" 'no-room: 3 rights have ended' \
+		"$(on 1 60 "rpctrace -e mach_port_destroy -o /tmp/o $t/rpctrace-no-room array" 2>&1)"
 
 # --- one of the two ends
 out=$(on 1 "rpctrace -o /tmp/o sh -c 'kill -9 \$\$'; echo \$?; tail -n 1 /tmp/o" 2>&1)

@@ -43,6 +43,11 @@ destroy_right (mach_port_t name, unsigned disposition)
           == KERN_SUCCESS)
         mach_port_mod_refs (mach_task_self (), name, MACH_PORT_RIGHT_SEND, -1);
       break;
+    case MACH_MSG_TYPE_MAKE_SEND_ONCE: /* the receiver may wait for the right's notification */
+      if (mach_port_extract_right (mach_task_self (), name, disposition, &name, &disposition)
+          == KERN_SUCCESS)
+        mach_port_deallocate (mach_task_self (), name);
+      break;
     case MACH_MSG_TYPE_PORT_RECEIVE:
       mach_port_mod_refs (mach_task_self (), name, MACH_PORT_RIGHT_RECEIVE, -1);
       break;

@@ -8,9 +8,6 @@
 mach_port_t mach_thread_self (void);
 
 kern_return_t mach_port_allocate_name (mach_port_t task, mach_port_right_t right, mach_port_t name);
-kern_return_t mach_port_extract_right (mach_port_t task, mach_port_t name,
-                                       mach_msg_type_name_t disposition, mach_port_t *right,
-                                       mach_msg_type_name_t *type);
 kern_return_t mach_port_set_mscount (mach_port_t task, mach_port_t name, mach_port_mscount_t count);
 kern_return_t mach_port_set_seqno (mach_port_t task, mach_port_t name, mach_port_seqno_t seqno);
 

@@ -7,10 +7,15 @@
 #include <hurd/io.h>
 #include <hurd/socket.h>
 #include <netinet/in.h>
+#include <signal.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/sysinfo.h>
 #include "check.h"
+#include "mach/name_port.h"
+#include "mach/unsent.h"
 #include "node/posix/include/hurd_abi.h"
 #include "silent.h"
 
@@ -295,6 +300,97 @@ test_half_sent_reply (void)
          "a server outlasts a reply that the kernel takes only in part", "another result");
 }
 
+static mach_port_urefs_t
+send_references (mach_port_t name)
+{
+  mach_port_urefs_t references = 0;
+
+  mach_port_get_refs (mach_task_self (), name, MACH_PORT_RIGHT_SEND, &references);
+  return references;
+}
+
+struct request
+{
+  mach_msg_header_t head;
+  struct
+  {
+    mach_msg_type_t type;
+    uintptr_t value;
+  } items[3];
+};
+
+/* Sends COUNT items of REQUEST to SERVER, with a plain send right for the reply.  Returns the
+   reply's code, or 0 if none comes.  */
+static int
+ask_by_send_right (mach_port_t server, struct request *request, int count)
+{
+  mach_msg_header_t *head = &request->head;
+
+  head->msgh_bits |= MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND, MACH_MSG_TYPE_MAKE_SEND);
+  head->msgh_remote_port = server;
+  head->msgh_local_port = mach_reply_port ();
+  if (mach_msg (head, MACH_SEND_MSG | MACH_RCV_MSG | MACH_RCV_TIMEOUT,
+                sizeof *head + count * sizeof *request->items, sizeof *request,
+                head->msgh_local_port, SILENT_LIMIT_MS, MACH_PORT_NULL))
+    return 0;
+  return ((mig_reply_header_t *)request)->RetCode;
+}
+
+/* An unreadable array fails as one for which the kernel has no room.  */
+static void
+test_long_array (void)
+{
+  enum { RIGHTS = 1024, IO_STAT = 21013 };
+  const mach_msg_type_t right = ITEM (MACH_MSG_TYPE_MOVE_SEND, 64, 1),
+                        array = { MACH_MSG_TYPE_MOVE_SEND, 32, .msgt_number = RIGHTS };
+  const char *fifo = "/tmp/posix-replies-fifo";
+  void *names = mmap (NULL, vm_page_size, PROT_READ, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+  mach_port_t port = silent_port ();
+  struct request request
+      = { { MACH_MSGH_BITS_COMPLEX, .msgh_id = IO_STAT }, { { array, (uintptr_t)names } } };
+
+  mkfifo (fifo, 0600);
+  int error = ask_by_send_right (getdport (open (fifo, O_RDWR)), &request, 1);
+  check (error == HURD_E2BIG, "a named pipe passes on no long array of rights", "%#x", error);
+  unlink (fifo);
+
+  request = (struct request){ { MACH_MSGH_BITS_COMPLEX | MACH_MSG_TYPE_MOVE_SEND, sizeof request,
+                                .msgh_remote_port = port },
+                              { { right, port }, { array, (uintptr_t)names }, { right, port } } };
+  mach_port_mod_refs (mach_task_self (), port, MACH_PORT_RIGHT_SEND, 3);
+  mprotect (names, vm_page_size, PROT_NONE);
+  error = mach_msg (&request.head, MACH_SEND_MSG, sizeof request, 0, MACH_PORT_NULL, 0,
+                    MACH_PORT_NULL);
+  mprotect (names, vm_page_size, PROT_READ | PROT_WRITE);
+  unsent_destroy (&request.head, error);
+  check (error == MACH_SEND_INVALID_MEMORY && send_references (port) == 1,
+         "each right of a half-sent message ends once", "error %#x, %u references", error,
+         send_references (port));
+}
+
+static void
+test_full_ports (void)
+{
+  enum { PROC_WAIT = 24020 };
+  const mach_msg_type_t number = ITEM (MACH_MSG_TYPE_INTEGER_32, 32, 1);
+  mach_port_t full = silent_port ();
+  vm_object_info_t info;
+  pid_t child = fork ();
+
+  if (child == 0)
+    _exit (pause ());
+  struct request request = { { .msgh_id = PROC_WAIT }, { { number, child }, { number, 0 } } };
+  int error = ask_by_send_right (getproc (), &request, 2);
+  check (error == HURD_EINVAL, "proc keeps no reply right that can meet a full port", "%#x", error);
+  kill (child, SIGKILL);
+  waitpid (child, NULL, 0);
+
+  mach_port_set_qlimit (mach_task_self (), full, 0);
+  error = name_port_info (full, &info, NULL);
+  check (error != 0 && send_references (full) == 1, "a full name port gains no reference",
+         "error %#x, %u references", error, send_references (full));
+}
+
 int
 main (void)
 {
@@ -304,6 +400,8 @@ main (void)
   test_remains ();
   test_control_port ();
   test_half_sent_reply ();
+  test_long_array ();
+  test_full_ports ();
   test_second_connect ();
   return check_result ("posix-replies");
 }
