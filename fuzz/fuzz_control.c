@@ -339,6 +339,7 @@ LLVMFuzzerTestOneInput (const uint8_t *data, size_t size)
   if (size < 9)
     return 0;
   service = (struct service){ .options = &options,
+                              .control_threads = { .count = CONTROL_THREADS },
                               .control = CONTROL,
                               .visitor = VISITOR,
                               .filesystem = FILESYSTEM,

@@ -136,7 +136,7 @@ $(fuzz_mig)/memory_object_server.c: libpager/mig-mutate.h $(MIG_READY)
 $(fuzz_mig)/memory_object_user.c: $(MIG_READY)
 	@mkdir -p $(@D)
 	tools/mig user mach/memory_object.defs $@ $(@:.c=.h)
-fuzz_sources_control := $(FUZZ_CORE) mach/refuse.c netmsg/filesystem.c netmsg/complaint.c $(fuzz_mig)/netmsg_server.c $(fuzz_mig)/fsys_server.c
+fuzz_sources_control := $(FUZZ_CORE) mach/refuse.c netmsg/filesystem.c netmsg/complaint.c netmsg/request_threads.c $(fuzz_mig)/netmsg_server.c $(fuzz_mig)/fsys_server.c
 fuzz_flags_control := $(fuzz_mach_flags) -I$(fuzz_mig)
 
 fuzz_headers := $(sort $(wildcard fuzz/*.h fuzz/machine/*.h fuzz/pager/*.h core/*/*.h sim/*/*.h netmsg/*.h node/tmpfs/*.h testbed/*.h fuzz/include/*.h fuzz/include/*/*.h node/init/*.h node/proc/*.h mach/*.h libpager/*.h node/inet/*.h node/inet/*/*.h node/pflocal/*.h node/terminal/*.h node/posix/*.h node/posix/include/*.h))

@@ -29,7 +29,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#define CONTROL_THREADS 8 /* requests that may wait for a host at the same time */
+#define CONTROL_THREADS 8 /* started at once; more follow while mounts wait for their hosts */
 #define SYNCS_MAX 4       /* threads that may wait for pagers */
 #define REQUEST_BYTES_MAX 16384
 #define REQUEST_RIGHTS_MAX 8
@@ -113,7 +113,14 @@ S_netmsg_mount (mach_port_t control, const_netmsg_text_t host, int *good, netmsg
   if (!may_control (control))
     return WIRE_EPERM;
   *root = MACH_PORT_NULL;
-  return tell (mount_host (running, host, root, &complaint), &complaint, good, why);
+  if (!request_threads_begin_wait (&running->control_threads))
+    {
+      complain (&complaint, "%s: too many mounts wait for their hosts; try again", host);
+      return tell (false, &complaint, good, why);
+    }
+  bool mounted = mount_host (running, host, root, &complaint);
+  request_threads_end_wait (&running->control_threads);
+  return tell (mounted, &complaint, good, why);
 }
 
 kern_return_t
@@ -402,8 +409,6 @@ control_serve (struct service *service)
 
   if (pthread_create (&thread, NULL, stop_at_signal, &service->stop_signals) != 0)
     pthread_sigmask (SIG_UNBLOCK, &service->stop_signals, NULL);
-  for (int i = 1; i < CONTROL_THREADS; i++)
-    if (pthread_create (&thread, NULL, serve, NULL) == 0)
-      pthread_detach (thread);
-  serve (NULL);
+  service->control_threads = (struct request_threads){ .serve = serve, .reserved = SYNCS_MAX + 1 };
+  request_threads_run (&service->control_threads, CONTROL_THREADS);
 }

@@ -16,6 +16,7 @@
 #define SILENCE_SECONDS_MAX 3600 /* the greatest value of --timeout */
 
 #define DEFAULT_SILENCE_SECONDS 10 /* a peer that is silent for so long is dead; --timeout */
+#define REQUEST_THREADS_MAX 1024   /* of each mount, and of /servers/netmsg */
 #define MOUNT_REPORT_MS 200        /* a mount waits so long for room in its standard error */
 
 /* Hand-offs wait so long for a connection to their home node, all of them together.  Then they use

@@ -12,6 +12,7 @@
 #include "options.h"
 #include "parents.h"
 #include "peers.h"
+#include "request_threads.h"
 
 #include <mach/port.h>
 #include <netinet/in.h>
@@ -122,6 +123,7 @@ struct service
   pthread_cond_t changed; /* signalled for sessions and roots */
   struct root_request *root_requests;
 
+  struct request_threads control_threads;
   sigset_t stop_signals; /* act like `netmsg stop`; all threads block them */
   unsigned syncs;        /* control threads that save pages; atomic */
   unsigned stops;        /* threads that end netmsg; atomic */

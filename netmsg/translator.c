@@ -13,6 +13,7 @@
 #include "mount_circle.h"
 #include "netmsg/limits.h"
 #include "netmsg_user.h"
+#include "request_threads.h"
 
 #include "mach/bridge.h"
 
@@ -31,7 +32,6 @@
 #include <unistd.h>
 
 #define THREADS_READY 16   /* started at once; more follow when all of them wait for the host */
-#define THREADS_MAX 1024   /* one of them never waits for the host, so the mount can be removed */
 #define USER_CHECKS_MAX 4  /* threads that may wait for an ordinary user's directory */
 #define ROOT_CHECKS_MAX 16 /* ... and for an administrator's */
 #define REQUEST_BYTES_MAX 16384
@@ -58,8 +58,6 @@ static struct translator
   bool hidden;                /* `rooted` is not the root but the file below the mount */
   bool unchecked;             /* nobody has looked whether `rooted` must be hidden */
   unsigned checks[2];         /* threads that look for a circle: for users, for administrators */
-  unsigned waiting;           /* threads that may wait for the host; atomic */
-  unsigned threads;           /* that serve requests; atomic */
   bool asking;                /* a thread asks for the root */
   uint64_t refused_us;        /* time of the last failure; 0: there is a root */
   struct complaint complaint; /* the reason, or what to say when the root has died */
@@ -499,37 +497,8 @@ start_up (mach_port_t bootstrap, struct complaint *complaint)
          || complain (complaint, "cannot become a translator: %s", wire_error_text (result));
 }
 
-static bool
-add_thread (void)
-{
-  pthread_t thread;
-
-  if (__atomic_load_n (&self.threads, __ATOMIC_RELAXED) >= THREADS_MAX
-      || pthread_create (&thread, NULL, serve, NULL) != 0)
-    return false;
-  pthread_detach (thread);
-  __atomic_add_fetch (&self.threads, 1, __ATOMIC_RELAXED);
-  return true;
-}
-
-/* Begin and end a request that may wait for the host.  The first returns false if too many
-   wait.  */
-static bool
-begin_waiting (void)
-{
-  if (__atomic_add_fetch (&self.waiting, 1, __ATOMIC_RELAXED)
-          < __atomic_load_n (&self.threads, __ATOMIC_RELAXED)
-      || add_thread ())
-    return true;
-  __atomic_sub_fetch (&self.waiting, 1, __ATOMIC_RELAXED);
-  return false;
-}
-
-static void
-end_waiting (void)
-{
-  __atomic_sub_fetch (&self.waiting, 1, __ATOMIC_RELAXED);
-}
+/* One thread never waits for the host, so the mount can be removed.  */
+static struct request_threads threads = { .serve = serve, .reserved = 1 };
 
 static kern_return_t
 answer_root (mach_port_t control, mach_port_t dotdot, const struct requester *requester,
@@ -537,10 +506,10 @@ answer_root (mach_port_t control, mach_port_t dotdot, const struct requester *re
 {
   kern_return_t result = WIRE_EUSERS;
 
-  if (begin_waiting ())
+  if (request_threads_begin_wait (&threads))
     {
       result = give_root (dotdot, requester, opened);
-      end_waiting ();
+      request_threads_end_wait (&threads);
     }
   return result;
 }
@@ -550,10 +519,10 @@ answer_sync (int wait, int children)
 {
   kern_return_t result = WIRE_EUSERS;
 
-  if (begin_waiting ())
+  if (request_threads_begin_wait (&threads))
     {
       result = sync_root (wait);
-      end_waiting ();
+      request_threads_end_wait (&threads);
     }
   return result;
 }
@@ -581,9 +550,6 @@ run_translator (const struct options *options, struct complaint *complaint)
   pthread_mutex_unlock (&self.lock);
   if (!good || !start_up (bootstrap, complaint))
     return false;
-  self.threads = 1;
-  for (int i = 1; i < THREADS_READY; i++)
-    add_thread ();
-  serve (NULL);
+  request_threads_run (&threads, THREADS_READY);
   return true;
 }

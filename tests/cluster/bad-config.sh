@@ -53,6 +53,12 @@ answers "... and the next inet gets the card"
 cluster kill 3
 use_fails "a host that does not answer" /m4 node3 "$silent"
 
+# Node 1 would wait an hour for node 3.
+serve 1 -t 3600
+passes "netmsg answers while many mounts wait for their host" on 1 60 'for k in $(seq 9); do
+	settrans -ac /dead$k netmsg --lazy node3 || exit; test -e /dead$k/etc & done; sleep 1; netmsg status'
+on 1 60 'for k in $(seq 9); do settrans -g /dead$k; done; netmsg stop' || bail_out "node 1 stops waiting"
+
 fails_with "a key that others can read" 1 "$etc/key.*(mode|read|0600)" \
 	"chmod 644 $etc/key; netmsg -s /; s=\$?; chmod 600 $etc/key; exit \$s"
 fails_with "no key" 1 '/nokey' 'netmsg -k /nokey -s /'
