@@ -106,13 +106,14 @@ is_root (struct sought_root *root, mach_port_t file, mach_port_t identity)
 }
 
 struct ascent
-ascend (mach_port_t root, mach_port_t parent)
+ascend (mach_port_t root, bool is_local, mach_port_t parent)
 {
   struct sought_root sought = { .file = root };
   mach_port_t here = root_file_identity (parent), at = parent;
   mach_port_t own_root = root_path_identity ("/");
   struct ascent ascent = { 0 };
   bool crossed = false, is_top = false, has_own_root = false;
+  unsigned passes = is_local && is_root (&sought, at, here);
 
   if (mach_port_mod_refs (mach_task_self (), at, MACH_PORT_RIGHT_SEND, 1) != KERN_SUCCESS)
     at = MACH_PORT_NULL;
@@ -127,7 +128,8 @@ ascend (mach_port_t root, mach_port_t parent)
       drop_port (here);
       here = above;
       ascent.crossings += crossed;
-      ascent.has_root = ascent.crossings > 0 && is_root (&sought, at, here);
+      passes += !is_top && (is_local || ascent.crossings > 0) && is_root (&sought, at, here);
+      ascent.has_root = passes > (is_local ? 1 : 0);
       if (is_top && ascent.crossings == 0)
         place_find (parent, depth, &ascent.place);
     }

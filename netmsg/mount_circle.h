@@ -26,8 +26,11 @@ struct ascent
 };
 
 /* Follows ".." from PARENT, in which ROOT is about to appear.  Both stay the caller's.  The search
-   ends at ROOT, at the top, or at a barrier.  The caller owns the rights in the result.  */
-struct ascent ascend (mach_port_t root, mach_port_t parent);
+   ends at ROOT, at the top, or at a barrier.  The caller owns the rights in the result.
+
+   IS_LOCAL: ROOT is a directory of this machine.  A path can pass it once without any mount, so
+   only the second time counts.  */
+struct ascent ascend (mach_port_t root, bool is_local, mach_port_t parent);
 
 /* Finds the place of DIRECTORY by one lookup, if it is at most DEPTH below the top.  The caller
    owns the rights in *PLACE.  False: ".." leads to another file system, or there is no answer.  */

@@ -45,6 +45,7 @@ static struct translator
   mach_port_t server;         /* this node's netmsg; used by the asking thread only */
   pthread_mutex_t lock;       /* protects the rest */
   mach_port_t root;           /* the root that HOST serves, or MACH_PORT_NULL */
+  bool is_local;              /* `root` is a port of this machine */
   mach_port_t dotdot, rooted; /* the last parent, and the root with that parent as its ".." */
   struct place place;         /* of `dotdot`, if that is known */
   /* The root for the user who came last, and is no administrator.  */
@@ -116,6 +117,18 @@ ask_for_root (struct complaint *complaint)
   return MACH_PORT_NULL;
 }
 
+static bool
+is_of_this_machine (mach_port_t port)
+{
+  netmsg_text_t peer;
+  int programs, trusted;
+
+  return MACH_PORT_VALID (port)
+         && netmsg_peer (self.server, port, MACH_MSG_TYPE_COPY_SEND, peer, &programs, &trusted)
+                == KERN_SUCCESS
+         && peer[0] == '\0';
+}
+
 /* Makes sure that the root is alive.  The caller holds the lock, which is released meanwhile.  Only
    one thread asks the host; the others wait for its answer.  A dead host costs one timeout, not one
    for each caller.  */
@@ -137,6 +150,7 @@ have_root (struct complaint *complaint)
       root = ask_for_root (complaint);
       pthread_mutex_lock (&self.lock);
       self.root = root;
+      self.is_local = is_of_this_machine (root);
       self.complaint = *complaint;
       self.asking = false;
       self.refused_us = root == MACH_PORT_NULL ? bridge_now () : 0;
@@ -201,13 +215,13 @@ must_hide (mach_port_t dotdot, struct place *place)
 {
   mach_port_t root = self.root;
   struct ascent ascent;
-  bool result;
+  bool is_local = self.is_local, result;
 
   *place = (struct place){ 0 };
   if (mach_port_mod_refs (mach_task_self (), root, MACH_PORT_RIGHT_SEND, 1) != KERN_SUCCESS)
     return false;
   pthread_mutex_unlock (&self.lock);
-  ascent = ascend (root, dotdot);
+  ascent = ascend (root, is_local, dotdot);
   pthread_mutex_lock (&self.lock);
   *place = ascent.place;
   result

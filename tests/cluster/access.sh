@@ -298,6 +298,9 @@ equal "df knows mounts with blanks that were made at once" 4 \
 equal "links in a mount lead to long paths" 'deep deep' "$(on 1 'cd /self/tmp; long=$(printf "%0200d/" 1 2 3 4 5 6 7)
 	mkdir -p $long/$long; ln -s $PWD/$long far; ln -s $PWD/$(printf %0200d 1)/.. near; echo deep >far/$long/file
 	echo $(cat $long/$long/file near/$long/$long/file)')"
+equal "a machine mounts itself on a second disk, once on each path" 'node1 below below below' "$(on 1 'settrans -ac /disk /hurd/tmpfs 1M
+	mkdir -p /disk/m/below; settrans -a /disk/m netmsg localhost; cat /disk/m/etc/hostname
+	ls /disk/m/disk/m; ls /disk/m/self; ls /self/disk/m; settrans -g /disk/m' | xargs)"
 passes "the mount can be removed" on 1 'settrans -ga /self; test "$(ls /self)" = below'
 
 # No mount can see these circles by "..". A lookup ends them; it ignores its first two mounts.

@@ -78,7 +78,7 @@ static bool
 finds_circle (uint64_t number)
 {
   file_system = number;
-  return ascend (new_port (), new_port ()).has_root;
+  return ascend (new_port (), false, new_port ()).has_root;
 }
 
 /* Returns the error of a lookup through five mounts, or 0.  */
