@@ -35,7 +35,28 @@
 #define USER_CHECKS_MAX 4  /* threads that may wait for an ordinary user's directory */
 #define ROOT_CHECKS_MAX 16 /* ... and for an administrator's */
 #define REQUEST_BYTES_MAX 16384
+#define USERS_KEPT 4
 #define RESTRICTED_IDS_MAX 32 /* more are not remembered */
+
+/* The root for a user who is no administrator.  */
+struct restricted
+{
+  mach_port_t root;
+  unsigned uid_count, gid_count;
+  unsigned ids[RESTRICTED_IDS_MAX];
+};
+
+/* What the mount shows to lookups that come through one parent.  The ports are kept, because the
+   cache knows nothing about a new one.  */
+struct entrance
+{
+  mach_port_t dotdot, rooted;          /* the parent, and the root with that parent as its ".." */
+  struct place place;                  /* of `dotdot`, if that is known */
+  bool hidden;                         /* `rooted` is not the root but the file below the mount */
+  bool unchecked;                      /* nobody has looked whether `rooted` must be hidden */
+  struct restricted users[USERS_KEPT]; /* made from `rooted` */
+  unsigned users_made;
+};
 
 static struct translator
 {
@@ -46,18 +67,9 @@ static struct translator
   pthread_mutex_t lock;       /* protects the rest */
   mach_port_t root;           /* the root that HOST serves, or MACH_PORT_NULL */
   bool is_local;              /* `root` is a port of this machine */
-  mach_port_t dotdot, rooted; /* the last parent, and the root with that parent as its ".." */
-  struct place place;         /* of `dotdot`, if that is known */
-  /* The root for the user who came last, and is no administrator.  */
-  struct restricted
-  {
-    mach_port_t root, from; /* made from this root; a name only */
-    unsigned uid_count, gid_count;
-    unsigned ids[RESTRICTED_IDS_MAX];
-  } restricted;
+  struct entrance direct;     /* for the last parent whose place is known */
+  struct entrance indirect;   /* for the last other one, such as that of a peer's lookup */
   mach_port_t life;           /* a port that dies with this program */
-  bool hidden;                /* `rooted` is not the root but the file below the mount */
-  bool unchecked;             /* nobody has looked whether `rooted` must be hidden */
   unsigned checks[2];         /* threads that look for a circle: for users, for administrators */
   bool asking;                /* a thread asks for the root */
   uint64_t refused_us;        /* time of the last failure; 0: there is a root */
@@ -80,6 +92,35 @@ drop (mach_port_t *port)
   if (*port != MACH_PORT_NULL)
     mach_port_deallocate (mach_task_self (), *port);
   *port = MACH_PORT_NULL;
+}
+
+static void
+entrance_drop (struct entrance *entrance)
+{
+  for (size_t i = 0; i < USERS_KEPT; i++)
+    drop (&entrance->users[i].root);
+  drop (&entrance->rooted);
+  drop (&entrance->dotdot);
+  place_drop (&entrance->place);
+}
+
+/* Returns the entrance for DOTDOT, or NULL.  The caller holds the lock.  */
+static struct entrance *
+entrance_find (mach_port_t dotdot)
+{
+  if (dotdot == self.direct.dotdot && is_alive (self.direct.rooted))
+    return &self.direct;
+  return dotdot == self.indirect.dotdot && is_alive (self.indirect.rooted) ? &self.indirect : NULL;
+}
+
+/* Makes DOTDOT the port by which ENTRANCE is found.  DOTDOT stays the caller's.  */
+static void
+entrance_set_parent (struct entrance *entrance, mach_port_t dotdot)
+{
+  drop (&entrance->dotdot);
+  /* If the parent has died meanwhile, there is no right to keep and none to drop later.  */
+  if (mach_port_mod_refs (mach_task_self (), dotdot, MACH_PORT_RIGHT_SEND, 1) == KERN_SUCCESS)
+    entrance->dotdot = dotdot;
 }
 
 /* Asks for the root that HOST serves.  This may take as long as a peer may be silent.  One thread
@@ -143,9 +184,8 @@ have_root (struct complaint *complaint)
     {
       self.asking = true;
       drop (&self.root);
-      drop (&self.dotdot);
-      drop (&self.rooted);
-      place_drop (&self.place);
+      entrance_drop (&self.direct);
+      entrance_drop (&self.indirect);
       pthread_mutex_unlock (&self.lock);
       root = ask_for_root (complaint);
       pthread_mutex_lock (&self.lock);
@@ -164,31 +204,32 @@ have_root (struct complaint *complaint)
 
 /* Lets netmsg answer for FILE from memory.  The caller holds the lock.  */
 static void
-allow_cache (mach_port_t file)
+allow_cache (const struct entrance *entrance, mach_port_t file)
 {
-  if (self.options->cache && !self.hidden)
+  if (self.options->cache && !entrance->hidden)
     netmsg_cache (self.server, self.root, MACH_MSG_TYPE_COPY_SEND, file, MACH_MSG_TYPE_COPY_SEND,
                   self.life, MACH_MSG_TYPE_MAKE_SEND);
 }
 
-/* Tells whether DOTDOT is another port for the last parent, and the same directories lie above it.
-   A Hurd's file server makes a port for each lookup.  The caller holds the lock, which is released
-   meanwhile: the server of DOTDOT may be anybody's, and need not answer.  */
+/* Tells whether DOTDOT is another port for the parent of `direct`, and the same directories lie
+   above it.  A Hurd's file server makes a port for each lookup.  The caller holds the lock, which
+   is released meanwhile: the server of DOTDOT may be anybody's, and need not answer.  */
 static bool
-is_last_parent (mach_port_t dotdot)
+is_direct_parent (mach_port_t dotdot)
 {
-  unsigned depth = self.place.depth;
+  unsigned depth = self.direct.place.depth;
   struct place place;
   bool result;
 
-  if (self.place.directory == MACH_PORT_NULL)
+  if (self.direct.place.directory == MACH_PORT_NULL)
     return false;
   pthread_mutex_unlock (&self.lock);
   result = place_find (dotdot, depth, &place);
   pthread_mutex_lock (&self.lock);
-  result = result && place.directory == self.place.directory && place.top == self.place.top;
+  result = result && place.directory == self.direct.place.directory
+           && place.top == self.direct.place.top;
   place_drop (&place);
-  return result && is_alive (self.rooted);
+  return result && is_alive (self.direct.rooted);
 }
 
 /* Tells whether PORT and the root belong to the same peer.  The caller holds the lock.  */
@@ -231,84 +272,81 @@ must_hide (mach_port_t dotdot, struct place *place)
   return result;
 }
 
-/* Makes `rooted` the file below the mount, with the access of "others".  A file that a program made
-   there could not be found by the usual path.  */
+/* Returns in *ROOTED the file below the mount, with the access of "others".  A file that a program
+   made there could not be found by the usual path.  */
 static kern_return_t
-reparent_realnode (mach_port_t dotdot)
+reparent_realnode (mach_port_t dotdot, mach_port_t *rooted)
 {
   mach_port_t whole;
   kern_return_t result = file_reparent (self.realnode, dotdot, &whole);
 
   if (result != KERN_SUCCESS)
     return result;
-  result = io_restrict_auth (whole, &self.rooted, NULL, 0, NULL, 0);
+  result = io_restrict_auth (whole, rooted, NULL, 0, NULL, 0);
   drop (&whole);
   return result;
 }
 
-/* Makes `rooted` anew, with DOTDOT as its parent.  HIDDEN: it is the file below the mount.  PLACE
-   is the place of DOTDOT, and its rights are consumed.  The caller holds the lock.  */
+/* Makes ENTRANCE anew, with DOTDOT as its parent.  HIDDEN: it shows the file below the mount.
+   PLACE is the place of DOTDOT, and its rights are consumed.  The caller holds the lock.  */
 static kern_return_t
-reparent (mach_port_t dotdot, bool hidden, struct place *place)
+reparent (struct entrance *entrance, mach_port_t dotdot, bool hidden, struct place *place)
 {
+  mach_port_t rooted;
   kern_return_t result;
 
-  drop (&self.restricted.root);
-  drop (&self.rooted);
-  drop (&self.dotdot);
-  place_drop (&self.place);
-  self.hidden = hidden;
-  result = hidden ? reparent_realnode (dotdot) : file_reparent (self.root, dotdot, &self.rooted);
+  entrance_drop (entrance);
+  result
+      = hidden ? reparent_realnode (dotdot, &rooted) : file_reparent (self.root, dotdot, &rooted);
   if (result != KERN_SUCCESS)
     {
-      self.rooted = MACH_PORT_NULL;
       place_drop (place);
       if (result != WIRE_EPERM || hidden)
         return result;
       drop (&self.root); /* the served path names another directory now: see root_permits */
       return MIG_SERVER_DIED;
     }
-  self.place = *place;
+  *entrance = (struct entrance){ .rooted = rooted, .place = *place, .hidden = hidden };
   netmsg_mount_parent (self.server, dotdot, MACH_MSG_TYPE_COPY_SEND, place->is_public);
-  allow_cache (self.rooted);
-  /* If the parent has died meanwhile, there is no right to keep and none to drop later.  */
-  if (mach_port_mod_refs (mach_task_self (), dotdot, MACH_PORT_RIGHT_SEND, 1) == KERN_SUCCESS)
-    self.dotdot = dotdot;
+  allow_cache (entrance, rooted);
+  entrance_set_parent (entrance, dotdot);
   return KERN_SUCCESS;
 }
 
-/* Returns in *ROOTED the root with DOTDOT as its parent, so that ".." leads back out of the mount.
-   The caller owns the right, and holds the lock.  The last result is kept, because most lookups
-   come through the same directory.  If the path to DOTDOT already leads through the root (see
-   mount_circle.h), the file below the mount is shown instead.
-
-   Any user can make a DOTDOT that never answers, and so can a peer.  So only a few threads
-   check at the same time.  Other requests get the root unchecked.  */
-static kern_return_t
-root_below (mach_port_t dotdot, bool administrator, mach_port_t *rooted)
+/* Any user can make a parent that never answers, and so can a peer.  So only a few threads check
+   parents at the same time.  Other requests get the root unchecked.  */
+static bool
+may_check (bool administrator)
 {
-  bool looks = self.checks[administrator] < (administrator ? ROOT_CHECKS_MAX : USER_CHECKS_MAX);
+  return self.checks[administrator] < (administrator ? ROOT_CHECKS_MAX : USER_CHECKS_MAX);
+}
 
-  if (dotdot != self.dotdot || !is_alive (self.rooted) || (self.unchecked && looks))
+/* Returns in *ENTRANCE the root with DOTDOT as its parent, so that ".." leads back out of the
+   mount.  If the path to DOTDOT already leads through the root (see mount_circle.h), the file below
+   the mount is shown instead.  The caller holds the lock.  */
+static kern_return_t
+root_below (mach_port_t dotdot, bool administrator, struct entrance **entrance)
+{
+  bool looks = may_check (administrator), same, hidden;
+  struct place place = { 0 };
+  kern_return_t result;
+
+  *entrance = entrance_find (dotdot);
+  if (*entrance != NULL && !((*entrance)->unchecked && looks))
+    return KERN_SUCCESS;
+  self.checks[administrator] += looks;
+  same = looks && is_direct_parent (dotdot);
+  hidden = looks && !same && must_hide (dotdot, &place);
+  self.checks[administrator] -= looks;
+  *entrance = same || place.directory != MACH_PORT_NULL ? &self.direct : &self.indirect;
+  if (same)
     {
-      struct place place = { 0 };
-      bool same, hidden;
-
-      self.checks[administrator] += looks;
-      same = looks && is_last_parent (dotdot);
-      hidden = looks && !same && must_hide (dotdot, &place);
-      self.checks[administrator] -= looks;
-      if (!same)
-        {
-          kern_return_t result = reparent (dotdot, hidden, &place);
-
-          self.unchecked = !looks;
-          if (result != KERN_SUCCESS)
-            return result;
-        }
+      entrance_set_parent (*entrance, dotdot);
+      return KERN_SUCCESS;
     }
-  *rooted = self.rooted;
-  return mach_port_mod_refs (mach_task_self (), self.rooted, MACH_PORT_RIGHT_SEND, 1);
+  result = reparent (*entrance, dotdot, hidden, &place);
+  (*entrance)->unchecked = !looks;
+  return result;
 }
 
 static bool
@@ -322,43 +360,40 @@ is_same_user (const struct restricted *restricted, const struct requester *reque
                 == 0;
 }
 
-/* Replaces *FILE, the root, by one that has only the requester's access.  The root has the
+/* Returns in *FILE the root of ENTRANCE with only the requester's access.  The root has the
    access of the user that HOST assigns to this node.  Only an administrator here may use all of
-   it.  Another user gets no more than the same user has there.  The last result is kept, so
-   that the same user finds the same port, and what the cache knows of it.  The caller holds the
-   lock.  */
+   it.  Another user gets no more than the same user has there.  ENTRANCE owns the right.  The
+   caller holds the lock.  */
 static kern_return_t
-restrict_root (const struct requester *requester, mach_port_t *file)
+restrict_root (struct entrance *entrance, const struct requester *requester, mach_port_t *file)
 {
-  struct restricted *last = &self.restricted;
-  mach_port_t all = *file;
-  kern_return_t result = KERN_SUCCESS;
+  struct restricted *user;
+  kern_return_t result;
 
-  if (last->from != all || !is_alive (last->root) || !is_same_user (last, requester))
+  for (user = entrance->users; user < entrance->users + USERS_KEPT; user++)
+    if (is_same_user (user, requester) && is_alive (user->root))
+      {
+        *file = user->root;
+        return KERN_SUCCESS;
+      }
+  user = &entrance->users[entrance->users_made++ % USERS_KEPT];
+  drop (&user->root);
+  result = io_restrict_auth (entrance->rooted, file, requester->uids, requester->uid_count,
+                             requester->gids, requester->gid_count);
+  if (result != KERN_SUCCESS)
+    return result;
+  user->root = *file;
+  allow_cache (entrance, user->root);
+  user->uid_count = user->gid_count = UINT_MAX;
+  if (requester->uid_count + requester->gid_count <= RESTRICTED_IDS_MAX)
     {
-      drop (&last->root);
-      result = io_restrict_auth (all, &last->root, requester->uids, requester->uid_count,
-                                 requester->gids, requester->gid_count);
-      if (result != KERN_SUCCESS)
-        last->root = MACH_PORT_NULL;
-      else
-        allow_cache (last->root);
-      last->from = all;
-      last->uid_count = last->gid_count = UINT_MAX;
-      if (requester->uid_count + requester->gid_count <= RESTRICTED_IDS_MAX)
-        {
-          last->uid_count = requester->uid_count;
-          last->gid_count = requester->gid_count;
-          memcpy (last->ids, requester->uids, requester->uid_count * sizeof (unsigned));
-          memcpy (last->ids + requester->uid_count, requester->gids,
-                  requester->gid_count * sizeof (unsigned));
-        }
+      user->uid_count = requester->uid_count;
+      user->gid_count = requester->gid_count;
+      memcpy (user->ids, requester->uids, requester->uid_count * sizeof (unsigned));
+      memcpy (user->ids + requester->uid_count, requester->gids,
+              requester->gid_count * sizeof (unsigned));
     }
-  drop (&all);
-  *file = last->root;
-  return result != KERN_SUCCESS
-             ? result
-             : mach_port_mod_refs (mach_task_self (), *file, MACH_PORT_RIGHT_SEND, 1);
+  return KERN_SUCCESS;
 }
 
 /* Tells whether the requester gets ROOT as it is.  A peer that reads as root keeps its mark
@@ -372,6 +407,21 @@ gets_whole_root (const struct requester *requester, mach_port_t root)
   return requester->administrator
          || (requester->reads_as_root && io_stat (root, &status) == KERN_SUCCESS
              && (uint32_t)status.st_fsid < WIRE_FSID_RANDOM);
+}
+
+/* Returns in *FILE the requester's root at ENTRANCE.  The caller owns the right, and holds the
+   lock.  */
+static kern_return_t
+requesters_root (struct entrance *entrance, const struct requester *requester, mach_port_t *file)
+{
+  kern_return_t result = KERN_SUCCESS;
+
+  *file = entrance->rooted;
+  if (!gets_whole_root (requester, *file))
+    result = restrict_root (entrance, requester, file);
+  return result != KERN_SUCCESS
+             ? result
+             : mach_port_mod_refs (mach_task_self (), *file, MACH_PORT_RIGHT_SEND, 1);
 }
 
 static bool
@@ -403,15 +453,16 @@ open_root (mach_port_t dotdot, const struct requester *requester, struct opened 
   struct complaint complaint;
   kern_return_t result = WIRE_EHOSTDOWN;
   int flags = requester->flags;
+  struct entrance *entrance = NULL;
 
   pthread_mutex_lock (&self.lock);
   bool reached = have_root (&complaint);
   if (reached)
+    result = root_below (dotdot, requester->administrator, &entrance);
+  if (result == KERN_SUCCESS)
     {
-      result = root_below (dotdot, requester->administrator, &opened->file);
-      if (result == KERN_SUCCESS && !gets_whole_root (requester, opened->file))
-        result = restrict_root (requester, &opened->file);
-      flags |= self.hidden ? WIRE_O_NOTRANS : 0;
+      result = requesters_root (entrance, requester, &opened->file);
+      flags |= entrance->hidden ? WIRE_O_NOTRANS : 0;
     }
   pthread_mutex_unlock (&self.lock);
   /* Standard error may be a pipe that nobody empties.  */

@@ -31,6 +31,14 @@ before=$(counted 'questions answered')
 equal "requests whose reply port is a plain send right are answered" 40 "$(on 2 '/tests/cluster/plain-reply /n/node1/tmp/reused 20')"
 taken=$(($(counted 'questions answered') - before))
 passes "... but the cache does not take them" test "$before" -gt 0 -a "$taken" -ge 0 -a "$taken" -lt 20
+# Prints how many questions node 2's caches cannot answer, for 30 files.
+misses()
+{
+	on 2 'netmsg status; for i in $(seq 30); do test -e /n/node1/bin/$i; done; echo again; netmsg status' |
+		grep -oE '^again|[0-9]+ of [0-9]+ questions' | awk '/again/ { sum = -sum } { sum += $3 - $1 } END { print sum }'
+}
+stays_warm() { misses && on 1 'test -d /n/node2/n/node1/.' && [ "$(misses)" -lt 15 ]; }
+passes "a peer's lookup through a mount leaves its cache warm" within 30 stays_warm
 on 1 'for at in 0 16777213 4294967293 4311744509; do printf "<$at>" | dd of=/tmp/huge bs=1 seek=$at conv=notrunc; done 2>/dev/null'
 equal "a file that is longer than the cache" '<4294967293><4311744509>' \
 	"$(on 2 90 'dd if=/n/node1/tmp/huge bs=1000000 skip=4294 2>/dev/null | tr -d "\0"')"
