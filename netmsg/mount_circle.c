@@ -10,16 +10,23 @@
 #include <mach.h>
 #include <string.h>
 
-/* Returns in *ABOVE the directory to which PATH, made of "..", leads.  The caller owns the right.
+#define LEAP_STEPS 100 /* directories that ascent_exceeds climbs in each file system */
+
+/* Returns in *ABOVE the directory to which STEPS times ".." leads.  The caller owns the right.
    *CROSSED becomes true if that directory belongs to another file system.  A file server shows this
    by asking for new authentication.  */
 static bool
-look_up (mach_port_t directory, char *path, mach_port_t *above, bool *crossed)
+look_up (mach_port_t directory, unsigned steps, mach_port_t *above, bool *crossed)
 {
+  static const char further[] = "/..";
   retry_type retry;
-  string_t rest;
+  string_t path = "..", rest;
 
   *above = MACH_PORT_NULL;
+  if (steps * strlen (further) > sizeof path)
+    return false;
+  for (unsigned i = 1; i < steps; i++)
+    strcpy (path + strlen (path), further);
   if (dir_lookup (directory, path, 0, 0, &retry, rest, above) != KERN_SUCCESS
       || !MACH_PORT_VALID (*above))
     return false;
@@ -27,18 +34,36 @@ look_up (mach_port_t directory, char *path, mach_port_t *above, bool *crossed)
   return true;
 }
 
-/* Replaces *DIRECTORY by the directory above it.  */
+/* Replaces *DIRECTORY by the directory STEPS above it, or by the first one beyond a crossing.  */
 static bool
-go_up (mach_port_t *directory, bool *crossed)
+go_up (mach_port_t *directory, unsigned steps, bool *crossed)
 {
   mach_port_t above;
-  string_t path = "..";
 
-  if (!look_up (*directory, path, &above, crossed))
+  if (!look_up (*directory, steps, &above, crossed))
     return false;
   drop_port (*directory);
   *directory = above;
   return true;
+}
+
+bool
+ascent_exceeds (mach_port_t parent, unsigned limit)
+{
+  unsigned crossings = 0;
+  mach_port_t at = parent;
+
+  if (mach_port_mod_refs (mach_task_self (), at, MACH_PORT_RIGHT_SEND, 1) != KERN_SUCCESS)
+    return false;
+  for (; crossings <= limit; crossings++)
+    {
+      bool crossed = false;
+
+      if (!go_up (&at, LEAP_STEPS, &crossed) || !crossed)
+        break;
+    }
+  drop_port (at);
+  return crossings > limit;
 }
 
 void
@@ -52,18 +77,12 @@ place_drop (struct place *place)
 bool
 place_find (mach_port_t directory, unsigned depth, struct place *place)
 {
-  static const char further[] = "/..";
-  string_t path = "..";
   mach_port_t top;
   bool crossed = false;
 
   *place = (struct place){ .depth = depth };
   /* One step more than to the top: there ".." must lead to the top itself.  */
-  if (strlen (path) + depth * strlen (further) >= sizeof path)
-    return false;
-  for (unsigned i = 0; i < depth; i++)
-    strcpy (path + strlen (path), further);
-  if (!look_up (directory, path, &top, &crossed))
+  if (!look_up (directory, depth + 1, &top, &crossed))
     return false;
   if (!crossed)
     {
@@ -118,7 +137,7 @@ ascend (mach_port_t root, bool is_local, mach_port_t parent)
   if (mach_port_mod_refs (mach_task_self (), at, MACH_PORT_RIGHT_SEND, 1) != KERN_SUCCESS)
     at = MACH_PORT_NULL;
   for (unsigned depth = 0; depth < PATH_DEPTH_MAX && MACH_PORT_VALID (here) && !ascent.has_root
-                           && !is_top && go_up (&at, &crossed);
+                           && !is_top && go_up (&at, 1, &crossed);
        depth++, crossed = false)
     {
       mach_port_t above = root_file_identity (at);

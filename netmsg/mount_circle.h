@@ -32,6 +32,11 @@ struct ascent
    only the second time counts.  */
 struct ascent ascend (mach_port_t root, bool is_local, mach_port_t parent);
 
+/* Tells whether the path to PARENT, which stays the caller's, has more than LIMIT crossings.  That
+   takes one lookup in each file system, and no root.  Only ascend counts those of a very deep
+   path.  */
+bool ascent_exceeds (mach_port_t parent, unsigned limit);
+
 /* Finds the place of DIRECTORY by one lookup, if it is at most DEPTH below the top.  The caller
    owns the rights in *PLACE.  False: ".." leads to another file system, or there is no answer.  */
 bool place_find (mach_port_t directory, unsigned depth, struct place *place);

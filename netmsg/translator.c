@@ -307,7 +307,8 @@ reparent (struct entrance *entrance, mach_port_t dotdot, bool hidden, struct pla
       return MIG_SERVER_DIED;
     }
   *entrance = (struct entrance){ .rooted = rooted, .place = *place, .hidden = hidden };
-  netmsg_mount_parent (self.server, dotdot, MACH_MSG_TYPE_COPY_SEND, place->is_public);
+  if (!self.asking)
+    netmsg_mount_parent (self.server, dotdot, MACH_MSG_TYPE_COPY_SEND, place->is_public);
   allow_cache (entrance, rooted);
   entrance_set_parent (entrance, dotdot);
   return KERN_SUCCESS;
@@ -319,6 +320,30 @@ static bool
 may_check (bool administrator)
 {
   return self.checks[administrator] < (administrator ? ROOT_CHECKS_MAX : USER_CHECKS_MAX);
+}
+
+/* Returns a hidden entrance for DOTDOT if that needs no answer from the host, or else NULL.  The
+   caller holds the lock, which is released meanwhile.  */
+static struct entrance *
+hide_without_host (mach_port_t dotdot, bool administrator)
+{
+  struct entrance *known;
+  bool too_deep;
+
+  if (self.options->nesting == PATH_DEPTH_MAX)
+    return NULL;
+  if ((known = entrance_find (dotdot)) != NULL)
+    return known->hidden ? known : NULL;
+  if (!may_check (administrator))
+    return NULL;
+  self.checks[administrator]++;
+  pthread_mutex_unlock (&self.lock);
+  too_deep = ascent_exceeds (dotdot, self.options->nesting);
+  pthread_mutex_lock (&self.lock);
+  self.checks[administrator]--;
+  if (!too_deep || reparent (&self.indirect, dotdot, true, &(struct place){ 0 }) != KERN_SUCCESS)
+    return NULL;
+  return &self.indirect;
 }
 
 /* Returns in *ENTRANCE the root with DOTDOT as its parent, so that ".." leads back out of the
@@ -451,14 +476,15 @@ static kern_return_t
 open_root (mach_port_t dotdot, const struct requester *requester, struct opened *opened)
 {
   struct complaint complaint;
-  kern_return_t result = WIRE_EHOSTDOWN;
+  kern_return_t result = KERN_SUCCESS;
   int flags = requester->flags;
-  struct entrance *entrance = NULL;
+  struct entrance *entrance;
 
   pthread_mutex_lock (&self.lock);
-  bool reached = have_root (&complaint);
-  if (reached)
-    result = root_below (dotdot, requester->administrator, &entrance);
+  entrance = hide_without_host (dotdot, requester->administrator);
+  bool reached = entrance != NULL || have_root (&complaint);
+  if (entrance == NULL)
+    result = reached ? root_below (dotdot, requester->administrator, &entrance) : WIRE_EHOSTDOWN;
   if (result == KERN_SUCCESS)
     {
       result = requesters_root (entrance, requester, &opened->file);
