@@ -82,6 +82,8 @@
 #define SERVED_PATH_BYTES 1024
 #define ROOT_WORKERS_MAX 64     /* lookups of served paths at the same time */
 #define PATH_DEPTH_MAX 1000     /* most directories on a path */
+#define PARENTS_CHECK_US 50000  /* from any work of netmsg until it forgets unused parents */
+#define PARENTS_EACH_US 2000    /* ... and so much more for each parent, to limit the cost */
 #define PARENTS_SPARE 64        /* new parents of mounts before the unused ones are forgotten */
 #define REFUSED_PAUSE_US 500000 /* after a failure the host is not asked again for so long */
 #define EXEC_WORKERS_MAX 64     /* files of other machines that are being executed */

@@ -158,6 +158,8 @@ earliest_deadline (const struct service *service)
   uint64_t by_bridge = bridge_deadline (service->bridge);
   uint64_t earliest = by_link < by_bridge ? by_link : by_bridge;
 
+  if (service->parents.check_at != 0 && service->parents.check_at < earliest)
+    earliest = service->parents.check_at;
   return service->relays_at != 0 && service->relays_at < earliest ? service->relays_at : earliest;
 }
 
@@ -283,6 +285,7 @@ net_flush (void *argument)
         }
       service->sending = false;
     }
+  parents_check_soon (&service->parents);
   if (earliest_deadline (service) + TIMER_SLACK_US < service->timer_deadline)
     pthread_cond_signal (&service->timer);
 }
@@ -543,6 +546,8 @@ timer_thread (void *argument)
       /* bridge_settle may bring the next deadline nearer, which must not signal this thread */
       service->timer_deadline = 0;
       bridge_settle (service->bridge);
+      /* after bridge_settle, which would ask for the next check at once */
+      parents_tick (&service->parents, service->bridge);
       if (service->unsent)
         {
           service->unsent = false;

@@ -49,6 +49,22 @@ forget_unused (struct parents *parents, struct bridge *bridge)
   parents->in_use = ports->used;
 }
 
+void
+parents_check_soon (struct parents *parents)
+{
+  if (parents->check_at == 0 && parents->ports.used > 0)
+    parents->check_at = bridge_now () + PARENTS_CHECK_US + parents->ports.used * PARENTS_EACH_US;
+}
+
+void
+parents_tick (struct parents *parents, struct bridge *bridge)
+{
+  if (parents->check_at == 0 || bridge_now () < parents->check_at)
+    return;
+  parents->check_at = 0;
+  forget_unused (parents, bridge);
+}
+
 bool
 parents_note (struct parents *parents, struct bridge *bridge, const mach_msg_header_t *message)
 {

@@ -21,8 +21,9 @@
    the number.  All zero at first.  */
 struct parents
 {
-  struct map ports; /* send right -> its marks */
-  size_t in_use;    /* how many were left when the unused ones were last forgotten */
+  struct map ports;  /* send right -> its marks */
+  size_t in_use;     /* how many were left when the unused ones were last forgotten */
+  uint64_t check_at; /* when to forget them again; 0: nothing has happened since */
 };
 
 enum parent_marks {
@@ -38,6 +39,13 @@ enum parent_marks {
    BRIDGE must be entered.  MESSAGE keeps its rights.  False: no memory, so do not send it.  */
 bool parents_note (struct parents *parents, struct bridge *bridge,
                    const mach_msg_header_t *message);
+
+/* Sets `check_at`, unless it is set or there is no parent.  Call it whenever a peer may have
+   released a parent: our right alone would keep the parent's file system busy.  */
+void parents_check_soon (struct parents *parents);
+
+/* Forgets the unused parents if `check_at` has come.  BRIDGE must be entered.  */
+void parents_tick (struct parents *parents, struct bridge *bridge);
 
 /* Returns the marks of PORT; 0 if it is no such directory.  */
 unsigned parents_marks (const struct parents *parents, mach_port_t port);

@@ -58,19 +58,27 @@ struct entrance
   unsigned users_made;
 };
 
+/* A request for the root that is under way.  */
+struct root_lookup
+{
+  struct root_lookup *next;
+  mach_port_t dotdot;
+};
+
 static struct translator
 {
   const struct options *options;
-  mach_port_t control;        /* control port for the parent file system */
-  mach_port_t realnode;       /* the file below the mount */
-  mach_port_t server;         /* this node's netmsg; used by the asking thread only */
-  pthread_mutex_t lock;       /* protects the rest */
-  mach_port_t root;           /* the root that HOST serves, or MACH_PORT_NULL */
-  bool is_local;              /* `root` is a port of this machine */
-  struct entrance direct;     /* for the last parent whose place is known */
-  struct entrance indirect;   /* for the last other one, such as that of a peer's lookup */
-  mach_port_t life;           /* a port that dies with this program */
-  unsigned checks[2];         /* threads that look for a circle: for users, for administrators */
+  mach_port_t control;      /* control port for the parent file system */
+  mach_port_t realnode;     /* the file below the mount */
+  mach_port_t server;       /* this node's netmsg; used by the asking thread only */
+  pthread_mutex_t lock;     /* protects the rest */
+  mach_port_t root;         /* the root that HOST serves, or MACH_PORT_NULL */
+  bool is_local;            /* `root` is a port of this machine */
+  struct entrance direct;   /* for the last parent whose place is known */
+  struct entrance indirect; /* for the last other one, such as that of a peer's lookup */
+  mach_port_t life;         /* a port that dies with this program */
+  unsigned checks[2];       /* threads that look for a circle: for users, for administrators */
+  struct root_lookup *lookups;
   bool asking;                /* a thread asks for the root */
   uint64_t refused_us;        /* time of the last failure; 0: there is a root */
   struct complaint complaint; /* the reason, or what to say when the root has died */
@@ -472,6 +480,16 @@ reopen (mach_port_t *file, int flags, struct opened *opened)
   return result;
 }
 
+static void
+forget_lookup (const struct root_lookup *lookup)
+{
+  struct root_lookup **link = &self.lookups;
+
+  while (*link != lookup)
+    link = &(*link)->next;
+  *link = lookup->next;
+}
+
 static kern_return_t
 open_root (mach_port_t dotdot, const struct requester *requester, struct opened *opened)
 {
@@ -481,6 +499,8 @@ open_root (mach_port_t dotdot, const struct requester *requester, struct opened 
   struct entrance *entrance;
 
   pthread_mutex_lock (&self.lock);
+  struct root_lookup lookup = { self.lookups, dotdot };
+  self.lookups = &lookup;
   entrance = hide_without_host (dotdot, requester->administrator);
   bool reached = entrance != NULL || have_root (&complaint);
   if (entrance == NULL)
@@ -490,6 +510,7 @@ open_root (mach_port_t dotdot, const struct requester *requester, struct opened 
       result = requesters_root (entrance, requester, &opened->file);
       flags |= entrance->hidden ? WIRE_O_NOTRANS : 0;
     }
+  forget_lookup (&lookup);
   pthread_mutex_unlock (&self.lock);
   /* Standard error may be a pipe that nobody empties.  */
   if (!reached && poll (&(struct pollfd){ STDERR_FILENO, POLLOUT }, 1, MOUNT_REPORT_MS) > 0)
@@ -620,6 +641,30 @@ answer_sync (int wait, int children)
 
 static struct file_system mount = { answer_root, answer_sync, NULL };
 
+static void
+before_fork (void)
+{
+  pthread_mutex_lock (&self.lock);
+}
+
+static void
+after_fork (void)
+{
+  pthread_mutex_unlock (&self.lock);
+}
+
+/* A server that this mount starts outlives it, and must not keep the file system below it busy.  */
+static void
+after_fork_in_server (void)
+{
+  for (; self.lookups != NULL; self.lookups = self.lookups->next)
+    drop (&self.lookups->dotdot);
+  entrance_drop (&self.direct);
+  entrance_drop (&self.indirect);
+  drop (&self.realnode);
+  self.lock = (pthread_mutex_t)PTHREAD_MUTEX_INITIALIZER; /* the server forks, too */
+}
+
 bool
 run_translator (const struct options *options, struct complaint *complaint)
 {
@@ -633,6 +678,7 @@ run_translator (const struct options *options, struct complaint *complaint)
   /* A mount outlives the command that gave it its standard error.  */
   signal (SIGPIPE, SIG_IGN);
   signal (SIGTTOU, SIG_IGN);
+  pthread_atfork (before_fork, after_fork, after_fork_in_server);
   self.options = options;
   mount.host = options->argument;
   file_system = &mount;

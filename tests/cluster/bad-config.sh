@@ -82,6 +82,9 @@ passes "netmsg keeps no pipe of its starter open" \
 	on 1 'settrans -ac /busy /hurd/tmpfs 1M && cd /busy && netmsg -s / 2>&1 9>&1 | timeout 10 cat'
 passes "... and no directory busy" within 10 on 1 'settrans -g /busy'
 passes "a translator keeps only its standard error" on 1 'settrans -ac /idle /hurd/tmpfs 1M 9>&1 | timeout 10 cat && [ -d /idle ]'
+passes "a mount on a second disk starts netmsg" on 2 60 'netmsg stop; settrans -ac /disk /hurd/tmpfs 1M &&
+	settrans -ac /disk/m netmsg --lazy node1 && cat /disk/m/etc/hostname && settrans -g /disk/m'
+passes "... and leaves the disk free when it is removed" within 30 on 2 'settrans -g /disk'
 mount_on 2 node1
 equal "the service goes on" node1 "$(on 2 'cat /mnt/etc/hostname')"
 

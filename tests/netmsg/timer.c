@@ -71,6 +71,14 @@ sessions_check_budgets (struct service *all)
 {
 }
 void
+parents_check_soon (struct parents *parents)
+{
+}
+void
+parents_tick (struct parents *parents, struct bridge *bridge)
+{
+}
+void
 sessions_check_relays (struct service *all)
 {
 }
