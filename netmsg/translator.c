@@ -9,8 +9,10 @@
 #include "filesystem.h"
 #include "find.h"
 #include "fsys_server.h"
+#include "held_port.h"
 #include "hurd_numbers.h"
 #include "mount_circle.h"
+#include "mount_entrance.h"
 #include "netmsg/limits.h"
 #include "netmsg_user.h"
 #include "request_threads.h"
@@ -20,7 +22,6 @@
 #include <hurd/fs.h>
 #include <hurd/fsys.h>
 #include <hurd/io.h>
-#include <limits.h>
 #include <mach.h>
 #include <mach/notify.h>
 #include <poll.h>
@@ -35,28 +36,6 @@
 #define USER_CHECKS_MAX 4  /* threads that may wait for an ordinary user's directory */
 #define ROOT_CHECKS_MAX 16 /* ... and for an administrator's */
 #define REQUEST_BYTES_MAX 16384
-#define USERS_KEPT 4
-#define RESTRICTED_IDS_MAX 32 /* more are not remembered */
-
-/* The root for a user who is no administrator.  */
-struct restricted
-{
-  mach_port_t root;
-  unsigned uid_count, gid_count;
-  unsigned ids[RESTRICTED_IDS_MAX];
-};
-
-/* What the mount shows to lookups that come through one parent.  The ports are kept, because the
-   cache knows nothing about a new one.  */
-struct entrance
-{
-  mach_port_t dotdot, rooted;          /* the parent, and the root with that parent as its ".." */
-  struct place place;                  /* of `dotdot`, if that is known */
-  bool hidden;                         /* `rooted` is not the root but the file below the mount */
-  bool unchecked;                      /* nobody has looked whether `rooted` must be hidden */
-  struct restricted users[USERS_KEPT]; /* made from `rooted` */
-  unsigned users_made;
-};
 
 /* A request for the root that is under way.  */
 struct root_lookup
@@ -85,33 +64,6 @@ static struct translator
   pthread_cond_t answered;
 } self = { .lock = PTHREAD_MUTEX_INITIALIZER, .answered = PTHREAD_COND_INITIALIZER };
 
-static bool
-is_alive (mach_port_t port)
-{
-  mach_port_type_t type;
-
-  return port != MACH_PORT_NULL && mach_port_type (mach_task_self (), port, &type) == KERN_SUCCESS
-         && (type & MACH_PORT_TYPE_SEND);
-}
-
-static void
-drop (mach_port_t *port)
-{
-  if (*port != MACH_PORT_NULL)
-    mach_port_deallocate (mach_task_self (), *port);
-  *port = MACH_PORT_NULL;
-}
-
-static void
-entrance_drop (struct entrance *entrance)
-{
-  for (size_t i = 0; i < USERS_KEPT; i++)
-    drop (&entrance->users[i].root);
-  drop (&entrance->rooted);
-  drop (&entrance->dotdot);
-  place_drop (&entrance->place);
-}
-
 /* Returns the entrance for DOTDOT, or NULL.  The caller holds the lock.  */
 static struct entrance *
 entrance_find (mach_port_t dotdot)
@@ -119,16 +71,6 @@ entrance_find (mach_port_t dotdot)
   if (dotdot == self.direct.dotdot && is_alive (self.direct.rooted))
     return &self.direct;
   return dotdot == self.indirect.dotdot && is_alive (self.indirect.rooted) ? &self.indirect : NULL;
-}
-
-/* Makes DOTDOT the port by which ENTRANCE is found.  DOTDOT stays the caller's.  */
-static void
-entrance_set_parent (struct entrance *entrance, mach_port_t dotdot)
-{
-  drop (&entrance->dotdot);
-  /* If the parent has died meanwhile, there is no right to keep and none to drop later.  */
-  if (mach_port_mod_refs (mach_task_self (), dotdot, MACH_PORT_RIGHT_SEND, 1) == KERN_SUCCESS)
-    entrance->dotdot = dotdot;
 }
 
 /* Asks for the root that HOST serves.  This may take as long as a peer may be silent.  One thread
@@ -382,76 +324,16 @@ root_below (mach_port_t dotdot, bool administrator, struct entrance **entrance)
   return result;
 }
 
-static bool
-is_same_user (const struct restricted *restricted, const struct requester *requester)
-{
-  return restricted->uid_count == requester->uid_count
-         && restricted->gid_count == requester->gid_count
-         && memcmp (restricted->ids, requester->uids, requester->uid_count * sizeof (unsigned)) == 0
-         && memcmp (restricted->ids + requester->uid_count, requester->gids,
-                    requester->gid_count * sizeof (unsigned))
-                == 0;
-}
-
-/* Returns in *FILE the root of ENTRANCE with only the requester's access.  The root has the
-   access of the user that HOST assigns to this node.  Only an administrator here may use all of
-   it.  Another user gets no more than the same user has there.  ENTRANCE owns the right.  The
-   caller holds the lock.  */
-static kern_return_t
-restrict_root (struct entrance *entrance, const struct requester *requester, mach_port_t *file)
-{
-  struct restricted *user;
-  kern_return_t result;
-
-  for (user = entrance->users; user < entrance->users + USERS_KEPT; user++)
-    if (is_same_user (user, requester) && is_alive (user->root))
-      {
-        *file = user->root;
-        return KERN_SUCCESS;
-      }
-  user = &entrance->users[entrance->users_made++ % USERS_KEPT];
-  drop (&user->root);
-  result = io_restrict_auth (entrance->rooted, file, requester->uids, requester->uid_count,
-                             requester->gids, requester->gid_count);
-  if (result != KERN_SUCCESS)
-    return result;
-  user->root = *file;
-  allow_cache (entrance, user->root);
-  user->uid_count = user->gid_count = UINT_MAX;
-  if (requester->uid_count + requester->gid_count <= RESTRICTED_IDS_MAX)
-    {
-      user->uid_count = requester->uid_count;
-      user->gid_count = requester->gid_count;
-      memcpy (user->ids, requester->uids, requester->uid_count * sizeof (unsigned));
-      memcpy (user->ids + requester->uid_count, requester->gids,
-              requester->gid_count * sizeof (unsigned));
-    }
-  return KERN_SUCCESS;
-}
-
-/* Tells whether the requester gets ROOT as it is.  A peer that reads as root keeps its mark
-   (WIRE_UID_READER) only with tmpfs.  Another server could take all access away for it.  The lower
-   half of the device number is the server's own (device_numbers.h).  */
-static bool
-gets_whole_root (const struct requester *requester, mach_port_t root)
-{
-  io_statbuf_t status;
-
-  return requester->administrator
-         || (requester->reads_as_root && io_stat (root, &status) == KERN_SUCCESS
-             && (uint32_t)status.st_fsid < WIRE_FSID_RANDOM);
-}
-
 /* Returns in *FILE the requester's root at ENTRANCE.  The caller owns the right, and holds the
    lock.  */
 static kern_return_t
 requesters_root (struct entrance *entrance, const struct requester *requester, mach_port_t *file)
 {
-  kern_return_t result = KERN_SUCCESS;
+  bool is_new;
+  kern_return_t result = entrance_root (entrance, requester, file, &is_new);
 
-  *file = entrance->rooted;
-  if (!gets_whole_root (requester, *file))
-    result = restrict_root (entrance, requester, file);
+  if (is_new)
+    allow_cache (entrance, *file);
   return result != KERN_SUCCESS
              ? result
              : mach_port_mod_refs (mach_task_self (), *file, MACH_PORT_RIGHT_SEND, 1);

@@ -1,0 +1,43 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The ports that a mount gives to lookups.  The caller of each function holds the mount's lock.  */
+#ifndef NETMSG_MOUNT_ENTRANCE_H
+#define NETMSG_MOUNT_ENTRANCE_H
+
+#include "filesystem.h"
+#include "mount_circle.h"
+
+#define USERS_KEPT 4
+#define RESTRICTED_IDS_MAX 32 /* more are not remembered */
+
+/* The root for a user who is no administrator.  */
+struct restricted
+{
+  mach_port_t root;
+  unsigned uid_count, gid_count;
+  unsigned ids[RESTRICTED_IDS_MAX];
+};
+
+/* An entrance serves the lookups that come through one parent.  It keeps its ports, because the
+   cache knows nothing about a new one.  */
+struct entrance
+{
+  mach_port_t dotdot, rooted;          /* the parent, and the root with that parent as its ".." */
+  struct place place;                  /* of `dotdot`, if that is known */
+  bool hidden;                         /* `rooted` is not the root but the file below the mount */
+  bool unchecked;                      /* nobody has looked whether `rooted` must be hidden */
+  struct restricted users[USERS_KEPT]; /* made from `rooted` */
+  unsigned users_made;
+};
+
+/* Drops all rights of ENTRANCE.  */
+void entrance_drop (struct entrance *entrance);
+
+/* Makes DOTDOT the port by which ENTRANCE is found.  DOTDOT stays the caller's.  */
+void entrance_set_parent (struct entrance *entrance, mach_port_t dotdot);
+
+/* Returns in *FILE the root for REQUESTER, which ENTRANCE owns.  *IS_NEW tells whether this call has
+   made it.  An error is that of the root's server.  */
+kern_return_t entrance_root (struct entrance *entrance, const struct requester *requester,
+                             mach_port_t *file, bool *is_new);
+
+#endif
