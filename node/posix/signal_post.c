@@ -512,6 +512,13 @@ withdraw_requests (void)
       }
 }
 
+/* The kernel runs THREAD at once, whatever its priority.  */
+static kern_return_t
+give_turn (mach_port_t thread)
+{
+  return thread_switch (thread, 0, 0);
+}
+
 /* A stopped thread must not hold a lock that other processes wait for.  Nor may it hold the table
    of shared memory, which the signal thread needs to take SIGCONT.  So the threads go on until
    then.
@@ -536,6 +543,8 @@ signal_stop_process (int signal)
       each_other_thread (thread_resume);
       posix_unlock (&signal_state.lock);
       __tl_unlock ();
+      if (signal_state.is_nice)
+        each_other_thread (give_turn);
       thread_switch (MACH_PORT_NULL, SWITCH_WAIT, STOP_LOOK_MS);
       __tl_lock ();
       posix_lock (&signal_state.lock);
