@@ -30,6 +30,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <unistd.h>
 
 #define THREADS_READY 16   /* started at once; more follow when all of them wait for the host */
@@ -560,6 +561,9 @@ run_translator (const struct options *options, struct complaint *complaint)
   /* A mount outlives the command that gave it its standard error.  */
   signal (SIGPIPE, SIG_IGN);
   signal (SIGTTOU, SIG_IGN);
+  /* All users depend on the mount, and on a server that it starts.  A nice one could starve.  */
+  if (getpriority (PRIO_PROCESS, 0) > 0)
+    setpriority (PRIO_PROCESS, 0, 0);
   pthread_atfork (before_fork, after_fork, after_fork_in_server);
   self.options = options;
   mount.host = options->argument;
