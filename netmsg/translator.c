@@ -346,10 +346,21 @@ is_gone (kern_return_t result)
   return result == MIG_SERVER_DIED || result == MACH_SEND_INVALID_DEST;
 }
 
+/* Checks FILE, which another machine's root has given as itself.  A port of this machine may be a
+   parent.  netmsg would forget its marks (parents.h) while the mount passes it on to a peer.  */
+static kern_return_t
+check_far_root (mach_port_t file)
+{
+  pthread_mutex_lock (&self.lock);
+  kern_return_t result = self.asking ? MIG_SERVER_DIED : is_of_this_machine (file) ? WIRE_EIO : 0;
+  pthread_mutex_unlock (&self.lock);
+  return result;
+}
+
 /* Opens *FILE again as the requester wants it.  Its server decides whether the requester may, and
    what the file is then.  Flags that would create the file are removed, since it exists.  */
 static kern_return_t
-reopen (mach_port_t *file, int flags, struct opened *opened)
+reopen (mach_port_t *file, int flags, bool is_far, struct opened *opened)
 {
   mach_port_t closed = *file;
   string_t no_name = "";
@@ -360,6 +371,8 @@ reopen (mach_port_t *file, int flags, struct opened *opened)
     return KERN_SUCCESS;
   result = dir_lookup (closed, no_name, flags, 0, &opened->retry, opened->name, file);
   drop (&closed);
+  if (result == KERN_SUCCESS && is_far && (result = check_far_root (*file)) != KERN_SUCCESS)
+    drop (file);
   return result;
 }
 
@@ -393,13 +406,14 @@ open_root (mach_port_t dotdot, const struct requester *requester, struct opened 
       result = requesters_root (entrance, requester, &opened->file);
       flags |= entrance->hidden ? WIRE_O_NOTRANS : 0;
     }
+  bool is_far = result == KERN_SUCCESS && !entrance->hidden && !self.is_local;
   forget_lookup (&lookup);
   pthread_mutex_unlock (&self.lock);
   /* Standard error may be a pipe that nobody empties.  */
   if (!reached && poll (&(struct pollfd){ STDERR_FILENO, POLLOUT }, 1, MOUNT_REPORT_MS) > 0)
     fprintf (stderr, "netmsg: %s\n", complaint.text);
   if (result == KERN_SUCCESS)
-    result = reopen (&opened->file, flags, opened);
+    result = reopen (&opened->file, flags, is_far, opened);
   return result;
 }
 

@@ -238,6 +238,8 @@ on 1 'kill $(pidof raw-lookup); settrans -g /srv/open/m'
 on 2 '(/tests/cluster/mirror /mirror &) | read _; netmsg stop; netmsg -s /mirror' && on 1 'settrans -a /srv/open/m netmsg node2' ||
 	bail_out "node 1 mounts a hostile server"
 fails_with "path: the peer cannot show that directory as its own root" 1 'Host is down' 'ls /srv/open/m/by1000'
+on 2 '(/tests/cluster/mirror /mirror2 lookup &) | read _; netmsg stop; netmsg -s /mirror2' || bail_out "node 2 has another hostile server"
+fails_with "... nor when the mount opens the root" 1 'I/O error' 'settrans -afg /srv/open/m netmsg node2; cat /srv/open/m'
 on 2 'netmsg stop; netmsg -s /'
 on 1 'settrans -g /srv/open/m; rmdir /srv/open/m /srv/x/moving'
 equal "a directory that is moved out of an inner root does not lead out of the outer one" 'error 13' \

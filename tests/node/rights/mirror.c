@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* mirror FILE: a hostile translator on FILE.  It answers file_reparent with the parent itself.  A
-   mount that believed it would make new ports of its own machine's directory for the peer.  */
+   mount that believed it would make new ports of its own machine's directory for the peer.
+
+   mirror FILE lookup: it keeps the parent, and answers dir_lookup with it.  */
 #include "message.h"
 
 #include "netmsg/hurd_numbers.h"
@@ -14,26 +16,35 @@
 
 enum { LIFE_MS = 120000 };
 
+struct mirror
+{
+  mach_port_t own, parent;
+  mach_msg_id_t lie; /* the request that gets the parent as its answer */
+};
+
 static void
-answer (struct message *request, mach_port_t own)
+answer (struct mirror *mirror, struct message *request)
 {
   static struct message reply;
   mach_msg_id_t id = request->header.msgh_id;
-  bool known = id == FSYS_GETROOT || id == FILE_REPARENT || id == IO_RESTRICT_AUTH;
-  mach_port_t parent = MACH_PORT_NULL;
+  bool known
+      = id == FSYS_GETROOT || id == FILE_REPARENT || id == IO_RESTRICT_AUTH || id == mirror->lie;
   mach_msg_type_name_t disposition;
 
   message_begin (&reply, id + REPLY_OFFSET);
   message_add_int (&reply, known ? 0 : MIG_BAD_ID);
-  if (id == FSYS_GETROOT)
+  if (id == FSYS_GETROOT || (known && id == DIR_LOOKUP))
     {
       message_add_int (&reply, FS_RETRY_NORMAL);
       message_add (&reply, MACH_MSG_TYPE_STRING_C, 8, sizeof (string_t), (string_t){ "" });
     }
   if (id == FILE_REPARENT)
-    message_next_right (request, &parent, &disposition);
+    message_next_right (request, &mirror->parent, &disposition);
   if (known)
-    message_add_right (&reply, MACH_PORT_VALID (parent) ? parent : own, MACH_MSG_TYPE_COPY_SEND);
+    message_add_right (&reply,
+                       id == mirror->lie && MACH_PORT_VALID (mirror->parent) ? mirror->parent
+                                                                             : mirror->own,
+                       MACH_MSG_TYPE_COPY_SEND);
   message_send_disposed (&reply, request->header.msgh_remote_port, MACH_MSG_TYPE_MOVE_SEND_ONCE,
                          MACH_PORT_NULL, 0);
 }
@@ -43,13 +54,14 @@ main (int argc, char **argv)
 {
   static struct message request;
   mach_port_t own = new_port ();
+  struct mirror mirror = { .own = own, .lie = argc > 2 ? DIR_LOOKUP : FILE_REPARENT };
 
-  if (argc != 2
+  if (argc < 2
       || file_set_translator (file_name_lookup (argv[1], O_CREAT, 0666), 0, FS_TRANS_SET, 0, NULL,
                               0, own, MACH_MSG_TYPE_COPY_SEND))
     return 1;
   dprintf (1, "ready\n");
   while (message_receive (&request, own, LIFE_MS) == MACH_MSG_SUCCESS)
-    answer (&request, own);
+    answer (&mirror, &request);
   return 0;
 }
