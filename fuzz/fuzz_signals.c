@@ -199,6 +199,11 @@ task_set_special_port (mach_port_t task, int which, mach_port_t port)
   return KERN_FAILURE;
 }
 kern_return_t
+thread_priority (mach_port_t thread, int priority, boolean_t sets_max)
+{
+  return KERN_FAILURE;
+}
+kern_return_t
 thread_set_special_port (mach_port_t thread, int which, mach_port_t port)
 {
   return KERN_FAILURE;
