@@ -11,8 +11,8 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/* Suspends TASK for its end.  Each thread must run once more in order to end, and a nice one gets no
-   turn on a busy machine.  False: TASK has ended.  */
+/* Suspends TASK for its end.  Each thread must run once more in order to end, and a nice one gets
+   no turn on a busy machine.  False: TASK has ended.  */
 static inline bool
 suspend_for_end (mach_port_t task)
 {

@@ -33,7 +33,7 @@ unsent_is_half_gone (mach_msg_return_t result)
          || result == MACH_SEND_INVALID_TYPE || result == MACH_SEND_MSG_TOO_SMALL;
 }
 
-/* Returns the offset of MESSAGE's last array of rights for which the kernel may lack room, or 0.  */
+/* Returns the offset of MESSAGE's last array of rights that may not fit into the kernel, or 0.  */
 static inline size_t
 unsent_last_long_array (const mach_msg_header_t *message)
 {

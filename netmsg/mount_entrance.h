@@ -35,8 +35,8 @@ void entrance_drop (struct entrance *entrance);
 /* Makes DOTDOT the port by which ENTRANCE is found.  DOTDOT stays the caller's.  */
 void entrance_set_parent (struct entrance *entrance, mach_port_t dotdot);
 
-/* Returns in *FILE the root for REQUESTER, which ENTRANCE owns.  *IS_NEW tells whether this call has
-   made it.  An error is that of the root's server.  */
+/* Returns in *FILE the root for REQUESTER, which ENTRANCE owns.  *IS_NEW tells whether this call
+   has made it.  An error is that of the root's server.  */
 kern_return_t entrance_root (struct entrance *entrance, const struct requester *requester,
                              mach_port_t *file, bool *is_new);
 
