@@ -31,11 +31,12 @@ before=$(counted 'questions answered')
 equal "requests whose reply port is a plain send right are answered" 40 "$(on 2 '/tests/cluster/plain-reply /n/node1/tmp/reused 20')"
 taken=$(($(counted 'questions answered') - before))
 passes "... but the cache does not take them" test "$before" -gt 0 -a "$taken" -ge 0 -a "$taken" -lt 20
-# Prints how many questions node 2's caches cannot answer, for 30 files.
+# Prints how many questions node 2's caches cannot answer, for 30 files. Prints nothing if they were not asked.
 misses()
 {
 	on 2 'netmsg status; for i in $(seq 30); do test -e /n/node1/bin/$i; done; echo again; netmsg status' |
-		grep -oE '^again|[0-9]+ of [0-9]+ questions' | awk '/again/ { sum = -sum } { sum += $3 - $1 } END { print sum }'
+		grep -oE '^again|[0-9]+ of [0-9]+ questions' |
+		awk '/again/ { asked = -asked; hit = -hit } { asked += $3; hit += $1 } END { if (asked >= 30) print asked - hit }'
 }
 stays_warm() { misses && on 1 'test -d /n/node2/n/node1/.' && [ "$(misses)" -lt 15 ]; }
 passes "a peer's lookup through a mount leaves its cache warm" within 30 stays_warm
