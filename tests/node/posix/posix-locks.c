@@ -10,6 +10,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 #include "check.h"
+#include "kill_and_wait.h"
 #include "locks.h"
 #include "silent.h"
 
@@ -85,19 +86,12 @@ start_holder (int byte, int next, char *program)
 }
 
 static void
-end (pid_t pid)
-{
-  kill (pid, SIGKILL);
-  waitpid (pid, NULL, 0);
-}
-
-static void
 test_ends (char *program)
 {
   int fd = open (name, O_RDWR), status;
   pid_t holder = start_holder (0, -1, NULL);
   check (refused (lock (fd, F_SETLK, F_RDLCK, 0, 0)), "another-process-bars", "errno %d", errno);
-  end (holder);
+  kill_and_wait (holder);
   check (lock (fd, F_SETLK, F_WRLCK, 0, 0) == 0, "a-killed-process-has-no-locks", "errno %d",
          errno);
   lock (fd, F_SETLK, F_UNLCK, 0, 0);
@@ -107,7 +101,7 @@ test_ends (char *program)
   fcntl (fd, F_GETLK, &range);
   check (range.l_type == F_WRLCK && range.l_pid == holder && range.l_len == 1, "exec-keeps-locks",
          "type %d, pid %d, not %d", range.l_type, range.l_pid, holder);
-  end (holder);
+  kill_and_wait (holder);
   check (lock (fd, F_SETLK, F_WRLCK, 0, 0) == 0, "they-end-with-the-process", "errno %d", errno);
   lock (fd, F_SETLK, F_UNLCK, 0, 0);
 
@@ -146,7 +140,7 @@ test_failed_exec (char *program)
   read (ready[0], &done, 1);
   check (lock (fd, F_SETLK, F_WRLCK, 0, 0) == 0, "exec-ends-locks-of-closed-files", "errno %d",
          errno);
-  end (pid);
+  kill_and_wait (pid);
   close (ready[0]), close (ready[1]), close (fd);
 }
 
@@ -178,7 +172,7 @@ test_exec_beside_waiter (char *program)
   int error = lock (fd, F_SETLKW, F_WRLCK, 1, 1) < 0 ? errno : 0;
   ualarm (0, 0);
   check (error == EINTR, "a-wait-from-before-an-exec-makes-no-deadlock", "errno %d", error);
-  end (pid);
+  kill_and_wait (pid);
   signal (SIGALRM, SIG_DFL);
   close (ready[0]), close (ready[1]), close (fd);
 }

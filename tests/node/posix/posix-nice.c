@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <sys/resource.h>
 #include "check.h"
+#include "kill_and_wait.h"
 #include "silent.h"
 #include "tasks.h"
 
@@ -81,13 +82,6 @@ start_busy_loop (void)
 }
 
 static void
-end_child (pid_t pid)
-{
-  kill (pid, SIGKILL);
-  waitpid (pid, NULL, 0);
-}
-
-static void
 check_end (pid_t pid, int signal, const char *name)
 {
   pid_t loops[BUSY_LOOPS];
@@ -98,7 +92,7 @@ check_end (pid_t pid, int signal, const char *name)
   kill (pid, signal);
   int status = status_in_time (pid);
   for (int i = 0; i < BUSY_LOOPS; i++)
-    end_child (loops[i]);
+    kill_and_wait (loops[i]);
   check (status == signal, name, "status %d; -1 means that it lives", status);
 }
 
@@ -114,7 +108,7 @@ test_starts (void)
       pid_t pid = start_sleeper (MADE_NICE_BY_PARENT);
 
       kept += getpriority (PRIO_PROCESS, pid) == NICEST;
-      end_child (pid);
+      kill_and_wait (pid);
     }
   nice (-NICE);
   check (kept == STARTS, "a program keeps the nice value that it gets while it starts", "%d did",

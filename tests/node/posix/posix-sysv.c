@@ -18,6 +18,7 @@
 #include <time.h>
 #include <unistd.h>
 #include "check.h"
+#include "kill_and_wait.h"
 
 #define MSG_COPY 040000 /* Linux has it */
 
@@ -36,13 +37,6 @@ status_of (pid_t pid)
 
   waitpid (pid, &status, 0);
   return status;
-}
-
-static void
-kill_and_wait (pid_t pid)
-{
-  kill (pid, SIGKILL);
-  waitpid (pid, NULL, 0);
 }
 
 static void
