@@ -25,7 +25,7 @@ kernel_answers (mach_port_t name, mach_port_t reply)
       &message.Head, MACH_SEND_MSG | MACH_SEND_TIMEOUT | MACH_RCV_MSG | MACH_RCV_TIMEOUT,
       sizeof message.Head, sizeof message, reply, 0, MACH_PORT_NULL);
 
-  if (result == MACH_SEND_TIMED_OUT)
+  if (unsent_came_back (result))
     unsent_destroy (&message.Head, result);
   if (result != MACH_MSG_SUCCESS)
     return result == MACH_SEND_NO_BUFFER;

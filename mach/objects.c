@@ -210,7 +210,7 @@ ask (mach_port_t object, uint32_t machine, mach_port_t reply)
       = mach_msg (&request.header, MACH_SEND_MSG | MACH_SEND_TIMEOUT, sizeof request, 0,
                   MACH_PORT_NULL, PAGER_ANSWER_MS, MACH_PORT_NULL);
 
-  if (result == MACH_SEND_TIMED_OUT || result == MACH_SEND_INTERRUPTED)
+  if (unsent_came_back (result))
     unsent_destroy (&request.header, result);
   return result;
 }

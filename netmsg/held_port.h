@@ -3,23 +3,19 @@
 #ifndef NETMSG_HELD_PORT_H
 #define NETMSG_HELD_PORT_H
 
-#include <mach.h>
-#include <stdbool.h>
+#include "mach/dead_port.h"
+#include "mach/drop_port.h"
 
 static inline bool
 is_alive (mach_port_t port)
 {
-  mach_port_type_t type;
-
-  return port != MACH_PORT_NULL && mach_port_type (mach_task_self (), port, &type) == KERN_SUCCESS
-         && (type & MACH_PORT_TYPE_SEND);
+  return port != MACH_PORT_NULL && !port_is_dead (port);
 }
 
 static inline void
 drop (mach_port_t *port)
 {
-  if (*port != MACH_PORT_NULL)
-    mach_port_deallocate (mach_task_self (), *port);
+  drop_port (*port);
   *port = MACH_PORT_NULL;
 }
 

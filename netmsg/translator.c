@@ -358,7 +358,8 @@ check_far_root (mach_port_t file)
 }
 
 /* Opens *FILE again as the requester wants it.  Its server decides whether the requester may, and
-   what the file is then.  Flags that would create the file are removed, since it exists.  */
+   what the file is then.  Flags that would create the file are removed, since it exists.
+   IS_FAR: another machine serves it.  After a failure the caller owns no right in *FILE.  */
 static kern_return_t
 reopen (mach_port_t *file, int flags, bool is_far, struct opened *opened)
 {
