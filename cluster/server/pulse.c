@@ -4,13 +4,15 @@
    moment, so it waits for no lock and holds none that others wait for.  */
 #include "server.h"
 
+#include "mach/priority.h"
+
 #include <mach/mach_host.h>
 #include <mach/thread_switch.h>
 
 enum {
-  PULSE_PRIORITY = 42, /* the kernel's usual priority is 25, and that of slots is 44 */
-  QUICK_US = 2000,     /* the server takes a message in less time */
-  ID_TRY = 1,          /* only measures; the server ignores it */
+  PULSE_PRIORITY = NICEST_PRIORITY - 2,
+  QUICK_US = 2000, /* the server takes a message in less time */
+  ID_TRY = 1,      /* only measures; the server ignores it */
   ID_PULSE,
 };
 

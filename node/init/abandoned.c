@@ -39,5 +39,5 @@ end_abandoned_tasks (void)
   for (mach_msg_type_number_t i = 0; i < count; i++)
     if (parent_has_ended (tasks[i]) && !errand_waits_for (tasks[i]))
       errand_run_briefly (end_if_unused, tasks[i]);
-  release_tasks (tasks, count);
+  release_ports (tasks, count);
 }

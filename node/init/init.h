@@ -80,8 +80,8 @@ bool translators_root (mach_port_t control, const_idarray_t users, mach_msg_type
 /* Returns all tasks of the node.  The caller owns the array and a send right to each task.  On
    failure returns 0, and *TASKS is NULL.  */
 mach_msg_type_number_t all_tasks (mach_port_t **tasks);
-/* Frees a result of all_tasks, and its rights.  */
-void release_tasks (mach_port_t *tasks, mach_msg_type_number_t count);
+/* Frees a result of all_tasks or task_threads, and its rights.  */
+void release_ports (mach_port_t *ports, mach_msg_type_number_t count);
 /* From now on the threads of all programs that run already go before those of later ones.  They are
    the node's servers, and a program that computes must not make each request wait for the end of
    its time slice.  Threads that the servers make later have the usual priority.  */
@@ -115,6 +115,19 @@ void end_task (mach_port_t task);
 /* ---- abandoned.c */
 /* Ends each task that has no thread and no right, and whose parent has ended.  Uses errands.  */
 void end_abandoned_tasks (void);
+
+/* ---- turns.c */
+struct turns
+{
+  bool probe_has_run;  /* since the last step */
+  long next_ns;        /* no turn is given before this uptime */
+  unsigned task_index; /* among all tasks: the last one that had a turn */
+  unsigned seed;
+};
+/* Starts a thread that notices when nice programs starve.  It uses TURNS for ever.  */
+void turns_prepare (struct turns *turns);
+/* Lets one starving program run for a tick, if that is due.  The caller must go first.  */
+void turns_step (struct turns *turns);
 
 /* ---- disks.c */
 /* Returns whether TASK is a file system that keeps its files in memory.  The right stays the

@@ -453,7 +453,7 @@ look_at_tasks (bool (*end) (const mach_port_t *tasks, unsigned count, unsigned m
   mach_msg_type_number_t count = all_tasks (&tasks);
   bool any = end (tasks, count < LOOKED_AT_MAX ? count : LOOKED_AT_MAX, most);
 
-  release_tasks (tasks, count);
+  release_ports (tasks, count);
   return any;
 }
 
@@ -463,7 +463,9 @@ static void *
 watch (void *unused)
 {
   unsigned count = 1, looks = 0, calm_looks = 0;
+  struct turns turns;
 
+  turns_prepare (&turns);
   caller_goes_first ();
   for (;;)
     {
@@ -476,6 +478,7 @@ watch (void *unused)
           memory.none_is_large = false;
           if (++calm_looks % (ABANDONED_MS / LOOK_MS) == 0)
             end_abandoned_tasks ();
+          turns_step (&turns);
         }
       else if (memory.kernel - memory.usual > memory_bytes / 100 * SUDDEN_PERCENT
                && look_at_tasks (end_busiest, 1))

@@ -38,12 +38,12 @@ all_tasks (mach_port_t **tasks)
 }
 
 void
-release_tasks (mach_port_t *tasks, mach_msg_type_number_t count)
+release_ports (mach_port_t *ports, mach_msg_type_number_t count)
 {
   for (mach_msg_type_number_t i = 0; i < count; i++)
-    mach_port_deallocate (mach_task_self (), tasks[i]);
+    mach_port_deallocate (mach_task_self (), ports[i]);
   if (count > 0)
-    vm_deallocate (mach_task_self (), (vm_address_t)tasks, count * sizeof *tasks);
+    vm_deallocate (mach_task_self (), (vm_address_t)ports, count * sizeof *ports);
 }
 
 /* The kernel's task is among all tasks, and its threads keep their priorities.  */
@@ -69,13 +69,10 @@ servers_go_first (void)
     if (task_threads (tasks[i], &threads, &thread_count) == KERN_SUCCESS)
       {
         for (mach_msg_type_number_t k = 0; k < thread_count; k++)
-          {
-            prefer (threads[k], control);
-            mach_port_deallocate (mach_task_self (), threads[k]);
-          }
-        vm_deallocate (mach_task_self (), (vm_address_t)threads, thread_count * sizeof *threads);
+          prefer (threads[k], control);
+        release_ports (threads, thread_count);
       }
-  release_tasks (tasks, count);
+  release_ports (tasks, count);
   mach_port_deallocate (mach_task_self (), control);
 }
 

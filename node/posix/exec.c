@@ -432,10 +432,10 @@ sys_execve (const char *path, char *const *argv, char *const *envp)
         error = run (AT_FDCWD, path, &arguments, &environment);
       if (error)
         sysv_return ();
-      while (error == 0 && posix_process.vforked == MACH_PORT_NULL)
+      if (error == 0 && posix_process.vforked == MACH_PORT_NULL)
         { /* the new task runs in place of this one */
           signal_hold_kicks ();
-          task_terminate (mach_task_self ());
+          process_end_task ();
         }
     }
   release (&arguments);

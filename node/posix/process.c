@@ -4,6 +4,7 @@
 #include "process.h"
 #include "carried.h"
 #include "files.h"
+#include "mach/priority.h"
 #include "mapped_output.h"
 #include "prototypes.h"
 #include "robust.h"
@@ -18,6 +19,7 @@
 #include <hurd/process.h>
 #include <hurd/process_identity.h>
 #include <hurd/process_request.h>
+#include <mach/mach_host.h>
 #include <signal_message.h>
 #include <mach/task_special_ports.h>
 
@@ -115,6 +117,16 @@ process_end_as_lost (void)
     task_terminate (posix_process.vforked);
 }
 
+/* Each thread must run in order to end.  The kernel no longer lists the last one, so init could not
+   give it a turn.  */
+void
+process_end_task (void)
+{
+  task_priority (mach_task_self (), USUAL_PRIORITY, TRUE);
+  for (;;)
+    task_terminate (mach_task_self ());
+}
+
 /* Drops the registered ports, by which a node counts the programs of other nodes.  So the home node
    learns of a free slot together with the exit status.  netmsg cannot find this task afterwards, so
    it must be about to end by itself.  The kernel refuses an empty array.  */
@@ -152,8 +164,7 @@ sys_exit_group (int status)
     process_tell_end ((status & 0xff) << 8, ends_early);
   if (posix_boot_host_priv) /* the first task ends: the node cannot go on */
     host_reboot (posix_boot_host_priv, 0);
-  for (;;)
-    task_terminate (mach_task_self ());
+  process_end_task ();
 }
 
 /* ---- ids */

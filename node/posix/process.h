@@ -59,6 +59,9 @@ int vfork_exec_ends (mach_port_t usual, int error);
    successful exec.  */
 void process_end_as_lost (void);
 
+/* Ends this task, and tells nobody.  */
+_Noreturn void process_end_task (void);
+
 /* Returns to the parent: the child has executed a program.  */
 void vfork_executed (void) __attribute__ ((noreturn));
 /* Ends the child and returns to the parent.  SIGNAL is the signal that ends the child, or 0.  Then

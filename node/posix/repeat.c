@@ -66,8 +66,7 @@ await_return (void)
   int missed = 0;
 
   if (proc_await_return (posix_process.proc, &missed))
-    for (;;)
-      task_terminate (mach_task_self ());
+    process_end_task ();
   fork_allow ();
   for (int signal = 1; signal < SIGNAL_STANDARD_END; signal++)
     if (missed & 1u << signal)

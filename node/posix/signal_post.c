@@ -3,7 +3,6 @@
 #define _GNU_SOURCE
 #include "signals.h"
 #include "files.h"
-#include "mach/priority.h"
 #include "process.h"
 #include "prototypes.h"
 #include "request_limit.h"
@@ -13,7 +12,6 @@
 #include <hurd/interrupt.h>
 #include <hurd/process.h>
 #include <mach/mach4.h>
-#include <mach/mach_host.h>
 
 /* All threads of the process but the signal thread, the oldest first.  musl's lock of its own
    thread list guards this list, too: musl holds it whenever a thread begins or ends.  */
@@ -86,9 +84,7 @@ signal_die (int signal)
   if (posix_process.proc)
     process_tell_end (status ? status : HURD_SIGKILL, false);
   signal_hold_kicks ();
-  task_priority (mach_task_self (), USUAL_PRIORITY, TRUE); /* each thread must run to end */
-  for (;;)
-    task_terminate (mach_task_self ());
+  process_end_task ();
 }
 
 enum verdict { VERDICT_IGNORE, VERDICT_HANDLE, VERDICT_DIE, VERDICT_STOP };

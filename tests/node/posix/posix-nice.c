@@ -133,6 +133,21 @@ test_sleepers (void)
   check_end (sleepers[SPAWNED], SIGTERM, "... and after an exec");
 }
 
+static void
+end_by_new_program (int signal)
+{
+  execl ("/bin/sh", "sh", "-c", "/bin/true; kill -USR1 $$", NULL);
+}
+
+static void
+test_progress (void)
+{
+  sigaction (SIGUSR1,
+             &(struct sigaction){ .sa_handler = end_by_new_program, .sa_flags = SA_NODEFER }, NULL);
+  check_end (start_sleeper (MADE_NICE_BY_ITSELF), SIGUSR1,
+             "a nice process handles a signal and runs programs on a busy machine");
+}
+
 /* Returns the priority of the first thread of TASK, or -1.  */
 static int
 first_priority (task_t task)
@@ -165,6 +180,7 @@ main (int argc, char **argv)
     be_sleeper (atoi (argv[1]));
   test_starts ();
   test_sleepers ();
+  test_progress ();
   test_servers ();
   return check_result ("posix-nice");
 }
