@@ -129,10 +129,10 @@ ask_answered (struct pages *p, unsigned place, uint64_t number)
 }
 
 bool
-ask_covers (const struct pages *p, unsigned place, uint64_t number, bool flush)
+ask_covers (const struct pages *p, unsigned place, uint64_t number)
 {
   for (const struct ask *a = p->clients[place].first_ask; a; a = a->next)
-    if (a->kind == ASK_CALL && (a->call->kind != CALL_SYNC) == flush && number >= a->first
+    if (a->kind == ASK_CALL && a->call->kind != CALL_SYNC && number >= a->first
         && number - a->first < a->count)
       return true;
   return false;

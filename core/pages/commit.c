@@ -149,7 +149,7 @@ page_ahead (struct pages *p, uint64_t number, unsigned place)
     return NULL;
   const struct state *s = map_state (p, number);
   if (s->writer || s->bad || s->lost || s->next_error || s->readers & bit_of (place)
-      || client_was_refused (p, place, number) || ask_covers (p, place, number, true))
+      || client_was_refused (p, place, number) || ask_covers (p, place, number))
     return NULL;
   return map_activate (p, number);
 }

@@ -29,8 +29,7 @@ store_busy (const struct page *page)
 bool
 page_in_doubt (const struct pages *p, const struct page *page, unsigned place)
 {
-  return (page->flushing | page->offered) & bit_of (place)
-         || ask_covers (p, place, page->number, true);
+  return (page->flushing | page->offered) & bit_of (place) || ask_covers (p, place, page->number);
 }
 
 static bool
@@ -39,7 +38,7 @@ held (const struct pages *p, const struct page *page, unsigned place)
   return page->held & bit_of (place) && p->now < page->hold_until;
 }
 
-/* Asks the writer for the page.  FLUSH: it gives the page up; otherwise it becomes a reader.  */
+/* Asks the writer for the page.  FLUSH: it gives the page up; otherwise it may stay a reader.  */
 static struct want
 revoke_writer (const struct pages *p, const struct page *page, bool flush)
 {
@@ -47,9 +46,10 @@ revoke_writer (const struct pages *p, const struct page *page, bool flush)
   struct want want = { .place = (uint8_t)place, .write = true };
   if (page->lowering || page_in_doubt (p, page, place) || held (p, page, place))
     return want;
-  want.kind = flush ? WANT_FLUSH : WANT_LOWER;
-  /* A page that a sync has cleaned looks like one whose writer became a reader.  */
-  want.reply = !page->s.certain || (!flush && ask_covers (p, place, page->number, false));
+  /* Only a return without a copy can stand for the reply.  Any program can make its kernel return
+     a page and keep writing it, by vm_object_sync.  */
+  want.kind = flush || page->s.certain ? WANT_FLUSH : WANT_LOWER;
+  want.reply = !page->s.certain;
   return want;
 }
 

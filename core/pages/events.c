@@ -304,7 +304,7 @@ unlock_page (struct pages *p, struct page *page, unsigned place, struct waiter *
   uint64_t bit = bit_of (place);
   bool holds = (page->s.readers | writer_bit (&page->s)) & bit;
   if (!CANARY (CANARY_STALE_UNLOCK)
-      && (!holds || page->flushing & bit || ask_covers (p, place, page->number, true)))
+      && (!holds || page->flushing & bit || ask_covers (p, place, page->number)))
     return;
   wait_in_line (p, page, place, PAGES_READ | PAGES_WRITE, true, list);
 }
@@ -316,7 +316,7 @@ has_alone (const struct pages *p, unsigned place, uint64_t number)
   const struct state *s = map_state (p, number);
   return !(map_word (p, number) & ACTIVE_BIT) && s->readers == bit_of (place) && !s->writer
          && !s->bad && !s->lost && !s->next_error && !client_was_refused (p, place, number)
-         && !ask_covers (p, place, number, true);
+         && !ask_covers (p, place, number);
 }
 
 /* Returns how many pages behind RANGE the client also gets write access to.  The number doubles
@@ -422,31 +422,8 @@ return_page (struct pages *p, struct page *page, const struct returned *r)
       if (had && !page->s.readers && !page->s.writer)
         page->evicted = p->config.notify_on_evict;
     }
-  else if (page->s.writer == r->place + 1)
-    {
-      /* The kernel may change the page again, or never.  */
-      if (page->s.certain == CERTAIN_DIRTY)
-        page->s.certain = 0;
-      if (page->lowering == r->place + 1)
-        {
-          struct ask *a = p->clients[r->place].first_ask;
-          while (a
-                 && !(a->kind == ASK_LOWER && page->number >= a->first
-                      && page->number - a->first < a->count
-                      && a->pending & (uint64_t)1 << (page->number - a->first)))
-            a = a->next;
-          dr_assert (a);
-          /* No reply was requested, so only the LOCK can have made the kernel return the page.  */
-          if (!a->reply)
-            {
-              ask_answered (p, r->place, page->number);
-              page->lowering = NOBODY;
-              page->s.writer = NOBODY;
-              page->s.certain = 0;
-              page->s.readers |= bit;
-            }
-        }
-    }
+  else if (page->s.writer == r->place + 1 && page->s.certain == CERTAIN_DIRTY)
+    page->s.certain = CERTAIN_NOT; /* the kernel may change the page again, or never */
   page_poke (p, page);
 }
 

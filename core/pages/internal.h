@@ -448,9 +448,8 @@ void ask_answered (struct pages *p, unsigned place, uint64_t number);
 uint64_t ask_deadline (const struct pages *p, const struct client *c, const struct ask *a);
 /* Returns how many pages that PLACE did not ask for are on their way to it.  */
 uint32_t ask_offers (const struct pages *p, unsigned place);
-/* Returns whether a call's LOCK that covers the page is under way to PLACE.  FLUSH: one that takes
-   the page away; otherwise one that only cleans it.  */
-bool ask_covers (const struct pages *p, unsigned place, uint64_t number, bool flush);
+/* Returns whether a call's LOCK that takes the page away is under way to PLACE.  */
+bool ask_covers (const struct pages *p, unsigned place, uint64_t number);
 /* Returns whether PLACE owes any answer, or a call is yet to ask it.  */
 bool client_is_asked (const struct pages *p, unsigned place);
 void client_drop (struct pages *p, unsigned place, enum pages_drop reason);

@@ -152,6 +152,7 @@ digest (const struct world *w)
       }
   const struct budget *b = &w->budget;
   mix (&h, (uint64_t)b->evictions << 32 | b->deaths);
+  mix (&h, b->syncs);
   mix (&h, (uint64_t)b->silences << 32 | b->leaves);
   mix (&h, (uint64_t)b->calls << 32 | b->ticks);
   mix (&h, (uint64_t)b->store_fails << 1 | w->shut);

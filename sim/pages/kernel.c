@@ -152,6 +152,19 @@ kernel_evict (struct world *w, unsigned k, unsigned number)
 }
 
 void
+kernel_sync (struct world *w, unsigned k, unsigned number)
+{
+  struct vm_page *page = &w->kernel[k].page[number];
+  struct msg *m = say (w, k, MSG_RETURN, number, 1);
+
+  m->dirty = page->dirty;
+  m->kernel_copy = true;
+  m->version[0] = page->version;
+  page->dirty = false;
+  world_trace (w, "kernel %u syncs page %u", k, number);
+}
+
+void
 kernel_leave (struct world *w, unsigned k)
 {
   struct kernel *kernel = &w->kernel[k];

@@ -25,7 +25,7 @@ static const char usage[]
       "  --accesses A   exploring: reads and writes of each kernel (default 2)\n"
       "  --ahead N      exploring: pages read at once for one that is asked for (default 1)\n"
       "  --allow LIST   exploring: what may happen once: of evict,time,call,die,silent,leave,\n"
-      "                 fail (default evict,time)\n"
+      "                 fail,sync (default evict,time)\n"
       "  --states N     exploring: stop after N states (default 2000000)\n"
       "Exit status: 0 all held, 1 one was violated, 2 wrong usage.\n";
 

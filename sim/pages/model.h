@@ -137,7 +137,7 @@ struct options
   unsigned kernels, pages, threads, steps;
   unsigned store_fails;  /* one in this many store operations fails; 0: none */
   unsigned memory_fails; /* one in this many allocations fails; 0: none */
-  bool deaths, silence, leaving, calls, evictions, read_only, notify, unlocks;
+  bool deaths, silence, leaving, calls, evictions, syncs, read_only, notify, unlocks;
   bool shortages; /* other objects use up the budget from time to time */
   uint64_t hold_us, limit_us, debt_max_us;
   unsigned ahead;
@@ -156,7 +156,7 @@ struct result
 /* The number of times that the explorer may still make each kind of choice.  */
 struct budget
 {
-  uint32_t evictions, deaths, silences, leaves, calls, ticks, store_fails;
+  uint32_t evictions, syncs, deaths, silences, leaves, calls, ticks, store_fails;
 };
 
 struct world
@@ -189,6 +189,7 @@ enum choice_kind {
   DO_HANDLE,
   DO_STORE,
   DO_EVICT,
+  DO_SYNC,
   DO_TIME,
   DO_DIE,
   DO_NOTICE,
@@ -252,6 +253,9 @@ struct msg *msg_pop (struct queue *queue);
 bool kernel_access (struct world *w, unsigned k, unsigned t, bool try);
 bool kernel_can_evict (const struct world *w, unsigned k, unsigned page);
 void kernel_evict (struct world *w, unsigned k, unsigned page);
+/* A program calls vm_object_sync for a dirty or precious PAGE.  The kernel returns it,
+   and may still write.  */
+void kernel_sync (struct world *w, unsigned k, unsigned page);
 bool kernel_can_handle (const struct world *w, unsigned k);
 /* Does one step of work on the engine's next message to kernel K.  */
 void kernel_handle (struct world *w, unsigned k);

@@ -34,6 +34,7 @@ options_of (uint64_t seed, unsigned kernels, unsigned steps)
     .shortages = (bits >> 30 & 7) == 7,
     .limit_us = 20000,
     .debt_max_us = debts[bits >> 33 & 3],
+    .syncs = (bits >> 35 & 3) == 3,
   };
   return o;
 }
@@ -51,6 +52,7 @@ budget_of (const char *list)
 {
   return (struct budget){
     .evictions = strstr (list, "evict") != NULL,
+    .syncs = strstr (list, "sync") != NULL,
     .ticks = strstr (list, "time") != NULL,
     .calls = strstr (list, "call") != NULL,
     .deaths = strstr (list, "die") != NULL,

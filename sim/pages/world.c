@@ -153,6 +153,9 @@ kernel_wishes (struct world *w, unsigned k, struct list *l)
   for (unsigned i = 0; i < w->options.pages && lives && w->budget.evictions; i++)
     if (kernel_can_evict (w, k, i))
       add (l, DO_EVICT, k, i, 0);
+  for (unsigned i = 0; i < w->options.pages && lives && w->budget.syncs; i++)
+    if (kernel_can_evict (w, k, i) && (kernel->page[i].dirty || kernel->page[i].precious))
+      add (l, DO_SYNC, k, i, 0);
   if (lives && w->budget.deaths)
     add (l, DO_DIE, k, 0, 0);
   if (lives && !kernel->silent && w->budget.silences)
@@ -273,6 +276,10 @@ carry_out (struct world *w, struct choice c)
       spend (&w->budget.evictions);
       kernel_evict (w, c.kernel, c.a);
       break;
+    case DO_SYNC:
+      spend (&w->budget.syncs);
+      kernel_sync (w, c.kernel, c.a);
+      break;
     case DO_TIME:
       pass_time (w, c.a);
       break;
@@ -323,7 +330,7 @@ world_do (struct world *w, struct choice c)
 static const uint16_t weights[] = {
   [DO_START] = 2, [DO_ACCESS] = 40, [DO_DELIVER] = 30, [DO_HANDLE] = 30, [DO_STORE] = 15,
   [DO_EVICT] = 2, [DO_TIME] = 20,   [DO_DIE] = 1,      [DO_NOTICE] = 10, [DO_SILENCE] = 1,
-  [DO_JOIN] = 10, [DO_LEAVE] = 1,   [DO_CALL] = 1,     [DO_DRAIN] = 60,
+  [DO_JOIN] = 10, [DO_LEAVE] = 1,   [DO_CALL] = 1,     [DO_DRAIN] = 60,  [DO_SYNC] = 4,
 };
 
 static unsigned
@@ -491,6 +498,7 @@ world_run (const struct options *options, struct result *result)
   w->alloc = (struct dr_alloc){ meter_alloc, meter_free, w };
   w->own = (struct dr_alloc){ plain_alloc, meter_free, w };
   w->budget = (struct budget){ .evictions = options->evictions ? any : 0,
+                               .syncs = options->syncs ? any : 0,
                                .deaths = options->deaths ? any : 0,
                                .silences = options->silence ? any : 0,
                                .leaves = options->leaving ? any : 0,

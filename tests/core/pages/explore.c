@@ -35,12 +35,12 @@ all_of (unsigned kernels, unsigned pages, unsigned accesses, const char *allowed
 static void
 two_kernels_evicting (void **state)
 {
-  all_of (2, 1, 1, "evict,time", 0, 1, 15000);
+  all_of (2, 1, 1, "evict,time,sync", 0, 1, 15000);
 }
 static void
 two_kernels_two_pages (void **state)
 {
-  all_of (2, 2, 1, "evict,time", 0, 1, 30000);
+  all_of (2, 2, 1, "evict,time,sync", 0, 1, 30000);
 }
 static void
 two_kernels_and_a_call (void **state)
@@ -81,7 +81,7 @@ two_kernels_reading_ahead (void **state)
 static void
 three_kernels (void **state)
 {
-  all_of (3, 1, 1, "", 0, 1, 300000);
+  all_of (3, 1, 1, "sync", 0, 1, 300000);
 }
 
 int

@@ -79,7 +79,7 @@ writes_in_order_are_granted_ahead (void **state)
   expect_lock (&h, a, 4, 2, GRANT); /* another client has the next page */
   /* The client may not have written page 5.  It must answer in any case.  */
   request (&h, b, 5, PAGES_READ);
-  expect_lock (&h, a, 5, 1, PAGES_RETURN_ALL, false, PAGES_WRITE, true);
+  expect_lock (&h, a, 5, 1, LOWER);
   completed (&h, a, 5, 1);
   expect_load (&h, 5, 1);
   loaded (&h, 5, 1, 7);
@@ -97,9 +97,9 @@ page_dirty_elsewhere_is_four_messages_and_no_store_read (void **state)
   get (&h, a, 3, PAGES_WRITE, 7);
   h.messages = 0;
   request (&h, b, 3, PAGES_READ);
-  expect_lock (&h, a, 3, 1, LOWER);
+  expect_lock (&h, a, 3, 1, FLUSH_WRITER);
   expect_nothing (&h);
-  give_back (&h, a, 3, 1, 8, true, true);
+  give_back (&h, a, 3, 1, 8, true, false);
   expect_save (&h, 3, 1, 8);
   expect_supply (&h, b, 3, 1, PAGES_WRITE, 8);
   expect_nothing (&h);
@@ -109,7 +109,27 @@ page_dirty_elsewhere_is_four_messages_and_no_store_read (void **state)
   struct pages_page_status status;
   pages_page (h.pages, 3 * PAGE, &status);
   assert_int_equal (status.writer, 0);
-  assert_int_equal (status.readers, 2);
+  assert_int_equal (status.readers, 1);
+  stop (&h);
+}
+
+static void
+a_programs_sync_answers_no_lock (void **state)
+{
+  struct harness h;
+  start (&h, NULL);
+  uint32_t a = join (&h, false), b = join (&h, false);
+  get (&h, a, 3, PAGES_WRITE, 7);
+  request (&h, b, 3, PAGES_READ);
+  expect_lock (&h, a, 3, 1, FLUSH_WRITER);
+  give_back (&h, a, 3, 1, 8, true, true);
+  expect_save (&h, 3, 1, 8);
+  saved (&h, 3, 1, 0);
+  expect_nothing (&h);
+  give_back (&h, a, 3, 1, 9, true, false);
+  expect_save (&h, 3, 1, 9);
+  expect_supply (&h, b, 3, 1, PAGES_WRITE, 9);
+  saved (&h, 3, 1, 0);
   stop (&h);
 }
 
@@ -178,8 +198,8 @@ readers_at_the_head_are_served_together_and_in_order (void **state)
   completed (&h, b, 3, 1);
   completed (&h, a, 3, 1);
   expect_supply (&h, c, 3, 1, PAGES_PROT_NONE, 7);
-  expect_lock (&h, c, 3, 1, LOWER);
-  give_back (&h, c, 3, 1, 8, true, true);
+  expect_lock (&h, c, 3, 1, FLUSH_WRITER);
+  give_back (&h, c, 3, 1, 8, true, false);
   expect_save (&h, 3, 1, 8);
   expect_supply (&h, d, 3, 1, PAGES_WRITE, 8);
   saved (&h, 3, 1, 0);
@@ -221,7 +241,7 @@ kernel_dropped_a_clean_page_unasked (void **state)
   /* The kernel has dropped the page, so it returns no data. Only the answer to the fence shows
      that.  */
   request (&h, b, 3, PAGES_READ);
-  expect_lock (&h, a, 3, 1, LOWER);
+  expect_lock (&h, a, 3, 1, FLUSH_WRITER);
   at (&h, h.now + FENCE);
   expect_lock (&h, a, 3, 1, PAGES_RETURN_NONE, false, PAGES_PROT_NO_CHANGE, true);
   expect_nothing (&h);
@@ -241,7 +261,7 @@ evicted_before_it_was_asked_for (void **state)
   uint32_t a = join (&h, false), b = join (&h, false);
   get (&h, a, 3, PAGES_WRITE, 7);
   request (&h, b, 3, PAGES_READ);
-  expect_lock (&h, a, 3, 1, LOWER);
+  expect_lock (&h, a, 3, 1, FLUSH_WRITER);
   give_back (&h, a, 3, 1, 8, true, false); /* sent before the LOCK arrived */
   expect_save (&h, 3, 1, 8);
   expect_supply (&h, b, 3, 1, PAGES_WRITE, 8);
@@ -434,6 +454,7 @@ main (void)
     cmocka_unit_test (page_dirty_elsewhere_is_four_messages_and_no_store_read),
     cmocka_unit_test (page_dirty_after_an_upgrade_is_four_messages_with_a_hold),
     cmocka_unit_test (writer_gives_way_to_writer),
+    cmocka_unit_test (a_programs_sync_answers_no_lock),
     cmocka_unit_test (readers_at_the_head_are_served_together_and_in_order),
     cmocka_unit_test (store_is_read_while_readers_are_asked),
     cmocka_unit_test (kernel_dropped_a_clean_page_unasked),

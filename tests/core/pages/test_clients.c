@@ -58,7 +58,7 @@ dead_writers_page_is_an_error_never_old_data (void **state)
   get (&h, a, 3, PAGES_WRITE, 7);
   get (&h, a, 4, PAGES_READ, 7);
   request (&h, b, 3, PAGES_READ);
-  expect_lock (&h, a, 3, 1, LOWER);
+  expect_lock (&h, a, 3, 1, FLUSH_WRITER);
   pages_client_dead (h.pages, h.now, a);
   expect_drop (&h, a, PAGES_DEAD);
   expect_refuse (&h, b, 3, LOST);
@@ -115,7 +115,7 @@ silent_client_is_dropped_at_the_limit (void **state)
   get (&h, a, 3, PAGES_WRITE, 7);
   get (&h, a, 4, PAGES_READ, 7);
   request (&h, b, 3, PAGES_READ);
-  expect_lock (&h, a, 3, 1, LOWER);
+  expect_lock (&h, a, 3, 1, FLUSH_WRITER);
   request (&h, b, 4, PAGES_WRITE);
   expect_load (&h, 4, 1);
   expect_lock (&h, a, 4, 1, FLUSH_READER);
@@ -216,8 +216,6 @@ sync_waits_for_the_store (void **state)
   stop (&h);
 }
 
-/* After a sync and after a revocation a kernel returns the page in the same way. Only the reply
-   tells which one it answers.  */
 static void
 sync_and_revocation_cross (void **state)
 {
@@ -228,13 +226,12 @@ sync_and_revocation_cross (void **state)
   assert_int_equal (pages_call (h.pages, h.now, PAGES_CALL_SYNC, 0, 0, 1), DR_OK);
   expect_lock (&h, a, 3, 1, PAGES_RETURN_DIRTY, false, PAGES_PROT_NO_CHANGE, true);
   request (&h, b, 3, PAGES_READ);
-  expect_lock (&h, a, 3, 1, PAGES_RETURN_ALL, false, PAGES_WRITE, true);
+  expect_lock (&h, a, 3, 1, FLUSH_WRITER);
   give_back (&h, a, 3, 1, 8, true, true);
   expect_save (&h, 3, 1, 8);
   completed (&h, a, 3, 1); /* answers the sync; a may still write */
   expect_nothing (&h);
-  give_back (&h, a, 3, 1, 9, true, true);
-  completed (&h, a, 3, 1);
+  give_back (&h, a, 3, 1, 9, true, false);
   expect_supply (&h, b, 3, 1, PAGES_WRITE, 9);
   saved (&h, 3, 1, 0);
   expect_wake (&h, 1, 0); /* version 8 is in the store */

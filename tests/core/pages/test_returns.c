@@ -48,7 +48,7 @@ merged_return_with_pages_in_different_states (void **state)
   get (&h, a, 10, PAGES_WRITE, 70);
   get (&h, a, 11, PAGES_WRITE, 71);
   request (&h, b, 11, PAGES_READ);
-  expect_lock (&h, a, 11, 1, LOWER);
+  expect_lock (&h, a, 11, 1, FLUSH_WRITER);
   give_back (&h, a, 10, 2, 80, true, false);
   expect_save (&h, 10, 2, 80);
   expect_supply (&h, b, 11, 1, PAGES_WRITE, 81);
@@ -114,8 +114,8 @@ page_in_writing_is_served_from_memory (void **state)
   saved (&h, 3, 1, 0);
   /* The page was written back and has changed since, so the store's copy is old.  */
   request (&h, a, 3, PAGES_READ);
-  expect_lock (&h, b, 3, 1, LOWER);
-  give_back (&h, b, 3, 1, 9, true, true);
+  expect_lock (&h, b, 3, 1, FLUSH_WRITER);
+  give_back (&h, b, 3, 1, 9, true, false);
   expect_save (&h, 3, 1, 9);
   expect_supply (&h, a, 3, 1, PAGES_WRITE, 9);
   saved (&h, 3, 1, 0);
@@ -192,21 +192,24 @@ write_error_makes_the_store_invalid_until_rewritten (void **state)
   expect_nothing (&h);
   /* The writer still has the page, so it can return it again.  */
   request (&h, b, 3, PAGES_READ);
-  expect_lock (&h, a, 3, 1, LOWER);
-  give_back (&h, a, 3, 1, 8, false, true);
+  expect_lock (&h, a, 3, 1, FLUSH_WRITER);
+  give_back (&h, a, 3, 1, 8, false, false);
   expect_supply (&h, b, 3, 1, PAGES_WRITE, 8);
   expect_nothing (&h);
+  unlock (&h, b, 3);
+  expect_lock (&h, b, 3, 1, GRANT);
+  give_back (&h, b, 3, 1, 9, true, false);
+  expect_save (&h, 3, 1, 9);
+  saved (&h, 3, 1, 0);
+  get (&h, b, 3, PAGES_WRITE, 9);
+  give_back (&h, b, 3, 1, 10, true, false);
+  expect_save (&h, 3, 1, 10);
+  saved (&h, 3, 1, DISK_ERROR);
   /* The kernel has dropped the page. It gets an error, never the old version.  */
   request (&h, b, 3, PAGES_READ);
   expect_refuse (&h, b, 3, DISK_ERROR);
   request (&h, b, 3, PAGES_READ);
   expect_refuse (&h, b, 3, DISK_ERROR);
-  unlock (&h, a, 3);
-  expect_lock (&h, a, 3, 1, GRANT); /* b has no copy, because its request was refused */
-  give_back (&h, a, 3, 1, 9, true, false);
-  expect_save (&h, 3, 1, 9);
-  saved (&h, 3, 1, 0);
-  get (&h, b, 3, PAGES_READ, 9);
   stop (&h);
 }
 
