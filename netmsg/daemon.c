@@ -13,6 +13,8 @@
 #include "service.h"
 
 #include "mach/memory.h"
+#include "mach/objects.h"
+#include "mach/pager_answers.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -111,6 +113,14 @@ makes_end_awaited (int32_t id)
          || id == IO_READ || id == IO_WRITE;
 }
 
+/* A kernel's reply must not overtake its pages.  And the kernel must lose its pages whenever the
+   pager loses the kernel.  */
+static bool
+needs_one_route (int32_t id)
+{
+  return objects_is_about_memory (id) || pager_is_answer (id);
+}
+
 static bool
 is_parent (void *parents, uint32_t name)
 {
@@ -129,6 +139,7 @@ create_bridge (struct service *service, mach_port_t will, struct complaint *comp
   randombytes_buf (config.secret.bytes, sizeof config.secret.bytes);
   config.hash = hash;
   config.makes_end_awaited = makes_end_awaited;
+  config.needs_one_route = needs_one_route;
   config.is_guarded = is_parent;
   config.is_guarded_ctx = &service->parents;
   sessions_driver (service, &driver);

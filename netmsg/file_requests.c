@@ -270,6 +270,9 @@ file_cache_take (struct service *service, uint32_t number, struct proxy_note *no
     passing = file_open_take (service->file_caches, cache, number, note, message);
   if (passing != BRIDGE_PASS_ON)
     return passing;
+  /* A relay must not gather a peer's writes.  The writer's close would not wait for them.  */
+  if (note->lender != 0 && rights_proxy_has_holders (bridge_rights (service->bridge), number))
+    note->lender = 0;
   if (take_request (service, cache, number, note, message))
     return BRIDGE_TAKEN;
   return awaits_cache (service, message)

@@ -37,6 +37,7 @@ struct claim
   struct port *port;     /* the port that has moved; NULL: nobody waits for it */
   uint64_t waiting;      /* our handle to which the message with the right was sent; 0: none */
   struct import *import; /* the answer, pinned; NULL: the port is dead */
+  uint64_t own_handle;   /* the answer is a relay's name for this handle of ours; 0: it is not */
   uint8_t state;
   bool fresh; /* made by the frame that is being decoded */
   bool moved; /* it changes the route of a port, and brings no new right */

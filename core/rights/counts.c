@@ -58,6 +58,13 @@ rights_proxy_is_entrusted (const struct rights *r, uint32_t proxy)
 }
 
 bool
+rights_proxy_has_holders (const struct rights *r, uint32_t proxy)
+{
+  const struct port *port = port_by_proxy (r, proxy);
+  return port && !list_empty (&port->exports);
+}
+
+bool
 rights_proxy_is_passed_on (const struct rights *r, uint32_t proxy)
 {
   const struct port *port = port_by_proxy (r, proxy);

@@ -76,13 +76,25 @@ resolve_yours (struct rights *r, struct session *s, const struct desc *d, struct
   return DR_OK;
 }
 
+/* Returns our own port if the answer to C is a relay's name for it, else NULL.  The peer of S has
+   passed that name on.  It gets no more than a hand-off by the relay could have given it.  */
+static struct port *
+behind_relay (const struct rights *r, const struct session *s, const struct claim *c)
+{
+  const struct session *relay = c->import->session;
+  struct port *port = port_by_handle (r, c->own_handle);
+  const struct export *e = port ? export_find (port, relay) : NULL;
+
+  return e && e->count && !port->once && session_may_hand_off (relay, s) ? port : NULL;
+}
+
 /* A message is decoded only when all its claims are answered.  */
 static enum dr_status
 resolve_other (struct rights *r, struct session *s, const struct desc *d, struct resolved *v)
 {
   v->claim = claim_find (r, &s->key, d->handoff);
   dr_assert (v->claim && v->claim->state == CLAIM_ENDED);
-  if (v->claim->import)
+  if (v->claim->import && !(v->port = behind_relay (r, s, v->claim)))
     v->port = v->claim->import->port;
   if (v->port && v->port->state == STATE_DEAD)
     v->port = NULL;
@@ -120,12 +132,29 @@ resolve_old_home (struct rights *r, struct session *s, uint64_t handle, struct p
   return import_accept (r, s, handle, port, &v->import);
 }
 
+/* Returns the port that the peer has named as one of its own by HANDLE, or NULL.  A relay does so
+   until the receive right tells it the port's true identity.  */
+static struct port *
+named_by_relay (const struct rights *r, const struct session *s, uint64_t handle)
+{
+  const struct import *i = import_find (r, s, handle);
+  struct port *port = i ? i->port : NULL;
+
+  if (!port || port->state != STATE_PROXY || port->homed || port->once || port->route != i
+      || port->next_route)
+    return NULL;
+  return key_equal (&port->identity.origin, &s->key) && port->identity.serial == handle ? port
+                                                                                        : NULL;
+}
+
 static enum dr_status
 resolve_receive (struct rights *r, struct session *s, const struct desc *d, struct resolved *v)
 {
   struct identity identity = desc_receive_identity (r, d);
   struct port *port = port_by_identity (r, &identity);
 
+  if (!port && d->senders && (port = named_by_relay (r, s, d->handle)))
+    port_set_identity (r, port, &identity);
   if (port && port->resolving)
     return DR_PEER_FAULT;
   /* A second receive right arrives dead.  The peer may have got it from a forger.  */
@@ -231,7 +260,7 @@ relay_for (const struct port *port, const struct session *s)
 }
 
 enum dr_status
-offer_ensure (struct rights *r, struct session *s, struct message *m, uint32_t slot,
+offer_ensure (struct rights *r, struct session *s, struct message *m, uint32_t slot, bool relays,
               struct offer *o)
 {
   const struct wire_right *w = message_slot (m, slot);
@@ -250,6 +279,8 @@ offer_ensure (struct rights *r, struct session *s, struct message *m, uint32_t s
     return export_ensure (r, port, s, &o->export);
   if (!port_has_route (port))
     return DR_AGAIN;
+  if (relays)
+    return export_ensure (r, port, s, &o->export);
   o->handoff = handoff_new (r, s, port->next_route ? port->next_route : port->route);
   return o->handoff ? DR_OK : DR_NO_MEMORY;
 }
@@ -305,6 +336,8 @@ offer_commit (struct rights *r, struct session *s, struct message *m, uint32_t s
     describe_receive (s, m, w->receive, port, d);
   else if (o->export)
     {
+      if (!ours_to_name (port))
+        o->export->moved = MOVED_RELAY;
       d->handle = port->handle;
       if (!port->once)
         d->identity = port_identity_for (r, port, &s->key);

@@ -42,9 +42,9 @@ struct offer
   struct import *pin;
 };
 /* DR_AGAIN: the port has no route yet, so it has no name for others.  DR_LIMIT: the peer holds too
-   many ports.  */
+   many ports.  RELAYS: we become the relay for a third node's port, instead of handing it off.  */
 enum dr_status offer_ensure (struct rights *r, struct session *s, struct message *m, uint32_t slot,
-                             struct offer *out);
+                             bool relays, struct offer *out);
 void offer_undo (struct rights *r, struct offer *o);
 void offer_commit (struct rights *r, struct session *s, struct message *m, uint32_t slot,
                    struct offer *o, struct desc *d);

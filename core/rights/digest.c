@@ -229,6 +229,7 @@ put_handoffs (struct digest *d)
       put_due (d, c->deadline);
       put_identity (d, c->port);
       put_number (d, c->waiting);
+      put_number (d, c->own_handle);
       put_identity (d, c->import ? c->import->port : NULL);
     }
   put_number (d, 4);

@@ -222,6 +222,8 @@ fields_of (uint8_t type)
     case FRAME_CLAIMED:
     case FRAME_ENTRUSTED:
       return KNOWN | HAS_KEY | HAS_ID | HAS_HANDLE | HAS_IDENTITY;
+    case FRAME_CLAIMED_BACK:
+      return KNOWN | HAS_KEY | HAS_ID | HAS_HANDLE | HAS_IDENTITY | HAS_COUNT;
     case FRAME_CLAIM_FAILED:
     case FRAME_CLAIM_REFUSED:
       return KNOWN | HAS_KEY | HAS_ID;

@@ -39,7 +39,8 @@ enum frame_type {
   FRAME_ENTRUSTED,     /* as CLAIMED, for a guarded port that the granter must not use */
   FRAME_SPARES_OFFER,  /* handle, no old right lacks a spare */
   FRAME_SPARE,         /* handle, the spare's handle or 0: one reference to the spare */
-  FRAME_LAST = FRAME_SPARE
+  FRAME_CLAIMED_BACK,  /* as CLAIMED, and the claimant's own handle to which the sender relays */
+  FRAME_LAST = FRAME_CLAIMED_BACK
 };
 
 #define FRAME_CONTROL_BYTES_MAX 256u

@@ -3,6 +3,7 @@
 
 #include "core/rights/canary.h"
 #include "core/rights/exports.h"
+#include "core/rights/imports.h"
 
 /* Counts one peer's pending claims that name one granter.  It exists while there are any.  */
 struct tally
@@ -147,8 +148,7 @@ judge_grant (const struct rights *r, const struct session *granter, const struct
              const struct port *port)
 {
   const struct export *e = export_find (port, granter);
-  if ((granter->trust != RIGHTS_TRUST_NONE && granter->trust >= claimant->trust)
-      || (e && e->gave_port))
+  if (session_may_hand_off (granter, claimant) || (e && e->gave_port))
     return FRAME_CLAIMED;
   return port->state == STATE_HOME && r->config.is_guarded
                  && r->config.is_guarded (r->config.is_guarded_ctx, port->name)
@@ -177,6 +177,11 @@ answer_granted (struct rights *r, struct session *claimant, const struct session
      peer's, which is not to blame.  */
   if (!e)
     return deny_claim (r, claimant, &granter->key, handoff, FRAME_CLAIM_FAILED);
+  if (!port->homed && port_has_route (port) && port->route->session == claimant)
+    {
+      f.type = FRAME_CLAIMED_BACK;
+      f.count = port->route->handle;
+    }
   f.handle = port->handle;
   f.identity = port_identity_for (r, port, &claimant->key);
   struct note *note = note_new (r, claimant->id, 0, &f);

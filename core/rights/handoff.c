@@ -350,8 +350,7 @@ claim_emit (struct rights *r, struct claim *c, struct rights_action *a)
   return EMITTED;
 }
 
-/* Takes the reference that CLAIMED or ENTRUSTED brings from the home node, or RELAYED from the
-   granter.  */
+/* Takes the reference that the home node's answer brings, or the granter's RELAYED.  */
 static enum dr_status
 take_reference (struct rights *r, struct session *s, const struct frame *f, struct claim *c)
 {
@@ -391,6 +390,7 @@ take_reference (struct rights *r, struct session *s, const struct frame *f, stru
   if (!c->moved && !idle)
     {
       c->import = i;
+      c->own_handle = f->type == FRAME_CLAIMED_BACK ? f->count : 0;
       i->pins++;
     }
   claim_end (r, c, !idle && (!dead || from_home), from_home);
@@ -405,12 +405,12 @@ take_answer (struct rights *r, struct session *s, const struct frame *f)
 
   if (!c)
     return DR_PEER_FAULT;
-  if (f->type == FRAME_CLAIMED || f->type == FRAME_ENTRUSTED || f->type == FRAME_RELAYED)
-    return take_reference (r, s, f, c);
   if (f->type == FRAME_CLAIM_REFUSED)
     claim_unreachable (r, c);
-  else
+  else if (f->type == FRAME_CLAIM_FAILED || f->type == FRAME_RELAY_FAILED)
     claim_end (r, c, false, home);
+  else
+    return take_reference (r, s, f, c);
   return DR_OK;
 }
 
@@ -446,6 +446,7 @@ handoff_frame (struct rights *r, struct session *s, const struct frame *f)
   switch (f->type)
     {
     case FRAME_CLAIMED:
+    case FRAME_CLAIMED_BACK:
     case FRAME_ENTRUSTED:
     case FRAME_CLAIM_FAILED:
     case FRAME_CLAIM_REFUSED:

@@ -133,6 +133,14 @@ port_identity_for (const struct rights *r, const struct port *port, const struct
 }
 
 void
+port_set_identity (struct rights *r, struct port *port, const struct identity *identity)
+{
+  dr_table_remove (&r->identities, &port->by_identity);
+  port->identity = *identity;
+  dr_table_add (&r->identities, &r->alloc, &port->by_identity, identity_hash (r, identity));
+}
+
+void
 port_set_name (struct rights *r, struct port *port, uint32_t name)
 {
   dr_table_remove (&r->names, &port->by_name);

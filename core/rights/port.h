@@ -131,6 +131,8 @@ struct port *port_by_handle (const struct rights *r, uint64_t handle);
 /* Returns the identity by which READER knows the port.  */
 struct identity port_identity_for (const struct rights *r, const struct port *port,
                                    const struct rights_key *reader);
+/* Replaces the identity of PORT, which is no send-once right.  No other port has IDENTITY.  */
+void port_set_identity (struct rights *r, struct port *port, const struct identity *identity);
 /* Sets the port's name in the driver's task.  */
 void port_set_name (struct rights *r, struct port *port, uint32_t name);
 void port_forget_name (struct rights *r, struct port *port);

@@ -73,7 +73,7 @@
 #define RIGHTS_SESSION_BYTES 520u
 #define RIGHTS_PORT_BYTES 640u
 #define RIGHTS_HOLDER_BYTES 160u
-#define RIGHTS_PENDING_BYTES 288u
+#define RIGHTS_PENDING_BYTES 296u
 #define RIGHTS_MESSAGE_BYTES 1024u
 #define RIGHTS_TABLE_BYTES 64u
 /* The most that a SEND can have besides the inline and out-of-line bytes of its message.  The link
@@ -146,6 +146,9 @@ struct rights_config
      the death of a local port that it names.  The credits, the release and the death of such a
      port are not delayed.  NULL: no message does.  */
   bool (*makes_end_awaited) (int32_t id);
+  /* Tells whether a relay must also be the relay for the ports that a message with ID names.  The
+     messages in both directions then share one route, its order and its end.  NULL: never.  */
+  bool (*needs_one_route) (int32_t id);
   /* Returns how many bytes the answer to a peer's REQUEST can have, or 0 if it is short or not
      known.  REQUEST has passed wire_check.  NULL: nothing is known of any answer.  */
   uint64_t (*answer_bytes) (const struct wire_message *request);
@@ -529,8 +532,9 @@ bool rights_proxy_home (const struct rights *rights, uint32_t proxy, struct righ
    The driver must keep restricted peers from using it, also as an argument.  */
 bool rights_proxy_is_entrusted (const struct rights *rights, uint32_t proxy);
 
-/* Returns whether a peer holds the port of PROXY from this node, or a message or a hand-off with
-   the port is under way.  */
+/* Returns whether a peer holds the port of PROXY from this node.  */
+bool rights_proxy_has_holders (const struct rights *rights, uint32_t proxy);
+/* The same, but also true while a message or a hand-off with the port is under way.  */
 bool rights_proxy_is_passed_on (const struct rights *rights, uint32_t proxy);
 
 /* Calls VISIT for each port.  VISIT must not call the engine.  */

@@ -109,6 +109,12 @@ session_backlog_shrink (const struct rights *r, struct session *s, uint64_t byte
     }
 }
 
+bool
+session_may_hand_off (const struct session *granter, const struct session *claimant)
+{
+  return granter->trust != RIGHTS_TRUST_NONE && granter->trust >= claimant->trust;
+}
+
 struct location
 session_location (const struct session *home, const struct session *to)
 {

@@ -73,6 +73,8 @@ enum { SESSION_CREDIT = 1 };
 struct session *session_find (const struct rights *r, uint64_t id);
 struct session *session_of_key (const struct rights *r, const struct rights_key *key);
 
+/* Returns whether GRANTER may hand our ports off to CLAIMANT; see rights_session_trust.  */
+bool session_may_hand_off (const struct session *granter, const struct session *claimant);
 /* Returns the location that the peer of TO is told for a port of HOME's peer.  For a confined peer
    it is all zero, which no node can reach.  */
 struct location session_location (const struct session *home, const struct session *to);

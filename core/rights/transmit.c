@@ -296,16 +296,27 @@ slices_needed (const struct message *m)
   return 2 + m->wire.regions_count;
 }
 
-static enum dr_status
-parcel_offers (struct rights *r, struct session *s, struct message *m, struct parcel *p)
+/* Returns whether we relay the ports that M names.  The holders of DEST never get a shorter route
+   unless its receive right has been here.  */
+static bool
+relays_rights (const struct rights *r, const struct port *dest, const struct message *m)
 {
+  return !dest->homed && !list_empty (&dest->exports) && r->config.needs_one_route
+         && r->config.needs_one_route (m->wire.id);
+}
+
+static enum dr_status
+parcel_offers (struct rights *r, const struct port *dest, struct message *m, struct parcel *p)
+{
+  struct session *s = dest->route->session;
+  bool relays = relays_rights (r, dest, m);
   bool enough = session_passes_enough (r, s), passes = false;
   p->offers = dr_alloc_array (&r->alloc, m->slots, sizeof *p->offers);
   if (!p->offers)
     return DR_NO_MEMORY;
   for (uint32_t i = 0; i < m->slots; i++)
     {
-      enum dr_status st = offer_ensure (r, s, m, i, &p->offers[i]);
+      enum dr_status st = offer_ensure (r, s, m, i, relays, &p->offers[i]);
       if (st)
         return st;
       p->pins += p->offers[i].pin != NULL;
@@ -479,7 +490,7 @@ send_message (struct rights *r, struct port *port, struct message *m, struct rig
   struct import *route = port->route;
   struct session *s = route->session;
   struct parcel p = { 0 };
-  enum dr_status st = parcel_offers (r, s, m, &p);
+  enum dr_status st = parcel_offers (r, port, m, &p);
 
   if (!st)
     st = parcel_memory (r, m, &p);

@@ -91,10 +91,10 @@ bool
 forger_answers (const uint8_t *frame, size_t bytes)
 {
   static const uint8_t types[] = {
-    FRAME_CREDIT,       FRAME_FORGET,        FRAME_TAKEN,   FRAME_CLAIMED,
-    FRAME_CLAIM_FAILED, FRAME_CLAIM_REFUSED, FRAME_DONE,    FRAME_RELAYED,
-    FRAME_RELAY_FAILED, FRAME_ACCEPT,        FRAME_FLUSHED, FRAME_ENTRUSTED,
-    FRAME_SPARES_OFFER, FRAME_SPARE,
+    FRAME_CREDIT,       FRAME_FORGET,        FRAME_TAKEN,        FRAME_CLAIMED,
+    FRAME_CLAIM_FAILED, FRAME_CLAIM_REFUSED, FRAME_DONE,         FRAME_RELAYED,
+    FRAME_RELAY_FAILED, FRAME_ACCEPT,        FRAME_FLUSHED,      FRAME_ENTRUSTED,
+    FRAME_SPARES_OFFER, FRAME_SPARE,         FRAME_CLAIMED_BACK,
   };
   return bytes > 0 && memchr (types, frame[0], sizeof types) != NULL;
 }

@@ -205,6 +205,8 @@ world_boot (struct world *w, unsigned i)
   config.is_guarded = is_odd;
   if (w->options.awaited)
     config.makes_end_awaited = is_any_message;
+  if (w->options.relaying)
+    config.needs_one_route = is_any_message;
   if (w->options.scarce)
     config.budget.spares_max = 2;
   config.window_messages = 1 + world_roll (w, WORLD_WINDOW_MAX);

@@ -27,6 +27,7 @@ struct world_options
   bool confined;              /* node 0 confines peers, node 1 distrusts some; not on real links */
   bool returns;               /* receive rights go to another port when they are destroyed */
   bool far;                   /* some data is out of line */
+  bool relaying;              /* each message needs one route; see rights.h */
   bool awaited;               /* each message makes its ports' ends awaited; see rights.h */
   bool narrow;                /* sessions are blocked at times; real links do that themselves */
   /* A node asks only the next one for its root port, so that other sessions exist only where rights

@@ -131,8 +131,13 @@ on 3 'for i in 0 1 2 3 4 5 6 7 8 9; do echo $i >/tmp/far$i; done; netmsg stop' &
 start=$(now_ms)
 equal "node 1 relays between them" '0 1 2 3 4 5 6 7 8 9' "$(on 1 120 'on node2 cat /n/node3/tmp/far?' | xargs)"
 at_most "... and only the first right waits for that" 40 $(($(now_ms) - start))
+contains "... and gathers no writes, since the writer's close could not wait for them" '^cache of node3: .* 0 writes gathered' \
+	"$(on 1 'on node2 dd if=/dev/zero bs=16 count=100 >/n/node3/tmp/small 2>/dev/null && netmsg status')"
+on 1 '(on node2 /tests/cluster/exchange serve /n/node3/tmp/socket >/tmp/served 2>&1 &)
+	until grep -qs listening /tmp/served; do sleep 0.1; done' || bail_out "node 2 listens in a folder of node 3"
 cluster switch heal >/dev/null
 passes "... and new rights need no relay when the link is back" within 20 on 1 'on node2 on node3 true'
+equal "... and a socket that was bound meanwhile works" 'texttext named' "$(on 3 '/tests/cluster/exchange ask /n/node3/tmp/socket text 2>&1')"
 
 # A peer that may run nothing.
 on 3 'cd /etc/netmsg; cp authorized_peers /tmp; sed -i "s/ run=[0-9]*//" authorized_peers; netmsg stop; netmsg -s /' || bail_out "node 3 allows no programs"

@@ -54,6 +54,31 @@ a_hand_off_gains_no_trust (void **state)
   end ();
 }
 
+/* Otherwise the honest peer's server could use our port for the hostile one.  */
+static void
+a_right_that_comes_back_gains_no_trust (void **state)
+{
+  for (enum rights_trust trust = RIGHTS_TRUST_NONE; trust <= RIGHTS_TRUST_FULL; trust++)
+    {
+      begin ((struct rights_budget){ 0 });
+      struct desc right = passed_on (HOSTILE, 7);
+      struct frame back = { .type = FRAME_CLAIMED_BACK,
+                            .handle = 5,
+                            .count = node.root,
+                            .key = key_of (HONEST),
+                            .id = 7,
+                            .identity = port_of (HOSTILE, 5, WIRE_SEND).identity };
+      struct rights_action delivery = { 0 };
+      node.stopped = &delivery;
+      rights_session_trust (node.rights, node.session[HOSTILE], trust);
+      assert_false (give_message (HONEST, &right, 0, 0) || give_frame (HOSTILE, back));
+      assert_int_equal (delivery.message->reply.reference,
+                        trust == RIGHTS_TRUST_FULL ? WIRE_LOCAL : WIRE_PROXY);
+      rights_delivered (node.rights, node.now_us, delivery.ticket, RIGHTS_DELIVERED);
+      end ();
+    }
+}
+
 /* The hostile peer makes an honest one claim ever more, and grants nothing.  The honest peer's
    other hand-offs still work, in both directions.  */
 static void
@@ -418,6 +443,7 @@ main (void)
   const struct CMUnitTest tests[] = {
     cmocka_unit_test (a_hand_off_that_is_repeated),
     cmocka_unit_test (a_hand_off_gains_no_trust),
+    cmocka_unit_test (a_right_that_comes_back_gains_no_trust),
     cmocka_unit_test (claims_that_are_never_granted),
     cmocka_unit_test (grants_that_are_never_claimed),
     cmocka_unit_test (a_relay_for_a_peer_at_its_limit),

@@ -305,7 +305,18 @@ unreachable_homes_are_relayed (void **state)
   finish (w);
 }
 
-/* Node 2 knows the port by two names, which have one handle on node 1.  */
+static void
+a_relayed_right_comes_home_by_another_route (void **state)
+{
+  struct world *w = run_new (2, &(struct run){ .unreachable = true });
+  struct port *q = task_allocate (w, 0, 1);
+  struct port *relayed = run_pass (w, 1, 0, 2, run_pass (w, 0, 1, 1, q, MAKE_SEND), MOVE_SEND);
+  world_link (w, 0, 2);
+  assert_true (task_root (w, 2, 0, 0));
+  assert_ptr_equal (run_pass (w, 2, 0, 0, relayed, MOVE_SEND), q);
+  finish (w);
+}
+
 static void
 a_port_moves_to_its_relay (void **state)
 {
@@ -313,12 +324,11 @@ a_port_moves_to_its_relay (void **state)
   struct port *q = task_allocate (w, 0, 1);
   struct port *relayed = run_pass (w, 1, 0, 2, run_pass (w, 0, 1, 1, q, MAKE_SEND), MOVE_SEND);
   q = run_pass (w, 0, 1, 1, q, MOVE_RECEIVE);
-  struct port *second = run_pass (w, 1, 0, 2, q, MOVE_RECEIVE);
-  task_make_send (w, 2, 0, second);
-  q = run_pass (w, 2, 0, 1, second, MOVE_RECEIVE);
+  assert_ptr_equal (run_pass (w, 1, 0, 2, q, MOVE_RECEIVE), relayed);
+  q = run_pass (w, 2, 0, 1, relayed, MOVE_RECEIVE);
   for (int i = 0; i < 20; i++)
     {
-      assert_true (task_send (w, 2, 0, i % 2 ? relayed : second, kmsg_new (w, 2, 0)));
+      assert_true (task_send (w, 2, 0, relayed, kmsg_new (w, 2, 0)));
       world_settle (w);
       struct kmsg *m = task_receive (w, 1, 0, q);
       assert_non_null (m);
@@ -565,6 +575,7 @@ main (void)
     cmocka_unit_test (a_request_moves_with_its_queue),
     cmocka_unit_test (a_full_queue_stops_its_senders_only),
     cmocka_unit_test (unreachable_homes_are_relayed),
+    cmocka_unit_test (a_relayed_right_comes_home_by_another_route),
     cmocka_unit_test (a_port_moves_to_its_relay),
     cmocka_unit_test (null_and_dead_rights),
     cmocka_unit_test (too_many_exports_hold_up_their_sender_only),
