@@ -418,11 +418,12 @@ transfer (struct stand_in *stand_in, uint64_t offset, uint8_t *data, size_t byte
   return done;
 }
 
+/* The kernel would map the pages before a proxy's start for a negative OFFSET.  */
 static bool
 are_pages (uint64_t offset, uint64_t bytes)
 {
   return offset % vm_page_size == 0 && bytes % vm_page_size == 0 && bytes > 0
-         && bytes <= PAGES_AT_ONCE_MAX * vm_page_size && offset + bytes > offset;
+         && bytes <= PAGES_AT_ONCE_MAX * vm_page_size && offset <= INT64_MAX;
 }
 
 /* Gives the kernel of REQUEST the pages from OFFSET on, up to the first that cannot be read.

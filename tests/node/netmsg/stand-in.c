@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A stand-in whose pager has died, before netmsg has heard of that.  The main thread is netmsg and
+/* A stand-in whose pager has died, before netmsg has heard of that, and one for a proxy.  The main thread is netmsg and
    the other machine's kernel.  A second thread is the pager.  */
 #include "core/pages/many.h"
 #include "mach/memory_ids.h"
@@ -7,6 +7,10 @@
 #include "tests/node/posix/check.h"
 #include "tests/node/posix/silent.h"
 
+#include <fcntl.h>
+#include <hurd.h>
+#include <hurd/io.h>
+#include <mach/mach4.h>
 #include <mach/mig_errors.h>
 #include <stdlib.h>
 
@@ -81,17 +85,45 @@ answer_to (struct objects *objects, mach_msg_id_t id, uint64_t offset)
              : 0;
 }
 
+/* Each message owns a reference to both ports.  */
+static void
+add_references (void)
+{
+  enum { MESSAGES = 3 };
+
+  mach_port_mod_refs (mach_task_self (), object, MACH_PORT_RIGHT_SEND, MESSAGES);
+  mach_port_mod_refs (mach_task_self (), far_control, MACH_PORT_RIGHT_SEND, MESSAGES);
+}
+
+/* The proxy shows only the ninth page of a file.  */
+static void
+test_range_of_proxy (struct objects *objects)
+{
+  vm_offset_t zero = 0, start = 8 * vm_page_size, bytes = vm_page_size;
+  mach_port_t whole, writable;
+  mach_msg_id_t id;
+
+  io_map (file_name_lookup ("/bin/sh", O_RDONLY, 0), &whole, &writable);
+  memory_object_create_proxy (mach_task_self (), VM_PROT_READ, &whole, MACH_MSG_TYPE_COPY_SEND, 1,
+                              &zero, 1, &start, 1, &bytes, 1, &object);
+  add_references ();
+  answer_to (objects, ID_MEMORY_OBJECT_INIT, 0);
+  id = answer_to (objects, ID_MEMORY_OBJECT_DATA_REQUEST, 0);
+  check (id == ID_MEMORY_OBJECT_DATA_SUPPLY, "a proxy's stand-in supplies its page", "answer %d",
+         id);
+  id = answer_to (objects, ID_MEMORY_OBJECT_DATA_REQUEST, -start);
+  check (id == ID_MEMORY_OBJECT_DATA_ERROR, "... and no page before it", "answer %d", id);
+}
+
 int
 main (void)
 {
-  enum { MESSAGES = 3 }; /* each owns a reference to both ports */
   struct objects objects;
   mach_msg_id_t id;
 
   object = silent_port ();
   far_control = silent_port ();
-  mach_port_mod_refs (mach_task_self (), object, MACH_PORT_RIGHT_SEND, MESSAGES);
-  mach_port_mod_refs (mach_task_self (), far_control, MACH_PORT_RIGHT_SEND, MESSAGES);
+  add_references ();
   objects_init (&objects);
   start_thread (serve_one_page, NULL);
   id = answer_to (&objects, ID_MEMORY_OBJECT_INIT, 0);
@@ -102,5 +134,6 @@ main (void)
   id = answer_to (&objects, ID_MEMORY_OBJECT_DATA_REQUEST, vm_page_size);
   check (id == ID_MEMORY_OBJECT_DATA_ERROR, "... and refuses the next one when the pager is dead",
          "answer %d", id);
+  test_range_of_proxy (&objects);
   return check_result ("netmsg-stand-in");
 }
