@@ -7,8 +7,11 @@
    For the bare node: build/node/cc gnumach-test.c.  */
 #include "gnumach-test-gsync.h"
 #include "gnumach-test-manager.h"
+#include "gnumach-test-proxy.h"
 
-#include <mach/mach4.h>
+#include <fcntl.h>
+#include <hurd.h>
+#include <hurd/io.h>
 #include <mach/machine/mach_i386.h>
 #include <mach/mig_errors.h>
 #include <mach/thread_switch.h>
@@ -22,7 +25,7 @@
 #include <unistd.h>
 
 enum { TRAP_FLAG = 0x100, NT_FLAG = 0x4000 };
-enum { THREAD_SWITCH_TRAP = -61, FIRST_UNKNOWN_TRAP = -130 };
+enum { PRINT_TRAP = -30, THREAD_SWITCH_TRAP = -61, FIRST_UNKNOWN_TRAP = -130 };
 
 /* ---- the processor ---- */
 
@@ -116,6 +119,14 @@ unknown_trap (void)
   return fatal_signal (call_unknown_trap) == SIGILL && fatal_signal (call_lowest_trap) == SIGILL
              ? PASSED
              : "the program gets no SIGILL";
+}
+
+static const char *
+print_pointer (void)
+{
+  call_with_flags (0, PRINT_TRAP, 8, 0, 0);
+  call_with_flags (0, PRINT_TRAP, 0x4000000000000000, 0, 0);
+  return PASSED;
 }
 
 /* ---- wrong ports ---- */
@@ -375,58 +386,6 @@ reply_twice (void)
                                       : PASSED;
 }
 
-static mach_port_t
-make_proxy (mach_port_t object, vm_prot_t access)
-{
-  mach_port_t proxy = MACH_PORT_NULL;
-  rpc_vm_offset_t zero = 0;
-  rpc_vm_size_t bytes = vm_page_size;
-
-  memory_object_create_proxy (mach_task_self (), access, &object, MACH_MSG_TYPE_COPY_SEND, 1, &zero,
-                              1, &zero, 1, &bytes, 1, &proxy);
-  return proxy;
-}
-
-static const char *
-proxy_of_proxy (void)
-{
-  mach_port_t read_only = make_proxy (make_object ().port, VM_PROT_READ);
-  char *page = map_page (make_proxy (read_only, VM_PROT_ALL), VM_PROT_READ | VM_PROT_WRITE);
-
-  if (page == NULL)
-    return "the proxy cannot be mapped";
-  return vm_protect (mach_task_self (), (vm_address_t)page, vm_page_size, FALSE, VM_PROT_WRITE)
-                 == KERN_PROTECTION_FAILURE
-             ? PASSED
-             : "the page can be written";
-}
-
-/* Destroys OBJECT, and maps a proxy of it.  PAGE is the only mapping of OBJECT, or NULL.  */
-static const char *
-map_dead (mach_port_t object, volatile char *page)
-{
-  mach_port_t proxy = make_proxy (object, VM_PROT_READ);
-
-  mach_port_destroy (mach_task_self (), object);
-  if (page != NULL)
-    vm_deallocate (mach_task_self (), (vm_address_t)page, vm_page_size);
-  return map_page (proxy, VM_PROT_READ) == NULL ? PASSED : "the proxy is not refused";
-}
-
-static const char *
-dead_object (void)
-{
-  return map_dead (make_port (), NULL);
-}
-
-static const char *
-freed_object (void)
-{
-  struct object object = make_object ();
-
-  return map_dead (object.port, object.page);
-}
-
 /* ---- copies ---- */
 
 static const char *
@@ -520,24 +479,72 @@ parent_ends (void)
   return PASSED;
 }
 
+/* Each child shares the clock's page, and ends.  The next tick should find the kernel's map locked.
+   gsync_wait locks it to read a word of another task.  */
+static const char *
+shared_clock (void)
+{
+  enum { CHILDREN = 100, READS = 1000 };
+  mach_port_t readable, writable;
+  static unsigned word;
+  volatile char *page;
+  task_t child, other;
+
+  word = MARK;
+  task_create (mach_task_self (), TRUE, &other);
+  if (io_map (file_name_lookup ("/dev/time", O_RDONLY, 0), &readable, &writable)
+      || (page = map_page (readable, VM_PROT_READ)) == NULL)
+    return "/dev/time cannot be mapped";
+  vm_inherit (mach_task_self (), (vm_address_t)page, vm_page_size, VM_INHERIT_SHARE);
+  (void)*page;
+  for (int i = 0; i < CHILDREN; i++)
+    {
+      if (task_create (mach_task_self (), TRUE, &child) || task_terminate (child))
+        return "the task gets no child";
+      for (int j = 0; j < READS; j++)
+        gsync_wait (other, (vm_address_t)&word, MARK + 1, 0, 0, 0);
+    }
+  task_terminate (other);
+  return PASSED;
+}
+
 static const struct test
 {
   const char *name;
   const char *(*run) (void);
 } tests[] = {
-  { "null-message", null_message },     { "bad-pointer", bad_pointer },
-  { "trap-flag", trap_flag },           { "nt-flag", nt_flag },
-  { "unknown-trap", unknown_trap },     { "io-perm", io_perm },
-  { "flush-refused", flush_refused },   { "unmap-refused", unmap_refused },
-  { "empty-supply", empty_supply },     { "pager-message", pager_message },
-  { "map-control", map_control },       { "reply-type", reply_type },
-  { "reply-twice", reply_twice },       { "proxy-of-proxy", proxy_of_proxy },
-  { "dead-object", dead_object },       { "freed-object", freed_object },
-  { "copy-temporary", copy_temporary }, { "copy-size", copy_size },
-  { "parent-ends", parent_ends },       { "long-region", long_region },
-  { "refused-region", refused_region }, { "pc-samples", pc_samples },
-  { "requeue-nobody", requeue_nobody }, { "requeue-waiters", requeue_waiters },
-  { "remote-word", remote_word },       { NULL },
+  { "null-message", null_message },
+  { "bad-pointer", bad_pointer },
+  { "trap-flag", trap_flag },
+  { "nt-flag", nt_flag },
+  { "unknown-trap", unknown_trap },
+  { "io-perm", io_perm },
+  { "flush-refused", flush_refused },
+  { "unmap-refused", unmap_refused },
+  { "empty-supply", empty_supply },
+  { "pager-message", pager_message },
+  { "map-control", map_control },
+  { "reply-type", reply_type },
+  { "reply-twice", reply_twice },
+  { "proxy-of-proxy", proxy_of_proxy },
+  { "dead-object", dead_object },
+  { "freed-object", freed_object },
+  { "copy-temporary", copy_temporary },
+  { "copy-size", copy_size },
+  { "parent-ends", parent_ends },
+  { "long-region", long_region },
+  { "refused-region", refused_region },
+  { "pc-samples", pc_samples },
+  { "requeue-nobody", requeue_nobody },
+  { "requeue-waiters", requeue_waiters },
+  { "remote-word", remote_word },
+  { "print-pointer", print_pointer },
+  { "proxy-range", proxy_range },
+  { "region-untouched", region_untouched },
+  { "region-anonymous", region_anonymous },
+  { "region-range", region_range },
+  { "shared-clock", shared_clock },
+  { NULL },
 };
 
 int
