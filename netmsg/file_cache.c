@@ -146,6 +146,19 @@ file_cache_ask (struct file_caches *caches, uint32_t proxy, mach_port_t file, ma
   bridge_pass_on (caches->service->bridge, proxy, request);
 }
 
+/* The server drops its right to CACHE when it has lost the cache.  No recall comes after that, so
+   the cache must close its files by itself.  Otherwise removed files would keep their space.  */
+static void
+watch_for_loss (struct file_cache *cache)
+{
+  mach_port_t previous = MACH_PORT_NULL;
+
+  mach_port_request_notification (mach_task_self (), cache->recalls, MACH_NOTIFY_NO_SENDERS, 0,
+                                  cache->recalls, MACH_MSG_TYPE_MAKE_SEND_ONCE, &previous);
+  if (MACH_PORT_VALID (previous))
+    mach_port_deallocate (mach_task_self (), previous);
+}
+
 void
 file_cache_begin (struct file_caches *caches, struct file_cache *cache)
 {
@@ -169,6 +182,7 @@ file_cache_begin (struct file_caches *caches, struct file_cache *cache)
       mach_port_deallocate (mach_task_self (), cache->recalls);
       return;
     }
+  watch_for_loss (cache);
   cache->awaited_until = bridge_now () + FILE_PREPARE_US;
   file_cache_ask (caches, proxy, cache->root, reply, &request.header, PROMISE_BEGIN, sizeof request,
                   true);
@@ -343,6 +357,11 @@ take_recall (struct file_caches *caches, struct file_cache *cache, mach_msg_head
   message->msgh_local_port = MACH_PORT_NULL;
   if (!notice && message->msgh_id == PROMISE_RECALL && read_numbers (message, false, numbers, 2))
     recall (caches, cache, numbers[0], numbers[1]);
+  else if (notice && message->msgh_id == MACH_NOTIFY_NO_SENDERS)
+    {
+      answers_clear (cache->answers);
+      file_cache_release (cache);
+    }
   else if (notice && message->msgh_id == MACH_NOTIFY_DEAD_NAME
            && message->msgh_size >= sizeof (mach_dead_name_notification_t))
     {

@@ -377,7 +377,8 @@ grant (struct grant *grant, const struct lookup_trace *trace)
   grant->count = trace->count <= PROMISE_NODES_MAX ? trace->count : 0;
   for (unsigned i = 0; i < grant->count; i++)
     {
-      steady &= cache_is_steady (trace->nodes[i]);
+      /* A cache keeps a promised node open, and no unlink would recall a node without a name.  */
+      steady &= cache_is_steady (trace->nodes[i]) && trace->nodes[i]->links > 0;
       grant->nodes[i] = trace->numbers[i];
     }
   if (!caches.promises)

@@ -76,6 +76,11 @@ equal "the server always shows the writes that have returned" 'gathered-writes: 
 	"$(on 2 120 '/tests/cluster/gathered-writes /m/d /plain/d')"
 passes "... and they were gathered, for a peer that is not root" test "$(counted 'writes gathered')" -gt 500
 
+calm_s=1.2	# over TMPFS_CACHE_CALM_MS
+on 1 'yes | head -c 1500000 >/tmp/big; cp /tmp/big /s/d' &&
+	on 2 "(rm -f /m/d/big && sleep $calm_s && read line) </m/d/big" || bail_out "node 2 reads a removed file"
+passes "a cache does not keep a removed file that was read" within 3 on 1 'cp /tmp/big /s/d && rm /s/d/big'
+
 types='/tests/cluster/entry-types /m/one /m/two'
 on 1 'mkdir /s/one /s/two && : >/s/one/f && ln /s/one/f /s/two/f' && [ "$(on 2 "$types")" = -- ] &&
 	on 1 'settrans /s/one/f /hurd/fifo' || bail_out "a file that node 2 has listed becomes a pipe"

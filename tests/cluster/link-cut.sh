@@ -33,13 +33,19 @@ on 1 'touch /srv/big' || bail_out "node 2 forgets the file, so that the next cop
 copy_with_cut 'cut 1-2' 'dd if=/mnt/srv/big of=/tmp/big bs=64k' 'kill -USR1 $(cat /tmp/pid)'
 equal "... although dd has handled a signal" 2 "$(on 2 'grep -c "records in" /tmp/said')"
 # Node 2 has cached a file and cannot be told that it changes.  Node 1 waits for it for some seconds, once.
-on 1 'echo old >/tmp/told' && on 2 'mkdir -p /c && settrans -ac /c netmsg node1 && sleep 1; cat /c/tmp/told; ls -l /c/tmp' \
+on 1 'echo old >/tmp/told; dd if=/dev/zero of=/tmp/kept bs=2M count=1 2>/dev/null' &&
+	on 2 'mkdir -p /c && settrans -ac /c netmsg node1 && sleep 1; cat /c/tmp/told; ls -l /c/tmp' \
 	>"$scratch/c" 2>&1 || bail_out "node 2 caches a file" "$scratch/c"
 cluster switch 'cut 1-2' >/dev/null
 start=$(now_ms)
 passes "a file changes although its cache is cut off" on 1 20 'echo newer >/tmp/told'
 at_most "... soon" $((8 + slack_s)) $(($(now_ms) - start))
 cluster switch heal >/dev/null
+used_kib() { on 1 'df -k /tmp' | awk 'END { print $(NF - 3) }'; }
+uses_less() { [ "$(used_kib)" -lt "$1" ]; }
+before=$(used_kib)
+on 1 'rm /tmp/kept'
+passes "the lost cache keeps no removed file" within 10 uses_less $((before - 1500))
 equal "the cache shows the change" '6 newer' "$(on 2 30 'echo $(stat -c %s /c/tmp/told) $(cat /c/tmp/told)')"
 
 equal "the mount goes on" node1 "$(on 2 'cat /mnt/etc/hostname')"
