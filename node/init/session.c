@@ -5,6 +5,7 @@
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/wait.h>
+#include <termios.h>
 #include <unistd.h>
 #include <hurd_abi.h>
 #include "posix.h"
@@ -99,16 +100,29 @@ wait_for (pid_t pid)
     }
 }
 
+/* A program can leave the console in a state in which each new shell ends at once, or hangs.  */
+static void
+restore_console (const struct termios *modes)
+{
+  tcsetattr (0, TCSANOW, modes);
+  tcflow (0, TCOON);
+  ioctl (0, FIONBIO, &(int){ 0 });
+}
+
 void
 run_sessions (void)
 {
+  struct termios modes;
   if (!open_console ())
     report ("cannot open /dev/console: %s", strerror (errno));
+  bool has_modes = tcgetattr (0, &modes) == 0;
   wait_for (start_shell ((char *const[]){ "sh", "/etc/rc", NULL }, false));
   shortage_prepare ();
   servers_go_first ();
   for (;;)
     {
+      if (has_modes)
+        restore_console (&modes);
       wait_for (start_shell ((char *const[]){ "-sh", NULL }, true));
       usleep (RESPAWN_PAUSE_US);
     }

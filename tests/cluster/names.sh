@@ -83,4 +83,10 @@ contains "another user may not name a program" 'not permitted|denied' \
 	   on 2 'netmsg stop; settrans -fg /m; settrans -ac /m netmsg node1; settrans -c /m/tmp/own /bin/true 2>&1')"
 equal "... nor ask for one to be started" refused "$(on 2 '/tests/cluster/ask-startup /m/servers/startup')"
 equal "... as the administrator can" started "$(on 1 '/tests/cluster/ask-startup /servers/startup')"
+
+# With these modes, a shell reads the end of its input at once.
+modes=$(on 1 'stty -g </dev/console') || bail_out "the console has modes"
+on 1 1 'stty -icanon min 0 time 0 </dev/console; kill -KILL $$' >/dev/null 2>&1
+has_first_modes() { [ "$(on 1 3 'stty -g </dev/console')" = "$modes" ]; }
+passes "a new shell of the console gets the first modes" within 15 has_first_modes
 finish
