@@ -36,11 +36,30 @@ arrived (struct socket *socket, struct pbuf *data, const ip_addr_t *from, u16_t 
     socket_wake_later (socket);
 }
 
+/* As on Linux, a broadcast reaches each socket of LOCAL_PORT that has neither an address nor a
+   peer.  lwIP chooses a single socket, even one that is bound to 127.0.0.1.  */
+static void
+broadcast_arrived (u16_t local_port, struct pbuf *data, const ip_addr_t *from, u16_t port)
+{
+  for (struct socket *socket = sockets_first (); socket; socket = socket->next)
+    if (socket->type == socket_datagram && socket->state != socket_connected
+        && socket->udp->local_port == local_port && ip_addr_isany_val (socket->udp->local_ip))
+      {
+        struct pbuf *copy = pbuf_clone (PBUF_RAW, PBUF_RAM, data);
+        if (copy)
+          arrived (socket, copy, from, port);
+      }
+  pbuf_free (data);
+}
+
 static void
 udp_arrived (void *argument, struct udp_pcb *udp, struct pbuf *data, const ip_addr_t *from,
              u16_t port)
 {
-  arrived (argument, data, from, port);
+  if (ip_addr_isbroadcast (ip_current_dest_addr (), ip_current_netif ()))
+    broadcast_arrived (udp->local_port, data, from, port);
+  else
+    arrived (argument, data, from, port);
 }
 
 /* Takes a copy, and returns 0 so that lwIP's own protocols get the packet too.  */

@@ -158,6 +158,28 @@ the_card_cannot_pose_as_this_machine (void **state)
 }
 
 static void
+a_broadcast_reaches_only_sockets_without_an_address (void **state)
+{
+  const uint32_t addresses[] = { 0, IP (127, 0, 0, 1), OWN_IP, 0 };
+  enum { count = sizeof addresses / sizeof *addresses, port = PP_HTONS (4000) };
+  struct socket *sockets[count];
+  for (int i = 0; i < count; i++)
+    {
+      assert_int_equal (socket_make (socket_datagram, 0, false, &sockets[i]), 0);
+      ip_set_option (sockets[i]->udp, SOF_REUSEADDR);
+      assert_int_equal (
+          socket_bind_place (sockets[i], (struct place){ .ip = addresses[i], .port = port }), 0);
+    }
+  send_datagram (PEER_IP, IP (255, 255, 255, 255), port);
+  send_datagram (PEER_IP, IP (10, 0, 0, 255), port);
+  for (int i = 0; i < count; i++)
+    {
+      assert_int_equal (sockets[i]->input.count, addresses[i] ? 0 : 2);
+      socket_destroy (sockets[i]);
+    }
+}
+
+static void
 padding_takes_no_memory (void **state)
 {
   struct socket *socket = open_bound (socket_datagram);
@@ -507,6 +529,7 @@ main (void)
   ip4_addr_t address = { OWN_IP }, netmask = { IP (255, 255, 255, 0) }, gateway = { 0 };
   const struct CMUnitTest tests[] = {
     cmocka_unit_test (the_card_cannot_pose_as_this_machine),
+    cmocka_unit_test (a_broadcast_reaches_only_sockets_without_an_address),
     cmocka_unit_test (padding_takes_no_memory),
     cmocka_unit_test (an_empty_fragment_is_dropped),
     cmocka_unit_test (absent_hosts_push_no_peer_out_of_the_arp_table),
