@@ -215,7 +215,9 @@ deb_on := runs a program on another machine, with the files and the terminal of 
 deb_rpctrace := traces the Mach messages of programs and of running servers
 deb_libpager := memory objects that many kernels share, for servers of the Hurd
 
-deb_needs_netmsg := $(comma) libsodium23$(comma) libgcrypt20
+# Debian names libsodium's package after the soname, which differs between releases.
+sodium_package = $(shell readelf -d $(B)/bin/netmsg | sed -n 's/.*\[libsodium\.so\.\([0-9]*\)\].*/libsodium\1/p')
+deb_needs_netmsg = $(addprefix $(comma),$(sodium_package))$(comma) libgcrypt20
 deb_needs_on := $(comma) drove-netmsg
 deb_needs_libpager := $(comma) hurd-libs0.3
 
