@@ -500,6 +500,8 @@ bridge_deliver (struct bridge *bridge, const struct rights_action *action)
     {
       bridge->driver.log (bridge->driver.ctx, "out of memory: a message of %zu bytes was lost",
                           action->message->body.bytes);
+      if (peer != NULL) /* a later message could confirm this one, as a kernel's reply does */
+        bridge_note_flood (peer, action->source);
       if (disposition == MACH_MSG_TYPE_MOVE_SEND_ONCE && MACH_PORT_VALID (to))
         mach_port_deallocate (mach_task_self (), to);
       give_discard (action->message, &bridge->proxies);

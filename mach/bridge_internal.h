@@ -116,6 +116,9 @@ void bridge_note_refill (struct bridge *bridge, const struct rights_action *acti
 /* Returns about how much memory MESSAGE takes while it is parked or queued.  */
 uint64_t bridge_message_bytes (const struct wire_message *message);
 
+/* Has PEER lose SESSION for lack of memory.  Its further messages are refused.  */
+void bridge_note_flood (struct bridge_peer *peer, uint64_t session);
+
 /* Returns whether the message of ACTION may be copied.  False: it must be refused, and PEER, its
    sender, loses the session.  */
 bool bridge_admits_copy (const struct bridge *bridge, const struct rights_action *action,

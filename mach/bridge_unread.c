@@ -156,8 +156,8 @@ count (struct bridge *bridge, const struct rights_action *action, struct bridge_
     peer->counted_ticket = action->ticket;
 }
 
-static void
-note_flood (struct bridge_peer *peer, uint64_t session)
+void
+bridge_note_flood (struct bridge_peer *peer, uint64_t session)
 {
   if (session > peer->flooding_session)
     peer->flooding_session = session;
@@ -239,7 +239,7 @@ bridge_check_waiting (struct bridge *bridge, struct bridge_peer *peer, uint64_t 
   if ((bytes > most && bridge_memory_is_short (bridge, UNREAD_WAITING_PART))
       || exceeds_heap_limit (bridge, peer, bytes + severe_bytes + pinned_bytes (&use, transit))
       || exceeds_joint_limit (bridge, peer, bytes + severe_bytes))
-    note_flood (peer, session);
+    bridge_note_flood (peer, session);
 }
 
 void
@@ -258,7 +258,7 @@ bridge_admits_copy (const struct bridge *bridge, const struct rights_action *act
   if (action->message->regions_count == 0
       || bridge_can_copy (bridge, bridge_message_bytes (action->message)))
     return true;
-  note_flood (peer, action->source);
+  bridge_note_flood (peer, action->source);
   return false;
 }
 
@@ -285,7 +285,7 @@ bridge_admits (struct bridge *bridge, const struct rights_action *action, struct
           || exceeds_heap_limit (bridge, peer, total) || exceeds_joint_limit (bridge, peer, total))
       && in_shortage (bridge, UNREAD_LOOK_BYTES))
     {
-      note_flood (peer, action->source);
+      bridge_note_flood (peer, action->source);
       return false;
     }
   unread_add_elsewhere (&peer->unread, caused_bytes);
