@@ -245,12 +245,26 @@ call_waits_for (const struct pages *p, const struct call *call, unsigned place)
   return call->todo & bit_of (place);
 }
 
+static bool
+covers (const struct call *call, uint64_t number)
+{
+  return number >= call->first && number - call->first < call->count;
+}
+
+bool
+calls_flush (const struct pages *p, uint64_t number)
+{
+  for (const struct call *call = p->first_call; call; call = call->next)
+    if (call->kind == CALL_FLUSH && covers (call, number))
+      return true;
+  return false;
+}
+
 void
 calls_note_error (struct pages *p, uint64_t number, int32_t error)
 {
   for (struct call *call = p->first_call; call; call = call->next)
-    if (is_range (call) && !call->error && number >= call->first
-        && number - call->first < call->count)
+    if (is_range (call) && !call->error && covers (call, number))
       call->error = error;
 }
 
@@ -334,7 +348,7 @@ static bool
 stored (struct pages *p, struct call *call)
 {
   struct unsaved u = { call->mark };
-  if (CANARY (CANARY_EARLY_SYNC) || call->kind == CALL_FLUSH)
+  if (CANARY (CANARY_EARLY_SYNC))
     return true;
   map_each_active (p, call->first, call->count, look_unsaved, &u);
   return !u.found;
@@ -344,9 +358,12 @@ static void
 believe_page (struct pages *p, struct page *page, void *ctx)
 {
   page->s.lost = 0;
-  /* A kernel that got the page since has a newer version than the store.  */
-  if (!page->s.readers && !page->s.writer)
-    page->s.bad = 0;
+  page->s.bad = 0;
+}
+
+static void
+read_anew (struct pages *p, struct page *page, void *ctx)
+{
   slice_clear (&page->fresh);
   page->read_stale = page->reading;
   page_poke (p, page);
@@ -424,13 +441,17 @@ finished (struct pages *p, struct call *call)
     return false;
   if (!call->marked)
     {
+      if (call->kind == CALL_FLUSH && !believe_store (p, call))
+        return false;
       call->marked = true;
       call->mark = p->stamp;
     }
   if (!is_range (call) || call->thins)
     return true;
-  if (!stored (p, call) || (call->kind == CALL_FLUSH && !believe_store (p, call)))
+  if (!stored (p, call))
     return false;
+  if (call->kind == CALL_FLUSH)
+    map_each_active (p, call->first, call->count, read_anew, NULL);
   if (!call->stage)
     return true;
   for (uint8_t stage = 0; stage != call->stage;)
@@ -455,6 +476,18 @@ in_order (const struct pages *p, const struct call *call)
   return true;
 }
 
+/* The caller of a FLUSH does not wait for the store, which may need one of its locks.  The call
+   itself goes on until then, so that no kernel gets the data that is being written.  */
+static bool
+wake_early (struct call *call, struct pages_action *a)
+{
+  if (call->kind != CALL_FLUSH || !call->marked || !call->cookie)
+    return false;
+  *a = (struct pages_action){ .kind = PAGES_WAKE, .cookie = call->cookie, .error = call->error };
+  call->cookie = 0;
+  return true;
+}
+
 bool
 calls_next (struct pages *p, struct pages_action *a)
 {
@@ -472,6 +505,8 @@ calls_next (struct pages *p, struct pages_action *a)
             return true;
           continue;
         }
+      if (wake_early (call, a))
+        return true;
       before = call;
     }
   return false;

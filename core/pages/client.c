@@ -138,6 +138,21 @@ ask_covers (const struct pages *p, unsigned place, uint64_t number)
   return false;
 }
 
+bool
+ask_copies (const struct pages *p, unsigned place, uint64_t number)
+{
+  for (const struct ask *a = p->clients[place].first_ask; a; a = a->next)
+    {
+      if (number < a->first || number - a->first >= a->count)
+        continue;
+      if (a->kind == ASK_CALL)
+        return a->call->kind == CALL_SYNC;
+      if (a->kind == ASK_FLUSH && a->pending & (uint64_t)1 << (number - a->first))
+        return false;
+    }
+  return false;
+}
+
 uint32_t
 ask_offers (const struct pages *p, unsigned place)
 {
@@ -246,7 +261,8 @@ owes_longer (struct pages *p, unsigned place)
         }
       if (a->reply || p->now - a->sent < p->config.fence_us)
         continue;
-      /* The return did not come by itself.  After an empty LOCK with a reply it must have come.  */
+      /* The return did not come by itself.  The LOCK is repeated with a reply, because netmsg
+         may have refused the first one.  */
       unlink_ask (c, a);
       c->asks_without_reply--;
       a->reply = a->fence = true;

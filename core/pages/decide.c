@@ -137,7 +137,7 @@ decide_waiter (const struct pages *p, const struct page *page)
 {
   const struct waiter *w = page->first;
   if (p->held_back & bit_of (w->place) || client_is_paused (p, w->place)
-      || page_in_doubt (p, page, w->place))
+      || page_in_doubt (p, page, w->place) || calls_flush (p, page->number))
     return (struct want){ WANT_NOTHING };
   int32_t error = objection (p, page, w);
   if (p->closing && !error)
@@ -151,6 +151,10 @@ decide_waiter (const struct pages *p, const struct page *page)
   /* The waiting client was asked to become a reader.  Its answer will tell what it has.  */
   if (page->lowering)
     return (struct want){ WANT_NOTHING };
+  /* The request may have overtaken a sync's copy.  A reply comes behind that copy.  */
+  if (!w->has_page && (page->s.readers | writer_bit (&page->s)) & bit_of (w->place)
+      && ask_copies (p, w->place, page->number))
+    return (struct want){ .kind = WANT_FLUSH, .place = w->place, .write = true, .reply = true };
   return w->access & PAGES_WRITE ? serve_writer (p, page, w) : supply (p, page, w);
 }
 
@@ -163,7 +167,8 @@ may_offer (const struct pages *p, const struct page *page)
   if (p->clients[place].yields || p->clients[place].first_request || client_is_paused (p, place))
     return false;
   return page->fresh.buf && !page->s.writer && !page->s.lost && !page->s.bad
-         && !(page->s.readers & bit_of (place)) && !page_in_doubt (p, page, place);
+         && !(page->s.readers & bit_of (place)) && !page_in_doubt (p, page, place)
+         && !calls_flush (p, page->number);
 }
 
 struct want

@@ -379,6 +379,15 @@ struct returned
   bool dirty, kernel_copy;
 };
 
+/* Returns whether the writer may have given the page up before a sync's copy has left.  The page
+   then stands for that copy, even if the kernel calls it clean.  */
+static bool
+overtakes_copy (const struct pages *p, const struct page *page, const struct returned *r)
+{
+  return !r->kernel_copy && page->s.writer == r->place + 1
+         && ask_copies (p, r->place, page->number);
+}
+
 static void
 take_data (struct pages *p, struct page *page, const struct returned *r)
 {
@@ -387,7 +396,7 @@ take_data (struct pages *p, struct page *page, const struct returned *r)
   bool holds = writer || page->s.readers & bit_of (r->place);
   if (writer)
     p->clients[r->place].wrote_back = p->now;
-  if (r->dirty && writer && !p->clients[r->place].read_only)
+  if ((r->dirty || overtakes_copy (p, page, r)) && writer && !p->clients[r->place].read_only)
     {
       if (CANARY (CANARY_OLD_WRITE) && page->unsaved.buf)
         return;
@@ -399,7 +408,7 @@ take_data (struct pages *p, struct page *page, const struct returned *r)
       slice_clear (&page->fresh);
       return;
     }
-  p->faults += r->dirty;
+  p->faults += r->dirty && !(holds && ask_copies (p, r->place, page->number));
   /* Precious data that was not changed saves a read from the store.  */
   if (!r->dirty && holds && page->first && !page_data (page) && !p->clients[r->place].read_only)
     slice_set (&page->fresh, r->data, r->at, bytes);
@@ -418,9 +427,12 @@ return_page (struct pages *p, struct page *page, const struct returned *r)
   if (!r->kernel_copy)
     {
       bool had = (page->s.readers | writer_bit (&page->s)) & bit;
+      bool overtakes = overtakes_copy (p, page, r);
       page_forget_holder (p, page, r->place);
       if (had && !page->s.readers && !page->s.writer)
         page->evicted = p->config.notify_on_evict;
+      if (overtakes)
+        page->s.readers |= bit; /* so decide_waiter awaits the copy before it serves this kernel */
     }
   else if (page->s.writer == r->place + 1 && page->s.certain == CERTAIN_DIRTY)
     page->s.certain = CERTAIN_NOT; /* the kernel may change the page again, or never */

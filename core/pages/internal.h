@@ -174,7 +174,7 @@ struct ask
   uint64_t pending; /* for FLUSH, LOWER and OFFER: the open pages, as bits from `first` */
   bool reply;       /* the kernel will send a reply; otherwise the data itself is the answer */
   bool split;       /* for CALL: a refused or spared page keeps the LOCK from covering more */
-  bool fence;       /* an empty LOCK with a reply is yet to be sent */
+  bool fence;       /* the LOCK is yet to be sent again, with a reply */
   uint64_t sent;
   struct call *call; /* for CALL and ATTRIBUTES */
 };
@@ -450,6 +450,10 @@ uint64_t ask_deadline (const struct pages *p, const struct client *c, const stru
 uint32_t ask_offers (const struct pages *p, unsigned place);
 /* Returns whether a call's LOCK that takes the page away is under way to PLACE.  */
 bool ask_covers (const struct pages *p, unsigned place, uint64_t number);
+/* Returns whether a sync's copy of the page may still come from PLACE.  The kernel collects such
+   copies, and can wait for memory meanwhile.  Its pageout daemon can then take the page itself, so
+   later messages about the page overtake the copy.  */
+bool ask_copies (const struct pages *p, unsigned place, uint64_t number);
 /* Returns whether PLACE owes any answer, or a call is yet to ask it.  */
 bool client_is_asked (const struct pages *p, unsigned place);
 void client_drop (struct pages *p, unsigned place, enum pages_drop reason);
@@ -567,6 +571,8 @@ bool read_on_next (struct pages *p, unsigned place, struct pages_action *action)
 bool calls_next (struct pages *p, struct pages_action *action);
 /* Returns whether PLACE is yet to be asked for CALL, or to answer.  */
 bool call_waits_for (const struct pages *p, const struct call *call, unsigned place);
+/* Returns whether a FLUSH covers the page.  */
+bool calls_flush (const struct pages *p, uint64_t number);
 void calls_note_error (struct pages *p, uint64_t number, int32_t error);
 /* Records that PLACE has given up all its pages in the range.  */
 void range_forget_holder (struct pages *p, uint64_t first, uint64_t count, unsigned place);

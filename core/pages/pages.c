@@ -132,7 +132,8 @@ fence_next (struct pages *p, unsigned place, struct pages_action *a)
                                     .client = p->clients[place].number,
                                     .offset = ask->first * (uint64_t)p->config.page_bytes,
                                     .length = ask->count * p->config.page_bytes,
-                                    .should_return = PAGES_RETURN_NONE,
+                                    .should_return = PAGES_RETURN_ALL,
+                                    .flush = true,
                                     .reply = true,
                                     .prot = PAGES_PROT_NO_CHANGE };
         return true;

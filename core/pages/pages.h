@@ -194,13 +194,14 @@ void pages_unlock_done (struct pages *pages, uint64_t now, uint64_t offset, uint
 /* --- The library's calls ---------------------------------------------------------- */
 
 /* Does CALL for LENGTH bytes at OFFSET, or for the whole object if LENGTH is 0.  One WAKE with
-   COOKIE follows when the call has taken effect.  COOKIE 0: no WAKE.  Kernels may get pages of the
-   range again meanwhile.
+   COOKIE follows when the call has taken effect.  COOKIE 0: no WAKE.  During a SYNC or a RETURN,
+   kernels may get pages of the range again.
      - SYNC: data that was dirty at the time of the call is in the store.
      - RETURN: the same, and kernels have given up the pages that they had at that time.
      - FLUSH: kernels have given up the pages that they had at that time.  Changes that they had not
        returned are lost.  The store's copy is valid again, even where data was lost or a write
-       failed, unless a kernel got the page since.
+       failed.  Kernels get these pages only from a later read of the store.  Earlier returns may
+       still be written after the WAKE; a SYNC waits for them.
 
    WAKE's error is the first one that the store reported for the range during the call.  */
 enum pages_call { PAGES_CALL_SYNC, PAGES_CALL_RETURN, PAGES_CALL_FLUSH };

@@ -470,11 +470,14 @@ clear_behind (struct user_pager_info *map, uint64_t from, uint64_t to)
 static error_t
 flush_behind (struct user_pager_info *map, uint64_t size, uint64_t old_size)
 {
-  if (page_end (size) >= page_end (old_size))
+  uint64_t from = page_end (size), to = page_end (old_size);
+  if (from >= to)
     return 0;
   if (wait_begin (map))
     return HURD_EIO; /* the size has changed, so the client must not ask again */
-  pager_flush_some (map->pager, page_end (size), page_end (old_size) - page_end (size), TRUE);
+  pager_flush_some (map->pager, from, to - from, TRUE);
+  /* Pages that were returned earlier must not reach the file after it has grown again.  */
+  pager_sync_some (map->pager, from, to - from, TRUE);
   wait_end (map);
   return 0;
 }

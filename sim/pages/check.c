@@ -78,11 +78,13 @@ check_discarded (struct world *w, unsigned page)
 }
 
 void
-check_returned (struct world *w, unsigned k, unsigned page, uint64_t version)
+check_returned (struct world *w, unsigned page, uint64_t version, bool given_up_clean)
 {
   struct truth *t = &w->truth[page];
   if (version > t->known)
     t->known = version;
+  /* The engine cannot tell whether such a page has overtaken a sync's copy.  */
+  t->repeats += given_up_clean;
 }
 
 /* P6: between a request and its answer, each other kernel is served at most once.  If kernels must
@@ -146,7 +148,9 @@ void
 check_store_write (struct world *w, unsigned page, uint64_t version, bool failed)
 {
   struct truth *t = &w->truth[page];
-  if (version <= t->stored && version != 0 && !(failed || t->failed))
+  if (version == t->stored && t->repeats > 0)
+    t->repeats--;
+  else if (version <= t->stored && version != 0 && !(failed || t->failed))
     world_violation (w, "P4", "version %llu of page %u is written over version %llu",
                      (unsigned long long)version, page, (unsigned long long)t->stored);
   t->failed = failed;
@@ -175,7 +179,8 @@ check_wake (struct world *w, struct model_call *call, int32_t error)
       for (unsigned k = 0;
            k < w->options.kernels && call->kind != PAGES_CALL_SYNC && call->kind != 3; k++)
         if (w->kernel[k].joined && !w->kernel[k].gone && !w->kernel[k].dead && !w->kernel[k].silent
-            && w->kernel[k].page[page].present && w->kernel[k].page[page].since < call->step)
+            && w->kernel[k].page[page].present
+            && (call->kind == PAGES_CALL_FLUSH || w->kernel[k].page[page].since < call->step))
           world_violation (w, "P5", "a call returned, and kernel %u still has its page %u", k,
                            page);
     }

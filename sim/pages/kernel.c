@@ -231,7 +231,7 @@ add_to_piece (struct world *w, unsigned k, unsigned number, bool flush)
     }
   m = kernel->piece;
   m->version[m->count++] = page->version;
-  page->busy = true;
+  page->busy = flush; /* the pageout daemon can take a cleaned page before its copy leaves */
   page->dirty = false;
 }
 

@@ -153,7 +153,7 @@ kernel_wishes (struct world *w, unsigned k, struct list *l)
   for (unsigned i = 0; i < w->options.pages && lives && w->budget.evictions; i++)
     if (kernel_can_evict (w, k, i))
       add (l, DO_EVICT, k, i, 0);
-  for (unsigned i = 0; i < w->options.pages && lives && w->budget.syncs; i++)
+  for (unsigned i = 0; i < w->options.pages && lives && w->budget.syncs && !kernel->piece; i++)
     if (kernel_can_evict (w, k, i) && (kernel->page[i].dirty || kernel->page[i].precious))
       add (l, DO_SYNC, k, i, 0);
   if (lives && w->budget.deaths)

@@ -133,7 +133,7 @@ stale_unlock_granted (void **state)
 static void
 lock_over_refused_pages (void **state)
 {
-  caught (10, "--seed 22700 --worlds 30", "P3");
+  caught (10, "--seed 22020 --worlds 30", "P3");
 }
 static void
 place_taken_from_its_owner (void **state)

@@ -243,7 +243,7 @@ kernel_dropped_a_clean_page_unasked (void **state)
   request (&h, b, 3, PAGES_READ);
   expect_lock (&h, a, 3, 1, FLUSH_WRITER);
   at (&h, h.now + FENCE);
-  expect_lock (&h, a, 3, 1, PAGES_RETURN_NONE, false, PAGES_PROT_NO_CHANGE, true);
+  expect_lock (&h, a, 3, 1, FLUSH_AGAIN);
   expect_nothing (&h);
   completed (&h, a, 3, 1);
   expect_load (&h, 3, 1);

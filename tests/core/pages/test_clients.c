@@ -122,7 +122,7 @@ silent_client_is_dropped_at_the_limit (void **state)
   loaded (&h, 4, 1, 7);
   assert_int_equal (pages_deadline (h.pages), h.now + FENCE);
   at (&h, h.now + FENCE);
-  expect_lock (&h, a, 3, 1, PAGES_RETURN_NONE, false, PAGES_PROT_NO_CHANGE, true);
+  expect_lock (&h, a, 3, 1, FLUSH_AGAIN);
   assert_int_equal (pages_deadline (h.pages), h.now - FENCE + LIMIT);
   at (&h, h.now - FENCE + LIMIT - 1);
   expect_nothing (&h);
@@ -240,6 +240,31 @@ sync_and_revocation_cross (void **state)
   stop (&h);
 }
 
+/* The server has truncated the file.  */
+static void
+flush_gives_nobody_a_page_that_is_under_way (void **state)
+{
+  struct harness h;
+  start (&h, NULL);
+  uint32_t a = join (&h, false), b = join (&h, false);
+  get (&h, a, 3, PAGES_WRITE, 7);
+  request (&h, b, 3, PAGES_READ);
+  expect_lock (&h, a, 3, 1, FLUSH_WRITER);
+  assert_int_equal (pages_call (h.pages, h.now, PAGES_CALL_FLUSH, 0, 0, 1), DR_OK);
+  expect_lock (&h, a, 3, 1, FLUSH_READER);
+  give_back (&h, a, 3, 1, 8, true, false);
+  expect_save (&h, 3, 1, 8);
+  expect_nothing (&h);
+  completed (&h, a, 3, 1);
+  expect_wake (&h, 1, 0);
+  expect_nothing (&h);
+  saved (&h, 3, 1, 0);
+  expect_load (&h, 3, 1);
+  loaded (&h, 3, 1, 0);
+  expect_supply (&h, b, 3, 1, PAGES_WRITE, 0);
+  stop (&h);
+}
+
 static void
 flush_keeps_grants_back_until_it_is_answered (void **state)
 {
@@ -336,8 +361,8 @@ nor_does_the_lock_behind_a_silence (void **state)
   expect_save (&h, 4, 1, 14);
   expect_supply (&h, b, 4, 1, PAGES_PROT_NONE, 14);
   at (&h, FENCE);
-  expect_lock (&h, a, 3, 1, PAGES_RETURN_NONE, false, PAGES_PROT_NO_CHANGE, true);
-  expect_lock (&h, a, 5, 1, PAGES_RETURN_NONE, false, PAGES_PROT_NO_CHANGE, true);
+  expect_lock (&h, a, 3, 1, FLUSH_AGAIN);
+  expect_lock (&h, a, 5, 1, FLUSH_AGAIN);
   expect_nothing (&h);
   saved (&h, 4, 1, 0);
   stop (&h);
@@ -403,6 +428,7 @@ main (void)
     cmocka_unit_test (read_only_port_never_writes),
     cmocka_unit_test (sync_waits_for_the_store),
     cmocka_unit_test (sync_and_revocation_cross),
+    cmocka_unit_test (flush_gives_nobody_a_page_that_is_under_way),
     cmocka_unit_test (flush_keeps_grants_back_until_it_is_answered),
     cmocka_unit_test (no_call_asks_about_refused_pages),
     cmocka_unit_test (nor_about_pages_refused_beyond_the_extent),

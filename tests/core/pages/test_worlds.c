@@ -42,7 +42,7 @@ seeded_worlds_keep_p1_to_p7 (void **state)
 static void
 found_seeds_hold (void **state)
 {
-  static const uint64_t seeds[] = { 434, 555039830 };
+  static const uint64_t seeds[] = { 145, 434, 555039830 };
   for (size_t i = 0; i < sizeof seeds / sizeof *seeds; i++)
     {
       struct options o = options_of (seeds[i], 0, 0);
