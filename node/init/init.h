@@ -86,6 +86,9 @@ void release_ports (mach_port_t *ports, mach_msg_type_number_t count);
    the node's servers, and a program that computes must not make each request wait for the end of
    its time slice.  Threads that the servers make later have the usual priority.  */
 void servers_go_first (void);
+/* Lets the calling thread use the kernel's last pages.  A thread that waits for a page table keeps
+   init's address space locked, so init could end no program.  */
+void caller_gets_last_pages (void);
 /* Gives the calling thread the kernel's last pages, and the servers' priority, fixed.  The
    priority of an ordinary thread falls while it works, so hundreds of programs can keep it waiting
    for seconds.  */

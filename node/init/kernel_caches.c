@@ -65,6 +65,7 @@ empty_caches (void)
 static void *
 watch (void *memory_bytes)
 {
+  caller_gets_last_pages ();
   for (;; usleep (LOOK_US))
     if (is_worth_emptying ((vm_size_t)memory_bytes))
       {

@@ -98,11 +98,20 @@ thread_gives_way (mach_port_t thread)
 }
 
 void
-caller_goes_first (void)
+caller_gets_last_pages (void)
 {
   mach_port_t thread = mach_thread_self ();
 
   thread_wire (boot.host_priv, thread, TRUE);
+  mach_port_deallocate (mach_task_self (), thread);
+}
+
+void
+caller_goes_first (void)
+{
+  mach_port_t thread = mach_thread_self ();
+
+  caller_gets_last_pages ();
   thread_goes_first (thread);
   mach_port_deallocate (mach_task_self (), thread);
 }

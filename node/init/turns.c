@@ -28,6 +28,7 @@ probe (void *argument)
   struct turns *turns = argument;
   mach_port_t self = mach_thread_self ();
 
+  caller_gets_last_pages ();
   for (;;)
     {
       thread_priority (self, NICEST_PRIORITY, FALSE); /* setpriority may have changed it */
