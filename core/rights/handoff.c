@@ -504,7 +504,7 @@ handoff_session_down (struct rights *r, struct session *s)
             }
         }
       if (c->state == CLAIM_SENT && c->home_session == s->id)
-        claim_end (r, c, false, true);
+        claim_unreachable (r, c);
     }
 }
 

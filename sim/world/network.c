@@ -194,6 +194,9 @@ tell_end (struct world *w, struct session *s, unsigned end)
     {
       world_trace (w, "node %u learns that session %llu is over", s->node[end],
                    (unsigned long long)s->number);
+      struct rights_counts counts;
+      rights_count (node_engine (w->node[s->node[end]].node), &counts);
+      w->unreachable |= counts.claims > 0; /* such a claim may ask for a relay now */
       rights_session_down (node_engine (w->node[s->node[end]].node), w->now, s->id[end]);
       w->result->events++;
       s->told[end] = true;

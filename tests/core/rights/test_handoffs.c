@@ -224,6 +224,20 @@ a_port_that_was_given_back_is_out_of_reach (void **state)
   end ();
 }
 
+/* The granter may still reach the home node.  */
+static void
+a_claim_outlasts_its_session (void **state)
+{
+  struct desc right = passed_on (HONEST, 7);
+  begin ((struct rights_budget){ 0 });
+  assert_int_equal (give_message (THIRD, &right, 0, 0), DR_OK);
+  rights_session_down (node.rights, node.now_us, node.session[HONEST]);
+  act ();
+  assert_int_equal (node.delivered, 0);
+  assert_int_equal (node.sent[THIRD][FRAME_RELAY], 1);
+  end ();
+}
+
 static void
 only_the_home_node_answers_a_claim (void **state)
 {
@@ -453,6 +467,7 @@ main (void)
     cmocka_unit_test (a_port_that_becomes_an_entrusted_one),
     cmocka_unit_test (a_grant_is_for_one_node_and_one_session),
     cmocka_unit_test (a_port_that_was_given_back_is_out_of_reach),
+    cmocka_unit_test (a_claim_outlasts_its_session),
     cmocka_unit_test (only_the_home_node_answers_a_claim),
     cmocka_unit_test (only_its_receiver_ends_a_hand_off),
     cmocka_unit_test (only_the_home_node_confirms_a_returned_right),
