@@ -119,7 +119,8 @@ in_shortage (struct bridge *bridge, uint64_t bytes)
   return bridge->is_short;
 }
 
-/* Returns whether the kernel, a stand-in or a pager takes the message of ACTION.  */
+/* Returns whether the kernel, a stand-in or a pager takes the message of ACTION.  netmsg itself
+   takes the answers that it relays.  */
 static bool
 has_known_receiver (struct bridge *bridge, const struct rights_action *action,
                     struct unread *unread)
@@ -129,7 +130,7 @@ has_known_receiver (struct bridge *bridge, const struct rights_action *action,
   if (action->to.reference == WIRE_DEAD) /* a port-destroyed request can save a receive right */
     return action->message->receives_count == 0;
   if (action->to.reference != WIRE_LOCAL)
-    return false;
+    return rights_proxy_gets_answers (bridge->rights, action->to.proxy);
   if (objects_pager_answers (&bridge->objects, name))
     {
       unread_forget (unread, action->handle);

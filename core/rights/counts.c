@@ -5,6 +5,7 @@
 #include "core/rights/grants.h"
 #include "core/rights/imports.h"
 #include "core/rights/message.h"
+#include "core/rights/proxy.h"
 
 /* The bound on memory in rights.h, and the budgets, count no record as less than it is.  */
 _Static_assert (sizeof (struct rights) <= RIGHTS_BASE_BYTES, "the engine");
@@ -55,6 +56,13 @@ rights_proxy_is_entrusted (const struct rights *r, uint32_t proxy)
 {
   const struct port *port = port_by_proxy (r, proxy);
   return port && port->route && port->route->entrusted;
+}
+
+bool
+rights_proxy_gets_answers (const struct rights *r, uint32_t proxy)
+{
+  const struct port *port = port_by_proxy (r, proxy);
+  return port && port_has_route (port) && !port->arriving && proxy_gets_answers (port);
 }
 
 bool

@@ -532,6 +532,9 @@ bool rights_proxy_home (const struct rights *rights, uint32_t proxy, struct righ
    The driver must keep restricted peers from using it, also as an argument.  */
 bool rights_proxy_is_entrusted (const struct rights *rights, uint32_t proxy);
 
+/* Returns whether a message to PROXY counts in `answer_bytes` now; see rights_answers_go_to.  */
+bool rights_proxy_gets_answers (const struct rights *rights, uint32_t proxy);
+
 /* Returns whether a peer holds the port of PROXY from this node.  */
 bool rights_proxy_has_holders (const struct rights *rights, uint32_t proxy);
 /* The same, but also true while a message or a hand-off with the port is under way.  */
