@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # The small commands: Debian's busybox, unmodified and without its shell. busybox.config chooses the
 # commands. The linker takes the function of busybox-df.c in place of busybox's own.
-# busybox-exit.c reports lost output.
+# busybox-exit.c reports lost output, and busybox-input.c lost input.
 
 busybox_tree := $(B)/node/busybox
 
@@ -13,9 +13,11 @@ $(busybox_tree)/.compiled: $(B)/src/.busybox node/ports/busybox.config node/port
 		applets/built-in.o >$(busybox_tree)/build.log 2>&1 || { tail -20 $(busybox_tree)/build.log >&2; exit 1; }
 	touch $@
 
-$(B)/node/root/bin/busybox: $(busybox_tree)/.compiled node/ports/busybox-df.c node/ports/busybox-exit.c $(NODE_LIBC)
+$(B)/node/root/bin/busybox: $(busybox_tree)/.compiled node/ports/busybox-df.c node/ports/busybox-exit.c \
+		node/ports/busybox-input.c node/ports/lost-input.h $(NODE_LIBC)
 	@mkdir -p $(@D)
 	$(NODE_CC) -O2 $(WARN) -o $@ $(filter %.c,$^) -Wl,--wrap=exit,--wrap=__stdio_write \
+		-Wl,--wrap=read,--wrap=readdir,--wrap=__stdio_read \
 		$(busybox_tree)/applets/built-in.o -Wl,--start-group \
 		$$(find $(busybox_tree) -name lib.a) -Wl,--end-group -lm
 

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # /bin/sh: Debian's dash, unmodified. dash-config.h replaces its configure script.
+# dash-input.c reports lost input.
 
 dash_tree := $(B)/node/dash
 
@@ -18,8 +19,9 @@ $(dash_tree)/.compiled: $(B)/src/.dash node/ports/dash-config.h node/ports/dash.
 		$(abspath $(NODE_CC)) -O2 -w -include config.h -DBSD=1 -DSHELL -I. -c -o $$(basename $$source .c).$$(echo $$source | tr -dc /bl | cut -c1).o $$source || exit 1; done; }
 	touch $@
 
-$(B)/node/root/bin/sh: $(dash_tree)/.compiled $(NODE_LIBC)
+$(B)/node/root/bin/sh: $(dash_tree)/.compiled node/ports/dash-input.c node/ports/lost-input.h $(NODE_LIBC)
 	@mkdir -p $(@D)
-	$(NODE_CC) -o $@ $(dash_tree)/*.o
+	$(NODE_CC) -O2 $(WARN) -iquote $(dash_tree) -o $@ $(filter %.c,$^) \
+		-Wl,--wrap=read,--wrap=readdir $(dash_tree)/*.o
 
 node_root_files += $(B)/node/root/bin/sh

@@ -7,12 +7,15 @@ boot 2
 serve 1
 mount_on 2 node1
 
-on 1 'mkdir -p /srv && { echo one; echo two; } >/srv/lines' || bail_out "node 1 has a file"
+on 1 'mkdir -p /srv && { echo one; echo two; } >/srv/lines && cd /srv && touch $(seq 100)' || bail_out "node 1 has a file"
 on 2 'cat >/tmp/holder <<"END"
 exec 3</mnt/srv/lines
 read first <&3
-echo "$first" >/tmp/held
-while [ ! -e /tmp/go ]; do sleep 1; done
+# find waits at the first name. One request does not bring all the names.
+find /mnt/srv -name lines -exec sh -c "echo $first >/tmp/held; until [ -e /tmp/go ]; do sleep 1; done" \; 2>/tmp/errors
+echo $? >/tmp/statuses
+for reader in sort gzip sh "read line"; do $reader <&3; echo $? >>/tmp/statuses; done 2>>/tmp/errors
+sh -i +m <&3
 cat <&3 >/tmp/after 2>/tmp/after.err
 echo $? >/tmp/after.status
 END
@@ -23,7 +26,7 @@ passes "node 2 holds a right of the old epoch" within 20 held
 cluster kill 1
 cluster start 1 >"$scratch/start" 2>&1 || bail_out "node 1 starts again" "$scratch/start"
 serve 1
-on 1 'mkdir -p /srv && { echo one; echo two; } >/srv/lines' || bail_out "node 1 has the file again"
+on 1 'mkdir -p /srv && { echo one; echo two; } >/srv/lines && cd /srv && touch $(seq 100)' || bail_out "node 1 has the file again"
 back() { [ "$(on 2 20 'cat /mnt/srv/lines' 2>/dev/null)" = $'one\ntwo' ]; }
 passes "new rights work" within 30 back
 on 2 'touch /tmp/go'
@@ -31,6 +34,8 @@ done_holding() { [ -n "$(on 2 'cat /tmp/after.status 2>/dev/null')" ]; }
 passes "the holder of the old right is not stuck" within $((peer_timeout_s + slack_s)) done_holding
 contains "the old right is dead" '^[1-9]' "$(on 2 'cat /tmp/after.status')"
 equal "nothing was read by the old right" '' "$(on 2 'cat /tmp/after')"
+equal "commands do not take lost input for its end" '2 2 2 2 2' "$(on 2 'xargs </tmp/statuses')"
+equal "... and each says so" 5 "$(on 2 'grep -c "read.*I/O error" /tmp/errors')"
 
 on 1 'settrans -fga /servers/socket/2 /hurd/inet --config=/etc/network' || bail_out "node 1 has a new network server"
 passes "netmsg goes on after a restart of the network server" within 30 on 2 'touch /mnt/srv/again'
