@@ -30,8 +30,13 @@ struct listing
 {
   unsigned long address; /* 0: the entry is free */
   unsigned key;
-  int threads; /* that no other process has woken yet */
+  unsigned short threads; /* that no other process has woken yet */
+  unsigned short period;  /* in which the process last wrote the entry */
 };
+
+/* A process rewrites its entry whenever it looks at its word.  It counts as looking for
+   LOOKING_PERIODS after that, which is longer than the interval that a full list causes.  */
+enum { PERIOD_MS = 250, LOOKING_PERIODS = 4 };
 
 enum { LISTINGS_MAX = SLEEPERS_BYTES / sizeof (struct listing), WORDS_MAX = 1024, TASKS_MAX = 8 };
 
@@ -73,6 +78,12 @@ node_list (void)
   return posix_shared_page (SLEEPERS_BYTES);
 }
 
+static unsigned short
+current_period (void)
+{
+  return posix_tick_ns () / NS_PER_MS / PERIOD_MS;
+}
+
 /* Returns a free place in LIST.  Killed processes leave their entries behind, so a full list gives
    up any one.  A living process lists itself again when it next looks at its word.  */
 static unsigned
@@ -103,6 +114,7 @@ publish (volatile struct listing *list, struct word *word)
     {
       list[word->place].key = word->key;
       list[word->place].threads = word->threads;
+      list[word->place].period = current_period ();
     }
 }
 
@@ -179,10 +191,12 @@ unsigned
 sleepers_processes (unsigned key)
 {
   const volatile struct listing *list = node_list ();
+  const unsigned short now = list ? current_period () : 0;
   unsigned count = 0;
 
   for (unsigned i = 0; list && i < LISTINGS_MAX; i++)
-    count += list[i].key == key && list[i].address != 0;
+    count += list[i].key == key && list[i].address != 0
+             && (unsigned short)(now - list[i].period) < LOOKING_PERIODS;
   return count;
 }
 

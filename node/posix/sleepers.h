@@ -17,7 +17,8 @@ volatile int *sleepers_begin (unsigned key);
 void sleepers_renew (volatile int *counter);
 /* Notes that the calling thread sleeps at COUNTER no more.  */
 void sleepers_end (volatile int *counter);
-/* Returns how many processes have threads that sleep for the word with KEY.  */
+/* Returns how many processes have threads that sleep for the word with KEY.  A killed or stopped
+   process counts for up to a second.  */
 unsigned sleepers_processes (unsigned key);
 /* Wakes up to COUNT threads of this process that sleep for the word with KEY, and up to COUNT
    threads of other processes.  Returns a guess of how many it has woken.  */

@@ -11,6 +11,7 @@
 #include <time.h>
 #include <unistd.h>
 #include "check.h"
+#include "kill_and_wait.h"
 
 #define FILE_NAME "/dev/shm/posix-file-futexes"
 
@@ -136,6 +137,45 @@ test_crowd (bool forks)
   munmap (other, sizeof *other);
 }
 
+/* Changes WORD without a wake-up, as another machine does.  */
+static void *
+change_soon (void *word)
+{
+  usleep (20000);
+  __atomic_add_fetch ((int *)word, 1, __ATOMIC_SEQ_CST);
+  return NULL;
+}
+
+/* Each living waiter adds 2 ms to the time between two looks at the word.  */
+static void
+test_killed_crowd (void)
+{
+  enum { WAITERS = 60, SOON_MS = 80, TRIES = 50 };
+  struct crowd *crowd = map_crowd ();
+  pid_t pids[WAITERS];
+  long ms = LONG_MAX;
+
+  for (int i = 0; i < WAITERS; i++)
+    if ((pids[i] = fork ()) == 0)
+      _exit (count_returns (crowd) != NULL);
+  while (crowd->started < WAITERS)
+    usleep (1000);
+  for (int i = 0; i < WAITERS; i++)
+    kill_and_wait (pids[i]);
+  for (int i = 0; i < TRIES && ms > SOON_MS; i++)
+    {
+      long start = uptime_ms ();
+      pthread_t thread;
+
+      pthread_create (&thread, NULL, change_soon, &crowd->word);
+      syscall (SYS_futex, &crowd->word, 0 /* WAIT */, i, NULL);
+      pthread_join (thread, NULL);
+      ms = uptime_ms () - start;
+    }
+  check (ms <= SOON_MS, "killed-waiters-delay-nobody", "%ld ms", ms);
+  munmap (crowd, sizeof *crowd);
+}
+
 /* The kernel keeps waiters in this many lists.  Words that lie 4 GiB apart use them all.  */
 enum { KERNEL_LISTS = 512 };
 static long next_list, timeouts;
@@ -183,6 +223,7 @@ main (void)
   test_file_futex ();
   test_crowd (false);
   test_crowd (true);
+  test_killed_crowd ();
   test_waits_after_private_mapping ();
   return check_result ("posix-file-futexes");
 }
