@@ -147,6 +147,7 @@ sys_exit_group (int status)
   robust_program_ends ();
   if (signal_is_only_thread ())
     {
+      sysv_exit ();
       mapped_output_end ();
       record_locks_exit ();
     }

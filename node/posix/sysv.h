@@ -62,6 +62,7 @@ struct sysv_object
   int id;
   int references;
   size_t size, mapped_bytes;
+  bool has_undos; /* the set listed this process for SEM_UNDO after its last semop */
 };
 
 /* ---- sysv_names.c */
@@ -109,11 +110,15 @@ void sysv_after_fork (void);
 void sysv_leave (void);
 /* The program goes on, because exec has failed.  */
 void sysv_return (void);
+/* This process exits, and has no other thread that its semaphores could still protect.  */
+void sysv_exit (void);
 
 /* ---- sysv_sets.c, sysv_queues.c */
 /* The length of an object's file.  SIZE_MAX: no set has so many semaphores.  */
 size_t sysv_set_file_bytes (size_t semaphores);
 extern const size_t sysv_queue_file_bytes;
+/* For sysv_exit: undoes this process's operations with SEM_UNDO in the set OBJECT.  */
+void sysv_set_exit (struct sysv_object *object);
 
 /* ---- sysv_memory.c */
 /* For sysv_after_fork: refers to the objects of the attached segments again.  */

@@ -81,6 +81,7 @@ map_object (enum sysv_kind kind, int id, struct sysv_object **object)
   place->kind = kind;
   place->id = id;
   place->references = 0;
+  place->has_undos = false;
   place->size = place->file->size;
   if (!is_whole (place, status.st_size))
     {
@@ -204,7 +205,10 @@ sysv_after_fork (void)
   if (!is_used)
     return;
   for (int i = 0; i < SYSV_USED_MAX; i++)
-    table[i].references = 0;
+    {
+      table[i].references = 0;
+      table[i].has_undos = false;
+    }
   sysv_memory_after_fork ();
   sysv_memory_count (1);
 }
@@ -214,6 +218,14 @@ sysv_leave (void)
 {
   if (is_used && posix_process.vforked == MACH_PORT_NULL)
     sysv_memory_count (-1);
+}
+
+void
+sysv_exit (void)
+{
+  for (int i = 0; is_used && i < SYSV_USED_MAX; i++)
+    if (table[i].file && table[i].has_undos)
+      sysv_set_exit (&table[i]);
 }
 
 void

@@ -3,8 +3,9 @@
    that is not in use, and one assignment then exchanges the two.  So either all operations happen
    or none, also if the process is killed.
 
-   SEM_UNDO: the state lists what has to be added to a semaphore when a process ends.  Nobody does
-   that at the process's end.  Instead each call looks first whether a listed process has ended.  */
+   SEM_UNDO: the state lists what has to be added to a semaphore when a process ends.  A killed
+   process cannot do that, so each call looks first whether a listed process has ended.  A process
+   that exits does it by itself, because its pid may be in use again before the next call.  */
 #define _GNU_SOURCE
 #include "sysv.h"
 #include "guard.h"
@@ -156,6 +157,27 @@ find_ended (const struct sysv_object *object)
   return 0;
 }
 
+/* Does what STATE notes for PID.  The set has COUNT semaphores.  */
+static void
+apply_undos (struct state *state, size_t count, int pid)
+{
+  for (int i = 0; i < SYSV_UNDOS_MAX; i++)
+    {
+      struct undo undo = state->undos[i];
+
+      if (undo.pid != pid)
+        continue;
+      state->undos[i] = (struct undo){ 0 };
+      if (undo.number >= count)
+        continue; /* a program has written to the file */
+      struct semaphore *semaphore = &state->semaphores[undo.number];
+      int value = semaphore->value + undo.value;
+
+      semaphore->value = value < 0 ? 0 : value > SYSV_VALUE_MAX ? SYSV_VALUE_MAX : value;
+      semaphore->last_pid = pid;
+    }
+}
+
 /* Does what is noted for processes that have ended.  Returns whether there were any.  */
 static bool
 undo_for_ended (struct sysv_object *object)
@@ -166,24 +188,35 @@ undo_for_ended (struct sysv_object *object)
 
   while ((pid = find_ended (object)) != 0 && new_state (object, &state) == 0)
     {
-      for (int i = 0; i < SYSV_UNDOS_MAX; i++)
-        {
-          struct undo undo = state->undos[i];
-
-          if (undo.pid != pid)
-            continue;
-          state->undos[i] = (struct undo){ 0 };
-          if (undo.number >= object->size)
-            continue; /* a program has written to the file */
-          struct semaphore *semaphore = &state->semaphores[undo.number];
-          int value = semaphore->value + undo.value;
-
-          semaphore->value = value < 0 ? 0 : value > SYSV_VALUE_MAX ? SYSV_VALUE_MAX : value;
-          semaphore->last_pid = pid;
-        }
+      apply_undos (state, object->size, pid);
       any |= use_state (object);
     }
   return any;
+}
+
+static bool
+has_undos (const struct state *state, int pid)
+{
+  for (int i = 0; i < SYSV_UNDOS_MAX; i++)
+    if (state->undos[i].pid == pid)
+      return true;
+  return false;
+}
+
+void
+sysv_set_exit (struct sysv_object *object)
+{
+  struct state *state;
+
+  /* A page that was lost with another machine must not turn the exit into a fault.  */
+  if (!posix_guarded_read_all (object->file, object->mapped_bytes) || sysv_lock (object, NULL))
+    return;
+  if (new_state (object, &state) == 0)
+    {
+      apply_undos (state, object->size, sys_getpid ());
+      use_state (object);
+    }
+  sysv_unlock (object, true);
 }
 
 /* ---- semop */
@@ -232,6 +265,7 @@ operate_all (struct sysv_object *object, const struct sembuf *operations, size_t
       }
   if (!use_state (object))
     return COMMON_LOCK_LOST;
+  object->has_undos = has_undos (state, pid);
   set_of (object)->used_s = posix_realtime_ns () / NS_PER_SECOND;
   return 0;
 }

@@ -470,6 +470,28 @@ forge (const char *kind, int id, off_t at, const void *bytes, size_t size)
   close (fd);
 }
 
+/* The pid may be another process's at the next call, so the file must have the result before.  */
+static void
+test_undo_without_call (void)
+{
+  enum { VALUE = 23456 };
+  int id = semget (IPC_PRIVATE, 1, 0600), status, fd;
+  char path[64], bytes[BYTES] = { 0 };
+  pid_t pid = fork ();
+
+  if (pid == 0)
+    _exit (semop (id, (struct sembuf[]){ { 0, VALUE, 0 }, { 0, -1, SEM_UNDO } }, 2));
+  status = status_of (pid);
+  snprintf (path, sizeof path, "/dev/sysv/sem-%d", id % 1024);
+  fd = open (path, O_RDONLY);
+  read (fd, bytes, sizeof bytes);
+  close (fd);
+  check (status == 0 && memmem (bytes, sizeof bytes, (int[]){ VALUE, pid }, sizeof (int[2]))
+             && semctl (id, 0, GETVAL) == VALUE,
+         "an-exit-applies-SEM_UNDO-by-itself", "status 0x%x", status);
+  semctl (id, 0, IPC_RMID);
+}
+
 static void
 test_forged_files (void)
 {
@@ -526,6 +548,7 @@ main (int count, char **arguments)
   test_waiting ();
   test_short_zero ();
   test_undo ();
+  test_undo_without_call ();
   test_killed_operations ();
   test_order ();
   test_messages ();
