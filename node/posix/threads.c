@@ -30,7 +30,7 @@ enum {
   TID_COUNT = 1 << 28,
 };
 
-static unsigned last_tid; /* 0 before the first */
+unsigned posix_last_tid; /* 0 before the first; tests set it */
 
 /* The descriptor of the first thread until libc has made the real one.  RPCs need it.  */
 static struct pthread stand_in;
@@ -81,7 +81,7 @@ __set_thread_area (void *pointer)
 static int
 new_tid (void)
 {
-  unsigned seen = __atomic_load_n (&last_tid, __ATOMIC_RELAXED), next;
+  unsigned seen = __atomic_load_n (&posix_last_tid, __ATOMIC_RELAXED), next;
 
   do
     {
@@ -90,9 +90,24 @@ new_tid (void)
         posix_random (&next, sizeof next);
       next = TID_FIRST + next % TID_COUNT;
     }
-  while (!__atomic_compare_exchange_n (&last_tid, &seen, next, true, __ATOMIC_RELAXED,
+  while (!__atomic_compare_exchange_n (&posix_last_tid, &seen, next, true, __ATOMIC_RELAXED,
                                        __ATOMIC_RELAXED));
   return next;
+}
+
+/* Like new_tid, but skips the ids of living threads: the count goes round.  */
+static int
+unused_tid (void)
+{
+  for (;;)
+    {
+      int tid = new_tid ();
+      mach_port_t thread = posix_port_of_tid (tid);
+
+      if (thread == MACH_PORT_NULL)
+        return tid;
+      drop_port (thread);
+    }
 }
 
 long
@@ -261,7 +276,7 @@ __clone (int (*function) (void *), void *stack, int flags, void *argument, ...)
     return -EAGAIN;
   struct posix_thread *posix = posix_of (descriptor);
   posix->thread = thread;
-  posix->tid = new_tid ();
+  posix->tid = unused_tid ();
   posix->clear_tid = clear_tid;
   posix->has_own_stack = true;
   posix->name = posix_self ()->name;
@@ -432,7 +447,8 @@ posix_service_thread (void (*function) (void *), void *argument, size_t stack_si
     }
   pthread_t descriptor = (pthread_t)(address + size - ((sizeof *descriptor + 63) & -64ul));
   descriptor->self = descriptor->next = descriptor->prev = descriptor;
-  descriptor->tid = posix_of (descriptor)->tid = new_tid ();
+  /* unused_tid cannot find service threads, so their ids lie below TID_FIRST.  */
+  descriptor->tid = posix_of (descriptor)->tid = new_tid () - TID_COUNT;
   descriptor->locale = &libc.global_locale;
   posix_of (descriptor)->thread = thread;
   posix_of (descriptor)->blocked_signals = -1ul;
@@ -462,7 +478,7 @@ posix_thread_after_fork (void)
   self->reply_port = MACH_PORT_NULL; /* a fork does not copy receive rights */
   self->interruptible = 0;
   self->interrupted = 0;
-  self->tid = last_tid = 0;
+  self->tid = posix_last_tid = 0;
   self->owns_shared = false;
   /* musl keeps the list of the parent's mutexes.  The child's locks would write to shared ones.  */
   __pthread_self ()->robust_list.head = &__pthread_self ()->robust_list.head;

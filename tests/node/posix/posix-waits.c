@@ -244,6 +244,33 @@ test_fork_with_mutex (void)
          "a child's lock does not change the mutex that its parent holds", "status %#x", status);
 }
 
+static void *
+try_to_lock (void *mutex)
+{
+  return (void *)(long)pthread_mutex_trylock (mutex);
+}
+
+static void
+test_ids_go_round (void)
+{
+  extern unsigned posix_last_tid;
+  pthread_mutexattr_t attributes;
+  pthread_mutex_t mutex;
+  pthread_t thread;
+  void *result;
+
+  pthread_mutexattr_init (&attributes);
+  pthread_mutexattr_settype (&attributes, PTHREAD_MUTEX_RECURSIVE);
+  pthread_mutex_init (&mutex, &attributes);
+  pthread_mutex_lock (&mutex);
+  posix_last_tid = gettid () - 1;
+  pthread_create (&thread, NULL, try_to_lock, &mutex);
+  pthread_join (thread, &result);
+  check ((long)result == EBUSY, "a new thread does not get the id of a mutex's owner", "result %ld",
+         (long)result);
+  pthread_mutex_unlock (&mutex);
+}
+
 int
 main (void)
 {
@@ -256,5 +283,6 @@ main (void)
   test_copied_word ();
   test_far_timer ();
   test_queue_limit ();
+  test_ids_go_round ();
   return check_result ("posix-waits");
 }
