@@ -20,6 +20,7 @@
 #include "start_translator.h"
 
 enum { TIMEOUT_SECONDS = 60, ARGUMENT_BYTES_MAX = 16384, BUSY_TRIES = 5, CLOSING_US = 50000 };
+enum { TIMEOUT_SECONDS_MAX = 40000 }; /* the kernel ends a wait of over 11.9 hours early */
 
 static const char help[]
     = "usage: settrans [OPTION...] NODE [PROGRAM ARGUMENT...]\n"
@@ -273,9 +274,10 @@ main (int argc, char **argv)
         case 't':
           {
             char *end;
-            wish.timeout_s = (unsigned)strtoul (optarg, &end, 10);
-            if (*end || !*optarg || wish.timeout_s > 1000000)
-              return usage ("-t needs a number of seconds");
+            unsigned long seconds = strtoul (optarg, &end, 10);
+            if (*end || !*optarg || seconds > TIMEOUT_SECONDS_MAX)
+              return usage ("-t needs a number of seconds up to 40000, or 0 for no limit");
+            wish.timeout_s = seconds;
             break;
           }
         default:

@@ -66,6 +66,8 @@ static const struct
   { "settrans -f removes a silent translator",
     STOPPED_DISK "timeout 20 settrans -t 2 -fg disk 2>/dev/null && [ -f disk ]; "
                  "status=$?; kill -9 $old; exit $status" },
+  { "settrans refuses a time that the kernel would cut short",
+    "settrans -t 42950 -fg disk 2>/dev/null; [ $? = 2 ]" },
   { "settrans ends a translator that it could not set",
     "rm pid && "
     "! settrans -fga /dev/pts /bin/sh -c 'echo $$ >pid; exec /hurd/terminal pts' 2>/dev/null && "
