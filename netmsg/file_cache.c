@@ -362,15 +362,17 @@ take_recall (struct file_caches *caches, struct file_cache *cache, mach_msg_head
       answers_clear (cache->answers);
       file_cache_release (cache);
     }
-  else if (notice && message->msgh_id == MACH_NOTIFY_DEAD_NAME
-           && message->msgh_size >= sizeof (mach_dead_name_notification_t))
-    {
-      mach_port_deallocate (mach_task_self (),
-                            ((mach_dead_name_notification_t *)message)->not_port);
-      file_cache_end_soon (caches, cache);
-      return;
-    }
   mach_msg_destroy (message);
+}
+
+/* Ends the caches whose root or mount is NAME, and drops the notification's user reference.  */
+static void
+take_death (struct file_caches *caches, mach_port_t name)
+{
+  for (struct file_cache *cache = caches->first; cache != NULL; cache = cache->next)
+    if (cache->root == name || cache->mount == name)
+      file_cache_end_soon (caches, cache);
+  mach_port_deallocate (mach_task_self (), name);
 }
 
 /* An answer with memory.  Any program can be the pager of that memory, so another thread touches
@@ -461,6 +463,8 @@ take_message (struct file_caches *caches, mach_msg_header_t *message)
     }
   else if (cache != NULL)
     take_recall (caches, cache, message);
+  else if (port == caches->deaths && message->msgh_id == MACH_NOTIFY_DEAD_NAME)
+    take_death (caches, ((mach_dead_name_notification_t *)message)->not_port);
   else
     mach_msg_destroy (message);
 }
@@ -540,6 +544,7 @@ file_cache_init (struct service *service)
   if (!receiver_init (&caches->receiver, refuse_message)
       || mach_port_allocate (mach_task_self (), MACH_PORT_RIGHT_PORT_SET, &caches->set)
              != KERN_SUCCESS
+      || !take_port (caches, &caches->deaths)
       || pthread_create (&thread, NULL, receive, caches) != 0)
     return false; /* nothing is freed, because the program ends */
   pthread_detach (thread);

@@ -19,8 +19,7 @@ struct file_cache
   mach_port_t root;       /* a send right, through which the server hears from us */
   struct rights_key home; /* the machine of ROOT */
   mach_port_t mount;      /* a send right, or null for programs; the cache ends when it dies */
-  mach_port_t
-      recalls; /* receives the server's recalls, and notices of the death of ROOT and MOUNT */
+  mach_port_t recalls;    /* receives the server's recalls */
   struct answers *answers;
   uint64_t holder;   /* the server's number for this cache; 0: it makes no promises */
   uint64_t used_at;  /* when a program last came with this directory */
@@ -83,6 +82,9 @@ struct file_caches
   struct file_cache *first, *ended;
   uint32_t last_number;
   mach_port_t set;
+  /* Receives the dead-name notifications for all roots and mounts.  Each brings a user reference,
+     and can come after its cache has ended.  Only the kernel has rights to this port.  */
+  mach_port_t deaths;
   mach_port_t host_priv; /* for uncleared_allocate; null if netmsg is not root's */
   struct map pending;    /* by port */
   mach_port_t spare[FILE_REPLIES_SPARE_MAX];

@@ -11,20 +11,20 @@
 
 /* Takes a reference to RIGHT, and asks for a notice of its death.  False: it is dead.  */
 static bool
-depend_on (struct file_cache *cache, mach_port_t right)
+depend_on (struct file_caches *caches, mach_port_t right)
 {
   mach_port_t self = mach_task_self (), previous;
 
   if (mach_port_mod_refs (self, right, MACH_PORT_RIGHT_SEND, 1) != KERN_SUCCESS)
     return false;
-  if (mach_port_request_notification (self, right, MACH_NOTIFY_DEAD_NAME, 1, cache->recalls,
+  if (mach_port_request_notification (self, right, MACH_NOTIFY_DEAD_NAME, 1, caches->deaths,
                                       MACH_MSG_TYPE_MAKE_SEND_ONCE, &previous)
       != KERN_SUCCESS)
     {
       mach_port_deallocate (self, right);
       return false;
     }
-  if (MACH_PORT_VALID (previous)) /* of a cache that is just ending */
+  if (MACH_PORT_VALID (previous)) /* of an earlier cache */
     mach_port_deallocate (self, previous);
   return true;
 }
@@ -44,9 +44,9 @@ make_cache (struct file_caches *caches, mach_port_t root, mach_port_t mount)
       && mach_port_allocate (self, MACH_PORT_RIGHT_RECEIVE, &cache->recalls) == KERN_SUCCESS)
     {
       if (mach_port_move_member (self, cache->recalls, caches->set) == KERN_SUCCESS
-          && depend_on (cache, root))
+          && depend_on (caches, root))
         {
-          if (!depend_on (cache, mount))
+          if (!depend_on (caches, mount))
             mount = MACH_PORT_NULL;
           cache->root = root;
           bridge_home (caches->service->bridge, root, &cache->home);

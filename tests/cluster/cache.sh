@@ -9,6 +9,14 @@ boot 2 --join
 counted() { on 2 'netmsg status' | grep -oE "[0-9]+ $1" | awk '{ sum += $1 } END { print sum + 0 }'; }
 lines='i=0; while [ $i -lt 500 ]; do i=$((i + 1)); echo $name $i; done'
 
+# An ended cache keeps one dead name for a minute. ps can leave one for a moment.
+dead_names() { on 1 'portinfo -s $(ps | awk "/node1 +netms[g] -s/ { print \$1 }")' | awk '{ print $(NF - 1) }'; }
+dead_names_at_most() { [ "$(dead_names)" -le "$1" ]; }
+before=$(dead_names)
+on 1 'for i in 1 2 3 4; do settrans -ac /gone netmsg node2 && ls /gone && settrans -fga /gone; done' >/dev/null ||
+	bail_out "node 1 mounts node 2 four times"
+passes "netmsg keeps no name for the root of an ended mount" within 10 dead_names_at_most $((before + 5))
+
 on 1 "echo 'name=\$1; $lines' >/tmp/lines" || bail_out "node 1 has a script"
 equal "a child on another node shares the position of its output" "$(echo first; seq -f 'far %g' 500; echo last)" \
 	"$(on 1 '(echo first; on node2 sh /tmp/lines far; echo last) >/tmp/out; cat /tmp/out')"
