@@ -173,6 +173,18 @@ proc_keep_signal (mach_port_t proc, int pid, int refused, int signal, int code, 
 }
 
 kern_return_t
+proc_took_signals (mach_port_t proc, int serial)
+{
+  return KERN_FAILURE;
+}
+
+kern_return_t
+proc_refuse_signal (mach_port_t proc, int serial)
+{
+  return KERN_FAILURE;
+}
+
+kern_return_t
 proc_exec_failed (mach_port_t proc)
 {
   return KERN_FAILURE;

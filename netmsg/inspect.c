@@ -128,6 +128,7 @@ driver_patient (const mach_msg_header_t *message)
     case PROC_TELL_ARGUMENTS:
     case PROC_TELL_USAGE:
     case PROC_TELL_EXE:
+    case PROC_TOOK_SIGNALS:
       return true;
     default:
       return says_it_runs (message);

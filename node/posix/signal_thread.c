@@ -11,6 +11,7 @@
 #include "mach/unsent.h"
 #include "prototypes.h"
 #include <string.h>
+#include <sys/param.h>
 #include <sys/wait.h>
 #include <mach/exception.h>
 #include <mach/mach_host.h>
@@ -190,6 +191,19 @@ posix_S_msg_get_fd (mach_port_t port, mach_port_t reference, int fd, mach_port_t
 
 /* ---- signal_message.h */
 
+/* Posts a signal that the process server has sent, and hides its serial number.  */
+static int
+arrived_from_server (siginfo_t *info)
+{
+  int serial = info->si_errno, error;
+
+  info->si_errno = 0;
+  signal_state.last_serial
+      = MAX (signal_state.last_serial, serial); /* put_back changes the order */
+  error = arrived (info);
+  return error == HURD_EBUSY ? proc_refuse_signal (posix_process.proc, serial) : error;
+}
+
 /* Serves the message as a routine of MIG's would: takes the right in MESSAGE over only on
    success.  */
 static int
@@ -209,9 +223,11 @@ take_signal_message (const struct signal_message *message)
     return HURD_EINVAL;
   if (!is_permitted (info.si_signo, message->task.name))
     return HURD_EPERM;
-  error = arrived (&info);
-  /* Nobody may hear a refusal: the process server waits for no answer, and kill only for a
-     while.  */
+  if (message->head.msgh_remote_port == MACH_PORT_NULL && info.si_errno > 0)
+    error = arrived_from_server (&info);
+  else
+    error = arrived (&info);
+  /* Nobody may hear a refusal: kill waits only for a while.  */
   if (error == HURD_EBUSY && signal_can_be_kept (&info)
       && proc_keep_signal (posix_process.proc, 0, true, info.si_signo, info.si_code, info.si_pid,
                            info.si_uid, info.si_status)
@@ -455,6 +471,9 @@ signal_thread_exec_begins (void)
 {
   posix_lock (&at_work);
   signal_state.execs++;
+  if (signal_state.last_serial)
+    proc_took_signals (posix_process.proc, signal_state.last_serial);
+  signal_state.last_serial = 0;
   posix_unlock (&at_work);
 }
 
@@ -513,7 +532,7 @@ signal_thread_start (void)
       signal_thread_announce ();
       return;
     }
-  at_work = signal_state.execs = 0; /* a fork copies them as they were */
+  at_work = signal_state.execs = signal_state.last_serial = 0; /* a fork copies them as they were */
   signal_only_thread (posix_self ());
   if (mach_port_allocate (mach_task_self (), MACH_PORT_RIGHT_PORT_SET, &signal_state.port_set)
       != KERN_SUCCESS)

@@ -61,6 +61,7 @@ struct signal_state
   bool is_nice;              /* see signal_thread_stays_prompt */
   bool refuses_stopped;      /* SIGCHLD has SA_NOCLDSTOP */
   int execs;                 /* threads that execute a program: this task may end at any moment */
+  int last_serial;           /* for proc_took_signals; 0: there is nothing to tell */
   bool stop_is_taken;        /* a thread has taken a stop signal since the last SIGCONT */
   bool stop_waits;           /* a child of vfork has refused a stop until its exec */
   volatile int common_locks; /* locks that this process has: it is not stopped meanwhile */

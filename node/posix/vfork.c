@@ -92,6 +92,7 @@ vfork_begin (const jmp_buf parent)
   kept.thread = *posix_self ();
   kept.process = posix_process;
   kept.signals = signal_state;
+  signal_state.last_serial = 0;
   signal_pending_keep ();
   memcpy (kept.limits, resource_limits, sizeof kept.limits);
   kept.usage = usage_carried;

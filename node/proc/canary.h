@@ -16,7 +16,8 @@ enum canary {
   CANARY_RIGHT,      /* each exec leaves a right behind */
   CANARY_UNBORN,     /* a child that has not begun outlives its killed parent */
   CANARY_MISSED,     /* a signal is lost with the job's node */
-  CANARY_EARLY       /* a job runs again before its child on another node has ended */
+  CANARY_EARLY,      /* a job runs again before its child on another node has ended */
+  CANARY_UNDER_WAY   /* an exec loses a signal that the server has just sent */
 };
 #define CANARY(which) (PROC_CANARY == CANARY_##which)
 

@@ -274,6 +274,7 @@ S_proc_reassign (mach_port_t port, mach_port_t task)
   if (MACH_PORT_VALID (process->message_port) && !CANARY (RIGHT))
     mach_port_deallocate (mach_task_self (), process->message_port);
   process->message_port = MACH_PORT_NULL;
+  post_take_back (process);
   process->argv = process->envp = 0;
   process->life = LIFE_RUNNING;
   process->wants_stopped_children = true; /* exec resets the flags of SIGCHLD's action */

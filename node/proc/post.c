@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "process.h"
+#include <limits.h>
 #include <signal_message.h>
 #include "process_identity_server.h"
 
@@ -61,9 +62,10 @@ post_unsent (struct process *process)
   while (process && process->unsent_signals & ~held)
     {
       int signal = __builtin_ctz (process->unsent_signals & ~held);
-      const struct unsent_signal *unsent = &process->unsent[signal];
+      struct unsent_signal *unsent = &process->unsent[signal];
       siginfo_t info = { .si_signo = signal, .si_code = unsent->code };
 
+      info.si_errno = process->last_serial + (process->last_serial < INT_MAX);
       info.si_pid = unsent->sender;
       info.si_uid = unsent->user;
       info.si_status = unsent->status;
@@ -75,9 +77,19 @@ post_unsent (struct process *process)
           return;
         }
       spare_note_signal (process, signal);
+      unsent->serial = process->last_serial = info.si_errno;
+      process->sent_signals |= 1u << signal;
       process->unsent_signals &= ~(1u << signal);
       process->refused_signals &= ~(1u << signal);
     }
+}
+
+void
+post_take_back (struct process *process)
+{
+  if (!CANARY (UNDER_WAY))
+    process->unsent_signals |= process->sent_signals;
+  process->sent_signals = 0;
 }
 
 void
@@ -91,13 +103,15 @@ post_all_unsent (void)
 void
 post_signal (struct process *process, const siginfo_t *info)
 {
-  unsigned bit = 1u << info->si_signo;
+  unsigned bit = 1u << info->si_signo, replaced = bit;
 
   /* The order of unsent signals is not kept, so the later one of a stop and SIGCONT counts.  */
   if (info->si_signo == SIGCONT)
-    process->unsent_signals &= ~STOP_SIGNALS;
+    replaced |= STOP_SIGNALS;
   else if (bit & STOP_SIGNALS)
-    process->unsent_signals &= ~(1u << SIGCONT);
+    replaced |= 1u << SIGCONT;
+  process->unsent_signals &= ~replaced;
+  process->sent_signals &= ~replaced;
   process->unsent[info->si_signo]
       = (struct unsent_signal){ info->si_code,   info->si_pid,   info->si_uid,
                                 info->si_status, info->si_utime, info->si_stime };
@@ -130,5 +144,44 @@ S_proc_keep_signal (mach_port_t port, pid_t pid, int refused, int signal, int co
   if (refused)
     process->refused_signals |= 1u << signal;
   post_signal (process, &info);
+  return 0;
+}
+
+/* Ends the wait for the sent signals with the serial numbers FIRST to LAST, and returns them.  */
+static unsigned
+confirm (struct process *process, int first, int last)
+{
+  unsigned signals = 0;
+
+  for (int signal = 1; signal < SIGNAL_STANDARD_END; signal++)
+    if (process->unsent[signal].serial >= first && process->unsent[signal].serial <= last)
+      signals |= process->sent_signals & 1u << signal;
+  process->sent_signals &= ~signals;
+  return signals;
+}
+
+kern_return_t
+S_proc_took_signals (mach_port_t port, int serial)
+{
+  struct process *process = process_of_port (port);
+
+  if (!process)
+    return HURD_EOPNOTSUPP;
+  confirm (process, 1, serial);
+  return 0;
+}
+
+/* A refusal that comes after the exec finds no signal, because post_take_back has taken it.  */
+kern_return_t
+S_proc_refuse_signal (mach_port_t port, int serial)
+{
+  struct process *process = process_of_port (port);
+
+  if (!process)
+    return HURD_EOPNOTSUPP;
+  unsigned refused = confirm (process, serial, serial);
+  process->unsent_signals |= refused;
+  process->refused_signals |= refused;
+  post_unsent (process);
   return 0;
 }

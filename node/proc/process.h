@@ -73,10 +73,13 @@ struct process
   int sigcode;
   unsigned unsent_signals;  /* bit N: its message port has not taken signal N yet */
   unsigned refused_signals; /* of these: they wait for the end of the exec */
+  unsigned sent_signals; /* bit N: the task has not confirmed signal N, so an exec would lose it */
+  int last_serial;       /* of the signals that were sent to the process; see signal_message.h */
   struct unsent_signal
   {
     int code, sender, user, status;
     unsigned user_ticks, system_ticks;
+    int serial;                  /* of a sent one */
   } unsent[SIGNAL_STANDARD_END]; /* their siginfo */
   bool executes;                 /* it has announced an exec; SIGCHLD waits for the outcome */
   uint64_t program;              /* the number that owners.c has given its present program, or 0 */
@@ -298,6 +301,8 @@ void post_end_of_vforked (const struct process *child);
 void post_signal (struct process *process, const siginfo_t *info);
 /* Tries again to send the signals that wait for PROCESS, which may be NULL.  */
 void post_unsent (struct process *process);
+/* Called at an exec.  The signals that the old task has not confirmed wait for the new one.  */
+void post_take_back (struct process *process);
 /* Tells whether a stop signal or SIGCONT still waits for PROCESS.  Another one may not overtake
    it.  */
 bool post_is_behind (struct process *process);

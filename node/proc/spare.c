@@ -137,6 +137,7 @@ spare_return (struct process *process)
   if (MACH_PORT_VALID (process->message_port))
     mach_port_deallocate (mach_task_self (), process->message_port);
   process->message_port = MACH_PORT_NULL;
+  process->sent_signals = 0; /* they count as missed */
   machine_forget (process);
   process->machine_name[0] = '\0';
   process->life = LIFE_RUNNING;

@@ -27,7 +27,7 @@ $(B)/host/canary/process-san: $(call sim_process_obj,sim-process-san)
 	$(CC) $(SAN) $(SIM_WRAP) -o $@ $^
 
 # Canaries: process servers with one deliberate fault each (node/proc/canary.h).
-SIM_PROCESS_CANARIES := $(patsubst %,$(B)/host/canary/process-%,1 2 3 4 5 6 7 8 9)
+SIM_PROCESS_CANARIES := $(patsubst %,$(B)/host/canary/process-%,1 2 3 4 5 6 7 8 9 10)
 $(SIM_PROCESS_CANARIES): $(B)/host/canary/process-%: $(SIM_PROCESS_REAL) sim/process/server.c $(wildcard node/proc/*.[ch]) \
 		$(filter-out %/server.o,$(patsubst %.c,$(B)/host/sim-process/%.o,$(SIM_PROCESS_SRC)))
 	@mkdir -p $(@D)

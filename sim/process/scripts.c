@@ -41,6 +41,7 @@ JOB (chained, chain);
 static const struct operation killer[] = { { ANNOUNCE }, { KILL, 1 }, { EXIT, 0 } };
 static const struct operation child_killer[] = { { ANNOUNCE }, { KILL, 2 }, { EXIT, 0 } };
 static const struct operation terminator[] = { { ANNOUNCE }, { TERMINATE, 1 }, { EXIT, 0 } };
+static const struct operation poster[] = { { ANNOUNCE }, { POST, 1 }, { EXIT, 0 } };
 
 const struct script scripts[] = {
   { "a program is killed there", .early = true, .actor = { suicide_shell }, .place = { 1 },
@@ -56,6 +57,8 @@ const struct script scripts[] = {
   { "it gets a signal", .early = true, .actor = { sleep_shell, terminator }, .place = { 1 },
     .signal = SERVER_TERMINATED },
   { "it executes another one, and gets a signal", .actor = { chained_shell, terminator },
+    .place = { 1 }, .signal = SERVER_TERMINATED },
+  { "it executes, and the server sends a signal", .actor = { chained_shell, poster },
     .place = { 1 }, .signal = SERVER_TERMINATED },
   { "it gets a signal, or runs again", .actor = { sleep_shell, terminator }, .place = { 1, 0 },
     .repeats = true, .cuts = 1, .signal = SERVER_TERMINATED },

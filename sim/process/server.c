@@ -136,7 +136,9 @@ mach_msg (mach_msg_header_t *message, mach_msg_option_t option, mach_msg_size_t 
         return MACH_SEND_INVALID_DEST;
       world_terminate (mk_port_identity (machine_task (), to));
       return MACH_MSG_SUCCESS;
-    default: /* a signal, which no program of this world waits for */
+    default: /* a signal; no program of this world waits for SIGCHLD */
+      if (((struct signal_message *)message)->info.si_signo == SIGTERM)
+        world_signal (mk_port_identity (machine_task (), to));
       return MACH_MSG_SUCCESS;
     }
 }
@@ -213,6 +215,9 @@ call (const struct mk_message *m, mach_port_t right, struct result *r)
       break;
     case REQUEST_UNANSWERED:
       r->error = S_proc_unanswered_signal (port, value, right, SIGTERM);
+      break;
+    case REQUEST_KEEP_SIGNAL:
+      r->error = S_proc_keep_signal (port, value, false, SIGTERM, SI_USER, 0, 0, 0);
       break;
     default:
       r->error = MIG_BAD_ID;
@@ -356,6 +361,8 @@ server_absorb (uint64_t *hash)
           = { p->child_declared, p->vforked,         p->asks_machine, p->executed, p->new_program,
               p->exit_marked,    p->change_reported, p->keeps_task,   p->unborn,   p->killed,
               p->is_abandoned,   p->is_ending,       p->ends_soon };
+      absorb (hash, p->unsent_signals & 1u << SIGTERM);
+      absorb (hash, p->sent_signals & 1u << SIGTERM);
       state_absorb (hash, numbers, sizeof numbers);
       state_absorb (hash, ports, sizeof ports);
       state_absorb (hash, flags, sizeof flags);

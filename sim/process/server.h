@@ -22,6 +22,7 @@ enum request_id {
   REQUEST_PID2TASK,     /* a pid; answers the task */
   REQUEST_GETMSGPORT,   /* a pid; answers the message port */
   REQUEST_UNANSWERED,   /* a pid, and the task that has not answered SIGTERM */
+  REQUEST_KEEP_SIGNAL,  /* a pid that gets SIGTERM */
   REQUEST_ANSWER = 25000,
 };
 
@@ -70,5 +71,7 @@ enum { SERVER_QUESTION = 21005, SERVER_QUESTION_ANSWER = SERVER_QUESTION + 100 }
 
 /* The world does this for the process server: ends the task whose port has this identity.  */
 void world_terminate (uintptr_t port);
+/* ... and sends SIGTERM to such a task.  */
+void world_signal (uintptr_t port);
 
 #endif

@@ -352,7 +352,7 @@ kill_job (struct world *w, struct task *t)
       if (pid == 0)
         return false;
       t->phase = 1;
-      ask_home (w, t, REQUEST_KILL, pid, NULL);
+      ask_home (w, t, t->next->verb == KILL ? REQUEST_KILL : REQUEST_KEEP_SIGNAL, pid, NULL);
       return true;
     }
   if (!answered (w, t->node, &t->call, &a))
@@ -399,6 +399,7 @@ task_step (struct world *w, struct task *t)
     case WAIT:
       return wait_for_child (w, t);
     case KILL:
+    case POST:
       return kill_job (w, t);
     case TERMINATE:
       return signal_send (w, t);

@@ -89,6 +89,14 @@ world_terminate (uintptr_t port)
       }
 }
 
+void
+world_signal (uintptr_t port)
+{
+  for (struct task *t = world->task; t < world->task + TASKS_MAX; t++)
+    if (t->alive && t->port != MK_NULL && mk_port_identity (world->outside, t->port) == port)
+      t->signalled = true;
+}
+
 static bool
 terminate_arrives (struct world *w, struct task *t)
 {

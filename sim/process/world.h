@@ -33,6 +33,7 @@ enum verb {
   WAIT,      /* for a child to end */
   KILL,      /* job number VALUE, with SIGKILL */
   TERMINATE, /* the same with SIGTERM */
+  POST,      /* the same, but the process server sends the signal */
   STAY,      /* until somebody ends the task */
   EXIT,      /* with the status VALUE */
   BREAK,     /* end without a word, as after a fault that nobody handles */

@@ -3,7 +3,11 @@
 
    The receiver's signal thread serves it, and also the Hurd's msg_sig_post, which has only the
    signal's number.  If the message has a reply port, a reply comes when the signal is posted,
-   or when the receiver has left it with the process server.  */
+   or when the receiver has left it with the process server.
+
+   The process server wants no reply.  It numbers its messages to each process instead, from 1, and
+   puts that serial number in si_errno.  Before an exec, the receiver tells the last number that it
+   has seen (proc_took_signals).  */
 #ifndef SIGNAL_MESSAGE_H
 #define SIGNAL_MESSAGE_H
 

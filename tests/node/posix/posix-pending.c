@@ -5,6 +5,7 @@
 #include <err.h>
 #include <fcntl.h>
 #include <hurd/process.h>
+#include <hurd/process_identity.h>
 #include <hurd_abi.h>
 #include <pthread.h>
 #include <semaphore.h>
@@ -263,6 +264,28 @@ test_sender_leaves (void)
   wait (&status);
   check (WEXITSTATUS (status) == SIGUSR1, "a signal outlasts an exec without its sender's help",
          "status %#x", status);
+}
+
+/* The process server sends two signals.  The child takes the first.  The second never reaches the
+   old task, as on a slow line.  */
+static void
+test_signal_under_way (void)
+{
+  int status = -1;
+
+  if (fork () == 0)
+    {
+      proc_keep_signal (getproc (), 0, false, SIGUSR1, SI_USER, 0, 0, 0);
+      siginfo_t first = next_signal (5);
+      if (first.si_signo != SIGUSR1 || first.si_errno != 0)
+        _exit (1);
+      proc_setmsgport (getproc (), silent_port (), &(mach_port_t){ 0 });
+      proc_keep_signal (getproc (), 0, false, SIGALRM, SI_USER, 0, 0, 0);
+      _exit (execl ("/tests/posix-pending", "posix-pending", "await", NULL));
+    }
+  wait (&status);
+  check (WEXITSTATUS (status) == SIGALRM,
+         "an exec neither loses nor repeats a signal of the process server", "status %#x", status);
 }
 
 static void
@@ -551,6 +574,7 @@ main (int argc, char **argv)
   test_timers_together ();
   test_child_ends_in_exec ();
   test_sender_leaves ();
+  test_signal_under_way ();
   test_stop_after_end ();
   test_second_stop ();
   test_own_stop_and_continue ();
