@@ -17,6 +17,7 @@
 #include <hurd/exec.h>
 #include <hurd/identity.h>
 #include <hurd/io.h>
+#include <hurd/process.h>
 #include <hurd/process_request.h>
 #include <mach/task_special_ports.h>
 
@@ -252,6 +253,10 @@ call_server (const struct seat *seat, mach_port_t file, const char *path, struct
   if (posix_process.proc)
     tell_program (path);
   signal_thread_exec_begins ();
+  /* Messages from the next machine could overtake this task's, which the process server would then
+     apply to the new program.  This answer shows that all have arrived.  */
+  if (machine_has_changed ())
+    proc_mark_exec (posix_process.proc);
   ints[INIT_UMASK] = current_umask ();
   ints[INIT_SIGMASK] = mask_to_hurd (self->blocked_signals);
   ints[INIT_SIGIGN] = mask_to_hurd (signals_ignored ());

@@ -280,6 +280,8 @@ void machine_forget_kept (void);
 mach_port_t machine_root (void);
 /* Tells whether setmachine has chosen another machine for the next program.  */
 bool machine_is_elsewhere (void);
+/* The same, but a return to the home node counts, too.  */
+bool machine_has_changed (void);
 /* The next program runs on the machine of the process server, after all. */
 void machine_return_home (void);
 /* Looks up the server at PATH, which begins with a slash.  On success *PORT is a new right of the

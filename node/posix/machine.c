@@ -16,6 +16,7 @@ static struct
 {
   mach_port_t root; /* null: the program's own root directory is the machine's */
   bool elsewhere;   /* setmachine has named another machine for the next program */
+  bool has_changed; /* ... or machine_return_home has */
 } machine, kept;    /* `kept' is the parent's, while this thread runs a child of vfork */
 
 void
@@ -66,6 +67,12 @@ machine_is_elsewhere (void)
   return machine.elsewhere;
 }
 
+bool
+machine_has_changed (void)
+{
+  return machine.has_changed;
+}
+
 int
 machine_lookup_to (const char *path, int flags, mach_port_t *port)
 {
@@ -99,6 +106,7 @@ machine_return_home (void)
   drop_port (machine.root);
   machine.root = MACH_PORT_NULL;
   machine.elsewhere = false;
+  machine.has_changed = true;
 }
 
 file_t
@@ -115,6 +123,6 @@ setmachine (file_t root)
 {
   drop_port (machine.root);
   machine.root = root;
-  machine.elsewhere = true;
+  machine.elsewhere = machine.has_changed = true;
   return 0;
 }
