@@ -23,6 +23,7 @@ struct proxy_note
   bool is_long;     /* the file was long when it was opened */
   uint8_t place;    /* among the opens that the cache keeps of the file, from 1; 0: none */
   uint16_t fetches; /* under way, for which a program waits */
+  bool is_seeking;  /* the position is on its way to the server */
 
   uint32_t lender;      /* the cache that may gather writes to the file; 0: none */
   bool borrowed;        /* it does so now; the driver wants the port, as for `since` */

@@ -260,6 +260,8 @@ may_leave (void *argument, mach_port_t right)
   struct proxy_note *note
       = MACH_PORT_VALID (right) ? bridge_note (service->bridge, right, &proxy) : NULL;
 
+  if (note != NULL && note->is_seeking)
+    return false;
   return note == NULL || note->since == 0
          || leave_position (service->file_caches, note) == BRIDGE_PASS_ON;
 }
@@ -313,13 +315,24 @@ send_position (struct service *service, uint32_t proxy, mach_port_t file, int64_
   return result == MACH_MSG_SUCCESS ? answer.reply.RetCode : WIRE_EIO;
 }
 
+/* Like bridge_note, but waits while another thread sends the position of FILE.  That thread's wait
+   has a limit.  */
+static struct proxy_note *
+note_after_seek (struct service *service, mach_port_t file, uint32_t *proxy)
+{
+  struct proxy_note *note;
+
+  while ((note = bridge_note (service->bridge, file, proxy)) != NULL && note->is_seeking)
+    bridge_sleep (service->bridge, &service->file_caches->answered, UINT64_MAX);
+  return note;
+}
+
 static bool
 give_position (void *argument, mach_port_t file)
 {
   struct service *service = argument;
   uint32_t proxy;
-  struct proxy_note *note
-      = MACH_PORT_VALID (file) ? bridge_note (service->bridge, file, &proxy) : NULL;
+  struct proxy_note *note = MACH_PORT_VALID (file) ? note_after_seek (service, file, &proxy) : NULL;
   int64_t position;
   uint64_t since, deadline = bridge_now () + FILE_PREPARE_US;
   uint32_t same;
@@ -332,11 +345,16 @@ give_position (void *argument, mach_port_t file)
   since = note->since;
   note->since = 0;
   note->position = 0;
+  note->is_seeking = true;
   error = position != 0 ? send_position (service, proxy, file, position) : 0;
   while (error == WIRE_EUSERS && bridge_now () < deadline) /* the server is crowded */
     error = send_position (service, proxy, file, position);
   note = bridge_note (service->bridge, file, &same);
-  if (error == WIRE_EUSERS && note != NULL && same == proxy)
+  pthread_cond_broadcast (&service->file_caches->answered);
+  if (note == NULL || same != proxy)
+    return error == 0;
+  note->is_seeking = false;
+  if (error == WIRE_EUSERS)
     {
       note->since = since;
       note->position = position;

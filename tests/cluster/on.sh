@@ -127,6 +127,14 @@ passes "killall reaches all nodes" on 1 'killall sleep; while ps | grep "[s]leep
 passes "on sets the clock of the other node" on 1 'on node3 date -s @$(($(date +%s) + 1000)) >/dev/null &&
 	[ $(on node3 date +%s) -gt $(($(date +%s) + 500)) ] && on node3 date -s @$(date +%s)'
 
+# Node 3's file server stops.  flock makes node 1 send it the position of a cached file.
+server=$(on 3 'mkdir /slow; settrans -a /slow /hurd/tmpfs && seq 3 >/slow/lines && pidof tmpfs | xargs -n 1 | sort -n | tail -n 1')
+on 3 'netmsg stop; netmsg -s /slow' && on 1 'cd /tmp; mkfifo step; f=/n/node3/lines; on node2 cat <$f; cat $f
+	(read _; echo >step; read _ <step; flock 3 & sleep 0.2; on node2 echo runs; wait; echo >step) 3<$f <&3 >>order &
+	read _ <step' >/dev/null && on 3 "kill -STOP $server" || bail_out "node 1 has read a line of a server that stops"
+on 1 'echo >/tmp/step; sleep 0.7; echo answers >>/tmp/order' && on 3 "kill -CONT $server"
+equal "no program gets a file while its position is on the way to the server" 'answers runs' "$(on 1 'cat /tmp/step /tmp/order' | xargs)"
+
 # Nodes 2 and 3 have no session, and cannot reach each other.  A wait for each right would take 100 s.
 on 3 'for i in 0 1 2 3 4 5 6 7 8 9; do echo $i >/tmp/far$i; done; netmsg stop' && cluster switch cut 2-3 >/dev/null &&
 	on 3 'netmsg -s /' || bail_out "node 3 is cut off from node 2"
