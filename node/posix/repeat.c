@@ -2,11 +2,13 @@
 /* `spread -r' runs a program again if its node is lost.
 
    The task that executes the program stays alive and waits. If the node is lost, the process server
-   gives the process back to this task, which executes the program again. The rights of the lost
-   program have ended by then, so it cannot do anything to the files any more, even if its node
-   still runs. The positions in open files are as they were at the first start. The common output
-   keeps its position, because other programs have written there meanwhile.  All else that the lost
-   program did stays done.
+   gives the process back to this task, which executes the program again. The lost program has no
+   rights to the home node's files by then.  If its node still runs, it can use the files of other
+   nodes until that node ends the session, too.
+
+   The positions in open files are as they were at the first start. The common output keeps its
+   position, because other programs have written there meanwhile.  All else that the lost program
+   did stays done.
 
    The common input may have been partly read at the first start.  If it has moved since, the reader
    is unknown: it may be the lost program, or an xargs that reads on while its jobs run.  No
