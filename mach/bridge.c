@@ -288,7 +288,8 @@ bridge_create (const struct rights_config *config, uint64_t dirty_bytes_max, mac
     return NULL;
   pthread_mutex_init (&bridge->lock, NULL);
   objects_init (&bridge->objects);
-  bridge->refusals = (struct refusals){ touch_byte, shrink_object, PTHREAD_MUTEX_INITIALIZER };
+  bridge->refusals = (struct refusals){ touch_byte, shrink_object, PTHREAD_MUTEX_INITIALIZER,
+                                        REFUSALS_PEER_LOOKS };
   bridge->alloc = *alloc;
   bridge->driver = *driver;
   bridge->message_bytes_max = config->message_bytes_max;

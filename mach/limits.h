@@ -123,6 +123,9 @@
 /* Objects that may have a refused page.  */
 #define REFUSALS_LOOK_MS 100           /* between looks at them */
 #define REFUSALS_LISTED_PAGES_MAX 4096 /* a larger one is listed only after its last mapping */
+/* netmsg leaves a refused page to the programs for so many more looks.  If a program takes the page
+   just before netmsg does, netmsg must wait for a peer's pager.  */
+#define REFUSALS_PEER_LOOKS 50
 
 /* Things that are kept for reuse.  */
 #define PROXIES_SPARE_MAX 64 /* ports of finished send-once proxies */

@@ -17,6 +17,7 @@ struct hold
   mach_port_t object, name; /* send rights that the hold owns */
   vm_address_t anchor;      /* the mapped page, which is never touched */
   uint64_t begun, ended;    /* refusals */
+  unsigned quiet_looks;     /* since the last refusal */
   bool shrunk;              /* shrinking takes long, so it happens once */
 };
 
@@ -79,9 +80,10 @@ consume (struct refusals *refusals, const struct hold *hold, vm_offset_t offset)
 }
 
 /* Returns whether no page of the object is refused.  ALONE: no program maps it, so no thread waits
-   for the refusals, and they are consumed here.  */
+   for the refusals, and they are consumed here.  OLD: a waiting thread has had time to take its
+   refusal, so they are consumed too.  A slower thread only asks the pager again.  */
 static bool
-clear_pages (struct refusals *refusals, struct hold *hold, bool alone)
+clear_pages (struct refusals *refusals, struct hold *hold, bool alone, bool old)
 {
   vm_page_info_t *pages = NULL;
   mach_msg_type_number_t count = 0;
@@ -96,7 +98,7 @@ clear_pages (struct refusals *refusals, struct hold *hold, bool alone)
     }
   for (mach_msg_type_number_t i = 0; clear && i < count; i++)
     if (pages[i].vpi_state & VPI_STATE_ERROR)
-      clear = alone && consume (refusals, hold, pages[i].vpi_offset);
+      clear = (alone || old) && consume (refusals, hold, pages[i].vpi_offset);
   if (count > 0)
     vm_deallocate (mach_task_self (), (vm_address_t)pages, count * sizeof *pages);
   return clear;
@@ -104,7 +106,7 @@ clear_pages (struct refusals *refusals, struct hold *hold, bool alone)
 
 /* An object that has lost its pager has no name port either, and ends without harm.  */
 static bool
-may_end (struct refusals *refusals, struct hold *hold)
+may_end (struct refusals *refusals, struct hold *hold, bool old)
 {
   vm_object_info_t info;
 
@@ -114,7 +116,7 @@ may_end (struct refusals *refusals, struct hold *hold)
     return false;
   bool alone = info.voi_ref_count <= OWN_REFERENCES;
   return (alone || info.voi_resident_page_count <= REFUSALS_LISTED_PAGES_MAX)
-         && clear_pages (refusals, hold, alone);
+         && clear_pages (refusals, hold, alone, old);
 }
 
 /* Looks at each hold once, and returns those that have ended.  The caller has the lock.  Other
@@ -127,9 +129,10 @@ take_ended (struct refusals *refusals)
   while ((hold = *link) != NULL)
     {
       uint64_t seen = hold->ended;
+      bool old = hold->begun == seen && hold->quiet_looks++ > refusals->extra_looks;
 
       pthread_mutex_unlock (&refusals->lock);
-      bool ends = may_end (refusals, hold);
+      bool ends = may_end (refusals, hold, old);
       pthread_mutex_lock (&refusals->lock);
       if (ends && hold->begun == seen)
         {
@@ -226,5 +229,6 @@ refusals_end (struct refusals *refusals, struct hold *hold)
 {
   pthread_mutex_lock (&refusals->lock);
   hold->ended++;
+  hold->quiet_looks = 0;
   pthread_mutex_unlock (&refusals->lock);
 }

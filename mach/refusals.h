@@ -9,6 +9,9 @@
    when the object has no refused page.  If no other mapping is left, the thread touches the refused
    pages itself.  An object therefore ends up to REFUSALS_LOOK_MS late.
 
+   A refused page also fails the next access, even if the pager has data by then.  So the thread
+   touches the pages of a mapped object too, at the second look after its last refusal.
+
    There is one hold for each object at most.  The thread ends with the last hold.  Any thread may
    call the functions.  */
 #ifndef DR_MACH_REFUSALS_H
@@ -20,8 +23,8 @@
 
 struct hold;
 
-/* The caller fills in the functions and initializes the lock; the rest is zero at first.  The
-   structure must live as long as the task.  */
+/* The caller fills in the functions and initializes the lock, and may set EXTRA_LOOKS.  The rest is
+   zero at first.  The structure must live as long as the task.  */
 struct refusals
 {
   /* Reads the byte at ADDRESS, and survives if that fails.  */
@@ -30,6 +33,7 @@ struct refusals
      NAME.  It need not wait for the result.  */
   void (*shrink) (struct refusals *refusals, mach_port_t object, mach_port_t name);
   pthread_mutex_t lock;
+  unsigned extra_looks; /* a mapped object keeps its refused pages so much longer */
   struct hold *holds;
   bool watched; /* the thread runs */
 };

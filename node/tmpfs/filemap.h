@@ -56,7 +56,7 @@ uint32_t filemap_losses (const struct node *node);
 error_t filemap_begin_change (struct node *node, struct user_pager_info **map);
 void filemap_end_change (struct user_pager_info *map);
 /* Like node_write and node_set_size, but with the Hurd's errors.  MAP comes from
-   filemap_begin_change.  WAITS, unless MAP is NULL.  */
+   filemap_begin_change.  WAITS, unless MAP is NULL.  After HURD_EUSERS the file is unchanged.  */
 error_t filemap_write (struct user_pager_info *map, struct node *node, uint64_t offset,
                        const void *data, size_t bytes, size_t *written);
 error_t filemap_set_size (struct user_pager_info *map, struct node *node, uint64_t size);

@@ -249,13 +249,16 @@ S_io_get_conch (open_t open, mach_port_t reply, mach_msg_type_name_t reply_type)
   error_t error = check_mode (open, HURD_O_WRITE);
   if (!error && !S_ISREG (open_node (open)->mode))
     error = HURD_EOPNOTSUPP;
-  /* A cache can borrow the file between two holders.  Its writes must not wait for the conch.  */
-  while (!error && open_node (open)->conch && open_node (open)->conch != open)
-    error = await_conch (open_node (open), open, reply) ?: cache_collect (open);
-  if (!error && open->object.port == MACH_PORT_NULL)
-    error = HURD_EBADF; /* the client has died, and nobody would give the conch back */
+  /* The holder relies on the size that it sees.  So earlier writes must end first: those that wait
+     for kernels, and those of a cache that has borrowed the file.  */
+  struct user_pager_info *map;
+  if (!error)
+    error = node_begin_write (open_node (open), open, reply, &map);
   if (error)
     return error;
+  filemap_end_change (map);
+  if (open->object.port == MACH_PORT_NULL)
+    return HURD_EBADF; /* the client has died, and nobody would give the conch back */
   open_node (open)->conch = open;
   open->conch_used_us = server_now_us ();
   open->lost_conch = false;

@@ -230,6 +230,10 @@ void server_asked_by (const struct ids *ids);
    many requests wait, or too much data; then the lock was not released.  */
 error_t server_wait_begin (void);
 void server_wait_end (void);
+/* The same for a request that must not be refused between two waits.  The lock stays held.  Between
+   these two calls, the request waits only by server_unlock and server_lock.  */
+error_t server_waits_reserve (void);
+void server_waits_release (void);
 /* Reads the monotonic clock.  */
 uint64_t server_now_us (void);
 /* Returns how many more requests may wait.  */

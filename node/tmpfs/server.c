@@ -273,6 +273,18 @@ server_wait_end (void)
 }
 
 error_t
+server_waits_reserve (void)
+{
+  return begin_waiting (NULL);
+}
+
+void
+server_waits_release (void)
+{
+  end_waiting ();
+}
+
+error_t
 server_wait_on (pthread_cond_t *changed)
 {
   error_t error = begin_waiting (changed);

@@ -215,6 +215,16 @@ node_set_size (struct store *store, struct node *node, uint64_t size)
   return 0;
 }
 
+void
+node_written (struct store *store, struct node *node, uint64_t offset, size_t bytes, bool longer)
+{
+  if (longer)
+    tell (store, node, (struct change){ CHANGE_LONGER, .end = node->size });
+  tell (store, node, (struct change){ CHANGE_WRITTEN, .start = offset, .end = offset + bytes });
+  node->modified = store->now ();
+  set_change_time (node, node->modified);
+}
+
 /* Writes DATA.  If DATA is NULL, only allocates the pages.  */
 static int
 write_or_reserve (struct store *store, struct node *node, uint64_t offset, const void *data,
@@ -234,14 +244,10 @@ write_or_reserve (struct store *store, struct node *node, uint64_t offset, const
     *written = file_pages_reserve (&store->pool, &node->pages, offset, bytes);
   if (!*written)
     return ENOSPC;
-  if (offset + *written > node->size)
-    {
-      node->size = offset + *written;
-      tell (store, node, (struct change){ CHANGE_LONGER, .end = node->size });
-    }
-  tell (store, node, (struct change){ CHANGE_WRITTEN, .start = offset, .end = offset + *written });
-  node->modified = store->now ();
-  set_change_time (node, node->modified);
+  bool longer = offset + *written > node->size;
+  if (longer)
+    node->size = offset + *written;
+  node_written (store, node, offset, *written, longer);
   return 0;
 }
 

@@ -116,6 +116,10 @@ int node_write (struct store *store, struct node *node, uint64_t offset, const v
    necessary.  *RESERVED and the errors are as in node_write.  */
 int node_reserve (struct store *store, struct node *node, uint64_t offset, size_t bytes,
                   size_t *reserved);
+/* Tells NODE's watchers of a write, and sets its times.  LONGER: the write has made NODE longer.
+   node_write and node_reserve do this themselves.  */
+void node_written (struct store *store, struct node *node, uint64_t offset, size_t bytes,
+                   bool longer);
 uint64_t node_blocks (const struct node *node); /* in blocks of 512 bytes, like st_blocks */
 
 /* Names.  NAME has LENGTH bytes.  Functions that make or remove a name refuse "." and ".." with

@@ -3,8 +3,12 @@
 #define _GNU_SOURCE
 #include <errno.h>
 #include <fcntl.h>
+#include <hurd/fs.h>
 #include <hurd/identity.h>
 #include <hurd/io.h>
+#include <hurd/process.h>
+#include <mach_debug/mach_debug.h>
+#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -12,7 +16,7 @@
 #include "check.h"
 #include "silent.h"
 
-enum { PAGE = 4096, READ_WRITE = PROT_READ | PROT_WRITE };
+enum { PAGE = 4096, READ_WRITE = PROT_READ | PROT_WRITE, ARRIVAL_US = 200000 };
 
 /* Returns a file without a name.  Both of its pages begin with 'f'.  */
 static int
@@ -322,11 +326,136 @@ test_size_follows_data (void)
   wait (NULL);
 }
 
+/* Starts a child that appends 'g' to the first byte of FD.  The append waits until the returned
+   port is destroyed.  */
+static mach_port_t
+begin_slow_append (int fd)
+{
+  mach_port_t object, control;
+  struct message recall;
+
+  ftruncate (fd, 1);
+  io_map (getdport (fd), &object, &object);
+  control = take_first_page (object, VM_PROT_READ);
+  if (fork () == 0)
+    _exit (pwrite (fd, "g", 1, 1));
+  receive (control, &recall, SILENT_LIMIT_MS);
+  return control;
+}
+
+static void
+test_allocation_during_append (void)
+{
+  int fd = new_file ();
+  mach_port_t control = begin_slow_append (fd);
+  char data[3] = "";
+
+  if (fork () == 0)
+    _exit (posix_fallocate (fd, 0, sizeof data));
+  usleep (ARRIVAL_US);
+  mach_port_destroy (mach_task_self (), control);
+  wait (NULL);
+  wait (NULL);
+  check (pread (fd, data, sizeof data, 0) == sizeof data && data[1] == 'g',
+         "posix_fallocate keeps the data of an append that waits", "byte %d", data[1]);
+}
+
+static void
+test_notice_follows_append (void)
+{
+  int fd = new_file ();
+  mach_port_t control = begin_slow_append (fd), watcher = silent_port ();
+  bool told = false;
+  union
+  {
+    struct message message;
+    struct
+    {
+      mach_msg_header_t head;
+      struct item tick, kind;
+    };
+  } notice;
+
+  file_notice_changes (getdport (fd), watcher, MACH_MSG_TYPE_COPY_SEND);
+  mach_port_destroy (mach_task_self (), control);
+  wait (NULL);
+  while (receive (watcher, &notice.message, 0))
+    told |= (int)notice.kind.value == FILE_CHANGED_EXTEND;
+  check (told, "a watcher learns when an append shows its size", "no notice");
+}
+
+#define DISK "/tmp/posix-mapped-disk"
+
+static task_t
+start_disk (void)
+{
+  FILE *shell = popen ("settrans -ac " DISK " /bin/sh -c 'echo $$ >" DISK ".pid; exec /hurd/tmpfs'"
+                       " && cat " DISK ".pid",
+                       "r");
+  task_t task = MACH_PORT_NULL;
+  pid_t pid;
+
+  if (fscanf (shell, "%d", &pid) == 1)
+    proc_pid2task (getproc (), pid, &task);
+  pclose (shell);
+  return task;
+}
+
+/* A child touches AT, and is killed before SERVER can refuse the page.  */
+static void
+leave_refusal (task_t server, volatile char *at)
+{
+  task_suspend (server);
+  pid_t pid = fork ();
+  if (pid == 0)
+    _exit (*at);
+  usleep (ARRIVAL_US);
+  kill (pid, SIGKILL);
+  waitpid (pid, NULL, 0);
+  task_resume (server);
+}
+
+/* Waits until the kernel's object at AT has COUNT pages.  Refused pages count too.  */
+static void
+await_pages (char *at, unsigned count)
+{
+  vm_region_info_t region;
+  vm_object_info_t info;
+  mach_port_t name, shadow, copy;
+
+  mach_vm_region_info (mach_task_self (), (vm_address_t)at, &region, &name);
+  for (int ms = 0; ms < SILENT_LIMIT_MS && mach_vm_object_info (name, &info, &shadow, &copy) == 0
+                   && info.voi_resident_page_count != count;
+       ms += SILENT_LOOK_MS)
+    usleep (SILENT_LOOK_MS * 1000);
+}
+
+static void
+test_refusals_of_killed_program (void)
+{
+  task_t server = start_disk ();
+  int fd = open (DISK, O_TMPFILE | O_RDWR, 0600);
+
+  pwrite (fd, "f", 1, 0);
+  char *at = mmap (NULL, 3 * PAGE, READ_WRITE, MAP_SHARED, fd, 0);
+  check (server != MACH_PORT_NULL && *at == 'f', "a file of a second disk is mapped", "no server");
+  leave_refusal (server, at + PAGE);
+  usleep (SILENT_LOOK_MS * 1000);
+  check (pwrite (fd, "g", 1, PAGE) == 1,
+         "a page that was refused to a killed program can be written", "it cannot");
+  leave_refusal (server, at + 2 * PAGE);
+  await_pages (at, 2);
+  check (ftruncate (fd, 3 * PAGE) == 0 && getentropy (at + 2 * PAGE, 1) == 0,
+         "... also through a mapping", "it cannot");
+  munmap (at, 3 * PAGE);
+  close (fd);
+  system ("settrans -fg " DISK "; rm " DISK " " DISK ".pid");
+}
+
 /* A write waits for a kernel's page.  Meanwhile another process moves the position by a page.  */
 static void
 test_position_during_write (bool by_read, const char *name)
 {
-  enum { ARRIVAL_US = 200000 };
   static char page[PAGE];
   int fd = new_file ();
   mach_port_t object, control;
@@ -474,6 +603,9 @@ main (int argc, char **argv)
   test_lost_page ();
   test_loss_during_mmap ();
   test_size_follows_data ();
+  test_allocation_during_append ();
+  test_notice_follows_append ();
+  test_refusals_of_killed_program ();
   test_position_during_write (false, "a write that waits does not undo a seek");
   test_position_during_write (true, "... or a read");
   test_waiting_messages_are_limited ();
