@@ -83,8 +83,8 @@ void pager_shutdown (struct pager *pager);
 
      - sync: earlier changes are written.  Kernels keep their pages.
      - return: earlier changes are written, and kernels have given up their pages.
-     - flush: kernels have given up their pages.  Changes that they had not returned are lost, and
-       errors of earlier writes are forgotten.  */
+     - flush: kernels have given up their pages.  Changes that they had not returned are lost.
+       Earlier writes have ended, and their errors are forgotten.  */
 void pager_sync (struct pager *pager, int wait);
 void pager_sync_some (struct pager *pager, vm_address_t start, vm_size_t length, int wait);
 void pager_return (struct pager *pager, int wait);

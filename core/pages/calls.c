@@ -359,17 +359,12 @@ believe_page (struct pages *p, struct page *page, void *ctx)
 {
   page->s.lost = 0;
   page->s.bad = 0;
-}
-
-static void
-read_anew (struct pages *p, struct page *page, void *ctx)
-{
   slice_clear (&page->fresh);
   page->read_stale = page->reading;
   page_poke (p, page);
 }
 
-/* Makes the store's copies valid, after a flush.  */
+/* Makes the store's copies valid after a flush, and forgets what was read before.  */
 static bool
 believe_store (struct pages *p, const struct call *call)
 {
@@ -441,8 +436,6 @@ finished (struct pages *p, struct call *call)
     return false;
   if (!call->marked)
     {
-      if (call->kind == CALL_FLUSH && !believe_store (p, call))
-        return false;
       call->marked = true;
       call->mark = p->stamp;
     }
@@ -451,7 +444,7 @@ finished (struct pages *p, struct call *call)
   if (!stored (p, call))
     return false;
   if (call->kind == CALL_FLUSH)
-    map_each_active (p, call->first, call->count, read_anew, NULL);
+    return believe_store (p, call);
   if (!call->stage)
     return true;
   for (uint8_t stage = 0; stage != call->stage;)
@@ -476,18 +469,6 @@ in_order (const struct pages *p, const struct call *call)
   return true;
 }
 
-/* The caller of a FLUSH does not wait for the store, which may need one of its locks.  The call
-   itself goes on until then, so that no kernel gets the data that is being written.  */
-static bool
-wake_early (struct call *call, struct pages_action *a)
-{
-  if (call->kind != CALL_FLUSH || !call->marked || !call->cookie)
-    return false;
-  *a = (struct pages_action){ .kind = PAGES_WAKE, .cookie = call->cookie, .error = call->error };
-  call->cookie = 0;
-  return true;
-}
-
 bool
 calls_next (struct pages *p, struct pages_action *a)
 {
@@ -505,8 +486,6 @@ calls_next (struct pages *p, struct pages_action *a)
             return true;
           continue;
         }
-      if (wake_early (call, a))
-        return true;
       before = call;
     }
   return false;

@@ -200,8 +200,8 @@ void pages_unlock_done (struct pages *pages, uint64_t now, uint64_t offset, uint
      - RETURN: the same, and kernels have given up the pages that they had at that time.
      - FLUSH: kernels have given up the pages that they had at that time.  Changes that they had not
        returned are lost.  The store's copy is valid again, even where data was lost or a write
-       failed.  Kernels get these pages only from a later read of the store.  Earlier returns may
-       still be written after the WAKE; a SYNC waits for them.
+       failed.  Kernels get these pages only from a later read of the store.  The writes of
+       earlier returns have ended.
 
    WAKE's error is the first one that the store reported for the range during the call.  */
 enum pages_call { PAGES_CALL_SYNC, PAGES_CALL_RETURN, PAGES_CALL_FLUSH };

@@ -509,8 +509,6 @@ flush_behind (struct user_pager_info *map, uint64_t size, uint64_t old_size)
     return;
   server_unlock ();
   pager_flush_some (map->pager, from, to - from, TRUE);
-  /* Pages that were returned earlier must not reach the file after it has grown again.  */
-  pager_sync_some (map->pager, from, to - from, TRUE);
   server_lock ();
 }
 

@@ -256,9 +256,9 @@ flush_gives_nobody_a_page_that_is_under_way (void **state)
   expect_save (&h, 3, 1, 8);
   expect_nothing (&h);
   completed (&h, a, 3, 1);
-  expect_wake (&h, 1, 0);
-  expect_nothing (&h);
+  expect_nothing (&h); /* the server frees the page's block as soon as it is woken */
   saved (&h, 3, 1, 0);
+  expect_wake (&h, 1, 0);
   expect_load (&h, 3, 1);
   loaded (&h, 3, 1, 0);
   expect_supply (&h, b, 3, 1, PAGES_WRITE, 0);

@@ -214,6 +214,23 @@ write_error_makes_the_store_invalid_until_rewritten (void **state)
 }
 
 static void
+flush_forgets_a_write_that_fails_meanwhile (void **state)
+{
+  struct harness h;
+  start (&h, NULL);
+  uint32_t a = join (&h, false);
+  get (&h, a, 3, PAGES_WRITE, 7);
+  give_back (&h, a, 3, 1, 8, true, false);
+  expect_save (&h, 3, 1, 8);
+  assert_int_equal (pages_call (h.pages, h.now, PAGES_CALL_FLUSH, 0, 0, 1), DR_OK);
+  expect_nothing (&h);
+  saved (&h, 3, 1, DISK_ERROR);
+  expect_wake (&h, 1, DISK_ERROR);
+  get (&h, a, 3, PAGES_READ, 7);
+  stop (&h);
+}
+
+static void
 write_locked_page_is_unlocked_before_a_write (void **state)
 {
   struct harness h;
@@ -419,6 +436,7 @@ main (void)
     cmocka_unit_test (eviction_is_told_when_nobody_has_the_page),
     cmocka_unit_test (read_error_goes_to_all_who_wait),
     cmocka_unit_test (write_error_makes_the_store_invalid_until_rewritten),
+    cmocka_unit_test (flush_forgets_a_write_that_fails_meanwhile),
     cmocka_unit_test (write_locked_page_is_unlocked_before_a_write),
     cmocka_unit_test (next_error_after_a_failed_unlock),
     cmocka_unit_test (sequential_faults_read_ahead),
