@@ -211,6 +211,7 @@ wait_in_line (struct pages *p, struct page *page, unsigned place, unsigned acces
               struct waiter **list)
 {
   struct waiter *w = waiter_of (page, place);
+  bool repeated = w && !w->ahead;
   if (!w)
     {
       w = *list;
@@ -221,6 +222,8 @@ wait_in_line (struct pages *p, struct page *page, unsigned place, unsigned acces
       p->waiters++;
       p->clients[place].waiters++;
     }
+  if (!repeated)
+    w->late = page->reading || page->unlocking;
   w->access |= (uint8_t)access;
   w->ahead = false;
   /* The kernel sends a request if it does not have the page, and an unlock if it has.  Its messages

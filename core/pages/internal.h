@@ -112,6 +112,7 @@ struct waiter
   uint8_t access;
   bool has_page : 1; /* the request was a data_unlock */
   bool ahead : 1;    /* there was no request: the client will probably write soon */
+  bool late : 1;     /* the request came during the current read or unlock of the store */
 #if PAGES_CANARY == 4
   bool served : 1;
 #endif

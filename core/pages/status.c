@@ -126,7 +126,7 @@ put_page (const struct digest *d, const struct page *page)
               | (uint64_t)page->writing << 20);
   for (const struct waiter *w = page->first; w; w = w->next)
     put (d, (uint64_t)1 << 63 | (uint64_t)(uint32_t)w->error << 24 | (uint64_t)w->place << 16
-                | (uint64_t)w->access << 8 | w->has_page);
+                | (uint64_t)w->access << 8 | (uint64_t)w->late << 1 | w->has_page);
   put_data (d, &page->unsaved);
   put_data (d, &page->saving);
   put_data (d, &page->fresh);

@@ -28,6 +28,22 @@ each_page (struct pages *p, uint64_t offset, uint64_t length,
     }
 }
 
+/* Ends a read or an unlock.  A late waiter does not get its error, because the file may have grown
+   before that request.  The store is asked again, and that answer counts.  */
+static void
+end_at_store (struct pages *p, struct page *page, int32_t error)
+{
+  for (struct waiter *w = page->first; w; w = w->next)
+    {
+      bool needed = page->reading ? !w->has_page : w->access & PAGES_WRITE;
+      if (error && needed && !w->late)
+        w->error = error;
+      w->late = false;
+    }
+  page->reading = page->read_stale = page->unlocking = false;
+  p->at_store--;
+}
+
 static void
 read_page (struct pages *p, struct page *page, void *ctx)
 {
@@ -36,16 +52,11 @@ read_page (struct pages *p, struct page *page, void *ctx)
   bool stale = page->read_stale;
   if (!page->reading)
     return;
-  page->reading = page->read_stale = false;
-  p->at_store--;
+  end_at_store (p, page, stale ? 0 : a->error);
   if (stale)
     return;
   if (a->error)
     {
-      /* The read failed for all who wait for the data, but not for those who have it.  */
-      for (struct waiter *w = page->first; w; w = w->next)
-        if (!w->has_page)
-          w->error = a->error;
       page_set_ahead (p, page, NOBODY);
       return;
     }
@@ -91,8 +102,7 @@ unlocked_page (struct pages *p, struct page *page, void *ctx)
   struct answer *a = ctx;
   if (!page->unlocking)
     return;
-  page->unlocking = false;
-  p->at_store--;
+  end_at_store (p, page, a->error);
   if (!a->error)
     page->s.locked = false;
   else
@@ -101,8 +111,6 @@ unlocked_page (struct pages *p, struct page *page, void *ctx)
         next = w->next;
         if (w->ahead)
           waiters_remove (p, page, w->place, true, false);
-        else if (w->access & PAGES_WRITE)
-          w->error = a->error;
       }
 }
 

@@ -179,6 +179,31 @@ read_error_goes_to_all_who_wait (void **state)
   stop (&h);
 }
 
+/* The file may have grown between the two requests.  */
+static void
+error_spares_a_later_request (void **state)
+{
+  struct harness h;
+  start (&h, NULL);
+  uint32_t a = join (&h, false), b = join (&h, false);
+  request (&h, a, 3, PAGES_READ);
+  expect_load (&h, 3, 1);
+  request (&h, b, 3, PAGES_WRITE);
+  request (&h, a, 3, PAGES_READ); /* a liar cannot stay first in line by asking again */
+  load_failed (&h, 3, DISK_ERROR);
+  expect_refuse (&h, a, 3, DISK_ERROR);
+  expect_load (&h, 3, 1);
+  loaded_locked (&h, 3, 7);
+  expect_unlock (&h, 3);
+  request (&h, a, 3, PAGES_WRITE);
+  pages_unlock_done (h.pages, h.now, 3 * PAGE, PAGE, DISK_ERROR);
+  expect_refuse (&h, b, 3, DISK_ERROR);
+  expect_unlock (&h, 3);
+  pages_unlock_done (h.pages, h.now, 3 * PAGE, PAGE, 0);
+  expect_supply (&h, a, 3, 1, PAGES_PROT_NONE, 7);
+  stop (&h);
+}
+
 static void
 write_error_makes_the_store_invalid_until_rewritten (void **state)
 {
@@ -435,6 +460,7 @@ main (void)
     cmocka_unit_test (precious_page_passes_without_the_store),
     cmocka_unit_test (eviction_is_told_when_nobody_has_the_page),
     cmocka_unit_test (read_error_goes_to_all_who_wait),
+    cmocka_unit_test (error_spares_a_later_request),
     cmocka_unit_test (write_error_makes_the_store_invalid_until_rewritten),
     cmocka_unit_test (flush_forgets_a_write_that_fails_meanwhile),
     cmocka_unit_test (write_locked_page_is_unlocked_before_a_write),
