@@ -332,10 +332,7 @@ drop_from_page (struct pages *p, struct page *page, void *ctx)
   page->offered &= ~bit_of (d->place);
   page->flushing &= ~bit_of (d->place);
   page->served &= ~bit_of (d->place);
-  page->s.refused &= ~bit_of (d->place);
   page->s.failed &= ~bit_of (d->place);
-  if (!page->s.refused)
-    page->s.next_error = 0;
   if (page->ahead == d->place + 1)
     page_set_ahead (p, page, NOBODY);
   d->wrote |= wrote;

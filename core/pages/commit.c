@@ -148,7 +148,7 @@ page_ahead (struct pages *p, uint64_t number, unsigned place)
   if (number >= p->config.extent || map_word (p, number) & ACTIVE_BIT)
     return NULL;
   const struct state *s = map_state (p, number);
-  if (s->writer || s->bad || s->lost || s->next_error || s->readers & bit_of (place)
+  if (s->writer || s->bad || s->lost || s->readers & bit_of (place)
       || client_was_refused (p, place, number) || ask_covers (p, place, number))
     return NULL;
   return map_activate (p, number);
@@ -372,22 +372,17 @@ commit_grant (struct pages *p, struct page *page, uint64_t count, struct want wa
 }
 
 /* Takes the page away from a client whose unlock failed.  Its threads then ask for the page, and
-   only a request can be refused.  */
+   only a request can be refused.  The error is not kept, because that request may come much
+   later.  */
 static bool
-commit_deny (struct pages *p, struct page *page, uint64_t count, struct want want,
-             struct pages_action *a)
+commit_deny (struct pages *p, struct page *page, uint64_t count, struct pages_action *a)
 {
   a->kind = PAGES_LOCK;
   a->should_return = PAGES_RETURN_NONE;
   a->flush = true;
   a->prot = PAGES_PROT_NO_CHANGE;
   for (uint64_t i = 0; i < count; i++)
-    {
-      struct page *each = map_active (p, page->number + i);
-      waiter_pop (p, each);
-      each->s.refused |= bit_of (want.place);
-      each->s.next_error = want.error;
-    }
+    waiter_pop (p, map_active (p, page->number + i));
   return true;
 }
 
@@ -421,9 +416,6 @@ commit_refuse (struct pages *p, struct page *page, uint64_t count, struct want w
       note_refusal (p, each, want.place, want.error);
       if (each->ahead == want.place + 1)
         page_set_ahead (p, each, NOBODY);
-      each->s.refused &= ~bit_of (want.place);
-      if (!each->s.refused)
-        each->s.next_error = 0;
     }
   return true;
 }
@@ -436,8 +428,7 @@ commit_evicted (struct pages *p, struct page *page, uint64_t count, struct pages
     {
       struct page *each = map_active (p, page->number + i);
       each->evicted = false;
-      each->s.error = each->s.next_error = 0;
-      each->s.refused = 0;
+      each->s.error = 0;
     }
   return true;
 }
@@ -465,7 +456,7 @@ carry_out (struct pages *p, struct page *page, uint64_t count, uint64_t supplied
     case WANT_GRANT:
       return commit_grant (p, page, count, want, a);
     case WANT_DENY:
-      return commit_deny (p, page, count, want, a);
+      return commit_deny (p, page, count, a);
     case WANT_REFUSE:
       return commit_refuse (p, page, count, want, a);
     case WANT_EVICTED:

@@ -127,8 +127,6 @@ objection (const struct pages *p, const struct page *page, const struct waiter *
     return w->error;
   if (write && p->clients[w->place].read_only)
     return p->config.read_only_error;
-  if (write && !w->has_page && page->s.refused & bit_of (w->place))
-    return page->s.next_error;
   return 0;
 }
 

@@ -318,7 +318,7 @@ has_alone (const struct pages *p, unsigned place, uint64_t number)
 {
   const struct state *s = map_state (p, number);
   return !(map_word (p, number) & ACTIVE_BIT) && s->readers == bit_of (place) && !s->writer
-         && !s->bad && !s->lost && !s->next_error && !client_was_refused (p, place, number)
+         && !s->bad && !s->lost && !client_was_refused (p, place, number)
          && !ask_covers (p, place, number);
 }
 

@@ -69,17 +69,16 @@ enum {
 struct state
 {
   uint64_t readers; /* bits of places, without the writer's */
-  uint64_t refused; /* clients whose next write request gets next_error */
   /* Clients that were refused the page and have not asked again; no LOCK may cover it
      (calls.c).  */
   uint64_t failed;
   int32_t error; /* of the last refusal, for pager_get_error */
-  int32_t next_error;
-  int32_t bad; /* why the store's copy is not valid; 0: it is */
+  int32_t bad;   /* why the store's copy is not valid; 0: it is */
   uint8_t writer;
   uint8_t certain; /* whether the writer will surely return the page after a LOCK */
   uint8_t locked;  /* the page needs a STORE_UNLOCK before a write */
   uint8_t lost;    /* the newest version was lost with a kernel */
+  uint32_t unused; /* 0; states are compared byte by byte */
 };
 
 struct set

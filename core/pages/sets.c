@@ -7,7 +7,7 @@
 
 enum { FIRST_SETS = 16 };
 
-_Static_assert (sizeof (struct state) == 40, "compared byte by byte: no padding");
+_Static_assert (sizeof (struct state) == 32, "compared byte by byte: no padding");
 
 static uint32_t
 hash (const struct state *s)
@@ -234,10 +234,7 @@ static void
 forget (struct state *s, unsigned place, bool lost)
 {
   s->readers &= ~bit_of (place);
-  s->refused &= ~bit_of (place);
   s->failed &= ~bit_of (place);
-  if (!s->refused)
-    s->next_error = 0;
   if (s->writer != place + 1)
     return;
   s->writer = NOBODY;
@@ -251,12 +248,10 @@ forgive (struct state *s, unsigned place, bool lost)
   s->lost = 0;
 }
 
-/* Without `refused`, a client's next write request tries the store again.  */
 static void
 forget_refusals (struct state *s, unsigned place, bool lost)
 {
-  s->failed = s->refused = 0;
-  s->next_error = 0;
+  s->failed = 0;
 }
 
 bool

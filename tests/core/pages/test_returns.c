@@ -283,9 +283,9 @@ write_locked_page_is_unlocked_before_a_write (void **state)
 }
 
 /* Mach has no message that refuses an unlock. So the engine takes the page away, and the kernel's
-   next request to write gets the error. No other request does.  */
+   next request to write asks the store again.  */
 static void
-next_error_after_a_failed_unlock (void **state)
+store_is_asked_again_after_a_failed_unlock (void **state)
 {
   struct harness h;
   start (&h, NULL);
@@ -302,8 +302,15 @@ next_error_after_a_failed_unlock (void **state)
   get (&h, b, 3, PAGES_READ, 7); /* requests of other kernels do not get the error */
   get (&h, a, 3, PAGES_READ, 7);
   request (&h, a, 3, PAGES_READ | PAGES_WRITE);
+  expect_load (&h, 3, 1);
+  expect_lock (&h, b, 3, 1, FLUSH_READER);
+  completed (&h, b, 3, 1);
+  loaded_locked (&h, 3, 7);
+  expect_unlock (&h, 3);
+  pages_unlock_done (h.pages, h.now, 3 * PAGE, PAGE, DISK_ERROR);
   expect_refuse (&h, a, 3, DISK_ERROR);
   assert_int_equal (pages_get_error (h.pages, 3 * PAGE), DISK_ERROR);
+  expect_nothing (&h);
   request (&h, a, 3, PAGES_READ | PAGES_WRITE);
   expect_load (&h, 3, 1); /* the error is reported once */
   stop (&h);
@@ -464,7 +471,7 @@ main (void)
     cmocka_unit_test (write_error_makes_the_store_invalid_until_rewritten),
     cmocka_unit_test (flush_forgets_a_write_that_fails_meanwhile),
     cmocka_unit_test (write_locked_page_is_unlocked_before_a_write),
-    cmocka_unit_test (next_error_after_a_failed_unlock),
+    cmocka_unit_test (store_is_asked_again_after_a_failed_unlock),
     cmocka_unit_test (sequential_faults_read_ahead),
     cmocka_unit_test (long_run_that_was_read_goes_out_in_parts),
     cmocka_unit_test (offered_page_can_be_taken_back),
