@@ -16,7 +16,7 @@
 
    Threads: any thread may call these functions.  A callback may call only those that do not wait.
    The library calls callbacks from its own threads, without a lock, and many at a time.  But of
-   read, write and unlock, only one runs at a time for a page.  */
+   read, write, unlock and the notice of eviction, only one runs at a time for a page.  */
 #ifndef _HURD_PAGER_
 #define _HURD_PAGER_
 
@@ -143,7 +143,7 @@ error_t pager_unlock_page (struct user_pager_info *upi, vm_offset_t page);
 
 /* Tells that no kernel has the page any more, if the pager was created with NOTIFY_ON_EVICT.  A
    page may also be evicted without a call.  For such a pager, only pages that a kernel requested
-   are read.  */
+   are read.  pager_return waits for the calls that it causes.  */
 void pager_notify_evict (struct user_pager_info *upi, vm_offset_t page);
 
 /* Returns the object's first offset and its size at this moment.  Pages beyond are not read

@@ -150,8 +150,11 @@ unlock_run (struct pager *pager, uint64_t offset, uint64_t length)
 static void
 notify_run (struct pager *pager, uint64_t offset, uint64_t length)
 {
-  for (uint64_t end = offset + length; offset < end; offset += vm_page_size)
-    pager_notify_evict (pager->upi, offset);
+  for (uint64_t done = 0; done < length; done += vm_page_size)
+    pager_notify_evict (pager->upi, offset + done);
+  pthread_mutex_lock (&pager->lock);
+  pages_notify_done (pager->pages, now_us (), offset, length);
+  pthread_mutex_unlock (&pager->lock);
 }
 
 static void

@@ -342,6 +342,8 @@ look_unsaved (struct pages *p, struct page *page, void *ctx)
   if ((page->unsaved.buf && page->unsaved_stamp <= u->mark)
       || (page->writing && page->saving_stamp <= u->mark))
     u->found = true;
+  if ((page->notifying || (page->evicted && !page->first)) && page->evicted_stamp <= u->mark)
+    u->found = true;
 }
 
 static bool

@@ -428,7 +428,9 @@ commit_evicted (struct pages *p, struct page *page, uint64_t count, struct pages
     {
       struct page *each = map_active (p, page->number + i);
       each->evicted = false;
+      each->notifying = true;
       each->s.error = 0;
+      slice_clear (&each->fresh); /* the server may give the page another meaning */
     }
   return true;
 }

@@ -16,14 +16,14 @@ page_idle (const struct page *page)
 {
   return !page->first && !page->flushing && !page->lowering && !page->offered && !page->reading
          && !page->writing && !page->unlocking && !page->unsaved.buf && !page->ahead
-         && !page->evicted && !page->hold_until;
+         && !page->evicted && !page->notifying && !page->hold_until;
 }
 
 /* The store does one thing at a time for each page.  */
 static bool
 store_busy (const struct page *page)
 {
-  return page->reading || page->writing || page->unlocking;
+  return page->reading || page->writing || page->unlocking || page->notifying;
 }
 
 bool
@@ -179,7 +179,7 @@ page_decide (const struct pages *p, const struct page *page)
   if (page->ahead && !page->reading)
     return (struct want){ .kind = may_offer (p, page) ? WANT_OFFER : WANT_NOTHING,
                           .place = (uint8_t)(page->ahead - 1) };
-  if (page->evicted && !page->unsaved.buf && !page->writing)
+  if (page->evicted && !store_busy (page))
     return (struct want){ .kind = WANT_EVICTED };
   return (struct want){ WANT_NOTHING };
 }

@@ -432,8 +432,11 @@ return_page (struct pages *p, struct page *page, const struct returned *r)
       bool had = (page->s.readers | writer_bit (&page->s)) & bit;
       bool overtakes = overtakes_copy (p, page, r);
       page_forget_holder (p, page, r->place);
-      if (had && !page->s.readers && !page->s.writer)
-        page->evicted = p->config.notify_on_evict;
+      if (had && !page->s.readers && !page->s.writer && p->config.notify_on_evict)
+        {
+          page->evicted = true;
+          page->evicted_stamp = ++p->stamp;
+        }
       if (overtakes)
         page->s.readers |= bit; /* so decide_waiter awaits the copy before it serves this kernel */
     }

@@ -143,7 +143,7 @@ struct page
   bool ahead_locked;   /* the library offered the page write-locked */
   bool evicted;        /* the last holder has returned the page */
 
-  bool reading, read_stale, unlocking, writing;
+  bool reading, read_stale, unlocking, writing, notifying;
   struct waiter *first, *last;
   uint64_t served;    /* clients that had their turn while others went on waiting */
   uint64_t obstacles; /* clients that keep a writer from the page */
@@ -151,7 +151,7 @@ struct page
   struct dr_slice unsaved; /* to be written to the store */
   struct dr_slice saving;  /* being written to the store */
   struct dr_slice fresh;   /* equal to the store's copy */
-  uint64_t unsaved_stamp, saving_stamp;
+  uint64_t unsaved_stamp, saving_stamp, evicted_stamp;
 };
 
 enum ask_kind { ASK_FLUSH, ASK_LOWER, ASK_CALL, ASK_ATTRIBUTES, ASK_OFFER };
@@ -268,7 +268,7 @@ struct pages
   struct dr_alloc alloc;
   uint64_t bytes, record_bytes; /* all that is allocated; the part that is not the map */
   uint64_t now;
-  uint64_t stamp; /* number of the last dirty return */
+  uint64_t stamp; /* number of the last dirty return or eviction */
   uint64_t faults, lost_writers;
   bool closing; /* a shutdown has begun, and kernels get no more pages */
   bool ended;   /* everything was returned after that */

@@ -190,6 +190,8 @@ void pages_write_done (struct pages *pages, uint64_t now, uint64_t offset, uint6
                        int32_t error);
 void pages_unlock_done (struct pages *pages, uint64_t now, uint64_t offset, uint64_t length,
                         int32_t error);
+/* Answers NOTIFY_EVICT.  The store gets no other action for these pages until then.  */
+void pages_notify_done (struct pages *pages, uint64_t now, uint64_t offset, uint64_t length);
 
 /* --- The library's calls ---------------------------------------------------------- */
 
@@ -197,7 +199,8 @@ void pages_unlock_done (struct pages *pages, uint64_t now, uint64_t offset, uint
    COOKIE follows when the call has taken effect.  COOKIE 0: no WAKE.  During a SYNC or a RETURN,
    kernels may get pages of the range again.
      - SYNC: data that was dirty at the time of the call is in the store.
-     - RETURN: the same, and kernels have given up the pages that they had at that time.
+     - RETURN: the same, and kernels have given up the pages that they had at that time.  Each eviction
+       is reported, unless a kernel has asked for the page again.
      - FLUSH: kernels have given up the pages that they had at that time.  Changes that they had not
        returned are lost.  The store's copy is valid again, even where data was lost or a write
        failed.  Kernels get these pages only from a later read of the store.  The writes of

@@ -122,7 +122,7 @@ put_page (const struct digest *d, const struct page *page)
   put (d, (uint64_t)page->lowering | (uint64_t)page->ahead << 8 | (uint64_t)page->ahead_locked << 21
               | (uint64_t)page->evicted << 16 | (uint64_t)page->reading << 17
               | (uint64_t)page->read_stale << 18 | (uint64_t)page->unlocking << 19
-              | (uint64_t)page->writing << 20);
+              | (uint64_t)page->writing << 20 | (uint64_t)page->notifying << 22);
   for (const struct waiter *w = page->first; w; w = w->next)
     put (d, (uint64_t)1 << 63 | (uint64_t)(uint32_t)w->error << 24 | (uint64_t)w->place << 16
                 | (uint64_t)w->access << 8 | (uint64_t)w->late << 1 | w->has_page);
@@ -131,6 +131,7 @@ put_page (const struct digest *d, const struct page *page)
   put_data (d, &page->fresh);
   put (d, page->unsaved.buf ? calls_before (d, page->unsaved_stamp) : 0);
   put (d, page->saving.buf ? calls_before (d, page->saving_stamp) : 0);
+  put (d, page->evicted || page->notifying ? calls_before (d, page->evicted_stamp) : 0);
 }
 
 static uint64_t

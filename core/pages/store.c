@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Events from the store, and pages that the library offers.  A page has at most one read, one write
-   or one unlock under way, so its record tells what an answer is for.  */
+/* Events from the store, and pages that the library offers.  A page has at most one read, write,
+   unlock or notice under way, so its record tells what an answer is for.  */
 #include "core/pages/internal.h"
 
 struct answer
@@ -120,6 +120,20 @@ pages_unlock_done (struct pages *p, uint64_t now, uint64_t offset, uint64_t leng
   struct answer a = { .error = error };
   p->now = now;
   each_page (p, offset, length, unlocked_page, &a);
+}
+
+static void
+notified_page (struct pages *p, struct page *page, void *ctx)
+{
+  page->notifying = false;
+}
+
+void
+pages_notify_done (struct pages *p, uint64_t now, uint64_t offset, uint64_t length)
+{
+  struct answer a = { NULL };
+  p->now = now;
+  each_page (p, offset, length, notified_page, &a);
 }
 
 enum dr_status

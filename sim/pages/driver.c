@@ -5,6 +5,8 @@
 
 #include "sim/pages/model.h"
 
+static const char *const store_names[] = { "?", "read", "write", "unlock", "notify" };
+
 static int
 kernel_of (const struct world *w, uint32_t client)
 {
@@ -112,11 +114,8 @@ to_store (struct world *w, const struct pages_action *a, enum store_kind kind)
     w->ops++;
   else
     world_violation (w, "P4", "more than %u store operations", w->ops);
-  world_trace (w, "  -> store: %s pages %u+%u version %llu",
-               kind == STORE_READ    ? "read"
-               : kind == STORE_WRITE ? "write"
-                                     : "unlock",
-               op->first, op->count, (unsigned long long)op->version[0]);
+  world_trace (w, "  -> store: %s pages %u+%u version %llu", store_names[kind], op->first,
+               op->count, (unsigned long long)op->version[0]);
 }
 
 static bool
@@ -212,6 +211,7 @@ driver_drain (struct world *w)
           to_store (w, &a, STORE_UNLOCK);
           break;
         case PAGES_NOTIFY_EVICT:
+          to_store (w, &a, STORE_NOTIFY);
           break;
         case PAGES_WAKE:
           wake (w, &a);
@@ -317,7 +317,7 @@ void
 driver_store (struct world *w, unsigned number, unsigned how)
 {
   struct store_op op = w->op[number], rest = op;
-  bool failed = how == 1;
+  bool failed = how == 1 && op.kind != STORE_NOTIFY;
   int32_t error = failed ? ERROR_STORE : 0;
   if (how == 2)
     {
@@ -334,11 +334,8 @@ driver_store (struct world *w, unsigned number, unsigned how)
     }
   uint64_t offset = op.first * (uint64_t)MODEL_PAGE, length = op.count * (uint64_t)MODEL_PAGE;
   uint64_t version[MODEL_PAGES_MAX];
-  world_trace (w, "store: %s pages %u+%u %s",
-               op.kind == STORE_READ    ? "read"
-               : op.kind == STORE_WRITE ? "write"
-                                        : "unlock",
-               op.first, op.count, failed ? "fails" : "done");
+  world_trace (w, "store: %s pages %u+%u %s", store_names[op.kind], op.first, op.count,
+               failed ? "fails" : "done");
   w->result.events++;
   for (unsigned i = 0; i < op.count; i++)
     {
@@ -360,6 +357,8 @@ driver_store (struct world *w, unsigned number, unsigned how)
         check_store_write (w, op.first + i, op.version[i], failed);
       pages_write_done (w->pages, w->now, offset, length, error);
     }
+  else if (op.kind == STORE_NOTIFY)
+    pages_notify_done (w->pages, w->now, offset, length);
   else
     {
       if (!failed)

@@ -97,7 +97,7 @@ struct kernel
   uint8_t ahead_from;
 };
 
-enum store_kind { STORE_READ = 1, STORE_WRITE, STORE_UNLOCK };
+enum store_kind { STORE_READ = 1, STORE_WRITE, STORE_UNLOCK, STORE_NOTIFY };
 
 struct store_op
 {

@@ -86,7 +86,7 @@ shrunk_data_after_death (void **state)
 static void
 two_writers (void **state)
 {
-  caught (1, "--seed 2 --worlds 10", "P1");
+  caught (1, "--seed 1 --worlds 10", "P1");
   caught (1, "--explore --states 1000", "P1");
 }
 static void

@@ -108,6 +108,7 @@ say_anything (struct crowd *c)
       break;
     case 12:
       pages_unlock_done (p, now, offset, length, access == 7);
+      pages_notify_done (p, now, offset, length);
       break;
     case 13:
       pages_change_completed (p, now, who);
@@ -144,6 +145,7 @@ settle (struct crowd *c)
       pages_read_done (c->h.pages, c->h.now, 0, PAGES * PAGE, NULL, false, 9);
       pages_write_done (c->h.pages, c->h.now, 0, PAGES * PAGE, 0);
       pages_unlock_done (c->h.pages, c->h.now, 0, PAGES * PAGE, 0);
+      pages_notify_done (c->h.pages, c->h.now, 0, PAGES * PAGE);
       c->h.now += LIMIT;
       pages_tick (c->h.pages, c->h.now);
       take_actions (c);

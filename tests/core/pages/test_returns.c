@@ -150,6 +150,7 @@ eviction_is_told_when_nobody_has_the_page (void **state)
   expect_nothing (&h);
   give_back (&h, b, 3, 1, 7, false, false);
   expect_evicted (&h, 3);
+  pages_notify_done (h.pages, h.now, 3 * PAGE, PAGE);
   get (&h, a, 3, PAGES_WRITE, 7);
   give_back (&h, a, 3, 1, 8, true, false);
   expect_save (&h, 3, 1, 8);
@@ -157,6 +158,27 @@ eviction_is_told_when_nobody_has_the_page (void **state)
   saved (&h, 3, 1, 0);
   expect_evicted (&h, 3);
   expect_nothing (&h);
+  stop (&h);
+}
+
+/* ext2fs uses a page for another block if the notice is the last that it has heard of the page.  */
+static void
+read_and_return_wait_for_the_notice (void **state)
+{
+  struct harness h;
+  start (&h, noticing);
+  uint32_t a = join (&h, false);
+  get (&h, a, 3, PAGES_READ, 7);
+  assert_int_equal (pages_call (h.pages, h.now, PAGES_CALL_RETURN, 0, 0, 1), DR_OK);
+  expect_lock (&h, a, 3, 1, FLUSH_AGAIN);
+  give_back (&h, a, 3, 1, 7, false, false);
+  completed (&h, a, 3, 1);
+  expect_evicted (&h, 3);
+  request (&h, a, 3, PAGES_READ);
+  expect_nothing (&h);
+  pages_notify_done (h.pages, h.now, 3 * PAGE, PAGE);
+  expect_wake (&h, 1, 0);
+  expect_load (&h, 3, 1);
   stop (&h);
 }
 
@@ -466,6 +488,7 @@ main (void)
     cmocka_unit_test (page_in_writing_is_served_from_memory),
     cmocka_unit_test (precious_page_passes_without_the_store),
     cmocka_unit_test (eviction_is_told_when_nobody_has_the_page),
+    cmocka_unit_test (read_and_return_wait_for_the_notice),
     cmocka_unit_test (read_error_goes_to_all_who_wait),
     cmocka_unit_test (error_spares_a_later_request),
     cmocka_unit_test (write_error_makes_the_store_invalid_until_rewritten),

@@ -122,7 +122,6 @@ evictions (void)
   check (statistics_of (w.pager).pages_read == 3, "with it nothing is read ahead", "%u pages",
          (unsigned)statistics_of (w.pager).pages_read);
   pager_return (w.pager, 1);
-  AWAIT (w.store.evicted[2] && w.store.evicted[3]);
   check (w.store.evicted[2] == 1 && w.store.evicted[3] == 1 && w.store.evicted[5] == 0,
          "eviction is told", "%u %u %u", w.store.evicted[2], w.store.evicted[3],
          w.store.evicted[5]);

@@ -83,6 +83,7 @@ pager_unlock_page (struct user_pager_info *store, vm_offset_t page)
 void
 pager_notify_evict (struct user_pager_info *store, vm_offset_t page)
 {
+  usleep (20000); /* so that a pager_return that does not wait comes back first */
   pthread_mutex_lock (&store->lock);
   store->evicted[page / vm_page_size]++;
   pthread_mutex_unlock (&store->lock);
