@@ -110,6 +110,8 @@ create (struct user_pager_info *upi, size_t more, struct port_bucket *bucket, bo
   memset ((char *)pager + sizeof pager->port, 0, sizeof *pager - sizeof pager->port);
   pager->upi = more ? (struct user_pager_info *)(pager + 1) : upi;
   pager->requests = requests;
+  /* The Hurd's isofs crashes if it is asked about its disk.  Only the strategy marks that pager.  */
+  pager->tells_extent = pager_read_pages || copy_strategy != MEMORY_OBJECT_COPY_NONE;
   pager->to_submit_end = &pager->to_submit;
   pthread_mutex_init (&pager->lock, NULL);
   pthread_cond_init (&pager->woken, NULL);
@@ -245,7 +247,7 @@ libpager_extent (struct pager *pager, uint64_t *pages)
 {
   vm_address_t start = 0;
   vm_size_t size = 0;
-  if (!pager_read_pages || pager_report_extent (pager->upi, &start, &size))
+  if (!pager->tells_extent || pager_report_extent (pager->upi, &start, &size))
     return false;
   *pages = round_page (start + size) / vm_page_size;
   return true;

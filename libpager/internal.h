@@ -154,6 +154,7 @@ struct pager
   bool shut;
   bool unreferenced;                      /* its last reference is gone, and it is being freed */
   uint64_t extent_pages;                  /* the size that the engine knows */
+  bool tells_extent;                      /* pager_report_extent may be called */
   struct job *to_submit, **to_submit_end; /* jobs to submit after unlocking */
   struct pager_statistics statistics;
   struct backlog backlog, read_only_backlog;
@@ -190,9 +191,7 @@ void engine_submit (struct pager *pager, struct job *job);
 /* Unlocks for a moment, so that other threads can free memory.  */
 void engine_pause (struct pager *pager);
 
-/* Asks the server for the object's size in pages.  False: it does not say.  Only a server that has
-   pager_read_pages is asked, because others expect the question for some objects only.  The Hurd's
-   isofs would crash.  */
+/* Asks the server for the object's size in pages.  False: it does not say.  */
 bool libpager_extent (struct pager *pager, uint64_t *pages);
 /* Makes the engine know at least PAGES pages.  False: no memory, or too many.  The caller holds the
    lock.  */

@@ -71,8 +71,8 @@ mach_port_t pager_get_port (struct pager *pager);
 mach_port_t pager_create_ro_port (struct pager *pager);
 
 /* Writes what kernels have changed, takes the object from all kernels, and destroys the receive
-   rights.  Waits for the writes, and for each kernel at most for the time limit (pager_extra.h).
-   The references stay.  */
+   rights.  Waits for all reads, writes and unlocks, and for each kernel at most for the time limit
+   (pager_extra.h).  The references stay.  */
 void pager_shutdown (struct pager *pager);
 
 /* --- What kernels have --------------------------------------------------------- */
@@ -146,8 +146,9 @@ error_t pager_unlock_page (struct user_pager_info *upi, vm_offset_t page);
    are read.  pager_return waits for the calls that it causes.  */
 void pager_notify_evict (struct user_pager_info *upi, vm_offset_t page);
 
-/* Returns the object's first offset and its size at this moment.  Pages beyond are not read
-   ahead.  */
+/* Returns the object's first offset and its size at this moment.  Reading ahead stops at the
+   largest size so far, or at the highest page that was requested.  A server without
+   pager_read_pages is not asked about a pager that it created with MEMORY_OBJECT_COPY_NONE.  */
 error_t pager_report_extent (struct user_pager_info *upi, vm_address_t *offset, vm_size_t *size);
 
 /* Tells that the pager is about to be freed.  Nobody can reach it any more.  */

@@ -204,8 +204,9 @@ learn_size (struct port_info *object, uint64_t end_page)
   struct pager *pager = pager_of (object, &read_only);
   if (!pager || end_page <= __atomic_load_n (&pager->extent_pages, __ATOMIC_RELAXED))
     return;
-  /* A user that does not know the size decides about each page.  */
-  libpager_extent (pager, &end_page);
+  /* The Hurd's servers decide about each page: isofs gives zeros behind the end.  */
+  if (pager_read_pages)
+    libpager_extent (pager, &end_page);
   pthread_mutex_lock (&pager->lock);
   engine_extend (pager, end_page);
   pthread_mutex_unlock (&pager->lock);

@@ -43,14 +43,13 @@ read_pages (struct pager *pager, uint64_t offset, vm_size_t length)
   return got;
 }
 
-/* Learns how far to read ahead next time, after a run that ends at END.  A server that does not say
-   where the object ends refuses pages beyond it.  */
+/* Learns how far to read ahead next time.  */
 static void
-learn_extent (struct pager *pager, uint64_t end)
+learn_extent (struct pager *pager)
 {
   uint64_t pages = 0;
   if (!libpager_extent (pager, &pages))
-    pages = end / vm_page_size + PAGER_AHEAD_PAGES;
+    return;
   pthread_mutex_lock (&pager->lock);
   engine_extend (pager, pages);
   pthread_mutex_unlock (&pager->lock);
@@ -74,7 +73,7 @@ static void
 read_run (struct pager *pager, uint64_t offset, uint64_t length)
 {
   const vm_size_t part = PAGER_RUN_PAGES * vm_page_size;
-  uint64_t end = offset + length;
+  learn_extent (pager); /* first, because a shutdown may end with the last read */
   for (; length > part; offset += part, length -= part)
     {
       read_part (pager, offset, part);
@@ -82,7 +81,6 @@ read_run (struct pager *pager, uint64_t offset, uint64_t length)
       engine_leave (pager);
     }
   read_part (pager, offset, length);
-  learn_extent (pager, end);
 }
 
 /* --- Writing ------------------------------------------------------------------------- */

@@ -427,7 +427,7 @@ shutdown_stage (struct pages *p, struct call *call)
       for (unsigned place = 0; place < PAGES_PLACES; place++)
         if (p->clients[place].number)
           return false;
-      return !p->untold.first;
+      return !p->untold.first && !p->at_store; /* the server may close its store next */
     }
 }
 

@@ -214,8 +214,8 @@ enum dr_status pages_call (struct pages *pages, uint64_t now, enum pages_call ca
 enum dr_status pages_change_attributes (struct pages *pages, uint64_t now, bool may_cache,
                                         int32_t copy_strategy, uint64_t cookie);
 /* Shuts the object down.  Kernels get no more pages, and all data is returned and written.  Waiting
-   requests are refused, and all clients are dropped.  Then one WAKE with COOKIE follows.  Later
-   events return DR_SESSION_OVER.  */
+   requests are refused, and all clients are dropped.  One WAKE with COOKIE follows when the store
+   has answered.  Later events of kernels return DR_SESSION_OVER.  */
 enum dr_status pages_shutdown (struct pages *pages, uint64_t now, uint64_t cookie);
 
 /* pager_offer_page.  If PRECIOUS is set, DATA is newer than the store's copy and is written to the

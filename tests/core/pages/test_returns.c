@@ -339,6 +339,23 @@ store_is_asked_again_after_a_failed_unlock (void **state)
 }
 
 static void
+shutdown_waits_for_a_read (void **state)
+{
+  struct harness h;
+  start (&h, NULL);
+  uint32_t a = join (&h, false);
+  request (&h, a, 3, PAGES_READ);
+  expect_load (&h, 3, 1);
+  assert_int_equal (pages_shutdown (h.pages, h.now, 1), DR_OK);
+  expect_refuse (&h, a, 3, SHUT);
+  expect_drop (&h, a, PAGES_SHUT);
+  expect_nothing (&h);
+  loaded (&h, 3, 1, 7);
+  expect_wake (&h, 1, 0);
+  stop (&h);
+}
+
+static void
 sequential_faults_read_ahead (void **state)
 {
   struct harness h;
@@ -495,6 +512,7 @@ main (void)
     cmocka_unit_test (flush_forgets_a_write_that_fails_meanwhile),
     cmocka_unit_test (write_locked_page_is_unlocked_before_a_write),
     cmocka_unit_test (store_is_asked_again_after_a_failed_unlock),
+    cmocka_unit_test (shutdown_waits_for_a_read),
     cmocka_unit_test (sequential_faults_read_ahead),
     cmocka_unit_test (long_run_that_was_read_goes_out_in_parts),
     cmocka_unit_test (offered_page_can_be_taken_back),

@@ -7,7 +7,7 @@
 
 enum { LIMIT_MS = 500 }; /* for a silent kernel */
 
-/* libpager calls pager_report_extent only in a server that has this function.  */
+/* The receiving thread calls pager_report_extent only in a server that has this function.  */
 error_t
 pager_read_pages (struct user_pager_info *store, vm_offset_t offset, vm_size_t length,
                   vm_address_t *buffer, vm_size_t *read, int *write_lock)

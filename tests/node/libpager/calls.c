@@ -25,6 +25,8 @@ map_read_write (void)
          (unsigned)s.requests, (unsigned)s.pages_read);
   check (s.faults == 0, "no faults", "%u messages broke the protocol", (unsigned)s.faults);
   check (world_end (&w), "the pager ends", "it is still there");
+  check (!w.store.reads_behind_end, "reading ahead stops at the end", "%u pages behind it",
+         w.store.reads_behind_end);
 }
 
 static void

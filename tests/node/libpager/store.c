@@ -37,6 +37,8 @@ pager_read_page (struct user_pager_info *store, vm_offset_t page, vm_address_t *
       error = store->read_error[n];
       *write_lock = store->locked[n];
     }
+  else
+    store->reads_behind_end++;
   if (!error && !store->untouched)
     memcpy ((void *)data, store->data + page, vm_page_size);
   pthread_mutex_unlock (&store->lock);

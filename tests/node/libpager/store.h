@@ -20,7 +20,7 @@ struct user_pager_info
   bool untouched;           /* all pages are supplied as zeroes that have no memory yet */
   unsigned reads[STORE_PAGES], writes[STORE_PAGES], unlocks[STORE_PAGES];
   unsigned evicted[STORE_PAGES];
-  unsigned dropweaks, read_delay_ms, write_delay_ms;
+  unsigned reads_behind_end, dropweaks, read_delay_ms, write_delay_ms;
   struct pager *flushed; /* a pager to flush, with waiting, before this one is cleared; or NULL */
   volatile bool cleared;
   volatile bool
