@@ -21,8 +21,6 @@ static struct
   pthread_cond_t changed; /* signalled when CHANGING becomes false */
 } maps = { .changed = PTHREAD_COND_INITIALIZER };
 
-static const char zeros[TMPFS_PAGE_BYTES];
-
 error_t
 filemap_start (void)
 {
@@ -44,9 +42,8 @@ pager_bytes (uint64_t size)
   return PAGER_OWN_BYTES + size / TMPFS_PAGE_BYTES * TMPFS_PAGER_PAGE_BYTES;
 }
 
-/* Counts that memory for MAP.  False: there is no more.  */
-static bool
-claim (struct user_pager_info *map, uint64_t size)
+bool
+filemap_claim (struct user_pager_info *map, uint64_t size)
 {
   uint64_t bytes = pager_bytes (size);
   if (bytes <= map->claimed)
@@ -76,7 +73,8 @@ filemap_make (struct node *node, const struct ids *ids)
     return NULL;
   map->node = node;
   map->charged = pager_bytes (node->size);
-  if (account_charge (ids, CHARGE_PAGER, map->charged, &map->account) && claim (map, node->size))
+  if (account_charge (ids, CHARGE_PAGER, map->charged, &map->account)
+      && filemap_claim (map, node->size))
     map->pager = pager_create (map, maps.bucket, FALSE, MEMORY_OBJECT_COPY_DELAY, FALSE);
   if (!map->pager)
     {
@@ -118,10 +116,8 @@ drop_pager (struct pager *pager)
   locked_here = false;
 }
 
-/* Returns a new send right to the memory object; null if MAP is null, or its pager is about to end.
-   After a failure MAP may be gone.  */
-static mach_port_t
-send_right (struct user_pager_info *map, bool writable)
+mach_port_t
+filemap_send_right (struct user_pager_info *map, bool writable)
 {
   struct pager *pager = ref_pager (map);
   if (!pager)
@@ -134,11 +130,8 @@ send_right (struct user_pager_info *map, bool writable)
 
 /* ---- the memory objects of running programs */
 
-/* Gives running programs the old contents, before NODE's data or size changes.  If EMPTIED, NODE
-   loses all its pages anyway, so they are moved and not copied.  They count for the user who has
-   mapped the program.  That user's quota must not stop the writer, so it binds only later maps.  */
-static error_t
-leave_text (struct node *node, bool emptied)
+error_t
+filemap_leave_text (struct node *node, bool emptied)
 {
   char page[TMPFS_PAGE_BYTES];
   struct user_pager_info *text = node->text;
@@ -193,7 +186,7 @@ filemap_text (struct node *node, const struct ids *ids, mach_port_t *right)
   if (error)
     return error;
   struct pager *own = NULL;
-  *right = send_right (node->text, false);
+  *right = filemap_send_right (node->text, false);
   if (*right != MACH_PORT_NULL)
     return 0;
   node->text = NULL; /* its pager is about to end */
@@ -206,9 +199,9 @@ filemap_text (struct node *node, const struct ids *ids, mach_port_t *right)
   if (error)
     return error;
   own = node->text->pager;
-  *right = send_right (node->text, false);
+  *right = filemap_send_right (node->text, false);
   if (copies)
-    error = leave_text (node, false);
+    error = filemap_leave_text (node, false);
   if (error)
     node->text = NULL; /* its pager ends a moment later, and no other request may get it */
   drop_pager (own);    /* the send rights keep the pager from here on */
@@ -234,21 +227,21 @@ filemap_right (struct node *node, const struct ids *ids, bool writable, mach_por
   /* While there is a pager, no cache gets new promises.  */
   error_t error = writable ? cache_break (node) : 0;
   if (!error && writable)
-    error = leave_text (node, false);
+    error = filemap_leave_text (node, false);
   if (!error && !S_ISREG (node->mode)) /* the lock was released meanwhile */
     error = HURD_EOPNOTSUPP;
   if (error)
     return error;
   if (writable && node->confirmed)
     node_changed (&server.store, node);
-  *right = send_right (node->filemap, writable);
+  *right = filemap_send_right (node->filemap, writable);
   if (*right != MACH_PORT_NULL)
     return 0;
   /* There is no pager, or its last thread is about to end it and waits for the lock.  */
   struct user_pager_info *map = filemap_make (node, ids);
   if (!map)
     return HURD_ENOMEM;
-  *right = send_right (map, writable);
+  *right = filemap_send_right (map, writable);
   drop_pager (map->pager); /* the send rights keep the pager from here on */
   return *right != MACH_PORT_NULL ? 0 : HURD_ENOMEM;
 }
@@ -426,174 +419,6 @@ filemap_end_change (struct user_pager_info *map)
   map->changing = false;
   pthread_cond_broadcast (&maps.changed);
   drop_pager (map->pager);
-}
-
-/* A change reserves its waits before its first step, because it cannot stop halfway.  The
-   functions below that WAIT rely on that.  MAP may be null.  */
-static error_t
-reserve_waits (struct user_pager_info *map)
-{
-  error_t error = map ? server_waits_reserve () : 0;
-  if (map && !error)
-    map->waiting++;
-  return error;
-}
-
-static void
-release_waits (struct user_pager_info *map)
-{
-  if (!map)
-    return;
-  map->waiting--;
-  server_waits_release ();
-}
-
-/* Copies DATA to OBJECT, and returns how many bytes it took.  The kernel may keep a refusal that
-   was meant for another thread (mach/refusals.h).  A failed copy removes it, so each page gets a
-   second try, except after a timeout.  */
-static size_t
-copy_to_object (struct pager *pager, mach_port_t object, uint64_t offset, const char *data,
-                size_t bytes)
-{
-  size_t done = 0;
-  for (bool again = false;; again = true)
-    {
-      uint64_t late_us = server_now_us () + PAGER_KERNEL_ANSWER_MS * 1000;
-      size_t copied = bytes - done;
-      error_t error = pager_memcpy (pager, object, offset + done, (void *)(data + done), &copied,
-                                    VM_PROT_READ | VM_PROT_WRITE);
-      done += copied;
-      if (!error || (again && !copied) || server_now_us () > late_us)
-        return done;
-    }
-}
-
-/* Writes DATA to the memory object, so that all kernels see it.  WAITS.  */
-static error_t
-copy_in (struct user_pager_info *map, uint64_t offset, const void *data, size_t bytes)
-{
-  if (!bytes)
-    return 0;
-  map->writable = true;
-  mach_port_t object = send_right (map, true);
-  if (object == MACH_PORT_NULL)
-    return HURD_EIO;
-  server_unlock ();
-  size_t done = copy_to_object (map->pager, object, offset, data, bytes);
-  /* A changed page sets the file's times when it comes back, so it must come back now.  */
-  if (done)
-    pager_sync_some (map->pager, offset, done, TRUE);
-  server_lock ();
-  mach_port_deallocate (mach_task_self (), object);
-  return done == bytes ? 0 : HURD_EIO;
-}
-
-/* Zeroes the last page behind FROM, at most up to TO.  FROM is the end of the file, or will be.
-   WAITS.  */
-static error_t
-clear_behind (struct user_pager_info *map, uint64_t from, uint64_t to)
-{
-  uint64_t end = page_end (from);
-  /* Kernels cannot write to a hole, so it is zero already.  A write would need a new page.  */
-  if (!file_pages_exist (&map->node->pages, from))
-    return 0;
-  return to > from ? copy_in (map, from, zeros, (size_t)((to < end ? to : end) - from)) : 0;
-}
-
-/* Takes the pages behind SIZE from the kernels, after the file had OLD_SIZE.  WAITS.  */
-static void
-flush_behind (struct user_pager_info *map, uint64_t size, uint64_t old_size)
-{
-  uint64_t from = page_end (size), to = page_end (old_size);
-  if (from >= to)
-    return;
-  server_unlock ();
-  pager_flush_some (map->pager, from, to - from, TRUE);
-  server_lock ();
-}
-
-uint64_t
-filemap_size (const struct node *node)
-{
-  return node->filemap && node->filemap->hides_end ? node->filemap->readable_size : node->size;
-}
-
-error_t
-filemap_write (struct user_pager_info *map, struct node *node, uint64_t offset, const void *data,
-               size_t bytes, size_t *written)
-{
-  *written = 0;
-  size_before_write (bytes);
-  error_t error = leave_text (node, false);
-  if (error)
-    return error;
-  if (!map)
-    return hurd_from_errno (node_write (&server.store, node, offset, data, bytes, written));
-  if (offset < TMPFS_FILE_BYTES_MAX && !claim (map, offset + bytes))
-    return HURD_ENOSPC;
-  error = reserve_waits (map);
-  if (error)
-    return error;
-  uint64_t old_size = map->readable_size = node->size;
-  map->hides_end = true;
-  /* Kernels may have written behind the end of the file.  Those bytes now become part of it, and
-     must be zero.  */
-  error = map->writable ? clear_behind (map, old_size, offset) : 0;
-  /* The file gets its size and its pages before kernels see the new data.  */
-  if (!error)
-    error = hurd_from_errno (node_reserve (&server.store, node, offset, bytes, &bytes));
-  if (!error)
-    error = copy_in (map, offset, data, bytes);
-  if (!error)
-    *written = bytes;
-  else if (node->size > old_size)
-    {
-      uint64_t size = node->size;
-      node_set_size (&server.store, node, old_size);
-      flush_behind (map, old_size, size);
-    }
-  map->hides_end = false;
-  /* A watcher that has looked after the earlier notices has seen the old size.  */
-  if (node->size > old_size)
-    node_written (&server.store, node, offset, bytes, true);
-  release_waits (map);
-  return error;
-}
-
-static error_t
-set_size (struct user_pager_info *map, struct node *node, uint64_t size)
-{
-  uint64_t old_size = node->size;
-  error_t error = leave_text (node, size == 0);
-  if (!error && map && size <= TMPFS_FILE_BYTES_MAX && !claim (map, size))
-    error = HURD_ENOSPC;
-  if (error)
-    return error;
-  if (map && size > old_size && map->writable)
-    error = clear_behind (map, old_size, size);
-  else if (map && size < old_size) /* kernels keep the last page; the end of it must be zero */
-    {
-      map->readable_size = size;
-      map->hides_end = true;
-      error = clear_behind (map, size, old_size);
-      map->hides_end = false;
-    }
-  if (!error)
-    error = hurd_from_errno (node_set_size (&server.store, node, size));
-  if (!error && map)
-    flush_behind (map, size, old_size);
-  return error;
-}
-
-error_t
-filemap_set_size (struct user_pager_info *map, struct node *node, uint64_t size)
-{
-  error_t error = reserve_waits (map);
-  if (error)
-    return error;
-  error = set_size (map, node, size);
-  release_waits (map);
-  return error;
 }
 
 /* ---- the end of a pager */

@@ -36,4 +36,15 @@ page_end (uint64_t offset)
   return (offset + TMPFS_PAGE_BYTES - 1) & ~(uint64_t)(TMPFS_PAGE_BYTES - 1);
 }
 
+/* ---- filemap.c, for filemap_write.c.  The caller has the server's lock.  */
+/* Counts the memory that MAP may need for a file of SIZE bytes.  False: there is no more.  */
+bool filemap_claim (struct user_pager_info *map, uint64_t size);
+/* Returns a new send right to the memory object; null if MAP is null, or its pager is about to end.
+   After a failure MAP may be gone.  */
+mach_port_t filemap_send_right (struct user_pager_info *map, bool writable);
+/* Gives running programs the old contents, before NODE's data or size changes.  If EMPTIED, NODE
+   loses all its pages anyway, so they are moved and not copied.  They count for the user who has
+   mapped the program.  That user's quota must not stop the writer, so it binds only later maps.  */
+error_t filemap_leave_text (struct node *node, bool emptied);
+
 #endif
