@@ -256,7 +256,7 @@ call_server (const struct seat *seat, mach_port_t file, const char *path, struct
   /* Messages from the next machine could overtake this task's, which the process server would then
      apply to the new program.  This answer shows that all have arrived.  */
   if (machine_has_changed ())
-    proc_mark_exec (posix_process.proc);
+    proc_getpids (posix_process.proc, &(pid_t){ 0 }, &(pid_t){ 0 }, &(int){ 0 });
   ints[INIT_UMASK] = current_umask ();
   ints[INIT_SIGMASK] = mask_to_hurd (self->blocked_signals);
   ints[INIT_SIGIGN] = mask_to_hurd (signals_ignored ());

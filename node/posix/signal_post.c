@@ -398,9 +398,8 @@ signal_thread_of_port (mach_port_t thread)
   return at;
 }
 
-/* The caller holds the lock of the thread list.  */
-static struct posix_thread *
-thread_of_tid (int tid)
+struct posix_thread *
+signal_thread_of_tid (int tid)
 {
   struct posix_thread *at = threads;
 
@@ -416,7 +415,7 @@ posix_port_of_tid (int tid)
   mach_port_t port;
 
   __tl_lock ();
-  thread = thread_of_tid (tid);
+  thread = signal_thread_of_tid (tid);
   port = thread ? thread->thread : MACH_PORT_NULL;
   if (thread)
     refer_port (port);
@@ -432,7 +431,7 @@ signal_post_thread (int tid, const siginfo_t *info)
   long result;
 
   __tl_lock ();
-  target = thread_of_tid (tid);
+  target = signal_thread_of_tid (tid);
   result = !target ? -ESRCH : info ? post_locked (info, target) : 0;
   pending = target ? target->pending_signals : 0;
   __tl_unlock ();

@@ -198,9 +198,11 @@ arrived_from_server (siginfo_t *info)
   int serial = info->si_errno, error;
 
   info->si_errno = 0;
-  signal_state.last_serial
-      = MAX (signal_state.last_serial, serial); /* put_back changes the order */
+  /* put_back can change the order of the messages.  */
+  signal_state.last_serial = MAX (signal_state.last_serial, serial);
   error = arrived (info);
+  if (error == 0 && signal_state.execs) /* or the next program would get it, too */
+    proc_took_signals (posix_process.proc, serial);
   return error == HURD_EBUSY ? proc_refuse_signal (posix_process.proc, serial) : error;
 }
 

@@ -133,6 +133,8 @@ void signal_continue_process (void);
 /* Keeps threads from interrupting each other, before the task ends.  The kernel could not end it
    in the middle of that (mach/empty_task.h).  */
 void signal_hold_kicks (void);
+/* Returns the thread with TID, or NULL.  The caller holds musl's lock of the thread list.  */
+struct posix_thread *signal_thread_of_tid (int tid);
 /* Returns the siginfo of SIGNAL if this process sends it with kill.  */
 siginfo_t signal_info_from_self (int signal);
 

@@ -209,8 +209,9 @@ sysv_set_exit (struct sysv_object *object)
   struct state *state;
 
   /* A page that was lost with another machine must not turn the exit into a fault.  */
-  if (!posix_guarded_read_all (object->file, object->mapped_bytes) || sysv_lock (object, NULL))
+  if (!posix_guarded_read_all (object->file, object->mapped_bytes))
     return;
+  common_lock (&object->file->lock); /* sysv_lock would also read the list of names */
   if (new_state (object, &state) == 0)
     {
       apply_undos (state, object->size, sys_getpid ());

@@ -95,19 +95,17 @@ new_tid (void)
   return next;
 }
 
-/* Like new_tid, but skips the ids of living threads: the count goes round.  */
+/* Like new_tid, but skips the ids of living threads: the count goes round.  pthread_create holds
+   the lock of the thread list.  */
 static int
 unused_tid (void)
 {
-  for (;;)
-    {
-      int tid = new_tid ();
-      mach_port_t thread = posix_port_of_tid (tid);
+  int tid;
 
-      if (thread == MACH_PORT_NULL)
-        return tid;
-      drop_port (thread);
-    }
+  do
+    tid = new_tid ();
+  while (signal_thread_of_tid (tid) != NULL);
+  return tid;
 }
 
 long
