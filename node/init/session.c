@@ -115,8 +115,8 @@ run_sessions (void)
   struct termios modes;
   if (!open_console ())
     report ("cannot open /dev/console: %s", strerror (errno));
-  bool has_modes = tcgetattr (0, &modes) == 0;
   wait_for (start_shell ((char *const[]){ "sh", "/etc/rc", NULL }, false));
+  bool has_modes = tcgetattr (0, &modes) == 0;
   shortage_prepare ();
   servers_go_first ();
   for (;;)
