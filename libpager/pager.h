@@ -84,7 +84,8 @@ void pager_shutdown (struct pager *pager);
      - sync: earlier changes are written.  Kernels keep their pages.
      - return: earlier changes are written, and kernels have given up their pages.
      - flush: kernels have given up their pages.  Changes that they had not returned are lost.
-       Earlier writes have ended, and their errors are forgotten.  */
+       Earlier writes have ended, and their errors are forgotten.  Faults in the range wait
+       meanwhile.  */
 void pager_sync (struct pager *pager, int wait);
 void pager_sync_some (struct pager *pager, vm_address_t start, vm_size_t length, int wait);
 void pager_return (struct pager *pager, int wait);
@@ -124,7 +125,7 @@ error_t pager_memcpy (struct pager *pager, memory_object_t memobj, vm_offset_t o
 
 /* Reads the page at PAGE.  Set *BUF to the address of memory from vm_allocate or mmap, which the
    library takes over.  Set *WRITE_LOCK if pager_unlock_page must be called before the page is
-   written.  After EIO, EDQUOT or ENOSPC, the threads that wait for the page fault.  */
+   written.  After EIO, EDQUOT or ENOSPC, the threads that have caused the read fault.  */
 error_t pager_read_page (struct user_pager_info *upi, vm_offset_t page, vm_address_t *buf,
                          int *write_lock);
 

@@ -34,8 +34,8 @@ struct bridge_peer
   uint64_t counted_ticket; /* of its latest message that counts in `unread` if it waits for room */
   uint64_t dirty_session;  /* the latest one in which its pagers have had dirty pages here, or 0 */
   struct unread unread;
-  /* The latest session that has exceeded the limit on `unread` or failed bridge_can_copy, or 0.
-     The bridge refuses its messages, and the driver must end it.  */
+  /* The latest session that has exceeded the limit on `unread`, or whose message could not be
+     copied; else 0.  The bridge refuses its messages, and the driver must end it.  */
   uint64_t flooding_session;
 };
 

@@ -10,7 +10,7 @@
    pages itself.  An object therefore ends up to REFUSALS_LOOK_MS late.
 
    A refused page also fails the next access, even if the pager has data by then.  So the thread
-   touches the pages of a mapped object too, at the second look after its last refusal.
+   touches the pages of a small mapped object too, 2 + EXTRA_LOOKS looks after its last refusal.
 
    There is one hold for each object at most.  The thread ends with the last hold.  Any thread may
    call the functions.  */

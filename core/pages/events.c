@@ -319,7 +319,7 @@ has_alone (const struct pages *p, unsigned place, uint64_t number)
   const struct state *s = map_state (p, number);
   return !(map_word (p, number) & ACTIVE_BIT) && s->readers == bit_of (place) && !s->writer
          && !s->bad && !s->lost && !client_was_refused (p, place, number)
-         && !ask_covers (p, place, number);
+         && !ask_covers (p, place, number) && !ask_copies (p, place, number);
 }
 
 /* Returns how many pages behind RANGE the client also gets write access to.  The number doubles
@@ -382,15 +382,6 @@ struct returned
   bool dirty, kernel_copy;
 };
 
-/* Returns whether the writer may have given the page up before a sync's copy has left.  The page
-   then stands for that copy, even if the kernel calls it clean.  */
-static bool
-overtakes_copy (const struct pages *p, const struct page *page, const struct returned *r)
-{
-  return !r->kernel_copy && page->s.writer == r->place + 1
-         && ask_copies (p, r->place, page->number);
-}
-
 static void
 take_data (struct pages *p, struct page *page, const struct returned *r)
 {
@@ -399,7 +390,7 @@ take_data (struct pages *p, struct page *page, const struct returned *r)
   bool holds = writer || page->s.readers & bit_of (r->place);
   if (writer)
     p->clients[r->place].wrote_back = p->now;
-  if ((r->dirty || overtakes_copy (p, page, r)) && writer && !p->clients[r->place].read_only)
+  if (r->dirty && writer && !p->clients[r->place].read_only)
     {
       if (CANARY (CANARY_OLD_WRITE) && page->unsaved.buf)
         return;
@@ -427,10 +418,14 @@ return_page (struct pages *p, struct page *page, const struct returned *r)
   if (page->s.readers & bit && !page->first && !page->flushing && !p->config.notify_on_evict
       && memory_is_short (p))
     return;
-  if (!r->kernel_copy)
+  bool overtakes
+      = !r->kernel_copy && page->s.writer == r->place + 1 && ask_copies (p, r->place, page->number);
+  if (overtakes && !r->dirty)
+    page->s.certain
+        = CERTAIN_NOT; /* the kernel stays the writer, because the copy has the changes */
+  else if (!r->kernel_copy)
     {
       bool had = (page->s.readers | writer_bit (&page->s)) & bit;
-      bool overtakes = overtakes_copy (p, page, r);
       page_forget_holder (p, page, r->place);
       if (had && !page->s.readers && !page->s.writer && p->config.notify_on_evict)
         {

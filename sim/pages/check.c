@@ -78,13 +78,11 @@ check_discarded (struct world *w, unsigned page)
 }
 
 void
-check_returned (struct world *w, unsigned page, uint64_t version, bool given_up_clean)
+check_returned (struct world *w, unsigned page, uint64_t version)
 {
   struct truth *t = &w->truth[page];
   if (version > t->known)
     t->known = version;
-  /* The engine cannot tell whether such a page has overtaken a sync's copy.  */
-  t->repeats += given_up_clean;
 }
 
 /* P6: between a request and its answer, each other kernel is served at most once.  If kernels must
@@ -148,9 +146,7 @@ void
 check_store_write (struct world *w, unsigned page, uint64_t version, bool failed)
 {
   struct truth *t = &w->truth[page];
-  if (version == t->stored && t->repeats > 0)
-    t->repeats--;
-  else if (version <= t->stored && version != 0 && !(failed || t->failed))
+  if (version <= t->stored && version != 0 && !(failed || t->failed))
     world_violation (w, "P4", "version %llu of page %u is written over version %llu",
                      (unsigned long long)version, page, (unsigned long long)t->stored);
   t->failed = failed;

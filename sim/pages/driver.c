@@ -231,8 +231,8 @@ deliver_return (struct world *w, unsigned k, const struct msg *m)
       = pages_data_return (w->pages, w->now, w->kernel[k].client, m->first * (uint64_t)MODEL_PAGE,
                            &data, m->dirty, m->kernel_copy);
   dr_buf_drop (buf);
-  for (unsigned i = 0; i < m->count && status == DR_OK; i++)
-    check_returned (w, m->first + i, m->version[i], !m->dirty && !m->kernel_copy);
+  for (unsigned i = 0; i < m->count && status == DR_OK && m->dirty; i++)
+    check_returned (w, m->first + i, m->version[i]);
   return status;
 }
 

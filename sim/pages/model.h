@@ -118,16 +118,15 @@ struct model_call
 /* The checkers' record of a page.  Versions are numbers of writes.  */
 struct truth
 {
-  uint64_t latest;  /* the version that a read must see */
-  uint64_t known;   /* the newest that the engine received */
-  uint64_t stored;  /* the version in the store */
-  uint64_t last;    /* the newest ever written */
-  uint8_t owner;    /* the kernel that wrote `latest` */
-  bool lost;        /* reads must fail from now on */
-  bool any;         /* the next read decides `latest`, which is at least `stored` */
-  bool excused;     /* the engine may answer with errors */
-  bool failed;      /* the store refused the last write */
-  unsigned repeats; /* how often the store may get its own version again */
+  uint64_t latest; /* the version that a read must see */
+  uint64_t known;  /* the newest that the engine received */
+  uint64_t stored; /* the version in the store */
+  uint64_t last;   /* the newest ever written */
+  uint8_t owner;   /* the kernel that wrote `latest` */
+  bool lost;       /* reads must fail from now on */
+  bool any;        /* the next read decides `latest`, which is at least `stored` */
+  bool excused;    /* the engine may answer with errors */
+  bool failed;     /* the store refused the last write */
 };
 
 struct noted;
@@ -281,7 +280,7 @@ void check_read (struct world *w, unsigned k, unsigned page);
 void check_write (struct world *w, unsigned k, unsigned page);
 void check_refused (struct world *w, unsigned k, unsigned page, int32_t error);
 void check_discarded (struct world *w, unsigned page);
-void check_returned (struct world *w, unsigned page, uint64_t version, bool given_up_clean);
+void check_returned (struct world *w, unsigned page, uint64_t version);
 void check_given (struct world *w, unsigned k, unsigned page, bool write);
 /* The engine dropped kernel K.  TERMINATED: because the kernel terminated the object.  */
 void check_gone (struct world *w, unsigned k, bool terminated);

@@ -89,6 +89,33 @@ writes_in_order_are_granted_ahead (void **state)
 }
 
 static void
+a_syncs_late_copy_replaces_no_newer_data (void **state)
+{
+  struct harness h;
+  start (&h, with_ahead);
+  uint32_t a = join (&h, false);
+  get (&h, a, 3, PAGES_WRITE, 7);
+  get (&h, a, 2, PAGES_READ, 7);
+  get (&h, a, 1, PAGES_READ, 7);
+  assert_int_equal (pages_call (h.pages, h.now, PAGES_CALL_SYNC, 0, 0, 1), DR_OK);
+  expect_lock (&h, a, 3, 1, PAGES_RETURN_DIRTY, false, PAGES_PROT_NO_CHANGE, true);
+  give_back (&h, a, 3, 1, 9, true, false);
+  expect_save (&h, 3, 1, 9);
+  saved (&h, 3, 1, 0);
+  for (uint64_t page = 1; page <= 2; page++)
+    {
+      expect_nothing (&h);
+      unlock (&h, a, page);
+      expect_lock (&h, a, page, 1, GRANT); /* page 3 is not granted ahead */
+    }
+  give_back (&h, a, 3, 1, 8, true, true);
+  expect_nothing (&h);
+  completed (&h, a, 3, 1);
+  expect_wake (&h, 1, 0);
+  stop (&h);
+}
+
+static void
 page_dirty_elsewhere_is_four_messages_and_no_store_read (void **state)
 {
   struct harness h;
@@ -455,6 +482,7 @@ main (void)
     cmocka_unit_test (page_dirty_after_an_upgrade_is_four_messages_with_a_hold),
     cmocka_unit_test (writer_gives_way_to_writer),
     cmocka_unit_test (a_programs_sync_answers_no_lock),
+    cmocka_unit_test (a_syncs_late_copy_replaces_no_newer_data),
     cmocka_unit_test (readers_at_the_head_are_served_together_and_in_order),
     cmocka_unit_test (store_is_read_while_readers_are_asked),
     cmocka_unit_test (kernel_dropped_a_clean_page_unasked),
