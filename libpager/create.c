@@ -110,7 +110,7 @@ create (struct user_pager_info *upi, size_t more, struct port_bucket *bucket, bo
   memset ((char *)pager + sizeof pager->port, 0, sizeof *pager - sizeof pager->port);
   pager->upi = more ? (struct user_pager_info *)(pager + 1) : upi;
   pager->requests = requests;
-  /* The Hurd's isofs crashes if it is asked about its disk.  Only the strategy marks that pager.  */
+  /* The Hurd's isofs crashes if it is asked about its disk.  Only the strategy tells a disk.  */
   pager->tells_extent = pager_read_pages || copy_strategy != MEMORY_OBJECT_COPY_NONE;
   pager->to_submit_end = &pager->to_submit;
   pthread_mutex_init (&pager->lock, NULL);

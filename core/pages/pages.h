@@ -199,8 +199,8 @@ void pages_notify_done (struct pages *pages, uint64_t now, uint64_t offset, uint
    COOKIE follows when the call has taken effect.  COOKIE 0: no WAKE.  During a SYNC or a RETURN,
    kernels may get pages of the range again.
      - SYNC: data that was dirty at the time of the call is in the store.
-     - RETURN: the same, and kernels have given up the pages that they had at that time.  Each eviction
-       is reported, unless a kernel has asked for the page again.
+     - RETURN: the same, and kernels have given up the pages that they had at that time.  Each
+       eviction is reported, unless a kernel has asked for the page again.
      - FLUSH: kernels have given up the pages that they had at that time.  Changes that they had not
        returned are lost.  The store's copy is valid again, even where data was lost or a write
        failed.  Kernels get these pages only from a later read of the store.  The writes of

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A stand-in whose pager has died, before netmsg has heard of that, and one for a proxy.  The main thread is netmsg and
-   the other machine's kernel.  A second thread is the pager.  */
+/* A stand-in whose pager has died, before netmsg has heard of that, and one for a proxy.  The main
+   thread is netmsg and the other machine's kernel.  A second thread is the pager.  */
 #include "core/pages/many.h"
 #include "mach/memory_ids.h"
 #include "mach/objects.h"
