@@ -420,9 +420,9 @@ return_page (struct pages *p, struct page *page, const struct returned *r)
     return;
   bool overtakes
       = !r->kernel_copy && page->s.writer == r->place + 1 && ask_copies (p, r->place, page->number);
+  /* The kernel stays the writer of a clean page, because the sync's copy may have changes.  */
   if (overtakes && !r->dirty)
-    page->s.certain
-        = CERTAIN_NOT; /* the kernel stays the writer, because the copy has the changes */
+    page->s.certain = CERTAIN_NOT;
   else if (!r->kernel_copy)
     {
       bool had = (page->s.readers | writer_bit (&page->s)) & bit;
