@@ -24,8 +24,10 @@ refused "... but no other user" nobody@node2 'on: nobody: a program keeps its us
 equal "a script without #!, and the environment" 'node2 a 7' \
 	"$(on 1 'echo "echo \$(uname -n) \$1 \$X" >/tmp/bare; chmod +x /tmp/bare; X=7 PATH=$PATH:/tmp on node2 bare a')"
 equal "children run there, too" 'node2 node2' "$(on 1 'on node2 sh -c "uname -n; (uname -n)" | xargs')"
-equal "a process leaves a node only when its home has heard all that it told" 'proc_set_exe proc_getpids exec_exec_paths' \
-	"$(on 1 'rpctrace on node2 /bin/true 2>&1' | grep -oE 'proc_set_exe|proc_getpids|exec_exec_paths' | grep -m 1 -A 2 proc_set_exe | xargs)"
+# Prints how many answers of the process server COMMAND awaits between announcing an exec and asking for it.
+answers_before_exec() { on 1 "rpctrace $1 2>&1" | sed -n '/proc_set_exe/,/exec_exec_paths/p' | grep -c proc_getpids; }
+equal "a process leaves a node only when its home has heard all that it told" \
+	$(($(answers_before_exec 'env /bin/true') + 1)) "$(answers_before_exec 'on node2 /bin/true')"
 equal "pipes" 'NODE1' "$(on 1 'cat /etc/hostname | on node2 tr a-z A-Z | on node3 cat')"
 equal "a terminal" '/dev/pts/0 node2' "$(on 1 'script -q -c "on node2 \"tty; uname -n >/dev/tty\"" /dev/null' | tr -d '\r' | xargs)"
 equal "its interrupt key" '^C130' "$(on 1 'rm -f /tmp/ready; (until [ -e /tmp/ready ]; do sleep 0.1; done; printf "\003"; sleep 1) |
