@@ -77,16 +77,6 @@ helper_of (mach_port_t task)
   return NULL;
 }
 
-static bool
-is_running (mach_port_t thread)
-{
-  struct thread_basic_info info;
-  mach_msg_type_number_t count = THREAD_BASIC_INFO_COUNT;
-
-  return thread_info (thread, THREAD_BASIC_INFO, (thread_info_t)&info, &count) == KERN_SUCCESS
-         && info.run_state == TH_STATE_RUNNING;
-}
-
 /* Returns HELPER's result, or 0 if that takes too long.  IS_PATIENT: it may take any time while
    HELPER keeps running.  The lock is held.  */
 static vm_size_t
@@ -97,7 +87,7 @@ await (struct helper *helper, bool is_patient)
       struct timespec until = time_in_ms (PATIENCE_MS);
 
       if (pthread_cond_timedwait (&done, &lock, &until) != 0
-          && !(is_patient && is_running (helper->thread)))
+          && !(is_patient && thread_is_runnable (helper->thread)))
         break;
     }
   if (helper->task == MACH_PORT_NULL)

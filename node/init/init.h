@@ -82,6 +82,8 @@ bool translators_root (mach_port_t control, const_idarray_t users, mach_msg_type
 mach_msg_type_number_t all_tasks (mach_port_t **tasks);
 /* Frees a result of all_tasks or task_threads, and its rights.  */
 void release_ports (mach_port_t *ports, mach_msg_type_number_t count);
+/* Returns whether THREAD runs, or waits only for the processor.  The right stays the caller's.  */
+bool thread_is_runnable (mach_port_t thread);
 /* From now on the threads of all programs that run already go before those of later ones.  They are
    the node's servers, and a program that computes must not make each request wait for the end of
    its time slice.  Threads that the servers make later have the usual priority.  */

@@ -46,6 +46,16 @@ release_ports (mach_port_t *ports, mach_msg_type_number_t count)
     vm_deallocate (mach_task_self (), (vm_address_t)ports, count * sizeof *ports);
 }
 
+bool
+thread_is_runnable (mach_port_t thread)
+{
+  struct thread_basic_info info;
+  mach_msg_type_number_t count = THREAD_BASIC_INFO_COUNT;
+
+  return thread_info (thread, THREAD_BASIC_INFO, (thread_info_t)&info, &count) == KERN_SUCCESS
+         && info.run_state == TH_STATE_RUNNING;
+}
+
 /* The kernel's task is among all tasks, and its threads keep their priorities.  */
 static void
 prefer (mach_port_t thread, mach_port_t control)

@@ -68,16 +68,6 @@ is_nice (mach_port_t task)
          && info.base_priority > USUAL_PRIORITY;
 }
 
-static bool
-is_runnable (mach_port_t thread)
-{
-  struct thread_basic_info info;
-  mach_msg_type_number_t count = THREAD_BASIC_INFO_COUNT;
-
-  return thread_info (thread, THREAD_BASIC_INFO, (thread_info_t)&info, &count) == KERN_SUCCESS
-         && info.run_state == TH_STATE_RUNNING;
-}
-
 /* Runs the threads of TASK for TURN_NS, or until all of them wait.  False: none has run.  */
 static bool
 give_turn (struct turns *turns, mach_port_t task)
@@ -90,7 +80,7 @@ give_turn (struct turns *turns, mach_port_t task)
     return false;
   long end_ns = tick_ns () + TURN_NS;
   for (unsigned i = rand_r (&turns->seed); waiting < count && tick_ns () < end_ns; i++)
-    if (is_runnable (threads[i % count]))
+    if (thread_is_runnable (threads[i % count]))
       {
         thread_switch (threads[i % count], SWITCH_OPTION_NONE, 0);
         any = true;
