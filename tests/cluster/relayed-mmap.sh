@@ -15,7 +15,7 @@ mount_on 3 node2
 # Changes all pages of FILE on node K, and keeps them mapped.
 change_and_stay() # K FILE ROUND
 {
-	on "$1" "($sweep ${path[$1]}/$2 1 $3 stay &) | head -n 1" >/dev/null || bail_out "node $1 maps $2"
+	[[ $(on "$1" "($sweep ${path[$1]}/$2 1 $3 stay &) | head -n 1") = 'wrong 0,'* ]] || bail_out "node $1 maps $2"
 }
 
 change_and_stay 3 order 1
