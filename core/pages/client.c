@@ -72,7 +72,7 @@ ask_new (struct pages *p, unsigned place, enum ask_kind kind, uint64_t first, ui
   ask->first = (uint32_t)first;
   ask->count = count;
   ask->reply = reply;
-  ask->sent = p->now;
+  ask->began = ask->sent = p->now;
   *(c->last_ask ? &c->last_ask->next : &c->first_ask) = ask;
   c->last_ask = ask;
   c->asks_without_reply += !reply;
@@ -105,6 +105,8 @@ void
 ask_end (struct pages *p, unsigned place, struct ask *ask)
 {
   struct client *c = &p->clients[place];
+  if (ask->kind == ASK_FLUSH || ask->kind == ASK_LOWER)
+    long_hold_note_loss (p, place, ask);
   unlink_ask (c, ask);
   c->asks_without_reply -= !ask->reply;
   c->split_asks -= ask->split;
@@ -189,18 +191,13 @@ split_ask (struct pages *p, unsigned place, struct ask *a)
       if (!other)
         return false;
       other->pending = rest;
+      other->began = a->began;
       other->sent = a->sent;
     }
   a->first += skip;
   a->count = run;
   a->pending = (a->pending >> skip) & (UINT64_MAX >> (64 - run));
   return true;
-}
-
-static uint64_t
-later (uint64_t a, uint64_t b)
-{
-  return a > b ? a : b;
 }
 
 /* A reply travels behind the changed pages, which may take long on a slow link.  */
@@ -281,6 +278,7 @@ pages_tick (struct pages *p, uint64_t now)
   for (unsigned i = 0; i < PAGES_PLACES; i++)
     if (p->clients[i].number && !p->clients[i].leaving)
       owes_longer (p, i);
+  long_hold_tick (p);
   while ((page = p->first[LIST_HOLD]) && page->hold_until <= now)
     {
       page_unhold (p, page);
@@ -295,6 +293,7 @@ pages_deadline (const struct pages *p)
 {
   uint64_t at = p->hungry ? p->now + p->config.retry_us : PAGES_NEVER;
   at = sooner (at, debts_deadline (p));
+  at = sooner (at, long_hold_deadline (p));
   if (p->line.first && p->yield_at > p->now)
     at = sooner (at, p->yield_at);
   if (p->first[LIST_HOLD])

@@ -325,7 +325,10 @@ commit_supply (struct pages *p, struct page *page, uint64_t count, uint64_t supp
       each->s.error = 0;
       each->evicted = false;
       if (i < supplied)
-        pop_served (p, each);
+        {
+          pop_served (p, each);
+          long_hold_note_gain (p, want.place, each->number);
+        }
       else
         {
           each->offered |= bit_of (want.place);
@@ -365,8 +368,10 @@ commit_grant (struct pages *p, struct page *page, uint64_t count, struct want wa
                    was                                 ? each->s.certain
                    : ahead && certain == CERTAIN_DIRTY ? CERTAIN_NOT
                                                        : certain);
-      if (!ahead)
-        hold_begin (p, each, want.place);
+      if (ahead)
+        continue;
+      hold_begin (p, each, want.place);
+      long_hold_note_gain (p, want.place, each->number);
     }
   return true;
 }

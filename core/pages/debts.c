@@ -77,7 +77,8 @@ obstacles_of (const struct pages *p, const struct page *page)
       if (page_in_doubt (p, page, place))
         obstacles |= bit_of (place);
     }
-  return obstacles | (before & p->held_back) | (holders & page->held);
+  return obstacles | (before & p->held_back)
+         | (holders & (page->held | long_hold_keeper (p, page)));
 }
 
 void

@@ -35,7 +35,8 @@ page_in_doubt (const struct pages *p, const struct page *page, unsigned place)
 static bool
 held (const struct pages *p, const struct page *page, unsigned place)
 {
-  return page->held & bit_of (place) && p->now < page->hold_until;
+  uint64_t briefly = p->now < page->hold_until ? page->held : 0;
+  return (briefly | long_hold_keeper (p, page)) & bit_of (place);
 }
 
 /* Asks the writer for the page.  FLUSH: it gives the page up; otherwise it may stay a reader.  */

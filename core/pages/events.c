@@ -9,7 +9,7 @@ enum { UNLOCKS_AHEAD_MAX = PAGES_RUN_MAX / 2 };
 
 /* --- Waiters ------------------------------------------------------------------ */
 
-static struct waiter *
+struct waiter *
 waiter_of (const struct page *page, unsigned place)
 {
   struct waiter *w = page->first;

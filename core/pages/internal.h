@@ -18,6 +18,7 @@
 #ifndef DR_PAGES_INTERNAL_H
 #define DR_PAGES_INTERNAL_H
 
+#include "core/pages/long_hold.h"
 #include "core/pages/pages.h"
 
 /* Deliberate faults, one at a time, by -DPAGES_CANARY=N.  The simulator must catch each of
@@ -171,12 +172,12 @@ struct ask
   enum ask_kind kind;
   uint32_t first;
   uint64_t count;
-  uint64_t pending; /* for FLUSH, LOWER and OFFER: the open pages, as bits from `first` */
-  bool reply;       /* the kernel will send a reply; otherwise the data itself is the answer */
-  bool split;       /* for CALL: a refused or spared page keeps the LOCK from covering more */
-  bool fence;       /* the LOCK is yet to be sent again, with a reply */
-  uint64_t sent;
-  struct call *call; /* for CALL and ATTRIBUTES */
+  uint64_t pending;     /* for FLUSH, LOWER and OFFER: the open pages, as bits from `first` */
+  bool reply;           /* the kernel will send a reply; otherwise the data itself is the answer */
+  bool split;           /* for CALL: a refused or spared page keeps the LOCK from covering more */
+  bool fence;           /* the LOCK is yet to be sent again, with a reply */
+  uint64_t began, sent; /* a fence renews only `sent` */
+  struct call *call;    /* for CALL and ATTRIBUTES */
 };
 
 struct client
@@ -208,6 +209,7 @@ struct client
   uint32_t requests;
   uint32_t waiters; /* pages for which the client waits */
   bool yields;      /* the client gives back its pages, and then its place to another one */
+  struct losses losses;
 };
 
 /* A client without a place.  It has no data of any page (places.c).  */
@@ -307,6 +309,7 @@ struct pages
   uint64_t held_back; /* clients that owe a thinning an answer */
   struct refusal *first_refusal, *last_refusal;
   uint64_t waiters;
+  struct long_hold long_hold;
   struct debt *debts;
   uint64_t debts_at;
   uint32_t blocked_pages[PAGES_PLACES]; /* number of pages with each place in `obstacles` */
@@ -342,6 +345,12 @@ static inline uint64_t
 sooner (uint64_t a, uint64_t b)
 {
   return a < b ? a : b;
+}
+
+static inline uint64_t
+later (uint64_t a, uint64_t b)
+{
+  return a > b ? a : b;
 }
 
 static inline uint64_t
@@ -503,6 +512,7 @@ void debts_free (struct pages *p);
 
 /* --- events.c ------------------------------------------------------------------ */
 
+struct waiter *waiter_of (const struct page *page, unsigned place);
 void page_forget_holder (struct pages *p, struct page *page, unsigned place);
 void waiters_remove (struct pages *p, struct page *page, unsigned place, bool with_page,
                      bool without);

@@ -83,7 +83,8 @@ struct pages_config
   int32_t copy_strategy;
   bool notify_on_evict; /* report evicted pages by NOTIFY_EVICT; all data is then precious */
 
-  /* Minimum hold: how long a kernel keeps a page before another one gets it; 0: none.  */
+  /* Minimum hold: how long a kernel keeps a page before another one gets it.  0: none, and no
+     long hold either (long_hold.h).  */
   uint64_t hold_us;
   uint64_t fence_us; /* a return that should come by itself is asked for after this time */
   /* A client that owes an answer for so long is dropped.  The time begins again when the client

@@ -118,6 +118,7 @@ put_page (const struct digest *d, const struct page *page)
   put (d, page->flushing);
   put (d, page->offered);
   put (d, page->held);
+  put (d, long_hold_keeper (d->p, page));
   put (d, page->listed[LIST_HOLD] ? page->hold_until - d->p->now : PAGES_NEVER);
   put (d, (uint64_t)page->lowering | (uint64_t)page->ahead << 8 | (uint64_t)page->ahead_locked << 21
               | (uint64_t)page->evicted << 16 | (uint64_t)page->reading << 17

@@ -32,4 +32,14 @@ wait
 for k in 1 2; do
 	contains "a condition variable hands over from node to node: $(cat "$scratch/turns$k")" "^turns $turns " "$(cat "$scratch/turns$k")"
 done
+
+# A fault now takes longer than the minimum hold.
+cluster switch delay 10 >/dev/null
+contend() # FILE OTHER USE-OF-NODE-1 USE-OF-NODE-2
+{
+	on 1 "cd /srv; truncate -s 12k $1 $2; (/tests/cluster/contend $1 $2 $3 rival &)" &&
+		on 2 70 "cd /mnt/srv; timeout 60 /tests/cluster/contend $1 $2 $4"
+}
+passes "an instruction ends although it needs two contended pages" contend a a add-across add-across
+passes "... also if they belong to two files" contend b c copy-up copy-down
 finish
