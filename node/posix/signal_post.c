@@ -345,10 +345,10 @@ post_locked (const siginfo_t *info, struct posix_thread *target)
   if (from_outside && verdict != VERDICT_DIE
       && (signal_state.execs || (vforked && verdict == VERDICT_STOP)))
     {
-      if (!signal_state.execs)
+      if (bit & SIGNALS_STOPPING)
         __atomic_store_n (&signal_state.stop_waits, true, __ATOMIC_SEQ_CST);
       posix_unlock (&signal_state.lock);
-      if (signal_state.stop_waits && threads->forsakes)
+      if (!signal_state.execs && threads->forsakes)
         kick (threads); /* it may wait for a slot */
       return -EBUSY;
     }
@@ -545,6 +545,7 @@ signal_stop_process (int signal)
       posix_lock (&signal_state.lock);
     }
   signal_pending_forget (SIGNAL_BIT (SIGCONT));
+  signal_state.stop_waits = false;
   posix_unlock (&signal_state.lock);
   withdraw_requests ();
   if (posix_process.proc)

@@ -107,7 +107,11 @@ arrived (const siginfo_t *info)
   if (info->si_signo == SIGCHLD && signal_children_are_forgotten ())
     forget_children ();
   if (info->si_signo == SIGCONT)
-    signal_continue_process ();
+    {
+      signal_continue_process ();
+      if (__atomic_exchange_n (&signal_state.stop_waits, false, __ATOMIC_SEQ_CST))
+        return HURD_EBUSY; /* the refusal sends SIGCONT after that stop */
+    }
   if (info->si_signo == 0)
     return 0;
   switch (signal_post (info))
@@ -473,6 +477,8 @@ signal_thread_exec_begins (void)
 {
   posix_lock (&at_work);
   signal_state.execs++;
+  if ((signal_state.pending | posix_self ()->pending_signals) & SIGNALS_STOPPING)
+    signal_state.stop_waits = true;
   if (signal_state.last_serial)
     proc_took_signals (posix_process.proc, signal_state.last_serial);
   signal_state.last_serial = 0;

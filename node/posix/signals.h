@@ -63,7 +63,7 @@ struct signal_state
   int execs;                 /* threads that execute a program: this task may end at any moment */
   int last_serial;           /* for proc_took_signals; 0: there is nothing to tell */
   bool stop_is_taken;        /* a thread has taken a stop signal since the last SIGCONT */
-  bool stop_waits;           /* a child of vfork has refused a stop until its exec */
+  bool stop_waits;           /* a stop was refused or an exec carries it, so it will come again */
   volatile int common_locks; /* locks that this process has: it is not stopped meanwhile */
   mach_port_t port_set;      /* the signal thread receives from all its ports */
   mach_port_t message_port;  /* receives signals from other processes */

@@ -282,9 +282,49 @@ test_pending_stop (void)
          "status %#x, then %#x", stopped, status);
 }
 
-int
-main (void)
+/* Sends the request straight to SERVER, because a lookup would wait before the exec begins.  */
+static bool
+executes (int server)
 {
+  setmachine (server);
+  return execl (program_invocation_name, "posix-stops", "again", NULL) == 0;
+}
+
+static bool
+executes_with_pending_stop (int server)
+{
+  signal (SIGTSTP, SIG_DFL);
+  sighold (SIGTSTP);
+  raise (SIGTSTP);
+  return executes (server);
+}
+
+/* The suspended child finds both signals in its port.  If STOP_SIGNAL is 0, it raises the stop
+   itself.  */
+static void
+test_continue_during_exec (int stop_signal, const char *name)
+{
+  task_t server = task_of ("exec"), task;
+  mach_port_t exec = file_name_lookup ("/servers/exec", 0, 0);
+
+  task_suspend (server);
+  pid_t child = start_taker (stop_signal ? executes : executes_with_pending_stop, exec);
+  proc_pid2task (getproc (), child, &task);
+  task_suspend (task);
+  kill (child, stop_signal);
+  kill (child, SIGCONT);
+  task_resume (task);
+  await_blocked (child);
+  task_resume (server);
+  int status = status_in_time (child);
+  check (status == 0, name, "status %#x", status);
+}
+
+int
+main (int argc, char **argv)
+{
+  if (argc > 1)
+    return usleep (10 * LOOK_US) || sigrelse (SIGTSTP);
   setlinebuf (stdout);
   test_kinds ();
   test_locks ();
@@ -292,5 +332,7 @@ main (void)
   test_pending_stop ();
   test_silent_server ();
   test_end_of_stopped_job ();
+  test_continue_during_exec (SIGSTOP, "SIGCONT cancels a stop that came during an exec");
+  test_continue_during_exec (0, "... or that the exec carries");
   return check_result ("posix-stops");
 }
