@@ -304,17 +304,27 @@ promises_held (const struct promises *p, uint64_t node)
   return false;
 }
 
+static void
+calm (struct promises *p, uint64_t node, uint64_t until)
+{
+  uint64_t *calm_until = &p->calm_until[promise_table_hash (node) & (CALM_SLOTS - 1)];
+  if (*calm_until < until)
+    *calm_until = until;
+}
+
+void
+promises_withhold (struct promises *p, uint64_t now, uint64_t node)
+{
+  calm (p, node, now + p->config.calm_us);
+}
+
 bool
 promises_change (struct promises *p, uint64_t now, uint64_t node)
 {
-  uint64_t *calm_until = &p->calm_until[promise_table_hash (node) & (CALM_SLOTS - 1)];
-  uint64_t calm = 0;
   if (promises_held (p, node))
-    calm = p->config.calm_us;
+    promises_withhold (p, now, node);
   else if (p->table.recalled.oldest)
-    calm = p->config.again_us; /* the same change may wait for another node */
-  if (*calm_until < now + calm)
-    *calm_until = now + calm;
+    calm (p, node, now + p->config.again_us); /* the same change may wait for another node */
   for (struct promise *promise = promise_table_chain (&p->table, node); promise;
        promise = promise->next)
     if (promise->node == node)

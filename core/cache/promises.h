@@ -105,6 +105,9 @@ uint64_t promises_grant (struct promises *promises, uint64_t now, uint64_t holde
    next call of promises_grant.  False: call this again after promises_returned, promises_leave or
    promises_tick.  */
 bool promises_change (struct promises *promises, uint64_t now, uint64_t node);
+/* Gives no new promise on NODE for calm_us.  A change of several nodes calls this for those that
+   it has freed, while it waits long for another.  */
+void promises_withhold (struct promises *promises, uint64_t now, uint64_t node);
 /* Tells whether somebody has a promise on NODE.  */
 bool promises_held (const struct promises *promises, uint64_t node);
 

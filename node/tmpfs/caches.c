@@ -32,6 +32,14 @@ static struct
   uint64_t changing, changing_until_us;
 } state;
 
+/* The latest numbers that this thread's request has broken.  A rename needs up to eight.  */
+enum { BROKEN_MAX = 16 };
+static __thread struct
+{
+  uint64_t numbers[BROKEN_MAX];
+  unsigned count;
+} broken;
+
 static void __attribute__ ((constructor))
 prepare_state (void)
 {
@@ -99,13 +107,30 @@ cache_carry_out (uint64_t now)
     carry_out_one (&action);
 }
 
+void
+cache_begin_request (void)
+{
+  broken.count = 0;
+}
+
+/* Keeps the numbers that this request has broken from being promised again while it waits.  A slow
+   cache could otherwise make it begin again for ever.  */
+static void
+keep_broken (uint64_t now)
+{
+  for (unsigned i = 0; i < MIN (broken.count, BROKEN_MAX); i++)
+    promises_withhold (caches.promises, now, broken.numbers[i]);
+}
+
 /* Waits until nobody has a promise on NUMBER.  */
 static error_t
 break_number (uint64_t number)
 {
-  uint64_t now = server_now_us ();
+  uint64_t began = server_now_us (), now = began;
   while (!promises_change (caches.promises, now, number))
     {
+      if (now - began >= TMPFS_CACHE_LOOK_MS * 1000)
+        keep_broken (now);
       cache_carry_out (now);
       if (!promises_held (caches.promises, number))
         continue;
@@ -116,6 +141,7 @@ break_number (uint64_t number)
       now = server_now_us ();
       cache_carry_out (now);
     }
+  broken.numbers[broken.count++ % BROKEN_MAX] = number;
   return 0;
 }
 

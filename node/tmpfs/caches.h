@@ -31,6 +31,9 @@ struct caches
 };
 extern struct caches caches;
 
+/* Notes that the calling thread serves a new request.  */
+void cache_begin_request (void);
+
 /* Makes sure that no cache answers for NODE, to which the caller has a reference.  Waits until all
    caches have forgotten it or are lost.  HURD_EUSERS if too many requests wait, HURD_EINTR if
    the client leaves meanwhile.  */

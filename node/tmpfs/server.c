@@ -120,6 +120,7 @@ static bool
 demultiplex (mach_msg_header_t *request, mach_msg_header_t *reply)
 {
   struct object *object = object_of (request);
+  cache_begin_request ();
   if (request->msgh_id >= MACH_NOTIFY_FIRST && request->msgh_id <= MACH_NOTIFY_LAST)
     {
       if (object)

@@ -126,17 +126,24 @@ ask_and_leave (void)
   return error;
 }
 
-/* Returns all promises of the cache NUMBER.  */
+/* Returns the promise that the cache NUMBER has on NODE.  */
 static error_t
-end_cache (struct item number)
+give_back (struct item number, uint64_t node, uint64_t stamp)
 {
   message.header = (mach_msg_header_t){ .msgh_bits = MACH_MSG_TYPE_COPY_SEND,
                                         .msgh_remote_port = second_root,
                                         .msgh_id = PROMISE_RETURNED };
   message.items[0] = number;
-  message.items[1] = message.items[2] = item (MACH_MSG_TYPE_INTEGER_64, 64, 1, PROMISE_EVERYTHING);
+  message.items[1] = item (MACH_MSG_TYPE_INTEGER_64, 64, 1, node);
+  message.items[2] = item (MACH_MSG_TYPE_INTEGER_64, 64, 1, stamp);
   return mach_msg (&message.header, MACH_SEND_MSG, sizeof message.header + 3 * sizeof (struct item),
                    0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
+}
+
+static error_t
+end_cache (struct item number)
+{
+  return give_back (number, PROMISE_EVERYTHING, PROMISE_EVERYTHING);
 }
 
 /* Borrows FILE for a new cache of MACHINE, and stores the cache's *NUMBER.  Item 2 of MESSAGE gets
@@ -237,6 +244,14 @@ used_percent (void)
   return 100 - disk.f_bfree * 100 / disk.f_blocks;
 }
 
+static bool
+is_promised (struct item number, const char *name)
+{
+  ask_for (number, name);
+  mach_port_deallocate (mach_task_self (), message.items[ITEM_PORT].value);
+  return (int)message.items[ITEM_GRANTED].value;
+}
+
 /* Waits until the cache NUMBER gets a promise for NAME.  For a moment after a change, the server
    gives none.  */
 static bool
@@ -244,9 +259,7 @@ await_promise (struct item number, const char *name)
 {
   for (int ms = 0; ms < WAIT_MS; ms += PAUSE_MS)
     {
-      ask_for (number, name);
-      mach_port_deallocate (mach_task_self (), message.items[ITEM_PORT].value);
-      if ((int)message.items[ITEM_GRANTED].value)
+      if (is_promised (number, name))
         return true;
       usleep (PAUSE_MS * 1000);
     }
@@ -324,6 +337,46 @@ test_two_translators (void)
   file_close (translated);
 }
 
+/* Renames a file, and then wakes the cache by a message with the id 0.  */
+static void *
+rename_file (void *unused)
+{
+  mach_msg_header_t done = { .msgh_bits = MACH_MSG_TYPE_MAKE_SEND, .msgh_remote_port = cache };
+
+  if (dir_rename (second_root, "old", second_root, "new", 0) == 0)
+    mach_msg (&done, MACH_SEND_MSG, sizeof done, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
+  return NULL;
+}
+
+/* A cache answers each recall late, and asks for both names of a rename again.  */
+static void
+test_slow_cache (void)
+{
+  enum { LATE_US = 550000, RECALLS = 4 }; /* two names and two files */
+  int recalls = 0;
+  pthread_t thread;
+
+  make_file (second_root, "old", "");
+  make_file (second_root, "new", "");
+  begin_cache (6);
+  struct item number = message.items[1];
+  await_promise (number, "old");
+  await_promise (number, "new");
+  pthread_create (&thread, NULL, rename_file, NULL);
+  while (receive (cache) == 0 && message.header.msgh_id != 0 && ++recalls <= RECALLS)
+    {
+      uint64_t node = message.items[0].value, stamp = message.items[1].value;
+
+      usleep (LATE_US);
+      is_promised (number, "old");
+      is_promised (number, "new");
+      give_back (number, node, stamp);
+    }
+  CHECK ("a rename recalls no promise of a slow cache twice", recalls > 0 && recalls <= RECALLS);
+  end_cache (number);
+  pthread_join (thread, NULL);
+}
+
 /* Like netmsg, the cache keeps a file open only if it is promised.  */
 static void
 test_reader (void)
@@ -388,6 +441,7 @@ test_lost_cache (void)
   test_lost_loan ();
   test_time_of_write ();
   test_two_translators ();
+  test_slow_cache ();
   make_file (second_root, "empty", "");
   test_reader ();
   fsys_goaway (second_control, HURD_FSYS_GOAWAY_FORCE);
