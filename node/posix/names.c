@@ -25,18 +25,27 @@ is_fixed (const struct last_name *last)
   return last->name[0] == '\0' || strcmp (last->name, ".") == 0 || strcmp (last->name, "..") == 0;
 }
 
-/* Checks a name that a slash follows: it must be a directory.  */
+/* Works like lstat.  */
 static int
-check_directory_name (const struct last_name *last)
+status_of_name (const struct last_name *last, io_statbuf_t *status)
 {
-  io_statbuf_t status;
   mach_port_t port;
   int error = lookup_from (last->directory, last->name, HURD_O_NOLINK, 0, &port);
 
   if (error)
     return error;
-  error = PERSISTENT (io_stat (port, &status));
+  error = PERSISTENT (io_stat (port, status));
   drop_port (port);
+  return error;
+}
+
+/* Checks a name that a slash follows: it must be a directory.  */
+static int
+check_directory_name (const struct last_name *last)
+{
+  io_statbuf_t status;
+  int error = status_of_name (last, &status);
+
   return error ? error : S_ISDIR (status.st_mode) ? 0 : HURD_ENOTDIR;
 }
 
@@ -143,6 +152,21 @@ sys_rmdir (const char *path)
   return sys_unlinkat (AT_FDCWD, path, AT_REMOVEDIR);
 }
 
+/* Returns the result of a rename that the server has refused with EXDEV.  The names can lead to one
+   file by two routes.  After EXDEV, mv would remove the target, and so the only copy.  */
+static int
+rename_across (const struct last_name *old, const struct last_name *new, int exclusive)
+{
+  io_statbuf_t one, other;
+  int error = status_of_name (new, &other) ?: status_of_name (old, &one);
+
+  if (error && error != HURD_ENOENT)
+    return error;
+  if (error || one.st_fsid != other.st_fsid || one.st_ino != other.st_ino)
+    return HURD_EXDEV;
+  return exclusive && exclusive != HURD_RENAME_EXCHANGE ? HURD_EEXIST : 0;
+}
+
 static long
 rename_between (int old_dirfd, const char *old_path, int new_dirfd, const char *new_path,
                 int exclusive)
@@ -162,6 +186,8 @@ rename_between (int old_dirfd, const char *old_path, int new_dirfd, const char *
       if (error == 0)
         error
             = PERSISTENT (dir_rename (old.directory, old.name, new.directory, new.name, exclusive));
+      if (error == HURD_EXDEV)
+        error = rename_across (&old, &new, exclusive);
       drop_port (new.directory);
     }
   drop_port (old.directory);

@@ -35,6 +35,10 @@ wait
 equal "all three nodes work on the same pages" 3 "$(cat "$scratch"/work? | grep -c ' lost 0, .* bad 0$')"
 contains "... and no write is lost" 'bad 0$' "$(on 3 "$stress ${path[3]}/pages check 3 $operations")"
 
+on 1 'mkdir -m 777 /tmp/folder && echo kept >/tmp/folder/file'
+equal "mv onto the same file by another route keeps the file" kept \
+	"$(on 3 'settrans -ac /direct netmsg node1 && mv /mnt/mnt/tmp/folder/file /direct/tmp/folder && cat /direct/tmp/folder/file')"
+
 change_and_stay 3 cut 1
 cluster switch cut 1-3 >/dev/null
 contains "the mapping needs no link but the relay's" '^wrong 0,' "$(on 1 60 "$sweep /tmp/cut 1 2")"
