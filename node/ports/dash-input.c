@@ -21,7 +21,7 @@ ssize_t
 __wrap_read (int fd, void *bytes, size_t count)
 {
   ssize_t done = __real_read (fd, bytes, count);
-  bool would_prompt_for_ever = iflag && fd == STDIN_FILENO;
+  bool would_prompt_for_ever = iflag && fd == STDIN_FILENO && count > 1; /* `read' takes 1 byte */
 
   if (done < 0 && !would_prompt_for_ever && input_is_lost (fd))
     sh_error ("read error: %s", strerror (errno));

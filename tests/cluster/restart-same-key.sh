@@ -16,6 +16,7 @@ find /mnt/srv -name lines -exec sh -c "echo $first >/tmp/held; until [ -e /tmp/g
 echo $? >/tmp/statuses
 for reader in sort gzip sh "read line"; do $reader <&3; echo $? >>/tmp/statuses; done 2>>/tmp/errors
 sh -i +m <&3
+sh -i +m -c "read line" <&3; echo $? >>/tmp/statuses
 cat <&3 >/tmp/after 2>/tmp/after.err
 echo $? >/tmp/after.status
 END
@@ -34,7 +35,7 @@ done_holding() { [ -n "$(on 2 'cat /tmp/after.status 2>/dev/null')" ]; }
 passes "the holder of the old right is not stuck" within $((peer_timeout_s + slack_s)) done_holding
 contains "the old right is dead" '^[1-9]' "$(on 2 'cat /tmp/after.status')"
 equal "nothing was read by the old right" '' "$(on 2 'cat /tmp/after')"
-equal "commands do not take lost input for its end" '2 2 2 2 2' "$(on 2 'xargs </tmp/statuses')"
+equal "commands do not take lost input for its end" '2 2 2 2 2 2' "$(on 2 'xargs </tmp/statuses')"
 equal "... and each says so" 5 "$(on 2 'grep -c "read.*I/O error" /tmp/errors')"
 
 on 1 'settrans -fga /servers/socket/2 /hurd/inet --config=/etc/network' || bail_out "node 1 has a new network server"
