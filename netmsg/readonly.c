@@ -37,6 +37,7 @@ readonly_depends (const mach_msg_header_t *message)
     case FILE_CHECK_ACCESS:
     case FILE_STATFS:
     case FILE_SET_SIZE:
+    case IO_MAP:
     case IO_WRITE:
       return true;
     default:
@@ -115,7 +116,6 @@ readonly_allows (const mach_msg_header_t *message)
     case IO_RESTRICT_AUTH:
     case IO_DUPLICATE:
     case IO_SERVER_VERSION:
-    case IO_MAP:
     case IO_PATHCONF:
     case IO_IDENTITY:
     case IO_SELECT_TIMEOUT:

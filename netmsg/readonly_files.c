@@ -158,6 +158,16 @@ answer_read_only (mach_msg_header_t *request)
   return WIRE_EROFS; /* the request goes no further */
 }
 
+/* Another machine's program can hand the peer a file that is open for writing.  Its memory object
+   would let the peer change pages, but netmsg would refuse them when they return.  */
+static int
+allow_mapping (mach_port_t file)
+{
+  int modes, error = io_get_openmodes (file, &modes);
+
+  return error == 0 && modes & WIRE_O_WRITE && !is_sink (file) ? WIRE_EROFS : error;
+}
+
 int
 readonly_consent (mach_msg_header_t *request)
 {
@@ -165,6 +175,8 @@ readonly_consent (mach_msg_header_t *request)
     {
     case DIR_LOOKUP:
       return allow_lookup (request->msgh_remote_port, (struct dir_lookup_start *)request);
+    case IO_MAP:
+      return allow_mapping (request->msgh_remote_port);
     case FILE_CHECK_ACCESS:
     case FILE_STATFS:
       return answer_read_only (request);

@@ -64,6 +64,11 @@ equal "ro: statvfs (3) and the error of access (2) say so, O_APPEND and fcntl (2
 	"$(on 2 '/tests/cluster/read-only /m/srv/plain')"
 passes "ro: /dev/null takes what is written" on 2 'echo text >/m/dev/null && test -w /m/dev/null'
 passes "ro: /dev/tty is the program's own terminal" on 2 'echo >/m/dev/tty && test -w /m/dev/tty'
+on 2 'netmsg -s /; (/tests/cluster/given-file /tmp/socket >/tmp/given &); until [ -s /tmp/given ]; do sleep 0.1; done' &&
+	on 1 'settrans -ac /back netmsg node2 && /tests/cluster/given-file /back/tmp/socket /srv/plain && settrans -g /back' ||
+	bail_out "node 1 gives node 2 a file that is open for writing"
+equal "ro: mapping a file that another machine has opened for writing" "$erofs" \
+	"$(on 2 'until grep -v listening /tmp/given; do sleep 0.1; done')"
 refused "ro: locking others out" "$erofs" 'flock -xn /m/srv/plain true'
 passes "... and reading together" on 2 'flock -sn /m/srv/plain true'
 refused "ro: changing the mode of /dev/null" "$erofs" 'chmod 600 /m/dev/null'
