@@ -28,22 +28,35 @@ session_of (const struct member *member)
                         : (struct program_session){ NULL, 0 };
 }
 
+/* The caller has entered the bridge.  */
+static bool
+is_relayed (struct service *service, mach_port_t port)
+{
+  uint32_t proxy;
+
+  return bridge_note (service->bridge, port, &proxy) != NULL
+         && rights_proxy_is_relayed (bridge_rights (service->bridge), proxy);
+}
+
 static int
 run_program (struct service *service, struct member *member, mach_msg_header_t *request,
              struct delivery *delivery)
 {
+  const mach_port_t process = programs_port (request, PROGRAM_PROCESS);
   struct program_session asking, home;
   const struct member *home_member;
   int error;
 
   bridge_enter (service->bridge);
-  home_member = sessions_by_port (service, programs_port (request, PROGRAM_PROCESS));
+  home_member = sessions_by_port (service, process);
+  bool home_is_hidden = is_relayed (service, process);
   asking = session_of (member);
   home = session_of (home_member);
   file_cache_serve_program (service, request);
   bridge_leave (service->bridge);
-  if (asking.number == 0)
-    return WIRE_EPERM; /* the session has ended, and nobody would end the program */
+  /* Only the end of a session with its node ends a program.  */
+  if (asking.number == 0 || home_is_hidden)
+    return WIRE_EPERM;
   error = programs_run (service->programs, asking, home, member->peer->programs, request, delivery);
   /* A session can have ended before the program was listed.  */
   bridge_enter (service->bridge);

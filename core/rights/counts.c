@@ -52,6 +52,13 @@ rights_proxy_home (const struct rights *r, uint32_t proxy, struct rights_key *ho
 }
 
 bool
+rights_proxy_is_relayed (const struct rights *r, uint32_t proxy)
+{
+  const struct port *port = port_by_proxy (r, proxy);
+  return port && port->route && port->route->relayed;
+}
+
+bool
 rights_proxy_is_entrusted (const struct rights *r, uint32_t proxy)
 {
   const struct port *port = port_by_proxy (r, proxy);

@@ -376,7 +376,7 @@ take_reference (struct rights *r, struct session *s, const struct frame *f, stru
   idle |= c->moved && v.port && v.port != port;
   struct import *i = v.import;
   bool dead = i->tombstone;
-  i->relayed = !from_home && !i->count;
+  i->relayed = !from_home && (i->relayed || !i->count);
   i->entrusted |= entrusted;
   if (from_home && !i->count && !i->quota)
     {

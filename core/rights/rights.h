@@ -527,6 +527,8 @@ struct rights_queue_status
 /* Stores in *HOME the node to which messages from PROXY are sent.  False: there is no such proxy,
    or its home node has not yet confirmed a route.  */
 bool rights_proxy_home (const struct rights *rights, uint32_t proxy, struct rights_key *home);
+/* Returns whether that node has said that it is only a relay.  */
+bool rights_proxy_is_relayed (const struct rights *rights, uint32_t proxy);
 
 /* Returns whether PROXY is a guarded port that came through a node which its home node distrusts.
    The driver must keep restricted peers from using it, also as an argument.  */

@@ -145,6 +145,8 @@ equal "node 1 relays between them" '0 1 2 3 4 5 6 7 8 9' "$(on 1 120 'on node2 c
 at_most "... and only the first right waits for that" 40 $(($(now_ms) - start))
 contains "... and gathers no writes, since the writer's close could not wait for them" '^cache of node3: .* 0 writes gathered' \
 	"$(on 1 'on node2 dd if=/dev/zero bs=16 count=100 >/n/node3/tmp/small 2>/dev/null && netmsg status')"
+equal "... but not for a program, which would outlive its home node" 255 \
+	"$(on 2 'ln -s /n/node1/n/node3 /n/far; on node1 on far true 2>/dev/null; echo $?; rm /n/far')"
 on 1 '(on node2 /tests/cluster/exchange serve /n/node3/tmp/socket >/tmp/served 2>&1 &)
 	until grep -qs listening /tmp/served; do sleep 0.1; done' || bail_out "node 2 listens in a folder of node 3"
 cluster switch heal >/dev/null
