@@ -13,6 +13,7 @@
 #include <fcntl.h>
 #include <hurd.h>
 #include <mach.h>
+#include <poll.h>
 #include <signal.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -174,6 +175,19 @@ become_server (const struct options *options, const char *served)
   _exit (1);
 }
 
+/* A mount that starts the server waits for it.  The server would wait for that mount for ever if
+   one of its files lay there.  */
+static bool
+answers_in_time (void)
+{
+  int ready;
+
+  do
+    ready = poll (&(struct pollfd){ .fd = result_pipe[0], .events = POLLIN }, 1, START_WAIT_MS);
+  while (ready < 0 && errno == EINTR);
+  return ready != 0;
+}
+
 bool
 start_server (const struct options *options, const char *served, struct complaint *complaint)
 {
@@ -194,6 +208,13 @@ start_server (const struct options *options, const char *served, struct complain
     {
       close (result_pipe[0]);
       return complain (complaint, "cannot go into the background: %s", strerror (errno));
+    }
+  if (!answers_in_time ())
+    {
+      kill (child, SIGKILL);
+      close (result_pipe[0]);
+      return complain (complaint,
+                       "this node's netmsg does not start; do its files lie in a mount?");
     }
   while ((n = read (result_pipe[0], text, sizeof text - 1)) < 0 && errno == EINTR)
     continue;
