@@ -77,8 +77,8 @@ create_link (struct service *service, uint64_t epoch, struct complaint *complain
   config.address_host_offset = NET_ADDRESS_HOST_OFFSET;
   budget_of_link (&config);
   config.message_bytes_max += RIGHTS_HEAD_BYTES_MAX;
-  config.datagram_bytes = service->unfragmented ? NET_DATAGRAM_BYTES_FIRST : NET_DATAGRAM_BYTES;
-  config.datagram_bytes_most = service->unfragmented ? NET_DATAGRAM_BYTES_MOST : 0;
+  config.datagram_bytes = NET_DATAGRAM_BYTES_FIRST;
+  config.datagram_bytes_most = service->unfragmented ? NET_DATAGRAM_BYTES_MOST : NET_DATAGRAM_BYTES;
   aes_prepare (&config.aes); /* never under emulation: see keys.c */
   config.random = random_bytes;
   config.new_buffer = message_buffer;

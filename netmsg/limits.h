@@ -53,8 +53,8 @@
 #define DATAGRAM_BYTES_MAX 65536
 #define DATAGRAM_BYTES_INLINE 2048
 
-/* Datagrams that are sent.  The length fits any Ethernet, and IPv6.  If the system promises not to
-   cut datagrams into fragments, they begin shorter and grow to what the route allows.  Between
+/* Datagrams that are sent.  They begin short and grow to what the route allows.  They outgrow an
+   Ethernet's frame only if the system promises not to cut them into fragments.  Between
    two netmsg on one machine no fragment gets lost, so they are long there, too.  Four of those fit
    into the buffer that a GNU/Hurd's network server keeps for a socket.  */
 #define NET_DATAGRAM_BYTES 1452

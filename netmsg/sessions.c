@@ -444,14 +444,16 @@ message_came (struct service *service, struct member *member, struct link_event 
 static void
 handle_event (struct service *service, struct link_event *event)
 {
-  static const char *const reasons[] = { "?",
-                                         "closed here",
-                                         "closed by the peer",
-                                         "the peer says we broke the protocol",
-                                         "silence",
-                                         "the peer began a new session",
-                                         "the peer broke the link's protocol",
-                                         "keys too old" };
+  static const char *const reasons[]
+      = { "?",
+          "closed here",
+          "closed by the peer",
+          "the peer says we broke the protocol",
+          "silence",
+          "the peer began a new session",
+          "the peer broke the link's protocol",
+          "keys too old",
+          "a message does not arrive; check the route's MTU and the peer's memory" };
   struct member *member = event->user;
 
   switch (event->kind)

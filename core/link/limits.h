@@ -64,6 +64,7 @@
 #define LINK_PROBE_INITIAL_US 200000u /* without a measured round trip */
 #define LINK_PROBE_MAX_US 500000u
 #define LINK_PROBE_DATAGRAMS 2u
+#define LINK_STALL_FACTOR 6u    /* x dead_us: a message that only gets lost ends the session */
 #define LINK_ACK_EVERY 64u      /* datagrams, whatever the peer asks for */
 #define LINK_ACK_REQUEST_MIN 4u /* datagrams between two requests of ours, at least and at most */
 #define LINK_ACK_REQUEST_MAX 64u

@@ -98,8 +98,7 @@ struct link_config
   uint32_t peers_max;      /* at most 65535 */
   uint32_t datagram_bytes; /* of the datagrams sent; any size is received */
   /* Datagrams grow up to this size if the route allows it (RFC 8899).  A value up to datagram_bytes
-     means that they do not grow.  The network must not cut datagrams into fragments, or a size that
-     is too large would seem to pass.  */
+     means that they do not grow.  A size also passes if the network cuts it into fragments.  */
   uint32_t datagram_bytes_most;
   uint64_t message_bytes_max; /* of one message, sent or received; below 4 GiB */
   /* The limit for messages that have begun to arrive and are not complete, per peer and direction.
@@ -248,6 +247,7 @@ enum link_down {
   LINK_DOWN_REPLACED,   /* the peer began a new session */
   LINK_DOWN_PROTOCOL,   /* the peer broke the link's own protocol */
   LINK_DOWN_KEYS,       /* the keys are too old, and were not renewed */
+  LINK_DOWN_STALLED,    /* the peer answers, but a message does not reach it */
 };
 
 struct link_event

@@ -93,6 +93,26 @@ path_result (struct session *s, const struct recovery_result *result, uint64_t n
     congestion_datagram (&s->congestion, s->path.bytes);
 }
 
+static bool
+has_part_of (const struct fragment_list *list, const struct out_message *message)
+{
+  for (const struct fragment *f = list->head; f; f = f->next)
+    if (f->message == message)
+      return true;
+  return false;
+}
+
+/* Watches the oldest message.  Other acknowledgements prove nothing, because a route may carry
+   short datagrams and drop all long ones.  */
+static void
+note_stall (struct session *s, const struct recovery_result *result, uint64_t now)
+{
+  if (has_part_of (&result->acked, s->queue.oldest))
+    s->stall_time = 0;
+  else if (!s->stall_time && has_part_of (&result->lost, s->queue.oldest))
+    s->stall_time = now;
+}
+
 void
 session_result (struct session *s, struct recovery_result *result, uint64_t now, uint64_t largest)
 {
@@ -109,6 +129,7 @@ session_result (struct session *s, struct recovery_result *result, uint64_t now,
     s->untaken_time = s->recovery.flight ? now : 0;
   s->datagrams_lost += result->lost_datagrams;
   s->datagrams_spurious += result->spurious_datagrams;
+  note_stall (s, result, now);
   sendqueue_lost (&s->queue, &result->lost);
   sendqueue_acked (&s->queue, &result->acked);
   if (!s->recovery.flight && !s->queue.lost_head)
@@ -263,10 +284,16 @@ ping_at (const struct session *s)
   return greater (s->received_time, s->ping_time) + s->config->dead_us / 3;
 }
 
+static uint64_t
+stalled_at (const struct session *s)
+{
+  return s->stall_time ? s->stall_time + LINK_STALL_FACTOR * s->config->dead_us : LINK_NEVER;
+}
+
 /* Returns the time at which the peer counts as dead.  A silent peer is dead when two times have
    passed: dead_us since its last datagram, and 2/3 of dead_us since our first unanswered one.  A
    peer that sends but acknowledges nothing is dead 4/3 of dead_us after the first datagram that it
-   has not acknowledged.  */
+   has not acknowledged.  A peer that a message cannot reach counts as dead, too.  */
 static uint64_t
 dead_at (const struct session *s)
 {
@@ -276,7 +303,7 @@ dead_at (const struct session *s)
     silent = greater (s->received_time + dead, s->expect_time + (dead - dead / 3));
   if (s->untaken_time)
     untaken = s->untaken_time + dead + dead / 3;
-  return sooner (silent, untaken);
+  return sooner (sooner (silent, untaken), stalled_at (s));
 }
 
 /* The end that did not begin the last handshake waits a little longer, so that normally only one
@@ -314,13 +341,14 @@ judge_silence (struct session *s, uint64_t now)
     return;
   if (now - dead_at (s) <= dead / 8 || s->graced)
     {
-      s->down = LINK_DOWN_DEAD;
+      s->down = dead_at (s) == stalled_at (s) ? LINK_DOWN_STALLED : LINK_DOWN_DEAD;
       return;
     }
   s->graced = true;
   s->expect_time = now;
   s->received_time = now - dead / 3;
   s->untaken_time = now;
+  s->stall_time = 0;
   s->ping = true;
 }
 

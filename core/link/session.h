@@ -61,6 +61,7 @@ struct session
   uint64_t received_time; /* anything authentic */
   uint64_t expect_time;   /* first sending that nothing came after; 0 */
   uint64_t untaken_time;  /* since then something is sent and nothing acknowledged; 0 */
+  uint64_t stall_time;    /* since then parts of the oldest message are lost, and none arrives; 0 */
   uint64_t ping_time;     /* last keep-alive */
   bool graced;            /* our own absence was forgiven once */
   bool ping;              /* send a PING */

@@ -267,6 +267,30 @@ by_default_nothing_is_tried (void **state)
   world_free (&w);
 }
 
+/* PINGs and short messages pass, but datagrams of the base size do not.  */
+static void
+too_narrow_a_route_ends_the_session (void **state)
+{
+  for (unsigned chatter = 0; chatter < 2; chatter++)
+    {
+      struct world w;
+      world_init (&w, 4, 2, tries);
+      w.largest = BASE - 50;
+      w.delay = 20 * MS;
+      world_connect (&w, 0, 1);
+      world_send (&w, 0, 1, 1, 1, BASE);
+      for (unsigned i = 0; i < 100; i++)
+        {
+          world_run (&w, w.now + S, NULL);
+          if (chatter)
+            world_send (&w, 0, 1, 2, 1, 10);
+        }
+      assert_int_equal (w.node[0].why[1], LINK_DOWN_STALLED);
+      assert_int_equal (w.node[1].downs[0], 1);
+      world_free (&w);
+    }
+}
+
 int
 main (void)
 {
@@ -282,6 +306,7 @@ main (void)
     cmocka_unit_test (a_path_that_shrinks_loses_nothing),
     cmocka_unit_test (on_a_bad_path),
     cmocka_unit_test (by_default_nothing_is_tried),
+    cmocka_unit_test (too_narrow_a_route_ends_the_session),
   };
   return cmocka_run_group_tests (tests, NULL, NULL);
 }
