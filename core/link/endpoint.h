@@ -40,13 +40,21 @@ struct half_open
 {
   bool used, unsent;
   uint64_t created, expires;
-  uint64_t epoch, counter;
+  uint64_t epoch;
   uint64_t sent_after; /* the counter of our last initiation before the response left */
   bool renews;         /* keys for the session terms.id that we have */
   struct session_terms terms;
   struct keypair key;
   struct link_address address;
   uint8_t datagram[RESPONSE_BYTES];
+};
+
+/* One start of a peer, remembered against replays.  */
+struct known_epoch
+{
+  bool used, had_session;
+  uint64_t epoch;
+  uint64_t counter; /* of the latest initiation that was answered; 0: none */
 };
 
 /* A small datagram that belongs to no living session.  */
@@ -79,12 +87,9 @@ struct link_peer
   uint64_t give_up_time;
   struct attempt attempt;
   struct half_open half_open[LINK_HALF_OPEN_MAX];
-  uint64_t counter;        /* of our initiations */
-  uint64_t remote_epoch;   /* of the last session; valid if remote_known */
-  uint64_t remote_counter; /* greatest seen in that epoch */
-  bool remote_known;
-  uint64_t past_epoch[LINK_PAST_EPOCHS];
-  unsigned past_epochs;            /* ever; the ring holds the last ones */
+  uint64_t counter; /* of our initiations */
+  struct known_epoch epoch[LINK_EPOCHS_MAX];
+  unsigned next_epoch;             /* the entry that is overwritten next */
   uint8_t cookie[GUARD_KEY_BYTES]; /* zero-padded */
   uint64_t cookie_time;            /* 0: none */
 

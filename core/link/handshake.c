@@ -156,23 +156,27 @@ set_terms (const struct link *link, struct session_terms *t, uint64_t id, uint64
   fill (link, &t->salt, sizeof t->salt);
 }
 
-static void
-note_remote_epoch (struct link_peer *p, uint64_t epoch, uint64_t counter)
+static struct known_epoch *
+find_epoch (struct link_peer *p, uint64_t epoch)
 {
-  if (p->remote_known && p->remote_epoch == epoch)
-    {
-      if (counter > p->remote_counter)
-        p->remote_counter = counter;
-      return;
-    }
-  if (p->remote_known)
-    p->past_epoch[p->past_epochs++ % LINK_PAST_EPOCHS] = p->remote_epoch;
-  for (unsigned i = 0; i < LINK_HALF_OPEN_MAX; i++)
-    if (p->half_open[i].used && p->half_open[i].epoch == epoch && p->half_open[i].counter > counter)
-      counter = p->half_open[i].counter;
-  p->remote_known = true;
-  p->remote_epoch = epoch;
-  p->remote_counter = counter;
+  for (struct known_epoch *k = p->epoch; k < p->epoch + LINK_EPOCHS_MAX; k++)
+    if (k->used && k->epoch == epoch)
+      return k;
+  return NULL;
+}
+
+/* Returns the entry of EPOCH.  A new entry replaces the oldest, but never the live session's.  */
+static struct known_epoch *
+remember_epoch (struct link_peer *p, uint64_t epoch)
+{
+  struct known_epoch *k = find_epoch (p, epoch);
+  if (k)
+    return k;
+  do
+    k = &p->epoch[p->next_epoch++ % LINK_EPOCHS_MAX];
+  while (k->used && p->session && k->epoch == p->session->terms.peer_epoch);
+  *k = (struct known_epoch){ .used = true, .epoch = epoch };
+  return k;
 }
 
 static void
@@ -228,7 +232,7 @@ complete (struct link_peer *p, const struct link_address *from, const struct key
   if (!s)
     return false;
   s->ping = true;
-  note_remote_epoch (p, r->epoch, 0);
+  remember_epoch (p, r->epoch)->had_session = true;
   peer_install (p, s);
   forget_losers (p, r->epoch);
   return true;
@@ -318,19 +322,16 @@ handshake_cookie (struct link *link, const uint8_t *datagram)
 
 /* --- Responder ---------------------------------------------------------- */
 
+/* Returns whether an initiation is a replay, or comes from an epoch that has lost the session to
+   the present one.  Two running nodes with one key would otherwise take the session in turns.  */
 static bool
-is_replay (const struct link_peer *p, uint64_t epoch, uint64_t counter)
+is_outdated (struct link_peer *p, uint64_t epoch, uint64_t counter)
 {
-  if (p->remote_known && epoch == p->remote_epoch)
-    return counter <= p->remote_counter;
-  for (unsigned i = 0; i < LINK_PAST_EPOCHS && i < p->past_epochs; i++)
-    if (p->past_epoch[i] == epoch)
-      return true;
-  for (unsigned i = 0; i < LINK_HALF_OPEN_MAX; i++)
-    if (p->half_open[i].used && p->half_open[i].epoch == epoch
-        && counter <= p->half_open[i].counter)
-      return true;
-  return false;
+  const struct known_epoch *k = find_epoch (p, epoch);
+  if (!k)
+    return false;
+  return counter <= k->counter
+         || (k->had_session && p->session && p->session->terms.peer_epoch != epoch);
 }
 
 /* Returns whether our own initiation wins a tie.  It does so only in its first attempts.  */
@@ -419,7 +420,6 @@ accept_initiation (struct link_peer *p, const struct link_address *from, struct 
     fill (link, &id, sizeof id);
   set_terms (link, &h->terms, id, i->epoch, i->assembly_bytes, i->message_bytes);
   h->epoch = i->epoch;
-  h->counter = i->counter;
   h->created = link->now;
   h->expires = link->now + half_open_us (&link->config, h->renews);
   h->address = *from;
@@ -430,8 +430,7 @@ accept_initiation (struct link_peer *p, const struct link_address *from, struct 
       return;
     }
   h->key.aes = our_offers (link) & i->offers & OFFER_AES;
-  if (p->remote_known && p->remote_epoch == i->epoch)
-    p->remote_counter = i->counter;
+  remember_epoch (p, i->epoch)->counter = i->counter;
   h->used = h->unsent = true;
   if (p->attempt.active && p->attempt.tries <= LINK_YIELD_TRIES)
     yield (p);
@@ -501,7 +500,7 @@ handshake_initiation (struct link *link, const struct link_address *from, const 
   initiation_payload_read (&initiation, payload);
   if (initiation.assembly_bytes < LINK_ASSEMBLY_BYTES_MIN)
     link->counters.dropped_forged++;
-  else if (is_replay (p, initiation.epoch, initiation.counter))
+  else if (is_outdated (p, initiation.epoch, initiation.counter))
     link->counters.dropped_replay++;
   else if (ours_first (p))
     link->counters.dropped_late++;
@@ -534,7 +533,7 @@ handshake_confirm (struct link_peer *p, struct half_open *h)
           p->link->counters.dropped_memory++;
           return NULL;
         }
-      note_remote_epoch (p, h->epoch, h->counter);
+      remember_epoch (p, h->epoch)->had_session = true;
       peer_install (p, s);
     }
   handshake_stop (p);

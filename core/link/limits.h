@@ -25,7 +25,7 @@
 /* Handshake.  */
 #define LINK_HALF_OPEN_MAX 4u      /* unconfirmed answers, per peer */
 #define LINK_HALF_OPEN_US 5000000u /* at least */
-#define LINK_PAST_EPOCHS 8u        /* of a peer, remembered against replay */
+#define LINK_EPOCHS_MAX 64u        /* of a peer, remembered against replay */
 #define LINK_RETRY_US 500000u      /* first repetition of an initiation */
 #define LINK_RETRY_MAX_US 2000000u
 #define LINK_RETRY_ROUND_TRIPS 2u  /* an initiation waits at least so long */

@@ -538,6 +538,80 @@ handshake_flood (void **state)
   world_free (&w);
 }
 
+/* A second endpoint with node 0's key takes the session.  Node 0 gets one again when that twin is
+   gone, but not before.  */
+static void
+twin_with_the_same_key (void **state)
+{
+  struct world w;
+  world_init (&w, 18, 3, NULL);
+  struct node *first = &w.node[0], *twin = &w.node[2];
+  uint64_t epoch = first->config.epoch;
+  uint8_t key[LINK_KEY_BYTES];
+  world_connect (&w, 0, 1);
+  world_stop (&w, 2);
+  first->config.epoch++; /* the world expects this epoch in the next UP */
+  assert_int_equal (link_create (&first->config, &twin->account.alloc, w.now, &twin->link), DR_OK);
+  link_public_key (w.node[1].link, key);
+  link_peer_add (twin->link, key, &w.node[1].address, (void *)1, &twin->peer[1]);
+  link_connect (twin->link, twin->peer[1], w.now);
+  world_run (&w, w.now + 20 * S, NULL);
+  first->config.epoch = epoch;
+  link_connect (first->link, first->peer[1], w.now);
+  world_run (&w, w.now + 20 * S, NULL);
+  assert_true (twin->up[1] && !first->up[1]);
+  world_stop (&w, 2);
+  world_run (&w, w.now + 5 * S, NULL);
+  world_connect (&w, 0, 1);
+  world_works (&w, 0, 1);
+  world_free (&w);
+}
+
+/* Repeats the recorded initiations, as if from node 0, while node 0 connects to node 1.  */
+static void
+connect_among_replays (struct world *w, const struct recorder *r, uint64_t pause_us)
+{
+  uint64_t start = w->now;
+  w->tap = NULL;
+  w->cut = false;
+  for (unsigned i = 0; w->now < start + 5 * S && !world_both_up (w, 0, 1); i++)
+    {
+      world_inject (w, 1, &w->node[0].address, r->record[i % r->count].data, INITIATION_BYTES);
+      if (w->now > start + S)
+        link_connect (w->node[0].link, w->node[0].peer[1], w->now);
+      world_run (w, w->now + pause_us, NULL);
+    }
+  assert_true (world_both_up (w, 0, 1));
+}
+
+/* Records one initiation from each of COUNT starts of node 0.  Node 1 sees none of them.  */
+static void
+record_epochs (struct world *w, struct recorder *r, unsigned count)
+{
+  record (w, r);
+  w->cut = true;
+  for (unsigned i = 0; i < count; i++)
+    {
+      link_connect (w->node[0].link, w->node[0].peer[1], w->now);
+      world_run (w, w->now + MS, NULL);
+      world_stop (w, 0);
+      world_start (w, 0);
+    }
+}
+
+static void
+replays_of_many_epochs (void **state)
+{
+  struct world w;
+  struct recorder r;
+  world_init (&w, 19, 2, NULL);
+  w.delay = 100 * MS;
+  record_epochs (&w, &r, 3 * LINK_HALF_OPEN_MAX);
+  connect_among_replays (&w, &r, 25 * MS);
+  free (r.record);
+  world_free (&w);
+}
+
 int
 main (void)
 {
@@ -555,6 +629,8 @@ main (void)
     cmocka_unit_test (forged_insides),
     cmocka_unit_test (many_lives),
     cmocka_unit_test (handshake_flood),
+    cmocka_unit_test (twin_with_the_same_key),
+    cmocka_unit_test (replays_of_many_epochs),
   };
   return cmocka_run_group_tests (tests, NULL, NULL);
 }
