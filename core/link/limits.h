@@ -48,6 +48,7 @@
 #define LINK_REKEY_RESPONDER_DEN 4u
 #define LINK_KEY_AGE_FACTOR 4u            /* x rekey_us: the session ends */
 #define LINK_KEY_SILENCE_US 10000000u     /* dead_us beyond this is added to that age */
+#define LINK_DOUBT_US 10000000u           /* without an answer: new keys are asked for */
 #define LINK_PREVIOUS_KEY_US 10000000u    /* unused for so long: wiped */
 #define LINK_AES_DATAGRAMS_MAX (1u << 23) /* under one key (RFC 9001, 6.6): the session ends */
 
@@ -64,8 +65,9 @@
 #define LINK_PROBE_INITIAL_US 200000u /* without a measured round trip */
 #define LINK_PROBE_MAX_US 500000u
 #define LINK_PROBE_DATAGRAMS 2u
-#define LINK_STALL_FACTOR 6u    /* x dead_us: a message that only gets lost ends the session */
-#define LINK_ACK_EVERY 64u      /* datagrams, whatever the peer asks for */
+#define LINK_PING_MAX_US 10000000u /* of silence before a PING, however long dead_us is */
+#define LINK_STALL_FACTOR 6u       /* x dead_us: a message that only gets lost ends the session */
+#define LINK_ACK_EVERY 64u         /* datagrams, whatever the peer asks for */
 #define LINK_ACK_REQUEST_MIN 4u /* datagrams between two requests of ours, at least and at most */
 #define LINK_ACK_REQUEST_MAX 64u
 #define LINK_FLOOR_EVERY 65536u   /* datagrams */

@@ -281,7 +281,8 @@ sooner (uint64_t a, uint64_t b)
 static uint64_t
 ping_at (const struct session *s)
 {
-  return greater (s->received_time, s->ping_time) + s->config->dead_us / 3;
+  return greater (s->received_time, s->ping_time)
+         + sooner (s->config->dead_us / 3, LINK_PING_MAX_US);
 }
 
 static uint64_t
@@ -314,12 +315,23 @@ and_quarter (const struct session *s, uint64_t v)
   return s->current.initiator ? v : v / LINK_REKEY_RESPONDER_DEN * LINK_REKEY_RESPONDER_NUM;
 }
 
+/* Returns when to suspect that the peer has restarted.  Such a peer cannot read our datagrams, but
+   it answers a handshake.  */
+static uint64_t
+doubt_at (const struct session *s)
+{
+  if (!s->expect_time)
+    return LINK_NEVER;
+  return greater (s->expect_time, s->current.created) + LINK_DOUBT_US
+         + LINK_RETRY_ROUND_TRIPS * s->recovery.rtt;
+}
+
 uint64_t
 session_keys_at (const struct session *s)
 {
   if (s->current.sent >= and_quarter (s, s->config->rekey_datagrams))
     return 0;
-  return s->current.created + and_quarter (s, s->config->rekey_us);
+  return sooner (s->current.created + and_quarter (s, s->config->rekey_us), doubt_at (s));
 }
 
 /* Keys cannot be renewed during a cut, so they last longer if a long silence is allowed.  The

@@ -181,6 +181,31 @@ peer_that_comes_back_late (void **state)
     }
 }
 
+static void
+very_patient (struct node *n, struct link_config *c)
+{
+  c->dead_us = c->connect_us = 300 * S;
+}
+
+static void
+restart_is_noticed_soon (void **state)
+{
+  for (unsigned busy = 0; busy < 2; busy++)
+    {
+      struct world w;
+      world_init (&w, 20, 2, very_patient);
+      world_connect (&w, 0, 1);
+      world_stop (&w, 1);
+      world_start (&w, 1);
+      if (busy)
+        world_send (&w, 0, 1, 1, 1, 10);
+      world_run (&w, w.now + (busy ? 11 : 21) * S, NULL);
+      assert_int_equal (w.node[0].why[1], LINK_DOWN_REPLACED);
+      world_works (&w, 0, 1);
+      world_free (&w);
+    }
+}
+
 int
 main (void)
 {
@@ -192,6 +217,7 @@ main (void)
     cmocka_unit_test (absent_again),
     cmocka_unit_test (no_sending_before_the_news),
     cmocka_unit_test (peer_that_comes_back_late),
+    cmocka_unit_test (restart_is_noticed_soon),
   };
   return cmocka_run_group_tests (tests, NULL, NULL);
 }
