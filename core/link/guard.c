@@ -69,9 +69,9 @@ guard_init (struct guard *g, const uint8_t public[LINK_KEY_BYTES], const struct 
   guard_keys (public, g->mac1_key, g->cookie_key);
   config->random (config->random_ctx, g->secret, sizeof g->secret);
   g->secret_time = now;
-  g->all.tokens = g->most.tokens = g->replies.tokens = UINT32_MAX * TOKEN;
+  g->all.tokens = g->most.tokens = UINT32_MAX * TOKEN;
   for (unsigned i = 0; i < LINK_ADDRESS_BUCKETS; i++)
-    g->host[i].handshakes.tokens = g->host[i].replies.tokens = UINT32_MAX * TOKEN;
+    g->host[i].tokens = UINT32_MAX * TOKEN;
 }
 
 /* --- Cookies ------------------------------------------------------------ */
@@ -110,23 +110,13 @@ cookie_proves (const struct guard *g, const struct link_address *from, const uin
   return false;
 }
 
-static struct guard_host *
+static struct bucket *
 host_of (struct guard *g, const struct link_config *config, const struct link_address *from)
 {
   size_t offset = config->address_host_offset < from->bytes ? config->address_host_offset : 0;
   uint8_t hash[PACKET_MAC_BYTES];
   guard_mac (hash, g->secret[0], from->data + offset, from->bytes - offset);
   return &g->host[hash[0] % LINK_ADDRESS_BUCKETS];
-}
-
-/* Takes a token of a host, and then a shared one.  A host above its rate costs the others
-   nothing.  */
-static bool
-take_both (struct bucket *own, uint32_t own_per_second, struct bucket *shared,
-           uint32_t shared_per_second, uint64_t now)
-{
-  return bucket_take (own, now, own_per_second, own_per_second)
-         && bucket_take (shared, now, shared_per_second, shared_per_second);
 }
 
 enum guard_verdict
@@ -137,16 +127,14 @@ guard_admit (struct guard *g, const struct link_config *config, uint64_t now,
   renew_secret (g, config, now);
   if (bucket_take (&g->all, now, rate, rate))
     return GUARD_WORK;
-  struct guard_host *host = host_of (g, config, from);
+  /* The address may be forged, so a limit on replies would let a stranger use up a peer's.  */
   if (!cookie_proves (g, from, initiation))
-    return take_both (&host->replies, LINK_HOST_COOKIES_PER_SECOND, &g->replies,
-                      LINK_COOKIES_PER_SECOND, now)
-               ? GUARD_COOKIE
-               : GUARD_DROP;
-  return take_both (&host->handshakes, LINK_ADDRESS_PER_SECOND, &g->most, rate * LINK_LOAD_FACTOR,
-                    now)
-             ? GUARD_WORK
-             : GUARD_DROP;
+    return GUARD_COOKIE;
+  /* The host's token comes first, so a host above its rate costs the others nothing.  */
+  if (bucket_take (host_of (g, config, from), now, LINK_ADDRESS_PER_SECOND, LINK_ADDRESS_PER_SECOND)
+      && bucket_take (&g->most, now, rate * LINK_LOAD_FACTOR, rate * LINK_LOAD_FACTOR))
+    return GUARD_WORK;
+  return GUARD_DROP;
 }
 
 /* Makes the key that seals one cookie reply.  */

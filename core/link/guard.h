@@ -22,22 +22,15 @@ struct bucket
 };
 bool bucket_take (struct bucket *b, uint64_t now, uint32_t per_second, uint32_t burst);
 
-/* The rates of the hosts whose addresses have one hash value.  */
-struct guard_host
-{
-  struct bucket handshakes, replies;
-};
-
 struct guard
 {
   uint8_t mac1_key[GUARD_KEY_BYTES]; /* of our own public key */
   uint8_t cookie_key[GUARD_KEY_BYTES];
   uint8_t secret[2][GUARD_KEY_BYTES]; /* newer first: cookies are made of these */
   uint64_t secret_time;
-  struct bucket all;  /* without cookies */
-  struct bucket most; /* with them */
-  struct bucket replies;
-  struct guard_host host[LINK_ADDRESS_BUCKETS];
+  struct bucket all;                        /* without cookies */
+  struct bucket most;                       /* with them */
+  struct bucket host[LINK_ADDRESS_BUCKETS]; /* with them, by a hash of the host */
 };
 
 void guard_mac (uint8_t out[PACKET_MAC_BYTES], const uint8_t key[GUARD_KEY_BYTES], const void *data,

@@ -35,8 +35,6 @@
 #define LINK_RESPONSES_PER_TRY 16u /* bad answers looked at, per initiation */
 #define LINK_COOKIE_SECRET_US 120000000u
 #define LINK_COOKIE_RETRY_US 20000u /* initiation repeated after a cookie came */
-#define LINK_COOKIES_PER_SECOND 200u
-#define LINK_HOST_COOKIES_PER_SECOND 10u
 #define LINK_ADDRESS_BUCKETS 256u
 #define LINK_ADDRESS_PER_SECOND 5u /* handshakes per host, under load */
 #define LINK_LOAD_FACTOR 8u        /* with cookies, so many times the rate at most */

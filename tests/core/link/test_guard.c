@@ -109,7 +109,7 @@ under_load (void **state)
   assert_int_equal (admit (&g, now, &a, initiation), GUARD_COOKIE);
 }
 
-/* Handshakes with cookies are limited too, whatever the number of addresses. So are replies.  */
+/* Handshakes with cookies are limited too, whatever the number of addresses. Replies are not.  */
 static void
 hard_bounds (void **state)
 {
@@ -132,7 +132,7 @@ hard_bounds (void **state)
       work += v == GUARD_WORK;
     }
   assert_int_equal (work, 10 + 10 * LINK_LOAD_FACTOR);
-  assert_int_equal (replies, LINK_COOKIES_PER_SECOND);
+  assert_int_equal (replies, 3000 - 10);
 }
 
 /* One host sends 5,000 initiations a second from a hundred ports, with or without cookies.  Another

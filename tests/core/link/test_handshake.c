@@ -612,6 +612,18 @@ replays_of_many_epochs (void **state)
   world_free (&w);
 }
 
+static void
+flood_in_the_name_of_a_peer (void **state)
+{
+  struct world w;
+  struct recorder r;
+  world_init (&w, 20, 2, NULL);
+  record_epochs (&w, &r, 1);
+  connect_among_replays (&w, &r, MS / 4);
+  free (r.record);
+  world_free (&w);
+}
+
 int
 main (void)
 {
@@ -631,6 +643,7 @@ main (void)
     cmocka_unit_test (handshake_flood),
     cmocka_unit_test (twin_with_the_same_key),
     cmocka_unit_test (replays_of_many_epochs),
+    cmocka_unit_test (flood_in_the_name_of_a_peer),
   };
   return cmocka_run_group_tests (tests, NULL, NULL);
 }
