@@ -227,19 +227,23 @@ destination_port (struct service *service, const struct sockaddr_in *address)
   return destination->port;
 }
 
-/* Sends the output through the network server.  False: the server does not understand our
-   addresses, so the C library must send it.  */
+/* Sends DATA, and returns whether the network server took it.  The C library sends it if that is as
+   fast, or if the server does not understand our addresses.  */
 static bool
-send_directly (struct service *service, size_t bytes, const struct sockaddr_in *to)
+send_bytes (struct service *service, const uint8_t *data, size_t bytes,
+            const struct sockaddr_in *to)
 {
-  mach_port_t destination = destination_port (service, to);
+  mach_port_t destination
+      = service->batches && !LIBRARY_ASKS ? MACH_PORT_NULL : destination_port (service, to);
   vm_size_t sent;
 
   if (destination == MACH_PORT_NULL)
-    return false;
-  socket_send (service->socket_port, destination, 0, (const char *)service->output, bytes, NULL,
-               MACH_MSG_TYPE_COPY_SEND, 0, NULL, 0, &sent);
-  return true;
+    return sendto (service->socket, data, bytes, MSG_NOSIGNAL, (const struct sockaddr *)to,
+                   sizeof *to)
+           >= 0;
+  return socket_send (service->socket_port, destination, 0, (const char *)data, bytes, NULL,
+                      MACH_MSG_TYPE_COPY_SEND, 0, NULL, 0, &sent)
+         == KERN_SUCCESS;
 }
 
 /* Sends the datagrams.  If that fails, they count as lost.  */
@@ -247,6 +251,7 @@ static void
 send_batch (struct service *service, const struct batch *batch)
 {
   struct sockaddr_in to;
+  size_t rest = batch->bytes % batch->segment;
   bool cut = batch->bytes > batch->segment || batch->bytes > (size_t)service->segment;
 
   if (!address_unpack (&batch->to, &to))
@@ -257,9 +262,9 @@ send_batch (struct service *service, const struct batch *batch)
       setsockopt (service->socket, IPPROTO_UDP, UDP_SEGMENT, &service->segment,
                   sizeof service->segment);
     }
-  if ((service->batches && !LIBRARY_ASKS) || !send_directly (service, batch->bytes, &to))
-    sendto (service->socket, service->output, batch->bytes, MSG_NOSIGNAL, (struct sockaddr *)&to,
-            sizeof to);
+  /* The link tries sizes that the server refuses.  A shorter datagram behind one must still go.  */
+  if (!send_bytes (service, service->output, batch->bytes, &to) && rest > 0)
+    send_bytes (service, service->output + batch->bytes - rest, rest, &to);
 }
 
 /* The driver's `flush`.  One thread sends at a time, also the datagrams that others make ready

@@ -29,7 +29,7 @@ $(B)/host/tests/netmsg_file_cache: tests/netmsg/file_cache.c netmsg/file_cache.c
 	$(CC) -std=gnu11 -O1 -g -fsanitize=address,undefined -I. $(fuzz_mach_flags) -ffunction-sections -Wl,--gc-sections \
 		-o $@ $(filter-out netmsg/%,$(filter %.c,$^)) -lcmocka -lsodium
 
-# The test never reaches the network server, so those calls stay unresolved.
+# Calls that the test never reaches stay unresolved.
 $(B)/host/tests/netmsg_timer: tests/netmsg/timer.c netmsg/net.c core/base/status.c $(wildcard core/*/*.h mach/*.h netmsg/*.h) \
 		$(MIG_READY) netmsg/part.mk
 	mkdir -p $(@D)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Tests that the timer thread keeps time while it sends.  The test stands in for the link, the
-   bridge and the clock.  */
+/* Tests that the timer thread keeps time while it sends, and what a refused batch loses.  The test
+   stands in for the link, the bridge, the socket and the clock.  */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -15,6 +15,8 @@ static uint8_t output[DATAGRAM_BYTES_MAX];
 static struct service service = { .output = output };
 static uint64_t now = 1, ticked_at = 1, longest_gap_us;
 static unsigned sent;
+static const void *accepted;
+static size_t accepted_bytes;
 
 /* --- The surroundings --- */
 
@@ -112,7 +114,42 @@ link_output (struct link *link, uint64_t time, void *buffer, size_t capacity,
   return NET_DATAGRAM_BYTES;
 }
 
-/* --- The test --- */
+kern_return_t
+socket_create_address (mach_port_t server, int family, const_data_t address,
+                       mach_msg_type_number_t bytes, mach_port_t *port)
+{
+  *port = 1;
+  return KERN_SUCCESS;
+}
+
+/* A socket that refuses long datagrams.  */
+kern_return_t
+socket_send (socket_t socket, addr_port_t to, int flags, const_data_t data,
+             mach_msg_type_number_t bytes, const_portarray_t ports, mach_msg_type_name_t type,
+             mach_msg_type_number_t port_count, const_data_t control,
+             mach_msg_type_number_t control_bytes, vm_size_t *amount)
+{
+  if (bytes > NET_DATAGRAM_BYTES)
+    return EMSGSIZE;
+  accepted = data;
+  accepted_bytes = bytes;
+  return KERN_SUCCESS;
+}
+
+/* --- The tests --- */
+
+static void
+refused_probe_is_lost_alone (void **state)
+{
+  static struct service batching = { .output = output, .socket = -1, .batches = true };
+  struct batch batch
+      = { .bytes = NET_DATAGRAM_BYTES_MOST + 100, .segment = NET_DATAGRAM_BYTES_MOST };
+
+  address_pack (&(struct sockaddr_in){ 0 }, &batch.to);
+  send_batch (&batching, &batch);
+  assert_ptr_equal (accepted, output + batch.segment);
+  assert_int_equal (accepted_bytes, 100);
+}
 
 static void
 ticks_during_a_stream (void **state)
@@ -135,7 +172,8 @@ __lsan_default_suppressions (void)
 int
 main (void)
 {
-  const struct CMUnitTest tests[] = { cmocka_unit_test (ticks_during_a_stream) };
+  const struct CMUnitTest tests[] = { cmocka_unit_test (ticks_during_a_stream),
+                                      cmocka_unit_test (refused_probe_is_lost_alone) };
 
   return cmocka_run_group_tests (tests, NULL, NULL);
 }
