@@ -52,19 +52,10 @@ parse_address (const struct position *position, char *word, struct peer *peer)
   char *colon = strrchr (word, ':');
   char *port = NULL;
 
-  if (word[0] == '[')
+  if (strchr (word, ':') != colon)
+    return BLAME (position, "'%s': netmsg does not support IPv6; write an IPv4 address", word);
+  if (colon != NULL)
     {
-      char *bracket = strchr (word, ']');
-      if (bracket == NULL || (bracket[1] != 0 && bracket[1] != ':'))
-        return BLAME (position, "'%s' is not an address; write [ADDRESS]:PORT", word);
-      if (bracket[1] == ':')
-        port = bracket + 2;
-      *bracket = 0;
-      word++;
-    }
-  else if (colon != NULL && strchr (word, ':') == colon)
-    {
-      /* one colon starts a port; more than one are an IPv6 address */
       *colon = 0;
       port = colon + 1;
     }

@@ -4,8 +4,8 @@
 
      KEY NAME [ADDRESS[:PORT]] [user=NAME|UID[:GID]] [path=/DIR] [ro] [run=N]
 
-   KEY is the peer's public key as `netmsg keygen` prints it.  An IPv6 address with a port is
-   written [ADDRESS]:PORT. '#' starts a comment.  Without user= the peer acts as nobody.  */
+   KEY is the peer's public key as `netmsg keygen` prints it.  ADDRESS is an IPv4 address or a
+   host name.  '#' starts a comment.  Without user= the peer acts as nobody.  */
 #ifndef NETMSG_PEERS_H
 #define NETMSG_PEERS_H
 

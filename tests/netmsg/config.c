@@ -172,9 +172,6 @@ addresses_of_both_families (void **state)
     { "10.0.0.1", "10.0.0.1", 0 },
     { "10.0.0.1:1", "10.0.0.1", 1 },
     { "host.example:65535", "host.example", 65535 },
-    { "fe80::1", "fe80::1", 0 },
-    { "[fe80::1]:5", "fe80::1", 5 },
-    { "[::1]", "::1", 0 },
   };
   struct complaint complaint;
   struct peers peers;
@@ -204,8 +201,8 @@ bad_lines_name_file_line_and_fault (void **state)
     { KEY_A " n 1.2.3.4:65536", "not a port" },
     { KEY_A " n 1.2.3.4:x", "not a port" },
     { KEY_A " n :5", "address is empty" },
-    { KEY_A " n [::1", "not an address" },
-    { KEY_A " n [::1]5", "not an address" },
+    { KEY_A " n fe80::1", "IPv6" },
+    { KEY_A " n [::1]:5", "IPv6" },
     { KEY_A " n user=", "user= needs" },
     { KEY_A " n user=1:", "not UID" },
     { KEY_A " n user=1x", "not UID" },
