@@ -14,6 +14,8 @@
 #define OUTPUT_STALL_MS 1000              /* unless the file has taken nothing for so long */
 #define OUTPUT_LINE_BYTES_MAX (48u << 10) /* more than a line and its later continuation */
 #define OUTPUT_DELAY_MS 100
+/* Tracing waits for a terminal above this.  No less than a batch, or each wait lasts the delay.  */
+#define OUTPUT_TERMINAL_BYTES (16u << 10)
 
 #define TASK_END_MS 20  /* for a task that may be ending, before we ask for it again */
 #define REST_LOOK_MS 10 /* between two looks whether a let-go task still needs us */

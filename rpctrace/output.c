@@ -27,6 +27,7 @@ struct output
   bool writing;
   bool flushing;
   bool never_wait;
+  bool keeps_pace; /* the file is a terminal, and has never stalled */
   char *ring;
   size_t first, count;   /* bytes that are not written yet */
   bool in_line;          /* a line has begun and not ended, */
@@ -139,6 +140,7 @@ output_new (int fd, const char *name)
     return NULL;
   output->fd = fd;
   output->name = name;
+  output->keeps_pace = isatty (fd);
   pthread_mutex_init (&output->lock, NULL);
   timed_condition_init (&output->filled);
   timed_condition_init (&output->emptied);
@@ -154,20 +156,29 @@ room (const struct output *output)
   return OUTPUT_BYTES_MAX - output->count;
 }
 
+/* Waits until the file takes some bytes.  False: it has stalled, or we may not wait.  The lock is
+   held.  */
+static bool
+wait_for_progress (struct output *output)
+{
+  struct timespec until = time_in_ms (OUTPUT_STALL_MS);
+
+  return !output->never_wait
+         && pthread_cond_timedwait (&output->emptied, &output->lock, &until) != ETIMEDOUT;
+}
+
 /* Waits for room for a new line.  The lock is held.  */
 static bool
 has_room (struct output *output)
 {
+  /* A terminal would go on showing a full ring long after ^C.  After one stall it gets the whole
+     ring, because its reader may depend on a traced task.  */
+  while (output->keeps_pace && output->count > OUTPUT_TERMINAL_BYTES)
+    output->keeps_pace = wait_for_progress (output);
   if (output->drops)
     output->drops = room (output) < OUTPUT_BYTES_MAX / 2;
   while (!output->drops && room (output) < OUTPUT_LINE_BYTES_MAX)
-    {
-      struct timespec until = time_in_ms (OUTPUT_STALL_MS);
-
-      output->drops
-          = output->never_wait
-            || pthread_cond_timedwait (&output->emptied, &output->lock, &until) == ETIMEDOUT;
-    }
+    output->drops = !wait_for_progress (output);
   return !output->drops;
 }
 

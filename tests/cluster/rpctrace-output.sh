@@ -10,6 +10,9 @@ t=/tests/cluster loud=/tests/cluster/rpctrace-loud
 out=$(on 1 60 "rpctrace -s 4096 $loud calls 600 2>&1 >/dev/null | $loud read 100" 2>&1)
 equal "a slow reader of the trace gets all of it" 'loud: read 600 calls, 0 lines missing' "$out"
 
+out=$(on 1 60 "script -qc 'rpctrace -s 4096 -e io_write $loud calls 40' /dev/null </dev/null | sed '1,/loud: 40 calls/d' | grep -c 'amount: 2000'" 2>&1)
+contains "a terminal is only a few lines behind the program" '^[0-4]$' "$out"
+
 # When the reader stops, the program continues, and a second signal still ends rpctrace.
 out=$(on 1 60 "(rpctrace -s 4096 $loud calls 750 2>&1 >/tmp/out & echo \$! >/tmp/pid; wait \$!; echo \$? >/tmp/status) | (
 		until grep -q calls /tmp/out; do sleep 0.2; done; until grep -q . /tmp/status; do sleep 0.2; done; $loud read 0) &
