@@ -210,6 +210,17 @@ number (const mach_msg_header_t *header, unsigned index, int32_t *value)
   return false;
 }
 
+/* Returns whether the exec request HEADER, whose flags are the item INDEX, goes to another node.  We
+   could never take a proxy back from the program there.  */
+static bool
+exec_goes_away (const mach_msg_header_t *header, unsigned index)
+{
+  enum { EXEC_AWAY = 0x40000 }; /* the node's own */
+  int32_t flags;
+
+  return number (header, index, &flags) && flags & EXEC_AWAY;
+}
+
 /* Returns the interposed task in which HEADER asks to execute a program, or NULL.  A request that
    names no task means its sender.  An interposed file server also sends such requests for tasks
    that are not interposed.  */
@@ -222,7 +233,8 @@ exec_task_of (const struct ports *ports, const mach_msg_header_t *header, struct
   struct proxy *proxy;
 
   if (!from->tracked || from->leaving
-      || (!by_file && header->msgh_id != ID_EXEC_EXEC && header->msgh_id != ID_EXEC_EXEC_PATHS))
+      || (!by_file && header->msgh_id != ID_EXEC_EXEC && header->msgh_id != ID_EXEC_EXEC_PATHS)
+      || exec_goes_away (header, by_file ? 1 : 2))
     return NULL;
   task = right_at (header, by_file ? 0 : 1); /* a request to an exec server begins with the file */
   if (!MACH_PORT_VALID (task))

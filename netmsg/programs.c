@@ -32,6 +32,7 @@ enum {
   FLAG_FAR
   = 0x10000, /* the process server is on another machine; a Hurd's exec server ignores it */
   FLAG_REFUSABLE = 0x20000, /* the bare node's HURD_EXEC_REFUSABLE */
+  FLAG_AWAY = 0x40000,      /* the bare node's HURD_EXEC_AWAY */
 };
 
 /* The start of both requests: rights to the file and to the old task, and flags.  */
@@ -565,7 +566,7 @@ programs_run (struct programs *programs, struct program_session asking, struct p
     mach_port_deallocate (mach_task_self (), start->task.name);
   mach_port_mod_refs (mach_task_self (), parent, MACH_PORT_RIGHT_SEND, 1);
   start->task.name = parent; /* the message's right */
-  start->flags = (start->flags & ~FLAG_SECURE) | FLAG_FAR;
+  start->flags = (start->flags & ~(FLAG_SECURE | FLAG_AWAY)) | FLAG_FAR;
   is_placed = PARENT_STAYS_OURS && programs_port (request, PROGRAM_SLOT) != MACH_PORT_NULL;
   if (is_placed)
     start->flags |= FLAG_REFUSABLE;

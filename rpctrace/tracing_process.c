@@ -132,6 +132,16 @@ check_attached (int pid, enum interpose_result result)
     }
 }
 
+/* Returns whether PID belongs to another node's process server, which gives us no task ports.  The
+   bare node's getpgid asks other nodes, too.  */
+static bool
+has_other_home (int pid)
+{
+  pid_t group;
+
+  return proc_getpgrp (getproc (), pid, &group) != 0 && getpgid (pid) > 0;
+}
+
 static bool
 attach (struct tracing *tracing, int pid)
 {
@@ -139,6 +149,8 @@ attach (struct tracing *tracing, int pid)
 
   if (pid == getpid () || pid == getppid ())
     return fail ("process %d is rpctrace itself; name another one", pid);
+  if (has_other_home (pid))
+    return fail ("process %d has another home node; log in there to trace it", pid);
   if (proc_pid2proc (getproc (), pid, &tracing->process) != 0
       || !attach_task (tracing, pid, &result))
     return tracing->stop || fail ("there is no process %d, or it is not yours; ps lists all", pid);

@@ -197,23 +197,33 @@ tell_version (mach_port_t file, mach_port_t *ports, int *version)
           sizeof (struct hurd_file_version));
 }
 
+/* Returns whether SEAT is on another node.  `on' can also name this node, but only netmsg takes an
+   exec request at a root directory.  */
+static bool
+is_away (const struct seat *seat)
+{
+  return machine_is_elsewhere () && (seat->exec == machine_root () || MACH_PORT_VALID (seat->slot));
+}
+
 /* Sends the request with the descriptors.  No other thread may fork meanwhile: its child would get
    this function's references, and could not close these files.  */
 static int
-send_request (mach_port_t server, mach_port_t file, const char *path, struct strings *arguments,
-              struct strings *environment, mach_port_t *ports, int *ints, unsigned int_count)
+send_request (const struct seat *seat, mach_port_t file, const char *path,
+              struct strings *arguments, struct strings *environment, mach_port_t *ports, int *ints,
+              unsigned int_count)
 {
   const bool holds_fds = !signal_is_only_thread (); /* another thread could close them */
+  const int flags = EXEC_NEWTASK | (is_away (seat) ? HURD_EXEC_AWAY : 0);
   unsigned fd_count;
   mach_port_t *fds = fd_table_for_exec (&fd_count, holds_fds);
   int error;
 
   if (!fds)
     return HURD_ENOMEM;
-#define EXECUTE()                                                                                  \
-  exec_exec_paths (server, file, MACH_MSG_TYPE_COPY_SEND, process_task (), EXEC_NEWTASK, path,     \
-                   path, arguments->bytes, arguments->used, environment->bytes, environment->used, \
-                   fds, MACH_MSG_TYPE_COPY_SEND, fd_count, ports, MACH_MSG_TYPE_COPY_SEND,         \
+#define EXECUTE()                                                                                 \
+  exec_exec_paths (seat->exec, file, MACH_MSG_TYPE_COPY_SEND, process_task (), flags, path, path, \
+                   arguments->bytes, arguments->used, environment->bytes, environment->used, fds, \
+                   MACH_MSG_TYPE_COPY_SEND, fd_count, ports, MACH_MSG_TYPE_COPY_SEND,             \
                    HURD_INIT_PORT_FILE + 1, ints, int_count, NULL, 0, NULL, 0)
   /* A signal that ends this process must not wait for the exec server.  The signal thread cannot
      end a child of vfork, so the request itself is given up.  Nothing else interrupts it.  */
@@ -271,7 +281,7 @@ call_server (const struct seat *seat, mach_port_t file, const char *path, struct
   int *all_ints = carried_add_signals (ints, &int_count);
   if (posix_process.vforked == MACH_PORT_NULL)
     fork_forbid ();
-  error = send_request (seat->exec, file, path, arguments, environment, ports, all_ints, int_count);
+  error = send_request (seat, file, path, arguments, environment, ports, all_ints, int_count);
   if (error && posix_process.vforked == MACH_PORT_NULL)
     fork_allow ();
   drop_port (ports[INIT_PORT_CWDIR]);

@@ -40,6 +40,11 @@ contains "... and tells why a trace ends when its process moves there" '^rpctrac
 	(await moving; exec on node2 sleep 100) & timeout 20 rpctrace --no-follow -o moving -p $! 2>&1; echo $?; kill $!' | xargs -d '\n')"
 contains "... but traces it on that node" '^wakes: 1 interrupted, 1 woken [1-9]' \
 	"$(on 1 "on node2 rpctrace -e gsync_wait -o /tmp/trace $wakes; grep -c gsync_wait /tmp/trace" 2>&1 | xargs)"
+on 1 "$await"'; rpctrace -o /dev/null sh -c "on node2 \"echo \\\$\\\$ >left; exec sleep 100\" &"; await left'
+passes "... and leaves no process behind for a program there" within 10 prints 1 "ps | grep -c '[r]pctrace -o'" 0
+contains "... and tells that a process has another home node" '^rpctrace: process [0-9]+ has another home node; ' \
+	"$(on 2 'rpctrace -p $(cat /n/node1/tmp/left)' 2>&1)"
+passes "... while that program still runs" on 1 'kill $(cat /tmp/left)'
 equal "many tasks that end at once do not make their node count as lost" 'killed 40 of 40' \
 	"$(on 1 60 'on node2 /tests/cluster/vanish')"
 equal "a request to run a program must have its flags in their place" 'error 0xfffffed0' \

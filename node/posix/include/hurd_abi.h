@@ -292,6 +292,8 @@ enum hurd_init_int {
 /* Also the bare node's own: a program with a slot runs only if it inherits a registered port.  So
    netmsg can refuse the program until its task is made, by clearing the old task's ports.  */
 #define HURD_EXEC_REFUSABLE 0x20000
+/* Also the bare node's own: the request goes to another node.  Only a tracer reads this flag.  */
+#define HURD_EXEC_AWAY 0x40000
 
 /* proc_wait's and proc_waitid's options.  */
 #define HURD_WNOHANG 0x01
