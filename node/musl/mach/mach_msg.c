@@ -104,8 +104,9 @@ run_handlers (struct posix_thread *self)
 
 /* A full queue drops it: the caller asks again. */
 static void
-ask_to_interrupt (mach_port_t server)
+ask_to_interrupt (struct posix_thread *self, mach_port_t server)
 {
+  const mach_port_t awaited = self->reply_port;
   mach_msg_header_t interrupt = {
     .msgh_bits = MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND, 0),
     .msgh_size = sizeof interrupt,
@@ -115,8 +116,11 @@ ask_to_interrupt (mach_port_t server)
 
   if (mach_msg_trap (&interrupt, MACH_SEND_MSG | MACH_SEND_TIMEOUT, sizeof interrupt, 0,
                      MACH_PORT_NULL, 0, MACH_PORT_NULL)
-      == MACH_SEND_TIMED_OUT)
-    mach_msg_destroy (&interrupt);
+      != MACH_SEND_TIMED_OUT)
+    return;
+  self->reply_port = MACH_PORT_NULL; /* the next call's requests must not take the awaited reply */
+  mach_msg_destroy (&interrupt);
+  posix_restore_reply_port (self, awaited);
 }
 
 /* Waits for an answer until the monotonic time END_NS, whatever signals come.  */
@@ -151,7 +155,7 @@ interrupt_request (struct posix_thread *self, mach_port_t server, mach_msg_heade
     return result;
   for (;;)
     {
-      ask_to_interrupt (server);
+      ask_to_interrupt (self, server);
       result = receive_until (self, message, rcv_size, rcv_name, end_after (posix_grace_ms (self)));
       if (result != MACH_RCV_TIMED_OUT)
         return result;
@@ -286,6 +290,17 @@ check_reply (mach_msg_header_t *reply)
     reply->msgh_id = 0; /* no stub expects that */
 }
 
+/* Ends the program if UNSENT, whose destination is dead, was meant for its own task.  That port dies
+   with a tracer, and the program can then neither free a port nor exit.  Its exception port has
+   died too, so the kernel ends the task at a fault.  */
+static void
+end_if_task_port_is_dead (const mach_msg_header_t *unsent)
+{
+  if (unsent->msgh_remote_port == mach_task_self ()
+      && MACH_MSGH_BITS_REMOTE (unsent->msgh_bits) == MACH_MSG_TYPE_COPY_SEND)
+    __builtin_trap ();
+}
+
 mach_msg_return_t
 mach_msg (mach_msg_header_t *message, mach_msg_option_t option, mach_msg_size_t send_size,
           mach_msg_size_t rcv_size, mach_port_t rcv_name, mach_msg_timeout_t timeout,
@@ -297,6 +312,8 @@ mach_msg (mach_msg_header_t *message, mach_msg_option_t option, mach_msg_size_t 
             ? insist (self, message, send_size, rcv_size, rcv_name)
             : call_kernel (self, message, option, send_size, rcv_size, rcv_name, timeout, notify);
 
+  if (result == MACH_SEND_INVALID_DEST)
+    end_if_task_port_is_dead (message);
   if (!(option & MACH_RCV_MSG) || rcv_name != self->reply_port)
     return result;
   if (result == MACH_MSG_SUCCESS)

@@ -6,6 +6,7 @@
 #include <hurd/fsys.h>
 #include <hurd/io.h>
 #include <hurd/socket.h>
+#include <mach/task_special_ports.h>
 #include <netinet/in.h>
 #include <signal.h>
 #include <string.h>
@@ -391,6 +392,82 @@ test_full_ports (void)
          "error %#x, %u references", error, send_references (full));
 }
 
+struct reader
+{
+  pthread_t thread;
+  mach_port_t kernel_thread, server;
+};
+
+static void
+ignore (int signal_number)
+{
+}
+
+/* Interrupts a read, and answers it before the reader finds the server's port full.  */
+static void *
+answer_after_signal (void *argument)
+{
+  const struct reader *reader = argument;
+  struct message request;
+  mig_reply_header_t reply;
+
+  receive (reader->server, &request, SILENT_LIMIT_MS);
+  mach_port_set_qlimit (mach_task_self (), reader->server, 0);
+  thread_suspend (reader->kernel_thread);
+  pthread_kill (reader->thread, SIGUSR1);
+  mig_reply_setup (&request.head, &reply.Head);
+  reply.RetCode = HURD_EISDIR;
+  mach_msg (&reply.Head, MACH_SEND_MSG, sizeof reply, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
+  thread_resume (reader->kernel_thread);
+  return NULL;
+}
+
+static void
+test_interrupt_at_full_port (void)
+{
+  struct reader reader = { pthread_self (), mach_thread_self (), silent_port () };
+  int fd = openport (reader.server, O_RDONLY);
+  pthread_t server;
+
+  sigaction (SIGUSR1, &(struct sigaction){ .sa_handler = ignore }, NULL);
+  pthread_create (&server, NULL, answer_after_signal, &reader);
+  int error = read (fd, &(char){ 0 }, 1) < 0 ? errno : 0;
+  check (error == EISDIR, "an interrupted read gets its answer from a server with a full port",
+         "%s", strerror (error));
+  pthread_join (server, NULL);
+}
+
+/* Leaves the task as a killed tracer does.  */
+static void *
+exit_without_task_port (void *unused)
+{
+  task_set_special_port (mach_task_self (), TASK_EXCEPTION_PORT, MACH_PORT_NULL);
+  mach_task_self_ = MACH_PORT_DEAD;
+  _exit (0);
+}
+
+static void
+test_dead_task_port (void)
+{
+  enum { STACK_BYTES = 65536 };
+  static const char zeroes[STACK_BYTES / 2];
+  char *stack = mmap (NULL, STACK_BYTES, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+  pid_t child = fork ();
+
+  if (child == 0)
+    {
+      pthread_attr_t attributes;
+
+      pthread_attr_init (&attributes);
+      pthread_attr_setstack (&attributes, stack, STACK_BYTES);
+      pthread_create (&(pthread_t){ 0 }, &attributes, exit_without_task_port, NULL);
+      pause ();
+    }
+  int status = status_in_time (child);
+  check (status != -1 && memcmp (stack, zeroes, sizeof zeroes) == 0,
+         "a program whose task port is dead ends without filling its stack", "status %#x", status);
+}
+
 int
 main (void)
 {
@@ -403,5 +480,7 @@ main (void)
   test_long_array ();
   test_full_ports ();
   test_second_connect ();
+  test_dead_task_port ();
+  test_interrupt_at_full_port ();
   return check_result ("posix-replies");
 }
