@@ -278,7 +278,7 @@ link_close (struct link *link, struct link_peer *p, bool fault, uint64_t now)
 struct note *
 endpoint_note (struct link *link)
 {
-  if (link->notes == LINK_NOTES_MAX)
+  if (link->notes == LINK_NOTES_MAX || link->sends_notes)
     return NULL;
   return &link->note[(link->first_note + link->notes++) % LINK_NOTES_MAX];
 }
@@ -428,6 +428,7 @@ link_output (struct link *link, uint64_t now, void *buffer, size_t capacity,
       struct note *n = &link->note[link->first_note];
       link->first_note = (link->first_note + 1) % LINK_NOTES_MAX;
       link->notes--;
+      link->sends_notes = true;
       memcpy (buffer, n->datagram, n->bytes);
       *to = n->to;
       link->counters.datagrams_out++;
@@ -445,6 +446,7 @@ link_output (struct link *link, uint64_t now, void *buffer, size_t capacity,
         }
       peer_not_ready (p);
     }
+  link->sends_notes = false;
   return 0;
 }
 

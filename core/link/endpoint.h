@@ -111,6 +111,7 @@ struct link
   struct link_peer *events, *events_tail;
   struct note note[LINK_NOTES_MAX];
   unsigned first_note, notes;
+  bool sends_notes; /* link_output has returned a note since it last had nothing */
   struct link_counters counters;
 };
 
@@ -138,7 +139,8 @@ bool peer_take_event (struct link_peer *p, struct link_event *event);
 void peer_free (struct link_peer *p);
 
 /* Queues a small datagram.  The caller writes its bytes, at most LINK_NOTE_BYTES, into the
-   result.  NULL: too many wait.  */
+   result.  NULL: too many wait, or the driver is still sending.  A flood could otherwise keep the
+   driver from all other work.  */
 struct note *endpoint_note (struct link *link);
 
 /* --- handshake.c --- */

@@ -9,74 +9,7 @@
 
 #include "core/link/guard.h"
 #include "core/link/packet.h"
-#include "tests/core/link/world.h"
-
-/* --- Recording datagrams -------------------------------------------------- */
-
-#define RECORDS 512
-
-struct record
-{
-  unsigned from, to;
-  size_t bytes;
-  uint8_t data[1500];
-};
-
-struct recorder
-{
-  struct record *record;
-  unsigned count;
-};
-
-static bool
-record_all (struct world *w, unsigned from, unsigned to, const uint8_t *data, size_t bytes,
-            void *ctx)
-{
-  struct recorder *r = ctx;
-  if (r->count < RECORDS)
-    {
-      struct record *one = &r->record[r->count++];
-      one->from = from;
-      one->to = to;
-      one->bytes = bytes;
-      memcpy (one->data, data, bytes);
-    }
-  return true;
-}
-
-static void
-record (struct world *w, struct recorder *r)
-{
-  r->record = calloc (RECORDS, sizeof *r->record);
-  r->count = 0;
-  w->tap = record_all;
-  w->ctx = r;
-}
-
-/* Finds the next recorded datagram of a kind from FROM, starting at *AT.  */
-static const struct record *
-find (const struct recorder *r, unsigned *at, unsigned from, unsigned kind)
-{
-  while (*at < r->count)
-    {
-      const struct record *one = &r->record[(*at)++];
-      if (one->from == from && one->data[0] == kind)
-        return one;
-    }
-  return NULL;
-}
-
-/* --- Helpers ------------------------------------------------------------ */
-
-static struct link_counters
-count (struct world *w, unsigned node)
-{
-  struct link_counters c;
-  link_counters (w->node[node].link, &c);
-  return c;
-}
-
-/* --- Tests -------------------------------------------------------------- */
+#include "tests/core/link/recorder.h"
 
 static void
 connect_and_close (void **state)
@@ -468,76 +401,6 @@ many_lives (void **state)
   world_free (&w);
 }
 
-/* --- Load --------------------------------------------------------------- */
-
-static void
-many_nodes (struct node *n, struct link_config *c)
-{
-  c->handshakes_per_second = 5;
-  c->connect_us = 20 * S;
-}
-
-static uint64_t flood_sent;
-
-/* Floods node 1 with initiations from changing addresses. Their mac1 is correct, which needs only
-   the public key. Meanwhile node 2 wants to connect.  */
-static void
-flood (struct world *w, const uint8_t *initiation, const uint8_t mac1_key[32])
-{
-  uint8_t copy[INITIATION_BYTES];
-  for (unsigned i = 0; i < 50; i++)
-    {
-      struct link_address from = { 6, { 0 } };
-      uint64_t r = world_random (&w->random);
-      memcpy (from.data, &r, 6);
-      from.data[5] |= 0x80;
-      memcpy (copy, initiation, sizeof copy);
-      r = world_random (&w->random);
-      memcpy (copy + INITIATION_NOISE, &r, sizeof r);
-      guard_mac (copy + INITIATION_MAC1, mac1_key, copy, INITIATION_MAC1);
-      world_inject (w, 1, &from, copy, sizeof copy);
-      flood_sent++;
-    }
-}
-
-static void
-handshake_flood (void **state)
-{
-  struct world w;
-  struct recorder r;
-  unsigned at = 0;
-  uint8_t public[LINK_KEY_BYTES], mac1_key[32], cookie_key[32];
-  world_init (&w, 12, 3, many_nodes);
-  record (&w, &r);
-  world_connect (&w, 0, 1);
-  const struct record *real = find (&r, &at, 0, PACKET_INITIATION);
-  link_public_key (w.node[1].link, public);
-  guard_keys (public, mac1_key, cookie_key);
-  struct link_counters before = count (&w, 1);
-  size_t memory = w.node[1].account.most;
-  flood_sent = 0;
-  link_connect (w.node[2].link, w.node[2].peer[1], w.now);
-  uint64_t start = w.now;
-  while (w.now < start + 10 * S)
-    {
-      flood (&w, real->data, mac1_key);
-      world_run (&w, w.now + 10 * MS, NULL);
-    }
-  struct link_counters after = count (&w, 1);
-  assert_true (flood_sent >= 50000);
-  assert_true (after.cookies_sent > before.cookies_sent);
-  /* 5 each second, and a few that were saved up before.  */
-  assert_true (after.handshakes_worked - before.handshakes_worked <= 5 * 11 + 5);
-  /* A node that answers with its cookie still gets a session.  */
-  assert_true (world_both_up (&w, 2, 1));
-  assert_true (w.node[1].account.most < memory + 200000);
-  world_works (&w, 0, 1);
-  world_works (&w, 2, 1);
-  assert_int_equal (w.node[1].downs[0], 0);
-  free (r.record);
-  world_free (&w);
-}
-
 /* A second endpoint with node 0's key takes the session.  Node 0 gets one again when that twin is
    gone, but not before.  */
 static void
@@ -567,63 +430,6 @@ twin_with_the_same_key (void **state)
   world_free (&w);
 }
 
-/* Repeats the recorded initiations, as if from node 0, while node 0 connects to node 1.  */
-static void
-connect_among_replays (struct world *w, const struct recorder *r, uint64_t pause_us)
-{
-  uint64_t start = w->now;
-  w->tap = NULL;
-  w->cut = false;
-  for (unsigned i = 0; w->now < start + 5 * S && !world_both_up (w, 0, 1); i++)
-    {
-      world_inject (w, 1, &w->node[0].address, r->record[i % r->count].data, INITIATION_BYTES);
-      if (w->now > start + S)
-        link_connect (w->node[0].link, w->node[0].peer[1], w->now);
-      world_run (w, w->now + pause_us, NULL);
-    }
-  assert_true (world_both_up (w, 0, 1));
-}
-
-/* Records one initiation from each of COUNT starts of node 0.  Node 1 sees none of them.  */
-static void
-record_epochs (struct world *w, struct recorder *r, unsigned count)
-{
-  record (w, r);
-  w->cut = true;
-  for (unsigned i = 0; i < count; i++)
-    {
-      link_connect (w->node[0].link, w->node[0].peer[1], w->now);
-      world_run (w, w->now + MS, NULL);
-      world_stop (w, 0);
-      world_start (w, 0);
-    }
-}
-
-static void
-replays_of_many_epochs (void **state)
-{
-  struct world w;
-  struct recorder r;
-  world_init (&w, 19, 2, NULL);
-  w.delay = 100 * MS;
-  record_epochs (&w, &r, 3 * LINK_HALF_OPEN_MAX);
-  connect_among_replays (&w, &r, 25 * MS);
-  free (r.record);
-  world_free (&w);
-}
-
-static void
-flood_in_the_name_of_a_peer (void **state)
-{
-  struct world w;
-  struct recorder r;
-  world_init (&w, 20, 2, NULL);
-  record_epochs (&w, &r, 1);
-  connect_among_replays (&w, &r, MS / 4);
-  free (r.record);
-  world_free (&w);
-}
-
 int
 main (void)
 {
@@ -640,10 +446,7 @@ main (void)
     cmocka_unit_test (garbage),
     cmocka_unit_test (forged_insides),
     cmocka_unit_test (many_lives),
-    cmocka_unit_test (handshake_flood),
     cmocka_unit_test (twin_with_the_same_key),
-    cmocka_unit_test (replays_of_many_epochs),
-    cmocka_unit_test (flood_in_the_name_of_a_peer),
   };
   return cmocka_run_group_tests (tests, NULL, NULL);
 }
