@@ -237,6 +237,7 @@ begin_child (void)
   if (signal_state.pending & signal_state.stamped)
     signal_state.stamp = 0;
   posix_self ()->pending_signals = signal_state.pending = 0;
+  signal_state.stop_waits = false;
 }
 
 void

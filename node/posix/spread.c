@@ -122,7 +122,8 @@ spread_take_seat (struct seat *seat)
   int error;
 
   posix_self ()->request_limit_ms = SLOT_LIMIT_MS;
-  error = FORSAKABLE (__atomic_load_n (&signal_state.stop_waits, __ATOMIC_SEQ_CST)
+  error = FORSAKABLE (posix_process.vforked != MACH_PORT_NULL
+                              && __atomic_load_n (&signal_state.stop_waits, __ATOMIC_SEQ_CST)
                           ? HURD_EAGAIN
                           : spread_slot (spread.server, node, &machine, &seat->exec, &seat->slot));
   posix_self ()->request_limit_ms = 0;
