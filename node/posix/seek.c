@@ -62,16 +62,21 @@ sys_lseek (int fd, long offset, int whence)
   return result < 0 ? result : position;
 }
 
-/* A file without a size, such as a pipe, does not know the request.  */
+/* A file without a size, such as a pipe, does not know the request.  Or it takes only the size 0,
+   for glibc's O_TRUNC.  */
 static long
 set_size (mach_port_t port, long size)
 {
+  io_statbuf_t status;
   int error;
 
   if (limits_file_size (port, size))
     return -EFBIG;
   while ((error = PERSISTENT (file_set_size (port, size))) == HURD_EINTR)
     continue;
+  if (error == 0 && size == 0 && PERSISTENT (io_stat (port, &status)) == 0
+      && !S_ISREG (status.st_mode))
+    return -EINVAL;
   return error == HURD_EOPNOTSUPP || error == MIG_BAD_ID ? -EINVAL : posix_error (error);
 }
 

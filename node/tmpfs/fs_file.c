@@ -186,6 +186,8 @@ S_file_set_size (open_t open, mach_port_t reply, mach_msg_type_name_t reply_type
   struct node *node = open_node (open);
   if (S_ISDIR (node->mode))
     return HURD_EISDIR;
+  if (size == 0 && (S_ISCHR (node->mode) || S_ISFIFO (node->mode)))
+    return 0; /* glibc sends this after each open with O_TRUNC */
   if (!(open->description->flags & HURD_O_WRITE) || size < 0 || !S_ISREG (node->mode))
     return HURD_EINVAL;
   struct user_pager_info *map;

@@ -4,6 +4,8 @@
 #define _GNU_SOURCE
 #include <errno.h>
 #include <fcntl.h>
+#include <hurd.h>
+#include <hurd/fs.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdlib.h>
@@ -303,6 +305,19 @@ test_times (void)
          "the-times-outlast-the-ends", "modified at %ld", after.st_mtime);
 }
 
+/* glibc's open fails if file_set_size does.  */
+static void
+test_emptying (const char *path)
+{
+  int fd = open (path, O_RDWR);
+  mach_port_t file = getdport (fd);
+
+  check (file_set_size (file, 0) == 0 && ftruncate (fd, 0) < 0 && errno == EINVAL,
+         "glibc's O_TRUNC works where ftruncate fails", "%s", path);
+  mach_port_deallocate (mach_task_self (), file);
+  close (fd);
+}
+
 int
 main (int argc, char **argv)
 {
@@ -322,6 +337,8 @@ main (int argc, char **argv)
   test_records ();
   unsigned left = settled_names (names);
   check (left <= names, "no-leak", "%u names became %u", names, left);
+  test_emptying (pipe_name);
+  test_emptying ("/dev/null");
   test_no_locks ();
   test_removed ();
   if (!is_remote)
