@@ -104,14 +104,14 @@ includes_root (const struct identity *users)
 }
 
 /* Returns FILE with the access of the user in REPLY, or MACH_PORT_NULL.  Destroys REPLY and
-   consumes FILE.  */
+   consumes FILE, which may be MACH_PORT_NULL.  */
 static mach_port_t
 restricted (mach_port_t file, union reply *reply)
 {
   struct identity users = identity_at (reply, 0), groups = identity_at (reply, 2);
   mach_port_t result = file;
 
-  if (!includes_root (&users))
+  if (file != MACH_PORT_NULL && !includes_root (&users))
     {
       if (io_restrict_auth (file, &result, users.ids, users.count, groups.ids, groups.count)
           != KERN_SUCCESS)
@@ -150,8 +150,9 @@ reauthenticate (struct job *job)
   struct reauthentication *work = (struct reauthentication *)job;
   mach_port_t file;
 
-  if (own_right_await (work->service, &work->file, &file) == 0)
-    stand_in (work, file);
+  /* The program waits at the auth server until somebody comes, even if the file is lost.  */
+  own_right_await (work->service, &work->file, &file);
+  stand_in (work, file);
   drop_port (work->rendezvous);
   drop_receive (work->reply);
   free (work);
