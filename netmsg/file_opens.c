@@ -242,6 +242,7 @@ file_open_take (struct file_caches *caches, struct file_cache *cache, uint32_t p
     case IO_GET_OPENMODES:
     case IO_STAT:
     case IO_MAP:
+    case TERM_GETCTTY: /* glibc asks each file that it opens */
     case INTERRUPT_OPERATION:
       return BRIDGE_PASS_ON;
     default:
