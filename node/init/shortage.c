@@ -372,9 +372,9 @@ end_measured (const mach_port_t *tasks, unsigned count, vm_size_t *bytes, vm_siz
       bytes[chosen] = 0;
       look_at_memory ();
     }
+  /* BYTES can be guesses, and count shared pages many times.  So the report names no size.  */
   if (n > 0)
-    report ("little memory is left; ended %u program%s, which had %lu MiB", n, n > 1 ? "s" : "",
-            (unsigned long)(ended >> 20));
+    report ("little memory is left; ended %u program%s", n, n > 1 ? "s" : "");
   return n > 0;
 }
 
