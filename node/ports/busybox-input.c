@@ -11,6 +11,8 @@
 /* From busybox.  Its way to die removes temporary files.  */
 extern const char *applet_name;
 extern unsigned char xfunc_error_retval;
+extern void (*die_func) (void); /* only sed -i has one */
+_Noreturn void xfunc_die (void);
 _Noreturn void bb_simple_perror_msg_and_die (const char *text);
 
 size_t __real___stdio_read (FILE *file, unsigned char *bytes, size_t count);
@@ -19,6 +21,10 @@ ssize_t __real_read (int fd, void *bytes, size_t count);
 ssize_t __wrap_read (int fd, void *bytes, size_t count);
 struct dirent *__real_readdir (DIR *directory);
 struct dirent *__wrap_readdir (DIR *directory);
+FILE *__real_fopen_or_warn (const char *path, const char *mode);
+FILE *__wrap_fopen_or_warn (const char *path, const char *mode);
+char *__real_xmalloc_readlink_or_warn (const char *path);
+char *__wrap_xmalloc_readlink_or_warn (const char *path);
 
 static _Noreturn void
 die (const char *text)
@@ -65,4 +71,26 @@ __wrap_readdir (DIR *directory)
     die ("can't read a directory");
   errno = before;
   return entry;
+}
+
+/* sed -i would replace the file by an empty one.  */
+FILE *
+__wrap_fopen_or_warn (const char *path, const char *mode)
+{
+  FILE *file = __real_fopen_or_warn (path, mode);
+
+  if (!file && die_func)
+    xfunc_die ();
+  return file;
+}
+
+/* cp and mv would count the link as copied.  */
+char *
+__wrap_xmalloc_readlink_or_warn (const char *path)
+{
+  char *target = __real_xmalloc_readlink_or_warn (path);
+
+  if (!target && (strcmp (applet_name, "cp") == 0 || strcmp (applet_name, "mv") == 0))
+    xfunc_die ();
+  return target;
 }

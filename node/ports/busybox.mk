@@ -17,6 +17,8 @@ $(B)/node/root/bin/busybox: $(busybox_tree)/.compiled node/ports/busybox-df.c no
 		node/ports/busybox-input.c node/ports/lost-input.h $(NODE_LIBC)
 	@mkdir -p $(@D)
 	$(NODE_CC) -O2 $(WARN) -o $@ $(filter %.c,$^) -Wl,--wrap=exit,--wrap=__stdio_write \
+		-Wl,--wrap=write,--wrap=close,--wrap=fclose,--wrap=xmove_fd \
+		-Wl,--wrap=fopen_or_warn,--wrap=xmalloc_readlink_or_warn \
 		-Wl,--wrap=read,--wrap=readdir,--wrap=__stdio_read \
 		$(busybox_tree)/applets/built-in.o -Wl,--start-group \
 		$$(find $(busybox_tree) -name lib.a) -Wl,--end-group -lm
