@@ -16,6 +16,7 @@
 
 #include "files.h"
 #include "guard.h"
+#include "lost_locks.h"
 #include "prototypes.h"
 #include <dirent.h>
 #include <fcntl.h>
@@ -217,6 +218,11 @@ bool
 posix_signal_came (void)
 {
   return false;
+}
+int
+lost_locks_check (mach_port_t directory)
+{
+  return 0;
 }
 int
 controlling_open (int flags, mach_port_t *terminal)

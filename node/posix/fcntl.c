@@ -164,17 +164,24 @@ inode_at_close (mach_port_t port)
   return error == 0 && status.st_ino ? status.st_ino : INODE_UNKNOWN;
 }
 
+/* Notes the file system of OPEN_PORT.  Returns its inode number, or INODE_UNKNOWN.  */
+static uint64_t
+identify_file (struct open_port *open_port)
+{
+  io_statbuf_t status;
+
+  if (FORSAKABLE (io_stat (open_port->port, &status)))
+    return INODE_UNKNOWN;
+  open_port->filesystem = status.st_fsid;
+  return status.st_ino ? status.st_ino : INODE_UNKNOWN;
+}
+
 /* Notes that the process is about to lock the file of OPEN_PORT.  */
 static void
 note_lock (struct open_port *open_port)
 {
-  io_statbuf_t status;
-
-  if (open_port->locked_inode != 0 && open_port->locked_inode != INODE_UNKNOWN)
-    return;
-  open_port->locked_inode = FORSAKABLE (io_stat (open_port->port, &status)) == 0 && status.st_ino
-                                ? status.st_ino
-                                : INODE_UNKNOWN;
+  if (open_port->locked_inode == 0 || open_port->locked_inode == INODE_UNKNOWN)
+    open_port->locked_inode = identify_file (open_port);
 }
 
 static void
@@ -323,8 +330,15 @@ record_lock (struct open_port *open_port, int command, struct flock *lock)
 static long
 set_lock (int fd, struct open_port *open_port, int command, struct flock *lock)
 {
-  long result = record_lock (open_port, command, lock);
+  long result;
 
+  if (lock->l_type == F_WRLCK && is_of_open_file (command) && !open_port->filesystem)
+    identify_file (open_port);
+  result = record_lock (open_port, command, lock);
+  if (lock->l_type == F_WRLCK && result == 0)
+    open_port->has_write_lock = true;
+  else if (lock->l_type == F_UNLCK && lock->l_whence == SEEK_SET && !lock->l_start && !lock->l_len)
+    open_port->has_write_lock = false;
   if (result || is_of_open_file (command) || lock->l_type == F_UNLCK
       || fd_stands_for (fd, open_port))
     return result;
@@ -427,10 +441,14 @@ sys_flock (int fd, int operation)
 
   if (!open_port)
     return -EBADF;
+  if (operation & LOCK_EX && !open_port->filesystem)
+    identify_file (open_port);
   error = INTERRUPTIBLE_UNLESS (operation & (LOCK_NB | LOCK_UN),
                                 TAKING (open_port->port, file_lock (open_port->port, operation)));
   if (error == 0)
     open_port->has_flock = !(operation & LOCK_UN);
+  if (error == 0 || operation & LOCK_UN)
+    open_port->has_write_lock = operation & LOCK_EX;
   open_port_put (open_port);
   return error == HURD_EOPNOTSUPP ? -ENOLCK : posix_error (error);
 }

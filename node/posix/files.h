@@ -60,9 +60,11 @@ struct open_port
   bool is_unshared;        /* this process has opened the file; no other has it, nor a mapping */
   bool has_flock;          /* this process has set a lock of the open file by flock */
   bool has_own_ranges;     /* the same by F_OFD_SETLK */
+  bool has_write_lock;     /* of any kind; only an unlock of the whole file clears this */
   int directory_entry;     /* index of the next entry for getdents */
   struct listing_end listing_end;
   uint64_t locked_inode;  /* of its file, if the process may have locked through it; or 0 */
+  uint64_t filesystem;    /* st_fsid of its file, asked for before the first lock; or 0 */
   mach_port_t lock_owner; /* a send right: its server knows the process by it; null until needed */
   mach_port_t writer; /* see record_locks_writer; null: not asked for; dead: the server has none */
   long ask_at_ns;     /* from then on, poll asks the server directly; 0: no time is set */
@@ -231,7 +233,8 @@ struct last_name
   char name[HURD_NAME_SIZE]; /* empty if the path is the root */
   bool slash;                /* the path ends with a slash, so it can only name a directory */
 };
-/* Looks up the directory of PATH's last name.  After an error *LAST has no right.  */
+/* Looks up the directory of PATH's last name, in order to change it (see lost_locks.h).  After an
+   error *LAST has no right.  */
 int path_lookup_last (int dirfd, const char *path, struct last_name *last);
 /* (names.c) Like path_lookup_last, for a new name of anything but a directory.  Returns EEXIST if
    the name exists, and ENOENT if PATH ends with a slash.  */

@@ -4,6 +4,7 @@
 #define _GNU_SOURCE
 #include "fd_paths.h"
 #include "files.h"
+#include "lost_locks.h"
 #include "proc_files.h"
 #include "process.h"
 #include "prototypes.h"
@@ -319,6 +320,13 @@ descent_add (struct descent *descent, mach_port_t root)
   return error == HURD_EINTR ? error : 0;
 }
 
+/* Appending destroys nothing, and a program that has lost a lock must be able to log that.  */
+static bool
+may_overwrite (int flags)
+{
+  return flags & HURD_O_TRUNC || (flags & HURD_O_WRITE && !(flags & HURD_O_APPEND));
+}
+
 static int lookup_in_proc (const char *path, int flags, mach_port_t *port);
 
 /* Looks up all names from directory FROM, which stays the caller's; null means the root.  `owned'
@@ -356,6 +364,8 @@ follow_names (mach_port_t from, struct remains remains, int flags, unsigned mode
           error = directory == MACH_PORT_NULL ? HURD_ENOENT : HURD_EIO;
           break;
         }
+      if (last && may_overwrite (flags) && (error = lost_locks_check (directory)) != 0)
+        break;
       error = request_lookup (directory, path, last ? flags : 0, mode, &retry, retry_name, &found);
       if (path[0] && (error == MIG_BAD_ID || error == HURD_EOPNOTSUPP))
         error = HURD_ENOTDIR; /* a terminal, pipe or socket */
@@ -560,8 +570,12 @@ path_lookup_last (int dirfd, const char *path, struct last_name *last)
   last->name[length - base] = '\0';
   last->slash = path[length] == '/';
   if (base == 0 && may_begin_at_file (dirfd, path))
-    return lookup_part (dirfd, ".", 1, LOOKUP_TO_SEND | HURD_O_NOTRANS, 0, &last->directory);
-  return base == strspn (path, "/")
-             ? starting_point (dirfd, path, &last->directory)
-             : lookup_part (dirfd, path, base, LOOKUP_TO_SEND, 0, &last->directory);
+    error = lookup_part (dirfd, ".", 1, LOOKUP_TO_SEND | HURD_O_NOTRANS, 0, &last->directory);
+  else if (base == strspn (path, "/"))
+    error = starting_point (dirfd, path, &last->directory);
+  else
+    error = lookup_part (dirfd, path, base, LOOKUP_TO_SEND, 0, &last->directory);
+  if (error == 0 && (error = lost_locks_check (last->directory)) != 0)
+    drop_port (last->directory);
+  return error;
 }

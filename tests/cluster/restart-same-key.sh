@@ -1,12 +1,46 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # A node that restarts with the same key begins a new epoch. Rights of the old epoch are dead,
-# nothing of the old session is accepted, and new rights work.
+# nothing of the old session is accepted, and new rights work. Programs do not destroy data after such a loss.
 . "$(dirname "$0")/../../testbed/scenario.sh"
 boot 2
 serve 1
-mount_on 2 node1
 
+# The session ends while programs of node 2 wait for more input. Their paths work again afterwards.
+# A cache would make node 1 wait for its lease.
+on 1 'sqlite3 /tmp/db "create table t (n)"' && on 2 'settrans -ac /plain netmsg --no-cache node1
+cd /tmp; mkfifo ready ended more; cat >writers <<"END"
+m=/plain/tmp
+lines() { for i in 1 2 3 4 5; do echo $i; until grep -qs $i $m/$1; do :; done; done; echo >&3; read _ <&4; }
+exec 3<>ready 4<>ended
+lines tee | { tee $m/tee >/dev/null; echo tee $?; } &
+lines cat | { cat >$m/cat; echo cat $?; } &
+lines xaa | { split - $m/x; echo split $?; } &
+printf "\n%5000s" 1 2 3 4 5 >$m/sed	# such lines do not stay in the buffer of a stream
+{ sed -i -n "s/ /x/p; \$r more" $m/sed; echo sed $?; } &
+{ echo >&3; read _ <&4; } >more &
+sqlite3 $m/db <<SQL
+begin immediate; select * from t;
+.system echo >&3; read _ <&4
+insert into t values (1); commit;
+.once /tmp/local
+select 1;
+.open $m/other
+create table t (n);
+SQL
+wait
+END
+(sh writers | sort >sorted; mv sorted results) >/dev/null 2>&1 &
+head -n 5 ready' >/dev/null && on 1 'netmsg stop; netmsg -s /; echo mine >/tmp/db-journal' || bail_out "the session of writers ends"
+equal "commands fail if their gathered writes may be lost" 'cat 2 sed 1 split 2 tee 2' \
+	"$(on 2 'cd /tmp; ls /plain >/dev/null; seq 5 >ended; until [ -e results ]; do sleep 0.1; done; xargs <results')"
+equal "a process that has lost its lock leaves the next holder's journal alone" mine "$(on 1 'cat /tmp/db-journal')"
+passes "... but writes elsewhere, and there again after a close" on 2 'test -s /tmp/local -a -s /plain/tmp/other'
+equal "sed -i keeps a file that it cannot open" 1 "$(on 2 'cd /tmp; (ulimit -n 4; sed -i p local) 2>/dev/null; cat local*')"
+equal "the copy of a link fails if the link cannot be read" 1 "$(on 2 'cd /tmp; ln -s x link
+	{ until [ -s asked ]; do :; done; rm link; echo y; } | cp -Pi link local 2>asked; echo $?')"
+
+mount_on 2 node1
 on 1 'mkdir -p /srv && { echo one; echo two; } >/srv/lines && cd /srv && touch $(seq 100)' || bail_out "node 1 has a file"
 on 2 'cat >/tmp/holder <<"END"
 exec 3</mnt/srv/lines
