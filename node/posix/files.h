@@ -69,6 +69,8 @@ struct open_port
   mach_port_t writer; /* see record_locks_writer; null: not asked for; dead: the server has none */
   long ask_at_ns;     /* from then on, poll asks the server directly; 0: no time is set */
   long late_until_ns; /* until then, poll waits only briefly for the server's answer */
+  long answer_ns;     /* how long a far server took for its last direct answer, */
+  long answer_until_ns; /* ... and until when poll relies on that */
   struct port_server server;
   struct address_cache *addresses;
   struct socket_batch *batch;

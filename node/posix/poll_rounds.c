@@ -38,7 +38,8 @@ enum {
   RESEND_MS = 10,   /* after a server had no room for a request */
   GIVE_WAY_MS = 20, /* the longest time that other threads get for an optional answer */
 };
-#define LATE_NS (5 * NS_PER_SECOND) /* then a late server gets the whole time again */
+#define LATE_NS (5 * NS_PER_SECOND)     /* then a late server gets the whole time again */
+#define MEASURED_NS (5 * NS_PER_SECOND) /* then a line may have become slower */
 
 /* One question to the server of each descriptor.  */
 struct round
@@ -156,6 +157,17 @@ await_next_edge (const struct round *round, unsigned i)
   ask (round, i);
 }
 
+/* Notes where the server of PORT runs, which has answered the direct ROUND with TYPES.  */
+static void
+note_distance (const struct round *round, struct open_port *port, int types)
+{
+  port->server.distance = types & HURD_SELECT_NEAR ? SERVER_NEAR : SERVER_FAR;
+  if (port->server.distance == SERVER_NEAR)
+    return;
+  port->answer_ns = posix_monotonic_ns () - round->begin_ns;
+  port->answer_until_ns = round->begin_ns + MEASURED_NS;
+}
+
 static void
 take_answer (const struct round *round, unsigned i, const struct select_reply *reply)
 {
@@ -175,8 +187,7 @@ take_answer (const struct round *round, unsigned i, const struct select_reply *r
       fd->revents = events_of (reply->head.RetCode, reply->types, fd->events);
       waited->stamp = reply->head.RetCode ? 0 : reply->types & HURD_SELECT_STAMP;
       if (round->is_direct && reply->head.RetCode == 0)
-        waited->open_port->server.distance
-            = reply->types & HURD_SELECT_NEAR ? SERVER_NEAR : SERVER_FAR;
+        note_distance (round, waited->open_port, reply->types);
       if (reply->head.RetCode == 0 && signalfd_is_empty (waited->open_port))
         await_next_edge (round, i);
     }
@@ -443,6 +454,34 @@ ask_after_signal (struct waited *waited, struct pollfd *fds, unsigned count)
   return found > 0 ? found : -EINTR;
 }
 
+/* Returns whether the server of PORT had the time to answer between BEGIN_NS and END_NS.  */
+static bool
+had_chance (const struct open_port *port, long begin_ns, long end_ns)
+{
+  long lasted_ns = end_ns - begin_ns;
+
+  if (port->server.distance == SERVER_NEAR)
+    return lasted_ns > SHORT_WAIT_NS;
+  return lasted_ns >= ANSWER_LIMIT_NS /* a direct question would get no more */
+         || (begin_ns < port->answer_until_ns && lasted_ns > port->answer_ns + SHORT_WAIT_NS);
+}
+
+/* A wait from BEGIN_NS to END_NS has found nothing.  Clears the types of the descriptors whose
+   servers had the time to answer.  Returns whether others remain.  */
+static bool
+keep_hurried (struct waited *waited, unsigned count, long begin_ns, long end_ns)
+{
+  bool found = false;
+
+  for (unsigned i = 0; i < count; i++)
+    {
+      if (waited[i].types && had_chance (waited[i].open_port, begin_ns, end_ns))
+        waited[i].types = 0;
+      found |= waited[i].types != 0;
+    }
+  return found;
+}
+
 /* A ready descriptor has ended the wait that began at BEGIN_NS.  Clears the types of all
    descriptors but those that need a direct question now.  Returns whether there are any.
 
@@ -461,7 +500,7 @@ keep_unheard (struct waited *waited, unsigned count, long begin_ns)
 
       if (!waited[i].types)
         continue;
-      if (waited[i].question == QUESTION_NONE || now_ns - begin_ns > SHORT_WAIT_NS)
+      if (waited[i].question == QUESTION_NONE || had_chance (port, begin_ns, now_ns))
         port->ask_at_ns = 0;
       else if (port->ask_at_ns == 0)
         port->ask_at_ns = now_ns + SHORT_WAIT_NS;
@@ -484,9 +523,9 @@ sleep_interruptibly (long timeout_ns)
 }
 
 /* If there is no server to ask, only the time counts; closed descriptors are
-   reported at once.  A short wait may end before any answer has come.  Then each server is asked
+   reported at once.  A short wait may end before a server can answer.  Then that server is asked
    directly.  Otherwise a program that waits in short steps would never see the events of a busy
-   machine.  */
+   or distant machine.  */
 int
 poll_wait (struct waited *waited, struct pollfd *fds, unsigned count, long timeout_ns)
 {
@@ -513,7 +552,8 @@ poll_wait (struct waited *waited, struct pollfd *fds, unsigned count, long timeo
   if (found == -EINTR)
     return ask_after_signal (waited, fds, count);
   if (found > 0 ? keep_unheard (waited, count, begin_ns)
-                : found == 0 && timeout_ns != FOREVER && timeout_ns <= SHORT_WAIT_NS)
+                : found == 0 && timeout_ns != FOREVER
+                      && keep_hurried (waited, count, begin_ns, round.end_ns))
     return ask_directly (waited, fds, count);
   return found;
 }

@@ -12,6 +12,7 @@
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
+#include <sys/timerfd.h>
 #include <time.h>
 #include "check.h"
 #include "names.h"
@@ -23,7 +24,6 @@ enum {
   EXECS = 500, /* with more at a time, the exec server waits for 2 s only */
   BURST_EXECS = 60,
   IO_MAP = 21018,
-  SLOW_ANSWER_US = 30000,
   PERIOD_MS = 5, /* of a frequent signal */
   SHORT_LIMIT_MS = 100,
   HANDLER_RUNS = 20,
@@ -259,6 +259,8 @@ test_stop (void)
   check (status_in_time (stopped) == 0, "... and continues", "it does not");
 }
 
+static unsigned slow_answer_us = 30000;
+
 /* Answers each io_select to PORT with "readable", as late as a server on another machine.  */
 static void *
 select_slowly (void *port)
@@ -279,7 +281,7 @@ select_slowly (void *port)
     {
       if (!MACH_PORT_VALID (request.head.msgh_remote_port))
         continue;
-      usleep (SLOW_ANSWER_US);
+      usleep (slow_answer_us);
       mig_reply_setup (&request.head, &reply.head.Head);
       reply.head.RetCode = 0;
       mach_msg (&reply.head.Head, MACH_SEND_MSG, sizeof reply, 0, MACH_PORT_NULL, 0,
@@ -299,6 +301,28 @@ poll_slow_server (void)
   while (!fds[1].revents)
     poll (fds, 2, -1);
   return fds[1].revents != POLLIN;
+}
+
+/* Each wait is longer than a local server needs, but ends before the answer.  */
+static int
+poll_in_steps (void)
+{
+  enum { STEP_MS = 130 };
+  mach_port_t port = silent_port ();
+  struct pollfd fds[]
+      = { { openport (port, 0), POLLIN }, { timerfd_create (CLOCK_MONOTONIC, 0), POLLIN } };
+
+  slow_answer_us = 200000;
+  start_thread (select_slowly, (void *)(long)port);
+  while (!fds[0].revents)
+    {
+      timerfd_settime (fds[1].fd, 0, &(struct itimerspec){ .it_value.tv_nsec = STEP_MS * 1000000 },
+                       NULL);
+      poll (fds, 2, -1);
+    }
+  while (poll (fds, 1, STEP_MS) == 0)
+    ;
+  return fds[0].revents != POLLIN;
 }
 
 /* Gives PRIORITY to all threads of the server NAME.  Returns the first thread's former one.  */
@@ -572,6 +596,7 @@ main (int argc, char **argv)
       return check_result ("posix-silent");
     }
   test_in_child ("poll hears a slow server beside a ready descriptor", poll_slow_server);
+  test_in_child ("... and in waits that are shorter than its answers", poll_in_steps);
   test_in_child ("time limits and signals end a poll of a silent server", poll_silent_server);
   test_in_child ("poll hears a slow server under frequent signals", poll_under_signals);
   test_in_child ("frequent signals are handled while a read has no answer", read_under_signals);
