@@ -94,7 +94,7 @@ end_reservation (struct common_lock *lock, int ticket)
   return false;
 }
 
-static void
+static bool
 lock_with_ticket (struct common_lock *lock, int ticket)
 {
   long before = -1, begun_ns = 0, changed_ns = 0, look_ns = 0;
@@ -107,7 +107,7 @@ lock_with_ticket (struct common_lock *lock, int ticket)
       if (pid == 0 && (!(reservation & DUE) || reservation == (ticket | DUE)))
         {
           if (take (lock, seen))
-            return;
+            return false;
           continue;
         }
       now_ns = posix_monotonic_ns ();
@@ -128,7 +128,7 @@ lock_with_ticket (struct common_lock *lock, int ticket)
         {
           if ((now_ns - changed_ns >= COMMON_LOCK_LIMIT_MS * NS_PER_MS || !process_lives (pid))
               && take (lock, seen))
-            return;
+            return true;
           look_ns = now_ns + LOOK_MS * NS_PER_MS;
         }
       if (pid != 0 && changed_ns - begun_ns >= COMMON_PATIENCE_MS * NS_PER_MS)
@@ -137,20 +137,29 @@ lock_with_ticket (struct common_lock *lock, int ticket)
     }
 }
 
-void
+bool
 common_lock_in_turn (struct common_lock *lock, struct common_wait *wait)
 {
   int ticket = wait && wait->ticket ? wait->ticket : ticket_of (lock->owner);
+  bool had_owner = lock_with_ticket (lock, ticket);
 
-  lock_with_ticket (lock, ticket);
   if (end_reservation (lock, ticket) && wait)
     wait->turns++;
+  return had_owner;
 }
 
 void
 common_lock (struct common_lock *lock)
 {
   common_lock_in_turn (lock, NULL);
+}
+
+bool
+common_lock_seems_abandoned (const struct common_lock *lock, long waited_ns)
+{
+  int pid = lock->owner >> 32;
+
+  return pid != 0 && (waited_ns >= COMMON_LOCK_LIMIT_MS * NS_PER_MS || !process_lives (pid));
 }
 
 bool

@@ -45,8 +45,12 @@ struct common_wait
 };
 
 void common_lock (struct common_lock *lock);
-/* The same for a call that uses common_await_change.  WAIT may be null.  */
-void common_lock_in_turn (struct common_lock *lock, struct common_wait *wait);
+/* The same for a call that uses common_await_change.  WAIT may be null.  Returns whether it took
+   the lock away from an owner.  */
+bool common_lock_in_turn (struct common_lock *lock, struct common_wait *wait);
+/* Returns whether LOCK has an owner that is dead, or may be stuck.  The caller has last had the lock
+   WAITED_NS ago.  It writes nothing.  */
+bool common_lock_seems_abandoned (const struct common_lock *lock, long waited_ns);
 /* Shows that the owner makes progress.  False: another thread has taken the lock, and the caller
    must change nothing more.  It stays false until the next common_lock.  */
 bool common_lock_renew (struct common_lock *lock);
@@ -58,7 +62,7 @@ void common_lock_note_change (struct common_lock *lock);
 void common_unlock (struct common_lock *lock);
 /* Sleeps until *COUNTER is no longer SEEN, or for less time.  The caller has just unlocked LOCK.
    FUTEX_OP and LIMIT are for sys_futex.  Returns 0, -EINTR or -ETIMEDOUT.  The caller goes on with
-   common_lock_in_turn or common_wait_end.  */
+   another such sleep, common_lock_in_turn or common_wait_end.  */
 long common_await_change (struct common_lock *lock, struct common_wait *wait, volatile int *counter,
                           int seen, int futex_op, const struct timespec *limit);
 /* Gives up WAIT's reservation, because its call returns.  */

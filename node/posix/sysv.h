@@ -93,8 +93,9 @@ void sysv_close (struct sysv_object *object);
 long sysv_lock (struct sysv_object *object, struct common_wait *wait);
 /* CHANGED wakes the threads that wait.  */
 void sysv_unlock (struct sysv_object *object, bool changed);
-/* Waits until OBJECT's count of changes is no longer SEEN, or for SYSV_LOOK_MS.  Returns 0, -EINTR,
-   or -EAGAIN if the monotonic clock has reached UNTIL_NS.  */
+/* Waits until OBJECT's count of changes is no longer SEEN, OBJECT is removed, or a dead process
+   has left work in it.  Returns 0, -EINTR, or -EAGAIN if the monotonic clock had reached UNTIL_NS
+   before the call.  */
 long sysv_wait (struct sysv_object *object, struct common_wait *wait, int seen, long until_ns);
 /* Serves IPC_SET.  STATUS is the program's pointer to a struct that begins with an ipc_perm.  */
 long sysv_set_owner (struct sysv_object *object, const void *status);
@@ -119,6 +120,8 @@ size_t sysv_set_file_bytes (size_t semaphores);
 extern const size_t sysv_queue_file_bytes;
 /* For sysv_exit: undoes this process's operations with SEM_UNDO in the set OBJECT.  */
 void sysv_set_exit (struct sysv_object *object);
+/* Returns whether a process with SEM_UNDO operations seems to have ended.  It needs no lock.  */
+bool sysv_set_needs_undo (const struct sysv_object *object);
 
 /* ---- sysv_memory.c */
 /* For sysv_after_fork: refers to the objects of the attached segments again.  */

@@ -128,7 +128,9 @@ sysv_close (struct sysv_object *object)
 long
 sysv_lock (struct sysv_object *object, struct common_wait *wait)
 {
-  common_lock_in_turn (&object->file->lock, wait);
+  /* The former owner may have made a change, and not counted it.  */
+  if (common_lock_in_turn (&object->file->lock, wait))
+    __atomic_add_fetch (&object->file->changes, 1, __ATOMIC_SEQ_CST);
   if (sysv_exists (object->kind, object->id))
     return 0;
   common_unlock (&object->file->lock);
@@ -148,22 +150,40 @@ sysv_unlock (struct sysv_object *object, bool changed)
     sys_futex (&object->file->changes, FUTEX_WAKE, INT_MAX, NULL, NULL, 0);
 }
 
+/* Returns whether a thread that has waited for WAITED_NS has a reason to lock OBJECT.  It only reads,
+   so all machines keep their copies of the page.  */
+static bool
+has_news (const struct sysv_object *object, int seen, long waited_ns)
+{
+  return object->file->changes != seen || !sysv_exists (object->kind, object->id)
+         || common_lock_seems_abandoned (&object->file->lock, waited_ns)
+         || (object->kind == SYSV_SET && sysv_set_needs_undo (object));
+}
+
 long
 sysv_wait (struct sysv_object *object, struct common_wait *wait, int seen, long until_ns)
 {
-  struct timespec limit = { 0, SYSV_LOOK_MS * NS_PER_MS };
-  long left_ns = until_ns - posix_monotonic_ns (), result;
+  long begin_ns = posix_monotonic_ns (), now_ns = begin_ns;
 
-  if (left_ns <= 0)
+  if (now_ns >= until_ns)
     return -EAGAIN;
-  if (left_ns < limit.tv_nsec)
-    limit.tv_nsec = left_ns;
-  result = common_await_change (&object->file->lock, wait, &object->file->changes, seen, FUTEX_WAIT,
-                                &limit);
-  if (result != -EINTR)
-    return 0;
-  common_wait_end (&object->file->lock, wait);
-  return -EINTR;
+  do
+    {
+      struct timespec limit = { 0, SYSV_LOOK_MS * NS_PER_MS };
+
+      if (until_ns - now_ns < limit.tv_nsec)
+        limit.tv_nsec = until_ns - now_ns;
+      if (common_await_change (&object->file->lock, wait, &object->file->changes, seen, FUTEX_WAIT,
+                               &limit)
+          == -EINTR)
+        {
+          common_wait_end (&object->file->lock, wait);
+          return -EINTR;
+        }
+    }
+  while (!has_news (object, seen, now_ns - begin_ns)
+         && (now_ns = posix_monotonic_ns ()) < until_ns);
+  return 0;
 }
 
 long

@@ -311,12 +311,17 @@ static long
 change_status (struct sysv_object *object, const struct msqid_ds *status)
 {
   unsigned long bytes;
+  long error;
 
   if (posix_guarded_copy (&bytes, &status->msg_qbytes, sizeof bytes))
     return -EFAULT;
   if (bytes > SYSV_QUEUE_BYTES)
     return -EPERM;
+  error = sysv_lock (object, NULL);
+  if (error)
+    return error;
   rooms_of (object)->bytes_max = bytes;
+  sysv_unlock (object, true);
   return sysv_set_owner (object, status);
 }
 

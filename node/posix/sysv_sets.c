@@ -138,7 +138,7 @@ add_undo (struct state *state, int pid, int number, int value)
 
 /* Returns a process of the list that has ended, or 0.  */
 static int
-find_ended (const struct sysv_object *object)
+find_ended (const struct sysv_object *object, bool is_locked)
 {
   const struct state *state = current_state (object);
   int self = sys_getpid (), asked = 0;
@@ -152,9 +152,16 @@ find_ended (const struct sysv_object *object)
       if (!process_lives (pid))
         return pid;
       asked = pid;
-      common_lock_renew (&object->file->lock);
+      if (is_locked)
+        common_lock_renew (&object->file->lock);
     }
   return 0;
+}
+
+bool
+sysv_set_needs_undo (const struct sysv_object *object)
+{
+  return find_ended (object, false) != 0;
 }
 
 /* Does what STATE notes for PID.  The set has COUNT semaphores.  */
@@ -186,7 +193,7 @@ undo_for_ended (struct sysv_object *object)
   struct state *state;
   int pid;
 
-  while ((pid = find_ended (object)) != 0 && new_state (object, &state) == 0)
+  while ((pid = find_ended (object, true)) != 0 && new_state (object, &state) == 0)
     {
       apply_undos (state, object->size, pid);
       any |= use_state (object);
@@ -301,17 +308,19 @@ operate_until (struct sysv_object *object, const struct sembuf *operations, size
   struct common_wait wait = { 0 };
   bool awaits_zero = false;
   unsigned zeroes = 0; /* of the first operation's semaphore, when the wait began */
+  int seen = 0;
 
   for (;;)
     {
       const struct sembuf *failed;
       struct waiter *waiter;
       long result = sysv_lock (object, &wait);
-      int seen;
 
       if (result)
         return result;
-      if (undo_for_ended (object))
+      /* The call that made a change has looked for ended processes.  Each waiter that looked again
+         could keep the lock for round trips.  */
+      if ((!wait.ticket || object->file->changes == seen) && undo_for_ended (object))
         {
           sysv_unlock (object, true);
           continue;

@@ -455,6 +455,7 @@ test_messages (void)
 
 enum {
   SIZE_AT = 16,
+  LOCK_AT = 80,
   QUEUE_END_AT = 96
 }; /* offsets in the files: node/posix/sysv.h, sysv_queues.c */
 
@@ -490,6 +491,49 @@ test_undo_without_call (void)
              && semctl (id, 0, GETVAL) == VALUE,
          "an-exit-applies-SEM_UNDO-by-itself", "status 0x%x", status);
   semctl (id, 0, IPC_RMID);
+}
+
+/* Returns whether the lock of an object soon stays untouched for longer than SYSV_LOOK_MS.  */
+static int
+lock_rests (const char *kind, int id)
+{
+  long before = -1, word = 0;
+  char path[64];
+  int fd;
+
+  snprintf (path, sizeof path, "/dev/sysv/%s-%d", kind, id % 1024);
+  fd = open (path, O_RDONLY);
+  for (int i = 0; i < 10 && word != before; i++)
+    {
+      before = word;
+      usleep (i ? 250000 : 50000);
+      pread (fd, &word, sizeof word, LOCK_AT);
+    }
+  close (fd);
+  return word != 0 && word == before;
+}
+
+/* On another machine, each use of the lock would take its page away from the busy processes.  */
+static void
+test_idle_waiters (void)
+{
+  int set = semget (IPC_PRIVATE, 1, 0600), queue = msgget (IPC_PRIVATE, 0600);
+  struct msqid_ds status = { .msg_qbytes = 1 };
+  pid_t taker, sender;
+
+  semop (set, (struct sembuf[]){ { 0, 1, 0 }, { 0, -1, SEM_UNDO } }, 2);
+  msgctl (queue, IPC_SET, &status);
+  if ((taker = fork ()) == 0)
+    _exit (alarm (10) || semop (set, &(struct sembuf){ 0, -1, 0 }, 1));
+  if ((sender = fork ()) == 0)
+    _exit (alarm (10) || send_text (queue, 1, "long", 0));
+  check (lock_rests ("sem", set) && lock_rests ("msg", queue), "idle-waiters-take-no-lock", "");
+  status.msg_qbytes = 100;
+  msgctl (queue, IPC_SET, &status);
+  check (status_of (sender) == 0, "a-larger-queue-wakes-its-sender", "");
+  semctl (set, 0, IPC_RMID);
+  msgctl (queue, IPC_RMID, NULL);
+  status_of (taker);
 }
 
 static void
@@ -552,6 +596,7 @@ main (int count, char **arguments)
   test_killed_operations ();
   test_order ();
   test_messages ();
+  test_idle_waiters ();
   test_forged_files ();
   test_other_user ();
   return check_result ("posix-sysv");
