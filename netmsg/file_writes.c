@@ -361,6 +361,17 @@ ends_all_loans (const mach_msg_header_t *message)
   return message->msgh_id == PROC_MARK_EXIT || message->msgh_id == FILE_SYNCFS;
 }
 
+/* Tells whether the program has paused since its last small write to FILE.  Its wait for the
+   server's answer is no pause.  */
+static bool
+has_paused (struct file_caches *caches, const struct proxy_note *note, mach_port_t file)
+{
+  uint64_t gap_us = bridge_now () - note->written_at;
+
+  return gap_us > FILE_GATHER_US
+         && gap_us - FILE_GATHER_US > sessions_round_trip_us (caches->service, file);
+}
+
 bool
 file_writes_ready (struct file_caches *caches, uint32_t proxy, const struct proxy_note *note,
                    const mach_msg_header_t *message)
@@ -375,7 +386,7 @@ file_writes_ready (struct file_caches *caches, uint32_t proxy, const struct prox
   if (note->borrowed)
     return fits (find_borrowed (caches, proxy), &write);
   return note->small_writes < FILE_WRITES_BEFORE_LOAN
-         || bridge_now () - note->written_at > FILE_GATHER_US;
+         || has_paused (caches, note, message->msgh_local_port);
 }
 
 /* Tells whether bytes that must go back have not arrived.  PROXY 0: those of any file.  A server
@@ -470,9 +481,9 @@ let_pass (struct file_caches *caches, uint32_t proxy)
 
 /* Counts the small writes that follow each other closely.  */
 static void
-count_write (struct proxy_note *note, bool is_small)
+count_write (struct file_caches *caches, struct proxy_note *note, mach_port_t file, bool is_small)
 {
-  if (note->small_writes > 0 && (!is_small || bridge_now () - note->written_at > FILE_GATHER_US))
+  if (note->small_writes > 0 && (!is_small || has_paused (caches, note, file)))
     note->small_writes = 0;
   if (!is_small)
     return;
@@ -495,7 +506,7 @@ file_writes_take (struct file_caches *caches, uint32_t proxy, struct proxy_note 
         || (step == CLOSE_WAITS && !is_unsaved);
   struct asker asker;
 
-  count_write (note, is_small);
+  count_write (caches, note, message->msgh_local_port, is_small);
   if (step != CLOSE_ASKS && !has_result && !(is_small && fits (borrowed, &write)))
     {
       if (borrowed != NULL)

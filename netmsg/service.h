@@ -179,6 +179,8 @@ struct member *sessions_by_number (struct service *service, uint64_t session);
 struct member *sessions_by_key (struct service *service, const struct rights_key *key);
 /* Returns the peer that receives from PORT, a name of a proxy port. NULL: it is no proxy port.  */
 struct member *sessions_by_port (struct service *service, mach_port_t port);
+/* Returns the round trip to that peer, or 0 if it is not known.  */
+uint64_t sessions_round_trip_us (struct service *service, mach_port_t port);
 void sessions_driver (struct service *service, struct bridge_driver *driver);
 
 /* --- mount.c: gets a peer's root, and gives peers ours --- */

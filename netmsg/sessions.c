@@ -85,6 +85,18 @@ sessions_by_port (struct service *service, mach_port_t port)
   return bridge_home (service->bridge, port, &key) ? sessions_by_key (service, &key) : NULL;
 }
 
+uint64_t
+sessions_round_trip_us (struct service *service, mach_port_t port)
+{
+  const struct member *member = sessions_by_port (service, port);
+  struct link_status status;
+
+  if (member == NULL || member->link == NULL)
+    return 0;
+  link_peer_status (member->link, &status);
+  return status.rtt_us;
+}
+
 static struct rights_key
 key_of (const struct member *member)
 {

@@ -59,6 +59,12 @@ bridge_sleep (struct bridge *bridge, pthread_cond_t *condition, uint64_t deadlin
   return false;
 }
 
+uint64_t
+sessions_round_trip_us (struct service *all, mach_port_t port)
+{
+  return 0;
+}
+
 struct file_cache *
 file_cache_find (const struct file_caches *all, uint32_t number)
 {
