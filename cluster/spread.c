@@ -41,6 +41,10 @@ count_slots (mach_port_t server)
       if (spread_count (server, &slots, &unknown))
         return 0;
     }
+  if (unknown > 0)
+    fprintf (stderr,
+             "spread: the count leaves out %d slow or silent node%s; try again, or run nodes\n",
+             unknown, unknown == 1 ? "" : "s");
   return slots;
 }
 

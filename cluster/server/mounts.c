@@ -177,9 +177,10 @@ mounts_count (unsigned *slots, unsigned *unknown)
 
   *slots = *unknown = 0;
   for (unsigned i = 0; i < node_count; i++)
-    if (nodes[i].state == NODE_CONNECTING
-        || (!is_connected (&nodes[i]) && nodes[i].peer != NULL
-            && now < nodes[i].peer->greeted_at + GREETING_US))
+    /* The answer to a greeting can come while the next attempt is under way.  */
+    if (!is_connected (&nodes[i])
+        && (nodes[i].state == NODE_CONNECTING
+            || (nodes[i].peer != NULL && now < nodes[i].peer->greeted_at + GREETING_US)))
       ++*unknown;
     else if (nodes[i].peer != NULL && nodes[i].peer->channel.out != MACH_PORT_NULL)
       *slots += nodes[i].peer->slots;

@@ -108,10 +108,11 @@ passes "a make can be stopped while its job waits for a slot" within 10 make_is_
 on 1 'read pid </tmp/pid; kill -KILL -$pid'
 within 10 idle '0/2 0/2 0/2'
 
-four_slots() { [ "$(on 1 'spread -n')" = 4 ]; }
+four_slots() { [ "$(on 1 'spread -n 2>>/tmp/warnings')" = 4 ]; }
 # Node 1 fails to reach node 3, and loses the mount. Then node 3 greets node 1.
 on 3 'netmsg stop' && within 5 four_slots && on 1 'settrans -afg /n/node3' &&
 	on 3 'netmsg -s /; spread -n' >/dev/null || bail_out "node 3 has no mount"
+contains "spread -n warns of a silent node" 'leaves out 1 ' "$(on 1 'cat /tmp/warnings')"
 passes "the slots of a node without a mount do not count" within 5 four_slots
 # The jobs only compute. Requests to a server could make node 1 slow, and a job then waits only 2 s.
 equal "... and further jobs wait for the four slots" 4 "$(on 1 60 ': >/tmp/begun
