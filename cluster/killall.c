@@ -2,6 +2,8 @@
 /* killall: sends a signal to all processes of the cluster that run a program.  */
 #include "homes.h"
 
+#include "mach/timed_wait.h"
+
 #include <ctype.h>
 #include <errno.h>
 #include <hurd.h>
@@ -15,13 +17,19 @@
 #include <string.h>
 #include <unistd.h>
 
-enum { HOME_LIMIT_MS = 20000 }; /* for all signals to one other node */
+enum {
+  HOME_LIMIT_MS = 20000, /* for all signals to one other node */
+  IN_ORDER_MS = 500,     /* so long, each signal waits for the one before it */
+  SENDERS_MAX = 16,      /* threads that then share the other signals to that node */
+};
+
+static bool has_given_up; /* on a node that was too slow */
 
 static const char help[]
     = "usage: killall [-q] [-SIGNAL | -s SIGNAL] PROGRAM...\n"
       "Send a signal (default TERM) to all processes that run PROGRAM, on all nodes.\n"
       "-q: say nothing if no process runs PROGRAM, or if a node does not answer.\n"
-      "Exit status: 0 if each PROGRAM had a process, else 1.\n";
+      "Exit status: 0 if each PROGRAM had a process and no signal timed out, else 1.\n";
 
 static const struct
 {
@@ -72,31 +80,69 @@ struct errand
   const char *name;
   int signal;
   pthread_t thread;
-  bool has_thread, found;
+  bool has_thread;
+  uint64_t end_us;
+  _Atomic unsigned next; /* the first of the home's processes that no thread has taken */
+  _Atomic bool found, timed_out;
 };
 
+/* Sends the next signal.  False: there is none, or the time is over.  */
+static bool
+signal_next (struct errand *errand)
+{
+  const struct home *home = errand->home;
+  int64_t left_ms = (int64_t)(errand->end_us - monotonic_us ()) / 1000;
+  int error = ETIMEDOUT;
+  unsigned i;
+
+  while ((i = errand->next++) < home->count
+         && strcmp (home->processes[i].program, errand->name) != 0)
+    continue;
+  if (i >= home->count)
+    return false;
+  if (left_ms > 0)
+    {
+      posix_limit_all_requests (left_ms);
+      error = home_signal (home, home->processes[i].pid, errand->signal);
+      posix_limit_all_requests (0);
+    }
+  if (error == 0)
+    errand->found = true;
+  else if (error == ETIMEDOUT)
+    errand->timed_out = true;
+  else if (error != ESRCH)
+    fprintf (stderr, "killall: %s, process %d of %s: %s\n", errand->name, home->processes[i].pid,
+             home->name, strerror (error));
+  return !errand->timed_out;
+}
+
+static void *
+signal_rest (void *errand)
+{
+  while (signal_next (errand))
+    continue;
+  return NULL;
+}
+
+/* A fast line keeps the order, so a parent gets its signal before it sees its children end.  */
 static void *
 signal_home (void *argument)
 {
   struct errand *errand = argument;
-  const struct home *home = errand->home;
-  int error = 0;
+  uint64_t begin_us = monotonic_us ();
+  pthread_t others[SENDERS_MAX - 1];
+  unsigned count = 0;
 
-  posix_limit_all_requests (HOME_LIMIT_MS);
-  for (unsigned i = 0; i < home->count && error != ETIMEDOUT; i++)
-    if (strcmp (home->processes[i].program, errand->name) == 0)
-      {
-        error = home_signal (home, home->processes[i].pid, errand->signal);
-        if (error == 0)
-          errand->found = true;
-        else if (error == ETIMEDOUT)
-          fprintf (stderr, "killall: %s is too slow; %s may still run there\n", home->name,
-                   errand->name);
-        else if (error != ESRCH)
-          fprintf (stderr, "killall: %s, process %d of %s: %s\n", errand->name,
-                   home->processes[i].pid, home->name, strerror (error));
-      }
-  posix_limit_all_requests (0);
+  errand->end_us = begin_us + HOME_LIMIT_MS * 1000;
+  while (signal_next (errand))
+    while (monotonic_us () - begin_us > IN_ORDER_MS * 1000 && count < SENDERS_MAX - 1
+           && pthread_create (&others[count], NULL, signal_rest, errand) == 0)
+      count++;
+  while (count > 0)
+    pthread_join (others[--count], NULL);
+  if (errand->timed_out)
+    fprintf (stderr, "killall: %s is too slow; %s may still run there\n", errand->home->name,
+             errand->name);
   return NULL;
 }
 
@@ -119,7 +165,8 @@ signal_elsewhere (const struct home *homes, unsigned count, const char *name, in
     {
       if (errands[i].has_thread)
         pthread_join (errands[i].thread, NULL);
-      found |= errands[i].found;
+      found |= errands[i].found || errands[i].timed_out;
+      has_given_up |= errands[i].timed_out;
     }
   return found;
 }
@@ -186,7 +233,7 @@ main (int argc, char **argv)
       return 1;
     }
   for (int i = first; i < argc; i++)
-    if (!signal_program (proc, pids, count, argv[i], signal, quiet))
+    if (!signal_program (proc, pids, count, argv[i], signal, quiet) || has_given_up)
       result = 1;
   _exit (result); /* threads may still wait for a node */
 }

@@ -125,6 +125,15 @@ receiver=$(on 2 '/tests/cluster/sigqueue >/tmp/queued & until [ -s /tmp/queued ]
 equal "sigqueue brings its value to a process of another home" 'value 42' \
 	"$(on 1 "/tests/cluster/sigqueue $receiver 42 && until grep value /n/node2/tmp/queued; do sleep 0.1; done")"
 passes "killall reaches all nodes" on 1 'killall sleep; while ps | grep "[s]leep 20"; do sleep 0.2; done'
+on 2 'for i in $(seq 50); do (sleep 204 &); done; until [ $(pidof sleep | wc -w) -ge 50 ]; do sleep 0.1; done' &&
+	cluster switch delay 80 >/dev/null || bail_out "node 2 has many programs and a slow line"
+passes "... and needs no round trip for each process" on 1 'timeout 8 killall sleep'
+gathered() { on 1 'netmsg status' | sed -n 's/^cache of node2: .* \([0-9]*\) writes gathered.*/\1/p'; }
+before=$(gathered)
+on 1 'timeout 10 dd if=/dev/zero of=/n/node2/tmp/small bs=20 count=100' >/dev/null 2>&1
+cluster switch clear >/dev/null
+passes "... and misses none" within 5 on 2 '! pidof sleep'
+passes "small writes are gathered on a slow line, too" test "$(gathered)" -gt $((before + 50))
 
 passes "on sets the clock of the other node" on 1 'on node3 date -s @$(($(date +%s) + 1000)) >/dev/null &&
 	[ $(on node3 date +%s) -gt $(($(date +%s) + 500)) ] && on node3 date -s @$(date +%s)'
