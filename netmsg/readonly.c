@@ -64,7 +64,7 @@ struct lock_start
   mach_msg_type_t type;
   int32_t flags, pad; /* of file_lock; the command of file_record_lock */
   mach_msg_type_t record_type;
-  int32_t kind; /* of the record lock: flock_t begins with it */
+  int16_t kind; /* of the record lock: flock_t begins with it */
 };
 
 /* An exclusive lock keeps the machine's own programs from the file.  */

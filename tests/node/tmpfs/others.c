@@ -234,6 +234,8 @@ test_record_locks (file_t one, file_t two)
 {
   flock_t record = { .l_type = HURD_F_WRLCK, .l_start = 2, .l_len = 4 };
   CHECK_OK ("record", lock_record (one, HURD_F_SETLK64, &record));
+  memcpy (&record, (short[]){ HURD_F_WRLCK, SEEK_SET, -1, -1 }, 4 * sizeof (short));
+  CHECK_OK ("... in glibc's layout, with padding", lock_record (one, HURD_F_SETLK64, &record));
   record = (flock_t){ .l_type = HURD_F_RDLCK, .l_start = 5, .l_len = 1 };
   check_equal ("overlap", lock_record (two, HURD_F_SETLK64, &record), HURD_EAGAIN);
   CHECK_OK ("ask", lock_record (two, HURD_F_GETLK64, &record));

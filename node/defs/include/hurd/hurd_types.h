@@ -103,8 +103,7 @@ typedef struct hurd_statfs fsys_statfsbuf_t;
 
 struct hurd_flock
 {
-  int32_t l_type;
-  int32_t l_whence;
+  int16_t l_type, l_whence; /* as in glibc for x86-64, although the .defs say int */
   int64_t l_start;
   int64_t l_len;
   int32_t l_pid;
