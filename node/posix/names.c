@@ -125,7 +125,10 @@ remove_file (const struct last_name *last)
 
   if (error == 0 && last->slash)
     error = HURD_EISDIR;
-  return error ? error : PERSISTENT (dir_unlink (last->directory, last->name));
+  if (error == 0)
+    error = PERSISTENT (dir_unlink (last->directory, last->name));
+  /* The Hurd's servers say EPERM for a directory, but musl's remove needs Linux's error.  */
+  return error == HURD_EPERM && check_directory_name (last) == 0 ? HURD_EISDIR : error;
 }
 
 long

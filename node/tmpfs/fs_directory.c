@@ -128,7 +128,7 @@ break_entry (struct directory_entry *entry)
   return error;
 }
 
-/* Returns the length of NAME without slashes at its end, which mkdir ("a/") sends, too.  */
+/* Returns the length of NAME without slashes at its end, which glibc sends, too.  */
 static size_t
 length_of (const char *name)
 {
@@ -136,6 +136,13 @@ length_of (const char *name)
   while (length > 1 && name[length - 1] == '/')
     length--;
   return length;
+}
+
+/* A name with a slash at its end demands a directory.  NODE may be NULL.  */
+static error_t
+check_slash (const char *name, const struct node *node)
+{
+  return name[length_of (name)] && node && !S_ISDIR (node->mode) ? HURD_ENOTDIR : 0;
 }
 
 /* Checks that the user of OPEN may make and remove names in that directory, and prepares that for
@@ -168,11 +175,12 @@ check_removable (open_t open, const char *name, struct node **node)
   error = hurd_from_errno (access_check (open_node (open), open->ids, MAY_EXECUTE));
   if (error)
     return error;
-  struct directory_entry *entry = directory_find (&open_node (open)->names, name, strlen (name));
+  struct directory_entry *entry = directory_find (&open_node (open)->names, name, length_of (name));
   *node = entry ? entry->node : NULL;
   if (!entry)
     return 0; /* the store will return the right error for this name */
-  return hurd_from_errno (access_check_remove (open_node (open), entry->node, open->ids));
+  return check_slash (name, *node)
+             ?: hurd_from_errno (access_check_remove (open_node (open), entry->node, open->ids));
 }
 
 /* Checks that the user of OPEN may remove NAME there, and prepares that.  */
@@ -190,7 +198,7 @@ begin_removing (open_t open, const char *name, struct node **node)
       struct directory_entry *entry
           = error || breaks != caches.breaks
                 ? NULL
-                : directory_find (&open_node (open)->names, name, strlen (name));
+                : directory_find (&open_node (open)->names, name, length_of (name));
       if (entry)
         error = break_entry (entry);
     }
@@ -236,7 +244,7 @@ S_dir_rmdir (open_t open, mach_port_t reply, mach_msg_type_name_t reply_type, co
     return error;
   if (node && node->translator)
     return HURD_EBUSY;
-  return hurd_from_errno (store_rmdir (&server.store, open_node (open), name, strlen (name)));
+  return hurd_from_errno (store_rmdir (&server.store, open_node (open), name, length_of (name)));
 }
 
 kern_return_t
@@ -249,7 +257,7 @@ S_dir_unlink (open_t open, mach_port_t reply, mach_msg_type_name_t reply_type, c
   mach_port_t control = node && node->links == 1 ? node->translator : MACH_PORT_NULL;
   if (control)
     right_refer (control);
-  error = hurd_from_errno (store_unlink (&server.store, open_node (open), name, strlen (name)));
+  error = hurd_from_errno (store_unlink (&server.store, open_node (open), name, length_of (name)));
   if (control)
     {
       /* The translator of a removed file has nothing left to serve, and is asked to end.  */
@@ -257,7 +265,7 @@ S_dir_unlink (open_t open, mach_port_t reply, mach_msg_type_name_t reply_type, c
         translator_goaway (control, HURD_FSYS_GOAWAY_UNLINK, reply);
       mach_port_deallocate (mach_task_self (), control);
     }
-  return error;
+  return error == HURD_EISDIR ? HURD_EPERM : error; /* glibc's remove tries rmdir only then */
 }
 
 kern_return_t
@@ -317,6 +325,8 @@ S_dir_rename (open_t from, mach_port_t reply, mach_msg_type_name_t reply_type,
         error = begin_removing (to, new_name, &replaced);
     }
   while (!error && breaks != caches.breaks);
+  if (!error)
+    error = check_slash (new_name, moved);
   bool exchanges = exclusive == HURD_RENAME_EXCHANGE;
   /* Moving a directory changes its "..", so the user must be allowed to write it.  */
   if (!error && moved && S_ISDIR (moved->mode) && open_node (from) != open_node (to))
@@ -326,12 +336,12 @@ S_dir_rename (open_t from, mach_port_t reply, mach_msg_type_name_t reply_type,
     error = hurd_from_errno (access_check (replaced, from->ids, MAY_WRITE));
   if (!error && exchanges)
     error = hurd_from_errno (store_exchange (&server.store, open_node (from), old_name,
-                                             strlen (old_name), open_node (to), new_name,
-                                             strlen (new_name)));
+                                             length_of (old_name), open_node (to), new_name,
+                                             length_of (new_name)));
   else if (!error)
     error = hurd_from_errno (store_rename (&server.store, open_node (from), old_name,
-                                           strlen (old_name), open_node (to), new_name,
-                                           strlen (new_name), exclusive));
+                                           length_of (old_name), open_node (to), new_name,
+                                           length_of (new_name), exclusive));
   if (!error)
     mach_port_deallocate (mach_task_self (), to->object.port);
   return error;

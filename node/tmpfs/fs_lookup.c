@@ -423,6 +423,8 @@ lookup_once (struct walk *walk)
 {
   bool made;
   bool slash = walk->path[0] && walk->path[strlen (walk->path) - 1] == '/';
+  if (walk->flags & (HURD_O_SHLOCK | HURD_O_EXLOCK))
+    return HURD_ENOTSUP; /* the program would believe that it has the lock */
   walk->rest = walk->path;
   walk->must_be_directory = slash && !walk->path[strspn (walk->path, "/")];
   walk->directory = open_node (walk->start);

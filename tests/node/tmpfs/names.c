@@ -102,13 +102,17 @@ test_names (void)
   check_equal ("mkdir: exists", dir_mkdir (as_root, "names", 0755), HURD_EEXIST);
   check_equal ("mkdir: dot", dir_mkdir (as_root, ".", 0755), HURD_EEXIST);
   check_equal ("unlink: missing", dir_unlink (top, "none"), HURD_ENOENT);
-  check_equal ("unlink: folder", dir_unlink (as_root, "names"), HURD_EISDIR);
+  check_equal ("unlink: folder", dir_unlink (as_root, "names"), HURD_EPERM);
   test_rename_files (top);
   test_rename_folders (top);
   test_links (top);
   check_equal ("rmdir: full", dir_rmdir (as_root, "names"), HURD_ENOTEMPTY);
   check_equal ("rmdir: file", dir_rmdir (top, "b"), HURD_ENOTDIR);
   check_equal ("rmdir: dot", dir_rmdir (top, "."), HURD_EINVAL);
+  CHECK_OK ("a folder's name may end with a slash", dir_mkdir (top, "old/", 0755) ?: dir_rename (top, "old/", top, "new/", 0) ?: dir_rmdir (top, "new/"));
+  check_equal ("... but not a file's", dir_unlink (top, "b/"), HURD_ENOTDIR);
+  check_equal ("... nor its new name", dir_rename (top, "b", top, "new/", 0), HURD_ENOTDIR);
+  check_equal ("an open takes no lock", open_error (top, "b", HURD_O_EXLOCK), HURD_ENOTSUP);
   dir_mkdir (top, "gone", 0755);
   file_t gone = file_open (top, "gone", HURD_O_READ, 0);
   CHECK_OK ("rmdir while open", dir_rmdir (top, "gone"));
