@@ -41,7 +41,7 @@ fd_after_fork (void)
 
       each->may_be_gathered = false;
       each->locked_inode = 0; /* the locks stay the parent's */
-      each->has_write_lock &= each->has_flock || each->has_own_ranges;
+      each->has_write_lock &= each->has_own_ranges;
       drop_port (each->lock_owner);
       drop_port (each->writer);
       each->lock_owner = each->writer = MACH_PORT_NULL;

@@ -15,8 +15,9 @@ has_lost_lock (uint64_t filesystem)
     {
       const struct open_port *each = &fd_table.open_ports[i];
 
-      found = each->has_write_lock
-              && (filesystem == ANY_FILESYSTEM || each->filesystem == filesystem)
+      found = (each->has_write_lock || each->has_write_flock)
+              && (filesystem == ANY_FILESYSTEM || each->filesystem == ANY_FILESYSTEM
+                  || each->filesystem == filesystem)
               && port_is_dead (each->port);
     }
   posix_unlock (&fd_table.lock);
