@@ -20,6 +20,7 @@ static const struct
   { MACH_NOTIFY_FIRST, MACH_NOTIFY_LAST, PERMISSION_NOBODY },
   { 2644, 2644, PERMISSION_RUN },       /* host_set_time64: the bare node's init sets the clock */
   { 20000, 20000, PERMISSION_NOBODY },  /* file_exec: the file's machine would run the program */
+  { 20015, 20015, PERMISSION_NOBODY },  /* file_get_storage_info: the disk, or writable memory */
   { 20034, 20034, PERMISSION_NOBODY },  /* file_exec_paths; see execute.h */
   { 22008, 22008, PERMISSION_RUN },     /* fsys_forward: the bare node's init starts a translator */
   { 24004, 24004, PERMISSION_NOBODY },  /* proc_getprivports: the machine itself */

@@ -94,7 +94,6 @@ readonly_allows (const mach_msg_header_t *message)
     case FILE_NOTICE_CHANGES:
     case FILE_SYNC:
     case FILE_SYNCFS:
-    case FILE_GET_STORAGE_INFO:
     case FILE_GETLINKNODE:
     case FILE_GETFH:
     case DIR_READDIR:

@@ -1,10 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Prints whether the file system of a file says that it is read-only, and whether the open file
-   takes O_NONBLOCK.  Then prints "plain" if it is neither a terminal nor a socket.  Opens the file
-   with O_APPEND, which asks for no write access.  Fails if access or lockf refuses
-   with another error than EROFS.  */
+   takes O_NONBLOCK.  Then prints "plain" if it is neither a terminal nor a socket, and hides its
+   storage.  Opens the file with O_APPEND, which asks for no write access.
+   Fails if access or lockf refuses with another error than EROFS.  */
 #include <errno.h>
 #include <fcntl.h>
+#include <hurd.h>
+#include <hurd_abi.h>
+#include <mach/mig_errors.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <sys/socket.h>
@@ -26,6 +29,22 @@ is_plain (int fd)
          && errno == ENOTSOCK;
 }
 
+/* The Hurd's servers would answer with a right to more than the file.  */
+static bool
+hides_storage (int fd)
+{
+  enum { FILE_GET_STORAGE_INFO = 20015 };
+  mig_reply_header_t message
+      = { { .msgh_bits = MACH_MSGH_BITS (MACH_MSG_TYPE_MOVE_SEND, MACH_MSG_TYPE_MAKE_SEND_ONCE),
+            .msgh_remote_port = getdport (fd),
+            .msgh_local_port = mach_reply_port (),
+            .msgh_id = FILE_GET_STORAGE_INFO } };
+
+  mach_msg (&message.Head, MACH_SEND_MSG | MACH_RCV_MSG, sizeof message.Head, sizeof message,
+            message.Head.msgh_local_port, 0, MACH_PORT_NULL);
+  return message.RetCode == HURD_EPERM;
+}
+
 int
 main (int argc, char **argv)
 {
@@ -41,6 +60,6 @@ main (int argc, char **argv)
     }
   printf ("%s %s %s\n", space.f_flag & ST_RDONLY ? "ro" : "rw",
           fcntl (fd, F_GETFL) & O_NONBLOCK ? "nonblocking" : "blocking",
-          is_plain (fd) ? "plain" : "odd");
+          is_plain (fd) && hides_storage (fd) ? "plain" : "odd");
   return 0;
 }
