@@ -254,12 +254,12 @@ sys_setsid (void)
 /* Flags of Linux about threads.  All children of all threads count here.  */
 #define WAIT_OPTIONS_IGNORED (__WNOTHREAD | __WALL | __WCLONE)
 
-/* Converts waitid's options.  musl and the Hurd use the same numbers for all but WNOWAIT.  */
+/* Converts waitid's options.  musl and the Hurd use the same numbers for the first two.  */
 static int
 wait_options (int options)
 {
-  return (options & (HURD_WNOHANG | HURD_WUNTRACED | HURD_WEXITED | HURD_WCONTINUED))
-         | (options & WNOWAIT ? HURD_WNOWAIT : 0);
+  return (options & (HURD_WNOHANG | HURD_WUNTRACED)) | (options & WEXITED ? HURD_WEXITED : 0)
+         | (options & WCONTINUED ? HURD_WCONTINUED : 0) | (options & WNOWAIT ? HURD_WNOWAIT : 0);
 }
 
 /* The wire's rusage_t counts microseconds in the member tv_nsec.  */

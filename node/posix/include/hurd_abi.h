@@ -299,9 +299,9 @@ enum hurd_init_int {
 #define HURD_WNOHANG 0x01
 #define HURD_WUNTRACED 0x02
 #define HURD_WSTOPPED 0x02
-#define HURD_WEXITED 0x04
-#define HURD_WCONTINUED 0x08
-#define HURD_WNOWAIT 0x10
+#define HURD_WCONTINUED 0x04
+#define HURD_WNOWAIT 0x08
+#define HURD_WEXITED 0x10
 /* The node's own option, for a parent that ignores SIGCHLD.  An ended child is removed even with
    HURD_WNOWAIT, and its processor time does not count for the parent.  */
 #define HURD_WFORGET 0x100
