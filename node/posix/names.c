@@ -25,12 +25,12 @@ is_fixed (const struct last_name *last)
   return last->name[0] == '\0' || strcmp (last->name, ".") == 0 || strcmp (last->name, "..") == 0;
 }
 
-/* Works like lstat.  */
+/* Works like lstat.  FLAGS are added to those of the lookup.  */
 static int
-status_of_name (const struct last_name *last, io_statbuf_t *status)
+status_of_name (const struct last_name *last, int flags, io_statbuf_t *status)
 {
   mach_port_t port;
-  int error = lookup_from (last->directory, last->name, HURD_O_NOLINK, 0, &port);
+  int error = lookup_from (last->directory, last->name, HURD_O_NOLINK | flags, 0, &port);
 
   if (error)
     return error;
@@ -44,7 +44,7 @@ static int
 check_directory_name (const struct last_name *last)
 {
   io_statbuf_t status;
-  int error = status_of_name (last, &status);
+  int error = status_of_name (last, 0, &status);
 
   return error ? error : S_ISDIR (status.st_mode) ? 0 : HURD_ENOTDIR;
 }
@@ -121,6 +121,7 @@ remove_directory (const struct last_name *last)
 static int
 remove_file (const struct last_name *last)
 {
+  io_statbuf_t status;
   int error = is_fixed (last) ? HURD_EISDIR : last->slash ? check_directory_name (last) : 0;
 
   if (error == 0 && last->slash)
@@ -128,7 +129,10 @@ remove_file (const struct last_name *last)
   if (error == 0)
     error = PERSISTENT (dir_unlink (last->directory, last->name));
   /* The Hurd's servers say EPERM for a directory, but musl's remove needs Linux's error.  */
-  return error == HURD_EPERM && check_directory_name (last) == 0 ? HURD_EISDIR : error;
+  if (error == HURD_EPERM && status_of_name (last, HURD_O_NOTRANS, &status) == 0
+      && S_ISDIR (status.st_mode))
+    return HURD_EISDIR;
+  return error;
 }
 
 long
@@ -161,7 +165,8 @@ static int
 rename_across (const struct last_name *old, const struct last_name *new, int exclusive)
 {
   io_statbuf_t one, other;
-  int error = status_of_name (new, &other) ?: status_of_name (old, &one);
+  int error
+      = status_of_name (new, HURD_O_NOTRANS, &other) ?: status_of_name (old, HURD_O_NOTRANS, &one);
 
   if (error && error != HURD_ENOENT)
     return error;
