@@ -61,7 +61,7 @@ struct open_port
   bool has_flock;          /* this process has set a lock of the open file by flock */
   bool has_own_ranges;     /* the same by F_OFD_SETLK */
   bool has_write_flock;    /* its lock by flock is exclusive */
-  bool has_write_lock;     /* on a range; only an unlock with start and length 0 clears this */
+  bool has_write_lock;     /* on a range; only a request with start and length 0 clears this */
   int directory_entry;     /* index of the next entry for getdents */
   struct listing_end listing_end;
   uint64_t locked_inode;  /* of its file, if the process may have locked through it; or 0 */
