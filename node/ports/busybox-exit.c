@@ -6,12 +6,15 @@
    close and exit.  */
 #include <err.h>
 #include <errno.h>
+#include <stdbool.h>
 #include <stdio.h>
+#include <string.h>
 #include <unistd.h>
 
 enum { STATUS_TROUBLE = 2 }; /* for grep, cmp and diff, 1 is an answer */
 
 /* From busybox.  Only sed -i has a die_func, which removes its temporary file.  */
+extern const char *applet_name;
 extern void (*die_func) (void);
 _Noreturn void bb_simple_perror_msg_and_die (const char *text);
 
@@ -92,11 +95,15 @@ __wrap_xmove_fd (int from, int to)
 void
 __wrap_exit (int status)
 {
+  bool is_answer
+      = status == 0
+        || (status == 1 && (!strcmp (applet_name, "diff") || !strcmp (applet_name, "cmp")));
+
   fflush (NULL);
-  for (int fd = 0; status == 0 && fd < outputs_end; fd++)
+  for (int fd = 0; is_answer && fd < outputs_end; fd++)
     if (fd != STDERR_FILENO)
       __wrap_close (fd);
-  if (status == 0 && write_error != 0)
+  if (is_answer && write_error != 0)
     {
       errno = write_error;
       warn ("write error");

@@ -51,6 +51,7 @@ static const struct
   { "... also if it goes to a file that they have opened",
     "! awk '{ print >\"/dev/full\" }' new 2>/dev/null" },
   { "... but not if only a warning is lost", "echo a | xargs -t true 2>/dev/full" },
+  { "diff fails if its differences are lost", "diff new /dev/null >/dev/full 2>&1; [ $? = 2 ]" },
   { "netmsg fails if a new public key is lost", "! netmsg keygen key >/dev/full 2>/dev/null" },
   { "showtrans fails if its output is lost",
     "settrans -c idle /hurd/tmpfs && ! showtrans idle >/dev/full 2>&1 && settrans idle" },
