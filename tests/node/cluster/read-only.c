@@ -6,7 +6,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <hurd.h>
-#include <hurd_abi.h>
 #include <mach/mig_errors.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -33,7 +32,7 @@ is_plain (int fd)
 static bool
 hides_storage (int fd)
 {
-  enum { FILE_GET_STORAGE_INFO = 20015 };
+  enum { FILE_GET_STORAGE_INFO = 20015, NOT_PERMITTED = 0x40000001 };
   mig_reply_header_t message
       = { { .msgh_bits = MACH_MSGH_BITS (MACH_MSG_TYPE_MOVE_SEND, MACH_MSG_TYPE_MAKE_SEND_ONCE),
             .msgh_remote_port = getdport (fd),
@@ -42,7 +41,7 @@ hides_storage (int fd)
 
   mach_msg (&message.Head, MACH_SEND_MSG | MACH_RCV_MSG, sizeof message.Head, sizeof message,
             message.Head.msgh_local_port, 0, MACH_PORT_NULL);
-  return message.RetCode == HURD_EPERM;
+  return message.RetCode == NOT_PERMITTED;
 }
 
 int
