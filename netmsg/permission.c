@@ -65,6 +65,17 @@ permission_wants_control (const mach_msg_header_t *request)
 static const char *const file_types[]
     = { "/hurd/symlink", "/hurd/fifo", "/hurd/ifsock", "/hurd/chrdev", "/hurd/blkdev" };
 
+/* With this flag, a Hurd's file server runs even those programs.  */
+static bool
+forces_program (const mach_msg_header_t *request)
+{
+  const uint8_t *body = (const uint8_t *)request + WIRE_HEADER_BYTES;
+  struct wire_item flags;
+
+  return !message_item (request, 0, &flags) || !flags.is_inline || flags.bytes != sizeof (int32_t)
+         || *(const int32_t *)(body + flags.data_offset) & WIRE_FS_TRANS_FORCE;
+}
+
 bool
 permission_names_program (const mach_msg_header_t *request)
 {
@@ -81,6 +92,6 @@ permission_names_program (const mach_msg_header_t *request)
   for (size_t i = 0; i < sizeof file_types / sizeof file_types[0]; i++)
     if (passive.bytes > strlen (file_types[i])
         && memcmp (text, file_types[i], strlen (file_types[i]) + 1) == 0)
-      return false;
+      return forces_program (request);
   return passive.bytes > 0;
 }
