@@ -274,6 +274,10 @@ border_refusal (void *argument, const struct rights_key *key, const mach_msg_hea
   /* All programs of this machine write to the page, and trust it.  */
   if (request->msgh_id == IO_MAP && request->msgh_remote_port == service->clock)
     return WIRE_EPERM;
+  /* The Hurd's translators answer with the node below them, from which ".." leads anywhere.  */
+  if (request->msgh_id == FILE_GETLINKNODE && member->peer->read_only
+      && is_confined (service, member))
+    return WIRE_EROFS;
   switch (permission_needed (request))
     {
     case PERMISSION_RUN_ONE:
@@ -395,6 +399,19 @@ guard_translators_parent (struct service *service, mach_msg_header_t *message)
     keep_back (message, ITEM_PARENT);
   else if (is_for_user_of (member, message))
     parents_mark (&service->parents, message_send_right (message, ITEM_PARENT), PARENT_PUBLIC);
+}
+
+void
+border_check_answer (mach_msg_header_t *message)
+{
+  enum { RETRY_NAME = 2, FOUND = 3 };
+  char *body = (char *)message + WIRE_HEADER_BYTES;
+  struct wire_item name;
+
+  if (message->msgh_id == DIR_LOOKUP + REPLY_OFFSET && message_item (message, RETRY_NAME, &name)
+      && name.is_inline && name.bytes == sizeof (string_t)
+      && memchr (body + name.data_offset, 0, name.bytes) == NULL)
+    keep_back (message, FOUND);
 }
 
 bool

@@ -101,6 +101,7 @@ driver_passing (void *argument, uint32_t number, struct proxy_note *note,
 {
   enum bridge_passing passing;
 
+  border_check_answer (message); /* a peer can have it sent to a plain send right, too */
   if (is_answer (message))
     return file_cache_take (argument, number, note, message); /* it may carry an open file */
   if (interrupts_concern (message))

@@ -201,14 +201,18 @@ do_receive (void)
 static bool
 do_take_right (void)
 {
+  enum { ARRIVAL_MS = 5000, ITEMS_MAX = 4 };
   static struct message taken;
   mach_msg_type_name_t disposition;
   mach_port_t right;
   int place;
 
-  if (!next_place (&place) || message_receive (&taken, box.kept[place], 0) != MACH_MSG_SUCCESS
-      || !message_next_right (&taken, &right, &disposition))
+  if (!next_place (&place)
+      || message_receive (&taken, box.kept[place], ARRIVAL_MS) != MACH_MSG_SUCCESS)
     return false;
+  for (int items = 1; !message_next_right (&taken, &right, &disposition); items++)
+    if (items == ITEMS_MAX)
+      return false;
   message_add_int (&answer, 0);
   message_add_right (&answer, right, disposition);
   while (message_next_right (&taken, &right, &disposition))

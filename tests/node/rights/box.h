@@ -31,7 +31,7 @@ enum box_request {
   BOX_FILL_KERNEL, /* place; sends long messages to that port until the kernel has no room */
   BOX_KIND,        /* place; returns its kernel_object_kind */
   BOX_END_OBJECT,  /* place of a control port; a thread calls memory_object_destroy */
-  BOX_TAKE_RIGHT,  /* place; receives a waiting message there; returns its first right */
+  BOX_TAKE_RIGHT,  /* place; receives a message there; returns its first right */
   BOX_COPY,        /* page; the box itself makes a virtual copy of it, and frees that */
   BOX_LAST
 };

@@ -491,6 +491,39 @@ a_forbidden_request_cannot_pose_as_an_answer (void)
   return clear (box);
 }
 
+/* Sends the box a lookup's answer whose name has LENGTH bytes.  Returns whether its right came.  */
+static bool
+brings_right (int32_t place, size_t length)
+{
+  enum { DIR_LOOKUP_REPLY = 20118, NAME_BYTES = 1024 };
+  char name[NAME_BYTES] = "";
+  mach_port_t to, right = MACH_PORT_NULL;
+  mach_msg_type_name_t disposition;
+
+  CHECK (give (box, place, MACH_MSG_TYPE_MAKE_SEND_ONCE, &to));
+  message_begin (&message, DIR_LOOKUP_REPLY);
+  message_add_int (&message, 0);
+  message_add_int (&message, 0);
+  message_add (&message, MACH_MSG_TYPE_STRING_C, 8, NAME_BYTES, memset (name, 'x', length));
+  message_add_right (&message, box, MACH_MSG_TYPE_COPY_SEND);
+  CHECK (message_send_disposed (&message, to, MACH_MSG_TYPE_MOVE_SEND_ONCE, MACH_PORT_NULL, WAIT_MS)
+         == 0);
+  return ask_ints (box, BOX_TAKE_RIGHT, 0, NULL, 1, place)
+         && message_next_right (&message, &right, &disposition) && right == box
+         && mach_port_deallocate (mach_task_self (), right) == 0;
+}
+
+static bool
+an_overrun_answer_to_a_lookup_brings_no_right (void)
+{
+  int32_t place;
+
+  CHECK (keep (box, new_port (), MACH_MSG_TYPE_MOVE_RECEIVE, &place));
+  CHECK (brings_right (place, 1023));
+  CHECK (!brings_right (place, 1024));
+  return clear (box);
+}
+
 static bool
 a_false_notification_keeps_no_reply_right (void)
 {
@@ -517,6 +550,7 @@ a_false_notification_keeps_no_reply_right (void)
 
 const struct test send_tests[] = {
   TEST_OF_NODES (a_forbidden_request_cannot_pose_as_an_answer),
+  TEST_OF_NODES (an_overrun_answer_to_a_lookup_brings_no_right),
   TEST (a_caller_learns_that_a_full_port_has_died),
   TEST (null_and_dead_rights_stay_so),
   TEST (a_send_right_comes_back_under_its_name),
