@@ -109,7 +109,9 @@ test_names (void)
   check_equal ("rmdir: full", dir_rmdir (as_root, "names"), HURD_ENOTEMPTY);
   check_equal ("rmdir: file", dir_rmdir (top, "b"), HURD_ENOTDIR);
   check_equal ("rmdir: dot", dir_rmdir (top, "."), HURD_EINVAL);
-  CHECK_OK ("a folder's name may end with a slash", dir_mkdir (top, "old/", 0755) ?: dir_rename (top, "old/", top, "new/", 0) ?: dir_rmdir (top, "new/"));
+  dir_mkdir (top, "old/", 0755);
+  CHECK_OK ("a folder's name may end with a slash",
+            dir_rename (top, "old/", top, "new/", 0) ?: dir_rmdir (top, "new/"));
   check_equal ("... but not a file's", dir_unlink (top, "b/"), HURD_ENOTDIR);
   check_equal ("... nor its new name", dir_rename (top, "b", top, "new/", 0), HURD_ENOTDIR);
   check_equal ("an open takes no lock", open_error (top, "b", HURD_O_EXLOCK), HURD_ENOTSUP);
