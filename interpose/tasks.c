@@ -210,8 +210,8 @@ number (const mach_msg_header_t *header, unsigned index, int32_t *value)
   return false;
 }
 
-/* Returns whether the exec request HEADER, whose flags are the item INDEX, goes to another node.  We
-   could never take a proxy back from the program there.  */
+/* Returns whether the exec request HEADER, whose flags are the item INDEX, goes to another node.
+   We could never take a proxy back from the program there.  */
 static bool
 exec_goes_away (const mach_msg_header_t *header, unsigned index)
 {

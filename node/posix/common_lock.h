@@ -48,8 +48,8 @@ void common_lock (struct common_lock *lock);
 /* The same for a call that uses common_await_change.  WAIT may be null.  Returns whether it took
    the lock away from an owner.  */
 bool common_lock_in_turn (struct common_lock *lock, struct common_wait *wait);
-/* Returns whether LOCK has an owner that is dead, or may be stuck.  The caller has last had the lock
-   WAITED_NS ago.  It writes nothing.  */
+/* Returns whether LOCK has an owner that is dead, or may be stuck.  The caller has last had the
+   lock WAITED_NS ago.  It writes nothing.  */
 bool common_lock_seems_abandoned (const struct common_lock *lock, long waited_ns);
 /* Shows that the owner makes progress.  False: another thread has taken the lock, and the caller
    must change nothing more.  It stays false until the next common_lock.  */

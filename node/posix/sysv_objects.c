@@ -150,8 +150,8 @@ sysv_unlock (struct sysv_object *object, bool changed)
     sys_futex (&object->file->changes, FUTEX_WAKE, INT_MAX, NULL, NULL, 0);
 }
 
-/* Returns whether a thread that has waited for WAITED_NS has a reason to lock OBJECT.  It only reads,
-   so all machines keep their copies of the page.  */
+/* Returns whether a thread that has waited for WAITED_NS has a reason to lock OBJECT.  It only
+   reads, so all machines keep their copies of the page.  */
 static bool
 has_news (const struct sysv_object *object, int seen, long waited_ns)
 {

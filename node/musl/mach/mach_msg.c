@@ -290,9 +290,9 @@ check_reply (mach_msg_header_t *reply)
     reply->msgh_id = 0; /* no stub expects that */
 }
 
-/* Ends the program if UNSENT, whose destination is dead, was meant for its own task.  That port dies
-   with a tracer, and the program can then neither free a port nor exit.  Its exception port has
-   died too, so the kernel ends the task at a fault.  */
+/* Ends the program if UNSENT, whose destination is dead, was meant for its own task.  That port
+   dies with a tracer, and the program can then neither free a port nor exit.  Its exception port
+   has died too, so the kernel ends the task at a fault.  */
 static void
 end_if_task_port_is_dead (const mach_msg_header_t *unsent)
 {
