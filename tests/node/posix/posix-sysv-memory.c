@@ -13,17 +13,9 @@
 #include <unistd.h>
 #include "check.h"
 #include "kill_and_wait.h"
+#include "status_of.h"
 
 enum { KEY = 0x5376, BYTES = 10000 };
-
-static int
-status_of (pid_t pid)
-{
-  int status = -1;
-
-  waitpid (pid, &status, 0);
-  return status;
-}
 
 static int
 attachments (int id)

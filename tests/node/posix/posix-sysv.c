@@ -19,6 +19,7 @@
 #include <unistd.h>
 #include "check.h"
 #include "kill_and_wait.h"
+#include "status_of.h"
 
 #define MSG_COPY 040000 /* Linux has it */
 
@@ -29,15 +30,6 @@ struct letter
   long type;
   char text[200];
 };
-
-static int
-status_of (pid_t pid)
-{
-  int status = -1;
-
-  waitpid (pid, &status, 0);
-  return status;
-}
 
 static void
 ignore (int signal)
