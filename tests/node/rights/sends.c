@@ -491,9 +491,9 @@ a_forbidden_request_cannot_pose_as_an_answer (void)
   return clear (box);
 }
 
-/* Sends the box a lookup's answer whose name has LENGTH bytes.  Returns whether its right came.  */
+/* Sends the box a lookup's answer whose name has LENGTH bytes.  It must arrive with EXPECTED.  */
 static bool
-brings_right (int32_t place, size_t length)
+brings_right (int32_t place, size_t length, mach_port_t expected)
 {
   enum { DIR_LOOKUP_REPLY = 20118, NAME_BYTES = 1024 };
   char name[NAME_BYTES] = "";
@@ -508,9 +508,9 @@ brings_right (int32_t place, size_t length)
   message_add_right (&message, box, MACH_MSG_TYPE_COPY_SEND);
   CHECK (message_send_disposed (&message, to, MACH_MSG_TYPE_MOVE_SEND_ONCE, MACH_PORT_NULL, WAIT_MS)
          == 0);
-  return ask_ints (box, BOX_TAKE_RIGHT, 0, NULL, 1, place)
-         && message_next_right (&message, &right, &disposition) && right == box
-         && mach_port_deallocate (mach_task_self (), right) == 0;
+  CHECK (ask_ints (box, BOX_TAKE_RIGHT, 0, NULL, 1, place));
+  CHECK (message_next_right (&message, &right, &disposition) && right == expected);
+  return right == MACH_PORT_NULL || mach_port_deallocate (mach_task_self (), right) == 0;
 }
 
 static bool
@@ -519,8 +519,8 @@ an_overrun_answer_to_a_lookup_brings_no_right (void)
   int32_t place;
 
   CHECK (keep (box, new_port (), MACH_MSG_TYPE_MOVE_RECEIVE, &place));
-  CHECK (brings_right (place, 1023));
-  CHECK (!brings_right (place, 1024));
+  CHECK (brings_right (place, 1023, box));
+  CHECK (brings_right (place, 1024, MACH_PORT_NULL));
   return clear (box);
 }
 

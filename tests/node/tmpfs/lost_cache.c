@@ -373,6 +373,7 @@ test_slow_cache (void)
       give_back (number, node, stamp);
     }
   CHECK ("a rename recalls no promise of a slow cache twice", recalls > 0 && recalls <= RECALLS);
+  check_equal ("... and is carried out", open_error (second_root, "old", 0), HURD_ENOENT);
   end_cache (number);
   pthread_join (thread, NULL);
 }
