@@ -49,7 +49,7 @@ static struct
 {
   pthread_mutex_t lock;
   pthread_cond_t filled;
-  struct kept_image *first; /* the most recently used comes first */
+  struct kept_image *first; /* one image for each file; the most recently used comes first */
   bool is_watched;          /* by drop_wasteful */
 } cache = { .lock = PTHREAD_MUTEX_INITIALIZER, .filled = PTHREAD_COND_INITIALIZER };
 
@@ -380,7 +380,7 @@ find_permitted (mach_port_t file, const struct version *version)
 }
 
 /* Keeps the image of MADE if other programs may run it.  Its file must really be the one that it
-   claims to be.  */
+   claims to be.  A simultaneous start may have kept the same version already.  */
 static void
 consider (struct kept_image *made)
 {
@@ -388,7 +388,10 @@ consider (struct kept_image *made)
               && is_readable_open (made->file, &made->version) && !image_crowds_disk (made->image);
 
   pthread_mutex_lock (&cache.lock);
-  if (kept)
+  struct kept_image *twin = kept ? find (&made->version) : NULL;
+  if (twin)
+    end_use (twin);
+  else if (kept)
     {
       keep (made);
       watch ();
