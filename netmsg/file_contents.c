@@ -389,7 +389,7 @@ void
 file_contents_finish (struct file_caches *caches, struct file_cache *cache,
                       const struct pending *pending, mach_msg_header_t *message, bool resident)
 {
-  struct file_room *room = room_find (cache, pending->view, pending->node);
+  struct file_room *room = room_of_fetch (cache, pending);
   uint32_t proxy;
   struct proxy_note *note = bridge_note (caches->service->bridge, pending->file, &proxy);
   const struct asker *asker = &pending->asker;
@@ -400,10 +400,10 @@ file_contents_finish (struct file_caches *caches, struct file_cache *cache,
   int error = stored ? 0 : lost || !resident ? WIRE_EIO : read_data (message, &data, &count);
 
   forget_fetch (caches, pending);
-  if (room != NULL && room->id != pending->room)
-    room = NULL; /* the file has changed since */
   if (error == 0 && !stored && room != NULL)
     room_fill (caches, room, pending->from, data, count);
+  if (room != NULL) /* on a slow line, a fetch can outlast the lease */
+    room = room_find (cache, pending->view, pending->node);
   if (note != NULL && proxy != pending->proxy)
     note = NULL; /* no program has the file any more */
   if (note != NULL && MACH_PORT_VALID (asker->reply))

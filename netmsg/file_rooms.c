@@ -23,6 +23,18 @@ room_find (struct file_cache *cache, uint64_t view, uint64_t node)
   return (struct file_room *)(uintptr_t)answer.bytes;
 }
 
+struct file_room *
+room_of_fetch (struct file_cache *cache, const struct pending *fetch)
+{
+  struct answers_question question
+      = { fetch->view, fetch->node, room_question, sizeof room_question };
+  struct file_room *room = cache != NULL && cache->holder != 0
+                               ? answers_bytes_to_fill (cache->answers, &question)
+                               : NULL;
+
+  return room != NULL && room->id == fetch->room ? room : NULL;
+}
+
 static void
 give_memory_back (struct file_cache *cache)
 {

@@ -48,6 +48,10 @@ room_data (struct file_room *room)
 /* Returns the room of a file, or NULL.  CACHE may be NULL.  */
 struct file_room *room_find (struct file_cache *cache, uint64_t view, uint64_t node);
 
+/* Returns the room for which FETCH was begun, or NULL.  The lease may have ended meanwhile, so the
+   room may only be filled.  CACHE may be NULL.  */
+struct file_room *room_of_fetch (struct file_cache *cache, const struct pending *fetch);
+
 /* Tells whether ROOM, which may be NULL, has the place for a read of AMOUNT bytes at FROM.  */
 bool room_has_place (const struct file_room *room, uint64_t from, uint64_t amount);
 

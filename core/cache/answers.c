@@ -319,6 +319,13 @@ answers_port (const struct answers *a, uint64_t now, const struct answers_questi
   return found ? found->port : 0;
 }
 
+void *
+answers_bytes_to_fill (struct answers *a, const struct answers_question *question)
+{
+  struct answer *found = find_answer (a, question);
+  return found ? question_of (found) + found->question_length : NULL;
+}
+
 bool
 answers_know (const struct answers *a, uint64_t node)
 {

@@ -89,6 +89,10 @@ bool answers_find (struct answers *answers, uint64_t now, const struct answers_q
 uint32_t answers_port (const struct answers *answers, uint64_t now,
                        const struct answers_question *question);
 
+/* Returns the bytes of an answer, or NULL, even if the lease has ended.  The caller may complete
+   them for the next lease, but must not answer from them.  They stay the cache's.  */
+void *answers_bytes_to_fill (struct answers *answers, const struct answers_question *question);
+
 /* Tells whether NODE is promised, so that an ordinary answer about it could be kept.  */
 bool answers_know (const struct answers *answers, uint64_t node);
 
