@@ -314,6 +314,12 @@ root_below (mach_port_t dotdot, bool administrator, struct entrance **entrance)
   same = looks && is_direct_parent (dotdot);
   hidden = looks && !same && must_hide (dotdot, &place);
   self.checks[administrator] -= looks;
+  *entrance = entrance_find (dotdot);
+  if (*entrance != NULL && !(*entrance)->unchecked) /* another thread has made it meanwhile */
+    {
+      place_drop (&place);
+      return KERN_SUCCESS;
+    }
   *entrance = same || place.directory != MACH_PORT_NULL ? &self.direct : &self.indirect;
   if (same)
     {
