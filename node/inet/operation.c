@@ -182,8 +182,9 @@ answer (struct socket *socket, struct operation *operation, struct reply *reply,
 void
 socket_wake (struct socket *socket)
 {
-  if (socket->state == socket_listening)
-    sweep_socket (socket); /* a dead process must get no connection */
+  /* A dead process must take no connection or error, and send nothing.  */
+  if (socket->state == socket_listening || socket->error || somebody_waits (socket, operation_send))
+    sweep_socket (socket);
   for (struct operation **link = &socket->waiting; *link;)
     {
       struct operation *operation = *link;

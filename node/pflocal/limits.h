@@ -25,6 +25,8 @@
 #define PFLOCAL_BUFFER_BYTES (PFLOCAL_CHANNEL_BYTES - 16 * PFLOCAL_PACKET_COST_BYTES)
 #define PFLOCAL_PARKED_SWEEP_MIN \
   32u /* with more waiting requests, those of dead clients are removed */
+/* While a waiting request holds rights, the server looks so often whether its client has died.  */
+#define PFLOCAL_RIGHTS_SWEEP_NS 500000000
 #define PFLOCAL_WAITING_MAX \
   256u /* requests that wait for one socket; for each one more, the oldest ends */
 /* Requests that wait for all sockets of users other than root.  Each one slows down every message.

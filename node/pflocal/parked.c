@@ -25,6 +25,7 @@ static struct
   unsigned count;
   unsigned restricted_count; /* of those that wait for restricted sockets */
   unsigned sweep_at;
+  int64_t sweep_ns;  /* the time of the next sweep for requests with rights, or 0 */
   bool may_be_timed; /* false: no request has a deadline or waits for a timer */
   bool is_settled;   /* the last message was a select, and has changed nothing */
 } line = { .end = &line.first, .sweep_at = PFLOCAL_PARKED_SWEEP_MIN };
@@ -109,12 +110,23 @@ walk (bool (*ends) (struct parked *request, void *context), void *context)
     }
 }
 
+/* A dead client's REQUEST must not keep files open for ever.  */
+static void
+plan_sweep (const struct parked *request)
+{
+  if (request->cargo.right_count && !line.sweep_ns)
+    line.sweep_ns = now_ns () + PFLOCAL_RIGHTS_SWEEP_NS;
+}
+
 static bool
 dies (struct parked *request, void *error)
 {
   *(error_t *)error = 0;
   if (!port_is_dead (request->reply))
-    return false;
+    {
+      plan_sweep (request);
+      return false;
+    }
   give_up_reply (request);
   return true;
 }
@@ -125,6 +137,7 @@ unsigned
 parked_sweep (void)
 {
   error_t error;
+  line.sweep_ns = 0;
   walk (dies, &error);
   line.sweep_at
       = 2 * line.count > PFLOCAL_PARKED_SWEEP_MIN ? 2 * line.count : PFLOCAL_PARKED_SWEEP_MIN;
@@ -198,6 +211,7 @@ park (const struct parked *request)
   line.may_be_timed |= is_timed (waiting);
   line.restricted_count += restricted;
   waiting->socket->waiting++;
+  plan_sweep (waiting);
   return 0;
 }
 
@@ -332,6 +346,8 @@ parked_for_each_cargo (void (*visit) (const struct cargo *cargo))
 void
 parked_retry (void)
 {
+  if (line.sweep_ns && line.sweep_ns <= now_ns ())
+    parked_sweep ();
   /* A poll sends a select for each descriptor, so these must not each cost a walk.  */
   bool again = !line.is_settled || line.may_be_timed, tried = false;
   line.is_settled = false;
@@ -394,18 +410,22 @@ parked_end_of (struct user *user, mach_port_seqno_t before, error_t error)
   walk (is_ended, &ending);
 }
 
+/* Returns the earlier of two times.  -1 means never.  */
+static int64_t
+earlier (int64_t a_ns, int64_t b_ns)
+{
+  return a_ns < 0 || (b_ns >= 0 && b_ns < a_ns) ? b_ns : a_ns;
+}
+
 mach_msg_timeout_t
 parked_next_timeout_ms (void)
 {
-  int64_t next = travel_deadline_ns ();
+  int64_t next = earlier (travel_deadline_ns (), line.sweep_ns ? line.sweep_ns : -1);
   for (const struct parked *request = line.first; request && line.may_be_timed;
        request = request->next)
     {
       int64_t left = timer_left_ns (request), rings = left < 0 ? -1 : now_ns () + left;
-      if (request->deadline_ns >= 0 && (next < 0 || request->deadline_ns < next))
-        next = request->deadline_ns;
-      if (rings >= 0 && (next < 0 || rings < next))
-        next = rings;
+      next = earlier (next, earlier (request->deadline_ns, rings));
     }
   if (next < 0)
     return MACH_MSG_TIMEOUT_NONE;

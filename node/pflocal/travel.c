@@ -112,6 +112,7 @@ drop_right (mach_port_t right)
       return;
     }
   user->travels--;
+  travel.look |= !user->object.handed_out; /* its other rights may all lie in lost sockets */
   if (user->travels || user->object.handed_out)
     return;
   travel.lonely--;

@@ -3,6 +3,7 @@
 #include "process.h"
 #include <stdlib.h>
 #include <string.h>
+#include "mach/dead_port.h"
 #include "process_server.h"
 #include "process_reply_user.h"
 
@@ -258,8 +259,11 @@ has_answer (struct waiter *waiter, void *cookie)
 
   if (waiter->wanted == WANT_MESSAGE_PORT || waiter->who != news->parent)
     return false;
-  news->error = look (waiter->who, waiter->pid, waiter->options, &news->status, &news->sigcode,
-                      &news->used, &news->pid);
+  /* An exec can end a waiting thread.  The child's status then belongs to the next program.  */
+  news->error = port_is_dead (waiter->reply)
+                    ? HURD_EINTR
+                    : look (waiter->who, waiter->pid, waiter->options, &news->status,
+                            &news->sigcode, &news->used, &news->pid);
   return news->error != HURD_EWOULDBLOCK;
 }
 

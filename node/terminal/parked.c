@@ -102,7 +102,9 @@ static void
 send_written (const struct parked *parked)
 {
   size_t written = 0;
-  kern_return_t error = open_write (parked->open, parked->data, parked->amount, &written);
+  kern_return_t error = alive (parked)
+                            ? open_write (parked->open, parked->data, parked->amount, &written)
+                            : HURD_EINTR;
   struct
   {
     mig_reply_header_t head;
