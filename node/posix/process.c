@@ -8,6 +8,7 @@
 #include "mapped_output.h"
 #include "prototypes.h"
 #include "robust.h"
+#include "resources.h"
 #include "signals.h"
 #include "sysv.h"
 #include "spread.h"
@@ -90,6 +91,8 @@ posix_process_start (const struct posix_startup *startup)
   drop_unused (startup);
   signal_thread_start ();
   tell_arguments ();
+  if (!limits_allow_program ())
+    signal_die (SIGSEGV); /* as on Linux */
   /* A signal that came during the exec may be pending and not blocked.  The end of any system call
      takes it, but the program may never finish one.  */
   if (posix_signals_deliverable ())

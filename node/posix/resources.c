@@ -9,6 +9,7 @@
 #include "regions.h"
 #include "signals.h"
 #include "usage.h"
+#include <elf.h>
 #include <string.h>
 #include <sys/param.h>
 #include <sys/stat.h>
@@ -179,6 +180,24 @@ limits_allow_memory (unsigned long replaced, size_t bytes, bool is_data)
   return fits (bytes, used, data)
          || fits (growth (replaced, bytes, true),
                   mapped_bytes (0, stack, true) + mapped_bytes (top, -1ul, true), data);
+}
+
+/* Only the program's segments count here, so small programs start under small limits.  */
+bool
+limits_allow_program (void)
+{
+  extern const Elf64_Ehdr __ehdr_start __attribute__ ((visibility ("hidden")));
+  const Elf64_Phdr *segments = (const void *)((const char *)&__ehdr_start + __ehdr_start.e_phoff);
+  rlim_t all = 0, data = 0;
+
+  for (int i = 0; i < __ehdr_start.e_phnum; i++)
+    if (segments[i].p_type == PT_LOAD)
+      {
+        all += segments[i].p_memsz;
+        data += segments[i].p_flags & PF_W ? segments[i].p_memsz : 0;
+      }
+  return all <= resource_limits[RLIMIT_AS].rlim_cur
+         && data <= resource_limits[RLIMIT_DATA].rlim_cur;
 }
 
 static rlim_t

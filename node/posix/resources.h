@@ -16,6 +16,8 @@ int limits_descriptors (void);
 /* Tells whether the process may map BYTES.  REPLACED is their address if they take the place of
    whatever is there, or 0.  IS_DATA: they are private and writable.  */
 bool limits_allow_memory (unsigned long replaced, size_t bytes, bool is_data);
+/* Tells whether the program that has just been loaded keeps the limits of memory.  */
+bool limits_allow_program (void);
 /* Tells whether RLIMIT_NPROC and crowd_allows_process permit one more process.  */
 bool limits_allow_process (void);
 /* (crowd.c) Tells whether this machine has room for one more process.  A repeated refusal

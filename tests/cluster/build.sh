@@ -31,6 +31,9 @@ equal "ar drops no member whose long name is lost" same \
 	"$(on 1 "$library; library /9 0; cp odd.a before; ranlib odd.a; cmp odd.a before && echo same")"
 equal "ar knows the modifiers that build systems use" old "$(on 1 'cd /tmp; ar rcsD new.a old && ar t new.a')"
 
+equal "a program does not start if its arrays exceed a limit of memory" '139 139 7 7' \
+	"$(on 1 'cd /tmp; echo "char a[32 << 20]; int main () { return 7; }" >big.c; cc -o big big.c; exec 2>/dev/null
+	for limit in "-v 20000" "-d 20000" "-v 50000" "-d 50000"; do (ulimit $limit; ./big); echo $?; done' | xargs)"
 equal "a program can have its own functions in the place of the C library's" 6 \
 	"$(on 1 'cd /tmp; echo "int sem_timedwait () { return 1; } int pthread_rwlock_rdlock () { return 2; } int sys_read () { return 3; }
 	int main () { return sem_timedwait () + pthread_rwlock_rdlock () + sys_read (); }" >own.c; cc -o own own.c && ./own; echo $?')"
