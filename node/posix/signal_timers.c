@@ -37,7 +37,8 @@ struct timer
    without the lock.  */
 static struct timer timers[TIMERS_MAX];
 static volatile int armed;
-static volatile int created; /* by timer_create */
+static volatile int created;     /* by timer_create */
+static volatile bool is_ringing; /* a timer has expired, and its signal is not posted yet */
 
 /* The first reading of a clock opens a file, which must not happen with signal_state.lock held.  So
    timer_create and setitimer read the timer's clock before they take the lock.  */
@@ -155,6 +156,7 @@ signal_timers_ring (void)
       posix_lock (&signal_state.lock);
       now = timer->next_ns ? shared_now_ns (timer, readings) : 0;
       due = timer->next_ns && now >= timer->next_ns && expire (timer, now, &info);
+      is_ringing |= due;
       thread = timer->event.notify == SIGEV_THREAD_ID ? timer->event.thread : 0;
       posix_unlock (&signal_state.lock);
       if (due && armed > (timer->next_ns != 0)) /* another timer may be due, too */
@@ -165,6 +167,21 @@ signal_timers_ring (void)
         signal_post (&info);
     }
   signal_batch_end ();
+  is_ringing = false;
+}
+
+/* Takes signal_state.lock for a change of a timer.  A signal of its old setting must be posted
+   before: the program may remove its handler right after the change.  */
+static void
+lock_for_change (void)
+{
+  posix_lock (&signal_state.lock);
+  if (!is_ringing)
+    return;
+  posix_unlock (&signal_state.lock);
+  signal_thread_pause ();
+  posix_lock (&signal_state.lock);
+  signal_thread_go_on ();
 }
 
 void
@@ -180,6 +197,7 @@ signal_timers_after_fork (void)
   if (armed || created)
     memset (timers, 0, sizeof timers);
   armed = created = 0;
+  is_ringing = false;
 }
 
 /* ---- timer_create and its like */
@@ -188,7 +206,7 @@ signal_timers_after_fork (void)
 static struct timer *
 lock_timer (int id)
 {
-  posix_lock (&signal_state.lock);
+  lock_for_change ();
   if (id >= FIRST_CREATED && id < TIMERS_MAX && timers[id].in_use)
     return &timers[id];
   posix_unlock (&signal_state.lock);
@@ -301,7 +319,7 @@ long
 sys_timer_settime (int id, int flags, const struct itimerspec *new, struct itimerspec *old)
 {
   struct timer *timer;
-  long next = posix_timespec_ns (&new->it_value);
+  long next = posix_timespec_ns (&new->it_value), interval = posix_timespec_ns (&new->it_interval);
 
   if (!posix_is_time (&new->it_value) || !posix_is_time (&new->it_interval))
     return -EINVAL;
@@ -310,7 +328,7 @@ sys_timer_settime (int id, int flags, const struct itimerspec *new, struct itime
     return -EINVAL;
   if (old)
     *old = (struct itimerspec){ timespec_of (timer->interval_ns), timespec_of (left_ns (timer)) };
-  timer->interval_ns = posix_timespec_ns (&new->it_interval);
+  timer->interval_ns = interval; /* OLD and NEW may be the same */
   timer->overrun = 0;
   timer->runs_on
       = timer->clock == CLOCK_REALTIME && !(flags & TIMER_ABSTIME) ? CLOCK_MONOTONIC : timer->clock;
@@ -368,7 +386,7 @@ sys_setitimer (int which, const struct itimerval *new, struct itimerval *old)
                 ? posix_timespec_ns (&next) + now_ns (interval_timers[which].clock)
                 : 0;
   timer = &timers[which];
-  posix_lock (&signal_state.lock);
+  lock_for_change ();
   timer->clock = timer->runs_on = interval_timers[which].clock;
   timer->event
       = (struct kernel_sigevent){ .signal = interval_timers[which].signal, .notify = SIGEV_SIGNAL };
