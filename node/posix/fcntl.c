@@ -337,7 +337,8 @@ set_lock (int fd, struct open_port *open_port, int command, struct flock *lock)
   result = record_lock (open_port, command, lock);
   if (lock->l_type == F_WRLCK && result == 0)
     open_port->has_write_lock = true;
-  else if ((lock->l_type == F_UNLCK || result == 0) && !lock->l_start && !lock->l_len)
+  else if ((lock->l_type == F_UNLCK || result == 0) && !lock->l_start && !lock->l_len
+           && lock->l_whence != SEEK_END)
     open_port->has_write_lock = false;
   if (result || is_of_open_file (command) || lock->l_type == F_UNLCK
       || fd_stands_for (fd, open_port))
