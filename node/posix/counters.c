@@ -6,24 +6,40 @@
 #include <sys/eventfd.h>
 #include <sys/timerfd.h>
 #include <time.h>
+#include <hurd/io.h>
 #include <hurd/socket.h>
 
 /* The flags for CLOEXEC and NONBLOCK are those of sockets.  */
 enum { COMMON_FLAGS = SOCK_CLOEXEC | SOCK_NONBLOCK };
 
+/* Unlike a write, this is not put off for a signal.  */
+static long
+add_to_counter (int fd, uint64_t number)
+{
+  struct open_port *counter = fd_get (fd);
+  vm_size_t written;
+  int error;
+
+  if (!counter)
+    return -EBADF;
+  error = PERSISTENT (io_write (counter->port, (char *)&number, sizeof number, -1, &written));
+  open_port_put (counter);
+  return posix_error (error);
+}
+
 long
 sys_eventfd2 (unsigned number, int flags)
 {
-  uint64_t first = number;
-  long fd;
+  long fd, error;
 
   if (flags & ~(EFD_SEMAPHORE | COMMON_FLAGS))
     return -EINVAL;
   fd = sys_socket (AF_UNIX, HURD_SOCK_COUNTER | (flags & COMMON_FLAGS),
                    flags & EFD_SEMAPHORE ? HURD_COUNTER_SEMAPHORE : HURD_COUNTER_PLAIN);
-  if (fd >= 0 && number > 0)
-    sys_write (fd, &first, sizeof first);
-  return fd;
+  error = fd >= 0 && number > 0 ? add_to_counter (fd, number) : 0;
+  if (error)
+    sys_close (fd);
+  return error ? error : fd;
 }
 
 long

@@ -53,6 +53,15 @@ static long (*const calls[]) (const long a[6]) = {
 #include "calls.h"
 };
 
+/* Tells whether RESULT is an error that calls also give when a question about a file has failed.
+   If a signal has ended that question, the error means nothing.  */
+static bool
+is_guess (long result)
+{
+  return result == -ENOENT || result == -EPERM || result == -ENODEV || result == -EOPNOTSUPP
+         || result == -ENAMETOOLONG;
+}
+
 /* Serves a system call.  Signals that arrive meanwhile are taken at its end.  An interrupted call
    starts again if all handlers that ran want that, if another thread took the signal, or if the
    call was put off before it could wait.
@@ -82,15 +91,12 @@ serve_call (volatile int *cancel, long number, long a, long b, long c, long d, l
     signals_take (NULL);
   do
     {
-      if (self->in_system++ == 0)
-        {
-          self->handled = self->is_put_off = self->has_forsaken = 0;
-          self->restarts = restarts++;
-          self->in_use = NULL;
-        }
+      posix_call_begin (self, restarts++);
       const unsigned urgent_before = self->urgent_signals;
       bool is_cancelled = cancel && *cancel;
       result = is_cancelled ? -EINTR : calls[number](arguments);
+      if (self->has_forsaken && is_guess (result) && posix_signals_deliverable ())
+        result = -EINTR;
       again = result == -EINTR && !is_cancelled && self->in_system == 1
               && signals_restart_call (number, arguments[0], urgent_before);
       if (--self->in_system == 0 && posix_signals_deliverable ())

@@ -154,7 +154,7 @@ tell_program (const char *path)
 
   path += strncmp (path, "./", 2) == 0 ? 2 : 0;
   posix_self ()->request_limit_ms = PATH_LIMIT_MS;
-  used = path[0] == '/' ? 0 : sys_getcwd (full, sizeof full - 1);
+  used = path[0] == '/' ? 0 : PATIENTLY (sys_getcwd (full, sizeof full - 1));
   posix_self ()->request_limit_ms = before_ms;
 
   if (used > 0 && strlen (path) < sizeof full - used)
@@ -164,7 +164,7 @@ tell_program (const char *path)
       strcpy (full + used, path);
       path = full;
     }
-  else if (proc_program_path (path, full) == 0)
+  else if (PATIENTLY (proc_program_path (path, full)) == 0)
     {
       path = full;
     }

@@ -342,7 +342,8 @@ int posix_put_off (void);
 
 /* Returns whether a request is sent although a signal has come, and then interrupted at once.  A
    system call that has begun again does so.  Under a periodic signal it might otherwise never get
-   beyond its first requests.  */
+   beyond its first requests.  So does a call that has made other requests first.  An alarm during
+   those would otherwise be used up before the wait that it was meant to end.  */
 bool posix_insist (void);
 
 /* Makes an RPC that a signal may interrupt.  The server may also return EINTR for another thread's
@@ -391,16 +392,26 @@ bool posix_insist (void);
    If its server does not answer, a signal ends it all the same.  After a signal, the RPC still gets
    a moment: a system call that needs several of them would otherwise never end while signals
    come.  */
-#define FORSAKABLE(rpc)                                    \
-  ({                                                       \
-    int error_;                                            \
-    do                                                     \
-      {                                                    \
-        unsigned before_ = posix_question_begin ();        \
-        error_ = posix_question_end (before_, (rpc));      \
-      }                                                    \
-    while (error_ == HURD_EINTR && !posix_signal_came ()); \
-    error_;                                                \
+#define FORSAKABLE(rpc)                                                                   \
+  ({                                                                                      \
+    int error_;                                                                           \
+    do                                                                                    \
+      {                                                                                   \
+        unsigned before_ = posix_question_begin ();                                       \
+        error_ = posix_question_end (before_, (rpc));                                     \
+      }                                                                                   \
+    while (error_ == HURD_EINTR && (posix_self ()->is_patient || !posix_signal_came ())); \
+    error_;                                                                               \
+  })
+
+/* Evaluates STEP, a part of a call that cannot begin again.  No signal gives up its FORSAKABLE
+   requests, so handlers wait for the server.  */
+#define PATIENTLY(step)          \
+  ({                             \
+    posix_self ()->is_patient++; \
+    long outcome_ = (step);      \
+    posix_self ()->is_patient--; \
+    outcome_;                    \
   })
 
 /* For FORSAKABLE.  The first returns the thread's time limit for requests, and the second restores

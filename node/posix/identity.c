@@ -14,8 +14,8 @@
 #include "files.h"
 #include "guard.h"
 
-/* Reads the first word of /etc/hostname; "drove" if there is none.  */
-static void
+/* Reads the first word of /etc/hostname; "drove" if there is none.  Returns 0 or -EINTR.  */
+static long
 read_node_name (char *name, size_t size)
 {
   long got = machine_read ("/etc/hostname", name, size - 1);
@@ -24,6 +24,7 @@ read_node_name (char *name, size_t size)
   name[strcspn (name, " \t\r\n")] = '\0';
   if (!name[0])
     strcpy (name, "drove");
+  return got == -EINTR ? got : 0;
 }
 
 long
@@ -33,7 +34,6 @@ sys_uname (struct utsname *out)
   strcpy (out->sysname, "Drove");
   strcpy (out->release, "0.1");
   strcpy (out->machine, "x86_64");
-  read_node_name (out->nodename, sizeof out->nodename);
 
   mach_port_t host = mach_host_self ();
   kernel_version_t version = "";
@@ -41,7 +41,7 @@ sys_uname (struct utsname *out)
     strcpy (version, "GNU Mach");
   mach_port_deallocate (mach_task_self (), host);
   snprintf (out->version, sizeof out->version, "%s", version);
-  return 0;
+  return read_node_name (out->nodename, sizeof out->nodename);
 }
 
 /* The new name is written over the old one, and ends with a newline.  So nobody reads a part of

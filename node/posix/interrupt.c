@@ -36,18 +36,28 @@ posix_signal_came (void)
   return posix_self ()->handled || posix_signals_deliverable ();
 }
 
+/* Tells whether a late answer has kept a signal waiting during the running call.  */
+static bool
+has_stalled (const struct posix_thread *self)
+{
+  return self->handled || self->has_forsaken;
+}
+
 int
 posix_put_off (void)
 {
-  /* If a handler has run, the call has waited already.  SA_RESTART decides then.  */
-  posix_self ()->is_put_off = !posix_self ()->handled;
+  /* If the call has waited already, SA_RESTART decides.  */
+  posix_self ()->is_put_off = !has_stalled (posix_self ());
   return HURD_EINTR;
 }
 
 bool
 posix_insist (void)
 {
-  return posix_self ()->insists = posix_self ()->restarts > 0;
+  struct posix_thread *self = posix_self ();
+
+  return self->insists
+         = self->restarts > 0 || (self->stage == CALL_PREPARED && !has_stalled (self));
 }
 
 void
@@ -151,9 +161,12 @@ posix_forsaking_end (int error)
 unsigned
 posix_question_begin (void)
 {
-  struct posix_thread *self = posix_forsaking_begin ();
+  struct posix_thread *self = posix_self ();
   unsigned before = self->request_limit_ms;
 
+  if (self->is_patient)
+    return before;
+  posix_forsaking_begin ();
   if (posix_signal_came () && (before == 0 || before > posix_grace_ms (self)))
     self->request_limit_ms = posix_grace_ms (self);
   return before;
@@ -165,6 +178,8 @@ posix_question_end (unsigned limit_ms, int error)
   struct posix_thread *self = posix_self ();
   bool hurried = self->request_limit_ms != limit_ms;
 
+  if (self->is_patient)
+    return pause_if_crowded (error);
   self->request_limit_ms = limit_ms;
   if (hurried && (error == MACH_SEND_TIMED_OUT || error == MACH_RCV_TIMED_OUT))
     error = MACH_RCV_INTERRUPTED;

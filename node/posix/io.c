@@ -199,6 +199,7 @@ write_port (mach_port_t port, const void *buffer, size_t size, loff_t offset)
       if (amount == 0 || amount > part)
         break;
       done += amount;
+      posix_self ()->stage = CALL_PARTLY_DONE;
       if (offset != AT_FILE_POSITION)
         offset += amount;
     }

@@ -65,6 +65,12 @@ struct lock_turn
   bool is_semaphore;
 };
 
+enum call_stage {
+  CALL_NEW,
+  CALL_PREPARED,   /* it has made a request, which may have taken long */
+  CALL_PARTLY_DONE /* it has written data, so it can return their count */
+};
+
 struct posix_thread
 {
   mach_port_t thread;      /* this thread's kernel port, one reference */
@@ -105,6 +111,8 @@ struct posix_thread
   int has_forsaken;       /* a request was given up for a signal, since the running call began */
   unsigned sigints;       /* how often the handler of SIGINT has run */
   int is_put_off;         /* see posix_put_off; since the running call began */
+  enum call_stage stage;  /* of the running call; see posix_insist */
+  int is_patient;         /* see PATIENTLY in files.h */
   int restarts;           /* of the running call */
   long owner_look_ns;     /* monotonic; see look_at_owner in futex.c */
   long common_lock_word;  /* what it has last written to its lock, see common_lock.c */
@@ -122,6 +130,18 @@ struct posix_thread
   } name;
   struct lock_turn turn;
 };
+
+/* Begins a try of a system call, which has been restarted RESTARTS times.  */
+static inline void
+posix_call_begin (struct posix_thread *thread, int restarts)
+{
+  if (thread->in_system++ > 0)
+    return;
+  thread->handled = thread->is_put_off = thread->has_forsaken = 0;
+  thread->stage = CALL_NEW;
+  thread->restarts = restarts;
+  thread->in_use = NULL;
+}
 
 /* Returns how long THREAD waits for an answer while a signal waits for its handler.  A request that
    is given up then gets more time with each restart, or a periodic signal would never let it

@@ -429,7 +429,7 @@ proc_program_path (const char *path, char *program)
     return HURD_ENOENT;
   for (int i = 0; i < LINKS_MAX && follow (program); i++)
     ;
-  return 0;
+  return posix_self ()->has_forsaken && posix_signal_came () ? HURD_EINTR : 0;
 }
 
 int

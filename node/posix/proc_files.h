@@ -9,7 +9,7 @@
 /* Makes the file of PATH, such as /proc/meminfo.  *FILE is a new right of the caller's.  */
 int proc_file_make (const char *path, mach_port_t *file);
 /* If PATH is /proc/PID/exe, writes the path of that process's program to PROGRAM, which has
-   HURD_NAME_SIZE bytes.  */
+   HURD_NAME_SIZE bytes.  Errors: ENOENT for other paths; EINTR if a signal has ended a lookup.  */
 int proc_program_path (const char *path, char *program);
 /* Tells whether PATH is /proc/self, or /proc/PID for a process or zombie of our home node.  */
 bool proc_is_process_folder (const char *path);

@@ -140,26 +140,51 @@ write_queue (int fd, const struct mq_attr *attributes)
   return result < 0 ? result : 0;
 }
 
-/* Makes the queue PATH.  It gets its name when it is complete, so nobody opens a part of one.  */
+/* Makes FD a descriptor of the queue in its file.  */
 static long
-create_queue (const char *path, unsigned mode, const struct mq_attr *attributes)
+attach_queue (int fd, int flags)
 {
-  char new_path[sizeof FOLDER + 32];
+  struct open_port *open_port = fd_get (fd);
+  long error;
+
+  if (!open_port)
+    return -EBADF;
+  error = map_queue (fd, flags & (O_ACCMODE | O_NONBLOCK), &open_port->queue);
+  open_port_put (open_port);
+  return error;
+}
+
+static long
+open_queue (const char *path, int flags)
+{
+  long fd = sys_open (path, O_RDWR | O_CLOEXEC, 0), error = fd < 0 ? 0 : attach_queue (fd, flags);
+
+  if (error)
+    sys_close (fd);
+  return error ? error : fd;
+}
+
+/* Makes the queue PATH, and returns a descriptor.  The queue gets its name in the last step.  So
+   nobody opens a part of one, and a call that a signal restarts has made nothing.  */
+static long
+create_queue (const char *path, int flags, unsigned mode, const struct mq_attr *attributes)
+{
   long fd, error;
 
   if (file_bytes (attributes->mq_maxmsg, attributes->mq_msgsize)
       > resource_limits[RLIMIT_MSGQUEUE].rlim_cur)
     return -EMFILE;
-  snprintf (new_path, sizeof new_path, FOLDER ".new-%ld-%d", sys_getpid (), posix_self ()->tid);
-  fd = sys_open (new_path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, mode & 0777);
+  fd = sys_open (FOLDER, O_RDWR | O_TMPFILE | O_CLOEXEC, mode & 0777);
   if (fd < 0)
     return fd;
   error = write_queue (fd, attributes);
   if (error == 0)
-    error = sys_link (new_path, path);
-  sys_unlink (new_path);
-  sys_close (fd);
-  return error;
+    error = attach_queue (fd, flags);
+  if (error == 0)
+    error = sys_linkat (fd, "", AT_FDCWD, path, AT_EMPTY_PATH);
+  if (error)
+    sys_close (fd);
+  return error ? error : fd;
 }
 
 static bool
@@ -192,33 +217,19 @@ sys_mq_open (const char *name, int flags, unsigned mode, const struct mq_attr *w
   const struct mq_attr usual
       = { .mq_maxmsg = DEFAULT_MESSAGES, .mq_msgsize = DEFAULT_MESSAGE_BYTES };
   char path[sizeof FOLDER + NAME_MAX];
-  struct open_port *open_port;
-  struct queue *queue;
   long error = path_of_queue (name, path), fd;
 
   if (error)
     return error;
   if (flags & O_CREAT && wanted && !is_good_size (wanted))
     return -EINVAL;
-  fd = flags & O_CREAT && flags & O_EXCL ? -ENOENT : sys_open (path, O_RDWR | O_CLOEXEC, 0);
-  while (fd == -ENOENT && flags & O_CREAT)
+  do
     {
-      error = create_queue (path, mode, wanted ? wanted : &usual);
-      if (error && (error != -EEXIST || flags & O_EXCL))
-        return error;
-      fd = sys_open (path, O_RDWR | O_CLOEXEC, 0); /* somebody may have removed it already */
+      fd = flags & O_CREAT && flags & O_EXCL ? -ENOENT : open_queue (path, flags);
+      if (fd == -ENOENT && flags & O_CREAT)
+        fd = create_queue (path, flags, mode, wanted ? wanted : &usual);
     }
-  if (fd < 0)
-    return fd;
-  error = map_queue (fd, flags & (O_ACCMODE | O_NONBLOCK), &queue);
-  open_port = error ? NULL : fd_get (fd);
-  if (!open_port)
-    {
-      sys_close (fd);
-      return error ? error : -EBADF;
-    }
-  open_port->queue = queue;
-  open_port_put (open_port);
+  while (fd == -EEXIST && !(flags & O_EXCL)); /* another process has just made it */
   return fd;
 }
 

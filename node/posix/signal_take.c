@@ -71,14 +71,21 @@ static const int register_places[][2] = {
 };
 enum { REGISTER_PLACES = sizeof register_places / sizeof *register_places };
 
-static void
+/* REGISTERS is NULL in a system call.  The context then shows the caller of this function, so that
+   a handler can walk the stack.  */
+static __attribute__ ((noinline)) void
 fill_context (ucontext_t *context, unsigned long mask, const struct i386_thread_state *registers)
 {
+  const unsigned long *frame = __builtin_frame_address (0);
+  const struct i386_thread_state caller
+      = { .rbp = frame[0], .rip = frame[1], .ursp = (unsigned long)(frame + 2) };
+
+  if (!registers)
+    registers = &caller;
   memset (context, 0, sizeof *context);
   memcpy (&context->uc_sigmask, &mask, sizeof mask);
-  context->uc_stack = signal_stack_state (registers ? registers->ursp
-                                                    : (unsigned long)__builtin_frame_address (0));
-  for (int i = 0; registers && i < REGISTER_PLACES; i++)
+  context->uc_stack = signal_stack_state (registers->ursp);
+  for (int i = 0; i < REGISTER_PLACES; i++)
     memcpy (&context->uc_mcontext.gregs[register_places[i][0]],
             (const char *)registers + register_places[i][1], sizeof (long));
 }
@@ -132,7 +139,7 @@ run_handler (struct taken *taken, struct i386_thread_state *registers)
 {
   struct posix_thread *self = posix_self ();
   int in_system = self->in_system, interruptible = self->interruptible, handled = self->handled;
-  int is_put_off = self->is_put_off, restarts = self->restarts;
+  int is_put_off = self->is_put_off, restarts = self->restarts, is_patient = self->is_patient;
   mach_port_t takes_from = self->takes_from;
   struct lock_turn turn = self->turn;
   struct float_environment environment;
@@ -140,7 +147,7 @@ run_handler (struct taken *taken, struct i386_thread_state *registers)
 
   fill_context (&context, taken->mask_before, registers);
   reset_float_environment (&environment);
-  self->in_system = self->interruptible = self->interrupted = 0;
+  self->in_system = self->interruptible = self->interrupted = self->is_patient = 0;
   self->takes_from = MACH_PORT_NULL;
   self->turn.reservation = NULL;
   signal_call_handler (taken->action.handler, &taken->info, &context);
@@ -149,6 +156,7 @@ run_handler (struct taken *taken, struct i386_thread_state *registers)
   self->handled = handled;
   self->is_put_off = is_put_off;
   self->restarts = restarts;
+  self->is_patient = is_patient;
   self->takes_from = takes_from;
   self->turn = turn;
   restore_float_environment (&environment);

@@ -193,7 +193,8 @@ signalfd_after_fork (void)
 
       if (!is_open (&readers[i]))
         readers[i].set = 0;
-      if (!readers[i].set || socket_make (AF_UNIX, HURD_SOCK_COUNTER, HURD_COUNTER_PLAIN, &counter))
+      if (!readers[i].set
+          || PATIENTLY (socket_make (AF_UNIX, HURD_SOCK_COUNTER, HURD_COUNTER_PLAIN, &counter)))
         continue;
       if (io_get_openmodes (readers[i].counter, &modes) == 0 && modes & HURD_O_NONBLOCK)
         io_set_some_openmodes (counter, HURD_O_NONBLOCK);

@@ -251,11 +251,10 @@ void signal_thread_exec_failed (void);
    interrupted request starts again.  */
 #define AS_CALL(request)                                                   \
   ({                                                                       \
-    int error_;                                                            \
+    int error_, restarts_ = 0;                                             \
     do                                                                     \
       {                                                                    \
-        if (posix_self ()->in_system++ == 0)                               \
-          posix_self ()->handled = 0;                                      \
+        posix_call_begin (posix_self (), restarts_++);                     \
         error_ = (request);                                                \
         posix_self ()->in_system--;                                        \
         if (posix_self ()->in_system == 0 && posix_signals_deliverable ()) \

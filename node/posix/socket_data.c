@@ -158,6 +158,7 @@ send_data (struct open_port *socket, const char *data, size_t size, int flags,
   sent = more = send_part (socket, data, size, flags, name, name_size, rights);
   while (more > 0 && (size_t)sent < size)
     {
+      posix_self ()->stage = CALL_PARTLY_DONE;
       more = send_part (socket, data + sent, size - sent, flags | MSG_NOSIGNAL, name, name_size,
                         &none);
       if (more > 0)

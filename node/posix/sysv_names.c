@@ -7,6 +7,7 @@
    next object at this index replaces it.  */
 #define _GNU_SOURCE
 #include "sysv.h"
+#include "files.h"
 #include <fcntl.h>
 #include <stdio.h>
 #include <sys/mman.h>
@@ -47,7 +48,7 @@ open_own (const char *path, int flags, unsigned mode)
   long fd;
 
   posix_self ()->ignores_limits = true;
-  fd = sys_open (path, flags, mode);
+  fd = PATIENTLY (sys_open (path, flags, mode));
   posix_self ()->ignores_limits = false;
   return fd;
 }
@@ -106,7 +107,7 @@ sysv_find_names (void)
   if (names)
     return 0;
   while ((fd = open_own (FOLDER "/names", O_RDWR | O_CLOEXEC, 0)) == -ENOENT && !error)
-    error = make_names ();
+    error = PATIENTLY (make_names ());
   if (fd < 0)
     return error == -ENOENT ? -ENOSYS : error ? error : fd; /* this root has no /dev */
   address
@@ -237,7 +238,7 @@ sysv_get (enum sysv_kind kind, key_t key, int flags, size_t size, size_t file_by
   do
     {
       common_lock (&names->lock);
-      result = get (kind, key, flags, size, file_bytes);
+      result = PATIENTLY (get (kind, key, flags, size, file_bytes));
       common_unlock (&names->lock);
     }
   while (result == COMMON_LOCK_LOST);
@@ -256,7 +257,7 @@ sysv_remove (struct sysv_object *object)
     {
       entry_of (object->kind, object->id)->id = 0;
       path_of (object->kind, object->id, path);
-      sys_unlink (path);
+      PATIENTLY (sys_unlink (path));
     }
   common_unlock (&names->lock);
   if (!exists)

@@ -3,6 +3,7 @@
    removed or another one needs the place in the table.  */
 #define _GNU_SOURCE
 #include "sysv.h"
+#include "files.h"
 #include "guard.h"
 #include "lock.h"
 #include "process.h"
@@ -65,7 +66,7 @@ map_object (enum sysv_kind kind, int id, struct sysv_object **object)
   fd = sysv_open_file (kind, id, O_RDWR);
   if (fd < 0)
     return fd;
-  address = sys_fstat (fd, &status);
+  address = PATIENTLY (sys_fstat (fd, &status));
   if (address == 0 && status.st_size < (off_t)POSIX_PAGE_SIZE)
     address = -EINVAL;
   if (address == 0)

@@ -316,6 +316,8 @@ mach_msg (mach_msg_header_t *message, mach_msg_option_t option, mach_msg_size_t 
     end_if_task_port_is_dead (message);
   if (!(option & MACH_RCV_MSG) || rcv_name != self->reply_port)
     return result;
+  if (self->stage == CALL_NEW)
+    self->stage = CALL_PREPARED;
   if (result == MACH_MSG_SUCCESS)
     check_reply (message);
   else if (mach_msg_arrived_broken (result, message))

@@ -8,6 +8,7 @@
 #include <pty.h>
 #include <setjmp.h>
 #include <signal.h>
+#include <stdlib.h>
 #include <sys/mman.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
@@ -373,6 +374,54 @@ test_leaving_late_call (void (*handler) (int), int flags, const char *name)
   signal (SIGUSR1, SIG_DFL);
 }
 
+static volatile int alarms;
+static volatile greg_t alarm_instruction, alarm_stack;
+
+static void
+note_alarm (int number, siginfo_t *info, void *context)
+{
+  alarm_instruction = ((ucontext_t *)context)->uc_mcontext.gregs[REG_RIP];
+  alarm_stack = ((ucontext_t *)context)->uc_mcontext.gregs[REG_RSP];
+  alarms++;
+}
+
+void __tl_lock (void), __tl_unlock (void);
+
+/* A timer's signal waits for this lock of musl, which pthread_create holds for a moment.  */
+static void *
+hold_thread_list (void *unused)
+{
+  sigset_t all;
+
+  sigfillset (&all);
+  pthread_sigmask (SIG_BLOCK, &all, NULL);
+  __tl_lock ();
+  usleep (400000);
+  __tl_unlock ();
+  return NULL;
+}
+
+static void
+test_cancelled_alarm (void)
+{
+  pthread_t thread;
+
+  sigaction (SIGALRM, &(struct sigaction){ .sa_sigaction = note_alarm, .sa_flags = SA_SIGINFO },
+             NULL);
+  ualarm (100000, 0);
+  pthread_create (&thread, NULL, hold_thread_list, NULL);
+  usleep (200000);
+  alarm (0);
+  int before = alarms;
+  pthread_join (thread, NULL);
+  usleep (50000);
+  check (alarms == before, "no alarm comes after alarm (0)", "%d, then %d", before, alarms);
+  raise (SIGALRM);
+  check (alarm_instruction != 0 && labs ((greg_t)&thread - alarm_stack) < 1 << 16,
+         "a handler that interrupts a call sees its stack", "%#llx", alarm_stack);
+  signal (SIGALRM, SIG_DFL);
+}
+
 int
 main (int argc, char **argv)
 {
@@ -385,6 +434,7 @@ main (int argc, char **argv)
   test_empty_append ();
   test_dead_owners ();
   test_relative_timer ();
+  test_cancelled_alarm ();
   test_stack_in_frame ();
   test_exec_of_pipe ();
   test_leaving_late_call (jump_twice, 0,
