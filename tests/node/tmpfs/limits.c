@@ -82,6 +82,7 @@ test_opens_without_end (void)
 {
   static file_t opens[OPENS_MAX];
   int made = 0;
+  server_count_settled ("opens", 2); /* a removed file keeps its space until its close arrives */
   long empty = free_blocks ();
   check_equal ("a user's opens without end", open_without_end (as_user, opens, &made), HURD_ENFILE);
   CHECK ("... neither take space nor give any", labs (free_blocks () - empty) <= 1);
