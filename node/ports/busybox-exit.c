@@ -3,20 +3,14 @@
 
    Many of them, such as grep, awk and find, never check a write.  Even fewer check close, which
    reports the loss of gathered writes.  So the linker puts these functions before those that write,
-   close and exit.  */
+   close and exit.  Some commands also print an error and then end with 0.  */
+#include "busybox-wrap.h"
 #include <err.h>
 #include <errno.h>
-#include <stdbool.h>
+#include <stdarg.h>
 #include <stdio.h>
-#include <string.h>
+#include <sys/wait.h>
 #include <unistd.h>
-
-enum { STATUS_TROUBLE = 2 }; /* for grep, cmp and diff, 1 is an answer */
-
-/* From busybox.  Only sed -i has a die_func, which removes its temporary file.  */
-extern const char *applet_name;
-extern void (*die_func) (void);
-_Noreturn void bb_simple_perror_msg_and_die (const char *text);
 
 ssize_t __real_write (int fd, const void *bytes, size_t count);
 ssize_t __wrap_write (int fd, const void *bytes, size_t count);
@@ -28,11 +22,42 @@ void __real_xmove_fd (int from, int to);
 void __wrap_xmove_fd (int from, int to);
 size_t __real___stdio_write (FILE *file, const unsigned char *bytes, size_t count);
 size_t __wrap___stdio_write (FILE *file, const unsigned char *bytes, size_t count);
+int __real_rename (const char *from, const char *to);
+int __wrap_rename (const char *from, const char *to);
+pid_t __real_xfork (void);
+pid_t __wrap_xfork (void);
+off_t __real_bb_copyfd_eof (int from, int to);
+off_t __wrap_bb_copyfd_eof (int from, int to);
+void __real_bb_verror_msg (const char *format, va_list arguments, const char *reason);
+void __wrap_bb_verror_msg (const char *format, va_list arguments, const char *reason);
 _Noreturn void __real_exit (int status);
 _Noreturn void __wrap_exit (int status);
 
 static int write_error; /* the errno of the first write that has failed */
 static int outputs_end; /* the highest descriptor that was written, plus 1 */
+static bool has_reported_error;
+static pid_t unpacker; /* zcat's child for the current file, or 0 */
+
+/* These commands must end after an incomplete copy.  They would give it the source's time, and use
+   it for the source's other hard links.  */
+static bool
+command_copies_files (void)
+{
+  return command_is ("cp") || command_is ("mv") || command_is ("install");
+}
+
+static bool
+command_ignores_write_errors (void)
+{
+  return command_is ("patch") || command_is ("script");
+}
+
+/* Other commands also print errors that are only warnings.  */
+static bool
+command_forgets_reported_errors (void)
+{
+  return command_is ("diff") || command_is ("find") || command_is ("tail") || command_is ("tar");
+}
 
 static void
 note_output (int fd)
@@ -52,8 +77,16 @@ note_close (int result)
 ssize_t
 __wrap_write (int fd, const void *bytes, size_t count)
 {
+  ssize_t written = __real_write (fd, bytes, count);
+  int error = errno;
+
   note_output (fd);
-  return __real_write (fd, bytes, count);
+  /* script writes to a terminal whose program may have ended.  */
+  if (written < 0 && error != EINTR && write_error == 0 && command_ignores_write_errors ()
+      && !isatty (fd))
+    write_error = error;
+  errno = error;
+  return written;
 }
 
 size_t
@@ -70,7 +103,11 @@ __wrap___stdio_write (FILE *file, const unsigned char *bytes, size_t count)
 int
 __wrap_close (int fd)
 {
-  return note_close (__real_close (fd));
+  int result = note_close (__real_close (fd));
+
+  if (result != 0 && errno != EBADF && command_copies_files ())
+    bb_simple_perror_msg_and_die ("write error");
+  return result;
 }
 
 int
@@ -92,12 +129,57 @@ __wrap_xmove_fd (int from, int to)
   __real_xmove_fd (from, to);
 }
 
+/* patch would put an incomplete copy in the original's place.  */
+int
+__wrap_rename (const char *from, const char *to)
+{
+  if (!command_is ("patch"))
+    return __real_rename (from, to);
+  if (write_error == 0 && __real_rename (from, to) == 0)
+    return 0;
+  int error = write_error ? write_error : errno;
+  unlink (from);
+  errx (STATUS_TROUBLE, "can't replace '%s': %s", to, strerror (error));
+}
+
+pid_t
+__wrap_xfork (void)
+{
+  pid_t child = __real_xfork ();
+
+  if (command_is ("zcat"))
+    unpacker = child;
+  return child;
+}
+
+off_t
+__wrap_bb_copyfd_eof (int from, int to)
+{
+  off_t copied = __real_bb_copyfd_eof (from, to);
+  int status;
+
+  if (copied < 0 && command_copies_files ())
+    xfunc_die ();
+  /* zcat copies its child's output, and never asks for the status.  */
+  if (copied >= 0 && unpacker && waitpid (unpacker, &status, 0) > 0 && status != 0)
+    has_reported_error = true;
+  unpacker = 0;
+  return copied;
+}
+
+/* REASON is the text of an errno, or NULL.  */
+void
+__wrap_bb_verror_msg (const char *format, va_list arguments, const char *reason)
+{
+  if (reason && command_forgets_reported_errors ())
+    has_reported_error = true;
+  __real_bb_verror_msg (format, arguments, reason);
+}
+
 void
 __wrap_exit (int status)
 {
-  bool is_answer
-      = status == 0
-        || (status == 1 && (!strcmp (applet_name, "diff") || !strcmp (applet_name, "cmp")));
+  bool is_answer = status == 0 || (status == 1 && (command_is ("diff") || command_is ("cmp")));
 
   fflush (NULL);
   for (int fd = 0; is_answer && fd < outputs_end; fd++)
@@ -109,5 +191,5 @@ __wrap_exit (int status)
       warn ("write error");
       status = STATUS_TROUBLE;
     }
-  __real_exit (status);
+  __real_exit (is_answer && has_reported_error ? STATUS_TROUBLE : status);
 }

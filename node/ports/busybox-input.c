@@ -3,17 +3,14 @@
 
    Many commands take a read error for the end of the input.  mv, gzip and sed -i would then remove
    data that they have not read.  So the linker puts these functions before those that read.  */
+#include "busybox-wrap.h"
 #include "lost-input.h"
 #include <dirent.h>
+#include <err.h>
+#include <fcntl.h>
+#include <stdarg.h>
 #include <stdio.h>
-#include <string.h>
-
-/* From busybox.  Its way to die removes temporary files.  */
-extern const char *applet_name;
-extern unsigned char xfunc_error_retval;
-extern void (*die_func) (void); /* only sed -i has one */
-_Noreturn void xfunc_die (void);
-_Noreturn void bb_simple_perror_msg_and_die (const char *text);
+#include <sys/stat.h>
 
 size_t __real___stdio_read (FILE *file, unsigned char *bytes, size_t count);
 size_t __wrap___stdio_read (FILE *file, unsigned char *bytes, size_t count);
@@ -25,11 +22,18 @@ FILE *__real_fopen_or_warn (const char *path, const char *mode);
 FILE *__wrap_fopen_or_warn (const char *path, const char *mode);
 char *__real_xmalloc_readlink_or_warn (const char *path);
 char *__wrap_xmalloc_readlink_or_warn (const char *path);
+long long __real_unpack_gz_stream (void *state);
+long long __wrap_unpack_gz_stream (void *state);
+int __wrap_open (const char *path, int flags, ...);
+int __real_stat (const char *path, struct stat *status);
+int __wrap_stat (const char *path, struct stat *status);
+
+static int read_error; /* the errno of the last read that has lost input */
 
 static _Noreturn void
 die (const char *text)
 {
-  xfunc_error_retval = 2; /* for grep, cmp and diff, 1 is an answer */
+  xfunc_error_retval = STATUS_TROUBLE;
   bb_simple_perror_msg_and_die (text);
 }
 
@@ -47,7 +51,7 @@ __wrap___stdio_read (FILE *file, unsigned char *bytes, size_t count)
 static bool
 command_ignores_read_errors (void)
 {
-  return strcmp (applet_name, "gzip") == 0 || strcmp (applet_name, "patch") == 0;
+  return command_is ("gzip") || command_is ("patch");
 }
 
 ssize_t
@@ -55,9 +59,52 @@ __wrap_read (int fd, void *bytes, size_t count)
 {
   ssize_t done = __real_read (fd, bytes, count);
 
-  if (done < 0 && command_ignores_read_errors () && input_is_lost (fd))
+  if (done >= 0 || !input_is_lost (fd))
+    return done;
+  if (command_ignores_read_errors ())
     die ("read error");
+  read_error = errno;
   return done;
+}
+
+/* A read error between two members looks like the end.  After -1, gunzip removes its output.  */
+long long
+__wrap_unpack_gz_stream (void *state)
+{
+  read_error = 0;
+  long long result = __real_unpack_gz_stream (state);
+  if (result < 0 || read_error == 0)
+    return result;
+  warnx ("read error: %s", strerror (read_error));
+  return -1;
+}
+
+/* diff would take the file for a missing one, or for an equal one.  */
+static int
+check_lookup (int result, const char *path)
+{
+  if (result < 0 && errno != ENOENT && errno != ENOTDIR && command_is ("diff"))
+    die (path);
+  return result;
+}
+
+int
+__wrap_open (const char *path, int flags, ...)
+{
+  va_list arguments;
+
+  va_start (arguments, flags);
+  int mode = flags & O_CREAT ? va_arg (arguments, int) : 0;
+  va_end (arguments);
+  if (path && command_is ("vi"))
+    return vi_open (path, flags, mode);
+  return check_lookup (__real_open (path, flags, mode), path);
+}
+
+int
+__wrap_stat (const char *path, struct stat *status)
+{
+  return check_lookup (__real_stat (path, status), path);
 }
 
 struct dirent *
@@ -90,7 +137,7 @@ __wrap_xmalloc_readlink_or_warn (const char *path)
 {
   char *target = __real_xmalloc_readlink_or_warn (path);
 
-  if (!target && (strcmp (applet_name, "cp") == 0 || strcmp (applet_name, "mv") == 0))
+  if (!target && (command_is ("cp") || command_is ("mv")))
     xfunc_die ();
   return target;
 }
