@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Says which read errors busybox and dash must not take for the end of their input.  */
+/* Says which read errors busybox, dash and tcc must not take for the end of their input.  */
 #ifndef PORTS_LOST_INPUT_H
 #define PORTS_LOST_INPUT_H
 

@@ -4,6 +4,7 @@
 /* tcc-main.c has these functions.  */
 #define fdopen tcc_fdopen
 #define fclose tcc_fclose
+#define read tcc_read
 #define unlink tcc_unlink
 #define TCC_VERSION "0.9.27"
 #define TCC_TARGET_X86_64 1

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* tcc's main program.  The node has static programs only, so -static is always on.  */
 #define _GNU_SOURCE
+#include "lost-input.h"
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -68,6 +69,18 @@ tcc_fclose (FILE *file)
   perror ("tcc: error: cannot write the output");
   if (output)
     unlink (output);
+  exit (1);
+}
+
+/* tcc would take a read error for the end of the file, and write a valid but incomplete output.  */
+ssize_t
+tcc_read (int fd, void *bytes, size_t count)
+{
+  ssize_t done = read (fd, bytes, count);
+
+  if (done >= 0 || !input_is_lost (fd))
+    return done;
+  perror ("tcc: error: cannot read the input");
   exit (1);
 }
 

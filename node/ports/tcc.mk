@@ -4,7 +4,8 @@
 tcc_tree := $(B)/node/tcc
 tcc_cc = $(NODE_CC) -w -I$(tcc_tree) -I$(B)/src/tcc
 
-$(tcc_tree)/tcc.o: $(B)/src/.tcc node/ports/tcc-config.h node/ports/tcc-main.c node/ports/tcc.mk $(NODE_HEADERS)
+$(tcc_tree)/tcc.o: $(B)/src/.tcc node/ports/tcc-config.h node/ports/tcc-main.c node/ports/tcc.mk \
+		node/ports/lost-input.h $(NODE_HEADERS)
 	@mkdir -p $(@D)
 	cp node/ports/tcc-config.h $(tcc_tree)/config.h
 	$(tcc_cc) -O2 -c -o $(tcc_tree)/libtcc.part.o $(B)/src/tcc/libtcc.c
