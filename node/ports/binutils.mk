@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # /bin/ar and /bin/ranlib: Debian's GNU binutils, unmodified. tcc's ar drops the members that it is
-# not given, and busybox's writes no index.
+# not given, and busybox's writes no index. binutils-close.c reports lost output.
 
 binutils_tree := $(B)/node/binutils
 binutils_source := $(abspath $(B)/src/binutils)
@@ -21,8 +21,10 @@ $(binutils_tree)/.compiled: $(B)/src/.binutils node/ports/binutils.mk $(NODE_HEA
 	touch $@
 
 # With maybe-ranlib.o the program is also ranlib, if it is called by that name.
-$(B)/node/root/bin/ar: $(binutils_tree)/.compiled $(NODE_LIBC)
+$(B)/node/root/bin/ar: $(binutils_tree)/.compiled node/ports/binutils-close.c $(NODE_LIBC)
 	@mkdir -p $(@D)
 	cp $(binutils_tree)/binutils/maybe-ranlib.o $(binutils_tree)/binutils/not-ranlib.o
-	$(MAKE) -C $(binutils_tree)/binutils $(binutils_make_options) ar $(binutils_log)
+	$(NODE_CC) -O2 $(WARN) -c -o $(binutils_tree)/binutils/close.o $(filter %.c,$^)
+	$(MAKE) -C $(binutils_tree)/binutils $(binutils_make_options) ar \
+		LIBS='close.o -Wl,--wrap=close,--wrap=fclose' $(binutils_log)
 	cp $(binutils_tree)/binutils/ar $@
