@@ -42,6 +42,15 @@ equal "cc does not replace a device" '0 device' \
 equal "cc fails on a full disk, and leaves no file that make would believe" '1 1 1 full' \
 	"$(on 1 'settrans -ac /small /hurd/tmpfs 1M; cd /small; exec 2>/tmp/log; cat /dev/zero >full
 	cc -c /tmp/sum.c; echo $?; cc /tmp/sum.c /tmp/a_*.c; echo $?; cc -E /tmp/sum.c >>full; echo $?; ls' | xargs)"
+equal "ar fails on a full disk, and leaves no empty member" '1 1 full' \
+	"$(on 1 'cd /small; exec 2>/tmp/log; echo a >/tmp/a; ar rc /tmp/a.a /tmp/a
+	ar x /tmp/a.a; echo $?; ar t /tmp/a.a >>full; echo $?; ls' | xargs)"
+equal "ar fails if its gathered writes are lost" 'ar: write error: I/O error 1' \
+	"$(on 1 'cd /tmp; seq 20000 >a
+	/tests/cluster/bad-file sync 1 ar rc bad a 2>&1; echo $?' | xargs)"
+equal "cc does not take a read error for the end of a file" '1 none' \
+	"$(on 1 'cd /tmp; cp sum.c bad; /tests/cluster/bad-file read 1 cc -xc -c bad -o bad.o 2>log
+	echo $?; [ -e bad.o ] || echo none' | xargs)"
 contains "cc refuses to run a program in its own memory" '^tcc: -run ' "$(on 1 'cc -run /tmp/sum.c 2>&1')"
 
 equal "make stops at an error" '2' "$(on 1 'cd /build && make wrong >/tmp/log 2>&1; echo $?')"
@@ -53,4 +62,6 @@ on 1 6 'cd /build && make slow >/tmp/log 2>&1' >/dev/null 2>&1
 contains "^C ends make" 'slow\] Interrupt' "$(on 1 'cat /tmp/log')"
 equal "... and its programs, and removes the unfinished file" '0 no' \
 	"$(on 1 'echo $(ps | grep -c "[s]leep 100") $(test -e /build/slow && echo yes || echo no)')"
+equal "make removes a file that a job writes after make's own SIGINT" "Deleting file 'late'" \
+	"$(on 1 'cd /build && make -s late 2>&1 | grep -o "Deleting.*late.$"; ls | grep -x late')"
 finish

@@ -20,4 +20,9 @@ after:
 slow:
 	touch slow
 	sleep 100
+
+# make's handler removes `early' after it has looked for `late'.
+late early &:
+	touch early; kill -INT $$PPID; while [ -e early ]; do sleep 0.1; done; \
+	touch late; kill -INT $$$$
 .PHONY: wrong
