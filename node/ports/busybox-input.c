@@ -79,11 +79,15 @@ __wrap_unpack_gz_stream (void *state)
   return -1;
 }
 
-/* diff would take the file for a missing one, or for an equal one.  */
+/* diff would take the file for a missing one, or for an equal one.  Without -N it reports a
+   lasting error by itself, and compares the other files.  */
 static int
 check_lookup (int result, const char *path)
 {
-  if (result < 0 && errno != ENOENT && errno != ENOTDIR && command_is ("diff"))
+  enum { DIFF_OPTION_N = 1 << 5 };
+  bool is_reported = (errno == EACCES || errno == ELOOP) && !(option_mask32 & DIFF_OPTION_N);
+
+  if (result < 0 && errno != ENOENT && errno != ENOTDIR && !is_reported && command_is ("diff"))
     die (path);
   return result;
 }

@@ -61,8 +61,11 @@ vi_open (const char *path, int flags, int mode)
   current = find_or_add_file (path);
   if (!reads && current->read_error != 0)
     {
+      current_fd = __real_open (path, flags | O_EXCL, mode);
+      if (current_fd >= 0)
+        current->read_error = 0;
       errno = current->read_error;
-      return -1;
+      return current_fd;
     }
   current_fd = __real_open (path, flags, mode);
   if (reads && current_fd < 0)

@@ -33,6 +33,9 @@ prints "diff -r fails if it cannot look at a file" '2 2 2' \
 prints "... or into a directory" 2 "mkdir -p c/bad; try $bad lookup 2 diff -rN c b"
 prints "... but a missing file is only a difference" '1 1 1' \
 	'try diff -rN a b; try diff -r c b; try diff -N text missing'
+prints "diff -r goes on after a loop of links, but not with -N" '2 1 2 0' \
+	'mkdir g h; echo 1 >g/f; echo 2 >h/f; ln -s loop g/loop
+	for how in -r -rN; do try diff $how g h; grep -c ^+2 log; done'
 
 # vi takes its first key for the terminal's answer.
 prints "vi keeps a file on a full disk, says so, and saves elsewhere" '0 1 0 100' \
@@ -46,6 +49,8 @@ for call in lookup read; do
 done
 prints "... until it has read the file" '0 49' \
 	"cp text bad; printf '0:e!\nddZZ' | try $bad read 1 vi bad; wc -l <bad"
+prints "... or if there is no file" '0 51' \
+	"rm bad; printf '0:r text\n:wq\n:q!\n' | try $bad lookup 1 vi bad; wc -l <bad"
 prints "vi stays if its gathered writes are lost" '0 1' \
 	"printf '0:wq\n\n:q\n' | try $bad sync 1 vi bad; grep -c 'not saved: I/O' log"
 prints "vi writes a new file and a device" '0 51 0' \
