@@ -161,10 +161,9 @@ request_lookup (mach_port_t directory, const char *path, int flags, unsigned mod
 {
   if (!(flags & (HURD_O_CREAT | HURD_O_TRUNC)) && !may_open_pipe (path, flags))
     return FORSAKABLE (dir_lookup (directory, path, flags, mode, retry, retry_name, found));
-  bool follows_late_request = posix_self ()->handled;
   int error = INTERRUPTIBLE (dir_lookup (directory, path, flags, mode, retry, retry_name, found));
-  /* A handler has run during an earlier request for this path, so the lookup is given up here.  */
-  if (error == HURD_EINTR && follows_late_request && !may_open_pipe (path, flags))
+  /* The server has done nothing.  Most signals then let the open begin again.  */
+  if ((error == HURD_EINTR || error == MACH_SEND_INTERRUPTED) && !may_open_pipe (path, flags))
     posix_self ()->has_forsaken = true;
   return error;
 }
@@ -233,16 +232,17 @@ open_empty_folder (int flags, mach_port_t *port)
 }
 
 /* Like port_of_descriptor, for a path that goes on below /dev/fd/N.  Such a path could leave a
-   changed root, so the root must have the folder.  */
-static bool
+   changed root, so the root must have the folder.  Returns 0 or a Hurd error code.  */
+static int
 enter_descriptor (int fd, mach_port_t *port)
 {
   mach_port_t folder;
+  int error = open_empty_folder (0, &folder);
 
-  if (open_empty_folder (0, &folder))
-    return false;
+  if (error)
+    return error;
   drop_port (folder);
-  return port_of_descriptor (fd, port);
+  return port_of_descriptor (fd, port) ? 0 : HURD_ENOENT;
 }
 
 /* Opens the file of FD again, with FLAGS.  */
@@ -391,7 +391,7 @@ follow_names (mach_port_t from, struct remains remains, int flags, unsigned mode
           directory = MACH_PORT_NULL;
           if (fd >= 0 && may_be_own && rest[0] == '\0' && last)
             return open_descriptor (fd, flags, result);
-          if (fd >= 0 && may_be_own && enter_descriptor (fd, &directory))
+          if (fd >= 0 && may_be_own && enter_descriptor (fd, &directory) == 0)
             {
               path = rest;
               continue;
@@ -458,7 +458,7 @@ lookup_part (int dirfd, const char *path, size_t length, int flags, unsigned mod
   int fd = fd_of_path (dirfd, path, &names), error;
 
   if (fd >= 0 && names < end) /* NAMES keeps its slash, which asks for a directory */
-    error = enter_descriptor (fd, &directory) ? 0 : HURD_ENOENT;
+    error = enter_descriptor (fd, &directory);
   else
     {
       error = starting_point (dirfd, path, &directory);
@@ -493,8 +493,9 @@ open_in_proc (const char *path, int flags, mach_port_t *port)
 
   if (proc_is_process_folder (path))
     return open_empty_folder (flags, port);
-  if (proc_program_path (path, program) == 0)
-    return lookup_part (AT_FDCWD, program, strlen (program), flags, 0, port);
+  error = proc_program_path (path, program);
+  if (error != HURD_ENOENT)
+    return error ? error : lookup_part (AT_FDCWD, program, strlen (program), flags, 0, port);
   error = flags & HURD_O_WRITE ? HURD_ENOENT : proc_file_make (path, port);
   return error ? error : open_again (*port, flags & ~LOOKUP_TO_SEND, port);
 }

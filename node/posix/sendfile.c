@@ -59,7 +59,8 @@ sys_sendfile (int out, int in, long *offset, size_t count)
 static long
 check_range_file (int fd, int access, struct stat *status)
 {
-  long flags = sys_fcntl (fd, F_GETFL, 0), error = flags < 0 ? flags : sys_fstat (fd, status);
+  long flags = sys_fcntl (fd, F_GETFL, 0),
+       error = flags < 0 ? flags : PATIENTLY (sys_fstat (fd, status));
 
   if (error)
     return error;
@@ -87,6 +88,10 @@ sys_copy_file_range (int in, long *in_offset, int out, long *out_offset, size_t 
     return error;
   from = in_offset ? *in_offset : sys_lseek (in, 0, SEEK_CUR);
   to = out_offset ? *out_offset : sys_lseek (out, 0, SEEK_CUR);
+  if (!in_offset && from < 0)
+    return from;
+  if (!out_offset && to < 0)
+    return to;
   if (flags || from < 0 || to < 0)
     return -EINVAL;
   if (from >= from_status.st_size)

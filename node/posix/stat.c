@@ -93,7 +93,7 @@ sys_lstat (const char *path, struct stat *result)
 static bool
 stat_channel (mach_port_t port, struct stat *status)
 {
-  return stat_port (port, status) == 0
+  return PATIENTLY (stat_port (port, status)) == 0
          && (S_ISFIFO (status->st_mode) || S_ISSOCK (status->st_mode));
 }
 

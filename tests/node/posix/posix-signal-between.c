@@ -5,6 +5,8 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <glob.h>
+#include <hurd_abi.h>
+#include <mach/mig_errors.h>
 #include <mqueue.h>
 #include <stdlib.h>
 #include <string.h>
@@ -19,6 +21,7 @@
 
 enum { RIGHT, WRONG, NO_SUCH_PLACE }; /* exit codes of one try */
 enum { FILE_IDS_BEGIN = 20000, DIR_LOOKUP = 20018, IO_STAT = 21013, GRACE_MS = 500 };
+enum { LOOK_NS = 300000000 };
 
 #define QUEUE "/signal-between"
 
@@ -26,6 +29,8 @@ static int place;            /* the signal comes after so many answers of server
 static __thread int answers; /* since the call began; only counted while IS_TRIED */
 static __thread bool is_tried;
 static volatile bool is_sent, is_handled;
+static __thread volatile bool is_waiting; /* a server has ended a request with EINTR */
+static int *late_answers;                 /* of all tries together */
 static bool is_slow; /* while the signal is pending, questions need more than their grace */
 
 static void
@@ -44,8 +49,13 @@ __wrap_mach_msg_trap (mach_msg_header_t *message, mach_msg_option_t option, mach
   int id = is_tried && option & MACH_SEND_MSG && option & MACH_RCV_MSG ? message->msgh_id : 0;
 
   if (is_slow && limit_ms == GRACE_MS && (id == DIR_LOOKUP || id == IO_STAT))
-    return MACH_RCV_TIMED_OUT;
+    {
+      ++*late_answers;
+      return MACH_RCV_TIMED_OUT;
+    }
   int result = __real_mach_msg_trap (message, option, size, room, reply, limit_ms, notify);
+  if (result == 0 && is_tried && option & MACH_RCV_MSG)
+    is_waiting |= ((mig_reply_header_t *)message)->RetCode == HURD_EINTR;
   if (result == 0 && id >= FILE_IDS_BEGIN && ++answers == place)
     is_sent = raise (SIGALRM) == 0;
   return result;
@@ -64,9 +74,10 @@ __wrap_mach_msg_trap (mach_msg_header_t *message, mach_msg_option_t option, mach
 static void
 end_wait (int number)
 {
+  if (is_sent || !is_waiting)
+    return;
   is_tried = false;
-  if (!is_sent)
-    _exit (NO_SUCH_PLACE);
+  _exit (NO_SUCH_PLACE);
 }
 
 static bool
@@ -83,7 +94,7 @@ expect_wait (void)
 
   signal (SIGUSR1, end_wait);
   timer_create (CLOCK_MONOTONIC, &event, &timer);
-  timer_settime (timer, 0, &(struct itimerspec){ .it_value.tv_nsec = 300000000 }, NULL);
+  timer_settime (timer, 0, &(struct itimerspec){ { 0, LOOK_NS }, { 0, LOOK_NS } }, NULL);
 }
 
 static bool
@@ -163,6 +174,20 @@ find_program (void)
 }
 
 static bool
+look_up_program (void)
+{
+  return TRIED (file_name_lookup ("/proc/self/exe", O_RDONLY, 0)) != MACH_PORT_NULL;
+}
+
+static bool
+copy_range (void)
+{
+  int from = open ("/bin/sh", O_RDONLY), to = open (".", O_RDWR | O_TMPFILE, 0600);
+
+  return TRIED (copy_file_range (from, NULL, to, NULL, 1, 0)) == 1;
+}
+
+static bool
 use_semaphore (void)
 {
   int set = semget (IPC_PRIVATE, 1, 0600);
@@ -226,11 +251,15 @@ main (int argc, char **argv)
   try_places ("... and for room in sendfile", wait_for_room, true);
   try_places ("... but a free lock is granted", lock_free_file, false);
   try_places ("eventfd keeps its first value", make_counter, false);
+  late_answers = mmap (NULL, 1, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
   is_slow = true;
   try_places ("with a slow server, mq_open makes its queue once", make_queue, false);
   try_places ("... mmap knows /dev/zero", map_zeroes, false);
   try_places ("... /proc/self/exe names the program", find_program, false);
+  try_places ("... also for the Hurd's functions", look_up_program, false);
+  try_places ("... copy_file_range does not fail", copy_range, false);
   try_places ("... the first semop does not fail", use_semaphore, false);
   try_places ("... IPC_RMID frees its memory", remove_semaphore, false);
+  check (*late_answers > 0, "some answers were late", "none");
   return check_result ("posix-signal-between");
 }
