@@ -2,6 +2,7 @@
 #define _GNU_SOURCE
 #include "processes.h"
 
+#include "mach/refer_port.h"
 #include "mach/timed_wait.h"
 
 #include <hurd.h>
@@ -342,7 +343,7 @@ make_listing (process_t proc, unsigned count)
     }
   pthread_mutex_init (&listing->lock, NULL);
   timed_condition_init (&listing->answered);
-  mach_port_mod_refs (mach_task_self (), proc, MACH_PORT_RIGHT_SEND, 1);
+  refer_port (proc);
   listing->proc = proc;
   listing->count = count;
   return listing;

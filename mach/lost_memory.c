@@ -4,6 +4,7 @@
 #include "mach/drop_port.h"
 #include "mach/kernel_object.h"
 #include "mach/name_port.h"
+#include "mach/refer_port.h"
 
 #include <mach/notify.h>
 #include <pthread.h>
@@ -139,7 +140,7 @@ leave_to_thread (struct lost *lost)
   mach_port_t object = lost->object;
   pthread_t thread;
 
-  mach_port_mod_refs (mach_task_self (), object, MACH_PORT_RIGHT_SEND, 1);
+  refer_port (object);
   if (pthread_create (&thread, NULL, throw_wired_away, lost) != 0)
     done (lost);
   else

@@ -7,6 +7,7 @@
 #include "core/wire/wire.h"
 #include "hurd_numbers.h"
 #include "items.h"
+#include "mach/refer_port.h"
 #include "mach/reply.h"
 #include "mach/unsent.h"
 #include "mach/whole.h"
@@ -564,7 +565,7 @@ programs_run (struct programs *programs, struct program_session asking, struct p
     }
   if (MACH_PORT_VALID (start->task.name))
     mach_port_deallocate (mach_task_self (), start->task.name);
-  mach_port_mod_refs (mach_task_self (), parent, MACH_PORT_RIGHT_SEND, 1);
+  refer_port (parent);
   start->task.name = parent; /* the message's right */
   start->flags = (start->flags & ~(FLAG_SECURE | FLAG_AWAY)) | FLAG_FAR;
   is_placed = PARENT_STAYS_OURS && programs_port (request, PROGRAM_SLOT) != MACH_PORT_NULL;

@@ -2,6 +2,7 @@
 #include "message.h"
 
 #include "core/wire/wire.h"
+#include "mach/refer_port.h"
 #include "mach/reply.h"
 #include "mach/unsent.h"
 
@@ -12,9 +13,7 @@ enum { ROOM_WAIT_MS = 1000 };
 mach_port_t
 right_copy (mach_port_t name)
 {
-  if (MACH_PORT_VALID (name)
-      && mach_port_mod_refs (mach_task_self (), name, MACH_PORT_RIGHT_SEND, 1) != KERN_SUCCESS)
-    mach_port_mod_refs (mach_task_self (), name, MACH_PORT_RIGHT_DEAD_NAME, 1);
+  refer_port (name);
   return name;
 }
 

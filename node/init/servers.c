@@ -13,6 +13,7 @@
 #include <hurd_abi.h>
 #include "new_task.h"
 #include "init.h"
+#include "mach/refer_port.h"
 #include "mach/timed_wait.h"
 #include "boot_server.h"
 #include "startup_server.h"
@@ -56,8 +57,7 @@ answering_port (void)
 static mach_port_t
 copy_right (mach_port_t right)
 {
-  if (MACH_PORT_VALID (right))
-    mach_port_mod_refs (mach_task_self (), right, MACH_PORT_RIGHT_SEND, 1);
+  refer_port (right);
   return right;
 }
 

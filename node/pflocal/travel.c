@@ -8,6 +8,7 @@
 #include "attempt.h"
 #include "limits.h"
 #include "lookups.h"
+#include "mach/refer_port.h"
 #include "node/heap/rights.h"
 #include "parked.h"
 
@@ -75,8 +76,8 @@ refer (mach_port_t right)
   struct user *user = user_of (right);
   if (user)
     user->travels++;
-  else if (mach_port_mod_refs (mach_task_self (), right, MACH_PORT_RIGHT_SEND, 1))
-    mach_port_mod_refs (mach_task_self (), right, MACH_PORT_RIGHT_DEAD_NAME, 1);
+  else
+    refer_port (right);
 }
 
 bool

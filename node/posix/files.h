@@ -7,6 +7,7 @@
 #include "lock.h"
 #include "mach/dead_port.h"
 #include "mach/drop_port.h"
+#include "mach/refer_port.h"
 #include <hurd_abi.h>
 
 #define FD_MAX 1024                 /* descriptors of one process */
@@ -302,15 +303,6 @@ long machine_read (const char *path, void *buffer, size_t size);
 long read_from_start (mach_port_t port, void *buffer, size_t size);
 
 /* ---- helpers */
-
-/* Adds one reference to PORT.  If its server has died, PORT is a dead name and that is counted,
-   because the caller will drop it all the same.  */
-static inline void
-refer_port (mach_port_t port)
-{
-  if (mach_port_mod_refs (mach_task_self (), port, MACH_PORT_RIGHT_SEND, 1) != KERN_SUCCESS)
-    mach_port_mod_refs (mach_task_self (), port, MACH_PORT_RIGHT_DEAD_NAME, 1);
-}
 
 /* A server answers HURD_EUSERS if it has no thread for one more request that waits.  It has done
    nothing then.  This function pauses and returns HURD_EINTR, so the caller asks again.  A thread

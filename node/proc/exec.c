@@ -18,6 +18,7 @@
 #include <hurd/fsys.h>
 #include <hurd/process.h>
 #include "image_cache.h"
+#include "mach/refer_port.h"
 #include "new_task.h"
 #include "node/heap/rights.h"
 #include "reassign.h"
@@ -233,7 +234,7 @@ take_process (mach_port_t proc, mach_port_t task, struct startup *startup, unsig
   if (!(startup->flags & HURD_EXEC_FAR))
     return reassign_end (answer, limit_ms);
   startup->flags &= ~HURD_EXEC_FAR;
-  mach_port_mod_refs (mach_task_self (), task, MACH_PORT_RIGHT_SEND, 1);
+  refer_port (task);
   *late = (struct late_answer){ answer, task };
   return 0;
 }

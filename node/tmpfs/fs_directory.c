@@ -256,7 +256,7 @@ S_dir_unlink (open_t open, mach_port_t reply, mach_msg_type_name_t reply_type, c
     return error;
   mach_port_t control = node && node->links == 1 ? node->translator : MACH_PORT_NULL;
   if (control)
-    right_refer (control);
+    refer_port (control);
   error = hurd_from_errno (store_unlink (&server.store, open_node (open), name, length_of (name)));
   if (control)
     {

@@ -309,7 +309,7 @@ S_file_reparent (open_t open, mach_port_t reply, mach_msg_type_name_t reply_type
   /* After an error PARENT is freed with the request.  So this function takes a reference of its
      own.  */
   if (MACH_PORT_VALID (parent))
-    right_refer (parent);
+    refer_port (parent);
   struct surroundings *around = surroundings_make (description->node, parent, root_parent);
   if (!around)
     return HURD_ENOMEM;

@@ -465,7 +465,7 @@ S_file_record_lock (open_t open, mach_port_t reply, mach_msg_type_name_t reply_t
   /* On an error the stub's caller frees the request's rights.  */
   bool ours = !error || error == MIG_NO_REPLY;
   if (made && !ours) /* the owner keeps one reference, the request is freed with the other */
-    right_refer (rendezvous);
+    refer_port (rendezvous);
   else if (named && ours && !made)
     mach_port_deallocate (mach_task_self (), rendezvous);
   return error;

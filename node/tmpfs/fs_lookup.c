@@ -221,7 +221,7 @@ enter_translator (struct walk *walk, struct node *node)
   error = translator_parent (node, walk->directory, walk->start->description->around, ids, &dotdot);
   if (error)
     return error;
-  right_refer (control);
+  refer_port (control);
   error = lookup_call_begin (&wait, node);
   if (!error)
     error = lookup_call_end (

@@ -123,7 +123,7 @@ end_old (struct node *node, const struct ids *ids, int active_flags, int goaway_
   mach_port_t old = node->translator;
   if (!old || (active_flags & HURD_FS_TRANS_ORPHAN))
     return 0;
-  right_refer (old);
+  refer_port (old);
   node_ref (node);
   error_t error = translator_goaway (old, goaway_flags, client);
   if (!error)
@@ -193,7 +193,7 @@ S_file_set_translator (open_t open, mach_port_t reply, mach_msg_type_name_t repl
     passive_cancel (node);
   /* On success the node owns ACTIVE.  On an error ACTIVE is freed with the request.  */
   if (error && sets_active && MACH_PORT_VALID (active))
-    right_refer (active);
+    refer_port (active);
   if (!error && !sets_active && MACH_PORT_VALID (active))
     mach_port_deallocate (mach_task_self (), active);
   return error;

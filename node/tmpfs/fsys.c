@@ -154,7 +154,7 @@ S_fsys_getroot (control_t control, mach_port_t reply, mach_msg_type_name_t reply
   /* After an error DOTDOT is freed with the request.  So this function takes a reference of its
      own.  */
   if (MACH_PORT_VALID (dotdot))
-    right_refer (dotdot);
+    refer_port (dotdot);
   error_t error = root_open (dotdot, ids, flags, port, port_type);
   ids_drop (ids);
   if (error)

@@ -13,6 +13,7 @@
 #include <hurd/hurd_types.h>
 
 #include "access.h"
+#include "mach/refer_port.h"
 #include "store.h"
 
 enum object_kind { OBJECT_OPEN, OBJECT_CONTROL, OBJECT_NOTIFY, OBJECT_IDENTITY, OBJECT_START };
@@ -259,14 +260,6 @@ void server_report (const char *format, ...) __attribute__ ((format (printf, 1, 
 
 /* ---- translators.c */
 
-/* Adds one reference to RIGHT.  If the receiver has died, RIGHT is a dead name and that is counted,
-   because the caller will drop it all the same.  The kernel's notification may come later.  */
-static inline void
-right_refer (mach_port_t right)
-{
-  if (mach_port_mod_refs (mach_task_self (), right, MACH_PORT_RIGHT_SEND, 1) != KERN_SUCCESS)
-    mach_port_mod_refs (mach_task_self (), right, MACH_PORT_RIGHT_DEAD_NAME, 1);
-}
 /* Sets the active translator of NODE.  Consumes CONTROL on success.  Null removes the
    translator.  */
 error_t translator_set (struct node *node, mach_port_t control);

@@ -118,7 +118,7 @@ ask (struct start *start)
       return HURD_ENOMEM;
     }
   if (MACH_PORT_VALID (control))
-    right_refer (control);
+    refer_port (control);
   error_t error = server_wait_begin ();
   if (!error)
     {

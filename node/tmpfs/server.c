@@ -339,7 +339,7 @@ hold_rights (mach_msg_header_t *reply)
         if (MACH_PORT_VALID (name) && item.name == MACH_MSG_TYPE_MAKE_SEND)
           mach_port_insert_right (mach_task_self (), name, name, MACH_MSG_TYPE_MAKE_SEND);
         else if (MACH_PORT_VALID (name))
-          right_refer (name);
+          refer_port (name);
         wire_set_item (reply + 1, &item, MACH_MSG_TYPE_MOVE_SEND, false);
       }
 }

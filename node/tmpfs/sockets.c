@@ -80,7 +80,7 @@ make_address (struct node *node)
   mach_port_t address,
       control = translator_at ((const char *const[]){ "servers", "socket", "1", NULL });
   if (MACH_PORT_VALID (control))
-    right_refer (control);
+    refer_port (control);
   bool is_pipe = S_ISFIFO (node->mode);
   struct lookup_wait wait = { .client = MACH_PORT_NULL };
   error_t error = lookup_call_begin (&wait, (const void *)(uintptr_t)control);
@@ -119,7 +119,7 @@ fifo_open (struct node *node, struct surroundings *around, struct ids *ids, int 
       open_close (file);
       return HURD_ENFILE;
     }
-  right_refer (address);
+  refer_port (address);
   struct lookup_wait wait = { .client = MACH_PORT_NULL };
   error = lookup_call_begin (&wait, (const void *)(uintptr_t)address);
   if (!error)
@@ -157,7 +157,7 @@ fifo_update_times (struct node *node, mach_port_t client)
   io_statbuf_t told;
   if (!S_ISFIFO (node->mode) || !address)
     return 0;
-  right_refer (address);
+  refer_port (address);
   error_t error = lookup_call_begin (&wait, (const void *)(uintptr_t)address);
   if (!error)
     error = lookup_call_end (&wait, io_stat (address, &told));
