@@ -75,16 +75,27 @@ sees_all_parents (const struct service *service, const struct member *member)
          || runs_our_programs (member);
 }
 
+static bool
+is_entrusted (struct service *service, mach_port_t right)
+{
+  uint32_t proxy;
+
+  return bridge_note (service->bridge, right, &proxy) != NULL
+         && rights_proxy_is_entrusted (bridge_rights (service->bridge), proxy);
+}
+
+bool
+border_is_parent (struct service *service, mach_port_t right)
+{
+  return parents_marks (&service->parents, right) != 0 || is_entrusted (service, right);
+}
+
 /* Returns whether RIGHT is a third machine's parent that this machine must keep from MEMBER.  A
    peer whose programs would get it here anyway may name it.  */
 static bool
 is_withheld (struct service *service, const struct member *member, mach_port_t right)
 {
-  uint32_t proxy;
-
-  return bridge_note (service->bridge, right, &proxy) != NULL
-         && rights_proxy_is_entrusted (bridge_rights (service->bridge), proxy)
-         && (member == NULL || !may_run (member->peer));
+  return is_entrusted (service, right) && (member == NULL || !may_run (member->peer));
 }
 
 /* Returns whether MEMBER, which may be NULL and does not see all parents, may use RIGHT.  */

@@ -30,6 +30,10 @@ bool border_takes_answer (void *service, const struct rights_key *key,
    may not do with our directories (root.h).  The right stays the caller's.  */
 bool border_takes_root (struct service *service, const struct member *member, mach_port_t root);
 
+/* Returns whether RIGHT is a parent (parents.h): one of this machine, or one that a third machine
+   has entrusted to it.  The right stays the caller's.  */
+bool border_is_parent (struct service *service, mach_port_t right);
+
 /* Takes the right out of MESSAGE if it answers a lookup, and its name has no end.  The Hurd's file
    servers overrun that name, and a peer's path then chooses the right.  */
 void border_check_answer (mach_msg_header_t *message);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "peer_caches.h"
 
+#include "border.h"
 #include "file_answers.h"
 #include "file_messages.h"
 #include "file_server.h"
@@ -175,7 +176,7 @@ static bool
 is_parent (struct service *service, mach_port_t file)
 {
   bridge_enter (service->bridge);
-  bool result = parents_marks (&service->parents, file) != 0;
+  bool result = border_is_parent (service, file);
   bridge_leave (service->bridge);
   return result;
 }
