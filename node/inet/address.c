@@ -77,6 +77,13 @@ addresses_sweep (void)
   return cache.count;
 }
 
+void
+addresses_trim (void)
+{
+  if (cache.count >= cache.sweep_at)
+    addresses_sweep ();
+}
+
 struct address *
 address_of (uint32_t ip, uint16_t port)
 {
@@ -84,8 +91,6 @@ address_of (uint32_t ip, uint16_t port)
   for (struct address *address = *bucket; address; address = address->next_in_bucket)
     if (address->ip == ip && address->port == port)
       return address;
-  if (cache.count >= cache.sweep_at)
-    addresses_sweep ();
   if (cache.count >= addresses_max && *bucket)
     drop_oldest (bucket);
   struct address *address = cache.count < addresses_max ? calloc (1, sizeof *address) : NULL;
@@ -96,7 +101,6 @@ address_of (uint32_t ip, uint16_t port)
       free (address);
       return NULL;
     }
-  bucket = bucket_of (ip, port);
   address->ip = ip;
   address->port = port;
   address->next_in_bucket = *bucket;

@@ -30,7 +30,10 @@ struct address *address_of (uint32_t ip, uint16_t port);
 /* Notes that a request has brought a send right to our address port.  These rights are dropped many
    at a time.  */
 void address_arrived (struct address *address);
-/* Drops the addresses that no other task has a right to.  Returns how many are left.  */
+/* Drops the addresses that no other task has a right to.  Returns how many are left.  No reply may
+   be due, because the right in a reply exists only once it is sent.  */
 unsigned addresses_sweep (void);
+/* Calls addresses_sweep if there are many new addresses.  */
+void addresses_trim (void);
 
 #endif

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "call.h"
+#include "address.h"
 #include <stdlib.h>
 #include <hurd_abi.h>
 
@@ -75,6 +76,7 @@ dispatch (struct call *call)
 kern_return_t
 call_serve (struct call *call)
 {
+  addresses_trim ();
   kern_return_t code = dispatch (call);
   call->request.header->msgh_remote_port = MACH_PORT_NULL; /* it is the reply's */
   mach_msg_destroy (call->request.header);
