@@ -295,7 +295,10 @@ wait_once (struct open_port *own, struct wait *wait, long end_ns, struct epoll_e
   posix_lock (&epoll->lock);
   epoll_wait_end (epoll, wait->edges[0] & HURD_SELECT_STAMP);
   if (result > 0)
-    result = report (epoll, wait, events, most);
+    {
+      update (epoll); /* another thread may have closed a descriptor */
+      result = report (epoll, wait, events, most);
+    }
   posix_unlock (&epoll->lock);
   /* The counter of a dead server ends each wait before a signal can.  */
   return result == 0 && !*late && posix_signals_deliverable () ? -EINTR : result;

@@ -295,17 +295,14 @@ wait_for_one (int pid, int options, int *status, int *child, struct rusage *usag
     return error;
   if (usage)
     usage_fill (usage, time_of_child (&told));
-  if (error == 0 && !(options & HURD_WNOWAIT) && (WIFEXITED (*status) || WIFSIGNALED (*status)))
-    {
-      if (!(options & HURD_WFORGET))
-        usage_child_ended (time_of_child (&told));
-      /* The child's SIGCHLD was sent before the status, and must be pending when wait returns.  */
-      if ((signal_state.actions[SIGCHLD].handler != SIG_DFL
-           || posix_self ()->blocked_signals & SIGNAL_BIT (SIGCHLD))
-          && posix_process.vforked == MACH_PORT_NULL)
-        process_signal_self (0);
-    }
-  return error;
+  if (error)
+    return error;
+  if (!(options & (HURD_WNOWAIT | HURD_WFORGET)) && (WIFEXITED (*status) || WIFSIGNALED (*status)))
+    usage_child_ended (time_of_child (&told));
+  /* The child's SIGCHLD was sent before the status.  It must be pending or discarded by now.  */
+  if (posix_process.vforked == MACH_PORT_NULL && signal_state.thread != MACH_PORT_NULL)
+    process_signal_self (0);
+  return 0;
 }
 
 /* Like wait_for_one.  But if SIGCHLD is ignored, an ended child leaves no status, and the caller
