@@ -261,6 +261,17 @@ look_at_owner (volatile int *address, int value)
   self->owner_look_ns = posix_monotonic_ns () + look_ms (address, false, 0) * NS_PER_MS;
 }
 
+/* The kernel can spend a wake-up on a thread whose wait has ended, until that thread runs.  It does
+   not tell the thread so.  A word that no longer holds VALUE is the sign.  */
+static void
+pass_wake_on (const volatile int *address, int value, int flags)
+{
+  int seen;
+
+  if (posix_guarded_copy (&seen, (const void *)address, sizeof seen) == 0 && seen != value)
+    gsync_wake (mach_task_self (), (vm_offset_t)address, 0, flags);
+}
+
 static long wait_until (volatile int *address, int value, long until, int op);
 
 /* Waits for a private word that cannot be written.  Its page may be a file's, so the kernel gets a
@@ -339,8 +350,10 @@ wait_until (volatile int *address, int value, long until, int op)
   __atomic_sub_fetch (&looking_threads, file || owned, __ATOMIC_RELAXED);
   if (file)
     sleepers_end (counter);
-  else if (result != 0) /* nobody has taken this thread from the waiters */
+  else if (result != 0) /* a wake-up takes the others from the waiters */
     take_waiters (waiters, 1);
+  if (!file && (result == -ETIMEDOUT || result == -EINTR))
+    pass_wake_on (address, value, shared);
   if (owned && is_disturbed)
     look_at_owner (address, value);
   return result;

@@ -137,6 +137,7 @@ void
 signals_take_unhandled (void)
 {
   unsigned long ignored = signals_ignored (), by_default = 0, mask = posix_self ()->blocked_signals;
+  siginfo_t discarded;
 
   for (int i = 1; i <= SIGNAL_MAX; i++)
     if (signal_state.actions[i].handler == SIG_DFL)
@@ -148,7 +149,8 @@ signals_take_unhandled (void)
       signals_take_and_restore (mask);
     }
   posix_lock (&signal_state.lock);
-  signal_pending_forget ((ignored | (by_default & SIGNALS_IGNORED)) & ~mask);
+  while (signal_pending_take ((ignored | (by_default & SIGNALS_IGNORED)) & ~mask, &discarded))
+    continue;
   posix_unlock (&signal_state.lock);
 }
 

@@ -201,4 +201,5 @@ signalfd_after_fork (void)
       readers[i].counter = counter;
       open_port_replace (readers[i].open_port, counter);
     }
+  signalfd_tell (-1ul, 0); /* the parent's counters have heard of the signals so far */
 }
