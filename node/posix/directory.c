@@ -411,7 +411,8 @@ go_up (mach_port_t *directory, bool *crossed)
   char rest[HURD_NAME_SIZE];
   mach_port_t found = MACH_PORT_NULL, parent = MACH_PORT_NULL;
   retry_type retry;
-  int error = FORSAKABLE (dir_lookup (*directory, "..", HURD_O_READ, 0, &retry, rest, &found));
+  int error = FORSAKABLE (
+      dir_lookup (*directory, "..", HURD_O_READ | HURD_O_NOTRANS, 0, &retry, rest, &found));
 
   if (error || !MACH_PORT_VALID (found))
     return error ? error : HURD_EIO;

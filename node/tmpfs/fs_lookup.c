@@ -290,10 +290,11 @@ link_is_followed (const struct walk *walk)
   return !is_last (walk) || walk->must_be_directory || !(walk->flags & without);
 }
 
+/* In a directory that a translator covers, "./name" means the same as "name".  */
 static bool
 translator_is_entered (const struct walk *walk, const struct node *node)
 {
-  return (node->translator || node->passive)
+  return (node->translator || node->passive) && !(walk->length == 1 && walk->name[0] == '.')
          && (!is_last (walk) || walk->must_be_directory || !(walk->flags & HURD_O_NOTRANS));
 }
 

@@ -294,6 +294,13 @@ test_mount_point (void)
   int covered = openport (file_name_lookup ("/tmp/slow", O_NOTRANS, 0), O_RDONLY);
   alarm (2);
   check (fchdir (covered) == 0, "fchdir stays below a mount", "errno %d", errno);
+  check (mkdir ("below", 0755) == 0 && access ("./below", F_OK) == 0, "... and so does \".\"",
+         "errno %d", errno);
+  alarm (2);
+  char path[64];
+  check (chdir ("below") == 0 && getcwd (path, sizeof path) && !strcmp (path, "/tmp/slow/below"),
+         "... and getcwd", "errno %d", errno);
+  unlinkat (covered, "below", AT_REMOVEDIR);
   alarm (0);
   chdir ("/");
   close (covered);
