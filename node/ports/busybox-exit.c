@@ -28,6 +28,8 @@ pid_t __real_xfork (void);
 pid_t __wrap_xfork (void);
 off_t __real_bb_copyfd_eof (int from, int to);
 off_t __wrap_bb_copyfd_eof (int from, int to);
+int __real_spawn_and_wait (char **arguments);
+int __wrap_spawn_and_wait (char **arguments);
 void __real_bb_verror_msg (const char *format, va_list arguments, const char *reason);
 void __wrap_bb_verror_msg (const char *format, va_list arguments, const char *reason);
 _Noreturn void __real_exit (int status);
@@ -35,7 +37,7 @@ _Noreturn void __wrap_exit (int status);
 
 static int write_error; /* the errno of the first write that has failed */
 static int outputs_end; /* the highest descriptor that was written, plus 1 */
-static bool has_reported_error;
+static bool has_reported_error, next_error_is_warning;
 static pid_t unpacker; /* zcat's child for the current file, or 0 */
 
 /* These commands must end after an incomplete copy.  They would give it the source's time, and use
@@ -167,12 +169,23 @@ __wrap_bb_copyfd_eof (int from, int to)
   return copied;
 }
 
-/* REASON is the text of an errno, or NULL.  */
+/* A command that cannot start only makes find's -exec false.  */
+int
+__wrap_spawn_and_wait (char **arguments)
+{
+  int status = __real_spawn_and_wait (arguments);
+
+  next_error_is_warning = status < 0;
+  return status;
+}
+
+/* REASON is the text of an errno, or NULL.  ECHILD only means that SIGCHLD is ignored.  */
 void
 __wrap_bb_verror_msg (const char *format, va_list arguments, const char *reason)
 {
-  if (reason && command_forgets_reported_errors ())
+  if (reason && errno != ECHILD && !next_error_is_warning && command_forgets_reported_errors ())
     has_reported_error = true;
+  next_error_is_warning = false;
   __real_bb_verror_msg (format, arguments, reason);
 }
 

@@ -22,7 +22,7 @@ $(B)/node/root/bin/busybox: $(busybox_tree)/.compiled node/ports/busybox-df.c no
 		-Wl,--wrap=write,--wrap=close,--wrap=fclose,--wrap=xmove_fd \
 		-Wl,--wrap=fopen_or_warn,--wrap=xmalloc_readlink_or_warn \
 		-Wl,--wrap=read,--wrap=readdir,--wrap=__stdio_read \
-		-Wl,--wrap=rename,--wrap=xfork,--wrap=bb_copyfd_eof,--wrap=bb_verror_msg \
+		-Wl,--wrap=rename,--wrap=xfork,--wrap=bb_copyfd_eof,--wrap=bb_verror_msg,--wrap=spawn_and_wait \
 		-Wl,--wrap=unpack_gz_stream,--wrap=open,--wrap=stat,--wrap=full_read,--wrap=full_write \
 		$(busybox_tree)/applets/built-in.o -Wl,--start-group \
 		$$(find $(busybox_tree) -name lib.a) -Wl,--end-group -lm

@@ -59,6 +59,7 @@ prints "vi writes a new file and a device" '0 51 0' \
 prints "tar fails if it cannot make a directory or a FIFO" '0 2 2' \
 	'mkdir -p d/e; mkfifo fifo; tar cf d.tar d/e; tar cf fifo.tar fifo; try tar xf d.tar
 	rm -r d; : >d; try tar xf d.tar; try tar xkf fifo.tar'
+prints "find does not fail for a command that cannot start" 0 'try find . -prune -exec /missing \;'
 prints "find fails if it cannot delete" '2 0' 'try find a -type d -delete; try find a -delete'
 
 prints "mv keeps all links of a file that it cannot copy" '1 bad two' \
