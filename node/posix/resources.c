@@ -182,7 +182,7 @@ limits_allow_memory (unsigned long replaced, size_t bytes, bool is_data)
                   mapped_bytes (0, stack, true) + mapped_bytes (top, -1ul, true), data);
 }
 
-/* Only the program's segments count here, so small programs start under small limits.  */
+/* Only the program's segments count here.  They include some 800 KiB of this library's data.  */
 bool
 limits_allow_program (void)
 {
