@@ -3,8 +3,7 @@
 
    The interrupting thread sets `interrupted' in the target and aborts the target's wait in the
    kernel.  An abort has no effect if the target has not entered the kernel yet, so it is repeated
-   until the target has seen the flag.  That is soon: a thread in an interruptible call either sees
-   the flag or is about to enter the kernel.  */
+   until the target has seen the flag.  That is soon, unless the target is in a page fault.  */
 #define _GNU_SOURCE
 #include "posix.h"
 #include "files.h"
@@ -12,7 +11,7 @@
 #include "pthread_impl.h"
 
 enum {
-  LOOK_AFTER_TRIES = 16,
+  ABORTS_MAX = 16, /* in a row */
   TARGET_PAUSE_MS = 10,
   CROWDED_PAUSE_MS = 500,
 };
@@ -82,23 +81,33 @@ is_suspended (mach_port_t thread)
          || info.suspend_count > 0;
 }
 
+static bool
+needs_abort (const struct posix_thread *target)
+{
+  return target != posix_self () && __atomic_load_n (&target->interruptible, __ATOMIC_SEQ_CST)
+         && __atomic_load_n (&target->interrupted, __ATOMIC_SEQ_CST);
+}
+
+bool
+posix_abort_call (const struct posix_thread *target)
+{
+  for (unsigned tries = 0; needs_abort (target); tries++)
+    {
+      if (tries == ABORTS_MAX)
+        return is_suspended (target->thread);
+      thread_abort (target->thread);
+      sys_sched_yield ();
+    }
+  return true;
+}
+
+/* The caller pauses, because a yield gives no time to a target with a lower priority.  */
 void
 posix_interrupt (struct posix_thread *target)
 {
   __atomic_store_n (&target->interrupted, 1, __ATOMIC_SEQ_CST);
-  for (unsigned tries = 1;
-       target != posix_self () && __atomic_load_n (&target->interruptible, __ATOMIC_SEQ_CST)
-       && __atomic_load_n (&target->interrupted, __ATOMIC_SEQ_CST);
-       tries++)
-    {
-      thread_abort (target->thread);
-      if (tries % LOOK_AFTER_TRIES != 0)
-        sys_sched_yield ();
-      else if (is_suspended (target->thread))
-        return;
-      else /* a yield gives no time to a target with a lower priority */
-        thread_switch (MACH_PORT_NULL, SWITCH_WAIT, TARGET_PAUSE_MS);
-    }
+  while (!posix_abort_call (target))
+    thread_switch (MACH_PORT_NULL, SWITCH_WAIT, TARGET_PAUSE_MS);
 }
 
 void

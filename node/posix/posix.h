@@ -126,6 +126,9 @@ void posix_interruptible_begin (void);
 /* Tells whether a signal has come, so that the call must end.  */
 bool posix_interrupted (void);
 void posix_interruptible_end (void);
+/* Makes TARGET notice that its `interrupted' is set.  False: it has not noticed that yet, and the
+   caller must try again later.  */
+bool posix_abort_call (const struct posix_thread *target);
 
 /* (signal_state.c) Tells whether the calling thread has a signal to take.  */
 bool posix_signals_deliverable (void);

@@ -81,6 +81,7 @@ struct posix_thread
      Others set INTERRUPTED.  mach_msg returns MACH_*_INTERRUPTED if both are set.  */
   volatile int interruptible;
   volatile int interrupted;
+  int is_kick_owed; /* see signal_kick.h; the lock of the thread list guards it */
 
   /* For signal*.c.  */
   unsigned long blocked_signals;

@@ -7,6 +7,7 @@
 #include "prototypes.h"
 #include "request_limit.h"
 #include "shared.h"
+#include "signal_kick.h"
 #include "signalfd.h"
 #include "pthread_impl.h"
 #include <hurd/interrupt.h>
@@ -19,12 +20,7 @@ static struct posix_thread *threads;
 /* Also held while a link of that list changes.  A fault and _Fork search the list with this lock
    alone: the faulting thread may hold musl's.  No other lock is taken under it.  */
 static posix_lock_t links_lock;
-static bool is_given_up;    /* a taker has blocked its signal since signal_hand_on last looked */
-static unsigned kicks;      /* that are under way; atomic */
-static bool are_kicks_held; /* atomic */
-static bool is_in_batch;    /* only the signal thread uses this */
-
-enum { KICK_LOOKS_MAX = 100, KICK_LOOK_MS = 10 };
+static bool is_given_up; /* a taker has blocked its signal since signal_hand_on last looked */
 
 static void replace_takers (const struct posix_thread *ended);
 
@@ -62,9 +58,15 @@ void
 signal_only_thread (struct posix_thread *thread)
 {
   threads = NULL;
-  links_lock = thread->registers_lock = kicks = 0; /* a fork copies them as they were */
-  are_kicks_held = is_in_batch = false;
+  links_lock = thread->registers_lock = 0; /* a fork copies them as they were */
+  signal_kicks_reset (thread);
   posix_thread_begins (thread);
+}
+
+struct posix_thread *
+signal_first_thread (void)
+{
+  return threads;
 }
 
 bool
@@ -124,72 +126,6 @@ signal_ending_vforked (void)
 {
   return posix_process.vforked != MACH_PORT_NULL ? first_fatal (signals_deliverable_to (threads))
                                                  : 0;
-}
-
-/* Makes THREAD notice a signal.  A thread that computes is interrupted where it is, and a blocking
-   call is ended.  In any other call the thread itself looks for signals at the end.  */
-static void
-kick_now (struct posix_thread *thread)
-{
-  if (__atomic_load_n (&thread->interruptible, __ATOMIC_SEQ_CST))
-    {
-      posix_interrupt (thread);
-      return;
-    }
-  if (!__atomic_load_n (&thread->in_system, __ATOMIC_SEQ_CST))
-    signal_interrupt_thread (thread);
-}
-
-/* The threads of a stopped process are told when it continues.  */
-static void
-kick (struct posix_thread *thread)
-{
-  if (posix_self ()->thread == signal_state.thread && is_in_batch)
-    return;
-  if (posix_process.vforked != MACH_PORT_NULL && signal_state.execs && !signal_ending_vforked ())
-    return; /* the child would give up its request, although the program may run */
-  __atomic_add_fetch (&kicks, 1, __ATOMIC_SEQ_CST);
-  if (thread != posix_self () && !signal_state.stopped
-      && !__atomic_load_n (&are_kicks_held, __ATOMIC_SEQ_CST))
-    kick_now (thread);
-  __atomic_sub_fetch (&kicks, 1, __ATOMIC_SEQ_CST);
-}
-
-static void
-kick_takers (void)
-{
-  __tl_lock ();
-  for (struct posix_thread *at = threads; at; at = at->next)
-    if (signals_deliverable_to (at))
-      kick (at);
-  __tl_unlock ();
-}
-
-void
-signal_batch_begin (void)
-{
-  is_in_batch = true;
-}
-
-void
-signal_batch_end (void)
-{
-  if (!is_in_batch)
-    return;
-  is_in_batch = false;
-  kick_takers ();
-}
-
-/* The wait has a limit, because a kick can wait for a silent pager.  */
-void
-signal_hold_kicks (void)
-{
-  if (signal_is_only_thread ())
-    return;
-  __atomic_store_n (&are_kicks_held, true, __ATOMIC_SEQ_CST);
-  for (int looks = 0; looks < KICK_LOOKS_MAX && __atomic_load_n (&kicks, __ATOMIC_SEQ_CST) > 0;
-       looks++)
-    thread_switch (MACH_PORT_NULL, SWITCH_WAIT, KICK_LOOK_MS);
 }
 
 /* Finds the thread for SIGNAL: one that waits for it in sigwait, else the oldest thread that does
@@ -258,7 +194,7 @@ replace_takers (const struct posix_thread *ended)
       taker = taker && (taker == ended || refuses (taker, signal)) ? choose_taker (signal) : NULL;
       posix_unlock (&signal_state.lock);
       if (taker)
-        kick (taker);
+        signal_kick (taker);
     }
 }
 
@@ -349,7 +285,7 @@ post_locked (const siginfo_t *info, struct posix_thread *target)
         __atomic_store_n (&signal_state.stop_waits, true, __ATOMIC_SEQ_CST);
       posix_unlock (&signal_state.lock);
       if (!signal_state.execs && threads->forsakes)
-        kick (threads); /* it may wait for a slot */
+        signal_kick (threads); /* it may wait for a slot */
       return -EBUSY;
     }
   note_stamp (stamp, info->si_signo);
@@ -369,7 +305,7 @@ post_locked (const siginfo_t *info, struct posix_thread *target)
   if (posted == SIGNAL_NO_ROOM)
     return -EAGAIN;
   if (taker)
-    kick (taker);
+    signal_kick (taker);
   return 0;
 }
 
@@ -585,5 +521,5 @@ signal_continue_process (void)
   signal_state.stopped = false;
   posix_unlock (&signal_state.lock);
   if (was_stopped)
-    kick_takers ();
+    signal_kick_takers ();
 }

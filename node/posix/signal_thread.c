@@ -4,6 +4,7 @@
 #define _GNU_SOURCE
 #include "resources.h"
 #include "signals.h"
+#include "signal_kick.h"
 #include "process.h"
 #include "files.h"
 #include "guard.h"
@@ -246,6 +247,10 @@ take_signal_message (const struct signal_message *message)
 
 /* ---- exceptions */
 
+/* The present message is an exception whose reply port thread_abort has destroyed.  The thread
+   faults anew then, unless it was at a breakpoint.  */
+static bool is_aborted;
+
 /* Returns the siginfo for an exception.  ADDRESS is used for memory faults only.  */
 static siginfo_t
 info_of_exception (int exception, int code, unsigned long address, unsigned long instruction)
@@ -353,7 +358,7 @@ posix_S_exception_raise (mach_port_t port, mach_port_t thread, mach_port_t task,
 
   if (task != mach_task_self ())
     return KERN_FAILURE; /* a fork's child without an exception port of its own: the kernel ends it */
-  if (!posix_guard_recover (thread))
+  if ((!is_aborted || exception == EXC_BREAKPOINT) && !posix_guard_recover (thread))
     {
       thread_get_state (thread, i386_REGS_SEGS_STATE, (thread_state_t)&state, &count);
       siginfo_t info = info_of_exception (exception, code, subcode, state.rip);
@@ -406,6 +411,7 @@ serve_one (mach_msg_header_t *request, mig_reply_header_t *reply)
     }
   /* A new task can send to the exception port of the task that made it, and it may not be ours.  */
   bool exception = request->msgh_local_port == signal_state.exception_port;
+  is_aborted = exception && request->msgh_remote_port == MACH_PORT_DEAD;
   if (!(exception ? exc_server : msg_server) (request, &reply->Head))
     {
       mig_reply_setup (request, &reply->Head);
@@ -438,15 +444,18 @@ serve (void *unused)
       posix_lock (&at_work);
       signal_hand_on ();
       posix_unlock (&at_work);
-      long wait_ms = limits_check_processor_time (signal_timers_wait_ms ());
+      long wait_ms = signal_kicks_wait_ms (limits_check_processor_time (signal_timers_wait_ms ()));
       mach_msg_return_t result = mach_msg (
           (mach_msg_header_t *)request, MACH_RCV_MSG | (wait_ms < 0 ? 0 : MACH_RCV_TIMEOUT), 0,
           sizeof request, signal_state.port_set, wait_ms < 0 ? 0 : wait_ms, MACH_PORT_NULL);
 
       posix_lock (&at_work);
+      is_aborted = false;
       if (!mach_msg_arrived_broken (result, (mach_msg_header_t *)request)
           && result == MACH_MSG_SUCCESS)
         serve_one ((mach_msg_header_t *)request, (mig_reply_header_t *)reply);
+      if (!is_aborted) /* or each kick would abort the next exception, too */
+        signal_kicks_repeat ();
       signal_timers_ring ();
       posix_unlock (&at_work);
     }

@@ -117,6 +117,8 @@ void signal_give_up (const struct posix_thread *thread, unsigned long set);
 /* Chooses and wakes new takers for the signals that were given up.  The signal thread calls
    this.  */
 void signal_hand_on (void);
+/* Returns the head of the thread list, whose lock the caller holds.  */
+struct posix_thread *signal_first_thread (void);
 /* Tells whether the process has one thread, besides the signal thread.  */
 bool signal_is_only_thread (void);
 /* Returns the thread of this process with the kernel port THREAD, or NULL.  The caller need not

@@ -121,6 +121,7 @@ restore_thread (void)
     robust_thread_ends (self); /* it is listed with the child's pid */
   kept.thread.reply_port = self->reply_port;
   kept.thread.tid = self->tid;
+  kept.thread.is_kick_owed = false;
   *self = kept.thread;
   floating_point_load (&kept.floating_point);
 }
