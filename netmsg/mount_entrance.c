@@ -4,6 +4,7 @@
 #include "held_port.h"
 #include "hurd_numbers.h"
 
+#include <hurd/fs.h>
 #include <hurd/io.h>
 #include <limits.h>
 #include <string.h>
@@ -95,4 +96,22 @@ entrance_root (struct entrance *entrance, const struct requester *requester, mac
   *is_new = false;
   return gets_whole_root (requester, *file) ? KERN_SUCCESS
                                             : restrict_root (entrance, requester, file, is_new);
+}
+
+kern_return_t
+entrance_below (mach_port_t realnode, mach_port_t dotdot, mach_port_t *rooted)
+{
+  mach_port_t closed = MACH_PORT_NULL, whole = MACH_PORT_NULL;
+  string_t no_name = "";
+  retry_type retry;
+  kern_return_t result
+      = dir_lookup (realnode, no_name, WIRE_O_NOTRANS, 0, &retry, no_name, &closed);
+
+  if (result == KERN_SUCCESS)
+    result = file_reparent (closed, dotdot, &whole);
+  if (result == KERN_SUCCESS)
+    result = io_restrict_auth (whole, rooted, NULL, 0, NULL, 0);
+  drop (&closed);
+  drop (&whole);
+  return result;
 }

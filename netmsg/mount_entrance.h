@@ -35,6 +35,11 @@ void entrance_drop (struct entrance *entrance);
 /* Makes DOTDOT the port by which ENTRANCE is found.  DOTDOT stays the caller's.  */
 void entrance_set_parent (struct entrance *entrance, mach_port_t dotdot);
 
+/* Returns in *ROOTED a new send right to REALNODE, the file below the mount, with DOTDOT as its
+   parent.  It is not open, and has the access of "others": a file that a program made there could
+   not be found by the usual path.  An error is that of the file's server.  */
+kern_return_t entrance_below (mach_port_t realnode, mach_port_t dotdot, mach_port_t *rooted);
+
 /* Returns in *FILE the root for REQUESTER, which ENTRANCE owns.  *IS_NEW tells whether this call
    has made it.  An error is that of the root's server.  */
 kern_return_t entrance_root (struct entrance *entrance, const struct requester *requester,

@@ -223,21 +223,6 @@ must_hide (mach_port_t dotdot, struct place *place)
   return result;
 }
 
-/* Returns in *ROOTED the file below the mount, with the access of "others".  A file that a program
-   made there could not be found by the usual path.  */
-static kern_return_t
-reparent_realnode (mach_port_t dotdot, mach_port_t *rooted)
-{
-  mach_port_t whole;
-  kern_return_t result = file_reparent (self.realnode, dotdot, &whole);
-
-  if (result != KERN_SUCCESS)
-    return result;
-  result = io_restrict_auth (whole, rooted, NULL, 0, NULL, 0);
-  drop (&whole);
-  return result;
-}
-
 /* Makes ENTRANCE anew, with DOTDOT as its parent.  HIDDEN: it shows the file below the mount.
    PLACE is the place of DOTDOT, and its rights are consumed.  The caller holds the lock.  */
 static kern_return_t
@@ -247,8 +232,8 @@ reparent (struct entrance *entrance, mach_port_t dotdot, bool hidden, struct pla
   kern_return_t result;
 
   entrance_drop (entrance);
-  result
-      = hidden ? reparent_realnode (dotdot, &rooted) : file_reparent (self.root, dotdot, &rooted);
+  result = hidden ? entrance_below (self.realnode, dotdot, &rooted)
+                  : file_reparent (self.root, dotdot, &rooted);
   if (result != KERN_SUCCESS)
     {
       place_drop (place);

@@ -56,7 +56,9 @@ use_fails "a host that does not answer" /m4 node3 "$silent"
 # Node 1 would wait an hour for node 3.
 serve 1 -t 3600
 equal "a mount that --nesting hides does not wait for its host" below "$(on 1 'settrans -ac /disk /hurd/tmpfs 1M
-	mkdir -p /disk/m/below; settrans -a /disk/m netmsg --lazy --nesting=0 node3 && ls /disk/m; settrans -g /disk/m')"
+	mkdir -p /disk/m/below; settrans -a /disk/m netmsg --lazy --nesting=0 node3 && ls /disk/m')"
+passes "it does not open the directory below it unasked" on 1 '/tests/cluster/unopened /disk/m'
+on 1 'settrans -g /disk/m'
 passes "netmsg answers while many mounts wait for their host" on 1 60 'for k in $(seq 9); do
 	settrans -ac /dead$k netmsg --lazy node3 || exit; test -e /dead$k/etc & done; sleep 1; netmsg status'
 on 1 60 'for k in $(seq 9); do settrans -g /dead$k; done; netmsg stop' || bail_out "node 1 stops waiting"
