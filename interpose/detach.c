@@ -362,6 +362,19 @@ try_to_stop (mach_port_t task)
   return false;
 }
 
+/* Pauses for MS without the lock.  Returns true as soon as HOLDER's task has ended.  */
+static bool
+dies_within (struct interposer *interposer, const struct holder *holder, unsigned ms)
+{
+  for (unsigned looks = ms / STOP_LOOK_MS; looks > 0 && !holder->dead; looks--)
+    {
+      pthread_mutex_unlock (&interposer->lock);
+      nanosleep (&(struct timespec){ 0, STOP_LOOK_MS * 1000000 }, NULL);
+      pthread_mutex_lock (&interposer->lock);
+    }
+  return holder->dead;
+}
+
 /* Stops HOLDER's task.  Meanwhile messages are passed on, because the task may wait for them.
    The pauses grow, because each try makes the task's timeouts begin anew.  Returns false if the
    task has ended.  */
@@ -373,9 +386,9 @@ stop (struct interposer *interposer, struct holder *holder)
 
   for (unsigned failures = 0; !holder->dead && !stopped; failures++)
     {
+      if (dies_within (interposer, holder, STOP_S * 1000 * failures))
+        break;
       pthread_mutex_unlock (&interposer->lock);
-      if (failures > 0)
-        nanosleep (&(struct timespec){ STOP_S * failures, 0 }, NULL);
       stopped = try_to_stop (task);
       pthread_mutex_lock (&interposer->lock);
     }

@@ -75,7 +75,7 @@ interpose_keep_port (struct interposer *interposer, mach_port_t right, uint64_t 
 
   pthread_mutex_lock (&interposer->lock);
   known = ports_identify (&interposer->ports, right, interposer->ports.outside);
-  known->pins++;
+  known->keeps++;
   *key = known->key;
   pthread_mutex_unlock (&interposer->lock);
   return known;
@@ -85,7 +85,7 @@ void
 interpose_forget_port (struct interposer *interposer, struct known_port *port)
 {
   pthread_mutex_lock (&interposer->lock);
-  port->pins--;
+  port->keeps--;
   ports_look_later (&interposer->ports, port);
   pthread_mutex_unlock (&interposer->lock);
 }

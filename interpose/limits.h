@@ -20,6 +20,7 @@
 #define INTRUDERS_MAX 256       /* new messages that are sorted behind the waiting ones of a port */
 #define DRAIN_UNCOUNTED 64      /* messages taken out of a port before we ask how many are left */
 #define STOP_S 2                /* until a task counts as one that cannot be stopped */
+#define STOP_LOOK_MS 100        /* between two looks whether such a task has ended */
 #define CLAIM_LOOK_MS 10        /* between two attempts to claim a task */
 #define CLAIM_PATIENCE_MS 10000
 #define RECALL_LOOK_MS 5 /* between two looks for a probe that another interposer passes on */

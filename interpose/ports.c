@@ -481,7 +481,8 @@ clean (struct ports *ports, struct known_port *known)
     return false;
   while (known->dead && known->proxies != NULL)
     destroy_proxy (ports, known->proxies);
-  if (known->proxies == NULL && !known->listed && (known->task_of == NULL || known->dead))
+  if (known->proxies == NULL && known->keeps == 0 && !known->listed
+      && (known->task_of == NULL || known->dead))
     forget_known (ports, known);
   return tell;
 }

@@ -82,6 +82,7 @@ struct known_port
   bool refilling;  /* its receive right is ours, so no message may wait for room */
   bool listed;     /* ports_clean will look at it */
   uint32_t pins;   /* while this is not 0, neither the port nor its proxies are freed */
+  uint32_t keeps;  /* by interpose_keep_port: the record stays, even if its proxies die */
   unsigned chases; /* while refilling: the chases of the message that moves the port */
   struct message_queue waiting;
   struct known_port *next_listed;
