@@ -9,7 +9,9 @@
    ends.  */
 #include "mach/bridge_internal.h"
 
+#include "mach/kernel_object.h"
 #include "mach/memory.h"
+#include "mach/memory_ids.h"
 #include "mach/refuse.h"
 #include "mach/resident.h"
 
@@ -61,6 +63,22 @@ held_rights (const mach_msg_header_t *message)
          + (MACH_MSGH_BITS_REMOTE (message->msgh_bits) == MACH_MSG_TYPE_PORT_SEND);
 }
 
+/* Returns whether MESSAGE has pages that the kernel returns to the memory object PROXY, which may
+   be NULL.  It may have the only copy of their changes.  */
+static bool
+is_kernels_return (const struct proxy *proxy, const mach_msg_header_t *message)
+{
+  struct wire_walk walk;
+  struct wire_item item;
+
+  if (proxy == NULL || message->msgh_id != ID_MEMORY_OBJECT_DATA_RETURN
+      || held_rights (message) != 1)
+    return false;
+  wire_walk (&walk, (uint8_t *)message + WIRE_HEADER_BYTES, message->msgh_size - WIRE_HEADER_BYTES);
+  return wire_next (&walk, &item) && item.ports && item.is_inline && item.number == 1
+         && kernel_object_controls (wire_get_port (walk.body, &item, 0), proxy->port);
+}
+
 /* --- threads that wait ------------------------------------------------------ */
 
 /* A thread that waits for the memory of a message: a toucher, or a former receive thread.  */
@@ -70,8 +88,10 @@ struct touching
   mach_port_t thread;
   struct proxy *proxy; /* NULL: it was destroyed */
   const mach_msg_header_t *message;
-  uint64_t until; /* when others may need what it holds */
-  bool stopped;   /* it was told to stop waiting */
+  uint64_t until;      /* when others may need what it holds */
+  bool is_preparer;    /* the thread is of that pool */
+  unsigned late_looks; /* see is_stuck */
+  bool stopped;        /* it was told to stop waiting */
 };
 
 /* A kernel's messages to a memory object have their memory.  So nobody else's message may hold up
@@ -122,20 +142,32 @@ give_up (struct bridge *bridge, struct touching *touching)
 static bool
 holds_up_others (const struct bridge *bridge, const struct touching *touching)
 {
-  struct workers_status status;
+  struct workers_status touchers, preparers;
   mach_port_status_t port;
 
   if (touching->proxy == NULL || touching->proxy->memory)
     return true;
-  workers_status (bridge->touchers, &status);
-  return status.waiting > bridge->giving_up
+  workers_status (bridge->touchers, &touchers);
+  workers_status (bridge->preparers, &preparers);
+  return touchers.waiting + (touching->is_preparer ? preparers.waiting : 0) > bridge->giving_up
          || (mach_port_get_receive_status (mach_task_self (), touching->proxy->port, &port)
                  == KERN_SUCCESS
              && port.mps_msgcount > 0);
 }
 
-/* A touch of anonymous memory is late only if the whole machine is, as when its memory is short.
-   Such a message may have the only copy of a kernel's changed pages.  */
+/* Returns whether the late memory may never come.  Anonymous memory is mostly late because the
+   whole machine is.  But a program's vm_copy keeps its source busy while it waits for its target's
+   pager.  So this function counts the looks at which the machine was well.  */
+static bool
+is_stuck (const struct bridge *bridge, struct touching *touching)
+{
+  if (!resident_is_anonymous (touching->message))
+    return true;
+  return !is_kernels_return (touching->proxy, touching->message)
+         && !bridge_memory_is_short (bridge, BRIDGE_SHORTAGE_PART)
+         && ++touching->late_looks > BRIDGE_ANONYMOUS_LOOKS_MAX;
+}
+
 static void
 give_up_due (struct bridge *bridge, uint64_t now)
 {
@@ -146,7 +178,7 @@ give_up_due (struct bridge *bridge, uint64_t now)
       newer = each->newer;
       if (now < each->until)
         continue;
-      if (holds_up_others (bridge, each) && !resident_is_anonymous (each->message))
+      if (holds_up_others (bridge, each) && is_stuck (bridge, each))
         give_up (bridge, each);
       else
         each->until = now + BRIDGE_TOUCHER_LOOK_US;
@@ -233,7 +265,8 @@ touch_elsewhere (struct bridge *bridge, struct proxy *proxy, const mach_msg_head
                                .bridge = bridge,
                                .number = proxy->number,
                                .prepare = prepare,
-                               .touching = { .message = touch->message } };
+                               .touching
+                               = { .message = touch->message, .is_preparer = !needs_pager } };
   memcpy (touch->message, message, message->msgh_size);
   proxies_suspend (&bridge->proxies, proxy, &touch->touching.proxy);
   workers_submit (needs_pager ? bridge->touchers : bridge->preparers, &touch->job);
@@ -339,7 +372,8 @@ bridge_touch_first (struct bridge *bridge, struct proxy *proxy, mach_msg_header_
   bool at_once = !prepare && bridge->stranded < BRIDGE_STRANDED_MAX
                  && (bridge_now () >= bridge->wary_until || resident_is_anonymous (message));
 
-  if (rights > 0 && rights + bridge->touched_rights > rights_max (rights, at_once))
+  if (rights > 0 && rights + bridge->touched_rights > rights_max (rights, at_once)
+      && !is_kernels_return (proxy, message))
     {
       lose (bridge, proxy, message, "too many rights wait for the pagers of out-of-line memory");
       return true;

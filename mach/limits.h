@@ -42,6 +42,7 @@
 #define BRIDGE_TOUCHER_US 10000000       /* how long a toucher may hold up others */
 #define BRIDGE_TOUCHER_LOOK_US 1000000   /* interval between looks for others, after that */
 #define BRIDGE_MEMORY_US 500000          /* how long one may hold up a memory object */
+#define BRIDGE_ANONYMOUS_LOOKS_MAX 3     /* further looks before anonymous memory is given up */
 #define BRIDGE_TOUCHED_RIGHTS_FEW 16     /* an ordinary message has no more */
 #define BRIDGE_TOUCHED_RIGHTS_SPARE 1024 /* of the next limit, for ordinary messages only */
 #define BRIDGE_TOUCHED_RIGHTS_MAX 8192   /* most rights in all of these messages together */

@@ -6,13 +6,16 @@
 #include "mach/name_port.h"
 #include "mach/refer_port.h"
 
+#include <limits.h>
 #include <mach/notify.h>
 #include <pthread.h>
 #include <stdlib.h>
 #include <time.h>
 
-#define WIRED_PAUSE_NS 1000000
-#define WIRED_PAUSES_MAX 1000
+#define HELD_PAUSE_NS 1000000
+#define HELD_PAUSES_MAX 1000
+#define BUSY_PAUSE_NS 20000000
+#define BUSY_PAUSES_MAX 25
 
 bool
 memory_is_mapped (mach_port_t port)
@@ -46,16 +49,25 @@ pause_for (long ns)
   nanosleep (&pause, NULL);
 }
 
+/* Most pages are busy only for a moment.  But the source of a vm_copy stays so while its target is
+   missing, which may be a page of the same object.  */
 static bool
-is_wired (const vm_page_info_t *page)
+is_busy (const vm_page_info_t *page)
 {
-  return page->vpi_wire_count > 0;
+  return page->vpi_state & VPI_STATE_BUSY;
+}
+
+/* The kernel waits before it discards such a page.  */
+static bool
+is_held (const vm_page_info_t *page)
+{
+  return page->vpi_wire_count > 0 || is_busy (page);
 }
 
 static bool
-is_not_wired (const vm_page_info_t *page)
+is_not_held (const vm_page_info_t *page)
 {
-  return !is_wired (page);
+  return !is_held (page);
 }
 
 struct lost
@@ -65,7 +77,7 @@ struct lost
   mach_port_t object; /* the kernel's name port for its pages */
   struct page_history history;
   struct object_pages list;
-  unsigned wired; /* pages at the front of the list */
+  unsigned held; /* pages at the front of the list */
 };
 
 mach_port_t
@@ -111,45 +123,63 @@ done (struct lost *lost)
   free (lost);
 }
 
-/* Discards the wired pages.  The kernel blocks this thread until they are wired no more.  */
+/* Discards the held pages.  The kernel blocks this thread until they are held no more.  */
 static void *
-throw_wired_away (void *argument)
+throw_held_away (void *argument)
 {
   struct lost *lost = argument;
 
-  object_pages_discard (lost->object, &lost->list, lost->wired);
+  object_pages_discard (lost->object, &lost->list, lost->held);
   done (lost);
   return NULL;
 }
 
-/* Returns whether the kernel has begun a call about the object, or does not know the object any
-   more.  */
-static bool
-kernel_is_at (mach_port_t object)
+/* Returns how many calls and faults the kernel has begun on OBJECT.  UINT_MAX: it does not know the
+   object any more.  */
+static unsigned
+calls_at (mach_port_t object)
 {
   vm_object_info_t info;
 
-  return name_port_info (object, &info, NULL) != KERN_SUCCESS || info.voi_paging_in_progress > 0;
+  return name_port_info (object, &info, NULL) == KERN_SUCCESS ? info.voi_paging_in_progress
+                                                              : UINT_MAX;
 }
 
-/* Leaves the wired pages to a thread, and waits until its call in the kernel has begun.  After the
+/* Leaves the held pages to a thread, and waits until its call in the kernel has begun.  After the
    port is destroyed, the kernel does not know the name port any more.  */
 static void
 leave_to_thread (struct lost *lost)
 {
   mach_port_t object = lost->object;
+  unsigned calls = calls_at (object);
   pthread_t thread;
 
   refer_port (object);
-  if (pthread_create (&thread, NULL, throw_wired_away, lost) != 0)
+  if (pthread_create (&thread, NULL, throw_held_away, lost) != 0)
     done (lost);
   else
     {
       pthread_detach (thread);
-      for (int pauses = 0; pauses < WIRED_PAUSES_MAX && !kernel_is_at (object); pauses++)
-        pause_for (WIRED_PAUSE_NS);
+      for (int pauses = 0; pauses < HELD_PAUSES_MAX && calls_at (object) <= calls; pauses++)
+        pause_for (HELD_PAUSE_NS);
     }
   mach_port_deallocate (mach_task_self (), object);
+}
+
+/* Discards all pages that are not held, and leaves the others in LOST's list.  */
+static void
+throw_free_away (struct lost *lost)
+{
+  for (int pauses = 0;; pauses++)
+    {
+      lost->list = object_pages_list (lost->object, &lost->history, false);
+      object_pages_discard (lost->object, &lost->list,
+                            object_pages_choose (&lost->list, is_not_held));
+      if (pauses == BUSY_PAUSES_MAX || object_pages_choose (&lost->list, is_busy) == 0)
+        return;
+      object_pages_free (&lost->list);
+      pause_for (BUSY_PAUSE_NS);
+    }
 }
 
 static void
@@ -159,10 +189,9 @@ lose (struct job *job)
   mach_port_t port = lost->port;
 
   if (find_object (lost))
-    lost->list = object_pages_list (lost->object, &lost->history, false);
-  object_pages_discard (lost->object, &lost->list, object_pages_choose (&lost->list, is_not_wired));
-  lost->wired = object_pages_choose (&lost->list, is_wired);
-  if (lost->wired > 0)
+    throw_free_away (lost);
+  lost->held = object_pages_choose (&lost->list, is_held);
+  if (lost->held > 0)
     leave_to_thread (lost);
   else
     done (lost);

@@ -21,7 +21,7 @@ bool resident_needed (const mach_msg_header_t *message);
 uint64_t resident_bytes (const mach_msg_header_t *message);
 
 /* Returns whether no program is the pager of MESSAGE's out-of-line memory.  A touch of such memory
-   can wait only for the kernel.  False also if that is not known.  */
+   waits only for the kernel, or for a vm_copy from it.  False also if that is not known.  */
 bool resident_is_anonymous (const mach_msg_header_t *message);
 
 /* Touches the out-of-line memory of MESSAGE, and waits for its pagers as long as necessary.  True:

@@ -42,7 +42,13 @@ enum { BOX_ECHO_AS_DESTROY = 1992 };
 /* Like BOX_ECHO, but the answer has the id of io_seek, and a send right as its reply port.  */
 enum { BOX_ECHO_AS_SEEK = 20902 };
 
-enum box_touch { BOX_READS, BOX_WRITES, BOX_WRITES_COPY, BOX_TOUCHES };
+enum box_touch {
+  BOX_READS,
+  BOX_WRITES,
+  BOX_WRITES_COPY,
+  BOX_TOUCHES,        /* the number of those that keep no page busy */
+  BOX_COPIES_TO_NEXT, /* by vm_copy */
+};
 
 #define BOX_MAPPED_PAGES 8
 #define BOX_NOTHING (-1)

@@ -30,6 +30,9 @@ start_child (vm_address_t address, int page, enum box_touch how)
   volatile char *byte = (char *)address + page * vm_page_size;
   if (how == BOX_READS)
     *byte;
+  else if (how == BOX_COPIES_TO_NEXT)
+    vm_copy (mach_task_self (), (vm_address_t)byte, vm_page_size,
+             (vm_address_t)byte + vm_page_size);
   else
     *byte = 1;
   _exit (0);

@@ -7,6 +7,7 @@
 #include <fcntl.h>
 #include <hurd.h>
 #include <limits.h>
+#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -16,6 +17,7 @@
 #define BIG_BYTES (64u << 20)
 #define PAGED_BYTES (16u << 10)
 #define PAGED_VALUE 77
+#define DATA_RETURN 2205 /* of memory_object.defs */
 
 /* --- data ------------------------------------------------------------------------- */
 
@@ -325,7 +327,6 @@ silent_pagers_of_all_threads_hold_up_nobody (void)
 static bool
 a_pager_does_not_hold_up_a_memory_object (bool destroys)
 {
-  enum { DATA_RETURN = 2205 }; /* of memory_object.defs */
   int32_t place, answer[2];
   mach_port_t right;
   mach_msg_type_name_t disposition;
@@ -359,6 +360,48 @@ static bool
 nor_does_a_pager_that_destroys_its_object (void)
 {
   return a_pager_does_not_hold_up_a_memory_object (true);
+}
+
+struct copy
+{
+  vm_address_t from, to;
+};
+
+static void *
+copy_page (void *argument)
+{
+  const struct copy *copy = argument;
+
+  vm_copy (mach_task_self (), copy->from, vm_page_size, copy->to);
+  return NULL;
+}
+
+/* The kernel keeps the source of a copy busy while it waits for the target.  */
+static bool
+nor_does_a_busy_anonymous_page (void)
+{
+  static struct copy copy;
+  struct paged *paged = paged_new (PAGED_SILENT, PAGED_BYTES, &copy.to);
+  mach_msg_type_name_t disposition;
+  int32_t place, answer[2];
+  mach_port_t right;
+  pthread_t thread;
+
+  CHECK (paged != NULL && vm_allocate (mach_task_self (), &copy.from, PAGED_BYTES, TRUE) == 0);
+  *(volatile char *)copy.from = 1;
+  CHECK (pthread_create (&thread, NULL, copy_page, &copy) == 0 && paged_was_asked (paged, WAIT_MS));
+  CHECK (ask_ints (box, BOX_NEW, 1, &place, 0));
+  CHECK (message_next_right (&message, &right, &disposition));
+  write_paged (DATA_RETURN, MACH_PORT_NULL, copy.from);
+  CHECK (message_send (&message, right, MACH_PORT_NULL, WAIT_MS) == MACH_MSG_SUCCESS);
+  CHECK (send_value (right, PAGED_VALUE, WAIT_MS) == MACH_MSG_SUCCESS);
+  CHECK (ask_ints (box, BOX_RECEIVE, 2, answer, 2, place, WAIT_MS));
+  CHECK (answer[0] == ID_PLAIN && answer[1] == PAGED_VALUE);
+  paged_answer (paged);
+  CHECK (pthread_join (thread, NULL) == 0 && paged_end (paged, WAIT_MS));
+  vm_deallocate (mach_task_self (), copy.from, PAGED_BYTES);
+  drop (right);
+  return clear (box);
 }
 
 /* The port dies while a message to it waits for its memory.  */
@@ -416,6 +459,7 @@ const struct test memory_tests[] = {
   TEST (silent_pagers_of_all_threads_hold_up_nobody),
   TEST (a_silent_pager_does_not_hold_up_a_memory_object),
   TEST (nor_does_a_pager_that_destroys_its_object),
+  TEST (nor_does_a_busy_anonymous_page),
   TEST (a_port_dies_while_its_message_waits),
   { NULL, NULL, false },
 };

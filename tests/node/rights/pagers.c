@@ -109,6 +109,22 @@ a_lost_object_becomes_an_error (void)
   return clear (box);
 }
 
+/* Page 0 is busy while its copy waits for page 1.  */
+static bool
+a_busy_page_does_not_keep_a_lost_object (void)
+{
+  CHECK (begin_object () && supply (0, PAGE_BYTES, false) == KERN_SUCCESS);
+  CHECK (supply (2 * PAGE_BYTES, PAGE_BYTES, false) == KERN_SUCCESS);
+  CHECK (ask_ints (box, BOX_TOUCH, 0, NULL, 2, 0, BOX_COPIES_TO_NEXT));
+  CHECK (kernel_sends (DATA_REQUEST, WAIT_MS));
+  mach_msg_destroy (&message.header);
+  destroy_receive (object);
+  CHECK (becomes_an_error (2) && becomes_an_error (0));
+  drop (control);
+  drop (name);
+  return clear (box);
+}
+
 /* netmsg's stand-ins are such pagers.  */
 static bool
 a_pager_need_not_keep_the_control_port (void)
@@ -530,6 +546,7 @@ const struct test pager_tests[] = {
   TEST_OF_NODES (an_object_ends_after_refusals),
   TEST_OF_NODES (a_cached_object_ends_after_a_refusal),
   TEST_OF_NODES (a_lost_object_becomes_an_error),
+  TEST_OF_NODES (a_busy_page_does_not_keep_a_lost_object),
   TEST_OF_NODES (a_pager_need_not_keep_the_control_port),
   TEST_OF_NODES (a_stand_in_ends_with_the_last_peers_right),
   TEST_OF_NODES (an_endless_range_is_refused),
