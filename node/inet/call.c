@@ -76,7 +76,8 @@ dispatch (struct call *call)
 kern_return_t
 call_serve (struct call *call)
 {
-  addresses_trim ();
+  if (call->object->kind != object_address) /* the request may have used its last right */
+    addresses_trim ();
   kern_return_t code = dispatch (call);
   call->request.header->msgh_remote_port = MACH_PORT_NULL; /* it is the reply's */
   mach_msg_destroy (call->request.header);
