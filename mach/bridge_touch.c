@@ -66,7 +66,8 @@ held_rights (const mach_msg_header_t *message)
 /* Returns whether MESSAGE has pages that the kernel returns to the memory object PROXY, which may
    be NULL.  It may have the only copy of their changes.  */
 static bool
-is_kernels_return (const struct proxy *proxy, const mach_msg_header_t *message)
+is_kernels_return (const struct bridge *bridge, const struct proxy *proxy,
+                   const mach_msg_header_t *message)
 {
   struct wire_walk walk;
   struct wire_item item;
@@ -75,8 +76,12 @@ is_kernels_return (const struct proxy *proxy, const mach_msg_header_t *message)
       || held_rights (message) != 1)
     return false;
   wire_walk (&walk, (uint8_t *)message + WIRE_HEADER_BYTES, message->msgh_size - WIRE_HEADER_BYTES);
-  return wire_next (&walk, &item) && item.ports && item.is_inline && item.number == 1
-         && kernel_object_controls (wire_get_port (walk.body, &item, 0), proxy->port);
+  if (!wire_next (&walk, &item) || !item.ports || !item.is_inline || item.number != 1)
+    return false;
+  mach_port_t control = wire_get_port (walk.body, &item, 0);
+  /* The kernel forgets an ending object's ports before it returns the last pages.  */
+  return kernel_object_controls (control, proxy->port)
+         || controls_proxy_of (&bridge->controls, control) == proxy->number;
 }
 
 /* --- threads that wait ------------------------------------------------------ */
@@ -163,7 +168,7 @@ is_stuck (const struct bridge *bridge, struct touching *touching)
 {
   if (!resident_is_anonymous (touching->message))
     return true;
-  return !is_kernels_return (touching->proxy, touching->message)
+  return !is_kernels_return (bridge, touching->proxy, touching->message)
          && !bridge_memory_is_short (bridge, BRIDGE_SHORTAGE_PART)
          && ++touching->late_looks > BRIDGE_ANONYMOUS_LOOKS_MAX;
 }
@@ -373,7 +378,7 @@ bridge_touch_first (struct bridge *bridge, struct proxy *proxy, mach_msg_header_
                  && (bridge_now () >= bridge->wary_until || resident_is_anonymous (message));
 
   if (rights > 0 && rights + bridge->touched_rights > rights_max (rights, at_once)
-      && !is_kernels_return (proxy, message))
+      && !is_kernels_return (bridge, proxy, message))
     {
       lose (bridge, proxy, message, "too many rights wait for the pagers of out-of-line memory");
       return true;

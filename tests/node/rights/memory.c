@@ -2,6 +2,7 @@
 /* Tests data in messages, inline and out of line, and memory whose pager fails.  */
 #include "steps.h"
 #include "mach/limits.h"
+#include "mach/memory_ids.h"
 #include "paged.h"
 
 #include <fcntl.h>
@@ -17,7 +18,6 @@
 #define BIG_BYTES (64u << 20)
 #define PAGED_BYTES (16u << 10)
 #define PAGED_VALUE 77
-#define DATA_RETURN 2205 /* of memory_object.defs */
 
 /* --- data ------------------------------------------------------------------------- */
 
@@ -337,7 +337,7 @@ a_pager_does_not_hold_up_a_memory_object (bool destroys)
   CHECK (message_next_right (&message, &right, &disposition));
   paged = paged_new (PAGED_SILENT, PAGED_BYTES, &address);
   CHECK (paged != NULL);
-  write_paged (DATA_RETURN, MACH_PORT_NULL, address);
+  write_paged (ID_MEMORY_OBJECT_DATA_RETURN, MACH_PORT_NULL, address);
   CHECK (message_send (&message, right, MACH_PORT_NULL, WAIT_MS) == MACH_MSG_SUCCESS);
   CHECK (send_value (right, PAGED_VALUE, WAIT_MS) == MACH_MSG_SUCCESS);
   if (destroys && paged_was_asked (paged, SHORT_MS))
@@ -392,7 +392,9 @@ nor_does_a_busy_anonymous_page (void)
   CHECK (pthread_create (&thread, NULL, copy_page, &copy) == 0 && paged_was_asked (paged, WAIT_MS));
   CHECK (ask_ints (box, BOX_NEW, 1, &place, 0));
   CHECK (message_next_right (&message, &right, &disposition));
-  write_paged (DATA_RETURN, MACH_PORT_NULL, copy.from);
+  message_begin (&message, ID_MEMORY_OBJECT_DATA_RETURN);
+  message_add_right (&message, box, MACH_MSG_TYPE_COPY_SEND); /* in the control port's place */
+  message_add_memory (&message, (void *)copy.from, PAGED_BYTES, false);
   CHECK (message_send (&message, right, MACH_PORT_NULL, WAIT_MS) == MACH_MSG_SUCCESS);
   CHECK (send_value (right, PAGED_VALUE, WAIT_MS) == MACH_MSG_SUCCESS);
   CHECK (ask_ints (box, BOX_RECEIVE, 2, answer, 2, place, WAIT_MS));
