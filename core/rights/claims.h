@@ -40,6 +40,7 @@ struct claim
   uint64_t own_handle;   /* the answer is a relay's name for this handle of ours; 0: it is not */
   uint8_t state;
   bool fresh; /* made by the frame that is being decoded */
+  bool named; /* by that frame, which may name it only once */
   bool moved; /* it changes the route of a port, and brings no new right */
   bool succeeded;
   bool in_quota;  /* false: the import that it made counts instead */

@@ -125,8 +125,9 @@ must_ask (struct arrival *v)
       if (d->kind != DESC_OTHER)
         continue;
       struct claim *c = claim_find (r, &s->key, d->handoff);
-      if (c && !c->fresh && c->waiting == v->head.handle)
+      if (c && !c->named && c->waiting == v->head.handle)
         {
+          c->named = true;
           if (c->state != CLAIM_ENDED)
             st = DR_AGAIN;
           continue;
@@ -139,7 +140,7 @@ must_ask (struct arrival *v)
         st = DR_NO_MEMORY;
       else
         {
-          c->fresh = true;
+          c->fresh = c->named = true;
           st = DR_AGAIN;
         }
     }
@@ -147,6 +148,8 @@ must_ask (struct arrival *v)
     {
       const struct desc *d = &v->descs[i];
       struct claim *c = d->kind == DESC_OTHER ? claim_find (r, &s->key, d->handoff) : NULL;
+      if (c)
+        c->named = false;
       if (!c || !c->fresh)
         continue;
       if (st == DR_AGAIN)

@@ -51,6 +51,9 @@ references_death_emit (struct rights *r, struct export *e, struct rights_action 
         work_add (r, &e->work, EXPORT_FORGET);
       return EMITTED;
     }
+  /* A forger gets DEAD for a live port, so it can have got a new reference since its release.  */
+  if (e->count)
+    e->work.bits &= ~(uint32_t)EXPORT_FORGET;
   if (e->work.bits & EXPORT_FORGET)
     {
       f.type = FRAME_FORGET;

@@ -33,6 +33,7 @@ static struct
   uint32_t closed_name;                     /* of the last proxy that was closed */
   struct rights_action *stopped; /* if not NULL, a DELIVER is stored here and does not end */
   bool never_homed;              /* peers send as holders that never had the port */
+  bool in_datagram;              /* more frames follow, so no action runs after a frame */
   size_t allocations, used_bytes;
 } node;
 
@@ -127,7 +128,8 @@ give (enum peer peer, uint64_t stream, struct dr_buf *buf)
 {
   enum dr_status st = rights_frame (node.rights, node.now_us, node.session[peer], stream, buf);
   dr_buf_drop (buf);
-  act ();
+  if (!node.in_datagram)
+    act ();
   return st;
 }
 
