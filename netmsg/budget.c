@@ -200,7 +200,11 @@ const char *
 budget_excess (struct service *service, struct member *member)
 {
   struct bridge_transit transit = transit_of (service, member);
+  struct rights_use use;
 
+  rights_session_use (bridge_rights (service->bridge), member->session, &use);
+  if (use.at_fault)
+    return "broke the protocol";
   bridge_check_waiting (service->bridge, &member->at_bridge, member->session, &transit);
   if (member->session != 0 && member->session == member->at_bridge.flooding_session)
     return "memory is short, and it has too many unread messages, unsent answers or ports";

@@ -173,4 +173,5 @@ rights_session_use (struct rights *r, uint64_t session, struct rights_use *use)
   use->waiting_messages = s->backlog;
   use->waiting_bytes = s->backlog_bytes;
   use->answer_bytes = s->answer_bytes;
+  use->at_fault = s->at_fault;
 }

@@ -243,6 +243,7 @@ struct rights_use
   uint32_t ports_named, ports_held, waiting_messages;
   uint64_t waiting_bytes;
   uint64_t answer_bytes; /* of answers and notices that the engine holds back from the peer */
+  bool at_fault;         /* a frame that had to wait was wrong: act as after DR_PEER_FAULT */
 };
 /* Fills in *USE, with zeros if there is no such session.  */
 void rights_session_use (struct rights *rights, uint64_t session, struct rights_use *use);

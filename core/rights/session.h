@@ -42,7 +42,7 @@ struct session
   enum rights_trust trust;
   bool blocked, crowded;
   bool confined;          /* see rights_session_confine */
-  bool at_fault;          /* one of the frames in `deferred` was wrong; the next frame reports it */
+  bool at_fault;          /* one of the frames in `deferred` was wrong; see struct rights_use */
   uint32_t long_messages; /* in the backlog */
   uint64_t message_bytes_max; /* that the peer takes */
   struct list exports, imports, takens, owing;

@@ -90,12 +90,37 @@ an_answered_claim_is_named_twice (void **state)
   end ();
 }
 
+static bool
+is_at_fault (enum peer peer)
+{
+  struct rights_use use;
+  rights_session_use (node.rights, node.session[peer], &use);
+  return use.at_fault;
+}
+
+static void
+a_late_fault_shows_without_another_frame (void **state)
+{
+  begin ((struct rights_budget){ 0 });
+  struct frame too_many = { .type = FRAME_RELEASE, .handle = node.root, .count = 2 };
+  assert_int_equal (name_handoff (node.root, 1), DR_OK);
+  assert_int_equal (give_frame (HOSTILE, too_many), DR_OK);
+  assert_false (is_at_fault (HOSTILE));
+  refuse_to_relay ();
+  assert_true (is_at_fault (HOSTILE));
+  assert_false (is_at_fault (HONEST));
+  meet (HOSTILE);
+  assert_false (is_at_fault (HOSTILE));
+  end ();
+}
+
 int
 main (void)
 {
   const struct CMUnitTest tests[] = {
     cmocka_unit_test (a_new_reference_postpones_forget),
     cmocka_unit_test (an_answered_claim_is_named_twice),
+    cmocka_unit_test (a_late_fault_shows_without_another_frame),
   };
   return cmocka_run_group_tests (tests, NULL, NULL);
 }
