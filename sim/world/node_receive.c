@@ -143,7 +143,8 @@ received (struct node *node, struct proxy *proxy, const struct mk_message *m, ui
 {
   uint32_t number = proxy->number;
   bool own = proxy->notify == proxy->name;
-  if (m->local.disposition == MK_MOVE_SEND_ONCE)
+  /* A task can use the id of a notification, too.  The rights in its message must not be lost.  */
+  if (m->local.disposition == MK_MOVE_SEND_ONCE && m->rights == 0 && m->remote.name == MK_NULL)
     {
       uint64_t cookie;
       if (proxy->once && m->id == MK_NOTIFY_SEND_ONCE)
