@@ -40,6 +40,14 @@ handoff_free (struct rights *r, struct handoff *h)
   FREE (r, h);
 }
 
+void
+handoff_undo (struct rights *r, struct handoff *h)
+{
+  session_find (r, h->to)->passing--;
+  h->to = 0;
+  handoff_free (r, h);
+}
+
 struct handoff *
 handoff_find (const struct rights *r, uint64_t id, const struct session *to)
 {

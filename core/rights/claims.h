@@ -54,6 +54,9 @@ enum { CLAIM_CONNECT = 1, CLAIM_CLAIM = 2, CLAIM_RELAY = 4, CLAIM_DONE = 8, CLAI
    waits for it.  Returns NULL if there is no memory.  */
 struct handoff *handoff_new (struct rights *r, struct session *to, struct import *i);
 void handoff_free (struct rights *r, struct handoff *h);
+/* Frees a hand-off that was just made.  It wakes no blocked port, because the peer has no more room
+   than before.  Two such ports would wake each other for ever.  */
+void handoff_undo (struct rights *r, struct handoff *h);
 /* Returns the hand-off ID to the peer TO, or NULL.  */
 struct handoff *handoff_find (const struct rights *r, uint64_t id, const struct session *to);
 

@@ -292,7 +292,7 @@ offer_undo (struct rights *r, struct offer *o)
   if (o->export)
     port_touch (r, o->export->port);
   if (o->handoff)
-    handoff_free (r, o->handoff);
+    handoff_undo (r, o->handoff);
 }
 
 static void

@@ -76,7 +76,7 @@ handoff_moved_emit (struct rights *r, struct export *e, struct rights_action *a)
   f.id = h->id;
   if (!emit_frame (r, a, e->session->id, 0, &f))
     {
-      handoff_free (r, h);
+      handoff_undo (r, h);
       e->work.bits |= EXPORT_MOVED;
       return NO_MEMORY;
     }

@@ -2,6 +2,8 @@
 /* A hostile peer cannot use more memory or time than its budget allows.  */
 #include "lone_engine.h"
 
+#include <unistd.h>
+
 /* Many markers wait behind a long message.  That slows neither the next marker, nor the ports that
    end meanwhile, and another peer's message passes them.  */
 static void
@@ -432,6 +434,36 @@ rings_of_receive_rights (void **state)
     }
 }
 
+/* Each message begins a hand-off that reaches the peer's limit, and then has one port too many.  */
+static void
+two_blocked_messages_do_not_wake_each_other (void **state)
+{
+  enum { LIMIT_S = 20 };
+  uint32_t body[4] = { WIRE_SEND | 64u << 8 | 1u << 29, 1 }; /* one right, inline */
+  struct wire_right local = { WIRE_LOCAL, WIRE_SEND, .name = ROOT_NAME + 1 };
+  struct wire_message m
+      = { .complex = true, .used = WIRE_SEND, .rights = &local, .rights_count = 1 };
+  begin ((struct rights_budget){ .ports_held_max = 1 });
+  struct desc right = port_of (HONEST, 1, WIRE_SEND);
+  assert_int_equal (give_message (HONEST, &right, 0, 0), DR_OK);
+  m.reply = (struct wire_right){ WIRE_PROXY, WIRE_SEND, .proxy = node.reply_proxy };
+  alarm (LIMIT_S);
+  for (uint64_t handle = 1; handle <= 2; handle++)
+    {
+      right = port_of (HOSTILE, handle, WIRE_SEND);
+      assert_int_equal (give_message (HOSTILE, &right, 0, 0), DR_OK);
+      m.body = (struct dr_slice){ buf_of ((uint8_t *)body, sizeof body), 0, sizeof body };
+      assert_int_equal (rights_message (node.rights, node.now_us, node.reply_proxy, &m), DR_OK);
+      act ();
+    }
+  alarm (0);
+  assert_int_equal (node.sent[HOSTILE][FRAME_MESSAGE], 0);
+  struct frame release = { .type = FRAME_RELEASE, .handle = node.root, .count = 1 };
+  assert_int_equal (give_frame (HOSTILE, release), DR_OK);
+  assert_int_equal (node.sent[HOSTILE][FRAME_MESSAGE], 1);
+  end ();
+}
+
 int
 main (void)
 {
@@ -448,6 +480,7 @@ main (void)
     cmocka_unit_test (a_held_message_that_fills_the_budget),
     cmocka_unit_test (messages_in_ports_that_wait),
     cmocka_unit_test (rings_of_receive_rights),
+    cmocka_unit_test (two_blocked_messages_do_not_wake_each_other),
   };
   return cmocka_run_group_tests_name ("rights: budgets", tests, NULL, NULL);
 }
