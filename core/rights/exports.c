@@ -105,6 +105,7 @@ export_free (struct rights *r, struct export *e)
 void
 export_end (struct rights *r, struct export *e)
 {
+  dr_assert (e->count == 0);
   if (!exports_have_room (r, e->session, false))
     port_wake_blocked (r);
   export_free (r, e);
