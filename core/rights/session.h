@@ -41,9 +41,9 @@ struct session
   struct rights_address address;
   enum rights_trust trust;
   bool blocked, crowded;
-  bool confined;          /* see rights_session_confine */
-  bool at_fault;          /* one of the frames in `deferred` was wrong; see struct rights_use */
-  uint32_t long_messages; /* in the backlog */
+  bool confined;              /* see rights_session_confine */
+  bool at_fault;              /* one of the frames in `deferred` was wrong; see struct rights_use */
+  uint32_t long_messages;     /* in the backlog */
   uint64_t message_bytes_max; /* that the peer takes */
   struct list exports, imports, takens, owing;
   uint64_t credit_at; /* when to send credits to `owing` */
