@@ -7,8 +7,11 @@ FUZZ_CORE := $(sort $(wildcard core/base/*.c core/wire/*.c))
 FUZZ_TARGETS := $(patsubst fuzz/fuzz_%.c,%,$(sort $(wildcard fuzz/fuzz_*.c)))
 
 fuzz_sources_wire := $(FUZZ_CORE)
-fuzz_sources_rights := $(FUZZ_CORE) $(sort $(wildcard core/rights/*.c sim/kernel/*.c)) \
+# Two targets share the objects of a simulated node, because they take long to compile.
+fuzz_node := $(FUZZ_CORE) $(sort $(wildcard core/rights/*.c sim/kernel/*.c)) \
 	sim/world/node.c sim/world/node_receive.c sim/world/node_deliver.c sim/world/translate.c
+fuzz_sources_rights := $(fuzz_node:%.c=$(B)/host/fuzz-objects/%.o)
+fuzz_sources_liars := $(fuzz_sources_rights) $(sort $(wildcard fuzz/liars/*.c))
 fuzz_sources_link := core/base/alloc.c core/base/buf.c core/base/status.c core/base/table.c $(sort $(wildcard core/link/*.c))
 fuzz_sources_handshake := $(fuzz_sources_link)
 fuzz_sources_trace = $(FUZZ_CORE) $(CORE_TRACE_SRC) $(B)/trace/builtin.c
@@ -139,10 +142,14 @@ $(fuzz_mig)/memory_object_user.c: $(MIG_READY)
 fuzz_sources_control := $(FUZZ_CORE) mach/refuse.c netmsg/filesystem.c netmsg/complaint.c netmsg/request_threads.c $(fuzz_mig)/netmsg_server.c $(fuzz_mig)/fsys_server.c
 fuzz_flags_control := $(fuzz_mach_flags) -I$(fuzz_mig)
 
-fuzz_headers := $(sort $(wildcard fuzz/*.h fuzz/machine/*.h fuzz/pager/*.h core/*/*.h sim/*/*.h netmsg/*.h node/tmpfs/*.h testbed/*.h fuzz/include/*.h fuzz/include/*/*.h node/init/*.h node/proc/*.h mach/*.h libpager/*.h node/inet/*.h node/inet/*/*.h node/pflocal/*.h node/terminal/*.h node/posix/*.h node/posix/include/*.h))
+fuzz_headers := $(sort $(wildcard fuzz/*.h fuzz/liars/*.h fuzz/machine/*.h fuzz/pager/*.h core/*/*.h sim/*/*.h netmsg/*.h node/tmpfs/*.h testbed/*.h fuzz/include/*.h fuzz/include/*/*.h node/init/*.h node/proc/*.h mach/*.h libpager/*.h node/inet/*.h node/inet/*/*.h node/pflocal/*.h node/terminal/*.h node/posix/*.h node/posix/include/*.h))
 
 # Source files that some targets include as a whole.
 fuzz_headers += $(patsubst %,node/%.c,tmpfs/server inet/main pflocal/main terminal/main proc/proc proc/exec proc/image_cache posix/signal_thread posix/poll posix/poll_rounds posix/select_messages)
+
+$(fuzz_sources_rights): $(B)/host/fuzz-objects/%.o: %.c $(filter core/% sim/%,$(fuzz_headers)) fuzz/part.mk
+	@mkdir -p $(@D)
+	clang-19 $(FUZZ_CFLAGS) -c -o $@ $<
 
 .SECONDEXPANSION:
 $(B)/host/fuzz/%: fuzz/fuzz_%.c $$(fuzz_sources_$$*) $(fuzz_headers) fuzz/part.mk
