@@ -109,6 +109,15 @@ bury_names (struct mk_port *port)
       }
 }
 
+/* The receive rights in KMSG forget their dying destination, which may be freed before them.  */
+static void
+end_transits (const struct mk_kmsg *kmsg)
+{
+  for (size_t i = 0; i < kmsg->rights; i++)
+    if (kmsg->right[i].port != NULL && kmsg->right[i].disposition == MK_MOVE_RECEIVE)
+      kmsg->right[i].port->destination = NULL;
+}
+
 /* Destroys PORT, after mk_port_clear_receiver and after its receive right has left its name.
    Consumes a reference.  */
 void
@@ -143,6 +152,7 @@ mk_port_destroy (struct mk_port *port)
       port->head = kmsg->next;
       mk_port_release (kmsg->destination.port);
       kmsg->destination = (struct mk_carried){ 0 };
+      end_transits (kmsg);
       mk_kmsg_destroy (kmsg);
     }
   port->tail = &port->head;
