@@ -6,7 +6,7 @@
 boot 1
 
 for program in posix-files posix-pipes libpager; do
-	out=$(on 1 180 "TRACED=1 rpctrace -o /tmp/o /tests/$program >/tmp/out 2>&1; echo status \$?; grep -cE '^(PASS|ok)' /tmp/out; grep -E '^(FAIL|not ok)' /tmp/out" 2>&1)
+	out=$(on 1 60 "TRACED=1 rpctrace -o /tmp/o /tests/$program >/tmp/out 2>&1; echo status \$?; grep -cE '^(PASS|ok)' /tmp/out; grep -E '^(FAIL|not ok)' /tmp/out" 2>&1)
 	contains "$program passes traced: $(xargs <<<"$out")" '^status 0 [1-9][0-9]*$' "$(grep -v '^pid' <<<"$out" | xargs)"
 done
 finish

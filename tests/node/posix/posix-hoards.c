@@ -572,7 +572,7 @@ test_spread (void)
 int
 main (void)
 {
-  alarm (110);
+  alarm (60);
   rights[0] = silent_port ();
   for (int i = 1; i < REFERENCES; i++)
     rights[i] = rights[0];
