@@ -37,7 +37,8 @@ void entrance_set_parent (struct entrance *entrance, mach_port_t dotdot);
 
 /* Returns in *ROOTED a new send right to REALNODE, the file below the mount, with DOTDOT as its
    parent.  It is not open, and has the access of "others": a file that a program made there could
-   not be found by the usual path.  An error is that of the file's server.  */
+   not be found by the usual path.  REALNODE and DOTDOT stay the caller's.  An error is that of the
+   file's server, and the caller then gets no right.  */
 kern_return_t entrance_below (mach_port_t realnode, mach_port_t dotdot, mach_port_t *rooted);
 
 /* Returns in *FILE the root for REQUESTER, which ENTRANCE owns.  *IS_NEW tells whether this call
