@@ -11,6 +11,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <getopt.h>
+#include <linux/sched/types.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdbool.h>
@@ -23,7 +24,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-enum { KILL_AFTER_MS = 2000 };
+enum { KILL_AFTER_MS = 2000, SLICE_NS = 500000 };
 
 struct guard
 {
@@ -58,6 +59,20 @@ open_process (pid_t pid)
   return syscall (SYS_pidfd_open, pid, 0);
 }
 
+/* A node often wakes to answer one message.  On a busy host it would first wait for the end of
+   another program's time slice.  Linux 6.12 lets a thread with a shorter slice go first.  Older
+   versions ignore the request.  */
+static void
+ask_for_short_slices (void)
+{
+  struct sched_attr attributes = { 0 };
+
+  if (syscall (SYS_sched_getattr, 0, &attributes, sizeof attributes, 0) < 0)
+    return;
+  attributes.sched_runtime = SLICE_NS;
+  syscall (SYS_sched_setattr, 0, &attributes, 0);
+}
+
 static void
 become_program (const struct guard *g, pid_t guard, const sigset_t *signals, char **argv)
 {
@@ -76,6 +91,7 @@ become_program (const struct guard *g, pid_t guard, const sigset_t *signals, cha
   if (null < 0 || dup2 (null, STDIN_FILENO) < 0)
     die ("cannot open", "/dev/null");
   sigprocmask (SIG_UNBLOCK, signals, NULL);
+  ask_for_short_slices ();
   execvp (argv[0], argv);
   die ("cannot run", argv[0]);
 }
