@@ -186,7 +186,6 @@ test_pipes_shrink (void)
          "a program's pipes hold only a small part of the memory", "%d %%", WEXITSTATUS (status));
 }
 
-/* Even the little that pipes hold can be the machine's last memory.  */
 /* The kernel panics if it has no memory for the regions of a child.  */
 static void
 test_many_regions (void)
@@ -206,16 +205,23 @@ test_many_regions (void)
   munmap (pages, bytes);
 }
 
+/* Even the little that pipes hold can be the machine's last memory.  Two programs take the rest.  A
+   single one would be so large that init could end it before it waits for its page.  */
 static void
 test_pipes (void)
 {
-  mach_port_t control;
-  pid_t large = start_unstoppable (TIGHT_PERCENT, &control);
+  mach_port_t controls[2];
+  pid_t takers[2];
 
+  takers[0] = start_unstoppable (ENOUGH_PERCENT, &controls[0]);
+  takers[1] = start_unstoppable (TIGHT_PERCENT, &controls[1]);
   test_ended (take_in_pipes, "a program that fills the last memory with pipes is ended");
-  supply_zeroes (control);
-  kill (large, SIGKILL);
-  waitpid (large, NULL, 0);
+  for (int i = 0; i < 2; i++)
+    {
+      supply_zeroes (controls[i]);
+      kill (takers[i], SIGKILL);
+      waitpid (takers[i], NULL, 0);
+    }
 }
 
 /* Each message takes a page of the kernel's memory.  Send-once rights pass the queue limit.

@@ -10,7 +10,6 @@
 #include "tasks.h"
 
 enum {
-  ENOUGH_PERCENT = 22, /* with so much free memory, no program is ended yet */
   SECOND_PERCENT = 35, /* the size of a second disk */
 };
 

@@ -16,7 +16,12 @@
 #include "check.h"
 #include "silent.h"
 
-enum { PIECE_BYTES = 1 << 20, PAGE_BYTES = 4096, SLOWLY_US = 20000 };
+enum {
+  PIECE_BYTES = 1 << 20,
+  PAGE_BYTES = 4096,
+  SLOWLY_US = 20000,
+  ENOUGH_PERCENT = 22, /* with so much free memory, no program is ended yet */
+};
 
 static inline char *
 take_piece (void)
@@ -76,7 +81,8 @@ start_unstoppable (unsigned percent, mach_port_t *control)
       wire_page (page);
       pause ();
     }
-  receive (pager, &request, SILENT_LIMIT_MS);
+  if (!receive (pager, &request, SILENT_LIMIT_MS))
+    check (false, "a large program waits for a page", "not with %u %% left", percent);
   return pid;
 }
 
