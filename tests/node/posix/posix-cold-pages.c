@@ -109,7 +109,11 @@ check_end (const char *name, pid_t child, int expected)
 static void
 test_futex_of_silent_server (void)
 {
-  system ("settrans -ac " DISK " /hurd/tmpfs 1M && truncate -s 4096 " DISK "/word");
+  if (system ("settrans -ac " DISK " /hurd/tmpfs 1M && truncate -s 4096 " DISK "/word") != 0)
+    {
+      check (false, "a second file server starts", "it does not");
+      return;
+    }
   int *word = mmap (NULL, sizeof *word, PROT_READ, MAP_SHARED, open (DISK "/word", O_RDONLY), 0);
   task_t server = task_of ("/hurd/tmpfs");
 
