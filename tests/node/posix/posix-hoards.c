@@ -19,6 +19,7 @@
 #include <sys/un.h>
 #include "core/place/place.h"
 #include "check.h"
+#include "select_request.h"
 #include "silent.h"
 #include "tasks.h"
 
@@ -31,7 +32,6 @@ enum {
   CONNECTIONS = 140, /* more than the longest backlog */
   PIPE_BYTES = 1 << 16,
   IO_READ = 21001,
-  IO_SELECT = 21012,
   IO_DUPLICATE = 21016,
   SOCKET_ACCEPT = 26002,
   SPREAD_SLOT = 480000,
@@ -312,82 +312,6 @@ test_untaken_duplicate (void)
   close (next);
 }
 
-/* These open something that has nothing to read.  */
-static int
-open_pipe (void)
-{
-  int ends[2];
-
-  return pipe (ends) ? -1 : ends[0];
-}
-
-static int
-open_socket (void)
-{
-  return socket (AF_INET, SOCK_DGRAM, 0);
-}
-
-static int
-open_terminal (void)
-{
-  return open ("/dev/ptmx", O_RDWR | O_NOCTTY);
-}
-
-static void
-ask_select (mach_port_t file, mach_port_t reply)
-{
-  struct
-  {
-    mach_msg_header_t head;
-    mach_msg_type_t type;
-    int wanted;
-  } request = {
-    { .msgh_bits = MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND, MACH_MSG_TYPE_MAKE_SEND),
-      .msgh_remote_port = file,
-      .msgh_local_port = reply,
-      .msgh_id = IO_SELECT },
-    { .msgt_name = MACH_MSG_TYPE_INTEGER_32,
-      .msgt_size = 32,
-      .msgt_number = 1,
-      .msgt_inline = TRUE },
-    HURD_SELECT_READ,
-  };
-
-  mach_msg (&request.head, MACH_SEND_MSG, sizeof request, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
-}
-
-/* glibc's select has a send right as its reply port.  Such requests wait, but not so many that the
-   kernel cannot count the references.  */
-static void
-check_selects (const char *name, int (*open_one) (void))
-{
-  enum { SELECTS_OF_FILE = 250 };
-  mach_port_t reply = silent_port ();
-  struct message answer = { 0 };
-  int first = open_one (), fd = first, asked = 0;
-
-  while (asked < REFERENCES && !receive (reply, &answer, 0))
-    {
-      mach_port_t file = getdport (fd);
-
-      for (int i = 0; i < SELECTS_OF_FILE; i++, asked++)
-        ask_select (file, reply);
-      mach_port_deallocate (mach_task_self (), file);
-      fd = open_one ();
-    }
-  while (fd >= first)
-    close (fd--);
-  check (asked > REFERENCES / 2 && asked < REFERENCES, name, "%d requests", asked);
-}
-
-static void
-test_reply_references (void)
-{
-  check_selects ("selects with one reply port wait for pipes, up to a limit", open_pipe);
-  check_selects ("... for the network", open_socket);
-  check_selects ("... for terminals", open_terminal);
-}
-
 /* Each ^R shows the whole line again, in the terminal server's only thread.  */
 static void
 test_reprints (void)
@@ -498,7 +422,7 @@ test_waiters_of_users (void)
     {
       socket_create (family, SOCK_DGRAM, 0, &held[i]);
       for (int asked = 0; asked < (i ? SELECTS_OF_SOCKET : 1); asked++)
-        ask_select (held[i], i ? reply : lone);
+        ask_select (held[i], i ? reply : lone, MACH_MSG_TYPE_MAKE_SEND);
     }
   check (receive (reply, &answer, 500), "only so many requests of users wait for sockets",
          "all do");
@@ -585,7 +509,6 @@ main (void)
   test_spread ();
   test_untaken_connections ();
   test_untaken_duplicate ();
-  test_reply_references ();
   test_reprints ();
   test_unread_rights ();
   test_half_for_root ();

@@ -10,34 +10,11 @@
 #include <pty.h>
 #include <string.h>
 #include <sys/socket.h>
+#include "select_request.h"
 #include "shortage.h"
 #include "tests/node/write_request.h"
 
-enum { IO_SELECT = 21012, REQUESTS_OF_FILE = 250, USER = 1000 };
-
-/* Asks FILE whether it has input.  The answer goes to REPLY by a send-once right.  */
-static void
-ask_select (mach_port_t file, mach_port_t reply)
-{
-  struct
-  {
-    mach_msg_header_t head;
-    mach_msg_type_t type;
-    int wanted;
-  } request = {
-    { .msgh_bits = MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND, MACH_MSG_TYPE_MAKE_SEND_ONCE),
-      .msgh_remote_port = file,
-      .msgh_local_port = reply,
-      .msgh_id = IO_SELECT },
-    { .msgt_name = MACH_MSG_TYPE_INTEGER_32, .msgt_size = 32, .msgt_number = 1, .msgt_inline = 1 },
-    HURD_SELECT_READ,
-  };
-  int error = mach_msg (&request.head, MACH_SEND_MSG, sizeof request, 0, MACH_PORT_NULL, 0,
-                        MACH_PORT_NULL);
-
-  if (error)
-    check (false, "a request is sent", "error %#x", error);
-}
+enum { REQUESTS_OF_FILE = 250, USER = 1000 };
 
 /* Returns the first error that the server of FILE has sent to REPLY, or 0.  */
 static int
@@ -97,7 +74,7 @@ crowd_socket (uid_t user, int count, mach_port_t reply)
   if (error)
     return error;
   while (count-- > 0)
-    ask_select (file, reply);
+    ask_select (file, reply, MACH_MSG_TYPE_MAKE_SEND_ONCE);
   return first_error (file, reply);
 }
 
