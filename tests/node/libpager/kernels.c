@@ -489,14 +489,24 @@ many_wired_pages (void)
 }
 
 void
-test_kernels (void)
+test_control_ports (void)
 {
   shared_control ();
   full_queues ();
+}
+
+void
+test_silent_kernels (void)
+{
   silent_crowd ();
   silent_readers ();
   client_without_object ();
   unread_pages ();
+}
+
+void
+test_kernels (void)
+{
   short_budget ();
   local_kernel_needs_no_budget ();
   client_keeps_its_machine ();

@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Tests every call and callback of <hurd/pager.h> with one pager and one kernel.  */
+/* Tests every call and callback of <hurd/pager.h> with one pager and one kernel.
+
+     libpager [PART | --list]  */
 #include "world.h"
 
 #include <stdio.h>
+#include <string.h>
 
 static unsigned
 names (void)
@@ -52,16 +55,42 @@ test_leaks (void)
          "%u names, %u after %u more pagers", before, after, ROUNDS);
 }
 
-int
-main (void)
+static const struct part
 {
+  const char *name;
+  void (*test) (void);
+} parts[] = {
+  { "calls", test_calls },
+  { "errors", test_errors },
+  { "ends", test_ends },
+  { "control-ports", test_control_ports },
+  { "silent-kernels", test_silent_kernels },
+  { "kernels", test_kernels },
+  { "leaks", test_leaks },
+  { NULL },
+};
+
+int
+main (int argc, char **argv)
+{
+  bool is_known = false;
+
   setvbuf (stdout, NULL, _IOLBF, 0);
+  if (argc > 1 && strcmp (argv[1], "--list") == 0)
+    {
+      for (const struct part *part = parts; part->name; part++)
+        puts (part->name);
+      return 0;
+    }
   bucket = ports_create_bucket ();
   check (bucket && !pager_start_workers (bucket, &requests), "start", "no workers");
-  test_calls ();
-  test_errors ();
-  test_ends ();
-  test_kernels ();
-  test_leaks ();
+  for (const struct part *part = parts; part->name; part++)
+    if (argc < 2 || strcmp (argv[1], part->name) == 0)
+      {
+        is_known = true;
+        part->test ();
+      }
+  if (!is_known)
+    check (false, "the part exists", "see --list");
   return check_result ("libpager");
 }

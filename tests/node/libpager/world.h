@@ -55,6 +55,8 @@ struct pager_statistics statistics_of (struct pager *pager);
 void test_calls (void);
 void test_errors (void);
 void test_ends (void);
+void test_control_ports (void);
+void test_silent_kernels (void);
 void test_kernels (void);
 
 #endif
