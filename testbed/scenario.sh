@@ -95,6 +95,7 @@ check_consoles()
 finish()
 {
 	[ "$results" = 0 ] || check_consoles
+	[ ! -e "$scratch/slow" ] || cat "$scratch/slow"
 	echo "1..$results"
 	[ "$failures" = 0 ] && [ "$results" -gt 0 ]
 	exit
@@ -102,13 +103,18 @@ finish()
 
 now_ms() { echo $((${EPOCHREALTIME/./} / 1000)); }
 
-# Runs a command on a node, for at most 30 s unless told otherwise.
+# Runs a command on a node, for at most 30 s unless told otherwise. If the command needs more
+# than half of its limit, the log names it: it would fail on a slower host.
 on() # K [SECONDS] COMMAND
 {
-	local k=$1 limit=30
+	local k=$1 limit=30 begun=$SECONDS status
 	shift
 	[ $# = 1 ] || { limit=$1; shift; }
 	timeout -k 5 $((limit + 20)) testbed/cluster --run "$run" run "$k" "$limit" "$1"
+	status=$?
+	[ $((2 * (SECONDS - begun))) -le "$limit" ] ||
+		echo "# slow: $((SECONDS - begun)) of $limit s: ${1%%$'\n'*}" >>"$scratch/slow"
+	return "$status"
 }
 
 # Reports whether a command failed with exactly one line of output that matches PATTERN.
@@ -127,13 +133,15 @@ fails_with() # TEXT K PATTERN COMMAND
 }
 
 # Packs the test programs whose names occur in this scenario. All of them would double the time
-# of each boot.
+# of each boot. await-text goes to /bin, because scenarios use it like a command of the shell.
 pack_tests() # TAR
 {
 	local unused
 	unused=$(tar -tf "$B/node/tests.tar" | grep -vE '(/|\.scn)$' |
 		grep -vE "/($(grep -oE '[[:alnum:]-]+' "$script" | sort -u | paste -sd '|'))\$")
-	tar --delete -f - -T <(echo "$unused") <"$B/node/tests.tar" >"$1"
+	tar --delete -f - -T <(echo "$unused") <"$B/node/tests.tar" >"$1" &&
+		tar --append -f "$1" --format=ustar --owner=0 --group=0 --numeric-owner \
+			-C "$B/node/root/tests/cluster" --transform 's,^,./bin/,' await-text
 }
 
 boot() # N [OPTION...]

@@ -8,9 +8,9 @@ serve 1
 mount_on 2 node1
 counter='/tests/cluster/counter /mnt/tmp/counter'
 on 2 "$counter make >/dev/null; ($counter watch 1; echo status \$?) >/tmp/watched 2>&1 &
-	until grep -qs watching /tmp/watched; do sleep 0.1; done" || bail_out "node 2 maps a file"
+	await-text watching /tmp/watched" || bail_out "node 2 maps a file"
 on 2 '(/mnt/bin/sh -c "echo runs; while :; do sleep 1; done"; echo status $?) >/tmp/far 2>&1 &
-	until grep -qs runs /tmp/far; do sleep 0.1; done' || bail_out "node 2 runs a program of node 1"
+	await-text runs /tmp/far' || bail_out "node 2 runs a program of node 1"
 on 2 '/tests/cluster/lost-writes /mnt/tmp >/tmp/closed 2>&1 &
 	until [ -s /tmp/closed ]; do sleep 0.1; done' || bail_out "node 2 writes to files"
 
@@ -26,7 +26,7 @@ contains "memory of the dead node is a bus error, not old data" 'status 135$' \
 	"$(on 2 'until grep status /tmp/watched; do sleep 0.1; done; sleep 0.2')"
 contains "... and so is the code of its program" 'status 135$' "$(on 2 'until grep status /tmp/far; do sleep 0.1; done')"
 equal "close tells of writes that may be lost" 'in time: ok synced: ok unsynced: EIO' \
-	"$(on 2 'until grep -q unsynced /tmp/closed; do sleep 0.1; done; xargs </tmp/closed')"
+	"$(on 2 'await-text unsynced /tmp/closed; xargs </tmp/closed')"
 contains "the copy ends with an error" '^[1-9]' "$(on 2 'cat /tmp/cp.status')"
 contains "the error is one line" '^1$' "$(on 2 'wc -l </tmp/cp.err' | tr -d ' ')"
 contains "a part of the file was copied" '^[1-9][0-9]*$' "$(on 2 'wc -c </tmp/big' | tr -d ' ')"

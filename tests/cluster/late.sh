@@ -60,7 +60,7 @@ for signal in TERM KILL; do
 done
 on 2 "($late map /mnt/etc/hostname; echo status \$?) >/tmp/traced 2>/dev/null & until [ -s /tmp/traced ]; do sleep 0.1; done
 	for p in \$(pidof netmsg); do
-		rpctrace -o /tmp/o\$p -p \$p >/dev/null 2>&1 & until grep -qs attached /tmp/o\$p; do sleep 0.1; done
+		rpctrace -o /tmp/o\$p -p \$p >/dev/null 2>&1 & await-text attached /tmp/o\$p
 	done" && on 1 'netmsg stop' || bail_out "the session of a traced netmsg ends"
 passes "a traced netmsg makes a lost mapping an error, too" within 20 on 2 'grep "status 135" /tmp/traced'
 finish

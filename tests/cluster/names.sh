@@ -28,7 +28,7 @@ exchange=/tests/cluster/exchange
 talk() # LABEL SERVER PATH ASKER PATH
 {
 	on "$2" "rm -f $3 $3.d /tmp/served; ($exchange serve $3 >/tmp/served 2>&1 &)
-		until grep -qs listening /tmp/served; do sleep 0.1; done; test -S $3" || bail_out "node $2 listens at $3"
+		await-text listening /tmp/served; test -S $3" || bail_out "node $2 listens at $3"
 	equal "$1" 'texttext named' "$(on "$4" "$exchange ask $5 text; rm $5 $5.d")"
 	equal "... and the names are gone" '' "$(on "$2" "ls $3* 2>/dev/null")"
 }
@@ -36,7 +36,7 @@ talk "a socket in a mounted folder, of one node" 2 /m/tmp/socket 2 /m/tmp/socket
 talk "a socket of node 2 in node 1's folder" 2 /m/tmp/socket 1 /tmp/socket
 talk "a socket of node 1, asked through the mount" 1 /tmp/socket 2 /m/tmp/socket
 on 1 "mkdir /tmp/held; ($exchange hold /tmp/held >/tmp/held/out 2>&1 &)
-	until grep -qs listening /tmp/held/out; do sleep 0.1; done" || bail_out "node 1 has three sockets"
+	await-text listening /tmp/held/out" || bail_out "node 1 has three sockets"
 try() { equal "$1" ok "$(on 2 60 "$exchange try /m/tmp/held $2")"; }
 try "a connect to another node leaves a connected or listening socket as it is" used
 try "time limits and O_NONBLOCK hold for sockets of another node" limits

@@ -157,7 +157,7 @@ contains "... and gathers no writes, since the writer's close could not wait for
 equal "... but not for a program, which would outlive its home node" 255 \
 	"$(on 2 'ln -s /n/node1/n/node3 /n/far; on node1 on far true 2>/dev/null; echo $?; rm /n/far')"
 on 1 '(on node2 /tests/cluster/exchange serve /n/node3/tmp/socket >/tmp/served 2>&1 &)
-	until grep -qs listening /tmp/served; do sleep 0.1; done' || bail_out "node 2 listens in a folder of node 3"
+	await-text listening /tmp/served' || bail_out "node 2 listens in a folder of node 3"
 cluster switch heal >/dev/null
 passes "... and new rights need no relay when the link is back" within 20 on 1 'on node2 on node3 true'
 equal "... and a socket that was bound meanwhile works" 'texttext named' "$(on 3 '/tests/cluster/exchange ask /n/node3/tmp/socket text 2>&1')"

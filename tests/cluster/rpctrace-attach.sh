@@ -14,7 +14,7 @@ mount_on 2 node1
 on 1 "cat >/tmp/attach <<\\EOF
 $(cat tests/cluster/data/attach)
 EOF" || bail_out "node 1 has a script"
-start_work=": >/tmp/work; $t/rpctrace-work until 3 >/tmp/work 2>&1 & w=\$!; until grep -q begun /tmp/work; do sleep 0.1; done"
+start_work=": >/tmp/work; $t/rpctrace-work until 3 >/tmp/work 2>&1 & w=\$!; await-text begun /tmp/work"
 out=$(on 1 500 "$start_work; sh /tmp/attach \$w $times 0.02 0; kill \$w; wait \$w; cat /tmp/work" 2>&1)
 contains "attached and detached $times times" "^attached $times times\$" "$out"
 contains "every call of three threads was right" '^work: [1-9][0-9]* rounds, 0 wrong' "$out"
@@ -28,7 +28,7 @@ contains "every call of three threads to it was right" '^work: [1-9][0-9]* round
 
 # Now the same server also serves node 2.
 on 1 "rpctrace -o /tmp/trace -p $server >/tmp/rpctrace.log 2>&1 & echo \$! >/tmp/rpctrace.pid
-	until grep -q attached /tmp/trace 2>/dev/null; do sleep 0.1; done" || bail_out "attached to the file server"
+	await-text attached /tmp/trace" || bail_out "attached to the file server"
 equal "traced, it serves the other machine" node1 "$(on 2 'cat /mnt/etc/hostname')"
 equal "and a program that is executed there by mapping" "$(on 1 'sha256sum /bin/lua | cut -c 1-64')" \
 	"$(on 2 60 '/mnt/bin/busybox sha256sum /mnt/bin/lua | cut -c 1-64')"

@@ -15,8 +15,8 @@ contains "a terminal is only a few lines behind the program" '^[0-4]$' "$out"
 
 # When the reader stops, the program continues, and a second signal still ends rpctrace.
 out=$(on 1 60 "(rpctrace -s 4096 $loud calls 750 2>&1 >/tmp/out & echo \$! >/tmp/pid; wait \$!; echo \$? >/tmp/status) | (
-		until grep -q calls /tmp/out; do sleep 0.2; done; until grep -q . /tmp/status; do sleep 0.2; done; $loud read 0) &
-	until grep -q calls /tmp/out; do sleep 0.2; done 2>/dev/null; kill \$(cat /tmp/pid); sleep 0.5; kill \$(cat /tmp/pid); wait; cat /tmp/out /tmp/status" 2>/dev/null)
+		await-text calls /tmp/out; until grep -q . /tmp/status; do sleep 0.2; done; $loud read 0) &
+	await-text calls /tmp/out; kill \$(cat /tmp/pid); sleep 0.5; kill \$(cat /tmp/pid); wait; cat /tmp/out /tmp/status" 2>/dev/null)
 contains "a reader that stands still does not hang the program" '^loud: 750 calls$' "$out"
 contains "it is told how many lines are missing" '^loud: read [1-9][0-9]* calls, [1-9][0-9]* lines missing$' "$out"
 contains "and a second signal ends rpctrace before it has read them" '^143$' "$out"
@@ -42,7 +42,7 @@ contains "a traced program that reads the trace itself, later, does not hang" '^
 # The trace must overflow, or the check proves nothing.  rpctrace writes two lines of loud with one
 # call, so twelve programs outrun it six times.  Its low priority lets them all call in every round.
 out=$(on 1 90 "nice -n 19 rpctrace -s 4096 -o /tmp/trace -p \$(ps | sed -n 's/^ *\([0-9]*\) .*.hurd.tmpfs.\$/\1/p') & r=\$!
-	until grep -q attached /tmp/trace 2>/dev/null; do sleep 0.1; done
+	await-text attached /tmp/trace
 	for i in \$(seq 12); do $loud calls 375 >/tmp/done\$i & w=\"\$w \$!\"; done; wait \$w
 	cat /tmp/done* | grep -c '^loud: 375 calls\$'; kill \$r; wait \$r; echo status \$?
 	grep -c 'lines are missing' /tmp/trace" 2>&1)

@@ -13,9 +13,9 @@ on 1 'cat >/tmp/killed <<\EOF
 i=0
 while [ $i -lt $1 ]; do
 	$3 600 0 >/tmp/many & m=$!
-	until grep -q ready /tmp/many; do sleep 0.05; done
+	await-text ready /tmp/many
 	rpctrace -o /tmp/o -p $m 2>/tmp/errors & r=$!
-	if [ $2 = attach ]; then until ps | grep -q "[r]pctrace -o"; do usleep 5000; done; else until grep -q attached /tmp/o; do sleep 0.05; done; sleep 0.5; kill $r; fi
+	if [ $2 = attach ]; then until ps | grep -q "[r]pctrace -o"; do usleep 5000; done; else await-text attached /tmp/o; sleep 0.5; kill $r; fi
 	usleep $((i * 800000 / $1)); kill -9 $m; wait $r; rm -f /tmp/o
 	i=$((i + 1))
 done
@@ -31,8 +31,8 @@ done
 # tracer can be done before the ports' owner gets to run.
 for stop in 1 2; do
 	out=$(on 1 200 "for i in 0 2 4; do
-		rm -f /tmp/o; $t/rpctrace-dying 2000 \$((i * 50)) $stop >/tmp/out & d=\$!; until grep -q ready /tmp/out; do sleep 0.05; done
-		nice rpctrace -o /tmp/o -p \$d & r=\$!; until grep -q attached /tmp/o; do sleep 0.05; done 2>/dev/null
+		rm -f /tmp/o; $t/rpctrace-dying 2000 \$((i * 50)) $stop >/tmp/out & d=\$!; await-text ready /tmp/out
+		nice rpctrace -o /tmp/o -p \$d & r=\$!; await-text attached /tmp/o
 		[ $stop = 1 ] || { sleep 0.5; kill \$r; }
 		wait \$d \$r; grep -v ready /tmp/out; done" 2>&1)
 	equal "rights that die during $([ $stop = 1 ] && echo attaching || echo detaching) are dead names" \
@@ -63,7 +63,7 @@ i=0 one=0
 while [ $i -lt $2 ]; do
 	rpctrace -o /tmp/o1 -p $1 2>/tmp/e1 & a=$!
 	rpctrace -o /tmp/o2 -p $1 2>/tmp/e2 & b=$!
-	until grep -q rpctrace: /tmp/e1 /tmp/e2 && grep -q attached /tmp/o1 /tmp/o2; do sleep 0.02; done
+	await-text rpctrace: /tmp/e1 /tmp/e2; await-text attached /tmp/o1 /tmp/o2
 	kill $a $b; wait $a; a=$?; wait $b; b=$?
 	[ $((a + b)) = 125 ] && [ "$(cat /tmp/o1 /tmp/o2 | grep -c attached)" = 1 ] && one=$((one + 1)) || echo $a $b
 	rm /tmp/o1 /tmp/o2
@@ -76,7 +76,7 @@ contains "one of two that attach at once, $pairs times" "^$pairs of $pairs\$" "$
 contains "and the process keeps its rights" '^work: [1-9][0-9]* rounds, 0 wrong, names ([0-9]+) -> \1$' "$out"
 
 # The kernel counts at most 65534 references of one name.
-out=$(on 1 100 "rpctrace -o /tmp/o $t/rpctrace-many 20 3000 >/tmp/many & until grep -q ready /tmp/many; do sleep 0.1; done
+out=$(on 1 100 "rpctrace -o /tmp/o $t/rpctrace-many 20 3000 >/tmp/many & await-text ready /tmp/many
 	for p in \$(ps | sed -n 's/^ *\([0-9]*\) .*[r]pctrace -o .*/\1/p'); do portinfo \$p | sed -n 's/.*send \([0-9]*\).*/\1/p'; done | sort -n | tail -n 1
 	kill -9 \$(ps | grep -v 'rpctrace -o' | sed -n 's/^ *\([0-9]*\) .*rpctrace-many 20 3000\$/\1/p')" 2>&1)
 contains "a right that comes 3000 times is not kept 3000 times" '^[0-9]{1,3}$' "$out"

@@ -23,7 +23,7 @@ sh /tmp/use >/tmp/said && sh /tmp/use >/tmp/said
 for p in \$*; do
 	portinfo \$p >/tmp/before
 	rpctrace -o /tmp/trace -p \$p & r=\$!
-	until grep -q attached /tmp/trace 2>/dev/null; do sleep 0.05; done
+	await-text attached /tmp/trace
 	sh /tmp/use >/tmp/said
 	kill \$r; wait \$r; status=\$?
 	sleep 1
@@ -36,7 +36,7 @@ done
 EOF
 cat >/tmp/two <<\\EOF
 # Traces two servers at the same time.
-start() { rpctrace -o /tmp/trace.\$1 -p \$1 & eval tracer\$1=\$!; until grep -q attached /tmp/trace.\$1 2>/dev/null; do sleep 0.05; done; }
+start() { rpctrace -o /tmp/trace.\$1 -p \$1 & eval tracer\$1=\$!; await-text attached /tmp/trace.\$1; }
 end() { eval kill \\\$tracer\$1; eval wait \\\$tracer\$1; echo status \$?; rm /tmp/trace.\$1; }
 start \$1; start \$2
 sh /tmp/use; end \$1; sh /tmp/use; end \$2; sh /tmp/use
@@ -82,12 +82,12 @@ for other in hurd/proc hurd/tmpfs ${DROVE_RPCTRACE_PAIRS:-}; do
 		"$used status 0 $used status 0 $used tracers 0" "$(xargs <<<"$out")"
 done
 
-out=$(on 1 "rpctrace -o /tmp/trace -p $(pid hurd/proc) & until grep -qs attached /tmp/trace; do sleep 0.05; done
+out=$(on 1 "rpctrace -o /tmp/trace -p $(pid hurd/proc) & await-text attached /tmp/trace
 	time -f 'user %U' lua -e 'for i = 1, 1e7 do end'; kill \$!; wait \$!" 2>&1)
 contains "a traced process server knows its local tasks, and counts their time" '^user .*[1-9]' "$out"
 
 # This check is the last one, because the node has no pipes afterwards.
-out=$(on 1 "sleep 100 & rpctrace -o /tmp/last -p \$! & until grep -qs attached /tmp/last; do sleep 0.05; done
+out=$(on 1 "sleep 100 & rpctrace -o /tmp/last -p \$! & await-text attached /tmp/last
 	kill -9 $(pid hurd/pflocal); wait \$!; until grep detached /tmp/last; do sleep 0.05; done" 2>&1)
 contains "the end of the pipe server ends the tracing" '^rpctrace: the pipe .* detached' "$(xargs <<<"$out")"
 finish

@@ -17,9 +17,6 @@ refuses() # TEXT PATTERN OPTIONS
 # Whether all processes of rpctrace have ended.
 no_tracers() { [ "$(on 1 'ps >/tmp/ps; grep -c "[r]pctrace " /tmp/ps' 2>&1)" = 0 ]; }
 
-# Prints a command for the node that waits until FILE contains WORD.
-await() { echo "until grep -qs $1 $2; do sleep 0.1; done"; } # WORD FILE
-
 # This check comes first, because earlier tracers can make it ten times slower. They free pages
 # whose code QEMU has translated. If the kernel reuses such a page, QEMU checks each write to it.
 equal "waiting messages keep more references than the kernel counts" 'references: 48 intact, none left' \
@@ -109,7 +106,7 @@ equal "in a traced shell rpctrace can run programs, but not attach" \
 out=$(on 1 100 "cd /tests/scenarios && rpctrace -o /tmp/o /tests/conformance \$(ls *.scn | grep -v messages) >/tmp/out 2>&1; echo; cat /tmp/out" 2>&1)
 scripts=$(($(ls sim/scenarios/*.scn | wc -l) - 1))
 equal "$scripts scripts of what Mach's ports do, traced" "$scripts passed" "$(grep -c '^PASS' <<<"$out") passed$(grep -E '^FAIL|[.]scn:' <<<"$out")"
-on 1 "$t/box /tmp/box >/tmp/box.log 2>&1 & echo \$! >/tmp/box.pid; $(await ready /tmp/box.log)" || bail_out "the server runs"
+on 1 "$t/box /tmp/box >/tmp/box.log 2>&1 & echo \$! >/tmp/box.pid; await-text ready /tmp/box.log" || bail_out "the server runs"
 all_rights=''
 traced_rights() # LABEL COMMAND
 {
@@ -126,14 +123,14 @@ traced_rights() # LABEL COMMAND
 traced_rights "rights are sent to a server and come back" ''
 contains "and all are correct" '^[1-9][0-9]* passed, 0 failed$' "$all_rights"
 traced_rights "the same, traced" 'rpctrace -o /tmp/o'
-on 1 "rm -f /tmp/o2; rpctrace -o /tmp/o2 -p \$(cat /tmp/box.pid) >/tmp/box.trace 2>&1 & $(await attached /tmp/o2)" ||
+on 1 "rm -f /tmp/o2; rpctrace -o /tmp/o2 -p \$(cat /tmp/box.pid) >/tmp/box.trace 2>&1 & await-text attached /tmp/o2" ||
 	bail_out "rpctrace attaches to the server"
 traced_rights "the same, with a tracer on each side" 'rpctrace -o /tmp/o'
 on 1 'kill $(ps | sed -n "s/^ *\([0-9]*\) .*[r]pctrace -o .tmp.o2 .*/\1/p" | head -n 1)'
 passes "the server's tracer ends" within 10 no_tracers
 contains "and it has seen the server's calls" '^[1-9][0-9]+ 1$' "$(on 1 'grep -c "^task 1 " /tmp/o2; grep -c detached /tmp/o2' | xargs)"
 traced_rights "the same, after the trace" ''
-out=$(on 1 60 "rpctrace -o /tmp/o sh -c '$t/box /tmp/box2 >/tmp/box2.log 2>&1 & $(await ready /tmp/box2.log); $t/rights-test /tmp/box2 - name; kill \$!' 2>&1; grep -c '^task' /tmp/o" 2>&1)
+out=$(on 1 60 "rpctrace -o /tmp/o sh -c '$t/box /tmp/box2 >/tmp/box2.log 2>&1 & await-text ready /tmp/box2.log; $t/rights-test /tmp/box2 - name; kill \$!' 2>&1; grep -c '^task' /tmp/o" 2>&1)
 contains "the same, with one tracer for both sides" '^rights: [1-9][0-9]* passed, 0 failed$' "$out"
 for follow in '' --no-follow; do
 	equal "a task gets the receive right of a port that it sends to, behind a full queue ${follow:+(from an untraced task)}" 'moving: 30 rounds, 0 wrong' \
@@ -144,13 +141,13 @@ out=$(on 1 60 "rpctrace -o /tmp/o $t/rpctrace-waits; sed -n 's/.*<\.\.\. \([a-z_
 contains "threads that wait for ever in gsync_wait, vm_map and for a pager do not stop the others" '^waits: 300 calls, 0 wrong, 0 waits over$' "$out"
 # The trace shows which calls wait. On a slow machine, others can wait for locks at the end, too.
 contains "nor the end of the program" '(^| )gsync_wait vm_map vm_write( |$)' "$out"
-out=$(on 1 60 ": >/tmp/out; $t/rpctrace-waits /tmp/enough >/tmp/out & $(await begun /tmp/out); rpctrace -p \$!; echo status \$?
+out=$(on 1 60 ": >/tmp/out; $t/rpctrace-waits /tmp/enough >/tmp/out & await-text begun /tmp/out; rpctrace -p \$!; echo status \$?
 	: >/tmp/enough; wait \$! && cat /tmp/out" 2>&1)
 contains "rpctrace does not attach to a task that cannot be stopped" '^rpctrace: process [0-9]+ cannot be stopped: .* status 125 ' "$(xargs <<<"$out")"
 contains "and the task continues to its end" '^waits: [1-9][0-9]* calls, 0 wrong, 0 waits over$' "$out"
 equal "a killed task's call that waits for a pager does not stop the others" 'silent: goes on' \
 	"$(on 1 "rpctrace -o /tmp/o $t/rpctrace-silent write" 2>&1)"
-out=$(on 1 ": >/tmp/out; $t/rpctrace-silent send >/tmp/out & $(await waits /tmp/out); rpctrace -p \$!
+out=$(on 1 ": >/tmp/out; $t/rpctrace-silent send >/tmp/out & await-text waits /tmp/out; rpctrace -p \$!
 	kill -USR1 \$!; wait \$!; cat /tmp/out" 2>&1)
 contains "a task whose message waits for a pager is refused, and continues" 'cannot be stopped: .* goes on$' "$(xargs <<<"$out")"
 equal "waits that have lined up in the tracer do not keep their wake-up out" 'queued: 20 rounds, 40 woken' \
@@ -178,7 +175,7 @@ contains "a traced program kills itself, and rpctrace ends in the same way" '^13
 contains "and the trace says so" '^\+\+\+ task 1 .pid [0-9]*. ended \+\+\+$' "$out"
 out=$(on 1 10 "rpctrace -o /tmp/o $t/rpctrace-abandon; echo status \$?" 2>&1)
 contains "rpctrace does not wait for tasks that a killed program has not started" '^status 137$' "$out"
-out=$(on 1 ": >/tmp/work; rpctrace -o /tmp/o $t/rpctrace-work until 2 >/tmp/work & $(await begun /tmp/work)
+out=$(on 1 ": >/tmp/work; rpctrace -o /tmp/o $t/rpctrace-work until 2 >/tmp/work & await-text begun /tmp/work
 	kill -9 \$(ps | grep -v 'rpctrace -o' | sed -n 's/^ *\([0-9]*\) .*rpctrace-work until 2\$/\1/p'); wait \$!; echo \$?" 2>&1)
 contains "a traced program is killed in the middle" '^137$' "$out"
 
@@ -186,7 +183,7 @@ contains "a traced program is killed in the middle" '^137$' "$out"
 # same in ps.
 front() { echo "ps | sed -n 's/^ *\([0-9]*\) .*[r]pctrace -o .tmp.o .*/\1/p' | head -n 1"; }
 work_pid='pidof rpctrace-work' # on a busy machine, ps can leave out the arguments
-await_work='until grep -q begun /tmp/work; do sleep 0.1; done; sleep 1'
+await_work='await-text begun /tmp/work; sleep 1'
 work_result='until grep "^work: .* rounds" /tmp/work; do sleep 0.1; done'
 for signal in TERM KILL; do
 	out=$(on 1 40 ": >/tmp/work; rpctrace -o /tmp/o $t/rpctrace-work until 3 >/tmp/work 2>&1 & $await_work; kill -$signal \$($(front)); wait \$!; echo status \$?
@@ -212,7 +209,7 @@ contains "while the program runs, ^C does not end the tracing" \
 	"^traced yet status 4 $goes_on" "$(leaves 'mkfifo /tmp/fin; read _ </tmp/fin; exit 4' 'until [ -p /tmp/fin ]; do sleep 0.1; done
 		kill -INT $r; sleep 1; kill -0 $r && echo traced yet; echo >/tmp/fin; sleep 2; kill -QUIT $r')"
 contains "^C ends the tracing of a program that has left the job, and so would never get it" "^status 130 $goes_on" \
-	"$(on 1 40 ": >/tmp/work; rpctrace -o /tmp/o setsid $t/rpctrace-work until 3 >/tmp/work 2>&1 & r=\$!; $(await begun /tmp/work)
+	"$(on 1 40 ": >/tmp/work; rpctrace -o /tmp/o setsid $t/rpctrace-work until 3 >/tmp/work 2>&1 & r=\$!; await-text begun /tmp/work
 		kill -INT \$r; wait \$r; echo status \$?; kill \$($work_pid); $work_result; grep -c detached /tmp/o" 2>&1 | xargs)"
 # A terminal gets a real ^C. It hangs up when rpctrace has ended.
 on 1 40 ": >/tmp/work; ($await_work; until ps | grep -q '[0-9]  *sleep 77'; do sleep 0.1; done; printf '\003'; sleep 1) |
@@ -223,18 +220,18 @@ passes "and nothing of rpctrace is left then" within 10 no_tracers
 
 # A terminal sends ^Z, ^C and other signals to both processes of rpctrace. They must not end or stop
 # the traced program.
-out=$(on 1 40 "rm -f /tmp/o; $t/rpctrace-work until 3 >/tmp/work 2>&1 & w=\$!; until grep -q begun /tmp/work; do sleep 0.1; done
-	(until grep -q attached /tmp/o; do sleep 0.1; done 2>/dev/null
+out=$(on 1 40 "rm -f /tmp/o; $t/rpctrace-work until 3 >/tmp/work 2>&1 & w=\$!; await-text begun /tmp/work
+	(await-text attached /tmp/o
 		engine=\$(ps | sed -n 's/^ *\([0-9]*\) .*[r]pctrace -o .tmp.o .*/\1/p' | tail -n 1)
 		for s in TSTP TTIN TTOU INT QUIT; do kill -\$s \$engine; done; sleep 1; kill -QUIT \$($(front))) &
 	rpctrace -o /tmp/o -p \$w; echo status \$?; sleep 1; kill \$w; $work_result" 2>&1)
 contains "a terminal's signals do not reach a process that was attached to" '^status 0 work: [1-9][0-9]* rounds, 0 wrong, names ([0-9]+) -> \1$' "$(xargs <<<"$out")"
 out=$(on 1 "rm -f /tmp/o; sleep 100 & s=\$!; setsid rpctrace -o /tmp/o -p \$s & r=\$!
-	until grep -q attached /tmp/o; do sleep 0.05; done 2>/dev/null; kill -STOP -\$r; kill -KILL -\$r
+	await-text attached /tmp/o; kill -STOP -\$r; kill -KILL -\$r
 	for i in \$(seq 50); do grep detached /tmp/o && break; sleep 0.1; done; kill \$s; wait \$s; echo status \$?" 2>&1)
 contains "nor do SIGSTOP and SIGKILL to the group of rpctrace" 'detached .* status 143$' "$(xargs <<<"$out")"
 out=$(on 1 "rm -f /tmp/o; sleep 100 & s=\$!; rpctrace -o /tmp/o -p \$s &
-	until grep -q attached /tmp/o; do sleep 0.05; done 2>/dev/null; killall -9 rpctrace
+	await-text attached /tmp/o; killall -9 rpctrace
 	for i in \$(seq 50); do grep detached /tmp/o && break; sleep 0.1; done; kill \$s; wait \$s; echo status \$?" 2>&1)
 contains "nor does killall -9 rpctrace" 'detached .* status 143$' "$(xargs <<<"$out")"
 out=$(on 1 "script -q -c 'stty tostop; rpctrace -e proc_mark_exit true' /dev/null" 2>&1)
@@ -247,10 +244,10 @@ equal "rpctrace without standard input, and without any standard file" '/ 0 2' \
 detached() # WHEN: never, first (attach before they wait) or later (attach while they wait)
 {
 	on 1 90 "rm -f /tmp/traced /tmp/free /tmp/o; $t/rpctrace-detached /tmp/traced /tmp/free >/tmp/out & d=\$!
-		attach() { rpctrace -o /tmp/o -p \$d & r=\$!; until grep -q attached /tmp/o 2>/dev/null; do sleep 0.1; done; }
-		until grep -q ready /tmp/out; do sleep 0.1; done
+		attach() { rpctrace -o /tmp/o -p \$d & r=\$!; await-text attached /tmp/o; }
+		await-text ready /tmp/out
 		[ $1 != first ] || attach
-		>/tmp/traced; until grep -q waits /tmp/out; do sleep 0.1; done; sleep 0.2
+		>/tmp/traced; await-text waits /tmp/out; sleep 0.2
 		[ $1 != later ] || attach
 		[ $1 = never ] || { kill \$r; wait \$r; i=0; while ps | grep -q '[r]pctrace -o' && [ \$i -lt 20 ]; do sleep 0.1; i=\$((i + 1)); done
 			[ \$i != 20 ] || echo the tracer stays; }
@@ -263,9 +260,8 @@ for when in never first later; do
 	equal "and rpctrace does not wait with them" '' "$(grep stays <<<"$out")"
 done
 out=$(on 1 "rm -f /tmp/traced /tmp/free /tmp/o; : >/tmp/out; $t/rpctrace-host /tmp/traced /tmp/free >/tmp/out & d=\$!
-	await() { until grep -q \$1 \$2; do sleep 0.05; done 2>/dev/null; }
-	await ready /tmp/out; rpctrace -o /tmp/o -p \$d & r=\$!; await attached /tmp/o
-	>/tmp/traced; await waits /tmp/out; kill \$r; wait \$r; >/tmp/free; wait \$d; tail -n 1 /tmp/out" 2>&1)
+	await-text ready /tmp/out; rpctrace -o /tmp/o -p \$d & r=\$!; await-text attached /tmp/o
+	>/tmp/traced; await-text waits /tmp/out; kill \$r; wait \$r; >/tmp/free; wait \$d; tail -n 1 /tmp/out" 2>&1)
 equal "the host port keeps its one name" 'host: one name, 2 work' "$out"
 
 # The program lifts its own limit, and works until the tracing process has used 1.5 s.
@@ -281,7 +277,7 @@ equal "SIGTERM ends the wait for a reader of the trace" 143 \
 	"$(on 1 'mkfifo /tmp/unread; timeout 1 rpctrace -o /tmp/unread true; echo $?' | tail -n 1)"
 
 # If the process that holds the rights is killed, nothing can give them back.
-out=$(on 1 40 ": >/tmp/work; rpctrace -o /tmp/o $t/rpctrace-work until 1 >/tmp/work 2>&1 & f=\$!; $(await begun /tmp/work)
+out=$(on 1 40 ": >/tmp/work; rpctrace -o /tmp/o $t/rpctrace-work until 1 >/tmp/work 2>&1 & f=\$!; await-text begun /tmp/work
 	kill -9 \$(ps | sed -n \"s/^ *\([0-9]*\) *\$f .*[r]pctrace -o .*/\1/p\"); wait \$f; echo status \$?; cat /tmp/work" 2>&1)
 contains "when the process that traces is killed, one line says so" '^rpctrace: the process that traces was killed: what was traced has lost its rights$' "$out"
 contains "and the status tells it" '^status 125$' "$out"

@@ -12,7 +12,7 @@ turns=100
 
 on 1 'mkdir -p /srv' && passes "node 1 makes the file" on 1 "$program /$file make"
 on 3 "$program /mnt/$file watch $((2 * increments)) >/tmp/watch 2>&1 &
-	until grep -qs watching /tmp/watch; do sleep 0.1; done" || bail_out "node 3 has read the counter"
+	await-text watching /tmp/watch" || bail_out "node 3 has read the counter"
 on 2 200 "$program /mnt/$file add $increments 2" >"$scratch/add2" 2>&1 &
 on 1 200 "$program /$file add $increments 2" >"$scratch/add1" 2>&1 &
 wait

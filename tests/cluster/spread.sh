@@ -22,7 +22,7 @@ on 1 'mkdir -p /n/liar/servers && ln -s /n/node2/servers/spread /n/node3/servers
 	bail_out "node 1 has a mount that lies"
 passes "all slots are free" within 10 idle '0/2 0/2 0/2'
 equal "programs run on all nodes, also if a mount poses as one of them" 'node1 node2 node3' \
-	"$(six 'until sed -n 6p /tmp/six | grep -q .; do sleep 0.3; done')"
+	"$(six 'sed -n 6p /tmp/six >>/tmp/sixth; await-text node /tmp/sixth')"
 on 1 'rm -r /n/liar'
 passes "the slots are free again" within 5 idle '0/2 0/2 0/2'
 equal "exit statuses" '7 127 126' "$(on 1 "spread sh -c 'sh -c \"exit 7\"; echo \$?; missing; echo \$?; /etc/passwd; echo \$?' 2>/dev/null | xargs")"
