@@ -15,6 +15,7 @@ quick_worlds=500
 
 # Several lanes count at the same time, so the counts are kept in files.
 results=$logs/test/results failures=$logs/test/failures taken=$logs/test/taken
+lone_are_done=$logs/test/lone-are-done
 
 counted_at=0	# in this lane, in seconds
 
@@ -87,10 +88,10 @@ count_tap() # NAME LOG STATUS LIMIT_S
 	count_results "$1" "$2" "$good" "$bad" "$skip" "$complaint"
 }
 
-# Runs the host's tests that no lane has begun yet, except those that LEFT_OUT names.
-host_tests() # [LEFT_OUT]
+# Runs the host's tests that no lane has begun yet.
+host_tests()
 {
-	local program name log status left_out=" ${1:-} "
+	local program name log status left_out=''
 	[ -z "${DROVE_QUICK:-}" ] || left_out=" $(make -s slow-host-tests) "
 	for program in "$B"/host/tests/*; do
 		[ -f "$program" ] && [ -x "$program" ] || continue
@@ -178,25 +179,24 @@ node_tests()
 	own_run=''
 }
 
-lone_scenario=traced-tests	# needs a whole processor, so it runs when the lanes have ended
-late_host_tests='sim-process sim-rights'	# these run beside it, on another processor
+# These scenarios do much work within time limits. No other scenario runs beside them.
+lone_scenarios='traced-tests dirty-pages rights relayed-mmap overload spread on on-limits'
+# These mostly wait for timeouts. A third lane runs them, although there may be only two processors.
+waiting_scenarios='liar names demo-under-faults restart-same-key link-cut kill-in-copy bad-config late lost-data'
 
 # Long scenarios come first. Otherwise the lanes would wait for one of them at the end.
 scenarios()
 {
-	if [ -n "${DROVE_QUICK:-}" ]; then
-		echo "$quick_scenarios"
-	else
-		basename -s .sh tests/cluster/rpctrace*.sh tests/cluster/*.sh | grep -vx "$lone_scenario"
-	fi
+	basename -s .sh tests/cluster/rpctrace*.sh tests/cluster/*.sh | grep -vxE "${waiting_scenarios// /|}"
+	echo "$waiting_scenarios"
 }
 
-# Runs scenarios that no lane has begun yet, in this lane's own run folder.
-cluster_tests() # RUN [SCENARIO]
+# Runs the scenarios that no lane has begun yet, in this lane's own run folder.
+cluster_tests() # RUN SCENARIOS
 {
 	local name log status
 	own_run=$1
-	for name in ${2:-$(scenarios)}; do
+	for name in $2; do
 		mkdir "$taken/$name" 2>/dev/null || continue
 		log=$logs/test/cluster-$name.log
 		DROVE_RUN=$own_run timeout -k 5 "$scenario_limit_s" bash "tests/cluster/$name.sh" >"$log" 2>&1 </dev/null 3>&- &
@@ -210,24 +210,35 @@ cluster_tests() # RUN [SCENARIO]
 	own_run=''
 }
 
-# A cluster waits for a third of its time. So two processors have three lanes. One begins with the
-# host's tests, one with the node's; all run scenarios, and then the host's tests that are left.
+# Runs the lone scenarios, and then the others in two lanes.
 side_lanes()
 {
 	local lane
-	{ cluster_tests "$B/run-test-3"; host_tests "$late_host_tests"; } &
+	cluster_tests "$B/run-test-2" "$lone_scenarios"
+	: >"$lone_are_done"
+	cluster_tests "$B/run-test-3" "$waiting_scenarios" &
 	lane=$!
-	host_tests "$late_host_tests"
-	[ -z "${DROVE_QUICK:-}" ] || quick_worlds
-	cluster_tests "$B/run-test-2"
+	cluster_tests "$B/run-test-2" "$(scenarios)"
 	wait "$lane"
 }
 
-await_side_lanes()
+all_lanes()
 {
-	wait "$side_pid" || count_results 'the side lanes' "$results" 0 0 0 "ended with status $?"
-	side_pid=''
+	side_lanes &
+	side_pid=$!
+	host_tests
+	node_tests
+	while [ ! -e "$lone_are_done" ] && kill -0 "$side_pid" 2>/dev/null; do sleep 1; done
 	counted_at=$SECONDS
+	cluster_tests "$B/run-test" "$(scenarios)"
+}
+
+quick_lanes()
+{
+	{ cluster_tests "$B/run-test-2" "$quick_scenarios"; quick_worlds; host_tests; } &
+	side_pid=$!
+	node_tests
+	host_tests
 }
 
 test_everything()
@@ -237,17 +248,9 @@ test_everything()
 	rm -rf "$logs/test" && mkdir -p "$taken"
 	: >"$results" >"$failures"
 	counted_at=$SECONDS
-	side_lanes &
-	side_pid=$!
-	node_tests
-	cluster_tests "$B/run-test"
-	host_tests "$late_host_tests"
-	await_side_lanes
-	host_tests &
-	side_pid=$!
-	[ "$(nproc)" -gt 1 ] || wait "$side_pid"
-	[ -n "${DROVE_QUICK:-}" ] || cluster_tests "$B/run-test" "$lone_scenario"
-	await_side_lanes
+	if [ -n "${DROVE_QUICK:-}" ]; then quick_lanes; else all_lanes; fi
+	wait "$side_pid" || count_results 'the side lanes' "$results" 0 0 0 "ended with status $?"
+	side_pid=''
 	show_failures
 	read -r passed failed skipped < <(counted)
 	say "$passed passed, $failed failed, $skipped skipped"
