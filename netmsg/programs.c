@@ -359,8 +359,8 @@ refuse_unsent (struct placed_start *placed)
 
 /* Refuses the program, unless the exec server has made its task.  A later task inherits no port,
    and the exec server abandons it.  So the program never runs twice.  The home node cannot decide
-   this, because a new task runs before the home node hears of it.  Until then the exec server
-   keeps a right to the port, so a program that has ended already still counts.
+   this, because a new task runs before the home node hears of it.  The exec server keeps a right
+   to the port, and then leaves it in a message.  So a program that has ended still counts.
 
    The parent must stay alive.  The exec server may be waiting for memory inside task_create, and
    the kernel panics if the parent has ended by then.  */
@@ -575,6 +575,8 @@ programs_run (struct programs *programs, struct program_session asking, struct p
   sent = (!is_placed || await_server (programs, request, &placed))
          && call (programs, request, delivery, is_placed ? &placed : NULL, &code);
   request->msgh_local_port = placed.asked.msgh_local_port;
+  if (is_placed)
+    program_tasks_drop_mark (program->port);
   return_parent (programs, parent);
   started (programs, program);
   if (!sent)

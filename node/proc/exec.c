@@ -19,6 +19,7 @@
 #include <hurd/process.h>
 #include "image_cache.h"
 #include "mach/refer_port.h"
+#include "mach/unsent.h"
 #include "new_task.h"
 #include "node/heap/rights.h"
 #include "reassign.h"
@@ -181,6 +182,18 @@ register_slot (mach_port_t task, const struct startup *startup, mach_port_t *mar
   return error;
 }
 
+/* Moves the right MARK into an empty message to its own port.  So that port has a sender until
+   netmsg has our answer, even if the program has ended by then.  */
+static void
+leave_mark (mach_port_t mark)
+{
+  mach_msg_header_t message = { .msgh_bits = MACH_MSGH_BITS (MACH_MSG_TYPE_MOVE_SEND, 0),
+                                .msgh_size = sizeof message,
+                                .msgh_remote_port = mark };
+
+  send_or_destroy (&message, 0);
+}
+
 /* Receives from a new task's PORT from now on. If the task has been killed, the notification of its
    death frees the arguments in the table. So this is called only when they are there.  */
 static void
@@ -260,6 +273,7 @@ start (mach_port_t file, mach_port_t old_task, mach_port_t proc, const char *pat
   struct late_answer late = { MACH_PORT_NULL };
   struct new_task new;
   mach_port_t mark = MACH_PORT_NULL;
+  bool is_refusable = startup->flags & HURD_EXEC_REFUSABLE;
   unsigned limit_ms
       = server.threads - server.idle > EXEC_THREADS_MAX / 2 ? STEP_LIMIT_SCARCE_MS : STEP_LIMIT_MS;
   int error;
@@ -294,8 +308,10 @@ start (mach_port_t file, mach_port_t old_task, mach_port_t proc, const char *pat
     new_task_abandon (&new);
   serve_boot_port (new.boot_port);
   await_process (&late, limit_ms);
-  if (mark != MACH_PORT_NULL) /* kept until now, because a quick program has dropped its own */
-    mach_port_deallocate (mach_task_self (), mark);
+  if (mark != MACH_PORT_NULL && is_refusable)
+    leave_mark (mark);
+  else
+    drop_port (mark);
   return error;
 }
 
