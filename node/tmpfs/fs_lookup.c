@@ -290,11 +290,14 @@ link_is_followed (const struct walk *walk)
   return !is_last (walk) || walk->must_be_directory || !(walk->flags & without);
 }
 
-/* In a directory that a translator covers, "./name" means the same as "name".  */
+/* "." and ".." stay below a translator that covers their directory.  So "./name" means the same as
+   "name", and a translator is only entered from its parent.  */
 static bool
 translator_is_entered (const struct walk *walk, const struct node *node)
 {
-  return (node->translator || node->passive) && !(walk->length == 1 && walk->name[0] == '.')
+  bool is_dots = walk->length <= 2 && memcmp (walk->name, "..", walk->length) == 0;
+
+  return (node->translator || node->passive) && !is_dots
          && (!is_last (walk) || walk->must_be_directory || !(walk->flags & HURD_O_NOTRANS));
 }
 

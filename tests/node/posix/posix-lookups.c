@@ -300,6 +300,10 @@ test_mount_point (void)
   char path[64];
   check (chdir ("below") == 0 && getcwd (path, sizeof path) && !strcmp (path, "/tmp/slow/below"),
          "... and getcwd", "errno %d", errno);
+  alarm (2);
+  check (access ("../below", F_OK) == 0, "... and \"..\"", "errno %d", errno);
+  check (chdir ("../..") == 0 && getcwd (path, sizeof path) && !strcmp (path, "/tmp"),
+         "... which leads on to the mount's parent", "errno %d, in %s", errno, path);
   unlinkat (covered, "below", AT_REMOVEDIR);
   alarm (0);
   chdir ("/");
