@@ -11,10 +11,12 @@
 #include "tests/node/posix/silent.h"
 
 #include <stdio.h>
+#include <string.h>
 
 enum { SLOW_PROCESS_S = 3 }; /* longer than netmsg waits for a start */
 
 static mach_port_t file, node, process;
+static const char *path; /* of PROGRAM */
 static bool is_asked, is_answered;
 
 static void *
@@ -30,7 +32,7 @@ ask (void *unused)
   /* A slow node can refuse the program before its exec server has turned to the file.  */
   do
     error = exec_exec_paths (node, file, MACH_MSG_TYPE_COPY_SEND, mach_task_self (), EXEC_NEWTASK,
-                             "uname", "uname", "uname", sizeof "uname", "", 0, descriptors,
+                             path, path, path, strlen (path) + 1, "", 0, descriptors,
                              MACH_MSG_TYPE_COPY_SEND, 2, ports, MACH_MSG_TYPE_COPY_SEND,
                              HURD_INIT_PORT_SLOT + 1, NULL, 0, NULL, 0, NULL, 0);
   while (error == HURD_EAGAIN && !__atomic_load_n (&is_asked, __ATOMIC_SEQ_CST));
@@ -81,7 +83,8 @@ main (int argc, char **argv)
 
   if (argc < 3)
     return 2;
-  mach_port_t program = file_name_lookup (argv[2], O_RDONLY, 0);
+  path = argv[2];
+  mach_port_t program = file_name_lookup (path, O_RDONLY, 0);
   node = file_name_lookup (argv[1], 0, 0);
   if (argc > 3)
     return pose_as_process (program);
