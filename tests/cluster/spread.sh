@@ -63,7 +63,8 @@ equal "a program of the node gets a slot" given "$(on 1 '/tests/cluster/ask-slot
 equal "a peer gets none, though it is root here" 'Operation not permitted' "$(on 2 '/tests/cluster/ask-slot /n/node1/servers/spread')"
 
 # Short programs keep their priority, so a chain of them leaves the slots no processor time.
-on 2 'sh -c "until [ -e /tmp/enough ]; do lua -e \"for i = 1, 1e6 do end\"; done" >/dev/null 2>&1 &'
+# Each counts its time, so that it is short on a slow host, too.
+on 2 'sh -c "until [ -e /tmp/enough ]; do lua -e \"repeat for i = 1, 1e4 do end until os.clock () > 0.04\"; done" >/dev/null 2>&1 &'
 passes "a node that is busy with its own work has no slots" within 10 idle '0/2 0/0 0/2'
 contains "... and gets no programs" '^node1( node3)?$' "$(six 'sleep 2')"
 on 2 'touch /tmp/enough'
