@@ -12,7 +12,7 @@ no_process() { [ "$(on 1 "ps >/tmp/ps; grep -c '[${1:0:1}]${1:1} ' /tmp/ps" 2>&1
 on 1 'cat >/tmp/killed <<\EOF
 i=0
 while [ $i -lt $1 ]; do
-	$3 600 0 >/tmp/many & m=$!
+	: >/tmp/many; $3 600 0 >/tmp/many & m=$!
 	await-text ready /tmp/many
 	rpctrace -o /tmp/o -p $m 2>/tmp/errors & r=$!
 	if [ $2 = attach ]; then until ps | grep -q "[r]pctrace -o"; do usleep 5000; done; else await-text attached /tmp/o; sleep 0.5; kill $r; fi
@@ -31,7 +31,7 @@ done
 # tracer can be done before the ports' owner gets to run.
 for stop in 1 2; do
 	out=$(on 1 200 "for i in 0 2 4; do
-		rm -f /tmp/o; $t/rpctrace-dying 2000 \$((i * 50)) $stop >/tmp/out & d=\$!; await-text ready /tmp/out
+		rm -f /tmp/o /tmp/out; $t/rpctrace-dying 2000 \$((i * 50)) $stop >/tmp/out & d=\$!; await-text ready /tmp/out
 		nice rpctrace -o /tmp/o -p \$d & r=\$!; await-text attached /tmp/o
 		[ $stop = 1 ] || { sleep 0.5; kill \$r; }
 		wait \$d \$r; grep -v ready /tmp/out; done" 2>&1)
@@ -66,7 +66,7 @@ while [ $i -lt $2 ]; do
 	await-text rpctrace: /tmp/e1 /tmp/e2; await-text attached /tmp/o1 /tmp/o2
 	kill $a $b; wait $a; a=$?; wait $b; b=$?
 	[ $((a + b)) = 125 ] && [ "$(cat /tmp/o1 /tmp/o2 | grep -c attached)" = 1 ] && one=$((one + 1)) || echo $a $b
-	rm /tmp/o1 /tmp/o2
+	rm /tmp/o1 /tmp/o2 /tmp/e1 /tmp/e2
 	i=$((i + 1))
 done
 echo $one of $i
@@ -76,7 +76,7 @@ contains "one of two that attach at once, $pairs times" "^$pairs of $pairs\$" "$
 contains "and the process keeps its rights" '^work: [1-9][0-9]* rounds, 0 wrong, names ([0-9]+) -> \1$' "$out"
 
 # The kernel counts at most 65534 references of one name.
-out=$(on 1 100 "rpctrace -o /tmp/o $t/rpctrace-many 20 3000 >/tmp/many & await-text ready /tmp/many
+out=$(on 1 100 ": >/tmp/many; rpctrace -o /tmp/o $t/rpctrace-many 20 3000 >/tmp/many & await-text ready /tmp/many
 	for p in \$(ps | sed -n 's/^ *\([0-9]*\) .*[r]pctrace -o .*/\1/p'); do portinfo \$p | sed -n 's/.*send \([0-9]*\).*/\1/p'; done | sort -n | tail -n 1
 	kill -9 \$(ps | grep -v 'rpctrace -o' | sed -n 's/^ *\([0-9]*\) .*rpctrace-many 20 3000\$/\1/p')" 2>&1)
 contains "a right that comes 3000 times is not kept 3000 times" '^[0-9]{1,3}$' "$out"

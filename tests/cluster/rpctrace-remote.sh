@@ -78,7 +78,7 @@ unused_ports()
 	echo $(($(cat "$scratch"/[12].* | grep -cE "$spare_port") - known))
 }
 
-begin_load() { on 2 60 'sh /tmp/load >/tmp/load.log 2>&1 & echo $! >/tmp/load.pid; await-text begun /tmp/load.log'; }
+begin_load() { on 2 60 ': >/tmp/load.log; sh /tmp/load >/tmp/load.log 2>&1 & echo $! >/tmp/load.pid; await-text begun /tmp/load.log'; }
 end_load() { on 2 60 'kill $(cat /tmp/load.pid); until grep ^load: /tmp/load.log; do sleep 0.2; done; grep ^wrong /tmp/load.log' 2>&1; }
 
 attach_under_load() # LABEL PID

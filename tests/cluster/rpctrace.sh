@@ -220,7 +220,7 @@ passes "and nothing of rpctrace is left then" within 10 no_tracers
 
 # A terminal sends ^Z, ^C and other signals to both processes of rpctrace. They must not end or stop
 # the traced program.
-out=$(on 1 40 "rm -f /tmp/o; $t/rpctrace-work until 3 >/tmp/work 2>&1 & w=\$!; await-text begun /tmp/work
+out=$(on 1 40 "rm -f /tmp/o /tmp/work; $t/rpctrace-work until 3 >/tmp/work 2>&1 & w=\$!; await-text begun /tmp/work
 	(await-text attached /tmp/o
 		engine=\$(ps | sed -n 's/^ *\([0-9]*\) .*[r]pctrace -o .tmp.o .*/\1/p' | tail -n 1)
 		for s in TSTP TTIN TTOU INT QUIT; do kill -\$s \$engine; done; sleep 1; kill -QUIT \$($(front))) &
@@ -243,7 +243,7 @@ equal "rpctrace without standard input, and without any standard file" '/ 0 2' \
 # When tracing ends, messages with rights and requests for notifications wait in ports of each kind.
 detached() # WHEN: never, first (attach before they wait) or later (attach while they wait)
 {
-	on 1 90 "rm -f /tmp/traced /tmp/free /tmp/o; $t/rpctrace-detached /tmp/traced /tmp/free >/tmp/out & d=\$!
+	on 1 90 "rm -f /tmp/traced /tmp/free /tmp/o /tmp/out; $t/rpctrace-detached /tmp/traced /tmp/free >/tmp/out & d=\$!
 		attach() { rpctrace -o /tmp/o -p \$d & r=\$!; await-text attached /tmp/o; }
 		await-text ready /tmp/out
 		[ $1 != first ] || attach

@@ -7,9 +7,9 @@ boot 1
 
 passes_traced() # COMMAND
 {
-	local program=$1 out
-	out=$(on 1 60 "TRACED=1 rpctrace -o /tmp/o /tests/$program >/tmp/out 2>&1; echo status \$?; grep -cE '^(PASS|ok)' /tmp/out; grep -E '^(FAIL|not ok)' /tmp/out" 2>&1)
-	contains "$program passes traced: $(xargs <<<"$out")" '^status 0 [1-9][0-9]*$' "$(grep -v '^pid' <<<"$out" | xargs)"
+	local out
+	out=$(on 1 60 "TRACED=1 rpctrace -o /tmp/o /tests/$1 >/tmp/out 2>&1; echo status \$?; grep -cE '^(PASS|ok)' /tmp/out; grep -E '^(FAIL|not ok)' /tmp/out" 2>&1)
+	contains "$1 passes traced: $(xargs <<<"$out")" '^status 0 [1-9][0-9]*$' "$(grep -v '^pid' <<<"$out" | xargs)"
 }
 
 parts=$(on 1 '/tests/libpager --list') && [ -n "$parts" ] || bail_out "libpager's test names its parts"
