@@ -60,8 +60,8 @@ open_process (pid_t pid)
 }
 
 /* A node often wakes to answer one message.  On a busy host it would first wait for the end of
-   another program's time slice.  Linux 6.12 lets a thread with a shorter slice go first.  Older
-   versions ignore the request.  */
+   another program's time slice.  Since Linux 6.12 a thread with a shorter slice goes first.
+   Older versions ignore the request.  */
 static void
 ask_for_short_slices (void)
 {

@@ -15,7 +15,7 @@ quick_worlds=500
 
 # Several lanes count at the same time, so the counts are kept in files.
 results=$logs/test/results failures=$logs/test/failures taken=$logs/test/taken
-lone_are_done=$logs/test/lone-are-done
+lone_end_mark=$logs/test/lone-scenarios-ended
 
 counted_at=0	# in this lane, in seconds
 
@@ -215,21 +215,27 @@ side_lanes()
 {
 	local lane
 	cluster_tests "$B/run-test-2" "$lone_scenarios"
-	: >"$lone_are_done"
+	: >"$lone_end_mark"
 	cluster_tests "$B/run-test-3" "$waiting_scenarios" &
 	lane=$!
 	cluster_tests "$B/run-test-2" "$(scenarios)"
 	wait "$lane"
 }
 
+await_lone_scenarios()
+{
+	while [ ! -e "$lone_end_mark" ] && kill -0 "$side_pid" 2>/dev/null; do sleep 1; done
+	counted_at=$SECONDS
+}
+
 all_lanes()
 {
 	side_lanes &
 	side_pid=$!
+	[ "$(nproc)" -gt 1 ] || await_lone_scenarios
 	host_tests
 	node_tests
-	while [ ! -e "$lone_are_done" ] && kill -0 "$side_pid" 2>/dev/null; do sleep 1; done
-	counted_at=$SECONDS
+	await_lone_scenarios
 	cluster_tests "$B/run-test" "$(scenarios)"
 }
 
