@@ -302,6 +302,7 @@ test_mount_point (void)
          "... and getcwd", "errno %d", errno);
   alarm (2);
   check (access ("../below", F_OK) == 0, "... and \"..\"", "errno %d", errno);
+  alarm (2);
   check (chdir ("../..") == 0 && getcwd (path, sizeof path) && !strcmp (path, "/tmp"),
          "... which leads on to the mount's parent", "errno %d, in %s", errno, path);
   unlinkat (covered, "below", AT_REMOVEDIR);
