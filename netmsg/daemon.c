@@ -128,7 +128,7 @@ is_parent (void *parents, uint32_t name)
 }
 
 static bool
-create_bridge (struct service *service, mach_port_t will, struct complaint *complaint)
+create_bridge (struct service *service, const struct wills *wills, struct complaint *complaint)
 {
   struct rights_config config;
   struct bridge_driver driver;
@@ -144,10 +144,11 @@ create_bridge (struct service *service, mach_port_t will, struct complaint *comp
   config.is_guarded_ctx = &service->parents;
   sessions_driver (service, &driver);
   inspect_driver (&driver);
-  service->bridge = bridge_create (&config, budget_dirty_bytes (), will, &service->alloc, &driver);
+  service->bridge
+      = bridge_create (&config, budget_dirty_bytes (), wills->memory, &service->alloc, &driver);
   service->root_workers = workers_create (ROOT_WORKERS_MAX);
   service->exec_workers = workers_create (EXEC_WORKERS_MAX);
-  service->programs = programs_create ();
+  service->programs = programs_create (wills->programs);
   service->notices = notices_create ();
   return (service->bridge != NULL && service->root_workers != NULL && service->exec_workers != NULL
           && service->programs != NULL && service->notices != NULL && reauth_init (service)
@@ -219,7 +220,7 @@ daemon_run (const struct options *options, const char *served, void (*ready) (vo
             struct complaint *complaint)
 {
   struct service *service = calloc (1, sizeof *service);
-  mach_port_t will;
+  struct wills wills;
   uint64_t epoch;
 
   if (service == NULL)
@@ -231,13 +232,13 @@ daemon_run (const struct options *options, const char *served, void (*ready) (vo
   if (served != NULL)
     strcpy (service->served, served);
   block_stop_signals (&service->stop_signals);
-  if ((will = page_guard_start ()) == MACH_PORT_NULL)
+  if (!page_guard_start (&wills))
     return complain (complaint, "cannot start a second process; end some programs and try again");
   randombytes_buf (&epoch, sizeof epoch);
   /* The key is read only now, so that the guard has no copy.  */
   if (!load_identity (service, complaint) || !net_open (service, complaint)
       || !create_link (service, epoch, complaint) || !sessions_init (service, complaint)
-      || !create_bridge (service, will, complaint) || !control_attach (service, complaint))
+      || !create_bridge (service, &wills, complaint) || !control_attach (service, complaint))
     return false;
   if (!net_start (service))
     return complain (complaint, "cannot start threads; end some programs and try again");

@@ -2,10 +2,12 @@
 #include "page_guard.h"
 
 #include "mach/lost_memory.h"
+#include "program_tasks.h"
 
 #include <hurd.h>
 #include <hurd/process.h>
 #include <mach/notify.h>
+#include <pthread.h>
 #include <unistd.h>
 
 #define BUSY_PAUSE_US 10000
@@ -60,15 +62,35 @@ request_will (process_t process, pid_t netmsg, mach_port_t will)
   return port;
 }
 
+/* Tells whether a notification waits at WILL, or can still come.  */
+static bool
+expects_more (mach_port_t will)
+{
+  mach_port_status_t status;
+
+  return mach_port_get_receive_status (mach_task_self (), will, &status) == KERN_SUCCESS
+         && status.mps_sorights > 0;
+}
+
+/* Waits for a will at the port *ARGUMENT, and ends each program whose port comes to that will.  */
+static void *
+end_programs (void *argument)
+{
+  mach_port_t will = next_destroyed (*(mach_port_t *)argument), port;
+
+  while (expects_more (will))
+    if ((port = next_destroyed (will)) != MACH_PORT_NULL)
+      program_tasks_end (port);
+  return NULL;
+}
+
 /* Discards the memory of each proxy that comes to WILL.  */
 static void
 discard_all (struct workers *workers, mach_port_t will)
 {
   const struct page_history unknown = { 0 };
-  mach_port_status_t status;
 
-  while (mach_port_get_receive_status (mach_task_self (), will, &status) == KERN_SUCCESS
-         && status.mps_sorights > 0)
+  while (expects_more (will))
     {
       mach_port_destroyed_notification_t notice;
 
@@ -86,37 +108,39 @@ discard_all (struct workers *workers, mach_port_t will)
 
 /* Writes a byte to the descriptor READY when it guards.  Returns the exit status.  */
 static int
-guard (pid_t netmsg, mach_port_t will, int ready)
+guard (pid_t netmsg, const struct wills *wills, int ready)
 {
   process_t process = getproc ();
   struct workers *workers = workers_create (BRIDGE_LOST_OBJECTS_MAX);
-  mach_port_t port = request_will (process, netmsg, will);
+  mach_port_t memory = request_will (process, netmsg, wills->memory);
+  mach_port_t programs = request_will (process, netmsg, wills->programs);
+  pthread_t ender;
 
   stand_apart (process);
-  if (workers == NULL || port == MACH_PORT_NULL || write (ready, "", 1) != 1)
+  if (workers == NULL || memory == MACH_PORT_NULL || programs == MACH_PORT_NULL
+      || pthread_create (&ender, NULL, end_programs, &programs) != 0 || write (ready, "", 1) != 1)
     return 1;
   for (int descriptor = 0; descriptor <= ready; descriptor++)
     close (descriptor);
-  discard_all (workers, next_destroyed (port));
+  discard_all (workers, next_destroyed (memory));
+  pthread_join (ender, NULL);
   return 0;
 }
 
-mach_port_t
-page_guard_start (void)
+bool
+page_guard_start (struct wills *wills)
 {
   pid_t netmsg = getpid ();
-  mach_port_t will;
   int ready[2];
   char byte;
 
-  if (mach_port_allocate (mach_task_self (), MACH_PORT_RIGHT_RECEIVE, &will) != KERN_SUCCESS
-      || pipe (ready) != 0)
-    return MACH_PORT_NULL;
+  *wills = (struct wills){ mach_reply_port (), mach_reply_port () };
+  if (wills->memory == MACH_PORT_NULL || wills->programs == MACH_PORT_NULL || pipe (ready) != 0)
+    return false;
   if (fork () == 0)
-    _exit (guard (netmsg, will, ready[1]));
+    _exit (guard (netmsg, wills, ready[1]));
   close (ready[1]);
-  if (read (ready[0], &byte, 1) != 1)
-    will = MACH_PORT_NULL;
+  bool guards = read (ready[0], &byte, 1) == 1;
   close (ready[0]);
-  return will;
+  return guards;
 }

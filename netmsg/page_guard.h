@@ -4,16 +4,25 @@
 
    netmsg requests a port-destroyed notification for each proxy of a memory object.  All of them go
    to one port, the *will*.  The will has such a request too, which goes to the guard.  So the guard
-   sleeps until netmsg ends.  Then it gets the will, and finds the proxies in its queue.  */
+   sleeps until netmsg ends.  Then it gets the will, and finds the proxies in its queue.
+
+   A second will brings the ports of the peers' programs (programs.c).  The guard ends their tasks,
+   because no process server of this machine knows them.  */
 #ifndef NETMSG_PAGE_GUARD_H
 #define NETMSG_PAGE_GUARD_H
 
 #include <mach.h>
+#include <stdbool.h>
 
-/* Starts the guard, and returns the receive right of the will, which the caller owns.  Call it
-   before the first thread starts.  The guard ends by itself after the caller, once no program has
-   the receive right of such an object.  MACH_PORT_NULL: there was no port or no process, and the
-   caller must end.  */
-mach_port_t page_guard_start (void);
+struct wills
+{
+  mach_port_t memory, programs;
+};
+
+/* Starts the guard, and stores two receive rights in *WILLS, which the caller owns.  Call it before
+   the first thread starts.  The guard ends by itself after the caller, once no program has the
+   receive right of such a memory object.  False: there was no port or no process, and the caller
+   must end.  */
+bool page_guard_start (struct wills *wills);
 
 #endif

@@ -1,9 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "program_tasks.h"
 
-#include "mach/drop_port.h"
 #include "mach/empty_task.h"
-#include "mach/whole.h"
 
 #include <hurd.h>
 #include <pthread.h>
@@ -137,15 +135,4 @@ program_tasks_end (mach_port_t port)
       free (entry);
     }
   mach_port_deallocate (mach_task_self (), set);
-}
-
-void
-program_tasks_drop_mark (mach_port_t port)
-{
-  mach_msg_header_t message;
-
-  if (whole_msg (&message, MACH_RCV_MSG | MACH_RCV_TIMEOUT, 0, sizeof message, port, 0,
-                 MACH_PORT_NULL)
-      == MACH_MSG_SUCCESS)
-    drop_port (message.msgh_remote_port);
 }

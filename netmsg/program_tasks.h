@@ -8,8 +8,4 @@
 /* Ends all tasks that have registered PORT.  The right stays the caller's.  */
 void program_tasks_end (mach_port_t port);
 
-/* Destroys the message that the exec server has left at the receive right PORT, if there is one.
-   That message counts as a sender, like a task.  */
-void program_tasks_drop_mark (mach_port_t port);
-
 #endif

@@ -5,8 +5,10 @@
 #include "programs.h"
 
 #include "core/wire/wire.h"
+#include "drop_message.h"
 #include "hurd_numbers.h"
 #include "items.h"
+#include "mach/lost_memory.h"
 #include "mach/refer_port.h"
 #include "mach/reply.h"
 #include "mach/unsent.h"
@@ -64,17 +66,19 @@ struct programs
   struct program *first;
   _Atomic bool closed;      /* see programs_close */
   mach_port_t spare_parent; /* an empty task without registered ports, or null */
+  mach_port_t will;         /* see programs_create */
   pthread_mutex_t exec_lock;
   mach_port_t exec; /* a send right to the exec server, a dead name, or null */
 };
 
 struct programs *
-programs_create (void)
+programs_create (mach_port_t will)
 {
   struct programs *programs = calloc (1, sizeof *programs);
 
   if (programs != NULL)
     {
+      programs->will = will;
       pthread_mutex_init (&programs->lock, NULL);
       pthread_mutex_init (&programs->exec_lock, NULL);
       /* Look up the exec server now: the lookup would hang once that server is silent.  */
@@ -108,6 +112,8 @@ forget_ended (struct programs *programs)
           continue;
         }
       *link = program->next;
+      memory_set_will (program->port, MACH_PORT_NULL);
+      drop_message (programs->will); /* the kernel tells of the withdrawn request */
       mach_port_mod_refs (mach_task_self (), program->port, MACH_PORT_RIGHT_RECEIVE, -1);
       free (program);
     }
@@ -504,10 +510,12 @@ await_server (struct programs *programs, mach_msg_header_t *request, struct plac
   return in_time;
 }
 
-/* The exec server answers when the program runs, or cannot.  */
+/* The exec server answers when the program runs, or cannot.  Before that the page guard must not
+   get the port: it would end the parent, too (see refuse_late).  */
 static void
 started (struct programs *programs, struct program *program)
 {
+  memory_set_will (program->port, programs->will);
   pthread_mutex_lock (&programs->lock);
   program->starting = false;
   if (!program->over || !end_one (programs)) /* over: the session ended meanwhile */
@@ -576,7 +584,7 @@ programs_run (struct programs *programs, struct program_session asking, struct p
          && call (programs, request, delivery, is_placed ? &placed : NULL, &code);
   request->msgh_local_port = placed.asked.msgh_local_port;
   if (is_placed)
-    program_tasks_drop_mark (program->port);
+    drop_message (program->port); /* the exec server's; see refuse_late */
   return_parent (programs, parent);
   started (programs, program);
   if (!sent)

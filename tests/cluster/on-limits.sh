@@ -132,6 +132,14 @@ equal "netmsg stop tells that a pager has not confirmed its pages" 1 "$(on 2 "$a
 contains "a start during the stop makes a new netmsg" '^serving +/' "$(on 2 "$await; await start; netmsg status")"
 on 2 'netmsg -s /; killall sweep' >/dev/null
 
+# The program needs nothing of node 1. Its pipe on node 2 ends with it.
+on 2 'mkfifo /tmp/alive; (cat /tmp/alive; echo ended) >/tmp/life 2>&1 &' && within 30 prints 1 'on node2 uname -n' node2 &&
+	on 1 'on node2 /n/node2/bin/sh -c "exec >/n/node2/tmp/alive; echo runs; while :; do :; done" >/dev/null 2>&1 &' &&
+	on 2 'await-text runs /tmp/life' || bail_out "node 2 runs a program of its own disk"
+passes "a peer's program ends when netmsg is killed" \
+	on 2 'kill -9 $(ps -p $(pidof -s page-guard) | awk "END { print \$2 }"); await-text ended /tmp/life'
+on 2 'netmsg -s /' >/dev/null
+
 on 2 "sed -i 's/ user=root/ user=1000/; s/ run=[0-9]*/ run=1/' /etc/netmsg/authorized_peers; netmsg stop; netmsg -s /" >/dev/null ||
 	bail_out "node 2 allows one program of a user"
 within 30 prints 1 'on node2 uname -n' node2 && within 10 runs 0 || bail_out "node 2 runs programs again"
