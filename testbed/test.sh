@@ -15,7 +15,7 @@ quick_worlds=500
 
 # Several lanes count at the same time, so the counts are kept in files.
 results=$logs/test/results failures=$logs/test/failures taken=$logs/test/taken
-lone_end_mark=$logs/test/lone-scenarios-ended
+lone_end_mark=$logs/test/lone-scenarios-ended node_end_mark=$logs/test/node-tests-ended
 
 counted_at=0	# in this lane, in seconds
 
@@ -210,32 +210,35 @@ cluster_tests() # RUN SCENARIOS
 	own_run=''
 }
 
-# Runs the lone scenarios, and then the others in two lanes.
+# Waits until another lane has made the file MARK, or has ended.
+await_mark() # MARK PID
+{
+	while [ ! -e "$1" ] && kill -0 "$2" 2>/dev/null; do sleep 1; done
+	counted_at=$SECONDS
+}
+
+# Runs the lone scenarios, and then the others. The third lane begins only after the node's tests,
+# because their time limits need a whole processor.
 side_lanes()
 {
 	local lane
 	cluster_tests "$B/run-test-2" "$lone_scenarios"
 	: >"$lone_end_mark"
-	cluster_tests "$B/run-test-3" "$waiting_scenarios" &
+	{ await_mark "$node_end_mark" $$; cluster_tests "$B/run-test-3" "$waiting_scenarios"; } &
 	lane=$!
 	cluster_tests "$B/run-test-2" "$(scenarios)"
 	wait "$lane"
-}
-
-await_lone_scenarios()
-{
-	while [ ! -e "$lone_end_mark" ] && kill -0 "$side_pid" 2>/dev/null; do sleep 1; done
-	counted_at=$SECONDS
 }
 
 all_lanes()
 {
 	side_lanes &
 	side_pid=$!
-	[ "$(nproc)" -gt 1 ] || await_lone_scenarios
+	[ "$(nproc)" -gt 1 ] || await_mark "$lone_end_mark" "$side_pid"
 	host_tests
 	node_tests
-	await_lone_scenarios
+	: >"$node_end_mark"
+	await_mark "$lone_end_mark" "$side_pid"
 	cluster_tests "$B/run-test" "$(scenarios)"
 }
 
