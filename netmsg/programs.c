@@ -98,6 +98,15 @@ has_tasks (const struct program *program)
          && status.mps_srights;
 }
 
+/* A waiting message counts as a sender, and the exec server may have left one (see
+   refuse_late).  */
+static bool
+has_ended (const struct program *program)
+{
+  drop_message (program->port);
+  return !has_tasks (program);
+}
+
 /* Forgets the programs that have ended.  The caller holds the lock.  */
 static void
 forget_ended (struct programs *programs)
@@ -106,7 +115,7 @@ forget_ended (struct programs *programs)
 
   while ((program = *link) != NULL)
     {
-      if (program->starting || program->ending || has_tasks (program))
+      if (program->starting || program->ending || !has_ended (program))
         {
           link = &program->next;
           continue;
@@ -583,8 +592,6 @@ programs_run (struct programs *programs, struct program_session asking, struct p
   sent = (!is_placed || await_server (programs, request, &placed))
          && call (programs, request, delivery, is_placed ? &placed : NULL, &code);
   request->msgh_local_port = placed.asked.msgh_local_port;
-  if (is_placed)
-    drop_message (program->port); /* the exec server's; see refuse_late */
   return_parent (programs, parent);
   started (programs, program);
   if (!sent)

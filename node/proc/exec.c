@@ -182,7 +182,7 @@ register_slot (mach_port_t task, const struct startup *startup, mach_port_t *mar
   return error;
 }
 
-/* Moves the right MARK into an empty message to its own port.  So that port has a sender until
+/* Moves the right MARK into an empty message to its own port.  The port then has a sender until
    netmsg has our answer, even if the program has ended by then.  */
 static void
 leave_mark (mach_port_t mark)
