@@ -27,14 +27,17 @@ show_end() # TEXT SECONDS NOTE
 	printf ' %s s%s\n' "$2" "${3:+ ($3)}"
 }
 
-# Ends a process and all its descendants.
+# Ends a process and all its descendants. The process is stopped meanwhile, or it would start its
+# next command when a child ends.
 stop_tree() # PID
 {
 	local child
+	kill -STOP "$1" 2>/dev/null
 	for child in $(children_of "$1"); do
 		stop_tree "$child"
 	done
 	kill -TERM "$1" 2>/dev/null
+	kill -CONT "$1" 2>/dev/null
 }
 
 stop_step()
