@@ -82,6 +82,7 @@ bail_out() # WHY
 	echo "not ok $((results + 1)) - $1"
 	[ -z "${2:-}" ] || sed 's/^/# /' "$2"
 	describe_nodes | sed 's/^/# /'
+	[ ! -e "$scratch/slow" ] || cat "$scratch/slow"
 	exit 1
 }
 

@@ -137,7 +137,8 @@ on 2 'mkfifo /tmp/alive; (cat /tmp/alive; echo ended) >/tmp/life 2>&1 &' && with
 	on 1 'on node2 /n/node2/bin/sh -c "exec >/n/node2/tmp/alive; echo runs; while :; do :; done" >/dev/null 2>&1 &' &&
 	on 2 'await-text runs /tmp/life' || bail_out "node 2 runs a program of its own disk"
 passes "a peer's program ends when netmsg is killed" \
-	on 2 'kill -9 $(ps -p $(pidof -s page-guard) | awk "END { print \$2 }"); await-text ended /tmp/life'
+	on 2 '! grep ended /tmp/life && kill -9 $(ps -p $(pidof -s page-guard) | awk "END { print \$2 }") &&
+		await-text ended /tmp/life'
 on 2 'netmsg -s /' >/dev/null
 
 on 2 "sed -i 's/ user=root/ user=1000/; s/ run=[0-9]*/ run=1/' /etc/netmsg/authorized_peers; netmsg stop; netmsg -s /" >/dev/null ||
