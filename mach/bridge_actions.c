@@ -4,6 +4,7 @@
 
 #include "mach/drop_port.h"
 #include "mach/lost_memory.h"
+#include "mach/will.h"
 
 #include <mach/notify.h>
 
@@ -125,7 +126,7 @@ void
 bridge_proxy_is_memory (struct bridge *bridge, struct proxy *proxy)
 {
   proxy->memory = true;
-  memory_set_will (proxy->port, bridge->proxies.will);
+  port_set_will (proxy->port, bridge->proxies.will);
 }
 
 /* The receive right of an object that this kernel maps has left the machine, and PROXY has its
@@ -170,7 +171,7 @@ destroy_proxy (struct bridge *bridge, struct proxy *proxy)
   if (proxy->memory)
     controls_proxy_ends (&bridge->controls, proxy->number);
   if (proxy->memory && !mapped)
-    memory_set_will (port, MACH_PORT_NULL);
+    port_set_will (port, MACH_PORT_NULL);
   if (!proxies_destroy (&bridge->proxies, proxy, mapped))
     bridge_hurry_doomed (bridge, proxy);
   if (mapped)

@@ -4,6 +4,7 @@
 
 #include "mach/lost_memory.h"
 #include "mach/memory.h"
+#include "mach/will.h"
 
 #include <mach/notify.h>
 #include <stdlib.h>
@@ -123,7 +124,7 @@ give_receive (struct builder *builder, const struct wire_right *right)
   /* The will stays with a mapped port, so its pages are discarded wherever it dies.  */
   bool mapped = proxy->memory && memory_is_mapped (proxy->port);
   if (proxy->memory && !mapped)
-    memory_set_will (proxy->port, MACH_PORT_NULL);
+    port_set_will (proxy->port, MACH_PORT_NULL);
   /* A kernel that maps the port is a sender, whatever the peer says.  */
   port = proxies_release (builder->proxies, proxy, !state->senders && !mapped);
   mach_port_set_qlimit (mach_task_self (), port,

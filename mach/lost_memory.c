@@ -5,6 +5,7 @@
 #include "mach/kernel_object.h"
 #include "mach/name_port.h"
 #include "mach/refer_port.h"
+#include "mach/will.h"
 
 #include <limits.h>
 #include <mach/notify.h>
@@ -29,16 +30,6 @@ memory_may_be_mapped (mach_port_t port)
 {
   return memory_is_mapped (port) || kernel_object_kind (mach_task_self ()) != KERNEL_OBJECT_TASK
          || memory_is_mapped (port);
-}
-
-void
-memory_set_will (mach_port_t port, mach_port_t will)
-{
-  mach_port_t previous = MACH_PORT_NULL;
-
-  mach_port_request_notification (mach_task_self (), port, MACH_NOTIFY_PORT_DESTROYED, 0, will,
-                                  MACH_MSG_TYPE_MAKE_SEND_ONCE, &previous);
-  drop_port (previous);
 }
 
 static void
@@ -195,7 +186,7 @@ lose (struct job *job)
     leave_to_thread (lost);
   else
     done (lost);
-  memory_set_will (port, MACH_PORT_NULL);
+  port_set_will (port, MACH_PORT_NULL);
   mach_port_mod_refs (mach_task_self (), port, MACH_PORT_RIGHT_RECEIVE, -1);
 }
 

@@ -27,11 +27,6 @@ bool memory_may_be_mapped (mach_port_t port);
    that.  */
 mach_port_t memory_name_port (mach_port_t port);
 
-/* Has the kernel send our receive right PORT to WILL, also ours, instead of destroying it.  Another
-   task can then discard the pages after our end.  The request stays with the port if a program gets
-   the right.  WILL null: withdraws that.  */
-void memory_set_will (mach_port_t port, mach_port_t will);
-
 /* Returns the receive right of a mapped object that MESSAGE, which came to a will, brings.  MESSAGE
    then has nothing else.  MACH_PORT_NULL: MESSAGE brings no such right, and the caller destroys
    it.  */

@@ -5,7 +5,6 @@
 
 #include <hurd.h>
 #include <pthread.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -14,6 +13,23 @@ enum {
   KILL_ROUNDS_MAX = 100, /* a task may make another one while it is being ended */
   KILL_PAUSE_US = 1000,
 };
+
+bool
+program_tasks_exist (mach_port_t port)
+{
+  mach_port_status_t status;
+
+  return mach_port_get_receive_status (mach_task_self (), port, &status) == KERN_SUCCESS
+         && status.mps_srights;
+}
+
+bool
+program_tasks_remove (mach_port_t task)
+{
+  mach_port_t none = MACH_PORT_NULL; /* the kernel refuses an empty array */
+
+  return mach_ports_register (task, &none, 1) == KERN_SUCCESS;
+}
 
 static bool
 belongs (mach_port_t task, mach_port_t port)

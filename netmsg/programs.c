@@ -6,24 +6,18 @@
 
 #include "core/wire/wire.h"
 #include "drop_message.h"
+#include "exec_server.h"
 #include "hurd_numbers.h"
 #include "items.h"
-#include "mach/lost_memory.h"
 #include "mach/refer_port.h"
-#include "mach/reply.h"
-#include "mach/unsent.h"
-#include "mach/whole.h"
-#include "netmsg/limits.h"
+#include "mach/will.h"
 #include "program_tasks.h"
 #include "system.h"
 
-#include <hurd.h>
 #include <mach.h>
 #include <mach/mig_errors.h>
 #include <pthread.h>
 #include <stdlib.h>
-
-#define EXEC_SERVER "/servers/exec"
 
 /* A GNU/Hurd's exec server may give the old task to the peer, or run the program in it.  */
 #define PARENT_STAYS_OURS (!ON_HURD)
@@ -67,8 +61,7 @@ struct programs
   _Atomic bool closed;      /* see programs_close */
   mach_port_t spare_parent; /* an empty task without registered ports, or null */
   mach_port_t will;         /* see programs_create */
-  pthread_mutex_t exec_lock;
-  mach_port_t exec; /* a send right to the exec server, a dead name, or null */
+  struct exec_server exec;
 };
 
 struct programs *
@@ -80,31 +73,20 @@ programs_create (mach_port_t will)
     {
       programs->will = will;
       pthread_mutex_init (&programs->lock, NULL);
-      pthread_mutex_init (&programs->exec_lock, NULL);
-      /* Look up the exec server now: the lookup would hang once that server is silent.  */
-      programs->exec = file_name_lookup (EXEC_SERVER, 0, 0);
+      exec_server_init (&programs->exec);
     }
   return programs;
 }
 
 /* --- ending --------------------------------------------------------------------- */
 
-static bool
-has_tasks (const struct program *program)
-{
-  mach_port_status_t status;
-
-  return mach_port_get_receive_status (mach_task_self (), program->port, &status) == KERN_SUCCESS
-         && status.mps_srights;
-}
-
 /* A waiting message counts as a sender, and the exec server may have left one (see
-   refuse_late).  */
+   refuse_late in exec_server.c).  */
 static bool
 has_ended (const struct program *program)
 {
   drop_message (program->port);
-  return !has_tasks (program);
+  return !program_tasks_exist (program->port);
 }
 
 /* Forgets the programs that have ended.  The caller holds the lock.  */
@@ -121,7 +103,7 @@ forget_ended (struct programs *programs)
           continue;
         }
       *link = program->next;
-      memory_set_will (program->port, MACH_PORT_NULL);
+      port_set_will (program->port, MACH_PORT_NULL);
       drop_message (programs->will); /* the kernel tells of the withdrawn request */
       mach_port_mod_refs (mach_task_self (), program->port, MACH_PORT_RIGHT_RECEIVE, -1);
       free (program);
@@ -272,264 +254,35 @@ take_parent (struct programs *programs, mach_port_t port)
   return MACH_PORT_NULL;
 }
 
-/* Takes the registered port away from the parent TASK.  The kernel refuses an empty array.  */
-static bool
-clear_parent (mach_port_t task)
-{
-  mach_port_t none = MACH_PORT_NULL;
-
-  return mach_ports_register (task, &none, 1) == KERN_SUCCESS;
-}
-
 /* Keeps TASK for the next program, because a new task is expensive.  Consumes the right.  */
 static void
 return_parent (struct programs *programs, mach_port_t task)
 {
   mach_port_t none = MACH_PORT_NULL;
 
-  if (!PARENT_STAYS_OURS || !clear_parent (task)
+  if (!PARENT_STAYS_OURS || !program_tasks_remove (task)
       || !__atomic_compare_exchange_n (&programs->spare_parent, &none, task, false,
                                        __ATOMIC_ACQ_REL, __ATOMIC_RELAXED))
     end_parent (task);
 }
 
-/* Returns a send right to the exec server, which the caller owns, or MACH_PORT_NULL.  */
-static mach_port_t
-exec_server (struct programs *programs)
-{
-  mach_port_t self = mach_task_self (), server;
-
-  pthread_mutex_lock (&programs->exec_lock);
-  if (programs->exec == MACH_PORT_NULL
-      || mach_port_mod_refs (self, programs->exec, MACH_PORT_RIGHT_SEND, 1) != KERN_SUCCESS)
-    {
-      mach_port_deallocate (self, programs->exec);
-      programs->exec = file_name_lookup (EXEC_SERVER, 0, 0);
-      if (mach_port_mod_refs (self, programs->exec, MACH_PORT_RIGHT_SEND, 1) != KERN_SUCCESS)
-        {
-          mach_port_deallocate (self, programs->exec);
-          programs->exec = MACH_PORT_NULL;
-        }
-    }
-  server = programs->exec;
-  pthread_mutex_unlock (&programs->exec_lock);
-  return server;
-}
-
-static void
-answer (mach_msg_header_t *request, int code)
-{
-  mig_reply_header_t reply = reply_with_code (request->msgh_id, request->msgh_local_port,
-                                              MACH_MSGH_BITS_LOCAL (request->msgh_bits), code);
-
-  if (MACH_PORT_VALID (request->msgh_local_port))
-    send_or_destroy (&reply.Head, 0);
-  request->msgh_local_port = MACH_PORT_NULL;
-}
-
-/* A job that `spread' has placed here.  If netmsg refuses it, the home node runs it.  */
-struct placed_start
-{
-  const struct program *program;
-  mach_port_t parent;
-  mach_msg_header_t asked; /* the request's header; the local port is null after the answer */
-  /* The request while netmsg still has its rights, or NULL; and how it came.  */
-  mach_msg_header_t *unsent;
-  struct delivery *delivery;
-};
-
-/* Drops the rights and the memory in the body of REQUEST, by a send to a port that then ends.
-   mach_msg_destroy would also free memory that REQUEST has only borrowed.  False: REQUEST is as
-   before.  */
-static bool
-drop_body (mach_msg_header_t *request)
-{
-  mach_msg_header_t header = *request;
-  mach_port_t port;
-  bool sent;
-
-  if (mach_port_allocate (mach_task_self (), MACH_PORT_RIGHT_RECEIVE, &port) != KERN_SUCCESS)
-    return false;
-  request->msgh_bits = MACH_MSGH_BITS_COMPLEX | MACH_MSGH_BITS (MACH_MSG_TYPE_MAKE_SEND, 0);
-  request->msgh_remote_port = port;
-  request->msgh_local_port = MACH_PORT_NULL;
-  mach_msg_return_t result
-      = mach_msg (request, MACH_SEND_MSG, header.msgh_size, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
-  sent = result == MACH_MSG_SUCCESS || unsent_is_half_gone (result);
-  mach_port_mod_refs (mach_task_self (), port, MACH_PORT_RIGHT_RECEIVE, -1);
-  *request = header;
-  if (sent)
-    request->msgh_bits &= ~MACH_MSGH_BITS_COMPLEX;
-  return sent;
-}
-
-static void
-refuse_unsent (struct placed_start *placed)
-{
-  answer (&placed->asked, WIRE_EAGAIN);
-  if (drop_body (placed->unsent))
-    bridge_rights_gone (placed->delivery);
-  placed->unsent = NULL;
-}
-
-/* Refuses the program, unless the exec server has made its task.  A later task inherits no port,
-   and the exec server abandons it.  So the program never runs twice.  The home node cannot decide
-   this, because a new task runs before the home node hears of it.  The exec server keeps a right
-   to the port, and then leaves it in a message.  So a program that has ended still counts.
-
-   The parent must stay alive.  The exec server may be waiting for memory inside task_create, and
-   the kernel panics if the parent has ended by then.  */
-static void
-refuse_late (struct placed_start *placed)
-{
-  if (placed->unsent != NULL)
-    refuse_unsent (placed);
-  else if (clear_parent (placed->parent) && !has_tasks (placed->program))
-    answer (&placed->asked, WIRE_EAGAIN);
-}
-
-/* Sends MESSAGE, or receives it from PORT.  After PLACED_START_MS it calls refuse_late, and waits
-   on.  PLACED is NULL for other requests.  */
-static mach_msg_return_t
-transfer (mach_msg_header_t *message, mach_msg_option_t option, mach_msg_size_t size,
-          mach_port_t port, struct placed_start *placed)
-{
-  mach_msg_option_t limit = placed != NULL ? MACH_SEND_TIMEOUT | MACH_RCV_TIMEOUT : 0;
-
-  for (;;)
-    {
-      mach_msg_return_t result
-          = whole_msg (message, option | limit, size, size, port, PLACED_START_MS, MACH_PORT_NULL);
-
-      if (result == MACH_SEND_TIMED_OUT || result == MACH_RCV_TIMED_OUT)
-        {
-          refuse_late (placed);
-          limit = 0;
-        }
-      else if (result != MACH_SEND_INTERRUPTED)
-        return result;
-    }
-}
-
-/* Returns the answer for the home node of a placed job.  The home node runs the job itself unless
-   the answer is lost or late.  So an error of the exec server must not look like that.  */
-static int
-placed_code (const mig_reply_header_t *reply, mach_msg_id_t id)
-{
-  if (reply->Head.msgh_id != id + MIG_REPLY_OFFSET)
-    return MIG_SERVER_DIED;
-  return reply->RetCode == MACH_RCV_TIMED_OUT || reply->RetCode == MIG_SERVER_DIED ? WIRE_EAGAIN
-                                                                                   : reply->RetCode;
-}
-
-/* Receives the reply to request number ID from PORT.  Returns its code, or WIRE_EIO.  For a PLACED
-   job see placed_code.  */
-static int
-await_code (mach_port_t port, mach_msg_id_t id, struct placed_start *placed)
-{
-  struct
-  {
-    mig_reply_header_t head;
-    char room[64];
-  } reply = { .head.RetCode = WIRE_EIO };
-
-  if (transfer (&reply.head.Head, MACH_RCV_MSG, sizeof reply, port, placed) != MACH_MSG_SUCCESS)
-    return WIRE_EIO;
-  int code = reply.head.Head.msgh_id == id + MIG_REPLY_OFFSET ? reply.head.RetCode : WIRE_EIO;
-  if (placed != NULL)
-    code = placed_code (&reply.head, id);
-  reply.head.Head.msgh_local_port = MACH_PORT_NULL;
-  mach_msg_destroy (&reply.head.Head);
-  return code;
-}
-
-/* As programs_call.  DELIVERY has brought REQUEST from a peer, or is NULL.  A request that is
-   refused as late still goes to the exec server.  */
-static bool
-call (struct programs *programs, mach_msg_header_t *request, struct delivery *delivery,
-      struct placed_start *placed, int *code)
-{
-  mach_port_t sent_to = request->msgh_remote_port, answer_to = request->msgh_local_port,
-              port = MACH_PORT_NULL, server = exec_server (programs);
-  mach_msg_bits_t bits = request->msgh_bits;
-  mach_msg_return_t result;
-
-  *code = server == MACH_PORT_NULL ? WIRE_EOPNOTSUPP : WIRE_EIO;
-  if (server == MACH_PORT_NULL)
-    return false;
-  if (mach_port_allocate (mach_task_self (), MACH_PORT_RIGHT_RECEIVE, &port) != KERN_SUCCESS)
-    {
-      mach_port_deallocate (mach_task_self (), server);
-      return false;
-    }
-  request->msgh_bits = MACH_MSGH_BITS_OTHER (bits)
-                       | MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND, MACH_MSG_TYPE_MAKE_SEND_ONCE);
-  request->msgh_remote_port = server;
-  request->msgh_local_port = port;
-  result = transfer (request, MACH_SEND_MSG, request->msgh_size, MACH_PORT_NULL, placed);
-  if (result == MACH_MSG_SUCCESS)
-    {
-      if (delivery != NULL)
-        bridge_rights_gone (delivery);
-      *code = await_code (port, request->msgh_id, placed);
-    }
-  if (result == MACH_MSG_SUCCESS || unsent_is_half_gone (result))
-    bits = MACH_MSGH_BITS (MACH_MSGH_BITS_REMOTE (bits), MACH_MSGH_BITS_LOCAL (bits));
-  else if (MACH_MSGH_BITS_REMOTE (request->msgh_bits) == MACH_MSG_TYPE_MOVE_SEND)
-    {
-      /* The kernel has given the request back, with two new rights in its header.  */
-      unsent_trim (request, result);
-      drop_port (request->msgh_remote_port);
-      drop_port (request->msgh_local_port);
-    }
-  request->msgh_bits = bits;
-  request->msgh_remote_port = sent_to;
-  request->msgh_local_port = answer_to;
-  mach_port_mod_refs (mach_task_self (), port, MACH_PORT_RIGHT_RECEIVE, -1);
-  mach_port_deallocate (mach_task_self (), server);
-  return result == MACH_MSG_SUCCESS;
-}
-
-bool
-programs_call (struct programs *programs, mach_msg_header_t *request, int *code)
-{
-  return call (programs, request, NULL, NULL, code);
-}
-
-/* Waits until the exec server answers a question.  A request in the queue of a silent server would
-   keep the job's pipes open, and netmsg could not take it back.  Only the slot stays taken during
-   the wait, so a silent server soon gets no more programs.  False: REQUEST was refused
-   meanwhile.  */
-static bool
-await_server (struct programs *programs, mach_msg_header_t *request, struct placed_start *placed)
-{
-  mach_msg_header_t question = { .msgh_size = sizeof question, .msgh_id = IO_GET_OPENMODES };
-  mach_port_t slot = programs_port (request, PROGRAM_SLOT);
-  bool has_slot
-      = mach_port_mod_refs (mach_task_self (), slot, MACH_PORT_RIGHT_SEND, 1) == KERN_SUCCESS;
-  bool in_time;
-  int code;
-
-  placed->unsent = request;
-  call (programs, &question, NULL, placed, &code);
-  in_time = placed->unsent != NULL;
-  placed->unsent = NULL;
-  if (has_slot)
-    mach_port_deallocate (mach_task_self (), slot);
-  return in_time;
-}
-
 /* The exec server answers when the program runs, or cannot.  Before that the page guard must not
-   get the port: it would end the parent, too (see refuse_late).  */
+   get the port: it would end the parent, too (see refuse_late in exec_server.c).  */
 static void
 started (struct programs *programs, struct program *program)
 {
-  memory_set_will (program->port, programs->will);
+  port_set_will (program->port, programs->will);
   pthread_mutex_lock (&programs->lock);
   program->starting = false;
   if (!program->over || !end_one (programs)) /* over: the session ended meanwhile */
     forget_ended (programs);
   pthread_mutex_unlock (&programs->lock);
+}
+
+bool
+programs_call (struct programs *programs, mach_msg_header_t *request, int *code)
+{
+  return exec_server_call (&programs->exec, request, NULL, code);
 }
 
 mach_port_t
@@ -560,10 +313,9 @@ programs_run (struct programs *programs, struct program_session asking, struct p
 {
   struct exec_start *start = (struct exec_start *)request;
   struct program *program = NULL;
-  struct placed_start placed;
-  mach_port_t parent;
-  int code = WIRE_EAGAIN, error;
-  bool sent, is_placed;
+  mach_port_t parent, slot;
+  int code, error;
+  bool sent;
 
   if (request->msgh_size < sizeof *start || !(request->msgh_bits & MACH_MSGH_BITS_COMPLEX)
       || !type_is_one_right (&start->file_type) || !type_is_one_right (&start->task_type)
@@ -585,17 +337,20 @@ programs_run (struct programs *programs, struct program_session asking, struct p
   refer_port (parent);
   start->task.name = parent; /* the message's right */
   start->flags = (start->flags & ~(FLAG_SECURE | FLAG_AWAY)) | FLAG_FAR;
-  is_placed = PARENT_STAYS_OURS && programs_port (request, PROGRAM_SLOT) != MACH_PORT_NULL;
-  if (is_placed)
-    start->flags |= FLAG_REFUSABLE;
-  placed = (struct placed_start){ program, parent, *request, NULL, delivery };
-  sent = (!is_placed || await_server (programs, request, &placed))
-         && call (programs, request, delivery, is_placed ? &placed : NULL, &code);
-  request->msgh_local_port = placed.asked.msgh_local_port;
+  slot = programs_port (request, PROGRAM_SLOT);
+  if (PARENT_STAYS_OURS && slot != MACH_PORT_NULL)
+    {
+      const struct placed_job job = { .port = program->port, .parent = parent, .slot = slot };
+
+      start->flags |= FLAG_REFUSABLE;
+      sent = exec_server_place (&programs->exec, &job, request, delivery, &code);
+    }
+  else
+    sent = exec_server_call (&programs->exec, request, delivery, &code);
   return_parent (programs, parent);
   started (programs, program);
   if (!sent)
     return code;
-  answer (request, code);
+  exec_answer (request, code);
   return WIRE_EIO; /* the request goes no further */
 }

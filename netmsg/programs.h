@@ -49,9 +49,7 @@ int programs_run (struct programs *programs, struct program_session asking,
                   struct program_session home, unsigned limit, mach_msg_header_t *request,
                   struct delivery *delivery);
 
-/* Sends REQUEST to this machine's exec server, and waits for the error code of the answer.  Then
-   the rights in REQUEST's body are gone.  False: it could not be sent, and the caller must destroy
-   it; *CODE says why.  */
+/* Calls exec_server_call for a request of netmsg's own.  */
 bool programs_call (struct programs *programs, mach_msg_header_t *request, int *code);
 
 /* Makes programs_run answer EHOSTDOWN from now on.  A netmsg that stops brings no more pages, so a
