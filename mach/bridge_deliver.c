@@ -11,6 +11,7 @@
 #include "mach/limits.h"
 #include "mach/memory_ids.h"
 #include "mach/newcomer.h"
+#include "mach/pager_answers.h"
 
 #include <mach/mig_errors.h>
 #include <stdlib.h>
@@ -400,12 +401,13 @@ deliver_now (struct bridge *bridge, const struct rights_action *action, struct g
   delivered (bridge, action->ticket);
 }
 
+/* Answers the message with CODE in its receiver's place, and destroys it.  */
 static void
-refuse_now (struct bridge *bridge, const struct rights_action *action, struct given *given,
-            int refusal)
+answer_now (struct bridge *bridge, const struct rights_action *action, struct given *given,
+            int code)
 {
   give_own (given, bridge->stage);
-  give_refuse (given, refusal);
+  give_refuse (given, code);
   delivered (bridge, action->ticket);
 }
 
@@ -434,7 +436,7 @@ deliver_data_error (struct bridge *bridge, const struct rights_action *action, s
   mach_port_deallocate (mach_task_self (), object);
   if (hold == NULL)
     {
-      refuse_now (bridge, action, given, KERN_RESOURCE_SHORTAGE);
+      answer_now (bridge, action, given, KERN_RESOURCE_SHORTAGE);
       return;
     }
   deliver_now (bridge, action, given);
@@ -450,7 +452,7 @@ end_object (struct bridge *bridge, const struct rights_action *action, struct gi
   bool controls = kernel_object_controls (action->to.name, proxy->port);
   uint32_t number = proxy->number;
 
-  refuse_now (bridge, action, given, controls ? KERN_SUCCESS : MIG_BAD_ARGUMENTS);
+  answer_now (bridge, action, given, controls ? KERN_SUCCESS : MIG_BAD_ARGUMENTS);
   if (controls)
     rights_abandon (bridge->rights, bridge_now (), number);
 }
@@ -510,7 +512,7 @@ bridge_deliver (struct bridge *bridge, const struct rights_action *action)
     }
   if (data == GIVE_ZEROS)
     {
-      refuse_now (bridge, action, &given, KERN_RESOURCE_SHORTAGE);
+      answer_now (bridge, action, &given, KERN_RESOURCE_SHORTAGE);
       return;
     }
   if (action->source != 0)
@@ -522,13 +524,15 @@ bridge_deliver (struct bridge *bridge, const struct rights_action *action)
                          !treatment.asks && !treatment.in_kernel))
     treatment.refusal = KERN_RESOURCE_SHORTAGE;
   if (treatment.refusal != 0)
-    refuse_now (bridge, action, &given, treatment.refusal);
+    answer_now (bridge, action, &given, treatment.refusal);
   else if ((object = controlled_object (bridge, action, ID_MEMORY_OBJECT_DESTROY)) != NULL)
     end_object (bridge, action, &given, object);
   else if (treatment.in_kernel || treatment.asks)
     deliver_by_thread (bridge, action, &given, &treatment);
   else if ((object = controlled_object (bridge, action, ID_MEMORY_OBJECT_DATA_ERROR)) != NULL)
     deliver_data_error (bridge, action, &given, object);
+  else if (pager_supply_singly (given.message))
+    answer_now (bridge, action, &given, KERN_SUCCESS);
   else
     deliver_now (bridge, action, &given);
 }

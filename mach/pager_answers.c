@@ -41,10 +41,10 @@ is_reply_port (const struct pager_argument *argument)
 }
 
 static bool
-is_number (const struct pager_argument *argument)
+is_number (const struct pager_argument *argument, unsigned bits)
 {
   return !MACH_MSG_TYPE_PORT_ANY (argument->type.msgt_name) && argument->type.msgt_inline
-         && argument->type.msgt_size == 32 && argument->type.msgt_number == 1;
+         && argument->type.msgt_size == bits && argument->type.msgt_number == 1;
 }
 
 /* The kernel rounds a range up to whole pages, so that must not overflow either.  */
@@ -113,29 +113,64 @@ lock_passes (struct controls *controls, const mach_msg_header_t *message)
   return true;
 }
 
+enum { SUPPLY_OFFSET, SUPPLY_DATA, SUPPLY_LOCK, SUPPLY_PRECIOUS, SUPPLY_REPLY_TO, SUPPLY_COUNT };
+
+/* Returns the arguments of the supply MESSAGE, or NULL if one has a wrong type.  The kernel may
+   never see these types; see pager_supply_singly.  */
+static const struct pager_argument *
+supply_arguments (const mach_msg_header_t *message)
+{
+  const struct pager_argument *arguments = arguments_of (message, SUPPLY_COUNT);
+
+  return arguments != NULL && (message->msgh_bits & MACH_MSGH_BITS_COMPLEX)
+                 && is_number (&arguments[SUPPLY_OFFSET], 64)
+                 && !arguments[SUPPLY_DATA].type.msgt_inline
+                 && is_number (&arguments[SUPPLY_LOCK], 32)
+                 && is_number (&arguments[SUPPLY_PRECIOUS], 32)
+                 && is_reply_port (&arguments[SUPPLY_REPLY_TO])
+             ? arguments
+             : NULL;
+}
+
 /* The kernel follows a null pointer if there are no data, and puts a page at any offset.  If it has
    one of the pages already, it uses the right for its reply and then destroys it again.  */
 static bool
 supply_passes (struct controls *controls, const mach_msg_header_t *message)
 {
-  enum { OFFSET, DATA, LOCK, PRECIOUS, REPLY_TO, COUNT };
-  const struct pager_argument *arguments = arguments_of (message, COUNT);
+  const struct pager_argument *arguments = supply_arguments (message);
   mach_port_t port = message->msgh_remote_port;
 
-  if (arguments == NULL || !(message->msgh_bits & MACH_MSGH_BITS_COMPLEX)
-      || arguments[DATA].type.msgt_inline || !is_reply_port (&arguments[REPLY_TO]))
+  if (arguments == NULL)
     return false;
   if (controls_proxy_of (controls, port) == 0 && !controls_has_moved_here (controls, port))
     return false; /* the object is lost, and nobody would discard these pages */
-  uint64_t offset = arguments[OFFSET].value, bytes = arguments[DATA].type.msgt_number;
+  uint64_t offset = arguments[SUPPLY_OFFSET].value, bytes = arguments[SUPPLY_DATA].type.msgt_number;
   if (bytes == 0 || offset % vm_page_size != 0 || !is_range (offset, bytes, PAGER_ANSWER_BYTES_MAX)
-      || (MACH_PORT_VALID ((mach_port_t)arguments[REPLY_TO].value)
+      || (MACH_PORT_VALID ((mach_port_t)arguments[SUPPLY_REPLY_TO].value)
           && !controls_lacks_pages (controls, port, offset, offset + bytes)))
     return false;
-  if (((boolean_t)arguments[PRECIOUS].value || allows_writing (&arguments[LOCK]))
+  if (((boolean_t)arguments[SUPPLY_PRECIOUS].value || allows_writing (&arguments[SUPPLY_LOCK]))
       && !controls_admit_dirty (controls, port, bytes))
     return false;
   controls_answered (controls, port, offset, offset + bytes);
+  return true;
+}
+
+bool
+pager_supply_singly (const mach_msg_header_t *message)
+{
+  const struct pager_argument *arguments
+      = message->msgh_id == ID_MEMORY_OBJECT_DATA_SUPPLY ? supply_arguments (message) : NULL;
+
+  if (arguments == NULL || MACH_PORT_VALID ((mach_port_t)arguments[SUPPLY_REPLY_TO].value)
+      || arguments[SUPPLY_DATA].type.msgt_number <= vm_page_size
+      || kernel_object_kind (message->msgh_remote_port) != KERNEL_OBJECT_CONTROL)
+    return false;
+  for (uint64_t at = 0; at < arguments[SUPPLY_DATA].type.msgt_number; at += vm_page_size)
+    memory_object_data_supply (message->msgh_remote_port, arguments[SUPPLY_OFFSET].value + at,
+                               arguments[SUPPLY_DATA].value + at, vm_page_size, FALSE,
+                               (vm_prot_t)arguments[SUPPLY_LOCK].value,
+                               (boolean_t)arguments[SUPPLY_PRECIOUS].value, MACH_PORT_NULL);
   return true;
 }
 
@@ -148,7 +183,8 @@ attributes_pass (struct controls *controls, const mach_msg_header_t *message)
   enum { MAY_CACHE, STRATEGY, COUNT };
   const struct pager_argument *arguments = arguments_of (message, COUNT);
 
-  return arguments != NULL && is_number (&arguments[MAY_CACHE]) && is_number (&arguments[STRATEGY])
+  return arguments != NULL && is_number (&arguments[MAY_CACHE], 32)
+         && is_number (&arguments[STRATEGY], 32)
          && (uint32_t)arguments[STRATEGY].value <= MEMORY_OBJECT_COPY_TEMPORARY
          && (uint32_t)arguments[STRATEGY].value != MEMORY_OBJECT_COPY_CALL;
 }

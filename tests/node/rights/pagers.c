@@ -56,6 +56,17 @@ a_supply_with_a_reply_must_bring_new_pages (void)
   return end_object ();
 }
 
+/* The kernel would stop at page 2, and lose the memory of two pages for ever.  */
+static bool
+a_supply_goes_on_behind_a_present_page (void)
+{
+  CHECK (begin_object () && supply (2 * PAGE_BYTES, PAGE_BYTES, false) == KERN_SUCCESS);
+  CHECK (supply (0, 4 * PAGE_BYTES, false) == KERN_SUCCESS);
+  for (int page = 0; page < 4; page++)
+    CHECK (supply (page * PAGE_BYTES, PAGE_BYTES, false) == KERN_MEMORY_PRESENT);
+  return end_object ();
+}
+
 static bool
 a_refused_page_cannot_be_locked (void)
 {
@@ -542,6 +553,7 @@ const struct test pager_tests[] = {
   TEST_OF_NODES (a_supply_must_have_whole_pages),
   TEST_OF_NODES (an_object_ends_after_wrong_answers),
   TEST_OF_NODES (a_supply_with_a_reply_must_bring_new_pages),
+  TEST_OF_NODES (a_supply_goes_on_behind_a_present_page),
   TEST_OF_NODES (a_refused_page_cannot_be_locked),
   TEST_OF_NODES (an_object_ends_after_refusals),
   TEST_OF_NODES (a_cached_object_ends_after_a_refusal),
