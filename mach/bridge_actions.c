@@ -170,6 +170,8 @@ destroy_proxy (struct bridge *bridge, struct proxy *proxy)
     controls_history (&bridge->controls, proxy->number, &history);
   if (proxy->memory)
     controls_proxy_ends (&bridge->controls, proxy->number);
+  if (mapped) /* the record of a closed proxy has no number */
+    controls_object_is_lost (&bridge->controls, port);
   if (proxy->memory && !mapped)
     port_set_will (port, MACH_PORT_NULL);
   if (!proxies_destroy (&bridge->proxies, proxy, mapped))

@@ -12,7 +12,7 @@
    Only messages to a control port add pages to its object, and the bridge delivers them one at a
    time.  So the result of a check holds until the message is delivered.
 
-   A record learns its first pages from the kernel, so a false memory_object_init cannot mislead it.
+   A record learns its first pages from the kernel, so a false memory_object_init hides no page.
    The record outlasts a move of the object's receive right to this machine.  It has no proxy then,
    and a pager here can change the pages unseen.  So no check of pages succeeds until the right
    leaves again, and the record asks the kernel anew.
