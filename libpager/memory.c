@@ -75,7 +75,10 @@ memory_gather (struct memory *memory, struct dr_slice *slices, uint32_t count)
   *memory = (struct memory){ .slices = slices, .count = count };
   for (uint32_t i = 0; i < count; i++)
     memory->bytes += slices[i].bytes;
-  if (count && contiguous (slices, count))
+  /* A false kernel can return data that begin inside a page.  A supply would take that whole
+     page.  */
+  if (count && contiguous (slices, count)
+      && (vm_address_t)dr_slice_data (&slices[0]) % vm_page_size == 0)
     {
       memory->address = (vm_address_t)dr_slice_data (&slices[0]);
       memory->dealloc = take_region (slices[0].buf, memory);

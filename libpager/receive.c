@@ -275,7 +275,8 @@ may_touch (struct port_info *object, vm_address_t data, vm_size_t bytes)
 #ifdef __GNU__
   bool read_only;
   struct pager *pager = pager_of (object, &read_only);
-  return pager && (read_only || memory_claim (pager->requests, data, bytes));
+  return pager && bytes <= PAGES_REQUEST_PAGES_MAX * vm_page_size
+         && (read_only || memory_claim (pager->requests, data, bytes));
 #else
   return true;
 #endif

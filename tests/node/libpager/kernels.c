@@ -184,6 +184,32 @@ touch (void *at)
   return *(volatile char *)at ? NULL : at;
 }
 
+/* The true kernel waits for the page, so it gets the returned data without the store.  */
+static void
+return_inside_a_page (void)
+{
+  struct world w;
+  pthread_t reader;
+  mach_port_t control = mach_reply_port (), name = mach_reply_port ();
+  char *data = aligned_alloc (vm_page_size, 2 * vm_page_size);
+  data[0] = '-';
+  data[8] = 'X';
+  world_begin (&w, 1, false);
+  memory_object_init (w.object, control, name, vm_page_size);
+  memory_object_data_request (w.object, control, 0, vm_page_size, READ_WRITE);
+  AWAIT (statistics_of (w.pager).supplies == 1);
+  pthread_create (&reader, NULL, touch, w.at);
+  AWAIT (statistics_of (w.pager).requests == 2);
+  memory_object_data_return (w.object, control, 0, (vm_offset_t)data + 8, vm_page_size, TRUE,
+                             FALSE);
+  pthread_join (reader, NULL);
+  check (byte_at (w.at) == 'X', "returned data may begin inside a page", "%d", byte_at (w.at));
+  free (data);
+  mach_port_mod_refs (mach_task_self (), control, MACH_PORT_RIGHT_RECEIVE, -1);
+  mach_port_mod_refs (mach_task_self (), name, MACH_PORT_RIGHT_RECEIVE, -1);
+  check (world_end (&w), "the pager ends after that return", "the pager is still there");
+}
+
 /* The budget lasts for one false kernel.  The true one has a page fault for each of many
    threads.  */
 static void
@@ -492,6 +518,7 @@ void
 test_control_ports (void)
 {
   shared_control ();
+  return_inside_a_page ();
   full_queues ();
 }
 
