@@ -286,6 +286,7 @@ slot_done (struct rights *r, struct message *m, uint32_t slot, bool made)
         {
           port->arriving = ARRIVING_NOT;
           dr_table_remove (&r->proxies, &port->by_proxy);
+          work_add (r, &port->work, PORT_DELIVER); /* messages may pass each other now */
         }
       if (made && is_refill (m))
         list_append_all (&m->dest->refilled, &port->refilled);

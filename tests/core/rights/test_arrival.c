@@ -42,6 +42,24 @@ a_holder_cannot_stop_the_arrival (void **state)
   end ();
 }
 
+/* Both holders send while the receive right waits at a full port.  */
+static void
+a_holder_stops_nobody_after_the_arrival (void **state)
+{
+  struct rights_action carrier = { 0 };
+  begin ((struct rights_budget){ 0 });
+  begin_arrival (HONEST, HOSTILE);
+  node.stopped = &carrier;
+  return_marker (HONEST);
+  node.stopped = NULL;
+  assert_int_equal (give_stuck_message (OTHER_PORT, 1), DR_OK);
+  assert_int_equal (give_message (HONEST, &(struct desc){ 0 }, 0, 0), DR_OK);
+  rights_delivered (node.rights, node.now_us, carrier.ticket, RIGHTS_DELIVERED);
+  act ();
+  assert_int_equal (node.delivered, 1);
+  end ();
+}
+
 /* The honest peer sends one message.  Returns for how many messages it then gets a credit.  */
 static unsigned
 send_for_credits (void)
@@ -147,6 +165,7 @@ main (void)
 {
   const struct CMUnitTest tests[] = {
     cmocka_unit_test (a_holder_cannot_stop_the_arrival),
+    cmocka_unit_test (a_holder_stops_nobody_after_the_arrival),
     cmocka_unit_test (a_silent_giver_ends_no_holders_session),
     cmocka_unit_test (a_former_home_node_keeps_its_window_for_our_marker),
     cmocka_unit_test (a_ports_secret_tells_no_token),
