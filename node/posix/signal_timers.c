@@ -14,6 +14,7 @@
 
 enum {
   FIRST_CREATED = ITIMER_PROF + 1, /* the numbers below are setitimer's timers */
+  CLOCK_OF_USER_TIME = INT_MAX,    /* ITIMER_VIRTUAL's; programs have no number for it */
   WAIT_MS_MAX = 3600000,
   REALTIME_WAIT_MS_MAX = 1000, /* the time of day may be set meanwhile */
 };
@@ -47,6 +48,8 @@ now_ns (int clock)
 {
   struct timespec now = { 0 };
 
+  if (clock == CLOCK_OF_USER_TIME)
+    return usage_of_self ().user_us * 1000;
   sys_clock_gettime (clock, &now);
   return now.tv_sec * NS_PER_SECOND + now.tv_nsec;
 }
@@ -85,7 +88,8 @@ signal_timers_wait_ms (void)
 
         if (timer->runs_on == CLOCK_REALTIME && left_ms > REALTIME_WAIT_MS_MAX)
           left_ms = REALTIME_WAIT_MS_MAX;
-        if ((timer->clock == CLOCK_PROCESS_CPUTIME_ID || timer->thread)
+        if ((timer->clock == CLOCK_PROCESS_CPUTIME_ID || timer->clock == CLOCK_OF_USER_TIME
+             || timer->thread)
             && left_ms < POSIX_TICK_NS / NS_PER_MS)
           left_ms = POSIX_TICK_NS / NS_PER_MS; /* the process may not get the whole processor */
         if (left_ms < 1 && timer->interval_ns && timer->interval_ns < NS_PER_MS)
@@ -345,7 +349,7 @@ static const struct
   int clock, signal;
 } interval_timers[FIRST_CREATED] = {
   [ITIMER_REAL] = { CLOCK_MONOTONIC, SIGALRM },
-  [ITIMER_VIRTUAL] = { CLOCK_PROCESS_CPUTIME_ID, SIGVTALRM },
+  [ITIMER_VIRTUAL] = { CLOCK_OF_USER_TIME, SIGVTALRM },
   [ITIMER_PROF] = { CLOCK_PROCESS_CPUTIME_ID, SIGPROF },
 };
 

@@ -314,6 +314,36 @@ spin_until_profiled (void *rounding)
   return is_profiled ? rounding : NULL;
 }
 
+static long
+ms_of_ticks (clock_t ticks)
+{
+  return ticks * 1000 / sysconf (_SC_CLK_TCK);
+}
+
+/* The loop spends most of its time in the kernel.  */
+static void
+test_virtual_timer (void)
+{
+  enum { BYTES = 1 << 20, TIMER_S = 100, SLACK_MS = 100 };
+  struct itimerval left;
+  struct tms before, after;
+
+  times (&before);
+  setitimer (ITIMER_VIRTUAL, &(struct itimerval){ .it_value.tv_sec = TIMER_S }, NULL);
+  do
+    {
+      char *memory = mmap (NULL, BYTES, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+      munmap (memset (memory, 1, BYTES), BYTES);
+      times (&after);
+    }
+  while (ms_of_ticks (after.tms_stime - before.tms_stime) < BUSY_MS);
+  setitimer (ITIMER_VIRTUAL, &(struct itimerval){ 0 }, &left);
+  long passed_ms = (TIMER_S - left.it_value.tv_sec) * 1000 - left.it_value.tv_usec / 1000;
+  long user_ms = ms_of_ticks (after.tms_utime - before.tms_utime);
+  check (labs (passed_ms - user_ms) < SLACK_MS, "ITIMER_VIRTUAL counts user time",
+         "%ld ms instead of %ld", passed_ms, user_ms);
+}
+
 static void
 test_computing_thread (void)
 {
@@ -431,6 +461,7 @@ main (int argc, char **argv)
   test_fast_timer ();
   test_thread_timer_under_signals ();
   test_computing_thread ();
+  test_virtual_timer ();
   test_memory ();
   test_freed_memory ();
   test_times_in_sigchld ();
