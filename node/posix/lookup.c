@@ -177,9 +177,18 @@ open_again (mach_port_t port, int flags, mach_port_t *result)
   char retry_name[HURD_NAME_SIZE];
   retry_type retry;
   mach_port_t found = MACH_PORT_NULL;
-  int error = request_lookup (port, "", flags & ~(HURD_O_CREAT | HURD_O_EXCL), 0, &retry,
-                              retry_name, &found);
+  int error;
 
+  flags &= ~(HURD_O_CREAT | HURD_O_EXCL);
+  error = request_lookup (port, "", flags, 0, &retry, retry_name, &found);
+  if (error == 0 && retry == FS_RETRY_REAUTH && retry_name[0] == '\0' && MACH_PORT_VALID (found))
+    {
+      /* PORT only names a pipe or a device, and another server opens that.  */
+      drop_port (port);
+      port = found;
+      found = MACH_PORT_NULL;
+      error = request_lookup (port, "", flags, 0, &retry, retry_name, &found);
+    }
   if (error == HURD_EOPNOTSUPP || error == MIG_BAD_ID
       || (error == 0
           && (retry != FS_RETRY_NORMAL || retry_name[0] != '\0' || !MACH_PORT_VALID (found))))

@@ -305,6 +305,20 @@ test_times (void)
          "the-times-outlast-the-ends", "modified at %ld", after.st_mtime);
 }
 
+static void
+test_path_descriptor (void)
+{
+  char path[32], byte = 0;
+  int named = open (pipe_name, O_PATH);
+
+  sprintf (path, "/dev/fd/%d", named);
+  int fd = open (path, O_RDWR);
+  check (write (fd, "x", 1) == 1 && read (fd, &byte, 1) == 1 && byte == 'x',
+         "a pipe opens through its O_PATH descriptor", "errno %d", errno);
+  close (fd);
+  close (named);
+}
+
 /* glibc's open fails if file_set_size does.  */
 static void
 test_emptying (const char *path)
@@ -332,6 +346,7 @@ main (int argc, char **argv)
   test_without_waiting ();
   test_file ();
   test_times ();
+  test_path_descriptor ();
   test_waiting ();
   test_broken ();
   test_records ();
