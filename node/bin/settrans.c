@@ -194,12 +194,16 @@ start_and_set (void)
 
 enum { PROGRAM_PATH_BYTES = 1024 };
 
-/* Returns FOLDER/NAME in new memory if that is a program; otherwise NULL.  */
+/* Returns the absolute path of FOLDER/NAME in new memory if that is a program; otherwise NULL.  An
+   empty FOLDER is the working directory.  */
 static char *
 program_in (const char *folder, int folder_length, const char *name)
 {
-  char path[PROGRAM_PATH_BYTES];
-  if ((size_t)snprintf (path, sizeof (path), "%.*s/%s", folder_length, folder, name)
+  char here[PROGRAM_PATH_BYTES] = "", path[PROGRAM_PATH_BYTES];
+  if (folder[0] != '/' && !getcwd (here, sizeof (here)))
+    return NULL;
+  if ((size_t)snprintf (path, sizeof (path), "%s%s%.*s/%s", here,
+                        here[0] && folder_length ? "/" : "", folder_length, folder, name)
           >= sizeof (path)
       || access (path, X_OK))
     return NULL;
@@ -212,15 +216,12 @@ program_in (const char *folder, int folder_length, const char *name)
 static char *
 program_path (const char *name)
 {
-  char here[PROGRAM_PATH_BYTES], *found = NULL;
+  char *found = NULL;
   const char *folders = getenv ("PATH");
   if (name[0] == '/')
     return strdup (name); /* a passive translator's program can be installed later */
   if (strchr (name, '/'))
-    {
-      if (getcwd (here, sizeof (here)))
-        found = program_in (here, (int)strlen (here), name);
-    }
+    found = program_in ("", 0, name);
   else
     {
       for (const char *at = folders ? folders : "/bin:/sbin"; !found && *at;)
