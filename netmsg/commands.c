@@ -57,6 +57,8 @@ run_status (const struct options *options, struct complaint *complaint)
     return complain (complaint, "no netmsg runs on this node; start one with: netmsg -s");
   result = netmsg_status (control, options->debug, &report, &bytes);
   mach_port_deallocate (mach_task_self (), control);
+  if (result == WIRE_EPERM)
+    return complain (complaint, "only root may see the counters; leave out -d");
   if (result != KERN_SUCCESS)
     return complain (complaint, "this node's netmsg does not answer: %s; end it with: netmsg stop",
                      wire_error_text (result));

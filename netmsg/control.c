@@ -129,8 +129,11 @@ S_netmsg_status (mach_port_t control, int counters, netmsg_report_t *report,
 {
   vm_address_t memory;
   size_t bytes;
-  char *text = status_report (running, counters != 0, &bytes);
+  char *text;
 
+  if (counters && !may_control (control)) /* all traffic waits while the ports are counted */
+    return WIRE_EPERM;
+  text = status_report (running, counters != 0, &bytes);
   if (text == NULL || vm_allocate (mach_task_self (), &memory, bytes, TRUE) != KERN_SUCCESS)
     {
       free (text);

@@ -147,6 +147,8 @@ within 30 prints 1 'on node2 uname -n' node2 && within 10 runs 0 || bail_out "no
 equal "a program is the listed user for the node's files" 1000 \
 	"$(on 1 'on node2 touch /n/node2/tmp/mine' && on 2 'stat -c %u /tmp/mine')"
 within 10 runs 0
+contains "... and cannot make netmsg count its ports" 'only root' "$(on 1 'on node2 netmsg status -d 2>&1')"
+within 10 runs 0
 exec_server=$(find_exec_server)
 on 2 "kill -STOP $exec_server" || bail_out "node 2's exec server is stopped"
 contains "a request with many descriptors does not wait for the answer to another one" 'as many .* as it permits' \
