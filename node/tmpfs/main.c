@@ -111,9 +111,9 @@ server_report_usage (uint64_t bytes)
 
 /* init is the parent of the first file system, which has no files of another one.  */
 static void
-find_init (bool is_first)
+find_init (void)
 {
-  if (is_first)
+  if (server.is_first)
     task_get_bootstrap_port (mach_task_self (), &init.port);
   else
     {
@@ -226,7 +226,8 @@ main (int argc, char **argv)
       devices_make (&server.store);
       mach_port_deallocate (mach_task_self (), device_master);
     }
-  find_init (MACH_PORT_VALID (device_master));
+  server.is_first = MACH_PORT_VALID (device_master);
+  find_init ();
   size_adjust ();
   error = start_up ();
   if (error)

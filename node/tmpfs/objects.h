@@ -75,6 +75,7 @@ struct open
   struct description *description;
   struct ids *ids;
   struct account *account; /* of the user who made it, or NULL */
+  uint32_t charged_bytes;  /* to that account */
   struct writer writer;
   uint64_t view;          /* equal for opens with the same rights and surroundings; 0: not known */
   uint64_t loan_bytes;    /* memory that is kept free for the writes that a cache gathers */
@@ -113,6 +114,7 @@ struct server
   } size;
   uint32_t filesystem_id;
   bool debug, no_promises;
+  bool is_first; /* it is the root file system of the machine */
   struct
   {
     struct lock_owner *first;
@@ -282,7 +284,8 @@ error_t translator_parent (struct node *node, struct node *directory, struct sur
 void translator_parent_closed (open_t parent);
 
 /* Returns the control port of the translator at PATH in this file system, borrowed; or null.  PATH
-   is an array of names that ends with NULL.  */
+   is an array of names that ends with NULL.  Only the first file system finds one: on another disk
+   any user may own that path.  */
 mach_port_t translator_at (const char *const *path);
 
 /* ---- sockets.c */

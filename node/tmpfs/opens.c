@@ -134,7 +134,7 @@ description_drop (struct description *description)
   heap_free (description);
 }
 
-static uint64_t
+static uint32_t
 open_bytes (const struct ids *ids)
 {
   return ids->user_count + ids->group_count > TMPFS_IDS_FEW ? TMPFS_LARGE_OPEN_BYTES
@@ -159,11 +159,12 @@ open_share (struct description *description, struct ids *ids, open_t *made)
   if (!open)
     return HURD_ENFILE;
   error_t error = HURD_ENFILE;
-  if (account_charge (ids, CHARGE_OPEN, open_bytes (ids), &open->account))
+  open->charged_bytes = open_bytes (ids);
+  if (account_charge (ids, CHARGE_OPEN, open->charged_bytes, &open->account))
     error = object_make (&open->object, OBJECT_OPEN, true);
   if (error)
     {
-      account_release (open->account, CHARGE_OPEN, open_bytes (ids));
+      account_release (open->account, CHARGE_OPEN, open->charged_bytes);
       heap_free (open);
       return error;
     }
@@ -203,7 +204,7 @@ open_release (open_t open)
     return;
   description_drop (open->description);
   heap_release (open->loan_bytes);
-  account_release (open->account, CHARGE_OPEN, open_bytes (open->ids));
+  account_release (open->account, CHARGE_OPEN, open->charged_bytes);
   ids_drop (open->ids);
   heap_free (open);
   if (--server.opens == 0)

@@ -35,7 +35,7 @@ find (const struct node *node)
 mach_port_t
 translator_at (const char *const *path)
 {
-  struct node *node = server.store.root;
+  struct node *node = server.is_first ? server.store.root : NULL;
   for (; *path && node; path++)
     node = S_ISDIR (node->mode) ? store_find (node, *path, strlen (*path)) : NULL;
   return node ? node->translator : MACH_PORT_NULL;

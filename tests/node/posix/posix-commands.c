@@ -58,6 +58,13 @@ static const struct
   { "... and so does fsysopts", "! fsysopts / >/dev/full 2>&1" },
   { "... and portinfo", "! portinfo >/dev/full 2>&1" },
   { "... and spread -n", "! spread -n >/dev/full 2>&1" },
+  { "settrans stores an absolute path for a relative entry of PATH",
+    "ln -s /hurd/tmpfs own && PATH=.:$PATH settrans idle own && showtrans idle | grep -q "
+    "'^/tmp/'" },
+  { "another disk's /servers are not the machine's",
+    "settrans -ac two /hurd/tmpfs 1M && mkdir -p two/servers/socket && "
+    "settrans -ac two/servers/socket/1 /hurd/tmpfs 1M && mkfifo two/pipe && true <>two/pipe; "
+    "status=$?; settrans -fg two/servers/socket/1; settrans -fg two; exit $status" },
   { "settrans -g with a program sets it",
     "settrans -cfg idle /hurd/tmpfs && showtrans idle | grep -q tmpfs && settrans idle" },
   { "a killed settrans does not remove a later translator",

@@ -204,6 +204,25 @@ test_passive (file_t node)
   file_close (theirs);
 }
 
+/* Each lookup gives the translator a new port of its directory, at the user's cost.  */
+static void
+test_user_with_many_groups (file_t node)
+{
+  enum { GROUPS = 20, LOOKUPS = 2000 };
+  uid_t ids[GROUPS];
+  struct found found = { 0 };
+  file_t root;
+  for (int i = 0; i < GROUPS; i++)
+    ids[i] = 3000 + i;
+  io_restrict_auth (as_root, &root, ids, 1, ids, GROUPS);
+  set_active (node, HURD_FS_TRANS_SET, fake.port);
+  for (int i = 0; i < LOOKUPS && !found.error; i++)
+    file_close ((found = lookup (root, "spot", 0, 0)).port);
+  CHECK_OK ("lookups through a translator leave the user's quota", found.error);
+  set_active (node, HURD_FS_TRANS_SET, MACH_PORT_NULL);
+  file_close (root);
+}
+
 void
 test_translators (void)
 {
@@ -211,6 +230,7 @@ test_translators (void)
   make_file (as_root, "spot", "under");
   file_t node = file_open (as_root, "spot", HURD_O_READ | HURD_O_WRITE | HURD_O_NOTRANS, 0);
   test_active (node);
+  test_user_with_many_groups (node);
   test_dead (node);
   test_passive (node);
   file_close (node);
