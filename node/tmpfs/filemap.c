@@ -226,7 +226,7 @@ filemap_right (struct node *node, const struct ids *ids, bool writable, mach_por
 {
   /* While there is a pager, no cache gets new promises.  */
   error_t error = writable ? cache_break (node) : 0;
-  if (!error && writable)
+  if (!error && writable && S_ISREG (node->mode))
     error = filemap_leave_text (node, false);
   if (!error && !S_ISREG (node->mode)) /* the lock was released meanwhile */
     error = HURD_EOPNOTSUPP;

@@ -57,7 +57,7 @@ become (struct node *node, uint32_t type, const char *arguments, size_t bytes)
   const char *end = arguments + bytes, *first = next_argument (arguments, end);
   if (!S_ISREG (node->mode) || node->size)
     return HURD_EINVAL;
-  if (node->filemap)
+  if (node->filemap || node->text)
     return HURD_EBUSY;
   if ((type == S_IFCHR || type == S_IFBLK))
     {
