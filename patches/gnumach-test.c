@@ -267,6 +267,30 @@ empty_supply (void)
   return PASSED;
 }
 
+/* The first supply of each round ends at a present page.  The second begins inside a page.  */
+static const char *
+partial_supply (void)
+{
+  enum { ROUNDS = 1000 };
+  const vm_size_t page = vm_page_size;
+  struct object object = make_object ();
+  vm_statistics_data_t before, after;
+  vm_address_t data;
+
+  vm_allocate (mach_task_self (), &data, 2 * page, TRUE);
+  supply_at (&object, page, MACH_PORT_NULL);
+  vm_statistics (mach_task_self (), &before);
+  for (int i = 0; i < 2 * ROUNDS; i++)
+    {
+      memory_object_data_supply (object.control, 0, data + i % 2, (2 - i % 2) * page, FALSE,
+                                 VM_PROT_NONE, FALSE, MACH_PORT_NULL);
+      memory_object_lock_request (object.control, 0, page, MEMORY_OBJECT_RETURN_NONE, TRUE,
+                                  VM_PROT_NO_CHANGE, MACH_PORT_NULL);
+    }
+  vm_statistics (mach_task_self (), &after);
+  return before.free_count - after.free_count < ROUNDS / 2 ? PASSED : "pages are lost";
+}
+
 /* The program passes a memory_object_lock_completed on to its task's port.  */
 static const char *
 pager_message (void)
@@ -522,6 +546,7 @@ static const struct test
   { "flush-refused", flush_refused },
   { "unmap-refused", unmap_refused },
   { "empty-supply", empty_supply },
+  { "partial-supply", partial_supply },
   { "pager-message", pager_message },
   { "map-control", map_control },
   { "reply-type", reply_type },
