@@ -113,10 +113,13 @@ count_ports (const struct message *m)
 }
 
 void
-message_backlog_enter (const struct rights *r, struct session *s, struct message *m)
+message_backlog_enter (const struct rights *r, struct session *s, struct message *m,
+                       uint64_t descriptor_bytes)
 {
+  uint64_t bytes = m->bytes + (uint64_t)count_ports (m) * RIGHTS_PORT_BYTES + descriptor_bytes;
+
   m->backlog_of = s->id;
-  m->backlog_bytes = m->bytes + (uint64_t)count_ports (m) * RIGHTS_PORT_BYTES;
+  m->backlog_bytes = bytes < message_weight (m) ? bytes : message_weight (m);
   session_backlog_grow (r, s, m->backlog_bytes);
 }
 

@@ -68,8 +68,10 @@ struct wire_right *message_slot (struct message *m, uint32_t slot);
 void message_set (struct message *m, uint32_t slot, struct port *port);
 /* Counts M in the backlog of S, until message_backlog_leave or message_free.  M can be all that
    keeps the records of the ports in its slots, so they count too.  The number of messages limits
-   reply ports.  */
-void message_backlog_enter (const struct rights *r, struct session *s, struct message *m);
+   reply ports.  The descriptors of the other slots take DESCRIPTOR_BYTES in M's frame, and count as
+   well.  The sum is at most message_weight, by which the sender keeps its window.  */
+void message_backlog_enter (const struct rights *r, struct session *s, struct message *m,
+                            uint64_t descriptor_bytes);
 /* The same for a marker that came to the port of E.  */
 void marker_backlog_enter (const struct rights *r, struct export *e, struct message *m);
 void message_backlog_leave (struct rights *r, struct message *m);

@@ -25,6 +25,7 @@ struct arrival
   struct desc *descs;
   struct resolved *resolved;
   uint32_t slots, resolved_count;
+  uint64_t descriptor_bytes; /* in the frame, without that of the reply port */
   struct note *taken;
 };
 
@@ -46,8 +47,11 @@ read_descs (struct arrival *v)
     {
       struct desc *d = &v->descs[i];
       struct wire_right *w;
+      size_t left = dr_in_left (&v->in);
       if (!desc_read (&v->in, d))
         return false;
+      if (i > 0)
+        v->descriptor_bytes += left - dr_in_left (&v->in);
       w = message_slot (v->m, i);
       w->disposition = d->disposition;
       w->reference = d->kind == DESC_NULL     ? WIRE_NULL
@@ -301,7 +305,7 @@ arrival_commit (struct arrival *v)
   m->source = v->s->id;
   m->from = v->s->key;
   m->from_former_home = was_home (v->s, port, m);
-  message_backlog_enter (r, v->s, m);
+  message_backlog_enter (r, v->s, m, v->descriptor_bytes);
 
   if (port->once)
     {

@@ -124,8 +124,8 @@ struct rights_budget
   /* Messages and markers of the peer that wait here.  Up to ports_held_max further markers may
      wait, at most two for each port.  */
   uint32_t waiting_messages_max;
-  /* Bytes of these messages, with RIGHTS_PORT_BYTES for each port that one names, but the reply
-     port.  One message of any size may wait beside them.  */
+  /* Bytes of these messages and their descriptors, with RIGHTS_PORT_BYTES for each port that one
+     names, but the reply port.  One message of any size may wait beside them.  */
   uint64_t waiting_bytes_max;
   /* Bytes of the answers that servers owe the peer; see answer_bytes in rights_config.  Short,
      medium and long answers each have this limit, and one answer may exceed it.  Further requests

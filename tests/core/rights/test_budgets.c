@@ -464,6 +464,26 @@ two_blocked_messages_do_not_wake_each_other (void **state)
   end ();
 }
 
+/* A message that waits keeps its frame.  */
+static void
+long_descriptors_of_one_port (void **state)
+{
+  enum { RIGHTS = 1000, BUDGET_BYTES = 4 << 20 };
+  static struct desc slots[1 + RIGHTS];
+  struct rights_action first;
+  begin ((struct rights_budget){ .waiting_bytes_max = BUDGET_BYTES });
+  node.stopped = &first;
+  for (int i = 1; i <= RIGHTS; i++)
+    {
+      slots[i] = port_of (THIRD, 5, WIRE_SEND);
+      slots[i].kind = DESC_MINE_FOREIGN;
+    }
+  while (give_message (HOSTILE, slots, RIGHTS, 0) == DR_OK)
+    assert_in_range (node.used_bytes, 0, BUDGET_BYTES + BUDGET_BYTES / 8);
+  assert_true (node.used_bytes > BUDGET_BYTES / 2);
+  end ();
+}
+
 int
 main (void)
 {
@@ -472,6 +492,7 @@ main (void)
     cmocka_unit_test (messages_that_wait_at_a_dead_port),
     cmocka_unit_test (dead_ports_in_messages_that_wait),
     cmocka_unit_test (one_port_in_many_slots),
+    cmocka_unit_test (long_descriptors_of_one_port),
     cmocka_unit_test (many_rights_fill_the_window),
     cmocka_unit_test (claims_that_end_one_by_one),
     cmocka_unit_test (rights_of_many_unknown_nodes),
