@@ -58,6 +58,7 @@ struct open_port
   bool may_be_gathered;    /* netmsg may have gathered a write since this process's last fsync */
   uint8_t first_writes;    /* counted up to HURD_WRITES_UNGATHERED */
   bool refuses_claims;     /* its server does not serve HURD_SEEK_CLAIM for it */
+  bool is_stream;          /* it is known to have no position */
   bool is_unshared;        /* this process has opened the file; no other has it, nor a mapping */
   bool has_flock;          /* this process has set a lock of the open file by flock */
   bool has_own_ranges;     /* the same by F_OFD_SETLK */

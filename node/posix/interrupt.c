@@ -56,7 +56,8 @@ posix_insist (void)
   struct posix_thread *self = posix_self ();
 
   return self->insists
-         = self->restarts > 0 || (self->stage == CALL_PREPARED && !has_stalled (self));
+         = self->stage != CALL_PARTLY_DONE
+           && (self->restarts > 0 || (self->stage == CALL_PREPARED && !has_stalled (self)));
 }
 
 void

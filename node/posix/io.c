@@ -1,14 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Reading and writing.  */
+/* The calls that read and write, and the requests of a read.  */
 #define _GNU_SOURCE
 #include "files.h"
-#include "resources.h"
 #include "guard.h"
 #include "process.h"
 #include "prototypes.h"
 #include "signalfd.h"
 #include "signals.h"
-#include "sockets.h"
+#include "transfer.h"
 #include <fcntl.h>
 #include <limits.h>
 #include <string.h>
@@ -18,13 +17,10 @@
 #include <hurd/fs.h>
 #include <hurd/io.h>
 
-#define AT_FILE_POSITION ((loff_t) - 1)
 #define SHORT_ANSWER_BYTES 2048 /* MIG's stubs receive longer data out of line */
 /* The terminal has another foreground group now, which may not be ours.  */
 #define ASK_AGAIN (-1000)
 #define KNOWN_RWF (RWF_HIPRI | RWF_DSYNC | RWF_SYNC)
-#define ZEROES_BYTES 65536
-#define GATHER_MAX_BYTES 4096 /* longer vectors are gathered in memory from vm_allocate */
 
 /* Copies DATA to the parts from byte SKIP on, one after the other.  False if memory is missing: the
    program's parts may be shorter than it says, and so may the server's data.  */
@@ -44,17 +40,6 @@ scatter (const struct iovec *parts, int count, size_t skip, const char *data, si
     }
   return true;
 }
-
-static bool
-has_type (mach_port_t port, mode_t type)
-{
-  io_statbuf_t status;
-
-  return PERSISTENT (io_stat (port, &status)) == 0 && (status.st_mode & S_IFMT) == type;
-}
-
-/* A signal does not end the transfer of a regular file: programs rely on that.  */
-#define TRANSFER(port, rpc) INTERRUPTIBLE_UNLESS (has_type (port, S_IFREG), rpc)
 
 /* A stop can move the process to the background.  So a read that a stop has ended begins again with
    the check of job control.  */
@@ -167,211 +152,6 @@ read_claimed (struct open_port *open_port, const struct iovec *parts, int count,
   return got;
 }
 
-/* Writes SIZE bytes, or fewer if the object takes no more.  */
-static long
-write_port (mach_port_t port, const void *buffer, size_t size, loff_t offset)
-{
-  size_t done = 0;
-  long allowed = limits_write (port, size, offset);
-
-  if (allowed < 0)
-    return allowed;
-  size = allowed;
-  do
-    {
-      size_t part = size - done < TRANSFER_MAX_BYTES ? size - done : TRANSFER_MAX_BYTES;
-      vm_size_t amount = 0;
-      int error = TRANSFER (port, io_write (port, (char *)buffer + done, part, offset, &amount));
-
-      if (error == HURD_EBACKGROUND && offset == AT_FILE_POSITION)
-        {
-          offset = 0; /* tells the terminal that this process may write */
-          error = terminal_may_write (port);
-          if (error == 0)
-            continue;
-        }
-      if (error == HURD_EADDRNOTAVAIL)
-        error = socket_write_elsewhere (port, (char *)buffer + done, part, &amount);
-      if (error == HURD_EPIPE && (done == 0 || has_type (port, S_IFIFO)))
-        socket_raise_broken_pipe (port);
-      if (error)
-        return done > 0 ? (long)done : posix_error (error);
-      if (amount == 0 || amount > part)
-        break;
-      done += amount;
-      posix_self ()->stage = CALL_PARTLY_DONE;
-      if (offset != AT_FILE_POSITION)
-        offset += amount;
-    }
-  while (done < size);
-  return done;
-}
-
-/* Locks the file of PORT against other writers, so that one long write in several messages is not
-   mixed with theirs.  The file server gives this lock (the "conch") to a port.  Other threads and
-   processes may share PORT, so a new port of the same file takes it.  Returns that port, or null if
-   the server has no such lock.  MACH_PORT_DEAD: the server has no room for the port.  */
-static mach_port_t
-take_conch (mach_port_t port)
-{
-  mach_port_t own = MACH_PORT_NULL;
-  int error = PERSISTENT (io_duplicate (port, &own));
-
-  if (error)
-    return error == HURD_ENFILE || error == HURD_ENOMEM ? MACH_PORT_DEAD : MACH_PORT_NULL;
-  if (TRANSFER (own, io_get_conch (own)) == 0)
-    return own;
-  drop_port (own);
-  return MACH_PORT_NULL;
-}
-
-static void
-give_conch_back (mach_port_t own)
-{
-  if (!MACH_PORT_VALID (own))
-    return;
-  PERSISTENT (io_release_conch (own));
-  drop_port (own);
-}
-
-/* The server takes the conch from a program that stands still while others wait.  Returns whether
-   that has happened to OWN, which may be null.  OWN has no conch afterwards.  */
-static bool
-has_lost_conch (mach_port_t own)
-{
-  return own != MACH_PORT_NULL && PERSISTENT (io_release_conch (own)) == HURD_ENOLCK;
-}
-
-/* Writes zeroes from the end of the file up to END: all of them or none.  */
-static long
-add_zeroes (mach_port_t port, long end)
-{
-  static const char zeroes[ZEROES_BYTES];
-  io_statbuf_t status = { 0 };
-  long result = posix_error (PERSISTENT (io_stat (port, &status)));
-
-  for (long at = status.st_size; result >= 0 && at < end; at += result)
-    {
-      result = write_port (port, zeroes, end - at < ZEROES_BYTES ? end - at : ZEROES_BYTES, at);
-      if (result == 0)
-        result = -ENOSPC;
-      if (result < 0)
-        PERSISTENT (file_set_size (port, status.st_size));
-    }
-  return result < 0 ? result : 0;
-}
-
-long
-posix_file_extend (int fd, long end)
-{
-  struct open_port *open_port = fd_get (fd);
-  mach_port_t own;
-  long result;
-
-  if (!open_port)
-    return -EBADF;
-  own = take_conch (record_locks_writer (open_port));
-  do
-    result = own == MACH_PORT_DEAD
-                 ? -ENFILE
-                 : add_zeroes (own != MACH_PORT_NULL ? own : record_locks_writer (open_port), end);
-  while (result == -ENOLCK && has_lost_conch (own) && TRANSFER (own, io_get_conch (own)) == 0);
-  give_conch_back (own);
-  open_port_put (open_port);
-  return result;
-}
-
-static bool
-appends (mach_port_t port)
-{
-  int modes;
-
-  return PERSISTENT (io_get_openmodes (port, &modes)) != 0 || modes & HURD_O_APPEND;
-}
-
-/* Writes the first of PARTS that is not empty, as far as it fits into one message.  */
-static long
-write_beginning (mach_port_t port, const struct iovec *parts, loff_t offset)
-{
-  while (parts->iov_len == 0)
-    parts++;
-  return write_port (port, parts->iov_base,
-                     parts->iov_len < TRANSFER_MAX_BYTES ? parts->iov_len : TRANSFER_MAX_BYTES,
-                     offset);
-}
-
-/* Writes the parts through OWN, which has the conch; or through PORT, if OWN is null or loses it.
-   An append then ends with a short count, because its rest would be a second piece.  */
-static long
-write_each (mach_port_t port, mach_port_t own, const struct iovec *parts, int count, loff_t offset)
-{
-  long total = 0;
-
-  for (int i = 0; i < count; i++)
-    for (size_t at = 0; at < parts[i].iov_len;)
-      {
-        long done = write_port (own != MACH_PORT_NULL ? own : port, (char *)parts[i].iov_base + at,
-                                parts[i].iov_len - at,
-                                offset == AT_FILE_POSITION ? offset : offset + total);
-
-        if (done > 0)
-          {
-            at += done;
-            total += done;
-          }
-        if (at == parts[i].iov_len)
-          break;
-        if (!has_lost_conch (own))
-          return total > 0 ? total : done;
-        if (appends (port))
-          return total > 0 ? total : write_beginning (port, parts, offset);
-        own = MACH_PORT_NULL;
-      }
-  return total;
-}
-
-/* Copies all parts to BUFFER, which is long enough.  False if some of the program's memory is
-   missing.  */
-static bool
-gather (char *buffer, const struct iovec *parts, int count)
-{
-  for (int i = 0; i < count; buffer += parts[i].iov_len, i++)
-    if (posix_guarded_copy (buffer, parts[i].iov_base, parts[i].iov_len) != 0)
-      return false;
-  return true;
-}
-
-/* Writes all parts, SIZE bytes together, as one write: in one message if they fit.  */
-static long
-write_parts (mach_port_t port, const struct iovec *parts, int count, size_t size, loff_t offset)
-{
-  char small[GATHER_MAX_BYTES];
-  vm_address_t large = 0;
-  long result;
-
-  if (size > TRANSFER_MAX_BYTES)
-    {
-      mach_port_t own = take_conch (port);
-
-      if (own == MACH_PORT_DEAD)
-        return appends (port) ? write_beginning (port, parts, offset)
-                              : write_each (port, MACH_PORT_NULL, parts, count, offset);
-      result = write_each (port, own, parts, count, offset);
-      give_conch_back (own);
-      return result;
-    }
-  if (count == 1)
-    return write_port (port, parts->iov_base, size, offset);
-  if (size > sizeof small && vm_allocate (mach_task_self (), &large, size, TRUE) != KERN_SUCCESS)
-    return -ENOMEM;
-  result = gather (large ? (char *)large : small, parts, count)
-               ? write_port (port, large ? (char *)large : small, size, offset)
-               : -EFAULT;
-  if (large)
-    vm_deallocate (mach_task_self (), large, size);
-  return result;
-}
-
 /* Reads from a descriptor of signalfd.  Its number says that a signal has come; another thread may
    have taken that.  */
 static long
@@ -394,15 +174,15 @@ read_signals (struct open_port *open_port, const struct iovec *part)
 
 /* ---- the calls */
 
-typedef long transfer (mach_port_t port, const struct iovec *parts, int count, size_t size,
-                       loff_t offset);
+enum direction { READING, WRITING };
 
 /* Runs a read or write on FD.  OFFSET is AT_FILE_POSITION or, if POSITIONED, the program's own,
    which may be negative: -EINVAL.  */
 static long
 transfer_parts (int fd, const struct iovec *parts, int count, loff_t offset, bool positioned,
-                transfer *run)
+                enum direction direction)
 {
+  const bool reads = direction == READING;
   struct open_port *open_port;
   size_t size = 0;
   long result;
@@ -415,33 +195,34 @@ transfer_parts (int fd, const struct iovec *parts, int count, loff_t offset, boo
         return -EINVAL;
       size += parts[i].iov_len;
     }
-  if (!posix_parts_are_there (parts, count, run == read_parts))
+  if (!posix_parts_are_there (parts, count, reads))
     return -EFAULT;
   open_port = fd_get (fd);
   if (!open_port)
     return -EBADF;
   do
     {
-      result = run == read_parts && (open_port->may_be_terminal || open_port->is_controlling)
+      result = reads && (open_port->may_be_terminal || open_port->is_controlling)
                    ? posix_error (terminal_may_read (open_port))
                    : 0;
       if (open_port->epoll)
         result = -EINVAL;
       if (open_port->signals && size > 0)
         {
-          result = run == read_parts ? read_signals (open_port, parts) : -EINVAL;
+          result = reads ? read_signals (open_port, parts) : -EINVAL;
           break;
         }
-      if (result == 0 && run == read_parts && !positioned && size > TRANSFER_MAX_BYTES
+      if (result == 0 && reads && !positioned && size > TRANSFER_MAX_BYTES
           && !open_port->refuses_claims)
         result = read_claimed (open_port, parts, count, size);
+      else if (result == 0 && !reads)
+        result = posix_write_parts (open_port, parts, count, size, offset);
       /* Some programs end with a read of 0 bytes.  After a successful read it needs no request.  */
-      else if (result == 0 && (size > 0 || run != read_parts || !open_port->was_read))
-        result = run (run == read_parts ? open_port->port : record_locks_writer (open_port), parts,
-                      count, size, offset);
+      else if (result == 0 && (size > 0 || !open_port->was_read))
+        result = read_parts (open_port->port, parts, count, size, offset);
     }
   while (result == ASK_AGAIN);
-  if (run == read_parts && result > 0)
+  if (reads && result > 0)
     open_port->was_read = true;
   else if (result > 0)
     sync_note_write (open_port);
@@ -454,7 +235,7 @@ sys_read (int fd, void *buffer, size_t size)
 {
   struct iovec part = { buffer, size };
 
-  return transfer_parts (fd, &part, 1, AT_FILE_POSITION, false, read_parts);
+  return transfer_parts (fd, &part, 1, AT_FILE_POSITION, false, READING);
 }
 
 long
@@ -462,7 +243,7 @@ sys_write (int fd, const void *buffer, size_t size)
 {
   struct iovec part = { (void *)buffer, size };
 
-  return transfer_parts (fd, &part, 1, AT_FILE_POSITION, false, write_parts);
+  return transfer_parts (fd, &part, 1, AT_FILE_POSITION, false, WRITING);
 }
 
 long
@@ -470,7 +251,7 @@ sys_pread64 (int fd, void *buffer, size_t size, long offset)
 {
   struct iovec part = { buffer, size };
 
-  return transfer_parts (fd, &part, 1, offset, true, read_parts);
+  return transfer_parts (fd, &part, 1, offset, true, READING);
 }
 
 long
@@ -478,31 +259,31 @@ sys_pwrite64 (int fd, const void *buffer, size_t size, long offset)
 {
   struct iovec part = { (void *)buffer, size };
 
-  return transfer_parts (fd, &part, 1, offset, true, write_parts);
+  return transfer_parts (fd, &part, 1, offset, true, WRITING);
 }
 
 long
 sys_readv (int fd, const struct iovec *parts, int count)
 {
-  return transfer_parts (fd, parts, count, AT_FILE_POSITION, false, read_parts);
+  return transfer_parts (fd, parts, count, AT_FILE_POSITION, false, READING);
 }
 
 long
 sys_writev (int fd, const struct iovec *parts, int count)
 {
-  return transfer_parts (fd, parts, count, AT_FILE_POSITION, false, write_parts);
+  return transfer_parts (fd, parts, count, AT_FILE_POSITION, false, WRITING);
 }
 
 long
 sys_preadv (int fd, const struct iovec *parts, int count, long offset)
 {
-  return transfer_parts (fd, parts, count, offset, true, read_parts);
+  return transfer_parts (fd, parts, count, offset, true, READING);
 }
 
 long
 sys_pwritev (int fd, const struct iovec *parts, int count, long offset)
 {
-  return transfer_parts (fd, parts, count, offset, true, write_parts);
+  return transfer_parts (fd, parts, count, offset, true, WRITING);
 }
 
 /* HIGH is the upper half of OFFSET on 32-bit machines.  */
@@ -511,7 +292,7 @@ sys_preadv2 (int fd, const struct iovec *parts, int count, long offset, long hig
 {
   if (flags & ~KNOWN_RWF)
     return -EOPNOTSUPP;
-  return transfer_parts (fd, parts, count, offset, offset != AT_FILE_POSITION, read_parts);
+  return transfer_parts (fd, parts, count, offset, offset != AT_FILE_POSITION, READING);
 }
 
 /* Like fsync, but a signal does not end it: the program would write its data again.  */
@@ -536,7 +317,7 @@ sys_pwritev2 (int fd, const struct iovec *parts, int count, long offset, long hi
 
   if (flags & ~KNOWN_RWF)
     return -EOPNOTSUPP;
-  written = transfer_parts (fd, parts, count, offset, offset != AT_FILE_POSITION, write_parts);
+  written = transfer_parts (fd, parts, count, offset, offset != AT_FILE_POSITION, WRITING);
   if (written > 0 && flags & (RWF_DSYNC | RWF_SYNC))
     synced = sync_written (fd);
   return synced ? synced : written;

@@ -68,7 +68,7 @@ struct lock_turn
 enum call_stage {
   CALL_NEW,
   CALL_PREPARED,   /* it has made a request, which may have taken long */
-  CALL_PARTLY_DONE /* it has written data, so it can return their count */
+  CALL_PARTLY_DONE /* it has moved data, so it can return their count */
 };
 
 struct posix_thread

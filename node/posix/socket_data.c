@@ -100,19 +100,27 @@ socket_write_elsewhere (mach_port_t socket, const void *data, size_t size, vm_si
   return send_to_far_peer (socket, 0, data, size, &(struct socket_rights){ 0 }, amount);
 }
 
-static bool
-has_type (mach_port_t socket, int wanted)
+/* Returns the SOCK_* of PORT, or 0 if PORT is no socket.  */
+static int
+type_of (mach_port_t port)
 {
   int type = 0;
-  int error = socket_get_option (socket, HURD_SO_TYPE, &type, &(size_t){ sizeof type });
 
-  return error == 0 && type == wanted;
+  return socket_get_option (port, HURD_SO_TYPE, &type, &(size_t){ sizeof type }) == 0 ? type : 0;
+}
+
+bool
+socket_keeps_messages (mach_port_t port)
+{
+  int type = type_of (port);
+
+  return type != 0 && type != SOCK_STREAM;
 }
 
 void
 socket_raise_broken_pipe (mach_port_t port)
 {
-  if (!has_type (port, SOCK_DGRAM))
+  if (type_of (port) != SOCK_DGRAM)
     signal_raise_self (SIGPIPE);
 }
 
@@ -254,8 +262,9 @@ receive_all (struct open_port *socket, void *buffer, size_t size, int *flags, st
   long done = receive_data (socket, buffer, size, flags, name, name_size, segment, rights);
 
   if (!(asked & MSG_WAITALL) || asked & (MSG_PEEK | MSG_DONTWAIT) || done <= 0
-      || (size_t)done >= size || rights->count > 0 || !has_type (socket->port, SOCK_STREAM))
+      || (size_t)done >= size || rights->count > 0 || type_of (socket->port) != SOCK_STREAM)
     return done;
+  posix_self ()->stage = CALL_PARTLY_DONE;
   while ((size_t)done < size)
     {
       int again = asked | MSG_REST, none;
@@ -488,6 +497,7 @@ sys_recvmmsg (int fd, struct mmsghdr *messages, unsigned count, int flags, struc
       if (size < 0)
         return done > 0 ? done : size;
       messages[done++].msg_len = size;
+      posix_self ()->stage = CALL_PARTLY_DONE;
       if (waits_once)
         flags |= MSG_DONTWAIT;
       if (!timeout)

@@ -27,6 +27,8 @@ int socket_write_elsewhere (mach_port_t socket, const void *data, size_t size, v
 /* Raises SIGPIPE after a write to PORT has failed with EPIPE, unless PORT is a datagram socket.
    PORT may be any file.  */
 void socket_raise_broken_pipe (mach_port_t port);
+/* Tells whether PORT is a socket on which each write is one message.  PORT may be any file.  */
+bool socket_keeps_messages (mach_port_t port);
 
 /* ---- socket_options.c */
 /* Reads OPTION, a HURD_SO_*, of SOCKET into VALUE.  *SIZE is the room in bytes, and then the length

@@ -74,14 +74,26 @@ read_node (struct node *node, int64_t offset, char *to, size_t bytes)
   return 0;
 }
 
-/* Waits until no write uses the position of DESCRIPTION.  The lock is released meanwhile.  */
-static error_t
-await_position (const struct description *description)
+/* Tells whether another port of OPEN's description is in a write that takes several requests.  */
+static bool
+shares_conch (open_t open)
 {
-  while (description->is_writing)
+  open_t holder = open_node (open)->conch;
+  return holder && holder != open && holder->conch_moves
+         && holder->description == open->description;
+}
+
+/* Waits until no write uses the position of OPEN, or CLIENT dies.  Only a request that MOVES the
+   position waits for the conch.  The lock is released meanwhile.  */
+static error_t
+await_position (open_t open, mach_port_t client, bool moves)
+{
+  while (open->description->is_writing || (moves && shares_conch (open)))
     {
       struct user_pager_info *map;
-      error_t error = filemap_begin_change (description->node, &map);
+      error_t error = open->description->is_writing
+                          ? filemap_begin_change (open_node (open), &map)
+                          : node_begin_write (open_node (open), open, client, &map);
       if (error)
         return error;
       filemap_end_change (map);
@@ -111,7 +123,7 @@ S_io_read (open_t open, mach_port_t reply, mach_msg_type_name_t reply_type, data
       if (S_ISREG (node->mode))
         error = filemap_sync (node, (uint64_t)offset, synced);
       if (!error && moves)
-        error = await_position (open->description);
+        error = await_position (open, reply, true);
       if (error)
         return error;
     }
@@ -181,6 +193,7 @@ write_open (open_t open, struct user_pager_info *map, const char *data, size_t b
     }
   if (offset < 0)
     return HURD_EINVAL;
+  open->conch_moves |= moves;
   description->is_writing = moves && map;
   error_t error = write_node (open, map, offset, data, &bytes);
   description->is_writing = false;
@@ -261,7 +274,7 @@ S_io_get_conch (open_t open, mach_port_t reply, mach_msg_type_name_t reply_type)
     return HURD_EBADF; /* the client has died, and nobody would give the conch back */
   open_node (open)->conch = open;
   open->conch_used_us = server_now_us ();
-  open->lost_conch = false;
+  open->lost_conch = open->conch_moves = false;
   return 0;
 }
 
@@ -315,7 +328,7 @@ S_io_seek (open_t open, mach_port_t reply, mach_msg_type_name_t reply_type, loff
   if (!open)
     return HURD_EOPNOTSUPP;
   struct description *description = open->description;
-  error_t error = await_position (description);
+  error_t error = await_position (open, reply, whence != SEEK_CUR || offset != 0);
   if (error)
     return error;
   switch (whence)

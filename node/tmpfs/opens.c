@@ -169,7 +169,7 @@ open_share (struct description *description, struct ids *ids, open_t *made)
       return error;
     }
   open->references = 1;
-  open->told_translator = open->lost_conch = false;
+  open->told_translator = open->lost_conch = open->conch_moves = false;
   open->writer = (struct writer){ 0 };
   open->view = 0;
   open->loan_bytes = 0;
