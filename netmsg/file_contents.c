@@ -14,6 +14,7 @@
 
 #include "file_rooms.h"
 #include "hurd_numbers.h"
+#include "mach/dead_port.h"
 #include "service.h"
 
 #include <mach/notify.h>
@@ -415,14 +416,17 @@ file_contents_finish (struct file_caches *caches, struct file_cache *cache,
           && room->ahead_bytes > FILE_PIECE_BYTES)
         fetch_ahead (caches, cache, pending, room, MAX (room->read_to, room->start));
     }
-  else if (lost)
-    mach_port_deallocate (mach_task_self (),
-                          asker->reply); /* the program hears it in the same way */
+  /* Dropping the reply right tells the program that the server is lost.  A dead program must not
+     move the position, which others may have set since.  */
+  else if (lost || port_is_dead (asker->reply))
+    mach_port_deallocate (mach_task_self (), asker->reply);
   else if (error != 0 || note == NULL)
     answer_error (asker, error != 0 ? error : WIRE_EIO);
   else if (pending->offset != -1 || note->since != 0)
     answer_waiting (caches, cache, note, pending, room, data, count,
                     (uintptr_t)data - (uintptr_t)message > message->msgh_size);
+  else if (note->is_seeking)
+    answer_error (asker, WIRE_EINTR); /* the program reads again, behind that seek */
   else
     ask (caches, pending, asker->reply, -1, pending->amount); /* the server has the position now */
   mach_msg_destroy (message);

@@ -300,6 +300,7 @@ filemap_sync (struct node *node, uint64_t offset, uint64_t bytes)
       if (pager_has_lost (pager, offset, bytes))
         error = HURD_EIO;
       wait_end (map);
+      error = server_may_go_on (error);
     }
   drop_pager (pager);
   return error;

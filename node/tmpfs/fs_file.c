@@ -137,7 +137,7 @@ set_times (open_t open, struct timespec accessed, struct timespec modified)
     error = fifo_update_times (open_node (open), MACH_PORT_NULL);
   /* The owner may have changed meanwhile.  A lost page (EIO) cannot change the time later.  */
   if (!error || error == HURD_EIO)
-    error = check_times (open, accessed, modified);
+    error = server_may_go_on (check_times (open, accessed, modified));
   if (error)
     return error;
   set_time (&open_node (open)->accessed, accessed);

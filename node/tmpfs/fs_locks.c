@@ -300,6 +300,8 @@ await_closing (open_t open, const struct record_locks *locks, enum lock_kind kin
     {
       usleep (TMPFS_CLOSING_US);
       server_wait_end ();
+      if (server_may_go_on (0))
+        return HURD_EINTR;
     }
   return open->object.port == MACH_PORT_NULL ? HURD_EBADF : 0;
 }

@@ -58,6 +58,25 @@ on 2 120 'dd if=/dev/zero count=1 2>/dev/null bs=$(($(grep MemFree /proc/meminfo
 left=$(counted KiB)
 passes "... until a program needs that memory" test "$left" -gt 0 -a "$left" -lt 20000
 
+# On node K, a child reads FILE while the link is cut, and is killed. Prints how many bytes are left for its parent.
+left_after_killed_read() # K FILE
+{
+	on "$1" 'cd /tmp; rm -f steps; (echo open; await-text cut steps; (echo reads; read -r _) <&3 &
+		await-text reads steps; sleep 0.5; kill -9 $!; wait $!; echo killed $?
+		await-text healed steps; sleep 2; echo left $(cat <&3 | wc -c)) 3<'"$2"' >>steps 2>&1 & await-text open steps'
+	cluster switch cut 1-2 >/dev/null
+	on "$1" 'echo cut >>/tmp/steps; await-text killed /tmp/steps'
+	cluster switch heal >/dev/null
+	on 2 'echo >/n/node1/tmp/after-the-cut'
+	on "$1" 'echo healed >>/tmp/steps; await-text left /tmp/steps; grep -E "^(killed|left)" /tmp/steps' | xargs
+}
+on 1 'truncate -s 1M /tmp/read /tmp/mapped; sleep 1.2' || bail_out "node 1 has two long files"
+equal "a killed program's read does not move the position later" 'killed 137 left 1048576' \
+	"$(left_after_killed_read 2 /n/node1/tmp/read)"
+on 2 '(/tests/cluster/sweep /n/node1/tmp/mapped 1 1 stay &) | read _' || bail_out "node 2 has changed pages"
+equal "... nor does one that waits for another kernel's page" 'killed 137 left 1048576' "$(left_after_killed_read 1 /tmp/mapped)"
+on 2 'killall sweep'
+
 # Node 2 writes numbered lines until it is told to stop, so it has borrowed the file when the network fails.
 before=$(counted 'writes gathered')
 on 2 '(i=0; until [ -e /tmp/stop ]; do i=$((i + 1)); echo $i; done >/n/node1/tmp/lent; echo $i >/tmp/last) >/dev/null 2>&1 &'

@@ -352,7 +352,7 @@ hand_over (const mach_msg_header_t *request, mach_port_t port)
 }
 
 /* Replaces REQUEST, which is used up, by the oldest request that is ready for PORT and no longer
-   than ROOM.  Returns false if there is none.  */
+   than ROOM.  Returns false if there is none, or its sender no longer waits.  */
 static bool
 take_ready (mach_msg_header_t *request, mach_port_t port, mach_msg_size_t room)
 {
@@ -372,7 +372,11 @@ take_ready (mach_msg_header_t *request, mach_port_t port, mach_msg_size_t room)
     return false;
   memcpy (request, found->request, found->request->msgh_size);
   drop (found);
-  return true;
+  if (is_for_pager (request) || !MACH_PORT_VALID (request->msgh_remote_port)
+      || !has_died (request->msgh_remote_port))
+    return true;
+  refuse (request, KERN_FAILURE); /* a killed program's write must not land on newer data */
+  return false;
 }
 
 /* Keeps a kernel's message until its turn, without a thread. Touches its memory, which is there at

@@ -65,6 +65,7 @@ void test_idle_conch (void);
 void test_ending_pagers (void);
 void test_shrinking (void);
 void test_late_memory (void);
+void test_dead_writer (void);
 void test_limits (void);
 void test_leaks (void);
 /* The lease of a cache must run out between these two calls, so the other tests run meanwhile.  */

@@ -59,6 +59,7 @@ main (int argc, char **argv)
   test_ending_pagers ();
   test_shrinking ();
   test_late_memory ();
+  test_dead_writer ();
   test_idle_conch (); /* before the crowd, whose requests keep the threads busy for a while */
   test_crowd ();
   test_greedy_user ();

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A writer closes its file while the server waits for the memory of the write.  */
+/* A writer closes its file or dies while the server waits for the memory of the write.  */
 #include "tests/node/posix/silent.h"
 #include "tests/node/write_request.h"
 
 #include "check.h"
 
-enum { MAPPED_FILES = 4, ANSWER_MS = 5000 };
+enum { MAPPED_FILES = 4, ANSWER_MS = 5000, MOMENT_US = 500000 };
 
 static file_t
 open_nameless (void)
@@ -66,4 +66,21 @@ test_late_memory (void)
       file_close (objects[i][1]);
       file_close (mapped[i]);
     }
+}
+
+void
+test_dead_writer (void)
+{
+  mach_port_t pager = silent_port (), reply = mach_reply_port (), kernel;
+  file_t file = open_nameless ();
+  struct message request;
+
+  ask_write (file, map_silent (pager, &kernel), vm_page_size, reply);
+  CHECK ("another write waits for its memory", receive (pager, &request, ANSWER_MS));
+  mach_port_mod_refs (mach_task_self (), reply, MACH_PORT_RIGHT_RECEIVE, -1);
+  usleep (MOMENT_US);
+  supply_zeroes (kernel);
+  usleep (MOMENT_US);
+  check_equal ("... and has no effect after its writer's end", file_stat (file).st_size, 0);
+  file_close (file);
 }

@@ -218,7 +218,7 @@ test_user_with_many_groups (file_t node)
   set_active (node, HURD_FS_TRANS_SET, fake.port);
   for (int i = 0; i < LOOKUPS && !found.error; i++)
     file_close ((found = lookup (root, "spot", 0, 0)).port);
-  CHECK_OK ("lookups through a translator leave the user's quota", found.error);
+  CHECK_OK ("lookups through a translator do not use up the user's quota", found.error);
   set_active (node, HURD_FS_TRANS_SET, MACH_PORT_NULL);
   file_close (root);
 }
