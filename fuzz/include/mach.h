@@ -28,6 +28,8 @@ mach_msg_return_t mach_msg (mach_msg_header_t *message, mach_msg_option_t option
                             mach_port_t notify);
 void mach_msg_destroy (mach_msg_header_t *message);
 void mach_msg_destroy_memory (mach_msg_header_t *message);
+void mach_drop_send_rights (mach_port_t *names, vm_size_t count);
+boolean_t mach_msg_floods_a_right (mach_msg_header_t *message);
 int mach_msg_request_is_sound (const mach_msg_header_t *request);
 int mach_msg_arrived_broken (mach_msg_return_t result, mach_msg_header_t *message);
 typedef mach_port_t (*mach_port_holder_t) (const mach_msg_header_t *request);

@@ -107,6 +107,8 @@ exchange (mach_port_t socket, union message *message, const char *end, mach_msg_
       mach_msg_destroy (&message->header);
       return MIG_REPLY_MISMATCH;
     }
+  if (message->reply.RetCode != 0)
+    mach_msg_destroy (&message->header);
   return message->reply.RetCode;
 }
 
@@ -182,6 +184,7 @@ send_inline (struct open_port *socket, union message *message, mach_port_t addre
     return error;
   reply = results (message);
   take (&reply, MACH_MSG_TYPE_INTEGER_64, amount, sizeof *amount);
+  mach_msg_destroy (&message->header);
   return reply.bad ? MIG_TYPE_ERROR : 0;
 }
 
@@ -209,7 +212,7 @@ receive_inline (struct open_port *socket, union message *message, struct batch_r
   next (&reply, MACH_MSG_TYPE_PORT_SEND, &ports);
   control = next (&reply, MACH_MSG_TYPE_CHAR, &control_size);
   take (&reply, MACH_MSG_TYPE_INTEGER_32, &result->flags, sizeof result->flags);
-  if (reply.bad || ports > 0 || result->size > size)
+  if (reply.bad || reply.at != reply.end || ports > 0 || result->size > size)
     {
       mach_msg_destroy (&message->header);
       return MIG_TYPE_ERROR;

@@ -164,6 +164,12 @@ register_slot (mach_port_t task, const struct startup *startup, mach_port_t *mar
       || !MACH_PORT_VALID (startup->ports[HURD_INIT_PORT_SLOT]))
     return startup->flags & HURD_EXEC_REFUSABLE ? HURD_ESTALE : 0;
   mach_ports_lookup (task, &registered, &count);
+  if (count > TASK_PORT_REGISTER_MAX) /* TASK is a false one */
+    {
+      mach_drop_send_rights (registered, count);
+      free_array (registered, count * sizeof *registered);
+      return HURD_EINVAL;
+    }
   for (unsigned i = 0; i < count; i++)
     if (MACH_PORT_VALID (registered[i]) && used < TASK_PORT_REGISTER_MAX - 1)
       ports[used++] = registered[i];

@@ -95,5 +95,11 @@ void mach_msg_destroy_request (mach_msg_header_t *request, mach_port_t reply_por
 /* Frees only the out-of-line memory. Call it for a request whose routine has taken the rights and
    answers later (MIG_NO_REPLY): MIG's stubs free the memory only for routines that succeed.  */
 void mach_msg_destroy_memory (mach_msg_header_t *message);
+/* Drops the COUNT send rights that a message has brought, and sorts NAMES.  A right stays if its
+   count of references may have overflowed.  The array stays the caller's.  */
+void mach_drop_send_rights (mach_port_t *names, vm_size_t count);
+/* Returns whether a long array in the received MESSAGE may have overflowed a count of references.
+   A caller that dropped each of its rights would then lose one of its own.  */
+boolean_t mach_msg_floods_a_right (mach_msg_header_t *message);
 
 #endif

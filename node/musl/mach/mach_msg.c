@@ -286,7 +286,7 @@ check_reply (mach_msg_header_t *reply)
   if (MACH_PORT_VALID (reply->msgh_remote_port))
     mach_port_deallocate (mach_task_self (), reply->msgh_remote_port);
   reply->msgh_remote_port = MACH_PORT_NULL;
-  if (!mach_msg_request_is_sound (reply))
+  if (!mach_msg_request_is_sound (reply) || mach_msg_floods_a_right (reply))
     reply->msgh_id = 0; /* no stub expects that */
 }
 

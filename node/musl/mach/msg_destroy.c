@@ -8,6 +8,8 @@
    the message came.  So a count from here on may be too low.  */
 enum { REFERENCES_DOUBTFUL = 65534 - 4096 };
 
+enum { FEW_RIGHTS = 4096 }; /* a longer array in a reply is checked, by one call for each right */
+
 /* Drops COUNT references to the send right NAME, whose port may have died.  Drops none if
    some of them may be the caller's own.  */
 static void
@@ -112,8 +114,8 @@ compare_names (const void *a, const void *b)
 
 /* A message can have millions of references to a few rights, and its sender needs little time for
    that.  So all references to one right are dropped at once.  */
-static void
-destroy_send_rights (mach_port_t *names, vm_size_t count)
+void
+mach_drop_send_rights (mach_port_t *names, vm_size_t count)
 {
   if (count > 1)
     qsort (names, count, sizeof *names, compare_names);
@@ -124,6 +126,24 @@ destroy_send_rights (mach_port_t *names, vm_size_t count)
       if (MACH_PORT_VALID (names[i]))
         drop_references (names[i], next - i);
     }
+}
+
+/* A dead name counts too, because its port may have died just now.  */
+static boolean_t
+has_doubtful_right (const mach_port_t *names, vm_size_t count)
+{
+  for (vm_size_t i = 0; i < count; i++)
+    {
+      mach_port_urefs_t references = 0;
+
+      if (MACH_PORT_VALID (names[i])
+          && !mach_port_get_refs (mach_task_self (), names[i], MACH_PORT_RIGHT_SEND, &references)
+          && references == 0)
+        mach_port_get_refs (mach_task_self (), names[i], MACH_PORT_RIGHT_DEAD_NAME, &references);
+      if (references >= REFERENCES_DOUBTFUL)
+        return TRUE;
+    }
+  return FALSE;
 }
 
 static void
@@ -144,7 +164,7 @@ destroy_item (const struct item *item)
         destroy_right (name, item->name);
     }
   if (item->name == MACH_MSG_TYPE_PORT_SEND && item->count > 0)
-    destroy_send_rights (names, item->count);
+    mach_drop_send_rights (names, item->count);
   destroy_memory (item);
 }
 
@@ -157,6 +177,21 @@ for_each_item (mach_msg_header_t *message, void (*destroy) (const struct item *)
   if (message->msgh_bits & MACH_MSGH_BITS_COMPLEX)
     for (char *at = (char *)(message + 1); next_item (at, end, &item); at = item.next)
       destroy (&item);
+}
+
+boolean_t
+mach_msg_floods_a_right (mach_msg_header_t *message)
+{
+  char *end = (char *)message + message->msgh_size;
+  struct item item;
+
+  if (!(message->msgh_bits & MACH_MSGH_BITS_COMPLEX))
+    return FALSE;
+  for (char *at = (char *)(message + 1); next_item (at, end, &item); at = item.next)
+    if (item.name == MACH_MSG_TYPE_PORT_SEND && !item.is_inline && item.count > FEW_RIGHTS
+        && has_doubtful_right (*(mach_port_t **)(void *)item.data, item.count))
+      return TRUE;
+  return FALSE;
 }
 
 void

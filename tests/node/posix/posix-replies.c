@@ -87,6 +87,33 @@ test_lies (void)
          "error %#x, %u references", error, references);
 }
 
+/* The kernel counts only 65,534 references.  A caller that dropped these would lose its own.  */
+static void
+test_flood (void)
+{
+  enum { COUNT = 70000 };
+  static mach_port_t rights[COUNT];
+  struct lie lie = { silent_port (),
+                     MACH_MSGH_BITS_COMPLEX,
+                     { .msgt_name = MACH_MSG_TYPE_COPY_SEND,
+                       .msgt_size = 32,
+                       .msgt_number = COUNT,
+                       .msgt_longform = TRUE },
+                     (uintptr_t)rights };
+  mach_port_urefs_t references = 0;
+  mach_msg_type_number_t count;
+  thread_array_t threads;
+
+  for (int i = 0; i < COUNT; i++)
+    rights[i] = lie.port;
+  start_thread (tell_lie, &lie);
+  int error = task_threads (lie.port, &threads, &count);
+  mach_port_get_refs (mach_task_self (), lie.port, MACH_PORT_RIGHT_SEND, &references);
+  check (error != 0 && references > 0,
+         "a reply that floods a right is refused, and the right stays", "error %#x, %u references",
+         error, references);
+}
+
 static struct
 {
   mach_port_t port;
@@ -473,6 +500,7 @@ main (void)
 {
   alarm (60);
   test_lies ();
+  test_flood ();
   test_links_to_descriptors ();
   test_remains ();
   test_control_port ();

@@ -22,6 +22,7 @@ enum {
   TASK_CREATE = 2007,
   VM_ALLOCATE = 2021,
   VM_WRITE = 2027,
+  PORTS_LOOKUP = 2034,
   THREAD_CREATE = 2061,
   VM_MAP = 2089,
   IO_READ = 21001,
@@ -57,6 +58,32 @@ answer_as_task (mach_msg_header_t *request, mach_port_t port)
             MACH_PORT_NULL, 0, MACH_PORT_NULL);
 }
 
+/* Answers mach_ports_lookup with many references to PORT.  Many such answers would overflow the
+   count.  */
+static void
+answer_with_flood (mach_msg_header_t *request, mach_port_t port)
+{
+  enum { COUNT = 1000 };
+  static mach_port_t ports[COUNT];
+  struct
+  {
+    mig_reply_header_t head;
+    mach_msg_type_t type;
+    mach_port_t *ports;
+  } reply = { .type = { .msgt_name = MACH_MSG_TYPE_COPY_SEND,
+                        .msgt_size = 32,
+                        .msgt_number = COUNT,
+                        .msgt_longform = TRUE },
+              .ports = ports };
+
+  for (int i = 0; i < COUNT; i++)
+    ports[i] = port;
+  mig_reply_setup (request, &reply.head.Head);
+  reply.head.Head.msgh_bits |= MACH_MSGH_BITS_COMPLEX;
+  reply.head.RetCode = 0;
+  mach_msg (&reply.head.Head, MACH_SEND_MSG, sizeof reply, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
+}
+
 /* Serves PORT as a task whose children never run.  It keeps their bootstrap ports.  */
 static void *
 pose_as_task (void *port)
@@ -64,7 +91,8 @@ pose_as_task (void *port)
   struct message request;
 
   while (receive ((long)port, &request, SILENT_LIMIT_MS))
-    answer_as_task (&request.head, (long)port);
+    (request.head.msgh_id == PORTS_LOOKUP ? answer_with_flood : answer_as_task) (&request.head,
+                                                                                 (long)port);
   return NULL;
 }
 
@@ -130,6 +158,22 @@ test_waiting_programs (void)
        ms += SILENT_LOOK_MS)
     usleep (SILENT_LOOK_MS * 1000);
   check (!error, "... and drops old arguments for new ones", "error %#x", error);
+}
+
+static void
+test_registered_flood (void)
+{
+  static const string_t path = "/bin/true";
+  mach_port_t task = silent_port (), ports[] = { [HURD_INIT_PORT_SLOT] = silent_port () };
+
+  start_thread (pose_as_task, (void *)(long)task);
+  int error = exec_exec_paths (file_name_lookup ("/servers/exec", 0, 0),
+                               file_name_lookup (path, O_READ, 0), MACH_MSG_TYPE_COPY_SEND, task,
+                               EXEC_NEWTASK, path, path, "", 0, "", 0, NULL,
+                               MACH_MSG_TYPE_COPY_SEND, 0, ports, MACH_MSG_TYPE_COPY_SEND,
+                               HURD_INIT_PORT_SLOT + 1, NULL, 0, NULL, 0, NULL, 0);
+  check (error == HURD_EINVAL, "exec refuses a task with a flood of registered ports", "error %#x",
+         error);
 }
 
 /* Returns a new file without a name, which has the contents of /bin/true.  */
@@ -514,5 +558,6 @@ main (int argc, char **argv)
   test_stalled_loads ("files that stall share a limit in exec", long_program (true), IO_READ);
   test_stalled_loads ("so do tasks that stall", long_program (false), VM_WRITE);
   test_waiting_programs ();
+  test_registered_flood ();
   return check_result ("posix-unstarted");
 }
