@@ -118,13 +118,22 @@ can_be_returned (const vm_page_info_t *page)
              || !(page->vpi_page_lock & VM_PROT_WRITE));
 }
 
+static struct object_pages
+list_pages (struct controls *controls, struct control *control)
+{
+  struct object_pages list = object_pages_list (control->name, &control->history, true);
+
+  controls->listed_pages += list.count;
+  return list;
+}
+
 /* Replaces all that CONTROL knows about its pages by the kernel's list.  Without a list, any page
    may be present or refused.  */
 static void
 learn_pages (struct controls *controls, struct control *control)
 {
   control->history = (struct page_history){ 0 };
-  struct object_pages list = object_pages_list (control->name, &control->history, true);
+  struct object_pages list = list_pages (controls, control);
 
   control->gap_from = control->stuck_until_us = 0;
   control->gap_to = list.too_many ? 0 : UINT64_MAX;
@@ -322,9 +331,9 @@ controls_answered (struct controls *controls, mach_port_t port, uint64_t from, u
    the first refused page from FROM on, or UINT64_MAX.  If the kernel cannot tell, the gap is empty
    and the result is FROM.  */
 static uint64_t
-look (struct control *control, uint64_t from)
+look (struct controls *controls, struct control *control, uint64_t from)
 {
-  struct object_pages list = object_pages_list (control->name, &control->history, true);
+  struct object_pages list = list_pages (controls, control);
   uint64_t refused = UINT64_MAX;
 
   control->gap_from = control->gap_to = from;
@@ -360,7 +369,7 @@ controls_shrink (struct controls *controls, mach_port_t name)
 
       if (control != NULL && control->name == name && control->proxy != NO_PROXY
           && !has_ended (control))
-        look (control, 0);
+        look (controls, control, 0);
     }
 }
 
@@ -375,7 +384,7 @@ controls_lacks_pages (struct controls *controls, mach_port_t port, uint64_t from
       && !ranges_overlap (&control->history.refused, from, to))
     return true;
   if (from < control->gap_from || to > control->gap_to)
-    look (control, from);
+    look (controls, control, from);
   return to <= control->gap_to;
 }
 
@@ -385,7 +394,8 @@ controls_may_lock (struct controls *controls, mach_port_t port, uint64_t from, u
   struct control *control = watched (controls, port);
 
   return control != NULL
-         && (!ranges_overlap (&control->history.refused, from, to) || look (control, from) >= to);
+         && (!ranges_overlap (&control->history.refused, from, to)
+             || look (controls, control, from) >= to);
 }
 
 /* A refusal usually ends at once, with the fault that has asked for the page.  Old ones must leave
@@ -399,7 +409,7 @@ controls_admit_refusal (struct controls *controls, mach_port_t port, uint64_t fr
     return false;
   struct ranges *refused = &control->history.refused;
   if (refused->count == RANGES_MAX || ranges_size (refused) > REFUSED_BYTES_MAX)
-    look (control, from);
+    look (controls, control, from);
   if (flush_is_pending (control->name, from, to))
     return false;
   ranges_add (refused, from, to);
@@ -434,7 +444,7 @@ dirtiest (const struct map *records, uint64_t now_us, uint64_t *stuck_bytes)
 static void
 return_dirty_pages (struct controls *controls, struct control *control, uint64_t goal_bytes)
 {
-  struct object_pages list = object_pages_list (control->name, &control->history, true);
+  struct object_pages list = list_pages (controls, control);
   uint64_t others_bytes = controls->dirty_bytes - control->dirty_bytes;
   uint64_t kept = goal_bytes > others_bytes ? (goal_bytes - others_bytes) / vm_page_size : 0;
   unsigned count = object_pages_choose (&list, can_be_returned);
@@ -456,7 +466,7 @@ return_dirty_pages (struct controls *controls, struct control *control, uint64_t
 static void
 count_kept_pages (struct controls *controls, struct control *control)
 {
-  struct object_pages list = object_pages_list (control->name, &control->history, true);
+  struct object_pages list = list_pages (controls, control);
   uint64_t bytes = (uint64_t)object_pages_choose (&list, can_be_returned) * vm_page_size;
 
   if (!list.too_many && bytes < control->dirty_bytes)
@@ -556,9 +566,9 @@ is_not_wired (const vm_page_info_t *page)
 
 /* Takes all pages out of memory that are not wired.  False: some page is left.  */
 static bool
-return_all_pages (struct control *control)
+return_all_pages (struct controls *controls, struct control *control)
 {
-  struct object_pages list = object_pages_list (control->name, &control->history, true);
+  struct object_pages list = list_pages (controls, control);
   unsigned all = object_pages_choose (&list, is_any);
   unsigned gone
       = object_pages_return (control->name, &list, object_pages_choose (&list, is_not_wired));
@@ -574,6 +584,6 @@ controls_return_pages (struct controls *controls, mach_port_t port)
 
   /* The count can be 0 although a page is dirty, if it was taken while a grant was under way.  */
   return_dirty_pages (controls, control, 0);
-  return (controls->closed ? return_all_pages (control) : control->dirty_bytes == 0)
+  return (controls->closed ? return_all_pages (controls, control) : control->dirty_bytes == 0)
          && !flush_is_pending (control->name, 0, UINT64_MAX);
 }

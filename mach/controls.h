@@ -37,7 +37,8 @@ struct controls
 {
   struct map records;                    /* control port, or name port -> struct control */
   uint64_t dirty_bytes, dirty_bytes_max; /* of all records */
-  bool closed; /* netmsg stops, so the kernel gets no more messages from pagers */
+  uint64_t listed_pages; /* in the kernel's lists, since the caller has last cleared this */
+  bool closed;           /* netmsg stops, so the kernel gets no more messages from pagers */
 };
 
 /* Looks at a MESSAGE that leaves through PROXY, a number.  memory_object_init begins a record, and

@@ -99,6 +99,13 @@
 #define PAGER_LOCK_BYTES_MAX (4ull << 30)
 #define PAGER_ANSWER_BYTES_MAX (16ull << 20)
 
+/* Supplied pages lie below this offset.  Pages share a hash chain of the kernel if their distance
+   is a multiple of the machine's memory, and freeing a chain takes quadratic time.  */
+#define PAGER_OFFSET_BYTES_MAX (1ull << 40)
+
+/* The checks of pagers' messages may list so many pages before netmsg serves others.  */
+#define LISTED_PAGES_MAX 32768
+
 /* The kernel returns this many bytes at once when other machines' objects have too many dirty
    pages.  */
 #define DIRTY_RETURN_BYTES (8u << 20)

@@ -145,7 +145,8 @@ supply_passes (struct controls *controls, const mach_msg_header_t *message)
   if (controls_proxy_of (controls, port) == 0 && !controls_has_moved_here (controls, port))
     return false; /* the object is lost, and nobody would discard these pages */
   uint64_t offset = arguments[SUPPLY_OFFSET].value, bytes = arguments[SUPPLY_DATA].type.msgt_number;
-  if (bytes == 0 || offset % vm_page_size != 0 || !is_range (offset, bytes, PAGER_ANSWER_BYTES_MAX)
+  if (bytes == 0 || offset >= PAGER_OFFSET_BYTES_MAX || offset % vm_page_size != 0
+      || !is_range (offset, bytes, PAGER_ANSWER_BYTES_MAX)
       || (MACH_PORT_VALID ((mach_port_t)arguments[SUPPLY_REPLY_TO].value)
           && !controls_lacks_pages (controls, port, offset, offset + bytes)))
     return false;

@@ -19,10 +19,10 @@
    A copy strategy in MESSAGE becomes MEMORY_OBJECT_COPY_DELAY.  */
 bool pager_answer_passes (struct controls *controls, mach_msg_header_t *message);
 
-/* Gives the kernel the pages of MESSAGE one by one, if that is a supply of several pages without a
-   reply.  The kernel ends a supply at a page that it has already, and then never frees some of the
-   remaining pages.  pager_answer_passes rules that out only for a supply with a reply.  MESSAGE
-   must have passed, and stays the caller's.  False: nothing has happened.  */
+/* If MESSAGE supplies several pages and asks for no reply, gives them to the kernel one by one.
+   The kernel ends a supply at a present page, and then never frees some of the remaining pages.
+   pager_answer_passes must have accepted MESSAGE; it checks for present pages only if there is a
+   reply.  MESSAGE stays the caller's.  False: nothing has happened.  */
 bool pager_supply_singly (const mach_msg_header_t *message);
 
 /* Returns whether MESSAGE of a peer asks a pager to answer this machine's kernel.  A pager of this

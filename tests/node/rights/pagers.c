@@ -214,6 +214,7 @@ an_endless_range_is_refused (void)
 {
   CHECK (begin_object ());
   CHECK (flush (0, ENDLESS_BYTES) == MIG_BAD_ARGUMENTS);
+  CHECK (supply (ENDLESS_BYTES, PAGE_BYTES, false) == MIG_BAD_ARGUMENTS);
   CHECK (refuse (0, ENDLESS_BYTES) == MIG_BAD_ARGUMENTS);
   CHECK (lack (PAGE_BYTES, ENDLESS_BYTES) == MIG_BAD_ARGUMENTS);
   return end_object ();
