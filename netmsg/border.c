@@ -357,16 +357,17 @@ border_refuse (mach_msg_header_t *message, int error)
 }
 
 /* Refuses to link or move a file into another machine.  The request has a right to the file or to
-   the other directory, with all that the program may do there.  */
+   the other directory, with all that the program may do there.  A peer can leave its port without a
+   route for a while, and the request then goes to whichever machine gives the next one.  */
 static bool
 crosses (struct service *service, mach_msg_header_t *message, unsigned index)
 {
   mach_port_t other = message_send_right (message, index);
+  const struct member *home = sessions_by_port (service, message->msgh_local_port);
 
-  if (!MACH_PORT_VALID (other)
-      || sessions_by_port (service, other) == sessions_by_port (service, message->msgh_local_port))
+  if (!MACH_PORT_VALID (other) || (home != NULL && home == sessions_by_port (service, other)))
     return false;
-  return border_refuse (message, WIRE_EXDEV);
+  return border_refuse (message, home != NULL ? WIRE_EXDEV : WIRE_EIO);
 }
 
 /* Takes the send right in item number INDEX out of MESSAGE.  */
@@ -448,9 +449,11 @@ border_take (struct service *service, mach_msg_header_t *message)
     default:
       break;
     }
-  if (permission_needed (message) != PERMISSION_RUN_ONE
-      || (member = sessions_by_port (service, message->msgh_local_port)) == NULL)
+  if (permission_needed (message) != PERMISSION_RUN_ONE)
     return false;
+  member = sessions_by_port (service, message->msgh_local_port);
+  if (member == NULL) /* see crosses */
+    return border_refuse (message, WIRE_EIO);
   /* The program could not reach its process server from there, so it would end at once.  */
   if (member->peer->read_only)
     return border_refuse (message, WIRE_EROFS);

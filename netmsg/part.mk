@@ -9,7 +9,7 @@ $(B)/host/netmsg: netmsg/main.c $(NETMSG_CONFIG_SOURCES) $(NETMSG_CONFIG_HEADERS
 	$(CC) -std=gnu11 -O2 -g $(WARN) -I. -DNETMSG_KEYS_ONLY -o $@ $(filter %.c,$^) -lsodium
 
 .PHONY: host-tests
-host-tests: $(patsubst %,$(B)/host/tests/netmsg_%,config file_cache file_writes timer)
+host-tests: $(patsubst %,$(B)/host/tests/netmsg_%,border config file_cache file_writes timer)
 
 $(B)/host/tests/netmsg_config: tests/netmsg/config.c $(NETMSG_CONFIG_SOURCES) $(NETMSG_CONFIG_HEADERS) netmsg/part.mk
 	mkdir -p $(@D)
@@ -29,7 +29,13 @@ $(B)/host/tests/netmsg_file_cache: tests/netmsg/file_cache.c netmsg/file_cache.c
 	$(CC) -std=gnu11 -O1 -g -fsanitize=address,undefined -I. $(fuzz_mach_flags) -ffunction-sections -Wl,--gc-sections \
 		-o $@ $(filter-out netmsg/%,$(filter %.c,$^)) -lcmocka -lsodium
 
-# Calls that the test never reaches stay unresolved.
+# Calls that these two tests never reach stay unresolved.
+$(B)/host/tests/netmsg_border: tests/netmsg/border.c netmsg/border.c netmsg/items.c netmsg/permission.c core/wire/walk.c \
+		$(wildcard core/*/*.h mach/*.h) $(NETMSG_CONFIG_HEADERS) $(MIG_READY) netmsg/part.mk
+	mkdir -p $(@D)
+	$(CC) -std=gnu11 -O1 -g -fsanitize=address,undefined -I. $(fuzz_mach_flags) -no-pie -Wl,--unresolved-symbols=ignore-all \
+		-o $@ $(filter %.c,$^) -lcmocka
+
 $(B)/host/tests/netmsg_timer: tests/netmsg/timer.c netmsg/net.c core/base/status.c $(wildcard core/*/*.h mach/*.h netmsg/*.h) \
 		$(MIG_READY) netmsg/part.mk
 	mkdir -p $(@D)
