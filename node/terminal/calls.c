@@ -268,9 +268,10 @@ S_io_restrict_auth (io_t port, mach_port_t *new, mach_msg_type_name_t *type, con
     return HURD_EOPNOTSUPP;
   if (open->user == 0)
     user = user_of (uids, uid_count);
-  for (mach_msg_type_number_t i = 0; i < uid_count; i++)
-    if (uids[i] == open->user)
-      user = open->user;
+  else
+    for (mach_msg_type_number_t i = 0; i < uid_count; i++)
+      if (uids[i] == open->user)
+        user = open->user;
   *type = MACH_MSG_TYPE_MAKE_SEND;
   return open_again (open, open->modes, user, new);
 }
