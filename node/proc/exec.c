@@ -164,7 +164,7 @@ register_slot (mach_port_t task, const struct startup *startup, mach_port_t *mar
       || !MACH_PORT_VALID (startup->ports[HURD_INIT_PORT_SLOT]))
     return startup->flags & HURD_EXEC_REFUSABLE ? HURD_ESTALE : 0;
   mach_ports_lookup (task, &registered, &count);
-  if (count > TASK_PORT_REGISTER_MAX) /* TASK is a false one */
+  if (count > TASK_PORT_REGISTER_MAX) /* a program poses as TASK */
     {
       mach_drop_send_rights (registered, count);
       free_array (registered, count * sizeof *registered);

@@ -372,8 +372,8 @@ take_ready (mach_msg_header_t *request, mach_port_t port, mach_msg_size_t room)
     return false;
   memcpy (request, found->request, found->request->msgh_size);
   drop (found);
-  if (is_for_pager (request) || !MACH_PORT_VALID (request->msgh_remote_port)
-      || !has_died (request->msgh_remote_port))
+  mach_port_t client = is_for_pager (request) ? MACH_PORT_NULL : request->msgh_remote_port;
+  if (client == MACH_PORT_NULL || (client != MACH_PORT_DEAD && !has_died (client)))
     return true;
   refuse (request, KERN_FAILURE); /* a killed program's write must not land on newer data */
   return false;
