@@ -95,7 +95,7 @@ map_apart (struct spare *spare)
          == KERN_SUCCESS;
 }
 
-/* Finds a spare buffer of at least BYTES, but not much more.  */
+/* Finds a spare buffer of at least BYTES, but not much more: a peer's budget counts only BYTES.  */
 static bool
 take_spare (vm_size_t bytes, struct spare *spare)
 {
@@ -103,7 +103,7 @@ take_spare (vm_size_t bytes, struct spare *spare)
 
   pthread_mutex_lock (&spares.lock);
   for (unsigned i = 0; i < spares.count && !found; i++)
-    if (spares.list[i].bytes >= bytes && spares.list[i].bytes / 2 <= bytes)
+    if (spares.list[i].bytes >= bytes && spares.list[i].bytes - bytes <= bytes / 8)
       {
         *spare = spares.list[i];
         spares.list[i] = spares.list[--spares.count];

@@ -41,9 +41,10 @@
 /* Dirty pages of all peers' memory objects get a third of BUDGET_UNSENT_MOST_SHARES.  Returned
    pages wait like answers, and the end of a mapping may return them again just after a sync.  */
 #define BUDGET_DIRTY_PART 3
-#define BUDGET_DIRTY_RETURNS 2 /* so many times can an honest pager's pages wait at once */
-#define BUDGET_MESSAGE_PART 4  /* the longest message is a quarter of the machine's memory */
-#define BUDGET_CHECK_US 100000 /* time between two checks of the budgets */
+#define BUDGET_DIRTY_RETURNS 2        /* so many times can an honest pager's pages wait at once */
+#define BUDGET_MESSAGE_PART 4         /* the longest message is a quarter of the machine's memory */
+#define BUDGET_CHECK_US 100000        /* time between two checks of the budgets */
+#define BUDGET_CHECK_BYTES (2u << 20) /* unpacked between two checks at most */
 #define BUDGET_DIRECTORY_BYTES (1 << 20) /* reserved for a dir_readdir that sets no limit */
 
 /* Datagrams that are received.  For a buffer longer than DATAGRAM_BYTES_INLINE, a GNU/Hurd's

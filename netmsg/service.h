@@ -51,6 +51,7 @@ struct member
   uint64_t attempts_failed;
   uint64_t relay_at; /* hand-offs wait for this attempt until then; 0: none has asked for it */
   uint64_t unreachable_until; /* the last failure of such an attempt is remembered until then */
+  uint64_t unchecked_bytes;   /* of frames that were unpacked since its budget was checked */
   struct waiting_send *waiting, **waiting_last;
   size_t waiting_bytes;           /* without the first one, which may be a long request */
   uint64_t bytes_taken, taken_at; /* see budget_excess */

@@ -394,6 +394,18 @@ sessions_end (struct service *service, struct member *member, bool fault)
   link_close (service->link, member->link, fault, bridge_now ());
 }
 
+static void
+check_budget (struct service *service, struct member *member)
+{
+  const char *excess = budget_excess (service, member);
+
+  member->unchecked_bytes = 0;
+  if (excess == NULL)
+    return;
+  service_log (service, "%s: %s; session closed", member->peer->name, excess);
+  sessions_end (service, member, false);
+}
+
 void
 sessions_check_budgets (struct service *service)
 {
@@ -401,15 +413,7 @@ sessions_check_budgets (struct service *service)
     return;
   service->budgets_at = bridge_now () + BUDGET_CHECK_US;
   for (size_t i = 0; i < service->peers.count; i++)
-    {
-      struct member *member = &service->members[i];
-      const char *excess = budget_excess (service, member);
-
-      if (excess == NULL)
-        continue;
-      service_log (service, "%s: %s; session closed", member->peer->name, excess);
-      sessions_end (service, member, false);
-    }
+    check_budget (service, &service->members[i]);
 }
 
 static void
@@ -431,6 +435,7 @@ static void
 message_came (struct service *service, struct member *member, struct link_event *event)
 {
   struct timespec pause = { 0, NO_MEMORY_PAUSE_NS };
+  size_t packed_bytes = event->message->bytes;
   enum dr_status status;
 
   while ((status = zeros_unpack (&service->alloc, &event->message)) == DR_NO_MEMORY
@@ -445,12 +450,16 @@ message_came (struct service *service, struct member *member, struct link_event 
       nanosleep (&pause, NULL);
       bridge_lock (service->bridge);
     }
+  if (event->message->bytes > packed_bytes)
+    member->unchecked_bytes += event->message->bytes;
   dr_buf_drop (event->message);
   if (status == DR_PEER_FAULT)
     {
       service_log (service, "%s: broke the protocol; session closed", member->peer->name);
       sessions_end (service, member, true);
     }
+  else if (member->unchecked_bytes > BUDGET_CHECK_BYTES)
+    check_budget (service, member);
 }
 
 static void
