@@ -52,13 +52,35 @@ bridge_now_at_most (void)
   return recent_time (CLOCK_ROUGH_US * CLOCK_CYCLES_PER_US) + CLOCK_ROUGH_US;
 }
 
+/* Lets the messages of SOURCE rest if netmsg has worked long.  ITEMS were delivered in
+   this run.  */
+static void
+rest_if_long (struct bridge *bridge, uint64_t source, uint64_t items)
+{
+  if (items <= REST_AFTER_ITEMS && bridge->controls.listed_pages <= REST_AFTER_PAGES)
+    return;
+  bridge->controls.listed_pages = 0;
+  rights_rest (bridge->rights, source);
+  if (bridge->rest_until == 0)
+    bridge->rest_until = bridge_now () + REST_US;
+}
+
 void
 bridge_run (struct bridge *bridge)
 {
   struct rights_action action;
+  uint64_t items = 0;
 
   while (rights_next (bridge->rights, &action))
-    bridge_execute (bridge, &action);
+    {
+      bool delivers = action.kind == RIGHTS_DELIVER;
+
+      if (delivers)
+        items += 1 + action.message->regions_count + action.message->rights_count;
+      bridge_execute (bridge, &action);
+      if (delivers)
+        rest_if_long (bridge, action.source, items);
+    }
   bridge_request_round (bridge);
 }
 
@@ -89,6 +111,11 @@ bridge_tick (struct bridge *bridge)
   bridge_watch_due (bridge, bridge_now ());
   bridge_touch_tick (bridge);
   bridge_room_tick (bridge);
+  if (bridge->rest_until != 0 && bridge_now () >= bridge->rest_until)
+    {
+      bridge->rest_until = 0;
+      rights_end_rest (bridge->rights);
+    }
 }
 
 uint64_t
@@ -97,7 +124,7 @@ bridge_deadline (const struct bridge *bridge)
   const uint64_t deadlines[]
       = { rights_deadline (bridge->rights), watches_deadline (&bridge->watches),
           bridge_touch_deadline (bridge), bridge_room_deadline (bridge) };
-  uint64_t first = UINT64_MAX;
+  uint64_t first = bridge->rest_until != 0 ? bridge->rest_until : UINT64_MAX;
 
   for (size_t i = 0; i < sizeof deadlines / sizeof deadlines[0]; i++)
     if (deadlines[i] < first)
@@ -130,7 +157,7 @@ bridge_sleep (struct bridge *bridge, pthread_cond_t *condition, uint64_t deadlin
 void
 bridge_yield (struct bridge *bridge, unsigned limit_ms)
 {
-  if (bridge->roomless != NULL || bridge->touch != NULL)
+  if (bridge->roomless != NULL || bridge->touch != NULL || bridge->rest_until != 0)
     return;
   bridge_unlock (bridge);
   thread_switch (MACH_PORT_NULL, SWITCH_OPTION_DEPRESS, limit_ms);

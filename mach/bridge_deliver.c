@@ -28,7 +28,6 @@ struct delivery
   uint64_t bytes;           /* that count in `parked_bytes` of the peer */
   uint64_t shortage;        /* in which they count in its `unread` too, or 0 */
   uint64_t record_bytes;    /* that count in `record_bytes` of the peer */
-  bool is_sent;             /* only the ticket is left; see finish */
   bool asks;                /* the driver must consent first */
   bool for_objects;         /* its port is no proxy, so it may get a stand-in */
   uint32_t machine;         /* see objects_take */
@@ -306,9 +305,7 @@ bridge_room_tick (struct bridge *bridge)
       *link = delivery->next;
       if (*link == NULL)
         bridge->roomless_last = link;
-      if (delivery->is_sent)
-        end_delivery (bridge, delivery);
-      else if (!try_again (bridge, delivery))
+      if (!try_again (bridge, delivery))
         {
           try_later (bridge, delivery);
           tried = tried != NULL ? tried : delivery;
@@ -386,26 +383,6 @@ deliver_by_thread (struct bridge *bridge, const struct rights_action *action, st
     postpone (bridge, delivery);
 }
 
-/* Tells the engine that the message of ACTION is delivered.  After long checks of a pager's
-   messages, the next round of tries tells it.  The port's next message waits until then, and
-   netmsg serves others.  */
-static void
-finish (struct bridge *bridge, const struct rights_action *action)
-{
-  struct delivery *pause = NULL;
-
-  if (bridge->controls.listed_pages > LISTED_PAGES_MAX && pager_is_answer (action->message->id))
-    pause = malloc (sizeof *pause);
-  if (pause == NULL)
-    {
-      delivered (bridge, action->ticket);
-      return;
-    }
-  bridge->controls.listed_pages = 0;
-  *pause = (struct delivery){ .bridge = bridge, .ticket = action->ticket, .is_sent = true };
-  try_later (bridge, pause);
-}
-
 static void
 deliver_now (struct bridge *bridge, const struct rights_action *action, struct given *given)
 {
@@ -421,7 +398,7 @@ deliver_now (struct bridge *bridge, const struct rights_action *action, struct g
       give_own (given, bridge->stage);
       give_destroy (given);
     }
-  finish (bridge, action);
+  delivered (bridge, action->ticket);
 }
 
 /* Answers the message with CODE in its receiver's place, and destroys it.  */
@@ -431,7 +408,7 @@ answer_now (struct bridge *bridge, const struct rights_action *action, struct gi
 {
   give_own (given, bridge->stage);
   give_refuse (given, code);
-  finish (bridge, action);
+  delivered (bridge, action->ticket);
 }
 
 /* Returns the proxy of the memory object whose control port gets ACTION's message.  NULL: there is

@@ -30,6 +30,7 @@ struct bridge
   uint32_t asking_rights;      /* in requests with many rights that wait for the driver's consent */
   struct delivery *postponed;  /* such requests that wait until `asking_rights` has room */
   uint64_t room_at;            /* when the messages in `roomless` are tried again */
+  uint64_t rest_until;         /* when to call rights_end_rest; 0: no peer rests */
   uint64_t tries_until;        /* as in struct bridge_peer, for messages of no peer */
   uint32_t last_machine;       /* the greatest `machine` of a peer */
   struct workers *touchers;    /* wait for the pagers of received memory */

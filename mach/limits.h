@@ -103,8 +103,10 @@
    is a multiple of the machine's memory, and freeing a chain takes quadratic time.  */
 #define PAGER_OFFSET_BYTES_MAX (1ull << 40)
 
-/* The checks of pagers' messages may list so many pages before netmsg serves others.  */
-#define LISTED_PAGES_MAX 32768
+/* Work after which a peer's further messages rest, so that netmsg serves the others.  */
+#define REST_AFTER_ITEMS 2048  /* delivered messages, regions and rights in one bridge_run */
+#define REST_AFTER_PAGES 32768 /* listed by the checks of pagers' messages */
+#define REST_US 10000
 
 /* The kernel returns this many bytes at once when other machines' objects have too many dirty
    pages.  */

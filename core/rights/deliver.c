@@ -224,6 +224,28 @@ first_due (struct rights *r, struct port *port)
   return NULL;
 }
 
+/* An ended session has no record, but its messages must rest too.  Sources that share a bit only
+   rest together.  */
+static uint64_t
+source_bit (uint64_t source)
+{
+  return UINT64_C (1) << source % 64;
+}
+
+void
+rights_rest (struct rights *r, uint64_t source)
+{
+  r->resting_sources |= source_bit (source);
+}
+
+void
+rights_end_rest (struct rights *r)
+{
+  r->resting_sources = 0;
+  list_append_all (&r->waiting, &r->resting);
+  port_wake_waiting (r);
+}
+
 enum emitted
 deliver_emit (struct rights *r, struct port *port, struct rights_action *a)
 {
@@ -242,10 +264,10 @@ deliver_emit (struct rights *r, struct port *port, struct rights_action *a)
     }
   port->preparing = NULL;
   struct message *m = first_due (r, port);
-  if (!m)
+  if (!m || r->resting_sources & source_bit (m->source))
     {
       list_remove (&port->waiting);
-      list_append (&r->waiting, &port->waiting);
+      list_append (m ? &r->resting : &r->waiting, &port->waiting);
       return deliver_nothing (port);
     }
   unknown = proxy_unknown (port) ? port : deliver_unknown (m);

@@ -338,6 +338,11 @@ bool rights_watches (const struct rights *rights, uint32_t name);
    copy.  They count in the sender's budget until rights_delivered.  */
 void rights_contents_copied (struct rights *rights, uint64_t ticket);
 
+/* Begins no DELIVER with this SOURCE until rights_end_rest, so that the driver can serve others.
+   Later messages to the same ports wait too, and rarely those of another source.  */
+void rights_rest (struct rights *rights, uint64_t source);
+void rights_end_rest (struct rights *rights);
+
 enum rights_result {
   RIGHTS_DELIVERED = 0, /* the kernel accepted the message: all rights in it were made or moved */
   /* The destination is dead, or the send failed for another reason.  No send right was made from a

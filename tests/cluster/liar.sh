@@ -25,6 +25,7 @@ within 30 nothing_left
 contains "... of which nothing is left" "$nothing" "$(on 1 'netmsg status -d')"
 lies "more requests for a root than can be answered" "down $fault" 'many-roots 100000'
 on 1 'cp /bin/sqlite3 /large; cat /bin/sqlite3 /bin/sqlite3 >>/large; echo text >/doomed' || bail_out "node 1 has files"
+lies "a burst of costly messages does not hold up another port" up 'burst 1'
 lies "answers to send rights that get no credit" "down $closed" 'no-credit 400'
 # The kernel keeps five pages for each full port.
 on 2 100 '/tests/cluster/liar node1 full-queues 20 >/dev/null 2>&1 &'

@@ -33,6 +33,8 @@
 #define ID_DIR_LOOKUP 20018
 #define ID_DIR_UNLINK 20022
 #define ID_IO_READ 21001
+#define ID_EXEC 30000 /* netmsg refuses it itself, so no queue gets full */
+#define BURST_PORTS_MAX 16
 #define DOOMED "doomed"
 #define NOISE_DATAGRAMS 12
 #define LARGE_FILE "large"
@@ -135,12 +137,13 @@ some_id (void)
   return ids[which].first + randombytes_uniform (ids[which].count);
 }
 
-/* Sends a message to the root with BODY, and as much out-of-line memory as BODY describes.  */
+/* Sends a message to the port TO with BODY, and as much out-of-line memory as BODY describes.  */
 static void
-send_body (const uint8_t *body, size_t bytes, bool complex, const struct wire_needs *needs)
+send_body (uint64_t to, int32_t id, const uint8_t *body, size_t bytes, bool complex,
+           const struct wire_needs *needs)
 {
-  struct message_head head = { .id = some_id (),
-                               .handle = root,
+  struct message_head head = { .id = id,
+                               .handle = to,
                                .complex = complex,
                                .body_bytes = bytes,
                                .rights = needs->rights,
@@ -157,13 +160,13 @@ send_body (const uint8_t *body, size_t bytes, bool complex, const struct wire_ne
   while ((out.at - buffer->data) % 8 != 0)
     dr_out_u8 (&out, 0);
   memcpy (out.at, body, bytes);
-  say (root, buffer, out.at - buffer->data + bytes + needs->region_bytes);
+  say (to, buffer, out.at - buffer->data + bytes + needs->region_bytes);
 }
 
 static void
 odd_size (unsigned count)
 {
-  send_body ((const uint8_t *)"12345", 5, false, &(struct wire_needs){ 0 });
+  send_body (root, some_id (), (const uint8_t *)"12345", 5, false, &(struct wire_needs){ 0 });
 }
 
 /* Sends random bodies of all kinds that netmsg accepts as messages. The peer's kernel must accept
@@ -188,7 +191,7 @@ all_bodies (unsigned count)
       if (wire_measure (body, words * 8, true, &needs) != DR_OK
           || needs.region_bytes > REGION_BYTES_MAX || needs.rights > RIGHTS_MAX)
         continue;
-      send_body ((const uint8_t *)body, words * 8, true, &needs);
+      send_body (root, some_id (), (const uint8_t *)body, words * 8, true, &needs);
       sent++;
       while (sent - credited >= UNCREDITED_MAX && !down)
         go_on (NULL, STEP_MS * 1000);
@@ -397,6 +400,36 @@ full_queues (unsigned count)
   go_on (NULL, WAIT_US);
 }
 
+/* Lets a window of costly messages for each of COUNT files arrive at once, behind a lookup.  Prints
+   a complaint if the lookup's answer has waited for most of them.  */
+static void
+burst (unsigned count)
+{
+  struct named lookup = named (LARGE_FILE);
+  uint64_t files[BURST_PORTS_MAX], body[WIRE_REGIONS_MAX][2] = { 0 };
+  struct wire_needs needs;
+
+  for (unsigned i = 0; i < WIRE_REGIONS_MAX; i++)
+    body[i][0] = MACH_MSG_TYPE_BYTE | 8 << 8 | UINT64_C (1) << 32; /* one byte, out of line */
+  wire_measure (body, sizeof body, true, &needs);
+  for (unsigned i = 0; i < count; i++, file = 0)
+    {
+      ask_for_much (0, 0);
+      files[i] = file;
+    }
+  dam_begin ();
+  for (unsigned i = 0; i < count * UNCREDITED_MAX; i++)
+    send_body (files[i % count], ID_EXEC, (const uint8_t *)body, sizeof body, true, &needs);
+  dam_end ();
+  request (root, ID_DIR_LOOKUP, &lookup, sizeof lookup, WIRE_SEND_ONCE);
+  go_on (&file, PATIENCE_US);
+  if (file == 0 || credited > count * UNCREDITED_MAX / 2)
+    printf ("the lookup has waited for %u messages\n", credited);
+  for (uint64_t end = now () + PATIENCE_US;
+       credited < count * UNCREDITED_MAX && !down && now () < end;)
+    go_on (NULL, HEARD_US);
+}
+
 static void
 many_roots (unsigned count)
 {
@@ -467,6 +500,7 @@ static const struct
   { "no-credit", no_credit },
   { "hoard", hoard },
   { "full-queues", full_queues },
+  { "burst", burst },
   { "many-deaths", many_deaths },
   { "many-markers", many_markers },
   { "unfinished", unfinished },

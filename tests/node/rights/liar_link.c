@@ -28,6 +28,10 @@ bool deaf;
 bool acknowledges = true;
 bool overstates;
 
+/* Numbers of messages: the highest one that was sent, the first one behind the dam, and the one that
+   opens the dam.  */
+static uint64_t highest, dam_first, dam_last;
+
 static void
 random_bytes (void *ctx, void *out, size_t bytes)
 {
@@ -61,6 +65,17 @@ __wrap_link_frame_write (struct dr_out *out, const struct frame *frame)
   struct frame told = *frame;
 
   told.total += overstates && (told.kind == FRAME_FIRST || told.kind == FRAME_MORE);
+  if (told.kind == FRAME_WHOLE || told.kind == FRAME_FIRST || told.kind == FRAME_MORE)
+    {
+      highest = told.number > highest ? told.number : highest;
+      if (told.number == dam_last)
+        {
+          told.number = dam_first;
+          told.previous = 0;
+        }
+      else if (told.number >= dam_first && told.number < dam_last)
+        told.previous = told.number++;
+    }
   return __real_link_frame_write (out, &told);
 }
 
@@ -156,4 +171,19 @@ say_out (void)
       if (status.queue_messages == 0)
         return;
     }
+}
+
+void
+dam_begin (void)
+{
+  say_out ();
+  dam_first = highest + 1;
+  dam_last = UINT64_MAX;
+}
+
+void
+dam_end (void)
+{
+  say_out ();
+  dam_last = highest + 1;
 }

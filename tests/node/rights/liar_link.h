@@ -32,6 +32,11 @@ void say (uint64_t stream, struct dr_buf *buffer, size_t bytes);
 /* Waits until the peer has received everything.  */
 void say_out (void);
 
+/* The messages between these two calls wait in the peer's link.  The next message after the second
+   call takes the place before them, so they all arrive at once.  */
+void dam_begin (void);
+void dam_end (void);
+
 /* The liar defines this function.  It gets each event, and owns the message.  */
 void heard (struct link_event *event);
 
