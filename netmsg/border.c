@@ -14,6 +14,7 @@
 #include "permission.h"
 #include "readonly.h"
 #include "root.h"
+#include "system.h"
 
 #include <hurd.h>
 #include <string.h>
@@ -22,6 +23,7 @@
 enum {
   ITEM_PARENT = 0,   /* of fsys_getroot and file_reparent: the directory above the root */
   ITEM_WATCHER = 0,  /* of file_notice_changes and dir_notice_changes */
+  ITEM_ADDRESS = 0,  /* of socket_connect and socket_send */
   GETROOT_UIDS = 1,  /* of the program that looks the root up */
   EXEC_OLD_TASK = 1, /* netmsg there puts a task of its own kernel in this place */
 };
@@ -358,7 +360,7 @@ border_refuse (mach_msg_header_t *message, int error)
 
 /* Refuses to link or move a file into another machine.  The request has a right to the file or to
    the other directory, with all that the program may do there.  A peer can leave its port without a
-   route for a while, and the request then goes to whichever machine gives the next one.  */
+   route for a while, and the request then goes to the machine that supplies the next route.  */
 static bool
 crosses (struct service *service, mach_msg_header_t *message, unsigned index)
 {
@@ -368,6 +370,18 @@ crosses (struct service *service, mach_msg_header_t *message, unsigned index)
   if (!MACH_PORT_VALID (other) || (home != NULL && home == sessions_by_port (service, other)))
     return false;
   return border_refuse (message, home != NULL ? WIRE_EXDEV : WIRE_EIO);
+}
+
+/* Refuses to name a local socket to another machine's socket server, which could then connect to
+   it.  The server would give the same error, and the C library then turns to the right one.  On a
+   GNU/Hurd, local addresses can stand for remote ones (socket_names.h).  */
+static bool
+names_local_socket (struct service *service, mach_msg_header_t *message)
+{
+  mach_port_t address = message_send_right (message, ITEM_ADDRESS);
+
+  return !ON_HURD && MACH_PORT_VALID (address) && !is_proxy (service, address)
+         && border_refuse (message, WIRE_EADDRNOTAVAIL);
 }
 
 /* Takes the send right in item number INDEX out of MESSAGE.  */
@@ -437,6 +451,9 @@ border_take (struct service *service, mach_msg_header_t *message)
       return crosses (service, message, 0);
     case DIR_RENAME:
       return crosses (service, message, 1);
+    case SOCKET_CONNECT:
+    case SOCKET_SEND:
+      return names_local_socket (service, message);
     case FILE_REPARENT:
       if (!parents_note (&service->parents, service->bridge, message))
         return border_refuse (message, WIRE_ENOMEM);

@@ -290,8 +290,13 @@ static int
 connect_elsewhere (struct open_port *socket, mach_port_t address)
 {
   struct stand_in there;
-  int error = socket_make_stand_in (socket->port, address, &there);
+  /* netmsg may have refused ADDRESS, and it does not know whether the socket is connected.  */
+  int error = INTERRUPTIBLE (socket_connect (socket->port, MACH_PORT_NULL));
 
+  if (error == HURD_EADDRNOTAVAIL)
+    error = socket_make_stand_in (socket->port, address, &there);
+  else if (error == 0)
+    error = HURD_EIO;
   if (error)
     return error;
   tell_process (there.port);
