@@ -141,6 +141,7 @@ run_handler (struct taken *taken, struct i386_thread_state *registers)
   int in_system = self->in_system, interruptible = self->interruptible, handled = self->handled;
   int is_put_off = self->is_put_off, restarts = self->restarts, is_patient = self->is_patient;
   mach_port_t takes_from = self->takes_from;
+  bool has_forsaken = self->has_forsaken;
   enum call_stage stage = self->stage;
   struct lock_turn turn = self->turn;
   struct float_environment environment;
@@ -159,6 +160,7 @@ run_handler (struct taken *taken, struct i386_thread_state *registers)
   self->restarts = restarts;
   self->is_patient = is_patient;
   self->takes_from = takes_from;
+  self->has_forsaken = has_forsaken;
   self->stage = stage;
   self->turn = turn;
   restore_float_environment (&environment);
