@@ -52,17 +52,13 @@ bridge_now_at_most (void)
   return recent_time (CLOCK_ROUGH_US * CLOCK_CYCLES_PER_US) + CLOCK_ROUGH_US;
 }
 
-/* Lets the messages of SOURCE rest if netmsg has worked long.  ITEMS were delivered in
-   this run.  */
-static void
-rest_if_long (struct bridge *bridge, uint64_t source, uint64_t items)
+/* Returns about how many kernel calls a peer's message causes by ACTION.  */
+static uint64_t
+items_of (const struct rights_action *action)
 {
-  if (items <= REST_AFTER_ITEMS && bridge->controls.listed_pages <= REST_AFTER_PAGES)
-    return;
-  bridge->controls.listed_pages = 0;
-  rights_rest (bridge->rights, source);
-  if (bridge->rest_until == 0)
-    bridge->rest_until = bridge_now () + REST_US;
+  if (action->kind == RIGHTS_DELIVER)
+    return 1 + action->message->regions_count + action->message->rights_count;
+  return action->kind == RIGHTS_PROXY_CREATE;
 }
 
 void
@@ -73,13 +69,14 @@ bridge_run (struct bridge *bridge)
 
   while (rights_next (bridge->rights, &action))
     {
-      bool delivers = action.kind == RIGHTS_DELIVER;
-
-      if (delivers)
-        items += 1 + action.message->regions_count + action.message->rights_count;
+      items += items_of (&action);
       bridge_execute (bridge, &action);
-      if (delivers)
-        rest_if_long (bridge, action.source, items);
+      if (items <= REST_AFTER_ITEMS && bridge->controls.listed_pages <= REST_AFTER_PAGES)
+        continue;
+      items = bridge->controls.listed_pages = 0;
+      rights_rest (bridge->rights, action.source);
+      if (bridge->rest_until == 0)
+        bridge->rest_until = bridge_now () + REST_US;
     }
   bridge_request_round (bridge);
 }

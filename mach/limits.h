@@ -104,7 +104,7 @@
 #define PAGER_OFFSET_BYTES_MAX (1ull << 40)
 
 /* Work after which a peer's further messages rest, so that netmsg serves the others.  */
-#define REST_AFTER_ITEMS 2048  /* delivered messages, regions and rights in one bridge_run */
+#define REST_AFTER_ITEMS 2048  /* messages, regions, rights and new proxies in one bridge_run */
 #define REST_AFTER_PAGES 32768 /* listed by the checks of pagers' messages */
 #define REST_US 10000
 

@@ -86,7 +86,7 @@
 #define LINK_FREE_NODES_MAX 1024u /* kept for reuse, per session and kind */
 
 /* Receiving.  */
-#define LINK_GAPS_MAX 512u         /* pieces of one message; each frame can move them all */
+#define LINK_GAPS_MAX 512u         /* pieces of one message; few, as an insertion shifts them */
 #define LINK_GAPS_TOTAL_MAX 65536u /* of one session */
 
 /* Congestion.  */

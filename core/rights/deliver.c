@@ -202,6 +202,29 @@ is_ready (struct session *s, const struct message *m)
   return queue_receives_ready (m) && reservation_admits (s, m);
 }
 
+/* Returns the flag that tells whether the messages of SOURCE rest.  */
+static bool *
+rest_flag (struct rights *r, uint64_t source)
+{
+  struct session *s = session_find (r, source);
+  return s ? &s->rests : &r->sessionless_rest;
+}
+
+void
+rights_rest (struct rights *r, uint64_t source)
+{
+  *rest_flag (r, source) = true;
+}
+
+void
+rights_end_rest (struct rights *r)
+{
+  r->sessionless_rest = false;
+  LIST_EACH (s, &r->sessions, struct session, node)
+    s->rests = false;
+  port_wake_waiting (r);
+}
+
 /* Returns the first message that may be delivered, or NULL.  A peer's requests wait if it does not
    read what we send to it, and behind a request that is not ready.  Requests of other peers pass,
    because they must not need this peer.  */
@@ -214,8 +237,8 @@ first_due (struct rights *r, struct port *port)
     {
       struct session *s = passing && m->backlog_of ? session_find (r, m->backlog_of) : NULL;
       if (!s)
-        return queue_receives_ready (m) ? m : NULL;
-      if ((s->blocked && port->state != STATE_DEAD) || s->unready_in == search)
+        return !*rest_flag (r, m->source) && queue_receives_ready (m) ? m : NULL;
+      if ((s->blocked && port->state != STATE_DEAD) || s->rests || s->unready_in == search)
         continue;
       if (is_ready (s, m))
         return m;
@@ -224,26 +247,15 @@ first_due (struct rights *r, struct port *port)
   return NULL;
 }
 
-/* An ended session has no record, but its messages must rest too.  Sources that share a bit only
-   rest together.  */
-static uint64_t
-source_bit (uint64_t source)
+/* Asks for the proxy of UNKNOWN, which the message M to PORT needs.  */
+static enum emitted
+prepare (struct rights *r, struct port *port, struct message *m, struct port *unknown,
+         struct rights_action *a)
 {
-  return UINT64_C (1) << source % 64;
-}
-
-void
-rights_rest (struct rights *r, uint64_t source)
-{
-  r->resting_sources |= source_bit (source);
-}
-
-void
-rights_end_rest (struct rights *r)
-{
-  r->resting_sources = 0;
-  list_append_all (&r->waiting, &r->resting);
-  port_wake_waiting (r);
+  port->preparing = m;
+  proxy_create (r, unknown, a);
+  a->source = m->source;
+  return EMITTED;
 }
 
 enum emitted
@@ -257,26 +269,19 @@ deliver_emit (struct rights *r, struct port *port, struct rights_action *a)
     return deliver_nothing (port);
   /* A message can need thousands of proxies, so the queue is not searched again for each.  */
   struct port *unknown = port->preparing ? deliver_unknown (port->preparing) : NULL;
-  if (unknown)
-    {
-      proxy_create (r, unknown, a);
-      return EMITTED;
-    }
+  if (unknown && !*rest_flag (r, port->preparing->source))
+    return prepare (r, port, port->preparing, unknown, a);
   port->preparing = NULL;
   struct message *m = first_due (r, port);
-  if (!m || r->resting_sources & source_bit (m->source))
+  if (!m)
     {
       list_remove (&port->waiting);
-      list_append (m ? &r->resting : &r->waiting, &port->waiting);
+      list_append (&r->waiting, &port->waiting);
       return deliver_nothing (port);
     }
   unknown = proxy_unknown (port) ? port : deliver_unknown (m);
   if (unknown)
-    {
-      port->preparing = m;
-      proxy_create (r, unknown, a);
-      return EMITTED;
-    }
+    return prepare (r, port, m, unknown, a);
   if (m->kind == MESSAGE_MARKER)
     return deliver_marker (r, port, m, a);
   return reservation_make (r, m) ? deliver_one (r, port, m, a) : NO_MEMORY;

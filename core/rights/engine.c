@@ -67,7 +67,7 @@ rights_create (const struct rights_config *config, const struct dr_alloc *alloc,
   struct list *lists[]
       = { &r->sessions, &r->ports,   &r->handoffs, &r->claims,  &r->grants, &r->pendings,
           &r->notes,    &r->roots,   &r->work,     &r->touched, &r->timed,  &r->doomed,
-          &r->blocked,  &r->waiting, &r->leaving,  &r->delayed, &r->resting };
+          &r->blocked,  &r->waiting, &r->leaving,  &r->delayed };
   for (size_t i = 0; i < sizeof lists / sizeof *lists; i++)
     list_init (lists[i]);
   for (size_t i = 0; i < CONNECTING_LISTS; i++)

@@ -160,7 +160,7 @@ void port_block (struct rights *r, struct port *port);
    for the peer.  */
 void port_wake_blocked (struct rights *r);
 /* Lets the ports in `waiting` try again to deliver.  The first message of each has a receive right
-   that was not ready, or all come from peers that have no room for their answers.  */
+   that was not ready, or all come from peers that rest or have no room for their answers.  */
 void port_wake_waiting (struct rights *r);
 /* The same for the one port at which the arriving receive right of PORT waits.  */
 void port_wake_carrier (struct rights *r, const struct port *port);

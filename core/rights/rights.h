@@ -70,7 +70,7 @@
 #define RIGHTS_NEVER UINT64_MAX
 
 #define RIGHTS_BASE_BYTES 4096u
-#define RIGHTS_SESSION_BYTES 520u
+#define RIGHTS_SESSION_BYTES 528u
 #define RIGHTS_PORT_BYTES 640u
 #define RIGHTS_HOLDER_BYTES 160u
 #define RIGHTS_PENDING_BYTES 296u
@@ -338,8 +338,9 @@ bool rights_watches (const struct rights *rights, uint32_t name);
    copy.  They count in the sender's budget until rights_delivered.  */
 void rights_contents_copied (struct rights *rights, uint64_t ticket);
 
-/* Begins no DELIVER with this SOURCE until rights_end_rest, so that the driver can serve others.
-   Later messages to the same ports wait too, and rarely those of another source.  */
+/* Holds back the DELIVERs with this SOURCE until rights_end_rest, so that the driver can serve
+   others.  A PROXY_CREATE for such a message has the same `source`, and waits too.  All ended
+   sessions count as one source, and no message passes theirs.  */
 void rights_rest (struct rights *rights, uint64_t source);
 void rights_end_rest (struct rights *rights);
 

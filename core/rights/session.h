@@ -41,6 +41,7 @@ struct session
   struct rights_address address;
   enum rights_trust trust;
   bool blocked, crowded;
+  bool rests;                 /* see rights_rest */
   bool confined;              /* see rights_session_confine */
   bool at_fault;              /* one of the frames in `deferred` was wrong; see struct rights_use */
   uint32_t long_messages;     /* in the backlog */

@@ -58,8 +58,7 @@ struct rights
   struct list delayed; /* ports that may not become remnants yet, the next one first */
   struct list connecting[CONNECTING_LISTS]; /* claims that wait for a session, by their home node */
   struct list work, touched, doomed, blocked, waiting, leaving;
-  struct list resting;      /* ports whose next message has a source that rests */
-  uint64_t resting_sources; /* see source_bit in deliver.c */
+  bool sessionless_rest; /* rights_rest holds for the messages of ended sessions, and our own */
   struct dr_table session_ids, identities, names, proxies, handles, tokens, hops;
   struct dr_table import_handles, tickets, handoff_ids, claim_ids, grant_ids;
   struct dr_table pending_ids, taken_ids, quotas;

@@ -13,7 +13,6 @@
 /* A peer can cause UNROUTED: it announces a move of its port, and then ends its session.  */
 enum { LOCAL = 1, ROUTED, UNROUTED };
 
-static struct service netmsg;
 static struct member member;
 static int refusal;
 
@@ -21,14 +20,6 @@ struct member *
 sessions_by_port (struct service *service, mach_port_t port)
 {
   return port == ROUTED ? &member : NULL;
-}
-
-struct proxy_note *
-bridge_note (struct bridge *bridge, mach_port_t port, uint32_t *number)
-{
-  static struct proxy_note note;
-
-  return port == LOCAL ? NULL : &note;
 }
 
 struct asker
@@ -69,7 +60,7 @@ refusal_of (mach_msg_id_t id, mach_port_t to, mach_port_t right)
                   .msgh_id = id },
                 { { type, right }, { type, right } } };
 
-  return border_take (&netmsg, &request.header) ? refusal : 0;
+  return border_take (NULL, &request.header) ? refusal : 0;
 }
 
 static void
@@ -88,22 +79,12 @@ a_port_without_a_route_gets_no_rights (void **state)
   assert_int_equal (refusal_of (EXEC_EXEC_PATHS, UNROUTED, LOCAL), WIRE_EIO);
 }
 
-static void
-a_local_address_stays_here (void **state)
-{
-  assert_int_equal (refusal_of (SOCKET_SEND, ROUTED, ROUTED), 0);
-  assert_int_equal (refusal_of (SOCKET_SEND, ROUTED, MACH_PORT_NULL), 0);
-  assert_int_equal (refusal_of (SOCKET_SEND, ROUTED, LOCAL), WIRE_EADDRNOTAVAIL);
-  assert_int_equal (refusal_of (SOCKET_CONNECT, ROUTED, LOCAL), WIRE_EADDRNOTAVAIL);
-}
-
 int
 main (void)
 {
   const struct CMUnitTest tests[] = {
     cmocka_unit_test (a_rename_stays_on_its_machine),
     cmocka_unit_test (a_port_without_a_route_gets_no_rights),
-    cmocka_unit_test (a_local_address_stays_here),
   };
   return cmocka_run_group_tests_name ("netmsg: border", tests, NULL, NULL);
 }

@@ -485,13 +485,12 @@ long_descriptors_of_one_port (void **state)
 }
 
 static void
-a_source_rests_beyond_its_session (void **state)
+others_pass_a_peer_that_rests (void **state)
 {
   begin ((struct rights_budget){ 0 });
   rights_rest (node.rights, node.session[HOSTILE]);
-  assert_int_equal (give_message (HONEST, &(struct desc){ 0 }, 0, 0), DR_OK);
   assert_int_equal (give_message (HOSTILE, &(struct desc){ 0 }, 0, 0), DR_OK);
-  meet (HOSTILE);
+  assert_int_equal (give_message (HONEST, &(struct desc){ 0 }, 0, 0), DR_OK);
   assert_int_equal (node.delivered, 1);
   rights_end_rest (node.rights);
   act ();
@@ -508,7 +507,7 @@ main (void)
     cmocka_unit_test (dead_ports_in_messages_that_wait),
     cmocka_unit_test (one_port_in_many_slots),
     cmocka_unit_test (long_descriptors_of_one_port),
-    cmocka_unit_test (a_source_rests_beyond_its_session),
+    cmocka_unit_test (others_pass_a_peer_that_rests),
     cmocka_unit_test (many_rights_fill_the_window),
     cmocka_unit_test (claims_that_end_one_by_one),
     cmocka_unit_test (rights_of_many_unknown_nodes),

@@ -128,6 +128,10 @@ try_names (void)
   EXPECT (connect (fd, AT ("echo")) == 0 && shutdown (fd, SHUT_WR) == 0);
   EXPECT (send (fd, "e", 1, MSG_NOSIGNAL) < 0 && errno == EPIPE);
   EXPECT (sendto (fd, "f", 1, MSG_NOSIGNAL, AT ("echo")) < 0 && errno == EPIPE);
+  fd = socket (AF_UNIX, SOCK_DGRAM, 0); /* without a name, it moves to the other node */
+  EXPECT (connect (fd, AT ("echo")) == 0);
+  EXPECT (sendto (fd, "g", 1, 0, AT ("near")) == 1 && is_answered (near, 'g'));
+  EXPECT (connect (fd, AT ("near")) == 0 && write (fd, "h", 1) == 1 && is_answered (near, 'h'));
 }
 
 static void
@@ -168,6 +172,8 @@ try_limits (void)
   int fd = with_limit (SOCK_STREAM, SO_RCVTIMEO);
 
   EXPECT (connect (fd, AT ("busy")) == 0 && read (fd, data, 1) < 0 && errno == EAGAIN);
+  EXPECT (bind (socket (AF_UNIX, SOCK_STREAM, 0), AT ("second")) == 0);
+  EXPECT (connect (fd, AT ("second")) < 0 && errno == EISCONN);
   EXPECT (connect (with_limit (SOCK_STREAM, SO_SNDTIMEO), AT ("busy")) < 0 && errno == EAGAIN);
   fd = socket (AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0);
   EXPECT (connect (fd, AT ("busy")) < 0 && errno == EAGAIN);

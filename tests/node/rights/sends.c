@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests send and send-once rights, their notifications, and full queues.  */
 #include "steps.h"
+#include "netmsg/hurd_numbers.h"
 
 #include "mach/wait_for_room.h"
 
@@ -8,6 +9,7 @@
 #include <fcntl.h>
 #include <hurd.h>
 #include <hurd/fs.h>
+#include <hurd/socket.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
@@ -439,6 +441,21 @@ no_file_goes_to_a_directory_of_another_machine (void)
   return true;
 }
 
+/* Anybody who has the address of a socket can connect to it.  */
+static bool
+no_address_goes_to_a_socket_of_another_machine (void)
+{
+  mach_port_t address = new_pair ();
+  vm_size_t amount;
+
+  CHECK (socket_connect (box, address) == WIRE_EADDRNOTAVAIL);
+  CHECK (socket_send (box, address, 0, "", 0, NULL, MACH_MSG_TYPE_COPY_SEND, 0, NULL, 0, &amount)
+         == WIRE_EADDRNOTAVAIL);
+  destroy_receive (address);
+  drop (address);
+  return true;
+}
+
 /* Runs the job of wait_for_room at once.  */
 void
 workers_submit (struct workers *workers, struct job *job)
@@ -572,6 +589,7 @@ const struct test send_tests[] = {
   TEST_OF_NODES (full_queues_of_all_threads_hold_up_nobody),
   TEST_OF_NODES (a_crowd_of_rights_waits_for_full_queues),
   TEST_OF_NODES (no_file_goes_to_a_directory_of_another_machine),
+  TEST_OF_NODES (no_address_goes_to_a_socket_of_another_machine),
   TEST (a_false_notification_keeps_no_reply_right),
   { NULL, NULL, false },
 };
