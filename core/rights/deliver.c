@@ -238,7 +238,8 @@ first_due (struct rights *r, struct port *port)
       struct session *s = passing && m->backlog_of ? session_find (r, m->backlog_of) : NULL;
       if (!s)
         return !*rest_flag (r, m->source) && queue_receives_ready (m) ? m : NULL;
-      if ((s->blocked && port->state != STATE_DEAD) || s->rests || s->unready_in == search)
+      bool rests = m->source ? s->rests : r->sessionless_rest; /* message_bury clears the source */
+      if ((s->blocked && port->state != STATE_DEAD) || rests || s->unready_in == search)
         continue;
       if (is_ready (s, m))
         return m;

@@ -498,6 +498,23 @@ others_pass_a_peer_that_rests (void **state)
   end ();
 }
 
+/* Such a message has no source, but stays in its session's backlog.  */
+static void
+a_message_for_a_dead_port_rests (void **state)
+{
+  begin ((struct rights_budget){ 0 });
+  struct desc slots[4]
+      = { [1] = port_of (HOSTILE, 5, WIRE_RECEIVE), [3] = port_of (HOSTILE, 6, WIRE_SEND_ONCE) };
+  rights_local_dead (node.rights, node.now_us, ROOT_NAME);
+  rights_rest (node.rights, 0);
+  assert_int_equal (give_message (HOSTILE, slots, 1, 1), DR_OK);
+  assert_int_equal (node.delivered, 0);
+  rights_end_rest (node.rights);
+  act ();
+  assert_int_equal (node.delivered, 1);
+  end ();
+}
+
 int
 main (void)
 {
@@ -508,6 +525,7 @@ main (void)
     cmocka_unit_test (one_port_in_many_slots),
     cmocka_unit_test (long_descriptors_of_one_port),
     cmocka_unit_test (others_pass_a_peer_that_rests),
+    cmocka_unit_test (a_message_for_a_dead_port_rests),
     cmocka_unit_test (many_rights_fill_the_window),
     cmocka_unit_test (claims_that_end_one_by_one),
     cmocka_unit_test (rights_of_many_unknown_nodes),
