@@ -285,7 +285,8 @@ sys_bind (int fd, const struct sockaddr *name, socklen_t size)
 }
 
 /* Connects to ADDRESS, which belongs to another node's server.  A stand-in replaces the
-   descriptor's socket.  A named datagram socket stays, and only records ADDRESS.  */
+   descriptor's socket.  A named datagram socket stays, and only records ADDRESS.  An earlier
+   stand-in never stays: its server could claim a name in order to get ADDRESS.  */
 static int
 connect_elsewhere (struct open_port *socket, mach_port_t address)
 {
@@ -301,7 +302,7 @@ connect_elsewhere (struct open_port *socket, mach_port_t address)
     return error;
   tell_process (there.port);
   error = INTERRUPTIBLE (socket_connect (there.port, address));
-  if (error || there.only_sends)
+  if (error || (there.only_sends && socket->former == MACH_PORT_NULL))
     {
       drop_port (there.port);
       return error ? error : socket_connect2 (socket->port, address);
