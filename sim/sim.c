@@ -25,7 +25,7 @@ static const char usage[]
       "  --nodes K      nodes in a world, 1 to 4 (default: 2 or 3, by the seed)\n"
       "  --steps N      steps under faults (default: 400 to 3200, by the seed)\n"
       "  --faults LIST  of cuts,crashes,memory,slow,hostile,mute,moves,wide,link,sparse,far,\n"
-      "                 returns,confined,awaited,narrow,dense,onces,scarce,relaying or none\n"
+      "                 returns,confined,awaited,narrow,dense,onces,scarce,relaying,rests or none\n"
       "                 (default: by the seed):\n"
       "                   cuts     sessions end, connections fail, pairs are cut off\n"
       "                   crashes  a node loses everything and starts again\n"
@@ -47,6 +47,7 @@ static const char usage[]
       "                   onces    ports have many send-once rights, and few send rights\n"
       "                   scarce   a node makes only two spare rights for each peer\n"
       "                   relaying a relay hands no right off, as for paging\n"
+      "                   rests    a node delivers none of a peer's messages for a while\n"
       "  --trace        print every event (best with --worlds 1)\n"
       "  --dump         and, when an invariant breaks, what every engine knows\n"
       "  --keep LIST    of the one world only these parts of its steps; what sim prints as the\n"
@@ -82,6 +83,7 @@ const struct feature features[] = {
   { "onces", offsetof (struct world_options, onces), 2 | 1 << 3 },
   { "scarce", offsetof (struct world_options, scarce), 2 | 1 << 3 | 1 << 5 | 1 << 14 },
   { "relaying", offsetof (struct world_options, relaying), 1 | 1 << 19 | 1 << 10 },
+  { "rests", offsetof (struct world_options, rests), 1 << 7 | 1 << 11 | 1 << 18 },
 };
 const unsigned features_count = sizeof features / sizeof *features;
 

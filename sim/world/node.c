@@ -60,6 +60,12 @@ node_use_regions (struct node *node)
 {
   node->far = true;
 }
+
+void
+node_use_rests (struct node *node, unsigned actions)
+{
+  node->rest_after = actions;
+}
 struct mk *
 node_kernel (struct node *node)
 {
@@ -406,6 +412,28 @@ execute (struct node *node, const struct rights_action *action, uint64_t now)
     }
 }
 
+/* Lets the peer that has caused ACTION rest, if it is time for that.  */
+static void
+count_work (struct node *node, const struct rights_action *action)
+{
+  bool is_work = action->kind == RIGHTS_DELIVER || action->kind == RIGHTS_PROXY_CREATE;
+
+  if (!is_work || node->rest_after == 0 || ++node->since_rest < node->rest_after)
+    return;
+  trace (node, "the peer of session %llu rests", (unsigned long long)action->source);
+  node->since_rest = 0;
+  node->peers_rest = true;
+  rights_rest (node->engine, action->source);
+}
+
+static void
+end_rests (struct node *node)
+{
+  trace (node, "the rests end");
+  node->peers_rest = false;
+  rights_end_rest (node->engine);
+}
+
 void
 node_run (struct node *node, uint64_t now)
 {
@@ -414,6 +442,7 @@ node_run (struct node *node, uint64_t now)
     {
       node->events++;
       execute (node, &action, now);
+      count_work (node, &action);
       if (actions > 1000000)
         {
           node_wrong (node, "the engine never ends asking");
@@ -425,7 +454,7 @@ node_run (struct node *node, uint64_t now)
 size_t
 node_choices (struct node *node)
 {
-  return 1 + node->proxies + node->deliveries_count;
+  return 1 + node->proxies + node->deliveries_count + node->peers_rest;
 }
 
 bool
@@ -438,6 +467,11 @@ node_choose (struct node *node, size_t i, uint64_t now)
     {
       struct proxy *proxy = &node->proxy[i - 1];
       progress = !(proxy->paused || proxy->closing) && node_receive_from (node, proxy, now);
+    }
+  else if (node->peers_rest && i == node_choices (node) - 1)
+    {
+      end_rests (node);
+      progress = true;
     }
   else
     {

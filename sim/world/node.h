@@ -44,6 +44,8 @@ void node_destroy (struct node *);
 
 /* From now on, the data of some messages is out of line.  */
 void node_use_regions (struct node *);
+/* From now on, a peer rests after every ACTIONS deliveries or new proxies; see rights_rest.  */
+void node_use_rests (struct node *, unsigned actions);
 struct mk *node_kernel (struct node *);
 struct mk_task *node_task (struct node *);
 struct rights *node_engine (struct node *);
@@ -64,7 +66,7 @@ uint64_t node_events (const struct node *);
 void node_run (struct node *, uint64_t now);
 
 /* Returns the number of things that can happen next: receiving a notification, receiving from a
-   proxy, or trying a delivery.  */
+   proxy, trying a delivery, or ending the peers' rests.  */
 size_t node_choices (struct node *);
 /* Absorbs all state that decides what this node will do.  */
 void node_digest (struct node *, void (*absorb) (void *, const void *, size_t), void *);

@@ -41,7 +41,10 @@ struct node
   struct mk_task *task;
   struct rights *engine;
   mk_name notify;
-  bool far; /* some data is out of line, depending on its first byte */
+  bool far;            /* some data is out of line, depending on its first byte */
+  unsigned rest_after; /* actions; 0: no peer ever rests */
+  unsigned since_rest; /* actions */
+  bool peers_rest;
   struct proxy *proxy;
   size_t proxies, room;
   struct delivery *deliveries;

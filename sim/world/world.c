@@ -13,6 +13,7 @@ enum {
   REST_STEPS = 200000,
   STEP_US = 500,
   SLOW_US_MAX = 100000,
+  REST_AFTER_ACTIONS_MAX = 5,
   MEMORY_EVERY = 64, /* steps */
 };
 
@@ -222,6 +223,8 @@ world_boot (struct world *w, unsigned i)
   n->node = node_create (&asks, &config, &w->account[i].engine.alloc);
   if (w->options.far)
     node_use_regions (n->node);
+  if (w->options.rests)
+    node_use_rests (n->node, 1 + (unsigned)((w->options.seed + i) % REST_AFTER_ACTIONS_MAX));
   if (w->options.link)
     links_boot (w, i);
   w->allocation_failures = failures;

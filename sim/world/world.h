@@ -29,6 +29,7 @@ struct world_options
   bool far;                   /* some data is out of line */
   bool relaying;              /* each message needs one route; see rights.h */
   bool awaited;               /* each message makes its ports' ends awaited; see rights.h */
+  bool rests;                 /* nodes let a peer rest after a few of its messages */
   bool narrow;                /* sessions are blocked at times; real links do that themselves */
   /* A node asks only the next one for its root port, so that other sessions exist only where rights
      need them.  */
