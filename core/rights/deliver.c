@@ -202,18 +202,21 @@ is_ready (struct session *s, const struct message *m)
   return queue_receives_ready (m) && reservation_admits (s, m);
 }
 
-/* Returns the flag that tells whether the messages of SOURCE rest.  */
-static bool *
-rest_flag (struct rights *r, uint64_t source)
+static bool
+source_rests (const struct rights *r, uint64_t source)
 {
-  struct session *s = session_find (r, source);
-  return s ? &s->rests : &r->sessionless_rest;
+  const struct session *s = session_find (r, source);
+  return s ? s->rests : r->sessionless_rest;
 }
 
 void
 rights_rest (struct rights *r, uint64_t source)
 {
-  *rest_flag (r, source) = true;
+  struct session *s = session_find (r, source);
+  if (s)
+    s->rests = true;
+  else
+    r->sessionless_rest = true;
 }
 
 void
@@ -237,7 +240,7 @@ first_due (struct rights *r, struct port *port)
     {
       struct session *s = passing && m->backlog_of ? session_find (r, m->backlog_of) : NULL;
       if (!s)
-        return !*rest_flag (r, m->source) && queue_receives_ready (m) ? m : NULL;
+        return !source_rests (r, m->source) && queue_receives_ready (m) ? m : NULL;
       bool rests = m->source ? s->rests : r->sessionless_rest; /* message_bury clears the source */
       if ((s->blocked && port->state != STATE_DEAD) || rests || s->unready_in == search)
         continue;
@@ -270,7 +273,7 @@ deliver_emit (struct rights *r, struct port *port, struct rights_action *a)
     return deliver_nothing (port);
   /* A message can need thousands of proxies, so the queue is not searched again for each.  */
   struct port *unknown = port->preparing ? deliver_unknown (port->preparing) : NULL;
-  if (unknown && !*rest_flag (r, port->preparing->source))
+  if (unknown && !source_rests (r, port->preparing->source))
     return prepare (r, port, port->preparing, unknown, a);
   port->preparing = NULL;
   struct message *m = first_due (r, port);

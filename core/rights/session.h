@@ -40,10 +40,10 @@ struct session
   struct rights_key key;
   struct rights_address address;
   enum rights_trust trust;
-  bool blocked, crowded;
-  bool rests;                 /* see rights_rest */
-  bool confined;              /* see rights_session_confine */
-  bool at_fault;              /* one of the frames in `deferred` was wrong; see struct rights_use */
+  bool blocked : 1, crowded : 1;
+  bool rests : 1;             /* see rights_rest */
+  bool confined : 1;          /* see rights_session_confine */
+  bool at_fault : 1;          /* one of the frames in `deferred` was wrong; see struct rights_use */
   uint32_t long_messages;     /* in the backlog */
   uint64_t message_bytes_max; /* that the peer takes */
   struct list exports, imports, takens, owing;
