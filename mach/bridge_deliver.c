@@ -443,6 +443,28 @@ deliver_data_error (struct bridge *bridge, const struct rights_action *action, s
   refusals_end (&bridge->refusals, hold);
 }
 
+/* The sender of a lost message loses its session.  Otherwise a fault would wait for ever, or a
+   later message could confirm the lost one, as a kernel's reply does.  */
+static void
+report_loss (struct bridge *bridge, const struct rights_action *action)
+{
+  struct bridge_peer *peer = bridge_sender_of (bridge, action);
+
+  bridge->driver.log (bridge->driver.ctx, "out of memory: a message of %zu bytes was lost",
+                      action->message->body.bytes);
+  if (peer != NULL)
+    bridge_note_flood (peer, action->source);
+}
+
+static void
+deliver_split_supply (struct bridge *bridge, const struct rights_action *action,
+                      struct given *given)
+{
+  if (!pager_supply_singly (given->message))
+    report_loss (bridge, action);
+  answer_now (bridge, action, given, KERN_SUCCESS);
+}
+
 /* Serves memory_object_destroy in the kernel's place (pager_answers.h).  The object of PROXY is
    lost, as at the end of its session.  */
 static void
@@ -500,10 +522,7 @@ bridge_deliver (struct bridge *bridge, const struct rights_action *action)
   data = data_for (bridge, action, peer);
   if (!give_build (&given, action->message, to, disposition, &bridge->proxies, data))
     {
-      bridge->driver.log (bridge->driver.ctx, "out of memory: a message of %zu bytes was lost",
-                          action->message->body.bytes);
-      if (peer != NULL) /* a later message could confirm this one, as a kernel's reply does */
-        bridge_note_flood (peer, action->source);
+      report_loss (bridge, action);
       if (disposition == MACH_MSG_TYPE_MOVE_SEND_ONCE && MACH_PORT_VALID (to))
         mach_port_deallocate (mach_task_self (), to);
       give_discard (action->message, &bridge->proxies);
@@ -531,8 +550,8 @@ bridge_deliver (struct bridge *bridge, const struct rights_action *action)
     deliver_by_thread (bridge, action, &given, &treatment);
   else if ((object = controlled_object (bridge, action, ID_MEMORY_OBJECT_DATA_ERROR)) != NULL)
     deliver_data_error (bridge, action, &given, object);
-  else if (pager_supply_singly (given.message))
-    answer_now (bridge, action, &given, KERN_SUCCESS);
+  else if (pager_supply_needs_split (given.message))
+    deliver_split_supply (bridge, action, &given);
   else
     deliver_now (bridge, action, &given);
 }

@@ -158,21 +158,30 @@ supply_passes (struct controls *controls, const mach_msg_header_t *message)
 }
 
 bool
-pager_supply_singly (const mach_msg_header_t *message)
+pager_supply_needs_split (const mach_msg_header_t *message)
 {
   const struct pager_argument *arguments
       = message->msgh_id == ID_MEMORY_OBJECT_DATA_SUPPLY ? supply_arguments (message) : NULL;
 
-  if (arguments == NULL || MACH_PORT_VALID ((mach_port_t)arguments[SUPPLY_REPLY_TO].value)
-      || arguments[SUPPLY_DATA].type.msgt_number <= vm_page_size
-      || kernel_object_kind (message->msgh_remote_port) != KERNEL_OBJECT_CONTROL)
-    return false;
-  for (uint64_t at = 0; at < arguments[SUPPLY_DATA].type.msgt_number; at += vm_page_size)
-    memory_object_data_supply (message->msgh_remote_port, arguments[SUPPLY_OFFSET].value + at,
-                               arguments[SUPPLY_DATA].value + at, vm_page_size, FALSE,
-                               (vm_prot_t)arguments[SUPPLY_LOCK].value,
-                               (boolean_t)arguments[SUPPLY_PRECIOUS].value, MACH_PORT_NULL);
-  return true;
+  return arguments != NULL && !MACH_PORT_VALID ((mach_port_t)arguments[SUPPLY_REPLY_TO].value)
+         && arguments[SUPPLY_DATA].type.msgt_number > vm_page_size
+         && kernel_object_kind (message->msgh_remote_port) == KERNEL_OBJECT_CONTROL;
+}
+
+bool
+pager_supply_singly (const mach_msg_header_t *message)
+{
+  const struct pager_argument *arguments = supply_arguments (message);
+  kern_return_t result = KERN_SUCCESS;
+
+  for (uint64_t at = 0; at < arguments[SUPPLY_DATA].type.msgt_number && result == KERN_SUCCESS;
+       at += vm_page_size)
+    result
+        = memory_object_data_supply (message->msgh_remote_port, arguments[SUPPLY_OFFSET].value + at,
+                                     arguments[SUPPLY_DATA].value + at, vm_page_size, FALSE,
+                                     (vm_prot_t)arguments[SUPPLY_LOCK].value,
+                                     (boolean_t)arguments[SUPPLY_PRECIOUS].value, MACH_PORT_NULL);
+  return result == KERN_SUCCESS || result == MACH_SEND_INVALID_DEST;
 }
 
 /* If a change fails, the kernel uses the right for its reply and then destroys it again.

@@ -19,10 +19,14 @@
    A copy strategy in MESSAGE becomes MEMORY_OBJECT_COPY_DELAY.  */
 bool pager_answer_passes (struct controls *controls, mach_msg_header_t *message);
 
-/* If MESSAGE supplies several pages and asks for no reply, gives them to the kernel one by one.
-   The kernel ends a supply at a present page, and then never frees some of the remaining pages.
-   pager_answer_passes must have accepted MESSAGE; it checks for present pages only if there is a
-   reply.  MESSAGE stays the caller's.  False: nothing has happened.  */
+/* Returns whether MESSAGE supplies several pages and asks for no reply.  The kernel must then get
+   them one by one.  It ends a supply at a present page, and never frees some of the remaining
+   pages.  pager_answer_passes must have accepted MESSAGE; it checks for present pages only if there
+   is a reply.  */
+bool pager_supply_needs_split (const mach_msg_header_t *message);
+
+/* Gives the pages of such a MESSAGE to the kernel one by one.  MESSAGE stays the caller's.
+   False: a page was lost although its object lives.  */
 bool pager_supply_singly (const mach_msg_header_t *message);
 
 /* Returns whether MESSAGE of a peer asks a pager to answer this machine's kernel.  A pager of this
