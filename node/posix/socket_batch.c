@@ -107,9 +107,10 @@ exchange (mach_port_t socket, union message *message, const char *end, mach_msg_
       mach_msg_destroy (&message->header);
       return MIG_REPLY_MISMATCH;
     }
-  if (message->reply.RetCode != 0)
+  result = message->reply.RetCode;
+  if (result != KERN_SUCCESS)
     mach_msg_destroy (&message->header);
-  return message->reply.RetCode;
+  return result;
 }
 
 /* ---- reading a reply */
