@@ -19,6 +19,7 @@ enum {
   LONG_PROGRAMS = 40, /* the same, with a megabyte of arguments each */
   LOADS = 64,         /* that stall at the same time */
   LOAD_BYTES = 4 * MEGABYTE,
+  FLOOD_REFERENCES = 1000, /* more than PROGRAMS can leave in the exec server */
   TASK_CREATE = 2007,
   VM_ALLOCATE = 2021,
   VM_WRITE = 2027,
@@ -63,8 +64,7 @@ answer_as_task (mach_msg_header_t *request, mach_port_t port)
 static void
 answer_with_flood (mach_msg_header_t *request, mach_port_t port)
 {
-  enum { COUNT = 1000 };
-  static mach_port_t ports[COUNT];
+  static mach_port_t ports[FLOOD_REFERENCES];
   struct
   {
     mig_reply_header_t head;
@@ -72,11 +72,11 @@ answer_with_flood (mach_msg_header_t *request, mach_port_t port)
     mach_port_t *ports;
   } reply = { .type = { .msgt_name = MACH_MSG_TYPE_COPY_SEND,
                         .msgt_size = 32,
-                        .msgt_number = COUNT,
+                        .msgt_number = FLOOD_REFERENCES,
                         .msgt_longform = TRUE },
               .ports = ports };
 
-  for (int i = 0; i < COUNT; i++)
+  for (int i = 0; i < FLOOD_REFERENCES; i++)
     ports[i] = port;
   mig_reply_setup (request, &reply.head.Head);
   reply.head.Head.msgh_bits |= MACH_MSGH_BITS_COMPLEX;
@@ -174,6 +174,8 @@ test_registered_flood (void)
                                HURD_INIT_PORT_SLOT + 1, NULL, 0, NULL, 0, NULL, 0);
   check (error == HURD_EINVAL, "exec refuses a task with a flood of registered ports", "error %#x",
          error);
+  unsigned most = most_references (task_of ("/hurd/exec"));
+  check (most > 0 && most < FLOOD_REFERENCES, "... and keeps none of them", "%u references", most);
 }
 
 /* Returns a new file without a name, which has the contents of /bin/true.  */

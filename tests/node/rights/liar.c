@@ -401,7 +401,7 @@ full_queues (unsigned count)
 }
 
 /* Lets a window of costly messages for each of COUNT files arrive at once, behind a lookup.  Prints
-   a complaint if the lookup's answer has waited for most of them.  */
+   a complaint if the lookup's answer has waited for most of them, or if some never arrive.  */
 static void
 burst (unsigned count)
 {
@@ -409,6 +409,11 @@ burst (unsigned count)
   uint64_t files[BURST_PORTS_MAX], body[WIRE_REGIONS_MAX][2] = { 0 };
   struct wire_needs needs;
 
+  if (count > BURST_PORTS_MAX)
+    {
+      printf ("a burst has at most %d files\n", BURST_PORTS_MAX);
+      return;
+    }
   for (unsigned i = 0; i < WIRE_REGIONS_MAX; i++)
     body[i][0] = MACH_MSG_TYPE_BYTE | 8 << 8 | UINT64_C (1) << 32; /* one byte, out of line */
   wire_measure (body, sizeof body, true, &needs);
@@ -428,6 +433,8 @@ burst (unsigned count)
   for (uint64_t end = now () + PATIENCE_US;
        credited < count * UNCREDITED_MAX && !down && now () < end;)
     go_on (NULL, HEARD_US);
+  if (credited < count * UNCREDITED_MAX)
+    printf ("only %u messages of the burst were delivered\n", credited);
 }
 
 static void

@@ -5,7 +5,7 @@
 
 #include "check.h"
 
-enum { MAPPED_FILES = 4, ANSWER_MS = 5000, MOMENT_US = 500000 };
+enum { MAPPED_FILES = 4, ANSWER_MS = 5000 };
 
 static file_t
 open_nameless (void)
@@ -68,6 +68,20 @@ test_late_memory (void)
     }
 }
 
+static unsigned
+server_dead_names (void)
+{
+  mach_port_t *names = NULL;
+  mach_port_type_t *types = NULL;
+  unsigned count = 0, type_count = 0, dead = 0;
+
+  mach_port_names (server_task, &names, &count, &types, &type_count);
+  for (unsigned i = 0; i < type_count; i++)
+    dead += (types[i] & MACH_PORT_TYPE_DEAD_NAME) != 0;
+  return dead;
+}
+
+/* The server keeps the dead reply right until it is done with the write.  */
 void
 test_dead_writer (void)
 {
@@ -77,10 +91,13 @@ test_dead_writer (void)
 
   ask_write (file, map_silent (pager, &kernel), vm_page_size, reply);
   CHECK ("another write waits for its memory", receive (pager, &request, ANSWER_MS));
+  unsigned dead = server_dead_names ();
   mach_port_mod_refs (mach_task_self (), reply, MACH_PORT_RIGHT_RECEIVE, -1);
-  usleep (MOMENT_US);
+  check_equal ("... also after its writer's end", server_dead_names (), dead + 1);
   supply_zeroes (kernel);
-  usleep (MOMENT_US);
-  check_equal ("... and has no effect after its writer's end", file_stat (file).st_size, 0);
+  for (int ms = 0; server_dead_names () > dead && ms < ANSWER_MS; ms += SILENT_LOOK_MS)
+    usleep (SILENT_LOOK_MS * 1000);
+  check_equal ("... and ends when the memory comes", server_dead_names (), dead);
+  check_equal ("... without an effect", file_stat (file).st_size, 0);
   file_close (file);
 }
