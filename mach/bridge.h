@@ -11,6 +11,7 @@
 #include "core/rights/rights.h"
 #include "mach/limits.h"
 #include "mach/proxies.h"
+#include "mach/walks.h"
 #include "mach/workers.h"
 
 #include <mach.h>
@@ -33,6 +34,7 @@ struct bridge_peer
   uint64_t waiting_bytes;  /* of its messages, ports and transit; see bridge_check_waiting */
   uint64_t counted_ticket; /* of its latest message that counts in `unread` if it waits for room */
   uint64_t dirty_session;  /* the latest one in which its pagers have had dirty pages here, or 0 */
+  struct walks walks;
   struct unread unread;
   /* The latest session that has exceeded the limit on `unread`, or whose message could not be
      copied; else 0.  The bridge refuses its messages, and the driver must end it.  */

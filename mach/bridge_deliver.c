@@ -17,6 +17,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
+#include <unistd.h>
 
 struct delivery
 {
@@ -33,6 +34,7 @@ struct delivery
   uint32_t machine;         /* see objects_take */
   bool own_control;         /* see objects_take */
   uint32_t asking_rights;   /* 0 if it has few; see start_asking */
+  uint64_t walked_pages;    /* of a lock request; see walks.h */
   struct delivery *next;    /* next message without a thread */
 };
 
@@ -179,16 +181,36 @@ bridge_rights_gone (struct delivery *delivery)
   bridge_leave (bridge);
 }
 
+/* Waits until the sender of DELIVERY may make the kernel walk.  Returns that time.  */
+static uint64_t
+await_walk (const struct delivery *delivery)
+{
+  for (;;)
+    {
+      bridge_enter (delivery->bridge);
+      uint64_t now = bridge_now ();
+      uint64_t pause_us = walks_begin (&delivery->peer->walks, now, delivery->walked_pages);
+      bridge_leave (delivery->bridge);
+      if (pause_us == 0)
+        return now;
+      usleep (pause_us);
+    }
+}
+
 static void
 deliver_waiting (struct job *job)
 {
   struct delivery *delivery = (struct delivery *)job;
   struct bridge *bridge = delivery->bridge;
+  bool walks = delivery->peer != NULL && delivery->walked_pages > WALKS_FEW_PAGES;
+  uint64_t began = walks ? await_walk (delivery) : 0;
 
   give_unpark (&delivery->given);
   send_on (delivery);
   bridge_rights_gone (delivery);
   bridge_enter (bridge);
+  if (walks)
+    walks_end (&delivery->peer->walks, began, bridge_now (), delivery->walked_pages);
   end_delivery (bridge, delivery);
   bridge_leave (bridge);
 }
@@ -355,9 +377,11 @@ static void
 deliver_by_thread (struct bridge *bridge, const struct rights_action *action, struct given *given,
                    const struct treatment *treatment)
 {
+  uint64_t walked_pages = pager_locked_pages (given->message);
   struct delivery *delivery = new_delivery (bridge, action, given);
   struct bridge_peer *peer = delivery->peer;
 
+  delivery->walked_pages = walked_pages;
   delivery->asks = treatment->asks;
   delivery->for_objects = action->to.reference == WIRE_LOCAL;
   delivery->asking_rights = treatment->asking_rights;

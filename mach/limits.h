@@ -99,6 +99,12 @@
 #define PAGER_LOCK_BYTES_MAX (4ull << 30)
 #define PAGER_ANSWER_BYTES_MAX (16ull << 20)
 
+/* Long lock requests of one peer (walks.h).  */
+#define WALKS_FEW_PAGES 4096 /* a request for no more is not long */
+#define WALKS_PART 4         /* they may take this part of the time */
+#define WALKS_PAGE_NS 150    /* that a slow machine needs for one page */
+#define WALKS_LOOK_US 100000 /* a waiting request looks so often whether the last one was faster */
+
 /* Supplied pages lie below this offset.  Pages share a hash chain of the kernel if their distance
    is a multiple of the machine's memory, and freeing a chain takes quadratic time.  */
 #define PAGER_OFFSET_BYTES_MAX (1ull << 40)

@@ -93,24 +93,37 @@ answer_without_data_passes (struct controls *controls, const mach_msg_header_t *
   return true;
 }
 
+enum { LOCK_OFFSET, LOCK_BYTES, LOCK_RETURN, LOCK_FLUSH, LOCK_VALUE, LOCK_REPLY_TO, LOCK_COUNT };
+
 /* A lock counts as a few dirty pages at most, because the kernel has few pages of a long range.  */
 static bool
 lock_passes (struct controls *controls, const mach_msg_header_t *message)
 {
-  enum { OFFSET, BYTES, RETURN, FLUSH, LOCK, REPLY_TO, COUNT };
-  const struct pager_argument *arguments = arguments_of (message, COUNT);
+  const struct pager_argument *arguments = arguments_of (message, LOCK_COUNT);
   mach_port_t port = message->msgh_remote_port;
 
-  if (arguments == NULL || !is_reply_port (&arguments[REPLY_TO]) || !is_lock (&arguments[LOCK]))
+  if (arguments == NULL || !is_number (&arguments[LOCK_RETURN], 32)
+      || !is_reply_port (&arguments[LOCK_REPLY_TO]) || !is_lock (&arguments[LOCK_VALUE]))
     return false;
-  uint64_t offset = arguments[OFFSET].value, bytes = arguments[BYTES].value;
+  uint64_t offset = arguments[LOCK_OFFSET].value, bytes = arguments[LOCK_BYTES].value;
   if (!is_range (offset, bytes, PAGER_LOCK_BYTES_MAX)
       || !controls_may_lock (controls, port, offset, offset + bytes))
     return false;
-  if (!(boolean_t)arguments[FLUSH].value && allows_writing (&arguments[LOCK]))
+  if (!(boolean_t)arguments[LOCK_FLUSH].value && allows_writing (&arguments[LOCK_VALUE]))
     return controls_admit_dirty (controls, port,
                                  bytes < PAGER_ANSWER_BYTES_MAX ? bytes : PAGER_ANSWER_BYTES_MAX);
   return true;
+}
+
+uint64_t
+pager_locked_pages (const mach_msg_header_t *message)
+{
+  const struct pager_argument *arguments = arguments_of (message, LOCK_COUNT);
+
+  return message->msgh_id == ID_MEMORY_OBJECT_LOCK_REQUEST && arguments != NULL
+                 && arguments[LOCK_BYTES].value <= PAGER_LOCK_BYTES_MAX
+             ? arguments[LOCK_BYTES].value / vm_page_size
+             : 0;
 }
 
 enum { SUPPLY_OFFSET, SUPPLY_DATA, SUPPLY_LOCK, SUPPLY_PRECIOUS, SUPPLY_REPLY_TO, SUPPLY_COUNT };
@@ -289,6 +302,18 @@ delay_copies (mach_msg_header_t *message)
     ((struct pager_argument *)(message + 1))[STRATEGY].value = MEMORY_OBJECT_COPY_DELAY;
 }
 
+/* A precious page stays precious if it is not flushed.  So each short request could make the kernel
+   copy all such pages again, faster than any budget notices.  The pager knows the clean ones.  */
+static void
+copy_only_changes (mach_msg_header_t *message)
+{
+  struct pager_argument *arguments = (struct pager_argument *)(message + 1);
+
+  if (message->msgh_id == ID_MEMORY_OBJECT_LOCK_REQUEST && !(boolean_t)arguments[LOCK_FLUSH].value
+      && (int32_t)arguments[LOCK_RETURN].value != MEMORY_OBJECT_RETURN_NONE)
+    arguments[LOCK_RETURN].value = MEMORY_OBJECT_RETURN_DIRTY;
+}
+
 bool
 pager_answer_passes (struct controls *controls, mach_msg_header_t *message)
 {
@@ -305,6 +330,7 @@ pager_answer_passes (struct controls *controls, mach_msg_header_t *message)
       || !check (controls, message))
     return false;
   delay_copies (message);
+  copy_only_changes (message);
   return true;
 }
 

@@ -16,8 +16,12 @@
    deliver it before the next message to the same port.  But memory_object_destroy must never reach
    the kernel.  It would leave the pages mapped, and the faults waiting for ever.  The object's
    ports would then look like memory objects, and the kernel panics when a program maps one.
-   A copy strategy in MESSAGE becomes MEMORY_OBJECT_COPY_DELAY.  */
+   A copy strategy in MESSAGE becomes MEMORY_OBJECT_COPY_DELAY.  A lock request without a flush
+   returns only changed pages.  */
 bool pager_answer_passes (struct controls *controls, mach_msg_header_t *message);
+
+/* Returns how many pages MESSAGE covers if it is a lock request that can pass, or else 0.  */
+uint64_t pager_locked_pages (const mach_msg_header_t *message);
 
 /* Returns whether MESSAGE supplies several pages and asks for no reply.  The kernel must then get
    them one by one.  It ends a supply at a present page, and never frees some of the remaining

@@ -18,4 +18,4 @@ $(B)/host/tests/mach_bridge_receive: tests/mach/test_bridge_receive.c mach/bridg
 	$(CC) -std=gnu11 -O1 -I$(top) $(SAN) $(fuzz_mach_flags) -no-pie -Wl,--unresolved-symbols=ignore-all \
 		-o $@ $(filter-out mach/bridge_receive.c,$(filter %.c,$^)) -lcmocka
 
-host-tests: $(addprefix $(B)/host/tests/mach_,pool ranges unread watches workers pool-threads bridge_receive)
+host-tests: $(addprefix $(B)/host/tests/mach_,pool ranges unread walks watches workers pool-threads bridge_receive)

@@ -61,6 +61,7 @@
        their program or asks their server
      time for trying its messages to full      1/4                     they are tried later
        ports again
+     time for its long lock requests           1/4                     they wait
      threads that its messages or lookups use  half of what the other  the messages or lookups wait
                                                peers leave free */
 #ifndef NETMSG_BUDGET_H

@@ -283,7 +283,9 @@ commit_revoke (struct pages *p, struct page *page, uint64_t count, struct want w
   a->kind = PAGES_LOCK;
   a->flush = flush;
   a->reply = want.reply;
-  a->should_return = want.write ? PAGES_RETURN_ALL : PAGES_RETURN_NONE;
+  a->should_return = !want.write ? PAGES_RETURN_NONE
+                     : flush     ? PAGES_RETURN_ALL
+                                 : PAGES_RETURN_DIRTY;
   a->prot = flush ? PAGES_PROT_NO_CHANGE : PAGES_WRITE;
   for (uint64_t i = 0; i < count; i++)
     {

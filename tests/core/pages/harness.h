@@ -77,7 +77,7 @@ void get (struct harness *h, uint32_t client, uint64_t page, unsigned access, ui
 #define FLUSH_READER PAGES_RETURN_NONE, true, PAGES_PROT_NO_CHANGE, true
 #define FLUSH_WRITER PAGES_RETURN_ALL, true, PAGES_PROT_NO_CHANGE, false
 #define FLUSH_AGAIN PAGES_RETURN_ALL, true, PAGES_PROT_NO_CHANGE, true
-#define LOWER PAGES_RETURN_ALL, false, PAGES_WRITE, true
+#define LOWER PAGES_RETURN_DIRTY, false, PAGES_WRITE, true
 #define GRANT PAGES_RETURN_NONE, false, PAGES_PROT_NONE, false
 #define DENY PAGES_RETURN_NONE, true, PAGES_PROT_NO_CHANGE, false
 

@@ -43,6 +43,24 @@ an_object_ends_after_wrong_answers (void)
   return end_object ();
 }
 
+/* Repeated copies would fill the kernel's memory.  */
+static bool
+a_precious_page_comes_back_only_with_a_flush (void)
+{
+  CHECK (begin_object ());
+  CHECK (supply_as (0, PAGE_BYTES, false, VM_PROT_WRITE, true) == KERN_SUCCESS);
+  CHECK (lock_as (0, PAGE_BYTES, MEMORY_OBJECT_RETURN_ALL, false, VM_PROT_NO_CHANGE)
+         == KERN_SUCCESS);
+  CHECK (message_receive (&message, object, WAIT_MS) == MACH_MSG_SUCCESS);
+  CHECK (message.header.msgh_id == LOCK_COMPLETED);
+  mach_msg_destroy (&message.header);
+  CHECK (lock_as (0, PAGE_BYTES, MEMORY_OBJECT_RETURN_ALL, true, VM_PROT_NO_CHANGE)
+         == KERN_SUCCESS);
+  CHECK (kernel_sends (DATA_RETURN, WAIT_MS));
+  mach_msg_destroy (&message.header);
+  return end_object ();
+}
+
 static bool
 a_supply_with_a_reply_must_bring_new_pages (void)
 {
@@ -553,6 +571,7 @@ the_kernel_survives_random_lies (void)
 const struct test pager_tests[] = {
   TEST_OF_NODES (a_supply_must_have_whole_pages),
   TEST_OF_NODES (an_object_ends_after_wrong_answers),
+  TEST_OF_NODES (a_precious_page_comes_back_only_with_a_flush),
   TEST_OF_NODES (a_supply_with_a_reply_must_bring_new_pages),
   TEST_OF_NODES (a_supply_goes_on_behind_a_present_page),
   TEST_OF_NODES (a_refused_page_cannot_be_locked),
