@@ -254,6 +254,18 @@ S_netmsg_peer (mach_port_t control, mach_port_t port, netmsg_text_t name, int *p
 }
 
 kern_return_t
+S_netmsg_peer_of_host (mach_port_t control, const_netmsg_text_t host, netmsg_text_t name)
+{
+  if (!may_control (control))
+    return WIRE_EPERM;
+  const struct peer *peer = peers_find_host (&running->peers, host);
+  memset (name, 0, NETMSG_TEXT_BYTES);
+  if (peer != NULL)
+    snprintf (name, NETMSG_TEXT_BYTES, "%s", peer->name);
+  return KERN_SUCCESS;
+}
+
+kern_return_t
 S_netmsg_cache (mach_port_t control, mach_port_t root, mach_port_t file, mach_port_t mount)
 {
   if (!may_control (control))

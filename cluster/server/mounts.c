@@ -6,6 +6,7 @@
 #include <dirent.h>
 #include <hurd.h>
 #include <hurd/fs.h>
+#include <hurd/fsys.h>
 #include <request_limit.h>
 #include <string.h>
 
@@ -19,20 +20,23 @@ struct node
   bool listed; /* /n had the name at the last look */
   struct peer *peer;
   mach_port_t translator; /* send right to the mount's control port, or null */
+  string_t host;          /* that the translator has mounted; empty: it is no mount of netmsg */
 };
 
 static struct node nodes[PEERS_MAX];
 static unsigned node_count;
 
 /* Returns the peer for which NODE's mount speaks, or NULL.  A mounted host can answer a lookup with
-   another node's ports.  So all three must be one peer's, and a mount with that peer's name goes
-   first.  */
+   another node's ports, or leave its own there for a while.  So all three must be the host's, and a
+   mount with that peer's name goes first.  */
 static struct peer *
 peer_of_mount (const struct node *node, mach_port_t root, mach_port_t exec, mach_port_t door)
 {
   struct peer *peer = peer_of_port (door);
 
   if (peer == NULL || peer_of_port (root) != peer || peer_of_port (exec) != peer)
+    return NULL;
+  if (node->host[0] != '\0' && !peer_is_host (peer, node->host))
     return NULL;
   for (const struct node *other = nodes; other < nodes + node_count; other++)
     if (other != node && strcmp (other->name, peer->name) == 0)
@@ -83,6 +87,7 @@ connect_node (void *argument)
   char path[sizeof NODES "/" + NODE_NAME_BYTES];
   mach_port_t root, exec = MACH_PORT_NULL, door = MACH_PORT_NULL;
   mach_port_t below, translator = MACH_PORT_NULL;
+  string_t host = "";
 
   strcat (strcpy (path, NODES "/"), node->name);
   posix_limit_requests (SILENCE_MS);
@@ -95,9 +100,11 @@ connect_node (void *argument)
   below = file_name_lookup (path, O_NOTRANS, 0);
   file_get_translator_cntl (below, &translator);
   drop_port (below);
+  fsys_get_source (translator, host);
   pthread_mutex_lock (&server.lock);
   forget_mount (node);
   node->translator = translator;
+  memcpy (node->host, host, sizeof host - 1);
   found (node, root, exec, door);
   run_actions ();
   pthread_mutex_unlock (&server.lock);

@@ -37,6 +37,8 @@ struct peer
 /* Returns the record of the peer that receives from PORT, with what it may run here.  NULL: there
    is no such peer, or it must not get the rights of our programs.  */
 struct peer *peer_of_port (mach_port_t port);
+/* Returns whether a mount of HOST, a name or an address, leads to PEER.  */
+bool peer_is_host (const struct peer *peer, const char *host);
 /* Gives PEER the send rights from its mount, in place of the old ones.  PEER gets jobs until ROOT
    or EXEC dies, or until peer_drop_rights.  */
 void peer_take_rights (struct peer *peer, mach_port_t root, mach_port_t exec, mach_port_t door);

@@ -213,6 +213,18 @@ peer_of_port (mach_port_t port)
   return peer;
 }
 
+bool
+peer_is_host (const struct peer *peer, const char *host)
+{
+  mach_port_t control = file_name_lookup (NETMSG, O_RDONLY, 0);
+  netmsg_text_t asked = "", name = "";
+
+  strncat (asked, host, sizeof asked - 1);
+  kern_return_t result = netmsg_peer_of_host (control, asked, name);
+  drop_port (control);
+  return result == KERN_SUCCESS && strcmp (name, peer->name) == 0;
+}
+
 /* --- greetings -------------------------------------------------------------------- */
 
 static bool
