@@ -83,9 +83,9 @@ S_dir_readdir (open_t open, mach_port_t reply, mach_msg_type_name_t reply_type, 
     return HURD_ENOENT;
   if (entry < 0)
     return HURD_EINVAL;
-  /* A cache may know the first entries by their numbers, and ask for the rest.  */
-  if (entry == 0 && directory->opens == 1 && !directory->promised)
-    directory_compact (&directory->names);
+  if (entry == 0 && directory->opens == 1 && !open->description->was_listed)
+    node_compact (directory);
+  open->description->was_listed = true;
   if (room == 0 || room > TMPFS_READDIR_BYTES_MAX)
     room = TMPFS_READDIR_BYTES_MAX;
   *amount = measure (directory, entry, entries, room, &bytes);

@@ -52,6 +52,7 @@ struct description
   int flags; /* HURD_O_READ, HURD_O_WRITE, HURD_O_APPEND and others */
   int64_t offset;
   bool is_writing; /* a write at OFFSET waits for kernels, and will move OFFSET */
+  bool was_listed; /* its user may keep the numbers of entries, as for seekdir */
   pid_t owner;
   uint32_t losses;     /* filemap_losses at the open, or at the last file_sync */
   uint64_t lent_stamp; /* of the last loan, until its bytes are in the file; then 0 */

@@ -136,13 +136,21 @@ node_opened (struct node *node)
 }
 
 void
+node_compact (struct node *directory)
+{
+  /* A cache may know the first entries by their numbers, and ask for the rest.  */
+  if (!directory->promised)
+    directory_compact (&directory->names);
+}
+
+void
 node_closed (struct store *store, struct node *node)
 {
   assert (node->opens);
   node->opens--;
   if (S_ISDIR (node->mode) && !node->opens
       && node->names.slot_count > 2 * node->names.names + MANY_HOLES)
-    directory_compact (&node->names);
+    node_compact (node);
   node_drop (store, node);
 }
 

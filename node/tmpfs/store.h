@@ -101,6 +101,9 @@ void node_ref (struct node *node);
 void node_drop (struct store *store, struct node *node);
 void node_opened (struct node *node);                      /* takes a reference */
 void node_closed (struct store *store, struct node *node); /* drops it */
+/* Closes the holes among the entries of DIRECTORY, unless a cache knows it.  That renumbers the
+   entries, so no open may have a position in the listing.  */
+void node_compact (struct node *directory);
 
 /* Makes a node without a name, with one reference for the caller.  MODE contains the type.  */
 int node_make (struct store *store, uint32_t mode, uint32_t uid, uint32_t gid, struct node **made);

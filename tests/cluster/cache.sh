@@ -113,6 +113,8 @@ on 1 'mkdir /s/one /s/two && : >/s/one/f && ln /s/one/f /s/two/f' && [ "$(on 2 "
 	on 1 'settrans /s/one/f /hurd/fifo' || bail_out "a file that node 2 has listed becomes a pipe"
 equal "all directories of a file show its new type" pp "$(on 2 "$types")"
 
+equal "a listing is whole if the cache has only its start" 200 "$(on 2 120 '/tests/cluster/half-listed /n/node1/tmp/half')"
+
 make_many() { on 1 'mkdir /s/many && cd /s/many && for i in $(seq 220); do : >$i; done' || bail_out "node 1 makes many files"; }
 make_many
 equal "a cache does not use up its user's opens" 220 "$(on 2 60 'ls -ln /m/many | grep -c ^-')"

@@ -175,6 +175,10 @@ test_readdir (void)
   check_equal ("dot and dot dot", count_names (many, ".", 0, false), 2);
   check_equal ("each removed while reading", count_names (many, "name-", 2000, true), NAMES);
   check_equal ("none left", count_names (many, "name-", 0, false), 0);
+  CHECK_OK ("the last entry", dir_readdir (many, &data, &size, NAMES + 1, -1, 0, &amount));
+  check_equal ("... keeps its number while the listing is open", amount, 1);
+  vm_deallocate (mach_task_self (), (vm_address_t)data, size);
+  size = 0;
   CHECK_OK ("beyond the end", dir_readdir (many, &data, &size, 1000, -1, 0, &amount));
   check_equal ("... is nothing", amount, 0);
   CHECK_OK ("one entry", dir_readdir (many, &data, &size, 0, 1, 0, &amount));
