@@ -287,15 +287,19 @@ take_descriptor (int fd)
 }
 
 void
+fd_drop (int fd)
+{
+  struct open_port *open_port = take_descriptor (fd);
+
+  if (open_port)
+    open_port_put (open_port);
+}
+
+void
 fd_drop_all (void)
 {
   for (int fd = 0; fd < fd_table.fds_end; fd++)
-    {
-      struct open_port *open_port = take_descriptor (fd);
-
-      if (open_port)
-        open_port_put (open_port);
-    }
+    fd_drop (fd);
 }
 
 /* Gives back the reference of a descriptor that was closed.  A thread in epoll_wait has one too,

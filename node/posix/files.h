@@ -117,7 +117,9 @@ long fd_duplicate_from (int fd, int lowest, bool close_on_exec);
 long fd_close_on_exec (int fd, int set);
 /* The process has another controlling terminal now, or none.  */
 void fd_forget_terminals (void);
-/* Closes all descriptors without a request to any server, before the process ends.  */
+/* Closes FD, if it is open, but leaves the process's record locks and mq_notify alone.  */
+void fd_drop (int fd);
+/* The same for all descriptors, before the process ends.  */
 void fd_drop_all (void);
 
 /* ---- fd_inherit.c */

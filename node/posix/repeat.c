@@ -110,9 +110,10 @@ repeat_cancel (bool may_have_run)
 void
 repeat_await (void)
 {
+  /* The new program ends the locks of these files.  A late close here would end its own.  */
   for (int fd = 0; fd < FD_MAX; fd++)
     if (fd_close_on_exec (fd, -1) > 0)
-      sys_close (fd);
+      fd_drop (fd);
   await_return ();
   signal_thread_exec_failed ();
   signal_thread_announce ();

@@ -41,6 +41,8 @@ contains "spread says when it cannot place" '^spread: all programs stay' "$(on 1
 rerun() { on 1 "seq 3 >/tmp/lines; /tests/cluster/lost-node $1 sh -c '$2' </tmp/lines" | xargs; } # WHEN COMMAND
 equal "a job reads its input again if the node is lost before it answers" '1 2 3' "$(rerun early /bin/cat)"
 equal "... or afterwards" '1 2 3' "$(rerun late /bin/cat)"
+equal "the waiting task leaves the process's locks to the job" 'held again' \
+	"$(on 1 'lost=/tests/cluster/lost-node; $lost locked $lost locker </dev/null' | xargs)"
 partly_read='exec 2>/dev/null; read first; /bin/cat; echo $?'
 equal "a job is lost if its input was partly read, and has moved" '158, 158' \
 	"$(rerun early "$partly_read"), $(rerun late "$partly_read")"
@@ -125,8 +127,14 @@ contains "... and it gets no programs" '^node1( node2)?$' "$(six 'sleep 1')"
 equal "... but it still has all slots for its own" 6 "$(on 3 'spread -n')"
 contains "on says that the node has no mount" "mount the node's root there" "$(on 1 'on node3 true 2>&1')"
 
+on 1 'rmdir /n/node3' && on 2 'netmsg -s /n/node3' || bail_out "node 2 serves the root of node 3"
+shows_node3() { [ "$(on 1 'spread -n >/dev/null 2>&1; cat /n/node2/etc/hostname 2>&1')" = node3 ]; }
+within 10 shows_node3 || bail_out "node 1 finds node 3 in its mount of node 2"
+equal "a mount does not speak for another node than its host" 2 "$(on 1 'sleep 2; spread -n 2>/dev/null')"
+on 2 'netmsg stop; netmsg -s /' && within 10 four_slots || bail_out "node 2 serves its own root again"
+
 # Node 3 ends its session, so node 1 must find it again.
-on 1 'rmdir /n/node3 && mkdir /n/big && settrans -a /n/big netmsg --lazy node3' &&
+on 1 'mkdir /n/big && settrans -a /n/big netmsg --lazy node3' &&
 	on 3 'netmsg stop; netmsg -s /' || bail_out "node 3 has another mount"
 six_slots() { [ "$(on 1 'spread -n')" = 6 ]; }
 passes "a removed mount does not keep its node away" within 5 six_slots

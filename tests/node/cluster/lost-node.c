@@ -6,10 +6,13 @@
      late     after the node has answered the request to execute
      early    before that answer
      once     the same without -r
-     never    the job's task dies at once instead; the job must be PROGRAM's own process  */
+     never    the job's task dies at once instead; the job must be PROGRAM's own process
+     locked   like late, but prints whether the old task has left its lock to the new program.
+              PROGRAM must be `lost-node locker'  */
 #include "spread_reply_user.h"
 #include "mach/reply.h"
 
+#include <fcntl.h>
 #include <hurd.h>
 #include <hurd/process.h>
 #include <stdbool.h>
@@ -19,6 +22,7 @@
 #include <unistd.h>
 
 enum { REQUEST_BYTES = 32768, WAIT_MS = 20000 };
+enum { LOCKED_FD = 3, PIPE_READ_FD, PIPE_WRITE_FD }; /* of `locked' and its locker */
 
 static union
 {
@@ -65,6 +69,33 @@ give_dead_task (pid_t job)
   say_it_runs ();
 }
 
+static bool
+open_for_locker (void)
+{
+  int ends[2];
+
+  return fileno (tmpfile ()) == LOCKED_FD && pipe (ends) == 0 && ends[1] == PIPE_WRITE_FD;
+}
+
+static int
+lock_and_execute (void)
+{
+  for (int fd = LOCKED_FD; fd <= PIPE_WRITE_FD; fd++)
+    fcntl (fd, F_SETFD, FD_CLOEXEC);
+  return lockf (LOCKED_FD, F_LOCK, 0) || execl ("/bin/echo", "echo", "again", NULL);
+}
+
+/* The old task closes the pipe after the locked file.  */
+static void
+report_lock (void)
+{
+  char byte;
+
+  close (PIPE_WRITE_FD);
+  puts (read (PIPE_READ_FD, &byte, 1) == 0 && lockf (LOCKED_FD, F_TEST, 0) != 0 ? "held" : "free");
+  fflush (stdout);
+}
+
 int
 main (int argc, char **argv)
 {
@@ -72,7 +103,12 @@ main (int argc, char **argv)
   char bytes[2];
   int status;
 
+  if (argc == 2 && strcmp (argv[1], "locker") == 0)
+    return lock_and_execute ();
   if (argc < 3 || mach_port_insert_right (mach_task_self (), port, port, MACH_MSG_TYPE_MAKE_SEND))
+    return 2;
+  bool locks = strcmp (argv[1], "locked") == 0;
+  if (locks && !open_for_locker ())
     return 2;
   pid_t child = fork ();
   if (child == 0)
@@ -87,11 +123,13 @@ main (int argc, char **argv)
       puts ("lost-node: no job came, or there is no input");
       return 1;
     }
-  if (strcmp (argv[1], "late") == 0)
+  if (locks || strcmp (argv[1], "late") == 0)
     say_it_runs ();
   if (strcmp (argv[1], "never") == 0)
     give_dead_task (child);
   mach_msg_destroy (&request.head);
+  if (locks)
+    report_lock ();
   mach_port_destroy (mach_task_self (), port);
   if (wait (&status) < 0)
     return 1;
