@@ -9,6 +9,7 @@
 #include "regions.h"
 #include "signals.h"
 #include "usage.h"
+#include <address_space.h>
 #include <elf.h>
 #include <string.h>
 #include <sys/param.h>
@@ -20,6 +21,7 @@ enum {
   STACK_BYTES = 8 << 20,
   STACK_BYTES_MAX = 1 << 30,
   STACK_SPARE_BYTES = 128 << 10, /* stay below the caller under any limit: system calls run there */
+  UNCHECKED_BYTES_MAX = 1 << 30, /* are mapped between two looks at the address space's size */
   LOOK_MS = 100,
   US_PER_SECOND = 1000000,
 };
@@ -163,19 +165,24 @@ growth (vm_address_t replaced, size_t bytes, bool only_data)
 bool
 limits_allow_memory (unsigned long replaced, size_t bytes, bool is_data)
 {
-  rlim_t all = resource_limits[RLIMIT_AS].rlim_cur;
+  static size_t unchecked_bytes;
+  rlim_t all = MIN (resource_limits[RLIMIT_AS].rlim_cur, ADDRESS_SPACE_BYTES_MAX);
   rlim_t data = is_data ? resource_limits[RLIMIT_DATA].rlim_cur : RLIM_INFINITY;
   vm_address_t stack = posix_startup.stack_base, top = stack + posix_startup.stack_size;
   struct task_basic_info info;
   mach_msg_type_number_t count = TASK_BASIC_INFO_COUNT;
 
-  if ((all == RLIM_INFINITY && data == RLIM_INFINITY)
-      || task_info (mach_task_self (), TASK_BASIC_INFO, (task_info_t)&info, &count))
+  /* A process without limits seldom pays for a call of the kernel.  */
+  if (all == ADDRESS_SPACE_BYTES_MAX && data == RLIM_INFINITY && bytes < UNCHECKED_BYTES_MAX
+      && __atomic_add_fetch (&unchecked_bytes, bytes, __ATOMIC_RELAXED) < UNCHECKED_BYTES_MAX)
+    return true;
+  if (task_info (mach_task_self (), TASK_BASIC_INFO, (task_info_t)&info, &count))
     return true;
   /* Most of the main stack is only reserved, so it always counts with its usual size.  */
   size_t used = info.virtual_size - posix_startup.stack_size;
   if (!fits (growth (replaced, bytes, false), used + STACK_BYTES, all))
     return false;
+  __atomic_store_n (&unchecked_bytes, 0, __ATOMIC_RELAXED);
   /* The kernel does not count data apart, and the count here takes a call for each region.  */
   return fits (bytes, used, data)
          || fits (growth (replaced, bytes, true),

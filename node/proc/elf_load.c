@@ -2,6 +2,7 @@
 #include "elf_load.h"
 #include <elf.h>
 #include <string.h>
+#include <address_space.h>
 #include <hurd_abi.h>
 #include <libc_version.h>
 #include "allocate.h"
@@ -210,7 +211,7 @@ elf_load (mach_port_t task, const struct elf_source *source, struct elf_program 
 {
   Elf64_Ehdr header;
   Elf64_Phdr segments[ELF_MAX_PHDRS];
-  size_t table_size;
+  size_t table_size, mapped_bytes = 0;
   int error = read_exactly (source, 0, &header, sizeof header);
 
   if (error)
@@ -234,6 +235,9 @@ elf_load (mach_port_t task, const struct elf_source *source, struct elf_program 
         continue;
       if (!segment_is_sound (segment))
         return HURD_ENOEXEC;
+      mapped_bytes += segment->p_memsz;
+      if (mapped_bytes > ADDRESS_SPACE_BYTES_MAX)
+        return HURD_ENOMEM;
       error = check_library (source, segment, header.e_entry);
       if (error == 0)
         error = load_segment (task, source, segment);

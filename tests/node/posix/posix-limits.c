@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests resource limits.  With an argument this program checks that exec has handed them on.  */
+#include <address_space.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <mqueue.h>
@@ -189,6 +190,29 @@ memory (void)
   return errno == ENOMEM && malloc (2 * MEMORY_BYTES) == NULL && malloc (100000) != NULL ? 0 : 3;
 }
 
+/* Returns how many mappings of BYTES fit, but stops at twice the limit.  */
+static size_t
+count_mappings (size_t bytes, int flags, int fd)
+{
+  size_t count = 0;
+
+  while (count < 2 * ADDRESS_SPACE_BYTES_MAX / bytes
+         && mmap (NULL, bytes, PROT_READ, flags, fd, 0) != MAP_FAILED)
+    count++;
+  return count;
+}
+
+static int
+address_space (void)
+{
+  const size_t large = ADDRESS_SPACE_BYTES_MAX / 4, small = 64 << 20;
+
+  if (count_mappings (large, MAP_SHARED, fileno (tmpfile ())) != 3 || errno != ENOMEM)
+    return 1;
+  size_t bytes = count_mappings (small, MAP_PRIVATE | MAP_ANONYMOUS, -1) * small;
+  return bytes > large / 2 && bytes < 2 * large && errno == ENOMEM ? 0 : 2;
+}
+
 static int
 shrinking (void)
 {
@@ -376,6 +400,7 @@ main (int argc, char **argv)
   in_child ("accept-reserves-a-descriptor", accept_reserves);
   in_child ("file-size", file_size);
   in_child ("memory", memory);
+  in_child ("address-space", address_space);
   in_child ("a-long-file-may-shrink", shrinking);
   in_child ("the-library's-files-are-free", hidden_files);
   in_child ("reserved-memory-is-no-data", reserved_memory);

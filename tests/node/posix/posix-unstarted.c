@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Programs that never start cannot make the exec server use memory without a limit.  A program
    whose file changes during the exec starts as a whole, or not at all.  */
+#include <address_space.h>
 #include <elf.h>
 #include <fcntl.h>
 #include <hurd/fs.h>
@@ -269,6 +270,23 @@ long_program (bool old)
   if (old)
     futimens (fd, (struct timespec[]){ { 1 }, { 1 } });
   return getdport (fd);
+}
+
+static void
+test_vast_program (void)
+{
+  struct
+  {
+    Elf64_Ehdr header;
+    Elf64_Phdr segment;
+  } program = { elf_header (1),
+                { PT_LOAD, .p_vaddr = MEGABYTE, .p_memsz = 2 * ADDRESS_SPACE_BYTES_MAX } };
+  int fd = fileno (tmpfile ());
+
+  write (fd, &program, sizeof program);
+  int error = ask_exec (getdport (fd), NULL, 0);
+  check (error == HURD_ENOMEM, "exec refuses a program that exceeds the address space", "error %#x",
+         error);
 }
 
 /* Serves PORT as a task, and as the file REAL without a memory object.  Returns the reply right of
@@ -561,5 +579,6 @@ main (int argc, char **argv)
   test_stalled_loads ("so do tasks that stall", long_program (false), VM_WRITE);
   test_waiting_programs ();
   test_registered_flood ();
+  test_vast_program ();
   return check_result ("posix-unstarted");
 }
