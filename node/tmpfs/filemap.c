@@ -48,9 +48,11 @@ filemap_claim (struct user_pager_info *map, uint64_t size)
   uint64_t bytes = pager_bytes (size);
   if (bytes <= map->claimed)
     return true;
-  /* Programs run in a full file system.  But a long file, or one that grows, gets no reserve: it
-     could take all of it, and nobody could open a file.  */
-  bool few = !map->claimed && bytes <= heap.reserve / 4;
+  /* Programs run in a full file system.  But a long file, or one that grows, gets no reserve,
+     because it would keep programs out.  All pagers together leave a part of it for opens.  */
+  uint64_t part = heap.reserve / TMPFS_PAGER_RESERVE_PART;
+  bool few
+      = !map->claimed && bytes <= part && heap_counted () + bytes + part <= heap.max + heap.reserve;
   if (!(few ? heap_claim_reserve : heap_claim) (bytes - map->claimed))
     return false;
   map->claimed = bytes;

@@ -7,6 +7,7 @@
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
@@ -14,7 +15,7 @@
 #include <unistd.h>
 #include "check.h"
 
-enum { MIB = 1 << 20, TRIES = 150, PAUSE_US = 100000, NAMES = 4096 };
+enum { MIB = 1 << 20, TRIES = 150, PAUSE_US = 100000, NAMES = 4096, OPENS = 20 };
 
 static long
 free_bytes (void)
@@ -206,6 +207,32 @@ test_no_more_opens (void)
   system ("settrans -fg few; rmdir few");
 }
 
+/* Maps empty files until the disk refuses even a short one.  */
+static void
+test_many_mapped_files (void)
+{
+  int mapped = 0, opens = 0, fds[OPENS];
+
+  system ("mkdir mapped && settrans -a mapped /hurd/tmpfs 8000000");
+  for (long bytes = 64l * MIB; bytes >= getpagesize () && mapped < NAMES;)
+    {
+      int fd = open ("mapped", O_TMPFILE | O_RDWR, 0600);
+
+      if (ftruncate (fd, bytes) || mmap (NULL, 1, PROT_READ, MAP_SHARED, fd, 0) == MAP_FAILED)
+        bytes -= bytes / 8;
+      else
+        mapped++;
+      close (fd);
+    }
+  while (opens < OPENS && (fds[opens] = open ("mapped", O_RDONLY)) >= 0)
+    opens++;
+  check (mapped > 0 && mapped < NAMES && opens == OPENS, "mapped files leave room for opens",
+         "%d mapped, %d opens", mapped, opens);
+  while (opens > 0)
+    close (fds[--opens]);
+  system ("settrans -fg mapped; rmdir mapped");
+}
+
 int
 main (int argc, char **argv)
 {
@@ -217,6 +244,7 @@ main (int argc, char **argv)
   check (system ("df . | grep -q '^/hurd/tmpfs '") == 0, "df shows no option or size as a name",
          "it does");
   test_no_more_opens ();
+  test_many_mapped_files ();
   test_mount_table ();
   test_dead_directory ();
   test_received_dead_directory ();
