@@ -16,7 +16,6 @@ enum device_kind {
   DEVICE_URANDOM = 9
 };
 enum { MEMORY_MAJOR = 1, TERMINAL_MAJOR = 5 };
-enum { RANDOM_BYTES_MAX = 65536, RANDOM_PIECE_BYTES = 256 };
 
 static const struct
 {
@@ -56,8 +55,7 @@ read_random (char *data, size_t bytes)
 {
   for (size_t done = 0; done < bytes;)
     {
-      size_t piece = bytes - done < RANDOM_PIECE_BYTES ? bytes - done : RANDOM_PIECE_BYTES;
-      ssize_t got = getrandom (data + done, piece, 0);
+      ssize_t got = getrandom (data + done, bytes - done, 0);
       if (got <= 0)
         return HURD_EIO;
       done += (size_t)got;
@@ -68,9 +66,7 @@ read_random (char *data, size_t bytes)
 size_t
 character_device_readable (const struct node *node, size_t wanted)
 {
-  if (minor (node->device) == DEVICE_NULL)
-    return 0;
-  return is_random (node) && wanted > RANDOM_BYTES_MAX ? RANDOM_BYTES_MAX : wanted;
+  return minor (node->device) == DEVICE_NULL ? 0 : wanted;
 }
 
 error_t
