@@ -1,12 +1,12 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # /bin/make: Debian's GNU make, unmodified. make-config.h replaces its configure script.
-# make-targets.c removes the targets of interrupted jobs.
+# make-targets.c removes the targets of interrupted jobs.  make-load.c serves `make -l'.
 
 make_tree := $(B)/node/make
 
 # The sources for other systems stay out.
 $(make_tree)/make.o: $(B)/src/.make node/ports/make-config.h node/ports/make.mk \
-		node/ports/make-targets.c $(NODE_HEADERS)
+		node/ports/make-load.c node/ports/make-targets.c $(NODE_HEADERS)
 	rm -rf $(make_tree)
 	mkdir -p $(make_tree)
 	cp node/ports/make-config.h $(make_tree)/config.h
@@ -18,7 +18,7 @@ $(make_tree)/make.o: $(B)/src/.make node/ports/make-config.h node/ports/make.mk 
 			-I$(make_tree) -I$(B)/src/make/src -I$(B)/src/make/lib -ffunction-sections \
 			-c -o $(make_tree)/$$(basename $$source .c).part.o $$source || exit 1; \
 	done
-	ld -r --wrap=delete_child_targets -o $@ $(make_tree)/*.part.o
+	ld -r --wrap=delete_child_targets --wrap=open -o $@ $(make_tree)/*.part.o
 	rm -f $(make_tree)/*.part.o
 
 $(B)/node/root/bin/make: $(make_tree)/make.o $(NODE_LIBC)

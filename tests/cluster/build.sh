@@ -53,6 +53,8 @@ equal "cc does not take a read error for the end of a file" '1 none' \
 	echo $?; [ -e bad.o ] || echo none' | xargs)"
 contains "cc refuses to run a program in its own memory" '^tcc: -run ' "$(on 1 'cc -run /tmp/sum.c 2>&1')"
 
+equal "make -l starts no second job beyond its load" 'a a b b' \
+	"$(on 1 'printf "a b:; @echo \$@; sleep 1; echo \$@" | make -s -f - -j -l0.01 a b' | xargs)"
 equal "make stops at an error" '2' "$(on 1 'cd /build && make wrong >/tmp/log 2>&1; echo $?')"
 contains "... and shows it" "broken.c:1: error: 'nothing' undeclared" "$(on 1 'cat /tmp/log')"
 equal "... before the next goal" no "$(on 1 'test -e /build/after && echo yes || echo no')"
