@@ -195,7 +195,8 @@ __wrap_exit (int status)
   bool is_answer = status == 0 || (status == 1 && (command_is ("diff") || command_is ("cmp")));
 
   fflush (NULL);
-  for (int fd = 0; is_answer && fd < outputs_end; fd++)
+  /* Standard input stays open, so that exit can give back what was read ahead.  */
+  for (int fd = STDOUT_FILENO; is_answer && fd < outputs_end; fd++)
     if (fd != STDERR_FILENO)
       __wrap_close (fd);
   if (is_answer && write_error != 0)

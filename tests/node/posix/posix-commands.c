@@ -84,6 +84,15 @@ static const struct
                                              "chmod +x script && [ \"$(./script)\" = runs ]" },
   { "/proc has a folder for a process as long as it exists",
     "ended=$(sh -c 'echo $$') && [ -d /proc/$$ ] && [ -d /proc/self/ ] && [ ! -e /proc/$ended ]" },
+  { "commands leave the rest of a file to the next one",
+    "seq 9 >lines && [ \"$( (head -n 2; head -c 2; grep -m 1 4; tac) <lines | xargs)\" = '1 2 3 4 "
+    "9 8 7 6 5' ]" },
+  { "the shell knows the C library's real-time signals",
+    "trap 'exit 0' RTMIN; /bin/kill -s RTMIN $$; exit 1" },
+  { "... and the same numbers for the others",
+    "[ $(kill -l 36) = RTMIN+1 ] && [ $(kill -l 64) = RTMAX ]" },
+  { "dd gets whole blocks of random bytes",
+    "[ $(dd if=/dev/urandom bs=1500k count=2 2>/dev/null | wc -c) = 3072000 ]" },
   { "uname names the system", "[ \"$(uname -o)\" = Drove ]" },
 };
 
