@@ -17,7 +17,8 @@
 /* Tracing waits for a terminal above this.  No less than a batch, or each wait lasts the delay.  */
 #define OUTPUT_TERMINAL_BYTES (16u << 10)
 
-#define TASK_END_MS 20  /* for a task that may be ending, before we ask for it again */
-#define REST_LOOK_MS 10 /* between two looks whether a let-go task still needs us */
+#define EARLY_END_MS 2000 /* for the news that a program has ended before its exec */
+#define TASK_END_MS 20    /* for a task that may be ending, before we ask for it again */
+#define REST_LOOK_MS 10   /* between two looks whether a let-go task still needs us */
 
 #endif

@@ -157,6 +157,16 @@ attach (struct tracing *tracing, int pid)
   return check_attached (pid, result);
 }
 
+/* Returns whether the user's process soon tells that the program has ended, as by an early ^C.  */
+static bool
+program_ends_soon (const struct tracing *tracing)
+{
+  for (int ms = 0; ms < EARLY_END_MS && !tracing->program_ended && !tracing->stop;
+       ms += TASK_END_MS)
+    nanosleep (&(struct timespec){ 0, TASK_END_MS * 1000000 }, NULL);
+  return tracing->program_ended || tracing->stop;
+}
+
 /* Traces the program that PID will execute, and lets PID do so.  */
 static bool
 start_program (struct tracing *tracing, int pid, int go)
@@ -164,10 +174,11 @@ start_program (struct tracing *tracing, int pid, int go)
   mach_port_t proc = getproc (), task, process;
 
   if (proc_pid2task (proc, pid, &task) != 0 || proc_task2proc (proc, task, &process) != 0)
-    return fail ("process %d has just ended, or the process server does not know it", pid);
+    return program_ends_soon (tracing) || fail ("the process server does not know process %d", pid);
   if (interpose_next_program (tracing->interposer, task, process, pid) != INTERPOSE_OK)
-    return fail ("cannot get between process %d and the process server", pid);
-  return write (go, "g", 1) == 1;
+    return program_ends_soon (tracing)
+           || fail ("cannot get between process %d and the process server", pid);
+  return write (go, "g", 1) == 1 || program_ends_soon (tracing);
 }
 
 /* Nobody reads the trace any more, as after `rpctrace -p PID 2>&1 | head'.  */
