@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The character devices that tmpfs serves itself.  */
 #include <errno.h>
+#include <pthread.h>
 #include <string.h>
 #include <sys/random.h>
 #include <sys/sysmacros.h>
 #include <hurd_abi.h>
 
+#include "limits.h"
 #include "objects.h"
 
 enum device_kind {
@@ -63,6 +65,22 @@ read_random (char *data, size_t bytes)
   return 0;
 }
 
+/* A mebibyte takes 0.1 s under QEMU, so other requests go on meanwhile.  Only one thread fills its
+   answer at a time, because the waiting ones then use no memory.  */
+static error_t
+read_much_random (char *data, size_t bytes)
+{
+  static pthread_mutex_t filling = PTHREAD_MUTEX_INITIALIZER;
+  error_t error = server_wait_begin ();
+  if (error)
+    return error;
+  pthread_mutex_lock (&filling);
+  error = read_random (data, bytes);
+  pthread_mutex_unlock (&filling);
+  server_wait_end ();
+  return error;
+}
+
 size_t
 character_device_readable (const struct node *node, size_t wanted)
 {
@@ -73,7 +91,7 @@ error_t
 character_device_read (const struct node *node, char *data, size_t bytes)
 {
   if (is_random (node))
-    return read_random (data, bytes);
+    return (bytes > TMPFS_RANDOM_FEW_BYTES ? read_much_random : read_random) (data, bytes);
   memset (data, 0, bytes);
   return 0;
 }

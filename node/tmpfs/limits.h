@@ -41,6 +41,7 @@
 #define TMPFS_LINKS_MAX 0x7fffffffu
 #define TMPFS_SYMLINKS_MAX 40u             /* followed in one lookup */
 #define TMPFS_READ_BYTES_MAX (4u << 20)    /* in one reply; longer reads are short */
+#define TMPFS_RANDOM_FEW_BYTES (64u << 10) /* a longer read of a random device releases the lock */
 #define TMPFS_READDIR_BYTES_MAX (1u << 20) /* in one reply */
 #define TMPFS_PASSIVE_BYTES_MAX 16384u     /* of a passive translator's arguments */
 #define TMPFS_REPARENTED_DEPTH_MAX 64u     /* roots within roots, which file_reparent makes */

@@ -338,7 +338,7 @@ bool device_is_known (const struct node *node);
 /* Tells whether NODE is /dev/tty, which stands for the caller's controlling terminal.  */
 bool device_is_terminal (const struct node *node);
 /* Returns how many bytes one read gets, at most WANTED.  character_device_read fills in so
-   many.  */
+   many.  It may release the lock meanwhile, and then fails as server_wait_begin does.  */
 size_t character_device_readable (const struct node *node, size_t wanted);
 error_t character_device_read (const struct node *node, char *data, size_t bytes);
 error_t character_device_write (const struct node *node, size_t *bytes);
