@@ -29,6 +29,7 @@ equal "two nodes write one database in WAL mode" 'wal ok 40' "$(on 1 120 'cd /tm
 	(echo .timeout 60000; seq 20 | sed "s/.*/insert into t values (&);/") >inserts
 	on node2 sqlite3 db <inserts & sqlite3 db <inserts; wait
 	sqlite3 db "pragma integrity_check; select count(*) from t"' | xargs)"
+equal "a listing is whole if the cache has only its start" 200 "$(on 2 120 '/tests/cluster/half-listed /n/node1/tmp/half')"
 on 1 'seq 3 >/tmp/reused' || bail_out "node 1 has a short file"
 cached='f=/n/node1/tmp/reused; cat $f $f >/dev/null;'
 equal "an open file of the cache has one user at a time" '2 1 3 1' \
@@ -112,8 +113,6 @@ types='/tests/cluster/entry-types /m/one /m/two'
 on 1 'mkdir /s/one /s/two && : >/s/one/f && ln /s/one/f /s/two/f' && [ "$(on 2 "$types")" = -- ] &&
 	on 1 'settrans /s/one/f /hurd/fifo' || bail_out "a file that node 2 has listed becomes a pipe"
 equal "all directories of a file show its new type" pp "$(on 2 "$types")"
-
-equal "a listing is whole if the cache has only its start" 200 "$(on 2 120 '/tests/cluster/half-listed /n/node1/tmp/half')"
 
 make_many() { on 1 'mkdir /s/many && cd /s/many && for i in $(seq 220); do : >$i; done' || bail_out "node 1 makes many files"; }
 make_many
