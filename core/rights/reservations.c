@@ -7,15 +7,16 @@ struct reservation
 {
   struct list node; /* in a list of its reserve */
   struct reserve *reserve;
-  struct port *reply; /* NULL: the reply right is no send-once right, so only time ends this */
+  struct port *reply; /* NULL: there is no send-once reply right, so only time ends this */
   uint64_t bytes, lapses_at;
 };
 _Static_assert (sizeof (struct reservation) <= RIGHTS_PENDING_BYTES, "a reserved answer");
 
+/* A request without a reply port counts too, because its server makes the answer all the same.  */
 uint64_t
 reservation_bytes (const struct rights *r, const struct message *m)
 {
-  uint64_t bytes = r->config.answer_bytes && m->ports[0] ? r->config.answer_bytes (&m->wire) : 0;
+  uint64_t bytes = r->config.answer_bytes ? r->config.answer_bytes (&m->wire) : 0;
 
   if (bytes == 0)
     return 0;
@@ -90,7 +91,7 @@ reservation_make (struct rights *r, const struct message *m)
   reservation->reserve = reserve;
   reservation->bytes = m->answer_bytes;
   reservation->lapses_at = r->now + RESERVATION_US;
-  if (reply->once && reply->state == STATE_PROXY && !reply->reservation)
+  if (reply && reply->once && reply->state == STATE_PROXY && !reply->reservation)
     {
       reservation->reply = reply;
       reply->reservation = reservation;

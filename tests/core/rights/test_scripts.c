@@ -453,6 +453,24 @@ requests_wait_for_room_for_their_answers (void **state)
   finish (w);
 }
 
+static void
+requests_without_a_reply_port_need_room_too (void **state)
+{
+  struct world *w = run_new (
+      1, &(struct run){ .answer_bytes = long_answer, .reserved_bytes_max = 2 * ANSWER_BYTES });
+  struct port *port = task_allocate (w, 0, 1), *reply;
+  struct port *greedy = run_pass (w, 0, 1, 1, port, MAKE_SEND);
+  world_settle (w);
+  for (int i = 0; i < 3; i++)
+    assert_true (task_send (w, 1, 0, greedy, kmsg_new (w, 1, 0)));
+  while (world_step (w))
+    ;
+  assert_int_equal (receive_requests (w, port, &reply), 2);
+  world_settle (w);
+  assert_int_equal (receive_requests (w, port, &reply), 1);
+  finish (w);
+}
+
 /* Node 1 takes nothing that node 0 sends.  A request of a task of node 0 does not count as an
    answer that node 1 asked for, however long it is.  */
 static void
@@ -579,6 +597,7 @@ main (void)
     cmocka_unit_test (a_port_moves_to_its_relay),
     cmocka_unit_test (null_and_dead_rights),
     cmocka_unit_test (too_many_exports_hold_up_their_sender_only),
+    cmocka_unit_test (requests_without_a_reply_port_need_room_too),
     cmocka_unit_test (requests_are_no_answers),
     cmocka_unit_test (requests_of_a_peer_that_takes_nothing_wait),
     cmocka_unit_test (requests_wait_for_room_for_their_answers),
