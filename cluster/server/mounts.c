@@ -20,7 +20,7 @@ struct node
   bool listed; /* /n had the name at the last look */
   struct peer *peer;
   mach_port_t translator; /* send right to the mount's control port, or null */
-  string_t host;          /* that the translator has mounted; empty: it is no mount of netmsg */
+  string_t host;          /* that the translator has mounted; empty: there is none */
 };
 
 static struct node nodes[PEERS_MAX];
@@ -36,7 +36,7 @@ peer_of_mount (const struct node *node, mach_port_t root, mach_port_t exec, mach
 
   if (peer == NULL || peer_of_port (root) != peer || peer_of_port (exec) != peer)
     return NULL;
-  if (node->host[0] != '\0' && !peer_is_host (peer, node->host))
+  if (!peer_is_host (peer, node->host))
     return NULL;
   for (const struct node *other = nodes; other < nodes + node_count; other++)
     if (other != node && strcmp (other->name, peer->name) == 0)

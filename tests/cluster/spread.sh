@@ -131,6 +131,8 @@ on 1 'rmdir /n/node3' && on 2 'netmsg -s /n/node3' || bail_out "node 2 serves th
 shows_node3() { [ "$(on 1 'spread -n >/dev/null 2>&1; cat /n/node2/etc/hostname 2>&1')" = node3 ]; }
 within 10 shows_node3 || bail_out "node 1 finds node 3 in its mount of node 2"
 equal "a mount does not speak for another node than its host" 2 "$(on 1 'sleep 2; spread -n 2>/dev/null')"
+equal "... nor does a link to that mount" 2 "$(on 1 'settrans -ac /other netmsg node2 && ln -s /other /n/link &&
+	spread -n >/dev/null 2>&1; sleep 2; spread -n 2>/dev/null; rm /n/link; settrans -fga /other')"
 on 2 'netmsg stop; netmsg -s /' && within 10 four_slots || bail_out "node 2 serves its own root again"
 
 # Node 3 ends its session, so node 1 must find it again.
