@@ -107,7 +107,7 @@ filemap_size (const struct node *node)
   return node->size;
 }
 uint32_t
-filemap_losses (const struct node *node)
+filemap_losses (const struct node *node, bool *go_on)
 {
   return 0;
 }

@@ -50,6 +50,7 @@ clean (void *object)
     side_port_end (pager->read_only);
   if (pager->complete)
     pager_clear_user_data (pager->upi);
+  lingering_end (pager);
   pages_destroy (pager->pages);
   pthread_cond_destroy (&pager->woken);
   pthread_mutex_destroy (&pager->lock);

@@ -140,6 +140,8 @@ struct backlog
   unsigned idle_looks;        /* since that number has changed */
 };
 
+enum { LINGERING_MAX = 4 }; /* further ones count as if they had heard of their loss */
+
 struct pager
 {
   struct port_info port;
@@ -157,6 +159,8 @@ struct pager
   bool tells_extent;                      /* pager_report_extent may be called */
   struct job *to_submit, **to_submit_end; /* jobs to submit after unlocking */
   struct pager_statistics statistics;
+  mach_port_t lingering[LINGERING_MAX]; /* send rights to control ports; see lingering.c */
+  unsigned lingering_count;
   struct backlog backlog, read_only_backlog;
   uint64_t backlogs_at; /* when they were counted; 0: there are none */
   /* During a burst, a send right that keeps the port's name beyond pager_shutdown.  Only the thread
@@ -273,6 +277,12 @@ struct client *client_by_control (struct pager *pager, mach_port_t control);
 struct client *client_by_number (struct pager *pager, uint32_t number);
 /* Ends a client after its last message.  The caller holds no lock.  */
 void client_end (struct client *client);
+
+/* (lingering.c) The caller of these holds the pager's lock, or its last reference.  CONTROL stays
+   the caller's.  */
+void lingering_add (struct pager *pager, mach_port_t control);
+unsigned lingering_count (struct pager *pager);
+void lingering_end (struct pager *pager);
 
 /* Handles the only message that DEATH, a port of OBJECT_DEATH, ever gets, and frees the port.
    PAGER is its pager, or NULL.  The caller holds no lock.  */

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "libpager/line.h"
+#include "mach/newcomer.h"
 
 enum {
   WAIT_MS = 100, /* how long a worker waits for room in a control port's queue */
@@ -180,6 +181,8 @@ client_send (struct pager *pager, const struct pages_action *action)
       line->skips |= action->reason == PAGES_TERMINATED || action->reason == PAGES_DEAD;
       if (line->lost)
         refuse_supplies (client);
+      if (action->lost_writer && client->machine != NEWCOMER_LOCAL)
+        lingering_add (pager, client->control);
     }
   append (line, o);
   /* The engine can make millions of LOCKs for one client before the timer looks at its line.  */

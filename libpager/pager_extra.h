@@ -60,6 +60,8 @@ struct pager_statistics
   uint64_t lost_writers; /* those of them that could write a page, and may have changed it */
   uint64_t faults;       /* messages that broke the protocol */
   uint32_t clients;      /* at this moment */
+  /* Lost writers on other machines that have not heard of it yet.  Their changes are lost, too.  */
+  uint32_t lingering_writers;
 };
 /* Stores the numbers of PAGER in *STATISTICS.  pager_clear_user_data may still call this.  */
 void pager_get_statistics (struct pager *pager, struct pager_statistics *statistics);

@@ -7,6 +7,7 @@ pager_get_statistics (struct pager *pager, struct pager_statistics *statistics)
   struct pages_counts counts;
   pthread_mutex_lock (&pager->lock);
   *statistics = pager->statistics;
+  statistics->lingering_writers = lingering_count (pager);
   pages_count (pager->pages, &counts);
   pthread_mutex_unlock (&pager->lock);
   statistics->lost_writers = counts.lost_writers;

@@ -407,6 +407,7 @@ void
 client_leave_next (struct pages *p, unsigned place, struct pages_action *a)
 {
   struct client *c = &p->clients[place];
+  uint64_t lost_writers = p->lost_writers;
   if (c->leaving == PAGES_SILENT)
     {
       /* First the LOCKs: none may cover a page that was refused.  */
@@ -415,7 +416,10 @@ client_leave_next (struct pages *p, unsigned place, struct pages_action *a)
         return;
       client_end (p, place, PAGES_SILENT);
     }
-  *a = (struct pages_action){ .kind = PAGES_DROP, .client = c->number, .reason = c->leaving };
+  *a = (struct pages_action){ .kind = PAGES_DROP,
+                              .client = c->number,
+                              .reason = c->leaving,
+                              .lost_writer = p->lost_writers != lost_writers };
   client_free (p, place);
 }
 

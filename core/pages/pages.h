@@ -293,6 +293,7 @@ struct pages_action
   unsigned prot;
   int32_t copy_strategy, error;
   enum pages_drop reason;
+  bool lost_writer; /* DROP of a silent client: it counts in `lost_writers` */
   uint64_t cookie;
 };
 

@@ -36,7 +36,8 @@ struct elf_program
 /* Maps all loadable segments of SOURCE into TASK, whose memory must be free there.  This task reads
    only what cannot be mapped, because a pager may fail.  Returns 0, HURD_ENOEXEC if the file is not
    a static x86-64 program or has another version of our C library, HURD_ENOMEM if it exceeds
-   ADDRESS_SPACE_BYTES_MAX, or the error of a read or of the kernel.  After a failure TASK has a part of the program, and the caller should terminate it.  */
+   ADDRESS_SPACE_BYTES_MAX, or the error of a read or of the kernel.  After a failure TASK has a
+   part of the program, and the caller should terminate it.  */
 int elf_load (mach_port_t task, const struct elf_source *source, struct elf_program *program);
 
 /* Makes a source that reads from this task's memory.  The memory at IMAGE must exist while the

@@ -18,6 +18,7 @@ static struct
 {
   struct port_bucket *bucket;
   struct user_pager_info *all;
+  uint64_t reserve_bytes; /* that all pagers have taken from the reserve */
   pthread_cond_t changed; /* signalled when CHANGING becomes false */
 } maps = { .changed = PTHREAD_COND_INITIALIZER };
 
@@ -42,28 +43,55 @@ pager_bytes (uint64_t size)
   return PAGER_OWN_BYTES + size / TMPFS_PAGE_BYTES * TMPFS_PAGER_PAGE_BYTES;
 }
 
+/* Programs run in a full file system.  But a long file gets no reserve, because it would keep them
+   out.  All pagers together take less than half of it, so that all users can still open files.  */
+static bool
+claim_reserve (struct user_pager_info *map, uint64_t bytes)
+{
+  uint64_t eighth = heap.reserve / 8;
+  if (bytes > TMPFS_PAGER_EIGHTHS * eighth
+      || maps.reserve_bytes + bytes > TMPFS_ALL_PAGERS_EIGHTHS * eighth
+      || !heap_claim_reserve (bytes))
+    return false;
+  map->reserve_bytes = bytes;
+  maps.reserve_bytes += bytes;
+  return true;
+}
+
+static void
+release_claim (const struct user_pager_info *map)
+{
+  heap_release (map->claimed);
+  maps.reserve_bytes -= map->reserve_bytes;
+}
+
 bool
 filemap_claim (struct user_pager_info *map, uint64_t size)
 {
   uint64_t bytes = pager_bytes (size);
   if (bytes <= map->claimed)
     return true;
-  /* Programs run in a full file system.  But a long file, or one that grows, gets no reserve,
-     because it would keep programs out.  All pagers together leave a part of it for opens.  */
-  uint64_t part = heap.reserve / TMPFS_PAGER_RESERVE_PART;
-  bool few
-      = !map->claimed && bytes <= part && heap_counted () + bytes + part <= heap.max + heap.reserve;
-  if (!(few ? heap_claim_reserve : heap_claim) (bytes - map->claimed))
+  if (!heap_claim (bytes - map->claimed) && (map->claimed || !claim_reserve (map, bytes)))
     return false;
   map->claimed = bytes;
   return true;
+}
+
+/* The pager may be about to end.  It cannot end while the caller has the lock.  */
+static struct pager_statistics
+statistics_of (const struct node *node)
+{
+  struct pager_statistics statistics = { 0 };
+  if (node->filemap)
+    pager_get_statistics (node->filemap->pager, &statistics);
+  return statistics;
 }
 
 /* Makes MAP the pager of NODE, or none.  The losses of the pager before stay counted.  */
 static void
 set_filemap (struct node *node, struct user_pager_info *map)
 {
-  node->losses = filemap_losses (node);
+  node->losses += statistics_of (node).lost_writers;
   node->filemap = map;
 }
 
@@ -81,7 +109,7 @@ filemap_make (struct node *node, const struct ids *ids)
   if (!map->pager)
     {
       account_release (map->account, CHARGE_PAGER, map->charged);
-      heap_release (map->claimed);
+      release_claim (map);
       free (map);
       return NULL;
     }
@@ -329,14 +357,13 @@ filemap_sync_all (struct node *node, bool wait)
   return error;
 }
 
-/* The pager may be about to end.  It cannot end while the caller has the lock.  */
 uint32_t
-filemap_losses (const struct node *node)
+filemap_losses (const struct node *node, bool *go_on)
 {
-  struct pager_statistics statistics = { 0 };
-  if (node->filemap)
-    pager_get_statistics (node->filemap->pager, &statistics);
-  return node->losses + statistics.lost_writers;
+  struct pager_statistics statistics = statistics_of (node);
+  if (go_on)
+    *go_on = statistics.lingering_writers > 0;
+  return node->losses + statistics.lost_writers - statistics.lingering_writers;
 }
 
 error_t
@@ -446,7 +473,7 @@ pager_clear_user_data (struct user_pager_info *map)
     }
   node_drop (&server.store, map->node);
   account_release (map->account, CHARGE_PAGER, map->charged);
-  heap_release (map->claimed);
+  release_claim (map);
   free (map);
   server_end_if_forgotten ();
   if (lock)

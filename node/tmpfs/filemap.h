@@ -47,8 +47,10 @@ error_t filemap_sync_all (struct node *node, bool wait);
    Returns the first error; HURD_ETIMEDOUT if files were left after TMPFS_SYNCFS_US.  Their kernels
    are still asked.  */
 error_t filemap_sync_everything (bool wait);
-/* Returns a number that grows whenever a kernel is lost that may have changed NODE.  */
-uint32_t filemap_losses (const struct node *node);
+/* Returns a number that grows whenever a kernel is lost that may have changed NODE.  A kernel
+   counts only when it has heard of its loss.  Until then its programs can lose further changes, and
+   *GO_ON is true.  GO_ON may be NULL.  */
+uint32_t filemap_losses (const struct node *node, bool *go_on);
 
 /* Between these two calls no other request changes the size or the data of NODE.
    filemap_begin_change WAITS, and has the errors of cache_break.  Without a pager

@@ -263,8 +263,9 @@ S_file_sync (open_t open, mach_port_t reply, mach_msg_type_name_t reply_type, in
     return error;
   /* Each open file hears of lost changes at least once, as on Linux.  */
   uint32_t known = open->description->losses;
-  open->description->losses = filemap_losses (open_node (open));
-  return open->description->losses == known ? error : HURD_EIO;
+  bool go_on = false;
+  open->description->losses = filemap_losses (open_node (open), &go_on);
+  return open->description->losses == known && !go_on ? error : HURD_EIO;
 }
 
 kern_return_t

@@ -19,11 +19,11 @@
 #define TMPFS_BYTES_MAX_UNKNOWN (256ull << 20)
 #define TMPFS_RESERVE_PART 8u /* one eighth of that is available in addition, for opens and locks */
 #define TMPFS_PORT_BYTES 512u /* roughly the kernel's record of a port */
-#define TMPFS_NODE_PORTS_PART 4u /* of the reserve, for ports that last as long as their files */
-#define TMPFS_PAGER_RESERVE_PART \
-  4u                          /* of the reserve: one pager takes no more, and all leave as much */
-#define TMPFS_RENAMES_PART 8u /* of the reserve, for renames in a full file system */
-#define TMPFS_PAGER_PAGE_BYTES 4u /* libpager's record of a page of a mapped file */
+#define TMPFS_NODE_PORTS_PART 4u    /* of the reserve, for ports that last as long as their files */
+#define TMPFS_PAGER_EIGHTHS 2u      /* of the reserve, for one mapped file */
+#define TMPFS_ALL_PAGERS_EIGHTHS 3u /* ... and for all */
+#define TMPFS_RENAMES_PART 8u       /* of the reserve, for renames in a full file system */
+#define TMPFS_PAGER_PAGE_BYTES 4u   /* libpager's record of a page of a mapped file */
 /* libpager's records of waiting pages and of further kernels get this part of the machine's memory,
    in addition to --max-bytes.  */
 #define TMPFS_PAGERS_PART 8u

@@ -116,7 +116,7 @@ description_make (struct node *node, int flags, struct surroundings *around)
   description->node = node;
   description->around = around;
   description->flags = flags;
-  description->losses = filemap_losses (node);
+  description->losses = filemap_losses (node, NULL);
   around->references++;
   node_opened (node);
   return description;

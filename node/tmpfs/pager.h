@@ -19,6 +19,7 @@ struct user_pager_info
   struct node *source;
   struct pager *pager;
   uint64_t claimed;        /* bytes of memory that the pager may need, as heap.h counts them */
+  uint64_t reserve_bytes;  /* those of them that came from the reserve */
   struct account *account; /* of the user who has mapped the file first, or NULL */
   uint64_t charged;        /* bytes in that account */
   bool writable;           /* kernels may have changed pages */

@@ -24,6 +24,16 @@ contains "every change has reached the file" '^wrong 0,' "$at_home"
 contains "msync takes the pages out of memory if their copies might not fit" '^synced, MiB [01]$' "$at_home"
 contains "... and keeps their changes" '^wrong 0,' "$(on 1 "/tests/cluster/sweep /large $file_mib 3")"
 
+# The news that its kernel is dropped reaches node 2 long after the answers to its syncs.
+on 1 'dd if=/dev/zero of=/stores bs=1M count=16 2>/dev/null' &&
+	on 2 60 '/tests/cluster/lost-stores /mnt/stores >/tmp/stores 2>&1 & /tests/cluster/await-text ready /tmp/stores' ||
+	bail_out "node 2 has read half of a mapped file"
+cluster switch rate 300 >/dev/null
+contains "msync reports each store that a dropped kernel loses" '^[1-3] failed, 0 wrong$' \
+	"$(on 2 90 'touch /tmp/slow; /tests/cluster/await-text wrong /tmp/stores; cat /tmp/stores')"
+cluster switch clear >/dev/null
+on 1 'rm /stores'
+
 on 1 'truncate -s 4M /small' || bail_out "node 1 has a small file"
 # Node 1 ends the session, because a stop on node 2 would save the pages by itself.
 end_session() { on 1 'netmsg stop; netmsg -s /'; }
@@ -68,7 +78,8 @@ equal "reads that ask for more than node 1 has memory wait for their turn" '250 
 
 tmpfs_kib() { on 1 'ps' | awk '/hurd\/tmpfs/ { print $5 }'; }
 before=$(tmpfs_kib)
-on 1 'dd if=/dev/urandom of=/dev/null bs=1M count=100 2>&1' | grep -q '^0+100 records in' || bail_out "node 1 reads in short pieces"
+on 1 60 'truncate -s 64k /large; for i in $(seq 100); do dd if=/large of=/dev/null bs=1M; done 2>&1 | grep -c "^0+1 records in"' |
+	grep -qx 100 || bail_out "node 1 reads in short pieces"
 passes "short answers to long reads leave no memory behind" test "$(tmpfs_kib)" -lt $((before + 3000))
 
 # Node 2 changes a page, and keeps it until its session ends.

@@ -211,9 +211,11 @@ test_no_more_opens (void)
 static void
 test_many_mapped_files (void)
 {
-  int mapped = 0, opens = 0, fds[OPENS];
+  const uid_t user = 1000;
+  int mapped = 0, opens = 0;
 
   system ("mkdir mapped && settrans -a mapped /hurd/tmpfs 8000000");
+  mach_port_t top = file_name_lookup ("mapped", O_RDONLY, 0), port;
   for (long bytes = 64l * MIB; bytes >= getpagesize () && mapped < NAMES;)
     {
       int fd = open ("mapped", O_TMPFILE | O_RDWR, 0600);
@@ -224,12 +226,10 @@ test_many_mapped_files (void)
         mapped++;
       close (fd);
     }
-  while (opens < OPENS && (fds[opens] = open ("mapped", O_RDONLY)) >= 0)
+  while (opens < OPENS && io_restrict_auth (top, &port, &user, 1, NULL, 0) == 0)
     opens++;
-  check (mapped > 0 && mapped < NAMES && opens == OPENS, "mapped files leave room for opens",
-         "%d mapped, %d opens", mapped, opens);
-  while (opens > 0)
-    close (fds[--opens]);
+  check (mapped > 0 && mapped < NAMES && opens == OPENS,
+         "mapped files leave room for any user's opens", "%d mapped, %d opens", mapped, opens);
   system ("settrans -fg mapped; rmdir mapped");
 }
 
