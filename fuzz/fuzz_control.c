@@ -109,6 +109,13 @@ root_is_administrator (const struct peer *peer)
   return false;
 }
 
+const struct peer *
+peers_find_host (const struct peers *peers, const char *host)
+{
+  dr_assert (strlen (host) < NETMSG_TEXT_BYTES);
+  return NULL;
+}
+
 void
 sessions_handle_events (struct service *running)
 {
