@@ -21,7 +21,7 @@ enum {
   STACK_BYTES = 8 << 20,
   STACK_BYTES_MAX = 1 << 30,
   STACK_SPARE_BYTES = 128 << 10, /* stay below the caller under any limit: system calls run there */
-  UNCHECKED_BYTES_MAX = 1 << 30, /* are mapped between two looks at the address space's size */
+  FIRST_ROOM_BYTES = 1 << 30,    /* that a new program may map before the kernel is asked */
   LOOK_MS = 100,
   US_PER_SECOND = 1000000,
 };
@@ -165,7 +165,7 @@ growth (vm_address_t replaced, size_t bytes, bool only_data)
 bool
 limits_allow_memory (unsigned long replaced, size_t bytes, bool is_data)
 {
-  static size_t unchecked_bytes;
+  static long room = FIRST_ROOM_BYTES; /* at least so many bytes fit into the address space */
   rlim_t all = MIN (resource_limits[RLIMIT_AS].rlim_cur, ADDRESS_SPACE_BYTES_MAX);
   rlim_t data = is_data ? resource_limits[RLIMIT_DATA].rlim_cur : RLIM_INFINITY;
   vm_address_t stack = posix_startup.stack_base, top = stack + posix_startup.stack_size;
@@ -173,16 +173,17 @@ limits_allow_memory (unsigned long replaced, size_t bytes, bool is_data)
   mach_msg_type_number_t count = TASK_BASIC_INFO_COUNT;
 
   /* A process without limits seldom pays for a call of the kernel.  */
-  if (all == ADDRESS_SPACE_BYTES_MAX && data == RLIM_INFINITY && bytes < UNCHECKED_BYTES_MAX
-      && __atomic_add_fetch (&unchecked_bytes, bytes, __ATOMIC_RELAXED) < UNCHECKED_BYTES_MAX)
+  if (all == ADDRESS_SPACE_BYTES_MAX && data == RLIM_INFINITY && bytes <= all
+      && __atomic_sub_fetch (&room, bytes, __ATOMIC_RELAXED) >= 0)
     return true;
+  __atomic_store_n (&room, 0, __ATOMIC_RELAXED);
   if (task_info (mach_task_self (), TASK_BASIC_INFO, (task_info_t)&info, &count))
     return true;
   /* Most of the main stack is only reserved, so it always counts with its usual size.  */
   size_t used = info.virtual_size - posix_startup.stack_size;
   if (!fits (growth (replaced, bytes, false), used + STACK_BYTES, all))
     return false;
-  __atomic_store_n (&unchecked_bytes, 0, __ATOMIC_RELAXED);
+  __atomic_store_n (&room, all - used - STACK_BYTES - bytes, __ATOMIC_RELAXED);
   /* The kernel does not count data apart, and the count here takes a call for each region.  */
   return fits (bytes, used, data)
          || fits (growth (replaced, bytes, true),

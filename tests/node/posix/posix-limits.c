@@ -210,7 +210,7 @@ address_space (void)
   if (count_mappings (large, MAP_SHARED, fileno (tmpfile ())) != 3 || errno != ENOMEM)
     return 1;
   size_t bytes = count_mappings (small, MAP_PRIVATE | MAP_ANONYMOUS, -1) * small;
-  return bytes > large / 2 && bytes < 2 * large && errno == ENOMEM ? 0 : 2;
+  return bytes > large / 2 && bytes < large && errno == ENOMEM ? 0 : 2;
 }
 
 static int
