@@ -133,6 +133,16 @@ run_end (struct world *w)
 }
 
 void
+run_finish (struct world *w)
+{
+  run_life (w, &(struct run){ .operations = 0 });
+  const char *failed = run_end (w);
+  if (failed)
+    print_message ("# %s\n", failed);
+  assert_null (failed);
+}
+
+void
 run_seeds (const struct run *run, uint64_t from, uint64_t to)
 {
   uint64_t delivered = 0, steps = 0, refused = 0;

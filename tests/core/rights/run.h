@@ -31,6 +31,8 @@ struct port *run_pass (struct world *w, int from, int task, int to, struct port 
 const char *run_life (struct world *w, const struct run *run);
 /* Frees the world. Returns the same as run_life.  */
 const char *run_end (struct world *w);
+/* Drops all rights, and frees the world. Fails the test if something went wrong.  */
+void run_finish (struct world *w);
 /* Runs the seeds from FROM to TO - 1. Fails the test with the number of the first seed that
    fails.  */
 void run_seeds (const struct run *run, uint64_t from, uint64_t to);

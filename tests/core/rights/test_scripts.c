@@ -19,16 +19,6 @@ fresh (uint64_t seed)
 }
 
 static void
-finish (struct world *w)
-{
-  run_life (w, &(struct run){ .operations = 0 });
-  const char *failed = run_end (w);
-  if (failed)
-    print_message ("# %s\n", failed);
-  assert_null (failed);
-}
-
-static void
 one_name_by_any_path (void **state)
 {
   for (uint64_t seed = 1; seed < 40; seed++)
@@ -45,7 +35,7 @@ one_name_by_any_path (void **state)
       /* On its home node it is the port itself.  */
       assert_ptr_equal (run_pass (w, 1, 0, 0, b, COPY_SEND), q);
       assert_ptr_equal (run_pass (w, 2, 0, 0, c, MOVE_SEND), q);
-      finish (w);
+      run_finish (w);
     }
 }
 
@@ -65,7 +55,7 @@ no_chain_through_the_node_between (void **state)
   struct kmsg *m = task_receive (w, 0, 1, q);
   assert_non_null (m);
   free (m);
-  finish (w);
+  run_finish (w);
 }
 
 static void
@@ -87,7 +77,7 @@ no_senders_when_the_last_one_goes (void **state)
       assert_non_null (m);
       assert_int_equal (m->kind, NO_SENDERS);
       free (m);
-      finish (w);
+      run_finish (w);
     }
 }
 
@@ -118,7 +108,7 @@ an_awaited_end_is_not_delayed (void **state)
       assert_int_equal (m && m->kind == NO_SENDERS, awaited);
       assert_int_equal (w->urgent_frames - urgent, awaited);
       free (m);
-      finish (w);
+      run_finish (w);
     }
 }
 
@@ -137,7 +127,7 @@ an_awaited_death_is_not_delayed (void **state)
         ;
       assert_false (b->live);
       assert_int_equal (w->urgent_frames - urgent, awaited);
-      finish (w);
+      run_finish (w);
     }
 }
 
@@ -164,7 +154,7 @@ send_once_dies_once (void **state)
   assert_int_equal (plain, 1);
   assert_int_equal (gone, 1);
   assert_int_equal (q->onces, 0);
-  finish (w);
+  run_finish (w);
 }
 
 static void
@@ -180,7 +170,7 @@ death_is_seen (void **state)
   assert_false (b->live);
   assert_false (c->live);
   assert_false (once->live);
-  finish (w);
+  run_finish (w);
 }
 
 static void
@@ -198,7 +188,7 @@ a_lost_node_is_death (void **state)
   assert_non_null (m);
   assert_int_equal (m->kind, SEND_ONCE_GONE);
   free (m);
-  finish (w);
+  run_finish (w);
 }
 
 static void
@@ -239,7 +229,7 @@ a_moved_queue_keeps_names_and_order (void **state)
       assert_true (at[0]->live && at[2]->live);
       assert_ptr_equal (run_pass (w, 0, 1, 1, at[0], COPY_SEND), at[1]);
       /* finish () receives the other messages in order and counts them.  */
-      finish (w);
+      run_finish (w);
     }
 }
 
@@ -259,7 +249,7 @@ a_request_moves_with_its_queue (void **state)
   assert_non_null (m);
   assert_int_equal (m->kind, NO_SENDERS);
   free (m);
-  finish (w);
+  run_finish (w);
 }
 
 static void
@@ -284,7 +274,7 @@ a_full_queue_stops_its_senders_only (void **state)
   struct kmsg *m = task_receive (w, 0, 1, other);
   assert_non_null (m);
   free (m);
-  finish (w);
+  run_finish (w);
 }
 
 static void
@@ -302,7 +292,7 @@ unreachable_homes_are_relayed (void **state)
   struct kmsg *m = task_receive (w, 0, 1, q);
   assert_non_null (m);
   free (m);
-  finish (w);
+  run_finish (w);
 }
 
 static void
@@ -314,7 +304,7 @@ a_relayed_right_comes_home_by_another_route (void **state)
   world_link (w, 0, 2);
   assert_true (task_root (w, 2, 0, 0));
   assert_ptr_equal (run_pass (w, 2, 0, 0, relayed, MOVE_SEND), q);
-  finish (w);
+  run_finish (w);
 }
 
 static void
@@ -334,7 +324,7 @@ a_port_moves_to_its_relay (void **state)
       assert_non_null (m);
       free (m);
     }
-  finish (w);
+  run_finish (w);
 }
 
 static void
@@ -354,146 +344,7 @@ null_and_dead_rights (void **state)
   assert_true (!m->rights[1].port && m->rights[1].dead);
   assert_true (!m->reply.port && !m->reply.dead);
   free (m);
-  finish (w);
-}
-
-/* Node 0 has messages for node 1 that node 1 does not take. So node 0 delivers no requests of node
-   1. Requests of node 2 to the same port pass them, and none is lost.  */
-static void
-requests_of_a_peer_that_takes_nothing_wait (void **state)
-{
-  struct world *w = run_new (1, &(struct run){ 0 });
-  struct port *port = task_allocate (w, 0, 1);
-  struct port *slow = run_pass (w, 0, 1, 1, port, MAKE_SEND);
-  struct port *good = run_pass (w, 0, 1, 2, port, MAKE_SEND);
-  struct rights_use use;
-  struct kmsg *m;
-  rights_session_blocked (w->nodes[0].rights, w->nodes[0].session[1], true);
-  assert_true (task_send (w, 1, 0, slow, kmsg_new (w, 1, 0)));
-  world_settle (w);
-  assert_true (task_send (w, 2, 0, good, kmsg_new (w, 2, 0)));
-  world_settle (w);
-  m = task_receive (w, 0, 1, port);
-  assert_non_null (m);
-  free (m);
-  assert_null (task_receive (w, 0, 1, port));
-  rights_session_use (w->nodes[0].rights, w->nodes[0].session[1], &use);
-  assert_int_equal (use.waiting_messages, 1);
-  rights_session_blocked (w->nodes[0].rights, w->nodes[0].session[1], false);
-  world_settle (w);
-  m = task_receive (w, 0, 1, port);
-  assert_non_null (m);
-  free (m);
-  finish (w);
-}
-
-enum { ANSWER_BYTES = 500000 };
-
-static uint64_t
-long_answer (const struct wire_message *request)
-{
-  return ANSWER_BYTES;
-}
-
-/* Lets task 0 of NODE send a request to TO.  No time passes.  */
-static void
-ask (struct world *w, int node, struct port *to)
-{
-  struct kmsg *m = kmsg_new (w, node, 0);
-  right_make (&m->reply, task_allocate (w, node, 0), WIRE_SEND_ONCE);
-  assert_true (task_send (w, node, 0, to, m));
-  while (world_step (w))
-    ;
-}
-
-/* Receives all messages of PORT on node 0, and returns their number.  Stores the last one's reply
-   port in *REPLY.  */
-static int
-receive_requests (struct world *w, struct port *port, struct port **reply)
-{
-  int count = 0;
-  for (struct kmsg *m; (m = task_receive (w, 0, 1, port)); count++)
-    {
-      *reply = m->reply.port;
-      free (m);
-    }
-  return count;
-}
-
-/* Node 0 has room for two answers to each peer.  */
-static void
-requests_wait_for_room_for_their_answers (void **state)
-{
-  struct world *w = run_new (
-      1, &(struct run){ .answer_bytes = long_answer, .reserved_bytes_max = 2 * ANSWER_BYTES });
-  struct port *port = task_allocate (w, 0, 1), *reply;
-  struct port *greedy = run_pass (w, 0, 1, 1, port, MAKE_SEND);
-  struct port *modest = run_pass (w, 0, 1, 2, port, MAKE_SEND);
-  ask (w, 2, modest);
-  assert_int_equal (receive_requests (w, port, &reply), 1);
-  for (int i = 0; i < 4; i++)
-    ask (w, 1, greedy);
-  assert_int_equal (receive_requests (w, port, &reply), 2);
-
-  /* An answer makes room for one more.  */
-  struct kmsg *answer = kmsg_new (w, 0, 1);
-  answer->used = WIRE_SEND_ONCE;
-  assert_true (task_send (w, 0, 1, reply, answer));
-  while (world_step (w))
-    ;
-  assert_int_equal (receive_requests (w, port, &reply), 1);
-
-  /* Another peer does not wait.  */
-  ask (w, 2, modest);
-  assert_int_equal (receive_requests (w, port, &reply), 1);
-
-  /* Requests that are never answered hold up the last one only for a while.  */
-  world_settle (w);
-  assert_int_equal (receive_requests (w, port, &reply), 1);
-  finish (w);
-}
-
-static void
-requests_without_a_reply_port_need_room_too (void **state)
-{
-  struct world *w = run_new (
-      1, &(struct run){ .answer_bytes = long_answer, .reserved_bytes_max = 2 * ANSWER_BYTES });
-  struct port *port = task_allocate (w, 0, 1), *reply;
-  struct port *greedy = run_pass (w, 0, 1, 1, port, MAKE_SEND);
-  world_settle (w);
-  for (int i = 0; i < 3; i++)
-    assert_true (task_send (w, 1, 0, greedy, kmsg_new (w, 1, 0)));
-  while (world_step (w))
-    ;
-  assert_int_equal (receive_requests (w, port, &reply), 2);
-  world_settle (w);
-  assert_int_equal (receive_requests (w, port, &reply), 1);
-  finish (w);
-}
-
-/* Node 1 takes nothing that node 0 sends.  A request of a task of node 0 does not count as an
-   answer that node 1 asked for, however long it is.  */
-static void
-requests_are_no_answers (void **state)
-{
-  struct world *w = run_new (1, &(struct run){ 0 });
-  struct rights_use use;
-  int owner;
-  world_settle (w);
-  struct port *there = run_way (w, 0, 1, &owner);
-  rights_session_blocked (w->nodes[0].rights, w->nodes[0].session[1], true);
-  struct kmsg *m = kmsg_new (w, 0, owner);
-  m->region = 100000;
-  assert_true (task_send (w, 0, owner, there, m));
-  world_settle (w);
-  rights_session_use (w->nodes[0].rights, w->nodes[0].session[1], &use);
-  assert_int_equal (use.answer_bytes, 0);
-  rights_session_blocked (w->nodes[0].rights, w->nodes[0].session[1], false);
-  world_settle (w);
-  m = task_receive (w, 1, 0, w->nodes[1].root);
-  assert_non_null (m);
-  free (m);
-  finish (w);
+  run_finish (w);
 }
 
 /* Node 1 holds as many ports of node 0 as it may. A task that sends it another right waits, and
@@ -524,7 +375,7 @@ too_many_exports_hold_up_their_sender_only (void **state)
       arrived++;
     }
   assert_int_equal (arrived, MESSAGES);
-  finish (w);
+  run_finish (w);
 }
 
 /* Node 0 takes no message with contents.  The sender learns that its request has failed.  */
@@ -547,7 +398,7 @@ too_long_for_the_peer (void **state)
       assert_non_null (m);
       assert_int_equal (m->kind, SEND_ONCE_GONE);
       free (m);
-      finish (w);
+      run_finish (w);
     }
 }
 
@@ -574,7 +425,7 @@ too_long_for_the_next_peer (void **state)
   assert_non_null (m);
   assert_int_equal (m->kind, SEND_ONCE_GONE);
   free (m);
-  finish (w);
+  run_finish (w);
 }
 
 int
@@ -597,10 +448,6 @@ main (void)
     cmocka_unit_test (a_port_moves_to_its_relay),
     cmocka_unit_test (null_and_dead_rights),
     cmocka_unit_test (too_many_exports_hold_up_their_sender_only),
-    cmocka_unit_test (requests_without_a_reply_port_need_room_too),
-    cmocka_unit_test (requests_are_no_answers),
-    cmocka_unit_test (requests_of_a_peer_that_takes_nothing_wait),
-    cmocka_unit_test (requests_wait_for_room_for_their_answers),
     cmocka_unit_test (too_long_for_the_peer),
     cmocka_unit_test (too_long_for_the_next_peer),
   };
