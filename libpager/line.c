@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "libpager/line.h"
+#include "mach/kernel_object.h"
 #include "mach/newcomer.h"
 
 enum {
@@ -163,6 +164,19 @@ unlink_line (struct client *client)
   pthread_mutex_unlock (&requests->lock);
 }
 
+/* Tells a silent client's machine of the drop.  Messages to its control port can wait behind
+   megabytes of pages, and its programs would read old data meanwhile.  So this one goes to the name
+   port, for which netmsg serves it.  A false client can name a port that would block the call.  */
+static void
+destroy_at_once (const struct client *client)
+{
+  struct kernel_message m;
+  if (!kernel_object_may_be_a_tasks (kernel_object_kind (client->name)))
+    return;
+  message_destroy (&m, client->name);
+  message_try (&m);
+}
+
 void
 client_send (struct pager *pager, const struct pages_action *action)
 {
@@ -181,6 +195,8 @@ client_send (struct pager *pager, const struct pages_action *action)
       line->skips |= action->reason == PAGES_TERMINATED || action->reason == PAGES_DEAD;
       if (line->lost)
         refuse_supplies (client);
+      if (line->lost && client->machine != NEWCOMER_LOCAL)
+        destroy_at_once (client);
       if (action->lost_writer && client->machine != NEWCOMER_LOCAL)
         lingering_add (pager, client->control);
     }

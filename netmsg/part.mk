@@ -91,7 +91,7 @@ node_root_files += $(B)/node/root/bin/netmsg
 
 # ---- tests that need several nodes; tests/cluster/rights.sh runs them
 $(B)/node/root/tests/cluster/box: $(patsubst %,tests/node/rights/%.c,box mapping message)
-$(B)/node/root/tests/cluster/rights-test: $(patsubst %,tests/node/rights/%.c,rights memory no_room sends crowds moves hindered_moves requests pagers object_moves hand_pager large steps message paged) \
+$(B)/node/root/tests/cluster/rights-test: $(patsubst %,tests/node/rights/%.c,rights memory no_room sends crowds moves hindered_moves requests pagers random_lies object_moves hand_pager large steps message paged) \
 	mach/wait_for_room.c mach/proxies.c mach/map.c mach/send_once.h
 $(B)/node/root/tests/cluster/rights-test: private link_options := -Wl,--wrap=mach_port_dnrequest_info
 $(B)/node/root/tests/cluster/raw-lookup: tests/node/rights/raw-lookup.c tests/node/rights/message.c

@@ -24,13 +24,14 @@ contains "every change has reached the file" '^wrong 0,' "$at_home"
 contains "msync takes the pages out of memory if their copies might not fit" '^synced, MiB [01]$' "$at_home"
 contains "... and keeps their changes" '^wrong 0,' "$(on 1 "/tests/cluster/sweep /large $file_mib 3")"
 
-# The news that its kernel is dropped reaches node 2 long after the answers to its syncs.
+# Pages fill a slow link, so node 1 drops the kernel of node 2.
 on 1 'dd if=/dev/zero of=/stores bs=1M count=16 2>/dev/null' &&
 	on 2 60 '/tests/cluster/lost-stores /mnt/stores >/tmp/stores 2>&1 & /tests/cluster/await-text ready /tmp/stores' ||
 	bail_out "node 2 has read half of a mapped file"
 cluster switch rate 300 >/dev/null
-contains "msync reports each store that a dropped kernel loses" '^[1-3] failed, 0 wrong$' \
-	"$(on 2 90 'touch /tmp/slow; /tests/cluster/await-text wrong /tmp/stores; cat /tmp/stores')"
+stores=$(on 2 90 'touch /tmp/slow; /tests/cluster/await-text wrong /tmp/stores; cat /tmp/stores')
+contains "msync reports each store that a dropped kernel loses" '^[1-3] failed, 0 wrong,' "$stores"
+contains "the news of the drop overtakes the pages on the link" 'old data for [0-5] s$' "$stores"
 cluster switch clear >/dev/null
 on 1 'rm /stores'
 

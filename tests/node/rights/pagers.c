@@ -12,13 +12,10 @@
 #include <mach/mig_errors.h>
 #include <pthread.h>
 #include <signal.h>
-#include <stdlib.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #define ENDLESS_BYTES (UINT64_C (1) << 62)
-
-enum { OBJECTS = 4, LIES_PER_OBJECT = 100, LIES_PER_TOUCH = 3, LIES_PER_END = 12 };
 
 static bool
 a_supply_must_have_whole_pages (void)
@@ -462,6 +459,14 @@ an_ending_name_port_is_no_pager (void)
   return finish_ending ();
 }
 
+static int32_t
+destroy_by (mach_port_t port)
+{
+  message_begin (&message, DESTROY);
+  message_add_int (&message, KERN_FAILURE);
+  return result_of (port);
+}
+
 /* The kernel's own call would wait for the fault, and keep page 1.  */
 static bool
 a_destroyed_object_is_lost_and_can_be_mapped_again (void)
@@ -472,14 +477,36 @@ a_destroyed_object_is_lost_and_can_be_mapped_again (void)
   CHECK (ask_ints (box, BOX_TOUCH, 0, NULL, 2, 0, BOX_READS));
   CHECK (kernel_sends (DATA_REQUEST, WAIT_MS));
   mach_msg_destroy (&message.header);
-  message_begin (&message, DESTROY);
-  message_add_int (&message, KERN_FAILURE);
-  CHECK (result_of (control) == KERN_SUCCESS && becomes_an_error (1) && becomes_an_error (0));
+  CHECK (destroy_by (control) == KERN_SUCCESS && becomes_an_error (1) && becomes_an_error (0));
   drop (control);
   drop (name);
   CHECK (clear (box) && keep (box, object, MACH_MSG_TYPE_MAKE_SEND, &place));
   CHECK (ask_ints (box, BOX_MAP, 0, NULL, 1, place) && answer_init ());
   return end_object ();
+}
+
+/* Pages that the request has overtaken must not come to life.  */
+static bool
+the_name_port_takes_a_destroy_too (void)
+{
+  CHECK (begin_object () && supply (0, PAGE_BYTES, false) == KERN_SUCCESS);
+  CHECK (destroy_by (name) == KERN_SUCCESS);
+  CHECK (supply (PAGE_BYTES, PAGE_BYTES, false) != KERN_SUCCESS);
+  CHECK (becomes_an_error (0) && becomes_an_error (1));
+  return end_object ();
+}
+
+static bool
+only_the_pagers_node_can_destroy_by_the_name_port (void)
+{
+  int32_t place, signal;
+
+  CHECK (begin_object () && supply (0, PAGE_BYTES, false) == KERN_SUCCESS);
+  CHECK (keep (third, name, MACH_MSG_TYPE_COPY_SEND, &place));
+  CHECK (ask_ints (third, BOX_SEND, 0, NULL, 4, place, DESTROY, KERN_FAILURE, 1));
+  usleep (SHORT_MS * 1000);
+  CHECK (ask_ints (box, BOX_PROBE, 1, &signal, 1, 0) && signal == 0);
+  return end_object () && clear (third);
 }
 
 /* Asks the port TO for a reply that has the form of memory_object_destroy.  */
@@ -509,65 +536,6 @@ a_servers_reply_cannot_destroy_an_object (void)
   return end_object ();
 }
 
-static int
-below (int limit)
-{
-  return random () % limit;
-}
-
-/* Returns the result of one request whose arguments are legal, but fit no state.  */
-static int32_t
-lie (void)
-{
-  uint64_t offset = below (BOX_MAPPED_PAGES) * PAGE_BYTES, bytes = (1 + below (3)) * PAGE_BYTES;
-
-  switch (below (7))
-    {
-    case 0:
-    case 1:
-      return supply_as (offset, bytes, below (2), below (VM_PROT_ALL + 1), below (2));
-    case 2:
-      return refuse (offset, bytes);
-    case 3:
-      return lack (offset, bytes);
-    case 4:
-      return change (control, below (2), below (MEMORY_OBJECT_COPY_TEMPORARY + 1));
-    default:
-      return lock_as (offset, bytes, below (MEMORY_OBJECT_RETURN_ALL + 1), below (2),
-                      below (VM_PROT_NO_CHANGE + 1));
-    }
-}
-
-static bool
-lie_about_one_object (void)
-{
-  CHECK (begin_object ());
-  for (int told = 1; told <= LIES_PER_OBJECT; told++)
-    {
-      if (told % LIES_PER_TOUCH == 0)
-        CHECK (
-            ask_ints (box, BOX_TOUCH, 0, NULL, 2, below (BOX_MAPPED_PAGES), below (BOX_TOUCHES)));
-      if (below (LIES_PER_END) == 0)
-        CHECK (ask_ints (box, BOX_END_TOUCHES, 0, NULL, 0));
-      CHECK (lie () != BOX_NOTHING);
-      kernel_sends (NO_ID, 0);
-    }
-  return end_object ();
-}
-
-/* DROVE_OBJECTS is another number of objects, and the seed.  */
-static bool
-the_kernel_survives_random_lies (void)
-{
-  int objects = getenv ("DROVE_OBJECTS") ? atoi (getenv ("DROVE_OBJECTS")) : OBJECTS;
-
-  srandom (objects);
-  for (int i = 0; i < objects; i++)
-    if (!lie_about_one_object ())
-      return false;
-  return true;
-}
-
 const struct test pager_tests[] = {
   TEST_OF_NODES (a_supply_must_have_whole_pages),
   TEST_OF_NODES (an_object_ends_after_wrong_answers),
@@ -595,7 +563,8 @@ const struct test pager_tests[] = {
   TEST_OF_NODES (a_pager_is_reached_while_its_own_kernel_ends_the_object),
   TEST_OF_NODES (an_ending_name_port_is_no_pager),
   TEST_OF_NODES (a_destroyed_object_is_lost_and_can_be_mapped_again),
+  TEST_OF_NODES (the_name_port_takes_a_destroy_too),
+  TEST_OF_NODES (only_the_pagers_node_can_destroy_by_the_name_port),
   TEST_OF_NODES (a_servers_reply_cannot_destroy_an_object),
-  TEST_OF_NODES (the_kernel_survives_random_lies),
   { NULL, NULL, false },
 };

@@ -61,8 +61,9 @@ int
 main (int argc, char **argv)
 {
   const struct test *const lists[]
-      = { memory_tests,        no_room_tests, send_tests,        crowd_tests,   move_tests,
-          hindered_move_tests, pager_tests,   object_move_tests, request_tests, large_tests };
+      = { memory_tests,      no_room_tests,       send_tests,  crowd_tests,
+          move_tests,        hindered_move_tests, pager_tests, random_lie_tests,
+          object_move_tests, request_tests,       large_tests };
   bool is_large = sysconf (_SC_PHYS_PAGES) * vm_page_size >= LARGE_NODE_BYTES;
   int passed = 0, failed = 0;
 

@@ -29,7 +29,8 @@ struct test
 #define TEST_OF_LARGE_NODES(name) { #name, name, true, true }
 
 extern const struct test memory_tests[], no_room_tests[], send_tests[], crowd_tests[], move_tests[],
-    hindered_move_tests[], pager_tests[], object_move_tests[], request_tests[], large_tests[];
+    hindered_move_tests[], pager_tests[], random_lie_tests[], object_move_tests[], request_tests[],
+    large_tests[];
 
 /* Makes everything that later calls and threads keep. Call it once, before names are counted.  */
 void warm_up (void);
