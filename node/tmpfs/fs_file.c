@@ -159,6 +159,8 @@ S_file_utimens (open_t open, mach_port_t reply, mach_msg_type_name_t reply_type,
 {
   if (!time_is_valid (accessed) || !time_is_valid (modified))
     return HURD_EINVAL;
+  if (accessed.tv_nsec == HURD_UTIME_OMIT && modified.tv_nsec == HURD_UTIME_OMIT)
+    return open ? 0 : HURD_EOPNOTSUPP;
   return set_times (open, accessed, modified);
 }
 

@@ -165,6 +165,11 @@ test_attributes (void)
   check (utimensat (AT_FDCWD, "attr", times, 0) == 0 && stat ("attr", &status) == 0
              && status.st_atim.tv_sec == 1000 && status.st_mtim.tv_sec > 1000000,
          "utimensat-omit-now", "errno %d", errno);
+  struct timespec changed = status.st_ctim;
+  times[1].tv_nsec = UTIME_OMIT;
+  check (usleep (20000) == 0 && utimensat (AT_FDCWD, "attr", times, 0) == 0
+             && stat ("attr", &status) == 0 && status.st_ctim.tv_nsec == changed.tv_nsec,
+         "utimensat-omit-both", "the file has changed");
   for (int i = 0; i < 2; i++)
     {
       times[i].tv_nsec = -1 - i, times[!i].tv_nsec = 0;
