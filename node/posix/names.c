@@ -423,6 +423,27 @@ read_link (int dirfd, const char *path, char *buffer, size_t size, long *length)
   return error;
 }
 
+/* Reads the link that FD names.  Such a descriptor has O_PATH, so the link is opened again.  */
+static int
+read_link_of_fd (int fd, char *buffer, size_t size, long *length)
+{
+  io_statbuf_t status;
+  mach_port_t named, port;
+  int error = path_lookup_at (fd, "", AT_EMPTY_PATH, 0, &named);
+
+  if (error)
+    return error;
+  error = check_link (named, &status);
+  if (error == 0)
+    error = lookup_from (named, "", HURD_O_READ | HURD_O_NOLINK, 0, &port);
+  drop_port (named);
+  if (error)
+    return error == HURD_EINVAL ? HURD_ENOENT : error;
+  error = read_link_port (port, buffer, size, length);
+  drop_port (port);
+  return error;
+}
+
 long
 sys_readlinkat (int dirfd, const char *path, char *buffer, size_t size)
 {
@@ -449,7 +470,8 @@ sys_readlinkat (int dirfd, const char *path, char *buffer, size_t size)
   string_t program;
   if (path && proc_program_path (path, program) == 0)
     return posix_guarded_result (buffer, program, strnlen (program, size));
-  error = read_link (dirfd, path, buffer, size, &length);
+  error = path && path[0] == '\0' ? read_link_of_fd (dirfd, buffer, size, &length)
+                                  : read_link (dirfd, path, buffer, size, &length);
   return error ? posix_error (error) : length;
 }
 

@@ -314,6 +314,9 @@ test_links_to_proc (void)
   check (lstat ("version", &status) == 0 && S_ISLNK (status.st_mode)
              && error_of_open ("self/nothing", O_RDONLY) == ENOENT,
          "... stay-links", "errno %d", errno);
+  char target[16] = "";
+  readlinkat (open ("version", O_PATH | O_NOFOLLOW), "", target, sizeof target - 1);
+  check (strcmp (target, "/proc/version") == 0, "... tell-a-descriptor-their-target", "%s", target);
   symlink ("/tests/posix-paths", "circle");
   if (fork () == 0)
     _exit (execl ("./circle", "circle", "circle", NULL));
