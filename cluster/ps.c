@@ -4,6 +4,7 @@
 
 #include <ctype.h>
 #include <hurd.h>
+#include <hurd/process_identity.h>
 #include <hurd_abi.h>
 #include <limits.h>
 #include <pthread.h>
@@ -23,10 +24,15 @@ static const char help[]
       "the node where the process was started, times 100000, plus a local number.\n"
       "Exit status: 1 if none of the PIDs exists.\n";
 
-/* Returns the name of the machine that the process server runs on.  */
+/* Stores the name of the machine that the process server PROC runs on.  A program on another node
+   has only its root directory to tell that.  */
 static void
-read_home (char *name, size_t size)
+read_home (process_t proc, char *name, size_t size)
 {
+  string_t node = "";
+
+  if (proc_get_machine (proc, 0, node) == 0 && node[0] == '\0' && gethostname (name, size) == 0)
+    return;
   FILE *file = fopen ("/etc/hostname", "r");
 
   if (!file || !fgets (name, size, file))
@@ -164,7 +170,7 @@ main (int argc, char **argv)
     }
   if (thread && pthread_join (thread, &answer) == 0)
     homes = *(struct home **)answer;
-  read_home (home, sizeof home);
+  read_home (proc, home, sizeof home);
   printf ("%7s %7s %7s %3s %7s %7s %-8s COMMAND\n", "PID", "PPID", "PGRP", "TH", "RSS", "TIME",
           "NODE");
   for (unsigned i = 0; i < count; i++)

@@ -101,6 +101,7 @@ pid() { awk -v program="$1" '$NF == program { print $1 }' "$scratch/ps"; }
 contains "a pid says its home" '^2000[0-9][0-9]$' "$(pid 201)"
 equal "ps shows the processes of all nodes" 'node2 sleep 201 node2 sleep 202 node3 sleep 203' \
 	"$(on 1 'ps | awk "/sleep 20[123]\$/ { print \$7, \$8, \$9 }" | xargs')"
+equal "... also from another node's root" node1 "$(on 1 'chroot /n/node2 ps $$' | awk 'END { print $7 }')"
 equal "nodes -w shows them, again and again" 2 "$(on 1 'nodes -w | grep -m 2 "^node2  *up .* sleep.2" | wc -l')"
 equal "ps shows one process, and fails if there is none" "COMMAND 202 1" \
 	"$(on 1 "ps -p $(pid 202); ps 299999 >/dev/null; echo \$?" | awk '{ print $NF }' | xargs)"
