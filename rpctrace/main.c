@@ -222,11 +222,12 @@ end_by (int signal_number)
   return 128 + signal_number;
 }
 
-/* Ends as the program did, or by the signal that stopped us if the program goes on.  */
+/* Ends as the program did, or by the signal that stopped us if the program goes on.  A ^C that has
+   ended the tracing always ends us, because a shell leaves a loop only then.  */
 static int
 end_like (const struct front *front)
 {
-  if (front->hurried)
+  if (front->hurried || front->stopped_by == SIGINT)
     return end_by (front->stopped_by);
   if (front->program == 0)
     return 0;

@@ -203,8 +203,8 @@ leaves() # SHELL COMMAND of the program's, SHELL COMMAND with its tracer $r
 		$2; wait \$r; echo status \$?; w=\$($work_pid); kill \$w; $work_result; grep -c 'detached' /tmp/o" 2>&1 | xargs
 }
 goes_on='work: [1-9][0-9]* rounds, 0 wrong, names ([0-9]+) -> \1 [12]$' # a child of the remaining program can be traced, too
-contains "when only the program's child is left, ^C ends the tracing, and the status is the program's" \
-	"^status 3 $goes_on" "$(leaves 'exit 3' 'kill -INT $r')"
+contains "when only the program's child is left, ^C ends the tracing, and rpctrace by that signal" \
+	"^status 130 $goes_on" "$(leaves 'exit 3' 'kill -INT $r')"
 contains "while the program runs, ^C does not end the tracing" \
 	"^traced yet status 4 $goes_on" "$(leaves 'mkfifo /tmp/fin; read _ </tmp/fin; exit 4' 'until [ -p /tmp/fin ]; do sleep 0.1; done
 		kill -INT $r; sleep 1; kill -0 $r && echo traced yet; echo >/tmp/fin; sleep 2; kill -QUIT $r')"
