@@ -13,6 +13,10 @@ failed_log_lines=12
 quick_scenarios='guide rights'
 quick_worlds=500
 
+# These scenarios put a node under stress, or repeat other tests under faults or a tracer. They would
+# make the usual run longer than 20 minutes, so they need DROVE_ALL. The soak runs them too.
+stress_scenarios='traced-tests overload swarm storm mmap-stress rpctrace-attach demo-under-faults'
+
 # Several lanes count at the same time, so the counts are kept in files.
 results=$logs/test/results failures=$logs/test/failures taken=$logs/test/taken
 lone_end_mark=$logs/test/lone-scenarios-ended node_end_mark=$logs/test/node-tests-ended
@@ -187,7 +191,8 @@ waiting_scenarios='liar names demo-under-faults restart-same-key link-cut kill-i
 # Long scenarios come first. Otherwise the lanes would wait for one of them at the end.
 scenarios()
 {
-	basename -s .sh tests/cluster/rpctrace*.sh tests/cluster/*.sh | grep -vxE "${waiting_scenarios// /|}"
+	basename -s .sh tests/cluster/{rpctrace*,cache,access,unread,remote-exec,*}.sh |
+		grep -vxE "${waiting_scenarios// /|}"
 	echo "$waiting_scenarios"
 }
 
@@ -197,6 +202,7 @@ cluster_tests() # RUN SCENARIOS
 	local name log status
 	own_run=$1
 	for name in $2; do
+		[ -n "${DROVE_ALL:-}" ] || [[ " $stress_scenarios " != *" $name "* ]] || continue
 		mkdir "$taken/$name" 2>/dev/null || continue
 		log=$logs/test/cluster-$name.log
 		DROVE_RUN=$own_run timeout -k 5 "$scenario_limit_s" bash "tests/cluster/$name.sh" >"$log" 2>&1 </dev/null 3>&- &
@@ -261,6 +267,7 @@ test_everything()
 	wait "$side_pid" || count_results 'the side lanes' "$results" 0 0 0 "ended with status $?"
 	side_pid=''
 	show_failures
+	[ -n "${DROVE_ALL:-}${DROVE_QUICK:-}" ] || say "not run without --all: $stress_scenarios"
 	read -r passed failed skipped < <(counted)
 	say "$passed passed, $failed failed, $skipped skipped"
 	[ "$failed" = 0 ] && [ "$passed" -gt 0 ]
