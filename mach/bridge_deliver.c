@@ -489,41 +489,17 @@ deliver_split_supply (struct bridge *bridge, const struct rights_action *action,
   answer_now (bridge, action, given, KERN_SUCCESS);
 }
 
-/* Returns the proxy of the memory object that ACTION's message would destroy, or NULL.  */
-static const struct proxy *
-destroyed_object (struct bridge *bridge, const struct rights_action *action)
-{
-  if (action->message->id != ID_MEMORY_OBJECT_DESTROY || action->to.reference != WIRE_LOCAL)
-    return NULL;
-  uint32_t named = controls_proxy_named (&bridge->controls, action->to.name);
-
-  return named != 0 ? proxies_by_number (&bridge->proxies, named)
-                    : controlled_object (bridge, action, ID_MEMORY_OBJECT_DESTROY);
-}
-
-/* Each program that maps an object can give its name port away.  So that port takes the request
-   only from the pager's machine.  */
-static bool
-may_destroy (struct bridge *bridge, const struct rights_action *action, const struct proxy *proxy)
-{
-  const struct wire_right object = { .reference = WIRE_PROXY, .proxy = proxy->number };
-
-  return kernel_object_controls (action->to.name, proxy->port)
-         || (kernel_object_is_of (action->to.name, KERNEL_OBJECT_NAME, proxy->port)
-             && bridge_leads_to_sender (bridge, action, &object));
-}
-
 /* Serves memory_object_destroy in the kernel's place (pager_answers.h).  The object of PROXY is
    lost, as at the end of its session.  */
 static void
 end_object (struct bridge *bridge, const struct rights_action *action, struct given *given,
             const struct proxy *proxy)
 {
-  bool allowed = may_destroy (bridge, action, proxy);
+  bool controls = kernel_object_controls (action->to.name, proxy->port);
   uint32_t number = proxy->number;
 
-  answer_now (bridge, action, given, allowed ? KERN_SUCCESS : MIG_BAD_ARGUMENTS);
-  if (allowed)
+  answer_now (bridge, action, given, controls ? KERN_SUCCESS : MIG_BAD_ARGUMENTS);
+  if (controls)
     rights_abandon (bridge->rights, bridge_now (), number);
 }
 
@@ -592,7 +568,7 @@ bridge_deliver (struct bridge *bridge, const struct rights_action *action)
     treatment.refusal = KERN_RESOURCE_SHORTAGE;
   if (treatment.refusal != 0)
     answer_now (bridge, action, &given, treatment.refusal);
-  else if ((object = destroyed_object (bridge, action)) != NULL)
+  else if ((object = controlled_object (bridge, action, ID_MEMORY_OBJECT_DESTROY)) != NULL)
     end_object (bridge, action, &given, object);
   else if (treatment.in_kernel || treatment.asks)
     deliver_by_thread (bridge, action, &given, &treatment);

@@ -308,12 +308,6 @@ controls_proxy_of (const struct controls *controls, mach_port_t port)
   return control != NULL ? control->proxy : 0;
 }
 
-uint32_t
-controls_proxy_named (const struct controls *controls, mach_port_t name)
-{
-  return controls_proxy_of (controls, key_of (&controls->records, name, KERNEL_OBJECT_NAME));
-}
-
 mach_port_t
 controls_name_of (const struct controls *controls, mach_port_t port)
 {

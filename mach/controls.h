@@ -70,9 +70,6 @@ void controls_history (const struct controls *controls, uint32_t proxy,
 /* Returns the number of the proxy of PORT's memory object; 0 if PORT has no record or no proxy.  */
 uint32_t controls_proxy_of (const struct controls *controls, mach_port_t port);
 
-/* The same for the object with the name port NAME.  */
-uint32_t controls_proxy_named (const struct controls *controls, mach_port_t name);
-
 /* Returns the name port of PORT's object, which stays the record's.  PORT must have a record.  */
 mach_port_t controls_name_of (const struct controls *controls, mach_port_t port);
 

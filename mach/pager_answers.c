@@ -326,8 +326,6 @@ pager_answer_passes (struct controls *controls, mach_msg_header_t *message)
   if (kernel_object_may_be_a_tasks (kind))
     return message->msgh_id != ID_MEMORY_OBJECT_CHANGE_ATTRIBUTES
            || !kernel_receives (message->msgh_remote_port);
-  if (kind == KERNEL_OBJECT_NAME && message->msgh_id == ID_MEMORY_OBJECT_DESTROY)
-    return controls_proxy_named (controls, message->msgh_remote_port) != 0;
   if (kind != KERNEL_OBJECT_CONTROL || controls->closed || !has_only_whole_pages (message)
       || !check (controls, message))
     return false;

@@ -16,7 +16,6 @@
    deliver it before the next message to the same port.  But memory_object_destroy must never reach
    the kernel.  It would leave the pages mapped, and the faults waiting for ever.  The object's
    ports would then look like memory objects, and the kernel panics when a program maps one.
-   That request may also come to the name port, where it does not wait behind the pager's pages.
    A copy strategy in MESSAGE becomes MEMORY_OBJECT_COPY_DELAY.  A lock request without a flush
    returns only changed pages.  */
 bool pager_answer_passes (struct controls *controls, mach_msg_header_t *message);

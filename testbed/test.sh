@@ -13,8 +13,8 @@ failed_log_lines=12
 quick_scenarios='guide rights'
 quick_worlds=500
 
-# These scenarios put a node under stress, or repeat other tests under faults or a tracer. They would
-# make the usual run longer than 20 minutes, so they need DROVE_ALL. The soak runs them too.
+# These scenarios put a node under stress, or repeat other tests under faults or a tracer. They need
+# DROVE_ALL, because the usual tests should take 20 minutes after the build. The soak runs them too.
 stress_scenarios='traced-tests overload swarm storm mmap-stress rpctrace-attach demo-under-faults'
 
 # Several lanes count at the same time, so the counts are kept in files.
