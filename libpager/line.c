@@ -165,15 +165,15 @@ unlink_line (struct client *client)
 }
 
 /* Tells a silent client's machine of the drop.  Messages to its control port can wait behind
-   megabytes of pages, and its programs would read old data meanwhile.  So this one goes to the name
-   port, for which netmsg serves it.  A false client can name a port that would block the call.  */
+   megabytes of pages, and its programs would read old data meanwhile.  */
 static void
 destroy_at_once (const struct client *client)
 {
   struct kernel_message m;
+  /* A false client's name port can be a port of this kernel, where the call could block.  */
   if (!kernel_object_may_be_a_tasks (kernel_object_kind (client->name)))
     return;
-  message_destroy (&m, client->name);
+  message_destroy_by_name (&m, client->name, client->control);
   message_try (&m);
 }
 

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Lost writers that have not heard of their loss.
 
-   The news takes time, and its datagram can be lost.  Programs of that machine go on writing
-   meanwhile, and no sync reaches their pages.  The kernel's control port dies when the news has
-   arrived.  */
+   The news takes time to cross the network.  Programs of that machine go on writing meanwhile, and
+   no sync reaches their pages.  The kernel's control port dies when the news has arrived.  */
 #include "libpager/internal.h"
 
 #include "mach/dead_port.h"

@@ -435,13 +435,14 @@ answer_now (struct bridge *bridge, const struct rights_action *action, struct gi
   delivered (bridge, action->ticket);
 }
 
-/* Returns the proxy of the memory object whose control port gets ACTION's message.  NULL: there is
-   none, or the message has another ID.  */
+/* Returns the proxy of the memory object with the port CONTROL.  NULL: there is none, or ACTION's
+   message has another ID.  */
 static const struct proxy *
-controlled_object (struct bridge *bridge, const struct rights_action *action, int32_t id)
+controlled_object (struct bridge *bridge, const struct rights_action *action, int32_t id,
+                   mach_port_t control)
 {
   uint32_t number = action->message->id == id && action->to.reference == WIRE_LOCAL
-                        ? controls_proxy_of (&bridge->controls, action->to.name)
+                        ? controls_proxy_of (&bridge->controls, control)
                         : 0;
 
   return number != 0 ? proxies_by_number (&bridge->proxies, number) : NULL;
@@ -495,7 +496,7 @@ static void
 end_object (struct bridge *bridge, const struct rights_action *action, struct given *given,
             const struct proxy *proxy)
 {
-  bool controls = kernel_object_controls (action->to.name, proxy->port);
+  bool controls = kernel_object_controls (pager_destroyed_control (given->message), proxy->port);
   uint32_t number = proxy->number;
 
   answer_now (bridge, action, given, controls ? KERN_SUCCESS : MIG_BAD_ARGUMENTS);
@@ -566,13 +567,14 @@ bridge_deliver (struct bridge *bridge, const struct rights_action *action)
       && !bridge_admits (bridge, action, peer, caused_bytes,
                          !treatment.asks && !treatment.in_kernel))
     treatment.refusal = KERN_RESOURCE_SHORTAGE;
+  mach_port_t ended = pager_destroyed_control (given.message);
   if (treatment.refusal != 0)
     answer_now (bridge, action, &given, treatment.refusal);
-  else if ((object = controlled_object (bridge, action, ID_MEMORY_OBJECT_DESTROY)) != NULL)
+  else if ((object = controlled_object (bridge, action, ID_MEMORY_OBJECT_DESTROY, ended)) != NULL)
     end_object (bridge, action, &given, object);
   else if (treatment.in_kernel || treatment.asks)
     deliver_by_thread (bridge, action, &given, &treatment);
-  else if ((object = controlled_object (bridge, action, ID_MEMORY_OBJECT_DATA_ERROR)) != NULL)
+  else if ((object = controlled_object (bridge, action, ID_MEMORY_OBJECT_DATA_ERROR, to)) != NULL)
     deliver_data_error (bridge, action, &given, object);
   else if (pager_supply_needs_split (given.message))
     deliver_split_supply (bridge, action, &given);

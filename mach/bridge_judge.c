@@ -161,7 +161,8 @@ static bool
 count_kernels_replies (struct bridge *bridge, const struct rights_action *action)
 {
   const struct wire_message *message = action->message;
-  uint32_t in_body = pager_is_answer (message->id) ? message->rights_count : 0;
+  bool names_ports = pager_is_answer (message->id) && message->id != ID_MEMORY_OBJECT_DESTROY;
+  uint32_t in_body = names_ports ? message->rights_count : 0;
   bool counted;
 
   if ((message->reply.disposition != WIRE_SEND && in_body == 0)

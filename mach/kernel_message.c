@@ -84,7 +84,7 @@ put_int (struct kernel_message *m, unsigned name, int value)
 }
 
 static void
-put_reply (struct kernel_message *m, mach_port_t port)
+put_right (struct kernel_message *m, mach_port_t port)
 {
   struct port_item *item = more (m, sizeof *item);
   item->type = inline_item;
@@ -175,7 +175,7 @@ message_supply (struct kernel_message *m, mach_port_t control, uint64_t offset, 
   item->data = data;
   put_int (m, MACH_MSG_TYPE_INTEGER_32, prot);
   put_int (m, MACH_MSG_TYPE_BOOLEAN, precious);
-  put_reply (m, reply_to);
+  put_right (m, reply_to);
 }
 
 void
@@ -198,7 +198,7 @@ message_lock (struct kernel_message *m, mach_port_t control, uint64_t offset, ui
   put_int (m, MACH_MSG_TYPE_INTEGER_32, should_return);
   put_int (m, MACH_MSG_TYPE_BOOLEAN, flush);
   put_int (m, MACH_MSG_TYPE_INTEGER_32, prot);
-  put_reply (m, reply_to);
+  put_right (m, reply_to);
 }
 
 void
@@ -208,7 +208,7 @@ message_attributes (struct kernel_message *m, mach_port_t control, bool may_cach
   begin (m, CHANGE_ATTRIBUTES, control);
   put_int (m, MACH_MSG_TYPE_BOOLEAN, may_cache);
   put_int (m, MACH_MSG_TYPE_INTEGER_32, copy_strategy);
-  put_reply (m, reply_to);
+  put_right (m, reply_to);
 }
 
 void
@@ -216,6 +216,13 @@ message_destroy (struct kernel_message *m, mach_port_t control)
 {
   begin (m, DESTROY, control);
   put_int (m, MACH_MSG_TYPE_INTEGER_32, KERN_FAILURE);
+}
+
+void
+message_destroy_by_name (struct kernel_message *m, mach_port_t name, mach_port_t control)
+{
+  message_destroy (m, name);
+  put_right (m, control);
 }
 
 void

@@ -37,6 +37,10 @@ void message_lock (struct kernel_message *m, mach_port_t control, uint64_t offse
 void message_attributes (struct kernel_message *m, mach_port_t control, bool may_cache,
                          int copy_strategy, mach_port_t reply_to);
 void message_destroy (struct kernel_message *m, mach_port_t control);
+/* The same request goes to the name port NAME, and so has no order with those to CONTROL.  Only
+   netmsg serves this form.  Each program that maps an object can get its name port, so the message
+   carries CONTROL as the pager's proof.  */
+void message_destroy_by_name (struct kernel_message *m, mach_port_t name, mach_port_t control);
 
 /* Sends M, and waits at most MS milliseconds for room in the port's queue.  MACH_SEND_TIMED_OUT: M
    can be sent again, or must be dropped.  After any other result M is used up.

@@ -31,10 +31,10 @@ arguments_of (const mach_msg_header_t *message, size_t count)
              : NULL;
 }
 
-/* The kernel accepts any type here, and panics when it replies to a number or a receive right.  It
-   refuses the type of a right in a message that is not complex.  */
+/* The kernel accepts any type for a reply port, and panics when it replies to a number or a receive
+   right.  It refuses the type of a right in a message that is not complex.  */
 static bool
-is_reply_port (const struct pager_argument *argument)
+is_send_right (const struct pager_argument *argument)
 {
   return MACH_MSG_TYPE_PORT_ANY_SEND (argument->type.msgt_name) && argument->type.msgt_inline
          && argument->type.msgt_number == 1;
@@ -103,7 +103,7 @@ lock_passes (struct controls *controls, const mach_msg_header_t *message)
   mach_port_t port = message->msgh_remote_port;
 
   if (arguments == NULL || !is_number (&arguments[LOCK_RETURN], 32)
-      || !is_reply_port (&arguments[LOCK_REPLY_TO]) || !is_lock (&arguments[LOCK_VALUE]))
+      || !is_send_right (&arguments[LOCK_REPLY_TO]) || !is_lock (&arguments[LOCK_VALUE]))
     return false;
   uint64_t offset = arguments[LOCK_OFFSET].value, bytes = arguments[LOCK_BYTES].value;
   if (!is_range (offset, bytes, PAGER_LOCK_BYTES_MAX)
@@ -140,7 +140,7 @@ supply_arguments (const mach_msg_header_t *message)
                  && !arguments[SUPPLY_DATA].type.msgt_inline
                  && is_number (&arguments[SUPPLY_LOCK], 32)
                  && is_number (&arguments[SUPPLY_PRECIOUS], 32)
-                 && is_reply_port (&arguments[SUPPLY_REPLY_TO])
+                 && is_send_right (&arguments[SUPPLY_REPLY_TO])
              ? arguments
              : NULL;
 }
@@ -218,7 +218,7 @@ change_passes (struct controls *controls, const mach_msg_header_t *message)
   enum { MAY_CACHE, STRATEGY, REPLY_TO, COUNT };
   const struct pager_argument *arguments = arguments_of (message, COUNT);
 
-  return arguments != NULL && is_reply_port (&arguments[REPLY_TO])
+  return arguments != NULL && is_send_right (&arguments[REPLY_TO])
          && attributes_pass (controls, message);
 }
 
@@ -230,11 +230,28 @@ sync_passes (struct controls *controls, const mach_msg_header_t *message)
   return false;
 }
 
+mach_port_t
+pager_destroyed_control (const mach_msg_header_t *message)
+{
+  enum { REASON, CONTROL, COUNT };
+  const struct pager_argument *arguments = arguments_of (message, COUNT);
+
+  if (message->msgh_id != ID_MEMORY_OBJECT_DESTROY)
+    return MACH_PORT_NULL;
+  if (kernel_object_kind (message->msgh_remote_port) != KERNEL_OBJECT_NAME)
+    return message->msgh_remote_port;
+  /* In a message that is not complex, the peer would choose one of our names.  */
+  return arguments != NULL && (message->msgh_bits & MACH_MSGH_BITS_COMPLEX)
+                 && is_number (&arguments[REASON], 32) && is_send_right (&arguments[CONTROL])
+             ? (mach_port_t)arguments[CONTROL].value
+             : MACH_PORT_NULL;
+}
+
 /* The bridge ends the object by itself, and needs its proxy for that.  */
 static bool
 destroy_passes (struct controls *controls, const mach_msg_header_t *message)
 {
-  return controls_proxy_of (controls, message->msgh_remote_port) != 0;
+  return controls_proxy_of (controls, pager_destroyed_control (message)) != 0;
 }
 
 typedef bool pager_check (struct controls *controls, const mach_msg_header_t *message);
@@ -326,7 +343,9 @@ pager_answer_passes (struct controls *controls, mach_msg_header_t *message)
   if (kernel_object_may_be_a_tasks (kind))
     return message->msgh_id != ID_MEMORY_OBJECT_CHANGE_ATTRIBUTES
            || !kernel_receives (message->msgh_remote_port);
-  if (kind != KERNEL_OBJECT_CONTROL || controls->closed || !has_only_whole_pages (message)
+  bool fits_port = kind == KERNEL_OBJECT_CONTROL
+                   || (kind == KERNEL_OBJECT_NAME && message->msgh_id == ID_MEMORY_OBJECT_DESTROY);
+  if (!fits_port || controls->closed || !has_only_whole_pages (message)
       || !check (controls, message))
     return false;
   delay_copies (message);

@@ -20,6 +20,11 @@
    returns only changed pages.  */
 bool pager_answer_passes (struct controls *controls, mach_msg_header_t *message);
 
+/* Returns the port that a memory_object_destroy gives as its control port, without a new reference.
+   That is the destination of MESSAGE, or its last argument if it goes to a name port
+   (kernel_message.h).  MACH_PORT_NULL: MESSAGE is no such request.  */
+mach_port_t pager_destroyed_control (const mach_msg_header_t *message);
+
 /* Returns how many pages MESSAGE covers if it is a lock request that can pass, or else 0.  */
 uint64_t pager_locked_pages (const mach_msg_header_t *message);
 

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests programs that pretend to be kernels.  Any program that may map a file can send its memory
    object the messages of a kernel.  */
+#include "mach/kernel_message.h"
 #include "mach/memory_ids.h"
 #include "mach/newcomer.h"
 #include "memory_object_user.h"
 #include "world.h"
 
-#include <mach/mig_errors.h>
 #include <stdlib.h>
 #include <time.h>
 
@@ -325,7 +325,7 @@ far_writer_is_dropped (void)
   enum { MACHINE = 7, LIMIT_MS = 500 };
   struct world w;
   mach_port_t control = mach_reply_port (), name = mach_reply_port ();
-  mig_reply_header_t news = { 0 };
+  struct kernel_message news = { 0 };
   pager_set_defaults (PAGER_HOLD_US, LIMIT_MS, 1);
   world_begin (&w, 1, false);
   after_inits (w.pager, 1);
@@ -333,10 +333,11 @@ far_writer_is_dropped (void)
   announce (w.object, MACHINE);
   memory_object_init (w.object, control, name, vm_page_size);
   memory_object_data_request (w.object, control, 0, vm_page_size, READ_WRITE);
-  mach_msg (&news.Head, MACH_RCV_MSG | MACH_RCV_TIMEOUT, 0, sizeof news, name,
+  mach_msg (&news.head, MACH_RCV_MSG | MACH_RCV_TIMEOUT, 0, sizeof news, name,
             PAGER_KERNEL_ANSWER_MS, MACH_PORT_NULL);
-  check (news.Head.msgh_id == ID_MEMORY_OBJECT_DESTROY,
-         "the news of a drop passes a full control port", "message %d", news.Head.msgh_id);
+  check (news.head.msgh_id == ID_MEMORY_OBJECT_DESTROY,
+         "the news of a drop passes a full control port", "message %d", news.head.msgh_id);
+  mach_msg_destroy (&news.head);
   check (statistics_of (w.pager).lingering_writers == 1, "the writer lingers", "it does not");
   mach_port_mod_refs (mach_task_self (), control, MACH_PORT_RIGHT_RECEIVE, -1);
   mach_port_mod_refs (mach_task_self (), name, MACH_PORT_RIGHT_RECEIVE, -1);

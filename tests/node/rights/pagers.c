@@ -459,11 +459,14 @@ an_ending_name_port_is_no_pager (void)
   return finish_ending ();
 }
 
+/* PROOF is a second argument, or MACH_PORT_NULL.  */
 static int32_t
-destroy_by (mach_port_t port)
+destroy_by (mach_port_t port, mach_port_t proof)
 {
   message_begin (&message, DESTROY);
   message_add_int (&message, KERN_FAILURE);
+  if (proof != MACH_PORT_NULL)
+    message_add_right (&message, proof, MACH_MSG_TYPE_COPY_SEND);
   return result_of (port);
 }
 
@@ -477,7 +480,8 @@ a_destroyed_object_is_lost_and_can_be_mapped_again (void)
   CHECK (ask_ints (box, BOX_TOUCH, 0, NULL, 2, 0, BOX_READS));
   CHECK (kernel_sends (DATA_REQUEST, WAIT_MS));
   mach_msg_destroy (&message.header);
-  CHECK (destroy_by (control) == KERN_SUCCESS && becomes_an_error (1) && becomes_an_error (0));
+  CHECK (destroy_by (control, MACH_PORT_NULL) == KERN_SUCCESS && becomes_an_error (1)
+         && becomes_an_error (0));
   drop (control);
   drop (name);
   CHECK (clear (box) && keep (box, object, MACH_MSG_TYPE_MAKE_SEND, &place));
@@ -485,28 +489,29 @@ a_destroyed_object_is_lost_and_can_be_mapped_again (void)
   return end_object ();
 }
 
-/* Pages that the request has overtaken must not come to life.  */
+/* The second supply stands for pages that the request has overtaken.  */
 static bool
 the_name_port_takes_a_destroy_too (void)
 {
   CHECK (begin_object () && supply (0, PAGE_BYTES, false) == KERN_SUCCESS);
-  CHECK (destroy_by (name) == KERN_SUCCESS);
-  CHECK (supply (PAGE_BYTES, PAGE_BYTES, false) != KERN_SUCCESS);
+  CHECK (destroy_by (name, control) == KERN_SUCCESS);
+  supply (PAGE_BYTES, PAGE_BYTES, false);
   CHECK (becomes_an_error (0) && becomes_an_error (1));
   return end_object ();
 }
 
+/* Each program that maps the object has its name port, and can pose as a client with it.  */
 static bool
-only_the_pagers_node_can_destroy_by_the_name_port (void)
+a_name_port_alone_destroys_nothing (void)
 {
-  int32_t place, signal;
+  int32_t signal;
 
   CHECK (begin_object () && supply (0, PAGE_BYTES, false) == KERN_SUCCESS);
-  CHECK (keep (third, name, MACH_MSG_TYPE_COPY_SEND, &place));
-  CHECK (ask_ints (third, BOX_SEND, 0, NULL, 4, place, DESTROY, KERN_FAILURE, 1));
-  usleep (SHORT_MS * 1000);
+  CHECK (destroy_by (name, MACH_PORT_NULL) == MIG_BAD_ARGUMENTS);
+  CHECK (destroy_by (name, name) == MIG_BAD_ARGUMENTS);
+  CHECK (destroy_by (name, box) == MIG_BAD_ARGUMENTS);
   CHECK (ask_ints (box, BOX_PROBE, 1, &signal, 1, 0) && signal == 0);
-  return end_object () && clear (third);
+  return end_object ();
 }
 
 /* Asks the port TO for a reply that has the form of memory_object_destroy.  */
@@ -564,7 +569,7 @@ const struct test pager_tests[] = {
   TEST_OF_NODES (an_ending_name_port_is_no_pager),
   TEST_OF_NODES (a_destroyed_object_is_lost_and_can_be_mapped_again),
   TEST_OF_NODES (the_name_port_takes_a_destroy_too),
-  TEST_OF_NODES (only_the_pagers_node_can_destroy_by_the_name_port),
+  TEST_OF_NODES (a_name_port_alone_destroys_nothing),
   TEST_OF_NODES (a_servers_reply_cannot_destroy_an_object),
   { NULL, NULL, false },
 };
