@@ -48,13 +48,16 @@ read_in_order (const volatile char *memory)
   return 0;
 }
 
-/* Reads BYTE until that fails, and then writes the time to FD.  */
+/* Reads BYTE until that gives SIGBUS, and then writes the time to FD.  */
 static int
 report_loss (const volatile char *byte, int fd)
 {
   if (sigsetjmp (lost, 1) == 0)
-    while (*byte != 0)
-      usleep (PAUSE_US);
+    for (;;)
+      {
+        (void)*byte;
+        usleep (PAUSE_US);
+      }
   time_t now = time (NULL);
   return write (fd, &now, sizeof now) < 0;
 }
