@@ -39,7 +39,7 @@ void message_attributes (struct kernel_message *m, mach_port_t control, bool may
 void message_destroy (struct kernel_message *m, mach_port_t control);
 /* The same request goes to the name port NAME, and so has no order with those to CONTROL.  Only
    netmsg serves this form.  Each program that maps an object can get its name port, so the message
-   carries CONTROL as the pager's proof.  */
+   carries CONTROL as the pager's proof.  The caller keeps both send rights, sent or not.  */
 void message_destroy_by_name (struct kernel_message *m, mach_port_t name, mach_port_t control);
 
 /* Sends M, and waits at most MS milliseconds for room in the port's queue.  MACH_SEND_TIMED_OUT: M
