@@ -19,7 +19,7 @@
 #define TABLE FOLDER "/mounts"
 #define LOCK_TRIES 200
 #define LOCK_PAUSE_US 10000
-#define HOST_LIMIT_MS 2000
+#define HOST_LIMIT_MS 10000 /* netmsg waits as long for a silent host */
 #define NEW_TABLE_BYTES 64
 #define BLANKS " \t\n\\" /* the table has these characters as octal escapes */
 

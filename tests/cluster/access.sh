@@ -45,6 +45,9 @@ allow 'user=root ro'
 before=$(state)
 equal "ro: reading" plain "$(on 2 'cat /m/srv/plain')"
 contains "ro: /proc/mounts says so" ' /m netmsg ro ' "$(on 2 'cat /proc/mounts')"
+cluster switch delay 600 >/dev/null || bail_out "the line is slow"
+contains "ro: ... also on a slow line" ' /far netmsg ro ' "$(on 2 'mkdir /far; settrans -a /far netmsg node1; cat /proc/mounts')"
+cluster switch clear >/dev/null && on 2 'settrans -g /far' || bail_out "the line is fast again"
 refused "ro: writing" "$erofs" 'echo new >/m/srv/plain'
 refused "ro: appending" "$erofs" 'echo new >>/m/srv/plain'
 refused "ro: creating" "$erofs" 'echo new >/m/srv/new'
