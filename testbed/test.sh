@@ -256,6 +256,13 @@ quick_lanes()
 	host_tests
 }
 
+# Each scenario that is left out counts as one skipped test.
+skip_stress_scenarios()
+{
+	say "skipped without --all: $stress_scenarios"
+	echo "0 0 $(wc -w <<<"$stress_scenarios")" >>"$results"
+}
+
 test_everything()
 {
 	local passed failed skipped
@@ -267,7 +274,7 @@ test_everything()
 	wait "$side_pid" || count_results 'the side lanes' "$results" 0 0 0 "ended with status $?"
 	side_pid=''
 	show_failures
-	[ -n "${DROVE_ALL:-}${DROVE_QUICK:-}" ] || say "not run without --all: $stress_scenarios"
+	[ -n "${DROVE_ALL:-}${DROVE_QUICK:-}" ] || skip_stress_scenarios
 	read -r passed failed skipped < <(counted)
 	say "$passed passed, $failed failed, $skipped skipped"
 	[ "$failed" = 0 ] && [ "$passed" -gt 0 ]
