@@ -12,8 +12,8 @@
 #include "core/rights/queue.h"
 #include "core/rights/reservations.h"
 #include "core/rights/root.h"
-#include "core/rights/route.h"
 #include "core/rights/spares.h"
+#include "core/rights/transit.h"
 #include "core/rights/transmit.h"
 #include "core/rights/update.h"
 
@@ -101,7 +101,7 @@ import_lost (struct rights *r, struct import *i)
   if (!port->route && list_empty (&port->claims) && !port->leaving && !port->arriving)
     port_end (r, port);
   else
-    route_changed (r, port);
+    transit_route_lost (r, port);
 }
 
 static void
@@ -170,11 +170,11 @@ rights_session_down_within (struct rights *r, uint64_t now, uint64_t session,
   reservations_end (r, s);
   handoff_session_down (r, s);
   grants_session_down (r, s);
+  queue_session_down (r, s, leftover_bytes); /* first: end_imports ends the wait for a queue */
   end_leaving (r, s);
   end_imports (r, s);
   end_exports (r, s);
   root_session_down (r, s);
-  queue_session_down (r, s, leftover_bytes);
   port_wake_blocked (r);
   port_wake_waiting (r);
   engine_clean_up (r);

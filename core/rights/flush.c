@@ -95,7 +95,7 @@ take_flush (struct rights *r, struct session *s, const struct frame *f)
         return DR_NO_MEMORY;
       note_post (r, note);
       if (own && port->arriving == ARRIVING_FLUSH && f->id == port->token)
-        route_end_arrival_flush (r, port);
+        transit_marker_is_back (r, e);
       marker_came_first (r, port, f->seal);
       return DR_OK;
     }

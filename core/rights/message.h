@@ -20,6 +20,7 @@ struct message
   struct list node;
   uint8_t kind;
   bool extra;               /* a marker that counts in `extra_markers` instead of the backlog */
+  bool lost;                /* only while queue_session_down runs */
   struct wire_message wire; /* its arrays lie behind the struct */
   struct port **ports;      /* of the slots: reply, rights, notification requests */
   uint32_t slots;

@@ -2,6 +2,7 @@
 #include "core/rights/queue.h"
 
 #include "core/rights/exports.h"
+#include "core/rights/imports.h"
 
 void
 queue_credit (struct rights *r, struct port *port, struct message *m)
@@ -122,32 +123,47 @@ count_leftover (const struct list *queue, const struct session *s, struct leftov
       }
 }
 
-/* Returns whether a peer can keep the receive right of PORT from arriving.  */
+/* Returns whether the receive right of PORT needs a peer to arrive, now that S has ended.  It can
+   do without the rest of a queue from S, unless that may have a notification.  Each notification
+   comes by a send-once right.  */
 static bool
-arrival_needs_peer (const struct port *port)
+arrival_needs_peer (const struct port *port, const struct session *s)
 {
+  if (!port->arriving || port->arriving >= ARRIVING_READY)
+    return false;
   LIST_EACH (m, &port->in, struct message, node)
     if (!queue_receives_ready (m))
       return true;
-  return port->arriving == ARRIVING_FLUSH;
+  return port->arriving == ARRIVING_FLUSH && (port->route->session != s || port->onces_arriving);
 }
 
 static bool
-waits_for_peer (struct message *m)
+waits_for_peer (struct message *m, const struct session *s)
 {
   for (uint32_t i = 0; i < m->slots; i++)
     if (m->ports[i] && message_slot (m, i)->disposition == WIRE_RECEIVE
-        && arrival_needs_peer (m->ports[i]))
+        && arrival_needs_peer (m->ports[i], s))
       return true;
   return false;
 }
 
-/* Destroys messages of S that wait at PORT, as if the link had lost them: ALL, or else those from
-   the first one that waits for another peer.  No message could pass that one.  */
+/* Marks messages of S that wait at PORT: ALL, or else those from the first one that waits for a
+   peer.  No message could pass that one.  */
 static void
-drop_waiting (struct rights *r, struct port *port, const struct session *s, bool all)
+mark_lost (struct port *port, const struct session *s, bool all)
 {
-  bool dropping = all;
+  bool lost = all;
+  LIST_EACH (m, &port->in, struct message, node)
+    if (m->backlog_of == s->id)
+      m->lost = lost = lost || waits_for_peer (m, s);
+  LIST_EACH (m, &port->out, struct message, node)
+    m->lost = all && m->backlog_of == s->id;
+}
+
+/* Destroys the marked messages at PORT, as if the link had lost them.  */
+static void
+drop_lost (struct rights *r, struct port *port)
+{
   uint32_t before = port->in_count + port->out_count;
   /* So many messages at the head of `in` count in `refill`.  */
   uint32_t early = port->refill - (port->refill && port->delivering), place = 0;
@@ -155,17 +171,14 @@ drop_waiting (struct rights *r, struct port *port, const struct session *s, bool
   LIST_EACH (m, &port->in, struct message, node)
     {
       place++;
-      if (m->backlog_of != s->id)
-        continue;
-      dropping = dropping || waits_for_peer (m);
-      if (!dropping)
+      if (!m->lost)
         continue;
       port->refill -= place <= early;
       port->in_count--;
       message_doom (r, m);
     }
   LIST_EACH (m, &port->out, struct message, node)
-    if (all && m->backlog_of == s->id)
+    if (m->lost)
       {
         port->out_count--;
         message_doom (r, m);
@@ -195,6 +208,9 @@ queue_session_down (struct rights *r, const struct session *s, uint64_t bytes_ma
   bool fits = left.messages == 0
               || (left.messages + messages <= budget->waiting_messages_max
                   && left.bytes + s->backlog_bytes <= budget->waiting_bytes_max);
+  /* All are marked first, so that a port which loses a part of its queue is lost itself.  */
   LIST_EACH (port, &r->ports, struct port, node)
-    drop_waiting (r, port, s, !fits || left.bytes + s->backlog_bytes > bytes_max);
+    mark_lost (port, s, !fits || left.bytes + s->backlog_bytes > bytes_max);
+  LIST_EACH (port, &r->ports, struct port, node)
+    drop_lost (r, port);
 }

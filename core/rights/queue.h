@@ -27,8 +27,8 @@ void queue_credit (struct rights *r, struct port *port, struct message *m);
 void queue_credit_all (struct rights *r, struct export *e);
 /* Limits what outlives the session S, which has ended.  Its waiting messages and markers are
    destroyed if they do not fit into one budget, and into BYTES_MAX, with those of the peer's
-   earlier sessions.  So are those whose receive rights still wait for another peer, and those
-   behind them.  */
+   earlier sessions.  So are those whose receive rights still wait for a peer, and those behind
+   them.  No task gets a port whose queue may have lost a no-senders notification (R3).  */
 void queue_session_down (struct rights *r, const struct session *s, uint64_t bytes_max);
 
 #endif

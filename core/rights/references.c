@@ -3,7 +3,7 @@
 
 #include "core/rights/canary.h"
 #include "core/rights/ending.h"
-#include "core/rights/route.h"
+#include "core/rights/transit.h"
 
 enum emitted
 references_release_emit (struct rights *r, struct import *i, struct rights_action *a)
@@ -192,7 +192,7 @@ make_tombstone (struct rights *r, struct import *i)
       if (known && port->state == STATE_PROXY && !port->arriving)
         port_end (r, port);
       else if (known && port->arriving)
-        route_changed (r, port);
+        transit_route_lost (r, port);
       port_touch (r, port);
     }
 }

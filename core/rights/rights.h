@@ -217,7 +217,8 @@ void rights_session_trust (struct rights *rights, uint64_t session, enum rights_
 /* Ends a session, for whatever reason, also after DR_PEER_FAULT.  All counts of rights between the
    two nodes are void.  Here, ports of the peer are dead; our ports lose the senders on that node.
    The peer's waiting messages are still delivered, unless they exceed one budget together with
-   those of its earlier sessions.  An unknown SESSION is ignored.  */
+   those of its earlier sessions.  A message is lost if a receive right in it can no longer arrive
+   (queue.h), and so are later ones to the same port.  An unknown SESSION is ignored.  */
 void rights_session_down (struct rights *rights, uint64_t now, uint64_t session);
 /* The same, but the waiting messages are also destroyed if they exceed LEFTOVER_BYTES together with
    those of the peer's earlier sessions.  */

@@ -72,9 +72,7 @@ route_redirect (struct rights *r, struct port *port, struct import *route)
 void
 route_changed (struct rights *r, struct port *port)
 {
-  if (port->arriving == ARRIVING_FLUSH)
-    route_end_arrival_flush (r, port); /* our marker is lost with the old route */
-  else if (!port->arriving)
+  if (!port->arriving)
     {
       if (!port->next_route)
         route_end_flush (r, port);

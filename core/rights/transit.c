@@ -64,6 +64,42 @@ transit_arrive (struct rights *r, struct port *port)
   port_touch (r, port);
 }
 
+/* Our marker has not come back from the giver, so a part of the port's queue may still be there.
+   Another marker goes straight to the giver.  A port without senders has no such route.  */
+static void
+ask_giver (struct rights *r, struct port *port)
+{
+  struct import *route = NULL;
+  LIST_EACH (e, &port->exports, struct export, in_port)
+    if (e->giving)
+      route = import_of (port, e->session);
+  if (!route)
+    {
+      route_end_arrival_flush (r, port);
+      return;
+    }
+  port->route = route;
+  port->next_route = NULL;
+  route_flush (r, port);
+}
+
+void
+transit_marker_is_back (struct rights *r, const struct export *e)
+{
+  if (e->giving)
+    route_end_arrival_flush (r, e->port);
+  else
+    ask_giver (r, e->port);
+}
+
+void
+transit_route_lost (struct rights *r, struct port *port)
+{
+  if (port->arriving == ARRIVING_FLUSH)
+    ask_giver (r, port);
+  route_changed (r, port);
+}
+
 bool
 transit_back_early (struct port *port, const struct session *s, uint64_t at)
 {

@@ -16,6 +16,10 @@ void transit_send (struct port *port, struct session *s);
 void transit_end (struct rights *r, struct port *port);
 /* Begins the arrival of the port's receive right, which a message brings.  */
 void transit_arrive (struct rights *r, struct port *port);
+/* The peer of E has brought back our marker, for which the arriving receive right waits.  */
+void transit_marker_is_back (struct rights *r, const struct export *e);
+/* The port's route, or its next one, has ended.  Our marker may be lost with it.  */
+void transit_route_lost (struct rights *r, struct port *port);
 /* Returns whether a frame of S to the handle AT must wait for an ACCEPT.  The frame brings back a
    receive right that we have sent to another node.  That node's ACCEPT gives us a route, and our
    marker needs the route to find a forgery.  transit_end wakes the frame.  Frames wait at one

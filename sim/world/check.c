@@ -173,6 +173,17 @@ check_onces (struct world *w, struct task *t, mk_name name, uid u)
                    status.sorights, (int)w->port[u].onces);
 }
 
+/* A port that outlives a fault still has its no-senders request, or its receiver has got the
+   notification.  */
+static void
+check_request (struct world *w, struct task *t, mk_name name, uid u)
+{
+  struct mk_receive_status status;
+  mk_get_receive_status (t->mk, name, &status);
+  if (w->port[u].requested && !status.nsrequest && status.msgcount == 0)
+    world_violate (w, "R3", "port %u has lost its no-senders request, or the notification", u);
+}
+
 static void
 rest_visit (struct world *w, struct task *t, mk_name name, uint32_t type, uid u, void *arg)
 {
@@ -189,7 +200,10 @@ rest_visit (struct world *w, struct task *t, mk_name name, uint32_t type, uid u,
     world_violate (w, false_death (w, u), "task %u: name %u is dead, but port %u lives", t->number,
                    name, u);
   if (type & MK_TYPE_RECEIVE)
-    check_onces (w, t, name, u);
+    {
+      check_onces (w, t, name, u);
+      check_request (w, t, name, u);
+    }
   if ((type & MK_TYPE_RECEIVE) && !(type & MK_TYPE_SEND) && w->port[u].requested
       && !anyone_has (w, u, MK_TYPE_SEND))
     {

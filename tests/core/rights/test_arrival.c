@@ -16,6 +16,7 @@ begin_arrival (enum peer giver, enum peer holder)
   struct frame claim
       = { .type = FRAME_CLAIM, .key = key_of (giver), .count = SESSION_NUMBER, .id = 1 };
   slots[1].senders = true;
+  slots[1].send_onces = 1;
   assert_int_equal (give_message (giver, slots, 1, 1), DR_OK);
   node.root = grant.handle = node.last[giver][FRAME_ACCEPT].handle;
   assert_false (give_frame (giver, grant) || give_frame (holder, claim));
@@ -121,6 +122,114 @@ a_former_home_node_keeps_its_window_for_our_marker (void **state)
   end ();
 }
 
+/* --- No task gets a port whose queue may have lost a notification (R3) --------------------- */
+
+/* The honest peer's session ends.  Checks that no task gets a message of it, and ends the
+   engine.  */
+static void
+check_port_ends_with_session (void)
+{
+  node.delivered = 0;
+  meet (HONEST);
+  assert_int_equal (node.delivered, 0);
+  assert_int_equal (node.sent[HOSTILE][FRAME_DEAD], 1);
+  end ();
+}
+
+static void
+a_port_is_lost_with_its_queue (void **state)
+{
+  begin ((struct rights_budget){ 0 });
+  begin_arrival (HONEST, HOSTILE);
+  check_port_ends_with_session ();
+}
+
+/* The third node, an earlier home node, names the honest peer's port HANDLE.  Our marker will go
+   there.  */
+static void
+hold_by_old_route (uint64_t handle)
+{
+  struct desc right = port_of (HONEST, handle, WIRE_SEND);
+  right.kind = DESC_MINE_FOREIGN;
+  assert_int_equal (give_message (THIRD, &right, 0, 0), DR_OK);
+}
+
+/* The honest peer sends us the receive right of its port HANDLE, which has no senders.  */
+static void
+give_plain_port (uint64_t handle)
+{
+  struct desc slots[4] = { [1] = port_of (HONEST, handle, WIRE_RECEIVE) };
+  assert_int_equal (give_message (HONEST, slots, 1, 1), DR_OK);
+}
+
+/* The port's queue has a receive right that waits for the third node.  The engine has known the
+   port for longer than its carrier, so it looks at the queue first.  */
+static void
+a_port_is_lost_with_a_part_of_its_queue (void **state)
+{
+  enum { CARRIER_PORT = 9 };
+  begin ((struct rights_budget){ 0 });
+  struct desc right = port_of (HONEST, PORT, WIRE_SEND);
+  assert_int_equal (give_message (HONEST, &right, 0, 0), DR_OK);
+  hold_by_old_route (OTHER_PORT);
+  give_plain_port (CARRIER_PORT);
+  node.root = node.last[HONEST][FRAME_ACCEPT].handle;
+  begin_arrival (HONEST, HOSTILE);
+  give_plain_port (OTHER_PORT);
+  return_marker (HONEST);
+  check_port_ends_with_session ();
+}
+
+static void
+begin_arrival_beside_route (void)
+{
+  begin ((struct rights_budget){ 0 });
+  hold_by_old_route (PORT);
+  node.delivered = 0;
+  begin_arrival (HONEST, HOSTILE);
+}
+
+static void
+check_port_waits_for_giver (void)
+{
+  assert_int_equal (node.delivered, 0);
+  return_marker (HONEST);
+  assert_int_equal (node.delivered, 1);
+  end ();
+}
+
+static void
+the_end_of_our_route_does_not_cut_the_queue (void **state)
+{
+  begin_arrival_beside_route ();
+  uint64_t port = node.root;
+  meet (THIRD);
+  node.root = port;
+  check_port_waits_for_giver ();
+}
+
+static void
+the_death_of_our_route_does_not_cut_the_queue (void **state)
+{
+  begin_arrival_beside_route ();
+  assert_false (give_frame (THIRD, (struct frame){ .type = FRAME_DEAD, .handle = PORT }));
+  check_port_waits_for_giver ();
+}
+
+/* The third node has lost its session with the giver, and passes our marker on by another
+   route.  */
+static void
+a_marker_that_misses_the_giver_does_not_cut_the_queue (void **state)
+{
+  begin_arrival_beside_route ();
+  struct frame marker = node.last[THIRD][FRAME_FLUSH];
+  marker.handle = node.root;
+  assert_int_equal (give_frame (HOSTILE, marker), DR_OK);
+  check_port_waits_for_giver ();
+}
+
+/* --- A forger ------------------------------------------------------------------------------- */
+
 /* A task sends the receive right of a new port to the hostile peer.  Returns the port's secret,
    which that peer knows from now on.  */
 static struct rights_secret
@@ -168,6 +277,11 @@ main (void)
     cmocka_unit_test (a_holder_stops_nobody_after_the_arrival),
     cmocka_unit_test (a_silent_giver_ends_no_holders_session),
     cmocka_unit_test (a_former_home_node_keeps_its_window_for_our_marker),
+    cmocka_unit_test (a_port_is_lost_with_its_queue),
+    cmocka_unit_test (a_port_is_lost_with_a_part_of_its_queue),
+    cmocka_unit_test (the_end_of_our_route_does_not_cut_the_queue),
+    cmocka_unit_test (the_death_of_our_route_does_not_cut_the_queue),
+    cmocka_unit_test (a_marker_that_misses_the_giver_does_not_cut_the_queue),
     cmocka_unit_test (a_ports_secret_tells_no_token),
   };
   return cmocka_run_group_tests_name ("rights: arrival", tests, NULL, NULL);

@@ -114,7 +114,7 @@ spares_count_for_their_giver_across_sessions (void **state)
   end ();
 }
 
-/* The session ends while the port's queue is still to come.  */
+/* The session ends just after the port's queue has come.  */
 static void
 spares_count_for_a_giver_that_has_gone (void **state)
 {
@@ -124,6 +124,11 @@ spares_count_for_a_giver_that_has_gone (void **state)
   slots[1].send_onces = 1;
   hold_for_ever (receive_port (HOSTILE, PORT, node.config.budget.spares_max));
   assert_int_equal (give_message (HOSTILE, slots, 1, 1), DR_OK);
+  struct frame marker = node.last[HOSTILE][FRAME_FLUSH];
+  marker.handle = node.last[HOSTILE][FRAME_ACCEPT].handle;
+  node.in_datagram = true;
+  assert_int_equal (give_frame (HOSTILE, marker), DR_OK);
+  node.in_datagram = false;
   meet (HOSTILE);
   assert_int_equal (node.delivered, 2);
   assert_int_equal (node.spares, node.config.budget.spares_max);
