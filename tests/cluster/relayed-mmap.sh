@@ -7,7 +7,8 @@ boot 3
 sweep=/tests/cluster/sweep stress=/tests/cluster/stress operations=200
 path=([1]=/tmp /mnt/tmp /mnt/mnt/tmp)
 on 1 "sed -i '/node2/s/ user=root.*//' /etc/netmsg/authorized_peers; cd /tmp
-	truncate -s 1M order left cut && $stress pages make 16 && chmod 666 order left cut pages" >/dev/null || bail_out "node 1 has files"
+	truncate -s 1M order left cut lost && truncate -s 16M stores && $stress pages make 16 &&
+	chmod 666 order left cut lost stores pages" >/dev/null || bail_out "node 1 has files"
 for k in 1 2 3; do serve "$k"; done
 mount_on 2 node1
 mount_on 3 node2
@@ -42,4 +43,30 @@ equal "mv onto the same file by another route keeps the file" kept \
 change_and_stay 3 cut 1
 cluster switch cut 1-3 >/dev/null
 contains "the mapping needs no link but the relay's" '^wrong 0,' "$(on 1 60 "$sweep /tmp/cut 1 2")"
+
+# Node 3 keeps reading a page of FILE that it has in memory.
+watch() # FILE
+{
+	on 3 "($sweep ${path[3]}/$1 1 1 watch; echo status \$?) >/tmp/$1.log 2>&1 & await-text syncing /tmp/$1.log" ||
+		bail_out "node 3 maps $1"
+}
+
+ends_by_sigbus() # TEXT FILE
+{
+	contains "$1" 'BUS$' "$(on 3 5 "await-text status /tmp/$2.log; kill -l \$(sed -n 's/^status //p' /tmp/$2.log)")"
+}
+
+# Pages fill the slow link behind the relay, so node 1 drops the kernel of node 3. Its sync waits for that.
+watch stores
+on 3 60 "/tests/cluster/lost-stores ${path[3]}/stores >/tmp/reader 2>&1 & await-text ready /tmp/reader" ||
+	bail_out "node 3 has read half of a mapped file"
+cluster switch port 3 rate 300 >/dev/null
+on 3 'touch /tmp/slow; sleep 1'
+on 1 'sync 2>/dev/null'
+ends_by_sigbus "the news of a drop overtakes the pages at the relay" stores
+cluster switch clear >/dev/null
+
+watch lost
+on 1 'netmsg stop'
+ends_by_sigbus "a cached page is an error as soon as the relay loses the home node" lost
 finish

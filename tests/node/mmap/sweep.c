@@ -3,10 +3,13 @@
    the marks of the round before, and leaves those of this one.  A file of zeroes has had round 0.
    Prints how many marks were wrong, and how much of the mapping is in memory before and after
    msync.  With `leave` it ends without msync.  With `stay` it reads all pages before it writes, and
-   keeps the mapping until it is killed.  */
+   keeps the mapping until it is killed.  With `watch` it then reads its last page again and again,
+   until that gives SIGBUS.  */
 #include <mach.h>
 #include <string.h>
 #include "map.h"
+
+enum { WATCH_PAUSE_US = 20000 };
 
 static long
 mark (long page, long round)
@@ -29,13 +32,14 @@ main (int argc, char **argv)
 {
   if (argc != 4 && argc != 5)
     {
-      fputs ("usage: sweep FILE MIB ROUND [leave|stay]\n", stderr);
+      fputs ("usage: sweep FILE MIB ROUND [leave|stay|watch]\n", stderr);
       return 2;
     }
   long bytes = atol (argv[2]) << 20, round = atol (argv[3]), wrong = 0;
   int fd;
   char *mapped = map_file (argv[1], bytes, true, &fd);
-  bool stays = argc == 5 && strcmp (argv[4], "stay") == 0;
+  bool watches = argc == 5 && strcmp (argv[4], "watch") == 0;
+  bool stays = watches || (argc == 5 && strcmp (argv[4], "stay") == 0);
 
   for (long page = 0; stays && page < bytes / MAP_PAGE; page++)
     (void)*(volatile char *)(mapped + page * MAP_PAGE);
@@ -45,7 +49,10 @@ main (int argc, char **argv)
              != mark (page, round - 1);
   /* A scenario gets a line only when the next one begins.  */
   printf ("wrong %ld, MiB %ld\nsyncing\n", wrong, resident_mib ());
-  if (stays && fflush (stdout) == 0)
+  fflush (stdout);
+  for (; watches; usleep (WATCH_PAUSE_US))
+    (void)*(volatile char *)(mapped + bytes - 1);
+  if (stays)
     pause ();
   if (argc == 4 && msync (mapped, bytes, MS_SYNC) != 0)
     return 1;
