@@ -69,6 +69,8 @@ store (const char *name, char number)
   int fd = open (name, O_RDWR);
   char *page = mmap (NULL, PAGE_BYTES, PROT_READ | PROT_WRITE, MAP_SHARED, fd, LAST), found = 0;
 
+  if (page == MAP_FAILED) /* the drop came just now */
+    return;
   *page = number;
   if (msync (page, PAGE_BYTES, MS_SYNC) != 0)
     failed++;
