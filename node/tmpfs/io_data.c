@@ -387,7 +387,8 @@ S_io_select_timeout (open_t open, mach_port_t reply, mach_msg_type_name_t reply_
 
 /* Returns memory objects that permit what OPEN permits, as the Hurd's file systems do.  An OPEN for
    reading and executing gets an object that never changes.  So a program keeps running as it was
-   when its file is written.  */
+   when its file is written.  Every object shows the contents, so an OPEN only for writing gets
+   none.  */
 kern_return_t
 S_io_map (open_t open, mach_port_t reply, mach_msg_type_name_t reply_type, mach_port_t *read_object,
           mach_msg_type_name_t *read_type, mach_port_t *write_object,
@@ -401,6 +402,8 @@ S_io_map (open_t open, mach_port_t reply, mach_msg_type_name_t reply_type, mach_
     return HURD_EBADF;
   if (!S_ISREG (open_node (open)->mode))
     return HURD_EOPNOTSUPP;
+  if (!reads)
+    return HURD_EACCES;
   if (heap_is_scarce () && !ids_are_unlimited (open->ids))
     return HURD_ENOMEM;
   mach_port_t right;
@@ -409,14 +412,14 @@ S_io_map (open_t open, mach_port_t reply, mach_msg_type_name_t reply_type, mach_
                        : filemap_right (open_node (open), open->ids, writes, &right);
   if (error)
     return error;
-  if (reads && writes && mach_port_mod_refs (mach_task_self (), right, MACH_PORT_RIGHT_SEND, 1))
+  if (writes && mach_port_mod_refs (mach_task_self (), right, MACH_PORT_RIGHT_SEND, 1))
     {
       mach_port_deallocate (mach_task_self (), right);
       return HURD_ENOMEM;
     }
   if (!(open->description->flags & HURD_O_NOATIME))
     open_node (open)->accessed = server.store.now ();
-  *read_object = reads ? right : MACH_PORT_NULL;
+  *read_object = right;
   *write_object = writes ? right : MACH_PORT_NULL;
   *read_type = *write_type = MACH_MSG_TYPE_MOVE_SEND;
   return 0;

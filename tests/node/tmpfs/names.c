@@ -284,11 +284,23 @@ test_restriction (void)
   file_close (port);
 }
 
+static void
+test_write_only (file_t secret)
+{
+  mach_port_t readable, writable;
+  file_chmod (secret, 0622);
+  file_t writer = file_open (as_user, "secret", HURD_O_WRITE, 0);
+  check_equal ("a mere writer gets no memory object, which would show the contents",
+               io_map (writer, &readable, &writable), HURD_EACCES);
+  file_close (writer);
+}
+
 void
 test_permissions (void)
 {
   make_file (as_root, "secret", "s");
   file_t secret = file_open (as_root, "secret", HURD_O_READ, 0);
+  test_write_only (secret);
   test_owner (secret);
   file_close (secret);
   test_restriction ();
