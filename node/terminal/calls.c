@@ -25,13 +25,12 @@ enum {
 enum { FLUSH_INPUT = 1 };
 /* As Linux numbers them.  */
 enum { CLONE_MAJOR = 5, CLONE_MINOR = 2, PTY_MAJOR = 136 };
-enum { NOBODY = 65534 };
 
 /* Returns the user that counts for limits and permissions.  */
 static uid_t
 user_of (const_idarray_t uids, mach_msg_type_number_t count)
 {
-  return hurd_ids_are_root (uids, count) ? 0 : count > 0 ? uids[0] : NOBODY;
+  return hurd_ids_are_root (uids, count) ? 0 : count > 0 ? uids[0] : NO_USER;
 }
 
 /* Returns the open of PORT, which leads to a terminal, if its program may do all of MODES.  Anybody
@@ -263,7 +262,7 @@ S_io_restrict_auth (io_t port, mach_port_t *new, mach_msg_type_name_t *type, con
                     mach_msg_type_number_t gid_count)
 {
   const struct open *open = open_find (port);
-  uid_t user = NOBODY;
+  uid_t user = NO_USER;
   if (!open)
     return HURD_EOPNOTSUPP;
   if (open->user == 0)

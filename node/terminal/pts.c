@@ -55,7 +55,8 @@ make_pty (const struct open *folder, int flags, mach_port_t *master)
   if (!pty)
     return number < 0 ? HURD_ENOSPC : HURD_ENOMEM;
   pty->number = number;
-  pty->creator = pty->owner = folder->user;
+  pty->creator = folder->user;
+  pty->owner = folder->user == NO_USER ? HURD_UID_NOBODY : folder->user;
   pty->mode = 0620;
   snprintf (pty->name, sizeof pty->name, "/dev/pts/%d", number);
   pty->terminal = (struct terminal){

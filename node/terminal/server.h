@@ -75,6 +75,8 @@ enum side {
   SIDE_CLONE   /* /dev/pts/ptmx, opened only to look at it; or a pseudo-terminal that is gone */
 };
 #define OPEN_MODES (HURD_O_READ | HURD_O_WRITE | HURD_O_NONBLOCK)
+/* The user of an open without ids.  Any client can drop its ids, so this user owns no terminal.  */
+#define NO_USER (HURD_UID_READER - 1)
 struct open
 {
   struct open *next;

@@ -260,6 +260,27 @@ test_other_session (void)
   kill (other, SIGKILL);
 }
 
+/* A peer can drop its user.  The ".." of a translator's root has no user either.  */
+static void
+test_without_user (void)
+{
+  mach_port_t of_nobody = folder_of (HURD_UID_NOBODY), dropped = MACH_PORT_NULL;
+  mach_port_t far_side = open_below (of_nobody, "ptmx", HURD_O_READ | HURD_O_WRITE);
+  string_t path = "/";
+
+  term_get_peername (far_side, path);
+  const char *number = strrchr (path, '/') + 1;
+  io_restrict_auth (folder_of (USER), &dropped, NULL, 0, NULL, 0);
+  check (open_below (of_nobody, number, HURD_O_READ) && open_below (dropped, number, 0)
+             && !open_below (dropped, number, HURD_O_READ)
+             && file_chmod (open_below (dropped, number, 0), 0666) == HURD_EPERM,
+         "dropped-user-is-not-nobody", "it is");
+  mach_port_t above = open_below (of_nobody, "..", 0);
+  check (!open_below (open_below (above, "pts", 0), number, HURD_O_READ), "... nor after dot-dot",
+         "it is");
+  mach_port_deallocate (mach_task_self (), far_side);
+}
+
 static void
 test_terminals_of_users (void)
 {
@@ -296,6 +317,7 @@ main (void)
   test_waiting_signals ();
   test_other_session ();
   test_notice_of_leader ();
+  test_without_user ();
   test_terminals_of_users ();
   return check_result ("posix-sessions");
 }
