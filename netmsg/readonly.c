@@ -109,6 +109,7 @@ readonly_allows (const mach_msg_header_t *message)
     case IO_SET_ALL_OPENMODES: /* these three cannot add O_WRITE */
     case IO_SET_SOME_OPENMODES:
     case IO_CLEAR_SOME_OPENMODES:
+    case IO_GET_OWNER:
     case IO_SELECT:
     case IO_STAT:
     case IO_REAUTHENTICATE:
@@ -127,11 +128,14 @@ readonly_allows (const mach_msg_header_t *message)
     case ID_MEMORY_OBJECT_CHANGE_COMPLETED:
     case PROMISE_LOOKUP:
     case PROMISE_RETURNED:
-    case PROMISE_RECALL:
     case IDENTITY_CONFIRM:
     case IDENTITY_STATUS:
     case IDENTITY_OF_SERVER:
     case IDENTITY_SERVES:
+    /* The peer's file servers tell this machine's programs of changes.  */
+    case DIR_CHANGED:
+    case FILE_CHANGED:
+    case PROMISE_RECALL:
     /* The peer's answers to this machine's kernel, which maps a file of the peer's.  */
     case ID_MEMORY_OBJECT_DATA_UNAVAILABLE:
     case ID_MEMORY_OBJECT_LOCK_REQUEST:

@@ -156,6 +156,7 @@ start=$(now_ms)
 passes "a file changes that node 2 has in its cache" on 1 20 'echo newer >/srv/open/told'
 at_most "... soon" $((3 + slack_s)) $(($(now_ms) - start))
 contains "... and node 2 had a promise" 'questions answered, [1-9]' "$(on 2 'netmsg status')"
+equal "... and its programs get the notices that they order" 'notices 20500 20501' "$(on 2 "$raw watch /m/srv/open told")"
 # A send-once right can lead to a third node's server, which would reply directly.  The box answers
 # with a request, io_seek (21002).  The kernel reports a refused message as 71.
 on 1 '(/tests/cluster/box /box &) | read _' || bail_out "node 1 has a box"

@@ -2,7 +2,8 @@
 /* Prints whether the file system of a file says that it is read-only, and whether the open file
    takes O_NONBLOCK.  Then prints "plain" if it is neither a terminal nor a socket, and hides its
    storage.  Opens the file with O_APPEND, which asks for no write access.
-   Fails if lockf succeeds, or if it or access gives another error than EROFS.  */
+   Fails if F_GETOWN does, if lockf succeeds, or if lockf or access gives another error than
+   EROFS.  */
 #include <errno.h>
 #include <fcntl.h>
 #include <hurd.h>
@@ -51,8 +52,8 @@ main (int argc, char **argv)
   struct statvfs space;
 
   if (fd < 0 || fstatvfs (fd, &space) != 0 || fcntl (fd, F_SETFL, O_NONBLOCK) != 0
-      || (access (argv[1], W_OK) != 0 && errno != EROFS) || lockf (fd, F_TLOCK, 0) == 0
-      || errno != EROFS)
+      || fcntl (fd, F_GETOWN) != 0 || (access (argv[1], W_OK) != 0 && errno != EROFS)
+      || lockf (fd, F_TLOCK, 0) == 0 || errno != EROFS)
     {
       perror ("read-only");
       return 1;

@@ -26,6 +26,8 @@
      silent NAME    give DIRECTORY a parent that never answers, and look NAME up many times at
                     once; print a result, and wait for a signal
      map NAME       map that file, and print its start
+     watch NAME     order notices about DIRECTORY, and then about that file; print the ids of the
+                    first ones
 
    DIRECTORY is first made a root of its own, as netmsg does for a peer. Prints "text TEXT" (the
    start of the file found), "directory", "elsewhere NAME" (to be looked up in the caller's own
@@ -401,6 +403,26 @@ map (const char *name)
   return 0;
 }
 
+static int
+first_notice (kern_return_t (*order) (file_t, mach_port_t, mach_msg_type_name_t), file_t file)
+{
+  enum { LIMIT_MS = 5000 };
+  static struct message message;
+  mach_port_t watcher = new_port ();
+
+  order (file, watcher, MACH_MSG_TYPE_COPY_SEND);
+  return message_receive (&message, watcher, LIMIT_MS) == 0 ? message.header.msgh_id : 0;
+}
+
+static int
+watch (file_t directory, const char *name)
+{
+  printf ("notices %d", first_notice (dir_notice_changes, directory));
+  printf (" %d\n",
+          first_notice (file_notice_changes, file_name_lookup_under (directory, name, 0, 0)));
+  return 0;
+}
+
 int
 main (int argc, char **argv)
 {
@@ -411,7 +433,7 @@ main (int argc, char **argv)
     {
       fprintf (stderr,
                "usage: raw-lookup look|escape|users|parents|crowd|smuggle|deputy|bounce|echo|"
-               "move|invent|silent|map DIRECTORY NAME\n");
+               "move|invent|silent|map|watch DIRECTORY NAME\n");
       return 2;
     }
   if (strcmp (argv[1], "users") == 0)
@@ -430,6 +452,8 @@ main (int argc, char **argv)
     return chdir (argv[2]) || bounce (argv[3]);
   if (strcmp (argv[1], "map") == 0)
     return chdir (argv[2]) || map (argv[3]);
+  if (strcmp (argv[1], "watch") == 0)
+    return watch (directory, argv[3]);
   if (strcmp (argv[1], "invent") == 0)
     return invent (directory, argv[3]);
   if (strcmp (argv[1], "silent") == 0)
