@@ -15,6 +15,8 @@
 #include "socket_reply.h"
 #include "travel.h"
 
+enum { STUB_INLINE_BYTES = 2048 }; /* the stubs send longer data out of line */
+
 /* ---- answers.  Each consumes the reply right.  */
 
 void
@@ -200,6 +202,38 @@ attempt_send (struct parked *request)
   return error;
 }
 
+/* Returns memory for BYTES of an answer, or NULL.  The client sees whole pages around out-of-line
+   data, so that cannot lie in the heap beside the data of other sockets.  */
+static char *
+outgoing_make (size_t bytes)
+{
+  vm_address_t pages = 0;
+  if (bytes <= STUB_INLINE_BYTES)
+    return malloc (bytes ? bytes : 1);
+  return vm_allocate (mach_task_self (), &pages, bytes, TRUE) ? NULL : (char *)pages;
+}
+
+static void
+outgoing_free (char *memory, size_t bytes)
+{
+  if (bytes <= STUB_INLINE_BYTES)
+    free (memory);
+  else
+    vm_deallocate (mach_task_self (), (vm_address_t)memory, bytes);
+}
+
+/* Returns the control data of CARGO for an answer.  Long data moves to a page of its own, for the
+   same reason.  The cargo has left its channel, so this must not fail.  */
+static const char *
+outgoing_control (const struct cargo *cargo)
+{
+  static _Alignas (PFLOCAL_CONTROL_BYTES_MAX) char page[PFLOCAL_CONTROL_BYTES_MAX];
+  if (cargo->control_bytes <= STUB_INLINE_BYTES)
+    return cargo->control;
+  memset (page, 0, sizeof (page));
+  return memcpy (page, cargo->control, cargo->control_bytes);
+}
+
 /* Returns a buffer for the data that can be read, at most the requested bytes.  */
 static char *
 read_buffer (struct parked *request, size_t *room)
@@ -208,7 +242,7 @@ read_buffer (struct parked *request, size_t *room)
   *room = channel_readable (in);
   if (*room > request->bytes)
     *room = request->bytes;
-  return malloc (*room ? *room : 1);
+  return outgoing_make (*room);
 }
 
 static error_t
@@ -233,7 +267,7 @@ attempt_read (struct parked *request)
       && io_read_reply (request->reply, request->reply_type, 0, buffer,
                         (mach_msg_type_number_t)given))
     give_up_reply (request);
-  free (buffer);
+  outgoing_free (buffer, room);
   return error;
 }
 
@@ -253,7 +287,7 @@ answer_receive (struct parked *request, const char *data, size_t bytes, struct c
   travel_end (cargo);
   if (socket_recv_reply (request->reply, request->reply_type, 0, from, MACH_MSG_TYPE_MAKE_SEND,
                          data, (mach_msg_type_number_t)bytes, cargo->rights,
-                         MACH_MSG_TYPE_MOVE_SEND, cargo->right_count, cargo->control,
+                         MACH_MSG_TYPE_MOVE_SEND, cargo->right_count, outgoing_control (cargo),
                          (mach_msg_type_number_t)cargo->control_bytes, flags)
       == 0)
     {
@@ -288,7 +322,7 @@ attempt_receive (struct parked *request)
     error = HURD_ENOMEM;
   if (!error)
     answer_receive (request, buffer, given, &cargo, cut ? HURD_MSG_TRUNCATED (whole) : 0);
-  free (buffer);
+  outgoing_free (buffer, room);
   return error;
 }
 

@@ -10,8 +10,8 @@
 #define PFLOCAL_CROWDED_CHANNEL_BYTES (5u << 10)
 #define PFLOCAL_PLENTY_PART 32u
 #define PFLOCAL_WRITE_BYTES_MAX (1u << 20) /* of one request; a longer write is cut short */
-#define PFLOCAL_CONTROL_BYTES_MAX 4096u
-#define PFLOCAL_NAME_BYTES_MAX 128u /* of a socket's address */
+#define PFLOCAL_CONTROL_BYTES_MAX 4096u    /* whole pages: see outgoing_control */
+#define PFLOCAL_NAME_BYTES_MAX 128u        /* of a socket's address */
 #define PFLOCAL_TIMEOUT_SECONDS_MAX 0x7fffffff
 #define PFLOCAL_PORTS_MAX 64u /* rights in one message */
 #define PFLOCAL_BACKLOG_MAX 128u
