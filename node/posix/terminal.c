@@ -17,6 +17,7 @@
 #include <hurd/process.h>
 #include <hurd/tioctl.h>
 #include <hurd/term.h>
+#include <hurd/terminal.h>
 
 struct hurd_termios
 {
@@ -343,7 +344,7 @@ control (mach_port_t port, unsigned long request, void *argument)
       return value > 0 && is_foreign_group (value) ? HURD_EPERM : tioctl_tiocspgrp (port, value);
     case TIOCGSID:
       *(int *)argument = sys_getsid (0);
-      return controlling_is (port) ? 0 : HURD_ENOTTY;
+      return controlling_is (port) ? 0 : terminal_get_session (port, argument);
     case TCSBRK:
       error = value ? INTERRUPTIBLE (tioctl_tiocdrain (port)) : 0;
       /* The console never keeps output, and does not know this request.  */

@@ -471,6 +471,18 @@ S_terminal_claim (io_t port, mach_port_t leader, pid_t pid, mach_port_t *ctty,
   return error ? error : session_claim (open, leader, pid, ctty);
 }
 
+kern_return_t
+S_terminal_get_session (io_t port, pid_t *session)
+{
+  struct open *open;
+  kern_return_t error = find_for (port, 0, &open);
+  if (!error && (open->side != SIDE_MASTER || !open->terminal->session))
+    error = HURD_ENOTTY;
+  if (!error)
+    *session = open->terminal->session->leader_pid;
+  return error;
+}
+
 /* The session's port opens the terminal for reading, so a mere writer does not get it.  An open of
    /dev/tty was made with that port, and its job control needs the answer.  */
 kern_return_t

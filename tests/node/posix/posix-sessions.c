@@ -35,11 +35,25 @@ test_writers (void)
 
   check (ioctl (writer, TIOCSCTTY, 0) < 0 && errno == EPERM, "writer-claims-no-terminal",
          "errno %d", errno);
+  check (tcgetsid (master) < 0 && errno == ENOTTY, "master-tells-no-session-yet", "errno %d",
+         errno);
   check (ioctl (slave, TIOCSCTTY, 0) == 0, "reader-claims-it", "errno %d", errno);
   check (term_getctty (getdport (writer), &ctty) != 0, "writer-gets-no-right-to-read", "it does");
   check (isatty (writer) && write (writer, "x", 1) == 1, "... but writes", "errno %d", errno);
   check (tcgetpgrp (open ("/dev/tty", O_WRONLY)) == getpid (), "job-control-by-writer-of-dev-tty",
          "errno %d", errno);
+}
+
+static void
+test_session_of_master (void)
+{
+  int status = -1;
+
+  if (fork () == 0)
+    _exit (setsid () < 0 || tcgetsid (master) != getppid () || tcgetsid (slave) >= 0
+           || errno != ENOTTY);
+  wait (&status);
+  check (status == 0, "only-the-master-tells-outsiders-the-session", "status %#x", status);
 }
 
 /* The terminal is root's, but any user can inherit its rights.  */
@@ -311,6 +325,7 @@ main (void)
   alarm (30);
   setsid ();
   test_writers ();
+  test_session_of_master ();
   test_control ();
   test_owner ();
   test_opens ();
