@@ -104,20 +104,18 @@ call_readable (struct call *call)
   return KERN_SUCCESS;
 }
 
-/* Changes O_NONBLOCK, the only open mode that a socket has.  */
+/* Gives the modes that the request names the value NAMED.  CLEARS_OTHERS: the rest become false.  */
 static kern_return_t
-change_modes (struct call *call, bool set, bool clear)
+change_modes (struct call *call, bool named, bool clears_others)
 {
-  bool nonblocking = request_int (&call->request) & HURD_O_NONBLOCK;
+  int bits = request_int (&call->request);
   struct user *user = call_user (call);
   if (!request_end (&call->request))
     return MIG_BAD_ARGUMENTS;
-  if (!user)
-    return KERN_SUCCESS;
-  if (set && nonblocking)
-    user->socket->nonblocking = true;
-  else if (clear)
-    user->socket->nonblocking = false;
+  if (user && (bits & HURD_O_NONBLOCK || clears_others))
+    user->socket->nonblocking = bits & HURD_O_NONBLOCK && named;
+  if (user && (bits & HURD_O_APPEND || clears_others))
+    user->socket->appends = bits & HURD_O_APPEND && named;
   return KERN_SUCCESS;
 }
 
@@ -136,21 +134,19 @@ call_set_some_openmodes (struct call *call)
 static kern_return_t
 call_clear_some_openmodes (struct call *call)
 {
-  int bits = request_int (&call->request);
-  struct user *user = call_user (call);
-  if (!request_end (&call->request))
-    return MIG_BAD_ARGUMENTS;
-  if (user && bits & HURD_O_NONBLOCK)
-    user->socket->nonblocking = false;
-  return KERN_SUCCESS;
+  return change_modes (call, false, false);
 }
 
 static kern_return_t
 call_get_openmodes (struct call *call)
 {
   struct user *user = call_user (call);
-  bool nonblocking = user && user->socket->nonblocking;
-  reply_int (call->reply, HURD_O_READ | HURD_O_WRITE | (nonblocking ? HURD_O_NONBLOCK : 0));
+  int modes = HURD_O_READ | HURD_O_WRITE;
+  if (user && user->socket->nonblocking)
+    modes |= HURD_O_NONBLOCK;
+  if (user && user->socket->appends)
+    modes |= HURD_O_APPEND;
+  reply_int (call->reply, modes);
   return KERN_SUCCESS;
 }
 

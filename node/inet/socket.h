@@ -92,6 +92,7 @@ struct socket
   unsigned users;      /* number of ports */
   kern_return_t error; /* reported once, by the next call */
   bool nonblocking;
+  bool appends;      /* O_APPEND has no effect, but F_GETFL tells it */
   bool end_of_input; /* the peer has closed its side */
   bool input_shut, output_shut;
   bool reset_on_close;        /* SO_LINGER with zero seconds */

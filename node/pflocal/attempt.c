@@ -331,7 +331,7 @@ attempt_open (struct parked *request)
 {
   static string_t final; /* empty: the lookup ends here */
   struct user *user;
-  if (!request->socket->nonblocking && !fifo_other_side_came (request->socket))
+  if (!(request->socket->modes & HURD_O_NONBLOCK) && !fifo_other_side_came (request->socket))
     return HURD_EAGAIN;
   error_t error = user_make (request->socket, request->socket->restricted, &user);
   if (!error

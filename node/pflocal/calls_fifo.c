@@ -29,7 +29,7 @@ hand_out_end (struct socket *end, int flags, mach_port_t *port, mach_msg_type_na
   if (error)
     return error;
   user->is_reopened = end->is_pipe;
-  user->nonblocking = flags & HURD_O_NONBLOCK;
+  user->modes = flags & SOCKET_MODES;
   *port = user->object.port;
   *type = MACH_MSG_TYPE_MAKE_SEND;
   return 0;

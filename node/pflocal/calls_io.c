@@ -132,10 +132,8 @@ set_modes (mach_port_t port, int set, int clear)
   struct user *user = user_of (port);
   if (!user)
     return HURD_EOPNOTSUPP;
-  if (clear & HURD_O_NONBLOCK)
-    *user_nonblocking (user) = false;
-  if (set & HURD_O_NONBLOCK)
-    *user_nonblocking (user) = true;
+  int *modes = user_modes (user);
+  *modes = (*modes & ~clear) | (set & SOCKET_MODES);
   return 0;
 }
 
@@ -167,7 +165,7 @@ S_io_get_openmodes (mach_port_t port, mach_port_t reply, mach_msg_type_name_t re
   if (!user)
     return HURD_EOPNOTSUPP;
   const struct socket *socket = user->socket;
-  *bits = *user_nonblocking (user) ? HURD_O_NONBLOCK : 0;
+  *bits = *user_modes (user);
   if (socket->end)
     *bits |= socket->end->modes & (HURD_O_READ | HURD_O_WRITE);
   else
@@ -210,7 +208,7 @@ duplicate (mach_port_t port, mach_port_t *made, mach_msg_type_name_t *made_type)
   if (error)
     return error;
   twin->is_reopened = user->is_reopened;
-  twin->nonblocking = user->nonblocking;
+  twin->modes = user->modes;
   *made = twin->object.port;
   return 0;
 }

@@ -125,7 +125,7 @@ fifo_end_open (const struct socket *closed, int flags, struct socket **made)
       mach_port_deallocate (mach_task_self (), from->file);
       return HURD_ENOMEM;
     }
-  (*made)->nonblocking = flags & HURD_O_NONBLOCK;
+  (*made)->modes = flags & SOCKET_MODES;
   join (*made);
   return 0;
 }

@@ -234,7 +234,7 @@ parked_request (struct user *user, enum wait_kind kind, mach_port_t reply,
                           .socket = socket_ref (user->socket),
                           .reply = reply,
                           .reply_type = reply_type,
-                          .never_waits = *user_nonblocking (user),
+                          .never_waits = *user_modes (user) & HURD_O_NONBLOCK,
                           .deadline_ns = deadline_of (user->socket, kind) };
 }
 

@@ -255,10 +255,10 @@ user_make (struct socket *socket, bool restricted, struct user **made)
   return 0;
 }
 
-bool *
-user_nonblocking (struct user *user)
+int *
+user_modes (struct user *user)
 {
-  return user->is_reopened ? &user->nonblocking : &user->socket->nonblocking;
+  return user->is_reopened ? &user->modes : &user->socket->modes;
 }
 
 void

@@ -37,6 +37,9 @@ struct address
   struct address *next_abstract; /* in abstract.c's list */
 };
 
+/* The open modes that can change.  O_APPEND has no effect, but F_GETFL tells it.  */
+#define SOCKET_MODES (HURD_O_NONBLOCK | HURD_O_APPEND)
+
 struct socket
 {
   unsigned references;
@@ -47,7 +50,8 @@ struct socket
   bool listening, connected;
   struct socket **backlog; /* connections that are not accepted yet, one reference each */
   unsigned backlog_count, backlog_limit;
-  bool nonblocking, restricted;
+  int modes; /* of SOCKET_MODES */
+  bool restricted;
   bool is_muted;                             /* a datagram socket that may not send any more */
   bool is_pipe;                              /* made by pipe(), and used in one direction */
   int64_t read_timeout_ns, write_timeout_ns; /* 0: a request waits for ever */
@@ -69,9 +73,10 @@ struct user
 {
   struct object object;
   struct socket *socket;
-  bool is_reopened, nonblocking; /* a pipe that was opened again has an O_NONBLOCK of its own */
-  unsigned travels;              /* how many times the port is in the data of sockets (travel.h) */
-  struct user *next_over;        /* in travel.c's list */
+  bool is_reopened; /* a pipe that was opened again has modes of its own */
+  int modes;
+  unsigned travels;       /* how many times the port is in the data of sockets (travel.h) */
+  struct user *next_over; /* in travel.c's list */
 };
 
 /* Makes a socket; the caller owns the reference.  All restricted sockets together may have half of
@@ -91,8 +96,8 @@ bool socket_may_send (const struct socket *sender, const struct channel *to);
 /* Makes another port of SOCKET, for a reply that makes a send right.  A RESTRICTED port counts
    like a restricted socket.  */
 error_t user_make (struct socket *socket, bool restricted, struct user **made);
-/* Returns the O_NONBLOCK flag that applies to USER.  */
-bool *user_nonblocking (struct user *user);
+/* Returns the SOCKET_MODES that apply to USER.  */
+int *user_modes (struct user *user);
 /* Destroys the port, and ends the requests that wait on it.  */
 void user_close (struct user *user);
 

@@ -116,14 +116,13 @@ S_io_readable (io_t port, vm_size_t *amount)
   return error;
 }
 
-/* O_NONBLOCK is the only mode that can change after an open.  */
 static kern_return_t
 set_modes (io_t port, int set, int clear)
 {
   struct open *open = open_find (port);
   if (!open)
     return HURD_EOPNOTSUPP;
-  open->modes = (open->modes & ~(clear & HURD_O_NONBLOCK)) | (set & HURD_O_NONBLOCK);
+  open->modes = (open->modes & ~(clear & CHANGEABLE_MODES)) | (set & CHANGEABLE_MODES);
   return 0;
 }
 

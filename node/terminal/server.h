@@ -74,7 +74,9 @@ enum side {
   SIDE_FOLDER, /* /dev/pts */
   SIDE_CLONE   /* /dev/pts/ptmx, opened only to look at it; or a pseudo-terminal that is gone */
 };
-#define OPEN_MODES (HURD_O_READ | HURD_O_WRITE | HURD_O_NONBLOCK)
+/* The modes that can change after an open.  O_APPEND has no effect, but F_GETFL tells it.  */
+#define CHANGEABLE_MODES (HURD_O_NONBLOCK | HURD_O_APPEND)
+#define OPEN_MODES (HURD_O_READ | HURD_O_WRITE | CHANGEABLE_MODES)
 /* The user of an open without ids.  Any client can drop its ids, so this user owns no terminal.  */
 #define NO_USER (HURD_UID_READER - 1)
 struct open

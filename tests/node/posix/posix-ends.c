@@ -423,6 +423,39 @@ test_reset (void)
   unlink (name.sun_path);
 }
 
+/* Closes FD, whose open has set the modes AT_FIRST.  */
+static void
+check_modes (int fd, int at_first, const char *name)
+{
+  const int both = O_APPEND | O_NONBLOCK;
+  bool good = fd >= 0 && (fcntl (fd, F_GETFL) & both) == at_first;
+
+  for (const int *modes = (int[]){ O_APPEND, both, O_NONBLOCK, 0, -1 }; good && *modes >= 0;
+       modes++)
+    good = fcntl (fd, F_SETFL, *modes) == 0 && (fcntl (fd, F_GETFL) & both) == *modes;
+  check (good, name, "modes %#x", fcntl (fd, F_GETFL));
+  close (fd);
+}
+
+static void
+test_append_mode (void)
+{
+  char path[32];
+  int pair[2];
+
+  pipe (pair);
+  snprintf (path, sizeof path, "/dev/fd/%d", pair[1]);
+  check_modes (open (path, O_WRONLY | O_APPEND), O_APPEND, "O_APPEND-of-a-reopened-pipe");
+  check_modes (pair[1], 0, "... of-a-pipe");
+  close (pair[0]);
+  mkfifo ("/tmp/ends-fifo", 0600);
+  check_modes (open ("/tmp/ends-fifo", O_RDWR | O_APPEND), O_APPEND, "... of-a-named-pipe");
+  unlink ("/tmp/ends-fifo");
+  check_modes (socket (AF_UNIX, SOCK_STREAM, 0), 0, "... of-a-local-socket");
+  check_modes (socket (AF_INET, SOCK_STREAM, 0), 0, "... of-an-Internet-socket");
+  check_modes (open ("/dev/ptmx", O_RDWR | O_APPEND), O_APPEND, "... of-a-terminal");
+}
+
 static void
 test_reopened_pipe (void)
 {
@@ -494,6 +527,7 @@ main (void)
   test_pipe_size ();
   test_wrong_ends ();
   test_reopened_pipe ();
+  test_append_mode ();
   test_reply_address ();
   test_attributes ();
   test_all_of_it ();
