@@ -470,12 +470,11 @@ path_to_root (mach_port_t directory, struct place root, bool whole, char *buffer
   return 0;
 }
 
-long
-sys_getcwd (char *buffer, size_t size)
+int
+current_directory_path (char *path)
 {
   mach_port_t root_port = root_directory (), here = current_directory ();
-  char path[4096];
-  size_t start = sizeof path - 1, length;
+  size_t start = PATH_MAX - 1;
   struct place root;
   int error = !MACH_PORT_VALID (here) || !MACH_PORT_VALID (root_port) ? HURD_ENOENT
                                                                       : place_of (root_port, &root);
@@ -486,14 +485,24 @@ sys_getcwd (char *buffer, size_t size)
     drop_port (here);
   else
     error = path_to_root (here, root, true, path, &start);
-  if (error == 0 && path[start] == '\0')
-    path[--start] = '/';
-  length = sizeof path - start;
   if (error)
-    return error == NOT_BELOW_ROOT ? -ENOENT : posix_error (error);
-  if (length > size)
-    return -ERANGE;
-  return posix_guarded_result (buffer, path + start, length);
+    return error == NOT_BELOW_ROOT ? HURD_ENOENT : error;
+  if (path[start] == '\0')
+    path[--start] = '/';
+  memmove (path, path + start, PATH_MAX - start);
+  return 0;
+}
+
+long
+sys_getcwd (char *buffer, size_t size)
+{
+  char path[PATH_MAX];
+  int error = current_directory_path (path);
+
+  if (error)
+    return posix_error (error);
+  size_t length = strlen (path) + 1;
+  return length > size ? -ERANGE : posix_guarded_result (buffer, path, length);
 }
 
 /* ---- chroot */

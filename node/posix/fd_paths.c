@@ -2,6 +2,7 @@
 #define _GNU_SOURCE
 #include "fd_paths.h"
 #include "guard.h"
+#include "proc_files.h"
 #include <dirent.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -61,7 +62,10 @@ fd_of_path (int dirfd, const char *path, const char **rest)
         *rest = strchr (path, '\0');
         return fd;
       }
-  return names ? fd_of_name (names, rest) : -1;
+  if (names)
+    return fd_of_name (names, rest);
+  *rest = proc_below_cwd (path);
+  return *rest ? FD_OF_CWD : -1;
 }
 
 bool

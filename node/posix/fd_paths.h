@@ -4,10 +4,14 @@
 #define POSIX_FD_PATHS_H
 
 #include "files.h"
+#include <limits.h>
 
 /* A descriptor of /dev/fd has the port of this empty directory.  It lies below the process's own
    root, or its ".." would lead out of a changed root.  */
 #define FD_FOLDER_STAND_IN "/var/empty"
+
+/* In a path, /proc/self/cwd works like a descriptor with this number.  */
+#define FD_OF_CWD INT_MAX
 
 /* Returns the number that is the first name in NAMES, or -1.  *REST is the text behind a number:
    empty, or a slash and more.  */

@@ -246,6 +246,8 @@ int path_lookup_last (int dirfd, const char *path, struct last_name *last);
 /* (names.c) Like path_lookup_last, for a new name of anything but a directory.  Returns EEXIST if
    the name exists, and ENOENT if PATH ends with a slash.  */
 int path_lookup_new (int dirfd, const char *path, struct last_name *last);
+/* (directory.c) Writes the path of the current directory to PATH, which has PATH_MAX bytes.  */
+int current_directory_path (char *path);
 /* (names.c) Reads where the symbolic link PATH leads to.  EINVAL if it is none.  *LENGTH is the
    number of bytes, at most SIZE.  */
 int read_link (int dirfd, const char *path, char *buffer, size_t size, long *length);

@@ -232,6 +232,16 @@ port_of_descriptor (int fd, mach_port_t *port)
   return true;
 }
 
+/* The same for a result of fd_of_path.  */
+static bool
+port_of_path_descriptor (int fd, mach_port_t *port)
+{
+  if (fd != FD_OF_CWD)
+    return port_of_descriptor (fd, port);
+  *port = current_directory ();
+  return MACH_PORT_VALID (*port);
+}
+
 /* Opens the stand-in for /dev/fd or /proc/PID.  LOOKUP_TO_SEND keeps links from leading
    back to a descriptor, and so to this function.  */
 static int
@@ -251,7 +261,7 @@ enter_descriptor (int fd, mach_port_t *port)
   if (error)
     return error;
   drop_port (folder);
-  return port_of_descriptor (fd, port) ? 0 : HURD_ENOENT;
+  return port_of_path_descriptor (fd, port) ? 0 : HURD_ENOENT;
 }
 
 /* Opens the file of FD again, with FLAGS.  */
@@ -260,7 +270,7 @@ open_descriptor (int fd, int flags, mach_port_t *result)
 {
   mach_port_t port;
 
-  if (!port_of_descriptor (fd, &port))
+  if (!port_of_path_descriptor (fd, &port))
     return HURD_ENOENT;
   if (!(flags & HURD_O_CREAT && flags & HURD_O_EXCL))
     return open_again (port, flags, result);
@@ -502,6 +512,9 @@ open_in_proc (const char *path, int flags, mach_port_t *port)
 
   if (proc_is_process_folder (path))
     return open_empty_folder (flags, port);
+  error = flags & HURD_O_NOLINK ? proc_link_make (path, port) : HURD_ENOENT;
+  if (error != HURD_ENOENT)
+    return error ? error : open_again (*port, flags & ~LOOKUP_TO_SEND, port);
   error = proc_program_path (path, program);
   if (error != HURD_ENOENT)
     return error ? error : lookup_part (AT_FDCWD, program, strlen (program), flags, 0, port);
@@ -532,13 +545,17 @@ path_lookup (int dirfd, const char *path, int flags, unsigned mode, mach_port_t 
 
   if (error)
     return error;
+  error = lookup_in_proc (path, flags, port);
+  if (error != HURD_ENOENT)
+    return error;
   int fd = fd_of_path (dirfd, path, &rest);
+  if (fd == FD_OF_CWD && rest[0] == '\0' && flags & HURD_O_NOLINK)
+    return HURD_ENOENT; /* the directory has no path */
   if (fd >= 0 && rest[0] == '\0')
     return open_descriptor (fd, flags & ~LOOKUP_TO_SEND, port);
   if (path_is_fd_folder (dirfd, path))
     return open_empty_folder (flags, port);
-  error = lookup_in_proc (path, flags, port);
-  return error == HURD_ENOENT ? lookup_part (dirfd, path, strlen (path), flags, mode, port) : error;
+  return lookup_part (dirfd, path, strlen (path), flags, mode, port);
 }
 
 int

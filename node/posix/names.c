@@ -455,7 +455,7 @@ sys_readlinkat (int dirfd, const char *path, char *buffer, size_t size)
   if (size == 0)
     return -EINVAL;
   /* ttyname asks for the name of a descriptor.  Only terminals have one.  */
-  if (path && fd_of_path (dirfd, path, &rest) >= 0 && rest[0] == '\0')
+  if (path && !proc_below_cwd (path) && fd_of_path (dirfd, path, &rest) >= 0 && rest[0] == '\0')
     {
       string_t name = "";
 

@@ -10,12 +10,14 @@
 #include "shared.h"
 #include <cpuid.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/sysinfo.h>
 #include <sys/utsname.h>
+#include <unistd.h>
 #include <hurd/fs.h>
 #include <hurd/io.h>
 #include <hurd/process.h>
@@ -133,6 +135,13 @@ write_cmdline (struct text *text)
 }
 
 static void
+write_environ (struct text *text)
+{
+  for (char **variable = environ; variable && *variable; variable++)
+    put (text, "%s%c", *variable, 0);
+}
+
+static void
 write_maps (struct text *text)
 {
   vm_address_t at = 0;
@@ -195,6 +204,8 @@ write_status (struct text *text)
        info.virtual_size / KIB, info.resident_size / KIB);
 }
 
+static void write_mounts (struct text *text);
+
 static const struct
 {
   const char *name;
@@ -204,10 +215,9 @@ static const struct
                    { "meminfo", write_meminfo },
                    { "uptime", write_uptime },
                    { "version", write_version } },
-  of_process[] = { { "cmdline", write_cmdline },
-                   { "maps", write_maps },
-                   { "statm", write_statm },
-                   { "status", write_status } };
+  of_process[]
+  = { { "cmdline", write_cmdline }, { "environ", write_environ }, { "maps", write_maps },
+      { "mounts", write_mounts },   { "statm", write_statm },     { "status", write_status } };
 
 /* ---- about any process */
 
@@ -328,7 +338,7 @@ mount_is_gone (const char *line)
 
 /* Writes the table without the mounts that are gone.  False if there are none.  */
 static bool
-write_mounts (struct text *text)
+write_living_mounts (struct text *text)
 {
   mach_port_t table;
 
@@ -345,6 +355,12 @@ write_mounts (struct text *text)
       text->used += length;
     }
   return (long)text->used < size;
+}
+
+static void
+write_mounts (struct text *text)
+{
+  write_living_mounts (text);
 }
 
 /* ---- */
@@ -373,18 +389,38 @@ proc_is_process_folder (const char *path)
   return name && name[0] == '\0' && proc_getpgrp (posix_process.proc, pid, &group) == 0;
 }
 
+const char *
+proc_below_cwd (const char *path)
+{
+  int pid;
+  const char *name = name_of_process (path, &pid);
+
+  if (!name || strncmp (name, "cwd", 3) != 0 || pid != sys_getpid ())
+    return NULL;
+  return name[3] == '/' || name[3] == '\0' ? name + 3 : NULL;
+}
+
 /* Makes a file without a name.  Its right is the caller's.  */
 static int
-make_file (const struct text *text, mach_port_t *file)
+make_empty_file (unsigned mode, mach_port_t *file)
 {
   mach_port_t folder;
-  vm_size_t written = 0;
   int error = machine_lookup ("/tmp", &folder);
 
   if (error)
     return error;
-  error = PERSISTENT (dir_mkfile (folder, HURD_O_WRITE, 0444, file));
+  error = PERSISTENT (dir_mkfile (folder, HURD_O_WRITE, mode, file));
   drop_port (folder);
+  return error;
+}
+
+/* The same, with TEXT in it.  */
+static int
+make_file (const struct text *text, mach_port_t *file)
+{
+  vm_size_t written = 0;
+  int error = make_empty_file (0444, file);
+
   if (error)
     return error;
   error = PERSISTENT (io_write (*file, text->bytes, text->used, 0, &written));
@@ -432,6 +468,40 @@ proc_program_path (const char *path, char *program)
   return posix_self ()->has_forsaken && posix_signal_came () ? HURD_EINTR : 0;
 }
 
+/* TRANSLATOR holds the program for symbolic links and the target, in SIZE bytes.  */
+static int
+make_link (const char *translator, size_t size, mach_port_t *link)
+{
+  int error = make_empty_file (0777, link);
+
+  if (error)
+    return error;
+  error = PERSISTENT (file_set_translator (*link, FS_TRANS_SET, 0, 0, translator, size,
+                                           MACH_PORT_NULL, MACH_MSG_TYPE_COPY_SEND));
+  if (error)
+    drop_port (*link);
+  return error;
+}
+
+int
+proc_link_make (const char *path, mach_port_t *link)
+{
+  enum { PROGRAM_BYTES = sizeof HURD_SYMLINK_TRANSLATOR, BYTES = PROGRAM_BYTES + PATH_MAX };
+  const char *rest = proc_below_cwd (path);
+  vm_address_t memory = 0; /* a signal handler's stack may be too small */
+
+  if (vm_allocate (mach_task_self (), &memory, BYTES, TRUE) != KERN_SUCCESS)
+    return HURD_ENOMEM;
+  char *translator = strcpy ((char *)memory, HURD_SYMLINK_TRANSLATOR);
+  char *target = translator + PROGRAM_BYTES;
+  int error = rest && rest[0] == '\0' ? current_directory_path (target)
+                                      : proc_program_path (path, target);
+  if (error == 0)
+    error = make_link (translator, PROGRAM_BYTES + strlen (target) + 1, link);
+  vm_deallocate (mach_task_self (), memory, BYTES);
+  return error;
+}
+
 int
 proc_file_make (const char *path, mach_port_t *file)
 {
@@ -462,7 +532,7 @@ proc_file_make (const char *path, mach_port_t *file)
   if (write)
     write (&text);
   if (is_mounts) /* after ENOENT the caller opens the table itself, as on a full disk */
-    error = write_mounts (&text) && make_file (&text, file) == 0 ? 0 : HURD_ENOENT;
+    error = write_living_mounts (&text) && make_file (&text, file) == 0 ? 0 : HURD_ENOENT;
   else
     error = write || write_stat (&text, pid) ? make_file (&text, file) : HURD_ENOENT;
   vm_deallocate (mach_task_self (), memory, TEXT_BYTES_MAX);

@@ -8,6 +8,11 @@
 
 /* Makes the file of PATH, such as /proc/meminfo.  *FILE is a new right of the caller's.  */
 int proc_file_make (const char *path, mach_port_t *file);
+/* The same for the symbolic links /proc/PID/exe and /proc/self/cwd.  Further errors: getcwd's.  */
+int proc_link_make (const char *path, mach_port_t *link);
+/* Returns the text behind /proc/self/cwd in PATH: empty, or a slash and more.  NULL if PATH lies
+   elsewhere.  */
+const char *proc_below_cwd (const char *path);
 /* If PATH is /proc/PID/exe, writes the path of that process's program to PROGRAM, which has
    HURD_NAME_SIZE bytes.  Errors: ENOENT for other paths; EINTR if a signal has ended a lookup.  */
 int proc_program_path (const char *path, char *program);

@@ -84,6 +84,17 @@ static const struct
                                              "chmod +x script && [ \"$(./script)\" = runs ]" },
   { "/proc has a folder for a process as long as it exists",
     "ended=$(sh -c 'echo $$') && [ -d /proc/$$ ] && [ -d /proc/self/ ] && [ ! -e /proc/$ended ]" },
+  { "/proc/self/environ has the environment",
+    "[ \"$(env -i A=1 B=2 /bin/cat /proc/self/environ | tr '\\0' ,)\" = A=1,B=2, ]" },
+  { "/proc/self/mounts has the mounts", "cmp /proc/self/mounts /proc/mounts" },
+  { "/proc/self/cwd is a link to the current directory",
+    "[ -L /proc/self/cwd ] && [ $(readlink /proc/self/cwd) = /tmp/commands ] && "
+    "[ /proc/$$/cwd -ef . ] && [ $(realpath /proc/self/cwd/b) = /tmp/commands/b ]" },
+  { "... and a path goes on below it", "ln -s /proc/self/cwd here && echo 1 >/proc/self/cwd/f && "
+                                       "mv /proc/self/cwd/f g && cmp g here/g" },
+  { "... even if the directory is removed",
+    "mkdir gone && cd gone && rmdir ../gone && [ /proc/self/cwd -ef . ]" },
+  { "/proc/self/exe is a link, too", "ls -l /proc/self/exe | grep -q ' -> /bin/busybox$'" },
   { "commands leave the rest of a file to the next one",
     "seq 9 >lines && [ \"$( (head -n 2; head -c 2; grep -m 1 4; tac) <lines | xargs)\" = '1 2 3 4 "
     "9 8 7 6 5' ]" },
