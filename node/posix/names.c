@@ -49,10 +49,32 @@ check_directory_name (const struct last_name *last)
   return error ? error : S_ISDIR (status.st_mode) ? 0 : HURD_ENOTDIR;
 }
 
+/* Like path_lookup_last, but EEXIST if the C library itself makes the file PATH.  No server knows
+   such a name, so a server would make a second file that nobody can reach.  */
+static int
+lookup_for_creation (int dirfd, const char *path, struct last_name *last)
+{
+  const char *rest;
+  mach_port_t port;
+
+  if (path
+      && (strncmp (path, "/proc/", 6) == 0 || path_is_fd_folder (dirfd, path)
+          || fd_of_path (dirfd, path, &rest) >= 0))
+    {
+      int error = path_lookup (dirfd, path, HURD_O_NOLINK | HURD_O_NOTRANS, 0, &port);
+
+      if (error == 0)
+        drop_port (port);
+      if (error == 0 || error == HURD_EINTR)
+        return error ? error : HURD_EEXIST;
+    }
+  return path_lookup_last (dirfd, path, last);
+}
+
 int
 path_lookup_new (int dirfd, const char *path, struct last_name *last)
 {
-  int error = path_lookup_last (dirfd, path, last);
+  int error = lookup_for_creation (dirfd, path, last);
 
   if (error)
     return error;
@@ -89,7 +111,7 @@ long
 sys_mkdirat (int dirfd, const char *path, unsigned mode)
 {
   struct last_name last;
-  int error = path_lookup_last (dirfd, path, &last);
+  int error = lookup_for_creation (dirfd, path, &last);
 
   if (error)
     return posix_error (error);

@@ -95,6 +95,12 @@ static const struct
   { "... even if the directory is removed",
     "mkdir gone && cd gone && rmdir ../gone && [ /proc/self/cwd -ef . ]" },
   { "/proc/self/exe is a link, too", "ls -l /proc/self/exe | grep -q ' -> /bin/busybox$'" },
+  { "the names that the C library makes cannot be made again",
+    "for name in /dev/fd /dev/fd/1 /dev/stdin /proc/self /proc/$$ /proc/self/fd /proc/version; do "
+    "for make in mkdir mkfifo 'link a'; do "
+    "$make $name 2>&1 | grep -q 'File exists' || exit; done; done" },
+  { "... so mkdir -p goes through them",
+    "mkdir -p /dev/fd/3/h/i /proc/self/cwd/h/j 3<. && rmdir h/i h/j" },
   { "commands leave the rest of a file to the next one",
     "seq 9 >lines && [ \"$( (head -n 2; head -c 2; grep -m 1 4; tac) <lines | xargs)\" = '1 2 3 4 "
     "9 8 7 6 5' ]" },
