@@ -156,8 +156,12 @@ mount_host (struct service *service, const char *host, mach_port_t *root,
     return false;
   bridge_enter (service->bridge);
   link_peer_address (member->link, &address);
-  good = have_session (service, member, deadline, complaint)
-         && ask_root (service, member, deadline, root, complaint);
+  uint64_t old = member->session;
+  good = old != 0 && ask_root (service, member, deadline, root, complaint);
+  /* The host may have restarted unnoticed.  The request then ends the old session.  */
+  if (!good && (old == 0 || member->session != old))
+    good = have_session (service, member, deadline, complaint)
+           && ask_root (service, member, deadline, root, complaint);
   bridge_leave (service->bridge);
   return good;
 }

@@ -76,6 +76,13 @@ on 1 'settrans -fga /servers/socket/2 /hurd/inet --config=/etc/network' || bail_
 passes "netmsg goes on after a restart of the network server" within 30 on 2 'touch /mnt/srv/again'
 fails_with "a running netmsg cannot get another -t" 1 'runs already, with -t 10;' 'netmsg -t 60 -s /'
 
+# Node 2 learns of this restart only while it mounts.
+cluster kill 1
+cluster start 1 >"$scratch/start" 2>&1 || bail_out "node 1 starts once more" "$scratch/start"
+serve 1
+equal "a host that has just restarted can be mounted" node1 \
+	"$(on 2 'settrans -a /mnt netmsg node1 && cat /mnt/etc/hostname' 2>&1)"
+
 # It takes time to notice the death, and to try a new connection. All users together wait for that
 # only once.
 users=40
