@@ -62,6 +62,7 @@ static struct translator
   bool asking;                /* a thread asks for the root */
   uint64_t refused_us;        /* time of the last failure; 0: there is a root */
   struct complaint complaint; /* the reason, or what to say when the root has died */
+  bool has_complained;        /* about the last request for the root */
   pthread_cond_t answered;
 } self = { .lock = PTHREAD_MUTEX_INITIALIZER, .answered = PTHREAD_COND_INITIALIZER };
 
@@ -143,6 +144,7 @@ have_root (struct complaint *complaint)
       self.root = root;
       self.is_local = is_of_this_machine (root);
       self.complaint = *complaint;
+      self.has_complained = false;
       self.asking = false;
       self.refused_us = root == MACH_PORT_NULL ? bridge_now () : 0;
       pthread_cond_broadcast (&self.answered);
@@ -399,10 +401,12 @@ open_root (mach_port_t dotdot, const struct requester *requester, struct opened 
       flags |= entrance->hidden ? WIRE_O_NOTRANS : 0;
     }
   bool is_far = result == KERN_SUCCESS && !entrance->hidden && !self.is_local;
+  bool complains = !reached && !self.has_complained;
+  self.has_complained |= complains;
   forget_lookup (&lookup);
   pthread_mutex_unlock (&self.lock);
   /* Standard error may be a pipe that nobody empties.  */
-  if (!reached && poll (&(struct pollfd){ STDERR_FILENO, POLLOUT }, 1, MOUNT_REPORT_MS) > 0)
+  if (complains && poll (&(struct pollfd){ STDERR_FILENO, POLLOUT }, 1, MOUNT_REPORT_MS) > 0)
     fprintf (stderr, "netmsg: %s\n", complaint.text);
   if (result == KERN_SUCCESS)
     result = reopen (&opened->file, flags, is_far, opened);

@@ -32,8 +32,9 @@ contains "the error is one line" '^1$' "$(on 2 'wc -l </tmp/cp.err' | tr -d ' ')
 contains "a part of the file was copied" '^[1-9][0-9]*$' "$(on 2 'wc -c </tmp/big' | tr -d ' ')"
 equal "node 2 goes on" "going on" "$(on 2 'echo going on')"
 started=$(now_ms)
-on 2 60 'cat /mnt/etc/hostname' >/dev/null 2>&1
+said=$(on 2 60 'for i in 1 2 3; do cat /mnt/etc/hostname 2>/dev/null & done; wait' 2>&1)
 at_most "using the dead mount ends in time" $((peer_timeout_s + slack_s)) $(($(now_ms) - started))
+equal "... and the mount tells the reason once, not for each user" 1 "$(grep -c 'netmsg: node1.*no answer' <<<"$said")"
 
 cluster switch clear >/dev/null
 cluster start 1 >"$scratch/start" 2>&1 || bail_out "node 1 starts again" "$scratch/start"
