@@ -18,11 +18,12 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
 
 #define PATH_BYTES 1024
-#define MISSING_BYTES 80
+#define NOTE_BYTES 80
 
 struct lines
 {
@@ -195,7 +196,7 @@ static void
 say_missing (struct lines *lines)
 {
   unsigned long missing = output_missing (lines->output);
-  char text[MISSING_BYTES];
+  char text[NOTE_BYTES];
 
   if (missing == 0)
     return;
@@ -203,11 +204,26 @@ say_missing (struct lines *lines)
   tracer_note (lines->tracer, 0, text, now_us ());
 }
 
+static void
+say_status (struct lines *lines, int status)
+{
+  char text[NOTE_BYTES];
+
+  if (WIFSIGNALED (status))
+    snprintf (text, sizeof text, "killed by signal %d (%s)", WTERMSIG (status),
+              strsignal (WTERMSIG (status)));
+  else
+    snprintf (text, sizeof text, "exited with %d", WEXITSTATUS (status));
+  tracer_note (lines->tracer, 0, text, now_us ());
+}
+
 void
-lines_end (struct lines *lines)
+lines_end (struct lines *lines, int status)
 {
   say_missing (lines);
   tracer_end (lines->tracer, now_us ());
+  if (status != -1)
+    say_status (lines, status);
 }
 
 void

@@ -61,9 +61,9 @@ become_program (char **program, int go)
 
 /* A closed pipe is no error: its reader has ended, and that is noticed elsewhere.  */
 static void
-tell (int pipe, char word)
+tell (int pipe, const void *news, size_t bytes)
 {
-  ssize_t unused = write (pipe, &word, 1);
+  ssize_t unused = write (pipe, news, bytes);
 
   (void)unused;
 }
@@ -72,8 +72,9 @@ static void
 report (int signal_number)
 {
   int saved = errno;
+  char word = signal_number == SIGCHLD ? REPORT_CHILD : signal_number;
 
-  tell (reports, signal_number == SIGCHLD ? REPORT_CHILD : signal_number);
+  tell (reports, &word, 1);
   errno = saved;
 }
 
@@ -129,10 +130,10 @@ static void
 program_ended (struct front *front, int status)
 {
   front->program_status = status;
+  if (front->control[1] >= 0)
+    tell (front->control[1], &status, sizeof status);
   if (WIFSIGNALED (status) && WTERMSIG (status) == front->interrupted_by)
     stop_tracing (front, front->interrupted_by);
-  else if (front->control[1] >= 0)
-    tell (front->control[1], CONTROL_PROGRAM_ENDED);
 }
 
 static bool

@@ -28,6 +28,7 @@ struct tracing
   uint64_t root_key;
   mach_port_t process; /* of -p; unlike its pid, this port never means another process */
   int control;
+  atomic_int program_status; /* as wait tells it; -1: not known */
   atomic_bool program_ended, stop;
   atomic_bool reader_gone; /* the output is a pipe that nobody reads */
 };
@@ -39,15 +40,18 @@ listen_to_control (void *argument)
 {
   struct tracing *tracing = argument;
   ssize_t got;
-  char word;
+  int status;
 
   do
     {
-      got = read (tracing->control, &word, 1);
+      got = read (tracing->control, &status, sizeof status);
       if (got < 0 && errno == EBADF)
         break; /* the tracing is over: see close_files */
-      if (got == 1 && word == CONTROL_PROGRAM_ENDED)
-        tracing->program_ended = true;
+      if (got == sizeof status)
+        {
+          tracing->program_status = status;
+          tracing->program_ended = true;
+        }
       if (got == 0 || (got < 0 && errno != EINTR)) /* the pipe server may have ended */
         tracing->stop = true;
       interpose_wake (tracing->interposer);
@@ -237,7 +241,9 @@ attach_again (struct tracing *tracing, int pid)
 static void
 end_lines (void *ctx)
 {
-  lines_end (ctx);
+  struct tracing *tracing = ctx;
+
+  lines_end (tracing->lines, tracing->program_status);
 }
 
 /* Answers to earlier requests may still come, and each would have a line.  So the lines end
@@ -246,7 +252,7 @@ static void
 end_output (struct tracing *tracing)
 {
   lines_flush (tracing->lines); /* makes room for the lines that end the trace */
-  interpose_exclude (tracing->interposer, end_lines, tracing->lines);
+  interpose_exclude (tracing->interposer, end_lines, tracing);
   lines_flush (tracing->lines);
 }
 
@@ -326,6 +332,7 @@ trace_process (const struct options *options, int pid, int go, int control, int 
     proc_mark_important (getproc ());
   setpgid (0, 0); /* SIGKILL and SIGSTOP for the user's job must not reach this process */
   tracing.control = control;
+  tracing.program_status = -1;
   tracing.program_ended = options->pid != 0;
   if (!begin (&tracing, options, pid, go))
     return 1;

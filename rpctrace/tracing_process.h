@@ -6,14 +6,14 @@
 
 #include "rpctrace/options.h"
 
-#define CONTROL_PROGRAM_ENDED 'E' /* the waiting process says that the program has ended */
-#define REPORT_DONE 'D'           /* the tracing process says that it is not waited for any more */
-#define REPORT_UNREAD 'U'         /* the same, and standard error is a pipe without a reader */
+#define REPORT_DONE 'D'   /* the tracing process says that it is not waited for any more */
+#define REPORT_UNREAD 'U' /* the same, and standard error is a pipe without a reader */
 
 /* Traces, and returns the exit status.
 
    PID is the process of -p, or the child that will execute the program when it reads a byte from GO
-   (-1: there is none).  Tracing ends when CONTROL does, or when the lines cannot be written.
+   (-1: there is none).  CONTROL brings the program's wait status, an int, when the program has
+   ended.  Tracing ends when CONTROL does, or when the lines cannot be written.
    REPORT is told when all tasks have their rights back and all lines are written.  After that only
    answers that are still to come are passed on.  */
 int trace_process (const struct options *options, int pid, int go, int control, int report);

@@ -72,6 +72,7 @@ print(len(lines), "objects,", len(asked), "questions,", sum(line["result"]["code
 # --- children
 out=$(on 1 "rpctrace -e proc_mark_exit,io_write -o /tmp/o sh -c 'echo one | cat; (exit 5); sh -c \"exit 6\"'; echo status \$?; cat /tmp/o" 2>&1)
 contains "children, and what they exec, are followed" '^status 6$' "$out"
+equal "the last line tells the program's status" '+++ exited with 6 +++' "$(tail -n 1 <<<"$out")"
 equal "each child has a number of its own" '1 2 3 4 5 6' "$(sed -n 's/^+++ task \([0-9]*\) .*/\1/p' <<<"$out" | sort -n | head -n 6 | xargs)"
 contains "the child's message" '^task [2-9].*io_write \(data: "one.n"' "$out"
 out=$(on 1 "rpctrace --no-follow -e proc_mark_exit,io_write -o /tmp/o sh -c 'echo one | cat; echo two'; grep -c '^task [^1]' /tmp/o; cat /tmp/o" 2>&1)
@@ -170,9 +171,10 @@ equal "a message that carries its own destination ends at once" 'circles: at onc
 		"$(on 1 60 "rpctrace -e mach_port_destroy -o /tmp/o $t/rpctrace-no-room array" 2>&1)"
 
 # --- one of the two ends
-out=$(on 1 "rpctrace -o /tmp/o sh -c 'kill -9 \$\$'; echo \$?; tail -n 1 /tmp/o" 2>&1)
+out=$(on 1 "rpctrace -o /tmp/o sh -c 'kill -9 \$\$'; echo \$?; tail -n 2 /tmp/o" 2>&1)
 contains "a traced program kills itself, and rpctrace ends in the same way" '^137$' "$out"
 contains "and the trace says so" '^\+\+\+ task 1 .pid [0-9]*. ended \+\+\+$' "$out"
+equal "... and its last line names the signal" '+++ killed by signal 9 (Killed) +++' "$(tail -n 1 <<<"$out")"
 out=$(on 1 10 "rpctrace -o /tmp/o $t/rpctrace-abandon; echo status \$?" 2>&1)
 contains "rpctrace does not wait for tasks that a killed program has not started" '^status 137$' "$out"
 out=$(on 1 ": >/tmp/work; rpctrace -o /tmp/o $t/rpctrace-work until 2 >/tmp/work & await-text begun /tmp/work
