@@ -254,6 +254,16 @@ proc_file_make (const char *path, mach_port_t *file)
 {
   return HURD_ENOENT;
 }
+int
+proc_link_make (const char *path, mach_port_t *link)
+{
+  return HURD_ENOENT;
+}
+const char *
+proc_below_cwd (const char *path)
+{
+  return NULL;
+}
 bool
 proc_is_process_folder (const char *path)
 {
