@@ -10,7 +10,7 @@ CALL3 (fcntl, int, int, long)
 CALL2 (flock, int, int)
 CALL3 (close_range, unsigned, unsigned, int)
 
-/* lookup.c */
+/* places.c */
 CALL1 (umask, int)
 
 /* open.c */

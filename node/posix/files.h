@@ -210,7 +210,7 @@ mach_port_t record_locks_owner (void);
    fork's child starts with null.  */
 void record_locks_start (mach_port_t owner);
 
-/* ---- lookup.c.  Between these two calls, which surround a fork, no other thread changes the
+/* ---- places.c.  Between these two calls, which surround a fork, no other thread changes the
    tables of files and directories.  */
 void posix_files_fork_prepare (void);
 void posix_files_fork_done (void);
@@ -221,6 +221,16 @@ void posix_files_return (void);
    vfork.  */
 void posix_files_forget_kept (void);
 
+/* Each call returns a new reference.  */
+mach_port_t current_directory (void);
+mach_port_t root_directory (void);
+/* Each takes PORT over and drops the old directory.  */
+void set_current_directory (mach_port_t port);
+void set_root_directory (mach_port_t port);
+/* Returns the mode bits that new files do not get.  */
+unsigned current_umask (void);
+
+/* ---- lookup.c */
 /* A flag for lookups, besides dir_lookup's: the caller will send the port to a file server.  The
    lookup then follows no link to /dev/fd/N, the terminal, or a file that proc_files.c writes.  A
    hostile server could steal those rights.  */
@@ -266,15 +276,6 @@ int path_make_translated (int dirfd, const char *path, unsigned mode, const char
    success *PORT is a new right of the caller's.  */
 int lookup_from (mach_port_t directory, const char *path, int hurd_flags, unsigned mode,
                  mach_port_t *port);
-
-/* Each call returns a new reference.  */
-mach_port_t current_directory (void);
-mach_port_t root_directory (void);
-/* Each takes PORT over and drops the old directory.  */
-void set_current_directory (mach_port_t port);
-void set_root_directory (mach_port_t port);
-/* Returns the mode bits that new files do not get.  */
-unsigned current_umask (void);
 
 /* ---- machine.c.  The servers of the machine where the program runs, wherever its files are.  */
 /* The position of the spread server in exec's array of ports, behind HURD_INIT_PORT_MACHINE.  */
