@@ -184,14 +184,14 @@ node_tests()
 }
 
 # These scenarios do much work within time limits. No other scenario runs beside them.
-lone_scenarios='traced-tests dirty-pages rights relayed-mmap overload spread on on-limits'
+lone_scenarios='traced-tests dirty-pages rights relayed-mmap overload spread on on-limits unread'
 # These mostly wait for timeouts. A third lane runs them, although there may be only two processors.
 waiting_scenarios='liar names demo-under-faults restart-same-key link-cut kill-in-copy bad-config late lost-data'
 
 # Long scenarios come first. Otherwise the lanes would wait for one of them at the end.
 scenarios()
 {
-	basename -s .sh tests/cluster/{rpctrace*,cache,access,unread,remote-exec,*}.sh |
+	basename -s .sh tests/cluster/{rpctrace*,cache,access,remote-exec,*}.sh |
 		grep -vxE "${waiting_scenarios// /|}"
 	echo "$waiting_scenarios"
 }

@@ -44,7 +44,6 @@
 enum { PORTS = 512, MEBIBYTE = 1 << 20, REPLIES = 128, SUPPLIES = 8, WAITING = 256 };
 enum { WATCHERS = 8, ONCES = 128, LONG_MIB = 8, BEHIND_MIB = 16, GIANT_MIB = 64 };
 enum { LONG_PLACE = 0, PAUSE_MS = 50 };
-enum { MEBIBYTE_MS = 1000 }; /* between emulated machines on a busy host */
 
 /* Stores send rights in PORTS.  */
 static bool
@@ -308,13 +307,12 @@ make_room_without_memory (void)
   return true;
 }
 
-/* The end must come WAIT_MS after MIB mebibytes have crossed the slowest link.  */
 static bool
-session_ends (int mib)
+session_ends (void)
 {
   for (int ms = 0; refs (box, MACH_PORT_RIGHT_SEND) > 0; ms += PAUSE_MS)
     {
-      CHECK (ms < mib * MEBIBYTE_MS + WAIT_MS);
+      CHECK (ms < WAIT_MS);
       usleep (PAUSE_MS * 1000);
     }
   return true;
@@ -331,7 +329,7 @@ lose_session_by_backlog (void)
     CHECK (full_port_of_box (&ports[i]) && send_value (ports[i], 0, WAIT_MS) == MACH_MSG_SUCCESS);
   for (int i = 0; i < FULL_PORTS; i++)
     send_zeros (ports[i], MEBIBYTE - vm_page_size); /* fails when the session has ended */
-  return session_ends (FULL_PORTS);
+  return session_ends ();
 }
 
 static bool
@@ -367,7 +365,7 @@ lose_session_by_records (void)
       message_add_rights (&message, none, RIGHTS, MACH_MSG_TYPE_COPY_SEND, false);
       message_send (&message, ports[i], MACH_PORT_NULL, WAIT_MS); /* the session may be over */
     }
-  return session_ends (0);
+  return session_ends ();
 }
 
 static bool
@@ -414,7 +412,7 @@ have_others_send (const char *word)
       : strcmp (word, "waiting") == 0 ? move_port_with_waiting_messages ()
       : strcmp (word, "parked") == 0  ? park_short_arrays ()
       : strcmp (word, "long") == 0    ? park_long_message (LONG_MIB)
-      : strcmp (word, "giant") == 0   ? park_long_message (GIANT_MIB) && session_ends (0)
+      : strcmp (word, "giant") == 0   ? park_long_message (GIANT_MIB) && session_ends ()
       : strcmp (word, "behind") == 0  ? send_behind_long_message ()
       : strcmp (word, "backlog") == 0 ? lose_session_by_backlog ()
       : strcmp (word, "short") == 0   ? leave_short_messages ()
