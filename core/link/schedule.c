@@ -36,6 +36,27 @@ schedule_stream (struct sendqueue *q, struct out_stream *s)
     append (&q->bulk_waiting, s);
 }
 
+static void
+append_lost (struct sendqueue *q, struct out_stream *s)
+{
+  s->next_lost = NULL;
+  if (q->lost_head)
+    q->lost_tail->next_lost = s;
+  else
+    q->lost_head = s;
+  q->lost_tail = s;
+}
+
+void
+schedule_lost (struct sendqueue *q, struct fragment *f)
+{
+  struct out_stream *s = f->message->stream;
+
+  if (!s->lost.head)
+    append_lost (q, s);
+  fragment_append (&s->lost, f);
+}
+
 static bool
 window_open (const struct sendqueue *q)
 {
@@ -188,30 +209,30 @@ new_fragment (struct sendqueue *q, struct out_message *m, uint32_t offset, uint3
   return f;
 }
 
+/* Takes a lost fragment, or a part of it.  The streams with losses take turns.  */
 static struct fragment *
 take_lost (struct sendqueue *q, size_t room, bool empty, struct frame *frame)
 {
-  struct out_message *m = q->lost_head;
-  struct fragment *f = m->lost.head;
+  struct out_stream *s = q->lost_head;
+  struct fragment *whole = s->lost.head, *f;
+  struct out_message *m = whole->message;
   uint32_t bytes;
 
-  if (!fits (m, f->offset, f->bytes, room, empty, &bytes))
+  if (!fits (m, whole->offset, whole->bytes, room, empty, &bytes))
     return NULL;
-  if (bytes < f->bytes)
+  if (bytes == whole->bytes)
+    f = fragment_pop (&s->lost);
+  else if ((f = new_fragment (q, m, whole->offset, bytes)))
     {
-      struct fragment *part = new_fragment (q, m, f->offset, bytes);
-      if (!part)
-        return NULL;
-      f->offset += bytes;
-      f->bytes -= bytes;
-      return describe (part, frame);
+      whole->offset += bytes;
+      whole->bytes -= bytes;
     }
-  fragment_pop (&m->lost);
-  if (!m->lost.head)
-    {
-      q->lost_head = m->next_lost;
-      m->lost_queued = false;
-    }
+  else
+    return NULL;
+  q->lost_head = s->next_lost;
+  if (s->lost.head)
+    append_lost (q, s);
+  q->resent = true;
   return describe (f, frame);
 }
 
@@ -226,6 +247,7 @@ take_next (struct sendqueue *q, struct stream_list *list, size_t room, bool empt
 
   if (!fits (m, m->sent, m->total - m->sent, room, empty, &bytes))
     return NULL;
+  q->resent = false; /* also without memory: a lost fragment needs none */
   struct fragment *f = new_fragment (q, m, m->sent, bytes);
   if (!f)
     return NULL;
@@ -271,28 +293,46 @@ prefer_oldest_alike (struct stream_list *list)
     list->tail = first;
 }
 
-struct fragment *
-sendqueue_take (struct sendqueue *q, size_t room, bool empty, struct frame *frame)
+/* Returns the list whose first stream has the turn to send something new.  NULL: none can.  */
+static struct stream_list *
+list_in_turn (struct sendqueue *q)
 {
-  struct fragment *f;
+  bool bulk = bulk_ready (q);
 
-  q->starved = false;
-  if (q->lost_head)
-    return take_lost (q, room, empty, frame);
-  bool small = small_ready (q), bulk = bulk_ready (q);
-  if (small && (!bulk || q->small_bytes < LINK_SMALL_TURN_BYTES))
-    {
-      f = take_next (q, &q->small, room, empty, frame);
-      if (f)
-        q->small_bytes += f->bytes + FRAME_WHOLE_BYTES;
-      return f;
-    }
+  if (small_ready (q) && (!bulk || q->small_bytes < LINK_SMALL_TURN_BYTES))
+    return &q->small;
   if (!bulk)
     return NULL;
   begin_bulk (q);
   prefer_oldest_alike (&q->bulk);
-  f = take_next (q, &q->bulk, room, empty, frame);
+  return &q->bulk;
+}
+
+/* Returns whether the first stream of LIST gives its turn to a lost fragment.  A small message that
+   has begun keeps its turn: the next one may need its room at the receiver.  */
+static bool
+yields_to_losses (const struct sendqueue *q, const struct stream_list *list)
+{
+  const struct out_stream *s = list->head;
+  return s->lost.head && (list == &q->bulk || s->head->number == 0);
+}
+
+/* Lost fragments and new ones alternate.  A line that suddenly becomes slow loses a whole window,
+   and sending all that again can take half a minute.  */
+struct fragment *
+sendqueue_take (struct sendqueue *q, size_t room, bool empty, struct frame *frame)
+{
+  struct stream_list *list = q->lost_head && !q->resent ? NULL : list_in_turn (q);
+  struct fragment *f;
+
+  q->starved = false;
+  if (!list)
+    return q->lost_head ? take_lost (q, room, empty, frame) : NULL;
+  if (!yields_to_losses (q, list))
+    f = take_next (q, list, room, empty, frame);
+  else if ((f = take_lost (q, room, empty, frame)))
+    append (list, remove_head (list));
   if (f)
-    q->small_bytes = 0;
+    q->small_bytes = list == &q->small ? q->small_bytes + f->bytes + FRAME_WHOLE_BYTES : 0;
   return f;
 }

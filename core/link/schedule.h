@@ -21,6 +21,9 @@ schedule_is_giant (const struct sendqueue *q, uint32_t total)
 /* Puts stream S, which has a message to send and is in no list, into the right list.  */
 void schedule_stream (struct sendqueue *q, struct out_stream *s);
 
+/* Takes fragment F, which is lost and in no list, to send it again.  */
+void schedule_lost (struct sendqueue *q, struct fragment *f);
+
 /* Returns an empty fragment, or NULL.  */
 struct fragment *sendqueue_fragment (struct sendqueue *q);
 

@@ -274,19 +274,7 @@ sendqueue_lost (struct sendqueue *q, struct fragment_list *list)
 {
   struct fragment *f;
   while ((f = fragment_pop (list)))
-    {
-      struct out_message *m = f->message;
-      fragment_append (&m->lost, f);
-      if (m->lost_queued)
-        continue;
-      m->lost_queued = true;
-      m->next_lost = NULL;
-      if (q->lost_head)
-        q->lost_tail->next_lost = m;
-      else
-        q->lost_head = m;
-      q->lost_tail = m;
-    }
+    schedule_lost (q, f);
 }
 
 /* --- The end ------------------------------------------------------------ */
@@ -302,7 +290,6 @@ free_fragments (struct sendqueue *q, struct fragment_list *list)
 static void
 free_message (struct sendqueue *q, struct out_message *m)
 {
-  free_fragments (q, &m->lost);
   if (!m->acked_whole)
     drop_slices (m);
   dr_free_bytes (q->alloc, m, message_bytes (m->slices));
@@ -318,6 +305,7 @@ sendqueue_free (struct sendqueue *q, struct fragment_list *flying)
     {
       struct out_stream *s = (struct out_stream *)entry;
       next = dr_table_next (&q->streams, entry);
+      free_fragments (q, &s->lost);
       /* Every begun message is in the list by number.  */
       for (struct out_message *m = s->head, *after; m; m = after)
         {

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The messages that a session has to send.  The queue decides which fragment is next (small
    messages first, streams in turn), which parts are sent again, and how much the receiver may
-   be holding.
+   be holding.  A stream sends its lost parts before its new ones, but its losses do not stop
+   other streams.
 
    A message gets its number when its first byte is sent.  When it and all earlier messages of
    its stream are acknowledged, the receiver has handed it up, and the stream needs no memory
@@ -27,16 +28,13 @@ struct out_message
   struct out_message *next;          /* in the stream's queue, not yet wholly sent */
   struct out_message *successor;     /* begun after this one in the same stream */
   struct out_message *older, *newer; /* begun and not known handed up, by number */
-  struct out_message *next_lost;     /* messages with lost fragments */
-  struct fragment_list lost;
-  uint64_t number; /* 0: not begun */
+  uint64_t number;                   /* 0: not begun */
   uint64_t previous;
   uint32_t total;
   uint32_t sent; /* bytes that went at least once */
   uint32_t acked;
-  bool acked_whole; /* empty messages have no bytes to count */
-  bool waits;       /* the one before it is not known handed up */
-  bool lost_queued;
+  bool acked_whole;     /* empty messages have no bytes to count */
+  bool waits;           /* the one before it is not known handed up */
   uint32_t slice;       /* where `sent` is in the slices */
   uint32_t slice_start; /* message offset of that slice */
   uint32_t slices;
@@ -50,6 +48,8 @@ struct out_stream
   struct out_stream *next;         /* in the one turn list it is in */
   struct out_message *head, *tail; /* not wholly sent */
   struct out_message *last;        /* begun last, not known handed up; or NULL */
+  struct fragment_list lost;
+  struct out_stream *next_lost; /* streams with lost fragments */
 };
 
 struct stream_list
@@ -80,7 +80,9 @@ struct sendqueue
   bool starved;         /* the last take failed for lack of memory */
   uint32_t partly_sent; /* messages of which a part was sent, and not yet all */
 
-  struct out_message *lost_head, *lost_tail;
+  struct out_stream *lost_head, *lost_tail; /* with lost fragments */
+  bool resent;                              /* the last fragment was a lost one */
+
   struct out_message *oldest, *newest; /* begun and not known handed up */
   uint64_t next_number;
   uint64_t small_held, bulk_held; /* charges the receiver may hold */

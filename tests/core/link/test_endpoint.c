@@ -284,6 +284,48 @@ big_and_small (void **state)
     }
 }
 
+enum { BUSY_STREAM = 1, OTHER_STREAM };
+
+static void
+note_other_stream (struct world *w, struct node *n, struct link_event *e, void *came)
+{
+  if (e->kind == LINK_MESSAGE && e->stream == OTHER_STREAM)
+    *(bool *)came = true;
+}
+
+/* A fast line falls to 300 kbit/s, and loses a whole window of messages of BUSY_BYTES.  A message
+   on another stream must not wait until all of those are sent again.  */
+static void
+overtake_losses (size_t busy_bytes)
+{
+  struct world w;
+  bool came = false;
+
+  world_init (&w, 5, 2, NULL);
+  w.event = note_other_stream;
+  w.ctx = &came;
+  w.delay = 10 * MS;
+  world_connect (&w, 0, 1);
+  assert_int_equal (world_send (&w, 0, 1, BUSY_STREAM, 1, 2 << 20), DR_OK);
+  world_run (&w, w.now + 500 * MS, NULL);
+  w.bytes_per_s = 37500;
+  w.queue_bytes = 9000;
+  for (size_t sent = 0; sent < 1 << 20; sent += busy_bytes)
+    assert_int_equal (world_send (&w, 0, 1, BUSY_STREAM, 1, busy_bytes), DR_OK);
+  world_run (&w, w.now + 2 * S, NULL);
+  assert_int_equal (world_send (&w, 0, 1, OTHER_STREAM, 1, 100), DR_OK);
+  world_run (&w, w.now + S, NULL);
+  assert_true (came);
+  world_free (&w);
+}
+
+static void
+losses_stop_no_other_stream (void **state)
+{
+  overtake_losses (4096);
+  overtake_losses (1 << 17);
+}
+
 static uint64_t got_bytes;
 
 static void
@@ -444,6 +486,7 @@ main (void)
     cmocka_unit_test (line_cut_for_three_seconds),
     cmocka_unit_test (memory_is_bounded),
     cmocka_unit_test (big_and_small),
+    cmocka_unit_test (losses_stop_no_other_stream),
     cmocka_unit_test (goodput),
     cmocka_unit_test (references),
     cmocka_unit_test (end_in_the_middle),

@@ -152,6 +152,51 @@ turns (void **state)
   end (&b, &flying);
 }
 
+/* Stream 0 loses many messages of LOST_BYTES, and has more to send.  It only repeats the lost ones.
+   A message of NEW_BYTES on stream 1 gets turns meanwhile, also after a loss of its own.  */
+static void
+share_with_losses (size_t lost_bytes, size_t new_bytes)
+{
+  struct bench b;
+  struct frame f;
+  struct fragment_list flying = { NULL, NULL };
+  size_t sent = 0;
+  bool lost_once = false;
+
+  begin (&b);
+  for (unsigned i = 0; i < 400; i++)
+    push (&b, 0, lost_bytes);
+  for (unsigned i = 0; i < 200; i++)
+    fragment_append (&flying, take (&b, &f));
+  sendqueue_lost (&b.q, &flying);
+  uint64_t first_sendings = b.q.bytes_sent;
+  push (&b, 1, new_bytes);
+  for (unsigned i = 0; i < 150; i++)
+    {
+      struct fragment *one = take (&b, &f);
+      if (f.stream == 1 && !lost_once)
+        {
+          lost_once = true;
+          lose (&b, one);
+          continue;
+        }
+      sent += f.stream == 1 ? f.bytes : 0;
+      fragment_append (&flying, one);
+    }
+  assert_int_equal (sent, new_bytes);
+  assert_int_equal (b.q.bytes_sent, first_sendings + new_bytes);
+  end (&b, &flying);
+}
+
+static void
+losses_take_turns (void **state)
+{
+  share_with_losses (1000, 100);
+  share_with_losses (1000, 17000);
+  share_with_losses (100000, 100);
+  share_with_losses (100000, 17000);
+}
+
 /* Messages of one length end one after the other, and take no turns from another message.  */
 static void
 equal_messages_go_in_order (void **state)
@@ -336,6 +381,7 @@ main (void)
     cmocka_unit_test (streams_are_forgotten),
     cmocka_unit_test (chains),
     cmocka_unit_test (turns),
+    cmocka_unit_test (losses_take_turns),
     cmocka_unit_test (equal_messages_go_in_order),
     cmocka_unit_test (receiver_bounds),
     cmocka_unit_test (message_window),
