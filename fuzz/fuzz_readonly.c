@@ -23,12 +23,13 @@ enum { CHANGES = WIRE_O_WRITE | WIRE_O_CREAT | WIRE_O_EXCL | WIRE_O_TRUNC | WIRE
 
 static bool allowed;
 
-/* This is the only routine whose arguments decide whether it changes anything.  */
+/* This is the only routine whose arguments decide whether it changes anything.  An exclusive lock
+   would keep the programs of the server's machine from the file.  */
 kern_return_t
 S_dir_lookup (mach_port_t directory, const char *name, int flags, mode_t mode, retry_type *retry,
               string_t retry_name, mach_port_t *found, mach_msg_type_name_t *kind)
 {
-  dr_assert (allowed == ((flags & CHANGES) == 0));
+  dr_assert (allowed == ((flags & (CHANGES | WIRE_O_EXLOCK)) == 0));
   *retry = FS_RETRY_NORMAL;
   retry_name[0] = '\0';
   *found = MACH_PORT_NULL;

@@ -33,7 +33,8 @@ readonly_depends (const mach_msg_header_t *message)
   switch (message->msgh_id)
     {
     case DIR_LOOKUP:
-      return read_lookup (message, &start) && start.flags & FLAGS_THAT_CHANGE;
+      return read_lookup (message, &start) && start.flags & FLAGS_THAT_CHANGE
+             && !(start.flags & WIRE_O_EXLOCK);
     case FILE_CHECK_ACCESS:
     case FILE_STATFS:
     case FILE_SET_SIZE:
@@ -87,7 +88,7 @@ readonly_allows (const mach_msg_header_t *message)
   switch (message->msgh_id)
     {
     case DIR_LOOKUP:
-      return read_lookup (message, &start) && !(start.flags & FLAGS_THAT_CHANGE);
+      return read_lookup (message, &start) && !(start.flags & (FLAGS_THAT_CHANGE | WIRE_O_EXLOCK));
     case FILE_LOCK:
     case FILE_RECORD_LOCK:
       return !locks_others_out (message);
