@@ -51,7 +51,8 @@ equal "a mount always shows what one without a cache shows" 'same-files: ok' \
 contains "... and many answers come from memory" 'cache of node1: [1-9][0-9]+ of' "$(on 2 'netmsg status')"
 
 same_sum() { equal "$1" "$(on 1 'sha256sum </tmp/long')" "$(on 2 'sha256sum </m/tmp/long')"; }
-on 1 'head -c 9000000 /dev/urandom >/tmp/long' || bail_out "node 1 has a long file"
+on 1 'dd if=/dev/urandom of=/tmp/long bs=1000000 count=9 iflag=fullblock 2>/dev/null' ||
+	bail_out "node 1 has a long file"
 same_sum "a long file through a mount"
 same_sum "... and from memory"
 on 1 'printf changed | dd of=/tmp/long bs=7 seek=700000 conv=notrunc 2>/dev/null'
