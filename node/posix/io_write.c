@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The requests of a write.  An append is one piece, even if it needs several requests.  */
+/* The requests of a write.  A write is one piece, even if it needs several requests.  */
 #define _GNU_SOURCE
 #include "transfer.h"
 #include "guard.h"
@@ -181,11 +181,28 @@ write_together (struct open_port *file, const struct iovec *parts, size_t size, 
   return result;
 }
 
+/* Announces a write of SIZE bytes at the position of OWN, which has taken the conch.  Returns that
+   position, or AT_FILE_POSITION if the server keeps no room for the write.  */
+static loff_t
+reserve (mach_port_t own, size_t size)
+{
+  loff_t start = 0;
+  int error;
+
+  do
+    error = PERSISTENT (io_seek (own, size, HURD_SEEK_RESERVE, &start));
+  while (
+      error == HURD_EINTR
+      || (error == HURD_ENOLCK && has_lost_conch (own) && TRANSFER (own, io_get_conch (own)) == 0));
+  return error || start < 0 ? AT_FILE_POSITION : start;
+}
+
 /* Writes the parts through OWN, which has the conch; or through FILE, if OWN is null or loses it.
-   An append then ends with a short count, because its rest would be a second piece.  */
+   An append then ends with a short count, because its rest would be a second piece.  Another write
+   goes on as if it had begun at START.  */
 static long
 write_each (struct open_port *file, mach_port_t own, const struct iovec *parts, int count,
-            loff_t offset)
+            loff_t offset, loff_t start)
 {
   const mach_port_t port = record_locks_writer (file);
   long total = 0;
@@ -209,6 +226,7 @@ write_each (struct open_port *file, mach_port_t own, const struct iovec *parts, 
         if (appends (file, port, offset))
           return total > 0 ? total : write_together (file, parts, TRANSFER_MAX_BYTES, offset);
         own = MACH_PORT_NULL;
+        offset = start;
       }
   return total;
 }
@@ -229,9 +247,10 @@ posix_write_parts (struct open_port *file, const struct iovec *parts, int count,
         return -EMSGSIZE;
       return appends (file, file->port, offset)
                  ? write_together (file, parts, TRANSFER_MAX_BYTES, offset)
-                 : write_each (file, MACH_PORT_NULL, parts, count, offset);
+                 : write_each (file, MACH_PORT_NULL, parts, count, offset, offset);
     }
-  result = write_each (file, own, parts, count, offset);
+  result = write_each (file, own, parts, count, offset,
+                       offset == AT_FILE_POSITION ? reserve (own, size) : offset);
   give_conch_back (own);
   return result;
 }

@@ -200,7 +200,7 @@ write_open (open_t open, struct user_pager_info *map, const char *data, size_t b
   if (error)
     return error;
   *amount = bytes;
-  if (moves)
+  if (moves && !(open->lost_conch && open->reserved_end)) /* see take_conch_away */
     description->offset = position_behind (offset, bytes);
   return 0;
 }
@@ -226,6 +226,31 @@ conch_give_back (open_t open)
   pthread_cond_broadcast (&conch_free);
 }
 
+/* The others go on behind the write that HOLDER has announced, so that its rest still fits.  */
+static void
+take_conch_away (open_t holder)
+{
+  holder->lost_conch = true;
+  if (holder->reserved_end)
+    holder->description->offset = holder->reserved_end;
+  conch_give_back (holder);
+}
+
+/* Serves HURD_SEEK_RESERVE.  */
+static error_t
+reserve (open_t open, int64_t bytes, loff_t *position)
+{
+  struct description *description = open->description;
+  if (bytes <= 0 || description->flags & HURD_O_APPEND)
+    return HURD_EINVAL;
+  if (description->node->conch != open)
+    return HURD_ENOLCK;
+  *position = description->offset;
+  open->reserved_end = position_behind (description->offset, (size_t)bytes);
+  open->conch_moves = true;
+  return 0;
+}
+
 /* Waits until no other port has the conch.  A holder that is idle or takes too long loses it.  */
 static error_t
 await_conch (struct node *node, open_t open, mach_port_t client)
@@ -239,8 +264,7 @@ await_conch (struct node *node, open_t open, mach_port_t client)
       uint64_t until = MIN (latest, node->conch->conch_used_us + TMPFS_CONCH_IDLE_MS * 1000);
       if (now >= until)
         {
-          node->conch->lost_conch = true;
-          conch_give_back (node->conch);
+          take_conch_away (node->conch);
           break;
         }
       error_t error = lookup_wait_begin (&wait, node);
@@ -275,6 +299,7 @@ S_io_get_conch (open_t open, mach_port_t reply, mach_msg_type_name_t reply_type)
   open_node (open)->conch = open;
   open->conch_used_us = server_now_us ();
   open->lost_conch = open->conch_moves = false;
+  open->reserved_end = 0;
   return 0;
 }
 
@@ -349,6 +374,8 @@ S_io_seek (open_t open, mach_port_t reply, mach_msg_type_name_t reply_type, loff
       if (offset > (int64_t)filemap_size (description->node) - base)
         return HURD_ENXIO;
       break;
+    case HURD_SEEK_RESERVE:
+      return reserve (open, offset, position);
     default:
       return HURD_EINVAL;
     }

@@ -81,7 +81,8 @@ struct open
   uint64_t view;          /* equal for opens with the same rights and surroundings; 0: not known */
   uint64_t loan_bytes;    /* memory that is kept free for the writes that a cache gathers */
   uint64_t conch_used_us; /* while it has the conch: the time of its last request */
-  bool conch_moves;       /* ... and whether it has written at its position */
+  int64_t reserved_end;   /* ... the end of the write that it has announced, or 0 */
+  bool conch_moves;       /* ... and whether it has written at its position, or announced that */
   bool lost_conch;        /* its changes fail with ENOLCK, until it asks for the conch again */
   bool told_translator;   /* the translator got it from translator_parent */
 };

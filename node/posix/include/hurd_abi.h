@@ -313,6 +313,11 @@ enum hurd_init_int {
 /* The node's own `whence' for io_seek, for a read that takes several requests.  Like SEEK_CUR, but
    ENXIO if the new position would lie behind the end.  Only for regular files that may be read.  */
 #define HURD_SEEK_CLAIM 0x100
+/* The node's own `whence' for io_seek, by which the holder of the conch announces a write of
+   `offset' bytes at the position.  It returns the position, and does not move it.  If the holder
+   loses the conch, the position moves behind the announced bytes.  EINVAL with O_APPEND; ENOLCK
+   without the conch.  */
+#define HURD_SEEK_RESERVE 0x101
 
 /* The node's own `omit_metadata' for file_sync: only the writes that netmsg has gathered are meant.
    Without `wait', netmsg answers at once: EINPROGRESS if their result is still to be told.  */

@@ -100,6 +100,11 @@ test_full_disk (void)
   write (filler, data, MESSAGE_BYTES / 2);
   between = make_room_and_append;
   check_one_piece ("an append that fills the disk is one piece", write (file, data, MESSAGE_BYTES));
+  file = open (DISK, O_TMPFILE | O_RDWR, 0600);
+  ssize_t written = write (file, data, LONG_BYTES);
+  check (written > 0 && lseek (file, 0, SEEK_CUR) == written,
+         "a short write moves the position by its count", "%zd bytes", written);
+  close (file);
   close (filler);
   system ("settrans -fg " DISK "; rm " DISK);
 }
@@ -140,6 +145,25 @@ test_shared_position (void)
   off_t size = lseek (file, 0, SEEK_END);
   check (size == LONG_BYTES, "a seek does not fall into a long write", "size %ld", size);
   close (file);
+}
+
+/* The mark waits until the idle writer has lost the conch.  */
+static void
+test_stalled_write (void)
+{
+  char byte = 0;
+
+  file = open ("/tmp", O_TMPFILE | O_RDWR, 0600);
+  data[LONG_BYTES - 1] = 'z';
+  between = append_mark;
+  ssize_t written = writev (file, record, 2);
+  off_t position = lseek (file, 0, SEEK_CUR);
+  pread (file, &byte, 1, written - 1);
+  check (written == (ssize_t)record[0].iov_len + LONG_BYTES && position == written + 1
+             && byte == 'z',
+         "a long write that stands still is whole", "%zd bytes, position %ld, last byte %d",
+         written, position, byte);
+  check_one_piece ("... and one piece", written);
 }
 
 static void
@@ -188,6 +212,7 @@ main (void)
   test_full_disk ();
   test_no_conch ();
   test_shared_position ();
+  test_stalled_write ();
   test_long_datagram ();
   test_signal_in_receive ();
   return check_result ("posix-pieces");
