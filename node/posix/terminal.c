@@ -360,6 +360,8 @@ control (mach_port_t port, unsigned long request, void *argument)
         return HURD_ENOTTY;
       controlling_set (MACH_PORT_NULL);
       return 0;
+    case TIOCPKT:
+      return tioctl_tiocpkt (port, *(int *)argument);
     case TIOCGPTN:
       return slave_number (port, argument);
     case TIOCSPTLCK: /* slaves are never locked */
@@ -391,6 +393,7 @@ argument_is_there (unsigned request, void *argument)
       written = sizeof (struct winsize);
       break;
     case FIONBIO:
+    case TIOCPKT:
     case TIOCSPGRP:
       read = sizeof (int);
       break;

@@ -22,7 +22,7 @@ enum {
   NS_PER_SECOND = 1000000000,
   BLOCK_BYTES = 1024,
 };
-enum { FLUSH_INPUT = 1 };
+enum { FLUSH_INPUT = 1, FLUSH_OUTPUT = 2 };
 /* As Linux numbers them.  */
 enum { CLONE_MAJOR = 5, CLONE_MINOR = 2, PTY_MAJOR = 136 };
 
@@ -301,6 +301,20 @@ S_tioctl_tiocflush (io_t port, int queue)
   kern_return_t error = find_terminal (port, true, &terminal);
   if (!error && (queue == 0 || queue & FLUSH_INPUT))
     line_flush (&terminal->line);
+  if (!error && (queue == 0 || queue & FLUSH_OUTPUT))
+    terminal->line.flushes |= HURD_TIOCPKT_FLUSHWRITE; /* only the master can drop its output */
+  return error;
+}
+
+kern_return_t
+S_tioctl_tiocpkt (io_t port, int is_on)
+{
+  struct open *open;
+  kern_return_t error = find_permitted (port, &open);
+  if (!error && open->side != SIDE_MASTER)
+    error = HURD_ENOTTY;
+  if (!error)
+    pty_set_packet_mode (open->terminal->pty, is_on);
   return error;
 }
 

@@ -19,12 +19,35 @@ is_hung_up (const struct open *open)
   return open->side == SIDE_PROGRAMS && open->terminal->pty && open->terminal->pty->is_hung_up;
 }
 
+/* Returns the bits HURD_TIOCPKT_* that the master has not read yet.  */
+static uint8_t
+untold_events (const struct pty *pty)
+{
+  const struct line *line = &pty->terminal.line;
+  return pty->has_packets ? line->flushes | (line_flow (line) & ~pty->told_flow) : 0;
+}
+
+static void
+forget_events (struct pty *pty)
+{
+  pty->terminal.line.flushes = 0;
+  pty->told_flow = line_flow (&pty->terminal.line);
+}
+
+void
+pty_set_packet_mode (struct pty *pty, bool is_on)
+{
+  if (!pty->has_packets)
+    forget_events (pty);
+  pty->has_packets = is_on;
+}
+
 bool
 open_is_readable (const struct open *open)
 {
   const struct pty *pty = open->terminal->pty;
   if (open->side == SIDE_MASTER)
-    return pty->output_count > 0 || is_left (pty);
+    return pty->output_count > 0 || untold_events (pty) || is_left (pty);
   return is_hung_up (open) || line_readable (&open->terminal->line);
 }
 
@@ -77,6 +100,17 @@ take_output (struct pty *pty, char *bytes, size_t room)
   return count;
 }
 
+/* A packet has either events, or a zero and output.  */
+static size_t
+take_packet (struct pty *pty, char *bytes, size_t room)
+{
+  if (room == 0)
+    return 0;
+  bytes[0] = (char)untold_events (pty);
+  forget_events (pty);
+  return 1 + (bytes[0] ? 0 : take_output (pty, bytes + 1, room - 1));
+}
+
 kern_return_t
 open_read (const struct open *open, char *bytes, size_t room, size_t *count)
 {
@@ -86,10 +120,10 @@ open_read (const struct open *open, char *bytes, size_t room, size_t *count)
     return 0;
   if (open->side == SIDE_PROGRAMS)
     *count = room > 0 ? line_read (&open->terminal->line, bytes, room) : 0;
-  else if (pty->output_count == 0)
+  else if (pty->output_count == 0 && !untold_events (pty))
     return HURD_EIO;
   else
-    *count = take_output (pty, bytes, room);
+    *count = pty->has_packets ? take_packet (pty, bytes, room) : take_output (pty, bytes, room);
   if (*count > 0 || !open_is_readable (open))
     edges_renew (open_edges (open), HURD_SELECT_READ);
   return 0;

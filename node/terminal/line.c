@@ -71,6 +71,17 @@ line_flush (struct line *line)
 {
   line->ready_start = line->ready_count = line->ends = line->edit_count = 0;
   line->next_is_literal = false;
+  line->flushes |= HURD_TIOCPKT_FLUSHREAD;
+}
+
+uint8_t
+line_flow (const struct line *line)
+{
+  bool has_usual_keys = has (line, HURD_IFLAG, HURD_IXON)
+                        && is_key (line, HURD_VSTOP, CONTROL ('S'))
+                        && is_key (line, HURD_VSTART, CONTROL ('Q'));
+  return (line->stopped ? HURD_TIOCPKT_STOP : HURD_TIOCPKT_START)
+         | (has_usual_keys ? HURD_TIOCPKT_DOSTOP : HURD_TIOCPKT_NOSTOP);
 }
 
 /* ---- output */

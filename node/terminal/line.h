@@ -37,7 +37,8 @@ struct line
 
   size_t work; /* keys taken and bytes shown again, since the owner has set this to 0 */
 
-  bool stopped; /* by ^S or tcflow: programs wait with their output */
+  bool stopped;    /* by ^S or tcflow: programs wait with their output */
+  uint8_t flushes; /* HURD_TIOCPKT_FLUSH*, since the owner has set this to 0 */
 
   /* The owner sets both functions, and their first argument. PUT writes processed output. SIGNAL
      sends a signal, by the Hurd's number, to the foreground process group.  */
@@ -75,6 +76,8 @@ size_t line_read (struct line *line, char *bytes, size_t room);
 /* Tells the line that its modes have changed. In raw mode, the text that was being edited can be
    read.  */
 void line_modes_changed (struct line *line);
+/* Returns the state of flow control, as two of the bits HURD_TIOCPKT_*.  */
+uint8_t line_flow (const struct line *line);
 /* Drops all typed input.  */
 void line_flush (struct line *line);
 

@@ -116,6 +116,8 @@ struct edges *open_edges (const struct open *open);
 int open_ends (const struct open *open);
 /* Reads up to ROOM bytes of what is there.  *COUNT 0 means the end of the file.  */
 kern_return_t open_read (const struct open *open, char *bytes, size_t room, size_t *count);
+/* Begins or ends the packet mode of PTY.  Events from before its beginning are not told.  */
+void pty_set_packet_mode (struct pty *pty, bool is_on);
 /* Writes as much of the SIZE bytes as there is room for.  Call it only if OPEN is writable.  */
 kern_return_t open_write (const struct open *open, const char *bytes, size_t size, size_t *written);
 
@@ -202,6 +204,8 @@ struct pty
   unsigned masters, programs; /* the latter are opened to read or write */
   bool was_opened;            /* programs have used it */
   bool is_hung_up;            /* the master is gone */
+  bool has_packets;           /* TIOCPKT: each read of the master begins with a byte of events */
+  uint8_t told_flow;          /* the line_flow that the master knows */
   char name[24];
   uint16_t ready[PTY_INPUT_MAX];
   char output[PTY_OUTPUT_BYTES]; /* a ring */

@@ -527,6 +527,13 @@ enum {
 #define HURD_IEXTEN 0x00000400
 #define HURD_TOSTOP 0x00400000
 #define HURD_NOFLSH 0x80000000u
+/* The first byte of a master's read in packet mode.  Linux has the same bits.  */
+#define HURD_TIOCPKT_FLUSHREAD 0x01
+#define HURD_TIOCPKT_FLUSHWRITE 0x02
+#define HURD_TIOCPKT_STOP 0x04
+#define HURD_TIOCPKT_START 0x08
+#define HURD_TIOCPKT_NOSTOP 0x10
+#define HURD_TIOCPKT_DOSTOP 0x20
 
 /* ---- conversions between these and musl's numbers --------------------- */
 
