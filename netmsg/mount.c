@@ -8,6 +8,7 @@
 #include <mach.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #define US_PER_SECOND UINT64_C (1000000)
@@ -29,13 +30,35 @@ no_answer (struct service *service, const struct member *member, struct complain
                    member->peer->name, text, service->options->silence_seconds);
 }
 
+/* Tells whether MEMBER, which was silent, answers again soon and before DEADLINE.  Each use asks
+   anew, so that a host that is back can be used at once.  The attempt to connect goes on after a
+   failure, and so finds a very slow host for the next use.  The bridge must be entered.  */
+static bool
+is_back (struct service *service, struct member *member, uint64_t deadline)
+{
+  uint64_t end = MIN (deadline, bridge_now () + SILENT_HOST_WAIT_US);
+
+  while (member->is_silent && bridge_now () < end)
+    {
+      sessions_connect (service, member);
+      if (link_hurry (member->link))
+        return true;
+      bridge_settle (service->bridge);
+      if (member->is_silent)
+        bridge_sleep (service->bridge, &service->changed,
+                      MIN (end, bridge_now () + SILENT_HOST_HURRY_US));
+    }
+  return !member->is_silent;
+}
+
 /* Waits for a session with MEMBER, until DEADLINE.  The bridge must be entered.  */
 static bool
 have_session (struct service *service, struct member *member, uint64_t deadline,
               struct complaint *complaint)
 {
+  if (!is_back (service, member, deadline))
+    return no_answer (service, member, complaint);
   uint64_t failed = member->attempts_failed;
-
   sessions_connect (service, member);
   bridge_settle (service->bridge);
   while (member->session == 0)

@@ -349,7 +349,7 @@ session_up (struct service *service, struct member *member, const struct link_ev
 
   memcpy (address.data, event->address.data, sizeof address.data);
   net_address_text (&event->address, text, sizeof text);
-  member->connecting = false;
+  member->connecting = member->is_silent = false;
   member->relay_at = member->unreachable_until = 0;
   drop_held (member);
   if (rights_session_up (bridge_rights (service->bridge), bridge_now (), &key, event->session,
@@ -422,6 +422,7 @@ connect_failed (struct service *service, struct member *member)
   struct rights_key key = key_of (member);
 
   member->connecting = false;
+  member->is_silent = true;
   member->attempts_failed++;
   if (member->relay_at != 0)
     member->unreachable_until = bridge_now () + RELAY_REMEMBERED_US;
@@ -485,6 +486,7 @@ handle_event (struct service *service, struct link_event *event)
     case LINK_DOWN:
       service_log (service, "%s: session down: %s", member->peer->name,
                    event->down < sizeof reasons / sizeof reasons[0] ? reasons[event->down] : "?");
+      member->is_silent = event->down == LINK_DOWN_DEAD;
       session_down (service, member);
       break;
     case LINK_FAILED:

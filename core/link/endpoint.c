@@ -257,6 +257,15 @@ link_connect (struct link *link, struct link_peer *p, uint64_t now)
   return DR_OK;
 }
 
+bool
+link_hurry (struct link_peer *p)
+{
+  if (!p->wanted)
+    return false;
+  handshake_hurry (p);
+  return p->attempt.round_trip != 0;
+}
+
 void
 link_close (struct link *link, struct link_peer *p, bool fault, uint64_t now)
 {

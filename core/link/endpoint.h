@@ -147,6 +147,8 @@ struct note *endpoint_note (struct link *link);
 
 /* Begins or repeats a handshake, for new keys of the peer's session or for a new session.  */
 void handshake_start (struct link_peer *p);
+/* Makes the pause after the present initiation as short as the line allows.  */
+void handshake_hurry (struct link_peer *p);
 void handshake_stop (struct link_peer *p);
 void handshake_forget_half_open (struct link_peer *p);
 

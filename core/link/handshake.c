@@ -125,6 +125,14 @@ handshake_start (struct link_peer *p)
 }
 
 void
+handshake_hurry (struct link_peer *p)
+{
+  struct attempt *a = &p->attempt;
+  if (a->active)
+    a->retry_time = least (a->retry_time, a->started + greater (LINK_RETRY_US, answer_delay (p)));
+}
+
+void
 handshake_stop (struct link_peer *p)
 {
   noise_wipe (&p->attempt, sizeof p->attempt);

@@ -185,6 +185,11 @@ struct link_peer *link_peer_find (struct link *link, const uint8_t key[LINK_KEY_
    address.  */
 enum dr_status link_connect (struct link *link, struct link_peer *peer, uint64_t now);
 
+/* Has the attempt to connect repeat its latest initiation without the growing pause.  The pause is
+   LINK_RETRY_US then, or two round trips.  Without an attempt this does nothing.  Returns whether
+   the attempt has had an answer that came too late: the peer probably lives, on a slow line.  */
+bool link_hurry (struct link_peer *peer);
+
 /* Ends the peer's session, or the attempt to connect.  LINK_DOWN (LINK_DOWN_CLOSED) or LINK_FAILED
    follows.  Messages that were not acknowledged may be lost.  One datagram tells the peer, if it
    arrives.  FAULT: the peer broke a protocol above the link, and gets LINK_DOWN_FAULT.  */

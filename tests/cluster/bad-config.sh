@@ -22,6 +22,12 @@ silent=" .*: no answer within $peer_timeout_s s"
 use_fails "an unknown host name" /m1 nowhere "$unlisted"
 use_fails "a host that is not in authorized_peers" /m2 10.77.0.77 "$unlisted"
 use_fails "the server is not running" /m3 node1 "$silent"
+start=$(now_ms)
+use_fails "a host that was silent is asked again" /m3 node1 "$silent"
+at_most "... without a second timeout" $((peer_timeout_s - slack_s)) $(($(now_ms) - start))
+cluster switch cut 1-2 >/dev/null && serve 1 && cluster switch heal >/dev/null || bail_out "node 1 is back"
+equal "... and can be used as soon as it is back" node1 "$(on 2 'settrans -a /m3 netmsg node1 && cat /m3/etc/hostname' 2>&1)"
+on 1 'netmsg stop' || bail_out "node 1 stops serving"
 
 # A mount tells its standard error why a lookup fails.
 lazy='settrans -ac /lazy netmsg --lazy nowhere'

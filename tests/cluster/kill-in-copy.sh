@@ -34,6 +34,7 @@ equal "node 2 goes on" "going on" "$(on 2 'echo going on')"
 started=$(now_ms)
 said=$(on 2 60 'for i in 1 2 3; do cat /mnt/etc/hostname 2>/dev/null & done; wait' 2>&1)
 at_most "using the dead mount ends in time" $((peer_timeout_s + slack_s)) $(($(now_ms) - started))
+at_most "... without a second timeout" $((peer_timeout_s - slack_s)) $(($(now_ms) - started))
 equal "... and the mount tells the reason once, not for each user" 1 "$(grep -c 'netmsg: node1.*no answer' <<<"$said")"
 
 cluster switch clear >/dev/null

@@ -57,6 +57,48 @@ nobody_there (void **state)
   world_free (&w);
 }
 
+/* Runs the world for TIME, and hurries node 0 meanwhile.  Returns whether link_hurry said true.  */
+static bool
+hurry_for (struct world *w, uint64_t time)
+{
+  bool has_answer = false;
+  for (uint64_t end = w->now + time; w->now < end; world_run (w, w->now + 50 * MS, NULL))
+    has_answer |= link_hurry (w->node[0].peer[1]);
+  return has_answer;
+}
+
+/* A hurried attempt finds a peer that is back within one short pause, whenever it comes.  */
+static void
+hurried_attempt (void **state)
+{
+  for (uint64_t away = S; away < 9 * S; away += 300 * MS)
+    {
+      struct world w;
+      world_init (&w, away, 2, NULL);
+      w.cut = true;
+      link_connect (w.node[0].link, w.node[0].peer[1], w.now);
+      world_run (&w, w.now + away, NULL);
+      assert_false (hurry_for (&w, 100 * MS));
+      w.cut = false;
+      hurry_for (&w, LINK_RETRY_US + 100 * MS);
+      assert_true (world_both_up (&w, 0, 1));
+      world_free (&w);
+    }
+}
+
+static void
+hurried_on_a_slow_line (void **state)
+{
+  struct world w;
+  world_init (&w, 3, 2, NULL);
+  w.delay = 900 * MS;
+  link_connect (w.node[0].link, w.node[0].peer[1], w.now);
+  assert_true (hurry_for (&w, 2 * S));
+  hurry_for (&w, 3 * S);
+  assert_true (world_both_up (&w, 0, 1));
+  world_free (&w);
+}
+
 static void
 no_address (void **state)
 {
@@ -436,6 +478,8 @@ main (void)
   const struct CMUnitTest tests[] = {
     cmocka_unit_test (connect_and_close),
     cmocka_unit_test (nobody_there),
+    cmocka_unit_test (hurried_attempt),
+    cmocka_unit_test (hurried_on_a_slow_line),
     cmocka_unit_test (no_address),
     cmocka_unit_test (both_connect_at_once),
     cmocka_unit_test (crossing_with_one_way_blocked),
