@@ -245,6 +245,8 @@ daemon_run (const struct options *options, const char *served, void (*ready) (vo
   service_log (service, "up: UDP port %u, %zu peers, serving %s", options->port,
                service->peers.count, served != NULL ? served : "nothing");
   mark_important ();
+  if (served != NULL)
+    sessions_greet (service);
   if (ready != NULL)
     ready ();
   control_serve (service);

@@ -176,6 +176,9 @@ void sessions_end (struct service *service, struct member *member, bool fault);
 void sessions_check_budgets (struct service *service);
 /* Sends hand-offs to their relays if they have waited long enough for a connection.  */
 void sessions_check_relays (struct service *service);
+/* Tells the peers that this netmsg has started.  They would otherwise keep their sessions with an
+   earlier one until its silence ends them.  The bridge must not be entered.  */
+void sessions_greet (struct service *service);
 void sessions_connect (struct service *service, struct member *member);
 struct member *sessions_by_number (struct service *service, uint64_t session);
 struct member *sessions_by_key (struct service *service, const struct rights_key *key);

@@ -248,6 +248,18 @@ driver_send (void *argument, uint64_t session, uint64_t stream, const struct dr_
 /* --- connecting ----------------------------------------------------------------- */
 
 void
+sessions_greet (struct service *service)
+{
+  for (size_t i = 0; i < service->peers.count; i++)
+    if (service->members[i].link != NULL)
+      {
+        bridge_enter (service->bridge);
+        link_greet (service->members[i].link);
+        bridge_leave (service->bridge);
+      }
+}
+
+void
 sessions_connect (struct service *service, struct member *member)
 {
   if (member->session != 0 || member->connecting)

@@ -257,6 +257,13 @@ link_connect (struct link *link, struct link_peer *p, uint64_t now)
   return DR_OK;
 }
 
+void
+link_greet (struct link_peer *p)
+{
+  if (!p->session && !p->wanted && p->address.bytes != 0)
+    handshake_greet (p);
+}
+
 bool
 link_hurry (struct link_peer *p)
 {

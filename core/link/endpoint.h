@@ -21,7 +21,7 @@ struct past_try
 struct attempt
 {
   bool active;      /* an initiation is out and may be answered */
-  bool unsent;      /* it still has to go */
+  bool unsent;      /* it, or a greeting, still has to go */
   uint32_t local;   /* our receiver index */
   uint64_t session; /* whose keys are renewed; 0: a new session */
   unsigned tries;
@@ -147,6 +147,8 @@ struct note *endpoint_note (struct link *link);
 
 /* Begins or repeats a handshake, for new keys of the peer's session or for a new session.  */
 void handshake_start (struct link_peer *p);
+/* Sends an initiation that wants no response.  No handshake may be under way.  */
+void handshake_greet (struct link_peer *p);
 /* Makes the pause after the present initiation as short as the line allows.  */
 void handshake_hurry (struct link_peer *p);
 void handshake_stop (struct link_peer *p);

@@ -74,7 +74,7 @@ plan_last_try (struct link_peer *p)
 /* --- Initiator ---------------------------------------------------------- */
 
 static void
-write_initiation (struct link_peer *p)
+write_initiation (struct link_peer *p, uint32_t offers)
 {
   struct link *link = p->link;
   struct attempt *a = &p->attempt;
@@ -83,7 +83,7 @@ write_initiation (struct link_peer *p)
                                         a->session,
                                         link->config.assembly_bytes_max,
                                         (uint32_t)link->config.message_bytes_max,
-                                        our_offers (link) };
+                                        offers };
   uint8_t bytes[PACKET_INITIATION_PAYLOAD_BYTES], ephemeral[NOISE_KEY_BYTES];
 
   initiation_payload_write (&payload, bytes);
@@ -117,10 +117,19 @@ handshake_start (struct link_peer *p)
   a->active = a->unsent = true;
   a->answers = 0;
   a->tries++;
-  write_initiation (p);
+  write_initiation (p, our_offers (p->link));
   a->started = p->link->now;
   a->retry_time = a->started + retry_delay (p);
   plan_last_try (p);
+  peer_ready (p);
+}
+
+void
+handshake_greet (struct link_peer *p)
+{
+  write_initiation (p, OFFER_GREETING);
+  noise_wipe (&p->attempt.noise, sizeof p->attempt.noise);
+  p->attempt.unsent = true;
   peer_ready (p);
 }
 
@@ -445,6 +454,18 @@ accept_initiation (struct link_peer *p, const struct link_address *from, struct 
   peer_ready (p);
 }
 
+/* A greeting may be an old one that an attacker has kept, so it ends no session.  Only the response
+   to our own initiation proves that the peer has restarted.  */
+static void
+take_greeting (struct link_peer *p, const struct initiation_payload *i)
+{
+  remember_epoch (p, i->epoch)->counter = i->counter;
+  if (p->attempt.retry_time)
+    handshake_hurry (p);
+  else if (p->session && p->session->terms.peer_epoch != i->epoch)
+    handshake_start (p);
+}
+
 static struct link_peer *
 admit_initiator (struct link *link, const struct link_address *from, const uint8_t *datagram,
                  struct noise *noise)
@@ -510,6 +531,8 @@ handshake_initiation (struct link *link, const struct link_address *from, const 
     link->counters.dropped_forged++;
   else if (is_outdated (p, initiation.epoch, initiation.counter))
     link->counters.dropped_replay++;
+  else if (initiation.offers & OFFER_GREETING)
+    take_greeting (p, &initiation);
   else if (ours_first (p))
     link->counters.dropped_late++;
   else

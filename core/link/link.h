@@ -86,7 +86,7 @@ struct link_config
      random bits.  */
   uint64_t epoch;
   /* Fills OUT with BYTES bytes that nobody can guess.  Must not fail.  The engine calls it in
-     link_create, link_input, link_tick and link_connect.  */
+     link_create, link_input, link_tick, link_connect and link_greet.  */
   void (*random) (void *ctx, void *out, size_t bytes);
   void *random_ctx;
   /* Returns a buffer of exactly BYTES bytes, with one reference, for a received message.  NULL: no
@@ -184,6 +184,11 @@ struct link_peer *link_peer_find (struct link *link, const uint8_t key[LINK_KEY_
    Does nothing if a session is up or being set up.  Fails with DR_INVALID if the peer has no
    address.  */
 enum dr_status link_connect (struct link *link, struct link_peer *peer, uint64_t now);
+
+/* Tells the peer that this endpoint has started, by one datagram that begins no session.  A peer
+   that has a session with an earlier epoch then asks for new keys, and so gets a new session.  Does
+   nothing if the peer has no address, or if a session is up or being set up.  */
+void link_greet (struct link_peer *peer);
 
 /* Has the attempt to connect repeat its latest initiation without the growing pause.  The pause is
    LINK_RETRY_US then, or two round trips.  Without an attempt this does nothing.  Returns whether

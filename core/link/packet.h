@@ -79,7 +79,10 @@ void packet_put32 (uint8_t *p, uint32_t v);
 void packet_put64 (uint8_t *p, uint64_t v);
 
 /* Bits for the features that an end offers in the handshake.  Unknown bits are ignored.  */
-enum packet_offer { OFFER_AES = 1 };
+enum packet_offer {
+  OFFER_AES = 1,
+  OFFER_GREETING = 2, /* the initiation only tells the sender's epoch, and wants no response */
+};
 
 struct initiation_payload
 {

@@ -248,7 +248,7 @@ peer_output (struct link_peer *p, uint8_t *buffer, size_t capacity, struct link_
       *to = p->closing.to;
       return bytes;
     }
-  if (p->attempt.active && p->attempt.unsent)
+  if (p->attempt.unsent)
     {
       p->attempt.unsent = false;
       memcpy (buffer, p->attempt.datagram, INITIATION_BYTES);

@@ -76,9 +76,17 @@ on 1 'settrans -fga /servers/socket/2 /hurd/inet --config=/etc/network' || bail_
 passes "netmsg goes on after a restart of the network server" within 30 on 2 'touch /mnt/srv/again'
 fails_with "a running netmsg cannot get another -t" 1 'runs already, with -t 10;' 'netmsg -t 60 -s /'
 
-# Node 2 learns of this restart only while it mounts.
+# Only netmsg dies, so that it is back long before node 2 could notice its silence.
+on 1 'killall -KILL netmsg; while pidof netmsg || pidof page-guard; do sleep 0.1; done' >/dev/null || bail_out "netmsg is killed"
+serve 1
+passes "a netmsg that starts again has its peer replace the old session" within $((peer_timeout_s / 2)) \
+	on 1 'netmsg status | grep -qE "^node2 +[0-9.:]+ +connected"'
+equal "... so the first use of the mount works" new "$(on 2 'echo new >/mnt/srv/again && cat /mnt/srv/again' 2>&1)"
+
+# Node 2 learns of this restart only while it mounts: a peer that is listed by name gets no greeting.
 cluster kill 1
 cluster start 1 >"$scratch/start" 2>&1 || bail_out "node 1 starts once more" "$scratch/start"
+on 1 "sed -i 's/ 10.77.0.2 / node2 /' /etc/netmsg/authorized_peers" || bail_out "node 1 lists node 2 by name"
 serve 1
 equal "a host that has just restarted can be mounted" node1 \
 	"$(on 2 'settrans -a /mnt netmsg node1 && cat /mnt/etc/hostname' 2>&1)"

@@ -191,6 +191,80 @@ restarted_peer (void **state)
   world_free (&w);
 }
 
+/* A greeting makes a new session only in the place of an old one.  */
+static void
+greeting_of_restarted_peer (void **state)
+{
+  struct world w;
+  world_init (&w, 6, 3, NULL);
+  world_connect (&w, 0, 1);
+  world_stop (&w, 1);
+  world_start (&w, 1);
+  link_greet (w.node[1].peer[0]);
+  link_greet (w.node[1].peer[2]);
+  world_run (&w, w.now + 100 * MS, NULL);
+  assert_int_equal (w.node[0].downs[1], 1);
+  assert_int_equal (w.node[0].why[1], LINK_DOWN_REPLACED);
+  world_works (&w, 0, 1);
+  world_run (&w, w.now + 20 * S, NULL);
+  assert_int_equal (count (&w, 2).datagrams_in, 1);
+  assert_int_equal (count (&w, 2).datagrams_out, 0);
+  assert_int_equal (w.node[1].failures[2], 0);
+  world_connect (&w, 1, 2);
+  world_free (&w);
+}
+
+/* An attacker keeps the greeting of an earlier epoch.  It costs new keys once, and no session.  */
+static void
+withheld_greeting (void **state)
+{
+  struct world w;
+  struct recorder r;
+  world_init (&w, 7, 2, NULL);
+  record (&w, &r);
+  w.cut = true;
+  link_greet (w.node[1].peer[0]);
+  world_run (&w, w.now + S, NULL);
+  assert_int_equal (r.count, 1);
+  w.cut = false;
+  world_stop (&w, 1);
+  world_start (&w, 1);
+  world_connect (&w, 0, 1);
+  for (unsigned i = 0; i < 3; i++)
+    {
+      world_inject (&w, 0, &w.node[1].address, r.record[0].data, r.record[0].bytes);
+      world_run (&w, w.now + S, NULL);
+    }
+  assert_int_equal (count (&w, 0).dropped_replay, 2);
+  assert_int_equal (w.node[0].downs[1] + w.node[1].downs[0], 0);
+  world_works (&w, 0, 1);
+  free (r.record);
+  world_free (&w);
+}
+
+/* The restarted node connects just when its greeting makes the peer do so.  */
+static void
+greeting_and_connect (void **state)
+{
+  for (unsigned seed = 0; seed < 40; seed++)
+    {
+      struct world w;
+      world_init (&w, seed, 2, NULL);
+      w.delay = 10 * MS;
+      world_connect (&w, 0, 1);
+      world_stop (&w, 1);
+      world_start (&w, 1);
+      link_greet (w.node[1].peer[0]);
+      world_run (&w, w.now + seed * MS, NULL);
+      link_connect (w.node[1].link, w.node[1].peer[0], w.now);
+      world_run (&w, w.now + 200 * MS, NULL);
+      world_works (&w, 0, 1);
+      world_run (&w, w.now + 15 * S, NULL);
+      assert_int_equal (w.node[0].downs[1], 1);
+      world_free (&w);
+    }
+}
+
 /* All recorded datagrams are sent again, at several moments, from the same address and from another
    one. The session is not disturbed.  */
 static void
@@ -484,6 +558,9 @@ main (void)
     cmocka_unit_test (both_connect_at_once),
     cmocka_unit_test (crossing_with_one_way_blocked),
     cmocka_unit_test (restarted_peer),
+    cmocka_unit_test (greeting_of_restarted_peer),
+    cmocka_unit_test (withheld_greeting),
+    cmocka_unit_test (greeting_and_connect),
     cmocka_unit_test (replays),
     cmocka_unit_test (withheld_initiation),
     cmocka_unit_test (unknown_peer),
