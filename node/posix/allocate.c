@@ -15,7 +15,7 @@ has_room (int fd, long bytes)
 {
   struct statfs room;
 
-  return sys_fstatfs (fd, &room) || room.f_blocks == 0 || room.f_bsize == 0
+  return PATIENTLY (sys_fstatfs (fd, &room)) || room.f_blocks == 0 || room.f_bsize == 0
          || (bytes < 0 || (size_t)bytes / room.f_bsize <= room.f_bavail);
 }
 

@@ -263,7 +263,7 @@ static int
 place_of (mach_port_t port, struct place *place)
 {
   io_statbuf_t status;
-  int error = PERSISTENT (io_stat (port, &status));
+  int error = FORSAKABLE (io_stat (port, &status));
 
   *place = (struct place){ status.st_fsid, status.st_ino };
   return error;
@@ -330,7 +330,7 @@ scan_names (mach_port_t parent, bool is_mount, struct place child, char *name)
       data_t data = NULL;
       mach_msg_type_number_t size = 0;
       int count = 0, done = 0,
-          error = PERSISTENT (
+          error = FORSAKABLE (
               dir_readdir (parent, &data, &size, first, ALL_ENTRIES, READDIR_BYTES, &count));
       const struct hurd_dirent *entry;
       bool found = false;

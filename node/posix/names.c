@@ -34,7 +34,7 @@ status_of_name (const struct last_name *last, int flags, io_statbuf_t *status)
 
   if (error)
     return error;
-  error = PERSISTENT (io_stat (port, status));
+  error = FORSAKABLE (io_stat (port, status));
   drop_port (port);
   return error;
 }
@@ -398,7 +398,7 @@ sys_mknod (const char *path, unsigned mode, unsigned long device)
 static int
 check_link (mach_port_t port, io_statbuf_t *status)
 {
-  int error = PERSISTENT (io_stat (port, status));
+  int error = FORSAKABLE (io_stat (port, status));
 
   return error ? error : S_ISLNK (status->st_mode) ? 0 : HURD_EINVAL;
 }
@@ -415,7 +415,7 @@ read_link_port (mach_port_t port, char *buffer, size_t size, long *length)
     return error;
   if (!posix_guarded_write_all (buffer, MIN (size, (size_t)status.st_size)))
     return HURD_EFAULT; /* MIG's stub would copy without a guard */
-  error = PERSISTENT (io_read (port, &data, &got, 0, size));
+  error = FORSAKABLE (io_read (port, &data, &got, 0, size));
   if (error)
     return error;
   if (!posix_take_answer (buffer, size, data, &got))

@@ -21,7 +21,9 @@ check_opened (mach_port_t port, int flags)
 
   if (!(flags & (O_DIRECTORY | O_NOFOLLOW)))
     return 0;
-  error = PERSISTENT (io_stat (port, &status));
+  /* Only the open of a directory has surely changed nothing, and so can begin again.  */
+  error = flags & O_DIRECTORY ? FORSAKABLE (io_stat (port, &status))
+                              : PERSISTENT (io_stat (port, &status));
   if (error)
     return error;
   if (flags & O_NOFOLLOW && !(flags & O_PATH) && S_ISLNK (status.st_mode))

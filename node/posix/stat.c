@@ -117,7 +117,7 @@ static int
 statfs_port (mach_port_t port, struct statfs *to)
 {
   fsys_statfsbuf_t from;
-  int error = PERSISTENT (file_statfs (port, &from));
+  int error = FORSAKABLE (file_statfs (port, &from));
 
   if (error)
     return error == HURD_EOPNOTSUPP || error == MIG_BAD_ID ? statfs_without_files (port, to)
@@ -170,7 +170,7 @@ static int
 check_access (mach_port_t port, int *allowed)
 {
   struct stat status;
-  int error = PERSISTENT (file_check_access (port, allowed));
+  int error = FORSAKABLE (file_check_access (port, allowed));
 
   if ((error != HURD_EOPNOTSUPP && error != MIG_BAD_ID) || !stat_channel (port, &status))
     return error;
@@ -178,12 +178,17 @@ check_access (mach_port_t port, int *allowed)
   return 0;
 }
 
-static bool
-is_on_read_only_mount (mach_port_t port)
+/* Returns EROFS if PORT lies on a read-only mount, EINTR if a signal has ended the question, and
+   otherwise 0.  */
+static int
+check_read_only_mount (mach_port_t port)
 {
   struct statfs space;
+  int error = statfs_port (port, &space);
 
-  return statfs_port (port, &space) == 0 && space.f_flags & ST_RDONLY;
+  if (error)
+    return error == HURD_EINTR ? error : 0;
+  return space.f_flags & ST_RDONLY ? HURD_EROFS : 0;
 }
 
 /* File servers know only one identity of a process, so AT_EACCESS changes nothing.  */
@@ -199,8 +204,8 @@ sys_faccessat2 (int dirfd, const char *path, int mode, int flags)
   if (error)
     return posix_error (error);
   error = check_access (port, &allowed);
-  if (!error && mode & W_OK && !(allowed & HURD_O_WRITE) && is_on_read_only_mount (port))
-    error = HURD_EROFS;
+  if (!error && mode & W_OK && !(allowed & HURD_O_WRITE))
+    error = check_read_only_mount (port);
   drop_port (port);
   if (error)
     return posix_error (error);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Threads that wait for a silent pager or server hold up nobody else.  */
 #define _GNU_SOURCE
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <hurd/io.h>
@@ -11,6 +12,7 @@
 #include <stdlib.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
+#include <sys/statfs.h>
 #include <sys/syscall.h>
 #include <sys/timerfd.h>
 #include <time.h>
@@ -325,8 +327,8 @@ look_up_under_signals (void)
   return 1;
 }
 
-static int
-interrupt_lookup (void)
+static void
+interrupt_often (void)
 {
   struct itimerspec often = { { 0, 50000000 }, { 0, 50000000 } };
   timer_t timer;
@@ -334,8 +336,66 @@ interrupt_lookup (void)
   sigaction (SIGINT, &(struct sigaction){ .sa_handler = nothing }, NULL);
   timer_create (CLOCK_MONOTONIC, &(struct sigevent){ .sigev_signo = SIGINT }, &timer);
   timer_settime (timer, 0, &often, NULL);
+}
+
+static int
+interrupt_lookup (void)
+{
+  interrupt_often ();
   return fstatat (openport (silent_port (), O_RDONLY), "name", &(struct stat){ 0 }, 0) != -1
          || errno != EINTR;
+}
+
+/* Refuses the first request to PORT.  A lookup of /dev/fd/N then gives PORT itself, as a cache
+   gives the file of a host that has just died.  The signals begin only after that.  */
+static void *
+refuse_once (void *port)
+{
+  union
+  {
+    mach_msg_header_t head;
+    char room[2048];
+  } lookup;
+  struct message request;
+  mig_reply_header_t reply;
+  sigset_t all;
+
+  mach_msg (&lookup.head, MACH_RCV_MSG, 0, sizeof lookup, (long)port, 0, MACH_PORT_NULL);
+  mig_reply_setup (&lookup.head, &reply.Head);
+  reply.RetCode = HURD_EOPNOTSUPP;
+  mach_msg (&reply.Head, MACH_SEND_MSG, sizeof reply, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
+  receive ((long)port, &request, SILENT_LIMIT_MS);
+  sigfillset (&all);
+  pthread_sigmask (SIG_BLOCK, &all, NULL);
+  interrupt_often ();
+  return NULL;
+}
+
+static int
+interrupt_opendir (void)
+{
+  mach_port_t port = silent_port ();
+  char path[32];
+
+  snprintf (path, sizeof path, "/dev/fd/%d", openport (port, O_RDONLY));
+  start_thread (refuse_once, (void *)(long)port);
+  return opendir (path) != NULL || errno != EINTR;
+}
+
+/* Returns a bit for each call that does not fail with EINTR.  */
+static int
+interrupt_questions (void)
+{
+  int fd = openport (silent_port (), O_RDONLY), wrong = 0;
+  char path[64];
+
+  setcwdir (silent_port ());
+  interrupt_often ();
+  wrong |= (getcwd (path, sizeof path) != NULL || errno != EINTR) << 0;
+  wrong |= (fstatfs (fd, &(struct statfs){ 0 }) != -1 || errno != EINTR) << 1;
+  wrong |= (faccessat (fd, "", R_OK, AT_EMPTY_PATH) != -1 || errno != EINTR) << 2;
+  wrong |= (readlinkat (fd, "", path, sizeof path) != -1 || errno != EINTR) << 3;
+  return wrong;
 }
 
 static int
@@ -465,6 +525,9 @@ main (int argc, char **argv)
   test_in_child ("... and they do not renew the time limit of a message", time_out_under_signals);
   test_in_child ("... nor do their handlers leave ports behind", request_in_handlers);
   test_in_child ("a handled SIGINT ends a lookup at a silent server", interrupt_lookup);
+  test_in_child ("... and an opendir whose server falls silent after the lookup",
+                 interrupt_opendir);
+  test_in_child ("... and getcwd, statfs, access and readlink", interrupt_questions);
   test_poll_of_busy_servers ();
   test_full_queue ();
   test_stop ();
