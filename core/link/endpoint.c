@@ -270,7 +270,7 @@ link_hurry (struct link_peer *p)
   if (!p->wanted)
     return false;
   handshake_hurry (p);
-  return p->attempt.round_trip != 0;
+  return p->greeted || p->attempt.round_trip != 0;
 }
 
 void

@@ -82,8 +82,9 @@ struct link_peer
   bool failed;             /* FAILED is still to be told */
   struct note closing;     /* tells the peer of its last session's end; 0 bytes: none waits */
 
-  bool wanted; /* we are connecting */
-  bool owed;   /* link_connect's event was not taken yet */
+  bool wanted;  /* we are connecting */
+  bool owed;    /* link_connect's event was not taken yet */
+  bool greeted; /* its greeting came after the last session began or the last attempt failed */
   uint64_t give_up_time;
   struct attempt attempt;
   struct half_open half_open[LINK_HALF_OPEN_MAX];

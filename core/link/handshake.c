@@ -460,6 +460,7 @@ static void
 take_greeting (struct link_peer *p, const struct initiation_payload *i)
 {
   remember_epoch (p, i->epoch)->counter = i->counter;
+  p->greeted = true;
   if (p->attempt.retry_time)
     handshake_hurry (p);
   else if (p->session && p->session->terms.peer_epoch != i->epoch)

@@ -192,7 +192,7 @@ void link_greet (struct link_peer *peer);
 
 /* Has the attempt to connect repeat its latest initiation without the growing pause.  The pause is
    LINK_RETRY_US then, or two round trips.  Without an attempt this does nothing.  Returns whether
-   the attempt has had an answer that came too late: the peer probably lives, on a slow line.  */
+   the peer probably lives: it has sent a greeting, or an answer that came too late.  */
 bool link_hurry (struct link_peer *peer);
 
 /* Ends the peer's session, or the attempt to connect.  LINK_DOWN (LINK_DOWN_CLOSED) or LINK_FAILED

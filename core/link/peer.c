@@ -126,7 +126,7 @@ peer_install (struct link_peer *p, struct session *s)
     peer_end_session (p, LINK_DOWN_REPLACED, false, false);
   p->session = s;
   p->failed = false;
-  p->wanted = false;
+  p->wanted = p->greeted = false;
   forget_learnt_address (p);
   if (p->address.bytes == 0 && !s->current.initiator)
     {
@@ -191,7 +191,7 @@ peer_tick (struct link_peer *p)
     tick_session (p);
   if (p->wanted && now >= p->give_up_time)
     {
-      p->wanted = false;
+      p->wanted = p->greeted = false;
       p->failed = true;
       handshake_stop (p);
       peer_event (p);

@@ -214,6 +214,25 @@ greeting_of_restarted_peer (void **state)
   world_free (&w);
 }
 
+/* A machine that has just started may be slow to answer.  */
+static void
+greeting_counts_for_one_attempt (void **state)
+{
+  struct world w;
+  world_init (&w, 8, 2, NULL);
+  link_greet (w.node[1].peer[0]);
+  world_run (&w, w.now + S, NULL);
+  w.cut = true;
+  for (unsigned failures = 0; failures < 2; failures++)
+    {
+      link_connect (w.node[0].link, w.node[0].peer[1], w.now);
+      assert_int_equal (hurry_for (&w, S), failures == 0);
+      world_run (&w, w.now + w.node[0].config.connect_us, NULL);
+      assert_int_equal (w.node[0].failures[1], failures + 1);
+    }
+  world_free (&w);
+}
+
 /* An attacker keeps the greeting of an earlier epoch.  It costs new keys once, and no session.  */
 static void
 withheld_greeting (void **state)
@@ -559,6 +578,7 @@ main (void)
     cmocka_unit_test (crossing_with_one_way_blocked),
     cmocka_unit_test (restarted_peer),
     cmocka_unit_test (greeting_of_restarted_peer),
+    cmocka_unit_test (greeting_counts_for_one_attempt),
     cmocka_unit_test (withheld_greeting),
     cmocka_unit_test (greeting_and_connect),
     cmocka_unit_test (replays),
