@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The messages that a session has to send.  The queue decides which fragment is next (small
    messages first, streams in turn), which parts are sent again, and how much the receiver may
-   be holding.  A stream sends its lost parts before its new ones, but its losses do not stop
-   other streams.
+   be holding.  A stream repeats its lost parts before it sends new ones, except to finish a small
+   message.  Its losses do not stop other streams.
 
    A message gets its number when its first byte is sent.  When it and all earlier messages of
    its stream are acknowledged, the receiver has handed it up, and the stream needs no memory
