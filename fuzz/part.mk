@@ -163,11 +163,11 @@ $(B)/host/bin/fuzz: fuzz/run $(FUZZ_TARGETS:%=$(B)/host/fuzz/%)
 	@mkdir -p $(@D)
 	cp fuzz/run $@
 
-# The test runs every corpus once, and each fuzzer for a few seconds with new input. On a slow
-# machine, too, all of it must stay below the limit of one host test (testbed/test.sh).
+# The test runs every corpus once, and each fuzzer for 1 s with new input; with DROVE_ALL for 2 s.
+# On a slow machine, too, all of it must stay below the limit of one host test (testbed/test.sh).
 $(B)/host/tests/fuzz: fuzz/run $(B)/host/bin/fuzz
 	@mkdir -p $(@D)
-	printf '#!/bin/sh\ncd "$$(dirname "$$0")/../../.." && exec $(B)/host/bin/fuzz --tap --seconds 2\n' >$@
+	printf '#!/bin/sh\ncd "$$(dirname "$$0")/../../.." && exec $(B)/host/bin/fuzz --tap --seconds $$(($${DROVE_ALL:-0} + 1))\n' >$@
 	chmod +x $@
 
 slow_host_tests += $(B)/host/tests/fuzz

@@ -219,8 +219,10 @@ canaries (void **state)
 static void
 every_order (void **state)
 {
+  /* The usual tests leave out the canaries that the random worlds catch.  */
+  int first = getenv ("DROVE_ALL") ? CANARY_NO_WAIT : CANARY_REUSED + 1;
   assert_int_equal (simulate (0, "--explore"), 0);
-  for (int i = CANARY_NO_WAIT; i <= CANARY_LATE_LOAN; i++)
+  for (int i = first; i <= CANARY_LATE_LOAN; i++)
     if (i != CANARY_NO_PAUSE && simulate (i, "--explore") != 1)
       fail_msg ("the explorer does not catch canary %d", i);
 }

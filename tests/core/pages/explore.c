@@ -3,12 +3,14 @@
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
+#include <stdlib.h>
 
 #include <cmocka.h>
 
 #include "sim/pages/settings.h"
 
-enum { STATES_MAX = 2000000 };
+/* Worlds with LARGE_STATES run only under `./drove test --all'.  */
+enum { LARGE_STATES = 300000, STATES_MAX = 2000000 };
 
 static void
 all_of (unsigned kernels, unsigned pages, unsigned accesses, const char *allowed, uint64_t hold_us,
@@ -17,6 +19,8 @@ all_of (unsigned kernels, unsigned pages, unsigned accesses, const char *allowed
   struct options o = small_world (kernels, pages);
   struct budget budget = budget_of (allowed);
   struct explored e;
+  if (states_least >= LARGE_STATES && getenv ("DROVE_ALL") == NULL)
+    skip ();
   o.hold_us = hold_us;
   o.ahead = ahead;
   explore (&o, &budget, accesses, STATES_MAX, &e);
