@@ -102,6 +102,13 @@ finish()
 	exit
 }
 
+# Prints how often a scenario repeats a step, or how large its data are. `./drove test --all` and
+# the soak take the second number.
+amount() # USUAL ALL
+{
+	if [ -n "${DROVE_ALL:-}" ]; then echo "$2"; else echo "$1"; fi
+}
+
 now_ms() { echo $((${EPOCHREALTIME/./} / 1000)); }
 
 # Runs a command on a node, for at most 30 s unless told otherwise. If the command needs more

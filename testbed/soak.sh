@@ -12,7 +12,7 @@ soak_fuzz_s=60
 soak_simulators='sim:20000 sim-pages:200000 sim-interpose:10000 sim-cache:10000 sim-place:2000'
 
 # The scenarios repeat their random parts more often than the tests have time for.
-soak_counts='DROVE_RPCTRACE_TIMES=20 DROVE_RPCTRACE_ROOT_TIMES=10 DROVE_RPCTRACE_CALLS=100000 DROVE_STORM_S=60'
+soak_counts='DROVE_ALL=1 DROVE_RPCTRACE_TIMES=20 DROVE_RPCTRACE_ROOT_TIMES=10 DROVE_RPCTRACE_CALLS=100000 DROVE_STORM_S=60'
 
 new_seed() { od -An -N6 -tu8 /dev/urandom | tr -d ' '; }
 

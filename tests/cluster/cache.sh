@@ -124,7 +124,7 @@ equal "a server that restarts has promised nothing" 'new made' "$(on 2 'cat /m/f
 
 serve_new '--no-promises --max-bytes=4m'
 equal "without promises, a machine sees its own changes at once" 'same-files: ok' \
-	"$(on 2 90 '/tests/cluster/same-files 2 25 /m/d /plain/d')"
+	"$(on 2 90 "/tests/cluster/same-files 2 $(amount 10 25) /m/d /plain/d")"
 on 1 'mkdir -p /s/a/b && echo 1 >/s/a/b/f && ln -s b /s/a/link'
 look='cd $root; ls a/b; stat -c "%n %s %a" a/b/f a/b/new a/link/f; cat a/b/f'
 for change in 'echo 22 >>a/b/f' 'echo >a/b/new' 'chmod 604 a/b/f' 'mv a/b/new a/b/f' 'chmod 700 a' 'chmod 755 a; mv a/b a/c'; do

@@ -17,7 +17,7 @@ end_liar() { on 2 'killall liar && while pidof liar; do sleep 0.1; done' >/dev/n
 
 lies "a peer may ask for its root" up nothing
 lies "a message of a size that the kernel does not take" "down $fault" odd-size
-lies "messages of all kinds" up 'all-bodies 3000'
+lies "messages of all kinds" up "all-bodies $(amount 1000 3000)"
 lies "rights to 20000 ports that do not exist" up 'many-rights 4'
 nothing=' ports ([01]) exports \1 imports 0 proxies 0 '	# only the root is left, while there is a session
 nothing_left() { on 1 'netmsg status -d' | grep -qE "$nothing"; }

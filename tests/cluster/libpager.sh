@@ -37,9 +37,10 @@ take_turns() # NODES ROUNDS
 		equal "node $k took turns with ($1)" "$2 turns" "$(cat "$scratch/turns$k")"
 	done
 }
-take_turns '1 2' 15
-take_turns '2 3' 10
-take_turns '1 2 3' 10
+rounds=$(amount 4 15)
+take_turns '1 2' "$rounds"
+take_turns '2 3' "$rounds"
+take_turns '1 2 3' "$rounds"
 
 # Counts the messages of a write to a page that other kernels have read.
 stay() { # K COMMAND
@@ -115,6 +116,6 @@ equal "node 1 sees the same" 'XXXX!!!!ijkl' "$(use 1 'check 52 12')"
 equal "flush: the last version that was synced" done "$(use 1 'do flush')"
 equal "node 2 reads them again" 'XXXXefghijkl' "$(use 2 'check 52 12')"
 contains "one kernel was lost, and no message broke the protocol" 'lost [12] .* faults 0' "$(use 1 show)"
-take_turns '1 2' 10
+take_turns '1 2' "$rounds"
 equal "the server has reported no error" '' "$(on 1 'cat /tmp/server.log')"
 finish

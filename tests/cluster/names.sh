@@ -47,7 +47,7 @@ equal "a folder of a mount can be the root" 'busybox' "$(on 1 'mkdir /tmp/jail &
 
 on 2 'mkdir -p /c /m/tmp/same && settrans -ac /c netmsg --no-cache node1' || bail_out "node 2 mounts node 1 without a cache"
 equal "a mount always shows what one without a cache shows" 'same-files: ok' \
-	"$(on 2 90 '/tests/cluster/same-files 1 25 /m/tmp/same /c/tmp/same')"
+	"$(on 2 90 "/tests/cluster/same-files 1 $(amount 10 25) /m/tmp/same /c/tmp/same")"
 contains "... and many answers come from memory" 'cache of node1: [1-9][0-9]+ of' "$(on 2 'netmsg status')"
 
 same_sum() { equal "$1" "$(on 1 'sha256sum </tmp/long')" "$(on 2 'sha256sum </m/tmp/long')"; }

@@ -7,8 +7,8 @@ boot 3
 serve 1
 for k in 2 3; do mount_on "$k" node1; done
 program=/tests/cluster/counter file=srv/counter
-increments=50000	# by each of two nodes
-turns=100
+increments=$(amount 20000 50000)	# by each of two nodes
+turns=$(amount 30 100)
 
 on 1 'mkdir -p /srv' && passes "node 1 makes the file" on 1 "$program /$file make"
 on 3 "$program /mnt/$file watch $((2 * increments)) >/tmp/watch 2>&1 &
