@@ -4,6 +4,7 @@
 # clusters. A test that reports nothing has failed. Sourced by drove.
 
 host_test_limit_s=300
+background_test_limit_s=900
 node_test_limit_s=120
 scenario_limit_s=900
 
@@ -13,9 +14,16 @@ failed_log_lines=12
 quick_scenarios='guide rights'
 quick_worlds=500
 
-# These scenarios put a node under stress, or repeat other tests under faults or a tracer. They need
-# DROVE_ALL, because the usual tests should take 20 minutes after the build. The soak runs them too.
-stress_scenarios='traced-tests overload swarm storm mmap-stress rpctrace-attach demo-under-faults'
+# The usual tests must end within 20 minutes after the build. So many tests repeat their steps less
+# often without DROVE_ALL, and the stress tests need it. These scenarios and programs flood a node,
+# use up its memory, or repeat other tests under faults or a tracer.
+stress_tests='traced-tests overload swarm storm mmap-stress rpctrace-attach demo-under-faults'
+stress_tests+=' dirty-pages unread rpctrace-output posix-shortage-crowds posix-shortage-hidden'
+
+# These tests of the host only compute, and their clocks are simulated. They run at a low priority,
+# and so use the time in which the nodes wait.
+background_tests='sim-rights sim-process sim-interpose pages_explore pages_worlds pages_canaries'
+background_tests+=' rights_random link_endpoint link_bounds'
 
 # Several lanes count at the same time, so the counts are kept in files.
 results=$logs/test/results failures=$logs/test/failures taken=$logs/test/taken
@@ -92,22 +100,42 @@ count_tap() # NAME LOG STATUS LIMIT_S
 	count_results "$1" "$2" "$good" "$bad" "$skip" "$complaint"
 }
 
-# Runs the host's tests that no lane has begun yet.
-host_tests()
+is_left_out() # NAME
 {
-	local program name log status left_out=''
-	[ -z "${DROVE_QUICK:-}" ] || left_out=" $(make -s slow-host-tests) "
+	[ -z "${DROVE_ALL:-}" ] && [[ " $stress_tests " = *" $1 "* ]]
+}
+
+host_test() # NAME LIMIT_S [WRAPPER...]
+{
+	local name=$1 limit=$2 log=$logs/test/host-$1.log status
+	shift 2
+	CMOCKA_MESSAGE_OUTPUT=TAP "$@" timeout -k 5 "$limit" "$B/host/tests/$name" >"$log" 2>&1 </dev/null 3>&- &
+	step_pid=$!
+	wait "$step_pid"
+	status=$?
+	step_pid=''
+	count_tap "host: $name" "$log" "$status" "$limit"
+}
+
+# Runs the host's tests that no lane has begun yet.
+host_tests() # NAMES TO LEAVE OUT
+{
+	local program name
 	for program in "$B"/host/tests/*; do
 		[ -f "$program" ] && [ -x "$program" ] || continue
 		name=${program##*/}
-		[[ $left_out != *" $name "* ]] && mkdir "$taken/host-$name" 2>/dev/null || continue
-		log=$logs/test/host-$name.log
-		CMOCKA_MESSAGE_OUTPUT=TAP timeout -k 5 "$host_test_limit_s" "$program" >"$log" 2>&1 </dev/null 3>&- &
-		step_pid=$!
-		wait "$step_pid"
-		status=$?
-		step_pid=''
-		count_tap "host: $name" "$log" "$status" "$host_test_limit_s"
+		[[ " $1 " != *" $name "* ]] && mkdir "$taken/host-$name" 2>/dev/null || continue
+		host_test "$name" "$host_test_limit_s"
+	done
+}
+
+# Linux can share the processors among sessions first, and each node has a session of its own.
+# So these tests need a session with a low priority, too.
+background_tests()
+{
+	local name lower='{ echo 10 >/proc/self/autogroup; } 2>/dev/null; exec nice -n 10 "$@"'
+	for name in $background_tests; do
+		host_test "$name" "$background_test_limit_s" setsid -w sh -c "$lower" sh
 	done
 }
 
@@ -169,6 +197,7 @@ node_tests()
 	# other programs.
 	programs="$(grep -v ^posix-shortage <<<"$programs") $(grep ^posix-shortage <<<"$programs")"
 	for name in $programs; do
+		! is_left_out "$name" || continue
 		log=$logs/test/node-$name.log
 		on_test_node "$node_test_limit_s" "/tests/$name" >"$log" 2>&1
 		status=$?
@@ -202,8 +231,7 @@ cluster_tests() # RUN SCENARIOS
 	local name log status
 	own_run=$1
 	for name in $2; do
-		[ -n "${DROVE_ALL:-}" ] || [[ " $stress_scenarios " != *" $name "* ]] || continue
-		mkdir "$taken/$name" 2>/dev/null || continue
+		! is_left_out "$name" && mkdir "$taken/$name" 2>/dev/null || continue
 		log=$logs/test/cluster-$name.log
 		DROVE_RUN=$own_run timeout -k 5 "$scenario_limit_s" bash "tests/cluster/$name.sh" >"$log" 2>&1 </dev/null 3>&- &
 		step_pid=$!
@@ -223,17 +251,25 @@ await_mark() # MARK PID
 	counted_at=$SECONDS
 }
 
-# Runs the lone scenarios, and then the others. The third lane begins only after the node's tests,
-# because their time limits need a whole processor.
+# This lane boots nodes only after the node's tests and the lone scenarios, because their time limits
+# need a whole processor each.
+third_lane() # PID OF THE SECOND LANE
+{
+	background_tests
+	await_mark "$node_end_mark" $$
+	await_mark "$lone_end_mark" "$1"
+	cluster_tests "$B/run-test-3" "$waiting_scenarios"
+}
+
 side_lanes()
 {
-	local lane
+	local second=$BASHPID third
+	third_lane "$second" &
+	third=$!
 	cluster_tests "$B/run-test-2" "$lone_scenarios"
 	: >"$lone_end_mark"
-	{ await_mark "$node_end_mark" $$; cluster_tests "$B/run-test-3" "$waiting_scenarios"; } &
-	lane=$!
 	cluster_tests "$B/run-test-2" "$(scenarios)"
-	wait "$lane"
+	wait "$third"
 }
 
 all_lanes()
@@ -241,7 +277,7 @@ all_lanes()
 	side_lanes &
 	side_pid=$!
 	[ "$(nproc)" -gt 1 ] || await_mark "$lone_end_mark" "$side_pid"
-	host_tests
+	host_tests "$background_tests"
 	node_tests
 	: >"$node_end_mark"
 	await_mark "$lone_end_mark" "$side_pid"
@@ -250,17 +286,19 @@ all_lanes()
 
 quick_lanes()
 {
-	{ cluster_tests "$B/run-test-2" "$quick_scenarios"; quick_worlds; host_tests; } &
+	local slow
+	slow=$(make -s slow-host-tests)
+	{ cluster_tests "$B/run-test-2" "$quick_scenarios"; quick_worlds; host_tests "$slow"; } &
 	side_pid=$!
 	node_tests
-	host_tests
+	host_tests "$slow"
 }
 
-# Each scenario that is left out counts as one skipped test.
-skip_stress_scenarios()
+# Each scenario or program that is left out counts as one skipped test.
+skip_stress_tests()
 {
-	say "skipped without --all: $stress_scenarios"
-	echo "0 0 $(wc -w <<<"$stress_scenarios")" >>"$results"
+	say "skipped without --all: $stress_tests"
+	echo "0 0 $(wc -w <<<"$stress_tests")" >>"$results"
 }
 
 test_everything()
@@ -274,7 +312,7 @@ test_everything()
 	wait "$side_pid" || count_results 'the side lanes' "$results" 0 0 0 "ended with status $?"
 	side_pid=''
 	show_failures
-	[ -n "${DROVE_ALL:-}${DROVE_QUICK:-}" ] || skip_stress_scenarios
+	[ -n "${DROVE_ALL:-}${DROVE_QUICK:-}" ] || skip_stress_tests
 	read -r passed failed skipped < <(counted)
 	say "$passed passed, $failed failed, $skipped skipped"
 	[ "$failed" = 0 ] && [ "$passed" -gt 0 ]
