@@ -5,6 +5,7 @@
 #include "core/trace/builtin.h"
 #include "core/trace/tracer.h"
 #include "core/wire/wire.h"
+#include "rpctrace/exit_status.h"
 #include "rpctrace/fail.h"
 #include "rpctrace/limits.h"
 #include "rpctrace/output.h"
@@ -33,6 +34,8 @@ struct lines
   struct trace_filter *filter;
   struct trace_names *names;
   struct tracer *tracer;
+  uint64_t process;    /* the key of the process port of -p, or TRACE_KEY_NULL */
+  int reported_status; /* what that process has reported there; -1: nothing */
 };
 
 static uint64_t
@@ -166,6 +169,7 @@ make (struct lines *lines, const struct options *options, int fd)
     .ctx = lines,
   };
 
+  lines->reported_status = -1;
   lines->defs = trace_defs_new (&dr_heap);
   if (lines->defs == NULL)
     return fail ("out of memory");
@@ -222,6 +226,8 @@ lines_end (struct lines *lines, int status)
 {
   say_missing (lines);
   tracer_end (lines->tracer, now_us ());
+  if (status == -1)
+    status = lines->reported_status;
   if (status != -1)
     say_status (lines, status);
 }
@@ -236,6 +242,12 @@ void
 lines_name_file (struct lines *lines, uint64_t key, const char *path)
 {
   trace_names_set (lines->names, key, TRACE_THING_FILE, path, strlen (path), true);
+}
+
+void
+lines_watch_exit (struct lines *lines, uint64_t key)
+{
+  lines->process = key;
 }
 
 /* --- the watcher --- */
@@ -293,6 +305,9 @@ see_message (void *ctx, const struct interpose_message *seen)
     },
   };
 
+  /* The first report counts, as in the process server.  */
+  if (seen->target == lines->process && lines->reported_status == -1)
+    lines->reported_status = exit_status_in (header);
   say_missing (lines);
   if (message.from != 0 || message.to != 0)
     tracer_message (lines->tracer, &message, now_us ());

@@ -3,6 +3,7 @@
 
 #include "interpose/interpose.h"
 #include "mach/drop_port.h"
+#include "mach/refer_port.h"
 #include "rpctrace/fail.h"
 #include "rpctrace/limits.h"
 #include "rpctrace/lines.h"
@@ -27,6 +28,8 @@ struct tracing
   struct known_port *root; /* NULL: not known */
   uint64_t root_key;
   mach_port_t process; /* of -p; unlike its pid, this port never means another process */
+  struct known_port *known_process; /* the same port; NULL without -p */
+  uint64_t process_key;
   int control;
   atomic_int program_status; /* as wait tells it; -1: not known */
   atomic_bool program_ended, stop;
@@ -78,6 +81,28 @@ know_root (struct tracing *tracing)
     return;
   tracing->root = interpose_keep_port (tracing->interposer, root, &tracing->root_key);
   interpose_exclude (tracing->interposer, name_root, tracing);
+}
+
+static void
+watch_exit (void *ctx)
+{
+  struct tracing *tracing = ctx;
+
+  lines_watch_exit (tracing->lines, tracing->process_key);
+}
+
+/* Finds the process port of PID.  False: there is no such process.  */
+static bool
+know_process (struct tracing *tracing, int pid)
+{
+  if (proc_pid2proc (getproc (), pid, &tracing->process) != 0
+      || !MACH_PORT_VALID (tracing->process))
+    return false;
+  refer_port (tracing->process);
+  tracing->known_process
+      = interpose_keep_port (tracing->interposer, tracing->process, &tracing->process_key);
+  interpose_exclude (tracing->interposer, watch_exit, tracing);
+  return true;
 }
 
 /* Returns a right to the task of PROCESS, or null.  MACH_PORT_DEAD: that task has just ended.  */
@@ -155,8 +180,7 @@ attach (struct tracing *tracing, int pid)
     return fail ("process %d is rpctrace itself; name another one", pid);
   if (has_other_home (pid))
     return fail ("process %d has another home node; log in there to trace it", pid);
-  if (proc_pid2proc (getproc (), pid, &tracing->process) != 0
-      || !attach_task (tracing, pid, &result))
+  if (!know_process (tracing, pid) || !attach_task (tracing, pid, &result))
     return tracing->stop || fail ("there is no process %d, or it is not yours; ps lists all", pid);
   return check_attached (pid, result);
 }
@@ -346,6 +370,8 @@ trace_process (const struct options *options, int pid, int go, int control, int 
   end_output (&tracing);
   if (tracing.root != NULL)
     interpose_forget_port (tracing.interposer, tracing.root);
+  if (tracing.known_process != NULL)
+    interpose_forget_port (tracing.interposer, tracing.known_process);
   /* The process that the user started may have ended.  */
   char word = tracing.reader_gone && options->output == NULL ? REPORT_UNREAD : REPORT_DONE;
   ssize_t unused = write (report, &word, 1);

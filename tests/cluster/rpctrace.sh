@@ -175,6 +175,12 @@ out=$(on 1 "rpctrace -o /tmp/o sh -c 'kill -9 \$\$'; echo \$?; tail -n 2 /tmp/o"
 contains "a traced program kills itself, and rpctrace ends in the same way" '^137$' "$out"
 contains "and the trace says so" '^\+\+\+ task 1 .pid [0-9]*. ended \+\+\+$' "$out"
 equal "... and its last line names the signal" '+++ killed by signal 9 (Killed) +++' "$(tail -n 1 <<<"$out")"
+# A program that cannot start reports its status from the shell's task, as a child of vfork.
+equal "with -p, the last line tells the status too, and not that of a child" \
+	'+++ exited with 3 +++ +++ killed by signal 10 (User defined signal 1) +++' \
+	"$(on 1 'mkfifo /tmp/last; for end in "exit 3" "kill -USR1 \$\$"; do
+		rm /tmp/o; sh -c "read _ </tmp/last; /etc/passwd; $end" 2>/dev/null & rpctrace -o /tmp/o -p $! &
+		await-text attached /tmp/o; echo >/tmp/last; wait $!; tail -n 1 /tmp/o; done' 2>&1 | grep '^+++' | xargs)"
 out=$(on 1 10 "rpctrace -o /tmp/o $t/rpctrace-abandon; echo status \$?" 2>&1)
 contains "rpctrace does not wait for tasks that a killed program has not started" '^status 137$' "$out"
 out=$(on 1 ": >/tmp/work; rpctrace -o /tmp/o $t/rpctrace-work until 2 >/tmp/work & await-text begun /tmp/work
