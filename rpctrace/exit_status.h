@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Reads a process's status from its report to the process server.  Only a parent can wait for a
-   process, so -p has no other source.  */
+   process, and the tracing process is no parent.  */
 #ifndef RPCTRACE_EXIT_STATUS_H
 #define RPCTRACE_EXIT_STATUS_H
 

@@ -34,7 +34,7 @@ struct lines
   struct trace_filter *filter;
   struct trace_names *names;
   struct tracer *tracer;
-  uint64_t process;    /* the key of the process port of -p, or TRACE_KEY_NULL */
+  uint64_t process;    /* the key of the program's process port, or TRACE_KEY_NULL */
   int reported_status; /* what that process has reported there; -1: nothing */
 };
 

@@ -19,12 +19,12 @@ void lines_tell_loss (struct lines *lines, void (*lost) (void *ctx, int error), 
 /* KEY is the file PATH.  No watcher's function may run meanwhile.  */
 void lines_name_file (struct lines *lines, uint64_t key, const char *path);
 
-/* KEY is the process port of -p.  No watcher's function may run meanwhile.  */
+/* KEY is the process port of the program, or of -p.  No watcher's function may run meanwhile.  */
 void lines_watch_exit (struct lines *lines, uint64_t key);
 
 /* Writes the calls that have got no answer, and the summary if one was asked for.  Without a
    summary, the last line tells the program's wait STATUS.  If that is -1, it tells the status that
-   the process of -p has reported, if any.  No watcher's function may run meanwhile.  */
+   the process has reported, if any.  No watcher's function may run meanwhile.  */
 void lines_end (struct lines *lines, int status);
 
 /* Waits until everything is written, or cannot be.  The interposer must go on meanwhile: the server

@@ -27,9 +27,9 @@ struct tracing
   struct lines *lines;
   struct known_port *root; /* NULL: not known */
   uint64_t root_key;
-  mach_port_t process; /* of -p; unlike its pid, this port never means another process */
-  struct known_port *known_process; /* the same port; NULL without -p */
+  struct known_port *known_process; /* of the program, or of -p; NULL: not known */
   uint64_t process_key;
+  mach_port_t process; /* of -p; unlike its pid, this port never means another process */
   int control;
   atomic_int program_status; /* as wait tells it; -1: not known */
   atomic_bool program_ended, stop;
@@ -91,18 +91,17 @@ watch_exit (void *ctx)
   lines_watch_exit (tracing->lines, tracing->process_key);
 }
 
-/* Finds the process port of PID.  False: there is no such process.  */
-static bool
-know_process (struct tracing *tracing, int pid)
+/* Has the lines note the status that is reported to PROCESS, a process port.  The user's process
+   cannot tell it for -p, nor after a signal that has ended both the tracing and the program.  */
+static void
+know_process (struct tracing *tracing, mach_port_t process)
 {
-  if (proc_pid2proc (getproc (), pid, &tracing->process) != 0
-      || !MACH_PORT_VALID (tracing->process))
-    return false;
-  refer_port (tracing->process);
+  if (!MACH_PORT_VALID (process))
+    return;
+  refer_port (process);
   tracing->known_process
-      = interpose_keep_port (tracing->interposer, tracing->process, &tracing->process_key);
+      = interpose_keep_port (tracing->interposer, process, &tracing->process_key);
   interpose_exclude (tracing->interposer, watch_exit, tracing);
-  return true;
 }
 
 /* Returns a right to the task of PROCESS, or null.  MACH_PORT_DEAD: that task has just ended.  */
@@ -180,7 +179,9 @@ attach (struct tracing *tracing, int pid)
     return fail ("process %d is rpctrace itself; name another one", pid);
   if (has_other_home (pid))
     return fail ("process %d has another home node; log in there to trace it", pid);
-  if (!know_process (tracing, pid) || !attach_task (tracing, pid, &result))
+  if (proc_pid2proc (getproc (), pid, &tracing->process) == 0)
+    know_process (tracing, tracing->process);
+  if (tracing->known_process == NULL || !attach_task (tracing, pid, &result))
     return tracing->stop || fail ("there is no process %d, or it is not yours; ps lists all", pid);
   return check_attached (pid, result);
 }
@@ -203,6 +204,7 @@ start_program (struct tracing *tracing, int pid, int go)
 
   if (proc_pid2task (proc, pid, &task) != 0 || proc_task2proc (proc, task, &process) != 0)
     return program_ends_soon (tracing) || fail ("the process server does not know process %d", pid);
+  know_process (tracing, process);
   if (interpose_next_program (tracing->interposer, task, process, pid) != INTERPOSE_OK)
     return program_ends_soon (tracing)
            || fail ("cannot get between process %d and the process server", pid);

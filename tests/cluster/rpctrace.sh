@@ -181,6 +181,9 @@ equal "with -p, the last line tells the status too, and not that of a child" \
 	"$(on 1 'mkfifo /tmp/last; for end in "exit 3" "kill -USR1 \$\$"; do
 		rm /tmp/o; sh -c "read _ </tmp/last; /etc/passwd; $end" 2>/dev/null & rpctrace -o /tmp/o -p $! &
 		await-text attached /tmp/o; echo >/tmp/last; wait $!; tail -n 1 /tmp/o; done' 2>&1 | grep '^+++' | xargs)"
+equal "... and so it does if rpctrace ends before it has waited for the program" '+++ exited with 3 +++' \
+	"$(on 1 'rm /tmp/o; rpctrace -o /tmp/o sh -c "kill -STOP \$PPID; exit 3" & await-text "ended +++" /tmp/o
+		kill -9 $!; timeout 5 await-text exited /tmp/o; tail -n 1 /tmp/o' 2>&1 | tail -n 1)"
 out=$(on 1 10 "rpctrace -o /tmp/o $t/rpctrace-abandon; echo status \$?" 2>&1)
 contains "rpctrace does not wait for tasks that a killed program has not started" '^status 137$' "$out"
 out=$(on 1 ": >/tmp/work; rpctrace -o /tmp/o $t/rpctrace-work until 2 >/tmp/work & await-text begun /tmp/work
