@@ -19,10 +19,9 @@
 #define REQUEST_THREADS_MAX 1024   /* of each mount, and of /servers/netmsg */
 #define MOUNT_REPORT_MS 200        /* a mount waits so long for room in its standard error */
 
-/* A mount waits only so long for a host that has been silent for that time already.  The network
-   server may need 1 s of it to find the host's card again.  */
-#define SILENT_HOST_WAIT_US 2000000
-#define SILENT_HOST_HURRY_US 250000 /* between two calls of link_hurry meanwhile */
+/* A mount waits only so long for a host that has been silent for that time already, or has ended
+   its session.  The network server may need 1 s of it to find the host's card again.  */
+#define SILENT_HOST_SECONDS 2
 
 /* Hand-offs wait so long for a connection to their home node, all of them together.  Then they use
    a relay, while the attempt goes on.  The second time holds if hand-offs have just waited for that

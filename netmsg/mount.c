@@ -17,7 +17,7 @@
 /* --- getting a root ------------------------------------------------------------ */
 
 static bool
-no_answer (struct service *service, const struct member *member, struct complaint *complaint)
+no_answer (const struct member *member, unsigned seconds, struct complaint *complaint)
 {
   struct link_status status;
   char text[64];
@@ -27,7 +27,7 @@ no_answer (struct service *service, const struct member *member, struct complain
   return complain (complaint,
                    "%s (%s): no answer within %u s; does netmsg -s run there, and does it list this"
                    " node's key?",
-                   member->peer->name, text, service->options->silence_seconds);
+                   member->peer->name, text, seconds);
 }
 
 /* Tells whether MEMBER, which was silent, answers again soon and before DEADLINE.  Each use asks
@@ -36,19 +36,17 @@ no_answer (struct service *service, const struct member *member, struct complain
 static bool
 is_back (struct service *service, struct member *member, uint64_t deadline)
 {
-  uint64_t end = MIN (deadline, bridge_now () + SILENT_HOST_WAIT_US);
+  uint64_t end = MIN (deadline, bridge_now () + SILENT_HOST_SECONDS * US_PER_SECOND);
 
   while (member->is_silent && bridge_now () < end)
     {
       sessions_connect (service, member);
-      if (link_hurry (member->link))
-        return true;
+      link_hurry (member->link, end);
       bridge_settle (service->bridge);
       if (member->is_silent)
-        bridge_sleep (service->bridge, &service->changed,
-                      MIN (end, bridge_now () + SILENT_HOST_HURRY_US));
+        bridge_sleep (service->bridge, &service->changed, end);
     }
-  return !member->is_silent;
+  return !member->is_silent || link_peer_seems_alive (member->link);
 }
 
 /* Waits for a session with MEMBER, until DEADLINE.  The bridge must be entered.  */
@@ -57,14 +55,14 @@ have_session (struct service *service, struct member *member, uint64_t deadline,
               struct complaint *complaint)
 {
   if (!is_back (service, member, deadline))
-    return no_answer (service, member, complaint);
+    return no_answer (member, SILENT_HOST_SECONDS, complaint);
   uint64_t failed = member->attempts_failed;
   sessions_connect (service, member);
   bridge_settle (service->bridge);
   while (member->session == 0)
     if (member->attempts_failed != failed
         || !bridge_sleep (service->bridge, &service->changed, deadline))
-      return no_answer (service, member, complaint);
+      return no_answer (member, service->options->silence_seconds, complaint);
   return true;
 }
 
@@ -106,7 +104,7 @@ ask_root (struct service *service, struct member *member, uint64_t deadline, mac
     continue;
   forget_request (service, &request);
   if (!request.done)
-    return no_answer (service, member, complaint);
+    return no_answer (member, service->options->silence_seconds, complaint);
   if (MACH_PORT_VALID (request.root) && !border_takes_root (service, member, request.root))
     {
       mach_port_deallocate (mach_task_self (), request.root);

@@ -48,7 +48,7 @@ struct member
   struct link_peer *link;
   uint64_t session; /* the engine's number; 0: no session */
   bool connecting;  /* exactly one LINK_UP or LINK_FAILED will come */
-  bool is_silent;   /* its last session or connection attempt has ended without an answer */
+  bool is_silent;   /* it has ended its last session, or has not answered since */
   uint64_t attempts_failed;
   uint64_t relay_at; /* hand-offs wait for this attempt until then; 0: none has asked for it */
   uint64_t unreachable_until; /* the last failure of such an attempt is remembered until then */

@@ -498,7 +498,7 @@ handle_event (struct service *service, struct link_event *event)
     case LINK_DOWN:
       service_log (service, "%s: session down: %s", member->peer->name,
                    event->down < sizeof reasons / sizeof reasons[0] ? reasons[event->down] : "?");
-      member->is_silent = event->down == LINK_DOWN_DEAD;
+      member->is_silent = event->down == LINK_DOWN_DEAD || event->down == LINK_DOWN_PEER;
       session_down (service, member);
       break;
     case LINK_FAILED:

@@ -264,13 +264,19 @@ link_greet (struct link_peer *p)
     handshake_greet (p);
 }
 
-bool
-link_hurry (struct link_peer *p)
+void
+link_hurry (struct link_peer *p, uint64_t until)
 {
   if (!p->wanted)
-    return false;
+    return;
+  p->hurry_until = greater (p->hurry_until, until);
   handshake_hurry (p);
-  return p->greeted || p->attempt.round_trip != 0;
+}
+
+bool
+link_peer_seems_alive (const struct link_peer *p)
+{
+  return p->wanted && (p->greeted || p->attempt.round_trip != 0);
 }
 
 void

@@ -120,6 +120,8 @@ handshake_start (struct link_peer *p)
   write_initiation (p, our_offers (p->link));
   a->started = p->link->now;
   a->retry_time = a->started + retry_delay (p);
+  if (p->wanted && a->started < p->hurry_until)
+    handshake_hurry (p);
   plan_last_try (p);
   peer_ready (p);
 }

@@ -190,10 +190,14 @@ enum dr_status link_connect (struct link *link, struct link_peer *peer, uint64_t
    nothing if the peer has no address, or if a session is up or being set up.  */
 void link_greet (struct link_peer *peer);
 
-/* Has the attempt to connect repeat its latest initiation without the growing pause.  The pause is
-   LINK_RETRY_US then, or two round trips.  Without an attempt this does nothing.  Returns whether
-   the peer probably lives: it has sent a greeting, or an answer that came too late.  */
-bool link_hurry (struct link_peer *peer);
+/* Has the attempt to connect repeat its initiations without the growing pause, until the time
+   UNTIL.  The pause is LINK_RETRY_US then, or two round trips.  Without an attempt this does
+   nothing.  */
+void link_hurry (struct link_peer *peer, uint64_t until);
+
+/* Returns whether the peer of an attempt to connect probably lives: it has sent a greeting, or an
+   answer that came too late.  */
+bool link_peer_seems_alive (const struct link_peer *peer);
 
 /* Ends the peer's session, or the attempt to connect.  LINK_DOWN (LINK_DOWN_CLOSED) or LINK_FAILED
    follows.  Messages that were not acknowledged may be lost.  One datagram tells the peer, if it

@@ -19,16 +19,20 @@ use_fails() # TEXT MOUNT HOST PATTERN
 
 unlisted=": not in $etc/authorized_peers"
 silent=" .*: no answer within $peer_timeout_s s"
+still_silent=" .*: no answer within 2 s"
 use_fails "an unknown host name" /m1 nowhere "$unlisted"
 use_fails "a host that is not in authorized_peers" /m2 10.77.0.77 "$unlisted"
 use_fails "the server is not running" /m3 node1 "$silent"
 start=$(now_ms)
-use_fails "a host that was silent is asked again" /m3 node1 "$silent"
+use_fails "a host that was silent is asked again" /m3 node1 "$still_silent"
 at_most "... without a second timeout" $((peer_timeout_s - slack_s)) $(($(now_ms) - start))
 # The cut loses node 1's greeting, so node 2 must find it by asking.
 cluster switch cut 1-2 >/dev/null && serve 1 && cluster switch heal >/dev/null || bail_out "node 1 is back"
 equal "... and can be used as soon as it is back" node1 "$(on 2 'settrans -a /m3 netmsg node1 && cat /m3/etc/hostname' 2>&1)"
 on 1 'netmsg stop' || bail_out "node 1 stops serving"
+start=$(now_ms)
+use_fails "a host that has stopped" /stopped node1 "$still_silent"
+at_most "... costs no timeout" $((peer_timeout_s - slack_s)) $(($(now_ms) - start))
 
 # A mount tells its standard error why a lookup fails.
 lazy='settrans -ac /lazy netmsg --lazy nowhere'

@@ -57,14 +57,13 @@ nobody_there (void **state)
   world_free (&w);
 }
 
-/* Runs the world for TIME, and hurries node 0 meanwhile.  Returns whether link_hurry said true.  */
+/* Runs the world for TIME, and hurries node 0 meanwhile.  Returns whether its peer seems alive.  */
 static bool
 hurry_for (struct world *w, uint64_t time)
 {
-  bool has_answer = false;
-  for (uint64_t end = w->now + time; w->now < end; world_run (w, w->now + 50 * MS, NULL))
-    has_answer |= link_hurry (w->node[0].peer[1]);
-  return has_answer;
+  link_hurry (w->node[0].peer[1], w->now + time);
+  world_run (w, w->now + time, NULL);
+  return link_peer_seems_alive (w->node[0].peer[1]);
 }
 
 /* A hurried attempt finds a peer that is back within one short pause, whenever it comes.  */
@@ -81,6 +80,25 @@ hurried_attempt (void **state)
       assert_false (hurry_for (&w, 100 * MS));
       w.cut = false;
       hurry_for (&w, LINK_RETRY_US + 100 * MS);
+      assert_true (world_both_up (&w, 0, 1));
+      world_free (&w);
+    }
+}
+
+/* One call hurries all initiations until its time.  */
+static void
+hurry_lasts (void **state)
+{
+  for (uint64_t away = S; away < 5 * S; away += 300 * MS)
+    {
+      struct world w;
+      world_init (&w, away, 2, NULL);
+      w.cut = true;
+      link_connect (w.node[0].link, w.node[0].peer[1], w.now);
+      link_hurry (w.node[0].peer[1], w.now + 5 * S);
+      world_run (&w, w.now + away, NULL);
+      w.cut = false;
+      world_run (&w, w.now + LINK_RETRY_US + 100 * MS, NULL);
       assert_true (world_both_up (&w, 0, 1));
       world_free (&w);
     }
@@ -572,6 +590,7 @@ main (void)
     cmocka_unit_test (connect_and_close),
     cmocka_unit_test (nobody_there),
     cmocka_unit_test (hurried_attempt),
+    cmocka_unit_test (hurry_lasts),
     cmocka_unit_test (hurried_on_a_slow_line),
     cmocka_unit_test (no_address),
     cmocka_unit_test (both_connect_at_once),
