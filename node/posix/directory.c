@@ -79,7 +79,7 @@ convert_entries (const char *data, size_t data_size, int count, struct open_port
 
       if (length > size - *used)
         break;
-      if (!posix_guarded_write_all (to, length))
+      if (posix_has_hole (to, length, data, data_size) || !posix_guarded_write_all (to, length))
         return *used > 0 ? done : -EFAULT;
       done++;
       if (from->d_ino == 0) /* a removed name left this entry empty */

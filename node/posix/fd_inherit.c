@@ -4,6 +4,7 @@
 #include "fd_table.h"
 #include "epoll.h"
 #include <string.h>
+#include <sys/param.h>
 
 /* ---- fork */
 
@@ -121,6 +122,27 @@ fd_table_for_exec (unsigned *count, bool refers)
       refer_port (ports[i]);
   posix_unlock (&fd_table.lock);
   return ports;
+}
+
+struct fd_bits
+fd_naming_only (void)
+{
+  struct fd_bits fds = { 0 };
+
+  posix_lock (&fd_table.lock);
+  for (int fd = 0; fd < fd_table.fds_end; fd++)
+    if (fd_table.fds[fd].open_port && fd_table.fds[fd].open_port->names_only)
+      setbit (fds.bytes, fd);
+  posix_unlock (&fd_table.lock);
+  return fds;
+}
+
+void
+fd_set_naming_only (const struct fd_bits *fds)
+{
+  for (int fd = 0; fd < fd_table.fds_end; fd++)
+    if (fd_table.fds[fd].open_port && isset (fds->bytes, fd))
+      fd_table.fds[fd].open_port->names_only = true;
 }
 
 void

@@ -141,6 +141,15 @@ mach_port_t *fd_table_for_exec (unsigned *count, bool refers);
 /* Fills the table at the start of a program.  PORTS is indexed by descriptor; takes the rights
    over.  */
 void fd_table_start (const mach_port_t *ports, unsigned count);
+/* A bit for each descriptor.  */
+struct fd_bits
+{
+  uint8_t bytes[FD_MAX / CHAR_BIT];
+};
+/* Returns the descriptors that have O_PATH.  Their servers do not know that.  */
+struct fd_bits fd_naming_only (void);
+/* Gives O_PATH to the open ones among FDS, after fd_table_start.  */
+void fd_set_naming_only (const struct fd_bits *fds);
 /* Releases the record locks on the files that exec has closed.  The new program calls it
    with fd_table_for_exec's array, because a failed exec must leave the locks alone.  Takes these
    files' rights over.  From then on, all inherited files count as locked, if exec has handed on an

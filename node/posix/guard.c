@@ -6,6 +6,8 @@
 #include "posix.h"
 #include "signals.h"
 #include <string.h>
+#include <sys/param.h>
+#include <sys/uio.h>
 #include <mach/machine/thread_status.h>
 
 /* posix_guarded_copy copies whole words, then the bytes that are left.  */
@@ -140,6 +142,24 @@ posix_guarded_string (const char *address, size_t size)
 }
 
 bool
+posix_has_hole (const void *address, size_t size, const void *new, size_t new_size)
+{
+  const uintptr_t begin = (uintptr_t)address, new_begin = (uintptr_t)new & -POSIX_PAGE_SIZE;
+
+  return size > 0 && new_size > 0 && begin < POSIX_PAGE_ROUND ((uintptr_t)new + new_size)
+         && begin + size > new_begin;
+}
+
+bool
+posix_parts_have_hole (const struct iovec *parts, size_t size, const void *new, size_t new_size)
+{
+  for (size_t done = 0; done < size; done += parts->iov_len, parts++)
+    if (posix_has_hole (parts->iov_base, MIN (parts->iov_len, size - done), new, new_size))
+      return true;
+  return false;
+}
+
+bool
 posix_take_answer (void *own, size_t room, void *data, unsigned *size)
 {
   size_t given = *size, missing;
@@ -148,7 +168,7 @@ posix_take_answer (void *own, size_t room, void *data, unsigned *size)
     *size = room;
   if (data == own)
     return true;
-  missing = posix_guarded_copy (own, data, *size);
+  missing = posix_has_hole (own, *size, data, given) || posix_guarded_copy (own, data, *size);
   vm_deallocate (mach_task_self (), (vm_address_t)data, given);
   return missing == 0;
 }

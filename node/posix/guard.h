@@ -17,6 +17,15 @@ size_t posix_guarded_copy (void *to, const void *from, size_t size);
    -EFAULT.  */
 long posix_guarded_result (void *to, const void *from, size_t size);
 
+/* Tells whether the program's SIZE bytes at ADDRESS reach into the pages of the NEW_SIZE bytes at
+   NEW, which the running call has just got from the kernel.  The program's buffer then has a hole,
+   which the kernel has filled.  No fault would show that.  */
+bool posix_has_hole (const void *address, size_t size, const void *new, size_t new_size);
+/* The same for the first SIZE bytes of PARTS, which have at least that many.  */
+struct iovec;
+bool posix_parts_have_hole (const struct iovec *parts, size_t size, const void *new,
+                            size_t new_size);
+
 /* Moves the *SIZE bytes that a MIG stub has received at DATA to OWN, the buffer that the stub was
    given.  Cuts them to ROOM bytes, and frees other memory.  False: the server's pager has
    failed.  */
@@ -41,7 +50,6 @@ bool posix_guarded_string (const char *address, size_t size);
 bool posix_pointers_are_good (long number, const long arguments[6]);
 /* (pointers.c) Tells whether the first byte of each of the COUNT parts can be read or, if WRITTEN,
    written.  */
-struct iovec;
 bool posix_parts_are_there (const struct iovec *parts, int count, bool written);
 
 /* For the thread that receives exceptions.  If THREAD has faulted in one of the functions above,

@@ -73,9 +73,13 @@ read_once (mach_port_t port, const struct iovec *parts, int count, size_t done, 
   if (error)
     return posix_error (error);
   got = given < size ? given : size;
-  copied = scatter (parts, count, done, data, got);
+  copied = (data == own || !posix_parts_have_hole (parts, done + got, data, given))
+           && scatter (parts, count, done, data, got);
   if (data != own)
     vm_deallocate (mach_task_self (), (vm_address_t)data, given);
+  /* The next read gets the data, unless PORT is a stream.  */
+  if (!copied && offset == AT_FILE_POSITION)
+    PERSISTENT (io_seek (port, -(loff_t)got, SEEK_CUR, &offset));
   return copied ? (long)got : -EFAULT;
 }
 

@@ -173,7 +173,8 @@ write_together (struct open_port *file, const struct iovec *parts, size_t size, 
     return write_port (file, port, parts->iov_base, size, offset);
   if (size > sizeof small && vm_allocate (mach_task_self (), &large, size, TRUE) != KERN_SUCCESS)
     return -ENOMEM;
-  result = gather (large ? (char *)large : small, parts, size)
+  result = !(large && posix_parts_have_hole (parts, size, (char *)large, size))
+                   && gather (large ? (char *)large : small, parts, size)
                ? write_port (file, port, large ? (char *)large : small, size, offset)
                : -EFAULT;
   if (large)

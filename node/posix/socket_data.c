@@ -241,7 +241,8 @@ receive_data (struct open_port *socket, void *buffer, size_t size, int *flags,
   size_t given = got;
   if (got > size)
     got = size;
-  missing = posix_guarded_copy (buffer, data, got);
+  missing = (data != own_data && posix_has_hole (buffer, got, data, given))
+            || posix_guarded_copy (buffer, data, got);
   if (given && data != own_data)
     vm_deallocate (mach_task_self (), (vm_address_t)data, given);
   if (!address_tell (socket, address, name, name_size) || missing)
@@ -357,12 +358,16 @@ release_buffer (const struct msghdr *message, void *buffer, size_t size)
     vm_deallocate (mach_task_self (), (vm_address_t)buffer, size);
 }
 
-/* Copies between BUFFER and the parts.  False if some of the program's memory is missing.  */
+/* Copies SIZE bytes between the parts and BUFFER, which has ROOM bytes.  False if some of the
+   program's memory is missing.  */
 static bool
-copy_parts (const struct msghdr *message, char *buffer, size_t size, bool out)
+copy_parts (const struct msghdr *message, char *buffer, size_t room, size_t size, bool out)
 {
   size_t at = 0, missing = 0;
 
+  if (message->msg_iovlen != 1
+      && posix_parts_have_hole (message->msg_iov, MIN (size, room), buffer, room))
+    return false;
   for (int i = 0; message->msg_iovlen != 1 && i < message->msg_iovlen && at < size; i++)
     {
       size_t part
@@ -403,7 +408,7 @@ sys_sendmsg (int fd, const struct msghdr *message, int flags)
   result = -ENOMEM;
   if (buffer)
     {
-      result = copy_parts (message, buffer, size, true)
+      result = copy_parts (message, buffer, size, size, true)
                    ? send_data (socket, buffer, size, flags, message->msg_name,
                                 message->msg_namelen, &rights)
                    : -EFAULT;
@@ -456,7 +461,7 @@ sys_recvmsg (int fd, struct msghdr *message, int flags)
     {
       result = receive_all (socket, buffer, size, &flags, message->msg_name, &message->msg_namelen,
                             &segment, &rights);
-      if (result > 0 && !copy_parts (message, buffer, result < size ? result : size, false))
+      if (result > 0 && !copy_parts (message, buffer, size, result < size ? result : size, false))
         result = -EFAULT;
       release_buffer (message, buffer, size);
     }

@@ -8,6 +8,7 @@
 #include <fcntl.h>
 #include <grp.h>
 #include <limits.h>
+#include <mach.h>
 #include <netinet/in.h>
 #include <poll.h>
 #include <sched.h>
@@ -28,6 +29,7 @@
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/uio.h>
+#include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
 #include "check.h"
@@ -126,6 +128,77 @@ test_half_buffers (void)
   check (read (client, start, 1) == 0, "... closes-the-connection", "%s", strerror (errno));
   close (udp), close (epoll), close (root), close (listener), close (client);
   munmap (start, (PAGES + 1) * PAGE);
+}
+
+/* Returns a buffer whose second page is the lowest free address.  So the kernel puts the next
+   answer there, and the C library its next memory.  */
+static char *
+buffer_before_hole (void)
+{
+  enum { ROOM_BYTES = 64 * PAGE, TRIES = 1000 };
+  vm_address_t page = 0;
+
+  for (int i = 0; i < TRIES; i++)
+    {
+      vm_address_t behind;
+
+      page = 0;
+      vm_allocate (mach_task_self (), &page, PAGE, TRUE);
+      behind = page + PAGE;
+      if (vm_allocate (mach_task_self (), &behind, ROOM_BYTES, FALSE) == KERN_SUCCESS)
+        {
+          vm_deallocate (mach_task_self (), behind, ROOM_BYTES);
+          break;
+        }
+    }
+  return (char *)page;
+}
+
+static void
+test_holes (void)
+{
+  static char data[2 * PAGE];
+  int pair[2], fd = open (name, O_RDWR | O_CREAT | O_TRUNC, 0600), folder = open ("/bin", O_RDONLY);
+
+  socketpair (AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, pair);
+  pwrite (fd, data, sizeof data, 0);
+  char *buffer = buffer_before_hole (), *end = buffer + PAGE;
+  struct iovec parts[] = { { data, 1 }, { buffer, sizeof data - 1 } };
+  struct msghdr message = { .msg_iov = parts, .msg_iovlen = 2 };
+
+  wants (read (fd, buffer, sizeof data), EFAULT, "read-into-a-hole");
+  check (lseek (fd, 0, SEEK_CUR) == 0, "... keeps-the-position", "it has moved");
+  wants (preadv (fd, parts, 2, 0), EFAULT, "preadv-into-a-hole");
+  wants (pwritev (fd, parts, 2, 0), EFAULT, "pwritev-from-a-hole");
+  wants (syscall (SYS_getdents64, folder, end - 1, PAGE), EFAULT, "getdents-into-a-hole");
+  wants (sendmsg (pair[0], &message, 0), EFAULT, "sendmsg-from-a-hole");
+  write (pair[0], data, sizeof data);
+  wants (recv (pair[1], buffer, sizeof data, 0), EFAULT, "recv-into-a-hole");
+  write (pair[0], data, sizeof data);
+  wants (recvmsg (pair[1], &message, 0), EFAULT, "recvmsg-into-a-hole");
+  close (pair[0]), close (pair[1]), close (fd), close (folder);
+}
+
+enum { NAMING_FD = 70 };
+
+/* Runs after an exec.  Returns 0 if NAMING_FD still only names its file.  */
+static int
+use_naming_descriptor (void)
+{
+  return !(fcntl (NAMING_FD, F_GETFL) & O_PATH) || syscall (SYS_fchmod, NAMING_FD, 0600) != -1
+         || errno != EBADF || fcntl (STDOUT_FILENO, F_GETFL) & O_PATH;
+}
+
+static void
+test_inherited_path (void)
+{
+  int status = -1;
+
+  if (fork () == 0)
+    _exit (dup2 (open (name, O_PATH), NAMING_FD) < 0
+           || execl ("/proc/self/exe", "posix-arguments", "naming", NULL));
+  wait (&status);
+  check (status == 0, "O_PATH-outlasts-an-exec", "status %#x", status);
 }
 
 static void
@@ -348,10 +421,14 @@ test_fatal_values (void)
 }
 
 int
-main (void)
+main (int argc, char **argv)
 {
+  if (argc > 1)
+    return use_naming_descriptor ();
   test_missing_memory ();
   test_half_buffers ();
+  test_holes ();
+  test_inherited_path ();
   test_flags ();
   test_memory ();
   test_lengths ();
