@@ -6,6 +6,7 @@
 #include "hurd_numbers.h"
 #include "mach/reply.h"
 
+#include <hurd/fs.h>
 #include <mach.h>
 #include <stdio.h>
 #include <string.h>
@@ -14,6 +15,16 @@
 #define PROGRAM_NAME "netmsg"
 
 const struct file_system *file_system;
+
+const char *
+file_system_access (mach_port_t root)
+{
+  fsys_statfsbuf_t space;
+
+  if (file_statfs (root, &space) != KERN_SUCCESS)
+    return NULL;
+  return space.f_flag & WIRE_ST_RDONLY ? "--readonly" : "--writable";
+}
 
 bool
 request_is_sound (const mach_msg_header_t *request)
@@ -90,7 +101,9 @@ kern_return_t
 S_fsys_get_options (fsys_t server, data_t *options, mach_msg_type_number_t *bytes)
 {
   const char *host = file_system->host != NULL ? file_system->host : "-s";
-  size_t total = sizeof PROGRAM_NAME + strlen (host) + 1;
+  const char *access = file_system->access;
+  size_t host_at = sizeof PROGRAM_NAME + (access != NULL ? strlen (access) + 1 : 0);
+  size_t total = host_at + strlen (host) + 1;
   vm_address_t memory;
 
   if (total > *bytes)
@@ -100,7 +113,9 @@ S_fsys_get_options (fsys_t server, data_t *options, mach_msg_type_number_t *byte
       *options = (data_t)memory;
     }
   memcpy (*options, PROGRAM_NAME, sizeof PROGRAM_NAME);
-  strcpy (*options + sizeof PROGRAM_NAME, host);
+  if (access != NULL)
+    strcpy (*options + sizeof PROGRAM_NAME, access);
+  strcpy (*options + host_at, host);
   *bytes = total;
   return KERN_SUCCESS;
 }

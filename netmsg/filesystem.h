@@ -35,11 +35,16 @@ struct file_system
   kern_return_t (*root) (mach_port_t control, mach_port_t dotdot, const struct requester *requester,
                          struct opened *opened);
   kern_return_t (*sync) (int wait, int children);
-  const char *host; /* the program's argument; NULL: none */
+  const char *host;           /* the program's argument; NULL: none */
+  const char *_Atomic access; /* a further option for fsys_get_options; NULL: none */
 };
 
 /* The file system that fsys_server answers for.  Set it before the first request.  */
 extern const struct file_system *file_system;
+
+/* Asks the server of ROOT, which stays the caller's, whether it allows changes.  Returns
+   "--readonly" or "--writable", as the Hurd's file systems say it.  NULL: it does not tell.  */
+const char *file_system_access (mach_port_t root);
 
 /* Returns whether MIG's server code may see the request.  If not, answer that there is no such
    call.  MIG's code computes with the counts in a message, and a count of 2^30 words overflows to 0

@@ -54,6 +54,7 @@ static struct translator
   pthread_mutex_t lock;     /* protects the rest */
   mach_port_t root;         /* the root that HOST serves, or MACH_PORT_NULL */
   bool is_local;            /* `root` is a port of this machine */
+  bool knows_access;        /* `mount.access` belongs to this root */
   struct entrance direct;   /* for the last parent whose place is known */
   struct entrance indirect; /* for the last other one, such as that of a peer's lookup */
   mach_port_t life;         /* a port that dies with this program */
@@ -65,6 +66,8 @@ static struct translator
   bool has_complained;        /* about the last request for the root */
   pthread_cond_t answered;
 } self = { .lock = PTHREAD_MUTEX_INITIALIZER, .answered = PTHREAD_COND_INITIALIZER };
+
+static struct file_system mount;
 
 /* Returns the entrance for DOTDOT, or NULL.  The caller holds the lock.  */
 static struct entrance *
@@ -142,6 +145,7 @@ have_root (struct complaint *complaint)
       root = ask_for_root (complaint);
       pthread_mutex_lock (&self.lock);
       self.root = root;
+      self.knows_access = false;
       self.is_local = is_of_this_machine (root);
       self.complaint = *complaint;
       self.has_complained = false;
@@ -247,6 +251,9 @@ reparent (struct entrance *entrance, mach_port_t dotdot, bool hidden, struct pla
   *entrance = (struct entrance){ .rooted = rooted, .place = *place, .hidden = hidden };
   if (!self.asking)
     netmsg_mount_parent (self.server, dotdot, MACH_MSG_TYPE_COPY_SEND, place->is_public);
+  if (!hidden && !self.knows_access)
+    mount.access = file_system_access (self.root);
+  self.knows_access |= !hidden;
   allow_cache (entrance, rooted);
   entrance_set_parent (entrance, dotdot);
   return KERN_SUCCESS;
@@ -532,8 +539,6 @@ answer_sync (int wait, int children)
   return result;
 }
 
-static struct file_system mount = { answer_root, answer_sync, NULL };
-
 static void
 before_fork (void)
 {
@@ -576,7 +581,7 @@ run_translator (const struct options *options, struct complaint *complaint)
     setpriority (PRIO_PROCESS, 0, 0);
   pthread_atfork (before_fork, after_fork, after_fork_in_server);
   self.options = options;
-  mount.host = options->argument;
+  mount = (struct file_system){ answer_root, answer_sync, options->argument };
   file_system = &mount;
   pthread_mutex_lock (&self.lock);
   good = options->lazy || have_root (complaint);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* /proc/mounts is a plain file here. settrans writes it, and df reads it. The C library leaves out
-   the mounts that have died or moved since (node/posix/proc_files.c).  */
+   the mounts that have died or moved since (node/posix/proc_mounts.c).  */
 #ifndef MOUNT_TABLE_H
 #define MOUNT_TABLE_H
 

@@ -24,12 +24,10 @@
 #include <hurd/process_identity.h>
 
 #define FOLDER "/proc/"
-#define MOUNTS FOLDER "mounts"
 
 enum { TEXT_BYTES_MAX = 256 << 10, KIB = 1024, LINKS_MAX = 8 };
 enum { STAT_FIELDS = 52, STAT_FIELDS_KNOWN = 24 };
 enum { TASK_LIMIT_MS = 1000 }; /* for all answers of a task, which may be on a silent machine */
-enum { MOUNT_LIMIT_MS = 500 }; /* for an answer about a mount point, which may lie in a mount */
 
 struct text
 {
@@ -204,7 +202,11 @@ write_status (struct text *text)
        info.virtual_size / KIB, info.resident_size / KIB);
 }
 
-static void write_mounts (struct text *text);
+static void
+write_mounts (struct text *text)
+{
+  proc_mounts_read (text->bytes, TEXT_BYTES_MAX, &text->used);
+}
 
 static const struct
 {
@@ -287,80 +289,6 @@ write_stat (struct text *text, int pid)
     put (text, " 0");
   put (text, "\n");
   return true;
-}
-
-/* ---- mounts.  settrans writes the table, but does not see a translator die or move.  */
-
-/* Copies the second field of LINE to PATH, which has HURD_NAME_SIZE bytes, and decodes its octal
-   escapes.  False if it is no absolute path that fits.  */
-static bool
-mount_point (const char *line, char *path)
-{
-  const char *at = line + strcspn (line, " \n");
-  size_t used = 0;
-
-  if (*at++ != ' ' || *at != '/')
-    return false;
-  for (; !strchr (" \n", *at) && used < HURD_NAME_SIZE - 1; at++)
-    if (*at == '\\' && strspn (at + 1, "01234567") >= 3)
-      {
-        path[used++] = (at[1] & 7) << 6 | (at[2] & 7) << 3 | (at[3] & 7);
-        at += 3;
-      }
-    else
-      path[used++] = *at;
-  path[used] = '\0';
-  return *at == ' ';
-}
-
-/* Tells whether the path in LINE is known to have no translator.  Its mount is not asked.  */
-static bool
-mount_is_gone (const char *line)
-{
-  char path[HURD_NAME_SIZE];
-  unsigned before_ms = posix_self ()->request_limit_ms;
-  io_statbuf_t status;
-  mach_port_t node;
-
-  if (!mount_point (line, path) || strcmp (path, "/") == 0)
-    return false;
-  posix_self ()->request_limit_ms = MOUNT_LIMIT_MS;
-  int error = lookup_from (MACH_PORT_NULL, path + 1, HURD_O_NOTRANS, 0, &node);
-  if (error == 0)
-    {
-      error = FORSAKABLE (io_stat (node, &status));
-      drop_port (node);
-    }
-  posix_self ()->request_limit_ms = before_ms;
-  return error ? error == HURD_ENOENT || error == HURD_ENOTDIR
-               : !(status.st_mode & (HURD_S_IATRANS | HURD_S_IPTRANS));
-}
-
-/* Writes the table without the mounts that are gone.  False if there are none.  */
-static bool
-write_living_mounts (struct text *text)
-{
-  mach_port_t table;
-
-  if (lookup_from (MACH_PORT_NULL, &MOUNTS[1], HURD_O_READ, 0, &table))
-    return false;
-  long size = read_from_start (table, text->bytes, TEXT_BYTES_MAX - 1);
-  drop_port (table);
-  for (long at = 0, length; at < size; at += length)
-    {
-      length = strcspn (text->bytes + at, "\n") + 1;
-      if (mount_is_gone (text->bytes + at))
-        continue;
-      memmove (text->bytes + text->used, text->bytes + at, length);
-      text->used += length;
-    }
-  return (long)text->used < size;
-}
-
-static void
-write_mounts (struct text *text)
-{
-  write_living_mounts (text);
 }
 
 /* ---- */
@@ -510,7 +438,7 @@ proc_file_make (const char *path, mach_port_t *file)
   vm_address_t memory = 0;
   int pid, error;
   const char *name = name_of_process (path, &pid);
-  bool is_mounts = strcmp (path, MOUNTS) == 0;
+  bool is_mounts = strcmp (path, PROC_MOUNTS) == 0;
 
   if (name && pid == sys_getpid ())
     {
@@ -532,7 +460,10 @@ proc_file_make (const char *path, mach_port_t *file)
   if (write)
     write (&text);
   if (is_mounts) /* after ENOENT the caller opens the table itself, as on a full disk */
-    error = write_living_mounts (&text) && make_file (&text, file) == 0 ? 0 : HURD_ENOENT;
+    error
+        = proc_mounts_read (text.bytes, TEXT_BYTES_MAX, &text.used) && make_file (&text, file) == 0
+              ? 0
+              : HURD_ENOENT;
   else
     error = write || write_stat (&text, pid) ? make_file (&text, file) : HURD_ENOENT;
   vm_deallocate (mach_task_self (), memory, TEXT_BYTES_MAX);

@@ -19,4 +19,9 @@ int proc_program_path (const char *path, char *program);
 /* Tells whether PATH is /proc/self, or /proc/PID for a process or zombie of our home node.  */
 bool proc_is_process_folder (const char *path);
 
+#define PROC_MOUNTS "/proc/mounts"
+/* (proc_mounts.c) Writes the present mounts to TEXT, which has ROOM bytes of zeroes.  Stores their
+   length in *USED.  Returns whether they differ from the file PROC_MOUNTS.  */
+bool proc_mounts_read (char *text, size_t room, size_t *used);
+
 #endif

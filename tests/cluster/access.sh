@@ -48,6 +48,9 @@ contains "ro: /proc/mounts says so" ' /m netmsg ro ' "$(on 2 'cat /proc/mounts')
 cluster switch delay 600 >/dev/null || bail_out "the line is slow"
 contains "ro: ... also on a slow line" ' /far netmsg ro ' "$(on 2 'mkdir /far; settrans -a /far netmsg node1; cat /proc/mounts')"
 cluster switch clear >/dev/null && on 2 'settrans -g /far' || bail_out "the line is fast again"
+equal "ro: ... and for lazy and passive mounts, once they are used" 'ro ro' "$(on 2 'mkdir /lazy /passive
+	settrans -a /lazy netmsg --lazy node1; settrans /passive netmsg node1; ls /lazy /passive >/dev/null
+	grep -E " /(lazy|passive) " /proc/mounts | cut -d " " -f 4; settrans -g /lazy; settrans -gp /passive' | xargs)"
 refused "ro: writing" "$erofs" 'echo new >/m/srv/plain'
 refused "ro: appending" "$erofs" 'echo new >>/m/srv/plain'
 refused "ro: creating" "$erofs" 'echo new >/m/srv/new'
