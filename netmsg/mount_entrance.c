@@ -3,6 +3,7 @@
 
 #include "held_port.h"
 #include "hurd_numbers.h"
+#include "options.h"
 
 #include <hurd/fs.h>
 #include <hurd/io.h>
@@ -114,4 +115,34 @@ entrance_below (mach_port_t realnode, mach_port_t dotdot, mach_port_t *rooted)
   drop (&closed);
   drop (&whole);
   return result;
+}
+
+kern_return_t
+entrance_make_link (mach_port_t *realnode, const char *target)
+{
+  static const char program[] = "/hurd/symlink";
+  char translator[sizeof program + LINK_TARGET_BYTES];
+  mach_port_t link;
+  kern_return_t result = dir_mkfile (*realnode, WIRE_O_WRITE, 0777, &link);
+
+  if (result != KERN_SUCCESS)
+    return result;
+  memcpy (translator, program, sizeof program);
+  strcpy (translator + sizeof program, target);
+  result = file_set_translator (link, FS_TRANS_SET, 0, 0, translator,
+                                sizeof program + strlen (target) + 1, MACH_PORT_NULL,
+                                MACH_MSG_TYPE_COPY_SEND);
+  drop (result == KERN_SUCCESS ? realnode : &link);
+  if (result == KERN_SUCCESS)
+    *realnode = link;
+  return result;
+}
+
+kern_return_t
+entrance_follow_link (const char *target, struct opened *opened)
+{
+  drop (&opened->file);
+  opened->retry = FS_RETRY_MAGICAL;
+  strcpy (opened->name, target);
+  return KERN_SUCCESS;
 }

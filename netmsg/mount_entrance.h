@@ -41,6 +41,13 @@ void entrance_set_parent (struct entrance *entrance, mach_port_t dotdot);
    file's server, and the caller then gets no right.  */
 kern_return_t entrance_below (mach_port_t realnode, mach_port_t dotdot, mach_port_t *rooted);
 
+/* Replaces *REALNODE, the directory below the mount, by a nameless symbolic link to TARGET.  That
+   has less than LINK_TARGET_BYTES.  After an error of the server, *REALNODE is as before.  */
+kern_return_t entrance_make_link (mach_port_t *realnode, const char *target);
+
+/* Makes OPENED send the lookup on to TARGET, an absolute path.  Drops OPENED's file.  */
+kern_return_t entrance_follow_link (const char *target, struct opened *opened);
+
 /* Returns in *FILE the root for REQUESTER, which ENTRANCE owns.  *IS_NEW tells whether this call
    has made it.  An error is that of the root's server.  */
 kern_return_t entrance_root (struct entrance *entrance, const struct requester *requester,

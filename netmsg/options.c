@@ -22,12 +22,20 @@ const char options_help[]
       "  -f, --foreground          do not go into the background\n"
       "  -l, --lazy                as translator: connect to HOST when MNT is first used\n"
       "      --nesting=N           as translator: look empty behind more than N other mounts\n"
+      "      --link=PATH           as translator: be a link to PATH instead of looking empty\n"
       "      --no-cache            as translator: ask HOST each time, and keep no answer\n"
       "  -d, --debug               log to standard error; with status: also show all counters\n"
       "      --help                show this help\n"
       "      --version             show the version\n";
 
-enum { OPTION_HELP = 256, OPTION_VERSION, OPTION_CACHE, OPTION_NO_CACHE, OPTION_NESTING };
+enum {
+  OPTION_HELP = 256,
+  OPTION_VERSION,
+  OPTION_CACHE,
+  OPTION_NO_CACHE,
+  OPTION_NESTING,
+  OPTION_LINK
+};
 
 static const struct option long_options[] = {
   { "serve", optional_argument, NULL, 's' },
@@ -38,6 +46,7 @@ static const struct option long_options[] = {
   { "foreground", no_argument, NULL, 'f' },
   { "lazy", no_argument, NULL, 'l' },
   { "nesting", required_argument, NULL, OPTION_NESTING },
+  { "link", required_argument, NULL, OPTION_LINK },
   { "cache", no_argument, NULL, OPTION_CACHE },
   { "no-cache", no_argument, NULL, OPTION_NO_CACHE },
   { "debug", no_argument, NULL, 'd' },
@@ -74,6 +83,11 @@ take_option (int option, struct options *options, struct complaint *complaint)
                          PATH_DEPTH_MAX);
       options->nesting = number;
       return true;
+    case OPTION_LINK:
+      options->link = optarg;
+      return (optarg[0] == '/' && strlen (optarg) < LINK_TARGET_BYTES)
+             || complain (complaint, "'%s': a link must start with /, and have less than %d bytes",
+                          optarg, LINK_TARGET_BYTES);
     case 'k':
       options->key_file = optarg;
       return true;

@@ -10,6 +10,7 @@
 #define DEFAULT_KEY_FILE "/etc/netmsg/key"
 #define DEFAULT_PEERS_FILE "/etc/netmsg/authorized_peers"
 #define DEFAULT_SERVED_PATH "/"
+#define LINK_TARGET_BYTES 256 /* of --link, with the final zero */
 
 enum verb {
   VERB_SERVE,     /* netmsg -s [PATH] */
@@ -34,6 +35,7 @@ struct options
   bool foreground;
   bool cache;       /* a translator lets netmsg answer from memory */
   unsigned nesting; /* a translator hides from paths that have crossed more mounts */
+  const char *link; /* a hidden translator is a symbolic link to this path; or NULL */
   bool lazy;        /* a translator asks for its root only when somebody wants it */
 };
 

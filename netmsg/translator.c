@@ -49,7 +49,7 @@ static struct translator
 {
   const struct options *options;
   mach_port_t control;      /* control port for the parent file system */
-  mach_port_t realnode;     /* the file below the mount */
+  mach_port_t realnode;     /* the file below the mount, or the link of --link */
   mach_port_t server;       /* this node's netmsg; used by the asking thread only */
   pthread_mutex_t lock;     /* protects the rest */
   mach_port_t root;         /* the root that HOST serves, or MACH_PORT_NULL */
@@ -408,6 +408,8 @@ open_root (mach_port_t dotdot, const struct requester *requester, struct opened 
       flags |= entrance->hidden ? WIRE_O_NOTRANS : 0;
     }
   bool is_far = result == KERN_SUCCESS && !entrance->hidden && !self.is_local;
+  bool follows = result == KERN_SUCCESS && entrance->hidden && self.options->link != NULL
+                 && !(flags & WIRE_O_NOLINK);
   bool complains = !reached && !self.has_complained;
   self.has_complained |= complains;
   forget_lookup (&lookup);
@@ -415,6 +417,8 @@ open_root (mach_port_t dotdot, const struct requester *requester, struct opened 
   /* Standard error may be a pipe that nobody empties.  */
   if (complains && poll (&(struct pollfd){ STDERR_FILENO, POLLOUT }, 1, MOUNT_REPORT_MS) > 0)
     fprintf (stderr, "netmsg: %s\n", complaint.text);
+  if (follows)
+    return entrance_follow_link (self.options->link, opened);
   if (result == KERN_SUCCESS)
     result = reopen (&opened->file, flags, is_far, opened);
   return result;
@@ -500,6 +504,8 @@ start_up (mach_port_t bootstrap, struct complaint *complaint)
   if (result == KERN_SUCCESS)
     result = fsys_startup (bootstrap, WIRE_O_READ, self.control, MACH_MSG_TYPE_MAKE_SEND,
                            &self.realnode);
+  if (result == KERN_SUCCESS && self.options->link != NULL)
+    result = entrance_make_link (&self.realnode, self.options->link);
   if (result == KERN_SUCCESS)
     result
         = mach_port_request_notification (mach_task_self (), self.control, MACH_NOTIFY_NO_SENDERS,

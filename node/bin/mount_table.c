@@ -57,7 +57,7 @@ connects_at_once (char **program)
 {
   for (char **word = program + 1; *word != NULL; word++)
     if (fnmatch ("-l*", *word, 0) == 0 || fnmatch ("-[!-]*l*", *word, 0) == 0
-        || fnmatch ("--l*", *word, 0) == 0)
+        || fnmatch ("--la*", *word, 0) == 0)
       return false;
   return fnmatch ("*/netmsg", program[0], 0) == 0;
 }

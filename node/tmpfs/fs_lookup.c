@@ -222,12 +222,14 @@ enter_translator (struct walk *walk, struct node *node)
   if (error)
     return error;
   refer_port (control);
+  /* The translator may be a link, which a final slash follows.  */
+  int flags = is_last (walk) ? walk->flags & ~(walk->must_be_directory ? HURD_O_NOLINK : 0) : 0;
   error = lookup_call_begin (&wait, node);
   if (!error)
-    error = lookup_call_end (
-        &wait, fsys_getroot (control, dotdot, MACH_MSG_TYPE_COPY_SEND, ids->users, ids->user_count,
-                             ids->groups, ids->group_count, is_last (walk) ? walk->flags : 0,
-                             &result->retry, name, &result->port));
+    error = lookup_call_end (&wait,
+                             fsys_getroot (control, dotdot, MACH_MSG_TYPE_COPY_SEND, ids->users,
+                                           ids->user_count, ids->groups, ids->group_count, flags,
+                                           &result->retry, name, &result->port));
   mach_port_deallocate (mach_task_self (), dotdot);
   if (error == MIG_SERVER_DIED || error == MACH_SEND_INVALID_DEST)
     {

@@ -7,6 +7,11 @@ for k in 1 2 3; do
 	equal "node $k finds the files of all nodes" 'node1 node2 node3' \
 		"$(on "$k" 'echo $(cat /n/*/etc/hostname | sort)')"
 done
+equal "find lists each node once" '/etc/hostname /n/node2/etc/hostname /n/node3/etc/hostname 0' \
+	"$(on 1 'find / -mindepth 1 -name hostname -print -o -name n -o -name "node?" -o -name etc -o -prune >/tmp/found
+		s=$?; sort /tmp/found; echo $s' | xargs)"
+equal "... and a neighbour's mounts are links" '/n/node3 node3 node1 directory' \
+	"$(on 1 'cd /n/node2/n; readlink node3; cat node3/etc/hostname node1/etc/hostname; stat -c %F node3/; cd /' | xargs)"
 
 refused() # TEXT NODE COMPLAINT
 {
@@ -155,8 +160,10 @@ equal "node 1 relays between them" '0 1 2 3 4 5 6 7 8 9' "$(on 1 120 'on node2 c
 at_most "... and only the first right waits for that" 40 $(($(now_ms) - start))
 contains "... and gathers no writes, since the writer's close could not wait for them" '^cache of node3: .* 0 writes gathered' \
 	"$(on 1 'on node2 dd if=/dev/zero bs=16 count=100 >/n/node3/tmp/small 2>/dev/null && netmsg status')"
+on 1 'settrans -ac /third netmsg node3' || bail_out "node 1 has a mount that it shows to its peers"
 equal "... but not for a program, which would outlive its home node" 255 \
-	"$(on 2 'ln -s /n/node1/n/node3 /n/far; on node1 on far true 2>/dev/null; echo $?; rm /n/far')"
+	"$(on 2 'ln -s /n/node1/third /n/far; on node1 on far true 2>/dev/null; echo $?; rm /n/far')"
+on 1 'settrans -g /third'
 on 1 '(on node2 /tests/cluster/exchange serve /n/node3/tmp/socket >/tmp/served 2>&1 &)
 	await-text listening /tmp/served' || bail_out "node 2 listens in a folder of node 3"
 cluster switch heal >/dev/null
