@@ -10,6 +10,8 @@
 #include <request_limit.h>
 #include <string.h>
 
+enum { REFUSAL_MAX_US = 1000000 }; /* a mount that fails later has waited for its host */
+
 enum node_state { NODE_IDLE, NODE_CONNECTING, NODE_OURS };
 
 struct node
@@ -17,7 +19,8 @@ struct node
   char name[NODE_NAME_BYTES]; /* empty: the entry is free */
   enum node_state state;
   uint64_t tried_at;
-  bool listed; /* /n had the name at the last look */
+  bool listed;    /* /n had the name at the last look */
+  bool is_silent; /* its mount has waited for the host in vain, and has not worked since */
   struct peer *peer;
   mach_port_t translator; /* send right to the mount's control port, or null */
   string_t host;          /* that the translator has mounted; empty: there is none */
@@ -88,6 +91,7 @@ connect_node (void *argument)
   mach_port_t root, exec = MACH_PORT_NULL, door = MACH_PORT_NULL;
   mach_port_t below, translator = MACH_PORT_NULL;
   string_t host = "";
+  uint64_t begun_at = now_us ();
 
   strcat (strcpy (path, NODES "/"), node->name);
   posix_limit_requests (SILENCE_MS);
@@ -103,6 +107,8 @@ connect_node (void *argument)
   fsys_get_source (translator, host);
   pthread_mutex_lock (&server.lock);
   forget_mount (node);
+  node->is_silent
+      = root == MACH_PORT_NULL && (node->is_silent || now_us () > begun_at + REFUSAL_MAX_US);
   node->translator = translator;
   memcpy (node->host, host, sizeof host - 1);
   found (node, root, exec, door);
@@ -186,7 +192,7 @@ mounts_count (unsigned *slots, unsigned *unknown)
   for (unsigned i = 0; i < node_count; i++)
     /* The answer to a greeting can come while the next attempt is under way.  */
     if (!is_connected (&nodes[i])
-        && (nodes[i].state == NODE_CONNECTING
+        && (nodes[i].state == NODE_CONNECTING || nodes[i].is_silent
             || (nodes[i].peer != NULL && now < nodes[i].peer->greeted_at + GREETING_US)))
       ++*unknown;
     else if (nodes[i].peer != NULL && nodes[i].peer->channel.out != MACH_PORT_NULL)
