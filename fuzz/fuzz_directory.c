@@ -24,11 +24,17 @@
 #include <hurd/fs.h>
 #include <hurd/io.h>
 
-/* No pager fails here.  */
+/* No pager fails here, and no buffer has a hole.  */
 bool
 posix_guarded_write_all (void *address, size_t size)
 {
   return true;
+}
+
+bool
+posix_has_hole (const void *address, size_t size, const void *new, size_t new_size)
+{
+  return false;
 }
 
 long
