@@ -6,7 +6,6 @@
 #include "hurd_numbers.h"
 #include "mach/reply.h"
 
-#include <hurd/fs.h>
 #include <mach.h>
 #include <stdio.h>
 #include <string.h>
@@ -15,16 +14,6 @@
 #define PROGRAM_NAME "netmsg"
 
 const struct file_system *file_system;
-
-const char *
-file_system_access (mach_port_t root)
-{
-  fsys_statfsbuf_t space;
-
-  if (file_statfs (root, &space) != KERN_SUCCESS)
-    return NULL;
-  return space.f_flag & WIRE_ST_RDONLY ? "--readonly" : "--writable";
-}
 
 bool
 request_is_sound (const mach_msg_header_t *request)

@@ -42,10 +42,6 @@ struct file_system
 /* The file system that fsys_server answers for.  Set it before the first request.  */
 extern const struct file_system *file_system;
 
-/* Asks the server of ROOT, which stays the caller's, whether it allows changes.  Returns
-   "--readonly" or "--writable", as the Hurd's file systems say it.  NULL: it does not tell.  */
-const char *file_system_access (mach_port_t root);
-
 /* Returns whether MIG's server code may see the request.  If not, answer that there is no such
    call.  MIG's code computes with the counts in a message, and a count of 2^30 words overflows to 0
    bytes, so the next item is read from a wrong place.  The kernel does not check a message that is

@@ -117,6 +117,16 @@ entrance_below (mach_port_t realnode, mach_port_t dotdot, mach_port_t *rooted)
   return result;
 }
 
+const char *
+entrance_access (mach_port_t root)
+{
+  fsys_statfsbuf_t space;
+
+  if (file_statfs (root, &space) != KERN_SUCCESS)
+    return NULL;
+  return space.f_flag & WIRE_ST_RDONLY ? "--readonly" : "--writable";
+}
+
 kern_return_t
 entrance_make_link (mach_port_t *realnode, const char *target)
 {

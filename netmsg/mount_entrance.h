@@ -41,6 +41,10 @@ void entrance_set_parent (struct entrance *entrance, mach_port_t dotdot);
    file's server, and the caller then gets no right.  */
 kern_return_t entrance_below (mach_port_t realnode, mach_port_t dotdot, mach_port_t *rooted);
 
+/* Asks the server of ROOT, which stays the caller's, whether it allows changes.  Returns
+   "--readonly" or "--writable", as the Hurd's file systems say it.  NULL: it does not tell.  */
+const char *entrance_access (mach_port_t root);
+
 /* Replaces *REALNODE, the directory below the mount, by a nameless symbolic link to TARGET.  That
    has less than LINK_TARGET_BYTES.  After an error of the server, *REALNODE is as before.  */
 kern_return_t entrance_make_link (mach_port_t *realnode, const char *target);

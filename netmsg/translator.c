@@ -252,7 +252,7 @@ reparent (struct entrance *entrance, mach_port_t dotdot, bool hidden, struct pla
   if (!self.asking)
     netmsg_mount_parent (self.server, dotdot, MACH_MSG_TYPE_COPY_SEND, place->is_public);
   if (!hidden && !self.knows_access)
-    mount.access = file_system_access (self.root);
+    mount.access = entrance_access (self.root);
   self.knows_access |= !hidden;
   allow_cache (entrance, rooted);
   entrance_set_parent (entrance, dotdot);
