@@ -15,10 +15,12 @@ quick_scenarios='guide rights'
 quick_worlds=500
 
 # The usual tests must end within 20 minutes after the build. So many tests repeat their steps less
-# often without DROVE_ALL, and the stress tests need it. These scenarios and programs flood a node,
-# use up its memory, or repeat other tests under faults or a tracer.
-stress_tests='traced-tests overload swarm storm mmap-stress rpctrace-attach demo-under-faults'
-stress_tests+=' dirty-pages unread rpctrace-output posix-shortage-crowds posix-shortage-hidden'
+# often without DROVE_ALL, and these scenarios and programs need it. They flood a node, or use up its
+# memory. Or they repeat other tests under faults or a tracer, or add to a scenario that always runs.
+long_tests='overload swarm storm mmap-stress garbage'
+long_tests+=' dirty-pages unread posix-shortage-crowds posix-shortage-hidden'
+long_tests+=' traced-tests demo-under-faults'
+long_tests+=' rpctrace-attach rpctrace-output rpctrace-races rpctrace-servers remote-exec on-limits'
 
 # These tests of the host only compute, and their clocks are simulated. They run at a low priority,
 # and so use the time in which the nodes wait.
@@ -102,7 +104,7 @@ count_tap() # NAME LOG STATUS LIMIT_S
 
 is_left_out() # NAME
 {
-	[ -z "${DROVE_ALL:-}" ] && [[ " $stress_tests " = *" $1 "* ]]
+	[ -z "${DROVE_ALL:-}" ] && [[ " $long_tests " = *" $1 "* ]]
 }
 
 host_test() # NAME LIMIT_S [WRAPPER...]
@@ -295,10 +297,10 @@ quick_lanes()
 }
 
 # Each scenario or program that is left out counts as one skipped test.
-skip_stress_tests()
+skip_long_tests()
 {
-	say "skipped without --all: $stress_tests"
-	echo "0 0 $(wc -w <<<"$stress_tests")" >>"$results"
+	say "skipped without --all: $long_tests"
+	echo "0 0 $(wc -w <<<"$long_tests")" >>"$results"
 }
 
 test_everything()
@@ -312,7 +314,7 @@ test_everything()
 	wait "$side_pid" || count_results 'the side lanes' "$results" 0 0 0 "ended with status $?"
 	side_pid=''
 	show_failures
-	[ -n "${DROVE_ALL:-}${DROVE_QUICK:-}" ] || skip_stress_tests
+	[ -n "${DROVE_ALL:-}${DROVE_QUICK:-}" ] || skip_long_tests
 	read -r passed failed skipped < <(counted)
 	say "$passed passed, $failed failed, $skipped skipped"
 	[ "$failed" = 0 ] && [ "$passed" -gt 0 ]

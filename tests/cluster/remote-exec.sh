@@ -8,9 +8,8 @@ reference=$B/host/reference data=tests/cluster/data
 
 # The input is real data: the list of SQLite's files with their hashes, and Lua's sources.
 mkdir -p "$scratch/input/srv"
-sed -n 's/^F \([^ ]*\) \([0-9a-f]*\).*/\1 \2/p' "$B/src/sqlite3/manifest" |
-	head -n "$(amount 400 10000)" >"$scratch/input/srv/files.txt"
-cat "$B"/src/lua5.4/src/*.c | head -n "$(amount 4000 100000)" >"$scratch/input/srv/text"
+sed -n 's/^F \([^ ]*\) \([0-9a-f]*\).*/\1 \2/p' "$B/src/sqlite3/manifest" >"$scratch/input/srv/files.txt"
+cat "$B"/src/lua5.4/src/*.c >"$scratch/input/srv/text"
 cp "$data"/*.lua "$data"/*.sql "$scratch/input/srv/"
 (cd "$scratch/input/srv" && "$top/$reference/sqlite3" data.db <load.sql && "$top/$reference/sqlite3" data.db <query.sql >../db.wanted &&
 	"$top/$reference/lua" words.lua text >../words.wanted) || bail_out "the same programs run on this machine"

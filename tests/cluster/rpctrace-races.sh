@@ -4,9 +4,7 @@
 # attaches to or detaches from. Also tests a right that arrives very often.
 # DROVE_RPCTRACE_KILLS, DROVE_RPCTRACE_FORKS and DROVE_RPCTRACE_PAIRS_OF_TRACERS set larger numbers.
 . "$(dirname "$0")/../../testbed/scenario.sh"
-kills=${DROVE_RPCTRACE_KILLS:-$(amount 3 8)}
-forks=${DROVE_RPCTRACE_FORKS:-$(amount 100 400)}
-pairs=${DROVE_RPCTRACE_PAIRS_OF_TRACERS:-$(amount 2 6)}
+kills=${DROVE_RPCTRACE_KILLS:-8} forks=${DROVE_RPCTRACE_FORKS:-400} pairs=${DROVE_RPCTRACE_PAIRS_OF_TRACERS:-6}
 boot 1
 t=/tests/cluster
 no_process() { [ "$(on 1 "ps >/tmp/ps; grep -c '[${1:0:1}]${1:1} ' /tmp/ps" 2>&1)" = 0 ]; }
