@@ -69,9 +69,9 @@ equal "a child's files are closed when wait returns" 0 "$still_open"
 equal "a killed child's record lock on another machine has ended when wait returns" 0 \
 	"$(on 1 60 '/tests/cluster/relock /n/node2/tmp/relock killed')"
 equal "killed by a signal" 143 "$(on 1 'on node3 sleep 100 & sleep 2; kill $!; wait $!; echo $?' | tail -n 1)"
-contains "ps on any node shows where a program runs" '[0-9]+ .*node3 .*sleep 100' \
-	"$(on 1 60 'on node3 sleep 100 & for try in 1 2 3 4 5; do sleep 2; on node2 ps >/tmp/ps; grep -q "node3 .*sleep 100" /tmp/ps && break; done
-	cat /tmp/ps; kill $!')"
+# The patterns for ps begin at the column TIME, because the command "on node3 sleep" names the node too.
+passes "ps on any node shows where a program runs" on 1 60 'on node3 sleep 100 &
+	until on node2 ps >/tmp/ps; grep -E "[0-9] node3 +sleep 100" /tmp/ps; do sleep 0.2; done; kill $!'
 equal "... and does not call a node with 80 programs silent" 'listed 0' \
 	"$(on 1 60 'on node2 "for i in \$(seq 80); do sleep 99 & done; wait" &
 	until [ $(pidof sleep 2>/dev/null | wc -w) -ge 80 ]; do sleep 0.3; done; ps; killall sleep; wait' |
@@ -101,7 +101,7 @@ equal "the turn of a dead thread ends" 0 \
 
 # Processes whose home is another node.
 on 2 'sleep 201 & sleep 202 & on node3 sleep 203 &
-	until ps >/tmp/ps; [ $(grep -cE "node2 +sleep 20[12]|node3 +sleep 203" /tmp/ps) = 3 ]; do sleep 0.2; done; cat /tmp/ps' >"$scratch/ps" || bail_out "node 2 runs programs"
+	until ps >/tmp/ps; [ $(grep -cE "[0-9] (node2 +sleep 20[12]|node3 +sleep 203)" /tmp/ps) = 3 ]; do sleep 0.2; done; cat /tmp/ps' >"$scratch/ps" || bail_out "node 2 runs programs"
 pid() { awk -v program="$1" '$NF == program { print $1 }' "$scratch/ps"; }
 contains "a pid says its home" '^2000[0-9][0-9]$' "$(pid 201)"
 equal "ps shows the processes of all nodes" 'node2 sleep 201 node2 sleep 202 node3 sleep 203' \
