@@ -80,7 +80,9 @@ bool translators_root (mach_port_t control, const_idarray_t users, mach_msg_type
 /* Returns all tasks of the node.  The caller owns the array and a send right to each task.  On
    failure returns 0, and *TASKS is NULL.  */
 mach_msg_type_number_t all_tasks (mach_port_t **tasks);
-/* Frees a result of all_tasks or task_threads, and its rights.  */
+/* The same for all threads.  */
+mach_msg_type_number_t all_threads (mach_port_t **threads);
+/* Frees a result of all_tasks, all_threads or task_threads, and its rights.  */
 void release_ports (mach_port_t *ports, mach_msg_type_number_t count);
 /* Returns whether THREAD runs, or waits only for the processor.  The right stays the caller's.  */
 bool thread_is_runnable (mach_port_t thread);
@@ -126,12 +128,14 @@ struct turns
 {
   bool probe_has_run;  /* since the last step */
   long next_ns;        /* no turn is given before this uptime */
+  long next_aging_ns;  /* the same for the aging of threads */
   unsigned task_index; /* among all tasks: the last one that had a turn */
   unsigned seed;
 };
 /* Starts a thread that notices when nice programs starve.  It uses TURNS for ever.  */
 void turns_prepare (struct turns *turns);
-/* Lets one starving program run for a tick, if that is due.  The caller must go first.  */
+/* Lets one starving program run for a tick, or has waiting threads age, if that is due.  The caller
+   must go first.  */
 void turns_step (struct turns *turns);
 
 /* ---- disks.c */

@@ -24,17 +24,29 @@ default_processors (void)
   return control;
 }
 
-mach_msg_type_number_t
-all_tasks (mach_port_t **tasks)
+static mach_msg_type_number_t
+list_all (typeof (processor_set_tasks) *list, mach_port_t **ports)
 {
   mach_port_t control = default_processors ();
   mach_msg_type_number_t count = 0;
 
-  *tasks = NULL;
-  if (processor_set_tasks (control, tasks, &count) != KERN_SUCCESS)
+  *ports = NULL;
+  if (list (control, ports, &count) != KERN_SUCCESS)
     count = 0;
   mach_port_deallocate (mach_task_self (), control);
   return count;
+}
+
+mach_msg_type_number_t
+all_tasks (mach_port_t **tasks)
+{
+  return list_all (processor_set_tasks, tasks);
+}
+
+mach_msg_type_number_t
+all_threads (mach_port_t **threads)
+{
+  return list_all (processor_set_threads, threads);
 }
 
 void

@@ -1,9 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Gives turns to nice programs that starve.
+/* Gives turns to threads that starve.
 
    The kernel always prefers a new thread to a nice one, however long that has waited.  So a stream
    of short programs would stop every nice program, and all that wait for it.  init therefore hands
-   its own time slice to nice threads.  That changes no priority.  */
+   its own time slice to nice threads.  That changes no priority.
+
+   A thread that has computed has a low priority too, which the kernel raises while the thread waits
+   for the processor.  But the kernel overlooks a thread that is just being suspended or aborted, or
+   that cannot be interrupted.  No signal could end its process.  So init makes the kernel raise the
+   priorities of these threads, too.  The kernel calls that aging.  */
 #include <pthread.h>
 #include <stdlib.h>
 #include <sys/param.h>
@@ -19,6 +24,7 @@ enum {
   TURN_NS = 10000000,
   PAUSE_PER_TURN = 15, /* the other programs keep so many times the length of a turn */
   PAUSE_MAX_NS = 2000000000,
+  AGING_PAUSE_NS = 1000000000, /* and PAUSE_PER_TURN times as long as the aging has taken */
 };
 
 /* The probe is as nice as a program can be, so it starves whenever one does.  It takes no lock.  */
@@ -107,11 +113,36 @@ give_next_turn (struct turns *turns)
   release_ports (tasks, count);
 }
 
+/* The kernel catches up on a thread's aging when it queues the thread again.  */
+static void
+age_threads (void)
+{
+  mach_port_t *threads;
+  mach_msg_type_number_t count = all_threads (&threads);
+
+  for (unsigned i = 0; i < count; i++)
+    {
+      struct thread_basic_info info;
+      mach_msg_type_number_t size = THREAD_BASIC_INFO_COUNT;
+
+      if (thread_info (threads[i], THREAD_BASIC_INFO, (thread_info_t)&info, &size) == KERN_SUCCESS
+          && info.run_state == TH_STATE_RUNNING && info.cur_priority > info.base_priority)
+        thread_priority (threads[i], info.base_priority, FALSE);
+    }
+  release_ports (threads, count);
+}
+
 void
 turns_step (struct turns *turns)
 {
   long began_ns = tick_ns ();
 
+  if (began_ns >= turns->next_aging_ns)
+    {
+      age_threads ();
+      turns->next_aging_ns = began_ns + AGING_PAUSE_NS + (tick_ns () - began_ns) * PAUSE_PER_TURN;
+      return;
+    }
   if (__atomic_exchange_n (&turns->probe_has_run, false, __ATOMIC_RELAXED))
     turns->next_ns = began_ns + STARVED_NS;
   if (began_ns < turns->next_ns)
