@@ -4,7 +4,7 @@
 #include "process.h"
 #include "carried.h"
 #include "files.h"
-#include "mach/priority.h"
+#include "mach/empty_task.h"
 #include "mapped_output.h"
 #include "prototypes.h"
 #include "robust.h"
@@ -99,9 +99,21 @@ posix_process_start (const struct posix_startup *startup)
     signals_take (NULL);
 }
 
+/* Nobody can reach a task that ends itself, while the kernel waits for its other threads.  Those
+   may starve, or wait for a silent pager.  During vfork, the process server would end the wrong
+   task.  */
+static bool
+needs_help_to_end (void)
+{
+  return posix_process.vforked == MACH_PORT_NULL
+         && (!signal_is_only_thread () || posix_self ()->thread == signal_state.thread);
+}
+
 void
 process_tell_end (int status, bool tidy)
 {
+  int code = tidy ? HURD_EXIT_TIDY : needs_help_to_end () ? HURD_EXIT_BY_SERVER : 0;
+
   if (MACH_PORT_VALID (machine_root ()) || usage_carried.self.resident_kib >= USAGE_NOTABLE_KIB)
     {
       struct processor_time used = usage_at_end ();
@@ -109,7 +121,8 @@ process_tell_end (int status, bool tidy)
       proc_tell_usage (posix_process.proc, used.user_us, used.system_us, used.resident_kib);
     }
   /* This waits for the answer: news of the task's death could overtake the status.  */
-  proc_mark_exit (posix_process.proc, status, tidy ? HURD_EXIT_TIDY : 0);
+  if (proc_mark_exit (posix_process.proc, status, code) == 0 && code == HURD_EXIT_BY_SERVER)
+    suspend_for_end (mach_task_self ());
 }
 
 void
@@ -164,10 +177,10 @@ sys_exit_group (int status)
   signal_hold_kicks ();
   if (ends_early)
     leave_slot ();
-  if (posix_process.proc)
-    process_tell_end ((status & 0xff) << 8, ends_early);
   if (posix_boot_host_priv) /* the first task ends: the node cannot go on */
     host_reboot (posix_boot_host_priv, 0);
+  if (posix_process.proc)
+    process_tell_end ((status & 0xff) << 8, ends_early);
   process_end_task ();
 }
 

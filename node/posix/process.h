@@ -113,7 +113,8 @@ void signal_thread_announce (void);
 
 /* Tells the process server that this process ends with STATUS.  A program on another machine also
    tells its processor time, because the process server can ask only its own kernel.
-   For TIDY see HURD_EXIT_TIDY.  */
+   For TIDY see HURD_EXIT_TIDY.  If the program has a thread besides the caller, the process server
+   usually ends the task, and this call does not return.  */
 void process_tell_end (int status, bool tidy);
 
 #endif

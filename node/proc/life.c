@@ -5,26 +5,6 @@
 #include "process_identity_server.h"
 #include "interrupt_server.h"
 
-kern_return_t
-S_proc_mark_exit (mach_port_t port, int status, int sigcode)
-{
-  struct process *process = process_of_port (port);
-
-  if (!process)
-    return HURD_EOPNOTSUPP;
-  /* The first report counts.  One that comes just after an exec is the old task's: a signal was to
-     end it, and its sender will send that signal to the new task.  */
-  if (process->life == LIFE_ZOMBIE || process->exit_marked || process->new_program)
-    return HURD_EBUSY;
-  process->exit_marked = true;
-  usage_note (process);
-  process->status = status;
-  process->sigcode = 0;
-  if (MACH_PORT_VALID (process->machine))
-    machine_end_task (process, sigcode == HURD_EXIT_TIDY);
-  return 0;
-}
-
 /* Ends PROCESS without its help.  Its parent learns SIGNAL, unless it has reported a status.  */
 static void
 end_by (struct process *process, int signal)
@@ -44,6 +24,28 @@ end_by (struct process *process, int signal)
       end_task (process->task);
       process->is_ending = true;
     }
+}
+
+kern_return_t
+S_proc_mark_exit (mach_port_t port, int status, int sigcode)
+{
+  struct process *process = process_of_port (port);
+
+  if (!process)
+    return HURD_EOPNOTSUPP;
+  /* The first report counts.  One that comes just after an exec is the old task's: a signal was to
+     end it, and its sender will send that signal to the new task.  */
+  if (process->life == LIFE_ZOMBIE || process->exit_marked || process->new_program)
+    return HURD_EBUSY;
+  process->exit_marked = true;
+  usage_note (process);
+  process->status = status;
+  process->sigcode = 0;
+  if (MACH_PORT_VALID (process->machine))
+    machine_end_task (process, sigcode == HURD_EXIT_TIDY);
+  else if (sigcode == HURD_EXIT_BY_SERVER)
+    end_by (process, HURD_SIGKILL);
+  return 0;
 }
 
 /* Process 1 takes no SIGKILL, as on Linux.  */

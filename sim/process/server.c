@@ -198,7 +198,8 @@ call (const struct mk_message *m, mach_port_t right, struct result *r)
       r->error = S_proc_setmsgport (port, reply, once, right, &r->right, &r->how);
       break;
     case REQUEST_MARK_EXIT:
-      r->error = S_proc_mark_exit (port, value, value & 0x7f ? 0 : HURD_EXIT_TIDY);
+      r->error
+          = S_proc_mark_exit (port, value, value & 0x7f ? HURD_EXIT_BY_SERVER : HURD_EXIT_TIDY);
       break;
     case REQUEST_WAIT:
       r->error = S_proc_wait (port, reply, once, -1, 0, &r->first, &code, &usage, &r->second);

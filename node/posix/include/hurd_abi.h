@@ -310,6 +310,9 @@ enum hurd_init_int {
    requests waits.  */
 #define HURD_EXIT_TIDY 1
 
+/* Another one: the process server must end the task, as for SIGKILL.  */
+#define HURD_EXIT_BY_SERVER 2
+
 /* The node's own `whence' for io_seek, for a read that takes several requests.  Like SEEK_CUR, but
    ENXIO if the new position would lie behind the end.  Only for regular files that may be read.  */
 #define HURD_SEEK_CLAIM 0x100

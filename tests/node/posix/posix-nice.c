@@ -5,6 +5,7 @@
 #include <spawn.h>
 #include <stdlib.h>
 #include <sys/resource.h>
+#include "busy_loops.h"
 #include "check.h"
 #include "kill_and_wait.h"
 #include "silent.h"
@@ -12,8 +13,8 @@
 
 #define SELF "/tests/posix-nice"
 
-enum { NICE = 5, NICEST = PRIO_MAX - 1, BUSY_LOOPS = 4, SLEEPING_THREADS = 20, STARTS = 4 };
-enum { BUSY_STEPS = 1000000, REST_US = 200000 };
+enum { NICE = 5, NICEST = PRIO_MAX - 1, SLEEPING_THREADS = 20, STARTS = 4 };
+enum { REST_US = 200000 };
 
 static void *
 sleep_long (void *unused)
@@ -60,39 +61,16 @@ start_sleeper (enum origin origin)
   return pid;
 }
 
-static void *
-compute_briefly (void *unused)
-{
-  for (volatile int i = 0; i < BUSY_STEPS; i++)
-    continue;
-  return NULL;
-}
-
-/* New threads go before nice ones, however long those have waited.  */
-static pid_t
-start_busy_loop (void)
-{
-  pid_t pid = fork ();
-  pthread_t thread;
-
-  while (pid == 0)
-    if (pthread_create (&thread, NULL, compute_briefly, NULL) == 0)
-      pthread_join (thread, NULL);
-  return pid;
-}
-
 static void
 check_end (pid_t pid, int signal, const char *name)
 {
   pid_t loops[BUSY_LOOPS];
 
-  for (int i = 0; i < BUSY_LOOPS; i++)
-    loops[i] = start_busy_loop ();
+  start_busy_loops (loops);
   usleep (REST_US);
   kill (pid, signal);
   int status = status_in_time (pid);
-  for (int i = 0; i < BUSY_LOOPS; i++)
-    kill_and_wait (loops[i]);
+  end_busy_loops (loops);
   check (status == signal, name, "status %d; -1 means that it lives", status);
 }
 

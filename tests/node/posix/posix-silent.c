@@ -37,9 +37,10 @@ wait_for_word (void *page)
   return (void *)syscall (SYS_futex, page, FUTEX_WAIT_PRIVATE, 0, NULL);
 }
 
-/* The pipe loses its writer only when the task has really ended.  */
+/* The pipe loses its writer only when the task has really ended.  Without a SIGNAL, the program
+   exits.  */
 static void
-check_kill (const char *name, void *(*use) (void *page))
+check_kill (const char *name, void *(*use) (void *page), int signal)
 {
   int ends[2];
   char byte;
@@ -51,21 +52,23 @@ check_kill (const char *name, void *(*use) (void *page))
     {
       wait_in_kernel (silent_port (), use);
       write (ends[1], "", 1);
-      pause ();
+      _exit (signal ? pause () : 0);
     }
   close (ends[1]);
   read (ends[0], &byte, 1);
-  kill (pid, SIGKILL);
+  kill (pid, signal);
   check (poll (&(struct pollfd){ ends[0], POLLIN }, 1, SILENT_LIMIT_MS) == 1
-             && status_in_time (pid) == SIGKILL,
+             && status_in_time (pid) == signal,
          name, "it lives");
 }
 
 static void
 test_kill (void)
 {
-  check_kill ("SIGKILL ends a program for which the kernel awaits a page", send_page);
-  check_kill ("... and one whose futex awaits a page", wait_for_word);
+  check_kill ("SIGKILL ends a program for which the kernel awaits a page", send_page, SIGKILL);
+  check_kill ("... and one whose futex awaits a page", wait_for_word, SIGKILL);
+  check_kill ("so does SIGTERM", send_page, SIGTERM);
+  check_kill ("so does the exit of another thread", send_page, 0);
 }
 
 /* The process server gets no stack for a new thread, because all but a few of its addresses are in
@@ -85,7 +88,7 @@ test_kill_without_threads (void)
     else
       bytes /= 2;
   vm_deallocate (server, pieces[0] + STACK_BYTES, FREE_BYTES);
-  check_kill ("... also if the process server can make no thread", send_page);
+  check_kill ("... also if the process server can make no thread", send_page, SIGKILL);
   vm_deallocate (server, pieces[0], STACK_BYTES);
   pieces[0] += STACK_BYTES + FREE_BYTES;
   sizes[0] -= STACK_BYTES + FREE_BYTES;
