@@ -45,20 +45,30 @@ append (struct strings *strings, const char *string)
   return true;
 }
 
+/* Tells whether the kernel has put A or B where the program believes to have SIZE bytes.  */
+static bool
+is_in_hole (const void *address, size_t size, const struct strings *a, const struct strings *b)
+{
+  return posix_has_hole (address, size, a->bytes, a->size)
+         || posix_has_hole (address, size, b->bytes, b->size);
+}
+
 /* Appends all strings of VECTOR.  VECTOR and its strings are the program's memory and may be
-   missing: HURD_EFAULT.  */
+   missing: HURD_EFAULT.  OTHER is the call's other new memory.  */
 static int
-append_all (struct strings *strings, char *const *vector)
+append_all (struct strings *strings, const struct strings *other, char *const *vector)
 {
   char *string;
 
   for (; vector; vector++)
     {
-      if (posix_guarded_copy (&string, vector, sizeof string) != 0)
+      if (is_in_hole (vector, sizeof string, strings, other)
+          || posix_guarded_copy (&string, vector, sizeof string) != 0)
         return HURD_EFAULT;
       if (!string)
         break;
-      if (!posix_guarded_string (string, strings->size))
+      if (!posix_guarded_string (string, strings->size)
+          || is_in_hole (string, strnlen (string, strings->size - 1) + 1, strings, other))
         return HURD_EFAULT;
       if (!append (strings, string))
         return HURD_E2BIG;
@@ -434,11 +444,11 @@ sys_execve (const char *path, char *const *argv, char *const *envp)
 
   if (allocate (&arguments) && allocate (&environment))
     {
-      error = append_all (&arguments, argv);
+      error = append_all (&arguments, &environment, argv);
       if (error == 0 && arguments.used == 0)
         append (&arguments, ""); /* programs rely on argv[0] */
       if (error == 0)
-        error = append_all (&environment, envp);
+        error = append_all (&environment, &arguments, envp);
       if (error == 0 && arguments.used + environment.used > EXEC_STRINGS_MAX_BYTES)
         error = HURD_E2BIG;
       sysv_leave ();

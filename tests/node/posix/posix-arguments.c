@@ -179,6 +179,41 @@ test_holes (void)
   close (pair[0]), close (pair[1]), close (fd), close (folder);
 }
 
+/* Returns whether an exec gives EFAULT.  Otherwise it runs a program that fails.  */
+static bool
+exec_faults (char **arguments, char **environment)
+{
+  int status = -1;
+
+  if (fork () == 0)
+    _exit (execve ("/bin/false", arguments, environment) != -1 || errno != EFAULT);
+  wait (&status);
+  return status == 0;
+}
+
+/* The C library gathers arguments and environment in two new blocks.  */
+static void
+test_holes_at_exec (void)
+{
+  enum { BLOCKS = 2, BLOCK_BYTES = 1 << 20 }; /* EXEC_STRINGS_MAX_BYTES */
+  vm_address_t holes[BLOCKS] = { 0 };
+
+  for (int i = 0; i < BLOCKS; i++)
+    vm_allocate (mach_task_self (), &holes[i], BLOCK_BYTES, TRUE);
+  for (int i = 0; i < BLOCKS; i++)
+    vm_deallocate (mach_task_self (), holes[i], BLOCK_BYTES);
+  for (int i = 0; i < BLOCKS; i++)
+    {
+      void *hole = (char *)holes[i] + BLOCK_BYTES / 2;
+      char *good[] = { "false", NULL }, *bad[] = { "false", hole, NULL };
+
+      check (exec_faults (bad, good) && exec_faults (good, bad), "exec-with-a-string-in-a-hole",
+             "no EFAULT in hole %d", i);
+      check (exec_faults (hole, good) && exec_faults (good, hole), "exec-with-a-vector-in-a-hole",
+             "no EFAULT in hole %d", i);
+    }
+}
+
 enum { NAMING_FD = 70 };
 
 /* Runs after an exec.  Returns 0 if NAMING_FD still only names its file.  */
@@ -428,6 +463,7 @@ main (int argc, char **argv)
   test_missing_memory ();
   test_half_buffers ();
   test_holes ();
+  test_holes_at_exec ();
   test_inherited_path ();
   test_flags ();
   test_memory ();
