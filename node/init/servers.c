@@ -303,7 +303,7 @@ put_translator (const char *path, mach_port_t control)
   retry_type retry;
   string_t name = "";
   mach_port_t node = MACH_PORT_NULL;
-  kern_return_t error = dir_lookup (boot.root, (char *)path, HURD_O_NOTRANS | HURD_O_CREAT, 0666,
+  kern_return_t error = dir_lookup (boot.root, (char *)path, HURD_O_NOTRANS | HURD_O_CREAT, 0644,
                                     &retry, name, &node);
   if (!error && MACH_PORT_VALID (node))
     error = file_set_translator (node, 0, HURD_FS_TRANS_SET, 0, "", 0, control,

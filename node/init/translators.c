@@ -50,10 +50,7 @@ bool
 translators_root (mach_port_t port, const_idarray_t users, mach_msg_type_number_t count,
                   mach_port_t *file)
 {
-  *file = shown;
-  for (mach_msg_type_number_t i = 0; port == control && i < count; i++)
-    if (users[i] == 0)
-      *file = control;
+  *file = port == control && hurd_ids_are_root (users, count) ? control : shown;
   return port == control;
 }
 

@@ -4,9 +4,11 @@
    never taken for bad, however busy a server is.  */
 #define _GNU_SOURCE
 #include <fcntl.h>
+#include <hurd/io.h>
 #include <hurd/process.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/stat.h>
 #include "check.h"
 #include "silent.h"
 
@@ -141,6 +143,23 @@ test_many_writers (void)
   check (failed == 0, "many programs write at once", "%d of %d failed", failed, WRITERS);
 }
 
+/* Data in such a file would fill the disk, and `du' would not find them.  */
+static void
+test_covered_files (void)
+{
+  const char *const paths[] = { "/servers/exec", "/servers/startup", "/dev/time", "/dev/console" };
+  const char *writable = NULL;
+
+  for (size_t i = 0; i < sizeof paths / sizeof *paths; i++)
+    {
+      io_statbuf_t status;
+
+      if (io_stat (file_name_lookup (paths[i], O_NOTRANS, 0), &status) || status.st_mode & S_IWOTH)
+        writable = paths[i];
+    }
+  check (!writable, "other users cannot write to the files below the servers", "%s", writable);
+}
+
 int
 main (void)
 {
@@ -149,6 +168,7 @@ main (void)
 
   setvbuf (stdout, NULL, _IOLBF, 0);
   find_servers (&servers);
+  test_covered_files ();
   test_many_writers ();
   test_memory (&servers, memory_after_end_of_file (), "all servers survive memory that fails");
   test_memory (&servers, (vm_address_t)map_silent (silent_port (), &control),
