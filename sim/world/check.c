@@ -127,7 +127,7 @@ check_return (struct world *w, uid u)
 {
   uid to = w->port[u].back_to;
   if (to == 0 || w->faults || world_tainted (w, u) || world_tainted (w, to)
-      || !anyone_has (w, to, MK_TYPE_RECEIVE))
+      || !anyone_has (w, to, MK_TYPE_RECEIVE) || w->port[u].receive_delayed || w->port[to].stalled)
     return;
   /* If port TO has moved since the request, its receive right was in a message and may have been
      part of a ring.  The kernel destroys a ring without notifications.  */
@@ -193,7 +193,7 @@ rest_visit (struct world *w, struct task *t, mk_name name, uint32_t type, uid u,
   if (dense_has_lost_names (w) && (type & (MK_TYPE_SEND | MK_TYPE_RECEIVE)))
     tasks_check_one_name (w, t, name);
   bool alive = anyone_has (w, u, MK_TYPE_RECEIVE);
-  if (!alive && (type & (MK_TYPE_SEND | MK_TYPE_SEND_ONCE)))
+  if (!alive && !w->port[u].receive_delayed && (type & (MK_TYPE_SEND | MK_TYPE_SEND_ONCE)))
     world_violate (w, "R5", "task %u: name %u still looks alive, but port %u is dead", t->number,
                    name, u);
   if (alive && !w->faults && (type & MK_TYPE_DEAD_NAME))
@@ -211,6 +211,8 @@ rest_visit (struct world *w, struct task *t, mk_name name, uint32_t type, uid u,
       mk_get_receive_status (t->mk, name, &status);
       /* A silent node that may have a right to the port never gives it back.  */
       bool kept = hostile_silent (w) && w->port[u].known;
+      /* A delayed message is a sender, and so is a send right in one.  */
+      kept |= w->port[u].stalled || w->port[u].send_delayed;
       /* Beyond the budget of spare rights, a send-once right counts as a sender.  */
       kept |= w->options.scarce && w->port[u].onces != 0;
       if (status.nsrequest && status.srights && !kept)
@@ -276,6 +278,7 @@ check_dump (struct world *w)
 void
 check_at_rest (struct world *w)
 {
+  delays_mark (w);
   each_name (w, 0, rest_visit, NULL);
   each_name (w, 0, return_visit, NULL);
   for (size_t u = 1; u < w->ports; u++)
@@ -288,7 +291,7 @@ check_at_rest (struct world *w)
   for (size_t i = 0; i < w->sents && !w->faults; i++)
     if (!w->sent[i].received && !w->sent[i].lost && !w->sent[i].doubtful
         && (w->sent[i].sequence != 0 || w->sent[i].once) && !w->sent[i].seen
-        && !world_tainted (w, w->sent[i].destination)
+        && !world_tainted (w, w->sent[i].destination) && !w->sent[i].delayed
         && anyone_has (w, w->sent[i].destination, MK_TYPE_RECEIVE))
       world_violate (w, "R1", "message %zu to the live port %u never came", i,
                      w->sent[i].destination);

@@ -48,20 +48,6 @@ note_receivers (struct world *w)
   each_name (w, note_receiver, NULL);
 }
 
-/* Returns whether a relay may have passed one of the silent hostile node's receive rights on to U.
-   The relay's later messages to U then wait, as doc/limits.md says.  */
-static bool
-waits_behind_hostile_port (const struct world *w, uid u)
-{
-  if (!w->unreachable || !hostile_silent (w))
-    return false;
-  for (const struct sent *s = w->sent; s < w->sent + w->sents; s++)
-    for (unsigned i = 0; s->destination == u && !s->received && i < s->rights; i++)
-      if (s->right[i].receive && world_tainted (w, s->right[i].uid))
-        return true;
-  return false;
-}
-
 static void
 probe (struct world *w, struct task *t, mk_name name, enum mk_disposition how, struct probes *p)
 {
@@ -92,11 +78,11 @@ static void
 check_probes (struct world *w, const struct probes *p)
 {
   note_receivers (w);
+  delays_mark (w);
   for (unsigned i = 0; i < p->count && !world_failed (w); i++)
     {
       const struct sent *s = &w->sent[p->tag[i]];
-      if (!s->received && w->port[s->destination].received
-          && !waits_behind_hostile_port (w, s->destination))
+      if (!s->received && w->port[s->destination].received && !s->delayed)
         world_violate (w, "R1",
                        "the faults are over, but message %zu of task %u to the live port %u "
                        "never comes",

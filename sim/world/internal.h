@@ -55,6 +55,8 @@ struct port_record
   uint32_t back_moves; /* how often back_to had moved at the request */
   bool known, tainted; /* by the hostile node: see hostile.c */
   bool received;       /* a task can receive from it; see converge.c */
+  bool stalled;        /* a message to it is delayed; see delays.c */
+  bool receive_delayed, send_delayed; /* a delayed message has such a right to it */
 };
 
 struct sent_right
@@ -69,6 +71,7 @@ struct sent_right
 struct sent
 {
   uint32_t task; /* the sender's number */
+  unsigned node; /* the sender's node */
   uid destination;
   bool once;      /* by a send-once right */
   unsigned relay; /* see tasks_relay */
@@ -76,6 +79,8 @@ struct sent
   uint32_t sequence;
   bool received, lost, doubtful; /* doubtful: it may be lost */
   bool seen;                     /* the hostile node sent it or may have read it */
+  bool forwarded;                /* an honest netmsg has received it from a proxy */
+  bool delayed;                  /* by the silent hostile node; see delays.c */
   unsigned rights;
   struct sent_right right[WORLD_RIGHTS_MAX];
   struct sent_right reply;
@@ -249,6 +254,11 @@ void hostile_learn (struct world *, struct task *, mk_name, uid);
 void hostile_assure (struct world *, struct task *, mk_name, uid);
 void hostile_message (struct world *, struct task *, const struct mk_message *);
 
+/* delays.c */
+/* Marks the messages and rights that the hostile node may delay while it is silent.  At any other
+   time it clears all marks.  */
+void delays_mark (struct world *);
+
 /* network.c */
 /* Returns true if node A has a session with node B, and sets ID_AT_A to the number by which A's
    engine knows it.  */
@@ -274,6 +284,8 @@ void tasks_start (struct world *, unsigned node, struct task *);
 void tasks_end (struct world *, struct task *);
 /* Sends M with a new tag.  Returns false if the kernel cannot queue it now.  */
 bool tasks_send (struct world *, struct task *, struct mk_message *);
+/* Returns the record of M, or NULL if no task has sent that data.  */
+struct sent *tasks_sent (struct world *, const struct mk_message *);
 /* A random task does a random operation.  */
 void tasks_step (struct world *);
 /* Every task receives all messages that wait for it.  Returns true if there were any.  */

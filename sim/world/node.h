@@ -34,6 +34,8 @@ struct node_world
       __attribute__ ((format (printf, 3, 4)));
   /* Shows each DELIVER action.  May be NULL.  */
   void (*delivers) (void *ctx, struct node *, const struct rights_action *);
+  /* Shows each message that netmsg receives from a proxy.  May be NULL.  */
+  void (*forwards) (void *ctx, struct node *, const struct mk_message *);
 };
 
 /* Creates a node with its kernel and engine.  WORLD is copied.  The netmsg task is the kernel's

@@ -219,6 +219,8 @@ node_receive_from (struct node *node, struct proxy *proxy, uint64_t now)
   if (mk_receive (node->task, proxy->name, &m) != MK_SUCCESS)
     return false;
   trace (node, "receive proxy %u id %d", proxy->number, m.id);
+  if (node->world.forwards != NULL)
+    node->world.forwards (node->world.ctx, node, &m);
   received (node, proxy, &m, now);
   return true;
 }

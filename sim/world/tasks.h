@@ -19,8 +19,6 @@ mk_name tasks_some_name (struct world *, struct task *, uint32_t types);
 unsigned tasks_relay (struct world *, struct task *, mk_name);
 
 /* tasks_send.c */
-/* Returns the data of message NUMBER.  */
-uint64_t tasks_tag (uint64_t number);
 void tasks_send_something (struct world *, struct task *);
 struct flow *tasks_flow (struct world *, uint32_t task, uid destination, unsigned relay);
 

@@ -63,39 +63,31 @@ missing (struct world *w, const struct sent *s, uint32_t last)
 static void
 check_message (struct world *w, struct task *t, mk_name name, uid u, const struct mk_message *m)
 {
-  uint64_t data, tag;
-  memcpy (&data, m->data, sizeof data);
-  tag = (uint32_t)data;
-  bool genuine = m->bytes == sizeof data && tag < w->sents && data == tasks_tag (tag);
-  bool doubtful
-      = world_hostile (w, t->node) || world_tainted (w, u) || !genuine || w->sent[tag].seen;
+  struct sent *s = tasks_sent (w, m);
+  bool doubtful = world_hostile (w, t->node) || world_tainted (w, u) || s == NULL || s->seen;
   if (w->port[u].known && doubtful
-      && (!genuine || w->sent[tag].received || w->sent[tag].destination != u
-          || w->sent[tag].rights != m->rights))
+      && (s == NULL || s->received || s->destination != u || s->rights != m->rights))
     {
       hostile_message (w, t, m);
       return;
     }
-  if (!genuine)
+  if (s == NULL)
     {
       world_violate (w, "R1", "task %u got a message that nobody sent", t->number);
       return;
     }
-  struct sent *s = &w->sent[tag];
-  world_trace (w, "node %u: task %u received message %llu at port %u", t->node, t->number,
-               (unsigned long long)tag, u);
+  size_t tag = (size_t)(s - w->sent);
+  world_trace (w, "node %u: task %u received message %zu at port %u", t->node, t->number, tag, u);
   if (s->received)
-    world_violate (w, "R1", "message %llu was received twice", (unsigned long long)tag);
+    world_violate (w, "R1", "message %zu was received twice", tag);
   if (s->lost)
     world_violate (w, "R1",
-                   "message %llu came, and what it carries came back as if it were destroyed",
-                   (unsigned long long)tag);
+                   "message %zu came, and what it carries came back as if it were destroyed", tag);
   s->received = true;
   w->port[u].onces -= s->once;
   w->result->messages++;
   if (s->destination != u)
-    world_violate (w, "R1", "message %llu for port %u came to port %u", (unsigned long long)tag,
-                   s->destination, u);
+    world_violate (w, "R1", "message %zu for port %u came to port %u", tag, s->destination, u);
   if (s->sequence != 0 && !doubtful && !dense_lost_order (w, s))
     {
       struct flow *flow = tasks_flow (w, s->task, u, s->relay);
@@ -109,14 +101,13 @@ check_message (struct world *w, struct task *t, mk_name name, uid u, const struc
     }
   if (m->rights != s->rights)
     {
-      world_violate (w, "R1", "message %llu lost rights", (unsigned long long)tag);
+      world_violate (w, "R1", "message %zu lost rights", tag);
       return;
     }
   for (unsigned i = 0; i < s->rights; i++)
     {
       if (m->right[i].array != s->right[i].array && !doubtful)
-        world_violate (w, "R1", "message %llu: a right came out of line, or no more",
-                       (unsigned long long)tag);
+        world_violate (w, "R1", "message %zu: a right came out of line, or no more", tag);
       check_right (w, t, &s->right[i], m->right[i], doubtful);
     }
   check_right (w, t, &s->reply, m->remote, doubtful);

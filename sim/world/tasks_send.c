@@ -25,12 +25,22 @@ tasks_flow (struct world *w, uint32_t task, uid destination, unsigned relay)
 
 /* The upper half of the data depends on NUMBER.  So the hostile node can repeat data that it saw,
    but cannot guess other data.  */
-uint64_t
+static uint64_t
 tasks_tag (uint64_t number)
 {
   uint64_t z = (number + 1) * 0x9e3779b97f4a7c15u;
   z = (z ^ z >> 30) * 0xbf58476d1ce4e5b9u;
   return number | z >> 32 << 32;
+}
+
+struct sent *
+tasks_sent (struct world *w, const struct mk_message *m)
+{
+  uint64_t data;
+  memcpy (&data, m->data, sizeof data);
+  uint32_t tag = (uint32_t)data;
+  return m->bytes == sizeof data && tag < w->sents && data == tasks_tag (tag) ? &w->sent[tag]
+                                                                              : NULL;
 }
 
 static uint64_t
@@ -122,6 +132,7 @@ tasks_send (struct world *w, struct task *t, struct mk_message *m)
   uid u = t->names[m->remote.name];
   uint64_t tag = new_tag (w), data = tasks_tag (tag);
   struct sent record = { .task = t->number,
+                         .node = t->node,
                          .destination = u,
                          .once = once,
                          .relay = tasks_relay (w, t, m->remote.name),

@@ -178,6 +178,15 @@ on_delivers (void *ctx, struct node *node, const struct rights_action *action)
     world_violate (w, "T1", "node %u delivers a message of node %u in another name", i, met->peer);
 }
 
+static void
+on_forwards (void *ctx, struct node *node, const struct mk_message *m)
+{
+  struct world *w = ctx;
+  struct sent *s = tasks_sent (w, m);
+  if (s != NULL && !world_hostile (w, index_of (w, node)))
+    s->forwarded = true;
+}
+
 /* --- Nodes ------------------------------------------------------------------------ */
 
 static bool
@@ -197,8 +206,8 @@ world_boot (struct world *w, unsigned i)
 {
   struct world_node *n = &w->node[i];
   uint64_t epoch = n->epoch + 1;
-  struct node_world asks
-      = { w, on_send, on_connect, on_root, on_root_came, on_wrong, on_trace, on_delivers };
+  struct node_world asks = { w,        on_send,  on_connect,  on_root,    on_root_came,
+                             on_wrong, on_trace, on_delivers, on_forwards };
   struct rights_config config;
   rights_config_default (&config);
   config.key.bytes[0] = (uint8_t)(i + 1);
