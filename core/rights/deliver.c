@@ -246,6 +246,8 @@ first_due (struct rights *r, struct port *port)
         continue;
       if (is_ready (s, m))
         return m;
+      if (CANARY (LINE) && !queue_receives_ready (m))
+        return NULL;
       s->unready_in = search;
     }
   return NULL;
