@@ -147,7 +147,8 @@ test_many_writers (void)
 static void
 test_covered_files (void)
 {
-  const char *const paths[] = { "/servers/exec", "/servers/startup", "/dev/time", "/dev/console" };
+  const char *const paths[] = { "/servers/exec", "/servers/startup", "/dev/time",
+                                "/dev/console",  "/dev/pts",         "/servers/socket/1" };
   const char *writable = NULL;
 
   for (size_t i = 0; i < sizeof paths / sizeof *paths; i++)
