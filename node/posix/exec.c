@@ -460,7 +460,7 @@ sys_execve (const char *path, char *const *argv, char *const *envp)
       if (error == 0 && posix_process.vforked == MACH_PORT_NULL)
         { /* the new task runs in place of this one */
           signal_hold_kicks ();
-          process_end_task ();
+          process_end_executed_task ();
         }
     }
   release (&arguments);

@@ -143,6 +143,14 @@ process_end_task (void)
     task_terminate (mach_task_self ());
 }
 
+void
+process_end_executed_task (void)
+{
+  if (posix_process.proc && needs_help_to_end ())
+    suspend_for_end (mach_task_self ());
+  process_end_task ();
+}
+
 /* Drops the registered ports, by which a node counts the programs of other nodes.  So the home node
    learns of a free slot together with the exit status.  netmsg cannot find this task afterwards, so
    it must be about to end by itself.  The kernel refuses an empty array.  */

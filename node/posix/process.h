@@ -62,6 +62,10 @@ void process_end_as_lost (void);
 /* Ends this task, and tells nobody.  */
 _Noreturn void process_end_task (void);
 
+/* The same after an exec.  The process server has begun to end this task.  A task with several
+   threads only waits for that.  */
+_Noreturn void process_end_executed_task (void);
+
 /* Returns to the parent: the child has executed a program.  */
 void vfork_executed (void) __attribute__ ((noreturn));
 /* Ends the child and returns to the parent.  SIGNAL is the signal that ends the child, or 0.  Then

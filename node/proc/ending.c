@@ -50,30 +50,13 @@ finish (struct ending *ending)
 }
 
 static void *
-terminate (struct ending *ending)
+terminate (void *argument)
 {
+  struct ending *ending = argument;
+
+  empty_task (ending->tasks[0]);
   terminate_task (ending->tasks[0]);
   return finish (ending);
-}
-
-static void *
-empty_and_terminate (void *argument)
-{
-  struct ending *ending = argument;
-
-  if (task_is_local (ending->tasks[0]))
-    empty_task (ending->tasks[0]);
-  return terminate (ending);
-}
-
-static void *
-abort_and_terminate (void *argument)
-{
-  struct ending *ending = argument;
-
-  if (task_is_local (ending->tasks[0]) && suspend_for_end (ending->tasks[0]))
-    abort_threads (ending->tasks[0]);
-  return terminate (ending);
 }
 
 static void *
@@ -194,52 +177,41 @@ leave_task (mach_port_t task)
   mach_msg (&order, MACH_SEND_MSG, sizeof order, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
 }
 
-/* Starts a thread that ends TASK with END.  Returns a record that the caller must drop, or NULL if
-   there is nothing to wait for.  */
+/* Begins to end TASK.  Returns a record that the caller must drop, or NULL if there is nothing to
+   wait for.  */
 static struct ending *
-begin (mach_port_t task, void *(*end) (void *ending))
+begin (mach_port_t task)
 {
+  if (!task_is_local (task))
+    {
+      terminate_task (task);
+      return NULL;
+    }
   struct ending *ending = new_ending (1);
-
   if (ending)
     add_task (ending, task);
-  if (ending && start (ending, end))
+  if (ending && start (ending, terminate))
     return ending;
-  if (task_is_local (task))
-    leave_task (task);
-  else
-    terminate_task (task);
+  leave_task (task);
   return NULL;
-}
-
-static void
-end_without_waiting (mach_port_t task, void *(*end) (void *ending))
-{
-  struct ending *ending;
-
-  if (!task_is_local (task))
-    terminate_task (task);
-  else if ((ending = begin (task, end)))
-    drop (ending);
 }
 
 void
 end_task (mach_port_t task)
 {
-  end_without_waiting (task, empty_and_terminate);
+  struct ending *ending = begin (task);
+
+  if (ending)
+    drop (ending);
 }
 
 void
 end_executed_task (mach_port_t old_task, mach_port_t new_task)
 {
-  struct ending *ending;
+  struct ending *ending = begin (old_task);
 
-  if (!task_is_local (old_task) || !task_is_local (new_task))
-    {
-      end_without_waiting (old_task, abort_and_terminate);
-      return;
-    }
-  ending = begin (old_task, abort_and_terminate);
-  if (ending)
+  if (ending && task_is_local (new_task))
     await (ending, WAIT_MS);
+  else if (ending)
+    drop (ending);
 }

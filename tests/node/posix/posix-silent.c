@@ -62,6 +62,26 @@ check_kill (const char *name, void *(*use) (void *page), int signal)
          name, "it lives");
 }
 
+/* A parent often reads such a pipe in order to learn that an exec has succeeded.  */
+static void
+check_exec (const char *name, void *(*use) (void *page))
+{
+  int ends[2];
+  pid_t pid;
+
+  pipe2 (ends, O_CLOEXEC);
+  pid = fork ();
+  if (pid == 0)
+    {
+      wait_in_kernel (silent_port (), use);
+      _exit (execl ("/bin/true", "true", NULL));
+    }
+  close (ends[1]);
+  check (status_in_time (pid) == 0
+             && poll (&(struct pollfd){ ends[0], POLLIN }, 1, SILENT_LIMIT_MS) == 1,
+         name, "the old task lives");
+}
+
 static void
 test_kill (void)
 {
@@ -69,6 +89,8 @@ test_kill (void)
   check_kill ("... and one whose futex awaits a page", wait_for_word, SIGKILL);
   check_kill ("so does SIGTERM", send_page, SIGTERM);
   check_kill ("so does the exit of another thread", send_page, 0);
+  check_exec ("so does an exec", send_page);
+  check_exec ("... also if a futex awaits the page", wait_for_word);
 }
 
 /* The process server gets no stack for a new thread, because all but a few of its addresses are in
