@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "border.h"
 
+#include "budget.h"
 #include "core/cache/promise_types.h"
 #include "core/pages/many.h"
 #include "file_answers.h"
@@ -235,6 +236,20 @@ misuses_reply (struct service *service, const struct peer *peer, const mach_msg_
          && !is_proxy (service, request->msgh_local_port);
 }
 
+/* Returns whether REQUEST is a read whose answer would not go to MEMBER.  Nothing paces such reads.
+   An ended session leaves them behind, and their server would work for nobody.  Answers to a third
+   node would fill this machine's memory.  A peer's programs could use that memory anyway.  */
+static bool
+is_stray_read (struct service *service, const struct member *member,
+               const mach_msg_header_t *request)
+{
+  if (!budget_is_read (request->msgh_id))
+    return false;
+  return !MACH_PORT_VALID (request->msgh_local_port)
+         || (replies_to_send_right (request) && !may_run (member->peer)
+             && sessions_by_port (service, request->msgh_local_port) != member);
+}
+
 /* A server's notices and answers count in no budget if they go to a port of this machine.  So this
    notes the proxies that are to get them.  False: REQUEST orders notices for a local port.  */
 static bool
@@ -281,6 +296,7 @@ border_refusal (void *argument, const struct rights_key *key, const mach_msg_hea
 
   if (member == NULL || misuses_parent (service, member, request)
       || invents_parent (service, member, request) || misuses_reply (service, member->peer, request)
+      || is_stray_read (service, member, request)
       || !keep_orders_countable (service, member, request))
     return WIRE_EPERM;
   count_answers (service, member, request);

@@ -95,6 +95,12 @@ answer_bytes (const struct wire_message *request)
     }
 }
 
+bool
+budget_is_read (mach_msg_id_t id)
+{
+  return id == IO_READ || id == SOCKET_RECV || id == DIR_READDIR || id == PROMISE_LOOKUP;
+}
+
 void
 budget_of_rights (struct rights_config *config)
 {

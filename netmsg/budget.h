@@ -70,6 +70,7 @@
 #include "core/link/link.h"
 #include "core/rights/rights.h"
 
+#include <mach.h>
 #include <stdio.h>
 
 struct service;
@@ -83,6 +84,9 @@ void budget_check_crowding (struct service *service, struct member *member);
 /* Set the fields of CONFIG that are about budgets.  */
 void budget_of_link (struct link_config *config);
 void budget_of_rights (struct rights_config *config);
+
+/* Returns whether a request with ID is a read: its answer can be far longer than the request.  */
+bool budget_is_read (mach_msg_id_t id);
 
 /* Returns the length in bytes of the largest message that we accept, from any peer.  */
 uint64_t budget_message_bytes (void);

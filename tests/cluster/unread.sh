@@ -13,6 +13,15 @@ within 10 boxed || bail_out "node 1 has a box"
 session_of_node3() { on 3 'netmsg status -d' | grep -o '^peer node1 .* up .* session [0-9a-f]*'; }
 session=$(session_of_node3) || bail_out "node 3 has a session"
 
+serve 3
+on 1 'echo text >/tmp/text' && on 3 ': >/tmp/third' && on 2 ': >/tmp/own; settrans -ac /third netmsg node3' ||
+	bail_out "all nodes have a file"
+stray='/tests/cluster/stray-read /mnt/tmp/text'
+equal "a peer's read is served if the answer goes to that peer" 1 "$(on 2 "$stray /tmp/own")"
+equal "... but not if it would go to a third node" 0 "$(on 2 "$stray /third/tmp/third")"
+equal "... nor if nobody would get it, as after the end of a session" 0 "$(on 2 "$stray")"
+on 2 'settrans -g /third' || bail_out "node 2 leaves node 3"
+
 free_mib() { on 1 'cat /proc/meminfo' | awk '/^MemFree/ { print int($2 / 1024) }'; }
 is_parked() { on 1 'netmsg status -d' | grep -q '^peer node2 .* threads 1\b'; }
 free=$(free_mib)
