@@ -101,6 +101,35 @@ restrict_to_peer (mach_port_t file, const struct peer *peer, unsigned uid, unsig
   return io_restrict_auth (file, restricted, &uid, 1, &gid, 1);
 }
 
+/* Returns a right to PATH for the PEER with UID, or MACH_PORT_NULL after a complaint.  A peer's
+   program can put a translator on a file of its user.  That translator could lead us to any
+   directory, with root's permissions.  */
+static mach_port_t
+open_served (const struct peer *peer, const char *path, unsigned uid, struct complaint *complaint)
+{
+  bool may_translate = peer->programs > 0 && !peer->read_only && uid != 0;
+  mach_port_t file
+      = may_translate ? file_name_lookup (path, OPEN_FOR_NOTHING | O_NOTRANS, 0) : MACH_PORT_NULL;
+  io_statbuf_t status;
+  bool is_own = file != MACH_PORT_NULL && io_stat (file, &status) == 0 && status.st_uid == uid;
+
+  if (is_own && !(status.st_mode & (WIRE_S_IATRANS | WIRE_S_IPTRANS)))
+    return file;
+  drop_port (file);
+  if (is_own)
+    {
+      complain (complaint,
+                "cannot serve %s: it has a translator that peer %s could have set; remove that, or "
+                "give the file below it to root",
+                path, peer->name);
+      return MACH_PORT_NULL;
+    }
+  file = file_name_lookup (path, OPEN_FOR_NOTHING, 0);
+  if (file == MACH_PORT_NULL)
+    complain (complaint, "cannot serve %s: %s", path, strerror (errno));
+  return file;
+}
+
 bool
 root_for_peer (const struct peer *peer, const char *served, mach_port_t *root, unsigned *uid,
                struct complaint *complaint)
@@ -112,9 +141,9 @@ root_for_peer (const struct peer *peer, const char *served, mach_port_t *root, u
 
   if (!root_identity (peer, uid, &gid, complaint))
     return false;
-  file = file_name_lookup (path, OPEN_FOR_NOTHING, 0);
+  file = open_served (peer, path, *uid, complaint);
   if (file == MACH_PORT_NULL)
-    return complain (complaint, "cannot serve %s: %s", path, strerror (errno));
+    return false;
   result = restrict_to_peer (file, peer, *uid, gid, &restricted);
   mach_port_deallocate (mach_task_self (), file);
   if (result != KERN_SUCCESS)
