@@ -78,7 +78,8 @@ home_problem (const struct home *home)
 {
   static const char *const why[] = {
     [HOME_SILENT] = "does not answer",
-    [HOME_REFUSES] = "lets only nodes with run= in its authorized_peers see its processes",
+    [HOME_REFUSES]
+    = "lets only nodes with user=root and run= in its authorized_peers see its processes",
     [HOME_DOWN] = "is down",
   };
 
