@@ -149,6 +149,15 @@ machine_answer (const mach_msg_header_t *request)
   return true;
 }
 
+bool
+machine_answers_falsely (const mach_msg_header_t *request)
+{
+  if (MACH_MSGH_BITS_LOCAL (request->msgh_bits) != MACH_MSG_TYPE_PORT_SEND_ONCE)
+    return false;
+  const struct process *process = process_of_port (request->msgh_local_port);
+  return process && (process->asks_machine || process->life == LIFE_ZOMBIE);
+}
+
 void
 machine_abandon (struct process *process)
 {

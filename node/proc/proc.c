@@ -75,7 +75,7 @@ demux (mach_msg_header_t *request, mach_msg_header_t *reply)
       ((mig_reply_header_t *)reply)->RetCode = MIG_NO_REPLY;
       return TRUE;
     }
-  if (machine_answer (request) || usage_answer (request))
+  if (machine_answer (request) || usage_answer (request) || machine_answers_falsely (request))
     {
       mach_msg_destroy (request); /* the other machine may have added rights and memory */
       ((mig_reply_header_t *)reply)->RetCode = MIG_NO_REPLY;

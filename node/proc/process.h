@@ -187,6 +187,9 @@ void machine_stop_asking (struct process *process);
 /* Handles the answer of another machine, or the notification that none will come.  False if REQUEST
    is something else.  */
 bool machine_answer (const mach_msg_header_t *request);
+/* Returns whether REQUEST, which is no such answer, may have come in the place of one.  It must not
+   be served, because that machine may never have had the process's port.  */
+bool machine_answers_falsely (const mach_msg_header_t *request);
 /* Kills PROCESS.  It ends only when its task is known to be dead, or after
    PROC_MACHINE_ANSWER_MS.  */
 void machine_abandon (struct process *process);

@@ -33,6 +33,7 @@ enum {
   ALLOWED_WAITS = 600, /* one process may have so many */
   SELECTS = 2000,      /* on one socket */
   PROC_WAIT_ID = 24020,
+  PROC_KILL_GROUP_ID = 24917,
 };
 
 static void
@@ -346,6 +347,44 @@ test_private_program (void)
   unlink (PRIVATE_PROGRAM);
 }
 
+/* A task ends without an exit status, so the process server asks whether its machine lives.  */
+static void
+test_request_as_answer (void)
+{
+  enum { EFFECT_US = 200000 };
+  mach_port_t machine = silent_port (), process = MACH_PORT_NULL, task = MACH_PORT_NULL;
+  struct message question = { 0 };
+  pid_t pids[2];
+
+  for (int i = 0; i < 2; i++)
+    if ((pids[i] = fork ()) == 0)
+      _exit (pause ());
+  setpgid (pids[1], pids[1]);
+  proc_pid2proc (getproc (), pids[0], &process);
+  proc_set_machine (process, "liar", machine, MACH_MSG_TYPE_COPY_SEND);
+  proc_pid2task (getproc (), pids[0], &task);
+  task_terminate (task);
+  bool asked = receive (machine, &question, ANSWER_MS);
+  struct
+  {
+    mach_msg_header_t head;
+    mach_msg_type_t type;
+    _Alignas (uintptr_t) pid_t group;
+  } answer = {
+    { .msgh_bits = MACH_MSGH_BITS (MACH_MSG_TYPE_MOVE_SEND_ONCE, 0),
+      .msgh_remote_port = question.head.msgh_remote_port,
+      .msgh_id = PROC_KILL_GROUP_ID },
+    { .msgt_name = MACH_MSG_TYPE_INTEGER_32, .msgt_size = 32, .msgt_number = 1, .msgt_inline = 1 },
+    pids[1],
+  };
+  mach_msg (&answer.head, MACH_SEND_MSG, sizeof answer, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
+  usleep (EFFECT_US);
+  kill (pids[1], SIGTERM);
+  int status = status_in_time (pids[1]);
+  check (asked && status == SIGTERM, "an-answer-is-no-request", "asked %d, status %#x", asked,
+         status);
+}
+
 int
 main (void)
 {
@@ -369,5 +408,6 @@ main (void)
   test_deaf_task (MACH_PORT_QLIMIT_DEFAULT);
   test_lingering_tasks ();
   test_first_process ();
+  test_request_as_answer ();
   return check_result ("posix-enemies");
 }
