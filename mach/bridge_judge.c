@@ -132,6 +132,19 @@ bridge_leads_to_sender (struct bridge *bridge, const struct rights_action *actio
          && memcmp (&home, &action->key, sizeof home) == 0;
 }
 
+/* Returns whether ACTION asks a pager to send pages to a third node, where the sender would not pay
+   for them.  Only a former home node of the memory object passes on other kernels' requests.  A
+   relay names their control ports as its own.  */
+static bool
+orders_pages_for_other (struct bridge *bridge, const struct rights_action *action)
+{
+  const struct wire_message *message = action->message;
+
+  return message->id == ID_MEMORY_OBJECT_DATA_REQUEST && !action->from_former_home
+         && message->rights_count > 0 && message->rights[0].reference == WIRE_PROXY
+         && !bridge_leads_to_sender (bridge, action, &message->rights[0]);
+}
+
 /* The kernel is about to reply to RIGHT.  False: the replies could pile up in a port that nobody
    empties.  */
 static bool
@@ -242,7 +255,7 @@ bridge_judge (struct bridge *bridge, const struct rights_action *action, const s
   mach_port_t name = action->to.name;
 
   if (action->source != 0
-      && (newcomer_is_announced (given->message)
+      && (newcomer_is_announced (given->message) || orders_pages_for_other (bridge, action)
           || pager_request_is_forged (action->message, arriving_port (bridge, action))))
     return (struct treatment){ .refusal = MIG_BAD_ARGUMENTS };
   if (action->source != 0 && action->to.disposition == WIRE_SEND_ONCE)

@@ -114,11 +114,11 @@ makes_end_awaited (int32_t id)
 }
 
 /* A kernel's reply must not overtake its pages.  And the kernel must lose its pages whenever the
-   pager loses the kernel.  */
+   pager loses the kernel.  The next node answers a read only to the peer that has sent it.  */
 static bool
 needs_one_route (int32_t id)
 {
-  return objects_is_about_memory (id) || pager_is_answer (id);
+  return objects_is_about_memory (id) || pager_is_answer (id) || budget_is_read (id);
 }
 
 static bool

@@ -22,6 +22,8 @@ change_and_stay() # K FILE ROUND
 change_and_stay 3 order 1
 contains "node 2 is the relay" relayed "$(on 3 'netmsg status -d')"
 contains "the kernel's reply does not overtake its pages" '^wrong 0,' "$(on 1 "$sweep /tmp/order 1 2")"
+equal "notices come through the relay" 'notices 20500 20501' "$(on 3 '/tests/cluster/raw-lookup watch /mnt/mnt/tmp left')"
+equal "so does a read's answer to a plain send right" 1 "$(on 3 ': >/tmp/own; /tests/cluster/stray-read /mnt/mnt/tmp/left /tmp/own')"
 
 change_and_stay 1 left 1
 change_and_stay 3 left 2

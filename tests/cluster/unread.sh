@@ -20,6 +20,8 @@ stray='/tests/cluster/stray-read /mnt/tmp/text'
 equal "a peer's read is served if the answer goes to that peer" 1 "$(on 2 "$stray /tmp/own")"
 equal "... but not if it would go to a third node" 0 "$(on 2 "$stray /third/tmp/third")"
 equal "... nor if nobody would get it, as after the end of a session" 0 "$(on 2 "$stray")"
+equal "a peer cannot have a pager send pages to a third node" refused \
+	"$(on 2 '/tests/cluster/unread /mnt/box third <>/third/tmp/third')"
 on 2 'settrans -g /third' || bail_out "node 2 leaves node 3"
 
 free_mib() { on 1 'cat /proc/meminfo' | awk '/^MemFree/ { print int($2 / 1024) }'; }

@@ -6,6 +6,7 @@
      replies  the box sends 128 replies to it
      pages    it is a memory object with 256 KiB of precious pages, and gets as many again
      pager    a pager is asked to send a page to it; prints whether netmsg refused that
+     third    the same with the standard input as that port, a file of a third node
      notices  a file server is asked to send notices to it, and to 8 ports that then move to the
               box; prints whether netmsg refused the first, and whether the last got a notice
      waiting  256 messages of the box wait for a full reply port, which then moves to the box
@@ -129,13 +130,11 @@ move_dirty_object (void)
   return supply_precious (SUPPLIES);
 }
 
-/* The box stands for the pager.  */
+/* The box stands for the pager.  Without a PORT for the page, the box makes one.  */
 static bool
-order_page (void)
+order_page (mach_port_t port)
 {
-  mach_port_t port;
-
-  CHECK (port_of_box (&port));
+  CHECK (port != MACH_PORT_NULL || port_of_box (&port));
   message_begin (&message, DATA_REQUEST);
   message_add_right (&message, port, MACH_MSG_TYPE_COPY_SEND);
   puts (result_of (box) == MIG_BAD_ARGUMENTS ? "refused" : "passed on");
@@ -409,6 +408,7 @@ have_others_send (const char *word)
   if (strcmp (word, "replies") == 0   ? order_replies ()
       : strcmp (word, "pages") == 0   ? move_dirty_object ()
       : strcmp (word, "notices") == 0 ? order_notices ()
+      : strcmp (word, "third") == 0   ? order_page (getdport (0))
       : strcmp (word, "waiting") == 0 ? move_port_with_waiting_messages ()
       : strcmp (word, "parked") == 0  ? park_short_arrays ()
       : strcmp (word, "long") == 0    ? park_long_message (LONG_MIB)
@@ -422,7 +422,7 @@ have_others_send (const char *word)
       : strcmp (word, "blocks") == 0
           ? free_block_between_others () && free_buffers_beside_spare_ones ()
       : strcmp (word, "spares") == 0 ? move_port_with_send_once_rights ()
-                                     : order_page ())
+                                     : order_page (MACH_PORT_NULL))
     return 0;
   fprintf (stderr, "unread BOX %s: %s\n", word, why);
   return 2;
