@@ -327,10 +327,10 @@ static error_t
 walk_to_the_end (struct walk *walk, bool *made)
 {
   *made = false;
-  while (next_name (walk))
+  for (unsigned names = 0; next_name (walk); names++)
     {
       struct node *found;
-      error_t error = step (walk, &found, made);
+      error_t error = names < TMPFS_LOOKUP_NAMES_MAX ? step (walk, &found, made) : HURD_ELOOP;
       if (error)
         return error;
       node_ref (found);

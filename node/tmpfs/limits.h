@@ -39,7 +39,8 @@
 #define TMPFS_CLIMB_STEPS_MAX 1000000u /* of one lookup, to prove that ".." stays below its root */
 #define TMPFS_DEPTH_MAX 10000u         /* no directory is moved into a deeper one */
 #define TMPFS_LINKS_MAX 0x7fffffffu
-#define TMPFS_SYMLINKS_MAX 40u             /* followed in one lookup */
+#define TMPFS_SYMLINKS_MAX 40u       /* followed in one lookup */
+#define TMPFS_LOOKUP_NAMES_MAX 3072u /* in one lookup with its links, for which all others wait */
 #define TMPFS_READ_BYTES_MAX (4u << 20)    /* in one reply; longer reads are short */
 #define TMPFS_RANDOM_FEW_BYTES (64u << 10) /* a longer read of a random device releases the lock */
 #define TMPFS_READDIR_BYTES_MAX (1u << 20) /* in one reply */

@@ -96,7 +96,7 @@ make_file (file_t start, const char *path, const char *text)
 error_t
 make_symlink (file_t directory, const char *name, const char *target)
 {
-  char passive[1100] = HURD_SYMLINK_TRANSLATOR;
+  char passive[sizeof HURD_SYMLINK_TRANSLATOR + 4096] = HURD_SYMLINK_TRANSLATOR;
   size_t used = strlen (passive) + 1;
   mach_port_t node;
   strcpy (passive + used, target);

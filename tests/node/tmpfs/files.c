@@ -76,6 +76,23 @@ test_parents (void)
   file_close (root);
 }
 
+/* Each of these links has nearly the most names that fit.  */
+static void
+test_long_links (file_t look)
+{
+  enum { DOTS = 2040 };
+  static char target[2 * DOTS + sizeof "long"];
+
+  for (int i = 0; i < DOTS; i++)
+    memcpy (target + 2 * i, "./", 2);
+  strcpy (target + 2 * DOTS, "file");
+  CHECK_OK ("a long link", make_symlink (look, "long", target));
+  strcpy (target + 2 * DOTS, "long");
+  CHECK_OK ("a long link to it", make_symlink (look, "longer", target));
+  CHECK_OK ("one long link is followed", open_error (look, "long", HURD_O_READ));
+  check_equal ("two are too much work", open_error (look, "longer", HURD_O_READ), HURD_ELOOP);
+}
+
 void
 test_lookup (void)
 {
@@ -90,6 +107,7 @@ test_lookup (void)
   CHECK_OK ("absolute symlink", make_symlink (look, "away", "/over/there"));
   CHECK_OK ("symlink to itself", make_symlink (look, "loop", "loop"));
   CHECK_OK ("symlink to nothing", make_symlink (look, "to-nothing", "nothing"));
+  test_long_links (look);
   file_close (look);
   check_equal ("missing", open_error (as_root, "look/missing", HURD_O_READ), HURD_ENOENT);
   check_equal ("missing in the middle",
