@@ -143,11 +143,14 @@ process_end_task (void)
     task_terminate (mach_task_self ());
 }
 
+/* The wait has a limit, because the news of the exec may have been lost with another node.  */
 void
 process_end_executed_task (void)
 {
+  enum { WAIT_MS = 2000 };
+
   if (posix_process.proc && needs_help_to_end ())
-    suspend_for_end (mach_task_self ());
+    thread_switch (MACH_PORT_NULL, SWITCH_WAIT, WAIT_MS);
   process_end_task ();
 }
 

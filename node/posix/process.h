@@ -63,7 +63,7 @@ void process_end_as_lost (void);
 _Noreturn void process_end_task (void);
 
 /* The same after an exec.  The process server has begun to end this task.  A task with several
-   threads only waits for that.  */
+   threads waits a moment for that.  */
 _Noreturn void process_end_executed_task (void);
 
 /* Returns to the parent: the child has executed a program.  */
