@@ -13,10 +13,15 @@
 #include <hurd/io.h>
 #include <mach.h>
 #include <pwd.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #define USER_ENTRY_BYTES 4096
+#define PATH_BYTES 4096 /* of a served path, with the targets of its links */
+#define LINKS_MAX 40
 #define NOBODY_ID 65534 /* if the user data base does not list nobody */
 
 static bool
@@ -101,33 +106,62 @@ restrict_to_peer (mach_port_t file, const struct peer *peer, unsigned uid, unsig
   return io_restrict_auth (file, restricted, &uid, 1, &gid, 1);
 }
 
-/* Returns a right to PATH for the PEER with UID, or MACH_PORT_NULL after a complaint.  A peer's
-   program can put a translator on a file of its user.  That translator could lead us to any
-   directory, with root's permissions.  */
-static mach_port_t
-open_served (const struct peer *peer, const char *path, unsigned uid, struct complaint *complaint)
+/* Takes slashes and "." from the end of PATH, because a lookup would follow a translator there.  */
+static void
+trim_path (char *path)
 {
-  bool may_translate = peer->programs > 0 && !peer->read_only && uid != 0;
-  mach_port_t file
-      = may_translate ? file_name_lookup (path, OPEN_FOR_NOTHING | O_NOTRANS, 0) : MACH_PORT_NULL;
-  io_statbuf_t status;
-  bool is_own = file != MACH_PORT_NULL && io_stat (file, &status) == 0 && status.st_uid == uid;
+  for (size_t end = strlen (path);
+       end > 1 && (path[end - 1] == '/' || strcmp (path + end - 2, "/.") == 0);)
+    path[--end] = 0;
+}
 
-  if (is_own && !(status.st_mode & (WIRE_S_IATRANS | WIRE_S_IPTRANS)))
-    return file;
-  drop_port (file);
-  if (is_own)
+/* Makes PATH, which names a symbolic link, name its target.  PATH has room for PATH_BYTES.  */
+static bool
+follow_link (char *path)
+{
+  char target[PATH_BYTES];
+  ssize_t bytes = readlink (path, target, sizeof target);
+  const char *slash = strrchr (path, '/');
+  size_t kept = bytes > 0 && target[0] != '/' && slash != NULL ? (size_t)(slash + 1 - path) : 0;
+
+  if (bytes <= 0 || kept + bytes >= PATH_BYTES)
+    return false;
+  memcpy (path + kept, target, bytes);
+  path[kept + bytes] = 0;
+  return true;
+}
+
+/* Returns a right to SERVED for a peer that runs programs as UID, or MACH_PORT_NULL with errno set.
+   Such a program can put a translator on a file of its user.  That translator could lead us to any
+   directory, with root's permissions.  EPERM: the file has one.  */
+static mach_port_t
+open_for_programs (const char *served, unsigned uid)
+{
+  char path[PATH_BYTES];
+  io_statbuf_t status;
+
+  snprintf (path, sizeof path, "%s", served);
+  for (unsigned links = 0; links < LINKS_MAX; links++)
     {
-      complain (complaint,
-                "cannot serve %s: it has a translator that peer %s could have set; remove that, or "
-                "give the file below it to root",
-                path, peer->name);
-      return MACH_PORT_NULL;
+      trim_path (path);
+      mach_port_t file = file_name_lookup (path, OPEN_FOR_NOTHING | O_NOTRANS, 0);
+      if (file == MACH_PORT_NULL)
+        return file;
+      bool is_known = io_stat (file, &status) == KERN_SUCCESS;
+      if (is_known && status.st_uid == uid && !S_ISLNK (status.st_mode)
+          && !(status.st_mode & (WIRE_S_IATRANS | WIRE_S_IPTRANS)))
+        return file;
+      drop_port (file);
+      errno = is_known ? EPERM : EIO;
+      if (!is_known || status.st_uid == uid)
+        return MACH_PORT_NULL;
+      if (!S_ISLNK (status.st_mode))
+        return file_name_lookup (path, OPEN_FOR_NOTHING, 0);
+      if (!follow_link (path))
+        break;
     }
-  file = file_name_lookup (path, OPEN_FOR_NOTHING, 0);
-  if (file == MACH_PORT_NULL)
-    complain (complaint, "cannot serve %s: %s", path, strerror (errno));
-  return file;
+  errno = ELOOP;
+  return MACH_PORT_NULL;
 }
 
 bool
@@ -141,9 +175,16 @@ root_for_peer (const struct peer *peer, const char *served, mach_port_t *root, u
 
   if (!root_identity (peer, uid, &gid, complaint))
     return false;
-  file = open_served (peer, path, *uid, complaint);
+  bool may_translate = peer->programs > 0 && !peer->read_only && *uid != 0;
+  file = may_translate ? open_for_programs (path, *uid)
+                       : file_name_lookup (path, OPEN_FOR_NOTHING, 0);
+  if (file == MACH_PORT_NULL && may_translate && errno == EPERM)
+    return complain (complaint,
+                     "cannot serve %s: it has a translator that peer %s could have set; remove "
+                     "that, or give the file below it to root",
+                     path, peer->name);
   if (file == MACH_PORT_NULL)
-    return false;
+    return complain (complaint, "cannot serve %s: %s", path, strerror (errno));
   result = restrict_to_peer (file, peer, *uid, gid, &restricted);
   mach_port_deallocate (mach_task_self (), file);
   if (result != KERN_SUCCESS)

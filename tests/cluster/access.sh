@@ -202,11 +202,15 @@ on 1 'settrans -g /srv/own; netmsg -s /srv/own'
 passes "a connected peer loses the directory that is no longer served" within 10 on 2 'ls /m && ! ls /m/srv'
 refused "... and cannot put a translator on its root" 'cannot attach: 0x40000001' 'cd /m && /tests/cluster/box ./.'
 passes "... but makes links below it" on 2 'ln -s x /m/link && rm /m/link'
-allow 'user=1000 path=/srv/own run=1'
-on 1 'settrans -a /srv/own /hurd/tmpfs' || bail_out "that user's directory has a translator"
-contains "with run=, a translator on the peer's own directory is not served" 'node1: cannot serve its path' \
-	"$(on 2 'mkdir /again; settrans -a /again netmsg node1 2>&1; settrans -g /again; rmdir /again')"
-on 1 'settrans -g /srv/own; rmdir /srv/own'
+on 1 'ln -s own/. /srv/link' || bail_out "a link leads to that directory"
+for served in /srv/own/ /srv/link; do
+	allow "user=1000 path=$served run=1"
+	on 1 'settrans -a /srv/own /hurd/tmpfs' || bail_out "that user's directory has a translator"
+	contains "with run=, a translator on the peer's own $served is not served" 'node1: cannot serve its path' \
+		"$(on 2 'mkdir /again; settrans -a /again netmsg node1 2>&1; settrans -g /again; rmdir /again')"
+	on 1 'settrans -g /srv/own'
+done
+on 1 'rm /srv/link; rmdir /srv/own'
 
 # The next lookup would run a passive translator on node 1, with all of its files.
 translator="settrans -c /m/passive /bin/sh -c 'echo ran >/srv/ran'"
