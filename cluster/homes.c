@@ -51,7 +51,7 @@ ask (void *argument)
 
   snprintf (path, sizeof path, NODES "/%s" SERVER, home.name);
   home.server = file_name_lookup (path, 0, 0);
-  home.state = HOME_DOWN;
+  home.state = home.server == MACH_PORT_NULL && errno == ENOENT ? HOME_HIDES : HOME_DOWN;
   if (home.server != MACH_PORT_NULL && home.server != own)
     {
       result = node_processes (home.server, &processes, &bytes);
@@ -80,6 +80,7 @@ home_problem (const struct home *home)
     [HOME_SILENT] = "does not answer",
     [HOME_REFUSES]
     = "lets only nodes with user=root and run= in its authorized_peers see its processes",
+    [HOME_HIDES] = "shows this node no " SERVER ", as with path= in its authorized_peers",
     [HOME_DOWN] = "is down",
   };
 

@@ -7,7 +7,7 @@
 
 #include <limits.h>
 
-enum home_state { HOME_SILENT, HOME_ANSWERED, HOME_REFUSES, HOME_DOWN };
+enum home_state { HOME_SILENT, HOME_ANSWERED, HOME_REFUSES, HOME_HIDES, HOME_DOWN };
 
 enum { HOMES_MAX = 256 };
 

@@ -178,6 +178,10 @@ contains "... does not show its processes" '^ .*- node3 ' "$(on 1 ps)"
 contains "... and lets nobody signal them" 'not permitted|No such process' "$(on 1 'kill 300002 2>&1')"
 equal "its files are still there" node3 "$(on 1 'cat /n/node3/etc/hostname')"
 
+on 3 'sed "/node1/s| user=root.*| path=/etc|" /tmp/authorized_peers >/etc/netmsg/authorized_peers; netmsg stop; netmsg -s /' || bail_out "node 3 serves one directory"
+contains "a node that serves one directory does not count as down" '^killall: node3 shows this node no /servers/spread' \
+	"$(on 1 'killall nothing 2>&1')"
+
 on 3 'sed "/node1/s/ user=root.*//" /tmp/authorized_peers >/etc/netmsg/authorized_peers; netmsg stop; netmsg -s /' || bail_out "node 3 trusts only node 2"
 equal "node 1 relays, and runs no program in node 3's name" 255 "$(on 1 'on node2 on node3 true 2>/dev/null; echo $?')"
 
