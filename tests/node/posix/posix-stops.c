@@ -258,6 +258,26 @@ test_end_of_stopped_job (void)
 }
 
 /* No handler runs, so the wait does not end with EINTR.  */
+/* The timer repeats, because its first signal may come before the stop.  */
+static void
+test_continuing_timer (void)
+{
+  pid_t child = fork ();
+
+  if (child == 0)
+    {
+      struct sigevent event = { .sigev_notify = SIGEV_SIGNAL, .sigev_signo = SIGCONT };
+      struct timespec period = { .tv_nsec = 20 * 1000 * LOOK_US };
+      timer_t timer;
+
+      _exit (timer_create (CLOCK_MONOTONIC, &event, &timer)
+             || timer_settime (timer, 0, &(struct itimerspec){ period, period }, NULL)
+             || raise (SIGSTOP));
+    }
+  int status = status_in_time (child);
+  check (status == 0, "a timer's SIGCONT continues its process", "status %#x", status);
+}
+
 static void
 test_pending_stop (void)
 {
@@ -329,6 +349,7 @@ main (int argc, char **argv)
   test_kinds ();
   test_locks ();
   test_background ();
+  test_continuing_timer ();
   test_pending_stop ();
   test_silent_server ();
   test_end_of_stopped_job ();
