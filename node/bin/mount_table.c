@@ -12,6 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
+#include <sys/resource.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
@@ -136,6 +137,8 @@ mount_table_set (const char *node, char **program, bool started)
   int folder = open (FOLDER, O_RDONLY | O_CLOEXEC);
   FILE *old, *new = NULL;
 
+  /* The table belongs to the machine, so the user's `ulimit -f' must not cut it short.  */
+  setrlimit (RLIMIT_FSIZE, &(struct rlimit){ RLIM_INFINITY, RLIM_INFINITY });
   lock (folder);
   /* By its plain path the table would lack mounts that were renamed, and may come back.  */
   old = setmntent (FOLDER "/./mounts", "r");

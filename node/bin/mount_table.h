@@ -8,7 +8,7 @@
 
 /* Records that PROGRAM, with its arguments, serves a file system at NODE, a result of node_path.
    PROGRAM NULL removes the entry. STARTED: PROGRAM runs already. Does nothing if the caller may not
-   change the table.  */
+   change the table. Lifts the caller's RLIMIT_FSIZE.  */
 void mount_table_set (const char *node, char **program, bool started);
 
 #endif

@@ -67,6 +67,9 @@ static const struct
     "status=$?; settrans -fg two/servers/socket/1; settrans -fg two; exit $status" },
   { "settrans -g with a program sets it",
     "settrans -cfg idle /hurd/tmpfs && showtrans idle | grep -q tmpfs && settrans idle" },
+  { "a limit on the size of files keeps no mount out of the table",
+    "(ulimit -f 0; settrans -ac limited /hurd/tmpfs 1M) && grep -q /limited /proc/mounts && "
+    "settrans -fg limited" },
   { "a killed settrans does not remove a later translator",
     STOPPED_DISK "! timeout 1 settrans -g disk && settrans -oa disk /hurd/tmpfs && : >disk/a && "
                  "kill -9 $old && while [ -e /proc/$old ]; do sleep 0.1; done && "
