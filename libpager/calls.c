@@ -175,12 +175,8 @@ pager_get_error (struct pager *pager, vm_address_t address)
 int
 pager_has_lost (struct pager *pager, vm_offset_t offset, vm_size_t length)
 {
-  struct pages_page_status page = { 0 };
   pthread_mutex_lock (&pager->lock);
-  if (pager->statistics.lost_clients)
-    for (vm_offset_t at = trunc_page (offset); at < offset + length && !page.lost;
-         at += vm_page_size)
-      pages_page (pager->pages, at, &page);
+  bool lost = pager->statistics.lost_clients && pages_has_lost (pager->pages, offset, length);
   pthread_mutex_unlock (&pager->lock);
-  return page.lost;
+  return lost;
 }

@@ -321,6 +321,9 @@ struct pages_page_status
   int32_t bad; /* why the store's copy is not valid; 0: it is */
 };
 void pages_page (const struct pages *pages, uint64_t offset, struct pages_page_status *status);
+/* Returns whether a page within LENGTH bytes at OFFSET was lost with a kernel.  Ranges that no
+   kernel has used cost almost no time.  */
+bool pages_has_lost (const struct pages *pages, uint64_t offset, uint64_t length);
 
 /* Passes the engine's state to PUT, for explorers that must recognise a state.  The order does not
    depend on addresses or on the past, so engines with equal words behave alike.  Times are relative

@@ -67,6 +67,17 @@ pages_page (const struct pages *p, uint64_t offset, struct pages_page_status *st
     status->waiters++;
 }
 
+bool
+pages_has_lost (const struct pages *p, uint64_t offset, uint64_t length)
+{
+  uint64_t bytes = p->config.page_bytes;
+  for (uint64_t n = map_next (p, offset / bytes); n < map_pages (p) && n * bytes < offset + length;
+       n = map_next (p, n + 1))
+    if (map_state (p, n)->lost)
+      return true;
+  return false;
+}
+
 /* --- Digest ----------------------------------------------------------------------- */
 
 struct digest

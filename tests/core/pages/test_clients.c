@@ -68,6 +68,10 @@ dead_writers_page_is_an_error_never_old_data (void **state)
   get (&h, b, 4, PAGES_WRITE, 7); /* the dead kernel had only read this page */
   pages_page (h.pages, 3 * PAGE, &status);
   assert_true (status.lost);
+  assert_true (pages_has_lost (h.pages, 4 * PAGE - 1, 1));
+  assert_true (pages_has_lost (h.pages, 0, UINT64_MAX));
+  assert_false (pages_has_lost (h.pages, 0, 3 * PAGE));
+  assert_false (pages_has_lost (h.pages, 4 * PAGE, UINT64_MAX / 2));
   /* A flush by the library gives up the lost version, and the store's copy counts again.  */
   assert_int_equal (pages_call (h.pages, h.now, PAGES_CALL_FLUSH, 3 * PAGE, PAGE, 1), DR_OK);
   expect_wake (&h, 1, 0);
