@@ -131,11 +131,11 @@ follow_link (char *path)
   return true;
 }
 
-/* Returns a right to SERVED for a peer that runs programs as UID, or MACH_PORT_NULL with errno set.
-   Such a program can put a translator on a file of its user.  That translator could lead us to any
-   directory, with root's permissions.  EPERM: the file has one.  */
+/* Returns a right to SERVED, or MACH_PORT_NULL with errno set.  A file's owner can put a translator
+   on it, and a peer can act as that owner.  The translator could lead us to any directory, with our
+   own permissions.  EPERM: the file has one, and belongs neither to root nor to our user.  */
 static mach_port_t
-open_for_programs (const char *served, unsigned uid)
+open_served (const char *served)
 {
   char path[PATH_BYTES];
   io_statbuf_t status;
@@ -148,12 +148,13 @@ open_for_programs (const char *served, unsigned uid)
       if (file == MACH_PORT_NULL)
         return file;
       bool is_known = io_stat (file, &status) == KERN_SUCCESS;
-      if (is_known && status.st_uid == uid && !S_ISLNK (status.st_mode)
+      bool is_foreign = is_known && status.st_uid != 0 && status.st_uid != geteuid ();
+      if (is_foreign && !S_ISLNK (status.st_mode)
           && !(status.st_mode & (WIRE_S_IATRANS | WIRE_S_IPTRANS)))
         return file;
       drop_port (file);
       errno = is_known ? EPERM : EIO;
-      if (!is_known || status.st_uid == uid)
+      if (!is_known || is_foreign)
         return MACH_PORT_NULL;
       if (!S_ISLNK (status.st_mode))
         return file_name_lookup (path, OPEN_FOR_NOTHING, 0);
@@ -175,14 +176,12 @@ root_for_peer (const struct peer *peer, const char *served, mach_port_t *root, u
 
   if (!root_identity (peer, uid, &gid, complaint))
     return false;
-  bool may_translate = peer->programs > 0 && !peer->read_only && *uid != 0;
-  file = may_translate ? open_for_programs (path, *uid)
-                       : file_name_lookup (path, OPEN_FOR_NOTHING, 0);
-  if (file == MACH_PORT_NULL && may_translate && errno == EPERM)
+  file = open_served (path);
+  if (file == MACH_PORT_NULL && errno == EPERM)
     return complain (complaint,
-                     "cannot serve %s: it has a translator that peer %s could have set; remove "
-                     "that, or give the file below it to root",
-                     path, peer->name);
+                     "cannot serve %s: it is a link or has a translator, and its owner could lead "
+                     "netmsg anywhere; remove that, or give the file itself to root",
+                     path);
   if (file == MACH_PORT_NULL)
     return complain (complaint, "cannot serve %s: %s", path, strerror (errno));
   result = restrict_to_peer (file, peer, *uid, gid, &restricted);

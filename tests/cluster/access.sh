@@ -203,10 +203,10 @@ passes "a connected peer loses the directory that is no longer served" within 10
 refused "... and cannot put a translator on its root" 'cannot attach: 0x40000001' 'cd /m && /tests/cluster/box ./.'
 passes "... but makes links below it" on 2 'ln -s x /m/link && rm /m/link'
 on 1 'ln -s own/. /srv/link' || bail_out "a link leads to that directory"
-for served in /srv/own/ /srv/link; do
-	allow "user=1000 path=$served run=1"
+for options in 'user=1000 path=/srv/own/ run=1' 'user=1000 path=/srv/link run=1' 'path=/srv/own'; do
+	allow "$options"
 	on 1 'settrans -a /srv/own /hurd/tmpfs' || bail_out "that user's directory has a translator"
-	contains "with run=, a translator on the peer's own $served is not served" 'node1: cannot serve its path' \
+	contains "$options: a translator on a user's directory is not served" 'node1: cannot serve its path' \
 		"$(on 2 'mkdir /again; settrans -a /again netmsg node1 2>&1; settrans -g /again; rmdir /again')"
 	on 1 'settrans -g /srv/own'
 done
