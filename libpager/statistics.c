@@ -11,6 +11,7 @@ pager_get_statistics (struct pager *pager, struct pager_statistics *statistics)
   pages_count (pager->pages, &counts);
   pthread_mutex_unlock (&pager->lock);
   statistics->lost_writers = counts.lost_writers;
+  statistics->record_bytes = counts.bytes;
   statistics->faults += counts.faults;
 }
 

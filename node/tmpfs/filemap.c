@@ -286,10 +286,26 @@ is_crowded (const struct user_pager_info *map)
   return map->waiting > server_waits_left ();
 }
 
-/* Begin and end a wait for MAP's kernels, as server_wait_begin and server_wait_end do.  */
-static error_t
-wait_begin (struct user_pager_info *map)
+/* Counts the time in which libpager will look at its records for BYTES of NODE.  Other requests for
+   the file wait meanwhile, some of them with the server's lock.  */
+static void
+charge_sync (const struct node *node, uint64_t bytes)
 {
+  uint64_t pages = bytes / TMPFS_PAGE_BYTES;
+  if (pages <= TMPFS_SYNC_FREE_PAGES)
+    return;
+  uint64_t records = statistics_of (node).record_bytes / TMPFS_PAGER_PAGE_BYTES;
+  server_will_work (MIN (pages, records) * TMPFS_SYNC_PAGE_NS / 1000);
+}
+
+/* Begin and end a wait for MAP's kernels, as server_wait_begin and server_wait_end do.  BYTES of
+   the file are synced meanwhile.  */
+static error_t
+wait_begin (struct user_pager_info *map, uint64_t bytes)
+{
+  if (is_crowded (map))
+    return HURD_EUSERS;
+  charge_sync (map->node, bytes);
   map->waiting++; /* before another thread can have the lock */
   error_t error = server_wait_begin ();
   if (error)
@@ -323,7 +339,7 @@ filemap_sync (struct node *node, uint64_t offset, uint64_t bytes)
   if (!pager)
     return 0;
   bool fits = copies_fit (node, bytes);
-  error_t error = is_crowded (map) ? HURD_EUSERS : wait_begin (map);
+  error_t error = wait_begin (map, bytes);
   if (!error)
     {
       (fits ? pager_sync_some : pager_return_some) (pager, offset, bytes, TRUE);
@@ -336,16 +352,29 @@ filemap_sync (struct node *node, uint64_t offset, uint64_t bytes)
   return error;
 }
 
+/* Tells whether a sync of MAP may begin for which nobody waits, and notes its time.  No thread
+   limits such syncs, so they would pile up in libpager and in the kernels.  */
+static bool
+may_sync_unawaited (struct user_pager_info *map)
+{
+  uint64_t now = server_now_us ();
+  if (now < map->unawaited_us)
+    return false;
+  map->unawaited_us = now + TMPFS_SYNC_AGAIN_US;
+  return true;
+}
+
 error_t
 filemap_sync_all (struct node *node, bool wait)
 {
   struct user_pager_info *map = node->filemap;
-  struct pager *pager = map && map->writable ? ref_pager (map) : NULL;
+  struct pager *pager
+      = map && map->writable && (wait || may_sync_unawaited (map)) ? ref_pager (map) : NULL;
   if (!pager)
     return 0;
   uint64_t size = node->size;
   bool fits = copies_fit (node, size);
-  error_t error = is_crowded (map) ? HURD_EUSERS : wait_begin (map);
+  error_t error = wait_begin (map, size);
   if (!error)
     {
       (fits ? pager_sync : pager_return) (pager, wait);
@@ -384,6 +413,8 @@ filemap_sync_everything (bool wait)
   for (size_t i = 0; i < count; i++)
     {
       bool late = wait && server_now_us () > end_us;
+      if (wait && !late)
+        server_will_work (TMPFS_SYNCFS_FILE_US);
       error_t result = filemap_sync_all (nodes[i], wait && !late);
       if (!error)
         error = late ? HURD_ETIMEDOUT : result;

@@ -13,6 +13,7 @@
 #include <hurd/hurd_types.h>
 
 #include "access.h"
+#include "limits.h"
 #include "mach/refer_port.h"
 #include "store.h"
 
@@ -130,6 +131,7 @@ struct server
     uint64_t bytes[CHARGE_KINDS]; /* of all together */
     uint64_t allowance;           /* the part of heap.allowance for pagers and ports */
   } accounts;
+  uint64_t paid_us[TMPFS_REST_GROUPS]; /* the moment at which these users have earned their time */
 };
 extern struct server server;
 
@@ -205,6 +207,13 @@ bool accounts_are_scarce (void);
    holds for owners of locks.  No account counts these, because locks split and merge.  */
 bool locks_leave_room (const struct ids *ids, unsigned records);
 
+/* ---- rests.c.  USER is not root.  The caller has the lock.  */
+
+/* Notes that USER has had USED_US of the server's time, from BEGAN_US on.  */
+void rest_charge (uint32_t user, uint64_t began_us, uint64_t used_us);
+/* Returns for how long USER's requests must rest now.  0: they may go on.  */
+unsigned rest_ms (uint32_t user);
+
 /* ---- opens.c */
 
 /* Makes surroundings with one reference.  Consumes SHADOW_PARENT and ROOT_PARENT, also on
@@ -232,8 +241,11 @@ struct node *open_node (open_t open);
 
 /* Notes that this thread serves a request of a user with IDS.  NULL: not known.  */
 void server_asked_by (const struct ids *ids);
+/* Counts US of work without the lock in the time of this request's user.  */
+void server_will_work (uint64_t us);
 /* Between these two calls the lock is free, and other threads serve requests.  HURD_EUSERS if too
-   many requests wait, or too much data; then the lock was not released.  */
+   many requests wait, or too much data; then the lock was not released.  The second call also
+   waits while the request's user rests.  */
 error_t server_wait_begin (void);
 void server_wait_end (void);
 /* The same for a request that must not be refused between two waits.  The lock stays held.  Between

@@ -22,6 +22,7 @@ struct user_pager_info
   uint64_t reserve_bytes;  /* those of them that came from the reserve */
   struct account *account; /* of the user who has mapped the file first, or NULL */
   uint64_t charged;        /* bytes in that account */
+  uint64_t unawaited_us;   /* the earliest time for the next sync for which nobody waits */
   bool writable;           /* kernels may have changed pages */
   bool changing;           /* a request is changing the file, see filemap_begin_change */
   /* While that request changes bytes at the end of the file, readers get only this size.  */

@@ -38,6 +38,7 @@ struct worker
 {
   struct worker *next; /* of those that wait */
   uint32_t user;
+  uint64_t locked_us;            /* since then its time counts for USER; 0: it does not */
   mach_port_t client;            /* the reply port; null if the request counts without its client */
   uint64_t data_bytes;           /* of the request's out-of-line data */
   const pthread_cond_t *awaited; /* the kind of its wait; NULL for another task */
@@ -104,15 +105,33 @@ object_of (const mach_msg_header_t *request)
              : object_of_port (request->msgh_local_port);
 }
 
-/* Fetches the writes that a cache has gathered for the file of OBJECT, before request ID sees
-   it.  */
-static error_t
-collect_writes (struct object *object, mach_msg_id_t id)
+static open_t
+open_of (const mach_msg_header_t *request)
 {
-  if (!object || object->kind != OBJECT_OPEN || id == PROMISE_WRITE || id == PROMISE_RETURNED)
+  struct object *object = object_of (request);
+  return object && object->kind == OBJECT_OPEN ? (open_t)object : NULL;
+}
+
+/* Lets REQUEST wait while its user rests.  Then fetches the writes that a cache has gathered for
+   its file.  The requests that bring such writes never wait here, because others wait for them.  */
+static error_t
+prepare (const mach_msg_header_t *request)
+{
+  open_t open = open_of (request);
+  if (!open || request->msgh_id == PROMISE_WRITE || request->msgh_id == PROMISE_RETURNED)
     return 0;
-  server_asked_by (((open_t)object)->ids);
-  return cache_collect ((open_t)object);
+  server_asked_by (open->ids);
+  if (self.user && rest_ms (self.user))
+    {
+      error_t error = server_wait_begin ();
+      if (error)
+        return error;
+      server_wait_end ();
+      error = server_may_go_on (0);
+      if (error || !(open = open_of (request)))
+        return error;
+    }
+  return cache_collect (open);
 }
 
 /* Serves REQUEST.  Returns whether there is a REPLY; notifications have none.  */
@@ -127,8 +146,7 @@ demultiplex (mach_msg_header_t *request, mach_msg_header_t *reply)
         notified (request, object);
       return false;
     }
-  error_t error = mach_msg_request_is_sound (request) ? collect_writes (object, request->msgh_id)
-                                                      : MIG_BAD_ARGUMENTS;
+  error_t error = mach_msg_request_is_sound (request) ? prepare (request) : MIG_BAD_ARGUMENTS;
   /* Some routines get only the port's name.  The port may have died while this thread waited, and
      another object may have that name now.  */
   if (!error && object_of (request) != object_of_port (port_of (request)))
@@ -182,10 +200,35 @@ server_waits_left (void)
   return TMPFS_THREADS_BLOCKED_MAX - pool.waiting;
 }
 
+/* These two measure for how long this request has the lock.  */
+static void
+time_begin (void)
+{
+  if (self.user && !self.locked_us)
+    self.locked_us = server_now_us ();
+}
+
+static void
+time_end (void)
+{
+  if (self.user && self.locked_us)
+    rest_charge (self.user, self.locked_us, server_now_us () - self.locked_us);
+  self.locked_us = 0;
+}
+
 void
 server_asked_by (const struct ids *ids)
 {
   self.user = ids_user (ids);
+  if (ids)
+    time_begin ();
+}
+
+void
+server_will_work (uint64_t us)
+{
+  if (self.user)
+    rest_charge (self.user, server_now_us (), us);
 }
 
 bool
@@ -262,14 +305,21 @@ server_wait_begin (void)
 {
   error_t error = begin_waiting (NULL);
   if (!error)
-    pthread_mutex_unlock (&pool.lock);
+    server_unlock ();
   return error;
 }
 
 void
 server_wait_end (void)
 {
-  pthread_mutex_lock (&pool.lock);
+  server_lock ();
+  for (unsigned ms; self.user && (ms = rest_ms (self.user));)
+    {
+      ms += pool.waiting; /* so all threads together wake at most once a millisecond */
+      server_unlock ();
+      usleep (ms * 1000);
+      server_lock ();
+    }
   end_waiting ();
 }
 
@@ -291,7 +341,9 @@ server_wait_on (pthread_cond_t *changed)
   error_t error = begin_waiting (changed);
   if (error)
     return error;
+  time_end ();
   pthread_cond_wait (changed, &pool.lock);
+  time_begin ();
   end_waiting ();
   return 0;
 }
@@ -303,7 +355,9 @@ server_wait_for (pthread_cond_t *changed, unsigned ms)
   error_t error = begin_waiting (changed);
   if (error)
     return error;
+  time_end ();
   int result = pthread_cond_timedwait (changed, &pool.lock, &until);
+  time_begin ();
   end_waiting ();
   return result ? HURD_ETIMEDOUT : 0;
 }
@@ -312,11 +366,13 @@ void
 server_lock (void)
 {
   pthread_mutex_lock (&pool.lock);
+  time_begin ();
 }
 
 void
 server_unlock (void)
 {
+  time_end ();
   pthread_mutex_unlock (&pool.lock);
 }
 
@@ -374,7 +430,7 @@ handle (mach_msg_header_t *request, mach_msg_header_t *reply, bool *answered)
     hold_rights (reply);
   size_after_change ();
   pool.idle++;
-  pthread_mutex_unlock (&pool.lock);
+  server_unlock ();
 }
 
 /* Frees what the routine did not take from REQUEST.  Returns whether REPLY is to be sent.  */

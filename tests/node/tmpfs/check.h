@@ -41,6 +41,8 @@ error_t make_symlink (file_t directory, const char *name, const char *target);
 /* Reads at most SIZE - 1 bytes from OFFSET as a string. Returns "!" on an error.  */
 const char *read_text (file_t file, loff_t offset, char *to, size_t size);
 io_statbuf_t file_stat (file_t file);
+/* Sends io_map to FILE, and does not wait.  The answer goes to REPLY, a receive right.  */
+void send_map_request (file_t file, mach_port_t reply);
 /* Returns one of the server's counts: opens, nodes, ... The server runs with --debug.  */
 long server_count (const char *what);
 /* The same, but waits up to a second for EXPECTED, because the server learns of dropped rights a
@@ -61,6 +63,7 @@ void test_reused_names (void);
 void test_false_notifications (void);
 void test_crowd (void);
 void test_greedy_user (void);
+void test_flood (void);
 void test_idle_conch (void);
 void test_ending_pagers (void);
 void test_shrinking (void);

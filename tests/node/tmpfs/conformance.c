@@ -63,6 +63,7 @@ main (int argc, char **argv)
   test_idle_conch (); /* before the crowd, whose requests keep the threads busy for a while */
   test_crowd ();
   test_greedy_user ();
+  test_flood ();
   test_limits ();
   test_leaks ();
   test_lost_cache ();

@@ -7,19 +7,7 @@
 #include <unistd.h>
 #include <mach.h>
 
-enum { MAP_ID = 21018, LONG_BYTES = 1 << 20, ANSWER_MS = 5000, RACE_US = 1000000 };
-
-static void
-send_map_request (file_t file, mach_port_t reply)
-{
-  mach_msg_header_t request = {
-    .msgh_bits = MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND, MACH_MSG_TYPE_MAKE_SEND_ONCE),
-    .msgh_remote_port = file,
-    .msgh_local_port = reply,
-    .msgh_id = MAP_ID,
-  };
-  mach_msg (&request, MACH_SEND_MSG, sizeof (request), 0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
-}
+enum { LONG_BYTES = 1 << 20, ANSWER_MS = 5000, RACE_US = 1000000 };
 
 static volatile bool ends;
 

@@ -1,0 +1,112 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Lets a user send many long requests at once, and asks as root behind them.  */
+#include "check.h"
+
+#include <pthread.h>
+#include <string.h>
+#include <sys/param.h>
+#include <mach.h>
+
+#include "tests/node/clock.h"
+
+enum { REQUESTS = 32, PIECE_BYTES = 1 << 20, PIECES = 16, ANSWER_MS = 30000, FLOODS_MS = 1500 };
+
+struct flood
+{
+  mach_port_t reply;
+  _Atomic int answered;
+  _Atomic bool is_over;
+};
+
+/* Counts and destroys the answers to the flood.  So the server's copies end at once.  */
+static void *
+take_answers (void *argument)
+{
+  struct flood *flood = argument;
+  while (flood->answered < REQUESTS)
+    {
+      struct
+      {
+        mach_msg_header_t header;
+        char rest[256];
+      } answer;
+      if (mach_msg (&answer.header, MACH_RCV_MSG | MACH_RCV_TIMEOUT, 0, sizeof answer, flood->reply,
+                    ANSWER_MS, MACH_PORT_NULL))
+        break;
+      flood->answered++;
+      mach_msg_destroy (&answer.header);
+    }
+  flood->is_over = true;
+  return NULL;
+}
+
+/* Asks as root until FLOOD is over.  Returns the most of its answers that came during one
+   request.  */
+static int
+most_awaited (const struct flood *flood)
+{
+  int most = 0;
+  while (!flood->is_over)
+    {
+      int before = flood->answered;
+      file_stat (as_root);
+      most = MAX (most, flood->answered - before);
+    }
+  return most;
+}
+
+static error_t
+fill (file_t file)
+{
+  static char data[PIECE_BYTES];
+  vm_size_t written;
+  error_t error = 0;
+  memset (data, 'x', sizeof data);
+  for (int i = 0; i < PIECES && !error; i++)
+    error = io_write (file, data, sizeof data, -1, &written);
+  return error;
+}
+
+/* Maps "long" as a program, by many requests at once.  Returns the most of them that one request of
+   root has waited for, or -1 if an answer did not come.  */
+static int
+run_flood (void)
+{
+  file_t opens[REQUESTS];
+  struct flood flood = { .reply = mach_reply_port () };
+  pthread_t taker;
+
+  for (int i = 0; i < REQUESTS; i++)
+    opens[i] = file_open (as_user, "long", HURD_O_READ | HURD_O_EXEC, 0);
+  pthread_create (&taker, NULL, take_answers, &flood);
+  for (int i = 0; i < REQUESTS; i++)
+    send_map_request (opens[i], flood.reply);
+  int most = most_awaited (&flood);
+  pthread_join (taker, NULL);
+  for (int i = 0; i < REQUESTS; i++)
+    file_close (opens[i]);
+  mach_port_mod_refs (mach_task_self (), flood.reply, MACH_PORT_RIGHT_RECEIVE, -1);
+  return flood.answered == REQUESTS ? most : -1;
+}
+
+/* The server copies a file with a writable mapping for each reader who maps it as a program.  */
+void
+test_flood (void)
+{
+  file_t file = file_open (as_root, "long", HURD_O_READ | HURD_O_WRITE | HURD_O_CREAT, 0755);
+  mach_port_t readable = MACH_PORT_NULL, writable = MACH_PORT_NULL;
+  int most;
+
+  CHECK_OK ("a long file is mapped", fill (file) ?: io_map (file, &readable, &writable));
+  /* A fast machine needs several floods to use up the user's lead.  */
+  long end_ms = now_ms () + FLOODS_MS;
+  do
+    most = run_flood ();
+  while (most >= 0 && now_ms () < end_ms);
+  CHECK ("... and a user's many long requests get their answers", most >= 0);
+  CHECK ("... and root's requests pass them", most < REQUESTS * 3 / 4);
+  file_close (readable);
+  file_close (writable);
+  file_close (file);
+  dir_unlink (as_root, "long");
+}
