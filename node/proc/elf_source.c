@@ -3,6 +3,7 @@
 #include <string.h>
 #include <hurd/io.h>
 #include "allocate.h"
+#include "repeat.h"
 
 static int
 read_memory (void *cookie, uint64_t offset, size_t want, vm_address_t *data, size_t *got)
@@ -35,7 +36,7 @@ read_file (void *cookie, uint64_t offset, size_t want, vm_address_t *data, size_
 {
   data_t bytes = NULL;
   mach_msg_type_number_t count = 0;
-  int error = io_read (*(mach_port_t *)cookie, &bytes, &count, offset, want);
+  int error = REPEATED (io_read (*(mach_port_t *)cookie, &bytes, &count, offset, want));
 
   if (error)
     return error;

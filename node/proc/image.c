@@ -11,6 +11,7 @@
 #include "mach/drop_port.h"
 #include "mach/mapping.h"
 #include "mach/timed_wait.h"
+#include "repeat.h"
 #include "request_limit.h"
 
 #define READ_MAX_BYTES (UINT64_C (1) << 20)
@@ -47,7 +48,7 @@ read_all (mach_port_t file, vm_address_t pages, uint64_t size)
       data_t data = NULL;
       mach_msg_type_number_t got = 0;
 
-      if (io_read (file, &data, &got, done, part) || got == 0)
+      if (REPEATED (io_read (file, &data, &got, done, part)) || got == 0)
         return false;
       bool good = !mach_memory_copy ((char *)pages + done, data, got < part ? got : part);
       vm_deallocate (mach_task_self (), (vm_address_t)data, got);
@@ -105,7 +106,7 @@ map (struct image *image, mach_port_t file)
 {
   mach_port_t readable = MACH_PORT_NULL, writable = MACH_PORT_NULL;
 
-  if (image->size > IMAGE_MAP_MAX_BYTES || io_map (file, &readable, &writable))
+  if (image->size > IMAGE_MAP_MAX_BYTES || REPEATED (io_map (file, &readable, &writable)))
     return false;
   drop_port (writable);
   if (!MACH_PORT_VALID (readable)

@@ -8,6 +8,7 @@
 #include <hurd/identity.h>
 #include <hurd/io.h>
 #include "node/tmpfs/limits.h"
+#include "repeat.h"
 #include "request_limit.h"
 #include "mach/drop_port.h"
 
@@ -76,11 +77,11 @@ ask_version (mach_port_t file, struct version *version)
   io_statbuf_t status;
   ino64_t number;
 
-  if (identity_status (file, &identity, &status))
+  if (REPEATED (identity_status (file, &identity, &status)))
     { /* it is not a file of the node's own server */
-      if (io_stat (file, &status))
+      if (REPEATED (io_stat (file, &status)))
         return false;
-      if (io_identity (file, &identity, &filesystem, &number))
+      if (REPEATED (io_identity (file, &identity, &filesystem, &number)))
         identity = filesystem = MACH_PORT_NULL;
       drop_port (filesystem);
     }
@@ -323,7 +324,7 @@ is_unwritten (mach_port_t file, const struct version *version)
 {
   io_statbuf_t status;
 
-  return io_stat (file, &status) == 0 && status.st_size == version->size
+  return REPEATED (io_stat (file, &status)) == 0 && status.st_size == version->size
          && same_time (status.st_mtim, version->modified);
 }
 
