@@ -35,6 +35,7 @@ ids_make (const uint32_t *users, uint32_t user_count, const uint32_t *groups, ui
     ids->users[ids->user_count] = users[ids->user_count];
   for (; ids->group_count < group_count; ids->group_count++)
     ids->groups[ids->group_count] = groups[ids->group_count];
+  ids->payer = ids_user (ids);
   return ids;
 }
 
@@ -71,6 +72,8 @@ ids_restrict (struct ids *held, const uint32_t *users, uint32_t user_count, cons
       ids->groups[ids->group_count++] = groups[i];
   struct ids *fitted = ids_make (ids->users, ids->user_count, ids->groups, ids->group_count);
   ids_drop (ids);
+  if (fitted)
+    fitted->payer = held->payer;
   return fitted;
 }
 

@@ -13,6 +13,7 @@
 struct ids
 {
   uint32_t references;
+  uint32_t payer; /* requests with these ids count for that user's time and threads */
   uint32_t user_count, group_count;
   uint32_t *users; /* both arrays are in the same memory as this struct */
   uint32_t *groups;
@@ -25,7 +26,8 @@ enum { MAY_EXECUTE = 1, MAY_WRITE = 2, MAY_READ = 4 };
 struct ids *ids_make (const uint32_t *users, uint32_t user_count, const uint32_t *groups,
                       uint32_t group_count);
 /* Like ids_make, but keeps only those of the wanted ids that HELD has.  User 0 may have any.
-   IDS_READER stays if HELD has it.  A user who asks for it and for user 0 keeps all of HELD.  */
+   IDS_READER stays if HELD has it.  A user who asks for it and for user 0 keeps all of HELD.
+   The payer stays, unless no quota binds HELD.  */
 struct ids *ids_restrict (struct ids *held, const uint32_t *users, uint32_t user_count,
                           const uint32_t *groups, uint32_t group_count);
 struct ids *ids_ref (struct ids *ids);
@@ -40,6 +42,8 @@ bool ids_are_root (const struct ids *ids);
 /* Tells whether IDS are root's, without IDS_READER.  No quota binds them.  */
 bool ids_are_unlimited (const struct ids *ids);
 
+/* The payer for ports that translators have for "..".  All users send requests to these.  */
+#define IDS_PARENTS 0xfffffffeu
 enum { IDS_NOBODY = 65534 };
 /* Returns the first user of IDS.  IDS_NOBODY: IDS is NULL, or has no user.  */
 uint32_t ids_user (const struct ids *ids);

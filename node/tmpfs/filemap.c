@@ -316,8 +316,10 @@ wait_begin (struct user_pager_info *map, uint64_t bytes)
 static void
 wait_end (struct user_pager_info *map)
 {
-  server_wait_end ();
+  server_lock ();
   map->waiting--;
+  server_rest (); /* the long part of the request may come only now */
+  server_waits_release ();
 }
 
 /* Returns whether the machine has memory for copies of BYTES of NODE.  For pager_sync, the kernel
@@ -405,7 +407,7 @@ filemap_sync_everything (bool wait)
   if (!nodes)
     return HURD_ENOMEM;
   for (struct user_pager_info *map = maps.all; map; map = map->next)
-    if (map->node->links > 0)
+    if (map->writable && map->node->links > 0)
       {
         nodes[count++] = map->node;
         node_ref (map->node);

@@ -99,10 +99,11 @@
 /* The data of one user's waiting requests gets this part of the machine's memory, for each kind of
    wait.  */
 #define TMPFS_WAITING_DATA_PART 32u
-/* A user other than root gets this part of the server's time, and can be so far ahead of it.  Users
-   whose ids are equal modulo the number of groups share one part.  */
+/* Users other than root get this part of the server's time together, and can be so far ahead of it.
+   The recent ones divide it.  Users whose ids are equal modulo the number of groups count as one.  */
 #define TMPFS_USER_TIME_PERCENT 75u
 #define TMPFS_USER_LEAD_US 100000u
+#define TMPFS_USER_RECENT_US 500000u
 #define TMPFS_REST_GROUPS 251u
 #define TMPFS_THREAD_STACK_BYTES (64u << 10)
 #define TMPFS_REQUEST_BYTES_MAX \
@@ -120,7 +121,7 @@
 /* A sync of everything waits so long for its files, and as long for its translators.  Each of them
    can be silent, and nobody shall have to wait for all to shut the machine down.  */
 #define TMPFS_SYNCFS_US 60000000u
-#define TMPFS_SYNCFS_FILE_US 1000u    /* count in its user's time, for each mapped file */
+#define TMPFS_SYNCFS_FILE_US 1000u    /* count in its user's time, for each writably mapped file */
 #define TMPFS_SYNCFS_PAUSE_US 100000u /* before a busy translator is asked again */
 
 #endif

@@ -131,7 +131,15 @@ struct server
     uint64_t bytes[CHARGE_KINDS]; /* of all together */
     uint64_t allowance;           /* the part of heap.allowance for pagers and ports */
   } accounts;
-  uint64_t paid_us[TMPFS_REST_GROUPS]; /* the moment at which these users have earned their time */
+  struct
+  {
+    struct rest_group
+    {
+      uint64_t paid_us;   /* the moment at which these users have earned their time */
+      struct rest *first; /* of their resting requests */
+    } groups[TMPFS_REST_GROUPS];
+    uint64_t paid_us; /* the same moment for all groups together */
+  } rests;
 };
 extern struct server server;
 
@@ -211,8 +219,11 @@ bool locks_leave_room (const struct ids *ids, unsigned records);
 
 /* Notes that USER has had USED_US of the server's time, from BEGAN_US on.  */
 void rest_charge (uint32_t user, uint64_t began_us, uint64_t used_us);
-/* Returns for how long USER's requests must rest now.  0: they may go on.  */
-unsigned rest_ms (uint32_t user);
+/* Tells whether a request of USER must rest now.  */
+bool rest_is_due (uint32_t user);
+/* Waits until USER has earned the time that it has had, and its earlier resting requests have gone
+   on.  LOCK is the server's lock, and is free meanwhile.  */
+void rest_wait (uint32_t user, pthread_mutex_t *lock);
 
 /* ---- opens.c */
 
@@ -244,14 +255,16 @@ void server_asked_by (const struct ids *ids);
 /* Counts US of work without the lock in the time of this request's user.  */
 void server_will_work (uint64_t us);
 /* Between these two calls the lock is free, and other threads serve requests.  HURD_EUSERS if too
-   many requests wait, or too much data; then the lock was not released.  The second call also
-   waits while the request's user rests.  */
+   many requests wait, or too much data; then the lock was not released.  */
 error_t server_wait_begin (void);
 void server_wait_end (void);
 /* The same for a request that must not be refused between two waits.  The lock stays held.  Between
    these two calls, the request waits only by server_unlock and server_lock.  */
 error_t server_waits_reserve (void);
 void server_waits_release (void);
+/* Frees the lock while this request's user has had too much of the server's time.  The request must
+   count as waiting, and must hold neither an answer nor anything that other requests await.  */
+void server_rest (void);
 /* Reads the monotonic clock.  */
 uint64_t server_now_us (void);
 /* Returns how many more requests may wait.  */

@@ -121,12 +121,13 @@ prepare (const mach_msg_header_t *request)
   if (!open || request->msgh_id == PROMISE_WRITE || request->msgh_id == PROMISE_RETURNED)
     return 0;
   server_asked_by (open->ids);
-  if (self.user && rest_ms (self.user))
+  if (self.user && rest_is_due (self.user))
     {
-      error_t error = server_wait_begin ();
+      error_t error = server_waits_reserve ();
       if (error)
         return error;
-      server_wait_end ();
+      server_rest ();
+      server_waits_release ();
       error = server_may_go_on (0);
       if (error || !(open = open_of (request)))
         return error;
@@ -219,7 +220,7 @@ time_end (void)
 void
 server_asked_by (const struct ids *ids)
 {
-  self.user = ids_user (ids);
+  self.user = ids ? ids->payer : IDS_NOBODY;
   if (ids)
     time_begin ();
 }
@@ -229,6 +230,15 @@ server_will_work (uint64_t us)
 {
   if (self.user)
     rest_charge (self.user, server_now_us (), us);
+}
+
+void
+server_rest (void)
+{
+  time_end ();
+  if (self.user)
+    rest_wait (self.user, &pool.lock);
+  time_begin ();
 }
 
 bool
@@ -313,13 +323,6 @@ void
 server_wait_end (void)
 {
   server_lock ();
-  for (unsigned ms; self.user && (ms = rest_ms (self.user));)
-    {
-      ms += pool.waiting; /* so all threads together wake at most once a millisecond */
-      server_unlock ();
-      usleep (ms * 1000);
-      server_lock ();
-    }
   end_waiting ();
 }
 

@@ -191,6 +191,7 @@ parent_make (struct node *directory, struct surroundings *around, struct ids *id
   struct ids *nobody = ids_make (NULL, 0, NULL, 0);
   if (!nobody)
     return HURD_ENOMEM;
+  nobody->payer = IDS_PARENTS;
   error_t error = open_make (directory, 0, around, ids, parent);
   ids_drop (error ? nobody : ids);
   if (!error)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Lets a user send many long requests at once, and asks as root behind them.  */
+/* Lets two users send many long requests at once, and asks as root behind them.  */
 #include "check.h"
 
 #include <pthread.h>
@@ -70,14 +70,14 @@ fill (file_t file)
 /* Maps "long" as a program, by many requests at once.  Returns the most of them that one request of
    root has waited for, or -1 if an answer did not come.  */
 static int
-run_flood (void)
+run_flood (file_t as_other)
 {
   file_t opens[REQUESTS];
   struct flood flood = { .reply = mach_reply_port () };
   pthread_t taker;
 
   for (int i = 0; i < REQUESTS; i++)
-    opens[i] = file_open (as_user, "long", HURD_O_READ | HURD_O_EXEC, 0);
+    opens[i] = file_open (i % 2 ? as_user : as_other, "long", HURD_O_READ | HURD_O_EXEC, 0);
   pthread_create (&taker, NULL, take_answers, &flood);
   for (int i = 0; i < REQUESTS; i++)
     send_map_request (opens[i], flood.reply);
@@ -95,16 +95,20 @@ test_flood (void)
 {
   file_t file = file_open (as_root, "long", HURD_O_READ | HURD_O_WRITE | HURD_O_CREAT, 0755);
   mach_port_t readable = MACH_PORT_NULL, writable = MACH_PORT_NULL;
+  file_t as_other = MACH_PORT_NULL;
+  unsigned other = 2000;
   int most;
 
+  io_restrict_auth (as_root, &as_other, &other, 1, &other, 1);
   CHECK_OK ("a long file is mapped", fill (file) ?: io_map (file, &readable, &writable));
-  /* A fast machine needs several floods to use up the user's lead.  */
+  /* A fast machine needs several floods to use up the users' lead.  */
   long end_ms = now_ms () + FLOODS_MS;
   do
-    most = run_flood ();
+    most = run_flood (as_other);
   while (most >= 0 && now_ms () < end_ms);
-  CHECK ("... and a user's many long requests get their answers", most >= 0);
+  CHECK ("... and two users' many long requests get their answers", most >= 0);
   CHECK ("... and root's requests pass them", most < REQUESTS * 3 / 4);
+  file_close (as_other);
   file_close (readable);
   file_close (writable);
   file_close (file);

@@ -270,6 +270,20 @@ a_reader_keeps_its_mark (void **state)
     ids_drop (all[i]);
 }
 
+static void
+a_user_pays_for_its_lesser_ids (void **state)
+{
+  uint32_t zero[] = { 0 }, alice[] = { 1 };
+  struct ids *root = ids_make (zero, 1, NULL, 0), *user = ids_restrict (root, alice, 1, NULL, 0);
+  struct ids *none = ids_restrict (user, NULL, 0, NULL, 0);
+  assert_int_equal (user->payer, 1);
+  assert_int_equal (ids_user (none), IDS_NOBODY);
+  assert_int_equal (none->payer, 1);
+  ids_drop (root);
+  ids_drop (user);
+  ids_drop (none);
+}
+
 int
 main (void)
 {
@@ -286,6 +300,7 @@ main (void)
     TEST (writing_until_it_is_full),
     TEST (who_may),
     TEST (a_reader_keeps_its_mark),
+    TEST (a_user_pays_for_its_lesser_ids),
   };
   return cmocka_run_group_tests_name ("tmpfs store", tests, NULL, NULL);
 }
