@@ -15,6 +15,7 @@ struct flood
 {
   mach_port_t reply;
   _Atomic int answered;
+  int mapped; /* of the answers, those that bring an object */
   _Atomic bool is_over;
 };
 
@@ -34,6 +35,7 @@ take_answers (void *argument)
                     ANSWER_MS, MACH_PORT_NULL))
         break;
       flood->answered++;
+      flood->mapped += (answer.header.msgh_bits & MACH_MSGH_BITS_COMPLEX) != 0;
       mach_msg_destroy (&answer.header);
     }
   flood->is_over = true;
@@ -68,7 +70,8 @@ fill (file_t file)
 }
 
 /* Maps "long" as a program, by many requests at once.  Returns the most of them that one request of
-   root has waited for, or -1 if an answer did not come.  */
+   root has waited for, or -1 if an answer did not come or nearly all were errors.  Some can be
+   HURD_ENOMEM, because a copy counts for its user until its pager has ended.  */
 static int
 run_flood (file_t as_other)
 {
@@ -86,7 +89,7 @@ run_flood (file_t as_other)
   for (int i = 0; i < REQUESTS; i++)
     file_close (opens[i]);
   mach_port_mod_refs (mach_task_self (), flood.reply, MACH_PORT_RIGHT_RECEIVE, -1);
-  return flood.answered == REQUESTS ? most : -1;
+  return flood.answered == REQUESTS && flood.mapped >= REQUESTS / 4 ? most : -1;
 }
 
 /* The server copies a file with a writable mapping for each reader who maps it as a program.  */
