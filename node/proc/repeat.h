@@ -9,8 +9,9 @@
 
 enum { REPEAT_PAUSE_US = 100000 };
 
-/* Makes RPC, and repeats it while the server answers HURD_EUSERS.  The caller has set a time
-   limit by posix_limit_all_requests, which ends that.  */
+/* Makes RPC, and repeats it while the server answers HURD_EUSERS.  The end of the time that
+   posix_limit_all_requests has set ends the repeats.  The C library's PERSISTENT would not repeat at all
+   under such a limit.  */
 #define REPEATED(rpc)                                                          \
   ({                                                                           \
     int answer_;                                                               \

@@ -257,7 +257,6 @@ test_end_of_stopped_job (void)
          "stopped %d, status %#x", is_stopped, status);
 }
 
-/* No handler runs, so the wait does not end with EINTR.  */
 /* The timer repeats, because its first signal may come before the stop.  */
 static void
 test_continuing_timer (void)
@@ -278,6 +277,7 @@ test_continuing_timer (void)
   check (status == 0, "a timer's SIGCONT continues its process", "status %#x", status);
 }
 
+/* No handler runs, so the wait does not end with EINTR.  */
 static void
 test_pending_stop (void)
 {
