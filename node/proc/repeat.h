@@ -10,8 +10,8 @@
 enum { REPEAT_PAUSE_US = 100000 };
 
 /* Makes RPC, and repeats it while the server answers HURD_EUSERS.  The end of the time that
-   posix_limit_all_requests has set ends the repeats.  The C library's PERSISTENT would not repeat at all
-   under such a limit.  */
+   posix_limit_all_requests has set ends the repeats.  The C library's PERSISTENT would not
+   repeat at all under such a limit.  */
 #define REPEATED(rpc)                                                          \
   ({                                                                           \
     int answer_;                                                               \

@@ -40,8 +40,8 @@ error_t filemap_confirm (struct node *node);
 /* Writes the pages in this range that kernels have changed to the store.  WAITS.  HURD_EUSERS if
    too many requests wait; HURD_EIO if a page was lost with a kernel.  */
 error_t filemap_sync (struct node *node, uint64_t offset, uint64_t bytes);
-/* The same for the whole file.  Without WAIT it waits for no kernel, and does nothing if the last such
-   sync began less than TMPFS_SYNC_AGAIN_US ago.  The request can rest in both cases.  */
+/* The same for the whole file.  Without WAIT it waits for no kernel, and does nothing if the last
+   such sync began less than TMPFS_SYNC_AGAIN_US ago.  The request can rest in both cases.  */
 error_t filemap_sync_all (struct node *node, bool wait);
 /* The same for all files that have a name.  The data of the others ends with their last user.  One
    of them is the clock's wired page, which the kernel would never return.

@@ -100,7 +100,7 @@
    wait.  */
 #define TMPFS_WAITING_DATA_PART 32u
 /* Users other than root get this part of the server's time together, and can be so far ahead of it.
-   The recent ones divide it.  Users whose ids are equal modulo the number of groups count as one.  */
+   The recent ones divide it.  Users whose ids are equal modulo TMPFS_REST_GROUPS are one.  */
 #define TMPFS_USER_TIME_PERCENT 75u
 #define TMPFS_USER_LEAD_US 100000u
 #define TMPFS_USER_RECENT_US 500000u
