@@ -86,6 +86,8 @@
 /* Serving and mounting.  */
 #define SERVED_PATH_BYTES 1024
 #define ROOT_WORKERS_MAX 64     /* lookups of served paths at the same time */
+#define ROOT_TRIES_MAX 50       /* of such a lookup at a crowded server */
+#define ROOT_PAUSE_US 100000    /* between these tries */
 #define PATH_DEPTH_MAX 1000     /* most directories on a path */
 #define PARENTS_CHECK_US 50000  /* from any work of netmsg until it forgets unused parents */
 #define PARENTS_EACH_US 2000    /* ... and so much more for each parent, to limit the cost */

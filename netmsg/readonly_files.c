@@ -33,19 +33,25 @@ static const struct
    terminal.  */
 #define OWN_TERMINAL 0x500
 
-/* The bare node's tmpfs serves these devices by their numbers, on any machine and under any name.
+/* Returns 0 if FILE is a sink, and otherwise WIRE_EROFS.  WIRE_EUSERS: its server is crowded, and
+   the peer's program must ask again.
+
+   The bare node's tmpfs serves these devices by their numbers, on any machine and under any name.
    Those of a GNU/Hurd are known only by their paths on this machine.  */
-static bool
-is_sink (mach_port_t file)
+static int
+allow_writing (mach_port_t file)
 {
   io_statbuf_t status;
-  bool numbered = io_stat (file, &status) == KERN_SUCCESS && status.st_fstype == FSTYPE_MEMFS
-                  && S_ISCHR (status.st_mode);
+  kern_return_t result = io_stat (file, &status);
+  bool numbered
+      = result == KERN_SUCCESS && status.st_fstype == FSTYPE_MEMFS && S_ISCHR (status.st_mode);
 
+  if (result == WIRE_EUSERS)
+    return result;
   for (size_t i = 0; i < sizeof sinks / sizeof sinks[0]; i++)
     if (numbered ? status.st_rdev == sinks[i].number : root_file_is (file, sinks[i].path))
-      return true;
-  return numbered && status.st_rdev == OWN_TERMINAL;
+      return 0;
+  return numbered && status.st_rdev == OWN_TERMINAL ? 0 : WIRE_EROFS;
 }
 
 /* Removes the flags with which the lookup could create, empty or write a file.  Whatever happens to
@@ -72,9 +78,9 @@ allow_lookup (mach_port_t directory, struct dir_lookup_start *request)
   request->flags = flags & ~FLAGS_THAT_CHANGE;
   if (here && wants_new)
     result = WIRE_EEXIST;
-  else if (here && writes && !is_sink (file))
-    result = WIRE_EROFS;
-  else if (here)
+  else if (here && writes)
+    result = allow_writing (file);
+  if (here && result == KERN_SUCCESS)
     request->flags |= flags & (WIRE_O_WRITE | WIRE_O_APPEND);
   if (MACH_PORT_VALID (file))
     mach_port_deallocate (mach_task_self (), file);
@@ -147,8 +153,10 @@ answer_read_only (mach_msg_header_t *request)
     return error;
   if (request->msgh_id == FILE_STATFS)
     report.space.f_flag |= WIRE_ST_RDONLY;
-  else if (report.allowed & WIRE_O_WRITE && !is_sink (request->msgh_remote_port))
+  else if (report.allowed & WIRE_O_WRITE && (error = allow_writing (request->msgh_remote_port)))
     report.allowed &= ~WIRE_O_WRITE;
+  if (error == WIRE_EUSERS)
+    return error;
   header->msgh_bits = MACH_MSGH_BITS (MACH_MSGH_BITS_LOCAL (request->msgh_bits), 0);
   header->msgh_remote_port = request->msgh_local_port;
   header->msgh_local_port = MACH_PORT_NULL;
@@ -165,7 +173,7 @@ allow_mapping (mach_port_t file)
 {
   int modes, error = io_get_openmodes (file, &modes);
 
-  return error == 0 && modes & WIRE_O_WRITE && !is_sink (file) ? WIRE_EROFS : error;
+  return error == 0 && modes & WIRE_O_WRITE ? allow_writing (file) : error;
 }
 
 int
@@ -181,6 +189,6 @@ readonly_consent (mach_msg_header_t *request)
     case FILE_STATFS:
       return answer_read_only (request);
     default:
-      return is_sink (request->msgh_remote_port) ? 0 : WIRE_EROFS;
+      return allow_writing (request->msgh_remote_port);
     }
 }

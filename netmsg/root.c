@@ -2,6 +2,7 @@
 #include "root.h"
 
 #include "hurd_numbers.h"
+#include "limits.h"
 #include "mach/drop_port.h"
 #include "system.h"
 
@@ -74,8 +75,12 @@ root_identity (const struct peer *peer, unsigned *uid, unsigned *gid, struct com
 static bool
 make_root (mach_port_t file, const char *path, mach_port_t *root, struct complaint *complaint)
 {
-  kern_return_t result = file_reparent (file, MACH_PORT_NULL, root);
+  kern_return_t result;
 
+  for (unsigned tries = 1; (result = file_reparent (file, MACH_PORT_NULL, root)) == WIRE_EUSERS
+                           && tries < ROOT_TRIES_MAX;
+       tries++)
+    usleep (ROOT_PAUSE_US);
   mach_port_deallocate (mach_task_self (), file);
   return result == KERN_SUCCESS
          || complain (complaint,
@@ -192,15 +197,27 @@ root_for_peer (const struct peer *peer, const char *served, mach_port_t *root, u
   return make_root (restricted, path, root, complaint);
 }
 
+/* On success the caller owns the send right *IDENTITY.  After a failure it is MACH_PORT_NULL.  */
+static kern_return_t
+ask_identity (mach_port_t file, mach_port_t *identity)
+{
+  mach_port_t file_system;
+  ino64_t number;
+  kern_return_t result = io_identity (file, identity, &file_system, &number);
+
+  if (result == KERN_SUCCESS)
+    drop_port (file_system);
+  else
+    *identity = MACH_PORT_NULL;
+  return result;
+}
+
 mach_port_t
 root_file_identity (mach_port_t file)
 {
-  mach_port_t identity, file_system;
-  ino64_t number;
+  mach_port_t identity;
 
-  if (io_identity (file, &identity, &file_system, &number) != KERN_SUCCESS)
-    return MACH_PORT_NULL;
-  drop_port (file_system);
+  ask_identity (file, &identity);
   return identity;
 }
 
@@ -214,14 +231,25 @@ root_path_identity (const char *path)
   return identity;
 }
 
+/* Returns 0 if FILE is the file PATH, WIRE_EUSERS if a server is crowded, or else WIRE_EPERM.  */
+static int
+allow_same_file (mach_port_t file, const char *path)
+{
+  mach_port_t named = file_name_lookup (path, OPEN_FOR_NOTHING, 0), first, second = MACH_PORT_NULL;
+  kern_return_t result = ask_identity (file, &first) ?: ask_identity (named, &second);
+
+  drop_port (named);
+  drop_port (first);
+  drop_port (second);
+  if (result == WIRE_EUSERS)
+    return result;
+  return MACH_PORT_VALID (first) && first == second ? 0 : WIRE_EPERM; /* one port has one name */
+}
+
 bool
 root_file_is (mach_port_t file, const char *path)
 {
-  mach_port_t first = root_file_identity (file), second = root_path_identity (path);
-
-  drop_port (first);
-  drop_port (second);
-  return MACH_PORT_VALID (first) && first == second; /* one port has one name */
+  return allow_same_file (file, path) == 0;
 }
 
 bool
@@ -233,19 +261,22 @@ root_is_administrator (const struct peer *peer)
   return !peer->read_only && root_identity (peer, &uid, &gid, &complaint) && uid == 0;
 }
 
-/* False also if a server does not tell.  Unlike an identity port, the status needs no memory.  */
-static bool
-is_other_file (mach_port_t file, const char *path)
+/* Returns 0 if FILE is known not to be the file PATH, WIRE_EUSERS if a server is crowded, or else
+   WIRE_EPERM.  Unlike an identity port, the status needs no memory.  */
+static int
+allow_other_file (mach_port_t file, const char *path)
 {
   mach_port_t named = file_name_lookup (path, OPEN_FOR_NOTHING, 0);
   io_statbuf_t first, second;
 
   if (named == MACH_PORT_NULL)
-    return errno == ENOENT;
-  bool known = io_stat (file, &first) == KERN_SUCCESS && io_stat (named, &second) == KERN_SUCCESS;
+    return errno == ENOENT ? 0 : WIRE_EPERM;
+  kern_return_t result = io_stat (file, &first) ?: io_stat (named, &second);
 
   drop_port (named);
-  return known && (first.st_ino != second.st_ino || first.st_fsid != second.st_fsid);
+  if (result != KERN_SUCCESS)
+    return result == WIRE_EUSERS ? result : WIRE_EPERM;
+  return first.st_ino != second.st_ino || first.st_fsid != second.st_fsid ? 0 : WIRE_EPERM;
 }
 
 bool
@@ -254,14 +285,16 @@ root_is_concerned (const mach_msg_header_t *request)
   return request->msgh_id == FILE_REPARENT || request->msgh_id == FILE_SET_TRANSLATOR;
 }
 
-bool
-root_permits (const struct peer *peer, const char *served, const mach_msg_header_t *request)
+int
+root_consent (const struct peer *peer, const char *served, const mach_msg_header_t *request)
 {
   const char *path = peer->path[0] != 0 ? peer->path : served;
 
   if (root_is_administrator (peer))
-    return true;
+    return 0;
   if (request->msgh_id == FILE_REPARENT)
-    return root_file_is (request->msgh_remote_port, path);
-  return request->msgh_id == FILE_SET_TRANSLATOR && is_other_file (request->msgh_remote_port, path);
+    return allow_same_file (request->msgh_remote_port, path);
+  if (request->msgh_id == FILE_SET_TRANSLATOR)
+    return allow_other_file (request->msgh_remote_port, path);
+  return WIRE_EPERM;
 }

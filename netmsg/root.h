@@ -50,9 +50,10 @@ bool root_is_administrator (const struct peer *peer);
      translator says.  */
 bool root_is_concerned (const mach_msg_header_t *request);
 
-/* Returns whether PEER may send such a REQUEST.  Other requests pass only for an administrator.
-   Waits for the file's server.  */
-bool root_permits (const struct peer *peer, const char *served, const mach_msg_header_t *request);
+/* Returns 0 if PEER may send such a REQUEST, and otherwise WIRE_EPERM.  Other requests pass only
+   for an administrator.  Waits for the file's server.  WIRE_EUSERS: that server is crowded, and the
+   peer must ask again.  */
+int root_consent (const struct peer *peer, const char *served, const mach_msg_header_t *request);
 
 /* Return whether PEER's line names that user, by name or by number.  They never wait.  */
 bool peer_is_root (const struct peer *peer);

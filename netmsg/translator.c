@@ -245,7 +245,7 @@ reparent (struct entrance *entrance, mach_port_t dotdot, bool hidden, struct pla
       place_drop (place);
       if (result != WIRE_EPERM || hidden)
         return result;
-      drop (&self.root); /* the served path names another directory now: see root_permits */
+      drop (&self.root); /* the served path names another directory now: see root_consent */
       return MIG_SERVER_DIED;
     }
   *entrance = (struct entrance){ .rooted = rooted, .place = *place, .hidden = hidden };
@@ -253,7 +253,7 @@ reparent (struct entrance *entrance, mach_port_t dotdot, bool hidden, struct pla
     netmsg_mount_parent (self.server, dotdot, MACH_MSG_TYPE_COPY_SEND, place->is_public);
   if (!hidden && !self.knows_access)
     mount.access = entrance_access (self.root);
-  self.knows_access |= !hidden;
+  self.knows_access |= !hidden && mount.access != NULL;
   allow_cache (entrance, rooted);
   entrance_set_parent (entrance, dotdot);
   return KERN_SUCCESS;

@@ -285,6 +285,17 @@ contains "... not even after a lookup from a changed root" '^done 0, forbidden [
 on 1 'settrans -g /shut/open/m; chmod 755 /shut; settrans -a /shut/open/m netmsg node2; test -d /shut/open/m/bin'
 contains "... but one that it can reach anyway" '^done 1,' "$(on 2 "$raw smuggle /m/srv/x \$(pidof tmpfs)")"
 on 1 'settrans -g /shut/open/m; rm -r /shut'
+# A crowded server answers EUSERS, also when netmsg asks it about a peer's request.
+on 1 'mkdir /srv/busy; (/tests/cluster/crowded /srv/busy /srv/x &) | read _
+	(/tests/cluster/crowded /srv/busy-null /dev/null &) | read _' || bail_out "node 1 has crowded servers"
+allow 'user=root ro'
+passes "ro: a crowded /dev/null takes what is written" on 2 'for i in 1 2 3 4; do
+	echo text >/m/srv/busy-null && test -w /m/srv/busy-null || echo refused; done | { ! grep refused; }'
+allow 'user=nobody path=/srv/busy' true
+equal "a crowded server can be mounted" 'inside inside inside inside' "$(on 2 'for i in 1 2 3 4; do
+	mkdir /again; settrans -a /again netmsg node1; cat /again/inside; settrans -g /again; rmdir /again; done 2>&1' | xargs)"
+on 1 'killall crowded; settrans -g /srv/busy; rm -r /srv/busy /srv/busy-null'
+
 # The served path can be a file. It is opened with the caller's flags.
 allow 'user=root path=/srv/plain'
 equal "a file: read" plain "$(on 2 'cat /m')"
