@@ -5,6 +5,7 @@
 #include "signals.h"
 #include "files.h"
 #include "prototypes.h"
+#include "resources.h"
 #include "usage.h"
 #include <limits.h>
 #include <string.h>
@@ -242,7 +243,8 @@ sys_timer_create (int clock, const struct kernel_sigevent *event, int *id)
       return -EINVAL;
     }
   posix_lock (&signal_state.lock);
-  for (int i = FIRST_CREATED; i < TIMERS_MAX; i++)
+  bool has_room = (rlim_t)created < resource_limits[RLIMIT_SIGPENDING].rlim_cur;
+  for (int i = FIRST_CREATED; has_room && i < TIMERS_MAX; i++)
     if (!timers[i].in_use)
       {
         timers[i] = (struct timer){

@@ -374,6 +374,19 @@ pending_signals (void)
   return count != 3 || errno != EAGAIN;
 }
 
+/* Each timer has room for a pending signal.  */
+static int
+timers (void)
+{
+  timer_t timer;
+  int count = 0;
+
+  set (RLIMIT_SIGPENDING, 3, 3);
+  while (count < 10 && timer_create (CLOCK_MONOTONIC, NULL, &timer) == 0)
+    count++;
+  return count != 3 || errno != EAGAIN;
+}
+
 static int
 queue_size (void)
 {
@@ -409,6 +422,7 @@ main (int argc, char **argv)
   in_child ("lowered-processor-time", lowered_processor_time);
   in_child ("stack-size", stack_size);
   in_child ("pending-signals", pending_signals);
+  in_child ("timers", timers);
   in_child ("queue-size", queue_size);
   in_child ("kept", kept);
   in_child ("handed-on-by-exec", handed_on);
