@@ -199,6 +199,40 @@ test_crowded_server (void)
   check (failed == 0, "calls ask a crowded server again", "not those with the bits %#x", failed);
 }
 
+/* Answers every second request to PORT as a crowded server does, and passes the others on to a
+   program's file.  */
+static void *
+serve_crowded_program (void *port)
+{
+  mach_port_t file = file_name_lookup ("/bin/true", O_RDONLY, 0);
+  struct message request[4];
+  mig_reply_header_t reply;
+
+  for (bool refuses = true;; refuses = !refuses)
+    {
+      mach_msg (&request->head, MACH_RCV_MSG, 0, sizeof request, (long)port, 0, MACH_PORT_NULL);
+      if (!refuses)
+        {
+          forward (&request->head, file);
+          continue;
+        }
+      mig_reply_setup (&request->head, &reply.Head);
+      reply.RetCode = HURD_EUSERS;
+      mach_msg (&reply.Head, MACH_SEND_MSG, sizeof reply, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
+    }
+  return NULL;
+}
+
+static void
+test_crowded_program (void)
+{
+  mach_port_t port = silent_port ();
+
+  start_thread (serve_crowded_program, (void *)(long)port);
+  int error = ask_exec (port, NULL, 0);
+  check (error == 0, "the exec server asks a crowded server again", "error %#x", error);
+}
+
 int
 main (void)
 {
@@ -212,6 +246,7 @@ main (void)
   test_silent_mount ();
   test_slow_mount ();
   test_crowded_server ();
+  test_crowded_program ();
   waitpid (child, &status, 0);
   check (status == 0, "a program starts below a silent directory", "status %#x", status);
   system ("cd /; settrans -fg " FOLDER "/live; rm -r " FOLDER);
