@@ -57,12 +57,12 @@ trace_put_octal (struct trace_text *t, uint64_t value)
 void
 trace_put_time (struct trace_text *t, uint64_t us)
 {
-  char decimals[7] = ".000000";
+  char decimals[] = ".000000";
   uint64_t part = us % 1000000;
   for (int i = 6; i > 0; i--, part /= 10)
     decimals[i] = (char)('0' + part % 10);
   put_digits (t, us / 1000000, 10);
-  trace_put_bytes (t, decimals, sizeof decimals);
+  trace_put_bytes (t, decimals, sizeof decimals - 1);
 }
 
 static void
