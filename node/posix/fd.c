@@ -380,8 +380,6 @@ sys_dup (int fd)
 long
 sys_dup2 (int fd, int new_fd)
 {
-  if (new_fd < 0 || new_fd >= limits_descriptors ())
-    return -EBADF;
   if (fd == new_fd)
     {
       struct open_port *open_port = fd_get_named (fd);
@@ -391,7 +389,7 @@ sys_dup2 (int fd, int new_fd)
       open_port_put (open_port);
       return fd;
     }
-  return duplicate (fd, new_fd, 0, false);
+  return sys_dup3 (fd, new_fd, 0);
 }
 
 long

@@ -378,11 +378,19 @@ sys_getitimer (int which, struct itimerval *value)
   return 0;
 }
 
+/* Too many microseconds give an invalid time, even if their product would wrap round.  */
+static struct timespec
+timespec_of_timeval (struct timeval time)
+{
+  return (struct timespec){ time.tv_sec,
+                            (unsigned long)time.tv_usec < 1000000 ? time.tv_usec * 1000 : -1 };
+}
+
 long
 sys_setitimer (int which, const struct itimerval *new, struct itimerval *old)
 {
-  struct timespec next = { new->it_value.tv_sec, new->it_value.tv_usec * 1000 };
-  struct timespec interval = { new->it_interval.tv_sec, new->it_interval.tv_usec * 1000 };
+  struct timespec next = timespec_of_timeval (new->it_value);
+  struct timespec interval = timespec_of_timeval (new->it_interval);
   struct timer *timer;
   long next_ns;
 

@@ -28,6 +28,7 @@
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
+#include <sys/time.h>
 #include <sys/uio.h>
 #include <sys/wait.h>
 #include <time.h>
@@ -252,6 +253,8 @@ test_flags (void)
   wants (openat (pipes[0], "file", O_RDONLY), ENOTDIR, "openat-below-a-pipe");
   wants (flock (fd, LOCK_SH | LOCK_EX), EINVAL, "flock-of-two-kinds");
   wants (ppoll (&none, 1, &before_now, NULL), EINVAL, "ppoll-for-a-negative-time");
+  wants (setitimer (ITIMER_REAL, &(struct itimerval){ .it_value.tv_usec = 1L << 61 }, NULL), EINVAL,
+         "setitimer-with-too-many-microseconds");
   wants (prctl (12345), EINVAL, "prctl-with-an-unknown-option");
   wants (syscall (SYS_tkill, -1, 0), EINVAL, "tkill-of-a-negative-id");
   wants (signalfd (-2, &(sigset_t){ 0 }, 0), EBADF, "signalfd-of-a-negative-descriptor");

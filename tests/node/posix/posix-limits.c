@@ -53,7 +53,9 @@ set (int which, rlim_t soft, rlim_t hard)
 static int
 descriptors (void)
 {
-  if (set (RLIMIT_NOFILE, DESCRIPTORS, DESCRIPTORS))
+  int high = dup2 (1, DESCRIPTORS + 1);
+
+  if (set (RLIMIT_NOFILE, DESCRIPTORS, DESCRIPTORS) || dup2 (high, high) != DESCRIPTORS + 1)
     return 1;
   if (dup2 (1, DESCRIPTORS) != -1 || errno != EBADF || dup2 (1, DESCRIPTORS - 1) < 0)
     return 2;
