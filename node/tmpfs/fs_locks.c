@@ -127,17 +127,21 @@ after_change (struct record_locks *locks)
   free (locks);
 }
 
-/* OWNER is a process or an open file.  The waits of processes through an open file end with it.  */
+/* OWNER is a process or an open file.  The waits of processes through an open file end with it.
+   Thousands of owners can end at once, and after_change costs a call of the kernel for each wait.
+   So an owner that had nothing here changes nothing.  */
 static void
 end_owner (struct record_locks *locks, const void *owner)
 {
   struct lock_wait *wait;
   if (!locks)
     return;
+  unsigned releases = locks->releases;
   while ((wait = locks_next_of (locks, owner)))
     finish (wait, HURD_EBADF);
   locks_end (locks, owner);
-  after_change (locks);
+  if (locks->releases != releases || locks_are_unused (locks))
+    after_change (locks);
 }
 
 void

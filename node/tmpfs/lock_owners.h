@@ -12,7 +12,7 @@ struct lock_owner
   struct lock_owner *next;
   mach_port_t port; /* a send right */
   pid_t pid;        /* as the request says */
-  uint32_t user;
+  uint32_t user, payer;
   uint64_t serial; /* never 0, and never used again */
   bool has_lock;   /* or waits for one, as forget_idle_owners has found */
 };

@@ -17,6 +17,7 @@
 #include "interrupt_S.h"
 #include "io_S.h"
 #include "limits.h"
+#include "lock_owners.h"
 #include "lookup.h"
 #include "mach/dead_port.h"
 #include "mach/timed_wait.h"
@@ -69,16 +70,54 @@ server_report (const char *format, ...)
     mach_print (line);
 }
 
+uint64_t
+server_now_us (void)
+{
+  struct timespec now;
+  clock_gettime (CLOCK_MONOTONIC, &now);
+  return (uint64_t)now.tv_sec * 1000000 + (uint64_t)now.tv_nsec / 1000;
+}
+
+/* These two measure for how long this request has the lock.  */
+static void
+time_begin (void)
+{
+  if (self.user && !self.locked_us)
+    self.locked_us = server_now_us ();
+}
+
+static void
+time_end (void)
+{
+  if (self.user && self.locked_us)
+    rest_charge (self.user, self.locked_us, server_now_us () - self.locked_us);
+  self.locked_us = 0;
+}
+
+static void
+work_for (uint32_t payer)
+{
+  self.user = payer;
+  time_begin ();
+}
+
+/* The end of a user's open file or process counts in that user's time.  It does not rest, because
+   other users may wait for its locks.  */
 static void
 notified (const mach_msg_header_t *message, struct object *object)
 {
   if (message->msgh_id == MACH_NOTIFY_NO_SENDERS)
     {
+      if (object->kind == OBJECT_OPEN)
+        server_asked_by (((open_t)object)->ids);
       object_no_senders (object);
     }
   else if (message->msgh_id == MACH_NOTIFY_DEAD_NAME && object->kind == OBJECT_NOTIFY)
     {
       mach_port_t name = ((const mach_dead_name_notification_t *)message)->not_port;
+      const struct lock_owner *owner = lock_owner_of_port (name);
+      if (owner)
+        work_for (owner->payer);
       translator_died (name);
       lock_owner_died (name);
       cache_died (name);
@@ -187,42 +226,19 @@ start_thread (void)
   return started;
 }
 
-uint64_t
-server_now_us (void)
-{
-  struct timespec now;
-  clock_gettime (CLOCK_MONOTONIC, &now);
-  return (uint64_t)now.tv_sec * 1000000 + (uint64_t)now.tv_nsec / 1000;
-}
-
 unsigned
 server_waits_left (void)
 {
   return TMPFS_THREADS_BLOCKED_MAX - pool.waiting;
 }
 
-/* These two measure for how long this request has the lock.  */
-static void
-time_begin (void)
-{
-  if (self.user && !self.locked_us)
-    self.locked_us = server_now_us ();
-}
-
-static void
-time_end (void)
-{
-  if (self.user && self.locked_us)
-    rest_charge (self.user, self.locked_us, server_now_us () - self.locked_us);
-  self.locked_us = 0;
-}
-
 void
 server_asked_by (const struct ids *ids)
 {
-  self.user = ids ? ids->payer : IDS_NOBODY;
   if (ids)
-    time_begin ();
+    work_for (ids->payer);
+  else
+    self.user = IDS_NOBODY;
 }
 
 void
