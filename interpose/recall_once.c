@@ -24,6 +24,14 @@ origin_of (const struct ports *ports, const struct proxy *proxy)
   return next != NULL && next->known == NULL ? proxy->holder : proxy->origin;
 }
 
+/* Tells whether PROXY, a proxy for a send-once right, leads to a task that is still interposed.
+   That task must get no right that has passed us by.  */
+static bool
+leads_to_interposed (const struct proxy *proxy)
+{
+  return proxy->origin->tracked && !proxy->origin->leaving && !proxy->origin->dead;
+}
+
 /* Finds another right to the port that PROXY leads to.  The wanted probe came to PROXY.  */
 static void
 find_right (struct interposer *interposer, struct proxy *proxy)
@@ -31,7 +39,7 @@ find_right (struct interposer *interposer, struct proxy *proxy)
   struct recall *recall = &interposer->recall;
   mach_msg_type_name_t type;
 
-  if (proxy->known == NULL)
+  if (proxy->known == NULL && !leads_to_interposed (proxy))
     {
       recall->found = send_once_of (proxy);
       recall->origin = origin_of (&interposer->ports, proxy);
@@ -39,10 +47,10 @@ find_right (struct interposer *interposer, struct proxy *proxy)
       return;
     }
   /* The port has moved to another holder: take one of the rights that were kept for it.  */
-  if (proxy->known->home->outside
+  if (proxy->known != NULL && proxy->known->home->outside
       && (recall->found = proxy_earlier_send_once (proxy)) != MACH_PORT_NULL)
     return;
-  /* The port was the task's own: any send-once right to it will do.  */
+  /* The proxy stays, or its port was the task's own: any send-once right to it will do.  */
   if (mach_port_extract_right (mach_task_self (), proxy->port, MACH_MSG_TYPE_MAKE_SEND_ONCE,
                                &recall->found, &type)
       != KERN_SUCCESS)

@@ -12,7 +12,8 @@
    Releases the lock meanwhile.  No proxy may be paused.  Returns:
      NAME    it was dead
      null    it led elsewhere, or the probe has not come back yet
-     else    the other right, which leads to no proxy; the caller owns it
+     else    the other right; the caller owns it.  It still leads to its proxy if another
+             interposed task receives the message
    *ORIGIN is the holder that made that right, or NULL.  A right that the task itself has made may
    lead to a proxy again.  */
 mach_port_t recall_once (struct interposer *interposer, mach_port_t name,
