@@ -176,10 +176,12 @@ put_back_messages (struct detaching *detaching, struct taken *taken)
   if (known == NULL)
     {
       detaching_fetch (detaching, taken);
+      recall_from_late_ports (detaching, &taken->change->waiting);
       refill_private_port (detaching->interposer, &taken->change->waiting, taken->port);
     }
   else
     {
+      recall_from_late_ports (detaching, &known->waiting);
       refill_port (detaching->interposer, known, taken->shared);
       known->pins--;
       ports_look_later (&detaching->interposer->ports, known);

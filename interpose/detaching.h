@@ -57,4 +57,8 @@ void recall_rights (struct detaching *detaching);
 /* Makes the send-once rights to the task's own ports, which have returned.  */
 void recall_make_own (struct detaching *detaching);
 
+/* Looks for missing probes in the ports that the outside's messages in QUEUE carry.  A
+   port-destroyed notification can bring the task one of its ports back while it leaves.  */
+void recall_from_late_ports (struct detaching *detaching, const struct message_queue *queue);
+
 #endif

@@ -233,6 +233,17 @@ keep_port (struct interposer *interposer, mach_port_t port, struct holder *from)
   refill_private_port (interposer, &queue, port);
 }
 
+void
+move_drop_probes (struct interposer *interposer, mach_port_t port)
+{
+  mach_port_status_t status;
+
+  if (mach_port_get_receive_status (mach_task_self (), port, &status) != KERN_SUCCESS)
+    return;
+  keep_port (interposer, port, interposer->ports.outside);
+  mach_port_set_qlimit (mach_task_self (), port, status.mps_qlimit);
+}
+
 mach_port_t
 move_receive (struct interposer *interposer, mach_port_t name, struct holder *from,
               struct holder *to, unsigned chases, struct known_port **known)

@@ -19,6 +19,9 @@ mach_port_t move_receive (struct interposer *interposer, mach_port_t name, struc
 bool move_keeps_port (const struct ports *ports, mach_port_t name, const struct holder *from,
                       const struct holder *to);
 
+/* Takes the probes out of PORT, a receive right of ours whose messages have the outside's names.  */
+void move_drop_probes (struct interposer *interposer, mach_port_t port);
+
 /* Replaces *REQUEST, the send-once right of a notification request that HOLDER has now, by one to a
    proxy.  The first right may lead anywhere.  Only a port of ours lets us find it again when the
    task gets its rights back.  */

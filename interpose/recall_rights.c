@@ -148,8 +148,10 @@ recall_taken (struct detaching *detaching, struct taken *taken)
     recall_at (detaching, &taken->port, NULL);
 }
 
+/* Calls VISIT for each receive right in QUEUED.  */
 static void
-note_carried (struct detaching *detaching, struct queued_message *queued)
+each_carried (struct detaching *detaching, struct queued_message *queued,
+              void (*visit) (struct detaching *, mach_port_t))
 {
   const mach_msg_header_t *header = &queued->header;
   struct wire_walk walk;
@@ -161,7 +163,19 @@ note_carried (struct detaching *detaching, struct queued_message *queued)
   while (wire_next (&walk, &item))
     for (uint32_t i = 0; item.disposition == WIRE_RECEIVE && i < item.number; i++)
       if (MACH_PORT_VALID (wire_get_name (walk.body, &item, i)))
-        ports_map_put (&detaching->carried, wire_get_name (walk.body, &item, i), queued);
+        visit (detaching, wire_get_name (walk.body, &item, i));
+}
+
+static void
+note_port (struct detaching *detaching, mach_port_t port)
+{
+  ports_map_put (&detaching->carried, port, detaching);
+}
+
+static void
+note_carried (struct detaching *detaching, struct queued_message *queued)
+{
+  each_carried (detaching, queued, note_port);
 }
 
 /* Calls VISIT for each message that was taken from the task's ports.  */
@@ -184,6 +198,22 @@ recall_rights (struct detaching *detaching)
     recall_taken (detaching, &detaching->taken[i]);
   each_message (detaching, recall_in_message);
   map_free (&detaching->carried);
+}
+
+static void
+search_port (struct detaching *detaching, mach_port_t port)
+{
+  move_drop_probes (detaching->interposer, port);
+}
+
+void
+recall_from_late_ports (struct detaching *detaching, const struct message_queue *queue)
+{
+  if (detaching->interposer->ports.missing_probes.used == 0)
+    return;
+  for (struct queued_message *queued = queue->first; queued != NULL; queued = queued->next)
+    if (queued->from->outside)
+      each_carried (detaching, queued, search_port);
 }
 
 void
