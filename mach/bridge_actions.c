@@ -100,11 +100,11 @@ bridge_mark (struct bridge *bridge, struct proxy *proxy, enum marker_kind kind, 
 }
 
 void
-bridge_close_proxy (struct bridge *bridge, struct proxy *proxy)
+bridge_close_proxy (struct bridge *bridge, struct proxy *proxy, uint64_t tries)
 {
   cancel_no_senders (proxy);
   proxies_receive (&bridge->proxies, proxy, true);
-  bridge_mark (bridge, proxy, MARKER_CLOSE, 0);
+  bridge_mark (bridge, proxy, MARKER_CLOSE, tries + 1);
   proxy->closed = true;
 }
 
@@ -208,7 +208,7 @@ act_on_proxy (struct bridge *bridge, const struct rights_action *action)
     case RIGHTS_PROXY_CLOSE:
       mach_port_set_qlimit (mach_task_self (), proxy->port, 0);
       if (proxies_admit_close (&bridge->proxies, proxy))
-        bridge_close_proxy (bridge, proxy);
+        bridge_close_proxy (bridge, proxy, 0);
       break;
     default:
       destroy_proxy (bridge, proxy);

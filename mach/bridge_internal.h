@@ -83,8 +83,9 @@ struct marker
 void bridge_mark (struct bridge *bridge, struct proxy *proxy, enum marker_kind kind,
                   uint64_t cookie);
 
-/* Does RIGHTS_PROXY_CLOSE for PROXY, whose queue limit is 0 already.  Its marker ends the work.  */
-void bridge_close_proxy (struct bridge *bridge, struct proxy *proxy);
+/* Does RIGHTS_PROXY_CLOSE for PROXY, whose queue limit is 0 already.  Its marker ends the work.
+   TRIES markers have come back too early.  */
+void bridge_close_proxy (struct bridge *bridge, struct proxy *proxy, uint64_t tries);
 
 /* Ends the doomed PROXY now if a task could notice a delay, unless BRIDGE_HURRY_US are used up.  */
 void bridge_hurry_doomed (struct bridge *bridge, struct proxy *proxy);

@@ -103,6 +103,19 @@ finish_closing (struct bridge *bridge, struct proxy *proxy)
   rights_proxy_closed (bridge->rights, bridge_now (), proxy->number, proxy->port);
 }
 
+/* Tells whether a notification that we have requested can still come to the closing PROXY.  A task
+   would get it with the port.  Under rpctrace our marker can overtake it.  Only we make send-once
+   rights to a proxy that is not adopted.  */
+static bool
+awaits_own_notice (const struct proxy *proxy)
+{
+  mach_port_status_t status;
+
+  return proxy->notify == MACH_PORT_NULL
+         && mach_port_get_receive_status (mach_task_self (), proxy->port, &status) == KERN_SUCCESS
+         && status.mps_sorights > 0;
+}
+
 static void
 take_marker (struct bridge *bridge, struct proxy *proxy, const struct marker *marker)
 {
@@ -111,7 +124,10 @@ take_marker (struct bridge *bridge, struct proxy *proxy, const struct marker *ma
   switch (marker->kind)
     {
     case MARKER_CLOSE:
-      finish_closing (bridge, proxy);
+      if (marker->cookie < BRIDGE_CLOSE_TRIES_MAX && awaits_own_notice (proxy))
+        bridge_close_proxy (bridge, proxy, marker->cookie);
+      else
+        finish_closing (bridge, proxy);
       break;
     case MARKER_NO_SENDERS:
       rights_no_senders (bridge->rights, now, proxy->number, marker->cookie);

@@ -63,5 +63,5 @@ bridge_run_round (struct bridge *bridge)
   while (proxies_end_oldest (proxies) && bridge_now () < until)
     proxies_bury (proxies); /* a notify port leaves the set only here */
   for (unsigned i = 0; i < PROXIES_DEPARTURES_MAX && (proxy = proxies_next_to_close (proxies)); i++)
-    bridge_close_proxy (bridge, proxy);
+    bridge_close_proxy (bridge, proxy, 0);
 }

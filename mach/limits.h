@@ -8,6 +8,7 @@
 #define ROOM_SPARE_BYTES (128u << 10) /* the kernel rounds up what it allocates for a message */
 #define NO_BUFFER_PAUSE_US 500000     /* between tries; the kernel prints a line for each failure */
 #define NO_MEMORY_PAUSE_NS 10000000   /* pause before the next try after a lack of memory */
+#define BRIDGE_CLOSE_TRIES_MAX 1000 /* markers that wait for a closing proxy's last notification */
 
 /* A reading of the clock serves for so long at most.  */
 #define CLOCK_EXACT_US 1000
