@@ -2,6 +2,7 @@
 #include "interpose/circles.h"
 
 #include "core/wire/wire.h"
+#include "interpose/limits.h"
 #include "interpose/notification_requests.h"
 #include "interpose/ports_internal.h"
 #include "mach/send_once.h"
@@ -20,11 +21,12 @@ circle_proxy_behind (const struct ports *ports, mach_port_t right)
 }
 
 /* Returns whether a message by the send-once right RIGHT arrives at PORT, perhaps through several
-   proxies.  */
+   proxies.  Each one costs a search of all, and each hop of the message asks again.  So a circle
+   through more than HOPS_MAX of them is left to chases_own_port in translate_rights.c.  */
 static bool
 arrives_at (struct ports *ports, mach_port_t right, mach_port_t port)
 {
-  while (MACH_PORT_VALID (right))
+  for (unsigned hops = 0; hops < HOPS_MAX && MACH_PORT_VALID (right); hops++)
     {
       mach_port_t watch = request_take (mach_task_self (), right, MACH_NOTIFY_DEAD_NAME);
       bool arrives = send_once_leads_to (right, port);
