@@ -117,7 +117,7 @@ after_change (struct record_locks *locks)
   /* A lock that belongs to an open file would outlive a client that cannot use it.  */
   end_forsaken_waits (locks);
   while ((wait = locks_next_granted (locks)))
-    finish (wait, 0);
+    finish (wait, wait->error ? HURD_ENOLCK : 0);
   if (!locks_are_unused (locks))
     return;
   *locks->link = locks->next;

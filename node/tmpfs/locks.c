@@ -228,12 +228,12 @@ locks_next_granted (struct record_locks *locks)
           (*link)->releases = locks->releases;
           continue;
         }
-      if (locks_set (locks, wanted->owner, wanted->kind, wanted->start, wanted->end))
-        return NULL; /* there is no room: the next unlock tries again */
-      struct lock_wait *granted = *link;
-      *link = granted->next;
-      locks_note_use (locks, granted->wanted.owner, granted->wanted.through, granted->wanted.user);
-      return granted;
+      struct lock_wait *ended = *link;
+      *link = ended->next;
+      ended->error = locks_set (locks, wanted->owner, wanted->kind, wanted->start, wanted->end);
+      if (!ended->error)
+        locks_note_use (locks, wanted->owner, wanted->through, wanted->user);
+      return ended;
     }
   return NULL;
 }

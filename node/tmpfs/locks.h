@@ -27,6 +27,7 @@ struct lock_wait
   struct record_lock wanted;
   void *reply;       /* belongs to the server */
   unsigned releases; /* it had a conflict when the file had so many */
+  int error;         /* see locks_next_granted */
 };
 
 struct record_locks
@@ -55,9 +56,9 @@ void locks_end (struct record_locks *locks, const void *owner);
 /* Adds a request that waits.  Returns 0 or ENOMEM.  */
 int locks_wait (struct record_locks *locks, const void *owner, enum lock_kind kind, uint64_t start,
                 uint64_t end, void *reply);
-/* Returns the next waiting request whose conflict is gone, or NULL.  It gets its lock and
-   leaves the list, and the caller frees it.  After a lock was removed, call this until it
-   returns NULL.  */
+/* Returns the next waiting request whose conflict is gone, or NULL.  It leaves the list, and the
+   caller frees it.  It gets its lock, unless its `error` is ENOMEM: there was no room.  After a
+   lock was removed, call this until it returns NULL.  */
 struct lock_wait *locks_next_granted (struct record_locks *locks);
 /* Removes the next waiting request of SOURCE from the list and returns it, or NULL.  SOURCE is the
    request's owner or its open file.  The caller frees the request.  */

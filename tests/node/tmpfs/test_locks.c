@@ -2,6 +2,8 @@
 #include "../../../node/heap/heap.h"
 #include "memory.h"
 
+#include <errno.h>
+
 #include "limits.h"
 #include "locks.h"
 
@@ -72,6 +74,20 @@ unlocks_do_not_add_locks_without_end (void **state)
   assert_int_equal (locks_set (&locks, &alice, LOCK_NONE, at, at + 1), 0);
 }
 
+/* Nothing would tell the waiter when another file's locks make room.  */
+static void
+a_wait_without_room_fails (void **state)
+{
+  for (unsigned i = 0; i < TMPFS_LOCKS_HELD_MAX; i++)
+    locks_set (&locks, &alice, LOCK_WRITE, 3 * i, 3 * i + 2);
+  locks_wait (&locks, &bob, LOCK_WRITE, 0, 1, NULL);
+  assert_int_equal (locks_set (&locks, &alice, LOCK_NONE, 0, 1), 0);
+  struct lock_wait *ended = locks_next_granted (&locks);
+  assert_non_null (ended);
+  assert_int_equal (ended->error, ENOMEM);
+  heap_free (ended);
+}
+
 int
 main (void)
 {
@@ -80,6 +96,7 @@ main (void)
     cmocka_unit_test_teardown (a_lock_falls_in_two, finish),
     cmocka_unit_test_teardown (waiting_in_order, finish),
     cmocka_unit_test_teardown (unlocks_do_not_add_locks_without_end, finish),
+    cmocka_unit_test_teardown (a_wait_without_room_fails, finish),
   };
   return cmocka_run_group_tests_name ("tmpfs locks", tests, NULL, NULL);
 }
