@@ -247,8 +247,10 @@ answer_came (struct interposer *interposer, struct proxy *proxy, mach_msg_header
   call_order_note_send_once (interposer, proxy->holder);
   translation_begin (&translation, interposer, header);
   translation.chases = proxy->chases;
+  /* The rights to an adopted proxy are the outside's own, and so is a port that they bring.  */
   translation.brings_port_back = header->msgh_id == MACH_NOTIFY_PORT_DESTROYED
-                                 && proxy->holder->outside && !proxy->request_moved;
+                                 && proxy->holder->outside && !proxy->request_moved
+                                 && proxy->earlier == NULL;
   translation.from = proxy->holder;
   translation.to = translation.body_to = proxy->origin;
   /* A task that is leaving gets the answer when it has its own rights back.  */
