@@ -126,10 +126,12 @@ lock_owner_make (mach_port_t port, pid_t pid, const struct ids *ids, struct reco
     }
   if (MACH_PORT_VALID (previous))
     mach_port_deallocate (mach_task_self (), previous);
-  *owner = (struct lock_owner){
-    server.lock_owners.first, port,       pid,
-    ids_user (ids),           ids->payer, ++server.lock_owners.last_serial
-  };
+  *owner = (struct lock_owner){ .next = server.lock_owners.first,
+                                .port = port,
+                                .pid = pid,
+                                .user = ids_user (ids),
+                                .payer = ids->payer,
+                                .serial = ++server.lock_owners.last_serial };
   server.lock_owners.first = owner;
   server.lock_owners.count++;
   return owner;

@@ -94,6 +94,7 @@ time_end (void)
   self.locked_us = 0;
 }
 
+/* From now on, this request counts in the time of PAYER.  */
 static void
 work_for (uint32_t payer)
 {
