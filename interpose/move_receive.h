@@ -19,8 +19,8 @@ mach_port_t move_receive (struct interposer *interposer, mach_port_t name, struc
 bool move_keeps_port (const struct ports *ports, mach_port_t name, const struct holder *from,
                       const struct holder *to);
 
-/* Takes the probes out of PORT, a receive right of ours.  Its messages have the outside's
-   names.  */
+/* Takes the probes out of PORT, and makes the rights again that a leaving task misses for them.
+   PORT is a receive right whose messages have the outside's names.  It stays the caller's.  */
 void move_drop_probes (struct interposer *interposer, mach_port_t port);
 
 /* Replaces *REQUEST, the send-once right of a notification request that HOLDER has now, by one to a

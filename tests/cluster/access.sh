@@ -289,8 +289,8 @@ on 1 'settrans -g /shut/open/m; rm -r /shut'
 on 1 'mkdir /srv/busy; (/tests/cluster/crowded /srv/busy /srv/x &) | read _
 	(/tests/cluster/crowded /srv/busy-null /dev/null &) | read _' || bail_out "node 1 has crowded servers"
 allow 'user=root ro'
-passes "ro: a crowded /dev/null takes what is written" on 2 'for i in 1 2 3 4; do
-	echo text >/m/srv/busy-null && test -w /m/srv/busy-null || echo refused; done | { ! grep refused; }'
+equal "ro: a crowded /dev/null takes what is written" '1 2 3 4' "$(on 2 'for i in 1 2 3 4; do
+	echo text >/m/srv/busy-null && test -w /m/srv/busy-null && echo $i; done' | paste -sd ' ')"
 allow 'user=nobody path=/srv/busy' true
 equal "a crowded server can be mounted" 'inside inside inside inside' "$(on 2 'for i in 1 2 3 4; do
 	mkdir /again; settrans -a /again netmsg node1; cat /again/inside; settrans -g /again; rmdir /again; done 2>&1' | xargs)"
