@@ -226,6 +226,9 @@ void bridge_check_waiting (struct bridge *bridge, struct bridge_peer *peer, uint
    because a peer can begin any number of sessions.  The bridge must be entered.  */
 void bridge_session_down (struct bridge *bridge, uint64_t session);
 
+/* Returns whether less than 1 / PART of the machine's memory is free or in the kernel's cache.  */
+bool bridge_memory_is_short (const struct bridge *bridge, unsigned part);
+
 /* Returns whether the machine can spare the memory to copy a peer's message of BYTES, as each
    delivery does.  Always true for a short message.  */
 bool bridge_can_copy (const struct bridge *bridge, uint64_t bytes);

@@ -103,9 +103,6 @@ void bridge_execute (struct bridge *bridge, const struct rights_action *action);
 /* Carries out RIGHTS_DELIVER.  */
 void bridge_deliver (struct bridge *bridge, const struct rights_action *action);
 
-/* Returns whether less than 1 / PART of the machine's memory is free or in the kernel's cache.  */
-bool bridge_memory_is_short (const struct bridge *bridge, unsigned part);
-
 /* Returns about how many bytes the message of ACTION makes others send to ports of this machine.
    Call it before the message is built.  */
 uint64_t bridge_caused_bytes (const struct bridge *bridge, const struct rights_action *action);

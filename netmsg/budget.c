@@ -3,6 +3,7 @@
 
 #include "core/cache/promise_types.h"
 #include "hurd_numbers.h"
+#include "mach/limits.h"
 #include "mach/memory.h"
 #include "netmsg/limits.h"
 #include "service.h"
@@ -42,12 +43,26 @@ budget_of_link (struct link_config *config)
   config->send_bytes_max = share_bytes ();
 }
 
-void
-budget_check_crowding (struct service *service, struct member *member)
+/* The link's queue does not count against its peer, because it also holds the requests of local
+   programs.  So it shrinks in a shortage, and answers wait outside of it, where they count.  */
+static uint64_t
+queue_bytes_max (struct service *service)
 {
-  uint64_t quarter = share_bytes () / 4;
+  if (bridge_now () >= service->memory_look_at)
+    {
+      service->memory_look_at = bridge_now () + BUDGET_CHECK_US;
+      service->memory_is_short = bridge_memory_is_short (service->bridge, UNREAD_SHORTAGE_PART);
+    }
+  return share_bytes () / (service->memory_is_short ? BUDGET_SHORT_QUEUE_PART : 1);
+}
+
+void
+budget_check_queue (struct service *service, struct member *member)
+{
+  uint64_t most = queue_bytes_max (service), quarter = most / 4;
   struct link_status status;
 
+  link_peer_limit_queue (member->link, most);
   link_peer_status (member->link, &status);
   if (member->crowded_until == 0 && status.queue_bytes > 3 * quarter)
     member->crowded_until = status.bytes_sent + 2 * quarter;

@@ -32,6 +32,7 @@
        queue; if it has had dirty pages here,  messages in a shortage
        only those beyond 8/3 shares
      bytes in the link's queue to it           1 share                 its requests wait
+       while less than 1/3 of memory is free   1/4 share               its requests wait
      bytes that its reads ask for, until the   1 share each for short, its further reads of that
        answer is sent, or 2 s without one      medium and long reads   length wait, and later
                                                                        messages to the same ports
@@ -76,10 +77,11 @@
 struct service;
 struct member;
 
-/* Tells the engine whether MEMBER's link is crowded.  Crowding begins when the link's queue holds
-   three quarters of a share, and ends at half a share.  Answers could keep the queue above that for
-   ever, so crowding also ends when half a share has been sent.  */
-void budget_check_crowding (struct service *service, struct member *member);
+/* Sets the limit of the link's queue to MEMBER, and tells the engine whether the link is crowded.
+   Crowding begins when the queue holds three quarters of its limit, and ends at half.  Answers
+   could keep the queue above that for ever, so crowding also ends when half the limit has been
+   sent.  MEMBER must have a session.  */
+void budget_check_queue (struct service *service, struct member *member);
 
 /* Set the fields of CONFIG that are about budgets.  */
 void budget_of_link (struct link_config *config);

@@ -36,7 +36,8 @@
 #define BUDGET_SHARES 16
 #define BUDGET_SHARE_BYTES_MIN (UINT64_C (16) << 20)
 #define BUDGET_SHARE_BYTES_MAX (UINT64_C (64) << 20)
-#define BUDGET_WAITING_SHARES 4 /* its messages that wait for their ports, in shares */
+#define BUDGET_SHORT_QUEUE_PART 4 /* of a share, for the link's queue while memory is short */
+#define BUDGET_WAITING_SHARES 4   /* its messages that wait for their ports, in shares */
 /* Answers that the peer has not taken, in shares.  The first limit holds for a peer that has taken
    nothing for BUDGET_UNSENT_US, the second always.  */
 #define BUDGET_UNSENT_SHARES 2

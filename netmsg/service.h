@@ -56,10 +56,10 @@ struct member
   struct waiting_send *waiting, **waiting_last;
   size_t waiting_bytes;           /* without the first one, which may be a long request */
   uint64_t bytes_taken, taken_at; /* see budget_excess */
-  uint64_t crowded_until; /* the link's bytes_sent, see budget_check_crowding; 0: it is not */
-  uint64_t runs_ours_in;  /* the session in which this machine asked it to run a program */
-  unsigned uid;           /* the peer's user; 0 until the peer has asked for its root */
-  unsigned roots_wanted;  /* its open requests for its root, also those of ended sessions */
+  uint64_t crowded_until;         /* the link's bytes_sent, see budget_check_queue; 0: it is not */
+  uint64_t runs_ours_in;          /* the session in which this machine asked it to run a program */
+  unsigned uid;                   /* the peer's user; 0 until the peer has asked for its root */
+  unsigned roots_wanted;          /* its open requests for its root, also those of ended sessions */
   struct bridge_peer at_bridge;
   struct socket_names *socket_names; /* among its files; NULL until the first one */
   struct job_owner lookups;          /* lookups of its root */
@@ -115,6 +115,8 @@ struct service
   size_t kept_bytes;
   struct link_address kept_to;
 
+  uint64_t memory_look_at; /* when `memory_is_short` is too old */
+  bool memory_is_short;
   uint64_t budgets_at;     /* when to check budgets again */
   uint64_t relays_at;      /* no member's coming `relay_at` is earlier; 0: there is none */
   uint64_t timer_deadline; /* when the timer thread will wake */

@@ -190,7 +190,7 @@ sessions_retry_held (struct service *service)
       if (member->waiting != NULL)
         send_waiting (service, member);
       if (member->crowded_until != 0)
-        budget_check_crowding (service, member);
+        budget_check_queue (service, member);
     }
 }
 
@@ -234,7 +234,7 @@ driver_send (void *argument, uint64_t session, uint64_t stream, const struct dr_
   else if (member != NULL)
     status = DR_LIMIT;
   if (member != NULL && slices_bytes (slices, count) > RIGHTS_SHORT_BYTES)
-    budget_check_crowding (service, member);
+    budget_check_queue (service, member);
   if (status == DR_LIMIT || status == DR_NO_MEMORY)
     keep_send (service, member, stream, slices, count, lazy);
   else
@@ -413,7 +413,11 @@ check_budget (struct service *service, struct member *member)
 
   member->unchecked_bytes = 0;
   if (excess == NULL)
-    return;
+    {
+      if (member->session != 0)
+        budget_check_queue (service, member);
+      return;
+    }
   service_log (service, "%s: %s; session closed", member->peer->name, excess);
   sessions_end (service, member, false);
 }

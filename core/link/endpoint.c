@@ -215,6 +215,13 @@ link_peer_raise (struct link_peer *p, uint32_t most)
   congestion_datagram (&p->session->congestion, p->session->path.bytes);
 }
 
+void
+link_peer_limit_queue (struct link_peer *p, uint64_t bytes)
+{
+  if (p->session)
+    p->session->queue.bytes_max = bytes;
+}
+
 bool
 link_announced (const struct link *link)
 {

@@ -173,6 +173,10 @@ void link_peer_hint (struct link_peer *peer, const struct link_address *address)
    config.datagram_bytes.  Without a session this does nothing.  */
 void link_peer_raise (struct link_peer *peer, uint32_t most);
 
+/* Replaces config.send_bytes_max by BYTES for the peer's session.  Queued messages stay, even if
+   they exceed it.  Without a session this does nothing.  */
+void link_peer_limit_queue (struct link_peer *peer, uint64_t bytes);
+
 /* Returns whether a long datagram is announced.  Otherwise a driver can receive with less
    memory.  */
 bool link_announced (const struct link *link);

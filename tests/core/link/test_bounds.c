@@ -36,6 +36,21 @@ send_queue_bounds (void **state)
   world_free (&w);
 }
 
+static void
+send_queue_shrinks (void **state)
+{
+  struct world w;
+  world_init (&w, 52, 2, world_small_queues);
+  world_connect (&w, 0, 1);
+  assert_int_equal (world_send (&w, 0, 1, 1, 1, 50000), DR_OK);
+  link_peer_limit_queue (w.node[0].peer[1], 60000);
+  assert_int_equal (world_send (&w, 0, 1, 1, 2, 50000), DR_LIMIT);
+  assert_int_equal (world_send (&w, 0, 1, 2, 1, 1000), DR_OK);
+  link_peer_limit_queue (w.node[0].peer[1], 120000);
+  assert_int_equal (world_send (&w, 0, 1, 1, 2, 50000), DR_OK);
+  world_free (&w);
+}
+
 static unsigned writables;
 
 static void
@@ -225,9 +240,10 @@ int
 main (void)
 {
   const struct CMUnitTest tests[] = {
-    cmocka_unit_test (send_queue_bounds),           cmocka_unit_test (writable_comes_once),
-    cmocka_unit_test (limits_of_arguments),         cmocka_unit_test (different_limits),
-    cmocka_unit_test (every_allocation_fails_once), cmocka_unit_test (many_allocations_fail),
+    cmocka_unit_test (send_queue_bounds),     cmocka_unit_test (send_queue_shrinks),
+    cmocka_unit_test (writable_comes_once),   cmocka_unit_test (limits_of_arguments),
+    cmocka_unit_test (different_limits),      cmocka_unit_test (every_allocation_fails_once),
+    cmocka_unit_test (many_allocations_fail),
   };
   return cmocka_run_group_tests (tests, NULL, NULL);
 }

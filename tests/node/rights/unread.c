@@ -21,7 +21,7 @@
      records  24 ports are full, and a message with many null rights waits for each; fails unless
               that ends the session
    The word "pinch" runs on the box's node.  It leaves less than a fifth of the memory free, until
-   it is killed.
+   it is killed.  The word "press" leaves less than a third free.
    The word "squeeze" runs on the box's node.  It takes so much memory that netmsg cannot copy those
    16 MiB, and makes room in their port.  It fails unless netmsg frees them.
    The word "blocks" sends nothing.  It checks that mach/memory.c keeps its blocks apart.  */
@@ -283,9 +283,9 @@ leave_free (size_t bytes)
 }
 
 static bool
-pinch_memory (void)
+pinch_memory (size_t free_limit)
 {
-  CHECK (leave_free (fifth_of_memory () - 2 * MEBIBYTE));
+  CHECK (leave_free (free_limit - 2 * MEBIBYTE));
   puts ("pinched");
   return fflush (stdout) == 0 && pause () == 0;
 }
@@ -417,7 +417,8 @@ have_others_send (const char *word)
       : strcmp (word, "backlog") == 0 ? lose_session_by_backlog ()
       : strcmp (word, "short") == 0   ? leave_short_messages ()
       : strcmp (word, "records") == 0 ? lose_session_by_records ()
-      : strcmp (word, "pinch") == 0   ? pinch_memory ()
+      : strcmp (word, "pinch") == 0   ? pinch_memory (fifth_of_memory ())
+      : strcmp (word, "press") == 0   ? pinch_memory (fifth_of_memory () / 3 * 5)
       : strcmp (word, "squeeze") == 0 ? make_room_without_memory ()
       : strcmp (word, "blocks") == 0
           ? free_block_between_others () && free_buffers_beside_spare_ones ()
