@@ -56,6 +56,22 @@ pass (struct page *page, uint64_t blocked, uint64_t except)
   page->first = w;
 }
 
+/* Returns the waiters that cannot be served before they have answered.  Only the first one is looked
+   at if it can be served.  */
+static uint64_t
+awaited_waiters (const struct pages *p, const struct page *page)
+{
+  uint64_t awaited = p->held_back | page->offered;
+  for (const struct waiter *w = page->first; w; w = w->next)
+    {
+      if (ask_covers (p, w->place, page->number))
+        awaited |= bit_of (w->place);
+      if (!(awaited & bit_of (page->first->place)))
+        break;
+    }
+  return awaited;
+}
+
 void
 waiters_pass (const struct pages *p, struct page *page)
 {
@@ -64,7 +80,7 @@ waiters_pass (const struct pages *p, struct page *page)
     if (client_is_paused (p, w->place))
       paused |= bit_of (w->place);
   pass (page, paused, 0);
-  pass (page, p->held_back | page->offered, page->served | paused);
+  pass (page, awaited_waiters (p, page), page->served | paused);
 }
 
 /* Removes PLACE's waiter if it has the page and WITH_PAGE is set, or if it does not and WITHOUT is

@@ -517,8 +517,9 @@ void page_forget_holder (struct pages *p, struct page *page, unsigned place);
 void waiters_remove (struct pages *p, struct page *page, unsigned place, bool with_page,
                      bool without);
 void waiter_pop (struct pages *p, struct page *page);
-/* The first waiter may be held back, or may not have confirmed an offer of the page.  Then this
-   puts one before it that can be served, and has had no turn yet.  All pass a paused waiter.  */
+/* The first waiter may be held back, or may not have answered an offer or a call's LOCK of the
+   page.  Then this puts one before it that can be served, and has had no turn yet.  All pass a
+   paused waiter.  */
 void waiters_pass (const struct pages *p, struct page *page);
 bool client_refuse (struct pages *p, unsigned place, uint64_t offset, uint64_t length,
                     int32_t error);

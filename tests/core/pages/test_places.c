@@ -122,6 +122,29 @@ silent_crowd_delays_nobody (void **state)
   stop (&h);
 }
 
+/* A kernel does not answer the request for its place.  It asks for the page again when nobody needs
+   that place any more.  */
+static void
+silent_yielder_is_passed (void **state)
+{
+  struct harness h;
+  uint32_t client[PAGES_PLACES], more;
+  fill_places (&h, client, PAGES_READ);
+  more = join (&h, false);
+  request (&h, more, 5, PAGES_READ);
+  expect_lock (&h, client[0], 3, 1, PAGES_RETURN_ALL, true, PAGES_PROT_NO_CHANGE, true);
+  pages_terminate (h.pages, h.now, more);
+  expect_drop (&h, more, PAGES_TERMINATED);
+  expect_nothing (&h);
+  request (&h, client[0], 3, PAGES_READ);
+  expect_nothing (&h);
+  get (&h, client[1], 3, PAGES_READ, 7);
+  expect_nothing (&h);
+  completed (&h, client[0], 3, 1);
+  expect_supply (&h, client[0], 3, 1, PAGES_WRITE, 7);
+  stop (&h);
+}
+
 /* A kernel was asked for its kept place, and then only the crowd waits.  */
 static void
 kept_place_is_not_yielded_to_crowd (void **state)
@@ -180,6 +203,7 @@ main (void)
     cmocka_unit_test (clients_with_pages_make_room),
     cmocka_unit_test (silent_clients_keep_nobody_out),
     cmocka_unit_test (silent_crowd_delays_nobody),
+    cmocka_unit_test (silent_yielder_is_passed),
     cmocka_unit_test (kept_place_is_not_yielded_to_crowd),
     cmocka_unit_test (clients_without_places_hear_what_all_hear),
   };
