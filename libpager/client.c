@@ -2,7 +2,7 @@
 /* Clients.  A client is one kernel's use of one memory object.  */
 #include "libpager/internal.h"
 
-enum { MACHINES = 1024 }; /* machines whose numbers differ by this share their count */
+#include "mach/newcomer.h"
 
 /* The extra clients of each machine (core/pages/budget.h), for all pagers.  Atomic.  */
 static uint32_t extras[MACHINES];
@@ -47,7 +47,8 @@ client_add (struct pager *pager, struct port_info *object, uint32_t number, uint
   client->object = object;
   client->control = control;
   client->name = name;
-  client->machine = machine;
+  client->own_kernel = machine == PAGES_OWN_KERNEL;
+  client->machine = client->own_kernel ? NEWCOMER_LOCAL : machine;
   client->extra = pager->clients != NULL;
   client->read_only = object != &pager->port;
   client->death = death;
@@ -56,7 +57,7 @@ client_add (struct pager *pager, struct port_info *object, uint32_t number, uint
   client->next = pager->clients;
   pager->clients = client;
   pages_budget_join (&libpager_budget, pager->statistics.clients++);
-  __atomic_add_fetch (&extras[machine % MACHINES], client->extra, __ATOMIC_RELAXED);
+  __atomic_add_fetch (&extras[client->machine % MACHINES], client->extra, __ATOMIC_RELAXED);
   ask_for_death (client);
 }
 

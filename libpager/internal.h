@@ -251,6 +251,8 @@ struct line
   bool slow;      /* its worker is counted in `slow` */
 };
 
+enum { MACHINES = 1024 }; /* machines whose numbers differ by this share their counts */
+
 struct client
 {
   struct client *next;
@@ -261,6 +263,7 @@ struct client
   uint32_t machine;
   bool extra; /* it has joined other clients, and counts for its machine */
   bool read_only;
+  bool own_kernel;         /* it is this machine's true kernel */
   bool gone;               /* later messages from it are ignored */
   struct side_port *death; /* NULL: its message has come */
   struct side_port *changes;
@@ -270,7 +273,8 @@ struct client
 /* The caller of these holds the pager's lock.  */
 /* Counts the clients that decide about a new one of MACHINE (mach/newcomer.h).  */
 struct pages_census client_census (const struct pager *pager, uint32_t machine);
-/* Adds a client, and takes over the rights CONTROL and NAME, and the port DEATH.  */
+/* Adds a client, and takes over the rights CONTROL and NAME, and the port DEATH.  MACHINE may be
+   PAGES_OWN_KERNEL.  */
 void client_add (struct pager *pager, struct port_info *object, uint32_t number, uint32_t machine,
                  mach_port_t control, mach_port_t name, struct side_port *death);
 struct client *client_by_control (struct pager *pager, mach_port_t control);
@@ -296,6 +300,9 @@ void clients_no_senders (struct pager *pager, struct port_info *object);
 /* Queues ACTION for its client, and takes over the references of its slices.  The caller holds the
    pager's lock.  */
 void client_send (struct pager *pager, const struct pages_action *action);
+/* Refuses a request of a silent client behind the LOCKs that take its pages.  False: they were sent
+   already, or never will be.  The caller holds the pager's lock.  */
+bool client_refuse_before_drop (struct client *client, uint64_t offset, uint64_t length);
 void line_run (struct job *job);
 /* For the timer, which holds the lock of REQUESTS.  Does one thing that is due, and releases the
    lock for a while.  False: nothing is due.  */

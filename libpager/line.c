@@ -214,6 +214,22 @@ client_send (struct pager *pager, const struct pages_action *action)
   engine_submit (pager, &line->job);
 }
 
+bool
+client_refuse_before_drop (struct client *client, uint64_t offset, uint64_t length)
+{
+  struct line *line = &client->line;
+  if (!line->lost || !line->last || line->stuck)
+    return false;
+  struct outgoing *drop = sure_alloc (sizeof *drop);
+  *drop = *line->last;
+  line->last->action = (struct pages_action){
+    .kind = PAGES_REFUSE, .client = client->number, .offset = offset, .length = length, .error = EIO
+  };
+  append (line, drop);
+  count (client, (int64_t)drop->bytes);
+  return true;
+}
+
 /* --- Sending ------------------------------------------------------------------------------ */
 
 /* Sends the line's message.  */

@@ -52,17 +52,44 @@ drop_client (struct pager_requests *requests, struct client *client, bool silent
   pthread_mutex_lock (&requests->lock);
 }
 
-/* Drops the client with most data in its line, if the lines together have too much.  */
+/* Returns the client with the longest line, if no true kernel has one so long.  Otherwise NULL.  */
+static struct client *
+overlong_client (const struct pager_requests *requests)
+{
+  struct client *longest = NULL;
+  for (struct client *c = requests->lines; c; c = c->line.next)
+    if (!c->line.cut && c->line.bytes > (longest ? longest->line.bytes : LINE_BYTES_MAX))
+      longest = c;
+  return longest;
+}
+
+/* Returns the client with the longest line of the machine that has most data in its lines, or NULL.
+   Many short lines of false kernels must not cost a true kernel its longer one.  */
+static struct client *
+client_of_fullest_machine (const struct pager_requests *requests)
+{
+  uint64_t bytes[MACHINES] = { 0 };
+  unsigned fullest = 0;
+  struct client *longest = NULL;
+  for (const struct client *c = requests->lines; c; c = c->line.next)
+    if (!c->line.cut && !c->own_kernel
+        && (bytes[c->machine % MACHINES] += c->line.bytes) > bytes[fullest])
+      fullest = c->machine % MACHINES;
+  for (struct client *c = requests->lines; c; c = c->line.next)
+    if (!c->line.cut && !c->own_kernel && c->machine % MACHINES == fullest
+        && (!longest || c->line.bytes > longest->line.bytes))
+      longest = c;
+  return longest;
+}
+
+/* Drops one client, if the lines together have too much data.  */
 static bool
 shorten (struct pager_requests *requests)
 {
-  struct client *longest = NULL;
-  if (requests->bytes <= BYTES_MAX)
-    return false;
-  for (struct client *c = requests->lines; c; c = c->line.next)
-    if (!c->line.cut && (!longest || c->line.bytes > longest->line.bytes))
-      longest = c;
-  if (!longest || (longest->line.bytes <= LINE_BYTES_MAX && requests->bytes <= BYTES_MOST))
+  struct client *longest = requests->bytes > BYTES_MAX ? overlong_client (requests) : NULL;
+  if (!longest && requests->bytes > BYTES_MOST)
+    longest = client_of_fullest_machine (requests);
+  if (!longest)
     return false;
   longest->line.cut = longest->line.shortened;
   longest->line.shortened = true;

@@ -139,7 +139,7 @@ libpager_memory_object_init (libpager_object_t object, mach_port_t control, mach
   else
     status = admit (pager, read_only, local, machine, &number);
   if (status == DR_OK)
-    client_add (pager, object, number, machine, control, name, death);
+    client_add (pager, object, number, local ? PAGES_OWN_KERNEL : machine, control, name, death);
   else
     {
       if (death)
@@ -212,6 +212,19 @@ learn_size (struct port_info *object, uint64_t end_page)
   pthread_mutex_unlock (&pager->lock);
 }
 
+/* A kernel panics at a LOCK of a page that it was refused, so the refusal must not overtake the
+   client's line.  On other machines netmsg protects the kernel.  */
+static bool
+refuse_in_line (struct pager *pager, uint32_t number, uint64_t offset, uint64_t length)
+{
+  pthread_mutex_lock (&pager->lock);
+  struct client *client = client_by_number (pager, number);
+  bool is_done = client && client->machine == NEWCOMER_LOCAL
+                 && client_refuse_before_drop (client, offset, length);
+  pthread_mutex_unlock (&pager->lock);
+  return is_done;
+}
+
 /* Refuses the request of a client that was dropped, and is back.  */
 static void
 refuse (mach_port_t control, uint64_t offset, uint64_t length)
@@ -242,7 +255,8 @@ libpager_memory_object_data_request (libpager_object_t object, mach_port_t contr
                                         access & (VM_PROT_READ | VM_PROT_WRITE)));
       leave_after (pager, status);
     }
-  if (status == DR_SESSION_OVER && sound)
+  if (status == DR_SESSION_OVER && sound
+      && !(pager && refuse_in_line (pager, client, offset, length)))
     refuse (control, offset, length);
   drop_port (control);
   return 0;

@@ -300,24 +300,6 @@ local_kernel_needs_no_budget (void)
   pager_set_budget (UINT64_MAX);
 }
 
-/* Asks netmsg's question in its long form, about MACHINE, or else in its short form.  */
-static void
-announce (mach_port_t object, uint32_t machine)
-{
-  struct newcomer question = {
-    .header = { .msgh_bits = MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND, 0),
-                .msgh_remote_port = object,
-                .msgh_id = PAGES_ARE_FOR_MANY },
-    .type = { .msgt_name = MACH_MSG_TYPE_INTEGER_64,
-              .msgt_size = 64,
-              .msgt_number = 1,
-              .msgt_inline = TRUE },
-    .machine = machine,
-  };
-  mach_msg (&question.header, MACH_SEND_MSG, machine ? sizeof question : sizeof question.header, 0,
-            MACH_PORT_NULL, 0, MACH_PORT_NULL);
-}
-
 /* Another machine's writer takes no messages, as behind a slow link.  */
 static void
 far_writer_is_dropped (void)
@@ -330,7 +312,7 @@ far_writer_is_dropped (void)
   world_begin (&w, 1, false);
   after_inits (w.pager, 1);
   mach_port_set_qlimit (mach_task_self (), control, 1);
-  announce (w.object, MACHINE);
+  world_announce (w.object, MACHINE);
   memory_object_init (w.object, control, name, vm_page_size);
   memory_object_data_request (w.object, control, 0, vm_page_size, READ_WRITE);
   mach_msg (&news.head, MACH_RCV_MSG | MACH_RCV_TIMEOUT, 0, sizeof news, name,
@@ -364,14 +346,14 @@ client_keeps_its_machine (void)
   w.object = world_object (w.pager);
   for (unsigned i = 0; i < INITS; i++)
     {
-      announce (w.object, MACHINE);
+      world_announce (w.object, MACHINE);
       if (i == INITS - 2)
         {
           clients = after_inits (w.pager, i).clients;
           w.at = world_map (w.object, w.pages, READ_WRITE);
         }
       else if (i == INITS - 1)
-        announce (w.object, NEWCOMER_LOCAL);
+        world_announce (w.object, NEWCOMER_LOCAL);
       memory_object_init (w.object, control[i] = mach_reply_port (), name, vm_page_size);
     }
   unsigned more = after_inits (w.pager, INITS + 1).clients - clients;

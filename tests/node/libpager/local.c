@@ -66,6 +66,7 @@ static const struct part
   { "control-ports", test_control_ports },
   { "silent-kernels", test_silent_kernels },
   { "kernels", test_kernels },
+  { "lines", test_lines },
   { "leaks", test_leaks },
   { NULL },
 };

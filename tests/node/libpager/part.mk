@@ -25,11 +25,11 @@ $(pager_test_dir)/memory_object_user.c: $(MIG_READY)
 $(pager_test_dir)/memory_object_user.o: $(pager_test_dir)/memory_object_user.c $$(NODE_HEADERS)
 	$(NODE_CC) -std=gnu11 -O2 -w -c -o $@ $<
 
-$(pager_test_dir)/kernels.o $(pager_test_dir)/burst.o: $(pager_test_dir)/memory_object_user.c
+$(pager_test_dir)/kernels.o $(pager_test_dir)/lines.o $(pager_test_dir)/burst.o: $(pager_test_dir)/memory_object_user.c
 
 $(pager_test_dir)/server.o: $(pager_test_stubs:%=$(pager_test_dir)/%.c)
 
-$(pager_test_root)/libpager: $(patsubst %,$(pager_test_dir)/%.o,local calls errors ends kernels world store memory_object_user)
+$(pager_test_root)/libpager: $(patsubst %,$(pager_test_dir)/%.o,local calls errors ends kernels lines world store memory_object_user)
 $(pager_test_root)/libpager-burst: $(patsubst %,$(pager_test_dir)/%.o,burst world store memory_object_user)
 $(pager_test_root)/libports: $(pager_test_dir)/ports.o
 $(pager_test_root)/libports: private pager_test_flags := -Wl,--wrap=mach_msg_request_is_here

@@ -35,6 +35,8 @@ bool world_end (struct world *w);
 char *world_map (mach_port_t object, unsigned pages, int prot);
 void world_unmap (char *at, unsigned pages);
 mach_port_t world_object (struct pager *pager);
+/* Asks netmsg's question in its long form, about MACHINE, or else in its short form.  */
+void world_announce (mach_port_t object, uint32_t machine);
 
 /* Read or write one byte. Return false if the access faults.  */
 bool peek (const char *at, char *byte);
@@ -58,5 +60,6 @@ void test_ends (void);
 void test_control_ports (void);
 void test_silent_kernels (void);
 void test_kernels (void);
+void test_lines (void);
 
 #endif
