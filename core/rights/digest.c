@@ -91,7 +91,7 @@ put_export (struct digest *d, const struct export *e)
   put_number (d, e->count);
   put_number (d, e->giving | e->homed << 1 | e->takes_spares << 2);
   put_number (d, e->waiting | (uint64_t)e->spares_wanted << 32);
-  put_number (d, e->owed_messages);
+  put_number (d, e->owed_messages | (uint64_t)e->hops << 32);
   put_number (d, e->told_dead | e->moved << 1 | e->old_holder << 4 | (uint64_t)e->work.bits << 8);
   LIST_EACH (h, &e->deferred, struct deferred, node)
     d->absorb (d->ctx, h->frame->data, h->frame->bytes);

@@ -6,6 +6,7 @@
 #include "core/rights/flush.h"
 #include "core/rights/grants.h"
 #include "core/rights/handoff.h"
+#include "core/rights/loops.h"
 #include "core/rights/receive.h"
 #include "core/rights/references.h"
 #include "core/rights/remnant.h"
@@ -30,6 +31,8 @@ take_control (struct rights *r, struct session *s, uint64_t stream, const struct
     case FRAME_FLUSH:
     case FRAME_FLUSHED:
       return flush_frame (r, s, f);
+    case FRAME_HOPS:
+      return loops_frame (r, s, f);
     case FRAME_ACCEPT:
       return arrival_accepted (r, s, f);
     case FRAME_SPARES_QUERY:

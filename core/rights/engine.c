@@ -7,6 +7,7 @@
 #include "core/rights/flush.h"
 #include "core/rights/grants.h"
 #include "core/rights/handoff.h"
+#include "core/rights/loops.h"
 #include "core/rights/limits.h"
 #include "core/rights/proxy.h"
 #include "core/rights/references.h"
@@ -138,6 +139,8 @@ export_emit (struct rights *r, struct export *e, struct rights_action *a)
     return dispatch_held (r, e);
   if (e->work.bits & (EXPORT_DEAD | EXPORT_FORGET))
     return references_death_emit (r, e, a);
+  if (e->work.bits & EXPORT_HOPS)
+    return loops_emit (r, e, a);
   if (e->work.bits & EXPORT_MOVED)
     return handoff_moved_emit (r, e, a);
   return NOTHING;

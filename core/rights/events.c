@@ -7,6 +7,7 @@
 #include "core/rights/exports.h"
 #include "core/rights/grants.h"
 #include "core/rights/handoff.h"
+#include "core/rights/loops.h"
 #include "core/rights/imports.h"
 #include "core/rights/proxy.h"
 #include "core/rights/queue.h"
@@ -206,7 +207,10 @@ rights_session_blocked (struct rights *r, uint64_t session, bool blocked)
   s->blocked = blocked;
   review_routes (r, s);
   if (!blocked)
-    port_wake_waiting (r);
+    {
+      loops_session_unblocked (r, s);
+      port_wake_waiting (r);
+    }
   engine_clean_up (r);
 }
 

@@ -31,8 +31,15 @@ struct export
      `out`: it has used us as its relay, or the port was here before.  See also comes_later.  */
   bool old_holder;
   uint8_t moved; /* enum moved */
+  uint8_t hops;  /* for a HOPS that the peer has yet to get; 0: there is none */
 };
-enum { EXPORT_DEAD = 1, EXPORT_FORGET = 2, EXPORT_MOVED = 4, EXPORT_DEFERRED = 8 };
+enum {
+  EXPORT_DEAD = 1,
+  EXPORT_FORGET = 2,
+  EXPORT_MOVED = 4,
+  EXPORT_DEFERRED = 8,
+  EXPORT_HOPS = 16
+};
 enum moved {
   MOVED_NOT,  /* the peer was not told the new home node */
   MOVED_TOLD, /* the peer was told, and has not answered */

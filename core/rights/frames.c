@@ -193,6 +193,7 @@ fields_of (uint8_t type)
   switch (type)
     {
     case FRAME_RELEASE:
+    case FRAME_HOPS:
       return KNOWN | HAS_HANDLE | HAS_COUNT;
     case FRAME_ONCE_GONE:
       return KNOWN | HAS_HANDLE;

@@ -30,7 +30,7 @@ enum frame_type {
   FRAME_RELAYED,       /* handle, handoff, identity: one reference to the relay's own handle */
   FRAME_RELAY_FAILED,  /* handoff */
   FRAME_MOVED,         /* handle, handoff, location: claim the port at its new home node */
-  FRAME_ACCEPT,        /* handle, identity: the receive right arrived; one reference */
+  FRAME_ACCEPT,        /* handle or 0, identity: the receive right arrived; one reference */
   FRAME_FLUSHED,       /* hop: the marker of that FLUSH has arrived */
   FRAME_GET_ROOT,      /* request */
   FRAME_ROOT,          /* request, error, right */
@@ -40,7 +40,8 @@ enum frame_type {
   FRAME_SPARES_OFFER,  /* handle, no old right lacks a spare */
   FRAME_SPARE,         /* handle, the spare's handle or 0: one reference to the spare */
   FRAME_CLAIMED_BACK,  /* as CLAIMED, and the claimant's own handle to which the sender relays */
-  FRAME_LAST = FRAME_CLAIMED_BACK
+  FRAME_HOPS,          /* handle, count: the port's messages are passed on so often; see loops.h */
+  FRAME_LAST = FRAME_HOPS
 };
 
 #define FRAME_CONTROL_BYTES_MAX 256u

@@ -32,6 +32,10 @@
    Only that proxy lets this node notice the ring, which would otherwise move for ever.  */
 #define REMNANT_DELAY_US 5000000
 
+/* A route through so many nodes that only pass messages on counts as a loop (loops.h).  All nodes
+   must use the same number.  */
+#define LOOP_HOPS 64
+
 /* Reservations for answers (reservations.h).  */
 #define RESERVATION_US 2000000 /* until one lapses */
 #define ANSWER_BYTES_MIN 4096u /* a shorter answer counts as this long */

@@ -46,7 +46,7 @@ references_death_emit (struct rights *r, struct export *e, struct rights_action 
         return NO_MEMORY;
       a->lazy &= !e->port->end_awaited;
       e->told_dead = true;
-      e->work.bits &= ~(uint32_t)(EXPORT_DEAD | EXPORT_MOVED);
+      e->work.bits &= ~(uint32_t)(EXPORT_DEAD | EXPORT_MOVED | EXPORT_HOPS);
       if (e->count == 0)
         work_add (r, &e->work, EXPORT_FORGET);
       return EMITTED;

@@ -69,6 +69,17 @@ route_redirect (struct rights *r, struct port *port, struct import *route)
   port_touch (r, port);
 }
 
+/* The new route may have closed a loop (loops.h).  Counts of the old route are void.  */
+static void
+start_hops (struct rights *r, struct port *port)
+{
+  LIST_EACH (e, &port->exports, struct export, in_port)
+    {
+      e->hops = 1;
+      work_add (r, &e->work, EXPORT_HOPS);
+    }
+}
+
 void
 route_changed (struct rights *r, struct port *port)
 {
@@ -77,7 +88,10 @@ route_changed (struct rights *r, struct port *port)
       if (!port->next_route)
         route_end_flush (r, port);
       if (port->route)
-        route_tell_holders (r, port);
+        {
+          route_tell_holders (r, port);
+          start_hops (r, port);
+        }
       if (port->out_count)
         work_add (r, &port->work, PORT_TRANSMIT);
     }

@@ -41,6 +41,7 @@ struct session
   struct rights_address address;
   enum rights_trust trust;
   bool blocked : 1, crowded : 1;
+  bool owes_hops : 1;         /* a HOPS waits until the session is not blocked */
   bool rests : 1;             /* see rights_rest */
   bool confined : 1;          /* see rights_session_confine */
   bool at_fault : 1;          /* one of the frames in `deferred` was wrong; see struct rights_use */

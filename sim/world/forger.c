@@ -5,6 +5,7 @@
 
 #include "core/rights/frames.h"
 #include "core/rights/imports.h"
+#include "core/rights/limits.h"
 
 enum { GUESSED_MAX = 24 };
 
@@ -196,15 +197,16 @@ size_t
 forger_invent (struct forger *c, uint8_t bytes[FORGER_BYTES_MAX], uint64_t *stream)
 {
   static const uint8_t types[] = {
-    FRAME_CLAIM,   FRAME_CLAIM,        FRAME_UNCLAIM,       FRAME_UNGRANT,
-    FRAME_FLUSHED, FRAME_FLUSHED,      FRAME_CREDIT,        FRAME_MOVED,
-    FRAME_ACCEPT,  FRAME_ACCEPT,       FRAME_DEAD,          FRAME_DEAD,
-    FRAME_FLUSH,   FRAME_SPARES_QUERY, FRAME_SPARES_WANTED, FRAME_SPARE,
+    FRAME_CLAIM,   FRAME_CLAIM,  FRAME_UNCLAIM, FRAME_UNGRANT,      FRAME_FLUSHED,
+    FRAME_FLUSHED, FRAME_CREDIT, FRAME_MOVED,   FRAME_ACCEPT,       FRAME_ACCEPT,
+    FRAME_DEAD,    FRAME_DEAD,   FRAME_FLUSH,   FRAME_SPARES_QUERY, FRAME_SPARES_WANTED,
+    FRAME_SPARE,   FRAME_HOPS,
   };
   unsigned node = world_roll (c->world, c->nodes);
   struct frame f = { .type = types[world_roll (c->world, sizeof types)], .credits_count = 1 };
-  f.handle = f.type == FRAME_ACCEPT || f.type == FRAME_DEAD ? own_handle (c) : guess (c);
-  f.count = guess (c);
+  bool is_about_own = f.type == FRAME_ACCEPT || f.type == FRAME_DEAD || f.type == FRAME_HOPS;
+  f.handle = is_about_own ? own_handle (c) : guess (c);
+  f.count = f.type == FRAME_HOPS ? LOOP_HOPS - world_roll (c->world, 2) : guess (c);
   f.id = guess (c);
   /* Any node but the last, which is the hostile one.  */
   f.key.bytes[0] = (uint8_t)(1 + node % (c->nodes - 1));
