@@ -172,11 +172,15 @@ arrival_accepted (struct rights *r, struct session *s, const struct frame *f)
   struct port *port = port_by_identity (r, &f->identity);
   struct import *i;
 
-  if (f->handle == 0)
-    return DR_PEER_FAULT;
   /* The port may have died, or the receive right never reached the peer.  */
   if (port && !(port->leaving && port->leaving_to == s->id))
     port = NULL;
+  if (f->handle == 0) /* the peer had no room for it */
+    {
+      if (port)
+        port_end (r, port);
+      return DR_OK;
+    }
   enum dr_status st = import_accept (r, s, f->handle, port, &i);
   if (st)
     return st;

@@ -112,6 +112,14 @@ may_have_receive_right (const struct session *s, const struct port *port)
   return !port->leaving || port->leaving_to == s->id;
 }
 
+/* A liar can search for two secrets that give one node the same seal.  An honest peer takes them
+   for two ports, and may pass both on.  */
+static bool
+has_other_secret (const struct port *port, const struct desc *d)
+{
+  return port->homed && memcmp (&port->secret, &d->secret, sizeof d->secret) != 0;
+}
+
 struct identity
 desc_receive_identity (const struct rights *r, const struct desc *d)
 {
@@ -155,31 +163,34 @@ resolve_receive (struct rights *r, struct session *s, const struct desc *d, stru
 
   if (!port && d->senders && (port = named_by_relay (r, s, d->handle)))
     port_set_identity (r, port, &identity);
-  if (port && port->resolving)
+  if (port && port->resolving && !has_other_secret (port, d))
     return DR_PEER_FAULT;
+  /* Third nodes can make the peer hold too many of our ports, so that is not its fault.  */
+  bool has_room = exports_have_room (r, s, false);
   /* A second receive right arrives dead.  The peer may have got it from a forger.  */
-  bool second = port && !may_have_receive_right (s, port);
-  if (!port || second)
+  bool is_dead = port && (has_other_secret (port, d) || !may_have_receive_right (s, port));
+  is_dead |= !has_room && !(port && export_find (port, s));
+  if (!port || is_dead)
     port = port_make (r, &identity, STATE_PROXY, false);
   if (!port)
     return DR_NO_MEMORY;
-  if (second)
+  if (is_dead)
     port_end (r, port);
   port->secret = d->secret;
   port->homed = true;
-  enum dr_status st = export_ensure (r, port, s, &v->export);
+  enum dr_status st = is_dead && !has_room ? DR_OK : export_ensure (r, port, s, &v->export);
   port_touch (r, port);
   if (!st && d->senders)
-    st = resolve_old_home (r, s, d->handle, second ? NULL : port, v);
+    st = resolve_old_home (r, s, d->handle, is_dead ? NULL : port, v);
   if (st)
     return st;
   struct frame f = { .type = FRAME_ACCEPT,
-                     .handle = port->handle,
+                     .handle = v->export ? port->handle : 0,
                      .identity = port_identity_for (r, port, &s->key) };
   v->note = note_new (r, s->id, 0, &f);
   if (!v->note)
     return DR_NO_MEMORY;
-  port->resolving = true;
+  port->resolving = v->export != NULL;
   v->port = port;
   return DR_OK;
 }

@@ -269,6 +269,74 @@ a_ports_secret_tells_no_token (void **state)
   end ();
 }
 
+/* Ignores the second half of the secret.  */
+static void
+weak_hash (const struct rights_secret *key, const void *data, size_t bytes,
+           struct rights_secret *out)
+{
+  *out = *key;
+  out->bytes[0] ^= *(const uint8_t *)data;
+}
+
+/* The honest peer passes on two ports of a liar, whose secrets give us one seal.  */
+static void
+two_secrets_with_one_seal_are_no_fault (void **state)
+{
+  struct rights_action delivery = { 0 };
+  begin ((struct rights_budget){ 0 });
+  node.rights->config.hash = weak_hash;
+  struct desc slots[7] = {
+    [1] = port_of (HOSTILE, PORT, WIRE_RECEIVE), [2] = port_of (HOSTILE, PORT, WIRE_RECEIVE)
+  };
+  assert_int_equal (give_message (THIRD, slots, 2, 2), DR_PEER_FAULT);
+  slots[2].secret.bytes[RIGHTS_SECRET_BYTES - 1] = 1;
+  node.stopped = &delivery;
+  assert_int_equal (give_message (HONEST, slots, 2, 2), DR_OK);
+  assert_non_null (delivery.message);
+  assert_int_equal (delivery.message->rights[0].reference, WIRE_PROXY);
+  assert_int_equal (delivery.message->rights[1].reference, WIRE_DEAD);
+  rights_delivered (node.rights, node.now_us, delivery.ticket, RIGHTS_DELIVERED);
+  end ();
+}
+
+/* The root is the one port that the peer may hold.  */
+static void
+a_port_beyond_the_limit_arrives_dead (void **state)
+{
+  struct rights_action delivery = { 0 };
+  begin ((struct rights_budget){ .ports_held_max = 1 });
+  struct desc slots[4] = { [1] = port_of (HONEST, PORT, WIRE_RECEIVE) };
+  slots[1].senders = true;
+  node.stopped = &delivery;
+  assert_int_equal (give_message (HONEST, slots, 1, 1), DR_OK);
+  assert_non_null (delivery.message);
+  assert_int_equal (delivery.message->rights[0].reference, WIRE_DEAD);
+  rights_delivered (node.rights, node.now_us, delivery.ticket, RIGHTS_DELIVERED);
+  act ();
+  assert_int_equal (node.sent[HONEST][FRAME_ACCEPT], 1);
+  assert_int_equal (node.last[HONEST][FRAME_ACCEPT].handle, 0);
+  assert_int_equal (node.last[HONEST][FRAME_RELEASE].handle, PORT);
+  end ();
+}
+
+static void
+a_port_that_is_not_accepted_ends (void **state)
+{
+  enum { NAME = 500 };
+  begin ((struct rights_budget){ 0 });
+  struct desc dest = port_of (HONEST, PORT, WIRE_SEND);
+  assert_int_equal (give_message (HONEST, &dest, 0, 0), DR_OK);
+  send_receive_right_to (node.reply_proxy, NAME, (struct wire_receive){ .senders = true });
+  const struct port *port = port_by_name (node.rights, NAME);
+  struct frame refusal = { .type = FRAME_ACCEPT, .identity = port->identity };
+  uint64_t handle = port->handle;
+  assert_int_equal (give_frame (HOSTILE, refusal), DR_OK);
+  assert_int_equal (node.sent[HONEST][FRAME_DEAD], 0);
+  assert_int_equal (give_frame (HONEST, refusal), DR_OK);
+  assert_int_equal (node.last[HONEST][FRAME_DEAD].handle, handle);
+  end ();
+}
+
 int
 main (void)
 {
@@ -283,6 +351,9 @@ main (void)
     cmocka_unit_test (the_death_of_our_route_does_not_cut_the_queue),
     cmocka_unit_test (a_marker_that_misses_the_giver_does_not_cut_the_queue),
     cmocka_unit_test (a_ports_secret_tells_no_token),
+    cmocka_unit_test (two_secrets_with_one_seal_are_no_fault),
+    cmocka_unit_test (a_port_beyond_the_limit_arrives_dead),
+    cmocka_unit_test (a_port_that_is_not_accepted_ends),
   };
   return cmocka_run_group_tests_name ("rights: arrival", tests, NULL, NULL);
 }
