@@ -139,6 +139,27 @@ io_perm (void)
              : "the port is not refused";
 }
 
+static const char *
+reply_name (void)
+{
+  mach_port_t names[] = { mach_host_self (), MACH_PORT_NULL };
+
+  mach_port_allocate (mach_task_self (), MACH_PORT_RIGHT_DEAD_NAME, &names[1]);
+  for (unsigned i = 0; i < 2; i++)
+    {
+      mig_reply_header_t message
+          = { .Head = { .msgh_bits
+                        = MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND, MACH_MSG_TYPE_MAKE_SEND_ONCE),
+                        .msgh_remote_port = mach_task_self (),
+                        .msgh_local_port = names[i] } };
+      if (mach_msg (&message.Head, MACH_SEND_MSG | MACH_RCV_MSG, sizeof message.Head,
+                    sizeof message, names[i], 0, MACH_PORT_NULL)
+          != MACH_SEND_INVALID_REPLY)
+        return "the name is not refused";
+    }
+  return PASSED;
+}
+
 /* ---- messages ---- */
 
 enum { KERNEL_REPLY_BYTES = 8192 };
@@ -543,6 +564,7 @@ static const struct test
   { "nt-flag", nt_flag },
   { "unknown-trap", unknown_trap },
   { "io-perm", io_perm },
+  { "reply-name", reply_name },
   { "flush-refused", flush_refused },
   { "unmap-refused", unmap_refused },
   { "empty-supply", empty_supply },
