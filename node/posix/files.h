@@ -14,8 +14,9 @@
 #define EXEC_PORTS_MAX (2 * FD_MAX) /* in fd_table_for_exec's array */
 #define OPEN_PORTS_SPARE 64 /* further entries, for ports that only running calls still use */
 #define TRANSFER_MAX_BYTES (1ul << 20) /* of one io_read or io_write request */
-#define LOOKUP_HOPS_MAX 64             /* requests for one path; one more is ELOOP */
-#define CLOSE_LIMIT_MS 1000            /* close waits so long for the answer to a question */
+/* Requests for one path; one more is ELOOP.  Each of 40 links into a mount takes two.  */
+#define LOOKUP_HOPS_MAX 96
+#define CLOSE_LIMIT_MS 1000 /* close waits so long for the answer to a question */
 
 struct flock;
 struct address_cache; /* socket_address.c */

@@ -188,6 +188,8 @@ as_other() # LABEL OPTIONS UID
 }
 as_other "nobody by default" '' 65534
 as_other "user=1000:100" 'user=1000:100' 1000
+equal "a chain of 40 absolute links into a mount is followed" plain \
+	"$(on 2 'cd /m/srv/open; ln -s ../plain l1; for i in $(seq 39); do ln -s $PWD/l$i l$((i + 1)); done; cat l40; rm l[0-9]*')"
 equal "that user's translator has a parent, on both nodes" $'plain\nplain' \
 	"$(on 2 'mkdir -p /m/srv/open/d/t /m/srv/x/moving; settrans -a /m/srv/open/d/t /hurd/tmpfs && cat /m/srv/open/d/t/../../../plain'
 	   on 1 'cat /srv/open/d/t/../../../plain')"
