@@ -275,7 +275,8 @@ limits_write (mach_port_t port, size_t size, long offset)
     return size;
   if ((rlim_t)offset >= most)
     {
-      signal_raise_self (SIGXFSZ);
+      if (posix_self ()->stage != CALL_PARTLY_DONE)
+        signal_raise_self (SIGXFSZ);
       return -EFBIG;
     }
   return size < most - offset ? size : most - offset;

@@ -28,7 +28,8 @@ bool crowd_allows_process (void);
 void posix_pace_fork (void);
 void crowd_after_fork (void);
 /* Returns how many of SIZE bytes RLIMIT_FSIZE permits to write to PORT at OFFSET; -1 means the
-   file's position.  If none, sends SIGXFSZ and returns -EFBIG.  Only regular files are limited.  */
+   file's position.  If none, returns -EFBIG, and sends SIGXFSZ unless the running call has moved
+   data.  Only regular files are limited.  */
 long limits_write (mach_port_t port, size_t size, long offset);
 /* Returns 0, or raises SIGXFSZ and returns -EFBIG if the file of PORT may not grow to SIZE
    bytes.  */

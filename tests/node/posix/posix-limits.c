@@ -15,6 +15,7 @@
 #include <sys/sem.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
+#include <sys/uio.h>
 #include <sys/un.h>
 #include <sys/utsname.h>
 #include <sys/wait.h>
@@ -180,6 +181,24 @@ file_size (void)
   if (pwrite (open ("/dev/null", O_WRONLY), "x", 1, FILE_BYTES) != 1)
     return 6;
   return write (1, "", 0) == 0 && pwrite (fd, "x", 1, 0) == 1 ? 0 : 5;
+}
+
+/* The first part of a long write ends just at the limit.  */
+static int
+long_file_size (void)
+{
+  static char bytes[2 << 20];
+  const struct iovec parts[] = { { bytes, sizeof bytes }, { bytes, 100 } };
+  int fd = fileno (tmpfile ());
+
+  signal (SIGXFSZ, count_signal);
+  if (set (RLIMIT_FSIZE, sizeof bytes, sizeof bytes))
+    return 1;
+  if (writev (fd, parts, 2) != sizeof bytes || signals != 0)
+    return 2;
+  if (ftruncate (fd, 0) != 0 || posix_fallocate (fd, 0, sizeof bytes + 1) != EFBIG || signals != 1)
+    return 3;
+  return lseek (fd, 0, SEEK_END) == 0 ? 0 : 4;
 }
 
 static int
@@ -414,6 +433,7 @@ main (int argc, char **argv)
   in_child ("open-reserves-a-descriptor", open_reserves);
   in_child ("accept-reserves-a-descriptor", accept_reserves);
   in_child ("file-size", file_size);
+  in_child ("long-file-size", long_file_size);
   in_child ("memory", memory);
   in_child ("address-space", address_space);
   in_child ("a-long-file-may-shrink", shrinking);
