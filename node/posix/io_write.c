@@ -91,12 +91,14 @@ take_conch (mach_port_t port)
   return MACH_PORT_NULL;
 }
 
+/* A child that a handler has forked during the write leaves the conch to its parent.  */
 static void
 give_conch_back (mach_port_t own)
 {
   if (!MACH_PORT_VALID (own))
     return;
-  PERSISTENT (io_release_conch (own));
+  if (!posix_self ()->is_in_parents)
+    PERSISTENT (io_release_conch (own));
   drop_port (own);
 }
 
@@ -105,7 +107,8 @@ give_conch_back (mach_port_t own)
 static bool
 has_lost_conch (mach_port_t own)
 {
-  return own != MACH_PORT_NULL && PERSISTENT (io_release_conch (own)) == HURD_ENOLCK;
+  return own != MACH_PORT_NULL && !posix_self ()->is_in_parents
+         && PERSISTENT (io_release_conch (own)) == HURD_ENOLCK;
 }
 
 /* Writes zeroes from the end of the file up to END: all of them or none.  */
@@ -122,7 +125,7 @@ add_zeroes (struct open_port *file, mach_port_t port, long end)
           = write_port (file, port, zeroes, end - at < ZEROES_BYTES ? end - at : ZEROES_BYTES, at);
       if (result == 0)
         result = -ENOSPC;
-      if (result < 0)
+      if (result < 0 && !posix_self ()->is_in_parents)
         PERSISTENT (file_set_size (port, status.st_size));
     }
   return result < 0 ? result : 0;
@@ -137,6 +140,11 @@ posix_file_extend (int fd, long end)
 
   if (!open_port)
     return -EBADF;
+  if ((result = limits_file_size (open_port->port, end)) != 0)
+    {
+      open_port_put (open_port);
+      return result;
+    }
   own = take_conch (record_locks_writer (open_port));
   do
     result = own == MACH_PORT_DEAD

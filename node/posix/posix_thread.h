@@ -130,6 +130,8 @@ struct posix_thread
     char text[THREAD_NAME_BYTES]; /* the last byte stays 0, so readers need no lock */
   } name;
   struct lock_turn turn;
+  unsigned forks;     /* rises in the child of each fork */
+  bool is_in_parents; /* a handler has forked during the running call, and this is the child */
 };
 
 /* Begins a try of a system call, which has been restarted RESTARTS times.  */
@@ -142,6 +144,7 @@ posix_call_begin (struct posix_thread *thread, int restarts)
   thread->stage = CALL_NEW;
   thread->restarts = restarts;
   thread->in_use = NULL;
+  thread->is_in_parents = false;
 }
 
 /* Returns how long THREAD waits for an answer while a signal waits for its handler.  A request that

@@ -80,26 +80,29 @@ end_after (mach_msg_timeout_t ms)
 }
 
 /* Runs handlers while a reply is awaited.  Requests of the handlers use another reply port.
-   Returns false if a handler wants the interrupted call to end. */
+   *RESTART becomes false if a handler wants the interrupted call to end.
+   Returns false in the child of a handler's fork.  The reply goes to the parent, so the child must
+   neither await it nor repeat the request.  */
 static bool
-run_handlers (struct posix_thread *self)
+run_handlers (struct posix_thread *self, bool *restart)
 {
   mach_port_t awaited = self->reply_port;
   struct open_port *in_use = self->in_use;
   int forsakes = self->forsakes;
-  bool restart;
+  const unsigned forks = self->forks;
 
   self->reply_port = MACH_PORT_NULL;
   self->forsakes = 0;
   if (self->in_system)
     self->late
         = (struct late_request){ (unsigned long)__builtin_frame_address (0), awaited, in_use };
-  restart = signals_take (NULL);
+  *restart = signals_take (NULL);
   self->late = (struct late_request){ 0 };
   self->in_use = in_use;
-  posix_restore_reply_port (self, awaited);
+  self->is_in_parents = self->forks != forks;
+  posix_restore_reply_port (self, self->is_in_parents ? MACH_PORT_NULL : awaited);
   self->forsakes = forsakes;
-  return restart;
+  return !self->is_in_parents;
 }
 
 /* A full queue drops it: the caller asks again. */
@@ -148,6 +151,7 @@ interrupt_request (struct posix_thread *self, mach_port_t server, mach_msg_heade
                    mach_msg_size_t rcv_size, mach_port_t rcv_name)
 {
   mach_msg_return_t result;
+  bool restart;
 
   if (self->stays_until_ns
       && (result = receive_until (self, message, rcv_size, rcv_name, self->stays_until_ns))
@@ -161,17 +165,22 @@ interrupt_request (struct posix_thread *self, mach_port_t server, mach_msg_heade
         return result;
       if (self->forsakes)
         return MACH_RCV_INTERRUPTED; /* handlers run at the end of the system call */
-      if (posix_signals_deliverable ())
-        self->handled |= run_handlers (self) ? HANDLED_RESTART : HANDLED_END;
+      if (!posix_signals_deliverable ())
+        continue;
+      if (!run_handlers (self, &restart))
+        return MACH_RCV_PORT_DIED;
+      self->handled |= restart ? HANDLED_RESTART : HANDLED_END;
     }
 }
 
-/* A program's own wait, outside of any system call, was broken off for a signal. */
-static void
+/* A program's own wait, outside of any system call, was broken off for a signal.  Returns
+   whether the wait may go on; see run_handlers.  */
+static bool
 take_signals (struct posix_thread *self)
 {
-  if (!self->in_system && posix_signals_deliverable ())
-    run_handlers (self);
+  bool restart;
+
+  return self->in_system || !posix_signals_deliverable () || run_handlers (self, &restart);
 }
 
 void
@@ -228,7 +237,8 @@ call_kernel (struct posix_thread *self, mach_msg_header_t *message, mach_msg_opt
               mach_msg_destroy_request (message, rcv_name);
               return result;
             }
-          take_signals (self);
+          if (!take_signals (self))
+            return MACH_RCV_PORT_DIED;
           if (option & MACH_SEND_TIMEOUT)
             timeout = shorten (timeout, &end_ns);
         }
@@ -242,7 +252,8 @@ call_kernel (struct posix_thread *self, mach_msg_header_t *message, mach_msg_opt
               return is_request ? interrupt_request (self, server, message, rcv_size, rcv_name)
                                 : result;
             }
-          take_signals (self);
+          if (!take_signals (self))
+            return MACH_RCV_PORT_DIED;
           option &= ~MACH_SEND_MSG; /* the message is already sent */
           if (option & MACH_RCV_TIMEOUT)
             timeout = shorten (timeout, &end_ns);

@@ -374,6 +374,46 @@ test_leaving_late_call (void (*handler) (int), int flags, const char *name)
   signal (SIGUSR1, SIG_DFL);
 }
 
+static volatile pid_t handlers_child = -1;
+
+static void
+fork_in_handler (int number)
+{
+  handlers_child = fork ();
+}
+
+static void *
+write_and_end_child (void *fd)
+{
+  bool has_failed = write (*(int *)fd, "x", 1) < 0 && errno == EIO;
+
+  if (handlers_child == 0)
+    _exit (has_failed && fcntl (0, F_GETFL) >= 0 ? 0 : 1);
+  return NULL;
+}
+
+static void
+test_fork_in_late_call (void)
+{
+  mach_port_t port = silent_port ();
+  int fd = openport (port, 0);
+  pthread_t writer;
+
+  sigaction (SIGUSR1, &(struct sigaction){ .sa_handler = fork_in_handler, .sa_flags = SA_RESTART },
+             NULL);
+  pthread_create (&writer, NULL, write_and_end_child, &fd);
+  receive (port, &late_write, SILENT_LIMIT_MS);
+  pthread_kill (writer, SIGUSR1);
+  for (int ms = 0; handlers_child < 0 && ms < SILENT_LIMIT_MS; ms += SILENT_LOOK_MS)
+    usleep (SILENT_LOOK_MS * 1000);
+  int status = handlers_child > 0 ? status_in_time (handlers_child) : -1;
+  check (status == 0, "a write that a handler has forked in fails in the child", "status %#x",
+         status);
+  mach_msg_destroy (&late_write.head); /* the parent's write ends too */
+  pthread_join (writer, NULL);
+  signal (SIGUSR1, SIG_DFL);
+}
+
 static volatile int alarms;
 static volatile greg_t alarm_instruction, alarm_stack;
 
@@ -442,6 +482,7 @@ main (int argc, char **argv)
   test_leaving_late_call (jump_twice, SA_ONSTACK,
                           "the same holds for a handler on the alternate stack");
   test_leaving_late_call (end_thread, 0, "the same holds for a handler that ends its thread");
+  test_fork_in_late_call ();
   test_fork_in_exec (true, "an exec leaves no half-made child of another thread");
   test_fork_in_exec (false, "a fork waits until another thread's exec has failed");
   return check_result ("posix-side-effects");
