@@ -41,7 +41,7 @@
      dirty or precious pages of its objects    4/3 shares, all peers   they are returned to it
      files that netmsg watches for its caches  8 caches of 4096        they are not cached
      ports that it names to us                 128 Ki                  session closed
-     third nodes' ports that it is passing on  128 Ki                  session closed
+     third nodes' ports that it is passing on  128 Ki                  the rights arrive dead
      ports that we hold from one third node    24 Ki                   it becomes the relay
        because it passed them on
      spare rights for the ports that it has    4096                    no-senders comes later

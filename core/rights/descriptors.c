@@ -88,12 +88,19 @@ behind_relay (const struct rights *r, const struct session *s, const struct clai
   return e && e->count && !port->once && session_may_hand_off (relay, s) ? port : NULL;
 }
 
-/* A message is decoded only when all its claims are answered.  */
+/* A message is decoded only when all its claims are answered.  A right has no claim if the peer has
+   too many.  That is no fault, because a third node can keep the peer's frames waiting.  */
 static enum dr_status
 resolve_other (struct rights *r, struct session *s, const struct desc *d, struct resolved *v)
 {
   v->claim = claim_find (r, &s->key, d->handoff);
-  dr_assert (v->claim && v->claim->state == CLAIM_ENDED);
+  if (!v->claim)
+    {
+      v->dead = true;
+      v->note = note_new (r, s->id, 0, &(struct frame){ .type = FRAME_DONE, .id = d->handoff });
+      return v->note ? DR_OK : DR_NO_MEMORY;
+    }
+  dr_assert (v->claim->state == CLAIM_ENDED);
   if (v->claim->import && !(v->port = behind_relay (r, s, v->claim)))
     v->port = v->claim->import->port;
   if (v->port && v->port->state == STATE_DEAD)

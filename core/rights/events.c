@@ -133,6 +133,16 @@ end_exports (struct rights *r, struct session *s)
     }
 }
 
+/* Our marker may be caught in a loop (loops.h), so the doubt about the peer's receive rights might
+   never end.  */
+static void
+refuse_doubtful (struct rights *r, const struct session *s)
+{
+  LIST_EACH (e, &s->exports, struct export, in_session)
+    if (e->giving && transit_in_doubt (e->port))
+      arrival_refuse (r, e->port);
+}
+
 static void
 end_leaving (struct rights *r, struct session *s)
 {
@@ -172,6 +182,7 @@ rights_session_down_within (struct rights *r, uint64_t now, uint64_t session,
   handoff_session_down (r, s);
   grants_session_down (r, s);
   queue_session_down (r, s, leftover_bytes); /* first: end_imports ends the wait for a queue */
+  refuse_doubtful (r, s);
   end_leaving (r, s);
   end_imports (r, s);
   end_exports (r, s);

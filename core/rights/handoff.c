@@ -423,14 +423,15 @@ take_moved (struct rights *r, struct session *s, const struct frame *f)
   if (key_equal (&f->at.home, &s->key) || f->id == 0 || (port && port->once))
     return DR_PEER_FAULT;
   if (!port || port->state != STATE_PROXY || port->arriving || port->leaving || port->route != i
-      || port->next_route || key_equal (&f->at.home, &r->config.key))
+      || port->next_route || key_equal (&f->at.home, &r->config.key)
+      || s->claims_count >= r->config.budget.ports_named_max)
     {
       struct frame done = { .type = FRAME_DONE, .id = f->id };
       struct note *note = note_new (r, s->id, 0, &done);
       note_post (r, note);
       return note ? DR_OK : DR_NO_MEMORY;
     }
-  if (s->claims_count >= r->config.budget.ports_named_max || claim_find (r, &s->key, f->id))
+  if (claim_find (r, &s->key, f->id))
     return DR_PEER_FAULT;
   struct claim *c = claim_new (r, s, f->id, &f->at);
   if (!c)

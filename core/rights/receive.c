@@ -137,9 +137,10 @@ must_ask (struct arrival *v)
           continue;
         }
       if (c || d->handoff == 0 || key_equal (&d->at.home, &s->key)
-          || key_equal (&d->at.home, &r->config.key)
-          || s->claims_count >= r->config.budget.ports_named_max)
+          || key_equal (&d->at.home, &r->config.key))
         st = DR_PEER_FAULT;
+      else if (s->claims_count >= r->config.budget.ports_named_max)
+        continue; /* the right arrives dead; see resolve_other */
       else if (!(c = claim_new (r, s, d->handoff, &d->at)))
         st = DR_NO_MEMORY;
       else

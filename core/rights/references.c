@@ -224,15 +224,19 @@ static void
 end_tombstone (struct rights *r, struct import *i)
 {
   i->tombstone = false;
-  if (i->pins == 0)
+  if (i->count)
+    work_add (r, &i->work, IMPORT_GIVE_BACK);
+  else if (i->pins == 0)
     import_free (r, i);
 }
 
+/* The import may have references.  A forger's relay gets DEAD for a live port, and a new naming of
+   that port can overtake FORGET.  */
 static enum dr_status
 take_forget (struct rights *r, struct session *s, const struct frame *f)
 {
   struct import *i = import_find (r, s, f->handle);
-  if (!i || !i->tombstone || i->count || (i->twin && i->twin->count))
+  if (!i || !i->tombstone || (i->once && i->count))
     return DR_PEER_FAULT;
   if (i->twin)
     end_tombstone (r, i->twin);

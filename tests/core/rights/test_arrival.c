@@ -337,6 +337,49 @@ a_port_that_is_not_accepted_ends (void **state)
   end ();
 }
 
+/* The peer has sent DEAD because it took us for a forger.  Its port lives, and it names it again
+   after its FORGET.  */
+static void
+a_naming_may_overtake_forget (void **state)
+{
+  begin ((struct rights_budget){ 0 });
+  struct desc right = port_of (HONEST, PORT, WIRE_SEND);
+  assert_int_equal (give_frame (HONEST, (struct frame){ .type = FRAME_DEAD, .handle = PORT }),
+                    DR_OK);
+  node.in_datagram = true;
+  assert_int_equal (give_message (HONEST, &right, 0, 0), DR_OK);
+  node.in_datagram = false;
+  assert_int_equal (give_frame (HONEST, (struct frame){ .type = FRAME_FORGET, .handle = PORT }),
+                    DR_OK);
+  assert_int_equal (node.last[HONEST][FRAME_RELEASE].handle, PORT);
+  assert_int_equal (give_message (HONEST, &right, 0, 0), DR_OK);
+  assert_int_not_equal (node.reply_proxy, 0);
+  end ();
+}
+
+/* A third node can keep the peer's frames waiting, and so their claims.  */
+static void
+a_right_beyond_the_limit_of_claims_arrives_dead (void **state)
+{
+  struct rights_action delivery = { 0 };
+  begin ((struct rights_budget){ .ports_named_max = 1 });
+  struct desc slots[3] = { [1] = passed_on (THIRD, 1), [2] = passed_on (THIRD, 2) };
+  struct frame claimed = { .type = FRAME_CLAIMED,
+                           .handle = PORT,
+                           .key = key_of (HONEST),
+                           .id = 1,
+                           .identity = port_of (THIRD, PORT, WIRE_SEND).identity };
+  node.stopped = &delivery;
+  assert_int_equal (give_message (HONEST, slots, 2, 0), DR_OK);
+  assert_int_equal (give_frame (THIRD, claimed), DR_OK);
+  assert_non_null (delivery.message);
+  assert_int_equal (delivery.message->rights[0].reference, WIRE_PROXY);
+  assert_int_equal (delivery.message->rights[1].reference, WIRE_DEAD);
+  assert_int_equal (node.sent[HONEST][FRAME_DONE], 2);
+  rights_delivered (node.rights, node.now_us, delivery.ticket, RIGHTS_DELIVERED);
+  end ();
+}
+
 int
 main (void)
 {
@@ -354,6 +397,8 @@ main (void)
     cmocka_unit_test (two_secrets_with_one_seal_are_no_fault),
     cmocka_unit_test (a_port_beyond_the_limit_arrives_dead),
     cmocka_unit_test (a_port_that_is_not_accepted_ends),
+    cmocka_unit_test (a_naming_may_overtake_forget),
+    cmocka_unit_test (a_right_beyond_the_limit_of_claims_arrives_dead),
   };
   return cmocka_run_group_tests_name ("rights: arrival", tests, NULL, NULL);
 }

@@ -351,7 +351,9 @@ moves_without_end (void **state)
   hold_port (HOSTILE);
   for (moved.id = 1; moved.id <= MOST; moved.id++)
     assert_int_equal (give_frame (HOSTILE, moved), DR_OK);
-  assert_int_equal (give_frame (HOSTILE, moved), DR_PEER_FAULT);
+  assert_int_equal (give_frame (HOSTILE, moved), DR_OK);
+  assert_int_equal (node.sent[HONEST][FRAME_CLAIM], MOST);
+  assert_int_equal (node.last[HOSTILE][FRAME_DONE].id, moved.id);
   end ();
 }
 

@@ -125,6 +125,27 @@ a_new_route_voids_the_old_count (void **state)
   end ();
 }
 
+/* HOPS ends at a port that arrives, and our marker never comes out of a loop.  */
+static void
+a_doubtful_right_does_not_outlast_its_giver (void **state)
+{
+  begin ((struct rights_budget){ 0 });
+  become_relay ();
+  follow_to_honest_peer ();
+  const struct port *port = port_by_name (node.rights, PORT_NAME);
+  struct desc slots[4] = { [1] = { .kind = DESC_RECEIVE,
+                                   .disposition = WIRE_RECEIVE,
+                                   .identity = port->identity,
+                                   .secret = port->secret } };
+  assert_int_equal (give_message (THIRD, slots, 1, 1), DR_OK);
+  assert_int_equal (node.sent[HONEST][FRAME_FLUSH], 1);
+  meet (THIRD);
+  assert_int_equal (node.sent[HONEST][FRAME_HOPS], 2);
+  assert_int_equal (give_hops (HONEST, OTHER_HANDLE, LOOP_HOPS), DR_OK);
+  assert_int_equal (node.sent[HONEST][FRAME_DEAD], 1);
+  end ();
+}
+
 int
 main (void)
 {
@@ -133,6 +154,7 @@ main (void)
     cmocka_unit_test (only_the_route_is_believed),
     cmocka_unit_test (hops_do_not_pile_up_for_a_slow_holder),
     cmocka_unit_test (a_new_route_voids_the_old_count),
+    cmocka_unit_test (a_doubtful_right_does_not_outlast_its_giver),
   };
   return cmocka_run_group_tests (tests, NULL, NULL);
 }
