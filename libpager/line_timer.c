@@ -64,7 +64,8 @@ overlong_client (const struct pager_requests *requests)
 }
 
 /* Returns the client with the longest line of the machine that has most data in its lines, or NULL.
-   Many short lines of false kernels must not cost a true kernel its longer one.  */
+   Many short lines of false kernels must not cost a true kernel its longer one.  A line that is cut
+   still counts for its machine, until a worker has emptied it.  */
 static struct client *
 client_of_fullest_machine (const struct pager_requests *requests)
 {
@@ -72,8 +73,7 @@ client_of_fullest_machine (const struct pager_requests *requests)
   unsigned fullest = 0;
   struct client *longest = NULL;
   for (const struct client *c = requests->lines; c; c = c->line.next)
-    if (!c->line.cut && !c->own_kernel
-        && (bytes[c->machine % MACHINES] += c->line.bytes) > bytes[fullest])
+    if (!c->own_kernel && (bytes[c->machine % MACHINES] += c->line.bytes) > bytes[fullest])
       fullest = c->machine % MACHINES;
   for (struct client *c = requests->lines; c; c = c->line.next)
     if (!c->line.cut && !c->own_kernel && c->machine % MACHINES == fullest
