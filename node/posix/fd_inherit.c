@@ -22,11 +22,10 @@ fd_table_unlock (void)
   posix_unlock (&fd_table.lock);
 }
 
-void
-fd_after_fork (void)
+/* Counts only the descriptors' references.  A count is negative afterwards if it has none.  */
+static void
+count_descriptors (void)
 {
-  fd_table.reserved = posix_self ()->has_reserved_fd;
-  /* The calls of other threads held references, too.  These threads do not exist here.  */
   for (int i = 0; i < fd_table.open_ports_end; i++)
     fd_table.open_ports[i].references *= -1; /* negative: no descriptor has been found yet */
   for (int fd = 0; fd < fd_table.fds_end; fd++)
@@ -36,6 +35,16 @@ fd_after_fork (void)
       if (port)
         port->references = port->references < 0 ? 1 : port->references + 1;
     }
+}
+
+void
+fd_after_fork (void)
+{
+  fd_table.reserved = posix_self ()->has_reserved_fd;
+  /* The calls of other threads held references, and these threads do not exist here.  But a handler
+     may have forked in the middle of this thread's call, which still needs its own.  */
+  if (!posix_self ()->late.frame)
+    count_descriptors ();
   for (int i = 0; i < fd_table.open_ports_end; i++)
     {
       struct open_port *each = &fd_table.open_ports[i];

@@ -480,7 +480,7 @@ posix_thread_after_fork (void)
   self->owns_shared = false;
   /* musl keeps the list of the parent's mutexes.  The child's locks would write to shared ones.  */
   __pthread_self ()->robust_list.head = &__pthread_self ()->robust_list.head;
-  self->late = (struct late_request){ 0 };
+  self->late.reply_port = MACH_PORT_NULL;
   self->forks++;
   posix_clock_after_fork ();
   posix_entropy_after_fork ();

@@ -90,6 +90,7 @@ run_handlers (struct posix_thread *self, bool *restart)
   struct open_port *in_use = self->in_use;
   int forsakes = self->forsakes;
   const unsigned forks = self->forks;
+  struct late_request outer = self->late;
 
   self->reply_port = MACH_PORT_NULL;
   self->forsakes = 0;
@@ -97,10 +98,12 @@ run_handlers (struct posix_thread *self, bool *restart)
     self->late
         = (struct late_request){ (unsigned long)__builtin_frame_address (0), awaited, in_use };
   *restart = signals_take (NULL);
-  self->late = (struct late_request){ 0 };
-  self->in_use = in_use;
   self->is_in_parents = self->forks != forks;
-  posix_restore_reply_port (self, self->is_in_parents ? MACH_PORT_NULL : awaited);
+  if (self->is_in_parents)
+    awaited = outer.reply_port = MACH_PORT_NULL;
+  self->late = outer;
+  self->in_use = in_use;
+  posix_restore_reply_port (self, awaited);
   self->forsakes = forsakes;
   return !self->is_in_parents;
 }

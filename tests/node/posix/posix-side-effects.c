@@ -388,7 +388,7 @@ write_and_end_child (void *fd)
   bool has_failed = write (*(int *)fd, "x", 1) < 0 && errno == EIO;
 
   if (handlers_child == 0)
-    _exit (has_failed && fcntl (0, F_GETFL) >= 0 ? 0 : 1);
+    _exit (!has_failed ? 1 : getdport (*(int *)fd) == late_write.head.msgh_local_port ? 0 : 2);
   return NULL;
 }
 
@@ -407,7 +407,7 @@ test_fork_in_late_call (void)
   for (int ms = 0; handlers_child < 0 && ms < SILENT_LIMIT_MS; ms += SILENT_LOOK_MS)
     usleep (SILENT_LOOK_MS * 1000);
   int status = handlers_child > 0 ? status_in_time (handlers_child) : -1;
-  check (status == 0, "a write that a handler has forked in fails in the child", "status %#x",
+  check (status == 0, "a write fails in its handler's child, which keeps the file", "status %#x",
          status);
   mach_msg_destroy (&late_write.head); /* the parent's write ends too */
   pthread_join (writer, NULL);
