@@ -73,8 +73,12 @@ client_of_fullest_machine (const struct pager_requests *requests)
   unsigned fullest = 0;
   struct client *longest = NULL;
   for (const struct client *c = requests->lines; c; c = c->line.next)
-    if (!c->own_kernel && (bytes[c->machine % MACHINES] += c->line.bytes) > bytes[fullest])
-      fullest = c->machine % MACHINES;
+    {
+      unsigned machine = c->machine % MACHINES;
+      bytes[machine] += c->own_kernel ? 0 : c->line.bytes;
+      if (bytes[machine] > bytes[fullest])
+        fullest = machine;
+    }
   for (struct client *c = requests->lines; c; c = c->line.next)
     if (!c->line.cut && !c->own_kernel && c->machine % MACHINES == fullest
         && (!longest || c->line.bytes > longest->line.bytes))
