@@ -30,7 +30,7 @@ signal_end_late_request (void)
   /* No further handler may run while this thread locks the descriptors.  */
   __atomic_add_fetch (&self->in_system, 1, __ATOMIC_SEQ_CST);
   const struct late_request late = self->late;
-  self->late = (struct late_request){ 0 };
+  self->late = (struct late_request){ .frame = late.outer_frame };
   if (late.reply_port != MACH_PORT_NULL)
     mach_port_mod_refs (mach_task_self (), late.reply_port, MACH_PORT_RIGHT_RECEIVE, -1);
   if (late.open_port)
@@ -42,9 +42,9 @@ signal_end_late_request (void)
 void
 longjmp (jmp_buf place, int value)
 {
-  const unsigned long frame = posix_self ()->late.frame;
+  const struct late_request *late = &posix_self ()->late;
 
-  if (frame && leaves (frame, place->__jb[STACK_POINTER]))
+  while (late->frame && leaves (late->frame, place->__jb[STACK_POINTER]))
     signal_end_late_request ();
   _longjmp (place, value);
 }

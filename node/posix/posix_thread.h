@@ -51,6 +51,7 @@ struct late_request
   unsigned long frame;         /* the handlers are called from this stack address; 0: none run */
   mach_port_t reply_port;      /* a receive right */
   struct open_port *open_port; /* the system call's reference, or null */
+  unsigned long outer_frame;   /* the same for a request in whose handler this one is made, or 0 */
 };
 
 /* A thread's latest call for a lock that processes share.  See turns.h.  */

@@ -95,8 +95,8 @@ run_handlers (struct posix_thread *self, bool *restart)
   self->reply_port = MACH_PORT_NULL;
   self->forsakes = 0;
   if (self->in_system)
-    self->late
-        = (struct late_request){ (unsigned long)__builtin_frame_address (0), awaited, in_use };
+    self->late = (struct late_request){ (unsigned long)__builtin_frame_address (0), awaited, in_use,
+                                        outer.frame };
   *restart = signals_take (NULL);
   self->is_in_parents = self->forks != forks;
   if (self->is_in_parents)
