@@ -269,6 +269,38 @@ a_ports_secret_tells_no_token (void **state)
   end ();
 }
 
+/* The honest peer is the port's home on our route, and GIVER sends us the receive right.  Then the
+   session of LEAVER ends.  */
+static void
+check_arrival_outlasts (enum peer giver, enum peer leaver)
+{
+  begin ((struct rights_budget){ 0 });
+  struct desc right = port_of (HONEST, PORT, WIRE_SEND);
+  struct desc slots[4] = { [1] = port_of (HONEST, PORT, WIRE_RECEIVE) };
+  assert_int_equal (give_message (HONEST, &right, 0, 0), DR_OK);
+  assert_int_equal (give_message (giver, slots, 1, 1), DR_OK);
+  struct frame marker = node.last[HONEST][FRAME_FLUSH];
+  marker.handle = node.last[giver][FRAME_ACCEPT].handle;
+  struct frame grant
+      = { .type = FRAME_GRANT, .handle = marker.handle, .key = key_of (HOSTILE), .id = 1 };
+  struct frame claim
+      = { .type = FRAME_CLAIM, .key = key_of (giver), .count = SESSION_NUMBER, .id = 1 };
+  assert_int_equal (give_frame (giver, grant), DR_OK);
+  assert_int_equal (give_frame (HOSTILE, claim), DR_OK);
+  meet (leaver);
+  if (leaver != giver)
+    assert_int_equal (give_frame (giver, marker), DR_OK);
+  assert_int_not_equal (node.closed_name, 0);
+  end ();
+}
+
+static void
+only_a_doubtful_givers_end_refuses_its_right (void **state)
+{
+  check_arrival_outlasts (THIRD, HOSTILE);
+  check_arrival_outlasts (HONEST, HONEST);
+}
+
 /* Ignores the second half of the secret.  */
 static void
 weak_hash (const struct rights_secret *key, const void *data, size_t bytes,
@@ -394,6 +426,7 @@ main (void)
     cmocka_unit_test (the_death_of_our_route_does_not_cut_the_queue),
     cmocka_unit_test (a_marker_that_misses_the_giver_does_not_cut_the_queue),
     cmocka_unit_test (a_ports_secret_tells_no_token),
+    cmocka_unit_test (only_a_doubtful_givers_end_refuses_its_right),
     cmocka_unit_test (two_secrets_with_one_seal_are_no_fault),
     cmocka_unit_test (a_port_beyond_the_limit_arrives_dead),
     cmocka_unit_test (a_port_that_is_not_accepted_ends),
