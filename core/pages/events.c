@@ -56,8 +56,8 @@ pass (struct page *page, uint64_t blocked, uint64_t except)
   page->first = w;
 }
 
-/* Returns the waiters that cannot be served before they have answered.  Only the first one is looked
-   at if it can be served.  */
+/* Returns the waiters that cannot be served before they have answered.  The search ends at once if
+   the first waiter can be served.  */
 static uint64_t
 awaited_waiters (const struct pages *p, const struct page *page)
 {

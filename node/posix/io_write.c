@@ -97,7 +97,7 @@ give_conch_back (mach_port_t own)
 {
   if (!MACH_PORT_VALID (own))
     return;
-  if (!posix_self ()->is_in_parents)
+  if (!posix_self ()->call_is_parents)
     PERSISTENT (io_release_conch (own));
   drop_port (own);
 }
@@ -107,7 +107,7 @@ give_conch_back (mach_port_t own)
 static bool
 has_lost_conch (mach_port_t own)
 {
-  return own != MACH_PORT_NULL && !posix_self ()->is_in_parents
+  return own != MACH_PORT_NULL && !posix_self ()->call_is_parents
          && PERSISTENT (io_release_conch (own)) == HURD_ENOLCK;
 }
 
@@ -125,7 +125,7 @@ add_zeroes (struct open_port *file, mach_port_t port, long end)
           = write_port (file, port, zeroes, end - at < ZEROES_BYTES ? end - at : ZEROES_BYTES, at);
       if (result == 0)
         result = -ENOSPC;
-      if (result < 0 && !posix_self ()->is_in_parents)
+      if (result < 0 && !posix_self ()->call_is_parents)
         PERSISTENT (file_set_size (port, status.st_size));
     }
   return result < 0 ? result : 0;

@@ -51,7 +51,7 @@ struct late_request
   unsigned long frame;         /* the handlers are called from this stack address; 0: none run */
   mach_port_t reply_port;      /* a receive right */
   struct open_port *open_port; /* the system call's reference, or null */
-  unsigned long outer_frame;   /* the same for a request in whose handler this one is made, or 0 */
+  unsigned long outer_frame;   /* `frame` of the request whose handler has made this one, or 0 */
 };
 
 /* A thread's latest call for a lock that processes share.  See turns.h.  */
@@ -131,8 +131,8 @@ struct posix_thread
     char text[THREAD_NAME_BYTES]; /* the last byte stays 0, so readers need no lock */
   } name;
   struct lock_turn turn;
-  unsigned forks;     /* rises in the child of each fork */
-  bool is_in_parents; /* a handler has forked during the running call, and this is the child */
+  unsigned forks;       /* rises in the child of each fork */
+  bool call_is_parents; /* a handler has forked in the running call, and this is the child */
 };
 
 /* Begins a try of a system call, which has been restarted RESTARTS times.  */
@@ -145,7 +145,7 @@ posix_call_begin (struct posix_thread *thread, int restarts)
   thread->stage = CALL_NEW;
   thread->restarts = restarts;
   thread->in_use = NULL;
-  thread->is_in_parents = false;
+  thread->call_is_parents = false;
 }
 
 /* Returns how long THREAD waits for an answer while a signal waits for its handler.  A request that

@@ -98,14 +98,14 @@ run_handlers (struct posix_thread *self, bool *restart)
     self->late = (struct late_request){ (unsigned long)__builtin_frame_address (0), awaited, in_use,
                                         outer.frame };
   *restart = signals_take (NULL);
-  self->is_in_parents = self->forks != forks;
-  if (self->is_in_parents)
+  self->call_is_parents = self->forks != forks;
+  if (self->call_is_parents)
     awaited = outer.reply_port = MACH_PORT_NULL;
   self->late = outer;
   self->in_use = in_use;
   posix_restore_reply_port (self, awaited);
   self->forsakes = forsakes;
-  return !self->is_in_parents;
+  return !self->call_is_parents;
 }
 
 /* A full queue drops it: the caller asks again. */
