@@ -13,6 +13,10 @@ enum { MARK = 42, MESSAGE_BYTES = 512, SOON_MS = 2000, MOMENT_US = 200000 };
 
 #define PASSED "passed"
 
+static const mach_msg_type_t number_type = {
+  .msgt_name = MACH_MSG_TYPE_INTEGER_32, .msgt_size = 32, .msgt_number = 1, .msgt_inline = TRUE
+};
+
 static mach_port_t
 make_port (void)
 {
