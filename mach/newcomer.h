@@ -23,6 +23,27 @@ struct newcomer
   uint64_t machine; /* netmsg's number for the peer; it outlasts a session */
 };
 
+/* Returns the request that announces a client of MACHINE to OBJECT.  REPLY is a receive right for
+   the answer, or null.  Both rights stay the caller's.  */
+static inline struct newcomer
+newcomer_request (mach_port_t object, uint32_t machine, mach_port_t reply)
+{
+  mach_msg_type_name_t reply_type = reply != MACH_PORT_NULL ? MACH_MSG_TYPE_MAKE_SEND_ONCE : 0;
+
+  return (struct newcomer){
+    .header = { .msgh_bits = MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND, reply_type),
+                .msgh_size = sizeof (struct newcomer),
+                .msgh_remote_port = object,
+                .msgh_local_port = reply,
+                .msgh_id = PAGES_ARE_FOR_MANY },
+    .type = { .msgt_name = MACH_MSG_TYPE_INTEGER_64,
+              .msgt_size = 64,
+              .msgt_number = 1,
+              .msgt_inline = TRUE },
+    .machine = machine,
+  };
+}
+
 /* Returns whether REQUEST is a struct newcomer.  A server's error reply has the same size, and a
    peer could direct one to the pager.  */
 static inline bool

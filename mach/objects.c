@@ -194,18 +194,7 @@ struct answer
 static mach_msg_return_t
 ask (mach_port_t object, uint32_t machine, mach_port_t reply)
 {
-  struct newcomer request = {
-    .header = { .msgh_bits = MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND, MACH_MSG_TYPE_MAKE_SEND_ONCE),
-                .msgh_size = sizeof request,
-                .msgh_remote_port = object,
-                .msgh_local_port = reply,
-                .msgh_id = PAGES_ARE_FOR_MANY },
-    .type = { .msgt_name = MACH_MSG_TYPE_INTEGER_64,
-              .msgt_size = 64,
-              .msgt_number = 1,
-              .msgt_inline = TRUE },
-    .machine = machine,
-  };
+  struct newcomer request = newcomer_request (object, machine, reply);
   mach_msg_return_t result
       = mach_msg (&request.header, MACH_SEND_MSG | MACH_SEND_TIMEOUT, sizeof request, 0,
                   MACH_PORT_NULL, PAGER_ANSWER_MS, MACH_PORT_NULL);

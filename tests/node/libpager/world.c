@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "world.h"
 
-#include "core/pages/many.h"
 #include "mach/newcomer.h"
 
 #include <setjmp.h>
@@ -170,16 +169,7 @@ statistics_of (struct pager *pager)
 void
 world_announce (mach_port_t object, uint32_t machine)
 {
-  struct newcomer question = {
-    .header = { .msgh_bits = MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND, 0),
-                .msgh_remote_port = object,
-                .msgh_id = PAGES_ARE_FOR_MANY },
-    .type = { .msgt_name = MACH_MSG_TYPE_INTEGER_64,
-              .msgt_size = 64,
-              .msgt_number = 1,
-              .msgt_inline = TRUE },
-    .machine = machine,
-  };
+  struct newcomer question = newcomer_request (object, machine, MACH_PORT_NULL);
   mach_msg (&question.header, MACH_SEND_MSG, machine ? sizeof question : sizeof question.header, 0,
             MACH_PORT_NULL, 0, MACH_PORT_NULL);
 }
