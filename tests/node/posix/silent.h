@@ -4,6 +4,8 @@
 #ifndef NODE_TESTS_SILENT_H
 #define NODE_TESTS_SILENT_H
 
+#include "../forward.h"
+
 #include <hurd.h>
 #include <hurd/exec.h>
 #include <mach.h>
@@ -40,16 +42,6 @@ receive (mach_port_t port, struct message *message, unsigned limit_ms)
   return mach_msg (&message->head, MACH_RCV_MSG | MACH_RCV_TIMEOUT, 0, sizeof *message, port,
                    limit_ms, MACH_PORT_NULL)
          == MACH_MSG_SUCCESS;
-}
-
-static inline void
-forward (mach_msg_header_t *request, mach_port_t server)
-{
-  request->msgh_bits &= MACH_MSGH_BITS_COMPLEX;
-  request->msgh_bits |= MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND, MACH_MSG_TYPE_MOVE_SEND_ONCE);
-  request->msgh_local_port = request->msgh_remote_port;
-  request->msgh_remote_port = server;
-  mach_msg (request, MACH_SEND_MSG, request->msgh_size, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
 }
 
 static inline void

@@ -5,6 +5,7 @@
 #include "message.h"
 
 #include "netmsg/hurd_numbers.h"
+#include "tests/node/forward.h"
 #include "tests/node/new_port.h"
 
 #include <fcntl.h>
@@ -47,17 +48,6 @@ answer (mach_msg_header_t *request, int error, mach_port_t own)
   mach_msg_destroy (request);
 }
 
-/* Passes REQUEST on to TARGET, which answers the client itself.  */
-static void
-pass_on (mach_msg_header_t *request, mach_port_t target)
-{
-  request->msgh_bits &= MACH_MSGH_BITS_COMPLEX;
-  request->msgh_bits |= MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND, MACH_MSG_TYPE_MOVE_SEND_ONCE);
-  request->msgh_local_port = request->msgh_remote_port;
-  request->msgh_remote_port = target;
-  mach_msg (request, MACH_SEND_MSG, request->msgh_size, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
-}
-
 int
 main (int argc, char **argv)
 {
@@ -80,7 +70,7 @@ main (int argc, char **argv)
       else if (id == FSYS_GETROOT || id == IO_RESTRICT_AUTH || id == FILE_REPARENT)
         answer (&request.header, 0, own);
       else
-        pass_on (&request.header, target);
+        forward (&request.header, target);
     }
   return 1;
 }
