@@ -334,15 +334,9 @@ mk_send (struct mk_task *task, const struct mk_message *m)
   dr_assert (m->rights <= MK_MESSAGE_RIGHTS_MAX && m->bytes <= MK_MESSAGE_DATA_BYTES_MAX);
   struct mk_port *port = mk_lookup (task, m->remote.name)->port;
   bool circular = false;
-  for (size_t i = 0; i < m->rights; i++)
-    {
-      struct mk_entry *entry = mk_lookup (task, m->right[i].name);
-      circular |= m->right[i].disposition == MK_MOVE_RECEIVE && entry != NULL && entry->port != NULL
-                  && mk_port_circular (entry->port, port);
-    }
   bool once
       = m->remote.disposition == MK_MOVE_SEND_ONCE || m->remote.disposition == MK_MAKE_SEND_ONCE;
-  if (!once && !circular && port->msgcount >= port->qlimit)
+  if (!once && port->msgcount >= port->qlimit)
     return MK_SEND_TIMED_OUT;
 
   struct carrier carrier = { .task = task };
