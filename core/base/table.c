@@ -86,7 +86,7 @@ struct dr_entry *
 dr_table_find (const struct dr_table *table, uint64_t hash)
 {
   struct dr_entry *entry = table->buckets[hash & table->mask];
-  while (entry && entry->hash != hash)
+  while (entry && entry->hash != (hash & INT64_MAX))
     entry = entry->next;
   return entry;
 }

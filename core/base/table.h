@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Hash tables.  Their entries lie inside the records that they find, so adding one never fails.
-   If there is no memory for more buckets, the chains grow until there is.  A table compares 64-bit
-   hashes only; the caller compares the records.  */
+   If there is no memory for more buckets, the chains grow until there is.  A table compares 63 bits
+   of the hashes only; the caller compares the records.  */
 #ifndef DR_TABLE_H
 #define DR_TABLE_H
 
@@ -15,8 +15,8 @@
 struct dr_entry
 {
   struct dr_entry *next; /* in the same bucket */
-  uint64_t hash;
-  uint8_t linked; /* nonzero while the entry is in a table */
+  uint64_t hash : 63;
+  uint64_t linked : 1; /* the entry is in a table */
 };
 
 struct dr_table
