@@ -25,8 +25,8 @@ static const char usage[]
       "  --nodes K      nodes in a world, 1 to 4 (default: 2 or 3, by the seed)\n"
       "  --steps N      steps under faults (default: 400 to 3200, by the seed)\n"
       "  --faults LIST  of cuts,crashes,memory,slow,hostile,mute,moves,wide,link,sparse,far,\n"
-      "                 returns,confined,awaited,narrow,dense,onces,scarce,relaying,rests or none\n"
-      "                 (default: by the seed):\n"
+      "                 returns,confined,awaited,narrow,dense,onces,scarce,relaying,rests,rings\n"
+      "                 or none (default: by the seed):\n"
       "                   cuts     sessions end, connections fail, pairs are cut off\n"
       "                   crashes  a node loses everything and starts again\n"
       "                   memory   allocations of the engines fail\n"
@@ -48,6 +48,7 @@ static const char usage[]
       "                   scarce   a node makes only two spare rights for each peer\n"
       "                   relaying a relay hands no right off, as for paging\n"
       "                   rests    a node delivers none of a peer's messages for a while\n"
+      "                   rings    tasks send receive rights to each other's ports\n"
       "  --trace        print every event (best with --worlds 1)\n"
       "  --dump         and, when an invariant breaks, what every engine knows\n"
       "  --keep LIST    of the one world only these parts of its steps; what sim prints as the\n"
@@ -84,6 +85,7 @@ const struct feature features[] = {
   { "scarce", offsetof (struct world_options, scarce), 2 | 1 << 3 | 1 << 5 | 1 << 14 },
   { "relaying", offsetof (struct world_options, relaying), 1 | 1 << 19 | 1 << 10 },
   { "rests", offsetof (struct world_options, rests), 1 << 7 | 1 << 11 | 1 << 18 },
+  { "rings", offsetof (struct world_options, rings), 3 | 1 << 9 | 1 << 12 | 1 << 5 },
 };
 const unsigned features_count = sizeof features / sizeof *features;
 
@@ -191,7 +193,7 @@ seconds (void)
 struct progress
 {
   uint64_t world; /* the world that runs now */
-  uint64_t steps, events, messages, links, hostile, frames;
+  uint64_t steps, events, messages, links, hostile, frames, rings;
   unsigned memory;
   double took;
   bool failed, ended;
@@ -205,6 +207,7 @@ count (struct progress *p, const struct world_options *o, const struct world_res
   p->events += result->events;
   p->messages += result->messages;
   p->links += o->link;
+  p->rings += result->ring_stays;
   p->hostile += o->hostile;
   p->frames += result->hostile_frames;
   p->memory = result->memory_percent > p->memory ? result->memory_percent : p->memory;
@@ -326,5 +329,8 @@ main (int argc, char **argv)
       (unsigned long long)p->frames, (unsigned long long)p->steps, (unsigned long long)p->events,
       (unsigned long long)p->messages, p->memory, p->hostile > 0 ? '7' : '6',
       (double)p->events / (p->took > 0 ? p->took : 1));
+  if (p->rings > 0)
+    printf ("sim: %llu of them were not checked to the end: a ring stayed behind a full port\n",
+            (unsigned long long)p->rings);
   return 0;
 }

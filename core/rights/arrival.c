@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "core/rights/arrival.h"
 
+#include "core/rights/carriers.h"
 #include "core/rights/ending.h"
 #include "core/rights/exports.h"
 #include "core/rights/imports.h"
@@ -155,6 +156,7 @@ arrival_refuse (struct rights *r, struct port *port)
   if (port->brought_by)
     take_out (r, port->brought_by, port);
   port->brought_by = NULL;
+  carrier_clear (r, port);
   port->arriving = ARRIVING_NOT;
   LIST_EACH (e, &port->exports, struct export, in_port)
     if (e->giving)

@@ -19,7 +19,8 @@ enum canary {
   CANARY_DEATH,       /* the holders of a port are not told of its death */
   CANARY_LEAK,        /* the record of a grant is never freed */
   CANARY_SENDER,      /* a message that outlives its session is delivered in nobody's name */
-  CANARY_LINE         /* one peer's waiting receive right delays the messages of other peers */
+  CANARY_LINE,        /* one peer's waiting receive right delays the messages of other peers */
+  CANARY_RING         /* nobody looks for rings of receive rights between nodes */
 };
 #ifdef RIGHTS_CANARIES
 extern enum canary rights_canary;

@@ -2,6 +2,7 @@
 #include "core/rights/deliver.h"
 
 #include "core/rights/canary.h"
+#include "core/rights/carriers.h"
 #include "core/rights/claims.h"
 #include "core/rights/ending.h"
 #include "core/rights/exports.h"
@@ -38,6 +39,7 @@ hand_over (struct rights *r, struct port *port)
   /* They ask former home nodes, whose routes lead back to us.  */
   claims_leave_port (port);
   exports_end_arrival (port);
+  carrier_hand_over (r, port);
   work_add (r, &port->work, PORT_DELIVER | PORT_SPARES);
 }
 
@@ -148,10 +150,23 @@ deliver_marker (struct rights *r, struct port *port, struct message *m, struct r
   return EMITTED;
 }
 
+/* A task can close a ring by a message to the proxy of an arriving port.  That message is destroyed
+   only at the refill, because the arriving right may be forged.  */
+static bool
+closes_ring (const struct rights *r, const struct port *dest, struct message *m)
+{
+  for (uint32_t i = 0; i < m->slots && m->wire.receives_count; i++)
+    if (m->ports[i] && message_slot (m, i)->disposition == WIRE_RECEIVE
+        && carrier_would_ring (r, m->ports[i], dest))
+      return true;
+  return false;
+}
+
 static enum emitted
 deliver_one (struct rights *r, struct port *port, struct message *m, struct rights_action *a)
 {
-  bool by_old_right = !port->once && m->wire.used == WIRE_SEND_ONCE;
+  bool is_ring = closes_ring (r, port, m);
+  bool by_old_right = !port->once && m->wire.used == WIRE_SEND_ONCE && !is_ring;
 
   queue_remove (r, port, m);
   deliver_fill (r, m);
@@ -167,7 +182,8 @@ deliver_one (struct rights *r, struct port *port, struct message *m, struct righ
   a->handle = port->handle;
   a->to.disposition = port->once ? WIRE_SEND_ONCE : WIRE_SEND;
   a->always = port->is_spare;
-  if (port->state == STATE_DEAD)
+  m->always = port->state == STATE_PROXY && port->arriving;
+  if (port->state == STATE_DEAD || is_ring)
     a->to.reference = WIRE_DEAD;
   else if (port->state == STATE_HOME)
     {
@@ -180,7 +196,7 @@ deliver_one (struct rights *r, struct port *port, struct message *m, struct righ
     {
       a->to.reference = WIRE_PROXY;
       a->to.proxy = port->proxy;
-      m->always = a->always = port->arriving != ARRIVING_NOT;
+      a->always = m->always;
     }
   if (by_old_right)
     spares_deliver (r, port, a);

@@ -314,8 +314,8 @@ offer_undo (struct rights *r, struct offer *o)
 }
 
 static void
-describe_receive (struct session *s, const struct message *m, uint32_t state, struct port *port,
-                  struct desc *d)
+describe_receive (struct rights *r, struct session *s, const struct message *m, uint32_t state,
+                  struct port *port, struct desc *d)
 {
   d->kind = DESC_RECEIVE;
   d->identity = port->identity;
@@ -324,7 +324,7 @@ describe_receive (struct session *s, const struct message *m, uint32_t state, st
   d->senders = m->wire.receives[state].senders;
   d->send_onces = port->onces_arriving;
   d->queue_limit = m->wire.receives[state].queue_limit;
-  transit_send (port, s);
+  transit_send (r, port, s);
 }
 
 void
@@ -351,7 +351,7 @@ offer_commit (struct rights *r, struct session *s, struct message *m, uint32_t s
   if (port->state == STATE_DEAD)
     d->kind = DESC_DEAD;
   else if (w->disposition == WIRE_RECEIVE)
-    describe_receive (s, m, w->receive, port, d);
+    describe_receive (r, s, m, w->receive, port, d);
   else if (o->export)
     {
       if (!ours_to_name (port))

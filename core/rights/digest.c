@@ -2,6 +2,7 @@
 /* A digest of the state that decides what the engine will do, for explorers that must recognise a
    state.  It leaves out pointers, and counters that only make new numbers.  Ports go in by the
    order of their identities, so different histories with equal tables give equal digests.  */
+#include "core/rights/carriers.h"
 #include "core/rights/claims.h"
 #include "core/rights/exports.h"
 #include "core/rights/grants.h"
@@ -131,7 +132,9 @@ put_port (struct digest *d, const struct port *port)
   put_number (d, port->token);
   put_number (d, port->refill);
   put_number (d, port->leaving_to);
-  put_number (d, port->back_early ? port->carrier : 0);
+  put_number (d, port->back_early || carrier_is_known (port) ? port->carrier : 0);
+  put_number (d, port->hops);
+  put_due (d, port->hops ? d->rights->hopping_at : 0);
   put_number (d, port->arriving == ARRIVING_FLUSH && !port->brought_by);
   put_number (d, port->route ? port->route->session->id : 0);
   put_number (d, port->next_route ? port->next_route->session->id : 0);

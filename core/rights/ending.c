@@ -2,6 +2,7 @@
 #include "core/rights/ending.h"
 
 #include "core/rights/canary.h"
+#include "core/rights/carriers.h"
 #include "core/rights/claims.h"
 #include "core/rights/exports.h"
 #include "core/rights/imports.h"
@@ -104,6 +105,7 @@ port_end (struct rights *r, struct port *port)
     port_wake_carrier (r, port);
   port->arriving = ARRIVING_NOT;
   transit_end (r, port);
+  carrier_end (r, port);
   port->route = port->next_route = NULL;
   list_remove (&port->blocked);
   list_remove (&port->waiting);
@@ -158,7 +160,7 @@ destroy_receive_right (struct rights *r, struct port *port)
 {
   port->brought_by = NULL;
   if (transit_in_doubt (port))
-    port->carrier = 0;
+    carrier_clear (r, port);
   else
     port_end (r, port);
 }

@@ -68,7 +68,7 @@ rights_create (const struct rights_config *config, const struct dr_alloc *alloc,
   struct list *lists[]
       = { &r->sessions, &r->ports,   &r->handoffs, &r->claims,  &r->grants, &r->pendings,
           &r->notes,    &r->roots,   &r->work,     &r->touched, &r->timed,  &r->doomed,
-          &r->blocked,  &r->waiting, &r->leaving,  &r->delayed };
+          &r->blocked,  &r->waiting, &r->delayed,  &r->hopping };
   for (size_t i = 0; i < sizeof lists / sizeof *lists; i++)
     list_init (lists[i]);
   for (size_t i = 0; i < CONNECTING_LISTS; i++)
@@ -243,6 +243,7 @@ rights_tick (struct rights *r, uint64_t now)
     r->retry_at = RIGHTS_NEVER;
   handoff_tick (r);
   remnants_tick (r);
+  loops_tick (r);
   LIST_EACH (s, &r->sessions, struct session, node)
     {
       if (!list_empty (&s->owing) && now >= s->credit_at)
@@ -260,6 +261,8 @@ rights_deadline (const struct rights *r)
     at = claims;
   if (remnants_deadline (r) < at)
     at = remnants_deadline (r);
+  if (loops_deadline (r) < at)
+    at = loops_deadline (r);
   LIST_EACH (s, &r->sessions, struct session, node)
     {
       uint64_t lapse = reservations_deadline (s);

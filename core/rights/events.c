@@ -146,7 +146,9 @@ refuse_doubtful (struct rights *r, const struct session *s)
 static void
 end_leaving (struct rights *r, struct session *s)
 {
-  LIST_EACH (port, &r->leaving, struct port, leaving_node)
+  if (s->passing == 0)
+    return;
+  LIST_EACH (port, &r->ports, struct port, node)
     if (port->leaving_to == s->id)
       port_end (r, port);
 }

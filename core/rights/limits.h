@@ -36,6 +36,12 @@
    must use the same number.  */
 #define LOOP_HOPS 64
 
+/* HOPS passes from ports to those inside them in steps.  Most moves end before the first step.
+   A step is followed by a pause for each port that it has visited, because one frame of a peer
+   can concern any number of ports.  */
+#define RING_STEP_US 10000
+#define RING_PORT_US 50
+
 /* Reservations for answers (reservations.h).  */
 #define RESERVATION_US 2000000 /* until one lapses */
 #define ANSWER_BYTES_MIN 4096u /* a shorter answer counts as this long */

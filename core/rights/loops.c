@@ -1,15 +1,26 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "core/rights/loops.h"
 
+#include "core/rights/carriers.h"
 #include "core/rights/ending.h"
 #include "core/rights/imports.h"
 #include "core/rights/limits.h"
+#include "core/rights/transit.h"
 
 /* The route of a port whose receive right arrives can lead back to it for a while.  */
 static bool
 passes_messages_on (const struct port *port)
 {
   return port_has_route (port) && !port->arriving && !port->once;
+}
+
+static void
+tell_holder (struct rights *r, struct export *e, uint8_t count)
+{
+  if (e->hops >= count)
+    return;
+  e->hops = count;
+  work_add (r, &e->work, EXPORT_HOPS);
 }
 
 static void
@@ -25,11 +36,8 @@ take_hops (struct rights *r, const struct import *i, uint8_t hops)
       return;
     }
   LIST_EACH (e, &port->exports, struct export, in_port)
-    if (e->hops <= hops)
-      {
-        e->hops = hops + 1;
-        work_add (r, &e->work, EXPORT_HOPS);
-      }
+    tell_holder (r, e, hops + 1);
+  carrier_pass_hops (r, port, hops + 1);
 }
 
 enum dr_status
@@ -48,7 +56,8 @@ enum emitted
 loops_emit (struct rights *r, struct export *e, struct rights_action *a)
 {
   struct frame f = { .type = FRAME_HOPS, .handle = e->port->handle, .count = e->hops };
-  bool is_due = e->hops && !e->told_dead && passes_messages_on (e->port);
+  bool is_due = e->hops && !e->told_dead
+                && (passes_messages_on (e->port) || carrier_is_out_of_reach (r, e->port));
   /* A third node can cause any number of these frames, so they must not pile up.  */
   bool waits = is_due && e->session->blocked;
 
@@ -73,4 +82,46 @@ loops_session_unblocked (struct rights *r, struct session *s)
   LIST_EACH (e, &s->exports, struct export, in_session)
     if (e->hops)
       work_add (r, &e->work, EXPORT_HOPS);
+}
+
+/* Passes the count of PORT on to its holders and its contents.  Returns the number of ports that
+   it has visited.  */
+static uint64_t
+pass_inwards (struct rights *r, struct port *port)
+{
+  /* A forger must not reach the holders that use us as their relay, nor their messages.  */
+  bool in_doubt = transit_in_doubt (port);
+  uint64_t visited = 1;
+
+  if (carrier_is_out_of_reach (r, port))
+    LIST_EACH (e, &port->exports, struct export, in_port)
+      if (!in_doubt || e->giving || !e->old_holder)
+        tell_holder (r, e, port->hops);
+  if (!in_doubt)
+    LIST_EACH (inner, &port->contents, struct port, in_carrier)
+      {
+        carrier_pass_hops (r, inner, port->hops);
+        visited++;
+      }
+  list_remove (&port->hopping);
+  port->hops = 0;
+  return visited;
+}
+
+void
+loops_tick (struct rights *r)
+{
+  uint64_t pause_us = 0;
+
+  if (r->now < loops_deadline (r))
+    return;
+  while (!list_empty (&r->hopping) && pause_us < RING_STEP_US)
+    pause_us += RING_PORT_US * pass_inwards (r, CONTAINER (r->hopping.next, struct port, hopping));
+  r->hopping_at = r->now + pause_us;
+}
+
+uint64_t
+loops_deadline (const struct rights *r)
+{
+  return list_empty (&r->hopping) ? RIGHTS_NEVER : r->hopping_at;
 }

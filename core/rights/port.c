@@ -47,6 +47,7 @@ port_make (struct rights *r, const struct identity *identity, enum port_state st
   list_init (&port->passed);
   list_init (&port->answers);
   list_init (&port->refilled);
+  list_init (&port->contents);
   list_append (&r->ports, &port->node);
   if (identity)
     port->identity = *identity;
@@ -69,7 +70,6 @@ port_free (struct rights *r, struct port *port)
   list_remove (&port->touched);
   list_remove (&port->blocked);
   list_remove (&port->waiting);
-  list_remove (&port->leaving_node);
   list_remove (&port->delayed);
   dr_table_remove (&r->handles, &port->by_handle);
   dr_table_remove (&r->identities, &port->by_identity);

@@ -24,7 +24,7 @@ enum arriving /* steps of a receive right that comes to a node with a proxy for 
 struct port
 {
   struct list node; /* in rights.ports */
-  struct list touched, blocked, waiting, leaving_node;
+  struct list touched, blocked, waiting;
   struct work work;
   struct dr_entry by_identity, by_name, by_proxy, by_handle, by_token;
   struct identity identity;
@@ -91,11 +91,17 @@ struct port
   bool leaving;               /* the receive right is in a message to a peer */
   bool back_early;            /* see transit_back_early; the frame waits at `carrier` */
   uint8_t arriving;           /* enum arriving */
+  uint8_t hops;               /* see carrier_pass_hops */
   bool closing;               /* the driver is closing the proxy */
   uint32_t refill;            /* earlier messages that are yet to go into the port */
-  uint64_t carrier;           /* handle of the port at which the arriving receive right waits */
   struct message *brought_by; /* until the hand-over: has that right; NULL: it was destroyed */
   struct list refilled;       /* see queue_keep_refilled */
+
+  /* Ports inside each other; see carriers.h.  */
+  uint64_t carrier; /* handle of the port's carrier; for a spare, of the port that it is for */
+  struct list in_carrier; /* in the carrier's `contents`, while the carrier is known */
+  struct list contents;
+  struct list hopping; /* in rights.hopping */
 };
 enum {
   PORT_ADOPT = 1,

@@ -2,6 +2,7 @@
 #include "core/rights/receive.h"
 
 #include "core/rights/arrival.h"
+#include "core/rights/carriers.h"
 #include "core/rights/descriptors.h"
 #include "core/rights/ending.h"
 #include "core/rights/handoff.h"
@@ -199,7 +200,7 @@ arrival_resolve (struct arrival *v)
     v->dead = v->dest;
   /* Nobody could ever receive a message that closes a ring, so the kernel would destroy it too.
      Its destination may live on by a port-destroyed request.  */
-  else if (v->head.receives && transit_closes_ring (v->r, v->dest)
+  else if (v->head.receives && carrier_closes_ring (v->r, v->dest)
            && !(v->dead = port_make (v->r, NULL, STATE_DEAD, true)))
     return DR_NO_MEMORY;
   if (v->head.ticket)
@@ -252,7 +253,7 @@ note_carrier (struct arrival *v, struct port *port)
   if (port->arriving)
     arrival_refuse (v->r, port);
   transit_end (v->r, port); /* wakes the frames at the old carrier */
-  port->carrier = (v->dead ? v->dead : v->dest)->handle;
+  carrier_set (v->r, port, v->dead ? v->dead : v->dest);
   port->brought_by = v->m;
 }
 

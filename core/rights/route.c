@@ -2,6 +2,7 @@
 #include "core/rights/route.h"
 
 #include "core/rights/canary.h"
+#include "core/rights/carriers.h"
 #include "core/rights/exports.h"
 #include "core/rights/names.h"
 
@@ -29,6 +30,7 @@ route_end_arrival_flush (struct rights *r, struct port *port)
   route_end_flush (r, port);
   port->next_route = NULL;
   port->arriving = ARRIVING_CLOSE;
+  carrier_pass_hops (r, port, 1); /* a doubt may have stopped HOPS */
   port_touch (r, port);
 }
 
@@ -69,7 +71,7 @@ route_redirect (struct rights *r, struct port *port, struct import *route)
   port_touch (r, port);
 }
 
-/* The new route may have closed a loop (loops.h).  Counts of the old route are void.  */
+/* The new route may have closed a loop or a ring (loops.h).  Counts of the old route are void.  */
 static void
 start_hops (struct rights *r, struct port *port)
 {
@@ -78,6 +80,8 @@ start_hops (struct rights *r, struct port *port)
       e->hops = 1;
       work_add (r, &e->work, EXPORT_HOPS);
     }
+  port->hops = 0;
+  carrier_pass_hops (r, port, 1);
 }
 
 void

@@ -7,8 +7,9 @@
 
 /* Has the driver make the right of SPARE from the proxy of PORT.  */
 static enum emitted
-make_right (const struct port *port, const struct port *spare, struct rights_action *a)
+make_right (const struct port *port, struct port *spare, struct rights_action *a)
 {
+  spare->carrier = port->handle;
   a->kind = RIGHTS_PROXY_SPARE;
   a->proxy = port->proxy;
   a->cookie = spare->handle;

@@ -56,8 +56,10 @@ struct rights
   struct list sessions, ports, handoffs, claims, grants, pendings, notes, roots;
   struct list timed;   /* claims with a deadline, the next one first */
   struct list delayed; /* ports that may not become remnants yet, the next one first */
+  struct list hopping; /* ports that wait to pass HOPS on to their contents, */
+  uint64_t hopping_at; /* and the time of the next step */
   struct list connecting[CONNECTING_LISTS]; /* claims that wait for a session, by their home node */
-  struct list work, touched, doomed, blocked, waiting, leaving;
+  struct list work, touched, doomed, blocked, waiting;
   bool sessionless_rest; /* rights_rest holds for the messages of ended sessions, and our own */
   struct dr_table session_ids, identities, names, proxies, handles, tokens, hops;
   struct dr_table import_handles, tickets, handoff_ids, claim_ids, grant_ids;

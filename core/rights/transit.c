@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "core/rights/transit.h"
 
+#include "core/rights/carriers.h"
 #include "core/rights/exports.h"
 #include "core/rights/imports.h"
 #include "core/rights/queue.h"
@@ -20,14 +21,14 @@ transit_leave (struct rights *r, struct port *port)
   port->makes = port->making = 0;
   port->leaving = true;
   port->leaving_to = 0;
-  list_append (&r->leaving, &port->leaving_node);
   dr_table_add (&r->proxies, &r->alloc, &port->by_proxy, dr_table_mix (port->proxy, 0));
   work_add (r, &port->work, PORT_ADOPT);
 }
 
 void
-transit_send (struct port *port, struct session *s)
+transit_send (struct rights *r, struct port *port, struct session *s)
 {
+  carrier_clear (r, port);
   port->leaving_to = s->id;
   session_pass (s, 1);
 }
@@ -42,7 +43,6 @@ transit_end (struct rights *r, struct port *port)
     session_passed (r, port->leaving_to, 1);
   port->leaving = port->back_early = false;
   port->leaving_to = 0;
-  list_remove (&port->leaving_node);
 }
 
 void
@@ -127,39 +127,13 @@ transit_brings_queue (const struct export *e)
   return e->giving || (e->homed && (e->port->next_route || transit_in_doubt (e->port)));
 }
 
-/* Returns the port at which the receive right of PORT waits, or NULL.  */
-static const struct port *
-carrier_of (const struct rights *r, const struct port *port)
-{
-  return port->arriving && port->arriving < ARRIVING_HANDED ? port_by_handle (r, port->carrier)
-                                                            : NULL;
-}
-
-/* transit_stay can close a ring too.  A refill takes such a ring to the kernel, which destroys it.
-   Until then the search can run into it, and ends when it meets SLOW again.  */
-bool
-transit_closes_ring (const struct rights *r, const struct port *dest)
-{
-  const struct port *port = dest, *slow = dest;
-
-  for (bool both = false; !port->resolving; both = !both)
-    {
-      port = carrier_of (r, port);
-      if (both)
-        slow = carrier_of (r, slow);
-      if (!port || port == slow)
-        return false;
-    }
-  return true;
-}
-
 void
-transit_stay (struct rights *r, const struct port *dest, struct message *m)
+transit_stay (struct rights *r, struct port *dest, struct message *m)
 {
   for (uint32_t i = 0; i < m->slots; i++)
     if (m->ports[i] && m->ports[i]->leaving && message_slot (m, i)->disposition == WIRE_RECEIVE)
       {
-        m->ports[i]->carrier = dest->handle;
+        carrier_set_unchecked (r, m->ports[i], dest);
         m->ports[i]->brought_by = m;
         transit_arrive (r, m->ports[i]);
       }

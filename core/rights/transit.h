@@ -11,7 +11,7 @@
 /* Makes a proxy of the port, whose receive right a task has sent us.  */
 void transit_leave (struct rights *r, struct port *port);
 /* The port's receive right goes to the peer of S in a message that is being sent.  */
-void transit_send (struct port *port, struct session *s);
+void transit_send (struct rights *r, struct port *port, struct session *s);
 /* Ends the port's leaving: the receive right has arrived, or stays here.  */
 void transit_end (struct rights *r, struct port *port);
 /* Begins the arrival of the port's receive right, which a message brings.  */
@@ -31,11 +31,8 @@ bool transit_in_doubt (const struct port *port);
 /* Returns whether the peer of E can bring the queue of its arriving port, and our marker behind
    that queue.  */
 bool transit_brings_queue (const struct export *e);
-/* Returns whether the frame being decoded closes a ring of receive rights.  It does if it brings
-   the receive right of its destination DEST, or of a port at which that right waits.  */
-bool transit_closes_ring (const struct rights *r, const struct port *dest);
 /* Keeps on this node the receive rights in M, which was to be sent to a peer.  M waits at DEST
    instead.  */
-void transit_stay (struct rights *r, const struct port *dest, struct message *m);
+void transit_stay (struct rights *r, struct port *dest, struct message *m);
 
 #endif

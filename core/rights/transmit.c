@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "core/rights/transmit.h"
 
+#include "core/rights/carriers.h"
 #include "core/rights/descriptors.h"
 #include "core/rights/ending.h"
 #include "core/rights/proxy.h"
@@ -80,7 +81,7 @@ own_receive (struct rights *r, struct port *port, const struct wire_receive *sta
 
 /* Takes over the right in SLOT of a message to DEST, after everything that can fail.  */
 static void
-own_right (struct rights *r, const struct port *dest, struct message *m, uint32_t slot)
+own_right (struct rights *r, struct port *dest, struct message *m, uint32_t slot)
 {
   struct wire_right *w = message_slot (m, slot);
   struct port *port = m->ports[slot];
@@ -106,6 +107,7 @@ own_right (struct rights *r, const struct port *dest, struct message *m, uint32_
   else
     {
       own_receive (r, port, &m->wire.receives[w->receive]);
+      carrier_set_unchecked (r, port, dest);
       port->nested = dest->adopted;
     }
   port_touch (r, port);

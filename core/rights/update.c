@@ -2,6 +2,7 @@
 #include "core/rights/update.h"
 
 #include "core/rights/arrival.h"
+#include "core/rights/carriers.h"
 #include "core/rights/ending.h"
 #include "core/rights/exports.h"
 #include "core/rights/imports.h"
@@ -56,7 +57,7 @@ port_update (struct rights *r, struct port *port)
       if (port->urefs > SURPLUS_REFS)
         give_name_back (r, port, 1);
       if (port_quiet (port) && list_empty (&port->exports) && list_empty (&port->imports)
-          && !port->arriving && port->drop == 0)
+          && !port->arriving && !carrier_is_known (port) && port->drop == 0)
         {
           port_end (r, port);
           return; /* it comes back as PLACE_DEAD */

@@ -451,6 +451,12 @@ node_run (struct node *node, uint64_t now)
     }
 }
 
+bool
+node_waits_for_room (const struct node *node)
+{
+  return node->deliveries != NULL;
+}
+
 size_t
 node_choices (struct node *node)
 {

@@ -64,6 +64,9 @@ struct node_naming node_naming_of_handle (struct node *, uint64_t handle);
 /* Returns the number of calls into the engine and actions out of it so far.  */
 uint64_t node_events (const struct node *);
 
+/* Returns whether a message waits for a full port.  */
+bool node_waits_for_room (const struct node *);
+
 /* Executes the engine's actions until there are no more.  NOW is in microseconds.  */
 void node_run (struct node *, uint64_t now);
 

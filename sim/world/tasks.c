@@ -334,6 +334,8 @@ tasks_step (struct world *w)
     tasks_want_back (w, t);
   if (w->options.onces && world_roll (w, 6) == 0 && world_turn (w, TURN_ONCE))
     once_step (w, t);
+  if (w->options.rings && world_roll (w, 8) == 0 && world_turn (w, TURN_RING))
+    tasks_make_ring (w, t);
   if (!world_turn (w, TURN_TASK))
     return;
   if ((crowded (t) || world_roll (w, 400) == 0) && !root)

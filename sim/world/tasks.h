@@ -34,6 +34,10 @@ void tasks_came_back (struct world *, struct task *, uid to, const struct mk_mes
 /* tasks_receive.c: receives one message and checks it.  Returns false if there was none.  */
 bool tasks_receive (struct world *, struct task *, mk_name);
 
+/* tasks_rings.c: has tasks send receive rights to each other's ports, if the send rights of T lead
+   to such tasks.  */
+void tasks_make_ring (struct world *, struct task *t);
+
 /* tasks_dense.c */
 /* Gives each name the same chance.  The search of other worlds, from a random start, nearly always
    finds the lowest name.  That one leads to the task's own node.  */
@@ -43,7 +47,7 @@ bool dense_has_movable (struct world *, struct task *);
 /* Receives one message, from any port of the task that has one.  */
 void dense_receive (struct world *, struct task *);
 /* Returns whether the task must not send the message, because it could close a ring behind a full
-   port (doc/limits.md, "Ports that move").  Other worlds avoid nothing.  */
+   port (doc/limits.md, "Ports that move").  Only dense worlds without `rings` avoid that.  */
 bool dense_avoids (struct world *, struct task *, const struct mk_message *);
 /* Returns whether the receive right of U must not go to the port TO, for that reason.  */
 bool dense_avoids_ring (struct world *, uid u, uid to);

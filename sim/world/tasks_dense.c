@@ -60,7 +60,7 @@ is_inside (struct world *w, uid u, uid outer)
 bool
 dense_avoids_ring (struct world *w, uid u, uid to)
 {
-  return w->options.dense && is_inside (w, to, u);
+  return w->options.dense && !w->options.rings && is_inside (w, to, u);
 }
 
 bool

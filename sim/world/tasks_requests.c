@@ -193,6 +193,8 @@ tasks_came_back (struct world *w, struct task *t, uid to, const struct mk_messag
   w->port[u].moves++;
   w->port[u].destroyed = false;
   w->came_back = true;
+  /* The end of a ring cuts routes, as the end of a session does (doc/limits.md).  */
+  w->faults |= w->options.rings;
   lose_messages (w, u);
   move_inner_ports (w, u, NESTING_MAX);
   tasks_learn (w, t, name, u, false, world_tainted (w, u));

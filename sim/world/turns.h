@@ -30,11 +30,12 @@ enum turn {
   TURN_TIME,
   TURN_RETURN, /* an operation on receive rights that come back */
   TURN_ONCE,   /* a task makes a send-once right, or drops a send right */
+  TURN_RING,   /* tasks make a ring of receive rights */
   TURNS
 };
 
 /* One letter for each kind, in their order, for lists of turns to keep.  */
-#define TURN_LETTERS "dworsuay.xecmhlftbn"
+#define TURN_LETTERS "dworsuay.xecmhlftbng"
 
 struct turns
 {

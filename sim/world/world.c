@@ -45,7 +45,7 @@ world_trace (struct world *w, const char *format, ...)
 void
 world_violate (struct world *w, const char *invariant, const char *format, ...)
 {
-  if (world_failed (w))
+  if (world_failed (w) || w->result->ring_stays)
     return;
   va_list ap;
   va_start (ap, format);
@@ -416,6 +416,9 @@ world_rest (struct world *w)
       still = moved ? 0 : still + wait;
       world_pass_time (w, moved ? STEP_US : wait);
     }
+  /* The tasks have emptied all ports that they can reach.  */
+  for (unsigned i = 0; i < w->options.nodes && w->options.rings; i++)
+    w->result->ring_stays |= node_waits_for_room (w->node[i].node);
 }
 
 /* Returns true if a replay leaves out the whole step.  */

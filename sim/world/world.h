@@ -38,6 +38,7 @@ struct world_options
      cross each other, which is rare otherwise.  */
   bool dense;
   bool onces;          /* ports have many send-once rights, and few send rights */
+  bool rings;          /* tasks send receive rights to each other's ports at the same time */
   bool scarce;         /* a node makes only two spare rights for each peer */
   bool sealed;         /* identities of ports cannot be guessed, as on a real node */
   bool hostile;        /* the last node breaks the protocol */
@@ -58,6 +59,8 @@ struct world_result
   uint64_t events;   /* calls into the engines, and actions out of them */
   uint64_t messages; /* received by tasks from tasks */
   uint64_t hostile_frames, hostile_closed;
+  /* A ring stays behind a full port, as doc/limits.md allows.  Nothing was checked after that.  */
+  bool ring_stays;
   unsigned memory_percent; /* the highest part of the stated bound that an engine used */
 };
 

@@ -35,6 +35,9 @@ run_rights() # LABEL LIMIT_S OPERANDS
 }
 
 run_rights 'two and three nodes' $((240 + 2 * objects)) '/n1/box /n3/box'
+cluster switch delay 30 >/dev/null
+run_rights 'a slow network' 60 '/n1/box /n3/box a_ring_between'
+cluster switch clear >/dev/null
 contains "wired pages and objects too large for a list hold up no flush" passed \
 	"$(on 2 /tests/cluster/page-lists)"
 for k in 1 2 3; do

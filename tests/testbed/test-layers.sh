@@ -33,8 +33,8 @@ check 'calls to name ports go through mach/name_port.h, which never waits for a 
 	"$(grep -rnE '\b(mach_vm_object_(info|pages)|vm_object_sync) \(' mach interpose netmsg libpager rpctrace node cluster)"
 
 # The levels of core/rights.  A file that stands in neither list belongs to the engine.
-records='canary|claims|ending|exports|frames|imports|limits|message|names|note|port|queue|quotas|reservations|rights|route|session|state|table|transit'
-protocols='arrival|deliver|descriptors|emit|flush|grants|handoff|proxy|receive|references|remnant|root|spares|transmit'
+records='canary|carriers|claims|ending|exports|frames|imports|limits|message|names|note|port|queue|quotas|reservations|rights|route|session|state|table|transit'
+protocols='arrival|deliver|descriptors|emit|flush|grants|handoff|loops|proxy|receive|references|remnant|root|spares|transmit'
 
 # Lines of the files FILE|FILE... of core/rights with an include that is not HEADER|HEADER...
 rights_includes() # FILE|FILE... HEADER|HEADER...

@@ -87,9 +87,42 @@ a_port_is_saved_from_a_refused_message (void)
   return a_saved_port_keeps_its_senders (box, WIRE_RIGHTS_MAX);
 }
 
+/* Sends a receive right to a port of the box, while the box sends that port to ours.  On a slow
+   network the two messages cross, and no kernel sees the ring.  */
+static bool
+a_ring_between_two_nodes_dies (void)
+{
+  enum { BOX_START_US = 20000 };
+  mach_port_t ours = new_pair (), theirs, notices = new_port ();
+  mach_msg_type_name_t disposition;
+  int32_t our_place, their_place, value;
+
+  CHECK (keep (box, ours, MACH_MSG_TYPE_COPY_SEND, &our_place));
+  CHECK (ask_ints (box, BOX_NEW, 1, &their_place, 0));
+  CHECK (message_next_right (&message, &theirs, &disposition));
+  request_notice (ours, MACH_NOTIFY_DEAD_NAME, notices);
+  request_notice (theirs, MACH_NOTIFY_DEAD_NAME, notices);
+  message_begin (&message, BOX_PASS);
+  message_add_int (&message, their_place);
+  message_add_int (&message, our_place);
+  message_add_int (&message, MACH_MSG_TYPE_MOVE_RECEIVE);
+  CHECK (message_send (&message, box, MACH_PORT_NULL, WAIT_MS) == MACH_MSG_SUCCESS);
+  usleep (BOX_START_US);
+  message_begin (&message, ID_PLAIN);
+  message_add_right (&message, ours, MACH_MSG_TYPE_MOVE_RECEIVE);
+  CHECK (message_send (&message, theirs, MACH_PORT_NULL, WAIT_MS) == MACH_MSG_SUCCESS);
+  CHECK (arrived (notices, WAIT_MS, &value) == MACH_NOTIFY_DEAD_NAME);
+  CHECK (arrived (notices, WAIT_MS, &value) == MACH_NOTIFY_DEAD_NAME);
+  mach_port_destroy (mach_task_self (), ours);
+  mach_port_destroy (mach_task_self (), theirs);
+  destroy_receive (notices);
+  return clear (box);
+}
+
 const struct test hindered_move_tests[] = {
   TEST_OF_NODES (a_port_dies_after_a_slow_arrival),
   TEST_OF_NODES (a_port_is_saved_from_a_dead_destination),
   TEST_OF_NODES (a_port_is_saved_from_a_refused_message),
+  TEST_OF_NODES (a_ring_between_two_nodes_dies),
   { NULL, NULL, false },
 };
