@@ -394,7 +394,7 @@ send_or_skip (struct client *client, struct outgoing *o)
 }
 
 /* Has the engine drop the client, after a message that could not be delivered.  It is unknown now
-   what the client has.  */
+   what the client has.  A SILENT client still lives, so it must learn of its end.  */
 static void
 give_up (struct client *client, bool silent)
 {
@@ -493,13 +493,13 @@ line_run (struct job *job)
       if (result == MACH_SEND_TIMED_OUT && try_later (client, o))
         return;
       line->current = NULL;
-      if (result == MACH_SEND_TIMED_OUT && line->lost && o->action.kind == PAGES_SUPPLY)
+      if (result != MACH_MSG_SUCCESS && result != MACH_SEND_TIMED_OUT && !ended)
+        give_up (client, result != MACH_SEND_INVALID_DEST);
+      if (result != MACH_MSG_SUCCESS && line->lost && o->action.kind == PAGES_SUPPLY)
         {
           refuse_instead (client, o);
           continue;
         }
-      if (result != MACH_MSG_SUCCESS && result != MACH_SEND_TIMED_OUT && !ended)
-        give_up (client, false);
       drop_slices (o);
       count (client, -(int64_t)o->bytes);
       free (o);

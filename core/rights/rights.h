@@ -158,11 +158,10 @@ struct rights_config
   bool (*is_guarded) (void *ctx, uint32_t name);
   void *is_guarded_ctx;
 
-  uint32_t window_messages; /* per import: messages sent and not yet delivered */
-  uint64_t window_bytes;    /* per import: their bytes; one message of any size always fits */
-  uint64_t credit_us;       /* longest delay of a credit that waits for others */
-  uint64_t
-      connect_us; /* how long a hand-off waits for a connection to the third node before it asks for a relay */
+  uint32_t window_messages;   /* per import: messages sent and not yet delivered */
+  uint64_t window_bytes;      /* per import: their bytes; one message of any size always fits */
+  uint64_t credit_us;         /* longest delay of a credit that waits for others */
+  uint64_t connect_us;        /* a hand-off's wait for the third node, before it asks for a relay */
   uint64_t message_bytes_max; /* inline and out-of-line bytes of one message */
 
   struct rights_budget budget; /* for each peer */

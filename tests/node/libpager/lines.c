@@ -67,6 +67,27 @@ late_refusal_follows_locks (void)
   pager_set_defaults (PAGER_HOLD_US, PAGER_KERNEL_ANSWER_MS, PAGER_AHEAD_PAGES);
 }
 
+/* Without the news of its end, the kernel would wait for ever, and keep its old pages.  */
+static void
+lost_supply_is_told (void)
+{
+  struct world w;
+  mach_port_t name = mach_reply_port ();
+  mach_msg_id_t id, before = 0;
+  world_begin (&w, 1, false);
+  w.store.unreadable = true;
+  mach_port_t control = join_deaf (&w, NEWCOMER_LOCAL, name);
+  memory_object_data_request (w.object, control, 0, vm_page_size, VM_PROT_READ);
+  while ((id = next_id (control, PAGER_KERNEL_ANSWER_MS / 2)) && id != ID_MEMORY_OBJECT_DESTROY)
+    before = id;
+  check (id && before == ID_MEMORY_OBJECT_DATA_ERROR,
+         "a kernel whose page cannot be sent gets an error, and learns of its end", "%d %d", before,
+         id);
+  end_port (control);
+  end_port (name);
+  check (world_end (&w), "the pager ends after that page", "the pager is still there");
+}
+
 /* Lets COUNT clients ask for all pages at the same time, so that their lines share the data.  */
 static void
 ask_together (struct world *w, const mach_port_t *control, unsigned count)
@@ -123,5 +144,6 @@ void
 test_lines (void)
 {
   late_refusal_follows_locks ();
+  lost_supply_is_told ();
   full_lines_cost_their_machine ();
 }

@@ -42,6 +42,8 @@ pager_read_page (struct user_pager_info *store, vm_offset_t page, vm_address_t *
   if (!error && !store->untouched)
     memcpy ((void *)data, store->data + page, vm_page_size);
   pthread_mutex_unlock (&store->lock);
+  if (store->unreadable)
+    vm_protect (mach_task_self (), data, vm_page_size, FALSE, VM_PROT_NONE);
   if (error)
     vm_deallocate (mach_task_self (), data, vm_page_size);
   else

@@ -18,6 +18,7 @@ struct user_pager_info
   error_t read_error[STORE_PAGES], write_error[STORE_PAGES], unlock_error[STORE_PAGES];
   bool locked[STORE_PAGES]; /* pages that are supplied write-locked */
   bool untouched;           /* all pages are supplied as zeroes that have no memory yet */
+  bool unreadable;          /* all pages are supplied in memory that no message can carry */
   unsigned reads[STORE_PAGES], writes[STORE_PAGES], unlocks[STORE_PAGES];
   unsigned evicted[STORE_PAGES];
   unsigned reads_behind_end, dropweaks, read_delay_ms, write_delay_ms;
