@@ -297,6 +297,7 @@ rights_destroy (struct rights *r)
   LIST_EACH (p, &r->roots, struct root_request, node)
     root_free (r, p);
   engine_clean_up (r);
+  rights_end_rest (r);
   /* Drop the actions that are left.  */
   for (;;)
     {
