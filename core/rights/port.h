@@ -64,7 +64,7 @@ struct port
   struct port *keeper;      /* has this record as a spare; NULL: none */
   struct quota *quota;      /* in which the spares of a home node count; else NULL */
 
-  struct list delayed; /* in rights.delayed: see remnant_delay */
+  struct list delayed; /* in rights.delayed (remnant_delay), or in rights.early */
   uint64_t delayed_until;
 
   uint64_t asker;                  /* the session of rights_answers_go_to, or 0 */

@@ -179,7 +179,7 @@ is_back_early (struct arrival *v)
       {
         struct identity identity = desc_receive_identity (v->r, &v->descs[i]);
         struct port *port = port_by_identity (v->r, &identity);
-        if (port && transit_back_early (port, v->s, v->head.handle))
+        if (port && transit_back_early (v->r, port, v->s, v->head.handle))
           return true;
       }
   return false;

@@ -4,6 +4,7 @@
 #include "core/rights/carriers.h"
 #include "core/rights/exports.h"
 #include "core/rights/imports.h"
+#include "core/rights/limits.h"
 #include "core/rights/queue.h"
 #include "core/rights/route.h"
 
@@ -33,12 +34,22 @@ transit_send (struct rights *r, struct port *port, struct session *s)
   session_pass (s, 1);
 }
 
+/* No frame waits any more for the ACCEPT of PORT, which is back early.  */
+static void
+wake_early_frames (struct rights *r, struct port *port)
+{
+  struct port *waits = port_by_handle (r, port->carrier);
+  if (waits)
+    exports_wake_deferred (r, waits);
+  port->carrier = 0;
+  list_remove (&port->delayed);
+}
+
 void
 transit_end (struct rights *r, struct port *port)
 {
-  struct port *waits = port->back_early ? port_by_handle (r, port->carrier) : NULL;
-  if (waits)
-    exports_wake_deferred (r, waits);
+  if (port->back_early)
+    wake_early_frames (r, port);
   if (port->leaving_to)
     session_passed (r, port->leaving_to, 1);
   port->leaving = port->back_early = false;
@@ -101,13 +112,32 @@ transit_route_lost (struct rights *r, struct port *port)
 }
 
 bool
-transit_back_early (struct port *port, const struct session *s, uint64_t at)
+transit_back_early (struct rights *r, struct port *port, const struct session *s, uint64_t at)
 {
   if (!port->leaving_to || port->leaving_to == s->id || (port->back_early && port->carrier != at))
     return false;
+  if (port->back_early)
+    return true;
   port->back_early = true;
   port->carrier = at;
+  port->delayed_until = r->now + BACK_EARLY_US;
+  list_remove (&port->delayed);
+  list_append (&r->early, &port->delayed);
   return true;
+}
+
+uint64_t
+transit_deadline (const struct rights *r)
+{
+  return list_empty (&r->early) ? RIGHTS_NEVER
+                                : CONTAINER (r->early.next, struct port, delayed)->delayed_until;
+}
+
+void
+transit_tick (struct rights *r)
+{
+  while (!list_empty (&r->early) && transit_deadline (r) <= r->now)
+    wake_early_frames (r, CONTAINER (r->early.next, struct port, delayed));
 }
 
 bool

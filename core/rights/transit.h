@@ -24,7 +24,11 @@ void transit_route_lost (struct rights *r, struct port *port);
    receive right that we have sent to another node.  That node's ACCEPT gives us a route, and our
    marker needs the route to find a forgery.  transit_end wakes the frame.  Frames wait at one
    handle only.  */
-bool transit_back_early (struct port *port, const struct session *s, uint64_t at);
+bool transit_back_early (struct rights *r, struct port *port, const struct session *s, uint64_t at);
+/* Wakes the frames that have waited for BACK_EARLY_US.  Their rights arrive dead.  */
+void transit_tick (struct rights *r);
+/* Returns the time at which that is next due, or RIGHTS_NEVER.  */
+uint64_t transit_deadline (const struct rights *r);
 /* Returns whether the arriving receive right may be a forgery.  That is so if it has not come from
    the node on our route, and our marker is still under way.  */
 bool transit_in_doubt (const struct port *port);

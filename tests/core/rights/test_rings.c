@@ -169,6 +169,27 @@ a_forged_right_passes_hops_only_to_its_giver (void **state)
   end ();
 }
 
+/* The hostile peer has given one receive right to us and to two relays.  Each of the three nodes
+   passes its copy on to the next one, and waits for that node's ACCEPT.  */
+static void
+a_copy_does_not_wait_for_ever (void **state)
+{
+  begin ((struct rights_budget){ 0 });
+  struct desc dest = port_of (HONEST, OUTER, WIRE_SEND);
+  assert_int_equal (give_message (HONEST, &dest, 0, 0), DR_OK);
+  uint32_t next_node = node.reply_proxy;
+  return_marker (move_here (INNER, node.root));
+  send_receive_right_to (next_node, node.closed_name, (struct wire_receive){ .senders = true });
+  unsigned delivered = node.delivered;
+  give_receive_right (THIRD, node.root, port_of (HOSTILE, INNER, WIRE_RECEIVE));
+  assert_int_equal (node.delivered, delivered);
+  rights_tick (node.rights, node.now_us += BACK_EARLY_US);
+  act ();
+  assert_int_equal (node.delivered, delivered + 1);
+  assert_int_equal (node.sent[THIRD][FRAME_DEAD], 1);
+  end ();
+}
+
 static void
 one_frame_causes_few_frames_at_a_time (void **state)
 {
@@ -195,6 +216,7 @@ main (void)
     cmocka_unit_test (a_ring_through_the_kernel_is_not_delivered),
     cmocka_unit_test (a_task_can_unpack_its_ports),
     cmocka_unit_test (a_forged_right_passes_hops_only_to_its_giver),
+    cmocka_unit_test (a_copy_does_not_wait_for_ever),
     cmocka_unit_test (one_frame_causes_few_frames_at_a_time),
   };
   return cmocka_run_group_tests (tests, NULL, NULL);
