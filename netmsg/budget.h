@@ -44,8 +44,10 @@
      third nodes' ports that it is passing on  128 Ki                  the rights arrive dead
      ports that we hold from one third node    24 Ki                   it becomes the relay
        because it passed them on
-     spare rights for the ports that it has    4096                    no-senders comes later
-       sent here
+     spare rights for the ports that it has    4096; none for a        no-senders comes later
+       sent here                               restricted peer
+     its receive rights inside ports that      24 Ki                   the message is destroyed
+       move, or that we relay
      its grants of our ports                   128 Ki                  it becomes the relay
      its claims that wait for a grant          128 Ki, and a part of   the claim fails
                                                that for each granter

@@ -3,6 +3,7 @@
 
 #include "core/rights/canary.h"
 #include "core/rights/limits.h"
+#include "core/rights/quotas.h"
 
 bool
 carrier_is_known (const struct port *port)
@@ -17,10 +18,16 @@ carrier_of (const struct rights *r, const struct port *port)
 }
 
 bool
+port_is_out_of_reach (const struct port *port)
+{
+  return port->state == STATE_PROXY || carrier_is_known (port);
+}
+
+bool
 carrier_is_out_of_reach (const struct rights *r, const struct port *port)
 {
   const struct port *dest = carrier_of (r, port);
-  return dest && (dest->state == STATE_PROXY || carrier_is_known (dest));
+  return dest && port_is_out_of_reach (dest);
 }
 
 bool
@@ -44,22 +51,43 @@ carrier_pass_hops (struct rights *r, struct port *port, uint8_t count)
     port->hops = count;
 }
 
-void
-carrier_clear (struct rights *r, struct port *port)
+static void
+unlink_port (struct port *port)
 {
   list_remove (&port->in_carrier);
   list_remove (&port->hopping);
   port->hops = 0;
+}
+
+void
+carrier_clear (struct rights *r, struct port *port)
+{
+  unlink_port (port);
+  if (port->carried)
+    quota_give_back (r, port->carried);
+  port->carried = NULL;
   port_touch (r, port);
+}
+
+void
+carrier_charge (struct port *port, struct quota *quota)
+{
+  if (!quota || !carrier_is_known (port))
+    return;
+  port->carried = quota;
+  quota->count++;
 }
 
 void
 carrier_set (struct rights *r, struct port *port, struct port *dest)
 {
-  carrier_clear (r, port);
   port->carrier = dest->handle;
   if (port->state == STATE_DEAD || dest->state == STATE_DEAD)
-    return;
+    {
+      carrier_clear (r, port);
+      return;
+    }
+  unlink_port (port);
   list_append (&dest->contents, &port->in_carrier);
   carrier_pass_hops (r, port, 1);
 }
@@ -110,11 +138,6 @@ forget_kernel_queues (struct rights *r, struct port *port)
 void
 carrier_hand_over (struct rights *r, struct port *port)
 {
-  const struct port *dest = carrier_of (r, port);
-  struct port *behind = dest && dest->is_spare ? port_by_handle (r, dest->carrier) : NULL;
-
-  if (behind)
-    carrier_set_unchecked (r, port, behind);
   if (!carrier_is_out_of_reach (r, port))
     forget_kernel_queues (r, port);
 }

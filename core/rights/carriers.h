@@ -16,6 +16,8 @@
 
 /* Returns whether the port's carrier is recorded.  */
 bool carrier_is_known (const struct port *port);
+/* Returns whether the engine knows that no task can receive from the port.  */
+bool port_is_out_of_reach (const struct port *port);
 /* Returns whether the port has a carrier from which no task can receive.  */
 bool carrier_is_out_of_reach (const struct rights *r, const struct port *port);
 /* Returns whether the frame being decoded closes a ring.  It does if it brings the receive right
@@ -28,6 +30,8 @@ bool carrier_would_ring (const struct rights *r, const struct port *port, const 
 void carrier_set (struct rights *r, struct port *port, struct port *dest);
 /* The same for a message that may close a ring.  In that case the carrier stays unknown.  */
 void carrier_set_unchecked (struct rights *r, struct port *port, struct port *dest);
+/* Counts PORT in QUOTA for as long as it has a carrier.  QUOTA may be NULL.  */
+void carrier_charge (struct port *port, struct quota *quota);
 /* The receive right of PORT has left its message.  The ports inside it stay there.  */
 void carrier_clear (struct rights *r, struct port *port);
 /* The receive right of PORT goes to the kernel.  If a task can get it there, the engine forgets

@@ -49,6 +49,7 @@ struct port
   bool idle;       /* there are no local senders, as far as is known */
   bool armed;      /* a no-senders notification will come */
   bool paused;     /* the driver was told to pause */
+  bool closing;    /* the driver is closing the proxy */
   bool used;       /* send-once proxy: its message has come */
   bool given;      /* send-once proxy: its send-once right was made */
   uint32_t makes;  /* send rights ever made from the proxy */
@@ -92,13 +93,13 @@ struct port
   bool back_early;            /* see transit_back_early; the frame waits at `carrier` */
   uint8_t arriving;           /* enum arriving */
   uint8_t hops;               /* see carrier_pass_hops */
-  bool closing;               /* the driver is closing the proxy */
   uint32_t refill;            /* earlier messages that are yet to go into the port */
   struct message *brought_by; /* until the hand-over: has that right; NULL: it was destroyed */
   struct list refilled;       /* see queue_keep_refilled */
 
   /* Ports inside each other; see carriers.h.  */
-  uint64_t carrier; /* handle of the port's carrier; for a spare, of the port that it is for */
+  uint64_t carrier;       /* handle of the port's carrier */
+  struct quota *carried;  /* in which the port counts while its carrier is known; or NULL */
   struct list in_carrier; /* in the carrier's `contents`, while the carrier is known */
   struct list contents;
   struct list hopping; /* in rights.hopping */

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "core/rights/quotas.h"
 
-/* Each quota has a claim, an import or a spare.  That record and the quota are each in one table,
+/* Each quota has a claim, an import or a port.  That record and the quota are each in one table,
    which has at most two buckets for each entry.  */
 _Static_assert (sizeof (struct quota) + 2 * 2 * sizeof (struct dr_entry *) <= RIGHTS_TABLE_BYTES,
-                "a quota fits into the bound on memory for its claim, import or spare");
+                "a quota fits into the bound on memory for its claim, import or port");
 
 static uint64_t
 hash (const struct rights *r, const struct rights_key *granter, const struct rights_key *home)

@@ -3,7 +3,9 @@
    the imports that they made.  It exists while it counts any, so it outlives the granter's
    sessions.  Each home node has its own, because a home node can keep its claims open.
 
-   With this node as the home node, a quota counts the spares of the granter's ports (spares.h).  */
+   With this node as the home node, a quota counts the spares of the granter's ports (spares.h).
+   With the granter as the home node, it counts the ports that the granter has sent to ports which
+   are out of reach (carriers.h).  */
 #ifndef DR_RIGHTS_QUOTAS_H
 #define DR_RIGHTS_QUOTAS_H
 

@@ -7,6 +7,7 @@
 #include "core/rights/ending.h"
 #include "core/rights/handoff.h"
 #include "core/rights/queue.h"
+#include "core/rights/quotas.h"
 #include "core/rights/reservations.h"
 #include "core/rights/route.h"
 #include "core/rights/transit.h"
@@ -28,6 +29,7 @@ struct arrival
   uint32_t slots, resolved_count;
   uint64_t descriptor_bytes; /* in the frame, without that of the reply port */
   struct note *taken;
+  struct quota *quota; /* for its receive rights, with one count of its own; or NULL */
 };
 
 static struct dr_slice
@@ -185,6 +187,28 @@ is_back_early (struct arrival *v)
   return false;
 }
 
+/* Decides whether a message with receive rights is destroyed.  Nobody could ever receive one that
+   closes a ring, so the kernel would destroy it too.  Its destination may live on by a
+   port-destroyed request.  A full quota is no fault, because the peer may only be a relay.  */
+static enum dr_status
+admit_receive_rights (struct arrival *v)
+{
+  struct rights *r = v->r;
+  const struct rights_key *giver = &v->s->key;
+
+  if (port_is_out_of_reach (v->dest))
+    {
+      if (!quota_take (r, giver, giver))
+        return DR_NO_MEMORY;
+      v->quota = quota_find (r, giver, giver);
+    }
+  if ((!v->quota || v->quota->count - 1 + v->head.receives <= r->config.budget.ports_passed_max)
+      && !carrier_closes_ring (r, v->dest))
+    return DR_OK;
+  v->dead = port_make (r, NULL, STATE_DEAD, true);
+  return v->dead ? DR_OK : DR_NO_MEMORY;
+}
+
 static enum dr_status
 arrival_resolve (struct arrival *v)
 {
@@ -198,10 +222,7 @@ arrival_resolve (struct arrival *v)
     }
   if (v->dest->state == STATE_DEAD)
     v->dead = v->dest;
-  /* Nobody could ever receive a message that closes a ring, so the kernel would destroy it too.
-     Its destination may live on by a port-destroyed request.  */
-  else if (v->head.receives && carrier_closes_ring (v->r, v->dest)
-           && !(v->dead = port_make (v->r, NULL, STATE_DEAD, true)))
+  else if (v->head.receives && admit_receive_rights (v) != DR_OK)
     return DR_NO_MEMORY;
   if (v->head.ticket)
     {
@@ -253,7 +274,9 @@ note_carrier (struct arrival *v, struct port *port)
   if (port->arriving)
     arrival_refuse (v->r, port);
   transit_end (v->r, port); /* wakes the frames at the old carrier */
+  carrier_clear (v->r, port);
   carrier_set (v->r, port, v->dead ? v->dead : v->dest);
+  carrier_charge (port, v->quota);
   port->brought_by = v->m;
 }
 
@@ -366,6 +389,8 @@ receive_message (struct rights *r, struct session *s, struct dr_buf *frame)
     arrival_undo (&v);
   else
     arrival_commit (&v);
+  if (v.quota)
+    quota_give_back (r, v.quota);
   dr_free_bytes (&r->alloc, v.descs, v.slots * sizeof *v.descs);
   dr_free_bytes (&r->alloc, v.resolved, v.slots * sizeof *v.resolved);
   return st;

@@ -32,7 +32,8 @@
      - RIGHTS_BASE_BYTES
      - RIGHTS_SESSION_BYTES for each session
      - RIGHTS_PORT_BYTES for each port that a peer holds from this node, or this node from a peer,
-       or that a waiting message names, and for each spare and each remnant (spares.h)
+       or that a waiting message names, for each spare and each remnant (spares.h), and for each
+       port with a known carrier (carriers.h)
      - RIGHTS_HOLDER_BYTES for each such peer of each such port
      - RIGHTS_PENDING_BYTES for each hand-off, claim, grant, returned right and reserved answer,
        for each unanswered request for a root, and for each control frame that waits for rights_next
@@ -116,7 +117,8 @@ struct rights_budget
      Messages with more rights wait.  The peer may hold spares_max spares besides.  */
   uint32_t ports_held_max;
   /* Ports that we hold from one third node because the peer passed them on, with our open claims of
-     such ports.  The peer must be the relay for further ones.  */
+     such ports.  The peer must be the relay for further ones.  As many of the peer's receive rights
+     can wait inside proxies (carriers.h).  A message with further ones is destroyed.  */
   uint32_t ports_passed_max;
   /* Spare send-once rights (spares.h) for the ports whose receive rights the peer has sent here.
      Our remnants take as many from the peer.  Further send-once rights count as senders.  */
@@ -210,7 +212,7 @@ enum rights_trust {
 
 /* From now on the peer may hand this node's ports off only to nodes with the same TRUST or less.
    It relays for more trusted nodes.  Otherwise their servers could send its messages in their own
-   name.  An unknown session is ignored.  */
+   name.  Only a peer with full trust gets spares (spares.h).  An unknown session is ignored.  */
 void rights_session_trust (struct rights *rights, uint64_t session, enum rights_trust trust);
 
 /* Ends a session, for whatever reason, also after DR_PEER_FAULT.  All counts of rights between the

@@ -7,9 +7,8 @@
 
 /* Has the driver make the right of SPARE from the proxy of PORT.  */
 static enum emitted
-make_right (const struct port *port, struct port *spare, struct rights_action *a)
+make_right (const struct port *port, const struct port *spare, struct rights_action *a)
 {
-  spare->carrier = port->handle;
   a->kind = RIGHTS_PROXY_SPARE;
   a->proxy = port->proxy;
   a->cookie = spare->handle;
@@ -209,8 +208,9 @@ spares_frame (struct rights *r, struct session *s, const struct frame *f)
   if (!e || e->count == 0 || port->once || (e->spares_wanted && e->takes_spares) || f->count == 0
       || f->count > UINT32_MAX)
     return DR_PEER_FAULT;
-  /* Only a former home node knows our seal.  Any other holder would take the spares of others.  */
-  if (f->seal != port->identity.seal)
+  /* Only a former home node knows our seal.  Any other holder would take the spares of others.
+     And we cannot follow a receive right that goes by a spare, so it could close a ring.  */
+  if (f->seal != port->identity.seal || s->trust != RIGHTS_TRUST_FULL)
     {
       struct frame none = { .type = takes ? FRAME_SPARE : FRAME_SPARES_OFFER, .handle = f->handle };
       struct note *note = note_new (r, s->id, 0, &none);

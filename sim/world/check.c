@@ -213,8 +213,8 @@ rest_visit (struct world *w, struct task *t, mk_name name, uint32_t type, uid u,
       bool kept = hostile_silent (w) && w->port[u].known;
       /* A delayed message is a sender, and so is a send right in one.  */
       kept |= w->port[u].stalled || w->port[u].send_delayed;
-      /* Beyond the budget of spare rights, a send-once right counts as a sender.  */
-      kept |= w->options.scarce && w->port[u].onces != 0;
+      /* A send-once right counts as a sender if its node gets no spare right.  */
+      kept |= (w->options.scarce || w->options.confined) && w->port[u].onces != 0;
       if (status.nsrequest && status.srights && !kept)
         world_violate (w, "R3",
                        "port %u (node %u, task %u, name %u) has no sender anywhere, and nobody "

@@ -190,6 +190,49 @@ a_copy_does_not_wait_for_ever (void **state)
   end ();
 }
 
+/* The engine could not tell to which port a message by a spare goes.  */
+static void
+a_restricted_peer_gets_no_spare (void **state)
+{
+  begin ((struct rights_budget){ 0 });
+  struct desc right = port_of (HOSTILE, INNER, WIRE_RECEIVE);
+  right.send_onces = 2;
+  give_receive_right (HOSTILE, node.root, right);
+  struct frame wanted = { .type = FRAME_SPARES_WANTED,
+                          .handle = node.last[HOSTILE][FRAME_ACCEPT].handle,
+                          .count = 1,
+                          .seal = seal_of (SELF) };
+  return_marker (wanted.handle);
+  assert_int_equal (give_frame (HOSTILE, wanted), DR_OK);
+  assert_int_not_equal (node.last[HOSTILE][FRAME_SPARE].id, 0);
+  rights_session_trust (node.rights, node.session[HOSTILE], RIGHTS_TRUST_USUAL);
+  assert_int_equal (give_frame (HOSTILE, wanted), DR_OK);
+  assert_int_equal (node.last[HOSTILE][FRAME_SPARE].id, 0);
+  end ();
+}
+
+/* The peer gives each handle back, so no other budget counts these ports.  */
+static void
+ports_inside_a_proxy_have_a_budget (void **state)
+{
+  struct rights_counts counts;
+
+  begin ((struct rights_budget){ 0 });
+  uint64_t outer = relay_outer ();
+  for (unsigned i = 0; i < DEFAULT_PORTS_PASSED + MANY; i++)
+    {
+      struct frame release
+          = { .type = FRAME_RELEASE, .handle = move_here (FIRST_OF_MANY + i, outer), .count = 1 };
+      if (i < DEFAULT_PORTS_PASSED)
+        return_marker (release.handle);
+      assert_int_equal (give_frame (HOSTILE, release), DR_OK);
+    }
+  rights_count (node.rights, &counts);
+  assert_in_range (counts.queues, DEFAULT_PORTS_PASSED, DEFAULT_PORTS_PASSED + MANY / 2);
+  assert_int_equal (node.sent[HOSTILE][FRAME_DEAD], MANY);
+  end ();
+}
+
 static void
 one_frame_causes_few_frames_at_a_time (void **state)
 {
@@ -217,6 +260,8 @@ main (void)
     cmocka_unit_test (a_task_can_unpack_its_ports),
     cmocka_unit_test (a_forged_right_passes_hops_only_to_its_giver),
     cmocka_unit_test (a_copy_does_not_wait_for_ever),
+    cmocka_unit_test (a_restricted_peer_gets_no_spare),
+    cmocka_unit_test (ports_inside_a_proxy_have_a_budget),
     cmocka_unit_test (one_frame_causes_few_frames_at_a_time),
   };
   return cmocka_run_group_tests (tests, NULL, NULL);
