@@ -293,10 +293,14 @@ insist (struct posix_thread *self, mach_msg_header_t *message, mach_msg_size_t s
 }
 
 /* MIG's stubs believe any address or name in a reply that is not complex.  They also ignore a right
-   to answer the reply.  */
+   to answer the reply.  And a server that passed MIG_NO_REPLY on would keep its own request for ever.  */
 static void
 check_reply (mach_msg_header_t *reply)
 {
+  mig_reply_header_t *error = (mig_reply_header_t *)reply;
+
+  if (reply->msgh_size >= sizeof *error && error->RetCode == MIG_NO_REPLY)
+    error->RetCode = MIG_REMOTE_ERROR;
   if (MACH_PORT_VALID (reply->msgh_remote_port))
     mach_port_deallocate (mach_task_self (), reply->msgh_remote_port);
   reply->msgh_remote_port = MACH_PORT_NULL;

@@ -32,9 +32,10 @@ struct lie
   mach_msg_bits_t complex;
   mach_msg_type_t type;
   uintptr_t value;
+  kern_return_t error;
 };
 
-/* Answers one request with success and one more item.  */
+/* Answers one request with the error, or else with success and one more item.  */
 static void *
 tell_lie (void *argument)
 {
@@ -50,8 +51,9 @@ tell_lie (void *argument)
   receive (lie->port, &request, SILENT_LIMIT_MS);
   mig_reply_setup (&request.head, &reply.head.Head);
   reply.head.Head.msgh_bits |= lie->complex;
-  reply.head.RetCode = 0;
-  mach_msg (&reply.head.Head, MACH_SEND_MSG, sizeof reply, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
+  reply.head.RetCode = lie->error;
+  mach_msg (&reply.head.Head, MACH_SEND_MSG, lie->error ? sizeof reply.head : sizeof reply, 0,
+            MACH_PORT_NULL, 0, MACH_PORT_NULL);
   return NULL;
 }
 
@@ -86,6 +88,9 @@ test_lies (void)
   mach_port_get_refs (mach_task_self (), gift, MACH_PORT_RIGHT_SEND, &references);
   check (error != 0 && references == 1, "a refused reply leaves no right",
          "error %#x, %u references", error, references);
+  /* A server that returned this error would neither answer nor destroy its own request.  */
+  error = read_from_liar ((struct lie){ .error = MIG_NO_REPLY });
+  check (error != 0 && error != MIG_NO_REPLY, "a reply cannot say that there is none", "%d", error);
 }
 
 /* The kernel counts only 65,534 references.  A caller that dropped these would lose its own.  */
