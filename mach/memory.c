@@ -9,12 +9,6 @@
 static uint64_t wrapped_bytes; /* atomic */
 
 uint64_t
-memory_page_bytes (vm_address_t address, vm_size_t bytes)
-{
-  return round_page (address + bytes) - trunc_page (address);
-}
-
-uint64_t
 memory_wrapped_bytes (void)
 {
   return __atomic_load_n (&wrapped_bytes, __ATOMIC_RELAXED);

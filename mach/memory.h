@@ -22,7 +22,11 @@ struct dr_buf *memory_wrap (vm_address_t address, vm_size_t bytes);
 void memory_unwrap (struct dr_buf *buffer);
 
 /* Returns the size of the pages in which BYTES at ADDRESS lie.  */
-uint64_t memory_page_bytes (vm_address_t address, vm_size_t bytes);
+static inline uint64_t
+memory_page_bytes (vm_address_t address, vm_size_t bytes)
+{
+  return round_page (address + bytes) - trunc_page (address);
+}
 
 /* Returns the size of the pages of all buffers that memory_wrap has made and that still exist.  */
 uint64_t memory_wrapped_bytes (void);

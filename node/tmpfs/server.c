@@ -20,6 +20,7 @@
 #include "lock_owners.h"
 #include "lookup.h"
 #include "mach/dead_port.h"
+#include "mach/memory.h"
 #include "mach/timed_wait.h"
 #include "promise_S.h"
 
@@ -431,7 +432,8 @@ out_of_line_bytes (const mach_msg_header_t *request)
     return 0;
   wire_walk (&walk, request + 1, request->msgh_size - sizeof *request);
   while (wire_next (&walk, &item))
-    bytes += item.is_inline ? 0 : round_page (item.bytes);
+    if (!item.is_inline && item.bytes > 0)
+      bytes += memory_page_bytes (wire_get_address (walk.body, &item), item.bytes);
   return bytes;
 }
 

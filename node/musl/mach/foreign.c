@@ -16,6 +16,7 @@
    too. None may be lost, because the kernel has already dropped the pages in it. If there is no
    thread for such a message, the receiving thread touches its memory.  */
 #include "mach/kernel_object.h"
+#include "mach/memory.h"
 #include "touch.h"
 #include <stdlib.h>
 #include <string.h>
@@ -47,18 +48,17 @@ struct waiting
   mach_msg_header_t request[];
 };
 
-/* Returns the size of REQUEST's memory, but never more than REQUEST_BYTES_MAX + 1.  */
+/* Returns the size of the pages of REQUEST's memory.  One page is free, so that the longest buffer
+   need not be aligned.  */
 static vm_size_t
 bytes_of (const mach_msg_header_t *request)
 {
   struct memory memory;
   vm_size_t bytes = 0;
 
-  for (const char *at = posix_touch_body (request); posix_touch_next (request, &at, &memory);
-       bytes += memory.bytes)
-    if (memory.bytes > REQUEST_BYTES_MAX - bytes)
-      return REQUEST_BYTES_MAX + 1;
-  return bytes;
+  for (const char *at = posix_touch_body (request); posix_touch_next (request, &at, &memory);)
+    bytes += memory_page_bytes ((vm_address_t)memory.address, memory.bytes);
+  return bytes > 0 ? bytes - vm_page_size : 0;
 }
 
 /* Returns the number of rights in the body of REQUEST, which is complex.  */

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Touching memory that others provide, and the watch over the threads that do so.  */
+#include "mach/memory.h"
 #include "touch.h"
 #include <time.h>
 #include <mach/gnumach.h>
@@ -208,7 +209,7 @@ touch_request (struct touch *touch)
           }
         if (touch->no_room || !posix_guarded_write_all (rest.address, piece))
           return false;
-        done += round_page (piece);
+        done += memory_page_bytes ((vm_address_t)rest.address, piece);
         rest = (struct memory){ rest.address + piece, rest.bytes - piece };
       }
   return true;

@@ -60,6 +60,42 @@ replace_behind_long_one (void *context)
   return NULL;
 }
 
+/* Sends the process server a request whose short regions each lie on two pages.  Returns the error
+   of the answer.  */
+static int
+ask_with_short_regions (void)
+{
+  enum { REGIONS = 9000, UNKNOWN_ID = 999 };
+  static struct
+  {
+    mach_msg_header_t head;
+    struct
+    {
+      mach_msg_type_t type;
+      vm_address_t address;
+    } items[REGIONS];
+  } request;
+  mig_reply_header_t reply = { 0 };
+
+  for (int i = 0; i < REGIONS; i++)
+    {
+      request.items[i].type
+          = (mach_msg_type_t){ .msgt_name = MACH_MSG_TYPE_CHAR, .msgt_size = 8, .msgt_number = 2 };
+      request.items[i].address = round_page ((vm_address_t)data + 1) - 1;
+    }
+  request.head = (mach_msg_header_t){
+    .msgh_bits = MACH_MSGH_BITS_COMPLEX
+                 | MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND, MACH_MSG_TYPE_MAKE_SEND_ONCE),
+    .msgh_remote_port = getproc (),
+    .msgh_local_port = mach_reply_port (),
+    .msgh_id = UNKNOWN_ID,
+  };
+  mach_msg (&request.head, MACH_SEND_MSG, sizeof request, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
+  mach_msg (&reply.Head, MACH_RCV_MSG | MACH_RCV_TIMEOUT, 0, sizeof reply,
+            request.head.msgh_local_port, SILENT_LIMIT_MS, MACH_PORT_NULL);
+  return reply.RetCode;
+}
+
 int
 main (void)
 {
@@ -72,5 +108,7 @@ main (void)
          "tmpfs counts the data of a user's waiting requests", "it does not");
   check (hoard_is_refused (replace_behind_long_one, MOST, BOTH_WAIT),
          "... and one long request apart", "one of two was refused");
+  int error = ask_with_short_regions ();
+  check (error == KERN_RESOURCE_SHORTAGE, "short regions count as their whole pages", "%d", error);
   return check_result ("posix-hoarded-requests");
 }
