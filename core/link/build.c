@@ -137,13 +137,23 @@ datagram_bytes (const struct session *s)
   return s->path.announced && s->queue.partly_sent == 0 ? s->path.base : s->path.bytes;
 }
 
+/* Returns whether a datagram of BYTES may carry messages.  With a full record each one would give
+   up the oldest, whose messages would then be sent again, without end.  */
+static bool
+has_room (struct session *s, uint64_t now, size_t bytes)
+{
+  return s->recovery.probes
+         || (s->recovery.flight_bytes + bytes <= s->congestion.window
+             && recovery_find_room (&s->recovery, s->alloc, now));
+}
+
 size_t
 session_build (struct session *s, uint64_t now, uint8_t *buffer, size_t capacity)
 {
   size_t datagram = datagram_bytes (s);
   uint32_t larger;
   bool ready = sendqueue_ready (&s->queue);
-  bool room = s->recovery.flight_bytes + datagram <= s->congestion.window || s->recovery.probes;
+  bool room = ready && has_room (s, now, datagram);
   bool due = !s->lazy_until || s->queue.lost_head || s->recovery.probes || s->ping
              || (s->unacked && s->ack_now);
   bool data = ready && room && due;

@@ -115,17 +115,21 @@ grow (struct recovery *r, const struct dr_alloc *alloc)
   r->capacity = capacity;
 }
 
+bool
+recovery_find_room (struct recovery *r, const struct dr_alloc *alloc, uint64_t now)
+{
+  if (r->next - r->base == r->capacity)
+    advance_base (r, now);
+  if (r->next - r->base == r->capacity)
+    grow (r, alloc);
+  return r->next - r->base < r->capacity;
+}
+
 static void
 make_room (struct recovery *r, const struct dr_alloc *alloc, uint64_t now,
            struct recovery_result *result)
 {
-  if (r->next - r->base < r->capacity)
-    return;
-  advance_base (r, now);
-  if (r->next - r->base < r->capacity)
-    return;
-  grow (r, alloc);
-  if (r->next - r->base < r->capacity)
+  if (recovery_find_room (r, alloc, now))
     return;
   lose (r, entry (r, r->base), result);
   result->lost_datagrams += !entry (r, r->base)->tries_path;

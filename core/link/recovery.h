@@ -66,6 +66,9 @@ enum dr_status recovery_init (struct recovery *r, const struct dr_alloc *alloc);
 /* Moves all fragments to LIST and frees the rest.  */
 void recovery_free (struct recovery *r, const struct dr_alloc *alloc, struct fragment_list *list);
 
+/* Returns whether another datagram can be recorded without giving up the oldest one.  */
+bool recovery_find_room (struct recovery *r, const struct dr_alloc *alloc, uint64_t now);
+
 /* Records that datagram number r->next was sent.  ELICITING: it asks for an acknowledgement, and
    its FRAGMENTS (may be NULL) belong to the record from now on.  Never fails: without memory for
    another record, the oldest datagram counts as lost, in RESULT.  */

@@ -236,6 +236,42 @@ many_allocations_fail (void **state)
     }
 }
 
+static bool
+one_has_arrived (struct world *w, void *ctx)
+{
+  return w->node[1].messages > 0;
+}
+
+/* The peer opens our window, and then acknowledges none of many short messages.  They all fit into
+   that window, but not into the record of sent datagrams.  */
+static void
+short_datagrams_come_to_an_end (void **state)
+{
+  enum { MESSAGES = 20000, LONG_BYTES = 40 << 20 };
+  static uint8_t datagram[UINT16_MAX];
+  struct link_address to;
+  struct world w;
+  unsigned sent = 0;
+
+  world_init (&w, 1, 2, NULL);
+  w.delay = 50 * MS;
+  w.jitter = 0;
+  world_connect (&w, 1, 0);
+  assert_int_equal (world_send (&w, 0, 1, 1, 1, LONG_BYTES), DR_OK);
+  assert_true (world_run (&w, w.now + 30 * S, one_has_arrived));
+  world_run (&w, w.now + 2 * w.delay, NULL);
+  for (unsigned i = 0; i < MESSAGES; i++)
+    {
+      assert_int_equal (world_send (&w, 0, 1, 0, 1, 9), DR_OK);
+      while (link_output (w.node[0].link, w.now, datagram, sizeof datagram, &to))
+        assert_true (++sent < 2 * MESSAGES);
+    }
+  /* These datagrams were lost, and the peer is honest again.  */
+  world_run (&w, w.now + 30 * S, NULL);
+  assert_int_equal (w.node[1].messages, 1 + MESSAGES);
+  world_free (&w);
+}
+
 int
 main (void)
 {
@@ -243,7 +279,7 @@ main (void)
     cmocka_unit_test (send_queue_bounds),     cmocka_unit_test (send_queue_shrinks),
     cmocka_unit_test (writable_comes_once),   cmocka_unit_test (limits_of_arguments),
     cmocka_unit_test (different_limits),      cmocka_unit_test (every_allocation_fails_once),
-    cmocka_unit_test (many_allocations_fail),
+    cmocka_unit_test (many_allocations_fail), cmocka_unit_test (short_datagrams_come_to_an_end),
   };
   return cmocka_run_group_tests (tests, NULL, NULL);
 }
