@@ -2,7 +2,7 @@
 # The small commands: Debian's busybox, unmodified and without its shell. busybox.config chooses the
 # commands. The linker takes the function of busybox-df.c in place of busybox's own.
 # busybox-exit.c reports lost output, and busybox-input.c lost input. busybox-vi.c guards the files
-# of vi.
+# of vi, and busybox-mv.c lets mv replace a directory.
 
 busybox_tree := $(B)/node/busybox
 
@@ -15,11 +15,11 @@ $(busybox_tree)/.compiled: $(B)/src/.busybox node/ports/busybox.config node/port
 	touch $@
 
 $(B)/node/root/bin/busybox: $(busybox_tree)/.compiled node/ports/busybox-df.c node/ports/busybox-exit.c \
-		node/ports/busybox-input.c node/ports/busybox-vi.c node/ports/busybox-wrap.h \
-		node/ports/lost-input.h $(NODE_LIBC)
+		node/ports/busybox-input.c node/ports/busybox-mv.c node/ports/busybox-vi.c \
+		node/ports/busybox-wrap.h node/ports/lost-input.h $(NODE_LIBC)
 	@mkdir -p $(@D)
 	$(NODE_CC) -O2 $(WARN) -o $@ $(filter %.c,$^) -Wl,--wrap=exit,--wrap=__stdio_write \
-		-Wl,--wrap=write,--wrap=close,--wrap=fclose,--wrap=xmove_fd \
+		-Wl,--wrap=write,--wrap=close,--wrap=fclose,--wrap=xmove_fd,--wrap=unlink \
 		-Wl,--wrap=fopen_or_warn,--wrap=xmalloc_readlink_or_warn \
 		-Wl,--wrap=read,--wrap=readdir,--wrap=__stdio_read \
 		-Wl,--wrap=rename,--wrap=xfork,--wrap=bb_copyfd_eof,--wrap=bb_verror_msg,--wrap=spawn_and_wait \
