@@ -21,6 +21,7 @@
 #define END_REQUEST_BYTES 65536
 #define ALL_ENTRIES (-1)
 #define NAME_BYTES 256
+#define WALKS_MAX 8 /* to the root, while directories on the way are moved */
 /* getcwd waits longer than this limit for a mount only if no other is the right one.  */
 #define MOUNT_LIMIT_MIN_MS 500
 #define MOUNT_LIMIT_MAX_MS 2000
@@ -368,6 +369,8 @@ name_of_mount (mach_port_t parent, struct place child, char *name)
   return scan_names (parent, true, child, name);
 }
 
+enum { NOT_BELOW_ROOT = INT_MIN, MOVED }; /* results beside the Hurd's errors */
+
 /* Finds the NAME of CHILD in PARENT.  The machine of another mount may be dead, so the first look
    waits for no mount for long.  CHILD's mount may be as slow as the step up from it, so the limit
    grows by that step's STEP_MS.  */
@@ -378,7 +381,7 @@ name_in_parent (mach_port_t parent, bool is_mount, struct place child, unsigned 
   int error;
 
   if (!is_mount)
-    return scan_names (parent, is_mount, child, name);
+    return (error = scan_names (parent, is_mount, child, name)) == HURD_ENOENT ? MOVED : error;
   posix_self ()->request_limit_ms = MIN (MOUNT_LIMIT_MIN_MS + step_ms, MOUNT_LIMIT_MAX_MS);
   error = name_of_mount (parent, child, name);
   posix_self ()->request_limit_ms = limit_ms;
@@ -429,12 +432,9 @@ go_up (mach_port_t *directory, bool *crossed)
   return 0;
 }
 
-/* Writes the path from ROOT to DIRECTORY to the end of BUFFER.  A mount of this machine itself
-   shows ROOT once more; WHOLE: the path includes that mount.  Takes DIRECTORY over.  Returns 0, an
-   error of the Hurd, or NOT_BELOW_ROOT.  */
-#define NOT_BELOW_ROOT INT_MIN
+/* Makes one try for path_to_root.  MOVED: a directory has left its parent meanwhile.  */
 static int
-path_to_root (mach_port_t directory, struct place root, bool whole, char *buffer, size_t *start)
+walk_to_root (mach_port_t directory, struct place root, bool whole, char *buffer, size_t *start)
 {
   struct place here, above;
   size_t at_root = SIZE_MAX; /* the last *START that was a path from ROOT */
@@ -468,6 +468,25 @@ path_to_root (mach_port_t directory, struct place root, bool whole, char *buffer
     return error;
   *start = at_root;
   return 0;
+}
+
+/* Writes the path from ROOT to DIRECTORY to the end of BUFFER.  A mount of this machine itself
+   shows ROOT once more; WHOLE: the path includes that mount.  Takes DIRECTORY over.  Returns 0, an
+   error of the Hurd, or NOT_BELOW_ROOT.  */
+static int
+path_to_root (mach_port_t directory, struct place root, bool whole, char *buffer, size_t *start)
+{
+  const size_t end = *start;
+  int error = MOVED;
+
+  for (int walks = 0; walks < WALKS_MAX && error == MOVED; walks++)
+    {
+      *start = end;
+      refer_port (directory);
+      error = walk_to_root (directory, root, whole, buffer, start);
+    }
+  drop_port (directory);
+  return error == MOVED ? HURD_ENOENT : error;
 }
 
 int

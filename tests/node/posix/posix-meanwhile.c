@@ -499,6 +499,33 @@ test_growing_listing (int names)
   system ("rm -r /tmp/growing");
 }
 
+static void *
+move_directory (void *unused)
+{
+  for (;;)
+    {
+      usleep (20000);
+      if (rename ("/tmp/moving/a/here", "/tmp/moving/b/here") != 0)
+        rename ("/tmp/moving/b/here", "/tmp/moving/a/here");
+    }
+  return NULL;
+}
+
+static int
+getcwd_beside_rename (void)
+{
+  char path[32];
+  pthread_t thread;
+
+  if (system ("mkdir -p /tmp/moving/a/here /tmp/moving/b") || chdir ("/tmp/moving/a/here")
+      || pthread_create (&thread, NULL, move_directory, NULL))
+    return 1;
+  for (int i = 0; i < 1000; i++)
+    if (!getcwd (path, sizeof path))
+      return 2;
+  return 0;
+}
+
 int
 main (int argc, char **argv)
 {
@@ -524,5 +551,6 @@ main (int argc, char **argv)
   check_end (abort_beside_fork, SIGABRT, "abort ends a process while another thread forks");
   check_end (setuid_beside_signals, 0, "setuid and membarrier return beside pthread_kill");
   check_child (signal_beside_bad_pointer, "a thread takes a signal that comes during an EFAULT");
+  check_child (getcwd_beside_rename, "getcwd finds a directory that is being moved");
   return check_result ("posix-meanwhile");
 }
