@@ -14,18 +14,27 @@
 #define ZEROES_BYTES 65536
 #define GATHER_MAX_BYTES 4096 /* longer vectors are gathered in memory from vm_allocate */
 
-/* Asks PORT whether a write at OFFSET appends to a regular FILE.  A stream is asked only once.  */
+/* Asks PORT whether a write at OFFSET begins at FILE's position.  A stream has none, and is asked
+   only once.  */
 static bool
-appends (struct open_port *file, mach_port_t port, loff_t offset)
+uses_position (struct open_port *file, mach_port_t port, loff_t offset)
 {
   loff_t position;
-  int modes;
 
   if (offset != AT_FILE_POSITION)
     return false;
   if (!file->is_stream)
     file->is_stream = PERSISTENT (io_seek (port, 0, SEEK_CUR, &position)) == HURD_ESPIPE;
-  return !file->is_stream
+  return !file->is_stream;
+}
+
+/* Asks PORT whether a write at OFFSET appends to a regular FILE.  */
+static bool
+appends (struct open_port *file, mach_port_t port, loff_t offset)
+{
+  int modes;
+
+  return uses_position (file, port, offset)
          && (PERSISTENT (io_get_openmodes (port, &modes)) != 0 || modes & HURD_O_APPEND)
          && has_type (port, S_IFREG);
 }
@@ -168,11 +177,11 @@ gather (char *buffer, const struct iovec *parts, size_t size)
   return true;
 }
 
-/* Writes the first SIZE bytes of PARTS, which fit into one message.  */
+/* Writes the first SIZE bytes of PARTS through PORT.  They fit into one message.  */
 static long
-write_together (struct open_port *file, const struct iovec *parts, size_t size, loff_t offset)
+write_together (struct open_port *file, mach_port_t port, const struct iovec *parts, size_t size,
+                loff_t offset)
 {
-  const mach_port_t port = record_locks_writer (file);
   char small[GATHER_MAX_BYTES];
   vm_address_t large = 0;
   long result;
@@ -187,6 +196,23 @@ write_together (struct open_port *file, const struct iovec *parts, size_t size, 
                : -EFAULT;
   if (large)
     vm_deallocate (mach_task_self (), large, size);
+  return result;
+}
+
+/* The same through FILE.  Under RLIMIT_FSIZE it takes the conch, so that no other writer moves the
+   position between the check and the write.  */
+static long
+write_short (struct open_port *file, const struct iovec *parts, size_t size, loff_t offset)
+{
+  const mach_port_t port = record_locks_writer (file);
+  mach_port_t own = size > 0 && limits_bound_files () && uses_position (file, port, offset)
+                        ? take_conch (port)
+                        : MACH_PORT_NULL;
+  long result = write_together (file, MACH_PORT_VALID (own) ? own : port, parts, size, offset);
+
+  if (result == -ENOLCK && MACH_PORT_VALID (own) && has_lost_conch (own))
+    result = write_together (file, port, parts, size, offset);
+  give_conch_back (own);
   return result;
 }
 
@@ -233,7 +259,7 @@ write_each (struct open_port *file, mach_port_t own, const struct iovec *parts, 
         if (!has_lost_conch (own))
           return total > 0 ? total : done;
         if (appends (file, port, offset))
-          return total > 0 ? total : write_together (file, parts, TRANSFER_MAX_BYTES, offset);
+          return total > 0 ? total : write_together (file, port, parts, TRANSFER_MAX_BYTES, offset);
         own = MACH_PORT_NULL;
         offset = start;
       }
@@ -248,14 +274,14 @@ posix_write_parts (struct open_port *file, const struct iovec *parts, int count,
   long result;
 
   if (size <= TRANSFER_MAX_BYTES)
-    return write_together (file, parts, size, offset);
+    return write_short (file, parts, size, offset);
   own = take_conch (record_locks_writer (file));
   if (!MACH_PORT_VALID (own))
     {
       if (count > 1 && socket_keeps_messages (file->port))
         return -EMSGSIZE;
       return appends (file, file->port, offset)
-                 ? write_together (file, parts, TRANSFER_MAX_BYTES, offset)
+                 ? write_short (file, parts, TRANSFER_MAX_BYTES, offset)
                  : write_each (file, MACH_PORT_NULL, parts, count, offset, offset);
     }
   result = write_each (file, own, parts, count, offset,

@@ -214,6 +214,12 @@ file_bytes_max (void)
   return posix_self ()->ignores_limits ? RLIM_INFINITY : resource_limits[RLIMIT_FSIZE].rlim_cur;
 }
 
+bool
+limits_bound_files (void)
+{
+  return file_bytes_max () != RLIM_INFINITY;
+}
+
 long
 limits_file_size (mach_port_t port, long size)
 {
@@ -290,7 +296,7 @@ limits_check_processor_time (long most_ms)
 
   if (limit.rlim_cur == RLIM_INFINITY)
     return most_ms;
-  struct processor_time used = usage_of_self ();
+  struct processor_time used = usage_of_task ();
   rlim_t seconds = (used.user_us + used.system_us) / US_PER_SECOND;
   if (seconds >= limit.rlim_max)
     signal_post (&(siginfo_t){ .si_signo = SIGKILL, .si_code = SI_KERNEL });

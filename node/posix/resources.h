@@ -27,6 +27,8 @@ bool crowd_allows_process (void);
    musl's fork calls this before it takes locks and blocks signals.  */
 void posix_pace_fork (void);
 void crowd_after_fork (void);
+/* Tells whether RLIMIT_FSIZE limits this thread's writes.  */
+bool limits_bound_files (void);
 /* Returns how many of SIZE bytes RLIMIT_FSIZE permits to write to PORT at OFFSET; -1 means the
    file's position.  If none, returns -EFBIG, and sends SIGXFSZ unless the running call has moved
    data.  Only regular files are limited.  */

@@ -86,12 +86,16 @@ thread_time (mach_port_t thread)
 }
 
 struct processor_time
+usage_of_task (void)
+{
+  return sum (usage_carried.self, task_time (mach_task_self ()));
+}
+
+struct processor_time
 usage_at_end (void)
 {
   /* This task's time is the parent's if it runs a child of vfork.  */
-  return posix_process.vforked != MACH_PORT_NULL
-             ? usage_carried.self
-             : sum (usage_carried.self, task_time (mach_task_self ()));
+  return posix_process.vforked != MACH_PORT_NULL ? usage_carried.self : usage_of_task ();
 }
 
 /* Programs read this clock often, so the kernel is asked once a tick at most.  */
@@ -105,7 +109,7 @@ usage_of_self (void)
     return usage_at_end ();
   /* The signal thread must not wait for a lock whose owner it may have suspended.  */
   if (posix_self ()->thread == signal_state.thread)
-    return sum (usage_carried.self, task_time (mach_task_self ()));
+    return usage_of_task ();
   tick = posix_tick_ns ();
 
   posix_lock (&known.lock);

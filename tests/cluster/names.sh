@@ -6,6 +6,9 @@
 boot 2
 on 1 'netmsg -s /' && on 2 'mkdir -p /m && settrans -ac /m netmsg node1' || bail_out "node 2 mounts node 1"
 
+equal "mv replaces an empty directory on another node, and no other" 'file old' \
+	"$(on 2 'cd /tmp; mkdir -p a b /m/tmp/a /m/tmp/b/old; touch a/file; mv a b /m/tmp 2>/dev/null
+		echo $(ls /m/tmp/a) $(ls /m/tmp/b)')"
 contains "named pipes in a mounted folder" '^PASSED' "$(on 2 90 '/tests/posix-fifos /m/tmp' | grep -v '^PASS ')"
 on 1 'mkfifo /tmp/pipe && (echo over there >/tmp/pipe &)' || bail_out "node 1 has a pipe"
 equal "a pipe from node 1 to node 2" 'over there' "$(on 2 'cat /m/tmp/pipe')"
@@ -19,6 +22,10 @@ equal "two nodes take turns, and open their pipes anew for each line" "$(seq 10)
 	"$(on 2 "timeout 20 sh -c 'for i in \$(seq 10); do read line </m/tmp/ask; echo \$line; echo \$line >/m/tmp/answer; done'")"
 on 1 'exec 3<>/tmp/pipe; echo ready >&3; (sleep 30 &)' && cluster switch delay 20 >/dev/null || bail_out "a slow pipe has data"
 equal "a wait that is shorter than the way there sees the data" 1 "$(on 2 '/tests/cluster/ready /m/tmp/pipe')"
+equal "writers at the same time keep ulimit -f" $'51200\n51200' \
+	"$(on 2 60 '(trap "" XFSZ; ulimit -f 100; cd /m/tmp; write() { dd if=/dev/zero bs=40000 count=1 2>/dev/null; }
+		for i in 1 2 3 4; do write >>appended & done; { write & write & write & wait; } >shared; wait
+		stat -c %s appended shared)')"
 cluster switch delay 500 >/dev/null
 equal "40 programs open a slow mount at the same time" "$(yes ok | head -n 40)" \
 	"$(on 2 60 '(for i in $(seq 40); do true </m && echo ok & done; wait) 2>&1 | cat')"

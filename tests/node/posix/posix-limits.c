@@ -302,6 +302,24 @@ processor_time (void)
   return WIFSIGNALED (status) && WTERMSIG (status) == SIGKILL ? 0 : 1;
 }
 
+static int
+processor_time_after_vfork (void)
+{
+  int status = 0;
+
+  signal (SIGXCPU, SIG_IGN);
+  alarm (0); /* with a timer, vfork is a fork */
+  if (vfork () == 0)
+    {
+      set (RLIMIT_CPU, 1, 1);
+      alarm (20);
+      for (;;)
+        ;
+    }
+  wait (&status);
+  return WIFSIGNALED (status) && WTERMSIG (status) == SIGKILL ? 0 : 1;
+}
+
 /* A new limit counts at once, although an earlier one has put the next SIGXCPU further off.  */
 static int
 lowered_processor_time (void)
@@ -441,6 +459,7 @@ main (int argc, char **argv)
   in_child ("reserved-memory-is-no-data", reserved_memory);
   in_child ("processes", processes);
   in_child ("processor-time", processor_time);
+  in_child ("processor-time-after-vfork", processor_time_after_vfork);
   in_child ("lowered-processor-time", lowered_processor_time);
   in_child ("stack-size", stack_size);
   in_child ("pending-signals", pending_signals);
