@@ -137,8 +137,8 @@ datagram_bytes (const struct session *s)
   return s->path.announced && s->queue.partly_sent == 0 ? s->path.base : s->path.bytes;
 }
 
-/* Returns whether a datagram of BYTES may carry messages.  With a full record each one would give
-   up the oldest, whose messages would then be sent again, without end.  */
+/* Returns whether a datagram of BYTES may carry messages.  If the record of sent datagrams is
+   full, a new one would push out the oldest.  Its messages would be sent again, without end.  */
 static bool
 has_room (struct session *s, uint64_t now, size_t bytes)
 {

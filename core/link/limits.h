@@ -9,7 +9,7 @@
 /* Protocol.  */
 /* Of the whole protocol, with the frames of core/rights.  Other versions get no answer.
    The inputs in the handshake fuzzer's corpus contain this number, too.  */
-#define LINK_VERSION 7u
+#define LINK_VERSION 8u
 #define LINK_PROLOGUE "drove link 1"
 #define LINK_TAG_BYTES 16u
 #define LINK_CIPHER_KEY_BYTES 32u

@@ -205,3 +205,19 @@ arrival_accepted (struct rights *r, struct session *s, const struct frame *f)
   port_touch (r, port);
   return DR_OK;
 }
+
+enum dr_status
+arrival_query_frame (struct rights *r, struct session *s, const struct frame *f)
+{
+  if (f->type == FRAME_ACCEPT_QUERY)
+    {
+      struct frame answer = { .type = FRAME_ACCEPTS_SENT, .handle = f->handle, .id = f->id };
+      struct note *note = note_new (r, s->id, 0, &answer);
+      note_post (r, note);
+      return note ? DR_OK : DR_NO_MEMORY;
+    }
+  struct port *port = port_by_handle (r, f->handle);
+  if (port && port->back_early && port->leaving_to == s->id && port->token == f->id)
+    transit_wake_early_frames (r, port);
+  return DR_OK;
+}

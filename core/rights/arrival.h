@@ -23,5 +23,7 @@ void arrival_closed (struct rights *r, struct port *port, uint32_t name);
 void arrival_refuse (struct rights *r, struct port *port);
 /* Acts on ACCEPT: a receive right that this node sent has arrived at S.  */
 enum dr_status arrival_accepted (struct rights *r, struct session *s, const struct frame *f);
+/* Acts on ACCEPT_QUERY and its answer.  */
+enum dr_status arrival_query_frame (struct rights *r, struct session *s, const struct frame *f);
 
 #endif

@@ -35,6 +35,9 @@ take_control (struct rights *r, struct session *s, uint64_t stream, const struct
       return loops_frame (r, s, f);
     case FRAME_ACCEPT:
       return arrival_accepted (r, s, f);
+    case FRAME_ACCEPT_QUERY:
+    case FRAME_ACCEPTS_SENT:
+      return arrival_query_frame (r, s, f);
     case FRAME_SPARES_QUERY:
     case FRAME_SPARES_WANTED:
       return spares_frame (r, s, f);

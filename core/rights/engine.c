@@ -16,7 +16,6 @@
 #include "core/rights/root.h"
 #include "core/rights/route.h"
 #include "core/rights/spares.h"
-#include "core/rights/transit.h"
 #include "core/rights/transmit.h"
 #include "core/rights/update.h"
 
@@ -69,7 +68,7 @@ rights_create (const struct rights_config *config, const struct dr_alloc *alloc,
   struct list *lists[]
       = { &r->sessions, &r->ports,   &r->handoffs, &r->claims,  &r->grants, &r->pendings,
           &r->notes,    &r->roots,   &r->work,     &r->touched, &r->timed,  &r->doomed,
-          &r->blocked,  &r->waiting, &r->delayed,  &r->early,   &r->hopping };
+          &r->blocked,  &r->waiting, &r->delayed,  &r->hopping };
   for (size_t i = 0; i < sizeof lists / sizeof *lists; i++)
     list_init (lists[i]);
   for (size_t i = 0; i < CONNECTING_LISTS; i++)
@@ -244,7 +243,6 @@ rights_tick (struct rights *r, uint64_t now)
     r->retry_at = RIGHTS_NEVER;
   handoff_tick (r);
   remnants_tick (r);
-  transit_tick (r);
   loops_tick (r);
   LIST_EACH (s, &r->sessions, struct session, node)
     {
@@ -258,8 +256,7 @@ rights_tick (struct rights *r, uint64_t now)
 uint64_t
 rights_deadline (const struct rights *r)
 {
-  const uint64_t times[]
-      = { handoff_deadline (r), remnants_deadline (r), transit_deadline (r), loops_deadline (r) };
+  const uint64_t times[] = { handoff_deadline (r), remnants_deadline (r), loops_deadline (r) };
   uint64_t at = r->retry_at;
   for (size_t i = 0; i < sizeof times / sizeof *times; i++)
     if (times[i] < at)

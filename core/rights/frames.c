@@ -202,6 +202,8 @@ fields_of (uint8_t type)
     case FRAME_GRANT:
       return KNOWN | HAS_HANDLE | HAS_KEY | HAS_ID;
     case FRAME_UNGRANT:
+    case FRAME_ACCEPT_QUERY:
+    case FRAME_ACCEPTS_SENT:
       return KNOWN | HAS_HANDLE | HAS_ID;
     case FRAME_SPARES_QUERY:
     case FRAME_SPARES_WANTED:

@@ -41,7 +41,9 @@ enum frame_type {
   FRAME_SPARE,         /* handle, the spare's handle or 0: one reference to the spare */
   FRAME_CLAIMED_BACK,  /* as CLAIMED, and the claimant's own handle to which the sender relays */
   FRAME_HOPS,          /* handle, count: the port's messages are passed on so often; see loops.h */
-  FRAME_LAST = FRAME_HOPS
+  FRAME_ACCEPT_QUERY,  /* handle, number: asks for ACCEPTS_SENT; see transit_back_early */
+  FRAME_ACCEPTS_SENT,  /* the same fields: no ACCEPT for an earlier receive right follows */
+  FRAME_LAST = FRAME_ACCEPTS_SENT
 };
 
 #define FRAME_CONTROL_BYTES_MAX 256u

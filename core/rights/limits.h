@@ -32,10 +32,6 @@
    Only that proxy lets this node notice the ring, which would otherwise move for ever.  */
 #define REMNANT_DELAY_US 5000000
 
-/* A receive right that comes back early waits so long for the ACCEPT (transit.h).  Only a copy
-   waits longer.  Three nodes could otherwise wait for each other's ACCEPT for ever.  */
-#define BACK_EARLY_US 30000000
-
 /* A route through so many nodes that only pass messages on counts as a loop (loops.h).  All nodes
    must use the same number.  */
 #define LOOP_HOPS 64

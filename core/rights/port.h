@@ -65,7 +65,7 @@ struct port
   struct port *keeper;      /* has this record as a spare; NULL: none */
   struct quota *quota;      /* in which the spares of a home node count; else NULL */
 
-  struct list delayed; /* in rights.delayed (remnant_delay), or in rights.early */
+  struct list delayed; /* in rights.delayed: see remnant_delay */
   uint64_t delayed_until;
 
   uint64_t asker;                  /* the session of rights_answers_go_to, or 0 */
@@ -75,7 +75,7 @@ struct port
   struct list claims;        /* our claims under way that look for a new route */
   struct import *route;      /* the import that messages are sent to; NULL: not known yet */
   struct import *next_route; /* the route after the flush */
-  uint64_t token;            /* of the flush under way */
+  uint64_t token;            /* of the flush under way; while `back_early`, of ACCEPT_QUERY */
   uint32_t refs;             /* message slots that name the port */
   bool unflushed;            /* a former home node may still have messages of ours */
   bool end_awaited;          /* see makes_end_awaited in rights.h */

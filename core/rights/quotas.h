@@ -4,8 +4,8 @@
    sessions.  Each home node has its own, because a home node can keep its claims open.
 
    With this node as the home node, a quota counts the spares of the granter's ports (spares.h).
-   With the granter as the home node, it counts the ports that the granter has sent to ports which
-   are out of reach (carriers.h).  */
+   With the granter as the home node, it counts the granter's receive rights that wait inside
+   proxies (carriers.h).  */
 #ifndef DR_RIGHTS_QUOTAS_H
 #define DR_RIGHTS_QUOTAS_H
 

@@ -172,19 +172,20 @@ must_ask (struct arrival *v)
   return st;
 }
 
-/* Returns whether the message brings back a receive right whose leaving is not confirmed yet.  */
-static bool
-is_back_early (struct arrival *v)
+/* DR_AGAIN: the message brings back a receive right whose leaving is not confirmed yet.  */
+static enum dr_status
+await_accepts (struct arrival *v)
 {
-  for (uint32_t i = 0; i < v->slots; i++)
+  enum dr_status st = DR_OK;
+  for (uint32_t i = 0; i < v->slots && st == DR_OK; i++)
     if (v->descs[i].kind == DESC_RECEIVE)
       {
         struct identity identity = desc_receive_identity (v->r, &v->descs[i]);
         struct port *port = port_by_identity (v->r, &identity);
-        if (port && transit_back_early (v->r, port, v->s, v->head.handle))
-          return true;
+        if (port)
+          st = transit_back_early (v->r, port, v->s, v->head.handle);
       }
-  return false;
+  return st;
 }
 
 /* Decides whether a message with receive rights is destroyed.  Nobody could ever receive one that
@@ -383,8 +384,8 @@ receive_message (struct rights *r, struct session *s, struct dr_buf *frame)
     st = DR_NO_MEMORY;
   else if (!read_descs (&v) || !read_contents (&v))
     st = DR_PEER_FAULT;
-  else if (!(st = must_ask (&v)))
-    st = is_back_early (&v) ? DR_AGAIN : arrival_resolve (&v);
+  else if (!(st = must_ask (&v)) && !(st = await_accepts (&v)))
+    st = arrival_resolve (&v);
   if (st)
     arrival_undo (&v);
   else

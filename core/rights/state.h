@@ -56,7 +56,6 @@ struct rights
   struct list sessions, ports, handoffs, claims, grants, pendings, notes, roots;
   struct list timed;   /* claims with a deadline, the next one first */
   struct list delayed; /* ports that may not become remnants yet, the next one first */
-  struct list early;   /* ports whose receive right is back early, the oldest first */
   struct list hopping; /* ports that wait to pass HOPS on to their contents, */
   uint64_t hopping_at; /* and the time of the next step */
   struct list connecting[CONNECTING_LISTS]; /* claims that wait for a session, by their home node */

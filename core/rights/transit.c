@@ -4,7 +4,7 @@
 #include "core/rights/carriers.h"
 #include "core/rights/exports.h"
 #include "core/rights/imports.h"
-#include "core/rights/limits.h"
+#include "core/rights/note.h"
 #include "core/rights/queue.h"
 #include "core/rights/route.h"
 
@@ -34,22 +34,20 @@ transit_send (struct rights *r, struct port *port, struct session *s)
   session_pass (s, 1);
 }
 
-/* No frame waits any more for the ACCEPT of PORT, which is back early.  */
-static void
-wake_early_frames (struct rights *r, struct port *port)
+void
+transit_wake_early_frames (struct rights *r, struct port *port)
 {
   struct port *waits = port_by_handle (r, port->carrier);
   if (waits)
     exports_wake_deferred (r, waits);
   port->carrier = 0;
-  list_remove (&port->delayed);
 }
 
 void
 transit_end (struct rights *r, struct port *port)
 {
   if (port->back_early)
-    wake_early_frames (r, port);
+    transit_wake_early_frames (r, port);
   if (port->leaving_to)
     session_passed (r, port->leaving_to, 1);
   port->leaving = port->back_early = false;
@@ -111,33 +109,22 @@ transit_route_lost (struct rights *r, struct port *port)
   route_changed (r, port);
 }
 
-bool
+enum dr_status
 transit_back_early (struct rights *r, struct port *port, const struct session *s, uint64_t at)
 {
-  if (!port->leaving_to || port->leaving_to == s->id || (port->back_early && port->carrier != at))
-    return false;
+  if (!port->leaving_to || port->leaving_to == s->id)
+    return DR_OK;
   if (port->back_early)
-    return true;
+    return port->carrier == at ? DR_AGAIN : DR_OK;
+  struct frame query = { .type = FRAME_ACCEPT_QUERY, .handle = port->handle, .id = ++r->last_id };
+  struct note *note = note_new (r, port->leaving_to, 0, &query);
+  if (!note)
+    return DR_NO_MEMORY;
+  note_post (r, note);
   port->back_early = true;
   port->carrier = at;
-  port->delayed_until = r->now + BACK_EARLY_US;
-  list_remove (&port->delayed);
-  list_append (&r->early, &port->delayed);
-  return true;
-}
-
-uint64_t
-transit_deadline (const struct rights *r)
-{
-  return list_empty (&r->early) ? RIGHTS_NEVER
-                                : CONTAINER (r->early.next, struct port, delayed)->delayed_until;
-}
-
-void
-transit_tick (struct rights *r)
-{
-  while (!list_empty (&r->early) && transit_deadline (r) <= r->now)
-    wake_early_frames (r, CONTAINER (r->early.next, struct port, delayed));
+  port->token = query.id;
+  return DR_AGAIN;
 }
 
 bool

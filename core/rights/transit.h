@@ -20,15 +20,17 @@ void transit_arrive (struct rights *r, struct port *port);
 void transit_marker_is_back (struct rights *r, const struct export *e);
 /* The port's route, or its next one, has ended.  Our marker may be lost with it.  */
 void transit_route_lost (struct rights *r, struct port *port);
-/* Returns whether a frame of S to the handle AT must wait for an ACCEPT.  The frame brings back a
-   receive right that we have sent to another node.  That node's ACCEPT gives us a route, and our
-   marker needs the route to find a forgery.  transit_end wakes the frame.  Frames wait at one
-   handle only.  */
-bool transit_back_early (struct rights *r, struct port *port, const struct session *s, uint64_t at);
-/* Wakes the frames that have waited for BACK_EARLY_US.  Their rights arrive dead.  */
-void transit_tick (struct rights *r);
-/* Returns the time at which that is next due, or RIGHTS_NEVER.  */
-uint64_t transit_deadline (const struct rights *r);
+/* Returns DR_AGAIN if a frame of S to the handle AT must wait for an ACCEPT, else DR_OK or
+   DR_NO_MEMORY.  The frame brings back a receive right that we have sent to another node.  That
+   node's ACCEPT gives us a route, and our marker needs the route to find a forgery.  Frames wait at
+   one handle only.
+
+   The right may also be a copy, and then the ACCEPT may never come.  So this sends ACCEPT_QUERY.
+   If the right is true, the ACCEPT is under way, and arrives before the answer.  */
+enum dr_status transit_back_early (struct rights *r, struct port *port, const struct session *s,
+                                   uint64_t at);
+/* No frame waits any more for the ACCEPT of PORT, which is back early.  */
+void transit_wake_early_frames (struct rights *r, struct port *port);
 /* Returns whether the arriving receive right may be a forgery.  That is so if it has not come from
    the node on our route, and our marker is still under way.  */
 bool transit_in_doubt (const struct port *port);

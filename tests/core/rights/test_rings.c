@@ -183,8 +183,14 @@ a_copy_does_not_wait_for_ever (void **state)
   unsigned delivered = node.delivered;
   give_receive_right (THIRD, node.root, port_of (HOSTILE, INNER, WIRE_RECEIVE));
   assert_int_equal (node.delivered, delivered);
-  rights_tick (node.rights, node.now_us += BACK_EARLY_US);
-  act ();
+  struct frame answer = node.last[HONEST][FRAME_ACCEPT_QUERY];
+  answer.type = FRAME_ACCEPTS_SENT;
+  assert_int_equal (give_frame (HOSTILE, answer), DR_OK);
+  struct frame stale = answer;
+  stale.id--;
+  assert_int_equal (give_frame (HONEST, stale), DR_OK);
+  assert_int_equal (node.delivered, delivered);
+  assert_int_equal (give_frame (HONEST, answer), DR_OK);
   assert_int_equal (node.delivered, delivered + 1);
   assert_int_equal (node.sent[THIRD][FRAME_DEAD], 1);
   end ();
