@@ -296,8 +296,7 @@ limits_check_processor_time (long most_ms)
 
   if (limit.rlim_cur == RLIM_INFINITY)
     return most_ms;
-  struct processor_time used = usage_of_task ();
-  rlim_t seconds = (used.user_us + used.system_us) / US_PER_SECOND;
+  rlim_t seconds = usage_against_limit_us () / US_PER_SECOND;
   if (seconds >= limit.rlim_max)
     signal_post (&(siginfo_t){ .si_signo = SIGKILL, .si_code = SI_KERNEL });
   /* The program may just have set another limit.  */

@@ -443,8 +443,10 @@ serve (void *unused)
       __atomic_store_n (&is_woken, false, __ATOMIC_SEQ_CST);
       posix_lock (&at_work);
       signal_hand_on ();
+      /* Under the lock, so that a child of vfork does not end between its limit and its time.  */
+      long wait_ms = limits_check_processor_time (signal_timers_wait_ms ());
       posix_unlock (&at_work);
-      long wait_ms = signal_kicks_wait_ms (limits_check_processor_time (signal_timers_wait_ms ()));
+      wait_ms = signal_kicks_wait_ms (wait_ms);
       mach_msg_return_t result = mach_msg (
           (mach_msg_header_t *)request, MACH_RCV_MSG | (wait_ms < 0 ? 0 : MACH_RCV_TIMEOUT), 0,
           sizeof request, signal_state.port_set, wait_ms < 0 ? 0 : wait_ms, MACH_PORT_NULL);

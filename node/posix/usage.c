@@ -31,6 +31,7 @@ static struct
   posix_lock_t lock;
   long tick_ns;               /* the tick at which the kernel was asked */
   struct processor_time time; /* of this task */
+  long parents_us;            /* in a child of vfork: that time when a limit was first checked */
 } known;
 
 static long
@@ -85,7 +86,7 @@ thread_time (mach_port_t thread)
   return (struct processor_time){ us_of (info.user_time), us_of (info.system_time) };
 }
 
-struct processor_time
+static struct processor_time
 usage_of_task (void)
 {
   return sum (usage_carried.self, task_time (mach_task_self ()));
@@ -122,6 +123,19 @@ usage_of_self (void)
   result = known.time;
   posix_unlock (&known.lock);
   return sum (usage_carried.self, result);
+}
+
+long
+usage_against_limit_us (void)
+{
+  struct processor_time used = usage_of_task ();
+  long us = used.user_us + used.system_us;
+
+  if (posix_process.vforked == MACH_PORT_NULL)
+    return us;
+  if (known.parents_us == 0)
+    known.parents_us = us;
+  return us - known.parents_us;
 }
 
 void

@@ -24,8 +24,9 @@ extern struct usage_carried usage_carried;
 struct processor_time usage_of_self (void);
 /* The same for a program that is about to end.  Does not open the clock's page.  */
 struct processor_time usage_at_end (void);
-/* The same, but a child of vfork also gets the time of its parent's program.  Takes no lock.  */
-struct processor_time usage_of_task (void);
+/* Returns the microseconds that count against RLIMIT_CPU.  In a child of vfork they begin with the
+   first call.  Only the signal thread calls this.  */
+long usage_against_limit_us (void);
 #define USAGE_NOTABLE_KIB 4096 /* a smaller peak of memory is not worth a request */
 /* Notes how much memory the process has now, if BYTES are enough to hide a peak.  */
 void usage_before_unmapping (unsigned long bytes);

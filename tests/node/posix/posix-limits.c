@@ -317,7 +317,13 @@ processor_time_after_vfork (void)
         ;
     }
   wait (&status);
-  return WIFSIGNALED (status) && WTERMSIG (status) == SIGKILL ? 0 : 1;
+  if (!WIFSIGNALED (status) || WTERMSIG (status) != SIGKILL)
+    return 1;
+  /* That second now counts for us, but not for the next child.  */
+  if (vfork () == 0)
+    _exit (set (RLIMIT_CPU, 1, 1) || usleep (300000));
+  wait (&status);
+  return status == 0 ? 0 : 2;
 }
 
 /* A new limit counts at once, although an earlier one has put the next SIGXCPU further off.  */
