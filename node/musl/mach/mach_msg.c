@@ -293,7 +293,8 @@ insist (struct posix_thread *self, mach_msg_header_t *message, mach_msg_size_t s
 }
 
 /* MIG's stubs believe any address or name in a reply that is not complex.  They also ignore a right
-   to answer the reply.  And a server that passed MIG_NO_REPLY on would keep its own request for ever.  */
+   to answer the reply.  And a server that passed MIG_NO_REPLY on would keep its own request for
+   ever.  */
 static void
 check_reply (mach_msg_header_t *reply)
 {
