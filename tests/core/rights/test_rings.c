@@ -196,6 +196,28 @@ a_copy_does_not_wait_for_ever (void **state)
   end ();
 }
 
+/* Both frames come in one datagram, so the ACCEPT is not sent yet.  */
+static void
+the_answer_to_a_query_follows_the_accept (void **state)
+{
+  struct frame query = { .type = FRAME_ACCEPT_QUERY, .handle = INNER, .id = 1 };
+  struct rights_action a;
+
+  begin ((struct rights_budget){ 0 });
+  node.in_datagram = true;
+  move_here (INNER, node.root);
+  assert_int_equal (give_frame (HOSTILE, query), DR_OK);
+  while (node.sent[HOSTILE][FRAME_ACCEPTS_SENT] == 0)
+    {
+      assert_true (rights_next (node.rights, &a));
+      if (a.kind == RIGHTS_SEND)
+        note_frame (&a);
+    }
+  assert_int_equal (node.sent[HOSTILE][FRAME_ACCEPT], 1);
+  assert_int_equal (node.last[HOSTILE][FRAME_ACCEPTS_SENT].id, query.id);
+  end ();
+}
+
 /* The engine could not tell to which port a message by a spare goes.  */
 static void
 a_restricted_peer_gets_no_spare (void **state)
@@ -266,6 +288,7 @@ main (void)
     cmocka_unit_test (a_task_can_unpack_its_ports),
     cmocka_unit_test (a_forged_right_passes_hops_only_to_its_giver),
     cmocka_unit_test (a_copy_does_not_wait_for_ever),
+    cmocka_unit_test (the_answer_to_a_query_follows_the_accept),
     cmocka_unit_test (a_restricted_peer_gets_no_spare),
     cmocka_unit_test (ports_inside_a_proxy_have_a_budget),
     cmocka_unit_test (one_frame_causes_few_frames_at_a_time),
