@@ -3,18 +3,20 @@
    know, and its memory does not grow.
 
    Input: whether to mix in the datagrams of a real handshake (1 byte), then datagrams: length (2
-   bytes), bytes.  */
+   bytes), bytes.  The version INPUT_VERSION in a datagram stands for the present one, so the corpus
+   stays valid when the protocol changes.  */
 #include <stdlib.h>
 #include <string.h>
 
 #include <sodium.h>
 
+#include "core/link/limits.h"
 #include "core/link/link.h"
 #include "fuzz/heap.h"
 
 int LLVMFuzzerTestOneInput (const uint8_t *data, size_t size);
 
-enum { DATAGRAM_BYTES = 2048 };
+enum { DATAGRAM_BYTES = 2048, INPUT_VERSION = 4 };
 
 static uint64_t random_state;
 
@@ -93,6 +95,8 @@ LLVMFuzzerTestOneInput (const uint8_t *data, size_t size)
       if (bytes > size)
         bytes = size;
       memcpy (datagram, data, bytes);
+      if (bytes > 1)
+        datagram[1] += LINK_VERSION - INPUT_VERSION;
       link_input (b, now, &nowhere, datagram, bytes);
       data += bytes;
       size -= bytes;

@@ -7,8 +7,7 @@
 #include <stdint.h>
 
 /* Protocol.  */
-/* Of the whole protocol, with the frames of core/rights.  Other versions get no answer.
-   The inputs in the handshake fuzzer's corpus contain this number, too.  */
+/* Of the whole protocol, with the frames of core/rights.  Other versions get no answer.  */
 #define LINK_VERSION 8u
 #define LINK_PROLOGUE "drove link 1"
 #define LINK_TAG_BYTES 16u
