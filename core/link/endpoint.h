@@ -86,7 +86,8 @@ struct link_peer
   bool owed;    /* link_connect's event was not taken yet */
   bool greeted; /* its greeting came after the last session began or the last attempt failed */
   uint64_t give_up_time;
-  uint64_t hurry_until; /* see link_hurry */
+  uint64_t hurry_until;  /* see link_hurry */
+  uint64_t greeting_due; /* the next greeting causes its initiation at this time, or later */
   struct attempt attempt;
   struct half_open half_open[LINK_HALF_OPEN_MAX];
   uint64_t counter; /* of our initiations */

@@ -457,7 +457,8 @@ accept_initiation (struct link_peer *p, const struct link_address *from, struct 
 }
 
 /* A greeting may be an old one that an attacker has kept, so it ends no session.  Only the response
-   to our own initiation proves that the peer has restarted.  */
+   to our own initiation proves that the peer has restarted.  Greetings cause initiations no faster
+   than silence does, because the peer can make each one cost many key exchanges.  */
 static void
 take_greeting (struct link_peer *p, const struct initiation_payload *i)
 {
@@ -466,7 +467,10 @@ take_greeting (struct link_peer *p, const struct initiation_payload *i)
   if (p->attempt.retry_time)
     handshake_hurry (p);
   else if (p->session && p->session->terms.peer_epoch != i->epoch)
-    handshake_start (p);
+    {
+      p->attempt.retry_time = greater (p->link->now, p->greeting_due);
+      p->greeting_due = p->attempt.retry_time + LINK_RETRY_US;
+    }
 }
 
 static struct link_peer *

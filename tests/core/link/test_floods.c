@@ -7,6 +7,7 @@
 
 #include <cmocka.h>
 
+#include "core/link/endpoint.h"
 #include "core/link/guard.h"
 #include "core/link/packet.h"
 #include "tests/core/link/recorder.h"
@@ -157,6 +158,37 @@ cookie_replies_come_to_an_end (void **state)
   world_free (&w);
 }
 
+/* Node 1 keeps its session, and claims a restart every 25 ms.  Each initiation of node 0 would let
+   it have LINK_RESPONSES_PER_TRY responses examined.  The last greeting is true.  */
+static void
+flood_of_greetings (void **state)
+{
+  enum { SECONDS = 5 };
+  struct world w;
+  world_init (&w, 22, 2, NULL);
+  world_connect (&w, 0, 1);
+  world_run (&w, w.now + S, NULL);
+  uint64_t *epoch = &w.node[1].link->config.epoch, true_epoch = *epoch;
+  uint64_t before = w.node[0].peer[1]->counter;
+  for (uint64_t end = w.now + SECONDS * S; w.now < end;)
+    {
+      *epoch = world_random (&w.random);
+      handshake_greet (w.node[1].peer[0]);
+      *epoch = true_epoch;
+      world_run (&w, w.now + 25 * MS, NULL);
+    }
+  assert_in_range (w.node[0].peer[1]->counter - before, 1, 1 + SECONDS * S / LINK_RETRY_US);
+  assert_int_equal (w.node[0].downs[1], 0);
+
+  world_stop (&w, 1);
+  world_start (&w, 1);
+  link_greet (w.node[1].peer[0]);
+  world_run (&w, w.now + LINK_RETRY_US + 100 * MS, NULL);
+  assert_int_equal (w.node[0].downs[1], 1);
+  world_works (&w, 0, 1);
+  world_free (&w);
+}
+
 int
 main (void)
 {
@@ -165,6 +197,7 @@ main (void)
     cmocka_unit_test (replays_of_many_epochs),
     cmocka_unit_test (flood_in_the_name_of_a_peer),
     cmocka_unit_test (cookie_replies_come_to_an_end),
+    cmocka_unit_test (flood_of_greetings),
   };
   return cmocka_run_group_tests (tests, NULL, NULL);
 }
