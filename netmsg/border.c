@@ -376,7 +376,7 @@ border_refuse (mach_msg_header_t *message, int error)
 
 /* Refuses to link or move a file into another machine.  The request has a right to the file or to
    the other directory, with all that the program may do there.  A peer can leave its port without a
-   route for a while, and the request then goes to the machine that supplies the next route.  */
+   route for a while, or lend it to another machine.  Nobody knows then where the request will go.  */
 static bool
 crosses (struct service *service, mach_msg_header_t *message, unsigned index)
 {
@@ -433,9 +433,10 @@ guard_translators_parent (struct service *service, mach_msg_header_t *message)
 {
   const struct member *member = sessions_by_port (service, message->msgh_local_port);
 
-  if (member != NULL && sees_all_parents (service, member))
+  if (member != NULL && sees_all_parents (service, member)
+      && !sessions_is_relayed (service, message->msgh_local_port))
     return;
-  /* Without a confirmed route the peer is unknown, and path= may confine it.  */
+  /* path= may confine an unknown peer.  */
   if (member == NULL || !sees_parents (service, member)
       || !parents_note (&service->parents, service->bridge, message))
     keep_back (message, ITEM_PARENT);
@@ -471,6 +472,8 @@ border_take (struct service *service, mach_msg_header_t *message)
     case SOCKET_SEND:
       return names_local_socket (service, message);
     case FILE_REPARENT:
+      if (sessions_by_port (service, message->msgh_local_port) == NULL) /* see crosses */
+        return border_refuse (message, WIRE_EIO);
       if (!parents_note (&service->parents, service->bridge, message))
         return border_refuse (message, WIRE_ENOMEM);
       return false;

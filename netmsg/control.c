@@ -237,16 +237,20 @@ S_netmsg_peer (mach_port_t control, mach_port_t port, netmsg_text_t name, int *p
                int *trusted)
 {
   const struct member *member;
+  uint32_t proxy;
 
   if (!may_control (control))
     return WIRE_EPERM;
   bridge_enter (running->bridge);
   member = sessions_by_port (running, port);
+  bool is_unknown = member == NULL && bridge_note (running->bridge, port, &proxy) != NULL;
   memset (name, 0, NETMSG_TEXT_BYTES);
   if (member != NULL)
     snprintf (name, NETMSG_TEXT_BYTES, "%s", member->peer->name);
   *programs = member != NULL ? (int)member->peer->programs : 0;
   bridge_leave (running->bridge);
+  if (is_unknown)
+    return WIRE_EIO;
   *trusted = member != NULL && !member->peer->read_only
              && (*programs > 0 || root_is_administrator (member->peer));
   mach_port_deallocate (mach_task_self (), port);

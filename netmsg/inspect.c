@@ -29,15 +29,6 @@ session_of (const struct member *member)
 }
 
 /* The caller has entered the bridge.  */
-static bool
-is_relayed (struct service *service, mach_port_t port)
-{
-  uint32_t proxy;
-
-  return bridge_note (service->bridge, port, &proxy) != NULL
-         && rights_proxy_is_relayed (bridge_rights (service->bridge), proxy);
-}
-
 static int
 run_program (struct service *service, struct member *member, mach_msg_header_t *request,
              struct delivery *delivery)
@@ -49,7 +40,7 @@ run_program (struct service *service, struct member *member, mach_msg_header_t *
 
   bridge_enter (service->bridge);
   home_member = sessions_by_port (service, process);
-  bool home_is_hidden = is_relayed (service, process);
+  bool home_is_hidden = sessions_is_relayed (service, process);
   asking = session_of (member);
   home = session_of (home_member);
   file_cache_serve_program (service, request);

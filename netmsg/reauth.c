@@ -158,7 +158,7 @@ reauthenticate (struct job *job)
   free (work);
 }
 
-/* A proxy has no peer until its home node has confirmed a route.  */
+/* A proxy can lack a peer; see sessions_by_port.  */
 static struct job_owner *
 owner_of (struct service *service, mach_port_t file)
 {

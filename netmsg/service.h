@@ -184,8 +184,11 @@ void sessions_greet (struct service *service);
 void sessions_connect (struct service *service, struct member *member);
 struct member *sessions_by_number (struct service *service, uint64_t session);
 struct member *sessions_by_key (struct service *service, const struct rights_key *key);
-/* Returns the peer that receives from PORT, a name of a proxy port. NULL: it is no proxy port.  */
+/* Returns the peer that receives from PORT.  NULL: PORT is no proxy port, or has no route, or its
+   receive right has moved between machines.  Such a port can be an enemy's, whoever has it now.  */
 struct member *sessions_by_port (struct service *service, mach_port_t port);
+/* Returns whether that peer has said that it is only a relay.  */
+bool sessions_is_relayed (struct service *service, mach_port_t port);
 /* Returns the round trip to that peer, or 0 if it is not known.  */
 uint64_t sessions_round_trip_us (struct service *service, mach_port_t port);
 void sessions_driver (struct service *service, struct bridge_driver *driver);

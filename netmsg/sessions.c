@@ -80,9 +80,22 @@ sessions_by_key (struct service *service, const struct rights_key *key)
 struct member *
 sessions_by_port (struct service *service, mach_port_t port)
 {
+  struct rights *rights = bridge_rights (service->bridge);
   struct rights_key key;
+  uint32_t proxy;
 
-  return bridge_home (service->bridge, port, &key) ? sessions_by_key (service, &key) : NULL;
+  if (bridge_note (service->bridge, port, &proxy) == NULL || rights_proxy_has_moved (rights, proxy))
+    return NULL;
+  return rights_proxy_home (rights, proxy, &key) ? sessions_by_key (service, &key) : NULL;
+}
+
+bool
+sessions_is_relayed (struct service *service, mach_port_t port)
+{
+  uint32_t proxy;
+
+  return bridge_note (service->bridge, port, &proxy) != NULL
+         && rights_proxy_is_relayed (bridge_rights (service->bridge), proxy);
 }
 
 uint64_t

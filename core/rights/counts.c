@@ -59,6 +59,15 @@ rights_proxy_is_relayed (const struct rights *r, uint32_t proxy)
 }
 
 bool
+rights_proxy_has_moved (const struct rights *r, uint32_t proxy)
+{
+  const struct port *port = port_by_proxy (r, proxy);
+  const struct import *i = port ? port->route : NULL;
+  return port
+         && (port->homed || (i && !identity_is_of (&port->identity, &i->session->key, i->handle)));
+}
+
+bool
 rights_proxy_is_entrusted (const struct rights *r, uint32_t proxy)
 {
   const struct port *port = port_by_proxy (r, proxy);

@@ -148,18 +148,19 @@ resolve_old_home (struct rights *r, struct session *s, uint64_t handle, struct p
 }
 
 /* Returns the port that the peer has named as one of its own by HANDLE, or NULL.  A relay does so
-   until the receive right tells it the port's true identity.  */
+   until the receive right tells it the port's true IDENTITY.  That must not make the port look like
+   one of ours; see port_make.  */
 static struct port *
-named_by_relay (const struct rights *r, const struct session *s, uint64_t handle)
+named_by_relay (const struct rights *r, const struct session *s, uint64_t handle,
+                const struct identity *identity)
 {
   const struct import *i = import_find (r, s, handle);
   struct port *port = i ? i->port : NULL;
 
   if (!port || port->state != STATE_PROXY || port->homed || port->once || port->route != i
-      || port->next_route)
+      || port->next_route || identity_is_of (identity, &r->config.key, port->handle))
     return NULL;
-  return key_equal (&port->identity.origin, &s->key) && port->identity.serial == handle ? port
-                                                                                        : NULL;
+  return identity_is_of (&port->identity, &s->key, handle) ? port : NULL;
 }
 
 static enum dr_status
@@ -168,7 +169,7 @@ resolve_receive (struct rights *r, struct session *s, const struct desc *d, stru
   struct identity identity = desc_receive_identity (r, d);
   struct port *port = port_by_identity (r, &identity);
 
-  if (!port && d->senders && (port = named_by_relay (r, s, d->handle)))
+  if (!port && d->senders && (port = named_by_relay (r, s, d->handle, &identity)))
     port_set_identity (r, port, &identity);
   if (port && port->resolving && !has_other_secret (port, d))
     return DR_PEER_FAULT;
@@ -359,9 +360,7 @@ offer_commit (struct rights *r, struct session *s, struct message *m, uint32_t s
       d->handle = port->handle;
       if (!port->once)
         d->identity = port_identity_for (r, port, &s->key);
-      d->kind = port->once
-                        || (key_equal (&d->identity.origin, &r->config.key)
-                            && d->identity.serial == port->handle)
+      d->kind = port->once || identity_is_of (&d->identity, &r->config.key, port->handle)
                     ? DESC_MINE
                     : DESC_MINE_FOREIGN;
     }

@@ -31,7 +31,10 @@ port_make (struct rights *r, const struct identity *identity, enum port_state st
   struct port *port = NEW (r, struct port);
   if (!port)
     return NULL;
-  port->handle = ++r->last_handle;
+  /* A peer can choose IDENTITY, but its port must not look as if we had made it.  */
+  do
+    port->handle = ++r->last_handle;
+  while (identity && identity_is_of (identity, &r->config.key, port->handle));
   if (CANARY (SERIAL))
     for (port->handle = 1; port_by_handle (r, port->handle);)
       port->handle++;

@@ -538,6 +538,9 @@ struct rights_queue_status
 bool rights_proxy_home (const struct rights *rights, uint32_t proxy, struct rights_key *home);
 /* Returns whether that node has said that it is only a relay.  */
 bool rights_proxy_is_relayed (const struct rights *rights, uint32_t proxy);
+/* Returns whether the receive right of PROXY's port has been here, or has come to that node from
+   another one.  An earlier holder can take it back by a port-destroyed request, with its queue.  */
+bool rights_proxy_has_moved (const struct rights *rights, uint32_t proxy);
 
 /* Returns whether PROXY is a guarded port that came through a node which its home node distrusts.
    The driver must keep restricted peers from using it, also as an argument.  */

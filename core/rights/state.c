@@ -13,6 +13,12 @@ identity_equal (const struct identity *a, const struct identity *b)
   return a->serial == b->serial && a->seal == b->seal && key_equal (&a->origin, &b->origin);
 }
 
+bool
+identity_is_of (const struct identity *identity, const struct rights_key *node, uint64_t handle)
+{
+  return identity->serial == handle && key_equal (&identity->origin, node);
+}
+
 uint64_t
 foreign_hash (const struct rights *r, uint64_t a, uint64_t b)
 {

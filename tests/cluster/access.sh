@@ -276,6 +276,21 @@ equal "a mount gives its root to 500 users" directory "$(on 2 "$raw users /m 500
 contains "... and reads no memory of a program that says it is 600" '^error' "$(on 2 "$raw users /m 600")"
 # A Hurd's file server makes a port for each lookup, and still the mount asks its host only once.
 equal "a mount knows its directory again, but not from a changed root" 'same other' "$(on 2 "$raw parents /m /tmp")"
+# Node 1 trusts node 3, which relays for node 2.
+wanderer=/tests/cluster/wanderer
+{
+	on 3 "netmsg stop; sed '/ node2 /s/ user=root.*/ ro/' /tmp/peers >$peers; netmsg -s /" &&
+	on 1 "netmsg stop; sed '/ node2 /s| user=root.*| path=/srv/x|' /tmp/peers >$peers; netmsg -s /
+		settrans -ac /third netmsg node3" &&
+	on 2 "settrans -ac /third netmsg node3; $wanderer serve /m/wanderer /third/etc >/tmp/haul &
+		until [ -s /tmp/haul ]; do sleep 0.1; done" &&
+	on 1 120 "$wanderer offer /srv/x/wanderer /third/etc; settrans -g /third"
+} >"$scratch/wanderer" 2>&1 || bail_out "node 2's translator moves between two nodes" "$scratch/wanderer"
+contains "path: a port that visits a trusted machine gets no directory there" \
+	'^after [1-9][0-9]+ requests; getroot 0, reparent 0, rename 0$' \
+	"$(on 2 'until grep after /tmp/haul; do sleep 0.1; done; settrans -g /third')"
+on 1 'rm /srv/x/wanderer' && on 3 "netmsg stop; cat /tmp/peers >$peers; netmsg -s /" ||
+	bail_out "node 3 trusts node 2 again"
 allow user=nobody
 on 2 'netmsg -s /; mkdir /m/srv/x/moving' &&
 	on 1 'mkdir -p /shut/open/m; chmod 700 /shut; chmod 777 /shut/open; settrans -a /shut/open/m netmsg node2; test -d /shut/open/m/bin' ||

@@ -1,0 +1,141 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* wanderer serve FILE DIRECTORY: a hostile translator on FILE, whose port poses as one of
+   DIRECTORY's machine.  It sends its receive right there again and again, in a request that no
+   server knows.  A port-destroyed request brings the right back, with its queue.  At the end the
+   program prints which requests have brought it a directory that it can use.
+
+   wanderer offer FILE DIRECTORY: sends that translator such requests, and ends it.  It runs on
+   FILE's machine.  */
+#include "message.h"
+
+#include "netmsg/hurd_numbers.h"
+#include "tests/node/new_port.h"
+
+#include <fcntl.h>
+#include <hurd.h>
+#include <hurd/fs.h>
+#include <hurd/io.h>
+#include <mach/mig_errors.h>
+#include <mach/notify.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+enum {
+  UNKNOWN_ID = 12345,
+  END_ID = 12346,
+  ROUNDS = 60,
+  STAY_MS = 10,
+  PAUSE_US = 1000,
+  WAIT_MS = 20000
+};
+
+struct haul
+{
+  unsigned requests, getroot, reparent, rename;
+  bool ended;
+};
+
+static bool
+brings_usable_right (struct message *request)
+{
+  struct message_item item;
+  io_statbuf_t status;
+
+  while (message_next (request, &item))
+    if (item.name == MACH_MSG_TYPE_PORT_SEND)
+      return io_stat (*(mach_port_t *)item.data, &status) == KERN_SUCCESS;
+  return false;
+}
+
+static void
+empty_queue (mach_port_t port, struct haul *haul)
+{
+  static struct message request, reply;
+
+  while (message_receive (&request, port, STAY_MS) == MACH_MSG_SUCCESS)
+    {
+      mach_msg_id_t id = request.header.msgh_id;
+      bool usable = brings_usable_right (&request);
+
+      haul->requests++;
+      haul->getroot += usable && id == FSYS_GETROOT;
+      haul->reparent += usable && id == FILE_REPARENT;
+      haul->rename += usable && id == DIR_RENAME;
+      haul->ended |= id == END_ID;
+      message_begin (&reply, id + REPLY_OFFSET);
+      message_add_int (&reply, MIG_BAD_ID);
+      message_send_disposed (&reply, request.header.msgh_remote_port, MACH_MSG_TYPE_MOVE_SEND_ONCE,
+                             MACH_PORT_NULL, 0);
+    }
+}
+
+/* Sends the receive right *PORT to DIRECTORY, and takes it back at HOME.  */
+static bool
+wander (mach_port_t *port, mach_port_t directory, mach_port_t home)
+{
+  static struct message message;
+  mach_msg_type_name_t disposition;
+  mach_port_t previous;
+
+  mach_port_request_notification (mach_task_self (), *port, MACH_NOTIFY_PORT_DESTROYED, 0, home,
+                                  MACH_MSG_TYPE_MAKE_SEND_ONCE, &previous);
+  message_begin (&message, UNKNOWN_ID);
+  message_add_right (&message, *port, MACH_MSG_TYPE_MOVE_RECEIVE);
+  return message_send (&message, directory, MACH_PORT_NULL, WAIT_MS) == MACH_MSG_SUCCESS
+         && message_receive (&message, home, WAIT_MS) == MACH_MSG_SUCCESS
+         && message_next_right (&message, port, &disposition);
+}
+
+static int
+serve (mach_port_t file, mach_port_t directory)
+{
+  mach_port_t port = new_port (), home = new_port ();
+  struct haul haul = { 0 };
+
+  if (file_set_translator (file, 0, FS_TRANS_SET, 0, NULL, 0, port, MACH_MSG_TYPE_COPY_SEND))
+    return 1;
+  dprintf (1, "ready\n");
+  while (!haul.ended && wander (&port, directory, home))
+    empty_queue (port, &haul);
+  dprintf (1, "%s %u requests; getroot %u, reparent %u, rename %u\n",
+           haul.ended ? "after" : "lost after", haul.requests, haul.getroot, haul.reparent,
+           haul.rename);
+  return 0;
+}
+
+static int
+offer (const char *path, mach_port_t file, mach_port_t directory)
+{
+  static struct message end;
+  mach_port_t port, made;
+
+  if (file_get_translator_cntl (file, &port))
+    return 1;
+  for (unsigned i = 0; i < ROUNDS; i++)
+    {
+      string_t name = "name";
+
+      file_name_lookup (path, O_RDONLY, 0);
+      usleep (i * PAUSE_US); /* the requests meet the port at each stage of its journey */
+      file_reparent (port, file_name_lookup ("/etc", O_RDONLY, 0), &made);
+      usleep (i * PAUSE_US);
+      dir_rename (port, name, directory, name, 0);
+    }
+  /* DIRECTORY's machine can refuse a message that the port brings along.  */
+  do
+    message_begin (&end, END_ID);
+  while (message_call (&end, port, WAIT_MS) == MACH_MSG_SUCCESS);
+  return 0;
+}
+
+int
+main (int argc, char **argv)
+{
+  if (argc != 4)
+    return 2;
+  mach_port_t file = file_name_lookup (argv[2], O_CREAT | O_NOTRANS, 0666);
+  mach_port_t directory = file_name_lookup (argv[3], O_RDONLY, 0);
+  return strcmp (argv[1], "serve") == 0 ? serve (file, directory)
+                                        : offer (argv[2], file, directory);
+}
