@@ -177,7 +177,8 @@ gather (char *buffer, const struct iovec *parts, size_t size)
   return true;
 }
 
-/* Writes the first SIZE bytes of PARTS through PORT.  They fit into one message.  */
+/* Writes the first SIZE bytes of PARTS through PORT.  They fit into one message, unless the first
+   part has them all.  */
 static long
 write_together (struct open_port *file, mach_port_t port, const struct iovec *parts, size_t size,
                 loff_t offset)
@@ -232,6 +233,18 @@ reserve (mach_port_t own, size_t size)
   return error || start < 0 ? AT_FILE_POSITION : start;
 }
 
+/* Returns the bytes of the first part, with those of the further whole parts that fit into the same
+   message.  */
+static size_t
+run_bytes (const struct iovec *part, const struct iovec *end)
+{
+  size_t size = part->iov_len;
+
+  while (++part < end && size + part->iov_len <= TRANSFER_MAX_BYTES)
+    size += part->iov_len;
+  return size;
+}
+
 /* Writes the parts through OWN, which has the conch; or through FILE, if OWN is null or loses it.
    An append then ends with a short count, because its rest would be a second piece.  Another write
    goes on as if it had begun at START.  */
@@ -240,30 +253,33 @@ write_each (struct open_port *file, mach_port_t own, const struct iovec *parts, 
             loff_t offset, loff_t start)
 {
   const mach_port_t port = record_locks_writer (file);
+  const struct iovec *part = parts, *end = parts + count;
+  size_t at = 0; /* in PART */
   long total = 0;
 
-  for (int i = 0; i < count; i++)
-    for (size_t at = 0; at < parts[i].iov_len;)
-      {
-        long done = write_port (file, own != MACH_PORT_NULL ? own : port,
-                                (char *)parts[i].iov_base + at, parts[i].iov_len - at,
-                                offset == AT_FILE_POSITION ? offset : offset + total);
+  for (;;)
+    {
+      while (part < end && at >= part->iov_len)
+        at -= part++->iov_len;
+      if (part == end)
+        return total;
+      mach_port_t through = own != MACH_PORT_NULL ? own : port;
+      loff_t where = offset == AT_FILE_POSITION ? offset : offset + total;
+      size_t size = at > 0 ? part->iov_len - at : run_bytes (part, end);
+      long done = at > 0 ? write_port (file, through, (char *)part->iov_base + at, size, where)
+                         : write_together (file, through, part, size, where);
 
-        if (done > 0)
-          {
-            at += done;
-            total += done;
-          }
-        if (at == parts[i].iov_len)
-          break;
-        if (!has_lost_conch (own))
-          return total > 0 ? total : done;
-        if (appends (file, port, offset))
-          return total > 0 ? total : write_together (file, port, parts, TRANSFER_MAX_BYTES, offset);
-        own = MACH_PORT_NULL;
-        offset = start;
-      }
-  return total;
+      at += MAX (done, 0);
+      total += MAX (done, 0);
+      if (done == (long)size)
+        continue;
+      if (!has_lost_conch (own))
+        return total > 0 ? total : done;
+      if (appends (file, port, offset))
+        return total > 0 ? total : write_together (file, port, parts, TRANSFER_MAX_BYTES, offset);
+      own = MACH_PORT_NULL;
+      offset = start;
+    }
 }
 
 long

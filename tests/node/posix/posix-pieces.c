@@ -9,6 +9,7 @@
 #include <pthread.h>
 #include <signal.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/socket.h>
 #include <sys/uio.h>
 #include <sys/wait.h>
@@ -25,6 +26,7 @@ static void (*between) (void); /* runs once, after the next request that moves d
 static bool refuses_conch;     /* as the servers of a GNU/Hurd do */
 static int file, filler;
 static pthread_t seeker;
+static unsigned writes;      /* calls of io_write */
 static unsigned first_bytes; /* that socket_recv brought before the action */
 
 typeof (io_write) __real_io_write, __wrap_io_write;
@@ -45,6 +47,7 @@ act_after (int result)
 int
 __wrap_io_write (io_t port, const char *from, unsigned bytes, loff_t offset, vm_size_t *amount)
 {
+  writes++;
   return act_after (__real_io_write (port, from, bytes, offset, amount));
 }
 
@@ -166,6 +169,30 @@ test_stalled_write (void)
   check_one_piece ("... and one piece", written);
 }
 
+/* Each request takes a round trip, and other writers wait for all of them.  If the writer STALLS,
+   it loses the conch after the first one.  */
+static void
+test_many_parts (bool stalls)
+{
+  enum { PARTS = 1000, PART_BYTES = 2500, BYTES = PARTS / 2 * PART_BYTES };
+  static struct iovec parts[PARTS]; /* every second one is empty */
+  static char back[BYTES];
+
+  for (size_t i = 0; i < BYTES; i++)
+    data[i] = i % 251;
+  for (size_t i = 0; i < PARTS / 2; i++)
+    parts[2 * i] = (struct iovec){ data + i * PART_BYTES, PART_BYTES };
+  file = open ("/tmp", O_TMPFILE | O_RDWR, 0600);
+  between = stalls ? append_mark : NULL;
+  writes = 0;
+  ssize_t written = writev (file, parts, PARTS);
+  check (written == BYTES && writes <= (stalls ? 4 : 2) && pread (file, back, BYTES, 0) == BYTES
+             && memcmp (back, data, BYTES) == 0,
+         stalls ? "... also if it stands still" : "a long writev gathers its short parts",
+         "%zd bytes in %u requests", written, writes);
+  close (file);
+}
+
 static void
 test_long_datagram (void)
 {
@@ -213,6 +240,8 @@ main (void)
   test_no_conch ();
   test_shared_position ();
   test_stalled_write ();
+  test_many_parts (false);
+  test_many_parts (true);
   test_long_datagram ();
   test_signal_in_receive ();
   return check_result ("posix-pieces");
