@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "mach/dead_port.h"
+#include "process_identity_server.h"
 #include "process_server.h"
 #include "process_reply_user.h"
 
@@ -242,6 +243,18 @@ S_proc_getmsgport (mach_port_t port, mach_port_t reply, mach_msg_type_name_t rep
   *message_port = target->message_port;
   *message_port_type = MACH_MSG_TYPE_COPY_SEND;
   return 0;
+}
+
+kern_return_t
+S_proc_signal_ports (mach_port_t port, pid_t pid, mach_port_t *task, mach_port_t *message_port)
+{
+  int error = S_proc_pid2task (port, pid, task);
+
+  if (error)
+    return error;
+  struct process *target = process_of_pid (process_of_port (port), pid);
+  *message_port = target->message_port;
+  return post_is_behind (target) || *message_port == MACH_PORT_NULL ? HURD_EAGAIN : 0;
 }
 
 struct news
