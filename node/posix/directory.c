@@ -23,6 +23,7 @@
 #define NAME_BYTES 256
 #define WALKS_MAX 8 /* to the root, while directories on the way are moved */
 /* getcwd waits longer than this limit for a mount only if no other is the right one.  */
+#define MOUNT_GLANCE_MS 30 /* of a first look; each dead mount costs this time */
 #define MOUNT_LIMIT_MIN_MS 500
 #define MOUNT_LIMIT_MAX_MS 2000
 
@@ -371,22 +372,25 @@ name_of_mount (mach_port_t parent, struct place child, char *name)
 
 enum { NOT_BELOW_ROOT = INT_MIN, MOVED }; /* results beside the Hurd's errors */
 
-/* Finds the NAME of CHILD in PARENT.  The machine of another mount may be dead, so the first look
-   waits for no mount for long.  CHILD's mount may be as slow as the step up from it, so the limit
+/* Finds the NAME of CHILD in PARENT.  The machine of another mount may be dead, so the first looks
+   wait for no mount for long.  CHILD's mount may be as slow as the step up from it, so the limit
    grows by that step's STEP_MS.  */
 static int
 name_in_parent (mach_port_t parent, bool is_mount, struct place child, unsigned step_ms, char *name)
 {
   unsigned limit_ms = posix_self ()->request_limit_ms;
-  int error;
+  int error = HURD_ENOENT;
 
   if (!is_mount)
     return (error = scan_names (parent, is_mount, child, name)) == HURD_ENOENT ? MOVED : error;
-  posix_self ()->request_limit_ms = MIN (MOUNT_LIMIT_MIN_MS + step_ms, MOUNT_LIMIT_MAX_MS);
-  error = name_of_mount (parent, child, name);
+  const unsigned limits_ms[] = { MIN (MOUNT_GLANCE_MS + step_ms, MOUNT_LIMIT_MAX_MS),
+                                 MIN (MOUNT_LIMIT_MIN_MS + step_ms, MOUNT_LIMIT_MAX_MS), limit_ms };
+  for (size_t look = 0; error && look < sizeof limits_ms / sizeof *limits_ms; look++)
+    {
+      posix_self ()->request_limit_ms = limits_ms[look];
+      error = name_of_mount (parent, child, name);
+    }
   posix_self ()->request_limit_ms = limit_ms;
-  if (error)
-    error = name_of_mount (parent, child, name);
   /* A mount whose lookup a signal has ended may be CHILD.  */
   return error == HURD_ENOENT && posix_signal_came () ? HURD_EINTR : error;
 }

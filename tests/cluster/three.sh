@@ -58,10 +58,15 @@ passes "node 3 opens a file of node 1 through node 2" within 20 opened
 for k in 1 2 3; do
 	contains "node $k's status names both peers" '^2$' "$(on "$k" "netmsg status | grep -cE '^node[1-3] +[0-9.:]+ +connected '")"
 done
+on 3 'mkdir /many; for k in $(seq 16); do settrans -ac /many/dead$k netmsg --lazy node2; done
+	settrans -ac /many/live netmsg node1; ln -s /many/live/srv /tmp/short' || bail_out "node 3 has many mounts"
 cluster kill 2
 start=$(now_ms)
 equal "pwd does not ask the dead machine" /n1/srv "$(on 3 'cd /n1/srv && pwd -P && exit; echo failed')"
 at_most "... nor wait for it" 5 $(($(now_ms) - start))
+start=$(now_ms)
+equal "pwd finds a mount that no path has named" /many/live/srv "$(on 3 'cd /tmp/short && /bin/pwd -P')"
+at_most "... although 16 dead ones lie beside it" 5 $(($(now_ms) - start))
 on 3 'touch /tmp/go'
 finished() { [ -n "$(on 3 'cat /tmp/held.status 2>/dev/null')" ]; }
 passes "node 2 dies; node 3 is not stuck" within $((peer_timeout_s + slack_s)) finished
