@@ -22,11 +22,12 @@
 
 /* Items of requests.  */
 enum {
-  ITEM_PARENT = 0,   /* of fsys_getroot and file_reparent: the directory above the root */
-  ITEM_WATCHER = 0,  /* of file_notice_changes and dir_notice_changes */
-  ITEM_ADDRESS = 0,  /* of socket_connect and socket_send */
-  GETROOT_UIDS = 1,  /* of the program that looks the root up */
-  EXEC_OLD_TASK = 1, /* netmsg there puts a task of its own kernel in this place */
+  ITEM_PARENT = 0,           /* of fsys_getroot and file_reparent: the directory above the root */
+  ITEM_WATCHER = 0,          /* of file_notice_changes and dir_notice_changes */
+  ITEM_ADDRESS = 0,          /* of socket_connect and socket_send */
+  SET_TRANSLATOR_ACTIVE = 4, /* the translator's control port */
+  GETROOT_UIDS = 1,          /* of the program that looks the root up */
+  EXEC_OLD_TASK = 1,         /* netmsg there puts a task of its own kernel in this place */
 };
 
 void
@@ -169,6 +170,19 @@ invents_parent (struct service *service, const struct member *member,
          && parents_marks (&service->parents, parent) == 0;
 }
 
+/* Returns whether REQUEST sets a translator whose port is not MEMBER's own.  The port could be
+   MEMBER's all the same, and get parents in the name of a machine that we trust more.  */
+static bool
+sets_foreign_translator (struct service *service, const struct member *member,
+                         const mach_msg_header_t *request)
+{
+  if (request->msgh_id != FILE_SET_TRANSLATOR || sees_all_parents (service, member)
+      || may_run (member->peer))
+    return false;
+  mach_port_t translator = message_send_right (request, SET_TRANSLATOR_ACTIVE);
+  return MACH_PORT_VALID (translator) && sessions_by_port (service, translator) != member;
+}
+
 static enum rights_trust
 trust_in (const struct service *service, const struct member *member)
 {
@@ -224,11 +238,9 @@ misuses_reply (struct service *service, const struct peer *peer, const mach_msg_
   if (!permission_reply_is_harmless (request)
       || pager_is_answer ((uint32_t)request->msgh_id + REPLY_OFFSET))
     return true;
-  /* A third node would reply directly, with rights for which `ro` does not hold.  Nobody
-     can tell where a send-once right leads.  */
-  if (peer->read_only
-      && (is_proxy (service, request->msgh_remote_port)
-          || MACH_MSGH_BITS_REMOTE (request->msgh_bits) == MACH_MSG_TYPE_MOVE_SEND_ONCE))
+  /* The reply could reach the peer through a third node, with rights for which `ro` does not hold.
+     That node may be the server's, or one to which the peer has lent its port.  */
+  if (peer->read_only)
     return true;
   /* Replies to a local port count in no budget.  A peer's programs could use that memory
      anyway.  */
@@ -297,6 +309,7 @@ border_refusal (void *argument, const struct rights_key *key, const mach_msg_hea
   if (member == NULL || misuses_parent (service, member, request)
       || invents_parent (service, member, request) || misuses_reply (service, member->peer, request)
       || is_stray_read (service, member, request)
+      || sets_foreign_translator (service, member, request)
       || !keep_orders_countable (service, member, request))
     return WIRE_EPERM;
   count_answers (service, member, request);
@@ -362,6 +375,13 @@ border_takes_root (struct service *service, const struct member *member, mach_po
   if (!sees_parents (service, member) && !is_proxy (service, root))
     return false;
   return sees_all_parents (service, member) || may_use (service, member, root);
+}
+
+bool
+border_root_is_hidden (struct service *service, const struct member *member, mach_port_t root)
+{
+  return sessions_is_relayed (service, root) && sessions_by_port (service, root) != member
+         && !sees_all_parents (service, member);
 }
 
 bool

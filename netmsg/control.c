@@ -248,10 +248,11 @@ S_netmsg_peer (mach_port_t control, mach_port_t port, netmsg_text_t name, int *p
   if (member != NULL)
     snprintf (name, NETMSG_TEXT_BYTES, "%s", member->peer->name);
   *programs = member != NULL ? (int)member->peer->programs : 0;
+  bool is_relayed = sessions_is_relayed (running, port);
   bridge_leave (running->bridge);
   if (is_unknown)
     return WIRE_EIO;
-  *trusted = member != NULL && !member->peer->read_only
+  *trusted = member != NULL && !is_relayed && !member->peer->read_only
              && (*programs > 0 || root_is_administrator (member->peer));
   mach_port_deallocate (mach_task_self (), port);
   return KERN_SUCCESS;

@@ -86,6 +86,19 @@ forget_request (struct service *service, struct root_request *request)
   *link = request->next;
 }
 
+/* Returns why ROOT, which MEMBER has given, may not be mounted.  NULL: nothing speaks against it.  */
+static const char *
+objection_to_root (struct service *service, const struct member *member, mach_port_t root)
+{
+  if (!MACH_PORT_VALID (root))
+    return NULL;
+  if (!border_takes_root (service, member, root))
+    return "serves a directory of this node; use that directory itself";
+  if (border_root_is_hidden (service, member, root))
+    return "serves a directory that a third machine relays; mount that machine instead";
+  return NULL;
+}
+
 /* Asks MEMBER for its root, and waits for it.  The bridge must be entered, and the session up.  */
 static bool
 ask_root (struct service *service, struct member *member, uint64_t deadline, mach_port_t *root,
@@ -105,11 +118,11 @@ ask_root (struct service *service, struct member *member, uint64_t deadline, mac
   forget_request (service, &request);
   if (!request.done)
     return no_answer (member, service->options->silence_seconds, complaint);
-  if (MACH_PORT_VALID (request.root) && !border_takes_root (service, member, request.root))
+  const char *objection = objection_to_root (service, member, request.root);
+  if (objection != NULL)
     {
       mach_port_deallocate (mach_task_self (), request.root);
-      return complain (complaint, "%s: serves a directory of this node; use that directory itself",
-                       member->peer->name);
+      return complain (complaint, "%s: %s", member->peer->name, objection);
     }
   *root = request.root;
   if (request.root != MACH_PORT_NULL)

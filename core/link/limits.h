@@ -8,7 +8,7 @@
 
 /* Protocol.  */
 /* Of the whole protocol, with the frames of core/rights.  Other versions get no answer.  */
-#define LINK_VERSION 8u
+#define LINK_VERSION 9u
 #define LINK_PROLOGUE "drove link 1"
 #define LINK_TAG_BYTES 16u
 #define LINK_CIPHER_KEY_BYTES 32u

@@ -55,7 +55,7 @@ bool
 rights_proxy_is_relayed (const struct rights *r, uint32_t proxy)
 {
   const struct port *port = port_by_proxy (r, proxy);
-  return port && port->route && port->route->relayed;
+  return port && port->route && (port->route->relayed || port->identity.serial & SERIAL_OF_RELAY);
 }
 
 bool

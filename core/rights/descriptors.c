@@ -360,7 +360,9 @@ offer_commit (struct rights *r, struct session *s, struct message *m, uint32_t s
       d->handle = port->handle;
       if (!port->once)
         d->identity = port_identity_for (r, port, &s->key);
-      d->kind = port->once || identity_is_of (&d->identity, &r->config.key, port->handle)
+      d->kind = port->once
+                        || (key_equal (&d->identity.origin, &r->config.key)
+                            && d->identity.serial == port->handle)
                     ? DESC_MINE
                     : DESC_MINE_FOREIGN;
     }

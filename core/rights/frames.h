@@ -58,6 +58,9 @@ struct identity
   uint64_t serial;          /* the port's handle on the node that made it */
 };
 
+/* Set in the serial number if the origin is only a relay, which has made up the identity.  */
+#define SERIAL_OF_RELAY (UINT64_C (1) << 63)
+
 struct location /* the node where a port can be claimed */
 {
   struct rights_key home;

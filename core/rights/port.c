@@ -128,7 +128,7 @@ port_identity_for (const struct rights *r, const struct port *port, const struct
   if (!port->homed)
     {
       /* We are only a relay, so peers get a port of ours.  */
-      identity = (struct identity){ r->config.key, 0, port->handle };
+      identity = (struct identity){ r->config.key, 0, port->handle | SERIAL_OF_RELAY };
       secret = name_secret (r, port->handle);
     }
   identity.seal = name_seal (r, &secret, reader);

@@ -539,7 +539,8 @@ bool rights_proxy_home (const struct rights *rights, uint32_t proxy, struct righ
 /* Returns whether that node has said that it is only a relay.  */
 bool rights_proxy_is_relayed (const struct rights *rights, uint32_t proxy);
 /* Returns whether the receive right of PROXY's port has been here, or has come to that node from
-   another one.  An earlier holder can take it back by a port-destroyed request, with its queue.  */
+   another one.  An earlier holder can take it back by a port-destroyed request, with its queue.
+   A node forgets such a move once no peer holds the port.  It knows of the next one, though.  */
 bool rights_proxy_has_moved (const struct rights *rights, uint32_t proxy);
 
 /* Returns whether PROXY is a guarded port that came through a node which its home node distrusts.

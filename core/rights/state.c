@@ -16,7 +16,7 @@ identity_equal (const struct identity *a, const struct identity *b)
 bool
 identity_is_of (const struct identity *identity, const struct rights_key *node, uint64_t handle)
 {
-  return identity->serial == handle && key_equal (&identity->origin, node);
+  return (identity->serial & ~SERIAL_OF_RELAY) == handle && key_equal (&identity->origin, node);
 }
 
 uint64_t

@@ -90,7 +90,7 @@ uint64_t key_hash (const struct rights *r, const struct rights_key *key);
 
 bool key_equal (const struct rights_key *a, const struct rights_key *b);
 bool identity_equal (const struct identity *a, const struct identity *b);
-/* Returns whether IDENTITY claims to be the port that NODE has made as HANDLE.  */
+/* Returns whether IDENTITY claims to be the port that NODE has made, or relays, as HANDLE.  */
 bool identity_is_of (const struct identity *identity, const struct rights_key *node,
                      uint64_t handle);
 

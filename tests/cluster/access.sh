@@ -288,8 +288,11 @@ wanderer=/tests/cluster/wanderer
 } >"$scratch/wanderer" 2>&1 || bail_out "node 2's translator moves between two nodes" "$scratch/wanderer"
 contains "path: a port that visits a trusted machine gets no directory there" \
 	'^after [1-9][0-9]+ requests; getroot 0, reparent 0, rename 0$' \
-	"$(on 2 'until grep after /tmp/haul; do sleep 0.1; done; settrans -g /third')"
-on 1 'rm /srv/x/wanderer' && on 3 "netmsg stop; cat /tmp/peers >$peers; netmsg -s /" ||
+	"$(on 2 'until grep after /tmp/haul; do sleep 0.1; done')"
+equal "path: a peer's translator must be its own" 'error 1' "$(on 2 "$wanderer plant /m/planted /m")"
+equal "ro: a lookup brings no right to a plain send right, which could visit a third machine" 'a right, no right' \
+	"$(on 2 "echo \$($wanderer ask /m .), \$($wanderer ask /third .); settrans -g /third")"
+on 1 'rm /srv/x/wanderer /srv/x/planted' && on 3 "netmsg stop; cat /tmp/peers >$peers; netmsg -s /" ||
 	bail_out "node 3 trusts node 2 again"
 allow user=nobody
 on 2 'netmsg -s /; mkdir /m/srv/x/moving' &&

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A driver trusts a port as it trusts the port's home node, unless the port has moved.  So no peer
-   may hide a move.  */
+/* A driver trusts a port as it trusts the port's home node, unless the port has moved.  So the peer
+   that brings a receive right must not be able to hide that move.  */
 #include "lone_engine.h"
 
 enum { HANDLE = 5, OTHER_HANDLE = 6, OUR_NAME = 50 };
@@ -25,6 +25,33 @@ moves_are_seen (void **state)
   assert_false (seems_moved (port_of (HONEST, HANDLE, WIRE_SEND)));
   send_receive_right_to (node.reply_proxy, OUR_NAME, (struct wire_receive){ .senders = true });
   assert_true (rights_proxy_has_moved (node.rights, node.adopted_proxy));
+  end ();
+}
+
+/* The hostile peer passes on a port for which we are its relay.  */
+static void
+a_relay_tells_every_holder (void **state)
+{
+  begin ((struct rights_budget){ 0 });
+  uint64_t handoff = hand_off (THIRD, HOSTILE);
+  assert_int_equal (give_frame (HOSTILE, (struct frame){ .type = FRAME_RELAY, .id = handoff }),
+                    DR_OK);
+  struct frame grant = { .type = FRAME_GRANT,
+                         .handle = node.last[HOSTILE][FRAME_RELAYED].handle,
+                         .key = key_of (HONEST),
+                         .id = 1 };
+  struct frame claim
+      = { .type = FRAME_CLAIM, .count = SESSION_NUMBER, .key = key_of (HOSTILE), .id = 1 };
+  assert_int_equal (give_frame (HOSTILE, grant), DR_OK);
+  assert_int_equal (give_frame (HONEST, claim), DR_OK);
+  assert_int_equal (node.last[HONEST][FRAME_CLAIMED].identity.serial,
+                    grant.handle | SERIAL_OF_RELAY);
+
+  struct desc relayed = port_of (HONEST, OTHER_HANDLE, WIRE_SEND);
+  relayed.kind = DESC_MINE_FOREIGN;
+  relayed.identity.serial |= SERIAL_OF_RELAY;
+  assert_false (seems_moved (relayed));
+  assert_true (rights_proxy_is_relayed (node.rights, node.reply_proxy));
   end ();
 }
 
@@ -66,6 +93,7 @@ main (void)
 {
   const struct CMUnitTest tests[] = {
     cmocka_unit_test (moves_are_seen),
+    cmocka_unit_test (a_relay_tells_every_holder),
     cmocka_unit_test (a_new_port_does_not_become_ours),
     cmocka_unit_test (a_known_port_does_not_become_ours),
   };

@@ -5,7 +5,12 @@
    program prints which requests have brought it a directory that it can use.
 
    wanderer offer FILE DIRECTORY: sends that translator such requests, and ends it.  It runs on
-   FILE's machine.  */
+   FILE's machine.
+
+   wanderer plant FILE DIRECTORY: prints the error of making DIRECTORY the translator of FILE.
+
+   wanderer ask DIRECTORY NAME: looks NAME up, with a plain send right as the reply port.  Such a
+   port could visit another machine while the answer comes.  Prints whether that answer came.  */
 #include "message.h"
 
 #include "netmsg/hurd_numbers.h"
@@ -27,6 +32,7 @@ enum {
   ROUNDS = 60,
   STAY_MS = 10,
   PAUSE_US = 1000,
+  ANSWER_MS = 1000,
   WAIT_MS = 20000
 };
 
@@ -87,13 +93,19 @@ wander (mach_port_t *port, mach_port_t directory, mach_port_t home)
          && message_next_right (&message, port, &disposition);
 }
 
+static kern_return_t
+set_translator (mach_port_t file, mach_port_t port)
+{
+  return file_set_translator (file, 0, FS_TRANS_SET, 0, NULL, 0, port, MACH_MSG_TYPE_COPY_SEND);
+}
+
 static int
 serve (mach_port_t file, mach_port_t directory)
 {
   mach_port_t port = new_port (), home = new_port ();
   struct haul haul = { 0 };
 
-  if (file_set_translator (file, 0, FS_TRANS_SET, 0, NULL, 0, port, MACH_MSG_TYPE_COPY_SEND))
+  if (set_translator (file, port))
     return 1;
   dprintf (1, "ready\n");
   while (!haul.ended && wander (&port, directory, home))
@@ -129,13 +141,39 @@ offer (const char *path, mach_port_t file, mach_port_t directory)
   return 0;
 }
 
+static int
+ask (mach_port_t directory, const char *path)
+{
+  static struct message message;
+  mach_port_t reply = new_port ();
+  string_t name = "";
+
+  strncpy (name, path, sizeof name - 1);
+  message_begin (&message, DIR_LOOKUP);
+  message_add (&message, MACH_MSG_TYPE_STRING_C, 8, sizeof name, name);
+  message_add_int (&message, 0);
+  message_add_int (&message, 0);
+  message.header.msgh_bits = MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND, MACH_MSG_TYPE_COPY_SEND);
+  message.header.msgh_remote_port = directory;
+  message.header.msgh_local_port = reply;
+  if (mach_msg (&message.header, MACH_SEND_MSG, message.header.msgh_size, 0, 0, 0, 0))
+    return 1;
+  bool came = message_receive (&message, reply, ANSWER_MS) == MACH_MSG_SUCCESS
+              && message.header.msgh_bits & MACH_MSGH_BITS_COMPLEX;
+  return puts (came ? "a right" : "no right") < 0;
+}
+
 int
 main (int argc, char **argv)
 {
   if (argc != 4)
     return 2;
+  if (strcmp (argv[1], "ask") == 0)
+    return ask (file_name_lookup (argv[2], O_RDONLY, 0), argv[3]);
   mach_port_t file = file_name_lookup (argv[2], O_CREAT | O_NOTRANS, 0666);
   mach_port_t directory = file_name_lookup (argv[3], O_RDONLY, 0);
+  if (strcmp (argv[1], "plant") == 0)
+    return printf ("error %d\n", set_translator (file, directory) & 0x3fff) < 0;
   return strcmp (argv[1], "serve") == 0 ? serve (file, directory)
                                         : offer (argv[2], file, directory);
 }
