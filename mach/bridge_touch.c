@@ -143,14 +143,17 @@ give_up (struct bridge *bridge, struct touching *touching)
   bridge->giving_up++;
 }
 
-/* Returns whether messages wait behind this one, or for its thread.  */
+/* Returns whether messages wait behind this one or for its thread, or may soon lack room.  A message
+   can keep far more memory than its own, in the queues of its receive rights.  */
 static bool
 holds_up_others (const struct bridge *bridge, const struct touching *touching)
 {
   struct workers_status touchers, preparers;
   mach_port_status_t port;
 
-  if (touching->proxy == NULL || touching->proxy->memory)
+  if (touching->proxy == NULL || touching->proxy->memory
+      || bridge->touched_bytes > bridge->message_bytes_max + BRIDGE_HELD_BYTES_SHORT
+      || bridge_memory_is_short (bridge, BRIDGE_SHORTAGE_PART))
     return true;
   workers_status (bridge->touchers, &touchers);
   workers_status (bridge->preparers, &preparers);

@@ -14,7 +14,10 @@
    A kernel's messages to a memory object must stay in their order, or the object would take the
    kernel's end for the end of its changes. So a message of a kernel whose earlier one waits waits,
    too. None may be lost, because the kernel has already dropped the pages in it. If there is no
-   thread for such a message, the receiving thread touches its memory.  */
+   thread for such a message, the receiving thread touches its memory.
+
+   A waiting request keeps memory that init cannot free.  So none waits with a receive right, which
+   may be its own pager's, and whose queue has no limit.  In a shortage only few may wait.  */
 #include "mach/kernel_object.h"
 #include "mach/memory.h"
 #include "touch.h"
@@ -26,6 +29,8 @@ enum {
   LOOK_TICKS = 100,             /* after which the watch looks for requests that nobody has taken */
   WAITING_MAX = 64,             /* threads; for each one more, the oldest request is given up */
   REQUEST_BYTES_MAX = 64 << 20, /* of memory in one request, which the server will own */
+  SHORTAGE_PERCENT = 20,        /* with less memory available; init ends programs below 16 % */
+  SHORTAGE_BYTES_MAX = 2 << 20, /* may wait then */
   READY_ID = 23198,   /* of the message that brings a request back; only this file sends it */
   PAGER_FIRST = 2200, /* of the requests of memory_object.defs */
   PAGER_LAST = 2299,
@@ -61,9 +66,10 @@ bytes_of (const mach_msg_header_t *request)
   return bytes > 0 ? bytes - vm_page_size : 0;
 }
 
-/* Returns the number of rights in the body of REQUEST, which is complex.  */
+/* Returns the number of rights in the body of REQUEST, which is complex: ALL, or its receive
+   rights.  */
 static vm_size_t
-rights_of (const mach_msg_header_t *request)
+count_rights (const mach_msg_header_t *request, bool all)
 {
   const char *at = posix_touch_body (request), *end = (const char *)request + request->msgh_size;
   vm_size_t rights = 0;
@@ -73,10 +79,18 @@ rights_of (const mach_msg_header_t *request)
       const mach_msg_type_t *type = (const mach_msg_type_t *)(const void *)at;
       vm_size_t bits = (vm_size_t)type->msgt_number * type->msgt_size;
 
-      rights += MACH_MSG_TYPE_PORT_ANY (type->msgt_name) ? type->msgt_number : 0;
+      if (all ? MACH_MSG_TYPE_PORT_ANY (type->msgt_name)
+              : type->msgt_name == MACH_MSG_TYPE_PORT_RECEIVE)
+        rights += type->msgt_number;
       at += sizeof *type + (type->msgt_inline ? (bits + 63) / 64 * 8 : sizeof (char *));
     }
   return rights;
+}
+
+static vm_size_t
+rights_of (const mach_msg_header_t *request)
+{
+  return count_rights (request, true);
 }
 
 /* ---- requests that wait for memory */
@@ -244,6 +258,40 @@ has_died (mach_port_t port)
          && type & MACH_PORT_TYPE_DEAD_NAME;
 }
 
+/* Gives up the oldest request that waits for a page.  If SPARES_KERNELS, that is none of a kernel.
+   The lock is held.  */
+static void
+give_up_oldest (bool spares_kernels)
+{
+  struct touch *oldest = NULL;
+
+  for (struct touch *each = posix_watch.touches; each; each = each->next)
+    if (each->may_wait && !(spares_kernels && is_for_pager (each->request))
+        && posix_touch_may_call_back (each))
+      oldest = each;
+  if (oldest)
+    posix_touch_call_back (oldest);
+}
+
+/* Gives up an old request if the waiting ones have too much memory, or too many rights.  The lock
+   is held.  */
+static void
+limit_waiting (void)
+{
+  vm_size_t bytes = 0;
+
+  for (const struct touch *each = posix_watch.touches; each; each = each->next)
+    if (each->may_wait && each->called_back)
+      return; /* one is on its way out */
+  for (const struct waiting *each = posix_watch.requests; each; each = each->next)
+    bytes += is_ready (each) ? 0 : bytes_of (each->request) + round_page (each->request->msgh_size);
+  if (bytes > 2 * (vm_size_t)REQUEST_BYTES_MAX || posix_watch.rights > WAITING_RIGHTS_MANY)
+    give_up_oldest (false);
+  /* When the last memory goes, a true kernel's message can wait for a free page.  */
+  else if (bytes > SHORTAGE_BYTES_MAX && !posix_touch_is_available (SHORTAGE_PERCENT, 0))
+    give_up_oldest (!posix_touch_is_available (KEPT_PERCENT, 0));
+}
+
 /* Tells servers, also again, and refuses the requests to ports that have died.  The watch calls
    this, with the lock held.  */
 void
@@ -254,6 +302,7 @@ posix_requests_serve (void)
   for (struct waiting *each = posix_watch.requests; each; each = each->next)
     if (!each->told && is_ready (each))
       each->told = tell_server (each);
+  limit_waiting ();
   if (++posix_watch.look_ticks < LOOK_TICKS)
     return;
   posix_watch.look_ticks = 0;
@@ -297,34 +346,6 @@ wait_for_memory (void *argument)
   return NULL;
 }
 
-/* The lock is held.  */
-static void
-give_up_oldest (void)
-{
-  struct touch *oldest = NULL;
-
-  for (struct touch *each = posix_watch.touches; each; each = each->next)
-    if (each->may_wait && posix_touch_may_call_back (each))
-      oldest = each;
-  if (oldest)
-    posix_touch_call_back (oldest);
-}
-
-/* Returns whether the waiting requests have so much memory, or so many rights, that an old one
-   must go.  The lock is held.  */
-static bool
-much_waits (void)
-{
-  vm_size_t bytes = 0;
-
-  for (const struct touch *each = posix_watch.touches; each; each = each->next)
-    if (each->may_wait && each->called_back)
-      return false; /* one is on its way out */
-  for (const struct waiting *each = posix_watch.requests; each; each = each->next)
-    bytes += is_ready (each) ? 0 : bytes_of (each->request) + round_page (each->request->msgh_size);
-  return bytes > 2 * (vm_size_t)REQUEST_BYTES_MAX || posix_watch.rights > WAITING_RIGHTS_MANY;
-}
-
 /* Gives the request a thread. Returns false if there is none, or no room.  */
 static bool
 hand_over (const mach_msg_header_t *request, mach_port_t port)
@@ -335,8 +356,10 @@ hand_over (const mach_msg_header_t *request, mach_port_t port)
   if (!own)
     return false;
   pthread_mutex_lock (&posix_watch.lock);
-  if (posix_watch.threads >= WAITING_MAX || much_waits ())
-    give_up_oldest ();
+  if (posix_watch.threads >= WAITING_MAX)
+    give_up_oldest (false);
+  else
+    limit_waiting ();
   started = posix_watch.threads < 2 * WAITING_MAX
             && posix_watch.rights + own->rights <= WAITING_RIGHTS_MAX
             && posix_touch_thread (wait_for_memory, own);
@@ -459,9 +482,10 @@ fetch_request (mach_msg_header_t *request, mach_port_t port)
         }
     }
   /* The server takes a request for each one that it leaves here, so their number stays small.  */
-  if (hand_over (request, port)
-      || (is_for_pager (request) && rights_of (request) <= KERNEL_RIGHTS_MAX
-          && keep_here (request, port)))
+  if (count_rights (request, false) == 0
+      && (hand_over (request, port)
+          || (is_for_pager (request) && rights_of (request) <= KERNEL_RIGHTS_MAX
+              && keep_here (request, port))))
     return take_ready (request, port, room);
   /* All threads are taken, perhaps by good requests that wait for the processor.  */
   touch = (struct touch){ .request = request };

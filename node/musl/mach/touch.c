@@ -14,7 +14,6 @@ enum {
   IDLE_TICKS = 2, /* without a touch, after which the watch sleeps */
   STACK_BYTES = 32768,
   PIECE_BYTES = 1 << 20, /* are touched between two looks at the free memory */
-  KEPT_PERCENT = 12,     /* of the machine's memory; with some 9 % all tasks wait */
 };
 
 struct posix_watch posix_watch
@@ -166,9 +165,8 @@ end (struct touch *touch)
   pthread_mutex_unlock (&posix_watch.lock);
 }
 
-/* Returns whether the machine can spare twice BYTES.  Half is for shorter requests.  */
-static bool
-has_room (vm_size_t bytes)
+bool
+posix_touch_is_available (unsigned percent, vm_size_t bytes)
 {
   static struct host_basic_info machine;
   struct vm_statistics now;
@@ -182,10 +180,17 @@ has_room (vm_size_t bytes)
       host_info (host, HOST_BASIC_INFO, (host_info_t)&machine, &count);
       mach_port_deallocate (mach_task_self (), host);
     }
-  long pages = (machine.memory_size / 100 * KEPT_PERCENT + 2 * bytes) / vm_page_size;
+  long pages = (machine.memory_size / 100 * percent + bytes) / vm_page_size;
   return vm_statistics (mach_task_self (), &now) || now.free_count >= pages
          || vm_cache_statistics (mach_task_self (), &files)
          || now.free_count + files.cache_count >= pages;
+}
+
+/* Returns whether the machine can spare twice BYTES.  Half is for shorter requests.  */
+static bool
+has_room (vm_size_t bytes)
+{
+  return posix_touch_is_available (KEPT_PERCENT, 2 * bytes);
 }
 
 /* Touches the memory of a request.  Untouched pages cost the sender nothing, so it can bring more

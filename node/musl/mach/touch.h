@@ -11,6 +11,7 @@
 enum {
   WATCH_TICK_MS = 10,
   SHORT_BYTES = 128 << 10, /* of a request are always taken; a kernel returns no more at once */
+  KEPT_PERCENT = 12,       /* of the machine's memory; with some 9 % all tasks wait */
 };
 
 struct memory
@@ -59,6 +60,8 @@ posix_touch_body (const mach_msg_header_t *message)
 /* Finds the next out-of-line data after *AT, and moves *AT behind it.  Skips arrays of rights,
    which come from the kernel.  */
 bool posix_touch_next (const mach_msg_header_t *message, const char **at, struct memory *memory);
+/* Returns whether PERCENT of the machine's memory and BYTES more are free, or cache files.  */
+bool posix_touch_is_available (unsigned percent, vm_size_t bytes);
 /* Touches the memory.  Returns whether all of it is this task's own now.  */
 bool posix_touch_run (struct touch *touch);
 /* Returns false if TOUCH was called back, or if its thread runs or waits for the processor.  The

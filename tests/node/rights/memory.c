@@ -322,6 +322,34 @@ silent_pagers_of_all_threads_hold_up_nobody (void)
   return clear (box);
 }
 
+/* Together the messages take more than half of the room for memory that waits to leave.  */
+static bool
+silent_pagers_do_not_keep_the_room_of_others (void)
+{
+  enum { MESSAGES = 3 };
+  const size_t bytes = sysconf (_SC_PHYS_PAGES) / 10 * vm_page_size;
+  mach_port_t right[MESSAGES], reply = new_port ();
+  mach_msg_type_name_t disposition;
+  vm_address_t address;
+  struct paged *paged = paged_new (PAGED_SILENT, bytes, &address);
+  int32_t place;
+
+  CHECK (paged != NULL);
+  for (int i = 0; i < MESSAGES; i++)
+    {
+      CHECK (ask_ints (box, BOX_NEW, 1, &place, 0));
+      CHECK (message_next_right (&message, &right[i], &disposition));
+      CHECK (send_bytes (right[i], reply, address, bytes, 0));
+    }
+  CHECK (arrived (reply, BRIDGE_TOUCHER_US / 1000 + WAIT_MS, &place) == MACH_NOTIFY_SEND_ONCE);
+  paged_give_up (paged);
+  CHECK (paged_end (paged, WAIT_MS));
+  for (int i = 0; i < MESSAGES; i++)
+    drop (right[i]);
+  destroy_receive (reply);
+  return clear (box);
+}
+
 /* All programs of a machine share the proxy port of a memory object.  Memory that never comes must
    not hold up their page faults.  */
 static bool
@@ -459,6 +487,7 @@ const struct test memory_tests[] = {
   TEST (a_pager_that_gives_up_loses_its_message_only),
   TEST (many_silent_pagers_make_only_their_ports_wait),
   TEST (silent_pagers_of_all_threads_hold_up_nobody),
+  TEST_OF_NODES (silent_pagers_do_not_keep_the_room_of_others),
   TEST (a_silent_pager_does_not_hold_up_a_memory_object),
   TEST (nor_does_a_pager_that_destroys_its_object),
   TEST (nor_does_a_busy_anonymous_page),
