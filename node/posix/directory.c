@@ -22,8 +22,8 @@
 #define ALL_ENTRIES (-1)
 #define NAME_BYTES 256
 #define WALKS_MAX 8 /* to the root, while directories on the way are moved */
-/* getcwd waits longer than this limit for a mount only if no other is the right one.  */
-#define MOUNT_GLANCE_MS 30 /* of a first look; each dead mount costs this time */
+/* getcwd's limits for a mount's answer, in its first and second look, and the most for either.  */
+#define MOUNT_GLANCE_MS 30
 #define MOUNT_LIMIT_MIN_MS 500
 #define MOUNT_LIMIT_MAX_MS 2000
 
@@ -383,7 +383,7 @@ name_in_parent (mach_port_t parent, bool is_mount, struct place child, unsigned 
 
   if (!is_mount)
     return (error = scan_names (parent, is_mount, child, name)) == HURD_ENOENT ? MOVED : error;
-  const unsigned limits_ms[] = { MIN (MOUNT_GLANCE_MS + step_ms, MOUNT_LIMIT_MAX_MS),
+  const unsigned limits_ms[] = { MIN (MOUNT_GLANCE_MS + 2 * step_ms, MOUNT_LIMIT_MAX_MS),
                                  MIN (MOUNT_LIMIT_MIN_MS + step_ms, MOUNT_LIMIT_MAX_MS), limit_ms };
   for (size_t look = 0; error && look < sizeof limits_ms / sizeof *limits_ms; look++)
     {

@@ -177,8 +177,8 @@ gather (char *buffer, const struct iovec *parts, size_t size)
   return true;
 }
 
-/* Writes the first SIZE bytes of PARTS through PORT.  They fit into one message, unless the first
-   part has them all.  */
+/* Writes the first SIZE bytes of PARTS through PORT.  SIZE may exceed one message only if the first
+   part has all the bytes.  */
 static long
 write_together (struct open_port *file, mach_port_t port, const struct iovec *parts, size_t size,
                 loff_t offset)

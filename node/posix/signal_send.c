@@ -91,22 +91,20 @@ post (mach_port_t port, mach_port_t proof, const siginfo_t *info, mach_port_t re
   return HURD_EAGAIN;
 }
 
-/* Returns the answer that TASK of process PID sends to REPLY, or MACH_RCV_TIMED_OUT.  All calls
-   with one *LOOKS_LEFT share one time limit.  */
+/* Returns the next answer at REPLY, a port or a set, or MACH_RCV_TIMED_OUT after ANSWER_LOOK_MS.
+   *AT is the port that has received it.  */
 static int
-await_answer (int pid, mach_port_t task, mach_port_t reply, int *looks_left)
+receive_answer (mach_port_t reply, mach_port_t *at)
 {
   union
   {
     struct signal_message room;
     mig_reply_header_t reply;
   } message;
-  mach_msg_return_t result;
+  int result = mach_msg (&message.reply.Head, MACH_RCV_MSG | MACH_RCV_TIMEOUT, 0, sizeof message,
+                         reply, ANSWER_LOOK_MS, MACH_PORT_NULL);
 
-  do
-    result = mach_msg (&message.reply.Head, MACH_RCV_MSG | MACH_RCV_TIMEOUT, 0, sizeof message,
-                       reply, *looks_left > 0 ? ANSWER_LOOK_MS : 0, MACH_PORT_NULL);
-  while (result == MACH_RCV_TIMED_OUT && --*looks_left > 0 && may_answer_soon (pid, task));
+  *at = result == MACH_MSG_SUCCESS ? message.reply.Head.msgh_local_port : MACH_PORT_NULL;
   if (result != MACH_MSG_SUCCESS)
     return result;
   result = message.reply.Head.msgh_id == SIGNAL_MESSAGE_ID + 100 ? message.reply.RetCode
@@ -121,19 +119,24 @@ await_answer (int pid, mach_port_t task, mach_port_t reply, int *looks_left)
 static int
 post_to_message_port (int pid, mach_port_t task, mach_port_t proof, const siginfo_t *info)
 {
-  mach_port_t port, reply;
-  int error, looks_left = ANSWER_LOOKS_MAX;
+  mach_port_t port, reply, at;
+  int error, looks = 0;
 
   posix_self ()->request_limit_ms = PORT_LIMIT_MS;
   do /* a signal to another thread ends all requests of this process */
     error = proc_getmsgport (posix_process.proc, pid, &port);
   while (error == HURD_EINTR);
   posix_self ()->request_limit_ms = 0;
-  if (error)
-    return error;
+  if (error) /* EAGAIN: a stop or SIGCONT waits, mostly for the end of an exec */
+    return error == HURD_EAGAIN && !signal_can_be_kept (info) ? HURD_EBUSY : error;
   reply = mig_get_reply_port ();
   error = post (port, proof, info, reply, ANSWER_LOOK_MS);
-  if (error == 0 && (error = await_answer (pid, task, reply, &looks_left)) == MACH_RCV_TIMED_OUT)
+  if (error == 0)
+    do
+      error = receive_answer (reply, &at);
+    while (error == MACH_RCV_TIMED_OUT && ++looks < ANSWER_LOOKS_MAX
+           && may_answer_soon (pid, task));
+  if (error == MACH_RCV_TIMED_OUT)
     {
       mig_dealloc_reply_port (reply);
       error = report_silence (pid, task, info->si_signo);
@@ -263,61 +266,118 @@ signal_send (int pid, const siginfo_t *info, const struct sending_terminal *term
 
 /* ---- several processes */
 
-/* Sends INFO to the process of POSTING if that needs no wait.  */
-static void
-begin_posting (struct posting *posting, const siginfo_t *info,
+/* Sends INFO to the process of POSTING if that needs no wait.  The answer comes to the set
+   REPLIES.  */
+static int
+begin_posting (struct posting *posting, mach_port_t replies, const siginfo_t *info,
                const struct sending_terminal *terminal)
 {
   mach_port_t port;
+  int error = signal_is_allowed (terminal, posting->pid)
+                  ? proc_signal_ports (posix_process.proc, posting->pid, &posting->task, &port)
+                  : HURD_EPERM;
 
-  posting->error = signal_is_allowed (terminal, posting->pid)
-                       ? proc_signal_ports (posix_process.proc, posting->pid, &posting->task, &port)
-                       : HURD_EPERM;
-  if (posting->error)
-    return;
+  if (error)
+    return error;
   posting->reply = mach_reply_port ();
-  posting->error
-      = posting->reply == MACH_PORT_NULL
-            ? HURD_ENOMEM
-            : post (port, terminal ? terminal->ctty : posting->task, info, posting->reply, 0);
+  error = replies == MACH_PORT_NULL
+                  || mach_port_move_member (mach_task_self (), posting->reply, replies)
+              ? HURD_ENOMEM
+              : post (port, terminal ? terminal->ctty : posting->task, info, posting->reply, 0);
   drop_port (port);
+  return error;
 }
 
-/* Takes the answer to POSTING, and drops its rights.  Returns whether the signal must be sent
-   again.  */
+/* The later one of a stop and SIGCONT counts.  So neither may wait here, where another sender's
+   signal could pass it.  The process server keeps their order.  */
 static bool
-end_posting (struct posting *posting, int signal, int *looks_left)
+needs_order (int signal)
 {
-  if (posting->error == 0)
-    posting->error = await_answer (posting->pid, posting->task, posting->reply, looks_left);
-  if (posting->error == MACH_RCV_TIMED_OUT)
-    posting->error = report_silence (posting->pid, posting->task, signal);
+  return signal == SIGCONT || signal == SIGSTOP || signal == SIGTSTP || signal == SIGTTIN
+         || signal == SIGTTOU;
+}
+
+/* Sends INFO again if POSTING has failed: THROUGH_SERVER if that can keep it.  */
+static void
+repeat_posting (struct posting *posting, const siginfo_t *info,
+                const struct sending_terminal *terminal, bool through_server)
+{
+  bool has_died = is_answer_of_the_dead (posting->error);
+  int error = has_died ? HURD_EAGAIN : posting->error;
+
+  if (error == 0 || posting->is_repeated)
+    return;
+  posting->is_repeated = true;
+  posting->error
+      = through_server && signal_can_be_kept (info) && (error == HURD_EAGAIN || error == HURD_EBUSY)
+            ? leave_to_server (posting->pid, info, error)
+            : signal_send (posting->pid, info, terminal);
+  if (has_died && posting->error == HURD_ESRCH)
+    posting->error = 0; /* the signal may have ended the process */
+}
+
+/* Drops the rights of POSTING, which has ended with ERROR.  */
+static void
+end_posting (struct posting *posting, int error, const siginfo_t *info,
+             const struct sending_terminal *terminal)
+{
+  posting->error = error;
   if (posting->reply != MACH_PORT_NULL)
     mach_port_destroy (mach_task_self (), posting->reply);
+  posting->reply = MACH_PORT_NULL;
   drop_port (posting->task);
-  return posting->error != 0;
+  if (needs_order (info->si_signo))
+    repeat_posting (posting, info, terminal, true);
+}
+
+/* Takes one answer from the set REPLIES.  If none comes, it ends the postings that are not likely
+   to get one before UNTIL_NS.  Returns whether any still waits.  */
+static bool
+await_postings (struct posting *postings, unsigned count, mach_port_t replies, long until_ns,
+                const siginfo_t *info, const struct sending_terminal *terminal)
+{
+  mach_port_t at;
+  int answer = receive_answer (replies, &at);
+  bool waits = false;
+
+  for (struct posting *each = postings; each < postings + count; each++)
+    if (each->reply == MACH_PORT_NULL)
+      continue;
+    else if (each->reply == at)
+      end_posting (each, answer, info, terminal);
+    else if (at == MACH_PORT_NULL
+             && (posix_monotonic_ns () > until_ns || !may_answer_soon (each->pid, each->task)))
+      end_posting (each, report_silence (each->pid, each->task, info->si_signo), info, terminal);
+    else
+      waits = true;
+  return waits;
 }
 
 void
 signal_send_together (struct posting *postings, unsigned count, const siginfo_t *info,
                       const struct sending_terminal *terminal)
 {
-  int looks_left = ANSWER_LOOKS_MAX;
+  mach_port_t replies = MACH_PORT_NULL;
+  bool waits = false;
 
-  for (unsigned i = 0; i < count; i++)
-    begin_posting (&postings[i], info, terminal);
-  long late_ns = posix_monotonic_ns () + PORT_LIMIT_MS * NS_PER_MS;
-  for (struct posting *posting = postings; posting < postings + count; posting++)
+  mach_port_allocate (mach_task_self (), MACH_PORT_RIGHT_PORT_SET, &replies);
+  for (struct posting *each = postings; each < postings + count; each++)
     {
-      if (!end_posting (posting, info->si_signo, &looks_left))
-        continue;
-      bool has_died = is_answer_of_the_dead (posting->error);
-      if (posting->error == HURD_EAGAIN && signal_can_be_kept (info)
-          && posix_monotonic_ns () > late_ns)
-        posting->error = leave_to_server (posting->pid, info, HURD_EAGAIN);
-      else
-        posting->error = signal_send (posting->pid, info, terminal);
-      if (has_died && posting->error == HURD_ESRCH)
-        posting->error = 0; /* the signal may have ended the process */
+      int error = begin_posting (each, replies, info, terminal);
+
+      waits |= error == 0;
+      if (error)
+        end_posting (each, error, info, terminal);
     }
+  long sent_ns = posix_monotonic_ns ();
+  while (waits)
+    waits
+        = await_postings (postings, count, replies,
+                          sent_ns + ANSWER_LOOKS_MAX * ANSWER_LOOK_MS * NS_PER_MS, info, terminal);
+  if (replies != MACH_PORT_NULL)
+    mach_port_destroy (mach_task_self (), replies);
+  for (struct posting *each = postings; each < postings + count; each++)
+    if (each->error)
+      repeat_posting (each, info, terminal,
+                      posix_monotonic_ns () > sent_ns + PORT_LIMIT_MS * NS_PER_MS);
 }

@@ -27,12 +27,13 @@ int signal_send (int pid, const siginfo_t *info, const struct sending_terminal *
 struct posting
 {
   int pid;
-  int error; /* the result, as that of signal_send */
-  mach_port_t task, reply;
+  int error;               /* the result, as that of signal_send */
+  mach_port_t task, reply; /* REPLY is null once the wait for the answer is over */
+  bool is_repeated;
 };
 
-/* Does the same for COUNT processes.  All that are ready get the signal before the call waits for
-   any, so a slow process delays no other.  The signal is neither 0 nor SIGKILL.  */
+/* Sends INFO to COUNT processes, as signal_send does to one.  All that are ready get the signal
+   before the call waits for any.  The signal is neither 0 nor SIGKILL.  */
 void signal_send_together (struct posting *postings, unsigned count, const siginfo_t *info,
                            const struct sending_terminal *terminal);
 

@@ -9,7 +9,7 @@
 #include "silent.h"
 
 /* One after the other, the slow members would take 70 s.  */
-enum { SLOW = 20, MEMBERS = SLOW + 2, AT_ONCE_S = 3, SOON_S = 15 };
+enum { SLOW = 20, MEMBERS = SLOW + 2, AT_ONCE_S = 3, SOON_S = 15, MOMENT_US = 300000 };
 
 static struct member
 {
@@ -39,8 +39,8 @@ status_by (pid_t child, time_t until)
   return status;
 }
 
-int
-main (void)
+static void
+test_termination (void)
 {
   mach_port_t old;
   int ended = 0;
@@ -66,5 +66,59 @@ main (void)
     ended += status_by (members[i].pid, began + 2 * SOON_S) == SIGTERM;
   check (ended == SLOW / 2, "a member gets the signal when it has a port", "%d have ended", ended);
   kill (-members[0].pid, SIGKILL);
+}
+
+/* The stop's sender still waits for a silent member when the starting one gets its port.  */
+static void
+test_stop_and_continue (void)
+{
+  struct member *silent = &members[0], *starting = &members[1];
+  mach_port_t old;
+
+  silent->pid = 0;
+  start_member (silent);
+  start_member (starting);
+  proc_setmsgport (silent->process, silent_port (), &old);
+  proc_setmsgport (starting->process, MACH_PORT_NULL, &old);
+  pid_t sender = fork ();
+  if (sender == 0)
+    _exit (kill (-silent->pid, SIGSTOP) != 0);
+  sleep (1);
+  proc_setmsgport (starting->process, starting->messages, &old);
+  kill (starting->pid, SIGCONT);
+  status_by (sender, time (NULL) + SOON_S);
+  kill (starting->pid, SIGTERM);
+  check (status_by (starting->pid, time (NULL) + AT_ONCE_S) == SIGTERM,
+         "a group's stop does not come after a later SIGCONT", "the member is stopped");
+  kill (-silent->pid, SIGKILL);
+}
+
+/* The process server keeps the stop until the member has a port.  */
+static void
+test_real_time_behind_stop (void)
+{
+  struct member *starting = &members[0];
+  mach_port_t old;
+
+  starting->pid = 0;
+  start_member (starting);
+  proc_setmsgport (starting->process, MACH_PORT_NULL, &old);
+  kill (-starting->pid, SIGSTOP);
+  pid_t sender = fork ();
+  if (sender == 0)
+    _exit (kill (starting->pid, SIGRTMIN) != 0);
+  usleep (MOMENT_US);
+  proc_setmsgport (starting->process, starting->messages, &old);
+  check (status_by (sender, time (NULL) + SOON_S) == 0, "a real-time signal waits behind a stop",
+         "it was refused");
+  kill (starting->pid, SIGKILL);
+}
+
+int
+main (void)
+{
+  test_termination ();
+  test_stop_and_continue ();
+  test_real_time_behind_stop ();
   return check_result ("posix-slow-members");
 }
