@@ -177,7 +177,7 @@ sets_foreign_translator (struct service *service, const struct member *member,
                          const mach_msg_header_t *request)
 {
   if (request->msgh_id != FILE_SET_TRANSLATOR || sees_all_parents (service, member)
-      || may_run (member->peer))
+      || may_run (member->peer) || (!ON_HURD && permission_binds_socket (request)))
     return false;
   mach_port_t translator = message_send_right (request, SET_TRANSLATOR_ACTIVE);
   return MACH_PORT_VALID (translator) && sessions_by_port (service, translator) != member;
@@ -300,6 +300,23 @@ count_answers (struct service *service, const struct member *member,
     count_answers_to (service, member, message_send_right (request, 0));
 }
 
+/* A local server passes MEMBER's parent on to whoever looks up "..".  MEMBER's machine judges its
+   peers itself, but not if we relay for them.  Only MEMBER's own ports count, or it could keep
+   others from any port.  */
+static void
+guard_parent_of_peer (struct service *service, const struct member *member,
+                      const mach_msg_header_t *request)
+{
+  uint32_t proxy;
+
+  if (request->msgh_id != FILE_REPARENT && request->msgh_id != FSYS_GETROOT)
+    return;
+  mach_port_t parent = message_send_right (request, ITEM_PARENT);
+  if (bridge_note (service->bridge, parent, &proxy) != NULL
+      && sessions_by_port (service, parent) == member)
+    rights_proxy_entrust (bridge_rights (service->bridge), proxy);
+}
+
 int
 border_refusal (void *argument, const struct rights_key *key, const mach_msg_header_t *request)
 {
@@ -313,6 +330,7 @@ border_refusal (void *argument, const struct rights_key *key, const mach_msg_hea
       || !keep_orders_countable (service, member, request))
     return WIRE_EPERM;
   count_answers (service, member, request);
+  guard_parent_of_peer (service, member, request);
   /* All programs of this machine write to the page, and trust it.  */
   if (request->msgh_id == IO_MAP && request->msgh_remote_port == service->clock)
     return WIRE_EPERM;
@@ -378,9 +396,9 @@ border_takes_root (struct service *service, const struct member *member, mach_po
 }
 
 bool
-border_root_is_hidden (struct service *service, const struct member *member, mach_port_t root)
+border_root_is_foreign (struct service *service, const struct member *member, mach_port_t root)
 {
-  return sessions_is_relayed (service, root) && sessions_by_port (service, root) != member
+  return is_proxy (service, root) && sessions_by_port (service, root) != member
          && !sees_all_parents (service, member);
 }
 

@@ -30,9 +30,10 @@ bool border_takes_answer (void *service, const struct rights_key *key,
    may not do with our directories (root.h).  The right stays the caller's.  */
 bool border_takes_root (struct service *service, const struct member *member, mach_port_t root);
 
-/* Returns whether MEMBER's ROOT leads through another machine as a relay, and that is refused.  The
-   port may be MEMBER's own, which could then use the mount's parent in the relay's name.  */
-bool border_root_is_hidden (struct service *service, const struct member *member, mach_port_t root);
+/* Returns whether MEMBER's ROOT is a third machine's port, and that is refused.  netmsg never gives
+   such a root.  MEMBER could have that machine use the mount's parent.  */
+bool border_root_is_foreign (struct service *service, const struct member *member,
+                             mach_port_t root);
 
 /* Returns whether RIGHT is a parent (parents.h): one of this machine, or one that a third machine
    has entrusted to it.  The right stays the caller's.  */

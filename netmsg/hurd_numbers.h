@@ -152,7 +152,8 @@ enum {
 #define WIRE_LOCK_EX 2 /* file_lock's flags */
 #define WIRE_LOCK_UN 8
 #define WIRE_FS_TRANS_FORCE 1 /* in file_set_translator's flags */
-#define WIRE_F_WRLCK 2        /* file_record_lock's kind of lock */
+#define WIRE_FS_TRANS_SET 4
+#define WIRE_F_WRLCK 2 /* file_record_lock's kind of lock */
 #define WIRE_F_GETLK64 10
 
 /* Returns a short English phrase for an error code of an RPC, never NULL.  */

@@ -94,8 +94,8 @@ objection_to_root (struct service *service, const struct member *member, mach_po
     return NULL;
   if (!border_takes_root (service, member, root))
     return "serves a directory of this node; use that directory itself";
-  if (border_root_is_hidden (service, member, root))
-    return "serves a directory that a third machine relays; mount that machine instead";
+  if (border_root_is_foreign (service, member, root))
+    return "gives a port of a third machine as its root; mount that machine instead";
   return NULL;
 }
 

@@ -65,33 +65,52 @@ permission_wants_control (const mach_msg_header_t *request)
 static const char *const file_types[]
     = { "/hurd/symlink", "/hurd/fifo", "/hurd/ifsock", "/hurd/chrdev", "/hurd/blkdev" };
 
-/* With this flag, a Hurd's file server runs even those programs.  */
+/* Returns whether the passive flags of REQUEST, a file_set_translator, have FLAG.  MALFORMED is the
+   result if there are none.  */
 static bool
-forces_program (const mach_msg_header_t *request)
+has_passive_flag (const mach_msg_header_t *request, int32_t flag, bool malformed)
 {
   const uint8_t *body = (const uint8_t *)request + WIRE_HEADER_BYTES;
   struct wire_item flags;
 
-  return !message_item (request, 0, &flags) || !flags.is_inline || flags.bytes != sizeof (int32_t)
-         || *(const int32_t *)(body + flags.data_offset) & WIRE_FS_TRANS_FORCE;
+  if (!message_item (request, 0, &flags) || !flags.is_inline || flags.bytes != sizeof (int32_t))
+    return malformed;
+  return *(const int32_t *)(body + flags.data_offset) & flag;
+}
+
+/* Returns whether PASSIVE, the passive translator in REQUEST, is PROGRAM.  */
+static bool
+is_program (const mach_msg_header_t *request, const struct wire_item *passive, const char *program)
+{
+  const uint8_t *body = (const uint8_t *)request + WIRE_HEADER_BYTES;
+  const void *text = passive->is_inline ? body + passive->data_offset
+                                        : (const void *)(uintptr_t)wire_get_address (body, passive);
+
+  return passive->bytes > strlen (program) && memcmp (text, program, strlen (program) + 1) == 0;
 }
 
 bool
 permission_names_program (const mach_msg_header_t *request)
 {
-  const uint8_t *body = (const uint8_t *)request + WIRE_HEADER_BYTES;
   struct wire_item passive;
-  const void *text;
 
   if (request->msgh_id != FILE_SET_TRANSLATOR)
     return false;
   if (!message_item (request, PASSIVE_ITEM, &passive) || passive.ports)
     return true;
-  text = passive.is_inline ? body + passive.data_offset
-                           : (const void *)(uintptr_t)wire_get_address (body, &passive);
+  /* With FS_TRANS_FORCE, a Hurd's file server runs even these programs.  */
   for (size_t i = 0; i < sizeof file_types / sizeof file_types[0]; i++)
-    if (passive.bytes > strlen (file_types[i])
-        && memcmp (text, file_types[i], strlen (file_types[i]) + 1) == 0)
-      return forces_program (request);
+    if (is_program (request, &passive, file_types[i]))
+      return has_passive_flag (request, WIRE_FS_TRANS_FORCE, true);
   return passive.bytes > 0;
+}
+
+bool
+permission_binds_socket (const mach_msg_header_t *request)
+{
+  struct wire_item passive;
+
+  return message_item (request, PASSIVE_ITEM, &passive) && !passive.ports
+         && is_program (request, &passive, "/hurd/ifsock")
+         && has_passive_flag (request, WIRE_FS_TRANS_SET, false);
 }

@@ -24,6 +24,10 @@ enum permission permission_needed (const mach_msg_header_t *request);
    symbolic link or a special file is no such translator.  REQUEST's memory must be resident.  */
 bool permission_names_program (const mach_msg_header_t *request);
 
+/* Returns whether REQUEST, a file_set_translator, makes a socket.  The bare node's tmpfs then takes
+   the active port as the socket's address, and gives it no parent.  */
+bool permission_binds_socket (const mach_msg_header_t *request);
+
 /* Returns whether any peer may send a message with the id of REQUEST's reply.  */
 bool permission_reply_is_harmless (const mach_msg_header_t *request);
 

@@ -7,7 +7,11 @@
    wanderer offer FILE DIRECTORY: sends that translator such requests, and ends it.  It runs on
    FILE's machine.
 
-   wanderer plant FILE DIRECTORY: prints the error of making DIRECTORY the translator of FILE.
+   wanderer plant FILE DIRECTORY: prints the error of making DIRECTORY the translator of FILE, and
+   then of making it FILE's socket address.
+
+   wanderer climb FILE PATH: a translator on FILE that looks PATH up in its first parent.  It prints
+   the error of using what it has found.
 
    wanderer ask DIRECTORY NAME: looks NAME up, with a plain send right as the reply port.  Such a
    port could visit another machine while the answer comes.  Prints whether that answer came.  */
@@ -27,6 +31,7 @@
 #include <unistd.h>
 
 enum {
+  ERRNO_MASK = 0x3fff,
   UNKNOWN_ID = 12345,
   END_ID = 12346,
   ROUNDS = 60,
@@ -142,6 +147,37 @@ offer (const char *path, mach_port_t file, mach_port_t directory)
 }
 
 static int
+plant (mach_port_t file, mach_port_t port)
+{
+  static const char socket[] = "/hurd/ifsock";
+
+  printf ("errors %d", set_translator (file, port) & ERRNO_MASK);
+  return printf (" %d\n", file_set_translator (file, FS_TRANS_SET, FS_TRANS_SET, 0, socket,
+                                               sizeof socket, port, MACH_MSG_TYPE_COPY_SEND)
+                              & ERRNO_MASK)
+         < 0;
+}
+
+static int
+climb (mach_port_t file, const char *path)
+{
+  static struct message request;
+  mach_port_t port = new_port (), parent, found;
+  mach_msg_type_name_t disposition;
+  string_t name = "";
+  io_statbuf_t status;
+  retry_type retry;
+
+  strncpy (name, path, sizeof name - 1);
+  if (set_translator (file, port) || dprintf (1, "ready\n") < 0
+      || message_receive (&request, port, WAIT_MS)
+      || !message_next_right (&request, &parent, &disposition)
+      || dir_lookup (parent, name, 0, 0, &retry, name, &found))
+    return puts ("error of the test") < 0;
+  return printf ("error %d\n", io_stat (found, &status) & ERRNO_MASK) < 0;
+}
+
+static int
 ask (mach_port_t directory, const char *path)
 {
   static struct message message;
@@ -171,9 +207,11 @@ main (int argc, char **argv)
   if (strcmp (argv[1], "ask") == 0)
     return ask (file_name_lookup (argv[2], O_RDONLY, 0), argv[3]);
   mach_port_t file = file_name_lookup (argv[2], O_CREAT | O_NOTRANS, 0666);
+  if (strcmp (argv[1], "climb") == 0)
+    return climb (file, argv[3]);
   mach_port_t directory = file_name_lookup (argv[3], O_RDONLY, 0);
   if (strcmp (argv[1], "plant") == 0)
-    return printf ("error %d\n", set_translator (file, directory) & 0x3fff) < 0;
+    return plant (file, directory);
   return strcmp (argv[1], "serve") == 0 ? serve (file, directory)
                                         : offer (argv[2], file, directory);
 }
