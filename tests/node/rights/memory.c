@@ -342,12 +342,16 @@ silent_pagers_do_not_keep_the_room_of_others (void)
       CHECK (send_bytes (right[i], reply, address, bytes, 0));
     }
   CHECK (arrived (reply, BRIDGE_TOUCHER_US / 1000 + WAIT_MS, &place) == MACH_NOTIFY_SEND_ONCE);
-  paged_give_up (paged);
+  /* The kernel would panic if the pager refused a page for which nobody waits any more.  */
+  CHECK (clear (box));
+  for (int i = 1; i < MESSAGES; i++)
+    CHECK (arrived (reply, WAIT_MS, &place) == MACH_NOTIFY_SEND_ONCE);
+  paged_answer (paged);
   CHECK (paged_end (paged, WAIT_MS));
   for (int i = 0; i < MESSAGES; i++)
     drop (right[i]);
   destroy_receive (reply);
-  return clear (box);
+  return true;
 }
 
 /* All programs of a machine share the proxy port of a memory object.  Memory that never comes must
