@@ -258,7 +258,7 @@ has_died (mach_port_t port)
          && type & MACH_PORT_TYPE_DEAD_NAME;
 }
 
-/* Gives up the oldest request that waits for a page.  If SPARES_KERNELS, that is none of a kernel.
+/* Gives up the oldest request that waits for a page.  SPARES_KERNELS: it is not a kernel's.
    The lock is held.  */
 static void
 give_up_oldest (bool spares_kernels)
@@ -287,9 +287,9 @@ limit_waiting (void)
     bytes += is_ready (each) ? 0 : bytes_of (each->request) + round_page (each->request->msgh_size);
   if (bytes > 2 * (vm_size_t)REQUEST_BYTES_MAX || posix_watch.rights > WAITING_RIGHTS_MANY)
     give_up_oldest (false);
-  /* When the last memory goes, a true kernel's message can wait for a free page.  */
+  /* With few free pages, a true kernel's message can wait for one.  It must not be lost.  */
   else if (bytes > SHORTAGE_BYTES_MAX && !posix_touch_is_available (SHORTAGE_PERCENT, 0))
-    give_up_oldest (!posix_touch_is_available (KEPT_PERCENT, 0));
+    give_up_oldest (!posix_touch_is_free (KEPT_PERCENT));
 }
 
 /* Tells servers, also again, and refuses the requests to ports that have died.  The watch calls

@@ -165,12 +165,10 @@ end (struct touch *touch)
   pthread_mutex_unlock (&posix_watch.lock);
 }
 
-bool
-posix_touch_is_available (unsigned percent, vm_size_t bytes)
+static long
+pages_of (unsigned percent)
 {
   static struct host_basic_info machine;
-  struct vm_statistics now;
-  struct vm_cache_statistics files;
 
   if (machine.memory_size == 0)
     {
@@ -180,7 +178,24 @@ posix_touch_is_available (unsigned percent, vm_size_t bytes)
       host_info (host, HOST_BASIC_INFO, (host_info_t)&machine, &count);
       mach_port_deallocate (mach_task_self (), host);
     }
-  long pages = (machine.memory_size / 100 * percent + bytes) / vm_page_size;
+  return machine.memory_size / 100 * percent / vm_page_size;
+}
+
+bool
+posix_touch_is_free (unsigned percent)
+{
+  struct vm_statistics now;
+
+  return vm_statistics (mach_task_self (), &now) == 0 && now.free_count >= pages_of (percent);
+}
+
+bool
+posix_touch_is_available (unsigned percent, vm_size_t bytes)
+{
+  long pages = pages_of (percent) + bytes / vm_page_size;
+  struct vm_statistics now;
+  struct vm_cache_statistics files;
+
   return vm_statistics (mach_task_self (), &now) || now.free_count >= pages
          || vm_cache_statistics (mach_task_self (), &files)
          || now.free_count + files.cache_count >= pages;

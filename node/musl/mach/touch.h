@@ -60,6 +60,8 @@ posix_touch_body (const mach_msg_header_t *message)
 /* Finds the next out-of-line data after *AT, and moves *AT behind it.  Skips arrays of rights,
    which come from the kernel.  */
 bool posix_touch_next (const mach_msg_header_t *message, const char **at, struct memory *memory);
+/* Returns whether PERCENT of the machine's memory is free.  */
+bool posix_touch_is_free (unsigned percent);
 /* Returns whether PERCENT of the machine's memory and BYTES more are free, or cache files.  */
 bool posix_touch_is_available (unsigned percent, vm_size_t bytes);
 /* Touches the memory.  Returns whether all of it is this task's own now.  */
