@@ -143,8 +143,8 @@ give_up (struct bridge *bridge, struct touching *touching)
   bridge->giving_up++;
 }
 
-/* Returns whether messages wait behind this one or for its thread, or may soon lack room.  A message
-   can keep far more memory than its own, in the queues of its receive rights.  */
+/* Returns whether messages wait behind this one or for its thread, or may soon lack room.  A
+   message can keep far more memory than its own, in the queues of its receive rights.  */
 static bool
 holds_up_others (const struct bridge *bridge, const struct touching *touching)
 {

@@ -300,9 +300,9 @@ count_answers (struct service *service, const struct member *member,
     count_answers_to (service, member, message_send_right (request, 0));
 }
 
-/* A local server passes MEMBER's parent on to whoever looks up "..".  MEMBER's machine judges its
-   peers itself, but not if we relay for them.  Only MEMBER's own ports count, or it could keep
-   others from any port.  */
+/* Keeps our restricted peers from using the parent in REQUEST.  A local server gives it to any of
+   them that looks up "..", and we could then be its relay.  Only MEMBER's own ports count, or it
+   could keep others from any port.  */
 static void
 guard_parent_of_peer (struct service *service, const struct member *member,
                       const mach_msg_header_t *request)
@@ -414,7 +414,7 @@ border_refuse (mach_msg_header_t *message, int error)
 
 /* Refuses to link or move a file into another machine.  The request has a right to the file or to
    the other directory, with all that the program may do there.  A peer can leave its port without a
-   route for a while, or lend it to another machine.  Nobody knows then where the request will go.  */
+   route for a while, or lend it to another machine.  Then nobody knows who gets the request.  */
 static bool
 crosses (struct service *service, mach_msg_header_t *message, unsigned index)
 {

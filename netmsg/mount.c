@@ -86,7 +86,7 @@ forget_request (struct service *service, struct root_request *request)
   *link = request->next;
 }
 
-/* Returns why ROOT, which MEMBER has given, may not be mounted.  NULL: nothing speaks against it.  */
+/* Returns why ROOT, which MEMBER has given, may not be mounted.  NULL: it may.  */
 static const char *
 objection_to_root (struct service *service, const struct member *member, mach_port_t root)
 {

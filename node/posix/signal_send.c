@@ -71,9 +71,9 @@ report_silence (int pid, mach_port_t task, int signal)
   return 0;
 }
 
-/* Sends INFO's signal to the message port PORT, with a send-once right from REPLY.  PROOF is a right
-   that shows that the process must take it (see is_permitted in signal_thread.c).  HURD_EAGAIN: too
-   many signals have been waiting there for LIMIT_MS.  */
+/* Sends INFO's signal to the message port PORT, with a send-once right from REPLY.  The right PROOF
+   shows that the process must take it (see is_permitted in signal_thread.c).  HURD_EAGAIN: the port
+   has been full for LIMIT_MS.  */
 static int
 post (mach_port_t port, mach_port_t proof, const siginfo_t *info, mach_port_t reply,
       unsigned limit_ms)
@@ -297,7 +297,7 @@ needs_order (int signal)
          || signal == SIGTTOU;
 }
 
-/* Sends INFO again if POSTING has failed: THROUGH_SERVER if that can keep it.  */
+/* Sends INFO again if POSTING has failed.  THROUGH_SERVER: by the process server, if it can.  */
 static void
 repeat_posting (struct posting *posting, const siginfo_t *info,
                 const struct sending_terminal *terminal, bool through_server)
@@ -370,10 +370,9 @@ signal_send_together (struct posting *postings, unsigned count, const siginfo_t 
         end_posting (each, error, info, terminal);
     }
   long sent_ns = posix_monotonic_ns ();
+  long until_ns = sent_ns + ANSWER_LOOKS_MAX * ANSWER_LOOK_MS * NS_PER_MS;
   while (waits)
-    waits
-        = await_postings (postings, count, replies,
-                          sent_ns + ANSWER_LOOKS_MAX * ANSWER_LOOK_MS * NS_PER_MS, info, terminal);
+    waits = await_postings (postings, count, replies, until_ns, info, terminal);
   if (replies != MACH_PORT_NULL)
     mach_port_destroy (mach_task_self (), replies);
   for (struct posting *each = postings; each < postings + count; each++)

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* wanderer serve FILE DIRECTORY: a hostile translator on FILE, whose port poses as one of
+/* A restricted peer that hides where its ports are.
+
+   wanderer serve FILE DIRECTORY: a hostile translator on FILE, whose port poses as one of
    DIRECTORY's machine.  It sends its receive right there again and again, in a request that no
    server knows.  A port-destroyed request brings the right back, with its queue.  At the end the
    program prints which requests have brought it a directory that it can use.
