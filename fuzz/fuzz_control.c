@@ -232,6 +232,18 @@ sessions_by_port (struct service *service, mach_port_t port)
 }
 
 bool
+sessions_is_relayed (struct service *service, mach_port_t port)
+{
+  return false;
+}
+
+struct proxy_note *
+bridge_note (struct bridge *bridge, mach_port_t port, uint32_t *number)
+{
+  return NULL;
+}
+
+bool
 bridge_save_pages (struct bridge *bridge, uint64_t limit_us)
 {
   return true;

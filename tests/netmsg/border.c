@@ -76,6 +76,7 @@ a_port_without_a_route_gets_no_rights (void **state)
 {
   assert_int_equal (refusal_of (DIR_RENAME, UNROUTED, LOCAL), WIRE_EIO);
   assert_int_equal (refusal_of (DIR_LINK, UNROUTED, LOCAL), WIRE_EIO);
+  assert_int_equal (refusal_of (FILE_REPARENT, UNROUTED, LOCAL), WIRE_EIO);
   assert_int_equal (refusal_of (EXEC_EXEC_PATHS, UNROUTED, LOCAL), WIRE_EIO);
 }
 
