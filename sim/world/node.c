@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "sim/world/node_internal.h"
 
+#include "core/rights/frames.h"
 #include "sim/kernel/check.h"
 
 #include <stdlib.h>
@@ -121,7 +122,7 @@ search_visit (void *ctx, const struct rights_queue_status *q)
   struct proxy *proxy = q->proxy != 0 ? node_proxy (s->node, q->proxy) : NULL;
   if (s->port == 0 ? q->handle == s->handle
                    : proxy != NULL && mk_port_identity (s->node->task, proxy->name) == s->port)
-    s->found = (struct node_naming){ q->origin.bytes[0], q->serial };
+    s->found = (struct node_naming){ q->origin.bytes[0], q->serial & ~SERIAL_OF_RELAY };
 }
 
 struct node_naming
