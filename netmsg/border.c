@@ -95,11 +95,16 @@ border_is_parent (struct service *service, mach_port_t right)
 }
 
 /* Returns whether RIGHT is a third machine's parent that this machine must keep from MEMBER.  A
-   peer whose programs would get it here anyway may name it.  */
+   peer whose programs would get it here anyway may name it.  An `ro` peer cannot set the translator
+   that would bring it a noted parent, and its mounts follow such parents to find circles.  */
 static bool
 is_withheld (struct service *service, const struct member *member, mach_port_t right)
 {
-  return is_entrusted (service, right) && (member == NULL || !may_run (member->peer));
+  uint32_t proxy;
+  const struct proxy_note *note = bridge_note (service->bridge, right, &proxy);
+  bool is_noted = note != NULL && note->is_parent && (member == NULL || !member->peer->read_only);
+
+  return (is_noted || is_entrusted (service, right)) && (member == NULL || !may_run (member->peer));
 }
 
 /* Returns whether MEMBER, which may be NULL and does not see all parents, may use RIGHT.  */
@@ -300,8 +305,8 @@ count_answers (struct service *service, const struct member *member,
     count_answers_to (service, member, message_send_right (request, 0));
 }
 
-/* Keeps our restricted peers from using the parent in REQUEST.  A local server gives it to any of
-   them that looks up "..", and we could then be its relay.  Only MEMBER's own ports count, or it
+/* Notes the parent in REQUEST for is_withheld.  A local server gives it to any peer
+   that looks up "..", and we could then be its relay.  Only MEMBER's own ports count, or it
    could keep others from any port.  */
 static void
 guard_parent_of_peer (struct service *service, const struct member *member,
@@ -312,9 +317,9 @@ guard_parent_of_peer (struct service *service, const struct member *member,
   if (request->msgh_id != FILE_REPARENT && request->msgh_id != FSYS_GETROOT)
     return;
   mach_port_t parent = message_send_right (request, ITEM_PARENT);
-  if (bridge_note (service->bridge, parent, &proxy) != NULL
-      && sessions_by_port (service, parent) == member)
-    rights_proxy_entrust (bridge_rights (service->bridge), proxy);
+  struct proxy_note *note = bridge_note (service->bridge, parent, &proxy);
+  if (note != NULL && sessions_by_port (service, parent) == member)
+    note->is_parent = true;
 }
 
 int

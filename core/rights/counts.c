@@ -74,14 +74,6 @@ rights_proxy_is_entrusted (const struct rights *r, uint32_t proxy)
   return port && port->route && port->route->entrusted;
 }
 
-void
-rights_proxy_entrust (struct rights *r, uint32_t proxy)
-{
-  struct port *port = port_by_proxy (r, proxy);
-  if (port && port->route)
-    port->route->entrusted = true;
-}
-
 bool
 rights_proxy_gets_answers (const struct rights *r, uint32_t proxy)
 {

@@ -546,8 +546,6 @@ bool rights_proxy_has_moved (const struct rights *rights, uint32_t proxy);
 /* Returns whether PROXY is a guarded port that came through a node which its home node distrusts.
    The driver must keep restricted peers from using it, also as an argument.  */
 bool rights_proxy_is_entrusted (const struct rights *rights, uint32_t proxy);
-/* Makes the function above return true for PROXY, as long as that keeps its route.  */
-void rights_proxy_entrust (struct rights *rights, uint32_t proxy);
 
 /* Returns whether a message to PROXY counts in `answer_bytes` now; see rights_answers_go_to.  */
 bool rights_proxy_gets_answers (const struct rights *rights, uint32_t proxy);
