@@ -349,8 +349,9 @@ note_files (struct file_caches *caches, const struct file_cache *cache,
   note = reply->error == 0 ? bridge_note (bridge, reply->port, &proxy) : NULL;
   if (note != NULL && !note->borrowed && (note->cache == 0 || note->cache == pending->cache)
       && file_cache_is_home (caches, cache, reply->port))
-    *note = (struct proxy_note){ pending->cache, pending->flags, reply->view,
-                                 reply->nodes[reply->node_count - 1] };
+    *note
+        = (struct proxy_note){ pending->cache, pending->flags, reply->view,
+                               reply->nodes[reply->node_count - 1], .is_parent = note->is_parent };
 }
 
 /* Keeps what a lookup has told.  Returns whether the cache owns the port now.  */

@@ -113,5 +113,5 @@ file_cache_serve (struct service *service, mach_port_t root, mach_port_t file, m
   note = bridge_note (service->bridge, file, &proxy);
   if (cache != NULL && note != NULL && !note->borrowed
       && file_cache_find (caches, note->cache) == NULL && file_cache_is_home (caches, cache, file))
-    *note = (struct proxy_note){ .cache = cache->number };
+    *note = (struct proxy_note){ .cache = cache->number, .is_parent = note->is_parent };
 }
