@@ -305,9 +305,9 @@ count_answers (struct service *service, const struct member *member,
     count_answers_to (service, member, message_send_right (request, 0));
 }
 
-/* Notes the parent in REQUEST for is_withheld.  A local server gives it to any peer
-   that looks up "..", and we could then be its relay.  Only MEMBER's own ports count, or it
-   could keep others from any port.  */
+/* Notes the parent in REQUEST for is_withheld.  A local server gives it to any peer that looks up
+   "..", and we could then be that peer's relay.  Only MEMBER's own ports count, or it could keep
+   others from any port.  */
 static void
 guard_parent_of_peer (struct service *service, const struct member *member,
                       const mach_msg_header_t *request)

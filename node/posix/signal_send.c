@@ -293,8 +293,7 @@ begin_posting (struct posting *posting, mach_port_t replies, const siginfo_t *in
 static bool
 needs_order (int signal)
 {
-  return signal == SIGCONT || signal == SIGSTOP || signal == SIGTSTP || signal == SIGTTIN
-         || signal == SIGTTOU;
+  return signal == SIGCONT || SIGNAL_BIT (signal) & SIGNALS_STOPPING;
 }
 
 /* Sends INFO again if POSTING has failed.  THROUGH_SERVER: by the process server, if it can.  */
