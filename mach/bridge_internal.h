@@ -142,6 +142,10 @@ void bridge_name_died (struct bridge *bridge, mach_port_t name);
 /* Carries out all actions that the engine has now.  */
 void bridge_run (struct bridge *bridge);
 
+/* Returns whether this machine has room for MESSAGE, from PROXY, while it waits to leave.  If not,
+   MESSAGE is destroyed.  */
+bool bridge_admit (struct bridge *bridge, const struct proxy *proxy, mach_msg_header_t *message);
+
 /* Passes on a message with out-of-line memory, for the receive thread.  Until the memory is there,
    nothing else is received from PROXY.  If PREPARE, the driver must prepare the message first,
    which may have no such memory.  False: this took too long, so another receive thread has started,

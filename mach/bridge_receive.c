@@ -245,6 +245,8 @@ show_and_pass_on (struct bridge *bridge, struct proxy *proxy, mach_msg_header_t 
   passing = bridge_show (bridge, proxy, header);
   if (passing == BRIDGE_TAKEN)
     return OUTCOME_DRIVER;
+  if (!bridge_admit (bridge, proxy, header))
+    return OUTCOME_ORDINARY;
   if (passing != BRIDGE_PREPARE && !resident_needed (header))
     bridge_see_off (bridge, number, header);
   else if (!bridge_touch_first (bridge, proxy, header, passing == BRIDGE_PREPARE))

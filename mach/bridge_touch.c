@@ -46,12 +46,13 @@ touched (struct bridge *bridge, struct proxy *const *proxy, mach_msg_header_t *m
     proxies_resume (&bridge->proxies, *proxy);
 }
 
-/* Returns the memory that MESSAGE keeps while it waits.  Only whole pages of its inline part count,
-   so that a kernel's messages stay within BRIDGE_HELD_BYTES_FEW.  */
+/* Returns the memory that MESSAGE keeps while it waits.  Only whole pages of its inline part and of
+   its rights' records count, so that a kernel's messages stay within BRIDGE_HELD_BYTES_FEW.  */
 static uint64_t
 held_bytes (const mach_msg_header_t *message)
 {
-  return resident_bytes (message) + trunc_page (message->msgh_size);
+  return resident_bytes (message)
+         + trunc_page (message->msgh_size + refuse_count_rights (message) * RIGHTS_SLOT_BYTES);
 }
 
 /* Returns the user references that MESSAGE keeps while it waits.  A send-once right for the reply
@@ -345,12 +346,13 @@ bridge_touch_deadline (const struct bridge *bridge)
   return here < elsewhere ? here : elsewhere;
 }
 
-/* Returns whether a message may bring pages of BYTES.  Untouched pages cost their sender nothing,
-   so it can bring more than the machine has.  And its pages stay when the sender ends.  */
+/* Returns whether a message may take BYTES.  Untouched pages cost their sender nothing, so it can
+   bring more than the machine has.  And the message stays when the sender ends.  */
 static bool
 has_room (const struct bridge *bridge, uint64_t bytes)
 {
-  uint64_t held = bridge->touched_bytes + memory_wrapped_bytes ();
+  uint64_t held
+      = bridge->touched_bytes + memory_wrapped_bytes () + rights_leaving_bytes (bridge->rights);
 
   return bytes <= BRIDGE_HELD_BYTES_FEW
          || (bytes <= bridge->message_bytes_max + BRIDGE_HELD_BYTES_FEW
@@ -372,11 +374,22 @@ rights_max (uint32_t rights, bool at_once)
 }
 
 bool
+bridge_admit (struct bridge *bridge, const struct proxy *proxy, mach_msg_header_t *message)
+{
+  if (message->msgh_size > WIRE_HEADER_BYTES + WIRE_BODY_BYTES_MAX)
+    lose (bridge, proxy, message, "its inline part is too long");
+  else if (!has_room (bridge, held_bytes (message)))
+    lose (bridge, proxy, message, "this machine has no room for its memory");
+  else
+    return true;
+  return false;
+}
+
+bool
 bridge_touch_first (struct bridge *bridge, struct proxy *proxy, mach_msg_header_t *message,
                     bool prepare)
 {
   uint32_t rights = held_rights (message);
-  uint64_t bytes = held_bytes (message);
   bool at_once = !prepare && bridge->stranded < BRIDGE_STRANDED_MAX
                  && (bridge_now () >= bridge->wary_until || resident_is_anonymous (message));
 
@@ -386,18 +399,8 @@ bridge_touch_first (struct bridge *bridge, struct proxy *proxy, mach_msg_header_
       lose (bridge, proxy, message, "too many rights wait for the pagers of out-of-line memory");
       return true;
     }
-  if (message->msgh_size > WIRE_HEADER_BYTES + WIRE_BODY_BYTES_MAX)
-    {
-      lose (bridge, proxy, message, "its inline part is too long");
-      return true;
-    }
-  if (!has_room (bridge, bytes))
-    {
-      lose (bridge, proxy, message, "this machine has no room for its memory");
-      return true;
-    }
   bridge->touched_rights += rights;
-  bridge->touched_bytes += bytes;
+  bridge->touched_bytes += held_bytes (message);
   if (at_once)
     return touch_here (bridge, proxy, message);
   touch_elsewhere (bridge, proxy, message, prepare);

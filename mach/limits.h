@@ -53,8 +53,7 @@
 #define RESIDENT_SHORT_BYTES (128u << 10) /* memory up to this size is always copied */
 #define RESIDENT_LOOKS_MAX 16             /* regions and objects of anonymous memory */
 
-/* Out-of-line memory of all messages that have not left this machine yet, and the inline parts of
-   those that wait for a pager.  */
+/* The memory of all messages that have not left this machine yet.  */
 #define BRIDGE_HELD_MESSAGES_MAX 2          /* in messages of the greatest length */
 #define BRIDGE_HELD_BYTES_FEW (128u << 10)  /* always taken; a kernel returns no more at once */
 #define BRIDGE_HELD_BYTES_SHORT (16u << 20) /* no more is taken while memory is short: */

@@ -100,6 +100,12 @@ rights_proxy_is_passed_on (const struct rights *r, uint32_t proxy)
   return port->refs || !list_empty (&port->exports);
 }
 
+uint64_t
+rights_leaving_bytes (const struct rights *r)
+{
+  return r->leaving_bytes;
+}
+
 void
 rights_each_queue (const struct rights *r,
                    void (*visit) (void *, const struct rights_queue_status *), void *ctx)

@@ -8,12 +8,12 @@
 /* Four parts of a message's record are padded to 16 bytes.  A receive right adds two slots.  */
 _Static_assert (sizeof (struct message) + 4 * 15 + sizeof (struct dr_buf) <= MESSAGE_OVERHEAD_BYTES,
                 "a message and its buffer");
-_Static_assert (sizeof (struct port *) + sizeof (struct wire_right) <= MESSAGE_SLOT_BYTES,
+_Static_assert (sizeof (struct port *) + sizeof (struct wire_right) <= RIGHTS_SLOT_BYTES,
                 "a right");
-_Static_assert (2 * sizeof (struct port *) + sizeof (struct wire_receive) <= 2 * MESSAGE_SLOT_BYTES,
+_Static_assert (2 * sizeof (struct port *) + sizeof (struct wire_receive) <= 2 * RIGHTS_SLOT_BYTES,
                 "the requests of a receive right");
-_Static_assert (sizeof (struct dr_slice) <= MESSAGE_SLOT_BYTES, "a region");
-_Static_assert (MESSAGE_OVERHEAD_BYTES + 5 * MESSAGE_SLOT_BYTES <= RIGHTS_MESSAGE_BYTES,
+_Static_assert (sizeof (struct dr_slice) <= RIGHTS_SLOT_BYTES, "a region");
+_Static_assert (MESSAGE_OVERHEAD_BYTES + 5 * RIGHTS_SLOT_BYTES <= RIGHTS_MESSAGE_BYTES,
                 "a message with a reply port and four rights");
 
 static struct message *
@@ -65,7 +65,7 @@ uint64_t
 message_cost (const struct message *m, uint64_t bytes)
 {
   return bytes + MESSAGE_OVERHEAD_BYTES
-         + (uint64_t)(m->slots + m->wire.regions_count) * MESSAGE_SLOT_BYTES;
+         + (uint64_t)(m->slots + m->wire.regions_count) * RIGHTS_SLOT_BYTES;
 }
 
 uint64_t
@@ -180,6 +180,7 @@ message_free (struct rights *r, struct message *m)
     s->answer_bytes -= m->charged_bytes;
   r->messages_count--;
   r->message_bytes -= m->bytes;
+  r->leaving_bytes -= m->leaving_bytes;
   record_free (r, m, m->alloc_bytes);
 }
 

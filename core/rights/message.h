@@ -5,10 +5,8 @@
 
 #include "core/rights/state.h"
 
-/* A message takes memory besides its contents: for itself, and for each of its slots and
-   regions.  */
+/* A message takes so much memory besides its contents and its RIGHTS_SLOT_BYTES.  */
 #define MESSAGE_OVERHEAD_BYTES 496u
-#define MESSAGE_SLOT_BYTES 32u
 
 struct export;
 struct session;
@@ -24,7 +22,8 @@ struct message
   struct wire_message wire; /* its arrays lie behind the struct */
   struct port **ports;      /* of the slots: reply, rights, notification requests */
   uint32_t slots;
-  uint32_t next_slot; /* where deliver_unknown goes on */
+  uint32_t next_slot;     /* where deliver_unknown goes on */
+  uint32_t leaving_bytes; /* its part of rights_leaving_bytes */
   size_t alloc_bytes;
   uint64_t bytes;         /* see message_cost */
   uint64_t source;        /* session from which it came; 0: this node */

@@ -77,6 +77,8 @@
 #define RIGHTS_PENDING_BYTES 296u
 #define RIGHTS_MESSAGE_BYTES 1024u
 #define RIGHTS_TABLE_BYTES 64u
+/* Of a waiting message's own record, for each of its rights and regions.  */
+#define RIGHTS_SLOT_BYTES 32u
 /* The most that a SEND can have besides the inline and out-of-line bytes of its message.  The link
    must accept messages longer than message_bytes_max by this.  */
 #define RIGHTS_HEAD_BYTES_MAX (4u << 20)
@@ -554,6 +556,10 @@ bool rights_proxy_gets_answers (const struct rights *rights, uint32_t proxy);
 bool rights_proxy_has_holders (const struct rights *rights, uint32_t proxy);
 /* The same, but also true while a message or a hand-off with the port is under way.  */
 bool rights_proxy_is_passed_on (const struct rights *rights, uint32_t proxy);
+
+/* Returns the memory of the messages that rights_message has taken and that still wait here.
+   Their out-of-line memory is left out, because the driver has made those buffers.  */
+uint64_t rights_leaving_bytes (const struct rights *rights);
 
 /* Calls VISIT for each port.  VISIT must not call the engine.  */
 void rights_each_queue (const struct rights *rights,

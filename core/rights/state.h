@@ -68,7 +68,7 @@ struct rights
   struct dr_slice *slices; /* of the last SEND */
   size_t slices_capacity;
   uint64_t imports_count, exports_count, messages_count, message_bytes;
-  uint64_t takens_count;
+  uint64_t takens_count, leaving_bytes;
 };
 
 /* Adds BITS to the actions that WORK's record needs, and puts it in the list of work.  */

@@ -267,6 +267,8 @@ transmit_message (struct rights *r, uint32_t proxy, const struct wire_message *w
   m->wire.body = (struct dr_slice){ body, offset, w->body.bytes };
   m->bytes = message_cost (m, bytes);
   r->message_bytes += m->bytes;
+  m->leaving_bytes = (uint32_t)message_cost (m, w->body.bytes);
+  r->leaving_bytes += m->leaving_bytes;
   charge_peer (r, port, m);
   reservation_answered (port);
   for (uint32_t i = 0; i < m->slots; i++)

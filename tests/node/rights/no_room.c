@@ -3,10 +3,11 @@
 #include "steps.h"
 #include "paged.h"
 
-#include "core/wire/wire.h"
+#include "core/rights/rights.h"
 #include "mach/limits.h"
 #include "tests/node/too_much.h"
 
+#include <stdlib.h>
 #include <unistd.h>
 
 static bool
@@ -138,6 +139,65 @@ too_much_inline_in_all_messages (void)
   return while_two_wait (machine_bytes () / 100 * 23, a_twelfth_inline_finds_no_room);
 }
 
+/* Sends WHOLE, which takes EACH_BYTES in netmsg, to one full port of the box after another.  netmsg
+   must destroy one before they add up to BYTES.  */
+static bool
+is_lost_before_full_ports (struct message *whole, size_t each_bytes, size_t bytes)
+{
+  mach_port_t reply = new_port (), right;
+  mach_msg_type_name_t disposition;
+  int32_t place, value;
+
+  for (size_t sent = 0; sent < bytes; sent += each_bytes)
+    {
+      CHECK (ask_ints (box, BOX_NEW, 1, &place, 0));
+      CHECK (message_next_right (&message, &right, &disposition));
+      CHECK (ask_ints (box, BOX_LIMIT, 0, NULL, 2, place, 0));
+      CHECK (send_value (right, 0, WAIT_MS) == MACH_MSG_SUCCESS);
+      CHECK (message_send (whole, right, reply, WAIT_MS) == MACH_MSG_SUCCESS);
+      drop (right);
+    }
+  CHECK (arrived (reply, WAIT_MS / 4, &value) == MACH_NOTIFY_SEND_ONCE);
+  destroy_receive (reply);
+  return true;
+}
+
+static bool
+a_twelfth_in_rights_finds_no_room (void)
+{
+  static mach_port_t rights[WIRE_RIGHTS_MAX]; /* all null */
+  static struct message whole;
+
+  message_begin (&whole, ID_PLAIN);
+  message_add_rights (&whole, rights, WIRE_RIGHTS_MAX, MACH_MSG_TYPE_COPY_SEND, false);
+  return is_lost_before_full_ports (&whole, WIRE_RIGHTS_MAX * RIGHTS_SLOT_BYTES,
+                                    machine_bytes () / 12);
+}
+
+static bool
+a_twelfth_only_inline_finds_no_room (void)
+{
+  enum { INLINE_BYTES = 3 << 20 };
+  struct message *whole = long_message_new (0, 0, INLINE_BYTES);
+  bool is_lost
+      = whole != NULL && is_lost_before_full_ports (whole, INLINE_BYTES, machine_bytes () / 12);
+
+  free (whole);
+  return is_lost;
+}
+
+static bool
+too_many_rights_for_full_ports (void)
+{
+  return while_two_wait (machine_bytes () / 100 * 23, a_twelfth_in_rights_finds_no_room);
+}
+
+static bool
+too_much_inline_for_full_ports (void)
+{
+  return while_two_wait (machine_bytes () / 100 * 23, a_twelfth_only_inline_finds_no_room);
+}
+
 /* Each message has few rights, but together they exceed the limit.  */
 static bool
 too_many_rights_in_all_messages (void)
@@ -176,5 +236,7 @@ const struct test no_room_tests[] = {
   TEST_OF_NODES (too_much_inline_in_one_message),
   TEST_OF_NODES (too_much_inline_in_all_messages),
   TEST_OF_NODES (too_many_rights_in_all_messages),
+  TEST_OF_NODES (too_many_rights_for_full_ports),
+  TEST_OF_NODES (too_much_inline_for_full_ports),
   { NULL, NULL, false },
 };

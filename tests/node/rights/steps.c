@@ -210,22 +210,32 @@ calls_stay_fast (long usual_ms)
   return true;
 }
 
-bool
-send_bytes (mach_port_t to, mach_port_t reply, vm_address_t address, size_t bytes,
-            size_t inline_bytes)
+struct message *
+long_message_new (vm_address_t address, size_t bytes, size_t inline_bytes)
 {
   mach_msg_type_t type = { .msgt_name = MACH_MSG_TYPE_BYTE,
                            .msgt_size = 8,
                            .msgt_number = inline_bytes,
                            .msgt_inline = TRUE };
   struct message *whole = calloc (1, sizeof *whole + inline_bytes);
-  mach_msg_return_t result;
 
-  CHECK (whole != NULL);
+  if (whole == NULL)
+    return NULL;
   message_begin (whole, BOX_ECHO);
   message_add_memory (whole, (void *)address, bytes, false);
   memcpy (whole->bytes + whole->header.msgh_size, &type, sizeof type);
   whole->header.msgh_size += sizeof type + inline_bytes;
+  return whole;
+}
+
+bool
+send_bytes (mach_port_t to, mach_port_t reply, vm_address_t address, size_t bytes,
+            size_t inline_bytes)
+{
+  struct message *whole = long_message_new (address, bytes, inline_bytes);
+  mach_msg_return_t result;
+
+  CHECK (whole != NULL);
   result = message_send (whole, to, reply, WAIT_MS);
   free (whole);
   CHECK (result == MACH_MSG_SUCCESS);

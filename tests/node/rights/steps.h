@@ -86,7 +86,10 @@ bool calls_stay_fast (long usual_ms);
 /* A test, which others also use to check that the box answers while something waits.  */
 bool an_empty_message_is_answered (void);
 
-/* Sends BYTES at ADDRESS out of line, and INLINE_BYTES of zeros, which may exceed `message`.  */
+/* Returns a message with BYTES at ADDRESS out of line, and INLINE_BYTES of zeros, which may exceed
+   `message`.  The caller frees it.  NULL: no memory.  */
+struct message *long_message_new (vm_address_t address, size_t bytes, size_t inline_bytes);
+/* Sends such a message.  */
 bool send_bytes (mach_port_t to, mach_port_t reply, vm_address_t address, size_t bytes,
                  size_t inline_bytes);
 
