@@ -105,8 +105,10 @@ name_program (process_t proc, struct process_facts *facts)
   snprintf (facts->command, sizeof facts->command, "[%s]", file[0] ? file : "?");
 }
 
-/* --- all processes.  A process can keep the thread that looks at it waiting.  Then another thread
-   looks at the next ones.  Each node has threads of its own, so a silent one delays no other.  --- */
+/* --- all processes ---------------------------------------------------------------
+
+   A process can keep the thread that looks at it waiting.  Then another thread looks at the next
+   ones.  Each node has threads of its own, so a silent one delays no other.  */
 
 enum {
   STALLED_MS = 100, /* if no process is done for so long, one more thread helps */

@@ -14,18 +14,12 @@
 bool
 probe_send (const struct ports *ports, mach_port_t name, uint64_t number)
 {
-  struct probe probe =
-	{
-		.header =
-		{
-			.msgh_bits = MACH_MSGH_BITS (MACH_MSG_TYPE_MOVE_SEND_ONCE, 0),
-			.msgh_size = sizeof probe,
-			.msgh_remote_port = name,
-			.msgh_id = PROBE_ID,
-		},
-		.secret = ports->secret,
-		.number = number,
-	};
+  struct probe probe = { .header = { .msgh_bits = MACH_MSGH_BITS (MACH_MSG_TYPE_MOVE_SEND_ONCE, 0),
+                                     .msgh_size = sizeof probe,
+                                     .msgh_remote_port = name,
+                                     .msgh_id = PROBE_ID },
+                         .secret = ports->secret,
+                         .number = number };
 
   return mach_msg (&probe.header, MACH_SEND_MSG, sizeof probe, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL)
          == MACH_MSG_SUCCESS;

@@ -78,19 +78,14 @@ cancel_no_senders (struct proxy *proxy)
 void
 bridge_mark (struct bridge *bridge, struct proxy *proxy, enum marker_kind kind, uint64_t cookie)
 {
-  struct marker marker =
-	{
-		.header =
-		{
-			.msgh_bits = MACH_MSGH_BITS (MACH_MSG_TYPE_MAKE_SEND_ONCE, 0),
-			.msgh_size = sizeof marker,
-			.msgh_remote_port = proxy->port,
-			.msgh_id = MARKER_ID,
-		},
-		.secret = bridge->marker_secret,
-		.kind = kind,
-		.cookie = cookie,
-	};
+  struct marker marker
+      = { .header = { .msgh_bits = MACH_MSGH_BITS (MACH_MSG_TYPE_MAKE_SEND_ONCE, 0),
+                      .msgh_size = sizeof marker,
+                      .msgh_remote_port = proxy->port,
+                      .msgh_id = MARKER_ID },
+          .secret = bridge->marker_secret,
+          .kind = kind,
+          .cookie = cookie };
   mach_msg_return_t result = mach_msg (&marker.header, MACH_SEND_MSG, sizeof marker, 0,
                                        MACH_PORT_NULL, 0, MACH_PORT_NULL);
 

@@ -226,18 +226,16 @@ void
 give_refuse (struct given *given, int code)
 {
   mach_msg_header_t *message = given->message;
-  mig_reply_header_t reply =
-	{
-		.Head =
-		{
-			.msgh_bits = MACH_MSGH_BITS (MACH_MSGH_BITS_LOCAL (message->msgh_bits), 0),
-			.msgh_size = sizeof reply,
-			.msgh_remote_port = message->msgh_local_port,
-			.msgh_id = message->msgh_id + MIG_REPLY_OFFSET,
-		},
-		.RetCodeType = { .msgt_name = MACH_MSG_TYPE_INTEGER_32, .msgt_size = 32, .msgt_number = 1, .msgt_inline = TRUE },
-		.RetCode = code,
-	};
+  mig_reply_header_t reply
+      = { .Head = { .msgh_bits = MACH_MSGH_BITS (MACH_MSGH_BITS_LOCAL (message->msgh_bits), 0),
+                    .msgh_size = sizeof reply,
+                    .msgh_remote_port = message->msgh_local_port,
+                    .msgh_id = message->msgh_id + MIG_REPLY_OFFSET },
+          .RetCodeType = { .msgt_name = MACH_MSG_TYPE_INTEGER_32,
+                           .msgt_size = 32,
+                           .msgt_number = 1,
+                           .msgt_inline = TRUE },
+          .RetCode = code };
 
   dr_assert (given->owned);
   /* The answer to a plain send right would be a request to its port, in this machine's name.  */

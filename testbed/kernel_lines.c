@@ -35,7 +35,7 @@ drop (struct kernel_lines *k, size_t count)
   memmove (k->held, k->held + count, k->held_count);
 }
 
-/* Removes the report of an interrupt as soon as it is complete. It can lie inside any other line.  */
+/* Removes the report of an interrupt as soon as it is complete. It can lie inside any line.  */
 static void
 drop_interrupt (struct kernel_lines *k)
 {

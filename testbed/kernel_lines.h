@@ -25,7 +25,7 @@ struct kernel_lines
   size_t held_count;
 };
 
-/* Takes the next COUNT bytes of the console. Some are held until later bytes tell whose they are.  */
+/* Takes the next COUNT bytes of the console. Some wait until later bytes tell whose they are.  */
 void kernel_lines_feed (struct kernel_lines *k, const char *bytes, size_t count);
 
 /* Passes the held bytes on as the terminal's, because no more will come.  */

@@ -104,10 +104,8 @@
 #define LINK_TRIAL_SAMPLE 1000u   /* datagrams before and during a trial */
 #define LINK_TRIAL_PERMILLE 20u   /* losses that are worth one */
 #define LINK_TRIAL_TO_PERCENT 80u
-#define LINK_TRIAL_REST 20u /* samples after one that found nothing */
-#define LINK_KNEE_US \
-  1000000u                           /* how long a window that was too large is
-					   not tried again */
+#define LINK_TRIAL_REST 20u          /* samples after one that found nothing */
+#define LINK_KNEE_US 1000000u        /* a window that was too large is not tried for so long */
 #define LINK_RTT_BUCKET_US 5000000u  /* the minimum is over two of these */
 #define LINK_RATE_BUCKET_US 5000000u /* likewise the greatest rate */
 

@@ -25,12 +25,12 @@ struct trace_view
 {
   int32_t id;          /* msgh_id */
   bool complex;        /* MACH_MSGH_BITS_COMPLEX; items of a body that is
-				   not are typed all the same, and none is a right */
+                          not are typed all the same, and none is a right */
   const uint8_t *body; /* behind the header of 32 bytes, as the 64-bit
-				   kernel lays it out (core/wire/wire.h) */
+                          kernel lays it out (core/wire/wire.h) */
   size_t body_bytes;
   const trace_key *rights; /* one per port slot of the body, in order; those of an
-				   out-of-line array where the array stands */
+                              out-of-line array where the array stands */
   uint32_t rights_count;
   const struct trace_region *regions; /* one per out-of-line item of data, in order */
   uint32_t regions_count;

@@ -34,18 +34,25 @@ static struct
   Elf64_Phdr segment[2];
   uint8_t text[TEXT_PAGES * PAGE - sizeof (Elf64_Ehdr) - 2 * sizeof (Elf64_Phdr)];
   uint8_t data[DATA_BYTES];
-} program =
-{
-  .header = { .e_ident = { ELFMAG0, ELFMAG1, ELFMAG2, ELFMAG3, ELFCLASS64, ELFDATA2LSB }, .e_type = ET_EXEC,
-	      .e_machine = EM_X86_64, .e_entry = TEXT_ADDRESS + 200, .e_phoff = sizeof (Elf64_Ehdr),
-	      .e_phentsize = sizeof (Elf64_Phdr), .e_phnum = 2 },
-  .segment = {
-    { .p_type = PT_LOAD, .p_flags = PF_R | PF_X, .p_vaddr = TEXT_ADDRESS, .p_filesz = TEXT_PAGES * PAGE,
-      .p_memsz = TEXT_PAGES * PAGE },
-    { .p_type = PT_LOAD, .p_flags = PF_R | PF_W, .p_offset = TEXT_PAGES * PAGE, .p_vaddr = DATA_ADDRESS,
-      .p_filesz = DATA_BYTES, .p_memsz = BSS_BYTES },
-  },
-};
+} program
+    = { .header = { .e_ident = { ELFMAG0, ELFMAG1, ELFMAG2, ELFMAG3, ELFCLASS64, ELFDATA2LSB },
+                    .e_type = ET_EXEC,
+                    .e_machine = EM_X86_64,
+                    .e_entry = TEXT_ADDRESS + 200,
+                    .e_phoff = sizeof (Elf64_Ehdr),
+                    .e_phentsize = sizeof (Elf64_Phdr),
+                    .e_phnum = 2 },
+        .segment = { { .p_type = PT_LOAD,
+                       .p_flags = PF_R | PF_X,
+                       .p_vaddr = TEXT_ADDRESS,
+                       .p_filesz = TEXT_PAGES * PAGE,
+                       .p_memsz = TEXT_PAGES * PAGE },
+                     { .p_type = PT_LOAD,
+                       .p_flags = PF_R | PF_W,
+                       .p_offset = TEXT_PAGES * PAGE,
+                       .p_vaddr = DATA_ADDRESS,
+                       .p_filesz = DATA_BYTES,
+                       .p_memsz = BSS_BYTES } } };
 
 static const size_t program_bytes = offsetof (__typeof__ (program), data) + DATA_BYTES;
 

@@ -104,7 +104,8 @@ call_readable (struct call *call)
   return KERN_SUCCESS;
 }
 
-/* Gives the modes that the request names the value NAMED.  CLEARS_OTHERS: the rest become false.  */
+/* Gives the modes that the request names the value NAMED.
+   CLEARS_OTHERS: the rest become false.  */
 static kern_return_t
 change_modes (struct call *call, bool named, bool clears_others)
 {

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Lists the file systems that keep their files in memory, and tells each how much the others have.
-   They limit themselves (node/tmpfs/size.c).  So init need not end them, which would lose files.  */
+   They limit themselves (node/tmpfs/size.c).  So init need not end them, which would lose
+   files.  */
 #include <stdatomic.h>
 #include "init.h"
 #include "disk_server.h"

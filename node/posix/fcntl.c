@@ -326,7 +326,8 @@ record_lock (struct open_port *open_port, int command, struct flock *lock)
 }
 
 /* Like record_lock, through FD.  Another thread may close FD meanwhile, and its unlock can come
-   before the lock.  The process must not keep that lock, so this gives -EBADF then, as on Linux.  */
+   before the lock.  The process must not keep that lock, so this gives -EBADF then, as on
+   Linux.  */
 static long
 set_lock (int fd, struct open_port *open_port, int command, struct flock *lock)
 {

@@ -96,7 +96,7 @@ bool script_interpreter (mach_port_t file, char *path);
    the caller has found that node silent for longer than a session lasts.  */
 bool process_lives (int pid);
 /* Tells whether HOME is another node's number, and that node says that THREAD has died as the
-   possible owner of a mutex.  A silent node says nothing: THREAD could still be using the mutex.  */
+   possible owner of a mutex.  A silent node says nothing: THREAD could still use the mutex.  */
 bool process_owner_died_elsewhere (int home, int thread);
 /* Finds the group and the session of process PID, whose home node is another one.  Returns 0, or an
    error of spread_job_ids.  HURD_ESRCH: PID is no such process.  */

@@ -301,8 +301,8 @@ report_crash (int signal, long address, const struct i386_thread_state *state)
 }
 
 /* Makes TARGET run its handler for the fault, or ends the process.  A thread cannot run a handler
-   if it faulted IN_SYSTEM: in a system call, or while it was saving its registers.  A child of vfork
-   ends by the default action, which its thread takes in place of a handler.  */
+   if it faulted IN_SYSTEM: in a system call, or while it was saving its registers.  A child of
+   vfork ends by the default action, which its thread takes in place of a handler.  */
 static void
 take_fault (struct posix_thread *target, bool in_system, const siginfo_t *info, long address,
             const struct i386_thread_state *state)
@@ -357,7 +357,7 @@ posix_S_exception_raise (mach_port_t port, mach_port_t thread, mach_port_t task,
   mach_msg_type_number_t count = i386_THREAD_STATE_COUNT;
 
   if (task != mach_task_self ())
-    return KERN_FAILURE; /* a fork's child without an exception port of its own: the kernel ends it */
+    return KERN_FAILURE; /* a fork's child has no exception port yet, so the kernel ends it */
   if ((!is_aborted || exception == EXC_BREAKPOINT) && !posix_guard_recover (thread))
     {
       thread_get_state (thread, i386_REGS_SEGS_STATE, (thread_state_t)&state, &count);

@@ -29,22 +29,31 @@ struct hurd_termios
 static const struct bit_pair
 {
   unsigned musl, hurd;
-} input_bits[] = {
-	{ IGNBRK, HURD_IGNBRK }, { BRKINT, HURD_BRKINT }, { IGNPAR, HURD_IGNPAR }, { PARMRK, HURD_PARMRK },
-	{ INPCK, HURD_INPCK }, { ISTRIP, HURD_ISTRIP }, { INLCR, HURD_INLCR }, { IGNCR, HURD_IGNCR },
-	{ ICRNL, HURD_ICRNL }, { IXON, HURD_IXON }, { IXOFF, HURD_IXOFF }, { IXANY, HURD_IXANY },
-	{ IMAXBEL, HURD_IMAXBEL }, { 0, 0 },
-}, output_bits[] = {
-	{ OPOST, HURD_OPOST }, { ONLCR, HURD_ONLCR }, { OCRNL, HURD_OCRNL }, { ONOCR, HURD_ONOCR },
-	{ ONLRET, HURD_ONLRET }, { XTABS, HURD_OXTABS }, { 0, 0 },
-}, control_bits[] = {
-	{ CSTOPB, HURD_CSTOPB }, { CREAD, HURD_CREAD }, { PARENB, HURD_PARENB }, { PARODD, HURD_PARODD },
-	{ HUPCL, HURD_HUPCL }, { CLOCAL, HURD_CLOCAL }, { 0, 0 },
-}, local_bits[] = {
-	{ ECHOKE, HURD_ECHOKE }, { ECHOE, HURD_ECHOE }, { ECHOK, HURD_ECHOK }, { ECHO, HURD_ECHO },
-	{ ECHONL, HURD_ECHONL }, { ECHOCTL, HURD_ECHOCTL }, { ISIG, HURD_ISIG }, { ICANON, HURD_ICANON },
-	{ IEXTEN, HURD_IEXTEN }, { TOSTOP, HURD_TOSTOP }, { NOFLSH, HURD_NOFLSH }, { 0, 0 },
-};
+} input_bits[] = { { IGNBRK, HURD_IGNBRK },   { BRKINT, HURD_BRKINT },
+                   { IGNPAR, HURD_IGNPAR },   { PARMRK, HURD_PARMRK },
+                   { INPCK, HURD_INPCK },     { ISTRIP, HURD_ISTRIP },
+                   { INLCR, HURD_INLCR },     { IGNCR, HURD_IGNCR },
+                   { ICRNL, HURD_ICRNL },     { IXON, HURD_IXON },
+                   { IXOFF, HURD_IXOFF },     { IXANY, HURD_IXANY },
+                   { IMAXBEL, HURD_IMAXBEL }, { 0, 0 } },
+  output_bits[] = { { OPOST, HURD_OPOST },
+                    { ONLCR, HURD_ONLCR },
+                    { OCRNL, HURD_OCRNL },
+                    { ONOCR, HURD_ONOCR },
+                    { ONLRET, HURD_ONLRET },
+                    { XTABS, HURD_OXTABS },
+                    { 0, 0 } },
+  control_bits[] = { { CSTOPB, HURD_CSTOPB },
+                     { CREAD, HURD_CREAD },
+                     { PARENB, HURD_PARENB },
+                     { PARODD, HURD_PARODD },
+                     { HUPCL, HURD_HUPCL },
+                     { CLOCAL, HURD_CLOCAL },
+                     { 0, 0 } },
+  local_bits[] = { { ECHOKE, HURD_ECHOKE }, { ECHOE, HURD_ECHOE },   { ECHOK, HURD_ECHOK },
+                   { ECHO, HURD_ECHO },     { ECHONL, HURD_ECHONL }, { ECHOCTL, HURD_ECHOCTL },
+                   { ISIG, HURD_ISIG },     { ICANON, HURD_ICANON }, { IEXTEN, HURD_IEXTEN },
+                   { TOSTOP, HURD_TOSTOP }, { NOFLSH, HURD_NOFLSH }, { 0, 0 } };
 
 static const struct
 {

@@ -48,18 +48,21 @@ static void
 answer (struct parked *parked, error_t result)
 {
   bool record = parked->has_record && !result;
-  struct lock_reply message = {
-		.header = {
-			.msgh_bits = MACH_MSGH_BITS(parked->reply_type, 0),
-			.msgh_size = record ? sizeof(message) : offsetof(struct lock_reply, record_type),
-			.msgh_id = parked->id,
-		},
-		.result_type = { .msgt_name = MACH_MSG_TYPE_INTEGER_32, .msgt_size = 32, .msgt_number = 1, .msgt_inline = TRUE },
-		.result = result,
-		.record_type = { .msgt_name = MACH_MSG_TYPE_INTEGER_64, .msgt_size = 64, .msgt_number = sizeof(flock_t) / 8,
-				 .msgt_inline = TRUE },
-		.record = parked->record,
-	};
+  struct lock_reply message
+      = { .header
+          = { .msgh_bits = MACH_MSGH_BITS (parked->reply_type, 0),
+              .msgh_size = record ? sizeof (message) : offsetof (struct lock_reply, record_type),
+              .msgh_id = parked->id },
+          .result_type = { .msgt_name = MACH_MSG_TYPE_INTEGER_32,
+                           .msgt_size = 32,
+                           .msgt_number = 1,
+                           .msgt_inline = TRUE },
+          .result = result,
+          .record_type = { .msgt_name = MACH_MSG_TYPE_INTEGER_64,
+                           .msgt_size = 64,
+                           .msgt_number = sizeof (flock_t) / 8,
+                           .msgt_inline = TRUE },
+          .record = parked->record };
   message.header.msgh_remote_port = parked->reply;
   if (mach_msg (&message.header, MACH_SEND_MSG | MACH_SEND_TIMEOUT, message.header.msgh_size, 0,
                 MACH_PORT_NULL, 0, MACH_PORT_NULL))

@@ -18,7 +18,7 @@
      A rename p          to a fresh name; p then means that one
      A rename p q        to the name of q
      A insert q B.p HOW      A gets the right that B has, under the name q (a fresh one
-			     if there is no such name)
+                             if there is no such name)
      A own q p HOW           A gets a right that it has itself, under the name q
      A extract B.p HOW q     A takes a right out of B, and calls it q
      A request p no-senders|dead-name|port-destroyed SYNC n HOW     (n may be null)

@@ -28,8 +28,8 @@ bool deaf;
 bool acknowledges = true;
 bool overstates;
 
-/* Numbers of messages: the highest one that was sent, the first one behind the dam, and the one that
-   opens the dam.  */
+/* Numbers of messages: the highest one that was sent, the first one behind the dam, and the one
+   that opens the dam.  */
 static uint64_t highest, dam_first, dam_last;
 
 static void

@@ -160,8 +160,8 @@ a_moved_object_brings_no_request_about_another (void)
   return end_object ();
 }
 
-/* Has the box send the receive right at PLACE to FULL, a port without room.  Earlier messages use up
-   the port's window, so the right stays with the box's netmsg.  */
+/* Has the box send the receive right at PLACE to FULL, a port without room.  Earlier messages use
+   up the port's window, so the right stays with the box's netmsg.  */
 static bool
 begin_to_give (int32_t place, mach_port_t full)
 {

@@ -36,16 +36,21 @@ write_from (file_t file, unsigned long address)
   {
     struct write_request request;
     union answer answer;
-  } message = { .request = {
-		.header = {
-			.msgh_bits = MACH_MSGH_BITS(MACH_MSG_TYPE_COPY_SEND, MACH_MSG_TYPE_MAKE_SEND_ONCE),
-			.msgh_size = sizeof(struct write_request), .msgh_remote_port = file,
-			.msgh_local_port = mig_get_reply_port(), .msgh_id = IO_WRITE_ID,
-		},
-		.data_type = { .msgt_name = MACH_MSG_TYPE_CHAR, .msgt_size = 8, .msgt_longform = TRUE, .msgt_number = 4096 },
-		.data = address,
-		.offset_type = { .msgt_name = MACH_MSG_TYPE_INTEGER_64, .msgt_size = 64, .msgt_inline = TRUE, .msgt_number = 1 },
-	} };
+  } message = { .request = { .header = { .msgh_bits = MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND,
+                                                                      MACH_MSG_TYPE_MAKE_SEND_ONCE),
+                                         .msgh_size = sizeof (struct write_request),
+                                         .msgh_remote_port = file,
+                                         .msgh_local_port = mig_get_reply_port (),
+                                         .msgh_id = IO_WRITE_ID },
+                             .data_type = { .msgt_name = MACH_MSG_TYPE_CHAR,
+                                            .msgt_size = 8,
+                                            .msgt_longform = TRUE,
+                                            .msgt_number = 4096 },
+                             .data = address,
+                             .offset_type = { .msgt_name = MACH_MSG_TYPE_INTEGER_64,
+                                              .msgt_size = 64,
+                                              .msgt_inline = TRUE,
+                                              .msgt_number = 1 } } };
   mach_msg_return_t error
       = mach_msg (&message.request.header, MACH_SEND_MSG | MACH_RCV_MSG | MACH_RCV_TIMEOUT,
                   sizeof (message.request), sizeof (message),
