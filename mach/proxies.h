@@ -30,7 +30,7 @@ struct proxy_note
   int16_t small_writes; /* in a row, */
   uint64_t written_at;  /* ... and the time of the last one */
   int32_t write_error;  /* of gathered writes, which no program has heard of yet */
-  bool is_parent;       /* its machine has given it to a server here as a parent */
+  bool is_parent;       /* a peer has given it to a server here as a parent */
 };
 
 struct proxy

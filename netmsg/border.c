@@ -89,9 +89,9 @@ is_entrusted (struct service *service, mach_port_t right)
 }
 
 bool
-border_is_parent (struct service *service, mach_port_t right)
+border_may_follow (struct service *service, mach_port_t right)
 {
-  return parents_marks (&service->parents, right) != 0 || is_entrusted (service, right);
+  return parents_marks (&service->parents, right) == 0 && !is_proxy (service, right);
 }
 
 /* Returns whether RIGHT is a third machine's parent that this machine must keep from MEMBER.  A
@@ -306,8 +306,8 @@ count_answers (struct service *service, const struct member *member,
 }
 
 /* Notes the parent in REQUEST for is_withheld.  A local server gives it to any peer that looks up
-   "..", and we could then be that peer's relay.  Only MEMBER's own ports count, or it could keep
-   others from any port.  */
+   "..", and we could then be that peer's relay.  A third machine's port counts only if we do not
+   relay it yet, or MEMBER could take it from its holders.  */
 static void
 guard_parent_of_peer (struct service *service, const struct member *member,
                       const mach_msg_header_t *request)
@@ -318,7 +318,9 @@ guard_parent_of_peer (struct service *service, const struct member *member,
     return;
   mach_port_t parent = message_send_right (request, ITEM_PARENT);
   struct proxy_note *note = bridge_note (service->bridge, parent, &proxy);
-  if (note != NULL && sessions_by_port (service, parent) == member)
+  if (note != NULL
+      && (sessions_by_port (service, parent) == member
+          || !rights_proxy_has_holders (bridge_rights (service->bridge), proxy)))
     note->is_parent = true;
 }
 

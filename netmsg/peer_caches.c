@@ -173,10 +173,10 @@ move_to (struct walk *walk, mach_port_t file)
 
 /* The server may be the peer's own, which must not get files through a parent (parents.h).  */
 static bool
-is_parent (struct service *service, mach_port_t file)
+may_follow (struct service *service, mach_port_t file)
 {
   bridge_enter (service->bridge);
-  bool result = border_is_parent (service, file);
+  bool result = border_may_follow (service, file);
   bridge_leave (service->bridge);
   return result;
 }
@@ -194,7 +194,7 @@ step (struct walk *walk, const char *name, int flags)
   move_to (walk, error == 0 ? file : MACH_PORT_NULL);
   return error != 0 ? error == WIRE_ENOENT
                     : retry == FS_RETRY_NORMAL && retry_name[0] == 0 && MACH_PORT_VALID (file)
-                          && !is_parent (walk->service, file);
+                          && may_follow (walk->service, file);
 }
 
 /* False: only the server knows the answer.  */

@@ -294,18 +294,7 @@ equal "path: a peer's translator must be its own, but not a socket's address" 'e
 	"$(on 2 "$wanderer plant /m/planted /m")"
 equal "ro: a lookup brings no right to a plain send right, which could visit a third machine" 'a right, no right' \
 	"$(on 2 "echo \$($wanderer ask /m .), \$($wanderer ask /third .); settrans -g /third")"
-# Node 2 does not list node 1, so node 3 is its relay.
-{
-	on 3 "netmsg stop; sed 's/ user=root.*//' /tmp/peers >$peers; netmsg -s /" &&
-	on 1 'mkdir /srv/open/third; settrans -a /srv/open/third netmsg node3' &&
-	on 2 "netmsg stop; sed '/ node1 /d' /tmp/peers >$peers; settrans -ac /third netmsg node3
-		$wanderer climb /third/tmp/climber ../.. >/tmp/climb & until [ -s /tmp/climb ]; do sleep 0.1; done"
-} >"$scratch/climber" 2>&1 || bail_out "node 2 has a translator on a machine that node 1 mounts" "$scratch/climber"
-on 1 'ls /srv/open/third/tmp/climber 2>&1; settrans -g /srv/open/third; rmdir /srv/open/third' >"$scratch/climber" &
-equal "path: a mounted machine does not relay the mount's parent for the peer" 'error 1' \
-	"$(on 2 'until grep error /tmp/climb; do sleep 0.1; done; settrans -g /third')"
-wait $!
-on 2 "netmsg stop; cat /tmp/peers >$peers" && on 1 'rm /srv/x/wanderer /srv/x/planted' && on 3 "netmsg stop; cat /tmp/peers >$peers; netmsg -s /" ||
+on 2 'netmsg stop' && on 1 'rm /srv/x/wanderer /srv/x/planted' && on 3 "netmsg stop; cat /tmp/peers >$peers; netmsg -s /" ||
 	bail_out "node 3 trusts node 2 again"
 allow user=nobody
 on 2 'netmsg -s /; mkdir /m/srv/x/moving' &&

@@ -1,0 +1,37 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+# A mounted machine may use the directory above its mount, but not for a restricted peer.
+# Node 3 is mounted. Node 2 is its peer, and no other node lists node 2.
+. "$(dirname "$0")/../../testbed/scenario.sh"
+boot 4
+peers=/etc/netmsg/authorized_peers
+for k in 1 2 3 4; do
+	case $k in 2) strangers='/ node[14] /d' ;; 3) strangers='' ;; *) strangers='/ node2 /d' ;; esac
+	on "$k" "sed -i -e '$strangers' -e 's/ user=root.*//' $peers && mkdir -m 777 /open && echo text >/open/file" ||
+		bail_out "node $k lists its peers as nobody"
+	serve "$k"
+done
+on 2 'settrans -ac /third netmsg node3' && on 1 'settrans -ac /fourth netmsg node4' || bail_out "nodes 1 and 2 have mounts"
+
+# Node 1 mounts node 3 on DIRECTORY, and looks up a translator of node 2 there. Prints the error
+# with which that translator uses the mount's parent.
+climb() # DIRECTORY
+{
+	on 2 'rm -f /tmp/climb; /tests/cluster/wanderer climb /third/tmp/climber ../.. >/tmp/climb &
+		until [ -s /tmp/climb ]; do sleep 0.1; done' &&
+		on 1 "mkdir $1 && settrans -a $1 netmsg node3" || return
+	on 1 "ls $1/tmp/climber; settrans -g $1; rmdir $1" >/dev/null 2>&1 &
+	on 2 'until grep error /tmp/climb; do sleep 0.1; done'
+	wait $!
+}
+equal "a mounted machine does not relay the mount's parent" 'error 1' "$(climb /open/third)"
+equal "... nor if the mount lies in a fourth machine's directory" 'error 1' "$(climb /fourth/open/third)"
+
+# Node 3's new server knows no promises, so its netmsg follows node 2's paths name by name.
+{
+	on 3 '(/tests/cluster/mirror /mirror names &) | read _; netmsg stop; netmsg -s /mirror' &&
+	on 2 'settrans -afg /third netmsg node3; test -d /third' &&
+	on 1 'mkdir /open/third; settrans -a /open/third netmsg node3; test -d /open/third'
+} >"$scratch/mirror" 2>&1 || bail_out "node 3 has a server whose names lead to the parent" "$scratch/mirror"
+fails_with "a mounted machine follows no path through the parent" 2 'not permitted' 'cat /third/up/file'
+finish
