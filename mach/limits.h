@@ -51,7 +51,7 @@
 #define BRIDGE_WARY_US 10000000 /* if that was too short, it waits for no memory for so long */
 #define BRIDGE_STRANDED_MAX 8   /* nor while so many former receive threads still wait */
 #define RESIDENT_SHORT_BYTES (128u << 10) /* memory up to this size is always copied */
-#define RESIDENT_LOOKS_MAX 16             /* regions and objects of anonymous memory */
+#define ANONYMOUS_LOOKS_MAX 16            /* regions and objects of anonymous memory */
 
 /* The memory of all messages that have not left this machine yet.  */
 #define BRIDGE_HELD_MESSAGES_MAX 2          /* in messages of the greatest length */

@@ -2,12 +2,10 @@
 #include "mach/resident.h"
 
 #include "core/wire/wire.h"
-#include "mach/drop_port.h"
+#include "mach/anonymous.h"
 #include "mach/limits.h"
 #include "mach/memory.h"
-#include "mach/name_port.h"
 
-#include <mach_debug/mach_debug.h>
 #include <setjmp.h>
 #include <signal.h>
 #include <stddef.h>
@@ -56,51 +54,6 @@ resident_needed (const mach_msg_header_t *message)
   return resident_bytes (message) > 0;
 }
 
-/* An object that its pager has destroyed has no name, but still has an ADDRESS in the kernel.  */
-static bool
-is_named (vm_offset_t address, mach_port_t name)
-{
-  return address == 0 || name != MACH_PORT_NULL;
-}
-
-/* Returns whether the kernel has made OBJECT and all objects that it shadows.  The right is used
-   up.  Each object takes one of *LOOKS.  */
-static bool
-is_internal (mach_port_t object, unsigned *looks)
-{
-  bool internal = true;
-
-  while (internal && object != MACH_PORT_NULL && *looks > 0)
-    {
-      mach_port_t shadow = MACH_PORT_NULL;
-      vm_object_info_t info;
-
-      --*looks;
-      internal = name_port_info (object, &info, &shadow) == KERN_SUCCESS
-                 && info.voi_state & VOI_STATE_INTERNAL && is_named (info.voi_shadow, shadow);
-      drop_port (object);
-      object = shadow;
-    }
-  drop_port (object);
-  return internal && object == MACH_PORT_NULL;
-}
-
-/* Returns whether no program is the pager of any of these pages.  That cannot change later.  False
-   also if the kernel does not tell, or if the memory has too many pieces.  */
-static bool
-is_anonymous (vm_address_t address, size_t bytes)
-{
-  unsigned looks = RESIDENT_LOOKS_MAX;
-  vm_region_info_t region;
-  mach_port_t object;
-
-  for (vm_address_t at = address; at < address + bytes; at = region.vri_end)
-    if (looks-- == 0 || mach_vm_region_info (mach_task_self (), at, &region, &object)
-        || !is_named (region.vri_object, object) || !is_internal (object, &looks))
-      return false;
-  return true;
-}
-
 /* Writes each page's own contents back to it.  This makes a copy-on-write page private.  After a
    mere read its pager could take the page away again.
 
@@ -109,8 +62,10 @@ static bool
 touch (vm_address_t address, size_t bytes)
 {
   volatile unsigned char *end = (unsigned char *)address + bytes;
-  bool copies = bytes <= RESIDENT_SHORT_BYTES || !is_anonymous (address, bytes);
+  bool copies = bytes <= RESIDENT_SHORT_BYTES || !anonymous_now (address, bytes);
 
+  if (copies && !anonymous_after_write (address, bytes))
+    return false;
   for (volatile unsigned char *at = (unsigned char *)address; at < end;
        at = (unsigned char *)trunc_page ((vm_address_t)at) + vm_page_size)
     if (copies)
@@ -145,7 +100,7 @@ for_all_memory (const mach_msg_header_t *message, bool (*act) (vm_address_t, siz
 bool
 resident_is_anonymous (const mach_msg_header_t *message)
 {
-  return for_all_memory (message, is_anonymous);
+  return for_all_memory (message, anonymous_now);
 }
 
 bool

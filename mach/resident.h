@@ -26,7 +26,7 @@ bool resident_is_anonymous (const mach_msg_header_t *message);
 
 /* Touches the out-of-line memory of MESSAGE, and waits for its pagers as long as necessary.  True:
    each page is private or anonymous now, so the sender's pagers are not asked again.  False: some
-   page cannot be had.  */
+   page cannot be had, or would stay its pager's.  */
 bool resident_touch (const mach_msg_header_t *message);
 
 /* Makes every later touch of MESSAGE's out-of-line memory fail.  */

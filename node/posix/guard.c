@@ -3,6 +3,7 @@
    says where it goes on.  */
 #define _GNU_SOURCE
 #include "guard.h"
+#include "mach/anonymous.h"
 #include "posix.h"
 #include "signals.h"
 #include <string.h>
@@ -120,6 +121,18 @@ bool
 posix_guarded_write_all (void *address, size_t size)
 {
   return touch_all (address, size, true);
+}
+
+bool
+posix_is_anonymous (const void *address, size_t size)
+{
+  return anonymous_now ((vm_address_t)address, size);
+}
+
+bool
+posix_writes_are_private (const void *address, size_t size)
+{
+  return anonymous_after_write ((vm_address_t)address, size);
 }
 
 bool

@@ -41,6 +41,11 @@ bool posix_guarded_write (void *address);
 bool posix_guarded_read_all (const void *address, size_t size);
 bool posix_guarded_write_all (void *address, size_t size);
 
+/* These call anonymous_now and anonymous_after_write (mach/anonymous.h), for the rest of the C
+   library.  */
+bool posix_is_anonymous (const void *address, size_t size);
+bool posix_writes_are_private (const void *address, size_t size);
+
 /* Tells whether the string at ADDRESS can be read up to its end, or up to SIZE bytes.  A longer
    string counts as good; the caller will find it too long.  */
 bool posix_guarded_string (const char *address, size_t size);

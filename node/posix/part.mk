@@ -4,7 +4,7 @@
 .SECONDEXPANSION:
 posix_sources := $(wildcard node/posix/*.c)
 posix_objects := $(posix_sources:node/posix/%.c=$(B)/node/posix/%.o)
-posix_mach_headers := $(patsubst %,mach/%.h,dead_port drop_port refer_port mapping name_port priority unsent whole)
+posix_mach_headers := $(patsubst %,mach/%.h,anonymous dead_port drop_port limits refer_port mapping name_port priority unsent whole)
 
 # These files need musl's internal headers (struct pthread).
 posix_musl := $(B)/node/musl

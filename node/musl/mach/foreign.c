@@ -17,9 +17,11 @@
    thread for such a message, the receiving thread touches its memory.
 
    A waiting request keeps memory that init cannot free.  So none waits with a receive right, which
-   may be its own pager's, and whose queue has no limit.  In a shortage only few may wait.  */
+   may be its own pager's, and whose queue has no limit.  In a shortage only few may wait, and not
+   for long: one page of a request can keep a large memory object.  */
 #include "mach/kernel_object.h"
 #include "mach/memory.h"
+#include "guard.h"
 #include "touch.h"
 #include <stdlib.h>
 #include <string.h>
@@ -30,7 +32,8 @@ enum {
   WAITING_MAX = 64,             /* threads; for each one more, the oldest request is given up */
   REQUEST_BYTES_MAX = 64 << 20, /* of memory in one request, which the server will own */
   SHORTAGE_PERCENT = 20,        /* with less memory available; init ends programs below 16 % */
-  SHORTAGE_BYTES_MAX = 2 << 20, /* may wait then */
+  SHORTAGE_BYTES_MAX = 2 << 20, /* may wait then, */
+  SHORTAGE_TICKS = 200,         /* and for so long, if they need a pager */
   READY_ID = 23198,   /* of the message that brings a request back; only this file sends it */
   PAGER_FIRST = 2200, /* of the requests of memory_object.defs */
   PAGER_LAST = 2299,
@@ -266,7 +269,7 @@ give_up_oldest (bool spares_kernels)
   struct touch *oldest = NULL;
 
   for (struct touch *each = posix_watch.touches; each; each = each->next)
-    if (each->may_wait && !(spares_kernels && is_for_pager (each->request))
+    if (each->may_wait && !(spares_kernels && is_for_pager (each->request) && each->is_anonymous)
         && posix_touch_may_call_back (each))
       oldest = each;
   if (oldest)
@@ -279,17 +282,22 @@ static void
 limit_waiting (void)
 {
   vm_size_t bytes = 0;
+  bool has_old = false;
 
   for (const struct touch *each = posix_watch.touches; each; each = each->next)
-    if (each->may_wait && each->called_back)
-      return; /* one is on its way out */
+    {
+      if (each->may_wait && each->called_back)
+        return; /* one is on its way out */
+      has_old |= each->may_wait && !each->is_anonymous && each->ticks > SHORTAGE_TICKS;
+    }
   for (const struct waiting *each = posix_watch.requests; each; each = each->next)
     bytes += is_ready (each) ? 0 : bytes_of (each->request) + round_page (each->request->msgh_size);
   if (bytes > 2 * (vm_size_t)REQUEST_BYTES_MAX || posix_watch.rights > WAITING_RIGHTS_MANY)
     give_up_oldest (false);
   /* With few free pages, a true kernel's message can wait for one.  It must not be lost.  */
-  else if (bytes > SHORTAGE_BYTES_MAX && !posix_touch_is_available (SHORTAGE_PERCENT, 0))
-    give_up_oldest (!posix_touch_is_free (KEPT_PERCENT));
+  else if ((bytes > SHORTAGE_BYTES_MAX || has_old)
+           && !posix_touch_is_available (SHORTAGE_PERCENT, 0))
+    give_up_oldest (bytes <= SHORTAGE_BYTES_MAX || !posix_touch_is_free (KEPT_PERCENT));
 }
 
 /* Tells servers, also again, and refuses the requests to ports that have died.  The watch calls
@@ -320,11 +328,23 @@ posix_requests_serve (void)
     }
 }
 
+static bool
+is_anonymous (const mach_msg_header_t *request)
+{
+  struct memory memory;
+
+  for (const char *at = posix_touch_body (request); posix_touch_next (request, &at, &memory);)
+    if (!posix_is_anonymous (memory.address, memory.bytes))
+      return false;
+  return true;
+}
+
 static void *
 wait_for_memory (void *argument)
 {
   struct waiting *own = argument;
-  struct touch touch = { .request = own->request, .may_wait = true };
+  struct touch touch
+      = { .request = own->request, .may_wait = true, .is_anonymous = is_anonymous (own->request) };
   bool good = posix_touch_run (&touch);
 
   pthread_mutex_lock (&posix_watch.lock);

@@ -104,7 +104,7 @@ keep_watch (void *unused)
             if (each->called_back)
               thread_abort (each->thread);
           }
-        else if (!each->may_wait && ++each->ticks >= 2 + each->more_ticks
+        else if (++each->ticks >= 2 + each->more_ticks && !each->may_wait
                  && posix_touch_may_call_back (each))
           {
             posix_watch.wary_ticks = WARY_TICKS;
@@ -208,6 +208,12 @@ has_room (vm_size_t bytes)
   return posix_touch_is_available (KEPT_PERCENT, 2 * bytes);
 }
 
+static bool
+make_own (char *address, vm_size_t bytes)
+{
+  return posix_writes_are_private (address, bytes) && posix_guarded_write_all (address, bytes);
+}
+
 /* Touches the memory of a request.  Untouched pages cost the sender nothing, so it can bring more
    than the machine has.  */
 static bool
@@ -227,7 +233,7 @@ touch_request (struct touch *touch)
             touch->no_room = !has_room (rest.bytes);
             allowed = done + PIECE_BYTES;
           }
-        if (touch->no_room || !posix_guarded_write_all (rest.address, piece))
+        if (touch->no_room || !make_own (rest.address, piece))
           return false;
         done += memory_page_bytes ((vm_address_t)rest.address, piece);
         rest = (struct memory){ rest.address + piece, rest.bytes - piece };
@@ -244,7 +250,7 @@ posix_touch_run (struct touch *touch)
   touch->thread = posix_self ()->thread;
   begin (touch);
   good = touch->request ? touch_request (touch)
-                        : posix_guarded_write_all (touch->alone.address, touch->alone.bytes);
+                        : make_own (touch->alone.address, touch->alone.bytes);
   end (touch);
   if (touch->called_back)
     protect (touch, VM_PROT_READ | VM_PROT_WRITE);

@@ -30,6 +30,7 @@ struct touch
   bool may_wait;       /* is not called back for being slow */
   unsigned more_ticks; /* that it may take */
   bool maps;           /* the thread touches nothing, but is in vm_map */
+  bool is_anonymous;   /* no program is the pager of the memory; only set with MAY_WAIT */
   bool called_back;
   bool no_room; /* the machine has too little memory for the request */
   unsigned ticks;

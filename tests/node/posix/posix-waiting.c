@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Requests that wait for a silent pager cannot keep a server's memory for ever, or fill the
    machine.  */
+#include <mach/mig_errors.h>
 #include <mach/thread_switch.h>
 #include <string.h>
 #include "check.h"
@@ -11,6 +12,7 @@ enum {
   FOLLOWER_BYTES = 124 << 10,
   PIECE_BYTES = 4 << 20,
   LEFT_PERCENT = 30,
+  SHORT_PERCENT = 19, /* init ends no program yet */
   FOLLOWERS_PERCENT = 14,
   ANSWER_MS = 5000
 };
@@ -68,10 +70,32 @@ test_own_pager (void)
          "no answer");
 }
 
+/* Such a pager is also the pager of the server's copy.  It could take back a page that the server
+   has touched, and refuse it the next time.  */
+static void
+test_pager_of_copies (void)
+{
+  mach_port_t reply = silent_port (), control;
+  char *page = map_shared (silent_port (), MEMORY_OBJECT_COPY_CALL, &control);
+  struct message answer;
+
+  ask (reply, silent_port (), MACH_MSG_TYPE_COPY_SEND, page, vm_page_size);
+  check (receive (reply, &answer, ANSWER_MS)
+             && ((mig_reply_header_t *)&answer)->RetCode == KERN_MEMORY_ERROR,
+         "a server takes no memory that stays its pager's", "not refused");
+}
+
 static long
 available_pages (void)
 {
   return sysconf (_SC_AVPHYS_PAGES);
+}
+
+static void
+leave_available (long percent)
+{
+  while (available_pages () > sysconf (_SC_PHYS_PAGES) * percent / 100)
+    memset (untouched (PIECE_BYTES), 1, PIECE_BYTES);
 }
 
 static void
@@ -81,8 +105,7 @@ test_shortage (void)
   mach_port_t pager = silent_port (), reply = silent_port (), kernel = silent_port (), control;
   struct message answer;
 
-  while (available_pages () > pages * LEFT_PERCENT / 100)
-    memset (untouched (PIECE_BYTES), 1, PIECE_BYTES);
+  leave_available (LEFT_PERCENT);
   ask (reply, kernel, MACH_MSG_TYPE_COPY_SEND, map_silent (pager, &control), vm_page_size);
   check (!receive (reply, &answer, 10 * SILENT_LOOK_MS), "a request waits while there is memory",
          "it was answered");
@@ -96,10 +119,26 @@ test_shortage (void)
          "no answer");
 }
 
+/* One page of a request keeps all pages of its memory object.  */
+static void
+test_short_request (void)
+{
+  mach_port_t reply = silent_port (), control;
+  struct message answer;
+
+  ask (reply, silent_port (), MACH_MSG_TYPE_COPY_SEND, map_silent (silent_port (), &control),
+       vm_page_size);
+  leave_available (SHORT_PERCENT);
+  check (receive (reply, &answer, ANSWER_MS), "even a short request does not last in a shortage",
+         "no answer");
+}
+
 int
 main (void)
 {
   test_own_pager ();
+  test_pager_of_copies ();
   test_shortage ();
+  test_short_request ();
   return check_result ("posix-waiting");
 }

@@ -55,18 +55,29 @@ start_thread (void *(*function) (void *), void *argument)
   pthread_create (&thread, &attributes, function, argument);
 }
 
-/* Maps a private copy of PAGER's first page.  Stores the kernel's control port in *CONTROL.  */
+/* Maps PAGER's first page, and chooses how the kernel copies it.  Stores the kernel's control port
+   in *CONTROL.  */
 static inline char *
-map_silent (mach_port_t pager, mach_port_t *control)
+map_shared (mach_port_t pager, memory_object_copy_strategy_t strategy, mach_port_t *control)
 {
-  vm_address_t shared = 0, copy = 0;
+  vm_address_t shared = 0;
   struct message init;
 
   vm_map (mach_task_self (), &shared, vm_page_size, 0, TRUE, pager, 0, FALSE, VM_PROT_READ,
           VM_PROT_READ, VM_INHERIT_NONE);
   receive (pager, &init, SILENT_LIMIT_MS);
   *control = init.right.name;
-  memory_object_ready (*control, FALSE, MEMORY_OBJECT_COPY_DELAY);
+  memory_object_ready (*control, FALSE, strategy);
+  return (char *)shared;
+}
+
+/* Maps a private copy of PAGER's first page.  Stores the kernel's control port in *CONTROL.  */
+static inline char *
+map_silent (mach_port_t pager, mach_port_t *control)
+{
+  vm_address_t copy = 0;
+
+  map_shared (pager, MEMORY_OBJECT_COPY_DELAY, control);
   vm_map (mach_task_self (), &copy, vm_page_size, 0, TRUE, pager, 0, TRUE, VM_PROT_READ,
           VM_PROT_ALL, VM_INHERIT_COPY);
   return (char *)copy;

@@ -164,6 +164,20 @@ a_failing_pager_loses_its_message_only (void)
   return true;
 }
 
+/* Such a pager could take back a page that netmsg has touched.  */
+static bool
+a_pager_of_copies_loses_its_message (void)
+{
+  vm_address_t address;
+  struct paged *paged = paged_new (PAGED_COPIES, PAGED_BYTES, &address);
+
+  CHECK (paged != NULL);
+  write_paged (BOX_ECHO, MACH_PORT_NULL, address);
+  CHECK (message_call (&message, box, WAIT_MS / 2) == MACH_MSG_SUCCESS);
+  CHECK (message.header.msgh_id == MACH_NOTIFY_SEND_ONCE);
+  return paged_end (paged, WAIT_MS);
+}
+
 static bool
 a_failing_pager_in_an_answer_is_reported (void)
 {
@@ -487,6 +501,7 @@ const struct test memory_tests[] = {
   TEST (sixty_four_megabytes_out_of_line),
   TEST (a_failing_pager_loses_its_message_only),
   TEST (a_slow_pager_makes_only_its_port_wait),
+  TEST_OF_NODES (a_pager_of_copies_loses_its_message),
   TEST (a_failing_pager_in_an_answer_is_reported),
   TEST (a_pager_that_gives_up_loses_its_message_only),
   TEST (many_silent_pagers_make_only_their_ports_wait),

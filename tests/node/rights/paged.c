@@ -13,6 +13,7 @@
 enum {
   MEMORY_OBJECT_INIT = 2200,
   MEMORY_OBJECT_TERMINATE = 2201,
+  MEMORY_OBJECT_COPY = 2202,
   MEMORY_OBJECT_DATA_REQUEST = 2203
 };
 
@@ -34,6 +35,7 @@ struct paged
   vm_address_t address;
   vm_size_t bytes;
   struct message message;
+  struct message copy; /* has the receive right of the last copy; all zero: there is none */
 };
 
 /* --- the pager's thread; the lock is held in all of these
@@ -47,7 +49,9 @@ initialised (struct paged *paged)
   message_next_right (&paged->message, &paged->control, &disposition);
   message_next_right (&paged->message, &paged->name, &disposition);
   /* With a delayed copy the memory stays this task's while it travels.  */
-  memory_object_ready (paged->control, FALSE, MEMORY_OBJECT_COPY_DELAY);
+  memory_object_ready (paged->control, FALSE,
+                       paged->kind == PAGED_COPIES ? MEMORY_OBJECT_COPY_CALL
+                                                   : MEMORY_OBJECT_COPY_DELAY);
 }
 
 static bool
@@ -86,6 +90,7 @@ static void
 terminate (struct paged *paged)
 {
   mach_msg_destroy (&paged->message.header); /* destroys the receive rights of control and name */
+  mach_msg_destroy (&paged->copy.header);
   mach_port_deallocate (mach_task_self (), paged->control);
   mach_port_deallocate (mach_task_self (), paged->name);
   mach_port_mod_refs (mach_task_self (), paged->object, MACH_PORT_RIGHT_RECEIVE, -1);
@@ -110,6 +115,10 @@ serve (void *argument)
           break;
         case MEMORY_OBJECT_DATA_REQUEST:
           requested (paged);
+          break;
+        case MEMORY_OBJECT_COPY:
+          mach_msg_destroy (&paged->copy.header);
+          paged->copy = paged->message;
           break;
         case MEMORY_OBJECT_TERMINATE:
           terminate (paged);

@@ -9,6 +9,7 @@
 enum paged_kind {
   PAGED_FAILS,  /* answers each request with an error */
   PAGED_SILENT, /* answers no request before paged_answer or paged_give_up */
+  PAGED_COPIES, /* is the pager of each copy too (MEMORY_OBJECT_COPY_CALL), and never answers */
 };
 
 struct paged;
