@@ -6,8 +6,11 @@
 #include <hurd.h>
 #include <hurd/process.h>
 #include <mach_debug/mach_debug.h>
+#include <request_limit.h>
 
 #include "output.h"
+
+enum { ANSWER_MS = 5000 }; /* any port can pose as a task */
 
 static const char help[]
     = "usage: portinfo [-s] [PID]\n"
@@ -100,7 +103,10 @@ list (task_t task, int sums_only)
   mach_port_type_array_t types;
   mach_msg_type_number_t count = 0, type_count = 0;
   unsigned sums[KINDS] = { 0 };
+
+  posix_limit_requests (ANSWER_MS);
   kern_return_t error = mach_port_names (task, &names, &count, &types, &type_count);
+  posix_limit_requests (0);
   if (error)
     {
       fprintf (stderr, "portinfo: cannot list the ports: %s\n", strerror (hurd_to_errno (error)));

@@ -4,6 +4,7 @@
    usual one.  SCHED_OTHER is the only scheduling policy.  */
 #define _GNU_SOURCE
 #include "process.h"
+#include "request_limit.h"
 #include "signals.h"
 #include "mach/drop_port.h"
 #include "mach/priority.h"
@@ -16,14 +17,34 @@
 
 enum {
   NICE_MAX = PRIO_MAX - 1,
+  TASK_LIMIT_MS = 2000,   /* for each request; any port can pose as a task */
+  TASKS_LIMIT_MS = 15000, /* then only the kernel has time to answer */
   QUANTUM_NS = 100000000,
   REAL_TIME_PRIORITY_MAX = 99, /* of SCHED_FIFO and SCHED_RR, which cannot be chosen */
 };
 
+typedef long task_action (mach_port_t task, int *nice);
+
+/* Calls ACTION, whose requests end at UNTIL_NS.  */
+static long
+act_in_time (task_action *action, mach_port_t task, int *nice, long until_ns)
+{
+  struct posix_thread *self = posix_self ();
+  const unsigned before_ms = self->request_limit_ms;
+  const long before_ns = self->requests_until_ns;
+
+  self->request_limit_ms = TASK_LIMIT_MS;
+  self->requests_until_ns = until_ns;
+  long result = action (task, nice);
+  self->request_limit_ms = before_ms;
+  self->requests_until_ns = before_ns;
+  return result;
+}
+
 /* Calls ACTION for each task that WHICH and WHO select.  Returns 0, the last error, or -ESRCH if
    there is no such task.  */
 static long
-each_task (int which, int who, long (*action) (mach_port_t task, int *nice), int *nice)
+each_task (int which, int who, task_action *action, int *nice)
 {
   int self = sys_getpid (), *pids = &self;
   unsigned count = 1;
@@ -47,14 +68,15 @@ each_task (int which, int who, long (*action) (mach_port_t task, int *nice), int
       failure = which == PRIO_PGRP ? proc_getpgrppids (posix_process.proc, who, &pids, &count)
                                    : proc_getallpids (posix_process.proc, &pids, &count);
     }
+  long until_ns = posix_monotonic_ns () + TASKS_LIMIT_MS * NS_PER_MS;
   for (unsigned i = 0; failure == 0 && i < count; i++)
     {
       mach_port_t task;
 
       if (proc_pid2task (posix_process.proc, pids[i], &task) || !MACH_PORT_VALID (task))
         continue;
-      error = action (task, nice);
-      if (error || result == -ESRCH)
+      error = act_in_time (action, task, nice, until_ns);
+      if (error != -ESRCH && (error || result == -ESRCH))
         result = error;
       mach_port_deallocate (mach_task_self (), task);
     }
@@ -106,14 +128,18 @@ set_nice (mach_port_t task, int *nice)
 {
   thread_array_t threads = NULL;
   mach_msg_type_number_t count = 0;
+  bool answers = true;
   int former;
 
   if (task_priority (task, USUAL_PRIORITY + *nice, FALSE) || task_threads (task, &threads, &count))
     return -EACCES;
   for (unsigned i = 0; i < count; i++)
     {
-      if (ask_thread_nice (threads[i], &former) == 0 && former >= 0)
-        thread_priority (threads[i], USUAL_PRIORITY + *nice, FALSE);
+      bool is_known = answers && ask_thread_nice (threads[i], &former) == 0;
+
+      if (is_known && former >= 0)
+        is_known = thread_priority (threads[i], USUAL_PRIORITY + *nice, FALSE) == 0;
+      answers = is_known || !posix_request_time_is_over ();
       drop_port (threads[i]);
     }
   vm_deallocate (mach_task_self (), (vm_address_t)threads, count * sizeof *threads);

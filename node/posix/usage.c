@@ -8,6 +8,7 @@
 #include "files.h"
 #include "lock.h"
 #include "process.h"
+#include "request_limit.h"
 #include "signals.h"
 #include <string.h>
 #include <sys/times.h>
@@ -20,6 +21,7 @@ enum {
   CLOCK_KIND_MASK = 7,       /* of a clock that musl made from a thread's or a process's id */
   CLOCK_OF_PROCESS = 2,
   CLOCK_OF_THREAD = 6,
+  TASK_LIMIT_MS = 2000, /* for another process's task; any port can pose as one */
   TID_MASK = (1 << 29) - 1,
   TID_BIT = 1 << 29,
 };
@@ -68,6 +70,8 @@ task_time (mach_port_t task)
       if (result.user_us == before.user_us && result.system_us == before.system_us)
         return sum (result,
                     (struct processor_time){ us_of (live.user_time), us_of (live.system_time) });
+      if (task != mach_task_self () && posix_request_time_is_over ())
+        return result;
       before = result;
       count = TASK_THREAD_TIMES_INFO_COUNT;
       if (task_info (task, TASK_THREAD_TIMES_INFO, (task_info_t)&live, &count))
@@ -182,7 +186,12 @@ process_clock_ns (int pid)
   if (!posix_process.proc || proc_pid2task (posix_process.proc, pid, &task)
       || !MACH_PORT_VALID (task))
     return -EINVAL;
+  long before_ns = posix_self ()->requests_until_ns;
+  posix_limit_all_requests (TASK_LIMIT_MS);
   ns = clock_value (task_time (task));
+  if (posix_request_time_is_over ())
+    ns = -ETIMEDOUT;
+  posix_self ()->requests_until_ns = before_ns;
   mach_port_deallocate (mach_task_self (), task);
   return ns;
 }
