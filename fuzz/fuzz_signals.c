@@ -167,7 +167,7 @@ proc_tell_msgport (mach_port_t proc, mach_port_t port, mach_msg_type_name_t kind
 
 kern_return_t
 proc_keep_signal (mach_port_t proc, int pid, int refused, int signal, int code, int sender,
-                  int user, int status)
+                  int user, int status, uint64_t stamp)
 {
   return KERN_FAILURE;
 }

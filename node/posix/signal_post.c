@@ -10,6 +10,7 @@
 #include "signal_kick.h"
 #include "signalfd.h"
 #include "pthread_impl.h"
+#include <signal_message.h>
 #include <hurd/interrupt.h>
 #include <hurd/process.h>
 #include <mach/mach4.h>

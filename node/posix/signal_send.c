@@ -168,7 +168,7 @@ leave_to_server (int pid, const siginfo_t *info, int error)
   if (!signal_can_be_kept (info))
     return HURD_EAGAIN;
   return proc_keep_signal (posix_process.proc, pid, error == HURD_EBUSY, info->si_signo,
-                           info->si_code, info->si_pid, info->si_uid, 0);
+                           info->si_code, info->si_pid, info->si_uid, 0, signal_stamp (info));
 }
 
 bool
@@ -329,6 +329,15 @@ end_posting (struct posting *posting, int error, const siginfo_t *info,
     repeat_posting (posting, info, terminal, true);
 }
 
+/* Returns the error of a posting that has got ANSWER.  Any refusal counts as "not now".  The process
+   server can then send the signal, and the sender need not wait for that process again.  */
+static int
+error_of_answer (int answer)
+{
+  return answer == 0 || answer == HURD_EBUSY || is_answer_of_the_dead (answer) ? answer
+                                                                               : HURD_EAGAIN;
+}
+
 /* Takes one answer from the set REPLIES.  If none comes, it ends the postings that are not likely
    to get one before UNTIL_NS.  Returns whether any still waits.  */
 static bool
@@ -343,7 +352,7 @@ await_postings (struct posting *postings, unsigned count, mach_port_t replies, l
     if (each->reply == MACH_PORT_NULL)
       continue;
     else if (each->reply == at)
-      end_posting (each, answer, info, terminal);
+      end_posting (each, error_of_answer (answer), info, terminal);
     else if (at == MACH_PORT_NULL
              && (posix_monotonic_ns () > until_ns || !may_answer_soon (each->pid, each->task)))
       end_posting (each, report_silence (each->pid, each->task, info->si_signo), info, terminal);

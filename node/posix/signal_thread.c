@@ -9,10 +9,8 @@
 #include "files.h"
 #include "guard.h"
 #include "mach/priority.h"
-#include "mach/unsent.h"
 #include "prototypes.h"
 #include <string.h>
-#include <sys/param.h>
 #include <sys/wait.h>
 #include <mach/exception.h>
 #include <mach/mach_host.h>
@@ -40,6 +38,14 @@ enum {
   MESSAGE_BYTES = 2048,
   WAKE_MESSAGE_ID = 23199, /* this process sends it to itself, to look at timers and takers */
 };
+
+/* A message for the parent of a vfork.  It comes before all that wait in the parent's port.  Its
+   size is 0 if there is none.  */
+static union
+{
+  mach_msg_header_t head;
+  char bytes[MESSAGE_BYTES];
+} aside __attribute__ ((aligned (16)));
 
 /* A message ends the signal thread's wait.  Any thread may call this.  */
 void
@@ -203,8 +209,7 @@ arrived_from_server (siginfo_t *info)
   int serial = info->si_errno, error;
 
   info->si_errno = 0;
-  /* put_back can change the order of the messages.  */
-  signal_state.last_serial = MAX (signal_state.last_serial, serial);
+  signal_state.last_serial = serial;
   error = arrived (info);
   if (error == 0 && signal_state.execs) /* or the next program would get it, too */
     proc_took_signals (posix_process.proc, serial);
@@ -237,7 +242,7 @@ take_signal_message (const struct signal_message *message)
   /* Nobody may hear a refusal: kill waits only for a while.  */
   if (error == HURD_EBUSY && signal_can_be_kept (&info)
       && proc_keep_signal (posix_process.proc, 0, true, info.si_signo, info.si_code, info.si_pid,
-                           info.si_uid, info.si_status)
+                           info.si_uid, info.si_status, signal_stamp (&info))
              == 0)
     error = 0;
   if (error == 0)
@@ -375,24 +380,15 @@ posix_S_exception_raise (mach_port_t port, mach_port_t thread, mach_port_t task,
 
 /* ---- the signal thread's loop */
 
-/* Handles MESSAGE if vfork began or ended just after it was received.  The parent's messages return
-   to the queue of its port.  A sender to a child that has ended learns that the port is dead.  */
+/* Handles MESSAGE if vfork began or ended just after it was received.  The parent's message waits
+   for the parent.  A sender to a child that has ended learns that the port is dead.  */
 static void
-put_back (mach_msg_header_t *message)
+set_aside (mach_msg_header_t *message)
 {
-  mach_port_t reply = message->msgh_remote_port, port = message->msgh_local_port;
-  mach_msg_bits_t bits = message->msgh_bits;
-
   if (posix_process.vforked == MACH_PORT_NULL)
-    {
-      mach_msg_destroy (message);
-      return;
-    }
-  message->msgh_bits = MACH_MSGH_BITS_OTHER (bits)
-                       | MACH_MSGH_BITS (MACH_MSG_TYPE_MAKE_SEND, MACH_MSGH_BITS_REMOTE (bits));
-  message->msgh_remote_port = port;
-  message->msgh_local_port = reply;
-  send_or_destroy (message, 0);
+    mach_msg_destroy (message);
+  else
+    memcpy (&aside, message, message->msgh_size);
 }
 
 static void
@@ -401,7 +397,7 @@ serve_one (mach_msg_header_t *request, mig_reply_header_t *reply)
   if (request->msgh_local_port != signal_state.message_port
       && request->msgh_local_port != signal_state.exception_port)
     {
-      put_back (request);
+      set_aside (request);
       return;
     }
   if (request->msgh_id == WAKE_MESSAGE_ID)
@@ -452,6 +448,11 @@ serve (void *unused)
           sizeof request, signal_state.port_set, wait_ms < 0 ? 0 : wait_ms, MACH_PORT_NULL);
 
       posix_lock (&at_work);
+      if (aside.head.msgh_size != 0 && posix_process.vforked == MACH_PORT_NULL)
+        {
+          serve_one (&aside.head, (mig_reply_header_t *)reply);
+          aside.head.msgh_size = 0;
+        }
       is_aborted = false;
       if (!mach_msg_arrived_broken (result, (mach_msg_header_t *)request)
           && result == MACH_MSG_SUCCESS)
@@ -472,6 +473,12 @@ void
 signal_thread_go_on (void)
 {
   posix_unlock (&at_work);
+}
+
+bool
+signal_thread_is_behind (void)
+{
+  return aside.head.msgh_size != 0;
 }
 
 void
@@ -552,6 +559,7 @@ signal_thread_start (void)
       return;
     }
   at_work = signal_state.execs = signal_state.last_serial = 0; /* a fork copies them as they were */
+  aside.head.msgh_size = 0;
   signal_only_thread (posix_self ());
   if (mach_port_allocate (mach_task_self (), MACH_PORT_RIGHT_PORT_SET, &signal_state.port_set)
       != KERN_SUCCESS)

@@ -69,29 +69,12 @@ struct signal_state
   mach_port_t message_port;  /* receives signals from other processes */
   mach_port_t exception_port;
   mach_port_t thread; /* the signal thread's kernel port */
-  /* The stamp of the latest signal to a group, and that signal as a set.  Fork and exec hand the
-     stamp on.  */
+  /* The stamp (signal_message.h) of the latest signal to a group, and that signal as a set.  Fork
+     and exec hand the stamp on.  */
   uint64_t stamp;
   unsigned long stamped;
 };
 extern struct signal_state signal_state;
-
-/* A stamp tells one signal to a group from all others.  It lies in the unused end of the siginfo;
-   other signals have 0 there.  */
-static inline void
-signal_set_stamp (siginfo_t *info, uint64_t stamp)
-{
-  memcpy ((char *)(info + 1) - sizeof stamp, &stamp, sizeof stamp);
-}
-
-static inline uint64_t
-signal_stamp (const siginfo_t *info)
-{
-  uint64_t stamp;
-
-  memcpy (&stamp, (const char *)(info + 1) - sizeof stamp, sizeof stamp);
-  return info->si_code >= 0 ? stamp : 0; /* with a negative code, a program wrote the siginfo */
-}
 
 /* ---- signal_post.c */
 enum signal_posted {
@@ -239,6 +222,9 @@ void signal_thread_go_on (void);
 /* Receives signals from PORT, in place of signal_state.message_port.  Messages to the old port wait
    in its queue.  The caller has paused the signal thread.  */
 void signal_thread_listen (mach_port_t port);
+/* Tells whether the paused signal thread still has to serve a message of a vfork's parent.  No
+   further vfork may begin then.  */
+bool signal_thread_is_behind (void);
 /* Makes the signal thread look at the timers and the takers again.  */
 void signal_thread_wake (void);
 /* Tells whether SIGCHLD is ignored, so that ended children leave no status.  */

@@ -82,7 +82,7 @@ vfork_begin (const jmp_buf parent)
     return false;
   /* If the parent stopped from here on, nobody would take the child's signals.  */
   signal_thread_pause ();
-  if (!make_child (&child, &port))
+  if (signal_thread_is_behind () || !make_child (&child, &port))
     {
       signal_thread_go_on ();
       return false;
@@ -151,6 +151,8 @@ become_parent (int *signal)
   record_locks_start (kept.lock_owner);
   posix_files_return ();
   machine_return ();
+  if (signal_thread_is_behind ())
+    signal_thread_wake ();
   signal_thread_go_on ();
   mach_port_mod_refs (mach_task_self (), port, MACH_PORT_RIGHT_RECEIVE, -1);
   drop_port (child.proc);

@@ -71,6 +71,7 @@ post_unsent (struct process *process)
       info.si_status = unsent->status;
       info.si_utime = unsent->user_ticks;
       info.si_stime = unsent->system_ticks;
+      signal_set_stamp (&info, unsent->stamp);
       if (!try_to_send (process, &info))
         {
           proc_server.signals_wait = true;
@@ -104,6 +105,8 @@ void
 post_signal (struct process *process, const siginfo_t *info)
 {
   unsigned bit = 1u << info->si_signo, replaced = bit;
+  /* A stamp can make the process ignore the signal, and with it one that is merged into it.  */
+  uint64_t stamp = process->unsent_signals & bit ? 0 : signal_stamp (info);
 
   /* The order of unsent signals is not kept, so the later one of a stop and SIGCONT counts.  */
   if (info->si_signo == SIGCONT)
@@ -113,8 +116,8 @@ post_signal (struct process *process, const siginfo_t *info)
   process->unsent_signals &= ~replaced;
   process->sent_signals &= ~replaced;
   process->unsent[info->si_signo]
-      = (struct unsent_signal){ info->si_code,   info->si_pid,   info->si_uid,
-                                info->si_status, info->si_utime, info->si_stime };
+      = (struct unsent_signal){ info->si_code,  info->si_pid,   info->si_uid, info->si_status,
+                                info->si_utime, info->si_stime, stamp };
   process->unsent_signals |= bit;
   post_unsent (process);
 }
@@ -128,7 +131,7 @@ post_is_behind (struct process *process)
 
 kern_return_t
 S_proc_keep_signal (mach_port_t port, pid_t pid, int refused, int signal, int code, pid_t sender,
-                    int user, int status)
+                    int user, int status, uint64_t stamp)
 {
   struct process *self = process_of_port (port),
                  *process = self ? process_of_pid (self, pid) : NULL;
@@ -141,6 +144,7 @@ S_proc_keep_signal (mach_port_t port, pid_t pid, int refused, int signal, int co
   info.si_pid = sender;
   info.si_uid = user;
   info.si_status = status;
+  signal_set_stamp (&info, stamp);
   if (refused)
     process->refused_signals |= 1u << signal;
   post_signal (process, &info);

@@ -79,6 +79,7 @@ struct process
   {
     int code, sender, user, status;
     unsigned user_ticks, system_ticks;
+    uint64_t stamp;
     int serial;                  /* of a sent one */
   } unsent[SIGNAL_STANDARD_END]; /* their siginfo */
   bool executes;                 /* it has announced an exec; SIGCHLD waits for the outcome */

@@ -218,7 +218,7 @@ call (const struct mk_message *m, mach_port_t right, struct result *r)
       r->error = S_proc_unanswered_signal (port, value, right, SIGTERM);
       break;
     case REQUEST_KEEP_SIGNAL:
-      r->error = S_proc_keep_signal (port, value, false, SIGTERM, SI_USER, 0, 0, 0);
+      r->error = S_proc_keep_signal (port, value, false, SIGTERM, SI_USER, 0, 0, 0, 0);
       break;
     default:
       r->error = MIG_BAD_ID;

@@ -13,6 +13,8 @@
 
 #include <signal.h>
 #include <stdbool.h>
+#include <stdint.h>
+#include <string.h>
 #include <mach.h>
 
 enum { SIGNAL_MESSAGE_ID = 23900 };
@@ -42,6 +44,23 @@ static inline bool
 signal_can_be_kept (const siginfo_t *info)
 {
   return info->si_signo < SIGNAL_STANDARD_END && info->si_code >= 0;
+}
+
+/* A stamp tells one signal to a group from all others.  It lies in the unused end of the siginfo;
+   other signals have 0 there.  */
+static inline void
+signal_set_stamp (siginfo_t *info, uint64_t stamp)
+{
+  memcpy ((char *)(info + 1) - sizeof stamp, &stamp, sizeof stamp);
+}
+
+static inline uint64_t
+signal_stamp (const siginfo_t *info)
+{
+  uint64_t stamp;
+
+  memcpy (&stamp, (const char *)(info + 1) - sizeof stamp, sizeof stamp);
+  return info->si_code >= 0 ? stamp : 0; /* with a negative code, a program wrote the siginfo */
 }
 
 /* Returns the message that sends INFO to PORT, the message port of TASK.  Both rights stay the

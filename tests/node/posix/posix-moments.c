@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* A process can be stopped, continued or ended at any moment.  Each test tries many moments.  */
 #define _GNU_SOURCE
+#include <hurd/process_identity.h>
 #include <pthread.h>
 #include <sched.h>
 #include <semaphore.h>
@@ -101,6 +102,34 @@ test_stop_in_vfork (void)
          round);
   kill (-group, SIGKILL);
   status_in_time (group);
+}
+
+static void
+step_empty_vfork (void)
+{
+  pid_t child = vfork ();
+
+  if (child == 0)
+    _exit (0);
+  await_child (child);
+}
+
+/* The process server sends a stop for a member that was busy, and does not wait for an answer.  */
+static void
+test_kept_stop_in_vfork (void)
+{
+  pid_t parent = start (step_empty_vfork);
+  int round = 0;
+
+  do
+    {
+      proc_keep_signal (getproc (), parent, false, SIGSTOP, SI_USER, 0, 0, 0, 0);
+      kill (parent, SIGCONT);
+    }
+  while (makes_progress (seen->steps + 2) && ++round < 4 * ROUNDS);
+  check (round == 4 * ROUNDS, "vfork keeps the order of a stop and SIGCONT", "round %d", round);
+  kill (parent, SIGKILL);
+  status_in_time (parent);
 }
 
 static bool stops;
@@ -204,6 +233,7 @@ main (void)
   seen = mmap (NULL, sizeof *seen, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
   test_overtaken_stop ();
   test_stop_in_vfork ();
+  test_kept_stop_in_vfork ();
   check (can_be_killed (step_fork), "SIGKILL ends a process that gets SIGCHLD", "it stays");
   check (seen->failures == 0, "a stopped or killed group sees no failures", "%u", seen->failures);
   check (can_be_killed (be_interrupted), "SIGKILL ends a thread that interrupts another",

@@ -275,12 +275,12 @@ test_signal_under_way (void)
 
   if (fork () == 0)
     {
-      proc_keep_signal (getproc (), 0, false, SIGUSR1, SI_USER, 0, 0, 0);
+      proc_keep_signal (getproc (), 0, false, SIGUSR1, SI_USER, 0, 0, 0, 0);
       siginfo_t first = next_signal (5);
       if (first.si_signo != SIGUSR1 || first.si_errno != 0)
         _exit (1);
       proc_setmsgport (getproc (), silent_port (), &(mach_port_t){ 0 });
-      proc_keep_signal (getproc (), 0, false, SIGALRM, SI_USER, 0, 0, 0);
+      proc_keep_signal (getproc (), 0, false, SIGALRM, SI_USER, 0, 0, 0, 0);
       _exit (execl ("/tests/posix-pending", "posix-pending", "await", NULL));
     }
   wait (&status);

@@ -240,7 +240,7 @@ fork_in_exec (bool succeeds)
       forward (request, server);
       pause ();
     }
-  proc_keep_signal (getproc (), getpid (), false, SIGWINCH, SI_USER, 0, 0, 0);
+  proc_keep_signal (getproc (), getpid (), false, SIGWINCH, SI_USER, 0, 0, 0, 0);
   give_chance (&fork_has_begun);
   if (fork_has_begun)
     return 2;

@@ -3,7 +3,10 @@
    sender for long.  Programs that start from a slow machine behave like these.  */
 #define _GNU_SOURCE
 #include <hurd/process.h>
+#include <hurd_abi.h>
+#include <mach/mig_errors.h>
 #include <signal.h>
+#include <sys/resource.h>
 #include <time.h>
 #include "check.h"
 #include "silent.h"
@@ -114,11 +117,111 @@ test_real_time_behind_stop (void)
   kill (starting->pid, SIGKILL);
 }
 
+/* Refuses the first signal, and answers no further one.  */
+static void
+refuse_once (mach_port_t port)
+{
+  struct message request;
+  mig_reply_header_t reply;
+
+  if (!receive (port, &request, SILENT_LIMIT_MS))
+    return;
+  mig_reply_setup (&request.head, &reply.Head);
+  reply.RetCode = HURD_EPERM;
+  mach_msg (&reply.Head, MACH_SEND_MSG, sizeof reply, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
+}
+
+static void
+test_refusals (void)
+{
+  enum { REFUSING = 6 };
+  mach_port_t ports[REFUSING], old;
+
+  members[0].pid = 0;
+  for (int i = 0; i < REFUSING; i++)
+    {
+      start_member (&members[i]);
+      proc_setmsgport (members[i].process, ports[i] = silent_port (), &old);
+    }
+  time_t began = time (NULL);
+  pid_t sender = fork ();
+  if (sender == 0)
+    _exit (kill (-members[0].pid, SIGINT) != 0);
+  for (int i = 0; i < REFUSING; i++)
+    refuse_once (ports[i]);
+  check (status_by (sender, began + SOON_S) == 0,
+         "members that refuse and fall silent do not add up", "kill still waits, or has failed");
+  kill (-members[0].pid, SIGKILL);
+}
+
+static void
+run_helper (int number)
+{
+  int status = -1;
+
+  signal (number, SIG_DFL);
+  pid_t helper = fork ();
+  if (helper == 0)
+    _exit (execl ("/bin/sleep", "sleep", "0.03", NULL));
+  waitpid (helper, &status, WUNTRACED);
+  kill (helper, SIGKILL);
+  _exit (status != 0);
+}
+
+/* The second listing of the group finds the helpers before they have a message port.  */
+static void
+test_later_children (void)
+{
+  enum { ROUNDS = 5, TIDYING = 4 };
+  int stopped = 0;
+
+  sigaction (SIGTSTP, &(struct sigaction){ .sa_handler = run_helper, .sa_flags = SA_NODEFER },
+             NULL);
+  for (int round = 0; round < ROUNDS; round++)
+    {
+      members[0].pid = 0;
+      for (int i = 0; i < TIDYING; i++)
+        start_member (&members[i]);
+      kill (-members[0].pid, SIGTSTP);
+      for (int i = 0; i < TIDYING; i++)
+        stopped += status_by (members[i].pid, time (NULL) + SOON_S) != 0;
+    }
+  check (stopped == 0, "a group's stop spares the children that its handlers start", "%d stopped",
+         stopped);
+}
+
+/* Any port can pose as a task.  */
+static void
+test_silent_task (void)
+{
+  mach_port_t task = silent_port ();
+  pid_t posing = 0, askers[3];
+  clockid_t clock;
+  int returned = 0;
+
+  proc_child (getproc (), task);
+  proc_task2pid (getproc (), task, &posing);
+  time_t began = time (NULL);
+  for (int i = 0; i < 3; i++)
+    if ((askers[i] = fork ()) == 0)
+      _exit (i == 0   ? getpriority (PRIO_PGRP, 0) != 0
+             : i == 1 ? setpriority (PRIO_PROCESS, posing, 1) == 0
+                      : clock_getcpuclockid (posing, &clock) == 0);
+  for (int i = 0; i < 3; i++)
+    returned += status_by (askers[i], began + SOON_S) == 0;
+  check (posing > 0 && returned == 3, "calls about priority and time end beside a silent task",
+         "%d of 3 did", returned);
+  mach_port_destroy (mach_task_self (), task);
+}
+
 int
 main (void)
 {
   test_termination ();
   test_stop_and_continue ();
   test_real_time_behind_stop ();
+  test_refusals ();
+  test_later_children ();
+  test_silent_task ();
   return check_result ("posix-slow-members");
 }
