@@ -3,12 +3,14 @@
    the usual one; the smaller number goes first in both.  The kernel allows no priority before the
    usual one.  SCHED_OTHER is the only scheduling policy.  */
 #define _GNU_SOURCE
+#include "other_task.h"
 #include "process.h"
 #include "request_limit.h"
 #include "signals.h"
 #include "mach/drop_port.h"
 #include "mach/priority.h"
 #include <sched.h>
+#include <sys/param.h>
 #include <sys/resource.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -17,34 +19,14 @@
 
 enum {
   NICE_MAX = PRIO_MAX - 1,
-  TASK_LIMIT_MS = 2000,   /* for each request; any port can pose as a task */
-  TASKS_LIMIT_MS = 15000, /* then only the kernel has time to answer */
   QUANTUM_NS = 100000000,
   REAL_TIME_PRIORITY_MAX = 99, /* of SCHED_FIFO and SCHED_RR, which cannot be chosen */
 };
 
-typedef long task_action (mach_port_t task, int *nice);
-
-/* Calls ACTION, whose requests end at UNTIL_NS.  */
+/* Calls ACTION for each task that WHICH and WHO select.  Returns 0, -ETIMEDOUT if one is silent,
+   or -ESRCH if there is no such task.  */
 static long
-act_in_time (task_action *action, mach_port_t task, int *nice, long until_ns)
-{
-  struct posix_thread *self = posix_self ();
-  const unsigned before_ms = self->request_limit_ms;
-  const long before_ns = self->requests_until_ns;
-
-  self->request_limit_ms = TASK_LIMIT_MS;
-  self->requests_until_ns = until_ns;
-  long result = action (task, nice);
-  self->request_limit_ms = before_ms;
-  self->requests_until_ns = before_ns;
-  return result;
-}
-
-/* Calls ACTION for each task that WHICH and WHO select.  Returns 0, the last error, or -ESRCH if
-   there is no such task.  */
-static long
-each_task (int which, int who, task_action *action, int *nice)
+each_task (int which, int who, other_task_action *action, int *nice)
 {
   int self = sys_getpid (), *pids = &self;
   unsigned count = 1;
@@ -54,7 +36,7 @@ each_task (int which, int who, task_action *action, int *nice)
   if (which != PRIO_PROCESS && which != PRIO_PGRP && which != PRIO_USER)
     return -EINVAL;
   if (which == PRIO_PROCESS && (who == 0 || who == self))
-    return action (process_task (), nice);
+    return action (process_task (), nice) ? -ESRCH : 0;
   if (!posix_process.proc || (which == PRIO_USER && who != 0))
     return -ESRCH;
   if (which == PRIO_PROCESS)
@@ -68,35 +50,30 @@ each_task (int which, int who, task_action *action, int *nice)
       failure = which == PRIO_PGRP ? proc_getpgrppids (posix_process.proc, who, &pids, &count)
                                    : proc_getallpids (posix_process.proc, &pids, &count);
     }
-  long until_ns = posix_monotonic_ns () + TASKS_LIMIT_MS * NS_PER_MS;
+  const long until_ns = other_task_deadline_ns ();
   for (unsigned i = 0; failure == 0 && i < count; i++)
     {
-      mach_port_t task;
-
-      if (proc_pid2task (posix_process.proc, pids[i], &task) || !MACH_PORT_VALID (task))
-        continue;
-      error = act_in_time (action, task, nice, until_ns);
-      if (error != -ESRCH && (error || result == -ESRCH))
+      error = other_task_ask (pids[i], action, nice, until_ns);
+      if (result == -ESRCH || error == -ETIMEDOUT)
         result = error;
-      mach_port_deallocate (mach_task_self (), task);
     }
   if (which != PRIO_PROCESS && count)
     vm_deallocate (mach_task_self (), (vm_address_t)pids, count * sizeof *pids);
   return failure ? posix_error (failure) : result;
 }
 
-/* Lowers *NICE to the task's nice value, if that is lower.  */
-static long
-ask_nice (mach_port_t task, int *nice)
+/* Lowers the int at ARGUMENT to the task's nice value, if that is lower.  */
+static kern_return_t
+ask_nice (mach_port_t task, void *argument)
 {
   struct task_basic_info info;
   mach_msg_type_number_t count = TASK_BASIC_INFO_COUNT;
+  kern_return_t result = task_info (task, TASK_BASIC_INFO, (task_info_t)&info, &count);
+  int *nice = argument;
 
-  if (task_info (task, TASK_BASIC_INFO, (task_info_t)&info, &count))
-    return -ESRCH;
-  if (info.base_priority - USUAL_PRIORITY < *nice)
+  if (result == KERN_SUCCESS && info.base_priority - USUAL_PRIORITY < *nice)
     *nice = info.base_priority - USUAL_PRIORITY;
-  return 0;
+  return result;
 }
 
 /* As on Linux, the id of one of the caller's threads selects that thread alone.  The caller drops
@@ -123,16 +100,19 @@ ask_thread_nice (mach_port_t thread, int *nice)
 
 /* Some threads of servers go before all programs.  They stay there, because no nice value would
    bring them back.  */
-static long
-set_nice (mach_port_t task, int *nice)
+static kern_return_t
+set_nice (mach_port_t task, void *argument)
 {
+  const int *nice = argument;
   thread_array_t threads = NULL;
   mach_msg_type_number_t count = 0;
   bool answers = true;
   int former;
+  kern_return_t result = task_priority (task, USUAL_PRIORITY + *nice, FALSE)
+                             ?: task_threads (task, &threads, &count);
 
-  if (task_priority (task, USUAL_PRIORITY + *nice, FALSE) || task_threads (task, &threads, &count))
-    return -EACCES;
+  if (result != KERN_SUCCESS)
+    return result;
   for (unsigned i = 0; i < count; i++)
     {
       bool is_known = answers && ask_thread_nice (threads[i], &former) == 0;
@@ -153,12 +133,12 @@ set_nice (mach_port_t task, int *nice)
 long
 sys_getpriority (int which, int who)
 {
-  int nice = NICE_MAX;
+  int nice = PRIO_MAX; /* until a task has answered */
   mach_port_t thread = selected_thread (which, who);
   long error = thread ? ask_thread_nice (thread, &nice) : each_task (which, who, ask_nice, &nice);
 
   drop_port (thread);
-  return error ? error : PRIO_MAX - nice;
+  return nice == PRIO_MAX && error ? error : PRIO_MAX - MIN (nice, NICE_MAX);
 }
 
 long

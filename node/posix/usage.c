@@ -7,13 +7,13 @@
 #include "usage.h"
 #include "files.h"
 #include "lock.h"
+#include "other_task.h"
 #include "process.h"
 #include "request_limit.h"
 #include "signals.h"
 #include <string.h>
 #include <sys/times.h>
 #include <time.h>
-#include <hurd/process.h>
 
 enum {
   US_PER_SECOND = 1000000,
@@ -21,7 +21,6 @@ enum {
   CLOCK_KIND_MASK = 7,       /* of a clock that musl made from a thread's or a process's id */
   CLOCK_OF_PROCESS = 2,
   CLOCK_OF_THREAD = 6,
-  TASK_LIMIT_MS = 2000, /* for another process's task; any port can pose as one */
   TID_MASK = (1 << 29) - 1,
   TID_BIT = 1 << 29,
 };
@@ -50,33 +49,47 @@ sum (struct processor_time a, struct processor_time b)
                                                                   : b.resident_kib };
 }
 
-/* Returns the processor time of all threads of TASK.  The kernel counts running threads and ended
-   ones separately.  A thread that ends meanwhile moves from one count to the other, so the count of
-   ended ones is read twice.  */
-static struct processor_time
-task_time (mach_port_t task)
+/* Stores the processor time of all threads of TASK in the struct processor_time at ARGUMENT.  The
+   kernel counts running threads and ended ones separately.  A thread that ends meanwhile moves from
+   one count to the other, so the count of ended ones is read twice.  */
+static kern_return_t
+ask_time (mach_port_t task, void *argument)
 {
   struct task_thread_times_info live;
   struct task_basic_info ended;
-  struct processor_time result, before = { -1, -1 };
+  struct processor_time *time = argument, now, before = { -1, -1 };
+  kern_return_t result;
 
-  for (;;)
+  do
     {
       mach_msg_type_number_t count = TASK_BASIC_INFO_COUNT;
-      if (task_info (task, TASK_BASIC_INFO, (task_info_t)&ended, &count))
-        return (struct processor_time){ 0 };
-      result = (struct processor_time){ us_of (ended.user_time), us_of (ended.system_time),
-                                        (long)(ended.resident_size / 1024) };
-      if (result.user_us == before.user_us && result.system_us == before.system_us)
-        return sum (result,
-                    (struct processor_time){ us_of (live.user_time), us_of (live.system_time) });
-      if (task != mach_task_self () && posix_request_time_is_over ())
+      if ((result = task_info (task, TASK_BASIC_INFO, (task_info_t)&ended, &count)))
         return result;
-      before = result;
+      now = (struct processor_time){ us_of (ended.user_time), us_of (ended.system_time),
+                                     (long)(ended.resident_size / 1024) };
+      if (now.user_us == before.user_us && now.system_us == before.system_us)
+        {
+          *time = sum (now,
+                       (struct processor_time){ us_of (live.user_time), us_of (live.system_time) });
+          return KERN_SUCCESS;
+        }
+      if (task != mach_task_self () && posix_request_time_is_over ())
+        return MACH_RCV_TIMED_OUT;
+      before = now;
       count = TASK_THREAD_TIMES_INFO_COUNT;
-      if (task_info (task, TASK_THREAD_TIMES_INFO, (task_info_t)&live, &count))
-        return (struct processor_time){ 0 };
+      result = task_info (task, TASK_THREAD_TIMES_INFO, (task_info_t)&live, &count);
     }
+  while (result == KERN_SUCCESS);
+  return result;
+}
+
+static struct processor_time
+own_task_time (void)
+{
+  struct processor_time time = { 0 };
+
+  ask_time (mach_task_self (), &time);
+  return time;
 }
 
 static struct processor_time
@@ -93,7 +106,7 @@ thread_time (mach_port_t thread)
 static struct processor_time
 usage_of_task (void)
 {
-  return sum (usage_carried.self, task_time (mach_task_self ()));
+  return sum (usage_carried.self, own_task_time ());
 }
 
 struct processor_time
@@ -121,7 +134,7 @@ usage_of_self (void)
   if (known.tick_ns != tick)
     {
       struct processor_time before = { .resident_kib = known.time.resident_kib };
-      known.time = sum (task_time (mach_task_self ()), before);
+      known.time = sum (own_task_time (), before);
     }
   known.tick_ns = tick;
   result = known.time;
@@ -145,7 +158,7 @@ usage_against_limit_us (void)
 void
 usage_before_unmapping (unsigned long bytes)
 {
-  long kib = bytes / 1024 >= USAGE_NOTABLE_KIB ? task_time (mach_task_self ()).resident_kib : 0;
+  long kib = bytes / 1024 >= USAGE_NOTABLE_KIB ? own_task_time ().resident_kib : 0;
 
   if (usage_carried.self.resident_kib < kib)
     usage_carried.self.resident_kib = kib;
@@ -178,22 +191,12 @@ clock_value (struct processor_time time)
 static long
 process_clock_ns (int pid)
 {
-  mach_port_t task;
-  long ns;
+  struct processor_time time;
 
   if (pid == 0 || pid == sys_getpid ())
     return clock_value (usage_of_self ());
-  if (!posix_process.proc || proc_pid2task (posix_process.proc, pid, &task)
-      || !MACH_PORT_VALID (task))
-    return -EINVAL;
-  long before_ns = posix_self ()->requests_until_ns;
-  posix_limit_all_requests (TASK_LIMIT_MS);
-  ns = clock_value (task_time (task));
-  if (posix_request_time_is_over ())
-    ns = -ETIMEDOUT;
-  posix_self ()->requests_until_ns = before_ns;
-  mach_port_deallocate (mach_task_self (), task);
-  return ns;
+  long error = other_task_ask (pid, ask_time, &time, other_task_deadline_ns ());
+  return error == -ESRCH ? -EINVAL : error ? error : clock_value (time);
 }
 
 mach_port_t

@@ -8,12 +8,14 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/mman.h>
+#include <sys/resource.h>
 #include <sys/wait.h>
+#include <time.h>
 #include <unistd.h>
 #include "check.h"
 #include "silent.h"
 
-enum { ROUNDS = 60, YIELDS_MAX = 20, LOOK_US = 1000, LOOKS_MAX = 1000 };
+enum { ROUNDS = 60, YIELDS_MAX = 20, LOOK_US = 1000, LOOKS_MAX = 1000, ASKING_S = 4 };
 
 static volatile struct
 {
@@ -132,6 +134,31 @@ test_kept_stop_in_vfork (void)
   status_in_time (parent);
 }
 
+static void
+step_exec (void)
+{
+  execl ("/tests/posix-moments", "posix-moments", "again", NULL);
+}
+
+static void
+test_priority_in_exec (void)
+{
+  pid_t child = fork ();
+  int failures = 0;
+  clockid_t clock;
+
+  if (child == 0)
+    step_exec ();
+  for (time_t until = time (NULL) + ASKING_S; time (NULL) < until;)
+    failures += (getpriority (PRIO_PROCESS, child) != 0)
+                + (setpriority (PRIO_PROCESS, child, 0) != 0)
+                + (clock_getcpuclockid (child, &clock) != 0);
+  check (failures == 0, "a process has a priority and a clock during its exec", "%d failures",
+         failures);
+  kill (child, SIGKILL);
+  status_in_time (child);
+}
+
 static bool stops;
 
 typeof (mach_port_insert_right) __real_mach_port_insert_right, __wrap_mach_port_insert_right;
@@ -227,8 +254,10 @@ test_exit (void)
 }
 
 int
-main (void)
+main (int argc, char **argv)
 {
+  if (argc > 1)
+    step_exec ();
   setlinebuf (stdout);
   seen = mmap (NULL, sizeof *seen, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
   test_overtaken_stop ();
@@ -239,5 +268,6 @@ main (void)
   check (can_be_killed (be_interrupted), "SIGKILL ends a thread that interrupts another",
          "it stays");
   test_exit ();
+  test_priority_in_exec ();
   return check_result ("posix-moments");
 }
