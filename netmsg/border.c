@@ -176,15 +176,20 @@ invents_parent (struct service *service, const struct member *member,
 }
 
 /* Returns whether REQUEST sets a translator whose port is not MEMBER's own.  The port could be
-   MEMBER's all the same, and get parents in the name of a machine that we trust more.  */
+   MEMBER's all the same, and get parents in the name of a machine that we trust more.
+
+   A socket's address may be any other machine's port.  One of our own would outlast all sessions,
+   and MEMBER could fetch it again under a narrower line.  */
 static bool
 sets_foreign_translator (struct service *service, const struct member *member,
                          const mach_msg_header_t *request)
 {
   if (request->msgh_id != FILE_SET_TRANSLATOR || sees_all_parents (service, member)
-      || may_run (member->peer) || (!ON_HURD && permission_binds_socket (request)))
+      || may_run (member->peer))
     return false;
   mach_port_t translator = message_send_right (request, SET_TRANSLATOR_ACTIVE);
+  if (!ON_HURD && permission_binds_socket (request) && is_proxy (service, translator))
+    return false;
   return MACH_PORT_VALID (translator) && sessions_by_port (service, translator) != member;
 }
 

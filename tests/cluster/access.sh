@@ -289,8 +289,7 @@ wanderer=/tests/cluster/wanderer
 contains "path: a port that visits a trusted machine gets no directory there" \
 	'^after [1-9][0-9]+ requests; getroot 0, reparent 0, rename 0$' \
 	"$(on 2 'until grep after /tmp/haul; do sleep 0.1; done')"
-# tmpfs itself refuses its own port as an address, with EINVAL.
-equal "path: a peer's translator must be its own, but not a socket's address" 'errors 1 22' \
+equal "path: a peer cannot leave a port of the machine in a file, for a later session" 'errors 1 1' \
 	"$(on 2 "$wanderer plant /m/planted /m")"
 equal "ro: a lookup brings no right to a plain send right, which could visit a third machine" 'a right, no right' \
 	"$(on 2 "echo \$($wanderer ask /m .), \$($wanderer ask /third .); settrans -g /third")"

@@ -26,6 +26,8 @@ climb() # DIRECTORY
 }
 equal "a mounted machine does not relay the mount's parent" 'error 1' "$(climb /open/third)"
 equal "... nor if the mount lies in a fourth machine's directory" 'error 1' "$(climb /fourth/open/third)"
+equal "another machine's port can be a socket's address, but no translator" 'errors 1 0' \
+	"$(on 1 'settrans -ac /third netmsg node3; /tests/cluster/wanderer plant /third/tmp/planted /fourth')"
 
 # Node 3's new server knows no promises, so its netmsg follows node 2's paths name by name.
 {
