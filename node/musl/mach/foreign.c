@@ -328,11 +328,14 @@ posix_requests_serve (void)
     }
 }
 
+/* Returns false only if a program is known to be a pager of REQUEST's memory.  */
 static bool
 is_anonymous (const mach_msg_header_t *request)
 {
-  struct memory memory;
+  struct memory memory = { 0 };
 
+  if (!posix_is_anonymous (&memory, sizeof memory))
+    return true; /* the kernel tells nothing, not even about this stack, as under rpctrace */
   for (const char *at = posix_touch_body (request); posix_touch_next (request, &at, &memory);)
     if (!posix_is_anonymous (memory.address, memory.bytes))
       return false;
