@@ -303,6 +303,30 @@ shared_clock (void)
   return PASSED;
 }
 
+/* The copy is like a reply of a server, which keeps the next page of the same object.  */
+static const char *
+sync_anonymous (void)
+{
+  vm_address_t pages = 0, copy;
+  mach_msg_type_number_t bytes;
+  vm_prot_t protection;
+  vm_inherit_t inheritance;
+  boolean_t shared;
+  mach_port_t name;
+  vm_offset_t offset;
+  vm_size_t size;
+
+  vm_allocate (mach_task_self (), &pages, 2 * vm_page_size, TRUE);
+  volatile unsigned *kept = (unsigned *)(pages + vm_page_size);
+  *kept = MARK;
+  if (vm_read (mach_task_self (), pages, vm_page_size, &copy, &bytes)
+      || vm_region (mach_task_self (), &copy, &size, &protection, &protection, &inheritance,
+                    &shared, &name, &offset))
+    return "the copy has no object";
+  vm_object_sync (name, offset + vm_page_size, vm_page_size, TRUE, FALSE, FALSE);
+  return *kept == MARK ? PASSED : "the next page is lost";
+}
+
 static const struct test
 {
   const char *name;
@@ -341,6 +365,7 @@ static const struct test
   { "region-anonymous", region_anonymous },
   { "region-range", region_range },
   { "shared-clock", shared_clock },
+  { "sync-anonymous", sync_anonymous },
   { NULL },
 };
 
