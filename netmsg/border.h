@@ -35,8 +35,8 @@ bool border_takes_root (struct service *service, const struct member *member, ma
 bool border_root_is_foreign (struct service *service, const struct member *member,
                              mach_port_t root);
 
-/* Returns whether netmsg itself may look up names in RIGHT for a peer.  RIGHT must be a port of this
-   machine, and no parent (parents.h).  It stays the caller's.  */
+/* Returns whether netmsg itself may look up names in RIGHT for a peer.  RIGHT must be a port of
+   this machine, and no parent (parents.h).  It stays the caller's.  */
 bool border_may_follow (struct service *service, mach_port_t right);
 
 /* Takes the right out of MESSAGE if it answers a lookup, and its name has no end.  The Hurd's file

@@ -329,8 +329,8 @@ end_posting (struct posting *posting, int error, const siginfo_t *info,
     repeat_posting (posting, info, terminal, true);
 }
 
-/* Returns the error of a posting that has got ANSWER.  Any refusal counts as "not now".  The process
-   server can then send the signal, and the sender need not wait for that process again.  */
+/* Returns the error of a posting that has got ANSWER.  Any refusal counts as "not now".  The
+   process server can then send the signal, and the sender need not wait for that process again.  */
 static int
 error_of_answer (int answer)
 {
