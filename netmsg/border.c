@@ -5,9 +5,11 @@
 #include "core/cache/promise_types.h"
 #include "core/pages/many.h"
 #include "file_answers.h"
+#include "file_server.h"
 #include "hurd_numbers.h"
 #include "interrupts.h"
 #include "items.h"
+#include "limits.h"
 #include "mach/farewell.h"
 #include "mach/pager_answers.h"
 #include "mach/objects.h"
@@ -175,11 +177,31 @@ invents_parent (struct service *service, const struct member *member,
          && parents_marks (&service->parents, parent) == 0;
 }
 
+/* Returns the port that REQUEST would make a socket's address; MACH_PORT_NULL: none.  */
+static mach_port_t
+address_in (const mach_msg_header_t *request)
+{
+  return !ON_HURD && request->msgh_id == FILE_SET_TRANSLATOR && permission_binds_socket (request)
+             ? message_send_right (request, SET_TRANSLATOR_ACTIVE)
+             : MACH_PORT_NULL;
+}
+
+int
+border_address_consent (const mach_msg_header_t *request)
+{
+  mach_port_t address = address_in (request);
+  union reply reply;
+
+  return MACH_PORT_VALID (address)
+                 && file_server_ask (address, SOCKET_WHATIS_ADDRESS, ADDRESS_ANSWER_MS, &reply) != 0
+             ? WIRE_EPERM
+             : 0;
+}
+
 /* Returns whether REQUEST sets a translator whose port is not MEMBER's own.  The port could be
    MEMBER's all the same, and get parents in the name of a machine that we trust more.
 
-   A socket's address may be any other machine's port.  One of our own would outlast all sessions,
-   and MEMBER could fetch it again under a narrower line.  */
+   A socket's address may be a third machine's, and border_address_consent checks that one.  */
 static bool
 sets_foreign_translator (struct service *service, const struct member *member,
                          const mach_msg_header_t *request)
@@ -188,8 +210,6 @@ sets_foreign_translator (struct service *service, const struct member *member,
       || may_run (member->peer))
     return false;
   mach_port_t translator = message_send_right (request, SET_TRANSLATOR_ACTIVE);
-  if (!ON_HURD && permission_binds_socket (request) && is_proxy (service, translator))
-    return false;
   return MACH_PORT_VALID (translator) && sessions_by_port (service, translator) != member;
 }
 
@@ -335,10 +355,12 @@ border_refusal (void *argument, const struct rights_key *key, const mach_msg_hea
   struct service *service = argument;
   struct member *member = sessions_by_key (service, key);
 
-  if (member == NULL || misuses_parent (service, member, request)
-      || invents_parent (service, member, request) || misuses_reply (service, member->peer, request)
-      || is_stray_read (service, member, request)
-      || sets_foreign_translator (service, member, request)
+  if (member == NULL)
+    return WIRE_EPERM;
+  bool is_foreign = sets_foreign_translator (service, member, request);
+  if (misuses_parent (service, member, request) || invents_parent (service, member, request)
+      || misuses_reply (service, member->peer, request) || is_stray_read (service, member, request)
+      || (is_foreign && !is_proxy (service, address_in (request)))
       || !keep_orders_countable (service, member, request))
     return WIRE_EPERM;
   count_answers (service, member, request);
@@ -372,7 +394,7 @@ border_refusal (void *argument, const struct rights_key *key, const mach_msg_hea
   if ((root_is_concerned (request) || permission_wants_control (request))
       && peer_is_root (member->peer) && !member->peer->read_only)
     return 0;
-  if (root_is_concerned (request) && is_confined (service, member)
+  if (root_is_concerned (request) && (is_confined (service, member) || is_foreign)
       && (!member->peer->read_only || readonly_allows (request)))
     return BRIDGE_ASK_UNORDERED;
   if (permission_wants_control (request) && !member->peer->read_only)

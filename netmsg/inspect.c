@@ -71,7 +71,8 @@ driver_consent (void *argument, struct bridge_peer *peer, mach_msg_header_t *req
   if (request->msgh_id == PROMISE_BEGIN || request->msgh_id == PROMISE_LOOKUP)
     return peer_caches_answer (service, member, request);
   if (permission_wants_control (request) || root_is_concerned (request))
-    return root_consent (member->peer, service->served, request);
+    return root_consent (member->peer, service->served, request)
+               ?: border_address_consent (request);
   if (interrupts_concern (request))
     return interrupts_consent (request);
   return readonly_consent (request);

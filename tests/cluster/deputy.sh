@@ -26,8 +26,10 @@ climb() # DIRECTORY
 }
 equal "a mounted machine does not relay the mount's parent" 'error 1' "$(climb /open/third)"
 equal "... nor if the mount lies in a fourth machine's directory" 'error 1' "$(climb /fourth/open/third)"
-equal "another machine's port can be a socket's address, but no translator" 'errors 1 0' \
+equal "a peer cannot leave a third machine's directory in a file, for a later session" 'errors 1 1' \
 	"$(on 1 'settrans -ac /third netmsg node3; /tests/cluster/wanderer plant /third/tmp/planted /fourth')"
+equal "... but it can bind a third machine's socket there" 'error 0' \
+	"$(on 1 '/tests/cluster/wanderer bind /third/tmp/bound /fourth/servers/socket/1')"
 
 # Node 3's new server knows no promises, so its netmsg follows node 2's paths name by name.
 {

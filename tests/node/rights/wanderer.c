@@ -12,6 +12,8 @@
    wanderer plant FILE DIRECTORY: prints the error of making DIRECTORY the translator of FILE, and
    then of making it FILE's socket address.
 
+   wanderer bind FILE SERVER: prints the error of giving FILE a new address of that socket server.
+
    wanderer climb FILE PATH: a translator on FILE that looks PATH up in its first parent.  It prints
    the error of using what it has found.
 
@@ -26,10 +28,12 @@
 #include <hurd.h>
 #include <hurd/fs.h>
 #include <hurd/io.h>
+#include <hurd/socket.h>
 #include <mach/mig_errors.h>
 #include <mach/notify.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
 enum {
@@ -148,16 +152,29 @@ offer (const char *path, mach_port_t file, mach_port_t directory)
   return 0;
 }
 
-static int
-plant (mach_port_t file, mach_port_t port)
+static kern_return_t
+set_address (mach_port_t file, mach_port_t port)
 {
   static const char socket[] = "/hurd/ifsock";
 
+  return file_set_translator (file, FS_TRANS_SET, FS_TRANS_SET, 0, socket, sizeof socket, port,
+                              MACH_MSG_TYPE_COPY_SEND);
+}
+
+static int
+plant (mach_port_t file, mach_port_t port)
+{
   printf ("errors %d", set_translator (file, port) & ERRNO_MASK);
-  return printf (" %d\n", file_set_translator (file, FS_TRANS_SET, FS_TRANS_SET, 0, socket,
-                                               sizeof socket, port, MACH_MSG_TYPE_COPY_SEND)
-                              & ERRNO_MASK)
-         < 0;
+  return printf (" %d\n", set_address (file, port) & ERRNO_MASK) < 0;
+}
+
+static int
+bind_at (mach_port_t file, mach_port_t server)
+{
+  mach_port_t address;
+
+  return socket_fabricate_address (server, AF_LOCAL, &address)
+         || printf ("error %d\n", set_address (file, address) & ERRNO_MASK) < 0;
 }
 
 static int
@@ -211,6 +228,8 @@ main (int argc, char **argv)
   mach_port_t file = file_name_lookup (argv[2], O_CREAT | O_NOTRANS, 0666);
   if (strcmp (argv[1], "climb") == 0)
     return climb (file, argv[3]);
+  if (strcmp (argv[1], "bind") == 0)
+    return bind_at (file, file_name_lookup (argv[3], 0, 0));
   mach_port_t directory = file_name_lookup (argv[3], O_RDONLY, 0);
   if (strcmp (argv[1], "plant") == 0)
     return plant (file, directory);
