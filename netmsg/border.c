@@ -201,7 +201,7 @@ border_address_consent (const mach_msg_header_t *request)
 /* Returns whether REQUEST sets a translator whose port is not MEMBER's own.  The port could be
    MEMBER's all the same, and get parents in the name of a machine that we trust more.
 
-   A socket's address may be a third machine's, and border_address_consent checks that one.  */
+   A socket's address may be any machine's, and border_address_consent checks that one.  */
 static bool
 sets_foreign_translator (struct service *service, const struct member *member,
                          const mach_msg_header_t *request)
@@ -360,7 +360,7 @@ border_refusal (void *argument, const struct rights_key *key, const mach_msg_hea
   bool is_foreign = sets_foreign_translator (service, member, request);
   if (misuses_parent (service, member, request) || invents_parent (service, member, request)
       || misuses_reply (service, member->peer, request) || is_stray_read (service, member, request)
-      || (is_foreign && !is_proxy (service, address_in (request)))
+      || (is_foreign && !MACH_PORT_VALID (address_in (request)))
       || !keep_orders_countable (service, member, request))
     return WIRE_EPERM;
   count_answers (service, member, request);

@@ -28,8 +28,8 @@ equal "a mounted machine does not relay the mount's parent" 'error 1' "$(climb /
 equal "... nor if the mount lies in a fourth machine's directory" 'error 1' "$(climb /fourth/open/third)"
 equal "a peer cannot leave a third machine's directory in a file, for a later session" 'errors 1 1' \
 	"$(on 1 'settrans -ac /third netmsg node3; /tests/cluster/wanderer plant /third/tmp/planted /fourth')"
-equal "... but it can bind a third machine's socket there" 'error 0' \
-	"$(on 1 '/tests/cluster/wanderer bind /third/tmp/bound /fourth/servers/socket/1')"
+equal "... but it can bind a socket of that machine there, or of the file's machine" $'error 0\nerror 0' \
+	"$(on 1 'for m in fourth third; do /tests/cluster/wanderer bind /third/tmp/$m /$m/servers/socket/1; done')"
 
 # Node 3's new server knows no promises, so its netmsg follows node 2's paths name by name.
 {
