@@ -9,6 +9,7 @@
 #include <errno.h>
 #include <hurd.h>
 #include <hurd_abi.h>
+#include <request_limit.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -16,6 +17,8 @@
 
 #define NODES "/n" /* a directory with the root directory of each node, by name */
 #define SERVER "/servers/spread"
+
+enum { OWN_SERVER_MS = 10000 }; /* then this node counts as a silent one */
 
 static struct home homes[HOMES_MAX], answers[HOMES_MAX]; /* threads write to `answers` */
 static unsigned count, missing;
@@ -114,7 +117,9 @@ homes_ask (bool (*wanted) (const char *name), unsigned *home_count)
   pthread_t thread;
 
   timed_condition_init (&answered);
+  posix_limit_requests (OWN_SERVER_MS);
   own = file_name_lookup (SERVER, 0, 0);
+  posix_limit_requests (0);
   qsort (answers, count, sizeof answers[0], by_name);
   pthread_mutex_lock (&lock);
   for (unsigned i = 0; i < count; i++)

@@ -151,16 +151,20 @@ kill_group (int group, const siginfo_t *info)
   return me ? signal_post (info) : posix_error (error);
 }
 
-/* Finds the spread server, for one request about a process or group of another home node.  */
+/* Finds the spread server, for one request about a process or group of another home node.
+   HURD_ETIMEDOUT: the server is silent, which says nothing about that node.  */
 static int
 elsewhere_begin (mach_port_t *server)
 {
+  posix_self ()->request_limit_ms = ELSEWHERE_LIMIT_MS;
   int error = machine_lookup ("/servers/spread", server);
 
-  if (error)
-    return error == HURD_EINTR ? error : HURD_ESRCH;
-  posix_self ()->request_limit_ms = ELSEWHERE_LIMIT_MS;
-  return 0;
+  if (error == 0)
+    return 0;
+  posix_self ()->request_limit_ms = 0;
+  if (error == MACH_SEND_TIMED_OUT || error == MACH_RCV_TIMED_OUT || error == HURD_ETIMEDOUT)
+    return HURD_ETIMEDOUT;
+  return error == HURD_EINTR ? error : HURD_ESRCH;
 }
 
 /* Drops SERVER, whose request has ended with ERROR.  Returns the error for the program.  */
