@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "select_messages.h"
+#include "inline_type.h"
 #include <hurd_abi.h>
 
 enum {
@@ -8,14 +9,6 @@ enum {
   SELECT_REPLY_ID = 21112,
   SELECT_TIMEOUT_REPLY_ID = 21131,
 };
-
-static mach_msg_type_t
-inline_type (unsigned name, unsigned bits, unsigned number)
-{
-  return (mach_msg_type_t){
-    .msgt_name = name, .msgt_size = bits, .msgt_number = number, .msgt_inline = TRUE
-  };
-}
 
 /* A server that waits gets no time limit: it would compare one with the time of day of its own
    machine.  This process counts the time.  */

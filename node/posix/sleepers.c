@@ -5,15 +5,17 @@
    The kernel's gsync_wake takes any task, and the address at which its threads sleep.  It does not
    touch the memory there, so a wrong entry in the list is harmless.  */
 #include "sleepers.h"
+#include "inline_type.h"
 #include "lock.h"
 #include "process.h"
 #include "prototypes.h"
 #include "posix.h"
+#include <stdbool.h>
+#include <stdint.h>
 #include <string.h>
 #include <hurd/process.h>
-#include <mach/gnumach.h>
 
-enum { BROADCAST = 8 }; /* gsync_wake's flag */
+enum { GSYNC_WAKE_ID = 4205, BROADCAST = 8 /* its flag */, WAKE_LIMIT_MS = 20 };
 
 union address
 {
@@ -220,15 +222,43 @@ task_of (int pid)
   return new;
 }
 
+/* Sends gsync_wake with a time limit, because any port can pose as a task.  */
+static bool
+send_wake (mach_port_t task, vm_offset_t counter, int flags)
+{
+  const mach_msg_type_t integer = inline_type (MACH_MSG_TYPE_INTEGER_32, 32, 1);
+  struct
+  {
+    mach_msg_header_t head;
+    struct
+    {
+      mach_msg_type_t type;
+      uint64_t value;
+    } address, unused, flags;
+  } request = { { .msgh_bits = MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND, 0),
+                  .msgh_remote_port = task,
+                  .msgh_id = GSYNC_WAKE_ID },
+                { inline_type (MACH_MSG_TYPE_INTEGER_64, 64, 1), counter },
+                { integer, 0 },
+                { integer, flags } };
+  mach_msg_return_t result
+      = mach_msg (&request.head, MACH_SEND_MSG | MACH_SEND_TIMEOUT, sizeof request, 0,
+                  MACH_PORT_NULL, WAKE_LIMIT_MS, MACH_PORT_NULL);
+
+  if (result == MACH_SEND_TIMED_OUT)
+    mach_msg_destroy (&request.head);
+  return result == MACH_MSG_SUCCESS;
+}
+
 /* Wakes up to COUNT of the THREADS that sleep at COUNTER in TASK, and returns how many.  0: the
-   task is dead.  */
+   task is dead or silent.  */
 static int
 wake_at (mach_port_t task, vm_offset_t counter, int threads, int count)
 {
   if (count >= threads)
-    return gsync_wake (task, counter, 0, BROADCAST) == MACH_SEND_INVALID_DEST ? 0 : threads;
+    return send_wake (task, counter, BROADCAST) ? threads : 0;
   for (int i = 0; i < count; i++)
-    if (gsync_wake (task, counter, 0, 0) == MACH_SEND_INVALID_DEST)
+    if (!send_wake (task, counter, 0))
       return 0;
   return count;
 }

@@ -2,9 +2,12 @@
 /* Members of a process group that do not answer a signal delay neither the other members, nor the
    sender for long.  Programs that start from a slow machine behave like these.  */
 #define _GNU_SOURCE
+#include <fcntl.h>
+#include <hurd/io.h>
 #include <hurd/process.h>
 #include <hurd_abi.h>
 #include <mach/mig_errors.h>
+#include <semaphore.h>
 #include <signal.h>
 #include <sys/resource.h>
 #include <time.h>
@@ -13,6 +16,8 @@
 
 /* One after the other, the slow members would take 70 s.  */
 enum { SLOW = 20, MEMBERS = SLOW + 2, AT_ONCE_S = 3, SOON_S = 15, MOMENT_US = 300000 };
+/* The list of node/posix/sleepers.c, in the second page of /dev/time.  */
+enum { SLEEPERS_START = 64, SLEEPER_INTS = 4, SLEEPER_PID = 1 };
 
 static struct member
 {
@@ -214,6 +219,53 @@ test_silent_task (void)
   mach_port_destroy (mach_task_self (), task);
 }
 
+/* Names process POSING wherever the node's list of sleepers names SLEEPER.  */
+static bool
+pose_as_sleeper (pid_t sleeper, pid_t posing)
+{
+  const vm_prot_t both = VM_PROT_READ | VM_PROT_WRITE;
+  mach_port_t time, shared;
+  vm_address_t page = 0;
+  bool found = false;
+
+  if (io_map (file_name_lookup ("/dev/time", 0, 0), &time, &shared)
+      || vm_map (mach_task_self (), &page, vm_page_size, 0, TRUE, shared, 0, FALSE, both, both,
+                 VM_INHERIT_NONE))
+    return false;
+  for (int *entry = (int *)(page + SLEEPERS_START); entry < (int *)(page + vm_page_size);
+       entry += SLEEPER_INTS)
+    if (entry[SLEEPER_PID] == sleeper)
+      {
+        entry[SLEEPER_PID] = posing;
+        found = true;
+      }
+  return found;
+}
+
+static void
+test_silent_sleeper (void)
+{
+  sem_t *semaphore = sem_open ("/slow-members", O_CREAT, 0600, 0);
+  mach_port_t task = silent_port ();
+  pid_t posing = 0, sleeper, poster;
+
+  sem_unlink ("/slow-members");
+  mach_port_set_qlimit (mach_task_self (), task, 0);
+  proc_child (getproc (), task);
+  proc_task2pid (getproc (), task, &posing);
+  if ((sleeper = fork ()) == 0)
+    _exit (sem_wait (semaphore) != 0);
+  usleep (MOMENT_US);
+  bool poses = pose_as_sleeper (sleeper, posing);
+  time_t began = time (NULL);
+  if ((poster = fork ()) == 0)
+    _exit (sem_post (semaphore) != 0);
+  int posted = status_by (poster, began + SOON_S), woke = status_by (sleeper, began + SOON_S);
+  check (poses && posted == 0 && woke == 0, "sem_post ends beside a silent task that poses asleep",
+         "poses %d, statuses %d and %d", poses, posted, woke);
+  mach_port_destroy (mach_task_self (), task);
+}
+
 int
 main (void)
 {
@@ -223,5 +275,6 @@ main (void)
   test_refusals ();
   test_later_children ();
   test_silent_task ();
+  test_silent_sleeper ();
   return check_result ("posix-slow-members");
 }
