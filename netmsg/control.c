@@ -84,7 +84,7 @@ S_netmsg_serve (mach_port_t control, const_netmsg_text_t path, int *good, netmsg
 
   if (!may_control (control))
     return WIRE_EPERM;
-  file = file_name_lookup (path, OPEN_FOR_NOTHING, 0);
+  file = root_open (path);
   if (file == MACH_PORT_NULL)
     {
       complain (&complaint, "cannot serve %s: %s; name another directory with -s", path,

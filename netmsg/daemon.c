@@ -168,7 +168,7 @@ check_served (const char *path, struct complaint *complaint)
     return complain (complaint,
                      "the path to serve is longer than %d characters; serve a directory above it",
                      SERVED_PATH_BYTES - 1);
-  file = file_name_lookup (path, OPEN_FOR_NOTHING, 0);
+  file = root_open (path);
   if (file == MACH_PORT_NULL)
     return complain (complaint, "cannot serve %s: %s; name another directory with -s", path,
                      strerror (errno));

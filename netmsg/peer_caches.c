@@ -60,7 +60,7 @@ vouch (struct service *service, mach_port_t root, const struct peer *peer, mach_
   bridge_enter (service->bridge);
   strcpy (path, peer->path[0] != 0 ? peer->path : service->served);
   bridge_leave (service->bridge);
-  own = file_name_lookup (path, OPEN_FOR_NOTHING, 0);
+  own = root_open (path);
   if (file_server_owns (own, root))
     error = ask_for_promises (own, peer, recalls, number);
   drop_port (own);

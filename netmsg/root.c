@@ -88,16 +88,6 @@ make_root (mach_port_t file, const char *path, mach_port_t *root, struct complai
                       wire_error_text (result));
 }
 
-bool
-root_for_self (const char *served, mach_port_t *root, struct complaint *complaint)
-{
-  mach_port_t file = file_name_lookup (served, OPEN_FOR_NOTHING, 0);
-
-  if (file == MACH_PORT_NULL)
-    return complain (complaint, "cannot serve %s: %s", served, strerror (errno));
-  return make_root (file, served, root, complaint);
-}
-
 /* Returns in *RESTRICTED a right to FILE with the access of PEER's user.  The bare node's quotas do
    not bind root, so a peer that only reads as root gets a mark.  FILE stays the caller's.  */
 static kern_return_t
@@ -136,15 +126,14 @@ follow_link (char *path)
   return true;
 }
 
-/* Returns a right to SERVED, or MACH_PORT_NULL with errno set.  A file's owner can put a translator
-   on it, and a peer can act as that owner.  The translator could lead us to any directory, with our
-   own permissions.  EPERM: the file has one, and belongs neither to root nor to our user.  */
+/* Like root_open.  *IS_COVERED tells whether the result is a link or has a translator.  */
 static mach_port_t
-open_served (const char *served)
+open_below_cover (const char *served, bool *is_covered)
 {
   char path[PATH_BYTES];
   io_statbuf_t status;
 
+  *is_covered = false;
   snprintf (path, sizeof path, "%s", served);
   for (unsigned links = 0; links < LINKS_MAX; links++)
     {
@@ -153,13 +142,15 @@ open_served (const char *served)
       if (file == MACH_PORT_NULL)
         return file;
       bool is_known = io_stat (file, &status) == KERN_SUCCESS;
-      bool is_foreign = is_known && status.st_uid != 0 && status.st_uid != geteuid ();
-      if (is_foreign && !S_ISLNK (status.st_mode)
-          && !(status.st_mode & (WIRE_S_IATRANS | WIRE_S_IPTRANS)))
-        return file;
+      if (is_known && status.st_uid != 0 && status.st_uid != geteuid ())
+        {
+          *is_covered
+              = S_ISLNK (status.st_mode) || status.st_mode & (WIRE_S_IATRANS | WIRE_S_IPTRANS);
+          return file;
+        }
       drop_port (file);
-      errno = is_known ? EPERM : EIO;
-      if (!is_known || is_foreign)
+      errno = EIO;
+      if (!is_known)
         return MACH_PORT_NULL;
       if (!S_ISLNK (status.st_mode))
         return file_name_lookup (path, OPEN_FOR_NOTHING, 0);
@@ -168,6 +159,40 @@ open_served (const char *served)
     }
   errno = ELOOP;
   return MACH_PORT_NULL;
+}
+
+mach_port_t
+root_open (const char *served)
+{
+  bool is_covered;
+
+  return open_below_cover (served, &is_covered);
+}
+
+/* Opens PATH for a new mount.  On success the caller owns the send right *FILE.  */
+static bool
+open_for_mount (const char *path, mach_port_t *file, struct complaint *complaint)
+{
+  bool is_covered;
+
+  *file = open_below_cover (path, &is_covered);
+  if (*file == MACH_PORT_NULL)
+    return complain (complaint, "cannot serve %s: %s", path, strerror (errno));
+  if (!is_covered)
+    return true;
+  drop_port (*file);
+  return complain (complaint,
+                   "cannot serve %s: it is a link or has a translator, and its owner could lead "
+                   "netmsg anywhere; remove that, or give the file itself to root",
+                   path);
+}
+
+bool
+root_for_self (const char *served, mach_port_t *root, struct complaint *complaint)
+{
+  mach_port_t file;
+
+  return open_for_mount (served, &file, complaint) && make_root (file, served, root, complaint);
 }
 
 bool
@@ -179,16 +204,8 @@ root_for_peer (const struct peer *peer, const char *served, mach_port_t *root, u
   unsigned gid;
   kern_return_t result;
 
-  if (!root_identity (peer, uid, &gid, complaint))
+  if (!root_identity (peer, uid, &gid, complaint) || !open_for_mount (path, &file, complaint))
     return false;
-  file = open_served (path);
-  if (file == MACH_PORT_NULL && errno == EPERM)
-    return complain (complaint,
-                     "cannot serve %s: it is a link or has a translator, and its owner could lead "
-                     "netmsg anywhere; remove that, or give the file itself to root",
-                     path);
-  if (file == MACH_PORT_NULL)
-    return complain (complaint, "cannot serve %s: %s", path, strerror (errno));
   result = restrict_to_peer (file, peer, *uid, gid, &restricted);
   mach_port_deallocate (mach_task_self (), file);
   if (result != KERN_SUCCESS)
@@ -235,7 +252,7 @@ root_path_identity (const char *path)
 static int
 allow_same_file (mach_port_t file, const char *path)
 {
-  mach_port_t named = file_name_lookup (path, OPEN_FOR_NOTHING, 0), first, second = MACH_PORT_NULL;
+  mach_port_t named = root_open (path), first, second = MACH_PORT_NULL;
   kern_return_t result = ask_identity (file, &first) ?: ask_identity (named, &second);
 
   drop_port (named);
@@ -266,7 +283,7 @@ root_is_administrator (const struct peer *peer)
 static int
 allow_other_file (mach_port_t file, const char *path)
 {
-  mach_port_t named = file_name_lookup (path, OPEN_FOR_NOTHING, 0);
+  mach_port_t named = root_open (path);
   io_statbuf_t first, second;
 
   if (named == MACH_PORT_NULL)

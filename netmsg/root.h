@@ -20,6 +20,15 @@
 #define OPEN_FOR_NOTHING O_PATH
 #endif
 
+/* Returns a right to SERVED with netmsg's own access, or MACH_PORT_NULL with errno set.  The caller
+   owns the send right.  Every lookup of a served path must use this function.
+
+   A file's owner can put a translator on it, and a peer can act as that owner.  The translator
+   could lead netmsg to any directory, or keep the rights in netmsg's requests.  So the lookup
+   follows a translator or a link only if the file belongs to root or to netmsg's user.  Otherwise
+   it returns the file itself, which no new mount gets.  */
+mach_port_t root_open (const char *served);
+
 /* Opens the root of PEER.  SERVED is the path that `netmsg -s` named.  On success the caller owns
    the send right *ROOT, which acts as user *UID.  False: COMPLAINT has the reason.  */
 bool root_for_peer (const struct peer *peer, const char *served, mach_port_t *root, unsigned *uid,
