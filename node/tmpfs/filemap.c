@@ -124,10 +124,14 @@ filemap_make (struct node *node, const struct ids *ids)
   return map;
 }
 
-/* Returns MAP's pager with a reference, so that it lives while the lock is released.  NULL if there
-   is none, or if it is about to end: then no kernel has changed pages.  */
-static struct pager *
-ref_pager (const struct user_pager_info *map)
+struct user_pager_info *
+filemap_first (void)
+{
+  return maps.all;
+}
+
+struct pager *
+filemap_ref_pager (const struct user_pager_info *map)
 {
   const struct port_info *port = map ? (const struct port_info *)map->pager : NULL;
   return port ? ports_lookup_payload (maps.bucket, port->payload, NULL) : NULL;
@@ -137,9 +141,8 @@ ref_pager (const struct user_pager_info *map)
    not take the lock again then.  */
 static __thread bool locked_here;
 
-/* Drops a reference, perhaps the last one.  The caller holds the lock.  */
-static void
-drop_pager (struct pager *pager)
+void
+filemap_drop_pager (struct pager *pager)
 {
   locked_here = true;
   ports_port_deref (pager);
@@ -149,12 +152,13 @@ drop_pager (struct pager *pager)
 mach_port_t
 filemap_send_right (struct user_pager_info *map, bool writable)
 {
-  struct pager *pager = ref_pager (map);
+  struct pager *pager = filemap_ref_pager (map);
   if (!pager)
     return MACH_PORT_NULL;
   map->writable |= writable;
+  cached_pages_watch (map);
   mach_port_t right = writable ? ports_get_send_right (pager) : pager_create_ro_port (pager);
-  drop_pager (pager);
+  filemap_drop_pager (pager);
   return right;
 }
 
@@ -233,8 +237,8 @@ filemap_text (struct node *node, const struct ids *ids, mach_port_t *right)
   if (copies)
     error = filemap_leave_text (node, false);
   if (error)
-    node->text = NULL; /* its pager ends a moment later, and no other request may get it */
-  drop_pager (own);    /* the send rights keep the pager from here on */
+    node->text = NULL;      /* its pager ends a moment later, and no other request may get it */
+  filemap_drop_pager (own); /* the send rights keep the pager from here on */
   if (!error && *right == MACH_PORT_NULL)
     error = HURD_ENOMEM;
   if (error && *right != MACH_PORT_NULL)
@@ -272,7 +276,7 @@ filemap_right (struct node *node, const struct ids *ids, bool writable, mach_por
   if (!map)
     return HURD_ENOMEM;
   *right = filemap_send_right (map, writable);
-  drop_pager (map->pager); /* the send rights keep the pager from here on */
+  filemap_drop_pager (map->pager); /* the send rights keep the pager from here on */
   return *right != MACH_PORT_NULL ? 0 : HURD_ENOMEM;
 }
 
@@ -337,7 +341,7 @@ error_t
 filemap_sync (struct node *node, uint64_t offset, uint64_t bytes)
 {
   struct user_pager_info *map = node->filemap;
-  struct pager *pager = map && map->writable && bytes ? ref_pager (map) : NULL;
+  struct pager *pager = map && map->writable && bytes ? filemap_ref_pager (map) : NULL;
   if (!pager)
     return 0;
   bool fits = copies_fit (node, bytes);
@@ -350,7 +354,7 @@ filemap_sync (struct node *node, uint64_t offset, uint64_t bytes)
       wait_end (map);
       error = server_may_go_on (error);
     }
-  drop_pager (pager);
+  filemap_drop_pager (pager);
   return error;
 }
 
@@ -371,7 +375,7 @@ filemap_sync_all (struct node *node, bool wait)
 {
   struct user_pager_info *map = node->filemap;
   struct pager *pager
-      = map && map->writable && (wait || may_sync_unawaited (map)) ? ref_pager (map) : NULL;
+      = map && map->writable && (wait || may_sync_unawaited (map)) ? filemap_ref_pager (map) : NULL;
   if (!pager)
     return 0;
   uint64_t size = node->size;
@@ -384,7 +388,7 @@ filemap_sync_all (struct node *node, bool wait)
         error = HURD_EIO;
       wait_end (map);
     }
-  drop_pager (pager);
+  filemap_drop_pager (pager);
   return error;
 }
 
@@ -432,7 +436,7 @@ static error_t
 begin_change (struct node *node, struct user_pager_info **changed)
 {
   *changed = NULL;
-  while (ref_pager (node->filemap))
+  while (filemap_ref_pager (node->filemap))
     {
       struct user_pager_info *map = node->filemap;
       if (!map->changing)
@@ -446,7 +450,7 @@ begin_change (struct node *node, struct user_pager_info **changed)
       if (!error)
         error = server_may_go_on (server_wait_on (&maps.changed));
       map->waiting--;
-      drop_pager (map->pager);
+      filemap_drop_pager (map->pager);
       if (error)
         return error;
     }
@@ -481,7 +485,7 @@ filemap_end_change (struct user_pager_info *map)
     return;
   map->changing = false;
   pthread_cond_broadcast (&maps.changed);
-  drop_pager (map->pager);
+  filemap_drop_pager (map->pager);
 }
 
 /* ---- the end of a pager */

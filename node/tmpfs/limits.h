@@ -113,6 +113,12 @@
    memory.  */
 #define TMPFS_SYNC_FEW_PAGES 256u
 #define TMPFS_SYNC_FREE_PART 4u
+/* The server takes the pages of writable mappings back while less than this is free, if they are
+   more than this part of the memory.  init ends programs only below 16 %.  */
+#define TMPFS_CACHED_SHORT_PERCENT 19u
+#define TMPFS_CACHED_PART 64u
+#define TMPFS_CACHED_FEW_BYTES (64u << 10) /* of one file; they stay */
+#define TMPFS_CACHED_LOOK_US 50000u        /* between two looks at the free memory */
 /* libpager needs at most about this time for its record of one page in a sync.  A sync of more than
    so many pages counts with that in its user's time.  */
 #define TMPFS_SYNC_PAGE_NS 250u

@@ -118,7 +118,8 @@ struct server
   } size;
   uint32_t filesystem_id;
   bool debug, no_promises;
-  bool is_first; /* it is the root file system of the machine */
+  bool is_first;             /* it is the root file system of the machine */
+  bool watches_cached_pages; /* the thread of cached_pages.c runs */
   struct
   {
     struct lock_owner *first;
@@ -282,6 +283,8 @@ error_t server_may_go_on (error_t waited);
 /* For threads that do not serve requests.  */
 void server_lock (void);
 void server_unlock (void);
+/* Runs FUNCTION (NULL) in a detached thread with a small stack.  False: there is no thread.  */
+bool server_start_thread (void *(*function) (void *));
 /* Serves requests, and never returns.  */
 void server_run (void);
 /* Writes a line to standard error.  Only for the start: that write can block, or raise SIGPIPE.

@@ -36,6 +36,8 @@ pager_read_pages (struct user_pager_info *map, vm_offset_t offset, vm_size_t len
   if (bytes && !hole)
     file_pages_read (&node->pages, offset, (void *)memory, bytes);
   filemap_counts.pages_out += bytes / TMPFS_PAGE_BYTES;
+  map->supplied_bytes += bytes;
+  cached_pages_watch (map);
   server_unlock ();
   if (bytes < length)
     vm_deallocate (mach_task_self (), memory + bytes, length - bytes);

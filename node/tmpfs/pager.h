@@ -23,6 +23,7 @@ struct user_pager_info
   struct account *account; /* of the user who has mapped the file first, or NULL */
   uint64_t charged;        /* bytes in that account */
   uint64_t unawaited_us;   /* the earliest time for the next sync for which nobody waits */
+  uint64_t supplied_bytes; /* sent to kernels since cached_pages.c took all pages back */
   bool writable;           /* kernels may have changed pages */
   bool changing;           /* a request is changing the file, see filemap_begin_change */
   /* While that request changes bytes at the end of the file, readers get only this size.  */
@@ -38,7 +39,20 @@ page_end (uint64_t offset)
   return (offset + TMPFS_PAGE_BYTES - 1) & ~(uint64_t)(TMPFS_PAGE_BYTES - 1);
 }
 
-/* ---- filemap.c, for filemap_write.c.  The caller has the server's lock.  */
+/* The caller of the following functions has the server's lock.  */
+
+/* ---- cached_pages.c */
+/* Call this when kernels have got pages of MAP, or may write them from now on.  */
+void cached_pages_watch (const struct user_pager_info *map);
+
+/* ---- filemap.c */
+/* Returns the first of all mapped files, or NULL.  */
+struct user_pager_info *filemap_first (void);
+/* Returns MAP's pager with a reference, so that it lives while the lock is released.  NULL if there
+   is none, or if it is about to end: then no kernel has changed pages.  */
+struct pager *filemap_ref_pager (const struct user_pager_info *map);
+/* Drops that reference, perhaps the last one.  */
+void filemap_drop_pager (struct pager *pager);
 /* Counts the memory that MAP may need for a file of SIZE bytes.  False: there is no more.  */
 bool filemap_claim (struct user_pager_info *map, uint64_t size);
 /* Returns a new send right to the memory object; null if MAP is null, or its pager is about to end.

@@ -48,7 +48,7 @@ $(B)/node/root/hurd/tmpfs: $(tmpfs_objects) $(NODE_HEAP) $$(NODE_PAGER) $$(NODE_
 	@mkdir -p $(@D)
 	$(NODE_CC) -o $@ $(tmpfs_objects) $(NODE_HEAP) $(NODE_PAGER) $(NODE_PORTS)
 
-$(tmpfs_dir)/filemap.o $(tmpfs_dir)/filemap_write.o $(tmpfs_dir)/pager.o: $$(NODE_PAGER_HEADERS) $$(NODE_PORTS_HEADER)
+$(patsubst %,$(tmpfs_dir)/%.o,filemap filemap_write pager cached_pages): $$(NODE_PAGER_HEADERS) $$(NODE_PORTS_HEADER)
 
 node_root_files += $(B)/node/root/hurd/tmpfs
 tmpfs_test_dir := $(B)/node/tests/tmpfs

@@ -208,23 +208,26 @@ demultiplex (mach_msg_header_t *request, mach_msg_header_t *reply)
 
 static void *serve (void *stays);
 
-static bool
-start_thread (void)
+bool
+server_start_thread (void *(*function) (void *))
 {
   pthread_attr_t attributes;
   pthread_t thread;
   pthread_attr_init (&attributes);
   pthread_attr_setstacksize (&attributes, TMPFS_THREAD_STACK_BYTES);
   pthread_attr_setdetachstate (&attributes, PTHREAD_CREATE_DETACHED);
-  pool.threads++;
-  pool.idle++;
-  bool started = pthread_create (&thread, &attributes, serve, NULL) == 0;
-  if (!started)
-    {
-      pool.threads--;
-      pool.idle--;
-    }
+  bool started = pthread_create (&thread, &attributes, function, NULL) == 0;
   pthread_attr_destroy (&attributes);
+  return started;
+}
+
+/* The new thread needs the lock, so it is counted before it looks at the pool.  */
+static bool
+start_thread (void)
+{
+  bool started = server_start_thread (serve);
+  pool.threads += started;
+  pool.idle += started;
   return started;
 }
 

@@ -10,7 +10,9 @@
 #include "tasks.h"
 
 enum {
-  SECOND_PERCENT = 35, /* the size of a second disk */
+  SECOND_PERCENT = 35,  /* the size of a second disk */
+  RUNNING_PERCENT = 12, /* with less free memory, all tasks may soon wait */
+  WINDOW_BYTES = 4 << 20,
 };
 
 static void
@@ -134,6 +136,46 @@ test_memory_returns (int full_disk)
          after.freeram);
 }
 
+/* Changes each page of FD through short mappings.  A further one keeps the pages in the kernel.
+   Returns the least percentage of free memory.  */
+static int
+change_through_windows (int fd, off_t bytes)
+{
+  struct sysinfo now;
+  unsigned long least = 100;
+
+  *(char *)mmap (NULL, PAGE_BYTES, PROT_WRITE, MAP_SHARED, fd, 0) = 2;
+  for (off_t start = 0; start < bytes; start += WINDOW_BYTES)
+    {
+      char *window = mmap (NULL, WINDOW_BYTES, PROT_WRITE, MAP_SHARED, fd, start);
+      for (int at = 0; at < WINDOW_BYTES; at += PAGE_BYTES)
+        window[at] = 2;
+      munmap (window, WINDOW_BYTES);
+      sysinfo (&now);
+      least = MIN (least, now.freeram * 100 / now.totalram);
+    }
+  return least;
+}
+
+/* The memory has no room for a changed copy of each page.  */
+static void
+test_changed_pages (int full_disk)
+{
+  off_t bytes = lseek (full_disk, 0, SEEK_END) / WINDOW_BYTES * WINDOW_BYTES, at = 0;
+  int status = -1;
+  char byte = 0;
+  pid_t pid = fork ();
+
+  if (pid == 0)
+    _exit (change_through_windows (full_disk, bytes));
+  waitpid (pid, &status, 0);
+  while (at < bytes && pread (full_disk, &byte, 1, at) == 1 && byte == 2)
+    at += PIECE_BYTES;
+  check (WIFEXITED (status) && WEXITSTATUS (status) >= RUNNING_PERCENT && at == bytes,
+         "a program changes a whole disk through a mapping, and memory stays free",
+         "status %x, byte %d at %lld", status, byte, (long long)at);
+}
+
 int
 main (void)
 {
@@ -143,6 +185,7 @@ main (void)
   unlink ("/tmp/posix-shortage");
   test_two_disks (fd);
   test_huge_disk (fd);
+  test_changed_pages (fd);
   test_memory_returns (fd);
   close (fd);
   return check_result ("posix-shortage");
