@@ -4,14 +4,17 @@
 
 #include "mach/drop_port.h"
 
-/* Destroys the first message that waits at the receive right PORT, if there is one.  The kernel
-   itself destroys one that has a body, so no message comes in part.  */
+#include <stdbool.h>
+
+/* Destroys the first message at PORT, a receive right or a port set.  If there is none, it waits
+   for one only with WAITS.  The kernel itself destroys a message that has a body, so none comes in
+   part.  */
 static inline void
-drop_message (mach_port_t port)
+drop_message (mach_port_t port, bool waits)
 {
   mach_msg_header_t message;
 
-  if (mach_msg (&message, MACH_RCV_MSG | MACH_RCV_TIMEOUT, 0, sizeof message, port, 0,
+  if (mach_msg (&message, MACH_RCV_MSG | (waits ? 0 : MACH_RCV_TIMEOUT), 0, sizeof message, port, 0,
                 MACH_PORT_NULL)
       == MACH_MSG_SUCCESS)
     drop_port (message.msgh_remote_port);

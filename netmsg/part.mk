@@ -97,6 +97,7 @@ $(B)/node/root/tests/cluster/rights-test: private link_options := -Wl,--wrap=mac
 $(B)/node/root/tests/cluster/raw-lookup: tests/node/rights/raw-lookup.c tests/node/rights/message.c
 $(B)/node/root/tests/cluster/mirror: tests/node/rights/mirror.c tests/node/rights/message.c
 $(B)/node/root/tests/cluster/wanderer: tests/node/rights/wanderer.c tests/node/rights/message.c
+$(B)/node/root/tests/cluster/litter: tests/node/rights/litter.c
 $(B)/node/root/tests/cluster/crowded: tests/node/rights/crowded.c tests/node/rights/message.c
 $(B)/node/root/tests/cluster/round-trips: tests/node/rights/round-trips.c tests/node/rights/message.c
 $(B)/node/root/tests/cluster/precious: $(patsubst %,tests/node/rights/%.c,precious steps message)
@@ -106,7 +107,7 @@ $(B)/node/root/tests/cluster/page-lists: $(patsubst %,tests/node/rights/%.c,page
 	$(patsubst %,mach/%.c,controls lost_memory name_port object_pages ranges flush map workers) tests/node/clock.h
 $(B)/node/root/tests/cluster/page-lists: private link_options := -Wl,--wrap=name_port_pages
 rights_tests := $(addprefix $(B)/node/root/tests/cluster/,box rights-test raw-lookup mirror crowded round-trips \
-	precious unread page-lists wanderer)
+	precious unread page-lists wanderer litter)
 $(rights_tests): $(wildcard tests/node/rights/*.h) $(B)/node/sysroot/lib/libc.a
 	@mkdir -p $(@D)
 	$(B)/node/cc -std=gnu11 -O2 -g -D_GNU_SOURCE -I. $(WARN) $(link_options) -o $@ $(filter %.c,$^)

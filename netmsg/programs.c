@@ -61,33 +61,44 @@ struct programs
   _Atomic bool closed;      /* see programs_close */
   mach_port_t spare_parent; /* an empty task without registered ports, or null */
   mach_port_t will;         /* see programs_create */
+  mach_port_t running;      /* a port set with the ports of the programs that have started */
   struct exec_server exec;
 };
+
+/* A program can send messages to its port.  They would keep their memory after its end.  */
+static void *
+drop_messages (void *argument)
+{
+  const struct programs *programs = argument;
+
+  for (;;)
+    drop_message (programs->running, true);
+  return NULL;
+}
 
 struct programs *
 programs_create (mach_port_t will)
 {
   struct programs *programs = calloc (1, sizeof *programs);
+  pthread_t thread;
 
-  if (programs != NULL)
+  if (programs == NULL)
+    return NULL;
+  programs->will = will;
+  pthread_mutex_init (&programs->lock, NULL);
+  exec_server_init (&programs->exec);
+  if (mach_port_allocate (mach_task_self (), MACH_PORT_RIGHT_PORT_SET, &programs->running)
+      == KERN_SUCCESS)
     {
-      programs->will = will;
-      pthread_mutex_init (&programs->lock, NULL);
-      exec_server_init (&programs->exec);
+      if (pthread_create (&thread, NULL, drop_messages, programs) == 0)
+        return programs;
+      mach_port_destroy (mach_task_self (), programs->running);
     }
-  return programs;
+  free (programs);
+  return NULL;
 }
 
 /* --- ending --------------------------------------------------------------------- */
-
-/* A waiting message counts as a sender, and the exec server may have left one (see
-   refuse_late in exec_server.c).  */
-static bool
-has_ended (const struct program *program)
-{
-  drop_message (program->port);
-  return !program_tasks_exist (program->port);
-}
 
 /* Forgets the programs that have ended.  The caller holds the lock.  */
 static void
@@ -97,14 +108,14 @@ forget_ended (struct programs *programs)
 
   while ((program = *link) != NULL)
     {
-      if (program->starting || program->ending || !has_ended (program))
+      if (program->starting || program->ending || program_tasks_exist (program->port))
         {
           link = &program->next;
           continue;
         }
       *link = program->next;
       port_set_will (program->port, MACH_PORT_NULL);
-      drop_message (programs->will); /* the kernel tells of the withdrawn request */
+      drop_message (programs->will, false); /* the kernel tells of the withdrawn request */
       mach_port_mod_refs (mach_task_self (), program->port, MACH_PORT_RIGHT_RECEIVE, -1);
       free (program);
     }
@@ -271,6 +282,9 @@ return_parent (struct programs *programs, mach_port_t task)
 static void
 started (struct programs *programs, struct program *program)
 {
+  /* A waiting message counts as a sender, and the exec server may have left one.  */
+  drop_message (program->port, false);
+  mach_port_move_member (mach_task_self (), program->port, programs->running);
   port_set_will (program->port, programs->will);
   pthread_mutex_lock (&programs->lock);
   program->starting = false;

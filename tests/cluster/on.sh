@@ -228,6 +228,8 @@ sleep 2
 equal "a node that starts again is found again" node2 "$(on 1 'on node2 uname -n')"
 equal "... and finds the others" node1 "$(on 2 'cat /n/node1/etc/hostname')"
 
+equal "netmsg keeps no messages at a program's registered port" freed "$(on 1 'on node2 /tests/cluster/litter')"
+
 # The home node dies. Its program on node 2 has started another one on node 3.
 on 3 'cat /tmp/authorized_peers >/etc/netmsg/authorized_peers; netmsg stop; netmsg -s /' || bail_out "node 3 allows programs again"
 runs() { [ "$(on "$1" "netmsg status -d | sed -n 's/^programs of peers: //p'")" = "$2" ]; }
