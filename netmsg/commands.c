@@ -4,13 +4,42 @@
 #include "daemon.h"
 #include "find.h"
 #include "hurd_numbers.h"
+#include "limits.h"
+#include "mach/drop_port.h"
 #include "netmsg_user.h"
 
 #include <mach.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
+
+static void
+give_up (int signal_number)
+{
+  static const char text[] = "netmsg: this node's netmsg does not answer; "
+                             "find it with ps, and send it SIGCONT or SIGKILL\n";
+  ssize_t unused = write (STDERR_FILENO, text, sizeof text - 1);
+
+  (void)unused;
+  _exit (1);
+}
+
+/* Like find_machine_server, but ends this program if the server is silent, as a stopped one is.
+   Only a signal can end the lookup on a GNU/Hurd.  */
+static mach_port_t
+find_in_time (void)
+{
+  void (*previous) (int) = signal (SIGALRM, give_up);
+
+  alarm (COMMAND_ANSWER_SECONDS);
+  mach_port_t control = find_machine_server ();
+
+  alarm (0);
+  signal (SIGALRM, previous);
+  return control;
+}
 
 static bool
 ask_to_serve (mach_port_t control, const char *path, struct complaint *complaint)
@@ -29,6 +58,7 @@ ask_to_serve (mach_port_t control, const char *path, struct complaint *complaint
 bool
 run_server (const struct options *options, struct complaint *complaint)
 {
+  drop_port (find_in_time ()); /* find_server may wait much longer, for a server that stops */
   mach_port_t control = find_server ();
 
   if (control == MACH_PORT_NULL && options->foreground)
@@ -48,7 +78,7 @@ run_server (const struct options *options, struct complaint *complaint)
 bool
 run_status (const struct options *options, struct complaint *complaint)
 {
-  mach_port_t control = find_machine_server ();
+  mach_port_t control = find_in_time ();
   mach_msg_type_number_t bytes;
   netmsg_report_t report;
   kern_return_t result;
@@ -70,7 +100,7 @@ run_status (const struct options *options, struct complaint *complaint)
 bool
 run_stop (const struct options *options, struct complaint *complaint)
 {
-  mach_port_t control = find_machine_server ();
+  mach_port_t control = find_in_time ();
   kern_return_t result;
 
   if (control == MACH_PORT_NULL)

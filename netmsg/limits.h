@@ -169,6 +169,7 @@
 #define GOODBYE_US 50000       /* time for the last datagrams to leave */
 #define GOODBYE_MAX_US 1000000 /* ... and for the peers' programs to end */
 #define STOP_WAIT_US (2 * SAVE_PAGES_US) /* for the end of a server that stops */
-#define START_WAIT_MS 60000              /* for a new server to be ready */
+#define COMMAND_ANSWER_SECONDS 20 /* for a running server to answer `netmsg status` and the like */
+#define START_WAIT_MS 60000       /* for a new server to be ready */
 
 #endif

@@ -1,0 +1,24 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+# A node's own spread server or netmsg is stopped. No command waits for it for ever.
+. "$(dirname "$0")/../../testbed/scenario.sh"
+boot 3 --join
+try='try() { name=$1; shift; timeout -s KILL 30 "$@" >/tmp/$name 2>&1; echo status $? >>/tmp/$name; }'
+# The waits of both nodes pass together.
+on 3 "$try"'; for pid in $(pidof netmsg); do [ $((pid / 100000)) != 3 ] || kill -STOP $pid; done
+	(try status netmsg status & try stop netmsg stop & try serve netmsg -s / & wait; echo >/tmp/tried) & true' ||
+	bail_out "node 3's netmsg is stopped"
+far=$(on 2 'echo $$') && on 1 "spread true && kill -0 $far && kill -STOP \$(pidof spread)" ||
+	bail_out "node 1's spread server is stopped"
+on 1 40 "$try; try ps ps & try nodes nodes & try spread spread echo runs & try kill sh -c 'kill -0 $far' & wait" ||
+	bail_out "node 1 tries its commands"
+contains "ps shows the server" '/hurd/spread' "$(on 1 'cat /tmp/ps')"
+contains "nodes shows the other node" '^node2' "$(on 1 'cat /tmp/nodes')"
+contains "spread runs its program at home, and says why" 'does not answer.* runs status 0$' "$(on 1 'echo $(cat /tmp/spread)')"
+contains "kill fails, but does not call a far process dead" 'timed out' "$(on 1 'cat /tmp/kill')"
+passes "all is well when the server goes on" on 1 "kill -CONT \$(pidof spread) && kill -0 $far"
+on 3 40 'until [ -e /tmp/tried ]; do sleep 0.2; done'
+for name in status stop serve; do
+	contains "netmsg gives up ($name), and says what to do" 'SIGCONT.* status 1$' "$(on 3 "echo \$(cat /tmp/$name)")"
+done
+finish
