@@ -51,12 +51,26 @@ static const char *const objects[] = {
 };
 enum { OBJECTS = sizeof (objects) / sizeof (objects[0]) };
 
+static kern_return_t
+end_limit (kern_return_t result)
+{
+  posix_limit_requests (0);
+  if (result != MACH_SEND_TIMED_OUT && result != MACH_RCV_TIMED_OUT)
+    return result;
+  fputs ("portinfo: the task does not answer\n", stderr);
+  exit (1);
+}
+
+/* Makes a REQUEST to the task, and ends the program if no answer comes.  The output has no time
+   limit, because its reader may be slow.  */
+#define IN_TIME(request) (posix_limit_requests (ANSWER_MS), end_limit (request))
+
 static void
 show_object (task_t task, mach_port_t name)
 {
   unsigned type = 0;
   vm_offset_t address;
-  if (mach_port_kernel_object (task, name, &type, &address) || !type)
+  if (IN_TIME (mach_port_kernel_object (task, name, &type, &address)) || !type)
     return;
   if (type < OBJECTS && objects[type])
     printf (" (%s)", objects[type]);
@@ -68,7 +82,7 @@ static void
 show_receive (task_t task, mach_port_t name)
 {
   mach_port_status_t status;
-  if (mach_port_get_receive_status (task, name, &status))
+  if (IN_TIME (mach_port_get_receive_status (task, name, &status)))
     return;
   printf (" (senders %s, send-once %u, made %u, queued %u of %u%s)",
           status.mps_srights ? "yes" : "no", status.mps_sorights, status.mps_mscount,
@@ -86,7 +100,7 @@ show_port (task_t task, mach_port_t name, mach_port_type_t type)
       mach_port_urefs_t references = 0;
       if (!(type & kinds[i].type))
         continue;
-      mach_port_get_refs (task, name, kinds[i].right, &references);
+      IN_TIME (mach_port_get_refs (task, name, kinds[i].right, &references));
       printf (" %s %u", kinds[i].name, references);
       if (kinds[i].type == MACH_PORT_TYPE_RECEIVE)
         show_receive (task, name);
@@ -104,9 +118,7 @@ list (task_t task, int sums_only)
   mach_msg_type_number_t count = 0, type_count = 0;
   unsigned sums[KINDS] = { 0 };
 
-  posix_limit_requests (ANSWER_MS);
-  kern_return_t error = mach_port_names (task, &names, &count, &types, &type_count);
-  posix_limit_requests (0);
+  kern_return_t error = IN_TIME (mach_port_names (task, &names, &count, &types, &type_count));
   if (error)
     {
       fprintf (stderr, "portinfo: cannot list the ports: %s\n", strerror (hurd_to_errno (error)));
