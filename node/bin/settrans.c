@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* settrans: puts a translator on a node, or removes it.  */
+#include <limits.h>
 #include <signal.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -151,9 +152,25 @@ set (file_t node, fsys_t control)
 static bool
 is_file_system (char **program)
 {
-  const char *name = program ? strrchr (program[0], '/') + 1 : "";
+  const char *name = program ? strrchr (program[0], '/') : NULL;
 
-  return strcmp (name, "netmsg") == 0 || strcmp (name, "tmpfs") == 0;
+  return name && (strcmp (name, "/netmsg") == 0 || strcmp (name, "/tmpfs") == 0);
+}
+
+/* Returns the passive translator of NODE with its arguments, or NULL.  The memory is never
+   freed.  */
+static char **
+passive_program (file_t node)
+{
+  char *text = NULL, **words;
+  mach_msg_type_number_t bytes = 0, count = 0;
+
+  if (file_get_translator (node, &text, &bytes) || bytes == 0 || text[bytes - 1] != '\0'
+      || !(words = calloc (bytes + 1, sizeof *words)))
+    return NULL;
+  for (char *word = text; word < text + bytes; word += strlen (word) + 1)
+    words[count++] = word;
+  return words;
 }
 
 static int
@@ -178,28 +195,27 @@ start_and_set (void)
   io_statbuf_t below;
   if (io_stat (node, &below))
     below.st_mode = 0;
-  bool mounts = S_ISDIR (below.st_mode) || is_file_system (wish.program);
   /* The next access starts a passive translator again, so its mount stays.  */
   bool stays = below.st_mode & HURD_S_IPTRANS && !wish.passive && !starts;
+  char **serving = stays ? passive_program (node) : wish.program;
+  bool mounts = S_ISDIR (below.st_mode) || is_file_system (serving);
   int result = set (node, starts ? start.control : MACH_PORT_NULL);
   if (result && starts && fsys_goaway (start.control, FSYS_GOAWAY_FORCE))
     {
       kill (start.pid, SIGKILL); /* some translators always refuse */
       waitpid (start.pid, NULL, 0);
     }
-  if (!result && !stays)
-    mount_table_set (wish.node, mounts ? wish.program : NULL, starts && mounts);
+  if (!result)
+    mount_table_set (wish.node, mounts ? serving : NULL, starts && mounts);
   return result;
 }
-
-enum { PROGRAM_PATH_BYTES = 1024 };
 
 /* Returns the absolute path of FOLDER/NAME in new memory if that is a program; otherwise NULL.  An
    empty FOLDER is the working directory.  */
 static char *
 program_in (const char *folder, int folder_length, const char *name)
 {
-  char here[PROGRAM_PATH_BYTES] = "", path[PROGRAM_PATH_BYTES];
+  char here[PATH_MAX] = "", path[PATH_MAX];
   if (folder[0] != '/' && !getcwd (here, sizeof (here)))
     return NULL;
   if ((size_t)snprintf (path, sizeof (path), "%s%s%.*s/%s", here,

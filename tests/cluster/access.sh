@@ -349,6 +349,10 @@ contains "... and its size" '^[1-9]' "$(on 1 'df -k /self' | awk 'END { print $(
 contains "... and that it can be written" ' /self netmsg rw ' "$(on 1 'cat /proc/mounts')"
 equal "df knows mounts with blanks that were made at once" 4 \
 	"$(on 1 'for k in 1 2 3 4; do mkdir "/a $k"; settrans -a "/a $k" /hurd/tmpfs & done; wait; df | grep -c "/a [1-4]$"')"
+equal "... and a passive one that was covered" tmpfs "$(on 1 'mkdir /covered; settrans /covered tmpfs
+	settrans -a /covered netmsg localhost; settrans -g /covered; grep /covered /proc/mounts; settrans -p /covered' | cut -d ' ' -f 3)"
+passes "settrans finds a program in a deep directory" on 1 '(long=/tmp/$(printf "%0200d/" 6 5 4 3 2 1)
+	mkdir -p $long && cd $long && cp /hurd/tmpfs . && settrans -ac /deep ./tmpfs && settrans -g /deep)'
 equal "links in a mount lead to long paths" 'deep deep' "$(on 1 'cd /self/tmp; long=$(printf "%0200d/" 1 2 3 4 5 6 7)
 	mkdir -p $long/$long; ln -s $PWD/$long far; ln -s $PWD/$(printf %0200d 1)/.. near; echo deep >far/$long/file
 	echo $(cat $long/$long/file near/$long/$long/file)')"
