@@ -18,7 +18,7 @@
 struct programs;
 
 /* Creates the record of the peers' programs.  When netmsg ends, the port of each program goes to
-   WILL (page_guard.h).  That receive right stays the caller's.  NULL: no memory, port or thread.  */
+   WILL (page_guard.h).  That receive right stays the caller's.  NULL: no resources.  */
 struct programs *programs_create (mach_port_t will);
 
 struct program_session
