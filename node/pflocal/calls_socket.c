@@ -131,7 +131,8 @@ S_socket_bind (mach_port_t port, mach_port_t reply, mach_msg_type_name_t reply_t
     return HURD_EAFNOSUPPORT;
   if (address->taken)
     return HURD_EADDRINUSE;
-  if (user->socket->name && user->socket->name->name)
+  /* An accepted socket has its listener's name, even if that is nameless.  */
+  if (user->socket->name && (user->socket->name->name || user->socket->name->bound != user->socket))
     return HURD_EINVAL;
   error = abstract_add (user->socket, address);
   if (error)

@@ -124,6 +124,15 @@ test_socket_of_another_node (void)
              && use (connect, own, "private", 7) == 0,
          "another node reaches no abstract name", "errno %d", errno);
   check (use (bind, stranger, "taken", 5) == EACCES, "... and takes none", "errno %d", errno);
+
+  int listener = local (SOCK_STREAM);
+  mach_port_t port = getdport (listener);
+  socket_name (port, &address);
+  socket_listen (port, 1);
+  socket_connect (getdport (local (SOCK_STREAM)), address);
+  int accepted = accept (listener, NULL, NULL);
+  check (accepted >= 0 && use (bind, accepted, "taken", 5) == EINVAL,
+         "... nor does a socket that a nameless listener has accepted", "errno %d", errno);
 }
 
 /* Returns the user that FD tells for the other side, if the group is the same; else -1.  */
