@@ -161,7 +161,9 @@ open_descriptor (int fd, int flags, mach_port_t *result)
 struct remains
 {
   const char *path;
-  size_t length; /* 0 if nothing is left */
+  size_t length;  /* 0 if nothing is left */
+  size_t guarded; /* the length of the last name if no server may redirect it; otherwise 0 */
+  bool splits;    /* that name gets a request of its own */
 };
 
 /* Moves as many whole names as fit to NAMES, which has HURD_NAME_SIZE bytes.  A path can be longer
@@ -171,6 +173,8 @@ next_names (struct remains *remains, char *names)
 {
   size_t length = remains->length;
 
+  if (remains->splits && length > remains->guarded)
+    length -= remains->guarded;
   if (length >= HURD_NAME_SIZE)
     {
       for (length = HURD_NAME_SIZE - 1; length > 0 && remains->path[length - 1] != '/'; length--)
@@ -227,11 +231,25 @@ may_overwrite (int flags)
 
 static int lookup_in_proc (const char *path, int flags, mach_port_t *port);
 
-/* Looks up all names from directory FROM, which stays the caller's; null means the root.  `owned'
-   is true once `directory' is another port than FROM.  */
+/* Looks up REMAINS in FOLDER if that is a descriptor, or a file that the C library writes.  ENOENT
+   otherwise.  Not inline, because most lookups do not need this stack.  */
+static int __attribute__ ((noinline))
+lookup_own_in (const char *folder, struct remains remains, int flags, mach_port_t *port)
+{
+  char path[HURD_NAME_SIZE];
+  const char *rest, *slash = folder[strlen (folder) - 1] == '/' ? "" : "/";
+
+  if (snprintf (path, sizeof path, "%s%s%.*s", folder, slash, (int)remains.length, remains.path)
+      >= HURD_NAME_SIZE)
+    return HURD_ENOENT;
+  int fd = fd_of_path (AT_FDCWD, path, &rest);
+  return fd >= 0 && rest[0] == '\0' ? open_descriptor (fd, flags, port)
+                                    : lookup_in_proc (path, flags, port);
+}
+
+/* Like follow_names.  `owned' is true once `directory' is another port than FROM.  */
 static int
-follow_names (mach_port_t from, struct remains remains, int flags, unsigned mode,
-              mach_port_t *result)
+send_names (mach_port_t from, struct remains remains, int flags, unsigned mode, mach_port_t *result)
 {
   struct descent descent;
   char names[2][HURD_NAME_SIZE];
@@ -287,6 +305,10 @@ follow_names (mach_port_t from, struct remains remains, int flags, unsigned mode
 
           drop_port (found);
           directory = MACH_PORT_NULL;
+          if (strcmp (retry_name, "tty") == 0 && last && may_be_own)
+            return controlling_open (flags, result);
+          if (last && remains.guarded > 0)
+            return HURD_ELOOP;
           if (fd >= 0 && may_be_own && rest[0] == '\0' && last)
             return open_descriptor (fd, flags, result);
           if (fd >= 0 && may_be_own && enter_descriptor (fd, &directory) == 0)
@@ -294,11 +316,11 @@ follow_names (mach_port_t from, struct remains remains, int flags, unsigned mode
               path = rest;
               continue;
             }
-          if (strcmp (retry_name, "tty") == 0 && last && may_be_own)
-            return controlling_open (flags, result);
           if (retry_name[0] != '/')
             return HURD_ENOENT;
-          error = last && may_be_own ? lookup_in_proc (retry_name, flags, result) : HURD_ENOENT;
+          error = !may_be_own ? HURD_ENOENT
+                  : last      ? lookup_in_proc (retry_name, flags, result)
+                              : lookup_own_in (retry_name, remains, flags, result);
           if (error != HURD_ENOENT)
             return error;
           error = 0;
@@ -327,10 +349,32 @@ follow_names (mach_port_t from, struct remains remains, int flags, unsigned mode
   return error;
 }
 
+/* Looks up LENGTH bytes of PATH from directory FROM, which stays the caller's; null means the root.
+
+   A server can redirect a lookup to an absolute path, where the caller has all its permissions.  If
+   FLAGS refuse a link as the last name, they refuse that too, with ELOOP.  An answer does not tell
+   which name has caused it.  So after a redirection, the lookup is made again in two parts.  */
+static int
+follow_names (mach_port_t from, const char *path, size_t length, int flags, unsigned mode,
+              mach_port_t *result)
+{
+  const char *slash = memrchr (path, '/', length), *name = slash ? slash + 1 : path;
+  size_t name_length = path + length - name;
+  bool is_dots = name_length <= 2 && memcmp (name, "..", name_length) == 0;
+  struct remains remains = { path, length };
+  int error;
+
+  if (flags & (HURD_O_NOLINK | HURD_O_NOFOLLOW) && !is_dots)
+    remains.guarded = name_length;
+  error = send_names (from, remains, flags, mode, result);
+  remains.splits = error == HURD_ELOOP && remains.guarded > 0 && slash;
+  return remains.splits ? send_names (from, remains, flags, mode, result) : error;
+}
+
 int
 lookup_from (mach_port_t from, const char *path, int flags, unsigned mode, mach_port_t *result)
 {
-  return follow_names (from, (struct remains){ path, strlen (path) }, flags, mode, result);
+  return follow_names (from, path, strlen (path), flags, mode, result);
 }
 
 /* Returns the directory where PATH starts, with a new reference.  */
@@ -365,7 +409,7 @@ lookup_part (int dirfd, const char *path, size_t length, int flags, unsigned mod
   if (error)
     return error;
   mode &= ~current_umask ();
-  error = follow_names (directory, (struct remains){ names, end - names }, flags, mode, port);
+  error = follow_names (directory, names, end - names, flags, mode, port);
   if (error == HURD_ENAMETOOLONG)
     error = lookup_by_names (directory, names, end - names, flags, mode, port);
   drop_port (directory);
