@@ -75,7 +75,7 @@ make_owner (void)
   mach_port_t made = MACH_PORT_NULL, none = MACH_PORT_NULL;
 
   if (lock_owner != MACH_PORT_NULL || !posix_process.proc
-      || proc_identity (posix_process.proc, &made))
+      || proc_lock_owner (posix_process.proc, MACH_PORT_NULL, MACH_MSG_TYPE_COPY_SEND, true, &made))
     return lock_owner;
   if (!__atomic_compare_exchange_n (&lock_owner, &none, made, false, __ATOMIC_SEQ_CST,
                                     __ATOMIC_SEQ_CST))

@@ -12,6 +12,14 @@
 #include <hurd/fs.h>
 #include <hurd/io.h>
 
+/* Every user can put a translator into two folders of /dev, so those have no terminals.  */
+static bool
+may_be_device (const char *path)
+{
+  return strncmp (path, "/dev/", 5) == 0 && strncmp (path, "/dev/shm/", 9) != 0
+         && strncmp (path, "/dev/mqueue/", 12) != 0;
+}
+
 /* Checks O_DIRECTORY and O_NOFOLLOW, which the server may have ignored.  */
 static int
 check_opened (mach_port_t port, int flags)
@@ -72,7 +80,7 @@ open_reserved (int dirfd, const char *path, int flags, unsigned mode)
     }
   bool lists = path_is_fd_folder (dirfd, path);
   fd = fd_install_opened (port, flags & O_CLOEXEC);
-  bool device = strncmp (path, "/dev/", 5) == 0;
+  bool device = may_be_device (path);
   if (fd >= 0 && (flags & (O_DIRECTORY | O_PATH) || device || lists))
     {
       struct open_port *open_port = fd_get (fd);

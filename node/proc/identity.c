@@ -207,7 +207,7 @@ S_proc_lock_owner (mach_port_t port, mach_port_t server, int make, mach_port_t *
 
   if (!process || process->life == LIFE_ZOMBIE)
     return HURD_EOPNOTSUPP;
-  if (!MACH_PORT_VALID (server))
+  if (server == MACH_PORT_DEAD)
     return HURD_EINVAL;
   *owner = MACH_PORT_NULL;
   *type = MACH_MSG_TYPE_MAKE_SEND;
@@ -216,11 +216,12 @@ S_proc_lock_owner (mach_port_t port, mach_port_t server, int make, mach_port_t *
       *owner = process->lock_owners[i].port;
   if (*owner != MACH_PORT_NULL || !make)
     {
-      mach_port_deallocate (mach_task_self (), server);
+      if (server != MACH_PORT_NULL)
+        mach_port_deallocate (mach_task_self (), server);
       return 0;
     }
   forget_dead_servers (process);
-  if (process->lock_owner_count == PROC_LOCK_SERVERS_MAX || make_identity (owner))
+  if (process->lock_owner_count > PROC_LOCK_SERVERS_MAX || make_identity (owner))
     return HURD_ENOLCK;
   process->lock_owners[process->lock_owner_count++] = (struct lock_owner){ server, *owner };
   return 0;

@@ -106,9 +106,9 @@ struct process
   unsigned lock_owner_count;
   struct lock_owner
   {
-    mach_port_t server; /* send right to a file server's identity */
+    mach_port_t server; /* send right to a file server's identity; null: all other servers */
     mach_port_t port;   /* receive right; that server knows the process by it */
-  } lock_owners[PROC_LOCK_SERVERS_MAX];
+  } lock_owners[PROC_LOCK_SERVERS_MAX + 1];
 };
 
 struct proc_server
