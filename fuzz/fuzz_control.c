@@ -103,6 +103,12 @@ sessions_end (struct service *service, struct member *member, bool fault)
 {
 }
 
+mach_port_t
+root_open (const char *served)
+{
+  return file_name_lookup (served, 0, 0);
+}
+
 bool
 root_is_administrator (const struct peer *peer)
 {

@@ -76,7 +76,8 @@ fuzz_flags_poll := $(fuzz_server_flags) -D_GNU_SOURCE -Inode/posix
 fuzz_sources_directory := $(fuzz_client) $(patsubst %,node/posix/%.c,directory fd_paths lookup long_links places error abi_errno)
 fuzz_flags_directory := $(fuzz_server_flags) -fno-sanitize=alignment -Inode/posix
 fuzz_sources_tmpfs := node/heap/heap.c $(fuzz_client) fuzz/machine/mig.c node/posix/abi_errno.c \
-	$(filter-out %/server.c %/main.c %/ramdisk.c %/filemap.c %/filemap_write.c %/pager.c,$(sort $(wildcard node/tmpfs/*.c))) $(fuzz_tmpfs_stubs) \
+	$(filter-out %/server.c %/main.c %/ramdisk.c %/filemap.c %/filemap_write.c %/pager.c %/cached_pages.c, \
+	$(sort $(wildcard node/tmpfs/*.c))) $(fuzz_tmpfs_stubs) \
 	core/cache/promises.c core/cache/promise_table.c
 fuzz_flags_tar := -include node/heap/heap.h
 fuzz_flags_tmpfs := $(filter-out -D_GNU_SOURCE,$(fuzz_mach_flags)) -include node/heap/heap.h -Inode/tmpfs -Inode/posix/include -I$(fuzz_mig) \
