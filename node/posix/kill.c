@@ -109,10 +109,14 @@ send_to_new_members (const struct members *members, const struct members *known,
    see signal_send.
 
    A member may fork before the signal reaches it, so the group is listed again.  A child that was
-   forked afterwards has inherited the signal's stamp, and ignores the signal.  */
+   forked afterwards has inherited the signal's stamp, and ignores the signal.
+
+   The caller gets the signal last.  A shell may have seen the others stop by then, and have
+   continued the group.  */
 static long
 send_to_group (int group, bool to_all, siginfo_t *info, const struct sending_terminal *terminal)
 {
+  const unsigned continues = signal_state.continues;
   struct members known = { 0 };
   int result = HURD_ESRCH;
   bool me = false, has_grown = true;
@@ -136,7 +140,7 @@ send_to_group (int group, bool to_all, siginfo_t *info, const struct sending_ter
     }
   free_members (&known);
   if (me && info->si_signo)
-    signal_post (info);
+    signal_post_late (info, continues);
   return me ? 0 : posix_error (result);
 }
 

@@ -322,6 +322,19 @@ signal_post (const siginfo_t *info)
   return result;
 }
 
+/* A SIGCONT that is counted later needs the thread list too, and then removes the stop.  */
+void
+signal_post_late (const siginfo_t *info, unsigned continues)
+{
+  const unsigned long bit = SIGNAL_BIT (info->si_signo);
+
+  __tl_lock ();
+  if (!(bit & SIGNALS_STOPPING) || continues == signal_state.continues)
+    post_locked (info, NULL);
+  __tl_unlock ();
+  signalfd_tell (bit, 0);
+}
+
 struct posix_thread *
 signal_thread_of_port (mach_port_t thread)
 {
@@ -510,6 +523,7 @@ signal_continue_process (void)
   posix_lock (&signal_state.lock);
   signal_pending_forget (SIGNALS_STOPPING);
   signal_state.stop_is_taken = false;
+  signal_state.continues++;
   if (signal_state.stopped)
     {
       if (posix_process.proc)

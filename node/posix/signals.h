@@ -63,6 +63,7 @@ struct signal_state
   int execs;                 /* threads that execute a program: this task may end at any moment */
   int last_serial;           /* for proc_took_signals; 0: there is nothing to tell */
   bool stop_is_taken;        /* a thread has taken a stop signal since the last SIGCONT */
+  unsigned continues;        /* counts the SIGCONTs that have arrived */
   bool stop_waits;           /* a stop was refused or an exec carries it, so it will come again */
   volatile int common_locks; /* locks that this process has: it is not stopped meanwhile */
   mach_port_t port_set;      /* the signal thread receives from all its ports */
@@ -85,6 +86,9 @@ enum signal_posted {
 /* Posts INFO's signal for the process.  Any thread may call this.  Does not return if the signal
    ends the process.  Returns 0 or -EAGAIN; during an exec the signal thread gets -EBUSY.  */
 long signal_post (const siginfo_t *info);
+/* Like signal_post, but drops a stop signal that a SIGCONT has overtaken.  CONTINUES is the value
+   of signal_state.continues from before the signal was sent.  */
+void signal_post_late (const siginfo_t *info, unsigned continues);
 /* Posts INFO's signal for the thread TID of this process.  If INFO is NULL, only looks for the
    thread.  Returns 0, -EAGAIN, or -ESRCH if there is no such thread.  */
 long signal_post_thread (int tid, const siginfo_t *info);

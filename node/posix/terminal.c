@@ -222,23 +222,36 @@ terminal_group_is_orphaned (void)
   return proc_getpids (posix_process.proc, &pid, &parent, &orphaned) != 0 || orphaned;
 }
 
+static bool
+is_in_background (mach_port_t terminal)
+{
+  int foreground;
+
+  return tioctl_tiocgpgrp (terminal, &foreground) == 0 && foreground != sys_getpgrp ();
+}
+
 /* Returns 0 if this process may use TERMINAL, its controlling terminal.  Otherwise sends SIGNAL to
    the process's group and returns EINTR, so that the call begins again later.  Returns IF_BLOCKED
    if SIGNAL is ignored or blocked; EIO if nobody could continue the group.  */
 static int
 ask_foreground (mach_port_t terminal, int signal, int if_blocked)
 {
-  const unsigned long bit = SIGNAL_BIT (signal);
-  int foreground;
+  const unsigned long mask = posix_self ()->blocked_signals;
 
-  if (tioctl_tiocgpgrp (terminal, &foreground) != 0 || foreground == sys_getpgrp ())
+  if (!is_in_background (terminal))
     return 0;
-  if (signals_ignored () & bit || posix_self ()->blocked_signals & bit)
+  if ((signals_ignored () | mask) & SIGNAL_BIT (signal))
     return if_blocked;
   if (terminal_group_is_orphaned ())
     return HURD_EIO;
-  sys_kill (0, signal);
-  return HURD_EINTR;
+  /* No stop may come between the last look and the signal.  The job would go on in the foreground,
+     and stop itself there.  */
+  signals_set_mask (mask | SIGNALS_STOPPING);
+  bool sends = is_in_background (terminal);
+  if (sends)
+    sys_kill (0, signal);
+  signals_set_mask (mask);
+  return sends ? HURD_EINTR : 0;
 }
 
 int

@@ -17,6 +17,7 @@
 #include "tasks.h"
 
 enum { LOOK_US = 10000, LOOKS_MAX = 3000, QUIET_LOOKS = 3, WAIT_MS = 5000 };
+enum { JOB_ROUNDS = 8, JOB_MEMBERS = 3 };
 
 static const char lock_path[] = "/tmp/stops-lock";
 static const struct sockaddr_un address = { AF_UNIX, "/tmp/stops-socket" };
@@ -219,6 +220,92 @@ test_background (void)
   close (master);
 }
 
+/* Starts a job of MEMBERS processes that call ACT, and their parent.  Returns its group, when the
+   parent has stopped.  */
+static pid_t
+start_stopped_job (int members, bool (*act) (int fd))
+{
+  pid_t job = fork ();
+
+  if (job == 0)
+    {
+      setpgid (0, 0);
+      for (int i = 0; i < members; i++)
+        if (fork () == 0)
+          _exit (!act (0));
+      while (wait (NULL) > 0)
+        continue;
+      _exit (0);
+    }
+  waitpid (job, &(int){ 0 }, WUNTRACED);
+  return job;
+}
+
+/* Continues JOB.  Returns whether it ends without a further stop.  */
+static bool
+ends_when_continued (pid_t job)
+{
+  kill (-job, SIGCONT);
+  bool ends = status_in_time (job) == 0;
+  kill (-job, SIGKILL);
+  return ends;
+}
+
+static bool
+stops_own_group (int unused)
+{
+  return kill (0, SIGSTOP) == 0;
+}
+
+static void
+test_own_group (void)
+{
+  int round = 0;
+
+  while (round < JOB_ROUNDS && ends_when_continued (start_stopped_job (1, stops_own_group)))
+    round++;
+  check (round == JOB_ROUNDS, "SIGCONT also reaches the process that has stopped its group",
+         "not in round %d", round);
+}
+
+static bool
+drains (int fd)
+{
+  return tcdrain (fd) == 0;
+}
+
+/* Does what a shell does for `fg'.  Returns the number of jobs that have ended.  */
+static int
+continue_in_foreground (void)
+{
+  for (int round = 0; round < JOB_ROUNDS; round++)
+    {
+      signal (SIGTTOU, SIG_DFL);
+      pid_t job = start_stopped_job (JOB_MEMBERS, drains);
+      signal (SIGTTOU, SIG_IGN);
+      usleep (20 * LOOK_US);
+      tcsetpgrp (0, job);
+      if (!ends_when_continued (job))
+        return round;
+      tcsetpgrp (0, getpid ());
+    }
+  return JOB_ROUNDS;
+}
+
+static void
+test_foreground (void)
+{
+  int master, status = 0;
+  pid_t shell = forkpty (&master, NULL, NULL, NULL);
+
+  if (shell == 0)
+    _exit (continue_in_foreground ());
+  waitpid (shell, &status, 0);
+  check (WIFEXITED (status) && WEXITSTATUS (status) == JOB_ROUNDS,
+         "no old SIGTTOU stops a job in the foreground", "status %#x", status);
+  close (master);
+}
+
 static void
 test_silent_server (void)
 {
@@ -349,6 +436,8 @@ main (int argc, char **argv)
   test_kinds ();
   test_locks ();
   test_background ();
+  test_own_group ();
+  test_foreground ();
   test_continuing_timer ();
   test_pending_stop ();
   test_silent_server ();
