@@ -127,6 +127,9 @@ test_mount_table (void)
   check (!system ("settrans -ac made /hurd/tmpfs") && is_listed ("/tmp/space/made")
              && !system ("settrans -g made/"),
          "a mount is listed if settrans has made its node", "it is not");
+  check (!system ("settrans -c broken /missing && ! rm -f broken 2>/dev/null && settrans broken"
+                  " && rm broken"),
+         "a file does not seem absent because its translator's program is", "it does");
   system ("kill -KILL $(cat pid)");
   while (is_listed ("/tmp/space/a.040b") && ++tries < TRIES)
     usleep (PAUSE_US);
