@@ -41,7 +41,7 @@ fuzz_sources_pager := fuzz/pager/threads.c fuzz/pager/kernels.c $(fuzz_machine) 
 fuzz_flags_pager := $(fuzz_mach_flags) -I$(fuzz_mig) -include fuzz/machine/waits.h -Dpthread_cond_wait=machine_wait
 fuzz_tmpfs_stubs := $(patsubst %,$(fuzz_mig)/%_S.c,fs io fsys ifsock interrupt promise identity)
 fuzz_client := $(fuzz_machine) $(patsubst %,fuzz/machine/%.c,messages client) $(FUZZ_CORE) $(patsubst %,node/musl/mach/%.c,request msg_destroy no_senders serial)
-fuzz_sources_inet = $(fuzz_client) fuzz/machine/clock.c $(patsubst %,node/inet/%.c,address attempt call calls_fsys calls_io calls_socket configure \
+fuzz_sources_inet = node/heap/heap.c $(fuzz_client) fuzz/machine/clock.c $(patsubst %,node/inet/%.c,address attempt call calls_fsys calls_io calls_socket configure \
 	datagram loopback message object operation options packet_queue socket status stream) $(inet_lwip_names:%=$(inet_lwip)/%.c)
 fuzz_flags_inet = $(fuzz_mach_flags) -fno-sanitize=alignment -Inode/inet -Inode/inet/lwip -I$(inet_lwip)/include \
 	-Inode/posix/include -DMEMP_MEM_MALLOC=1 -Dclock_gettime=fuzz_clock

@@ -288,6 +288,7 @@ main (int argc, char **argv)
   read_arguments (&server.configuration, argc, argv);
   if (!server_open (&server))
     die ("not enough memory");
+  heap.max = port_heap_limit_bytes;
   lwip_init ();
   if (!datagram_prepare ())
     die ("not enough memory");

@@ -7,7 +7,7 @@ inet_lwip_names := core/def core/inet_chksum core/init core/ip core/mem core/mem
 	core/ipv4/etharp core/ipv4/icmp core/ipv4/ip4 core/ipv4/ip4_addr core/ipv4/ip4_frag netif/ethernet
 inet_lwip_objects := $(inet_lwip_names:%=$(B)/node/inet/lwip/%.o)
 inet_objects := $(patsubst node/inet/%.c,$(B)/node/inet/%.o,$(wildcard node/inet/*.c node/inet/lwip/*.c))
-inet_headers := $(wildcard node/inet/*.h node/inet/lwip/*.h node/inet/lwip/arch/*.h node/posix/include/hurd_abi.h node/posix/include/edges.h)
+inet_headers := $(wildcard node/inet/*.h node/inet/lwip/*.h node/inet/lwip/arch/*.h node/posix/include/hurd_abi.h node/posix/include/edges.h node/heap/heap.h)
 inet_flags = -std=gnu11 $(NODE_FEW_CALLS) -flto -mgeneral-regs-only -fno-strict-aliasing -ffunction-sections -fdata-sections \
 	-iquote . -Inode/inet -Inode/inet/lwip -I$(inet_lwip)/include -Inode/posix/include
 
@@ -25,9 +25,9 @@ $(inet_objects): $(B)/node/inet/%.o: node/inet/%.c $(B)/src/.lwip $(inet_headers
 	@mkdir -p $(@D)
 	$(B)/node/cc $(inet_flags) $(WARN) -c -o $@ $<
 
-$(B)/node/root/hurd/inet: $(inet_objects) $(inet_lwip_objects) $(B)/node/sysroot/lib/libc.a
+$(B)/node/root/hurd/inet: $(inet_objects) $(inet_lwip_objects) $$(NODE_HEAP) $(B)/node/sysroot/lib/libc.a
 	@mkdir -p $(@D)
-	$(B)/node/cc $(inet_flags) -flto-partition=one -o $@ $(inet_objects) $(inet_lwip_objects)
+	$(B)/node/cc $(inet_flags) -flto-partition=one -o $@ $(inet_objects) $(inet_lwip_objects) $(NODE_HEAP)
 
 inet_loopback := $(addprefix tests/node/inet/,inet-loopback.c datagrams.c streams.c)
 $(B)/node/root/tests/inet-loopback: $(inet_loopback) tests/node/inet/inet-loopback.h $(B)/node/sysroot/lib/libc.a
@@ -37,20 +37,20 @@ $(B)/node/root/tests/inet-loopback: $(inet_loopback) tests/node/inet/inet-loopba
 node_root_files += $(B)/node/root/hurd/inet $(B)/node/root/tests/inet-loopback
 
 # ---- tests on the host, with the same lwIP, for the parts that need no Mach
-inet_host_flags := -std=gnu11 -O2 $(SAN) -fno-strict-aliasing -Inode/inet -Inode/inet/lwip -I$(inet_lwip)/include
+inet_host_flags := -std=gnu11 -O2 $(SAN) -fno-strict-aliasing -iquote . -Inode/inet -Inode/inet/lwip -I$(inet_lwip)/include
 inet_host_lwip := $(inet_lwip_names:%=$(B)/host/inet/lwip/%.o)
 
 $(inet_host_lwip): $(B)/host/inet/lwip/%.o: $(B)/src/.lwip $(inet_headers) node/inet/part.mk
 	@mkdir -p $(@D)
 	$(CC) $(inet_host_flags) $(inet_options_$*) -w -c -o $@ $(inet_lwip)/$*.c
 
-inet_host_sources := tests/node/inet/test_inet.c $(addprefix node/inet/,configure.c packet_queue.c lwip/port.c)
+inet_host_sources := tests/node/inet/test_inet.c node/heap/heap.c $(addprefix node/inet/,configure.c packet_queue.c lwip/port.c)
 $(B)/host/tests/test-inet: $(inet_host_sources) $(inet_host_lwip) $(inet_headers) node/inet/part.mk
 	@mkdir -p $(@D)
 	$(CC) $(inet_host_flags) $(WARN) -o $@ $(inet_host_sources) $(inet_host_lwip) -lcmocka
 
 # The linker drops the functions that would need Mach.
-inet_socket_sources := tests/node/inet/no_requests.c \
+inet_socket_sources := tests/node/inet/no_requests.c node/heap/heap.c \
 	$(addprefix node/inet/,datagram.c ethernet.c loopback.c packet_queue.c socket.c stream.c lwip/port.c)
 inet_socket_tests := $(B)/host/tests/test-inet-limits $(B)/host/tests/test-inet-frames
 $(inet_socket_tests): $(B)/host/tests/test-inet-%: tests/node/inet/test_%.c $(inet_socket_sources) \
@@ -59,7 +59,7 @@ $(inet_socket_tests): $(B)/host/tests/test-inet-%: tests/node/inet/test_%.c $(in
 	$(CC) $(inet_host_flags) -I. $(fuzz_mach_flags) -Inode/posix/include -ffunction-sections -Wl,--gc-sections \
 		-o $@ $< $(inet_socket_sources) $(inet_host_lwip) -lcmocka
 
-inet_hostile_sources := tests/node/inet/test_hostile.c tests/node/inet/no_requests.c \
+inet_hostile_sources := tests/node/inet/test_hostile.c tests/node/inet/no_requests.c node/heap/heap.c \
 	$(addprefix node/inet/,datagram.c packet_queue.c socket.c stream.c lwip/port.c)
 $(B)/host/tests/test-inet-hostile: $(inet_hostile_sources) $(inet_host_lwip) $(inet_headers) $(MIG_READY) node/inet/part.mk
 	@mkdir -p $(@D)

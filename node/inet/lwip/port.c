@@ -70,7 +70,7 @@ port_malloc (size_t size)
       port.unused[class] = block->next;
       port.unused_bytes[class] -= size;
     }
-  else if (!(block = malloc (size)))
+  else if (!(block = heap_malloc (size)))
     {
       return NULL;
     }
@@ -96,7 +96,7 @@ port_free (void *memory)
   unsigned class = class_of (block->size);
   if (class > largest_class || port.unused_bytes[class] >= port_unused_bytes_max)
     {
-      free (block);
+      heap_free (block);
       return;
     }
   block->next = port.unused[class];

@@ -6,20 +6,23 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <lwip/stats.h>
+#include "node/heap/heap.h"
 
 enum {
   port_memory_limit_bytes = 32 << 20,
-  port_unused_bytes_max = 1 << 20, /* of freed blocks that are kept besides, in each of 7 sizes */
+  port_heap_limit_bytes = 48 << 20, /* with the holes between the blocks */
+  port_unused_bytes_max = 1 << 20,  /* of freed blocks that are kept besides, in each of 7 sizes */
   port_out_of_order_buffers_max = 2048, /* of all TCP connections; each holds one frame */
 };
 
 size_t port_memory_used (void); /* bytes handed out, rounded up to size classes */
-/* Returns whether more than PARTS / WHOLE of the bytes are in use, or of lwIP's TCP segments.  A
-   peer that asks for small segments uses up the segments first.  */
+/* Returns whether more than PARTS / WHOLE of the bytes are in use, of the heap, or of lwIP's TCP
+   segments.  A peer that asks for small segments uses up the segments first.  */
 static inline int
 port_memory_exceeds (size_t parts, size_t whole)
 {
   return port_memory_used () > port_memory_limit_bytes / whole * parts
+         || heap.used > port_heap_limit_bytes / whole * parts
          || lwip_stats.memp[MEMP_TCP_SEG]->used > MEMP_NUM_TCP_SEG / whole * parts;
 }
 /* Then a socket may keep only little that nobody reads, so that all others still work.  */
