@@ -56,11 +56,12 @@ struct pager_statistics
   uint64_t pages_supplied, pages_returned;
   uint64_t pages_read, pages_written, pages_unlocked; /* by callbacks */
   uint64_t reads, writes;                             /* as runs of pages */
-  uint64_t record_bytes; /* the memory that the pager's records take now */
-  uint64_t lost_clients; /* kernels that died, or did not answer in time */
-  uint64_t lost_writers; /* those of them that could write a page, and may have changed it */
-  uint64_t faults;       /* messages that broke the protocol */
-  uint32_t clients;      /* at this moment */
+  uint64_t record_bytes;  /* the memory that the pager's records take now */
+  uint64_t lost_clients;  /* kernels that died, or did not answer in time */
+  uint64_t lost_writers;  /* those of them that could write a page, and may have changed it */
+  uint64_t faults;        /* messages that broke the protocol */
+  uint32_t clients;       /* at this moment */
+  uint32_t local_clients; /* those of them that are the server's own kernel */
   /* Lost writers on other machines that have not heard of it yet.  Their changes are lost, too.  */
   uint32_t lingering_writers;
 };

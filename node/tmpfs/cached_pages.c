@@ -4,6 +4,7 @@
    The kernel's copy of a page takes memory beside the store's, and belongs to no program.  The
    kernel itself returns a changed page only when all tasks wait for memory.  This server is one of
    them, so it could not take the page then.  */
+#include <hurd/pager_extra.h>
 #include <mach/vm_statistics.h>
 #include <sys/param.h>
 #include <unistd.h>
@@ -11,14 +12,23 @@
 #include "filemap.h"
 #include "pager.h"
 
-/* Returns how many bytes of MAP kernels may have changed, or 0 if they are few.  The disk has
-   counted a few with each mapped file.  That also spares the clock's wired page, which the kernel
-   would never return.  */
+/* Pages on other machines take none of this one's memory.  */
+static bool
+is_mapped_here (const struct user_pager_info *map)
+{
+  struct pager_statistics statistics;
+  pager_get_statistics (map->pager, &statistics);
+  return statistics.local_clients > 0;
+}
+
+/* Returns how many bytes of MAP this machine's kernel may have changed, or 0 if they are few.  The
+   disk has counted a few with each mapped file.  That also spares the clock's wired page, which the
+   kernel would never return.  */
 static uint64_t
 cached_bytes (const struct user_pager_info *map)
 {
   uint64_t bytes = MIN (map->supplied_bytes, map->node->size);
-  return map->writable && bytes > TMPFS_CACHED_FEW_BYTES ? bytes : 0;
+  return map->writable && bytes > TMPFS_CACHED_FEW_BYTES && is_mapped_here (map) ? bytes : 0;
 }
 
 static uint64_t
@@ -30,13 +40,23 @@ all_cached_bytes (void)
   return bytes;
 }
 
+/* Tells whether CACHED bytes are more than this disk's share of those that may always stay.  A
+   large file that is only read keeps the free memory low, and must not slow small mappings.  */
 static bool
-memory_is_short (void)
+exceeds_share (uint64_t cached)
+{
+  uint64_t all = server.size.memory_bytes / TMPFS_CACHED_PART, own = heap.used;
+  return cached > all || cached > all / (1 + server_report_usage (own) / own);
+}
+
+static bool
+memory_is_short (uint64_t cached)
 {
   struct vm_statistics now;
+  uint64_t needed = server.size.memory_bytes / 100 * TMPFS_CACHED_SHORT_PERCENT
+                    + cached / TMPFS_CACHED_MESSAGES_PART;
   return vm_statistics (mach_task_self (), &now) == KERN_SUCCESS
-         && (uint64_t)now.free_count * now.pagesize
-                < server.size.memory_bytes / 100 * TMPFS_CACHED_SHORT_PERCENT;
+         && (uint64_t)now.free_count * now.pagesize < needed;
 }
 
 /* The reference keeps a pager in the list while the lock is free.  Nothing waits for a kernel,
@@ -68,7 +88,7 @@ watch (void *unused)
   server_lock ();
   while ((bytes = all_cached_bytes ()) > 0)
     {
-      if (bytes > server.size.memory_bytes / TMPFS_CACHED_PART && memory_is_short ())
+      if (memory_is_short (bytes) && exceeds_share (bytes))
         return_all ();
       server_unlock ();
       usleep (TMPFS_CACHED_LOOK_US);

@@ -113,10 +113,13 @@
    memory.  */
 #define TMPFS_SYNC_FEW_PAGES 256u
 #define TMPFS_SYNC_FREE_PART 4u
-/* The server takes the pages of writable mappings back while less than this is free, if they are
-   more than this part of the memory.  init ends programs only below 16 %.  */
+/* The server takes the pages of writable mappings back while less than this is free.  init ends
+   programs only below 16 %.  */
 #define TMPFS_CACHED_SHORT_PERCENT 19u
-#define TMPFS_CACHED_PART 64u
+/* When the last mapping ends, the kernel returns all pages at once.  Its messages need this part of
+   their size, which must be free in addition.  */
+#define TMPFS_CACHED_MESSAGES_PART 4u
+#define TMPFS_CACHED_PART 64u /* of the memory may stay; the disks share it by their contents */
 #define TMPFS_CACHED_FEW_BYTES (64u << 10) /* of one file; they stay */
 #define TMPFS_CACHED_LOOK_US 50000u        /* between two looks at the free memory */
 /* libpager needs at most about this time for its record of one page in a sync.  A sync of more than

@@ -95,6 +95,8 @@ silent_crowd (void)
   struct pager_statistics s = statistics_of (w.pager);
   check (s.clients == KERNELS + 1 && s.requests >= KERNELS, "a crowd has asked for a page",
          "%u clients, %u requests", s.clients, (unsigned)s.requests);
+  check (s.local_clients == 1, "... and only one client is the local kernel", "%u",
+         s.local_clients);
   char byte = byte_at (w.at + vm_page_size);
   unsigned lost = (unsigned)statistics_of (w.pager).lost_clients;
   check (byte == 'b' && lost == 0, "a true kernel need not wait until a silent crowd is dropped",

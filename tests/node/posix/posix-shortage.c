@@ -3,6 +3,7 @@
 #define _GNU_SOURCE
 #include <hurd/fs.h>
 #include <hurd/fsys.h>
+#include <netinet/in.h>
 #include <stdlib.h>
 #include <sys/socket.h>
 #include <sys/statvfs.h>
@@ -13,6 +14,12 @@ enum {
   SECOND_PERCENT = 35,  /* the size of a second disk */
   RUNNING_PERCENT = 12, /* with less free memory, all tasks may soon wait */
   WINDOW_BYTES = 4 << 20,
+  SMALL_DISKS = 16,
+  HOLES_BYTES = 12 << 20, /* of datagrams of each size */
+  HOLES_ROW = 20,         /* one of so many stays unread */
+  HOLE_BYTES_MIN = 4200,
+  HOLE_BYTES_MAX = 60000,
+  INET_MIB_MAX = 48,
 };
 
 static void
@@ -136,13 +143,21 @@ test_memory_returns (int full_disk)
          after.freeram);
 }
 
+static int
+free_percent (void)
+{
+  struct sysinfo now;
+
+  sysinfo (&now);
+  return now.freeram * 100 / now.totalram;
+}
+
 /* Changes each page of FD through short mappings.  A further one keeps the pages in the kernel.
    Returns the least percentage of free memory.  */
 static int
 change_through_windows (int fd, off_t bytes)
 {
-  struct sysinfo now;
-  unsigned long least = 100;
+  int least = 100;
 
   *(char *)mmap (NULL, PAGE_BYTES, PROT_WRITE, MAP_SHARED, fd, 0) = 2;
   for (off_t start = 0; start < bytes; start += WINDOW_BYTES)
@@ -151,8 +166,7 @@ change_through_windows (int fd, off_t bytes)
       for (int at = 0; at < WINDOW_BYTES; at += PAGE_BYTES)
         window[at] = 2;
       munmap (window, WINDOW_BYTES);
-      sysinfo (&now);
-      least = MIN (least, now.freeram * 100 / now.totalram);
+      least = MIN (least, free_percent ());
     }
   return least;
 }
@@ -176,11 +190,99 @@ test_changed_pages (int full_disk)
          "status %x, byte %d at %lld", status, byte, (long long)at);
 }
 
+/* Maps a file on each of the small disks, and changes it.  Returns as change_through_windows.  */
+static int
+change_small_disks (void)
+{
+  int least = 100;
+  char path[40];
+
+  while (free_percent () > ENOUGH_PERCENT)
+    take_piece ();
+  for (int disk = 0; disk < SMALL_DISKS; disk++)
+    {
+      sprintf (path, "/tmp/disks/%d/file", disk);
+      int left = change_through_windows (open (path, O_RDWR), WINDOW_BYTES);
+      least = MIN (least, left);
+    }
+  return least;
+}
+
+/* No disk has much, but all together have.  */
+static void
+test_small_disks (void)
+{
+  char command[200];
+  int status = -1;
+
+  sprintf (command,
+           "mkdir /tmp/disks && cd /tmp/disks && for i in $(seq 0 %d); do"
+           " settrans -ac $i /hurd/tmpfs 8M && head -c %d /dev/zero >$i/file || exit; done",
+           SMALL_DISKS - 1, WINDOW_BYTES);
+  pid_t pid = system (command) == 0 ? fork () : -1;
+  if (pid == 0)
+    _exit (change_small_disks ());
+  waitpid (pid, &status, 0);
+  check (WIFEXITED (status) && WEXITSTATUS (status) >= RUNNING_PERCENT,
+         "a program changes many small disks through mappings, and memory stays free", "status %x",
+         status);
+  system ("for i in /tmp/disks/*; do settrans -fg $i; done; rm -r /tmp/disks");
+}
+
+static int
+bound_socket (struct sockaddr_in *address)
+{
+  int fd = socket (AF_INET, SOCK_DGRAM, 0);
+
+  *address = (struct sockaddr_in){ AF_INET, 0, { htonl (INADDR_LOOPBACK) } };
+  bind (fd, (struct sockaddr *)address, sizeof *address);
+  getsockname (fd, (struct sockaddr *)address, &(socklen_t){ sizeof *address });
+  setsockopt (fd, SOL_SOCKET, SO_RCVBUF, &(int){ HOLES_BYTES }, sizeof (int));
+  return fd;
+}
+
+/* Leaves a few unread datagrams of each size between freed ones.  Returns how many MiB that has
+   taken.  */
+static int
+leave_holes (void)
+{
+  static char datagram[HOLE_BYTES_MAX];
+  struct sockaddr_in kept, freed[2];
+  struct sysinfo before, after;
+
+  sysinfo (&before);
+  for (int bytes = HOLE_BYTES_MIN; bytes < HOLE_BYTES_MAX; bytes += bytes / 4)
+    {
+      int fd = bound_socket (&kept), others[] = { bound_socket (freed), bound_socket (freed + 1) };
+      for (int i = 0; i < HOLES_BYTES / bytes; i++)
+        sendto (fd, datagram, bytes, 0, (struct sockaddr *)(i % HOLES_ROW ? freed + i % 2 : &kept),
+                sizeof kept);
+      close (others[0]), close (others[1]);
+    }
+  sysinfo (&after);
+  return after.freeram < before.freeram ? (before.freeram - after.freeram) >> 20 : 0;
+}
+
+static void
+test_holes_of_inet (void)
+{
+  int status = -1;
+  pid_t pid = fork ();
+
+  if (pid == 0)
+    _exit (leave_holes ());
+  waitpid (pid, &status, 0);
+  check (WIFEXITED (status) && WEXITSTATUS (status) <= INET_MIB_MAX,
+         "inet counts the holes between unread datagrams", "status %x", status);
+}
+
 int
 main (void)
 {
   test_unstoppable ();
   test_ended (take_all, "a program that takes all memory is ended");
+  test_holes_of_inet ();
+  test_small_disks ();
   int fd = open ("/tmp/posix-shortage", O_RDWR | O_CREAT, 0600);
   unlink ("/tmp/posix-shortage");
   test_two_disks (fd);
