@@ -64,7 +64,9 @@ walk (struct long_path *path, int flags, unsigned mode, mach_port_t *result)
       memcpy (name, start, length + 1); /* a slash asks for a directory */
       error = lookup_from (path->directory, name, is_last ? flags : LOOKUP_TO_SEND, mode, result);
       name[length] = '\0';
-      if (error == HURD_ENAMETOOLONG && (error = expand (path, name)) == 0)
+      /* A server could pretend a long link, to get past O_NOFOLLOW.  */
+      bool may_follow = path->rest[0] == '/' || !(flags & (HURD_O_NOLINK | HURD_O_NOFOLLOW));
+      if (error == HURD_ENAMETOOLONG && may_follow && (error = expand (path, name)) == 0)
         continue;
       if (error || is_last)
         return error;

@@ -12,12 +12,16 @@
 #include <hurd/fs.h>
 #include <hurd/io.h>
 
-/* Every user can put a translator into two folders of /dev, so those have no terminals.  */
+/* Tells whether PATH, which begins with "/dev/", may become the controlling terminal.  Its server
+   then gets the session leader's identity.  Any server can be behind other paths, as in /dev/shm or
+   /dev/stdin.  */
 static bool
-may_be_device (const char *path)
+may_control (const char *path)
 {
-  return strncmp (path, "/dev/", 5) == 0 && strncmp (path, "/dev/shm/", 9) != 0
-         && strncmp (path, "/dev/mqueue/", 12) != 0;
+  const char *name = strrchr (path, '/') + 1, *rest;
+
+  /* The folder is /dev or /dev/pts.  */
+  return strncmp (path, "/dev/pts/", name - path) == 0 && fd_of_path (AT_FDCWD, path, &rest) < 0;
 }
 
 /* Checks O_DIRECTORY and O_NOFOLLOW, which the server may have ignored.  */
@@ -80,7 +84,7 @@ open_reserved (int dirfd, const char *path, int flags, unsigned mode)
     }
   bool lists = path_is_fd_folder (dirfd, path);
   fd = fd_install_opened (port, flags & O_CLOEXEC);
-  bool device = may_be_device (path);
+  bool device = strncmp (path, "/dev/", 5) == 0;
   if (fd >= 0 && (flags & (O_DIRECTORY | O_PATH) || device || lists))
     {
       struct open_port *open_port = fd_get (fd);
@@ -91,7 +95,7 @@ open_reserved (int dirfd, const char *path, int flags, unsigned mode)
           open_port->lists_descriptors = lists;
           open_port->names_only = flags & O_PATH;
           open_port->may_be_terminal = device;
-          if (device && !(flags & (O_NOCTTY | O_PATH | O_DIRECTORY)))
+          if (device && !(flags & (O_NOCTTY | O_PATH | O_DIRECTORY)) && may_control (path))
             controlling_claim (open_port->port);
           open_port_put (open_port);
         }

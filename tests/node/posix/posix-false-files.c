@@ -25,6 +25,7 @@ struct answer
 {
   retry_type retry;
   const char *name;
+  mach_port_t port; /* null: the translator's own */
 };
 
 static struct
@@ -33,6 +34,7 @@ static struct
   struct answer root, lookup;
   _Atomic bool has_identity;
   _Atomic unsigned other_rights;
+  _Atomic unsigned too_long; /* so many requests get ENAMETOOLONG */
 } translator;
 
 static void
@@ -57,21 +59,21 @@ answer_lookup (const mach_msg_header_t *request, struct answer answer)
               .retry = answer.retry,
               .name_type = ITEM (MACH_MSG_TYPE_STRING_C, 8, sizeof reply.name),
               .port_type = ITEM (MACH_MSG_TYPE_COPY_SEND, 64, 1),
-              .port = translator.port };
+              .port = answer.port ?: translator.port };
 
   strcpy (reply.name, answer.name);
   mach_msg (&reply.head, MACH_SEND_MSG, sizeof reply, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
 }
 
-/* Notes the rights in REQUEST, and answers as a server that does not know it.  */
+/* Notes the rights in REQUEST, and answers with ERROR.  */
 static void
-refuse (const mach_msg_header_t *request)
+refuse (const mach_msg_header_t *request, int error)
 {
   mig_reply_header_t reply = { .Head = { .msgh_bits = MACH_MSG_TYPE_MOVE_SEND_ONCE,
                                          .msgh_remote_port = request->msgh_remote_port,
                                          .msgh_id = request->msgh_id + REPLY_OFFSET },
                                .RetCodeType = ITEM (MACH_MSG_TYPE_INTEGER_32, 32, 1),
-                               .RetCode = MIG_BAD_ID };
+                               .RetCode = error };
   const char *item = (const char *)(request + 1), *end = (const char *)request + request->msgh_size;
 
   while (item < end)
@@ -98,12 +100,17 @@ serve (void *unused)
   } request;
 
   while (mach_msg (&request.head, MACH_RCV_MSG, 0, sizeof request, translator.port, 0, 0) == 0)
-    if (request.head.msgh_id == FSYS_GETROOT)
+    if (translator.too_long > 0)
+      {
+        translator.too_long--;
+        refuse (&request.head, HURD_ENAMETOOLONG);
+      }
+    else if (request.head.msgh_id == FSYS_GETROOT)
       answer_lookup (&request.head, translator.root);
     else if (request.head.msgh_id == DIR_LOOKUP)
       answer_lookup (&request.head, translator.lookup);
     else
-      refuse (&request.head);
+      refuse (&request.head, MIG_BAD_ID);
   return NULL;
 }
 
@@ -141,6 +148,23 @@ test_redirections (void)
   check (lstat (FALSE_FILE "/1", &status) == 0, "... and into /dev/fd", "errno %d", errno);
 }
 
+/* After ENAMETOOLONG, the C library looks up the name alone, and then reads it as a link.  */
+static void
+test_long_link (void)
+{
+  symlink ("/bin/sh", "/tmp/false-link");
+  translator.root = (struct answer){ FS_RETRY_NORMAL, "",
+                                     file_name_lookup ("/tmp/false-link", O_NOLINK | O_READ, 0) };
+  translator.too_long = 2;
+  check (open (FALSE_FILE, O_RDONLY) >= 0, "a link may be too long for its server", "errno %d",
+         errno);
+  translator.too_long = 2;
+  check (open (FALSE_FILE, O_RDONLY | O_NOFOLLOW) < 0, "... and O_NOFOLLOW still refuses it",
+         "it is open");
+  translator.too_long = 0;
+  unlink ("/tmp/false-link");
+}
+
 /* A terminal takes a leader's identity as the permission to signal its session.  */
 static void
 test_identity (void)
@@ -149,6 +173,11 @@ test_identity (void)
   int fd = open (FALSE_FILE, O_RDWR);
   check (fd >= 0 && !translator.has_identity, "a session leader keeps its identity at an open",
          "errno %d", errno);
+  translator.has_identity = false;
+  dup2 (fd, 0);
+  check (open ("/dev/stdin", O_RDWR) >= 0 && open ("/dev/./shm/false", O_RDWR) >= 0
+             && !translator.has_identity,
+         "... also by other paths", "errno %d", errno);
   translator.has_identity = false;
   fcntl (fd, F_SETLK, &(struct flock){ .l_type = F_WRLCK });
   check (translator.other_rights > 0 && !translator.has_identity, "... and at a lock",
@@ -170,6 +199,7 @@ main (void)
   file_set_translator (file_name_lookup (FALSE_FILE, O_CREAT, 0666), 0, FS_TRANS_SET, 0, NULL, 0,
                        translator.port, MACH_MSG_TYPE_COPY_SEND);
   test_redirections ();
+  test_long_link ();
   test_identity ();
   unlink (FALSE_FILE);
   return check_result ("posix-false-files");
