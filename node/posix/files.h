@@ -189,6 +189,8 @@ int terminal_may_read (struct open_port *port);
 int terminal_may_write (mach_port_t port);
 /* Tells whether our process group has no parent in our session, which could continue it.  */
 bool terminal_group_is_orphaned (void);
+/* Tells whether TERMINAL says that another process group has its foreground.  */
+bool terminal_is_in_background (mach_port_t terminal);
 
 /* ---- fcntl.c.  The record locks of the process.  */
 /* The position of the owner port in exec's array of ports, behind those that the Hurd defines.  */

@@ -104,23 +104,19 @@ send_to_new_members (const struct members *members, const struct members *known,
   return count > 0;
 }
 
-/* Sends INFO to each process of GROUP; 0 is the caller's.  With TO_ALL, sends it to all processes
-   but the caller and the servers instead.  Succeeds if one of them got the signal.  TERMINAL:
-   see signal_send.
+/* Like send_to_group, but leaves the caller out.  *ME tells whether the signal is for it, too.
 
    A member may fork before the signal reaches it, so the group is listed again.  A child that was
-   forked afterwards has inherited the signal's stamp, and ignores the signal.
-
-   The caller gets the signal last.  A shell may have seen the others stop by then, and have
-   continued the group.  */
-static long
-send_to_group (int group, bool to_all, siginfo_t *info, const struct sending_terminal *terminal)
+   forked afterwards has inherited the signal's stamp, and ignores the signal.  */
+static int
+send_to_others (int group, bool to_all, siginfo_t *info, const struct sending_terminal *terminal,
+                bool *me)
 {
-  const unsigned continues = signal_state.continues;
   struct members known = { 0 };
   int result = HURD_ESRCH;
-  bool me = false, has_grown = true;
+  bool has_grown = true;
 
+  *me = false;
   signal_set_stamp (info, __rdtsc ());
   for (int round = 0; has_grown && round < (info->si_signo ? GROUP_ROUNDS_MAX : 1); round++)
     {
@@ -129,19 +125,54 @@ send_to_group (int group, bool to_all, siginfo_t *info, const struct sending_ter
                          : proc_getpgrppids (posix_process.proc, group, &now.pids, &now.count);
 
       if (error && round == 0)
-        return posix_error (error);
+        return error;
       if (error)
         break;
-      me |= !to_all && is_member (&now, sys_getpid ())
-            && signal_is_allowed (terminal, sys_getpid ());
+      *me |= !to_all && is_member (&now, sys_getpid ())
+             && signal_is_allowed (terminal, sys_getpid ());
       has_grown = send_to_new_members (&now, &known, to_all, info, terminal, &result);
       free_members (&known);
       known = now;
     }
   free_members (&known);
+  return result;
+}
+
+/* Sends INFO to each process of GROUP; 0 is the caller's.  With TO_ALL, sends it to all processes
+   but the caller and the servers instead.  Succeeds if one of them got the signal.  TERMINAL:
+   see signal_send.
+
+   The caller gets the signal last.  A shell may have seen the others stop by then, and have
+   continued the group.  */
+static long
+send_to_group (int group, bool to_all, siginfo_t *info, const struct sending_terminal *terminal)
+{
+  const unsigned continues = signal_state.continues;
+  bool me;
+  int error = send_to_others (group, to_all, info, terminal, &me);
+
   if (me && info->si_signo)
     signal_post_late (info, continues);
-  return me ? 0 : posix_error (result);
+  return me ? 0 : posix_error (error);
+}
+
+bool
+process_stop_background (int signal, mach_port_t terminal)
+{
+  const unsigned continues = signal_state.continues;
+  const unsigned long mask = posix_self ()->blocked_signals;
+  siginfo_t info = signal_info_from_self (signal);
+
+  /* No stop may come between the look and the signals.  The job would go on in the foreground, and
+     stop itself there.  */
+  signals_set_mask (mask | SIGNALS_STOPPING);
+  bool sends = terminal_is_in_background (terminal);
+  if (sends && continues == signal_state.continues)
+    send_to_others (0, false, &info, NULL, &(bool){ false });
+  signals_set_mask (mask);
+  if (sends)
+    signal_post_late (&info, continues);
+  return sends;
 }
 
 /* Sends SIGKILL to GROUP, as proc_kill_group defines it.  The caller may be a member, and then it

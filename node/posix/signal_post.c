@@ -236,9 +236,10 @@ note_stamp (uint64_t stamp, int signal)
   signal_state.stamped = SIGNAL_BIT (signal);
 }
 
-/* Posts a signal.  The caller holds the lock of the thread list.  */
+/* Posts a signal.  The caller holds the lock of the thread list.  CONTINUES is NULL, or as in
+   signal_post_late.  */
 static long
-post_locked (const siginfo_t *info, struct posix_thread *target)
+post_locked (const siginfo_t *info, struct posix_thread *target, const unsigned *continues)
 {
   const unsigned long bit = SIGNAL_BIT (info->si_signo);
   const bool from_outside = posix_self ()->thread == signal_state.thread;
@@ -251,6 +252,11 @@ post_locked (const siginfo_t *info, struct posix_thread *target)
   if (stamp && stamp == signal_state.stamp)
     return 0; /* the parent had this signal before the fork */
   posix_lock (&signal_state.lock);
+  if (bit & SIGNALS_STOPPING && continues && *continues != signal_state.continues)
+    {
+      posix_unlock (&signal_state.lock);
+      return 0;
+    }
   if (info->si_signo == SIGCONT)
     signal_pending_forget (SIGNALS_STOPPING);
   else if (bit & SIGNALS_STOPPING)
@@ -316,23 +322,19 @@ signal_post (const siginfo_t *info)
   long result;
 
   __tl_lock ();
-  result = post_locked (info, NULL);
+  result = post_locked (info, NULL, NULL);
   __tl_unlock ();
   signalfd_tell (SIGNAL_BIT (info->si_signo), 0);
   return result;
 }
 
-/* A SIGCONT that is counted later needs the thread list too, and then removes the stop.  */
 void
 signal_post_late (const siginfo_t *info, unsigned continues)
 {
-  const unsigned long bit = SIGNAL_BIT (info->si_signo);
-
   __tl_lock ();
-  if (!(bit & SIGNALS_STOPPING) || continues == signal_state.continues)
-    post_locked (info, NULL);
+  post_locked (info, NULL, &continues);
   __tl_unlock ();
-  signalfd_tell (bit, 0);
+  signalfd_tell (SIGNAL_BIT (info->si_signo), 0);
 }
 
 struct posix_thread *
@@ -382,7 +384,7 @@ signal_post_thread (int tid, const siginfo_t *info)
 
   __tl_lock ();
   target = signal_thread_of_tid (tid);
-  result = !target ? -ESRCH : info ? post_locked (info, target) : 0;
+  result = !target ? -ESRCH : info ? post_locked (info, target, NULL) : 0;
   pending = target ? target->pending_signals : 0;
   __tl_unlock ();
   if (info)

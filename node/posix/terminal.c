@@ -222,8 +222,8 @@ terminal_group_is_orphaned (void)
   return proc_getpids (posix_process.proc, &pid, &parent, &orphaned) != 0 || orphaned;
 }
 
-static bool
-is_in_background (mach_port_t terminal)
+bool
+terminal_is_in_background (mach_port_t terminal)
 {
   int foreground;
 
@@ -236,22 +236,13 @@ is_in_background (mach_port_t terminal)
 static int
 ask_foreground (mach_port_t terminal, int signal, int if_blocked)
 {
-  const unsigned long mask = posix_self ()->blocked_signals;
-
-  if (!is_in_background (terminal))
+  if (!terminal_is_in_background (terminal))
     return 0;
-  if ((signals_ignored () | mask) & SIGNAL_BIT (signal))
+  if ((signals_ignored () | posix_self ()->blocked_signals) & SIGNAL_BIT (signal))
     return if_blocked;
   if (terminal_group_is_orphaned ())
     return HURD_EIO;
-  /* No stop may come between the last look and the signal.  The job would go on in the foreground,
-     and stop itself there.  */
-  signals_set_mask (mask | SIGNALS_STOPPING);
-  bool sends = is_in_background (terminal);
-  if (sends)
-    sys_kill (0, signal);
-  signals_set_mask (mask);
-  return sends ? HURD_EINTR : 0;
+  return process_stop_background (signal, terminal) ? HURD_EINTR : 0;
 }
 
 int

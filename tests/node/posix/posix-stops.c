@@ -206,20 +206,6 @@ continue_in_background (void)
   return !WIFSTOPPED (status) || WSTOPSIG (status) != SIGTTIN;
 }
 
-static void
-test_background (void)
-{
-  int master;
-  pid_t shell = forkpty (&master, NULL, NULL, NULL);
-
-  if (shell == 0)
-    _exit (continue_in_background ());
-  int status = status_in_time (shell);
-  check (status == 0, "a reader that continues in the background gets SIGTTIN", "status %#x",
-         status);
-  close (master);
-}
-
 /* Starts a job of MEMBERS processes that call ACT, and their parent.  Returns its group, when the
    parent has stopped.  */
 static pid_t
@@ -274,7 +260,7 @@ drains (int fd)
   return tcdrain (fd) == 0;
 }
 
-/* Does what a shell does for `fg'.  Returns the number of jobs that have ended.  */
+/* Does what a shell does for `fg'.  Returns 0 if no job stops again.  */
 static int
 continue_in_foreground (void)
 {
@@ -286,23 +272,53 @@ continue_in_foreground (void)
       usleep (20 * LOOK_US);
       tcsetpgrp (0, job);
       if (!ends_when_continued (job))
-        return round;
+        return 1;
       tcsetpgrp (0, getpid ());
     }
-  return JOB_ROUNDS;
+  return 0;
 }
 
 static void
-test_foreground (void)
+ignore (int signal)
 {
-  int master, status = 0;
-  pid_t shell = forkpty (&master, NULL, NULL, NULL);
+}
 
-  if (shell == 0)
-    _exit (continue_in_foreground ());
-  waitpid (shell, &status, 0);
-  check (WIFEXITED (status) && WEXITSTATUS (status) == JOB_ROUNDS,
-         "no old SIGTTOU stops a job in the foreground", "status %#x", status);
+static void *
+sleep_on (void *unused)
+{
+  while (pause ())
+    continue;
+  return NULL;
+}
+
+/* Returns 0 if SIGTTIN's handler interrupts a read of the main thread.  */
+static int
+read_beside_thread (void)
+{
+  pid_t job = fork ();
+
+  if (job == 0)
+    {
+      setpgid (0, 0);
+      alarm (WAIT_MS / 1000);
+      sigaction (SIGTTIN, &(struct sigaction){ .sa_handler = ignore }, NULL);
+      start_thread (sleep_on, NULL);
+      _exit (reads (0) || errno != EINTR);
+    }
+  return status_in_time (job) != 0;
+}
+
+/* Runs SHELL as the leader of a new terminal's session.  SHELL must return 0.  */
+static void
+test_in_terminal (int (*shell) (void), const char *name)
+{
+  int master;
+  pid_t pid = forkpty (&master, NULL, NULL, NULL);
+
+  if (pid == 0)
+    _exit (shell ());
+  int status = status_in_time (pid);
+  check (status == 0, name, "status %#x", status);
   close (master);
 }
 
@@ -435,9 +451,11 @@ main (int argc, char **argv)
   setlinebuf (stdout);
   test_kinds ();
   test_locks ();
-  test_background ();
+  test_in_terminal (continue_in_background,
+                    "a reader that continues in the background gets SIGTTIN");
+  test_in_terminal (read_beside_thread, "... and a second thread does not take it away");
+  test_in_terminal (continue_in_foreground, "no old SIGTTOU stops a job in the foreground");
   test_own_group ();
-  test_foreground ();
   test_continuing_timer ();
   test_pending_stop ();
   test_silent_server ();
