@@ -94,7 +94,8 @@ port_free (void *memory)
   struct block *block = (struct block *)memory - 1;
   port.used -= block->size;
   unsigned class = class_of (block->size);
-  if (class > largest_class || port.unused_bytes[class] >= port_unused_bytes_max)
+  if (class > largest_class || port.unused_bytes[class] >= port_unused_bytes_max
+      || heap.used > port_keeping_heap_bytes)
     {
       heap_free (block);
       return;

@@ -12,6 +12,8 @@ enum {
   port_memory_limit_bytes = 32 << 20,
   port_heap_limit_bytes = 48 << 20, /* with the holes between the blocks */
   port_unused_bytes_max = 1 << 20,  /* of freed blocks that are kept besides, in each of 7 sizes */
+  /* A larger heap gets all freed blocks back, because each could keep a whole slab for ever.  */
+  port_keeping_heap_bytes = port_heap_limit_bytes / 4,
   port_out_of_order_buffers_max = 2048, /* of all TCP connections; each holds one frame */
 };
 

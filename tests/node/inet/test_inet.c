@@ -88,6 +88,17 @@ freed_memory_goes_back (void **state)
   assert_true (__sanitizer_get_current_allocated_bytes () <= before + kept + headers);
 }
 
+/* Each kept block could keep a slab of the heap, and no program could free it.  */
+static void
+a_large_heap_keeps_no_freed_block (void **state)
+{
+  void *ballast = port_malloc (port_memory_limit_bytes / 2), *block = port_malloc (100);
+  uint64_t before = heap.used;
+  port_free (block);
+  assert_true (heap.used < before);
+  port_free (ballast);
+}
+
 static void
 packets_leave_in_order (void **state)
 {
@@ -234,6 +245,7 @@ main (void)
     cmocka_unit_test (checksum_is_the_standard_one),
     cmocka_unit_test (memory_is_counted_and_bounded),
     cmocka_unit_test (freed_memory_goes_back),
+    cmocka_unit_test (a_large_heap_keeps_no_freed_block),
     cmocka_unit_test (packets_leave_in_order),
     cmocka_unit_test (streams_are_read_across_packets),
     cmocka_unit_test (the_queue_shrinks_with_its_contents),
