@@ -12,36 +12,37 @@
 #include "filemap.h"
 #include "pager.h"
 
-/* Pages on other machines take none of this one's memory.  */
-static bool
-is_mapped_here (const struct user_pager_info *map)
-{
-  struct pager_statistics statistics;
-  pager_get_statistics (map->pager, &statistics);
-  return statistics.local_clients > 0;
-}
-
-/* Returns how many bytes of MAP this machine's kernel may have changed, or 0 if they are few.  The
-   disk has counted a few with each mapped file.  That also spares the clock's wired page, which the
-   kernel would never return.  */
+/* Returns how many bytes of MAP kernels may have changed, or 0 if they are few.  The disk has
+   counted a few with each mapped file.  That also spares the clock's wired page, which the kernel
+   would never return.  */
 static uint64_t
 cached_bytes (const struct user_pager_info *map)
 {
   uint64_t bytes = MIN (map->supplied_bytes, map->node->size);
-  return map->writable && bytes > TMPFS_CACHED_FEW_BYTES && is_mapped_here (map) ? bytes : 0;
+  return map->writable && bytes > TMPFS_CACHED_FEW_BYTES ? bytes : 0;
+}
+
+/* The same, but 0 if only other machines map the file.  Their pages take none of our memory.  */
+static uint64_t
+local_bytes (const struct user_pager_info *map)
+{
+  struct pager_statistics statistics = { 0 };
+  if (cached_bytes (map) > 0)
+    pager_get_statistics (map->pager, &statistics);
+  return statistics.local_clients > 0 ? cached_bytes (map) : 0;
 }
 
 static uint64_t
-all_cached_bytes (void)
+sum_of (uint64_t (*bytes_of) (const struct user_pager_info *map))
 {
   uint64_t bytes = 0;
   for (const struct user_pager_info *map = filemap_first (); map; map = map->next)
-    bytes += cached_bytes (map);
+    bytes += bytes_of (map);
   return bytes;
 }
 
-/* Tells whether CACHED bytes are more than this disk's share of those that may always stay.  A
-   large file that is only read keeps the free memory low, and must not slow small mappings.  */
+/* Tells whether CACHED bytes are more than this disk's share of those that may always stay.  The
+   share spares small mappings while a large file that is only read keeps the free memory low.  */
 static bool
 exceeds_share (uint64_t cached)
 {
@@ -66,7 +67,7 @@ return_all (void)
 {
   for (struct user_pager_info *map = filemap_first (), *next; map; map = next)
     {
-      struct pager *pager = cached_bytes (map) > 0 ? filemap_ref_pager (map) : NULL;
+      struct pager *pager = local_bytes (map) > 0 ? filemap_ref_pager (map) : NULL;
       if (pager)
         {
           map->supplied_bytes = 0;
@@ -80,15 +81,16 @@ return_all (void)
     }
 }
 
-/* Ends when kernels have too few pages to matter.  */
+/* Ends when kernels have too few pages to matter.  Those on other machines count for that, because
+   libpager can pass them to the local kernel without a call.  */
 static void *
 watch (void *unused)
 {
-  uint64_t bytes;
   server_lock ();
-  while ((bytes = all_cached_bytes ()) > 0)
+  while (sum_of (cached_bytes) > 0)
     {
-      if (memory_is_short (bytes) && exceeds_share (bytes))
+      uint64_t bytes = sum_of (local_bytes);
+      if (bytes > 0 && memory_is_short (bytes) && exceeds_share (bytes))
         return_all ();
       server_unlock ();
       usleep (TMPFS_CACHED_LOOK_US);
