@@ -61,7 +61,7 @@ struct pager_statistics
   uint64_t lost_writers;  /* those of them that could write a page, and may have changed it */
   uint64_t faults;        /* messages that broke the protocol */
   uint32_t clients;       /* at this moment */
-  uint32_t local_clients; /* those of them that are the server's own kernel */
+  uint32_t local_clients; /* those of them that netmsg has not announced as remote */
   /* Lost writers on other machines that have not heard of it yet.  Their changes are lost, too.  */
   uint32_t lingering_writers;
 };

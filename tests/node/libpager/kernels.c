@@ -76,6 +76,27 @@ full_queues (void)
          "a pager is still there");
 }
 
+/* Under a tracer, the true kernel looks like the client that nobody announces.  */
+static void
+local_and_remote (void)
+{
+  struct world w;
+  mach_port_t control[2] = { mach_reply_port (), mach_reply_port () }, name = mach_reply_port ();
+  world_begin (&w, 1, false);
+  after_inits (w.pager, 1);
+  memory_object_init (w.object, control[0], name, vm_page_size);
+  after_inits (w.pager, 2);
+  world_announce (w.object, NEWCOMER_LOCAL + 1);
+  memory_object_init (w.object, control[1], name, vm_page_size);
+  struct pager_statistics s = after_inits (w.pager, 3);
+  check (s.clients == 3 && s.local_clients == 2, "only an announced client is remote",
+         "%u of %u are local", s.local_clients, s.clients);
+  for (unsigned i = 0; i < 2; i++)
+    mach_port_mod_refs (mach_task_self (), control[i], MACH_PORT_RIGHT_RECEIVE, -1);
+  mach_port_mod_refs (mach_task_self (), name, MACH_PORT_RIGHT_RECEIVE, -1);
+  world_end (&w);
+}
+
 /* More false kernels than places ask for a page, and never give it back.  */
 static void
 silent_crowd (void)
@@ -95,8 +116,6 @@ silent_crowd (void)
   struct pager_statistics s = statistics_of (w.pager);
   check (s.clients == KERNELS + 1 && s.requests >= KERNELS, "a crowd has asked for a page",
          "%u clients, %u requests", s.clients, (unsigned)s.requests);
-  check (s.local_clients == 1, "... and only one client is the local kernel", "%u",
-         s.local_clients);
   char byte = byte_at (w.at + vm_page_size);
   unsigned lost = (unsigned)statistics_of (w.pager).lost_clients;
   check (byte == 'b' && lost == 0, "a true kernel need not wait until a silent crowd is dropped",
@@ -539,6 +558,7 @@ test_control_ports (void)
 void
 test_silent_kernels (void)
 {
+  local_and_remote ();
   silent_crowd ();
   silent_readers ();
   client_without_object ();
