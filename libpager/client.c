@@ -56,7 +56,6 @@ client_add (struct pager *pager, struct port_info *object, uint32_t number, uint
   client->line.job.run = line_run;
   client->next = pager->clients;
   pager->clients = client;
-  pager->statistics.local_clients += client->machine == NEWCOMER_LOCAL;
   pages_budget_join (&libpager_budget, pager->statistics.clients++);
   __atomic_add_fetch (&extras[client->machine % MACHINES], client->extra, __ATOMIC_RELAXED);
   ask_for_death (client);
@@ -142,7 +141,6 @@ client_end (struct client *client)
   while (*at != client)
     at = &(*at)->next;
   *at = client->next;
-  pager->statistics.local_clients -= client->machine == NEWCOMER_LOCAL;
   pages_budget_leave (&libpager_budget, --pager->statistics.clients);
   __atomic_sub_fetch (&extras[client->machine % MACHINES], client->extra, __ATOMIC_RELAXED);
   forget_death (client);

@@ -1,12 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "libpager/internal.h"
 
+#include "mach/newcomer.h"
+
 void
 pager_get_statistics (struct pager *pager, struct pager_statistics *statistics)
 {
   struct pages_counts counts;
   pthread_mutex_lock (&pager->lock);
   *statistics = pager->statistics;
+  statistics->local_clients = client_census (pager, NEWCOMER_LOCAL).own_clients;
   statistics->lingering_writers = lingering_count (pager);
   pages_count (pager->pages, &counts);
   pthread_mutex_unlock (&pager->lock);
