@@ -16,6 +16,7 @@
 /* Blocks of 2^class bytes, with their header, are kept in free lists.  Packets come and go in great
    numbers and few sizes.  */
 enum { smallest_class = 6, largest_class = 12, class_count = largest_class + 1 };
+enum { heap_header_bytes = 64 }; /* that the heap needs for a block, at most */
 
 /* The number of cycles after which the clock is read again: about 1 ms at most on any
    processor.  */
@@ -68,7 +69,7 @@ port_malloc (size_t size)
     {
       block = port.unused[class];
       port.unused[class] = block->next;
-      port.unused_bytes[class] -= size;
+      port.unused_bytes[class] -= size + heap_header_bytes;
     }
   else if (!(block = heap_malloc (size)))
     {
@@ -94,7 +95,8 @@ port_free (void *memory)
   struct block *block = (struct block *)memory - 1;
   port.used -= block->size;
   unsigned class = class_of (block->size);
-  if (class > largest_class || port.unused_bytes[class] >= port_unused_bytes_max
+  size_t kept_bytes = block->size + heap_header_bytes;
+  if (class > largest_class || port.unused_bytes[class] + kept_bytes > port_unused_bytes_max
       || heap.used > port_keeping_heap_bytes)
     {
       heap_free (block);
@@ -102,7 +104,7 @@ port_free (void *memory)
     }
   block->next = port.unused[class];
   port.unused[class] = block;
-  port.unused_bytes[class] += block->size;
+  port.unused_bytes[class] += kept_bytes;
 }
 
 static void

@@ -84,8 +84,7 @@ freed_memory_goes_back (void **state)
           port_free (last);
         }
     }
-  size_t kept = 3 * port_unused_bytes_max, headers = kept / 16; /* the heap's */
-  assert_true (__sanitizer_get_current_allocated_bytes () <= before + kept + headers);
+  assert_true (__sanitizer_get_current_allocated_bytes () <= before + 3 * port_unused_bytes_max);
 }
 
 /* Each kept block could keep a slab of the heap, and no program could free it.  */
