@@ -19,7 +19,7 @@ while_covered() # K COMMAND
 	on 1 'grep -o error /tmp/heard; killall -q wanderer; settrans -fg /srv/own'
 }
 equal "a peer makes a link without the translator" file "$(while_covered 2 'ln -s file /m/link && readlink /m/link')"
-equal "netmsg -s checks the path without it" '' "$(while_covered 1 'netmsg -s /srv/own >/dev/null')"
+equal "netmsg -s checks the path without it" served "$(while_covered 1 'netmsg -s /srv/own >/dev/null && echo served')"
 equal "a mount of localhost is refused" 'has a translator' \
 	"$(while_covered 1 "settrans -a /self netmsg localhost 2>&1 | grep -o 'has a translator'")"
 

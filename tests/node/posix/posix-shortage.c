@@ -3,6 +3,7 @@
 #define _GNU_SOURCE
 #include <hurd/fs.h>
 #include <hurd/fsys.h>
+#include <limits.h>
 #include <netinet/in.h>
 #include <stdlib.h>
 #include <sys/socket.h>
@@ -185,7 +186,7 @@ test_changed_pages (int full_disk)
   waitpid (pid, &status, 0);
   while (at < bytes && pread (full_disk, &byte, 1, at) == 1 && byte == 2)
     at += PIECE_BYTES;
-  check (WIFEXITED (status) && WEXITSTATUS (status) >= RUNNING_PERCENT && at == bytes,
+  check (WIFEXITED (status) && WEXITSTATUS (status) >= RUNNING_PERCENT && at > 0 && at == bytes,
          "a program changes a whole disk through a mapping, and memory stays free",
          "status %x, byte %d at %lld", status, byte, (long long)at);
 }
@@ -242,7 +243,7 @@ bound_socket (struct sockaddr_in *address)
 }
 
 /* Leaves a few unread datagrams of each size between freed ones.  Returns how many MiB that has
-   taken.  */
+   taken, or UCHAR_MAX if not even the first datagram stays.  */
 static int
 leave_holes (void)
 {
@@ -258,9 +259,12 @@ leave_holes (void)
         sendto (fd, datagram, bytes, 0, (struct sockaddr *)(i % HOLES_ROW ? freed + i % 2 : &kept),
                 sizeof kept);
       close (others[0]), close (others[1]);
+      if (bytes == HOLE_BYTES_MIN && recv (fd, datagram, bytes, MSG_PEEK | MSG_DONTWAIT) != bytes)
+        return UCHAR_MAX;
     }
   sysinfo (&after);
-  return after.freeram < before.freeram ? (before.freeram - after.freeram) >> 20 : 0;
+  return after.freeram < before.freeram ? MIN ((before.freeram - after.freeram) >> 20, UCHAR_MAX)
+                                        : 0;
 }
 
 static void
