@@ -12,14 +12,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 #include "check.h"
+#include "false_server.h"
 #include "silent.h"
 
 #define FALSE_FILE "/dev/shm/false"
-
-enum { FSYS_GETROOT = 22002, DIR_LOOKUP = 20018, REPLY_OFFSET = 100 };
-
-#define ITEM(name, bits, count) \
-  { .msgt_name = (name), .msgt_size = (bits), .msgt_number = (count), .msgt_inline = TRUE }
 
 struct answer
 {
@@ -40,40 +36,13 @@ static struct
 static void
 answer_lookup (const mach_msg_header_t *request, struct answer answer)
 {
-  struct
-  {
-    mach_msg_header_t head;
-    mach_msg_type_t code_type;
-    long code;
-    mach_msg_type_t retry_type;
-    long retry;
-    mach_msg_type_t name_type;
-    string_t name;
-    mach_msg_type_t port_type;
-    long port;
-  } reply = { .head = { .msgh_bits = MACH_MSGH_BITS_COMPLEX | MACH_MSG_TYPE_MOVE_SEND_ONCE,
-                        .msgh_remote_port = request->msgh_remote_port,
-                        .msgh_id = request->msgh_id + REPLY_OFFSET },
-              .code_type = ITEM (MACH_MSG_TYPE_INTEGER_32, 32, 1),
-              .retry_type = ITEM (MACH_MSG_TYPE_INTEGER_32, 32, 1),
-              .retry = answer.retry,
-              .name_type = ITEM (MACH_MSG_TYPE_STRING_C, 8, sizeof reply.name),
-              .port_type = ITEM (MACH_MSG_TYPE_COPY_SEND, 64, 1),
-              .port = answer.port ?: translator.port };
-
-  strcpy (reply.name, answer.name);
-  mach_msg (&reply.head, MACH_SEND_MSG, sizeof reply, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
+  reply_lookup (request, answer.retry, answer.name, answer.port ?: translator.port);
 }
 
 /* Notes the rights in REQUEST, and answers with ERROR.  */
 static void
 refuse (const mach_msg_header_t *request, int error)
 {
-  mig_reply_header_t reply = { .Head = { .msgh_bits = MACH_MSG_TYPE_MOVE_SEND_ONCE,
-                                         .msgh_remote_port = request->msgh_remote_port,
-                                         .msgh_id = request->msgh_id + REPLY_OFFSET },
-                               .RetCodeType = ITEM (MACH_MSG_TYPE_INTEGER_32, 32, 1),
-                               .RetCode = error };
   const char *item = (const char *)(request + 1), *end = (const char *)request + request->msgh_size;
 
   while (item < end)
@@ -87,7 +56,7 @@ refuse (const mach_msg_header_t *request, int error)
         translator.other_rights++;
       item += (type->msgt_size * type->msgt_number + 63) / 64 * 8;
     }
-  mach_msg (&reply.Head, MACH_SEND_MSG, sizeof reply, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
+  reply_error (request, error);
 }
 
 static void *
@@ -159,8 +128,8 @@ test_long_link (void)
   check (open (FALSE_FILE, O_RDONLY) >= 0, "a link may be too long for its server", "errno %d",
          errno);
   translator.too_long = 2;
-  check (open (FALSE_FILE, O_RDONLY | O_NOFOLLOW) < 0, "... and O_NOFOLLOW still refuses it",
-         "it is open");
+  check (open (FALSE_FILE, O_RDONLY | O_NOFOLLOW) < 0 && errno == ENAMETOOLONG,
+         "... and O_NOFOLLOW still refuses it", "errno %d", errno);
   translator.too_long = 0;
   unlink ("/tmp/false-link");
 }

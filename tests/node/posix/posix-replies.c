@@ -15,16 +15,14 @@
 #include <sys/stat.h>
 #include <sys/sysinfo.h>
 #include "check.h"
+#include "false_server.h"
 #include "mach/name_port.h"
 #include "mach/unsent.h"
 #include "node/posix/include/hurd_abi.h"
 #include "silent.h"
 
-enum { DIR_LOOKUP = 20018, IO_READ = 21001 };
+enum { IO_READ = 21001 };
 enum { ROUNDS = 20 };
-
-#define ITEM(name, bits, count) \
-  { .msgt_name = (name), .msgt_size = (bits), .msgt_number = (count), .msgt_inline = TRUE }
 
 struct lie
 {
@@ -139,28 +137,11 @@ serve_links (void *unused)
 
   while (!mach_msg (&request.head, MACH_RCV_MSG, 0, sizeof request, links.port, 0, MACH_PORT_NULL))
     {
-      struct
-      {
-        mig_reply_header_t head;
-        mach_msg_type_t retry_type;
-        long retry;
-        mach_msg_type_t name_type;
-        string_t name;
-        mach_msg_type_t port_type;
-        long port;
-      } reply = { .retry_type = ITEM (MACH_MSG_TYPE_INTEGER_32, 32, 1),
-                  .retry = FS_RETRY_MAGICAL,
-                  .name_type = ITEM (MACH_MSG_TYPE_STRING_C, 8, sizeof reply.name),
-                  .port_type = ITEM (MACH_MSG_TYPE_COPY_SEND, 64, 1) };
-      bool is_lookup = request.head.msgh_id == DIR_LOOKUP;
-
       links.rights += (request.head.msgh_bits & MACH_MSGH_BITS_COMPLEX) != 0;
-      strcpy (reply.name, links.target);
-      mig_reply_setup (&request.head, &reply.head.Head);
-      reply.head.Head.msgh_bits |= is_lookup ? MACH_MSGH_BITS_COMPLEX : 0;
-      reply.head.RetCode = is_lookup ? 0 : MIG_BAD_ID;
-      mach_msg (&reply.head.Head, MACH_SEND_MSG, is_lookup ? sizeof reply : sizeof reply.head, 0,
-                MACH_PORT_NULL, 0, MACH_PORT_NULL);
+      if (request.head.msgh_id == DIR_LOOKUP)
+        reply_lookup (&request.head, FS_RETRY_MAGICAL, links.target, MACH_PORT_NULL);
+      else
+        reply_error (&request.head, MIG_BAD_ID);
     }
   return NULL;
 }

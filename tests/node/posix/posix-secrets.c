@@ -10,12 +10,10 @@
 #include <sys/socket.h>
 #include <unistd.h>
 #include "check.h"
+#include "false_server.h"
 
-enum { DIR_LOOKUP = 20018, IO_READ = 21001 };
+enum { IO_READ = 21001 };
 enum { ROUNDS = 20, SECRET = 0x5e, SECRET_BYTES = 1500 };
-
-#define ITEM(name, bits, count) \
-  { .msgt_name = (name), .msgt_size = (bits), .msgt_number = (count), .msgt_inline = TRUE }
 
 static bool
 has_secret (const void *data, size_t bytes)
