@@ -105,8 +105,9 @@ int process_job_ids_elsewhere (int pid, int *group, int *session);
    SIGNAL is 0, or a stop signal that the caller has taken.  A SIGCONT since then cancels it.  */
 void process_signal_self (int signal);
 enum { SIGNAL_CODE_TAKEN = 0x10000 }; /* marks that function's msg_sig_post */
-/* Sends SIGNAL, which is SIGTTIN or SIGTTOU, to this process's group.  Returns false instead if
-   that group has the foreground of TERMINAL by now.  */
+/* Sends SIGNAL, which is SIGTTIN or SIGTTOU, to this process's group, unless a SIGCONT comes
+   first.  Returns false, and sends nothing, if that group has the foreground of TERMINAL by now.
+   TERMINAL stays the caller's.  */
 bool process_stop_background (int signal, mach_port_t terminal);
 
 /* ---- signal_state.c */

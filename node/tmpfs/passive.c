@@ -148,7 +148,8 @@ passive_start (struct node *node, mach_port_t client)
     return HURD_ENOMEM;
   start->lookups++;
   error_t error = first ? ask (start) : 0;
-  if (error) /* the program is absent, but the file is not */
+  /* ENOENT for the program would tell the client that the file itself is absent.  */
+  if (error)
     finish (start, error == HURD_ENOENT || error == HURD_ENOTDIR ? HURD_EIO : error);
   error = lookup_wait_begin (&wait, node);
   if (!error)
