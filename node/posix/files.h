@@ -275,6 +275,8 @@ int current_directory_path (char *path);
 int read_link (int dirfd, const char *path, char *buffer, size_t size, long *length);
 /* The same for PORT, a link that is open for reading.  It stays the caller's.  */
 int read_link_port (mach_port_t port, char *buffer, size_t size, long *length);
+/* Returns whether a lookup with FLAGS must not follow a link that is the last name.  */
+bool lookup_refuses_link (int flags);
 /* (long_links.c) Like lookup_from after its ENAMETOOLONG.  NAMES has LENGTH bytes, less than
    PATH_MAX.  */
 int lookup_by_names (mach_port_t from, const char *names, size_t length, int flags, unsigned mode,

@@ -65,7 +65,7 @@ walk (struct long_path *path, int flags, unsigned mode, mach_port_t *result)
       error = lookup_from (path->directory, name, is_last ? flags : LOOKUP_TO_SEND, mode, result);
       name[length] = '\0';
       /* A server could pretend a long link, to get past O_NOFOLLOW.  */
-      bool may_follow = path->rest[0] == '/' || !(flags & (HURD_O_NOLINK | HURD_O_NOFOLLOW));
+      bool may_follow = path->rest[0] == '/' || !lookup_refuses_link (flags);
       if (error == HURD_ENAMETOOLONG && may_follow && (error = expand (path, name)) == 0)
         continue;
       if (error || is_last)

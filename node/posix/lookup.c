@@ -349,6 +349,13 @@ send_names (mach_port_t from, struct remains remains, int flags, unsigned mode, 
   return error;
 }
 
+bool
+lookup_refuses_link (int flags)
+{
+  return flags & (HURD_O_NOLINK | HURD_O_NOFOLLOW | HURD_O_NOTRANS)
+         || (flags & HURD_O_CREAT && flags & HURD_O_EXCL);
+}
+
 /* Looks up LENGTH bytes of PATH from directory FROM, which stays the caller's; null means the root.
 
    A server can redirect a lookup to an absolute path, where the caller has all its permissions.  If
@@ -364,7 +371,7 @@ follow_names (mach_port_t from, const char *path, size_t length, int flags, unsi
   struct remains remains = { path, length };
   int error;
 
-  if (flags & (HURD_O_NOLINK | HURD_O_NOFOLLOW) && !is_dots)
+  if (lookup_refuses_link (flags) && !is_dots)
     remains.guarded = name_length;
   error = send_names (from, remains, flags, mode, result);
   remains.splits = error == HURD_ELOOP && remains.guarded > 0 && slash;

@@ -107,9 +107,20 @@ test_redirections (void)
   translator.lookup = (struct answer){ FS_RETRY_MAGICAL, "/bin" };
   check (is_refused_as_link (), "... also after invented names", "errno %d", errno);
 
+  translator.root = translator.lookup = (struct answer){ FS_RETRY_NORMAL, "" };
+  int directory = open (FALSE_FILE, O_RDONLY);
+  translator.lookup = (struct answer){ FS_RETRY_MAGICAL, "/tmp/false-planted" };
+  int made = openat (directory, "new", O_WRONLY | O_CREAT | O_EXCL, 0600);
+  check (made < 0 && errno == ELOOP, "O_EXCL makes no file where a redirection leads",
+         "result %d, errno %d", made, errno);
+
   translator.root = (struct answer){ FS_RETRY_MAGICAL, "/bin" };
   check (lstat (FALSE_FILE "/sh", &status) == 0 && lstat (FALSE_FILE "/", &status) == 0,
          "they follow one before the last name", "errno %d", errno);
+  translator.root = (struct answer){ FS_RETRY_MAGICAL, "/tmp" };
+  check (open (FALSE_FILE "/false-new", O_WRONLY | O_CREAT | O_EXCL, 0600) >= 0
+             && unlink ("/tmp/false-new") == 0,
+         "... and so does O_EXCL", "errno %d", errno);
   translator.root = (struct answer){ FS_RETRY_MAGICAL, "/proc/self" };
   check (readlink (FALSE_FILE "/exe", target, sizeof target) > 0, "... also into /proc", "errno %d",
          errno);
