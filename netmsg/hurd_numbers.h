@@ -144,7 +144,8 @@ enum {
 
 #define WIRE_FSID_RANDOM (1u << 30) /* the bare node's HURD_FSID_RANDOM: only tmpfs reaches it */
 
-#define WIRE_UID_READER 0xffffffffu /* the bare node's HURD_UID_READER */
+#define WIRE_UID_READER 0xffffffffu  /* the bare node's HURD_UID_READER */
+#define WIRE_GID_READERS 0xffffffffu /* ... and its HURD_GID_READERS */
 
 #define WIRE_ST_RDONLY 1 /* in f_flag of file_statfs */
 

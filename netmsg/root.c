@@ -88,17 +88,23 @@ make_root (mach_port_t file, const char *path, mach_port_t *root, struct complai
                       wire_error_text (result));
 }
 
-/* Returns in *RESTRICTED a right to FILE with the access of PEER's user.  The bare node's quotas do
-   not bind root, so a peer that only reads as root gets a mark.  FILE stays the caller's.  */
+/* Returns in *RESTRICTED a right to FILE with the access of PEER's user.  FILE stays the
+   caller's.
+
+   A peer that only reads gets a group that tells a bare node's tmpfs so.  The peer can return the
+   right in an answer, and netmsg does not see what its next holder sends.  The quotas of tmpfs do
+   not bind root, so root gets a second mark.  */
 static kern_return_t
 restrict_to_peer (mach_port_t file, const struct peer *peer, unsigned uid, unsigned gid,
                   mach_port_t *restricted)
 {
-  unsigned marked[] = { WIRE_UID_READER, uid };
+  unsigned uids[] = { WIRE_UID_READER, uid }, gids[] = { gid, WIRE_GID_READERS };
 
-  if (!ON_HURD && peer->read_only && uid == 0)
-    return io_restrict_auth (file, restricted, marked, 2, &gid, 1);
-  return io_restrict_auth (file, restricted, &uid, 1, &gid, 1);
+  if (ON_HURD || !peer->read_only)
+    return io_restrict_auth (file, restricted, &uid, 1, &gid, 1);
+  if (uid == 0)
+    return io_restrict_auth (file, restricted, uids, 2, gids, 2);
+  return io_restrict_auth (file, restricted, &uid, 1, gids, 2);
 }
 
 /* Takes slashes and "." from the end of PATH, because a lookup would follow a translator there.  */

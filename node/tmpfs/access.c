@@ -48,18 +48,30 @@ contains (const uint32_t *list, uint32_t count, uint32_t id)
   return false;
 }
 
+static bool
+ids_only_read (const struct ids *ids)
+{
+  return ids_have_group (ids, IDS_READERS);
+}
+
 struct ids *
 ids_restrict (struct ids *held, const uint32_t *users, uint32_t user_count, const uint32_t *groups,
               uint32_t group_count)
 {
   bool is_root = ids_are_root (held);
-  if (!is_root && contains (users, user_count, IDS_READER) && contains (users, user_count, 0))
-    return ids_ref (held);
+  bool only_reads = ids_only_read (held) || contains (groups, group_count, IDS_READERS);
   if (ids_are_unlimited (held))
     return ids_make (users, user_count, groups, group_count);
+  if (!is_root && contains (users, user_count, IDS_READER) && contains (users, user_count, 0))
+    {
+      users = held->users;
+      user_count = held->user_count;
+      groups = held->groups;
+      group_count = held->group_count;
+    }
   /* Repeated ids are left out, so that a user cannot make opens larger.  */
-  struct ids *ids = is_root ? ids_allocate (user_count + 1, group_count)
-                            : ids_allocate (held->user_count, held->group_count);
+  struct ids *ids = is_root ? ids_allocate (user_count + 1, group_count + only_reads)
+                            : ids_allocate (held->user_count, held->group_count + only_reads);
   if (!ids)
     return NULL;
   if (ids_user (held) == IDS_READER)
@@ -70,6 +82,8 @@ ids_restrict (struct ids *held, const uint32_t *users, uint32_t user_count, cons
   for (uint32_t i = 0; i < group_count; i++)
     if ((is_root || ids_have_group (held, groups[i])) && !ids_have_group (ids, groups[i]))
       ids->groups[ids->group_count++] = groups[i];
+  if (only_reads && !ids_only_read (ids))
+    ids->groups[ids->group_count++] = IDS_READERS;
   struct ids *fitted = ids_make (ids->users, ids->user_count, ids->groups, ids->group_count);
   ids_drop (ids);
   if (fitted)
@@ -113,11 +127,11 @@ ids_are_root (const struct ids *ids)
 bool
 ids_are_unlimited (const struct ids *ids)
 {
-  return ids_are_root (ids) && ids_user (ids) != IDS_READER;
+  return ids_are_root (ids) && ids_user (ids) != IDS_READER && !ids_only_read (ids);
 }
 
-unsigned
-access_allowed (const struct node *node, const struct ids *ids)
+static unsigned
+allowed_by_mode (const struct node *node, const struct ids *ids)
 {
   if (ids_are_root (ids))
     {
@@ -132,6 +146,13 @@ access_allowed (const struct node *node, const struct ids *ids)
   return node->mode & 7;
 }
 
+unsigned
+access_allowed (const struct node *node, const struct ids *ids)
+{
+  unsigned may = allowed_by_mode (node, ids);
+  return ids_only_read (ids) && !S_ISCHR (node->mode) ? may & ~(unsigned)MAY_WRITE : may;
+}
+
 int
 access_check (const struct node *node, const struct ids *ids, unsigned wanted)
 {
@@ -141,7 +162,7 @@ access_check (const struct node *node, const struct ids *ids, unsigned wanted)
 int
 access_check_owner (const struct node *node, const struct ids *ids)
 {
-  return ids_are_root (ids) || ids_have_user (ids, node->uid) ? 0 : EPERM;
+  return (ids_are_root (ids) || ids_have_user (ids, node->uid)) && !ids_only_read (ids) ? 0 : EPERM;
 }
 
 int

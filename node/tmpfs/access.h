@@ -27,7 +27,8 @@ struct ids *ids_make (const uint32_t *users, uint32_t user_count, const uint32_t
                       uint32_t group_count);
 /* Like ids_make, but keeps only those of the wanted ids that HELD has.  User 0 may have any.
    IDS_READER stays if HELD has it.  A user who asks for it and for user 0 keeps all of HELD.
-   The payer stays, unless no quota binds HELD.  */
+   IDS_READERS stays too, and anybody may ask for it.  The payer stays, unless no quota binds
+   HELD.  */
 struct ids *ids_restrict (struct ids *held, const uint32_t *users, uint32_t user_count,
                           const uint32_t *groups, uint32_t group_count);
 struct ids *ids_ref (struct ids *ids);
@@ -39,7 +40,9 @@ bool ids_are_root (const struct ids *ids);
 
 /* HURD_UID_READER.  It is the first user, so all that has it counts for one user's quotas.  */
 #define IDS_READER 0xffffffffu
-/* Tells whether IDS are root's, without IDS_READER.  No quota binds them.  */
+/* HURD_GID_READERS.  Ids with this group own no file, and may write only to character devices.  */
+#define IDS_READERS 0xffffffffu
+/* Tells whether IDS are root's, without these two marks.  No quota binds them.  */
 bool ids_are_unlimited (const struct ids *ids);
 
 /* The payer for ports that translators have for "..".  All users send requests to these.  */

@@ -220,7 +220,7 @@ S_file_getcontrol (open_t open, mach_port_t reply, mach_msg_type_name_t reply_ty
 {
   if (!open)
     return HURD_EOPNOTSUPP;
-  if (!ids_are_root (open->ids))
+  if (!ids_are_unlimited (open->ids))
     return HURD_EPERM;
   *control = server.control->port;
   *control_type = MACH_MSG_TYPE_MAKE_SEND;

@@ -246,7 +246,7 @@ S_file_get_translator_cntl (open_t open, mach_port_t reply, mach_msg_type_name_t
   if (!open)
     return HURD_EOPNOTSUPP;
   struct node *node = open_node (open);
-  if (!ids_are_root (open->ids)) /* the holder of a control port can name any user */
+  if (!ids_are_unlimited (open->ids)) /* the holder of a control port can name any user */
     return HURD_EPERM;
   if (!node->translator)
     return HURD_ENXIO;

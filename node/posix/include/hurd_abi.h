@@ -556,6 +556,9 @@ int hurd_wait_status (int musl_status);
    tmpfs leaves that peer root's permissions, and binds it by a user's quotas.  The other servers
    take it for an ordinary user.  */
 #define HURD_UID_READER 0xffffffffu
+/* No file has this group.  netmsg gives it to each peer that may only read.  tmpfs then refuses
+   changes itself, also if the peer has passed its port on.  */
+#define HURD_GID_READERS 0xffffffffu
 
 /* Returns whether IDS, user ids as they come with fsys_getroot, are an administrator's.  */
 static inline _Bool

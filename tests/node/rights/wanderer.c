@@ -17,6 +17,8 @@
    wanderer climb FILE PATH: a translator on FILE that looks PATH up in its first parent.  It prints
    the error of using what it has found.
 
+   wanderer return FILE DIRECTORY: a translator on FILE whose root is this program's DIRECTORY.
+
    wanderer ask DIRECTORY NAME: looks NAME up, with a plain send right as the reply port.  Such a
    port could visit another machine while the answer comes.  Prints whether that answer came.  */
 #include "message.h"
@@ -197,6 +199,28 @@ climb (mach_port_t file, const char *path)
 }
 
 static int
+give_back (mach_port_t file, mach_port_t directory)
+{
+  static struct message request, reply;
+  mach_port_t port = new_port ();
+  string_t no_name = "";
+
+  if (set_translator (file, port) || dprintf (1, "ready\n") < 0)
+    return 1;
+  while (message_receive (&request, port, WAIT_MS) == MACH_MSG_SUCCESS)
+    {
+      message_begin (&reply, request.header.msgh_id + REPLY_OFFSET);
+      message_add_int (&reply, KERN_SUCCESS);
+      message_add_int (&reply, FS_RETRY_NORMAL);
+      message_add (&reply, MACH_MSG_TYPE_STRING_C, 8, sizeof no_name, no_name);
+      message_add_right (&reply, directory, MACH_MSG_TYPE_COPY_SEND);
+      message_send_disposed (&reply, request.header.msgh_remote_port, MACH_MSG_TYPE_MOVE_SEND_ONCE,
+                             MACH_PORT_NULL, 0);
+    }
+  return 0;
+}
+
+static int
 ask (mach_port_t directory, const char *path)
 {
   static struct message message;
@@ -233,6 +257,8 @@ main (int argc, char **argv)
   mach_port_t directory = file_name_lookup (argv[3], O_RDONLY, 0);
   if (strcmp (argv[1], "plant") == 0)
     return plant (file, directory);
+  if (strcmp (argv[1], "return") == 0)
+    return give_back (file, directory);
   return strcmp (argv[1], "serve") == 0 ? serve (file, directory)
                                         : offer (argv[2], file, directory);
 }

@@ -271,6 +271,25 @@ a_reader_keeps_its_mark (void **state)
 }
 
 static void
+readers_stay_readers (void **state)
+{
+  uint32_t alice[] = { 1 }, marked[] = { IDS_READER, 0 }, readers[] = { IDS_READERS };
+  struct node file = { .mode = S_IFREG | 0666, .uid = 1 };
+  struct ids *user = ids_make (alice, 1, NULL, 0), *root = ids_make (marked + 1, 1, readers, 1);
+  struct ids *asked = ids_restrict (user, alice, 1, readers, 1);
+  struct ids *all[]
+      = { asked, root, ids_restrict (asked, alice, 1, NULL, 0),
+          ids_restrict (root, marked + 1, 1, NULL, 0), ids_restrict (user, marked, 2, readers, 1) };
+  for (size_t i = 0; i < sizeof all / sizeof all[0]; i++)
+    {
+      assert_int_equal (access_allowed (&file, all[i]), MAY_READ);
+      assert_int_equal (access_check_owner (&file, all[i]), EPERM);
+      ids_drop (all[i]);
+    }
+  ids_drop (user);
+}
+
+static void
 a_user_pays_for_its_lesser_ids (void **state)
 {
   uint32_t zero[] = { 0 }, alice[] = { 1 };
@@ -300,6 +319,7 @@ main (void)
     TEST (writing_until_it_is_full),
     TEST (who_may),
     TEST (a_reader_keeps_its_mark),
+    TEST (readers_stay_readers),
     TEST (a_user_pays_for_its_lesser_ids),
   };
   return cmocka_run_group_tests_name ("tmpfs store", tests, NULL, NULL);
