@@ -445,6 +445,17 @@ fd_may_have_locked (uint64_t inode)
 }
 
 void
+fd_suspect_terminal (int fd)
+{
+  struct open_port *open_port = fd_get (fd);
+
+  if (!open_port)
+    return;
+  open_port->may_be_terminal = true;
+  open_port_put (open_port);
+}
+
+void
 fd_forget_terminals (void)
 {
   posix_lock (&fd_table.lock);

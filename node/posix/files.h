@@ -116,6 +116,8 @@ long fd_duplicate_from (int fd, int lowest, bool close_on_exec);
 /* Sets the close-on-exec flag to SET (0 or 1); a negative SET changes nothing.  Returns the flag or
    -EBADF.  */
 long fd_close_on_exec (int fd, int set);
+/* The next read of FD asks whether it is the controlling terminal.  */
+void fd_suspect_terminal (int fd);
 /* The process has another controlling terminal now, or none.  */
 void fd_forget_terminals (void);
 /* Closes FD, if it is open, but leaves the process's record locks and mq_notify alone.  */

@@ -83,6 +83,7 @@ socket_rights_install (struct msghdr *message, struct socket_rights *rights, boo
       fd = fd_install (rights->ports[installed], close_on_exec, 0);
       if (fd < 0)
         break; /* fd_install has dropped the right */
+      fd_suspect_terminal (fd);
       memcpy (CMSG_DATA (item) + installed * sizeof (int), &(int){ fd }, sizeof (int));
     }
   for (unsigned i = installed + (fd < 0); i < rights->count; i++)
