@@ -61,7 +61,7 @@ signal_timers_ring (void)
 }
 
 void
-signal_continue_process (void)
+signal_continue_process (uint64_t stamp)
 {
 }
 void

@@ -23,6 +23,7 @@ carried_put (int *ints, int nicer)
     .ignored = signals_ignored (),
     .pending = signal_state.pending | posix_self ()->pending_signals,
     .stamp = signal_state.stamp,
+    .continue_stamp = signal_state.continue_stamp,
     .names_only = fd_naming_only (),
     .spread_repeats = spread_repeats,
     .pid = posix_process.pid,
@@ -101,6 +102,7 @@ carried_take (const int *ints, unsigned count)
   signals_ignore (carried.ignored);
   signal_state.pending |= carried.pending;
   signal_state.stamp = carried.stamp;
+  signal_state.continue_stamp = carried.continue_stamp;
   fd_set_naming_only (&carried.names_only);
   spread_repeats = carried.spread_repeats;
   posix_process.pid = carried.pid;

@@ -19,11 +19,11 @@ struct carried
   struct itimerval timers[ITIMER_PROF + 1]; /* what is left of each */
   /* Signals, which the Hurd's numbers cannot name beyond 32.  */
   unsigned long blocked, ignored, pending;
-  uint64_t stamp;            /* see struct signal_state */
-  struct fd_bits names_only; /* the descriptors with O_PATH */
-  int spread_repeats, pid;   /* 0: not known */
-  int nice;                  /* a task on another node does not inherit its priority */
-  unsigned signal_count;     /* so many siginfo_t of pending signals follow */
+  uint64_t stamp, continue_stamp; /* see struct signal_state */
+  struct fd_bits names_only;      /* the descriptors with O_PATH */
+  int spread_repeats, pid;        /* 0: not known */
+  int nice;                       /* a task on another node does not inherit its priority */
+  unsigned signal_count;          /* so many siginfo_t of pending signals follow */
 };
 
 /* The length of exec's array of integers.  */

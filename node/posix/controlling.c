@@ -53,6 +53,19 @@ controlling_claim (mach_port_t terminal)
   return error;
 }
 
+void
+controlling_leave (void)
+{
+  mach_port_t leader;
+
+  if (sys_getsid (0) == sys_getpid () && proc_identity (posix_process.proc, &leader) == 0)
+    {
+      terminal_release (posix_process.ctty, leader, MACH_MSG_TYPE_COPY_SEND);
+      drop_port (leader);
+    }
+  controlling_set (MACH_PORT_NULL);
+}
+
 int
 controlling_open (int flags, mach_port_t *terminal)
 {

@@ -12,7 +12,6 @@
 #include <hurd/process_identity.h>
 #include <hurd/spread.h>
 #include <signal_message.h>
-#include <x86intrin.h>
 
 /* The longest waits for a process of another home node.  */
 enum {
@@ -72,7 +71,7 @@ note_result (int *result, int error)
    there were any.  Their results go into *RESULT.  */
 static bool
 send_to_new_members (const struct members *members, const struct members *known, bool to_all,
-                     const siginfo_t *info, const struct sending_terminal *terminal, int *result)
+                     const siginfo_t *info, int session, int *result)
 {
   const vm_size_t bytes = members->count * sizeof (struct posting);
   struct posting *postings = NULL;
@@ -91,12 +90,12 @@ send_to_new_members (const struct members *members, const struct members *known,
       if (postings)
         postings[count].pid = *pid;
       else
-        note_result (result, signal_send (*pid, info, terminal));
+        note_result (result, signal_send (*pid, info, session));
       count++;
     }
   if (postings)
     {
-      signal_send_together (postings, count, info, terminal);
+      signal_send_together (postings, count, info, session);
       for (unsigned i = 0; i < count; i++)
         note_result (result, postings[i].error);
       vm_deallocate (mach_task_self (), (vm_address_t)postings, bytes);
@@ -104,20 +103,28 @@ send_to_new_members (const struct members *members, const struct members *known,
   return count > 0;
 }
 
-/* Like send_to_group, but leaves the caller out.  *ME tells whether the signal is for it, too.
+static void
+give_stamp (siginfo_t *info)
+{
+  uint64_t stamp;
+
+  if (info->si_signo && proc_new_stamp (posix_process.proc, &stamp) == 0)
+    signal_set_stamp (info, stamp);
+}
+
+/* Sends INFO, which has a stamp, to each process of GROUP; 0 is the caller's.  With TO_ALL, sends it
+   to all processes but the caller and the servers instead.  Succeeds if one of them got the signal.
+   SESSION: see signal_is_allowed.  The caller gets the signal last.
 
    A member may fork before the signal reaches it, so the group is listed again.  A child that was
    forked afterwards has inherited the signal's stamp, and ignores the signal.  */
-static int
-send_to_others (int group, bool to_all, siginfo_t *info, const struct sending_terminal *terminal,
-                bool *me)
+static long
+send_to_group (int group, bool to_all, const siginfo_t *info, int session)
 {
   struct members known = { 0 };
   int result = HURD_ESRCH;
-  bool has_grown = true;
+  bool has_grown = true, me = false;
 
-  *me = false;
-  signal_set_stamp (info, __rdtsc ());
   for (int round = 0; has_grown && round < (info->si_signo ? GROUP_ROUNDS_MAX : 1); round++)
     {
       struct members now = { 0 };
@@ -125,54 +132,41 @@ send_to_others (int group, bool to_all, siginfo_t *info, const struct sending_te
                          : proc_getpgrppids (posix_process.proc, group, &now.pids, &now.count);
 
       if (error && round == 0)
-        return error;
+        return posix_error (error);
       if (error)
         break;
-      *me |= !to_all && is_member (&now, sys_getpid ())
-             && signal_is_allowed (terminal, sys_getpid ());
-      has_grown = send_to_new_members (&now, &known, to_all, info, terminal, &result);
+      me |= !to_all && is_member (&now, sys_getpid ())
+            && signal_is_allowed (session, sys_getpid ());
+      has_grown = send_to_new_members (&now, &known, to_all, info, session, &result);
       free_members (&known);
       known = now;
     }
   free_members (&known);
-  return result;
-}
-
-/* Sends INFO to each process of GROUP; 0 is the caller's.  With TO_ALL, sends it to all processes
-   but the caller and the servers instead.  Succeeds if one of them got the signal.  TERMINAL:
-   see signal_send.
-
-   The caller gets the signal last.  A shell may have seen the others stop by then, and have
-   continued the group.  */
-static long
-send_to_group (int group, bool to_all, siginfo_t *info, const struct sending_terminal *terminal)
-{
-  const unsigned continues = signal_state.continues;
-  bool me;
-  int error = send_to_others (group, to_all, info, terminal, &me);
-
   if (me && info->si_signo)
-    signal_post_late (info, continues);
-  return me ? 0 : posix_error (error);
+    signal_post (info);
+  return me ? 0 : posix_error (result);
 }
 
 bool
 process_stop_background (int signal, mach_port_t terminal)
 {
-  const unsigned continues = signal_state.continues;
-  const unsigned long mask = posix_self ()->blocked_signals;
   siginfo_t info = signal_info_from_self (signal);
 
-  /* No stop may come between the look and the signals.  The job would go on in the foreground, and
-     stop itself there.  */
-  signals_set_mask (mask | SIGNALS_STOPPING);
-  bool sends = terminal_is_in_background (terminal);
-  if (sends && continues == signal_state.continues)
-    send_to_others (0, false, &info, NULL, &(bool){ false });
-  signals_set_mask (mask);
-  if (sends)
-    signal_post_late (&info, continues);
-  return sends;
+  /* The SIGCONT of an `fg' that the look misses must get a larger stamp.  */
+  give_stamp (&info);
+  if (!terminal_is_in_background (terminal))
+    return false;
+  send_to_group (0, false, &info, 0);
+  return true;
+}
+
+/* Sends INFO to process PID, which is not the caller.  */
+static long
+send_to_process (int pid, siginfo_t *info, int session)
+{
+  if (info->si_signo == SIGCONT)
+    give_stamp (info);
+  return posix_error (signal_send (pid, info, session));
 }
 
 /* Sends SIGKILL to GROUP, as proc_kill_group defines it.  The caller may be a member, and then it
@@ -299,21 +293,22 @@ sys_kill (int pid, int signal)
   if (is_elsewhere (pid))
     return posix_error (signal_elsewhere (pid, &info));
   if (pid > 0)
-    return posix_error (signal_send (pid, &info, NULL));
+    return send_to_process (pid, &info, 0);
   if (signal == SIGKILL)
     return kill_group (-pid, &info);
-  return send_to_group (-pid, pid == -1, &info, NULL);
+  give_stamp (&info);
+  return send_to_group (-pid, pid == -1, &info, 0);
 }
 
 long
-posix_signal_from_terminal (int pid, int signal, int session, mach_port_t ctty)
+posix_signal_from_terminal (int pid, int signal, int session)
 {
-  const struct sending_terminal terminal = { session, ctty };
   siginfo_t info = { .si_signo = signal, .si_code = SI_KERNEL };
 
   if (pid > 0)
-    return posix_error (signal_send (pid, &info, &terminal));
-  return send_to_group (-pid, false, &info, &terminal);
+    return send_to_process (pid, &info, session);
+  give_stamp (&info);
+  return send_to_group (-pid, false, &info, session);
 }
 
 /* SI_CODE must be negative in a signal to another process: only kill and the kernel use the
@@ -326,6 +321,8 @@ sys_rt_sigqueueinfo (int pid, int signal, const siginfo_t *given)
   if (signal < 0 || signal > SIGNAL_MAX)
     return -EINVAL;
   info.si_signo = signal;
+  if (info.si_code >= 0)
+    signal_set_stamp (&info, 0);
   if (pid == sys_getpid ())
     return signal ? signal_post (&info) : 0;
   if (info.si_code >= 0)
@@ -333,7 +330,7 @@ sys_rt_sigqueueinfo (int pid, int signal, const siginfo_t *given)
   if (pid <= 0 || !posix_process.proc)
     return -ESRCH;
   return posix_error (is_elsewhere (pid) ? signal_elsewhere (pid, &info)
-                                         : signal_send (pid, &info, NULL));
+                                         : signal_send (pid, &info, 0));
 }
 
 long

@@ -221,9 +221,8 @@ long posix_file_extend (int fd, long end);
 
 /* ---- kill.c */
 /* For the server of a terminal: sends SIGNAL to process PID, or to process group -PID.  Only the
-   processes of SESSION get it.  They take it if CTTY belongs to their controlling terminal.  CTTY
-   stays the caller's.  */
-long posix_signal_from_terminal (int pid, int signal, int session, mach_port_t ctty);
+   processes of SESSION get it.  SESSION must not be 0.  */
+long posix_signal_from_terminal (int pid, int signal, int session);
 
 /* ---- entropy.c */
 /* Fills BUFFER with SIZE random bytes.  Without a good source they are distinct but not secret.

@@ -236,10 +236,9 @@ note_stamp (uint64_t stamp, int signal)
   signal_state.stamped = SIGNAL_BIT (signal);
 }
 
-/* Posts a signal.  The caller holds the lock of the thread list.  CONTINUES is NULL, or as in
-   signal_post_late.  */
+/* Posts a signal.  The caller holds the lock of the thread list.  */
 static long
-post_locked (const siginfo_t *info, struct posix_thread *target, const unsigned *continues)
+post_locked (const siginfo_t *info, struct posix_thread *target)
 {
   const unsigned long bit = SIGNAL_BIT (info->si_signo);
   const bool from_outside = posix_self ()->thread == signal_state.thread;
@@ -252,7 +251,7 @@ post_locked (const siginfo_t *info, struct posix_thread *target, const unsigned 
   if (stamp && stamp == signal_state.stamp)
     return 0; /* the parent had this signal before the fork */
   posix_lock (&signal_state.lock);
-  if (bit & SIGNALS_STOPPING && continues && *continues != signal_state.continues)
+  if (bit & SIGNALS_STOPPING && signal_is_overtaken (info, signal_state.continue_stamp))
     {
       posix_unlock (&signal_state.lock);
       return 0;
@@ -322,19 +321,10 @@ signal_post (const siginfo_t *info)
   long result;
 
   __tl_lock ();
-  result = post_locked (info, NULL, NULL);
+  result = post_locked (info, NULL);
   __tl_unlock ();
   signalfd_tell (SIGNAL_BIT (info->si_signo), 0);
   return result;
-}
-
-void
-signal_post_late (const siginfo_t *info, unsigned continues)
-{
-  __tl_lock ();
-  post_locked (info, NULL, &continues);
-  __tl_unlock ();
-  signalfd_tell (SIGNAL_BIT (info->si_signo), 0);
 }
 
 struct posix_thread *
@@ -384,7 +374,7 @@ signal_post_thread (int tid, const siginfo_t *info)
 
   __tl_lock ();
   target = signal_thread_of_tid (tid);
-  result = !target ? -ESRCH : info ? post_locked (info, target, NULL) : 0;
+  result = !target ? -ESRCH : info ? post_locked (info, target) : 0;
   pending = target ? target->pending_signals : 0;
   __tl_unlock ();
   if (info)
@@ -518,14 +508,15 @@ die_of_pending_signal (void)
 }
 
 void
-signal_continue_process (void)
+signal_continue_process (uint64_t stamp)
 {
   bool was_stopped;
 
   posix_lock (&signal_state.lock);
   signal_pending_forget (SIGNALS_STOPPING);
   signal_state.stop_is_taken = false;
-  signal_state.continues++;
+  if (stamp > signal_state.continue_stamp)
+    signal_state.continue_stamp = stamp;
   if (signal_state.stopped)
     {
       if (posix_process.proc)

@@ -71,14 +71,13 @@ report_silence (int pid, mach_port_t task, int signal)
   return 0;
 }
 
-/* Sends INFO's signal to the message port PORT, with a send-once right from REPLY.  The right PROOF
-   shows that the process must take it (see is_permitted in signal_thread.c).  HURD_EAGAIN: the port
-   has been full for LIMIT_MS.  */
+/* Sends INFO's signal to PORT, the message port of TASK, with a send-once right from REPLY.
+   HURD_EAGAIN: the port has been full for LIMIT_MS.  */
 static int
-post (mach_port_t port, mach_port_t proof, const siginfo_t *info, mach_port_t reply,
+post (mach_port_t port, mach_port_t task, const siginfo_t *info, mach_port_t reply,
       unsigned limit_ms)
 {
-  struct signal_message request = signal_message_make (port, proof, info);
+  struct signal_message request = signal_message_make (port, task, info);
   mach_msg_return_t result;
 
   request.head.msgh_bits |= MACH_MSGH_BITS (0, MACH_MSG_TYPE_MAKE_SEND_ONCE);
@@ -113,11 +112,11 @@ receive_answer (mach_port_t reply, mach_port_t *at)
   return result;
 }
 
-/* Sends INFO's signal to TASK, with PROOF as in post.  A message that waits in the port's queue of
-   a suspended process counts as success: the process takes it later.  A process that only is slow
-   may still execute a program, and then the signal has to be sent again.  */
+/* Sends INFO's signal to TASK.  A message that waits in the port's queue of a suspended process
+   counts as success: the process takes it later.  A process that only is slow may still execute a
+   program, and then the signal has to be sent again.  */
 static int
-post_to_message_port (int pid, mach_port_t task, mach_port_t proof, const siginfo_t *info)
+post_to_message_port (int pid, mach_port_t task, const siginfo_t *info)
 {
   mach_port_t port, reply, at;
   int error, looks = 0;
@@ -130,7 +129,7 @@ post_to_message_port (int pid, mach_port_t task, mach_port_t proof, const siginf
   if (error) /* EAGAIN: a stop or SIGCONT waits, mostly for the end of an exec */
     return error == HURD_EAGAIN && !signal_can_be_kept (info) ? HURD_EBUSY : error;
   reply = mig_get_reply_port ();
-  error = post (port, proof, info, reply, ANSWER_LOOK_MS);
+  error = post (port, task, info, reply, ANSWER_LOOK_MS);
   if (error == 0)
     do
       error = receive_answer (reply, &at);
@@ -172,12 +171,11 @@ leave_to_server (int pid, const siginfo_t *info, int error)
 }
 
 bool
-signal_is_allowed (const struct sending_terminal *terminal, int pid)
+signal_is_allowed (int session, int pid)
 {
-  int session;
+  int own;
 
-  return !terminal
-         || (proc_getsid (posix_process.proc, pid, &session) == 0 && session == terminal->session);
+  return session == 0 || (proc_getsid (posix_process.proc, pid, &own) == 0 && own == session);
 }
 
 struct tries
@@ -203,13 +201,13 @@ must_give_up (int error, struct tries *tries)
 /* The process may be executing a program: its new task does not get the messages of the old one.
    So if the old task refuses the signal or dies without an answer, the signal is sent again.  */
 int
-signal_send (int pid, const siginfo_t *info, const struct sending_terminal *terminal)
+signal_send (int pid, const siginfo_t *info, int session)
 {
   mach_port_t task, before = MACH_PORT_NULL;
   int error = 0, waits = 0;
   struct tries tries = { 0 };
 
-  if (!signal_is_allowed (terminal, pid))
+  if (!signal_is_allowed (session, pid))
     return HURD_EPERM;
   if (info->si_signo == SIGKILL)
     return proc_kill (posix_process.proc, pid);
@@ -236,9 +234,7 @@ signal_send (int pid, const siginfo_t *info, const struct sending_terminal *term
         break;
       drop_port (before);
       before = task;
-      error = info->si_signo
-                  ? post_to_message_port (pid, task, terminal ? terminal->ctty : task, info)
-                  : 0;
+      error = info->si_signo ? post_to_message_port (pid, task, info) : 0;
       if (must_give_up (error, &tries))
         error = HURD_EAGAIN;
       if (error == HURD_EBUSY && !signal_can_be_kept (info) && waits++ < EXEC_WAITS_MAX)
@@ -269,11 +265,10 @@ signal_send (int pid, const siginfo_t *info, const struct sending_terminal *term
 /* Sends INFO to the process of POSTING if that needs no wait.  The answer comes to the set
    REPLIES.  */
 static int
-begin_posting (struct posting *posting, mach_port_t replies, const siginfo_t *info,
-               const struct sending_terminal *terminal)
+begin_posting (struct posting *posting, mach_port_t replies, const siginfo_t *info, int session)
 {
   mach_port_t port;
-  int error = signal_is_allowed (terminal, posting->pid)
+  int error = signal_is_allowed (session, posting->pid)
                   ? proc_signal_ports (posix_process.proc, posting->pid, &posting->task, &port)
                   : HURD_EPERM;
 
@@ -283,7 +278,7 @@ begin_posting (struct posting *posting, mach_port_t replies, const siginfo_t *in
   error = replies == MACH_PORT_NULL
                   || mach_port_move_member (mach_task_self (), posting->reply, replies)
               ? HURD_ENOMEM
-              : post (port, terminal ? terminal->ctty : posting->task, info, posting->reply, 0);
+              : post (port, posting->task, info, posting->reply, 0);
   drop_port (port);
   return error;
 }
@@ -298,8 +293,7 @@ needs_order (int signal)
 
 /* Sends INFO again if POSTING has failed.  THROUGH_SERVER: by the process server, if it can.  */
 static void
-repeat_posting (struct posting *posting, const siginfo_t *info,
-                const struct sending_terminal *terminal, bool through_server)
+repeat_posting (struct posting *posting, const siginfo_t *info, int session, bool through_server)
 {
   bool has_died = is_answer_of_the_dead (posting->error);
   int error = has_died ? HURD_EAGAIN : posting->error;
@@ -310,15 +304,14 @@ repeat_posting (struct posting *posting, const siginfo_t *info,
   posting->error
       = through_server && signal_can_be_kept (info) && (error == HURD_EAGAIN || error == HURD_EBUSY)
             ? leave_to_server (posting->pid, info, error)
-            : signal_send (posting->pid, info, terminal);
+            : signal_send (posting->pid, info, session);
   if (has_died && posting->error == HURD_ESRCH)
     posting->error = 0; /* the signal may have ended the process */
 }
 
 /* Drops the rights of POSTING, which has ended with ERROR.  */
 static void
-end_posting (struct posting *posting, int error, const siginfo_t *info,
-             const struct sending_terminal *terminal)
+end_posting (struct posting *posting, int error, const siginfo_t *info, int session)
 {
   posting->error = error;
   if (posting->reply != MACH_PORT_NULL)
@@ -326,7 +319,7 @@ end_posting (struct posting *posting, int error, const siginfo_t *info,
   posting->reply = MACH_PORT_NULL;
   drop_port (posting->task);
   if (needs_order (info->si_signo))
-    repeat_posting (posting, info, terminal, true);
+    repeat_posting (posting, info, session, true);
 }
 
 /* Returns the error of a posting that has got ANSWER.  Any refusal counts as "not now".  The
@@ -342,7 +335,7 @@ error_of_answer (int answer)
    to get one before UNTIL_NS.  Returns whether any still waits.  */
 static bool
 await_postings (struct posting *postings, unsigned count, mach_port_t replies, long until_ns,
-                const siginfo_t *info, const struct sending_terminal *terminal)
+                const siginfo_t *info, int session)
 {
   mach_port_t at;
   int answer = receive_answer (replies, &at);
@@ -352,18 +345,17 @@ await_postings (struct posting *postings, unsigned count, mach_port_t replies, l
     if (each->reply == MACH_PORT_NULL)
       continue;
     else if (each->reply == at)
-      end_posting (each, error_of_answer (answer), info, terminal);
+      end_posting (each, error_of_answer (answer), info, session);
     else if (at == MACH_PORT_NULL
              && (posix_monotonic_ns () > until_ns || !may_answer_soon (each->pid, each->task)))
-      end_posting (each, report_silence (each->pid, each->task, info->si_signo), info, terminal);
+      end_posting (each, report_silence (each->pid, each->task, info->si_signo), info, session);
     else
       waits = true;
   return waits;
 }
 
 void
-signal_send_together (struct posting *postings, unsigned count, const siginfo_t *info,
-                      const struct sending_terminal *terminal)
+signal_send_together (struct posting *postings, unsigned count, const siginfo_t *info, int session)
 {
   mach_port_t replies = MACH_PORT_NULL;
   bool waits = false;
@@ -371,20 +363,20 @@ signal_send_together (struct posting *postings, unsigned count, const siginfo_t 
   mach_port_allocate (mach_task_self (), MACH_PORT_RIGHT_PORT_SET, &replies);
   for (struct posting *each = postings; each < postings + count; each++)
     {
-      int error = begin_posting (each, replies, info, terminal);
+      int error = begin_posting (each, replies, info, session);
 
       waits |= error == 0;
       if (error)
-        end_posting (each, error, info, terminal);
+        end_posting (each, error, info, session);
     }
   long sent_ns = posix_monotonic_ns ();
   long until_ns = sent_ns + ANSWER_LOOKS_MAX * ANSWER_LOOK_MS * NS_PER_MS;
   while (waits)
-    waits = await_postings (postings, count, replies, until_ns, info, terminal);
+    waits = await_postings (postings, count, replies, until_ns, info, session);
   if (replies != MACH_PORT_NULL)
     mach_port_destroy (mach_task_self (), replies);
   for (struct posting *each = postings; each < postings + count; each++)
     if (each->error)
-      repeat_posting (each, info, terminal,
+      repeat_posting (each, info, session,
                       posix_monotonic_ns () > sent_ns + PORT_LIMIT_MS * NS_PER_MS);
 }

@@ -7,21 +7,13 @@
 #include <signal.h>
 #include <stdbool.h>
 
-/* A terminal that sends a signal.  */
-struct sending_terminal
-{
-  int session;
-  mach_port_t ctty; /* proves to a process that the signal comes from its terminal */
-};
+/* Tells whether the terminal of SESSION may signal process PID.  SESSION 0 means that the caller
+   signals for itself.  */
+bool signal_is_allowed (int session, int pid);
 
-/* Tells whether TERMINAL, which may be null, may signal process PID.  The process server sends a
-   kept signal with a proof that every process believes.  So the check of the receiver is not
-   enough.  */
-bool signal_is_allowed (const struct sending_terminal *terminal, int pid);
-
-/* Sends INFO to process PID.  TERMINAL is null if the caller sends it for itself.  The call waits
-   some seconds for a process that does not answer.  */
-int signal_send (int pid, const siginfo_t *info, const struct sending_terminal *terminal);
+/* Sends INFO to process PID.  SESSION: see signal_is_allowed.  The call waits some seconds for a
+   process that does not answer.  */
+int signal_send (int pid, const siginfo_t *info, int session);
 
 /* A signal on its way to one of several processes.  The caller sets PID, and zeroes the rest.  */
 struct posting
@@ -35,6 +27,6 @@ struct posting
 /* Sends INFO to COUNT processes, as signal_send does to one.  All that are ready get the signal
    before the call waits for any.  The signal is neither 0 nor SIGKILL.  */
 void signal_send_together (struct posting *postings, unsigned count, const siginfo_t *info,
-                           const struct sending_terminal *terminal);
+                           int session);
 
 #endif

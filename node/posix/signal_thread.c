@@ -70,7 +70,7 @@ signal_thread_wake (void)
 /* ---- msg.defs */
 
 /* Tells whether the sender may send SIGNAL.  A sender that has this process's task port may send
-   any.  The controlling terminal may send those of a terminal.  */
+   any.  */
 static bool
 is_permitted (int signal, mach_port_t reference)
 {
@@ -78,11 +78,7 @@ is_permitted (int signal, mach_port_t reference)
     return true;
   if (signal == SIGKILL && posix_process.vforked != MACH_PORT_NULL)
     return port_is_dead (posix_process.vforked); /* the process server tells of that death */
-  if (signal == SIGIO || signal == SIGURG)
-    return true;
-  return MACH_PORT_VALID (reference) && reference == posix_process.ctty
-         && (signal == SIGINT || signal == SIGQUIT || signal == SIGTSTP || signal == SIGHUP
-             || signal == SIGCONT || signal == SIGWINCH);
+  return signal == SIGIO || signal == SIGURG;
 }
 
 /* If SIGCHLD is ignored, children that end leave no status behind.  */
@@ -115,7 +111,7 @@ arrived (const siginfo_t *info)
     forget_children ();
   if (info->si_signo == SIGCONT)
     {
-      signal_continue_process ();
+      signal_continue_process (signal_stamp (info));
       if (__atomic_exchange_n (&signal_state.stop_waits, false, __ATOMIC_SEQ_CST))
         return HURD_EBUSY; /* the refusal sends SIGCONT after that stop */
     }

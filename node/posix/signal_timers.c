@@ -165,7 +165,7 @@ signal_timers_ring (void)
       thread = timer->event.notify == SIGEV_THREAD_ID ? timer->event.thread : 0;
       posix_unlock (&signal_state.lock);
       if (due && info.si_signo == SIGCONT)
-        signal_continue_process ();
+        signal_continue_process (0);
       if (due && armed > (timer->next_ns != 0)) /* another timer may be due, too */
         signal_batch_begin ();
       if (due && thread)

@@ -63,7 +63,6 @@ struct signal_state
   int execs;                 /* threads that execute a program: this task may end at any moment */
   int last_serial;           /* for proc_took_signals; 0: there is nothing to tell */
   bool stop_is_taken;        /* a thread has taken a stop signal since the last SIGCONT */
-  unsigned continues;        /* counts the SIGCONTs that have arrived */
   bool stop_waits;           /* a stop was refused or an exec carries it, so it will come again */
   volatile int common_locks; /* locks that this process has: it is not stopped meanwhile */
   mach_port_t port_set;      /* the signal thread receives from all its ports */
@@ -74,6 +73,7 @@ struct signal_state
      and exec hand the stamp on.  */
   uint64_t stamp;
   unsigned long stamped;
+  uint64_t continue_stamp; /* of the latest SIGCONT; it is handed on, too */
 };
 extern struct signal_state signal_state;
 
@@ -86,9 +86,6 @@ enum signal_posted {
 /* Posts INFO's signal for the process.  Any thread may call this.  Does not return if the signal
    ends the process.  Returns 0 or -EAGAIN; during an exec the signal thread gets -EBUSY.  */
 long signal_post (const siginfo_t *info);
-/* Like signal_post, but drops a stop signal that a SIGCONT has overtaken.  CONTINUES is the value
-   of signal_state.continues from before the signal was sent.  */
-void signal_post_late (const siginfo_t *info, unsigned continues);
 /* Posts INFO's signal for the thread TID of this process.  If INFO is NULL, only looks for the
    thread.  Returns 0, -EAGAIN, or -ESRCH if there is no such thread.  */
 long signal_post_thread (int tid, const siginfo_t *info);
@@ -116,9 +113,10 @@ struct posix_thread *signal_thread_of_port (mach_port_t thread);
 int signal_ending_vforked (void);
 /* Ends the process as if killed by SIGNAL.  */
 void signal_die (int signal) __attribute__ ((noreturn));
-/* Stop and continue all threads but the caller, which is the signal thread.  */
+/* Stop and continue all threads but the caller, which is the signal thread.  STAMP is that of
+   SIGCONT, or 0.  */
 void signal_stop_process (int signal);
-void signal_continue_process (void);
+void signal_continue_process (uint64_t stamp);
 /* Keeps threads from interrupting each other, before the task ends.  The kernel could not end it
    in the middle of that (mach/empty_task.h).  */
 void signal_hold_kicks (void);

@@ -371,7 +371,7 @@ control (mach_port_t port, unsigned long request, void *argument)
     case TIOCNOTTY:
       if (!controlling_is (port))
         return HURD_ENOTTY;
-      controlling_set (MACH_PORT_NULL);
+      controlling_leave ();
       return 0;
     case TIOCPKT:
       return tioctl_tiocpkt (port, *(int *)argument);

@@ -135,6 +135,8 @@ S_proc_mark_stop (mach_port_t port, int signal, int sigcode)
   process->sigcode = sigcode;
   process->change_reported = false;
   process_changed (process);
+  if (signal != HURD_SIGSTOP) /* the group's last carer may have ended since the process looked */
+    orphans_hang_up (process->pgrp);
   return 0;
 }
 

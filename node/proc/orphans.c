@@ -2,6 +2,7 @@
 /* Orphaned process groups: nobody outside the group, in its session, can continue its stopped
    processes.  */
 #include "process.h"
+#include <signal_message.h>
 
 /* Tells whether PARENT can care for the group of CHILD.  */
 static bool
@@ -20,9 +21,8 @@ group_is_orphaned (pid_t group)
   return true;
 }
 
-/* Sends SIGHUP and SIGCONT to GROUP if it is orphaned and has a stopped process.  */
-static void
-end_orphans (pid_t group)
+void
+orphans_hang_up (pid_t group)
 {
   static const int signals[] = { SIGHUP, SIGCONT };
   bool stopped = false;
@@ -32,17 +32,22 @@ end_orphans (pid_t group)
   if (!stopped || !group_is_orphaned (group))
     return;
   for (int i = 0; i < 2; i++)
-    for (struct process *p = proc_server.processes; p; p = p->next)
-      if (p->pgrp == group && p->life != LIFE_ZOMBIE)
-        post_signal (p, &(siginfo_t){ .si_signo = signals[i], .si_code = SI_KERNEL });
+    {
+      siginfo_t info = { .si_signo = signals[i], .si_code = SI_KERNEL };
+
+      signal_set_stamp (&info, ++proc_server.last_stamp);
+      for (struct process *p = proc_server.processes; p; p = p->next)
+        if (p->pgrp == group && p->life != LIFE_ZOMBIE)
+          post_signal (p, &info);
+    }
 }
 
 void
 orphans_of (const struct process *ended)
 {
   if (cares_for (ended->parent, ended))
-    end_orphans (ended->pgrp);
+    orphans_hang_up (ended->pgrp);
   for (const struct process *child = proc_server.processes; child; child = child->next)
     if (child->parent == ended && child->life != LIFE_ZOMBIE && cares_for (ended, child))
-      end_orphans (child->pgrp);
+      orphans_hang_up (child->pgrp);
 }

@@ -2,6 +2,7 @@
 #include "process.h"
 #include <limits.h>
 #include <signal_message.h>
+#include <sys/param.h>
 #include "process_identity_server.h"
 
 #define STOP_SIGNALS (1u << SIGSTOP | 1u << SIGTSTP | 1u << SIGTTIN | 1u << SIGTTOU)
@@ -108,6 +109,10 @@ post_signal (struct process *process, const siginfo_t *info)
   /* A stamp can make the process ignore the signal, and with it one that is merged into it.  */
   uint64_t stamp = process->unsent_signals & bit ? 0 : signal_stamp (info);
 
+  if (bit & STOP_SIGNALS && signal_is_overtaken (info, process->continue_stamp))
+    return;
+  if (info->si_signo == SIGCONT)
+    process->continue_stamp = MAX (process->continue_stamp, signal_stamp (info));
   /* The order of unsent signals is not kept, so the later one of a stop and SIGCONT counts.  */
   if (info->si_signo == SIGCONT)
     replaced |= STOP_SIGNALS;
@@ -148,6 +153,13 @@ S_proc_keep_signal (mach_port_t port, pid_t pid, int refused, int signal, int co
   if (refused)
     process->refused_signals |= 1u << signal;
   post_signal (process, &info);
+  return 0;
+}
+
+kern_return_t
+S_proc_new_stamp (mach_port_t port, uint64_t *stamp)
+{
+  *stamp = ++proc_server.last_stamp;
   return 0;
 }
 

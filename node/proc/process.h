@@ -75,6 +75,7 @@ struct process
   unsigned refused_signals; /* of these: they wait for the end of the exec */
   unsigned sent_signals; /* bit N: the task has not confirmed signal N, so an exec would lose it */
   int last_serial;       /* of the signals that were sent to the process; see signal_message.h */
+  uint64_t continue_stamp; /* of the latest SIGCONT that went through this server */
   struct unsent_signal
   {
     int code, sender, user, status;
@@ -124,6 +125,7 @@ struct proc_server
   pid_t last_pid;       /* without the node's part */
   int node;             /* the number of this node in its cluster, or 0 */
   int64_t next_look_ms; /* see machine_give_up */
+  uint64_t last_stamp;  /* see proc_new_stamp */
   bool signals_wait;    /* some process may have unsent signals */
 };
 extern struct proc_server proc_server;
@@ -260,6 +262,8 @@ bool group_is_orphaned (pid_t group);
 /* ENDED has ended, and still has its parent and children.  Stopped processes that nobody can
    continue now get SIGHUP and SIGCONT.  */
 void orphans_of (const struct process *ended);
+/* Sends SIGHUP and SIGCONT to GROUP if it is orphaned and has a stopped process.  */
+void orphans_hang_up (pid_t group);
 
 /* ---- wait.c */
 /* Answers the requests that wait for a change of PARENT's children.  */

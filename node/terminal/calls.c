@@ -485,6 +485,17 @@ S_terminal_claim (io_t port, mach_port_t leader, pid_t pid, mach_port_t *ctty,
 }
 
 kern_return_t
+S_terminal_release (mach_port_t ctty, mach_port_t leader)
+{
+  const struct session *session = session_of (ctty);
+  if (!session || session->leader != leader)
+    return HURD_EPERM;
+  session_signal (session->terminal, HURD_SIGCONT);
+  session_end (session->terminal, false);
+  return mach_port_deallocate (mach_task_self (), leader);
+}
+
+kern_return_t
 S_terminal_get_session (io_t port, pid_t *session)
 {
   struct open *open;

@@ -143,7 +143,7 @@ void parked_ask_again (struct terminal *terminal);
 long parked_expire (void);
 
 /* ---- session.c: the session that a terminal controls.  Its processes have a right to `ctty'.
-   That right opens the terminal as /dev/tty, and proves that a signal is the terminal's.  */
+   That right opens the terminal as /dev/tty.  */
 struct session
 {
   struct session *next;      /* in the list of session.c; when it is over, in that of signals.c */

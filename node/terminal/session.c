@@ -43,12 +43,11 @@ sessions_leader_died (mach_port_t leader)
 static void
 free_ctty (mach_port_t ctty)
 {
-  mach_port_deallocate (mach_task_self (), ctty);
   mach_port_mod_refs (mach_task_self (), ctty, MACH_PORT_RIGHT_RECEIVE, -1);
 }
 
-/* Makes the session's port, with a send right for signals.  The notice of LEADER's death goes to
-   the control port, because it carries a reference that must not be lost with a session.  */
+/* Makes the session's port.  The notice of LEADER's death goes to the control port, because it
+   carries a reference that must not be lost with a session.  */
 static kern_return_t
 make_ctty (mach_port_t leader, mach_port_t *ctty)
 {
@@ -56,7 +55,6 @@ make_ctty (mach_port_t leader, mach_port_t *ctty)
   kern_return_t error = make_port (ctty);
   if (error)
     return error;
-  mach_port_insert_right (task, *ctty, *ctty, MACH_MSG_TYPE_MAKE_SEND);
   error = mach_port_request_notification (task, leader, MACH_NOTIFY_DEAD_NAME, 0, server.control,
                                           MACH_MSG_TYPE_MAKE_SEND_ONCE, &old);
   if (error)

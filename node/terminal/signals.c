@@ -66,8 +66,7 @@ send_signals (void *context)
   while ((signal = take (session, &target)))
     {
       pthread_mutex_unlock (&mutex);
-      posix_signal_from_terminal (target, hurd_signal_to_musl (signal), session->leader_pid,
-                                  session->ctty);
+      posix_signal_from_terminal (target, hurd_signal_to_musl (signal), session->leader_pid);
       pthread_mutex_lock (&mutex);
     }
   session->is_sending = false;

@@ -8,6 +8,6 @@
 #define POSIX_LIBC_VERSION_H
 
 #define LIBC_MARK 0x0f, 0x1f, 0x84, 0x00, 0x44, 0x72, 0x76 /* nopl, and "Drv" */
-#define LIBC_VERSION 6 /* raise it when a change of the servers breaks older programs */
+#define LIBC_VERSION 7 /* raise it when a change of the servers breaks older programs */
 
 #endif

@@ -46,8 +46,11 @@ signal_can_be_kept (const siginfo_t *info)
   return info->si_signo < SIGNAL_STANDARD_END && info->si_code >= 0;
 }
 
-/* A stamp tells one signal to a group from all others.  It lies in the unused end of the siginfo;
-   other signals have 0 there.  */
+/* A stamp tells one signal to a group from all others.  It lies in the unused end of the siginfo.
+   SIGCONT to one process has a stamp too, and other signals have 0 there.
+
+   A group's stop reaches the members one by one, so a later SIGCONT can overtake it.  Stamps grow
+   with time, and a process drops a stop whose stamp is less than that of its last SIGCONT.  */
 static inline void
 signal_set_stamp (siginfo_t *info, uint64_t stamp)
 {
@@ -61,6 +64,13 @@ signal_stamp (const siginfo_t *info)
 
   memcpy (&stamp, (const char *)(info + 1) - sizeof stamp, sizeof stamp);
   return info->si_code >= 0 ? stamp : 0; /* with a negative code, a program wrote the siginfo */
+}
+
+/* Tells whether the stop in INFO is older than the SIGCONT with CONTINUE_STAMP.  */
+static inline bool
+signal_is_overtaken (const siginfo_t *info, uint64_t continue_stamp)
+{
+  return signal_stamp (info) != 0 && signal_stamp (info) < continue_stamp;
 }
 
 /* Returns the message that sends INFO to PORT, the message port of TASK.  Both rights stay the
