@@ -142,6 +142,15 @@ count_block (struct slab *slab, int change)
   slab->blocks += change;
 }
 
+uint64_t
+heap_free_holes (void)
+{
+  pthread_mutex_lock (&slabs.lock);
+  uint64_t bytes = slabs.hole_bytes - slabs.counted_hole_bytes;
+  pthread_mutex_unlock (&slabs.lock);
+  return bytes;
+}
+
 static void
 unlist (struct slab *slab)
 {

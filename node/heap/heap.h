@@ -20,6 +20,8 @@ extern struct heap heap;
 
 /* Returns the bytes that count against MAX and the reserve: all but the allowance.  */
 uint64_t heap_counted (void);
+/* Returns the bytes of the holes that take memory, but are not in `used`.  */
+uint64_t heap_free_holes (void);
 /* Returns the bytes that are left below MAX.  */
 uint64_t heap_room (void);
 /* Returns whether a block of BYTES would exceed MAX, and finds no hole that is counted already.  */

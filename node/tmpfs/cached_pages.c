@@ -46,7 +46,7 @@ sum_of (uint64_t (*bytes_of) (const struct user_pager_info *map))
 static bool
 exceeds_share (uint64_t cached)
 {
-  uint64_t all = server.size.memory_bytes / TMPFS_CACHED_PART, own = heap.used;
+  uint64_t all = server.size.memory_bytes / TMPFS_CACHED_PART, own = size_held_bytes ();
   return cached > all || cached > all / (1 + server_report_usage (own) / own);
 }
 

@@ -113,7 +113,7 @@ struct server
   {
     uint64_t memory_bytes;   /* heap_machine_bytes at the start; later results waver */
     uint64_t withheld_bytes; /* of bytes_max; heap.max is the rest */
-    uint64_t reported_bytes; /* heap.used at the last size_adjust */
+    uint64_t reported_bytes; /* size_held_bytes at the last size_adjust */
     uint64_t step_bytes;     /* a larger change needs another one */
   } size;
   uint32_t filesystem_id;
@@ -152,6 +152,9 @@ uint64_t server_report_usage (uint64_t bytes);
 
 /* ---- size.c.  The caller has the lock, and keeps it.  */
 
+/* Returns how much memory this disk takes.  That includes the holes and idle pages that its own
+   limit leaves out.  */
+uint64_t size_held_bytes (void);
 /* Sets heap.max to the part of --max-bytes that the machine has room for.  */
 void size_adjust (void);
 /* These call size_adjust if its last result may be too wrong.  */

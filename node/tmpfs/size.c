@@ -15,11 +15,20 @@ rest (uint64_t whole, uint64_t taken)
   return whole - MIN (whole, taken);
 }
 
+uint64_t
+size_held_bytes (void)
+{
+  const struct page_pool *pool = &server.store.pool;
+
+  return heap.used + heap_free_holes ()
+         + (pool->pages_idle - pool->pages_idle_counted) * TMPFS_PAGE_BYTES;
+}
+
 /* Returns how much this disk may hold now, on a machine with MEMORY bytes.  */
 static uint64_t
 possible_bytes (uint64_t memory)
 {
-  uint64_t others = server_report_usage (heap.used), spare = heap_spare_bytes ();
+  uint64_t others = server_report_usage (size_held_bytes ()), spare = heap_spare_bytes ();
   uint64_t sure = MAX (rest (memory / 2, others), server.size.step_bytes);
   /* A page of posix_fallocate counts as free memory until it is written.  */
   uint64_t unpromised = rest (memory / 4 * 3, others);
@@ -34,7 +43,7 @@ size_adjust (void)
   if (!memory)
     return;
   server.size.step_bytes = memory / TMPFS_SIZE_STEP_PART;
-  server.size.reported_bytes = heap.used;
+  server.size.reported_bytes = size_held_bytes ();
   /* The limit does not fall below the contents: the reserve above it must stay usable.  */
   uint64_t kept = MIN (heap_counted (), server.bytes_max - server.size.withheld_bytes);
   uint64_t possible = possible_bytes (memory);
@@ -60,8 +69,8 @@ size_before_write (size_t bytes)
 void
 size_after_change (void)
 {
-  uint64_t reported = server.size.reported_bytes;
+  uint64_t reported = server.size.reported_bytes, held = size_held_bytes ();
 
-  if (MAX (heap.used, reported) - MIN (heap.used, reported) > server.size.step_bytes)
+  if (MAX (held, reported) - MIN (held, reported) > server.size.step_bytes)
     size_adjust ();
 }
