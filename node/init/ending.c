@@ -45,9 +45,8 @@ only_waits_for_pages (mach_port_t task)
           unstopped++;
           without_stack += (info.flags & TH_FLAGS_SWAPPED) != 0;
         }
-      mach_port_deallocate (mach_task_self (), threads[i]);
     }
-  vm_deallocate (mach_task_self (), (vm_address_t)threads, count * sizeof *threads);
+  release_ports (threads, count);
   return unstopped > 0 && without_stack == unstopped;
 }
 

@@ -3,6 +3,7 @@
    a free page, and none would come.  */
 #include <pthread.h>
 #include <stdatomic.h>
+#include <sys/param.h>
 #include <time.h>
 #include <mach/gnumach.h>
 #include <mach/mach_host.h>
@@ -16,6 +17,12 @@ enum {
   LOOK_MS = 50,
   ABANDONED_MS = 5000, /* between two searches for abandoned tasks */
   PAUSE_MS = 300,      /* for the kernel to free what a program had */
+  /* The kernel cannot free changed pages that no pager takes.  So its cache no longer counts as
+     available when tasks have waited for STALL_MS, with less than STALL_PERCENT free.  */
+  STALL_MS = 3000,
+  STALL_PERCENT = 8,
+  STALL_LOOK_MS = 500, /* between two searches for a waiting task */
+  GUESS_MS = 3000,     /* after so much longer without a culprit, init guesses one */
   /* Tasks begin to wait when some 9 % of the memory are free.  */
   FEW_PERCENT = 16,
   /* If programs have less than this, files use the memory.  The kernel frees their pages
@@ -61,11 +68,12 @@ static vm_size_t memory_bytes; /* of the machine, with those that the kernel use
 
 static struct
 {
-  bool few_are_free, last_are_free;
-  vm_size_t missing;  /* bytes by which the available memory is below LAST_PERCENT */
-  bool none_is_large; /* end_large has found no program to end */
-  vm_size_t kernel;   /* bytes that the kernel uses itself */
-  vm_size_t usual;    /* the same without a sudden growth */
+  bool few_are_free, last_are_free, may_stall;
+  vm_size_t missing;   /* bytes by which the available memory is below LAST_PERCENT */
+  bool none_is_large;  /* end_large has found no program to end */
+  unsigned stalled_ms; /* tasks have waited at least so long for a page */
+  vm_size_t kernel;    /* bytes that the kernel uses itself */
+  vm_size_t usual;     /* the same without a sudden growth */
 } memory;
 
 static void
@@ -78,8 +86,10 @@ look_at_memory (void)
   if (vm_statistics (mach_task_self (), &now))
     return;
   memory.few_are_free = (vm_size_t)now.free_count * vm_page_size / FEW_PERCENT < memory_bytes / 100;
+  memory.may_stall = (vm_size_t)now.free_count * vm_page_size / STALL_PERCENT < memory_bytes / 100;
   if (memory.few_are_free && !vm_cache_statistics (mach_task_self (), &files))
-    available = ((vm_size_t)now.free_count + files.cache_count) * vm_page_size;
+    available = ((vm_size_t)now.free_count + (memory.stalled_ms < STALL_MS ? files.cache_count : 0))
+                * vm_page_size;
   memory.last_are_free = available < last;
   memory.missing = memory.last_are_free ? last - available : 0;
   memory.kernel
@@ -378,6 +388,26 @@ end_measured (const mach_port_t *tasks, unsigned count, vm_size_t *bytes, vm_siz
   return n > 0;
 }
 
+static vm_size_t
+touched_unless_important (mach_port_t task)
+{
+  return is_important (task) ? 0 : usage_touched_bytes (task);
+}
+
+/* Ends the program that has touched most memory in its life.  Memory can lie where no measure finds
+   it, such as in a port that is on its way to another task.  */
+static bool
+end_likeliest (const mach_port_t *tasks, unsigned count, unsigned most)
+{
+  static vm_size_t bytes[LOOKED_AT_MAX];
+
+  if (measure (tasks, count, touched_unless_important, bytes) == 0)
+    return false;
+  end_task (tasks[choose (tasks, count, bytes)]);
+  report ("very little memory is left; ended the program that has touched most of it");
+  return true;
+}
+
 /* Ends the largest programs, as long as programs use much of the memory, or of the kernel's.  MOST
    is for end_measured.  Returns whether it ended any.  */
 static bool
@@ -392,8 +422,9 @@ end_largest (const mach_port_t *tasks, unsigned count, unsigned most)
     {
       much = memory_bytes / 100 * KERNEL_PERCENT;
       sum = message_bytes (tasks, count);
-      if (sum > much)
-        sum = measure_messages (tasks, count, bytes);
+      if (sum > much && (sum = measure_messages (tasks, count, bytes)) == 0 && memory.last_are_free
+          && memory.none_is_large)
+        return end_likeliest (tasks, count, most);
       if (sum <= much && looks++ % LOOKS_PER_COUNT == 0)
         {
           if (end_empty (tasks, count, most))
@@ -454,7 +485,31 @@ look_at_tasks (bool (*end) (const mach_port_t *tasks, unsigned count, unsigned m
   bool any = end (tasks, count < LOOKED_AT_MAX ? count : LOOKED_AT_MAX, most);
 
   release_ports (tasks, count);
+  if (any) /* its memory may be enough */
+    memory.stalled_ms = MIN (memory.stalled_ms, STALL_MS);
   return any;
+}
+
+/* The first task is the kernel's.  */
+static bool
+some_task_waits (void)
+{
+  mach_port_t *tasks;
+  mach_msg_type_number_t count = all_tasks (&tasks), i = 1;
+
+  while (i < count && !usage_may_wait_for_page (tasks[i]))
+    i++;
+  release_ports (tasks, count);
+  return i < count;
+}
+
+/* Called once for each look.  */
+static void
+time_stall (void)
+{
+  memory.stalled_ms = memory.may_stall ? memory.stalled_ms + LOOK_MS : 0;
+  if (memory.may_stall && memory.stalled_ms % STALL_LOOK_MS == 0 && !some_task_waits ())
+    memory.stalled_ms = 0;
 }
 
 /* Programs that start others without end make more than one in each pause.  So twice as many are
@@ -471,6 +526,7 @@ watch (void *unused)
     {
       pause_ms (LOOK_MS);
       look_at_memory ();
+      time_stall ();
       if (!memory.few_are_free)
         {
           count = 1;
@@ -479,6 +535,11 @@ watch (void *unused)
           if (++calm_looks % (ABANDONED_MS / LOOK_MS) == 0)
             end_abandoned_tasks ();
           turns_step (&turns);
+        }
+      else if (memory.stalled_ms >= STALL_MS + GUESS_MS)
+        {
+          look_at_tasks (end_likeliest, 1);
+          memory.stalled_ms = STALL_MS;
         }
       else if (memory.kernel - memory.usual > memory_bytes / 100 * SUDDEN_PERCENT
                && look_at_tasks (end_busiest, 1))

@@ -2,6 +2,7 @@
 /* Asks the kernel how much a task uses.  */
 #include <sys/param.h>
 #include <mach_debug/mach_debug.h>
+#include "init.h"
 #include "usage.h"
 #include "mach/drop_port.h"
 #include "mach/name_port.h"
@@ -23,9 +24,8 @@ usage_resident_bytes (mach_port_t task)
              : 0;
 }
 
-/* Returns how much new memory TASK has touched in its life.  */
-static vm_size_t
-touched_bytes (mach_port_t task)
+vm_size_t
+usage_touched_bytes (mach_port_t task)
 {
   struct task_events_info events;
   mach_msg_type_number_t count = TASK_EVENTS_INFO_COUNT;
@@ -40,7 +40,7 @@ usage_possible_bytes (mach_port_t task)
 {
   struct task_basic_info info;
   mach_msg_type_number_t count = TASK_BASIC_INFO_COUNT;
-  vm_size_t touched = touched_bytes (task);
+  vm_size_t touched = usage_touched_bytes (task);
 
   if (task_info (task, TASK_BASIC_INFO, (task_info_t)&info, &count) != KERN_SUCCESS)
     return 0;
@@ -113,10 +113,30 @@ usage_threads (mach_port_t task)
 
   if (task_threads (task, &threads, &count) != KERN_SUCCESS)
     return 1;
-  for (mach_msg_type_number_t i = 0; i < count; i++)
-    mach_port_deallocate (mach_task_self (), threads[i]);
-  vm_deallocate (mach_task_self (), (vm_address_t)threads, count * sizeof *threads);
+  release_ports (threads, count);
   return count;
+}
+
+bool
+usage_may_wait_for_page (mach_port_t task)
+{
+  thread_array_t threads = NULL;
+  mach_msg_type_number_t count = 0;
+  bool waits = false;
+
+  if (task_threads (task, &threads, &count) != KERN_SUCCESS)
+    return false;
+  for (mach_msg_type_number_t i = 0; i < count && !waits; i++)
+    {
+      struct thread_basic_info info;
+      mach_msg_type_number_t size = THREAD_BASIC_INFO_COUNT;
+
+      waits
+          = thread_info (threads[i], THREAD_BASIC_INFO, (thread_info_t)&info, &size) == KERN_SUCCESS
+            && info.run_state == TH_STATE_UNINTERRUPTIBLE;
+    }
+  release_ports (threads, count);
+  return waits;
 }
 
 vm_size_t

@@ -14,6 +14,9 @@
    its search for free ones, also those that it must keep.  This size is then 0 for every task.  */
 vm_size_t usage_resident_bytes (mach_port_t task);
 
+/* Returns how much new memory TASK has touched in its life.  */
+vm_size_t usage_touched_bytes (mach_port_t task);
+
 /* Returns a quick estimate of TASK's memory, which also holds after such a search.  It is too high
    for a task that has lived long.  */
 vm_size_t usage_possible_bytes (mach_port_t task);
@@ -28,6 +31,9 @@ bool usage_has_many_mappings (mach_port_t task);
 
 /* Returns how many threads TASK has; 1 if the kernel does not tell.  */
 unsigned usage_threads (mach_port_t task);
+
+/* Returns whether a thread of TASK waits as for a free page, so that nothing can interrupt it.  */
+bool usage_may_wait_for_page (mach_port_t task);
 
 /* Returns how many messages wait for TASK.  Stores in *PORTS how many port rights it has, or
    USAGE_COUNTLESS if the kernel cannot list them.  */

@@ -2,9 +2,11 @@
 /* A program takes memory that its size does not show: in the kernel, in messages or in a server.
    It is ended, and the others go on.  */
 #define _GNU_SOURCE
+#include <stdlib.h>
 #include <string.h>
 #include "hoard.h"
 #include "shortage.h"
+#include "tasks.h"
 
 enum {
   REQUEST_BYTES = 32 << 20,
@@ -14,7 +16,11 @@ enum {
   GIFT_BYTES = 4 << 20,
   WIDE_BYTES = 1 << 30,
   SHARERS = 12,
-  SHARED_BYTES = 8 << 20
+  SHARED_BYTES = 8 << 20,
+  IDLE_DISKS = 28,
+  IDLE_ROWS = 64,
+  IDLE_ROW_BYTES = 62 * PAGE_BYTES, /* with one more page, it fills an arena of tmpfs */
+  CHANGED_PERCENT = 30
 };
 
 static void
@@ -52,6 +58,25 @@ take_from_children (void)
     }
 }
 
+static void
+send_piece (mach_port_t port)
+{
+  struct
+  {
+    mach_msg_header_t head;
+    mach_msg_type_t type;
+    char *data;
+  } message = { { .msgh_bits = MACH_MSGH_BITS_COMPLEX | MACH_MSG_TYPE_COPY_SEND,
+                  .msgh_remote_port = port },
+                { .msgt_name = MACH_MSG_TYPE_BYTE,
+                  .msgt_size = 8,
+                  .msgt_number = PIECE_BYTES,
+                  .msgt_deallocate = TRUE },
+                take_piece () };
+
+  mach_msg (&message.head, MACH_SEND_MSG, sizeof message, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
+}
+
 /* The pages wait in messages.  The wide address space could explain them.  */
 static void
 take_in_messages (void)
@@ -60,21 +85,47 @@ take_in_messages (void)
 
   vm_allocate (mach_task_self (), &unused, WIDE_BYTES, TRUE);
   for (;; usleep (SLOWLY_US))
-    {
-      struct
-      {
-        mach_msg_header_t head;
-        mach_msg_type_t type;
-        char *data;
-      } message = { { .msgh_bits = MACH_MSGH_BITS_COMPLEX | MACH_MSG_TYPE_COPY_SEND,
-                      .msgh_remote_port = silent_port () },
-                    { .msgt_name = MACH_MSG_TYPE_BYTE,
-                      .msgt_size = 8,
-                      .msgt_number = PIECE_BYTES,
-                      .msgt_deallocate = TRUE },
-                    take_piece () };
+    send_piece (silent_port ());
+}
 
-      mach_msg (&message.head, MACH_SEND_MSG, sizeof message, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
+/* Sends the receive right PORT to a port that takes no message.  */
+static void *
+move_for_ever (void *port)
+{
+  mach_port_t full = silent_port ();
+  struct
+  {
+    mach_msg_header_t head;
+    mach_msg_type_t type;
+    mach_port_name_inlined_t port;
+  } message = { { .msgh_bits = MACH_MSGH_BITS_COMPLEX | MACH_MSG_TYPE_COPY_SEND,
+                  .msgh_remote_port = full },
+                { .msgt_name = MACH_MSG_TYPE_MOVE_RECEIVE,
+                  .msgt_size = 64,
+                  .msgt_number = 1,
+                  .msgt_inline = TRUE },
+                { .name = (uintptr_t)port } };
+
+  mach_port_set_qlimit (mach_task_self (), full, 0);
+  mach_msg (&message.head, MACH_SEND_MSG, sizeof message, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
+  return NULL;
+}
+
+/* The pages wait at ports that no task has.  */
+static void
+take_in_moving_ports (void)
+{
+  for (;;)
+    {
+      mach_port_t port = silent_port ();
+
+      mach_port_set_qlimit (mach_task_self (), port, MACH_PORT_QLIMIT_MAX);
+      start_thread (move_for_ever, (void *)(uintptr_t)port);
+      for (unsigned i = 0; i < MACH_PORT_QLIMIT_MAX; i++)
+        {
+          usleep (SLOWLY_US);
+          send_piece (port);
+        }
     }
 }
 
@@ -256,12 +307,85 @@ test_kernel_memory_returns (int disk)
   fill (disk);
 }
 
+/* Two files on DISK grow in turns, and the longer one is removed.  Its pages then lie idle between
+   the other's.  Returns 0 or the error of a write.  */
+static int
+leave_idle_pages (int disk)
+{
+  static char bytes[IDLE_ROW_BYTES];
+  int fds[2], error = 0;
+  char path[40];
+
+  for (int i = 0; i < 2; i++)
+    {
+      sprintf (path, "/tmp/idle/%d/%d", disk, i);
+      fds[i] = open (path, O_WRONLY | O_CREAT, 0600);
+    }
+  unlink (path);
+  for (int row = 0; row < IDLE_ROWS && error == 0; row++)
+    if (write (fds[0], bytes, PAGE_BYTES) < 0 || write (fds[1], bytes, sizeof bytes) < 0)
+      error = errno;
+  close (fds[0]), close (fds[1]);
+  return error;
+}
+
+static void
+test_idle_pages (void)
+{
+  char command[100];
+  int error = 0;
+
+  sprintf (command,
+           "mkdir /tmp/idle; for i in $(seq %d); do settrans -ac /tmp/idle/$i /hurd/tmpfs; done",
+           IDLE_DISKS);
+  system (command);
+  for (int disk = 1; disk <= IDLE_DISKS && error == 0 && available_percent () >= ENOUGH_PERCENT;
+       disk++)
+    error = leave_idle_pages (disk);
+  check (error == ENOSPC && available_percent () >= ENOUGH_PERCENT,
+         "the idle pages of many disks count together", "errno %d, %u %% left", error,
+         available_percent ());
+  system ("for i in /tmp/idle/*; do settrans -fg $i; done; rm -r /tmp/idle");
+}
+
+/* The changed pages are in the kernel's cache, but it cannot free them.  */
+static void
+change_and_stop_disk (void)
+{
+  int fd = open ("/tmp/stopped/file", O_RDWR | O_CREAT, 0600);
+  struct sysinfo now;
+
+  sysinfo (&now);
+  off_t bytes = now.totalram / 100 * CHANGED_PERCENT;
+  posix_fallocate (fd, 0, bytes);
+  mmap (NULL, PAGE_BYTES, PROT_READ, MAP_SHARED, fd, 0); /* keeps the file's pages cached */
+  for (off_t at = 0; at + PIECE_BYTES <= bytes; at += PIECE_BYTES)
+    {
+      char *piece = mmap (NULL, PIECE_BYTES, PROT_READ | PROT_WRITE, MAP_SHARED, fd, at);
+      munmap (memset (piece, 1, PIECE_BYTES), PIECE_BYTES);
+    }
+  task_suspend (task_of ("/hurd/tmpfs"));
+  take_slowly ();
+}
+
+static void
+test_stopped_disk (void)
+{
+  system ("settrans -ac /tmp/stopped /hurd/tmpfs");
+  test_ended (change_and_stop_disk,
+              "a program is ended beside the changed pages of a stopped disk");
+  task_terminate (task_of ("/hurd/tmpfs"));
+  unlink ("/tmp/stopped");
+}
+
 int
 main (void)
 {
   int status = 0, disk;
   pid_t pid;
 
+  test_idle_pages ();
+  test_stopped_disk ();
   test_pipes_shrink ();
   disk = fill_root_disk ();
   test_kernel_memory_returns (disk);
@@ -271,6 +395,7 @@ main (void)
   test_hidden_behind_sharers ();
   test_ended (take_from_children, "a program that keeps the pages of others is ended");
   test_ended (take_in_messages, "a program that keeps its pages in messages is ended");
+  test_ended (take_in_moving_ports, "... also at ports that are on their way");
   test_pipes ();
   test_ended (take_ports, "a program that takes the kernel's memory is ended");
   test_many_regions ();
