@@ -146,15 +146,6 @@ S_node_status (mach_port_t door, int *slots, int *used, int *load)
   return 0;
 }
 
-static bool
-includes_root (const_idarray_t uids, mach_msg_type_number_t count)
-{
-  for (mach_msg_type_number_t i = 0; i < count; i++)
-    if (uids[i] == 0)
-      return true;
-  return false;
-}
-
 kern_return_t
 S_fsys_getroot (mach_port_t port, mach_port_t dotdot, const_idarray_t uids,
                 mach_msg_type_number_t uid_count, const_idarray_t gids,
@@ -164,7 +155,7 @@ S_fsys_getroot (mach_port_t port, mach_port_t dotdot, const_idarray_t uids,
   drop_port (dotdot);
   *retry = FS_RETRY_NORMAL;
   retry_name[0] = '\0';
-  *file = includes_root (uids, uid_count) ? server.door : server.visitors;
+  *file = hurd_ids_are_root (uids, uid_count) ? server.door : server.visitors;
   *file_type = MACH_MSG_TYPE_MAKE_SEND;
   return 0;
 }

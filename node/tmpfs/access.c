@@ -48,7 +48,7 @@ contains (const uint32_t *list, uint32_t count, uint32_t id)
   return false;
 }
 
-static bool
+bool
 ids_only_read (const struct ids *ids)
 {
   return ids_have_group (ids, IDS_READERS);

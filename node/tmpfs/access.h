@@ -42,6 +42,7 @@ bool ids_are_root (const struct ids *ids);
 #define IDS_READER 0xffffffffu
 /* HURD_GID_READERS.  Ids with this group own no file, and may write only to character devices.  */
 #define IDS_READERS 0xffffffffu
+bool ids_only_read (const struct ids *ids);
 /* Tells whether IDS are root's, without these two marks.  No quota binds them.  */
 bool ids_are_unlimited (const struct ids *ids);
 

@@ -117,7 +117,7 @@ static error_t
 check_times (open_t open, struct timespec accessed, struct timespec modified)
 {
   error_t error = check_owner (open);
-  if (error == HURD_EPERM && accessed.tv_nsec == HURD_UTIME_NOW
+  if (error == HURD_EPERM && !ids_only_read (open->ids) && accessed.tv_nsec == HURD_UTIME_NOW
       && modified.tv_nsec == HURD_UTIME_NOW)
     error = hurd_from_errno (access_check (open_node (open), open->ids, MAY_WRITE));
   return error;

@@ -183,8 +183,8 @@ translators_sync (bool wait, mach_port_t client)
         sync_one (translated.all[i].node->translator, wait, (end_us - now_us) / 2000 + 1, client);
 }
 
-/* Makes the port by which the translator learns the directory that it is in.  The port gives no
-   rights.  It is made for a lookup of a user with IDS.  */
+/* Makes the port by which the translator learns the directory that it is in.  The port has only
+   the permissions of others.  It is made for a lookup of a user with IDS.  */
 static error_t
 parent_make (struct node *directory, struct surroundings *around, struct ids *ids, open_t *parent)
 {

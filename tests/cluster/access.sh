@@ -317,27 +317,30 @@ equal "a crowded server can be mounted" 'inside inside inside inside' "$(on 2 'f
 	mkdir /again; settrans -a /again netmsg node1; cat /again/inside; settrans -g /again; rmdir /again; done 2>&1' | xargs)"
 on 1 'killall crowded; settrans -g /srv/busy; rm -r /srv/busy /srv/busy-null'
 
-# Node 2's translator leads node 1's program to node 2's own port for DIRECTORY, which netmsg no
-# longer sees there. Prints what the program reads, and then each change that succeeds.
-returned() # DIRECTORY
+# Runs COMMAND on node 1. There /back/tmp/returned leads to node 2's own port for FILE, so netmsg
+# does not see the requests.
+returned() # FILE COMMAND
 {
 	on 2 "netmsg -s /; (/tests/cluster/wanderer return /tmp/returned /m$1 &) | read _" &&
-		on 1 "settrans -ac /back netmsg node2; cd /back/tmp/returned && { cat own; for change in 'tee -a own' 'touch own' \
-			'touch new' 'chmod 777 own' 'mv own moved' 'rm -f own'; do \$change </dev/null 2>/dev/null && echo \$change; done; }
-			cd /; settrans -g /back"
+		on 1 "settrans -ac /back netmsg node2; ($2); settrans -g /back"
 	on 2 'killall wanderer; rm /tmp/returned'
 }
+# Prints a file, and then each change that succeeds.
+changes='cd /back/tmp/returned && cat own && for change in "tee -a own" "touch own" "touch new" "touch null" \
+	"chmod 777 own" "mv own moved" "rm -f own"; do $change </dev/null 2>/dev/null && echo $change; done'
 for k in 1 3; do
-	on "$k" 'mkdir -p /srv/own; echo text >/srv/own/own; chown -R 1000 /srv/own' || bail_out "node $k has a user's file"
+	on "$k" 'mkdir -p /srv/own; echo text >/srv/own/own; mknod /srv/own/null c 1 3; chown -R 1000 /srv/own' || bail_out "node $k has a user's file"
 done
 on 3 "netmsg stop; sed 's/ user=root/ user=1000/' /tmp/peers >$peers; netmsg -s /" || bail_out "node 3 serves that user"
 for user in 1000 root; do
 	allow "user=$user ro"
-	equal "ro, user=$user: a port that comes home changes nothing" text "$(returned /srv/own)"
+	equal "ro, user=$user: a port that comes home changes nothing" text "$(returned /srv/own "$changes")"
 	on 1 'settrans -afg /n3 netmsg node3' || bail_out "node 1 mounts node 3"
-	equal "... nor does a relayed one" text "$(returned /n3/srv/own)"
+	equal "... nor does a relayed one" text "$(returned /n3/srv/own "$changes")"
 done
-on 1 'settrans -g /n3; rm -r /srv/own'
+on 1 'settrans -g /n3; rm -r /srv/own; settrans -ac /spread /hurd/spread' || bail_out "node 1 has a spread server"
+equal "... nor does one give a slot" 'Operation not permitted' "$(returned /spread '/tests/cluster/ask-slot /back/tmp/returned')"
+on 1 'settrans -g /spread; rm /spread'
 
 # The served path can be a file. It is opened with the caller's flags.
 allow 'user=root path=/srv/plain'
