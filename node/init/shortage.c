@@ -86,7 +86,10 @@ look_at_memory (void)
   if (vm_statistics (mach_task_self (), &now))
     return;
   memory.few_are_free = (vm_size_t)now.free_count * vm_page_size / FEW_PERCENT < memory_bytes / 100;
-  memory.may_stall = (vm_size_t)now.free_count * vm_page_size / STALL_PERCENT < memory_bytes / 100;
+  /* Waiting tasks go on only when a tenth is free.  */
+  memory.may_stall
+      = (vm_size_t)now.free_count * vm_page_size
+        < memory_bytes / 100 * (memory.stalled_ms < STALL_MS ? STALL_PERCENT : LAST_PERCENT);
   if (memory.few_are_free && !vm_cache_statistics (mach_task_self (), &files))
     available = ((vm_size_t)now.free_count + (memory.stalled_ms < STALL_MS ? files.cache_count : 0))
                 * vm_page_size;
@@ -388,10 +391,13 @@ end_measured (const mach_port_t *tasks, unsigned count, vm_size_t *bytes, vm_siz
   return n > 0;
 }
 
+/* Returns 0 for a task that cannot explain a shortage, such as a new shell.  */
 static vm_size_t
-touched_unless_important (mach_port_t task)
+much_touched_bytes (mach_port_t task)
 {
-  return is_important (task) ? 0 : usage_touched_bytes (task);
+  vm_size_t bytes = usage_touched_bytes (task);
+
+  return is_important (task) || bytes < memory_bytes / 100 * SMALL_PERCENT ? 0 : bytes;
 }
 
 /* Ends the program that has touched most memory in its life.  Memory can lie where no measure finds
@@ -401,7 +407,7 @@ end_likeliest (const mach_port_t *tasks, unsigned count, unsigned most)
 {
   static vm_size_t bytes[LOOKED_AT_MAX];
 
-  if (measure (tasks, count, touched_unless_important, bytes) == 0)
+  if (measure (tasks, count, much_touched_bytes, bytes) == 0)
     return false;
   end_task (tasks[choose (tasks, count, bytes)]);
   report ("very little memory is left; ended the program that has touched most of it");
@@ -423,8 +429,8 @@ end_largest (const mach_port_t *tasks, unsigned count, unsigned most)
       much = memory_bytes / 100 * KERNEL_PERCENT;
       sum = message_bytes (tasks, count);
       if (sum > much && (sum = measure_messages (tasks, count, bytes)) == 0 && memory.last_are_free
-          && memory.none_is_large)
-        return end_likeliest (tasks, count, most);
+          && memory.none_is_large && end_likeliest (tasks, count, most))
+        return true;
       if (sum <= much && looks++ % LOOKS_PER_COUNT == 0)
         {
           if (end_empty (tasks, count, most))
