@@ -85,6 +85,12 @@ signals_finish (struct session *session)
 {
   session_free (session);
 }
+bool
+signals_are_under_way (const struct terminal *terminal)
+{
+  return false;
+}
+
 unsigned
 signals_count_ended (uid_t owner)
 {

@@ -9,6 +9,7 @@
 #include <hurd/process_identity.h>
 #include <hurd/term.h>
 #include <hurd/terminal.h>
+#include <hurd/tioctl.h>
 
 void
 controlling_set (mach_port_t ctty)
@@ -53,17 +54,24 @@ controlling_claim (mach_port_t terminal)
   return error;
 }
 
+/* The leader sends the signals itself.  Programs ignore SIGHUP only during this call.  */
 void
-controlling_leave (void)
+controlling_leave (mach_port_t terminal)
 {
-  mach_port_t leader;
+  mach_port_t leader = MACH_PORT_NULL;
+  int foreground = 0;
+  bool hangs_up = sys_getsid (0) == sys_getpid ()
+                  && proc_identity (posix_process.proc, &leader) == 0
+                  && tioctl_tiocgpgrp (terminal, &foreground) == 0
+                  && terminal_release (posix_process.ctty, leader, MACH_MSG_TYPE_COPY_SEND) == 0;
 
-  if (sys_getsid (0) == sys_getpid () && proc_identity (posix_process.proc, &leader) == 0)
-    {
-      terminal_release (posix_process.ctty, leader, MACH_MSG_TYPE_COPY_SEND);
-      drop_port (leader);
-    }
+  drop_port (leader);
   controlling_set (MACH_PORT_NULL);
+  if (hangs_up && foreground > 0)
+    {
+      posix_signal_from_terminal (-foreground, SIGHUP, sys_getpid ());
+      posix_signal_from_terminal (-foreground, SIGCONT, sys_getpid ());
+    }
 }
 
 int

@@ -25,6 +25,9 @@ enum { HOMES_WATCHED = 16 }; /* nodes whose silence is timed separately */
 /* How often the members of a group are listed for one signal, if new ones keep coming.  */
 enum { GROUP_ROUNDS_MAX = 8 };
 
+/* A child of vfork cannot stop.  In the background, it tries its terminal again after this time.  */
+enum { VFORKED_PAUSE_MS = 100 };
+
 void
 process_signal_self (int signal)
 {
@@ -150,13 +153,15 @@ send_to_group (int group, bool to_all, const siginfo_t *info, int session)
 bool
 process_stop_background (int signal, mach_port_t terminal)
 {
-  siginfo_t info = signal_info_from_self (signal);
+  siginfo_t info = { .si_signo = signal, .si_code = SI_KERNEL };
 
   /* The SIGCONT of an `fg' that the look misses must get a larger stamp.  */
   give_stamp (&info);
   if (!terminal_is_in_background (terminal))
     return false;
   send_to_group (0, false, &info, 0);
+  if (posix_process.vforked != MACH_PORT_NULL)
+    thread_switch (MACH_PORT_NULL, SWITCH_WAIT, VFORKED_PAUSE_MS);
   return true;
 }
 

@@ -83,8 +83,9 @@ bool controlling_is (mach_port_t terminal);
 /* Makes TERMINAL the controlling terminal.  EPERM: the process leads no session, or has another
    terminal, or TERMINAL is another session's.  */
 int controlling_claim (mach_port_t terminal);
-/* Gives up the controlling terminal.  A session's leader takes it from the whole session.  */
-void controlling_leave (void);
+/* Gives up TERMINAL, the controlling terminal.  A session's leader takes it from the whole session.
+   The right stays the caller's.  */
+void controlling_leave (mach_port_t terminal);
 /* Opens the controlling terminal, as /dev/tty.  ENXIO if there is none.  */
 int controlling_open (int flags, mach_port_t *terminal);
 

@@ -236,7 +236,7 @@ terminal_is_in_background (mach_port_t terminal)
 static int
 ask_foreground (mach_port_t terminal, int signal, int if_blocked)
 {
-  if (!terminal_is_in_background (terminal))
+  if (!terminal_is_in_background (terminal) || !controlling_is (terminal)) /* a session can end */
     return 0;
   if ((signals_ignored () | posix_self ()->blocked_signals) & SIGNAL_BIT (signal))
     return if_blocked;
@@ -371,7 +371,7 @@ control (mach_port_t port, unsigned long request, void *argument)
     case TIOCNOTTY:
       if (!controlling_is (port))
         return HURD_ENOTTY;
-      controlling_leave ();
+      controlling_leave (port);
       return 0;
     case TIOCPKT:
       return tioctl_tiocpkt (port, *(int *)argument);

@@ -487,10 +487,10 @@ S_terminal_claim (io_t port, mach_port_t leader, pid_t pid, mach_port_t *ctty,
 kern_return_t
 S_terminal_release (mach_port_t ctty, mach_port_t leader)
 {
-  const struct session *session = session_of (ctty);
+  struct session *session = session_of (ctty);
   if (!session || session->leader != leader)
     return HURD_EPERM;
-  session_signal (session->terminal, HURD_SIGCONT);
+  session->foreground = 0;
   session_end (session->terminal, false);
   return mach_port_deallocate (mach_task_self (), leader);
 }

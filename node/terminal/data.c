@@ -19,6 +19,12 @@ is_hung_up (const struct open *open)
   return open->side == SIDE_PROGRAMS && open->terminal->pty && open->terminal->pty->is_hung_up;
 }
 
+static bool
+is_held (const struct open *open)
+{
+  return open->side == SIDE_PROGRAMS && open->terminal->held_until_ns != 0;
+}
+
 /* Returns the bits HURD_TIOCPKT_* that the master has not read yet.  */
 static uint8_t
 untold_events (const struct pty *pty)
@@ -48,13 +54,13 @@ open_is_readable (const struct open *open)
   const struct pty *pty = open->terminal->pty;
   if (open->side == SIDE_MASTER)
     return pty->output_count > 0 || untold_events (pty) || is_left (pty);
-  return is_hung_up (open) || line_readable (&open->terminal->line);
+  return !is_held (open) && (is_hung_up (open) || line_readable (&open->terminal->line));
 }
 
 bool
 open_read_ends (const struct open *open, size_t room)
 {
-  return open->side == SIDE_MASTER || is_hung_up (open)
+  return open->side == SIDE_MASTER || is_hung_up (open) || is_held (open)
              ? open_is_readable (open)
              : line_read_ends (&open->terminal->line, room);
 }
@@ -83,7 +89,7 @@ open_ends (const struct open *open)
 {
   if (open->side == SIDE_MASTER)
     return is_left (open->terminal->pty) ? HURD_SELECT_HANGUP : 0;
-  return is_hung_up (open) ? HURD_SELECT_HANGUP | HURD_SELECT_ERROR : 0;
+  return is_hung_up (open) && !is_held (open) ? HURD_SELECT_HANGUP | HURD_SELECT_ERROR : 0;
 }
 
 static size_t

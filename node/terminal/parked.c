@@ -35,6 +35,7 @@ struct parked
 
 static size_t all_bytes[2]; /* of all waiting requests of root, and of other users */
 static unsigned timed;      /* waiting requests with a deadline */
+static bool may_hold;       /* some terminal may have `held_until_ns' */
 
 static const mach_msg_type_t int_type = {
   .msgt_name = MACH_MSG_TYPE_INTEGER_32,
@@ -422,10 +423,38 @@ is_late (const struct parked *parked, long now)
   return true;
 }
 
+void
+parked_hold (struct terminal *terminal)
+{
+  if (terminal->held_until_ns == 0 && signals_are_under_way (terminal))
+    terminal->held_until_ns = now_ns () + SIGNAL_HOLD_MS * (long)NS_PER_MS;
+  may_hold = true;
+}
+
+/* Ends the holds that are over.  Returns whether one lasts.  */
+static bool
+end_holds (void)
+{
+  bool lasts = false;
+  for (struct terminal *terminal = server.terminals; terminal; terminal = terminal->next)
+    if (terminal->held_until_ns != 0
+        && (now_ns () >= terminal->held_until_ns || !signals_are_under_way (terminal)))
+      {
+        terminal->held_until_ns = 0;
+        parked_serve (terminal);
+      }
+  /* A write that parked_serve has answered can begin a hold.  */
+  for (struct terminal *terminal = server.terminals; terminal; terminal = terminal->next)
+    lasts |= terminal->held_until_ns != 0;
+  return lasts;
+}
+
 long
 parked_expire (void)
 {
-  long next = LONG_MAX, now = timed > 0 ? now_ns () : 0;
+  may_hold = may_hold && end_holds ();
+  long now = timed > 0 || may_hold ? now_ns () : 0;
+  long next = may_hold ? now + SIGNAL_LOOK_MS * (long)NS_PER_MS : LONG_MAX;
   for (struct terminal *terminal = server.terminals; terminal && timed > 0;
        terminal = terminal->next)
     {

@@ -31,6 +31,7 @@ struct terminal
   struct session *session; /* whose controlling terminal this is, or NULL */
   struct pty *pty;         /* NULL for the console */
   unsigned reopens;        /* opens with `is_reopen' */
+  long held_until_ns;      /* see parked_hold; 0: nothing is held */
   struct                   /* requests that wait */
   {
     struct parked *first, **end;
@@ -133,6 +134,9 @@ kern_return_t park_select (struct open *open, mach_port_t reply, mach_msg_type_n
                            int types, long wait_ns);
 /* Answers all requests of TERMINAL that can be answered now, in order.  */
 void parked_serve (struct terminal *terminal);
+/* Lets the programs of TERMINAL see no input and no hangup until its signals are sent, or for
+   SIGNAL_HOLD_MS.  A script must not take a hangup for the end of a line, and go on.  */
+void parked_hold (struct terminal *terminal);
 /* Ends OPEN's requests with error CODE.  */
 void parked_cancel (const struct open *open, kern_return_t code);
 /* Ends all reads of TERMINAL's programs with EBACKGROUND, because the foreground group changes.
@@ -150,6 +154,7 @@ struct session
   mach_port_t ctty;          /* receive right */
   mach_port_t leader;        /* send right; dies with the session's leader */
   struct terminal *terminal; /* NULL when the session is over */
+  const void *identity;      /* the terminal's address, also afterwards; only for comparing */
   pid_t leader_pid;
   bool has_true_leader; /* see signals_leader_is_true */
   uid_t owner;          /* of the terminal */
@@ -188,6 +193,8 @@ bool signals_leader_is_true (mach_port_t leader, pid_t pid);
 void signals_send (struct session *session, int target, int hurd_signal);
 /* Calls session_free, now or when the last signal is sent.  */
 void signals_finish (struct session *session);
+/* Returns whether the session of TERMINAL, or an earlier one, still sends signals.  */
+bool signals_are_under_way (const struct terminal *terminal);
 /* Returns how many sessions of OWNER are over and still send signals.  */
 unsigned signals_count_ended (uid_t owner);
 

@@ -98,7 +98,7 @@ session_claim (const struct open *open, mach_port_t leader, pid_t pid, mach_port
   session->has_true_leader = signals_leader_is_true (leader, pid);
   session->owner = owner;
   session->leader_pid = session->foreground = pid;
-  session->terminal = terminal;
+  session->identity = session->terminal = terminal;
   session->next = sessions;
   sessions = session;
   terminal->session = session;
@@ -110,8 +110,11 @@ void
 session_signal (void *terminal, int hurd_signal)
 {
   struct session *session = ((struct terminal *)terminal)->session;
-  if (session && session->foreground > 0)
-    signals_send (session, -session->foreground, hurd_signal);
+  if (!session || session->foreground <= 0)
+    return;
+  signals_send (session, -session->foreground, hurd_signal);
+  if (hurd_signal != HURD_SIGWINCH)
+    parked_hold (terminal);
 }
 
 void

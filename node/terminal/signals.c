@@ -123,6 +123,17 @@ signals_finish (struct session *session)
     session_free (session);
 }
 
+bool
+signals_are_under_way (const struct terminal *terminal)
+{
+  pthread_mutex_lock (&mutex);
+  bool any = terminal->session && terminal->session->is_sending;
+  for (const struct session *session = ended; session && !any; session = session->next)
+    any = session->identity == terminal;
+  pthread_mutex_unlock (&mutex);
+  return any;
+}
+
 unsigned
 signals_count_ended (uid_t owner)
 {

@@ -47,7 +47,7 @@ signal_can_be_kept (const siginfo_t *info)
 }
 
 /* A stamp tells one signal to a group from all others.  It lies in the unused end of the siginfo.
-   SIGCONT to one process has a stamp too, and other signals have 0 there.
+   SIGCONT to another process has a stamp too, and other signals have 0 there.
 
    A group's stop reaches the members one by one, so a later SIGCONT can overtake it.  Stamps grow
    with time, and a process drops a stop whose stamp is less than that of its last SIGCONT.  */

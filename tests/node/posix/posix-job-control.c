@@ -17,7 +17,7 @@
 #include "check.h"
 #include "silent.h"
 
-enum { MEMBERS = 3, WAIT_MS = 5000 };
+enum { MEMBERS = 3, WAIT_MS = 5000, SETTLE_US = 200000 };
 
 static int master, slave;
 
@@ -201,6 +201,53 @@ leader_leaves_terminal (void)
   return next_change () == 0;
 }
 
+static bool
+leader_ignores_own_hangup (void)
+{
+  signal (SIGHUP, SIG_IGN);
+  int result = ioctl (slave, TIOCNOTTY);
+  signal (SIGHUP, SIG_DFL);
+  usleep (SETTLE_US);
+  return result == 0;
+}
+
+static bool
+reads_after_session (void)
+{
+  char byte;
+  int ends[2];
+
+  pipe (ends);
+  signal (SIGHUP, SIG_IGN);
+  write (master, "\n\n", 2);
+  read (slave, &byte, 1);
+  if (fork () == 0)
+    _exit (read (ends[0], &byte, 1) != 1 || read (slave, &byte, 1) != 1);
+  ioctl (slave, TIOCNOTTY);
+  write (ends[1], "", 1);
+  return next_change () == 0;
+}
+
+/* KEYS come while a session's leader waits for a line.  NULL: the master is closed instead.  */
+static void
+test_signal_first (const char *keys, int wanted, const char *name)
+{
+  pid_t leader = forkpty (&master, NULL, NULL, NULL);
+
+  if (leader == 0)
+    _exit (write (1, "x", 1) != 1 || read (0, &(char){ 0 }, 1) < 0);
+  read (master, &(char){ 0 }, 1);
+  usleep (SETTLE_US);
+  if (keys)
+    write (master, keys, strlen (keys));
+  else
+    close (master);
+  int status = status_in_time (leader);
+  check (status == wanted, name, "status %#x", status);
+  if (keys)
+    close (master);
+}
+
 /* Returns a descriptor for FD's file that has come through a socket.  */
 static int
 received (int fd)
@@ -258,6 +305,10 @@ main (void)
   test (member_has_left_terminal, "^C reaches a member without a controlling terminal");
   test (leader_leaves_terminal,
         "a leader's TIOCNOTTY hangs up the foreground, and frees the terminal");
+  test (leader_ignores_own_hangup, "... and its SIGHUP comes during the call");
+  test (reads_after_session, "... and ends job control for the other members");
+  test_signal_first (NULL, SIGHUP, "SIGHUP comes before the end of the file");
+  test_signal_first ("\3\n", SIGINT, "... and SIGINT before the next line");
   test (reads_received_terminal, "job control applies to a terminal that came through a socket");
   return check_result ("posix-job-control");
 }
