@@ -86,7 +86,7 @@ look_at_memory (void)
   if (vm_statistics (mach_task_self (), &now))
     return;
   memory.few_are_free = (vm_size_t)now.free_count * vm_page_size / FEW_PERCENT < memory_bytes / 100;
-  /* Waiting tasks go on only when a tenth is free.  */
+  /* A stall lasts until LAST_PERCENT are free, because waiting tasks go on only at some 10 %.  */
   memory.may_stall
       = (vm_size_t)now.free_count * vm_page_size
         < memory_bytes / 100 * (memory.stalled_ms < STALL_MS ? STALL_PERCENT : LAST_PERCENT);

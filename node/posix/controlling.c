@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The controlling terminal.  A process knows it by a port, which fork and exec hand on.  The port
-   dies when the session's leader ends, or when the terminal is gone.  */
+   dies when the session's leader ends or gives the terminal up, or when the terminal is gone.  */
 #define _GNU_SOURCE
 #include "files.h"
 #include "process.h"
@@ -54,7 +54,7 @@ controlling_claim (mach_port_t terminal)
   return error;
 }
 
-/* The leader sends the signals itself.  Programs ignore SIGHUP only during this call.  */
+/* A program may ignore SIGHUP just for this call, so the leader sends the signals itself.  */
 void
 controlling_leave (mach_port_t terminal)
 {
@@ -69,8 +69,12 @@ controlling_leave (mach_port_t terminal)
   controlling_set (MACH_PORT_NULL);
   if (hangs_up && foreground > 0)
     {
+      const unsigned long mask = posix_self ()->blocked_signals;
+
+      signals_set_mask (mask | SIGNAL_BIT (SIGHUP)); /* the caller may be in that group */
       posix_signal_from_terminal (-foreground, SIGHUP, sys_getpid ());
       posix_signal_from_terminal (-foreground, SIGCONT, sys_getpid ());
+      signals_set_mask (mask);
     }
 }
 

@@ -155,7 +155,7 @@ process_stop_background (int signal, mach_port_t terminal)
 {
   siginfo_t info = { .si_signo = signal, .si_code = SI_KERNEL };
 
-  /* The SIGCONT of an `fg' that the look misses must get a larger stamp.  */
+  /* The stamp comes before the look, so the SIGCONT of a later `fg' cancels this stop.  */
   give_stamp (&info);
   if (!terminal_is_in_background (terminal))
     return false;

@@ -220,7 +220,7 @@ long posix_file_read_at (int fd, void *buffer, size_t size, long offset);
 long posix_file_extend (int fd, long end);
 
 /* ---- kill.c */
-/* For the server of a terminal: sends SIGNAL to process PID, or to process group -PID.  Only the
+/* In the name of a terminal, sends SIGNAL to process PID, or to process group -PID.  Only the
    processes of SESSION get it.  SESSION must not be 0.  */
 long posix_signal_from_terminal (int pid, int signal, int session);
 

@@ -69,8 +69,8 @@ struct signal_state
   mach_port_t message_port;  /* receives signals from other processes */
   mach_port_t exception_port;
   mach_port_t thread; /* the signal thread's kernel port */
-  /* The stamp (signal_message.h) of the latest signal to a group, and that signal as a set.  Fork
-     and exec hand the stamp on.  */
+  /* The stamp (signal_message.h) of the latest signal that had one, and that signal as a set.
+     Fork and exec hand the stamp on.  */
   uint64_t stamp;
   unsigned long stamped;
   uint64_t continue_stamp; /* of the latest SIGCONT; it is handed on, too */

@@ -112,7 +112,7 @@ post_signal (struct process *process, const siginfo_t *info)
   if (bit & STOP_SIGNALS && signal_is_overtaken (info, process->continue_stamp))
     return;
   if (info->si_signo == SIGCONT)
-    process->continue_stamp = MAX (process->continue_stamp, signal_stamp (info));
+    stamp = process->continue_stamp = MAX (process->continue_stamp, signal_stamp (info));
   /* The order of unsent signals is not kept, so the later one of a stop and SIGCONT counts.  */
   if (info->si_signo == SIGCONT)
     replaced |= STOP_SIGNALS;

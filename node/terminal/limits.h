@@ -19,8 +19,8 @@
 #define ENDED_SESSIONS_OF_ROOT_MAX PTYS_MAX
 /* Groups and processes of one session whose signals wait.  One more drops those of the oldest.  */
 #define SIGNAL_TARGETS_MAX 16
-#define SIGNAL_HOLD_MS \
-  1000                     /* input and a hangup wait at most so long for the signals before them */
+/* Input and a hangup wait at most so long for the signals before them.  */
+#define SIGNAL_HOLD_MS 1000
 #define SIGNAL_LOOK_MS 5   /* between two looks whether those are sent */
 #define PTY_INPUT_MAX 8192 /* bytes that wait to be read; more than one line */
 #define PTY_WORK_MAX 16384 /* keys and reprinted bytes of one write to a master */

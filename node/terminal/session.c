@@ -130,6 +130,7 @@ session_end (struct terminal *terminal, bool hangs_up)
     {
       signals_send (session, session->leader_pid, HURD_SIGHUP);
       signals_send (session, session->leader_pid, HURD_SIGCONT);
+      parked_hold (terminal);
     }
   struct session **link = &sessions;
   while (*link != session)

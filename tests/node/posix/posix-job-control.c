@@ -177,13 +177,14 @@ shell_ends_while_job_stops (void)
 static bool
 member_has_left_terminal (void)
 {
+  signal (SIGINT, SIG_IGN);
   if (fork () == 0)
     {
+      signal (SIGINT, SIG_DFL);
       ioctl (slave, TIOCNOTTY);
       write (master, "\3", 1);
       _exit (usleep (WAIT_MS * 1000));
     }
-  signal (SIGINT, SIG_IGN);
   return next_change () == SIGINT;
 }
 
