@@ -25,7 +25,7 @@ enum { HOMES_WATCHED = 16 }; /* nodes whose silence is timed separately */
 /* How often the members of a group are listed for one signal, if new ones keep coming.  */
 enum { GROUP_ROUNDS_MAX = 8 };
 
-/* A child of vfork cannot stop.  In the background, it tries its terminal again after this time.  */
+/* A child of vfork cannot stop.  In the background, it pauses between two tries.  */
 enum { VFORKED_PAUSE_MS = 100 };
 
 void
@@ -115,9 +115,9 @@ give_stamp (siginfo_t *info)
     signal_set_stamp (info, stamp);
 }
 
-/* Sends INFO, which has a stamp, to each process of GROUP; 0 is the caller's.  With TO_ALL, sends it
-   to all processes but the caller and the servers instead.  Succeeds if one of them got the signal.
-   SESSION: see signal_is_allowed.  The caller gets the signal last.
+/* Sends INFO, which has a stamp, to each process of GROUP; 0 is the caller's.  With TO_ALL, sends
+   it to all processes but the caller and the servers instead.  Succeeds if one of them got the
+   signal.  SESSION: see signal_is_allowed.  The caller gets the signal last.
 
    A member may fork before the signal reaches it, so the group is listed again.  A child that was
    forked afterwards has inherited the signal's stamp, and ignores the signal.  */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Job control leaves no process stopped by mistake, and misses no member of a job.  The linker wraps
-   requests to the process server, so that a test can act in the middle of a signal.  */
+/* Job control leaves no process stopped by mistake, and misses no member of a job.  The linker
+   wraps requests to the process server, so that a test can act in the middle of a signal.  */
 #define _GNU_SOURCE
 #include <errno.h>
 #include <fcntl.h>
