@@ -398,6 +398,17 @@ touch_and_finish (struct job *job)
   free (touching);
 }
 
+/* Returns whether MESSAGE has more memory than the cache can use of an answer to PENDING.  A local
+   program that got the reply right can send any amount, and a touch would allocate all of it.  */
+static bool
+is_too_long (const struct pending *pending, const mach_msg_header_t *message)
+{
+  uint64_t wanted = pending->kind == PENDING_CONTENTS ? pending->bytes : FILE_MEMORY_KEPT_MAX;
+  uint64_t bytes = resident_bytes (message);
+
+  return bytes > wanted && bytes - wanted > 2 * vm_page_size; /* both ends can lie inside a page */
+}
+
 /* Handles the answer to PENDING.  */
 static void
 take_answer (struct file_caches *caches, struct pending *pending, mach_msg_header_t *message)
@@ -409,7 +420,7 @@ take_answer (struct file_caches *caches, struct pending *pending, mach_msg_heade
 
   if (needed) /* the rights of waiting answers would count in no limit */
     refuse_crowd (message, 0);
-  if (member != NULL)
+  if (member != NULL && !is_too_long (pending, message))
     touching = malloc (sizeof *touching + message->msgh_size);
   if (touching == NULL)
     {

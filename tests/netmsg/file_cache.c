@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Tests which caches a mount gets, whatever ports its host returns.  The test stands in for the
-   kernel and the bridge.  */
+/* Tests which caches a mount gets, whatever ports its host returns, and which answers they touch.
+   The test stands in for the kernel and the bridge.  */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -18,6 +18,9 @@ static struct service service = { .file_caches = &caches };
 static struct proxy_note notes[PORTS];
 static int references[PORTS];
 static uint64_t now = 1;
+static uint64_t answer_bytes; /* the out-of-line memory of any message */
+static bool was_touched;
+vm_size_t vm_page_size = 4096;
 
 /* --- The surroundings --- */
 
@@ -49,6 +52,60 @@ bridge_pass_on (struct bridge *bridge, uint32_t number, mach_msg_header_t *messa
 void
 file_writes_recall (struct file_caches *all, const struct file_cache *cache, uint64_t node)
 {
+}
+
+void
+bridge_enter (struct bridge *bridge)
+{
+}
+
+void
+bridge_leave (struct bridge *bridge)
+{
+}
+
+struct member *
+sessions_by_port (struct service *all, mach_port_t port)
+{
+  static struct member host;
+
+  return &host;
+}
+
+void
+workers_submit_for (struct workers *workers, struct job_owner *owner, struct job *job)
+{
+  job->run (job);
+}
+
+void
+refuse_crowd (mach_msg_header_t *message, unsigned rights)
+{
+}
+
+uint64_t
+resident_bytes (const mach_msg_header_t *message)
+{
+  return answer_bytes;
+}
+
+bool
+resident_needed (const mach_msg_header_t *message)
+{
+  return answer_bytes > 0;
+}
+
+bool
+resident_touch (const mach_msg_header_t *message)
+{
+  return was_touched = true;
+}
+
+void
+file_cache_finish (struct file_caches *all, struct pending *pending, mach_msg_header_t *message,
+                   bool resident)
+{
+  assert_int_equal (resident, was_touched);
 }
 
 mach_port_t (mach_task_self) (void) { return MACH_PORT_NULL; }
@@ -124,6 +181,17 @@ gets_cache (mach_port_t root, mach_port_t file, mach_port_t mount)
 {
   file_cache_serve (&service, root, file, mount);
   return file_cache_find (&caches, notes[file].cache) != NULL;
+}
+
+static bool
+touches_answer (struct pending question, uint64_t bytes)
+{
+  mach_msg_header_t answer = { .msgh_size = sizeof answer };
+
+  answer_bytes = bytes;
+  was_touched = false;
+  take_answer (&caches, &question, &answer);
+  return was_touched;
 }
 
 static unsigned
@@ -206,6 +274,18 @@ unanswered_questions_are_limited_for_each_cache (void **state)
   assert_int_equal (silent->pending, 0);
 }
 
+static void
+an_answer_that_is_too_long_is_not_touched (void **state)
+{
+  struct pending fetch = { .kind = PENDING_CONTENTS, .bytes = 2 * FILE_FETCH_BYTES_MAX };
+  struct pending listing = { .kind = PENDING_ORDINARY };
+
+  assert_true (touches_answer (fetch, fetch.bytes + vm_page_size));
+  assert_false (touches_answer (fetch, 2 * fetch.bytes));
+  assert_true (touches_answer (listing, FILE_MEMORY_KEPT_MAX + vm_page_size));
+  assert_false (touches_answer (listing, 2 * FILE_MEMORY_KEPT_MAX));
+}
+
 int
 main (void)
 {
@@ -215,6 +295,7 @@ main (void)
     cmocka_unit_test_teardown (a_host_that_keeps_a_loan_open_gets_no_second_cache, end_all),
     cmocka_unit_test_teardown (a_file_of_another_machine_never_joins, end_all),
     cmocka_unit_test_teardown (unanswered_questions_are_limited_for_each_cache, end_all),
+    cmocka_unit_test (an_answer_that_is_too_long_is_not_touched),
   };
 
   caches.service = &service;
