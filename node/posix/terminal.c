@@ -363,6 +363,8 @@ control (mach_port_t port, unsigned long request, void *argument)
       /* The console never keeps output, and does not know this request.  */
       return error == MIG_BAD_ID && tioctl_tiocgpgrp (port, &value) == 0 ? 0 : error;
     case TCFLSH: /* the Hurd's numbers: 1 is input, 2 is output, 0 is both */
+      if (value != TCIFLUSH && value != TCOFLUSH && value != TCIOFLUSH)
+        return HURD_EINVAL;
       return tioctl_tiocflush (port, value == TCIFLUSH ? 1 : value == TCOFLUSH ? 2 : 0);
     case TCXONC:
       return control_flow (port, value);

@@ -123,15 +123,16 @@ session_end (struct terminal *terminal, bool hangs_up)
   struct session *session = terminal->session;
   if (!session)
     return;
-  session_signal (terminal, HURD_SIGHUP);
-  if (hangs_up)
-    session_signal (terminal, HURD_SIGCONT);
+  /* The leader comes first, or a script would see its job end and run its next command.  */
   if (hangs_up && session->leader_pid != session->foreground)
     {
       signals_send (session, session->leader_pid, HURD_SIGHUP);
       signals_send (session, session->leader_pid, HURD_SIGCONT);
       parked_hold (terminal);
     }
+  session_signal (terminal, HURD_SIGHUP);
+  if (hangs_up)
+    session_signal (terminal, HURD_SIGCONT);
   struct session **link = &sessions;
   while (*link != session)
     link = &(*link)->next;

@@ -249,6 +249,25 @@ test_signal_first (const char *keys, int wanted, const char *name)
     close (master);
 }
 
+/* The leader waits for a job in the foreground, like a script that has started a shell.  */
+static void
+test_leader_first (void)
+{
+  pid_t leader = forkpty (&master, NULL, NULL, NULL);
+
+  if (leader == 0)
+    {
+      job = fork ();
+      while (job == 0)
+        pause ();
+      _exit (setpgid (job, job) || tcsetpgrp (0, job) || write (1, "x", 1) != 1 || wait (NULL) < 0);
+    }
+  read (master, &(char){ 0 }, 1);
+  close (master);
+  int status = status_in_time (leader);
+  check (status == SIGHUP, "a hangup ends the leader before its job", "status %#x", status);
+}
+
 /* Returns a descriptor for FD's file that has come through a socket.  */
 static int
 received (int fd)
@@ -310,6 +329,7 @@ main (void)
   test (reads_after_session, "... and ends job control for the other members");
   test_signal_first (NULL, SIGHUP, "SIGHUP comes before the end of the file");
   test_signal_first ("\3\n", SIGINT, "... and SIGINT before the next line");
+  test_leader_first ();
   test (reads_received_terminal, "job control applies to a terminal that came through a socket");
   return check_result ("posix-job-control");
 }

@@ -48,6 +48,8 @@ test_data (void)
 {
   char byte = 1;
 
+  check (tcflush (slave, TCIOFLUSH + 1) < 0 && errno == EINVAL, "tcflush refuses an unknown queue",
+         "errno %d", errno);
   tcflush (slave, TCIOFLUSH);
   check (set_packet_mode (slave, true) < 0 && errno == ENOTTY, "a slave has no packet mode",
          "errno %d", errno);
