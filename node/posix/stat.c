@@ -164,15 +164,14 @@ sys_statfs (const char *path, struct statfs *result)
   return posix_error (error);
 }
 
-/* The servers of pipes and sockets do not know the request.  Their ports can be opened again for
-   reading and writing.  */
+/* Some servers do not know the request, such as those of pipes and sockets.  They check no
+   permissions when they are opened for reading and writing.  */
 static int
 check_access (mach_port_t port, int *allowed)
 {
-  struct stat status;
   int error = FORSAKABLE (file_check_access (port, allowed));
 
-  if ((error != HURD_EOPNOTSUPP && error != MIG_BAD_ID) || !stat_channel (port, &status))
+  if (error != HURD_EOPNOTSUPP && error != MIG_BAD_ID)
     return error;
   *allowed = HURD_O_READ | HURD_O_WRITE;
   return 0;

@@ -468,6 +468,13 @@ S_term_get_peername (io_t port, string_t name)
 
 /* ---- controlling terminal */
 
+/* The session's port opens the terminal as its owner, so no other user may get that port.  */
+static bool
+is_of_owner (const struct open *open)
+{
+  return open->user == 0 || (open->terminal->pty && open->user == open->terminal->pty->owner);
+}
+
 /* Only a reader may claim a terminal, as on Linux: the session can read /dev/tty.  */
 kern_return_t
 S_terminal_claim (io_t port, mach_port_t leader, pid_t pid, mach_port_t *ctty,
@@ -478,7 +485,7 @@ S_terminal_claim (io_t port, mach_port_t leader, pid_t pid, mach_port_t *ctty,
   kern_return_t error = find_terminal (port, true, &terminal);
   if (!error && open->side != SIDE_PROGRAMS)
     error = HURD_ENOTTY;
-  if (!error && !(open->modes & HURD_O_READ))
+  if (!error && !(open->modes & HURD_O_READ && is_of_owner (open)))
     error = HURD_EPERM;
   *type = MACH_MSG_TYPE_MAKE_SEND;
   return error ? error : session_claim (open, leader, pid, ctty);
@@ -517,7 +524,7 @@ S_term_getctty (io_t port, mach_port_t *ctty, mach_msg_type_name_t *type)
   kern_return_t error = find_terminal (port, true, &terminal);
   if (!error && (open->side != SIDE_PROGRAMS || !terminal->session))
     error = HURD_ENOTTY;
-  if (!error && !(open->modes & HURD_O_READ) && !open->is_dev_tty)
+  if (!error && !(open->modes & HURD_O_READ && is_of_owner (open)) && !open->is_dev_tty)
     error = HURD_EBADF;
   if (error)
     return error;

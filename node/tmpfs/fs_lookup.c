@@ -363,13 +363,10 @@ check_type (const struct node *node, int flags)
   return 0;
 }
 
-error_t
-lookup_check_open (const struct node *node, const struct ids *ids, int flags)
+static error_t
+check_mode (const struct node *node, const struct ids *ids, int flags)
 {
   unsigned wanted = 0;
-  error_t error = check_type (node, flags);
-  if (error)
-    return error;
   if (flags & HURD_O_READ)
     wanted |= MAY_READ;
   if (flags & (HURD_O_WRITE | HURD_O_TRUNC))
@@ -377,6 +374,13 @@ lookup_check_open (const struct node *node, const struct ids *ids, int flags)
   if (flags & HURD_O_EXEC)
     wanted |= MAY_EXECUTE;
   return hurd_from_errno (access_check (node, ids, wanted));
+}
+
+error_t
+lookup_check_open (const struct node *node, const struct ids *ids, int flags)
+{
+  error_t error = check_type (node, flags);
+  return error ? error : check_mode (node, ids, flags);
 }
 
 static error_t
@@ -403,7 +407,7 @@ lookup_open (struct node *node, struct surroundings *around, struct ids *ids, in
       strcpy (result->name, "tty");
       result->port = MACH_PORT_NULL;
       result->port_type = MACH_MSG_TYPE_COPY_SEND;
-      return 0;
+      return check_mode (node, ids, flags);
     }
   if (flags & PROMISE_OPEN_FOR_CACHE && !ids_are_unlimited (ids) && accounts_are_scarce ())
     return HURD_ENFILE;

@@ -140,11 +140,15 @@ add_watcher (open_t open, mach_port_t port, bool of_names)
   return 0;
 }
 
+/* The notices tell where the file is written, so the user must be allowed to read it.  */
 kern_return_t
 S_file_notice_changes (open_t open, mach_port_t reply, mach_msg_type_name_t reply_type,
                        mach_port_t port)
 {
-  return open ? add_watcher (open, port, false) : HURD_EOPNOTSUPP;
+  if (!open)
+    return HURD_EOPNOTSUPP;
+  error_t error = hurd_from_errno (access_check (open_node (open), open->ids, MAY_READ));
+  return error ? error : add_watcher (open, port, false);
 }
 
 /* The notices contain names, so the user must be allowed to read the directory.  */

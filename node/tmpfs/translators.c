@@ -184,11 +184,12 @@ translators_sync (bool wait, mach_port_t client)
 }
 
 /* Makes the port by which the translator learns the directory that it is in.  The port has only
-   the permissions of others.  It is made for a lookup of a user with IDS.  */
+   the permissions of others.  It is made for a lookup of a user with IDS, and only reads if these
+   do.  */
 static error_t
 parent_make (struct node *directory, struct surroundings *around, struct ids *ids, open_t *parent)
 {
-  struct ids *nobody = ids_make (NULL, 0, NULL, 0);
+  struct ids *nobody = ids_make (NULL, 0, &(uint32_t){ IDS_READERS }, ids_only_read (ids));
   if (!nobody)
     return HURD_ENOMEM;
   nobody->payer = IDS_PARENTS;
@@ -205,7 +206,8 @@ translator_parent (struct node *node, struct node *directory, struct surrounding
 {
   struct translated *entry = find (node);
   open_t parent = entry ? entry->parent : NULL;
-  bool fits = parent && open_node (parent) == directory && parent->description->around == around;
+  bool fits = parent && open_node (parent) == directory && parent->description->around == around
+              && ids_only_read (parent->ids) == ids_only_read (ids);
   error_t error = fits ? 0 : parent_make (directory, around, ids, &parent);
   if (error)
     return error;

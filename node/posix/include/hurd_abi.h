@@ -557,8 +557,8 @@ int hurd_wait_status (int musl_status);
    take it for an ordinary user.  */
 #define HURD_UID_READER 0xffffffffu
 /* No file has this group.  netmsg gives it to each peer that may only read.  tmpfs then refuses
-   changes itself, also if the peer has passed its port on.  The group is lost by ".." out of a
-   translator, like all other ids.  */
+   changes itself, also if the peer has passed its port on.  This group alone is kept by ".." out
+   of a translator.  */
 #define HURD_GID_READERS 0xffffffffu
 
 /* Returns whether IDS, user ids as they come with fsys_getroot, are an administrator's.  */

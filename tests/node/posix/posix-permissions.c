@@ -1,0 +1,105 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The servers give a restricted port nothing by a detour, and access agrees with open.  */
+#define _GNU_SOURCE
+#include <errno.h>
+#include <fcntl.h>
+#include <hurd.h>
+#include <hurd/fs.h>
+#include <hurd/io.h>
+#include <hurd/term.h>
+#include <hurd_abi.h>
+#include <pty.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/ioctl.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+#include "check.h"
+
+enum { OWNER = 1000, STRANGER = 1001 };
+
+/* Opens the directory PATH with only the given ids.  */
+static int
+open_as (const char *path, uid_t user, gid_t group)
+{
+  mach_port_t port = MACH_PORT_NULL;
+
+  io_restrict_auth (file_name_lookup (path, O_RDONLY, 0), &port, &user, 1, &group, 1);
+  return openport (port, O_RDONLY);
+}
+
+/* netmsg gives such ids to a peer that is listed `ro'.  */
+static void
+test_only_reading (void)
+{
+  int reader = open_as (".", OWNER, HURD_GID_READERS), writer = open_as (".", OWNER, OWNER);
+
+  check (linkat (reader, "own", AT_FDCWD, "link", 0) < 0 && errno == EPERM,
+         "a port that only reads gives its file no further name", "errno %d", errno);
+  check (linkat (writer, "own", AT_FDCWD, "second", 0) == 0, "... but another port does",
+         "errno %d", errno);
+  check (unlinkat (reader, "disk/../second", 0) < 0 && errno == EACCES,
+         "a port that only reads changes nothing above a translator", "errno %d", errno);
+  check (unlinkat (writer, "disk/../second", 0) == 0, "... but another port does", "errno %d",
+         errno);
+}
+
+static int
+watch_as (uid_t user)
+{
+  mach_port_t file
+      = file_name_lookup_under (getdport (open_as (".", user, user)), "own", O_PATH, 0);
+
+  return file_notice_changes (file, mach_reply_port (), MACH_MSG_TYPE_MAKE_SEND);
+}
+
+static void
+test_closed_files (void)
+{
+  int stranger = open_as (".", STRANGER, STRANGER);
+
+  check (watch_as (STRANGER) == HURD_EACCES && watch_as (OWNER) == 0,
+         "only a file's readers learn where it is written", "%#x", watch_as (STRANGER));
+  check (openat (stranger, "tty", O_RDWR) < 0 && errno == EACCES,
+         "the mode of a device for /dev/tty holds", "errno %d", errno);
+  check (access ("/dev/time", R_OK) == 0 && access ("/servers/exec", R_OK | W_OK) == 0,
+         "access allows what a simple server lets everybody open", "errno %d", errno);
+}
+
+/* The session's port opens the terminal as its owner.  */
+static void
+test_terminal_of_another (void)
+{
+  int master, slave;
+  char name[64];
+  mach_port_t ctty;
+
+  openpty (&master, &slave, name, NULL, NULL);
+  fchmod (slave, 0644);
+  int reader = openat (open_as ("/dev/pts", STRANGER, STRANGER), strrchr (name, '/') + 1,
+                       O_RDONLY | O_NOCTTY);
+  check (ioctl (reader, TIOCSCTTY, 0) < 0 && errno == EPERM,
+         "a reader cannot claim another user's terminal", "errno %d", errno);
+  check (ioctl (slave, TIOCSCTTY, 0) == 0 && term_getctty (getdport (reader), &ctty) == HURD_EBADF,
+         "... nor get its session's port", "errno %d", errno);
+}
+
+int
+main (void)
+{
+  int status = -1;
+
+  if (fork () > 0) /* the leader of a group cannot begin a session */
+    return wait (&status) < 0 || status != 0;
+  if (setsid () < 0
+      || system ("mkdir -m 777 /tmp/permissions && cd /tmp/permissions && : >own && chmod 600 own"
+                 " && chown 1000 own && mknod -m 600 tty c 5 0 && settrans -ac disk /hurd/tmpfs")
+      || chdir ("/tmp/permissions"))
+    return 1;
+  test_only_reading ();
+  test_closed_files ();
+  test_terminal_of_another ();
+  system ("settrans -fg disk; rm -r /tmp/permissions");
+  return check_result ("posix-permissions");
+}
