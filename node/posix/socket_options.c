@@ -62,23 +62,25 @@ convert (int *level, int *option)
 }
 
 long
-sys_setsockopt (int fd, int level, int option, const void *value, socklen_t size)
+sys_setsockopt (int fd, int level, int option, const void *given, socklen_t size)
 {
   struct open_port *socket = fd_get (fd);
-  int error;
+  int value[OPTION_MAX_BYTES / sizeof (int)], error;
 
   if (!socket)
     return -EBADF;
-  if (level == SOL_SOCKET && option == SO_PASSCRED && size >= sizeof (int))
+  size = size < sizeof value ? size : sizeof value;
+  if (posix_guarded_copy (value, given, size))
+    error = HURD_EFAULT;
+  else if (level == SOL_SOCKET && option == SO_PASSCRED && size >= sizeof (int))
     {
-      socket->passes_credentials = *(const int *)value;
+      socket->passes_credentials = value[0];
       error = 0;
     }
   else if (!convert (&level, &option))
     error = HURD_ENOPROTOOPT;
   else
-    error = socket_setopt (socket->port, level, option, (char *)value,
-                           size < OPTION_MAX_BYTES ? size : OPTION_MAX_BYTES);
+    error = socket_setopt (socket->port, level, option, (char *)value, size);
   if (error == 0 && level == IPPROTO_UDP && (option == UDP_SEGMENT || option == UDP_GRO))
     socket_batch_enable (socket);
   open_port_put (socket);

@@ -440,6 +440,9 @@ test_fatal_values (void)
   munmap (value + 4096, FATAL_BYTES - 4096);
   check (setsockopt (fd, SOL_SOCKET, SO_REUSEADDR, value, FATAL_BYTES) == 0,
          "only-the-beginning-of-a-long-option-is-sent", "%m");
+  check (setsockopt (fd, SOL_SOCKET, SO_REUSEADDR, value + 4095, FATAL_BYTES) < 0
+             && errno == EFAULT,
+         "... and that must exist", "%m");
   close (fd);
 
   sigaction (SIGALRM, &(struct sigaction){ .sa_sigaction = set_nt_flag, .sa_flags = SA_SIGINFO },
