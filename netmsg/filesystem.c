@@ -45,10 +45,10 @@ request_begin (mach_msg_header_t *request, mach_msg_header_t *reply)
 }
 
 static bool
-includes_root (const_idarray_t uids, mach_msg_type_number_t count)
+includes (const_idarray_t ids, mach_msg_type_number_t count, unsigned id)
 {
   for (mach_msg_type_number_t i = 0; i < count; i++)
-    if (uids[i] == 0)
+    if (ids[i] == id)
       return true;
   return false;
 }
@@ -59,10 +59,15 @@ S_fsys_getroot (fsys_t fsys, mach_port_t dotdot, const_idarray_t uids,
                 mach_msg_type_number_t gid_count, int flags, retry_type *retry, string_t retry_name,
                 mach_port_t *file, mach_msg_type_name_t *file_type)
 {
-  bool is_root = includes_root (uids, uid_count),
-       only_reads = is_root && uids[0] == WIRE_UID_READER;
-  struct requester requester
-      = { uids, gids, uid_count, gid_count, is_root && !only_reads, only_reads, flags };
+  bool is_root = includes (uids, uid_count, 0);
+  struct requester requester = { .uids = uids,
+                                 .gids = gids,
+                                 .uid_count = uid_count,
+                                 .gid_count = gid_count,
+                                 .administrator = is_root && uids[0] != WIRE_UID_READER,
+                                 .reads_as_root = is_root && uids[0] == WIRE_UID_READER,
+                                 .only_reads = includes (gids, gid_count, WIRE_GID_READERS),
+                                 .flags = flags };
   struct opened opened = { FS_RETRY_NORMAL, retry_name, MACH_PORT_NULL, MACH_MSG_TYPE_MOVE_SEND };
   kern_return_t result;
 

@@ -16,6 +16,7 @@ struct requester
   unsigned uid_count, gid_count;
   bool administrator; /* uid 0 is among them, without WIRE_UID_READER */
   bool reads_as_root; /* both are among them */
+  bool only_reads;    /* WIRE_GID_READERS is among the groups */
   int flags;          /* how to open the root: WIRE_O_...  */
 };
 

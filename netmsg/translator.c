@@ -293,10 +293,14 @@ hide_without_host (mach_port_t dotdot, bool administrator)
 
 /* Returns in *ENTRANCE the root with DOTDOT as its parent, so that ".." leads back out of the
    mount.  If the path to DOTDOT already leads through the root (see mount_circle.h), the file below
-   the mount is shown instead.  The caller holds the lock.  */
+   the mount is shown instead.  The caller holds the lock.
+
+   tmpfs gives a requester that only reads a parent that only reads.  So such a requester never
+   shares `direct`, whose parent stands for all ports to its directory.  */
 static kern_return_t
-root_below (mach_port_t dotdot, bool administrator, struct entrance **entrance)
+root_below (mach_port_t dotdot, const struct requester *requester, struct entrance **entrance)
 {
+  bool administrator = requester->administrator, shares = !requester->only_reads;
   bool looks = may_check (administrator), same, hidden;
   struct place place = { 0 };
   kern_return_t result;
@@ -305,7 +309,7 @@ root_below (mach_port_t dotdot, bool administrator, struct entrance **entrance)
   if (*entrance != NULL && !((*entrance)->unchecked && looks))
     return KERN_SUCCESS;
   self.checks[administrator] += looks;
-  same = looks && is_direct_parent (dotdot);
+  same = looks && shares && is_direct_parent (dotdot);
   hidden = looks && !same && must_hide (dotdot, &place);
   self.checks[administrator] -= looks;
   *entrance = entrance_find (dotdot);
@@ -314,7 +318,7 @@ root_below (mach_port_t dotdot, bool administrator, struct entrance **entrance)
       place_drop (&place);
       return KERN_SUCCESS;
     }
-  *entrance = same || place.directory != MACH_PORT_NULL ? &self.direct : &self.indirect;
+  *entrance = same || (shares && place.directory != MACH_PORT_NULL) ? &self.direct : &self.indirect;
   if (same)
     {
       entrance_set_parent (*entrance, dotdot);
@@ -401,7 +405,7 @@ open_root (mach_port_t dotdot, const struct requester *requester, struct opened 
   entrance = hide_without_host (dotdot, requester->administrator);
   bool reached = entrance != NULL || have_root (&complaint);
   if (entrance == NULL)
-    result = reached ? root_below (dotdot, requester->administrator, &entrance) : WIRE_EHOSTDOWN;
+    result = reached ? root_below (dotdot, requester, &entrance) : WIRE_EHOSTDOWN;
   if (result == KERN_SUCCESS)
     {
       result = requesters_root (entrance, requester, &opened->file);

@@ -65,6 +65,14 @@ find_terminal (io_t port, bool changes, struct terminal **terminal)
   return error;
 }
 
+/* Only the owner and root may take part in job control, because the session's port opens the
+   terminal as its owner.  */
+static bool
+is_of_owner (const struct open *open)
+{
+  return open->user == 0 || (open->terminal->pty && open->user == open->terminal->pty->owner);
+}
+
 /* ---- io */
 
 kern_return_t
@@ -417,11 +425,12 @@ S_tioctl_tiocoutq (io_t port, int *bytes)
 kern_return_t
 S_tioctl_tiocspgrp (io_t port, int group)
 {
-  struct terminal *terminal;
-  kern_return_t error = find_terminal (port, true, &terminal);
+  struct open *open;
+  kern_return_t error = find_permitted (port, &open);
   if (error)
     return error;
-  if (!terminal->session)
+  struct terminal *terminal = open->terminal;
+  if (!terminal->session || !(is_of_owner (open) || open->is_dev_tty))
     return HURD_ENOTTY;
   if (group <= 0)
     return HURD_EINVAL;
@@ -467,13 +476,6 @@ S_term_get_peername (io_t port, string_t name)
 }
 
 /* ---- controlling terminal */
-
-/* The session's port opens the terminal as its owner, so no other user may get that port.  */
-static bool
-is_of_owner (const struct open *open)
-{
-  return open->user == 0 || (open->terminal->pty && open->user == open->terminal->pty->owner);
-}
 
 /* Only a reader may claim a terminal, as on Linux: the session can read /dev/tty.  */
 kern_return_t

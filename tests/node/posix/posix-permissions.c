@@ -7,6 +7,7 @@
 #include <hurd/fs.h>
 #include <hurd/io.h>
 #include <hurd/term.h>
+#include <hurd/tioctl.h>
 #include <hurd_abi.h>
 #include <pty.h>
 #include <stdlib.h>
@@ -17,7 +18,7 @@
 #include <unistd.h>
 #include "check.h"
 
-enum { OWNER = 1000, STRANGER = 1001 };
+enum { OWNER = 1000, STRANGER = 1001, ROUNDS = 2 };
 
 /* Opens the directory PATH with only the given ids.  */
 static int
@@ -39,10 +40,25 @@ test_only_reading (void)
          "a port that only reads gives its file no further name", "errno %d", errno);
   check (linkat (writer, "own", AT_FDCWD, "second", 0) == 0, "... but another port does",
          "errno %d", errno);
-  check (unlinkat (reader, "disk/../second", 0) < 0 && errno == EACCES,
-         "a port that only reads changes nothing above a translator", "errno %d", errno);
-  check (unlinkat (writer, "disk/../second", 0) == 0, "... but another port does", "errno %d",
-         errno);
+}
+
+/* TRANSLATOR meets each kind of user after the other one.  */
+static void
+test_parent (const char *translator, const char *name)
+{
+  int reader = open_as (".", OWNER, HURD_GID_READERS), writer = open_as (".", OWNER, OWNER);
+  char command[128];
+  int good = 0;
+
+  snprintf (command, sizeof command, "settrans -afgc below %s", translator);
+  system (command);
+  for (int round = 0; round < ROUNDS; round++)
+    {
+      good += mkdirat (reader, "below/../new", 0777) < 0 && errno == EACCES;
+      good += mkdirat (writer, "below/../new", 0777) == 0;
+      rmdir ("new");
+    }
+  check (good == 2 * ROUNDS, name, "%d answers were right", good);
 }
 
 static int
@@ -83,6 +99,8 @@ test_terminal_of_another (void)
          "a reader cannot claim another user's terminal", "errno %d", errno);
   check (ioctl (slave, TIOCSCTTY, 0) == 0 && term_getctty (getdport (reader), &ctty) == HURD_EBADF,
          "... nor get its session's port", "errno %d", errno);
+  check (tioctl_tiocspgrp (getdport (reader), 1) == HURD_ENOTTY, "... nor choose its foreground",
+         "it can");
 }
 
 int
@@ -94,12 +112,15 @@ main (void)
     return wait (&status) < 0 || status != 0;
   if (setsid () < 0
       || system ("mkdir -m 777 /tmp/permissions && cd /tmp/permissions && : >own && chmod 600 own"
-                 " && chown 1000 own && mknod -m 600 tty c 5 0 && settrans -ac disk /hurd/tmpfs")
+                 " && chown 1000 own && mknod -m 600 tty c 5 0")
       || chdir ("/tmp/permissions"))
     return 1;
   test_only_reading ();
+  test_parent ("/hurd/tmpfs", "above a translator, only the reader's changes are refused");
+  system ("netmsg -s /tmp");
+  test_parent ("netmsg localhost", "... also above a mount");
   test_closed_files ();
   test_terminal_of_another ();
-  system ("settrans -fg disk; rm -r /tmp/permissions");
+  system ("settrans -fg below; netmsg stop; rm -r /tmp/permissions");
   return check_result ("posix-permissions");
 }
