@@ -9,6 +9,7 @@
 #include <pthread.h>
 #include <signal.h>
 #include <stdbool.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/socket.h>
@@ -91,6 +92,27 @@ test_thread (void)
     pthread_join (thread, NULL);
   check (error == 0 && bytes_changed_below () == 0, "calls-on-PTHREAD_STACK_MIN",
          "error %d, %d bytes below the stack changed", error, bytes_changed_below ());
+}
+
+static void *
+run_command (void *status)
+{
+  *(int *)status = system (":");
+  return NULL;
+}
+
+static void
+test_command_in_thread (void)
+{
+  pthread_attr_t attributes;
+  pthread_t thread;
+  int status = -1;
+
+  pthread_attr_init (&attributes);
+  pthread_attr_setstacksize (&attributes, PTHREAD_STACK_MIN);
+  if (pthread_create (&thread, &attributes, run_command, &status) == 0)
+    pthread_join (thread, NULL);
+  check (status == 0, "the-smallest-thread-runs-a-command", "status %#x", status);
 }
 
 static volatile sig_atomic_t caught;
@@ -324,6 +346,7 @@ main (void)
 {
   setvbuf (stdout, NULL, _IOLBF, 0);
   test_thread ();
+  test_command_in_thread ();
   test_handler ();
   test_asynchronous_write ();
   test_overflows ();
