@@ -6,6 +6,7 @@
 #include <sys/random.h>
 #include <hurd.h>
 #include <hurd/fsys.h>
+#include <hurd/io.h>
 #include <hurd_abi.h>
 #include <request_limit.h>
 
@@ -19,7 +20,7 @@
 
 static const char help[]
     = "usage: settrans -ac NODE /hurd/tmpfs [[--max-bytes=]N[k|m|g]] [--no-promises] [--debug]\n"
-      "A file system in memory.\n"
+      "A file system in memory.  Its top directory gets the owner and the mode of NODE.\n"
       "  --max-bytes=N   hold at most so many bytes of file data (default: half of the\n"
       "                  machine's memory); less if a quarter would not stay free\n"
       "  --no-promises   let no change wait for the caches of other machines; see netmsg(8)\n"
@@ -154,8 +155,24 @@ prepare (void)
   return error;
 }
 
-/* Reports the control port to the parent.  The parent sends the node below this file system, which
-   tmpfs does not need.  */
+/* Gives the root the owner and the mode of BELOW, as the Hurd's tmpfs does.  If BELOW is no
+   directory, its readers may also search the root.  */
+static void
+inherit_permissions (mach_port_t below)
+{
+  struct node *root = server.store.root;
+  io_statbuf_t status;
+
+  if (io_stat (below, &status))
+    return;
+  root->uid = status.st_uid;
+  root->gid = status.st_gid;
+  root->mode = S_IFDIR | (status.st_mode & 07777);
+  if (!S_ISDIR (status.st_mode))
+    root->mode |= (status.st_mode & 0444) >> 2;
+}
+
+/* Reports the control port to the parent, which answers with the node below this file system.  */
 static error_t
 start_up (void)
 {
@@ -166,9 +183,10 @@ start_up (void)
   error = fsys_startup (bootstrap, HURD_O_NOTRANS, server.control->port, MACH_MSG_TYPE_MAKE_SEND,
                         &below);
   mach_port_deallocate (mach_task_self (), bootstrap);
-  if (!error && MACH_PORT_VALID (below))
-    mach_port_deallocate (mach_task_self (), below);
-  return error;
+  if (error || !MACH_PORT_VALID (below))
+    return error;
+  inherit_permissions (below);
+  return mach_port_deallocate (mach_task_self (), below);
 }
 
 int

@@ -61,6 +61,19 @@ test_parent (const char *translator, const char *name)
   check (good == 2 * ROUNDS, name, "%d answers were right", good);
 }
 
+/* COMMAND makes the file below a new disk.  */
+static void
+test_new_disk (const char *command, mode_t mode, const char *name)
+{
+  struct stat top = { 0 };
+
+  if (!system (command) && !system ("chown 5:6 new && settrans -a new /hurd/tmpfs"))
+    stat ("new", &top);
+  check (top.st_mode == (S_IFDIR | mode) && top.st_uid == 5 && top.st_gid == 6, name,
+         "mode %o, owner %d:%d", top.st_mode, top.st_uid, top.st_gid);
+  system ("settrans -fg new; rm -r new");
+}
+
 static int
 watch_as (uid_t user)
 {
@@ -119,6 +132,8 @@ main (void)
   test_parent ("/hurd/tmpfs", "above a translator, only the reader's changes are refused");
   system ("netmsg -s /tmp");
   test_parent ("netmsg localhost", "... also above a mount");
+  test_new_disk ("mkdir -m 1700 new", 01700, "a disk has the mode and owner of its mount point");
+  test_new_disk (": >new && chmod 640 new", 0750, "... and a file's readers may search it");
   test_closed_files ();
   test_terminal_of_another ();
   system ("settrans -fg below; netmsg stop; rm -r /tmp/permissions");
