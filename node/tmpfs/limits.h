@@ -10,8 +10,11 @@
 #define TMPFS_IDLE_PAGES_PART 16u
 /* --max-bytes can give this part of the machine's memory even while none is spare.  */
 #define TMPFS_SMALL_PART 32u
-/* The disk asks how much room the machine has after each change by this part of the memory.  It can
-   always hold so much.  */
+/* The disk asks how much room the machine has after each change by one step.  It can always hold so
+   much.  All disks can take their steps at once, so a step is a part of what the disk holds.  It is
+   at most a part of the memory.  */
+#define TMPFS_SIZE_STEP_HELD_PART 32u
+#define TMPFS_SIZE_STEP_BYTES_MIN (64u << 10)
 #define TMPFS_SIZE_STEP_PART 512u
 #define TMPFS_INIT_MS 200u /* for init's answer */
 /* Files, and all that the server stores about them and its clients, are limited by --max-bytes.

@@ -42,8 +42,9 @@ size_adjust (void)
   uint64_t memory = server.size.memory_bytes;
   if (!memory)
     return;
-  server.size.step_bytes = memory / TMPFS_SIZE_STEP_PART;
-  server.size.reported_bytes = size_held_bytes ();
+  uint64_t held = server.size.reported_bytes = size_held_bytes ();
+  server.size.step_bytes = MIN (MAX (held / TMPFS_SIZE_STEP_HELD_PART, TMPFS_SIZE_STEP_BYTES_MIN),
+                                memory / TMPFS_SIZE_STEP_PART);
   /* The limit does not fall below the contents: the reserve above it must stay usable.  */
   uint64_t kept = MIN (heap_counted (), server.bytes_max - server.size.withheld_bytes);
   uint64_t possible = possible_bytes (memory);

@@ -17,6 +17,7 @@ enum {
   WIDE_BYTES = 1 << 30,
   SHARERS = 12,
   SHARED_BYTES = 8 << 20,
+  EMPTY_DISKS = 60,
   IDLE_DISKS = 28,
   IDLE_ROWS = 64,
   IDLE_ROW_BYTES = 62 * PAGE_BYTES, /* with one more page, it fills an arena of tmpfs */
@@ -348,6 +349,24 @@ test_idle_pages (void)
   system ("for i in /tmp/idle/*; do settrans -fg $i; done; rm -r /tmp/idle");
 }
 
+/* The disks start while memory is free.  They are filled after the root disk.  */
+static void
+test_empty_disks (void)
+{
+  char command[100];
+
+  sprintf (command,
+           "mkdir /tmp/empty; for i in $(seq %d); do settrans -ac /tmp/empty/$i /hurd/tmpfs; done",
+           EMPTY_DISKS);
+  system (command);
+  int disk = fill_root_disk ();
+  system ("for i in /tmp/empty/*; do dd if=/dev/zero of=$i/file bs=64k 2>/dev/null; done");
+  check (available_percent () >= ENOUGH_PERCENT, "empty disks take little beside a full one",
+         "%u %% left", available_percent ());
+  close (disk);
+  system ("for i in /tmp/empty/*; do settrans -fg $i; done; rm -r /tmp/empty");
+}
+
 /* The changed pages are in the kernel's cache, but it cannot free them.  */
 static void
 change_and_stop_disk (void)
@@ -385,6 +404,7 @@ main (void)
   pid_t pid;
 
   test_idle_pages ();
+  test_empty_disks ();
   test_stopped_disk ();
   test_pipes_shrink ();
   disk = fill_root_disk ();
