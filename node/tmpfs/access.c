@@ -166,6 +166,14 @@ access_check_owner (const struct node *node, const struct ids *ids)
 }
 
 int
+access_check_link (const struct node *node, const struct ids *ids)
+{
+  return S_ISREG (node->mode) && !access_check (node, ids, MAY_READ | MAY_WRITE)
+             ? 0
+             : access_check_owner (node, ids);
+}
+
+int
 access_check_remove (const struct node *directory, const struct node *node, const struct ids *ids)
 {
   if (access_check (directory, ids, MAY_WRITE | MAY_EXECUTE))

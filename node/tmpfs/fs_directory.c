@@ -278,8 +278,10 @@ S_dir_link (open_t open, mach_port_t reply, mach_msg_type_name_t reply_type, ope
     {
       breaks = caches.breaks;
       error = begin_writing (open, name);
-      if (!error && file) /* by a new name, the file's owner could change it */
-        error = ids_only_read (file->ids) ? HURD_EPERM : cache_break (open_node (file));
+      if (!error && file)
+        error = hurd_from_errno (access_check_link (open_node (file), file->ids));
+      if (!error && file)
+        error = cache_break (open_node (file));
     }
   while (!error && breaks != caches.breaks);
   if (error)

@@ -38,8 +38,11 @@ test_only_reading (void)
 
   check (linkat (reader, "own", AT_FDCWD, "link", 0) < 0 && errno == EPERM,
          "a port that only reads gives its file no further name", "errno %d", errno);
-  check (linkat (writer, "own", AT_FDCWD, "second", 0) == 0, "... but another port does",
-         "errno %d", errno);
+  check (linkat (open_as (".", STRANGER, STRANGER), "own", AT_FDCWD, "link", 0) < 0
+             && errno == EPERM,
+         "... nor does a stranger's", "errno %d", errno);
+  check (linkat (writer, "own", AT_FDCWD, "second", 0) == 0, "... but the owner's does", "errno %d",
+         errno);
 }
 
 /* TRANSLATOR meets each kind of user after the other one.  */
