@@ -89,6 +89,8 @@ claim (size_t bytes, uint64_t limit)
 bool
 heap_claim (size_t bytes)
 {
+  if (heap.review)
+    heap.review (bytes);
   return claim (bytes, heap.max);
 }
 
@@ -219,6 +221,8 @@ has_counted_hole (unsigned size_class)
 bool
 heap_is_full (size_t bytes)
 {
+  if (heap.review)
+    heap.review (bytes);
   if (fits (bytes, heap.max))
     return false;
   pthread_mutex_lock (&slabs.lock);

@@ -15,6 +15,8 @@ struct heap
 {
   uint64_t used, max, reserve; /* bytes */
   uint64_t allowance;          /* bytes of `used` that the server limits by other means */
+  /* If not null, this may change MAX before heap_claim or heap_is_full compares BYTES with it.  */
+  void (*review) (size_t bytes);
 };
 extern struct heap heap;
 

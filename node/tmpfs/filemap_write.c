@@ -104,7 +104,6 @@ filemap_write (struct user_pager_info *map, struct node *node, uint64_t offset, 
                size_t bytes, size_t *written)
 {
   *written = 0;
-  size_before_write (bytes);
   error_t error = filemap_leave_text (node, false);
   if (error)
     return error;

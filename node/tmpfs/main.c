@@ -247,6 +247,7 @@ main (int argc, char **argv)
   server.is_first = MACH_PORT_VALID (device_master);
   find_init ();
   size_adjust ();
+  heap.review = size_before_growth;
   error = start_up ();
   if (error)
     {

@@ -159,7 +159,7 @@ uint64_t size_held_bytes (void);
 void size_adjust (void);
 /* These call size_adjust if its last result may be too wrong.  */
 void size_before_request (void);
-void size_before_write (size_t bytes);
+void size_before_growth (size_t bytes);
 void size_after_change (void);
 
 /* ---- objects.c: ports and their objects.  Errors are the Hurd's.  */

@@ -51,6 +51,9 @@ size_adjust (void)
   uint64_t withheld = rest (server.bytes_max, MAX (possible, kept));
   heap.max += server.size.withheld_bytes - withheld; /* a loan may have raised it for a moment */
   server.size.withheld_bytes = withheld;
+  /* The reserve shrinks too, down to that of a small disk.  */
+  uint64_t small = MIN (server.bytes_max, memory / TMPFS_SMALL_PART);
+  heap.reserve = MAX (server.bytes_max - withheld, small) / TMPFS_RESERVE_PART;
 }
 
 void
@@ -61,9 +64,10 @@ size_before_request (void)
 }
 
 void
-size_before_write (size_t bytes)
+size_before_growth (size_t bytes)
 {
-  if (bytes > server.size.step_bytes)
+  if (heap.used + bytes > server.size.reported_bytes + server.size.step_bytes
+      || (server.size.withheld_bytes && bytes > heap_room ()))
     size_adjust ();
 }
 

@@ -349,20 +349,20 @@ test_idle_pages (void)
   system ("for i in /tmp/idle/*; do settrans -fg $i; done; rm -r /tmp/idle");
 }
 
-/* The disks start while memory is free.  They are filled after the root disk.  */
+/* The disks start while memory is free.  CHANGE gets each as $i, after the root disk is full.  */
 static void
-test_empty_disks (void)
+test_empty_disks (const char *change, const char *name)
 {
-  char command[100];
+  char command[200];
 
   sprintf (command,
            "mkdir /tmp/empty; for i in $(seq %d); do settrans -ac /tmp/empty/$i /hurd/tmpfs; done",
            EMPTY_DISKS);
   system (command);
   int disk = fill_root_disk ();
-  system ("for i in /tmp/empty/*; do dd if=/dev/zero of=$i/file bs=64k 2>/dev/null; done");
-  check (available_percent () >= ENOUGH_PERCENT, "empty disks take little beside a full one",
-         "%u %% left", available_percent ());
+  sprintf (command, "for i in /tmp/empty/*; do %s; done 2>/dev/null", change);
+  system (command);
+  check (available_percent () >= ENOUGH_PERCENT, name, "%u %% left", available_percent ());
   close (disk);
   system ("for i in /tmp/empty/*; do settrans -fg $i; done; rm -r /tmp/empty");
 }
@@ -404,7 +404,11 @@ main (void)
   pid_t pid;
 
   test_idle_pages ();
-  test_empty_disks ();
+  test_empty_disks ("dd if=/dev/zero of=$i/file bs=64k",
+                    "empty disks take little beside a full one");
+  test_empty_disks ("[ $i != /tmp/empty/1 ] || cat /dev/zero >$i/file;"
+                    " dd if=/dev/zero of=$i/far bs=1 count=1 seek=63G",
+                    "... also for the index of a sparse file");
   test_stopped_disk ();
   test_pipes_shrink ();
   disk = fill_root_disk ();
