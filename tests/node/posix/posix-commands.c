@@ -113,6 +113,7 @@ static const struct
     "[ $(kill -l 36) = RTMIN+1 ] && [ $(kill -l 64) = RTMAX ]" },
   { "dd gets whole blocks of random bytes",
     "[ $(dd if=/dev/urandom bs=1500k count=2 2>/dev/null | wc -c) = 3072000 ]" },
+  { "tty -s prints nothing", "[ -z \"$(tty -s 2>&1)\" ]" },
   { "uname names the system", "[ \"$(uname -o)\" = Drove ]" },
 };
 
