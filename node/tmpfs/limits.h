@@ -16,6 +16,8 @@
 #define TMPFS_SIZE_STEP_HELD_PART 32u
 #define TMPFS_SIZE_STEP_BYTES_MIN (64u << 10)
 #define TMPFS_SIZE_STEP_PART 512u
+/* The other disks leave this much for each server, and for its copy of one write.  */
+#define TMPFS_SERVER_BYTES (2u << 20)
 #define TMPFS_INIT_MS 200u /* for init's answer */
 /* Files, and all that the server stores about them and its clients, are limited by --max-bytes.
    main.c chooses its default, or this if the memory is unknown.  */

@@ -103,6 +103,7 @@ uint64_t
 server_report_usage (uint64_t bytes)
 {
   uint64_t others;
+  bytes += TMPFS_SERVER_BYTES;
   posix_limit_requests (TMPFS_INIT_MS);
   if (MACH_PORT_VALID (init.port) && !disk_report (init.port, mach_task_self (), bytes, &others))
     init.others_bytes = others;

@@ -146,8 +146,8 @@ extern struct server server;
 
 /* (main.c) Returns memory of uncleared_allocate, or NULL.  The caller must fill all of it.  */
 void *server_uncleared (size_t bytes);
-/* (main.c) Tells init that this disk has BYTES of memory.  Returns how much the machine's other
-   disks have.  If init does not answer in time, its last answer counts.  */
+/* (main.c) Tells init that this disk has BYTES of memory, and TMPFS_SERVER_BYTES.  Returns how much
+   the machine's other disks have.  If init does not answer in time, its last answer counts.  */
 uint64_t server_report_usage (uint64_t bytes);
 
 /* ---- size.c.  The caller has the lock, and keeps it.  */
