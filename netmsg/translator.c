@@ -55,7 +55,7 @@ static struct translator
   mach_port_t root;         /* the root that HOST serves, or MACH_PORT_NULL */
   bool is_local;            /* `root` is a port of this machine */
   bool knows_access;        /* `mount.access` belongs to this root */
-  struct entrance direct;   /* for the last parent whose place is known */
+  struct entrance direct;   /* for the last parent whose place is known; see root_below */
   struct entrance indirect; /* for the last other one, such as that of a peer's lookup */
   mach_port_t life;         /* a port that dies with this program */
   unsigned checks[2];       /* threads that look for a circle: for users, for administrators */

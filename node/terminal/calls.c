@@ -477,7 +477,8 @@ S_term_get_peername (io_t port, string_t name)
 
 /* ---- controlling terminal */
 
-/* Only a reader may claim a terminal, as on Linux: the session can read /dev/tty.  */
+/* Only an open for reading, by the owner or root, may claim a terminal: the session can read
+   /dev/tty.  */
 kern_return_t
 S_terminal_claim (io_t port, mach_port_t leader, pid_t pid, mach_port_t *ctty,
                   mach_msg_type_name_t *type)
@@ -516,7 +517,7 @@ S_terminal_get_session (io_t port, pid_t *session)
   return error;
 }
 
-/* The session's port opens the terminal for reading, so a mere writer does not get it.  An open of
+/* The session's port opens the terminal for reading, so it needs the same as a claim.  An open of
    /dev/tty was made with that port, and its job control needs the answer.  */
 kern_return_t
 S_term_getctty (io_t port, mach_port_t *ctty, mach_msg_type_name_t *type)

@@ -67,8 +67,8 @@ int access_check (const struct node *node, const struct ids *ids,
                   unsigned wanted);                                      /* 0 or EACCES */
 int access_check_owner (const struct node *node, const struct ids *ids); /* 0 or EPERM */
 /* Tells whether IDS may give NODE a further name.  Returns 0 or EPERM.  A name in another directory
-   can bring NODE into the reach of other ids.  So IDS must own NODE, or may read and write it, as
-   with Linux's protected_hardlinks.  */
+   can bring NODE into the reach of other ids.  So IDS must own NODE, unless it is a regular file
+   that they may read and write.  Linux's protected_hardlinks is similar.  */
 int access_check_link (const struct node *node, const struct ids *ids);
 /* Tells whether IDS may remove the name of NODE from DIRECTORY.  Returns 0, EACCES, or EPERM if the
    directory is sticky.  */

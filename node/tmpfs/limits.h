@@ -10,20 +10,21 @@
 #define TMPFS_IDLE_PAGES_PART 16u
 /* --max-bytes can give this part of the machine's memory even while none is spare.  */
 #define TMPFS_SMALL_PART 32u
-/* The disk asks how much room the machine has after each change by one step.  It can always hold so
-   much.  All disks can take their steps at once, so a step is a part of what the disk holds.  It is
-   at most a part of the memory.  */
+/* A disk asks init for room whenever it has grown or shrunk by a step.  A disk can always hold one
+   step.  All disks can step at once, so a step is a part of the disk's contents.  The other two
+   numbers give its least size, and its largest part of the memory.  */
 #define TMPFS_SIZE_STEP_HELD_PART 32u
 #define TMPFS_SIZE_STEP_BYTES_MIN (64u << 10)
 #define TMPFS_SIZE_STEP_PART 512u
 /* The other disks leave this much for each server, and for its copy of one write.  */
 #define TMPFS_SERVER_BYTES (2u << 20)
-#define TMPFS_INIT_MS 200u /* for init's answer */
+#define TMPFS_INIT_MS 200u           /* for init's answer */
+#define TMPFS_INIT_PAUSE_US 1000000u /* until the next question, if no answer came */
 /* Files, and all that the server stores about them and its clients, are limited by --max-bytes.
    main.c chooses its default, or this if the memory is unknown.  */
 #define TMPFS_BYTES_MAX_UNKNOWN (256ull << 20)
-#define TMPFS_RESERVE_PART 8u /* one eighth of that is available in addition, for opens and locks */
-#define TMPFS_PORT_BYTES 512u /* roughly the kernel's record of a port */
+#define TMPFS_RESERVE_PART 8u       /* of the present size, in addition, for opens and locks */
+#define TMPFS_PORT_BYTES 512u       /* roughly the kernel's record of a port */
 #define TMPFS_NODE_PORTS_PART 4u    /* of the reserve, for ports that last as long as their files */
 #define TMPFS_PAGER_EIGHTHS 2u      /* of the reserve, for one mapped file */
 #define TMPFS_ALL_PAGERS_EIGHTHS 3u /* ... and for all */

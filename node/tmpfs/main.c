@@ -37,6 +37,7 @@ static struct
 {
   mach_port_t port;      /* serves disk.defs; null if there is none */
   uint64_t others_bytes; /* its last answer */
+  uint64_t next_us;      /* after a silence, init is not asked before this time */
 } init;
 
 static void *
@@ -103,9 +104,12 @@ uint64_t
 server_report_usage (uint64_t bytes)
 {
   uint64_t others;
-  bytes += TMPFS_SERVER_BYTES;
+  if (!MACH_PORT_VALID (init.port) || server_now_us () < init.next_us)
+    return init.others_bytes;
   posix_limit_requests (TMPFS_INIT_MS);
-  if (MACH_PORT_VALID (init.port) && !disk_report (init.port, mach_task_self (), bytes, &others))
+  if (disk_report (init.port, mach_task_self (), bytes + TMPFS_SERVER_BYTES, &others))
+    init.next_us = server_now_us () + TMPFS_INIT_PAUSE_US;
+  else
     init.others_bytes = others;
   posix_limit_requests (0);
   return init.others_bytes;

@@ -155,7 +155,7 @@ uint64_t server_report_usage (uint64_t bytes);
 /* Returns how much memory this disk takes.  That includes the holes and idle pages that its own
    limit leaves out.  */
 uint64_t size_held_bytes (void);
-/* Sets heap.max to the part of --max-bytes that the machine has room for.  */
+/* Sets heap.max to the part of --max-bytes that the machine has room for, and the reserve.  */
 void size_adjust (void);
 /* These call size_adjust if its last result may be too wrong.  */
 void size_before_request (void);

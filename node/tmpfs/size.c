@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Shares the machine's memory with its other disks, whose sizes together may exceed it.
 
-   All disks together can always have half of the memory.  init ends programs to make that true.
-   Beyond that, a disk grows only while a quarter of the memory stays free.  So heap.max can be less
-   than --max-bytes, and `df' then shows a smaller disk.  */
+   All disks and their servers together can always have half of the memory.  init ends programs to
+   make that true.  Beyond that, a disk grows only while a quarter of the memory stays free.  So
+   heap.max can be less than --max-bytes, and `df' then shows a smaller disk.  */
 #include <sys/param.h>
 
 #include "limits.h"
@@ -63,6 +63,8 @@ size_before_request (void)
     size_adjust ();
 }
 
+/* A loan's write must not lose its room (loans.c).  It takes no more than the loan has released, so
+   neither condition holds during that write.  */
 void
 size_before_growth (size_t bytes)
 {

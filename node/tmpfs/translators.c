@@ -184,8 +184,8 @@ translators_sync (bool wait, mach_port_t client)
 }
 
 /* Makes the port by which the translator learns the directory that it is in.  The port has only
-   the permissions of others.  It is made for a lookup of a user with IDS, and only reads if these
-   do.  */
+   the permissions of others.  It is made for a lookup of a user with IDS.  If IDS may only read,
+   the port may only read too.  */
 static error_t
 parent_make (struct node *directory, struct surroundings *around, struct ids *ids, open_t *parent)
 {

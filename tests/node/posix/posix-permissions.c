@@ -54,8 +54,8 @@ test_parent (const char *translator, const char *name)
   int good = 0;
 
   snprintf (command, sizeof command, "settrans -afgc below %s", translator);
-  system (command);
-  for (int round = 0; round < ROUNDS; round++)
+  bool has_started = system (command) == 0;
+  for (int round = 0; has_started && round < ROUNDS; round++)
     {
       good += mkdirat (reader, "below/../new", 0777) < 0 && errno == EACCES;
       good += mkdirat (writer, "below/../new", 0777) == 0;

@@ -356,13 +356,15 @@ test_empty_disks (const char *change, const char *name)
   char command[200];
 
   sprintf (command,
-           "mkdir /tmp/empty; for i in $(seq %d); do settrans -ac /tmp/empty/$i /hurd/tmpfs; done",
+           "mkdir /tmp/empty; for i in $(seq %d); do"
+           " settrans -ac /tmp/empty/$i /hurd/tmpfs || exit; done",
            EMPTY_DISKS);
-  system (command);
+  bool have_started = system (command) == 0;
   int disk = fill_root_disk ();
   sprintf (command, "for i in /tmp/empty/*; do %s; done 2>/dev/null", change);
   system (command);
-  check (available_percent () >= ENOUGH_PERCENT, name, "%u %% left", available_percent ());
+  check (have_started && available_percent () >= ENOUGH_PERCENT, name, "%u %% left",
+         available_percent ());
   close (disk);
   system ("for i in /tmp/empty/*; do settrans -fg $i; done; rm -r /tmp/empty");
 }
