@@ -9,7 +9,8 @@
 
 #include "tests/node/clock.h"
 
-enum { REQUESTS = 32, PIECE_BYTES = 1 << 20, PIECES = 16, ANSWER_MS = 30000, FLOODS_MS = 1500 };
+/* The users' lead lets some 15 requests go first, and more on a faster machine.  */
+enum { REQUESTS = 64, PIECE_BYTES = 1 << 20, PIECES = 16, ANSWER_MS = 30000, FLOODS_MS = 1500 };
 
 struct flood
 {
