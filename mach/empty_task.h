@@ -42,6 +42,20 @@ abort_threads (mach_port_t task)
   vm_deallocate (mach_task_self (), (vm_address_t)threads, count * sizeof *threads);
 }
 
+/* Takes all memory of TASK away, and leaves an unusable page at address 0.  A thread of TASK can
+   still receive a message on its way to its end.  In an empty address space, the kernel would put
+   that message's array of rights at address 0, and panic.  */
+static inline void
+unmap_task (mach_port_t task)
+{
+  const vm_address_t second_page = VM_MIN_ADDRESS + vm_page_size;
+  vm_address_t first_page = VM_MIN_ADDRESS;
+
+  vm_map (task, &first_page, vm_page_size, 0, FALSE, MACH_PORT_NULL, 0, FALSE, VM_PROT_NONE,
+          VM_PROT_NONE, VM_INHERIT_NONE);
+  vm_deallocate (task, second_page, VM_MAX_ADDRESS - second_page);
+}
+
 /* Stops TASK, a task of this kernel, and takes its memory away.  Call this before task_terminate.
    The kernel cannot end a thread for which it reads a page of a silent pager, until that page is
    unmapped.  This call may itself wait without end.  The right stays the caller's.  */
@@ -50,7 +64,7 @@ empty_task (mach_port_t task)
 {
   if (!suspend_for_end (task))
     return;
-  vm_deallocate (task, VM_MIN_ADDRESS, VM_MAX_ADDRESS - VM_MIN_ADDRESS);
+  unmap_task (task);
   abort_threads (task);
 }
 

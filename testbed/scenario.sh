@@ -69,6 +69,7 @@ describe_nodes()
 {
 	local k
 	for k in $(seq "$(cat "$run/nodes" 2>/dev/null || echo 0)"); do
+		grep -a '^Kernel .*trap' "$run/node$k/console.log" 2>/dev/null | tr -d '\r'
 		echo "node $k, end of its console:"
 		tail -n 6 "$run/node$k/console.log" 2>/dev/null | tr -d '\r'
 		echo "node $k, netmsg status:"

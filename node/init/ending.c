@@ -54,7 +54,7 @@ static vm_size_t
 take_memory (mach_port_t task)
 {
   if (is_suspended (task) && only_waits_for_pages (task))
-    vm_deallocate (task, VM_MIN_ADDRESS, VM_MAX_ADDRESS - VM_MIN_ADDRESS);
+    unmap_task (task);
   return 0;
 }
 

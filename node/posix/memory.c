@@ -222,6 +222,8 @@ sys_mmap (void *hint, size_t length, int prot, int flags, int fd, long offset)
     return -EINVAL;
   if (size < length)
     return -ENOMEM;
+  if (flags & (MAP_FIXED | MAP_FIXED_NOREPLACE) && address == 0)
+    return -EPERM; /* the kernel panics at its own page fault there */
   regions_note_change ();
   if (flags & MAP_ANONYMOUS)
     return map_anonymous (address, size, prot, flags);
