@@ -18,7 +18,7 @@
 #include <unistd.h>
 #include "check.h"
 
-enum { OWNER = 1000, STRANGER = 1001, ROUNDS = 2 };
+enum { OWNER = 1000, STRANGER = 1001, KINDS = 2, TURNS = 4 };
 
 /* Opens the directory PATH with only the given ids.  */
 static int
@@ -45,23 +45,29 @@ test_only_reading (void)
          errno);
 }
 
-/* TRANSLATOR meets each kind of user after the other one.  */
+static bool
+has_its_own_parent (bool only_reads)
+{
+  int directory = open_as (".", OWNER, only_reads ? HURD_GID_READERS : OWNER);
+  int error = mkdirat (directory, "below/../new", 0777) == 0 ? 0 : errno;
+
+  rmdir ("new");
+  close (directory);
+  return error == (only_reads ? EACCES : 0);
+}
+
+/* TRANSLATOR meets each kind of user first, and each after the other one.  */
 static void
 test_parent (const char *translator, const char *name)
 {
-  int reader = open_as (".", OWNER, HURD_GID_READERS), writer = open_as (".", OWNER, OWNER);
   char command[128];
   int good = 0;
 
   snprintf (command, sizeof command, "settrans -afgc below %s", translator);
-  bool has_started = system (command) == 0;
-  for (int round = 0; has_started && round < ROUNDS; round++)
-    {
-      good += mkdirat (reader, "below/../new", 0777) < 0 && errno == EACCES;
-      good += mkdirat (writer, "below/../new", 0777) == 0;
-      rmdir ("new");
-    }
-  check (good == 2 * ROUNDS, name, "%d answers were right", good);
+  for (int first = 0; first < KINDS && system (command) == 0; first++)
+    for (int turn = 0; turn < TURNS; turn++)
+      good += has_its_own_parent ((first + turn) % KINDS);
+  check (good == KINDS * TURNS, name, "%d answers were right", good);
 }
 
 /* COMMAND makes the file below a new disk.  */
