@@ -133,6 +133,12 @@ budget_message_bytes (void)
 }
 
 uint64_t
+budget_answers_bytes (void)
+{
+  return share_bytes ();
+}
+
+uint64_t
 budget_contents_bytes (void)
 {
   return FILE_CONTENTS_SHARES * share_bytes ();

@@ -96,6 +96,8 @@ bool budget_is_read (mach_msg_id_t id);
 uint64_t budget_message_bytes (void);
 /* Returns the most memory for dirty pages of other machines' memory objects.  */
 uint64_t budget_dirty_bytes (void);
+/* Returns the most memory that all file caches share for their answers.  */
+uint64_t budget_answers_bytes (void);
 /* Returns the most memory for the contents of long files.  */
 uint64_t budget_contents_bytes (void);
 /* Returns how many more bytes the machine can spare for them now.  0: its memory is short.  */

@@ -178,7 +178,8 @@ bool file_contents_known (struct file_cache *cache, uint64_t view, uint64_t node
 /* Keeps the contents in REPLY, if they are those of the whole file, or else its length.  */
 void file_contents_keep (struct file_caches *caches, struct file_cache *cache,
                          const struct answers_begun *begun, const struct lookup_reply *reply);
-/* Forgets long files if the machine's memory is short.  */
+/* Forgets long files if the machine's memory is short, and old answers if all caches together have
+   too many.  */
 void file_contents_yield (struct file_caches *caches);
 /* Finds the length of a file that is promised.  CACHE may be NULL.  */
 bool file_contents_length (struct file_cache *cache, const struct proxy_note *note,

@@ -43,12 +43,45 @@ give_memory_back (struct file_cache *cache)
   file_cache_release (cache);
 }
 
+/* Returns how much CACHE uses of the memory that all caches share for their answers.  */
+static uint64_t
+shared_bytes (const struct file_cache *cache)
+{
+  size_t own = FILE_CACHE_BYTES_SURE + cache->contents_bytes;
+  struct answers_counts counts;
+
+  answers_count (cache->answers, &counts);
+  return counts.bytes - MIN (counts.bytes, own);
+}
+
+/* All caches lose the same part of their USED shared bytes.  A busy one fills again, so the idle
+   ones lose more in the end.  */
+static void
+shrink_together (struct file_caches *caches, uint64_t used)
+{
+  for (struct file_cache *cache = caches->first; cache != NULL; cache = cache->next)
+    {
+      uint64_t kept = shared_bytes (cache) * budget_answers_bytes () / used;
+
+      answers_limit (cache->answers, FILE_CACHE_BYTES_SURE + cache->contents_bytes + kept);
+      answers_limit (cache->answers, FILE_CACHE_BYTES + cache->contents_bytes);
+      file_cache_release (cache);
+    }
+}
+
 void
 file_contents_yield (struct file_caches *caches)
 {
+  uint64_t used = 0;
+
   for (struct file_cache *cache = caches->first; cache != NULL; cache = cache->next)
-    if (cache->contents_bytes > 0 && budget_spare_bytes () == 0)
-      give_memory_back (cache);
+    {
+      if (cache->contents_bytes > 0 && budget_spare_bytes () == 0)
+        give_memory_back (cache);
+      used += shared_bytes (cache);
+    }
+  if (used > budget_answers_bytes ())
+    shrink_together (caches, used);
 }
 
 /* Lets CACHE use BYTES more.  If all caches together have too much, the others forget their long

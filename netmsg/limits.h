@@ -116,9 +116,10 @@
 
 /* Each file cache.  */
 #define FILE_CACHE_BYTES (16u << 20)
-#define FILE_CACHES_OF_PEER_MAX 4u    /* for the programs of one machine */
-#define FILE_CACHE_DIRECTORIES_MAX 4u /* current directories of those programs that stay known */
-#define FILE_CACHES_ENDED_MAX 32u     /* of one machine, each with half a MiB until it is freed */
+#define FILE_CACHE_BYTES_SURE (1u << 20) /* beyond that, all caches together get one share */
+#define FILE_CACHES_OF_PEER_MAX 4u       /* for the programs of one machine */
+#define FILE_CACHE_DIRECTORIES_MAX 4u    /* current directories of those programs that stay known */
+#define FILE_CACHES_ENDED_MAX 32u /* of one machine, each with half a MiB until it is freed */
 /* The contents of longer files.  All file caches together may use these shares of memory for
    them.  */
 #define FILE_CONTENTS_SHARES 4
