@@ -562,10 +562,12 @@ signal_thread_start (void)
     return;
   signal_state.message_port = receive_right ();
   signal_state.exception_port = receive_right ();
+  /* The new thread may end the process at once.  Before this, the process server would take that
+     for the end of the old program.  */
+  signal_thread_announce ();
   if (posix_service_thread (serve, NULL, SIGNAL_STACK_BYTES, &signal_state.thread) != KERN_SUCCESS)
     return;
   if (signal_state.is_nice)
     signal_thread_stays_prompt ();
   take_exceptions ();
-  signal_thread_announce ();
 }

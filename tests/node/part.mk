@@ -17,7 +17,7 @@ $(B)/node/root/tests/posix-meanwhile: private node_test_flags := -Wl,--wrap=mach
 	-Wl,--wrap=_Fork,--wrap=thread_set_state
 $(B)/node/root/tests/posix-queues: private node_test_flags := -Wl,--wrap=sem_post,--wrap=identity_of_server
 $(B)/node/root/tests/posix-moments: private node_test_flags := -Wl,--wrap=mach_port_insert_right
-$(B)/node/root/tests/posix-side-effects: private node_test_flags := -Wl,--wrap=thread_resume
+$(B)/node/root/tests/posix-side-effects $(B)/node/root/tests/posix-slow-start: private node_test_flags := -Wl,--wrap=thread_resume
 $(B)/node/root/tests/posix-pending: private node_test_flags := -Wl,--wrap=task_get_special_port
 $(B)/node/root/tests/posix-far-starts: private node_test_flags := -Wl,--wrap=mach_msg_trap
 $(B)/node/root/tests/posix-signal-between: private node_test_flags := -Wl,--wrap=mach_msg_trap
