@@ -302,6 +302,8 @@ error_t translator_set (struct node *node, mach_port_t control);
 /* Returns whether half of all nodes that may have a translator have one.  The other half is for
    administrators.  */
 bool translators_are_scarce (void);
+/* Returns whether a directory or a regular file has an active translator.  */
+bool translators_are_mounted (void);
 void translator_died (mach_port_t control);
 /* Asks the translator to end, by fsys_goaway.  The lock is released meanwhile.  CONTROL stays the
    caller's.  CLIENT is the reply port of the request that causes this: if it dies, the call ends

@@ -62,6 +62,15 @@ translators_are_scarce (void)
   return translated.count >= TMPFS_TRANSLATORS_MAX / 2;
 }
 
+bool
+translators_are_mounted (void)
+{
+  for (size_t i = 0; i < translated.count; i++)
+    if (S_ISDIR (translated.all[i].node->mode) || S_ISREG (translated.all[i].node->mode))
+      return true;
+  return false;
+}
+
 static error_t
 remember (struct node *node)
 {
