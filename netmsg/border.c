@@ -472,6 +472,19 @@ names_local_socket (struct service *service, mach_msg_header_t *message)
          && border_refuse (message, WIRE_EADDRNOTAVAIL);
 }
 
+/* Refuses to put a translator of this machine on a file of an `ro` peer.  The file's server could
+   neither get its root nor remove it.  */
+static bool
+sets_useless_translator (struct service *service, mach_msg_header_t *message)
+{
+  const struct member *home = sessions_by_port (service, message->msgh_local_port);
+  mach_port_t translator = message_send_right (message, SET_TRANSLATOR_ACTIVE);
+
+  return home != NULL && home->peer->read_only && MACH_PORT_VALID (translator)
+         && !is_proxy (service, translator) && !permission_binds_socket (message)
+         && border_refuse (message, WIRE_EROFS);
+}
+
 /* Takes the send right in item number INDEX out of MESSAGE.  */
 static void
 keep_back (mach_msg_header_t *message, unsigned index)
@@ -543,6 +556,8 @@ border_take (struct service *service, mach_msg_header_t *message)
     case SOCKET_CONNECT:
     case SOCKET_SEND:
       return names_local_socket (service, message);
+    case FILE_SET_TRANSLATOR:
+      return sets_useless_translator (service, message);
     case FILE_REPARENT:
       if (sessions_by_port (service, message->msgh_local_port) == NULL) /* see crosses */
         return border_refuse (message, WIRE_EIO);

@@ -142,6 +142,8 @@ on 2 'kill $(pidof raw-lookup)'
 on 1 'settrans -g /n3; settrans -a /n3 netmsg node2' && invent /n3/tmp /srv/open
 equal "... nor does a parent that no mount has named lead round ro" 'done 0 victim' \
 	"$(on 2 "RO=1 DEPUTY=/m3/servers/socket/1 $raw smuggle /m \$(pidof tmpfs)" | cut -d , -f 1) $(on 1 'cd /srv/open; ls victim; cd /')"
+contains "ro: the peer's files get no translator of ours, which could not serve them" "$erofs 0\$" \
+	"$(on 1 'mkdir /n3/tmp/below; settrans -a /n3/tmp/below /hurd/tmpfs 2>&1; rmdir /n3/tmp/below; echo $?' | xargs)"
 on 1 'kill $(pidof raw-lookup); settrans -g /n3'
 on 1 "netmsg stop; sed '/node2/s| user=root.*| path=/srv/x|' /tmp/peers >$peers; netmsg -s /; mkdir /srv/open/m; settrans -a /srv/open/m netmsg node2" &&
 	on 3 "netmsg stop; sed '/node2/s/ user=root.*//' /tmp/peers >$peers; netmsg -s /; settrans -ac /m1 netmsg node1" ||
