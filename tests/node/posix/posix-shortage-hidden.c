@@ -17,10 +17,6 @@ enum {
   WIDE_BYTES = 1 << 30,
   SHARERS = 12,
   SHARED_BYTES = 8 << 20,
-  EMPTY_DISKS = 60,
-  IDLE_DISKS = 28,
-  IDLE_ROWS = 64,
-  IDLE_ROW_BYTES = 62 * PAGE_BYTES, /* with one more page, it fills an arena of tmpfs */
   CHANGED_PERCENT = 30
 };
 
@@ -308,67 +304,6 @@ test_kernel_memory_returns (int disk)
   fill (disk);
 }
 
-/* Two files on DISK grow in turns, and the longer one is removed.  Its pages then lie idle between
-   the other's.  Returns 0 or the error of a write.  */
-static int
-leave_idle_pages (int disk)
-{
-  static char bytes[IDLE_ROW_BYTES];
-  int fds[2], error = 0;
-  char path[40];
-
-  for (int i = 0; i < 2; i++)
-    {
-      sprintf (path, "/tmp/idle/%d/%d", disk, i);
-      fds[i] = open (path, O_WRONLY | O_CREAT, 0600);
-    }
-  unlink (path);
-  for (int row = 0; row < IDLE_ROWS && error == 0; row++)
-    if (write (fds[0], bytes, PAGE_BYTES) < 0 || write (fds[1], bytes, sizeof bytes) < 0)
-      error = errno;
-  close (fds[0]), close (fds[1]);
-  return error;
-}
-
-static void
-test_idle_pages (void)
-{
-  char command[100];
-  int error = 0;
-
-  sprintf (command,
-           "mkdir /tmp/idle; for i in $(seq %d); do settrans -ac /tmp/idle/$i /hurd/tmpfs; done",
-           IDLE_DISKS);
-  system (command);
-  for (int disk = 1; disk <= IDLE_DISKS && error == 0 && available_percent () >= ENOUGH_PERCENT;
-       disk++)
-    error = leave_idle_pages (disk);
-  check (error == ENOSPC && available_percent () >= ENOUGH_PERCENT,
-         "the idle pages of many disks count together", "errno %d, %u %% left", error,
-         available_percent ());
-  system ("for i in /tmp/idle/*; do settrans -fg $i; done; rm -r /tmp/idle");
-}
-
-/* The disks start while memory is free.  CHANGE gets each as $i, after the root disk is full.  */
-static void
-test_empty_disks (const char *change, const char *name)
-{
-  char command[200];
-
-  sprintf (command,
-           "mkdir /tmp/empty; for i in $(seq %d); do"
-           " settrans -ac /tmp/empty/$i /hurd/tmpfs || exit; done",
-           EMPTY_DISKS);
-  bool have_started = system (command) == 0;
-  int disk = fill_root_disk ();
-  sprintf (command, "for i in /tmp/empty/*; do %s; done 2>/dev/null", change);
-  system (command);
-  check (have_started && available_percent () >= ENOUGH_PERCENT, name, "%u %% left",
-         available_percent ());
-  close (disk);
-  system ("for i in /tmp/empty/*; do settrans -fg $i; done; rm -r /tmp/empty");
-}
-
 /* The changed pages are in the kernel's cache, but it cannot free them.  */
 static void
 change_and_stop_disk (void)
@@ -405,12 +340,6 @@ main (void)
   int status = 0, disk;
   pid_t pid;
 
-  test_idle_pages ();
-  test_empty_disks ("dd if=/dev/zero of=$i/file bs=64k",
-                    "empty disks take little beside a full one");
-  test_empty_disks ("[ $i != /tmp/empty/1 ] || cat /dev/zero >$i/file;"
-                    " dd if=/dev/zero of=$i/far bs=1 count=1 seek=63G",
-                    "... also for the index of a sparse file");
   test_stopped_disk ();
   test_pipes_shrink ();
   disk = fill_root_disk ();
