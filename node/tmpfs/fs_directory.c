@@ -247,47 +247,24 @@ S_dir_rmdir (open_t open, mach_port_t reply, mach_msg_type_name_t reply_type, co
   return hurd_from_errno (store_rmdir (&server.store, open_node (open), name, length_of (name)));
 }
 
-/* Returns a reference to the translator that ends if NODE loses a name, or MACH_PORT_NULL.  NODE
-   may be NULL.  */
-static mach_port_t
-translator_of_last_name (const struct node *node)
-{
-  mach_port_t control = node && node->links == 1 ? node->translator : MACH_PORT_NULL;
-  if (control)
-    refer_port (control);
-  return control;
-}
-
-/* Asks the translator CONTROL to end, and drops that reference.  Releases the lock.  */
-static error_t
-dismiss (mach_port_t control, mach_port_t client)
-{
-  error_t error = translator_goaway (control, HURD_FSYS_GOAWAY_UNLINK, client);
-  mach_port_deallocate (mach_task_self (), control);
-  return error;
-}
-
-/* The translator of a removed file has nothing left to serve, and is asked to end.  That of a
-   regular file is asked first: it may be a disk, which refuses because its files would be lost.  */
 kern_return_t
 S_dir_unlink (open_t open, mach_port_t reply, mach_msg_type_name_t reply_type, const_string_t name)
 {
   struct node *node;
   error_t error = begin_removing (open, name, &node);
-  mach_port_t control = error ? MACH_PORT_NULL : translator_of_last_name (node);
-  if (control && S_ISREG (node->mode))
-    {
-      error = dismiss (control, reply) == HURD_EBUSY ? HURD_EBUSY
-                                                     : begin_removing (open, name, &node);
-      control = MACH_PORT_NULL;
-    }
   if (error)
     return error;
+  mach_port_t control = node && node->links == 1 ? node->translator : MACH_PORT_NULL;
+  if (control)
+    refer_port (control);
   error = hurd_from_errno (store_unlink (&server.store, open_node (open), name, length_of (name)));
-  if (control && error)
-    mach_port_deallocate (mach_task_self (), control);
-  else if (control)
-    dismiss (control, reply);
+  if (control)
+    {
+      /* The translator of a removed file has nothing left to serve, and is asked to end.  */
+      if (!error)
+        translator_goaway (control, HURD_FSYS_GOAWAY_UNLINK, reply);
+      mach_port_deallocate (mach_task_self (), control);
+    }
   return error == HURD_EISDIR ? HURD_EPERM : error; /* glibc's remove tries rmdir only then */
 }
 
