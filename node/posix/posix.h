@@ -92,8 +92,8 @@ kern_return_t posix_thread_setup (mach_port_t thread, void *function, void *stac
 void posix_thread_after_fork (void);
 /* Starts a thread that musl does not know, such as the signal thread.  It never ends, and blocks
    all signals.  It may not call malloc, nor take a lock that it could hold during a fork.
-   STACK_SIZE is in bytes.  *THREAD is a borrowed right.  A failure leaves nothing behind, and
-   does not change *THREAD.  */
+   STACK_SIZE is in bytes.  *THREAD is null at first, and becomes a borrowed right before the thread
+   runs.  A failure leaves nothing behind, and *THREAD null.  */
 kern_return_t posix_service_thread (void (*function) (void *), void *argument, size_t stack_size,
                                     mach_port_t *thread);
 

@@ -562,8 +562,8 @@ signal_thread_start (void)
     return;
   signal_state.message_port = receive_right ();
   signal_state.exception_port = receive_right ();
-  /* The new thread may end the process at once.  Before this, the process server would take that
-     for the end of the old program.  */
+  /* The new thread may end the process at once.  The process server refuses that report until
+     the program has announced itself.  */
   signal_thread_announce ();
   if (posix_service_thread (serve, NULL, SIGNAL_STACK_BYTES, &signal_state.thread) != KERN_SUCCESS)
     return;

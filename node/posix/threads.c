@@ -454,19 +454,19 @@ posix_service_thread (void (*function) (void *), void *argument, size_t stack_si
      so that tests can find leaks.  */
   posix_of (descriptor)->reply_port = mach_reply_port ();
   error = posix_thread_setup (thread, (void *)function, descriptor, descriptor, (long)argument, 0);
+  *out = thread;
   if (!error)
     error = thread_resume (thread);
   if (error)
     {
+      *out = MACH_PORT_NULL;
       thread_terminate (thread);
       drop_port (thread);
       mach_port_mod_refs (mach_task_self (), posix_of (descriptor)->reply_port,
                           MACH_PORT_RIGHT_RECEIVE, -1);
       syscall_vm_deallocate (mach_task_self (), address, size);
-      return error;
     }
-  *out = thread;
-  return KERN_SUCCESS;
+  return error;
 }
 
 void
