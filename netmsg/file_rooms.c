@@ -54,8 +54,8 @@ shared_bytes (const struct file_cache *cache)
   return counts.bytes - MIN (counts.bytes, own);
 }
 
-/* All caches lose the same part of their USED shared bytes.  A busy one fills again, so the idle
-   ones lose more in the end.  */
+/* USED is the sum of all shared bytes.  Each cache loses the same part of its own.  A busy one
+   fills again, so the idle ones lose more in the end.  */
 static void
 shrink_together (struct file_caches *caches, uint64_t used)
 {

@@ -116,7 +116,7 @@
 
 /* Each file cache.  */
 #define FILE_CACHE_BYTES (16u << 20)
-#define FILE_CACHE_BYTES_SURE (1u << 20) /* beyond that, all caches together get one share */
+#define FILE_CACHE_BYTES_SURE (1u << 20) /* more comes from one share for all caches */
 #define FILE_CACHES_OF_PEER_MAX 4u       /* for the programs of one machine */
 #define FILE_CACHE_DIRECTORIES_MAX 4u    /* current directories of those programs that stay known */
 #define FILE_CACHES_ENDED_MAX 32u /* of one machine, each with half a MiB until it is freed */

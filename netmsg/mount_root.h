@@ -10,8 +10,8 @@
 
 #include <pthread.h>
 
-/* The translator sets the first four members, and initializes `lock` and `answered`.  The rest
-   begins as zero.  */
+/* The translator sets `options`, `file_system`, `realnode` and `life`, and initializes `lock` and
+   `answered`.  The rest begins as zero.  */
 struct mount_root
 {
   const struct options *options;

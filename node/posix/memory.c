@@ -223,7 +223,7 @@ sys_mmap (void *hint, size_t length, int prot, int flags, int fd, long offset)
   if (size < length)
     return -ENOMEM;
   if (flags & (MAP_FIXED | MAP_FIXED_NOREPLACE) && address == 0)
-    return -EPERM; /* the kernel panics at its own page fault there */
+    return -EPERM; /* the kernel panics at its own page fault at address 0 */
   regions_note_change ();
   if (flags & MAP_ANONYMOUS)
     return map_anonymous (address, size, prot, flags);
