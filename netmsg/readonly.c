@@ -37,6 +37,7 @@ readonly_depends (const mach_msg_header_t *message)
              && !(start.flags & WIRE_O_EXLOCK);
     case FILE_CHECK_ACCESS:
     case FILE_STATFS:
+    case FILE_RECORD_LOCK:
     case FILE_SET_SIZE:
     case IO_MAP:
     case IO_WRITE:

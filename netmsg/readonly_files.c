@@ -176,19 +176,37 @@ allow_mapping (mach_port_t file)
   return error == 0 && modes & WIRE_O_WRITE ? allow_writing (file) : error;
 }
 
+/* Returns ERROR, the verdict on a change through FILE.  But POSIX wants UNOPENED in place of
+   WIRE_EROFS if FILE is not open for writing.  */
+static int
+by_open_mode (mach_port_t file, int error, int unopened)
+{
+  int modes;
+
+  return error == WIRE_EROFS && io_get_openmodes (file, &modes) == 0 && !(modes & WIRE_O_WRITE)
+             ? unopened
+             : error;
+}
+
 int
 readonly_consent (mach_msg_header_t *request)
 {
+  mach_port_t file = request->msgh_remote_port;
+
   switch (request->msgh_id)
     {
     case DIR_LOOKUP:
-      return allow_lookup (request->msgh_remote_port, (struct dir_lookup_start *)request);
+      return allow_lookup (file, (struct dir_lookup_start *)request);
     case IO_MAP:
-      return allow_mapping (request->msgh_remote_port);
+      return allow_mapping (file);
     case FILE_CHECK_ACCESS:
     case FILE_STATFS:
       return answer_read_only (request);
+    case FILE_RECORD_LOCK:
+      return by_open_mode (file, WIRE_EROFS, WIRE_EBADF);
+    case FILE_SET_SIZE:
+      return by_open_mode (file, allow_writing (file), WIRE_EINVAL);
     default:
-      return allow_writing (request->msgh_remote_port);
+      return by_open_mode (file, allow_writing (file), WIRE_EBADF);
     }
 }

@@ -2,8 +2,8 @@
 /* Prints whether the file system of a file says that it is read-only, and whether the open file
    takes O_NONBLOCK.  Then prints "plain" if it is neither a terminal nor a socket, and hides its
    storage.  Opens the file with O_APPEND, which asks for no write access.
-   Fails if F_GETOWN does, if lockf succeeds, or if lockf or access gives another error than
-   EROFS.  */
+   Fails if F_GETOWN does, or if access gives another error than EROFS.  Also fails unless changes
+   through the descriptor give the errors of a local file.  */
 #include <errno.h>
 #include <fcntl.h>
 #include <hurd.h>
@@ -27,6 +27,13 @@ is_plain (int fd)
          && getsockopt (fd, SOL_SOCKET, SO_TYPE, &answer, &size) < 0 && errno == ENOTSOCK
          && recv (fd, &answer, 1, 0) < 0 && errno == ENOTSOCK && shutdown (fd, SHUT_RD) < 0
          && errno == ENOTSOCK;
+}
+
+static bool
+is_not_for_writing (int fd)
+{
+  return lockf (fd, F_TLOCK, 0) < 0 && errno == EBADF && write (fd, "", 1) < 0 && errno == EBADF
+         && ftruncate (fd, 0) < 0 && errno == EINVAL;
 }
 
 /* The Hurd's servers would answer with a right to more than the file.  */
@@ -53,7 +60,7 @@ main (int argc, char **argv)
 
   if (fd < 0 || fstatvfs (fd, &space) != 0 || fcntl (fd, F_SETFL, O_NONBLOCK) != 0
       || fcntl (fd, F_GETOWN) != 0 || (access (argv[1], W_OK) != 0 && errno != EROFS)
-      || lockf (fd, F_TLOCK, 0) == 0 || errno != EROFS)
+      || !is_not_for_writing (fd))
     {
       perror ("read-only");
       return 1;
