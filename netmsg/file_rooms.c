@@ -54,34 +54,53 @@ shared_bytes (const struct file_cache *cache)
   return counts.bytes - MIN (counts.bytes, own);
 }
 
-/* USED is the sum of all shared bytes.  Each cache loses the same part of its own.  A busy one
-   fills again, so the idle ones lose more in the end.  */
+/* Lets CACHE forget until it has only BYTES.  It may grow again afterwards.  */
 static void
-shrink_together (struct file_caches *caches, uint64_t used)
+shrink_to (struct file_cache *cache, size_t bytes)
 {
+  answers_limit (cache->answers, bytes);
+  answers_limit (cache->answers, FILE_CACHE_BYTES + cache->contents_bytes);
+  file_cache_release (cache);
+}
+
+/* Keeps the caches within their share.  Each loses the same part of its own.  A busy one fills
+   again, so the idle ones lose more in the end.  */
+static void
+shrink_together (struct file_caches *caches)
+{
+  uint64_t used = 0, most = budget_answers_bytes ();
+
+  for (struct file_cache *cache = caches->first; cache != NULL; cache = cache->next)
+    used += shared_bytes (cache);
+  for (struct file_cache *cache = caches->first; cache != NULL && used > most; cache = cache->next)
+    shrink_to (cache,
+               FILE_CACHE_BYTES_SURE + cache->contents_bytes + shared_bytes (cache) * most / used);
+}
+
+/* The heap frees a mapping only with its last block.  So caches that have been large forget all:
+   a few scattered answers would keep the memory of the others.  */
+static void
+relieve_shortage (struct file_caches *caches)
+{
+  uint64_t allowed = 0;
+
+  for (struct file_cache *cache = caches->first; cache != NULL; cache = cache->next)
+    allowed += cache->contents_bytes;
+  if (allowed == 0 || budget_spare_bytes () > 0)
+    return;
   for (struct file_cache *cache = caches->first; cache != NULL; cache = cache->next)
     {
-      uint64_t kept = shared_bytes (cache) * budget_answers_bytes () / used;
-
-      answers_limit (cache->answers, FILE_CACHE_BYTES_SURE + cache->contents_bytes + kept);
-      answers_limit (cache->answers, FILE_CACHE_BYTES + cache->contents_bytes);
-      file_cache_release (cache);
+      give_memory_back (cache);
+      if (allowed > budget_answers_bytes ())
+        shrink_to (cache, 0);
     }
 }
 
 void
 file_contents_yield (struct file_caches *caches)
 {
-  uint64_t used = 0;
-
-  for (struct file_cache *cache = caches->first; cache != NULL; cache = cache->next)
-    {
-      if (cache->contents_bytes > 0 && budget_spare_bytes () == 0)
-        give_memory_back (cache);
-      used += shared_bytes (cache);
-    }
-  if (used > budget_answers_bytes ())
-    shrink_together (caches, used);
+  relieve_shortage (caches);
+  shrink_together (caches);
 }
 
 /* Lets CACHE use BYTES more.  If all caches together have too much, the others forget their long

@@ -32,7 +32,8 @@ depend_on (struct file_caches *caches, mach_port_t right)
 static struct file_cache *
 make_cache (struct file_caches *caches, mach_port_t root, mach_port_t mount)
 {
-  struct answers_config config = { FILE_CACHE_BYTES, FILE_CACHE_PORTS };
+  struct answers_config config
+      = { FILE_CACHE_BYTES, FILE_CACHE_PORTS, .port_bytes = FILE_CACHE_PORT_BYTES };
   struct file_cache *cache = calloc (1, sizeof *cache);
   mach_port_t self = mach_task_self ();
 

@@ -138,6 +138,7 @@
 #define FILE_OPENS_SPARE_MAX 4  /* opens of one file that are kept for the next readers */
 #define FILE_CACHE_PENDING_MAX 1024u /* unanswered questions; further ones are not cached */
 #define FILE_CACHE_PORTS 8192u       /* files that it keeps open on the other machine */
+#define FILE_CACHE_PORT_BYTES 2048u  /* taken by each of them, in netmsg and the kernel */
 #define FILE_ANSWER_RIGHTS_MAX 16    /* an answer with more loses its body */
 #define FILE_MEMORY_KEPT_MAX 65536u  /* the longest answer of a directory */
 #define FILE_CACHE_PAUSE_US \

@@ -17,7 +17,7 @@ quick_worlds=500
 # The usual tests must end within 20 minutes after the build. So many tests repeat their steps less
 # often without DROVE_ALL, and these scenarios and programs need it. They flood a node, or use up its
 # memory. Or they repeat other tests under faults or a tracer, or add to a scenario that always runs.
-long_tests='overload swarm storm mmap-stress garbage'
+long_tests='overload swarm storm mmap-stress garbage cache-memory'
 long_tests+=' dirty-pages unread greedy-peers posix-shortage-crowds posix-shortage-disks'
 long_tests+=' posix-shortage-hidden traced-tests demo-under-faults'
 long_tests+=' rpctrace-attach rpctrace-output rpctrace-races rpctrace-servers remote-exec on-limits'

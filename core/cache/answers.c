@@ -263,17 +263,22 @@ answers_next (struct answers *a, uint32_t *port)
   return true;
 }
 
+static bool
+has_room (const struct answers *a, size_t bytes, uint32_t ports)
+{
+  ports += a->counts.ports;
+  return a->counts.bytes + bytes + ports * a->config.port_bytes <= a->config.bytes_max
+         && ports <= a->config.ports_max;
+}
+
 /* Forgets the nodes that were used least recently, until BYTES more fit.  A released port's
    answer still counts, so this may forget one more than necessary.  False: they never fit.  */
 static bool
 make_room (struct answers *a, size_t bytes, uint32_t ports)
 {
-  while (!list_empty (&a->by_use)
-         && (a->counts.bytes + bytes > a->config.bytes_max
-             || a->counts.ports + ports > a->config.ports_max))
+  while (!list_empty (&a->by_use) && !has_room (a, bytes, ports))
     forget_node (a, CONTAINER (a->by_use.next, struct node, use));
-  return a->counts.bytes + bytes <= a->config.bytes_max
-         && a->counts.ports + ports <= a->config.ports_max;
+  return has_room (a, bytes, ports);
 }
 
 void
@@ -451,4 +456,5 @@ void
 answers_count (const struct answers *a, struct answers_counts *counts)
 {
   *counts = a->counts;
+  counts->bytes += counts->ports * a->config.port_bytes;
 }

@@ -34,7 +34,8 @@ struct answers_config
 {
   size_t bytes_max; /* of all memory; the answers that were used least recently are forgotten */
   uint32_t ports_max;
-  uint64_t salt; /* random, so that the server cannot choose numbers with equal hashes */
+  uint64_t salt;     /* random, so that the server cannot choose numbers with equal hashes */
+  size_t port_bytes; /* memory that each kept port takes elsewhere; it counts for `bytes_max` */
 };
 
 struct answers_question
@@ -136,7 +137,7 @@ struct answers_counts
   uint64_t found, missed; /* results of answers_find */
   uint64_t recalled;
   uint32_t nodes, answers, ports;
-  size_t bytes;
+  size_t bytes; /* with those of the ports */
 };
 void answers_count (const struct answers *answers, struct answers_counts *counts);
 

@@ -54,18 +54,10 @@ equal "a file that is longer than the cache" '<4294967293><4311744509>' \
 	"$(on 2 90 'dd if=/n/node1/tmp/huge bs=1000000 skip=4294 2>/dev/null | tr -d "\0"')"
 on 1 'truncate -s 40000000 /tmp/long' && on 2 90 'dd if=/n/node1/tmp/long of=/dev/null bs=1M 2>/dev/null'
 passes "a long file stays in memory" test "$(counted KiB)" -gt 39000
-needs_memory='dd if=/dev/zero count=1 2>/dev/null bs=$(($(grep MemFree /proc/meminfo | tr -dc 0-9) - 130000))k |
+on 2 120 'dd if=/dev/zero count=1 2>/dev/null bs=$(($(grep MemFree /proc/meminfo | tr -dc 0-9) - 130000))k |
 	(head -c 1; sleep 2) >/dev/null'
-on 2 120 "$needs_memory"
 left=$(counted KiB)
 passes "... until a program needs that memory" test "$left" -gt 0 -a "$left" -lt 20000
-on 1 'mkdir /tmp/parts; cd /tmp/parts; dd if=/dev/zero bs=1M count=14 2>/dev/null | split -b 131072; cd /; rm /tmp/long' &&
-	on 2 120 'for i in 1 2 3 4 5; do settrans -ac /m$i netmsg node1 && cat /m$i/tmp/parts/* >/dev/null || exit; done' ||
-	bail_out "node 2 reads short files through five mounts"
-on 2 120 "$needs_memory"
-left=$(counted KiB)
-passes "... and many caches then share what they keep" test "$left" -gt 0 -a "$left" -lt 42000
-on 2 'for i in 1 2 3 4 5; do settrans -fg /m$i; done'
 
 # On node K, a child reads FILE while the link is cut, and is killed. Prints how many bytes are left for its parent.
 left_after_killed_read() # K FILE

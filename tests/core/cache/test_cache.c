@@ -32,7 +32,7 @@ worlds (void **state)
 static void
 many_names (void **state)
 {
-  const struct answers_config config = { 1 << 20, 1000 };
+  const struct answers_config config = { 1 << 20, 1000, .port_bytes = 2048 };
   const struct answers_promise promise = { 1, 1000000, true };
   struct answers *answers = answers_new (&config, &dr_heap);
   struct answers_counts counts;
@@ -50,6 +50,7 @@ many_names (void **state)
         ports--;
       answers_count (answers, &counts);
       assert_true (counts.bytes <= config.bytes_max && counts.ports <= config.ports_max);
+      assert_true (counts.bytes > counts.ports * config.port_bytes);
       assert_true (answers_find (answers, 0, &question, &answer) && answer.port == i);
     }
   answers_clear (answers);
