@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "../../../node/heap/heap.h"
 #include "memory.h"
 
 #include <errno.h>
@@ -205,6 +206,25 @@ names_have_limits (void **state)
   node->links = 1;
 }
 
+/* Some of these sizes end just where the directory's table must double.  */
+static void
+linking_until_it_is_full (void **state)
+{
+  struct node *file = make (store.root, "file", S_IFREG);
+  uint64_t max = heap.max, reserve = heap.reserve;
+
+  heap.reserve = 0;
+  for (int round = 0, count = 0, error = 0; round < 40; round++, error = 0)
+    {
+      char name[20];
+      heap.max = heap.used + (16 << 10);
+      while (!error)
+        error = store_link (&store, store.root, name, sprintf (name, "%d", count++), file);
+      assert_int_equal (error, ENOSPC);
+    }
+  heap.max = max, heap.reserve = reserve;
+}
+
 static void
 writing_until_it_is_full (void **state)
 {
@@ -316,6 +336,7 @@ main (void)
     TEST (exchanging),
     TEST (a_deep_tree),
     TEST (names_have_limits),
+    TEST (linking_until_it_is_full),
     TEST (writing_until_it_is_full),
     TEST (who_may),
     TEST (a_reader_keeps_its_mark),
