@@ -26,6 +26,7 @@
 struct caches
 {
   uint64_t breaks;           /* how often cache_break has waited */
+  uint64_t loan_bytes;       /* the sum of those of all opens */
   struct promises *promises; /* NULL until there is a cache */
   pthread_cond_t changed;    /* signalled when a promise has been returned */
 };
@@ -60,6 +61,9 @@ error_t cache_collect (open_t open);
 /* Returns whether a loan of OPEN's file description has ended without its bytes since the last
    call.  The lock must not be released between cache_collect and this.  */
 bool cache_take_loss (open_t open);
+
+/* Releases the memory that is kept for the writes of OPEN's loan, if any.  */
+void loan_release_room (open_t open);
 
 /* Returns the view of OPEN, never 0.  All files that are found from OPEN have the same.  */
 uint64_t cache_view_of (open_t open);

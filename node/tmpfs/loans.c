@@ -20,6 +20,28 @@ can_be_lent (open_t file)
          && (file->description->flags & (HURD_O_WRITE | HURD_O_FSYNC)) == HURD_O_WRITE;
 }
 
+/* Keeps BYTES free for the writes to FILE.  Returns false if there is no room.  */
+static bool
+claim_room (open_t file, uint64_t bytes)
+{
+  uint64_t contents = server.store.pool.pages_used * TMPFS_PAGE_BYTES;
+
+  if (caches.loan_bytes + bytes > TMPFS_LOANS_BYTES + contents / TMPFS_LOANS_PART
+      || !heap_claim (bytes))
+    return false;
+  file->loan_bytes = bytes;
+  caches.loan_bytes += bytes;
+  return true;
+}
+
+void
+loan_release_room (open_t open)
+{
+  heap_release (open->loan_bytes);
+  caches.loan_bytes -= open->loan_bytes;
+  open->loan_bytes = 0;
+}
+
 /* Lends FILE to the cache HOLDER, if a write cannot fail then.  HOLDER 0: to nobody.  The other
    parameters are the results of promise_borrow.  */
 static void
@@ -37,19 +59,18 @@ lend (open_t file, uint64_t holder, uint64_t *number, uint64_t *stamp, uint64_t 
            now = server_now_us ();
   if (!holder || !can_be_lent (file) || !cache_is_steady (node) || node->text || node->conch
       || file->loan_bytes || *end > TMPFS_FILE_BYTES_MAX
-      || (uint64_t)description->offset > node->size || !heap_claim (bytes))
+      || (uint64_t)description->offset > node->size || !claim_room (file, bytes))
     return;
   *stamp = promises_lend (caches.promises, now, holder, node->number);
   if (*stamp)
     {
-      file->loan_bytes = bytes;
       description->lacks_writes |= description->lent_stamp != 0;
       description->lent_us = now;
       description->lent_stamp = *stamp;
       node->promised = true;
     }
   else
-    heap_release (bytes);
+    loan_release_room (file);
   cache_carry_out (now);
 }
 
@@ -103,10 +124,7 @@ S_promise_write (open_t file, mach_port_t reply, mach_msg_type_name_t reply_type
      it.  */
   uint64_t excess = was_lent && heap_counted () > heap.max ? heap_counted () - heap.max : 0;
   if (!promises_lent (caches.promises, open_node (file)->number))
-    {
-      heap_release (file->loan_bytes);
-      file->loan_bytes = 0;
-    }
+    loan_release_room (file);
   pthread_cond_broadcast (&caches.changed);
   heap.max += excess;
   age_us = was_lent && description->lent_stamp == old_stamp

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <hurd_abi.h>
 
+#include "caches.h"
 #include "filemap.h"
 #include "limits.h"
 #include "objects.h"
@@ -204,7 +205,7 @@ open_release (open_t open)
   if (--open->references)
     return;
   description_drop (open->description);
-  heap_release (open->loan_bytes);
+  loan_release_room (open);
   account_release (open->account, CHARGE_OPEN, open->charged_bytes);
   ids_drop (open->ids);
   heap_free (open);

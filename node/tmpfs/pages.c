@@ -19,7 +19,7 @@ struct arena
 {
   struct arena *next, *previous; /* in the list `with_room', if a page is free */
   uint64_t free;                 /* one bit for each free page */
-  uint64_t fresh;                /* one bit for each page that was never used, and so is zero */
+  uint64_t fresh;                /* one bit for each page that was never used: it takes no memory */
 };
 
 _Static_assert (TMPFS_ARENA_PAGES == 64, "an arena's pages are the bits of one word");
@@ -90,7 +90,8 @@ page_take (struct page_pool *pool, bool zero)
   unsigned index = (unsigned)__builtin_ctzll (arena->free);
   uint64_t bit = (uint64_t)1 << index;
   void *page = (char *)arena + (size_t)index * PAGE_BYTES;
-  if (zero && !(arena->fresh & bit))
+  /* A fresh page is zero already.  But until it is touched, the kernel counts it as free.  */
+  if (zero)
     memset (page, 0, PAGE_BYTES);
   pool->pages_idle -= !(arena->fresh & bit);
   arena->free &= ~bit;

@@ -30,7 +30,7 @@ possible_bytes (uint64_t memory)
 {
   uint64_t others = server_report_usage (size_held_bytes ()), spare = heap_spare_bytes ();
   uint64_t sure = MAX (rest (memory / 2, others), server.size.step_bytes);
-  /* A page of posix_fallocate counts as free memory until it is written.  */
+  /* The room that is kept for loans and for the servers counts as free memory.  */
   uint64_t unpromised = rest (memory / 4 * 3, others);
 
   return MAX (sure, spare ? MIN (heap_counted () + spare, unpromised) : 0);

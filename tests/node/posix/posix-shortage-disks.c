@@ -12,6 +12,32 @@ enum {
   IDLE_ROW_BYTES = 62 * PAGE_BYTES, /* with one more page, it fills an arena of tmpfs */
 };
 
+/* Wiring asks the disk for writable pages, but changes none.  So the kernel never returns them.  */
+static void
+test_reserved_pages (void)
+{
+  int fd = open ("/tmp/reserved", O_RDWR | O_CREAT, 0600);
+  unsigned before = available_percent ();
+  struct sysinfo machine;
+  off_t size = 0;
+
+  unlink ("/tmp/reserved");
+  sysinfo (&machine);
+  for (; size < (off_t)machine.totalram / 10 && ftruncate (fd, size + PIECE_BYTES) == 0;
+       size += PIECE_BYTES)
+    {
+      void *piece = mmap (NULL, PIECE_BYTES, PROT_READ | PROT_WRITE, MAP_SHARED, fd, size);
+
+      vm_wire (mach_host_self (), mach_task_self (), (vm_address_t)piece, PIECE_BYTES,
+               VM_PROT_READ | VM_PROT_WRITE);
+      munmap (piece, PIECE_BYTES);
+    }
+  fsync (fd);
+  check (available_percent () + 8 <= before, "pages that a disk has reserved do not look free",
+         "%u %% were available, now %u %%", before, available_percent ());
+  close (fd);
+}
+
 /* Two files on DISK grow in turns, and the longer one is removed.  Its pages then lie idle between
    the other's.  Returns 0 or the error of a write.  */
 static int
@@ -97,6 +123,7 @@ test_running_program (const char *script, const char *name)
 int
 main (void)
 {
+  test_reserved_pages ();
   test_idle_pages ();
   test_empty_disks ("dd if=/dev/zero of=$i/file bs=64k",
                     "empty disks take little beside a full one");
