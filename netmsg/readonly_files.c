@@ -54,6 +54,41 @@ allow_writing (mach_port_t file)
   return numbered && status.st_rdev == OWN_TERMINAL ? 0 : WIRE_EROFS;
 }
 
+/* Returns the error for creating the missing NAME below DIRECTORY.  */
+static int
+refuse_creation (mach_port_t directory, const char *name)
+{
+  const char *slash = strrchr (name, '/');
+  string_t parent_name = { 0 }, retry_name;
+  mach_port_t parent;
+  retry_type retry;
+
+  if (slash == NULL)
+    return WIRE_EROFS;
+  memcpy (parent_name, name, slash + 1 - name);
+  kern_return_t result = dir_lookup (directory, parent_name, 0, 0, &retry, retry_name, &parent);
+  if (result == KERN_SUCCESS && MACH_PORT_VALID (parent))
+    mach_port_deallocate (mach_task_self (), parent);
+  return result ?: WIRE_EROFS;
+}
+
+/* Returns the error that the type of FILE causes on any file system, in an open with FLAGS that
+   creates or writes; or 0.  */
+static int
+check_type (mach_port_t file, int flags)
+{
+  io_statbuf_t status;
+  kern_return_t result = io_stat (file, &status);
+
+  if (result != KERN_SUCCESS)
+    return result == WIRE_EUSERS ? result : 0;
+  if (S_ISDIR (status.st_mode))
+    return WIRE_EISDIR;
+  if (flags & WIRE_O_DIRECTORY)
+    return WIRE_ENOTDIR;
+  return S_ISLNK (status.st_mode) ? WIRE_ELOOP : 0;
+}
+
 /* Removes the flags with which the lookup could create, empty or write a file.  Whatever happens to
    the name meanwhile, the lookup then changes nothing.  Later writes are checked again.  */
 static int
@@ -72,14 +107,16 @@ allow_lookup (mach_port_t directory, struct dir_lookup_start *request)
   request->name[NAME_BYTES - 1] = 0;
   result
       = dir_lookup (directory, request->name, flags & FLAGS_OF_NAMES, 0, &retry, retry_name, &file);
+  if (result == WIRE_ENOENT && flags & WIRE_O_CREAT)
+    return refuse_creation (directory, request->name);
   if (result != KERN_SUCCESS)
-    return result == WIRE_ENOENT && flags & WIRE_O_CREAT ? WIRE_EROFS : result;
+    return result;
   here = retry != FS_RETRY_MAGICAL && retry_name[0] == 0;
   request->flags = flags & ~FLAGS_THAT_CHANGE;
   if (here && wants_new)
     result = WIRE_EEXIST;
-  else if (here && writes)
-    result = allow_writing (file);
+  else if (here && (writes || flags & WIRE_O_CREAT))
+    result = check_type (file, flags) ?: writes ? allow_writing (file) : 0;
   if (here && result == KERN_SUCCESS)
     request->flags |= flags & (WIRE_O_WRITE | WIRE_O_APPEND);
   if (MACH_PORT_VALID (file))

@@ -103,8 +103,7 @@ S_dir_readdir (open_t open, mach_port_t reply, mach_msg_type_name_t reply_type, 
   for (int i = 0; i < *amount; i++)
     at += put_index (directory, (int64_t)entry + i, at);
   *data_count = (mach_msg_type_number_t)bytes;
-  if (!(open->description->flags & HURD_O_NOATIME))
-    directory->accessed = server.store.now ();
+  open_note_access (open);
   return 0;
 }
 

@@ -145,8 +145,7 @@ S_io_read (open_t open, mach_port_t reply, mach_msg_type_name_t reply_type, data
   *count = (mach_msg_type_number_t)bytes;
   if (moves)
     open->description->offset = position_behind (offset, bytes);
-  if (!(open->description->flags & HURD_O_NOATIME))
-    node->accessed = server.store.now ();
+  open_note_access (open);
   return 0;
 }
 
@@ -159,8 +158,7 @@ open_read_whole (open_t open, char *data, size_t max, mach_msg_type_number_t *by
     return false;
   file_pages_read (&node->pages, 0, data, (size_t)node->size);
   *bytes = (mach_msg_type_number_t)node->size;
-  if (!(open->description->flags & HURD_O_NOATIME))
-    node->accessed = server.store.now ();
+  open_note_access (open);
   return true;
 }
 
@@ -444,8 +442,7 @@ S_io_map (open_t open, mach_port_t reply, mach_msg_type_name_t reply_type, mach_
       mach_port_deallocate (mach_task_self (), right);
       return HURD_ENOMEM;
     }
-  if (!(open->description->flags & HURD_O_NOATIME))
-    open_node (open)->accessed = server.store.now ();
+  open_note_access (open);
   *read_object = right;
   *write_object = writes ? right : MACH_PORT_NULL;
   *read_type = *write_type = MACH_MSG_TYPE_MOVE_SEND;

@@ -188,6 +188,8 @@ open_t open_of_payload (uintptr_t payload);
 void open_release (open_t open);
 control_t control_of_port (mach_port_t port);
 control_t control_of_payload (uintptr_t payload);
+/* Sets the access time of OPEN's file, unless OPEN has O_NOATIME or belongs to an `ro' peer.  */
+void open_note_access (open_t open);
 /* Handles a no-senders notification.  Closes OBJECT if it really has no senders.  */
 void object_no_senders (struct object *object);
 /* Ends the server when no client can reach it any more: it is no node's translator, and no file is

@@ -197,6 +197,13 @@ open_make (struct node *node, int flags, struct surroundings *around, struct ids
 }
 
 void
+open_note_access (open_t open)
+{
+  if (!(open->description->flags & HURD_O_NOATIME) && !ids_only_read (open->ids))
+    open_node (open)->accessed = server.store.now ();
+}
+
+void
 open_release (open_t open)
 {
   if (!open)

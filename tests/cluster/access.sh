@@ -54,6 +54,7 @@ equal "ro: ... and for lazy and passive mounts, once they are used" 'ro ro' "$(o
 refused "ro: writing" "$erofs" 'echo new >/m/srv/plain'
 refused "ro: appending" "$erofs" 'echo new >>/m/srv/plain'
 refused "ro: creating" "$erofs" 'echo new >/m/srv/new'
+refused "... but a missing directory is reported as such" 'nonexistent|No such' 'echo new >/m/srv/missing/new'
 refused "ro: making a directory" "$erofs" 'mkdir /m/srv/dir'
 equal "ro: a name that exists is reported as such" 'made 4' "$(on 2 'cd /m/srv; mkdir -p /m/srv/open && echo made
 	{ mkdir open; ln secret plain; ln -s secret plain; mkfifo plain; } 2>&1 | grep -c "File exists"; cd /' | xargs)"
@@ -68,6 +69,9 @@ equal "ro: access (2) says so" 'read' "$(on 2 'cd /m/srv; test -r plain && echo 
 equal "... also of a socket server" 'read' "$(on 2 'cd /m/servers/socket; test -r 1 && echo read; test -w 1 && echo write; cd /')"
 equal "ro: statvfs (3) and the error of access (2) say so, O_APPEND and fcntl (2) work, and a file is no terminal or socket" 'ro nonblocking plain' \
 	"$(on 2 '/tests/cluster/read-only /m/srv/plain')"
+on 1 'mkdir /tmp/aged; echo short >/tmp/aged/short; cp /bin/busybox /tmp/aged/true; touch -a -d @1000 /tmp/aged/* /tmp/aged' &&
+	on 2 'cat /m/tmp/aged/* >/dev/null && /m/tmp/aged/true' || bail_out "node 2 lists, reads and runs old files"
+equal "ro: reading changes no access time" '1000 1000 1000' "$(on 1 'stat -c %X /tmp/aged /tmp/aged/short /tmp/aged/true' | xargs)"
 passes "ro: /dev/null takes what is written" on 2 'echo text >/m/dev/null && test -w /m/dev/null'
 passes "ro: /dev/tty is the program's own terminal" on 2 'echo >/m/dev/tty && test -w /m/dev/tty'
 on 2 'netmsg -s /; (/tests/cluster/given-file /tmp/socket >/tmp/given &); until [ -s /tmp/given ]; do sleep 0.1; done' &&

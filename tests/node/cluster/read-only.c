@@ -3,10 +3,12 @@
    takes O_NONBLOCK.  Then prints "plain" if it is neither a terminal nor a socket, and hides its
    storage.  Opens the file with O_APPEND, which asks for no write access.
    Fails if F_GETOWN does, or if access gives another error than EROFS.  Also fails unless changes
-   through the descriptor give the errors of a local file.  */
+   through the descriptor, and opens for a file of another type, give the errors of a local file.
+   The file's directory must have a symbolic link `dangling'.  */
 #include <errno.h>
 #include <fcntl.h>
 #include <hurd.h>
+#include <libgen.h>
 #include <mach/mig_errors.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -36,6 +38,21 @@ is_not_for_writing (int fd)
          && ftruncate (fd, 0) < 0 && errno == EINVAL;
 }
 
+static bool
+is_refused (const char *path, int flags, int error)
+{
+  return open (path, flags, 0600) < 0 && errno == error;
+}
+
+/* Changes PATH and the working directory.  */
+static bool
+refuses_wrong_types (char *path)
+{
+  return is_refused (path, O_WRONLY | O_DIRECTORY, ENOTDIR) && chdir (dirname (path)) == 0
+         && is_refused (".", O_WRONLY, EISDIR) && is_refused (".", O_RDONLY | O_CREAT, EISDIR)
+         && is_refused ("dangling", O_WRONLY | O_NOFOLLOW, ELOOP);
+}
+
 /* The Hurd's servers would answer with a right to more than the file.  */
 static bool
 hides_storage (int fd)
@@ -60,7 +77,7 @@ main (int argc, char **argv)
 
   if (fd < 0 || fstatvfs (fd, &space) != 0 || fcntl (fd, F_SETFL, O_NONBLOCK) != 0
       || fcntl (fd, F_GETOWN) != 0 || (access (argv[1], W_OK) != 0 && errno != EROFS)
-      || !is_not_for_writing (fd))
+      || !is_not_for_writing (fd) || !refuses_wrong_types (argv[1]))
     {
       perror ("read-only");
       return 1;
