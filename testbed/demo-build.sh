@@ -4,12 +4,13 @@
 # by drove after demo.sh.
 
 demo_files_before_failure=8	# that node 3 begins
+demo_build_limit_s=240
 
 # Builds a copy of the sources in /tmp/NAME, by COMMAND, and runs the programs. The nodes write into
 # the file `nodes' what they compile.
 build_copy() # NAME COMMAND
 {
-	on 1 240 "cp -R /srv /tmp/$1 && cd /tmp/$1 && $2 && make -s check" || complain "the build fails" || return
+	on 1 $demo_build_limit_s "cp -R /srv /tmp/$1 && cd /tmp/$1 && $2 && make -s check" || complain "the build fails" || return
 	# The console also shows the servers' messages about the lost node.
 	on 1 20 "cat /tmp/$1/nodes" | tr -d '\r' | grep '^node[0-9]* ' >"$logs/$1.nodes"
 }
@@ -46,7 +47,7 @@ build_with_failure()
 	local build failed
 	build_copy together 'spread -r make -s -j$(spread -n)' &
 	build=$!
-	on 3 60 "until [ -e /n/node1/tmp/together/nodes ]; do sleep 0.5; done
+	on 3 $demo_build_limit_s "until [ -e /n/node1/tmp/together/nodes ]; do sleep 0.5; done
 		until [ \$(grep -c node3 /n/node1/tmp/together/nodes) -ge $demo_files_before_failure ]; do sleep 0.3; done" &&
 		testbed/cluster --run "$demo_folder" kill 3
 	failed=$?
