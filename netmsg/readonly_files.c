@@ -82,8 +82,8 @@ check_type (mach_port_t file, int flags)
 
   if (result != KERN_SUCCESS)
     return result == WIRE_EUSERS ? result : 0;
-  if (S_ISDIR (status.st_mode))
-    return WIRE_EISDIR;
+  if (S_ISDIR (status.st_mode)) /* settrans -c sends O_CREAT with O_NOTRANS */
+    return flags & (WIRE_O_WRITE | WIRE_O_TRUNC) || !(flags & WIRE_O_NOTRANS) ? WIRE_EISDIR : 0;
   if (flags & WIRE_O_DIRECTORY)
     return WIRE_ENOTDIR;
   return S_ISLNK (status.st_mode) ? WIRE_ELOOP : 0;

@@ -204,8 +204,8 @@ open_name (const struct open *folder, const char *name, int flags, mach_port_t *
     return HURD_EEXIST;
   if (strcmp (name, "ptmx") != 0)
     return open_slave (folder, name, flags, port);
-  /* A peer that is listed `ro' can open for reading, but must make nothing.  */
-  if ((flags & USES) == HURD_O_READ && folder->user != 0)
+  /* A peer that is listed `ro' can open for reading, also as root, but must make nothing.  */
+  if ((flags & USES) == HURD_O_READ)
     return HURD_EACCES;
   if (flags & USES)
     return make_pty (folder, flags, port);

@@ -303,6 +303,7 @@ test_terminals_of_users (void)
 
   check (!open_below (folder_of (USER), "ptmx", HURD_O_READ), "reader-makes-no-terminal",
          "it does");
+  check (open ("/dev/ptmx", O_RDONLY) < 0 && errno == EACCES, "... nor-as-root", "errno %d", errno);
   for (uid_t user = USER; user < USER + USERS; user++)
     for (mach_port_t folder = folder_of (user);
          count < MANY && (held[count] = open_below (folder, "ptmx", HURD_O_READ | HURD_O_WRITE));)
