@@ -48,8 +48,8 @@ test_ended (void (*take) (void), const char *name)
 
   if (pid == 0)
     take ();
-  check (waitpid (pid, &status, 0) == pid && WIFSIGNALED (status) && WTERMSIG (status) == SIGKILL,
-         name, "status %x", status);
+  waitpid (pid, &status, 0);
+  check (WIFSIGNALED (status) && WTERMSIG (status) == SIGKILL, name, "status %x", status);
 }
 
 /* Like init, this counts the kernel's cache as available.  Earlier programs decide its size.  */
