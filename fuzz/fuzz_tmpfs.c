@@ -64,10 +64,10 @@ server_uncleared (size_t bytes)
   return NULL;
 }
 
-uint64_t
-server_report_usage (uint64_t bytes)
+struct disk_usage
+server_report_usage (void)
 {
-  return 0;
+  return (struct disk_usage){ 0 };
 }
 
 int

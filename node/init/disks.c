@@ -12,7 +12,7 @@ enum { DISKS_MAX = 64 };
 static struct disk
 {
   _Atomic mach_port_t task; /* a send right, a dead name, or null */
-  uint64_t bytes;
+  uint64_t bytes, promised_bytes;
 } disks[DISKS_MAX];
 
 static struct disk *
@@ -40,12 +40,13 @@ forget_ended (void)
         && type & MACH_PORT_TYPE_DEAD_NAME)
       {
         mach_port_deallocate (mach_task_self (), atomic_exchange (&disk->task, MACH_PORT_NULL));
-        disk->bytes = 0;
+        disk->bytes = disk->promised_bytes = 0;
       }
 }
 
 kern_return_t
-S_disk_report (mach_port_t server, mach_port_t task, uint64_t bytes, uint64_t *others_bytes)
+S_disk_report (mach_port_t server, mach_port_t task, uint64_t bytes, uint64_t promised_bytes,
+               uint64_t *others_bytes, uint64_t *others_promised_bytes)
 {
   if (!MACH_PORT_VALID (task))
     return KERN_INVALID_ARGUMENT;
@@ -56,9 +57,13 @@ S_disk_report (mach_port_t server, mach_port_t task, uint64_t bytes, uint64_t *o
   else
     mach_port_deallocate (mach_task_self (), task);
   if (own)
-    own->bytes = bytes;
-  *others_bytes = 0;
+    own->bytes = bytes, own->promised_bytes = promised_bytes;
+  *others_bytes = *others_promised_bytes = 0;
   for (const struct disk *disk = disks; disk < disks + DISKS_MAX; disk++)
-    *others_bytes += disk == own ? 0 : disk->bytes;
+    if (disk != own)
+      {
+        *others_bytes += disk->bytes;
+        *others_promised_bytes += disk->promised_bytes;
+      }
   return 0;
 }

@@ -47,7 +47,7 @@ static bool
 exceeds_share (uint64_t cached)
 {
   uint64_t all = server.size.memory_bytes / TMPFS_CACHED_PART, own = size_held_bytes ();
-  return cached > all || cached > all / (1 + server_report_usage (own) / own);
+  return cached > all || cached > all / (1 + server_report_usage ().bytes / own);
 }
 
 static bool

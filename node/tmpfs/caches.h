@@ -26,7 +26,6 @@
 struct caches
 {
   uint64_t breaks;           /* how often cache_break has waited */
-  uint64_t loan_bytes;       /* the sum of those of all opens */
   struct promises *promises; /* NULL until there is a cache */
   pthread_cond_t changed;    /* signalled when a promise has been returned */
 };

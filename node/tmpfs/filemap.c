@@ -62,6 +62,7 @@ static void
 release_claim (const struct user_pager_info *map)
 {
   heap_release (map->claimed);
+  server.size.promised_bytes -= map->claimed;
   maps.reserve_bytes -= map->reserve_bytes;
 }
 
@@ -73,6 +74,7 @@ filemap_claim (struct user_pager_info *map, uint64_t size)
     return true;
   if (!heap_claim (bytes - map->claimed) && (map->claimed || !claim_reserve (map, bytes)))
     return false;
+  server.size.promised_bytes += bytes - map->claimed;
   map->claimed = bytes;
   return true;
 }

@@ -93,10 +93,6 @@
    index, which may double.  The index takes less than this part of the file's size.  */
 #define TMPFS_LOAN_SPARE_BYTES (3 * TMPFS_PAGE_BYTES)
 #define TMPFS_INDEX_PART 16384u
-/* That memory looks free until the write comes.  So all loans together get only so many bytes, and
-   this part of the disk's contents.  Further files are written without a loan.  */
-#define TMPFS_LOANS_BYTES (1u << 20)
-#define TMPFS_LOANS_PART 16u
 #define TMPFS_START_MS 60000u     /* lookups wait so long for a passive translator */
 #define TMPFS_CONCH_IDLE_MS 2000u /* a holder of the conch that does nothing for so long loses it */
 #define TMPFS_CONCH_WAIT_MS 60000u /* a busy holder loses it when a request has waited so long */

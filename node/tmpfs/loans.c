@@ -20,25 +20,11 @@ can_be_lent (open_t file)
          && (file->description->flags & (HURD_O_WRITE | HURD_O_FSYNC)) == HURD_O_WRITE;
 }
 
-/* Keeps BYTES free for the writes to FILE.  Returns false if there is no room.  */
-static bool
-claim_room (open_t file, uint64_t bytes)
-{
-  uint64_t contents = server.store.pool.pages_used * TMPFS_PAGE_BYTES;
-
-  if (caches.loan_bytes + bytes > TMPFS_LOANS_BYTES + contents / TMPFS_LOANS_PART
-      || !heap_claim (bytes))
-    return false;
-  file->loan_bytes = bytes;
-  caches.loan_bytes += bytes;
-  return true;
-}
-
 void
 loan_release_room (open_t open)
 {
   heap_release (open->loan_bytes);
-  caches.loan_bytes -= open->loan_bytes;
+  server.size.promised_bytes -= open->loan_bytes;
   open->loan_bytes = 0;
 }
 
@@ -59,8 +45,10 @@ lend (open_t file, uint64_t holder, uint64_t *number, uint64_t *stamp, uint64_t 
            now = server_now_us ();
   if (!holder || !can_be_lent (file) || !cache_is_steady (node) || node->text || node->conch
       || file->loan_bytes || *end > TMPFS_FILE_BYTES_MAX
-      || (uint64_t)description->offset > node->size || !claim_room (file, bytes))
+      || (uint64_t)description->offset > node->size || !heap_claim (bytes))
     return;
+  file->loan_bytes = bytes;
+  server.size.promised_bytes += bytes;
   *stamp = promises_lend (caches.promises, now, holder, node->number);
   if (*stamp)
     {

@@ -35,9 +35,9 @@ static const char help[]
 
 static struct
 {
-  mach_port_t port;      /* serves disk.defs; null if there is none */
-  uint64_t others_bytes; /* its last answer */
-  uint64_t next_us;      /* after a silence, init is not asked before this time */
+  mach_port_t port;         /* serves disk.defs; null if there is none */
+  struct disk_usage others; /* its last answer */
+  uint64_t next_us;         /* after a silence, init is not asked before this time */
 } init;
 
 static void *
@@ -100,19 +100,20 @@ server_uncleared (size_t bytes)
   return uncleared_allocate (server.host_priv, bytes);
 }
 
-uint64_t
-server_report_usage (uint64_t bytes)
+struct disk_usage
+server_report_usage (void)
 {
-  uint64_t others;
+  struct disk_usage others;
   if (!MACH_PORT_VALID (init.port) || server_now_us () < init.next_us)
-    return init.others_bytes;
+    return init.others;
   posix_limit_requests (TMPFS_INIT_MS);
-  if (disk_report (init.port, mach_task_self (), bytes + TMPFS_SERVER_BYTES, &others))
+  if (disk_report (init.port, mach_task_self (), size_held_bytes () + TMPFS_SERVER_BYTES,
+                   server.size.promised_bytes, &others.bytes, &others.promised_bytes))
     init.next_us = server_now_us () + TMPFS_INIT_PAUSE_US;
   else
-    init.others_bytes = others;
+    init.others = others;
   posix_limit_requests (0);
-  return init.others_bytes;
+  return init.others;
 }
 
 /* init is the parent of the first file system, which has no files of another one.  */

@@ -113,6 +113,7 @@ struct server
   {
     uint64_t memory_bytes;   /* heap_machine_bytes at the start; later results waver */
     uint64_t withheld_bytes; /* of bytes_max; heap.max is the rest */
+    uint64_t promised_bytes; /* of heap.used, for loans and mapped files; they may be untouched */
     uint64_t reported_bytes; /* size_held_bytes at the last size_adjust */
     uint64_t step_bytes;     /* a larger change needs another one */
   } size;
@@ -146,9 +147,15 @@ extern struct server server;
 
 /* (main.c) Returns memory of uncleared_allocate, or NULL.  The caller must fill all of it.  */
 void *server_uncleared (size_t bytes);
-/* (main.c) Tells init that this disk has BYTES of memory, and TMPFS_SERVER_BYTES.  Returns how much
-   the machine's other disks have.  If init does not answer in time, its last answer counts.  */
-uint64_t server_report_usage (uint64_t bytes);
+
+struct disk_usage
+{
+  uint64_t bytes;          /* of memory */
+  uint64_t promised_bytes; /* the part of these that may still look free */
+};
+/* (main.c) Tells init the usage of this disk, with TMPFS_SERVER_BYTES.  Returns that of the
+   machine's other disks together.  If init does not answer in time, its last answer counts.  */
+struct disk_usage server_report_usage (void);
 
 /* ---- size.c.  The caller has the lock, and keeps it.  */
 

@@ -2,8 +2,9 @@
 /* Shares the machine's memory with its other disks, whose sizes together may exceed it.
 
    All disks and their servers together can always have half of the memory.  init ends programs to
-   make that true.  Beyond that, a disk grows only while a quarter of the memory stays free.  So
-   heap.max can be less than --max-bytes, and `df' then shows a smaller disk.  */
+   make that true.  Beyond that, a disk grows only while a quarter of the memory stays free.  Room
+   that a disk has promised does not count as free.  So heap.max can be less than --max-bytes, and
+   `df' then shows a smaller disk.  */
 #include <sys/param.h>
 
 #include "limits.h"
@@ -28,12 +29,13 @@ size_held_bytes (void)
 static uint64_t
 possible_bytes (uint64_t memory)
 {
-  uint64_t others = server_report_usage (size_held_bytes ()), spare = heap_spare_bytes ();
-  uint64_t sure = MAX (rest (memory / 2, others), server.size.step_bytes);
-  /* The room that is kept for loans and for the servers counts as free memory.  */
-  uint64_t unpromised = rest (memory / 4 * 3, others);
+  struct disk_usage others = server_report_usage ();
+  uint64_t spare = rest (heap_spare_bytes (), server.size.promised_bytes + others.promised_bytes);
+  uint64_t sure = MAX (rest (memory / 2, others.bytes), server.size.step_bytes);
+  /* The room for the other servers can look free, too.  */
+  uint64_t most = rest (memory / 4 * 3, others.bytes);
 
-  return MAX (sure, spare ? MIN (heap_counted () + spare, unpromised) : 0);
+  return MAX (sure, spare ? MIN (heap_counted () + spare, most) : 0);
 }
 
 void

@@ -38,6 +38,39 @@ test_reserved_pages (void)
   close (fd);
 }
 
+/* A disk keeps room for its records of each mapped page.  These pages are never used, so that room
+   stays untouched.  Programs could fill it at any time, and no disk could refuse.  */
+static void
+test_promised_room (void)
+{
+  enum { PROMISED_PERCENT = 20, RECORD_BYTES = 4, FILES = 16 };
+  struct sysinfo machine;
+  void *mappings[FILES];
+
+  sysinfo (&machine);
+  size_t bytes = machine.totalram / 100 * PROMISED_PERCENT / FILES / RECORD_BYTES * PAGE_BYTES;
+  system ("mkdir /tmp/disk; settrans -a /tmp/disk /hurd/tmpfs");
+  for (int i = 0; i < FILES; i++)
+    {
+      int fd = open ("/tmp/sparse", O_RDWR | O_CREAT, 0600);
+
+      unlink ("/tmp/sparse");
+      ftruncate (fd, bytes);
+      mappings[i] = mmap (NULL, bytes, PROT_READ, MAP_SHARED, fd, 0);
+      close (fd);
+    }
+  int root = fill_root_disk (), other = open ("/tmp/disk/full", O_WRONLY | O_CREAT, 0600);
+  int error = fill (other);
+  check (mappings[FILES - 1] != MAP_FAILED && error == ENOSPC
+             && available_percent () >= ENOUGH_PERCENT + PROMISED_PERCENT,
+         "no disk takes the room that another has kept for mappings", "%p, errno %d, %u %% left",
+         mappings[FILES - 1], error, available_percent ());
+  close (root), close (other);
+  for (int i = 0; i < FILES; i++)
+    munmap (mappings[i], bytes);
+  system ("settrans -fg /tmp/disk; rmdir /tmp/disk");
+}
+
 /* Two files on DISK grow in turns, and the longer one is removed.  Its pages then lie idle between
    the other's.  Returns 0 or the error of a write.  */
 static int
@@ -124,6 +157,7 @@ int
 main (void)
 {
   test_reserved_pages ();
+  test_promised_room ();
   test_idle_pages ();
   test_empty_disks ("dd if=/dev/zero of=$i/file bs=64k",
                     "empty disks take little beside a full one");

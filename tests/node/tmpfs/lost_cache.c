@@ -18,7 +18,6 @@ enum { WAIT_MS = 10000, PAUSE_MS = 20 };
 enum { ITEMS_MAX = 8, ANSWER_BYTES = 32 << 10, DIR_MKDIR = 20020 };
 enum { ITEM_PORT = 1, ITEM_GRANTED = 7 }; /* in the answer to promise_lookup */
 enum { READER_OPENS = 300, READER_NAMES = 1000 };
-enum { LOANS_SURE = 20, LOANS_TRIED = 64 };
 
 struct item
 {
@@ -147,24 +146,17 @@ end_cache (struct item number)
   return give_back (number, PROMISE_EVERYTHING, PROMISE_EVERYTHING);
 }
 
-/* Borrows FILE for the cache NUMBER.  Item 2 of MESSAGE gets the loan's stamp.  */
-static error_t
-borrow_for (file_t file, struct item number)
-{
-  message.items[0] = number;
-  message.items[1] = item (MACH_MSG_TYPE_COPY_SEND, 64, 1, file);
-  error_t error = call (second_root, PROMISE_BORROW, MACH_MSGH_BITS_COMPLEX, 2);
-  return error ?: message.items[2].value == 0 ? HURD_EBUSY : 0;
-}
-
-/* The same for a new cache of MACHINE, whose *NUMBER is stored.  */
+/* Borrows FILE for a new cache of MACHINE, and stores the cache's *NUMBER.  Item 2 of MESSAGE gets
+   the loan's stamp.  */
 static error_t
 borrow (file_t file, uint64_t machine, struct item *number)
 {
   error_t error = begin_cache (machine);
 
-  *number = message.items[1];
-  return error ?: borrow_for (file, *number);
+  message.items[0] = *number = message.items[1];
+  message.items[1] = item (MACH_MSG_TYPE_COPY_SEND, 64, 1, file);
+  error = error ?: call (second_root, PROMISE_BORROW, MACH_MSGH_BITS_COMPLEX, 2);
+  return error ?: message.items[2].value == 0 ? HURD_EBUSY : 0;
 }
 
 /* Borrows FILE for a new cache of MACHINE, which then ends without a promise_write.  */
@@ -241,39 +233,6 @@ test_lost_loan (void)
   mach_port_deallocate (mach_task_self (), file);
   mach_port_deallocate (mach_task_self (), duplicate);
   mach_port_deallocate (mach_task_self (), other);
-}
-
-/* Borrows new files until the server refuses, and closes them.  Returns how many it has lent.  */
-static int
-count_loans (void)
-{
-  file_t files[LOANS_TRIED];
-  int count = 0, lent = 0;
-  char name[20];
-
-  begin_cache (6);
-  struct item number = message.items[1];
-  for (; count < LOANS_TRIED && lent == count; count++)
-    {
-      snprintf (name, sizeof name, "loan%d", count);
-      files[count] = file_open (second_root, name, HURD_O_WRITE | HURD_O_CREAT, 0600);
-      dir_unlink (second_root, name);
-      lent += borrow_for (files[count], number) == 0;
-    }
-  end_cache (number);
-  while (count > 0)
-    file_close (files[--count]);
-  return lent;
-}
-
-static void
-test_many_loans (void)
-{
-  int first = count_loans ();
-
-  CHECK ("loans get little of an empty disk, because their room still looks free",
-         first > LOANS_SURE && first < LOANS_TRIED);
-  CHECK ("... and closed files leave it to the next ones", count_loans () > LOANS_SURE);
 }
 
 static long
@@ -481,7 +440,6 @@ test_lost_cache (void)
             error == HURD_EEXIST ? 0 : error);
   CHECK_OK ("a change that waits ends with its client", error);
   test_lost_loan ();
-  test_many_loans ();
   test_time_of_write ();
   test_two_translators ();
   test_slow_cache ();
