@@ -53,8 +53,10 @@ int
 readonly_error (const mach_msg_header_t *message)
 {
   mach_msg_id_t id = message->msgh_id;
-  bool asks_kind
-      = (id >= TIOCTL_FIRST && id <= TIOCTL_LAST) || (id >= SOCKET_LISTEN && id <= SOCKET_RECV);
+  bool asks_kind = (id >= TIOCTL_FIRST && id <= TIOCTL_LAST)
+                   || (id >= TERM_GETCTTY && id <= TERM_LAST)
+                   || (id >= TERMINAL_FIRST && id <= TERMINAL_LAST)
+                   || (id >= SOCKET_LISTEN && id <= SOCKET_RECV);
 
   return asks_kind ? MIG_BAD_ID : WIRE_EROFS;
 }

@@ -5,6 +5,7 @@
    Fails if F_GETOWN does, or if access gives another error than EROFS.  Also fails unless changes
    through the descriptor, and opens for a file of another type, give the errors of a local file.
    The file's directory must have a symbolic link `dangling'.  */
+#define _GNU_SOURCE
 #include <errno.h>
 #include <fcntl.h>
 #include <hurd.h>
@@ -12,6 +13,7 @@
 #include <mach/mig_errors.h>
 #include <stdbool.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <sys/socket.h>
 #include <sys/statvfs.h>
 #include <termios.h>
@@ -24,7 +26,8 @@ is_plain (int fd)
   struct sockaddr answer;
   socklen_t size = sizeof answer;
 
-  return tcgetattr (fd, &modes) < 0 && errno == ENOTTY && getsockname (fd, &answer, &size) < 0
+  return tcgetattr (fd, &modes) < 0 && errno == ENOTTY && tcgetsid (fd) < 0 && errno == ENOTTY
+         && ptsname (fd) == NULL && errno == ENOTTY && getsockname (fd, &answer, &size) < 0
          && errno == ENOTSOCK && getpeername (fd, &answer, &size) < 0 && errno == ENOTSOCK
          && getsockopt (fd, SOL_SOCKET, SO_TYPE, &answer, &size) < 0 && errno == ENOTSOCK
          && recv (fd, &answer, 1, 0) < 0 && errno == ENOTSOCK && shutdown (fd, SHUT_RD) < 0
