@@ -108,7 +108,8 @@ server_report_usage (void)
     return init.others;
   posix_limit_requests (TMPFS_INIT_MS);
   if (disk_report (init.port, mach_task_self (), size_held_bytes () + TMPFS_SERVER_BYTES,
-                   server.size.promised_bytes, &others.bytes, &others.promised_bytes))
+                   server.size.promised_bytes + TMPFS_SERVER_BYTES, &others.bytes,
+                   &others.promised_bytes))
     init.next_us = server_now_us () + TMPFS_INIT_PAUSE_US;
   else
     init.others = others;
@@ -195,12 +196,21 @@ start_up (void)
   return mach_port_deallocate (mach_task_self (), below);
 }
 
+static int
+refuse_start (void)
+{
+  server_report ("too little memory is free for another disk; remove files, or end programs");
+  return 1;
+}
+
 int
 main (int argc, char **argv)
 {
   static const char device_option[] = "--device-master-port=", host_option[] = "--host-priv-port=";
   mach_port_t device_master = MACH_PORT_NULL;
   error_t error = prepare ();
+  if (error && !server.bytes_max)
+    return refuse_start ();
   if (error)
     {
       server_report ("cannot start: error %#x; is memory out?", error);
@@ -252,6 +262,8 @@ main (int argc, char **argv)
     }
   server.is_first = MACH_PORT_VALID (device_master);
   find_init ();
+  if (!server.is_first && !size_allows_server ())
+    return refuse_start ();
   size_adjust ();
   heap.review = size_before_growth;
   error = start_up ();

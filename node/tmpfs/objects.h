@@ -114,8 +114,9 @@ struct server
     uint64_t memory_bytes;   /* heap_machine_bytes at the start; later results waver */
     uint64_t withheld_bytes; /* of bytes_max; heap.max is the rest */
     uint64_t promised_bytes; /* of heap.used, for loans and mapped files; they may be untouched */
-    uint64_t reported_bytes; /* size_held_bytes at the last size_adjust */
-    uint64_t step_bytes;     /* a larger change needs another one */
+    uint64_t reported_promised_bytes; /* promised_bytes at the last size_adjust */
+    uint64_t reported_bytes;          /* size_held_bytes at the last size_adjust */
+    uint64_t step_bytes;              /* a larger change needs another one */
   } size;
   uint32_t filesystem_id;
   bool debug, no_promises;
@@ -153,8 +154,9 @@ struct disk_usage
   uint64_t bytes;          /* of memory */
   uint64_t promised_bytes; /* the part of these that may still look free */
 };
-/* (main.c) Tells init the usage of this disk, with TMPFS_SERVER_BYTES.  Returns that of the
-   machine's other disks together.  If init does not answer in time, its last answer counts.  */
+/* (main.c) Tells init the usage of this disk, which promises TMPFS_SERVER_BYTES to its server.
+   Returns that of the other disks together.  If init does not answer in time, its last answer
+   counts.  */
 struct disk_usage server_report_usage (void);
 
 /* ---- size.c.  The caller has the lock, and keeps it.  */
@@ -162,6 +164,8 @@ struct disk_usage server_report_usage (void);
 /* Returns how much memory this disk takes.  That includes the holes and idle pages that its own
    limit leaves out.  */
 uint64_t size_held_bytes (void);
+/* Tells whether the machine has room for this server beside the other disks.  */
+bool size_allows_server (void);
 /* Sets heap.max to the part of --max-bytes that the machine has room for, and the reserve.  */
 void size_adjust (void);
 /* These call size_adjust if its last result may be too wrong.  */

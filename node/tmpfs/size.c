@@ -25,14 +25,27 @@ size_held_bytes (void)
          + (pool->pages_idle - pool->pages_idle_counted) * TMPFS_PAGE_BYTES;
 }
 
+/* Returns the spare memory that neither this disk nor the OTHERS have promised.  */
+static uint64_t
+unpromised_bytes (struct disk_usage others)
+{
+  return rest (heap_spare_bytes (), server.size.promised_bytes + others.promised_bytes);
+}
+
+bool
+size_allows_server (void)
+{
+  return !server.size.memory_bytes || unpromised_bytes (server_report_usage ()) > 0;
+}
+
 /* Returns how much this disk may hold now, on a machine with MEMORY bytes.  */
 static uint64_t
 possible_bytes (uint64_t memory)
 {
   struct disk_usage others = server_report_usage ();
-  uint64_t spare = rest (heap_spare_bytes (), server.size.promised_bytes + others.promised_bytes);
+  uint64_t spare = unpromised_bytes (others);
   uint64_t sure = MAX (rest (memory / 2, others.bytes), server.size.step_bytes);
-  /* The room for the other servers can look free, too.  */
+  /* Parts of the disks' heaps can be untouched, too.  */
   uint64_t most = rest (memory / 4 * 3, others.bytes);
 
   return MAX (sure, spare ? MIN (heap_counted () + spare, most) : 0);
@@ -45,6 +58,7 @@ size_adjust (void)
   if (!memory)
     return;
   uint64_t held = server.size.reported_bytes = size_held_bytes ();
+  server.size.reported_promised_bytes = server.size.promised_bytes;
   server.size.step_bytes = MIN (MAX (held / TMPFS_SIZE_STEP_HELD_PART, TMPFS_SIZE_STEP_BYTES_MIN),
                                 memory / TMPFS_SIZE_STEP_PART);
   /* The limit does not fall below the contents: the reserve above it must stay usable.  */
@@ -75,11 +89,16 @@ size_before_growth (size_t bytes)
     size_adjust ();
 }
 
+static bool
+differ_by_step (uint64_t one, uint64_t other)
+{
+  return MAX (one, other) - MIN (one, other) > server.size.step_bytes;
+}
+
 void
 size_after_change (void)
 {
-  uint64_t reported = server.size.reported_bytes, held = size_held_bytes ();
-
-  if (MAX (held, reported) - MIN (held, reported) > server.size.step_bytes)
+  if (differ_by_step (size_held_bytes (), server.size.reported_bytes)
+      || differ_by_step (server.size.promised_bytes, server.size.reported_promised_bytes))
     size_adjust ();
 }

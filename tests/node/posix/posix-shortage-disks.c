@@ -3,6 +3,7 @@
    then.  */
 #define _GNU_SOURCE
 #include <stdlib.h>
+#include <string.h>
 #include "shortage.h"
 
 enum {
@@ -12,16 +13,22 @@ enum {
   IDLE_ROW_BYTES = 62 * PAGE_BYTES, /* with one more page, it fills an arena of tmpfs */
 };
 
+/* Returns a descriptor of a new file in DIRECTORY.  The file has no name.  */
+static int
+open_nameless (const char *directory)
+{
+  return open (directory, O_RDWR | O_TMPFILE, 0600);
+}
+
 /* Wiring asks the disk for writable pages, but changes none.  So the kernel never returns them.  */
 static void
 test_reserved_pages (void)
 {
-  int fd = open ("/tmp/reserved", O_RDWR | O_CREAT, 0600);
+  int fd = open_nameless ("/tmp");
   unsigned before = available_percent ();
   struct sysinfo machine;
   off_t size = 0;
 
-  unlink ("/tmp/reserved");
   sysinfo (&machine);
   for (; size < (off_t)machine.totalram / 10 && ftruncate (fd, size + PIECE_BYTES) == 0;
        size += PIECE_BYTES)
@@ -39,36 +46,68 @@ test_reserved_pages (void)
 }
 
 /* A disk keeps room for its records of each mapped page.  These pages are never used, so that room
-   stays untouched.  Programs could fill it at any time, and no disk could refuse.  */
+   stays untouched.  A file shrinks as fast as the room grows, so the disk's total stays.  */
 static void
 test_promised_room (void)
 {
-  enum { PROMISED_PERCENT = 20, RECORD_BYTES = 4, FILES = 16 };
-  struct sysinfo machine;
+  enum { FILES = 200, ROOM_BYTES = 512 << 10, PAGER_BYTES = 64 << 10, RECORD_BYTES = 4 };
+  enum { SPARSE_BYTES = (ROOM_BYTES - PAGER_BYTES) / RECORD_BYTES * PAGE_BYTES };
+  enum { PROMISED_PERCENT = 20 }; /* of 512 MiB */
+  int data = open_nameless ("/tmp"), sparse[FILES];
   void *mappings[FILES];
 
-  sysinfo (&machine);
-  size_t bytes = machine.totalram / 100 * PROMISED_PERCENT / FILES / RECORD_BYTES * PAGE_BYTES;
   system ("mkdir /tmp/disk; settrans -a /tmp/disk /hurd/tmpfs");
   for (int i = 0; i < FILES; i++)
+    ftruncate (sparse[i] = open_nameless ("/tmp"), SPARSE_BYTES);
+  posix_fallocate (data, 0, FILES * ROOM_BYTES);
+  for (int i = FILES - 1; i >= 0; i--)
     {
-      int fd = open ("/tmp/sparse", O_RDWR | O_CREAT, 0600);
-
-      unlink ("/tmp/sparse");
-      ftruncate (fd, bytes);
-      mappings[i] = mmap (NULL, bytes, PROT_READ, MAP_SHARED, fd, 0);
-      close (fd);
+      ftruncate (data, i * ROOM_BYTES);
+      mappings[i] = mmap (NULL, SPARSE_BYTES, PROT_READ, MAP_SHARED, sparse[i], 0);
     }
-  int root = fill_root_disk (), other = open ("/tmp/disk/full", O_WRONLY | O_CREAT, 0600);
-  int error = fill (other);
-  check (mappings[FILES - 1] != MAP_FAILED && error == ENOSPC
+  int other = open_nameless ("/tmp/disk"), error = fill (other);
+  check (mappings[0] != MAP_FAILED && error == ENOSPC
              && available_percent () >= ENOUGH_PERCENT + PROMISED_PERCENT,
          "no disk takes the room that another has kept for mappings", "%p, errno %d, %u %% left",
-         mappings[FILES - 1], error, available_percent ());
-  close (root), close (other);
+         mappings[0], error, available_percent ());
+  close (data), close (other);
   for (int i = 0; i < FILES; i++)
-    munmap (mappings[i], bytes);
+    munmap (mappings[i], SPARSE_BYTES), close (sparse[i]);
   system ("settrans -fg /tmp/disk; rmdir /tmp/disk");
+}
+
+/* Each server needs memory of its own when its files are mapped, and when their pages return.  */
+static void
+test_busy_servers (void)
+{
+  enum { DISKS = 45, FILES = 10 * DISKS, FILE_BYTES = 64 << 10 };
+  int files[FILES], changed = 0;
+  char *mappings[FILES], text[120];
+
+  sprintf (
+      text,
+      "for i in $(seq %d); do mkdir -p /tmp/busy/$i; settrans -a /tmp/busy/$i /hurd/tmpfs; done",
+      DISKS);
+  system (text);
+  for (int i = 0; i < FILES; i++)
+    {
+      sprintf (text, "/tmp/busy/%d", 1 + i % DISKS);
+      posix_fallocate (files[i] = open_nameless (text), 0, FILE_BYTES);
+    }
+  int root = fill_root_disk ();
+  for (int i = 0; i < FILES; i++)
+    {
+      mappings[i] = mmap (NULL, FILE_BYTES, PROT_READ | PROT_WRITE, MAP_SHARED, files[i], 0);
+      if (mappings[i] != MAP_FAILED)
+        memset (mappings[i], 1, FILE_BYTES), changed++;
+    }
+  for (int i = 0; i < FILES; i++)
+    munmap (mappings[i], FILE_BYTES), fsync (files[i]), close (files[i]);
+  check (changed == FILES && available_percent () >= ENOUGH_PERCENT,
+         "a full disk leaves memory for the work of many other servers", "%d files, %u %% left",
+         changed, available_percent ());
+  close (root);
+  system ("for i in /tmp/busy/*; do settrans -fg $i; done; rm -r /tmp/busy");
 }
 
 /* Two files on DISK grow in turns, and the longer one is removed.  Its pages then lie idle between
@@ -158,6 +197,7 @@ main (void)
 {
   test_reserved_pages ();
   test_promised_room ();
+  test_busy_servers ();
   test_idle_pages ();
   test_empty_disks ("dd if=/dev/zero of=$i/file bs=64k",
                     "empty disks take little beside a full one");
