@@ -67,6 +67,9 @@ refused "ro: changing the owner" "$erofs" 'chown 1 /m/srv/plain'
 refused "ro: linking" "$erofs" 'ln /m/srv/plain /m/srv/hard'
 refused "ro: a symbolic link" "$erofs" 'ln -s plain /m/srv/soft'
 equal "ro: access (2) says so" 'read' "$(on 2 'cd /m/srv; test -r plain && echo read; test -w plain && echo write')"
+equal "... also to the programs test and [" '0 1 0 1' \
+	"$(on 2 'for how in -r -w; do env test $how /m/srv/plain; echo $?; done
+		for how in -r -w; do env [ $how /m/srv/plain ]; echo $?; done' | xargs)"
 equal "... also of a socket server" 'read' "$(on 2 'cd /m/servers/socket; test -r 1 && echo read; test -w 1 && echo write; cd /')"
 equal "ro: statvfs (3) and the error of access (2) say so, O_APPEND and fcntl (2) work, and a file is no terminal or socket" 'ro nonblocking plain' \
 	"$(on 2 '/tests/cluster/read-only /m/srv/plain')"
