@@ -111,10 +111,12 @@ await_memory (void)
                   + memory.wire_count,
             pages = TRIAL_MIN_PAGES + all / TRIAL_PART,
             bytes = (pages < TRIAL_MAX_PAGES ? pages : TRIAL_MAX_PAGES) * vm_page_size;
-  /* GNU Mach joins neighbours with equal attributes into one object, which keeps the pages.  */
-  if ((vm_size_t)memory.free_count > all / LITTLE_FREE_PART
-      || vm_map (mach_task_self (), &trial, bytes, 0, TRUE, MACH_PORT_NULL, 0, FALSE,
-                 VM_PROT_DEFAULT, VM_PROT_DEFAULT, VM_INHERIT_NONE))
+  if ((vm_size_t)memory.free_count > all / LITTLE_FREE_PART)
+    return;
+  /* GNU Mach joins equal neighbours into one object, which would keep the pages.  The unusual
+     protection and inheritance prevent that.  */
+  if (vm_map (mach_task_self (), &trial, bytes, 0, TRUE, MACH_PORT_NULL, 0, FALSE, VM_PROT_DEFAULT,
+              VM_PROT_DEFAULT, VM_INHERIT_NONE))
     return;
   for (vm_size_t at = 0; at < bytes; at += vm_page_size)
     *(volatile char *)(trial + at) = 1;

@@ -86,7 +86,7 @@ check_type (mach_port_t file, int flags)
     return flags & (WIRE_O_WRITE | WIRE_O_TRUNC) || !(flags & WIRE_O_NOTRANS) ? WIRE_EISDIR : 0;
   if (flags & WIRE_O_DIRECTORY)
     return WIRE_ENOTDIR;
-  return S_ISLNK (status.st_mode) ? WIRE_ELOOP : 0;
+  return S_ISLNK (status.st_mode) && flags & WIRE_O_WRITE ? WIRE_ELOOP : 0;
 }
 
 /* Removes the flags with which the lookup could create, empty or write a file.  Whatever happens to

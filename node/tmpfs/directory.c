@@ -163,12 +163,12 @@ directory_insert (struct directory *directory, struct directory_entry *entry)
 int
 directory_add (struct directory *directory, const char *name, size_t length, struct node *node)
 {
-  if (heap_is_full (sizeof (struct directory_entry) + length + 1 + directory_growth (directory)))
+  if (heap_is_full (sizeof (struct directory_entry) + length + 1))
     return ENOSPC;
   struct directory_entry *entry
       = directory_make_room (directory) ? NULL : directory_entry_make (name, length, node);
   if (!entry)
-    return ENOMEM;
+    return ENOSPC; /* the disk's size limits the heap */
   directory_insert (directory, entry);
   return 0;
 }

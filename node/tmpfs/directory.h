@@ -37,7 +37,7 @@ extern uint64_t directory_seed;
 struct directory_entry *directory_find (const struct directory *directory, const char *name,
                                         size_t length);
 /* Adds a name for NODE.  The name must be new, and not longer than TMPFS_NAME_BYTES_MAX.  Returns
-   0, ENOSPC or ENOMEM.  */
+   0 or ENOSPC.  */
 int directory_add (struct directory *directory, const char *name, size_t length, struct node *node);
 /* Returns how many bytes directory_make_room would allocate.  */
 size_t directory_growth (const struct directory *directory);

@@ -516,7 +516,10 @@ pager_clear_user_data (struct user_pager_info *map)
   free (map);
   server_end_if_forgotten ();
   if (lock)
-    server_unlock ();
+    {
+      size_after_change (); /* no request may follow */
+      server_unlock ();
+    }
 }
 
 void

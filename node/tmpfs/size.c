@@ -29,7 +29,9 @@ size_held_bytes (void)
 static uint64_t
 unpromised_bytes (struct disk_usage others)
 {
-  return rest (heap_spare_bytes (), server.size.promised_bytes + others.promised_bytes);
+  uint64_t own = server.size.promised_bytes + TMPFS_SERVER_BYTES;
+
+  return rest (heap_spare_bytes (), own + others.promised_bytes);
 }
 
 bool
