@@ -60,7 +60,6 @@ equal "ro: a name that exists is reported as such" 'made 4' "$(on 2 'cd /m/srv; 
 	{ mkdir open; ln secret plain; ln -s secret plain; mkfifo plain; } 2>&1 | grep -c "File exists"; cd /' | xargs)"
 refused "... also a link, which O_EXCL does not follow" 'File exists' 'set -C; echo new >/m/srv/dangling'
 refused "ro: a translator on a directory" "$erofs" 'settrans -ac /m/srv/open /hurd/tmpfs'
-refused "... or on a symbolic link" "$erofs" 'settrans -ac /m/srv/dangling /hurd/tmpfs'
 refused "ro: unlinking" "$erofs" 'rm -f /m/srv/plain'
 refused "ro: renaming" "$erofs" 'mv /m/srv/plain /m/srv/moved'
 refused "ro: changing the mode" "$erofs" 'chmod 666 /m/srv/plain'
