@@ -278,11 +278,14 @@ sys_linkat (int old_dirfd, const char *old_path, int new_dirfd, const char *new_
   if (error)
     return posix_error (error);
   error = PERSISTENT (file_getlinknode (file, &node));
+  if (error == 0)
+    {
+      error = link_node (node, new_dirfd, new_path);
+      drop_port (node);
+    }
+  else if (error == HURD_EROFS) /* an ro mount may hide the node; the new directory can say EXDEV */
+    error = link_node (file, new_dirfd, new_path);
   drop_port (file);
-  if (error)
-    return posix_error (error);
-  error = link_node (node, new_dirfd, new_path);
-  drop_port (node);
   return posix_error (error);
 }
 

@@ -363,6 +363,7 @@ refused "a file: is not a directory" 'Not a directory' 'ls /m/'
 allow 'user=root ro path=/srv/plain'
 refused "a file, ro: writing" "$erofs" 'echo new >/m'
 equal "a file, ro: reading" plain "$(on 2 'cat /m')"
+refused "a file, ro: a link to another disk" 'Cross-device' 'ln /m /tmp/hard'
 allow 'user=nobody path=/srv/plain'
 refused "a file, nobody: writing" "$eacces" 'echo new >/m'
 equal "a file, nobody: reading" plain "$(on 2 'cat /m')"
